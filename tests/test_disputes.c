@@ -7,6 +7,7 @@
 #include "tests/scratch.h"
 
 #include "sinks/committee/accuse.h"
+#include "sinks/committee/applicant.h"
 #include "sinks/committee/record.h"
 
 enum { SEATS = 4, STAKE = 100000 };
@@ -569,6 +570,65 @@ static void founders_decide_about_missing_receipts(void **unused)
     chain_close(&chain);
 }
 
+/* Puts what a coordinator has to say into a batch; returns how many events, all of which count. */
+static uint32_t says(struct dsdn_applicant *a)
+{
+    static struct dsdn_error error;
+    static uint64_t height;
+    struct dsdn_view blob;
+    height += 100;
+    assert_int_equal(dsdn_applicant_word(a, chain_state(&chain), height, chain.time_ms, &blob, &error), 0);
+    if (!blob.len) return 0;
+    dsdn_applicant_said(a, height);
+    assert_int_equal(dsdn_batch_builder_bundle(chain.log.builder, blob.bytes + 36, blob.len - 36, &error), 0);
+    chain_apply(&chain);
+    for (uint32_t i = 0; i < chain.log.prepared.op_cnt; i++) gives(OK, chain.log.prepared.outcomes[i]);
+    return chain.log.prepared.op_cnt;
+}
+
+/* A member who would sign says so in the log; that moves no money. */
+static void a_member_vouches_for_what_is_left_open(void **unused)
+{
+    (void)unused;
+    on_primary = true;
+    open_seated(0);
+    on_primary = false;
+    chain.height = 101;
+    chain_set(&chain, "storage_price", PRICE);
+    chain_set(&chain, "rent_grace_ms", 0);
+    chain_set(&chain, "answer_ms", 60000);
+    chain_set(&chain, "direct_free_ms", 20000);
+    struct dsdn_applicant_options o = {.genesis = chain.log.genesis.hash, .key = &group.members[1]};
+    struct dsdn_applicant *member = dsdn_applicant_new(&o);
+    o.key = &chain.keys[DAVE];
+    struct dsdn_applicant *other = dsdn_applicant_new(&o);
+    gives(OK, rent_pay(&chain, BOB, BOB, 100000));
+    file_store(&chain, &file, BOB, 1, 3);
+    chain_at(&chain, chain.time_ms + 100000);
+    for (int i = 0; i < 2; i++) gives(OK, rent_collect(&chain, NODE_0 + i, BOB));
+    chain_at(&chain, chain.time_ms + 1);
+    gives(OK, rent_collect(&chain, NODE_0 + 2, BOB));
+    chain_at(&chain, chain.time_ms + 14998);
+    assert_int_equal(says(member), 0);
+    chain_at(&chain, chain.time_ms + 1);
+    assert_int_equal(says(other), 0);
+    uint64_t held = chain_supply(&chain)->held;
+    assert_int_equal(says(member), 2);
+    uint32_t row = receipt_of(&chain, NODE_0, DSDN_RECEIPT_OPEN);
+    assert_memory_equal(dsdn_receipt_at(chain_state(&chain), row)->voucher, group.members[1].public_key, 32);
+    gives(NO(RECEIPT_UNSIGNED), receipt_claim(&chain, NODE_0, row, NULL));
+    assert_int_equal(chain_supply(&chain)->held, held);
+    chain_at(&chain, chain.time_ms + 20000);
+    assert_int_equal(says(member), 0); /* its free room is not used up by them */
+    chain_at(&chain, chain.time_ms + 1);
+    assert_int_equal(says(member), 1);
+    chain_at(&chain, chain.time_ms + 30000);
+    assert_int_equal(says(member), 0);
+    dsdn_applicant_free(member);
+    dsdn_applicant_free(other);
+    chain_close(&chain);
+}
+
 /* A receipt that is signed after all is not decided about. */
 static void a_late_signature_counts(void **unused)
 {
@@ -695,6 +755,7 @@ int main(void)
         cmocka_unit_test(journals_convict_nobody_else),
         cmocka_unit_test(a_higher_lag_convicts_nobody),
         cmocka_unit_test(founders_decide_about_missing_receipts),
+        cmocka_unit_test(a_member_vouches_for_what_is_left_open),
         cmocka_unit_test(a_late_signature_counts),
         cmocka_unit_test(stake_stays_while_it_answers),
         cmocka_unit_test(a_lost_committee_binds_nobody),

@@ -1,11 +1,14 @@
 #include "sinks/committee/applicant.h"
 
 #include "log/hash.h"
+#include "roles/authority/receipts.h"
 #include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
 #include "roles/committee/rotation.h"
 #include "roles/dsdn.h"
 #include "roles/duties/dealer.h"
+#include "roles/receipts/queries.h"
+#include "roles/rent/queries.h"
 #include "roles/tables.h"
 #include "sinks/publish/registration.h"
 
@@ -13,7 +16,8 @@
 
 enum {
     REST = 16,        /* heights, before the same is said again ... */
-    REST_APPLIED = 64 /* ... and before the log is asked again for what it refused */
+    REST_APPLIED = 64, /* ... and before the log is asked again for what it refused */
+    VOUCHES = 256      /* receipts in one word: it stays within one step of the free room */
 };
 #define YEAR_MS ((uint64_t)365 * 24 * 3600 * 1000)
 
@@ -25,6 +29,7 @@ struct dsdn_applicant {
     uint64_t said_height, applied_height; /* when it was said; of a registration */
     uint64_t lacks;
     bool applies; /* the word is a registration */
+    uint64_t vouches_ms, vouched_ms; /* time of the log, if the word is about receipts; of the last such that was said */
     /* The newest look: it costs as much as a signature or two, and is the same until the log or the primary
      * goes on. */
     uint8_t looked_at[32];
@@ -111,16 +116,48 @@ static uint64_t next_nonce(const struct dsdn_applicant *c, const struct dsdn_sta
     return row == DSDN_NO_ROW ? 1 : dsdn_sys_nonce_at(s, row)->highest + 1;
 }
 
+static int begin_word(struct dsdn_applicant *c, const struct dsdn_state *s, struct dsdn_error *error)
+{
+    dsdn_batch_builder_reset(c->builder);
+    return dsdn_batch_builder_begin(c->builder, DSDN_BUNDLE_DIRECT, c->options.key->public_key, next_nonce(c, s), 0,
+                                    error);
+}
+
 static int put_event(struct dsdn_applicant *c, const struct dsdn_state *s, uint16_t event, uint8_t version,
                      const uint8_t *payload, uint32_t len, struct dsdn_error *error)
 {
-    dsdn_batch_builder_reset(c->builder);
-    int rc = dsdn_batch_builder_begin(c->builder, DSDN_BUNDLE_DIRECT, c->options.key->public_key,
-                                      next_nonce(c, s), 0, error);
+    int rc = begin_word(c, s, error);
     if (!rc)
         rc = dsdn_batch_builder_event(c->builder, dsdn_event_table.events[event].type, version, payload, len,
                                       error);
     return rc ? rc : put_blob(c, error);
+}
+
+/* Receipts that it would sign, and that the committee has left open for a quarter of its time. */
+static int vouch(struct dsdn_applicant *c, const struct dsdn_state *s, struct dsdn_error *error)
+{
+    const struct dsdn_sys_row_head *head = dsdn_head(s);
+    uint64_t late_ms = (uint64_t)DSDN_SETTING(s, answer_ms) / 4;
+    struct dsdn_ev_receipt_signed owed;
+    struct dsdn_walk open;
+    uint32_t cnt = 0;
+    if (!dsdn_rent_known(s) || !dsdn_committee_seated(s, head->authority_epoch, c->options.key->public_key) ||
+        head->resumed_ms + late_ms > head->time_ms ||
+        (c->vouched_ms && c->vouched_ms + (uint64_t)DSDN_SETTING(s, direct_free_ms) >= head->time_ms))
+        return DSDN_OK;
+    int rc = begin_word(c, s, error);
+    dsdn_receipts_by_state(&open, s, DSDN_RECEIPT_OPEN);
+    for (uint32_t row; !rc && cnt < VOUCHES && (row = dsdn_walk_next(&open)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_receipt *r = dsdn_receipt_at(s, row);
+        if (r->vouched_ms || r->made_ms + late_ms > head->time_ms || dsdn_receipt_look(s, row, head->time_ms, &owed))
+            continue;
+        rc = dsdn_batch_builder_event(c->builder, dsdn_event_table.events[dsdn_EVENT_optimistic_receipt_published].type,
+                                      1, r->receipt, 32, error); /* the key is all of the payload */
+        cnt++;
+    }
+    if (rc || !cnt) return rc;
+    c->vouches_ms = head->time_ms;
+    return put_blob(c, error);
 }
 
 /* What the ceremony asks of it. */
@@ -176,10 +213,21 @@ static int register_itself(struct dsdn_applicant *c, const struct dsdn_state *s,
     return rc;
 }
 
+/* What it takes to sit in the next committee. */
+static int stand(struct dsdn_applicant *c, const struct dsdn_state *s, uint64_t height, uint64_t time_ms,
+                 struct dsdn_error *error)
+{
+    if (deals(c, s) && dsdn_committee_ceremony(s)->state != DSDN_CEREMONY_DONE) return deal(c, s, error);
+    if (!c->options.address || !dsdn_validator_active(s, c->options.key->public_key) || registered(c, s))
+        return DSDN_OK;
+    c->lacks = lacks(c, s, time_ms);
+    c->applies = !c->lacks && (!c->applied_height || height >= c->applied_height + REST_APPLIED);
+    return c->applies ? register_itself(c, s, time_ms, error) : DSDN_OK;
+}
+
 int dsdn_applicant_word(struct dsdn_applicant *c, const struct dsdn_state *s, uint64_t height,
                         uint64_t time_ms, struct dsdn_view *blob, struct dsdn_error *error)
 {
-    const struct dsdn_row_ceremony *ceremony = dsdn_committee_ceremony(s);
     uint8_t hash[32];
     int rc = DSDN_OK;
     *blob = (struct dsdn_view){c->blob.bytes, c->open ? c->blob.len : 0};
@@ -191,16 +239,9 @@ int dsdn_applicant_word(struct dsdn_applicant *c, const struct dsdn_state *s, ui
     c->blob.len = 0;
     c->lacks = 0;
     c->applies = false;
-    if (!DSDN_SETTING(s, rotation)) return DSDN_OK;
-    if (deals(c, s) && ceremony->state != DSDN_CEREMONY_DONE)
-        rc = deal(c, s, error);
-    else if (c->options.address && dsdn_validator_active(s, c->options.key->public_key) &&
-             !registered(c, s)) {
-        c->applies = true;
-        c->lacks = lacks(c, s, time_ms);
-        if (!c->lacks && (!c->applied_height || height >= c->applied_height + REST_APPLIED))
-            rc = register_itself(c, s, time_ms, error);
-    }
+    c->vouches_ms = 0;
+    if (DSDN_SETTING(s, rotation)) rc = stand(c, s, height, time_ms, error);
+    if (!rc && !c->blob.len) rc = vouch(c, s, error);
     if (rc || !c->blob.len) return rc;
     dsdn_sha256(c->blob.bytes, c->blob.len, hash);
     if (dsdn_equal32(hash, c->said) && height < c->said_height + REST) return DSDN_OK;
@@ -215,6 +256,7 @@ void dsdn_applicant_said(struct dsdn_applicant *c, uint64_t height)
     c->said_height = height;
     c->open = false;
     if (c->applies) c->applied_height = height;
+    if (c->vouches_ms) c->vouched_ms = c->vouches_ms;
 }
 
 uint64_t dsdn_applicant_lacks(const struct dsdn_applicant *c)

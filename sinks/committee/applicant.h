@@ -6,7 +6,9 @@
  * words go to the primary as direct bundles: no authority can leave them out, and the deadlines of a ceremony
  * wait for them.
  *
- * It also registers itself, where its key is that of an active validator who has no coordinator yet. */
+ * It also registers itself, where its key is that of an active validator who has no coordinator yet.  And
+ * while it has a seat it vouches for receipts that it would sign and the committee leaves open
+ * (OptimisticReceiptPublished): at most once in direct_free_ms, so that its room stays free for a ceremony. */
 #ifndef DSDN_SINKS_COMMITTEE_APPLICANT_H
 #define DSDN_SINKS_COMMITTEE_APPLICANT_H
 
