@@ -71,6 +71,25 @@ static inline void rent_open(struct chain *c, struct chain_options o)
     dsdn_engine_observe(c->log.engine, rent_see, c);
 }
 
+/* What a node says that takes any workload. */
+static inline struct dsdn_ev_worker_declared rent_worker(struct chain *c, int node)
+{
+    return (struct dsdn_ev_worker_declared){.node_id = key_bytes(c, node),
+                                            .slots = 16,
+                                            .programs = 1,
+                                            .cpu = UINT16_MAX,
+                                            .memory_mb = UINT32_MAX,
+                                            .gpu = UINT8_MAX};
+}
+
+static inline void rent_workers(struct chain *c)
+{
+    for (int node = NODE_0; node < NODE_0 + NODES; node++) {
+        struct dsdn_ev_worker_declared e = rent_worker(c, node);
+        gives(OK, chain_event(c, node, dsdn_EVENT_worker_declared, &e));
+    }
+}
+
 /* ---- files ---- */
 
 struct file {

@@ -76,6 +76,7 @@ static void open_network(void)
                                                             {"row_fee", 0},
                                                             {"storage_price", 0},
                                                             {"turn_ms", TURN_MS}}});
+    rent_workers(&chain);
     chain_set(&chain, "challenge_max_ms", 86400000);
     chain_set(&chain, "challenge_bond", BOND * TOKEN);
     chain_set(&chain, "liveness_timeout_ms", 1ll << 40);

@@ -152,6 +152,7 @@ static void open_world(void)
                                                             {"row_fee", 0},
                                                             {"storage_price", 0},
                                                             {"turn_ms", TURN_MS}}});
+    rent_workers(&chain);
     reader = (struct reader){.engine = chain.log.engine};
     must(history_new(&reader.history, reader.engine, &error));
     chain_set(&chain, "challenge_bond", 100 * TOKEN);

@@ -101,6 +101,7 @@ static void open_game(void)
                                                             {"storage_price", 0},
                                                             {"turn_ms", TURN_MS},
                                                             {"unbonding_ms", 1000}}});
+    rent_workers(&chain);
     chain_set(&chain, "challenge_bond", BOND * TOKEN);
     chain_set(&chain, "cycle_price", 1000000000);
     chain_set(&chain, "liveness_timeout_ms", 1ll << 40);
@@ -577,10 +578,6 @@ static void set_apart(void)
         struct dsdn_row_node *node =
             dsdn_node_edit(chain_state(&chain), dsdn_node_find(chain_state(&chain), id));
         memcpy(node->operator, key_bytes(&chain, operators[i]), 32);
-        struct dsdn_ev_worker_declared e = {id, 1};
-        gives(DSDN_RESULT(NOT_AUTHORISED), chain_event(&chain, CAROL, dsdn_EVENT_worker_declared, &e));
-        gives(OK, chain_event(&chain, NODE_0 + i, dsdn_EVENT_worker_declared, &e));
-        gives(DSDN_RESULT(NO_EFFECT), chain_event(&chain, NODE_0 + i, dsdn_EVENT_worker_declared, &e));
     }
 }
 
@@ -678,7 +675,12 @@ static void strangers_have_nobody_walk(void **unused)
     struct dsdn_state *s = chain_state(&chain);
     for (uint32_t i = 0; i < MANY; i++) {
         made_key(5000 + i, id);
-        dsdn_node_ring(s, chain_node(&chain, id, DSDN_NODE_ROLE_STORAGE, 0, DSDN_NODE_ACTIVE));
+        (void)chain_node(&chain, id, DSDN_NODE_ROLE_STORAGE, 0, DSDN_NODE_ACTIVE);
+        assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_worker], 1, NULL), 0);
+        struct dsdn_row_worker *worker = dsdn_worker_edit_indexed(s, dsdn_worker_insert(s, id));
+        worker->on_ring = worker->slots = 1;
+        worker->cpu = 1;
+        worker->memory_mb = UINT32_MAX;
         dsdn_state_settle(s);
     }
     const uint64_t hash = dsdn_key_hash(&s->hash_key, key, 32);

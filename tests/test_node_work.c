@@ -226,6 +226,7 @@ static void begin(void)
                                                             {"row_fee", 0},
                                                             {"storage_price", 0},
                                                             {"turn_ms", 600000}}});
+    rent_workers(&chain);
     chain_set(&chain, "challenge_max_ms", 10000000);
     chain_set(&chain, "challenge_bond", TOKEN);
     chain_set(&chain, "cycle_price", 1000000000);
@@ -414,6 +415,67 @@ static void who_computes_nothing_says_so(void **unused)
     end();
 }
 
+static const struct dsdn_row_worker *worker_row(int person)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    return dsdn_worker_at(s, dsdn_worker_find(s, key_bytes(&chain, person)));
+}
+
+/* Once, and again when its operator changed his mind. */
+static void the_log_knows_what_a_node_takes(void **unused)
+{
+    (void)unused;
+    struct host h;
+    begin();
+    for (int computes = 1; computes >= 0; computes--) {
+        host_open(&h, NODE_0, 1, false, computes, false);
+        for (int i = 0; i < 3; i++) {
+            host_turn(&h, 0);
+            assert_int_equal(h.len != 0, i == 0);
+            batch(&h, 1);
+        }
+        assert_int_equal(worker_row(NODE_0)->on_ring, computes);
+        assert_int_equal(worker_row(NODE_0)->memory_mb, computes ? 64 : 0);
+        assert_int_equal(worker_row(NODE_0)->programs, 0);
+        host_close(&h);
+    }
+    end();
+}
+
+/* A run that does not end is given up a minute before it is due, whatever this machine's clock says and though
+ * no batch comes meanwhile: the node is not taken for a dead one. */
+static void who_will_not_be_done_says_so_in_time(void **unused)
+{
+    (void)unused;
+    struct host h;
+    struct dsdn_node_out out;
+    uint8_t key[32];
+    uint32_t begun = 0, ceased = 0;
+    begin();
+    host_open(&h, order(key, 0), 1, false, true, false);
+    const uint64_t due_ms = work(key)->due_ms, ticks = 77777;
+    const uint64_t times[] = {chain.time_ms, due_ms - 60001, due_ms - 60000, due_ms - 59000};
+    struct dsdn_node_view view = {.state = chain_state(&chain), .settled = UINT64_MAX, .time_ms = 2 * due_ms};
+    for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
+        view.now_ms = times[i] + ticks;
+        assert_int_equal(dsdn_node_look(h.node, &view, &error), 0);
+        while (dsdn_node_next(h.node, &view, &out)) {
+            begun += out.what == DSDN_NODE_COMPUTE;
+            ceased += out.what == DSDN_NODE_CEASE;
+            if (out.what == DSDN_NODE_SAY) post(&h, out.bundle);
+        }
+        assert_int_equal(h.len != 0, i == 0 || i == 2); /* what it takes; that it gives up */
+        chain.time_ms = times[i] - 1000;
+        if (h.len) batch(&h, 1);
+        assert_int_equal(work(key)->state, i < 2 ? DSDN_WORK_ASSIGNED : DSDN_WORK_QUEUED);
+    }
+    assert_true(begun == 1 && ceased == 1);
+    chain_at(&chain, due_ms);
+    assert_int_equal(worker_row(h.person)->behind_ms, 0);
+    host_close(&h);
+    end();
+}
+
 /* What a node hands over is what it committed to, or it is found out. */
 static void answers_are_checked(void **unused)
 {
@@ -459,6 +521,8 @@ int main(void)
                                        cmocka_unit_test(several_nodes_agree),
                                        cmocka_unit_test(who_cannot_compute_too_does_not_go_on),
         cmocka_unit_test(who_computes_nothing_says_so),
+        cmocka_unit_test(the_log_knows_what_a_node_takes),
+        cmocka_unit_test(who_will_not_be_done_says_so_in_time),
                                        cmocka_unit_test(answers_are_checked)};
     uint8_t *bytes;
     if (dsdn_io_read_file(&dsdn_io_system, DSDN_WASM_FILES "/fibonacci.wasm", 1 << 20, &bytes, &module.len,

@@ -177,7 +177,9 @@ static void tell_work(void)
     uint8_t name[32] = {(uint8_t)draw(40)};
     if (!draw(16)) {
         int by = node();
-        add(by, dsdn_EVENT_worker_declared, &(struct dsdn_ev_worker_declared){key(by), 1});
+        struct dsdn_ev_worker_declared e = rent_worker(&run.chain, by);
+        e.slots = (uint8_t)draw(8);
+        add(by, dsdn_EVENT_worker_declared, &e);
         return;
     }
     if (object != DSDN_NO_ROW && (row == DSDN_NO_ROW || !draw(3))) {

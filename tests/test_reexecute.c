@@ -142,6 +142,11 @@ static FILE *story_begin(const char *name, int nodes, int workloads)
                 "\"tls_not_after\": \"@300d\", "
                 "\"binding_expiry\": \"@300d\", \"label\": \"\"}\n",
                 i, i, i, i);
+    for (int i = 0; i < nodes; i++)
+        fprintf(f,
+                "  bundle author=node%d nonce=1\n    event WorkerDeclared {\"node_id\": \"$node%d\", \"slots\": 255, "
+                "\"programs\": 1, \"cpu\": 1, \"memory_mb\": 64, \"gpu\": 0}\n",
+                i, i);
     fprintf(
         f,
         "  bundle author=sara nonce=1\n    event ObjectDeclared {\"object\": \"%%film\", \"owner\": "
@@ -275,14 +280,13 @@ static void write_characters(void)
     put_assignments(f, CHARACTERS, WORKLOADS);
     fprintf(f, "batch name=sealed time=+1m\n");
     for (int k = 0; k < CHARACTERS; k++) {
-        fprintf(f, "  bundle author=node%d nonce=1\n", k);
+        fprintf(f, "  bundle author=node%d nonce=2\n", k);
         for (int i = 0; i < WORKLOADS; i += SHARED) put_sealed(f, i, k, &truth[k]);
     }
     fprintf(f, "batch name=said\n");
     for (int k = 0; k < CHARACTERS; k++) {
-        fprintf(f, "  bundle author=node%d nonce=2\n", k);
+        fprintf(f, "  bundle author=node%d nonce=3\n", k);
         for (int i = 0; i < WORKLOADS; i++) put_result(f, i, &truth[k], true);
-        fprintf(f, "    event WorkerDeclared {\"node_id\": \"$node%d\", \"programs\": 1}\n", k);
     }
     /* Nobody can run this one again. */
     fprintf(f, "batch name=other\n  bundle author=sara nonce=3\n");
@@ -295,7 +299,7 @@ static void write_characters(void)
                 WORKLOADS, k);
     fprintf(f, "batch name=end\n");
     for (int k = 0; k < CHARACTERS; k++) {
-        fprintf(f, "  bundle author=node%d nonce=3\n", k);
+        fprintf(f, "  bundle author=node%d nonce=4\n", k);
         put_result(f, WORKLOADS, &truth[0], false);
     }
     assert_int_equal(fclose(f), 0);
@@ -395,12 +399,12 @@ static void a_game_shows_the_first_false_state(void **unused)
     FILE *f = story_begin("long", 1, 1);
     put_order(f, 0, &s, 1, 0);
     put_assignments(f, 1, 1);
-    fprintf(f, "batch name=said time=+1m\n  bundle author=node0 nonce=1\n");
+    fprintf(f, "batch name=said time=+1m\n  bundle author=node0 nonce=2\n");
     put_result(f, 0, &s, true);
     fprintf(f,
             "batch name=game\n  bundle author=dave nonce=1\n    event ChallengeOpened {\"challenge\": "
             "\"%%doubt\", \"workload\": "
-            "\"%%work0\", \"kind\": 1, \"bond\": \"100t\"}\n  bundle author=node0 nonce=2\n    event "
+            "\"%%work0\", \"kind\": 1, \"bond\": \"100t\"}\n  bundle author=node0 nonce=3\n    event "
             "BisectionMove {\"game\": "
             "\"%%game\", \"lo\": \"0\", \"pick\": 0, \"roots\": [\"%s\", \"%s\", \"%s\", \"%s\"]}\n",
             hex(s.roots[0]), hex(s.roots[1]), hex(s.roots[2]), hex(s.roots[3]));

@@ -17,6 +17,7 @@ static void open_work(void)
                                                             {"receipt_min", 10},
                                                             {"row_fee", 0},
                                                             {"storage_price", 0}}});
+    rent_workers(&chain);
     file_make(&f, BOB, 1);
     gives(OK, file_declare(&chain, &f, 3));
     dsdn_object_key(key_bytes(&chain, BOB), f.id, module);

@@ -16,7 +16,12 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-enum { HOUR_MS = 3600000 };
+enum {
+    HOUR_MS = 3600000,
+    TRY_MS = 2000,        /* that a module is tried here before it is submitted */
+    TRY_SLICE = 1u << 22, /* steps between two looks at the clock */
+    NEWS_MS = 15000       /* in which a node that has just begun tells the log what it computes */
+};
 
 struct running {
     const struct options *options;
@@ -96,19 +101,55 @@ static int run_module(struct running *r, struct dsdn_error *error)
 
 /* ---- by a node ---- */
 
-/* Operators who run Linux programs and are not we, `most` at most: several nodes of one count as one. */
-static uint8_t workers(const struct dsdn_state *s, const uint8_t me[32], uint8_t most)
+/* Runs a module quietly, for `steps` and `ms` at most.  If it ends it asks for as many steps as it took: it takes
+ * as many on every machine, and by them the log chooses a node and says how long that has. */
+static int try_module(struct running *r, uint64_t steps, uint64_t ms, struct dsdn_error *error)
 {
-    const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
-    uint8_t cnt = 0, seen[3][32];
-    for (uint32_t row = 0; row < nodes->row_end && cnt < most; row++) {
-        const struct dsdn_row_node *n = dsdn_node_at(s, row);
-        bool counts =
-            dsdn_table_live(nodes, row) && n->on_ring && n->programs && !dsdn_equal32(n->operator, me);
-        for (uint8_t i = 0; i < cnt && counts; i++) counts = !dsdn_equal32(seen[i], n->operator);
-        if (counts) memcpy(seen[cnt++], n->operator, 32);
+    struct dsdn_wasm_image now = {.status = DSDN_WASM_RUNNING};
+    uint64_t begun = clock_ticks();
+    int rc = dsdn_workload_begin(&r->workload, false, error);
+    while (!rc && now.status == DSDN_WASM_RUNNING && now.step < steps && clock_ticks() - begun < ms) {
+        rc = dsdn_wasm_go(r->workload.run, now.step + TRY_SLICE, error);
+        dsdn_wasm_look(r->workload.run, &now);
+    }
+    if (!rc && now.status != DSDN_WASM_RUNNING && now.step < r->order.steps_max) r->order.steps_max = now.step;
+    return rc;
+}
+
+/* Operators whose nodes take it and are not we, as many as it needs at most: several nodes of one count as one. */
+static uint8_t workers(const struct agent *a, const struct work_order *order)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_table *t = &s->tables[dsdn_TABLE_worker];
+    const struct dsdn_row_workload asked = {
+        .kind = order->kind, .cpu = order->processors, .memory_mb = order->memory_mb};
+    const uint8_t *seen[3];
+    uint8_t cnt = 0;
+    for (uint32_t row = 0; row < t->row_end && cnt < order->nodes; row++) {
+        if (!dsdn_table_live(t, row) || !dsdn_worker_fits(dsdn_worker_at(s, row), &asked)) continue;
+        const uint8_t *who = dsdn_node_at(s, dsdn_node_find(s, dsdn_worker_at(s, row)->node))->operator;
+        bool counts = !dsdn_chain_affinity(s, who, a->key.public_key);
+        for (uint8_t i = 0; i < cnt && counts; i++) counts = !dsdn_chain_affinity(s, who, seen[i]);
+        if (counts) seen[cnt++] = who;
     }
     return cnt;
+}
+
+static int await_workers(struct agent *a, const struct work_order *order, struct dsdn_error *error)
+{
+    uint64_t begun = clock_ticks(), ms = a->options->patience * 1000;
+    uint8_t there;
+    int rc = DSDN_OK;
+    while (!rc && (there = workers(a, order)) < order->nodes) {
+        if (clock_ticks() - begun >= (ms < NEWS_MS ? ms : NEWS_MS))
+            return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                             "%u of %u operators are there whose nodes run %s with %u MiB; those who belong "
+                             "with you do not count, and who belong together count once",
+                             there, order->nodes,
+                             order->kind == DSDN_WORK_WASM ? "WebAssembly" : "Linux programs", order->memory_mb);
+        rc = agent_turn(a, 200, error);
+    }
+    return rc;
 }
 
 /* Before anything is uploaded: is there a network that computes, and what is the most that this can cost? */
@@ -118,16 +159,13 @@ static int price(struct running *r, struct dsdn_error *error)
     const struct options *o = r->options;
     char tokens[CLI_TOKENS_LEN];
     int rc = agent_open(&a, o, AGENT_READS, error);
-    const struct dsdn_state *s = rc ? NULL : follower_state(&a.follower);
-    if (!rc && !dsdn_rent_known(s))
+    if (!rc && !dsdn_rent_known(follower_state(&a.follower)))
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "nobody is paid for computing on this network: it has feature level %u",
-                       dsdn_head(s)->feature_level);
-    uint8_t wanted = r->order.nodes, there = rc ? 0 : workers(s, a.key.public_key, wanted);
-    if (!rc && r->order.kind != DSDN_WORK_WASM && there < wanted)
-        rc = dsdn_fail(error, DSDN_E_INCOMPLETE,
-                       "%u of %u operators are there whose nodes run Linux programs", there, wanted);
+                       dsdn_head(follower_state(&a.follower))->feature_level);
+    if (!rc) rc = await_workers(&a, &r->order, error);
     if (!rc) {
+        const struct dsdn_state *s = follower_state(&a.follower);
         uint64_t least, most = work_price(s, &r->order, &least);
         if (!r->fee) r->fee = most;
         if (r->fee < least)
@@ -241,16 +279,9 @@ int work_try(const struct options *options, const char *module, struct work_orde
              struct dsdn_error *error)
 {
     struct running r = {.options = options};
-    struct dsdn_answer answer;
-    struct dsdn_wasm_image end;
-    struct dsdn_view store;
     int rc = load(&r, module, error);
+    if (!rc && r.order.kind == DSDN_WORK_WASM) rc = try_module(&r, UINT64_MAX, UINT64_MAX, error);
     *order = r.order;
-    if (!rc && r.order.kind == DSDN_WORK_WASM) {
-        rc = dsdn_workload_begin(&r.workload, false, error);
-        if (!rc) rc = dsdn_workload_run(&r.workload, &answer, &store, error);
-        if (!rc) dsdn_wasm_look(r.workload.run, &end), order->steps_max = end.step;
-    }
     close_all(&r);
     return rc;
 }
@@ -265,7 +296,8 @@ int command_run(void *options, const struct cli_arguments *arguments, struct dsd
     if (!rc && r.options->here) {
         rc = r.order.kind == DSDN_WORK_WASM ? run_module(&r, error) : run_program(&r, error);
     } else if (!rc) {
-        rc = price(&r, error);
+        if (r.order.kind == DSDN_WORK_WASM) rc = try_module(&r, DSDN_WORK_LIGHT_STEPS, TRY_MS, error);
+        if (!rc) rc = price(&r, error);
         if (!rc) rc = upload(&r, module, error);
         if (!rc) rc = run_there(&r, error);
     }

@@ -1,6 +1,7 @@
 #include "roles/authority/authority.h"
 
 #include "roles/authority/allowance.h"
+#include "roles/authority/dispatch.h"
 #include "roles/authority/receipts.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
@@ -9,7 +10,6 @@
 #include "roles/reducers.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
-#include "roles/work/queries.h"
 
 #include <stdlib.h>
 
@@ -44,6 +44,7 @@ struct dsdn_authority {
     uint64_t *due;         /* bytes that each was given and does not have yet */
     uint32_t nodes;        /* room of these */
     struct dsdn_allowance allowance;
+    struct dsdn_dispatch dispatch;
     struct dsdn_rotation rotation; /* said before all else */
     uint8_t looked_at[32]; /* batch hash */
     uint64_t looked_ms;
@@ -75,6 +76,7 @@ void dsdn_authority_free(struct dsdn_authority *a)
     free(a->under_way[1]);
     free(a->due);
     free(a->allowance.owners);
+    free(a->dispatch.given);
     free(a);
 }
 
@@ -264,18 +266,12 @@ static void remove_gone(struct dsdn_authority *a, const struct dsdn_state *s, ui
 
 static void assign_work(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms, uint32_t most)
 {
-    const struct dsdn_table *t = &s->tables[dsdn_TABLE_workload];
-    for (uint32_t row = 0; row < t->row_end && a->said_cnt < most; row++) {
-        const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
-        if (!dsdn_table_live(t, row) || w->state != DSDN_WORK_QUEUED || w->deadline <= time_ms) continue;
-        uint32_t node = dsdn_work_planned(s, row, time_ms);
-        uint64_t due = time_ms + a->options.assignment_ms;
-        if (node == DSDN_NO_ROW) continue;
-        struct dsdn_ev_workload_assigned e = {.workload = w->workload,
-                                              .node = dsdn_node_at(s, node)->id,
-                                              .deadline = due < w->deadline ? due : w->deadline};
-        if (!say(a, dsdn_EVENT_workload_assigned, &e)) return;
-    }
+    struct dsdn_ev_workload_failed failed;
+    struct dsdn_ev_workload_assigned assigned;
+    for (uint32_t row = 0; a->said_cnt < most && dsdn_dispatch_orphan(s, &row, &failed);)
+        say(a, dsdn_EVENT_workload_failed, &failed);
+    while (a->said_cnt < most && dsdn_dispatch_next(&a->dispatch, s, time_ms, a->options.assignment_ms, &assigned))
+        say(a, dsdn_EVENT_workload_assigned, &assigned);
 }
 
 /* A node waits for its money, and for what it has to show. */
@@ -333,6 +329,7 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
     memset(a->needy_cnt, 0, sizeof a->needy_cnt);
     int rc = make_room(a, s->tables[dsdn_TABLE_node].row_end, error);
     if (!rc) rc = dsdn_allowance_begin(&a->allowance, s, error);
+    if (!rc) rc = dsdn_dispatch_begin(&a->dispatch, s, error);
     if (rc) return rc;
     uint16_t event;
     const void *fields;

@@ -10,7 +10,7 @@
  *                                  node and as many into one, so that healing leaves room for users
  *   chunks that nobody brought     while they were assigned: again, behind all others; within bring_ms: for a
  *                                  last minute, and then the row goes
- *   workloads (feature level 2)    at once, to the planned node
+ *   workloads (feature level 2)    at once, to the planned node, for as long as they should take (dispatch.h)
  *   replicas that are to go        once their nodes had leave_ms to say so themselves (feature level 2: they are paid for)
  *   receipts                       signed with the next batch (receipts.h), some hundred of them
  *
@@ -33,7 +33,7 @@ struct dsdn_ev_receipt_signed;
 struct dsdn_authority_options {
     uint32_t events_max;    /* of one look; 0: 1,000 */
     uint32_t heals_node;    /* 0: 2 */
-    uint64_t assignment_ms; /* how long a node has to fetch a chunk at most; 0: an hour */
+    uint64_t assignment_ms; /* how long a node has at most to fetch a chunk, or for a workload; 0: an hour */
     bool admit;             /* at feature level 0, without money: a node that waits for a decision is Active */
     /* What the authority knows from elsewhere and wants to say behind state s: an event (dsdn_EVENT_*) and its struct, which lives
      * until the next call; false: nothing.  NULL: nobody is asked. */

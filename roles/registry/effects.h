@@ -11,19 +11,13 @@ void dsdn_node_ban_clear(struct dsdn_context *c, const struct dsdn_row_node *nod
 /* dsdn_node_cooldown_clear removes the deadline of a cooldown that is not over; without one nothing happens. */
 void dsdn_node_cooldown_clear(struct dsdn_context *c, const struct dsdn_row_node *node);
 
-/* dsdn_node_move gives a node another status, with everything that hangs on it: time, its place on the ring,
+/* dsdn_node_move gives a node another status, with everything that hangs on it: time, its places on the rings,
  * the sweep of its replicas.  Needs room for 1 deadline. */
 void dsdn_node_move(struct dsdn_context *c, uint32_t row, uint8_t status, uint8_t cause);
 
 /* dsdn_node_ring puts a node on the ring or takes it off, after anything it depends on changed: status, role, used
  * bytes, capacity, zone. */
 void dsdn_node_ring(struct dsdn_state *s, uint32_t row);
-
-/* dsdn_node_takes notes whether a node runs Linux programs. */
-static inline void dsdn_node_takes(struct dsdn_state *s, uint32_t row, uint8_t programs)
-{
-    dsdn_node_edit(s, row)->programs = programs;
-}
 
 /* dsdn_node_judge applies stake and cooldown to a node's status: docs/formats/reducers.md, "judge".  Needs room for
  * 1 deadline.  `row` may be DSDN_NO_ROW: nothing happens. */

@@ -8,6 +8,7 @@
 #include "roles/storage/effects.h"
 #include "roles/registry/effects.h"
 #include "roles/chain/queries.h"
+#include "roles/work/effects.h"
 #include "statemachine/group.h"
 
 static void deadline_set(struct dsdn_context *c, uint64_t due, uint16_t kind, const struct dsdn_row_node *n)
@@ -67,6 +68,7 @@ void dsdn_node_move(struct dsdn_context *c, uint32_t row, uint8_t status, uint8_
     n->status_ms = c->time_ms;
     if (n->replica_cnt) let_go(c, n, before);
     dsdn_node_ring(c->state, row);
+    dsdn_worker_ring(c->state, n);
 }
 
 void dsdn_node_judge(struct dsdn_context *c, uint32_t row)

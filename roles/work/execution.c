@@ -72,6 +72,7 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
     if (judged && consent != DSDN_WORK_AGREES) open_to_challenges(c, known, x, challenged_until(c, e));
     struct dsdn_row_workload *w = dsdn_workload_edit(s, row);
     dsdn_work_not_due(c, w);
+    dsdn_worker_succeeds(s, w);
     w->state = DSDN_WORK_DONE;
     w->done_ms = c->time_ms;
     dsdn_work_ends_later(c, w);

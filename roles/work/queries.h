@@ -16,11 +16,25 @@ enum dsdn_work_state {
 };
 enum dsdn_work_kind { DSDN_WORK_WASM = 1, DSDN_WORK_VM = 2, DSDN_WORK_GPU = 3 };
 
+#define DSDN_WORK_TRIES       3u            /* nodes that may fail */
+#define DSDN_WORK_LIGHT_STEPS (1ull << 32)  /* of WebAssembly that is not heavy */
+
 /* dsdn_work_key: the key of what `submitter` calls `workload`. */
 void dsdn_work_key(const uint8_t submitter[32], const uint8_t workload[32], uint8_t key[32]);
 
-/* dsdn_work_planned: the node (a row) that is to compute a workload (a row), or DSDN_NO_ROW: none suits. */
+/* dsdn_worker_said: the log has it so already. */
+bool dsdn_worker_said(const struct dsdn_state *s, const struct dsdn_ev_worker_declared *e);
+
+/* dsdn_worker_fits: it said that it computes such a thing.  Of the workload only kind, cpu, memory_mb and gpu are looked at. */
+bool dsdn_worker_fits(const struct dsdn_row_worker *worker, const struct dsdn_row_workload *w);
+
+/* dsdn_work_heavy: nodes of class DataCenter get it before others. */
+bool dsdn_work_heavy(const struct dsdn_row_workload *w);
+
+/* dsdn_work_planned: the node (a row) that is to compute a workload (a row), or DSDN_NO_ROW: none suits, or has room now. */
 uint32_t dsdn_work_planned(const struct dsdn_state *s, uint32_t workload, uint64_t time_ms);
+/* dsdn_work_planned_after: its row `worker`, once each of these rows was `given` so many workloads more; NULL: none. */
+uint32_t dsdn_work_planned_after(const struct dsdn_state *s, uint32_t workload, uint64_t time_ms, const uint16_t *given);
 
 /* dsdn_work_further writes the nodes (rows) that are to compute an assigned workload (a row) too, because its submitter asked for
  * several, and returns how many (docs/formats/games.md, "Several nodes").  Each posts dsdn_work_seal of what it found. */

@@ -1,7 +1,7 @@
 /* schedule.c: which node computes what.  Like placement it follows from the state, so nobody chooses who earns. */
 #include "log/hash.h"
+#include "roles/amount.h"
 #include "roles/chain/queries.h"
-#include "roles/registry/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/work/queries.h"
 #include "statemachine/ring.h"
@@ -14,6 +14,26 @@ void dsdn_work_key(const uint8_t submitter[32], const uint8_t workload[32], uint
     dsdn_tagged("dsdn/workload/2", message, sizeof message, key);
 }
 
+enum {
+    PLACES = 1024, /* of the ring that are looked at */
+    QUEUE = 4,     /* workloads that a node is given for each of its slots */
+    LIGHT_MB = 512,
+    DATACENTER = 1 /* column node_class */
+};
+#define LIGHT_NS 60000000000ull
+
+bool dsdn_worker_fits(const struct dsdn_row_worker *worker, const struct dsdn_row_workload *w)
+{
+    return worker->on_ring && (w->kind != DSDN_WORK_VM || worker->programs) && w->cpu <= worker->cpu &&
+           w->memory_mb <= worker->memory_mb && w->gpu <= worker->gpu;
+}
+
+bool dsdn_work_heavy(const struct dsdn_row_workload *w)
+{
+    if (w->kind == DSDN_WORK_WASM) return w->steps_max > DSDN_WORK_LIGHT_STEPS;
+    return w->gpu || w->memory_mb > LIGHT_MB || !w->steps_max || dsdn_capped_mul(w->steps_max, w->cpu) > LIGHT_NS;
+}
+
 /* Two results of one operator are one.  `other`: a node, or zeros. */
 static bool apart(const struct dsdn_state *s, const struct dsdn_row_node *n, const uint8_t other[32])
 {
@@ -21,26 +41,12 @@ static bool apart(const struct dsdn_state *s, const struct dsdn_row_node *n, con
     return row == DSDN_NO_ROW || !dsdn_chain_affinity(s, n->operator, dsdn_node_at(s, row)->operator);
 }
 
-static bool suits(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint32_t node, uint64_t time_ms)
+static bool suits(const struct dsdn_state *s, const struct dsdn_row_workload *w, const struct dsdn_row_node *n, uint64_t time_ms)
 {
-    const struct dsdn_row_node *n = dsdn_node_at(s, node);
-    if (w->kind == DSDN_WORK_VM && !n->programs) return false;
     return !dsdn_gate_papers(n->tls_not_after, n->binding_expiry, time_ms) && !dsdn_equal32(n->id, w->node) &&
-           !dsdn_chain_affinity(s, n->operator, w->submitter) && apart(s, n, w->second) && apart(s, n, w->third);
+           w->disk_gb <= n->capacity_gb && !dsdn_chain_affinity(s, n->operator, w->submitter) && apart(s, n, w->second) &&
+           apart(s, n, w->third);
 }
-
-dsdn_outcome dsdn_reduce_worker_declared(struct dsdn_context *c, const struct dsdn_ev_worker_declared *e)
-{
-    struct dsdn_state *s = c->state;
-    if (!dsdn_equal32(c->author, e->node_id)) return DSDN_RESULT(NOT_AUTHORISED);
-    uint32_t row = dsdn_node_find_hashed(s, e->node_id, c->hash[0]);
-    if (row == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
-    if (dsdn_node_at(s, row)->programs == e->programs) return DSDN_RESULT(NO_EFFECT);
-    dsdn_node_takes(s, row, e->programs);
-    return DSDN_RESULT(OK);
-}
-
-enum { PLACES = 1024 };
 
 static void ring_from(struct dsdn_ring_walk *walk, const struct dsdn_state *s, const struct dsdn_row_workload *w, uint8_t number)
 {
@@ -48,25 +54,50 @@ static void ring_from(struct dsdn_ring_walk *walk, const struct dsdn_state *s, c
     memcpy(message, w->workload, 32);
     message[32] = number;
     dsdn_tagged("dsdn/schedule/2", message, sizeof message, place);
-    dsdn_ring_begin(walk, &s->tables[dsdn_TABLE_node], dsdn_load64_be(place));
+    dsdn_ring_begin(walk, &s->tables[dsdn_TABLE_worker], dsdn_load64_be(place));
+}
+
+/* What speaks against a node, the worst in the highest bit. */
+enum { SMALL = 1, FULL = 2, BEHIND = 4, NOBODY = 8 };
+
+uint32_t dsdn_work_planned_after(const struct dsdn_state *s, uint32_t workload, uint64_t time_ms, const uint16_t *given)
+{
+    const struct dsdn_row_workload *w = dsdn_workload_at(s, workload);
+    uint32_t best = DSDN_NO_ROW, least = NOBODY;
+    bool heavy = dsdn_work_heavy(w);
+    struct dsdn_ring_walk walk;
+    ring_from(&walk, s, w, w->tries); /* a node that failed is not asked first again */
+    for (uint32_t i = 0, row; least && i < PLACES && (row = dsdn_ring_next(&walk)) != DSDN_NO_ROW; i++) {
+        const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
+        uint32_t busy = worker->busy + (given ? given[row] : 0u);
+        uint32_t rank = (worker->behind_ms > time_ms ? BEHIND : 0u) | (busy >= worker->slots ? FULL : 0u);
+        if (rank >= least || busy >= QUEUE * (uint32_t)worker->slots || !dsdn_worker_fits(worker, w)) continue;
+        uint32_t node = dsdn_node_find(s, worker->node);
+        if (node == DSDN_NO_ROW) continue; /* a checkpoint made the worker up */
+        if (heavy && dsdn_node_at(s, node)->node_class != DATACENTER) rank |= SMALL;
+        if (rank >= least || !suits(s, w, dsdn_node_at(s, node), time_ms)) continue;
+        best = row;
+        least = rank;
+    }
+    return best;
 }
 
 uint32_t dsdn_work_planned(const struct dsdn_state *s, uint32_t workload, uint64_t time_ms)
 {
-    const struct dsdn_row_workload *w = dsdn_workload_at(s, workload);
-    struct dsdn_ring_walk walk;
-    ring_from(&walk, s, w, w->tries); /* a node that failed is not asked first again */
-    for (uint32_t i = 0, node; i < PLACES && (node = dsdn_ring_next(&walk)) != DSDN_NO_ROW; i++)
-        if (suits(s, w, node, time_ms)) return node;
-    return DSDN_NO_ROW;
+    uint32_t row = dsdn_work_planned_after(s, workload, time_ms, NULL);
+    return row == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_node_find(s, dsdn_worker_at(s, row)->node);
 }
 
 bool dsdn_work_could_further(const struct dsdn_state *s, uint32_t workload, uint32_t node, uint64_t time_ms)
 {
     const struct dsdn_row_workload *w = dsdn_workload_at(s, workload);
-    return suits(s, w, node, time_ms) && apart(s, dsdn_node_at(s, node), w->node);
+    const struct dsdn_row_node *n = dsdn_node_at(s, node);
+    uint32_t worker = dsdn_worker_find(s, n->id);
+    return worker != DSDN_NO_ROW && dsdn_worker_fits(dsdn_worker_at(s, worker), w) && suits(s, w, n, time_ms) &&
+           apart(s, n, w->node);
 }
 
+/* They are not assigned, so they must stay the same while they compute: how busy they are does not count. */
 uint32_t dsdn_work_further(const struct dsdn_state *s, uint32_t workload, uint64_t time_ms, uint32_t nodes[2])
 {
     enum { FURTHER = 128 }; /* another place than that of the first node */
@@ -77,10 +108,11 @@ uint32_t dsdn_work_further(const struct dsdn_state *s, uint32_t workload, uint64
     if (!missing || missing > 2) return 0;
     ring_from(&walk, s, w, (uint8_t)(FURTHER + w->tries));
     for (uint32_t i = 0, row; i < PLACES && cnt < missing && (row = dsdn_ring_next(&walk)) != DSDN_NO_ROW; i++) {
-        const struct dsdn_row_node *n = dsdn_node_at(s, row);
-        if (dsdn_work_could_further(s, workload, row, time_ms) &&
-            (!cnt || apart(s, n, dsdn_node_at(s, nodes[0])->id)))
-            nodes[cnt++] = row;
+        const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
+        uint32_t node = dsdn_worker_fits(worker, w) ? dsdn_node_find(s, worker->node) : DSDN_NO_ROW;
+        if (node != DSDN_NO_ROW && dsdn_work_could_further(s, workload, node, time_ms) &&
+            (!cnt || apart(s, dsdn_node_at(s, node), dsdn_node_at(s, nodes[0])->id)))
+            nodes[cnt++] = node;
     }
     return cnt;
 }

@@ -5,15 +5,16 @@
 
 static const uint8_t zero[32];
 
-/* Linux programs go only to nodes that take them: now and then there is one more.  False: the log is complete. */
+/* Workloads go only to nodes that take them: now and then there is one more.  False: the log is complete. */
 static bool declare(struct generator *g, bool *ready)
 {
     struct node *n = active_node(g);
-    uint32_t row = n ? dsdn_node_find(world(g), n->author.key.public_key) : DSDN_NO_ROW;
-    *ready = row != DSDN_NO_ROW && dsdn_node_at(world(g), row)->programs;
-    if (row == DSDN_NO_ROW || *ready) return true;
-    struct dsdn_ev_worker_declared e = {n->author.key.public_key, 1};
-    return put(g, &n->author, dsdn_EVENT_worker_declared, &e);
+    *ready = false;
+    if (!n || dsdn_node_find(world(g), n->author.key.public_key) == DSDN_NO_ROW) return true;
+    struct dsdn_ev_worker_declared e = {
+        .node_id = n->author.key.public_key, .slots = 4, .programs = 1, .cpu = 4, .memory_mb = 2048};
+    *ready = true;
+    return dsdn_worker_said(world(g), &e) || put(g, &n->author, dsdn_EVENT_worker_declared, &e);
 }
 
 static bool submit(struct generator *g)
@@ -27,8 +28,8 @@ static bool submit(struct generator *g)
     memcpy(module, dsdn_object_at(world(g), group->row)->object, 32);
     content_hash("dsdn/generate/workload/1", g->options.seed, number, name);
     story_program(&run);
-    bool wasm = below(g, 4) != 0, ready = true;
-    if (!wasm && !declare(g, &ready)) return false;
+    bool wasm = below(g, 4) != 0, ready;
+    if (!declare(g, &ready)) return false;
     if (!ready) return true;
     struct dsdn_ev_workload_submitted e = {.workload = name,
                                            .kind = wasm ? DSDN_WORK_WASM : DSDN_WORK_VM,

@@ -9,11 +9,18 @@
 /* dsdn_work_ends_later has the row go claim_ms from now.  Needs room for 1 deadline. */
 void dsdn_work_ends_later(struct dsdn_context *c, struct dsdn_row_workload *w);
 
-/* dsdn_work_not_due: an assigned workload is not waited for any more. */
+/* dsdn_work_not_due: an assigned workload is not waited for any more, and its node has room for another. */
 void dsdn_work_not_due(struct dsdn_context *c, const struct dsdn_row_workload *w);
 
 /* dsdn_work_again has an assigned workload planned anew, three times at most and as long as there is time. */
 void dsdn_work_again(struct dsdn_context *c, uint32_t row);
+
+/* What a workload means to the row of its node (worker.c): it is given it; it has it no more; it came to a result; it let it become
+ * due without a word. */
+void dsdn_worker_begins(struct dsdn_state *s, const struct dsdn_row_workload *w);
+void dsdn_worker_ends(struct dsdn_state *s, const struct dsdn_row_workload *w);
+void dsdn_worker_succeeds(struct dsdn_state *s, const struct dsdn_row_workload *w);
+void dsdn_worker_silent(struct dsdn_context *c, const struct dsdn_row_workload *w);
 
 /* What further nodes said about a result (further.c). */
 enum dsdn_work_consent {

@@ -7,8 +7,6 @@
 #include "roles/work/effects.h"
 #include "roles/work/work.h"
 
-enum { TRIES = 3 };
-
 /* ---- submitting ---- */
 
 static bool object_there(const struct dsdn_state *s, const uint8_t key[32])
@@ -96,6 +94,7 @@ dsdn_outcome dsdn_reduce_workload_assigned(struct dsdn_context *c, const struct 
     memcpy(w->node, e->node, 32);
     w->assigned_ms = c->time_ms;
     w->due_ms = e->deadline;
+    dsdn_worker_begins(s, w);
     dsdn_deadline_set(c, DSDN_CLOCK_TIME, w->due_ms, DSDN_DEADLINE_work_due, w->workload, 32);
     return DSDN_RESULT(OK);
 }
@@ -104,7 +103,7 @@ void dsdn_work_again(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
     dsdn_work_not_due(c, w);
-    w->state = ++w->tries >= TRIES || w->deadline <= c->time_ms ? DSDN_WORK_FAILED : DSDN_WORK_QUEUED;
+    w->state = ++w->tries >= DSDN_WORK_TRIES || w->deadline <= c->time_ms ? DSDN_WORK_FAILED : DSDN_WORK_QUEUED;
     if (w->state == DSDN_WORK_FAILED) dsdn_units_free(c->state, &w->escrow, w->submitter, w->escrow);
 }
 
@@ -140,7 +139,9 @@ void dsdn_fire_work_due(struct dsdn_context *c, const uint8_t subject[72])
     uint32_t row = dsdn_workload_find(c->state, subject);
     if (row == DSDN_NO_ROW) return;
     const struct dsdn_row_workload *w = dsdn_workload_at(c->state, row);
-    if (w->state == DSDN_WORK_ASSIGNED && w->due_ms <= c->time_ms) dsdn_work_again(c, row);
+    if (w->state != DSDN_WORK_ASSIGNED || w->due_ms > c->time_ms) return;
+    dsdn_worker_silent(c, w);
+    dsdn_work_again(c, row);
 }
 
 uint64_t dsdn_work_until(const struct dsdn_state *s, const uint8_t workload[32])
@@ -179,8 +180,9 @@ void dsdn_work_ends_later(struct dsdn_context *c, struct dsdn_row_workload *w)
 
 void dsdn_work_not_due(struct dsdn_context *c, const struct dsdn_row_workload *w)
 {
-    if (w->state == DSDN_WORK_ASSIGNED)
-        dsdn_deadline_clear(c, DSDN_CLOCK_TIME, w->due_ms, DSDN_DEADLINE_work_due, w->workload, 32);
+    if (w->state != DSDN_WORK_ASSIGNED) return;
+    dsdn_deadline_clear(c, DSDN_CLOCK_TIME, w->due_ms, DSDN_DEADLINE_work_due, w->workload, 32);
+    dsdn_worker_ends(c->state, w);
 }
 
 void dsdn_fire_workload_end(struct dsdn_context *c, const uint8_t subject[72])

@@ -3,6 +3,7 @@
 #include "sinks/node/private.h"
 
 #include "roles/dsdn.h"
+#include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
@@ -12,6 +13,7 @@
 enum {
     TRIES = 3,       /* that this machine fails, before another node is asked */
     PAUSE_MS = 2000, /* after the first, doubled each time */
+    LAST_WORD_MS = 60000, /* for a word to come into the log */
     PLAYS = 2,       /* runs for games, beside the others: a turn that is missed is lost */
     STEPS_A_SECOND = 1000000000,
     CYCLES_A_MS = 10000000, /* the most that the log takes, of each processor */
@@ -55,17 +57,35 @@ static bool pays(const struct dsdn_state *s, const struct dsdn_row_workload *w)
     return w->escrow / (w->replicas > 1 ? w->replicas : 1) >= (uint64_t)DSDN_SETTING(s, receipt_min);
 }
 
-static bool runs_programs(const struct dsdn_node *n)
+/* What the log should know about us.  Whoever posts to the primary himself pays more for an event than a
+ * workload brings. */
+static struct dsdn_ev_worker_declared offer(const struct dsdn_node *n)
 {
-    return n->options.programs && n->options.computes && !n->options.direct;
+    const struct dsdn_node_options *o = &n->options;
+    struct dsdn_ev_worker_declared e = {.node_id = o->key->public_key};
+    if (!o->computes || o->direct) return e;
+    e.slots = (uint8_t)o->computes;
+    e.programs = o->programs;
+    e.cpu = DSDN_NODE_PROCESSES_MAX;
+    e.memory_mb = o->compute_mb;
+    return e;
+}
+
+static bool offer_known(const struct dsdn_node *n, const struct dsdn_state *s)
+{
+    const struct dsdn_ev_worker_declared e = offer(n);
+    uint32_t node = dsdn_node_find(s, e.node_id);
+    return !dsdn_rent_known(s) || node == DSDN_NO_ROW ||
+           dsdn_node_at(s, node)->role != DSDN_NODE_ROLE_STORAGE || dsdn_worker_said(s, &e);
 }
 
 bool node_compute_takes(const struct dsdn_node *n, const struct dsdn_state *s,
                         const struct dsdn_row_workload *w)
 {
-    bool kind = w->kind == DSDN_WORK_WASM ||
-                (w->kind == DSDN_WORK_VM && runs_programs(n) && w->cpu <= DSDN_NODE_PROCESSES_MAX);
-    return kind && n->options.computes && w->memory_mb <= n->options.compute_mb && pays(s, w);
+    const struct dsdn_ev_worker_declared e = offer(n);
+    const struct dsdn_row_worker we = {
+        .on_ring = e.slots != 0, .programs = e.programs, .cpu = e.cpu, .memory_mb = e.memory_mb};
+    return dsdn_worker_fits(&we, w) && pays(s, w);
 }
 
 /* ---- duties ---- */
@@ -85,7 +105,7 @@ struct errand *node_errand_add(struct dsdn_node *n, enum purpose purpose, const 
     struct compute *c = &n->compute;
     if (c->cnt >= (purpose == ERRAND_WATCH ? ERRANDS / 2 : ERRANDS)) return NULL;
     struct errand *e = &c->errands[c->cnt++];
-    *e = (struct errand){.purpose = (uint8_t)purpose, .step = STEP_REST};
+    *e = (struct errand){.purpose = (uint8_t)purpose, .step = STEP_REST, .until_ms = UINT64_MAX};
     memcpy(e->key, key, 32);
     memcpy(e->workload, key, 32);
     return e;
@@ -107,7 +127,6 @@ static struct errand *running(struct dsdn_node *n, const uint8_t workload[32])
     return NULL;
 }
 
-/* Whoever posts to the primary himself pays more for an event than a workload brings. */
 static bool asked(const struct dsdn_node *n, const struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
     static const struct dsdn_node_computed
@@ -141,14 +160,29 @@ static void begin(const struct dsdn_node *n, struct errand *e, const struct dsdn
     e->step = e->known ? STEP_READY : STEP_REST;
 }
 
+/* Who is silent until a workload is due stands behind others afterwards; so a node that will not be done says
+ * so in time.  By the log's time and our ticks: the clock of this machine may be wrong. */
+static void mind_the_time(struct errand *e, const struct dsdn_node_view *v, const struct dsdn_row_workload *w)
+{
+    uint64_t third = (w->due_ms - w->assigned_ms) / 3, log_ms = dsdn_head(v->state)->time_ms;
+    uint64_t last_ms = w->due_ms - at_most(third, LAST_WORD_MS);
+    if (w->state == DSDN_WORK_ASSIGNED)
+        e->until_ms = at_most(e->until_ms, v->now_ms + (last_ms > log_ms ? last_ms - log_ms : 0));
+}
+
+static uint64_t gives_up_at(const struct errand *e)
+{
+    return e->due && e->step != STEP_SAID && !e->gave_up ? e->until_ms : UINT64_MAX;
+}
+
 void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard)
 {
     struct compute *c = &n->compute;
     const struct dsdn_state *s = v->state;
     struct dsdn_walk walk;
-    uint32_t kept = 0, me = dsdn_node_find(s, n->options.key->public_key);
+    uint32_t kept = 0;
     for (uint32_t i = 0; i < c->cnt; i++) c->errands[i].due = false;
-    c->other = dsdn_rent_known(s) && me != DSDN_NO_ROW && dsdn_node_at(s, me)->programs != runs_programs(n);
+    c->other = !offer_known(n, s);
     if (dsdn_rent_known(s)) {
         dsdn_work_of_node(&walk, s, n->options.key->public_key);
         for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
@@ -160,6 +194,8 @@ void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool
             bool out = e->step == STEP_WORK;
             if (anew && out) e->assigned_ms = w->assigned_ms; /* it goes on: the result is the same */
             if (anew && !out) begin(n, e, s, w);
+            if (anew) e->until_ms = UINT64_MAX, e->gave_up = false;
+            mind_the_time(e, v, w);
             e->due = true;
             if (!heard || e->step != STEP_SAID || anew) continue;
             e->step = STEP_READY; /* the log rejected it: once it may have been too early */
@@ -255,7 +291,8 @@ uint64_t node_compute_since(const struct dsdn_node *n)
     uint64_t first = n->compute.other ? 0 : UINT64_MAX;
     for (uint32_t i = 0; i < n->compute.cnt; i++) {
         const struct errand *e = &n->compute.errands[i];
-        if (e->step == STEP_READY && e->due && e->next_ms < first) first = e->next_ms;
+        if (e->step == STEP_READY && e->due && !e->gave_up) first = at_most(first, e->next_ms);
+        first = at_most(first, gives_up_at(e));
     }
     return first;
 }
@@ -297,19 +334,22 @@ uint32_t node_compute_put(struct dsdn_node *n, const struct dsdn_node_view *v, s
 {
     uint32_t events = n->compute.other;
     bool played = false;
-    if (n->compute.other)
-        node_put(saying, dsdn_EVENT_worker_declared,
-                 &(struct dsdn_ev_worker_declared){n->options.key->public_key, runs_programs(n)});
+    const struct dsdn_ev_worker_declared offered = offer(n);
+    if (n->compute.other) node_put(saying, dsdn_EVENT_worker_declared, &offered);
     for (uint32_t i = 0; i < n->compute.cnt; i++) {
         struct errand *e = &n->compute.errands[i];
-        bool ready = e->step == STEP_READY && e->due && e->next_ms <= v->now_ms,
+        e->gives_up = gives_up_at(e) <= v->now_ms;
+        if (e->gives_up)
+            node_put(saying, dsdn_EVENT_workload_failed,
+                     &(struct dsdn_ev_workload_failed){e->workload, DSDN_NODE_TOO_SLOW});
+        bool ready = e->step == STEP_READY && e->due && e->next_ms <= v->now_ms && !e->gives_up && !e->gave_up,
              plays = e->purpose == ERRAND_PLAY;
         e->put = ready && !(plays && played) && /* a move can have 66 KB: one for each bundle */
                  (e->purpose == ERRAND_OWN       ? put(e, v, saying)
                   : e->purpose == ERRAND_FURTHER ? node_further_put(n, e, saying)
                                                  : node_play_put(n, e, v, saying));
         played |= plays && e->put;
-        events += e->put;
+        events += e->put || e->gives_up;
     }
     return events;
 }
@@ -317,20 +357,24 @@ uint32_t node_compute_put(struct dsdn_node *n, const struct dsdn_node_view *v, s
 void node_compute_said(struct dsdn_node *n)
 {
     n->compute.other = false;
-    for (uint32_t i = 0; i < n->compute.cnt; i++)
-        if (n->compute.errands[i].put) {
-            n->compute.errands[i].step = STEP_SAID;
-            n->counts.doubted += n->compute.errands[i].purpose == ERRAND_WATCH;
-        }
+    for (uint32_t i = 0; i < n->compute.cnt; i++) {
+        struct errand *e = &n->compute.errands[i];
+        e->gave_up |= e->gives_up;
+        if (!e->put) continue;
+        e->step = STEP_SAID;
+        n->counts.doubted += e->purpose == ERRAND_WATCH;
+    }
 }
 
 void node_compute_again(struct dsdn_node *n, uint64_t now_ms)
 {
-    for (uint32_t i = 0; i < n->compute.cnt; i++)
-        if (n->compute.errands[i].step == STEP_SAID) {
-            n->compute.errands[i].step = STEP_READY;
-            n->compute.errands[i].next_ms = now_ms;
-        }
+    for (uint32_t i = 0; i < n->compute.cnt; i++) {
+        struct errand *e = &n->compute.errands[i];
+        e->gave_up = false;
+        if (e->step != STEP_SAID) continue;
+        e->step = STEP_READY;
+        e->next_ms = now_ms;
+    }
 }
 
 void node_compute_counts(const struct dsdn_node *n, struct dsdn_node_counts *counts)

@@ -170,7 +170,8 @@ enum dsdn_node_failed {
     DSDN_NODE_ROOT_DIFFERS = 1, /* module, input or store are not what the log names, or cannot be run */
     DSDN_NODE_NOT_TAKEN,        /* it computes nothing, or nothing that asks for so much memory or brings so little */
     DSDN_NODE_UNREADABLE,       /* module, input or store cannot be had */
-    DSDN_NODE_BROKEN            /* the machine failed, again and again */
+    DSDN_NODE_BROKEN,           /* the machine failed, again and again */
+    DSDN_NODE_TOO_SLOW          /* there will be no result before it is due */
 };
 
 /* What came of one.  It lies on the node's disk before the log hears of it, and is not changed then. */

@@ -122,7 +122,9 @@ struct errand {
     uint8_t purpose; /* enum purpose */
     uint8_t key[32]; /* the game, or the workload */
     uint8_t workload[32];
-    uint64_t assigned_ms; /* OWN */
+    uint64_t assigned_ms; /* OWN ... */
+    uint64_t until_ms;    /* ... when it is given up, by our ticks; UINT64_MAX: never ... */
+    bool gives_up, gave_up; /* ... in the bundle that is being made; in one before */
     struct dsdn_node_question question; /* PLAY ... */
     uint8_t moves;                      /* ... at this move ... */
     struct states *states;              /* ... and the answer; else NULL */
@@ -148,7 +150,7 @@ struct compute {
     uint8_t told[32], seen[SEEN][32];
     uint32_t seen_at;
     bool poor; /* there is too little for a bond, so nothing is watched */
-    bool other; /* the log has it otherwise whether we run Linux programs */
+    bool other; /* the log has it otherwise what we compute */
 };
 
 struct dsdn_node {

@@ -53,6 +53,7 @@ void settle(struct twin *t)
         set(zone, "node_cnt", get(zone, "node_cnt") + 1);
         set(zone, "capacity_gb", get(zone, "capacity_gb") + get(node, "capacity_gb"));
     }
+    settle_workers(t);
     settle_rent(t);
     settle_chain(t);
 }

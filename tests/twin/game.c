@@ -358,7 +358,7 @@ uint32_t twin_further(struct twin *t, uint64_t now, const struct fact *workload,
     text[32] = (uint8_t)(128 + get(workload, "tries"));
     dsdn_tagged("dsdn/schedule/2", text, sizeof text, hash);
     for (found_cnt = 0; found_cnt < missing; found_cnt++) {
-        const struct fact *node = first_on_ring(t, dsdn_load64_be(hash), is_further, workload);
+        const struct fact *node = first_worker(t, dsdn_load64_be(hash), is_further, workload);
         if (!node) break;
         memcpy(nodes[found_cnt], node->key.bytes, 32);
         found[found_cnt] = nodes[found_cnt];

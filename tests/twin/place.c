@@ -74,9 +74,9 @@ static int place_order(const void *a, const void *b)
 }
 
 /* The ring, made anew; returns the number of places. */
-static uint32_t ring(struct twin *t, struct place *places)
+static uint32_t ring(struct twin *t, const char *table, struct place *places)
 {
-    const struct fact_table *nodes = facts_table(&t->facts, "node");
+    const struct fact_table *nodes = facts_table(&t->facts, table);
     uint32_t n = 0;
     for (uint32_t i = 0; i < nodes->cnt && n < 32 * NODES; i++) {
         if (!get(nodes->rows[i], "on_ring")) continue;
@@ -102,7 +102,7 @@ uint64_t place_of_chunk(const struct fact *chunk)
 static void walk(struct twin *t, struct choice *c, bool zones_count)
 {
     static struct place places[32 * NODES];
-    uint32_t n = ring(t, places), first = 0;
+    uint32_t n = ring(t, "node", places), first = 0;
     uint64_t place = place_of_chunk(chunk_of(t, c->chunk));
     while (first < n && places[first].at < place) first++;
     for (uint32_t i = 0; i < n && i < WALKED && c->cnt < c->want; i++) {
@@ -113,13 +113,15 @@ static void walk(struct twin *t, struct choice *c, bool zones_count)
     }
 }
 
-const struct fact *first_on_ring(struct twin *t, uint64_t place, suits *will_do, const struct fact *purpose)
+const struct fact *first_worker(struct twin *t, uint64_t place, suits *will_do, const struct fact *purpose)
 {
     static struct place places[32 * NODES];
-    uint32_t n = ring(t, places), first = 0;
+    uint32_t n = ring(t, "worker", places), first = 0;
     while (first < n && places[first].at < place) first++;
-    for (uint32_t i = 0; i < n && i < WALKED; i++)
-        if (will_do(t, places[(first + i) % n].node, purpose)) return places[(first + i) % n].node;
+    for (uint32_t i = 0; i < n && i < WALKED; i++) {
+        const struct fact *node = node_of(t, places[(first + i) % n].node->key.bytes);
+        if (will_do(t, node, purpose)) return node;
+    }
     return NULL;
 }
 

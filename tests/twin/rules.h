@@ -235,9 +235,9 @@ bool holder_in(struct twin *t, const uint8_t *chunk, const uint8_t *zone);
 uint32_t wanted(struct twin *t, const struct fact *chunk);
 uint32_t plan(struct twin *t, const uint8_t chunk[32], uint32_t want, uint8_t chosen[HOLDERS][32]);
 bool heal_source(struct twin *t, const uint8_t chunk[32], uint8_t node[32]);
-/* The first node on the ring from `place` on that will do for `purpose`; NULL: none within one walk. */
+/* The first node on the ring of workers from `place` on that will do for `purpose`; NULL: none within one walk. */
 typedef bool suits(struct twin *t, const struct fact *node, const struct fact *purpose);
-const struct fact *first_on_ring(struct twin *t, uint64_t place, suits *will_do, const struct fact *purpose);
+const struct fact *first_worker(struct twin *t, uint64_t place, suits *will_do, const struct fact *purpose);
 
 /* ---- paid work: docs/formats/paid-work.md ---- */
 
@@ -285,6 +285,7 @@ uint64_t operator_slashed(struct twin *t, const uint8_t *node, const uint8_t *op
 
 /* Their operators are two who have nothing to do with each other. */
 bool are_apart(struct twin *t, const struct fact *a, const struct fact *b);
+void settle_workers(struct twin *t);
 bool can_compute(struct twin *t, const struct fact *node, const struct fact *workload);
 enum consent { NOT_ASKED, ALONE, DIFFERS, AGREES };
 enum consent consent_to(const struct fact *workload, const struct fact *execution);

@@ -114,8 +114,9 @@ void seats_work(struct seats *g)
     const uint8_t *payer = key_of_person(SEATED_PAYER);
     struct fact *object = seats_row(g, "object"), *work = seats_row(g, "workload"), *worker = seats_row(g, "node");
     if (g->level < 2) return;
-    if (worker && !get(worker, "programs")) {
-        struct dsdn_ev_worker_declared e = {.node_id = key_of_person(SEATED_NODE), .programs = 1};
+    if (worker && !seats_row(g, "worker")) {
+        struct dsdn_ev_worker_declared e = {
+            .node_id = key_of_person(SEATED_NODE), .slots = 8, .programs = 1, .cpu = 1, .memory_mb = 1};
         seats_say(g, SEATED_NODE, dsdn_EVENT_worker_declared, &e, -1);
     }
     if (!object) {

@@ -68,6 +68,9 @@ enum {
     X(NOTHING_DRAWN, "a claim for storage had nothing to show")                                              \
     X(SIGNED_BY_LAST, "a committee signed a receipt after it was replaced")                                  \
     X(SIGNED_BY_NEXT, "a committee signed a receipt before its first batch")                                 \
+    X(WORKER_FULL, "a workload went to a node without a free slot")                                          \
+    X(HEAVY_WORK, "a heavy workload went to a data center")                                                  \
+    X(WORKER_SILENT, "a node was silent about a workload, and stood behind others")                          \
     X(THIRD_FAILURE, "three nodes failed to compute a workload")                                             \
     X(CLAIM_OUTLASTS, "a receipt was still claimed when it ended")                                           \
     X(PART_SHARED, "validators got their part of what was paid")                                             \

@@ -94,7 +94,7 @@ maker make_checkpoint_declared, make_param_changed, make_authority_replaced, mak
 
 typedef bool scene(struct wild *w, struct draft *d, uint32_t i);
 scene scene_rent, scene_collect, scene_run_dry, scene_next_committee, scene_sign, scene_claim, scene_link,
-    scene_submit, scene_hire, scene_commit, scene_use, scene_fail, scene_post, scene_doubt,
+    scene_offer, scene_submit, scene_hire, scene_commit, scene_use, scene_fail, scene_post, scene_doubt,
     scene_flee, scene_argue;
 
 /* An empty event, by number in the catalogue. */

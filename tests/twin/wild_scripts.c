@@ -302,6 +302,7 @@ static const struct phase rent[] = {{scene_fund, 0, 0, 0},
                                     {0}};
 static const struct phase work[] = {
     {scene_fund, 0, 0, 0},   {scene_register, 0, 0, 0}, {scene_rent, 3, 1, 0},  {scene_object, 1, 1, 0},
+    {scene_offer, 12, 1, 0},
     {scene_link, 2, 1, 0},   {scene_submit, 9, 1, 0},   {scene_hire, 9, 1, 0},  {scene_post, 18, 1, 0},
     {scene_commit, 9, 1, 0}, {scene_doubt, 8, 1, 0},    {scene_use, 9, 1, 0},   {scene_next_committee, 2, 0, 0},
     {scene_flee, 2, 1, 0},   {scene_argue, 8, 0, 0},    {scene_sign, 6, 1, 0},  {scene_argue, 8, 0, 0},

@@ -26,6 +26,8 @@ void make_workload_submitted(struct wild *w, struct draft *d)
     if (e->kind == 1) {
         e->program = wild_program(w);
         e->steps_max = near(w, 1ull << below(w, 36));
+    } else if (!one_in(w, 3)) {
+        e->steps_max = near(w, 60000000000 / (1 + below(w, 4)));
     }
     e->cpu = (uint16_t)(1 + below(w, 4));
     e->memory_mb = 1u << below(w, 14);
@@ -88,7 +90,22 @@ void make_worker_declared(struct wild *w, struct draft *d)
     struct dsdn_ev_worker_declared *e = EVENT_OF(d, worker_declared);
     e->node_id = some_node(w);
     d->author = who(e->node_id);
+    e->slots = (uint8_t)(one_in(w, 12) ? 0 : 1 + below(w, 2));
     e->programs = !one_in(w, 6);
+    e->cpu = one_in(w, 6) ? (uint16_t)below(w, 5) : UINT16_MAX;
+    e->memory_mb = one_in(w, 6) ? 1u << below(w, 14) : UINT32_MAX;
+    e->gpu = one_in(w, 6) ? (uint8_t)below(w, 3) : 3;
+}
+
+bool scene_offer(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact_table *nodes = facts_table(twin_facts(w->twin), "node");
+    if (i >= nodes->cnt) return false;
+    wild_empty(w, d, dsdn_EVENT_worker_declared);
+    make_worker_declared(w, d);
+    EVENT_OF(d, worker_declared)->node_id = row_id(w, nodes->rows[i]->key.bytes);
+    d->author = who(nodes->rows[i]->key.bytes);
+    return at_2(w);
 }
 
 void make_workload_cancelled(struct wild *w, struct draft *d)

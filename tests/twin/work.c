@@ -91,7 +91,11 @@ bool are_apart(struct twin *t, const struct fact *a, const struct fact *b)
 bool can_compute(struct twin *t, const struct fact *node, const struct fact *workload)
 {
     const uint8_t *operator= get_bytes(node, "operator"), *submitter = get_bytes(workload, "submitter");
-    if (get(workload, "kind") == VIRTUAL_MACHINE && !get(node, "programs")) return false;
+    const struct fact *worker = facts_by_id(&t->facts, "worker", node->key.bytes);
+    if (get(workload, "kind") == VIRTUAL_MACHINE && !get(worker, "programs")) return false;
+    if (get(workload, "cpu") > get(worker, "cpu") || get(workload, "gpu") > get(worker, "gpu") ||
+        get(workload, "memory_mb") > get(worker, "memory_mb") || get(workload, "disk_gb") > get(node, "capacity_gb"))
+        return false;
     const struct fact *second = node_of(t, get_bytes(workload, "second")), *third = node_of(t, get_bytes(workload, "third"));
     if ((second && !are_apart(t, node, second)) || (third && !are_apart(t, node, third))) return false;
     return get(node, "tls_not_after") > t->now && get(node, "binding_expiry") > t->now &&
@@ -101,21 +105,65 @@ bool can_compute(struct twin *t, const struct fact *node, const struct fact *wor
 
 verdict worker_declared(struct twin *t)
 {
-    struct fact *node = node_of(t, bytes(t, "node_id"));
+    static const char *const said[] = {"slots", "programs", "cpu", "memory_mb", "gpu"};
+    struct fact *node = node_of(t, bytes(t, "node_id")), *worker = facts_by_id(&t->facts, "worker", bytes(t, "node_id"));
+    bool news = false;
     if (!same(t->author, bytes(t, "node_id"))) return NOT_AUTHORISED;
     if (!node) return unmet("NODE_UNKNOWN");
-    if (get(node, "programs") == number(t, "programs")) return NO_EFFECT;
-    set(node, "programs", number(t, "programs"));
-    return OK;
+    if (get(node, "role") != 1) return unmet("NODE_ROLE");
+    if (!worker && number(t, "slots") == 0) return NO_EFFECT;
+    if (!worker) worker = facts_make(&t->facts, "worker", &node->key);
+    for (size_t i = 0; i < sizeof said / sizeof *said; i++) {
+        news |= get(worker, said[i]) != number(t, said[i]);
+        set(worker, said[i], number(t, said[i]));
+    }
+    return news ? OK : NO_EFFECT;
+}
+
+void settle_workers(struct twin *t)
+{
+    const struct fact_table *workers = facts_table(&t->facts, "worker"), *workloads = facts_table(&t->facts, "workload");
+    for (uint32_t i = 0; i < workers->cnt; i++) {
+        struct fact *worker = workers->rows[i];
+        const struct fact *node = node_of(t, worker->key.bytes);
+        uint64_t busy = 0;
+        for (uint32_t k = 0; k < workloads->cnt; k++)
+            busy += get(workloads->rows[k], "state") == ASSIGNED_TO_NODE && same(get_bytes(workloads->rows[k], "node"), worker->key.bytes);
+        set(worker, "busy", busy);
+        set(worker, "on_ring", get(worker, "slots") && get(node, "status") == ACTIVE && get(node, "role") == 1);
+    }
+}
+
+static bool is_heavy(const struct fact *workload)
+{
+    uint64_t steps = get(workload, "steps_max");
+    if (get(workload, "kind") == WEB_ASSEMBLY) return steps > 1ull << 32;
+    return get(workload, "kind") == GPU || get(workload, "memory_mb") > 512 || steps == 0 ||
+           (wide)steps * get(workload, "cpu") > 60000000000;
+}
+
+static unsigned rank_wanted;
+
+static bool has_rank(struct twin *t, const struct fact *node, const struct fact *workload)
+{
+    const struct fact *worker = facts_by_id(&t->facts, "worker", node->key.bytes);
+    unsigned rank = 0;
+    if (get(worker, "behind_ms") > t->now) rank += 4;
+    if (get(worker, "busy") >= get(worker, "slots")) rank += 2;
+    if (is_heavy(workload) && get(node, "node_class") != 1) rank += 1;
+    return rank == rank_wanted && get(worker, "busy") < 4 * get(worker, "slots") && can_compute(t, node, workload);
 }
 
 static const struct fact *planned(struct twin *t, const struct fact *workload)
 {
+    const struct fact *node = NULL;
     uint8_t text[33], hash[32];
     memcpy(text, workload->key.bytes, 32);
     text[32] = (uint8_t)get(workload, "tries");
     dsdn_tagged("dsdn/schedule/2", text, sizeof text, hash);
-    return first_on_ring(t, dsdn_load64_be(hash), can_compute, workload);
+    for (rank_wanted = 0; rank_wanted < 8; rank_wanted++)
+        if ((node = first_worker(t, dsdn_load64_be(hash), has_rank, workload))) break;
+    return node;
 }
 
 bool twin_worker(struct twin *t, uint64_t now, const struct fact *workload, uint8_t node[32])
@@ -139,6 +187,8 @@ verdict workload_assigned(struct twin *t)
     if (deadline <= t->now || deadline > get(workload, "deadline")) return unmet("DEADLINE_PAST");
     const struct fact *next = planned(t, workload);
     if (!next || !same(next->key.bytes, node)) return unmet("NOT_PLANNED");
+    if (rank_wanted & 2) saw(t, WORKER_FULL);
+    if (is_heavy(workload) && !(rank_wanted & 1)) saw(t, HEAVY_WORK);
     set(workload, "state", ASSIGNED_TO_NODE);
     put_bytes(workload, "node", node, 32);
     set(workload, "assigned_ms", t->now);
@@ -277,6 +327,7 @@ verdict execution_committed(struct twin *t)
     if (has_judge && consent != AGREES) open_result(t, workload, execution);
     set(workload, "state", DONE);
     set(workload, "done_ms", t->now);
+    set(facts_by_id(&t->facts, "worker", t->author), "behind_ms", 0);
     not_due(t, workload);
     deadline_drop(t, CLOCK_TIME, get(workload, "end_ms"), WORKLOAD_END, workload->key.bytes, 32);
     lasts_anew(t, workload);
@@ -350,8 +401,13 @@ verdict usage_proof_submitted(struct twin *t)
 void work_due(struct twin *t, const uint8_t *subject)
 {
     struct fact *workload = facts_by_id(&t->facts, "workload", subject);
-    if (workload && get(workload, "state") == ASSIGNED_TO_NODE && get(workload, "due_ms") <= t->now)
-        again(t, workload);
+    if (!workload || get(workload, "state") != ASSIGNED_TO_NODE || get(workload, "due_ms") > t->now) return;
+    if (get(workload, "due_ms") >= get(workload, "assigned_ms") + setting(t, "answer_ms") / 30 &&
+        get(head(t), "resumed_ms") <= get(workload, "assigned_ms")) {
+        set(facts_by_id(&t->facts, "worker", get_bytes(workload, "node")), "behind_ms", later(t->now, setting(t, "answer_ms")));
+        saw(t, WORKER_SILENT);
+    }
+    again(t, workload);
 }
 
 void workload_end(struct twin *t, const uint8_t *subject)

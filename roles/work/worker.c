@@ -1,0 +1,81 @@
+/* worker.c: nodes that compute: what they take, and how much they have (docs/formats/paid-work.md,
+ * "Workers").
+ *
+ * They have a ring of their own, so that a few of them are found among many that only store. */
+#include "roles/registry/queries.h"
+#include "roles/work/effects.h"
+#include "roles/work/work.h"
+
+void dsdn_worker_ring(struct dsdn_state *s, const struct dsdn_row_node *node)
+{
+    uint32_t row = dsdn_worker_find(s, node->id);
+    if (row == DSDN_NO_ROW) return;
+    const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
+    bool on = worker->slots && node->status == DSDN_NODE_ACTIVE && node->role == DSDN_NODE_ROLE_STORAGE;
+    if (on != (worker->on_ring != 0)) dsdn_worker_edit_indexed(s, row)->on_ring = on;
+}
+
+bool dsdn_worker_said(const struct dsdn_state *s, const struct dsdn_ev_worker_declared *e)
+{
+    uint32_t row = dsdn_worker_find(s, e->node_id);
+    if (row == DSDN_NO_ROW) return !e->slots;
+    const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
+    return worker->slots == e->slots && worker->programs == e->programs && worker->cpu == e->cpu &&
+           worker->memory_mb == e->memory_mb && worker->gpu == e->gpu;
+}
+
+dsdn_outcome dsdn_reduce_worker_declared(struct dsdn_context *c, const struct dsdn_ev_worker_declared *e)
+{
+    struct dsdn_state *s = c->state;
+    if (!dsdn_equal32(c->author, e->node_id)) return DSDN_RESULT(NOT_AUTHORISED);
+    uint32_t node = dsdn_node_find_hashed(s, e->node_id, c->hash[0]);
+    if (node == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
+    if (dsdn_node_at(s, node)->role != DSDN_NODE_ROLE_STORAGE) return DSDN_UNMET(NODE_ROLE);
+    if (dsdn_worker_said(s, e)) return DSDN_RESULT(NO_EFFECT);
+
+    uint32_t row = dsdn_worker_find_hashed(s, e->node_id, c->hash[1]);
+    if (row == DSDN_NO_ROW) row = dsdn_worker_insert_hashed(s, e->node_id, c->hash[1]);
+    struct dsdn_row_worker *worker = dsdn_worker_edit(s, row);
+    worker->slots = e->slots;
+    worker->programs = e->programs;
+    worker->cpu = e->cpu;
+    worker->memory_mb = e->memory_mb;
+    worker->gpu = e->gpu;
+    dsdn_worker_ring(s, dsdn_node_at(s, node));
+    return DSDN_RESULT(OK);
+}
+
+/* NULL: a checkpoint made the workload up. */
+static struct dsdn_row_worker *worker_of(struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    uint32_t row = dsdn_worker_find(s, w->node);
+    return row == DSDN_NO_ROW ? NULL : dsdn_worker_edit(s, row);
+}
+
+void dsdn_worker_begins(struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    struct dsdn_row_worker *worker = worker_of(s, w);
+    if (worker) worker->busy++;
+}
+
+void dsdn_worker_ends(struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    struct dsdn_row_worker *worker = worker_of(s, w);
+    if (worker && worker->busy) worker->busy--;
+}
+
+void dsdn_worker_succeeds(struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    struct dsdn_row_worker *worker = worker_of(s, w);
+    if (worker) worker->behind_ms = 0;
+}
+
+/* In two minutes, by default, every node can say that it will not be done; a submitter can leave it less. */
+void dsdn_worker_silent(struct dsdn_context *c, const struct dsdn_row_workload *w)
+{
+    int64_t answer_ms = DSDN_SETTING(c->state, answer_ms);
+    if (w->due_ms - w->assigned_ms < dsdn_whole(answer_ms) / 30) return;
+    if (dsdn_head(c->state)->resumed_ms > w->assigned_ms) return; /* nobody could be heard */
+    struct dsdn_row_worker *worker = worker_of(c->state, w);
+    if (worker) worker->behind_ms = dsdn_time_after(c->time_ms, answer_ms);
+}

@@ -1,0 +1,388 @@
+/* Which node gets a workload, and for how long (docs/formats/paid-work.md, "Workers";
+ * roles/authority/dispatch.h). */
+#include "tests/rent_util.h"
+
+#include "roles/authority/authority.h"
+#include "roles/work/queries.h"
+
+enum { MINUTE_MS = 60000, HOUR_MS = 60 * MINUTE_MS, TIMES = 24, NOBODY = -2 };
+
+static struct chain chain;
+static struct dsdn_authority *authority;
+static uint8_t module[32];
+static uint32_t orders;
+
+static int begin(void **unused)
+{
+    (void)unused;
+    struct file f;
+    rent_open(&chain, (struct chain_options){.parameters = {{"receipt_min", 10},
+                                                            {"row_fee", 0},
+                                                            {"stake_min_datacenter", 0},
+                                                            {"storage_price", 0}}});
+    chain.unchecked = true;
+    file_make(&f, BOB, 1);
+    struct dsdn_ev_object_declared e = {
+        .object = f.id, .owner = key_bytes(&chain, BOB), .size = 64000, .chunk_count = 1, .rf = 1};
+    gives(OK, chain_event(&chain, BOB, dsdn_EVENT_object_declared, &e));
+    dsdn_object_key(key_bytes(&chain, BOB), f.id, module);
+    authority = dsdn_authority_new(&(struct dsdn_authority_options){.events_max = 0});
+    orders = 0;
+    return 0;
+}
+
+static int end(void **unused)
+{
+    (void)unused;
+    dsdn_authority_free(authority);
+    chain_close(&chain);
+    return 0;
+}
+
+static struct dsdn_state *state(void)
+{
+    return chain_state(&chain);
+}
+
+static struct dsdn_row_node *node_row(int node)
+{
+    return dsdn_node_edit(state(), dsdn_node_find(state(), key_bytes(&chain, node)));
+}
+
+static const struct dsdn_row_worker *worker_row(int node)
+{
+    return dsdn_worker_at(state(), dsdn_worker_find(state(), key_bytes(&chain, node)));
+}
+
+static dsdn_outcome declare(int by, struct dsdn_ev_worker_declared e)
+{
+    return chain_event(&chain, by, dsdn_EVENT_worker_declared, &e);
+}
+
+static void declare_slots(int node, uint8_t slots)
+{
+    struct dsdn_ev_worker_declared e = rent_worker(&chain, node);
+    e.slots = slots;
+    gives(OK, declare(node, e));
+}
+
+static struct dsdn_ev_workload_submitted wasm(uint64_t steps)
+{
+    static const uint8_t zero[32], hash[32] = {7};
+    return (struct dsdn_ev_workload_submitted){.kind = DSDN_WORK_WASM,
+                                               .module = module,
+                                               .input = zero,
+                                               .store = zero,
+                                               .program = hash,
+                                               .input_hash = hash,
+                                               .state_root_before = hash,
+                                               .steps_max = steps,
+                                               .cpu = 1,
+                                               .memory_mb = 64,
+                                               .deadline = chain.time_ms + HOUR_MS - 1,
+                                               .max_fee = {0, 5000}};
+}
+
+static struct dsdn_ev_workload_submitted program(uint64_t ns, uint16_t cpu, uint32_t memory_mb, uint8_t gpu)
+{
+    struct dsdn_ev_workload_submitted e = wasm(ns);
+    e.kind = gpu ? DSDN_WORK_GPU : DSDN_WORK_VM;
+    e.program = e.input;
+    e.cpu = cpu;
+    e.memory_mb = memory_mb;
+    e.gpu = gpu;
+    return e;
+}
+
+/* Returns its row. */
+static uint32_t submit(struct dsdn_ev_workload_submitted e)
+{
+    uint8_t name[32], key[32];
+    made_key(++orders, name);
+    e.workload = name;
+    gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_workload_submitted, &e));
+    dsdn_work_key(key_bytes(&chain, CAROL), name, key);
+    return dsdn_workload_find(state(), key);
+}
+
+static const struct dsdn_row_workload *work(uint32_t row)
+{
+    return dsdn_workload_at(state(), row);
+}
+
+static int holder(uint32_t row)
+{
+    return work(row)->state == DSDN_WORK_ASSIGNED
+               ? person_of_node(&chain, dsdn_node_find(state(), work(row)->node))
+               : NOBODY;
+}
+
+/* A bit for each node that is planned for one of many such workloads, which are cancelled again. */
+static unsigned takers(struct dsdn_ev_workload_submitted e)
+{
+    unsigned nodes = 0;
+    for (int i = 0; i < TIMES; i++) {
+        uint32_t row = submit(e), node = dsdn_work_planned(state(), row, chain.time_ms);
+        if (node != DSDN_NO_ROW) nodes |= 1u << (person_of_node(&chain, node) - NODE_0);
+        gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_workload_cancelled,
+                              &(struct dsdn_ev_workload_cancelled){work(row)->workload}));
+    }
+    return nodes;
+}
+
+/* What the authority has to say, in a batch of its own: all of it counts. */
+static uint32_t speaks(void)
+{
+    static struct dsdn_error error;
+    uint32_t events;
+    assert_int_equal(dsdn_authority_look(authority, state(), chain.time_ms, &events, &error), 0);
+    assert_int_equal(dsdn_authority_say(authority, chain.log.builder, &error), 0);
+    chain_apply(&chain);
+    for (uint32_t i = 0; i < events; i++) gives(OK, chain.log.prepared.outcomes[i]);
+    return events;
+}
+
+static void commit(uint32_t row)
+{
+    const uint8_t *hash = work(row)->program;
+    struct dsdn_ev_execution_committed e = {work(row)->workload, hash, hash, hash, hash, hash,
+                                            .instructions = 2};
+    gives(OK, chain_event(&chain, holder(row), dsdn_EVENT_execution_committed, &e));
+}
+
+static void set_status(int node, uint8_t status)
+{
+    struct dsdn_ev_node_status_set e = {.node_id = key_bytes(&chain, node), .status = status};
+    gives(OK, chain_event(&chain, AUTHORITY, dsdn_EVENT_node_status_set, &e));
+}
+
+static void a_node_speaks_for_itself(void **unused)
+{
+    (void)unused;
+    struct dsdn_ev_worker_declared e = rent_worker(&chain, NODE_0);
+    gives(DSDN_RESULT(NOT_AUTHORISED), declare(ALICE, e));
+    gives(NO(NODE_UNKNOWN), declare(DAVE, rent_worker(&chain, DAVE)));
+    (void)chain_node(&chain, key_bytes(&chain, DAVE), DSDN_NODE_ROLE_COORDINATOR, DSDN_NO_CLASS,
+                     DSDN_NODE_ACTIVE);
+    gives(NO(NODE_ROLE), declare(DAVE, rent_worker(&chain, DAVE)));
+    e.slots = 0;
+    gives(DSDN_RESULT(NO_EFFECT), declare(NODE_0, e));
+    assert_int_equal(takers(wasm(100)), 0); /* who only stores gets nothing */
+    e.slots = 1;
+    gives(OK, declare(NODE_0, e));
+    gives(DSDN_RESULT(NO_EFFECT), declare(NODE_0, e));
+    assert_int_equal(takers(wasm(100)), 1);
+    set_status(NODE_0, DSDN_NODE_QUARANTINED);
+    assert_int_equal(takers(wasm(100)), 0);
+    set_status(NODE_0, DSDN_NODE_ACTIVE);
+    assert_int_equal(takers(wasm(100)), 1);
+    declare_slots(NODE_0, 0);
+    assert_int_equal(takers(wasm(100)), 0);
+}
+
+static void nobody_gets_more_than_he_takes(void **unused)
+{
+    (void)unused;
+    gives(OK, declare(NODE_0, (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0), 1, 0, 1, 64, 0}));
+    gives(OK, declare(NODE_0 + 1,
+                      (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0 + 1), 1, 1, 2, 63, 0}));
+    gives(OK, declare(NODE_0 + 2,
+                      (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0 + 2), 1, 1, 1, 64, 1}));
+    assert_int_equal(takers(wasm(100)), 1 | 4);
+    assert_int_equal(takers(program(1, 1, 63, 0)), 2 | 4);
+    assert_int_equal(takers(program(1, 2, 63, 0)), 2);
+    assert_int_equal(takers(program(1, 2, 64, 0)), 0);
+    assert_int_equal(takers(program(1, 1, 1, 1)), 4);
+    assert_int_equal(takers(program(1, 1, 1, 2)), 0);
+    struct dsdn_ev_workload_submitted e = wasm(100);
+    e.disk_gb = 100;
+    node_row(NODE_0)->capacity_gb = 99;
+    assert_int_equal(takers(e), 4);
+}
+
+/* One among thousands that only store is found, and a full disk is no reason not to compute. */
+static void a_few_are_found_among_many(void **unused)
+{
+    (void)unused;
+    uint8_t id[32];
+    for (uint32_t i = 0; i < 3000; i++) {
+        made_key(5000 + i, id);
+        dsdn_node_ring(state(), chain_node(&chain, id, DSDN_NODE_ROLE_STORAGE, 0, DSDN_NODE_ACTIVE));
+        dsdn_state_settle(state());
+    }
+    node_row(NODE_0)->used_bytes = 100ull << 30;
+    dsdn_node_ring(state(), dsdn_node_find(state(), key_bytes(&chain, NODE_0)));
+    dsdn_state_settle(state());
+    declare_slots(NODE_0, TIMES);
+    for (int i = 0; i < TIMES; i++) (void)submit(wasm(100));
+    assert_int_equal(speaks(), TIMES);
+}
+
+static void heavy_work_goes_to_a_data_center(void **unused)
+{
+    (void)unused;
+    const uint64_t minute_ns = 60000000000;
+    rent_workers(&chain);
+    assert_int_equal(takers(wasm((1ull << 32) + 1)), 7); /* where there is one */
+    node_row(NODE_0 + 1)->node_class = 1;
+    assert_int_equal(takers(wasm(1ull << 32)), 7);
+    assert_int_equal(takers(wasm((1ull << 32) + 1)), 2);
+    assert_int_equal(takers(program(minute_ns / 2, 2, 512, 0)), 7);
+    assert_int_equal(takers(program(minute_ns / 2 + 1, 2, 512, 0)), 2);
+    assert_int_equal(takers(program(1ull << 63, 2, 1, 0)), 2);
+    assert_int_equal(takers(program(0, 1, 1, 0)), 2);
+    assert_int_equal(takers(program(1, 1, 513, 0)), 2);
+    assert_int_equal(takers(program(1, 1, 1, 1)), 2);
+    declare_slots(NODE_0 + 1, 1);
+    uint32_t row = submit(wasm(1ull << 33));
+    assert_int_equal(speaks(), 1);
+    assert_int_equal(takers(wasm(1ull << 33)), 1 | 4); /* rather than wait for it */
+    commit(row);
+    assert_int_equal(takers(wasm(1ull << 33)), 2);
+}
+
+/* Free slots first, then four for each; the rest waits.  One batch has all of it, and nothing is refused. */
+static void many_at_once_are_spread(void **unused)
+{
+    (void)unused;
+    uint32_t rows[30];
+    for (int i = 0; i < NODES; i++) declare_slots(NODE_0 + i, (uint8_t)(1 + i));
+    for (int i = 0; i < 6; i++) rows[i] = submit(wasm(100));
+    assert_int_equal(speaks(), 6);
+    for (int i = 0; i < NODES; i++) assert_int_equal(worker_row(NODE_0 + i)->busy, 1 + i);
+    for (int i = 6; i < 30; i++) rows[i] = submit(wasm(100));
+    assert_int_equal(speaks(), 18);
+    for (int i = 0; i < NODES; i++) assert_int_equal(worker_row(NODE_0 + i)->busy, 4 * (1 + i));
+    uint32_t turns[5] = {0}; /* who has others to do first has more time */
+    for (int i = 0; i < 30; i++)
+        turns[holder(rows[i]) == NOBODY ? 0 : (work(rows[i])->due_ms - chain.time_ms) / 181000]++;
+    for (int i = 0; i < 5; i++) assert_int_equal(turns[i], 6);
+    assert_int_equal(speaks(), 0);
+    commit(rows[0]);
+    assert_int_equal(speaks(), 1);
+}
+
+/* After minutes, not at the end of its time; and who was silent is asked last for an hour. */
+static void the_workload_of_a_dead_node_goes_to_another(void **unused)
+{
+    (void)unused;
+    const uint64_t first_ms = 3 * MINUTE_MS + 1000 + 20000; /* the least, the module, the steps */
+    rent_workers(&chain);
+    uint32_t row = submit(wasm(2000000000));
+    assert_int_equal(speaks(), 1);
+    int dead = holder(row);
+    assert_int_equal(work(row)->due_ms, chain.time_ms + first_ms);
+    chain_at(&chain, work(row)->due_ms);
+    uint64_t since_ms = chain.time_ms;
+    assert_int_equal(worker_row(dead)->busy, 0);
+    assert_int_equal(speaks(), 1);
+    assert_int_equal(work(row)->due_ms, chain.time_ms + 2 * first_ms);
+    int honest = holder(row);
+    gives(OK, chain_event(&chain, honest, dsdn_EVENT_workload_failed,
+                          &(struct dsdn_ev_workload_failed){work(row)->workload, 1}));
+    assert_int_equal(speaks(), 1);
+    assert_int_equal(work(row)->due_ms, work(row)->deadline);
+    assert_true(holder(row) != dead && holder(row) != honest);
+    commit(row);
+    chain_at(&chain, since_ms + HOUR_MS - 1);
+    assert_int_equal(takers(wasm(100)), 7 & ~(1u << (dead - NODE_0)));
+    chain_at(&chain, since_ms + HOUR_MS);
+    assert_int_equal(takers(wasm(100)), 7);
+}
+
+/* Is the only node behind others after it was silent about a workload for which it had so long? */
+static bool silence_counts(uint64_t ms)
+{
+    struct dsdn_ev_workload_submitted e = wasm(100);
+    e.deadline = chain.time_ms + ms;
+    uint32_t row = submit(e);
+    assert_int_equal(speaks(), 1);
+    chain_at(&chain, work(row)->due_ms);
+    return worker_row(NODE_0)->behind_ms != 0;
+}
+
+static void only_who_could_speak_was_silent(void **unused)
+{
+    (void)unused;
+    declare_slots(NODE_0, 1);
+    assert_false(silence_counts(2 * MINUTE_MS - 1));
+    chain_set(&chain, "liveness_timeout_ms", 8 * MINUTE_MS);
+    assert_false(silence_counts(2 * MINUTE_MS)); /* so was the log */
+    chain_set(&chain, "liveness_timeout_ms", 9 * MINUTE_MS);
+    assert_true(silence_counts(2 * MINUTE_MS));
+    uint32_t row = submit(wasm(100)); /* where there is no other it gets one all the same */
+    assert_int_equal(speaks(), 1);
+    commit(row);
+    assert_int_equal(worker_row(NODE_0)->behind_ms, 0);
+}
+
+/* A class is a matter of stake: a data center that does not do its work gets none before others. */
+static void a_silent_data_center_loses_its_rank(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    node_row(NODE_0)->node_class = 1;
+    uint32_t row = submit(wasm(1ull << 33));
+    assert_int_equal(speaks(), 1);
+    assert_int_equal(holder(row), NODE_0);
+    chain_at(&chain, work(row)->due_ms);
+    assert_int_equal(takers(wasm(1ull << 33)), 2 | 4);
+}
+
+static void nobody_waits_for_a_node_that_is_out(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    uint32_t row = submit(wasm(100));
+    assert_int_equal(speaks(), 1);
+    int first = holder(row);
+    set_status(first, DSDN_NODE_QUARANTINED);
+    assert_int_equal(speaks(), 1);
+    assert_int_equal(speaks(), 1);
+    assert_true(holder(row) != NOBODY && holder(row) != first);
+}
+
+static void further_nodes_take_time(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    struct dsdn_ev_workload_submitted e = program(7000000000, 1, 64, 0);
+    e.replicas = 2;
+    uint32_t row = submit(e), endless = submit(program(0, 1, 64, 0));
+    assert_int_equal(speaks(), 2);
+    assert_int_equal(work(row)->due_ms, chain.time_ms + 2 * (uint64_t)(3 * MINUTE_MS + 1000 + 7000));
+    assert_int_equal(work(endless)->due_ms, work(endless)->deadline);
+}
+
+/* Workloads that nobody takes cost their submitter little: a look tries some of them, and the next goes on.
+ */
+static void what_nobody_takes_holds_up_nothing(void **unused)
+{
+    (void)unused;
+    gives(OK, declare(NODE_0, (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0), 1, 0, 1, 64, 0}));
+    for (int i = 0; i < 600; i++) (void)submit(program(1, 1, 1, 0));
+    (void)submit(wasm(100));
+    assert_int_equal(speaks(), 0);
+    assert_int_equal(speaks(), 0);
+    assert_int_equal(speaks(), 1);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_node_speaks_for_itself),
+        TEST(nobody_gets_more_than_he_takes),
+        TEST(a_few_are_found_among_many),
+        TEST(heavy_work_goes_to_a_data_center),
+        TEST(many_at_once_are_spread),
+        TEST(the_workload_of_a_dead_node_goes_to_another),
+        TEST(only_who_could_speak_was_silent),
+        TEST(a_silent_data_center_loses_its_rank),
+        TEST(nobody_waits_for_a_node_that_is_out),
+        TEST(further_nodes_take_time),
+        TEST(what_nobody_takes_holds_up_nothing),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
