@@ -4,6 +4,7 @@
 #include "tests/scratch.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <netinet/in.h>
@@ -44,6 +45,7 @@ static struct dsdn_vm *start(const struct dsdn_vm_options *options)
         print_message("%s\n", error.message);
         assert_int_equal(rc, DSDN_E_IO);
         assert_non_null(strstr(error.message, "this machine lacks "));
+        assert_null(getenv("DSDN_CGROUP")); /* who names one wants to see it work */
         skip();
     }
     return vm;
@@ -233,35 +235,6 @@ static void limits(void **state)
     assert_int_equal(dsdn_vm_start(&options, &vm, NULL), DSDN_E_USAGE);
 }
 
-/* DSDN_CGROUP names a cgroup (version 2) without processes, in which this test may make others. */
-static void groups(void **state)
-{
-    (void)state;
-    or_skip();
-    struct path dir = scratch_make();
-    struct dsdn_vm_options options = options_of("memory");
-    struct dsdn_error error = DSDN_ERROR_INIT;
-    struct dsdn_vm *vm;
-    const char *text;
-    options.cgroup = dir.text;
-    assert_int_equal(dsdn_vm_start(&options, &vm, &error), DSDN_E_IO);
-    assert_non_null(strstr(error.message, "lacks memory.max in the cgroup"));
-    assert_int_equal(rmdir(dir.text), 0); /* nothing stays in it */
-
-    options.cgroup = getenv("DSDN_CGROUP");
-    if (!options.cgroup) return;
-    options.processes = 4;
-    assert_int_equal(run(&options, &text).status, DSDN_VM_RETURNED); /* one process may have nearly all */
-    assert_in_range(atoi(text), 32, 63);
-    options.input = view_of("hoard"); /* but not each */
-    struct dsdn_vm_result result = run(&options, &text);
-    assert_int_equal(result.status, DSDN_VM_KILLED);
-    assert_int_equal(result.code, SIGKILL);
-    options.input = view_of("children");
-    assert_int_equal(run(&options, &text).status, DSDN_VM_RETURNED);
-    assert_string_equal(text, "3");
-}
-
 /* ---- isolation ---- */
 
 static void no_files(void **state)
@@ -315,30 +288,42 @@ static void no_powers(void **state)
                    "PATH=/bin:/usr/bin HOME=/tmp TMPDIR=/tmp LANG=C TZ=UTC");
 }
 
-/* When the node is killed, its orphans come to us; the program comes dead. */
-static void dies_with_node(void **state)
+/* A node that has started a program, and waits. */
+static pid_t node_with(const struct dsdn_vm_options *options)
 {
-    (void)state;
-    or_skip();
-    struct dsdn_vm_options options = options_of("sleep");
-    int status, ready[2];
+    int ready[2];
     char byte;
     assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0), 0);
     assert_int_equal(pipe(ready), 0);
     pid_t node = fork();
     if (node == 0) {
         struct dsdn_vm *vm;
-        if (dsdn_vm_start(&options, &vm, NULL) || write(ready[1], "", 1) != 1) _exit(1);
+        if (dsdn_vm_start(options, &vm, NULL) || write(ready[1], "", 1) != 1) _exit(1);
         for (;;) pause();
     }
     close(ready[1]);
     assert_int_equal(read(ready[0], &byte, 1), 1);
+    close(ready[0]);
+    return node;
+}
+
+/* When the node is killed, its orphans come to us; the program comes dead. */
+static void kill_node(pid_t node)
+{
+    int status;
     assert_int_equal(kill(node, SIGKILL), 0);
     assert_int_equal(waitpid(node, &status, 0), node);
     assert_true(waitpid(-1, &status, 0) > 0);
     assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
     assert_int_equal(waitpid(-1, &status, 0), -1);
-    close(ready[0]);
+}
+
+static void dies_with_node(void **state)
+{
+    (void)state;
+    or_skip();
+    struct dsdn_vm_options options = options_of("sleep");
+    kill_node(node_with(&options));
 }
 
 /* What a container does that forbids a namespace: `call` with a flag of `kind` in its first argument is refused. */
@@ -383,6 +368,179 @@ static void refusals(void **state)
     assert_int_equal(where_forbidden(SYS_unshare, CLONE_NEWNET, DSDN_VM_IPC | DSDN_VM_HOST, "lacks a network namespace"), 1);
     assert_int_equal(where_forbidden(SYS_unshare, CLONE_NEWNET, DSDN_VM_NETWORK, ""), 0);
     assert_int_equal(where_forbidden(SYS_unshare, CLONE_NEWNS, DSDN_VM_NETWORK, "lacks a mount namespace"), 1);
+}
+
+/* ---- cgroups ---- */
+
+/* DSDN_CGROUP names a cgroup (version 2) without processes, in which this test may make others; scripts/cgroups has one. */
+static struct path given;
+
+static struct dsdn_vm_options in_group(const char *input)
+{
+    struct dsdn_vm_options options = options_of(input);
+    if (!*given.text) skip();
+    options.cgroup = given.text;
+    options.processes = 5;
+    return options;
+}
+
+/* How many groups of programs there are; *one is the last of them. */
+static size_t groups(struct path *one)
+{
+    glob_t found;
+    if (glob(sub(&given, "dsdn-vm-*").text, 0, NULL, &found)) return 0;
+    size_t cnt = found.gl_pathc;
+    snprintf(one->text, sizeof one->text, "%s", found.gl_pathv[cnt - 1]);
+    globfree(&found);
+    return cnt;
+}
+
+static int group_number(const struct path *group, const char *name)
+{
+    char text[32] = "";
+    int fd = open(sub(group, name).text, O_RDONLY);
+    assert_true(read(fd, text, sizeof text - 1) > 0);
+    close(fd);
+    return atoi(text);
+}
+
+static void group_write(const struct path *group, const char *name, const char *text)
+{
+    int fd = open(sub(group, name).text, O_WRONLY);
+    assert_int_equal(write(fd, text, strlen(text)), strlen(text));
+    close(fd);
+}
+
+/* The group of the one program that runs, once that has all five processes, beside the first one of its world. */
+static struct path full_group(void)
+{
+    struct path group;
+    assert_int_equal(groups(&group), 1);
+    assert_int_equal(group_number(&group, "pids.max"), 6);
+    while (group_number(&group, "pids.current") < 6) usleep(1000);
+    return group;
+}
+
+/* One limit for all, wherever it is kept; and the most that it had at one time is told. */
+static void group_memory(void **state)
+{
+    (void)state;
+    static const char *const within[] = {"hoard 20", "pipes 20", "tmp 20"}, *const beyond[] = {"hoard 40", "pipes 40", "tmp 40"};
+    struct dsdn_vm_options options = in_group("");
+    struct path group;
+    const char *text;
+    options.memory_bytes = 32 << 20;
+    options.disk_bytes = 64 << 20;
+    for (size_t i = 0; i < sizeof within / sizeof *within; i++) {
+        options.input = view_of(within[i]);
+        struct dsdn_vm_result result = run(&options, &text);
+        assert_int_equal(result.status, DSDN_VM_RETURNED);
+        assert_int_equal(result.code, 0);
+        assert_in_range(result.memory_bytes, 20 << 20, 28 << 20);
+        options.input = view_of(beyond[i]);
+        result = run(&options, &text);
+        assert_int_equal(result.status, DSDN_VM_KILLED);
+        assert_int_equal(result.code, SIGKILL);
+        assert_int_equal(groups(&group), 0);
+    }
+    options.input = view_of("memory"); /* one process may have nearly all, and is told when there is no more */
+    assert_int_equal(run(&options, &text).status, DSDN_VM_RETURNED);
+    assert_in_range(atoi(text), 24, 31);
+}
+
+static void group_processes(void **state)
+{
+    (void)state;
+    struct dsdn_vm_options options = in_group("children");
+    const char *text;
+    assert_int_equal(run(&options, &text).status, DSDN_VM_RETURNED);
+    assert_string_equal(text, "4");
+    options.input = view_of("unseen");
+    struct dsdn_vm_result result = run(&options, &text);
+    assert_int_equal(result.status, DSDN_VM_RETURNED);
+    assert_int_equal(result.code, 0);
+    assert_in_range(result.processor_ns, 1000000000, (result.run_ms + 100) * 1000000); /* it has one processor */
+}
+
+static void group_deadline(void **state)
+{
+    (void)state;
+    struct dsdn_vm_options options = in_group("bomb");
+    struct dsdn_vm_result result;
+    options.deadline_ms = 1; /* which is looked at by who waits */
+    struct dsdn_vm *vm = start(&options);
+    struct path group = full_group();
+    assert_int_equal(dsdn_vm_wait(vm, &result, NULL), 0);
+    assert_int_equal(result.status, DSDN_VM_LATE);
+    assert_int_equal(group_number(&group, "pids.current"), 0);
+    dsdn_vm_end(vm);
+    assert_int_equal(groups(&group), 0);
+}
+
+/* Who is killed cannot remove his group: the next start does. */
+static void group_of_the_dead(void **state)
+{
+    (void)state;
+    struct dsdn_vm_options options = in_group("bomb");
+    pid_t node = node_with(&options);
+    struct path group = full_group();
+    kill_node(node);
+    assert_int_equal(group_number(&group, "pids.current"), 0);
+    assert_int_equal(dsdn_vm_able(given.text, NULL), 0);
+    assert_int_equal(groups(&group), 0);
+}
+
+/* But not that of a program which has ended, and whose figures are not read yet. */
+static void group_of_another(void **state)
+{
+    (void)state;
+    struct dsdn_vm_options options = in_group("tmp 20");
+    struct dsdn_vm_result result;
+    options.disk_bytes = 32 << 20;
+    struct dsdn_vm *vm = start(&options);
+    assert_int_equal(waitid(P_ALL, 0, &(siginfo_t){0}, WEXITED | WNOWAIT), 0);
+    assert_int_equal(dsdn_vm_able(given.text, NULL), 0);
+    assert_int_equal(dsdn_vm_wait(vm, &result, NULL), 0);
+    assert_true(result.memory_bytes >= 20 << 20);
+    dsdn_vm_end(vm);
+}
+
+static void unfit(const struct path *folder, const char *words)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    assert_int_equal(dsdn_vm_able(folder->text, &error), DSDN_E_IO);
+    if (!strstr(error.message, words) || !strstr(error.message, folder->text)) fail_msg("%s", error.message);
+}
+
+/* What a folder lacks is said when the node starts, and nothing stays in it. */
+static void unfit_groups(void **state)
+{
+    (void)state;
+    or_skip();
+    struct path plain = scratch_make();
+    unfit(&plain, "lacks memory.max in the cgroup");
+    assert_int_equal(rmdir(plain.text), 0);
+    if (!*given.text) return;
+
+    struct path above = sub(&given, "above"), folder = sub(&above, "folder");
+    char number[16];
+    assert_int_equal(dsdn_vm_able(given.text, NULL), 0);
+    assert_int_equal(mkdir(above.text, 0755) || mkdir(folder.text, 0755), 0);
+    unfit(&folder, "lacks memory.max in the cgroup");
+    group_write(&above, "cgroup.subtree_control", "+memory");
+    unfit(&folder, "lacks pids.max in the cgroup");
+    group_write(&above, "cgroup.subtree_control", "+pids");
+    assert_int_equal(rmdir(folder.text) || mkdir(folder.text, 0755), 0);
+
+    pid_t dweller = fork();
+    if (dweller == 0) _exit(pause());
+    snprintf(number, sizeof number, "%d", (int)dweller);
+    group_write(&folder, "cgroup.procs", number);
+    unfit(&folder, "has processes of its own");
+    assert_int_equal(kill(dweller, SIGKILL), 0);
+    assert_int_equal(waitpid(dweller, NULL, 0), dweller);
+    assert_int_equal(dsdn_vm_able(folder.text, NULL), 0);
+    assert_int_equal(rmdir(folder.text) || rmdir(above.text), 0);
 }
 
 /* ---- archives ---- */
@@ -481,11 +639,15 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(results),    cmocka_unit_test(commitments),    cmocka_unit_test(bad_ends),
         cmocka_unit_test(programs),   cmocka_unit_test(limits),
-        cmocka_unit_test(ends),       cmocka_unit_test(groups),         cmocka_unit_test(no_files),
+        cmocka_unit_test(ends),       cmocka_unit_test(no_files),
         cmocka_unit_test(no_network), cmocka_unit_test(no_descriptors), cmocka_unit_test(no_powers),
         cmocka_unit_test(refusals),   cmocka_unit_test(dies_with_node), cmocka_unit_test(archives),
-        cmocka_unit_test(bad_images),
+        cmocka_unit_test(bad_images), cmocka_unit_test(group_memory),   cmocka_unit_test(group_processes),
+        cmocka_unit_test(group_deadline), cmocka_unit_test(group_of_another), cmocka_unit_test(group_of_the_dead),
+        cmocka_unit_test(unfit_groups),
     };
+    const char *cgroup = getenv("DSDN_CGROUP");
+    snprintf(given.text, sizeof given.text, "%s", cgroup ? cgroup : "");
     size_t len;
     uint8_t *bytes = slurp(DSDN_VM_GUEST, &len);
     guest = (struct dsdn_view){bytes, len};

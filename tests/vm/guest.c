@@ -52,6 +52,15 @@ static int burn(void)
     return (int)read(done[0], &(char){0}, 1); /* until it has ended */
 }
 
+/* A second, of children that nobody can wait for: the kernel adds their time to no parent's. */
+static int burn_unseen(void)
+{
+    signal(SIGCHLD, SIG_IGN);
+    for (int i = 0; i < 20; i++)
+        if (burn() || wait(NULL) != -1) return 1;
+    return 0;
+}
+
 static int sleep_on(void)
 {
     prctl(PR_SET_PDEATHSIG, 0);
@@ -76,15 +85,37 @@ static int memory(void)
     return 0;
 }
 
-/* All that several processes get together, and keep. */
+/* Three ways to keep the named number of MiB at one time, none of which shows in the size of a single process. */
+static char mib[1 << 20];
+
 static int hoard(void)
 {
-    for (int i = 0; i < 3; i++) {
-        if (fork() != 0) continue;
-        memory();
-        sleep_on();
+    int has[2];
+    if (pipe(has)) return 1;
+    for (int i = 0; i < 4; i++) {
+        size_t len = (size_t)atoi(rest) * sizeof mib / 4;
+        if (fork() == 0) {
+            char *part = malloc(len);
+            if (write(has[1], part ? memset(part, 1, len) : mib, 1) == 1) sleep_on();
+        }
+        if (read(has[0], mib, 1) != 1 || !mib[0]) return 1;
+        mib[0] = 0;
     }
-    while (wait(NULL) > 0) continue;
+    return 0;
+}
+
+static int pipes(void)
+{
+    for (int i = atoi(rest), ends[2]; i > 0; i--)
+        if (pipe(ends) || fcntl(ends[1], F_SETPIPE_SZ, sizeof mib) < 0 || write(ends[1], mib, sizeof mib) != sizeof mib) return 1;
+    return 0;
+}
+
+static int tmp(void)
+{
+    int fd = open("/tmp/kept", O_WRONLY | O_CREAT, 0644);
+    for (int i = atoi(rest); i > 0; i--)
+        if (write(fd, mib, sizeof mib) != sizeof mib) return 1;
     return 0;
 }
 
@@ -185,7 +216,8 @@ int main(void)
         int (*run)(void);
     } tries[] = {{"echo", echo}, {"code", code}, {"crash", crash}, {"burn", burn}, {"sleep", sleep_on}, {"flood", flood}, {"memory", memory}, {"hoard", hoard},
                  {"children", children}, {"bomb", bomb}, {"files", files}, {"connect", connect_to}, {"look", look},
-                 {"descriptors", descriptors}, {"powers", powers}, {"show", show}};
+                 {"descriptors", descriptors}, {"powers", powers}, {"show", show}, {"unseen", burn_unseen}, {"pipes", pipes},
+                 {"tmp", tmp}};
     char word[16] = "";
     if (scanf("%15s", word) != 1) return 99;
     getchar();

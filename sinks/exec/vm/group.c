@@ -1,5 +1,6 @@
 #include "sinks/exec/vm/group.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -9,43 +10,65 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static bool set(const char *group, const char *name, uint64_t value)
+/* Then comes the number of the program's first process. */
+#define PREFIX "dsdn-vm-"
+
+static bool put(const char *group, const char *name, const char *text)
 {
-    char path[PATH_MAX], text[32];
-    int len = snprintf(text, sizeof text, "%" PRIu64, value);
+    char path[PATH_MAX];
     if (snprintf(path, sizeof path, "%s/%s", group, name) >= (int)sizeof path) {
         errno = ENAMETOOLONG;
         return false;
     }
     int fd = open(path, O_WRONLY | O_CLOEXEC);
     if (fd < 0) return false;
-    bool good = write(fd, text, (size_t)len) == len;
+    bool good = write(fd, text, strlen(text)) == (ssize_t)strlen(text);
     int kept = errno;
     close(fd);
     errno = kept;
     return good;
 }
 
-/* The groups below get only the limits that this one hands on.  It may do so already, or not be ours to change: the next step tells. */
-static void hand_on(const char *group)
+static bool set(const char *group, const char *name, uint64_t value)
 {
-    char path[PATH_MAX];
-    if (snprintf(path, sizeof path, "%s/cgroup.subtree_control", group) >= (int)sizeof path) return;
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
-    if (fd < 0) return;
-    (void)!write(fd, "+memory +pids", 13);
-    close(fd);
+    char text[32];
+    snprintf(text, sizeof text, "%" PRIu64, value);
+    return put(group, name, text);
+}
+
+/* The groups below get only the limits that this one hands on.  It may do so already, or not be ours to change: the next step tells,
+ * and of each limit by itself.  False: it cannot, because there are processes in it. */
+static bool hand_on(const char *group)
+{
+    if (!put(group, "cgroup.subtree_control", "+memory")) return errno != EBUSY;
+    (void)put(group, "cgroup.subtree_control", "+pids");
+    return true;
+}
+
+/* Who is killed cannot remove the group of his program.  A group is needed until its first process was waited for; `fresh` is one
+ * that has none yet. */
+static void sweep(const char *folder, pid_t fresh)
+{
+    DIR *dir = opendir(folder);
+    if (!dir) return;
+    for (const struct dirent *e; (e = readdir(dir));) {
+        if (strncmp(e->d_name, PREFIX, strlen(PREFIX)) != 0) continue;
+        pid_t first = (pid_t)strtol(e->d_name + strlen(PREFIX), NULL, 10);
+        if (first == fresh || (getpgid(first) < 0 && errno == ESRCH)) unlinkat(dirfd(dir), e->d_name, AT_REMOVEDIR);
+    }
+    closedir(dir);
 }
 
 int dsdn_vm_group_enter(const struct dsdn_vm_options *o, pid_t pid, char **path, struct dsdn_error *error)
 {
     *path = NULL;
     if (!o->cgroup) return DSDN_OK;
+    if (!hand_on(o->cgroup))
+        return dsdn_fail(error, DSDN_E_IO, "no program can be isolated here, because the cgroup %s has processes of its own", o->cgroup);
+    sweep(o->cgroup, pid);
     char *group;
-    if (asprintf(&group, "%s/dsdn-vm-%d", o->cgroup, (int)pid) < 0)
+    if (asprintf(&group, "%s/" PREFIX "%d", o->cgroup, (int)pid) < 0)
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the name of a cgroup");
-    hand_on(o->cgroup);
-    rmdir(group); /* of a node that was killed, whose program had the same number */
     const struct {
         const char *name;
         uint64_t value;
@@ -84,6 +107,6 @@ void dsdn_vm_group_usage(const char *path, uint64_t *processor_ns, uint64_t *mem
 
 void dsdn_vm_group_leave(char *path)
 {
-    if (path) rmdir(path); /* if it stays, it is empty and does no harm */
+    if (path) rmdir(path); /* if it stays, the next start removes it */
     free(path);
 }

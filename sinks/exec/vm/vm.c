@@ -255,6 +255,8 @@ int dsdn_vm_wait(struct dsdn_vm *vm, struct dsdn_vm_result *out, struct dsdn_err
     }
     pid_t pid = vm->pid;
     struct rusage took;
+    uint64_t group_ns = 0, group_bytes = 0;
+    dsdn_vm_group_usage(vm->group, &group_ns, &group_bytes);
     vm->pid = 0;
     while (wait4(pid, &status, 0, &took) < 0)
         if (errno != EINTR) return dsdn_fail_errno(error, errno, "somebody else has waited for a program, so nobody knows how it ended");
@@ -264,10 +266,9 @@ int dsdn_vm_wait(struct dsdn_vm *vm, struct dsdn_vm_result *out, struct dsdn_err
     status = told ? last.errno_value : SIGKILL; /* as waitpid has it */
     int why = vm->output.more ? DSDN_VM_FULL : atomic_load(&vm->why);
     *out = (struct dsdn_vm_result){.output = {vm->output.bytes, vm->output.len}, .log = {vm->log.bytes, vm->log.len},
-                                   .processor_ns = time_of(&took.ru_utime) + time_of(&took.ru_stime),
-                                   .memory_bytes = (uint64_t)took.ru_maxrss * 1024,
+                                   .processor_ns = group_ns ? group_ns : time_of(&took.ru_utime) + time_of(&took.ru_stime),
+                                   .memory_bytes = group_bytes ? group_bytes : (uint64_t)took.ru_maxrss * 1024,
                                    .run_ms = (uint64_t)(now_ms() - vm->begun_ms)};
-    dsdn_vm_group_usage(vm->group, &out->processor_ns, &out->memory_bytes);
     if (WIFEXITED(status) && why != DSDN_VM_FULL) {
         out->status = DSDN_VM_RETURNED;
         out->code = (uint32_t)WEXITSTATUS(status);
