@@ -130,7 +130,18 @@ for path in $(jq -r '.paths | keys[]' openapi); do
     done
     fail "nobody asks the gateway for $path"
 done
-for _ in $(seq 60); do curl -s -o /dev/null --data-binary x "${at[gateway]}/challenges"; done
-asks gateway POST /challenges 429 RATE --data-binary @bundle
-says "Retry-After: " head
+
+# One address has 60 requests a minute, of whatever kind.  One curl asks them all, from an address that has not asked yet.
+counted=("/object/$zero" "/node/$node/rewards" "/receipt/$zero" "/lease/$zero" "/chain/get_stake/$node" /claims /challenges)
+questions=()
+for i in $(seq 0 66); do
+    path=${counted[i % 7]}
+    questions+=(--next -s -m "$patience" --interface 127.0.0.2 -o /dev/null -w '%{http_code} %header{retry-after}\n' "${at[gateway]}$path")
+    [[ $path == /*/* ]] || questions+=(--data-binary x)
+done
+curl "${questions[@]:1}" >statuses
+[ "$(head -n 60 statuses | grep -cE '^(200|400|404) $')" = 60 ] || fail "refused too early: $(paste -s statuses)"
+[ "$(tail -n +61 statuses | grep -cE '^429 [0-9]+$')" = 7 ] || fail "not refused: $(paste -s statuses)"
+asks gateway GET /ready 200 '"ready":true' --interface 127.0.0.2
+asks gateway GET "/lease/$zero" 404 LEASE_UNKNOWN # another address
 exit $failed

@@ -55,7 +55,7 @@ void answer_more(void *self, void *user)
 }
 
 /* Who asks.  What a proxy wrote is the last address: clients can write the others. */
-void answer_address(const struct program *p, const struct dsdn_request *r, uint8_t out[16])
+static void answer_address(const struct program *p, const struct dsdn_request *r, uint8_t out[16])
 {
     const char *all = p->options->proxy ? dsdn_request_header(r, "X-Forwarded-For") : NULL;
     const char *last = all ? strrchr(all, ',') : NULL;
@@ -73,6 +73,19 @@ void answer_address(const struct program *p, const struct dsdn_request *r, uint8
     } else {
         (void)inet_pton(AF_INET6, text, out);
     }
+}
+
+bool answer_admit(const struct program *p, struct dsdn_request *r)
+{
+    uint8_t address[16];
+    uint32_t wait_s;
+    char seconds[16];
+    answer_address(p, r, address);
+    if (dsdn_gateway_admit(p->gateway, address, clock_ticks(), &wait_s)) return true;
+    snprintf(seconds, sizeof seconds, "%u", wait_s);
+    dsdn_answer_header(r, "Retry-After", seconds);
+    dsdn_answer_error(r, 429, "RATE", "too many requests of this address in one minute");
+    return false;
 }
 
 static void on_object(void *self, struct dsdn_request *r)
@@ -200,15 +213,15 @@ static const struct page pages[] = {
     {{.method = "GET", .path = "/node/{id}/rewards", .answer = money_rewards, .params = {{"id", DSDN_PARAM_ID}}},
      "What a node earned, what is on its way, and what is refused, and why",
      JSON,
-     "404 503"},
+     "404 429 503"},
     {{.method = "GET", .path = "/receipt/{id}", .answer = money_receipt, .params = {{"id", DSDN_PARAM_ID}}},
      "Where the reward of one receipt stands, its story, and what comes next",
      JSON,
-     "404 503"},
+     "404 429 503"},
     {{.method = "GET", .path = "/lease/{id}", .answer = money_lease, .params = {{"id", DSDN_PARAM_ID}}},
      "What is left of an owner's rent, and until when it lasts",
      JSON,
-     "404 503"},
+     "404 429 503"},
     {{.method = "POST", .path = "/claims", .answer = claims_answer, .body_max = 1 << 20},
      "Claims what receipts owe: the body is a signed bundle, as bytes",
      JSON,
@@ -223,7 +236,7 @@ static const struct page pages[] = {
       .params = {{"call", DSDN_PARAM_TEXT}, {"address", DSDN_PARAM_ID}}},
      "get_stake, get_node_role, get_node_class or check_slashing_status of a key",
      JSON,
-     "404 503"},
+     "404 429 503"},
     {{.method = "GET", .path = "/", .answer = on_root}, "What this is", "text/plain", ""},
     {{.method = "GET", .path = "/health", .answer = page_health}, "The process lives", JSON, ""},
     {{.method = "GET", .path = "/ready", .answer = on_ready},

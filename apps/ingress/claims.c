@@ -156,24 +156,11 @@ static void look(struct dsdn_request *r)
         dsdn_answer_text(r, 202, "application/json", &h->accepted);
 }
 
-static bool in_time(struct program *p, struct dsdn_request *r)
-{
-    uint8_t address[16];
-    uint32_t wait_s;
-    char seconds[16];
-    answer_address(p, r, address);
-    if (!p->claim_limit || dsdn_limit_take(p->claim_limit, address, clock_ticks(), &wait_s)) return true;
-    snprintf(seconds, sizeof seconds, "%u", wait_s);
-    dsdn_answer_header(r, "Retry-After", seconds);
-    dsdn_answer_error(r, 429, "RATE", "too many claims from this address; wait a little");
-    return false;
-}
-
 void claims_answer(void *self, struct dsdn_request *r)
 {
     struct program *p = self;
     struct dsdn_error error = DSDN_ERROR_INIT;
-    if (!in_time(p, r)) return;
+    if (!answer_admit(p, r)) return;
     if (!p->options->coordinator) {
         dsdn_answer_error(r, 501, "NO_COORDINATOR",
                           "this gateway hands nothing in: it was started without --coordinator");
@@ -206,11 +193,9 @@ void claims_answer(void *self, struct dsdn_request *r)
         look(r);
 }
 
-int claims_open(struct program *p, uint64_t seed, struct dsdn_error *error)
+int claims_open(struct program *p, struct dsdn_error *error)
 {
     const char *url = p->options->coordinator;
-    if (p->options->rate && !(p->claim_limit = dsdn_limit_new((uint32_t)p->options->rate, seed)))
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to count claims");
     if (!url) return DSDN_OK;
     int rc = dsdn_http_check(url, error);
     if (rc) return rc;
@@ -225,5 +210,4 @@ int claims_open(struct program *p, uint64_t seed, struct dsdn_error *error)
 void claims_close(struct program *p)
 {
     if (p->http) dsdn_http_free(p->http);
-    free(p->claim_limit);
 }

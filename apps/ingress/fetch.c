@@ -28,7 +28,7 @@ static const struct dsdn_state *state_of(void *self)
 
 int fetch_open(struct program *p, struct dsdn_error *error)
 {
-    uint8_t seeds[4][32];
+    uint8_t seeds[3][32];
     if (getrandom(seeds, sizeof seeds, 0) != (ssize_t)sizeof seeds)
         return dsdn_fail(error, DSDN_E_IO, "the system gives no random bytes");
     dsdn_sign_key_from_seed(&p->key, seeds[0]);
@@ -52,7 +52,7 @@ int fetch_open(struct program *p, struct dsdn_error *error)
                                            .more = answer_more,
                                            .self = p};
     p->gateway = p->exchange.client ? dsdn_gateway_new(&gateway) : NULL;
-    return p->gateway ? claims_open(p, dsdn_load64(seeds[3]), error)
+    return p->gateway ? claims_open(p, error)
                       : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for transfers");
 }
 

@@ -31,7 +31,7 @@ static const struct cli_option rows[] = {
     {"zone", 'z', CLI_TEXT, "NAME", AT(zone), 0, 0, CLI_ALL, "DSDN_INGRESS_ZONE", NULL,
      "where this gateway stands: nodes in zones whose names begin alike are asked first", NULL},
     {"rate", 0, CLI_NUMBER, "N", AT(rate), 0, UINT32_MAX, CLI_ALL, "DSDN_INGRESS_RATE", NULL,
-     "requests for files, and things that are posted, that one address may make in a minute; 0: any number (100)", NULL},
+     "requests for files, about money, and posts, all together, that one address may make in a minute; 0: any number (100)", NULL},
     {"proxy", 0, CLI_FLAG, NULL, AT(proxy), 0, 0, CLI_ALL, "DSDN_INGRESS_PROXY", NULL,
      "a proxy stands in front: the address is the last one in X-Forwarded-For", NULL},
     {"memory", 0, CLI_NUMBER, "MIB", AT(memory_mib), 8, 1 << 20, CLI_ALL, NULL, NULL,

@@ -44,18 +44,18 @@ static void end(const struct program *p, struct dsdn_request *r, struct dsdn_tex
     dsdn_answer_text(r, 200, "application/json", t);
 }
 
-static bool there(const struct program *p, struct dsdn_request *r, bool known, const char *code, const char *message)
-{
-    if (!p->caught_up)
-        dsdn_answer_error(r, 503, "CATCHING_UP", "the log of the network is being read");
-    else if (!known)
-        dsdn_answer_error(r, 404, code, message);
-    return p->caught_up && known;
-}
-
 bool money_ready(const struct program *p, struct dsdn_request *r)
 {
-    return there(p, r, true, NULL, NULL);
+    if (!p->caught_up) dsdn_answer_error(r, 503, "CATCHING_UP", "the log of the network is being read");
+    return p->caught_up;
+}
+
+/* Whether a question is answered; if not, it is told why. */
+static bool there(const struct program *p, struct dsdn_request *r, bool known, const char *code, const char *message)
+{
+    if (!answer_admit(p, r) || !money_ready(p, r)) return false;
+    if (!known) dsdn_answer_error(r, 404, code, message);
+    return known;
 }
 
 void money_rewards(void *self, struct dsdn_request *r)

@@ -13,7 +13,6 @@
 #include "apps/ingress/options.h"
 #include "net/server.h"
 #include "sinks/gateway/gateway.h"
-#include "sinks/gateway/limit.h"
 #include "sinks/transfer/exchange.h"
 
 struct program {
@@ -33,7 +32,6 @@ struct program {
     struct denied denied;
     struct dsdn_gateway *gateway;
     struct dsdn_http *http; /* to the coordinator; NULL: there is none */
-    struct dsdn_limit *claim_limit;
     char bundles_url[1024];
     struct dsdn_server *server;
 };
@@ -45,8 +43,8 @@ void fetch_step(struct program *p);
 
 /* answer.c: HTTP. */
 int answer_open(struct program *p, struct dsdn_error *error);
-/* answer_address: who asks; behind a proxy, whom that names. */
-void answer_address(const struct program *p, const struct dsdn_request *r, uint8_t out[16]);
+/* answer_admit counts a request like one for a file.  False: its address made too many, and is told so. */
+bool answer_admit(const struct program *p, struct dsdn_request *r);
 /* money.c: answers of routes. */
 void money_rewards(void *self, struct dsdn_request *r);
 void money_receipt(void *self, struct dsdn_request *r);
@@ -56,8 +54,8 @@ void money_chain(void *self, struct dsdn_request *r);
 uint64_t money_now(const struct program *p);
 bool money_ready(const struct program *p, struct dsdn_request *r);
 
-/* claims.c: claims, on their way to the coordinator.  seed: random. */
-int claims_open(struct program *p, uint64_t seed, struct dsdn_error *error);
+/* claims.c: claims, on their way to the coordinator. */
+int claims_open(struct program *p, struct dsdn_error *error);
 void claims_close(struct program *p);
 void claims_answer(void *self, struct dsdn_request *r);
 

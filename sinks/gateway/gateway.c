@@ -208,12 +208,17 @@ static bool has_room(const struct dsdn_get *get)
     return !own || own + get->promised <= most - taken;
 }
 
+bool dsdn_gateway_admit(struct dsdn_gateway *g, const uint8_t address[16], uint64_t now_ms, uint32_t *wait_s)
+{
+    return !g->limit || dsdn_limit_take(g->limit, address, now_ms, wait_s);
+}
+
 static void begin(struct dsdn_get *get, uint64_t now_ms)
 {
     struct dsdn_gateway *g = get->g;
     const struct dsdn_gateway_ask *ask = &get->ask;
     uint32_t wait_s;
-    if (g->limit && !dsdn_limit_take(g->limit, ask->address, now_ms, &wait_s)) {
+    if (!dsdn_gateway_admit(g, ask->address, now_ms, &wait_s)) {
         refuse(get, REFUSED_RATE, wait_s);
         return;
     }

@@ -69,6 +69,10 @@ struct dsdn_gateway_denied {
  * is replaced. */
 void dsdn_gateway_deny(struct dsdn_gateway *g, const struct dsdn_gateway_denied *list, uint32_t cnt);
 
+/* dsdn_gateway_admit counts a request for something else than a file against the same `rate`.  False: it is
+ * one too many, and *wait_s says when the address may come again. */
+bool dsdn_gateway_admit(struct dsdn_gateway *g, const uint8_t address[16], uint64_t now_ms, uint32_t *wait_s);
+
 /* ---- input ---- */
 
 /* Headers are as the client wrote them, NULL when it did not, and stay until the request is freed. */
