@@ -18,12 +18,12 @@ void api_rewards(void *self, struct dsdn_request *r)
     uint32_t row;
     if (!api_node(a, r, r->values[0].text, &row)) return;
     const uint8_t *id = dsdn_node_at(s, row)->id;
-    struct dsdn_reward_sum sum = dsdn_rewards_sum(s, id, now(a));
+    struct dsdn_reward_sum sum = rewards_sum(s, id, now(a));
     api_begin(a, &t);
     api_put_hex(&t, "id", id);
     rewards_write_sum(&t, &sum);
     api_details(&t);
-    rewards_write_list(&t, s, id, now(a));
+    rewards_write_list(&t, s, id, now(a), &sum);
     api_behind_row(a, id);
     api_end(a, r, 200, &t);
 }

@@ -43,6 +43,7 @@ enum step {
     UNCLAIMED,
     UNCHALLENGED,
     NOT_PAID,
+    PARTIAL,
     LEASE,
     KEPT,
     LASTS,
@@ -125,6 +126,8 @@ static const struct {
     [UNCHALLENGED] = {"claimed", "%s tokens are claimed and can still be challenged",
                       "%s token sudah diklaim dan masih dapat disanggah"},
     [NOT_PAID] = {"refused", "%s tokens would not be paid now", "%s token tidak akan dibayar sekarang"},
+    [PARTIAL] = {"partial", "more is on its way than is added up here; all of it: dsdn rewards",
+                 "yang masih dalam proses lebih banyak daripada yang dijumlahkan di sini; seluruhnya: dsdn rewards"},
     [LEASE] = {"lease", "%s tokens are paid in, and %s of them are not used",
                "%s token sudah dibayar, dan %s di antaranya belum terpakai"},
     [KEPT] = {"kept", "nodes are paid for %s bytes, each copy counted, and each chunk as 256 KiB at least: %s tokens a day",
@@ -321,32 +324,33 @@ void money_story_back(struct money_story *m, const struct dsdn_state *s,
 
 /* ---- nodes ---- */
 
-void money_story_node(struct money_story *m, const struct dsdn_state *s, const uint8_t node[32],
-                      uint64_t time_ms)
+void money_story_sum(struct money_story *m, const struct dsdn_reward_sum *sum)
 {
-    struct dsdn_reward_sum sum = dsdn_rewards_sum(s, node, time_ms);
     const struct {
         enum step step;
         uint64_t units;
-    } stages[] = {{UNCOLLECTED, sum.stage[DSDN_REWARD_UNCOLLECTED].units},
-                  {UNSIGNED, sum.stage[DSDN_REWARD_UNSIGNED].units + sum.stage[DSDN_REWARD_UNDRAWN].units},
-                  {UNCLAIMED, sum.stage[DSDN_REWARD_UNCLAIMED].units},
-                  {UNCHALLENGED, sum.stage[DSDN_REWARD_CLAIMED].units}};
-    struct dsdn_reward_walk walk;
-    struct dsdn_reward reward;
+    } stages[] = {
+        {UNCOLLECTED, sum->stage[DSDN_REWARD_UNCOLLECTED].units},
+        {UNSIGNED, sum->stage[DSDN_REWARD_UNSIGNED].units + sum->stage[DSDN_REWARD_UNDRAWN].units},
+        {UNCLAIMED, sum->stage[DSDN_REWARD_UNCLAIMED].units},
+        {UNCHALLENGED, sum->stage[DSDN_REWARD_CLAIMED].units}};
     struct words w;
-    if (!dsdn_rent_known(s) || dsdn_node_find(s, node) == DSDN_NO_ROW) return;
-    tell(m, EARNED, sum.paid_ms, units(&w, 0, sum.earned), number(&w, 0, sum.paid_cnt));
+    tell(m, EARNED, sum->paid_ms, units(&w, 0, sum->earned), number(&w, 0, sum->paid_cnt));
     for (size_t i = 0; i < sizeof stages / sizeof *stages; i++)
         if (stages[i].units) tell(m, stages[i].step, 0, units(&w, 0, stages[i].units));
-    if (!sum.refused.cnt) return;
-    tell(m, NOT_PAID, 0, units(&w, 0, sum.refused.units));
-    dsdn_rewards(&walk, s, node, time_ms);
-    while (dsdn_rewards_next(&walk, &reward))
-        if (reward.refusal) { /* once for all: mostly it is the node */
-            tell_why(m, reward.refusal);
-            return;
-        }
+    if (sum->refusal) {
+        tell(m, NOT_PAID, 0, units(&w, 0, sum->refused.units));
+        tell_why(m, sum->refusal); /* once for all: mostly it is the node */
+    }
+    if (sum->partial) tell(m, PARTIAL, 0);
+}
+
+void money_story_node(struct money_story *m, const struct dsdn_state *s, const uint8_t node[32],
+                      uint64_t time_ms)
+{
+    if (!dsdn_rent_known(s) || dsdn_node_find(s, node) == DSDN_NO_ROW) return;
+    struct dsdn_reward_sum sum = dsdn_rewards_owed(s, node, time_ms, UINT32_MAX);
+    money_story_sum(m, &sum);
 }
 
 /* ---- leases ---- */

@@ -7,6 +7,7 @@
 #define DSDN_APPS_FOLLOWER_MONEY_STORY_H
 
 #include "log/json.h"
+#include "roles/receipts/rewards.h"
 #include "roles/tables.h"
 #include "statemachine/catalogue.h"
 
@@ -42,6 +43,8 @@ void money_story_node(struct money_story *m, const struct dsdn_state *s, const u
                       uint64_t time_ms);
 void money_story_lease(struct money_story *m, const struct dsdn_state *s, const uint8_t owner[32],
                        uint64_t time_ms);
+/* money_story_sum: the story of a node whose rewards are added up already. */
+void money_story_sum(struct money_story *m, const struct dsdn_reward_sum *sum);
 
 /* money_story_json writes the member "story" of an open object. */
 void money_story_json(const struct money_story *m, struct dsdn_text *t);

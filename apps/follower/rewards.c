@@ -25,6 +25,11 @@ static void put_part(struct dsdn_text *t, const char *name, const struct dsdn_re
     dsdn_text_close(t, '}');
 }
 
+struct dsdn_reward_sum rewards_sum(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
+{
+    return dsdn_rewards_owed(s, node, time_ms, REWARDS_ADDED);
+}
+
 void rewards_write_sum(struct dsdn_text *t, const struct dsdn_reward_sum *sum)
 {
     dsdn_text_member_decimal(t, "earned", sum->earned);
@@ -32,6 +37,8 @@ void rewards_write_sum(struct dsdn_text *t, const struct dsdn_reward_sum *sum)
     dsdn_text_member_decimal(t, "last_paid_ms", sum->paid_ms);
     for (int i = 0; i < DSDN_REWARD_PAID; i++) put_part(t, reward_stage_name((enum dsdn_reward_stage)i), &sum->stage[i]);
     put_part(t, "refused", &sum->refused);
+    dsdn_text_key(t, "partial");
+    dsdn_text_bool(t, sum->partial);
 }
 
 static void write_one(struct dsdn_text *t, const struct dsdn_reward *r)
@@ -57,7 +64,8 @@ static void write_one(struct dsdn_text *t, const struct dsdn_reward *r)
     dsdn_text_member_string(t, "advice_id", why.advice_id);
 }
 
-void rewards_write_list(struct dsdn_text *t, const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
+void rewards_write_list(struct dsdn_text *t, const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms,
+                        const struct dsdn_reward_sum *sum)
 {
     struct dsdn_reward_walk w;
     struct dsdn_reward reward;
@@ -75,7 +83,7 @@ void rewards_write_list(struct dsdn_text *t, const struct dsdn_state *s, const u
     dsdn_text_key(t, "more");
     dsdn_text_bool(t, more);
     struct money_story story = {.cnt = 0};
-    money_story_node(&story, s, node, time_ms);
+    if (dsdn_rent_known(s)) money_story_sum(&story, sum);
     money_story_json(&story, t);
 }
 

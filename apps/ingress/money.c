@@ -65,12 +65,12 @@ void money_rewards(void *self, struct dsdn_request *r)
     const uint8_t *id = r->values[0].id;
     struct dsdn_text t;
     if (!there(p, r, dsdn_node_find(s, id) != DSDN_NO_ROW, "NODE_UNKNOWN", "no such node is registered")) return;
-    struct dsdn_reward_sum sum = dsdn_rewards_sum(s, id, money_now(p));
+    struct dsdn_reward_sum sum = rewards_sum(s, id, money_now(p));
     begin(&t);
     dsdn_text_member_hex(&t, "id", id, 32);
     rewards_write_sum(&t, &sum);
     details(&t);
-    rewards_write_list(&t, s, id, money_now(p));
+    rewards_write_list(&t, s, id, money_now(p), &sum);
     end(p, r, &t);
 }
 

@@ -66,9 +66,11 @@ void dsdn_reward_add(struct dsdn_reward_sum *sum, const struct dsdn_reward *rewa
 {
     part_add(&sum->stage[reward->stage], reward->units);
     if (reward->refusal) part_add(&sum->refused, reward->units);
+    if (!sum->refusal) sum->refusal = reward->refusal;
 }
 
-struct dsdn_reward_sum dsdn_rewards_sum(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
+static struct dsdn_reward_sum sum_before(enum dsdn_reward_stage end, uint32_t most, const struct dsdn_state *s,
+                                         const uint8_t node[32], uint64_t time_ms)
 {
     struct dsdn_reward_sum sum = {.earned = dsdn_earned(s, node)};
     struct dsdn_reward_walk w;
@@ -78,6 +80,20 @@ struct dsdn_reward_sum dsdn_rewards_sum(const struct dsdn_state *s, const uint8_
         sum.paid_cnt = dsdn_earning_at(s, row)->receipts;
         sum.paid_ms = dsdn_earning_at(s, row)->last_ms;
     }
-    for (dsdn_rewards(&w, s, node, time_ms); dsdn_rewards_next(&w, &reward);) dsdn_reward_add(&sum, &reward);
+    dsdn_rewards(&w, s, node, time_ms);
+    for (uint32_t cnt = 0; !sum.partial && dsdn_rewards_next(&w, &reward) && reward.stage < end; cnt++) {
+        sum.partial = cnt == most;
+        if (!sum.partial) dsdn_reward_add(&sum, &reward);
+    }
     return sum;
+}
+
+struct dsdn_reward_sum dsdn_rewards_sum(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms)
+{
+    return sum_before(DSDN_REWARD_STAGES, UINT32_MAX, s, node, time_ms);
+}
+
+struct dsdn_reward_sum dsdn_rewards_owed(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms, uint32_t most)
+{
+    return sum_before(DSDN_REWARD_PAID, most, s, node, time_ms);
 }

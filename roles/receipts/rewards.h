@@ -51,9 +51,13 @@ struct dsdn_reward_sum {
     } stage[DSDN_REWARD_STAGES], refused; /* refused: what of them would not be paid now */
     uint64_t earned;                      /* by the node's operator, ever */
     uint64_t paid_cnt, paid_ms;           /* receipts that were paid, ever, and when the newest was */
+    dsdn_outcome refusal;                 /* of the first that is refused */
+    bool partial;                         /* there are more than were added */
 };
 void dsdn_reward_add(struct dsdn_reward_sum *sum, const struct dsdn_reward *reward);
 /* dsdn_rewards_sum adds up all of a node. */
 struct dsdn_reward_sum dsdn_rewards_sum(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms);
+/* dsdn_rewards_owed leaves out stage PAID, where receipts pile up, and adds no more than the first `most` of the walk. */
+struct dsdn_reward_sum dsdn_rewards_owed(const struct dsdn_state *s, const uint8_t node[32], uint64_t time_ms, uint32_t most);
 
 #endif
