@@ -126,6 +126,7 @@ if [ ! -d "$tests/browser/node_modules" ] || ! command -v "${CHROMIUM:-chromium}
     exit $failed
 fi
 succeeds node "$tests/browser/dashboard.js" "$url/" files
+succeeds node "$tests/browser/dashboard.js" "$url/" tabs
 kill $feed
 serve dsdn-replay serve paid.dsdn --listen 127.0.0.1:0
 succeeds node "$tests/browser/dashboard.js" "$url/" money

@@ -118,9 +118,19 @@ const told = () => {
     else slider.max = String(Math.max(Number(slider.max), Number(slider.value)));
   }, 1000);
 };
-const live = new EventSource('dashboard/live');
-live.addEventListener('batch', told);
-live.addEventListener('open', told); // what came before it was there
-setInterval(() => { if (following) void ask(); }, 15000);
+
+// A browser has six connections to a server for all its tabs, and this one would take one for good: so only while it is seen.
+/** @type {EventSource | undefined} */
+let feed;
+const listen = () => {
+  feed?.close();
+  if (document.hidden) return;
+  feed = new EventSource('dashboard/live');
+  feed.addEventListener('batch', told);
+  feed.addEventListener('open', told); // what came before it was there
+};
+document.addEventListener('visibilitychange', listen);
+listen();
+setInterval(() => { if (following && !document.hidden) void ask(); }, 15000);
 turn();
 void ask().then(askCourse);

@@ -2,6 +2,7 @@
 //
 //     node dashboard.js URL [files|money|computing|all [FOLDER FOR PICTURES]]
 //
+// `tabs` in place of a page opens many at once; it registers a node, so URL is that of `dsdn-coordinator serve --mock-da`.
 // CHROMIUM names the browser (default: chromium on PATH).  It says what it saw, one line a check.
 'use strict';
 const assert = require('node:assert/strict');
@@ -100,6 +101,31 @@ const workloads = async (page) => {
   console.log('ok from a figure to its workloads and their events');
 };
 
+/** More tabs than a browser has connections to one server; and the first of them catches up when it is shown again. */
+const tabs = async (browser, first) => {
+  const show = async (tab) => {
+    tab.setDefaultTimeout(patience);
+    const listens = tab.waitForResponse((answer) => answer.url().endsWith('/live'));
+    await Promise.all([listens, tab.goto(url, {waitUntil: 'domcontentloaded'})]);
+    await settled(tab, pages.files);
+    await tab.waitForSelector('#course rect');
+  };
+  await show(first);
+  let last;
+  for (let i = 0; i < 7; i++) await show(last = await browser.newPage());
+  console.log('ok eight tabs');
+
+  const batches = (tab) => tab.evaluate(() => document.getElementById('course').viewBox.baseVal.width);
+  const grows = (tab, before) => tab.waitForFunction((cnt) => document.getElementById('course').viewBox.baseVal.width > cnt, {}, before);
+  const before = Math.max(await batches(first), await batches(last));
+  const answer = await fetch(url + 'register', {method: 'POST', body: JSON.stringify({id: 'late', zone: 'late', addr: '127.0.0.1:1'})});
+  assert.equal(answer.status, 202);
+  await grows(last, before);
+  await first.bringToFront();
+  await grows(first, before);
+  console.log('ok the tab in sight follows the log, and a hidden one catches up');
+};
+
 (async () => {
   const profile = fs.mkdtempSync(path.join(os.tmpdir(), 'dsdn-browser-'));
   const browser = await open(profile);
@@ -116,6 +142,7 @@ const workloads = async (page) => {
     }
     if (which === 'all' || which === 'money') await payments(page);
     if (which === 'all' || which === 'computing') await workloads(page);
+    if (which === 'tabs') await tabs(browser, page);
     assert.deepEqual(wrong, []);
     console.log('ok no error, no other host');
   } finally {
