@@ -136,8 +136,8 @@ bool dsdn_sequencer_judge(struct dsdn_sequencer *s, uint32_t node, struct dsdn_e
         return certified;
     }
     case DSDN_JUDGED_HALT:
-        if (s->halted != node) dsdn_hold_alarm(s, why.code, sequence_of(s, node));
-        s->halted = node;
+        if (!h->halts) dsdn_hold_alarm(s, why.code, sequence_of(s, node));
+        h->halts = true;
     }
     return false;
 }
@@ -153,7 +153,7 @@ static bool to_judge(const struct dsdn_sequencer *s, uint32_t node)
 /* Can the state be asked about this child of the head, as far as is known here? */
 bool dsdn_sequencer_can_judge(const struct dsdn_sequencer *s, uint32_t node)
 {
-    return to_judge(s, node) && node != s->halted &&
+    return to_judge(s, node) && !s->held[node].halts &&
            (dsdn_fork_choice_ready_height(s->fork, node) <= s->ready ||
             dsdn_fork_choice_certified(s->fork, node));
 }
@@ -307,7 +307,7 @@ bool dsdn_sequencer_next(struct dsdn_sequencer *s, struct dsdn_action *action)
     for (;;) {
         uint32_t node = dsdn_fork_choice_child(s->fork, s->head_node);
         if (node == DSDN_FORK_NONE) node = undecided(s);
-        if (node == DSDN_FORK_NONE || node == s->halted) break;
+        if (node == DSDN_FORK_NONE || s->held[node].halts) break;
         struct held *h = &s->held[node];
         if (!h->bytes) {
             if (h->requested) break;
@@ -339,7 +339,6 @@ struct dsdn_sequencer *dsdn_sequencer_new(const struct dsdn_sequencer_config *co
     }
     s->config = *config;
     s->view = view;
-    s->halted = DSDN_FORK_NONE;
     s->ready = config->root.origin_height;
     for (uint32_t i = 0; i < DSDN_SEQUENCER_SOURCES; i++) {
         s->sources[i].complete = DSDN_HEIGHT_NONE;

@@ -37,7 +37,6 @@ void dsdn_hold_forget(void *self, uint32_t node)
     dsdn_hold_drop(s, h);
     for (int i = 0; i < PENDING_MAX; i++) drop_pending(s, &h->pending[i]);
     drop_pending(s, &h->quorum);
-    if (s->halted == node) s->halted = DSDN_FORK_NONE;
 }
 
 /* A blob of this sequence is not kept: it lowers rescan_from of its source.  Above the tip it will be wanted

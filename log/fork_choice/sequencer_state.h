@@ -25,6 +25,7 @@ struct held {
     struct pending pending[PENDING_MAX];
     struct pending quorum; /* of a takeover: the certificate that it counts by; it goes into the log */
     bool applied;
+    bool halts;                   /* this program cannot judge it; so it may be with its rivals, too */
     bool requested;               /* RESCAN for its bytes was given */
     bool paired, twice_certified; /* evidence about it was given */
 };
@@ -56,7 +57,6 @@ struct dsdn_sequencer {
     uint32_t held_cap;
     struct dsdn_head head;
     uint32_t head_node;
-    uint32_t halted;      /* node that this program cannot judge */
     bool lost;            /* the view's head is not in the tree */
     bool full;            /* the tree is; alarm given */
     bool confirm;         /* complete rose: provisional batches may be judged */

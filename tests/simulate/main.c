@@ -4,6 +4,7 @@
 #include "tests/simulate/world.h"
 
 #include <malloc.h>
+#include <signal.h>
 #include <stddef.h>
 #include <sys/mman.h>
 #include <sys/time.h>
@@ -11,7 +12,11 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { MANY = 500, PATIENCE_S = 60 };
+enum {
+    MANY = 500,
+    PATIENCE_S = 60,
+    SHRINKING_S = 3 /* for each of many runs that may not end either */
+};
 
 struct options {
     uint64_t seed, seeds, seconds;
@@ -38,13 +43,17 @@ static bool play_apart(void (*what)(const void *self), const void *self, bool si
         fflush(stdout);
         _exit(0);
     }
-    return waitpid(child, &status, 0) != child || status != 0;
+    if (waitpid(child, &status, 0) != child) return true;
+    if (!silent && WIFSIGNALED(status) && WTERMSIG(status) == SIGPROF)
+        fprintf(stderr, "something goes round and round, and no virtual time passes\n");
+    return status != 0;
 }
 
 /* A run that never ends is a failure.  Time of the processor: however busy the machine is. */
+static time_t patience_s = PATIENCE_S;
 static void limit(void)
 {
-    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = PATIENCE_S}, NULL);
+    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = patience_s}, NULL);
 }
 
 static void play_plan(const void *self)
@@ -61,6 +70,7 @@ static bool fails(const struct plan *p)
 static int shrink(struct plan *p)
 {
     printf("shrinking ...\n");
+    patience_s = SHRINKING_S;
     uint32_t runs = plan_shrink(p, fails);
     printf("# after %u runs; kept in tests/simulate/cases/ it is a test\n", runs);
     plan_write(p, stdout);
