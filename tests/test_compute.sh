@@ -11,7 +11,7 @@ run=$(realpath "$(dirname "$0")/../scripts/dev-run.sh")
 examples=$(realpath "$(dirname "$0")/../docs/examples/guest")
 work=$(in_memory)
 export LC_ALL=C DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH DSDN_NODE_COMPUTE=1
-export DSDN_PARAMETERS="challenge_ms=600000 challenge_max_ms=600000" # however slow this machine is
+export DSDN_PARAMETERS="challenge_ms=600000 challenge_max_ms=600000 turn_ms=600000" # however slow this machine is
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
@@ -80,6 +80,27 @@ await billed || fail "nobody is paid: $(dsdn status)"
 rows() { dsdn-replay query network/coordinator/log --table "$1" --format ndjson --quiet; }
 rows receipt | grep -q '"kind":2' || fail "no receipt"
 
+# ---- who deletes what he had run, and then challenges the result, loses: the node has kept it, also across a restart
+echo "soon gone" >gone
+dsdn run words.wasm --input gone >out 2>err || fail "run: $(cat err)"
+number=$(sed -n 's/^workload //p' err)
+mkdir objects
+cp gone objects
+dsdn delete gone -q >out 2>err || fail "delete: $(cat err)"
+for n in 1 2 3 4; do
+    [ -e "network/node-$n/work/$number/said" ] || continue
+    "$run" kill $n
+    "$run" again $n
+done
+# say TYPE PAYLOAD: the user's own event
+say() { echo '{"type":"'"$1"'","payload":'"$2"'}' >event.json && dsdn send event.json -q >out 2>err || fail "$1: $(cat err)"; }
+say ChallengeOpened '{"challenge":"'"$number"'","workload":"'"$number"'","kind":1,"bond":{"asset":0,"units":"10000000000"}}'
+listed() { rows game | grep -q "\"moves\":$1"; }
+await listed 1 || fail "the node does not answer: $(rows game)"
+say BisectionMove "$(dsdn-replay inspect network/coordinator/log --where 'type == BisectionMove' --format ndjson --quiet | jq -c '.payload | .pick = 1')"
+await listed 3 || fail "the node cannot run it again: $(rows game)" # its first list needed no run
+doubted=$number
+
 # ---- nodes 1 to 3 lie from now on; node 4 computes nothing, and watches them
 mkdir liars
 ln -s "$bin"/* liars
@@ -114,15 +135,14 @@ done
 await refuted || fail "the lie stands: $(dsdn status; rows game)"
 punished() { rows stake | grep "$liar" | grep -q '"amount":"45000000000"'; }
 await punished || fail "it costs the liar nothing: $(rows stake)"
-[ "$(rows game)" = "" ] || fail "a game goes on: $(rows game)"
+[ "$(rows game | grep -v "$doubted")" = "" ] || fail "a game goes on: $(rows game)"
 
 # ---- an auditor gets what the log names, runs all of it again, and finds the one lie
-mkdir objects
 dsdn-replay inspect network/coordinator/log --where 'type == ObjectDeclared' --format ndjson --quiet >declared || fail "inspect"
 while read -r line; do
     object=$(sed 's/.*"object":"\([0-9a-f]*\)".*/\1/' <<<"$line")
     owner=$(sed 's/.*"owner":"\([0-9a-f]*\)".*/\1/' <<<"$line")
-    dsdn get "$object" --owner "$owner" -o "objects/$object" -q 2>err </dev/null || fail "get: $(cat err)"
+    dsdn get "$object" --owner "$owner" -o "objects/$object" -q 2>err </dev/null || grep -qi delete err || fail "get: $(cat err)"
 done <declared
 dsdn-replay --verify network/coordinator/log --reexecute --objects objects >out 2>err
 [ $? = 3 ] || fail "an auditor: $(cat out err)"

@@ -448,11 +448,44 @@ static void the_first_winner_is_enough(void **unused)
     assert_int_equal(chain_balance(&chain, CAROL), 1000 * TOKEN);
     assert_int_equal(chain_balance(&chain, DAVE), 1005 * TOKEN);
     assert_int_equal(chain_balance(&chain, BOB), 100 * TOKEN);
-    chain_at(&chain, chain.time_ms + TURN_MS);
+    chain_at(&chain, chain.time_ms + 9 * (uint64_t)TURN_MS);
     assert_int_equal(chain_balance(&chain, BOB), 1000 * TOKEN);
     assert_int_equal(chain_supply(&chain)->held, 0);
     chain_close(&chain);
     machine_free(defender.m), machine_free(accuser.m);
+}
+
+/* A node plays one game after the other, and runs the workload for each: no number of them outruns it. */
+static void a_turn_grows_with_what_there_is_to_do(void **unused)
+{
+    (void)unused;
+    const uint64_t turn_ms = TURN_MS + STEPS_MAX / 4000;
+    struct run r = run_new(10);
+    struct said s;
+    open_game();
+    int node = order_by(&r, DSDN_WORK_WASM, 0);
+    said_true(&s, &r);
+    s.e.instructions = STEPS_MAX;
+    said_finish(&s, &r);
+    gives(OK, chain_event(&chain, node, dsdn_EVENT_execution_committed, &s.e));
+    struct dsdn_state *state = chain_state(&chain);
+    uint32_t row = 0;
+    for (uint8_t games = 1; games <= 3; games++) {
+        row = challenge(BOB, games);
+        assert_int_equal(dsdn_game_at(state, row)->due_ms, chain.time_ms + games * turn_ms);
+    }
+    uint8_t roots[2][32], game[32];
+    memcpy(game, dsdn_game_at(state, row)->game, 32);
+    memcpy(roots[0], dsdn_game_at(state, row)->root_lo, 32);
+    memcpy(roots[1], dsdn_game_at(state, row)->root_hi, 32);
+    struct dsdn_ev_bisection_move list = {.game = game, .roots = {roots[0], 2, sizeof roots}};
+    gives(OK, chain_event(&chain, node, dsdn_EVENT_bisection_move, &list));
+    assert_int_equal(dsdn_game_at(state, row)->due_ms, chain.time_ms + turn_ms); /* the challenger's */
+    chain_at(&chain, chain.time_ms + 3 * turn_ms);
+    assert_int_equal(state->tables[dsdn_TABLE_game].live_cnt, 0);
+    assert_int_equal(dsdn_worker_at(state, dsdn_worker_find(state, key_bytes(&chain, node)))->games, 0);
+    chain_close(&chain);
+    machine_free(r.m);
 }
 
 static void the_window_grows_with_the_output(void **unused)
@@ -626,38 +659,60 @@ static void who_agrees_is_paid_at_once(void **unused)
     machine_free(r.m);
 }
 
-/* Without a judge two of three decide; a third node is asked when two differ. */
+/* The first node and one further node, whose result is another; returns the node that is asked then. */
+static int two_differ(struct run *r, struct said *s, int *first, int *second)
+{
+    uint32_t further[2];
+    struct dsdn_state *state = chain_state(&chain);
+    *first = order_by(r, DSDN_WORK_VM, 2);
+    said_true(s, r);
+    memset(s->trace, 0, 32);
+    gives(NO(RESULTS_MISSING), chain_event(&chain, *first, dsdn_EVENT_execution_committed, &s->e));
+    assert_int_equal(dsdn_work_further(state, dsdn_workload_find(state, key), chain.time_ms, further), 1);
+    *second = person_of_node(&chain, further[0]);
+    s->output[0] = 2;
+    gives(OK, seal(*second, s));
+    s->output[0] = 1;
+    gives(OK, chain_event(&chain, *first, dsdn_EVENT_execution_committed, &s->e));
+    assert_null(execution());
+    assert_int_equal(work()->state, DSDN_WORK_QUEUED);
+    int third = person_of_node(&chain, dsdn_work_planned(state, dsdn_workload_find(state, key), chain.time_ms));
+    assert_true(third != *first && third != *second);
+    struct dsdn_ev_workload_assigned assigned = {key, key_bytes(&chain, third), chain.time_ms + 2000};
+    gives(OK, chain_event(&chain, AUTHORITY, dsdn_EVENT_workload_assigned, &assigned));
+    chain.time_ms += 1000;
+    return third;
+}
+
+/* Without a judge two of three decide: a third node is asked when two differ, and whichever of them it agrees with is paid.  With
+ * a third result all begin anew. */
 static void a_difference_leads_to_another_node(void **unused)
 {
     (void)unused;
-    struct run r = run_new(10);
-    struct said s;
-    open_game();
-    set_apart();
-    int node = order_by(&r, DSDN_WORK_VM, 2);
-    uint32_t further[2];
-    said_true(&s, &r);
-    memset(s.trace, 0, 32);
-    gives(NO(RESULTS_MISSING), chain_event(&chain, node, dsdn_EVENT_execution_committed, &s.e));
-    assert_int_equal(dsdn_work_further(chain_state(&chain), dsdn_workload_find(chain_state(&chain), key),
-                                       chain.time_ms, further),
-                     1);
-    gives(OK, seal(person_of_node(&chain, further[0]), &s));
-    s.output[0] ^= 1;
-    gives(OK, chain_event(&chain, node, dsdn_EVENT_execution_committed, &s.e));
-    assert_null(execution());
-    assert_int_equal(work()->state, DSDN_WORK_QUEUED);
-    int third = person_of_node(
-        &chain,
-        dsdn_work_planned(chain_state(&chain), dsdn_workload_find(chain_state(&chain), key), chain.time_ms));
-    assert_true(third != node && third != person_of_node(&chain, further[0]));
-    struct dsdn_ev_workload_assigned assigned = {key, key_bytes(&chain, third), chain.time_ms + 1000};
-    gives(OK, chain_event(&chain, AUTHORITY, dsdn_EVENT_workload_assigned, &assigned));
-    s.output[0] ^= 1;
-    gives(OK, chain_event(&chain, third, dsdn_EVENT_execution_committed, &s.e));
-    assert_int_equal(work()->state, DSDN_WORK_DONE);
-    chain_close(&chain);
-    machine_free(r.m);
+    for (uint8_t found = 1; found <= 3; found++) {
+        struct run r = run_new(10);
+        struct said s;
+        int two[2];
+        uint32_t further[2];
+        open_game();
+        set_apart();
+        int third = two_differ(&r, &s, &two[0], &two[1]);
+        s.output[0] = found;
+        gives(OK, chain_event(&chain, third, dsdn_EVENT_execution_committed, &s.e));
+        assert_int_equal(work()->state, found < 3 ? DSDN_WORK_DONE : DSDN_WORK_QUEUED);
+        if (found < 3) {
+            struct dsdn_ev_usage_proof_submitted u = {key, work()->assigned_ms, work()->done_ms, .cycles = 1000};
+            gives(OK, chain_event(&chain, third, dsdn_EVENT_usage_proof_submitted, &u));
+            assert_int_equal(chain_state(&chain)->tables[dsdn_TABLE_receipt].live_cnt, 2);
+            assert_int_not_equal(receipt_of(&chain, two[found - 1], DSDN_RECEIPT_OPEN), DSDN_NO_ROW);
+        } else {
+            assert_int_equal(dsdn_work_further(chain_state(&chain), dsdn_workload_find(chain_state(&chain), key),
+                                               chain.time_ms, further),
+                             1);
+        }
+        chain_close(&chain);
+        machine_free(r.m);
+    }
 }
 
 /* Looking for who may speak can take a walk round the ring.  Who is none of them anyway has nobody take it:
@@ -766,6 +821,7 @@ int main(void)
         cmocka_unit_test(friends_shield_nobody),
         cmocka_unit_test(payment_and_stake_wait),
         cmocka_unit_test(the_first_winner_is_enough),
+        cmocka_unit_test(a_turn_grows_with_what_there_is_to_do),
         cmocka_unit_test(the_window_grows_with_the_output),
         cmocka_unit_test(reasons_in_their_order),
         cmocka_unit_test(who_agrees_is_paid_at_once),

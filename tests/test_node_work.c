@@ -26,7 +26,7 @@ static struct {
     uint8_t *bytes;
     uint32_t len;
 } heard[HEARD];
-static uint32_t heard_cnt;
+static uint32_t heard_cnt, orders;
 
 struct host {
     struct dsdn_node *node;
@@ -220,6 +220,7 @@ static void batch(struct host *hosts, int cnt)
 static void begin(void)
 {
     struct file f;
+    orders = 0;
     rent_open(&chain, (struct chain_options){.parameters = {{"challenge_ms", 10000000},
                                                             {"claim_ms", 100000000},
                                                             {"receipt_min", 1},
@@ -245,9 +246,10 @@ static void end(void)
 }
 
 /* CAROL's; returns who is to compute it. */
-static int order(uint8_t key[32], uint8_t replicas)
+static int order_for(uint8_t key[32], uint8_t replicas, uint64_t fee)
 {
-    static const uint8_t name[32] = {1};
+    uint8_t name[32] = {1};
+    dsdn_store32(name + 1, orders++);
     struct dsdn_workload w = {.module = module};
     struct dsdn_workload_ids ids;
     assert_int_equal(dsdn_workload_load(&w, &ids, &error), 0);
@@ -264,7 +266,7 @@ static int order(uint8_t key[32], uint8_t replicas)
                                            .cpu = 1,
                                            .memory_mb = 64,
                                            .deadline = chain.time_ms + 10000000,
-                                           .max_fee = {0, 3000000},
+                                           .max_fee = {0, fee},
                                            .replicas = replicas};
     gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_workload_submitted, &e));
     dsdn_work_key(key_bytes(&chain, CAROL), name, key);
@@ -273,6 +275,11 @@ static int order(uint8_t key[32], uint8_t replicas)
     struct dsdn_ev_workload_assigned a = {key, dsdn_node_at(s, node)->id, chain.time_ms + 5000000};
     gives(OK, chain_event(&chain, AUTHORITY, dsdn_EVENT_workload_assigned, &a));
     return person_of_node(&chain, node);
+}
+
+static int order(uint8_t key[32], uint8_t replicas)
+{
+    return order_for(key, replicas, 3 * (uint64_t)STEPS_MAX);
 }
 
 static const struct dsdn_row_workload *work(const uint8_t key[32])
@@ -415,6 +422,112 @@ static void who_computes_nothing_says_so(void **unused)
     end();
 }
 
+/* A fee that is less than the steps are worth buys none of them. */
+static void nobody_works_for_less_than_it_is_worth(void **unused)
+{
+    (void)unused;
+    for (uint64_t less = 0; less <= 1; less++) {
+        struct host h;
+        uint8_t key[32];
+        begin();
+        host_open(&h, order_for(key, 0, STEPS_MAX - less), 1, false, true, false);
+        for (int i = 0; i < 3; i++) host_turn(&h, 0), batch(&h, 1);
+        assert_int_equal(work(key)->state, less ? DSDN_WORK_QUEUED : DSDN_WORK_DONE);
+        host_close(&h);
+        end();
+    }
+}
+
+/* It answers, and for nothing else it has any time: what it should run it leaves running. */
+static void play_only(struct host *h)
+{
+    struct dsdn_node_view view = {
+        .state = chain_state(&chain), .settled = UINT64_MAX, .time_ms = chain.time_ms, .now_ms = chain.time_ms};
+    struct dsdn_node_out out;
+    assert_int_equal(dsdn_node_look(h->node, &view, &error), 0);
+    while (dsdn_node_next(h->node, &view, &out)) {
+        if (out.what == DSDN_NODE_SAY) post(h, out.bundle);
+        if (out.what == DSDN_NODE_REPLAY) run_states(h, &out);
+    }
+}
+
+/* Strangers give a node all the work that it can have, and then challenge it more often than it has places for: it answers each
+ * game, those first that are due first. */
+static void no_load_keeps_a_node_from_its_games(void **unused)
+{
+    (void)unused;
+    enum { GAMES = 50 };
+    static const int operators[NODES] = {ALICE, BOB, DAVE};
+    struct host h;
+    uint8_t key[32], other[32];
+    begin();
+    chain.unchecked = true;
+    struct dsdn_state *s = chain_state(&chain);
+    for (int i = 0; i < NODES; i++)
+        memcpy(dsdn_node_edit(s, dsdn_node_find(s, key_bytes(&chain, NODE_0 + i)))->operator,
+               key_bytes(&chain, operators[i]), 32);
+    host_open(&h, order(key, 0), 1, false, true, false);
+    for (int i = 0; i < 3; i++) host_turn(&h, 0), batch(&h, 1);
+    assert_int_not_equal(dsdn_work_until(s, key), 0);
+    for (int i = 0; i < 120; i++) (void)order(other, 3);
+    play_only(&h);
+    uint32_t games[GAMES];
+    for (uint32_t i = 0; i < GAMES; i++) {
+        made_key(i, other);
+        struct dsdn_ev_challenge_opened e = {.challenge = other, .workload = key, .bond = {0, TOKEN}};
+        gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_challenge_opened, &e));
+        dsdn_game_key(key_bytes(&chain, CAROL), other, other);
+        games[i] = dsdn_game_find(s, other);
+    }
+    for (uint32_t i = 0; i < GAMES; i++) {
+        play_only(&h);
+        batch(&h, 1);
+        assert_int_equal(dsdn_game_at(s, games[i])->moves, 1);
+    }
+    host_close(&h);
+    end();
+}
+
+/* However many results are open, each is run again once; one that cannot be run is not tried for ever. */
+static void a_watcher_gets_through_all(void **unused)
+{
+    (void)unused;
+    enum { RESULTS = 400 };
+    struct host h;
+    struct dsdn_node_out out;
+    struct dsdn_node_computed r = {.failed = 0};
+    struct dsdn_node_counts counts;
+    uint32_t tries = 0, runs = 0;
+    begin();
+    chain.unchecked = true;
+    host_open(&h, NODE_0, 1, false, false, true);
+    host_turn(&h, 0), batch(&h, 1); /* it computes nothing itself */
+    run_whole(&h, &r);
+    for (uint32_t i = 0; i < RESULTS; i++) {
+        int node = order(r.workload, 0);
+        struct dsdn_ev_execution_committed e = {r.workload,    r.input_hash, r.output_hash,  r.store_before,
+                                                r.store_after, r.trace_root, r.output_bytes, .instructions = r.steps};
+        gives(OK, chain_event(&chain, node, dsdn_EVENT_execution_committed, &e));
+    }
+    for (uint64_t second = 0; second < 300; second++) {
+        struct dsdn_node_view view = {.state = chain_state(&chain), .time_ms = chain.time_ms, .now_ms = 1000 * second};
+        assert_int_equal(dsdn_node_look(h.node, &view, &error), 0);
+        while (dsdn_node_next(h.node, &view, &out)) {
+            if (out.what != DSDN_NODE_COMPUTE) continue;
+            memcpy(r.workload, out.workload, 32);
+            if (dsdn_workload_find(view.state, r.workload) < 40)
+                tries++, dsdn_node_not_computed(h.node, r.workload, DSDN_NODE_UNREADABLE, view.now_ms);
+            else
+                runs++, dsdn_node_computed(h.node, &r, view.now_ms);
+        }
+    }
+    dsdn_node_counts(h.node, &counts);
+    assert_int_equal(tries, 3 * 40);
+    assert_true(runs == RESULTS - 40 && counts.watched == runs && !counts.doubted);
+    host_close(&h);
+    end();
+}
+
 static const struct dsdn_row_worker *worker_row(int person)
 {
     struct dsdn_state *s = chain_state(&chain);
@@ -521,6 +634,9 @@ int main(void)
                                        cmocka_unit_test(several_nodes_agree),
                                        cmocka_unit_test(who_cannot_compute_too_does_not_go_on),
         cmocka_unit_test(who_computes_nothing_says_so),
+        cmocka_unit_test(nobody_works_for_less_than_it_is_worth),
+        cmocka_unit_test(no_load_keeps_a_node_from_its_games),
+        cmocka_unit_test(a_watcher_gets_through_all),
         cmocka_unit_test(the_log_knows_what_a_node_takes),
         cmocka_unit_test(who_will_not_be_done_says_so_in_time),
                                        cmocka_unit_test(answers_are_checked)};

@@ -197,9 +197,10 @@ static void tell_work(void)
     struct dsdn_ev_workload_failed failed = {w->workload, 1};
     struct dsdn_ev_workload_cancelled cancelled = {w->workload};
     struct dsdn_ev_execution_committed done = {.workload = w->workload, .input_hash = hash, .output_hash = hash,
-                                               .state_root_before = hash, .state_root_after = hash, .trace_root = zero};
+                                               .state_root_before = hash, .state_root_after = hash, .trace_root = zero,
+                                               .output_bytes = 1 << 24};
     struct dsdn_ev_usage_proof_submitted used = {.workload = w->workload, .period_start = w->assigned_ms, .period_end = w->done_ms,
-                                                 .cycles = draw(1000000), .network_out = (uint64_t)draw(1000) << 20};
+                                                 .cycles = draw(1000000), .network_out = (uint64_t)draw(1100) << 14};
     uint32_t planned = dsdn_work_planned(s, row, now);
     switch (w->state) {
     case DSDN_WORK_QUEUED:

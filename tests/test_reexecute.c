@@ -144,7 +144,7 @@ static FILE *story_begin(const char *name, int nodes, int workloads)
                 i, i, i, i);
     for (int i = 0; i < nodes; i++)
         fprintf(f,
-                "  bundle author=node%d nonce=1\n    event WorkerDeclared {\"node_id\": \"$node%d\", \"slots\": 255, "
+                "  bundle author=node%d nonce=1\n    event WorkerDeclared {\"node_id\": \"$node%d\", \"slots\": 16, "
                 "\"programs\": 1, \"cpu\": 1, \"memory_mb\": 64, \"gpu\": 0}\n",
                 i, i);
     fprintf(

@@ -213,7 +213,7 @@ static void a_few_are_found_among_many(void **unused)
     node_row(NODE_0)->used_bytes = 100ull << 30;
     dsdn_node_ring(state(), dsdn_node_find(state(), key_bytes(&chain, NODE_0)));
     dsdn_state_settle(state());
-    declare_slots(NODE_0, TIMES);
+    declare_slots(NODE_0, 16);
     for (int i = 0; i < TIMES; i++) (void)submit(wasm(100));
     assert_int_equal(speaks(), TIMES);
 }
@@ -312,8 +312,8 @@ static void only_who_could_speak_was_silent(void **unused)
     assert_true(silence_counts(2 * MINUTE_MS));
     uint32_t row = submit(wasm(100)); /* where there is no other it gets one all the same */
     assert_int_equal(speaks(), 1);
-    commit(row);
-    assert_int_equal(worker_row(NODE_0)->behind_ms, 0);
+    commit(row); /* a friend could have given it one */
+    assert_true(worker_row(NODE_0)->behind_ms > chain.time_ms);
 }
 
 /* A class is a matter of stake: a data center that does not do its work gets none before others. */
@@ -361,10 +361,26 @@ static void what_nobody_takes_holds_up_nothing(void **unused)
     (void)unused;
     gives(OK, declare(NODE_0, (struct dsdn_ev_worker_declared){key_bytes(&chain, NODE_0), 1, 0, 1, 64, 0}));
     for (int i = 0; i < 600; i++) (void)submit(program(1, 1, 1, 0));
-    (void)submit(wasm(100));
+    uint32_t row = submit(wasm(100));
     assert_int_equal(speaks(), 0);
     assert_int_equal(speaks(), 0);
     assert_int_equal(speaks(), 1);
+    commit(row);
+    chain_at(&chain, chain.time_ms + 10 * (uint64_t)MINUTE_MS); /* they are old now, and before no new one */
+    (void)submit(wasm(100));
+    assert_int_equal(speaks(), 1);
+}
+
+static void what_finds_no_node_in_time_ends(void **unused)
+{
+    (void)unused;
+    uint32_t row = submit(wasm(100));
+    chain_at(&chain, work(row)->deadline - 1);
+    assert_int_equal(speaks(), 0);
+    chain_at(&chain, work(row)->deadline);
+    assert_int_equal(speaks(), 1);
+    assert_int_equal(work(row)->state, DSDN_WORK_FAILED);
+    assert_int_equal(chain_balance(&chain, CAROL), 1000 * TOKEN);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -383,6 +399,7 @@ int main(void)
         TEST(nobody_waits_for_a_node_that_is_out),
         TEST(further_nodes_take_time),
         TEST(what_nobody_takes_holds_up_nothing),
+        TEST(what_finds_no_node_in_time_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -157,6 +157,7 @@ static void what_was_used_is_paid(void **unused)
                                             .state_root_before = hash,
                                             .state_root_after = hash,
                                             .trace_root = hash,
+                                            .output_bytes = 1 << 25,
                                             .instructions = 500000000};
     struct dsdn_ev_usage_proof_submitted u = {
         .workload = key, .period_start = start, .period_end = start + 10000, .cycles = 500000000, .network_out = 1 << 20};
@@ -192,15 +193,15 @@ static void what_was_used_is_paid(void **unused)
     gives(NO(USAGE_RANGE), USE());
     u.cycles--, u.memory_byte_s = 640ull * (1 << 20) + 1;
     gives(NO(USAGE_RANGE), USE());
-    u.memory_byte_s = 640ull << 20, u.network_out = 125000000001;
+    u.memory_byte_s = 640ull << 20, u.network_out = (1 << 24) + 1; /* no output is longer */
     gives(NO(USAGE_RANGE), USE());
-    u.network_out = 1 << 28, u.gpu_cycles = 1;
+    u.network_out = 1 << 24, u.gpu_cycles = 1;
     gives(NO(USAGE_RANGE), USE());
     u.gpu_cycles = 0;
     chain_set(&chain, "receipt_min", 5001); /* raised above what there is for it */
     gives(NO(REWARD_TOO_SMALL), USE());
     chain_set(&chain, "receipt_min", 10);
-    chain_set(&chain, "network_price", 1000);
+    chain_set(&chain, "network_price", 16000);
     uint64_t reward;
     chain_set(&chain, "receipt_min", 800); /* however little was used */
     assert_int_equal(dsdn_work_reward(chain_state(&chain), key_bytes(&chain, node), &u, &reward), OK);
@@ -208,7 +209,7 @@ static void what_was_used_is_paid(void **unused)
     chain_set(&chain, "receipt_min", 10);
     gives(OK, USE());
     gives(NO(USAGE_KNOWN), USE());
-    /* 500 for half of 10^9 instructions, 1 for 64 MiB in ten seconds, 250 for a quarter of a GiB. */
+    /* 500 for half of 10^9 instructions, 1 for 64 MiB in ten seconds, 250 for 16 MiB. */
     uint32_t row = receipt_of(&chain, node, DSDN_RECEIPT_OPEN);
     assert_int_equal(dsdn_receipt_at(chain_state(&chain), row)->reward, 751);
     assert_int_equal(chain_balance(&chain, CAROL), 1000 * TOKEN - 751);
@@ -223,6 +224,76 @@ static void what_was_used_is_paid(void **unused)
     assert_null(work());
     assert_int_equal(chain_state(&chain)->tables[dsdn_TABLE_execution].live_cnt, 0);
     chain_close(&chain);
+}
+
+/* A Linux program of two processors and ten seconds: worth 20,000. */
+static void order_program(uint64_t fee)
+{
+    struct dsdn_ev_workload_submitted e = order();
+    e.kind = DSDN_WORK_VM;
+    e.program = zero;
+    e.steps_max = 10000000000;
+    e.cpu = 2;
+    e.max_fee.units = fee;
+    gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_workload_submitted, &e));
+}
+
+/* However generous the fee was, and however long the node took to say it. */
+static void nobody_is_paid_for_more_than_was_asked(void **unused)
+{
+    (void)unused;
+    open_work();
+    order_program(TOKEN);
+    int node = planned();
+    uint64_t start = chain.time_ms;
+    struct dsdn_ev_execution_committed x = {key, hash, hash, hash, hash, zero, .output_bytes = 12};
+    struct dsdn_ev_usage_proof_submitted u = {key, start, start + 20000, .cycles = 20000000001, .network_out = 12};
+    gives(OK, assign(node, start + 30000));
+    chain_at(&chain, start + 20000);
+    gives(OK, COMMIT(node));
+    gives(NO(USAGE_RANGE), USE());
+    u.cycles--, u.network_out++;
+    gives(NO(USAGE_RANGE), USE());
+    u.network_out--;
+    gives(OK, USE());
+    assert_int_equal(chain_balance(&chain, CAROL), 1000 * TOKEN - 20000);
+    chain_close(&chain);
+}
+
+/* Such a program can be made to have no result.  In whatever way it ends then, tries cost, and no node gains by them. */
+static void tries_of_a_program_are_not_free(void **unused)
+{
+    (void)unused;
+    enum end { FAILS, CANCELLED, LATE, ENDS };
+    static const struct {
+        uint64_t fee;
+        int tries;
+        enum end end;
+        uint64_t lost;
+    } cases[] = {{TOKEN, 3, FAILS, 20000}, {9000, 3, FAILS, 9000},   {TOKEN, 0, CANCELLED, 0}, {TOKEN, 1, CANCELLED, 6666},
+                 {TOKEN, 0, LATE, 0},      {TOKEN, 2, LATE, 13333}, {TOKEN, 2, ENDS, 13333}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        open_work();
+        order_program(cases[i].fee);
+        uint64_t treasury = chain_supply(&chain)->treasury, start = chain.time_ms;
+        for (int k = 0; k < cases[i].tries; k++) {
+            gives(OK, assign(planned(), start + 1000));
+            gives(OK, fail_by(AUTHORITY));
+        }
+        if (cases[i].end == CANCELLED) gives(OK, cancel(CAROL));
+        if (cases[i].end == LATE) {
+            chain_at(&chain, start + 29999);
+            gives(NO(WORKLOAD_STATE), fail_by(AUTHORITY));
+            chain_at(&chain, start + 30000);
+            gives(OK, fail_by(AUTHORITY));
+            assert_int_equal(work()->state, DSDN_WORK_FAILED);
+        }
+        chain_at(&chain, start + 60000);
+        assert_null(work());
+        assert_int_equal(chain_balance(&chain, CAROL), 1000 * TOKEN - cases[i].lost);
+        assert_int_equal(chain_supply(&chain)->treasury, treasury + cases[i].lost);
+        chain_close(&chain);
+    }
 }
 
 /* What the authority has to say, in a batch of its own: all of it is accepted. */
@@ -269,6 +340,8 @@ int main(void)
         cmocka_unit_test(orders_have_their_order),
         cmocka_unit_test(three_nodes_may_fail),
         cmocka_unit_test(what_was_used_is_paid),
+        cmocka_unit_test(nobody_is_paid_for_more_than_was_asked),
+        cmocka_unit_test(tries_of_a_program_are_not_free),
         cmocka_unit_test(the_authority_sees_to_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

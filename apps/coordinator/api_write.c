@@ -7,8 +7,10 @@
 #include "log/hash.h"
 #include "log/json_value.h"
 #include "roles/dsdn.h"
+#include "roles/rent/queries.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "roles/work/queries.h"
 #include "sinks/publish/registration.h"
 
 #include <stdlib.h>
@@ -386,18 +388,33 @@ void api_node_stats_post(void *self, struct dsdn_request *r)
 
 /* ---- work ---- */
 
-/* The first node on the walk of the job's name with room for its disk: everybody who holds the same state
- * finds the same one.  The registry knows no cores and no memory of a node, and the log no event of a
- * workload. */
+/* Who would get a Linux program that asks for so much. */
+static uint32_t worker_for(const struct dsdn_state *s, const struct dsdn_row_workload *job)
+{
+    uint32_t row = dsdn_work_plan(s, job, coordinator_now(), NULL);
+    return row == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_node_find(s, dsdn_worker_at(s, row)->node);
+}
+
+/* Where nobody is paid for computing the log knows only the disk of a node: the first on the walk of the job's
+ * name with room. */
+static uint32_t node_with_room(const struct dsdn_state *s, const struct dsdn_row_workload *job)
+{
+    struct dsdn_placement plan;
+    dsdn_placement_of(s, coordinator_now(), job->workload, DSDN_PLACEMENT_MAX, &plan);
+    for (uint32_t i = 0; i < plan.cnt; i++) {
+        const struct dsdn_row_node *n = dsdn_node_at(s, plan.node[i]);
+        if (n->used_bytes + ((uint64_t)job->disk_gb << 30) <= (uint64_t)n->capacity_gb << 30) return plan.node[i];
+    }
+    return DSDN_NO_ROW;
+}
+
+/* Everybody who holds the same state finds the same node. */
 void api_schedule(void *self, struct dsdn_request *r)
 {
     struct api *a = self;
     const struct dsdn_state *s = api_state(a);
-    struct dsdn_placement plan;
     struct dsdn_text t;
     struct body b;
-    uint8_t hash[32];
-    uint32_t i = 0;
     if (!api_ready(a, r) || !body_read(r, &b)) return;
     const char *id = text_of(&b, "id");
     uint64_t cpu = number_of(&b, "cpu", 1, 65536, -1), memory = number_of(&b, "mem", 1, 1 << 24, -1),
@@ -406,17 +423,22 @@ void api_schedule(void *self, struct dsdn_request *r)
         dsdn_json_unload(&b.document);
         return;
     }
-    dsdn_tagged("dsdn/job/1", id, strlen(id), hash);
-    dsdn_placement_of(s, coordinator_now(), hash, DSDN_PLACEMENT_MAX, &plan);
-    while (i < plan.cnt && dsdn_node_at(s, plan.node[i])->used_bytes + (disk << 30) >
-                               (uint64_t)dsdn_node_at(s, plan.node[i])->capacity_gb << 30)
-        i++;
-    if (i == plan.cnt) {
-        api_refuse(r, API_NO_ELIGIBLE_NODE, "no active node has so much free disk");
+    struct dsdn_row_workload job = {.kind = DSDN_WORK_VM,
+                                    .steps_max = 1,
+                                    .cpu = (uint16_t)(cpu < UINT16_MAX ? cpu : UINT16_MAX),
+                                    .memory_mb = memory < 1u << 22 ? (uint32_t)memory << 10 : UINT32_MAX,
+                                    .disk_gb = (uint32_t)disk};
+    dsdn_tagged("dsdn/job/1", id, strlen(id), job.workload);
+    bool paid = dsdn_rent_known(s);
+    uint32_t node = paid ? worker_for(s, &job) : node_with_room(s, &job);
+    if (node == DSDN_NO_ROW) {
+        api_refuse(r, API_NO_ELIGIBLE_NODE,
+                   paid ? "no active node takes a Linux program with so many cores, so much memory and disk"
+                        : "no active node has so much free disk");
         dsdn_json_unload(&b.document);
         return;
     }
-    const struct dsdn_row_node *n = dsdn_node_at(s, plan.node[i]);
+    const struct dsdn_row_node *n = dsdn_node_at(s, node);
     api_begin(a, &t);
     api_put_text(&t, "id", id);
     dsdn_text_key(&t, "node");
@@ -426,7 +448,7 @@ void api_schedule(void *self, struct dsdn_request *r)
     api_put(&t, "cpu", cpu);
     api_put(&t, "mem", memory);
     api_put(&t, "disk", disk);
-    api_put_text(&t, "judged_by", "disk"); /* what the registry knows of a node */
+    api_put_text(&t, "judged_by", paid ? "cpu, mem, disk" : "disk");
     api_put_bool(&t, "recorded", false);
     api_behind_row(a, n->id);
     api_end(a, r, 200, &t);
@@ -437,7 +459,7 @@ void api_scheduler(void *self, struct dsdn_request *r)
 {
     (void)self;
     api_refuse(r, API_NOT_AVAILABLE,
-               "weights of the scheduler: the log has no figures of nodes to be weighed, only their free disk");
+               "weights of the scheduler: it has none; who computes what is a rule of the protocol");
 }
 
 /* ---- what became of it ---- */

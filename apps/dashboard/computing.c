@@ -68,7 +68,7 @@ static enum work_state state_of(const struct dsdn_row_workload *row, const struc
     case DSDN_WORK_ASSIGNED: return WORK_ASSIGNED;
     case DSDN_WORK_DONE: return open_ms ? WORK_OPEN : WORK_FINAL;
     case DSDN_WORK_CANCELLED: return WORK_CANCELLED;
-    default: return w->steps && row->kind == DSDN_WORK_WASM ? WORK_REFUTED : WORK_MISSED;
+    default: return w->steps && row->kind == DSDN_WORK_WASM ? WORK_REFUTED : row->tries ? WORK_MISSED : WORK_EXPIRED;
     }
 }
 
@@ -239,7 +239,7 @@ static int take_facts(struct computing *c, const struct dsdn_state *s, const str
         } else if (said(batch, op, dsdn_EVENT_workload_assigned, &assigned)) {
             if ((w = known_work(c, s, assigned.workload))) w->holder = dsdn_node_find(s, assigned.node);
         } else if (said(batch, op, dsdn_EVENT_workload_failed, &failed)) {
-            if ((w = known_work(c, s, failed.workload))) rc = add_miss(c, w, order, error);
+            if ((w = known_work(c, s, failed.workload)) && w->holder != DSDN_NO_ROW) rc = add_miss(c, w, order, error);
         } else if (said(batch, op, dsdn_EVENT_execution_committed, &result)) {
             if (!(w = known_work(c, s, result.workload))) continue;
             w->holder = DSDN_NO_ROW;

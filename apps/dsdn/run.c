@@ -169,7 +169,7 @@ static int price(struct running *r, struct dsdn_error *error)
         uint64_t least, most = work_price(s, &r->order, &least);
         if (!r->fee) r->fee = most;
         if (r->fee < least)
-            rc = dsdn_fail(error, DSDN_E_USAGE, "--fee is at least %s on this network",
+            rc = dsdn_fail(error, DSDN_E_USAGE, "--fee is at least %s on this network, for all that it may take",
                            cli_tokens_text(least, tokens));
         else if (r->fee > dsdn_chain_spendable(s, a.key.public_key, rent_now(&a)))
             rc = dsdn_fail(

@@ -40,7 +40,9 @@ uint64_t work_price(const struct dsdn_state *s, const struct work_order *w, uint
                     giga * (uint64_t)DSDN_SETTING(s, memory_price) * w->memory_mb / (1024 * 3600) + 1;
     if (w->kind != DSDN_WORK_WASM)
         most += (uint64_t)DSDN_SETTING(s, network_price) / (1024 / (DSDN_PROGRAM_OUTPUT_MAX >> 20)) + 1;
-    *least = (uint64_t)DSDN_SETTING(s, receipt_min) * w->nodes;
+    const struct dsdn_row_workload asked = {
+        .kind = w->kind, .steps_max = w->steps_max, .cpu = w->processors, .replicas = w->nodes};
+    *least = dsdn_work_worth(s, &asked);
     return most * w->nodes > *least ? most * w->nodes : *least;
 }
 
@@ -86,6 +88,17 @@ static void tell_done(const struct dsdn_state *s, const struct dsdn_row_workload
              cli_tokens_text((r->reward + r->paid) * (r->agreed ? paid_nodes(w, result) : 1), paid));
 }
 
+/* Why there is no result, and what became of the money; in English. */
+static const char *end_of(const struct dsdn_row_workload *w)
+{
+    if (w->kind != DSDN_WORK_WASM && w->tries)
+        return w->replicas > 1 ? "not enough nodes came to the same result; each try cost a third of its price"
+                               : "no node did it; each try cost a third of its price";
+    if (w->state == DSDN_WORK_CANCELLED) return "cancelled; the money is back";
+    if (w->done_ms) return "its result was proven false; the money is back";
+    return w->tries ? "no node did it; the money is back" : "no node had room for it in time; the money is back";
+}
+
 void work_tell(const struct agent *a, uint32_t row)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
@@ -99,12 +112,7 @@ void work_tell(const struct agent *a, uint32_t row)
         say_line(spoken("%s  node %s has it until %s"), id, node, rent_date(w->due_ms, date));
         break;
     case DSDN_WORK_DONE: tell_done(s, w, id, node); break;
-    case DSDN_WORK_FAILED:
-        say_line(w->replicas > 1 ? spoken("%s  not enough nodes came to the same result; the money is back")
-                                 : spoken("%s  no node did it; the money is back"),
-                 id);
-        break;
-    default: say_line(spoken("%s  cancelled; the money is back"), id);
+    default: say_line("%s  %s", id, spoken(end_of(w)));
     }
 }
 
@@ -128,11 +136,7 @@ int work_wait(struct agent *a, const uint8_t workload[32], struct dsdn_error *er
             return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no such workload, or not any more");
         const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
         if (w->state == DSDN_WORK_DONE) return DSDN_OK;
-        if (w->state > DSDN_WORK_DONE)
-            return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                             w->state != DSDN_WORK_FAILED ? "it was cancelled; the money is back"
-                             : w->replicas > 1 ? "not enough nodes came to the same result; the money is back"
-                                               : "no node did it; the money is back");
+        if (w->state > DSDN_WORK_DONE) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", end_of(w));
         if (told != w->state && !a->options->quiet)
             fprintf(stderr, "%s\n",
                     w->state == DSDN_WORK_QUEUED ? spoken("waiting for a node") : spoken("a node runs it"));

@@ -25,8 +25,8 @@ struct work_order work_order(const struct options *o, bool program);
  * quietly: steps_max is what it takes.  FORMAT, MALFORMED, TOO_LARGE: no node could run this. */
 int work_try(const struct options *o, const char *path, struct work_order *order, struct dsdn_error *error);
 
-/* work_price: the most that it can cost, all nodes together, in base units; `least` is what it costs in any
- * case. */
+/* work_price: the most that it can cost, all nodes together, in base units; `least` is the smallest fee for which nodes
+ * take it. */
 uint64_t work_price(const struct dsdn_state *s, const struct work_order *order, uint64_t *least);
 
 /* work_row: the workload with this number (64 hex digits), or DSDN_NO_ROW. */

@@ -9,7 +9,6 @@
 #include "roles/work/queries.h"
 #include "sinks/files/download.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -17,11 +16,13 @@
 #include <unistd.h>
 
 enum {
-    TIDY_MS = 3600000,
+    TIDY_MS = 10000,
     PLAIN_EXTRA = 2 << 20, /* what a file may have around it: its manifest */
     PLACES =
         DSDN_NODE_COMPUTES_MAX + 8 /* runs for games, and processes that are ending, have some of their own */
 };
+
+#define KEPT_BYTES ((uint64_t)8 << 30)
 
 struct computing {
     bool used, runs, fetches;
@@ -30,6 +31,7 @@ struct computing {
     struct compute_order order;
     struct dsdn_node_question question; /* hi 0: it is run as a whole */
     bool ours;                          /* somebody may ask for what came of it */
+    bool at_hand;                       /* its parts are those that were kept */
     uint8_t objects[COMPUTE_PARTS][32]; /* zeros: none */
     int part;
     struct dsdn_download *download;
@@ -40,7 +42,7 @@ struct computing {
 };
 
 struct computer {
-    char dir[4096];
+    struct compute_keep keep;
     uint64_t tidy_ms;
     struct computing list[PLACES];
 };
@@ -144,23 +146,28 @@ bool compute_take(struct program *p, const struct dsdn_client_out *out)
 
 /* ---- the process ---- */
 
-static void remove_parts(const struct computing *c)
+/* Can there be a game about it in which this node has to speak? */
+static bool may_play(const struct computing *c)
 {
-    compute_remove(c->folder, compute_files, COMPUTE_PARTS);
+    const struct dsdn_state *s = follower_state(&c->program->follower);
+    struct dsdn_node_computed said;
+    uint32_t x = dsdn_execution_find(s, c->workload);
+    if (c->question.hi) return true;
+    if (c->order.kind != DSDN_WORK_WASM || compute_said(c->folder, &said, NULL) || said.failed) return false;
+    return c->ours || (x != DSDN_NO_ROW && dsdn_node_doubts(&said, dsdn_execution_at(s, x)));
 }
 
-static void remove_results(const struct computing *c)
+/* `failed`: then parts that were kept are fetched again the next time, over them. */
+static void over(struct computing *c, bool failed)
 {
-    static const char *const names[] = {"answer", "after", "trace"};
-    compute_remove(c->folder, names, sizeof names / sizeof *names);
-}
-
-static void over(struct computing *c)
-{
+    static const char *const results[] = {"answer", "after", "trace"};
     if (c->fetches) dsdn_client_stop(c->program->exchange.client, c->transfer);
     dsdn_download_free(c->download);
     c->download = NULL;
     c->used = c->fetches = false;
+    if (!may_play(c)) compute_remove_parts(c->folder);
+    if (!c->ours) compute_remove(c->folder, results, sizeof results / sizeof *results);
+    compute_keep_give(&c->program->computer->keep, c->workload, failed && c->at_hand);
 }
 
 static void fail(struct computing *c, enum dsdn_node_failed why, const struct dsdn_error *error)
@@ -169,7 +176,7 @@ static void fail(struct computing *c, enum dsdn_node_failed why, const struct ds
     struct program *p = c->program;
     dsdn_hex_encode(c->workload, 32, hex);
     dsdn_line(&p->lines, DSDN_WARN, "compute", "workload %.16s: %s", hex, error->message);
-    over(c);
+    over(c, true);
     dsdn_node_not_computed(p->node, c->workload, why, clock_ticks());
 }
 
@@ -180,8 +187,7 @@ static bool answered(struct computing *c)
     memcpy(states.workload, c->workload, 32);
     int rc = compute_states(c->folder, &c->question, &states, &bytes, NULL);
     if (!rc) {
-        over(c);
-        remove_parts(c);
+        over(c, false);
         dsdn_node_replayed(c->program->node, &states, clock_ticks());
     }
     free(bytes);
@@ -195,11 +201,9 @@ static bool told(struct computing *c)
     if (c->question.hi) return answered(c);
     memcpy(result.workload, c->workload, 32);
     if (compute_said(c->folder, &result, NULL)) return false;
-    if (c->ours && !result.failed && !compute_size(c->folder, "answer", NULL))
+    if (c->ours && !result.failed && !compute_size(c->folder, "answer"))
         return false; /* it ran for others, who ask for nothing */
-    over(c);
-    remove_parts(c);
-    if (!c->ours) remove_results(c);
+    over(c, false);
     dsdn_node_computed(c->program->node, &result, clock_ticks());
     return true;
 }
@@ -258,7 +262,7 @@ static void run(struct computing *c)
 
 /* ---- from the log to the process ---- */
 
-/* Parts of a run that was interrupted are fetched anew, so nobody has to wait for the disk here. */
+/* The process waits for the disk, before it says anything. */
 static int no_sync(void *self, int fd)
 {
     (void)self, (void)fd;
@@ -316,17 +320,37 @@ void compute_cease(struct program *p, const uint8_t workload[32])
         struct computing *c = &p->computer->list[i];
         if (!c->used || !dsdn_equal32(c->workload, workload)) continue;
         if (c->runs) uv_process_kill(&c->process, SIGKILL);
-        over(c);
+        over(c, false);
     }
 }
 
 /* ---- in the loop ---- */
 
-static int prepare(struct computing *c, struct dsdn_error *error)
+/* A submitter may give the name of a workload that has ended to another one. */
+static void forget_another(const struct computing *c)
 {
+    struct compute_order was;
+    const struct compute_order *o = &c->order;
+    if (compute_order_read(c->folder, &was, NULL)) return;
+    if (was.kind != o->kind || was.steps_max != o->steps_max || was.processes != o->processes ||
+        was.memory_mb != o->memory_mb || !dsdn_equal32(was.program, o->program) ||
+        !dsdn_equal32(was.input_hash, o->input_hash) || !dsdn_equal32(was.state_root, o->state_root))
+        compute_remove_folder(c->folder);
+}
+
+static int prepare(struct computing *c, bool suspect, struct dsdn_error *error)
+{
+    const struct compute_keep *keep = &c->program->computer->keep;
+    c->at_hand = c->question.hi && !suspect && compute_size(c->folder, compute_files[COMPUTE_MODULE]);
+    if (c->at_hand) {
+        c->part = COMPUTE_PARTS;
+        return DSDN_OK;
+    }
+    if (!c->question.hi && c->order.kind == DSDN_WORK_WASM && keep->parts >= keep->most)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "%" PRIu64 " MiB are kept for results that can still be challenged",
+                         keep->parts >> 20);
     if (mkdir(c->folder, 0700) != 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "making %s", c->folder);
-    remove_parts(c); /* of a run that was interrupted: nobody knows whether they are whole */
     return compute_order_write(c->folder, &c->order, error);
 }
 
@@ -343,7 +367,6 @@ void compute_begin(struct program *p, const struct dsdn_node_out *out)
         return;
     }
     const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
-    char hex[65];
     *c = (struct computing){.used = true,
                             .program = p,
                             .order = {.kind = w->kind,
@@ -360,11 +383,10 @@ void compute_begin(struct program *p, const struct dsdn_node_out *out)
     memcpy(c->objects[COMPUTE_MODULE], w->module, 32);
     memcpy(c->objects[COMPUTE_INPUT], w->input, 32);
     memcpy(c->objects[COMPUTE_STORE], w->store, 32);
-    dsdn_hex_encode(workload, 32, hex);
-    compute_path(p->computer->dir, hex, c->folder);
-    if (told(c)) return;
-    compute_make_room(p->computer->dir);
-    if (prepare(c, &error)) fail(c, DSDN_NODE_BROKEN, &error);
+    compute_keep_folder(&p->computer->keep, workload, c->folder);
+    bool suspect = compute_keep_take(&p->computer->keep, workload);
+    forget_another(c);
+    if (!told(c) && prepare(c, suspect, &error)) fail(c, DSDN_NODE_BROKEN, &error);
 }
 
 void compute_step(struct program *p)
@@ -376,24 +398,24 @@ void compute_step(struct program *p)
     }
     if (!p->caught_up || clock_ticks() < all->tidy_ms) return;
     all->tidy_ms = clock_ticks() + TIDY_MS;
-    compute_tidy(p->computer->dir, follower_state(&p->follower));
+    compute_keep_tidy(&all->keep, follower_state(&p->follower), clock_ticks());
 }
 
 int compute_open(struct program *p, struct dsdn_error *error)
 {
     p->computer = calloc(1, sizeof *p->computer);
     if (!p->computer) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for workloads");
-    int rc = options_path(p->options, "work", p->computer->dir, error);
-    if (!rc && strlen(p->computer->dir) > 3900)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "the path of --data is too long");
-    if (!rc && mkdir(p->computer->dir, 0700) != 0 && errno != EEXIST)
-        rc = dsdn_fail_errno(error, errno, "making %s", p->computer->dir);
-    return rc;
+    struct compute_keep *keep = &p->computer->keep;
+    keep->most = KEPT_BYTES;
+    int rc = options_path(p->options, "work", keep->dir, error);
+    if (!rc && strlen(keep->dir) > 3900) rc = dsdn_fail(error, DSDN_E_USAGE, "the path of --data is too long");
+    if (!rc && mkdir(keep->dir, 0700) != 0 && errno != EEXIST) rc = dsdn_fail_errno(error, errno, "making %s", keep->dir);
+    return rc ? rc : compute_keep_open(keep, error);
 }
 
 const char *compute_dir(const struct program *p)
 {
-    return p->computer->dir;
+    return p->computer->keep.dir;
 }
 
 void compute_close(struct program *p)
@@ -409,4 +431,5 @@ void compute_close(struct program *p)
             c->download = NULL;
         }
     }
+    if (p->computer) free(p->computer->keep.list);
 }

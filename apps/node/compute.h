@@ -2,7 +2,8 @@
  * (`dsdn-node compute FOLDER`).
  *
  *     order                 what the log asks, and what the node gives
- *     module, input, store  as they were fetched; gone once it has run.  Of a Linux program module is its image
+ *     module, input, store  as they were fetched; of a Linux program module is its image.  They go once it has run, unless
+ *                           there can be a game: their owner may delete them, and whoever cannot run them again loses it
  *     answer, after         what came of it (sinks/node/results.h)
  *     trace                 of WebAssembly: the states S_0, S_N, ... S_T, 32 bytes each
  *     said                  what the node stands by: written last, and never changed
@@ -12,8 +13,6 @@
 
 #include "log/io.h"
 #include "sinks/node/node.h"
-
-#include <time.h>
 
 /* Parts of a workload, in the order in which they are fetched. */
 enum compute_part { COMPUTE_MODULE, COMPUTE_INPUT, COMPUTE_STORE, COMPUTE_PARTS };
@@ -48,13 +47,39 @@ int compute_states_write(const char *folder, const struct dsdn_node_states *stat
 /* ---- what is left (compute_keep.c) ---- */
 
 /* compute_remove removes files of a folder; those that are not there are fine.  compute_size: bytes of one, 0
- * without it; `when` it was written may be NULL. */
+ * without it. */
 void compute_remove(const char *folder, const char *const *names, size_t cnt);
-uint64_t compute_size(const char *folder, const char *name, time_t *when);
+uint64_t compute_size(const char *folder, const char *name);
 
-/* dir: DATA/work.  compute_make_room removes the oldest results while all together are too large;
- * compute_tidy removes folders that nobody has a use for any more. */
-void compute_make_room(const char *dir);
-void compute_tidy(const char *dir, const struct dsdn_state *s);
+void compute_remove_parts(const char *folder);
+void compute_remove_folder(const char *folder);
+
+/* The folders in DATA/work that no run uses, and their sizes. */
+struct compute_kept {
+    uint8_t workload[32];
+    uint64_t parts, results; /* bytes */
+    uint64_t idle_ms;        /* since when nobody has a use for it, by our ticks; 0: somebody has */
+    bool suspect;            /* a run on its parts failed */
+};
+struct compute_keep {
+    char dir[4096];
+    uint64_t most; /* bytes of parts, and as many of results */
+    struct compute_kept *list;
+    uint32_t cnt, cap;
+    uint64_t parts, results; /* of all */
+};
+
+/* compute_keep_open finds what is in k->dir; the list is the caller's to free.  Fails with NO_MEMORY. */
+int compute_keep_open(struct compute_keep *k, struct dsdn_error *error);
+void compute_keep_folder(const struct compute_keep *k, const uint8_t workload[32], char folder[4096]);
+
+/* compute_keep_take: a run begins, and the folder is its own; true: its parts are suspect.  compute_keep_give: it is over.  Without
+ * memory the folder is found at the next start. */
+bool compute_keep_take(struct compute_keep *k, const uint8_t workload[32]);
+void compute_keep_give(struct compute_keep *k, const uint8_t workload[32], bool suspect);
+
+/* compute_keep_tidy removes what nobody has a use for any more; and while results are more than `most`, the oldest of the submitter who
+ * has most of them.  Parts are never removed for room: a node that has too many takes no more work. */
+void compute_keep_tidy(struct compute_keep *k, const struct dsdn_state *s, uint64_t now_ms);
 
 #endif

@@ -10,6 +10,7 @@
 #include "sinks/node/results.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
@@ -72,6 +73,20 @@ static int keep_answer(const char *folder, const struct dsdn_answer *answer, str
     return keep(folder, "answer", (struct dsdn_view){head, sizeof head}, answer->output, error);
 }
 
+/* Who stands by a result has to run it again when he is asked, also after a loss of power. */
+static int sync_parts(const char *folder, struct dsdn_error *error)
+{
+    char path[4096];
+    int rc = DSDN_OK;
+    for (int i = 0; i < COMPUTE_PARTS && !rc; i++) {
+        compute_path(folder, compute_files[i], path);
+        int fd = open(path, O_RDONLY | O_CLOEXEC);
+        if (fd < 0 ? errno != ENOENT : fsync(fd) != 0) rc = dsdn_fail_errno(error, errno, "syncing %s", path);
+        if (fd >= 0) close(fd);
+    }
+    return rc;
+}
+
 /* Results first, then the word that stands for them. */
 static int finish(const char *folder, struct dsdn_workload *w, struct dsdn_node_computed *said,
                   struct dsdn_error *error)
@@ -85,7 +100,8 @@ static int finish(const char *folder, struct dsdn_workload *w, struct dsdn_node_
     int rc = dsdn_workload_run(w, &answer, &store, error);
     if (!rc) rc = dsdn_wasm_commit(w->run, &c, &roots, &root_cnt, error);
     if (rc) return rc;
-    rc = keep_answer(folder, &answer, error);
+    rc = sync_parts(folder, error);
+    if (!rc) rc = keep_answer(folder, &answer, error);
     if (!rc && store.len) rc = keep(folder, "after", (struct dsdn_view){NULL, 0}, store, error);
     compute_path(folder, "trace", path);
     if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, roots, 32 * (size_t)root_cnt, error);
@@ -121,6 +137,28 @@ static int find_states(const char *folder, struct dsdn_workload *w, const struct
         if (step == q->hi) break;
     }
     return rc ? rc : compute_states_write(folder, &states, error);
+}
+
+/* The first list of a game is the trace, and needs no run. */
+static bool from_trace(const char *folder, const struct dsdn_node_question *q)
+{
+    struct dsdn_node_states states = {.question = *q};
+    struct dsdn_node_computed said;
+    char path[4096];
+    uint8_t *bytes, hash[32];
+    size_t len;
+    compute_path(folder, "trace", path);
+    if (q->lo || q->part != DSDN_WASM_INTERVAL || compute_said(folder, &said, NULL) || said.steps != q->hi ||
+        dsdn_io_read_file(&dsdn_io_system, path, 32 * (size_t)DSDN_GAME_ROOTS_MAX, &bytes, &len, NULL))
+        return false;
+    struct dsdn_wasm_extent trace = {.len = len};
+    dsdn_wasm_area_root(bytes, len, trace.root);
+    dsdn_wasm_trace_hash(&trace, hash);
+    states.roots = bytes;
+    states.root_cnt = (uint32_t)(len / 32);
+    bool good = dsdn_equal32(hash, said.trace_root) && !compute_states_write(folder, &states, NULL);
+    free(bytes);
+    return good;
 }
 
 static int read_question(const struct cli_arguments *arguments, struct dsdn_node_question *q,
@@ -210,6 +248,7 @@ int command_compute(void *options, const struct cli_arguments *arguments, struct
     int rc = read_question(arguments, &question, error);
     if (!rc) rc = compute_order_read(folder, &order, error);
     if (!rc) rc = confine(&order, error);
+    if (!rc && from_trace(folder, &question)) return DSDN_OK;
     for (int i = 0; i < COMPUTE_PARTS && !rc; i++)
         rc = read_part(folder, order.kind, (enum compute_part)i, &bytes[i], parts[i], error);
     if (!rc && order.kind == DSDN_WORK_WASM) {

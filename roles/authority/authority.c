@@ -268,10 +268,10 @@ static void assign_work(struct dsdn_authority *a, const struct dsdn_state *s, ui
 {
     struct dsdn_ev_workload_failed failed;
     struct dsdn_ev_workload_assigned assigned;
-    for (uint32_t row = 0; a->said_cnt < most && dsdn_dispatch_orphan(s, &row, &failed);)
-        say(a, dsdn_EVENT_workload_failed, &failed);
     while (a->said_cnt < most && dsdn_dispatch_next(&a->dispatch, s, time_ms, a->options.assignment_ms, &assigned))
         say(a, dsdn_EVENT_workload_assigned, &assigned);
+    for (uint32_t row = 0; a->said_cnt < most && dsdn_dispatch_orphan(s, time_ms, &row, &failed);)
+        say(a, dsdn_EVENT_workload_failed, &failed);
 }
 
 /* A node waits for its money, and for what it has to show. */

@@ -10,13 +10,14 @@ enum {
     LEAST_MS = 180000,   /* a node may be restarted meanwhile */
     BYTES_A_MS = 64,     /* of the slowest line */
     STEPS_A_MS = 100000, /* of WebAssembly: a thirtieth of what a processor does */
-    PLANS_IN_VAIN = 256  /* of one look: each may go past a thousand nodes, and anybody can ask for one */
+    NEW_MS = 600000,
+    PLANS_IN_VAIN = 256 /* of one look: each may go past a thousand nodes, and anybody can ask for one */
 };
 
 int dsdn_dispatch_begin(struct dsdn_dispatch *d, const struct dsdn_state *s, struct dsdn_error *error)
 {
     uint32_t workers = s->tables[dsdn_TABLE_worker].row_end;
-    d->left = 0;
+    for (int i = 0; i < DSDN_DISPATCH_LINES; i++) d->lines[i].left = 0;
     if (d->cap < workers) {
         uint16_t *grown = realloc(d->given, workers * sizeof *grown);
         if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to plan for %u workers", workers);
@@ -25,9 +26,18 @@ int dsdn_dispatch_begin(struct dsdn_dispatch *d, const struct dsdn_state *s, str
     }
     if (!workers) return DSDN_OK;
     memset(d->given, 0, workers * sizeof *d->given);
-    d->left = s->tables[dsdn_TABLE_workload].row_end;
-    d->plans = PLANS_IN_VAIN;
+    for (int i = 0; i < DSDN_DISPATCH_LINES; i++) {
+        d->lines[i].left = s->tables[dsdn_TABLE_workload].row_end;
+        d->lines[i].plans = PLANS_IN_VAIN;
+    }
     return DSDN_OK;
+}
+
+/* A row that is not done ends claim_ms after it was submitted. */
+static bool is_new(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms)
+{
+    uint64_t since_ms = w->tries ? w->assigned_ms : w->end_ms - (uint64_t)DSDN_SETTING(s, claim_ms);
+    return time_ms < since_ms + NEW_MS;
 }
 
 static uint64_t fetch_ms(const struct dsdn_state *s, const uint8_t object[32])
@@ -45,39 +55,57 @@ static uint64_t allowed_ms(const struct dsdn_state *s, const struct dsdn_row_wor
     return dsdn_capped_mul(ms, (uint64_t)turns << (w->tries + (w->replicas > 1)));
 }
 
+/* The next one that waits in a line, or NULL. */
+static const struct dsdn_row_workload *next_in(struct dsdn_dispatch *d, int which, const struct dsdn_state *s,
+                                               uint64_t time_ms)
+{
+    const struct dsdn_table *t = &s->tables[dsdn_TABLE_workload];
+    struct dsdn_dispatch_line *line = &d->lines[which];
+    while (line->left && line->plans) {
+        uint32_t row = line->at < t->row_end ? line->at : 0;
+        line->at = row + 1;
+        line->left--;
+        const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
+        if (dsdn_table_live(t, row) && w->state == DSDN_WORK_QUEUED && w->deadline > time_ms &&
+            is_new(s, w, time_ms) == (which == DSDN_DISPATCH_NEW))
+            return w;
+    }
+    return NULL;
+}
+
 bool dsdn_dispatch_next(struct dsdn_dispatch *d, const struct dsdn_state *s, uint64_t time_ms,
                         uint64_t most_ms, struct dsdn_ev_workload_assigned *e)
 {
-    const struct dsdn_table *t = &s->tables[dsdn_TABLE_workload];
-    while (d->left && d->plans) {
-        uint32_t row = d->at < t->row_end ? d->at : 0;
-        d->at = row + 1;
-        d->left--;
-        const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
-        if (!dsdn_table_live(t, row) || w->state != DSDN_WORK_QUEUED || w->deadline <= time_ms) continue;
-        uint32_t planned = dsdn_work_planned_after(s, row, time_ms, d->given);
-        if (planned == DSDN_NO_ROW) {
-            d->plans--;
-            continue;
+    for (int line = 0; line < DSDN_DISPATCH_LINES; line++)
+        for (const struct dsdn_row_workload *w; (w = next_in(d, line, s, time_ms)); d->lines[line].plans--) {
+            uint32_t planned = dsdn_work_plan(s, w, time_ms, d->given);
+            if (planned == DSDN_NO_ROW) continue;
+            const struct dsdn_row_worker *worker = dsdn_worker_at(s, planned);
+            uint64_t ms =
+                allowed_ms(s, w, 1u + (uint32_t)(worker->busy + d->given[planned]++) / worker->slots);
+            if (ms > most_ms) ms = most_ms;
+            if (ms > w->deadline - time_ms) ms = w->deadline - time_ms;
+            *e = (struct dsdn_ev_workload_assigned){w->workload, worker->node, time_ms + ms};
+            return true;
         }
-        const struct dsdn_row_worker *worker = dsdn_worker_at(s, planned);
-        uint64_t ms = allowed_ms(s, w, 1u + (uint32_t)(worker->busy + d->given[planned]++) / worker->slots);
-        if (ms > most_ms) ms = most_ms;
-        if (ms > w->deadline - time_ms) ms = w->deadline - time_ms;
-        *e = (struct dsdn_ev_workload_assigned){w->workload, worker->node, time_ms + ms};
-        return true;
-    }
     return false;
 }
 
-bool dsdn_dispatch_orphan(const struct dsdn_state *s, uint32_t *row, struct dsdn_ev_workload_failed *e)
+/* Its time is over, or its node is out. */
+static bool is_orphan(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms)
+{
+    if (w->state != DSDN_WORK_ASSIGNED) return w->state == DSDN_WORK_QUEUED && w->deadline <= time_ms;
+    uint32_t node = dsdn_node_find(s, w->node);
+    return w->due_ms > time_ms && (node == DSDN_NO_ROW || dsdn_node_at(s, node)->status != DSDN_NODE_ACTIVE);
+}
+
+bool dsdn_dispatch_orphan(const struct dsdn_state *s, uint64_t time_ms, uint32_t *row,
+                          struct dsdn_ev_workload_failed *e)
 {
     const struct dsdn_table *t = &s->tables[dsdn_TABLE_workload];
     while (*row < t->row_end) {
         const struct dsdn_row_workload *w = dsdn_workload_at(s, *row);
-        if (!dsdn_table_live(t, (*row)++) || w->state != DSDN_WORK_ASSIGNED) continue;
-        uint32_t node = dsdn_node_find(s, w->node);
-        if (node != DSDN_NO_ROW && dsdn_node_at(s, node)->status == DSDN_NODE_ACTIVE) continue;
+        if (!dsdn_table_live(t, (*row)++) || !is_orphan(s, w, time_ms)) continue;
         *e = (struct dsdn_ev_workload_failed){w->workload, 0};
         return true;
     }

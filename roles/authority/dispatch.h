@@ -11,13 +11,19 @@
 #include "roles/events.h"
 #include "statemachine/catalogue.h"
 
+/* Workloads for which there is no node are cheap, and a look tries only some of them.  So those that have
+ * waited for ten minutes have a line of their own: it is served first, and holds up no new one. */
+enum { DSDN_DISPATCH_OLD, DSDN_DISPATCH_NEW, DSDN_DISPATCH_LINES };
+
 /* Zeros are a beginning. */
 struct dsdn_dispatch {
     uint16_t *given; /* in this look, by rows `worker`; from malloc, and the caller's to free */
     uint32_t cap;
-    uint32_t at; /* the row `workload` that is next: those for which there is no node keep no other waiting */
-    uint32_t left;  /* rows that this look has not seen */
-    uint32_t plans; /* that it may still make in vain */
+    struct dsdn_dispatch_line {
+        uint32_t at;    /* the row `workload` that is next, also for the next look */
+        uint32_t left;  /* rows that this look has not seen */
+        uint32_t plans; /* that it may still make in vain */
+    } lines[DSDN_DISPATCH_LINES];
 };
 
 /* dsdn_dispatch_begin begins a look at state s.  NO_MEMORY: there is none. */
@@ -28,8 +34,9 @@ int dsdn_dispatch_begin(struct dsdn_dispatch *d, const struct dsdn_state *s, str
 bool dsdn_dispatch_next(struct dsdn_dispatch *d, const struct dsdn_state *s, uint64_t time_ms,
                         uint64_t most_ms, struct dsdn_ev_workload_assigned *e);
 
-/* dsdn_dispatch_orphan: the next workload from *row on whose node is not Active any more, so that nobody
- * waits for it; *row is behind it then.  False: there is none. */
-bool dsdn_dispatch_orphan(const struct dsdn_state *s, uint32_t *row, struct dsdn_ev_workload_failed *e);
+/* dsdn_dispatch_orphan: the next workload from *row on whose node is not Active any more, or that has none
+ * and no time left, so that nobody waits for it; *row is behind it then.  False: there is none. */
+bool dsdn_dispatch_orphan(const struct dsdn_state *s, uint64_t time_ms, uint32_t *row,
+                          struct dsdn_ev_workload_failed *e);
 
 #endif

@@ -25,6 +25,9 @@ void dsdn_units_hold(struct dsdn_state *s, const uint8_t account[32], uint64_t *
 /* dsdn_units_free moves units of a promise to an account; to the treasury when there is no such account. */
 void dsdn_units_free(struct dsdn_state *s, uint64_t *promise, const uint8_t account[32], uint64_t units);
 
+/* dsdn_units_forfeit moves units of a promise to the treasury. */
+void dsdn_units_forfeit(struct dsdn_state *s, uint64_t *promise, uint64_t units);
+
 /* dsdn_units_reward pays out all of a promise: 70 percent to an account, 20 to the validators with their next epoch, the
  * rest to the treasury.  Returns what the account got.  Needs room for 1 deadline. */
 uint64_t dsdn_units_reward(struct dsdn_context *c, uint64_t *promise, const uint8_t account[32]);

@@ -16,6 +16,11 @@ void dsdn_units_free(struct dsdn_state *s, uint64_t *promise, const uint8_t acco
                     row == DSDN_NO_ROW ? dsdn_purse_treasury() : dsdn_purse_account(s, row), units);
 }
 
+void dsdn_units_forfeit(struct dsdn_state *s, uint64_t *promise, uint64_t units)
+{
+    dsdn_units_move(s, dsdn_purse_held(promise), dsdn_purse_treasury(), units);
+}
+
 void dsdn_units_award(struct dsdn_state *s, const uint8_t account[32], uint64_t units)
 {
     uint32_t row = dsdn_account_find(s, account);
@@ -41,7 +46,7 @@ uint64_t dsdn_units_reward(struct dsdn_context *c, uint64_t *promise, const uint
         dsdn_supply_edit(s, supply)->shared += split.validators;
         dsdn_epoch_due(c);
     }
-    dsdn_units_move(s, dsdn_purse_held(promise), dsdn_purse_treasury(), *promise);
+    dsdn_units_forfeit(s, promise, *promise);
     return split.node;
 }
 

@@ -12,13 +12,18 @@
 #include "roles/wasm/judge.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/effects.h"
+#include "roles/work/queries.h"
 
 /* ---- turns ---- */
 
+/* Whose turn it is runs the workload again up to hi.  Anybody can open games, and a node does one after the other: it has as long
+ * for each that there is, or enough of them would take the stake of any node. */
 static void turn_begins(struct dsdn_context *c, struct dsdn_row_game *g)
 {
+    uint64_t ms = dsdn_whole(DSDN_SETTING(c->state, turn_ms)) + g->hi / DSDN_WORK_STEPS_A_MS;
+    if (dsdn_zero32(g->list)) ms = dsdn_capped_mul(ms, dsdn_worker_games(c->state, g->node, 0));
     g->moved_ms = c->time_ms;
-    g->due_ms = dsdn_time_after(c->time_ms, DSDN_SETTING(c->state, turn_ms));
+    g->due_ms = dsdn_capped_add(c->time_ms, ms);
     dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, g->due_ms, DSDN_DEADLINE_turn_end, g->game, 32);
 }
 
@@ -33,6 +38,7 @@ static void game_ends(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_row_game *g = dsdn_game_edit(c->state, row);
     dsdn_units_free(c->state, &g->bond, g->challenger, g->bond);
+    dsdn_worker_games(c->state, g->node, -1);
     dsdn_game_erase(c->state, row);
 }
 
@@ -113,6 +119,7 @@ dsdn_outcome dsdn_reduce_challenge_opened(struct dsdn_context *c, const struct d
     memcpy(g->challenger, c->author, 32);
     ends_of_run(g, w, x);
     dsdn_units_hold(s, c->author, &g->bond, e->bond.units);
+    dsdn_worker_games(s, g->node, 1);
     turn_begins(c, g);
     return DSDN_RESULT(OK);
 }

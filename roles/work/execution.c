@@ -3,6 +3,7 @@
 #include "roles/chain/effects.h"
 #include "roles/receipts/effects.h"
 #include "roles/registry/queries.h"
+#include "roles/wasm/machine.h"
 #include "roles/work/work.h"
 
 /* Can it be the result of this workload? */
@@ -17,10 +18,9 @@ static bool fits(const struct dsdn_row_workload *w, const struct dsdn_ev_executi
 /* Until when somebody may say that it is false.  To run it again takes time, and to look at much output. */
 static uint64_t challenged_until(const struct dsdn_context *c, const struct dsdn_ev_execution_committed *e)
 {
-    enum { STEPS_A_MS = 4000 }; /* of a program in which each step waits for memory */
     const struct dsdn_state *s = c->state;
     uint64_t mb = dsdn_whole(DSDN_SETTING(s, challenge_mb_ms)), most = dsdn_whole(DSDN_SETTING(s, challenge_max_ms));
-    uint64_t ms = dsdn_capped_add(dsdn_whole(DSDN_SETTING(s, challenge_ms)), e->instructions / STEPS_A_MS);
+    uint64_t ms = dsdn_capped_add(dsdn_whole(DSDN_SETTING(s, challenge_ms)), e->instructions / DSDN_WORK_STEPS_A_MS);
     ms = dsdn_capped_add(ms, dsdn_capped_mul(e->output_bytes, mb) >> 20);
     return dsdn_capped_add(c->time_ms, ms < most ? ms : most);
 }
@@ -57,6 +57,7 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
     bool judged = known->kind == DSDN_WORK_WASM; /* others only by comparing */
     if (consent == DSDN_WORK_ALONE && !judged) return DSDN_UNMET(RESULTS_MISSING);
     if (consent == DSDN_WORK_DIFFERS && !judged) {
+        dsdn_work_differed(dsdn_workload_edit(s, row), &found);
         dsdn_work_again(c, row);
         return DSDN_RESULT(OK);
     }
@@ -72,7 +73,6 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
     if (judged && consent != DSDN_WORK_AGREES) open_to_challenges(c, known, x, challenged_until(c, e));
     struct dsdn_row_workload *w = dsdn_workload_edit(s, row);
     dsdn_work_not_due(c, w);
-    dsdn_worker_succeeds(s, w);
     w->state = DSDN_WORK_DONE;
     w->done_ms = c->time_ms;
     dsdn_work_ends_later(c, w);
@@ -88,6 +88,33 @@ static uint64_t priced(uint64_t amount, int64_t price, uint64_t per)
     return dsdn_capped_add(dsdn_capped_mul(amount / per, each), dsdn_part_of(each, amount % per, per));
 }
 
+static uint64_t least_of(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* Cycles that it asks for; without a limit 2^64 - 1. */
+static uint64_t cycles_asked(const struct dsdn_row_workload *w)
+{
+    return w->steps_max ? dsdn_capped_mul(w->steps_max, w->kind == DSDN_WORK_WASM ? 1 : w->cpu) : UINT64_MAX;
+}
+
+uint64_t dsdn_work_worth(const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    uint64_t worth = priced(cycles_asked(w), DSDN_SETTING(s, cycle_price), 1000000000);
+    uint64_t least = dsdn_whole(DSDN_SETTING(s, receipt_min));
+    return dsdn_capped_mul(worth > least ? worth : least, w->replicas > 1 ? w->replicas : 1);
+}
+
+struct dsdn_work_use dsdn_work_use_most(const struct dsdn_row_workload *w, const struct dsdn_row_execution *x, uint64_t ms)
+{
+    return (struct dsdn_work_use){
+        .cycles = least_of(dsdn_capped_mul(ms, w->cpu * 10000000ull), cycles_asked(w)),
+        .memory_byte_s = dsdn_capped_mul(ms / 1000 + (ms % 1000 != 0), (uint64_t)w->memory_mb << 20),
+        .network_out = least_of(x->output_bytes, DSDN_WASM_OUTPUT_MAX),
+        .gpu_cycles = dsdn_capped_mul(ms, w->gpu * 100000000ull)};
+}
+
 dsdn_outcome dsdn_work_reward(const struct dsdn_state *s, const uint8_t author[32],
                               const struct dsdn_ev_usage_proof_submitted *u, uint64_t *reward)
 {
@@ -100,15 +127,15 @@ dsdn_outcome dsdn_work_reward(const struct dsdn_state *s, const uint8_t author[3
     if (!dsdn_zero32(w->receipt)) return DSDN_UNMET(USAGE_KNOWN);
     if (u->period_start < w->assigned_ms || u->period_end <= u->period_start || u->period_end > w->done_ms)
         return DSDN_UNMET(USAGE_PERIOD);
-    uint64_t ms = u->period_end - u->period_start, seconds = ms / 1000 + (ms % 1000 != 0);
+    const struct dsdn_work_use may = dsdn_work_use_most(w, dsdn_execution_at(s, execution), u->period_end - u->period_start);
     const struct {
         uint64_t used, most, per;
         int64_t price;
     } lines[] = {
-        {u->cycles, dsdn_capped_mul(ms, w->cpu * 10000000ull), 1000000000, DSDN_SETTING(s, cycle_price)},
-        {u->memory_byte_s, dsdn_capped_mul(seconds, (uint64_t)w->memory_mb << 20), 3600ull << 30, DSDN_SETTING(s, memory_price)},
-        {u->network_out, dsdn_capped_mul(ms, 12500000), 1ull << 30, DSDN_SETTING(s, network_price)},
-        {u->gpu_cycles, dsdn_capped_mul(ms, w->gpu * 100000000ull), 1000000000, DSDN_SETTING(s, gpu_price)},
+        {u->cycles, may.cycles, 1000000000, DSDN_SETTING(s, cycle_price)},
+        {u->memory_byte_s, may.memory_byte_s, 3600ull << 30, DSDN_SETTING(s, memory_price)},
+        {u->network_out, may.network_out, 1ull << 30, DSDN_SETTING(s, network_price)},
+        {u->gpu_cycles, may.gpu_cycles, 1000000000, DSDN_SETTING(s, gpu_price)},
     };
     bool wasm = w->kind == DSDN_WORK_WASM; /* its instructions are committed to, however fast they were */
     if (wasm && u->cycles != dsdn_execution_at(s, execution)->instructions) return DSDN_UNMET(USAGE_RANGE);

@@ -47,6 +47,19 @@ enum dsdn_work_consent dsdn_work_consent(const struct dsdn_row_workload *w,
     return said < needed ? DSDN_WORK_ALONE : DSDN_WORK_DIFFERS;
 }
 
+/* Of two that differ the next node may agree with either.  Otherwise all begin anew: one false seal would stand in the way of every
+ * try. */
+void dsdn_work_differed(struct dsdn_row_workload *w, const struct dsdn_work_found *found)
+{
+    if (w->replicas == 2 && dsdn_zero32(w->third)) {
+        memcpy(w->third, w->node, 32);
+        dsdn_work_seal(w->node, w->workload, found, w->third_result);
+        return;
+    }
+    uint8_t *const said[] = {w->second, w->second_result, w->third, w->third_result};
+    for (uint32_t i = 0; i < sizeof said / sizeof *said; i++) memset(said[i], 0, 32);
+}
+
 dsdn_outcome dsdn_reduce_redundant_result_posted(struct dsdn_context *c,
                                                  const struct dsdn_ev_redundant_result_posted *e)
 {

@@ -17,6 +17,7 @@ enum dsdn_work_state {
 enum dsdn_work_kind { DSDN_WORK_WASM = 1, DSDN_WORK_VM = 2, DSDN_WORK_GPU = 3 };
 
 #define DSDN_WORK_TRIES       3u            /* nodes that may fail */
+#define DSDN_WORK_STEPS_A_MS  4000u         /* of WebAssembly in which each step waits for memory */
 #define DSDN_WORK_LIGHT_STEPS (1ull << 32)  /* of WebAssembly that is not heavy */
 
 /* dsdn_work_key: the key of what `submitter` calls `workload`. */
@@ -33,8 +34,9 @@ bool dsdn_work_heavy(const struct dsdn_row_workload *w);
 
 /* dsdn_work_planned: the node (a row) that is to compute a workload (a row), or DSDN_NO_ROW: none suits, or has room now. */
 uint32_t dsdn_work_planned(const struct dsdn_state *s, uint32_t workload, uint64_t time_ms);
-/* dsdn_work_planned_after: its row `worker`, once each of these rows was `given` so many workloads more; NULL: none. */
-uint32_t dsdn_work_planned_after(const struct dsdn_state *s, uint32_t workload, uint64_t time_ms, const uint16_t *given);
+/* dsdn_work_plan: its row `worker`, for a workload that need not be in the state, once each of these rows was `given` so many
+ * more; NULL: none. */
+uint32_t dsdn_work_plan(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const uint16_t *given);
 
 /* dsdn_work_further writes the nodes (rows) that are to compute an assigned workload (a row) too, because its submitter asked for
  * several, and returns how many (docs/formats/games.md, "Several nodes").  Each posts dsdn_work_seal of what it found. */
@@ -49,6 +51,16 @@ void dsdn_work_seal(const uint8_t node[32], const uint8_t workload[32], const st
 
 /* dsdn_work_until: until when the result of a workload can be challenged; 0: it cannot, or not any more. */
 uint64_t dsdn_work_until(const struct dsdn_state *s, const uint8_t workload[32]);
+
+/* dsdn_work_worth: the price of all cycles that a workload asks for, or the least that is paid, for all its nodes, in base units.
+ * Only kind, steps_max, cpu and replicas are looked at. */
+uint64_t dsdn_work_worth(const struct dsdn_state *s, const struct dsdn_row_workload *w);
+
+/* dsdn_work_use_most: the most that a node can have used for a result in so many ms: fields of UsageProofSubmitted. */
+struct dsdn_work_use {
+    uint64_t cycles, memory_byte_s, network_out, gpu_cycles;
+};
+struct dsdn_work_use dsdn_work_use_most(const struct dsdn_row_workload *w, const struct dsdn_row_execution *x, uint64_t ms);
 
 /* dsdn_work_reward says what a node gets a receipt for, in base units, and why it would be refused: as UsageProofSubmitted by
  * this author does. */

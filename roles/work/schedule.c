@@ -60,9 +60,8 @@ static void ring_from(struct dsdn_ring_walk *walk, const struct dsdn_state *s, c
 /* What speaks against a node, the worst in the highest bit. */
 enum { SMALL = 1, FULL = 2, BEHIND = 4, NOBODY = 8 };
 
-uint32_t dsdn_work_planned_after(const struct dsdn_state *s, uint32_t workload, uint64_t time_ms, const uint16_t *given)
+uint32_t dsdn_work_plan(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const uint16_t *given)
 {
-    const struct dsdn_row_workload *w = dsdn_workload_at(s, workload);
     uint32_t best = DSDN_NO_ROW, least = NOBODY;
     bool heavy = dsdn_work_heavy(w);
     struct dsdn_ring_walk walk;
@@ -84,7 +83,7 @@ uint32_t dsdn_work_planned_after(const struct dsdn_state *s, uint32_t workload, 
 
 uint32_t dsdn_work_planned(const struct dsdn_state *s, uint32_t workload, uint64_t time_ms)
 {
-    uint32_t row = dsdn_work_planned_after(s, workload, time_ms, NULL);
+    uint32_t row = dsdn_work_plan(s, dsdn_workload_at(s, workload), time_ms, NULL);
     return row == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_node_find(s, dsdn_worker_at(s, row)->node);
 }
 

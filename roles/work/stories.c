@@ -108,9 +108,10 @@ static bool use(struct generator *g, const struct dsdn_row_workload *w, struct a
                                               .period_start = w->assigned_ms,
                                               .period_end = w->done_ms,
                                               .cycles = seconds * 1000000000,
-                                              .memory_byte_s = seconds * ((uint64_t)w->memory_mb << 20),
-                                              .network_out = seconds * 1000000};
-    if (w->kind == DSDN_WORK_WASM && execution != DSDN_NO_ROW) e.cycles = dsdn_execution_at(world(g), execution)->instructions;
+                                              .memory_byte_s = seconds * ((uint64_t)w->memory_mb << 20)};
+    if (execution == DSDN_NO_ROW) return true;
+    e.network_out = dsdn_execution_at(world(g), execution)->output_bytes;
+    if (w->kind == DSDN_WORK_WASM) e.cycles = dsdn_execution_at(world(g), execution)->instructions;
     return dsdn_work_reward(world(g), node->key.public_key, &e, &reward) || put(g, node, dsdn_EVENT_usage_proof_submitted, &e);
 }
 

@@ -15,11 +15,9 @@ void dsdn_work_not_due(struct dsdn_context *c, const struct dsdn_row_workload *w
 /* dsdn_work_again has an assigned workload planned anew, three times at most and as long as there is time. */
 void dsdn_work_again(struct dsdn_context *c, uint32_t row);
 
-/* What a workload means to the row of its node (worker.c): it is given it; it has it no more; it came to a result; it let it become
- * due without a word. */
+/* What a workload means to the row of its node (worker.c): it is given it; it has it no more; it let it become due without a word. */
 void dsdn_worker_begins(struct dsdn_state *s, const struct dsdn_row_workload *w);
 void dsdn_worker_ends(struct dsdn_state *s, const struct dsdn_row_workload *w);
-void dsdn_worker_succeeds(struct dsdn_state *s, const struct dsdn_row_workload *w);
 void dsdn_worker_silent(struct dsdn_context *c, const struct dsdn_row_workload *w);
 
 /* What further nodes said about a result (further.c). */
@@ -30,6 +28,8 @@ enum dsdn_work_consent {
     DSDN_WORK_AGREES,
 };
 enum dsdn_work_consent dsdn_work_consent(const struct dsdn_row_workload *w, const struct dsdn_work_found *found);
+/* dsdn_work_differed: the first node found something else than the others, and nobody can tell who is right. */
+void dsdn_work_differed(struct dsdn_row_workload *w, const struct dsdn_work_found *found);
 /* dsdn_work_agreeing lists the nodes with this result, the first one's own id before the others; returns how many. */
 uint32_t dsdn_work_agreeing(const struct dsdn_row_workload *w, const struct dsdn_work_found *found, const uint8_t *nodes[3]);
 

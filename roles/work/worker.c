@@ -46,28 +46,28 @@ dsdn_outcome dsdn_reduce_worker_declared(struct dsdn_context *c, const struct ds
 }
 
 /* NULL: a checkpoint made the workload up. */
-static struct dsdn_row_worker *worker_of(struct dsdn_state *s, const struct dsdn_row_workload *w)
+static struct dsdn_row_worker *worker_of(struct dsdn_state *s, const uint8_t node[32])
 {
-    uint32_t row = dsdn_worker_find(s, w->node);
+    uint32_t row = dsdn_worker_find(s, node);
     return row == DSDN_NO_ROW ? NULL : dsdn_worker_edit(s, row);
 }
 
 void dsdn_worker_begins(struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
-    struct dsdn_row_worker *worker = worker_of(s, w);
+    struct dsdn_row_worker *worker = worker_of(s, w->node);
     if (worker) worker->busy++;
 }
 
 void dsdn_worker_ends(struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
-    struct dsdn_row_worker *worker = worker_of(s, w);
+    struct dsdn_row_worker *worker = worker_of(s, w->node);
     if (worker && worker->busy) worker->busy--;
 }
 
-void dsdn_worker_succeeds(struct dsdn_state *s, const struct dsdn_row_workload *w)
+uint32_t dsdn_worker_games(struct dsdn_state *s, const uint8_t node[32], int more)
 {
-    struct dsdn_row_worker *worker = worker_of(s, w);
-    if (worker) worker->behind_ms = 0;
+    struct dsdn_row_worker *worker = worker_of(s, node);
+    return worker ? worker->games += (uint32_t)more : 1;
 }
 
 /* In two minutes, by default, every node can say that it will not be done; a submitter can leave it less. */
@@ -76,6 +76,6 @@ void dsdn_worker_silent(struct dsdn_context *c, const struct dsdn_row_workload *
     int64_t answer_ms = DSDN_SETTING(c->state, answer_ms);
     if (w->due_ms - w->assigned_ms < dsdn_whole(answer_ms) / 30) return;
     if (dsdn_head(c->state)->resumed_ms > w->assigned_ms) return; /* nobody could be heard */
-    struct dsdn_row_worker *worker = worker_of(c->state, w);
+    struct dsdn_row_worker *worker = worker_of(c->state, w->node);
     if (worker) worker->behind_ms = dsdn_time_after(c->time_ms, answer_ms);
 }

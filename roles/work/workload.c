@@ -99,12 +99,22 @@ dsdn_outcome dsdn_reduce_workload_assigned(struct dsdn_context *c, const struct 
     return DSDN_RESULT(OK);
 }
 
+/* It ends without a result.  WebAssembly always has one, so that is its nodes' fault.  Another program may be made to have none, and
+ * to have nodes work for nothing: each try costs a third of its worth.  Not for the nodes, which would then fail on purpose. */
+static void in_vain(struct dsdn_state *s, struct dsdn_row_workload *w, enum dsdn_work_state state)
+{
+    uint64_t worth = w->kind == DSDN_WORK_WASM ? 0 : dsdn_work_worth(s, w);
+    dsdn_units_forfeit(s, &w->escrow, dsdn_part_of(worth < w->escrow ? worth : w->escrow, w->tries, DSDN_WORK_TRIES));
+    dsdn_units_free(s, &w->escrow, w->submitter, w->escrow);
+    w->state = (uint8_t)state;
+}
+
 void dsdn_work_again(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
     dsdn_work_not_due(c, w);
-    w->state = ++w->tries >= DSDN_WORK_TRIES || w->deadline <= c->time_ms ? DSDN_WORK_FAILED : DSDN_WORK_QUEUED;
-    if (w->state == DSDN_WORK_FAILED) dsdn_units_free(c->state, &w->escrow, w->submitter, w->escrow);
+    w->state = DSDN_WORK_QUEUED;
+    if (++w->tries >= DSDN_WORK_TRIES || w->deadline <= c->time_ms) in_vain(c->state, w, DSDN_WORK_FAILED);
 }
 
 dsdn_outcome dsdn_reduce_workload_failed(struct dsdn_context *c, const struct dsdn_ev_workload_failed *e)
@@ -113,8 +123,12 @@ dsdn_outcome dsdn_reduce_workload_failed(struct dsdn_context *c, const struct ds
     if (row == DSDN_NO_ROW) return DSDN_UNMET(WORKLOAD_UNKNOWN);
     const struct dsdn_row_workload *known = dsdn_workload_at(c->state, row);
     if (!dsdn_from_authority(c) && !dsdn_equal32(c->author, known->node)) return DSDN_RESULT(NOT_AUTHORISED);
-    if (known->state != DSDN_WORK_ASSIGNED) return DSDN_UNMET(WORKLOAD_STATE);
-    dsdn_work_again(c, row);
+    bool late = known->state == DSDN_WORK_QUEUED && known->deadline <= c->time_ms;
+    if (known->state != DSDN_WORK_ASSIGNED && !late) return DSDN_UNMET(WORKLOAD_STATE);
+    if (late)
+        in_vain(c->state, dsdn_workload_edit(c->state, row), DSDN_WORK_FAILED);
+    else
+        dsdn_work_again(c, row);
     return DSDN_RESULT(OK);
 }
 
@@ -126,9 +140,7 @@ dsdn_outcome dsdn_reduce_workload_cancelled(struct dsdn_context *c, const struct
     if (!dsdn_equal32(c->author, known->submitter)) return DSDN_RESULT(NOT_AUTHORISED);
     if (known->state != DSDN_WORK_QUEUED) return DSDN_UNMET(WORKLOAD_STATE);
 
-    struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
-    w->state = DSDN_WORK_CANCELLED;
-    dsdn_units_free(c->state, &w->escrow, w->submitter, w->escrow);
+    in_vain(c->state, dsdn_workload_edit(c->state, row), DSDN_WORK_CANCELLED);
     return DSDN_RESULT(OK);
 }
 
@@ -196,6 +208,7 @@ void dsdn_fire_workload_end(struct dsdn_context *c, const uint8_t subject[72])
         return;
     }
     dsdn_work_not_due(c, w);
+    if (w->state != DSDN_WORK_DONE) in_vain(s, w, DSDN_WORK_FAILED);
     dsdn_units_free(s, &w->escrow, w->submitter, w->escrow);
     dsdn_workload_erase(s, row);
     if (execution != DSDN_NO_ROW) dsdn_execution_erase(s, execution);

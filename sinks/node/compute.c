@@ -2,6 +2,7 @@
  * the caller's. */
 #include "sinks/node/private.h"
 
+#include "log/hash.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
@@ -15,9 +16,7 @@ enum {
     PAUSE_MS = 2000, /* after the first, doubled each time */
     LAST_WORD_MS = 60000, /* for a word to come into the log */
     PLAYS = 2,       /* runs for games, beside the others: a turn that is missed is lost */
-    STEPS_A_SECOND = 1000000000,
-    CYCLES_A_MS = 10000000, /* the most that the log takes, of each processor */
-    OUT_A_MS = 12500000     /* bytes, likewise */
+    STEPS_A_SECOND = 1000000000
 };
 
 /* ---- what a workload used ---- */
@@ -34,27 +33,20 @@ static struct dsdn_ev_usage_proof_submitted usage(const struct dsdn_row_workload
                                                   const struct dsdn_row_execution *x,
                                                   const struct dsdn_node_computed *r)
 {
-    uint64_t ms = w->done_ms - w->assigned_ms, most = (ms + 999) / 1000;
+    const struct dsdn_work_use most = dsdn_work_use_most(w, x, w->done_ms - w->assigned_ms);
     struct dsdn_ev_usage_proof_submitted u = {.workload = w->workload,
                                               .period_start = w->assigned_ms,
                                               .period_end = w->done_ms,
                                               .cycles = x->instructions};
     if (w->kind == DSDN_WORK_WASM) {
         uint64_t seconds = (x->instructions + STEPS_A_SECOND - 1) / STEPS_A_SECOND;
-        u.memory_byte_s = at_most(seconds, most) * w->memory_mb << 20;
+        u.memory_byte_s = at_most(seconds * w->memory_mb << 20, most.memory_byte_s);
     } else {
-        u.cycles = at_most(x->instructions, ms * w->cpu * CYCLES_A_MS);
-        u.memory_byte_s = at_most(r->memory_byte_s, most * w->memory_mb << 20);
-        u.network_out = at_most(x->output_bytes, ms * OUT_A_MS);
+        u.cycles = at_most(x->instructions, most.cycles);
+        u.memory_byte_s = at_most(r->memory_byte_s, most.memory_byte_s);
+        u.network_out = most.network_out;
     }
     return u;
-}
-
-/* Is there as much for it as the network pays out at all?  That may have been raised since it was submitted.
- */
-static bool pays(const struct dsdn_state *s, const struct dsdn_row_workload *w)
-{
-    return w->escrow / (w->replicas > 1 ? w->replicas : 1) >= (uint64_t)DSDN_SETTING(s, receipt_min);
 }
 
 /* What the log should know about us.  Whoever posts to the primary himself pays more for an event than a
@@ -85,7 +77,7 @@ bool node_compute_takes(const struct dsdn_node *n, const struct dsdn_state *s,
     const struct dsdn_ev_worker_declared e = offer(n);
     const struct dsdn_row_worker we = {
         .on_ring = e.slots != 0, .programs = e.programs, .cpu = e.cpu, .memory_mb = e.memory_mb};
-    return dsdn_worker_fits(&we, w) && pays(s, w);
+    return dsdn_worker_fits(&we, w) && w->escrow >= dsdn_work_worth(s, w); /* at today's prices */
 }
 
 /* ---- duties ---- */
@@ -99,16 +91,44 @@ struct errand *node_errand(struct dsdn_node *n, enum purpose purpose, const uint
     return NULL;
 }
 
-/* Half of the places are for what the node is paid for, and for what it stands by. */
 struct errand *node_errand_add(struct dsdn_node *n, enum purpose purpose, const uint8_t key[32])
 {
+    static const uint32_t places[ERRAND_PURPOSES] = {[ERRAND_PLAY] = ERRANDS_PLAY,
+                                                     [ERRAND_OWN] = ERRANDS_OWN,
+                                                     [ERRAND_FURTHER] = ERRANDS_OTHERS,
+                                                     [ERRAND_WATCH] = ERRANDS_OTHERS};
     struct compute *c = &n->compute;
-    if (c->cnt >= (purpose == ERRAND_WATCH ? ERRANDS / 2 : ERRANDS)) return NULL;
+    uint32_t taken = 0;
+    for (uint32_t i = 0; i < c->cnt; i++) taken += c->errands[i].purpose == purpose;
+    if (taken == places[purpose]) return NULL;
     struct errand *e = &c->errands[c->cnt++];
     *e = (struct errand){.purpose = (uint8_t)purpose, .step = STEP_REST, .until_ms = UINT64_MAX};
     memcpy(e->key, key, 32);
     memcpy(e->workload, key, 32);
     return e;
+}
+
+uint64_t node_mark(const struct dsdn_node *n, const uint8_t what[32], uint64_t number)
+{
+    uint8_t text[72], hash[32];
+    memcpy(text, n->options.key->secret, 32);
+    memcpy(text + 32, what, 32);
+    dsdn_store64(text + 64, number);
+    dsdn_tagged("dsdn/watch/2", text, sizeof text, hash);
+    return dsdn_load64(hash);
+}
+
+/* False: no memory; then nothing is run for others. */
+static bool room_to_pass(struct compute *c, const struct dsdn_state *s)
+{
+    uint32_t rows = s->tables[dsdn_TABLE_workload].row_end, cap = rows + rows / 2;
+    if (rows <= c->passed_cap) return true;
+    struct passed *grown = realloc(c->passed, cap * sizeof *grown);
+    if (!grown) return false;
+    memset(grown + c->passed_cap, 0, (cap - c->passed_cap) * sizeof *grown);
+    c->passed = grown;
+    c->passed_cap = cap;
+    return true;
 }
 
 void node_errand_forget(struct errand *e)
@@ -201,8 +221,11 @@ void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool
             e->step = STEP_READY; /* the log rejected it: once it may have been too early */
             e->next_ms = v->now_ms + ERRAND_REFUSED_MS;
         }
-        node_further_look(n, v, heard);
         node_play_look(n, v, heard);
+        if ((n->options.computes || n->options.watches) && room_to_pass(c, s)) {
+            node_further_look(n, v, heard);
+            node_watch_look(n, v, heard);
+        }
     }
     for (uint32_t i = 0; i < c->cnt; i++)
         if (c->errands[i].due || c->errands[i].step == STEP_WORK)
@@ -225,12 +248,14 @@ static struct errand *pick(struct dsdn_node *n, uint64_t now_ms)
         bool room = purpose == ERRAND_PLAY
                         ? games < PLAYS
                         : others < (n->options.computes ? n->options.computes : n->options.watches != 0);
+        struct errand *first = NULL; /* of games the one that is due first, of others the one that came first */
         for (uint32_t i = 0; i < c->cnt && room; i++) {
             struct errand *e = &c->errands[i];
             if (e->purpose == purpose && e->due && e->step == STEP_REST && e->next_ms <= now_ms &&
-                !running(n, e->workload))
-                return e;
+                (!first || e->due_ms < first->due_ms) && !running(n, e->workload))
+                first = e;
         }
+        if (first) return first;
     }
     return NULL;
 }
@@ -274,7 +299,7 @@ void dsdn_node_not_computed(struct dsdn_node *n, const uint8_t workload[32], enu
 {
     struct errand *e = running(n, workload);
     if (!e) return;
-    if (++e->tries < TRIES || (e->purpose != ERRAND_OWN && e->purpose != ERRAND_FURTHER)) {
+    if (++e->tries < TRIES || e->purpose == ERRAND_PLAY) {
         e->step = STEP_REST;
         e->next_ms = now_ms + ((uint64_t)PAUSE_MS << (e->tries < 8 ? e->tries : 8));
         return;
@@ -333,7 +358,7 @@ static bool put(struct errand *e, const struct dsdn_node_view *v, struct saying 
 uint32_t node_compute_put(struct dsdn_node *n, const struct dsdn_node_view *v, struct saying *saying)
 {
     uint32_t events = n->compute.other;
-    bool played = false;
+    struct errand *move = NULL; /* it can have 66 KB: one for each bundle, that which is due first */
     const struct dsdn_ev_worker_declared offered = offer(n);
     if (n->compute.other) node_put(saying, dsdn_EVENT_worker_declared, &offered);
     for (uint32_t i = 0; i < n->compute.cnt; i++) {
@@ -344,13 +369,14 @@ uint32_t node_compute_put(struct dsdn_node *n, const struct dsdn_node_view *v, s
                      &(struct dsdn_ev_workload_failed){e->workload, DSDN_NODE_TOO_SLOW});
         bool ready = e->step == STEP_READY && e->due && e->next_ms <= v->now_ms && !e->gives_up && !e->gave_up,
              plays = e->purpose == ERRAND_PLAY;
-        e->put = ready && !(plays && played) && /* a move can have 66 KB: one for each bundle */
+        if (ready && plays && (!move || e->due_ms < move->due_ms)) move = e;
+        e->put = ready && !plays &&
                  (e->purpose == ERRAND_OWN       ? put(e, v, saying)
                   : e->purpose == ERRAND_FURTHER ? node_further_put(n, e, saying)
                                                  : node_play_put(n, e, v, saying));
-        played |= plays && e->put;
         events += e->put || e->gives_up;
     }
+    if (move) events += move->put = node_play_put(n, move, v, saying);
     return events;
 }
 
@@ -389,4 +415,5 @@ void node_compute_counts(const struct dsdn_node *n, struct dsdn_node_counts *cou
 void node_compute_free(struct dsdn_node *n)
 {
     for (uint32_t i = 0; i < n->compute.cnt; i++) node_errand_forget(&n->compute.errands[i]);
+    free(n->compute.passed);
 }

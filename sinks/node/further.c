@@ -6,8 +6,6 @@
 #include "roles/dsdn.h"
 #include "roles/work/queries.h"
 
-enum { LOOKS = 256 }; /* workloads of several nodes that are looked at; the others come by and by */
-
 static bool is_further(const struct dsdn_node *n, const struct dsdn_state *s, uint32_t row)
 {
     uint32_t nodes[2], cnt = dsdn_work_further(s, row, dsdn_head(s)->time_ms, nodes);
@@ -20,17 +18,17 @@ void node_further_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool
 {
     const struct dsdn_state *s = v->state;
     const struct dsdn_table *all = &s->tables[dsdn_TABLE_workload];
-    if (!n->options.computes || n->options.direct) return;
-    for (uint32_t row = 0, looks = 0; row < all->row_end && looks < LOOKS; row++) {
+    uint32_t me = dsdn_node_find(s, n->options.key->public_key);
+    for (uint32_t row = 0; me != DSDN_NO_ROW && row < all->row_end; row++) {
         const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
         if (!dsdn_table_live(all, row) || w->state != DSDN_WORK_ASSIGNED || w->replicas < 2) continue;
-        looks++;
-        if (!node_compute_takes(n, s, w) || !is_further(n, s, row)) continue;
+        if (!node_compute_takes(n, s, w) || !dsdn_work_could_further(s, row, me, dsdn_head(s)->time_ms)) continue;
+        uint64_t mark = node_mark(n, w->workload, w->assigned_ms);
+        if (n->compute.passed[row].further == mark || !is_further(n, s, row)) continue;
         struct errand *e = node_errand(n, ERRAND_FURTHER, w->workload);
-        if (!e && !(e = node_errand_add(n, ERRAND_FURTHER, w->workload))) return;
-        e->due = true;
-        if (e->step == STEP_READY && e->result.failed)
-            e->next_ms = UINT64_MAX; /* who could not run it says nothing, and does not run it again */
+        if (!e && !(e = node_errand_add(n, ERRAND_FURTHER, w->workload))) continue;
+        e->due = e->step != STEP_READY || !e->result.failed;
+        if (!e->due) n->compute.passed[row].further = mark; /* who could not run it says nothing, and does not run it again */
         if (!heard || e->step != STEP_SAID) continue;
         e->step = STEP_READY;
         e->next_ms = v->now_ms + ERRAND_REFUSED_MS;

@@ -182,6 +182,10 @@ struct dsdn_node_computed {
     uint64_t output_bytes, steps; /* of a Linux program nanoseconds of processors, which no other node finds again ... */
     uint64_t memory_byte_s;       /* ... and bytes of memory times seconds */
 };
+/* dsdn_node_doubts: the log has another result.  Who could not run it knows no states, can prove nothing, and doubts nothing. */
+struct dsdn_row_execution;
+bool dsdn_node_doubts(const struct dsdn_node_computed *r, const struct dsdn_row_execution *x);
+
 /* The answer to REPLAY. */
 struct dsdn_node_states {
     uint8_t workload[32];

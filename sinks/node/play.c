@@ -3,7 +3,6 @@
  * run: the caller gets them (DSDN_NODE_REPLAY). */
 #include "sinks/node/private.h"
 
-#include "log/hash.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/duties/game.h"
@@ -27,11 +26,11 @@ static bool our_turn(const struct dsdn_node *n, const struct dsdn_state *s, cons
 static void look_at_game(struct dsdn_node *n, const struct dsdn_node_view *v, const struct dsdn_row_game *g,
                          bool heard)
 {
-    if (!our_turn(n, v->state, g)) return;
     struct errand *e = node_errand(n, ERRAND_PLAY, g->game);
     if (!e && !(e = node_errand_add(n, ERRAND_PLAY, g->game))) return;
     bool same = e->question.lo == g->lo && e->question.hi == g->hi && e->moves == g->moves;
     e->due = true;
+    e->due_ms = g->due_ms;
     if (e->step == STEP_WORK) return; /* what comes is compared with the row */
     if (!same) {
         node_errand_forget(e);
@@ -46,27 +45,38 @@ static void look_at_game(struct dsdn_node *n, const struct dsdn_node_view *v, co
     }
 }
 
+/* Games in which it is our turn, by when they are due. */
+struct urgent {
+    const struct dsdn_row_game *games[GAMES_AT_ONCE + 1];
+    uint32_t cnt;
+};
+
+static void urgent_add(struct urgent *u, const struct dsdn_node *n, const struct dsdn_state *s, struct dsdn_walk *walk)
+{
+    for (uint32_t row; (row = dsdn_walk_next(walk)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_game *g = dsdn_game_at(s, row);
+        uint32_t at = u->cnt;
+        if (!our_turn(n, s, g)) continue;
+        for (; at && u->games[at - 1]->due_ms > g->due_ms; at--) u->games[at] = u->games[at - 1];
+        u->games[at] = g;
+        u->cnt += u->cnt < GAMES_AT_ONCE;
+    }
+}
+
+void node_play_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard)
+{
+    struct urgent urgent = {.cnt = 0};
+    struct dsdn_walk walk;
+    dsdn_games_of_node(&walk, v->state, n->options.key->public_key);
+    urgent_add(&urgent, n, v->state, &walk);
+    dsdn_games_of_challenger(&walk, v->state, n->options.key->public_key);
+    urgent_add(&urgent, n, v->state, &walk);
+    for (uint32_t i = 0; i < urgent.cnt; i++) look_at_game(n, v, urgent.games[i], heard);
+}
+
 /* ---- results of others ---- */
 
-/* Each node draws its own sample, the same after a restart. */
-static bool drawn(const struct dsdn_node *n, const uint8_t workload[32])
-{
-    uint8_t text[64], hash[32];
-    memcpy(text, n->options.key->public_key, 32);
-    memcpy(text + 32, workload, 32);
-    dsdn_tagged("dsdn/watch/1", text, sizeof text, hash);
-    return dsdn_load64(hash) % n->options.watches == 0;
-}
-
-static bool seen(const struct compute *c, const uint8_t workload[32])
-{
-    for (uint32_t i = 0; i < SEEN; i++)
-        if (dsdn_equal32(c->seen[i], workload)) return true;
-    return false;
-}
-
-/* Who could not run it knows no states, and can prove nothing. */
-static bool doubts(const struct dsdn_node_computed *r, const struct dsdn_row_execution *x)
+bool dsdn_node_doubts(const struct dsdn_node_computed *r, const struct dsdn_row_execution *x)
 {
     if (r->failed) return false;
     return !dsdn_equal32(r->output_hash, x->output_hash) || r->output_bytes != x->output_bytes ||
@@ -81,34 +91,28 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v,
     const uint8_t *me = n->options.key->public_key;
     uint32_t row = dsdn_workload_find(s, x->workload);
     uint8_t game[32];
-    if (row == DSDN_NO_ROW || dsdn_equal32(dsdn_workload_at(s, row)->node, me) || !drawn(n, x->workload))
-        return;
+    if (row == DSDN_NO_ROW || dsdn_equal32(dsdn_workload_at(s, row)->node, me)) return;
+    uint64_t mark = node_mark(n, x->commitment, 0); /* so no liar knows who will look */
+    if (mark % n->options.watches || n->compute.passed[row].watched == mark) return;
     dsdn_game_key(me, x->workload, game);
-    if (seen(&n->compute, x->workload) || dsdn_game_find(s, game) != DSDN_NO_ROW) return;
+    if (dsdn_game_find(s, game) != DSDN_NO_ROW) return;
     struct errand *e = node_errand(n, ERRAND_WATCH, x->workload);
     if (!e && !(e = node_errand_add(n, ERRAND_WATCH, x->workload))) return;
     e->due = true;
-    if (e->step == STEP_READY && !doubts(&e->result, x)) {
-        memcpy(n->compute.seen[n->compute.seen_at++ % SEEN], x->workload, 32);
+    if (e->step == STEP_READY && !dsdn_node_doubts(&e->result, x)) {
+        n->compute.passed[row].watched = mark;
         e->due = false;
-        n->counts.watched++;
+        n->counts.watched += !e->result.failed;
     } else if (heard && e->step == STEP_SAID) {
         e->step = STEP_READY;
         e->next_ms = v->now_ms + ERRAND_REFUSED_MS;
     }
 }
 
-void node_play_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard)
+void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard)
 {
     const struct dsdn_state *s = v->state;
     const uint8_t *me = n->options.key->public_key;
-    struct dsdn_walk walk;
-    dsdn_games_of_node(&walk, s, me);
-    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;)
-        look_at_game(n, v, dsdn_game_at(s, row), heard);
-    dsdn_games_of_challenger(&walk, s, me);
-    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;)
-        look_at_game(n, v, dsdn_game_at(s, row), heard);
     const struct dsdn_table *results = &s->tables[dsdn_TABLE_execution];
     uint64_t time_ms = dsdn_head(s)->time_ms, bond = (uint64_t)DSDN_SETTING(s, challenge_bond);
     n->compute.poor = n->options.watches && dsdn_chain_spendable(s, me, time_ms) < bond;
@@ -218,7 +222,7 @@ bool node_play_put(const struct dsdn_node *n, struct errand *e, const struct dsd
         return says;
     }
     uint32_t x = dsdn_execution_find(s, e->workload);
-    if (x == DSDN_NO_ROW || !doubts(&e->result, dsdn_execution_at(s, x))) return false;
+    if (x == DSDN_NO_ROW || !dsdn_node_doubts(&e->result, dsdn_execution_at(s, x))) return false;
     const struct dsdn_row_execution *r = dsdn_execution_at(s, x);
     const struct dsdn_ev_challenge_opened opened = {
         .challenge = e->workload, /* so that it is the same one, however often it is said */

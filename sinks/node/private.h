@@ -126,6 +126,7 @@ struct errand {
     uint64_t until_ms;    /* ... when it is given up, by our ticks; UINT64_MAX: never ... */
     bool gives_up, gave_up; /* ... in the bundle that is being made; in one before */
     struct dsdn_node_question question; /* PLAY ... */
+    uint64_t due_ms;                    /* ... which is lost then, by the log's time ... */
     uint8_t moves;                      /* ... at this move ... */
     struct states *states;              /* ... and the answer; else NULL */
     uint8_t state; /* of its row, enum dsdn_work_state */
@@ -138,17 +139,27 @@ struct errand {
     struct dsdn_node_computed result;
 };
 
+/* Each purpose has places of its own: strangers can have a node do much, and a game must never wait for that. */
 enum {
-    ERRANDS = 64,             /* the others come by and by */
-    SEEN = 256,               /* results of others that were right */
+    GAMES_AT_ONCE = 16,                             /* those that are due first; the others come by and by */
+    ERRANDS_PLAY = 2 * GAMES_AT_ONCE,               /* while others take their places */
+    ERRANDS_OWN = 2 * 4 * DSDN_NODE_COMPUTES_MAX,   /* all that the log gives it, and as many that are done */
+    ERRANDS_OTHERS = 32,                            /* FURTHER, and WATCH */
+    ERRANDS = ERRANDS_PLAY + ERRANDS_OWN + 2 * ERRANDS_OTHERS,
     ERRAND_REFUSED_MS = 20000 /* after the log rejected what was said */
+};
+
+/* What is run for others is run once.  By rows `workload`: the mark (node_mark) of what was last done with one. */
+struct passed {
+    uint64_t further, watched;
 };
 
 struct compute {
     struct errand errands[ERRANDS];
     uint32_t cnt;
-    uint8_t told[32], seen[SEEN][32];
-    uint32_t seen_at;
+    uint8_t told[32];
+    struct passed *passed;
+    uint32_t passed_cap;
     bool poor; /* there is too little for a bond, so nothing is watched */
     bool other; /* the log has it otherwise what we compute */
 };
@@ -257,6 +268,8 @@ void node_compute_free(struct dsdn_node *n);
 struct errand *node_errand(struct dsdn_node *n, enum purpose purpose, const uint8_t key[32]);
 struct errand *node_errand_add(struct dsdn_node *n, enum purpose purpose, const uint8_t key[32]);
 void node_errand_forget(struct errand *e); /* frees what it holds */
+/* node_mark: a number for something that no other node can foresee, the same after a restart. */
+uint64_t node_mark(const struct dsdn_node *n, const uint8_t what[32], uint64_t number);
 
 /* Would this node run it, if it were asked? */
 bool node_compute_takes(const struct dsdn_node *n, const struct dsdn_state *s, const struct dsdn_row_workload *w);
@@ -268,6 +281,7 @@ bool node_further_awaited(const struct dsdn_state *s, uint32_t workload);
 
 /* Games (play.c).  _put adds the event of an errand; false: there is none. */
 void node_play_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard);
+void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard);
 bool node_play_put(const struct dsdn_node *n, struct errand *e, const struct dsdn_node_view *v, struct saying *s);
 
 /* say.c.  node_put adds an event to the bundle that is being made.  node_heard: the bundle that was under way is in the log, so all

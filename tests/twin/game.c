@@ -102,12 +102,21 @@ uint64_t game_parts(const struct fact *game)
     return (get(game, "hi") - get(game, "lo") + game_part(game) - 1) / game_part(game);
 }
 
+uint64_t games_of(struct twin *t, const uint8_t *node)
+{
+    const struct fact_table *games = facts_table(&t->facts, "game");
+    uint64_t cnt = 0;
+    for (uint32_t i = 0; i < games->cnt; i++) cnt += same(get_bytes(games->rows[i], "node"), node);
+    return cnt;
+}
+
 static void turn(struct twin *t, struct fact *game)
 {
     if (get(game, "due_ms"))
         deadline_drop(t, CLOCK_OBJECTION, get(game, "due_ms"), TURN_END, game->key.bytes, 32);
     set(game, "moved_ms", t->now);
-    set(game, "due_ms", later(t->now, setting(t, "turn_ms")));
+    uint64_t times = same(get_bytes(game, "list"), nobody) ? games_of(t, get_bytes(game, "node")) : 1;
+    set(game, "due_ms", later(t->now, times * (setting(t, "turn_ms") + get(game, "hi") / 4000)));
     deadline_set(t, CLOCK_OBJECTION, get(game, "due_ms"), TURN_END, game->key.bytes, 32);
 }
 
@@ -301,7 +310,7 @@ verdict bisection_step_proof(struct twin *t)
 
 /* ---- several nodes ---- */
 
-static void sealed(const uint8_t *node, const uint8_t *workload, const struct fact *execution,
+void sealed(const uint8_t *node, const uint8_t *workload, const struct fact *execution,
                    uint8_t out[32])
 {
     uint8_t text[5 * 32];

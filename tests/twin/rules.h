@@ -288,6 +288,8 @@ bool are_apart(struct twin *t, const struct fact *a, const struct fact *b);
 void settle_workers(struct twin *t);
 bool can_compute(struct twin *t, const struct fact *node, const struct fact *workload);
 enum consent { NOT_ASKED, ALONE, DIFFERS, AGREES };
+uint64_t games_of(struct twin *t, const uint8_t *node);
+void sealed(const uint8_t *node, const uint8_t *workload, const struct fact *execution, uint8_t out[32]);
 enum consent consent_to(const struct fact *workload, const struct fact *execution);
 bool has_same_result(const struct fact *workload, const struct fact *execution, bool third);
 

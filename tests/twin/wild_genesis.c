@@ -22,7 +22,7 @@ static const struct parameter_choice parameter_choices[] = {
     {"challenge_bond", {1, 100, 100, 1000}},
     {"challenge_max_ms", {5000, 1000000, 1000000, 1000000}},
     {"challenge_mb_ms", {0, 1000, 1000, 86400000}},
-    {"challenge_ms", {1000, 100000, 100000, 1000000}},
+    {"challenge_ms", {1000, 30000, 100000, 1000000}},
     {"claim_ms", {60000, 60000, 100000, 31536000000}},
     {"cycle_price", {0, 1000, 1000000, 1000000000}},
     {"deadline_budget", {20000, 20000, 3, 1}},

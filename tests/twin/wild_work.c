@@ -81,7 +81,8 @@ static bool by_its_node(struct wild *w, struct draft *d, const struct fact *work
 void make_workload_failed(struct wild *w, struct draft *d)
 {
     struct dsdn_ev_workload_failed *e = EVENT_OF(d, workload_failed);
-    by_its_node(w, d, one_in(w, 24) ? NULL : some_with(w, "workload", "state", ASSIGNED), &e->workload);
+    const struct fact *workload = one_in(w, 24) ? NULL : some_with(w, "workload", "state", ASSIGNED);
+    by_its_node(w, d, workload ? workload : some_with(w, "workload", "state", QUEUED), &e->workload);
     if (one_in(w, 2)) d->author = NOBODY;
 }
 
@@ -92,9 +93,9 @@ void make_worker_declared(struct wild *w, struct draft *d)
     d->author = who(e->node_id);
     e->slots = (uint8_t)(one_in(w, 12) ? 0 : 1 + below(w, 2));
     e->programs = !one_in(w, 6);
-    e->cpu = one_in(w, 6) ? (uint16_t)below(w, 5) : UINT16_MAX;
-    e->memory_mb = one_in(w, 6) ? 1u << below(w, 14) : UINT32_MAX;
-    e->gpu = one_in(w, 6) ? (uint8_t)below(w, 3) : 3;
+    e->cpu = one_in(w, 16) ? (uint16_t)below(w, 5) : UINT16_MAX;
+    e->memory_mb = one_in(w, 16) ? 1u << below(w, 14) : UINT32_MAX;
+    e->gpu = one_in(w, 16) ? (uint8_t)below(w, 3) : 3;
 }
 
 bool scene_offer(struct wild *w, struct draft *d, uint32_t i)
@@ -152,7 +153,9 @@ static void fill_use(struct wild *w, struct draft *d, const struct fact *workloa
     e->cycles = some_of(w, get(workload, "cpu") * ms, 10000000);
     if (execution && get(workload, "kind") == 1) e->cycles = get(execution, "instructions") + one_in(w, 24);
     e->memory_byte_s = some_of(w, get(workload, "memory_mb") << 20, (ms + 999) / 1000);
-    e->network_out = some_of(w, ms, 12500000);
+    if (get(workload, "kind") != 1 && get(workload, "steps_max") && one_in(w, 2))
+        e->cycles = some_of(w, get(workload, "cpu"), get(workload, "steps_max"));
+    if (execution) e->network_out = some_of(w, 1, get(execution, "output_bytes") >> 24 ? 1 << 24 : get(execution, "output_bytes"));
     e->gpu_cycles = some_of(w, get(workload, "gpu") * ms, 100000000);
 }
 

@@ -40,6 +40,22 @@ static void escrow_goes_back(struct twin *t, struct fact *workload)
     set(workload, "escrow", 0);
 }
 
+/* It ends without a result. */
+static void in_vain(struct twin *t, struct fact *workload, uint64_t state)
+{
+    wide cycles = (wide)get(workload, "steps_max") * get(workload, "cpu");
+    if (cycles == 0 || cycles > UINT64_MAX) cycles = UINT64_MAX;
+    wide worth = cycles * setting(t, "cycle_price") / 1000000000;
+    if (worth < setting(t, "receipt_min")) worth = setting(t, "receipt_min");
+    worth *= get(workload, "replicas") > 1 ? get(workload, "replicas") : 1;
+    if (worth > get(workload, "escrow")) worth = get(workload, "escrow");
+    uint64_t lost = get(workload, "kind") == WEB_ASSEMBLY ? 0 : (uint64_t)(worth * get(workload, "tries") / TRIES);
+    less(workload, "escrow", lost);
+    more(supply(t), "treasury", lost);
+    set(workload, "state", state);
+    escrow_goes_back(t, workload);
+}
+
 static void lasts_anew(struct twin *t, struct fact *workload)
 {
     set(workload, "end_ms", later(t->now, setting(t, "claim_ms")));
@@ -130,6 +146,7 @@ void settle_workers(struct twin *t)
         for (uint32_t k = 0; k < workloads->cnt; k++)
             busy += get(workloads->rows[k], "state") == ASSIGNED_TO_NODE && same(get_bytes(workloads->rows[k], "node"), worker->key.bytes);
         set(worker, "busy", busy);
+        set(worker, "games", games_of(t, worker->key.bytes));
         set(worker, "on_ring", get(worker, "slots") && get(node, "status") == ACTIVE && get(node, "role") == 1);
     }
 }
@@ -210,8 +227,7 @@ static void again(struct twin *t, struct fact *workload)
     set(workload, "state", QUEUED);
     if (get(workload, "tries") < TRIES && get(workload, "deadline") > t->now) return;
     if (get(workload, "tries") == TRIES) saw(t, THIRD_FAILURE);
-    set(workload, "state", FAILED);
-    escrow_goes_back(t, workload);
+    in_vain(t, workload, FAILED);
 }
 
 verdict workload_failed(struct twin *t)
@@ -219,6 +235,10 @@ verdict workload_failed(struct twin *t)
     struct fact *workload = workload_said(t);
     if (!workload) return unmet("WORKLOAD_UNKNOWN");
     if (!t->from_authority && !same(t->author, get_bytes(workload, "node"))) return NOT_AUTHORISED;
+    if (get(workload, "state") == QUEUED && get(workload, "deadline") <= t->now) {
+        in_vain(t, workload, FAILED);
+        return OK;
+    }
     if (get(workload, "state") != ASSIGNED_TO_NODE) return unmet("WORKLOAD_STATE");
     again(t, workload);
     return OK;
@@ -230,8 +250,7 @@ verdict workload_cancelled(struct twin *t)
     if (!workload) return unmet("WORKLOAD_UNKNOWN");
     if (!same(t->author, get_bytes(workload, "submitter"))) return NOT_AUTHORISED;
     if (get(workload, "state") != QUEUED) return unmet("WORKLOAD_STATE");
-    set(workload, "state", CANCELLED);
-    escrow_goes_back(t, workload);
+    in_vain(t, workload, CANCELLED);
     return OK;
 }
 
@@ -248,14 +267,15 @@ static bool result_fits(struct twin *t, const struct fact *workload)
            steps <= get(workload, "steps_max") + 1 && trace;
 }
 
-/* What others say to the result of this event. */
-static enum consent consent_said(struct twin *t, const struct fact *workload)
+/* What others say to the result of this event; `seal` is what its author would have said as one of them. */
+static enum consent consent_said(struct twin *t, const struct fact *workload, uint8_t seal[32])
 {
     static const char *const hashes[] = {"output_hash", "state_root_after", "trace_root"};
     struct key nowhere = key_of("", 1);
     struct fact *said = facts_make(&t->facts, "execution", &nowhere);
     for (unsigned i = 0; i < 3; i++) put_bytes(said, hashes[i], bytes(t, hashes[i]), 32);
     enum consent consent = consent_to(workload, said);
+    sealed(t->author, workload->key.bytes, said, seal);
     facts_drop(&t->facts, "execution", said);
     return consent;
 }
@@ -308,10 +328,16 @@ verdict execution_committed(struct twin *t)
     uint64_t stake = stake_of(t, node->key.bytes, owner_of(node), get(node, "role"));
     if (stake < minimum(t, node)) return unmet(stake == 0 ? "STAKE_MISSING" : "STAKE_BELOW_MINIMUM");
     bool has_judge = get(workload, "kind") == WEB_ASSEMBLY;
-    enum consent consent = consent_said(t, workload);
+    uint8_t seal[32];
+    enum consent consent = consent_said(t, workload, seal);
     if (consent == AGREES) saw(t, NODES_AGREED);
     if (!has_judge && consent == ALONE) return unmet("RESULTS_MISSING");
     if (!has_judge && consent == DIFFERS) {
+        bool stays = get(workload, "replicas") == 2 && same(get_bytes(workload, "third"), nobody);
+        put_bytes(workload, "third", stays ? t->author : nobody, 32);
+        put_bytes(workload, "third_result", stays ? seal : nobody, 32);
+        if (!stays) put_bytes(workload, "second", nobody, 32);
+        if (!stays) put_bytes(workload, "second_result", nobody, 32);
         saw(t, NODES_DIFFERED);
         again(t, workload);
         return OK;
@@ -327,7 +353,6 @@ verdict execution_committed(struct twin *t)
     if (has_judge && consent != AGREES) open_result(t, workload, execution);
     set(workload, "state", DONE);
     set(workload, "done_ms", t->now);
-    set(facts_by_id(&t->facts, "worker", t->author), "behind_ms", 0);
     not_due(t, workload);
     deadline_drop(t, CLOCK_TIME, get(workload, "end_ms"), WORKLOAD_END, workload->key.bytes, 32);
     lasts_anew(t, workload);
@@ -354,11 +379,12 @@ verdict usage_proof_submitted(struct twin *t)
         return unmet("USAGE_PERIOD");
     const struct fact *execution = facts_by_id(&t->facts, "execution", workload->key.bytes);
     wide ms = end - start, sum = 0;
+    wide ns = ms * 10000000, asked = get(workload, "steps_max"), output = get(execution, "output_bytes");
     const struct use uses[] = {
-        {"cycles", "cycle_price", ms * get(workload, "cpu") * 10000000, 1000000000},
+        {"cycles", "cycle_price", (asked && asked < ns ? asked : ns) * get(workload, "cpu"), 1000000000},
         {"memory_byte_s", "memory_price", (ms + 999) / 1000 * get(workload, "memory_mb") << 20,
          (1ull << 30) * 3600},
-        {"network_out", "network_price", ms * 12500000, 1ull << 30},
+        {"network_out", "network_price", output < 1 << 24 ? output : 1 << 24, 1ull << 30},
         {"gpu_cycles", "gpu_price", ms * get(workload, "gpu") * 100000000, 1000000000},
     };
     for (unsigned i = 0; i < 4; i++) {
@@ -420,6 +446,7 @@ void workload_end(struct twin *t, const uint8_t *subject)
         return;
     }
     not_due(t, workload);
+    if (get(workload, "state") != DONE) in_vain(t, workload, FAILED);
     escrow_goes_back(t, workload);
     facts_drop(&t->facts, "workload", workload);
     if (execution) facts_drop(&t->facts, "execution", execution);
