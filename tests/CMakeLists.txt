@@ -11,7 +11,7 @@ endif()
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
-# Every test_*.c is one program named after what it tests.  A first line `/* link: --wrap=malloc ... */` asks the linker to
+# Every test_*.c is one program named after what it tests.  A first comment `/* link: --wrap=malloc ... */` asks the linker to
 # put the test's own functions in place of the named ones.
 file(GLOB unit_tests CONFIGURE_DEPENDS test_*.c)
 foreach(source ${unit_tests})
@@ -22,9 +22,9 @@ foreach(source ${unit_tests})
   target_compile_definitions(${name} PRIVATE DSDN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   # Optimising what runs once takes most of the time that a build takes; what is tested is optimised.
   target_compile_options(${name} PRIVATE -O0)
-  file(STRINGS ${source} first LIMIT_COUNT 1)
-  if(first MATCHES "^/\\* link: (.*) \\*/$")
-    string(REPLACE " " ";" wraps "${CMAKE_MATCH_1}")
+  file(READ ${source} first LIMIT 2048)
+  if(first MATCHES "^/\\* link: ([^/]*)\\*/")
+    string(REGEX MATCHALL "--[^ \n]+" wraps "${CMAKE_MATCH_1}")
     foreach(wrap ${wraps})
       target_link_options(${name} PRIVATE "LINKER:${wrap}")
     endforeach()
