@@ -223,7 +223,7 @@ static void test_error_then_power_loss(void **state)
 }
 
 /* A call fails, and soon after it the power does: whoever goes on after an error has not done what was to
- * come first. */
+ * come first.  (That nobody goes on test_store_calls shows of each call, so one distance for each is enough here.) */
 static void test_error_and_power_loss(void **state)
 {
     (void)state;
@@ -232,7 +232,8 @@ static void test_error_and_power_loss(void **state)
     uint64_t seed = 41;
     bool hit = true;
     for (uint64_t at = 1; hit; at += test_stride())
-        for (uint64_t later = 1; hit && later <= 8; later *= 2)
+        for (uint64_t most = test_scale() > 1 ? 8 : 1u << at % 4, later = test_scale() > 1 ? 1 : most;
+             hit && later <= most; later *= 2)
             for (int loss = LOSE_ALL; loss <= LOSE_NOTHING; loss++) {
                 scratch_remove(&log);
                 struct fault *f = fault_new();
