@@ -20,7 +20,8 @@ struct publishing {
     struct dsdn_batcher_limits limits;
     struct dsdn_sign_key *key; /* NULL: the network's authority */
     struct dsdn_publisher_batch newest;
-    bool saves;
+    struct dsdn_authority *authority;
+    bool saves, group;
 };
 
 static inline void made(void *self, const struct dsdn_publisher_batch *batch)
@@ -55,7 +56,9 @@ static inline int process_start(struct publishing *p, struct dsdn_error *error)
         .pool = p->pool,
         .signer = p->signer,
         .key = key,
+        .authority = p->authority,
         .limits = p->limits,
+        .group = p->group,
         .fresh_lock = signer_report.fresh,
         .made = made,
         .self = p,

@@ -753,10 +753,11 @@ static void test_memory(void **state)
         at += lens[i];
     }
     bool done = false;
-    for (unsigned n = 1; !done; n++) {
-        assert_true(n < 500);
+    for (unsigned n = 2; !done; n++) {
+        assert_true(n < 1000);
         unlink(p.file.text);
-        fail_nth(n);
+        fail_nth(n / 2);
+        fail_alone = n % 2;
         int rc = dsdn_pool_open(&p.options, &p.pool, &p.report, NULL);
         uint32_t accepted = 0;
         for (uint32_t i = 0; !rc && i < 3; i++) {

@@ -263,15 +263,17 @@ static void test_memory(void **state)
     signing_stop(&s);
     unlink(s.file.text);
     bool done = false;
-    for (unsigned n = 1; !done; n++) {
-        assert_true(n < 200);
+    for (unsigned n = 2; !done; n++) {
+        assert_true(n < 400);
         enum dsdn_signer_answer answer = DSDN_SIGN_REFUSE;
         uint64_t sequence = n;
-        fail_nth(n);
+        fail_nth(n / 2);
+        fail_alone = n % 2;
         int rc = dsdn_signer_open(&s.options, &s.f, &s.report, NULL);
         if (!rc) rc = sign(&s, sequence, 1000, 1, 1000, &answer, &batch);
         if (!rc) rc = dsdn_signer_settled(s.f, sequence, NULL);
         done = fail_nth(0);
+        assert_int_equal(rc, done ? 0 : DSDN_E_NO_MEMORY);
         signing_stop(&s);
         signing_start(&s);
         if (answer == DSDN_SIGN_LOCK) assert_non_null(dsdn_signer_find(s.f, sequence));

@@ -1,5 +1,7 @@
+/* link: --wrap=malloc --wrap=calloc --wrap=realloc --wrap=mmap --wrap=mremap */
 /* Certificates of batches that the primary lacks: each is found by its batch, also behind a restart, until
  * that is settled, and goes to the primary with it. */
+#include "tests/fail_nth.h"
 #include "tests/store_util.h"
 
 #include "sinks/fallback/outage.h"
@@ -123,9 +125,42 @@ static void to_the_primary(void **state)
     scratch_remove(&dir);
 }
 
+/* A takeover has its certificate in the log.  Whichever allocation fails, a blob is whole or there is none, and
+ * a certificate is kept or that is said. */
+static void without_memory(void **state)
+{
+    enum { LEN = 5000 };
+    static const uint8_t text[LEN] = "anything";
+    struct path dir = scratch_make(), log = scratch_make(), file = sub(&dir, "certificates");
+    struct dsdn_shelf *s = reopen(NULL, &dir);
+    (void)state;
+    put(s, 0, 1);
+    dsdn_shelf_close(s);
+    log_create(&log);
+    struct dsdn_store *store = log_open(&log, true, 0, true, NULL);
+    must(dsdn_store_append_certified(store, (struct dsdn_view){text, LEN}, text, LEN, 0, genesis, 0, 0, NULL));
+    must(dsdn_store_sync(store, NULL));
+    for (unsigned n = 1, done = 0; !done; n++) {
+        struct dsdn_buffer blob = {NULL, 0, 0};
+        fail_only(n);
+        int rc = dsdn_shelf_open(&dsdn_io_system, file.text, genesis, &s, NULL);
+        if (!rc) rc = dsdn_shelf_put(s, n, genesis, (struct dsdn_view){text, 1}, NULL);
+        if (!rc) rc = dsdn_shelf_blob(s, store, 0, &blob, NULL);
+        done = fail_nth(0);
+        assert_int_equal(rc, done ? DSDN_OK : DSDN_E_NO_MEMORY);
+        if (done) assert_true(has(s, 0, 1) && dsdn_shelf_any(s, n) && blob.len == 4 + 2 * LEN);
+        dsdn_buffer_free(&blob);
+        dsdn_shelf_close(s);
+        assert_int_equal(truncate(file.text, 64 + 20 + 40 + 21), 0); /* the first one alone */
+    }
+    dsdn_store_close(store);
+    scratch_remove(&log);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(kept_until_settled),
-                                       cmocka_unit_test(to_the_primary)};
+                                       cmocka_unit_test(to_the_primary), cmocka_unit_test(without_memory)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
