@@ -56,9 +56,14 @@ target_link_libraries(test_dashboard_reader PRIVATE dsdn_dashboard)
 target_link_libraries(test_agreed PRIVATE dsdn_cli)
 # What the coordinator's part sees of log, node and publisher the test says.
 target_sources(test_outage PRIVATE ${PROJECT_SOURCE_DIR}/apps/coordinator/outage.c)
-foreach(name follow_status follow_sync follow_store reader_head submitter_trouble publisher_status publisher_first signer_floor outage_blobs)
+foreach(name follow_status follow_sync follow_store reader_head submitter_trouble publisher_status publisher_first signer_floor signer_find
+             shelf_settled outage_blobs)
   target_link_options(test_outage PRIVATE LINKER:--wrap=dsdn_${name})
 endforeach()
+target_sources(test_outage_markers PRIVATE ${PROJECT_SOURCE_DIR}/apps/coordinator/markers.c)
+target_sources(test_outage_span PRIVATE ${PROJECT_SOURCE_DIR}/apps/coordinator/recovery.c)
+target_sources(test_outage_proof PRIVATE ${PROJECT_SOURCE_DIR}/apps/replay/outage.c ${PROJECT_SOURCE_DIR}/apps/replay/verdict.c
+                                         ${PROJECT_SOURCE_DIR}/apps/follower/quorum_set.c)
 target_sources(test_agreed PRIVATE ${PROJECT_SOURCE_DIR}/apps/validator/agreed.c)
 target_link_libraries(test_home PRIVATE dsdn_follower)
 target_sources(test_home PRIVATE ${PROJECT_SOURCE_DIR}/apps/validator/home.c)

@@ -336,6 +336,16 @@ static void course(void **state)
         assert_int_equal(said(s, DSDN_PRIMARY_HEALTHY, 0), dsdn_EVENT_fallback_deactivated);
         assert_int_equal(said(s, DSDN_PRIMARY_HEALTHY, 0), -1);
     }
+    /* One that is first seen as an emergency, and comes back before the log was told that it is over. */
+    dsdn_sys_head_edit(s, 0)->batch_hash[0] = 5;
+    assert_int_equal(said(s, DSDN_PRIMARY_EMERGENCY, 2), dsdn_EVENT_fallback_activated);
+    for (int round = 0; round < 2; round++) {
+        assert_int_equal(said(s, DSDN_PRIMARY_EMERGENCY, 2), -1);
+        assert_int_equal(said(s, DSDN_PRIMARY_RECOVERING, 2), dsdn_EVENT_reconciliation_started);
+        assert_int_equal(said(s, DSDN_PRIMARY_HEALTHY, 0), dsdn_EVENT_reconciliation_completed);
+        assert_int_equal(markers.back.completed_ms, facts.time_ms);
+    }
+    assert_int_equal(said(s, DSDN_PRIMARY_HEALTHY, 0), dsdn_EVENT_fallback_deactivated);
     /* Who was away while it was over says only that it is. */
     dsdn_sys_head_edit(s, 0)->batch_hash[0] = 9;
     assert_int_equal(said(s, DSDN_PRIMARY_DEGRADED, 2), dsdn_EVENT_fallback_activated);

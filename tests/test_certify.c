@@ -60,6 +60,7 @@ static void of_no_use(void **state)
     assert_int_equal(asks(1), DSDN_ASK_SIGN);
     signs(1, 2); /* another batch */
     assert_int_equal(dsdn_certify_member(c, 1)->trouble.code, DSDN_E_SIGNATURE);
+    assert_int_equal(dsdn_certify_member(c, 1)->lies, 1);
     assert_int_equal(asks(2), DSDN_ASK_SIGN);
     signs(2, 1);
     assert_int_equal(dsdn_certify_member(c, 2)->trouble.code, DSDN_E_AUTHORITY);
@@ -280,12 +281,91 @@ static void present(void **state)
     dsdn_certify_free(c);
 }
 
+/* ---- reading from members ---- */
+
+/* Two members have more than the caller, and the first is asked for it. */
+static void both_are_ahead(void)
+{
+    begin(2);
+    dsdn_certify_have(c, SEQUENCE, true, 1);
+    for (uint32_t i = 0; i < 2; i++) {
+        assert_int_equal(asks(i), DSDN_ASK_READ);
+        answers(i, DSDN_ANSWER_BATCHES, SEQUENCE + 5, NULL, 0);
+    }
+    assert_true(asks(0) == DSDN_ASK_READ && asked_from() == SEQUENCE);
+}
+
+/* How long it takes until the second one is asked for batches, and not only how far it is. */
+static uint64_t until_the_second_reads(void)
+{
+    for (uint64_t since = now_ms;; now_ms++) {
+        assert_true(now_ms - since < 5000);
+        while (asks(1)) {
+            if (asked_from() == SEQUENCE) return now_ms - since;
+            answers(1, DSDN_ANSWER_BATCHES, SEQUENCE + 5, NULL, 0);
+        }
+    }
+}
+
+/* One member is read from at a time, but who is slow or lost keeps no other from it.  What two sent is not mixed,
+ * and who sent something false is known. */
+static void one_reader(void **state)
+{
+    static const uint8_t sent[2][10] = {{1, 0, 0, 0, 1, 0, 0, 0, 'c', 'a'}, {1, 0, 0, 0, 1, 0, 0, 0, 'c', 'b'}};
+    struct dsdn_view read;
+    (void)state;
+    both_are_ahead();
+    dsdn_certify_lost(c, 0, "no connection", now_ms);
+    assert_int_equal(until_the_second_reads(), 0);
+    dsdn_certify_free(c);
+    both_are_ahead();
+    assert_int_equal(until_the_second_reads(), 1000);
+    now_ms += 7;
+    answers(1, DSDN_ANSWER_BATCHES, SEQUENCE + 5, sent[1], sizeof sent[1]);
+    answers(0, DSDN_ANSWER_BATCHES, SEQUENCE + 5, sent[0], sizeof sent[0]);
+    assert_true(dsdn_certify_member(c, 0)->took_ms == 1007 && dsdn_certify_member(c, 0)->height == 9);
+    assert_false(dsdn_certify_next(c, now_ms, &out)); /* until that is taken */
+    assert_true(dsdn_certify_read(c, &read) && read.len == sizeof sent[1] && read.bytes[9] == 'b');
+    dsdn_certify_blame(c, "it is garbage");
+    now_ms++;
+    while (dsdn_certify_next(c, now_ms, &out)) {
+        assert_int_equal(out.head.bytes[5], DSDN_ASK_READ);
+        answers(out.member, DSDN_ANSWER_WAITS, SEQUENCE + 5, "later", 5);
+    }
+    assert_false(dsdn_certify_read(c, &read));
+    assert_true(dsdn_certify_member(c, 0)->lies == 0 && dsdn_certify_member(c, 1)->lies == 1);
+    dsdn_certify_free(c);
+}
+
+/* Who gives nothing of use is asked for the same ever more seldom; who gave certified batches is asked for the
+ * next ones at once. */
+static void in_vain(void **state)
+{
+    static const uint64_t pauses[] = {0, 1000, 2000, 4000, 8000, 10000, 10000, 10000, 0, 1000};
+    static const uint8_t bare[9] = {0, 0, 0, 0, 1}, certified[10] = {1, 0, 0, 0, 1};
+    struct dsdn_view read;
+    uint64_t have = SEQUENCE;
+    (void)state;
+    begin(1);
+    for (size_t i = 0; i < sizeof pauses / sizeof *pauses; i++) {
+        uint64_t since = now_ms;
+        for (pause(); asked_from() != have; pause()) answers(0, DSDN_ANSWER_BATCHES, SEQUENCE + 5, NULL, 0);
+        if (now_ms - since != pauses[i]) fail_msg("pause %zu: %u ms", i, (unsigned)(now_ms - since));
+        answers(0, DSDN_ANSWER_BATCHES, SEQUENCE + 5, i == 7 ? certified : bare, i == 7 ? 10 : 9);
+        assert_int_equal(dsdn_certify_member(c, 0)->vain, i >= 2 && i <= 6);
+        dsdn_certify_read(c, &read);
+        if (i == 6 || i == 7) dsdn_certify_have(c, ++have, true, LOOK_MS);
+    }
+    dsdn_certify_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(enough),        cmocka_unit_test(of_no_use),
                                        cmocka_unit_test(for_one_set),   cmocka_unit_test(petition),
                                        cmocka_unit_test(a_late_answer), cmocka_unit_test(one_key_twice),
                                        cmocka_unit_test(after_answers), cmocka_unit_test(after_silence),
-                                       cmocka_unit_test(quiet),         cmocka_unit_test(present)};
+                                       cmocka_unit_test(quiet),         cmocka_unit_test(present),
+                                       cmocka_unit_test(one_reader),    cmocka_unit_test(in_vain)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

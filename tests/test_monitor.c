@@ -397,6 +397,74 @@ static void second_outage(void **state)
     assert_false(dsdn_outage_offers(&o, &f));
 }
 
+/* Every answer on both sides of each bound, against the rules as outage.h and docs/fallback.md say them. */
+static void every_bound(void **state)
+{
+    enum { NOW = 1000 * S, WARNING = 30 * S, NEXT = 500, READ = 70 };
+    static const uint64_t lacks[] = {0, 1, 10, 11, 15, 16, 29, 30, 31};
+    (void)state;
+    for (uint32_t all = 0; all < 5 * 4 * 2 * 9 * 2 * 2 * 2 * 2 * 3 * 2 * 3 * 5; all++) {
+        uint32_t rest = all, digit;
+#define ONE_OF(n) (digit = rest % (n), rest /= (n), digit)
+        enum dsdn_primary_status status = (enum dsdn_primary_status)ONE_OF(5);
+        uint32_t layers = ONE_OF(4), batches = ONE_OF(2) ? 30 : 1;
+        uint64_t pending = lacks[ONE_OF(9)];
+        bool late = ONE_OF(2), silent = ONE_OF(2), refuses = ONE_OF(2), waited = ONE_OF(2);
+        uint64_t since_late = ONE_OF(3), made = 8 + ONE_OF(2), brought = 5 + ONE_OF(3), hindrance = ONE_OF(5);
+        struct dsdn_outage o;
+        struct dsdn_outage_options options = {.monitor = {.quorum = layers & 1, .emergency = layers & 2},
+                                              .batches = batches};
+        struct dsdn_outage_facts f = {.now_ms = NOW,
+                                      .worked_ms = NOW - WARNING + !silent,
+                                      .refusals = 2 + (uint32_t)refuses,
+                                      .next = NEXT,
+                                      .included = NEXT - pending,
+                                      .read = READ,
+                                      .head = READ + 2 + (hindrance == 1),
+                                      .late = late};
+        dsdn_outage_init(&o, &options, NOW);
+        o.monitor.status = status;
+        o.late_ms = since_late ? NOW - 20 * S + 2 - since_late : 0;
+        o.reconciled = 100 + brought;
+        o.back.brought = 100;
+        o.back.next = NEXT - made;
+        o.back.newest_ms = NOW - WARNING + !waited;
+        o.posting = hindrance == 2;
+        o.posted_height = READ + (hindrance == 3);
+        o.again_ms = NOW + (hindrance == 4);
+        bool gone = layers && status != DSDN_PRIMARY_HEALTHY && status != DSDN_PRIMARY_WARNING;
+        bool holds_back = status == DSDN_PRIMARY_RECOVERING && !waited &&
+                          (pending <= (batches == 30 ? 15 : 10) || 2 * made > brought + 10);
+        if (dsdn_outage_away(&o) != gone || dsdn_outage_certifies(&o, &f) != (gone || pending || late) ||
+            dsdn_outage_saves(&o, &f) != (layers && (gone || since_late < 2)) ||
+            dsdn_outage_offers(&o, &f) != (late || (gone && !holds_back)) ||
+            dsdn_outage_publishes(&o, &f) != (!pending && (!gone || (refuses && !silent))) ||
+            dsdn_outage_brings(&o, &f) != (silent || hindrance ? 0 : pending > batches ? batches : pending))
+            fail_msg("case %u", all);
+    }
+}
+
+/* A look is due after look_ms; two refusals are no trouble yet; each late batch has its own time. */
+static void looks(void **state)
+{
+    struct dsdn_outage o;
+    struct dsdn_outage_facts f = {.now_ms = 1, .worked_ms = 1, .refusals = 3};
+    (void)state;
+    dsdn_outage_init(&o, &(struct dsdn_outage_options){.monitor.quorum = true}, f.now_ms);
+    assert_true(dsdn_outage_look(&o, &f)); /* the first one at once */
+    f.refusals = 2;
+    f.now_ms += 4999;
+    assert_false(dsdn_outage_look(&o, &f));
+    f.now_ms++;
+    assert_true(dsdn_outage_look(&o, &f) && o.monitor.status == DSDN_PRIMARY_HEALTHY);
+    for (int turn = 0; turn < 8; turn++) {
+        f.worked_ms = f.now_ms += 10 * S;
+        f.late = turn % 4;
+        dsdn_outage_look(&o, &f);
+        assert_int_equal(dsdn_outage_saves(&o, &f), turn % 4 != 3);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -404,6 +472,7 @@ int main(void)
         cmocka_unit_test(outage),          cmocka_unit_test(flapping),     cmocka_unit_test(layers),
         cmocka_unit_test(taking_nothing),  cmocka_unit_test(times),        cmocka_unit_test(hasty),
         cmocka_unit_test(good_looks),      cmocka_unit_test(by_hand),      cmocka_unit_test(nothing_pending),
-        cmocka_unit_test(the_last_few),    cmocka_unit_test(second_outage)};
+        cmocka_unit_test(the_last_few),    cmocka_unit_test(second_outage), cmocka_unit_test(every_bound),
+        cmocka_unit_test(looks)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,9 @@
 /* What the coordinator makes of what it sees of primary and layers: which way batches go, who is asked to
  * certify them, what the primary gets, and what people are told.  Log, node and layers are numbers that a
  * table changes. */
+#include "apps/coordinator/contract.h"
 #include "apps/coordinator/coordinator.h"
+#include "tests/fail_call.h"
 #include "tests/scratch.h"
 
 enum { SECOND = 1000, START = 1000 * SECOND };
@@ -11,15 +13,17 @@ static struct {
     /* the primary: makes a block a second; refuses so many submissions in a row */
     bool up;
     uint32_t refuses;
-    uint64_t height;
+    uint64_t height, unread;
     /* enough members answer */
     bool quorum, store;
     /* the log, and what the publisher has beyond it */
-    uint64_t next, included;
+    uint64_t next, included, durable, settled;
+    uint32_t uncertified; /* so many of the newest batches have no certificate here */
     bool has_batch, late, drill;
     /* what came of it */
     char offered; /* 'q'uorum, 'e'mergency, 0: to nobody */
     bool asked;   /* members are asked as in an outage */
+    size_t recalled; /* bytes of the batch that members need not give up */
     char said[4096];
 } world;
 
@@ -49,12 +53,15 @@ WRAPPED(void, dsdn_follow_status, const struct dsdn_follow *f, struct dsdn_follo
 {
     (void)f;
     *status = (struct dsdn_follow_status){
-        .next = world.next, .included = world.included, .newest.height = world.height};
+        .next = world.next, .included = world.included, .settled = world.settled, .durable = world.durable,
+        .newest.height = world.height};
 }
 
 WRAPPED(int, dsdn_follow_sync, struct dsdn_follow *f, struct dsdn_error *error)
 {
-    return (void)f, (void)error, 0;
+    int rc = call_fails("sync", error);
+    if (!rc) world.durable = world.next;
+    return (void)f, rc;
 }
 
 WRAPPED(struct dsdn_store *, dsdn_follow_store, struct dsdn_follow *f)
@@ -65,7 +72,7 @@ WRAPPED(struct dsdn_store *, dsdn_follow_store, struct dsdn_follow *f)
 WRAPPED(struct dsdn_reader_head, dsdn_reader_head, const struct dsdn_reader *reader)
 {
     (void)reader;
-    return (struct dsdn_reader_head){.height = world.height};
+    return (struct dsdn_reader_head){.height = world.height + world.unread};
 }
 
 WRAPPED(const struct dsdn_submitter_trouble *, dsdn_submitter_trouble, const struct dsdn_submitter *s)
@@ -90,15 +97,24 @@ WRAPPED(struct dsdn_view, dsdn_publisher_first, const struct dsdn_publisher *p)
 
 WRAPPED(uint64_t, dsdn_signer_floor, const struct dsdn_signer_file *f)
 {
-    return (void)f, 0;
+    return (void)f, world.settled;
 }
+
+WRAPPED(const struct dsdn_signed *, dsdn_signer_find, const struct dsdn_signer_file *f, uint64_t sequence)
+{
+    return (void)f, (void)sequence, NULL;
+}
+
+FAILS(dsdn_shelf_settled, (struct dsdn_shelf * a, uint64_t b, ERROR), (a, b, why))
 
 WRAPPED(uint32_t, dsdn_outage_blobs, const struct dsdn_shelf *shelf, struct dsdn_store *store, uint64_t from,
         uint32_t cnt, size_t bytes_max, struct dsdn_buffer *buffers, struct dsdn_view *blobs)
 {
-    (void)shelf, (void)store, (void)bytes_max, (void)buffers, (void)blobs;
+    (void)shelf, (void)store, (void)buffers, (void)blobs;
     assert_int_equal(from, world.included);
-    return cnt;
+    assert_int_equal(world.durable, world.next); /* the log gives only what is on the disk */
+    assert_int_equal(bytes_max, DSDN_SUBMIT_BYTES_MAX);
+    return cnt - world.uncertified;
 }
 
 /* ---- layers ---- */
@@ -108,10 +124,10 @@ static uint8_t quorum, store;
 int fallback_open(struct fallback *f, const char *layers, const uint8_t *genesis, struct dsdn_follow *follow,
                   struct dsdn_shelf *shelf, struct dsdn_error *error)
 {
-    (void)genesis, (void)follow, (void)shelf, (void)error;
+    (void)genesis, (void)follow, (void)shelf;
     if (strstr(layers, "quorum:")) f->layers[f->cnt++].sockets = (struct layer *)(void *)&quorum;
     if (strstr(layers, "emergency:")) f->layers[f->cnt++].sockets = (struct layer *)(void *)&store;
-    return 0;
+    return call_fails("open", error);
 }
 
 void fallback_close(struct fallback *f)
@@ -126,13 +142,13 @@ bool layer_is_quorum(const struct layer *l)
 
 int fallback_resume(struct fallback *f, struct dsdn_error *error)
 {
-    return (void)f, (void)error, 0;
+    return (void)f, call_fails("resume", error);
 }
 
 int fallback_turn(struct fallback *f, bool away, struct dsdn_error *error)
 {
     world.asked = away;
-    return (void)f, (void)error, 0;
+    return (void)f, call_fails("turn", error);
 }
 
 bool fallback_works(const struct fallback *f, bool of_quorum)
@@ -143,15 +159,16 @@ bool fallback_works(const struct fallback *f, bool of_quorum)
 
 int fallback_offer(struct fallback *f, bool to_quorum, struct dsdn_view batch, struct dsdn_error *error)
 {
-    (void)f, (void)error;
+    (void)f;
     assert_true(batch.len > 0);
     world.offered = to_quorum ? 'q' : 'e';
-    return 0;
+    return call_fails("offer", error);
 }
 
 void fallback_recall(struct fallback *f, struct dsdn_view batch)
 {
-    (void)f, (void)batch;
+    (void)f;
+    world.recalled = batch.len;
 }
 
 /* ---- the coordinator around it ---- */
@@ -337,10 +354,143 @@ static void submissions(void **state)
     assert_int_equal(outage_post(&c, blobs, &error), 100 - DSDN_OUTAGE_BATCHES);
 }
 
+/* ---- what it is told, and what it passes on ---- */
+
+static int open_anew(void)
+{
+    outage_close(&c.outage);
+    return outage_open(&c, &error);
+}
+
+static void times_are(uint64_t warning_s, uint64_t fallback_s, uint64_t emergency_s, uint64_t look_s)
+{
+    const struct dsdn_monitor_options *o = &c.outage.rules.monitor.options;
+    assert_int_equal(open_anew(), 0);
+    assert_true(o->warning_ms == warning_s * SECOND && o->fallback_ms == fallback_s * SECOND);
+    assert_true(o->emergency_ms == emergency_s * SECOND && o->look_ms == look_s * SECOND);
+}
+
+static void settings(void **state)
+{
+    static const uint64_t asked[] = {1, 63, 64, 65};
+    static char endless[4096 + 1];
+    const struct dsdn_outage_options *rules = &c.outage.rules.options;
+    struct contract contract = {.fallback_type = "quorum", .quorum_validators = "a:1", .reconcile_retries = 7,
+                                .reconcile_delay_ms = 250};
+    (void)state;
+    open_with("emergency:s");
+    assert_true(rules->batches == 64 && rules->retries == 3 && rules->pause_ms == 1000);
+    times_are(5, 30, 180, 1);
+    c.genesis.event.chain_profile = DSDN_PROFILE_DEVNET + 1;
+    times_are(30, 300, 1800, 5);
+    c.genesis.event.chain_profile = DSDN_PROFILE_DEVNET;
+    options.warning_ms = 7000, options.fallback_s = 11, options.emergency_s = 13, options.look_ms = 2000;
+    times_are(7, 11, 13, 2);
+    options.contract = &contract;
+    for (size_t i = 0; i < sizeof asked / sizeof *asked; i++) {
+        contract.reconcile_batch = asked[i];
+        contract.fallback = i > 0;
+        if (i == 2) contract.emergency_url = "u";
+        if (i == 3) contract.fallback_type = "emergency";
+        assert_int_equal(open_anew(), 0);
+        assert_int_equal(rules->batches, i < 2 ? asked[i] : 64);
+        assert_true(rules->retries == 7 && rules->pause_ms == 250);
+        assert_true(rules->monitor.quorum == (i == 1 || i == 2) && rules->monitor.emergency == (i != 1));
+    }
+    options.contract = NULL;
+    options.fallback = memset(endless, 'x', sizeof endless - 1);
+    assert_int_equal(open_anew(), DSDN_E_USAGE);
+    options.fallback = endless + 1;
+    assert_int_equal(open_anew(), 0);
+    fail_call(1, DSDN_E_IO);
+    assert_int_equal(open_anew(), DSDN_E_IO);
+    static struct path nowhere;
+    nowhere = sub(&dir, "nowhere");
+    options.data = nowhere.text;
+    assert_int_equal(open_anew(), DSDN_E_NOT_FOUND);
+}
+
+/* Silence counts from the start, once there was one; blocks that cannot be read are as good as none. */
+static void silence(void **state)
+{
+    const enum dsdn_primary_status *status = &c.outage.rules.monitor.status;
+    (void)state;
+    open_with("quorum:a:1");
+    world.up = false;
+    c.health.begun_ms = 0;
+    pass(100);
+    c.health.begun_ms = world.now_ms;
+    pass(4);
+    assert_int_equal(*status, H);
+    pass(1);
+    assert_int_equal(*status, W);
+    world.up = true;
+    pass(1);
+    c.reading.on = true;
+    c.reading.since_ms = world.now_ms;
+    pass(4);
+    assert_int_equal(*status, H);
+    pass(1);
+    assert_int_equal(*status, W);
+    world.up = c.reading.on = false;
+    pass(5);
+    c.reading.on = true; /* that makes it no shorter */
+    c.reading.since_ms = world.now_ms;
+    pass(1);
+    assert_int_equal(*status, W);
+}
+
+/* Whatever fails is said, and nothing goes to the primary that is not on the disk here. */
+static void failures(void **state)
+{
+    struct dsdn_view blobs[DSDN_OUTAGE_BATCHES];
+    (void)state;
+    open_with("quorum:a:1");
+    pass(1);
+    for (unsigned at = 1; at <= 3; at++) {
+        fail_call(at, DSDN_E_IO);
+        assert_int_equal(outage_turn(&c, &error), DSDN_E_IO);
+    }
+    world.late = true;
+    fail_call(1, DSDN_E_IO);
+    assert_int_equal(outage_offer(&c, &error), DSDN_E_IO);
+    assert_int_equal(world.recalled, 5);
+    world.has_batch = false;
+    pass(1);
+    assert_true(!world.offered && !world.recalled);
+    world.next += 5;
+    fail_call(1, DSDN_E_IO);
+    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    world.unread = 3;
+    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    world.unread = world.uncertified = 2;
+    assert_int_equal(outage_post(&c, blobs, &error), 3);
+    outage_posted(&c, 0);
+    assert_true(!c.outage.reconciled_ms && !c.outage.rules.reconciled);
+    pass(1);
+    assert_int_equal(outage_post(&c, blobs, &error), 3);
+    outage_posted(&c, world.height);
+    assert_int_equal(c.outage.rules.reconciled, 3);
+}
+
+/* A certificate stays until its batch is settled, and a batch in the signer's memory until it is durable. */
+static void forgetting(void **state)
+{
+    (void)state;
+    open_with("quorum:a:1");
+    for (uint64_t i = 10; i < 13; i++)
+        assert_int_equal(dsdn_shelf_put(c.outage.shelf, i, c.genesis.hash, (struct dsdn_view){&store, 1}, &error), 0);
+    world.settled = 11, world.included = 12, world.durable = 13, world.next = 14;
+    pass(1);
+    assert_true(!dsdn_shelf_any(c.outage.shelf, 10) && dsdn_shelf_any(c.outage.shelf, 11));
+    assert_int_equal(c.outage.rules.let_go, 13);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
     const struct CMUnitTest tests[] = {CASE(both_layers), CASE(late_batches), CASE(taking_nothing),
-                                       CASE(no_layers), CASE(submissions)};
+                                       CASE(no_layers), CASE(submissions), CASE(settings), CASE(silence),
+                                       CASE(failures), CASE(forgetting)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
