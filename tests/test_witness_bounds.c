@@ -257,6 +257,12 @@ static void silence(void **state)
     certified = true;
     assert_int_equal(takeover(), REFUSED);
     certified = false;
+    struct net_node *over = &net.nodes[net.node_cnt - 1];
+    uint8_t *successor = memmem(over->bytes, over->len, net.next.public_key, 32);
+    *successor ^= 1; /* another successor than its header stands for */
+    assert_int_equal(takeover(), REFUSED);
+    assert_int_equal(stats_of().refusal.code, DSDN_E_BODY_HASH);
+    *successor ^= 1;
     assert_int_equal(takeover(), SIGNED);
     /* The log has the certificate of a takeover for ever, and readers get it from there. */
     struct dsdn_view certificate, batch;
