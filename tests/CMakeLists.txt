@@ -11,7 +11,7 @@ endif()
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
-# Every test_*.c is one program named after what it tests.  A first line `/* link: --wrap=malloc ... */` asks the linker to
+# Every test_*.c is one program named after what it tests.  A first comment `/* link: --wrap=malloc ... */` asks the linker to
 # put the test's own functions in place of the named ones.
 file(GLOB unit_tests CONFIGURE_DEPENDS test_*.c)
 foreach(source ${unit_tests})
@@ -22,9 +22,9 @@ foreach(source ${unit_tests})
   target_compile_definitions(${name} PRIVATE DSDN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   # Optimising what runs once takes most of the time that a build takes; what is tested is optimised.
   target_compile_options(${name} PRIVATE -O0)
-  file(STRINGS ${source} first LIMIT_COUNT 1)
-  if(first MATCHES "^/\\* link: (.*) \\*/$")
-    string(REPLACE " " ";" wraps "${CMAKE_MATCH_1}")
+  file(READ ${source} first LIMIT 2048)
+  if(first MATCHES "^/\\* link: ([^/]*)\\*/")
+    string(REGEX MATCHALL "--[^ \n]+" wraps "${CMAKE_MATCH_1}")
     foreach(wrap ${wraps})
       target_link_options(${name} PRIVATE "LINKER:${wrap}")
     endforeach()
@@ -57,9 +57,14 @@ target_link_libraries(test_dashboard_reader PRIVATE dsdn_dashboard)
 target_link_libraries(test_agreed PRIVATE dsdn_cli)
 # What the coordinator's part sees of log, node and publisher the test says.
 target_sources(test_outage PRIVATE ${PROJECT_SOURCE_DIR}/apps/coordinator/outage.c)
-foreach(name follow_status follow_sync follow_store reader_head submitter_trouble publisher_status publisher_first signer_floor outage_blobs)
+foreach(name follow_status follow_sync follow_store reader_head submitter_trouble publisher_status publisher_first signer_floor signer_find
+             shelf_settled outage_blobs)
   target_link_options(test_outage PRIVATE LINKER:--wrap=dsdn_${name})
 endforeach()
+target_sources(test_outage_markers PRIVATE ${PROJECT_SOURCE_DIR}/apps/coordinator/markers.c)
+target_sources(test_outage_span PRIVATE ${PROJECT_SOURCE_DIR}/apps/coordinator/recovery.c)
+target_sources(test_outage_proof PRIVATE ${PROJECT_SOURCE_DIR}/apps/replay/outage.c ${PROJECT_SOURCE_DIR}/apps/replay/verdict.c
+                                         ${PROJECT_SOURCE_DIR}/apps/follower/quorum_set.c)
 target_sources(test_agreed PRIVATE ${PROJECT_SOURCE_DIR}/apps/validator/agreed.c)
 target_link_libraries(test_home PRIVATE dsdn_follower)
 target_sources(test_home PRIVATE ${PROJECT_SOURCE_DIR}/apps/validator/home.c)
