@@ -379,10 +379,13 @@ static void figures(void **state)
     *row = (struct dsdn_row_fallback){.state = 1, .activated_at = 1000, .last_height = 70};
     memcpy(row->activation_id, net.genesis.hash, 32);
     dsdn_state_settle(s);
+    f.pending = 9;
+    dsdn_markers_look(&m, &f);
     f.status = DSDN_PRIMARY_RECOVERING;
     f.time_ms = 2000;
     f.height = 80;
-    f.pending = 9;
+    f.pending = 7; /* two were brought before anybody called it back */
+    f.brought = 102;
     dsdn_markers_look(&m, &f);
     assert_true(dsdn_markers_due(&m, s, &due));
     assert_int_equal(due.fields.started.pending_count, 9);

@@ -45,6 +45,10 @@ static int fetch(const char *url, struct taken *t, struct dsdn_error *error)
     curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
     if (failed) return dsdn_fail(error, DSDN_E_IO, "%s: %s", url, *why ? why : curl_easy_strerror(failed));
     if (status == 200) return DSDN_OK;
+    if (status == 404 && strstr(t->said, "\"OUTAGE_UNKNOWN\""))
+        return dsdn_fail(error, DSDN_E_NOT_FOUND,
+                         "no outage is over and proved yet: a proof is written soon after the primary has every batch again");
+    t->said[strcspn(t->said, "\n")] = 0;
     return dsdn_fail(error, status == 404 ? DSDN_E_NOT_FOUND : DSDN_E_AGAIN, "the coordinator says: %s",
                      t->said);
 }

@@ -39,11 +39,11 @@ static void look_at_clock(struct health *h, const struct health_view *v)
     int64_t ahead = (int64_t)(v->time_ms - head.time_ms) / 1000;
     char text[200];
     if (head.height == h->clock_head || !h->interval_ms) return;
+    bool before = h->clock_off; /* one block may be the last before the primary stood still */
     h->clock_head = head.height;
-    if (ahead <= CLOCK_SECONDS && ahead >= -CLOCK_SECONDS) {
-        dsdn_trouble_off(v->lines, &h->clock, "clock");
-        return;
-    }
+    h->clock_off = ahead > CLOCK_SECONDS || ahead < -CLOCK_SECONDS;
+    if (!h->clock_off) dsdn_trouble_off(v->lines, &h->clock, "clock");
+    if (!h->clock_off || !before) return;
     snprintf(text, sizeof text, "this clock is %lld s %s the time of a block that was made just now",
              (long long)(ahead < 0 ? -ahead : ahead), ahead < 0 ? "behind" : "ahead of");
     dsdn_trouble_on(v->lines, &h->clock, "clock", text, "set it, if it is not the chain's that is wrong");

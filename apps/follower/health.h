@@ -28,7 +28,8 @@ struct health {
     bool told, was_ready;
     struct dsdn_trouble trouble;
     struct dsdn_trouble clock; /* differs from that of the blocks */
-    uint64_t clock_head;       /* whose time was compared */
+    uint64_t clock_head;       /* whose time was compared ... */
+    bool clock_off;            /* ... and was another than ours */
 };
 
 /* What the program knows, at the moment of the call. */

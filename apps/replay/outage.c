@@ -210,8 +210,8 @@ static int place_all(struct outage *o, struct dsdn_error *error)
     o->to = end - 1;
     if (trusted_end < end)
         return dsdn_fail(error, DSDN_E_UNVERIFIED,
-                         "no header of the primary that you trust leads to heights %llu to %llu: name the "
-                         "newest one as any "
+                         "no header of the primary that you trust leads to heights %llu to %llu: name that "
+                         "of the last of them as any "
                          "of its nodes or explorers shows it, --trusted-header %llu:HASH",
                          (unsigned long long)o->from, (unsigned long long)o->to, (unsigned long long)o->to);
     for (uint64_t h = o->from; h < end; h++) {

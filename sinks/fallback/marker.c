@@ -6,18 +6,23 @@
 
 enum { OPEN = 1, RECONCILING = 2, RECONCILED = 3 }; /* states of the row */
 
+static bool works(enum dsdn_primary_status status)
+{
+    return status == DSDN_PRIMARY_HEALTHY || status == DSDN_PRIMARY_WARNING;
+}
+
+/* Batches are brought as soon as the primary takes them, which may be before it counts as back: so they are counted from the
+ * beginning of the outage. */
 void dsdn_markers_look(struct dsdn_markers *m, const struct dsdn_marker_facts *f)
 {
-    bool away = f->status == DSDN_PRIMARY_DEGRADED || f->status == DSDN_PRIMARY_EMERGENCY;
-    bool worked = m->now.status == DSDN_PRIMARY_HEALTHY || m->now.status == DSDN_PRIMARY_WARNING;
-    if (away && worked) memset(&m->back, 0, sizeof m->back); /* that of another outage */
-    bool began = f->status == DSDN_PRIMARY_RECOVERING && m->now.status != DSDN_PRIMARY_RECOVERING;
-    if (began && (!m->back.started_ms || m->back.completed_ms)) { /* one that was interrupted goes on */
-        m->back.started_ms = f->time_ms;
-        m->back.completed_ms = 0;
-        m->back.pending = f->pending;
+    if (works(m->now.status) && !works(f->status)) {
+        memset(&m->back, 0, sizeof m->back); /* that of another outage */
         m->back.brought = f->brought;
         m->back.given_up = f->given_up;
+    }
+    if (!m->back.started_ms && f->pending > m->back.pending) m->back.pending = f->pending;
+    if (!m->back.started_ms && f->status == DSDN_PRIMARY_RECOVERING) { /* one that was interrupted goes on */
+        m->back.started_ms = f->time_ms;
         m->back.height = f->height;
     }
     if (f->status == DSDN_PRIMARY_HEALTHY && !f->pending && !m->back.completed_ms)

@@ -62,8 +62,9 @@ bool crime_bad_bundle(struct crime *c)
     if (!post(c, &(struct forged){.bad_bundle = true}, CASE_bad_bundle)) return false;
     const struct dsdn_engine *engine = dsdn_follow_engine(forge_observer()->follow);
     need(dsdn_prepare(&p, &dsdn_catalogue, dsdn_engine_seed(engine), c->batch.bytes, c->batch.len, &error));
-    need(dsdn_engine_judge(engine, &p, NULL, &error));
-    int rc = dsdn_prepare_hashes(&prepared, 1, DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES, &why);
+    int rc = dsdn_engine_judge(engine, &p, NULL, &why);
+    if (rc && !(rc == DSDN_E_UPGRADE_REQUIRED && forge_observer()->old)) fail("more than a signature is wrong with it");
+    rc = dsdn_prepare_hashes(&prepared, 1, DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES, &why);
     if (!rc) rc = dsdn_prepare_signatures(&p, true, 0, UINT32_MAX, NULL, &why);
     if (rc != DSDN_E_SIGNATURE) fail("a bad bundle signature is not found");
     dsdn_prepared_free(&p);
