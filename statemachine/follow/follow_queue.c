@@ -152,7 +152,8 @@ void dsdn_follow_queue_moved(struct dsdn_follow *f)
 {
     const struct dsdn_cursor head = follow_cursor(f->engine);
     if (!f->primary) return;
-    if (follow_before(&head, &f->queue_from)) begin_at(f, &head);
+    /* What is read for one batch stays until that is judged, which may take a rollback to its parent. */
+    if (!f->wait.on && !f->wait.due && follow_before(&head, &f->queue_from)) begin_at(f, &head);
     if (f->queue_next <= f->read_to && used(f) <= f->options.direct_bytes / 2) f->fetching = true;
 }
 
