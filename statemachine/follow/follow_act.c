@@ -185,7 +185,6 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
     struct follow_applied *done = &f->applied[f->applied_cnt++];
     memcpy(done->hash, a->hash, 32);
     done->cursor = p->batch.header.cursor;
-    done->origin_height = p->batch.header.origin.height;
     told_applied(f, a, known);
     if (f->options.applied) f->options.applied(f->options.self, f->engine, p);
     dsdn_direct_queue_release(&f->queue, &done->cursor);
@@ -205,8 +204,8 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
                : DSDN_OK;
 }
 
-/* Batches that the primary holds can be read there again.  The others may be in no log any more once everybody has gone back, and
- * the branch that won may turn out invalid: so the sequencer gets them before they are cut off, as many as it holds. */
+/* Batches that the primary does not hold may be in no log any more once everybody has gone back, and the branch that won may turn out
+ * invalid: so the sequencer gets what is undone before it is cut off, as many batches as it holds. */
 static int hand_back(struct dsdn_follow *f, uint64_t next, uint64_t end, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
@@ -221,9 +220,7 @@ static int hand_back(struct dsdn_follow *f, uint64_t next, uint64_t end, struct 
 static int roll_back(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn_error *error)
 {
     struct dsdn_engine *engine = NULL;
-    struct dsdn_follow_status status;
     uint64_t from = dsdn_head(dsdn_engine_state(f->engine))->sequence;
-    dsdn_follow_status(f, &status);
     int rc = dsdn_store_sync(f->store, error);
     if (!rc) rc = dsdn_follow_state_at(f, a->sequence, &engine, NULL, error);
     if (rc) return rc;
@@ -237,7 +234,7 @@ static int roll_back(struct dsdn_follow *f, const struct dsdn_action *a, struct 
     struct dsdn_follow_event *e = tell(f, DSDN_FOLLOW_ROLLED_BACK, a->sequence);
     e->from = from;
     memcpy(e->hash, a->hash, 32);
-    rc = f->primary ? hand_back(f, a->sequence > status.included ? a->sequence : status.included, from, error) : DSDN_OK;
+    rc = f->primary ? hand_back(f, a->sequence, from, error) : DSDN_OK;
     if (rc) return rc;
     return dsdn_store_cut(f->store, a->sequence,
                           error); /* if it fails, the next batch finds others in its place */
@@ -255,7 +252,7 @@ static void told_evidence(struct dsdn_follow *f, const struct dsdn_action *a)
     e->evidence = a->evidence;
     e->bytes = copy_of(a->bytes);
     e->second = copy_of(a->second);
-    for (uint32_t i = 0; i < FOLLOW_REFUSALS; i++)
+    for (uint32_t i = 0; a->evidence == DSDN_EVIDENCE_INVALID && i < FOLLOW_REFUSALS; i++)
         if (f->refusals[i].error.code && dsdn_equal32(f->refusals[i].hash, a->hash))
             e->error = f->refusals[i].error;
     if (!e->error.code)

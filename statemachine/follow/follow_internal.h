@@ -29,7 +29,6 @@ struct follow_header {
 struct follow_applied {
     uint8_t hash[32];
     struct dsdn_cursor cursor;
-    uint64_t origin_height;
 };
 
 /* Who may publish and certify, in the states with `next` and more batches. */
