@@ -226,6 +226,8 @@ static int roll_back(struct dsdn_follow *f, const struct dsdn_action *a, struct 
     if (rc) return rc;
     dsdn_engine_free(f->engine);
     f->engine = engine;
+    dsdn_engine_free(f->scratch); /* it is found by its sequence alone, and may be of the branch that goes */
+    f->scratch = NULL;
     f->applied_cnt = (size_t)(a->sequence - f->root.next);
     f->rollbacks++;
     dsdn_follow_queue_moved(f);
