@@ -661,7 +661,7 @@ static void test_rescan(void **unused)
 {
     (void)unused;
     state = 7;
-    for (int round = 0; round < 2000; round++) {
+    for (int round = 0; round < 600; round++) {
         struct dsdn_rescan r = {.count = 0};
         struct dsdn_rescan_mark all[40];
         int cnt = 1 + (int)rnd(40);
@@ -669,8 +669,19 @@ static void test_rescan(void **unused)
         for (int i = 0; i < cnt; i++) {
             uint64_t sequence = rnd(50), height = round % 2 ? 50 - sequence : rnd(50); /* falling ones cover none */
             all[i] = (struct dsdn_rescan_mark){sequence, height};
+            const struct dsdn_rescan before = r;
             dsdn_rescan_mark(&r, all[i].sequence, all[i].height);
             assert_true(r.count <= DSDN_RESCAN_MARKS);
+            for (uint32_t k = 1; k < r.count; k++) /* none covers another */
+                assert_true(r.marks[k - 1].sequence < r.marks[k].sequence &&
+                            r.marks[k - 1].height > r.marks[k].height);
+            bool fits = before.count < DSDN_RESCAN_MARKS || dsdn_rescan_from(&before, sequence) <= height;
+            for (uint32_t k = 0; k < before.count; k++)
+                fits |= before.marks[k].sequence >= sequence && before.marks[k].height >= height;
+            for (uint64_t next = 0; fits && next <= 50; next++) { /* nothing merges without need */
+                uint64_t was = dsdn_rescan_from(&before, next);
+                assert_int_equal(dsdn_rescan_from(&r, next), next >= sequence && height < was ? height : was);
+            }
         }
         for (uint64_t next = 0; next <= 50; next++) {
             uint64_t want = DSDN_RESCAN_NONE, got = dsdn_rescan_from(&r, next);

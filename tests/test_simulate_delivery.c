@@ -357,6 +357,25 @@ struct follower {
     uint64_t rollbacks;
 };
 
+/* What all followers did.  To ask, judge or read more than is needed leads to the same chain, so the oracle
+ * does not see it: the counts of the first worlds are written down, and a change that moves one says why. */
+static struct {
+    unsigned actions[DSDN_ACTION_WAIT + 1], verdicts[DSDN_BLOB_VERDICTS], judged;
+} effort;
+
+static void effort_as_usual(void)
+{
+    char text[256];
+    int len = snprintf(text, sizeof text, "judged %u; actions", effort.judged);
+    for (int i = DSDN_ACTION_APPLY; i <= DSDN_ACTION_WAIT; i++)
+        len += snprintf(text + len, sizeof text - (size_t)len, " %u", effort.actions[i]);
+    for (int i = 0; i < DSDN_BLOB_VERDICTS; i++)
+        len += snprintf(text + len, sizeof text - (size_t)len, "%s %u", i ? "" : "; verdicts",
+                        effort.verdicts[i]);
+    assert_string_equal(text, "judged 3292; actions 3405 206 2611 280 101 312; verdicts 3417 7058 3073 2470 "
+                              "1208 455 0 3024 769 102 211 290");
+}
+
 static int find(const struct world *w, const uint8_t hash[32])
 {
     for (int i = 0; i < w->made_cnt; i++)
@@ -405,6 +424,7 @@ static enum dsdn_judgement verdict_on(struct follower *f, const struct rules *ru
                                       struct dsdn_error *error)
 {
     const char *why = broken(rules, header, flag);
+    effort.judged++;
     if (header->origin.height > f->complete) {
         *wait = header->origin.height;
         return DSDN_JUDGED_WAIT;
@@ -457,6 +477,7 @@ static void act(struct follower *f)
     struct dsdn_action action;
     for (int turns = 0; !f->trouble && dsdn_sequencer_next(f->s, &action); turns++) {
         if (turns == 5000) f->trouble = "the sequencer finds no end of actions";
+        effort.actions[action.kind]++;
         if (action.kind == DSDN_ACTION_APPLY) {
             int batch = find(f->w, action.hash);
             if (batch < 0 || action.sequence != (uint64_t)f->len || f->len == CHAIN ||
@@ -495,6 +516,7 @@ static void feed(struct follower *f, int i)
     if (b->batch < 0 && (verdict == DSDN_BLOB_ACCEPTED || verdict == DSDN_BLOB_HELD) && b->bytes[3] != 'C')
         f->trouble = "a hostile blob was taken";
     f->delivered[i] = true;
+    effort.verdicts[verdict]++;
 }
 
 /* Carry out RESCANs until there are none. */
@@ -647,6 +669,7 @@ static void test_followers_agree(void **unused)
             rollbacks += f.rollbacks;
             dsdn_sequencer_free(f.s);
         }
+        if (!only && seed == 120) effort_as_usual();
     }
     print_message("%llu seeds: %llu blobs, %llu batches, %llu settled, %llu rollbacks\n",
                   (unsigned long long)seeds, (unsigned long long)blobs, (unsigned long long)batches,
