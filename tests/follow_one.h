@@ -30,6 +30,15 @@ static inline int publish(int parent, uint64_t height)
     return node;
 }
 
+#define MAKE(...) net_make(&net, &(struct net_batch){__VA_ARGS__})
+
+static inline int post_at(uint64_t height, int node, bool certified)
+{
+    if (height > net.now) net_block(&net, height);
+    net_post(&net, node, certified);
+    return node;
+}
+
 static inline int chain_of(int parent, uint64_t first, uint64_t last)
 {
     for (uint64_t h = first; h <= last; h++) parent = publish(parent, h);

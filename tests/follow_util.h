@@ -46,6 +46,7 @@ struct net {
     struct dsdn_genesis genesis;
     struct dsdn_sign_key authority, next, member[MEMBERS], store, user[USERS];
     uint64_t nonce[USERS];
+    uint64_t valid_until; /* of the bundles that users make now */
     struct net_node nodes[NODES_MAX];
     int node_cnt;
     struct net_blob blobs[BLOBS_MAX];
@@ -97,6 +98,8 @@ struct net_parameter {
     int64_t value;
 };
 
+static void (*net_amend)(struct dsdn_ev_genesis_declared *g); /* changes the genesis of the next network */
+
 /* parameters: sorted by name, ends with NULL; beside fork_window and origin_lag_max, which are set here. */
 static inline void net_open(struct net *n, bool primary, const struct net_parameter *more)
 {
@@ -125,6 +128,8 @@ static inline void net_open(struct net *n, bool primary, const struct net_parame
         .coordinator = n->authority.public_key,
         .tss_transcript = zero,
     };
+    if (net_amend) net_amend(&g);
+    net_amend = NULL;
     if (primary) {
         g.da_chain_id = (struct dsdn_view){(const uint8_t *)"mock", 4};
         g.da_start = START;
@@ -243,7 +248,7 @@ static inline void net_object(struct net *n, int user, uint64_t number)
 /* A bundle of `events` objects in the builder. */
 static inline void net_bundle(struct net *n, uint8_t kind, int user, uint64_t nonce, uint32_t events)
 {
-    need(dsdn_batch_builder_begin(n->builder, kind, n->user[user].public_key, nonce, 0, &error));
+    need(dsdn_batch_builder_begin(n->builder, kind, n->user[user].public_key, nonce, n->valid_until, &error));
     for (uint32_t i = 0; i < events; i++) net_object(n, user, nonce * 100000 + (uint64_t)user * 10000 + i);
     need(dsdn_batch_builder_end(n->builder, n->genesis.hash, &n->user[user], &error));
 }
@@ -278,6 +283,40 @@ static inline void net_declare_set(struct net *n)
     need(dsdn_batch_builder_begin(n->builder, DSDN_BUNDLE_POOL, n->member[0].public_key, 1, 0, &error));
     need(dsdn_batch_builder_event(n->builder, desc->type, 1, payload, len, &error));
     need(dsdn_batch_builder_end(n->builder, n->genesis.hash, &n->member[0], &error));
+}
+
+/* For net_amend. */
+static inline void net_members_are_founders(struct dsdn_ev_genesis_declared *g)
+{
+    g->founder_keys = g->quorum_members;
+    g->founder_m = 2;
+}
+
+/* Two founders change both limits of fork choice, from the first batch on whose origin is above START. */
+enum { OTHER_LAG = 5, OTHER_WINDOW = 3 };
+static inline void net_change_limits(struct net *n)
+{
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_param_changed];
+    for (uint64_t nonce = 1; nonce <= 2; nonce++) {
+        const char *name = nonce == 1 ? "origin_lag_max" : "fork_window";
+        uint8_t approval[96] = {0}, payload[512], digest[32];
+        uint32_t len;
+        struct dsdn_ev_param_changed e = {.key = {(const uint8_t *)name, strlen(name)},
+                                          .old_value = nonce == 1 ? LAG : WINDOW,
+                                          .new_value = nonce == 1 ? OTHER_LAG : OTHER_WINDOW,
+                                          .effective = START + 1,
+                                          .approvals = {approval, 1, sizeof approval}};
+        memcpy(approval, n->member[1].public_key, 32);
+        need(dsdn_event_encode(desc, 1, &e, payload, sizeof payload, &len, &error));
+        need(dsdn_embedded_message(desc, 1, "approvals", n->genesis.hash, n->member[0].public_key, nonce,
+                                   payload, len, digest, &error));
+        dsdn_sign(&n->member[1], digest, approval + 32);
+        need(dsdn_event_encode(desc, 1, &e, payload, sizeof payload, &len, &error));
+        need(dsdn_batch_builder_begin(n->builder, DSDN_BUNDLE_POOL, n->member[0].public_key, nonce, 0,
+                                      &error));
+        need(dsdn_batch_builder_event(n->builder, desc->type, 1, payload, len, &error));
+        need(dsdn_batch_builder_end(n->builder, n->genesis.hash, &n->member[0], &error));
+    }
 }
 
 /* A direct bundle as a blob of its own. */
@@ -432,6 +471,8 @@ struct fol {
     uint64_t known, provisional, rolled_back_to, full;
     int chain[NODES_MAX]; /* node of each applied batch */
     bool quiet_settled;   /* do not look at settled batches: after a restart from another point */
+    void (*watch)(struct fol *f,
+                  const struct dsdn_follow_event *e); /* sees each event, once it is noted here */
 };
 
 static inline void fol_start(struct fol *f)
@@ -503,6 +544,7 @@ static inline void fol_listen(struct fol *f)
         case DSDN_FOLLOW_WAITING: f->waiting = e.height; break;
         default: break;
         }
+        if (f->watch) f->watch(f, &e);
     }
 }
 
@@ -517,6 +559,7 @@ static inline uint32_t net_height(const struct net *n, uint64_t height, struct d
         if (n->blobs[i].height == height)
             blobs[h->blob_cnt++] = (struct dsdn_da_blob){
                 .index = n->blobs[i].index, .bytes = n->blobs[i].bytes, .len = n->blobs[i].len};
+    for (uint32_t i = 0; i < h->blob_cnt; i++) dsdn_store64(blobs[i].commitment, height);
     return h->blob_cnt;
 }
 

@@ -3,6 +3,7 @@
 #include "tests/follow_util.h"
 #include "tests/io_fault.h"
 
+#include "log/archive.h"
 #include "statemachine/checkpoint.h"
 
 enum { LAST = 150 };
@@ -80,6 +81,16 @@ static void test_from_every_batch(void **state)
         assert_int_equal(s.first, next);
         assert_int_equal(s.next, next);
         assert_int_equal(s.settled, next);
+        struct dsdn_store_info info;
+        struct dsdn_fork_root point;
+        dsdn_store_info(dsdn_follow_store(f.f), &info);
+        assert_int_equal(info.first_event, dsdn_head(dsdn_engine_state(net_state(&net, node)))->event_count);
+        assert_memory_equal(info.head, net.nodes[node].hash, 32);
+        assert_int_equal(dsdn_store_genesis(dsdn_follow_store(f.f)).len, net.genesis.len);
+        dsdn_sequencer_root(dsdn_follow_sequencer(f.f), &point);
+        assert_true(point.eff == origin && point.origin_height == origin);
+        assert_true(point.limits.origin_lag_max == LAG && point.limits.fork_window == WINDOW);
+        assert_true(s.start == origin + 1 && s.want == s.start && s.complete == DSDN_HEIGHT_NONE);
         dsdn_follow_anchor(f.f, &height, hash);
         assert_int_equal(height, origin);
         assert_memory_equal(hash, header_at(origin).hash, 32);
@@ -94,6 +105,8 @@ static void test_from_every_batch(void **state)
         f.options.trusted = NULL;
         fol_restart(&f);
         comes_along(&f, origin - LAG);
+        dsdn_follow_status(f.f, &s);
+        assert_int_equal(s.start, origin + 1);
         assert_int_equal(access(first.text, F_OK), 0);
         fol_close(&f);
     }
@@ -149,6 +162,13 @@ static void prepare_beside_log(struct fol *f, int node, const struct path *file,
     f->options.trusted = file->text;
 }
 
+static int refuse_unlink(void *self, const char *path)
+{
+    (void)self, (void)path;
+    errno = EIO;
+    return -1;
+}
+
 /* What a directory holds decides: nothing gives way, a log that ends before the state does not. */
 static void test_what_is_there(void **state)
 {
@@ -161,6 +181,12 @@ static void test_what_is_there(void **state)
     for (int i = 0; i < 8; i++) node = net.nodes[node].parent;
     for (int i = node; i != GENESIS; i = net.nodes[i].parent) early = i;
     prepare_beside_log(&f, node, &file, root, START); /* it has no batch yet */
+    struct dsdn_io io = dsdn_io_system;
+    io.unlink = refuse_unlink;
+    f.options.io = &io;
+    assert_int_equal(dsdn_follow_open(&f.options, &f.f, NULL, &error), DSDN_E_IO);
+    assert_non_null(strstr(error.message, "cannot remove"));
+    f.options.io = NULL;
     f.settled = 0;
     fol_start(&f);
     assert_int_equal(f.next, net.nodes[node].header.sequence + 1);
@@ -179,6 +205,7 @@ static void test_what_is_there(void **state)
     fol_close(&f);
 
     prepare_beside_log(&f, early, &file, root, 110); /* an older state than the log has changes nothing */
+    root[0] ^= 1;
     fol_start(&f);
     fol_read(&f, LAST);
     fol_is_at(&f, tip);
@@ -187,12 +214,153 @@ static void test_what_is_there(void **state)
     net_close(&net);
 }
 
+static void does_not_open(struct fol *f, int code, const char *part)
+{
+    error.code = 0;
+    assert_int_equal(dsdn_follow_open(&f->options, &f->f, NULL, &error), code);
+    if (error.code != code || !strstr(error.message, part))
+        fail_msg("\"%s\" is not in \"%s\"", part, error.message);
+}
+
+/* Batches [first, end) of a chain whose nodes are numbered like them. */
+static void archive_write(const struct net *n, const struct path *file, int first, int end)
+{
+    struct dsdn_archive_options options = {.genesis = {n->genesis.bytes, n->genesis.len},
+                                           .first = (uint64_t)first};
+    struct dsdn_archive_writer *w;
+    if (first) memcpy(options.prev, n->nodes[first - 1].hash, 32);
+    unlink(file->text);
+    need(dsdn_archive_create(&dsdn_io_system, file->text, &options, &w, &error));
+    for (int i = first; i < end; i++)
+        need(dsdn_archive_append(w, n->nodes[i].bytes, n->nodes[i].len, &error));
+    need(dsdn_archive_finish(w, NULL, &error));
+    dsdn_archive_writer_close(w);
+}
+
+static int open_descriptors(void)
+{
+    int cnt = 0;
+    for (int fd = 0; fd < 256; fd++) cnt += fcntl(fd, F_GETFD) != -1;
+    return cnt;
+}
+
+/* Only a state of this network with the trusted root is taken, from a checkpoint or an archive; any other
+ * leaves no log. */
+static void test_what_is_trusted(void **state)
+{
+    (void)state;
+    static struct net other;
+    struct path dir = scratch_make(), file = sub(&dir, "state");
+    struct fol f;
+    uint8_t root[32];
+    char hex[65];
+    const int descriptors = open_descriptors();
+    make_log();
+    net_open(&other, false, NULL);
+    prepare(&f, 1, &file, root);
+    dsdn_hex_encode(root, 32, hex);
+    root[31] ^= 1;
+    does_not_open(&f, DSDN_E_ROOT, "");
+    archive_write(&net, &file, 0, 2);
+    does_not_open(&f, DSDN_E_ROOT, hex);
+    root[31] ^= 1;
+    archive_write(&net, &file, 1, 2);
+    does_not_open(&f, DSDN_E_INCOMPLETE, "begins at batch 1");
+    archive_write(&net, &file, 0, 0);
+    does_not_open(&f, DSDN_E_USAGE, "that of genesis");
+    archive_write(&other, &file, 0, 0);
+    does_not_open(&f, DSDN_E_WRONG_GENESIS, "another network");
+    need(dsdn_checkpoint_write(net_state(&other, GENESIS),
+                               (struct dsdn_view){other.genesis.bytes, other.genesis.len}, 1, &dsdn_io_system,
+                               file.text, NULL, &error));
+    does_not_open(&f, DSDN_E_WRONG_GENESIS, "another network");
+    spew(file.text, root, 7);
+    does_not_open(&f, DSDN_E_TRUNCATED, "");
+    assert_int_not_equal(access(sub(&f.dir, "durable").text, F_OK), 0);
+    archive_write(&net, &file, 0, 2);
+    f.options.no_index = true;
+    fol_start(&f);
+    assert_true(f.report.created && f.next == 2);
+    fol_restart(&f);
+    comes_along(&f, START);
+    fol_close(&f);
+    assert_int_equal(open_descriptors(), descriptors);
+    scratch_remove(&dir);
+    net_close(&other);
+    net_close(&net);
+}
+
+/* Without its index a log does not know that its first state is good, until the root is named again. */
+static void test_index_lost(void **state)
+{
+    (void)state;
+    struct path dir = scratch_make(), file = sub(&dir, "state"), away = sub(&dir, "away"),
+                later = sub(&dir, "later");
+    struct fol f, unused;
+    uint8_t root[32], later_root[32];
+    make_log();
+    prepare(&unused, 2, &later, later_root);
+    fol_close(&unused);
+    prepare(&f, 1, &file, root);
+    f.options.jobs = 17;
+    fol_start(&f);
+    f.options.trusted = NULL; /* once it is open it knows */
+    fol_restart(&f);
+    f.options.trusted = file.text;
+    fol_restart(&f);
+    fol_stop(&f);
+    assert_int_equal(rename(file.text, away.text), 0);
+    does_not_open(&f, DSDN_E_NOT_FOUND,
+                  ""); /* it has no batch yet, so the file may have been meant to replace it */
+    assert_int_equal(rename(away.text, file.text), 0);
+    fol_start(&f);
+    comes_along(&f, START);
+    assert_int_equal(rename(file.text, away.text), 0);
+    fol_restart(&f); /* now the file is not needed */
+    fol_stop(&f);
+
+    const struct path index = sub(&f.dir, "index");
+    scratch_remove(&index);
+    does_not_open(&f, DSDN_E_NOT_FOUND, "");
+    assert_int_equal(rename(away.text, file.text), 0);
+    f.options.trusted = NULL;
+    does_not_open(&f, DSDN_E_INCOMPLETE, "name the trusted state again");
+    f.options.trusted = later.text;
+    does_not_open(&f, DSDN_E_ROOT, "");
+    f.options.trusted_root = later_root;
+    does_not_open(&f, DSDN_E_INCOMPLETE, "begins at batch 2");
+    f.options.trusted = file.text;
+    f.options.trusted_root = root;
+    fol_start(&f);
+    assert_int_equal(f.report.checkpoint, 2);
+    comes_along(&f, START);
+    f.options.no_index = true;
+    root[0] ^= 1;
+    fol_restart(&f);
+    fol_close(&f);
+    scratch_remove(&dir);
+    net_close(&net);
+}
+
+static void test_read_trusted(void **state)
+{
+    (void)state;
+#define HEX "00000000000000000000000000000000000000000000000000000000000000"
+    const char *file, *wrong[] = {HEX "ab", HEX "ab:", HEX "a:x", HEX "abc:x", HEX "ag:x", ":x"};
+    uint8_t root[32];
+    assert_true(dsdn_follow_read_trusted(HEX "ab:a:b", root, &file));
+    assert_int_equal(root[31], 0xab);
+    assert_string_equal(file, "a:b");
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_false(dsdn_follow_read_trusted(wrong[i], root, &file));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_from_every_batch),
-        cmocka_unit_test(test_crash),
-        cmocka_unit_test(test_what_is_there),
+        cmocka_unit_test(test_from_every_batch), cmocka_unit_test(test_crash),
+        cmocka_unit_test(test_what_is_there),    cmocka_unit_test(test_what_is_trusted),
+        cmocka_unit_test(test_index_lost),       cmocka_unit_test(test_read_trusted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -231,10 +231,14 @@ static void test_no_memory(void **state)
                 if (net.blobs[i].height == want)
                     blobs[h.blob_cnt++] = (struct dsdn_da_blob){
                         .index = net.blobs[i].index, .bytes = net.blobs[i].bytes, .len = net.blobs[i].len};
+            error.code = 0;
             rc = dsdn_follow_height(fol.f, &h, &error);
         }
         more = !fail_nth(0);
         failures += rc != 0;
+        assert_int_equal(status_now().refused, 0); /* no batch is blamed for it */
+        assert_int_equal(status_now().halted, dsdn_follow_want(fol.f) == DSDN_HEIGHT_NONE);
+        if (rc) assert_int_equal(error.code, rc);
         if (rc && n % 2) {
             fol_stop(&fol);
             fol_start(&fol);
@@ -257,13 +261,89 @@ static void test_no_memory(void **state)
     net_close(&net);
 }
 
+/* Opening needs memory too: without it nothing is passed over or given up, and the next attempt finds all. */
+static void test_no_memory_to_open(void **state)
+{
+    (void)state;
+    begin(NULL);
+    int tip = chain_of(GENESIS, 101, 112);
+    fol_read(&fol, 112);
+    fol_is_at(&fol, tip);
+    fol_stop(&fol);
+    for (unsigned n = 1, more = 1; more; n += (unsigned)test_stride()) {
+        error.code = 0;
+        fail_only(n);
+        int rc = dsdn_follow_open(&fol.options, &fol.f, &fol.report, &error);
+        more = !fail_nth(0);
+        if (rc) {
+            assert_true(rc == DSDN_E_NO_MEMORY && error.code == rc && !fol.f);
+            continue;
+        }
+        assert_true(status_now().settled == 6 && !fol.report.checkpoints_bad);
+        fol_stop(&fol);
+    }
+    fol_start(&fol);
+    fol_read(&fol, 112);
+    fol_is_at(&fol, tip);
+    end();
+}
+
+/* One allocation fails and the next ones do not, around a direct bundle, a new set and a batch that has to be
+ * confirmed: nothing is lost unsaid. */
+static void test_one_allocation_fails(void **state)
+{
+    (void)state;
+    static struct dsdn_da_blob blobs[BLOBS_MAX];
+    net_open(&net, true, NULL);
+    net_block(&net, 101);
+    net_direct(&net, 1, 107, 1);
+    int early = MAKE(.parent = GENESIS, .origin = 101);
+    int tip = post_at(102, MAKE(.parent = post_at(102, early, false), .origin = 101, .fill = net_declare_set),
+                      false);
+    for (unsigned n = 1, more = 1; more; n += (unsigned)test_stride()) {
+        struct dsdn_da_height h;
+        struct dsdn_signer_set set;
+        uint32_t id;
+        int rc = 0;
+        fol_open(&fol, &net);
+        fol_read(&fol, START);
+        fol_certified(&fol, early);
+        fail_only(n);
+        for (uint64_t want; !rc && (want = dsdn_follow_want(fol.f)) <= 102;) {
+            net_height(&net, want, &h, blobs);
+            error.code = 0;
+            rc = dsdn_follow_height(fol.f, &h, &error);
+        }
+        more = !fail_nth(0);
+        if (rc) assert_true(rc == DSDN_E_NO_MEMORY && error.code == rc);
+        assert_int_equal(status_now().refused, 0);
+        assert_int_equal(status_now().halted, dsdn_follow_want(fol.f) == DSDN_HEIGHT_NONE);
+        if (status_now().halted) {
+            assert_int_equal(rc, DSDN_E_NO_MEMORY);
+            fol_restart(&fol);
+        }
+        for (uint64_t want; (want = dsdn_follow_want(fol.f)) <= 103;) {
+            net_height(&net, want, &h, blobs);
+            need(dsdn_follow_height(fol.f, &h, &error));
+        }
+        fol_is_at(&fol, tip);
+        assert_true(dsdn_follow_signers(fol.f, DSDN_SET_QUORUM, &id, &set) && id == 1);
+        fol_close(&fol);
+    }
+    net_close(&net);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_read_error),     cmocka_unit_test(test_checkpoints_go),
+        cmocka_unit_test(test_read_error),
+        cmocka_unit_test(test_checkpoints_go),
         cmocka_unit_test(test_checkpoint_of_another_branch),
-        cmocka_unit_test(test_damage_at_rest), cmocka_unit_test(test_large_states),
+        cmocka_unit_test(test_damage_at_rest),
+        cmocka_unit_test(test_large_states),
         cmocka_unit_test(test_no_memory),
+        cmocka_unit_test(test_no_memory_to_open),
+        cmocka_unit_test(test_one_allocation_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

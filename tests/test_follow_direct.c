@@ -1,5 +1,6 @@
 /* The follower and its queue of direct bundles: many at one height, more than there is room for. */
 #include "tests/follow_one.h"
+#include "tests/follow_watch.h"
 
 /* A direct blob of nearly 512 KiB: as many objects as fit. */
 static void flood_one(int user, uint64_t nonce)
@@ -14,6 +15,7 @@ static void test_a_flood_at_one_height(void **state)
     begin(NULL);
     fol.options.keep_direct = true;
     fol.options.direct_bytes = 8 << 20;
+    fol.options.checkpoint_every = 1000; /* states of 400,000 rows are dear to write and to hash */
     fol_restart(&fol);
     int tip = chain_of(GENESIS, 101, 102);
     net_block(&net, 103);
@@ -46,8 +48,9 @@ static void test_a_flood_at_one_height(void **state)
                                 selection.blobs[i]->len - 36);
         assert_true(dsdn_direct_queue_bytes(dsdn_follow_queue(fol.f)) <= 8 << 20);
         fol_read(&fol, h);
-        fol_is_at(&fol, tip);
+        assert_int_equal(fol.chain[fol.next - 1], tip);
     }
+    fol_is_at(&fol, tip);
     assert_int_equal(selection.cnt, 0);
     dsdn_direct_selection_free(&selection);
     end();
@@ -67,7 +70,12 @@ static void test_restart_in_a_height(void **state)
     assert_int_equal(net.nodes[tip].header.cursor.height, 103);
     assert_int_not_equal(net.nodes[tip].header.cursor.blob_index, DSDN_CURSOR_END);
     need(dsdn_follow_sync(fol.f, &error));
+    fol.options.keep_direct = true;
     fol_restart(&fol);
+    fol_read(&fol, 103);
+    const struct dsdn_direct_queue *q = dsdn_follow_queue(fol.f);
+    assert_int_equal(q->cnt, 4);
+    for (int i = 0; i < 4; i++) assert_int_equal(q->entries[i].bundle != NULL, i >= 2);
     tip = chain_of(tip, 104 + WINDOW + 2, 104 + WINDOW + 2);
     fol_read(&fol, 104 + WINDOW + 2);
     fol_is_at(&fol, tip);
@@ -135,6 +143,178 @@ static void test_queue_reads_again(void **state)
     end();
 }
 
+/* ---- which heights are read ---- */
+
+/* Reads up to a height, and says what was read: "104-108 105-106". */
+static const char *reading(uint64_t until)
+{
+    static char text[256];
+    size_t len = 0;
+    text[0] = 0;
+    for (uint64_t first, last; (first = last = dsdn_follow_want(fol.f)) <= until;) {
+        while (need(fol_feed(&fol, last)), watch_status(&fol),
+               last < until && dsdn_follow_want(fol.f) == last + 1)
+            last++;
+        len += (size_t)snprintf(text + len, sizeof text - len, first == last ? "%s%d" : "%s%d-%d",
+                                len ? " " : "", (int)first, (int)last);
+        assert_true(len < sizeof text);
+    }
+    return text;
+}
+
+#define READS(until, text) assert_string_equal(reading(until), text)
+
+static void with_room(size_t entries, const struct net_parameter *parameters)
+{
+    begin(parameters);
+    fol.options.direct_bytes = entries * sizeof(struct dsdn_direct);
+    fol.watch = watch_event;
+    fol_restart(&fol);
+}
+
+/* So many direct bundles at each of these heights. */
+static void directs(uint64_t first, uint64_t last, int each)
+{
+    for (uint64_t h = first; h <= last; h++) {
+        if (h > net.now) net_block(&net, h);
+        for (int i = 0; i < each; i++) net_direct(&net, i, h, 1);
+    }
+}
+
+/* What is left out comes in by itself once half of the room is free; each time that it is full is one alarm.
+ */
+static void test_room_comes_back(void **state)
+{
+    (void)state;
+    with_room(4, NULL);
+    directs(101, 104, 2);
+    READS(102, "100-102");
+    assert_true(!status_now().queue_full && !fol.full);
+    READS(104, "103-104");
+    assert_true(status_now().queue_full && fol.full == 1);
+    int tip = post_at(105, MAKE(.parent = GENESIS, .origin = 101), false);
+    READS(105 + WINDOW, "105-111"); /* settled: two of four are left */
+    tip = post_at(112, MAKE(.parent = tip, .origin = 101), true);
+    READS(112, "112 103-104");
+    assert_true(status_now().queue_full && status_now().direct_cnt == 4);
+    tip = post_at(113, MAKE(.parent = tip, .origin = 112), false);
+    READS(113, "113 104-113");
+    assert_true(!status_now().queue_full && fol.full == 1);
+    directs(114, 115, 2); /* what judged batches took makes room */
+    READS(115, "114-115");
+    assert_true(!status_now().queue_full && status_now().direct_cnt == 4);
+    directs(116, 116, 1);
+    READS(116, "116");
+    assert_true(status_now().queue_full && fol.full == 2);
+    fol_is_at(&fol, tip);
+    end();
+}
+
+/* What a provisional batch took stays until it is confirmed. */
+static void test_provisional_makes_no_room(void **state)
+{
+    (void)state;
+    with_room(4, NULL);
+    directs(101, 101, 2);
+    int tip = post_at(102, MAKE(.parent = GENESIS, .origin = 101), false);
+    directs(102, 104, 2);
+    READS(102, "100-102");
+    fol_certified(&fol, tip = MAKE(.parent = tip, .origin = 105));
+    READS(103, "103");
+    assert_true(!fol.full && status_now().direct_cnt == 4);
+    READS(106, "104-105 104-106");
+    assert_int_equal(dsdn_sequencer_validity(dsdn_follow_sequencer(fol.f), net.nodes[tip].hash), DSDN_VALID);
+    fol_is_at(&fol, tip);
+    end();
+}
+
+/* The batch that stands first needs more than the room, and its sibling is applied while that is read.  The
+ * rollback that is made to judge it must not throw away what was read. */
+static void test_read_behind_a_sibling(void **state)
+{
+    (void)state;
+    with_room(1, NULL);
+    directs(102, 103, 3);
+    int first = MAKE(.parent = GENESIS, .origin = 103), second = MAKE(.parent = GENESIS, .origin = 101);
+    post_at(104, first, false);
+    post_at(104, second, false);
+    post_at(104, MAKE(.parent = second, .origin = 101), false);
+    READS(105, "100-104 102-105");
+    fol_is_at(&fol, first);
+    end();
+}
+
+/* Where the budget ends a batch's selection, what is behind is not read for it. */
+static void test_budget_ends_the_reading(void **state)
+{
+    (void)state;
+    for (size_t room = 1; room <= 3; room += 2) {
+        with_room(room, (const struct net_parameter[]){{"direct_budget", 524288}, {NULL, 0}});
+        for (uint64_t h = 101; h <= 102; h++) {
+            net_block(&net, h);
+            net_direct(&net, 0, h, 3300);
+        }
+        directs(103, 105, 2);
+        int tip = post_at(106, MAKE(.parent = GENESIS, .origin = 105), false);
+        assert_int_equal(net.selection.cnt, 1);
+        READS(106, room == 1 ? "100-106 102-103" : "100-106");
+        fol_is_at(&fol, tip);
+        tip = post_at(107, MAKE(.parent = tip, .origin = 105), false);
+        READS(107, room == 1 ? "107 101-107" : "107 103-107");
+        fol_is_at(&fol, tip);
+        end();
+    }
+}
+
+/* What was sifted for one batch serves no other: not with another time or origin. */
+static void test_sifted_for_one(void **state)
+{
+    (void)state;
+    for (int other = 0; other < 3; other++) {
+        with_room(2, NULL);
+        int a = post_at(101, MAKE(.parent = GENESIS, .origin = START), false);
+        net_block(&net, 102);
+        net_direct(&net, 0, 1, 1);
+        for (int i = 0; i < 6; i++) net_again(&net, 1);
+        directs(103, 104, 2);
+        post_at(105,
+                MAKE(.parent = a, .origin = 103, .time_ms = 104 * BLOCK_MS, .leave_out = 1, .invalid = true),
+                false);
+        READS(105, "100-105 102-104");
+        int tip = MAKE(.parent = a, .origin = 103 + (other == 1), .time_ms = 104 * BLOCK_MS + (other == 2));
+        post_at(106, tip, false);
+        READS(106, other ? "106 101-106" : "106");
+        fol_is_at(&fol, tip);
+        end();
+    }
+}
+
+/* While heights are read for a batch, its parent loses: they are read no further for it. */
+static void test_parent_goes_meanwhile(void **state)
+{
+    (void)state;
+    size_t len;
+    with_room(1, NULL);
+    fol.watch = NULL; /* a blob that comes without its height has no commitment for the index */
+    int a = post_at(101, MAKE(.parent = GENESIS, .origin = START), false);
+    int rival = MAKE(.parent = GENESIS, .origin = START, .pool = 1);
+    directs(102, 104, 2);
+    post_at(105, MAKE(.parent = a, .origin = 104), false);
+    READS(104, "100-104");
+    need(fol_feed(&fol, 105));
+    assert_int_equal(dsdn_follow_want(fol.f), 102);
+    post_at(106, rival, true);
+    uint8_t *bytes = net_carrier(&net, rival, true, &len);
+    need(dsdn_follow_blob(fol.f, &(struct dsdn_place){.height = 106}, bytes, len, NULL, &error));
+    free(bytes);
+    READS(106, "102 100-102 106");
+    assert_int_equal(status_now().direct_cnt, 0);
+    int tip = post_at(107, MAKE(.parent = rival, .origin = 106), false);
+    READS(107, "107 102-107");
+    fol_is_at(&fol, tip);
+    end();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -142,6 +322,12 @@ int main(void)
         cmocka_unit_test(test_restart_in_a_height),
         cmocka_unit_test(test_queue_full),
         cmocka_unit_test(test_queue_reads_again),
+        cmocka_unit_test(test_room_comes_back),
+        cmocka_unit_test(test_provisional_makes_no_room),
+        cmocka_unit_test(test_read_behind_a_sibling),
+        cmocka_unit_test(test_budget_ends_the_reading),
+        cmocka_unit_test(test_sifted_for_one),
+        cmocka_unit_test(test_parent_goes_meanwhile),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,10 +2,12 @@
 /* A deterministic simulator of followers.  Each seed makes a world: a publisher with direct and pool bundles,
  * invalid batches, rivals with histories of their own, certificates here and there, origins that freeze, step
  * and run ahead, a takeover, copies and garbage.  Followers read it in different ways: in order; with kills
- * at any point; certified batches first; with room for next to no direct bundles.  All must end with the same
- * head, the same root, the same settled batches and a log that replays to that root.  DSDN_SEEDS=n plays n
- * worlds; DSDN_SEED=k plays only that one. */
-#include "tests/follow_util.h"
+ * at any point; certified batches first; with room for next to no direct bundles; as a publisher with little
+ * room; on a disk that fails and loses power.  All that they say on the way is held against the world
+ * (follow_watch.h).  All must end with the same head, the same root, the same settled batches and a log that
+ * replays to that root.  DSDN_SEEDS=n plays n worlds; DSDN_SEED=k plays only that one. */
+#include "tests/follow_watch.h"
+#include "tests/io_fault.h"
 #include "tests/random.h"
 
 #include "tests/stamp.h"
@@ -141,32 +143,111 @@ static void make_world(struct world *w)
 
 /* ---- ways to read it ---- */
 
+enum way { IN_ORDER, KILLED, REPEATING, CERTIFIED_FIRST, CRAMPED, PUBLISHER, BAD_DISK, WAYS };
+
+static uint64_t playing; /* seed */
+static uint64_t reads;   /* heights that were fed */
+
 static void off_primary(struct world *w, struct fol *f)
 {
-    for (int i = 0; i < w->off_cnt; i++) fol_certified(f, w->off[i]);
+    for (int i = 0; i < w->off_cnt; i++) {
+        fol_certified(f, w->off[i]);
+        watch_status(f);
+    }
 }
 
-static void read_one(struct world *w, struct fol *f, int how)
+static void feed(struct fol *f, uint64_t height)
+{
+    need(fol_feed(f, height));
+    watch_status(f);
+    reads++;
+}
+
+/* It selects what who has everything selects, with the bundles, once it has read what it asks for. */
+static void select_next(struct world *w, struct fol *f)
+{
+    struct dsdn_direct_selection selection = {0}, *want = &w->net.selection;
+    struct dsdn_follow_status s;
+    dsdn_follow_status(f->f, &s);
+    const struct dsdn_origin origin = s.newest;
+    int rc, turns = 0;
+    if (origin.height < watch_behind(f, f->next).origin.height) return;
+    while ((rc = dsdn_follow_select(f->f, &origin, origin.time_ms, &selection, &error)) == DSDN_E_AGAIN &&
+           turns++ < 40) {
+        assert_true(dsdn_follow_want(f->f) <= origin.height);
+        feed(f, dsdn_follow_want(f->f));
+    }
+    if (rc != DSDN_E_AGAIN) { /* else the bundles of this batch are more than its room */
+        need(rc);
+        need(dsdn_direct_select(dsdn_follow_engine(f->f), &w->net.queue, &origin, origin.time_ms, want,
+                                &error));
+        assert_int_equal(selection.cnt, want->cnt);
+        assert_true(selection.cursor.height == want->cursor.height &&
+                    selection.cursor.blob_index == want->cursor.blob_index);
+        for (uint32_t i = 0; i < want->cnt; i++)
+            assert_memory_equal(selection.blobs[i]->bundle, want->blobs[i]->bundle,
+                                want->blobs[i]->len - DSDN_DIRECT_PREFIX);
+    }
+    dsdn_direct_selection_free(&selection);
+}
+
+/* A call to the disk fails every now and then, and the follower is asked again.  When it cannot go on, and at
+ * times without need, power is lost: what was settled at the last sync still is. */
+static void read_on_bad_disk(struct world *w, struct fol *f)
+{
+    uint64_t want = START, recorded = 0;
+    while (want <= w->last) {
+        struct fault *fault = fault_new();
+        int rc = 0, failures = 0;
+        f->options.io = &fault->io;
+        fol_restart(f);
+        assert_true(f->settled >= recorded);
+        fault->kind = FAULT_ERRNO;
+        fault->error = ENOSPC;
+        for (uint64_t turns = 10 + rnd(40);
+             turns-- && failures < 2 && (want = dsdn_follow_want(f->f)) <= w->last;) {
+            if (fault->fail_at <= fault->calls) fault->fail_at = fault->calls + 1 + rnd(60);
+            error.code = 0;
+            rc = fol_feed(f, want);
+            if (!rc && one_in(3) && !(rc = dsdn_follow_sync(f->f, &error))) recorded = f->settled;
+            if (rc) assert_int_equal(error.code, rc);
+            failures = rc ? failures + 1 : 0;
+        }
+        if (want == DSDN_HEIGHT_NONE) want = START;
+        fol_stop(f);
+        fault_restart(fault);
+        fault_power_loss(fault, (enum fault_loss)rnd(FAULT_LOSSES), &state);
+        fault_free(fault);
+        f->options.io = NULL;
+        fol_start(f);
+    }
+}
+
+static void read_one(struct world *w, struct fol *f, enum way how)
 {
     uint64_t want, turns = 0;
-    if (how == 3) off_primary(w, f);
+    if (how == CERTIFIED_FIRST) off_primary(w, f);
+    if (how == BAD_DISK) read_on_bad_disk(w, f);
     while ((want = dsdn_follow_want(f->f)) <= w->last) {
-        need(fol_feed(f, want));
-        if (turns++ > 50000) fail_msg("reading never ends");
-        if (how == 1 && one_in(15)) {
+        feed(f, want);
+        if (turns++ > 50000) fail_msg("follower %d never ends reading", how);
+        if (how == IN_ORDER) watch_files(f);
+        if (how == KILLED && one_in(15)) {
             if (one_in(2)) need(dsdn_follow_sync(f->f, &error));
             fol_restart(f);
+            watch_status(f);
         }
         uint64_t back = want > START + 9 ? want - rnd(9) : want; /* known heights again */
-        if (how == 2 && one_in(6) && back <= dsdn_follow_want(f->f)) need(fol_feed(f, back));
-        if (how == 3 && one_in(6)) off_primary(w, f);
-        if (how == 3 && one_in(25)) {
+        if (how == REPEATING && one_in(6) && back <= dsdn_follow_want(f->f)) feed(f, back);
+        if ((how == CERTIFIED_FIRST || (how == CRAMPED && w->last % 2)) && one_in(6)) off_primary(w, f);
+        if (how == CERTIFIED_FIRST && one_in(25)) {
             fol_restart(f);
             off_primary(w, f);
         }
+        if (how == PUBLISHER && one_in(3)) select_next(w, f);
     }
     off_primary(w, f);
-    while ((want = dsdn_follow_want(f->f)) <= w->last) need(fol_feed(f, want));
+    while ((want = dsdn_follow_want(f->f)) <= w->last) feed(f, want);
 }
 
 /* The log by itself leads to the same root. */
@@ -201,20 +282,25 @@ static void play(uint64_t seed, uint64_t *totals)
     uint8_t first_root[32];
     uint64_t first_next = 0, first_settled = 0;
     state = seed * 0x9e3779b97f4a7c15u | 1;
+    playing = seed;
     make_world(&w);
-    for (int how = 0; how < 5; how++) {
+    for (enum way how = IN_ORDER; how < WAYS; how++) {
         struct fol f;
         uint8_t root[32];
         fol_open(&f, &w.net);
-        if (how == 4) { /* the queue forgets all the time */
-            f.options.direct_bytes = (1 + seed % 8) * sizeof(struct dsdn_direct);
+        if (how != BAD_DISK) f.watch = watch_event;
+        if (how == CRAMPED || how == PUBLISHER) { /* the queue forgets all the time */
+            f.options.keep_direct = how == PUBLISHER;
+            f.options.direct_bytes =
+                (1 + seed % 8) * sizeof(struct dsdn_direct) * (how == PUBLISHER ? 16 : 1);
             fol_restart(&f);
         }
+        reads = 0;
         read_one(&w, &f, how);
         need(dsdn_follow_sync(f.f, &error));
         fol_root(&f, root);
         replay_log(&f, root);
-        if (how == 0) {
+        if (how == IN_ORDER) {
             memcpy(first_root, root, 32);
             first_next = f.next;
             first_settled = f.settled;
@@ -223,16 +309,32 @@ static void play(uint64_t seed, uint64_t *totals)
                      (unsigned long long)seed, how, (unsigned long long)f.next, (unsigned long long)f.settled,
                      (unsigned long long)first_next, (unsigned long long)first_settled);
         }
-        totals[0] += f.next;
-        totals[1] += f.settled;
-        totals[2] += f.seen[DSDN_FOLLOW_ROLLED_BACK];
-        totals[3] += f.seen[DSDN_FOLLOW_EVIDENCE];
-        totals[4] += f.provisional;
-        totals[5] += f.known;
-        totals[6] += f.full;
+        const uint64_t counts[] = {
+            f.next,  f.settled, f.seen[DSDN_FOLLOW_ROLLED_BACK], f.seen[DSDN_FOLLOW_EVIDENCE], f.provisional,
+            f.known, f.full,    f.seen[DSDN_FOLLOW_WAITING],     f.seen[DSDN_FOLLOW_RESCAN]};
+        for (int i = 0; i < 9 && how != BAD_DISK; i++)
+            totals[i] += counts[i]; /* its luck hangs on every call to the disk */
+        totals[9 + how] += reads;
         fol_close(&f);
     }
     net_close(&w.net);
+}
+
+enum { USUAL_WORLDS = 16 };
+
+/* To read or tell more than is needed leads to the same end, so no comparison above sees it.  These are the
+ * counts of the first worlds; a change that moves one says why. */
+static void as_usual(const uint64_t *totals)
+{
+    char text[256];
+    int len = 0;
+    for (int i = 2; i < 9 + BAD_DISK; i++)
+        len += snprintf(text + len, sizeof text - (size_t)len, "%s%llu",
+                        i == 9  ? "; heights "
+                        : i > 2 ? " "
+                                : "",
+                        (unsigned long long)totals[i]);
+    assert_string_equal(text, "309 2304 399 1100 99 193 23; heights 972 2462 1152 3130 1437 2959");
 }
 
 static void test_followers_agree(void **unused)
@@ -241,11 +343,14 @@ static void test_followers_agree(void **unused)
     const char *only = getenv("DSDN_SEED"), *text = getenv("DSDN_SEEDS");
     uint64_t first = only ? strtoull(only, NULL, 10) : 1, seeds = only   ? 1
                                                                   : text ? strtoull(text, NULL, 10)
-                                                                         : 10;
-    uint64_t totals[7] = {0};
-    for (uint64_t seed = first; seed < first + seeds; seed++) play(seed, totals);
+                                                                         : USUAL_WORLDS;
+    uint64_t totals[9 + WAYS] = {0};
+    for (uint64_t seed = first; seed < first + seeds; seed++) {
+        play(seed, totals);
+        if (!only && seed == USUAL_WORLDS) as_usual(totals);
+    }
     print_message(
-        "%llu worlds, 5 followers each: %llu batches, %llu settled, %llu rollbacks, %llu pieces of evidence, "
+        "%llu worlds, 7 followers each: %llu batches, %llu settled, %llu rollbacks, %llu pieces of evidence, "
         "%llu provisional, %llu met again after a kill, %llu times a full queue\n",
         (unsigned long long)seeds, (unsigned long long)totals[0], (unsigned long long)totals[1],
         (unsigned long long)totals[2], (unsigned long long)totals[3], (unsigned long long)totals[4],
@@ -257,5 +362,7 @@ static void test_followers_agree(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_followers_agree)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    if (failed) print_error("the last world was that of DSDN_SEED=%llu\n", (unsigned long long)playing);
+    return failed;
 }
