@@ -38,8 +38,8 @@ static int make(struct world *w, int parent, uint64_t now)
 {
     struct net *n = &w->net;
     uint64_t low = parent == GENESIS ? START : n->nodes[parent].header.origin.height;
-    struct net_batch b = {
-        .parent = parent, .origin = now - 1 - rnd(2), .pool = one_in(2) ? 1 + (int)rnd(USERS) : 0};
+    struct net_batch b = {.parent = parent, .origin = now - 1 - rnd(2)};
+    if (one_in(2)) b.pool = 1 + (int)rnd(USERS);
     if (one_in(10)) b.origin = low;          /* frozen */
     if (one_in(50)) b.origin = now + rnd(3); /* ahead of its own inclusion */
     if (b.origin < START) b.origin = START;
@@ -102,6 +102,8 @@ static void make_world(struct world *w)
         net_block(n, h);
         for (uint64_t i = rnd(5); i--;) {
             int user = (int)rnd(USERS);
+            uint64_t nonce = 1000 + rnd(40);
+            if (one_in(20)) nonce += 100000;
             if (one_in(8))
                 net_blob(n, NULL, 0);
             else if (one_in(8))
@@ -109,7 +111,7 @@ static void make_world(struct world *w)
             else if (one_in(5) && n->blob_cnt)
                 net_again(n, (int)rnd((uint64_t)n->blob_cnt));
             else
-                net_direct(n, user, 1000 + rnd(40) + (one_in(20) ? 100000 : 0), 1 + (uint32_t)rnd(3));
+                net_direct(n, user, nonce, 1 + (uint32_t)rnd(3));
         }
         while (late_cnt && one_in(3)) net_post(n, late[--late_cnt], one_in(2));
         if (h == takeover) {
@@ -334,7 +336,7 @@ static void as_usual(const uint64_t *totals)
                         : i > 2 ? " "
                                 : "",
                         (unsigned long long)totals[i]);
-    assert_string_equal(text, "309 2304 399 1100 99 193 23; heights 972 2462 1152 3130 1437 2959");
+    assert_string_equal(text, "314 2411 310 1204 105 181 24; heights 972 2359 1119 3283 1431 2196");
 }
 
 static void test_followers_agree(void **unused)
@@ -345,9 +347,9 @@ static void test_followers_agree(void **unused)
                                                                   : text ? strtoull(text, NULL, 10)
                                                                          : USUAL_WORLDS;
     uint64_t totals[9 + WAYS] = {0};
-    for (uint64_t seed = first; seed < first + seeds; seed++) {
+    for (uint64_t seed = first; seed < first + seeds; seed += test_stride()) {
         play(seed, totals);
-        if (!only && seed == USUAL_WORLDS) as_usual(totals);
+        if (!only && test_stride() == 1 && seed == USUAL_WORLDS) as_usual(totals);
     }
     print_message(
         "%llu worlds, 7 followers each: %llu batches, %llu settled, %llu rollbacks, %llu pieces of evidence, "
@@ -355,7 +357,7 @@ static void test_followers_agree(void **unused)
         (unsigned long long)seeds, (unsigned long long)totals[0], (unsigned long long)totals[1],
         (unsigned long long)totals[2], (unsigned long long)totals[3], (unsigned long long)totals[4],
         (unsigned long long)totals[5], (unsigned long long)totals[6]);
-    if (only || seeds < 10) return;
+    if (only || seeds < 10 * test_stride()) return;
     for (int i = 0; i < 7; i++) assert_true(totals[i] > seeds); /* the worlds are not dull */
 }
 

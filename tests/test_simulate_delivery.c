@@ -120,8 +120,8 @@ static void put_hostile(struct world *w)
 {
     int victim = (int)rnd((uint64_t)w->made_cnt);
     uint64_t kind = rnd(9);
-    struct blob *b = put(w, one_in(4) ? QUORUM : PRIMARY, 1 + rnd(50), victim,
-                         kind == 0 ? DSDN_CARRIER_QUORUM : DSDN_CARRIER_BARE);
+    uint32_t source = one_in(4) ? QUORUM : PRIMARY;
+    struct blob *b = put(w, source, 1 + rnd(50), victim, kind == 0 ? DSDN_CARRIER_QUORUM : DSDN_CARRIER_BARE);
     if (!b) return;
     uint8_t digest[32];
     b->batch = -1;
@@ -192,11 +192,9 @@ static void make_world(struct world *w)
         }
         if (one_in(3)) { /* a rival, perhaps with a short history of its own; another operator, or the new
                             group */
-            int rival = make(w, tip, origin + rnd(2), time_ms + BLOCK_MS,
-                             one_in(5)   ? 'X'
-                             : one_in(9) ? 'T'
-                                         : '.',
-                             rules.announced && one_in(2) ? 1 : epoch);
+            char says = one_in(5) ? 'X' : one_in(9) ? 'T' : '.';
+            int by = rules.announced && one_in(2) ? 1 : epoch;
+            int rival = make(w, tip, origin + rnd(2), time_ms + BLOCK_MS, says, by);
             uint64_t span = 1 + rnd(12);
             for (int depth = 0; rival >= 0 && depth < 4; depth++) {
                 put_somewhere(w, rival, h > 2 ? h - 2 : 1, span);
@@ -372,8 +370,8 @@ static void effort_as_usual(void)
     for (int i = 0; i < DSDN_BLOB_VERDICTS; i++)
         len += snprintf(text + len, sizeof text - (size_t)len, "%s %u", i ? "" : "; verdicts",
                         effort.verdicts[i]);
-    assert_string_equal(text, "judged 3292; actions 3405 206 2611 280 101 312; verdicts 3417 7058 3073 2470 "
-                              "1208 455 0 3024 769 102 211 290");
+    assert_string_equal(text, "judged 3317; actions 3423 223 2652 294 90 310; verdicts 3431 7222 3225 2690 "
+                              "1407 425 0 3221 781 109 206 297");
 }
 
 static int find(const struct world *w, const uint8_t hash[32])

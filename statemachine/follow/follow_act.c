@@ -204,8 +204,9 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
                : DSDN_OK;
 }
 
-/* Batches that the primary does not hold may be in no log any more once everybody has gone back, and the branch that won may turn out
- * invalid: so the sequencer gets what is undone before it is cut off, as many batches as it holds. */
+/* Batches that the primary does not hold may be in no log any more once everybody has gone back, and the
+ * branch that won may turn out invalid: so the sequencer gets what is undone before it is cut off, as many
+ * batches as it holds. */
 static int hand_back(struct dsdn_follow *f, uint64_t next, uint64_t end, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
