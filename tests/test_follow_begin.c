@@ -264,6 +264,15 @@ static void test_what_is_trusted(void **state)
     archive_write(&net, &file, 0, 2);
     does_not_open(&f, DSDN_E_ROOT, hex);
     root[31] ^= 1;
+    net.nodes[1].bytes[net.nodes[1].len - 20] ^= 1;
+    archive_write(&net, &file, 0, 2);
+    does_not_open(&f, DSDN_E_BODY_HASH, "");
+    net.nodes[1].bytes[net.nodes[1].len - 20] ^= 1;
+    /* It names the trusted root, and has a row that this root does not cover. */
+    ((struct dsdn_row_object *)(uintptr_t)dsdn_object_at(dsdn_engine_state(net.engine), 1))->size++;
+    need(dsdn_checkpoint_write(net.engine, f.options.genesis, 1, &dsdn_io_system, file.text, NULL, &error));
+    net.engine_at = NODES_MAX;
+    does_not_open(&f, DSDN_E_ROOT, "");
     archive_write(&net, &file, 1, 2);
     does_not_open(&f, DSDN_E_INCOMPLETE, "begins at batch 1");
     archive_write(&net, &file, 0, 0);

@@ -563,7 +563,13 @@ static void without_witnesses(struct dsdn_ev_genesis_declared *g)
     g->quorum_members = g->emergency_members = (struct dsdn_list){0};
 }
 
-/* The emergency store signs under one number, and only where the genesis names it. */
+static void all_must_sign(struct dsdn_ev_genesis_declared *g)
+{
+    g->quorum_threshold_pct = 100;
+}
+
+/* A quorum is as many as the state says.  The emergency store signs under one number, and only where the
+ * genesis names it. */
 static void test_sets_that_are_not(void **state)
 {
     (void)state;
@@ -581,6 +587,11 @@ static void test_sets_that_are_not(void **state)
         assert_int_equal(dsdn_sequencer_finality(dsdn_follow_sequencer(fol.f), 0),
                          own ? DSDN_FINALITY_EMERGENCY : DSDN_FINALITY_NONE);
     }
+    end();
+    net_amend = all_must_sign;
+    watched(NULL);
+    fol_certified(&fol, MAKE(.parent = GENESIS, .origin = START)); /* by two of three */
+    assert_int_equal(fol.next, 0);
     end();
     net_amend = without_witnesses;
     watched(NULL);

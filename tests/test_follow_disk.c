@@ -375,6 +375,11 @@ static void test_recheck(void **state)
     fol_stop(&fol);
     fol.options.recheck = true;
     does_not_open(DSDN_E_SIGNATURE, "");
+    fol.options.recheck = false;
+    fol_start(&fol);
+    spoil_last(tip, DSDN_BATCH_FIXED_LEN + DSDN_BUNDLE_LEN - 20);
+    fol.options.recheck = true;
+    does_not_open(DSDN_E_BODY_HASH, "");
     end();
 }
 

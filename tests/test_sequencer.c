@@ -584,6 +584,21 @@ static void test_lost_head(void **unused)
     shell_free(x);
 }
 
+/* Two headers are a pair as long as the first could still have been included bare. */
+static void test_pair_within_the_lag(void **unused)
+{
+    (void)unused;
+    for (uint64_t origin = LAG; origin <= LAG + 1; origin++) {
+        struct shell *x = shell_new(true);
+        struct made a = child_of(NULL, 0, 0, "a"), b = child_of(NULL, origin, 0, "b");
+        GIVES(ACCEPTED, x, 0, 2, 0, &a);
+        GIVES(ACCEPTED, x, 0, origin + 1, 0, &b);
+        act(x);
+        assert_int_equal(x->evidence[DSDN_EVIDENCE_EQUIVOCATION], origin == LAG);
+        shell_free(x);
+    }
+}
+
 int main(void)
 {
     if (dsdn_sign_self_test(NULL)) return 1;
@@ -611,6 +626,7 @@ int main(void)
         cmocka_unit_test(test_read_again_twice),
         cmocka_unit_test(test_restore),
         cmocka_unit_test(test_lost_head),
+        cmocka_unit_test(test_pair_within_the_lag),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
