@@ -322,13 +322,17 @@ static void test_rights(void **state)
     post_at(102, tip, false);
     fol_read(&fol, 101);
     assert_true(dsdn_follow_signers(fol.f, DSDN_SET_QUORUM, &id, &set) && id == 0);
-    tip = chain_of(tip, 103, 103);
+    const struct net_node *loser = &net.nodes[MAKE(.parent = tip, .origin = 102)];
+    const struct dsdn_place later = {.height = 104, .header_time_ms = 104 * BLOCK_MS};
+    need(dsdn_follow_blob(fol.f, &later, loser->bytes, loser->len, NULL, &error));
+    chain_of(tip, 103, 103); /* undoes it, and not the set before it */
     for (uint64_t h = 102; h <= 110; h++) {
         fol_read(&fol, h);
         assert_true(dsdn_follow_signers(fol.f, DSDN_SET_QUORUM, &id, &set) && id == 1);
         for (uint64_t q = fol.settled; q <= fol.next; q++) signers_are(q, q > 1);
         assert_int_equal(dsdn_follow_signers_of(fol.f, 1, DSDN_SET_QUORUM, &id, &set), fol.settled < 2);
     }
+    assert_int_equal(fol.rolled_back_to, 2);
     end();
 
     watched(NULL);
