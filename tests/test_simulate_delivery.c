@@ -120,8 +120,8 @@ static void put_hostile(struct world *w)
 {
     int victim = (int)rnd((uint64_t)w->made_cnt);
     uint64_t kind = rnd(9);
-    struct blob *b = put(w, one_in(4) ? QUORUM : PRIMARY, 1 + rnd(50), victim,
-                         kind == 0 ? DSDN_CARRIER_QUORUM : DSDN_CARRIER_BARE);
+    uint32_t source = one_in(4) ? QUORUM : PRIMARY;
+    struct blob *b = put(w, source, 1 + rnd(50), victim, kind == 0 ? DSDN_CARRIER_QUORUM : DSDN_CARRIER_BARE);
     if (!b) return;
     uint8_t digest[32];
     b->batch = -1;
@@ -192,11 +192,9 @@ static void make_world(struct world *w)
         }
         if (one_in(3)) { /* a rival, perhaps with a short history of its own; another operator, or the new
                             group */
-            int rival = make(w, tip, origin + rnd(2), time_ms + BLOCK_MS,
-                             one_in(5)   ? 'X'
-                             : one_in(9) ? 'T'
-                                         : '.',
-                             rules.announced && one_in(2) ? 1 : epoch);
+            char says = one_in(5) ? 'X' : one_in(9) ? 'T' : '.';
+            int by = rules.announced && one_in(2) ? 1 : epoch;
+            int rival = make(w, tip, origin + rnd(2), time_ms + BLOCK_MS, says, by);
             uint64_t span = 1 + rnd(12);
             for (int depth = 0; rival >= 0 && depth < 4; depth++) {
                 put_somewhere(w, rival, h > 2 ? h - 2 : 1, span);
@@ -357,6 +355,25 @@ struct follower {
     uint64_t rollbacks;
 };
 
+/* What all followers did.  To ask, judge or read more than is needed leads to the same chain, so the oracle
+ * does not see it: the counts of the first worlds are written down, and a change that moves one says why. */
+static struct {
+    unsigned actions[DSDN_ACTION_WAIT + 1], verdicts[DSDN_BLOB_VERDICTS], judged;
+} effort;
+
+static void effort_as_usual(void)
+{
+    char text[256];
+    int len = snprintf(text, sizeof text, "judged %u; actions", effort.judged);
+    for (int i = DSDN_ACTION_APPLY; i <= DSDN_ACTION_WAIT; i++)
+        len += snprintf(text + len, sizeof text - (size_t)len, " %u", effort.actions[i]);
+    for (int i = 0; i < DSDN_BLOB_VERDICTS; i++)
+        len += snprintf(text + len, sizeof text - (size_t)len, "%s %u", i ? "" : "; verdicts",
+                        effort.verdicts[i]);
+    assert_string_equal(text, "judged 3317; actions 3423 223 2652 294 90 310; verdicts 3431 7222 3225 2690 "
+                              "1407 425 0 3221 781 109 206 297");
+}
+
 static int find(const struct world *w, const uint8_t hash[32])
 {
     for (int i = 0; i < w->made_cnt; i++)
@@ -405,6 +422,7 @@ static enum dsdn_judgement verdict_on(struct follower *f, const struct rules *ru
                                       struct dsdn_error *error)
 {
     const char *why = broken(rules, header, flag);
+    effort.judged++;
     if (header->origin.height > f->complete) {
         *wait = header->origin.height;
         return DSDN_JUDGED_WAIT;
@@ -457,6 +475,7 @@ static void act(struct follower *f)
     struct dsdn_action action;
     for (int turns = 0; !f->trouble && dsdn_sequencer_next(f->s, &action); turns++) {
         if (turns == 5000) f->trouble = "the sequencer finds no end of actions";
+        effort.actions[action.kind]++;
         if (action.kind == DSDN_ACTION_APPLY) {
             int batch = find(f->w, action.hash);
             if (batch < 0 || action.sequence != (uint64_t)f->len || f->len == CHAIN ||
@@ -495,6 +514,7 @@ static void feed(struct follower *f, int i)
     if (b->batch < 0 && (verdict == DSDN_BLOB_ACCEPTED || verdict == DSDN_BLOB_HELD) && b->bytes[3] != 'C')
         f->trouble = "a hostile blob was taken";
     f->delivered[i] = true;
+    effort.verdicts[verdict]++;
 }
 
 /* Carry out RESCANs until there are none. */
@@ -647,6 +667,7 @@ static void test_followers_agree(void **unused)
             rollbacks += f.rollbacks;
             dsdn_sequencer_free(f.s);
         }
+        if (!only && seed == 120) effort_as_usual();
     }
     print_message("%llu seeds: %llu blobs, %llu batches, %llu settled, %llu rollbacks\n",
                   (unsigned long long)seeds, (unsigned long long)blobs, (unsigned long long)batches,
