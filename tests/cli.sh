@@ -106,6 +106,13 @@ free_port() {
     echo "$p"
 }
 
+# flip FILE OFFSET: changes one byte.
+flip() {
+    local old
+    old=$(od -An -tu1 -j "$2" -N 1 "$1")
+    printf '%b' "\\x$(printf %02x $((old ^ 0x41)))" | dd of="$1" bs=1 seek="$2" conv=notrunc 2>/dev/null
+}
+
 # clean_up PROCESS...: ends what still runs, and removes $work.
 clean_up() {
     local p

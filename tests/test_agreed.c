@@ -24,6 +24,23 @@ static void agreed_to_all_or_none(void **state)
     scratch_remove(&dir);
 }
 
+static void an_heir(void **state)
+{
+    struct path dir = scratch_make();
+    struct options o = {.data = dir.text, .authority = "0700000000000000000000000000000000000000000000000000000000000009"};
+    uint8_t key[32];
+    (void)state;
+    assert_false(heir_agreed(&o, key));
+    assert_int_equal(command_agree(&o, NULL, NULL), 0);
+    assert_true(heir_agreed(&o, key) && key[0] == 7 && key[31] == 9);
+    o.authority = "07";
+    assert_int_not_equal(command_agree(&o, NULL, NULL), 0);
+    o.authority = NULL; /* he takes it back */
+    assert_int_equal(command_agree(&o, NULL, NULL), 0);
+    assert_false(heir_agreed(&o, key));
+    scratch_remove(&dir);
+}
+
 static void named_twice(void **state)
 {
     struct path dir = scratch_make();
@@ -35,6 +52,6 @@ static void named_twice(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(agreed_to_all_or_none), cmocka_unit_test(named_twice)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(agreed_to_all_or_none), cmocka_unit_test(an_heir), cmocka_unit_test(named_twice)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

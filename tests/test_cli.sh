@@ -30,13 +30,6 @@ same_root() {
     [ "$(root "$@")" = "$whole" ] || fail "$what: another root ($(head -c 300 err))"
 }
 
-# flip FILE OFFSET: changes one byte.
-flip() {
-    local old
-    old=$(od -An -tu1 -j "$2" -N 1 "$1")
-    printf '%b' "\\x$(printf %02x $((old ^ 0x41)))" | dd of="$1" bs=1 seek="$2" conv=notrunc 2>/dev/null
-}
-
 # ---- making logs
 run 0 generate --seed 11 --events 6000 --events-per-batch 50 -o log.dsdn
 run 0 generate --seed 11 --events 6000 --events-per-batch 50 -o again.dsdn

@@ -154,13 +154,14 @@ ends 3 dsdn-replay outage "$proof" --genesis genesis.json --trusted-header "$to:
 succeeds archive_cut "$proof" forged.dsdn 1 1 "$first" # another byte in a signature
 ends 3 dsdn-replay outage forged.dsdn --genesis genesis.json --trusted-header "$header"
 cp "$proof" damaged
-printf '\x55' | dd of=damaged bs=1 seek=$(($(stat -c %s damaged) / 2)) conv=notrunc status=none
+flip damaged $(($(stat -c %s damaged) / 2))
 ends 4 dsdn-replay outage damaged --genesis genesis.json --trusted-header "$header"
 
 # ---- the authority is lost: the quorum puts another one in its place, which goes on
 stop coordinator KILL
 mkdir heir
 heir=$(dsdn key heir/key)
+for name in a b c; do succeeds dsdn-validator agree --data $name --authority "$heir"; done
 succeeds dsdn-validator takeover --genesis genesis.json --da "$url" --token-file token.write --data over --poll 50 \
     --others "${layers%% *}" --authority "$heir"
 rm -r data

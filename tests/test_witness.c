@@ -712,10 +712,13 @@ static void takeover(void **state)
 {
     (void)state;
     int tip = first_batch();
-    int over = net_make(&net, &(struct net_batch){
-                                  .parent = tip, .origin = START + 3, .takeover = net.next.public_key, .time_ms = now_ms});
-    now_ms += 100000; /* the primary's time counts, not this clock */
+    int over = net_takeover(&net, tip);
     struct dsdn_answered said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(over));
+    says(&said, DSDN_ANSWER_REFUSED, "batch 0 is not settled yet");
+    net_block(&net, START + 1 + WINDOW);
+    read_all(net.now);
+    now_ms += 100000; /* the primary's time counts, not this clock */
+    said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(over));
     now_ms -= 100000;
     says(&said, DSDN_ANSWER_REFUSED, "the authority may yet speak");
     /* Nobody signed it, so nobody makes a validator look at a long one. */
@@ -732,8 +735,6 @@ static void takeover(void **state)
     net_block(&net, START + 3 + 60000 / BLOCK_MS); /* a minute of blocks without a batch */
     now_ms = net.now * BLOCK_MS;
     read_all(net.now);
-    over = net_make(&net, &(struct net_batch){
-                              .parent = tip, .origin = net.now, .takeover = net.next.public_key, .time_ms = now_ms});
     struct member *restarted = &members[1]; /* for him the silence begins anew */
     need(dsdn_follow_sync(restarted->fol.f, &error));
     member_restart(restarted);
@@ -762,15 +763,14 @@ static void no_takeover(void **state)
     size_t len;
     exchange(200, none, &len);
     for (int i = 0; i < 2; i++) {
-        net_block(&net, net.now + (i ? 4 : 50000 / BLOCK_MS));
+        net_block(&net, net.now + (i ? WINDOW : 50000 / BLOCK_MS));
         if (!i) net_post(&net, next, true);
         if (i) now_ms = net.now * BLOCK_MS;
         read_all(net.now);
     }
-    int over = net_make(&net, &(struct net_batch){
-                                  .parent = next, .origin = net.now, .takeover = net.next.public_key, .time_ms = now_ms});
+    int over = net_takeover(&net, next);
     struct dsdn_answered said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(over));
-    says(&said, DSDN_ANSWER_REFUSED, "the authority may yet speak: it has been silent for 24 s");
+    says(&said, DSDN_ANSWER_REFUSED, "the authority may yet speak: it has been silent for 36 s");
 }
 
 static void certified_is_no_silence(void **state)
@@ -789,8 +789,7 @@ static void certified_is_no_silence(void **state)
         fol_read(&members[0].fol, height);
         need(dsdn_witness_turn(members[0].witness, now_ms, false, &error));
     }
-    int over = net_make(&net, &(struct net_batch){
-                                  .parent = tip, .origin = net.now, .takeover = net.next.public_key, .time_ms = now_ms});
+    int over = net_takeover(&net, tip);
     struct dsdn_answered said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(over));
     says(&said, DSDN_ANSWER_REFUSED, "the authority may yet speak");
 }

@@ -239,8 +239,7 @@ static void standing_still(void **state)
 
 static int takeover(void)
 {
-    return sign(
-        child(tip, .origin = net.now, .takeover = net.next.public_key, .time_ms = net.now * BLOCK_MS));
+    return sign(net_takeover(&net, tip));
 }
 
 static void silence(void **state)
@@ -270,6 +269,46 @@ static void silence(void **state)
     need(dsdn_shelf_settled(m.shelf, 2, &error));
     assert_int_equal(ask(DSDN_ASK_READ, 1, NULL, 0), DSDN_ANSWER_BATCHES);
     assert_true(dsdn_batches_next(&said.body, &certificate, &batch) && certificate.len);
+}
+
+static void refused_for(int node, const char *why)
+{
+    assert_int_equal(sign(node), REFUSED);
+    assert_non_null(strstr(stats_of().refusal.message, why));
+}
+
+/* Anybody can ask.  He gets neither the log, nor the one signature that there is for a batch which no other member signs. */
+static void heirs(void **state)
+{
+    (void)state;
+    block(READ + TIMEOUT_MS / BLOCK_MS);
+    m.no_heir = true;
+    refused_for(net_takeover(&net, tip), "agreed to no new authority");
+    m.no_heir = false;
+    m.other_heir = true;
+    refused_for(net_takeover(&net, tip), "agreed to another takeover");
+    m.other_heir = false;
+    refused_for(child(tip, .origin = net.now, .takeover = net.next.public_key, .time_ms = now_ms), "agreed to another takeover");
+    assert_int_equal(takeover(), SIGNED);
+    assert_int_equal(takeover(), SIGNED);
+}
+
+/* Hours between two blocks are no silence of the authority: it could not speak. */
+static void a_halt_is_no_silence(void **state)
+{
+    (void)state;
+    struct dsdn_da_height late = {.height = net.now + 1, .time_ms = net.now * BLOCK_MS + 3600000};
+    need(dsdn_follow_height(m.fol.f, &late, &error));
+    now_ms = late.time_ms;
+    turn(false);
+    for (uint64_t quiet_ms = 30000; quiet_ms < TIMEOUT_MS; quiet_ms += BLOCK_MS) {
+        assert_int_equal(takeover(), REFUSED);
+        late.height++;
+        now_ms = late.time_ms += BLOCK_MS;
+        need(dsdn_follow_height(m.fol.f, &late, &error));
+        turn(false);
+    }
+    assert_int_equal(takeover(), SIGNED);
 }
 
 static uint64_t reads_until_it_waits(void)
@@ -436,6 +475,8 @@ int main(void)
                                        CASE(alone),
                                        CASE(standing_still),
                                        CASE(silence),
+                                       CASE(heirs),
+                                       CASE(a_halt_is_no_silence),
                                        CASE(reading),
                                        CASE(keeping),
                                        CASE(ahead),

@@ -15,8 +15,23 @@ struct member {
     struct dsdn_witness *witness;
     const struct dsdn_io *io; /* for what it signs; NULL: the system's */
     size_t read_most;
-    bool away, lies;
+    bool away, lies, no_heir, other_heir;
 };
+
+static inline bool member_heir(void *self, uint8_t key[32])
+{
+    const struct member *m = self;
+    memcpy(key, m->fol.net->next.public_key, 32);
+    key[0] ^= m->other_heir;
+    return !m->no_heir;
+}
+
+/* The takeover behind a batch that operators agree to. */
+static inline int net_takeover(struct net *n, int parent)
+{
+    return net_make(n, &(struct net_batch){
+                           .parent = parent, .origin = n->nodes[parent].header.origin.height, .takeover = n->next.public_key});
+}
 
 static inline void member_start(struct member *m)
 {
@@ -35,6 +50,8 @@ static inline void member_start(struct member *m)
                                      .shelf = m->shelf,
                                      .signer = m->signer,
                                      .key = m->key,
+                                     .heir = member_heir,
+                                     .self = m,
                                      .read_most = m->read_most};
     m->witness = dsdn_witness_new(&o);
     assert_non_null(m->witness);

@@ -1,8 +1,9 @@
-/* agreed.c: `agree`, by which the operator of a validator says whom he wants in the next quorum set: DATA/agreed has their
- * keys in hex, one a line, ascending. */
+/* agreed.c: `agree`, by which the operator of a validator says whom he wants in the next quorum set, or in place of a lost
+ * authority.  DATA/agreed has the keys of the first in hex, one a line, ascending; DATA/heir that of the second. */
 #include "apps/validator/options.h"
 
 #include "log/io.h"
+#include "log/typed.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -11,9 +12,9 @@
 
 enum { LINE = 65 };
 
-static void path_of(const struct options *o, char path[4096])
+static void path_of(const struct options *o, const char *name, char path[4096])
 {
-    snprintf(path, 4096, "%.4000s/agreed", o->data);
+    snprintf(path, 4096, "%.4000s/%s", o->data, name);
 }
 
 bool members_agreed(void *self, const struct dsdn_list *members)
@@ -22,7 +23,7 @@ bool members_agreed(void *self, const struct dsdn_list *members)
     char path[4096], line[LINE];
     uint8_t *text = NULL;
     size_t len = 0;
-    path_of(o, path);
+    path_of(o, "agreed", path);
     if (dsdn_io_read_file(&dsdn_io_system, path, (size_t)VALIDATOR_MEMBERS * LINE, &text, &len, NULL))
         return false;
     bool same = len == members->count * (size_t)LINE;
@@ -32,6 +33,18 @@ bool members_agreed(void *self, const struct dsdn_list *members)
     }
     free(text);
     return same;
+}
+
+bool heir_agreed(void *self, uint8_t key[32])
+{
+    char path[4096];
+    uint8_t *text = NULL;
+    size_t len = 0;
+    path_of(self, "heir", path);
+    if (dsdn_io_read_file(&dsdn_io_system, path, LINE, &text, &len, NULL)) return false;
+    bool good = len == LINE && dsdn_hex_decode((const char *)text, 32, key);
+    free(text);
+    return good;
 }
 
 static int compare(const void *a, const void *b)
@@ -48,20 +61,25 @@ int members_sort(struct options *o, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static int keys_write(const struct options *o, const char *name, const uint8_t *keys, uint32_t cnt, struct dsdn_error *error)
+{
+    char path[4096], text[VALIDATOR_MEMBERS * LINE + 1];
+    path_of(o, name, path);
+    if (!cnt) return unlink(path) == 0 || errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot remove %s", path);
+    for (uint32_t i = 0; i < cnt; i++) {
+        dsdn_hex_encode(keys + 32 * (size_t)i, 32, text + i * (size_t)LINE);
+        text[i * (size_t)LINE + LINE - 1] = '\n';
+    }
+    return dsdn_io_write_file(&dsdn_io_system, path, text, cnt * (size_t)LINE, error);
+}
+
 int command_agree(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     struct options *o = options;
-    char path[4096], text[VALIDATOR_MEMBERS * LINE + 1];
+    uint8_t heir[32];
     (void)arguments;
     int rc = members_sort(o, error);
-    if (rc) return rc;
-    path_of(o, path);
-    if (!o->member_cnt)
-        return unlink(path) == 0 || errno == ENOENT ? DSDN_OK
-                                                    : dsdn_fail_errno(error, errno, "cannot remove %s", path);
-    for (uint32_t i = 0; i < o->member_cnt; i++) {
-        dsdn_hex_encode(o->members[i], 32, text + i * (size_t)LINE);
-        text[i * (size_t)LINE + LINE - 1] = '\n';
-    }
-    return dsdn_io_write_file(&dsdn_io_system, path, text, o->member_cnt * (size_t)LINE, error);
+    if (!rc && o->authority) rc = dsdn_typed_hex("--authority", o->authority, strlen(o->authority), heir, 32, error);
+    if (!rc) rc = keys_write(o, "agreed", (const uint8_t *)o->members, o->member_cnt, error);
+    return rc ? rc : keys_write(o, "heir", heir, o->authority != NULL, error);
 }

@@ -46,7 +46,7 @@ static const struct cli_option rows[] = {
      NULL},
     {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, FOLLOWS, NULL, NULL,
      "a header of the last seven days from somebody you trust", read_trusted_header},
-    {"authority", 0, CLI_TEXT, "KEY", AT(authority), 0, 0, TAKEOVER, NULL, NULL,
+    {"authority", 0, CLI_TEXT, "KEY", AT(authority), 0, 0, TAKEOVER | AGREE, NULL, NULL,
      "public key of who is to publish from now on, 64 hex digits", NULL},
     {"member", 0, CLI_READ, "KEY", 0, 0, 0, AGREE | DECLARE, NULL, NULL,
      "public key of a member of the next quorum set, 64 hex digits; as often as it has members", read_member},
@@ -63,11 +63,12 @@ static const struct cli_command commands[] = {
      "as the emergency store, whichever the key belongs to.  Prints one line of JSON when it listens.",
      command_run},
     {"takeover", TAKEOVER, 0, 0, "takeover --genesis FILE --da URL --others quorum:HOST:PORT,... --authority KEY",
-     "Puts a new authority in place of one that has been silent for authority_timeout_ms: the quorum signs, and the\n"
-     "primary gets the batch that says it.",
+     "Puts a new authority in place of one that has been silent for authority_timeout_ms: the quorum signs, as far as\n"
+     "its operators agreed to that key, and the primary gets the batch that says it.",
      command_takeover},
-    {"agree", AGREE, 0, 0, "agree --data DIR --member KEY --member KEY ...",
-     "The operator of a running validator agrees to the members of the next quorum set; without --member to none.",
+    {"agree", AGREE, 0, 0, "agree --data DIR [--member KEY --member KEY ...] [--authority KEY]",
+     "The operator of a running validator agrees to the members of the next quorum set, or to who takes over from a lost\n"
+     "authority.  What he agreed to before, and does not name, he takes back.",
      command_agree},
     {"declare", DECLARE, 0, 0,
      "declare --genesis FILE --da URL --others quorum:HOST:PORT,... --member KEY --member KEY ... -o FILE",

@@ -30,6 +30,8 @@ struct options {
 
 /* agreed.c: did the operator agree to these members, all of them and no others?  self: the struct options. */
 bool members_agreed(void *self, const struct dsdn_list *members);
+/* ... and to whom as the next authority?  False: to nobody. */
+bool heir_agreed(void *self, uint8_t key[32]);
 /* Those of the options, ascending; USAGE when one is named twice. */
 int members_sort(struct options *o, struct dsdn_error *error);
 

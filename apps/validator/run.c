@@ -228,6 +228,7 @@ static int open_witness(struct program *p, struct dsdn_error *error)
                                            .signer = p->signer,
                                            .key = &p->key,
                                            .agreed = members_agreed,
+                                           .heir = heir_agreed,
                                            .self = (void *)(uintptr_t)p->options};
     if (!rc && !(p->witness = dsdn_witness_new(&witness)))
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a witness");

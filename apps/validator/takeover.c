@@ -1,6 +1,6 @@
 /* takeover.c: `takeover`: makes the one batch that needs no authority, has the quorum certify it, and brings it to the
  * primary (protocol.md, section 9).  Each validator decides by itself whether the authority has been silent for long
- * enough; this program only asks. */
+ * enough, and its operator who follows; this program only asks. */
 #include "apps/validator/program.h"
 
 #include "adapters/celestia/submit.h"
@@ -96,7 +96,7 @@ int command_takeover(void *options, const struct cli_arguments *arguments, struc
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     if (!rc && !builder) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a batch");
     if (!rc)
-        rc = dsdn_takeover_make(p.follower.follow, p.follower.genesis.hash, authority, clock_time(), builder, &batch, error);
+        rc = dsdn_takeover_make(p.follower.follow, p.follower.genesis.hash, authority, builder, &batch, error);
     uint64_t sequence = rc ? 0 : dsdn_head(follower_state(&p.follower))->sequence;
     if (!rc) rc = certify(&p, batch, error);
     if (!rc) rc = post(&p, sequence, error);

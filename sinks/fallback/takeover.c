@@ -4,22 +4,21 @@
 #include "statemachine/system.h"
 
 int dsdn_takeover_make(struct dsdn_follow *follow, const uint8_t genesis[32], const uint8_t authority[32],
-                       uint64_t time_ms, struct dsdn_batch_builder *builder, struct dsdn_view *batch,
-                       struct dsdn_error *error)
+                       struct dsdn_batch_builder *builder, struct dsdn_view *batch, struct dsdn_error *error)
 {
     const struct dsdn_event_desc *desc = &dsdn_event_table.events[dsdn_EVENT_authority_replaced];
     struct dsdn_ev_authority_replaced replaced = {.publisher = authority};
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(dsdn_follow_engine(follow)));
-    struct dsdn_follow_status log;
     uint8_t payload[256];
     uint32_t len;
-    dsdn_follow_status(follow, &log);
     struct dsdn_header h = {.sequence = head->sequence,
                             .committee_epoch = head->authority_epoch,
-                            .origin = log.newest,
+                            .origin = {.height = head->origin_height, .time_ms = head->origin_time},
                             .cursor = {head->cursor_height, head->cursor_index},
-                            .time_ms = time_ms};
-    if (h.time_ms < head->time_ms) h.time_ms = head->time_ms;
+                            .time_ms = head->time_ms};
+    memcpy(h.origin.hash, head->origin_hash, 32);
+    if (!head->sequence && !dsdn_follow_origin(follow, head->origin_height + 1, &h.origin)) /* a genesis has no time of a header */
+        return dsdn_fail(error, DSDN_E_AGAIN, "the primary is not read yet");
     if (h.time_ms < h.origin.time_ms) h.time_ms = h.origin.time_ms;
     memcpy(h.genesis, genesis, 32);
     memcpy(h.prev, head->batch_hash, 32);

@@ -6,11 +6,11 @@
 #include "log/batch.h"
 #include "statemachine/follow.h"
 
-/* dsdn_takeover_make makes it as the next batch of this follower's log; time_ms: Unix time.  It is the
- * builder's, until that is used again.  Each validator decides by itself whether the authority has been
- * silent for long enough. */
+/* dsdn_takeover_make makes it as the next batch of this follower's log.  It is the builder's, until that is used
+ * again.  Log and key decide every byte, with the time and da_origin of the batch before: a validator signs one
+ * takeover for a sequence, so all who are asked, whenever and by whom, have to be shown the same.
+ * AGAIN: it would be the first batch, and no height of the primary is read. */
 int dsdn_takeover_make(struct dsdn_follow *follow, const uint8_t genesis[32], const uint8_t authority[32],
-                       uint64_t time_ms, struct dsdn_batch_builder *builder, struct dsdn_view *batch,
-                       struct dsdn_error *error);
+                       struct dsdn_batch_builder *builder, struct dsdn_view *batch, struct dsdn_error *error);
 
 #endif

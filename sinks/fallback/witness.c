@@ -3,6 +3,7 @@
 #include "log/fork_choice.h"
 #include "sinks/fallback/admit.h"
 #include "sinks/fallback/past.h"
+#include "sinks/fallback/takeover.h"
 #include "statemachine/engine.h"
 #include "statemachine/system.h"
 
@@ -13,6 +14,7 @@ enum {
     READ_MS = 16 << 10,     /* bytes of a ms that readers get, all together, in the long run ... */
     READ_MOST = 64 << 20,   /* ... and at once */
     READERS = 64,           /* whose share is known: those that read most */
+    BLOCK_MS = 30000,       /* what a block takes beyond it is no silence of the authority */
     LIVE_MS = 5 * 60 * 1000 /* a primary whose newest block is older has stopped */
 };
 
@@ -26,6 +28,7 @@ struct dsdn_witness {
     struct dsdn_buffer buffer;
     uint8_t tip[32];   /* the applied head ... */
     uint64_t tip_since; /* ... and the primary's time when it became that */
+    struct dsdn_origin newest; /* header, at the last turn */
     bool live, away;
     struct dsdn_past past;
     uint64_t read_bytes, read_ms; /* what readers got, less what they may have had by then */
@@ -191,6 +194,27 @@ static bool certified(struct dsdn_witness *w)
     return record.certificate.len || dsdn_shelf_find(w->options.shelf, head->sequence, hash).len;
 }
 
+/* Anybody can ask for a takeover, and only one is signed for a sequence.  So it is the one that the operator wants, and behind a batch
+ * that stays: on a branch that loses, the sequence could never have another. */
+static int judge_heir(struct dsdn_witness *w, const struct dsdn_batch *batch, uint64_t settled, struct dsdn_error *why)
+{
+    uint8_t heir[32];
+    struct dsdn_view wanted;
+    if (!w->options.heir || !w->options.heir(w->options.self, heir))
+        return dsdn_fail(why, DSDN_E_AUTHORITY, "its operator has agreed to no new authority (dsdn-validator agree)");
+    if (settled < batch->header.sequence)
+        return dsdn_fail(why, DSDN_E_AUTHORITY,
+                         "batch %llu is not settled yet; if the primary lacks it, a coordinator with --fallback brings it there",
+                         (unsigned long long)batch->header.sequence - 1);
+    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
+    int rc = builder ? dsdn_takeover_make(w->options.follow, w->options.genesis, heir, builder, &wanted, why)
+                     : dsdn_fail(why, DSDN_E_NO_MEMORY, "no memory for a batch");
+    if (!rc && memcmp(wanted.bytes, batch->bytes, DSDN_HEADER_LEN) != 0)
+        rc = dsdn_fail(why, DSDN_E_AUTHORITY, "its operator has agreed to another takeover (dsdn-validator agree)");
+    dsdn_batch_builder_free(builder);
+    return rc;
+}
+
 static enum dsdn_witness_answer sign(struct dsdn_witness *w, struct dsdn_view body, uint64_t time_ms,
                                      struct dsdn_answered *a, uint8_t signature[64], int *rc, struct dsdn_error *why)
 {
@@ -207,16 +231,18 @@ static enum dsdn_witness_answer sign(struct dsdn_witness *w, struct dsdn_view bo
     if (*rc || said != DSDN_ANSWER_SIGNED) return said;
     if (!dsdn_past_allows(&w->past, &batch, why)) return DSDN_ANSWER_REFUSED;
     dsdn_follow_status(w->options.follow, &log);
+    bool takeover = dsdn_zero32(batch.header.publisher);
+    if (takeover && batch.header.sequence == log.next && judge_heir(w, &batch, log.settled, why)) return DSDN_ANSWER_REFUSED;
     struct dsdn_signer_facts facts = {.complete = log.complete,
                                       .origin_lag_max = (uint64_t)DSDN_SETTING(s, origin_lag_max),
-                                      .certificate = dsdn_zero32(batch.header.publisher) && certified(w),
+                                      .certificate = takeover && certified(w),
                                       .primary_live = w->live,
                                       .quiet_ms = log.newest.time_ms > w->tip_since ? log.newest.time_ms - w->tip_since : 0,
                                       .authority_timeout = (uint64_t)DSDN_SETTING(s, authority_timeout_ms)};
     *rc = dsdn_signer_vouch(w->options.signer, &batch, a->set, &facts, &may, signature, why);
     if (*rc) return DSDN_ANSWER_REFUSED;
     if (may != DSDN_SIGN_REFUSE) return DSDN_ANSWER_SIGNED;
-    if (dsdn_zero32(batch.header.publisher))
+    if (takeover && (!facts.primary_live || facts.certificate || facts.quiet_ms < facts.authority_timeout))
         dsdn_fail(why, DSDN_E_AUTHORITY,
                   "the authority may yet speak: it has been silent for %llu s of the primary's time, of %llu",
                   (unsigned long long)facts.quiet_ms / 1000, (unsigned long long)facts.authority_timeout / 1000);
@@ -445,7 +471,11 @@ int dsdn_witness_turn(struct dsdn_witness *w, uint64_t time_ms, bool away, struc
     if (!dsdn_equal32(w->tip, head->batch_hash) || !w->tip_since) {
         memcpy(w->tip, head->batch_hash, 32);
         w->tip_since = log.newest.time_ms;
+    } else if (log.newest.height > w->newest.height) { /* nobody can speak on a primary that stands still */
+        uint64_t latest_ms = w->newest.time_ms + (log.newest.height - w->newest.height) * BLOCK_MS;
+        if (log.newest.time_ms > latest_ms) w->tip_since += log.newest.time_ms - latest_ms;
     }
+    if (log.newest.height > w->newest.height) w->newest = log.newest;
     int rc = dsdn_signer_settled(w->options.signer, log.settled, error);
     return rc ? rc : dsdn_shelf_settled(w->options.shelf, log.settled, error);
 }

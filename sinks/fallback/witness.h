@@ -22,6 +22,8 @@ struct dsdn_witness_options {
     const struct dsdn_sign_key *key; /* that of the signer's file */
     /* Did the operator agree to these members of the next quorum set (approve.h)?  NULL: to none. */
     bool (*agreed)(void *self, const struct dsdn_list *members);
+    /* Whom the operator wants in place of a lost authority (takeover.h); false, or NULL: nobody. */
+    bool (*heir)(void *self, uint8_t key[32]);
     void *self;
     /* Bytes that readers get at once, all together, before they are slowed down; one gets no more of it than stays for all
      * others.  0: 64 MiB. */

@@ -143,7 +143,7 @@ static bool take_over(struct station *st)
     struct dsdn_buffer *kept = &st->takeover;
     if (!kept->len || dsdn_header_decode(kept->bytes, kept->len, &h, &error) ||
         !dsdn_equal32(h.prev, head->batch_hash)) {
-        need(dsdn_takeover_make(st->follow, world->genesis.hash, st->key->public_key, clock_time(),
+        need(dsdn_takeover_make(st->follow, world->genesis.hash, st->key->public_key,
                                 world->builder, &batch, &error));
         kept->len = 0;
         need(dsdn_buffer_add(kept, batch.bytes, batch.len, &error));

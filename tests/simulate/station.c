@@ -64,6 +64,14 @@ static void tell_refused(void *self, const struct dsdn_engine *e, const struct d
     }
 }
 
+/* All operators agree. */
+static bool heir(void *self, uint8_t key[32])
+{
+    (void)self;
+    memcpy(key, world->heir.public_key, 32);
+    return true;
+}
+
 static bool open_all(struct station *st)
 {
     bool fresh = false;
@@ -94,7 +102,8 @@ static bool open_all(struct station *st)
                                            .follow = st->follow,
                                            .shelf = st->shelf,
                                            .signer = st->signer,
-                                           .key = st->key};
+                                           .key = st->key,
+                                           .heir = heir};
     st->witness = dsdn_witness_new(&witness);
     return true;
 }
