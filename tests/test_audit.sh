@@ -153,7 +153,7 @@ run 0 bisect log.dsdn log.dsdn
 verdict 'equal: '
 run 0 export log.dsdn -o head.dsdn --to seq:59
 cp log.dsdn copy.dsdn
-printf '\377' | dd of=copy.dsdn bs=1 seek=$(($(stat -c %s copy.dsdn) * 2 / 5)) conv=notrunc 2>/dev/null
+flip copy.dsdn $(($(stat -c %s copy.dsdn) * 2 / 5))
 run 4 bisect log.dsdn copy.dsdn
 says 'file copy.dsdn, ' err
 run 3 bisect log.dsdn head.dsdn

@@ -128,7 +128,7 @@ says "name the trusted state again" err
 # shellcheck disable=SC2086
 run 0 --verify $source --state fresh --trusted-state "$root7:7.ckp" --expect-root "$root"
 # The settled point is read again from the first state on.
-printf x | dd of=fresh/follow bs=1 seek=50 conv=notrunc 2>/dev/null
+flip fresh/follow 50
 # shellcheck disable=SC2086
 run 0 --verify $source --state fresh --expect-root "$root"
 # The option may stay when the file is gone.

@@ -79,7 +79,7 @@ printf 'garbage' >bad
 [ "$(post bad)" = 400 ] || fail "garbage: $(cat answer)"
 says MALFORMED answer
 cp bundle.0001 bad
-printf '\377' | dd of=bad bs=1 seek=$((len - 2)) conv=notrunc 2>/dev/null
+flip bad $((len - 2))
 [ "$(post bad)" = 403 ] || fail "an altered bundle: $(cat answer)"
 says BAD_SIGNATURE answer
 for _ in $(seq 40); do cat bad; done >forged

@@ -113,7 +113,7 @@ event ChallengeOpened "$doubt"
 asks gateway POST /claims 400 MALFORMED --data-binary @bundle
 asks gateway POST /challenges 202 "{\"challenges\":[{\"event\":\"" --data-binary @bundle
 says "\"subject\":\"${zero/0/7}\",\"state\":\"pending\"" answer
-printf 'x' | dd of=bundle bs=1 seek=$(($(stat -c %s bundle) - 1)) conv=notrunc status=none
+flip bundle $(($(stat -c %s bundle) - 1))
 asks gateway POST /challenges 403 BAD_SIGNATURE --data-binary @bundle
 event ClaimSubmitted "{\"receipt\": \"$zero\", \"block\": \"\", \"proof_path\": []}"
 asks gateway POST /challenges 400 MALFORMED --data-binary @bundle
