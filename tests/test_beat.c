@@ -6,6 +6,7 @@
 enum { COPIES = 2 };
 
 static struct chain chain;
+static uint64_t ahead_ms;                  /* their clock, of the log's */
 static struct dsdn_node *programs[COPIES]; /* all with the key of NODE_0 */
 static uint64_t begun_ms[COPIES];          /* their clocks count from there */
 static uint32_t beats;
@@ -42,7 +43,7 @@ static void pass_time(uint32_t seconds)
             struct dsdn_node_out out;
             if (!programs[i]) continue;
             const struct dsdn_node_view v = {.state = chain_state(&chain),
-                                             .time_ms = chain.time_ms,
+                                             .time_ms = chain.time_ms + ahead_ms,
                                              .root = root,
                                              .now_ms = chain.time_ms - begun_ms[i]};
             assert_int_equal(dsdn_node_look(programs[i], &v, &error), 0);
@@ -85,6 +86,19 @@ static void who_is_alone_sees_nobody(void **unused)
     chain_close(&chain);
 }
 
+/* It takes every moment for time to beat, and says none that the log refuses. */
+static void a_clock_that_is_ahead(void **unused)
+{
+    (void)unused;
+    begin();
+    ahead_ms = 7200000;
+    pass_time(100);
+    ahead_ms = 0;
+    assert_in_range(beats, 9, 10);
+    stop(0);
+    chain_close(&chain);
+}
+
 static void both_notice_soon(void **unused)
 {
     (void)unused;
@@ -121,7 +135,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_is_alone_sees_nobody),
-        cmocka_unit_test(both_notice_soon),
+        cmocka_unit_test(a_clock_that_is_ahead), cmocka_unit_test(both_notice_soon),
         cmocka_unit_test(twins_notice_later),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

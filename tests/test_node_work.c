@@ -589,6 +589,76 @@ static void who_will_not_be_done_says_so_in_time(void **unused)
     end();
 }
 
+/* The log was away, and a bundle of the node was under way all the time. */
+static void a_result_is_not_given_up(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32];
+    begin();
+    host_open(&h, order(key, 0), 1, false, true, false);
+    host_turn(&h, 0);
+    h.len = 0;
+    chain.time_ms = work(key)->due_ms - 30000;
+    for (int i = 0; i < 3; i++) batch(&h, 1), host_turn(&h, 0);
+    assert_int_equal(work(key)->state, DSDN_WORK_DONE);
+    host_close(&h);
+    end();
+}
+
+static void who_has_no_room_takes_nothing(void **unused)
+{
+    (void)unused;
+    struct host h;
+    begin();
+    host_open(&h, NODE_0, 1, false, true, false);
+    for (int rests = 1; rests >= 0; rests--) {
+        dsdn_node_rests(h.node, rests);
+        assert_true(dsdn_node_stale(h.node));
+        host_turn(&h, 0), batch(&h, 1);
+        assert_int_equal(worker_row(NODE_0)->on_ring, !rests);
+    }
+    host_close(&h);
+    end();
+}
+
+/* Of three nodes one is dead: the other two are enough, after half a minute.  Of two that run a Linux program the first says nothing
+ * that the log would refuse, and gives it up in time. */
+static void a_dead_further_node(void **unused)
+{
+    (void)unused;
+    static const int operators[NODES] = {ALICE, BOB, DAVE};
+    for (uint8_t replicas = 3; replicas >= 2; replicas--) {
+        struct host hosts[2];
+        uint8_t key[32];
+        uint32_t further[2], seconds = 0;
+        begin();
+        struct dsdn_state *s = chain_state(&chain);
+        for (int i = 0; i < NODES; i++)
+            memcpy(dsdn_node_edit(s, dsdn_node_find(s, key_bytes(&chain, NODE_0 + i)))->operator,
+                   key_bytes(&chain, operators[i]), 32);
+        host_open(&hosts[0], order(key, replicas), 1, false, true, false);
+        uint32_t row = dsdn_workload_find(s, key);
+        assert_int_equal(dsdn_work_further(s, row, chain.time_ms, further), replicas - 1);
+        host_open(&hosts[1], person_of_node(&chain, further[0]), 2, false, true, false);
+        if (replicas == 2) {
+            dsdn_workload_edit(s, row)->kind = DSDN_WORK_VM;
+            dsdn_node_free(hosts[0].node);
+            hosts[0].options.programs = true;
+            hosts[0].node = dsdn_node_new(&hosts[0].options);
+        }
+        for (uint32_t pause_s = replicas == 2 ? 25 : 1; work(key)->state == DSDN_WORK_ASSIGNED; seconds += pause_s) {
+            for (int i = 0; i < replicas - 1; i++) host_turn(&hosts[i], 0);
+            chain.time_ms += 1000 * (uint64_t)(pause_s - 1);
+            batch(hosts, 2);
+        }
+        assert_int_equal(work(key)->state, replicas == 3 ? DSDN_WORK_DONE : DSDN_WORK_QUEUED);
+        assert_true(replicas == 3 ? seconds >= 30 && seconds < 40 : !worker_row(hosts[0].person)->behind_ms);
+        for (int i = 0; i < 2; i++) host_close(&hosts[i]);
+        end();
+    }
+}
+
 /* What a node hands over is what it committed to, or it is found out. */
 static void answers_are_checked(void **unused)
 {
@@ -637,6 +707,9 @@ int main(void)
         cmocka_unit_test(nobody_works_for_less_than_it_is_worth),
         cmocka_unit_test(no_load_keeps_a_node_from_its_games),
         cmocka_unit_test(a_watcher_gets_through_all),
+        cmocka_unit_test(a_result_is_not_given_up),
+        cmocka_unit_test(who_has_no_room_takes_nothing),
+        cmocka_unit_test(a_dead_further_node),
         cmocka_unit_test(the_log_knows_what_a_node_takes),
         cmocka_unit_test(who_will_not_be_done_says_so_in_time),
                                        cmocka_unit_test(answers_are_checked)};

@@ -342,6 +342,28 @@ static void nobody_waits_for_a_node_that_is_out(void **unused)
     assert_true(holder(row) != NOBODY && holder(row) != first);
 }
 
+static void who_was_silent_is_the_last_further_node(void **unused)
+{
+    (void)unused;
+    static const int operators[NODES] = {ALICE, BOB, DAVE};
+    uint32_t nodes[2];
+    rent_workers(&chain);
+    for (int i = 0; i < NODES; i++) memcpy(node_row(NODE_0 + i)->operator, key_bytes(&chain, operators[i]), 32);
+    uint32_t row = submit(wasm(100));
+    assert_int_equal(speaks(), 1);
+    int dead = holder(row);
+    chain_at(&chain, work(row)->due_ms);
+    assert_int_equal(speaks(), 1);
+    for (int i = 0; i < TIMES; i++) {
+        struct dsdn_ev_workload_submitted e = wasm(100);
+        e.replicas = (uint8_t)(2 + i % 2);
+        row = submit(e);
+        assert_int_equal(speaks(), 1);
+        assert_int_equal(dsdn_work_further(state(), row, chain.time_ms, nodes), e.replicas - 1);
+        assert_int_not_equal(person_of_node(&chain, nodes[0]), dead);
+    }
+}
+
 static void further_nodes_take_time(void **unused)
 {
     (void)unused;
@@ -397,6 +419,7 @@ int main(void)
         TEST(only_who_could_speak_was_silent),
         TEST(a_silent_data_center_loses_its_rank),
         TEST(nobody_waits_for_a_node_that_is_out),
+        TEST(who_was_silent_is_the_last_further_node),
         TEST(further_nodes_take_time),
         TEST(what_nobody_takes_holds_up_nothing),
         TEST(what_finds_no_node_in_time_ends),

@@ -13,10 +13,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 enum {
     TIDY_MS = 10000,
+    ROOM_BYTES = 256 << 20, /* for the parts and results of a workload or two */
     PLAIN_EXTRA = 2 << 20, /* what a file may have around it: its manifest */
     PLACES =
         DSDN_NODE_COMPUTES_MAX + 8 /* runs for games, and processes that are ending, have some of their own */
@@ -43,6 +45,7 @@ struct computing {
 
 struct computer {
     struct compute_keep keep;
+    const char *full; /* why there is no room for workloads; NULL: there is */
     uint64_t tidy_ms;
     struct computing list[PLACES];
 };
@@ -340,15 +343,11 @@ static void forget_another(const struct computing *c)
 
 static int prepare(struct computing *c, bool suspect, struct dsdn_error *error)
 {
-    const struct compute_keep *keep = &c->program->computer->keep;
     c->at_hand = c->question.hi && !suspect && compute_size(c->folder, compute_files[COMPUTE_MODULE]);
     if (c->at_hand) {
         c->part = COMPUTE_PARTS;
         return DSDN_OK;
     }
-    if (!c->question.hi && c->order.kind == DSDN_WORK_WASM && keep->parts >= keep->most)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "%" PRIu64 " MiB are kept for results that can still be challenged",
-                         keep->parts >> 20);
     if (mkdir(c->folder, 0700) != 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "making %s", c->folder);
     return compute_order_write(c->folder, &c->order, error);
@@ -389,6 +388,28 @@ void compute_begin(struct program *p, const struct dsdn_node_out *out)
     if (!told(c) && prepare(c, suspect, &error)) fail(c, DSDN_NODE_BROKEN, &error);
 }
 
+/* Who would fail at every workload takes none: they go to others, and keep their tries. */
+static void look_at_room(struct program *p)
+{
+    struct computer *all = p->computer;
+    struct statvfs disk;
+    const char *why = NULL;
+    if (!p->options->computes) return;
+    if (statvfs(all->keep.dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < ROOM_BYTES)
+        why = "there are less than 256 MiB free in DATA/work";
+    else if (all->keep.parts >= all->keep.most)
+        why = "8 GiB are kept in DATA/work for results that can still be challenged";
+    if (why && !all->full) dsdn_line(&p->lines, DSDN_WARN, "compute", "takes no workloads for now: %s", why);
+    if (!why && all->full) dsdn_line(&p->lines, DSDN_INFO, "compute", "takes workloads again");
+    all->full = why;
+    dsdn_node_rests(p->node, why != NULL);
+}
+
+const char *compute_full(const struct program *p)
+{
+    return p->computer->full;
+}
+
 void compute_step(struct program *p)
 {
     struct computer *all = p->computer;
@@ -399,6 +420,7 @@ void compute_step(struct program *p)
     if (!p->caught_up || clock_ticks() < all->tidy_ms) return;
     all->tidy_ms = clock_ticks() + TIDY_MS;
     compute_keep_tidy(&all->keep, follower_state(&p->follower), clock_ticks());
+    look_at_room(p);
 }
 
 int compute_open(struct program *p, struct dsdn_error *error)

@@ -128,6 +128,7 @@ void compute_cease(struct program *p, const uint8_t workload[32]);
 bool compute_take(struct program *p, const struct dsdn_client_out *out);
 /* Where results lie (sinks/node/results.h). */
 const char *compute_dir(const struct program *p);
+const char *compute_full(const struct program *p); /* why it takes no workloads for now; NULL: it does */
 
 /* recall.c: dsdn_node_options.recall. */
 bool program_recall(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uint32_t *len);

@@ -36,15 +36,23 @@ uint32_t dsdn_work_agreeing(const struct dsdn_row_workload *w, const struct dsdn
     return cnt;
 }
 
+static uint32_t needed(const struct dsdn_row_workload *w)
+{
+    return w->consensus ? w->replicas : 2;
+}
+
+bool dsdn_work_alone(const struct dsdn_row_workload *w)
+{
+    return w->replicas > 1 && 1u + !dsdn_zero32(w->second) + !dsdn_zero32(w->third) < needed(w);
+}
+
 enum dsdn_work_consent dsdn_work_consent(const struct dsdn_row_workload *w,
                                          const struct dsdn_work_found *found)
 {
     const uint8_t *nodes[3];
-    uint32_t said = 1u + !dsdn_zero32(w->second) + !dsdn_zero32(w->third),
-             needed = w->consensus ? w->replicas : 2;
     if (w->replicas < 2) return DSDN_WORK_UNASKED;
-    if (dsdn_work_agreeing(w, found, nodes) >= needed) return DSDN_WORK_AGREES;
-    return said < needed ? DSDN_WORK_ALONE : DSDN_WORK_DIFFERS;
+    if (dsdn_work_agreeing(w, found, nodes) >= needed(w)) return DSDN_WORK_AGREES;
+    return dsdn_work_alone(w) ? DSDN_WORK_ALONE : DSDN_WORK_DIFFERS;
 }
 
 /* Of two that differ the next node may agree with either.  Otherwise all begin anew: one false seal would stand in the way of every

@@ -49,6 +49,17 @@ struct dsdn_work_found {
 };
 void dsdn_work_seal(const uint8_t node[32], const uint8_t workload[32], const struct dsdn_work_found *found, uint8_t result[32]);
 
+/* What further nodes said about a result. */
+enum dsdn_work_consent {
+    DSDN_WORK_UNASKED, /* one node computes it */
+    DSDN_WORK_ALONE,   /* too few said anything yet */
+    DSDN_WORK_DIFFERS, /* too few say the same */
+    DSDN_WORK_AGREES,
+};
+enum dsdn_work_consent dsdn_work_consent(const struct dsdn_row_workload *w, const struct dsdn_work_found *found);
+/* dsdn_work_alone: it would be ALONE, whatever the result. */
+bool dsdn_work_alone(const struct dsdn_row_workload *w);
+
 /* dsdn_work_until: until when the result of a workload can be challenged; 0: it cannot, or not any more. */
 uint64_t dsdn_work_until(const struct dsdn_state *s, const uint8_t workload[32]);
 

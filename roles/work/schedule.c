@@ -105,13 +105,16 @@ uint32_t dsdn_work_further(const struct dsdn_state *s, uint32_t workload, uint64
     uint32_t cnt = 0;
     struct dsdn_ring_walk walk;
     if (!missing || missing > 2) return 0;
-    ring_from(&walk, s, w, (uint8_t)(FURTHER + w->tries));
-    for (uint32_t i = 0, row; i < PLACES && cnt < missing && (row = dsdn_ring_next(&walk)) != DSDN_NO_ROW; i++) {
-        const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
-        uint32_t node = dsdn_worker_fits(worker, w) ? dsdn_node_find(s, worker->node) : DSDN_NO_ROW;
-        if (node != DSDN_NO_ROW && dsdn_work_could_further(s, workload, node, time_ms) &&
-            (!cnt || apart(s, dsdn_node_at(s, node), dsdn_node_at(s, nodes[0])->id)))
-            nodes[cnt++] = node;
+    for (int behind = 0; behind < 2 && cnt < missing; behind++) {
+        ring_from(&walk, s, w, (uint8_t)(FURTHER + w->tries));
+        for (uint32_t i = 0, row; i < PLACES && cnt < missing && (row = dsdn_ring_next(&walk)) != DSDN_NO_ROW; i++) {
+            const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
+            if ((worker->behind_ms > w->assigned_ms) != behind || !dsdn_worker_fits(worker, w)) continue;
+            uint32_t node = dsdn_node_find(s, worker->node);
+            if (node != DSDN_NO_ROW && dsdn_work_could_further(s, workload, node, time_ms) &&
+                (!cnt || apart(s, dsdn_node_at(s, node), dsdn_node_at(s, nodes[0])->id)))
+                nodes[cnt++] = node;
+        }
     }
     return cnt;
 }

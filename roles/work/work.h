@@ -20,14 +20,6 @@ void dsdn_worker_begins(struct dsdn_state *s, const struct dsdn_row_workload *w)
 void dsdn_worker_ends(struct dsdn_state *s, const struct dsdn_row_workload *w);
 void dsdn_worker_silent(struct dsdn_context *c, const struct dsdn_row_workload *w);
 
-/* What further nodes said about a result (further.c). */
-enum dsdn_work_consent {
-    DSDN_WORK_UNASKED, /* one node computes it */
-    DSDN_WORK_ALONE,   /* too few said anything yet */
-    DSDN_WORK_DIFFERS, /* too few say the same */
-    DSDN_WORK_AGREES,
-};
-enum dsdn_work_consent dsdn_work_consent(const struct dsdn_row_workload *w, const struct dsdn_work_found *found);
 /* dsdn_work_differed: the first node found something else than the others, and nobody can tell who is right. */
 void dsdn_work_differed(struct dsdn_row_workload *w, const struct dsdn_work_found *found);
 /* dsdn_work_agreeing lists the nodes with this result, the first one's own id before the others; returns how many. */

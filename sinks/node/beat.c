@@ -17,6 +17,7 @@ bool dsdn_node_beats(const struct dsdn_node *n, const struct dsdn_node_view *v)
              time_ms = v->time_ms > log_ms ? v->time_ms : log_ms;
     /* Two programs with one key do not beat at the same moment for ever, though machines of one image begin nearly together. */
     pause += (n->beats.begun_ms * 0x9e3779b97f4a7c15u >> 32) % (pause / 4 + 1);
+    if (n->beats.made_ms && v->now_ms < n->beats.made_ms + least) return false; /* our clock may be ahead */
     return time_ms >= me->last_seen_ms + (n->beats.soon || pause < least ? least : pause);
 }
 
@@ -44,6 +45,7 @@ uint32_t node_beat_put(struct dsdn_node *n, const struct dsdn_node_view *v, stru
     uint64_t sequence = dsdn_head(v->state)->sequence;
     node_put(s, dsdn_EVENT_node_heartbeat,
              &(struct dsdn_ev_node_heartbeat){n->options.key->public_key, sequence - 1, n->beats.root});
+    n->beats.made_ms = v->now_ms;
     if (n->beats.known < sequence) n->beats.known = sequence;
     return 1;
 }

@@ -55,7 +55,7 @@ static struct dsdn_ev_worker_declared offer(const struct dsdn_node *n)
 {
     const struct dsdn_node_options *o = &n->options;
     struct dsdn_ev_worker_declared e = {.node_id = o->key->public_key};
-    if (!o->computes || o->direct) return e;
+    if (!o->computes || o->direct || n->compute.rests) return e;
     e.slots = (uint8_t)o->computes;
     e.programs = o->programs;
     e.cpu = DSDN_NODE_PROCESSES_MAX;
@@ -78,6 +78,12 @@ bool node_compute_takes(const struct dsdn_node *n, const struct dsdn_state *s,
     const struct dsdn_row_worker we = {
         .on_ring = e.slots != 0, .programs = e.programs, .cpu = e.cpu, .memory_mb = e.memory_mb};
     return dsdn_worker_fits(&we, w) && w->escrow >= dsdn_work_worth(s, w); /* at today's prices */
+}
+
+void dsdn_node_rests(struct dsdn_node *n, bool rests)
+{
+    n->stale |= rests != n->compute.rests;
+    n->compute.rests = rests;
 }
 
 /* ---- duties ---- */
@@ -192,7 +198,8 @@ static void mind_the_time(struct errand *e, const struct dsdn_node_view *v, cons
 
 static uint64_t gives_up_at(const struct errand *e)
 {
-    return e->due && e->step != STEP_SAID && !e->gave_up ? e->until_ms : UINT64_MAX;
+    bool done = e->step == STEP_SAID || (e->step == STEP_READY && !e->alone);
+    return e->due && !done && !e->gave_up ? e->until_ms : UINT64_MAX;
 }
 
 void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard)
@@ -216,6 +223,7 @@ void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool
             if (anew && !out) begin(n, e, s, w);
             if (anew) e->until_ms = UINT64_MAX, e->gave_up = false;
             mind_the_time(e, v, w);
+            e->alone = node_further_lacks(w);
             e->due = true;
             if (!heard || e->step != STEP_SAID || anew) continue;
             e->step = STEP_READY; /* the log rejected it: once it may have been too early */
@@ -328,7 +336,7 @@ static bool put(struct errand *e, const struct dsdn_node_view *v, struct saying 
     const struct dsdn_node_computed *r = &e->result;
     uint32_t row = dsdn_workload_find(s, e->workload), x = dsdn_execution_find(s, e->workload);
     if (row == DSDN_NO_ROW) return false;
-    if (!r->failed && node_further_awaited(s, row)) {
+    if (!r->failed && node_further_awaited(e, v, row)) {
         e->next_ms = v->now_ms + 1000;
         return false;
     }

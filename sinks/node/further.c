@@ -46,14 +46,23 @@ bool node_further_put(const struct dsdn_node *n, const struct errand *e, struct 
     return true;
 }
 
-/* What the others say counts only before the first node speaks: it waits for them, for half of its time at
- * most. */
-bool node_further_awaited(const struct dsdn_state *s, uint32_t workload)
+bool node_further_lacks(const struct dsdn_row_workload *w)
 {
-    const struct dsdn_row_workload *w = dsdn_workload_at(s, workload);
-    uint64_t time_ms = dsdn_head(s)->time_ms;
+    return w->state == DSDN_WORK_ASSIGNED && w->kind != DSDN_WORK_WASM && dsdn_work_alone(w);
+}
+
+/* What the others say counts only before the first node speaks: it waits for them, for half of its time at
+ * most.  Once enough agree it waits a little longer for the last, who is paid only then. */
+bool node_further_awaited(struct errand *e, const struct dsdn_node_view *v, uint32_t workload)
+{
+    enum { LAST_MS = 30000 };
+    const struct dsdn_row_workload *w = dsdn_workload_at(v->state, workload);
+    const struct dsdn_work_found found = {e->result.output_hash, e->result.store_after, e->result.trace_root};
+    uint64_t time_ms = dsdn_head(v->state)->time_ms;
     uint32_t nodes[2];
-    return w->replicas > 1 && w->state == DSDN_WORK_ASSIGNED &&
-           time_ms < w->assigned_ms + (w->due_ms - w->assigned_ms) / 2 &&
-           dsdn_work_further(s, workload, time_ms, nodes);
+    if (w->replicas < 2 || w->state != DSDN_WORK_ASSIGNED) return false;
+    if (node_further_lacks(w)) return true;
+    if (!e->enough_ms && dsdn_work_consent(w, &found) == DSDN_WORK_AGREES) e->enough_ms = v->now_ms + 1;
+    return (!e->enough_ms || v->now_ms < e->enough_ms + LAST_MS) &&
+           time_ms < w->assigned_ms + (w->due_ms - w->assigned_ms) / 2 && dsdn_work_further(v->state, workload, time_ms, nodes);
 }

@@ -200,6 +200,9 @@ void dsdn_node_computed(struct dsdn_node *n, const struct dsdn_node_computed *re
 /* dsdn_node_not_computed: this machine failed.  COMPUTE comes again after a pause, three times in all. */
 void dsdn_node_not_computed(struct dsdn_node *n, const uint8_t workload[32], enum dsdn_node_failed why, uint64_t now_ms);
 
+/* dsdn_node_rests: while it is true the node takes no more workloads, and tells the log so. */
+void dsdn_node_rests(struct dsdn_node *n, bool rests);
+
 /* ---- work ---- */
 
 /* dsdn_node_work does a job: it waits for the disk, and hashes.  Different jobs can run at the same time. */

@@ -124,6 +124,8 @@ struct errand {
     uint8_t workload[32];
     uint64_t assigned_ms; /* OWN ... */
     uint64_t until_ms;    /* ... when it is given up, by our ticks; UINT64_MAX: never ... */
+    bool alone;             /* ... its result does not count before further nodes have spoken ... */
+    uint64_t enough_ms;     /* ... since when enough of them agree, by our ticks; 0: they do not ... */
     bool gives_up, gave_up; /* ... in the bundle that is being made; in one before */
     struct dsdn_node_question question; /* PLAY ... */
     uint64_t due_ms;                    /* ... which is lost then, by the log's time ... */
@@ -160,6 +162,7 @@ struct compute {
     uint8_t told[32];
     struct passed *passed;
     uint32_t passed_cap;
+    bool rests;
     bool poor; /* there is too little for a bond, so nothing is watched */
     bool other; /* the log has it otherwise what we compute */
 };
@@ -194,7 +197,7 @@ struct dsdn_node {
     uint64_t nonce, valid_until, said_ms;
     struct {
         bool begun, due, soon; /* soon: the next one need not wait for its time */
-        uint64_t begun_ms;
+        uint64_t begun_ms, made_ms; /* made: the newest one, by our ticks; 0: none yet */
         uint64_t known; /* heartbeats that name this batch, or a later one, are another program's */
         uint8_t root[32];
     } beats;
@@ -277,7 +280,8 @@ bool node_compute_takes(const struct dsdn_node *n, const struct dsdn_state *s, c
 /* Workloads of several nodes (further.c).  _awaited: others are still to say their results. */
 void node_further_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard);
 bool node_further_put(const struct dsdn_node *n, const struct errand *e, struct saying *s);
-bool node_further_awaited(const struct dsdn_state *s, uint32_t workload);
+bool node_further_awaited(struct errand *e, const struct dsdn_node_view *v, uint32_t workload);
+bool node_further_lacks(const struct dsdn_row_workload *w); /* the log would refuse a result now */
 
 /* Games (play.c).  _put adds the event of an errand; false: there is none. */
 void node_play_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard);

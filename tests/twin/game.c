@@ -345,10 +345,12 @@ enum consent consent_to(const struct fact *workload, const struct fact *executio
 /* Those that were found before the one that is looked for. */
 static const uint8_t *found[2];
 static uint32_t found_cnt;
+static bool also_behind;
 
 static bool is_further(struct twin *t, const struct fact *node, const struct fact *workload)
 {
     const struct fact *first = node_of(t, get_bytes(workload, "node"));
+    if ((get(facts_by_id(&t->facts, "worker", node->key.bytes), "behind_ms") > get(workload, "assigned_ms")) && !also_behind) return false;
     if (!can_compute(t, node, workload) || (first && !are_apart(t, node, first))) return false;
     for (uint32_t i = 0; i < found_cnt; i++)
         if (!are_apart(t, node, node_of(t, found[i]))) return false;
@@ -367,7 +369,11 @@ uint32_t twin_further(struct twin *t, uint64_t now, const struct fact *workload,
     text[32] = (uint8_t)(128 + get(workload, "tries"));
     dsdn_tagged("dsdn/schedule/2", text, sizeof text, hash);
     for (found_cnt = 0; found_cnt < missing; found_cnt++) {
-        const struct fact *node = first_worker(t, dsdn_load64_be(hash), is_further, workload);
+        const struct fact *node = NULL;
+        for (int pass = 0; pass < 2 && !node; pass++) {
+            also_behind = pass;
+            node = first_worker(t, dsdn_load64_be(hash), is_further, workload);
+        }
         if (!node) break;
         memcpy(nodes[found_cnt], node->key.bytes, 32);
         found[found_cnt] = nodes[found_cnt];
