@@ -266,6 +266,57 @@ static void who_gave_up_is_named(void **unused)
     chain_close(&chain);
 }
 
+/* Each try has two nodes, and each of them finds something else. */
+static void nodes_that_differ_are_shown(void **unused)
+{
+    (void)unused;
+    static const int operators[NODES] = {ALICE, BOB, DAVE};
+    const uint8_t name[32] = {1};
+    open_world();
+    struct dsdn_state *s = chain_state(&chain);
+    for (int i = 0; i < NODES; i++)
+        memcpy(dsdn_node_edit(s, dsdn_node_find(s, key_bytes(&chain, NODE_0 + i)))->operator, key_bytes(&chain, operators[i]), 32);
+    struct dsdn_ev_workload_submitted e = {.workload = name,
+                                           .kind = DSDN_WORK_VM,
+                                           .module = module,
+                                           .input = zero,
+                                           .store = zero,
+                                           .program = zero,
+                                           .input_hash = hash,
+                                           .state_root_before = hash,
+                                           .steps_max = STEPS,
+                                           .cpu = 1,
+                                           .memory_mb = 1,
+                                           .deadline = chain.time_ms + 60000,
+                                           .max_fee = {0, 9 * TOKEN},
+                                           .replicas = 2};
+    dsdn_work_key(key_bytes(&chain, CAROL), name, key);
+    gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_workload_submitted, &e));
+    shows("queued -, - -");
+    for (uint32_t try = 1; try <= DSDN_WORK_TRIES; try++) {
+        const uint8_t output[32] = {(uint8_t)try};
+        uint32_t further[2];
+        int node = assign();
+        shows("assigned -, - -");
+        if (dsdn_work_further(s, dsdn_workload_find(s, key), chain.time_ms, further))
+            gives(OK, chain_event(&chain, person_of_node(&chain, further[0]), dsdn_EVENT_redundant_result_posted,
+                                  &(struct dsdn_ev_redundant_result_posted){key, hash}));
+        struct dsdn_ev_execution_committed result = {.workload = key,
+                                                     .input_hash = hash,
+                                                     .output_hash = output,
+                                                     .state_root_before = hash,
+                                                     .state_root_after = hash,
+                                                     .trace_root = zero};
+        gives(OK, chain_event(&chain, node, dsdn_EVENT_execution_committed, &result));
+        shows(try < DSDN_WORK_TRIES ? "queued -, - -" : "failed differed, - -");
+    }
+    const json_t *list = json_object_get(json_object_get(told.answers[0], "workloads"), "list");
+    assert_string_equal(json_string_value(json_object_get(json_array_get(list, 0), "kind")), "Linux program");
+    tells_the_same_later();
+    history_free(reader.history);
+    chain_close(&chain);
+}
+
 /* ---- a long log ---- */
 
 static struct dsdn_prepared prepared;
@@ -325,6 +376,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(every_step_is_shown),
                                        cmocka_unit_test(who_gave_up_is_named),
+                                       cmocka_unit_test(nodes_that_differ_are_shown),
                                        cmocka_unit_test(what_it_said_stays)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

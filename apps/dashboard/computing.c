@@ -68,8 +68,11 @@ static enum work_state state_of(const struct dsdn_row_workload *row, const struc
     case DSDN_WORK_ASSIGNED: return WORK_ASSIGNED;
     case DSDN_WORK_DONE: return open_ms ? WORK_OPEN : WORK_FINAL;
     case DSDN_WORK_CANCELLED: return WORK_CANCELLED;
-    default: return w->steps && row->kind == DSDN_WORK_WASM ? WORK_REFUTED : row->tries ? WORK_MISSED : WORK_EXPIRED;
+    default: break;
     }
+    if (row->done_ms) return WORK_REFUTED;
+    if (w->results) return WORK_DIFFERED;
+    return row->tries ? WORK_MISSED : WORK_EXPIRED;
 }
 
 static struct work_stage stage_of(const struct dsdn_state *s, const struct dsdn_row_workload *row,
@@ -94,7 +97,7 @@ static int set_stage(struct computing *c, struct work_stage *now, const struct w
     bool same = before && before->state == now->state && before->tries == now->tries;
     now->since = same ? before->since : batch;
     /* No event took it from its node, so the node's time was over. */
-    int rc = w->holder != DSDN_NO_ROW && (now->state == WORK_QUEUED || now->state == WORK_MISSED)
+    int rc = w->holder != DSDN_NO_ROW && (now->state == WORK_QUEUED || now->state == WORK_MISSED || now->state == WORK_DIFFERED)
                  ? add_miss(c, w, batch, error)
                  : DSDN_OK;
     return rc ? rc : spans_set(&c->stages, point, &now->span, error);
@@ -243,6 +246,7 @@ static int take_facts(struct computing *c, const struct dsdn_state *s, const str
         } else if (said(batch, op, dsdn_EVENT_execution_committed, &result)) {
             if (!(w = known_work(c, s, result.workload))) continue;
             w->holder = DSDN_NO_ROW;
+            w->results++;
             w->steps = result.instructions;
             w->output_bytes = result.output_bytes;
         }

@@ -19,6 +19,7 @@ enum work_state {
     WORK_REFUTED, /* the result was proven wrong */
     WORK_EXPIRED, /* no node had it until its row went */
     WORK_CANCELLED,
+    WORK_DIFFERED, /* nodes did it, and no two came to the same */
     WORK_STATES
 };
 enum { WORK_NODES = 3 }; /* that compute one workload */
@@ -28,7 +29,8 @@ struct work {
     uint64_t fee, steps_max;
     uint64_t steps, output_bytes; /* of its result; 0: there is none yet */
     uint32_t submitter, made;     /* row of an account; batch, as in money.h */
-    uint32_t holder, unused;      /* row of the node that has to do it now, or DSDN_NO_ROW */
+    uint32_t holder;              /* row of the node that has to do it now, or DSDN_NO_ROW */
+    uint32_t results;             /* that nodes committed to, whether they came to count or not */
     uint32_t kind, replicas;
 };
 

@@ -17,7 +17,7 @@ import {brief, called, count, figure, find, make, mark, section, size, some, spa
 
 /** What became of a workload, by the words of its state. @type {Record<string, string>} */
 const words = {queued: 'queued', assigned: 'being computed', open: 'done, can be challenged', final: 'done', missed: 'failed: no node did it',
-  refuted: 'failed: the result was proven wrong', expired: 'failed: no node had it in time', cancelled: 'cancelled'};
+  differed: 'failed: the nodes came to different results', refuted: 'failed: the result was proven wrong', expired: 'failed: no node had it in time', cancelled: 'cancelled'};
 /** @param {{state: string, how: string | null}} one */
 const name = (one) => one.how || one.state;
 /** @param {Computing} c @param {string} which */
@@ -96,21 +96,22 @@ const games = (c) => {
     lines.length ? table(['Workload', 'Game', 'Challenger'], lines, 'Challenged results') : make('p', {class: 'empty'}, 'Nobody has challenged such a result.'));
 };
 
-const undoneEvents = {missed: 'type == WorkloadFailed', refuted: 'family == game', expired: 'type == WorkloadSubmitted', cancelled: 'type == WorkloadCancelled'};
+const undoneEvents = {missed: 'type == WorkloadFailed', differed: 'type == ExecutionCommitted || type == RedundantResultPosted',
+  refuted: 'family == game', expired: 'type == WorkloadSubmitted', cancelled: 'type == WorkloadCancelled'};
 /** @param {Computing} c */
 const undone = (c) => {
   const lines = Object.entries(undoneEvents).map(([which, where]) => ({which, where, sum: total(c, which)})).filter(({sum}) => sum.count).map(({which, where, sum}) => {
     const title = words[which].replace('failed: ', '').replace(/^./, (first) => first.toUpperCase());
     return make('tr', {}, make('th', {scope: 'row'}, title), make('td', {class: 'number'}, leads(count(sum.count), inState(title, which, where))), make('td', {class: 'number'}, tokens(sum.fee)));
   });
-  section('undone', 'Not done, and why', 'Who ordered it has all his tokens again',
+  section('undone', 'Not done, and why', 'Who ordered it has his tokens again; of a Linux program each try costs a third',
     lines.length ? table(['Cause', '#Workloads', '#Tokens'], lines, 'Not done, and why') : make('p', {class: 'empty'}, 'Every workload was done, or still can be.'));
 };
 
 /** @param {Computing} c */
 const figures = (c) => {
   const queued = total(c, 'queued'), assigned = total(c, 'assigned'), open = total(c, 'open'), final = total(c, 'final'), cancelled = total(c, 'cancelled').count;
-  const failed = total(c, 'missed').count + total(c, 'refuted').count + total(c, 'expired').count;
+  const failed = total(c, 'missed').count + total(c, 'differed').count + total(c, 'refuted').count + total(c, 'expired').count;
   find('computing-figures', HTMLElement).replaceChildren(
     figure('Queued', leads(count(queued.count), inState('Queued', 'queued', 'type == WorkloadSubmitted')), queued.count ? `for at most ${tokens(queued.fee)} tokens` : 'nobody waits for a node'),
     figure('Being computed', leads(count(assigned.count), inState('Being computed', 'assigned', 'type == WorkloadAssigned')), assigned.count ? `for at most ${tokens(assigned.fee)} tokens` : 'no node computes'),

@@ -50,7 +50,8 @@ static const char *const states[WORK_STATES][2] = {
     [WORK_QUEUED] = {"queued", NULL},       [WORK_ASSIGNED] = {"assigned", NULL},
     [WORK_OPEN] = {"done", "open"},         [WORK_FINAL] = {"done", "final"},
     [WORK_MISSED] = {"failed", "missed"},   [WORK_REFUTED] = {"failed", "refuted"},
-    [WORK_EXPIRED] = {"failed", "expired"}, [WORK_CANCELLED] = {"cancelled", NULL}};
+    [WORK_EXPIRED] = {"failed", "expired"}, [WORK_CANCELLED] = {"cancelled", NULL},
+    [WORK_DIFFERED] = {"failed", "differed"}};
 
 static void member_text(struct dsdn_text *t, const char *key, const char *text)
 {
@@ -145,7 +146,7 @@ static int take_jobs(struct scene *c, struct dsdn_error *error)
 static void put_job(struct dsdn_text *t, const struct scene *c, const struct job *job)
 {
     static const char *const kinds[] = {
-        [DSDN_WORK_WASM] = "WebAssembly", [DSDN_WORK_VM] = "virtual machine", [DSDN_WORK_GPU] = "GPU"};
+        [DSDN_WORK_WASM] = "WebAssembly", [DSDN_WORK_VM] = "Linux program", [DSDN_WORK_GPU] = "GPU"};
     const struct work *w = job->work;
     const struct work_stage *stage = job->stage;
     bool computed = stage->state == WORK_OPEN || stage->state == WORK_FINAL || stage->state == WORK_REFUTED;
