@@ -175,8 +175,9 @@ static int exec_step(const struct options *o, const char *const *arguments, stru
 
 /* ---- diff ---- */
 
-/* What two runs did, whatever they were given: where they stand, and what they wrote. */
-static const char *difference(struct running r[2], const struct dsdn_wasm_image at[2])
+/* What two runs did, whatever they were given: where they stand, and what they wrote.  *area: DSDN_WASM_AREAS when it is
+ * none of them. */
+static const char *difference(struct running r[2], const struct dsdn_wasm_image at[2], enum dsdn_wasm_area *area)
 {
     static const struct {
         enum dsdn_wasm_area area;
@@ -186,14 +187,17 @@ static const char *difference(struct running r[2], const struct dsdn_wasm_image 
                  {DSDN_WASM_MEMORY, "memory"},
                  {DSDN_WASM_OUTPUT, "output"},
                  {DSDN_WASM_STORE, "the store"}};
+    *area = DSDN_WASM_AREAS;
     if (at[0].status != at[1].status || at[0].code != at[1].code) return "how they ended";
     if (at[0].pc != at[1].pc || at[0].fp != at[1].fp) return "where they are";
     for (size_t i = 0; i < sizeof areas / sizeof *areas; i++) {
         uint8_t roots[2][32];
         for (int k = 0; k < 2; k++)
             dsdn_wasm_run_node(r[k].w.run, areas[i].area, DSDN_WASM_LEVELS, 0, roots[k]);
-        if (at[0].len[areas[i].area] != at[1].len[areas[i].area] || !dsdn_equal32(roots[0], roots[1]))
+        if (at[0].len[areas[i].area] != at[1].len[areas[i].area] || !dsdn_equal32(roots[0], roots[1])) {
+            *area = areas[i].area;
             return areas[i].name;
+        }
     }
     return NULL;
 }
@@ -201,7 +205,7 @@ static const char *difference(struct running r[2], const struct dsdn_wasm_image 
 /* From `from` on, looking each `part` steps: the first look at which they differ, in at[].step; *what NULL:
  * both ended alike. */
 static int seek(struct running r[2], uint64_t from, uint64_t part, struct dsdn_wasm_image at[2],
-                const char **what, struct dsdn_error *error)
+                const char **what, enum dsdn_wasm_area *area, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
     uint8_t root[32];
@@ -215,12 +219,35 @@ static int seek(struct running r[2], uint64_t from, uint64_t part, struct dsdn_w
     }
     for (uint64_t step = from; !rc; step += part) {
         for (int k = 0; k < 2 && !rc; k++) rc = go(&r[k], step, &at[k], root, error);
-        if (rc || (*what = difference(r, at)) || at[0].status) break;
+        if (rc || (*what = difference(r, at, area)) || at[0].status) break;
         if (interrupted)
             rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped: both did the same for %" PRIu64 " steps",
                            step);
     }
     return rc;
+}
+
+/* What run k has where they differ first: a slot of the stack, a byte of other areas. */
+static void print_own(const struct dsdn_wasm_image at[2], int k, const char *what, enum dsdn_wasm_area area)
+{
+    char word[DSDN_ANSWER_WORD];
+    printf("%s: after %" PRIu64 " steps at cell %" PRIu32 ", %s: ", k ? "second" : "first ", at[k].step, at[k].pc,
+           cell_name(&at[k]));
+    if (area == DSDN_WASM_AREAS) {
+        if (at[k].status)
+            printf("it %s\n", dsdn_answer_word(at[k].status, at[k].code, word));
+        else
+            printf("it runs, in the frame at slot %" PRIu32 "\n", at[k].fp);
+        return;
+    }
+    uint64_t i = 0;
+    while (i < at[0].len[area] && i < at[1].len[area] && at[0].bytes[area][i] == at[1].bytes[area][i]) i++;
+    if (i == at[k].len[area])
+        printf("%s ends after %" PRIu64 " bytes\n", what, i);
+    else if (area == DSDN_WASM_STACK)
+        printf("slot %" PRIu64 " of the stack is 0x%" PRIx64 "\n", i / 8, dsdn_load64(at[k].bytes[area] + i / 8 * 8));
+    else
+        printf("byte %" PRIu64 " of %s is 0x%02x\n", i, what, at[k].bytes[area][i]);
 }
 
 static int exec_diff(const struct options *o, const char *const *arguments, struct dsdn_error *error)
@@ -230,19 +257,18 @@ static int exec_diff(const struct options *o, const char *const *arguments, stru
     memset(r, 0, sizeof r);
     struct dsdn_wasm_image at[2];
     const char *what = NULL;
+    enum dsdn_wasm_area area = DSDN_WASM_AREAS;
     uint64_t from = 0;
     int rc = load(&r[0], o, arguments[0], 0, error);
     if (!rc) rc = load(&r[1], o, arguments[1] ? arguments[1] : arguments[0], 1, error);
     for (size_t i = 0; i < sizeof parts / sizeof *parts && !rc; i++) {
-        rc = seek(r, from, parts[i], at, &what, error);
+        rc = seek(r, from, parts[i], at, &what, &area, error);
         if (!what) break;
         uint64_t step = at[0].step > at[1].step ? at[0].step : at[1].step;
         from = step > parts[i] ? step - parts[i] : 0;
     }
     if (!rc && !what) printf("both do the same, for %" PRIu64 " steps\n", at[0].step);
-    for (int k = 0; k < 2 && !rc && what; k++)
-        printf("%s: after %" PRIu64 " steps at cell %" PRIu32 ", %s\n", k ? "second" : "first ", at[k].step,
-               at[k].pc, cell_name(&at[k]));
+    for (int k = 0; k < 2 && !rc && what; k++) print_own(at, k, what, area);
     if (!rc && what) rc = dsdn_fail(error, DSDN_E_ROOT, "they differ first in %s", what);
     unload(&r[0]);
     unload(&r[1]);
