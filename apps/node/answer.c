@@ -34,6 +34,7 @@ static uint32_t figures(const struct program *p, struct figure out[FIGURES])
     struct dsdn_serve_counts serve;
     struct dsdn_chunks_usage disk = {.stored_cnt = 0};
     const struct upkeep *u = &p->upkeep;
+    struct dsdn_row_worker worker = program_worker(p);
     dsdn_follow_status(p->follower.follow, &log);
     dsdn_node_counts(p->node, &node);
     dsdn_serve_counts(p->serve, &serve);
@@ -78,6 +79,11 @@ static uint32_t figures(const struct program *p, struct figure out[FIGURES])
         {"compute", "games", "games about results in which it is this node's turn", false, node.playing},
         {"compute", "watched", "results of others that were run again and are right", true, node.watched},
         {"compute", "doubted", "challenges because they are not", true, node.doubted},
+        {"worker", "slots", "workloads at the same time, as the log has it", false, worker.slots},
+        {"worker", "programs", "1 when the log has that it runs Linux programs", false, worker.programs},
+        {"worker", "memory_mb", "the most that one may ask for, as the log has it", false, worker.memory_mb},
+        {"worker", "busy", "workloads that the log has given to it", false, worker.busy},
+        {"worker", "behind_ms", "until when others go first, because it was silent about one", false, worker.behind_ms},
         {"said", "bundles", "bundles made", true, node.bundles},
         {"said", "accepted", "of these taken by the coordinator", true, p->post.posted},
         {"said", "direct", "of these posted to the primary", true, p->post.direct}};

@@ -1,7 +1,19 @@
 #include "apps/node/health.h"
 
+#include "apps/cli/tokens.h"
 #include "apps/node/program.h"
+#include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/registry/queries.h"
+
+static void lacks_stake(struct health *h, const struct dsdn_state *s, const struct dsdn_row_node *n)
+{
+    char there[CLI_TOKENS_LEN], needed[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN];
+    uint64_t stake = dsdn_stake_of(s, n->id, n->operator, n->role), least = dsdn_stake_minimum(s, n->role, n->node_class);
+    health_because(h, "NOT_ACTIVE", "its operator locks what is missing behind it: dsdn stake NODE TOKENS",
+                   "the log has this node as Quarantined: its stake is %s of %s tokens, %s are missing",
+                   cli_tokens_text(stake, there), cli_tokens_text(least, needed), cli_tokens_text(least - stake, lacks));
+}
 
 /* What the log says about this node. */
 static void judge_row(struct health *h, const struct program *p)
@@ -13,6 +25,8 @@ static void judge_row(struct health *h, const struct program *p)
     if (row == DSDN_NO_ROW)
         health_because(h, "NOT_REGISTERED", "have the registration signed and posted that `dsdn-node init` wrote",
                 "the log does not know this node");
+    else if (status == DSDN_NODE_QUARANTINED && dsdn_gate_node_stake(s, dsdn_node_at(s, row)))
+        lacks_stake(h, s, dsdn_node_at(s, row));
     else if (status != DSDN_NODE_ACTIVE)
         health_because(h, "NOT_ACTIVE",
                 status == DSDN_NODE_PENDING ? "wait until the network admits it"

@@ -84,7 +84,8 @@ static int make_draft(const struct init *i, struct dsdn_draft *d, struct dsdn_er
                                         .zone = i->o->zone,
                                         .address = i->o->address,
                                         .label = i->o->label,
-                                        .capacity_gb = i->o->capacity_gb};
+                                        .capacity_gb = i->o->capacity_gb,
+                                        .datacenter = i->o->datacenter};
     *d = (struct dsdn_draft){.catalogue = &dsdn_catalogue, .nonce = i->o->nonce};
     memcpy(d->genesis, i->genesis.hash, 32);
     memcpy(d->author, i->operator_id, 32);

@@ -29,7 +29,7 @@ struct options {
     /* init */
     const char *operator_key, *operator_id, *zone, *address, *label, *output;
     uint64_t capacity_gb, nonce;
-    bool post;
+    bool post, datacenter;
     /* errors, scrub */
     bool retry, now;
 };

@@ -103,9 +103,12 @@ struct program {
     struct computer *computer;
     struct dsdn_error lacks; /* what this machine has not that Linux programs need; code 0: nothing, or nobody asked */
     struct dsdn_results *results;
+    struct dsdn_row_worker told; /* what the operator heard last of program_worker */
 };
 
 struct dsdn_node_view program_view(const struct program *p);
+/* What the log has that this node computes; zeros: nothing. */
+struct dsdn_row_worker program_worker(const struct program *p);
 /* Any thread: the loop gets the note. */
 void program_note(struct program *p, enum note_about about, const uint8_t hash[32], const char *why);
 

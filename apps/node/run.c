@@ -41,7 +41,24 @@ struct dsdn_node_view program_view(const struct program *p)
                                    .now_ms = clock_ticks()};
 }
 
+struct dsdn_row_worker program_worker(const struct program *p)
+{
+    const struct dsdn_state *s = follower_state(&p->follower);
+    uint32_t row = dsdn_worker_find(s, p->key.public_key);
+    return row == DSDN_NO_ROW ? (struct dsdn_row_worker){.slots = 0} : *dsdn_worker_at(s, row);
+}
+
 /* ---- the log ---- */
+
+static void tell_worker(struct program *p)
+{
+    struct dsdn_row_worker w = program_worker(p);
+    if (w.slots && (w.slots != p->told.slots || w.programs != p->told.programs || w.memory_mb != p->told.memory_mb))
+        dsdn_line(&p->lines, DSDN_INFO, "compute", "the log knows that this node runs WebAssembly%s: %u at a time, with up to %u MiB",
+                  w.programs ? " and Linux programs" : "", w.slots, w.memory_mb);
+    if (!w.slots && p->told.slots) dsdn_line(&p->lines, DSDN_INFO, "compute", "the log knows that this node runs no workloads");
+    p->told = w;
+}
 
 /* The node's capacity in the log is a promise; --quota may be less. */
 static void set_quota(struct program *p)
@@ -77,6 +94,7 @@ static int look(struct program *p, struct dsdn_error *error)
     set_quota(p);
     if (dsdn_node_look(p->node, &view, NULL)) p->looked_next = 0; /* no memory: again */
     pay_tell(p);
+    tell_worker(p);
     p->look_ms = clock_ticks();
     took_ms = p->look_ms - view.now_ms;
     return DSDN_OK;

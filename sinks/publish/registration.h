@@ -10,6 +10,7 @@ struct dsdn_registration {
     const char *zone, *address, *label; /* label NULL: the zone */
     uint64_t capacity_gb;
     bool coordinator; /* it stores nothing, and has no capacity */
+    bool datacenter;  /* the class of a storage node; else Reguler */
 };
 
 /* dsdn_registration_address: the text is HOST:PORT, as others can connect to it. */
