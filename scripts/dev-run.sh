@@ -4,7 +4,7 @@
 #
 #   scripts/dev-run.sh start      builds, starts everything, and says what to try
 #   eval "$(scripts/dev-run.sh env)"   makes `dsdn` speak to it in this shell; `env operator`: as who operates the nodes
-#   scripts/dev-run.sh status     what runs, and what the nodes hold
+#   scripts/dev-run.sh status     what runs, what the nodes hold, and which compute
 #   scripts/dev-run.sh kill N     kills storage node N at once, as a power cut would; or `kill coordinator`, `kill coordinator-2`,
 #                                 `kill devnet`
 #   scripts/dev-run.sh again N    starts it again, and the other two where they do not run
@@ -16,7 +16,8 @@
 # offers DSDN_CAPACITY (10) GB.  With DSDN_MEMBERS=3 at the first start the authority is a committee of three coordinators, any two of
 # whom sign (docs/committee.md).  With DSDN_OPERATORS=4 (1) each node has an operator of its own, so that several may run one program
 # (`dsdn run --nodes`).  DSDN_PARAMETERS="NAME=VALUE ..." are parameters that the network begins with.  With
-# DSDN_NODE_COMPUTE=1 the nodes run programs (docs/computing.md).
+# DSDN_NODE_COMPUTE=1 the nodes run programs (docs/computing.md).  The network remembers DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH from
+# `start`; they count wherever the environment does not have them.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 dev=$(realpath -m "${DSDN_DEV:-build/dev}")
@@ -177,8 +178,17 @@ empty_node() { # empty_node N [OPTION...]: a key, unless it has one, and an empt
         fail "node $1 cannot be made" "node-$1"
 }
 
+recall() { # how the nodes compute, unless the environment says it
+    local name value
+    [ -e "$dev/computing" ] || return 0
+    while IFS== read -r name value; do
+        [ -v "$name" ] || export "$name=$value"
+    done <"$dev/computing"
+}
+
 node() { # node N
     local data=$dev/node-$1
+    recall
     if [ ! -s "$data/registration" ]; then
         free_port >"$dev/node-$1.port"
         empty_node "$1" --operator-key "$dev/$(operator "$1")/key" --nonce $((($1 - 1) / operators + 2)) --coordinator "$http" --post
@@ -201,10 +211,13 @@ start() {
     home user
     echo "$operators" >"$dev/operators"
     for n in $(seq "$operators"); do stakes "$n"; done
+    recall
+    env | sed -n '/^DSDN_NODE_\(COMPUTE[A-Z_]*\|WATCH\)=/p' >"$dev/computing"
     for n in 1 2 3 4; do node $n; done
     gateway
     cat <<END
 A network runs: a DA node at $url, a coordinator at $http, four storage nodes in three zones.
+The dashboard is at $http/; the routes about money, such as /node/ID/rewards, are the gateway's: $(said listening gateway)
 
   eval "\$(scripts/dev-run.sh env)"
   dsdn upload FILE            # three copies in three zones
@@ -222,10 +235,16 @@ coordinators() { # their names
     for m in $(seq 2 "$members"); do echo "coordinator-$m"; done
 }
 
-held() { # held NODE: how many chunks it has
-    local port
+does() { # does NODE: how many chunks it has, and what the log has that it computes
+    local port figures
     port=$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' "$dev/$1.out")
-    curl -s -m 5 "http://127.0.0.1:$port/status" | sed -n 's/.*"held":\([0-9]*\).*/\1/p'
+    figures=$(curl -s -m 5 "http://127.0.0.1:$port/status") || true
+    printf '%s chunks' "$(sed -n 's/.*"held":\([0-9]*\).*/\1/p' <<<"$figures")"
+    case $figures in
+    *'"slots":0,'*) ;;
+    *'"programs":1,'*) echo ", computes WebAssembly and Linux programs" ;;
+    *'"slots":'*) echo ", computes WebAssembly" ;;
+    esac
 }
 
 status() {
@@ -233,7 +252,7 @@ status() {
     for name in devnet $(coordinators) node-1 node-2 node-3 node-4 gateway; do
         if running "$name"; then
             case $name in node-*)
-                printf '%-12s runs   %s chunks\n' "$name" "$(held "$name")"
+                printf '%-12s runs   %s\n' "$name" "$(does "$name")"
                 continue ;;
             esac
             printf '%-12s runs   %s\n' "$name" "$(said listening "$name")$(said url "$name")"
