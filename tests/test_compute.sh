@@ -30,8 +30,11 @@ dsdn run words.wasm --here --input text --store-after total >out 2>err || fail "
 [ "$(cat out)" = "3 words, 3 in all" ] || fail "here: $(cat out)"
 grep -q "^1 counted$" err || fail "what it logs: $(cat err)"
 dsdn run words.wasm --here --steps 100 >out 2>err
-[ $? = 6 ] && grep -q "used up its steps" err && [ ! -s out ] || fail "too few steps: $(cat out err)"
-dsdn run text --here 2>err && fail "a module that is none"
+[ $? = 6 ] && grep -q "used up its steps: it had --steps 100$" err && [ ! -s out ] || fail "too few steps: $(cat out err)"
+refuses 4 "text is no PROGRAM: a module of WebAssembly" dsdn run text --here
+ends 0 dsdn run words.wasm --here --seconds 5
+says "--seconds has no effect" err
+refuses 2 "writing nodir/x" dsdn run words.wasm -o nodir/x # before any network is asked for
 dsdn-replay exec run words.wasm --input text >out || fail "exec run"
 grep -q "^returned 0 after [0-9]* steps, with 18 bytes of output$" out || fail "exec run: $(cat out)"
 steps=$(sed -n 's/.* after \([0-9]*\) steps.*/\1/p' out)
@@ -42,18 +45,69 @@ echo "one two thre" >other
 dsdn-replay exec diff words.wasm --input text >out || fail "a run differs from itself: $(cat out)"
 dsdn-replay exec diff words.wasm --input text --input other >out 2>err
 [ $? = 3 ] && grep -q "differ first in" err || fail "exec diff: $(cat out err)"
+[ "$(cut -d: -f2- out | sort -u | wc -l)" = 2 ] || fail "exec diff does not show what differs: $(cat out)"
 echo 100000000 >many
 timeout --preserve-status -s INT 2 dsdn-replay exec diff primes.wasm --input many >out 2>err
 [ $? = 5 ] && [ ! -s out ] || fail "a comparison that was stopped knows how it ends: $(cat out err)"
 
 # ---- by nodes
 "$run" start >out 2>err || fail "start: $(cat err)"
+says "The dashboard is at $(text listening network/coordinator.out)/"
+all_compute() { [ "$("$run" status | grep -c "computes WebAssembly$")" = 4 ]; }
+await all_compute || fail "which nodes compute: $("$run" status)"
+until_says "the log knows that this node runs WebAssembly: 1 at a time" network/node-1.log
+
+# ---- what cannot be done is said before anything is paid
+refuses 6 "does not end within --steps 100" dsdn estimate words.wasm --input text --steps 100
+ends 0 dsdn estimate words.wasm --nodes 2
+says "there is only 1.  Say --nodes 1"
+dsdn run words.wasm --nodes 2 2>few &
+until_says "too few nodes would take it" few
+kill $! 2>/dev/null
+wait $!
+# say TYPE PAYLOAD: the user's own event
+say() { echo '{"type":"'"$1"'","payload":'"$2"'}' >event.json && dsdn send event.json -q >out 2>err || fail "$1: $(cat err)"; }
+in_all() { dsdn estimate "$@" | sed -n 's/^in all *at most \([0-9.]*\) tokens.*/\1/p'; }
+cp -r "$DSDN_HOME" poor && rm poor/key && poor=$(dsdn keys make --home poor) || fail "a key of somebody else"
+alone=$(in_all words.wasm) all=$(in_all words.wasm --input text --store total)
+say Transfer '{"to":"'"$poor"'","amount":{"asset":0,"units":"'$((10#${alone/./}))'"},"memo_hash":null,"max_fee":{"asset":0,"units":"1000000000"}}'
+refuses 6 "$all tokens are needed" dsdn run words.wasm --input text --store total --home poor
+grep -q "and $alone are there.*account $poor" err && [ ! -e poor/files ] || fail "enough for the module alone: $(cat err)"
+ends 0 dsdn rewards --home poor
+says "this key operates no node" err
+
 dsdn estimate words.wasm --input text >out || fail "estimate"
-grep -q "^steps  *$steps, tried here$" out && grep -q "^run  *at most 0.0000.* tokens, by 1 nodes$" out || fail "estimate: not $steps steps: $(cat out)"
+grep -q "^steps  *$steps, tried here$" out && grep -q "^run  *at most 0.0000.* tokens, by 1 node$" out || fail "estimate: not $steps steps: $(cat out)"
 dsdn run words.wasm --input text --store total --store-after total-2 -q >out 2>err || fail "run: $(cat err)"
 [ "$(cat out)" = "3 words, 6 in all" ] || fail "run: $(cat out)"
 dsdn run words.wasm --here --input text --store total-2 -q >out
 [ "$(cat out)" = "3 words, 9 in all" ] || fail "the store that came back: $(cat out)"
+dsdn estimate words.wasm --input text | grep -q "^in all .* with 0.00000000 for storing" || fail "what is stored is counted again"
+
+# ---- more commands than there are copies of the log wait their turn; none of them can end before the workload does
+rows() { dsdn-replay query network/coordinator/log --table "$1" --format ndjson --quiet; }
+zero=$(printf '%064d' 0) hash=$(printf '%064d' 7)
+say WorkloadSubmitted '{"workload":"'"$hash"'","kind":2,"module":"'"$(rows workload | jq -r .module)"'","input":"'"$zero"'","store":"'"$zero"'",
+    "program":"'"$zero"'","input_hash":"'"$hash"'","state_root_before":"'"$hash"'","steps_max":"1","cpu":1,"memory_mb":64,"disk_gb":0,"gpu":0,
+    "deadline":"'$(($(date +%s%3N) + 500000))'","max_fee":{"asset":0,"units":"1000000"},"replicas":1,"consensus":0}' # no node takes it
+dsdn status >out
+number=$(sed -n 's/  waiting for a node$//p' out)
+tail -2 out | grep -q "^$number" && grep -q "^  ended 20.* UTC  words.wasm < text$" out || fail "the list of workloads: $(cat out)"
+refuses 2 "there is no workload and no file" dsdn status "${number:1}x"
+refuses 2 "the log has no workload" dsdn result "$hash"
+refuses 6 "this one has ended" dsdn cancel "$(dsdn status | sed -n 's/  done by .*//p')"
+cp -r "$DSDN_HOME" beside
+waiting=()
+for i in 1 2 3 4 5 6 7 8 9; do
+    dsdn result "${number:0:12}" 2>"waits-$i" &
+    waiting+=($!)
+done
+one_waits() { grep -q "waiting for one of 8 other dsdn commands" waits-*; }
+await one_waits || fail "nine at a time: $(cat waits-*)"
+ends 0 dsdn cancel "${number:0:12}" --home beside
+says "$number  cancelled; the money is back"
+wait "${waiting[@]}"
+[ "$(cat waits-* | grep -c "INCOMPLETE: cancelled")" = 9 ] || fail "nine at a time: $(cat waits-*)"
 
 # ---- its node is killed in the middle of one
 dsdn run primes.wasm --input many --no-wait -q >number 2>err || fail "a long one: $(cat err)"
@@ -67,17 +121,19 @@ runs() {
 }
 await runs || fail "nobody runs it: $(dsdn status)"
 "$run" kill "$node"
-"$run" again "$node"
-finished() { dsdn result "$number" -q >out 2>err; }
-await finished || fail "no result: $(cat err; dsdn status)"
+env -u DSDN_NODE_COMPUTE "$run" again "$node"
+dsdn run primes.wasm --input many --steps 1000 --no-wait -q >short 2>err || fail "too few steps: $(cat err)"
+dsdn result "$number" -q --patience "$patience" >out 2>err || fail "no result: $(cat err; dsdn status)"
 dsdn run primes.wasm --here --input many -q >here
 cmp out here || fail "another result than here"
 [ "$(dsdn logs "$number" -q)" = "1 done" ] || fail "its log: $(dsdn logs "$number")"
+await all_compute || fail "a node forgot that it computes: $("$run" status)"
+refuses 6 "used up its steps: it had --steps 1000" dsdn result "$(cat short)"
+dsdn status "$(cat short)" | grep -q "used up its 1000 steps" || fail "too few steps: $(dsdn status)"
 
 # ---- who computes is paid; everybody can see for what
 billed() { dsdn status "$number" -q | grep -q "costs 0.0000"; }
 await billed || fail "nobody is paid: $(dsdn status)"
-rows() { dsdn-replay query network/coordinator/log --table "$1" --format ndjson --quiet; }
 rows receipt | grep -q '"kind":2' || fail "no receipt"
 
 # ---- who deletes what he had run, and then challenges the result, loses: the node has kept it, also across a restart
@@ -92,8 +148,6 @@ for n in 1 2 3 4; do
     "$run" kill $n
     "$run" again $n
 done
-# say TYPE PAYLOAD: the user's own event
-say() { echo '{"type":"'"$1"'","payload":'"$2"'}' >event.json && dsdn send event.json -q >out 2>err || fail "$1: $(cat err)"; }
 say ChallengeOpened '{"challenge":"'"$number"'","workload":"'"$number"'","kind":1,"bond":{"asset":0,"units":"10000000000"}}'
 listed() { rows game | grep -q "\"moves\":$1"; }
 await listed 1 || fail "the node does not answer: $(rows game)"
@@ -129,13 +183,29 @@ watch
 liar=$(rows workload | grep "$number" | sed 's/.*"node":"\([0-9a-f]*\)".*/\1/')
 for n in 1 2 3; do
     [ "$(dsdn key "network/node-$n/key")" != "$liar" ] && continue
+    node=$n
     "$run" kill $n
     DSDN_BIN=$work/liars "$run" again $n
 done
 await refuted || fail "the lie stands: $(dsdn status; rows game)"
 punished() { rows stake | grep "$liar" | grep -q '"amount":"45000000000"'; }
 await punished || fail "it costs the liar nothing: $(rows stake)"
+dsdn why "$liar" | grep -q "its stake is 450.00000000 of 500.00000000 tokens.*dsdn stake $liar 50.0" || fail "why: $(dsdn why "$liar")"
+lacks() { curl -s -m "$patience" "$(cat "network/node-$node/http")/ready" >out && grep -q "stake is 450.* 50.00000000 are missing" out; }
+await lacks || fail "a node with too little stake: $(cat out)"
 [ "$(rows game | grep -v "$doubted")" = "" ] || fail "a game goes on: $(rows game)"
+
+# ---- a node of class DataCenter, whose operator has signed much before, and is elsewhere (docs/node.md)
+coordinator=$(text listening network/coordinator.out)
+install -d -m 700 big && big=$(dsdn key big/key)
+refuses 1 "needs 5000.00000000 tokens" dsdn node register --datacenter --zone hall --addr 127.0.0.1:1 --node-key big/key
+ends 0 dsdn stake "$big" 5000
+ends 0 dsdn-node init --data big --genesis network/genesis.json --zone hall --address 127.0.0.1:1 --capacity 1 --datacenter \
+    --operator "$(dsdn keys)" --nonce "$(dsdn nonce --home poor --owner "$(dsdn keys)")"
+ends 0 dsdn sign big/registration --key "$DSDN_HOME/key" -o bundle
+ends 0 curl -s --fail-with-body --data-binary @bundle "$coordinator/bundles"
+registered() { rows node | grep "$big" | grep -q '"node_class":1'; }
+await registered || fail "no node of class DataCenter: $(rows node)"
 
 # ---- an auditor gets what the log names, runs all of it again, and finds the one lie
 dsdn-replay inspect network/coordinator/log --where 'type == ObjectDeclared' --format ndjson --quiet >declared || fail "inspect"

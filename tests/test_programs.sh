@@ -57,13 +57,18 @@ to add" ] || fail "here: $(cat out err)"
 mkdir root && cp tool root/main
 tar --format=ustar -C root -cf tool.tar .
 [ "$(dsdn run tool.tar --here --input add -q)" = 42 ] || fail "an archive"
+ends 0 dsdn run tool --here --input add --steps 5
+says "--steps has no effect" err
 
 # ---- by nodes
 "$run" start >out 2>err || fail "start: $(cat err)"
 first() { [ "$(dsdn run tool --input add -q 2>err)" = 42 ]; }
 await first || fail "run: $(cat err; dsdn status)" # once the log knows which nodes take such programs
 dsdn estimate tool >out || fail "estimate"
-grep -q "^run  *at most 0.* tokens, by 2 nodes$" out || fail "estimate: $(cat out)"
+grep -q "^run  *at most 0.* tokens, by 2 nodes$" out && ! grep -q "^heavy" out || fail "estimate: $(cat out)"
+ends 0 dsdn estimate tool --memory 4096
+says "nodes of class DataCenter get it first"
+says "the most that one takes is --memory 512"
 
 # order WORD OPTION...: orders it, and remembers its number.
 order() {
@@ -72,7 +77,7 @@ order() {
 status_says() { dsdn status "$(cat "$1.number")" -q >status && grep -q "$2" status; }
 # ends_so WORD TEXT: what a user is told about it.
 ends_so() {
-    await status_says "$1" "done by node" || fail "$1 has no result: $(dsdn status)"
+    await status_says "$1" "done by nodes" || fail "$1 has no result: $(dsdn status)"
     dsdn result "$(cat "$1.number")" -q >out 2>err
     [ $? = 6 ] && grep -q "the program $2" err && [ ! -s out ] || fail "$1: $(cat out err)"
 }
@@ -82,13 +87,13 @@ order loop --seconds 2
 order fork --seconds 2 --processes 4
 ends_so crash "was killed by signal 6"
 ends_so write "was killed by signal 25"
-ends_so loop "used up its time"
+ends_so loop "used up its time: it had --seconds 2"
 ends_so fork "used up its time"
 [ "$(dsdn logs "$(cat crash.number)" -q)" = "to crash" ] || fail "logs"
 
 # ---- they are paid for what it took
 await status_says loop "costs 0" || fail "nobody is paid: $(cat status)"
-grep -q "done by node [0-9a-f]*: [0-9]* ms of a processor, 0 bytes of output" status || fail "status: $(cat status)"
+grep -q "done by nodes [0-9a-f]*, [0-9a-f]*: [0-9]* ms of a processor, 0 bytes of output" status || fail "status: $(cat status)"
 paid=$(dsdn-replay query network/coordinator/log --table receipt --format ndjson --quiet | grep -c "\"workload\":\"$(cat loop.number)\"")
 [ "$paid" = 2 ] || fail "$paid nodes are paid"
 

@@ -151,6 +151,19 @@ static int open_follower(struct agent *a, const char *genesis, struct dsdn_error
     return rc;
 }
 
+/* Until one of the commands that have them has ended. */
+static int await_follower(struct agent *a, const char *genesis, struct dsdn_error *error)
+{
+    for (bool told = false;; told = true) {
+        int rc = open_follower(a, genesis, error);
+        if (rc != DSDN_E_LOCKED) return rc;
+        follower_close(&a->follower);
+        if (stopped) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was begun");
+        if (!told) tell(a, spoken("waiting for one of %d other dsdn commands to end"), COPIES);
+        poll(NULL, 0, BEAT_MS);
+    }
+}
+
 /* Whoever sends has other nodes, or tries again: who refuses a connection is not waited for. */
 static int open_transfers(struct agent *a, enum agent_use use, struct dsdn_error *error)
 {
@@ -184,7 +197,7 @@ int agent_open(struct agent *a, const struct options *o, enum agent_use use, str
     int rc = dsdn_key_file_load(o->key ? o->key : key, &a->key, error);
     if (!rc) rc = dsdn_http_check(o->coordinator, error);
     if (!rc && use == AGENT_WRITES) rc = lock_home(a, error);
-    if (!rc) rc = open_follower(a, genesis, error);
+    if (!rc) rc = await_follower(a, genesis, error);
     if (!rc) rc = dsdn_http_new(0, &a->http, error);
     if (!rc) rc = open_transfers(a, use, error);
     if (!rc) rc = follower_catch_up(&a->follower, (uint32_t)(o->patience < 86400 ? o->patience * 1000 : 86400000), error);

@@ -14,7 +14,7 @@
 enum { AGENT_POSTS = 16 };
 
 /* What a command does with the network.  Those that write wait for each other, because each of their bundles has the next
- * nonce of one key; the others wait for nobody. */
+ * nonce of one key; the others do not wait for them. */
 enum agent_use { AGENT_READS, AGENT_WRITES };
 
 /* Something that is waited for.  People hear of it after a second, once, and when it is over. */
@@ -51,7 +51,7 @@ struct agent {
 };
 
 /* agent_open follows the log to its end.  Close the agent after a failure too.  Commands that run at the same time have a
- * copy of the log each: "follow", "follow-2", ... in the program's home. */
+ * copy of the log each: "follow", "follow-2", ... in the program's home; more than eight wait for their turn. */
 int agent_open(struct agent *a, const struct options *o, enum agent_use use, struct dsdn_error *error);
 void agent_close(struct agent *a);
 

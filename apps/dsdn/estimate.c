@@ -1,5 +1,5 @@
 /* estimate.c: what an upload would come to, by the state as it is. */
-#include "apps/dsdn/work.h"
+#include "apps/dsdn/job.h"
 
 #include "apps/cli/tokens.h"
 #include "apps/dsdn/language.h"
@@ -88,24 +88,52 @@ static bool is_runnable(const char *path)
     FILE *file = fopen(path, "rbe");
     size_t len = file ? fread(head, 1, sizeof head, file) : 0;
     if (file) fclose(file);
-    return memcmp(head, "\0asm", 4) == 0 || dsdn_is_program((struct dsdn_view){head, len});
+    return job_is_runnable((struct dsdn_view){head, len});
+}
+
+static int tell_steps(struct job *j, struct dsdn_error *error)
+{
+    unsigned long long allowed = j->asks.steps_max;
+    uint64_t begun = clock_ticks();
+    int rc = job_try(j, UINT64_MAX, UINT64_MAX, error);
+    unsigned long long steps = j->asks.steps_max;
+    if (rc) return rc;
+    if (j->used_up)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the program does not end within --steps %llu; the most is %llu", allowed,
+                         DSDN_WASM_STEPS_MAX);
+    say_line(spoken("steps        %llu, tried here"), steps);
+    if (steps < allowed && (steps > DSDN_WORK_LIGHT_STEPS || clock_ticks() - begun > JOB_TRY_MS / 2))
+        say_line(spoken("             say --steps %llu: `dsdn run` tries it only briefly, and may ask for %llu"), steps, allowed);
+    return DSDN_OK;
+}
+
+static int tell_bill(const struct agent *a, const struct job *j, struct dsdn_error *error)
+{
+    struct dsdn_error lacks = DSDN_ERROR_INIT;
+    struct job_bill bill;
+    char one[CLI_TOKENS_LEN], two[CLI_TOKENS_LEN];
+    int rc = job_bill(j, a, &bill, error);
+    if (rc) return rc;
+    if (dsdn_work_heavy(&j->asks)) say_line("%s", spoken("heavy        nodes of class DataCenter get it first"));
+    say_line(spoken("run          at most %s tokens, by %u %s"), cli_tokens_text(bill.most, one), j->asks.replicas,
+             j->asks.replicas > 1 ? spoken("nodes") : "node");
+    say_line(spoken("in all       at most %s tokens, with %s for storing program, input and store"),
+             cli_tokens_text(bill.most + bill.files, one), cli_tokens_text(bill.files, two));
+    if (job_taken(j, a, &lacks)) say_line(spoken("not now      %s"), lacks.message);
+    return DSDN_OK;
 }
 
 /* Of a program also what a run may cost.  What no node could run is a file like any other. */
 static int tell_run(const struct agent *a, const char *path, struct dsdn_error *error)
 {
-    const struct dsdn_state *s = follower_state(&a->follower);
-    struct work_order order;
-    char tokens[CLI_TOKENS_LEN];
-    if (!dsdn_rent_known(s) || !is_runnable(path)) return DSDN_OK;
-    int rc = work_try(a->options, path, &order, error);
-    if (rc == DSDN_E_FORMAT || rc == DSDN_E_MALFORMED || rc == DSDN_E_TOO_LARGE) return DSDN_OK;
-    if (rc) return rc;
-    uint64_t least, most = work_price(s, &order, &least);
-    if (order.kind == DSDN_WORK_WASM)
-        say_line(spoken("steps        %llu, tried here"), (unsigned long long)order.steps_max);
-    say_line(spoken("run          at most %s tokens, by %u nodes"), cli_tokens_text(most, tokens), order.nodes);
-    return DSDN_OK;
+    struct job j;
+    if (!dsdn_rent_known(follower_state(&a->follower)) || !is_runnable(path)) return DSDN_OK;
+    int rc = job_load(&j, a->options, path, error);
+    bool file = rc == DSDN_E_FORMAT || rc == DSDN_E_MALFORMED || rc == DSDN_E_TOO_LARGE;
+    if (!rc && j.asks.kind == DSDN_WORK_WASM) rc = tell_steps(&j, error);
+    if (!rc) rc = tell_bill(a, &j, error);
+    job_close(&j);
+    return file ? DSDN_OK : rc;
 }
 
 int command_estimate(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

@@ -36,13 +36,15 @@ enum {
     CLAIM = 2097152,
     RUN = 4194304,
     RESULT = 8388608,
-    LOGS = 16777216
+    LOGS = 16777216,
+    CANCEL = 33554432,
+    NONCE = 67108864
 };
 #define UPLOADS (UPLOAD | PUT)
 #define RESULTS (RUN | RESULT)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
-     ACCUSE | CLAIM)
+     ACCUSE | CLAIM | CANCEL | NONCE)
 
 static bool read_protocol(void *options, const char *text)
 {
@@ -80,8 +82,8 @@ static const struct cli_option options[] = {
     {"type", 0, CLI_TEXT, "TYPE", AT(type), 0, 0, UPLOADS | ESTIMATE, NULL, NULL, "such as image/png", NULL},
     {"reader", 0, CLI_LIST, "KEY", AT(readers), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "public key of somebody else who can read it; may be repeated", NULL},
-    {"owner", 0, CLI_TEXT, "KEY", AT(owner), 0, 0, GET | STATUS | VERIFY | WHY | RENT, NULL, NULL,
-     "whose file or rent it is (ours)", NULL},
+    {"owner", 0, CLI_TEXT, "KEY", AT(owner), 0, 0, GET | STATUS | VERIFY | WHY | RENT | NONCE, NULL, NULL,
+     "whose file, rent or nonce it is (ours)", NULL},
     {"from", 0, CLI_NUMBER, "BYTE", AT(offset), 0, UINT64_MAX - 1, GET, NULL, NULL, "begin here (0)", NULL},
     {"bytes", 0, CLI_NUMBER, "N", AT(len), 1, UINT64_MAX - 1, GET, NULL, NULL, "so many, not all", NULL},
     {"patience", 0, CLI_NUMBER, "SECONDS", AT(patience), 1, 31536000, ONLINE, NULL, NULL,
@@ -90,6 +92,8 @@ static const struct cli_option options[] = {
      NULL},
     {"addr", 0, CLI_TEXT, "HOST:PORT", AT(address), 0, 0, NODE, NULL, NULL, "where others reach the node", NULL},
     {"capacity-gb", 0, CLI_NUMBER, "GB", AT(capacity_gb), 1, 1 << 24, NODE, NULL, NULL, "storage that it offers (100)", NULL},
+    {"datacenter", 0, CLI_FLAG, NULL, AT(datacenter), 0, 0, NODE, NULL, NULL,
+     "of class DataCenter: it needs more stake, and gets heavy workloads first", NULL},
     {"id", 0, CLI_TEXT, "NAME", AT(id), 0, 0, NODE, NULL, NULL, "its display name (its zone)", NULL},
     {"node-key", 0, CLI_TEXT, "FILE", AT(node_key), 0, 0, NODE, NULL, "FILE",
      "the secret key of the node, which `dsdn-node init` made (ours)", NULL},
@@ -164,7 +168,10 @@ static const struct cli_command commands[] = {
      "node says.  On standard error it says which number the workload has.",
      command_run},
     {"result", RESULT, 1, 1, "result WORKLOAD [-o FILE] [--store-after FILE]",
-     "Gets the output of a workload from the node that ran it, and checks that it is what the node stands by.", command_result},
+     "Waits for a workload, gets its output from the node that ran it, and checks that it is what the node stands by.  WORKLOAD is\n"
+     "its number, or of one of ours the first digits.",
+     command_result},
+    {"cancel", CANCEL, 1, 1, "cancel WORKLOAD", "Takes back a workload that waits for a node, and its fee.", command_cancel},
     {"logs", LOGS, 1, 1, "logs WORKLOAD", "Prints what the program of a workload logged.", command_logs},
     {"status", STATUS, 0, 1, "status OBJECT\nstatus [WORKLOAD]",
      "Says where the log has a file: copies, zones, nodes; or how far a workload is.  Alone it lists our workloads.",
@@ -178,7 +185,7 @@ static const struct cli_command commands[] = {
      "it earned, and why it is not more; of an owner how long the rent lasts.",
      command_why},
     {"delete", DELETE, 1, 1, "delete OBJECT", "Has a file deleted from all nodes.", command_delete},
-    {"node", NODE, 1, 1, "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--node-key FILE]",
+    {"node", NODE, 1, 1, "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--datacenter] [--node-key FILE]",
      "Registers a storage node, for which we answer from then on.", command_node},
     {"stake", STAKE, 0, 2, "stake\nstake NODE TOKENS [--withdraw]",
      "Locks tokens behind a node, which answers for what it does with them, or takes them back.  Alone it lists what we have\n"
@@ -216,6 +223,8 @@ static const struct cli_command commands[] = {
      command_keys},
     {"key", KEY, 1, 1, "key FILE",
      "Prints the public key of a secret one, which it makes when there is no such file.", command_key},
+    {"nonce", NONCE, 0, 0, "nonce [--owner KEY]",
+     "Prints the next nonce that a key has not used in the log: for --nonce of `draft`, `sign` and `dsdn-node init`.", command_nonce},
     {"draft", DRAFT, 1, 1,
      "draft EVENTS --genesis FILE --author KEY [--nonce N] [--valid-until MS] [-o DRAFT]",
      "Writes down who will sign events and when they count, so that others can add their signatures.",
@@ -266,7 +275,7 @@ int main(int argc, char **argv)
         .options = options,
         .settings = settings,
     };
-    static struct options o = {.nonce = 1, .copies = 3, .len = UINT64_MAX, .patience = 600, .shares = 3, .needed = 2, .capacity_gb = 100, .days = 30, .steps = 10000000000, .seconds = 60, .processes = 1, .memory_mb = 256};
+    static struct options o = {.nonce = 1, .copies = 3, .len = UINT64_MAX, .patience = 600, .shares = 3, .needed = 2, .capacity_gb = 100, .days = 30};
     (void)language_choose(NULL);
     int status = cli_main(&cli, argc, argv, &o);
     if (language_of_exit(status)) fprintf(stderr, "%s\n", language_of_exit(status));

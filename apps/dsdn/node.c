@@ -29,17 +29,19 @@ static int check_stake(const struct agent *a, const uint8_t node[32], struct dsd
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     char id[65], tokens[CLI_TOKENS_LEN];
-    if (!dsdn_gate_stake(s, node, a->key.public_key, DSDN_NODE_ROLE_STORAGE, 0)) return DSDN_OK;
+    uint8_t node_class = a->options->datacenter;
+    if (!dsdn_gate_stake(s, node, a->key.public_key, DSDN_NODE_ROLE_STORAGE, node_class)) return DSDN_OK;
     dsdn_hex_encode(node, 32, id);
     return dsdn_fail(error, DSDN_E_USAGE, "the node needs %s tokens behind it first: dsdn stake %s TOKENS",
-                     cli_tokens_text(dsdn_stake_minimum(s, DSDN_NODE_ROLE_STORAGE, 0), tokens), id);
+                     cli_tokens_text(dsdn_stake_minimum(s, DSDN_NODE_ROLE_STORAGE, node_class), tokens), id);
 }
 
 static int say(struct agent *a, const struct dsdn_sign_key *node, struct dsdn_error *error)
 {
     const struct options *o = a->options;
     const struct dsdn_registration r = {
-        .node = node, .zone = o->zone, .address = o->address, .label = o->id, .capacity_gb = o->capacity_gb};
+        .node = node, .zone = o->zone, .address = o->address, .label = o->id, .capacity_gb = o->capacity_gb,
+        .datacenter = o->datacenter};
     struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = agent_nonce(a)};
     memcpy(draft.genesis, a->follower.genesis.hash, 32);
     memcpy(draft.author, a->key.public_key, 32);

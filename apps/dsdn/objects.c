@@ -3,7 +3,7 @@
 
 #include "apps/dsdn/files.h"
 #include "apps/dsdn/language.h"
-#include "apps/dsdn/work.h"
+#include "apps/dsdn/workloads.h"
 #include "apps/follower/reasons.h"
 
 #include "log/typed.h"
@@ -111,16 +111,29 @@ static void print_chunk(const struct dsdn_state *s, uint32_t k)
     }
 }
 
+/* A file, or else a workload, whose number is then in a->object: the first digits of one may be the name of a file. */
+static int find_either(struct asking *a, const char *name, bool *workload, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = agent_find(&a->agent, name, a->object, &a->row, error);
+    if (rc != DSDN_E_NOT_FOUND) return rc;
+    bool number = strlen(name) == 64 && dsdn_hex_decode(name, 32, a->object);
+    if (!number && !agent_object(&a->agent, name, a->object, &why)) return rc; /* a file that the log has not */
+    rc = workloads_find(&a->agent, name, a->object, error);
+    *workload = !rc;
+    if (rc != DSDN_E_NOT_FOUND) return rc;
+    return dsdn_fail(error, rc, "there is no workload and no file \"%.200s\"; `dsdn status` lists our workloads, `dsdn list` our files",
+                     name);
+}
+
 int command_status(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     static struct asking a;
     const char *name = arguments->cnt ? arguments->items[0] : NULL;
     int rc = agent_open(&a.agent, options, AGENT_READS, error);
-    uint32_t work = rc || !name ? DSDN_NO_ROW : work_row(&a.agent, name);
-    bool workload = !name || work != DSDN_NO_ROW;
-    if (!rc && work != DSDN_NO_ROW) work_tell(&a.agent, work);
-    if (!rc && !name) work_list(&a.agent);
-    if (!rc && !workload) rc = agent_find(&a.agent, name, a.object, &a.row, error);
+    bool workload = !name;
+    if (!rc) rc = name ? find_either(&a, name, &workload, error) : workloads_list(&a.agent, error);
+    if (!rc && name && workload) rc = workloads_tell(&a.agent, a.object, error);
     if (!rc && !workload) {
         const struct dsdn_state *s = follower_state(&a.agent.follower);
         const struct dsdn_row_object *o = dsdn_object_at(s, a.row);

@@ -9,8 +9,9 @@ struct options {
     const char *genesis, *da, *coordinator, *token_file, *env_file, *key, *author, *output, *name, *type,
         *owner, *input, *zone, *address, *id, *node_key, *work_input, *store, *store_after, *fee;
     struct cli_list with, readers;
-    uint64_t nonce, valid_until, protocol, copies, offset, len, patience, shares, needed, capacity_gb, days, steps, nodes, seconds, processes, memory_mb;
-    bool open, force, quiet, withdraw, all, here, no_wait;
+    uint64_t nonce, valid_until, protocol, copies, offset, len, patience, shares, needed, capacity_gb, days;
+    uint64_t steps, nodes, seconds, processes, memory_mb; /* 0: not given */
+    bool open, force, quiet, withdraw, all, here, no_wait, datacenter;
 };
 
 /* options_home writes the path of a file in the home of this program; "" is the directory.  False: too long.
@@ -42,6 +43,8 @@ int upload_for_all(const struct options *o, const char *path, uint8_t object[32]
 int get_names(const struct options *o, struct dsdn_error *error);
 /* node.c */
 int command_node(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
+/* nonce.c */
+int command_nonce(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* stake.c */
 int command_stake(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* claim.c, rent.c, rewards.c */
@@ -51,10 +54,11 @@ int command_rewards(void *options, const struct cli_arguments *arguments, struct
 /* estimate.c, why.c */
 int command_estimate(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_why(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* run.c, work.c */
+/* run.c, work.c, workloads.c */
 int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_result(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_logs(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
+int command_cancel(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* accuse.c */
 int command_accuse(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* objects.c */

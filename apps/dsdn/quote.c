@@ -36,7 +36,7 @@ static int manifest_len(const struct options *o, const struct dsdn_file *file, c
     return ready ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a manifest");
 }
 
-static int cut_file(const struct options *o, const char *path, const uint8_t owner[32], struct quote *q, struct dsdn_error *error)
+int quote_cut(const struct options *o, const char *path, const uint8_t owner[32], struct quote *q, struct dsdn_error *error)
 {
     const char *slash = strrchr(path, '/'), *name = o->name ? o->name : slash ? slash + 1 : path;
     struct stat st;
@@ -92,7 +92,7 @@ void quote_money(const struct agent *a, const uint8_t object[32], struct quote *
 int quote_file(const struct agent *a, const char *path, struct quote *q, struct dsdn_error *error)
 {
     static const uint8_t none[32];
-    int rc = cut_file(a->options, path, a->key.public_key, q, error);
+    int rc = quote_cut(a->options, path, a->key.public_key, q, error);
     if (!rc) quote_money(a, none, q);
     return rc;
 }

@@ -19,6 +19,13 @@ struct quote {
 
 int quote_file(const struct agent *a, const char *path, struct quote *q, struct dsdn_error *error);
 
+/* quote_cut has the bytes and chunks only, of an upload with these options. */
+int quote_cut(const struct options *o, const char *path, const uint8_t owner[32], struct quote *q, struct dsdn_error *error);
+
+/* quote_for_all is quote_cut of what upload_for_all would do with a file that has these bytes; zeros: it is stored already.
+ * (upload.c) */
+int quote_for_all(const struct agent *a, const char *path, struct dsdn_view bytes, struct quote *q, struct dsdn_error *error);
+
 /* quote_money brings the amounts up to date; object: what is on its way already, or zeros. */
 void quote_money(const struct agent *a, const uint8_t object[32], struct quote *q);
 

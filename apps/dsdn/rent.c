@@ -77,7 +77,7 @@ int rent_ahead(struct agent *a, const struct quote *q, struct dsdn_error *error)
     if (all > q->spendable) {
         dsdn_hex_encode(a->key.public_key, 32, key);
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "%s tokens are needed for %llu days, and %s are there: %s are missing.  Nothing was sent.  Have them sent "
+                         "%s tokens are needed for %llu days, and %s are there: %s are missing.  Nothing of this file was sent.  Have them sent "
                          "to the account %s, or take fewer --copies or --days",
                          cli_tokens_text(all, tokens), (unsigned long long)q->days, cli_tokens_text(q->spendable, there),
                          cli_tokens_text(all - q->spendable, lacks), key);

@@ -153,27 +153,33 @@ static void show(const struct sending *s, bool end)
 
 /* ---- the list of files ---- */
 
+/* hash: of the file's bytes. */
+static void print_of(const struct options *o, const uint8_t owner[32], const uint8_t hash[32], const uint8_t *readers,
+                     const char *name, uint8_t out[32])
+{
+    struct dsdn_sha256 print;
+    uint8_t how[2] = {o->open, (uint8_t)o->copies};
+    dsdn_sha256_init(&print);
+    dsdn_sha256_update(&print, hash, 32);
+    dsdn_sha256_update(&print, owner, 32);
+    dsdn_sha256_update(&print, how, sizeof how);
+    dsdn_sha256_update(&print, readers, 32 * (size_t)o->readers.cnt);
+    dsdn_sha256_update(&print, name, strlen(name));
+    dsdn_sha256_final(&print, out);
+}
+
 static void describe(const struct sending *s, const struct dsdn_upload_status *status, struct file_entry *e)
 {
-    const struct options *o = s->agent.options;
-    struct dsdn_sha256 print;
-    uint8_t how[2] = {o->open, s->copies};
     *e = (struct file_entry){
         .size = status->size, .stored = status->phase == DSDN_UPLOAD_STORED, .has_print = true, .name = s->name};
     memcpy(e->object, status->object, 32);
-    dsdn_sha256_init(&print);
-    dsdn_sha256_update(&print, status->hash, 32);
-    dsdn_sha256_update(&print, s->agent.key.public_key, 32);
-    dsdn_sha256_update(&print, how, sizeof how);
-    dsdn_sha256_update(&print, s->readers, 32 * (size_t)o->readers.cnt);
-    dsdn_sha256_update(&print, s->name, strlen(s->name));
-    dsdn_sha256_final(&print, e->print);
-    if (status->phase == DSDN_UPLOAD_READING) memset(e->print, 0, 32);
+    if (status->phase != DSDN_UPLOAD_READING)
+        print_of(s->agent.options, s->agent.key.public_key, status->hash, s->readers, s->name, e->print);
 }
 
 /* An object that is the same upload, stored, and still there; before the file was read, one that could be. */
 struct twin {
-    const struct sending *sending;
+    const struct agent *agent;
     struct file_entry wanted;
     bool found;
 };
@@ -181,7 +187,7 @@ struct twin {
 static bool is_twin(void *self, const struct file_entry *e)
 {
     struct twin *t = self;
-    const struct agent *a = &t->sending->agent;
+    const struct agent *a = t->agent;
     const struct dsdn_state *s = follower_state(&a->follower);
     if (!e->stored || !e->has_print) return true;
     if (t->wanted.has_print ? !dsdn_equal32(e->print, t->wanted.print)
@@ -209,7 +215,7 @@ static int pay_ahead(struct sending *s, struct dsdn_error *error)
  * it was before. */
 static int note(struct sending *s, const struct dsdn_upload_status *status, struct dsdn_error *error)
 {
-    struct twin t = {.sending = s};
+    struct twin t = {.agent = &s->agent};
     bool read = status->phase != DSDN_UPLOAD_READING;
     if (dsdn_zero32(status->object) || (dsdn_equal32(status->object, s->noted) && s->printed == read)) return DSDN_OK;
     describe(s, status, &t.wanted);
@@ -364,7 +370,7 @@ static int upload_file(const struct options *o, const char *path, enum upload_sa
     if (!rc) rc = agent_open(&s.agent, o, AGENT_WRITES, error);
     s.name = name;
     s.readers = readers;
-    struct twin like = {.sending = &s, .wanted = {.size = (uint64_t)st.st_size, .name = name}};
+    struct twin like = {.agent = &s.agent, .wanted = {.size = (uint64_t)st.st_size, .name = name}};
     if (!rc) rc = files_each(o, is_twin, &like, error);
     s.agent.out = on_out;
     s.agent.self = &s;
@@ -413,11 +419,31 @@ int command_put(void *options, const struct cli_arguments *arguments, struct dsd
     return upload_file(options, arguments->items[0], SAYS_HASHES, NULL, error);
 }
 
-int upload_for_all(const struct options *options, const char *path, uint8_t object[32], struct dsdn_error *error)
+static struct options for_all(const struct options *options)
 {
     struct options o = *options;
     o.open = true;
     o.name = o.type = NULL;
     o.readers.cnt = 0;
+    return o;
+}
+
+int upload_for_all(const struct options *options, const char *path, uint8_t object[32], struct dsdn_error *error)
+{
+    struct options o = for_all(options);
     return upload_file(&o, path, SAYS_NOTHING, object, error);
+}
+
+int quote_for_all(const struct agent *a, const char *path, struct dsdn_view bytes, struct quote *q, struct dsdn_error *error)
+{
+    static const uint8_t nobody[32];
+    const char *slash = strrchr(path, '/');
+    struct options o = for_all(a->options);
+    struct twin t = {.agent = a, .wanted.has_print = true};
+    uint8_t hash[32];
+    dsdn_sha256(bytes.bytes, bytes.len, hash);
+    print_of(&o, a->key.public_key, hash, nobody, slash ? slash + 1 : path, t.wanted.print);
+    *q = (struct quote){0};
+    int rc = files_each(&o, is_twin, &t, error);
+    return rc || t.found ? rc : quote_cut(&o, path, a->key.public_key, q, error);
 }

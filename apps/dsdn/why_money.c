@@ -1,10 +1,13 @@
 /* why_money.c: `why` of a receipt, a node or an owner: where the money is, and why it is not more. */
 #include "apps/dsdn/rent.h"
 
+#include "apps/cli/tokens.h"
 #include "apps/dsdn/language.h"
 #include "apps/follower/money_story.h"
 
+#include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/registry/queries.h"
 
 #include <stdio.h>
 
@@ -17,6 +20,19 @@ static void print_story(const struct money_story *m)
     }
 }
 
+/* What keeps a node from all work, and so from all pay. */
+static bool print_stake(const struct dsdn_state *s, const struct dsdn_row_node *n)
+{
+    char there[CLI_TOKENS_LEN], needed[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], id[65];
+    if (n->status == DSDN_NODE_CLOSED || n->role != DSDN_NODE_ROLE_STORAGE || !dsdn_gate_node_stake(s, n)) return false;
+    uint64_t stake = dsdn_stake_of(s, n->id, n->operator, n->role), least = dsdn_stake_minimum(s, n->role, n->node_class);
+    dsdn_hex_encode(n->id, 32, id);
+    printf("%-23s  ", spoken("now"));
+    say_line(spoken("it gets no work: its stake is %s of %s tokens; its operator adds the rest by `dsdn stake %s %s`"),
+             cli_tokens_text(stake, there), cli_tokens_text(least, needed), id, cli_tokens_text(least - stake, lacks));
+    return true;
+}
+
 bool why_money(const struct agent *a, const uint8_t key[32])
 {
     const struct dsdn_state *s = follower_state(&a->follower);
@@ -24,16 +40,18 @@ bool why_money(const struct agent *a, const uint8_t key[32])
     const char *table = "lease";
     uint32_t receipt = dsdn_receipt_find(s, key);
     char hex[65];
+    bool lacks = false;
     if (receipt != DSDN_NO_ROW) {
         table = "receipt";
         money_story_receipt(&m, s, receipt, NULL);
         money_story_next(&m, s, receipt, rent_now(a));
     } else if (dsdn_node_find(s, key) != DSDN_NO_ROW) {
         table = "earning";
+        lacks = print_stake(s, dsdn_node_at(s, dsdn_node_find(s, key)));
         money_story_node(&m, s, key, rent_now(a));
     } else
         money_story_lease(&m, s, key, rent_now(a));
-    if (!m.cnt) return false;
+    if (!m.cnt) return lacks;
     print_story(&m);
     dsdn_hex_encode(key, 32, hex);
     say_line("%s", spoken("the events behind it:"));
