@@ -100,6 +100,8 @@ operator() { # operator N: who operates node N
 
 genesis() { # genesis OPTION...: the network, with its first accounts
     local parameter k
+    # The log knows a workload for claim_ms: as long as its node keeps the result.
+    [[ ${DSDN_PARAMETERS:-} == *claim_ms=* ]] || set -- "$@" --parameter claim_ms=259200000
     for parameter in ${DSDN_PARAMETERS:-}; do set -- "$@" --parameter "$parameter"; done
     for k in $(seq "$operators"); do set -- "$@" --account "$(account "$(operator "$k")")"; done
     "$bin/dsdn-coordinator" init --network dev --chain-id devnet-1 -o "$dev/genesis.json" --feature-level 2 \

@@ -136,6 +136,17 @@ billed() { dsdn status "$number" -q | grep -q "costs 0.0000"; }
 await billed || fail "nobody is paid: $(dsdn status)"
 rows receipt | grep -q '"kind":2' || fail "no receipt"
 
+# ---- the only node of a zone is away: a workload does not wait for that copy of its input, and the next run completes it
+echo "one zone less" >less
+"$run" kill 2
+dsdn run words.wasm --input less --no-wait --patience "$patience" >away 2>err || fail "without a zone: $(cat err)"
+says "does not answer" err
+"$run" again 2
+ends 0 dsdn result "$(cat away)" --patience "$patience"
+says "3 words, 3 in all"
+ends 0 dsdn run words.wasm --input less --patience "$patience"
+[ "$(dsdn list | grep -c less)" = 1 ] || fail "stored twice: $(dsdn list)"
+
 # ---- who deletes what he had run, and then challenges the result, loses: the node has kept it, also across a restart
 echo "soon gone" >gone
 dsdn run words.wasm --input gone >out 2>err || fail "run: $(cat err)"

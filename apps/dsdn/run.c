@@ -13,12 +13,10 @@
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
 
-#include <errno.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 enum {
-    HOUR_MS = 3600000,
+    DEADLINE_MS = 3 * 3600000, /* room for three tries of the longest workload */
     NEWS_MS = 15000 /* in which a node that has just begun tells the log what it computes */
 };
 
@@ -124,14 +122,26 @@ static int upload(struct running *r, struct dsdn_error *error)
     return rc;
 }
 
+/* A command that is repeated while the bundle of the first is on its way has the same nonce: so it means the same
+ * workload. */
+static void name_of(const struct running *r, const struct agent *a, uint8_t name[32])
+{
+    const struct dsdn_row_workload *asks = &r->job.asks;
+    const uint64_t numbers[] = {agent_next(a, a->key.public_key), asks->steps_max, asks->cpu, asks->memory_mb, asks->replicas, r->fee};
+    struct dsdn_sha256 all;
+    dsdn_sha256_init(&all);
+    dsdn_sha256_update(&all, r->objects, sizeof r->objects);
+    dsdn_sha256_update(&all, numbers, sizeof numbers);
+    dsdn_sha256_final(&all, name);
+}
+
 /* Says it to the log, and looks whether that counted. */
 static int submit(struct running *r, struct agent *a, uint8_t key[32], struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     uint8_t name[32], rows[3][32] = {{0}};
     uint64_t most = (uint64_t)DSDN_SETTING(s, claim_ms) / 2, now = rent_now(a);
-    if (getrandom(name, sizeof name, 0) != (ssize_t)sizeof name)
-        return dsdn_fail_errno(error, errno, "random bytes");
+    name_of(r, a, name);
     for (int i = 0; i < 3; i++)
         if (!dsdn_zero32(r->objects[i])) {
             uint32_t row = dsdn_query_object(s, a->key.public_key, r->objects[i]);
@@ -150,7 +160,7 @@ static int submit(struct running *r, struct agent *a, uint8_t key[32], struct ds
                                                  .steps_max = r->job.asks.steps_max,
                                                  .cpu = r->job.asks.cpu,
                                                  .memory_mb = r->job.asks.memory_mb,
-                                                 .deadline = now + (most < HOUR_MS ? most : HOUR_MS),
+                                                 .deadline = now + (most < DEADLINE_MS ? most : DEADLINE_MS),
                                                  .max_fee = {0, r->fee},
                                                  .replicas =
                                                      (uint8_t)(r->job.asks.replicas > 1 ? r->job.asks.replicas : 0)};
@@ -172,12 +182,14 @@ static int run_there(struct running *r, struct dsdn_error *error)
     static struct agent a;
     const struct options *o = r->options;
     struct work_result result = {.bytes = NULL};
-    uint8_t key[32];
+    uint8_t key[32] = {0};
     char hex[65];
     int rc = agent_open(&a, o, AGENT_WRITES, error);
     if (!rc) rc = submit(r, &a, key, error);
+    dsdn_hex_encode(key, 32, hex);
+    if (rc == DSDN_E_INTERRUPTED && !dsdn_zero32(key))
+        rc = dsdn_fail(error, rc, "stopped; the workload may be on its way: `dsdn status %s`", hex);
     if (!rc) {
-        dsdn_hex_encode(key, 32, hex);
         if (o->no_wait)
             puts(hex);
         else if (!o->quiet)

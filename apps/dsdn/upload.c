@@ -308,13 +308,22 @@ static bool moved_on(const struct dsdn_upload_status *a, const struct dsdn_uploa
            a->stored != b->stored || a->live != b->live || a->changed != b->changed || a->away != b->away || a->full != b->full;
 }
 
+/* A workload needs one copy of its files: it does not wait for a node that is away.  The journal stays. */
+static bool serves(const struct sending *s)
+{
+    struct dsdn_upload_status status;
+    status_of(s, &status);
+    return s->says == SAYS_NOTHING && status.phase == DSDN_UPLOAD_WAITING && status.declared == status.chunks && status.live &&
+           status.silent;
+}
+
 static int run(struct sending *s, struct dsdn_error *error)
 {
     enum dsdn_upload_next next = DSDN_UPLOAD_WORK;
     struct dsdn_upload_status was = {.size = 0}, now;
     uint64_t moved = clock_ticks(), looked = moved, patience = s->agent.options->patience * 1000;
     int rc = DSDN_OK;
-    while (!rc && next != DSDN_UPLOAD_DONE && !s->known) {
+    while (!rc && next != DSDN_UPLOAD_DONE && !s->known && !serves(s)) {
         rc = agent_turn(&s->agent, next == DSDN_UPLOAD_WAIT ? 1000 : 0, error);
         if (s->agent.refused.code) dsdn_upload_refused(s->upload, &s->agent.refused);
         if (!rc) rc = dsdn_upload_step(s->upload, clock_ticks(), &next, error);
@@ -397,6 +406,7 @@ static int upload_file(const struct options *o, const char *path, enum upload_sa
     if (!rc) rc = open_upload(&s, path, &upload, &world, own, error);
     if (!rc) rc = pay_ahead(&s, error);
     if (!rc) rc = run(&s, error);
+    if (!rc && serves(&s)) show(&s, true);
     if (!rc) rc = remember(&s, upload.journal, error);
     if (!rc && says == SAYS_HASHES) rc = print_hashes(&s, error);
     if (!rc && object) memcpy(object, s.noted, 32);

@@ -32,6 +32,8 @@ static void judge_row(struct health *h, const struct program *p)
                 status == DSDN_NODE_PENDING ? "wait until the network admits it"
                                             : "`dsdn-replay why --table node` shows the events behind it",
                 "the log has this node as %s", status <= DSDN_NODE_CLOSED ? names[status] : "?");
+    else if (compute_full(p))
+        health_because(h, "DISK", "make room; until then workloads go to other nodes", "%s", compute_full(p));
     else if (p->lacks.code)
         health_because(h, "ISOLATION", "docs/programs.md says what a machine needs; or run the node without --compute-linux", "%s",
                        p->lacks.message);

@@ -140,7 +140,7 @@ struct dsdn_upload_status {
     bool awaits;             /* a node is to have that chunk next ... */
     uint8_t node[8];         /* ... whose id begins like this */
     bool silent;             /* ... and which did not answer us ... */
-    uint32_t lapse_min;      /* ... so that another one gets its copy in so many minutes; 0: nobody knows */
+    uint32_t lapse_min;      /* ... so that its copy is planned anew in so many minutes; 0: nobody knows */
     bool away;               /* no node answers that is to have a chunk which nobody has */
     bool full;               /* no node has room for it that is to have such a chunk */
     uint8_t hash[32];        /* SHA-256 of the file; zeros in READING */

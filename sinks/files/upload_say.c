@@ -38,7 +38,7 @@ void dsdn_upload_say(const struct dsdn_upload_status *s, dsdn_upload_words *in, 
     else if (s->phase == DSDN_UPLOAD_SENDING && s->planned)
         snprintf(out, cap, in("sent %u of %u chunks, next to %s"), s->sent, s->chunks, who(s, in, node));
     else if (s->planned >= s->rf && s->silent && s->lapse_min)
-        snprintf(out, cap, in("stored %u of %u; %s does not answer, and another one gets its copy in %u minutes, also without this command"),
+        snprintf(out, cap, in("stored %u of %u; %s does not answer, and its copy is planned anew in %u minutes, also without this command"),
                  s->live, s->rf, who(s, in, node), s->lapse_min);
     else if (s->planned >= s->rf && s->silent)
         snprintf(out, cap, in("stored %u of %u, waiting for %s, which does not answer"), s->live, s->rf, who(s, in, node));
