@@ -181,7 +181,7 @@ empty_node() { # empty_node N [OPTION...]: a key, unless it has one, and an empt
 recall() { # how the nodes compute, unless the environment says it
     local name value
     [ -e "$dev/computing" ] || return 0
-    while IFS== read -r name value; do
+    while IFS='=' read -r name value; do
         [ -v "$name" ] || export "$name=$value"
     done <"$dev/computing"
 }

@@ -77,7 +77,8 @@ static int list(const struct agent *a, const char *prefix, struct dsdn_error *er
     if (rc) return rc;
     for (uint32_t i = 0; i < nodes->live_cnt && !prefix; i++)
         ours |= dsdn_equal32(dsdn_node_at(s, rows[i])->operator, a->key.public_key);
-    if (!prefix && !ours) fprintf(stderr, "%s\n", spoken("this key operates no node; these are the nodes of everybody"));
+    if (!prefix && !ours && !a->options->quiet)
+        fprintf(stderr, "%s\n", spoken("this key operates no node; these are the nodes of everybody"));
     for (uint32_t i = 0; i < nodes->live_cnt; i++) {
         const struct dsdn_row_node *node = dsdn_node_at(s, rows[i]);
         char id[65];

@@ -48,7 +48,7 @@ int dsdn_registration_write(const struct dsdn_registration *r, uint64_t protocol
     struct dsdn_ev_node_registered e = {.node_id = r->node->public_key,
                                         .operator= d->author,
                                         .role = r->coordinator ? COORDINATOR : STORAGE,
-                                        .node_class = r->coordinator ? -1 : r->datacenter ? 1 : 0,
+                                        .node_class = (int16_t)(r->coordinator ? -1 : r->datacenter),
                                         .zone = view(r->zone),
                                         .address = view(r->address),
                                         .capacity_gb = (uint32_t)r->capacity_gb,
