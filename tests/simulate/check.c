@@ -182,7 +182,8 @@ uint64_t check_end(void)
             fail("bundle %" PRIu64 " of user %u was %s at %" PRIu64 " ms, and is lost",
                  world->accepted[i].nonce, world->accepted[i].user,
                  world->accepted[i].by == STATIONS ? "posted" : "accepted", world->accepted[i].ms);
-    if (!world->accepted_cnt || dsdn_head(s)->sequence < world->plan->batches) fail("too little happened");
+    if (!world->accepted_cnt || dsdn_head(s)->sequence < world->plan->batches)
+        fail("too little happened: %" PRIu64 " batches, %u bundles", dsdn_head(s)->sequence, world->accepted_cnt);
     dsdn_follow_close(auditor.follow);
     disk_free(auditor.disk);
     free(auditor.chain);

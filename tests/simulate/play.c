@@ -151,6 +151,7 @@ static bool at_rest(void)
     bool waits = pool.waiting && !world->quiet;
     if (!world->closed || authority->submission.open || publisher.flight || waits || first.included < first.next)
         return false;
+    if (!world->quiet && first.next < world->plan->batches) return world->closed = false; /* they lost to fewer */
     const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(authority->follow));
     for (uint32_t i = 0; i < world->accepted_cnt; i++)
         if (world->accepted[i].by == STATIONS &&
