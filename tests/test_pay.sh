@@ -56,6 +56,9 @@ member() { sed "s/.*\"$1\":\"\{0,1\}\([0-9a-f]*\).*/\1/"; }
 log=network/coordinator-2/log
 zero=$(printf '%064d' 0) hash=$(printf '%064d' 7)
 for n in 1 2 3 4; do "$run" kill $n; done # we speak for them: none has what it asks for
+echo '{"type":"WorkerDeclared","payload":{"node_id":"'"$(dsdn key network/node-1/key)"'","slots":1,"programs":0,"cpu":1,"memory_mb":64,"gpu":1}}' >worker.json
+declared() { dsdn send worker.json --key network/node-1/key -q >out 2>err; rows worker | grep -q '"gpu":1'; } # until a nonce is ours
+await declared || fail "no node computes: $(cat err)"
 cat >order.json <<END
 {"type":"WorkloadSubmitted","payload":{"workload":"$hash","kind":3,"module":"$(rows object | member object | head -1)","input":"$zero",
  "store":"$zero","program":"$zero","input_hash":"$hash","state_root_before":"$zero","steps_max":"0","cpu":1,"memory_mb":64,"disk_gb":0,"gpu":1,
@@ -77,7 +80,7 @@ work_says() { # EVENT FIELDS: the node that computes says it, until the log has 
 }
 computed() {
     work_says ExecutionCommitted "\"input_hash\":\"$hash\",\"output_hash\":\"$hash\",\"state_root_before\":\"$zero\",
-        \"state_root_after\":\"$hash\",\"trace_root\":\"$zero\",\"output_bytes\":\"1\",\"instructions\":\"0\",\"runtime\":0"
+        \"state_root_after\":\"$hash\",\"trace_root\":\"$zero\",\"output_bytes\":\"1048576\",\"instructions\":\"0\",\"runtime\":0"
     grep -q '"state":2,' work
 }
 billed() {
