@@ -198,6 +198,25 @@ static void who_signs_two_batches_pays(void **unused)
     chain_close(&chain);
 }
 
+/* On a fork of the log another committee may have the same epoch, and the same member in it. */
+static void batches_of_two_committees_are_no_fault(void **unused)
+{
+    (void)unused;
+    uint8_t words[2][WORD_MOST], evidence[2 * WORD_MOST], key[32];
+    struct word_share share;
+    open_seated(0);
+    uint32_t len = batch_word(1, 70, 100, 1, words[0], &share);
+    memcpy(key, group.key, 32);
+    memcpy(group.key, group.public_shares[0], 32);
+    for (uint8_t mark = 2; mark == 2 || memcmp(words[0] + 68, words[1] + 68, 32) > 0; mark++)
+        batch_word(1, 70, 100, mark, words[1], &share); /* until it is the second in the evidence */
+    memcpy(group.key, key, 32);
+    memcpy(evidence, words[0], len);
+    memcpy(evidence + len, words[1], len);
+    gives(NO(EVIDENCE_SHAPE), open_by(BOB, TWO_BATCHES, evidence, 2 * len));
+    chain_close(&chain);
+}
+
 static void who_accuses_in_vain_pays(void **unused)
 {
     (void)unused;
@@ -734,6 +753,37 @@ static void a_lost_committee_binds_nobody(void **unused)
     }
 }
 
+/* Who was replaced by a quorum has his end since then.  When the committee that took over goes, too, he gets
+ * no second one, which could be the earlier. */
+static void a_second_takeover_frees_no_stake(void **unused)
+{
+    (void)unused;
+    static const uint8_t other[32] = {5};
+    const struct dsdn_ev_authority_replaced replaced = {.publisher = other};
+    const uint8_t epoch[8] = {[7] = 1};
+    open_seated(0);
+    struct dsdn_context c = {
+        .state = chain_state(&chain), .time_ms = chain.time_ms, .version = DSDN_PROTOCOL(2, 0, 0)};
+    assert_int_equal(dsdn_table_reserve(&c.state->tables[dsdn_sys_TABLE_committee], 1, NULL), 0);
+    assert_int_equal(dsdn_table_reserve(&c.state->tables[dsdn_sys_TABLE_deadline], 2, NULL), 0);
+    gives(OK, dsdn_reduce_authority_replaced(&c, &replaced));
+    struct dsdn_sys_row_committee *next =
+        dsdn_sys_committee_edit(c.state, dsdn_sys_committee_insert(c.state, epoch));
+    next->state = 1;
+    next->method = 3;
+    dsdn_state_settle(c.state);
+    chain_set(&chain, "unbonding_ms", 1000);
+    const struct dsdn_ev_authority_replaced back = {.publisher = chain.log.genesis.event.coordinator};
+    gives(OK, dsdn_reduce_authority_replaced(&c, &back)); /* the log of the test goes on */
+    dsdn_state_settle(c.state);
+    chain.log.next.committee_epoch = 2;
+    chain_at(&chain, c.time_ms + 49999);
+    assert_true(dsdn_committee_bound(c.state, validators[1]));
+    chain_at(&chain, c.time_ms + 50000);
+    assert_false(dsdn_committee_bound(c.state, validators[1]));
+    chain_close(&chain);
+}
+
 static void without_money_nothing_is_judged(void **unused)
 {
     (void)unused;
@@ -747,6 +797,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_signs_two_batches_pays),
+        cmocka_unit_test(batches_of_two_committees_are_no_fault),
         cmocka_unit_test(who_accuses_in_vain_pays),
         cmocka_unit_test(who_signs_wrongly_pays),
         cmocka_unit_test(who_signs_for_nobody_pays),
@@ -759,6 +810,7 @@ int main(void)
         cmocka_unit_test(a_late_signature_counts),
         cmocka_unit_test(stake_stays_while_it_answers),
         cmocka_unit_test(a_lost_committee_binds_nobody),
+        cmocka_unit_test(a_second_takeover_frees_no_stake),
         cmocka_unit_test(without_money_nothing_is_judged),
     };
     if (dsdn_sign_self_test(NULL)) return 1;

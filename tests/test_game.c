@@ -318,6 +318,34 @@ static void a_silent_defender_loses(void **unused)
     for (int turn = 0; turn < 6; turn += 2) lie(60, OUTPUT, 100, turn);
 }
 
+/* The node changed hands between the result and the challenge. */
+static void who_operated_it_then_answers(void **unused)
+{
+    (void)unused;
+    struct run r = run_new(10);
+    struct said s;
+    open_game();
+    struct dsdn_state *state = chain_state(&chain);
+    int node = order_by(&r, DSDN_WORK_WASM, 0);
+    const uint8_t *id = key_bytes(&chain, node);
+    stake(node, 500);
+    said_true(&s, &r);
+    lie_about(&s, OUTPUT);
+    said_finish(&s, &r);
+    gives(OK, chain_event(&chain, node, dsdn_EVENT_execution_committed, &s.e));
+    gives(OK, chain_deposit(&chain, BOB, id, 1, 500 * TOKEN));
+    memcpy(dsdn_node_edit(state, dsdn_node_find(state, id))->operator, key_bytes(&chain, BOB), 32);
+    uint32_t row = challenge(DAVE, 1);
+    const struct dsdn_row_game *g = dsdn_game_at(state, row);
+    assert_true(dsdn_game_defends(state, g, key_bytes(&chain, ALICE)));
+    assert_false(dsdn_game_defends(state, g, key_bytes(&chain, BOB)) || dsdn_game_defends(state, g, id));
+    chain_at(&chain, g->due_ms);
+    assert_int_equal(dsdn_stake_of(state, id, key_bytes(&chain, ALICE), 1), 450 * TOKEN);
+    assert_int_equal(dsdn_stake_of(state, id, key_bytes(&chain, BOB), 1), 500 * TOKEN);
+    chain_close(&chain);
+    machine_free(r.m);
+}
+
 /* ---- false accusations ---- */
 
 /* Somebody doubts a true result from a step on, and may fall silent. */
@@ -659,6 +687,29 @@ static void who_agrees_is_paid_at_once(void **unused)
     machine_free(r.m);
 }
 
+/* All three were to agree, and two did: the result can be challenged, and a refutation gives back one
+ * receipt. */
+static void without_consent_one_node_is_paid(void **unused)
+{
+    (void)unused;
+    struct run r = run_new(10);
+    struct said s;
+    open_game();
+    set_apart();
+    int node = order_by(&r, DSDN_WORK_WASM, 3);
+    work()->consensus = 1;
+    said_true(&s, &r);
+    said_finish(&s, &r);
+    gives(OK, seal(node == NODE_0 ? NODE_0 + 1 : NODE_0, &s));
+    gives(OK, chain_event(&chain, node, dsdn_EVENT_execution_committed, &s.e));
+    assert_int_not_equal(execution()->until_ms, 0);
+    use(node);
+    assert_int_equal(chain_state(&chain)->tables[dsdn_TABLE_receipt].live_cnt, 1);
+    assert_int_equal(chain_balance(&chain, CAROL), 1000 * TOKEN - s.e.instructions);
+    chain_close(&chain);
+    machine_free(r.m);
+}
+
 /* The first node and one further node, whose result is another; returns the node that is asked then. */
 static int two_differ(struct run *r, struct said *s, int *first, int *second)
 {
@@ -817,6 +868,7 @@ int main(void)
         cmocka_unit_test(every_field_is_looked_at),
         cmocka_unit_test(wrong_from_any_step_on),
         cmocka_unit_test(a_silent_defender_loses),
+        cmocka_unit_test(who_operated_it_then_answers),
         cmocka_unit_test(who_accuses_wrongly_pays),
         cmocka_unit_test(friends_shield_nobody),
         cmocka_unit_test(payment_and_stake_wait),
@@ -825,6 +877,7 @@ int main(void)
         cmocka_unit_test(the_window_grows_with_the_output),
         cmocka_unit_test(reasons_in_their_order),
         cmocka_unit_test(who_agrees_is_paid_at_once),
+        cmocka_unit_test(without_consent_one_node_is_paid),
         cmocka_unit_test(a_difference_leads_to_another_node),
         cmocka_unit_test(strangers_have_nobody_walk),
         cmocka_unit_test(check_values),

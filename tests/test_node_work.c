@@ -388,7 +388,11 @@ static void who_cannot_compute_too_does_not_go_on(void **unused)
     (void)order(key, 3);
     assert_int_not_equal(dsdn_work_further(s, dsdn_workload_find(s, key), chain.time_ms, nodes), 0);
     host_open(&h, person_of_node(&chain, nodes[0]), 1, false, true, false);
-    for (int second = 0; second < 20; second++) {
+    for (int second = 0; second < 40; second++) {
+        if (second == 20) { /* it is assigned anew: another try needs it, and it may have its parts now */
+            assert_int_equal(runs, 1);
+            dsdn_workload_edit(s, dsdn_workload_find(s, key))->assigned_ms = chain.time_ms;
+        }
         struct dsdn_node_view view = {
             .state = s, .settled = UINT64_MAX, .time_ms = chain.time_ms, .now_ms = chain.time_ms};
         assert_int_equal(dsdn_node_look(h.node, &view, &error), 0);
@@ -401,7 +405,7 @@ static void who_cannot_compute_too_does_not_go_on(void **unused)
         }
         chain_at(&chain, chain.time_ms + 1000);
     }
-    assert_int_equal(runs, 1);
+    assert_int_equal(runs, 2);
     host_close(&h);
     end();
 }
@@ -528,6 +532,24 @@ static void a_watcher_gets_through_all(void **unused)
     end();
 }
 
+/* Also what is paid by, and what the length of an answer follows from. */
+static void a_watcher_doubts_every_field(void **unused)
+{
+    (void)unused;
+    const struct dsdn_row_execution same = {.until_ms = 0};
+    const struct dsdn_row_execution others[] = {{.output_hash = {1}},
+                                                {.output_bytes = 1},
+                                                {.instructions = 1},
+                                                {.state_root_after = {1}},
+                                                {.trace_root = {1}}};
+    const struct dsdn_node_computed found = {.failed = 0}, nothing = {.failed = DSDN_NODE_UNREADABLE};
+    assert_false(dsdn_node_doubts(&found, &same));
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        assert_true(dsdn_node_doubts(&found, &others[i]));
+        assert_false(dsdn_node_doubts(&nothing, &others[i]));
+    }
+}
+
 static const struct dsdn_row_worker *worker_row(int person)
 {
     struct dsdn_state *s = chain_state(&chain);
@@ -585,6 +607,30 @@ static void who_will_not_be_done_says_so_in_time(void **unused)
     assert_true(begun == 1 && ceased == 1);
     chain_at(&chain, due_ms);
     assert_int_equal(worker_row(h.person)->behind_ms, 0);
+    host_close(&h);
+    end();
+}
+
+/* The log was away and this machine's clock is behind: the bundle that gave the workload up is too old for
+ * the next batch. */
+static void giving_up_is_said_again(void **unused)
+{
+    (void)unused;
+    struct host h;
+    struct dsdn_node_out out;
+    uint8_t key[32];
+    begin();
+    host_open(&h, order(key, 0), 1, false, true, false);
+    play_only(&h), batch(&h, 1); /* it runs, and does not end */
+    struct dsdn_node_view view = {.state = chain_state(&chain),
+                                  .settled = UINT64_MAX,
+                                  .time_ms = chain.time_ms,
+                                  .now_ms = work(key)->due_ms - 50000};
+    assert_int_equal(dsdn_node_look(h.node, &view, &error), 0);
+    assert_true(dsdn_node_next(h.node, &view, &out) && out.what == DSDN_NODE_SAY);
+    chain_at(&chain, view.now_ms);
+    play_only(&h), batch(&h, 1);
+    assert_int_equal(work(key)->state, DSDN_WORK_QUEUED);
     host_close(&h);
     end();
 }
@@ -707,7 +753,9 @@ int main(void)
         cmocka_unit_test(nobody_works_for_less_than_it_is_worth),
         cmocka_unit_test(no_load_keeps_a_node_from_its_games),
         cmocka_unit_test(a_watcher_gets_through_all),
+        cmocka_unit_test(a_watcher_doubts_every_field),
         cmocka_unit_test(a_result_is_not_given_up),
+        cmocka_unit_test(giving_up_is_said_again),
         cmocka_unit_test(who_has_no_room_takes_nothing),
         cmocka_unit_test(a_dead_further_node),
         cmocka_unit_test(the_log_knows_what_a_node_takes),

@@ -299,6 +299,33 @@ static void who_may_start(void **unused)
     chain_close(&t.c);
 }
 
+/* Who became a validator when the header of the draw was there already could have chosen his key by it. */
+static void who_knew_the_header_is_not_drawn(void **unused)
+{
+    (void)unused;
+    static struct stage t;
+    const uint64_t header_ms = T0 + MINUTE;
+    open_stage(&t, 5, 3, 1);
+    struct dsdn_state *s = state_of(&t);
+    for (uint32_t i = 0; i < 2; i++)
+        dsdn_sys_validator_edit(s, dsdn_sys_validator_find(s, t.validator[i]))->since_ms = header_ms - i;
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_ceremony], 2, NULL), 0);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_dealer], DSDN_DEALERS_MOST, NULL), 0);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_deadline], 2, NULL), 0);
+    struct dsdn_context c = {.state = s,
+                             .genesis = t.c.log.genesis.hash,
+                             .time_ms = header_ms + 1000,
+                             .has_primary = true,
+                             .origin = {.time_ms = header_ms}};
+    for (c.origin.height = 100; c.origin.height <= 101; c.origin.height++) { /* the call, and the draw */
+        gives(OK, dsdn_reduce_dkg_started(&c, &(struct dsdn_ev_dkg_started){1}));
+        dsdn_state_settle(s);
+    }
+    assert_int_equal(rows(&t, dsdn_TABLE_dealer), 4);
+    assert_int_equal(dealer_state(&t, 0), 255);
+    chain_close(&t.c);
+}
+
 static void what_members_may_say(void **unused)
 {
     (void)unused;
@@ -703,6 +730,7 @@ int main(void)
         cmocka_unit_test(drawn_by_stake),
         cmocka_unit_test(one_seat_a_validator),
         cmocka_unit_test(who_may_start),
+        cmocka_unit_test(who_knew_the_header_is_not_drawn),
         cmocka_unit_test(what_members_may_say),
         cmocka_unit_test(what_a_committee_must_be),
         cmocka_unit_test(whole_ceremonies),

@@ -364,6 +364,27 @@ static void who_was_silent_is_the_last_further_node(void **unused)
     }
 }
 
+/* They are not told: one that computes stays one, though the hour of who was silent ends meanwhile. */
+static void further_nodes_stay_the_same(void **unused)
+{
+    (void)unused;
+    static const int operators[NODES] = {ALICE, BOB, DAVE};
+    uint32_t nodes[2];
+    rent_workers(&chain);
+    for (int i = 0; i < NODES; i++)
+        memcpy(node_row(NODE_0 + i)->operator, key_bytes(&chain, operators[i]), 32);
+    const uint64_t end_ms = chain.time_ms + MINUTE_MS;
+    dsdn_worker_edit(state(), dsdn_worker_find(state(), key_bytes(&chain, NODE_0)))->behind_ms = end_ms;
+    for (int i = 0; i < TIMES; i++) {
+        struct dsdn_ev_workload_submitted e = wasm(100);
+        e.replicas = 2;
+        uint32_t row = submit(e);
+        assert_int_equal(speaks(), 1);
+        assert_int_equal(dsdn_work_further(state(), row, end_ms, nodes), 1);
+        assert_int_not_equal(person_of_node(&chain, nodes[0]), NODE_0);
+    }
+}
+
 static void further_nodes_take_time(void **unused)
 {
     (void)unused;
@@ -374,6 +395,20 @@ static void further_nodes_take_time(void **unused)
     assert_int_equal(speaks(), 2);
     assert_int_equal(work(row)->due_ms, chain.time_ms + 2 * (uint64_t)(3 * MINUTE_MS + 1000 + 7000));
     assert_int_equal(work(endless)->due_ms, work(endless)->deadline);
+}
+
+static void each_part_takes_time_to_fetch(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    for (uint64_t parts = 2; parts <= 3; parts++) {
+        struct dsdn_ev_workload_submitted e = wasm(100);
+        e.store = module;
+        if (parts == 3) e.input = module;
+        uint32_t row = submit(e);
+        assert_int_equal(speaks(), 1);
+        assert_int_equal(work(row)->due_ms, chain.time_ms + 3 * (uint64_t)MINUTE_MS + 1000 * parts);
+    }
 }
 
 /* Workloads that nobody takes cost their submitter little: a look tries some of them, and the next goes on.
@@ -420,7 +455,9 @@ int main(void)
         TEST(a_silent_data_center_loses_its_rank),
         TEST(nobody_waits_for_a_node_that_is_out),
         TEST(who_was_silent_is_the_last_further_node),
+        TEST(further_nodes_stay_the_same),
         TEST(further_nodes_take_time),
+        TEST(each_part_takes_time_to_fetch),
         TEST(what_nobody_takes_holds_up_nothing),
         TEST(what_finds_no_node_in_time_ends),
     };

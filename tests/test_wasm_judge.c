@@ -61,6 +61,11 @@ static void only_one_answer(struct machine *m, const uint8_t *witness, uint32_t 
         if (dsdn_wasm_judge(before, forged, witness_of(m, pages, more, forged), other))
             assert_memory_equal(other, after, 32);
     }
+    if (cnt && cnt < DSDN_WASM_STEP_PAGES) { /* a page twice: nothing would prove the second */
+        cnt = witness_pages(witness, pages);
+        pages[cnt] = pages[cnt - 1];
+        assert_false(dsdn_wasm_judge(before, forged, witness_of(m, pages, cnt + 1, forged), other));
+    }
     memcpy(forged, witness, len);
     forged[len] = 0;
     assert_false(dsdn_wasm_judge(before, forged, len + 1, other));
