@@ -199,6 +199,15 @@ node() { # node N
         --listen "127.0.0.1:$(cat "$dev/node-$1.port")" --http 127.0.0.1:0
 }
 
+admitted() { # admitted N: waits until the log has decided about the node, a minute at most
+    local port
+    port=$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' "$dev/node-$1.out")
+    for _ in $(seq 600); do
+        [[ $(curl -s -m 5 "http://127.0.0.1:$port/ready") =~ CATCHING_UP|NOT_REGISTERED|Pending ]] || break
+        sleep 0.1
+    done
+}
+
 gateway() {
     launch gateway "$bin/dsdn-ingress" --data "$dev/gateway" --genesis "$dev/genesis.json" --da "$url" --coordinator "$http" --poll 200 --zone room-a \
         --listen "127.0.0.1:$(cat "$dev/gateway.port" 2>/dev/null || echo 0)"
@@ -217,6 +226,7 @@ start() {
     env | sed -n '/^DSDN_NODE_\(COMPUTE[A-Z_]*\|WATCH\)=/p' >"$dev/computing"
     for n in 1 2 3 4; do node $n; done
     gateway
+    for n in 1 2 3 4; do admitted $n; done
     cat <<END
 A network runs: a DA node at $url, a coordinator at $http, four storage nodes in three zones.
 The dashboard is at $http/; the routes about money, such as /node/ID/rewards, are the gateway's: $(said listening gateway)

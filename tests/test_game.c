@@ -644,7 +644,8 @@ static void set_apart(void)
 
 static dsdn_outcome seal(int node, const struct said *s)
 {
-    const struct dsdn_work_found found = {s->e.output_hash, s->e.state_root_after, s->e.trace_root};
+    const struct dsdn_work_found found = {s->e.output_hash, s->e.state_root_after, s->e.trace_root,
+                                          s->e.output_bytes, s->e.instructions};
     uint8_t result[32];
     dsdn_work_seal(key_bytes(&chain, node), key, &found, result);
     return chain_event(&chain, node, dsdn_EVENT_redundant_result_posted,
@@ -685,6 +686,28 @@ static void who_agrees_is_paid_at_once(void **unused)
     assert_int_equal(held, 9 * TOKEN);
     chain_close(&chain);
     machine_free(r.m);
+}
+
+/* Its numbers say what is paid and how much is fetched: who agrees on the hashes has not agreed to others. */
+static void other_numbers_are_another_result(void **unused)
+{
+    (void)unused;
+    for (int lie = 0; lie < 2; lie++) {
+        struct run r = run_new(10);
+        struct said s;
+        open_game();
+        set_apart();
+        int node = order_by(&r, DSDN_WORK_WASM, 3);
+        said_true(&s, &r);
+        said_finish(&s, &r);
+        for (int i = NODE_0; i < NODE_0 + NODES; i++)
+            if (i != node) gives(OK, seal(i, &s));
+        *(lie ? &s.e.instructions : &s.e.output_bytes) += 1;
+        gives(OK, chain_event(&chain, node, dsdn_EVENT_execution_committed, &s.e));
+        assert_int_not_equal(execution()->until_ms, 0);
+        chain_close(&chain);
+        machine_free(r.m);
+    }
 }
 
 /* All three were to agree, and two did: the result can be challenged, and a refutation gives back one
@@ -818,9 +841,9 @@ static void check_values(void **unused)
     dsdn_game_key(parts[0], parts[1], got);
     dsdn_hex_encode(got, 32, hex);
     assert_string_equal(hex, "755b9a0d3d6e39f269a5013f625490620981f9235998388f2f2d8322e090cc03");
-    dsdn_work_seal(parts[0], parts[1], &(struct dsdn_work_found){parts[2], parts[3], parts[4]}, got);
+    dsdn_work_seal(parts[0], parts[1], &(struct dsdn_work_found){parts[2], parts[3], parts[4], 6, 7}, got);
     dsdn_hex_encode(got, 32, hex);
-    assert_string_equal(hex, "60f0b40b57eeba7ef0f4ffbc8ab89affe41b9d5facb0ef8343abac62d423359c");
+    assert_string_equal(hex, "1f533674711f20a1b8f7c2d2e82bd9ed4c4208e6430430bbf7a5ca806a04d2cd");
 }
 
 /* A checkpoint may say anything about a game: nothing breaks (the sanitizers look on), and nothing takes
@@ -877,6 +900,7 @@ int main(void)
         cmocka_unit_test(the_window_grows_with_the_output),
         cmocka_unit_test(reasons_in_their_order),
         cmocka_unit_test(who_agrees_is_paid_at_once),
+        cmocka_unit_test(other_numbers_are_another_result),
         cmocka_unit_test(without_consent_one_node_is_paid),
         cmocka_unit_test(a_difference_leads_to_another_node),
         cmocka_unit_test(strangers_have_nobody_walk),

@@ -198,7 +198,8 @@ static void put_result(FILE *f, int number, const struct said *s, bool traced)
 
 static void put_sealed(FILE *f, int number, int node, const struct said *s)
 {
-    const struct dsdn_work_found found = {s->c.output_hash, s->c.store_after, s->c.trace_root};
+    const struct dsdn_work_found found = {s->c.output_hash, s->c.store_after, s->c.trace_root,
+                                          s->c.output_bytes, s->c.steps};
     uint8_t sara[32], job[32], key[32], id[32], seal[32];
     char name[16];
     snprintf(name, sizeof name, "%%job%d", number);

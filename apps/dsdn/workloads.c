@@ -48,7 +48,8 @@ int workloads_find(const struct agent *a, const char *text, uint8_t workload[32]
 static uint32_t name_nodes(const struct dsdn_row_workload *w, const struct dsdn_row_execution *x,
                            char out[NODES_LEN])
 {
-    const struct dsdn_work_found found = {x->output_hash, x->state_root_after, x->trace_root};
+    const struct dsdn_work_found found = {x->output_hash, x->state_root_after, x->trace_root,
+                                          x->output_bytes, x->instructions};
     const uint8_t *const others[][2] = {{w->second, w->second_result}, {w->third, w->third_result}};
     uint32_t cnt = 1;
     dsdn_hex_encode(w->node, 8, out);

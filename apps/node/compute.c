@@ -388,7 +388,7 @@ void compute_begin(struct program *p, const struct dsdn_node_out *out)
     if (!told(c) && prepare(c, suspect, &error)) fail(c, DSDN_NODE_BROKEN, &error);
 }
 
-/* Who would fail at every workload takes none: they go to others, and keep their tries. */
+/* Who would fail at every workload takes none: they go to others, and lose no try here. */
 static void look_at_room(struct program *p)
 {
     struct computer *all = p->computer;

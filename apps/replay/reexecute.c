@@ -231,7 +231,7 @@ static void compare(struct result *x, const struct dsdn_wasm_commitment *c, cons
                 x->differs |= 1u << i;
         if (x->differs) x->first_step = first_false(x, roots, cnt);
     } else {
-        const struct dsdn_work_found found = {c->output_hash, c->store_after, c->trace_root};
+        const struct dsdn_work_found found = {c->output_hash, c->store_after, c->trace_root, c->output_bytes, c->steps};
         uint8_t seal[32];
         dsdn_work_seal(x->node, x->workload, &found, seal);
         if (!dsdn_equal32(seal, x->seal)) x->differs = 1u << SEALED;

@@ -52,7 +52,8 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
     uint32_t node = dsdn_node_find(s, known->node);
     dsdn_outcome outcome = node == DSDN_NO_ROW ? DSDN_UNMET(NODE_UNKNOWN) : dsdn_gate_node_stake(s, dsdn_node_at(s, node));
     if (outcome) return outcome;
-    const struct dsdn_work_found found = {e->output_hash, e->state_root_after, e->trace_root};
+    const struct dsdn_work_found found = {e->output_hash, e->state_root_after, e->trace_root,
+                                          e->output_bytes, e->instructions};
     enum dsdn_work_consent consent = dsdn_work_consent(known, &found);
     bool judged = known->kind == DSDN_WORK_WASM; /* others only by comparing */
     if (consent == DSDN_WORK_ALONE && !judged) return DSDN_UNMET(RESULTS_MISSING);
@@ -161,7 +162,8 @@ dsdn_outcome dsdn_reduce_usage_proof_submitted(struct dsdn_context *c, const str
     uint32_t row = dsdn_workload_find_hashed(s, e->workload, c->hash[0]);
     const struct dsdn_row_workload *known = dsdn_workload_at(s, row);
     const struct dsdn_row_execution *x = dsdn_execution_at(s, dsdn_execution_find(s, e->workload));
-    const struct dsdn_work_found found = {x->output_hash, x->state_root_after, x->trace_root};
+    const struct dsdn_work_found found = {x->output_hash, x->state_root_after, x->trace_root,
+                                          x->output_bytes, x->instructions};
     bool agreed = dsdn_work_consent(known, &found) == DSDN_WORK_AGREES;
     uint32_t cnt = dsdn_work_agreeing(known, &found, nodes);
     if (!agreed) cnt = 1;

@@ -11,8 +11,10 @@ void dsdn_work_seal(const uint8_t node[32], const uint8_t workload[32], const st
 {
     const uint8_t *const parts[] = {node, workload, found->output_hash, found->state_root_after,
                                     found->trace_root};
-    uint8_t message[sizeof parts / sizeof *parts * 32];
-    for (uint32_t i = 0; i < sizeof parts / sizeof *parts; i++) memcpy(message + 32 * i, parts[i], 32);
+    uint8_t message[sizeof parts / sizeof *parts * 32 + 16], *at = message;
+    for (uint32_t i = 0; i < sizeof parts / sizeof *parts; i++, at += 32) memcpy(at, parts[i], 32);
+    dsdn_store64(at, found->output_bytes);
+    dsdn_store64(at + 8, dsdn_zero32(found->trace_root) ? 0 : found->instructions);
     dsdn_tagged("dsdn/result/2", message, sizeof message, result);
 }
 

@@ -46,6 +46,8 @@ bool dsdn_work_could_further(const struct dsdn_state *s, uint32_t workload, uint
 
 struct dsdn_work_found {
     const uint8_t *output_hash, *state_root_after, *trace_root; /* 32 bytes each */
+    uint64_t output_bytes;
+    uint64_t instructions; /* sealed only with a trace: without one they are a time, which differs from node to node */
 };
 void dsdn_work_seal(const uint8_t node[32], const uint8_t workload[32], const struct dsdn_work_found *found, uint8_t result[32]);
 

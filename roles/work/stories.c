@@ -76,7 +76,8 @@ static void result_of(struct generator *g, const struct dsdn_row_workload *w, ui
 /* Those that compute it too say so first. */
 static bool seal_results(struct generator *g, const struct dsdn_row_workload *w, const struct dsdn_ev_execution_committed *e)
 {
-    const struct dsdn_work_found found = {e->output_hash, e->state_root_after, e->trace_root};
+    const struct dsdn_work_found found = {e->output_hash, e->state_root_after, e->trace_root,
+                                          e->output_bytes, e->instructions};
     uint32_t nodes[2], cnt = dsdn_work_further(world(g), dsdn_workload_find(world(g), w->workload), g->time_ms, nodes);
     for (uint32_t i = 0; i < cnt; i++) {
         struct author *a = &g->nodes[nodes[i]].author;

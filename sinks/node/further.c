@@ -37,7 +37,8 @@ void node_further_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool
 
 bool node_further_put(const struct dsdn_node *n, const struct errand *e, struct saying *saying)
 {
-    const struct dsdn_work_found found = {e->result.output_hash, e->result.store_after, e->result.trace_root};
+    const struct dsdn_work_found found = {e->result.output_hash, e->result.store_after, e->result.trace_root,
+                                          e->result.output_bytes, e->result.steps};
     uint8_t sealed[32];
     if (e->result.failed) return false;
     dsdn_work_seal(n->options.key->public_key, e->workload, &found, sealed);
@@ -57,7 +58,8 @@ bool node_further_awaited(struct errand *e, const struct dsdn_node_view *v, uint
 {
     enum { LAST_MS = 30000 };
     const struct dsdn_row_workload *w = dsdn_workload_at(v->state, workload);
-    const struct dsdn_work_found found = {e->result.output_hash, e->result.store_after, e->result.trace_root};
+    const struct dsdn_work_found found = {e->result.output_hash, e->result.store_after, e->result.trace_root,
+                                          e->result.output_bytes, e->result.steps};
     uint64_t time_ms = dsdn_head(v->state)->time_ms;
     uint32_t nodes[2];
     if (w->replicas < 2 || w->state != DSDN_WORK_ASSIGNED) return false;

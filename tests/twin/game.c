@@ -313,12 +313,14 @@ verdict bisection_step_proof(struct twin *t)
 void sealed(const uint8_t *node, const uint8_t *workload, const struct fact *execution,
                    uint8_t out[32])
 {
-    uint8_t text[5 * 32];
+    uint8_t text[5 * 32 + 2 * 8];
     memcpy(text, node, 32);
     memcpy(text + 32, workload, 32);
     memcpy(text + 64, get_bytes(execution, "output_hash"), 32);
     memcpy(text + 96, get_bytes(execution, "state_root_after"), 32);
     memcpy(text + 128, get_bytes(execution, "trace_root"), 32);
+    dsdn_store64(text + 160, get(execution, "output_bytes"));
+    dsdn_store64(text + 168, same(text + 128, nobody) ? 0 : get(execution, "instructions"));
     dsdn_tagged("dsdn/result/2", text, sizeof text, out);
 }
 

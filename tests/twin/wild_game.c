@@ -114,7 +114,7 @@ static bool fill_post(struct wild *w, struct draft *d, const struct fact *worklo
 {
     struct dsdn_ev_redundant_result_posted *e = EVENT_OF(d, redundant_result_posted);
     struct dsdn_ev_execution_committed result = {.trace_root = memset(room(w, 32), 0, 32)};
-    uint8_t nodes[2][32], text[160], *sealed = room(w, 32);
+    uint8_t nodes[2][32], text[176], *sealed = room(w, 32);
     uint32_t cnt = twin_further(w->twin, w->now, workload, nodes);
     wild_result(w, workload, &result);
     const uint8_t *node = cnt ? nodes[number % cnt] : some_node(w);
@@ -122,6 +122,8 @@ static bool fill_post(struct wild *w, struct draft *d, const struct fact *worklo
     const uint8_t *const parts[] = {node, result.workload, result.output_hash, result.state_root_after,
                                     result.trace_root};
     for (uint32_t i = 0; i < 5; i++) memcpy(text + 32 * i, parts[i], 32);
+    dsdn_store64(text + 160, result.output_bytes);
+    dsdn_store64(text + 168, result.instructions);
     dsdn_tagged("dsdn/result/2", text, sizeof text, sealed);
     d->author = who(node);
     e->workload = result.workload;

@@ -274,6 +274,8 @@ static enum consent consent_said(struct twin *t, const struct fact *workload, ui
     struct key nowhere = key_of("", 1);
     struct fact *said = facts_make(&t->facts, "execution", &nowhere);
     for (unsigned i = 0; i < 3; i++) put_bytes(said, hashes[i], bytes(t, hashes[i]), 32);
+    set(said, "output_bytes", number(t, "output_bytes"));
+    set(said, "instructions", number(t, "instructions"));
     enum consent consent = consent_to(workload, said);
     sealed(t->author, workload->key.bytes, said, seal);
     facts_drop(&t->facts, "execution", said);
