@@ -705,6 +705,927 @@ static void a_dead_further_node(void **unused)
     }
 }
 
+/* ---- step by step: the test says when a run ends, and what came of it ---- */
+
+enum { REFUSED_MS = 20000, MB = 1 << 20 };
+
+/* What a node asked for; workload and question are those of the last run. */
+struct asked {
+    uint32_t runs, replays, ceased, bundles;
+    uint8_t workload[32];
+    struct dsdn_node_question question;
+};
+
+static struct asked step(struct host *h, uint64_t now_ms)
+{
+    struct dsdn_node_view view = {
+        .state = chain_state(&chain), .settled = UINT64_MAX, .time_ms = chain.time_ms, .now_ms = now_ms};
+    struct dsdn_node_out out;
+    struct asked a = {.runs = 0};
+    assert_int_equal(dsdn_node_look(h->node, &view, &error), 0);
+    while (dsdn_node_next(h->node, &view, &out)) {
+        a.runs += out.what == DSDN_NODE_COMPUTE;
+        a.replays += out.what == DSDN_NODE_REPLAY;
+        a.ceased += out.what == DSDN_NODE_CEASE;
+        a.bundles += out.what == DSDN_NODE_SAY;
+        if (out.what == DSDN_NODE_SAY) post(h, out.bundle);
+        if (out.what == DSDN_NODE_REPLAY) a.question = out.question;
+        if (out.what == DSDN_NODE_COMPUTE || out.what == DSDN_NODE_REPLAY || out.what == DSDN_NODE_CEASE)
+            memcpy(a.workload, out.workload, 32);
+    }
+    return a;
+}
+
+static void stays_idle(struct host *h, uint64_t now_ms)
+{
+    const struct asked a = step(h, now_ms);
+    assert_int_equal(a.runs + a.replays + a.ceased + a.bundles, 0);
+}
+
+/* Its next bundle is made at now_ms, and comes into the log. */
+static void speaks(struct host *h, uint64_t now_ms)
+{
+    assert_int_equal(step(h, now_ms).bundles, 1);
+    batch(h, 1);
+}
+
+/* How many such events the newest batch has.  fields, unless NULL, are those of the last one. */
+static uint32_t said(uint32_t event, void *fields)
+{
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
+    const struct dsdn_prepared *p = &chain.log.prepared;
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < p->op_cnt; i++) {
+        if (p->ops[i].event != event) continue;
+        cnt++;
+        if (fields)
+            assert_int_equal(
+                dsdn_event_decode(desc, desc->version, p->ops[i].payload, p->ops[i].len, fields, &error), 0);
+    }
+    return cnt;
+}
+
+static void gave_up(enum dsdn_node_failed why)
+{
+    struct dsdn_ev_workload_failed e = {.code = 0};
+    assert_int_equal(said(dsdn_EVENT_workload_failed, &e), 1);
+    assert_int_equal(e.code, why);
+}
+
+/* With its options as they are now. */
+static void restart(struct host *h)
+{
+    dsdn_node_free(h->node);
+    h->node = dsdn_node_new(&h->options);
+    assert_non_null(h->node);
+    h->len = 0;
+}
+
+static struct dsdn_node_counts counts_of(const struct host *h)
+{
+    struct dsdn_node_counts counts;
+    dsdn_node_counts(h->node, &counts);
+    return counts;
+}
+
+static struct dsdn_row_workload *work_edit(const uint8_t key[32])
+{
+    return dsdn_workload_edit(chain_state(&chain), dsdn_workload_find(chain_state(&chain), key));
+}
+
+/* The log knows what it takes, so that its next bundle is about work. */
+static void host_ready(struct host *h, int person, uint32_t computes, uint64_t watches)
+{
+    host_open(h, person, 1, false, false, false);
+    h->options.computes = computes;
+    h->options.programs = true;
+    h->options.watches = watches;
+    restart(h);
+    speaks(h, 0);
+    stays_idle(h, 0);
+}
+
+/* NODE_0 gets every workload. */
+static void begin_alone(struct host *h, uint32_t computes)
+{
+    begin();
+    for (int i = 1; i < NODES; i++)
+        gives(OK, chain_event(&chain, NODE_0 + i, dsdn_EVENT_worker_declared,
+                              &(struct dsdn_ev_worker_declared){.node_id = key_bytes(&chain, NODE_0 + i)}));
+    host_ready(h, NODE_0, computes, 0);
+}
+
+static struct dsdn_node_computed result_of(const struct host *h, const uint8_t key[32])
+{
+    struct dsdn_node_computed r = {.failed = 0};
+    memcpy(r.workload, key, 32);
+    run_whole(h, &r);
+    if (work(key)->kind != DSDN_WORK_WASM) memset(r.trace_root, 0, 32);
+    return r;
+}
+
+static void run_ends(struct host *h, const uint8_t key[32], uint64_t now_ms)
+{
+    const struct dsdn_node_computed r = result_of(h, key);
+    dsdn_node_computed(h->node, &r, now_ms);
+}
+
+/* A bundle with nothing about work comes into the log: evidence that proves nothing. */
+static void says_something_else(struct host *h, uint64_t now_ms)
+{
+    dsdn_node_evidence(h->node, zero, zero, sizeof zero);
+    assert_int_equal(step(h, now_ms).bundles, 1);
+    assert_int_equal(dsdn_batch_builder_bundle(chain.log.builder, h->bundle, h->len, &error), 0);
+    h->len = 0;
+    chain_apply(&chain);
+    assert_int_equal(chain.log.prepared.op_cnt, 1);
+    stays_idle(h, now_ms);
+}
+
+/* One run is out: no other bundle makes a result of it, however long it takes. */
+static void waits_for_its_run(struct host *h)
+{
+    says_something_else(h, 0);
+    assert_int_equal(counts_of(h).computing, 1);
+    assert_true(dsdn_node_due(h->node) > REFUSED_MS);
+}
+
+static void host_computes(struct host *h, const uint8_t key[32], uint64_t now_ms)
+{
+    const struct asked a = step(h, now_ms);
+    assert_int_equal(a.runs, 1);
+    assert_memory_equal(a.workload, key, 32);
+    waits_for_its_run(h);
+    run_ends(h, key, now_ms);
+}
+
+static void replays(struct host *h, const struct asked *a)
+{
+    const uint64_t time_ms = chain.time_ms;
+    assert_int_not_equal(a->replays, 0);
+    chain.time_ms = 0; /* run_states takes it for the node's ticks */
+    run_states(h, &(struct dsdn_node_out){.workload = a->workload, .question = a->question});
+    chain.time_ms = time_ms;
+}
+
+/* The bundle that is ready at tick 0 has its nonce used, and changes nothing: to a node that is a refusal.
+ * It says the same again after a pause, which begins when it learns of it, and runs nothing for that. */
+static void is_refused_once(struct host *h, uint32_t event)
+{
+    enum { HEARD_MS = 5000 };
+    assert_int_equal(step(h, 0).bundles, 1);
+    stays_idle(h, 1);
+    chain.nonces[h->person] = h->nonce - 1;
+    h->len = 0;
+    gives(OK, chain_transfer(&chain, h->person, key_bytes(&chain, DAVE), 1));
+    stays_idle(h, HEARD_MS);
+    assert_int_equal(dsdn_node_due(h->node), HEARD_MS + REFUSED_MS);
+    says_something_else(h, HEARD_MS + REFUSED_MS - 1);
+    speaks(h, HEARD_MS + REFUSED_MS);
+    assert_int_equal(said(event, NULL), 1);
+    assert_int_equal(chain.log.prepared.op_cnt, 1);
+}
+
+static void finish(struct host *h)
+{
+    host_close(h);
+    end();
+}
+
+/* Runs for took_ms by the log, commits to *r, and returns the bill. */
+static struct dsdn_ev_usage_proof_submitted bill(struct host *h, const struct dsdn_node_computed *r,
+                                                 uint64_t took_ms)
+{
+    struct dsdn_ev_execution_committed committed = {.runtime = 0};
+    struct dsdn_ev_usage_proof_submitted u = {.cycles = 0};
+    const struct dsdn_row_workload *w = work(r->workload);
+    assert_int_equal(step(h, 0).runs, 1);
+    dsdn_node_computed(h->node, r, 0);
+    chain.time_ms = w->assigned_ms + took_ms - 1000;
+    speaks(h, 0);
+    assert_int_equal(said(dsdn_EVENT_execution_committed, &committed), 1);
+    assert_int_equal(committed.runtime, w->kind);
+    speaks(h, 0);
+    assert_int_equal(said(dsdn_EVENT_usage_proof_submitted, &u), 1);
+    assert_true(u.period_start == w->assigned_ms && u.period_end == w->done_ms);
+    stays_idle(h, 0);
+    assert_int_equal(dsdn_node_due(h->node), UINT64_MAX);
+    return u;
+}
+
+/* A second of memory for each 10^9 steps that were begun, but no more seconds than it had the workload. */
+static void webassembly_is_billed_by_its_steps(void **unused)
+{
+    (void)unused;
+    static const struct {
+        uint64_t steps, took_ms, seconds;
+    } cases[] = {{2, 5000, 1}, {1000000000, 5000, 1}, {1000000001, 5000, 2}, {4000000000, 2000, 2}};
+    struct host h;
+    uint8_t key[32];
+    begin_alone(&h, 1);
+    chain_set(&chain, "cycle_price", 1);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        (void)order(key, 0);
+        work_edit(key)->steps_max = 4000000000;
+        struct dsdn_node_computed r = result_of(&h, key);
+        r.steps = cases[i].steps;
+        r.memory_byte_s = 1;
+        const struct dsdn_ev_usage_proof_submitted u = bill(&h, &r, cases[i].took_ms);
+        assert_int_equal(u.cycles, cases[i].steps);
+        assert_int_equal(u.memory_byte_s, cases[i].seconds * 64 * MB);
+        assert_int_equal(u.network_out, 0);
+        assert_int_equal(counts_of(&h).computed, i + 1);
+    }
+    finish(&h);
+}
+
+/* More than the log believes would make the whole bill void. */
+static void a_program_is_billed_as_measured(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32];
+    begin_alone(&h, 1);
+    for (int beyond = 0; beyond <= 1; beyond++) {
+        (void)order(key, 0);
+        work_edit(key)->kind = DSDN_WORK_VM;
+        struct dsdn_node_computed r = result_of(&h, key);
+        r.steps = beyond ? STEPS_MAX + 1 : 777;
+        r.memory_byte_s = beyond ? 128 * MB + 1 : 888;
+        r.output_bytes = beyond ? 16 * MB + 1 : 999;
+        const struct dsdn_ev_usage_proof_submitted u = bill(&h, &r, 2000);
+        assert_int_equal(u.cycles, beyond ? STEPS_MAX : 777);
+        assert_int_equal(u.memory_byte_s, beyond ? 128 * MB : 888);
+        assert_int_equal(u.network_out, beyond ? 16 * MB : 999);
+    }
+    finish(&h);
+}
+
+/* Between result and bill.  Only what a program used has to be asked for, and who runs none any more bills
+ * what the log knows. */
+static void a_restart_loses_no_bill(void **unused)
+{
+    (void)unused;
+    enum { WASM, PROGRAM, NOT_TAKEN };
+    for (int which = WASM; which <= NOT_TAKEN; which++) {
+        struct host h;
+        struct dsdn_ev_usage_proof_submitted u = {.cycles = 0};
+        uint8_t key[32];
+        begin_alone(&h, 1);
+        (void)order(key, 0);
+        if (which != WASM) work_edit(key)->kind = DSDN_WORK_VM;
+        host_computes(&h, key, 0);
+        speaks(&h, 0);
+        h.options.programs = which != NOT_TAKEN;
+        restart(&h);
+        assert_int_equal(step(&h, 0).runs, which == PROGRAM);
+        if (which == PROGRAM) {
+            struct dsdn_node_computed r = result_of(&h, key);
+            r.memory_byte_s = 888;
+            stays_idle(&h, work(key)->due_ms); /* what is done is not due */
+            dsdn_node_computed(h.node, &r, 0);
+            assert_int_equal(step(&h, 0).bundles, 1);
+        }
+        batch(&h, 1);
+        assert_int_equal(said(dsdn_EVENT_usage_proof_submitted, &u), 1);
+        if (which != WASM) assert_int_equal(u.memory_byte_s, which == PROGRAM ? 888 : 0);
+        assert_int_equal(counts_of(&h).computed, 0);
+        finish(&h);
+    }
+}
+
+/* Each of its events would cost it more than a workload brings. */
+static void who_posts_directly_computes_nothing(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32];
+    begin_alone(&h, 1);
+    (void)order(key, 0);
+    h.options.direct = true;
+    restart(&h);
+    assert_int_equal(step(&h, 0).runs, 0);
+    batch(&h, 1);
+    assert_int_equal(chain.log.prepared.op_cnt, 1);
+    assert_false(worker_row(NODE_0)->on_ring);
+    stays_idle(&h, 0);
+    finish(&h);
+}
+
+/* The log would refuse it, again and again. */
+static void only_a_storage_node_offers_work(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32];
+    begin();
+    (void)order(key, 2);
+    host_open(&h, DAVE, 1, false, true, false);
+    stays_idle(&h, 0);
+    (void)chain_node(&chain, key_bytes(&chain, DAVE), DSDN_NODE_ROLE_COORDINATOR, DSDN_NO_CLASS,
+                     DSDN_NODE_ACTIVE);
+    stays_idle(&h, 0);
+    finish(&h);
+}
+
+static void a_machine_that_fails_tries_three_times(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32];
+    uint64_t now_ms = 100;
+    begin_alone(&h, 1);
+    (void)order(key, 0);
+    for (uint64_t pause_ms = 4000; pause_ms <= 8000; pause_ms *= 2) {
+        assert_int_equal(step(&h, now_ms).runs, 1);
+        dsdn_node_not_computed(h.node, key, DSDN_NODE_BROKEN, now_ms);
+        dsdn_node_not_computed(h.node, key, DSDN_NODE_BROKEN, now_ms); /* nothing runs: it does not count */
+        run_ends(&h, key, now_ms);
+        now_ms += pause_ms;
+        stays_idle(&h, now_ms - 1);
+    }
+    assert_int_equal(step(&h, now_ms).runs, 1);
+    dsdn_node_not_computed(h.node, key, DSDN_NODE_UNREADABLE, now_ms);
+    assert_true(dsdn_node_stale(h.node));
+    speaks(&h, now_ms);
+    gave_up(DSDN_NODE_UNREADABLE);
+    assert_int_equal(counts_of(&h).computed, 0);
+    finish(&h);
+}
+
+static void no_more_runs_than_slots(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32];
+    begin_alone(&h, 2);
+    for (int i = 0; i < 4; i++) (void)order(key, 0);
+    const struct asked first = step(&h, 0);
+    assert_true(first.runs == 2 && counts_of(&h).computing == 2 && !counts_of(&h).playing);
+    stays_idle(&h, 0);
+    run_ends(&h, first.workload, 0);
+    const struct asked second = step(&h, 0);
+    assert_true(second.runs == 1 && second.bundles == 1);
+    batch(&h, 1);
+    assert_int_equal(chain.log.prepared.op_cnt, 1);
+    speaks(&h, 0);
+    finish(&h);
+}
+
+static void the_run_that_nobody_waits_for_is_ended(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t keys[2][32];
+    begin_alone(&h, 2);
+    for (int i = 0; i < 2; i++) {
+        (void)order(keys[i], 0);
+        assert_int_equal(step(&h, 0).runs, 1);
+    }
+    gives(OK, chain_event(&chain, AUTHORITY, dsdn_EVENT_workload_failed,
+                          &(struct dsdn_ev_workload_failed){keys[0], 0}));
+    const struct asked a = step(&h, 0);
+    assert_true(a.ceased == 1 && !a.runs && counts_of(&h).computing == 1);
+    assert_memory_equal(a.workload, keys[0], 32);
+    run_ends(&h, keys[1], 0);
+    speaks(&h, 0);
+    assert_int_equal(work(keys[1])->state, DSDN_WORK_DONE);
+    finish(&h);
+}
+
+/* Two tries of one workload between two looks: a run goes on, a result is kept, a failure is not; and the
+ * time is that of the new try. */
+static void assigned_anew(void **unused)
+{
+    (void)unused;
+    enum { RUNS, COMPUTED, FAILED };
+    for (int which = RUNS; which <= FAILED; which++) {
+        struct host h;
+        uint8_t key[32];
+        begin_alone(&h, 1);
+        (void)order(key, 0);
+        const uint64_t old_ms = work(key)->due_ms - chain.time_ms;
+        assert_int_equal(step(&h, 0).runs, 1);
+        struct dsdn_node_computed r = result_of(&h, key);
+        r.failed = which == FAILED ? DSDN_NODE_ROOT_DIFFERS : 0;
+        if (which != RUNS) dsdn_node_computed(h.node, &r, 0);
+        chain_at(&chain, chain.time_ms + 1000);
+        work_edit(key)->assigned_ms = chain.time_ms;
+        const struct asked a = step(&h, old_ms);
+        assert_int_equal(a.runs, which == FAILED);
+        assert_int_equal(a.bundles, which == COMPUTED);
+        if (which != COMPUTED) {
+            const uint64_t last_ms = old_ms + work(key)->due_ms - chain.time_ms - 60000;
+            stays_idle(&h, last_ms - 1);
+            assert_int_equal(dsdn_node_due(h.node), last_ms);
+            run_ends(&h, key, last_ms - 1);
+            assert_int_equal(step(&h, last_ms - 1).bundles, 1);
+        }
+        batch(&h, 1);
+        assert_int_equal(work(key)->state, DSDN_WORK_DONE);
+        finish(&h);
+    }
+}
+
+/* Of less than three minutes the last third is for the word; who comes later than that gives up at once.
+ * It is said once, and a result that comes after it is not said. */
+static void a_short_time_is_given_up_in_its_last_third(void **unused)
+{
+    (void)unused;
+    for (int late = 0; late <= 1; late++) {
+        struct host h;
+        uint8_t key[32];
+        begin_alone(&h, 1);
+        (void)order(key, 0);
+        work_edit(key)->due_ms = chain.time_ms + 90002;
+        if (late) {
+            chain_at(&chain, chain.time_ms + 70000);
+        } else {
+            assert_int_equal(step(&h, 0).runs, 1);
+            stays_idle(&h, 60001);
+        }
+        assert_int_equal(step(&h, late ? 0 : 60002).bundles, 1);
+        if (late) {
+            chain.nonces[NODE_0] = h.nonce - 1;
+            gives(OK, chain_transfer(&chain, NODE_0, key_bytes(&chain, DAVE), 1));
+            h.len = 0;
+            stays_idle(&h, 0);
+            run_ends(&h, key, 0);
+            stays_idle(&h, 0);
+            assert_int_equal(dsdn_node_due(h.node), UINT64_MAX);
+            says_something_else(&h, 0);
+        } else {
+            batch(&h, 1);
+            gave_up(DSDN_NODE_TOO_SLOW);
+        }
+        finish(&h);
+    }
+}
+
+static void a_refused_result_is_said_again(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32];
+    begin_alone(&h, 1);
+    (void)order(key, 0);
+    host_computes(&h, key, 0);
+    is_refused_once(&h, dsdn_EVENT_execution_committed);
+    is_refused_once(&h, dsdn_EVENT_usage_proof_submitted);
+    finish(&h);
+}
+
+/* ---- several nodes, step by step ---- */
+
+/* hosts[0] has the workload, hosts[1] is a further node, and so is hosts[2] if there are three. */
+static void begin_several(struct host hosts[NODES], uint8_t key[32], uint8_t replicas, uint8_t kind)
+{
+    static const int operators[NODES] = {ALICE, BOB, DAVE};
+    struct host all[NODES];
+    uint32_t further[2];
+    begin();
+    struct dsdn_state *s = chain_state(&chain);
+    for (int i = 0; i < NODES; i++) {
+        memcpy(dsdn_node_edit(s, dsdn_node_find(s, key_bytes(&chain, NODE_0 + i)))->operator,
+               key_bytes(&chain, operators[i]), 32);
+        host_ready(&all[i], NODE_0 + i, 1, 0);
+    }
+    int first = order(key, replicas) - NODE_0;
+    work_edit(key)->kind = kind;
+    assert_int_equal(dsdn_work_further(s, dsdn_workload_find(s, key), chain.time_ms, further), replicas - 1);
+    int second = person_of_node(&chain, further[0]) - NODE_0;
+    hosts[0] = all[first];
+    hosts[1] = all[second];
+    hosts[2] = all[0 + 1 + 2 - first - second];
+}
+
+static void finish_several(struct host hosts[NODES])
+{
+    for (int i = 0; i < NODES; i++) host_close(&hosts[i]);
+    end();
+}
+
+static void the_first_node_waits_for_half_of_its_time(void **unused)
+{
+    (void)unused;
+    struct host hosts[NODES];
+    uint8_t key[32];
+    begin_several(hosts, key, 2, DSDN_WORK_WASM);
+    stays_idle(&hosts[2], 0); /* it is not needed */
+    work_edit(key)->due_ms = chain.time_ms + 1000001;
+    host_computes(&hosts[0], key, 0);
+    stays_idle(&hosts[0], 0);
+    assert_int_equal(dsdn_node_due(hosts[0].node), 1000); /* else its caller would spin */
+    chain_at(&chain, work(key)->assigned_ms + 499999);
+    stays_idle(&hosts[0], 499999);
+    chain_at(&chain, work(key)->assigned_ms + 500000);
+    speaks(&hosts[0], 501000);
+    assert_int_not_equal(dsdn_work_until(chain_state(&chain), key), 0);
+    finish_several(hosts);
+}
+
+/* Of two it waits for nothing once the other has spoken, whatever he said.  Of three the last has half a
+ * minute if the second agrees, and otherwise decides. */
+static void the_first_node_waits_as_long_as_it_helps(void **unused)
+{
+    (void)unused;
+    for (int i = 0; i < 8; i++) {
+        const bool three = i & 1, differs = i & 2;
+        struct host hosts[NODES];
+        uint8_t key[32];
+        begin_several(hosts, key, three ? 3 : 2, i & 4 ? DSDN_WORK_VM : DSDN_WORK_WASM);
+        hosts[1].lies = differs;
+        host_computes(&hosts[0], key, 0);
+        stays_idle(&hosts[0], 0);
+        host_computes(&hosts[1], key, 0);
+        speaks(&hosts[1], 0);
+        stays_idle(&hosts[1], 0);
+        if (three) {
+            stays_idle(&hosts[0], 50000);
+            stays_idle(&hosts[0], 80000);
+        }
+        if (three && differs) {
+            stays_idle(&hosts[0], 200000);
+            host_computes(&hosts[2], key, 0);
+            speaks(&hosts[2], 0);
+        }
+        speaks(&hosts[0], three && differs ? 201000 : three ? 81000 : 1000);
+        /* Only of WebAssembly a result stands against all others: a game can decide about it. */
+        const bool stands = three || !differs || work(key)->kind == DSDN_WORK_WASM;
+        assert_int_equal(work(key)->state, stands ? DSDN_WORK_DONE : DSDN_WORK_QUEUED);
+        assert_int_equal(dsdn_work_until(chain_state(&chain), key) != 0, stands && differs && !three);
+        finish_several(hosts);
+    }
+}
+
+/* Another node should have it soon. */
+static void a_failure_waits_for_nobody(void **unused)
+{
+    (void)unused;
+    struct host hosts[NODES];
+    uint8_t key[32];
+    begin_several(hosts, key, 2, DSDN_WORK_WASM);
+    struct dsdn_node_computed r = {.failed = DSDN_NODE_ROOT_DIFFERS};
+    memcpy(r.workload, key, 32);
+    assert_int_equal(step(&hosts[0], 0).runs, 1);
+    dsdn_node_computed(hosts[0].node, &r, 0);
+    speaks(&hosts[0], 0);
+    gave_up(DSDN_NODE_ROOT_DIFFERS);
+    stays_idle(&hosts[1], 0); /* and nobody computes what is queued */
+    finish_several(hosts);
+}
+
+static void a_further_node_minds_price_and_refusals(void **unused)
+{
+    (void)unused;
+    struct host hosts[NODES];
+    uint8_t key[32];
+    begin_several(hosts, key, 3, DSDN_WORK_WASM);
+    chain_set(&chain, "cycle_price", 1000001000);
+    stays_idle(&hosts[1], 0);
+    chain_set(&chain, "cycle_price", 1000000000);
+    host_computes(&hosts[1], key, 0);
+    is_refused_once(&hosts[1], dsdn_EVENT_redundant_result_posted);
+    assert_int_equal(counts_of(&hosts[1]).computed, 0);
+    finish_several(hosts);
+}
+
+/* ---- games, step by step ---- */
+
+/* A workload of *h with its result and its receipt. */
+static void result_stands(struct host *h, uint8_t key[32])
+{
+    (void)order(key, 0);
+    host_computes(h, key, 0);
+    speaks(h, 0);
+    speaks(h, 0);
+    stays_idle(h, 0);
+}
+
+static void challenge(const uint8_t key[32], uint32_t number, uint8_t game[32])
+{
+    uint8_t name[32];
+    made_key(number, name);
+    struct dsdn_ev_challenge_opened e = {.challenge = name, .workload = key, .bond = {0, TOKEN}};
+    gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_challenge_opened, &e));
+    dsdn_game_key(key_bytes(&chain, CAROL), name, game);
+}
+
+/* NULL: it is over. */
+static const struct dsdn_row_game *game_row(const uint8_t game[32])
+{
+    uint32_t row = dsdn_game_find(chain_state(&chain), game);
+    return row == DSDN_NO_ROW ? NULL : dsdn_game_at(chain_state(&chain), row);
+}
+
+static enum dsdn_game_stage stage_of(const uint8_t game[32])
+{
+    assert_non_null(game_row(game));
+    return dsdn_game_stage(chain_state(&chain), game_row(game));
+}
+
+static void moves(struct host *h)
+{
+    const struct asked a = step(h, 0);
+    assert_int_equal(a.replays, 1);
+    assert_int_equal(counts_of(h).playing, 1);
+    waits_for_its_run(h);
+    replays(h, &a);
+    speaks(h, 0);
+}
+
+/* CAROL picks the first or the last part of the newest list. */
+static void carol_picks(const uint8_t game[32], bool last)
+{
+    struct dsdn_ev_bisection_move e;
+    assert_int_equal(dsdn_event_decode(&dsdn_event_table.events[dsdn_EVENT_bisection_move], 1,
+                                       heard[heard_cnt - 1].bytes, heard[heard_cnt - 1].len, &e, &error),
+                     0);
+    assert_memory_equal(e.game, game, 32);
+    e.pick = (uint16_t)(last ? e.roots.count - 1 : 1);
+    gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_bisection_move, &e));
+}
+
+/* Silence at the last step would cost it its stake.  It need not see the turns of the other side. */
+static void an_honest_node_proves_its_step(void **unused)
+{
+    (void)unused;
+    for (int last = 0; last <= 1; last++) {
+        struct host h;
+        uint8_t key[32], game[32];
+        begin_alone(&h, 1);
+        result_stands(&h, key);
+        challenge(key, 0, game);
+        while (stage_of(game) == DSDN_GAME_LIST) {
+            moves(&h);
+            if (last) stays_idle(&h, 0);
+            carol_picks(game, last);
+        }
+        moves(&h);
+        assert_int_equal(said(dsdn_EVENT_bisection_step_proof, NULL), 1);
+        assert_null(game_row(game));
+        assert_int_equal(work(key)->state, DSDN_WORK_DONE);
+        finish(&h);
+    }
+}
+
+/* Runs for games have two places of their own, and one workload is run once at a time. */
+static void games_are_run_beside_work(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t keys[4][32], games[4][32];
+    begin_alone(&h, 1);
+    for (int i = 0; i < 3; i++) result_stands(&h, keys[i]);
+    challenge(keys[0], 0, games[0]);
+    challenge(keys[0], 1, games[1]);
+    const struct asked first = step(&h, 0);
+    assert_int_equal(first.replays, 1);
+    challenge(keys[1], 2, games[2]);
+    challenge(keys[2], 3, games[3]);
+    const struct asked second = step(&h, 0);
+    assert_int_equal(second.replays, 1);
+    assert_memory_equal(second.workload, keys[1], 32);
+    (void)order(keys[3], 0);
+    assert_int_equal(step(&h, 0).runs, 1);
+    assert_true(counts_of(&h).computing == 3 && counts_of(&h).playing == 4);
+    replays(&h, &second);
+    const struct asked third = step(&h, 0);
+    assert_int_equal(third.replays, 1);
+    assert_memory_equal(third.workload, keys[2], 32);
+    batch(&h, 1);
+    for (int i = 0; i < 4; i++) assert_int_equal(game_row(games[i])->moves, i == 2);
+    finish(&h);
+}
+
+/* Not the game that the node saw first: a turn is shorter when there are fewer games. */
+static void the_game_that_is_due_first_is_first(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t keys[3][32], games[3][32];
+    begin_alone(&h, 1);
+    for (int i = 0; i < 3; i++) result_stands(&h, keys[i]);
+    challenge(keys[0], 0, games[0]);
+    assert_int_equal(step(&h, 0).replays, 1);
+    dsdn_node_not_computed(h.node, keys[0], DSDN_NODE_BROKEN, 0);
+    chain_set(&chain, "turn_ms", 100000);
+    for (uint32_t i = 1; i < 3; i++) challenge(keys[i], i, games[i]);
+    assert_true(game_row(games[2])->due_ms < game_row(games[0])->due_ms);
+    struct asked a = step(&h, 10000);
+    assert_int_equal(a.replays, 2);
+    assert_memory_equal(a.workload, keys[2], 32);
+    replays(&h, &a);
+    assert_int_equal(step(&h, 10000).replays, 1);
+    memcpy(a.workload, keys[0], 32);
+    replays(&h, &a);
+    memcpy(a.workload, keys[1], 32);
+    replays(&h, &a);
+    batch(&h, 1);
+    for (int i = 1; i >= 0; i--) { /* one move for each bundle */
+        assert_int_equal(game_row(games[i])->moves, 0);
+        speaks(&h, 10000);
+        assert_int_equal(game_row(games[i])->moves, 1);
+    }
+    finish(&h);
+}
+
+/* To give a game up is to lose it.  What comes of another run is no answer. */
+static void a_game_is_never_given_up(void **unused)
+{
+    (void)unused;
+    struct host h;
+    uint8_t key[32], game[32];
+    uint64_t now_ms = 0;
+    begin_alone(&h, 1);
+    result_stands(&h, key);
+    challenge(key, 0, game);
+    for (int tries = 1; tries <= 10; tries++) {
+        assert_int_equal(step(&h, now_ms).replays, 1);
+        dsdn_node_not_computed(h.node, key, DSDN_NODE_BROKEN, now_ms);
+        now_ms += (uint64_t)2000 << (tries < 8 ? tries : 8);
+        stays_idle(&h, now_ms - 1);
+    }
+    const struct asked a = step(&h, now_ms);
+    for (int field = 0; field < 4; field++) {
+        struct dsdn_node_states other = {.question = a.question, .roots = zero, .root_cnt = 1};
+        memcpy(other.workload, field == 0 ? zero : key, 32);
+        other.question.lo += field == 1;
+        other.question.hi += field == 2;
+        other.question.part += field == 3;
+        dsdn_node_replayed(h.node, &other, now_ms);
+    }
+    run_ends(&h, key, now_ms);
+    assert_int_equal(counts_of(&h).computing, 1);
+    replays(&h, &a);
+    is_refused_once(&h, dsdn_EVENT_bisection_move);
+    finish(&h);
+}
+
+/* Another program with its key spoke for it meanwhile: the states that come are those of another turn. */
+static void a_game_goes_on_during_a_run(void **unused)
+{
+    (void)unused;
+    struct host h, twin;
+    uint8_t key[32], game[32];
+    begin_alone(&h, 1);
+    result_stands(&h, key);
+    challenge(key, 0, game);
+    const struct asked old = step(&h, 0);
+    host_open(&twin, NODE_0, 1, false, true, false);
+    twin.options = h.options;
+    restart(&twin);
+    moves(&twin);
+    carol_picks(game, false);
+    stays_idle(&h, 0);
+    replays(&h, &old);
+    moves(&h);
+    assert_int_equal(game_row(game)->moves, 3);
+    host_close(&twin);
+    finish(&h);
+}
+
+static bool recall_works;
+
+static bool recall_perhaps(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uint32_t *len)
+{
+    return recall_works && recall(self, ordinal, payload, cap, len);
+}
+
+/* It does not wait for the liar's time to run out; nor does it give up when it cannot read a list. */
+static void a_watcher_proves_the_false_step(void **unused)
+{
+    (void)unused;
+    struct host liar, watcher;
+    uint8_t key[32], game[32];
+    begin_alone(&liar, 1);
+    liar.lies = true;
+    result_stands(&liar, key);
+    host_open(&watcher, NODE_0 + 1, 1, false, false, true);
+    watcher.options.recall = recall_perhaps;
+    restart(&watcher);
+    host_computes(&watcher, key, 0);
+    is_refused_once(&watcher, dsdn_EVENT_challenge_opened);
+    assert_true(counts_of(&watcher).doubted && !counts_of(&watcher).watched);
+    dsdn_game_key(key_bytes(&chain, watcher.person), key, game);
+    while (stage_of(game) == DSDN_GAME_LIST) {
+        stays_idle(&watcher, 0);
+        moves(&liar);
+        const struct asked a = step(&watcher, 0);
+        replays(&watcher, &a);
+        recall_works = false;
+        stays_idle(&watcher, 0);
+        recall_works = true;
+        stays_idle(&watcher, REFUSED_MS - 1);
+        speaks(&watcher, REFUSED_MS);
+    }
+    moves(&watcher);
+    assert_int_equal(work(key)->state, DSDN_WORK_FAILED);
+    host_close(&watcher);
+    finish(&liar);
+}
+
+/* The first that differs of output, store and the rest. */
+static void a_challenge_says_what_is_false(void **unused)
+{
+    (void)unused;
+    for (int kind = 1; kind <= 3; kind++) {
+        struct host h, watcher;
+        struct dsdn_ev_challenge_opened e = {.kind = 0};
+        uint8_t key[32];
+        begin_alone(&h, 1);
+        host_open(&watcher, NODE_0 + 1, 1, false, false, true);
+        result_stands(&h, key);
+        struct dsdn_node_computed r = result_of(&h, key);
+        r.output_hash[0] ^= kind <= 1;
+        r.store_after[0] ^= kind <= 2;
+        r.trace_root[0] ^= 1;
+        assert_int_equal(step(&watcher, 0).runs, 1);
+        dsdn_node_computed(watcher.node, &r, 0);
+        speaks(&watcher, 0);
+        assert_int_equal(said(dsdn_EVENT_challenge_opened, &e), 1);
+        assert_int_equal(e.kind, kind);
+        assert_int_equal(counts_of(&watcher).doubted, 1);
+        host_close(&watcher);
+        finish(&h);
+    }
+}
+
+/* Not its own, none that is final, and none while it could not pay the bond. */
+static void a_watcher_runs_only_what_it_could_challenge(void **unused)
+{
+    (void)unused;
+    struct host h, watcher;
+    uint8_t key[32];
+    begin_alone(&h, 1);
+    h.options.watches = 1;
+    restart(&h);
+    result_stands(&h, key);
+    host_open(&watcher, NODE_0 + 1, 1, false, false, true);
+    chain_set(&chain, "challenge_bond", (int64_t)chain_balance(&chain, watcher.person) + 1);
+    stays_idle(&watcher, 0);
+    assert_true(counts_of(&watcher).poor);
+    h.options.watches = 0;
+    restart(&h);
+    chain_set(&chain, "challenge_bond", 1000 * TOKEN);
+    stays_idle(&h, 0);
+    assert_false(counts_of(&h).poor); /* it needs none */
+    chain_set(&chain, "challenge_bond", (int64_t)chain_balance(&chain, watcher.person));
+    const uint64_t until_ms = dsdn_work_until(chain_state(&chain), key);
+    chain_at(&chain, until_ms - 1);
+    assert_int_equal(step(&watcher, 0).runs, 1);
+    assert_false(counts_of(&watcher).poor);
+    stays_idle(&watcher, 0);
+    assert_int_equal(counts_of(&watcher).watched, 0);
+    chain_at(&chain, until_ms);
+    assert_int_equal(step(&watcher, 0).ceased, 1);
+    host_close(&watcher);
+    finish(&h);
+}
+
+/* A bit for each result that it runs again. */
+static uint64_t sample_of(int person, struct dsdn_node_computed r)
+{
+    struct host h;
+    uint64_t sample = 0;
+    host_open(&h, person, 1, false, false, true);
+    h.options.watches = 4;
+    restart(&h);
+    for (struct asked a; (a = step(&h, 0)).runs;) {
+        assert_int_equal(a.runs, 1);
+        sample |= 1ull << dsdn_workload_find(chain_state(&chain), a.workload) % 64;
+        memcpy(r.workload, a.workload, 32);
+        dsdn_node_computed(h.node, &r, 0);
+    }
+    assert_int_equal(counts_of(&h).watched, __builtin_popcountll(sample));
+    host_close(&h);
+    return sample;
+}
+
+/* It follows from its secret key: a restart changes nothing, and no liar knows it from his own. */
+static void each_watcher_has_a_sample_of_its_own(void **unused)
+{
+    (void)unused;
+    struct host h;
+    struct dsdn_node_computed r = {.failed = 0};
+    begin_alone(&h, 1);
+    chain.unchecked = true;
+    chain.nonces[NODE_0] = h.nonce;
+    run_whole(&h, &r);
+    for (int i = 0; i < 64; i++) {
+        (void)order(r.workload, 0);
+        struct dsdn_ev_execution_committed e = {r.workload,     r.input_hash,           r.output_hash,
+                                                r.store_before, r.store_after,          r.trace_root,
+                                                r.output_bytes, .instructions = r.steps};
+        gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_execution_committed, &e));
+    }
+    const uint64_t sample = sample_of(NODE_0 + 1, r);
+    assert_in_range(__builtin_popcountll(sample), 6, 28);
+    assert_int_equal(sample_of(NODE_0 + 1, r), sample);
+    assert_int_not_equal(sample_of(NODE_0 + 2, r), sample);
+    finish(&h);
+}
+
 /* What a node hands over is what it committed to, or it is found out. */
 static void answers_are_checked(void **unused)
 {
@@ -760,6 +1681,30 @@ int main(void)
         cmocka_unit_test(a_dead_further_node),
         cmocka_unit_test(the_log_knows_what_a_node_takes),
         cmocka_unit_test(who_will_not_be_done_says_so_in_time),
+        cmocka_unit_test(webassembly_is_billed_by_its_steps),
+        cmocka_unit_test(a_program_is_billed_as_measured),
+        cmocka_unit_test(a_restart_loses_no_bill),
+        cmocka_unit_test(who_posts_directly_computes_nothing),
+        cmocka_unit_test(only_a_storage_node_offers_work),
+        cmocka_unit_test(a_machine_that_fails_tries_three_times),
+        cmocka_unit_test(no_more_runs_than_slots),
+        cmocka_unit_test(the_run_that_nobody_waits_for_is_ended),
+        cmocka_unit_test(assigned_anew),
+        cmocka_unit_test(a_short_time_is_given_up_in_its_last_third),
+        cmocka_unit_test(a_refused_result_is_said_again),
+        cmocka_unit_test(the_first_node_waits_for_half_of_its_time),
+        cmocka_unit_test(the_first_node_waits_as_long_as_it_helps),
+        cmocka_unit_test(a_failure_waits_for_nobody),
+        cmocka_unit_test(a_further_node_minds_price_and_refusals),
+        cmocka_unit_test(an_honest_node_proves_its_step),
+        cmocka_unit_test(games_are_run_beside_work),
+        cmocka_unit_test(the_game_that_is_due_first_is_first),
+        cmocka_unit_test(a_game_is_never_given_up),
+        cmocka_unit_test(a_game_goes_on_during_a_run),
+        cmocka_unit_test(a_watcher_proves_the_false_step),
+        cmocka_unit_test(a_challenge_says_what_is_false),
+        cmocka_unit_test(a_watcher_runs_only_what_it_could_challenge),
+        cmocka_unit_test(each_watcher_has_a_sample_of_its_own),
                                        cmocka_unit_test(answers_are_checked)};
     uint8_t *bytes;
     if (dsdn_io_read_file(&dsdn_io_system, DSDN_WASM_FILES "/fibonacci.wasm", 1 << 20, &bytes, &module.len,
