@@ -148,11 +148,371 @@ static void a_signature_serves_until_the_handoff_ends(void **unused)
     dsdn_lead_free(lead);
 }
 
+/* ---- a notary of a committee of nine, of whom two sign: their bits are in two bytes ---- */
+
+enum { SEATS = 9, EPOCH = 3, BODY_LEN = 34, WANTS = 256, AT_ONCE = 6 };
+
+static struct dsdn_state *state;
+static struct dsdn_lead *leader;
+static struct dsdn_notary *clerk;
+
+static void receipt_key(uint32_t number, uint8_t key[32])
+{
+    memset(key, 9, 32);
+    dsdn_store32(key, number);
+}
+
+static struct dsdn_row_receipt *receipt(uint32_t number)
+{
+    uint8_t key[32];
+    receipt_key(number, key);
+    if (dsdn_receipt_find(state, key) == DSDN_NO_ROW) {
+        need(dsdn_table_reserve(&state->tables[dsdn_TABLE_receipt], 1, &error));
+        struct dsdn_row_receipt *r = dsdn_receipt_edit(state, dsdn_receipt_insert(state, key));
+        r->kind = DSDN_RECEIPT_STORAGE;
+        r->reward = 1;
+        r->node[0] = 7; /* that of owe() */
+        dsdn_state_settle(state);
+    }
+    return dsdn_receipt_edit(state, dsdn_receipt_find(state, key));
+}
+
+/* The leader has the last seat. */
+static int begin_seated(void **unused)
+{
+    uint8_t key[10] = {[7] = EPOCH};
+    begin(unused);
+    state = (struct dsdn_state *)(uintptr_t)dsdn_engine_state(dsdn_follow_engine(fol.f));
+    (void)owe(state);
+    need(dsdn_table_reserve(&state->tables[dsdn_sys_TABLE_committee], 1, &error));
+    need(dsdn_table_reserve(&state->tables[dsdn_sys_TABLE_committee_member], SEATS, &error));
+    struct dsdn_sys_row_committee *row =
+        dsdn_sys_committee_edit(state, dsdn_sys_committee_insert(state, key));
+    memcpy(row->group_public, net.next.public_key, 32);
+    row->threshold = 2;
+    row->state = 1;
+    for (; key[9] < SEATS; key[9]++) {
+        struct dsdn_sys_row_committee_member *seat =
+            dsdn_sys_committee_member_edit(state, dsdn_sys_committee_member_insert(state, key));
+        seat->share_index = (uint16_t)(10 + key[9]);
+        memcpy(seat->coordinator_id, net.authority.public_key, 32);
+        seat->coordinator_id[0] ^= (uint8_t)(SEATS - 1 - key[9]);
+    }
+    dsdn_sys_head_edit(state, 0)->authority_epoch = EPOCH;
+    dsdn_state_settle(state);
+    assert_true(dsdn_members_of(state, EPOCH, &members));
+    leader = dsdn_lead_new(&(struct dsdn_lead_options){.genesis = net.genesis.hash, .key = &net.authority});
+    clerk = dsdn_notary_new(&(struct dsdn_notary_options){net.genesis.hash, fol.f, leader});
+    return 0;
+}
+
+static int end_seated(void **unused)
+{
+    dsdn_notary_free(clerk);
+    dsdn_lead_free(leader);
+    return end(unused);
+}
+
+static struct dsdn_ev_receipt_signed owed(uint32_t number)
+{
+    struct dsdn_ev_receipt_signed e;
+    const uint32_t row = dsdn_receipt_find(state, receipt(number)->receipt);
+    assert_int_equal(dsdn_receipt_look(state, row, 0, &e), 0);
+    return e;
+}
+
+/* A COMMIT about a receipt, for the first and the last seat. */
+struct question {
+    uint8_t body[32 + 33];
+    struct dsdn_member_message ask;
+};
+
+static void question_make(struct question *q, uint32_t number, size_t len)
+{
+    struct dsdn_ev_receipt_signed e = owed(number);
+    *q = (struct question){.body = {[32] = 1, 1},
+                           .ask = {.about = {.subject = DSDN_SUBJECT_RECEIPT,
+                                             .epoch = EPOCH,
+                                             .sequence = dsdn_head(state)->sequence},
+                                   .body = {q->body, len}}};
+    receipt_key(number, q->body);
+    e.signers = (struct dsdn_view){q->body + 32, len - 32};
+    (void)dsdn_receipt_digest(&e, net.genesis.hash, q->ask.about.digest, NULL);
+}
+
+/* Whoever is not told yes is told why. */
+static enum dsdn_seat_word answer(const struct dsdn_member_message *ask, bool signs)
+{
+    const struct dsdn_seat_subject subject = dsdn_notary_subject(clerk);
+    struct dsdn_error why = {.code = 0};
+    enum dsdn_seat_word word = (enum dsdn_seat_word)99;
+    need((signs ? subject.promise : subject.judge)(subject.self, ask, 0, &word, &why));
+    assert_int_equal(why.code, word == DSDN_SEAT_YES     ? 0
+                               : word == DSDN_SEAT_WAITS ? DSDN_E_AGAIN
+                                                         : DSDN_E_AUTHORITY);
+    return word;
+}
+
+/* The SIGN that follows, with a bit for each seat that takes part. */
+static enum dsdn_seat_word signs_with(const struct question *q, uint32_t seats)
+{
+    uint8_t list[(SEATS + 1) * DSDN_MEMBER_SIGNER_LEN] = {0};
+    struct dsdn_member_message ask = q->ask;
+    ask.body = (struct dsdn_view){list, 0};
+    for (uint16_t seat = 0; seat < SEATS; seat++) {
+        if (!(seats >> seat & 1)) continue;
+        dsdn_store16(list + ask.body.len, (uint16_t)(10 + seat));
+        ask.body.len += DSDN_MEMBER_SIGNER_LEN;
+    }
+    return answer(&ask, true);
+}
+
+static void a_member_commits_to_what_its_own_state_owes(void **unused)
+{
+    (void)unused;
+    struct question q;
+    question_make(&q, 1, BODY_LEN);
+    assert_int_equal(answer(&q.ask, false), DSDN_SEAT_YES);
+    q.ask.about.sequence++; /* it need not have the newest batch for that */
+    assert_int_equal(answer(&q.ask, false), DSDN_SEAT_YES);
+    receipt(1)->reward++;
+    assert_int_equal(answer(&q.ask, false), DSDN_SEAT_NO);
+    receipt(1)->reward--;
+    q.body[33] = 0;
+    assert_int_equal(answer(&q.ask, false), DSDN_SEAT_NO);
+
+    q.body[0] ^= 0x80; /* a receipt that it does not know: perhaps not yet */
+    assert_int_equal(answer(&q.ask, false), DSDN_SEAT_WAITS);
+    q.ask.about.sequence--;
+    assert_int_equal(answer(&q.ask, false), DSDN_SEAT_NO);
+
+    question_make(&q, 1, BODY_LEN);
+    q.ask.about.epoch--;
+    assert_int_equal(answer(&q.ask, false), DSDN_SEAT_NO);
+    static const size_t lens[] = {32, 33, 64, 65};
+    for (size_t i = 0; i < sizeof lens / sizeof *lens; i++) {
+        question_make(&q, 1, lens[i]);
+        assert_int_equal(answer(&q.ask, false), i == 1 || i == 2 ? DSDN_SEAT_YES : DSDN_SEAT_NO);
+    }
+}
+
+static void a_member_signs_with_those_who_are_named(void **unused)
+{
+    (void)unused;
+    struct question q;
+    question_make(&q, 1, BODY_LEN);
+    assert_int_equal(signs_with(&q, 0x101), DSDN_SEAT_NO); /* it did not commit */
+    receipt(1)->reward++;
+    assert_int_equal(answer(&q.ask, false), DSDN_SEAT_NO);
+    receipt(1)->reward--;
+    assert_int_equal(signs_with(&q, 0x101), DSDN_SEAT_NO); /* nor by a refusal */
+    assert_int_equal(answer(&q.ask, false), DSDN_SEAT_YES);
+    static const uint32_t others[] = {0, 0x001, 0x100, 0x102, 0x081, 0x103};
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        assert_int_equal(signs_with(&q, others[i]), DSDN_SEAT_NO);
+    assert_int_equal(signs_with(&q, 0x101), DSDN_SEAT_YES);
+    receipt(1)->reward++; /* the log was rolled back meanwhile */
+    assert_int_equal(signs_with(&q, 0x101), DSDN_SEAT_NO);
+
+    /* It would be convicted for a list of another length. */
+    for (size_t len = BODY_LEN - 1; len <= BODY_LEN + 1; len += 2) {
+        question_make(&q, 1, len);
+        assert_int_equal(answer(&q.ask, false), DSDN_SEAT_YES);
+        assert_int_equal(signs_with(&q, 0x101), DSDN_SEAT_NO);
+    }
+}
+
+/* Several leaders may ask at once; the oldest commitment is forgotten. */
+static void a_member_remembers_many(void **unused)
+{
+    (void)unused;
+    enum { JUDGED = 64 };
+    struct question q;
+    for (uint32_t i = 0; i <= JUDGED; i++) {
+        question_make(&q, i, BODY_LEN);
+        assert_int_equal(answer(&q.ask, false), DSDN_SEAT_YES);
+    }
+    for (uint32_t i = 0; i <= JUDGED; i++) {
+        question_make(&q, i, BODY_LEN);
+        assert_int_equal(signs_with(&q, 0x101), i ? DSDN_SEAT_YES : DSDN_SEAT_NO);
+    }
+}
+
+static bool is_signed(uint32_t number)
+{
+    struct dsdn_ev_receipt_signed e = owed(number);
+    return dsdn_notary_sign(clerk, &e);
+}
+
+static void leads(uint64_t now_ms)
+{
+    need(dsdn_notary_begin(clerk, &members, 0, now_ms, &error));
+}
+
+/* All sessions run out, or end well as if the members had answered; returns how many there were. */
+static uint32_t sessions_end(uint64_t now_ms, bool good)
+{
+    struct dsdn_lead_end session;
+    uint32_t cnt = 0;
+    for (; dsdn_lead_ended(leader, UINT64_MAX / 2, &session); cnt++) {
+        session.good = good;
+        assert_int_equal(dsdn_notary_ended(clerk, &session, now_ms), good);
+    }
+    return cnt;
+}
+
+static void a_leader_asks_what_a_member_agrees_to(void **unused)
+{
+    (void)unused;
+    struct question q;
+    struct dsdn_lead_end session;
+    question_make(&q, 1, BODY_LEN);
+    assert_false(is_signed(1));
+    leads(1);
+    assert_false(is_signed(1));
+    leads(2); /* it is under way */
+    assert_true(dsdn_lead_ended(leader, 1000, &session));
+    assert_true(session.work.subject == DSDN_SUBJECT_RECEIPT && session.work.few);
+    assert_int_equal(session.work.sequence, q.ask.about.sequence);
+    assert_int_equal(session.work.body.len, BODY_LEN);
+    assert_memory_equal(session.work.body.bytes, q.body, BODY_LEN);
+    assert_memory_equal(session.work.digest, q.ask.about.digest, 32);
+    session.good = true;
+    memset(session.signature, 5, 64);
+    session.id += 100;
+    assert_false(dsdn_notary_ended(clerk, &session, 1000));
+    session.id -= 100;
+    assert_true(dsdn_notary_ended(clerk, &session, 1000));
+    leads(1000);
+    assert_int_equal(sessions_end(1000, false), 0);
+
+    struct dsdn_ev_receipt_signed e = owed(1);
+    assert_true(dsdn_notary_sign(clerk, &e));
+    assert_true(e.epoch == EPOCH && e.signers.len == 2);
+    assert_memory_equal(e.group, members.group_key, 32);
+    assert_memory_equal(e.signers.bytes, q.body + 32, 2);
+    assert_memory_equal(e.signature, session.signature, 64);
+    assert_false(is_signed(2));
+    assert_true(is_signed(1));
+
+    receipt(1)->reward++; /* after a rollback it owes something else */
+    assert_false(is_signed(1));
+    leads(1000);
+    assert_int_equal(sessions_end(1000, true), 2);
+    assert_true(is_signed(1) && is_signed(2));
+}
+
+/* Twice as long each time, up to eight seconds; and from the third failure on a pause. */
+static void a_leader_grows_patient(void **unused)
+{
+    (void)unused;
+    static const uint64_t patience_ms[] = {500, 1000, 2000, 4000, 8000, 8000, 8000};
+    struct dsdn_lead_end session;
+    uint64_t now_ms = 1;
+    assert_false(is_signed(1));
+    for (size_t i = 0; i < sizeof patience_ms / sizeof *patience_ms; i++) {
+        leads(now_ms);
+        now_ms += patience_ms[i];
+        assert_false(dsdn_lead_ended(leader, now_ms - 1, &session));
+        leads(now_ms);
+        assert_true(dsdn_lead_ended(leader, now_ms, &session));
+        assert_int_equal(session.work.until_ms, now_ms);
+        assert_false(dsdn_notary_ended(clerk, &session, now_ms));
+        assert_false(is_signed(1));
+        if (i < 2) continue;
+        now_ms += 250;
+        leads(now_ms - 1);
+        assert_int_equal(sessions_end(now_ms - 1, false), 0);
+    }
+}
+
+static void a_leader_has_a_few_sessions_at_once(void **unused)
+{
+    (void)unused;
+    for (uint32_t i = 0; i < AT_ONCE + 2; i++) assert_false(is_signed(i));
+    leads(1);
+    leads(2);
+    assert_int_equal(sessions_end(2, true), AT_ONCE);
+    leads(3);
+    assert_int_equal(sessions_end(3, true), 2);
+    for (uint32_t i = 0; i < AT_ONCE + 2; i++) assert_true(is_signed(i));
+}
+
+/* Nobody asked for five seconds; or the state owes it no more, and that takes no session from the others. */
+static void what_nobody_wants_is_not_signed(void **unused)
+{
+    (void)unused;
+    leads(1000);
+    assert_false(is_signed(0));
+    leads(6002);
+    assert_int_equal(sessions_end(6002, true), 0);
+    assert_false(is_signed(0));
+    leads(11003);
+    assert_int_equal(sessions_end(11003, true), 1);
+    for (uint32_t i = 1; i <= 2 * AT_ONCE; i++) assert_false(is_signed(i));
+    for (uint32_t i = 1; i <= AT_ONCE; i++) receipt(i)->reward = 0;
+    leads(11004);
+    assert_int_equal(sessions_end(11004, true), AT_ONCE);
+    receipt(1)->reward = 1;
+    leads(11005);
+    assert_int_equal(sessions_end(11005, true), 0);
+}
+
+/* The one that was wanted longest ago makes room. */
+static void a_leader_has_room_for_new_receipts(void **unused)
+{
+    (void)unused;
+    for (uint32_t i = 0; i < WANTS; i++) {
+        assert_false(is_signed(i));
+        leads(i + 1);
+        assert_int_equal(sessions_end(i + 1, true), 1);
+    }
+    receipt(0)->reward++;
+    assert_false(is_signed(0));
+    leads(WANTS);
+    assert_false(is_signed(WANTS));
+    leads(WANTS);
+    assert_int_equal(sessions_end(WANTS, true), 2);
+    for (uint32_t i = 0; i <= WANTS; i++)
+        if (i != 1) assert_true(is_signed(i));
+    assert_false(is_signed(1));
+}
+
+/* Neither as a member nor as the leader: the log would refuse it. */
+static void nothing_is_signed_after_the_handoff(void **unused)
+{
+    (void)unused;
+    static const uint8_t epochs[2][8] = {{[7] = EPOCH}, {[7] = EPOCH + 1}};
+    struct question q;
+    question_make(&q, 1, BODY_LEN);
+    assert_false(is_signed(1));
+    need(dsdn_table_reserve(&state->tables[dsdn_sys_TABLE_committee], 1, &error));
+    dsdn_sys_committee_edit(state, dsdn_sys_committee_find(state, epochs[0]))->state = 3;
+    const uint32_t next = dsdn_sys_committee_insert(state, epochs[1]);
+    dsdn_state_settle(state);
+    for (int over = 0; over <= 1; over++) {
+        dsdn_sys_committee_edit(state, next)->handoff_end = !over; /* the time is 0 */
+        assert_int_equal(answer(&q.ask, false), over ? DSDN_SEAT_NO : DSDN_SEAT_YES);
+        assert_int_equal(signs_with(&q, 0x101), over ? DSDN_SEAT_NO : DSDN_SEAT_YES);
+        leads(1);
+        assert_int_equal(sessions_end(1, false), !over);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(what_stands_behind_a_loser_is_not_signed, begin, end),
         cmocka_unit_test_setup_teardown(a_signature_serves_until_the_handoff_ends, begin, end),
+        cmocka_unit_test_setup_teardown(a_member_commits_to_what_its_own_state_owes, begin_seated, end_seated),
+        cmocka_unit_test_setup_teardown(a_member_signs_with_those_who_are_named, begin_seated, end_seated),
+        cmocka_unit_test_setup_teardown(a_member_remembers_many, begin_seated, end_seated),
+        cmocka_unit_test_setup_teardown(a_leader_asks_what_a_member_agrees_to, begin_seated, end_seated),
+        cmocka_unit_test_setup_teardown(a_leader_grows_patient, begin_seated, end_seated),
+        cmocka_unit_test_setup_teardown(a_leader_has_a_few_sessions_at_once, begin_seated, end_seated),
+        cmocka_unit_test_setup_teardown(what_nobody_wants_is_not_signed, begin_seated, end_seated),
+        cmocka_unit_test_setup_teardown(a_leader_has_room_for_new_receipts, begin_seated, end_seated),
+        cmocka_unit_test_setup_teardown(nothing_is_signed_after_the_handoff, begin_seated, end_seated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
