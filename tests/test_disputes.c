@@ -6,6 +6,7 @@
 #include "tests/member_words.h"
 #include "tests/scratch.h"
 
+#include "roles/committee/committee.h"
 #include "sinks/committee/accuse.h"
 #include "sinks/committee/applicant.h"
 #include "sinks/committee/record.h"
@@ -784,6 +785,197 @@ static void a_second_takeover_frees_no_stake(void **unused)
     chain_close(&chain);
 }
 
+/* Who makes the keys otherwise has another state. */
+static void a_row_is_as_the_page_says(void **unused)
+{
+    (void)unused;
+    uint8_t evidence[1 + 2 * WORD_MOST] = {0}, columns[81] = {TWO_BATCHES}, key[32];
+    struct dsdn_conviction conviction;
+    open_seated(0);
+    uint32_t len = two_words(1, 70, 1201, evidence + 1);
+    gives(OK, open_by(BOB, TWO_BATCHES, evidence + 1, len));
+    dsdn_tagged("dsdn/dispute/2", evidence, 1 + len, key);
+    assert_memory_equal(newest()->dispute, key, 32);
+    assert_int_equal(dsdn_dispute_losses(chain_state(&chain), group.members[1].public_key).cnt, 0);
+
+    len = two_words(1, 70, 3, evidence);
+    memcpy(columns + 1, group.members[1].public_key, 32);
+    dsdn_store64(columns + 41, 70);
+    dsdn_tagged("dsdn/dispute/2", columns, sizeof columns, key);
+    assert_true(dsdn_dispute_proves(chain_state(&chain), chain.log.genesis.hash, DSDN_DISPUTE_BATCHES,
+                                    (struct dsdn_view){evidence, len}, &conviction));
+    assert_true(conviction.epoch == 0 && conviction.sequence == 70);
+    assert_memory_equal(conviction.dispute, key, 32);
+    gives(OK, open_by(CAROL, TWO_BATCHES, evidence, len));
+    assert_memory_equal(newest()->dispute, key, 32);
+    assert_memory_equal(newest()->opener, key_bytes(&chain, CAROL), 32);
+    assert_true(newest()->kind == TWO_BATCHES && newest()->epoch == 0 && newest()->time_ms == chain.time_ms);
+    chain_close(&chain);
+}
+
+/* Every honest member has signed such pairs. */
+static void two_words_that_are_no_fault(void **unused)
+{
+    (void)unused;
+    enum { SAME, SEQUENCES, MEMBERS, RECEIPT, CASES };
+    uint8_t words[2][WORD_MOST], evidence[2 * WORD_MOST];
+    struct word_share share;
+    open_seated(0);
+    uint32_t lens[2] = {batch_word(1, 0, 100, 1, words[0], &share)};
+    for (int which = SAME; which < CASES; which++) {
+        lens[1] = which == RECEIPT ? receipt_word(1, 7, words[1], &share)
+                                   : batch_word(which == MEMBERS ? 2 : 1, which == SEQUENCES, 100,
+                                                which == SAME ? 1 : 2, words[1], &share);
+        for (int first = 0; first < 2; first++) {
+            memcpy(evidence, words[first], lens[first]);
+            memcpy(evidence + lens[first], words[!first], lens[!first]);
+            gives(NO(EVIDENCE_SHAPE), open_by(BOB, TWO_BATCHES, evidence, lens[0] + lens[1]));
+        }
+    }
+    chain_close(&chain);
+}
+
+/* Anybody can write a member's name on a word. */
+static void each_word_needs_its_signature(void **unused)
+{
+    (void)unused;
+    uint8_t evidence[2 * WORD_MOST];
+    struct word_share share;
+    open_seated(0);
+    uint32_t len = two_words(1, 70, 3, evidence);
+    evidence[140] ^= 1;
+    gives(DSDN_RESULT(BAD_SIGNATURE), open_by(BOB, TWO_BATCHES, evidence, len));
+    len = receipt_word(1, 3, evidence, &share);
+    evidence[140] ^= 1;
+    gives(DSDN_RESULT(BAD_SIGNATURE), open_by(BOB, WRONG_SIGNERS, evidence, len));
+    assert_int_equal(staked(1), STAKE);
+    chain_close(&chain);
+}
+
+/* After a silence of the log the committee has all its time again.  What founders decide is nobody's loss. */
+static void a_receipt_is_missed_only_while_the_log_runs(void **unused)
+{
+    (void)unused;
+    static const uint8_t nobody[32];
+    uint8_t receipt[32], dispute[32];
+    open_seated(0);
+    struct dsdn_state *s = chain_state(&chain);
+    make_founder(CAROL);
+    chain_set(&chain, "storage_price", PRICE);
+    chain_set(&chain, "rent_grace_ms", 0);
+    chain_set(&chain, "answer_ms", 60000);
+    gives(OK, rent_pay(&chain, BOB, BOB, 100000));
+    file_store(&chain, &file, BOB, 1, 3);
+    chain_at(&chain, chain.time_ms + 100000);
+    gives(OK, rent_collect(&chain, NODE_0, BOB));
+    uint32_t row = receipt_of(&chain, NODE_0, DSDN_RECEIPT_OPEN);
+    memcpy(receipt, dsdn_receipt_at(s, row)->receipt, 32);
+    dsdn_sys_head_edit(s, 0)->resumed_ms = chain.time_ms + 500;
+    chain_at(&chain, chain.time_ms + 60499);
+    gives(NO(RECEIPT_NOT_DUE), open_by(BOB, MISSING_RECEIPT, receipt, 32));
+    chain.time_ms++;
+    gives(OK, open_by(BOB, MISSING_RECEIPT, receipt, 32));
+    assert_int_equal(newest()->kind, MISSING_RECEIPT);
+    memcpy(dispute, newest()->dispute, 32);
+    gives(OK, resolve(CAROL, dispute, 1));
+    assert_int_equal(dsdn_receipt_at(s, row)->epoch, 0);
+    assert_int_equal(dsdn_dispute_losses(s, nobody).cnt, 0);
+    chain_close(&chain);
+}
+
+/* With the hand-off; if validators answer for it, unbonding_ms later.  A committee that never said that it
+ * had taken over takes the one before with it. */
+static void when_the_rows_of_a_committee_go(void **unused)
+{
+    (void)unused;
+    static const uint8_t epochs[2][8] = {{0}, {[7] = 1}};
+    for (int i = 0; i < 8; i++) {
+        const bool completed = i & 1, named = i & 2, deposed = i & 4;
+        struct dsdn_committee_seat seat;
+        open_seated(0);
+        struct dsdn_state *s = chain_state(&chain);
+        struct dsdn_context c = {.state = s, .time_ms = chain.time_ms, .version = DSDN_PROTOCOL(2, 0, 0)};
+        const uint64_t end_ms = chain.time_ms + (deposed ? 0 : 1000);
+        assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_committee], 1, NULL), 0);
+        assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_deadline], 2, NULL), 0);
+        dsdn_sys_committee_edit(s, dsdn_sys_committee_find(s, epochs[0]))->state = 3;
+        struct dsdn_sys_row_committee *next =
+            dsdn_sys_committee_edit(s, dsdn_sys_committee_insert(s, epochs[1]));
+        next->state = 3;
+        next->method = named ? 1 : 2;
+        next->completed = completed;
+        dsdn_sys_head_edit(s, 0)->authority_epoch = chain.log.next.committee_epoch = 2;
+        if (deposed)
+            dsdn_committee_depose(&c, 1);
+        else
+            dsdn_committee_retire(&c, 1, end_ms);
+        dsdn_state_settle(s);
+        assert_int_equal(dsdn_sys_committee_find(s, epochs[1]) == DSDN_NO_ROW, named && deposed);
+        if (!named || !deposed) { /* what was posted directly in time is judged before an end on clock 0 */
+            const enum dsdn_clock clock = named ? DSDN_CLOCK_TIME : DSDN_CLOCK_OBJECTION;
+            const uint64_t due_ms = end_ms + (named ? 0 : 50000);
+            assert_true(dsdn_deadline_clear(&c, clock, due_ms, DSDN_DEADLINE_committee_end, epochs[1], 8));
+            dsdn_state_settle(s);
+            assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_deadline], 1, NULL), 0);
+            dsdn_deadline_set(&c, clock, due_ms, DSDN_DEADLINE_committee_end, epochs[1], 8);
+            dsdn_state_settle(s);
+        }
+        const uint64_t times[] = {end_ms - !deposed, end_ms, end_ms + 49999, end_ms + 50000};
+        for (int k = 0; k < 4; k++) {
+            chain_at(&chain, times[k]);
+            assert_int_equal(dsdn_sys_committee_find(s, epochs[1]) != DSDN_NO_ROW,
+                             times[k] < end_ms + (named ? 0 : 50000));
+            assert_int_equal(dsdn_committee_seat(s, 0, group.ids[1], &seat), completed || k < 3);
+            assert_int_equal(dsdn_committee_bound(s, validators[1]), completed || k < 3);
+        }
+        chain_close(&chain);
+    }
+}
+
+/* Once an epoch, not once for ever. */
+static void the_same_fault_in_another_epoch_is_another(void **unused)
+{
+    (void)unused;
+    const uint8_t key[10] = {[7] = 1};
+    uint8_t evidence[WORD_MOST + 21 * WORD_SIGNER], bytes[DSDN_HEADER_LEN], digest[32];
+    struct word_share share;
+    open_seated(0);
+    struct dsdn_state *s = chain_state(&chain);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_committee], 1, NULL), 0);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_committee_member], 1, NULL), 0);
+    memcpy(dsdn_sys_committee_edit(s, dsdn_sys_committee_insert(s, key))->group_public, group.key, 32);
+    struct dsdn_sys_row_committee_member *seat =
+        dsdn_sys_committee_member_edit(s, dsdn_sys_committee_member_insert(s, key));
+    memcpy(seat->coordinator_id, group.members[0].public_key, 32);
+    memcpy(seat->validator_id, validators[3], 32);
+    memcpy(seat->share_public, group.public_shares[0], 32);
+    seat->share_index = group.ids[0];
+    dsdn_state_settle(s);
+    for (uint64_t epoch = 0; epoch < 2; epoch++) {
+        struct dsdn_header header = {.committee_epoch = epoch};
+        memcpy(header.genesis, chain.log.genesis.hash, 32);
+        memcpy(header.publisher, group.key, 32);
+        dsdn_header_encode(&header, bytes);
+        dsdn_batch_message(bytes, digest);
+        word_sign(&share, group.shares, 3, 0, group.key, digest, 1);
+        share.partial[0] ^= 1;
+        uint32_t len = word_put(&(struct word_said){.genesis = chain.log.genesis.hash,
+                                                    .key = &group.members[0],
+                                                    .from = group.ids[0],
+                                                    .subject = 1,
+                                                    .epoch = epoch,
+                                                    .digest = digest,
+                                                    .content = {bytes, sizeof bytes},
+                                                    .share = &share},
+                                evidence);
+        memcpy(evidence + len, share.list, share.list_len);
+        gives(OK, open_by(BOB, WRONG_PARTIAL, evidence, len + share.list_len));
+        assert_true(newest()->result == 1 && newest()->epoch == epoch);
+        assert_int_equal(staked(epoch ? 3 : 0), STAKE - STAKE / 200);
+    }
+    chain_close(&chain);
+}
+
 static void without_money_nothing_is_judged(void **unused)
 {
     (void)unused;
@@ -811,6 +1003,12 @@ int main(void)
         cmocka_unit_test(stake_stays_while_it_answers),
         cmocka_unit_test(a_lost_committee_binds_nobody),
         cmocka_unit_test(a_second_takeover_frees_no_stake),
+        cmocka_unit_test(a_row_is_as_the_page_says),
+        cmocka_unit_test(two_words_that_are_no_fault),
+        cmocka_unit_test(each_word_needs_its_signature),
+        cmocka_unit_test(a_receipt_is_missed_only_while_the_log_runs),
+        cmocka_unit_test(when_the_rows_of_a_committee_go),
+        cmocka_unit_test(the_same_fault_in_another_epoch_is_another),
         cmocka_unit_test(without_money_nothing_is_judged),
     };
     if (dsdn_sign_self_test(NULL)) return 1;

@@ -628,6 +628,127 @@ static void reasons_in_their_order(void **unused)
     machine_free(defender.m), machine_free(accuser.m);
 }
 
+/* A true result of `node`, and DAVE's game about it. */
+static uint32_t doubted(struct run *r, int *node)
+{
+    struct said s;
+    open_game();
+    *node = order_by(r, DSDN_WORK_WASM, 0);
+    stake(*node, 500);
+    said_true(&s, r);
+    said_finish(&s, r);
+    gives(OK, chain_event(&chain, *node, dsdn_EVENT_execution_committed, &s.e));
+    return challenge(DAVE, 1);
+}
+
+/* Nobody loses because the log was not there to hear him. */
+static void a_silence_of_the_log_begins_the_turn_anew(void **unused)
+{
+    (void)unused;
+    for (uint64_t later = 0; later <= 1; later++) {
+        struct run r = run_new(10);
+        int node;
+        uint32_t row = doubted(&r, &node);
+        struct dsdn_state *s = chain_state(&chain);
+        dsdn_sys_head_edit(s, 0)->resumed_ms = chain.time_ms + later;
+        chain_at(&chain, chain.time_ms + TURN_MS);
+        if (later) {
+            assert_non_null(execution());
+            assert_int_equal(dsdn_game_at(s, row)->due_ms, chain.time_ms + TURN_MS);
+            chain_at(&chain, chain.time_ms + TURN_MS);
+        }
+        assert_null(execution());
+        chain_close(&chain);
+        machine_free(r.m);
+    }
+}
+
+/* Neither side can put other states in the place of those that were agreed on. */
+static void lists_are_held_to_what_was_said(void **unused)
+{
+    (void)unused;
+    static uint8_t roots[DSDN_GAME_ROOTS_MAX][32];
+    struct run r = run_new(60);
+    const struct dsdn_game_run run = {&r, run_root, run_witness};
+    struct dsdn_ev_bisection_move m;
+    int node;
+    uint32_t row = doubted(&r, &node);
+    struct dsdn_state *s = chain_state(&chain);
+    const uint64_t steps = execution()->instructions;
+    assert_int_equal(dsdn_game_at(s, row)->hi, steps);
+    while (dsdn_game_stage(s, dsdn_game_at(s, row)) == DSDN_GAME_LIST) {
+        assert_int_equal(dsdn_game_defend(s, row, key_bytes(&chain, node), &run, &word), DSDN_GAME_SAYS);
+        assert_int_equal(
+            dsdn_event_decode(&dsdn_event_table.events[word.event], 1, word.payload, word.len, &m, NULL), 0);
+        memcpy(roots, m.roots.items, m.roots.len);
+        m.roots.items = roots[0];
+        const uint32_t ends[] = {0, m.roots.count - 1};
+        for (int i = 0; i < 2; i++) {
+            roots[ends[i]][0] ^= 1;
+            gives(NO(GAME_LIST), MOVE(node));
+            roots[ends[i]][0] ^= 1;
+        }
+        if (!dsdn_game_at(s, row)->moves) {
+            struct dsdn_row_execution *x = dsdn_execution_edit(s, dsdn_execution_find(s, key));
+            x->trace_root[0] ^= 1;
+            gives(NO(GAME_LIST), MOVE(node));
+            dsdn_execution_edit(s, dsdn_execution_find(s, key))->trace_root[0] ^= 1;
+        }
+        gives(OK, MOVE(node));
+        m.pick = (uint16_t)ends[1];
+        roots[m.pick][0] ^= 1;
+        gives(NO(GAME_LIST), MOVE(DAVE));
+        roots[m.pick][0] ^= 1;
+        gives(OK, MOVE(DAVE));
+        assert_int_equal(dsdn_game_at(s, row)->hi, steps); /* the last part is shorter */
+    }
+    assert_int_equal(dsdn_game_at(s, row)->lo, steps - 1);
+    chain_close(&chain);
+    machine_free(r.m);
+}
+
+/* It is looked at again after each turn_ms, and not paid before. */
+static void a_claim_is_put_off_turn_by_turn(void **unused)
+{
+    (void)unused;
+    struct run r = run_new(10);
+    int node;
+    (void)doubted(&r, &node);
+    chain_set(&chain, "challenge_ms", 1000);
+    dsdn_execution_edit(chain_state(&chain), dsdn_execution_find(chain_state(&chain), key))->until_ms =
+        chain.time_ms + 2000;
+    uint32_t receipt = use(node);
+    gives(OK, receipt_claim(&chain, node, receipt, NULL));
+    assert_int_equal(dsdn_receipt_at(chain_state(&chain), receipt)->due_ms, chain.time_ms + 2000);
+    chain_at(&chain, chain.time_ms + 2000);
+    assert_int_equal(dsdn_receipt_at(chain_state(&chain), receipt)->due_ms, chain.time_ms + TURN_MS);
+    chain_close(&chain);
+    machine_free(r.m);
+}
+
+/* Each node gets as much, so none more than its part; and the stake answers as long as the window is open. */
+static void a_fee_is_shared_and_a_stake_is_bound(void **unused)
+{
+    (void)unused;
+    struct run r = run_new(10);
+    uint64_t reward;
+    int node;
+    (void)doubted(&r, &node);
+    struct dsdn_state *s = chain_state(&chain);
+    assert_int_equal(dsdn_chain_stake(s, key_bytes(&chain, node), key_bytes(&chain, ALICE))->answers_ms,
+                     execution()->until_ms);
+    const struct dsdn_ev_usage_proof_submitted u = {key, work()->assigned_ms, work()->done_ms,
+                                                    .cycles = execution()->instructions};
+    chain_set(&chain, "cycle_price", INT64_MAX);
+    for (uint8_t replicas = 0; replicas <= 3; replicas++) {
+        work()->replicas = replicas;
+        gives(OK, dsdn_work_reward(s, key_bytes(&chain, node), &u, &reward));
+        assert_int_equal(reward, 9 * TOKEN / (replicas ? replicas : 1));
+    }
+    chain_close(&chain);
+    machine_free(r.m);
+}
+
 /* ---- several nodes ---- */
 
 /* Each node gets an operator of its own. */
@@ -876,6 +997,10 @@ int main(void)
         cmocka_unit_test(a_turn_grows_with_what_there_is_to_do),
         cmocka_unit_test(the_window_grows_with_the_output),
         cmocka_unit_test(reasons_in_their_order),
+        cmocka_unit_test(a_silence_of_the_log_begins_the_turn_anew),
+        cmocka_unit_test(lists_are_held_to_what_was_said),
+        cmocka_unit_test(a_claim_is_put_off_turn_by_turn),
+        cmocka_unit_test(a_fee_is_shared_and_a_stake_is_bound),
         cmocka_unit_test(who_agrees_is_paid_at_once),
         cmocka_unit_test(without_consent_one_node_is_paid),
         cmocka_unit_test(a_difference_leads_to_another_node),

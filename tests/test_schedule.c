@@ -3,7 +3,9 @@
 #include "tests/rent_util.h"
 
 #include "roles/authority/authority.h"
+#include "roles/authority/dispatch.h"
 #include "roles/work/queries.h"
+#include "statemachine/ring.h"
 
 enum { MINUTE_MS = 60000, HOUR_MS = 60 * MINUTE_MS, TIMES = 24, NOBODY = -2 };
 
@@ -440,6 +442,234 @@ static void what_finds_no_node_in_time_ends(void **unused)
     assert_int_equal(chain_balance(&chain, CAROL), 1000 * TOKEN);
 }
 
+static void the_key_is_of_submitter_and_name(void **unused)
+{
+    (void)unused;
+    uint8_t both[64], expected[32], key[32];
+    made_key(1, both), made_key(2, both + 32);
+    dsdn_tagged("dsdn/workload/2", both, sizeof both, expected);
+    dsdn_work_key(both, both + 32, key);
+    assert_memory_equal(key, expected, 32);
+    uint32_t row = submit(wasm(100));
+    struct dsdn_walk walk;
+    dsdn_work_of_submitter(&walk, state(), key_bytes(&chain, CAROL));
+    assert_int_equal(dsdn_walk_next(&walk), row);
+    assert_int_equal(dsdn_walk_next(&walk), DSDN_NO_ROW);
+}
+
+static void set_apart(void)
+{
+    static const int operators[NODES] = {ALICE, BOB, DAVE};
+    for (int i = 0; i < NODES; i++)
+        memcpy(node_row(NODE_0 + i)->operator, key_bytes(&chain, operators[i]), 32);
+}
+
+/* The first node on the ring of workers, from the place that the page names, that is not `but`. */
+static uint32_t first_from(uint32_t row, uint8_t number, const uint8_t but[32])
+{
+    uint8_t message[33], place[32];
+    struct dsdn_ring_walk walk;
+    const uint8_t *id;
+    memcpy(message, work(row)->workload, 32);
+    message[32] = number;
+    dsdn_tagged("dsdn/schedule/2", message, sizeof message, place);
+    dsdn_ring_begin(&walk, &state()->tables[dsdn_TABLE_worker], dsdn_load64_be(place));
+    do id = dsdn_worker_at(state(), dsdn_ring_next(&walk))->node;
+    while (dsdn_equal32(id, but));
+    return dsdn_node_find(state(), id);
+}
+
+/* Of equal nodes the first on the ring, also where all are behind; each try has its own places. */
+static void the_ring_decides(void **unused)
+{
+    (void)unused;
+    uint32_t nodes[2];
+    rent_workers(&chain);
+    set_apart();
+    for (int i = 0; i < 2 * TIMES; i++) {
+        struct dsdn_ev_workload_submitted e = wasm(100);
+        e.replicas = 2;
+        uint32_t row = submit(e);
+        struct dsdn_row_workload *w = dsdn_workload_edit(state(), row);
+        w->tries = (uint8_t)(i % 3);
+        for (uint32_t k = 0; k < NODES && i == TIMES; k++)
+            dsdn_worker_edit(state(), k)->behind_ms = UINT64_MAX;
+        assert_int_equal(dsdn_work_planned(state(), row, chain.time_ms), first_from(row, w->tries, w->node));
+        assert_int_equal(speaks(), 1);
+        assert_int_equal(dsdn_work_further(state(), row, chain.time_ms, nodes), 1);
+        assert_int_equal(nodes[0], first_from(row, (uint8_t)(128 + work(row)->tries), work(row)->node));
+        gives(OK, chain_event(&chain, holder(row), dsdn_EVENT_workload_failed,
+                              &(struct dsdn_ev_workload_failed){work(row)->workload, 1}));
+        if (work(row)->state == DSDN_WORK_QUEUED)
+            gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_workload_cancelled,
+                                  &(struct dsdn_ev_workload_cancelled){work(row)->workload}));
+    }
+}
+
+/* Neither as the first node nor as a further one. */
+static void who_does_not_suit_gets_nothing(void **unused)
+{
+    (void)unused;
+    enum { SUITS, TLS, BINDING, SUBMITTER, SECOND, THIRD, SMALL, OFF, CASES };
+    uint8_t sibling[32];
+    uint32_t nodes[2];
+    struct dsdn_ev_workload_submitted e = wasm(100);
+    e.replicas = 3;
+    declare_slots(NODE_0, 1);
+    made_key(5000, sibling);
+    (void)chain_node(&chain, sibling, DSDN_NODE_ROLE_STORAGE, 0, DSDN_NODE_ACTIVE);
+    const uint32_t row = submit(e), node = dsdn_node_find(state(), key_bytes(&chain, NODE_0));
+    for (int which = SUITS; which < CASES; which++) {
+        struct dsdn_row_workload *w = dsdn_workload_edit(state(), row);
+        node_row(NODE_0)->tls_not_after = chain.time_ms + (which != TLS);
+        node_row(NODE_0)->binding_expiry = chain.time_ms + (which != BINDING);
+        memcpy(node_row(NODE_0)->operator, key_bytes(&chain, which == SUBMITTER ? CAROL : ALICE), 32);
+        memset(w->second, 0, 32), memset(w->third, 0, 32);
+        if (which == SECOND || which == THIRD) memcpy(which == SECOND ? w->second : w->third, sibling, 32);
+        if (which == SMALL) dsdn_worker_edit(state(), 0)->memory_mb = 63;
+        if (which == OFF) {
+            declare_slots(NODE_0, 0);
+            node_row(NODE_0)->tls_not_after = UINT64_MAX;
+        }
+        assert_int_equal(dsdn_work_planned(state(), row, chain.time_ms), which == SUITS ? node : DSDN_NO_ROW);
+        assert_int_equal(dsdn_work_could_further(state(), row, node, chain.time_ms), which == SUITS);
+        assert_int_equal(dsdn_work_further(state(), row, chain.time_ms, nodes), which == SUITS);
+    }
+}
+
+/* Two results of one operator are one. */
+static void further_nodes_have_operators_of_their_own(void **unused)
+{
+    (void)unused;
+    uint32_t nodes[2];
+    struct dsdn_ev_workload_submitted e = wasm(100);
+    e.replicas = 3;
+    rent_workers(&chain);
+    uint32_t row = submit(e);
+    assert_int_equal(speaks(), 1);
+    assert_int_equal(dsdn_work_further(state(), row, chain.time_ms, nodes), 0);
+    memcpy(node_row(holder(row))->operator, key_bytes(&chain, BOB), 32);
+    assert_int_equal(dsdn_work_further(state(), row, chain.time_ms, nodes), 1);
+    set_apart();
+    assert_int_equal(dsdn_work_further(state(), row, chain.time_ms, nodes), 2);
+    for (uint64_t behind = 0; behind <= 1; behind++) { /* above the time of the assignment, not at it */
+        uint32_t now[2];
+        dsdn_worker_edit(state(), dsdn_worker_find(state(), dsdn_node_at(state(), nodes[0])->id))->behind_ms =
+            work(row)->assigned_ms + behind;
+        assert_int_equal(dsdn_work_further(state(), row, chain.time_ms, now), 2);
+        assert_int_equal(now[behind], nodes[0]);
+    }
+}
+
+/* The row that a look at time_ms gives out first, or DSDN_NO_ROW. */
+static uint32_t first_given(uint64_t time_ms)
+{
+    static struct dsdn_error error;
+    struct dsdn_dispatch d = {.cap = 0};
+    struct dsdn_ev_workload_assigned e;
+    assert_int_equal(dsdn_dispatch_begin(&d, state(), &error), 0);
+    bool there = dsdn_dispatch_next(&d, state(), time_ms, UINT64_MAX, &e);
+    free(d.given);
+    return there ? dsdn_workload_find(state(), e.workload) : DSDN_NO_ROW;
+}
+
+/* Ten minutes since it was submitted, or since its last try began. */
+static void who_waited_long_is_served_first(void **unused)
+{
+    (void)unused;
+    const uint64_t start_ms = chain.time_ms, old_ms = 10 * MINUTE_MS;
+    rent_workers(&chain);
+    uint32_t tried = submit(wasm(100));
+    chain_at(&chain, start_ms + 2000);
+    assert_int_equal(speaks(), 1);
+    gives(OK, chain_event(&chain, holder(tried), dsdn_EVENT_workload_failed,
+                          &(struct dsdn_ev_workload_failed){work(tried)->workload, 1}));
+    uint32_t fresh = submit(wasm(100));
+    dsdn_workload_edit(state(), fresh)->end_ms -= 1000; /* as if it had come before that try */
+    assert_int_equal(first_given(start_ms + 1000 + old_ms - 1), tried); /* both are new: by rows */
+    assert_int_equal(first_given(start_ms + 1000 + old_ms), fresh);
+    assert_int_equal(first_given(start_ms + 2000 + old_ms - 1), fresh);
+    assert_int_equal(first_given(start_ms + 2000 + old_ms), tried);
+}
+
+/* The authority says nothing that the log would refuse. */
+static void what_is_over_is_neither_given_nor_taken_back(void **unused)
+{
+    (void)unused;
+    struct dsdn_ev_workload_failed e;
+    declare_slots(NODE_0, 1);
+    uint32_t row = submit(wasm(100)), at = 0;
+    assert_int_equal(first_given(work(row)->deadline - 1), row);
+    assert_int_equal(first_given(work(row)->deadline), DSDN_NO_ROW);
+    node_row(NODE_0)->tls_not_after = chain.time_ms + 1;
+    assert_int_equal(first_given(chain.time_ms), row);
+    assert_int_equal(first_given(chain.time_ms + 1), DSDN_NO_ROW);
+    assert_int_equal(speaks(), 1);
+    set_status(NODE_0, DSDN_NODE_QUARANTINED);
+    assert_true(dsdn_dispatch_orphan(state(), work(row)->due_ms - 1, &at, &e));
+    at = 0;
+    assert_false(dsdn_dispatch_orphan(state(), work(row)->due_ms, &at, &e)); /* its deadline does that */
+
+    /* A row that ends while it is queued. */
+    chain_at(&chain, work(row)->due_ms);
+    chain_at(&chain, work(row)->end_ms);
+    assert_false(dsdn_table_live(&state()->tables[dsdn_TABLE_workload], row));
+    at = 0;
+    assert_false(dsdn_dispatch_orphan(state(), chain.time_ms, &at, &e));
+}
+
+/* One replica is the first node. */
+static void one_node_has_no_more_time(void **unused)
+{
+    (void)unused;
+    rent_workers(&chain);
+    struct dsdn_ev_workload_submitted e = wasm(100);
+    e.replicas = 1;
+    uint32_t row = submit(e);
+    assert_int_equal(speaks(), 1);
+    assert_int_equal(work(row)->due_ms, chain.time_ms + 3 * MINUTE_MS + 1000);
+}
+
+/* 1,024 places are looked at, and no more: anybody can have everybody walk. */
+static void a_walk_on_the_ring_has_an_end(void **unused)
+{
+    (void)unused;
+    enum { PLACES = 1024 };
+    struct dsdn_table *workers = &state()->tables[dsdn_TABLE_worker];
+    struct dsdn_ev_workload_submitted e = wasm(100);
+    uint8_t message[33], place[32], key[32];
+    uint32_t nodes[2];
+    e.replicas = 2;
+    declare_slots(NODE_0, 1);
+    const uint32_t row = submit(e), only = dsdn_worker_find(state(), key_bytes(&chain, NODE_0));
+    for (uint32_t i = 0; i < 2 * PLACES; i++) { /* they have no memory for it */
+        made_key(5000 + i, key);
+        assert_int_equal(dsdn_table_reserve(workers, 1, NULL), 0);
+        struct dsdn_row_worker *w = dsdn_worker_edit_indexed(state(), dsdn_worker_insert(state(), key));
+        w->on_ring = w->slots = 1;
+        dsdn_state_settle(state());
+    }
+    struct dsdn_row_workload *w = dsdn_workload_edit(state(), row);
+    memcpy(key, w->workload, 32);
+    for (uint32_t further = 0; further <= 1; further++)
+        for (uint32_t met = 0, number = 0; met != 3; number++) { /* until it was the last, and the next */
+            struct dsdn_ring_walk walk;
+            uint32_t before = 0;
+            made_key(number, message);
+            message[32] = further ? 128 : 0;
+            dsdn_tagged("dsdn/schedule/2", message, sizeof message, place);
+            dsdn_ring_begin(&walk, workers, dsdn_load64_be(place));
+            while (before <= PLACES && dsdn_ring_next(&walk) != only) before++;
+            if (before != PLACES - 1 && before != PLACES) continue;
+            met |= before == PLACES ? 2 : 1;
+            memcpy(w->workload, message, 32);
+            assert_int_equal(further ? dsdn_work_further(state(), row, chain.time_ms, nodes)
+                                     : dsdn_work_planned(state(), row, chain.time_ms) != DSDN_NO_ROW,
+                             before < PLACES);
+        }
+    memcpy(w->workload, key, 32);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -460,6 +690,14 @@ int main(void)
         TEST(each_part_takes_time_to_fetch),
         TEST(what_nobody_takes_holds_up_nothing),
         TEST(what_finds_no_node_in_time_ends),
+        TEST(the_key_is_of_submitter_and_name),
+        TEST(the_ring_decides),
+        TEST(who_does_not_suit_gets_nothing),
+        TEST(further_nodes_have_operators_of_their_own),
+        TEST(who_waited_long_is_served_first),
+        TEST(what_is_over_is_neither_given_nor_taken_back),
+        TEST(one_node_has_no_more_time),
+        TEST(a_walk_on_the_ring_has_an_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

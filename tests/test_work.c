@@ -296,6 +296,128 @@ static void tries_of_a_program_are_not_free(void **unused)
     }
 }
 
+static struct dsdn_ev_execution_committed result(void)
+{
+    return (struct dsdn_ev_execution_committed){key, hash, hash, hash, hash, hash, .instructions = 2};
+}
+
+/* A run that is out of steps has one more than it may. */
+static void a_result_is_one_of_this_try(void **unused)
+{
+    (void)unused;
+    struct dsdn_ev_execution_committed x = result();
+    open_work();
+    gives(NO(WORKLOAD_UNKNOWN), COMMIT(NODE_0));
+    struct dsdn_ev_workload_submitted o = order();
+    gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_workload_submitted, &o));
+    int node = planned();
+    gives(OK, assign(node, chain.time_ms + 1000));
+    chain_at(&chain, chain.time_ms + 1000);
+    gives(NO(WORKLOAD_STATE), COMMIT(node)); /* too late, though the row still names it */
+    node = planned();
+    gives(OK, assign(node, chain.time_ms + 1000));
+    x.state_root_before = other;
+    gives(NO(COMMITMENT_SHAPE), COMMIT(node));
+    x.state_root_before = hash;
+    x.instructions = o.steps_max + 1;
+    gives(OK, COMMIT(node));
+
+    /* There is as much time for the bill as there was for the result. */
+    const uint64_t done_ms = chain.time_ms;
+    chain_at(&chain, done_ms + 4999);
+    assert_int_equal(dsdn_work_until(chain_state(&chain), key), done_ms + 5000);
+    chain_at(&chain, done_ms + 5000);
+    assert_int_equal(dsdn_work_until(chain_state(&chain), key), 0);
+    chain_at(&chain, done_ms + 59999);
+    assert_non_null(work());
+    chain_at(&chain, done_ms + 60000);
+    assert_null(work());
+    chain_close(&chain);
+}
+
+static void what_a_workload_is_worth(void **unused)
+{
+    (void)unused;
+    static const struct {
+        struct dsdn_row_workload w;
+        uint64_t worth;
+    } cases[] = {
+        {{.kind = DSDN_WORK_WASM, .steps_max = 2500000000, .cpu = 4}, 2500}, /* it uses one */
+        {{.kind = DSDN_WORK_VM, .steps_max = 2500000000, .cpu = 4}, 10000},
+        {{.kind = DSDN_WORK_WASM, .steps_max = 2999999999, .cpu = 1, .replicas = 1}, 2999},
+        {{.kind = DSDN_WORK_WASM, .steps_max = 2999999999, .cpu = 1, .replicas = 2}, 5998},
+        {{.kind = DSDN_WORK_WASM, .steps_max = 1, .cpu = 1}, 10},
+        {{.kind = DSDN_WORK_WASM, .steps_max = 1, .cpu = 1, .replicas = 3}, 30},
+        {{.kind = DSDN_WORK_VM, .cpu = 1}, UINT64_MAX / 1000000},
+    };
+    open_work();
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_int_equal(dsdn_work_worth(chain_state(&chain), &cases[i].w), cases[i].worth);
+    chain_close(&chain);
+}
+
+static void what_a_node_may_have_used(void **unused)
+{
+    (void)unused;
+    const struct dsdn_row_workload w = {.kind = DSDN_WORK_GPU, .cpu = 3, .gpu = 2, .memory_mb = 5};
+    const struct dsdn_row_execution x = {.output_bytes = 7};
+    for (uint64_t ms = 999; ms <= 1001; ms++) {
+        const struct dsdn_work_use most = dsdn_work_use_most(&w, &x, ms);
+        assert_int_equal(most.cycles, 3 * ms * 10000000);
+        assert_int_equal(most.memory_byte_s, (ms > 1000 ? 2 : 1) * (5 << 20));
+        assert_int_equal(most.network_out, 7);
+        assert_int_equal(most.gpu_cycles, 2 * ms * 100000000);
+    }
+}
+
+/* From the bill to the payment of a Linux program, which nobody can challenge: the claim waits all the same.
+ * Its payee had no account. */
+static void a_receipt_tells_what_happened(void **unused)
+{
+    (void)unused;
+    uint8_t payee[32];
+    int node = NODE_0;
+    open_work();
+    struct dsdn_state *s = chain_state(&chain);
+    const uint64_t start = chain.time_ms;
+    struct dsdn_ev_execution_committed x = {key, hash, hash, hash, hash, zero, .output_bytes = 12};
+    struct dsdn_ev_usage_proof_submitted u = {key, start + 1, start + 1000, .cycles = 1000000000};
+    gives(NO(WORKLOAD_UNKNOWN), USE());
+    order_program(TOKEN);
+    node = planned();
+    gives(OK, assign(node, start + 30000));
+    chain_at(&chain, start + 1000);
+    gives(OK, COMMIT(node));
+    assert_int_equal(dsdn_work_until(s, key), 0);
+    gives(DSDN_RESULT(NOT_AUTHORISED), chain_event(&chain, ALICE, dsdn_EVENT_usage_proof_submitted, &u));
+    chain_set(&chain, "receipt_min", 0);
+    u.cycles = 0;
+    gives(NO(REWARD_TOO_SMALL), USE());
+    u.cycles = 1000000000;
+    gives(OK, USE());
+    uint32_t row = receipt_of(&chain, node, DSDN_RECEIPT_OPEN);
+    assert_int_equal(dsdn_receipt_at(s, row)->since_ms, start + 1);
+    receipt_sign(&chain, row);
+    struct dsdn_row_node *n = dsdn_node_edit(s, dsdn_node_find(s, key_bytes(&chain, node)));
+    made_key(77, payee);
+    memcpy(n->operator, payee, 32);
+    n->cooldown_until = chain.time_ms + 1;
+    gives(NO(NODE_COOLDOWN), receipt_claim(&chain, node, row, NULL));
+    chain.time_ms++;
+    gives(OK, receipt_claim(&chain, node, row, NULL));
+    const uint64_t due_ms = chain.time_ms + 5000;
+    assert_int_equal(dsdn_receipt_at(s, row)->due_ms, due_ms);
+    chain_at(&chain, due_ms - 1);
+    assert_int_equal(dsdn_chain_balance(s, payee), 0);
+    chain_at(&chain, due_ms);
+    assert_int_equal(dsdn_chain_balance(s, payee), 700);
+    assert_int_equal(dsdn_receipt_at(s, row)->paid_ms, due_ms);
+    const struct dsdn_row_earning *earning =
+        dsdn_earning_at(s, dsdn_earning_find(s, key_bytes(&chain, node)));
+    assert_true(earning->units == 700 && earning->receipts == 1 && earning->last_ms == due_ms);
+    chain_close(&chain);
+}
+
 /* What the authority has to say, in a batch of its own: all of it is accepted. */
 static uint32_t authority_speaks(struct dsdn_authority *a)
 {
@@ -342,6 +464,10 @@ int main(void)
         cmocka_unit_test(what_was_used_is_paid),
         cmocka_unit_test(nobody_is_paid_for_more_than_was_asked),
         cmocka_unit_test(tries_of_a_program_are_not_free),
+        cmocka_unit_test(a_result_is_one_of_this_try),
+        cmocka_unit_test(what_a_workload_is_worth),
+        cmocka_unit_test(what_a_node_may_have_used),
+        cmocka_unit_test(a_receipt_tells_what_happened),
         cmocka_unit_test(the_authority_sees_to_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
