@@ -835,17 +835,19 @@ static void two_words_that_are_no_fault(void **unused)
     chain_close(&chain);
 }
 
-/* Anybody can write a member's name on a word. */
+/* Anybody can write a member's name on a word, or a byte behind it. */
 static void each_word_needs_its_signature(void **unused)
 {
     (void)unused;
-    uint8_t evidence[2 * WORD_MOST];
+    uint8_t evidence[2 * WORD_MOST] = {0};
     struct word_share share;
     open_seated(0);
     uint32_t len = two_words(1, 70, 3, evidence);
+    gives(NO(EVIDENCE_SHAPE), open_by(BOB, TWO_BATCHES, evidence, len + 1));
     evidence[140] ^= 1;
     gives(DSDN_RESULT(BAD_SIGNATURE), open_by(BOB, TWO_BATCHES, evidence, len));
     len = receipt_word(1, 3, evidence, &share);
+    gives(NO(EVIDENCE_SHAPE), open_by(BOB, WRONG_SIGNERS, evidence, len + 1));
     evidence[140] ^= 1;
     gives(DSDN_RESULT(BAD_SIGNATURE), open_by(BOB, WRONG_SIGNERS, evidence, len));
     assert_int_equal(staked(1), STAKE);
@@ -927,6 +929,7 @@ static void when_the_rows_of_a_committee_go(void **unused)
                              times[k] < end_ms + (named ? 0 : 50000));
             assert_int_equal(dsdn_committee_seat(s, 0, group.ids[1], &seat), completed || k < 3);
             assert_int_equal(dsdn_committee_bound(s, validators[1]), completed || k < 3);
+            assert_false(dsdn_committee_bound(s, key_bytes(&chain, BOB)));
         }
         chain_close(&chain);
     }

@@ -703,6 +703,20 @@ static void lists_are_held_to_what_was_said(void **unused)
         assert_int_equal(dsdn_game_at(s, row)->hi, steps); /* the last part is shorter */
     }
     assert_int_equal(dsdn_game_at(s, row)->lo, steps - 1);
+
+    /* The proof ends its turn, too: a new game with this key must not meet that deadline. */
+    const uint64_t due_ms = dsdn_game_at(s, row)->due_ms;
+    struct dsdn_ev_bisection_step_proof p;
+    assert_int_equal(dsdn_game_defend(s, row, key_bytes(&chain, node), &run, &word), DSDN_GAME_SAYS);
+    assert_int_equal(
+        dsdn_event_decode(&dsdn_event_table.events[word.event], 1, word.payload, word.len, &p, NULL), 0);
+    p.lo--;
+    gives(NO(GAME_TURN), PROVE());
+    post(node);
+    chain.time_ms++;
+    (void)challenge(DAVE, 1);
+    chain_at(&chain, due_ms);
+    assert_non_null(execution());
     chain_close(&chain);
     machine_free(r.m);
 }

@@ -1561,6 +1561,7 @@ static void a_watcher_runs_only_what_it_could_challenge(void **unused)
     h.options.watches = 1;
     restart(&h);
     result_stands(&h, key);
+    assert_int_equal(counts_of(&h).computing, 0);
     host_open(&watcher, NODE_0 + 1, 1, false, false, true);
     chain_set(&chain, "challenge_bond", (int64_t)chain_balance(&chain, watcher.person) + 1);
     stays_idle(&watcher, 0);

@@ -479,7 +479,7 @@ static uint32_t first_from(uint32_t row, uint8_t number, const uint8_t but[32])
     return dsdn_node_find(state(), id);
 }
 
-/* Of equal nodes the first on the ring, also where all are behind; each try has its own places. */
+/* Of equal nodes the first on the ring, also where all are behind or too small; each try has its own places. */
 static void the_ring_decides(void **unused)
 {
     (void)unused;
@@ -487,7 +487,7 @@ static void the_ring_decides(void **unused)
     rent_workers(&chain);
     set_apart();
     for (int i = 0; i < 2 * TIMES; i++) {
-        struct dsdn_ev_workload_submitted e = wasm(100);
+        struct dsdn_ev_workload_submitted e = wasm(i % 2 ? 1ull << 33 : 100);
         e.replicas = 2;
         uint32_t row = submit(e);
         struct dsdn_row_workload *w = dsdn_workload_edit(state(), row);
