@@ -1603,6 +1603,27 @@ static uint64_t sample_of(int person, struct dsdn_node_computed r)
     return sample;
 }
 
+/* It would lose every game by its silence. */
+static void who_cannot_recall_challenges_nobody(void **unused)
+{
+    (void)unused;
+    struct host liar, w;
+    uint8_t key[32];
+    begin_alone(&liar, 1);
+    liar.lies = true;
+    result_stands(&liar, key);
+    host_open(&w, NODE_0 + 1, 1, false, false, true);
+    w.options.recall = NULL;
+    restart(&w);
+    for (int i = 0; i < 10; i++) {
+        host_turn(&w, 0);
+        batch(&w, 1);
+    }
+    assert_int_equal(chain_state(&chain)->tables[dsdn_TABLE_game].live_cnt, 0);
+    host_close(&w);
+    finish(&liar);
+}
+
 /* It follows from its secret key: a restart changes nothing, and no liar knows it from his own. */
 static void each_watcher_has_a_sample_of_its_own(void **unused)
 {
@@ -1705,6 +1726,7 @@ int main(void)
         cmocka_unit_test(a_watcher_proves_the_false_step),
         cmocka_unit_test(a_challenge_says_what_is_false),
         cmocka_unit_test(a_watcher_runs_only_what_it_could_challenge),
+        cmocka_unit_test(who_cannot_recall_challenges_nobody),
         cmocka_unit_test(each_watcher_has_a_sample_of_its_own),
                                        cmocka_unit_test(answers_are_checked)};
     uint8_t *bytes;

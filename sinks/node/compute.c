@@ -13,7 +13,7 @@
 
 enum {
     TRIES = 3,       /* that this machine fails, before another node is asked */
-    PAUSE_MS = 2000, /* after the first, doubled each time */
+    PAUSE_MS = 2000, /* doubled by each failure */
     LAST_WORD_MS = 60000, /* for a word to come into the log */
     PLAYS = 2,       /* runs for games, beside the others: a turn that is missed is lost */
     STEPS_A_SECOND = 1000000000

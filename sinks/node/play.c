@@ -116,7 +116,8 @@ void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool h
     const struct dsdn_table *results = &s->tables[dsdn_TABLE_execution];
     uint64_t time_ms = dsdn_head(s)->time_ms, bond = (uint64_t)DSDN_SETTING(s, challenge_bond);
     n->compute.poor = n->options.watches && dsdn_chain_spendable(s, me, time_ms) < bond;
-    if (!n->options.watches || n->compute.poor) return; /* who cannot challenge has no use for knowing */
+    /* Who cannot challenge, or could not go on with the game, has no use for knowing. */
+    if (!n->options.watches || n->compute.poor || !n->options.recall) return;
     for (uint32_t row = 0; row < results->row_end; row++)
         if (dsdn_table_live(results, row) && dsdn_execution_at(s, row)->until_ms > time_ms)
             look_at_result(n, v, dsdn_execution_at(s, row), heard);
