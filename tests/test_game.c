@@ -454,6 +454,82 @@ static void payment_and_stake_wait(void **unused)
     machine_free(defender.m), machine_free(accuser.m);
 }
 
+/* A result of a short run that is committed to, by a node with a stake of so many tokens.  Returns the
+ * node. */
+static int committed(uint64_t tokens)
+{
+    struct run r = run_new(10);
+    struct said s;
+    open_game();
+    int node = order_by(&r, DSDN_WORK_WASM, 0);
+    stake(node, tokens);
+    said_true(&s, &r);
+    said_finish(&s, &r);
+    gives(OK, chain_event(&chain, node, dsdn_EVENT_execution_committed, &s.e));
+    machine_free(r.m);
+    return node;
+}
+
+/* DAVE challenges, and the node says nothing. */
+static void refute(void)
+{
+    uint32_t row = challenge(DAVE, 1);
+    chain_at(&chain, dsdn_game_at(chain_state(&chain), row)->due_ms);
+    assert_null(execution());
+}
+
+/* A claim waits for challenge_ms, also when the window closes before that. */
+static void a_late_claim_waits_its_own_time(void **unused)
+{
+    (void)unused;
+    int node = committed(500);
+    uint32_t receipt = use(node);
+    chain_at(&chain, execution()->until_ms - 1000);
+    gives(OK, receipt_claim(&chain, node, receipt, NULL));
+    const uint64_t due = chain.time_ms + 3600000;
+    chain_at(&chain, due - 1);
+    assert_int_equal(dsdn_receipt_at(chain_state(&chain), receipt)->state, DSDN_RECEIPT_CLAIMED);
+    chain_at(&chain, due);
+    assert_int_equal(dsdn_receipt_at(chain_state(&chain), receipt)->state, DSDN_RECEIPT_PAID);
+    chain_close(&chain);
+}
+
+/* Otherwise a liar would wait with his claim until the game is over. */
+static void a_refuted_result_loses_a_receipt_that_is_not_claimed(void **unused)
+{
+    (void)unused;
+    for (int is_signed = 0; is_signed <= 1; is_signed++) {
+        int node = committed(500);
+        struct dsdn_ev_usage_proof_submitted u = {.workload = key,
+                                                  .period_start = work()->assigned_ms,
+                                                  .period_end = work()->done_ms,
+                                                  .cycles = execution()->instructions};
+        gives(OK, chain_event(&chain, node, dsdn_EVENT_usage_proof_submitted, &u));
+        if (is_signed) receipt_sign(&chain, receipt_of(&chain, node, DSDN_RECEIPT_OPEN));
+        assert_true(chain_balance(&chain, CAROL) < 1000 * TOKEN);
+        refute();
+        assert_int_equal(chain_state(&chain)->tables[dsdn_TABLE_receipt].live_cnt, 0);
+        assert_int_equal(chain_balance(&chain, CAROL), 1000 * TOKEN);
+        chain_close(&chain);
+    }
+}
+
+/* The costs are 5 tokens, and a tenth of this stake is 2: friends cannot empty the treasury by games. */
+static void a_winner_gets_no_more_than_was_taken(void **unused)
+{
+    (void)unused;
+    committed(20);
+    struct dsdn_state *s = chain_state(&chain);
+    dsdn_account_edit(s, dsdn_account_find(s, key_bytes(&chain, BOB)))->balance -= 10 * TOKEN;
+    dsdn_supply_edit(s, 0)->balances -= 10 * TOKEN;
+    dsdn_supply_edit(s, 0)->treasury += 10 * TOKEN; /* it could pay them all */
+    const uint64_t treasury = chain_supply(&chain)->treasury;
+    refute();
+    assert_int_equal(chain_balance(&chain, DAVE), 1002 * TOKEN);
+    assert_int_equal(chain_supply(&chain)->treasury, treasury);
+    chain_close(&chain);
+}
+
 /* Of ten games one is won by the challenger, which ends the others: all get their bonds back. */
 static void the_first_winner_is_enough(void **unused)
 {
@@ -1030,6 +1106,9 @@ int main(void)
         cmocka_unit_test(who_accuses_wrongly_pays),
         cmocka_unit_test(friends_shield_nobody),
         cmocka_unit_test(payment_and_stake_wait),
+        cmocka_unit_test(a_late_claim_waits_its_own_time),
+        cmocka_unit_test(a_refuted_result_loses_a_receipt_that_is_not_claimed),
+        cmocka_unit_test(a_winner_gets_no_more_than_was_taken),
         cmocka_unit_test(the_first_winner_is_enough),
         cmocka_unit_test(a_turn_grows_with_what_there_is_to_do),
         cmocka_unit_test(the_window_grows_with_the_output),

@@ -110,7 +110,7 @@ static void committee_put(uint64_t epoch, uint8_t state, const struct dsdn_sign_
 static void committees_sign_by_seats(void **unused)
 {
     (void)unused;
-    static const uint8_t one = 4, two = 5, four = 9;
+    static const uint8_t one = 4, two = 5, four = 9, more = 13;
     struct signing g;
     struct dsdn_committee_key key;
     struct dsdn_sign_key group = key_of(100), next = key_of(101);
@@ -125,8 +125,8 @@ static void committees_sign_by_seats(void **unused)
     gives(DSDN_RESULT(NO_EFFECT), chain_event(&chain, 12, dsdn_EVENT_optimistic_receipt_published, &word));
     signing_make(&g, &chain, row);
     memcpy(g.group, group.public_key, 32);
-    const uint8_t *const wrong[] = {&one, &four};
-    for (int i = 0; i < 2; i++) { /* too few; one beyond the seats */
+    const uint8_t *const wrong[] = {&one, &four, &more};
+    for (int i = 0; i < 3; i++) { /* too few; one beyond the seats, instead of the second and beside it */
         g.e.signers = (struct dsdn_view){wrong[i], 1};
         signing_sign(&g, &chain, &group);
         gives(NO(RECEIPT_SIGNERS), chain_event(&chain, AUTHORITY, dsdn_EVENT_receipt_signed, &g.e));
@@ -313,6 +313,12 @@ static void who_was_let_go_is_paid(void **unused)
     receipt_sign(&chain, row);
     chain_at(&chain, chain.time_ms + 1);
     gives(NO(PROOF_PATH), receipt_claim(&chain, NODE_0, row, &file));
+    uint8_t receipt[32];
+    memcpy(receipt, dsdn_receipt_at(chain_state(&chain), row)->receipt, 32);
+    const struct dsdn_ev_claim_submitted block = {.receipt = receipt, .block = {file.block, FILE_SIZE}},
+                                         path = {.receipt = receipt, .proof_path = {file.hash, 1, 32}};
+    gives(NO(PROOF_PATH), chain_event(&chain, NODE_0, dsdn_EVENT_claim_submitted, &block));
+    gives(NO(PROOF_PATH), chain_event(&chain, NODE_0, dsdn_EVENT_claim_submitted, &path));
     gives(OK, receipt_claim(&chain, NODE_0, row, NULL));
     /* The row stays to be read, and goes. */
     assert_int_equal(dsdn_receipt_at(chain_state(&chain), row)->paid, 1000);

@@ -269,6 +269,41 @@ static void one_seat_a_validator(void **unused)
     chain_close(&t.c);
 }
 
+/* Of more candidates than places the first ones are drawn, wherever their rows are. */
+static void the_first_of_many(void **unused)
+{
+    (void)unused;
+    enum { CNT = 2 * DSDN_DEALERS_MOST };
+    static struct stage t;
+    static const uint8_t seed[32] = {1};
+    struct dsdn_drawn drawn[DSDN_DEALERS_MOST];
+    uint64_t delays[CNT];
+    uint32_t nodes[CNT];
+    open_stage(&t, 0, 3, 1);
+    struct dsdn_state *s = state_of(&t);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_validator], CNT, NULL), 0);
+    for (uint32_t i = 0; i < CNT; i++) { /* all of one stake; each is drawn alone, for its delay */
+        uint8_t id[32];
+        made_key(3000 + i, id);
+        dsdn_sys_validator_edit(s, dsdn_sys_validator_insert(s, id))->status = DSDN_VALIDATOR_ACTIVE;
+        nodes[i] = chain_node(&t.c, id, 3, 255, DSDN_NODE_ACTIVE);
+        memcpy(dsdn_node_edit(s, nodes[i])->operator, id, 32);
+        assert_int_equal(dsdn_committee_draw(s, seed, T0, drawn), 1);
+        delays[i] = drawn[0].delay;
+        dsdn_node_edit(s, nodes[i])->status = DSDN_NODE_CLOSED;
+        dsdn_state_settle(s);
+    }
+    for (uint32_t i = 0; i < CNT; i++) dsdn_node_edit(s, nodes[i])->status = DSDN_NODE_ACTIVE;
+    assert_int_equal(dsdn_committee_draw(s, seed, T0, drawn), DSDN_DEALERS_MOST);
+    for (uint32_t i = 0; i < CNT; i++) {
+        uint32_t place = 0;
+        for (uint32_t k = 0; k < CNT; k++) place += delays[k] < delays[i];
+        if (place < DSDN_DEALERS_MOST)
+            assert_memory_equal(drawn[place].coordinator, dsdn_node_at(s, nodes[i])->id, 32);
+    }
+    chain_close(&t.c);
+}
+
 /* ---- checks ---------------------------------------------------------------------------------- */
 
 static void who_may_start(void **unused)
@@ -729,6 +764,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(drawn_by_stake),
         cmocka_unit_test(one_seat_a_validator),
+        cmocka_unit_test(the_first_of_many),
         cmocka_unit_test(who_may_start),
         cmocka_unit_test(who_knew_the_header_is_not_drawn),
         cmocka_unit_test(what_members_may_say),

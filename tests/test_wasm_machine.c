@@ -80,6 +80,19 @@ static void areas_by_definition(void **state)
     free(bytes);
 }
 
+/* Wherever an area ends within a page, its last byte counts and the next one does not. */
+static void areas_end_at_any_byte(void **state)
+{
+    (void)state;
+    uint8_t bytes[DSDN_WASM_PAGE + 20], root[32], expected[32];
+    memset(bytes, 7, sizeof bytes);
+    for (uint64_t len = DSDN_WASM_PAGE - 20; len < sizeof bytes; len++) {
+        plain_root(bytes, len, expected);
+        dsdn_wasm_area_root(bytes, len, root);
+        assert_memory_equal(root, expected, 32);
+    }
+}
+
 /* A program of six cells that returns 7: each kind of state that it goes through. */
 static void known_states(void **state)
 {
@@ -135,6 +148,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(known_areas),
         cmocka_unit_test(areas_by_definition),
+        cmocka_unit_test(areas_end_at_any_byte),
         cmocka_unit_test(known_states),
         cmocka_unit_test(state_there_and_back),
     };
