@@ -40,6 +40,24 @@ struct host {
 
 /* ---- runs ---- */
 
+/* Before and after a group of tests. */
+static inline int read_module(void **unused)
+{
+    (void)unused;
+    uint8_t *bytes = NULL;
+    int rc = dsdn_io_read_file(&dsdn_io_system, DSDN_WASM_FILES "/fibonacci.wasm", 1 << 20, &bytes,
+                               &module.len, NULL);
+    module.bytes = bytes;
+    return rc ? -1 : 0;
+}
+
+static inline int free_module(void **unused)
+{
+    (void)unused;
+    free((void *)(uintptr_t)module.bytes);
+    return 0;
+}
+
 static inline void run_begin(struct dsdn_workload *w, bool trace)
 {
     struct dsdn_workload_ids ids;

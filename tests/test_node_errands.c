@@ -418,12 +418,5 @@ int main(void)
         cmocka_unit_test(a_failure_waits_for_nobody),
         cmocka_unit_test(a_further_node_minds_price_and_refusals),
     };
-    uint8_t *bytes;
-    if (dsdn_io_read_file(&dsdn_io_system, DSDN_WASM_FILES "/fibonacci.wasm", 1 << 20, &bytes, &module.len,
-                          NULL))
-        return 1;
-    module.bytes = bytes;
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    free(bytes);
-    return failed;
+    return cmocka_run_group_tests(tests, read_module, free_module);
 }

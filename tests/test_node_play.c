@@ -371,12 +371,5 @@ int main(void)
         cmocka_unit_test(who_cannot_recall_challenges_nobody),
         cmocka_unit_test(each_watcher_has_a_sample_of_its_own),
     };
-    uint8_t *bytes;
-    if (dsdn_io_read_file(&dsdn_io_system, DSDN_WASM_FILES "/fibonacci.wasm", 1 << 20, &bytes, &module.len,
-                          NULL))
-        return 1;
-    module.bytes = bytes;
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
-    free(bytes);
-    return failed;
+    return cmocka_run_group_tests(tests, read_module, free_module);
 }
