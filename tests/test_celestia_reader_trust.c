@@ -107,6 +107,38 @@ static void test_lies(void **state)
     devnet_stop(&honest);
 }
 
+/* The false header is the one that those below it were to be verified by: they come all the same, and it is
+ * complained about in its turn. */
+static void test_lie_at_the_top(void **state)
+{
+    struct devnet d;
+    struct dsdn_error error;
+    enum dsdn_da_answer answer;
+    (void)state;
+    start_chain(&d, 0);
+    struct dsdn_endpoint_options node = node_at(&d);
+    struct dsdn_reader_options o = options_for(&node, 1);
+    o.pin_height = 1;
+    header_hash(&d, 1, o.pin_hash);
+    for (o.to = 3; o.to <= 7; o.to++) { /* so few that each header is asked for alone */
+        char fault[128], words[64];
+        struct seen s = {.blobs = 0};
+        int rc = DSDN_E_AGAIN, top = (int)o.to;
+        snprintf(fault, sizeof fault, "{\"kind\":\"forged_header\",\"text\":\"hash\",\"from\":%d,\"to\":%d}",
+                 top, top);
+        snprintf(words, sizeof words, "height %d: the commit is about another header", top);
+        assert_true(devnet_fault(&d, fault) > 0);
+        struct dsdn_reader *r = reader_new(&o);
+        read_to(r, o.to - 1, &s);
+        while (rc == DSDN_E_AGAIN) rc = trouble(r, &answer, &error);
+        assert_int_equal(answer, DSDN_DA_BAD_HEADER);
+        assert_non_null(strstr(error.message, words));
+        dsdn_reader_free(r);
+        devnet_clear(&d);
+    }
+    devnet_stop(&d);
+}
+
 /* A node that has pruned a height says where it begins, which has to be above. */
 static void test_pruned(void **state)
 {
@@ -419,10 +451,11 @@ int main(int argc, char **argv)
 {
     if (argc > 1) cmocka_set_test_filter(argv[1]);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_lies),       cmocka_unit_test(test_lies_below),
-        cmocka_unit_test(test_pruned),     cmocka_unit_test(test_witness),
-        cmocka_unit_test(test_trust),      cmocka_unit_test(test_full_disk),
-        cmocka_unit_test(test_begun_anew), cmocka_unit_test(test_state),
+        cmocka_unit_test(test_lies),           cmocka_unit_test(test_lies_below),
+        cmocka_unit_test(test_pruned),         cmocka_unit_test(test_witness),
+        cmocka_unit_test(test_trust),          cmocka_unit_test(test_full_disk),
+        cmocka_unit_test(test_begun_anew),     cmocka_unit_test(test_state),
+        cmocka_unit_test(test_lie_at_the_top),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -238,6 +238,11 @@ static int verify_chunk(struct dsdn_reader *r, struct dsdn_error *error)
         r->marked = r->next;
     }
     int rc = climb(r, top, &reached, error);
+    const struct slot *refused = r->climbing > r->next ? reader_slot(r, r->climbing) : NULL;
+    if (refused && !refused->block.memory) { /* those below it are verified without it */
+        r->chunk_limit = r->climbing - 1;
+        r->climbing = 0;
+    }
     if (rc || !reached) return rc;
     r->marked = 0;
     struct slot *s = reader_slot(r, top);
