@@ -166,11 +166,13 @@ add_executable(node_liar node_liar.c ${node_sources})
 target_link_libraries(node_liar PRIVATE dsdn_build dsdn_cli dsdn_follower dsdn_adapters dsdn_exec dsdn_sinks dsdn_roles dsdn_statemachine
                                         dsdn_net dsdn_log)
 target_link_options(node_liar PRIVATE LINKER:--wrap=wasm_run,--wrap=dsdn_answer_head)
-# For test_service.sh: a disk that fails.  Sanitizers take the same calls, so it goes without them.
+# For test_service.sh: a disk that fails.  For scripts/jitter: a busy machine.  Sanitizers take the same calls, so these go without them.
 if(NOT DSDN_SANITIZE)
-  add_library(fail_sync MODULE fail_sync.c)
-  target_link_libraries(fail_sync PRIVATE dsdn_build)
-  set_target_properties(fail_sync PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  foreach(preloaded fail_sync jitter)
+    add_library(${preloaded} MODULE ${preloaded}.c)
+    target_link_libraries(${preloaded} PRIVATE dsdn_build ${CMAKE_DL_LIBS})
+    set_target_properties(${preloaded} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  endforeach()
 endif()
 file(GLOB script_tests CONFIGURE_DEPENDS test_*.sh)
 # Sanitized libraries are nothing to install.  What the others start are many slow processes whose parts have sanitized unit tests.

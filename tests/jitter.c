@@ -1,0 +1,55 @@
+/* jitter.c: what LD_PRELOAD puts before every program of a test (scripts/jitter).  A thread is held up now
+ * and then where it waits, sends or syncs, as on a machine that has other work: so what runs side by side
+ * happens in other orders. */
+#include <dlfcn.h>
+#include <errno.h>
+#include <poll.h>
+#include <stdint.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <sys/uio.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { SHORT_EVERY = 32, SHORT_US = 4000, LONG_EVERY = 2048, LONG_US = 400000 };
+
+/* No two runs are to be alike, so the clock is all the seed that it needs. */
+static uint64_t draw(void)
+{
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    uint64_t x = (uint64_t)now.tv_nsec * 0x9e3779b97f4a7c15u;
+    return (x ^ x >> 32) * 0xd6e8feb86659fd93u >> 16;
+}
+
+static void stumble(void)
+{
+    uint64_t x = draw();
+    if (x % SHORT_EVERY) return;
+    int kept = errno;
+    usleep((useconds_t)(x / LONG_EVERY % (x % LONG_EVERY ? SHORT_US : LONG_US)));
+    errno = kept;
+}
+
+/* NOLINTBEGIN(bugprone-macro-parentheses,readability-inconsistent-declaration-parameter-name) */
+#define HELD_UP(type, name, parameters, arguments)                                                           \
+    type name parameters                                                                                     \
+    {                                                                                                        \
+        static void *_Atomic found;                                                                          \
+        if (!found) found = dlsym(RTLD_NEXT, #name);                                                         \
+        union {                                                                                              \
+            void *address;                                                                                   \
+            type(*call) parameters;                                                                          \
+        } real = {found};                                                                                    \
+        stumble();                                                                                           \
+        return real.call arguments;                                                                          \
+    }
+
+HELD_UP(int, poll, (struct pollfd * fds, nfds_t cnt, int ms), (fds, cnt, ms))
+HELD_UP(int, epoll_wait, (int fd, struct epoll_event *events, int cnt, int ms), (fd, events, cnt, ms))
+HELD_UP(ssize_t, send, (int fd, const void *bytes, size_t len, int flags), (fd, bytes, len, flags))
+HELD_UP(ssize_t, sendmsg, (int fd, const struct msghdr *message, int flags), (fd, message, flags))
+HELD_UP(ssize_t, writev, (int fd, const struct iovec *parts, int cnt), (fd, parts, cnt))
+HELD_UP(int, listen, (int fd, int backlog), (fd, backlog))
+HELD_UP(int, fdatasync, (int fd), (fd))
+/* NOLINTEND(bugprone-macro-parentheses,readability-inconsistent-declaration-parameter-name) */
