@@ -97,6 +97,19 @@ grep -q "done by nodes [0-9a-f]*, [0-9a-f]*: [0-9]* ms of a processor, 0 bytes o
 paid=$(dsdn-replay query network/coordinator/log --table receipt --format ndjson --quiet | grep -c "\"workload\":\"$(cat loop.number)\"")
 [ "$paid" = 2 ] || fail "$paid nodes are paid"
 
+# ---- either of the two has the result
+order add
+await status_says add "done by nodes" || fail "add has no result: $(dsdn status)"
+both=()
+for id in $(sed -n 's/.*done by nodes \([0-9a-f]*\), \([0-9a-f]*\):.*/\1 \2/p' status); do
+    for n in 1 2 3 4; do [[ $(dsdn key "network/node-$n/key") != "$id"* ]] || both+=("$n"); done
+done
+"$run" kill "${both[0]}"
+[ "$(dsdn result "$(cat add.number)" -q 2>err)" = 42 ] || fail "without the first node: $(cat err)"
+"$run" kill "${both[1]}"
+refuses 2 "none of the 2 nodes that ran it gives the result" dsdn result "$(cat add.number)" -q
+for n in "${both[@]}"; do "$run" again "$n"; done
+
 # ---- who runs it is killed in the middle
 order wait --seconds 1800
 number=$(cat wait.number)

@@ -48,36 +48,53 @@ static int fetch(struct agent *a, const uint8_t node[32], const uint8_t key[32],
     a->out = on_out;
     a->self = &f;
     int rc = dsdn_client_fetch(a->client, &ask, clock_ticks(), &id, error);
+    bool begun = !rc;
     while (!rc && !f.ended) rc = agent_turn(a, 1000, error);
     a->out = NULL;
+    if (begun && !f.ended) dsdn_client_stop(a->client, id); /* nothing of it comes into the next one */
     if (rc || !f.code) return rc;
     return dsdn_fail(error, f.code, "the result: %s", f.error.message);
+}
+
+static int get_from(struct agent *a, const uint8_t node[32], const struct dsdn_row_execution *x, bool store,
+                    struct work_result *r, struct dsdn_error *error)
+{
+    uint64_t size = x->output_bytes + DSDN_ANSWER_HEAD;
+    uint8_t key[32];
+    work_free(r);
+    r->bytes = r->store = NULL;
+    int rc = fetch(a, node, x->workload, size, &r->bytes, error);
+    if (!rc) rc = dsdn_answer_read(r->bytes, size, x->output_hash, &r->answer, error);
+    if (rc || !store) return rc;
+    dsdn_answer_store_key(x->workload, key);
+    if (r->answer.store_len) rc = fetch(a, node, key, r->answer.store_len, &r->store, error);
+    if (!rc && !dsdn_answer_store(r->store, r->answer.store_len, x->state_root_after))
+        rc = dsdn_fail(error, DSDN_E_PROOF, "the node's store is not the one that it committed to");
+    return rc;
 }
 
 int work_get(struct agent *a, const uint8_t workload[32], bool store, struct work_result *r,
              struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
-    uint32_t row = dsdn_workload_find(s, workload), x = dsdn_execution_find(s, workload);
-    uint8_t node[32], output_hash[32], state_root[32], key[32];
+    uint32_t row = dsdn_workload_find(s, workload), done = dsdn_execution_find(s, workload);
     *r = (struct work_result){.bytes = NULL};
-    if (row == DSDN_NO_ROW || x == DSDN_NO_ROW)
+    if (row == DSDN_NO_ROW || done == DSDN_NO_ROW)
         return dsdn_fail(error, DSDN_E_NOT_FOUND,
                          "the log has no result of it; `dsdn status` says how far it is");
-    uint64_t size = dsdn_execution_at(s, x)->output_bytes + DSDN_ANSWER_HEAD;
-    r->steps_max = dsdn_workload_at(s, row)->steps_max;
-    memcpy(node, dsdn_workload_at(s, row)->node, 32); /* the state moves on below */
-    store = store && dsdn_workload_at(s, row)->kind == DSDN_WORK_WASM; /* others have none */
-    memcpy(output_hash, dsdn_execution_at(s, x)->output_hash, 32);
-    memcpy(state_root, dsdn_execution_at(s, x)->state_root_after, 32);
-    int rc = fetch(a, node, workload, size, &r->bytes, error);
-    if (!rc) rc = dsdn_answer_read(r->bytes, size, output_hash, &r->answer, error);
-    if (rc || !store) return rc;
-    dsdn_answer_store_key(workload, key);
-    if (r->answer.store_len) rc = fetch(a, node, key, r->answer.store_len, &r->store, error);
-    if (!rc && !dsdn_answer_store(r->store, r->answer.store_len, state_root))
-        rc = dsdn_fail(error, DSDN_E_PROOF, "the node's store is not the one that it committed to");
-    return rc;
+    const struct dsdn_row_workload w = *dsdn_workload_at(s, row); /* the state moves on below */
+    const struct dsdn_row_execution x = *dsdn_execution_at(s, done);
+    const uint8_t *nodes[3];
+    uint32_t cnt = dsdn_work_finders(&w, &x, nodes);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    r->steps_max = w.steps_max;
+    for (uint32_t i = 0; i < cnt && why.code != DSDN_E_INTERRUPTED; i++) {
+        why = (struct dsdn_error)DSDN_ERROR_INIT;
+        if (!get_from(a, nodes[i], &x, store && w.kind == DSDN_WORK_WASM, r, &why)) return DSDN_OK;
+    }
+    if (cnt == 1 || why.code == DSDN_E_INTERRUPTED) return *error = why, why.code;
+    return dsdn_fail(error, why.code, "none of the %u nodes that ran it gives the result; the last: %s", cnt,
+                     why.message);
 }
 
 void work_free(struct work_result *r)

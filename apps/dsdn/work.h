@@ -1,4 +1,4 @@
-/* work.h: results of workloads, which the node that ran one keeps. */
+/* work.h: results of workloads, which the nodes that ran one keep. */
 #ifndef DSDN_APPS_DSDN_WORK_H
 #define DSDN_APPS_DSDN_WORK_H
 
@@ -14,7 +14,7 @@ struct work_result {
     uint64_t steps_max;        /* that the workload had */
 };
 
-/* work_get gets the result from its node, and checks it against the log. */
+/* work_get gets the result from one of its nodes, and checks it against the log. */
 int work_get(struct agent *a, const uint8_t workload[32], bool store, struct work_result *r,
              struct dsdn_error *error);
 void work_free(struct work_result *r);

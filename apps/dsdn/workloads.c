@@ -48,20 +48,12 @@ int workloads_find(const struct agent *a, const char *text, uint8_t workload[32]
 static uint32_t name_nodes(const struct dsdn_row_workload *w, const struct dsdn_row_execution *x,
                            char out[NODES_LEN])
 {
-    const struct dsdn_work_found found = {x->output_hash, x->state_root_after, x->trace_root,
-                                          x->output_bytes, x->instructions};
-    const uint8_t *const others[][2] = {{w->second, w->second_result}, {w->third, w->third_result}};
-    uint32_t cnt = 1;
-    dsdn_hex_encode(w->node, 8, out);
-    for (int i = 0; i < 2; i++) {
-        uint8_t sealed[32];
+    const uint8_t *nodes[3];
+    uint32_t cnt = dsdn_work_finders(w, x, nodes);
+    for (uint32_t i = 0, len = 0; i < cnt; i++) {
         char id[17];
-        size_t len = strlen(out);
-        dsdn_work_seal(others[i][0], w->workload, &found, sealed);
-        if (!dsdn_equal32(sealed, others[i][1])) continue;
-        dsdn_hex_encode(others[i][0], 8, id);
-        snprintf(out + len, NODES_LEN - len, ", %s", id);
-        cnt++;
+        dsdn_hex_encode(nodes[i], 8, id);
+        len += (uint32_t)snprintf(out + len, NODES_LEN - len, "%s%s", i ? ", " : "", id);
     }
     return cnt;
 }

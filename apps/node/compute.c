@@ -32,7 +32,8 @@ struct computing {
     char folder[4096];
     struct compute_order order;
     struct dsdn_node_question question; /* hi 0: it is run as a whole */
-    bool ours;                          /* somebody may ask for what came of it */
+    bool ours;                          /* this node is the one that commits to it */
+    bool served;                        /* somebody may ask for what came of it */
     bool at_hand;                       /* its parts are those that were kept */
     uint8_t objects[COMPUTE_PARTS][32]; /* zeros: none */
     int part;
@@ -169,7 +170,7 @@ static void over(struct computing *c, bool failed)
     c->download = NULL;
     c->used = c->fetches = false;
     if (!may_play(c)) compute_remove_parts(c->folder);
-    if (!c->ours) compute_remove(c->folder, results, sizeof results / sizeof *results);
+    if (!c->served) compute_remove(c->folder, results, sizeof results / sizeof *results);
     compute_keep_give(&c->program->computer->keep, c->workload, failed && c->at_hand);
 }
 
@@ -375,6 +376,7 @@ void compute_begin(struct program *p, const struct dsdn_node_out *out)
                                       .memory_mb = w->memory_mb},
                             .question = out->question,
                             .ours = dsdn_equal32(w->node, p->key.public_key)};
+    c->served = c->ours || w->replicas > 1;
     memcpy(c->workload, workload, 32);
     memcpy(c->order.program, w->program, 32);
     memcpy(c->order.input_hash, w->input_hash, 32);

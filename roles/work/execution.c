@@ -165,7 +165,7 @@ dsdn_outcome dsdn_reduce_usage_proof_submitted(struct dsdn_context *c, const str
     const struct dsdn_work_found found = {x->output_hash, x->state_root_after, x->trace_root,
                                           x->output_bytes, x->instructions};
     bool agreed = dsdn_work_consent(known, &found) == DSDN_WORK_AGREES;
-    uint32_t cnt = dsdn_work_agreeing(known, &found, nodes);
+    uint32_t cnt = dsdn_work_finders(known, x, nodes);
     if (!agreed) cnt = 1;
     for (uint32_t i = 0; i < cnt; i++) {
         dsdn_receipt_place(c, e->workload, nodes[i], &places[i]);

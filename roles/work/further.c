@@ -27,8 +27,8 @@ static bool found_too(const uint8_t node[32], const uint8_t result[32], const ui
     return dsdn_equal32(sealed, result);
 }
 
-uint32_t dsdn_work_agreeing(const struct dsdn_row_workload *w, const struct dsdn_work_found *found,
-                            const uint8_t *nodes[3])
+static uint32_t agreeing(const struct dsdn_row_workload *w, const struct dsdn_work_found *found,
+                         const uint8_t *nodes[3])
 {
     uint32_t cnt = 1;
     nodes[0] = w->node;
@@ -36,6 +36,14 @@ uint32_t dsdn_work_agreeing(const struct dsdn_row_workload *w, const struct dsdn
     if (found_too(w->second, w->second_result, w->workload, found)) nodes[cnt++] = w->second;
     if (found_too(w->third, w->third_result, w->workload, found)) nodes[cnt++] = w->third;
     return cnt;
+}
+
+uint32_t dsdn_work_finders(const struct dsdn_row_workload *w, const struct dsdn_row_execution *x,
+                           const uint8_t *nodes[3])
+{
+    const struct dsdn_work_found found = {x->output_hash, x->state_root_after, x->trace_root,
+                                          x->output_bytes, x->instructions};
+    return agreeing(w, &found, nodes);
 }
 
 static uint32_t needed(const struct dsdn_row_workload *w)
@@ -53,7 +61,7 @@ enum dsdn_work_consent dsdn_work_consent(const struct dsdn_row_workload *w,
 {
     const uint8_t *nodes[3];
     if (w->replicas < 2) return DSDN_WORK_UNASKED;
-    if (dsdn_work_agreeing(w, found, nodes) >= needed(w)) return DSDN_WORK_AGREES;
+    if (agreeing(w, found, nodes) >= needed(w)) return DSDN_WORK_AGREES;
     return dsdn_work_alone(w) ? DSDN_WORK_ALONE : DSDN_WORK_DIFFERS;
 }
 

@@ -62,6 +62,9 @@ enum dsdn_work_consent dsdn_work_consent(const struct dsdn_row_workload *w, cons
 /* dsdn_work_alone: it would be ALONE, whatever the result. */
 bool dsdn_work_alone(const struct dsdn_row_workload *w);
 
+/* dsdn_work_finders lists the nodes that came to the result of a workload that is done, column node before the others; returns how many. */
+uint32_t dsdn_work_finders(const struct dsdn_row_workload *w, const struct dsdn_row_execution *x, const uint8_t *nodes[3]);
+
 /* dsdn_work_until: until when the result of a workload can be challenged; 0: it cannot, or not any more. */
 uint64_t dsdn_work_until(const struct dsdn_state *s, const uint8_t workload[32]);
 

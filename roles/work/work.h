@@ -22,7 +22,5 @@ void dsdn_worker_silent(struct dsdn_context *c, const struct dsdn_row_workload *
 
 /* dsdn_work_differed: the first node found something else than the others, and nobody can tell who is right. */
 void dsdn_work_differed(struct dsdn_row_workload *w, const struct dsdn_work_found *found);
-/* dsdn_work_agreeing lists the nodes with this result, the first one's own id before the others; returns how many. */
-uint32_t dsdn_work_agreeing(const struct dsdn_row_workload *w, const struct dsdn_work_found *found, const uint8_t *nodes[3]);
 
 #endif
