@@ -93,20 +93,33 @@ while IFS=$'\t' read -r command wanted text; do
 done <"$table"
 stop "$server"
 
-# ---- routes ----
-start "dsdn-coordinator serve --mock-da --data kept"
 url=http://127.0.0.1:45831
-dsdn-coordinator node register --id node-1 --zone us-east --addr 10.0.0.1:50051 >out 2>err || fail "register: $(cat err)"
-dsdn-coordinator object register --hash abc123 --size 70000000 >out 2>err || fail "register: $(cat err)"
+zero=$(printf '%064d' 0)
 # ask METHOD PATH [BODY]: status in $code, answer in `answer`, its headers in `head`
 ask() {
     code=$(curl -s -m "$patience" -D head -o answer -w '%{http_code}' -X "$1" ${3:+-d "$3"} "$url$2")
 }
+
+# ---- a state that is still being made is nobody's answer: "no such object" would be false ----
+kill -STOP "$devnet"
+start "dsdn-coordinator serve --da-network local --da-rpc-url http://localhost:26658 --token-file token.write --data slow \
+    --da-namespace 000000000000000000000000000000000000006473646e2d7465737431"
+for path in nodes node/a node/a/stats node/a/rewards object/a placement/a {receipt,lease,chain/get_stake}/"$zero" "system/info?author=$zero"; do
+    ask GET "/$path"
+    [ "$code" = 503 ] && grep -q '"CATCHING_UP"' answer || fail "/$path before the log is read: $code $(cat answer err)"
+done
+kill -CONT "$devnet"
+await dsdn-coordinator node list >out 2>err || fail "the log is never read: $(cat err)"
+stop "$server"
+
+# ---- routes ----
+start "dsdn-coordinator serve --mock-da --data kept"
+dsdn-coordinator node register --id node-1 --zone us-east --addr 10.0.0.1:50051 >out 2>err || fail "register: $(cat err)"
+dsdn-coordinator object register --hash abc123 --size 70000000 >out 2>err || fail "register: $(cat err)"
 ask GET /openapi.json
 cp answer openapi
 jq -e '.openapi and .components.schemas.Answer' openapi >out || fail "the description is none: $(head -c 300 openapi)"
 [ "$(jq '[.paths[] | keys[]] | length' openapi)" -ge 28 ] || fail "few routes: $(jq -c '.paths | keys' openapi)"
-zero=$(printf '%064d' 0)
 while read -r method path envelope; do
     body=
     [ "$method" = post ] && body='{"id":"node-1","zone":"us-east","addr":"10.0.0.1:50051","hash":"abc123","size":70000000,"node_id":"node-1","cpu":1,"mem":1,"disk":1,"data":"aGVsbG8="}'

@@ -40,6 +40,7 @@ void api_nodes(void *self, struct dsdn_request *r)
     const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
     struct dsdn_text t;
     uint64_t cnt = 0, active = 0, capacity = 0;
+    if (!api_ready(a, r)) return;
     for (uint32_t i = 0; i < nodes->row_end; i++) {
         const struct dsdn_row_node *n = dsdn_node_at(s, i);
         if (!dsdn_table_live(nodes, i) || n->status == DSDN_NODE_CLOSED) continue;
@@ -71,7 +72,7 @@ void api_node_one(void *self, struct dsdn_request *r)
     const struct dsdn_state *s = api_state(a);
     struct dsdn_text t;
     uint32_t row;
-    if (!api_node(a, r, r->values[0].text, &row)) return;
+    if (!api_ready(a, r) || !api_node(a, r, r->values[0].text, &row)) return;
     api_begin(a, &t);
     api_put_hex(&t, "id", dsdn_node_at(s, row)->id);
     api_put_text(&t, "status", statuses[dsdn_node_at(s, row)->status]);
@@ -88,7 +89,7 @@ void api_node_stats(void *self, struct dsdn_request *r)
     const struct dsdn_state *s = api_state(a);
     struct dsdn_text t;
     uint32_t row;
-    if (!api_node(a, r, r->values[0].text, &row)) return;
+    if (!api_ready(a, r) || !api_node(a, r, r->values[0].text, &row)) return;
     const struct dsdn_row_node *n = dsdn_node_at(s, row);
     uint32_t beat = dsdn_sys_heartbeat_find(s, n->id);
     api_begin(a, &t);
@@ -135,7 +136,7 @@ void api_object_one(void *self, struct dsdn_request *r)
     const struct dsdn_state *s = api_state(a);
     struct dsdn_text t;
     uint32_t row, live = UINT32_MAX, missing = 0;
-    if (!api_object(a, r, r->values[0].text, &row)) return;
+    if (!api_ready(a, r) || !api_object(a, r, r->values[0].text, &row)) return;
     const struct dsdn_row_object *o = dsdn_object_at(s, row);
     /* Anybody can promise four billion chunks; they cost him only once they are declared. */
     bool whole = o->declared_cnt >= o->chunk_count;
@@ -185,6 +186,7 @@ void api_placement(void *self, struct dsdn_request *r)
     struct dsdn_text t;
     uint32_t row;
     uint64_t copies = r->values[1].given ? r->values[1].number : 3;
+    if (!api_ready(a, r)) return;
     if (copies < 1 || copies > DSDN_PLACEMENT_MAX) {
         api_refuse(r, API_OUT_OF_RANGE, "rf is 1 to 16");
         return;
@@ -221,6 +223,7 @@ void api_system(void *self, struct dsdn_request *r)
     const struct dsdn_sys_row_head *head = dsdn_head(api_state(a));
     struct dsdn_text t;
     char version[32];
+    if (r->values[0].given && !api_ready(a, r)) return;
     api_begin(a, &t);
     api_put_text(&t, "version", DSDN_VERSION);
     dsdn_text_key(&t, "network");

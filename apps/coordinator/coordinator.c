@@ -79,7 +79,7 @@ static void tell_events(struct coordinator *c)
 static int feed(struct coordinator *c, const struct dsdn_da_height *height, struct dsdn_error *error)
 {
     uint64_t lag = lag_max(c);
-    if (!c->rival.since) c->rival.since = dsdn_reader_head(c->reader).height;
+    if (!c->first_head) c->first_head = dsdn_reader_head(c->reader).height;
     for (uint32_t i = 0; i < height->blob_cnt; i++)
         if (height->blobs[i].bytes)
             dsdn_signer_saw(c->signer, height->blobs[i].bytes, height->blobs[i].len, height->height,
@@ -188,10 +188,13 @@ static int publish(struct coordinator *c, struct dsdn_error *error)
 {
     struct dsdn_publisher_status status;
     committee_look(c);
-    int rc = dsdn_publisher_follow(c->publisher, c->follow, &c->once, view_of(c), error);
+    const struct dsdn_publisher_view view = view_of(c);
+    int rc = dsdn_publisher_follow(c->publisher, c->follow, &c->once, view, error);
     if (rc) return rc;
     dsdn_publisher_status(c->publisher, &status);
-    if (status.state != DSDN_PUBLISHER_CATCHING_UP) c->caught_up = true;
+    /* The publisher can do without the last heights; who was shown them before a restart cannot. */
+    if (status.state != DSDN_PUBLISHER_CATCHING_UP && (view.certified || view.newest.height >= c->first_head))
+        c->caught_up = true;
     drills_turn(c);
     rc = outage_offer(c, error);
     return rc ? rc : post(c, error);

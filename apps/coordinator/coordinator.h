@@ -44,7 +44,8 @@ struct coordinator {
     char follow_dir[4096], pool_path[4096], signer_path[4096], scratch_path[4096], submit_path[4096],
         da_dir[4096];
     uint64_t evidence;   /* proofs that the authority did what it may not, since the start */
-    bool caught_up;      /* has been at the primary's head once: the state is good enough to judge bundles */
+    uint64_t first_head; /* of the primary when this program first read: what is above is newer than it; 0: not yet */
+    bool caught_up;      /* has been at the primary's head once: the state is good enough to judge bundles, and to be shown */
     bool unsynced;       /* the follower has something to make durable */
     uint64_t saw_height; /* newest height that the submitter was told */
     struct dsdn_publisher_once once;

@@ -392,7 +392,7 @@ static int put_reports(const struct contract *c, struct signing *s, struct dsdn_
     size_t i, said = 0;
     uint8_t id[32];
     snprintf(path, sizeof path, "/object/%.64s", c->hash);
-    int rc = call(c, path, NULL, &a, error);
+    int rc = call_patiently(c, path, NULL, &a, error);
     if (!rc && a.status >= 300) rc = refused(&a, error);
     dsdn_hex_encode(s->key.public_key, 32, key);
     dsdn_text_open(events, '[');

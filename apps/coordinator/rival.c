@@ -27,7 +27,7 @@ static void judge(struct coordinator *c, struct dsdn_view batch)
     if (dsdn_header_decode(batch.bytes, batch.len, &h, NULL) || !dsdn_equal32(h.publisher, c->key.public_key))
         return;
     dsdn_batch_hash(batch.bytes, hash);
-    if (h.origin.height <= c->rival.since || signed_here(c, h.sequence, hash)) return;
+    if (h.origin.height <= c->first_head || signed_here(c, h.sequence, hash)) return;
     c->rival.height = read_up_to(c);
     snprintf(text, sizeof text, "another program signs with this key: batch %llu is not from here",
              (unsigned long long)h.sequence);
@@ -48,11 +48,11 @@ static void judge_applied(struct coordinator *c, uint64_t sequence)
 
 void rival_look(struct coordinator *c, const struct dsdn_follow_event *e)
 {
-    if (c->committee || !c->rival.since) return; /* members of a committee publish in turn */
+    if (c->committee || !c->first_head) return; /* members of a committee publish in turn */
     if (e->kind == DSDN_FOLLOW_EVIDENCE && e->evidence == DSDN_EVIDENCE_EQUIVOCATION) {
         judge(c, e->bytes);
         judge(c, e->second);
-    } else if (e->kind == DSDN_FOLLOW_APPLIED && e->origin.height > c->rival.since &&
+    } else if (e->kind == DSDN_FOLLOW_APPLIED && e->origin.height > c->first_head &&
                !signed_here(c, e->sequence, e->hash)) {
         judge_applied(c, e->sequence);
     }

@@ -9,8 +9,6 @@
 struct coordinator;
 
 struct rival {
-    uint64_t since;  /* head of the primary when this program first read: what has a newer da_origin is newer;
-                        0: not yet */
     uint64_t height; /* up to which the primary was read when its newest batch was seen */
     struct dsdn_trouble trouble;
 };
