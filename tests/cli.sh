@@ -97,11 +97,18 @@ in_memory() {
     mktemp -d -p "$([ -w /dev/shm ] && echo /dev/shm || echo "${TMPDIR:-/tmp}")"
 }
 
-# free_port: a port of this machine where nobody listens.  Each test has a range, and gets no port of it twice, because what is to
-# listen there may start much later.  (Below 32768 the system gives none away by itself.)
+# Each test that runs has 30 ports of its own, by a lock that lasts as long as one of its processes.  (scripts/dev-run.sh draws from
+# 20000 on, and the system gives none away below 32768.)
+for ((port_range = 10000; port_range < 19970; port_range += 30)); do
+    mkdir -p -m 755 "/tmp/dsdn-ports-$port_range" && exec {port_lock}<"/tmp/dsdn-ports-$port_range" || continue
+    flock -n "$port_lock" && break
+    exec {port_lock}<&-
+done
+
+# free_port: a port of this machine where nobody listens.  A test gets none twice, because what is to listen there may start much later.
 free_port() {
     local p
-    while p=$((10000 + $$ % 700 * 30 + $(cat "$work/ports" 2>/dev/null | wc -l) % 30)) && echo >>"$work/ports" &&
+    while p=$((port_range + $(cat "$work/ports" 2>/dev/null | wc -l) % 30)) && echo >>"$work/ports" &&
         (: <"/dev/tcp/127.0.0.1/$p") 2>/dev/null; do :; done
     echo "$p"
 }

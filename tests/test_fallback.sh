@@ -174,7 +174,9 @@ events=$(number events status)
 publish 7
 
 # ---- a copy of what a validator knows is not used, unless somebody says that it is none
+kill -STOP "${pid[b]}" # files of different moments are damage, and no copy
 cp -r b copy
+kill -CONT "${pid[b]}"
 refuses 6 "is a copy" dsdn-validator --genesis genesis.json --da "$url" --token-file token.read --key b.key --data copy
 stop b KILL
 mv copy b2
@@ -182,7 +184,7 @@ rm line.b
 dsdn-validator --genesis genesis.json --da "$url" --token-file token.read --key b.key --data b2 --moved --listen 127.0.0.1:0 \
     --http 127.0.0.1:0 >line.b 2>>log.b </dev/null &
 pid[b]=$!
-wait_line line.b
+await file_has '}' line.b || fail "a validator that was moved does not run: $(tail -n 3 log.b)"
 
 # ---- a validator that lost what it signed does not go on
 stop a KILL
