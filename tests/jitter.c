@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { SHORT_EVERY = 32, SHORT_US = 4000, LONG_EVERY = 2048, LONG_US = 400000 };
+enum { SHORT_US = 4000, LONG_US = 400000, LONG_EVERY = 64 /* of the delays */ };
 
 /* No two runs are to be alike, so the clock is all the seed that it needs. */
 static uint64_t draw(void)
@@ -24,9 +24,11 @@ static uint64_t draw(void)
 
 static void stumble(void)
 {
-    uint64_t x = draw();
-    if (x % SHORT_EVERY) return;
+    static _Thread_local uint64_t every; /* calls: some threads are always the slow ones */
+    if (!every) every = (uint64_t)4 << draw() % 6;
+    if (draw() % every) return;
     int kept = errno;
+    uint64_t x = draw();
     usleep((useconds_t)(x / LONG_EVERY % (x % LONG_EVERY ? SHORT_US : LONG_US)));
     errno = kept;
 }
