@@ -12,11 +12,6 @@ declare -A pid=() port=() line=()
 trap 'clean_up "${pid[@]}"' EXIT
 cd "$work" || exit 1
 
-free_port() {
-    local p
-    while p=$((20000 + RANDOM % 10000)) && (: <"/dev/tcp/127.0.0.1/$p") 2>/dev/null; do :; done
-    echo "$p"
-}
 stop() { # NAME SIGNAL
     kill "-$2" "${pid[$1]}"
     wait "${pid[$1]}" 2>/dev/null

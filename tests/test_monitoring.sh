@@ -35,7 +35,7 @@ succeeds dsdn-coordinator init --network test --key key --da "$da" --chain-id de
 launch coordinator dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 \
     --delay 50 --listen 127.0.0.1:0
 coordinator=$(text listening coordinator.out)
-port=$((20000 + RANDOM % 10000))
+port=$(free_port)
 succeeds dsdn-node init --data node --zone a --address "127.0.0.1:$port" --capacity 1 --coordinator "$coordinator" --post
 launch node dsdn-node run --data node --listen "127.0.0.1:0" --http 127.0.0.1:0 --poll 50 --coordinator "$coordinator"
 launch gateway dsdn-ingress --data gate --listen 127.0.0.1:0 --poll 50
@@ -71,7 +71,7 @@ done
 sed -i 's/for: .*/for: 0s/; s/\[[0-9]*[mh]\]/[10s]/' dsdn.rules.yml
 sed -i "s/scrape_interval: .*/scrape_interval: 200ms/; s|127.0.0.1:45831|${coordinator#*//}|; s|127.0.0.1:45841|${node#*//}|
     s|127.0.0.1:45850|${gateway#*//}|; 1i global: {evaluation_interval: 200ms}" prometheus.yml
-watch=127.0.0.1:$((30000 + RANDOM % 2000))
+watch=127.0.0.1:$(free_port)
 prometheus --config.file=prometheus.yml --storage.tsdb.path=tsdb --web.listen-address=$watch >prometheus.log 2>&1 </dev/null &
 pid[prometheus]=$!
 asks() { curl -s -m "$patience" --data-urlencode "query=$1" "http://$watch/api/v1/query" >answer; }
