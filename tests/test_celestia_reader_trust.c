@@ -165,6 +165,17 @@ static void test_pruned(void **state)
         dsdn_reader_free(r);
         devnet_clear(&d);
     }
+    /* The pinned header is needed before the next one, though that is the first to be refused. */
+    o.pin_height = 4;
+    header_hash(&d, 4, o.pin_hash);
+    assert_true(devnet_fault(&d, "{\"kind\":\"latency\",\"value\":300,\"from\":4,\"to\":4}") > 0);
+    assert_true(
+        devnet_fault(&d, "{\"kind\":\"error\",\"text\":\"header is below Tail (9)\",\"from\":4,\"to\":8}") >
+        0);
+    struct dsdn_reader *r = reader_new(&o);
+    while (trouble(r, &answer, &error) == DSDN_E_AGAIN) continue;
+    assert_non_null(strstr(error.message, "height 4: pruned"));
+    dsdn_reader_free(r);
     devnet_stop(&d);
 }
 

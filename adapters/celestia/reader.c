@@ -171,7 +171,9 @@ static int deliver(struct dsdn_reader *r, struct dsdn_da_height *height, enum ds
  * come says less than why the head does not: the chain may have been begun anew below it. */
 static struct fetch *failed_fetch(struct dsdn_reader *r)
 {
-    struct slot *s = reader_slot(r, r->descending ? r->down_height : r->next);
+    /* A trusted header below it is needed first: the complaint is about that one, whichever answer comes first. */
+    bool below = r->climbing && r->climbing < r->next && r->aux.height == r->climbing;
+    struct slot *s = below ? &r->aux : reader_slot(r, r->descending ? r->down_height : r->next);
     struct slot *wanted = r->climbing ? reader_slot(r, r->climbing) : NULL;
     struct fetch *const candidates[] = {reader_to_come(r) ? &r->head : NULL,
                                         s ? &s->header : NULL,
