@@ -82,6 +82,10 @@ ends 0 speak accuser accuse data.*/members.journal second.journal
 says "convicts nobody" err
 ends 0 dsdn-coordinator faults --genesis genesis.json data.[123]/members.journal second.journal
 [ "$(grep -c "$(dsdn key 4.key)" out)" -eq 2 ] && [ "$(wc -l <out)" -eq 2 ] || fail "not the faults of one member: $(cat out)"
+judged() { # the accuser saw the verdicts on the primary, which the member reads by itself
+    [ "$(dsdn-replay query data.1/log --table dispute --format ndjson --quiet 2>err | wc -l)" -ge 2 ]
+}
+await judged || fail "the verdicts do not come into the log of a member: $(cat err)"
 for i in 1 2 3; do
     kill "${pid[$i]}"
     wait "${pid[$i]}" 2>/dev/null
