@@ -206,10 +206,12 @@ says "holds from batch 8 on; the state before it is taken on trust" log
 # What the lost lock had signed may still be under way: nothing is signed before it cannot count any more.
 sleep 0.5
 grep -q " signed 12 " log && fail "signed at once: a second batch for a sequence is possible"
-for _ in $(seq 45); do
+ended() { # it counts its blocks from the head that it finds, however late it comes there
     call devnet.Produce '[2]' >/dev/null
-    sleep 0.05
-done
+    nap 0.03
+    ! kill -0 $pid 2>/dev/null
+}
+await ended
 wait $pid || fail "the coordinator: $(tail -3 log)"
 pid=
 says " signed 12 " log
