@@ -32,9 +32,12 @@ run() {
     esac
 }
 
+coordinator() { # DATA FILE: in place of this shell, so that it can be ended as a job
+    exec timeout "$patience" "$bin/dsdn-coordinator" --genesis genesis.json --key key --data "$1" --da "$da" --token-file token.write \
+        --poll 20 --delay 20 --idle 60000 --batch-events 500 --bundles "$2" --once --quiet
+}
 publish() { # DATA FILE
-    timeout "$patience" "$bin/dsdn-coordinator" --genesis genesis.json --key key --data "$1" --da "$da" --token-file token.write \
-        --poll 20 --delay 20 --idle 60000 --batch-events 500 --bundles "$2" --once --quiet >status 2>err
+    (coordinator "$@") >status 2>err
 }
 
 # A block with each submission, a tenth of a second of virtual time apart, and the clock is not far ahead.
@@ -62,7 +65,7 @@ for i in 1 2 3 4 5 6; do
     call devnet.Produce '[2]' >/dev/null
     # Somebody follows the log from its second day on.
     [ $i != 2 ] || { "$replay" --verify "$da" --genesis genesis.json --token-file token.read --state following --follow \
-        >followed 2>told </dev/null & pid=$!; }
+        >followed 2>told </dev/null & pid=$!; until_says "nothing wrong" told; }
 done
 call devnet.Produce '[84]' >/dev/null
 head=$(call devnet.Info '[]' | sed 's/.*"head":\([0-9]*\).*/\1/')
@@ -191,6 +194,11 @@ met_fault() {
     call devnet.Faults '[]' | grep -q '"fired":[1-9]'
 }
 
+# Who asks for a header is still waiting for it when the signal comes.
+hold_headers() {
+    call devnet.Fault "[{\"kind\":\"latency\",\"method\":\"header.GetByHeight\",\"value\":$((patience * 1000))}]" >/dev/null
+}
+
 # ---- a state directory ----
 # shellcheck disable=SC2086
 run 0 --verify $source --state state --to height:$((start + 4))
@@ -206,7 +214,7 @@ says "\"root\":\"$root\"" out
 says '"assurance":"canonical"' out
 # shellcheck disable=SC2086
 run 6 --verify $source --from checkpoint:five.ckp --to seq:7
-call devnet.Fault '[{"kind":"latency","method":"header.GetByHeight","value":1000}]' >/dev/null
+hold_headers
 # shellcheck disable=SC2086
 "$replay" --verify $source --state slow >out 2>err &
 pid=$!
@@ -252,7 +260,7 @@ empty=$(sed -n 's/.*(\([0-9]*\) a height without blobs).*/\1/p' err)
 run 2 record $source -o log.dsdn
 # shellcheck disable=SC2086
 run 0 record $source -o part.dsdn --to height:$((head - 30))
-call devnet.Fault '[{"kind":"latency","method":"header.GetByHeight","value":1000}]' >/dev/null
+hold_headers
 # shellcheck disable=SC2086
 "$replay" record $source -o slow.dsdn >out 2>err &
 pid=$!
@@ -418,7 +426,7 @@ for seed in 12 13; do
     "$bin/dsdn-coordinator" sample --genesis genesis.json --seed $seed --events 40 --per-bundle 20 -o more.$seed || fail "sample"
 done
 call devnet.Fault '[{"kind":"submit_late","value":5,"times":1}]' >/dev/null
-publish data more.12 &
+coordinator data more.12 >first.out 2>first.err &
 pid=$!
 await met_fault
 publish twin more.13 || fail "publish the other history: $(head -c 400 err)"
