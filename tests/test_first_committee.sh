@@ -39,7 +39,7 @@ for m in 1 2 3 4; do
     echo "{\"type\":\"StakeDeposited\",\"payload\":{\"staker\":\"$key\",\"beneficiary\":\"$key\",\"role\":2,
         \"amount\":{\"asset\":0,\"units\":\"6000000000000\"},\"proof\":null}}" >stake.json
     hand_in "$m.key" 1 stake.json
-    coordinator "$m" --seat "127.0.0.1:$((20000 + (BASHPID * 7 + m * 11) % 10000))"
+    coordinator "$m" --seat "127.0.0.1:$(free_port)"
 done
 
 # ---- gifts to somebody, before and behind the moment
