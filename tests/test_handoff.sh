@@ -89,6 +89,11 @@ sits() { status 6 && grep -q '"member":[1-9]' status.6; }
 await sits || fail "somebody new gets no seat: $(head -c 2500 status.6)"
 members=6
 publish 6
+completed() { # a committee says so some batches after it took over, and the first member reads that by itself
+    dsdn-replay inspect data.1/log --where 'type == CommitteeHandoffCompleted && outcome == OK' --format ndjson --quiet >out 2>err &&
+        [ "$(wc -l <out)" -ge "$last" ]
+}
+await completed || fail "$(wc -l <out) hand-offs of $last: $(cat out err)"
 
 # ---- everybody has the same log, signed by one committee after the other
 next=
@@ -108,7 +113,5 @@ done
 # The last gift was seen in the log of the sixth; whoever ended before may lack it.
 ends 0 dsdn-replay query data.6/log --table account --key "$(printf '%064d' 5)" --format ndjson --quiet
 says "\"balance\":\"$gifts\""
-ends 0 dsdn-replay inspect data.1/log --where 'type == CommitteeHandoffCompleted && outcome == OK' --format ndjson --quiet
-[ "$(wc -l <out)" -ge "$last" ] || fail "$(wc -l <out) hand-offs of $last: $(cat out)"
 grep -h -E "EVIDENCE|ALARM" log.? && fail "somebody signed twice"
 exit $failed
