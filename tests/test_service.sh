@@ -12,13 +12,13 @@ trap 'clean_up $pid $devnet' EXIT
 cd "$work" || exit 1
 ns=$(printf '%038d' 0)6473646e2d7365727631
 
-# network OPTIONS...: a devnet, always on one port
+# network OPTIONS...: a devnet, always on one port, which nobody else gets while it is away
+port=$(free_port)
 network() {
     : >devnet.out
-    "$bin/dsdn-devnet" --listen "127.0.0.1:${port:-0}" --token-file token "$@" >devnet.out 2>devnet.err &
+    "$bin/dsdn-devnet" --listen "127.0.0.1:$port" --token-file token "$@" >devnet.out 2>devnet.err &
     devnet=$!
     wait_line devnet.out
-    port=$(number port devnet.out)
     da="celestia:http://127.0.0.1:$port?namespace=$ns"
 }
 
@@ -90,8 +90,10 @@ curl -sN -m "$patience" "$http/events" >events &
 listener=$!
 until_says ':' events
 [ "$(get /health)" = 200 ] || fail "/health: $(cat answer)"
-[ "$(get /metrics)" = 200 ] || fail "/metrics"
-grep -q '^dsdn_ready 1$' answer || fail "metrics: $(head -c 300 answer)"
+shown_ready() { # it is not while it lacks three blocks
+    [ "$(get /metrics)" = 200 ] && grep -q '^dsdn_ready 1$' answer
+}
+await shown_ready || fail "metrics: $(head -c 300 answer)"
 [ "$(tail -1 answer)" = "# EOF" ] || fail "the metrics have no end"
 [ "$(curl -s -m "$patience" -I "$http/status" | head -1 | tr -d '\r')" = "HTTP/1.1 200 OK" ] || fail "HEAD /status"
 code=$(curl -s -m "$patience" -o answer -w '%{http_code}' -H 'Transfer-Encoding: chunked' --data-binary @bundles "$http/bundles")
