@@ -74,6 +74,15 @@ publish() {
 publish 1
 
 # ---- the primary goes; one validator is killed, and the coordinator; batches go on
+read_by() { # NAME...: who is far behind the primary when it goes can judge no batch
+    local name
+    call devnet.Info '[]' >info
+    for name; do
+        curl -sf -m "$patience" "http://127.0.0.1:${port[http.$name]}/status" >"status.$name" &&
+            [ "$(number height "status.$name")" -ge $(($(number head info) - 5)) ] || return 1
+    done
+}
+await read_by a b c || fail "validators do not read: $(cat status.a status.b status.c)"
 stop devnet KILL
 until_says "batches go to the quorum" log.coordinator
 publish 2
@@ -119,25 +128,31 @@ for name in a b c store; do validator $name; done
 quiet() { status && grep -q '"ready":true' status && curl -s "$coordinator/status" >status && ! grep -q 'fallback' <(tail -1 log.coordinator); }
 await quiet
 publish 6
-settled() { status && [ "$(number settled status)" -gt 6 ]; }
+settled() { # the last events, too, may have come by the quorum
+    status && [ "$(number settled status)" -gt 6 ] && [ "$(number pending status)" = 0 ]
+}
 await settled || fail "nothing settles: $(head -c 1500 status)"
 succeeds dsdn-replay record "$da" --token-file token.read --genesis genesis.json -o primary.dsdn
 ends 0 dsdn-replay --verify primary.dsdn --genesis genesis.json --json
 [ "$(number events out)" -ge $events ] || fail "the primary has $(number events out) events of $events"
 next=$(number batches out)
 root=$(text root out)
-ends 0 dsdn-replay data/log --to "seq:$((next - 1))" --json
+has_all() { dsdn-replay "$1/log" --to "seq:$((next - 1))" --json >out 2>err; } # each reads the primary by itself
+await has_all data || fail "the coordinator stays behind the primary: $(cat err)"
 [ "$(text root out)" = "$root" ] || fail "the log of the outage has another root"
 for name in a b c; do
-    await test -d "$name/log"
-    ends 0 dsdn-replay "$name/log" --to "seq:$((next - 1))" --json
+    await has_all $name || fail "validator $name stays behind the primary: $(cat err)"
     [ "$(text root out)" = "$root" ] || fail "validator $name has another root"
 done
 
 # ---- whoever has the genesis and a header of the primary can check that it got all of it
-proof() { ls data/outages/*.dsdn 2>/dev/null; }
-await proof >/dev/null || fail "no proof of the outage: $(grep fallback log.coordinator | tail -5)"
-proof=$(proof | tail -1)
+proved() { # a machine that stands still for seconds makes outages of its own, before this one and after it
+    for proof in data/outages/*.dsdn; do
+        [[ $proof =~ -([0-9]+)\.dsdn$ ]] && ((10#${BASH_REMATCH[1]} >= certified - 1)) && return
+    done
+    return 1
+}
+await proved || fail "no proof of the outage: $(grep fallback log.coordinator | tail -5)"
 ends 6 dsdn-replay outage "$proof" --genesis genesis.json
 to=$(grep -o 'trusted-header [0-9]*' err | sed 's/.* //')
 header=$to:$(header_hash "$to")
