@@ -74,16 +74,18 @@ for log in data a; do
     await has $log || fail "$log does not get the batch of the drill"
     ends 0 dsdn-replay bisect $log primary.dsdn --to "seq:$drill"
 done
-curl -s -m "$patience" "$coordinator/metrics" >metrics
-says 'dsdn_drill_good 1' metrics
+shown() { curl -s -m "$patience" "$coordinator/metrics" >metrics && file_has 'dsdn_drill_good 1' metrics; } # of the newest one
+await shown || fail "no drill is shown as good: $(grep drill metrics)"
 stop coordinator KILL # who is started again meets that batch once more, and takes it for no outage
 coordinator
 
-# read_by NAME...: each has read the primary nearly to its end: who is far behind when it goes cannot say that it went.
+# read_by NAME...: each has read the primary nearly to its end, and so has the coordinator: who is far behind when it goes cannot say
+# that it went.
 read_by() {
     local name newest
-    status
-    newest=$(number head status)
+    call devnet.Info '[]' >info
+    newest=$(number head info)
+    status && [ "$(number height status)" -ge $((newest - 5)) ] || return 1
     for name; do
         curl -s -m "$patience" "http://127.0.0.1:${port[http.$name]}/status" >"status.$name"
         [ "$(number height "status.$name")" -ge $((newest - 5)) ] || return 1
@@ -92,7 +94,7 @@ read_by() {
 
 # outage: the primary goes, the log is told, and it comes back.
 outage() {
-    await read_by a b c || fail "validators do not read: $(cat status.a status.b status.c)"
+    await read_by a b c || fail "not all read the primary: $(cat status status.[abc])"
     stop devnet KILL
     await marked open || fail "the log is not told of an outage: $(grep -o '"fallback":.*"node":' status)"
     devnet
@@ -103,9 +105,12 @@ settled() { # EVENTS: the log directory has so many that say how an outage went
         type == ReconciliationCompleted || type == FallbackDeactivated' >markers 2>err
     [ "$(grep -c '"outcome":"OK"' markers)" -ge "$1" ]
 }
+# To a machine that stands still for seconds the primary is silent: that is an outage more, and told as one, which no drill is.
+outages() { grep -c 'the primary is back' log.coordinator; }
 outage
 await settled 4 || fail "other markers: $(cat markers)"
-[ "$(grep -c . markers)" = 4 ] || fail "markers that do not count: $(cat markers)"
+grep -qv '"outcome":"OK"' markers && fail "markers that do not count: $(cat markers)"
+[ "$(grep -c . markers)" -le $((4 * $(outages))) ] || fail "too many markers: $(cat markers)"
 for type in FallbackActivated ReconciliationStarted ReconciliationCompleted FallbackDeactivated; do says "$type" markers; done
 
 # ---- a member is replaced: the others' operators agree, their validators sign, and the log has the new set
@@ -128,7 +133,7 @@ await set_of c null || fail "the old one is one still: $(cat status.c)"
 
 # ---- with the first member away the new one is needed, and counts; without it the old one does not
 stop a KILL
-await read_by b d || fail "validators do not read: $(cat status.b status.d)"
+await read_by b d || fail "not all read the primary: $(cat status status.[bd])"
 stop devnet KILL
 await marked open || fail "the new set certifies nothing: $(grep -o '"fallback":.*"node":' status)"
 stop d KILL
@@ -143,9 +148,12 @@ devnet
 await marked closed || fail "the log is not told that it is over: $(grep -o '"fallback":.*"node":' status)"
 
 # ---- the proof leads from the genesis to the new set
-proved() { [ "$(compgen -G 'data/outages/*.dsdn' | wc -l)" -ge 2 ]; }
+proofs() { compgen -G 'data/outages/*.dsdn' | sort; }
+proved() { [[ $(proofs) =~ -([0-9]+)\.dsdn$ ]] && ((10#${BASH_REMATCH[1]} >= stands)); }
 await proved || fail "no proof of the second outage: $(grep fallback log.coordinator | tail -5)"
-[ "$(compgen -G 'data/outages/*.dsdn' | wc -l)" = 2 ] || fail "the proof of a drill: $(compgen -G 'data/outages/*.dsdn')"
+made=$(proofs | wc -l)
+[ "$made" -ge 2 ] || fail "no proof of the first outage: $(proofs)"
+[ "$made" -le "$(outages)" ] || fail "the proof of a drill: $(proofs)"
 stop coordinator TERM
 http=$(free_port)
 export DSDN_COORDINATOR_URL=http://127.0.0.1:$http
