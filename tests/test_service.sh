@@ -144,6 +144,12 @@ becomes 503 NO_AUTHORITY
 [ "$(post)" = 503 ] || fail "a bundle for nobody: $(cat answer)"
 until_says NO_AUTHORITY answer
 until_says 'To do: give --key the key' log
+url=$(text url devnet.out)
+call devnet.Fault "[{\"kind\":\"latency\",\"method\":\"header.GetByHeight\",\"value\":$((patience * 1000))}]" >/dev/null
+is_behind() { [ "$(get /status)" = 200 ] && grep -q '"state":"CATCHING_UP"' answer; }
+await is_behind || fail "it keeps up without headers: $(cat answer)"
+[ "$(post)" = 503 ] && grep -q NO_AUTHORITY answer || fail "a bundle for nobody, while it is behind: $(cat answer)"
+call devnet.Clear '[0]' >/dev/null
 finish TERM 0
 
 # ---- the node goes away and comes back: bundles are taken meanwhile

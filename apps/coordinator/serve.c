@@ -5,19 +5,28 @@
 
 #include <stdlib.h>
 
+/* A publisher that is not at work yet says nothing about its key; the log does. */
+static enum dsdn_publisher_state publisher_state(const struct coordinator *c)
+{
+    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(dsdn_follow_engine(c->follow)));
+    struct dsdn_publisher_status publisher;
+    dsdn_publisher_status(c->publisher, &publisher);
+    bool waits = publisher.state == DSDN_PUBLISHER_CATCHING_UP || publisher.state == DSDN_PUBLISHER_FRESH_LOCK;
+    bool named = dsdn_equal32(c->key.public_key, head->authority) || dsdn_equal32(c->key.public_key, head->next_authority);
+    return waits && !named ? DSDN_PUBLISHER_NO_AUTHORITY : publisher.state;
+}
+
 /* Bundles are taken while the node is away: they are kept, and published when it is back.  Not so when the
  * state that they are judged by is not there yet, or nobody will publish them. */
 static void on_bundles(void *self, struct dsdn_request *r)
 {
     struct serve *s = self;
-    struct dsdn_publisher_status publisher;
-    dsdn_publisher_status(s->coordinator->publisher, &publisher);
+    enum dsdn_publisher_state state = publisher_state(s->coordinator);
     if (!s->coordinator->caught_up)
         dsdn_answer_error(r, 503, "CATCHING_UP", "the log is being read; try again");
-    else if ((publisher.state == DSDN_PUBLISHER_NO_AUTHORITY && !committee_forwards(coordinator_members(s->coordinator))) ||
-             publisher.state == DSDN_PUBLISHER_HALTED)
-        dsdn_answer_error(r, 503, dsdn_publisher_state_name(publisher.state),
-                          dsdn_publisher_state_text(publisher.state));
+    else if ((state == DSDN_PUBLISHER_NO_AUTHORITY && !committee_forwards(coordinator_members(s->coordinator))) ||
+             state == DSDN_PUBLISHER_HALTED)
+        dsdn_answer_error(r, 503, dsdn_publisher_state_name(state), dsdn_publisher_state_text(state));
     else
         intake_request(&s->queue, r);
 }
