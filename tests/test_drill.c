@@ -42,8 +42,11 @@ static void ends(struct dsdn_drill *d, const struct dsdn_drill_facts *f, const c
     later.now_ms = f->now_ms + 4999;
     assert_false(dsdn_drill_look(d, &later));
     later.now_ms++;
+    const struct dsdn_drill ended = *d;
     assert_true(dsdn_drill_look(d, &later));
-    assert_int_equal(d->told.certified_ms, 0);
+    assert_int_equal(d->certified_ms, 0);
+    assert_false(d->differs);
+    assert_memory_equal(&d->told, &ended.told, sizeof d->told); /* what failed is not good by being tried again */
 }
 
 static void good(void **state)
@@ -56,7 +59,7 @@ static void good(void **state)
         f.now_ms += 30;
         f.next = 8;
         assert_true(dsdn_drill_look(&d, &f));
-        assert_int_equal(d.told.certified_ms, 30);
+        assert_int_equal(d.told.certified_ms, 0);
         assert_false(dsdn_drill_look(&d, &f));
         f.over = true;
         f.next = 7; /* rolled back: the primary has all, and not this batch */
@@ -69,6 +72,7 @@ static void good(void **state)
             f.over = true;
         }
         ends(&d, &f, same ? NULL : "other bytes");
+        assert_int_equal(d.told.certified_ms, 30);
     }
 }
 
@@ -113,6 +117,10 @@ static void nobody(void **state)
     f.layer = true;
     assert_true(dsdn_drill_look(&d, &f));
     assert_int_equal(d.phase, DSDN_DRILL_CERTIFIES);
+    f.next = f.included = 8;
+    f.over = true;
+    assert_true(dsdn_drill_look(&d, &f));
+    assert_true(dsdn_drill_look(&d, &f));
     assert_null(d.told.trouble);
 }
 

@@ -4,7 +4,6 @@
 
 enum { CERTIFY_MS = 30000, BRING_MS = 600000 };
 
-static const char other_bytes[] = "the primary got other bytes than were certified";
 static const char nobody[] = "too few members of the fallback layers answer";
 
 static bool end(struct dsdn_drill *d, uint64_t now_ms, const char *trouble)
@@ -13,6 +12,7 @@ static bool end(struct dsdn_drill *d, uint64_t now_ms, const char *trouble)
     d->told.failed += trouble != NULL;
     d->told.ended_ms = now_ms;
     d->told.sequence = d->sequence;
+    d->told.certified_ms = d->certified_ms;
     d->told.total_ms = now_ms - d->begun_ms;
     d->told.trouble = trouble;
     d->phase = DSDN_DRILL_RESTS;
@@ -25,14 +25,14 @@ static bool begin(struct dsdn_drill *d, const struct dsdn_drill_facts *f)
     if (!f->layer && d->told.trouble == nobody) return false;
     d->begun_ms = f->now_ms;
     d->sequence = f->layer ? f->next : DSDN_DRILL_NO_BATCH;
-    d->told.certified_ms = 0;
+    d->certified_ms = 0;
+    d->differs = false;
     if (!f->layer) {
         end(d, f->now_ms, nobody);
         d->next_ms = f->now_ms;
         return true;
     }
     d->phase = DSDN_DRILL_CERTIFIES;
-    d->told.trouble = NULL;
     return true;
 }
 
@@ -47,11 +47,11 @@ bool dsdn_drill_look(struct dsdn_drill *d, const struct dsdn_drill_facts *f)
         if (f->silent) return end(d, f->now_ms, "the primary went away meanwhile");
         if (f->next <= d->sequence)
             return took >= CERTIFY_MS && end(d, f->now_ms, "no layer certified the batch within 30 seconds");
-        d->told.certified_ms = took;
+        d->certified_ms = took;
         d->phase = DSDN_DRILL_BRINGS;
         return true;
     case DSDN_DRILL_BRINGS:
-        if (d->told.trouble) return end(d, f->now_ms, d->told.trouble);
+        if (d->differs) return end(d, f->now_ms, "the primary got other bytes than were certified");
         if (f->included > d->sequence && f->over) return end(d, f->now_ms, NULL);
         if (f->silent) return end(d, f->now_ms, "the primary went away meanwhile");
         return took >= BRING_MS && end(d, f->now_ms, "the primary did not get the batch within 10 minutes");
@@ -61,5 +61,5 @@ bool dsdn_drill_look(struct dsdn_drill *d, const struct dsdn_drill_facts *f)
 
 void dsdn_drill_saw(struct dsdn_drill *d, bool same)
 {
-    if (!same) d->told.trouble = other_bytes;
+    d->differs |= !same;
 }

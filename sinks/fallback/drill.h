@@ -21,7 +21,8 @@ struct dsdn_drill {
     uint64_t every_ms; /* between drills; 0: none */
     enum dsdn_drill_phase phase;
     uint64_t next_ms; /* not before */
-    uint64_t begun_ms, sequence;
+    uint64_t begun_ms, sequence, certified_ms; /* of the one that runs; all of `told` is about those that have ended */
+    bool differs;
     struct {
         uint64_t done, failed;           /* drills */
         uint64_t ended_ms;               /* the newest one: when (clock of the caller); 0: none yet */
