@@ -50,6 +50,14 @@ static int certify(struct program *p, struct dsdn_view batch, struct dsdn_error 
     return DSDN_OK;
 }
 
+/* Another batch may have taken the place of ours. */
+static int succeeded(const struct program *p, const uint8_t authority[32], uint64_t sequence, struct dsdn_error *error)
+{
+    if (dsdn_equal32(dsdn_head(follower_state(&p->follower))->authority, authority)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_AUTHORITY, "the log went on meanwhile with another batch %llu: its authority is not silent",
+                     (unsigned long long)sequence);
+}
+
 static int post(struct program *p, uint64_t sequence, struct dsdn_error *error)
 {
     struct dsdn_submitter_options options = {.endpoint = {.url = p->options->da, .token_file = p->options->token_file}};
@@ -99,6 +107,7 @@ int command_takeover(void *options, const struct cli_arguments *arguments, struc
         rc = dsdn_takeover_make(p.follower.follow, p.follower.genesis.hash, authority, builder, &batch, error);
     uint64_t sequence = rc ? 0 : dsdn_head(follower_state(&p.follower))->sequence;
     if (!rc) rc = certify(&p, batch, error);
+    if (!rc) rc = succeeded(&p, authority, sequence, error);
     if (!rc) rc = post(&p, sequence, error);
     dsdn_batch_builder_free(builder);
     if (p.follower.follow) follower_close(&p.follower);
