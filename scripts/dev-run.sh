@@ -17,7 +17,7 @@
 # whom sign (docs/committee.md).  With DSDN_OPERATORS=4 (1) each node has an operator of its own, so that several may run one program
 # (`dsdn run --nodes`).  DSDN_PARAMETERS="NAME=VALUE ..." are parameters that the network begins with.  With
 # DSDN_NODE_COMPUTE=1 the nodes run programs (docs/computing.md).  The network remembers DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH from
-# `start`; they count wherever the environment does not have them.
+# `start`; they count wherever the environment does not have them.  With DSDN_PORTS=N it takes the free ports from N on, not random ones.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 dev=$(realpath -m "${DSDN_DEV:-build/dev}")
@@ -79,9 +79,15 @@ halt() { # halt NAME [SIGNAL]
     rm -f "$dev/$1.pid"
 }
 
+free_port() { # one that nobody listens on or is to, below those that the system gives away
+    local port=${DSDN_PORTS:-$((20000 + RANDOM % 12000))}
+    while grep -qsx "$port" "$dev/ports" || (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do port=$((port + 1)); done
+    echo "$port" | tee -a "$dev/ports"
+}
+
 devnet() {
     # Its port stays the same from the second start on: the others remember it.
-    launch devnet "$bin/dsdn-devnet" --listen "127.0.0.1:$(cat "$dev/devnet.port" 2>/dev/null || echo 0)" --blocks every=500 \
+    launch devnet "$bin/dsdn-devnet" --listen "127.0.0.1:$(cat "$dev/devnet.port" 2>/dev/null || free_port)" --blocks every=500 \
         --first-blocks 3 --skip-auth --home "$dev/devnet"
     said url devnet | sed 's/.*://' >"$dev/devnet.port"
     url=$(said url devnet)
@@ -124,7 +130,7 @@ ceremony() { # the members of the committee make their key, each for himself
 
 publisher() { # publisher NAME OPTION...: a coordinator, at the port that it had before
     launch "$1" "$bin/dsdn-coordinator" --genesis "$dev/genesis.json" --data "$dev/$1" --da "celestia:$url" --poll 200 --delay 200 \
-        --idle 10000 --listen "127.0.0.1:$(cat "$dev/$1.port" 2>/dev/null || echo 0)" "${@:2}"
+        --idle 10000 --listen "127.0.0.1:$(cat "$dev/$1.port" 2>/dev/null || free_port)" "${@:2}"
     said listening "$1" | sed 's/.*://' >"$dev/$1.port"
 }
 
@@ -145,12 +151,6 @@ coordinator() {
     http=$(said listening coordinator)
     # It takes nothing before it has read its log.
     while running coordinator && ! curl -sfo /dev/null "$http/ready"; do sleep 0.05; done
-}
-
-free_port() { # one that nobody listens on, below those that the system gives to outgoing connections
-    local port
-    while port=$((20000 + RANDOM % 12000)) && (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do :; done
-    echo "$port"
 }
 
 home() { # home NAME: whoever uses it knows the network
@@ -210,7 +210,7 @@ admitted() { # admitted N: waits until the log has decided about the node, a min
 
 gateway() {
     launch gateway "$bin/dsdn-ingress" --data "$dev/gateway" --genesis "$dev/genesis.json" --da "$url" --coordinator "$http" --poll 200 --zone room-a \
-        --listen "127.0.0.1:$(cat "$dev/gateway.port" 2>/dev/null || echo 0)"
+        --listen "127.0.0.1:$(cat "$dev/gateway.port" 2>/dev/null || free_port)"
     said listening gateway | sed 's/.*://' >"$dev/gateway.port"
 }
 

@@ -9,7 +9,7 @@ patience=300 # nodes purge in their own time
 bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../scripts/dev-run.sh")
 work=$(in_memory)
-export LC_ALL=C DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
+export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 

@@ -10,7 +10,7 @@ patience=300
 bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../scripts/dev-run.sh")
 work=$(in_memory)
-export LC_ALL=C DSDN_MEMBERS=3 DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
+export LC_ALL=C DSDN_MEMBERS=3 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 export DSDN_INGRESS_RATE=0 # it is asked again and again, until it has a batch
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
