@@ -203,7 +203,7 @@ admitted() { # admitted N: waits until the log has decided about the node, a min
     local port
     port=$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' "$dev/node-$1.out")
     for _ in $(seq 600); do
-        [[ $(curl -s -m 5 "http://127.0.0.1:$port/ready") =~ CATCHING_UP|NOT_REGISTERED|Pending ]] || break
+        running "node-$1" && [[ $(curl -s -m 5 "http://127.0.0.1:$port/ready") =~ ^$|CATCHING_UP|NOT_REGISTERED|Pending ]] || break
         sleep 0.1
     done
 }
