@@ -47,7 +47,11 @@ dsdn-replay exec diff words.wasm --input text --input other >out 2>err
 [ $? = 3 ] && grep -q "differ first in" err || fail "exec diff: $(cat out err)"
 [ "$(cut -d: -f2- out | sort -u | wc -l)" = 2 ] || fail "exec diff does not show what differs: $(cat out)"
 echo 100000000 >many
-timeout --preserve-status -s INT 2 dsdn-replay exec diff primes.wasm --input many >out 2>err
+dsdn-replay exec diff primes.wasm --input many >out 2>err &
+compares() { read -ra stat <"/proc/$!/stat" && [ "${stat[13]}" -ge 20 ]; } # ticks of a processor
+await compares || fail "no comparison: $(cat out err)"
+kill -INT $! # once: `timeout` sends two, and a second one ends it without a word
+wait $!
 [ $? = 5 ] && [ ! -s out ] || fail "a comparison that was stopped knows how it ends: $(cat out err)"
 
 # ---- by nodes
