@@ -114,10 +114,11 @@ wait "${waiting[@]}"
 [ "$(cat waits-* | grep -c "INCOMPLETE: cancelled")" = 9 ] || fail "nine at a time: $(cat waits-*)"
 
 # ---- its node is killed in the middle of one
-dsdn run primes.wasm --input many --no-wait -q >number 2>err || fail "a long one: $(cat err)"
-number=$(cat number)
+order() { number=$(dsdn run primes.wasm --input many --no-wait -q 2>err) || fail "a long one: $(cat err)"; }
+order
 node=
 runs() {
+    ! compgen -G "network/node-*/work/$number/said" >/dev/null || order # it was done before we looked
     for n in 1 2 3 4; do
         [ ! -e "network/node-$n/work/$number/order" ] || [ -e "network/node-$n/work/$number/said" ] || node=$n
     done
