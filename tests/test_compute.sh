@@ -176,8 +176,6 @@ mkdir liars
 ln -s "$bin"/* liars
 ln -sf "$bin/node_liar" liars/dsdn-node
 watcher=$(dsdn key network/node-4/key)
-echo '{"type":"Transfer","payload":{"to":"'"$watcher"'","amount":{"asset":0,"units":"20000000000"},"memo_hash":null,"max_fee":{"asset":0,"units":"0"}}}' >bond.json
-dsdn send bond.json -q >out 2>err || fail "the bond: $(cat err)"
 for n in 1 2 3; do
     "$run" kill $n
     DSDN_BIN=$work/liars "$run" again $n
@@ -192,6 +190,9 @@ dsdn run words.wasm --input text >out 2>err || fail "a false result: $(cat err)"
 number=$(sed -n 's/^workload //p' err)
 dsdn result "$number" -q --store-after lost >out 2>err
 [ $? = 3 ] && [ ! -e lost ] && grep -q "the node's store is not the one" err || fail "a store that is gone: $(cat err)"
+# Only now the watcher gets its bond: what is refuted has no result to ask for.
+echo '{"type":"Transfer","payload":{"to":"'"$watcher"'","amount":{"asset":0,"units":"20000000000"},"memo_hash":null,"max_fee":{"asset":0,"units":"0"}}}' >bond.json
+dsdn send bond.json -q >out 2>err || fail "the bond: $(cat err)"
 challenged() { rows game | grep -q "$watcher" || refuted; }
 refuted() { dsdn status "$number" -q | grep -q "the money is back"; }
 await challenged || fail "nobody doubts it: $(dsdn status)"
