@@ -139,7 +139,8 @@ dsdn status "$(cat short)" | grep -q "used up its 1000 steps" || fail "too few s
 # ---- who computes is paid; everybody can see for what
 billed() { dsdn status "$number" -q | grep -q "costs 0.0000"; }
 await billed || fail "nobody is paid: $(dsdn status)"
-rows receipt | grep -q '"kind":2' || fail "no receipt"
+has_receipt() { rows receipt | grep -q '"kind":2'; } # the coordinator reads the log in its own time
+await has_receipt || fail "no receipt"
 
 # ---- the only node of a zone is away: a workload does not wait for that copy of its input, and the next run completes it
 echo "one zone less" >less
