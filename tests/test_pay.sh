@@ -136,7 +136,8 @@ grep -q "or its operator $(dsdn key network/operator/key)" err || fail "who may 
 { head -c 60 bundle; printf '\377\377'; tail -c +63 bundle; } >forged
 [ "$(post forged)" = 403 ] && grep -q BAD_SIGNATURE answer || fail "a forged claim: $(cat answer)"
 [ "$(post draft)" = 400 ] || fail "a draft is no claim: $(cat answer)"
-[ "$(post bundle)" = 202 ] && grep -q "\"receipt\":\"$receipt\",\"state\":\"pending\"" answer || fail "a claim by HTTP: $(cat answer)"
+drawn() { got=$(post bundle) && ! grep -qE 'RECEIPT_UN(SIGNED|DRAWN)' answer; } # the gateway may know the receipt from earlier batches only
+await drawn && [ "$got" = 202 ] && grep -q "\"receipt\":\"$receipt\",\"state\":\"pending\"" answer || fail "a claim by HTTP: $(cat answer)"
 await paid || fail "it is not paid: $(cat story)"
 claimed() { [ "$(post bundle)" = 409 ] && grep -q RECEIPT_CLAIMED answer; } # once the gateway has that batch, too
 await claimed || fail "a claim that was paid: $(cat answer)"
