@@ -96,10 +96,10 @@ healed() { dsdn status film >out 2>&1 && [ "$(find network/node-3/chunks/objects
 await healed || fail "three copies, after two nodes were killed and one was wiped: $(cat out)"
 whole() { dsdn verify film >out 2>err; }
 await whole || fail "verify after a disk was wiped: $(cat out err)"
-victim=$(find network/node-*/chunks/objects -type f -size +1M | head -1)
+name=node-2 # alone in its zone: a copy of node 1 may be one too many since the wipe, and go
+victim=$(find "network/$name/chunks/objects" -type f -size +1M | head -1)
 chmod u+w "$victim"
-printf '\377\377' | dd of="$victim" bs=1 seek=1000000 conv=notrunc 2>/dev/null
-name=$(cut -d/ -f2 <<<"$victim")
+flip "$victim" 1000000
 dsdn-node scrub --now --data "network/$name" >out || fail "scrub: $(cat out)"
 until_says "a chunk is lost here" "network/$name.log"
 await whole || fail "verify after a byte was flipped: $(cat out err)"

@@ -138,10 +138,10 @@ node 2
 until_settled 6 # a copy that is about to be dropped would be missed by nobody
 
 # ---- a flipped byte ----
-victim=$(find node0/chunks/objects node1/chunks/objects -type f -size +100k | head -1)
-owner=${victim:4:1}
+owner=1 # alone in its zone: node 0 may not have read yet that its copy is one too many
+victim=$(find "node$owner/chunks/objects" -type f -size +100k | head -1)
 chmod u+w "$victim"
-printf '\377\377' | dd of="$victim" bs=1 seek=1000000 conv=notrunc 2>/dev/null
+flip "$victim" 1000000
 dsdn-node scrub --now --data "node$owner" >out || fail "scrub: $(cat out)"
 until_says "is lost here" "log$owner"
 until_settled 6
