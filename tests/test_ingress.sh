@@ -119,7 +119,8 @@ says "no holder gives the file; zones that were asked: " answer
 for _ in $(seq 40); do curl -s -o /dev/null "$gate/object/$film" -I; done
 gets 429 "/object/$film" -I
 says "Retry-After: " head
-gets 200 /status
+has_read() { gets 200 /status; ! file_has CATCHING_UP answer; } # as it is for a moment, when it was held up for 16 blocks
+await has_read
 says '{"summary":{"ready":true' answer
 gets 200 /metrics
 says "dsdn_files_requests_total" answer

@@ -104,10 +104,13 @@ for n in 0 1 2 3; do
 done
 [ "$(stat -c %a node0/key)" = 600 ] || fail "the key is not private"
 for n in 0 1 2 3; do until_says "ready at height" "log$n"; done
-[ "$(curl -s -o answer -w '%{http_code}' "http://127.0.0.1:${http[0]}/ready")" = 200 ] || fail "not ready: $(cat answer)"
+# A node that was held up for 16 blocks is not ready until it has read them.
+is_ready() { [ "$(curl -s -o answer -w '%{http_code}' "http://127.0.0.1:${http[0]}/ready")" = 200 ]; }
+await is_ready || fail "not ready: $(cat answer)"
 promised() { [ "$(figure 0 disk room_bytes)" -le $((2 << 30)) ]; } # the log has its capacity, and --quota may only be less
 await promised || fail "a node of 2 GB takes $(figure 0 disk room_bytes) bytes"
-curl -s "http://127.0.0.1:${http[0]}/metrics" | grep -q "^dsdn_ready 1$" || fail "no metrics"
+measured() { curl -s "http://127.0.0.1:${http[0]}/metrics" | grep -q "^dsdn_ready 1$"; }
+await measured || fail "no metrics"
 refuses 2 LOCKED dsdn-node run --data node0 --listen 127.0.0.1:0 --http 127.0.0.1:0
 
 # ---- a file ----

@@ -44,9 +44,13 @@ run gateway dsdn-ingress --data gateway --coordinator "$DSDN_COORDINATOR_URL" --
 
 # asks PROGRAM METHOD PATH STATUS TEXT [curl's arguments]: the answer has this status and text, and is what it says it is.
 declare -A asked=()
+answers() { # who was held up for 16 blocks is not ready until he has read them
+    got=$(curl -s -m "$patience" -D head -o answer -w '%{http_code}' -X "$2" "${@:6}" "${at[$1]}$3")
+    [ "$3" != /ready ] || ! file_has CATCHING_UP answer
+}
 asks() {
     local got type
-    got=$(curl -s -m "$patience" -D head -o answer -w '%{http_code}' -X "$2" "${@:6}" "${at[$1]}$3")
+    await answers "$@"
     [ "$got" = "$4" ] || fail "$2 $1$3: $got, not $4 ($(head -c 300 answer))"
     says "$5" answer
     type=$(grep -i '^content-type:' head)
