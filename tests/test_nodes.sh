@@ -180,7 +180,8 @@ is_empty() {
 }
 await is_empty || fail "files are left: $(files)"
 until_all 0 disk stored_cnt 0 1 2 3
-[ "$(dsdn-node errors --data node0)" = "[]" ] || fail "errors: $(dsdn-node errors --data node0)"
+untroubled() { [ "$(dsdn-node errors --data node0)" = "[]" ]; } # a node without files may not have read of the deletion yet
+await untroubled || fail "errors: $(dsdn-node errors --data node0)"
 
 # ---- the wiped node came to the same state ----
 for n in 0 1 2 3; do stop $n TERM || fail "SIGTERM: exit $? ($(tail -3 "log$n"))"; done
