@@ -75,8 +75,10 @@ wait "${pid[put]}"
 unset "pid[put]"
 read -r film _ <film.bin.object
 read -r page _ <page.html.object
-is_there() { curl -sf -m "$patience" -o /dev/null "$gate/object/$page"; }
-await is_there || fail "the gateway does not see what is stored"
+# Both files are in the blocks that there are now.  Questions for /status do not count among the 40 of a minute.
+stored=$(text height <(url=$DSDN_DA call header.LocalHead '[]'))
+sees() { [ "$(number height <(curl -s -m "$patience" "$gate/status"))" -ge "$stored" ]; }
+await sees || fail "the gateway does not see what is stored"
 
 gets 200 "/object/$film"
 cmp -s film.bin answer || fail "other bytes"
@@ -93,7 +95,8 @@ gets 404 "/object/${film//[1-9]/0}"
 gets 400 /object/film.bin
 
 printf '\xef\xbb\xbf%s law\r\n' "$page" >denied # as an editor of Windows saves it
-is_denied() { ! is_there; }
+asked=0
+is_denied() { ! curl -sf -m "$patience" --interface "127.0.1.$((asked++ % 250 + 1))" -o /dev/null "$gate/object/$page"; } # none asks 40 times
 await is_denied
 gets 451 "/object/$page"
 
@@ -116,8 +119,9 @@ gets 502 "/object/$film" -r 5000000-5000001
 says "no holder gives the file; zones that were asked: " answer
 
 # ---- limits, lists and figures ----
-for _ in $(seq 40); do curl -s -o /dev/null "$gate/object/$film" -I; done
-gets 429 "/object/$film" -I
+# From an address whose minute begins now.
+for _ in $(seq 40); do curl -s --interface 127.0.0.2 -o /dev/null "$gate/object/$film" -I; done
+gets 429 "/object/$film" -I --interface 127.0.0.2
 says "Retry-After: " head
 has_read() { gets 200 /status; ! file_has CATCHING_UP answer; } # as it is for a moment, when it was held up for 16 blocks
 await has_read
