@@ -81,8 +81,9 @@ fires() { # fires ALARM ROLE
 }
 await has 'count(dsdn_ready == 1) == 3' || fail "Prometheus does not see three programs: $(cat answer) $(tail -3 prometheus.log)"
 await has 'count_over_time(dsdn_ready[1m]) > 10'
-asks 'ALERTS{alertstate="firing"}'
-grep -q '"result":\[\]' answer || fail "alarms in health: $(cat answer)"
+silent() { asks "ALERTS{alertstate=\"firing\",$1}" && grep -q '"result":\[\]' answer; }
+# Who takes more than 200 ms for one answer is down until the next.
+silent 'alertname!="DsdnDown"' && await silent 'alertname="DsdnDown"' || fail "alarms in health: $(cat answer)"
 
 call devnet.Fault '[{"kind":"refuse","method":"blob.Submit","value":5}]' >fault
 succeeds dsdn-coordinator sample --genesis genesis.json --events 20 --per-bundle 5 -o bundles
