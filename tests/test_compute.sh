@@ -10,7 +10,7 @@ bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../scripts/dev-run.sh")
 examples=$(realpath "$(dirname "$0")/../docs/examples/guest")
 work=$(in_memory)
-export LC_ALL=C DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH DSDN_NODE_COMPUTE=1
+export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH DSDN_NODE_COMPUTE=1
 export DSDN_PARAMETERS="challenge_ms=600000 challenge_max_ms=600000 turn_ms=600000" # however slow this machine is
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
@@ -47,7 +47,11 @@ dsdn-replay exec diff words.wasm --input text --input other >out 2>err
 [ $? = 3 ] && grep -q "differ first in" err || fail "exec diff: $(cat out err)"
 [ "$(cut -d: -f2- out | sort -u | wc -l)" = 2 ] || fail "exec diff does not show what differs: $(cat out)"
 echo 100000000 >many
-timeout --preserve-status -s INT 2 dsdn-replay exec diff primes.wasm --input many >out 2>err
+dsdn-replay exec diff primes.wasm --input many >out 2>err &
+compares() { read -ra stat <"/proc/$!/stat" && [ "${stat[13]}" -ge 20 ]; } # ticks of a processor
+await compares || fail "no comparison: $(cat out err)"
+kill -INT $! # once: `timeout` sends two, and a second one ends it without a word
+wait $!
 [ $? = 5 ] && [ ! -s out ] || fail "a comparison that was stopped knows how it ends: $(cat out err)"
 
 # ---- by nodes
@@ -110,10 +114,11 @@ wait "${waiting[@]}"
 [ "$(cat waits-* | grep -c "INCOMPLETE: cancelled")" = 9 ] || fail "nine at a time: $(cat waits-*)"
 
 # ---- its node is killed in the middle of one
-dsdn run primes.wasm --input many --no-wait -q >number 2>err || fail "a long one: $(cat err)"
-number=$(cat number)
+order() { number=$(dsdn run primes.wasm --input many --no-wait -q 2>err) || fail "a long one: $(cat err)"; }
+order
 node=
 runs() {
+    ! compgen -G "network/node-*/work/$number/said" >/dev/null || order # it was done before we looked
     for n in 1 2 3 4; do
         [ ! -e "network/node-$n/work/$number/order" ] || [ -e "network/node-$n/work/$number/said" ] || node=$n
     done
@@ -134,7 +139,8 @@ dsdn status "$(cat short)" | grep -q "used up its 1000 steps" || fail "too few s
 # ---- who computes is paid; everybody can see for what
 billed() { dsdn status "$number" -q | grep -q "costs 0.0000"; }
 await billed || fail "nobody is paid: $(dsdn status)"
-rows receipt | grep -q '"kind":2' || fail "no receipt"
+has_receipt() { rows receipt | grep -q '"kind":2'; } # the coordinator reads the log in its own time
+await has_receipt || fail "no receipt"
 
 # ---- the only node of a zone is away: a workload does not wait for that copy of its input, and the next run completes it
 echo "one zone less" >less
@@ -171,8 +177,6 @@ mkdir liars
 ln -s "$bin"/* liars
 ln -sf "$bin/node_liar" liars/dsdn-node
 watcher=$(dsdn key network/node-4/key)
-echo '{"type":"Transfer","payload":{"to":"'"$watcher"'","amount":{"asset":0,"units":"20000000000"},"memo_hash":null,"max_fee":{"asset":0,"units":"0"}}}' >bond.json
-dsdn send bond.json -q >out 2>err || fail "the bond: $(cat err)"
 for n in 1 2 3; do
     "$run" kill $n
     DSDN_BIN=$work/liars "$run" again $n
@@ -187,6 +191,9 @@ dsdn run words.wasm --input text >out 2>err || fail "a false result: $(cat err)"
 number=$(sed -n 's/^workload //p' err)
 dsdn result "$number" -q --store-after lost >out 2>err
 [ $? = 3 ] && [ ! -e lost ] && grep -q "the node's store is not the one" err || fail "a store that is gone: $(cat err)"
+# Only now the watcher gets its bond: what is refuted has no result to ask for.
+echo '{"type":"Transfer","payload":{"to":"'"$watcher"'","amount":{"asset":0,"units":"20000000000"},"memo_hash":null,"max_fee":{"asset":0,"units":"0"}}}' >bond.json
+dsdn send bond.json -q >out 2>err || fail "the bond: $(cat err)"
 challenged() { rows game | grep -q "$watcher" || refuted; }
 refuted() { dsdn status "$number" -q | grep -q "the money is back"; }
 await challenged || fail "nobody doubts it: $(dsdn status)"

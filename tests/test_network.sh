@@ -9,7 +9,7 @@ patience=300 # nodes purge in their own time
 bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../scripts/dev-run.sh")
 work=$(in_memory)
-export LC_ALL=C DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
+export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
@@ -96,10 +96,10 @@ healed() { dsdn status film >out 2>&1 && [ "$(find network/node-3/chunks/objects
 await healed || fail "three copies, after two nodes were killed and one was wiped: $(cat out)"
 whole() { dsdn verify film >out 2>err; }
 await whole || fail "verify after a disk was wiped: $(cat out err)"
-victim=$(find network/node-*/chunks/objects -type f -size +1M | head -1)
+name=node-2 # alone in its zone: a copy of node 1 may be one too many since the wipe, and go
+victim=$(find "network/$name/chunks/objects" -type f -size +1M | head -1)
 chmod u+w "$victim"
-printf '\377\377' | dd of="$victim" bs=1 seek=1000000 conv=notrunc 2>/dev/null
-name=$(cut -d/ -f2 <<<"$victim")
+flip "$victim" 1000000
 dsdn-node scrub --now --data "network/$name" >out || fail "scrub: $(cat out)"
 until_says "a chunk is lost here" "network/$name.log"
 await whole || fail "verify after a byte was flipped: $(cat out err)"

@@ -104,10 +104,13 @@ for n in 0 1 2 3; do
 done
 [ "$(stat -c %a node0/key)" = 600 ] || fail "the key is not private"
 for n in 0 1 2 3; do until_says "ready at height" "log$n"; done
-[ "$(curl -s -o answer -w '%{http_code}' "http://127.0.0.1:${http[0]}/ready")" = 200 ] || fail "not ready: $(cat answer)"
+# A node that was held up for 16 blocks is not ready until it has read them.
+is_ready() { [ "$(curl -s -o answer -w '%{http_code}' "http://127.0.0.1:${http[0]}/ready")" = 200 ]; }
+await is_ready || fail "not ready: $(cat answer)"
 promised() { [ "$(figure 0 disk room_bytes)" -le $((2 << 30)) ]; } # the log has its capacity, and --quota may only be less
 await promised || fail "a node of 2 GB takes $(figure 0 disk room_bytes) bytes"
-curl -s "http://127.0.0.1:${http[0]}/metrics" | grep -q "^dsdn_ready 1$" || fail "no metrics"
+measured() { curl -s "http://127.0.0.1:${http[0]}/metrics" | grep -q "^dsdn_ready 1$"; }
+await measured || fail "no metrics"
 refuses 2 LOCKED dsdn-node run --data node0 --listen 127.0.0.1:0 --http 127.0.0.1:0
 
 # ---- a file ----
@@ -138,10 +141,10 @@ node 2
 until_settled 6 # a copy that is about to be dropped would be missed by nobody
 
 # ---- a flipped byte ----
-victim=$(find node0/chunks/objects node1/chunks/objects -type f -size +100k | head -1)
-owner=${victim:4:1}
+owner=1 # alone in its zone: node 0 may not have read yet that its copy is one too many
+victim=$(find "node$owner/chunks/objects" -type f -size +100k | head -1)
 chmod u+w "$victim"
-printf '\377\377' | dd of="$victim" bs=1 seek=1000000 conv=notrunc 2>/dev/null
+flip "$victim" 1000000
 dsdn-node scrub --now --data "node$owner" >out || fail "scrub: $(cat out)"
 until_says "is lost here" "log$owner"
 until_settled 6
@@ -177,7 +180,8 @@ is_empty() {
 }
 await is_empty || fail "files are left: $(files)"
 until_all 0 disk stored_cnt 0 1 2 3
-[ "$(dsdn-node errors --data node0)" = "[]" ] || fail "errors: $(dsdn-node errors --data node0)"
+untroubled() { [ "$(dsdn-node errors --data node0)" = "[]" ]; } # a node without files may not have read of the deletion yet
+await untroubled || fail "errors: $(dsdn-node errors --data node0)"
 
 # ---- the wiped node came to the same state ----
 for n in 0 1 2 3; do stop $n TERM || fail "SIGTERM: exit $? ($(tail -3 "log$n"))"; done

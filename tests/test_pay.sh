@@ -10,7 +10,7 @@ patience=300
 bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../scripts/dev-run.sh")
 work=$(in_memory)
-export LC_ALL=C DSDN_MEMBERS=3 DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
+export LC_ALL=C DSDN_MEMBERS=3 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 export DSDN_INGRESS_RATE=0 # it is asked again and again, until it has a batch
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
@@ -136,7 +136,8 @@ grep -q "or its operator $(dsdn key network/operator/key)" err || fail "who may 
 { head -c 60 bundle; printf '\377\377'; tail -c +63 bundle; } >forged
 [ "$(post forged)" = 403 ] && grep -q BAD_SIGNATURE answer || fail "a forged claim: $(cat answer)"
 [ "$(post draft)" = 400 ] || fail "a draft is no claim: $(cat answer)"
-[ "$(post bundle)" = 202 ] && grep -q "\"receipt\":\"$receipt\",\"state\":\"pending\"" answer || fail "a claim by HTTP: $(cat answer)"
+drawn() { got=$(post bundle) && ! grep -qE 'RECEIPT_UN(SIGNED|DRAWN)' answer; } # the gateway may know the receipt from earlier batches only
+await drawn && [ "$got" = 202 ] && grep -q "\"receipt\":\"$receipt\",\"state\":\"pending\"" answer || fail "a claim by HTTP: $(cat answer)"
 await paid || fail "it is not paid: $(cat story)"
 claimed() { [ "$(post bundle)" = 409 ] && grep -q RECEIPT_CLAIMED answer; } # once the gateway has that batch, too
 await claimed || fail "a claim that was paid: $(cat answer)"

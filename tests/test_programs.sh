@@ -9,7 +9,7 @@ set -u
 bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../scripts/dev-run.sh")
 work=$(in_memory)
-export LC_ALL=C DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
+export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 export DSDN_NODE_COMPUTE=1 DSDN_NODE_COMPUTE_LINUX=1 DSDN_OPERATORS=4
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
@@ -94,8 +94,11 @@ ends_so fork "used up its time"
 # ---- they are paid for what it took
 await status_says loop "costs 0" || fail "nobody is paid: $(cat status)"
 grep -q "done by nodes [0-9a-f]*, [0-9a-f]*: [0-9]* ms of a processor, 0 bytes of output" status || fail "status: $(cat status)"
-paid=$(dsdn-replay query network/coordinator/log --table receipt --format ndjson --quiet | grep -c "\"workload\":\"$(cat loop.number)\"")
-[ "$paid" = 2 ] || fail "$paid nodes are paid"
+two_paid() { # the coordinator reads the log in its own time
+    paid=$(dsdn-replay query network/coordinator/log --table receipt --format ndjson --quiet | grep -c "\"workload\":\"$(cat loop.number)\"")
+    [ "$paid" = 2 ]
+}
+await two_paid || fail "$paid nodes are paid"
 
 # ---- either of the two has the result
 order add
