@@ -233,6 +233,30 @@ static void test_readers_follow(void **state)
     scratch_remove(&dir);
 }
 
+/* A reader in the middle knows the header of its next record, and finds another branch's bytes behind it. */
+static void test_cut_under_reader(void **state)
+{
+    (void)state;
+    struct path dir = scratch_make();
+    struct path log = sub(&dir, "log");
+    struct dsdn_source *reader;
+    struct dsdn_buffer buffer = {0};
+    struct dsdn_record record;
+    log_create(&log);
+    struct dsdn_store *store = log_open(&log, true, 0, true, NULL);
+    log_fill(store, 0, 4, 0, 100);
+    must(dsdn_store_source(store, &reader, test_error()));
+    must(dsdn_source_next(reader, &buffer, &record, test_error()));
+    must(dsdn_store_cut(store, 1, test_error()));
+    log_fill(store, 1, 4, 1, 100);
+    assert_int_equal(dsdn_source_next(reader, &buffer, &record, test_error()), DSDN_E_CHAIN);
+    assert_non_null(strstr(test_error()->message, "rolled back"));
+    dsdn_buffer_free(&buffer);
+    dsdn_source_close(reader);
+    dsdn_store_close(store);
+    scratch_remove(&dir);
+}
+
 /* Roll back to every sequence, inside segments and at their edges, and go on along another branch. */
 static void test_cut(void **state)
 {
@@ -821,6 +845,7 @@ int main(void)
         cmocka_unit_test(test_start),
         cmocka_unit_test(test_seek),
         cmocka_unit_test(test_readers_follow),
+        cmocka_unit_test(test_cut_under_reader),
         cmocka_unit_test(test_cut),
         cmocka_unit_test(test_names_are_durable),
         cmocka_unit_test(test_segment_length),

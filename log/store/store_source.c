@@ -67,7 +67,7 @@ static int settle(struct log_source *s, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-/* One read a record: its batch and the header of the record behind it. */
+/* One read a record: all of it, and the header of the record behind it. */
 static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, struct dsdn_record *record,
                        struct dsdn_error *error)
 {
@@ -95,9 +95,10 @@ static int source_next(struct dsdn_source *base, struct dsdn_buffer *buffer, str
     size_t len = sizeof s->head + head.len;
     size_t ahead = left - len >= sizeof s->head ? sizeof s->head : 0;
     if ((rc = dsdn_buffer_reserve(buffer, len + ahead, error))) return rc;
-    memcpy(buffer->bytes, s->head, sizeof s->head);
-    rc = dsdn_io_read_at(io, s->fd, buffer->bytes + sizeof s->head, head.len + ahead, offset + sizeof s->head,
-                         info->path, error);
+    /* The header once more: it may be long ago that it was read, and another branch may stand here now. */
+    rc = dsdn_io_read_at(io, s->fd, buffer->bytes, len + ahead, offset, info->path, error);
+    if (!rc && memcmp(buffer->bytes, s->head, sizeof s->head) != 0)
+        rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, info->path, offset, "a record changed while it was read");
     if (rc) return explain(s, rc, error);
     buffer->len = len;
     memcpy(s->head, buffer->bytes + len, ahead);
