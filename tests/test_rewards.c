@@ -239,6 +239,8 @@ static void when_asked(void **unused)
     pass_time(&h, 100, 0);
     assert_int_equal(count(since_ms).stage[DSDN_REWARD_UNCOLLECTED].units, 100);
     chain_set(&chain, "stake_min_reguler", 10);
+    host_close(&h);
+    host_open(&h, 1, DSDN_NODE_ASKED); /* it has not looked at the log yet */
     dsdn_node_collect(h.node);
     pass_time(&h, 10, 0);
     struct dsdn_reward_sum sum = count(since_ms);

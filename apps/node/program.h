@@ -59,7 +59,7 @@ struct upkeep {
     uint64_t orphans_ms;       /* when to look for them */
     bool busy;
     bool all;        /* read everything: somebody asked */
-    uint64_t all_ms; /* of the log, then */
+    uint64_t all_ms; /* of the log: what was read before is read again */
     bool sweep;      /* look for orphans, also young ones: likewise */
     uint64_t read_cnt, read_bytes, lost_cnt, orphan_cnt;
     struct dsdn_trouble orphans, disk;

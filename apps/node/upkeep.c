@@ -147,7 +147,7 @@ static void step_done(struct work_item *item)
     u->lost_cnt += s->scrubbed.lost_cnt;
     u->failed = s->error;
     u->failed.code = s->code;
-    if (u->all && !s->code && !s->scrubbed.cnt && !s->scrubbed.lost_cnt && s->time_ms == u->all_ms) {
+    if (u->all && !u->sweep && !s->code && !s->scrubbed.cnt && !s->scrubbed.lost_cnt && s->time_ms == u->all_ms) {
         u->all = false;
         dsdn_line(lines, DSDN_INFO, "store", "all chunks were read");
     }
@@ -169,7 +169,6 @@ static void step_done(struct work_item *item)
 void upkeep_all(struct program *p)
 {
     p->upkeep.all = p->upkeep.sweep = true;
-    p->upkeep.all_ms = dsdn_head(follower_state(&p->follower))->time_ms;
 }
 
 void upkeep_step(struct program *p)
@@ -183,9 +182,12 @@ void upkeep_step(struct program *p)
     struct step *s = calloc(1, sizeof *s);
     if (!s) return;
     const struct dsdn_state *state = follower_state(&p->follower);
+    uint64_t log_ms = dsdn_head(state)->time_ms;
+    /* Later than whatever was read before, though the time of the log may have stood still. */
+    if (u->sweep) u->all_ms = (log_ms > u->all_ms ? log_ms : u->all_ms) + 1;
     *s = (struct step){.item = {.run = step_run, .done = step_done},
                        .program = p,
-                       .time_ms = u->all ? u->all_ms : dsdn_head(state)->time_ms,
+                       .time_ms = u->all ? u->all_ms : log_ms,
                        .budget = ALL_BYTES,
                        .tidy = tidy};
     if (!u->all) s->budget = dsdn_chunks_scrub_budget(p->store, u->last_ms ? now - u->last_ms : 0);

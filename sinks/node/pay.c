@@ -96,6 +96,8 @@ static void look_at_holdings(struct dsdn_node *n, const struct dsdn_node_view *v
     uint64_t time_ms = dsdn_head(s)->time_ms, every_ms = pause(n, s), sum = 0, reward;
     uint64_t cost = n->options.direct ? DIRECT_FEES * (uint64_t)DSDN_SETTING(s, direct_fee) : 0;
     struct dsdn_walk w;
+    if (p->asked) p->asked_ms = time_ms + 1; /* only now: the node may have been behind when it was asked */
+    p->asked = false;
     p->owner_cnt = 0;
     dsdn_rent_holdings(&w, s, me);
     for (uint32_t row; p->owner_cnt < OWNERS && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
@@ -122,7 +124,7 @@ void node_pay_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool hea
 
 void dsdn_node_collect(struct dsdn_node *n)
 {
-    n->pay.asked_ms = n->log_ms + 1;
+    n->pay.asked = true;
     n->stale = true;
 }
 

@@ -98,6 +98,7 @@ struct pay {
     uint8_t owners[OWNERS][32]; /* to collect from */
     uint32_t owner_cnt, claim_cnt;
     uint64_t ready_ms; /* owners wait since then */
+    bool asked;        /* to collect, since the last look */
     uint64_t asked_ms; /* who was collected from before this time of the log is due */
     struct claim claims[CLAIMS];
     struct dsdn_node_unpaid unpaid;
