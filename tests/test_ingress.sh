@@ -94,7 +94,8 @@ says "Content-Security-Policy: sandbox" head
 gets 404 "/object/${film//[1-9]/0}"
 gets 400 /object/film.bin
 
-printf '\xef\xbb\xbf%s law\r\n' "$page" >denied # as an editor of Windows saves it
+printf '\xef\xbb\xbf%s law\r\n' "$page" >new # as an editor of Windows saves it
+touch -r denied new && mv new denied # within one tick of the clock
 asked=0
 is_denied() { ! curl -sf -m "$patience" --interface "127.0.1.$((asked++ % 250 + 1))" -o /dev/null "$gate/object/$page"; } # none asks 40 times
 await is_denied

@@ -50,8 +50,11 @@ int denied_read(struct denied *d, const char *path, bool *news, struct dsdn_erro
     size_t len = 0;
     *news = false;
     if (stat(path, &now)) return dsdn_fail_errno(error, errno, "reading %s", path);
-    if (now.st_mtim.tv_sec == d->changed.tv_sec && now.st_mtim.tv_nsec == d->changed.tv_nsec) return DSDN_OK;
-    struct denied fresh = {.changed = now.st_mtim};
+    /* Emptying a file and writing it can have one time. */
+    if (now.st_mtim.tv_sec == d->read.st_mtim.tv_sec && now.st_mtim.tv_nsec == d->read.st_mtim.tv_nsec &&
+        now.st_size == d->read.st_size && now.st_ino == d->read.st_ino)
+        return DSDN_OK;
+    struct denied fresh = {.read = now};
     int rc = dsdn_typed_read(&dsdn_io_system, path, FILE_MAX, &bytes, &len, error);
     char *text = rc ? NULL : realloc(bytes, len + 1);
     if (!rc && !text) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %s", path);

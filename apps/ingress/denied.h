@@ -14,7 +14,7 @@
 struct denied {
     struct dsdn_gateway_denied *list;
     uint32_t cnt;
-    struct timespec changed; /* the file, when it was read */
+    struct stat read; /* the file, when it was read */
 };
 
 /* denied_read reads the file when it is another one than the last time; *news says so.  After an error the
