@@ -58,14 +58,22 @@ static inline void devnet_on_signal(int number_of_signal)
     if (devnet_server) dsdn_devnet_server_wake(devnet_server);
 }
 
-/* Header times are 2.6 s apart and begin a day ago, at a full hour: two devnets started within the hour
- * agree. */
+/* A day ago, at a full hour.  The clock is read once: all devnets of a test agree, though an hour ends between
+ * their starts. */
+static inline int64_t devnet_genesis_seconds(void)
+{
+    static int64_t seconds;
+    if (!seconds) seconds = (time(NULL) - 86400) / 3600 * 3600;
+    return seconds;
+}
+
+/* Header times are 2.6 s apart. */
 static inline struct dsdn_devnet_config devnet_config(const struct devnet_options *o)
 {
     struct dsdn_devnet_config config;
     dsdn_devnet_config_default(&config);
     config.step_ms = 2600;
-    config.genesis_time.seconds = (time(NULL) - 86400) / 3600 * 3600;
+    config.genesis_time.seconds = devnet_genesis_seconds();
     config.keep_heights = o->keep_heights;
     config.rotate_every = o->rotate_every;
     config.replace_at = o->replace_at;
@@ -129,6 +137,7 @@ static inline int devnet_start(struct devnet *d, const struct devnet_options *o)
                            d->write_token, NULL);
     dsdn_devnet_token_make(secret, DSDN_DEVNET_ALL, 0, d->admin_token, NULL);
     if (pipe(ends) != 0) return -1;
+    (void)devnet_genesis_seconds(); /* here, so that the children have the same */
     fflush(NULL);
     d->pid = fork();
     if (d->pid == 0) {
