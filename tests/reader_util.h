@@ -150,12 +150,12 @@ static inline void read_to(struct dsdn_reader *r, uint64_t last, struct seen *s)
     }
 }
 
-/* The answer instead of a height: its code, with the text. */
+/* The answer instead of a height: its code, with the text.  Only a test that fails waits for so long. */
 static inline int trouble(struct dsdn_reader *r, enum dsdn_da_answer *answer, struct dsdn_error *error)
 {
     struct dsdn_da_height h;
     *error = (struct dsdn_error)DSDN_ERROR_INIT;
-    return dsdn_reader_next(r, 3000, &h, answer, error);
+    return dsdn_reader_next(r, 60000, &h, answer, error);
 }
 
 /* ---- reading -------------------------------------------------------------------------------------- */

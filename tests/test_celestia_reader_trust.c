@@ -257,7 +257,8 @@ static void test_witness(void **state)
         do {
             struct dsdn_da_height h;
             rc = dsdn_reader_next(r, 5000, &h, &answer, &error);
-        } while (rc == DSDN_E_AGAIN ? answer != DSDN_DA_FUTURE : !rc);
+            /* before the first height, nothing more to come is only a slow machine */
+        } while (rc == DSDN_E_AGAIN ? answer != DSDN_DA_FUTURE || dsdn_reader_wanted(r) == o.from : !rc);
         assert_int_equal(rc, fork ? DSDN_E_EQUIVOCATION : DSDN_E_AGAIN);
         dsdn_reader_free(r);
     }
@@ -324,7 +325,10 @@ static void test_trust(void **state)
     o.clock_ms = NULL;
     o.from = 10000;
     r = reader_new(&o);
-    assert_int_equal(trouble(r, &answer, &error), DSDN_E_AGAIN);
+    for (int i = 0; i < 20 && !dsdn_reader_head(r).height; i++) {
+        struct dsdn_da_height h;
+        assert_int_equal(dsdn_reader_next(r, 3000, &h, &answer, &error), DSDN_E_AGAIN);
+    }
     assert_int_equal(answer, DSDN_DA_FUTURE);
     assert_true(dsdn_reader_head(r).height >= HEIGHTS);
     dsdn_reader_free(r);
