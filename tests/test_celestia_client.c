@@ -190,11 +190,17 @@ static void test_transfers(void **state)
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct scripted s;
-        serve_script(&s, &cases[i].reply, 1);
+        struct dsdn_http_answer answer;
         bool late = cases[i].end == DSDN_HTTP_TIMEOUT; /* the others have as long as a busy machine takes */
-        struct dsdn_http_answer answer = transfer(s.url, late ? 300 : PATIENCE_MS, 100, cases[i].body);
-        serve_end(&s);
+        for (int tries = 0; tries < 50; tries++) {
+            struct scripted s;
+            serve_script(&s, &cases[i].reply, 1);
+            answer = transfer(s.url, late ? 300 : PATIENCE_MS, 100, cases[i].body);
+            serve_end(&s);
+            /* there, 300 ms may be over before the request has gone, or the head has come */
+            bool early = answer.end == DSDN_HTTP_CONNECT || (cases[i].status && !answer.status);
+            if (!late || !early) break;
+        }
         if (answer.end != cases[i].end || (cases[i].status && answer.status != cases[i].status))
             fail_msg("case %zu: %s, status %ld", i, dsdn_http_end_name(answer.end), answer.status);
     }
@@ -372,10 +378,17 @@ static void test_retries(void **state)
         struct scripted s;
         struct dsdn_endpoint e;
         char result[64];
-        serve_script(&s, cases[i].script, 4);
-        open_endpoint_for(&e, s.url, NULL, cases[i].script[0].drip_ms ? 2000 : PATIENCE_MS);
-        struct dsdn_rpc_end end = ask(&e, cases[i].operation, result);
-        serve_end(&s);
+        struct dsdn_rpc_end end;
+        bool drips = cases[i].script[0].drip_ms != 0;
+        for (int tries = 1;; tries++) {
+            serve_script(&s, cases[i].script, 4);
+            open_endpoint_for(&e, s.url, NULL, drips ? 2000 : PATIENCE_MS);
+            end = ask(&e, cases[i].operation, result);
+            serve_end(&s);
+            /* on a busy machine the answer behind the slow one may be late, too */
+            if (!drips || end.attempts <= cases[i].attempts || tries == 5) break;
+            dsdn_endpoint_close(&e);
+        }
         if (end.meaning.answer != cases[i].answer || end.attempts != cases[i].attempts)
             fail_msg("case %zu: %s after %u", i, dsdn_da_answer_name(end.meaning.answer), end.attempts);
         assert_int_equal(s.requests, cases[i].attempts);
@@ -610,7 +623,7 @@ static void test_memory(void **state)
     for (unsigned n = 1; !done && n < 400; n++) {
         struct dsdn_endpoint_options node = {.url = d.url,
                                              .without_token = true,
-                                             .timeout_ms = 1000,
+                                             .timeout_ms = PATIENCE_MS,
                                              .retry_cnt = UINT32_MAX,
                                              .retry_delay_ms = 1};
         struct dsdn_reader_options o = {

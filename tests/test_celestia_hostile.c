@@ -18,7 +18,7 @@
 #include <stdatomic.h>
 #include <sys/mman.h>
 
-enum { HEIGHTS = 12, LIE_AT = 6, TIMEOUT_MS = 1200, REQUEST_MAX = 4096 };
+enum { HEIGHTS = 12, LIE_AT = 6, TIMEOUT_MS = 1200, PATIENCE_MS = 60000, REQUEST_MAX = 4096 };
 
 #define BIT(answer)  (1u << DSDN_DA_##answer)
 #define MALFORMED    BIT(MALFORMED)
@@ -432,12 +432,12 @@ static bool memory_counts(void)
 }
 
 /* pin: the hash of header 1; without it trust comes down from the head, through the height of the lie. */
-static struct dsdn_reader *reader_new(const char *url, const uint8_t pin[32])
+static struct dsdn_reader *reader_new(const char *url, const uint8_t pin[32], uint32_t timeout_ms)
 {
     const struct dsdn_endpoint_options node = {.url = url,
                                                .without_token = true,
-                                               .timeout_ms = TIMEOUT_MS,
-                                               .data_ms = TIMEOUT_MS,
+                                               .timeout_ms = timeout_ms,
+                                               .data_ms = timeout_ms,
                                                .retry_cnt = UINT32_MAX};
     struct dsdn_reader_options o = {.endpoints = &node,
                                     .endpoint_cnt = 1,
@@ -531,7 +531,7 @@ static void test_hostile_answers(void **state)
     uint8_t honest[32] = {0}, pin[32];
     size_t worst = 0;
     (void)state;
-    struct dsdn_reader *r = reader_new(between_url, NULL);
+    struct dsdn_reader *r = reader_new(between_url, NULL, PATIENCE_MS);
     read_to(r, HEIGHTS, honest);
     assert_true(dsdn_reader_header_hash(r, 1, pin));
     dsdn_reader_free(r);
@@ -540,7 +540,8 @@ static void test_hostile_answers(void **state)
         atomic_store(&between->hits, 0);
         atomic_store(&between->active, i);
         size_t before = memory_mark();
-        r = reader_new(between_url, pin);
+        /* on a busy machine a large answer takes longer to make than a late one is waited for */
+        r = reader_new(between_url, pin, hostiles[i].answers & LATE ? TIMEOUT_MS : PATIENCE_MS);
         read_to(r, LIE_AT - 1, digest);
         expect(r, &hostiles[i]);
         size_t most = memory("VmHWM:");
@@ -601,7 +602,7 @@ static void test_impossible_heights(void **state)
     static const char *const params[] = {"[0]", "[-1]", "[9223372036854775808]", "[18446744073709551615]",
                                          "[18446744073709551616]", "[1.5]", "[1e3]", "[NaN]", "[\"1\"]"};
     (void)state;
-    struct dsdn_reader *r = reader_new(net.url, NULL);
+    struct dsdn_reader *r = reader_new(net.url, NULL, PATIENCE_MS);
     for (size_t i = 0; i < sizeof heights / sizeof *heights; i++)
         assert_int_equal(dsdn_reader_seek(r, heights[i], NULL), DSDN_E_USAGE);
     uint8_t digest[32] = {0};

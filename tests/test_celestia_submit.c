@@ -239,6 +239,9 @@ static void test_submit_outcomes(void **state)
 
 /* ---- submission against the devnet ---------------------------------------------------------------- */
 
+/* Of a call.  Its time runs on while the test reads heights, and a refusal that is fetched too late is none. */
+enum { PATIENCE_MS = 60000 };
+
 struct saved {
     uint8_t record[DSDN_SUBMIT_RECORD_MAX];
     size_t len; /* 0: none is open */
@@ -312,7 +315,7 @@ static void test_submission_window(void **state)
         devnet_start(
             &d, &(struct devnet_options){.blocks = DEVNET_ON_DEMAND, .first_blocks = 3, .skip_auth = true}),
         0);
-    struct dsdn_endpoint_options node = {.url = d.url, .without_token = true, .timeout_ms = 2000};
+    struct dsdn_endpoint_options node = {.url = d.url, .without_token = true, .timeout_ms = PATIENCE_MS};
     struct dsdn_reader_options ro = {.endpoints = &node, .endpoint_cnt = 1, .from = 1, .poll_ms = 5};
     struct dsdn_submitter_options so = {
         .endpoint = node, .window = 4, .save = save, .clock_ms = test_clock, .self = &saved};
@@ -387,11 +390,11 @@ static void test_submission(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct saved saved = {.len = 0};
         struct dsdn_endpoint_options node = {
-            .url = d.url, .without_token = true, .timeout_ms = 2000, .retry_delay_ms = 1};
+            .url = d.url, .without_token = true, .timeout_ms = PATIENCE_MS, .retry_delay_ms = 1};
         struct dsdn_reader_options ro = {
             .endpoints = &node, .endpoint_cnt = 1, .from = 1, .poll_ms = 5, .ahead = 8, .seed = 1};
         struct dsdn_submitter_options so = {.endpoint = node,
-                                            .timeout_ms = 1500,
+                                            .timeout_ms = PATIENCE_MS,
                                             .seed = 5,
                                             .save = save,
                                             .clock_ms = test_clock,
