@@ -200,7 +200,8 @@ static void after_a_restart(void **state)
     assert_false(fallback.resuming); /* the first batch is on the primary, and comes from there */
     assert_int_equal(own.fol.next, 0);
     fol_read(&own.fol, START + 1);
-    need(fallback_resume(&fallback, &error));
+    for (int turns = 0; !turns || (fallback.resuming && turns < 100); turns++) /* a turn ends by the clock */
+        need(fallback_resume(&fallback, &error));
     fol_listen(&own.fol);
     assert_false(fallback.resuming);
     fol_is_at(&own.fol, tip);
