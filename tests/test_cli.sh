@@ -418,12 +418,11 @@ process=$!
 exec 3<>pipe # for reading; open for both, so that nothing here waits for a program that is gone
 read -r -t 60 _ <&3 || fail "no line of findings came"
 kill -INT $process
-cat <&3 >/dev/null &
-drain=$!
+exec 4<pipe 3<&- # only the program writes now, so the pipe ends with it
+cat <&4 >/dev/null
 wait $process
 [ $? = 5 ] || fail "an interrupted run does not exit with 5: $(head -c 300 err)"
-kill $drain
-exec 3<&-
+exec 4<&-
 says "resume with: dsdn-replay --verify many.dsdn" err
 [ -s saved/progress.json ] || fail "no progress was saved"
 run 1 many.dsdn --root-every 1 --state saved --resume # one condition at a time: with other checks,
@@ -438,10 +437,13 @@ steady() { sed 's/"seconds":[^,]*,"events_per_second":[^,]*,//; s/"peak_rss_byte
     fail "a resumed run reports something else than an uninterrupted one: $(diff <(steady expected) <(steady out))"
 [ -e saved ] && fail "progress stays behind after the end"
 # The same wherever it is interrupted: behind declared roots, each is counted once.
+# Until it is the program the process is a copy of this shell, which a signal would make remove $work.
+is_program() { [ "/proc/$process/exe" -ef "$replay" ] || [ ! -e "/proc/$process/exe" ]; }
 for pause in 05 08 11 14; do
     "$replay" --verify many.dsdn --root-every 1 --state saved --json >out 2>err &
     process=$!
     sleep 0.$pause
+    await is_program || fail "the program does not start"
     kill -INT $process 2>/dev/null
     wait $process
     [ $? = 5 ] && run 0 --verify many.dsdn --root-every 1 --state saved --resume --json
