@@ -110,6 +110,7 @@ say() { "$bin/dsdn-coordinator" --coordinator-url "$url" "$@" >out 2>&1 || fail 
 get 503 /state # its log has no batch yet, and is read from here on
 curl -sN -m "$patience" "$url/dashboard/live" >feed &
 feed=$!
+until_says : feed # who joins later hears nothing of what was before
 label='<img src=x onerror=alert(1)>'
 for i in 1 2 3 4; do say node register --id "$label$i" --zone "<b>zone-$i" --addr "10.0.0.$i:1" --capacity-gb 1; done
 say object register --hash abc --size 1000000
@@ -129,6 +130,7 @@ succeeds node "$tests/browser/dashboard.js" "$url/" files
 succeeds node "$tests/browser/dashboard.js" "$url/" tabs
 kill $feed
 serve dsdn-replay serve paid.dsdn --listen 127.0.0.1:0
+get 200 '/money?at=299' # or the page may show a part of the log
 succeeds node "$tests/browser/dashboard.js" "$url/" money
 succeeds node "$tests/browser/dashboard.js" "$url/" computing
 exit $failed

@@ -41,26 +41,34 @@ const looks = async (page, name, scheme, width) => {
   console.log(`ok ${name}, ${scheme}, ${width} pixels`);
 };
 
+/** In one step: the page may be drawn anew at any time, and then gives the focus to the button that is there now. */
+const focus = (page, buttons, number = 0) => page.evaluate((all, i) => document.querySelectorAll(all)[i].focus(), buttons, number);
+
+/** The sheet gives the focus back some time after it has closed, and would take it from whatever has it by then. */
+const shut = async (page) => {
+  const sheet = await page.evaluateHandle(() => ({closed: new Promise((done) => document.getElementById('behind').addEventListener('close', done, {once: true}))}));
+  await page.keyboard.press('Escape');
+  await page.waitForFunction(() => !document.querySelector('#behind[open]'));
+  await sheet.evaluate(async ({closed}) => { await closed; });
+};
+
 const keyboard = async (page, name) => {
-  const newest = await text(page, 'when');
+  const shows = (pattern) => page.waitForFunction((source) => new RegExp(source).test(document.getElementById('when').textContent), {}, pattern.source);
   await page.focus('#at');
   await page.keyboard.press('Home');
-  await page.waitForFunction((before) => document.getElementById('when').textContent !== before, {}, newest);
-  assert.match(await text(page, 'when'), /batch 0 of /);
+  await shows(/batch 0 of [1-9]/);
   assert.equal(await page.$eval('#now', (node) => node.getAttribute('aria-pressed')), 'false');
   await page.keyboard.press('End');
-  await page.waitForFunction((before) => document.getElementById('when').textContent === before, {}, newest);
+  await shows(/batch (\S+) of \1$/); // the log may have grown meanwhile
   console.log('ok the slider by keys');
 
   assert.equal((await page.$$(pages[name].figures + ' button')).length, 5);
   for (let i = 0; i < 5; i++) {
-    // The page may be drawn anew at any time; then the button that is there now has the focus.
-    await page.evaluate((id, which) => document.querySelectorAll(id + ' button')[which].focus(), pages[name].figures, i);
+    await focus(page, pages[name].figures + ' button', i);
     await page.keyboard.press('Enter');
     await page.waitForSelector('#behind[open] #events li');
     assert.notEqual(await text(page, 'command'), '');
-    await page.keyboard.press('Escape');
-    await page.waitForFunction(() => !document.querySelector('#behind[open]'));
+    await shut(page);
     await page.waitForFunction((id) => document.activeElement?.closest(id), {}, pages[name].figures); // or the focus is lost
   }
   console.log(`ok every figure about ${name} leads to its events`);
@@ -68,7 +76,7 @@ const keyboard = async (page, name) => {
 
 /** From a node to its receipts, and from one of them to the events of its life. */
 const payments = async (page) => {
-  await page.focus('#earned button');
+  await focus(page, '#earned button');
   await page.keyboard.press('Enter');
   await page.waitForSelector('#rows li button');
   await page.focus('#rows li button');
@@ -77,7 +85,7 @@ const payments = async (page) => {
   assert.match(await text(page, 'command'), /why LOG --table receipt --key [0-9a-f]{64}/);
   const events = await page.$$eval('#events strong', (all) => all.map((one) => one.textContent));
   assert.ok(events.includes('ReceiptSigned') || events.includes('RentCollected') || events.includes('UsageProofSubmitted'), events.join());
-  await page.keyboard.press('Escape');
+  await shut(page);
   await page.type('#find', 'nobody has this name');
   await page.waitForFunction(() => !document.querySelector('#earned table'));
   console.log('ok from a node to its receipts and their events');
@@ -86,8 +94,7 @@ const payments = async (page) => {
 /** From a figure to its workloads, and from one of them to the events of its life. */
 const workloads = async (page) => {
   const events = () => page.$$eval('#events strong', (all) => all.map((one) => one.textContent));
-  const [, , , final] = await page.$$('#computing-figures button');
-  await final.focus();
+  await focus(page, '#computing-figures button', 3);
   await page.keyboard.press('Enter');
   await page.waitForSelector('#rows li button');
   await page.focus('#rows li button');
@@ -95,7 +102,7 @@ const workloads = async (page) => {
   await page.waitForFunction(() => /^Workload /.test(document.getElementById('behind-title').textContent) && document.querySelector('#events li'));
   assert.match(await text(page, 'command'), /why LOG --table workload --key [0-9a-f]{64}/);
   for (const type of ['WorkloadSubmitted', 'WorkloadAssigned', 'ExecutionCommitted']) assert.ok((await events()).includes(type), `no ${type} in ${await events()}`);
-  await page.keyboard.press('Escape');
+  await shut(page);
   await page.type('#find-work', 'failed');
   await page.waitForFunction(() => [...document.querySelectorAll('#workloads tbody td:nth-child(2)')].every((one) => /^failed/.test(one.textContent)));
   console.log('ok from a figure to its workloads and their events');
