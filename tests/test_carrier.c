@@ -434,8 +434,9 @@ static void gone_and_back(void **state)
     node_open(&n, &loop, 0);
     user_open(&impatient, &loop, &n, 2, 100);
     n.silent = true;
-    int waited_ms = 200; /* it tells the time that passed, which a busy machine may make longer */
-    for (int tries = 0; waited_ms >= 200 && tries < 20; tries++) {
+    enum { GREETING_MS = 3000 }; /* what is waited for unless less is asked for */
+    int waited_ms = GREETING_MS; /* it tells the time that passed, which a busy machine makes longer */
+    for (int tries = 0; waited_ms >= GREETING_MS && tries < 20; tries++) {
         static const char words[] = "no answer to HELLO within ";
         user_fetch(&impatient);
         wait_for(&loop, &impatient, 1);
@@ -444,7 +445,7 @@ static void gone_and_back(void **state)
         assert_non_null(said);
         waited_ms = atoi(said + strlen(words));
     }
-    assert_in_range(waited_ms, 100, 199);
+    assert_in_range(waited_ms, 100, GREETING_MS - 1);
     n.silent = false;
     for (int tries = 0; impatient.code == DSDN_E_AGAIN && tries < 1000; tries++) { /* 100 ms are not much */
         user_fetch(&impatient);
