@@ -560,7 +560,8 @@ static void *work(void *self)
         else
             rc = store(s, c, NOW, NULL);
         /* another thread may have dropped it, or begun it anew, in between */
-        if (rc && rc != DSDN_E_NOT_FOUND && rc != DSDN_E_INCOMPLETE && rc != DSDN_E_USAGE) k->failed = rc;
+        if (rc && rc != DSDN_E_NOT_FOUND && rc != DSDN_E_INCOMPLETE && rc != DSDN_E_USAGE && rc != DSDN_E_AGAIN)
+            k->failed = rc;
     }
     free(bytes);
     return NULL;
