@@ -283,6 +283,34 @@ static void test_witness(void **state)
     devnet_stop(&d);
 }
 
+/* Headers that were verified on the way to a false one are shown to the witnesses like all others. */
+static void test_witness_below_a_lie(void **state)
+{
+    struct devnet d, witness;
+    (void)state;
+    start_chain(&d, 1);
+    start_chain(&witness, 1);
+    struct dsdn_endpoint_options nodes[2] = {node_at(&d), node_at(&witness)};
+    nodes[1].timeout_ms = 60000; /* a silent witness does not disagree */
+    struct dsdn_reader_options o = options_for(nodes, 2);
+    o.pin_height = 1;
+    header_hash(&d, 1, o.pin_hash);
+    o.witnesses = nodes + 1;
+    o.witness_cnt = 1;
+    o.to = 8;
+    assert_true(devnet_fault(&witness, "{\"kind\":\"fork\",\"from\":2,\"to\":100000}") > 0);
+    assert_true(devnet_fault(&d, "{\"kind\":\"fork\",\"text\":\"forger\",\"from\":8,\"to\":8}") > 0);
+    struct dsdn_reader *r = reader_new(&o);
+    struct dsdn_error error;
+    enum dsdn_da_answer answer;
+    int rc = DSDN_E_AGAIN;
+    while (rc == DSDN_E_AGAIN) rc = trouble(r, &answer, &error);
+    assert_int_equal(rc, DSDN_E_EQUIVOCATION);
+    dsdn_reader_free(r);
+    devnet_stop(&d);
+    devnet_stop(&witness);
+}
+
 /* ---- trust ---------------------------------------------------------------------------------------- */
 
 static uint64_t fixed_clock(void *self)
@@ -470,7 +498,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_pruned),         cmocka_unit_test(test_witness),
         cmocka_unit_test(test_trust),          cmocka_unit_test(test_full_disk),
         cmocka_unit_test(test_begun_anew),     cmocka_unit_test(test_state),
-        cmocka_unit_test(test_lie_at_the_top),
+        cmocka_unit_test(test_lie_at_the_top), cmocka_unit_test(test_witness_below_a_lie),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -240,6 +240,7 @@ static int verify_chunk(struct dsdn_reader *r, struct dsdn_error *error)
     int rc = climb(r, top, &reached, error);
     const struct slot *refused = r->climbing > r->next ? reader_slot(r, r->climbing) : NULL;
     if (refused && !refused->block.memory) { /* those below it are verified without it */
+        dsdn_chain_back(r->chain); /* and anew: no witness has seen what was verified on the way */
         r->chunk_limit = r->climbing - 1;
         r->climbing = 0;
     }
