@@ -5,6 +5,7 @@
 
 #include <lmdb.h>
 #include <pthread.h>
+#include <semaphore.h>
 
 static const uint8_t other_id[32] = {8};
 
@@ -567,6 +568,59 @@ static void *work(void *self)
     return NULL;
 }
 
+/* A purge has found nothing staged; then the chunk comes and gets its name, and the purge goes on. */
+static struct {
+    struct world w;
+    struct chunk c;
+    pthread_t bringer;
+    sem_t named, purged;
+    int step, code;
+} race;
+
+static void *bring(void *self)
+{
+    race.code = store(race.w.s, &race.c, NOW, NULL);
+    return self;
+}
+
+static int sync_in_race(void *self, const char *path)
+{
+    if (race.step == 1) {
+        race.step = 2;
+        if (pthread_create(&race.bringer, NULL, bring, NULL) == 0) sem_wait(&race.named);
+    } else if (race.step == 2 && exists(chunk_path(&race.w, &race.c, "objects"))) {
+        race.step = 3;
+        sem_post(&race.named);
+        sem_wait(&race.purged);
+    }
+    return dsdn_io_system.sync_dir(self, path);
+}
+
+static void test_purge_during_commit(void **state)
+{
+    (void)state;
+    struct dsdn_io io = dsdn_io_system;
+    io.sync_dir = sync_in_race;
+    sem_init(&race.named, 0, 0);
+    sem_init(&race.purged, 0, 0);
+    world_make(&race.w);
+    race.w.options.io = &io;
+    world_reopen(&race.w);
+    race.c = chunk_make(1, SMALL);
+    race.step = 1;
+    must(dsdn_chunks_drop(race.w.s, race.c.id, DSDN_DROP_PURGE, NOW, test_error()));
+    sem_post(&race.purged);
+    pthread_join(race.bringer, NULL);
+    assert_int_equal(race.code, DSDN_E_NOT_FOUND);
+    assert_int_equal(place_of(race.w.s, &race.c), DSDN_CHUNK_ABSENT);
+    must(store(race.w.s, &race.c, NOW, test_error()));
+    must(read_back(race.w.s, &race.c, test_error()));
+    assert_int_equal(race.w.lost_cnt, 0);
+    check_usage(&race.w);
+    free(race.c.bytes);
+    world_free(&race.w);
+}
+
 static void test_threads(void **state)
 {
     (void)state;
@@ -606,6 +660,7 @@ int main(void)
         cmocka_unit_test(test_expected), cmocka_unit_test(test_crumbs),
         cmocka_unit_test(test_index),    cmocka_unit_test(test_many),
         cmocka_unit_test(test_threads),
+        cmocka_unit_test(test_purge_during_commit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

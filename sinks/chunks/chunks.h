@@ -115,7 +115,7 @@ struct dsdn_chunk_have {
  * declares.  *place: STAGED, send leaves now, also when it was staged before (have says which are missing;
  * its life starts anew); STORED, nothing to do, also when it was taken back from the trash.  NO_SPACE when it
  * does not fit the quota or the floor of free bytes or inodes: the message names the limit.  USAGE when it is
- * staged or stored with another size or root. */
+ * staged or stored with another size or root.  AGAIN: it was stored a moment ago, and is not any more. */
 int dsdn_chunks_reserve(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t size,
                         const uint8_t leaf_root[32], uint64_t time_ms, enum dsdn_chunk_place *place,
                         struct dsdn_error *error);
@@ -146,7 +146,7 @@ int dsdn_chunks_put(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t
  *    INCOMPLETE  leaves are missing; have says which.  Also after a power loss took some
  *    MALFORMED   all leaves are right and the content hash is not: the log declares a leaf
  *                root that is not this chunk's.  Not staged any more; no holder can help
- *    NOT_FOUND   not staged
+ *    NOT_FOUND   not staged, or dropped meanwhile
  *    IO, NO_SPACE, NO_MEMORY
  *                repeat the call: what a failed sync left unknown is checked and written
  *                again.  When even the file is gone the next answer is NOT_FOUND */

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define GROUP_MAX 128u /* chunks that share their syncs; each keeps a file open */
 
@@ -179,16 +180,23 @@ static int name_all(struct dsdn_chunks *s, struct member *group, uint32_t cnt, s
 }
 
 /* Tell the index of all, in one transaction.  The reserve is not for those who bring more. */
-static int index_all(struct dsdn_chunks *s, const struct member *group, uint32_t cnt, uint64_t time_ms,
+static int index_all(struct dsdn_chunks *s, struct member *group, uint32_t cnt, uint64_t time_ms,
                      struct dsdn_error *error)
 {
     struct kept_row *rows = malloc(cnt * sizeof *rows);
     struct kept_change changes[GROUP_MAX];
     uint32_t change_cnt = 0;
     if (!rows) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to commit %u chunks", cnt);
+    pthread_mutex_lock(&s->names);
     for (uint32_t i = 0; i < cnt; i++) {
-        const struct stage *stage = group[i].stage;
-        if (!goes_well(&group[i])) continue;
+        struct member *m = &group[i];
+        const struct stage *stage = m->stage;
+        if (!goes_well(m)) continue;
+        m->gone = access(home(s, m).text, F_OK) < 0 && errno == ENOENT; /* by a purge, since it got its name */
+        if (m->gone) {
+            m->code = dsdn_fail(&m->error, DSDN_E_NOT_FOUND, "the chunk was dropped meanwhile");
+            continue;
+        }
         struct kept_row *row = &rows[change_cnt];
         row->size = stage->size;
         row->leaf_cnt = stage->leaf_cnt;
@@ -197,7 +205,6 @@ static int index_all(struct dsdn_chunks *s, const struct member *group, uint32_t
         changes[change_cnt++] =
             (struct kept_change){.op = KEPT_PUT, .kind = KEPT_STORED, .chunk = stage->chunk, .row = row};
     }
-    pthread_mutex_lock(&s->names);
     int rc = change_cnt ? dsdn_kept_change(s->kept, changes, change_cnt, error) : DSDN_OK;
     pthread_mutex_unlock(&s->names);
     free(rows);

@@ -270,7 +270,7 @@ static int reserve(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size
         rc = dsdn_chunks_row(s, chunk, &row, error); /* with leaf hashes, and mended when it is damaged */
         if (rc)
             return rc == DSDN_E_NOT_FOUND || rc == DSDN_E_CHECKSUM
-                       ? dsdn_fail(error, DSDN_E_AGAIN, "the stored chunk turned out damaged: reserve again")
+                       ? dsdn_fail(error, DSDN_E_AGAIN, "the stored chunk is damaged, or was just dropped: reserve again")
                        : rc;
         dsdn_leaves_root(row.leaves[0], row.leaf_cnt, root);
         rc = same(size, leaf_root, row.size, root, error);
