@@ -137,8 +137,7 @@ static int source_seek(struct dsdn_source *base, uint64_t sequence, struct dsdn_
     if (!error) error = &local;
     bool changed, cut = false;
     int rc = dsdn_segments_refresh(&s->segments, &changed, &cut, error);
-    if (!rc && cut) rc = explain(s, DSDN_E_CHAIN, error);
-    if (rc) return rc;
+    if (rc || cut) return explain(s, rc ? rc : DSDN_E_CHAIN, error);
     if (sequence < s->segments.durable.first_sequence || sequence > s->segments.durable.next_sequence) {
         dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->segments.dir, DSDN_NO_OFFSET,
                      "the log does not hold this batch");
