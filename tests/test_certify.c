@@ -164,6 +164,29 @@ static void a_late_answer(void **state)
     dsdn_certify_free(c);
 }
 
+/* Who signs when the others were enough is no liar and need not wait; who sends no signature is one at any time. */
+static void a_late_signature(void **state)
+{
+    uint8_t certificate[DSDN_CERTIFICATE_MAX];
+    size_t len;
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        bool another = i & 1, lies = i & 2;
+        begin(1);
+        all_are_here(1);
+        certify(1, 1, 67);
+        assert_int_equal(asks(0), DSDN_ASK_SIGN);
+        dsdn_certify_end(c);
+        if (another) certify(2, 1, 67);
+        signs(0, lies ? 3 : 1);
+        assert_int_equal(dsdn_certify_member(c, 0)->lies, lies);
+        assert_int_equal(dsdn_certify_member(c, 0)->trouble.code, lies ? DSDN_E_SIGNATURE : 0);
+        assert_false(dsdn_certify_done(c, certificate, &len));
+        if (another) assert_int_equal(asks(0), lies ? 0 : DSDN_ASK_SIGN);
+        dsdn_certify_free(c);
+    }
+}
+
 /* Two addresses with one key: one of them uses a copy, and both may sign. */
 static void one_key_twice(void **state)
 {
@@ -366,6 +389,7 @@ int main(void)
                                        cmocka_unit_test(a_late_answer), cmocka_unit_test(one_key_twice),
                                        cmocka_unit_test(after_answers), cmocka_unit_test(after_silence),
                                        cmocka_unit_test(quiet),         cmocka_unit_test(present),
-                                       cmocka_unit_test(one_reader),    cmocka_unit_test(in_vain)};
+                                       cmocka_unit_test(one_reader),    cmocka_unit_test(in_vain),
+                                       cmocka_unit_test(a_late_signature)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -27,6 +27,8 @@ struct member {
     bool reads;                  /* what it was asked for are batches */
     bool gave;                   /* a certified batch came */
     bool signed_it; /* the batch that was begun */
+    uint32_t set;   /* and digest: what it was asked to sign last */
+    uint8_t digest[32];
 };
 
 struct dsdn_certify {
@@ -228,7 +230,11 @@ static bool ask(struct dsdn_certify *c, uint32_t number, uint64_t now_ms, struct
             return false;
         }
     }
-    if (wants) return say(c, number, DSDN_ASK_SIGN, 0, (struct dsdn_view){c->batch, c->len}, out);
+    if (wants) {
+        m->set = c->set;
+        memcpy(m->digest, c->digest, 32);
+        return say(c, number, DSDN_ASK_SIGN, 0, (struct dsdn_view){c->batch, c->len}, out);
+    }
     m->again_ms = now_ms + c->look_ms;
     m->seen.known = false;
     return false;
@@ -275,16 +281,18 @@ static void take_approval(struct dsdn_certify *c, const struct member *m, const 
     dsdn_petition_refused(c->petition, who, why);
 }
 
+/* Others may have been enough meanwhile: then it is only late. */
 static void take_signature(struct dsdn_certify *c, struct member *m, const struct dsdn_answered *a)
 {
+    bool late = !c->batch || !dsdn_equal32(m->digest, c->digest);
     uint32_t i = 0;
     while (i < c->cnt && !dsdn_equal32(c->keys + 32 * (size_t)i, a->witness)) i++;
-    if (i == c->cnt || a->set != c->set) {
+    if ((!late && i == c->cnt) || a->set != m->set) {
         dsdn_fail(&m->seen.trouble, DSDN_E_AUTHORITY, "it is no member of the set that certifies now");
-    } else if (!dsdn_verify(NULL, a->witness, c->digest, a->body.bytes)) {
+    } else if (!dsdn_verify(NULL, a->witness, m->digest, a->body.bytes)) {
         dsdn_fail(&m->seen.trouble, DSDN_E_SIGNATURE, "its signature does not verify");
         m->seen.lies++;
-    } else {
+    } else if (!late) {
         memcpy(c->signatures + 64 * (size_t)i, a->body.bytes, 64);
         c->given[i] = m->signed_it = true;
     }
