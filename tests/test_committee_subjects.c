@@ -85,6 +85,33 @@ static void what_stands_behind_a_loser_is_not_signed(void **unused)
     scratch_remove(&dir);
 }
 
+/* It is asked as soon as it listens, when it has not read the primary again: that is not where the wait begins. */
+static void a_new_lock_is_not_waited_out_by_catching_up(void **unused)
+{
+    (void)unused;
+    struct dsdn_signer_file *signer;
+    struct dsdn_signer_report report;
+    struct path dir = scratch_make(), lock = sub(&dir, "signed");
+    const struct dsdn_signer_options options = {
+        .io = &dsdn_io_system, .path = lock.text, .genesis = net.genesis.hash, .key = &net.authority};
+    const int first = net_make(&net, &(struct net_batch){.parent = GENESIS, .origin = START, .pool = 1});
+    include(first, false);
+    for (int i = 0; i < LAG; i++) net_block(&net, net.now + 1);
+    const int next = net_make(&net, &(struct net_batch){.parent = first, .origin = net.now});
+    need(dsdn_signer_open(&options, &signer, &report, &error)); /* the lost one may hold a rival of it */
+    struct dsdn_ballot *ballot =
+        dsdn_ballot_new(&(struct dsdn_ballot_options){fol.f, signer, &members, SLOT_MS});
+    assert_int_equal(commits_to(ballot, next), DSDN_SEAT_WAITS);
+    fol_read(&fol, net.now);
+    assert_int_equal(commits_to(ballot, next), DSDN_SEAT_WAITS);
+    assert_true(dsdn_signer_fresh(signer));
+    need(dsdn_signer_begins(signer, &error)); /* as the publisher does in the end */
+    assert_int_equal(commits_to(ballot, next), DSDN_SEAT_YES);
+    dsdn_ballot_free(ballot);
+    dsdn_signer_close(signer);
+    scratch_remove(&dir);
+}
+
 /* ---- receipts ---- */
 
 /* Returns the row of an open receipt. */
@@ -503,6 +530,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(what_stands_behind_a_loser_is_not_signed, begin, end),
+        cmocka_unit_test_setup_teardown(a_new_lock_is_not_waited_out_by_catching_up, begin, end),
         cmocka_unit_test_setup_teardown(a_signature_serves_until_the_handoff_ends, begin, end),
         cmocka_unit_test_setup_teardown(a_member_commits_to_what_its_own_state_owes, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(a_member_signs_with_those_who_are_named, begin_seated, end_seated),

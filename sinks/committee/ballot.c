@@ -10,7 +10,6 @@ enum { PATIENCE = 6, BAD_MOST = 8 /* batches that are judged in vain in one turn
 
 struct dsdn_ballot {
     struct dsdn_ballot_options options;
-    uint64_t not_before; /* height: its lock is new */
     /* of one sequence */
     uint64_t sequence;
     uint8_t prev[32]; /* the log ends in this batch */
@@ -64,18 +63,11 @@ static enum dsdn_seat_word say(enum dsdn_seat_word word, struct dsdn_error *why,
 }
 
 /* On a log that has batches it may have signed others, which a new lock does not know: it signs none before
- * they cannot count any more. */
-static bool too_fresh(struct dsdn_ballot *b)
+ * they cannot count any more.  The publisher ends that wait: it knows the primary's head, and the follower
+ * may be far behind it. */
+static bool too_fresh(const struct dsdn_ballot *b)
 {
-    struct dsdn_follow_status log;
-    if (!dsdn_signer_fresh(b->options.signer)) return false;
-    dsdn_follow_status(b->options.follow, &log);
-    if (!log.next) return false;
-    if (!b->not_before) b->not_before = log.newest.height + lag_of(b);
-    if (log.newest.height < b->not_before) return true;
-    /* Once: a restart does not wait again.  What cannot be written now fails when the first batch is, and is told then. */
-    (void)dsdn_signer_begins(b->options.signer, NULL);
-    return false;
+    return dsdn_signer_fresh(b->options.signer) && dsdn_head(state_of(b))->sequence;
 }
 
 /* Is it this leader's turn?  Clocks may differ by one. */
