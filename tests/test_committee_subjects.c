@@ -6,6 +6,7 @@
 #include "roles/receipts/queries.h"
 #include "sinks/committee/ballot.h"
 #include "sinks/committee/notary.h"
+#include "sinks/committee/seats.h"
 
 enum { SLOT_MS = 3600000 };
 
@@ -526,6 +527,65 @@ static void nothing_is_signed_after_the_handoff(void **unused)
     }
 }
 
+/* ---- the seats of that leader, whose committee is the authority ---- */
+
+static struct path seats_dir;
+static struct dsdn_signer_file *seats_signer;
+static struct dsdn_seats *chairs;
+
+static void takes(const uint8_t group[32])
+{
+    struct dsdn_frost_secret_share share = {.id = 10 + SEATS - 1};
+    memcpy(share.group_key, group, 32);
+    need(dsdn_seats_take(chairs, &share, &error));
+}
+
+static int begin_chairs(void **unused)
+{
+    static struct path lock;
+    struct dsdn_signer_report report;
+    begin_seated(unused);
+    memcpy(dsdn_sys_head_edit(state, 0)->authority, members.group_key, 32);
+    dsdn_state_settle(state);
+    seats_dir = scratch_make();
+    lock = sub(&seats_dir, "signed");
+    const struct dsdn_signer_options options = {
+        .io = &dsdn_io_system, .path = lock.text, .genesis = net.genesis.hash, .key = &net.authority};
+    need(dsdn_signer_open(&options, &seats_signer, &report, &error));
+    chairs = dsdn_seats_new(&(struct dsdn_seats_options){
+        .genesis = net.genesis.hash, .key = &net.authority, .follow = fol.f, .signer = seats_signer, .slot_ms = 5000});
+    takes(members.group_key);
+    return 0;
+}
+
+static int end_chairs(void **unused)
+{
+    dsdn_seats_free(chairs);
+    dsdn_signer_close(seats_signer);
+    scratch_remove(&seats_dir);
+    return end_seated(unused);
+}
+
+/* The authority asks as the turn begins, and no more once the batch is proposed. */
+static void a_receipt_is_signed_however_long_others_led(void **unused)
+{
+    (void)unused;
+    const struct dsdn_view none = {NULL, 0};
+    const uint64_t since_ms = dsdn_head(state)->time_ms;
+    struct dsdn_ev_receipt_signed e = owed(1);
+    struct dsdn_lead_out out;
+    uint64_t now_ms = 1;
+    for (;; now_ms += 1000) {
+        dsdn_seats_look(chairs, since_ms + now_ms);
+        if (dsdn_seats_view(chairs).leads) break;
+        need(dsdn_seats_work(chairs, none, since_ms + now_ms, now_ms, &error));
+        assert_true(now_ms < 60000);
+    }
+    assert_false(dsdn_notary_sign(dsdn_seats_notary(chairs), &e));
+    need(dsdn_seats_work(chairs, none, since_ms + now_ms, now_ms, &error));
+    assert_true(dsdn_lead_next(dsdn_seats_lead(chairs), now_ms, &out));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -541,6 +601,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_nobody_wants_is_not_signed, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(a_leader_has_room_for_new_receipts, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(nothing_is_signed_after_the_handoff, begin_seated, end_seated),
+        cmocka_unit_test_setup_teardown(a_receipt_is_signed_however_long_others_led, begin_chairs, end_chairs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -166,6 +166,7 @@ int dsdn_notary_begin(struct dsdn_notary *n, const struct dsdn_members *members,
     uint32_t open = 0;
     n->time_ms = time_ms;
     n->now_ms = now_ms;
+    if (!members) return DSDN_OK;
     for (uint32_t i = 0; i < WANTS; i++) open += n->wants[i].session != 0;
     for (uint32_t i = 0; i < WANTS && open < AT_ONCE; i++) {
         struct want *w = &n->wants[i];

@@ -40,7 +40,8 @@ struct dsdn_seat_subject dsdn_notary_subject(struct dsdn_notary *n);
 bool dsdn_notary_sign(void *notary, struct dsdn_ev_receipt_signed *e);
 
 /* dsdn_notary_begin has these members sign what is wanted, some at once.  time_ms: Unix time; now_ms: the
- * lead's clock. */
+ * lead's clock.  members NULL: another one leads, and only the time goes on, by which dsdn_notary_sign dates
+ * what is wanted. */
 int dsdn_notary_begin(struct dsdn_notary *n, const struct dsdn_members *members, uint64_t time_ms,
                       uint64_t now_ms, struct dsdn_error *error);
 /* dsdn_notary_ended takes an end of subject RECEIPT; true: there is a signature more. */

@@ -247,7 +247,7 @@ int dsdn_seats_work(struct dsdn_seats *s, struct dsdn_view proposal, uint64_t ti
         dsdn_lead_stop(s->lead, s->session); /* the log has a batch there */
         s->session = 0;
     }
-    int rc = here.leads ? dsdn_notary_begin(s->notary, here.members, time_ms, now_ms, error) : DSDN_OK;
+    int rc = dsdn_notary_begin(s->notary, here.leads ? here.members : NULL, time_ms, now_ms, error);
     if (rc || !here.leads || s->session || !proposal.len || now_ms < s->again_ms) return rc;
     rc = dsdn_batch_decode(proposal.bytes, proposal.len, &batch, error);
     if (rc ||
