@@ -586,6 +586,17 @@ static void a_receipt_is_signed_however_long_others_led(void **unused)
     assert_true(dsdn_lead_next(dsdn_seats_lead(chairs), now_ms, &out));
 }
 
+/* Each key ceremony gives a share, also when its committee does not take over. */
+static void a_seat_outlasts_committees_that_do_not_come_about(void **unused)
+{
+    (void)unused;
+    for (uint8_t i = 1; i <= 20; i++) {
+        takes((const uint8_t[32]){i});
+        dsdn_seats_look(chairs, 0);
+        assert_non_null(dsdn_seats_view(chairs).members);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -602,6 +613,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_leader_has_room_for_new_receipts, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(nothing_is_signed_after_the_handoff, begin_seated, end_seated),
         cmocka_unit_test_setup_teardown(a_receipt_is_signed_however_long_others_led, begin_chairs, end_chairs),
+        cmocka_unit_test_setup_teardown(a_seat_outlasts_committees_that_do_not_come_about, begin_chairs, end_chairs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -98,9 +98,41 @@ static void survives(void **state)
     }
 }
 
+static bool has(const struct dsdn_keyring *k, uint8_t group)
+{
+    const struct dsdn_frost_secret_share *share;
+    for (uint32_t i = 0; (share = dsdn_keyring_share(k, i)); i++)
+        if (share->group_key[0] == group) return true;
+    return false;
+}
+
+/* One next committee after the other has its key and does not take over: the present one goes on signing. */
+static void the_present_share_stays(void **state)
+{
+    struct path dir = scratch_make();
+    const uint8_t public_share[32] = {7};
+    uint8_t random[32];
+    struct dsdn_keyring *k;
+    (void)state;
+    assert_int_equal(open_ring(&dir, &dsdn_io_system, &owner, &k), 0);
+    for (uint8_t group = 1; group <= DSDN_KEYRING_SHARES + 2; group++) {
+        const struct dsdn_frost_secret_share share = {.id = 3, .scalar = {5}, .group_key = {group}};
+        const uint64_t epoch = group == 1 ? EPOCH : EPOCH + 1;
+        assert_int_equal(dsdn_keyring_random(k, epoch, false, random, &error), 0);
+        assert_int_equal(dsdn_keyring_keep(k, epoch, &share, public_share, &error), 0);
+        assert_true(has(k, 1) && has(k, group) && (group == 1 || has(k, group - 1)));
+    }
+    dsdn_keyring_close(k);
+    assert_int_equal(open_ring(&dir, &dsdn_io_system, &owner, &k), 0);
+    assert_true(has(k, 1) && has(k, DSDN_KEYRING_SHARES + 1) && has(k, DSDN_KEYRING_SHARES + 2));
+    dsdn_keyring_close(k);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(keeps_and_forgets), cmocka_unit_test(survives)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(keeps_and_forgets), cmocka_unit_test(survives),
+                                       cmocka_unit_test(the_present_share_stays)};
     const uint8_t seeds[2][32] = {{1}, {2}};
     dsdn_sign_key_from_seed(&owner, seeds[0]);
     dsdn_sign_key_from_seed(&stranger, seeds[1]);

@@ -41,12 +41,25 @@ static void forget_below(struct dsdn_keyring *k, uint64_t epoch)
     if (epoch > k->floor) k->floor = epoch;
 }
 
+/* What makes room.  Of several shares for one epoch the two newest may yet sign, and so may an older epoch's,
+ * whose committee goes on until one of them takes over. */
+static uint32_t needless(const struct dsdn_keyring *k, uint64_t epoch)
+{
+    uint32_t oldest = 0, cnt = 0;
+    for (uint32_t i = k->cnt; i--;)
+        if (k->secrets[i].record[0] == SHARE && epoch_of(&k->secrets[i]) == epoch) {
+            oldest = i;
+            cnt++;
+        }
+    return cnt > 1 ? oldest : 0;
+}
+
 /* Random bytes take the place of older ones: there is one ceremony at a time. */
-static struct secret *place_for(struct dsdn_keyring *k, uint8_t what)
+static struct secret *place_for(struct dsdn_keyring *k, uint8_t what, uint64_t epoch)
 {
     for (uint32_t i = k->cnt; what == RANDOM && i--;)
         if (k->secrets[i].record[0] == RANDOM) drop(k, i);
-    if (k->cnt == KEPT) drop(k, 0);
+    if (k->cnt == KEPT) drop(k, needless(k, epoch));
     return &k->secrets[k->cnt++];
 }
 
@@ -59,7 +72,7 @@ static int recall(void *self, const uint8_t *payload, size_t len, struct dsdn_er
     }
     if (len != HEAD + DSDN_SHARE_FILE_LEN || (payload[0] != RANDOM && payload[0] != SHARE))
         return dsdn_fail(error, DSDN_E_MALFORMED, "an unknown record among the secrets of key ceremonies");
-    memcpy(place_for(k, payload[0])->record, payload, len);
+    memcpy(place_for(k, payload[0], dsdn_load64(payload + 1))->record, payload, len);
     return DSDN_OK;
 }
 
@@ -111,7 +124,7 @@ static int write_down(struct dsdn_keyring *k, uint8_t what, uint64_t epoch,
     if (!rc) rc = dsdn_journal_append(k->journal, &(struct dsdn_view){record, sizeof record}, 1, error);
     if (!rc) rc = dsdn_journal_sync(k->journal, error);
     if (rc) return rc;
-    struct secret *s = place_for(k, what);
+    struct secret *s = place_for(k, what, epoch);
     memcpy(s->record, record, sizeof record);
     s->open = *share;
     return DSDN_OK;

@@ -3,12 +3,14 @@
 #include "roles/committee/queries.h"
 #include "roles/tables.h"
 #include "sinks/committee/ballot.h"
+#include "sinks/committee/keyring.h"
 #include "sinks/committee/seat.h"
 
 #include <stdlib.h>
 
 enum {
-    CHAIRS = 4,    /* the committees of three epochs, and one that never came about */
+    /* The first share and those of a keyring: a log that is behind does not tell which of them count. */
+    CHAIRS = 1 + DSDN_KEYRING_SHARES,
     PERIOD = 8,    /* slots of a committee's turn during a hand-off */
     AGAIN_MS = 250 /* after a turn without a signature */
 };
@@ -114,6 +116,12 @@ int dsdn_seats_begin(struct dsdn_seats *s, struct dsdn_error *error)
     return dsdn_signer_begins(s->options.signer, error);
 }
 
+/* The lowest makes room.  The oldest may be the authority's still, when later committees did not come about. */
+static uint64_t worth(const struct chair *c)
+{
+    return c->number && c->place != DSDN_NO_MEMBER ? UINT64_MAX : c->number;
+}
+
 int dsdn_seats_take(struct dsdn_seats *s, const struct dsdn_frost_secret_share *share,
                     struct dsdn_error *error)
 {
@@ -121,7 +129,7 @@ int dsdn_seats_take(struct dsdn_seats *s, const struct dsdn_frost_secret_share *
     for (int i = 0; i < CHAIRS; i++) {
         if (s->chairs[i].number && dsdn_equal32(s->chairs[i].share.group_key, share->group_key))
             return DSDN_OK;
-        if (s->chairs[i].number < c->number) c = &s->chairs[i];
+        if (worth(&s->chairs[i]) < worth(c)) c = &s->chairs[i];
     }
     leave(c);
     s->due = s->other = NULL;
