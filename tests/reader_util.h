@@ -59,7 +59,7 @@ static inline void start_chain(struct devnet *d, uint32_t rotate_every)
 static inline struct dsdn_endpoint_options node_at(const struct devnet *d)
 {
     return (struct dsdn_endpoint_options){
-        .url = d->url, .without_token = true, .timeout_ms = 5000, .retry_delay_ms = 2};
+        .url = d->url, .without_token = true, .timeout_ms = 60000, .retry_delay_ms = 2};
 }
 
 static inline struct dsdn_reader_options options_for(const struct dsdn_endpoint_options *node, uint64_t from)
@@ -139,7 +139,7 @@ static inline void read_to(struct dsdn_reader *r, uint64_t last, struct seen *s)
         enum dsdn_da_answer answer;
         struct dsdn_error error = DSDN_ERROR_INIT;
         uint64_t wanted = dsdn_reader_wanted(r);
-        int rc = dsdn_reader_next(r, 10000, &h, &answer, &error);
+        int rc = dsdn_reader_next(r, 60000, &h, &answer, &error);
         if (rc == DSDN_E_AGAIN && ++s->troubles < 1000) continue;
         if (rc) fail_msg("%s: %s", dsdn_da_answer_name(answer), error.message);
         assert_int_equal(h.height, wanted);

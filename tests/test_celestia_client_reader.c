@@ -132,7 +132,6 @@ static void test_garbage(void **state)
     uint64_t full = devnet_number(&d, "devnet.Garbage", params), last = devnet_submit(&d, ns, bytes, 100);
     assert_true(full > 0 && last > full);
     struct dsdn_endpoint_options node = node_at(&d);
-    node.timeout_ms = 60000;
     struct dsdn_reader_options o = options_for(&node, full - 1);
     o.to = last;
     o.proofs = true;

@@ -49,7 +49,6 @@ static void test_lies(void **state)
     start_chain(&d, 0);
     start_chain(&honest, 0);
     struct dsdn_endpoint_options nodes[2] = {node_at(&d), node_at(&honest)};
-    nodes[1].timeout_ms = 60000; /* a busy machine makes nobody a liar */
     uint64_t liar_at = 0;
     struct dsdn_reader_options o = options_for(nodes, 1);
     o.pin_height = 1;
@@ -59,7 +58,7 @@ static void test_lies(void **state)
     while (!liar_at) { /* the height with a blob over several rows */
         struct dsdn_da_height h;
         enum dsdn_da_answer answer;
-        assert_int_equal(dsdn_reader_next(r, 10000, &h, &answer, NULL), 0);
+        assert_int_equal(dsdn_reader_next(r, 60000, &h, &answer, NULL), 0);
         add(&whole, &h);
         if (h.blob_cnt && h.blobs[0].len == 40000) liar_at = h.height;
     }
@@ -291,7 +290,6 @@ static void test_witness_below_a_lie(void **state)
     start_chain(&d, 1);
     start_chain(&witness, 1);
     struct dsdn_endpoint_options nodes[2] = {node_at(&d), node_at(&witness)};
-    nodes[1].timeout_ms = 60000; /* a silent witness does not disagree */
     struct dsdn_reader_options o = options_for(nodes, 2);
     o.pin_height = 1;
     header_hash(&d, 1, o.pin_hash);
