@@ -164,6 +164,38 @@ static void a_late_answer(void **state)
     dsdn_certify_free(c);
 }
 
+/* Nor when that member is to sign the new one, too, whatever becomes of the old question: he is asked anew. */
+static void a_late_approval(void **state)
+{
+    struct dsdn_petition p = {.cnt = 0};
+    struct dsdn_ev_quorum_validator_set_declared e = {
+        .set_id = 1, .members = {.items = members[1], .count = 2, .len = 64}, .threshold_pct = 67};
+    (void)state;
+    for (int answer = 0; answer < 3; answer++) {
+        begin(3);
+        all_are_here(3);
+        for (uint64_t nonce = 1; nonce <= 2; nonce++) {
+            dsdn_certify_petition(c, NULL);
+            assert_int_equal(dsdn_petition_begin(&p, genesis, dsdn_EVENT_quorum_validator_set_declared, &e, nonce, 1,
+                                                 members[0], 2, NULL),
+                             0);
+            dsdn_certify_petition(c, &p);
+            assert_int_equal(asks(1), nonce == 1 ? DSDN_ASK_APPROVE : 0);
+        }
+        if (answer == 0) answers(1, DSDN_ANSWER_WAITS, SEQUENCE, "not yet", 7);
+        if (answer == 1) dsdn_certify_lost(c, 1, "no answer in time", now_ms);
+        if (answer == 2) signs(1, 1); /* of something else */
+        assert_int_equal(p.refusal.code, 0);
+        if (answer != 1) {
+            assert_int_equal(asks(1), DSDN_ASK_APPROVE);
+            answers(1, DSDN_ANSWER_REFUSED, SEQUENCE, "not by me", 9);
+            assert_int_equal(p.refusal.code, DSDN_E_AUTHORITY);
+        }
+        dsdn_petition_end(&p);
+        dsdn_certify_free(c);
+    }
+}
+
 /* Who signs when the others were enough is no liar and need not wait; who sends no signature is one at any time. */
 static void a_late_signature(void **state)
 {
@@ -390,6 +422,6 @@ int main(void)
                                        cmocka_unit_test(after_answers), cmocka_unit_test(after_silence),
                                        cmocka_unit_test(quiet),         cmocka_unit_test(present),
                                        cmocka_unit_test(one_reader),    cmocka_unit_test(in_vain),
-                                       cmocka_unit_test(a_late_signature)};
+                                       cmocka_unit_test(a_late_signature), cmocka_unit_test(a_late_approval)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -29,6 +29,7 @@ struct member {
     bool signed_it; /* the batch that was begun */
     uint32_t set;   /* and digest: what it was asked to sign last */
     uint8_t digest[32];
+    bool approves; /* what it was asked to approve last is the present petition */
 };
 
 struct dsdn_certify {
@@ -156,6 +157,7 @@ void dsdn_certify_blame(struct dsdn_certify *c, const char *why)
 void dsdn_certify_petition(struct dsdn_certify *c, struct dsdn_petition *petition)
 {
     c->petition = petition;
+    for (uint32_t i = 0; i < c->options.members; i++) c->members[i].approves = false;
 }
 
 /* ---- asking ---- */
@@ -249,6 +251,7 @@ bool dsdn_certify_next(struct dsdn_certify *c, uint64_t now_ms, struct dsdn_cert
         if (m->asked || (!wanted && (now_ms < m->again_ms || !ask(c, number, now_ms, out)))) continue;
         if (wanted)
             say(c, number, DSDN_ASK_APPROVE, 0, (struct dsdn_view){c->petition->bundle.bytes, c->petition->bundle.len}, out);
+        m->approves = wanted;
         c->turn = number + 1;
         m->asked_ms = now_ms;
         return true;
@@ -271,7 +274,7 @@ static bool has_read(struct dsdn_certify *c, uint32_t number)
 static void take_approval(struct dsdn_certify *c, const struct member *m, const struct dsdn_answered *a)
 {
     char who[2 * 4 + 1], why[400];
-    if (!c->petition || !dsdn_petition_wants(c->petition, m->seen.key)) return; /* another one meanwhile */
+    if (!m->approves || !dsdn_petition_wants(c->petition, m->seen.key)) return; /* another one meanwhile */
     if (a->answer == DSDN_ANSWER_SIGNED) {
         dsdn_petition_take(c->petition, a->witness, a->body.bytes);
         return;
@@ -353,7 +356,7 @@ void dsdn_certify_lost(struct dsdn_certify *c, uint32_t number, const char *why,
 {
     struct member *m = &c->members[number];
     has_read(c, number);
-    if (m->asked == DSDN_ASK_APPROVE && c->petition) dsdn_petition_refused(c->petition, "a member", why);
+    if (m->asked == DSDN_ASK_APPROVE && m->approves) dsdn_petition_refused(c->petition, "a member", why);
     m->asked = 0;
     m->seen.known = false;
     m->seen.lost = true;
