@@ -93,6 +93,7 @@ static int begin(void **state)
     fol_read(&fol, START + 3);
     file = sub(&fol.dir, "pool");
     c = (struct coordinator){.lines = &lines, .follow = fol.f, .genesis = net.genesis, .key = net.authority};
+    c.caught_up = true;
     need(dsdn_pool_open(&(struct dsdn_pool_options){.io = &dsdn_io_system,
                                                     .path = file.text,
                                                     .catalogue = &dsdn_catalogue,
@@ -188,6 +189,20 @@ static void founder_alone(void **state)
     assert_int_equal(asked_after(2000), 4);
 }
 
+/* After a start the state passes through outages that are over: nobody is asked to end one again. */
+static void while_catching_up(void **state)
+{
+    struct dsdn_state *s = dsdn_engine_state_for_restore(dsdn_follow_engine(fol.f));
+    (void)state;
+    need(dsdn_table_reserve(&s->tables[dsdn_TABLE_fallback], 1, &error));
+    dsdn_fallback_edit_indexed(s, dsdn_fallback_insert(s, net.genesis.hash))->state = 3;
+    dsdn_state_settle(s);
+    c.outage.rules.monitor.status = DSDN_PRIMARY_HEALTHY;
+    c.caught_up = false;
+    pending = 0;
+    assert_int_equal(asked_after(2000), 0);
+}
+
 /* The authority says its own part with the figures of the outage, and nothing that the quorum has to agree
  * to. */
 static void said_by_the_authority(void **state)
@@ -224,6 +239,6 @@ int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
     const struct CMUnitTest tests[] = {CASE(asked_once), CASE(given_up), CASE(founder_alone),
-                                       CASE(said_by_the_authority)};
+                                       CASE(while_catching_up), CASE(said_by_the_authority)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -128,6 +128,7 @@ int markers_turn(struct coordinator *c, struct dsdn_error *error)
     int rc = DSDN_OK;
     if (drills_on(c)) return DSDN_OK;
     look(c);
+    if (!c->caught_up) return DSDN_OK; /* an outage that is open in this state may have been closed since */
     if (!dsdn_markers_due(&m->rules, dsdn_engine_state(dsdn_follow_engine(c->follow)), &due) || !due.agreed) {
         if (m->agreement.asking) agreement_end(&m->agreement, &c->outage.fallback);
         m->trouble.code = 0;
