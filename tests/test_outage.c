@@ -327,6 +327,21 @@ static void no_layers(void **state)
     PLAY(rows);
 }
 
+/* Who is far behind asks for no newer head: the heights that he reads say that the primary works. */
+static void far_behind(void **state)
+{
+    (void)state;
+    open_with("quorum:a:1,b:1,c:1");
+    pass(1);
+    world.up = false;
+    for (world.unread = 100000; world.unread > 3000; world.unread -= 1000, world.height += 1000) {
+        pass(1);
+        assert_int_equal(c.outage.rules.monitor.status, DSDN_PRIMARY_HEALTHY);
+    }
+    pass(30); /* no more come */
+    assert_int_equal(c.outage.rules.monitor.status, DSDN_PRIMARY_DEGRADED);
+}
+
 /* What fails is tried again after a pause, and a drill is told of as a drill. */
 static void submissions(void **state)
 {
@@ -490,7 +505,7 @@ int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
     const struct CMUnitTest tests[] = {CASE(both_layers), CASE(late_batches), CASE(taking_nothing),
-                                       CASE(no_layers), CASE(submissions), CASE(settings), CASE(silence),
+                                       CASE(no_layers), CASE(far_behind), CASE(submissions), CASE(settings), CASE(silence),
                                        CASE(failures), CASE(forgetting)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

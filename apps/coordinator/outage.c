@@ -78,6 +78,7 @@ void outage_close(struct outage *o)
 static uint64_t worked(const struct coordinator *c)
 {
     uint64_t at = c->health.head_ms ? c->health.head_ms : c->health.begun_ms;
+    if (at < c->outage.read_ms) at = c->outage.read_ms;
     return c->reading.on && c->reading.since_ms < at ? c->reading.since_ms : at;
 }
 
@@ -129,6 +130,11 @@ int outage_turn(struct coordinator *c, struct dsdn_error *error)
     int rc = fallback_resume(&o->fallback, error);
     if (rc || !c->health.begun_ms) return rc; /* nobody has looked at the primary yet */
     dsdn_follow_status(c->follow, &log);
+    /* Far behind nobody asks for a newer head: a long way to it is no outage. */
+    if (log.newest.height > o->read && !outage_routes(o)) {
+        o->read = log.newest.height;
+        o->read_ms = coordinator_ticks();
+    }
     dsdn_outage_let_go(&o->rules, log.settled, log.durable, o->shelf, c->signer);
     struct dsdn_outage_facts facts = facts_of(c);
     bool changed = dsdn_outage_look(&o->rules, &facts);

@@ -18,6 +18,7 @@ struct outage {
     char layers[4096];
     struct dsdn_buffer blobs[DSDN_OUTAGE_BATCHES]; /* of the open submission */
     uint64_t reconciled_ms; /* Unix time when the primary got batches the last time */
+    uint64_t read, read_ms; /* the highest height that was read while batches went to the primary, and when */
 };
 
 int outage_open(struct coordinator *c, struct dsdn_error *error);
