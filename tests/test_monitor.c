@@ -195,6 +195,18 @@ static void hasty(void **state)
     assert_int_equal(look_once(&soon, DSDN_PRIMARY_HEALTHY, 5000).status, DSDN_PRIMARY_DEGRADED);
 }
 
+/* Good looks from before an outage do not end it, also where it begins sooner than a warning. */
+static void sooner_than_a_warning(void **state)
+{
+    struct world w;
+    (void)state;
+    begin(&w, true, false);
+    w.m.options.fallback_ms = 15 * S;
+    pass(&w, 60, true, -1);
+    assert_int_equal(pass(&w, 60, false, DSDN_PRIMARY_RECOVERING), UINT32_MAX);
+    assert_true(w.m.status == DSDN_PRIMARY_DEGRADED && w.changes == 1);
+}
+
 /* An outage ends with so many good looks in a row.  One without a new block, as where they are rare, is neither good nor bad;
  * a batch that was refused, or a silence as long as a warning takes, begins the count anew. */
 static void good_looks(void **state)
@@ -238,6 +250,22 @@ static void by_hand(void **state)
     assert_int_equal(w.m.status, DSDN_PRIMARY_HEALTHY);
     pass(&w, 100, false, -1);
     assert_int_equal(w.m.status, DSDN_PRIMARY_HEALTHY);
+}
+
+/* What was forced for a drill is no outage once the drill has ended, not even until the next look is due. */
+static void taken_back(void **state)
+{
+    struct world w;
+    (void)state;
+    begin(&w, false, true);
+    pass(&w, 60, true, -1);
+    dsdn_monitor_force(&w.m, DSDN_PRIMARY_DEGRADED, w.f.now_ms);
+    pass(&w, 31, true, -1);
+    assert_int_equal(w.m.looked_ms, w.f.now_ms);
+    dsdn_monitor_force(&w.m, -1, w.f.now_ms);
+    assert_true(dsdn_monitor_look(&w.m, &w.f));
+    assert_int_equal(w.m.status, DSDN_PRIMARY_RECOVERING);
+    assert_false(dsdn_monitor_look(&w.m, &w.f));
 }
 
 /* ---- what follows for batches (outage.h) ---- */
@@ -473,6 +501,7 @@ int main(void)
         cmocka_unit_test(taking_nothing),  cmocka_unit_test(times),        cmocka_unit_test(hasty),
         cmocka_unit_test(good_looks),      cmocka_unit_test(by_hand),      cmocka_unit_test(nothing_pending),
         cmocka_unit_test(the_last_few),    cmocka_unit_test(second_outage), cmocka_unit_test(every_bound),
-        cmocka_unit_test(looks)};
+        cmocka_unit_test(looks),           cmocka_unit_test(taken_back),
+        cmocka_unit_test(sooner_than_a_warning)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

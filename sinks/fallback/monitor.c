@@ -58,7 +58,8 @@ static bool become(struct dsdn_monitor *m, enum dsdn_primary_status status, uint
 bool dsdn_monitor_look(struct dsdn_monitor *m, const struct dsdn_monitor_facts *f)
 {
     m->quorum_works = f->quorum_works;
-    if (m->looked_ms && f->now_ms - m->looked_ms < m->options.look_ms) return false;
+    if (m->looked_ms && !m->released && f->now_ms - m->looked_ms < m->options.look_ms) return false;
+    m->released = false;
     uint64_t down = f->now_ms > f->worked_ms ? f->now_ms - f->worked_ms : 0;
     if (!f->refused) m->taken_ms = f->now_ms;
     if (down < f->now_ms - m->taken_ms) down = f->now_ms - m->taken_ms;
@@ -66,11 +67,14 @@ bool dsdn_monitor_look(struct dsdn_monitor *m, const struct dsdn_monitor_facts *
     m->good = good ? m->good + 1 : down < m->options.warning_ms && !f->refused ? m->good : 0;
     m->looked_ms = f->now_ms;
     if (m->forced >= 0) return false;
-    return become(m, judge(m, f, down), f->now_ms);
+    bool changed = become(m, judge(m, f, down), f->now_ms);
+    if (changed && m->status == DSDN_PRIMARY_DEGRADED) m->good = 0; /* it may come sooner than a warning */
+    return changed;
 }
 
 void dsdn_monitor_force(struct dsdn_monitor *m, int status, uint64_t now_ms)
 {
+    m->released = m->forced >= 0 && status < 0;
     m->forced = status;
     if (status >= 0) become(m, (enum dsdn_primary_status)status, now_ms);
 }

@@ -51,6 +51,7 @@ struct dsdn_monitor {
     uint32_t good;       /* good looks in a row */
     bool quorum_works;
     int forced; /* a status that somebody asked for; -1: none */
+    bool released; /* that was taken back: a look is due at once, or it would pass for what was seen */
 };
 
 void dsdn_monitor_init(struct dsdn_monitor *m, const struct dsdn_monitor_options *options, uint64_t now_ms);
