@@ -167,4 +167,19 @@ ends 6 dsdn-replay outage outage.dsdn --genesis genesis.json
 to=$(grep -o 'trusted-header [0-9]*' err | sed 's/.* //')
 ends 0 dsdn-replay outage outage.dsdn --genesis genesis.json --trusted-header "$to:$(header_hash "$to")"
 
+# ---- who has not read the log again does not know what the primary lacks
+stop coordinator TERM
+stop devnet KILL
+rm line
+dsdn-coordinator serve --genesis genesis.json --key key --data data --da-rpc-url "$url" --da-namespace "$ns" --da-network local \
+    --token-file token.write --port "$http" >line 2>>log.coordinator </dev/null &
+pid[coordinator]=$!
+wait_line line
+for route in GET:pending POST:reconcile GET:consistency; do
+    curl -s -m "$patience" -X "${route%:*}" "$DSDN_COORDINATOR_URL/fallback/${route#*:}" >answer
+    says CATCHING_UP answer
+done
+curl -s -m "$patience" "$DSDN_COORDINATOR_URL/fallback/status" >answer
+says '"pending":null' answer
+
 exit $failed

@@ -169,7 +169,10 @@ void api_fallback_status(void *self, struct dsdn_request *r)
     api_put_text(&t, "status", status_name(a));
     put_fallback(a, &t);
     api_put_bool(&t, "fallback_active", outage_routes(outage));
-    api_put(&t, "pending", outage_pending(a->c));
+    if (a->c->caught_up)
+        api_put(&t, "pending", outage_pending(a->c));
+    else
+        api_put_text(&t, "pending", NULL); /* certified batches may not be applied again yet */
     api_details(&t);
     api_put_text(&t, "reason", a->c->health.code ? a->c->health.message : NULL);
     api_put(&t, "celestia_last_blob_height", a->c->health.head);
@@ -217,6 +220,7 @@ void api_fallback_pending(void *self, struct dsdn_request *r)
     struct api *a = self;
     struct dsdn_follow_status log;
     struct dsdn_text t;
+    if (!api_ready(a, r)) return;
     dsdn_follow_status(a->c->follow, &log);
     api_begin(a, &t);
     api_put(&t, "pending", outage_pending(a->c));
@@ -255,6 +259,7 @@ void api_fallback_reconcile(void *self, struct dsdn_request *r)
     const struct contract *o = a->c->options->contract;
     struct outage *outage = &a->c->outage;
     struct dsdn_text t;
+    if (!api_ready(a, r)) return;
     outage->rules.again_ms = 0;
     api_begin(a, &t);
     api_put(&t, "reconciled", outage->rules.reconciled);
@@ -293,6 +298,7 @@ void api_fallback_consistency(void *self, struct dsdn_request *r)
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_roots roots;
     struct dsdn_text t;
+    if (!api_ready(a, r)) return;
     if (dsdn_engine_root(dsdn_follow_engine(a->c->follow), 1, &roots, &why)) {
         api_refuse(r, API_UNAVAILABLE, why.message);
         return;
