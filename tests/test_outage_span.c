@@ -196,6 +196,30 @@ static void spans(void **state)
         }
 }
 
+/* What is not settled is read once more after a restart: it neither ends an outage that came later, nor begins one that has
+ * its file. */
+static void read_again(void **state)
+{
+    enum { FIRST = 2, LAST = 6, LEN = 10 };
+    (void)state;
+    for (uint64_t restart = 0; restart < LEN; restart++)
+        for (uint64_t settled = 0; settled <= restart; settled++) {
+            begin("bbbqqqbbqb");
+            read_to(restart);
+            struct path outages = sub(&dir, "outages");
+            if (restart > LAST) is_begun_for(FIRST, LAST), ends(DSDN_OK), spew(sub(&outages, work.name).text, NULL, 0);
+            log_is.settled = settled;
+            start();
+            for (uint64_t i = settled; i < LEN; i++) {
+                read_to(i + 1);
+                if (i == LAST && restart <= LAST) is_begun_for(FIRST, LAST), ends(DSDN_OK);
+                if (i == LEN - 1) is_begun_for(LAST + 1, i), ends(DSDN_OK);
+                log_is.durable = LEN;
+                assert_false(begins());
+            }
+        }
+}
+
 /* An outage that ends while a file is made, or whose last header is not at hand, ends with the next batch. */
 static void one_behind_the_other(void **state)
 {
@@ -259,7 +283,7 @@ static void files(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(spans), cmocka_unit_test(one_behind_the_other),
-                                       cmocka_unit_test(tried_again), cmocka_unit_test(files)};
+                                       cmocka_unit_test(tried_again), cmocka_unit_test(files), cmocka_unit_test(read_again)};
     int rc = cmocka_run_group_tests(tests, NULL, NULL);
     scratch_remove(&dir);
     return rc;

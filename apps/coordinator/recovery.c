@@ -165,11 +165,19 @@ static bool is_takeover(struct coordinator *c, uint64_t sequence)
     return is;
 }
 
+/* What is not settled is looked at once more after a restart: it belongs to no outage but the one that it was counted to. */
+static bool was_seen(const struct recovery *r, uint64_t sequence)
+{
+    return sequence < r->made.end || sequence < r->due.end || (r->now.from && sequence <= r->now.first);
+}
+
 /* A drill's batch is no outage, and is none of the two that stand beside one. */
 static void take(struct coordinator *c, uint64_t sequence, uint64_t height, bool certified)
 {
     struct recovery *r = &c->recovery;
     struct recovery_span *now = &r->now;
+    bool seen = was_seen(r, sequence);
+    if (certified && seen) return;
     if (certified && !now->from && is_takeover(c, sequence)) certified = false;
     if (certified && !now->from && !drills_had(c, sequence)) {
         *now = (struct recovery_span){.first = r->bare, .from = height, .to = height};
@@ -180,7 +188,7 @@ static void take(struct coordinator *c, uint64_t sequence, uint64_t height, bool
     if (certified) return;
     r->bare = sequence;
     r->height = height;
-    if (now->from) finish(c, sequence);
+    if (now->from && !seen) finish(c, sequence);
 }
 
 void recovery_look(struct coordinator *c)
