@@ -342,6 +342,18 @@ static void far_behind(void **state)
     assert_int_equal(c.outage.rules.monitor.status, DSDN_PRIMARY_DEGRADED);
 }
 
+/* After a restart certified batches that are not settled count as lacking until the primary is read again. */
+static void head_unknown(void **state)
+{
+    struct dsdn_view blobs[DSDN_OUTAGE_BATCHES];
+    (void)state;
+    open_with("quorum:a:1,b:1,c:1");
+    world.next += 5;
+    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    pass(1);
+    assert_int_equal(outage_post(&c, blobs, &error), 5);
+}
+
 /* What fails is tried again after a pause, and a drill is told of as a drill. */
 static void submissions(void **state)
 {
@@ -505,7 +517,8 @@ int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
     const struct CMUnitTest tests[] = {CASE(both_layers), CASE(late_batches), CASE(taking_nothing),
-                                       CASE(no_layers), CASE(far_behind), CASE(submissions), CASE(settings), CASE(silence),
+                                       CASE(no_layers), CASE(far_behind), CASE(head_unknown),
+                                       CASE(submissions), CASE(settings), CASE(silence),
                                        CASE(failures), CASE(forgetting)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
