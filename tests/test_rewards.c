@@ -108,14 +108,14 @@ struct host {
     uint64_t nonce;
 };
 
-static void store_file(struct host *h)
+static void store_file(struct host *h, const struct file *f)
 {
     uint8_t content[32];
     enum dsdn_chunk_place place;
-    dsdn_sha256(file.block, FILE_SIZE, content);
-    assert_int_equal(dsdn_chunks_reserve(h->store, content, FILE_SIZE, file.hash, 1, &place, &error), 0);
-    assert_int_equal(dsdn_chunks_give_leaves(h->store, content, file.hash, 1, &error), 0);
-    assert_int_equal(dsdn_chunks_put(h->store, content, 0, file.block, FILE_SIZE, NULL, &error), 0);
+    dsdn_sha256(f->block, FILE_SIZE, content);
+    assert_int_equal(dsdn_chunks_reserve(h->store, content, FILE_SIZE, f->hash, 1, &place, &error), 0);
+    assert_int_equal(dsdn_chunks_give_leaves(h->store, content, f->hash, 1, &error), 0);
+    assert_int_equal(dsdn_chunks_put(h->store, content, 0, f->block, FILE_SIZE, NULL, &error), 0);
     assert_int_equal(dsdn_chunks_commit(h->store, content, 1, 1, NULL, &error), 0);
 }
 
@@ -127,7 +127,7 @@ static void host_open(struct host *h, uint64_t seed, uint64_t collect_ms)
     struct path dir = sub(&h->dir, "chunks");
     assert_int_equal(dsdn_chunks_create(dir.text, &h->options, &error), 0);
     assert_int_equal(dsdn_chunks_open(dir.text, &h->options, &h->store, NULL, &error), 0);
-    store_file(h);
+    store_file(h, &file);
     h->node_options = (struct dsdn_node_options){
         .genesis = chain.log.genesis.hash, .key = &chain.keys[NODE_0], .gather_ms = 1, .collect_ms = collect_ms};
     h->node = dsdn_node_new(&h->node_options);
@@ -269,9 +269,61 @@ static void when_asked(void **unused)
     end();
 }
 
+/* A rollback between two looks: the batches that count instead have the same receipt, and another draw.  The proof of the first
+ * draw was said by then, or is still being made. */
+static void a_receipt_is_drawn_anew(void **unused)
+{
+    (void)unused;
+    for (int said = 0; said <= 1; said++) {
+        struct host h;
+        struct file other;
+        struct dsdn_node_out out = {.job = NULL};
+        uint32_t asked = 0;
+        begin(&asked, 0);
+        host_open(&h, 1, DSDN_NODE_ASKED);
+        pass_time(&h, 30, 0);
+        gives(OK, rent_collect(&chain, NODE_0, BOB));
+        for (int i = 0; i < 3; i++) batch(NULL, 0);
+        file_store(&chain, &other, BOB, 2, 3);
+        store_file(&h, &other);
+        struct dsdn_state *s = chain_state(&chain);
+        struct dsdn_node_view view = {
+            .state = s, .settled = UINT64_MAX, .time_ms = chain.time_ms, .now_ms = chain.time_ms};
+        if (said) {
+            host_turn(&h, 0);
+            assert_int_not_equal(h.len, 0);
+        } else {
+            assert_int_equal(dsdn_node_look(h.node, &view, &error), 0);
+            assert_true(dsdn_node_next(h.node, &view, &out) && out.what == DSDN_NODE_WORK);
+        }
+        struct dsdn_row_receipt *r = dsdn_receipt_edit(s, receipt_of(&chain, NODE_0, DSDN_RECEIPT_READY));
+        memcpy(r->chunk, other.key, 32);
+        memcpy(r->leaf_root, other.hash, 32);
+        if (said) {
+            assert_int_equal(dsdn_batch_builder_bundle(chain.log.builder, h.bundle, h.len, &error), 0);
+            h.len = 0;
+            chain_apply(&chain);
+            gives(NO(PROOF_PATH), chain.log.prepared.outcomes[chain.log.prepared.op_cnt - 1]);
+        } else {
+            struct dsdn_node_job *old = out.job;
+            assert_int_equal(dsdn_node_look(h.node, &view, &error), 0);
+            bool again = dsdn_node_next(h.node, &view, &out) && out.what == DSDN_NODE_WORK;
+            for (int i = 0; i <= again; i++) { /* the old proof comes back first */
+                struct dsdn_node_job *job = i ? out.job : old;
+                dsdn_node_work(h.store, job);
+                dsdn_node_done(h.node, job, view.now_ms);
+            }
+        }
+        pass_time(&h, 5, 0);
+        assert_int_equal(dsdn_rewards_sum(s, key_bytes(&chain, NODE_0), chain.time_ms).paid_cnt, 1);
+        host_close(&h);
+        end();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_authority_signs), cmocka_unit_test(a_node_earns),
-                                       cmocka_unit_test(when_asked)};
+                                       cmocka_unit_test(when_asked), cmocka_unit_test(a_receipt_is_drawn_anew)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

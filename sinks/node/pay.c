@@ -38,6 +38,13 @@ static struct claim *claim_add(struct dsdn_node *n, const struct dsdn_state *s, 
     return c;
 }
 
+/* After a rollback the same receipt may have another draw, and the log would refuse the old one for ever. */
+static bool same_draw(const struct claim *c, const struct dsdn_state *s, uint32_t receipt)
+{
+    struct dsdn_claim_due due = dsdn_claim_due(s, receipt);
+    return dsdn_equal32(c->task.chunk, dsdn_receipt_at(s, receipt)->chunk) && c->task.due.leaf == due.block;
+}
+
 static void refuse(struct dsdn_node_unpaid *u, const struct dsdn_row_receipt *r, dsdn_outcome why)
 {
     if (!u->receipts++ || r->end_ms < u->end_ms) {
@@ -59,6 +66,7 @@ static void look_at_receipts(struct dsdn_node *n, const struct dsdn_node_view *v
         const struct dsdn_row_receipt *r = dsdn_receipt_at(s, row);
         dsdn_outcome refusal = dsdn_claim_refusal(s, row, dsdn_head(s)->time_ms);
         struct claim *c = refusal ? NULL : claim_of(n, r->receipt);
+        if (c && !same_draw(c, s, row)) c = NULL; /* it goes below */
         if (refusal)
             refuse(&p->unpaid, r, refusal);
         else if (!c && !n->options.by_hand)
@@ -154,6 +162,7 @@ bool node_pay_shown(struct dsdn_node *n, struct dsdn_node_job *job, uint64_t now
 {
     struct claim *c = claim_of(n, job->receipt);
     if (!c || c->task.step != STEP_WORK) return false;
+    if (!dsdn_equal32(job->chunk, c->task.chunk) || !node_same_proof(&job->due, &c->task.due)) return false;
     if (job->code) {
         dsdn_node_lost(n, c->task.content); /* what is live in the log is fetched again, and shown then */
         node_fail(n, &c->task, job->code, job->error.message, now_ms);
