@@ -1,11 +1,16 @@
-/* What workloads leave on a node's disk, and for how long (apps/node/compute.h). */
+/* link: --wrap=follower_state --wrap=dsdn_node_computed */
+/* What workloads leave on a node's disk, and for how long (apps/node/compute.h); and the way of its word into the log
+ * (apps/node/post.h). */
 #include "tests/rent_util.h"
 
 #include "tests/scratch.h"
 
 #include "apps/node/compute.h"
+#include "apps/node/program.h"
 #include "roles/work/queries.h"
 
+#include <netinet/in.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -149,12 +154,72 @@ static void who_has_most_makes_room(void **unused)
     assert_int_equal(keep.results, keep.most);
 }
 
+/* ---- a run: what it sees of log and node the test says ---- */
+
+static uint32_t computed;
+
+const struct dsdn_state *__wrap_follower_state(const struct follower *f);
+const struct dsdn_state *__wrap_follower_state(const struct follower *f)
+{
+    (void)f;
+    return chain_state(&chain);
+}
+
+void __wrap_dsdn_node_computed(struct dsdn_node *n, const struct dsdn_node_computed *result, uint64_t now_ms);
+void __wrap_dsdn_node_computed(struct dsdn_node *n, const struct dsdn_node_computed *result, uint64_t now_ms)
+{
+    (void)n, (void)result, (void)now_ms;
+    computed++;
+}
+
+int options_path(const struct options *o, const char *name, char out[4096], struct dsdn_error *error)
+{
+    (void)o, (void)name, (void)error;
+    snprintf(out, 4096, "%s", folder.text);
+    return DSDN_OK;
+}
+
+/* It ran a workload beside another node, which then gave up, and has the next try itself.  It stands by no result without all that
+ * a game needs: the submitter may delete that, and challenge it. */
+static void who_ran_it_for_another_fetches_its_parts_again(void **unused)
+{
+    (void)unused;
+    static struct program p;
+    static const struct options options;
+    static const char *const names[] = {"module", "input"};
+    char dir[4096], path[4096];
+    struct dsdn_row_workload *w = work_put(1, BOB, DSDN_WORK_ASSIGNED);
+    const struct dsdn_node_out run = {.what = DSDN_NODE_COMPUTE, .workload = w->workload};
+    w->kind = DSDN_WORK_WASM;
+    w->replicas = 2;
+    w->module[0] = w->input[0] = 1;
+    compute_keep_folder(&keep, w->workload, dir);
+    assert_int_equal(compute_say(dir, &(struct dsdn_node_computed){.steps = 1}, NULL), 0);
+    p = (struct program){.options = &options, .key = chain.keys[NODE_0]};
+    assert_int_equal(compute_open(&p, NULL), 0);
+    compute_begin(&p, &run);
+    assert_true(computed == 1 && has(1, "answer") && !has(1, "module"));
+    memcpy(w->node, p.key.public_key, 32);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) { /* each fetch ends after one part */
+        compute_begin(&p, &run);
+        assert_int_equal(computed, 1);
+        compute_path(dir, names[i], path);
+        spew(path, (const uint8_t *)"x", 1);
+        compute_cease(&p, w->workload);
+    }
+    compute_begin(&p, &run);
+    assert_true(computed == 2 && has(1, "module") && has(1, "input"));
+    compute_close(&p);
+    free(p.computer);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(parts_stay_while_there_can_be_a_game, begin, end),
         cmocka_unit_test_setup_teardown(what_a_run_uses_is_left_alone, begin, end),
         cmocka_unit_test_setup_teardown(who_has_most_makes_room, begin, end),
+        cmocka_unit_test_setup_teardown(who_ran_it_for_another_fetches_its_parts_again, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -198,6 +198,16 @@ static bool answered(struct computing *c)
     return !rc;
 }
 
+static bool has_parts(const struct computing *c)
+{
+    char path[4096];
+    for (int i = 0; i < COMPUTE_PARTS; i++) {
+        compute_path(c->folder, compute_files[i], path);
+        if (!dsdn_zero32(c->objects[i]) && access(path, F_OK) != 0) return false;
+    }
+    return true;
+}
+
 /* Is there a word already?  Then nothing is run again. */
 static bool told(struct computing *c)
 {
@@ -207,6 +217,7 @@ static bool told(struct computing *c)
     if (compute_said(c->folder, &result, NULL)) return false;
     if (c->ours && !result.failed && !compute_size(c->folder, "answer"))
         return false; /* it ran for others, who ask for nothing */
+    if (may_play(c) && !has_parts(c)) return false; /* they went when no game was in sight */
     over(c, false);
     dsdn_node_computed(c->program->node, &result, clock_ticks());
     return true;
