@@ -77,19 +77,19 @@ static void call(struct post *p)
 
 void post_say(struct post *p, struct dsdn_view bundle, uint64_t now_ms)
 {
-    if (p->call) return;
-    uint8_t *copy = malloc(bundle.len);
-    if (!copy) return;
-    memcpy(copy, bundle.bytes, bundle.len);
-    free(p->bundle);
-    p->bundle = copy;
-    p->len = bundle.len;
-    if (!p->http) {
-        say_direct(p);
-        return;
+    if (!p->bundle || p->len != bundle.len || memcmp(p->bundle, bundle.bytes, bundle.len) != 0) {
+        uint8_t *copy = malloc(bundle.len);
+        if (!copy) return;
+        memcpy(copy, bundle.bytes, bundle.len);
+        dsdn_http_end_call(p->http, p->call); /* the one before is in the log, or too old for it */
+        p->call = NULL;
+        free(p->bundle);
+        p->bundle = copy;
+        p->len = bundle.len;
     }
-    if (p->away_ms && now_ms - p->away_ms > AWAY_MS) say_direct(p);
-    call(p);
+    /* Also while a call is out: to a coordinator that is cut off one nearly always is. */
+    if (!p->http || (p->away_ms && now_ms - p->away_ms > AWAY_MS)) say_direct(p);
+    if (p->http && !p->call) call(p);
 }
 
 void post_saw(struct post *p, const struct dsdn_da_height *height)

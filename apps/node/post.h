@@ -32,7 +32,7 @@ struct post {
 
 int post_open(struct post *p, const struct post_options *options, struct dsdn_error *error);
 void post_close(struct post *p);
-/* post_say begins to post a bundle; while another one is under way it does nothing. */
+/* post_say begins to post a bundle; it takes the place of another one that is under way. */
 void post_say(struct post *p, struct dsdn_view bundle, uint64_t now_ms);
 /* Heights of the primary, as they are read. */
 void post_saw(struct post *p, const struct dsdn_da_height *height);
