@@ -64,9 +64,14 @@ cat >order.json <<END
  "store":"$zero","program":"$zero","input_hash":"$hash","state_root_before":"$zero","steps_max":"0","cpu":1,"memory_mb":64,"disk_gb":0,"gpu":1,
  "deadline":"$(($(date +%s%3N) + 500000))","max_fee":{"asset":0,"units":"1000000"},"replicas":1,"consensus":0}}
 END
-dsdn send order.json -q >out 2>err || fail "a workload: $(cat err)"
 much='{"asset":0,"units":"999999999999999999"}'
 echo "{\"type\":\"Transfer\",\"payload\":{\"to\":\"$node\",\"amount\":$much,\"memo_hash\":null,\"max_fee\":$much}}" >much.json
+# Another bundle gets the nonce of one that has not reached the coordinator.
+cp -r "$DSDN_HOME" beside
+dsdn send much.json --home beside --coordinator "http://127.0.0.1:$(free_port)" >late 2>&1 &
+until_says "waiting for the coordinator" late
+dsdn send order.json -q >out 2>err || fail "a workload: $(cat err)"
+! wait $! && grep -q "another bundle of this key came first" late || fail "a bundle that was overtaken: $(cat late)"
 if dsdn send much.json -q >out 2>err || ! grep -q 'refused 1 of 1 events: BALANCE_TOO_LOW' err; then
     fail "a refused event: $(cat out err)"
 fi
@@ -143,6 +148,9 @@ claimed() { [ "$(post bundle)" = 409 ] && grep -q RECEIPT_CLAIMED answer; } # on
 await claimed || fail "a claim that was paid: $(cat answer)"
 dsdn why "$receipt" --language id | grep -q 'untuk operator' || fail "its story in Indonesian"
 prepare
+jq '.nonce |= (tonumber - 1 | tostring)' draft >early # as if it was written before the claim above was handed in
+ends 0 dsdn sign early --key network/operator/key -o stale
+refuses 6 "has moved past its nonce" dsdn claim stale
 dsdn claim bundle >story 2>err && grep -q 'went to the operator' story || fail "a bundle is handed in: $(cat story err)"
 dsdn claim "$receipt" --key network/operator/key >out 2>err && fail "a second claim"
 grep -q 'RECEIPT_CLAIMED: it was claimed before' err || fail "why a second claim is refused: $(cat err)"

@@ -115,6 +115,11 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
     struct agent *a = self;
     uint32_t cnt = 0;
     (void)e;
+    for (uint32_t i = 0; i < p->bundle_cnt && a->sent.nonce; i++) {
+        const struct dsdn_bundle *b = &p->bundles[i].bundle;
+        if (b->nonce == a->sent.nonce && dsdn_equal32(b->author, a->sent.author))
+            a->sent.overtaken = memcmp(b->signature, a->sent.signature, sizeof a->sent.signature) != 0;
+    }
     for (uint32_t i = 0; i < p->op_cnt && a->nonce; i++) {
         uint32_t number, index;
         if (p->outcomes[i] == DSDN_OUTCOME_OK) continue;
@@ -338,6 +343,10 @@ int agent_submit(struct agent *a, const uint8_t *bundle, size_t len, struct dsdn
     if (!copy) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
     memcpy(copy, bundle, len);
     a->posts[i].bundle = (struct dsdn_view){copy, len};
+    a->sent.nonce = dsdn_load64(bundle + DSDN_BUNDLE_AT_NONCE);
+    a->sent.overtaken = false;
+    memcpy(a->sent.author, bundle + DSDN_BUNDLE_AT_AUTHOR, sizeof a->sent.author);
+    memcpy(a->sent.signature, bundle + DSDN_BUNDLE_AT_SIGNATURE, sizeof a->sent.signature);
     int rc = post(a, i, error);
     if (!rc) return DSDN_OK;
     free(copy);
@@ -393,7 +402,12 @@ int agent_send(struct agent *a, const struct dsdn_draft *draft, struct dsdn_erro
     int rc = dsdn_draft_seal(draft, &a->key, builder, &bundle, error);
     if (!rc) rc = agent_submit(a, bundle.bytes, bundle.len, error);
     dsdn_batch_builder_free(builder);
-    return rc ? rc : agent_settle(a, draft->nonce, error);
+    if (!rc) rc = agent_settle(a, draft->nonce, error);
+    if (rc || !a->sent.overtaken) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "another bundle of this key came first with nonce %llu, perhaps that of a command that was stopped: "
+                     "this one is not in the log",
+                     (unsigned long long)draft->nonce);
 }
 
 /* ---- moving on ---- */

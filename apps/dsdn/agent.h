@@ -45,6 +45,11 @@ struct agent {
     struct dsdn_error refused; /* code 0: no bundle was refused for good */
     uint32_t unmet_cnt;        /* events of bundle `nonce` that the log has and refused ... */
     dsdn_outcome unmet;        /* ... and why the first of them */
+    struct {
+        uint8_t author[32], signature[64];
+        uint64_t nonce;
+        bool overtaken; /* the log has another bundle with its nonce */
+    } sent;             /* the bundle that was submitted last */
     /* What transfers come to; set by the command. */
     void (*out)(void *self, const struct dsdn_client_out *out);
     void *self;
@@ -73,7 +78,8 @@ uint64_t agent_next(const struct agent *a, const uint8_t author[32]);
 /* agent_say signs one event of ours and submits it. */
 int agent_say(struct agent *a, uint32_t event, const void *fields, struct dsdn_error *error);
 
-/* agent_send seals a draft of ours whose nonce is agent_nonce's, submits it, and settles. */
+/* agent_send seals a draft of ours whose nonce is agent_nonce's, submits it, and settles.  INCOMPLETE when another bundle got
+ * the nonce. */
 int agent_send(struct agent *a, const struct dsdn_draft *draft, struct dsdn_error *error);
 
 /* agent_settle turns until the log has a nonce of ours, whatever became of its events: the state shows that.  The refusal of

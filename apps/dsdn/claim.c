@@ -151,8 +151,8 @@ static int make_event(struct agent *a, uint32_t row, struct dsdn_draft *draft, s
 
 /* ---- signing and sending ---- */
 
-/* Its story, when it was paid or can still be challenged; otherwise why not. */
-static int tell(const struct agent *a, const uint8_t receipt[32], struct dsdn_error *error)
+/* Its story, when it was paid or can still be challenged; otherwise why not.  late: the bundle's nonce was not the next one. */
+static int tell(const struct agent *a, const uint8_t receipt[32], bool late, struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     uint32_t row = dsdn_receipt_find(s, receipt);
@@ -162,6 +162,10 @@ static int tell(const struct agent *a, const uint8_t receipt[32], struct dsdn_er
         (void)why_money(a, receipt);
         return DSDN_OK;
     }
+    if (!why && late)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "the receipt is not claimed, and the key that signed this bundle has moved past its nonce; "
+                         "`dsdn claim RECEIPT -o DRAFT` writes a new draft: hand in each before you write the next");
     /* The log has the claim and did not take it, although nothing else stands in its way. */
     return refused(why ? why : DSDN_UNMET(PROOF_PATH), receipt, error);
 }
@@ -213,7 +217,7 @@ static int claim(struct agent *a, const uint8_t receipt[32], struct dsdn_error *
     } else if (!rc) {
         draft.nonce = agent_nonce(a);
         rc = agent_send(a, &draft, error);
-        if (!rc) rc = tell(a, receipt, error);
+        if (!rc) rc = tell(a, receipt, false, error);
     }
     dsdn_draft_free(&draft);
     return rc;
@@ -233,13 +237,14 @@ static int hand_in(struct agent *a, const char *path, struct dsdn_error *error)
     rc = dsdn_bundle_next(bytes, &at, end, &bundle, error);
     if (!rc && at != end) rc = dsdn_fail(error, DSDN_E_MALFORMED, "there are bytes behind the bundle");
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    bool late = !rc && bundle.nonce < agent_next(a, bundle.author);
     if (!rc) rc = agent_submit(a, bytes, len, error);
     if (!rc) rc = agent_settle_of(a, bundle.author, bundle.nonce, error);
     at = bundle.events;
     for (uint32_t i = 0; !rc && i < bundle.event_count; i++) {
         rc = dsdn_frame_next(bytes, &at, end, &frame, error);
         if (!rc && frame.type == dsdn_event_table.events[dsdn_EVENT_claim_submitted].type && frame.len >= 32)
-            rc = tell(a, frame.payload, error);
+            rc = tell(a, frame.payload, late || a->sent.overtaken, error);
     }
     free(bytes);
     return rc;
