@@ -39,8 +39,7 @@ static int say(struct agent *a, const struct dsdn_accusation *found, struct dsdn
     if (rc) return rc;
     const struct dsdn_state *s = follower_state(&a->follower);
     uint32_t row = dsdn_dispute_find(s, found->of.dispute);
-    if (row == DSDN_NO_ROW)
-        return dsdn_fail(error, DSDN_E_AUTHORITY, "the log rejected it; `dsdn-replay inspect` says why");
+    if (row == DSDN_NO_ROW) return agent_in_vain(a, error);
     dsdn_hex_encode(found->of.member, 32, member);
     printf("%s %s, and lost %s tokens\n", member, dsdn_accuse_fault(found->kind),
            cli_tokens_text(dsdn_dispute_at(s, row)->slashed, tokens));

@@ -3,6 +3,7 @@
 #include "apps/dsdn/files.h"
 #include "apps/dsdn/language.h"
 #include "apps/dsdn/rent.h"
+#include "apps/follower/reasons.h"
 
 #include "log/key_file.h"
 #include "log/typed.h"
@@ -403,11 +404,28 @@ int agent_send(struct agent *a, const struct dsdn_draft *draft, struct dsdn_erro
     if (!rc) rc = agent_submit(a, bundle.bytes, bundle.len, error);
     dsdn_batch_builder_free(builder);
     if (!rc) rc = agent_settle(a, draft->nonce, error);
-    if (rc || !a->sent.overtaken) return rc;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                     "another bundle of this key came first with nonce %llu, perhaps that of a command that was stopped: "
-                     "this one is not in the log",
-                     (unsigned long long)draft->nonce);
+    return rc || !a->sent.overtaken ? rc : agent_in_vain(a, error);
+}
+
+int agent_do(struct agent *a, uint32_t event, const void *fields, struct dsdn_error *error)
+{
+    a->unmet_cnt = 0;
+    int rc = agent_say(a, event, fields, error);
+    if (!rc) rc = agent_settle(a, a->nonce, error);
+    return rc || (!a->sent.overtaken && !a->unmet_cnt) ? rc : agent_in_vain(a, error);
+}
+
+int agent_in_vain(const struct agent *a, struct dsdn_error *error)
+{
+    if (a->sent.overtaken)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "another bundle of this key came first with nonce %llu, perhaps that of a command that was stopped: "
+                         "this one is not in the log",
+                         (unsigned long long)a->sent.nonce);
+    if (!a->unmet_cnt) return dsdn_fail(error, DSDN_E_AUTHORITY, "the log rejected it; `dsdn-replay inspect` says why");
+    struct reason why = reason_of(a->unmet);
+    return dsdn_fail(error, DSDN_E_AUTHORITY, "the log rejected it: %s: %s%s%s", why.code, why.meaning,
+                     why.advice ? "; " : "", why.advice ? why.advice : "");
 }
 
 /* ---- moving on ---- */

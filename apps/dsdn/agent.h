@@ -82,6 +82,12 @@ int agent_say(struct agent *a, uint32_t event, const void *fields, struct dsdn_e
  * the nonce. */
 int agent_send(struct agent *a, const struct dsdn_draft *draft, struct dsdn_error *error);
 
+/* agent_do says one event, and settles; it fails unless the log has taken that very one. */
+int agent_do(struct agent *a, uint32_t event, const void *fields, struct dsdn_error *error);
+
+/* agent_in_vain fails with why what was settled last has changed nothing. */
+int agent_in_vain(const struct agent *a, struct dsdn_error *error);
+
 /* agent_settle turns until the log has a nonce of ours, whatever became of its events: the state shows that.  The refusal of
  * the coordinator; INCOMPLETE after --patience. */
 int agent_settle(struct agent *a, uint64_t nonce, struct dsdn_error *error);

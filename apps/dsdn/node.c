@@ -78,8 +78,8 @@ int command_node(void *options, const struct cli_arguments *arguments, struct ds
             rc = dsdn_fail(error, DSDN_E_EXISTS,
                            "the log has this node already; `dsdn send` can change it by NodeUpdated");
         if (!rc) rc = say(&a, &node, error);
-        if (!rc && !known(&a, node.public_key))
-            rc = dsdn_fail(error, DSDN_E_AUTHORITY, "the log rejected it; `dsdn-replay inspect` says why");
+        if (a.sent.overtaken && known(&a, node.public_key)) rc = DSDN_OK; /* by the same command, which was stopped */
+        if (!rc && !known(&a, node.public_key)) rc = agent_in_vain(&a, error);
         dsdn_hex_encode(node.public_key, 32, id);
         dsdn_sign_wipe(&node);
     }

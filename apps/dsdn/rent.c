@@ -54,19 +54,9 @@ static uint64_t funds(const struct agent *a, const uint8_t owner[32])
     return l.funds;
 }
 
-/* Says it to the log, and looks whether that counted. */
-static int move(struct agent *a, const uint8_t owner[32], uint32_t event, const void *fields, struct dsdn_error *error)
-{
-    uint64_t before = funds(a, owner);
-    int rc = agent_say(a, event, fields, error);
-    if (!rc) rc = agent_settle(a, a->nonce, error);
-    if (rc || funds(a, owner) != before) return rc;
-    return dsdn_fail(error, DSDN_E_AUTHORITY, "the log rejected it; `dsdn-replay inspect` says why");
-}
-
 static int pay(struct agent *a, const uint8_t owner[32], uint64_t units, struct dsdn_error *error)
 {
-    return move(a, owner, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){owner, {0, units}}, error);
+    return agent_do(a, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){owner, {0, units}}, error);
 }
 
 int rent_ahead(struct agent *a, const struct quote *q, struct dsdn_error *error)
@@ -91,7 +81,10 @@ int rent_ahead(struct agent *a, const struct quote *q, struct dsdn_error *error)
             fprintf(stderr, spoken("%s tokens for %llu days, which are paid already"), tokens, (unsigned long long)q->days);
         fputc('\n', stderr);
     }
-    return q->pay ? pay(a, a->key.public_key, q->pay, error) : DSDN_OK;
+    uint64_t before = funds(a, a->key.public_key);
+    int rc = q->pay ? pay(a, a->key.public_key, q->pay, error) : DSDN_OK;
+    /* The payment of the same upload, which was stopped, may have come first. */
+    return rc && a->sent.overtaken && funds(a, a->key.public_key) > before ? DSDN_OK : rc;
 }
 
 /* ---- the command ---- */
@@ -157,7 +150,7 @@ int command_rent(void *options, const struct cli_arguments *arguments, struct ds
     if (!rc && pays) rc = pay(&a, owner, units, error);
     if (!rc && moves && !pays) rc = check_spare(&a, units, error);
     if (!rc && moves && !pays)
-        rc = move(&a, owner, dsdn_EVENT_rent_withdrawn, &(struct dsdn_ev_rent_withdrawn){{0, units}}, error);
+        rc = agent_do(&a, dsdn_EVENT_rent_withdrawn, &(struct dsdn_ev_rent_withdrawn){{0, units}}, error);
     if (!rc) list(&a, owner);
     agent_close(&a);
     return rc;

@@ -168,7 +168,7 @@ static int submit(struct running *r, struct agent *a, uint8_t key[32], struct ds
     int rc = agent_say(a, dsdn_EVENT_workload_submitted, &e, error);
     if (!rc) rc = agent_settle(a, a->nonce, error);
     if (rc || dsdn_workload_find(follower_state(&a->follower), key) != DSDN_NO_ROW) return rc;
-    return dsdn_fail(error, DSDN_E_AUTHORITY, "the log rejected it; `dsdn-replay inspect` says why");
+    return agent_in_vain(a, error);
 }
 
 static void tell_number(const char *hex)

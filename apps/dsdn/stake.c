@@ -36,28 +36,18 @@ static int list(const struct agent *a, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static uint64_t staked(const struct agent *a, const uint8_t node[32])
-{
-    const struct dsdn_row_stake *row = dsdn_chain_stake(follower_state(&a->follower), node, a->key.public_key);
-    return row ? row->amount : 0;
-}
-
 static int move(struct agent *a, const uint8_t node[32], uint64_t units, struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     uint32_t row = dsdn_node_find(s, node);
-    uint64_t before = staked(a, node);
     struct dsdn_ev_stake_withdraw_requested back = {.beneficiary = node, .amount = {.units = units}};
     struct dsdn_ev_stake_deposited there = {.staker = a->key.public_key,
                                             .beneficiary = node,
                                             /* a storage node is registered behind its stake */
                                             .role = row == DSDN_NO_ROW ? DSDN_NODE_ROLE_STORAGE : dsdn_node_at(s, row)->role,
                                             .amount = {.units = units}};
-    int rc = a->options->withdraw ? agent_say(a, dsdn_EVENT_stake_withdraw_requested, &back, error)
-                                  : agent_say(a, dsdn_EVENT_stake_deposited, &there, error);
-    if (!rc) rc = agent_settle(a, a->nonce, error);
-    if (rc || staked(a, node) != before) return rc;
-    return dsdn_fail(error, DSDN_E_AUTHORITY, "the log rejected it; `dsdn-replay inspect` says why");
+    return a->options->withdraw ? agent_do(a, dsdn_EVENT_stake_withdraw_requested, &back, error)
+                                : agent_do(a, dsdn_EVENT_stake_deposited, &there, error);
 }
 
 static int read_wish(const struct cli_arguments *arguments, uint8_t node[32], uint64_t *units, struct dsdn_error *error)

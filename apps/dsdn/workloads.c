@@ -234,7 +234,7 @@ static int cancel(struct agent *a, const uint8_t workload[32], struct dsdn_error
     if (!rc) rc = agent_settle(a, a->nonce, error);
     if (!rc) rc = check_queued(a, workload, error); /* a node may have got it meanwhile */
     if (rc || cancelled(a, workload)) return rc;
-    return dsdn_fail(error, DSDN_E_AUTHORITY, "the log rejected it; `dsdn-replay inspect` says why");
+    return agent_in_vain(a, error);
 }
 
 int command_cancel(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
