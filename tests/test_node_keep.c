@@ -235,13 +235,23 @@ static void a_call_that_hangs_holds_no_bundle_back(void **unused)
     for (int newer = 0; newer <= 1; newer++) {
         assert_int_equal(post_open(&p, &options, NULL), 0);
         p.away_ms = 1000; /* the first call ended then */
-        post_say(&p, (struct dsdn_view){bundles[0], 8}, 61000);
+        post_say(&p, (struct dsdn_view){bundles[0], 8}, false, 61000);
         assert_true(p.call && !p.direct);
-        post_say(&p, (struct dsdn_view){bundles[newer], 8}, 61001);
+        post_say(&p, (struct dsdn_view){bundles[newer], 8}, false, 61001);
         assert_true(p.call && p.direct == 1);
         assert_memory_equal(p.bundle, bundles[newer], 8);
         post_close(&p);
     }
+    /* One that is not away, and leaves it out: only a turn in a game is worth the fee. */
+    assert_int_equal(post_open(&p, &options, NULL), 0);
+    post_say(&p, (struct dsdn_view){bundles[0], 8}, true, 1000);
+    post_say(&p, (struct dsdn_view){bundles[1], 8}, true, 50000);
+    post_say(&p, (struct dsdn_view){bundles[1], 8}, true, 110000);
+    post_say(&p, (struct dsdn_view){bundles[1], 8}, false, 110001);
+    assert_int_equal(p.direct, 0);
+    post_say(&p, (struct dsdn_view){bundles[1], 8}, true, 110001);
+    assert_int_equal(p.direct, 1);
+    post_close(&p);
     close(deaf);
 }
 

@@ -75,7 +75,7 @@ static void call(struct post *p)
     if (dsdn_http_start(p->http, &r, &p->call, NULL)) p->call = NULL;
 }
 
-void post_say(struct post *p, struct dsdn_view bundle, uint64_t now_ms)
+void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms)
 {
     if (!p->bundle || p->len != bundle.len || memcmp(p->bundle, bundle.bytes, bundle.len) != 0) {
         uint8_t *copy = malloc(bundle.len);
@@ -86,9 +86,11 @@ void post_say(struct post *p, struct dsdn_view bundle, uint64_t now_ms)
         free(p->bundle);
         p->bundle = copy;
         p->len = bundle.len;
+        p->first_ms = now_ms;
     }
+    bool away = p->away_ms && now_ms - p->away_ms > AWAY_MS, left_out = urgent && now_ms - p->first_ms > AWAY_MS;
     /* Also while a call is out: to a coordinator that is cut off one nearly always is. */
-    if (!p->http || (p->away_ms && now_ms - p->away_ms > AWAY_MS)) say_direct(p);
+    if (!p->http || away || left_out) say_direct(p);
     if (p->http && !p->call) call(p);
 }
 

@@ -25,6 +25,7 @@ struct post {
     uint8_t *bundle;    /* being posted, or to be posted again ... */
     uint64_t again_ms;  /* ... at this time; 0: it is not */
     size_t len;
+    uint64_t first_ms; /* when it was said first */
     uint64_t away_ms; /* since when the coordinator takes nothing; 0: it does */
     uint64_t posted, direct;
     struct dsdn_trouble away, primary;
@@ -32,8 +33,9 @@ struct post {
 
 int post_open(struct post *p, const struct post_options *options, struct dsdn_error *error);
 void post_close(struct post *p);
-/* post_say begins to post a bundle; it takes the place of another one that is under way. */
-void post_say(struct post *p, struct dsdn_view bundle, uint64_t now_ms);
+/* post_say begins to post a bundle; it takes the place of another one that is under way.  urgent: a turn in a game waits for
+ * it; when it is still said after a minute it goes to the primary, whatever the coordinator answers. */
+void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms);
 /* Heights of the primary, as they are read. */
 void post_saw(struct post *p, const struct dsdn_da_height *height);
 void post_step(struct post *p, uint64_t head, uint64_t now_ms);

@@ -166,6 +166,13 @@ static void take_notes(struct program *p)
     }
 }
 
+static void say(struct program *p, struct dsdn_view bundle, uint64_t now_ms)
+{
+    struct dsdn_node_counts counts;
+    dsdn_node_counts(p->node, &counts);
+    post_say(&p->post, bundle, counts.playing != 0, now_ms);
+}
+
 void transfer_step(struct program *p)
 {
     struct dsdn_carry_in in;
@@ -190,7 +197,7 @@ void transfer_step(struct program *p)
         case DSDN_NODE_COMPUTE:
         case DSDN_NODE_REPLAY: compute_begin(p, &out); break;
         case DSDN_NODE_CEASE: compute_cease(p, out.workload); break;
-        case DSDN_NODE_SAY: post_say(&p->post, out.bundle, view.now_ms); break;
+        case DSDN_NODE_SAY: say(p, out.bundle, view.now_ms); break;
         }
     compute_step(p);
     dsdn_exchange_step(&p->exchange, clock_ticks());
