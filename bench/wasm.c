@@ -1,9 +1,10 @@
 /* WebAssembly beside wabt's interpreter and native code: three kernels (bench/wasm/), each in turn on all
  * three.
  *
- * Times are of the processor, so other work on the machine counts less; the best of nine rounds.  With a
- * trace, the thread beside the run is not counted: what counts is how much later the run ends.  Exit 3 when a
- * target is missed. */
+ * Times are of the processor, so other work on the machine counts less; the best of all rounds.  A trace is
+ * compared with the run beside it, by the median: a machine's speed drifts by more than a trace costs.  The
+ * thread that hashes is not counted: what counts is how much later the run ends.  Exit 3 when a target is
+ * missed. */
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,9 +12,10 @@
 #include <sys/wait.h>
 #include <time.h>
 
+#include "bench/workload.h"
 #include "sinks/exec/wasm.h"
 
-enum { ROUNDS = 9, TIMES = 22, TRACE_PERCENT = 5 };
+enum { ROUNDS = 41, TIMES = 22, TRACE_PERCENT = 5 };
 
 int32_t native_sha256(void), native_matrix(void), native_sort(void);
 
@@ -89,18 +91,21 @@ static bool measure(const struct kernel *kernel)
     size_t len = fread(module, 1, sizeof module, file);
     (void)fclose(file);
     must(!dsdn_wasm_load(module, len, &program, &error), error.message);
-    double native = 1e9, plain = 1e9, traced = 1e9, other = 1e9;
+    double native = 1e9, plain = 1e9, other = 1e9;
+    struct samples traced = {.cnt = 0};
     uint64_t steps = 0;
     for (int i = 0; i < ROUNDS; i++) {
         double before = seconds();
         uint32_t expected = (uint32_t)kernel->native();
         native = least(native, seconds() - before);
-        plain = least(plain, run(program, false, expected, &steps));
-        traced = least(traced, run(program, true, expected, &steps));
-        if (i == ROUNDS / 2) other = wabt(path); /* which takes longer than all others together */
+        double took[2]; /* without a trace, and with one; each is first in turn */
+        for (int k = i; k < i + 2; k++) took[k % 2] = run(program, k % 2, expected, &steps);
+        plain = least(plain, took[0]);
+        samples_add(&traced, took[1] / took[0]);
+        if (i == ROUNDS / 2) other = wabt(path); /* once: it takes thirty times as long */
     }
     dsdn_wasm_unload(program);
-    double trace = 100 * (traced / plain - 1);
+    double trace = 100 * (samples_median(&traced) - 1);
     (void)printf("%-8s %6.0f M steps %8.1f ms native %8.1f ms %6.0f M steps/s %+5.1f %% with trace %8.0f ms "
                  "wasm-interp %6.1f times\n",
                  kernel->name, 1e-6 * (double)steps, 1e3 * native, 1e3 * plain, 1e-6 * (double)steps / plain,
