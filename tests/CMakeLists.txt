@@ -69,8 +69,9 @@ target_sources(test_agreed PRIVATE ${PROJECT_SOURCE_DIR}/apps/validator/agreed.c
 target_link_libraries(test_home PRIVATE dsdn_follower)
 target_sources(test_home PRIVATE ${PROJECT_SOURCE_DIR}/apps/validator/home.c)
 target_sources(test_node_keep PRIVATE ${PROJECT_SOURCE_DIR}/apps/node/compute_keep.c ${PROJECT_SOURCE_DIR}/apps/node/compute_files.c
-                                      ${PROJECT_SOURCE_DIR}/apps/node/compute.c ${PROJECT_SOURCE_DIR}/apps/node/post.c)
+                                      ${PROJECT_SOURCE_DIR}/apps/node/compute.c)
 target_link_libraries(test_node_keep PRIVATE dsdn_follower)
+target_sources(test_node_post PRIVATE ${PROJECT_SOURCE_DIR}/apps/node/post.c)
 target_sources(test_simulate_disk PRIVATE simulate/disk.c)
 
 # What runs WebAssembly, on modules that are text here.

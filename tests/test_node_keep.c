@@ -1,6 +1,5 @@
 /* link: --wrap=follower_state --wrap=dsdn_node_computed */
-/* What workloads leave on a node's disk, and for how long (apps/node/compute.h); and the way of its word into the log
- * (apps/node/post.h). */
+/* What workloads leave on a node's disk, and for how long (apps/node/compute.h). */
 #include "tests/rent_util.h"
 
 #include "tests/scratch.h"
@@ -9,8 +8,6 @@
 #include "apps/node/program.h"
 #include "roles/work/queries.h"
 
-#include <netinet/in.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -213,48 +210,6 @@ static void who_ran_it_for_another_fetches_its_parts_again(void **unused)
     free(p.computer);
 }
 
-/* ---- posting ---- */
-
-/* A coordinator that is cut off refuses nothing: one call after the other waits for its end. */
-static void a_call_that_hangs_holds_no_bundle_back(void **unused)
-{
-    (void)unused;
-    static const uint8_t bundles[2][8] = {{1, 1}, {1, 2}};
-    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    socklen_t len = sizeof at;
-    struct dsdn_lines lines;
-    struct post p;
-    char url[64];
-    int deaf = socket(AF_INET, SOCK_STREAM, 0);
-    assert_true(!bind(deaf, (struct sockaddr *)&at, len) && !listen(deaf, 8) &&
-                !getsockname(deaf, (struct sockaddr *)&at, &len));
-    snprintf(url, sizeof url, "http://127.0.0.1:%u", ntohs(at.sin_port));
-    dsdn_lines_init(&lines, false, DSDN_WARN);
-    struct post_options options = {.coordinator = url, .da = url, .lines = &lines};
-    memcpy(options.ns, chain.log.genesis.event.da_namespace, DSDN_NAMESPACE_LEN);
-    for (int newer = 0; newer <= 1; newer++) {
-        assert_int_equal(post_open(&p, &options, NULL), 0);
-        p.away_ms = 1000; /* the first call ended then */
-        post_say(&p, (struct dsdn_view){bundles[0], 8}, false, 61000);
-        assert_true(p.call && !p.direct);
-        post_say(&p, (struct dsdn_view){bundles[newer], 8}, false, 61001);
-        assert_true(p.call && p.direct == 1);
-        assert_memory_equal(p.bundle, bundles[newer], 8);
-        post_close(&p);
-    }
-    /* One that is not away, and leaves it out: only a turn in a game is worth the fee. */
-    assert_int_equal(post_open(&p, &options, NULL), 0);
-    post_say(&p, (struct dsdn_view){bundles[0], 8}, true, 1000);
-    post_say(&p, (struct dsdn_view){bundles[1], 8}, true, 50000);
-    post_say(&p, (struct dsdn_view){bundles[1], 8}, true, 110000);
-    post_say(&p, (struct dsdn_view){bundles[1], 8}, false, 110001);
-    assert_int_equal(p.direct, 0);
-    post_say(&p, (struct dsdn_view){bundles[1], 8}, true, 110001);
-    assert_int_equal(p.direct, 1);
-    post_close(&p);
-    close(deaf);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -262,7 +217,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_a_run_uses_is_left_alone, begin, end),
         cmocka_unit_test_setup_teardown(who_has_most_makes_room, begin, end),
         cmocka_unit_test_setup_teardown(who_ran_it_for_another_fetches_its_parts_again, begin, end),
-        cmocka_unit_test_setup_teardown(a_call_that_hangs_holds_no_bundle_back, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
