@@ -96,7 +96,7 @@ healed() { dsdn status film >out 2>&1 && [ "$(find network/node-3/chunks/objects
 await healed || fail "three copies, after two nodes were killed and one was wiped: $(cat out)"
 whole() { dsdn verify film >out 2>err; }
 await whole || fail "verify after a disk was wiped: $(cat out err)"
-name=node-2 # alone in its zone: a copy of node 1 may be one too many since the wipe, and go
+name="node-2" # alone in its zone: a copy of node 1 may be one too many since the wipe, and go
 victim=$(find "network/$name/chunks/objects" -type f -size +1M | head -1)
 chmod u+w "$victim"
 flip "$victim" 1000000
