@@ -61,10 +61,11 @@ int command_logs(void *options, const struct cli_arguments *arguments, struct ds
 int command_cancel(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* accuse.c */
 int command_accuse(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* objects.c */
-int command_list(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
+/* status.c */
 int command_status(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_verify(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
+/* objects.c */
+int command_list(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_delete(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_send(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 
