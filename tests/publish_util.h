@@ -193,7 +193,7 @@ static inline void model_read(struct model *m, struct dsdn_signer_file *signer)
                                   blob->bytes, blob->len, true, NULL, NULL);
         for (struct primary_blob *blob = first; blob; blob = blob->next) {
             if (signer)
-                dsdn_signer_saw(signer, blob->bytes, blob->len, height, primary_header(height).time_ms, 60);
+                dsdn_signer_saw(signer, NULL, blob->bytes, blob->len, height, primary_header(height).time_ms, 60);
             model_blob(m, blob);
         }
         uint64_t next = dsdn_head(dsdn_engine_state(m->engine))->sequence;

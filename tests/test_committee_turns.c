@@ -218,9 +218,9 @@ static void read_primary(struct member *m)
     char text[1024];
     while ((want = dsdn_follow_want(m->follow)) <= net.now) {
         net_height(&net, want, &h, blobs);
-        for (uint32_t i = 0; i < h.blob_cnt; i++)
-            dsdn_signer_saw(m->signer, blobs[i].bytes, blobs[i].len, want, h.time_ms, LAG);
         need(dsdn_follow_height(m->follow, &h, &error));
+        for (uint32_t i = 0; i < h.blob_cnt; i++)
+            dsdn_signer_saw(m->signer, m->follow, blobs[i].bytes, blobs[i].len, want, h.time_ms, LAG);
     }
     while (dsdn_follow_event(m->follow, &e)) {
         seen.batches += e.kind == DSDN_FOLLOW_APPLIED && !e.known;

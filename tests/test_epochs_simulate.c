@@ -225,9 +225,9 @@ static void read_primary(struct coordinator *c)
     char text[1024];
     while ((want = dsdn_follow_want(c->follow)) <= primary.now) {
         struct dsdn_da_height h = primary_height(&primary, want);
-        for (uint32_t i = 0; i < h.blob_cnt; i++)
-            dsdn_signer_saw(c->signer, h.blobs[i].bytes, h.blobs[i].len, want, h.time_ms, LAG);
         need(dsdn_follow_height(c->follow, &h, &error));
+        for (uint32_t i = 0; i < h.blob_cnt; i++)
+            dsdn_signer_saw(c->signer, c->follow, h.blobs[i].bytes, h.blobs[i].len, want, h.time_ms, LAG);
     }
     while (dsdn_follow_event(c->follow, &e)) {
         if (e.kind != DSDN_FOLLOW_EVIDENCE && e.kind != DSDN_FOLLOW_ALARM && e.kind != DSDN_FOLLOW_HALTED)

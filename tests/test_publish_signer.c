@@ -1,9 +1,10 @@
-/* link: --wrap=malloc --wrap=calloc --wrap=realloc --wrap=mmap --wrap=mremap */
+/* link: --wrap=malloc --wrap=calloc --wrap=realloc --wrap=mmap --wrap=mremap --wrap=dsdn_genuine_certificate */
 /* The signer's lock: one header for a sequence, the same bytes again after any crash, another header only
  * when the old one cannot count; what inclusion and certificates forbid; what settles; damage; failing
  * memory. */
 #include "tests/publish_util.h"
 #include "tests/fail_nth.h"
+#include "tests/genuine_wrap.h"
 
 #include "sinks/publish/journal.h"
 
@@ -141,17 +142,17 @@ static void test_saw(void **state)
     size_t len = batch.len;
     memcpy(blob, batch.bytes, len);
     const uint64_t time = 5;
-    dsdn_signer_saw(s.f, blob, len, 1000, time, 60); /* not behind its origin */
-    dsdn_signer_saw(s.f, blob, len, 1061, time, 60); /* too late */
-    dsdn_signer_saw(s.f, blob, len - 1, 1001, time, 60);
-    dsdn_signer_saw(s.f, (const uint8_t *)"DSDB", 4, 1001, time, 60);
-    dsdn_signer_saw(s.f, blob, 0, 1001, time, 60);
+    dsdn_signer_saw(s.f, NULL, blob, len, 1000, time, 60); /* not behind its origin */
+    dsdn_signer_saw(s.f, NULL, blob, len, 1061, time, 60); /* too late */
+    dsdn_signer_saw(s.f, NULL, blob, len - 1, 1001, time, 60);
+    dsdn_signer_saw(s.f, NULL, (const uint8_t *)"DSDB", 4, 1001, time, 60);
+    dsdn_signer_saw(s.f, NULL, blob, 0, 1001, time, 60);
     blob[85]++; /* another header */
-    dsdn_signer_saw(s.f, blob, len, 1001, time, 60);
+    dsdn_signer_saw(s.f, NULL, blob, len, 1001, time, 60);
     blob[85]--;
     assert_false(dsdn_signer_find(s.f, 0)->included);
     assert_true(dsdn_signer_allows(s.f, 0, 1061, 1060, 60));
-    dsdn_signer_saw(s.f, blob, len, 1060, time, 60);
+    dsdn_signer_saw(s.f, NULL, blob, len, 1060, time, 60);
     assert_true(dsdn_signer_find(s.f, 0)->included);
     assert_null(dsdn_signer_find(s.f, 0)->bytes); /* others have it */
     assert_false(dsdn_signer_allows(s.f, 0, UINT64_MAX, UINT64_MAX, 60));
@@ -166,7 +167,7 @@ static void test_saw(void **state)
     size_t certificate = dsdn_certificate_encode(0, signatures, 1, dsdc + 4, sizeof dsdc - 4);
     assert_true(certificate > 0);
     memcpy(dsdc + 4 + certificate, blob, len);
-    dsdn_signer_saw(s.f, dsdc, 4 + certificate + len, 5000, time, 60);
+    dsdn_signer_saw(s.f, NULL, dsdc, 4 + certificate + len, 5000, time, 60);
     assert_true(dsdn_signer_find(s.f, 0)->certified);
     assert_false(dsdn_signer_allows(s.f, 0, UINT64_MAX, UINT64_MAX, 60));
     /* A batch that is too far ahead of its block is not countable. */
@@ -175,9 +176,9 @@ static void test_saw(void **state)
     batch_time = 5;
     len = batch.len;
     memcpy(blob, batch.bytes, len);
-    dsdn_signer_saw(s.f, blob, len, 1001, 500000 - DSDN_CLOCK_SLACK_MS - 1, 60);
+    dsdn_signer_saw(s.f, NULL, blob, len, 1001, 500000 - DSDN_CLOCK_SLACK_MS - 1, 60);
     assert_false(dsdn_signer_find(s.f, 1)->included);
-    dsdn_signer_saw(s.f, blob, len, 1001, 500000 - DSDN_CLOCK_SLACK_MS, 60);
+    dsdn_signer_saw(s.f, NULL, blob, len, 1001, 500000 - DSDN_CLOCK_SLACK_MS, 60);
     assert_true(dsdn_signer_find(s.f, 1)->included);
     signing_close(&s);
 }
@@ -299,7 +300,7 @@ static void test_lost(void **state)
         memcpy(batch_prev, dsdn_signer_find(s.f, sequence)->lock.hash, 32);
         uint8_t *copy = malloc(batch.len);
         memcpy(copy, batch.bytes, batch.len);
-        dsdn_signer_saw(s.f, copy, batch.len, 1001, 5, 60);
+        dsdn_signer_saw(s.f, NULL, copy, batch.len, 1001, 5, 60);
         free(copy);
         assert_false(dsdn_signer_allows(s.f, sequence, 2000, 2000, 60));
     }

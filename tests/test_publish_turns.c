@@ -441,7 +441,7 @@ static void late(void **state)
         assert_true(status_of(&p).copies == 1 && !status_of(&p).abandoned);
     }
     const struct dsdn_signed *lock = dsdn_signer_find(p.signer, 0);
-    dsdn_signer_saw(p.signer, lock->bytes, lock->len, p.primary->head - 1, view.now_ms, 60);
+    dsdn_signer_saw(p.signer, NULL, lock->bytes, lock->len, p.primary->head - 1, view.now_ms, 60);
     view.saves = false; /* it is there, though the follower has not chosen it yet */
     turn(0);
     assert_true(!status_of(&p).late && status_of(&p).flight == 1 && status_of(&p).copies == 1);

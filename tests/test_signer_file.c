@@ -1,7 +1,9 @@
+/* link: --wrap=dsdn_genuine_certificate */
 /* What the signer's lock and the shelf of certificates have on the disk: synced before anybody hears of it,
  * whichever call is refused; and whole when the file was written anew. */
 #include "tests/io_calls.h"
 #include "tests/store_util.h"
+#include "tests/genuine_wrap.h"
 
 #include "sinks/fallback/message.h"
 #include "sinks/fallback/outage.h"
@@ -73,14 +75,18 @@ static struct dsdn_header header_of(uint64_t sequence, uint64_t origin)
     return header;
 }
 
-/* Nobody here looks into a body.  Until the next call. */
+/* Only an empty body has the right hash.  Valid until the next call. */
 static const struct dsdn_batch *batch_with(struct dsdn_header header, uint32_t body_len)
 {
     static uint8_t bytes[DSDN_BATCH_LIMIT];
     static struct dsdn_batch batch;
     header.body_len = body_len;
     header.bundle_count = body_len != 0;
+    uint8_t digest[32];
+    if (!body_len) dsdn_body_hash(bytes, 0, header.body_hash);
     dsdn_header_encode(&header, bytes);
+    dsdn_batch_message(bytes, digest);
+    dsdn_sign(&key, digest, bytes + DSDN_HEADER_LEN);
     batch = (struct dsdn_batch){.header = header, .bytes = bytes, .len = DSDN_BATCH_FIXED_LEN + body_len};
     dsdn_batch_hash(bytes, batch.hash);
     return &batch;
@@ -336,11 +342,11 @@ static void certified(void **state)
     for (uint64_t sequence = 0; sequence < 2; sequence++) {
         const struct dsdn_batch *batch = batch_of(sequence, 0);
         memcpy(blob + at, batch->bytes, batch->len);
-        dsdn_signer_saw(signer, blob, at + batch->len, ORIGIN + 1, 5, LAG); /* not signed here */
+        dsdn_signer_saw(signer, NULL, blob, at + batch->len, ORIGIN + 1, 5, LAG); /* not signed here */
         lock(sequence, 0);
         assert_true(dsdn_signer_allows(signer, sequence, 2 * ORIGIN, 2 * ORIGIN, LAG));
         /* With a certificate it counts however late, but never at its own origin. */
-        dsdn_signer_saw(signer, blob, at + batch->len, ORIGIN + sequence * 10 * LAG, 5, LAG);
+        dsdn_signer_saw(signer, NULL, blob, at + batch->len, ORIGIN + sequence * 10 * LAG, 5, LAG);
         assert_int_equal(dsdn_signer_find(signer, sequence)->included, sequence);
         assert_false(dsdn_signer_allows(signer, sequence, 2 * ORIGIN, 2 * ORIGIN, LAG));
     }

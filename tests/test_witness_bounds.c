@@ -143,6 +143,20 @@ static int sign_with(int node, const struct dsdn_header *header)
     return ask(DSDN_ASK_SIGN, 0, bytes, net.nodes[node].len);
 }
 
+/* The header is known to be good, and what comes with it is not the batch. */
+static void forged_copy(void **state)
+{
+    const struct net_node *node = &net.nodes[tip];
+    const size_t places[] = {DSDN_HEADER_LEN, node->len - 1};
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        node->bytes[places[i]] ^= 1;
+        assert_int_equal(sign(tip), REFUSED);
+        node->bytes[places[i]] ^= 1;
+    }
+    assert_int_equal(sign(tip), SIGNED);
+}
+
 static struct dsdn_witness_stats stats_of(void)
 {
     struct dsdn_witness_stats stats;
@@ -472,6 +486,7 @@ int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
     const struct CMUnitTest tests[] = {CASE(places),
+                                       CASE(forged_copy),
                                        CASE(alone),
                                        CASE(standing_still),
                                        CASE(silence),

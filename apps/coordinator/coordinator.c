@@ -80,12 +80,12 @@ static int feed(struct coordinator *c, const struct dsdn_da_height *height, stru
 {
     uint64_t lag = lag_max(c);
     if (!c->first_head) c->first_head = dsdn_reader_head(c->reader).height;
-    for (uint32_t i = 0; i < height->blob_cnt; i++)
-        if (height->blobs[i].bytes)
-            dsdn_signer_saw(c->signer, height->blobs[i].bytes, height->blobs[i].len, height->height,
-                            height->time_ms, lag);
     int rc = dsdn_follow_height(c->follow, height, error);
     if (rc) return rc;
+    for (uint32_t i = 0; i < height->blob_cnt; i++)
+        if (height->blobs[i].bytes)
+            dsdn_signer_saw(c->signer, c->follow, height->blobs[i].bytes, height->blobs[i].len, height->height,
+                            height->time_ms, lag);
     dsdn_trouble_off(c->lines, &c->reading, "node");
     c->unsynced = true;
     if (height->height > c->saw_height) { /* heights that are read again are no news to it */

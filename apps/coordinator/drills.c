@@ -1,6 +1,7 @@
 #include "apps/coordinator/drills.h"
 
 #include "apps/coordinator/coordinator.h"
+#include "sinks/publish/genuine.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -114,7 +115,8 @@ void drills_saw(struct coordinator *c, const struct dsdn_da_height *height)
         if (!blob->bytes || blob->len < 4 || memcmp(blob->bytes, "DSDC", 4) != 0 ||
             dsdn_certified_decode(blob->bytes, blob->len, &certificate, &batch, NULL) ||
             batch.header.sequence != d->sequence ||
-            !dsdn_equal32(batch.header.publisher, c->key.public_key) ||
+            !dsdn_equal32(batch.header.publisher, c->key.public_key) || dsdn_genuine_batch(&batch, NULL) ||
+            !dsdn_genuine_certificate(c->follow, &certificate, &batch) ||
             dsdn_store_read(dsdn_follow_store(c->follow), d->sequence, &buffer, &record, NULL))
             continue;
         dsdn_drill_saw(&c->drills.rules,

@@ -200,6 +200,8 @@ static bool choose(struct dsdn_lead *l, struct session *s)
     if (who >= 0) { /* what another leader began comes first */
         struct dsdn_batch batch;
         struct dsdn_view found = stands[who].batch;
+        for (uint32_t i = 0; !found.len && i < s->members.cnt; i++) /* a holder may withhold the batch */
+            if (stands[i].heard && dsdn_equal32(stands[i].digest, stands[who].digest)) found = stands[i].batch;
         s->body.len = 0;
         if (dsdn_batch_decode(found.bytes, found.len, &batch, NULL) ||
             dsdn_buffer_add(&s->body, found.bytes, found.len, &s->why))

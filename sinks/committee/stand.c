@@ -1,5 +1,7 @@
 #include "sinks/committee/stand.h"
 
+#include "sinks/publish/genuine.h"
+
 int dsdn_stand_write(const struct dsdn_stand *stand, struct dsdn_buffer *body, struct dsdn_error *error)
 {
     uint8_t head[DSDN_STAND_LEN] = {0};
@@ -38,7 +40,8 @@ bool dsdn_stand_read(const struct dsdn_signing *about, struct dsdn_view body, st
     if (!stand->batch.len) return true;
     if (dsdn_batch_decode(stand->batch.bytes, stand->batch.len, &batch, NULL)) return false;
     dsdn_batch_message(batch.bytes, digest);
-    return dsdn_equal32(digest, stand->digest) && batch.header.sequence == about->sequence;
+    return dsdn_equal32(digest, stand->digest) && batch.header.sequence == about->sequence &&
+           !dsdn_genuine_body(&batch, NULL);
 }
 
 bool dsdn_stand_proven(const struct dsdn_members *members, const uint8_t genesis[32],

@@ -4,6 +4,7 @@
 #include "sinks/fallback/admit.h"
 #include "sinks/fallback/past.h"
 #include "sinks/fallback/takeover.h"
+#include "sinks/publish/genuine.h"
 #include "statemachine/engine.h"
 #include "statemachine/system.h"
 
@@ -229,7 +230,8 @@ static enum dsdn_witness_answer sign(struct dsdn_witness *w, struct dsdn_view bo
     }
     enum dsdn_witness_answer said = judge(w, &batch, time_ms, rc, why);
     if (*rc || said != DSDN_ANSWER_SIGNED) return said;
-    if (!dsdn_past_allows(&w->past, &batch, why)) return DSDN_ANSWER_REFUSED;
+    /* The verdict may be about an earlier copy with the same header, and these bytes are what gets stored. */
+    if (dsdn_genuine_batch(&batch, why) || !dsdn_past_allows(&w->past, &batch, why)) return DSDN_ANSWER_REFUSED;
     dsdn_follow_status(w->options.follow, &log);
     bool takeover = dsdn_zero32(batch.header.publisher);
     if (takeover && batch.header.sequence == log.next && judge_heir(w, &batch, log.settled, why)) return DSDN_ANSWER_REFUSED;

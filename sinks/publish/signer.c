@@ -1,6 +1,7 @@
 #include "sinks/publish/signer.h"
 
 #include "log/fork_choice.h"
+#include "sinks/publish/genuine.h"
 #include "sinks/publish/journal.h"
 
 #include <stdlib.h>
@@ -311,8 +312,8 @@ void dsdn_signer_certified(struct dsdn_signer_file *f, uint64_t sequence)
     let_go(lock);
 }
 
-void dsdn_signer_saw(struct dsdn_signer_file *f, const uint8_t *bytes, size_t len, uint64_t height,
-                     uint64_t time_ms, uint64_t origin_lag_max)
+void dsdn_signer_saw(struct dsdn_signer_file *f, struct dsdn_follow *follow, const uint8_t *bytes, size_t len,
+                     uint64_t height, uint64_t time_ms, uint64_t origin_lag_max)
 {
     struct dsdn_certificate certificate;
     struct dsdn_batch batch;
@@ -323,9 +324,9 @@ void dsdn_signer_saw(struct dsdn_signer_file *f, const uint8_t *bytes, size_t le
         return;
     struct dsdn_signed *lock = lock_at(f, batch.header.sequence);
     if (!lock || !dsdn_equal32(lock->lock.hash, batch.hash)) return;
+    if (lock->included && (bare || lock->certified)) return; /* no news: copies cost no signature check */
+    if (dsdn_genuine_batch(&batch, NULL) || (!bare && !dsdn_genuine_certificate(follow, &certificate, &batch))) return;
     const struct dsdn_origin *origin = &batch.header.origin;
-    /* Section 8: countable.  (That the body is good is not looked at: to count too much here only forbids.)
-     */
     bool countable =
         origin->height < height && (!bare || (height - origin->height <= origin_lag_max &&
                                               (batch.header.time_ms <= time_ms ||

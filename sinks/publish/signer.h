@@ -16,6 +16,7 @@
 #include "log/io.h"
 #include "log/signer_lock.h"
 
+struct dsdn_follow;
 struct dsdn_signer_file;
 
 struct dsdn_signer_options {
@@ -52,7 +53,7 @@ struct dsdn_signed {
     uint8_t *bytes; /* the batch, owned by the file; NULL: seen, and not kept */
     size_t len;
     bool included;  /* a countable inclusion was seen */
-    bool certified; /* a certificate for it was seen (whether it is good is not looked at) */
+    bool certified; /* a valid certificate for it was seen */
     bool lost;      /* it stands behind a batch that lost for ever, so none of that can make it count */
 };
 
@@ -90,10 +91,11 @@ int dsdn_signer_vouch(struct dsdn_signer_file *f, const struct dsdn_batch *batch
 bool dsdn_signer_allows(const struct dsdn_signer_file *f, uint64_t sequence, uint64_t origin_height,
                         uint64_t complete, uint64_t origin_lag_max);
 
-/* dsdn_signer_saw tells of a blob on the primary: a batch, bare or certified, of a height with this header
- * time.  Other bytes are nothing. */
-void dsdn_signer_saw(struct dsdn_signer_file *f, const uint8_t *bytes, size_t len, uint64_t height,
-                     uint64_t time_ms, uint64_t origin_lag_max);
+/* dsdn_signer_saw reports a blob on the primary, with the number and header time of its height.  It counts only
+ * if followers count it: signature, body and certificate are verified.  Call it after `follow` was fed that height,
+ * which may have changed the set that certifies. */
+void dsdn_signer_saw(struct dsdn_signer_file *f, struct dsdn_follow *follow, const uint8_t *bytes, size_t len,
+                     uint64_t height, uint64_t time_ms, uint64_t origin_lag_max);
 
 /* dsdn_signer_certified: the batch that was signed for this sequence is certified and lies in the log: no other is signed for
  * it, and its bytes are not kept in memory any more. */

@@ -227,10 +227,10 @@ static bool read_primary(struct station *st)
     uint64_t newest = primary_read(st), want;
     while ((want = dsdn_follow_want(st->follow)) <= newest) {
         const struct dsdn_da_height *h = &primary_block(want)->header;
+        if (!alive(st, dsdn_follow_height(st->follow, h, &error))) return false;
         for (uint32_t i = 0; st->publisher && i < h->blob_cnt; i++)
             if (h->blobs[i].bytes)
-                dsdn_signer_saw(st->signer, h->blobs[i].bytes, h->blobs[i].len, want, h->time_ms, LAG);
-        if (!alive(st, dsdn_follow_height(st->follow, h, &error))) return false;
+                dsdn_signer_saw(st->signer, st->follow, h->blobs[i].bytes, h->blobs[i].len, want, h->time_ms, LAG);
         for (uint32_t i = 0; st->witness && i < h->blob_cnt; i++)
             if (h->blobs[i].bytes) dsdn_witness_saw(st->witness, h->blobs[i].bytes, h->blobs[i].len);
         if (want > st->newest) st->newest = want, st->worked_ms = clock_ticks();
