@@ -5,7 +5,10 @@ target_link_libraries(dsdn_sinks PUBLIC dsdn_build dsdn_roles dsdn_statemachine 
                                  PRIVATE OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::LMDB)
 
 # Runs WebAssembly.  A library of its own: only programs that run workloads need wabt and C++.
-find_package(wabt 1.0.32 CONFIG REQUIRED)
+find_package(wabt CONFIG REQUIRED) # its version file matches exact versions only
+if(wabt_VERSION VERSION_LESS 1.0.32)
+  message(FATAL_ERROR "wabt 1.0.32 or later is required; found ${wabt_VERSION}")
+endif()
 file(GLOB exec_sources CONFIGURE_DEPENDS exec/*.c exec/wasm/*.c exec/wasm/*.cc exec/vm/*.c)
 add_library(dsdn_exec STATIC ${exec_sources})
 target_link_libraries(dsdn_exec PUBLIC dsdn_build dsdn_roles dsdn_log PRIVATE wabt::wabt Threads::Threads m)

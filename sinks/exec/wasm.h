@@ -36,7 +36,7 @@ struct dsdn_wasm_options {
 int dsdn_wasm_begin(const struct dsdn_wasm_program *program, const struct dsdn_wasm_options *options,
                     struct dsdn_wasm_run **out, struct dsdn_error *error);
 /* dsdn_wasm_go runs until exactly `until` steps are done or the run ended (see dsdn_wasm_look).  It fails only when the host does
- * (NO_MEMORY): then there is no result, and no commitment. */
+ * (NO_MEMORY, or FORMAT if the interpreter makes no progress): then there is no result, and no commitment. */
 int dsdn_wasm_go(struct dsdn_wasm_run *run, uint64_t until, struct dsdn_error *error);
 /* dsdn_wasm_look is the machine as it stands now.  The areas belong to the run, are not to be changed, and hold until it goes on.
  * When it trapped, STACK is empty: nobody needs it any more. */

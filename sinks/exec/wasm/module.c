@@ -56,12 +56,6 @@ static bool too_many(struct wasm_module *m, uint64_t cnt, uint64_t most, const c
 
 /* ---- sections ---- */
 
-uint8_t wasm_value_type(struct wasm_module *m, uint8_t value)
-{
-    m->externref |= value == 0x6F;
-    return value;
-}
-
 bool wasm_add_type(struct wasm_module *m, const uint8_t *values, uint32_t params, uint32_t results)
 {
     if (too_many(m, params, WASM_PARAMS_MAX, "parameters of a function") ||
@@ -238,11 +232,15 @@ bool wasm_add_locals(struct wasm_module *m, uint32_t cnt)
     return true;
 }
 
-bool wasm_count_call(struct wasm_module *m, uint32_t function, uint32_t type)
+bool wasm_count_call(struct wasm_module *m, uint32_t type)
 {
-    if (function < m->functions.cnt) type = m->functions.at[function].type;
-    if (type < m->types.cnt) m->taken += m->types.at[type].params; /* else it is invalid, which others say */
+    m->taken += m->types.at[type].params;
     return !too_many(m, m->taken, WASM_TAKEN_MAX, "operands for calls");
+}
+
+uint32_t wasm_open_blocks(const struct wasm_module *m)
+{
+    return m->depth + m->dead;
 }
 
 /* All locals are known once there is an instruction. */

@@ -1,8 +1,8 @@
-/* module.h: what decode.cc says of a module, and what becomes of it: plain lists and cells.
+/* module.h: a decoded module: plain lists and cells.
  *
- * This is the only border between C++ and C.  Calls go one way, in the order of the binary, after wabt found
- * each thing valid; no exception crosses.  Each returns false when reading has to stop, and the module knows
- * why (wasm_module_failed).
+ * The decoder (sections.c, body.c) calls these functions in the order of the binary, after it has validated
+ * each item.  Each returns false when decoding has to stop, and the module holds the reason
+ * (wasm_module_failed).
  *
  * Cells name functions, globals, tables and segments by their numbers in the module until link.c puts in
  * their places. */
@@ -11,6 +11,8 @@
 
 #include "log/base.h"
 #include "log/error.h"
+#include "roles/wasm/machine.h"
+#include "sinks/exec/wasm/checker.h"
 
 /* Past these a module is refused. */
 #define WASM_MODULE_MAX    (4u << 20) /* bytes */
@@ -36,17 +38,13 @@ enum wasm_init { WASM_BITS, WASM_OF_GLOBAL, WASM_OF_FUNCTION };
 
 /* Cells that only an unlinked module has. */
 enum { WASM_REF_FUNC = 0xD2, WASM_TABLE_SIZE = 0xFC10 };
-
-struct wasm_module;
-
-#ifdef __cplusplus
-extern "C" {
-#endif
+/* Opcodes that have no cell of their own. */
+enum { WASM_END = 0x0B, WASM_F64_CONST = 0x44, WASM_REF_NULL = 0xD0 };
+/* Value types. */
+enum { WASM_EXTERNREF = 0x6F, WASM_FUNCREF, WASM_V128 = 0x7B, WASM_F64, WASM_F32, WASM_I64, WASM_I32 };
 
 /* ---- sections ---- */
 
-/* Notes a type of values, 0x6F to 0x7F, and returns it. */
-uint8_t wasm_value_type(struct wasm_module *m, uint8_t value);
 bool wasm_add_type(struct wasm_module *m, const uint8_t *values, uint32_t params,
                    uint32_t results); /* values: both */
 bool wasm_add_import(struct wasm_module *m, enum wasm_kind kind, struct dsdn_view module,
@@ -71,9 +69,11 @@ bool wasm_set_init(struct wasm_module *m, enum wasm_init kind, uint64_t bits);
 
 bool wasm_body(struct wasm_module *m, uint32_t function);
 bool wasm_add_locals(struct wasm_module *m, uint32_t cnt);
-/* Before a call of a function, or of a type, is looked at: the validator's work grows with what it takes, and
- * dead code can have millions of calls that take a thousand. */
-bool wasm_count_call(struct wasm_module *m, uint32_t function, uint32_t type);
+/* Before a call is type-checked: that work grows with the number of parameters, and dead code can have
+ * millions of calls that take a thousand. */
+bool wasm_count_call(struct wasm_module *m, uint32_t type);
+/* Blocks that are open, without the function's own. */
+uint32_t wasm_open_blocks(const struct wasm_module *m);
 /* Heights are numbers of operands: those that lie there after the instruction.  What cannot be reached makes
  * no cell. */
 bool wasm_emit(struct wasm_module *m, uint16_t op, uint32_t a, uint64_t b, size_t height);
@@ -90,15 +90,6 @@ bool wasm_leave(struct wasm_module *m, uint16_t op); /* return, unreachable */
 
 /* Says why reading ends; the first reason stays.  Returns false. */
 bool wasm_module_failed(struct wasm_module *m, int code, uint64_t offset, const char *why);
-
-/* decode.cc: reads all of it. */
-bool wasm_decode(const uint8_t *bytes, size_t len, struct wasm_module *m);
-
-#ifdef __cplusplus
-}
-#else
-
-#include "roles/wasm/machine.h"
 
 /* A list that grows.  wasm_push adds one, wasm_append some at once; both return the first, zeroed, or NULL
  * without memory. */
@@ -147,6 +138,7 @@ struct wasm_function {
 struct wasm_segment {
     uint32_t into; /* table (0: the memory); WASM_NONE: not active */
     bool declared;
+    uint8_t type;        /* of elements */
     enum wasm_init init; /* where to */
     uint64_t bits;
     struct dsdn_view bytes; /* of data */
@@ -196,5 +188,4 @@ struct wasm_module {
 void wasm_module_init(struct wasm_module *m, struct dsdn_error *error);
 void wasm_module_free(struct wasm_module *m);
 
-#endif
 #endif

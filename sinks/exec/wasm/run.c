@@ -135,8 +135,13 @@ int dsdn_wasm_go(struct dsdn_wasm_run *run, uint64_t until, struct dsdn_error *e
             at->status = DSDN_WASM_USED_UP;
             break;
         }
-        wasm_run(&run->machine, run->trace && traced < next ? traced : next, run->exactly);
+        uint64_t before = at->step;
+        bool known = wasm_run(&run->machine, run->trace && traced < next ? traced : next, run->exactly);
         if (run->machine.no_memory) return no_memory(error);
+        if (!known || at->step == before) /* repeating the turn would never reach the step limit */
+            return dsdn_fail(error, DSDN_E_FORMAT,
+                             "the interpreter cannot execute instruction %u at step %llu", at->pc,
+                             (unsigned long long)at->step);
         if (run->trace && !at->status && at->step == traced &&
             !wasm_hashes_next(&run->hashes, &run->machine, run->roots[run->root_cnt++]))
             return no_memory(error);
