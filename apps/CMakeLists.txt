@@ -10,7 +10,8 @@ target_link_libraries(dsdn_cli PUBLIC dsdn_build dsdn_log)
 # Programs that live by a log read it the same way.
 file(GLOB follower_sources CONFIGURE_DEPENDS follower/*.c)
 add_library(dsdn_follower STATIC ${follower_sources})
-target_link_libraries(dsdn_follower PUBLIC dsdn_build dsdn_cli dsdn_adapters dsdn_sinks dsdn_roles dsdn_statemachine dsdn_net dsdn_log)
+target_link_libraries(dsdn_follower PUBLIC dsdn_build dsdn_cli dsdn_adapters dsdn_sinks dsdn_roles dsdn_statemachine dsdn_net dsdn_log
+                                    PRIVATE PkgConfig::JANSSON)
 
 # What a log comes to, as a page that `dsdn-coordinator serve` and `dsdn-replay serve` answer with (docs/dashboard.md).
 file(GLOB dashboard_sources CONFIGURE_DEPENDS dashboard/*.c)

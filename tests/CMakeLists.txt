@@ -72,6 +72,7 @@ target_sources(test_node_keep PRIVATE ${PROJECT_SOURCE_DIR}/apps/node/compute_ke
                                       ${PROJECT_SOURCE_DIR}/apps/node/compute.c)
 target_link_libraries(test_node_keep PRIVATE dsdn_follower)
 target_sources(test_node_post PRIVATE ${PROJECT_SOURCE_DIR}/apps/node/post.c)
+target_link_libraries(test_node_post PRIVATE dsdn_follower)
 target_sources(test_simulate_disk PRIVATE simulate/disk.c)
 
 # What runs WebAssembly, on modules that are text here.

@@ -46,9 +46,9 @@ static void said_during_a_call(struct dsdn_view bundle)
 {
     p.away_ms = 1000; /* the first call ended then */
     post_say(&p, bundles[0], false, 61000);
-    assert_true(p.call && !p.direct);
+    assert_true(p.submission.call && !p.direct);
     post_say(&p, bundle, false, 61001);
-    assert_true(p.call && p.direct == 1);
+    assert_true(p.submission.call && p.direct == 1);
     assert_memory_equal(p.bundle, bundle.bytes, bundle.len);
 }
 

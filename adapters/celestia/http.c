@@ -179,6 +179,7 @@ static CURLcode set_options(struct dsdn_http_call *c, const struct dsdn_http_req
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_HTTPHEADER, c->headers);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.len);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_POSTFIELDS, r->body.bytes);
+    if (!code && r->get) code = curl_easy_setopt(c->easy, CURLOPT_HTTPGET, 1L);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_MAXFILESIZE_LARGE, (curl_off_t)c->max);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_WRITEFUNCTION, take);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_WRITEDATA, c);
@@ -251,6 +252,7 @@ static void finish(struct dsdn_http *http, struct dsdn_http_call *c, CURLcode co
     curl_easy_getinfo(c->easy, CURLINFO_PRETRANSFER_TIME_T, &sending);
     if (c->answer.end == DSDN_HTTP_TIMEOUT && !sending) c->answer.end = DSDN_HTTP_CONNECT;
     curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &c->answer.status);
+    curl_easy_getinfo(c->easy, CURLINFO_REDIRECT_URL, &c->answer.location);
     curl_easy_getinfo(c->easy, CURLINFO_TOTAL_TIME_T, &microseconds);
     c->answer.microseconds = (uint64_t)microseconds;
     c->answer.received = c->len;

@@ -63,6 +63,7 @@ struct dsdn_http_request {
     uint32_t timeout_ms;       /* for all of it */
     bool once; /* not to be sent twice: goes over a connection of its own, because libcurl repeats a request
                   by itself when a kept one dies before the first byte of an answer */
+    bool get;  /* GET instead of POST; no body is sent */
 };
 
 /* dsdn_http_start begins a request.  NO_MEMORY. */
@@ -78,6 +79,7 @@ struct dsdn_http_answer {
     struct dsdn_view body; /* ANSWERED: the call's, until dsdn_http_end_call */
     uint64_t microseconds; /* from start to end */
     uint64_t received;     /* bytes of body, also of an answer that broke off */
+    const char *location;  /* target of a redirect, or NULL; lives as long as the body */
 };
 
 /* dsdn_http_done says whether a call ended, and describes the end. */

@@ -43,6 +43,8 @@ struct committee {
         bool fails, told; /* it does not sign when it is asked; people know */
         uint64_t since_ms;
     } heard[DSDN_FROST_MEMBERS_MAX];
+    struct peer peers[DSDN_FROST_MEMBERS_MAX];
+    uint64_t peers_due_ms;
     struct dsdn_buffer answer, message;
     struct dsdn_buffer bundles; /* that came in, and are not sent yet */
     struct dsdn_batch_builder *builder;

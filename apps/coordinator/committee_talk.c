@@ -149,10 +149,11 @@ int committee_hear(struct committee *m, bool *any, struct dsdn_error *error)
     struct dsdn_carry_in in;
     int rc = DSDN_OK;
     for (*any = false; !rc && dsdn_carry_next(m->carrier, &in); *any = true) {
-        if (in.what == DSDN_CARRY_REQUEST)
-            rc = answer_one(m, &in, error);
-        else
+        bool about_url = peers_handle(m, &in);
+        if (in.what != DSDN_CARRY_REQUEST)
             take_answer(m, &in);
+        else if (!about_url)
+            rc = answer_one(m, &in, error);
         dsdn_carry_release(m->carrier, &in);
     }
     return rc;
@@ -224,6 +225,7 @@ void committee_tell(struct committee *m, uint64_t now)
     uint64_t epoch = dsdn_head(s)->authority_epoch;
     bool committee = dsdn_members_of(s, epoch, &present);
     if (committee && dsdn_members_by_key(&present, m->key.public_key) == DSDN_NO_MEMBER) gather(m, now);
+    peers_ask(m, now);
     if (!m->bundles.len && now - m->beat_ms < BEAT_MS) return;
     size_t len = next_bundles(m);
     const struct dsdn_members nobody = {.cnt = 0};

@@ -12,6 +12,7 @@
 #include "apps/coordinator/options.h"
 #include "apps/coordinator/markers.h"
 #include "apps/coordinator/outage.h"
+#include "apps/coordinator/peers.h"
 #include "apps/coordinator/recovery.h"
 #include "apps/coordinator/rival.h"
 #include "log/genesis.h"
@@ -36,6 +37,7 @@ struct coordinator {
     struct dsdn_signer_file *signer;
     struct dsdn_authority *authority;
     struct dsdn_publisher *publisher;
+    char url[PEER_URL_CAP]; /* where clients reach it; "": unknown */
     struct outage outage;
     struct recovery recovery;
     struct markers markers;

@@ -223,6 +223,8 @@ static const struct cli_option options[] = {
      "this member's share of the group key, encrypted; --key is the member's own then", NULL},
     {"passphrase-file", 0, CLI_TEXT, "FILE", AT(run.passphrase), 0, 0, MEMBER, "COORDINATOR_PASSPHRASE_FILE", "FILE",
      "what the share is encrypted with (the member's key)", NULL},
+    {"public-url", 0, CLI_TEXT, "URL", AT(run.public_url), 0, 0, RUN | SERVE, "COORDINATOR_PUBLIC_URL", NULL,
+     "the URL that clients learn from GET /peers, to fail over to this member (the address it listens on)", NULL},
     {"seat", 0, CLI_TEXT, "HOST:PORT", AT(run.seat), 0, 0, MEMBER, "COORDINATOR_SEAT", NULL,
      "listen here for the other members (the address that they know); without --share: take part, and wait to be drawn", NULL},
     {"member", 0, CLI_READ, "KEY@HOST:PORT", 0, 0, 0, CEREMONY, NULL, NULL,

@@ -77,6 +77,16 @@ static void on_status(void *self, struct dsdn_request *r)
     dsdn_answer_text(r, 200, "application/json", &t);
 }
 
+static void on_peers(void *self, struct dsdn_request *r)
+{
+    const struct serve *s = self;
+    struct dsdn_text t;
+    dsdn_text_init(&t, 1 << 20, 0);
+    peers_write(s->coordinator, &t);
+    dsdn_text_line(&t);
+    dsdn_answer_text(r, 200, "application/json", &t);
+}
+
 static void on_events(void *self, struct dsdn_request *r)
 {
     struct serve *s = self;
@@ -98,6 +108,7 @@ static void on_line(void *self, const char *line, size_t len)
 static const struct dsdn_route routes[] = {
     {.method = "POST", .path = "/bundles", .answer = on_bundles, .body_max = SERVE_BODY_MAX},
     {.method = "GET", .path = "/status", .answer = on_status},
+    {.method = "GET", .path = "/peers", .answer = on_peers},
     {.method = "GET", .path = "/health", .answer = on_health},
     {.method = "GET", .path = "/ready", .answer = on_ready},
     {.method = "GET", .path = "/metrics", .answer = on_metrics},
@@ -119,6 +130,7 @@ int serve_open(struct serve *s, struct coordinator *c, uv_loop_t *loop, struct d
     int rc = board_open(&s->board, c, loop, error);
     if (!rc) rc = dsdn_server_new(&options, &s->server, error);
     if (rc == DSDN_E_IO && s->routes && error) rc = error->code = DSDN_E_USAGE; /* --port is another's */
+    if (!rc) rc = peers_set_url(c, dsdn_server_port(s->server), error);
     if (rc) return rc;
     lines->self = s;
     lines->also = on_line;

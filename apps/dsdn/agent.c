@@ -11,7 +11,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <jansson.h>
 #include <netdb.h>
 #include <poll.h>
 #include <signal.h>
@@ -24,7 +23,7 @@
 
 enum {
     PATH_LEN = 4096,
-    POST_MS = 30000,
+    RESUBMIT_MS = 30000, /* a coordinator may accept a bundle and then fail, or be cut off from its committee */
     POST_AGAIN_MS = 1000,
     BEAT_MS = 100,
     PROBE_MS = 1000,
@@ -184,7 +183,7 @@ static int open_transfers(struct agent *a, enum agent_use use, struct dsdn_error
 
 int agent_open(struct agent *a, const struct options *o, enum agent_use use, struct dsdn_error *error)
 {
-    char key[PATH_LEN], genesis[PATH_LEN];
+    char home[PATH_LEN], key[PATH_LEN], genesis[PATH_LEN];
     *a = (struct agent){.options = o,
                         .lock = -1,
                         .da = {.whom = spoken("the node of the DA layer")},
@@ -193,17 +192,14 @@ int agent_open(struct agent *a, const struct options *o, enum agent_use use, str
     catch_signals();
     if (!o->da || !o->coordinator)
         return dsdn_fail(error, DSDN_E_USAGE, "no network is known; `dsdn init` remembers one");
-    if (!options_home(o, "key", key, sizeof key) ||
+    if (!options_home(o, "", home, sizeof home) || !options_home(o, "key", key, sizeof key) ||
         !options_home(o, "genesis.json", genesis, sizeof genesis))
         return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
-    if (snprintf(a->bundles_url, sizeof a->bundles_url, "%s/bundles", o->coordinator) >=
-        (int)sizeof a->bundles_url)
-        return dsdn_fail(error, DSDN_E_USAGE, "the coordinator's URL is too long");
     int rc = dsdn_key_file_load(o->key ? o->key : key, &a->key, error);
-    if (!rc) rc = dsdn_http_check(o->coordinator, error);
+    if (!rc) rc = coordinators_open(&a->coordinators, o->coordinator, error);
     if (!rc && use == AGENT_WRITES) rc = lock_home(a, error);
     if (!rc) rc = await_follower(a, genesis, error);
-    if (!rc) rc = dsdn_http_new(0, &a->http, error);
+    if (!rc) coordinators_discover(&a->coordinators, home, a->follower.genesis.hash);
     if (!rc) rc = open_transfers(a, use, error);
     if (!rc) rc = follower_catch_up(&a->follower, (uint32_t)(o->patience < 86400 ? o->patience * 1000 : 86400000), error);
     if (!rc) rent_warn(a);
@@ -213,10 +209,10 @@ int agent_open(struct agent *a, const struct options *o, enum agent_use use, str
 void agent_close(struct agent *a)
 {
     for (int i = 0; i < AGENT_POSTS; i++) {
-        if (a->posts[i].call) dsdn_http_end_call(a->http, a->posts[i].call);
+        submission_end(&a->posts[i].submission);
         free((void *)a->posts[i].bundle.bytes);
     }
-    if (a->http) dsdn_http_free(a->http);
+    coordinators_close(&a->coordinators);
     dsdn_client_free(a->client);
     dsdn_carry_free(a->carry);
     follower_close(&a->follower);
@@ -278,87 +274,81 @@ static void take_answers(struct agent *a, uint64_t now)
 
 /* ---- bundles ---- */
 
-/* The first refusal of an answer of /bundles, if there is one. */
-static void read_refusal(struct agent *a, const struct dsdn_http_answer *answer)
+static uint64_t highest_nonce(const struct agent *a, const uint8_t author[32])
 {
-    json_t *root = json_loadb((const char *)answer->body.bytes, answer->body.len, 0, NULL);
-    json_t *first = json_array_get(json_object_get(root, "refused"), 0);
-    const char *code = json_string_value(json_object_get(first ? first : root, "code"));
-    const char *message = json_string_value(json_object_get(first ? first : root, "message"));
-    /* A nonce that is used, or a bundle that is known: it was sent before, and the state will show it. */
-    bool again = !code || strncmp(code, "NONCE", 5) == 0 || strcmp(code, "KNOWN") == 0;
-    if (answer->status >= 400 && !again && !a->refused.code)
-        dsdn_fail(&a->refused, DSDN_E_AUTHORITY, "the coordinator refuses what was signed: %s: %s", code,
-                  message ? message : "");
-    json_decref(root);
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint32_t row = dsdn_sys_nonce_find(s, author);
+    return row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(s, row)->highest;
 }
 
-static int post(struct agent *a, int i, struct dsdn_error *error)
+static void free_post(struct agent_post *p)
 {
-    struct dsdn_http_request request = {.url = a->bundles_url,
-                                        .body = a->posts[i].bundle,
-                                        .answer_max = 1 << 20,
-                                        .timeout_ms = POST_MS,
-                                        .once = true};
-    return dsdn_http_start(a->http, &request, &a->posts[i].call, error);
+    submission_end(&p->submission);
+    free((void *)p->bundle.bytes);
+    *p = (struct agent_post){.accepted = false};
 }
 
-/* Whoever answers has the bundle, or has judged it; the others will be back. */
+static bool nonce_reached(const struct agent *a, const uint8_t *bundle)
+{
+    return highest_nonce(a, bundle + DSDN_BUNDLE_AT_AUTHOR) >= dsdn_load64(bundle + DSDN_BUNDLE_AT_NONCE);
+}
+
+static void take_result(struct agent *a, struct agent_post *p, enum submission_result result)
+{
+    bool retry = result == SUBMISSION_UNAVAILABLE || result == SUBMISSION_BUSY;
+    bool failed = result == SUBMISSION_REFUSED || result == SUBMISSION_FOREIGN;
+    bool newest = memcmp(p->bundle.bytes + DSDN_BUNDLE_AT_SIGNATURE, a->sent.signature, sizeof a->sent.signature) == 0;
+    if (result != SUBMISSION_FOREIGN) waits(a, &a->coordinator, retry ? p->submission.error.message : NULL);
+    if (failed && !p->accepted && !a->refused.code) a->refused = p->submission.error;
+    submission_end(&p->submission);
+    p->accepted |= !retry && !failed;
+    p->again_ms = clock_ticks() + (p->accepted ? RESUBMIT_MS : POST_AGAIN_MS);
+    if (failed || (p->accepted && !newest)) free_post(p);
+}
+
 static int take_posts(struct agent *a, struct dsdn_error *error)
 {
-    struct dsdn_http_answer answer;
     int rc = DSDN_OK;
-    for (int i = 0; i < AGENT_POSTS && !rc; i++) {
-        if (!a->posts[i].bundle.bytes) continue;
-        if (!a->posts[i].call) {
-            if (clock_ticks() >= a->posts[i].again_ms) rc = post(a, i, error);
-            continue;
+    for (struct agent_post *p = a->posts; p < a->posts + AGENT_POSTS && !rc; p++) {
+        if (p->submission.call) {
+            enum submission_result result = submission_poll(&p->submission);
+            if (result != SUBMISSION_PENDING) take_result(a, p, result);
+        } else if (p->accepted && nonce_reached(a, p->bundle.bytes)) {
+            free_post(p);
+        } else if (p->bundle.bytes && clock_ticks() >= p->again_ms) {
+            rc = submission_start(&p->submission, &a->coordinators, p->bundle, error);
         }
-        if (!dsdn_http_done(a->posts[i].call, &answer)) continue;
-        bool over = answer.end == DSDN_HTTP_ANSWERED && answer.status < 500 && answer.status != 429;
-        char status[32];
-        snprintf(status, sizeof status, "HTTP %ld", answer.status);
-        waits(a, &a->coordinator,
-              over                                 ? NULL
-              : answer.end == DSDN_HTTP_ANSWERED ? status
-                                                   : dsdn_http_end_text(answer.end));
-        if (over) read_refusal(a, &answer);
-        dsdn_http_end_call(a->http, a->posts[i].call);
-        a->posts[i].call = NULL;
-        a->posts[i].again_ms = clock_ticks() + POST_AGAIN_MS;
-        if (!over) continue;
-        free((void *)a->posts[i].bundle.bytes);
-        a->posts[i].bundle.bytes = NULL;
     }
     return rc;
 }
 
 int agent_submit(struct agent *a, const uint8_t *bundle, size_t len, struct dsdn_error *error)
 {
-    int i = 0;
-    while (i < AGENT_POSTS && a->posts[i].bundle.bytes) i++;
-    if (i == AGENT_POSTS)
-        return dsdn_fail(error, DSDN_E_AGAIN, "the coordinator has %d bundles to answer", AGENT_POSTS);
+    struct agent_post *p = NULL;
+    for (int i = 0; i < AGENT_POSTS; i++) {
+        if (a->posts[i].accepted) free_post(&a->posts[i]);
+        if (!p && !a->posts[i].bundle.bytes) p = &a->posts[i];
+    }
+    if (!p) return dsdn_fail(error, DSDN_E_AGAIN, "the coordinator has %d bundles to answer", AGENT_POSTS);
     uint8_t *copy = malloc(len);
     if (!copy) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
     memcpy(copy, bundle, len);
-    a->posts[i].bundle = (struct dsdn_view){copy, len};
+    p->bundle = (struct dsdn_view){copy, len};
     a->sent.nonce = dsdn_load64(bundle + DSDN_BUNDLE_AT_NONCE);
     a->sent.overtaken = false;
     memcpy(a->sent.author, bundle + DSDN_BUNDLE_AT_AUTHOR, sizeof a->sent.author);
     memcpy(a->sent.signature, bundle + DSDN_BUNDLE_AT_SIGNATURE, sizeof a->sent.signature);
-    int rc = post(a, i, error);
-    if (!rc) return DSDN_OK;
-    free(copy);
-    a->posts[i].bundle.bytes = NULL;
+    int rc = submission_start(&p->submission, &a->coordinators, p->bundle, error);
+    if (rc) free_post(p);
     return rc;
 }
 
-static uint64_t highest_nonce(const struct agent *a, const uint8_t author[32])
+static int settle_timeout(const struct agent *a, struct dsdn_error *error)
 {
-    const struct dsdn_state *s = follower_state(&a->follower);
-    uint32_t row = dsdn_sys_nonce_find(s, author);
-    return row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(s, row)->highest;
+    for (const struct agent_post *p = a->posts; p < a->posts + AGENT_POSTS; p++)
+        if (p->bundle.bytes && !p->accepted)
+            return dsdn_fail(error, DSDN_E_INCOMPLETE, "no coordinator has confirmed the bundle, and it is not in the log");
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the coordinator has it, and the log does not yet");
 }
 
 uint64_t agent_next(const struct agent *a, const uint8_t author[32])
@@ -441,7 +431,7 @@ int agent_turn(struct agent *a, uint32_t wait_ms, struct dsdn_error *error)
         wait_ms = (uint32_t)(due - now);
     (void)poll(&transfers, 1, (int)wait_ms);
     take_answers(a, clock_ticks());
-    int rc = dsdn_http_run(a->http, 0, error);
+    int rc = coordinators_turn(&a->coordinators, 0, clock_ticks(), error);
     if (!rc) rc = take_posts(a, error);
     if (rc || (!wait_ms && clock_ticks() - a->followed_ms < BEAT_MS)) return rc; /* there is other work */
     rc = follower_turn(&a->follower, 1, error); /* it reads only when it may wait, a little: some ms on a busy machine */
@@ -464,8 +454,7 @@ int agent_settle_of(struct agent *a, const uint8_t author[32], uint64_t nonce, s
             *error = a->refused;
             return a->refused.code;
         }
-        if (clock_ticks() - begun > a->options->patience * 1000)
-            return dsdn_fail(error, DSDN_E_INCOMPLETE, "the coordinator has it, and the log does not yet");
+        if (clock_ticks() - begun > a->options->patience * 1000) return settle_timeout(a, error);
         rc = agent_turn(a, 1000, error);
     }
     return rc;

@@ -3,10 +3,10 @@
 #ifndef DSDN_APPS_DSDN_AGENT_H
 #define DSDN_APPS_DSDN_AGENT_H
 
-#include "adapters/celestia/http.h"
 #include "apps/dsdn/options.h"
 #include "apps/follower/clock.h"
 #include "apps/follower/follower.h"
+#include "apps/follower/submission.h"
 #include "sinks/publish/draft.h"
 #include "sinks/transfer/carrier.h"
 #include "sinks/transfer/client.h"
@@ -32,13 +32,13 @@ struct agent {
     uint64_t followed_ms; /* when the log was read last */
     int lock; /* descriptor; -1: not taken */
     struct dsdn_sign_key key;
-    struct dsdn_http *http;
-    struct {
-        struct dsdn_http_call *call; /* NULL: none; not before again_ms then */
-        struct dsdn_view bundle;     /* ours; bytes NULL: the place is free */
+    struct coordinators coordinators;
+    struct agent_post {
+        struct submission submission; /* call NULL: the next attempt is at again_ms */
+        struct dsdn_view bundle;      /* ours; bytes NULL: the slot is free */
         uint64_t again_ms;
+        bool accepted; /* kept because it is the newest bundle: it is submitted again if the log does not get it */
     } posts[AGENT_POSTS];
-    char bundles_url[1024];
     struct dsdn_carry *carry;
     struct dsdn_client *client;
     uint64_t nonce;            /* the highest that was given out */
@@ -68,7 +68,7 @@ int agent_turn(struct agent *a, uint32_t wait_ms, struct dsdn_error *error);
 uint64_t agent_nonce(struct agent *a);
 
 /* agent_submit hands a signed bundle to the coordinator.  AGAIN when too many are under way.  What is lost
- * shows by not becoming state; what is refused for good is in a->refused.  A coordinator that does not answer is asked
+ * shows by not becoming state; what is refused for good is in a->refused.  When no coordinator is available they are tried
  * again each second. */
 int agent_submit(struct agent *a, const uint8_t *bundle, size_t len, struct dsdn_error *error);
 

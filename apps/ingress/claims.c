@@ -15,19 +15,19 @@
 /* In place of an outcome: there is nothing that the log could judge. */
 #define NOT_THESE UINT32_MAX
 
-enum { LOOK_MS = 20, POST_MS = 30000, ANSWER_MAX = 1 << 20 };
+enum { LOOK_MS = 20 };
 
 /* A claim that waits for the coordinator; in r->state. */
 struct handing {
     struct program *program;
-    struct dsdn_http_call *call;
+    struct submission submission;
     struct dsdn_text accepted; /* what is said when he took it */
 };
 
 static void on_gone(struct dsdn_request *r)
 {
     struct handing *h = r->state;
-    if (h->call) dsdn_http_end_call(h->program->http, h->call);
+    submission_end(&h->submission);
     dsdn_text_free(&h->accepted);
     free(h);
 }
@@ -142,18 +142,23 @@ static dsdn_outcome read_bundle(const struct program *p, const struct dsdn_reque
 static void look(struct dsdn_request *r)
 {
     struct handing *h = r->state;
-    struct dsdn_http_answer answer;
-    struct dsdn_error error = DSDN_ERROR_INIT;
-    dsdn_http_run(h->program->http, 0, &error);
-    if (!dsdn_http_done(h->call, &answer)) {
+    const struct submission *s = &h->submission;
+    claims_step(h->program);
+    enum submission_result result = submission_poll(&h->submission);
+    if (result == SUBMISSION_ACCEPTED) dsdn_trouble_off(&h->program->lines, &h->program->submitting, "coordinator");
+    if (result == SUBMISSION_PENDING) {
         dsdn_request_after(r, LOOK_MS, look);
-    } else if (answer.end != DSDN_HTTP_ANSWERED) {
-        dsdn_answer_header(r, "Retry-After", "5");
-        dsdn_answer_error(r, 502, "COORDINATOR", dsdn_http_end_text(answer.end));
-    } else if (answer.status >= 300) {
-        dsdn_answer(r, (unsigned)answer.status, "application/json", answer.body.bytes, answer.body.len);
-    } else
+    } else if (result == SUBMISSION_ACCEPTED) {
         dsdn_answer_text(r, 202, "application/json", &h->accepted);
+    } else if (result == SUBMISSION_UNAVAILABLE || result == SUBMISSION_FOREIGN) {
+        char text[64]; /* the coordinators' addresses are for the operator, not for the public */
+        snprintf(text, sizeof text, "no coordinator took the bundle: HTTP %ld", s->answer.status);
+        dsdn_trouble_on(&h->program->lines, &h->program->submitting, "coordinator", s->error.message, NULL);
+        dsdn_answer_header(r, "Retry-After", "5");
+        dsdn_answer_error(r, s->answer.status == 503 ? 503 : 502, "COORDINATOR",
+                          s->answer.end == DSDN_HTTP_ANSWERED ? text : dsdn_http_end_text(s->answer.end));
+    } else
+        dsdn_answer(r, (unsigned)s->answer.status, "application/json", s->answer.body.bytes, s->answer.body.len);
 }
 
 void claims_answer(void *self, struct dsdn_request *r)
@@ -181,13 +186,7 @@ void claims_answer(void *self, struct dsdn_request *r)
         refuse(r, refusal);
         return;
     }
-    struct dsdn_http_request request = {.url = p->bundles_url,
-                                        .body = {r->body, r->body_len},
-                                        .binary = true,
-                                        .answer_max = ANSWER_MAX,
-                                        .timeout_ms = POST_MS,
-                                        .once = true};
-    if (dsdn_http_start(p->http, &request, &h->call, &error))
+    if (submission_start(&h->submission, &p->coordinators, (struct dsdn_view){r->body, r->body_len}, &error))
         dsdn_answer_error(r, 503, "BUSY", error.message);
     else
         look(r);
@@ -195,19 +194,18 @@ void claims_answer(void *self, struct dsdn_request *r)
 
 int claims_open(struct program *p, struct dsdn_error *error)
 {
-    const char *url = p->options->coordinator;
-    if (!url) return DSDN_OK;
-    int rc = dsdn_http_check(url, error);
-    if (rc) return rc;
-    size_t len = strlen(url);
-    int need = snprintf(p->bundles_url, sizeof p->bundles_url, "%.*s/bundles",
-                        (int)(len && url[len - 1] == '/' ? len - 1 : len), url);
-    if ((size_t)need >= sizeof p->bundles_url)
-        return dsdn_fail(error, DSDN_E_USAGE, "--coordinator is too long");
-    return dsdn_http_new(0, &p->http, error);
+    if (!p->options->coordinator) return DSDN_OK;
+    int rc = coordinators_open(&p->coordinators, p->options->coordinator, error);
+    if (!rc) coordinators_discover(&p->coordinators, p->follower.options.dir, p->follower.genesis.hash);
+    return rc;
+}
+
+void claims_step(struct program *p)
+{
+    if (p->coordinators.cnt) (void)coordinators_turn(&p->coordinators, 0, clock_ticks(), NULL);
 }
 
 void claims_close(struct program *p)
 {
-    if (p->http) dsdn_http_free(p->http);
+    coordinators_close(&p->coordinators);
 }

@@ -3,12 +3,12 @@
 #ifndef DSDN_APPS_INGRESS_PROGRAM_H
 #define DSDN_APPS_INGRESS_PROGRAM_H
 
-#include "adapters/celestia/http.h"
 #include "apps/follower/clock.h"
 #include "apps/follower/follower.h"
 #include "apps/follower/full.h"
 #include "apps/follower/health.h"
 #include "apps/follower/loop.h"
+#include "apps/follower/submission.h"
 #include "apps/ingress/denied.h"
 #include "apps/ingress/options.h"
 #include "net/server.h"
@@ -22,7 +22,7 @@ struct program {
     uint64_t watchdog_ms, watched_ms, denied_ms;
 
     struct follower follower;
-    struct dsdn_trouble reading, denying;
+    struct dsdn_trouble reading, denying, submitting;
     struct health health;
     struct full full;
     bool caught_up; /* the state was that of the head once */
@@ -31,8 +31,7 @@ struct program {
     struct dsdn_exchange exchange;
     struct denied denied;
     struct dsdn_gateway *gateway;
-    struct dsdn_http *http; /* to the coordinator; NULL: there is none */
-    char bundles_url[1024];
+    struct coordinators coordinators; /* cnt 0: started without --coordinator */
     struct dsdn_server *server;
 };
 
@@ -57,6 +56,7 @@ bool money_ready(const struct program *p, struct dsdn_request *r);
 /* claims.c: claims, on their way to the coordinator. */
 int claims_open(struct program *p, struct dsdn_error *error);
 void claims_close(struct program *p);
+void claims_step(struct program *p);
 void claims_answer(void *self, struct dsdn_request *r);
 
 /* answer_more: for dsdn_gateway_options.more. */

@@ -104,6 +104,7 @@ static int go_round(struct program *p, struct dsdn_error *error)
             rc = follow(p, error);
             look_at_health(p, now);
             dsdn_gateway_step(p->gateway, now);
+            claims_step(p);
             tidy(p, now);
         }
         fetch_step(p);

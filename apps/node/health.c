@@ -66,6 +66,10 @@ void health_look(struct health *h, const struct program *p)
                            "another program runs with this node's key, and each tells the log of its own disk");
         else
             judge_row(h, p);
+        const struct dsdn_trouble *blocked = post_blocked(&p->post, v.now_ms);
+        if (blocked && !h->code)
+            health_because(h, "CANNOT_SUBMIT", blocked->advice ? blocked->advice : "check the DA node and its token",
+                           "proofs cannot be submitted: %s", blocked->message);
     }
     health_end(h, &v);
 }

@@ -1,5 +1,6 @@
 #include "apps/node/post.h"
 
+#include "apps/follower/clock.h"
 #include "log/batch.h"
 #include "log/hash.h"
 
@@ -10,6 +11,7 @@ enum {
     CALL_MS = 15000,
     AGAIN_MS = 1000, /* after a call that nobody answered */
     AWAY_MS = 60000, /* the coordinator may be so long away before bundles take the other way */
+    BLOCKED_MS = 10000, /* a coordinator that restarts does not make its nodes unready */
     RUN_MS = 100     /* of a command that waits */
 };
 
@@ -17,14 +19,9 @@ int post_open(struct post *p, const struct post_options *options, struct dsdn_er
 {
     *p = (struct post){.options = *options, .away.passing_ms = 3000};
     if (options->coordinator) {
-        int rc = dsdn_http_check(options->coordinator, error);
-        if (!rc) rc = dsdn_http_new(1, &p->http, error);
+        int rc = coordinators_open(&p->coordinators, options->coordinator, error);
         if (rc) return rc;
-        size_t len = strlen(options->coordinator);
-        while (len && options->coordinator[len - 1] == '/') len--;
-        if (snprintf(p->url, sizeof p->url, "%.*s/bundles", (int)len, options->coordinator) >=
-            (int)sizeof p->url)
-            return dsdn_fail(error, DSDN_E_USAGE, "the URL of --coordinator is too long");
+        if (options->data) coordinators_discover(&p->coordinators, options->data, options->genesis);
     }
     struct dsdn_submitter_options submitter = {
         .endpoint = {.url = options->da, .token_file = options->token_file}};
@@ -34,11 +31,11 @@ int post_open(struct post *p, const struct post_options *options, struct dsdn_er
 
 void post_close(struct post *p)
 {
-    if (p->call) dsdn_http_end_call(p->http, p->call);
-    if (p->http) dsdn_http_free(p->http);
+    submission_end(&p->submission);
+    coordinators_close(&p->coordinators);
     dsdn_submitter_free(p->submitter);
     free(p->bundle);
-    *p = (struct post){.http = NULL};
+    *p = (struct post){.bundle = NULL};
 }
 
 /* The same bundle, as a blob of its author (log/batch.h). */
@@ -69,10 +66,8 @@ static void say_direct(struct post *p)
 
 static void call(struct post *p)
 {
-    struct dsdn_http_request r = {
-        .url = p->url, .body = {p->bundle, p->len}, .answer_max = 1 << 20, .timeout_ms = CALL_MS};
     p->again_ms = 0;
-    if (dsdn_http_start(p->http, &r, &p->call, NULL)) p->call = NULL;
+    (void)submission_start(&p->submission, &p->coordinators, (struct dsdn_view){p->bundle, p->len}, NULL);
 }
 
 void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms)
@@ -81,8 +76,7 @@ void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now
         uint8_t *copy = malloc(bundle.len);
         if (!copy) return;
         memcpy(copy, bundle.bytes, bundle.len);
-        dsdn_http_end_call(p->http, p->call); /* the one before is in the log, or too old for it */
-        p->call = NULL;
+        submission_end(&p->submission); /* the one before is in the log, or too old for it */
         free(p->bundle);
         p->bundle = copy;
         p->len = bundle.len;
@@ -90,8 +84,8 @@ void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now
     }
     bool away = p->away_ms && now_ms - p->away_ms > AWAY_MS, left_out = urgent && now_ms - p->first_ms > AWAY_MS;
     /* Also while a call is out: to a coordinator that is cut off one nearly always is. */
-    if (!p->http || away || left_out) say_direct(p);
-    if (p->http && !p->call) call(p);
+    if (!p->coordinators.cnt || away || left_out) say_direct(p);
+    if (p->coordinators.cnt && !p->submission.call) call(p);
 }
 
 void post_saw(struct post *p, const struct dsdn_da_height *height)
@@ -99,45 +93,39 @@ void post_saw(struct post *p, const struct dsdn_da_height *height)
     dsdn_submitter_saw(p->submitter, height);
 }
 
-/* 202 and 409: it is there, or something else with its nonce; the state will tell. */
-static void judge(struct post *p, const struct dsdn_http_answer *a, uint64_t now_ms)
+static void take_result(struct post *p, enum submission_result result, uint64_t now_ms)
 {
-    char text[300];
-    bool answered = a->end == DSDN_HTTP_ANSWERED;
-    if (answered && a->status < 500)
-        p->away_ms = 0;
-    else {
-        p->again_ms = now_ms + AGAIN_MS;
-        if (!p->away_ms) p->away_ms = now_ms;
-    }
-    if (answered && (a->status == 202 || a->status == 409)) {
-        p->posted += a->status == 202;
+    char text[sizeof p->submission.error.message + 64];
+    bool away = result == SUBMISSION_UNAVAILABLE || result == SUBMISSION_FOREIGN;
+    submission_end(&p->submission);
+    if (away) p->again_ms = now_ms + AGAIN_MS;
+    if (!away || !p->away_ms) p->away_ms = away ? now_ms : 0;
+    if (result == SUBMISSION_ACCEPTED || result == SUBMISSION_DUPLICATE) {
+        p->posted += result == SUBMISSION_ACCEPTED;
         dsdn_trouble_off(p->options.lines, &p->away, "coordinator");
         return;
     }
-    if (answered)
-        snprintf(text, sizeof text, "the coordinator refuses a bundle: HTTP %ld %.*s", a->status,
-                 a->body.len < 200 ? (int)a->body.len : 200, (const char *)a->body.bytes);
-    else
-        snprintf(text, sizeof text, "the coordinator does not take bundles: %s", dsdn_http_end_text(a->end));
-    for (char *c = text; *c; c++)
-        if (*c == '\n') *c = ' ';
+    snprintf(text, sizeof text, "%s%s", away ? "no coordinator takes bundles: " : "", p->submission.error.message);
     dsdn_trouble_on(p->options.lines, &p->away, "coordinator", text,
-                    answered ? NULL : "after a minute bundles are posted to the primary, for a fee");
+                    away ? "check --coordinator; after a minute bundles are posted to the primary, which needs a write token "
+                           "and costs a fee"
+                         : NULL);
+}
+
+const struct dsdn_trouble *post_blocked(const struct post *p, uint64_t now_ms)
+{
+    if (!p->coordinators.cnt) return p->primary.on ? &p->primary : NULL;
+    if (!p->away_ms || now_ms - p->away_ms < BLOCKED_MS) return NULL;
+    bool direct_works = now_ms - p->away_ms > AWAY_MS && p->direct && !p->primary.on;
+    return direct_works ? NULL : &p->away;
 }
 
 void post_step(struct post *p, uint64_t head, uint64_t now_ms)
 {
-    struct dsdn_http_answer a;
     if (p->again_ms && now_ms >= p->again_ms) call(p);
-    if (p->call) {
-        (void)dsdn_http_run(p->http, 0, NULL);
-        if (dsdn_http_done(p->call, &a)) {
-            judge(p, &a, now_ms);
-            dsdn_http_end_call(p->http, p->call);
-            p->call = NULL;
-        }
-    }
+    if (p->coordinators.cnt) (void)coordinators_turn(&p->coordinators, 0, now_ms, NULL);
+    enum submission_result result = p->submission.call ? submission_poll(&p->submission) : SUBMISSION_PENDING;
+    if (result != SUBMISSION_PENDING) take_result(p, result, now_ms);
     struct dsdn_error why = DSDN_ERROR_INIT;
     const struct dsdn_submitter_trouble *t = dsdn_submitter_trouble(p->submitter);
     if (dsdn_submitter_run(p->submitter, head, 0, &why))
@@ -150,12 +138,13 @@ void post_step(struct post *p, uint64_t head, uint64_t now_ms)
 
 /* ---- commands ---- */
 
-static int ask(const char *url, struct dsdn_view body, char **text, struct dsdn_error *error)
+int post_ask(const char *url, char **text, struct dsdn_error *error)
 {
     struct dsdn_http *http;
     struct dsdn_http_call *call;
     struct dsdn_http_answer a;
-    struct dsdn_http_request r = {.url = url, .body = body, .answer_max = 16 << 20, .timeout_ms = CALL_MS};
+    struct dsdn_http_request r = {
+        .url = url, .body = {(const uint8_t *)"", 0}, .answer_max = 16 << 20, .timeout_ms = CALL_MS};
     *text = NULL;
     int rc = dsdn_http_check(url, error);
     if (!rc) rc = dsdn_http_new(1, &http, error);
@@ -180,17 +169,13 @@ static int ask(const char *url, struct dsdn_view body, char **text, struct dsdn_
 
 int post_bundle(const char *coordinator, struct dsdn_view bundle, struct dsdn_error *error)
 {
-    char url[600], *text;
-    size_t len = strlen(coordinator);
-    while (len && coordinator[len - 1] == '/') len--;
-    if (snprintf(url, sizeof url, "%.*s/bundles", (int)len, coordinator) >= (int)sizeof url)
-        return dsdn_fail(error, DSDN_E_USAGE, "the URL of --coordinator is too long");
-    int rc = ask(url, bundle, &text, error);
-    free(text);
+    struct coordinators coordinators;
+    struct submission s = {.call = NULL};
+    int rc = coordinators_open(&coordinators, coordinator, error);
+    if (!rc) rc = submission_start(&s, &coordinators, bundle, error);
+    while (!rc && submission_poll(&s) == SUBMISSION_PENDING) rc = coordinators_turn(&coordinators, RUN_MS, clock_ticks(), error);
+    if (!rc && s.result != SUBMISSION_ACCEPTED) rc = dsdn_fail(error, DSDN_E_IO, "%s", s.error.message);
+    submission_end(&s);
+    coordinators_close(&coordinators);
     return rc;
-}
-
-int post_ask(const char *url, char **text, struct dsdn_error *error)
-{
-    return ask(url, (struct dsdn_view){(const uint8_t *)"", 0}, text, error);
 }

@@ -4,12 +4,13 @@
 #ifndef DSDN_APPS_NODE_POST_H
 #define DSDN_APPS_NODE_POST_H
 
-#include "adapters/celestia/http.h"
 #include "adapters/celestia/submit.h"
+#include "apps/follower/submission.h"
 #include "net/lines.h"
 
 struct post_options {
-    const char *coordinator; /* URL; NULL: none */
+    const char *coordinator; /* URLs, separated by commas; NULL: none */
+    const char *data;        /* directory for the list of discovered coordinators; NULL: no discovery */
     const char *da, *token_file;
     uint8_t genesis[32], ns[DSDN_NAMESPACE_LEN];
     const struct dsdn_lines *lines;
@@ -17,9 +18,8 @@ struct post_options {
 
 struct post {
     struct post_options options;
-    char url[600];
-    struct dsdn_http *http;
-    struct dsdn_http_call *call;
+    struct coordinators coordinators;
+    struct submission submission;
     struct dsdn_submitter *submitter;
     uint8_t newest[32]; /* hash of the bundle that it posted last */
     uint8_t *bundle;    /* being posted, or to be posted again ... */
@@ -39,6 +39,8 @@ void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now
 /* Heights of the primary, as they are read. */
 void post_saw(struct post *p, const struct dsdn_da_height *height);
 void post_step(struct post *p, uint64_t head, uint64_t now_ms);
+/* post_blocked says why bundles can reach the log neither through a coordinator nor directly; NULL: they can. */
+const struct dsdn_trouble *post_blocked(const struct post *p, uint64_t now_ms);
 
 /* post_bundle hands one bundle to a coordinator and waits for its answer. */
 int post_bundle(const char *coordinator, struct dsdn_view bundle, struct dsdn_error *error);

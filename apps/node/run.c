@@ -226,7 +226,7 @@ static int open_log(struct program *p, struct dsdn_error *error)
     int rc = follower_open(&p->follower, &follower, error);
     if (rc) return rc;
     struct post_options post = {
-        .coordinator = o->coordinator, .da = url, .token_file = o->token_file, .lines = &p->lines};
+        .coordinator = o->coordinator, .data = o->data, .da = url, .token_file = o->token_file, .lines = &p->lines};
     memcpy(post.genesis, p->follower.genesis.hash, 32);
     memcpy(post.ns, p->follower.genesis.event.da_namespace, DSDN_NAMESPACE_LEN);
     return post_open(&p->post, &post, error);
@@ -295,7 +295,7 @@ static void program_close(struct program *p)
     transfer_close(p);
     dsdn_node_free(p->node);
     dsdn_chunks_close(p->store);
-    if (p->post.submitter) post_close(&p->post);
+    post_close(&p->post);
     if (p->follower.follow) follower_close(&p->follower);
     for (struct note *note = p->notes, *next; note; note = next) {
         next = note->next;
