@@ -10,11 +10,12 @@
 
 /* A chunk that the log has not given to this node yet. */
 struct promise {
-    uint8_t chunk[32], content[32], owner[32];
+    uint8_t chunk[32], content[32], root[32], owner[32];
     uint32_t size, came; /* bytes: of the whole, and those that were brought */
     bool moves;          /* something was brought since the last tidy */
     bool whole;          /* it is stored */
     bool declared;       /* the log had it once */
+    bool signs;          /* as in struct entry */
     uint64_t since_ms;   /* of the log */
 };
 
@@ -37,6 +38,7 @@ struct entry {
     bool known; /* the log has it */
     bool given; /* the log gives it to this node */
     bool goes;  /* its owner wants it gone */
+    bool signs; /* its leaves are served with a signature: see door.h */
 };
 
 /* ---- looking up ---- */
@@ -60,25 +62,43 @@ static void find(struct dsdn_door *g, const uint8_t chunk[32], struct entry *e)
     e->size = k->size;
     e->goes = dsdn_chunk_to_go(s, row);
     e->given = me != DSDN_NO_ROW && dsdn_query_replica(s, row, me) != DSDN_NO_ROW;
+    e->signs = e->given && !dsdn_zero32(k->content) &&
+               dsdn_leaf_count(k->size, k->leaf_size) == dsdn_leaves(k->size);
 }
 
-/* The content of a chunk that may be read or written here; NOT_FOUND: it is none. */
-static int content_of(struct dsdn_door *g, const uint8_t chunk[32], uint8_t content[32])
+/* Describes a chunk that may be read or written here, from the log or from a promise.  NOT_FOUND otherwise. */
+static int describe(struct dsdn_door *g, const uint8_t chunk[32], struct entry *e)
 {
-    struct entry e;
     pthread_rwlock_rdlock(&g->lock);
-    find(g, chunk, &e);
+    find(g, chunk, e);
     pthread_rwlock_unlock(&g->lock);
-    if (e.goes) return DSDN_E_NOT_FOUND;
-    if (e.known) {
-        memcpy(content, e.content, 32);
-        return DSDN_OK;
-    }
+    if (e->goes) return DSDN_E_NOT_FOUND;
+    if (e->known) return DSDN_OK;
     pthread_mutex_lock(&g->promising);
     const struct promise *p = promise_of(g, chunk);
-    if (p) memcpy(content, p->content, 32);
+    if (p) {
+        memcpy(e->content, p->content, 32);
+        memcpy(e->root, p->root, 32);
+        e->size = p->size;
+        e->signs = p->signs;
+    }
     pthread_mutex_unlock(&g->promising);
     return p ? DSDN_OK : DSDN_E_NOT_FOUND;
+}
+
+/* The store finds a file by its content hash, and anybody can declare that hash with another size or root.  Returns the
+ * file's leaf hashes if the file is the declared chunk, and NOT_FOUND if it is not. */
+static int matching_leaves(struct dsdn_door *g, const struct entry *e, uint8_t (*hashes)[32], uint32_t *cnt)
+{
+    struct dsdn_chunk_have file;
+    uint8_t root[32];
+    int rc = dsdn_chunks_have(g->options.store, e->content, &file, NULL);
+    if (!rc && file.size != e->size) rc = DSDN_E_NOT_FOUND;
+    if (!rc) rc = dsdn_chunks_leaves(g->options.store, e->content, hashes, cnt, NULL);
+    if (rc) return rc;
+    if (*cnt != dsdn_leaves(e->size)) return DSDN_E_NOT_FOUND; /* replaced between the two calls */
+    dsdn_leaves_root(hashes[0], *cnt, root);
+    return dsdn_equal32(root, e->root) ? DSDN_OK : DSDN_E_NOT_FOUND;
 }
 
 /* ---- reading ---- */
@@ -87,10 +107,10 @@ static int door_have(void *self, const uint8_t chunk[32], struct dsdn_have *have
 {
     struct dsdn_door *g = self;
     struct dsdn_chunk_have there;
-    uint8_t content[32];
-    if (content_of(g, chunk, content)) return DSDN_OK; /* absent */
-    int rc = dsdn_chunks_have(g->options.store, content, &there, NULL);
-    if (rc || there.place == DSDN_CHUNK_ABSENT) return rc;
+    struct entry e;
+    if (describe(g, chunk, &e)) return DSDN_OK; /* absent */
+    int rc = dsdn_chunks_have(g->options.store, e.content, &there, NULL);
+    if (rc || there.place == DSDN_CHUNK_ABSENT || there.size != e.size) return rc;
     have->place = there.place == DSDN_CHUNK_STORED ? DSDN_HAVE_STORED : DSDN_HAVE_STAGED;
     have->size = there.size;
     memcpy(have->there, there.there, sizeof have->there);
@@ -100,25 +120,27 @@ static int door_have(void *self, const uint8_t chunk[32], struct dsdn_have *have
 static int door_leaves(void *self, const uint8_t chunk[32], uint8_t (*hashes)[32], uint32_t *cnt)
 {
     struct dsdn_door *g = self;
-    uint8_t content[32];
-    int rc = content_of(g, chunk, content);
-    return rc ? rc : dsdn_chunks_leaves(g->options.store, content, hashes, cnt, NULL);
+    struct entry e;
+    int rc = describe(g, chunk, &e);
+    return rc ? rc : matching_leaves(g, &e, hashes, cnt);
 }
 
-/* The store has checked the bytes against the hash that it keeps. */
+/* The hash to sign comes from leaves that fold to the declared root, whatever the disk returns. */
 static int door_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, uint32_t *len,
                      uint8_t hash[32])
 {
     struct dsdn_door *g = self;
-    uint8_t content[32], hashes[DSDN_LEAVES_MAX][32];
+    struct entry e;
+    uint8_t hashes[DSDN_LEAVES_MAX][32];
     size_t got;
     uint32_t cnt;
-    int rc = content_of(g, chunk, content);
-    if (!rc) rc = dsdn_chunks_read(g->options.store, content, leaf, bytes, &got, NULL);
-    if (!rc) rc = dsdn_chunks_leaves(g->options.store, content, hashes, &cnt, NULL);
+    int rc = describe(g, chunk, &e);
+    if (!rc) rc = dsdn_chunks_read(g->options.store, e.content, leaf, bytes, &got, NULL);
+    if (!rc) rc = matching_leaves(g, &e, hashes, &cnt);
     if (rc) return rc;
     if (leaf >= cnt) return DSDN_E_NOT_FOUND;
-    memcpy(hash, hashes[leaf], 32);
+    memset(hash, 0, 32);
+    if (e.signs) memcpy(hash, hashes[leaf], 32);
     *len = (uint32_t)got;
     return DSDN_OK;
 }
@@ -181,7 +203,7 @@ static void promises_kept(struct dsdn_door *g)
 
 /* Keeps a place for a chunk that may come; AGAIN when too much is promised. */
 static int promise(struct dsdn_door *g, const uint8_t peer[32], const uint8_t chunk[32],
-                   const struct dsdn_offer *offer, uint64_t time_ms)
+                   const struct dsdn_offer *offer, const uint8_t root[32], uint64_t time_ms)
 {
     uint64_t owners = offer->size;
     uint32_t places = 0;
@@ -201,7 +223,9 @@ static int promise(struct dsdn_door *g, const uint8_t peer[32], const uint8_t ch
             *p = (struct promise){.size = offer->size, .moves = true, .since_ms = time_ms};
             memcpy(p->chunk, chunk, 32);
             memcpy(p->content, offer->content, 32);
+            memcpy(p->root, root, 32);
             memcpy(p->owner, peer, 32);
+            p->signs = dsdn_offer_owned(peer, chunk, offer, root);
         }
     }
     pthread_mutex_unlock(&g->promising);
@@ -245,9 +269,9 @@ static int door_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32
     bool wanted = !e.goes && (e.given || awaited(g, peer, chunk, offer, root));
     bool alike = !e.known || (e.size == offer->size && dsdn_equal32(e.root, root) && dsdn_equal32(e.content, offer->content));
     int rc = !wanted ? DSDN_E_AUTHORITY : !alike ? DSDN_E_PROOF : DSDN_OK;
-    if (!rc && !e.given && (rc = promise(g, peer, chunk, offer, time_ms)) == DSDN_E_AGAIN) {
+    if (!rc && !e.given && (rc = promise(g, peer, chunk, offer, root, time_ms)) == DSDN_E_AGAIN) {
         promises_kept(g);
-        rc = promise(g, peer, chunk, offer, time_ms);
+        rc = promise(g, peer, chunk, offer, root, time_ms);
     }
     pthread_rwlock_unlock(&g->lock);
     if (!rc)
@@ -268,11 +292,11 @@ static int door_put(void *self, const uint8_t peer[32], const uint8_t chunk[32],
                     const uint8_t *bytes, uint32_t len)
 {
     struct dsdn_door *g = self;
-    uint8_t content[32];
+    struct entry e;
     (void)peer;
-    int rc = content_of(g, chunk, content);
+    int rc = describe(g, chunk, &e);
     if (!rc) rc = promise_fits(g, chunk, len);
-    if (!rc) rc = dsdn_chunks_put(g->options.store, content, leaf, bytes, len, NULL, NULL);
+    if (!rc) rc = dsdn_chunks_put(g->options.store, e.content, leaf, bytes, len, NULL, NULL);
     if (!rc) promise_came(g, chunk, len, false);
     return rc;
 }
@@ -280,14 +304,17 @@ static int door_put(void *self, const uint8_t peer[32], const uint8_t chunk[32],
 static int door_commit(void *self, const uint8_t peer[32], const uint8_t chunk[32])
 {
     struct dsdn_door *g = self;
-    uint8_t content[32];
+    struct entry e;
+    uint8_t hashes[DSDN_LEAVES_MAX][32];
+    uint32_t cnt;
     (void)peer;
-    int rc = content_of(g, chunk, content);
+    int rc = describe(g, chunk, &e);
     if (rc) return rc;
     pthread_rwlock_rdlock(&g->lock);
     uint64_t time_ms = dsdn_head(g->state)->time_ms;
     pthread_rwlock_unlock(&g->lock);
-    rc = dsdn_chunks_commit(g->options.store, content, 1, time_ms, NULL, NULL);
+    rc = dsdn_chunks_commit(g->options.store, e.content, 1, time_ms, NULL, NULL);
+    if (!rc) rc = matching_leaves(g, &e, hashes, &cnt);
     if (rc) return rc;
     promise_came(g, chunk, 0, true);
     if (g->options.stored) g->options.stored(g->options.self, chunk);

@@ -10,6 +10,10 @@
  * it, and an eighth of the places.  It ends when nothing was brought for a minute, and once it is whole after
  * a day; what was brought goes with it, unless the log has given the same bytes to the node.
  *
+ * A signed leaf is evidence against the node if the log ever has another hash in that place.  So a leaf is served only from
+ * a file with the declared size and root, and it is signed only if the node holds or was promised the chunk, the chunk's key
+ * fixes its tree (protocol 2.0.0), and the log counts its leaves as transfers do.  Other leaves are served unsigned.
+ *
  * The server's functions may run on any thread.  Between dsdn_door_shut and dsdn_door_open they wait: the
  * state is changing. */
 #ifndef DSDN_SINKS_NODE_DOOR_H

@@ -96,11 +96,9 @@ static int results_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint
     uint32_t leaves = dsdn_leaves(size);
     if (leaf < leaves) {
         *len = dsdn_leaf_size(size, leaf);
-        rc = dsdn_io_read_at(&dsdn_io_system, fd, hash, 32, 4 + 32 * (uint64_t)leaf, "a result", NULL);
-        if (!rc)
-            rc = dsdn_io_read_at(&dsdn_io_system, fd, bytes, *len,
-                                 4 + 32 * (uint64_t)leaves + (uint64_t)leaf * DSDN_LEAF_BYTES, "a result",
-                                 NULL);
+        memset(hash, 0, 32); /* unsigned: a chunk declared under protocol 1.0.0 can have any key, also this one */
+        rc = dsdn_io_read_at(&dsdn_io_system, fd, bytes, *len,
+                             4 + 32 * (uint64_t)leaves + (uint64_t)leaf * DSDN_LEAF_BYTES, "a result", NULL);
     }
     (void)close(fd);
     return rc;

@@ -162,7 +162,7 @@ static int get(struct work *w)
     int rc = read_leaf(w, w->ask->leaf, leaf, &len);
     if (rc) return rc;
     dsdn_served_digest(w->s->genesis, w->ask->chunk, w->ask->leaf, w->served, digest);
-    dsdn_sign(w->s->key, digest, w->signature);
+    if (!dsdn_zero32(w->served)) dsdn_sign(w->s->key, digest, w->signature); /* otherwise it stays zero */
     w->reply.bytes = (struct dsdn_view){leaf, len};
     return 0;
 }

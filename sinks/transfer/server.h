@@ -29,7 +29,7 @@ struct dsdn_transfer_store {
     /* The leaf hashes, to room for DSDN_LEAVES_MAX, and their number. */
     int (*leaves)(void *self, const uint8_t chunk[32], uint8_t (*hashes)[32], uint32_t *cnt);
     /* One leaf that was checked, of a chunk that is stored or still arriving, to room for DSDN_LEAF_BYTES;
-     * with its hash, which the node signs.  AGAIN: it has not arrived yet. */
+     * with its hash, which the node signs, or with 32 zero bytes to serve it unsigned.  AGAIN: it has not arrived yet. */
     int (*read)(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, uint32_t *len,
                 uint8_t hash[32]);
     /* Reserves room for a chunk, or finds it there.  leaf_root is that of offer->hashes; the function checks
