@@ -92,7 +92,8 @@ static int system_sync_dir(void *self, const char *path)
     int rc = fsync(fd), saved = errno;
     close(fd);
     errno = saved;
-    return rc;
+    /* Some network and FUSE file systems cannot sync a directory, and offer nothing in its place. */
+    return rc < 0 && (saved == EINVAL || saved == ENOTSUP) ? 0 : rc;
 }
 
 static int system_lock(void *self, int fd)
