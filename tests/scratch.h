@@ -48,6 +48,17 @@ static inline void scratch_remove(const struct path *path)
     nftw(path->text, scratch_remove_one, 16, FTW_DEPTH | FTW_PHYS);
 }
 
+/* How many entries a directory has, hidden ones included. */
+static inline int scratch_count(const char *path)
+{
+    int cnt = 0;
+    DIR *dir = opendir(path);
+    assert_non_null(dir);
+    for (const struct dirent *entry; (entry = readdir(dir));) cnt += strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
+    closedir(dir);
+    return cnt;
+}
+
 static inline struct path sub(const struct path *dir, const char *name)
 {
     struct path path;

@@ -275,7 +275,7 @@ static void files(void **unused)
         .io = &dsdn_io_system, .path = path, .reader = &n->w->owner[0].key, .len = UINT64_MAX};
     memcpy(o.object, n->object, 32);
     for (int i = 0; i < 2; i++) {
-        must(symlink("/nowhere/at/all", part)); /* is not followed */
+        if (!i) must(symlink("/nowhere/at/all", part)); /* belongs to the user */
         must(dsdn_download_open(&o, &world, &d, &error));
         must(download_drive(n, d));
         assert_string_equal(dsdn_download_file(d)->name, "holiday.jpg");
@@ -286,6 +286,10 @@ static void files(void **unused)
         assert_int_equal(len, n->size);
         assert_memory_equal(bytes, n->file, len);
         free(bytes);
+        struct stat status;
+        must(stat(path, &status));
+        assert_int_equal(status.st_mode & 0777, 0600);
+        must(lstat(part, &status));
         if (!i) assert_int_equal(dsdn_download_open(&o, &world, &d, &error), DSDN_E_EXISTS);
         o.replace = true;
     }
@@ -308,7 +312,7 @@ static void files(void **unused)
     assert_int_equal(download_drive(n, d), DSDN_E_IO);
     dsdn_download_free(d);
     assert_int_equal(access(path, F_OK), 0);
-    assert_int_not_equal(access(part, F_OK), 0);
+    assert_int_equal(scratch_count(folder.text), 3); /* out, out.part and holiday.jpg */
     n->lie = NULL;
 
     uint64_t at = 1; /* no call that fails leaves half a file under the name */
@@ -327,7 +331,6 @@ static void files(void **unused)
         assert_true(hit || !rc);
         dsdn_download_free(d);
         n->want_cnt = 0;
-        unlink(part);
         fault_free(f);
     }
     assert_true(at > 6);

@@ -15,6 +15,7 @@
 #include "roles/dsdn.h"
 #include "roles/reducers.h"
 #include "roles/storage/queries.h"
+#include "sinks/files/output.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -197,7 +198,7 @@ static int write_draft(const char *path, const struct dsdn_draft *draft, struct 
     dsdn_text_init(&t, DSDN_DRAFT_TEXT_MAX, 2);
     dsdn_draft_write(draft, &t);
     int rc = dsdn_text_status(&t, error);
-    if (!rc) rc = say_write(path, t.bytes, t.len, error);
+    if (!rc) rc = dsdn_output_write_file(path, t.bytes, t.len, error);
     dsdn_text_free(&t);
     return rc;
 }

@@ -9,6 +9,7 @@
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/download.h"
+#include "sinks/files/output.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -202,6 +203,34 @@ static void end(struct getting *g)
     agent_close(&g->agent);
 }
 
+/* Sets *path to a file, to a folder with a trailing slash, or to "-".  Only -o can select standard output, a device or a pipe. */
+static int choose_output(const struct options *o, const char *argument, const uint8_t object[32], char buffer[PATH_MAX],
+                         const char **path, struct dsdn_error *error)
+{
+    uint8_t typed[32];
+    struct stat st;
+    if (!o->output) {
+        bool by_object = strlen(argument) == 64 && dsdn_hex_decode(argument, 32, typed) && dsdn_equal32(typed, object);
+        if (by_object && o->owner) /* another user does not choose file names on this disk */
+            return dsdn_fail(error, DSDN_E_USAGE, "-o says where the file goes; - is standard output");
+        *path = by_object ? "./" : strcmp(argument, "-") == 0 ? "./-" : argument;
+        return DSDN_OK;
+    }
+    *path = o->output;
+    if (!*o->output) return dsdn_fail(error, DSDN_E_USAGE, "-o is empty; - is standard output");
+    if (dsdn_output_is_stdout(o->output)) *path = "-";
+    if (strcmp(*path, "-") == 0 || stat(o->output, &st) != 0 || S_ISREG(st.st_mode)) return DSDN_OK;
+    if (S_ISDIR(st.st_mode)) {
+        *path = buffer;
+        return snprintf(buffer, PATH_MAX, "%s/", o->output) < PATH_MAX ? DSDN_OK
+                                                                       : dsdn_fail(error, DSDN_E_USAGE, "the path of -o is too long");
+    }
+    if (S_ISBLK(st.st_mode) && !o->force)
+        return dsdn_fail(error, DSDN_E_EXISTS, "%.280s is a disk", o->output);
+    *path = "-";
+    return freopen(o->output, "wb", stdout) ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot write to %s", o->output);
+}
+
 int command_get(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
@@ -211,20 +240,9 @@ int command_get(void *options, const struct cli_arguments *arguments, struct dsd
     g.agent.self = &g;
     if (!rc) rc = agent_owner(&g.agent, g.owner, error);
     if (!rc) rc = agent_object(&g.agent, arguments->items[0], g.object, error);
-    bool by_number = strlen(arguments->items[0]) == 64;
-    const char *path = o->output ? o->output : by_number ? "./" : arguments->items[0];
-    if (!rc && !o->output && by_number && o->owner) /* somebody else does not name files here */
-        rc = dsdn_fail(error, DSDN_E_USAGE, "-o says where the file goes; - is standard output");
-    char folder[PATH_MAX];
-    struct stat st;
-    if (!rc && o->output && stat(path, &st) == 0 && S_ISDIR(st.st_mode) && strlen(path) < sizeof folder - 1) {
-        snprintf(folder, sizeof folder, "%s/", path);
-        path = folder;
-    }
-    if (!rc && dsdn_io_special(path)) {
-        if (!freopen(path, "wb", stdout)) rc = dsdn_fail_errno(error, errno, "cannot write to %s", path);
-        path = "-";
-    }
+    char buffer[PATH_MAX];
+    const char *path = "-";
+    if (!rc) rc = choose_output(o, arguments->items[0], g.object, buffer, &path, error);
     if (!rc) rc = open_download(&g, path, error);
     if (!rc) rc = run(&g, error);
     if (rc == DSDN_E_EXISTS) {

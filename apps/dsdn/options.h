@@ -26,8 +26,6 @@ int command_key(void *options, const struct cli_arguments *arguments, struct dsd
 int command_draft(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_approve(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_sign(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* say_write writes a file, or to standard output: path NULL or "-". */
-int say_write(const char *path, const void *bytes, size_t len, struct dsdn_error *error);
 /* home.c */
 int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* keys.c */

@@ -6,6 +6,7 @@
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
+#include "sinks/files/output.h"
 #include "sinks/publish/draft.h"
 
 #include <errno.h>
@@ -34,15 +35,6 @@ static int read_all(const char *path, size_t most, char **text, size_t *len, str
     free(*text);
     *text = NULL;
     return rc;
-}
-
-int say_write(const char *path, const void *bytes, size_t len, struct dsdn_error *error)
-{
-    FILE *f = !path || strcmp(path, "-") == 0 ? stdout : fopen(path, "wbe");
-    bool good = f && fwrite(bytes, 1, len, f) == len && fflush(f) == 0;
-    int failed = errno;
-    if (f && f != stdout) good = fclose(f) == 0 && good;
-    return good ? DSDN_OK : dsdn_fail_errno(error, failed, "writing %s", path ? path : "standard output");
 }
 
 static int read_key(const char *path, struct dsdn_sign_key *key, struct dsdn_error *error)
@@ -86,7 +78,7 @@ static int write_draft(const struct options *o, const struct dsdn_draft *d, stru
     dsdn_text_init(&t, 4 * (size_t)DSDN_DRAFT_TEXT_MAX, 2);
     dsdn_draft_write(d, &t);
     int rc = dsdn_text_status(&t, error);
-    if (!rc) rc = say_write(o->output, t.bytes, t.len, error);
+    if (!rc) rc = dsdn_output_write_file(o->output, t.bytes, t.len, error);
     dsdn_text_free(&t);
     return rc;
 }
@@ -132,7 +124,7 @@ static int say_sign(const struct options *o, struct dsdn_draft *d, struct dsdn_e
         dsdn_sign_wipe(&other);
     }
     if (!rc) rc = dsdn_draft_seal(d, &key, builder, &bundle, error);
-    if (!rc) rc = say_write(o->output, bundle.bytes, bundle.len, error);
+    if (!rc) rc = dsdn_output_write_file(o->output, bundle.bytes, bundle.len, error);
     dsdn_batch_builder_free(builder);
     dsdn_sign_wipe(&key);
     return rc;
@@ -149,7 +141,7 @@ static int say_key(const struct options *o, struct dsdn_draft *d, struct dsdn_er
     dsdn_hex_encode(key.public_key, 32, hex);
     dsdn_sign_wipe(&key);
     hex[64] = '\n';
-    return say_write(o->output, hex, 65, error);
+    return dsdn_output_write_file(o->output, hex, 65, error);
 }
 
 typedef int say_fn(const struct options *o, struct dsdn_draft *d, struct dsdn_error *error);

@@ -6,10 +6,10 @@
 #include "roles/dsdn.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
+#include "sinks/files/output.h"
 
 #include <errno.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -130,21 +130,23 @@ int work_print(struct dsdn_view bytes, FILE *to, struct dsdn_error *error)
     return good && fflush(to) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "writing standard output");
 }
 
-/* A file is written beside its place, and then renamed. */
+/* Fails before the workload is paid for. */
 static int can_write(const char *path, struct dsdn_error *error)
 {
-    char copy[4096];
+    struct dsdn_output out;
     struct stat st;
-    if (!path || dsdn_io_special(path)) return DSDN_OK;
-    snprintf(copy, sizeof copy, "%s.tmp", path);
+    if (dsdn_output_is_stdout(path) || dsdn_io_special(path)) return DSDN_OK;
     if (stat(path, &st) == 0 ? S_ISDIR(st.st_mode) : errno != ENOENT)
         return dsdn_fail(error, DSDN_E_USAGE, "%s cannot be the name of a file", path);
-    return access(dirname(copy), W_OK | X_OK) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "writing %s", path);
+    int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_FOLLOW, error);
+    if (!rc) rc = dsdn_output_open(&out, false, error);
+    dsdn_output_close(&out);
+    return rc;
 }
 
 int work_can_put(const struct options *o, struct dsdn_error *error)
 {
-    int rc = o->output && strcmp(o->output, "-") != 0 ? can_write(o->output, error) : DSDN_OK;
+    int rc = can_write(o->output, error);
     return rc ? rc : can_write(o->store_after, error);
 }
 
@@ -153,12 +155,9 @@ int work_put(const struct options *o, const struct dsdn_answer *answer, struct d
 {
     char word[DSDN_ANSWER_WORD];
     bool to_file = o->output && strcmp(o->output, "-") != 0;
-    int rc = to_file ? dsdn_io_write_file(&dsdn_io_system, o->output, answer->output.bytes,
-                                          answer->output.len, error)
+    int rc = to_file ? dsdn_output_write_file(o->output, answer->output.bytes, answer->output.len, error)
                      : work_print(answer->output, stdout, error);
-    if (!rc && o->store_after)
-        rc = dsdn_io_write_file(&dsdn_io_system, o->store_after,
-                                store.bytes ? store.bytes : (const uint8_t *)"", store.len, error);
+    if (!rc && o->store_after) rc = dsdn_output_write_file(o->store_after, store.bytes, store.len, error);
     if (rc || (answer->status == DSDN_WASM_RETURNED && !answer->code)) return rc;
     dsdn_answer_word(answer->status, answer->code, word);
     if (answer->status != DSDN_WASM_USED_UP) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the program %s", word);

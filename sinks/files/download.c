@@ -1,9 +1,8 @@
 #include "sinks/files/download.h"
 
 #include "log/hash.h"
+#include "sinks/files/output.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,8 +23,9 @@ struct slot {
 struct dsdn_download {
     struct dsdn_download_world world;
     struct dsdn_download_options o;
-    char *folder, *path, *part; /* folder: the name comes from the manifest */
-    int fd;                     /* of part; -1: not open */
+    char *folder;              /* if set, the file's name comes from the manifest */
+    struct dsdn_output output; /* path "": the bytes go to world.write */
+    uint32_t reader_cnt;
     bool known, whole, done;
     uint32_t object_chunks;
     struct dsdn_file file;
@@ -128,23 +128,12 @@ static int manifest_ask(struct dsdn_download *d, struct dsdn_error *error)
     return slot_begin(d, s, 0, 0, c->size, error);
 }
 
-/* Gives the file its place, unless something is there. */
-static int place_take(struct dsdn_download *d, const char *folder, const char *name, struct dsdn_error *error)
+/* The user did not choose this name, so a symbolic link there is not followed. */
+static int prepare_in_folder(struct dsdn_download *d, struct dsdn_error *error)
 {
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    size_t len = strlen(folder) + strlen(name) + sizeof ".part";
-    int fd, rc = DSDN_E_NOT_FOUND;
-    free(d->path);
-    free(d->part);
-    d->path = malloc(len);
-    d->part = malloc(len);
-    if (!d->path || !d->part) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a path");
-    snprintf(d->path, len, "%s%s", folder, name);
-    snprintf(d->part, len, "%s.part", d->path);
-    if (!d->o.replace) rc = dsdn_io_open(d->o.io, d->path, O_RDONLY, 0, &fd, &why);
-    if (!rc) d->o.io->close(d->o.io->self, fd);
-    return rc == DSDN_E_NOT_FOUND ? DSDN_OK
-                                  : dsdn_fail(error, DSDN_E_EXISTS, "there is a file %s already", d->path);
+    char path[PATH_MAX + 1];
+    snprintf(path, sizeof path, "%s%s", d->folder, d->file.name);
+    return dsdn_output_prepare(&d->output, d->o.io, path, d->o.replace ? DSDN_OUTPUT_REPLACE : 0, error);
 }
 
 /* Which chunks the range needs, and where the file goes. */
@@ -164,13 +153,9 @@ static int range_begin(struct dsdn_download *d, struct dsdn_error *error)
     } else if (d->total)
         d->out = (struct dsdn_view){d->inside.bytes + d->o.offset, (size_t)d->total};
     dsdn_sha256_init(&d->hash);
-    int rc = d->folder ? place_take(d, d->folder, f->name, error) : DSDN_OK;
+    int rc = d->folder ? prepare_in_folder(d, error) : DSDN_OK;
+    if (!rc && dsdn_download_path(d)) rc = dsdn_output_open(&d->output, f->enc != DSDN_FILE_PLAIN, error);
     if (rc) return rc;
-    if (d->path) {
-        d->o.io->unlink(d->o.io->self, d->part); /* whatever it is: nothing is written through it */
-        rc = dsdn_io_open(d->o.io, d->part, O_WRONLY | O_CREAT | O_EXCL, 0666, &d->fd, error);
-        if (rc) return rc;
-    }
     d->known = true;
     return DSDN_OK;
 }
@@ -191,6 +176,7 @@ static int manifest_read(struct dsdn_download *d, struct dsdn_error *error)
         sodium_memzero(key, sizeof key);
         if (!rc && !d->cipher) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a cipher");
     }
+    if (!rc && enc > 0) d->reader_cnt = dsdn_file_reader_cnt(s->want.bytes);
     if (!rc)
         rc = dsdn_file_read_manifest(s->want.bytes, len, d->object_chunks, d->cipher, &d->file, &d->inside,
                                      error);
@@ -202,8 +188,9 @@ static int manifest_read(struct dsdn_download *d, struct dsdn_error *error)
 static int put(struct dsdn_download *d, struct dsdn_error *error)
 {
     size_t len = d->out.len < STEP ? d->out.len : STEP;
-    int rc = d->path ? dsdn_io_write_at(d->o.io, d->fd, d->out.bytes, len, d->written, d->part, error)
-                     : d->world.write(d->world.self, d->out.bytes, len, error);
+    const char *path = dsdn_download_path(d);
+    int rc = path ? dsdn_io_write_at(d->o.io, d->output.fd, d->out.bytes, len, d->written, path, error)
+                  : d->world.write(d->world.self, d->out.bytes, len, error);
     if (rc) return rc;
     if (d->whole) dsdn_sha256_update(&d->hash, d->out.bytes, len);
     d->written += len;
@@ -257,23 +244,14 @@ static int write_some(struct dsdn_download *d, struct slot *s, struct dsdn_error
 
 static int finish(struct dsdn_download *d, struct dsdn_error *error)
 {
-    const struct dsdn_io *io = d->o.io;
     uint8_t hash[32];
     struct dsdn_sha256 all = d->hash;
     dsdn_sha256_final(&all, hash);
     if (d->whole && !dsdn_equal32(hash, d->file.hash))
         return dsdn_fail(error, DSDN_E_CHECKSUM, "the file is not the one whose hash stands in its manifest");
-    if (d->path) {
-        int rc = dsdn_io_sync(io, d->fd, d->part, error);
-        if (rc) return rc;
-        if (io->rename(io->self, d->part, d->path))
-            return dsdn_fail_errno(error, errno, "cannot rename %s", d->part);
-        io->close(io->self, d->fd);
-        d->fd = -1;
-        if ((rc = dsdn_io_sync_parent(io, d->path, error))) return rc;
-    }
-    d->done = true;
-    return DSDN_OK;
+    int rc = dsdn_download_path(d) ? dsdn_output_commit(&d->output, error) : DSDN_OK;
+    d->done = !rc;
+    return rc;
 }
 
 /* ---- the whole ---- */
@@ -362,7 +340,6 @@ int dsdn_download_open(const struct dsdn_download_options *o, const struct dsdn_
     d->world = *world;
     d->o = *o;
     d->o.path = NULL;
-    d->fd = -1;
     if (!d->o.attempts) d->o.attempts = 8;
     d->slot_cnt = !o->parallel ? 4 : o->parallel < 16 ? o->parallel : 16;
     d->slot = calloc(d->slot_cnt, sizeof *d->slot);
@@ -371,7 +348,8 @@ int dsdn_download_open(const struct dsdn_download_options *o, const struct dsdn_
     int rc = !d->slot || (folder && !d->folder)
                  ? dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a download")
                  : DSDN_OK;
-    if (!rc && len && !folder) rc = place_take(d, "", o->path, error);
+    if (!rc && len && !folder)
+        rc = dsdn_output_prepare(&d->output, o->io, o->path, DSDN_OUTPUT_FOLLOW | (o->replace ? DSDN_OUTPUT_REPLACE : 0), error);
     if (rc)
         dsdn_download_free(d);
     else
@@ -382,16 +360,11 @@ int dsdn_download_open(const struct dsdn_download_options *o, const struct dsdn_
 void dsdn_download_free(struct dsdn_download *d)
 {
     if (!d) return;
-    if (d->fd >= 0) {
-        d->o.io->close(d->o.io->self, d->fd);
-        d->o.io->unlink(d->o.io->self, d->part);
-    }
+    dsdn_output_close(&d->output);
     for (uint32_t i = 0; d->slot && i < d->slot_cnt; i++) free(d->slot[i].want.bytes);
     dsdn_file_cipher_free(d->cipher);
     free(d->slot);
     free(d->folder);
-    free(d->path);
-    free(d->part);
     free(d);
 }
 
@@ -407,7 +380,12 @@ void dsdn_download_got(struct dsdn_download *d, uint32_t index, int code)
 
 const char *dsdn_download_path(const struct dsdn_download *d)
 {
-    return d->path;
+    return d->output.path[0] ? d->output.path : NULL;
+}
+
+uint32_t dsdn_download_reader_cnt(const struct dsdn_download *d)
+{
+    return d->reader_cnt;
 }
 
 const struct dsdn_file *dsdn_download_file(const struct dsdn_download *d)

@@ -8,7 +8,7 @@
  *     while (!(rc = dsdn_download_step(d, &next, &error)) && next != DSDN_DOWNLOAD_DONE)
  *         if (next == DSDN_DOWNLOAD_WAIT) wait for the end of a fetch
  *
- * A file is written beside its place, as PATH.part, and renamed when it is whole and synced.
+ * A file gets its name only when it is complete and synced (output.h).
  *
  * Memory: what `parallel` chunks need for the range. */
 #ifndef DSDN_SINKS_FILES_DOWNLOAD_H
@@ -62,7 +62,7 @@ struct dsdn_download;
 
 int dsdn_download_open(const struct dsdn_download_options *options, const struct dsdn_download_world *world,
                        struct dsdn_download **download, struct dsdn_error *error);
-/* No fetch may be under way any more.  An unfinished PATH.part is removed. */
+/* No fetch may be under way any more.  An unfinished file is discarded. */
 void dsdn_download_free(struct dsdn_download *download);
 
 enum dsdn_download_next { DSDN_DOWNLOAD_WORK, DSDN_DOWNLOAD_WAIT, DSDN_DOWNLOAD_DONE };
@@ -80,6 +80,9 @@ void dsdn_download_got(struct dsdn_download *download, uint32_t index, int code)
 
 /* dsdn_download_file: what the manifest says, or NULL before it was read (a first step or two). */
 const struct dsdn_file *dsdn_download_file(const struct dsdn_download *download);
+
+/* dsdn_download_reader_cnt: how many keys can open the file, the owner's included, once the manifest was read.  0: it is public. */
+uint32_t dsdn_download_reader_cnt(const struct dsdn_download *download);
 
 /* dsdn_download_path: where the file goes, or NULL: before its name is known, or when it goes to
  * world->write. */

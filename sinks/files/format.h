@@ -133,6 +133,12 @@ int dsdn_file_read_manifest(uint8_t *chunk, uint32_t len, uint32_t object_chunks
                             struct dsdn_file_cipher *cipher, struct dsdn_file *file, struct dsdn_view *inside,
                             struct dsdn_error *error);
 
+/* dsdn_file_reader_cnt: for how many keys a manifest's head holds the file key. */
+static inline uint32_t dsdn_file_reader_cnt(const uint8_t *head)
+{
+    return head[10];
+}
+
 /* dsdn_file_enc_of: which cipher a manifest names; -1 when it is none. */
 int dsdn_file_enc_of(const uint8_t *chunk, uint32_t len);
 
