@@ -8,6 +8,10 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 
 set(DSDN_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined or thread")
+if(PROJECT_IS_TOP_LEVEL AND DEFINED CACHE{LMDB_FOUND}) # a build tree that is older than this option keeps its flags
+  set(DSDN_WERROR ON CACHE BOOL "")
+endif()
+option(DSDN_WERROR "treat warnings as errors; the presets turn it on" OFF)
 option(DSDN_FUZZ "build the fuzzers (needs clang)" OFF)
 option(DSDN_COVERAGE "instrument for gcov" OFF)
 option(DSDN_PROGRAMS "build the programs, and what only they need" ${PROJECT_IS_TOP_LEVEL})
@@ -28,7 +32,7 @@ target_include_directories(dsdn_build INTERFACE $<BUILD_INTERFACE:${PROJECT_SOUR
 add_compile_definitions(_GNU_SOURCE DSDN_VERSION="${PROJECT_VERSION}")
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion $<$<COMPILE_LANGUAGE:C>:-Wstrict-prototypes>
                     $<$<COMPILE_LANGUAGE:C>:-Wmissing-prototypes> -Wvla -fno-strict-aliasing)
-if(PROJECT_IS_TOP_LEVEL)
+if(DSDN_WERROR)
   add_compile_options(-Werror)
 endif()
 # What is built here names its sources from the root of the tree on, wherever that stood.
@@ -48,7 +52,7 @@ if(DSDN_COVERAGE)
   add_link_options(--coverage)
 endif()
 
-if(DSDN_PROGRAMS) # for the reader of WebAssembly modules, and nothing else
+if(DSDN_PROGRAMS) # for wabt's type checker, and nothing else
   enable_language(CXX)
   set(CMAKE_CXX_STANDARD 17)
   set(CMAKE_CXX_STANDARD_REQUIRED ON)

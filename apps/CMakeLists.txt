@@ -52,7 +52,7 @@ target_link_libraries(dsdn-devnet PRIVATE dsdn_build dsdn_cli dsdn_adapters dsdn
 # The authority of a network: takes bundles, publishes batches (docs/publishing.md).
 file(GLOB coordinator_sources CONFIGURE_DEPENDS coordinator/*.c)
 add_executable(dsdn-coordinator ${coordinator_sources})
-pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
+pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.87)
 target_link_libraries(dsdn-coordinator PRIVATE dsdn_build dsdn_cli dsdn_dashboard dsdn_follower dsdn_adapters dsdn_sinks dsdn_roles dsdn_statemachine dsdn_net
                                                dsdn_log PkgConfig::JANSSON PkgConfig::CURL)
 

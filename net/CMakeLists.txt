@@ -1,5 +1,5 @@
 # The shells that every listening program shares: HTTP on an event loop.
-pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
+pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd>=0.9.75)
 pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
 find_library(WSLAY_LIBRARY wslay REQUIRED)
 file(GLOB sources CONFIGURE_DEPENDS *.c)

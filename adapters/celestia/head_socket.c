@@ -101,8 +101,8 @@ int head_socket_new(const struct dsdn_endpoint *endpoint, struct head_socket **s
     s->endpoint = endpoint;
     struct lws_context_creation_info info = {.port = CONTEXT_PORT_NO_LISTEN,
                                              .protocols = protocols,
-                                             .gid = -1,
-                                             .uid = -1,
+                                             .gid = (__typeof__(info.gid))-1, /* int before 4.3 */
+                                             .uid = (__typeof__(info.uid))-1,
                                              .user = s,
                                              .options = LWS_SERVER_OPTION_DO_SSL_GLOBAL_INIT};
     lws_set_log_level(0, NULL);
