@@ -1,5 +1,7 @@
 #include "apps/coordinator/board.h"
 
+#include "apps/coordinator/node_health.h"
+
 static void live(void *self, struct dashboard_live *l)
 {
     const struct board *b = self;
@@ -15,6 +17,12 @@ static void live(void *self, struct dashboard_live *l)
     if (health->code) l->trouble = health->message;
 }
 
+static void nodes(void *self, struct dsdn_text *t)
+{
+    const struct board *b = self;
+    node_health_list(b->coordinator, t);
+}
+
 int board_open(struct board *b, const struct coordinator *c, uv_loop_t *loop, struct dsdn_error *error)
 {
     *b = (struct board){.coordinator = c, .log = {.path = c->follow_dir}};
@@ -22,6 +30,7 @@ int board_open(struct board *b, const struct coordinator *c, uv_loop_t *loop, st
                                         .network = c->genesis.event.network_id,
                                         .log = directory_log(&b->log),
                                         .live = live,
+                                        .nodes = nodes,
                                         .self = b};
     return dashboard_open(&options, &b->dashboard, error);
 }

@@ -209,6 +209,7 @@ int coordinator_turn(struct coordinator *c, uint32_t wait_ms, struct dsdn_error 
     if (!rc) rc = markers_turn(c, error);
     tell_events(c);
     rival_turn(c);
+    prober_turn(c);
     if (!rc && !c->outage.fallback.resuming) rc = publish(c, error);
     if (!rc && !more && c->unsynced) {
         rc = dsdn_follow_sync(c->follow, error);

@@ -13,6 +13,7 @@
 #include "apps/coordinator/markers.h"
 #include "apps/coordinator/outage.h"
 #include "apps/coordinator/peers.h"
+#include "apps/coordinator/prober.h"
 #include "apps/coordinator/recovery.h"
 #include "apps/coordinator/rival.h"
 #include "log/genesis.h"
@@ -43,6 +44,7 @@ struct coordinator {
     struct markers markers;
     struct drills drills;
     struct rival rival;
+    struct prober prober;
     char follow_dir[4096], pool_path[4096], signer_path[4096], scratch_path[4096], submit_path[4096],
         da_dir[4096];
     uint64_t evidence;   /* proofs that the authority did what it may not, since the start */

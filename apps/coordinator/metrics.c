@@ -1,5 +1,7 @@
 #include "apps/coordinator/metrics.h"
 
+#include "apps/coordinator/node_health.h"
+
 enum kind { GAUGE, COUNTER };
 
 /* A family of one figure. */
@@ -117,6 +119,7 @@ void metrics_write(const struct serve *s, struct dsdn_text *t)
     put_publisher(s->coordinator, t);
     put_fallback(s->coordinator, t);
     put_node(s->coordinator, t);
+    node_health_metrics(s->coordinator, t);
     committee_metrics(s->coordinator->committee, t);
     put(t, GAUGE, "http_connections", "clients that are connected", http.connections);
     put(t, COUNTER, "http_requests", "requests answered", http.requests);

@@ -140,6 +140,8 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
     if (rc) return rc;
     struct dsdn_authority_options authority = {
         .admit = is_mock(&c->genesis.event), .also = markers_say, .self = &c->markers, .sign = receipts_sign, .signer = c};
+    rc = prober_open(c, &authority, error);
+    if (rc) return rc;
     c->authority = dsdn_authority_new(&authority);
     if (!c->authority) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for what the authority says");
     struct dsdn_publisher_options publisher = {
@@ -258,6 +260,7 @@ void coordinator_close(struct coordinator *c)
     outage_close(&c->outage);
     dsdn_publisher_free(c->publisher);
     dsdn_authority_free(c->authority);
+    prober_close(&c->prober);
     dsdn_submitter_free(c->submitter);
     dsdn_reader_free(c->reader);
     dsdn_signer_close(c->signer);

@@ -20,6 +20,15 @@ bool parameters_add(struct parameters *p, const char *text)
     return true;
 }
 
+/* The protocol's default of an hour would start the repair of a dead node 68 minutes after its death. */
+enum { LEAVE_MS = 1200000 };
+
+static int64_t recommended(const struct dsdn_parameter_desc *rule, bool devnet)
+{
+    if (devnet) return rule->devnet;
+    return strcmp(rule->name, "leave_ms") == 0 ? LEAVE_MS : rule->value;
+}
+
 /* They stand in the order of their names there, as in the table. */
 struct dsdn_list parameters_list(struct parameters *p, uint64_t protocol, bool devnet)
 {
@@ -27,7 +36,7 @@ struct dsdn_list parameters_list(struct parameters *p, uint64_t protocol, bool d
     uint32_t cnt = 0;
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++) {
         const struct dsdn_parameter_desc *rule = &dsdn_parameters[i];
-        int64_t value = p->chosen[i] ? p->value[i] : devnet ? rule->devnet : rule->value;
+        int64_t value = p->chosen[i] ? p->value[i] : recommended(rule, devnet);
         if (value == rule->value || (rule->since > protocol && !p->chosen[i])) continue;
         size_t len = strlen(rule->name);
         *at++ = (uint8_t)len;

@@ -2,6 +2,7 @@
 
 #include "apps/coordinator/api.h"
 #include "apps/coordinator/metrics.h"
+#include "apps/coordinator/node_health.h"
 
 #include <stdlib.h>
 
@@ -87,6 +88,12 @@ static void on_peers(void *self, struct dsdn_request *r)
     dsdn_answer_text(r, 200, "application/json", &t);
 }
 
+static void on_node_health(void *self, struct dsdn_request *r)
+{
+    const struct serve *s = self;
+    node_health_answer(s->coordinator, r);
+}
+
 static void on_events(void *self, struct dsdn_request *r)
 {
     struct serve *s = self;
@@ -113,6 +120,7 @@ static const struct dsdn_route routes[] = {
     {.method = "GET", .path = "/ready", .answer = on_ready},
     {.method = "GET", .path = "/metrics", .answer = on_metrics},
     {.method = "GET", .path = "/events", .answer = on_events},
+    {.method = "GET", .path = "/node/{id}/health", .answer = on_node_health, .params = {{"id", DSDN_PARAM_ID}}},
     DASHBOARD_ROUTES(on_dashboard),
     {.method = NULL}};
 

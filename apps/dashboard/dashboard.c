@@ -88,6 +88,11 @@ static void add_live(struct dashboard *d, struct question *q)
         dsdn_text_string(&t, live.trouble);
     else
         dsdn_text_null(&t);
+    dsdn_text_key(&t, "nodes");
+    if (d->options.nodes && q->kind == QUESTION_STATE)
+        d->options.nodes(d->options.self, &t);
+    else
+        dsdn_text_null(&t);
     dsdn_text_close(&t, '}');
     dsdn_text_put(&t, ",\"state\":", 9);
     dsdn_text_put(&t, q->text.bytes, q->text.len);

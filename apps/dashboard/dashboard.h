@@ -39,6 +39,8 @@ struct dashboard_options {
     struct dashboard_log log;
     /* Fills in what the program knows: all is DASHBOARD_UNKNOWN before.  On the loop; NULL: nothing. */
     void (*live)(void *self, struct dashboard_live *live);
+    /* Writes the health of the nodes as one JSON value.  On the loop; NULL: the program does not probe nodes. */
+    void (*nodes)(void *self, struct dsdn_text *t);
     void *self;
 };
 

@@ -5,6 +5,7 @@ import {brief, called, count, draw, figure, find, make, section, size, some, spa
 /**
  * @typedef {import('./parts.js').Node} Node
  * @typedef {import('./parts.js').Live} Live
+ * @typedef {import('./parts.js').Health} Health
  * @typedef {import('./behind.js').Event} Event
  * @typedef {import('./behind.js').Behind} Behind
  * @typedef {{chunk: string, live: number, wanted: number, coming: number, cause: string, lost: Node | null, status: string | null,
@@ -43,8 +44,11 @@ const next = (l) => {
   return make('small', {}, since + (l.live || l.cause === 'new' ? 'no other node has been chosen yet' : 'only its owner or that node can bring it back'));
 };
 
-/** @param {State} s */
-const files = (s) => {
+/** Replicas that the log counts and the probes do not; empty if there are none. @param {Health | null} health */
+const unavailable = (health) => (health?.replicas_unavailable ? some(health.replicas_unavailable, 'copy', 'copies') + ' that the log counts cannot be reached' : '');
+
+/** @param {State} s @param {Health | null} health */
+const files = (s, health) => {
   const f = s.files, rows = f.list.map((file) => make('tr', {},
     make('th', {scope: 'row'}, leads(brief(file.file), chunk(file, 'File ' + file.file.slice(0, 10))), make('small', {}, size(file.size) + ', ' +
       (file.short < file.chunks ? `${count(file.short)} of ${some(file.chunks, 'chunk')}` : some(file.chunks, 'chunk')))),
@@ -52,7 +56,8 @@ const files = (s) => {
     make('td', {class: 'number wide'}, until(file.until_ms, s))));
   section('files', 'Files with fewer copies than wanted', f.lacking + f.arriving > rows.length ? `The worst ${rows.length} of ${count(f.lacking + f.arriving)}` :
     `${some(f.count, 'file')} in ${some(f.chunks, 'chunk')}`,
-  rows.length ? table(['File', 'Copies', 'Why', '#Until'], rows, 'Files') : make('p', {class: 'empty'}, 'Every file has all its copies.'));
+  rows.length ? table(['File', 'Copies', 'Why', '#Until'], rows, 'Files') : unavailable(health) ? null : make('p', {class: 'empty'}, 'Every file has all its copies.'),
+  unavailable(health) ? make('p', {class: 'bad'}, unavailable(health) + '; see Node health.') : null);
 };
 
 /** @param {State} s */
@@ -63,6 +68,21 @@ const healing = (s) => {
   const pace = h.bytes_per_second ? `${size(h.bytes_per_second)}/s lately` : 'nothing was copied lately';
   section('healing', 'Copies under way', h.copies ? `${some(h.copies, 'copy', 'copies')} of ${size(h.bytes)}; ${pace}` : pace,
     rows.length ? table(['File', '#Due', 'From and to'], rows, 'Copies') : make('p', {class: 'empty'}, 'Nothing has to be copied.'));
+};
+
+/** @param {Health | null} health */
+const nodeHealth = (health) => {
+  find('health', HTMLElement).hidden = !health;
+  if (!health) return;
+  const all = health.reachable + health.unreachable + health.unknown, rows = health.list.map((node) => {
+    const failing = node.reachable === false || node.bad_replicas > 0;
+    const word = node.reachable === null ? 'unknown' : !node.reachable ? 'unreachable' : failing ? 'fails spot checks' : 'reachable';
+    return make('tr', {}, make('th', {scope: 'row'}, nodeLink(node), make('small', {}, node.zone)),
+      make('td', {}, make('span', {class: failing ? 'bad' : '', title: node.reason}, word), make('small', {}, `${node.status}, ${some(node.replicas, 'copy', 'copies')}`)),
+      make('td', {class: 'number wide'}, node.last_contact_ms === null ? 'none yet' : span(health.now_ms - node.last_contact_ms) + ' ago'));
+  });
+  section('health', 'Node health', `${count(health.reachable)} of ${some(all, 'node')} reachable from this coordinator` + (all > rows.length ? `; the first ${rows.length}` : ''),
+    rows.length ? table(['Node', 'Health', '#Last contact'], rows, 'Node health') : make('p', {class: 'empty'}, 'There is no storage node.'));
 };
 
 /** @param {number} used @param {number} capacity @param {boolean} full */
@@ -108,20 +128,27 @@ const log = (s, live) => {
 const figures = (s, live) => {
   const f = s.files, n = s.nodes, h = s.healing, away = n.pending + n.quarantined + n.banned, fullest = n.list[0], last = s.refused.list[0];
   find('figures', HTMLElement).replaceChildren(
-    figure('Files that lack copies', leads(count(f.lacking), all('Copies that were lost or are missing', 'type =~ Replica*'), f.lacking ? 'bad' : ''),
-      (f.lost ? `${count(f.lost)} without any; ` : '') + `${count(f.arriving)} still arriving, of ${count(f.count)}`),
+    figure('Files that lack copies', leads(unavailable(live.nodes) ? count(Math.max(1, f.lacking)) + '+' : count(f.lacking),
+      all('Copies that were lost or are missing', 'type =~ Replica*'), f.lacking || unavailable(live.nodes) ? 'bad' : ''),
+      (unavailable(live.nodes) && unavailable(live.nodes) + '; ') + (f.lost ? `${count(f.lost)} without any; ` : '') + `${count(f.arriving)} still arriving, of ${count(f.count)}`),
     figure('Healed in', leads(h.copies ? (h.takes_ms ? span(h.takes_ms) : 'unknown') : '–', all('Copies that were ordered', 'type == HealAssigned')),
       h.copies ? size(h.bytes) + ' to copy' + (h.until_ms ? `, due in ${span(Math.max(0, h.until_ms - s.time_ms))}` : '') : 'nothing to copy'),
     figure('Nodes without room', leads(count(n.full), all('Nodes that came, left or changed', 'family == node && type != NodeHeartbeat'), n.full ? 'bad' : ''),
-      (fullest && fullest.lacks ? `${called(fullest.node)} lacks ${size(fullest.lacks)}; ` : '') + `${count(n.active)} active` + (away ? `, ${count(away)} held back` : '')),
+      (fullest && fullest.lacks ? `${called(fullest.node)} lacks ${size(fullest.lacks)}; ` : '') + `${count(n.active)} active` +
+      (live.nodes?.unreachable ? `, ${count(live.nodes.unreachable)} unreachable` : '') + (away ? `, ${count(away)} held back` : '')),
     figure('Refused events', leads(count(s.refused.count), all('Refused events', 'outcome != OK')),
       last ? `${last.code || last.outcome}${last.node ? ' at ' + called(last.node) : ''}, ${span(Math.max(0, s.time_ms - Number(last.time_ms)))} ago` : 'none'),
     log(s, live));
 };
 
-/** @param {State} s */
-const verdict = (s) => {
+/** @param {State} s @param {Health | null} health */
+const verdict = (s, health) => {
   const f = s.files, line = find('verdict', HTMLElement);
+  if (health?.replicas_unavailable) {
+    line.className = health.chunks_unavailable ? 'bad' : '';
+    line.textContent = health.chunks_unavailable ? `No copy of ${some(health.chunks_unavailable, 'chunk')} can be reached` : unavailable(health);
+    return;
+  }
   line.className = f.lost ? 'bad' : f.lacking ? '' : 'good';
   line.textContent = f.lost ? some(f.lost, 'file') + ' cannot be read now' : f.lacking ? `All files can be read, ${count(f.lacking)} lack copies` :
     'All files have their copies';
@@ -129,10 +156,11 @@ const verdict = (s) => {
 
 /** @param {State} s @param {Live} live */
 export const showFiles = (s, live) => {
-  verdict(s);
+  verdict(s, live.nodes);
   figures(s, live);
-  files(s);
+  files(s, live.nodes);
   healing(s);
+  nodeHealth(live.nodes);
   room(s);
   refused(s);
 };

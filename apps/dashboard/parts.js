@@ -4,7 +4,11 @@
  * The data, as docs/dashboard.md describes it.
  * @typedef {{id: string, label: string, zone: string}} Node
  * @typedef {{first: number, newest: number, sequence: number, time_ms: number, events: number, height: number, trouble: string | null}} Place
- * @typedef {{settled: number | null, height: number | null, head: number | null, head_age_ms: number | null, trouble: string | null}} Live
+ * @typedef {Node & {status: string, replicas: number, reachable: boolean | null, last_contact_ms: number | null, reason: string, bad_replicas: number}} Probed
+ * @typedef {{now_ms: number, reachable: number, unreachable: number, unknown: number, replicas_unavailable: number, chunks_degraded: number,
+ *   chunks_unavailable: number, list: Probed[]}} Health
+ * @typedef {{settled: number | null, height: number | null, head: number | null, head_age_ms: number | null, trouble: string | null,
+ *   nodes: Health | null}} Live
  * @typedef {string | number | Element | null | undefined} Child
  */
 

@@ -54,7 +54,7 @@ const show = (name, {network, state, live}) => {
   find('network', HTMLElement).textContent = plain(network);
   document.title = `${pages[name].title}, ${plain(network)}, DSDN`;
   showPlace(state);
-  pages[name].show(state, live);
+  pages[name].show(state, following ? live : {...live, nodes: null}); // probes are about the present
   if (!trouble) return;
   line.className = 'bad';
   line.textContent = plain(trouble);

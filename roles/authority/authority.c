@@ -3,6 +3,7 @@
 #include "roles/authority/allowance.h"
 #include "roles/authority/dispatch.h"
 #include "roles/authority/receipts.h"
+#include "roles/authority/repair.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/events.h"
@@ -108,6 +109,35 @@ static bool say(struct dsdn_authority *a, uint16_t event, const void *fields)
 
 /* ---- nodes ---- */
 
+static void emit(void *self, uint16_t event, const void *fields)
+{
+    say(self, event, fields);
+}
+
+/* Leaves the nodes in a plan that may be given the chunk now.  While one of them is being probed none is left, so that the
+ * assignments of a chunk share a batch.  The reducer accepts a second node of a zone only after every other zone has one. */
+static void keep_healthy(struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk, struct dsdn_placement *plan)
+{
+    struct dsdn_liveness *l = a->options.liveness;
+    uint32_t avoided[DSDN_PLACEMENT_MAX], avoided_cnt = 0, kept = 0;
+    bool wait = false, zone_open = false;
+    if (!l) return;
+    for (uint32_t i = 0; i < plan->cnt; i++) {
+        enum dsdn_target target = dsdn_repair_target(l, dsdn_node_at(s, plan->node[i]));
+        bool again = plan->rule[i] == DSDN_PLACEMENT_AGAIN;
+        wait |= target == DSDN_TARGET_WAIT;
+        if (target == DSDN_TARGET_AVOID) {
+            avoided[avoided_cnt++] = plan->node[i];
+            zone_open |= !again;
+            continue;
+        }
+        if (again && zone_open) continue;
+        plan->node[kept++] = plan->node[i];
+    }
+    for (uint32_t i = 0; i < avoided_cnt; i++) dsdn_repair_blocked(l, s, chunk, avoided[i], kept);
+    plan->cnt = wait ? 0 : kept;
+}
+
 static void admit_nodes(struct dsdn_authority *a, const struct dsdn_state *s)
 {
     const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
@@ -121,9 +151,17 @@ static void admit_nodes(struct dsdn_authority *a, const struct dsdn_state *s)
 
 /* ---- chunks ---- */
 
-static void count(uint8_t *under_way)
+static void count(const struct dsdn_authority *a, uint8_t *under_way, uint32_t size)
 {
-    *under_way = (uint8_t)(*under_way + (*under_way < UINT8_MAX));
+    uint32_t sum = *under_way + (a->options.heal_bytes && size ? (size - 1) / a->options.heal_bytes + 1 : 1);
+    *under_way = (uint8_t)(sum < UINT8_MAX ? sum : UINT8_MAX);
+}
+
+/* The node that a chunk without a live replica can still be fetched from, or DSDN_NO_ROW. */
+static uint32_t last_source(const struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk)
+{
+    return a->options.liveness && !dsdn_chunk_at(s, chunk)->live_cnt ? dsdn_repair_source(a->options.liveness, s, chunk)
+                                                                     : DSDN_NO_ROW;
 }
 
 /* What nodes are about to get, and which of it from each other. */
@@ -134,9 +172,10 @@ static void count_due(struct dsdn_authority *a, const struct dsdn_state *s, uint
         const struct dsdn_row_replica *r = dsdn_replica_at(s, dsdn_query_replica(s, chunk, k->holders[i]));
         if (r->state != DSDN_REPLICA_ASSIGNED) continue;
         a->due[k->holders[i]] += k->size;
-        if (r->heal_from == DSDN_NO_ROW) continue;
-        count(&a->under_way[0][r->heal_from]);
-        count(&a->under_way[1][k->holders[i]]);
+        uint32_t from = r->heal_from != DSDN_NO_ROW ? r->heal_from : last_source(a, s, chunk);
+        if (from == DSDN_NO_ROW) continue;
+        count(a, &a->under_way[0][from], k->size);
+        count(a, &a->under_way[1][k->holders[i]], k->size);
     }
 }
 
@@ -158,6 +197,7 @@ static enum need need_of(const struct dsdn_authority *a, const struct dsdn_state
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     if (!dsdn_placement_want(s, chunk) || everywhere(a, s, chunk)) return NOTHING;
     if (k->live_cnt) return k->live_cnt == 1 ? LAST_COPY : FEW_COPIES;
+    if (last_source(a, s, chunk) != DSDN_NO_ROW) return LAST_COPY;
     bool was_there = !dsdn_zero32(k->content) && !k->open_ms;
     if (k->suspects_cnt || was_there) return NOTHING; /* nobody to copy from */
     if (k->open_ms && dsdn_time_after(k->open_ms, DSDN_SETTING(s, bring_ms)) <= time_ms)
@@ -168,6 +208,23 @@ static enum need need_of(const struct dsdn_authority *a, const struct dsdn_state
 static void list(struct dsdn_authority *a, enum need need, uint32_t chunk)
 {
     if (a->needy_cnt[need] < a->options.events_max) a->needy[need][a->needy_cnt[need]++] = chunk;
+}
+
+/* A dead node never removes its suspect replicas, and in a chunk with DSDN_SUSPECT_MAX of them the next replica that is lost
+ * is removed outright, even the last one.  So the oldest goes early, as surplus, which the reducer accepts only while the
+ * chunk has all its live replicas. */
+static void trim_suspects(struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk)
+{
+    enum { SURPLUS = 1 };
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    const struct dsdn_row_replica *oldest = NULL;
+    if (k->live_cnt < dsdn_object_at(s, k->object)->rf || dsdn_chunk_to_go(s, chunk)) return;
+    for (uint32_t i = 0; i < k->suspects_cnt; i++) {
+        const struct dsdn_row_replica *r = dsdn_replica_at(s, dsdn_query_replica(s, chunk, k->suspects[i]));
+        if (!oldest || r->state_ordinal < oldest->state_ordinal) oldest = r;
+    }
+    if (oldest && a->said_cnt < a->options.events_max / 2)
+        say(a, dsdn_EVENT_replica_removed, &(struct dsdn_ev_replica_removed){k->chunk, oldest->node, SURPLUS});
 }
 
 /* Sorts the chunks that want holders by urgency, and counts the heals that are under way.  Of those that
@@ -181,6 +238,7 @@ static void look_at_chunks(struct dsdn_authority *a, const struct dsdn_state *s,
         const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
         dsdn_allowance_see(&a->allowance, s, row);
         if (k->holders_cnt > k->live_cnt) count_due(a, s, row);
+        if (k->suspects_cnt > DSDN_SUSPECT_MAX / 2) trim_suspects(a, s, row);
         enum need what = need_of(a, s, time_ms, row);
         if (what == LAST_COPY || what == FEW_COPIES)
             list(a, what, row);
@@ -209,39 +267,51 @@ static uint64_t until(struct dsdn_authority *a, const struct dsdn_state *s, uint
     return time_ms + (ms < a->options.assignment_ms ? ms : a->options.assignment_ms);
 }
 
+static bool assign(struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk, uint32_t row, uint64_t deadline)
+{
+    const struct dsdn_row_node *node = dsdn_node_at(s, row);
+    const uint8_t *zone = dsdn_zone_at(s, node->zone)->name;
+    struct dsdn_ev_replica_assigned e = {.chunk = dsdn_chunk_at(s, chunk)->chunk,
+                                         .node = node->id,
+                                         .zone = {zone, (uint32_t)strnlen((const char *)zone, 32)},
+                                         .deadline = deadline};
+    return say(a, dsdn_EVENT_replica_assigned, &e);
+}
+
 static bool place(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk,
                   enum need need)
 {
     struct dsdn_placement plan;
     dsdn_placement_plan(s, time_ms, chunk, need == OVER ? 1 : dsdn_placement_want(s, chunk), &plan);
-    for (uint32_t i = 0; i < plan.cnt; i++) {
-        const struct dsdn_row_node *node = dsdn_node_at(s, plan.node[i]);
-        const uint8_t *zone = dsdn_zone_at(s, node->zone)->name;
-        struct dsdn_ev_replica_assigned e = {.chunk = dsdn_chunk_at(s, chunk)->chunk,
-                                             .node = node->id,
-                                             .zone = {zone, (uint32_t)strnlen((const char *)zone, 32)},
-                                             .deadline = need == OVER ? time_ms + LAST_MS
-                                                                      : until(a, s, time_ms, chunk, plan.node[i])};
-        if (!say(a, dsdn_EVENT_replica_assigned, &e)) return false;
-    }
+    if (need != OVER) keep_healthy(a, s, chunk, &plan);
+    for (uint32_t i = 0; i < plan.cnt; i++)
+        if (!assign(a, s, chunk, plan.node[i], need == OVER ? time_ms + LAST_MS : until(a, s, time_ms, chunk, plan.node[i])))
+            return false;
     return true;
 }
 
+/* HealAssigned needs a live source.  Without one the chunk is assigned like a new one, and its new holder fetches it from
+ * the suspect replicas. */
 static bool heal(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk)
 {
     struct dsdn_heal plan;
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     uint32_t most = a->options.heals_node < UINT8_MAX ? a->options.heals_node : UINT8_MAX;
-    if (!dsdn_heal_plan(s, time_ms, chunk, &plan) || plan.source == DSDN_NO_ROW) return true;
+    if (!dsdn_heal_plan(s, time_ms, chunk, &plan)) return true;
+    uint32_t source = plan.source != DSDN_NO_ROW ? plan.source : last_source(a, s, chunk);
+    if (source == DSDN_NO_ROW) return true;
+    keep_healthy(a, s, chunk, &plan.targets);
     for (uint32_t i = 0; i < plan.targets.cnt; i++) {
-        uint8_t *out = &a->under_way[0][plan.source], *in = &a->under_way[1][plan.targets.node[i]];
+        uint32_t to = plan.targets.node[i];
+        uint8_t *out = &a->under_way[0][source], *in = &a->under_way[1][to];
         if (*out >= most || *in >= most) continue;
-        struct dsdn_ev_heal_assigned e = {.chunk = dsdn_chunk_at(s, chunk)->chunk,
-                                          .from = dsdn_node_at(s, plan.source)->id,
-                                          .to = dsdn_node_at(s, plan.targets.node[i])->id,
-                                          .deadline = until(a, s, time_ms, chunk, plan.targets.node[i])};
-        if (!say(a, dsdn_EVENT_heal_assigned, &e)) return false;
-        count(out);
-        count(in);
+        struct dsdn_ev_heal_assigned e = {.chunk = k->chunk,
+                                          .from = dsdn_node_at(s, source)->id,
+                                          .to = dsdn_node_at(s, to)->id,
+                                          .deadline = until(a, s, time_ms, chunk, to)};
+        if (!(k->live_cnt ? say(a, dsdn_EVENT_heal_assigned, &e) : assign(a, s, chunk, to, e.deadline))) return false;
+        count(a, out, k->size);
+        count(a, in, k->size);
     }
     return true;
 }
@@ -346,6 +416,8 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
         for (uint32_t i = 0; more && i < a->needy_cnt[need]; i++)
             more = need == LAST_COPY || need == FEW_COPIES ? heal(a, s, time_ms, a->needy[need][i])
                                                            : place(a, s, time_ms, a->needy[need][i], need);
+    /* Last, because the assignments above were planned on the ring as it is before these events. */
+    if (a->options.liveness) dsdn_repair_plan(a->options.liveness, s, time_ms, emit, a);
     memcpy(a->looked_at, head->batch_hash, 32);
     a->looked_ms = time_ms;
     *events = event_cnt(a);

@@ -12,6 +12,7 @@
  *                                  last minute, and then the row goes
  *   workloads (feature level 2)    at once, to the planned node, for as long as they should take (dispatch.h)
  *   replicas that are to go        once their nodes had leave_ms to say so themselves (feature level 2: they are paid for)
+ *   nodes that fail their probes   are given nothing, and are quarantined so that their replicas are rebuilt (repair.h)
  *   receipts                       signed with the next batch (receipts.h), some hundred of them
  *
  * What is said and not carried out comes again by itself: an assignment lapses, and the chunk is short again.  That takes three
@@ -29,6 +30,7 @@
 #include "roles/tables.h"
 
 struct dsdn_ev_receipt_signed;
+struct dsdn_liveness;
 
 struct dsdn_authority_options {
     uint32_t events_max;    /* of one look; 0: 1,000 */
@@ -43,6 +45,9 @@ struct dsdn_authority_options {
      * asked again with the next batch.  NULL: no receipt is signed here. */
     bool (*sign)(void *signer, struct dsdn_ev_receipt_signed *e);
     void *signer;
+    /* The results of probing the nodes (liveness.h); it outlives the authority.  NULL: every node is taken to be healthy. */
+    struct dsdn_liveness *liveness;
+    uint32_t heal_bytes; /* a copy counts against heals_node once for each heal_bytes of its size; 0: once */
 };
 
 struct dsdn_authority;

@@ -1,0 +1,320 @@
+#include "roles/authority/liveness.h"
+
+#include "roles/reducers.h"
+#include "roles/storage/queries.h"
+
+#include <stdlib.h>
+
+enum {
+    GRACE_MAX_MS = 450000,
+    PROBES_PER_GRACE = 15,
+    STEPS_PER_GRACE = 5, /* a jump of the network's clock counts as a fifth of the grace period at most */
+    SPACING_MS = 200,    /* between two probes of a node, however fast the network's clock runs */
+    RETRY_MS = 1000,
+    QUICK_RETRIES = 6,
+    RECENT_MS = 5000,
+    SURVEY_MS = 1000,
+    SURVEY_CHUNKS_PER_MS = 200 /* a large table is surveyed less often: about 1 % of a core */
+};
+
+void dsdn_liveness_free(struct dsdn_liveness *l)
+{
+    free(l->nodes);
+    l->nodes = NULL;
+    l->cnt = 0;
+}
+
+uint64_t dsdn_liveness_grace(const struct dsdn_state *s)
+{
+    uint64_t grace = (uint64_t)DSDN_SETTING(s, liveness_timeout_ms) / 4 * 3;
+    return grace < GRACE_MAX_MS ? grace : GRACE_MAX_MS;
+}
+
+static int by_id(const void *a, const void *b)
+{
+    return memcmp(a, b, 32);
+}
+
+static struct dsdn_node_health *lookup(const struct dsdn_liveness *l, const uint8_t id[32])
+{
+    return l->cnt ? bsearch(id, l->nodes, l->cnt, sizeof *l->nodes, by_id) : NULL;
+}
+
+struct dsdn_node_health *dsdn_liveness_find(const struct dsdn_liveness *l, const uint8_t id[32])
+{
+    struct dsdn_node_health *h = lookup(l, id);
+    return h && h->watched ? h : NULL;
+}
+
+bool dsdn_liveness_recent(const struct dsdn_liveness *l, struct dsdn_node_health *h)
+{
+    bool recent = h->probes && l->now.ticks_ms - h->probed_ticks <= RECENT_MS;
+    h->wanted |= !recent;
+    return recent;
+}
+
+uint32_t dsdn_node_bad_replicas(const struct dsdn_node_health *h)
+{
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < h->doubt_cnt; i++) cnt += h->doubts[i].strikes >= DSDN_LIVENESS_STRIKES;
+    return cnt;
+}
+
+static uint32_t doubt_index(const struct dsdn_node_health *h, const uint8_t chunk[32])
+{
+    uint32_t i = 0;
+    while (i < h->doubt_cnt && !dsdn_equal32(h->doubts[i].chunk, chunk)) i++;
+    return i;
+}
+
+static void doubt_remove(struct dsdn_node_health *h, uint32_t i)
+{
+    h->doubts[i] = h->doubts[--h->doubt_cnt];
+}
+
+/* The chunk, if the node must be able to serve it; otherwise NULL. */
+static const struct dsdn_row_chunk *held_live(const struct dsdn_state *s, const uint8_t chunk[32],
+                                              const uint8_t node[32])
+{
+    uint8_t key[64];
+    memcpy(key, chunk, 32);
+    memcpy(key + 32, node, 32);
+    uint32_t replica = dsdn_replica_find(s, key);
+    uint32_t row = dsdn_chunk_find(s, chunk);
+    if (replica == DSDN_NO_ROW || row == DSDN_NO_ROW || dsdn_chunk_to_go(s, row)) return NULL;
+    return dsdn_replica_at(s, replica)->state == DSDN_REPLICA_LIVE ? dsdn_chunk_at(s, row) : NULL;
+}
+
+/* Adds a node to the counts of Active nodes (by 1), or takes it out of them (by -1). */
+static void tally(struct dsdn_liveness *l, const struct dsdn_node_health *h, int by)
+{
+    if (!h->watched || !h->active) return;
+    if (!h->probes)
+        l->pending += (uint32_t)by;
+    else if (!h->strikes)
+        l->up += (uint32_t)by;
+    else if (h->holds)
+        l->down += (uint32_t)by;
+}
+
+/* ---- survey ---- */
+
+/* Registering is cheap, so a node that was never admitted cannot make the coordinator connect anywhere. */
+static bool worth_watching(const struct dsdn_state *s, uint32_t row)
+{
+    const struct dsdn_row_node *n = dsdn_node_at(s, row);
+    if (!dsdn_table_live(&s->tables[dsdn_TABLE_node], row) || n->role != DSDN_NODE_ROLE_STORAGE) return false;
+    return n->status == DSDN_NODE_ACTIVE || n->replica_cnt ||
+           (n->status == DSDN_NODE_QUARANTINED && n->cause == DSDN_CAUSE_DECISION);
+}
+
+static bool add_new_nodes(struct dsdn_liveness *l, const struct dsdn_state *s)
+{
+    uint32_t rows = s->tables[dsdn_TABLE_node].row_end;
+    uint32_t cnt = l->cnt;
+    for (uint32_t row = 0; row < rows; row++) cnt += worth_watching(s, row) && !lookup(l, dsdn_node_at(s, row)->id);
+    if (cnt == l->cnt) return true;
+    struct dsdn_node_health *nodes = realloc(l->nodes, cnt * sizeof *nodes);
+    if (!nodes) return false;
+    l->nodes = nodes;
+    for (uint32_t row = 0, at = l->cnt; row < rows; row++) {
+        if (!worth_watching(s, row) || lookup(l, dsdn_node_at(s, row)->id)) continue;
+        nodes[at] = (struct dsdn_node_health){.watched = false};
+        memcpy(nodes[at++].id, dsdn_node_at(s, row)->id, 32);
+    }
+    l->cnt = cnt;
+    qsort(nodes, cnt, sizeof *nodes, by_id);
+    return true;
+}
+
+static void survey_node(struct dsdn_liveness *l, const struct dsdn_state *s, const struct dsdn_row_node *n,
+                        struct dsdn_node_health *h)
+{
+    char address[sizeof h->address] = {0};
+    memcpy(address, n->address, n->address_len < sizeof n->address ? n->address_len : sizeof n->address);
+    /* The strikes stay: changing the address again and again must not postpone the repair. */
+    h->wanted |= strcmp(address, h->address) != 0;
+    memcpy(h->address, address, sizeof address);
+    h->watched = true;
+    h->active = n->status == DSDN_NODE_ACTIVE;
+    h->holds = n->replica_cnt != 0;
+    h->seen = 0;
+    for (uint32_t i = h->doubt_cnt; i--;)
+        if (!held_live(s, h->doubts[i].chunk, h->id)) doubt_remove(h, i);
+    if (dsdn_chunk_find(s, h->sample) == DSDN_NO_ROW) memset(h->sample, 0, 32);
+    tally(l, h, 1);
+    l->totals.unreachable += dsdn_node_unreachable(h);
+    l->totals.reachable += !dsdn_node_unreachable(h) && h->contact_ticks;
+    l->totals.unknown += !dsdn_node_unreachable(h) && !h->contact_ticks;
+}
+
+/* Reservoir sampling: each replica of a node is equally likely, wherever its key lies on the ring. */
+static void offer_sample(struct dsdn_liveness *l, struct dsdn_node_health *h, const struct dsdn_row_chunk *k)
+{
+    l->random = l->random * 6364136223846793005u + 1442695040888963407u;
+    if (h->misses && !dsdn_zero32(h->sample)) return;
+    if ((l->random >> 32) * ++h->seen >> 32 == 0) memcpy(h->sample, k->chunk, 32);
+}
+
+static bool serves(const struct dsdn_node_health *h, const uint8_t chunk[32])
+{
+    uint32_t i = doubt_index(h, chunk);
+    if (dsdn_node_unreachable(h) || dsdn_node_bad_replicas(h) == DSDN_LIVENESS_DOUBTS) return false;
+    return i == h->doubt_cnt || h->doubts[i].strikes < DSDN_LIVENESS_STRIKES;
+}
+
+static void survey_chunk(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t row,
+                         struct dsdn_node_health *const *by_row)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
+    bool stored = k->live_cnt || k->suspects_cnt || (!dsdn_zero32(k->content) && !k->open_ms);
+    uint32_t available = 0;
+    if (!stored || dsdn_chunk_to_go(s, row)) return;
+    for (uint32_t i = 0; i < k->holders_cnt; i++) {
+        struct dsdn_node_health *h = by_row[k->holders[i]];
+        if (!h || (k->live_cnt < k->holders_cnt && !held_live(s, k->chunk, h->id))) continue;
+        offer_sample(l, h, k);
+        if (serves(h, k->chunk))
+            available++;
+        else
+            l->totals.unavailable++;
+    }
+    l->totals.available += available;
+    l->totals.degraded += available < dsdn_object_at(s, k->object)->rf;
+    l->totals.lost += !available;
+}
+
+int dsdn_liveness_step(struct dsdn_liveness *l, const struct dsdn_state *s, struct dsdn_liveness_clock now,
+                       struct dsdn_error *error)
+{
+    const struct dsdn_table *chunks = &s->tables[dsdn_TABLE_chunk];
+    uint32_t rows = s->tables[dsdn_TABLE_node].row_end;
+    l->now = now;
+    l->grace_ms = dsdn_liveness_grace(s);
+    l->batch_ms = dsdn_head(s)->time_ms;
+    if (now.ticks_ms < l->survey_ticks) return DSDN_OK;
+    l->survey_ticks = now.ticks_ms + SURVEY_MS + chunks->row_end / SURVEY_CHUNKS_PER_MS;
+    struct dsdn_node_health **by_row = calloc((size_t)rows + 1, sizeof(struct dsdn_node_health *));
+    if (!by_row || !add_new_nodes(l, s)) {
+        free((void *)by_row);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to watch %u nodes", rows);
+    }
+    l->totals = (struct dsdn_liveness_totals){.reachable = 0};
+    l->up = l->down = l->pending = 0;
+    for (uint32_t i = 0; i < l->cnt; i++) l->nodes[i].watched = false;
+    for (uint32_t row = 0; row < rows; row++) {
+        if (!worth_watching(s, row)) continue;
+        by_row[row] = lookup(l, dsdn_node_at(s, row)->id);
+        survey_node(l, s, dsdn_node_at(s, row), by_row[row]);
+    }
+    for (uint32_t row = 0; row < chunks->row_end; row++)
+        if (dsdn_table_live(chunks, row)) survey_chunk(l, s, row, by_row);
+    free((void *)by_row);
+    return DSDN_OK;
+}
+
+/* ---- probes ---- */
+
+static bool is_due(const struct dsdn_liveness *l, const struct dsdn_node_health *h)
+{
+    if (!h->watched || h->probing) return false;
+    if (h->probes && l->now.ticks_ms - h->probed_ticks < SPACING_MS) return false;
+    return h->wanted || l->now.ticks_ms >= h->due_ticks ||
+           l->now.log_ms >= h->probed_log_ms + l->grace_ms / PROBES_PER_GRACE;
+}
+
+/* A new failure is repeated until it is confirmed.  Confirmed ones take every other turn, so that a replica
+ * that is served again is cleared. */
+static const uint8_t *chunk_to_check(const struct dsdn_node_health *h)
+{
+    for (uint32_t i = 0; i < h->doubt_cnt; i++)
+        if (h->doubts[i].strikes < DSDN_LIVENESS_STRIKES) return h->doubts[i].chunk;
+    bool again = h->doubt_cnt == DSDN_LIVENESS_DOUBTS || (h->doubt_cnt && h->probes % 2);
+    return again ? h->doubts[h->probes / 2 % h->doubt_cnt].chunk : h->sample;
+}
+
+bool dsdn_liveness_next(struct dsdn_liveness *l, const struct dsdn_state *s, struct dsdn_probe *out)
+{
+    for (uint32_t i = 0; i < l->cnt; i++) {
+        l->cursor = (l->cursor + 1) % l->cnt;
+        struct dsdn_node_health *h = &l->nodes[l->cursor];
+        if (!is_due(l, h)) continue;
+        h->probing = true;
+        *out = (struct dsdn_probe){.size = 0};
+        memcpy(out->node, h->id, 32);
+        memcpy(out->address, h->address, sizeof out->address);
+        const struct dsdn_row_chunk *k = held_live(s, chunk_to_check(h), h->id);
+        /* The tree of a chunk of protocol version 1 need not be over blocks. */
+        if (!k || (dsdn_zero32(k->content) && k->leaf_size != DSDN_BLOCK)) return true;
+        memcpy(out->chunk, k->chunk, 32);
+        memcpy(out->leaf_root, k->leaf_root, 32);
+        out->size = k->size;
+        return true;
+    }
+    return false;
+}
+
+/* Returns true while a failure is new enough to deserve another probe at once. */
+static bool note_check(const struct dsdn_liveness *l, struct dsdn_node_health *h, const uint8_t chunk[32],
+                       bool passed)
+{
+    uint32_t i = doubt_index(h, chunk);
+    if (passed) {
+        if (i == h->doubt_cnt) return false;
+        doubt_remove(h, i);
+        return true;
+    }
+    if (i == DSDN_LIVENESS_DOUBTS) return false;
+    if (i == h->doubt_cnt) {
+        h->doubts[h->doubt_cnt++] = (struct dsdn_doubt){.noted_ms = l->batch_ms};
+        memcpy(h->doubts[i].chunk, chunk, 32);
+    }
+    return ++h->doubts[i].strikes <= DSDN_LIVENESS_STRIKES;
+}
+
+/* Only time between two failed probes counts, so an outage of the coordinator or of the DA layer does not. */
+static void note_strike(const struct dsdn_liveness *l, struct dsdn_node_health *h)
+{
+    uint64_t step = l->now.log_ms > h->probed_log_ms ? l->now.log_ms - h->probed_log_ms : 0;
+    uint64_t most = l->grace_ms / STEPS_PER_GRACE;
+    h->passes = 0;
+    if (h->strikes++)
+        h->failing_ms += step < most ? step : most;
+    else
+        h->failed_ticks = l->now.ticks_ms;
+}
+
+void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe, enum dsdn_probe_result result)
+{
+    struct dsdn_node_health *h = lookup(l, probe->node);
+    bool reached = result != DSDN_PROBE_UNREACHABLE;
+    l->results[result]++;
+    h->probing = h->wanted = false;
+    h->due_ticks = l->now.ticks_ms + RETRY_MS;
+    if (result == DSDN_PROBE_SKIPPED) {
+        h->probed_log_ms = l->now.log_ms;
+        return;
+    }
+    tally(l, h, -1);
+    bool soon = reached && probe->size && note_check(l, h, probe->chunk, result == DSDN_PROBE_PASSED);
+    h->misses = reached ? 0 : h->misses + 1;
+    if (reached) {
+        h->contact_ticks = l->now.ticks_ms;
+        h->contact_unix_ms = l->now.unix_ms;
+    }
+    if (!reached || dsdn_node_bad_replicas(h) == DSDN_LIVENESS_DOUBTS) {
+        note_strike(l, h);
+        soon |= h->strikes <= QUICK_RETRIES;
+    } else {
+        soon |= h->strikes != 0;
+        h->passes++;
+        h->strikes = 0;
+        h->failing_ms = 0;
+        h->blocks = false;
+    }
+    h->probes++;
+    h->probed_ticks = l->now.ticks_ms;
+    h->probed_log_ms = l->now.log_ms;
+    if (!soon) h->due_ticks = l->now.ticks_ms + l->grace_ms / PROBES_PER_GRACE;
+    tally(l, h, 1);
+}

@@ -1,0 +1,116 @@
+/* liveness.h: what one coordinator knows about the health of the storage nodes, and whom to probe next
+ * (docs/placement.md, "Failure detection").
+ *
+ * A probe connects to the node's registered address, authenticates it, and requests one random block of one
+ * random live replica.  It costs nothing in the log.  The caller does the I/O:
+ *
+ *     dsdn_liveness_step(l, state, clock, &error);
+ *     while (there is room && dsdn_liveness_next(l, state, &probe)) start it;
+ *     ... and when one ends:  dsdn_liveness_done(l, &probe, result);
+ *
+ * repair.h turns the results into events.  Nothing is persistent: after a restart every node is unknown.
+ * Nodes and chunks are kept by key, so the functions may be given different copies of the state. */
+#ifndef DSDN_ROLES_AUTHORITY_LIVENESS_H
+#define DSDN_ROLES_AUTHORITY_LIVENESS_H
+
+#include "roles/tables.h"
+
+#define DSDN_LIVENESS_STRIKES 3u /* failures in a row that confirm a failure of a node or of a replica */
+#define DSDN_LIVENESS_DOUBTS  8u /* failed replicas that are tracked for one node */
+
+struct dsdn_liveness_clock {
+    uint64_t ticks_ms; /* monotonic, never 0 */
+    uint64_t log_ms;   /* the network's clock; it stands still while no DA layer makes progress */
+    uint64_t unix_ms;  /* only for display */
+};
+
+enum dsdn_probe_result {
+    DSDN_PROBE_PASSED,
+    DSDN_PROBE_BAD_REPLICA, /* the node answered, but did not return the block */
+    DSDN_PROBE_UNREACHABLE,
+    DSDN_PROBE_SKIPPED /* a local failure, which says nothing about the node */
+};
+
+struct dsdn_probe {
+    uint8_t node[32];
+    char address[65];
+    uint8_t chunk[32], leaf_root[32];
+    uint32_t size; /* of the chunk; 0: the node has no replica to check */
+};
+
+/* A live replica that failed its last spot check. */
+struct dsdn_doubt {
+    uint8_t chunk[32];
+    uint64_t noted_ms; /* batch time of the first failure */
+    uint32_t strikes;
+};
+
+struct dsdn_node_health {
+    uint8_t id[32];
+    char address[65];
+    bool watched, active, holds; /* it is probed; it is Active; it has replicas */
+    bool probing, wanted;        /* a probe is running; somebody waits for a recent result */
+    bool blocks;                 /* an upload or a repair waits because the plan names this node */
+    uint32_t probes;             /* that have a result */
+    uint32_t passes, strikes;    /* consecutive probes after which it was healthy, or was not */
+    uint32_t misses;             /* consecutive probes that did not reach it */
+    uint64_t due_ticks, probed_ticks, probed_log_ms;
+    uint64_t contact_ticks, contact_unix_ms; /* of the last probe that reached it; 0: none */
+    uint64_t failed_ticks;                   /* of the first of `strikes` */
+    uint64_t failing_ms;                     /* network time over which the strikes were observed */
+    uint8_t sample[32];                      /* a random replica; it does not change while the node misses */
+    uint32_t seen;                           /* replicas that the running survey has met */
+    uint32_t doubt_cnt;
+    struct dsdn_doubt doubts[DSDN_LIVENESS_DOUBTS];
+};
+
+/* As of the last survey.  A replica is available if it is live and not known to be unreachable or bad. */
+struct dsdn_liveness_totals {
+    uint32_t reachable, unreachable, unknown; /* watched nodes */
+    uint64_t available, unavailable;          /* live replicas */
+    uint64_t degraded, lost; /* stored chunks with fewer available replicas than wanted; of those, with none */
+};
+
+/* Zeroed before the first use, except for `random`, which is a secret seed. */
+struct dsdn_liveness {
+    uint64_t random;
+    struct dsdn_node_health *nodes; /* sorted by id */
+    uint32_t cnt, cursor;
+    struct dsdn_liveness_clock now;
+    uint64_t grace_ms, batch_ms, survey_ticks;
+    uint32_t up, down, pending; /* Active nodes: healthy; failing and holding replicas; not probed yet */
+    struct dsdn_liveness_totals totals;
+    uint64_t results[DSDN_PROBE_SKIPPED + 1];
+};
+
+void dsdn_liveness_free(struct dsdn_liveness *l);
+
+/* dsdn_liveness_grace is how long a node may fail before its replicas are given up: 7.5 minutes, or three
+ * quarters of liveness_timeout_ms if that is less.  A node is probed 15 times in this period. */
+uint64_t dsdn_liveness_grace(const struct dsdn_state *s);
+
+/* dsdn_liveness_step sets the clock.  At most once a second it also surveys the state: it finds new nodes,
+ * draws the replicas to check and updates the totals.  NO_MEMORY. */
+int dsdn_liveness_step(struct dsdn_liveness *l, const struct dsdn_state *s, struct dsdn_liveness_clock now,
+                       struct dsdn_error *error);
+
+/* dsdn_liveness_next returns a probe that is due; false: none.  Each one must end in dsdn_liveness_done. */
+bool dsdn_liveness_next(struct dsdn_liveness *l, const struct dsdn_state *s, struct dsdn_probe *out);
+void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe, enum dsdn_probe_result result);
+
+/* dsdn_liveness_find returns NULL for a node that is not watched.  Valid until the next step. */
+struct dsdn_node_health *dsdn_liveness_find(const struct dsdn_liveness *l, const uint8_t id[32]);
+
+/* dsdn_liveness_recent is true if the node's last result is at most five seconds old.  If not, it has the
+ * node probed soon. */
+bool dsdn_liveness_recent(const struct dsdn_liveness *l, struct dsdn_node_health *h);
+
+static inline bool dsdn_node_unreachable(const struct dsdn_node_health *h)
+{
+    return h->misses >= DSDN_LIVENESS_STRIKES;
+}
+
+/* dsdn_node_bad_replicas counts the replicas whose failure is confirmed. */
+uint32_t dsdn_node_bad_replicas(const struct dsdn_node_health *h);
+
+#endif

@@ -1,0 +1,203 @@
+#include "roles/authority/repair.h"
+
+#include "roles/events.h"
+#include "roles/registry/queries.h"
+#include "roles/storage/queries.h"
+
+enum {
+    BLOCKED_MS = 5000,   /* an assignment waits this long for a failing node: a quick restart fits in */
+    HOLDOFF_SHARE = 15,  /* of the grace period: an early quarantine does not follow a release sooner */
+    PASSES_TO_RETURN = 2,
+    CHANGES_MAX = 16,    /* nodes considered for quarantine in one batch */
+    QUESTIONS_MAX = 64   /* in one batch */
+};
+
+struct planning {
+    struct dsdn_liveness *liveness;
+    const struct dsdn_state *state;
+    uint64_t time_ms;
+    dsdn_repair_emit *emit;
+    void *self;
+    uint32_t considered, questions;
+};
+
+bool dsdn_repair_quarantined(const struct dsdn_row_node *n)
+{
+    return n->status == DSDN_NODE_QUARANTINED && n->cause == DSDN_CAUSE_DECISION &&
+           n->reason == DSDN_REASON_UNREACHABLE;
+}
+
+/* A third of the nodes may fail together; in a small network two, but never more than half. */
+static bool too_many(uint32_t failing, uint32_t healthy)
+{
+    uint32_t all = failing + healthy;
+    return !healthy || (failing > all / 3 && (failing > 2 || failing > healthy));
+}
+
+bool dsdn_repair_distrusts(const struct dsdn_liveness *l)
+{
+    return too_many(l->down, l->up);
+}
+
+static bool healthy(const struct dsdn_node_health *h)
+{
+    return h && h->probes && !h->strikes;
+}
+
+enum dsdn_target dsdn_repair_target(struct dsdn_liveness *l, const struct dsdn_row_node *n)
+{
+    struct dsdn_node_health *h = dsdn_liveness_find(l, n->id);
+    if (!h) return DSDN_TARGET_WAIT;
+    bool recent = dsdn_liveness_recent(l, h);
+    if (!h->strikes) return recent ? DSDN_TARGET_GOOD : DSDN_TARGET_WAIT;
+    if (!dsdn_repair_distrusts(l) || (l->up && !h->holds)) return DSDN_TARGET_AVOID;
+    return l->pending ? DSDN_TARGET_WAIT : DSDN_TARGET_GOOD; /* users may reach what the coordinator cannot */
+}
+
+void dsdn_repair_blocked(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk, uint32_t node,
+                         uint32_t planned)
+{
+    uint32_t nodes[DSDN_REPLICAS_MAX];
+    uint32_t taken = planned;
+    for (uint32_t i = dsdn_query_replicas(s, chunk, nodes); i--;) {
+        const struct dsdn_node_health *holder = dsdn_liveness_find(l, dsdn_node_at(s, nodes[i])->id);
+        taken += healthy(holder) && holder->active;
+    }
+    if (l->up > taken) dsdn_liveness_find(l, dsdn_node_at(s, node)->id)->blocks = true;
+}
+
+uint32_t dsdn_repair_source(const struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    for (uint32_t i = 0; i < k->suspects_cnt; i++) {
+        const struct dsdn_row_node *n = dsdn_node_at(s, k->suspects[i]);
+        if (n->status != DSDN_NODE_ACTIVE && healthy(dsdn_liveness_find(l, n->id))) return k->suspects[i];
+    }
+    return DSDN_NO_ROW;
+}
+
+/* ---- questions ---- */
+
+static const struct dsdn_row_replica *replica_of(const struct dsdn_state *s, const uint8_t chunk[32],
+                                                 const uint8_t node[32])
+{
+    uint8_t key[64];
+    memcpy(key, chunk, 32);
+    memcpy(key + 32, node, 32);
+    uint32_t row = dsdn_replica_find(s, key);
+    uint32_t chunk_row = dsdn_chunk_find(s, chunk);
+    if (row == DSDN_NO_ROW || chunk_row == DSDN_NO_ROW || dsdn_chunk_to_go(s, chunk_row)) return NULL;
+    return dsdn_replica_at(s, row);
+}
+
+static bool version_2(const struct dsdn_state *s)
+{
+    return dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0);
+}
+
+/* Requests a proof, if the rules allow it now. */
+static void question(struct planning *p, const struct dsdn_row_replica *r)
+{
+    uint64_t rest_ms = version_2(p->state) ? (uint64_t)DSDN_SETTING(p->state, proof_rest_ms) : 0;
+    if (r->state != DSDN_REPLICA_LIVE || r->deadline_ms || r->since_ms + rest_ms > p->time_ms) return;
+    if (p->questions++ >= QUESTIONS_MAX) return;
+    struct dsdn_ev_replica_missing_reported e = {.chunk = r->chunk, .node = r->node, .observed = p->time_ms};
+    p->emit(p->self, dsdn_EVENT_replica_missing_reported, &e);
+}
+
+/* Once for each failed replica, so a node never has more than DSDN_LIVENESS_DOUBTS of these to answer. */
+static void question_doubts(struct planning *p, const struct dsdn_node_health *h)
+{
+    for (uint32_t i = 0; i < h->doubt_cnt; i++) {
+        const struct dsdn_doubt *d = &h->doubts[i];
+        const struct dsdn_row_replica *r = replica_of(p->state, d->chunk, h->id);
+        if (r && d->strikes >= DSDN_LIVENESS_STRIKES && r->since_ms <= d->noted_ms) question(p, r);
+    }
+}
+
+/* Asks the node for one replica through the log, which does not depend on the coordinator's route to it.
+ * True when the node has let that question expire and has sent no heartbeat since it was asked. */
+static bool silent_in_log(struct planning *p, struct dsdn_node_health *h, const struct dsdn_row_node *n)
+{
+    const struct dsdn_row_replica *r = replica_of(p->state, h->sample, h->id);
+    if (!version_2(p->state)) /* there a report is believed without a question */
+        return n->last_seen_ms + (uint64_t)DSDN_SETTING(p->state, liveness_timeout_ms) <= p->time_ms;
+    if (r && r->state == DSDN_REPLICA_LIVE) {
+        if (r->since_ms + p->liveness->grace_ms <= p->time_ms) question(p, r);
+        return false;
+    }
+    if (r && r->state == DSDN_REPLICA_SUSPECT &&
+        n->last_seen_ms + (uint64_t)DSDN_SETTING(p->state, answer_ms) < r->since_ms)
+        return true;
+    memset(h->sample, 0, 32); /* the next survey draws another replica */
+    return false;
+}
+
+/* ---- status ---- */
+
+static void set_status(struct planning *p, const struct dsdn_row_node *n, uint8_t status)
+{
+    struct dsdn_ev_node_status_set e = {.node_id = n->id, .status = status, .reason = DSDN_REASON_UNREACHABLE};
+    p->emit(p->self, dsdn_EVENT_node_status_set, &e);
+}
+
+/* At the start of a partition most nodes have not been probed yet.  So only nodes that were reached after
+ * this one began to fail count as healthy, and the others are probed now. */
+static bool others_confirm(struct dsdn_liveness *l, const struct dsdn_node_health *failing)
+{
+    uint32_t reached = 0;
+    uint32_t unconfirmed = 0;
+    for (uint32_t i = 0; i < l->cnt; i++) {
+        struct dsdn_node_health *h = &l->nodes[i];
+        if (!h->watched || !h->active) continue;
+        if (healthy(h) && h->contact_ticks > failing->failed_ticks) {
+            reached++;
+        } else {
+            unconfirmed += h->holds;
+            h->wanted |= !h->strikes;
+        }
+    }
+    return failing->holds ? !too_many(unconfirmed, reached) : reached != 0;
+}
+
+static bool quarantine_due(struct planning *p, struct dsdn_node_health *h, const struct dsdn_row_node *n)
+{
+    struct dsdn_liveness *l = p->liveness;
+    /* Members of a committee may disagree: one that cannot reach the node does not undo a release at once. */
+    bool released = n->cause == DSDN_CAUSE_DECISION && n->reason == DSDN_REASON_UNREACHABLE;
+    uint64_t active_ms = released ? p->time_ms - n->status_ms : UINT64_MAX;
+    bool overdue = h->failing_ms >= l->grace_ms && active_ms >= l->grace_ms;
+    bool in_the_way = h->blocks && h->probed_ticks - h->failed_ticks >= BLOCKED_MS &&
+                      active_ms >= l->grace_ms / HOLDOFF_SHARE;
+    if (h->strikes < DSDN_LIVENESS_STRIKES || (!overdue && !in_the_way)) return false;
+    if (!dsdn_liveness_recent(l, h)) return false;
+    /* With fewer than two healthy nodes nothing can be copied, and the coordinator is probably cut off. */
+    if (dsdn_repair_distrusts(l) && h->holds) return overdue && l->up >= 2 && silent_in_log(p, h, n);
+    if (dsdn_repair_distrusts(l) && !in_the_way) return false;
+    return p->considered++ < CHANGES_MAX && others_confirm(l, h);
+}
+
+static bool release_due(const struct planning *p, struct dsdn_node_health *h, const struct dsdn_row_node *n)
+{
+    if (h->passes < PASSES_TO_RETURN || dsdn_gate_papers(n->tls_not_after, n->binding_expiry, p->time_ms))
+        return false;
+    if (n->cooldown_until > p->time_ms || dsdn_gate_node_stake(p->state, n)) return false;
+    return dsdn_liveness_recent(p->liveness, h);
+}
+
+void dsdn_repair_plan(struct dsdn_liveness *l, const struct dsdn_state *s, uint64_t time_ms,
+                      dsdn_repair_emit *emit, void *self)
+{
+    struct planning p = {.liveness = l, .state = s, .time_ms = time_ms, .emit = emit, .self = self};
+    for (uint32_t i = 0; i < l->cnt; i++) {
+        struct dsdn_node_health *h = &l->nodes[i];
+        uint32_t row = h->watched ? dsdn_node_find(s, h->id) : DSDN_NO_ROW;
+        if (row == DSDN_NO_ROW) continue;
+        const struct dsdn_row_node *n = dsdn_node_at(s, row);
+        if (n->status == DSDN_NODE_ACTIVE && quarantine_due(&p, h, n))
+            set_status(&p, n, DSDN_NODE_QUARANTINED);
+        else if (dsdn_repair_quarantined(n) && release_due(&p, h, n))
+            set_status(&p, n, DSDN_NODE_ACTIVE);
+        if (!h->misses) question_doubts(&p, h);
+    }
+}

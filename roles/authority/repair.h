@@ -1,0 +1,50 @@
+/* repair.h: what the authority does about the health of nodes (liveness.h; docs/placement.md).
+ *
+ *   a node fails for the grace period,   NodeStatusSet Quarantined: it leaves the ring at once, and its
+ *   or an assignment waits for it        replicas become suspect after leave_ms.  No stake is slashed.
+ *   it passes its probes again           NodeStatusSet Active
+ *   a replica fails its spot check       ReplicaMissingReported: the node must prove it within answer_ms
+ *
+ * When many nodes fail at once, the coordinator's own network may be the cause.  Its probes then decide
+ * nothing: a node is quarantined only after it has also failed to prove a replica through the log. */
+#ifndef DSDN_ROLES_AUTHORITY_REPAIR_H
+#define DSDN_ROLES_AUTHORITY_REPAIR_H
+
+#include "roles/authority/liveness.h"
+
+/* The `reason` of these NodeStatusSet events.  A quarantine with any other reason is never lifted here. */
+#define DSDN_REASON_UNREACHABLE 0xFF01u
+
+/* dsdn_repair_quarantined is true of a node that is in quarantine because it failed its probes. */
+bool dsdn_repair_quarantined(const struct dsdn_row_node *n);
+
+/* dsdn_repair_distrusts is true while too many nodes fail for the probes to be believed. */
+bool dsdn_repair_distrusts(const struct dsdn_liveness *l);
+
+enum dsdn_target {
+    DSDN_TARGET_GOOD,
+    DSDN_TARGET_WAIT, /* a probe was requested; ask again when it is done */
+    DSDN_TARGET_AVOID
+};
+
+/* dsdn_repair_target says whether a node may be assigned a replica now. */
+enum dsdn_target dsdn_repair_target(struct dsdn_liveness *l, const struct dsdn_row_node *n);
+
+/* dsdn_repair_blocked notes that a chunk waits for a node to be avoided.  The plan changes only when that node
+ * leaves the ring, so it is quarantined early, if a healthy node can take its place.  `planned` is the
+ * number of healthy nodes in the same plan. */
+void dsdn_repair_blocked(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk, uint32_t node,
+                         uint32_t planned);
+
+/* dsdn_repair_source returns a healthy node that is out of service and has a suspect replica of the chunk, or
+ * DSDN_NO_ROW.  Such a node cannot make the replica live again, but others can fetch it from there. */
+uint32_t dsdn_repair_source(const struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t chunk);
+
+/* Takes an event (dsdn_EVENT_*) and its struct. */
+typedef void dsdn_repair_emit(void *self, uint16_t event, const void *fields);
+
+/* dsdn_repair_plan emits the events that are due in a batch of time_ms after state s. */
+void dsdn_repair_plan(struct dsdn_liveness *l, const struct dsdn_state *s, uint64_t time_ms,
+                      dsdn_repair_emit *emit, void *self);
+
+#endif

@@ -1,0 +1,72 @@
+#include "sinks/transfer/check.h"
+
+enum { ANSWER_MS = 10000 };
+
+int dsdn_check_begin(struct dsdn_check *c, const struct dsdn_check_options *o, uint64_t now_ms,
+                     struct dsdn_error *error)
+{
+    struct dsdn_client_options client = {.genesis = o->genesis,
+                                         .key = o->key,
+                                         .seed = o->random,
+                                         .answer_ms = ANSWER_MS,
+                                         .busy_ms = ANSWER_MS,
+                                         .tries = 1};
+    struct dsdn_fetch chunk = o->chunk;
+    dsdn_transfer_id id;
+    *c = (struct dsdn_check){.address = o->address, .wants_block = chunk.size != 0, .error = DSDN_ERROR_INIT};
+    c->client = dsdn_client_new(&client);
+    if (!c->client) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to check a node");
+    if (!c->wants_block) chunk.size = 1; /* this request only starts the handshake and is never sent */
+    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true, .requests = 1, .pipes = 1}, &c->carrier,
+                            error);
+    return rc ? rc : dsdn_client_challenge(c->client, &chunk, o->random + 32, now_ms, &id, error);
+}
+
+/* The client sends a transfer's own request only after the handshake has succeeded. */
+static void send_request(struct dsdn_check *c, const struct dsdn_client_out *out, uint64_t now_ms)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    uint64_t tag = out->tag;
+    c->reached |= out->transfer != 0;
+    if (c->reached && !c->wants_block)
+        c->over = c->passed = true;
+    else if (dsdn_carry_ask(c->carrier, c->address, tag, out->head, out->bytes, &error))
+        dsdn_client_lost(c->client, tag, error.message, now_ms);
+}
+
+static void step(struct dsdn_check *c, uint64_t now_ms)
+{
+    struct dsdn_client_out out;
+    while (!c->over && dsdn_client_next(c->client, now_ms, &out)) {
+        if (out.what == DSDN_CLIENT_SEND) {
+            send_request(c, &out, now_ms);
+        } else if (out.what == DSDN_CLIENT_DONE) {
+            c->over = true;
+            c->passed = !out.code;
+            if (out.code) c->error = *out.error;
+        }
+    }
+}
+
+bool dsdn_check_poll(struct dsdn_check *c, uint64_t now_ms)
+{
+    struct dsdn_carry_in in;
+    /* Answers first: one that arrived while the caller was busy is not late. */
+    while (!c->over && dsdn_carry_next(c->carrier, &in)) {
+        if (in.what == DSDN_CARRY_ANSWER)
+            dsdn_client_answer(c->client, in.tag, in.bytes.bytes, in.bytes.len, now_ms);
+        else if (in.what == DSDN_CARRY_LOST)
+            dsdn_client_lost(c->client, in.tag, in.why, now_ms);
+        step(c, now_ms);
+        dsdn_carry_release(c->carrier, &in);
+    }
+    step(c, now_ms);
+    return c->over;
+}
+
+void dsdn_check_end(struct dsdn_check *c)
+{
+    dsdn_client_free(c->client);
+    dsdn_carry_free(c->carrier);
+    *c = (struct dsdn_check){.client = NULL};
+}
