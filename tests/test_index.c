@@ -410,6 +410,33 @@ static void test_kill(void **state)
     scratch_remove(&dir);
 }
 
+/* Runs in a child: opens the index for reading and dies with it open. */
+static int read_and_die(const struct path *dir)
+{
+    struct dsdn_index *index;
+    if (dsdn_index_open(dir->text, test_genesis_hash, false, &index, NULL)) return 1;
+    return raise(SIGKILL);
+}
+
+/* More killed readers than LMDB has slots (126), while a writer keeps the index open. */
+static void test_killed_readers(void **state)
+{
+    (void)state;
+    struct path dir = scratch_make();
+    struct dsdn_index *index = index_open(&dir, true);
+    positions_put(index, 0, 1);
+    must(dsdn_index_commit(index, test_error()));
+    for (int i = 0; i < 130; i++) {
+        int status;
+        pid_t child = fork();
+        if (!child) _exit(read_and_die(&dir));
+        assert_int_equal(waitpid(child, &status, 0), child);
+        assert_true(WIFSIGNALED(status));
+    }
+    dsdn_index_close(index);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -418,6 +445,7 @@ int main(void)
         cmocka_unit_test(test_checkpoints),  cmocka_unit_test(test_truncated_file),
         cmocka_unit_test(test_damaged_file), cmocka_unit_test(test_kill),
         cmocka_unit_test(test_endless_file), cmocka_unit_test(test_failed_commit),
+        cmocka_unit_test(test_killed_readers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -222,6 +222,9 @@ static int env_open(struct dsdn_index *index, const char *dir, struct dsdn_error
     if (!rc) rc = mdb_env_open(index->env, dir, flags, 0644);
     MDB_txn *txn = NULL;
     if (!rc) rc = mdb_txn_begin(index->env, NULL, MDB_RDONLY, &txn);
+    /* A killed reader keeps its slot for as long as any process has the index open. */
+    if (rc == MDB_READERS_FULL && mdb_reader_check(index->env, NULL) == 0)
+        rc = mdb_txn_begin(index->env, NULL, MDB_RDONLY, &txn);
     if (!rc) rc = mdb_dbi_open(txn, NULL, 0, &index->dbi);
     if (rc) {
         if (txn) mdb_txn_abort(txn);
