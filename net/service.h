@@ -9,6 +9,13 @@
 /* dsdn_service_tell sends assignments, one a line: "READY=1", "STATUS=...", "STOPPING=1", "WATCHDOG=1". */
 void dsdn_service_tell(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
+#define DSDN_SERVICE_EXTEND_MS 10000u
+
+/* dsdn_service_starting keeps the manager from killing a long start, such as the replay of a large log.  Until
+ * READY=1 is sent, a thread extends the timeout every `every_ms` in which the process used the processor.  A
+ * start that hangs still times out. */
+void dsdn_service_starting(uint32_t every_ms);
+
 /* dsdn_service_watchdog_ms is how often WATCHDOG=1 is due; 0: nobody asks for it. */
 uint64_t dsdn_service_watchdog_ms(void);
 

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
 
 static int ends[2];
@@ -133,9 +134,37 @@ static void service(void **state)
     assert_false(dsdn_service_credential("/run/credentials/xy/key"));
 }
 
+/* A start is extended while it works, not while it hangs, and not after READY=1. */
+static void long_start(void **state)
+{
+    (void)state;
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    struct path dir = scratch_make();
+    char text[64] = "";
+    snprintf(address.sun_path, sizeof address.sun_path, "%.90s/notify", dir.text);
+    setenv("NOTIFY_SOCKET", address.sun_path, 1);
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK, 0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&address, sizeof address), 0);
+    dsdn_service_starting(5);
+    for (clock_t begun = clock(); recv(fd, text, sizeof text - 1, 0) < 0;)
+        assert_true(clock() - begun < 20 * CLOCKS_PER_SEC);
+    assert_string_equal(text, "EXTEND_TIMEOUT_USEC=90000000");
+    for (int ready = 0; ready < 2; ready++) {
+        int cnt = 0;
+        while (recv(fd, text, sizeof text, 0) > 0) continue;
+        if (ready) dsdn_service_tell("READY=1");
+        if (!ready) usleep(100000);
+        for (clock_t begun = clock(); ready && clock() - begun < CLOCKS_PER_SEC / 10;) continue;
+        while (recv(fd, text, sizeof text, 0) > 0) cnt += *text == 'E';
+        assert_in_range(cnt, 0, 2); /* for the work before; there were 20 occasions */
+    }
+    close(fd);
+    scratch_remove(&dir);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(forms), cmocka_unit_test(trouble),
-                                       cmocka_unit_test(service)};
+                                       cmocka_unit_test(service), cmocka_unit_test(long_start)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -35,6 +35,7 @@ static void on_signal(uv_signal_t *caught, int number)
 static int run_open(struct run *run, struct dsdn_error *error)
 {
     *run = (struct run){.watchdog_ms = dsdn_service_watchdog_ms()};
+    dsdn_service_starting(DSDN_SERVICE_EXTEND_MS);
     if (uv_loop_init(&run->loop) != 0) return dsdn_fail(error, DSDN_E_IO, "no event loop can be had");
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is an error like a full disk */
@@ -71,9 +72,10 @@ static void run_close(struct run *run)
 /* The one line that scripts wait for. */
 static void announce(const struct options *o, const struct serve *serve)
 {
+    bool brackets = strchr(o->host, ':') && *o->host != '['; /* an IPv6 address in a URL */
     if (serve->server)
-        printf("{\"listening\":\"http://%s:%u\",\"pid\":%d}\n", o->host, dsdn_server_port(serve->server),
-               (int)getpid());
+        printf("{\"listening\":\"http://%s%s%s:%u\",\"pid\":%d}\n", brackets ? "[" : "", o->host,
+               brackets ? "]" : "", dsdn_server_port(serve->server), (int)getpid());
     else
         printf("{\"listening\":null,\"pid\":%d}\n", (int)getpid());
     fflush(stdout);

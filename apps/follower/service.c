@@ -36,8 +36,9 @@ int service_room(const char *dir, struct dsdn_error *error)
 void service_listens(const char *listen, const struct dsdn_server *server)
 {
     const char *colon = strrchr(listen, ':');
-    printf("{\"listening\":\"http://%.*s:%u\",\"pid\":%d}\n", (int)(colon - listen), listen, dsdn_server_port(server),
-           (int)getpid());
+    bool brackets = strchr(listen, ':') != colon && *listen != '['; /* an IPv6 address in a URL */
+    printf("{\"listening\":\"http://%s%.*s%s:%u\",\"pid\":%d}\n", brackets ? "[" : "", (int)(colon - listen), listen,
+           brackets ? "]" : "", dsdn_server_port(server), (int)getpid());
     fflush(stdout);
     dsdn_service_tell("READY=1");
 }

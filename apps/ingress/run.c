@@ -138,6 +138,7 @@ static int open_log(struct program *p, struct dsdn_error *error)
 static int run(struct program *p, struct dsdn_error *error)
 {
     p->watchdog_ms = dsdn_service_watchdog_ms();
+    dsdn_service_starting(DSDN_SERVICE_EXTEND_MS);
     int rc = loop_open(&p->loop, error);
     if (rc) return rc;
     loop_catch(&p->loop);

@@ -28,6 +28,7 @@ static void go_round(struct program *p)
 static int run(struct program *p, struct dsdn_error *error)
 {
     p->watchdog_ms = dsdn_service_watchdog_ms();
+    dsdn_service_starting(DSDN_SERVICE_EXTEND_MS);
     p->error = (struct dsdn_error)DSDN_ERROR_INIT;
     pthread_mutex_init(&p->sharing, NULL);
     int rc = loop_open(&p->loop, error);

@@ -308,6 +308,7 @@ static int run(struct program *p, struct dsdn_error *error)
 {
     char id[65];
     p->watchdog_ms = dsdn_service_watchdog_ms();
+    dsdn_service_starting(DSDN_SERVICE_EXTEND_MS);
     pthread_mutex_init(&p->noting, NULL);
     int rc = loop_open(&p->loop, error);
     if (rc) return rc;
