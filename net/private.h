@@ -6,7 +6,7 @@
 
 #include <microhttpd.h>
 
-enum { HEADERS_MAX = 12 };
+enum { HEADERS_MAX = 16 };
 
 struct dsdn_socket;
 
@@ -37,7 +37,10 @@ struct request {
         const char *code;
         char message[160];
     } refused;
-    uint64_t from; /* dsdn_address_network of the client */
+    bool preflight;        /* OPTIONS for a route with any_origin: the server answers it */
+    uint8_t address[16];   /* of the client */
+    uint64_t from;         /* its dsdn_address_network */
+    struct joined *joined; /* values of headers that came in several lines */
     size_t body_cap;
     uint64_t received;    /* bytes of the body */
     uint64_t dropped_len; /* those of them that nobody wants */

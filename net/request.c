@@ -1,5 +1,6 @@
 /* request.c: a request from its head to the end of its answer. */
 #include "net/address.h"
+#include "net/forwarded.h"
 #include "net/private.h"
 #include "net/socket_private.h"
 
@@ -29,9 +30,42 @@ void request_refuse(struct request *r, unsigned status, const char *code, const 
 
 /* ---- what the client sent ---- */
 
-const char *dsdn_request_header(const struct dsdn_request *r, const char *name)
+struct joined {
+    struct joined *next;
+    char value[];
+};
+
+/* The lines of one header: measured in a first pass, and copied to `out` in a second one. */
+struct lines {
+    const char *name, *last;
+    size_t cnt, len;
+    char *out;
+};
+
+static enum MHD_Result add_line(void *self, enum MHD_ValueKind kind, const char *name, const char *value)
 {
-    return MHD_lookup_connection_value(of(r)->connection->mhd, MHD_HEADER_KIND, name);
+    struct lines *l = self;
+    (void)kind;
+    if (!value || strcasecmp(name, l->name) != 0) return MHD_YES;
+    if (l->out) l->out = stpcpy(stpcpy(l->out, l->cnt ? ", " : ""), value);
+    l->last = value;
+    l->len += strlen(value) + 2;
+    l->cnt++;
+    return MHD_YES;
+}
+
+const char *dsdn_request_header(const struct dsdn_request *open, const char *name)
+{
+    struct request *r = of(open);
+    struct lines l = {.name = name};
+    MHD_get_connection_values(r->connection->mhd, MHD_HEADER_KIND, add_line, &l);
+    struct joined *joined = l.cnt > 1 ? malloc(sizeof *joined + l.len) : NULL;
+    if (!joined) return l.last;
+    joined->next = r->joined;
+    r->joined = joined;
+    l = (struct lines){.name = name, .out = joined->value};
+    MHD_get_connection_values(r->connection->mhd, MHD_HEADER_KIND, add_line, &l);
+    return joined->value;
 }
 
 const char *dsdn_request_query(const struct dsdn_request *r, const char *name)
@@ -41,9 +75,25 @@ const char *dsdn_request_query(const struct dsdn_request *r, const char *name)
 
 void dsdn_request_address(const struct dsdn_request *r, uint8_t out[16])
 {
+    memcpy(out, of(r)->address, 16);
+}
+
+static void find_client(struct request *r)
+{
     const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(of(r)->connection->mhd, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
-    dsdn_address_of(info ? info->client_addr : NULL, out);
+        MHD_get_connection_info(r->connection->mhd, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+    const char *list = r->open.server->options.proxy ? dsdn_request_header(&r->open, "X-Forwarded-For") : NULL;
+    if (!list || !dsdn_forwarded_address(list, r->address))
+        dsdn_address_of(info ? info->client_addr : NULL, r->address);
+    r->from = dsdn_address_network(r->address);
+}
+
+/* A target may be a whole URL, as sent to a proxy (RFC 9112, 3.2.2). */
+static const char *path_of(const char *target)
+{
+    if (strncasecmp(target, "http://", 7) != 0 && strncasecmp(target, "https://", 8) != 0) return target;
+    const char *path = strchr(strchr(target, ':') + 3, '/');
+    return path ? path : "/";
 }
 
 static enum MHD_Result count_length(void *count, enum MHD_ValueKind kind, const char *name, const char *value)
@@ -85,9 +135,7 @@ static struct request *request_begin(struct connection *c, const char *path, con
     r->open.server = c->server;
     r->open.head = strcmp(method, "HEAD") == 0;
     c->request = r;
-    uint8_t address[16];
-    dsdn_request_address(&r->open, address);
-    r->from = dsdn_address_network(address);
+    find_client(r);
     connection_phase(c, PHASE_BODY);
     route_find(c->server->options.routes, r, method);
     const char *announced = dsdn_request_header(&r->open, "Content-Length");
@@ -133,7 +181,7 @@ static void collect(struct request *r, const char *bytes, size_t len)
 static bool take_piece(struct request *r, const char *bytes, size_t *len)
 {
     size_t taken = *len;
-    if (r->refused.status || r->response || !r->route->body_max) {
+    if (r->refused.status || r->preflight || r->response || !r->route->body_max) {
         r->dropped_len += taken;
     } else if (!r->route->take) {
         collect(r, bytes, taken);
@@ -165,6 +213,8 @@ static void ask(struct request *r)
     if (r->response) return; /* route->take knew it before */
     if (r->refused.status)
         dsdn_answer_error(&r->open, r->refused.status, r->refused.code, r->refused.message);
+    else if (r->preflight)
+        dsdn_answer(&r->open, 204, NULL, "", 0);
     else
         r->route->answer(r->connection->server->options.self, &r->open);
 }
@@ -178,7 +228,7 @@ enum MHD_Result request_step(void *self, struct MHD_Connection *mhd, const char 
     if (!r) {
         struct connection *c =
             MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
-        *context = r = c ? request_begin(c, path, method) : NULL; /* NULL: no memory */
+        *context = r = c ? request_begin(c, path_of(path), method) : NULL; /* NULL: no memory */
         if (!r) return MHD_NO;
         /* An answer at this place closes the connection.  That is right for a client that asks whether to
          * send its body, and for one whose next request might begin anywhere. */
@@ -207,6 +257,10 @@ void request_over(void *self, struct MHD_Connection *mhd, void **context, enum M
     if (r->timer) handle_close(s, (uv_handle_t *)r->timer);
     if (r->response) MHD_destroy_response(r->response);
     for (uint32_t i = 0; i < HEADERS_MAX; i++) free(r->headers[i].value);
+    for (struct joined *next; r->joined; r->joined = next) {
+        next = r->joined->next;
+        free(r->joined);
+    }
     s->bodies -= r->body_cap;
     s->requests++;
     free(r->open.body);
@@ -331,6 +385,22 @@ void dsdn_answer_stream(struct dsdn_request *open, unsigned status, const char *
     struct request *r = of(open);
     r->read = read;
     request_answer(r, status, type, MHD_create_response_from_callback(len, STREAM_PIECE, on_read, r, NULL));
+}
+
+static ssize_t read_nothing(void *self, uint64_t at, char *out, size_t cap)
+{
+    (void)self, (void)at, (void)out, (void)cap;
+    return MHD_CONTENT_READER_END_OF_STREAM;
+}
+
+/* A 304 carries the length of the 200 or none (RFC 9110, 8.6).  libmicrohttpd leaves the length out only when it
+ * closes the connection after the response. */
+void dsdn_answer_not_modified(struct dsdn_request *r, uint64_t len)
+{
+    struct MHD_Response *response = MHD_create_response_from_callback(len, 1, read_nothing, NULL, NULL);
+    if (response && len == DSDN_STREAM_OPEN)
+        MHD_set_response_options(response, MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
+    request_answer(of(r), 304, NULL, response);
 }
 
 void dsdn_request_more(struct dsdn_request *r)

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { ALLOWED_MAX = 64 };
+
 struct span {
     char *begin, *end;
 };
@@ -55,25 +57,57 @@ static void read_values(struct request *r, const struct span spans[DSDN_PARAMS_M
     }
 }
 
+/* Errors get these headers too: without them a page cannot even read the status. */
+static void allow_any_origin(struct request *r)
+{
+    dsdn_answer_header(&r->open, "Access-Control-Allow-Origin", "*");
+    dsdn_answer_header(&r->open, "Access-Control-Expose-Headers",
+                       "Accept-Ranges, Content-Disposition, Content-Range, ETag, Retry-After");
+}
+
+/* The path exists, but no route has this method. */
+static void other_method(struct request *r, const char *method, const char *allowed, bool any_origin)
+{
+    dsdn_answer_header(&r->open, "Allow", allowed);
+    if (any_origin) allow_any_origin(r);
+    r->preflight = any_origin && strcmp(method, "OPTIONS") == 0;
+    if (!r->preflight) {
+        request_refuse(r, 405, "METHOD", "%.80s takes %s", r->path, allowed);
+        return;
+    }
+    dsdn_answer_header(&r->open, "Access-Control-Allow-Methods", allowed);
+    dsdn_answer_header(&r->open, "Access-Control-Allow-Headers",
+                       "Content-Type, If-Match, If-None-Match, If-Range, Range, *");
+    dsdn_answer_header(&r->open, "Access-Control-Max-Age", "86400");
+}
+
+static void allow(char allowed[ALLOWED_MAX], const char *method)
+{
+    size_t len = strlen(allowed);
+    snprintf(allowed + len, ALLOWED_MAX - len, "%s%s", len ? ", " : "", method);
+}
+
 void route_find(const struct dsdn_route *routes, struct request *r, const char *method)
 {
-    char allowed[64] = "";
+    char allowed[ALLOWED_MAX] = "";
+    bool any_origin = false;
     if (strcmp(method, "HEAD") == 0) method = "GET";
     for (const struct dsdn_route *row = routes; row->method; row++) {
         struct span spans[DSDN_PARAMS_MAX] = {{NULL, NULL}};
         if (!path_fits(row->path, r->path, spans)) continue;
         if (strcmp(row->method, "*") != 0 && strcmp(row->method, method) != 0) {
-            size_t len = strlen(allowed);
-            snprintf(allowed + len, sizeof allowed - len, "%s%s", len ? ", " : "", row->method);
+            allow(allowed, strcmp(row->method, "GET") == 0 ? "GET, HEAD" : row->method);
+            any_origin |= row->any_origin;
             continue;
         }
         r->open.route = r->route = row;
+        if (row->any_origin) allow_any_origin(r);
         read_values(r, spans);
         return;
     }
-    if (*allowed) {
-        request_refuse(r, 405, "METHOD", "%.80s takes %s", r->path, allowed);
-        dsdn_answer_header(&r->open, "Allow", allowed);
-    } else
+    if (any_origin) allow(allowed, "OPTIONS");
+    if (*allowed)
+        other_method(r, method, allowed, any_origin);
+    else
         request_refuse(r, 404, "NOT_FOUND", "there is nothing at %.100s", r->path);
 }

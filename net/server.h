@@ -64,6 +64,7 @@ struct dsdn_route {
     void (*answer)(void *self, struct dsdn_request *r);
     struct dsdn_param params[DSDN_PARAMS_MAX];
     size_t body_max; /* 0: the request has none, whatever comes is dropped */
+    bool any_origin; /* web pages of any origin may call it (CORS); the server answers their preflight requests */
     bool cut;        /* a longer body is no error: the handler gets its beginning */
     /* For bodies that are not to be held in memory: each piece is handed over as it comes, and `answer` is
      * called behind the last one.  Returns how many bytes were taken; what is left comes again after
@@ -93,6 +94,7 @@ struct dsdn_server_options {
                                  DSDN_SERVER_FILES */
     size_t bodies_max;        /* bytes of all bodies in memory; 0: 64 MiB.  An address has no more than is free,
                                  unless it is for a single one */
+    bool proxy;               /* every request comes through a reverse proxy that appends to X-Forwarded-For */
 };
 
 /* dsdn_server_new listens, and raises the process' soft limit of open files to the hard one.  USAGE for a
@@ -115,12 +117,14 @@ struct dsdn_server_stats dsdn_server_stats(const struct dsdn_server *server);
 
 /* ---- the request ---- */
 
-/* dsdn_request_header finds a header whatever its case; NULL: not there.  Lives as long as the request. */
+/* dsdn_request_header finds a header whatever its case; NULL: not there.  Several lines of one name are joined
+ * with commas (RFC 9110, 5.3).  Lives as long as the request. */
 const char *dsdn_request_header(const struct dsdn_request *r, const char *name);
 /* dsdn_request_query finds a parameter of the query that the route does not list. */
 const char *dsdn_request_query(const struct dsdn_request *r, const char *name);
 
-/* dsdn_request_address writes who asks: an IPv6 address, or ::ffff:a.b.c.d for IPv4. */
+/* dsdn_request_address writes who asks: an IPv6 address, or ::ffff:a.b.c.d for IPv4.  With
+ * options.proxy it is the address that the proxy reports, or the proxy's own if it reports none. */
 void dsdn_request_address(const struct dsdn_request *r, uint8_t out[16]);
 
 /* dsdn_request_after calls `then` once after so many ms, unless the request is gone by then.  One at a time:
@@ -154,6 +158,8 @@ void dsdn_answer_error(struct dsdn_request *r, unsigned status, const char *code
 typedef ssize_t dsdn_stream_read(struct dsdn_request *r, uint64_t at, char *out, size_t cap);
 void dsdn_answer_stream(struct dsdn_request *r, unsigned status, const char *type, uint64_t len,
                         dsdn_stream_read *read);
+/* dsdn_answer_not_modified answers 304.  len: of the body that a 200 would have, or DSDN_STREAM_OPEN. */
+void dsdn_answer_not_modified(struct dsdn_request *r, uint64_t len);
 /* dsdn_request_more goes on with a stream that had nothing, or a body that was not taken. */
 void dsdn_request_more(struct dsdn_request *r);
 

@@ -339,6 +339,15 @@ static const struct rule {
     {"over chunks", LARGE, false, "bytes=1048570-2097160", 0, 0, 0, 206, 0, 1048570, 1048591, "ETag", TAG},
     {"to the end", LARGE, false, "bytes=2000000-", 0, 0, 0, 206, 0, 2000000, BIG - 2000000, 0, 0},
     {"behind the end is cut", SMALL, false, "bytes=4-99999999999999999999999", 0, 0, 0, 206, 0, 4, 7, 0, 0},
+    {"ends at the last byte", SMALL, false, "bytes=0-10", 0, 0, 0, 206, 0, 0, 11, "Content-Range", "bytes 0-10/11"},
+    {"ends at the size", SMALL, false, "bytes=0-11", 0, 0, 0, 206, 0, 0, 11, "Content-Range", "bytes 0-10/11"},
+    {"ends past the size", SMALL, false, "bytes=0-12", 0, 0, 0, 206, 0, 0, 11, "Content-Range", "bytes 0-10/11"},
+    {"one byte before a chunk", LARGE, false, "bytes=1048575-1048575", 0, 0, 0, 206, 0, 1048575, 1, 0, 0},
+    {"first byte of a chunk", LARGE, false, "bytes=1048576-1048576", 0, 0, 0, 206, 0, 1048576, 1, 0, 0},
+    {"exactly one chunk", LARGE, false, "bytes=1048576-2097151", 0, 0, 0, 206, 0, 1048576, 1048576, 0, 0},
+    {"across two leaves", LARGE, false, "bytes=262143-262144", 0, 0, 0, 206, 0, 262143, 2, 0, 0},
+    {"a cache keeps no 416", SMALL, false, "bytes=12-", 0, 0, 0, 416, "RANGE", 0, 0, "Cache-Control", "no-store"},
+    {"a cache keeps no 412", SMALL, false, 0, 0, OTHER_TAG, 0, 412, "CHANGED", 0, 0, "Cache-Control", "no-store"},
     {"last bytes", LARGE, false, "bytes=-5", 0, 0, 0, 206, 0, BIG - 5, 5, 0, 0},
     {"more last bytes than there are", SMALL, false, "bytes=-50", 0, 0, 0, 206, 0, 0, 11, 0, 0},
     {"several ranges", SMALL, false, "bytes=0-1,3-4", 0, 0, 0, 200, 0, 0, 11, 0, 0},
@@ -429,6 +438,126 @@ static void head_reads_the_first_chunk_alone(void **unused)
     assert_int_equal(gets(), 1);
     dsdn_get_free(get);
     gateway_close();
+}
+
+static void not_modified_has_the_size_once_it_is_known(void **unused)
+{
+    (void)unused;
+    gateway_open(0, 0);
+    for (int i = 0; i < 3; i++) {
+        struct dsdn_get *get = ask_for(LARGE, &(struct dsdn_gateway_ask){.head = true, .if_none_match = i == 1 ? NULL : "*"});
+        const struct dsdn_gateway_answer *a = answer_of(get);
+        if (i != 1) assert_int_equal(a->size, i ? BIG : DSDN_GET_SIZE_UNKNOWN);
+        dsdn_get_free(get);
+    }
+    gateway_close();
+}
+
+static void assert_range(const char *header, uint64_t size, enum dsdn_http_range kind, uint64_t from, uint64_t end)
+{
+    uint64_t got_from = 0, got_len = 0;
+    enum dsdn_http_range got = dsdn_http_range(header, size, &got_from, &got_len);
+    if (got != kind || (kind == DSDN_RANGE_PART && (got_from != from || got_len != end - from)))
+        fail_msg("%s of %d bytes: kind %d, %d bytes from %d", header, (int)size, got, (int)got_len, (int)got_from);
+}
+
+/* Every range of every form around the ends of small files. */
+static void range_boundaries(void **unused)
+{
+    (void)unused;
+    char header[40];
+    for (unsigned size = 0; size < 5; size++)
+        for (unsigned a = 0; a < size + 3; a++) {
+            enum dsdn_http_range kind = a < size ? DSDN_RANGE_PART : DSDN_RANGE_BEHIND;
+            snprintf(header, sizeof header, "bytes=%u-", a);
+            assert_range(header, size, kind, a, size);
+            for (unsigned b = 0; b < size + 3; b++) {
+                snprintf(header, sizeof header, "bytes=%u-%u", a, b);
+                assert_range(header, size, b < a ? DSDN_RANGE_WHOLE : kind, a, b < size ? b + 1 : size);
+            }
+            snprintf(header, sizeof header, "bytes=-%u", a);
+            kind = !a ? DSDN_RANGE_BEHIND : size ? DSDN_RANGE_PART : DSDN_RANGE_WHOLE;
+            assert_range(header, size, kind, a < size ? size - a : 0, size);
+        }
+}
+
+/* ---- the order of choice ---- */
+
+/* Adds a public object that is called `name`, with its first chunk on one node. */
+static uint32_t namesake(struct dsdn_state *s, const uint8_t name[32], uint8_t key, uint64_t declared_ms,
+                         uint32_t node, uint8_t replica_state)
+{
+    const uint8_t object[32] = {key, 1}, chunk_key[32] = {key, 2};
+    uint32_t chunk = world_chunk(s, object, chunk_key, 3), row = dsdn_object_find(s, object);
+    memcpy(dsdn_chunk_edit(s, chunk)->content, name, 32);
+    world_replica(s, chunk, node, replica_state);
+    struct dsdn_row_object *o = dsdn_object_edit_indexed(s, row);
+    o->visibility = 1;
+    o->declared_ms = declared_ms;
+    memcpy(o->root, name, 32);
+    dsdn_state_settle(s);
+    return row;
+}
+
+/* Two objects of one name that differ in one respect, with everything that counts for less against the winner. */
+static void the_first_live_namesake_is_served(void **unused)
+{
+    (void)unused;
+    enum { LIVE = DSDN_REPLICA_LIVE, LOST = DSDN_REPLICA_SUSPECT };
+    static const struct {
+        uint8_t key, declared_ms, replica, deleted, enc;
+    } pairs[][2] = {{{2, 10, LIVE, 0, 0}, {1, 11, LIVE, 0, 0}},  /* the older one */
+                    {{2, 10, LOST, 0, 0}, {1, 11, LOST, 0, 0}},  /* also when neither has a replica */
+                    {{1, 10, LIVE, 0, 0}, {2, 10, LIVE, 0, 0}},  /* of one age, the lower key */
+                    {{2, 11, LIVE, 0, 0}, {1, 10, LOST, 0, 0}},  /* one that can be read */
+                    {{2, 11, LOST, 0, 0}, {1, 10, LIVE, 1, 0}},  /* one that is not deleted */
+                    {{2, 11, LOST, 0, 0}, {1, 10, LIVE, 0, 1}}}; /* one that is public */
+    const uint8_t name[32] = {77};
+    for (size_t i = 0; i < 2 * (sizeof pairs / sizeof *pairs); i++) {
+        static struct dsdn_state s;
+        struct spot spot = spot_of(1, 1);
+        uint32_t rows[2], found;
+        world_begin(&s, 5);
+        uint32_t node = world_node(&s, &spot);
+        for (size_t turn_no = 0; turn_no < 2; turn_no++) { /* each pair in both orders of insertion */
+            size_t k = turn_no ^ (i & 1);
+            rows[k] = namesake(&s, name, pairs[i / 2][k].key, pairs[i / 2][k].declared_ms, node, pairs[i / 2][k].replica);
+            dsdn_object_edit(&s, rows[k])->deleted = pairs[i / 2][k].deleted;
+            dsdn_object_edit(&s, rows[k])->enc = pairs[i / 2][k].enc;
+        }
+        assert_int_equal(dsdn_find_file(&s, name, NULL, &found), DSDN_FOUND_FILE);
+        if (found != rows[0]) fail_msg("pair %zu: the other object is served", i / 2);
+        dsdn_state_free(&s);
+    }
+}
+
+/* The gateway's own zone, then a zone with a longer common beginning, then any other; a lost replica last. */
+static void holders_in_order(void **unused)
+{
+    (void)unused;
+    static const char *const zones[] = {"eu-1", "eu-10", "eu-2", "us-1", "eu-1"};
+    enum { CNT = sizeof zones / sizeof *zones };
+    static struct dsdn_state s;
+    struct spot spots[CNT];
+    uint32_t rows[CNT];
+    world_begin(&s, 5);
+    for (uint32_t i = 0; i < CNT; i++) {
+        spots[i] = spot_of(i, 0);
+        snprintf(spots[i].zone, sizeof spots[i].zone, "%s", zones[i]);
+        rows[i] = world_node(&s, &spots[i]);
+    }
+    for (uint8_t round = 0; round < 20; round++) { /* ties are broken by the chunk's key */
+        uint8_t key[32], holders[DSDN_CLIENT_HOLDERS][32];
+        id_of(100u + round, key);
+        uint32_t chunk = world_chunk(&s, key, key, CNT);
+        for (uint32_t i = 0; i < CNT; i++) {
+            uint32_t k = (i + round) % CNT;
+            world_replica(&s, chunk, rows[k], k == CNT - 1 ? DSDN_REPLICA_SUSPECT : DSDN_REPLICA_LIVE);
+        }
+        assert_int_equal(dsdn_find_holders(&s, chunk, "eu-1", holders), CNT);
+        for (uint32_t i = 0; i < CNT; i++) assert_memory_equal(holders[i], spots[i].id, 32);
+    }
+    dsdn_state_free(&s);
 }
 
 /* ---- nodes that fail ---- */
@@ -655,6 +784,21 @@ static void a_hundred_in_a_minute(void **unused)
     gateway_close();
 }
 
+static void a_minute_ends_to_the_millisecond(void **unused)
+{
+    (void)unused;
+    static const uint8_t address[16] = {[10] = 255, 255, 192, 0, 2, 1};
+    uint32_t wait_s;
+    gateway_open(1, 0);
+    assert_true(dsdn_gateway_admit(gateway, address, 1000, &wait_s));
+    assert_false(dsdn_gateway_admit(gateway, address, 1000, &wait_s));
+    assert_int_equal(wait_s, 60);
+    assert_false(dsdn_gateway_admit(gateway, address, 60999, &wait_s));
+    assert_int_equal(wait_s, 1);
+    assert_true(dsdn_gateway_admit(gateway, address, 61000, &wait_s));
+    gateway_close();
+}
+
 /* Many readers share the memory; who does not fit is told so, and all others get their file. */
 static void memory(void **unused)
 {
@@ -701,6 +845,15 @@ static void types(void **unused)
                 {"a.png", "text/plainer", "text/plainer", true},
                 {"a.png", "text/plain;charset=x", "text/plain;charset=x", false},
                 {"a.xhtml", "application/xhtml+xml", "application/xhtml+xml", true},
+                {"a", "image/x+xml", "image/x+xml", true},
+                {"a", "video/mp4+xml", "video/mp4+xml", true},
+                {"a", "font/unheard-of", "font/unheard-of", true},
+                {"a", "image/png;a=b,text/html", "image/png", false},
+                {"a", "text/plain ; a=\"b\", text/html", "text/plain", false},
+                {"a", "text/html;a=b,image/png", "text/html", true},
+                {"a", "image/png,text/html", "application/octet-stream", false},
+                {"a", "Multipart/X-Mixed-Replace; boundary=b", "application/octet-stream", false},
+                {"a", "Video/MP4; codecs=avc1", "Video/MP4; codecs=avc1", false},
                 {"a.txt", "no type", "text/plain; charset=utf-8", false},
                 {"a.txt", "text/", "text/plain; charset=utf-8", false}};
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
@@ -744,6 +897,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(every_rule),
                                        cmocka_unit_test(head_reads_the_first_chunk_alone),
+                                       cmocka_unit_test(not_modified_has_the_size_once_it_is_known),
+                                       cmocka_unit_test(range_boundaries),
+                                       cmocka_unit_test(the_first_live_namesake_is_served),
+                                       cmocka_unit_test(holders_in_order),
+                                       cmocka_unit_test(a_minute_ends_to_the_millisecond),
                                        cmocka_unit_test(one_node_is_enough),
                                        cmocka_unit_test(nobody_gives_it),
                                        cmocka_unit_test(dead_ones_are_told_soon),

@@ -179,6 +179,23 @@ static void on_tell(void *self, struct dsdn_request *r)
     dsdn_answer(r, 200, NULL, NULL, 0);
 }
 
+static void on_who(void *self, struct dsdn_request *r)
+{
+    const char *list = dsdn_request_header(r, "X-List");
+    char text[200], from[INET6_ADDRSTRLEN];
+    uint8_t address[16];
+    (void)self;
+    dsdn_request_address(r, address);
+    inet_ntop(AF_INET6, address, from, sizeof from);
+    dsdn_answer(r, 200, "text/plain", text, (size_t)snprintf(text, sizeof text, "<%s> <%s>", from, list ? list : ""));
+}
+
+static void on_same(void *self, struct dsdn_request *r)
+{
+    (void)self;
+    dsdn_answer_not_modified(r, r->values[0].given ? r->values[0].number : DSDN_STREAM_OPEN);
+}
+
 static void on_stop(uv_signal_t *signal, int number)
 {
     (void)number;
@@ -193,6 +210,8 @@ static const struct dsdn_route routes[] = {
      .path = "/number/{n}/of/{id}",
      .answer = on_number,
      .params = {{"n", DSDN_PARAM_U64}, {"id", DSDN_PARAM_ID}, {"name", DSDN_PARAM_TEXT}}},
+    {.method = "GET", .path = "/who", .answer = on_who},
+    {.method = "GET", .path = "/same", .answer = on_same, .params = {{"len", DSDN_PARAM_U64}}, .any_origin = true},
     {.method = "GET", .path = "/park", .answer = on_park},
     {.method = "GET", .path = "/release", .answer = on_release},
     {.method = "GET", .path = "/count", .answer = on_count},
@@ -213,6 +232,8 @@ struct program {
     uint16_t port;
 };
 
+static bool behind_proxy; /* for the next start */
+
 static void serve(uint32_t connections_max, int out)
 {
     uv_loop_t loop;
@@ -228,6 +249,7 @@ static void serve(uint32_t connections_max, int out)
                                           .host = "127.0.0.1",
                                           .routes = routes,
                                           .connections_max = connections_max,
+                                          .proxy = behind_proxy,
                                           .bodies_max = 1500000};
     if (dsdn_server_new(&options, &server, &error)) {
         fprintf(stderr, "%s\n", error.message);
@@ -849,6 +871,95 @@ static void longest_silent_goes(void **state)
     stop(p);
 }
 
+static void client_addresses(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *lines, *client;
+    } rows[] = {{"", "<::ffff:127.0.0.1>"},
+                {"X-Forwarded-For: 192.0.2.1\r\n", "<::ffff:192.0.2.1>"},
+                {"X-Forwarded-For: 192.0.2.9,192.0.2.8,\t192.0.2.1\r\n", "<::ffff:192.0.2.1>"},
+                {"X-Forwarded-For: 192.0.2.9\r\nx-forwarded-for: 192.0.2.1\r\n", "<::ffff:192.0.2.1>"},
+                {"X-Forwarded-For: [\r\nX-Forwarded-For:\r\nX-Forwarded-For: 192.0.2.1\r\n", "<::ffff:192.0.2.1>"},
+                {"X-Forwarded-For: 192.0.2.1:4711\r\n", "<::ffff:192.0.2.1>"},
+                {"X-Forwarded-For: ::ffff:192.0.2.1\r\n", "<::ffff:192.0.2.1>"},
+                {"X-Forwarded-For: 2001:db8::1\r\n", "<2001:db8::1>"},
+                {"X-Forwarded-For: [2001:db8::1]\r\n", "<2001:db8::1>"},
+                {"X-Forwarded-For: [2001:db8::1]:4711\r\n", "<2001:db8::1>"},
+                {"X-Forwarded-For: fe80::1%eth0\r\n", "<fe80::1>"},
+                {"X-Forwarded-For: 192.0.2.9, unknown\r\n", "<::ffff:127.0.0.1>"},
+                {"X-Forwarded-For: 192.0.2.9,\r\n", "<::ffff:127.0.0.1>"},
+                {"X-Forwarded-For: 1111111111111111111111111111111111111111111111\r\n", "<::ffff:127.0.0.1>"}};
+    for (int proxy = 1; proxy >= 0; proxy--) {
+        behind_proxy = proxy;
+        struct program p = start(0);
+        for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+            char text[300];
+            snprintf(text, sizeof text, "GET /who HTTP/1.1\r\nHost: x\r\n%s\r\n", rows[i].lines);
+            ask(p, text, 200, rows[proxy ? i : 0].client);
+        }
+        stop(p);
+    }
+}
+
+static void forms_of_requests(void **state)
+{
+    (void)state;
+    struct program p = start(0);
+    ask(p, "GET /who HTTP/1.1\r\nX-List: a\r\nHost: x\r\nx-list: b, c\r\nX-List: d\r\n\r\n", 200, "<a, b, c, d>");
+    ask(p, "GET http://x:80/who HTTP/1.1\r\nHost: x:80\r\n\r\n", 200, "127.0.0.1");
+    ask(p, "GET HTTPS://[::1]/letters?len=3 HTTP/1.1\r\nHost: [::1]\r\n\r\n", 200, "abc");
+    ask(p, "GET http://x HTTP/1.1\r\nHost: x\r\n\r\n", 404, "nothing at /\"");
+    stop(p);
+}
+
+/* The head of the response to a request that has a body neither way. */
+static struct reply head_of(int fd, const char *method_and_path, int status)
+{
+    char text[200];
+    snprintf(text, sizeof text, "%s HTTP/1.1\r\nHost: x\r\n\r\n", method_and_path);
+    say_text(fd, text);
+    struct reply r = hear(fd, status < 400);
+    assert_int_equal(r.status, status);
+    free(r.body);
+    r.body = NULL;
+    return r;
+}
+
+static void other_origins(void **state)
+{
+    (void)state;
+    struct program p = start(0);
+    int fd = dial(p);
+    struct reply r = head_of(fd, "OPTIONS /same", 204);
+    assert_non_null(strstr(r.head, "Access-Control-Allow-Origin: *\r\n"));
+    assert_non_null(strstr(r.head, "Access-Control-Allow-Methods: GET, HEAD, OPTIONS\r\n"));
+    assert_non_null(strstr(r.head, "If-None-Match, If-Range, Range"));
+    r = head_of(fd, "GET /same?len=x", 400);
+    assert_non_null(strstr(r.head, "Access-Control-Allow-Origin: *\r\n"));
+    r = head_of(fd, "DELETE /same", 405);
+    assert_non_null(strstr(r.head, "Allow: GET, HEAD, OPTIONS\r\n"));
+    r = head_of(fd, "OPTIONS /who", 405); /* a route is closed to other origins unless it says otherwise */
+    assert_non_null(strstr(r.head, "Allow: GET, HEAD\r\n"));
+    assert_null(strstr(r.head, "Access-Control"));
+    close(fd);
+    stop(p);
+}
+
+static void not_modified(void **state)
+{
+    (void)state;
+    struct program p = start(0);
+    int fd = dial(p);
+    struct reply r = head_of(fd, "GET /same?len=5000", 304);
+    assert_true(!strstr(r.head, "Content-Length") || strstr(r.head, "Content-Length: 5000\r\n"));
+    r = head_of(fd, "GET /same", 304); /* on the same connection: no body was sent */
+    assert_null(strstr(r.head, "Content-Length"));
+    assert_null(strstr(r.head, "Transfer-Encoding"));
+    close(fd);
+    stop(p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -858,6 +969,8 @@ int main(void)
         cmocka_unit_test(late_answers),     cmocka_unit_test(streams),
         cmocka_unit_test(sockets),          cmocka_unit_test(events),
         cmocka_unit_test(more_than_fit),    cmocka_unit_test(longest_silent_goes),
+        cmocka_unit_test(client_addresses), cmocka_unit_test(forms_of_requests),
+        cmocka_unit_test(other_origins),    cmocka_unit_test(not_modified),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

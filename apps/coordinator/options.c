@@ -175,6 +175,8 @@ static const struct cli_option options[] = {
      "chain id of the primary, as its headers have it (serve: the usual one of --da-network)", NULL},
     {"listen", 0, CLI_READ, "HOST:PORT", 0, 0, 0, RUN, NULL, NULL,
      "take bundles by HTTP, and tell how it goes: /bundles, /status, /ready, /metrics", read_listen},
+    {"proxy", 0, CLI_FLAG, NULL, AT(run.proxy), 0, 0, SERVE | RUN, "COORDINATOR_PROXY", NULL,
+     "behind a reverse proxy: the client's address is the last one in X-Forwarded-For", NULL},
     {"bundles", 0, CLI_TEXT, "FILE|-", AT(run.bundles), 0, 0, RUN, NULL, "FILE",
      "take bundles from a file, or from standard input", NULL},
     {"once", 0, CLI_FLAG, NULL, AT(run.once), 0, 0, RUN, NULL, NULL,

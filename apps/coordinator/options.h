@@ -23,6 +23,7 @@ struct options {
     bool verbose, once, subscribe, quiet, log_json;
     const char *genesis, *key, *data, *token_file, *bundles, *output, *chain_id, *network;
     bool has_da, has_listen;
+    bool proxy; /* dsdn_server_options.proxy */
     struct da_address da;
     char host[64];
     uint16_t port;

@@ -133,6 +133,7 @@ int serve_open(struct serve *s, struct coordinator *c, uv_loop_t *loop, struct d
     struct dsdn_server_options options = {.loop = loop,
                                           .host = c->options->host,
                                           .port = c->options->port,
+                                          .proxy = c->options->proxy,
                                           .routes = s->routes ? s->routes : routes,
                                           .self = s};
     int rc = board_open(&s->board, c, loop, error);

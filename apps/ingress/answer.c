@@ -3,7 +3,6 @@
 #include "apps/ingress/openapi.h"
 #include "apps/ingress/program.h"
 
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -48,31 +47,12 @@ void answer_more(void *self, void *user)
         dsdn_answer_header(r, a->headers[i].name, a->headers[i].value);
     if (a->code)
         dsdn_answer_error(r, a->status, a->code, a->message);
+    else if (a->status == 304)
+        dsdn_answer_not_modified(r, a->size == DSDN_GET_SIZE_UNKNOWN ? DSDN_STREAM_OPEN : a->size);
     else if (!a->len)
         dsdn_answer(r, a->status, a->type, "", 0);
     else
         dsdn_answer_stream(r, a->status, a->type, a->len, on_read);
-}
-
-/* Who asks.  What a proxy wrote is the last address: clients can write the others. */
-static void answer_address(const struct program *p, const struct dsdn_request *r, uint8_t out[16])
-{
-    const char *all = p->options->proxy ? dsdn_request_header(r, "X-Forwarded-For") : NULL;
-    const char *last = all ? strrchr(all, ',') : NULL;
-    char text[64];
-    dsdn_request_address(r, out);
-    if (!all) return;
-    last = last ? last + 1 : all;
-    last += strspn(last, " \t");
-    snprintf(text, sizeof text, "%.*s", (int)strcspn(last, " \t"), last);
-    uint8_t v4[4];
-    if (inet_pton(AF_INET, text, v4) == 1) {
-        memset(out, 0, 10);
-        memset(out + 10, 0xff, 2);
-        memcpy(out + 12, v4, 4);
-    } else {
-        (void)inet_pton(AF_INET6, text, out);
-    }
 }
 
 bool answer_admit(const struct program *p, struct dsdn_request *r)
@@ -80,7 +60,7 @@ bool answer_admit(const struct program *p, struct dsdn_request *r)
     uint8_t address[16];
     uint32_t wait_s;
     char seconds[16];
-    answer_address(p, r, address);
+    dsdn_request_address(r, address);
     if (dsdn_gateway_admit(p->gateway, address, clock_ticks(), &wait_s)) return true;
     snprintf(seconds, sizeof seconds, "%u", wait_s);
     dsdn_answer_header(r, "Retry-After", seconds);
@@ -109,7 +89,7 @@ static void on_object(void *self, struct dsdn_request *r)
                                    .range = dsdn_request_header(r, "Range"),
                                    .user = r};
     memcpy(ask.name, r->values[0].id, 32);
-    answer_address(p, r, ask.address);
+    dsdn_request_address(r, ask.address);
     v->program = p;
     v->get = dsdn_gateway_get(p->gateway, &ask, clock_ticks());
     r->state = v;
@@ -201,54 +181,76 @@ static void on_root(void *self, struct dsdn_request *r)
 
 static void on_openapi(void *self, struct dsdn_request *r);
 
+static const struct page_input object_inputs[] = {{"download", "query"},
+                                                  {"Range", "header"},
+                                                  {"If-Range", "header"},
+                                                  {"If-Match", "header"},
+                                                  {"If-None-Match", "header"},
+                                                  {NULL, NULL}};
+
 #define JSON "application/json"
+/* What is public in the network is open to web pages of any origin; what describes this process is not. */
+#define PUBLIC(verb, where, handler) .method = verb, .path = where, .answer = handler, .any_origin = true
 static const struct page pages[] = {
-    {{.method = "GET",
-      .path = "/object/{hash}",
-      .answer = on_object,
-      .params = {{"hash", DSDN_PARAM_ID}, {"owner", DSDN_PARAM_ID}}},
+    {{PUBLIC("GET", "/object/{hash}", on_object), .params = {{"hash", DSDN_PARAM_ID}, {"owner", DSDN_PARAM_ID}}},
+     "getObject",
      "A public file, or a range of it",
      "*/*",
-     "206 304 400 403 404 410 412 416 429 451 502 503 504"},
-    {{.method = "GET", .path = "/node/{id}/rewards", .answer = money_rewards, .params = {{"id", DSDN_PARAM_ID}}},
+     "200 206 304 400 403 404 410 412 416 429 451 502 503 504",
+     object_inputs},
+    {{PUBLIC("GET", "/node/{id}/rewards", money_rewards), .params = {{"id", DSDN_PARAM_ID}}},
+     "getRewards",
      "What a node earned, what is on its way, and what is refused, and why",
      JSON,
-     "404 429 503"},
-    {{.method = "GET", .path = "/receipt/{id}", .answer = money_receipt, .params = {{"id", DSDN_PARAM_ID}}},
+     "200 400 404 429 503",
+     NULL},
+    {{PUBLIC("GET", "/receipt/{id}", money_receipt), .params = {{"id", DSDN_PARAM_ID}}},
+     "getReceipt",
      "Where the reward of one receipt stands, its story, and what comes next",
      JSON,
-     "404 429 503"},
-    {{.method = "GET", .path = "/lease/{id}", .answer = money_lease, .params = {{"id", DSDN_PARAM_ID}}},
+     "200 400 404 429 503",
+     NULL},
+    {{PUBLIC("GET", "/lease/{id}", money_lease), .params = {{"id", DSDN_PARAM_ID}}},
+     "getLease",
      "What is left of an owner's rent, and until when it lasts",
      JSON,
-     "404 429 503"},
-    {{.method = "POST", .path = "/claims", .answer = claims_answer, .body_max = 1 << 20},
+     "200 400 404 429 503",
+     NULL},
+    {{PUBLIC("POST", "/claims", claims_answer), .body_max = 1 << 20},
+     "postClaims",
      "Claims what receipts owe: the body is a signed bundle, as bytes",
      JSON,
-     "202 400 403 404 409 429 501 502 503"},
-    {{.method = "POST", .path = "/challenges", .answer = claims_answer, .body_max = 1 << 20},
+     "200 202 400 403 404 409 413 429 501 502 503",
+     NULL},
+    {{PUBLIC("POST", "/challenges", claims_answer), .body_max = 1 << 20},
+     "postChallenges",
      "Doubts the result of a workload, or goes on with that: the body is a signed bundle, as bytes",
      JSON,
-     "202 400 403 409 429 501 502 503"},
-    {{.method = "GET",
-      .path = "/chain/{call}/{address}",
-      .answer = money_chain,
+     "200 202 400 403 409 413 429 501 502 503",
+     NULL},
+    {{PUBLIC("GET", "/chain/{call}/{address}", money_chain),
       .params = {{"call", DSDN_PARAM_TEXT}, {"address", DSDN_PARAM_ID}}},
+     "callChain",
      "get_stake, get_node_role, get_node_class or check_slashing_status of a key",
      JSON,
-     "404 429 503"},
-    {{.method = "GET", .path = "/", .answer = on_root}, "What this is", "text/plain", ""},
-    {{.method = "GET", .path = "/health", .answer = page_health}, "The process lives", JSON, ""},
+     "200 400 404 429 503",
+     NULL},
+    {{.method = "GET", .path = "/", .answer = on_root}, "getRoot", "What this is", "text/plain", "200", NULL},
+    {{.method = "GET", .path = "/health", .answer = page_health}, "getHealth", "The process lives", JSON, "200", NULL},
     {{.method = "GET", .path = "/ready", .answer = on_ready},
+     "getReady",
      "Whether the log is read, or why not",
      JSON,
-     "503"},
-    {{.method = "GET", .path = "/status", .answer = on_status}, "Figures", JSON, ""},
+     "200 503",
+     NULL},
+    {{.method = "GET", .path = "/status", .answer = on_status}, "getStatus", "Figures", JSON, "200", NULL},
     {{.method = "GET", .path = "/metrics", .answer = on_metrics},
+     "getMetrics",
      "The same for Prometheus",
      PAGE_METRICS_TYPE,
-     ""},
-    {{.method = "GET", .path = "/openapi.json", .answer = on_openapi}, "This description", JSON, ""},
+     "200",
+     NULL},
+    {{PUBLIC("GET", "/openapi.json", on_openapi)}, "getOpenApi", "This description", JSON, "200", NULL},
     {.doc = NULL}};
 
 static void on_openapi(void *self, struct dsdn_request *r)
@@ -264,6 +266,7 @@ int answer_open(struct program *p, struct dsdn_error *error)
 {
     static struct dsdn_route routes[sizeof pages / sizeof *pages];
     for (size_t i = 0; pages[i].route.method; i++) routes[i] = pages[i].route;
-    struct dsdn_server_options options = {.loop = &p->loop.uv, .routes = routes, .self = p};
+    struct dsdn_server_options options = {
+        .loop = &p->loop.uv, .routes = routes, .self = p, .proxy = p->options->proxy};
     return page_server("--listen", p->options->listen, &options, &p->server, error);
 }

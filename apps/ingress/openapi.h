@@ -4,12 +4,18 @@
 
 #include "net/server.h"
 
-/* A GET; HEAD is one too. */
+/* An optional input that the handler reads itself. */
+struct page_input {
+    const char *name, *in; /* in: "query" or "header" */
+};
+
 struct page {
     struct dsdn_route route;
-    const char *doc;  /* what it answers, without a full stop */
-    const char *type; /* of a 200 */
-    const char *also; /* other statuses, separated by spaces; "" */
+    const char *id;                  /* operationId: generated clients name a function after it */
+    const char *doc;                 /* what it answers, without a full stop */
+    const char *type;                /* of a successful response */
+    const char *statuses;            /* separated by spaces */
+    const struct page_input *inputs; /* ends with a NULL name; NULL: none */
 };
 
 /* openapi_write: pages end with a NULL method. */

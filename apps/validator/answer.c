@@ -139,6 +139,7 @@ int answer_open(struct program *p, struct dsdn_error *error)
         {.method = "GET", .path = "/metrics", .answer = on_metrics},
         {.method = "POST", .path = "/witness", .answer = on_witness, .body_max = DSDN_WITNESS_FRAME_MAX},
         {.method = NULL}};
-    struct dsdn_server_options options = {.loop = &p->loop.uv, .routes = routes, .self = p};
+    struct dsdn_server_options options = {
+        .loop = &p->loop.uv, .routes = routes, .self = p, .proxy = p->options->proxy};
     return page_server("--http", p->options->http, &options, &p->server, error);
 }

@@ -42,6 +42,8 @@ static const struct cli_option rows[] = {
      "where the coordinator and readers ask (127.0.0.1:45860)", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(http), 0, 0, RUN, "DSDN_VALIDATOR_HTTP", NULL,
      "/health /ready /status /metrics, and /witness: the same questions over HTTP (127.0.0.1:45861)", NULL},
+    {"proxy", 0, CLI_FLAG, NULL, AT(proxy), 0, 0, RUN, "DSDN_VALIDATOR_PROXY", NULL,
+     "--http is behind a reverse proxy: the client's address is the last one in X-Forwarded-For", NULL},
     {"poll", 0, CLI_NUMBER, "MS", AT(poll_ms), 10, 600000, FOLLOWS, NULL, NULL, "between questions for a new head (1000)",
      NULL},
     {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, FOLLOWS, NULL, NULL,

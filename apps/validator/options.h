@@ -21,6 +21,7 @@ struct options {
     uint64_t pin_height; /* 0: the genesis' */
     uint8_t pin_hash[32];
     bool verbose, quiet;
+    bool proxy; /* dsdn_server_options.proxy, for `http` */
     bool moved; /* data is no copy, though it came from elsewhere */
     const char *authority; /* takeover: the new one's public key */
     uint8_t members[VALIDATOR_MEMBERS][32]; /* agree, declare: the next quorum set */

@@ -46,8 +46,9 @@ static void refuse(struct dsdn_get *get, enum refusal why, uint32_t retry_s)
     struct dsdn_gateway_answer *a = &get->answer;
     *a = (struct dsdn_gateway_answer){.status = refusals[why].status, .code = refusals[why].code};
     snprintf(a->message, sizeof a->message, "%s", refusals[why].message);
-    header(get, "Access-Control-Allow-Origin", "*");
-    header(get, "Cache-Control", refusals[why].status < 500 && !retry_s ? FOR_ERRORS : "no-store");
+    /* A cache goes by the URL, so it must not keep what depends on one client's headers or address. */
+    bool personal = why == REFUSED_MATCH || why == REFUSED_RANGE || why == REFUSED_RATE;
+    header(get, "Cache-Control", refusals[why].status < 500 && !personal ? FOR_ERRORS : "no-store");
     if (retry_s) {
         snprintf(get->retry, sizeof get->retry, "%u", retry_s);
         header(get, "Retry-After", get->retry);
@@ -118,7 +119,6 @@ static void describe(struct dsdn_get *get)
 {
     header(get, "ETag", get->tag);
     header(get, "Cache-Control", FOR_FILES);
-    header(get, "Access-Control-Allow-Origin", "*");
 }
 
 static void answer(struct dsdn_get *get, uint64_t now_ms)
@@ -130,7 +130,6 @@ static void answer(struct dsdn_get *get, uint64_t now_ms)
     }
     describe(get);
     header(get, "Accept-Ranges", "bytes");
-    header(get, "Access-Control-Expose-Headers", "Accept-Ranges, Content-Range, ETag");
     header(get, "X-Content-Type-Options", "nosniff");
     if (dsdn_http_type(f, get->type)) header(get, "Content-Security-Policy", "sandbox");
     dsdn_http_save(f->name, get->ask.save, get->save);
@@ -233,7 +232,9 @@ static void begin(struct dsdn_get *get, uint64_t now_ms)
     if (ask->if_match && !dsdn_http_has_tag(ask->if_match, get->tag, false)) {
         refuse(get, REFUSED_MATCH, 0);
     } else if (ask->if_none_match && dsdn_http_has_tag(ask->if_none_match, get->tag, true)) {
+        get->head = head_find(g, get->content);
         get->answer.status = 304;
+        get->answer.size = get->head ? get->head->file.size : DSDN_GET_SIZE_UNKNOWN;
         get->told = true;
         describe(get);
     } else if (!has_room(get)) {

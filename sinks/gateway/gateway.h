@@ -100,11 +100,14 @@ void dsdn_gateway_step(struct dsdn_gateway *g, uint64_t now_ms);
 
 /* ---- output ---- */
 
+#define DSDN_GET_SIZE_UNKNOWN UINT64_MAX
+
 struct dsdn_gateway_answer {
     uint16_t status;
     const char *code;  /* of an error, for programs; NULL: there is a body of `len` bytes to read */
     char message[400]; /* of an error, for people */
     uint64_t len;      /* also that of a HEAD; 304: 0 */
+    uint64_t size;     /* 304: of the file, or DSDN_GET_SIZE_UNKNOWN when only a node could tell */
     const char *type;  /* Content-Type; NULL: none */
     struct {
         const char *name, *value;

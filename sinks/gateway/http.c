@@ -107,9 +107,16 @@ static const struct {
              {"tar", "application/x-tar"},
              {"7z", "application/x-7z-compressed"}};
 
-/* Types of which browsers only show or play what is in them. */
-static const char *const quiet[] = {"image/",     "audio/",   "video/",          "font/",
-                                    "text/plain", "text/csv", "application/pdf", "application/octet-stream"};
+/* Types that browsers only show or play.  The list is exact: image/x+xml, for one, is parsed as XML and runs
+ * scripts. */
+static const char *const passive[] = {
+    "text/plain", "text/csv", "application/pdf", "application/octet-stream",
+    "image/apng", "image/avif", "image/bmp", "image/gif", "image/jpeg", "image/png", "image/webp",
+    "image/x-icon", "image/vnd.microsoft.icon",
+    "audio/aac", "audio/flac", "audio/mp4", "audio/mpeg", "audio/ogg", "audio/wav", "audio/webm",
+    "audio/x-m4a", "audio/x-wav",
+    "video/mp4", "video/ogg", "video/quicktime", "video/webm", "video/x-matroska",
+    "font/otf", "font/ttf", "font/woff", "font/woff2"};
 
 static size_t token_len(const char *p)
 {
@@ -118,14 +125,20 @@ static size_t token_len(const char *p)
     return len;
 }
 
-/* type/subtype, and perhaps parameters. */
-static bool is_type(const char *text)
+/* The length of type/subtype at the start of a media type; 0 if the text is none. */
+static size_t essence_len(const char *text)
 {
     size_t type = token_len(text);
-    if (!type || text[type] != '/') return false;
+    if (!type || text[type] != '/') return 0;
     size_t sub = token_len(text + type + 1);
     const char *behind = skip(text + type + 1 + sub, " ");
-    return sub && (!*behind || *behind == ';');
+    return sub && (!*behind || *behind == ';') ? type + 1 + sub : 0;
+}
+
+static bool has_essence(const char *type, const char *essence)
+{
+    size_t len = strlen(essence);
+    return essence_len(type) == len && strncasecmp(type, essence, len) == 0;
 }
 
 bool dsdn_http_type(const struct dsdn_file *file, char out[DSDN_HTTP_TYPE_MAX])
@@ -133,14 +146,13 @@ bool dsdn_http_type(const struct dsdn_file *file, char out[DSDN_HTTP_TYPE_MAX])
     const char *type = "application/octet-stream", *dot = strrchr(file->name, '.');
     for (size_t i = 0; dot && i < sizeof types / sizeof *types; i++)
         if (strcasecmp(dot + 1, types[i].end) == 0) type = types[i].type;
-    if (is_type(file->type)) type = file->type;
-    snprintf(out, DSDN_HTTP_TYPE_MAX, "%s", type);
-    if (strncasecmp(type, "image/svg", 9) == 0) return true;
-    for (size_t i = 0; i < sizeof quiet / sizeof *quiet; i++) {
-        size_t len = strlen(quiet[i]);
-        bool whole = quiet[i][len - 1] == '/' || !token_len(type + len);
-        if (strncasecmp(type, quiet[i], len) == 0 && whole) return false;
-    }
+    /* The parts of multipart/x-mixed-replace bring headers of their own, which the file's owner writes. */
+    if (essence_len(file->type) && !has_essence(file->type, "multipart/x-mixed-replace")) type = file->type;
+    /* Browsers split the header at commas and use the last type, so parameters with a comma are dropped. */
+    size_t len = strchr(type, ',') ? essence_len(type) : strlen(type);
+    snprintf(out, DSDN_HTTP_TYPE_MAX, "%.*s", (int)len, type);
+    for (size_t i = 0; i < sizeof passive / sizeof *passive; i++)
+        if (has_essence(out, passive[i])) return false;
     return true;
 }
 
