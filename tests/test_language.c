@@ -74,7 +74,7 @@ static void all_known(const char *path, const char *call)
 
 static void all_translated(void **state)
 {
-    static const char *const files[] = {"agent.c", "claim.c",  "estimate.c", "job.c", "objects.c", "status.c", "rent.c", "rewards.c",
+    static const char *const files[] = {"agent.c", "claim.c",  "estimate.c", "job.c", "objects.c", "status.c", "outage.c", "rent.c", "rewards.c",
                                         "run.c",   "upload.c", "why.c",      "why_money.c", "workloads.c"};
     char path[64];
     (void)state;

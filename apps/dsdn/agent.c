@@ -26,9 +26,10 @@ enum {
     RESUBMIT_MS = 30000, /* a coordinator may accept a bundle and then fail, or be cut off from its committee */
     POST_AGAIN_MS = 1000,
     BEAT_MS = 100,
+    FALLBACK_BEAT_MS = 10,
     PROBE_MS = 1000,
     PASSING_MS = 1000, /* what is over sooner is not told */
-    COPIES = 8         /* of the log: commands that run at the same time */
+    STALLED_MS = 2000  /* without progress in catching up: other commands stop waiting for this one */
 };
 
 /* ---- waiting ---- */
@@ -65,7 +66,7 @@ static void waits(const struct agent *a, struct agent_wait *w, const char *why)
 static void on_da(void *self, const struct dsdn_error *why)
 {
     struct agent *a = self;
-    waits(a, &a->da, why ? why->message : NULL);
+    if (!why || !a->outage.reported) waits(a, &a->da, why ? why->message : NULL);
 }
 
 /* ---- opening ---- */
@@ -130,40 +131,59 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
     if (cnt) a->unmet_cnt = cnt;
 }
 
+static bool on_catching_up(void *self)
+{
+    struct agent *a = self;
+    uint64_t now = clock_ticks(), progress = dsdn_follow_want(a->follower.follow) + dsdn_head(follower_state(&a->follower))->sequence;
+    if (progress != a->progress) a->progress_ms = now;
+    a->progress = progress;
+    if (now - a->progress_ms > STALLED_MS) log_copy_caught_up(&a->copy);
+    log_copy_leave(&a->copy);
+    (void)coordinators_turn(&a->coordinators, 0, now, NULL);
+    (void)log_copy_enter(&a->copy, true);
+    outage_turn(a);
+    return a->use == AGENT_READS && outage_may_read(a, now - a->progress_ms);
+}
+
 /* The first copy of the log that nobody else has open. */
-static int open_follower(struct agent *a, const char *genesis, struct dsdn_error *error)
+static int open_follower(struct agent *a, const char *home, const char *genesis, struct dsdn_error *error)
 {
     const struct options *o = a->options;
-    int rc = DSDN_E_LOCKED;
-    for (int i = 1; i <= COPIES && rc == DSDN_E_LOCKED; i++) {
-        char name[32] = "follow";
-        if (i > 1) snprintf(name, sizeof name, "follow-%d", i);
-        if (!options_home(o, name, a->dir, sizeof a->dir))
-            return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
-        struct follower_options follower = {.dir = a->dir,
-                                            .genesis = genesis,
-                                            .url = o->da,
-                                            .token_file = o->token_file,
-                                            .poll_ms = 250,
-                                            .waits = on_da,
-                                            .applied = on_applied,
-                                            .self = a,
-                                            .stopped = &stopped};
-        if (i > 1) follower_close(&a->follower);
-        rc = follower_open(&a->follower, &follower, error);
+    struct dsdn_genesis network;
+    uint8_t hash[32];
+    int rc = dsdn_genesis_load(&network, &dsdn_io_system, genesis, error);
+    if (rc) return rc;
+    memcpy(hash, network.hash, 32);
+    dsdn_genesis_free(&network);
+    struct follower_options follower = {.dir = a->copy.dir,
+                                        .genesis = genesis,
+                                        .url = o->da,
+                                        .token_file = o->token_file,
+                                        .poll_ms = 250,
+                                        .waits = on_da,
+                                        .applied = on_applied,
+                                        .catching_up = on_catching_up,
+                                        .self = a,
+                                        .stopped = &stopped};
+    rc = DSDN_E_LOCKED;
+    for (int i = 0; i < LOG_COPIES && rc == DSDN_E_LOCKED; i++) {
+        rc = log_copy_claim(&a->copy, home, i, error);
+        if (!rc) log_copy_refresh(&a->copy, hash, &stopped);
+        if (!rc) rc = follower_open(&a->follower, &follower, error);
+        if (rc) follower_close(&a->follower);
+        if (rc) log_copy_release(&a->copy);
     }
     return rc;
 }
 
 /* Until one of the commands that have them has ended. */
-static int await_follower(struct agent *a, const char *genesis, struct dsdn_error *error)
+static int await_follower(struct agent *a, const char *home, const char *genesis, struct dsdn_error *error)
 {
     for (bool told = false;; told = true) {
-        int rc = open_follower(a, genesis, error);
+        int rc = open_follower(a, home, genesis, error);
         if (rc != DSDN_E_LOCKED) return rc;
-        follower_close(&a->follower);
         if (stopped) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was begun");
-        if (!told) tell(a, spoken("waiting for one of %d other dsdn commands to end"), COPIES);
+        if (!told) tell(a, spoken("waiting for one of %d other dsdn commands to end"), LOG_COPIES);
         poll(NULL, 0, BEAT_MS);
     }
 }
@@ -181,10 +201,24 @@ static int open_transfers(struct agent *a, enum agent_use use, struct dsdn_error
     return a->client ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for transfers");
 }
 
+static int catch_up(struct agent *a, struct dsdn_error *error)
+{
+    uint64_t patience = a->options->patience;
+    int rc = outage_open(a, error);
+    if (!rc) rc = follower_catch_up(&a->follower, (uint32_t)(patience < 86400 ? patience * 1000 : 86400000), error);
+    log_copy_caught_up(&a->copy);
+    log_copy_leave(&a->copy);
+    while (!rc && outage_pending(a)) rc = agent_turn(a, FALLBACK_BEAT_MS, error);
+    if (!rc) outage_report(a);
+    return rc;
+}
+
 int agent_open(struct agent *a, const struct options *o, enum agent_use use, struct dsdn_error *error)
 {
     char home[PATH_LEN], key[PATH_LEN], genesis[PATH_LEN];
     *a = (struct agent){.options = o,
+                        .use = use,
+                        .copy.locks = -1,
                         .lock = -1,
                         .da = {.whom = spoken("the node of the DA layer")},
                         .coordinator = {.whom = spoken("the coordinator")},
@@ -198,10 +232,10 @@ int agent_open(struct agent *a, const struct options *o, enum agent_use use, str
     int rc = dsdn_key_file_load(o->key ? o->key : key, &a->key, error);
     if (!rc) rc = coordinators_open(&a->coordinators, o->coordinator, error);
     if (!rc && use == AGENT_WRITES) rc = lock_home(a, error);
-    if (!rc) rc = await_follower(a, genesis, error);
+    if (!rc) rc = await_follower(a, home, genesis, error);
     if (!rc) coordinators_discover(&a->coordinators, home, a->follower.genesis.hash);
     if (!rc) rc = open_transfers(a, use, error);
-    if (!rc) rc = follower_catch_up(&a->follower, (uint32_t)(o->patience < 86400 ? o->patience * 1000 : 86400000), error);
+    if (!rc) rc = catch_up(a, error);
     if (!rc) rent_warn(a);
     return rc;
 }
@@ -215,7 +249,10 @@ void agent_close(struct agent *a)
     coordinators_close(&a->coordinators);
     dsdn_client_free(a->client);
     dsdn_carry_free(a->carry);
+    if (a->follower.follow) (void)log_copy_enter(&a->copy, true);
+    outage_close(a);
     follower_close(&a->follower);
+    log_copy_release(&a->copy);
     if (a->lock >= 0) close(a->lock);
     dsdn_sign_wipe(&a->key);
 }
@@ -434,7 +471,10 @@ int agent_turn(struct agent *a, uint32_t wait_ms, struct dsdn_error *error)
     int rc = coordinators_turn(&a->coordinators, 0, clock_ticks(), error);
     if (!rc) rc = take_posts(a, error);
     if (rc || (!wait_ms && clock_ticks() - a->followed_ms < BEAT_MS)) return rc; /* there is other work */
+    if (!log_copy_enter(&a->copy, false)) return DSDN_OK;
     rc = follower_turn(&a->follower, 1, error); /* it reads only when it may wait, a little: some ms on a busy machine */
+    log_copy_leave(&a->copy);
+    outage_turn(a);
     a->followed_ms = clock_ticks();
     return rc == DSDN_E_AGAIN ? DSDN_OK : rc; /* the node of the primary may be back at the next turn */
 }

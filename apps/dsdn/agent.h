@@ -3,7 +3,9 @@
 #ifndef DSDN_APPS_DSDN_AGENT_H
 #define DSDN_APPS_DSDN_AGENT_H
 
+#include "apps/dsdn/log_copy.h"
 #include "apps/dsdn/options.h"
+#include "apps/dsdn/outage.h"
 #include "apps/follower/clock.h"
 #include "apps/follower/follower.h"
 #include "apps/follower/submission.h"
@@ -27,7 +29,10 @@ struct agent_wait {
 struct agent {
     const struct options *options;
     struct follower follower;
-    char dir[4096]; /* its */
+    enum agent_use use;
+    struct log_copy copy; /* the follower's directory */
+    struct outage outage;
+    uint64_t progress, progress_ms; /* while catching up: heights and batches so far, and when they last grew */
     struct agent_wait da, coordinator;
     uint64_t followed_ms; /* when the log was read last */
     int lock; /* descriptor; -1: not taken */
@@ -56,7 +61,8 @@ struct agent {
 };
 
 /* agent_open follows the log to its end.  Close the agent after a failure too.  Commands that run at the same time have a
- * copy of the log each: "follow", "follow-2", ... in the program's home; more than eight wait for their turn. */
+ * copy of the log each (log_copy.h); more than eight wait for their turn.  During an outage of the primary the log may end
+ * earlier (outage.h). */
 int agent_open(struct agent *a, const struct options *o, enum agent_use use, struct dsdn_error *error);
 void agent_close(struct agent *a);
 

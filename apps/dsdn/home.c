@@ -22,7 +22,8 @@ static int write_settings(const struct options *o, const char *path, struct dsdn
     const struct {
         const char *name, *value;
     } lines[] = {
-        {"DSDN_DA", o->da}, {"DSDN_COORDINATOR_URL", o->coordinator}, {"DSDN_TOKEN_FILE", o->token_file}};
+        {"DSDN_DA", o->da}, {"DSDN_COORDINATOR_URL", o->coordinator}, {"DSDN_TOKEN_FILE", o->token_file},
+        {"DSDN_FALLBACK", o->fallback}};
     size_t len = 0;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         if (!plain(lines[i].value))

@@ -40,6 +40,16 @@ static const struct {
     {"waiting for one of %d other dsdn commands to end", "menunggu salah satu dari %d perintah dsdn lain selesai"},
     {"%s is registered, and gets chunks once the network admits it",
      "%s terdaftar, dan menerima bagian berkas setelah jaringan menerimanya"},
+    /* outages */
+    {"the DA layer is unavailable; following its fallback layers", "lapisan DA tidak tersedia; mengikuti lapisan cadangannya"},
+    {"warning: the DA node is unavailable; using the local log, which is %s old and lacks any later changes",
+     "peringatan: node DA tidak tersedia; memakai log lokal, yang berumur %s dan tidak memuat perubahan sesudahnya"},
+    {"warning: the DA node has no recent block; the log is %s old and lacks any later changes",
+     "peringatan: node DA tidak memiliki blok baru; log berumur %s dan tidak memuat perubahan sesudahnya"},
+    {"%llu seconds", "%llu detik"},
+    {"%llu minutes", "%llu menit"},
+    {"%llu hours", "%llu jam"},
+    {"%llu days", "%llu hari"},
     /* files */
     {"  (not stored yet: upload it again, and it goes on)", "  (belum tersimpan: unggah lagi, dan proses berlanjut)"},
     {"the log has no file of this key", "log tidak memiliki berkas dari kunci ini"},

@@ -8,6 +8,7 @@ struct options {
     const char *home; /* NULL: .dsdn in the user's home directory */
     const char *genesis, *da, *coordinator, *token_file, *env_file, *key, *author, *output, *name, *type,
         *owner, *input, *zone, *address, *id, *node_key, *work_input, *store, *store_after, *fee;
+    const char *fallback; /* layers as in apps/follower/layer.h; NULL: those that the coordinator reports */
     struct cli_list with, readers;
     uint64_t nonce, valid_until, protocol, copies, offset, len, patience, shares, needed, capacity_gb, days;
     uint64_t steps, nodes, seconds, processes, memory_mb; /* 0: not given */

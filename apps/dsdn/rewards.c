@@ -50,7 +50,7 @@ static void print_each(const struct agent *a, const uint8_t node[32])
     }
     if (!receipts) return;
     say_line("%s", spoken("the events behind a receipt:"));
-    printf("    dsdn-replay why '%s/log' --table receipt --key RECEIPT\n", a->dir);
+    printf("    dsdn-replay why '%s/log' --table receipt --key RECEIPT\n", a->copy.dir);
 }
 
 /* Why the first of them is not paid, once for all. */

@@ -43,7 +43,7 @@ static void print_proof(const struct agent *a, const struct dsdn_duty *d)
     char chunk[65], node[65];
     dsdn_hex_encode(dsdn_chunk_at(s, d->chunk)->chunk, 32, chunk);
     dsdn_hex_encode(dsdn_node_at(s, d->node)->id, 32, node);
-    printf("    dsdn-replay why '%s/log' --table replica --key %s/%s\n", a->dir, chunk, node);
+    printf("    dsdn-replay why '%s/log' --table replica --key %s/%s\n", a->copy.dir, chunk, node);
 }
 
 struct copy {

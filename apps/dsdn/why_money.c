@@ -55,6 +55,6 @@ bool why_money(const struct agent *a, const uint8_t key[32])
     print_story(&m);
     dsdn_hex_encode(key, 32, hex);
     say_line("%s", spoken("the events behind it:"));
-    printf("    dsdn-replay why '%s/log' --table %s --key %s\n", a->dir, table, hex);
+    printf("    dsdn-replay why '%s/log' --table %s --key %s\n", a->copy.dir, table, hex);
     return true;
 }

@@ -76,12 +76,14 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     if (!rc) rc = make_dir(primary, options->dir, "/primary", error);
     if (!rc) rc = open_log(f, log, error);
     if (!rc) rc = open_reader(f, primary, error);
+    if (!rc) f->cache = height_cache_open(dir, f->genesis.hash, HEIGHT_CACHE_BYTES);
     return rc ? rc : fallback_open(&f->fallback, options->fallback, f->genesis.hash, f->follow, options->shelf, error);
 }
 
 void follower_close(struct follower *f)
 {
     fallback_close(&f->fallback);
+    height_cache_close(f->cache);
     dsdn_reader_free(f->reader);
     if (f->follow) (void)dsdn_follow_sync(f->follow, NULL);
     dsdn_follow_close(f->follow);
@@ -133,6 +135,37 @@ static void judge(struct follower *f)
         dsdn_fail(&f->why, DSDN_E_AGAIN, "no answer from %s", dsdn_reader_endpoint(f->reader, 0)->name);
 }
 
+/* The reader fetches ahead, so once it is at work it goes on until the follower wants another height than its next. */
+static int next_height(struct follower *f, uint64_t want, uint32_t wait_ms, struct dsdn_da_height *height,
+                       enum dsdn_da_answer *answer, struct dsdn_error *error)
+{
+    bool elsewhere = want != dsdn_reader_wanted(f->reader);
+    if ((elsewhere || !f->reading) && height_cache_get(f->cache, want, height)) {
+        f->reading = false;
+        f->answered_ms = clock_ticks();
+        return DSDN_OK;
+    }
+    f->reading = true;
+    int rc = elsewhere ? dsdn_reader_seek(f->reader, want, error) : DSDN_OK;
+    return rc ? rc : dsdn_reader_next(f->reader, wait_ms, height, answer, error);
+}
+
+/* After a sync a restart begins at the cursor of the newest settled batch. */
+static void prune_cache(struct follower *f)
+{
+    struct dsdn_follow_status log;
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record record;
+    struct dsdn_header header;
+    if (dsdn_follow_want(f->follow) / HEIGHT_CACHE_SPAN == f->pruned_at / HEIGHT_CACHE_SPAN) return;
+    dsdn_follow_status(f->follow, &log);
+    f->pruned_at = log.want;
+    if (log.settled > log.first && !dsdn_store_read(dsdn_follow_store(f->follow), log.settled - 1, &buffer, &record, NULL) &&
+        !dsdn_header_decode(record.batch, record.len, &header, NULL))
+        height_cache_prune(f->cache, header.cursor.height);
+    dsdn_buffer_free(&buffer);
+}
+
 static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
     struct dsdn_da_height height;
@@ -142,10 +175,8 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
     for (int i = 0; i < HEIGHTS_A_TURN && !rc; i++, wait_ms = 0) {
         uint64_t want = dsdn_follow_want(f->follow);
         if (want == DSDN_HEIGHT_NONE) break;
-        if (want != dsdn_reader_wanted(f->reader)) rc = dsdn_reader_seek(f->reader, want, error);
-        if (rc) return rc;
         struct dsdn_error why = DSDN_ERROR_INIT;
-        rc = dsdn_reader_next(f->reader, wait_ms, &height, &answer, &why);
+        rc = next_height(f, want, wait_ms, &height, &answer, &why);
         if (rc) {
             bool failed = answer != DSDN_DA_FUTURE || rc != DSDN_E_AGAIN;
             if (failed && !may_pass(rc)) {
@@ -157,6 +188,7 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
         }
         f->why.code = 0;
         rc = dsdn_follow_height(f->follow, &height, error);
+        if (!rc && f->reading) height_cache_put(f->cache, &height);
         if (!rc && f->options.height) f->options.height(f->options.self, &height);
         if (!rc) rc = tell_events(f, error);
         if (rc) return rc;
@@ -164,6 +196,7 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
     if (!f->unsynced) return DSDN_OK;
     rc = dsdn_follow_sync(f->follow, error);
     f->unsynced = rc != 0;
+    if (!rc) prune_cache(f);
     return rc ? rc : tell_events(f, error);
 }
 
@@ -178,7 +211,7 @@ static int read_fallback(struct follower *f, struct dsdn_error *error)
     if (head != f->newest || !f->moved_ms) f->moved_ms = clock_ticks();
     f->newest = head;
     int rc = fallback_resume(&f->fallback, error);
-    if (!rc && f->fallback.cnt) rc = fallback_turn(&f->fallback, follower_away(f), error);
+    if (!rc && f->fallback.cnt) rc = fallback_turn(&f->fallback, f->prefer_fallback || follower_away(f), error);
     return rc ? rc : tell_events(f, error);
 }
 
@@ -209,6 +242,7 @@ int follower_catch_up(struct follower *f, uint32_t patience_ms, struct dsdn_erro
         if (f->options.stopped && *f->options.stopped)
             return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped while the log was being read");
         int rc = follower_turn(f, LOOK_MS, &why);
+        if ((!rc || rc == DSDN_E_AGAIN) && f->options.catching_up && f->options.catching_up(f->options.self)) return DSDN_OK;
         if (dsdn_follow_want(f->follow) != at) {
             at = dsdn_follow_want(f->follow);
             moved = clock_ticks();

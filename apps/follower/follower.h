@@ -3,6 +3,7 @@
  *
  *     dir/log       the log, and checkpoints of the state (statemachine/follow.h)
  *     dir/primary   headers that were verified (adapters/celestia/reader.h)
+ *     dir/heights   heights that are not final yet, so that a restart does not download them again (height_cache.h)
  *
  * One thread.  One process has a directory open at a time. */
 #ifndef DSDN_APPS_FOLLOWER_H
@@ -10,6 +11,7 @@
 
 #include "adapters/celestia/reader.h"
 #include "apps/follower/fallback.h"
+#include "apps/follower/height_cache.h"
 #include "log/genesis.h"
 #include "statemachine/follow.h"
 
@@ -34,6 +36,8 @@ struct follower_options {
     void (*waits)(void *self, const struct dsdn_error *why);
     /* Called behind each batch that is applied (statemachine/follow.h); may be NULL. */
     void (*applied)(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p);
+    /* Called after each turn of follower_catch_up; true ends it, with the state as it is.  May be NULL. */
+    bool (*catching_up)(void *self);
     void *self;
     const volatile sig_atomic_t *stopped; /* once it is set follower_catch_up ends with INTERRUPTED; may be NULL */
 };
@@ -44,6 +48,10 @@ struct follower {
     struct dsdn_reader *reader;
     struct dsdn_follow *follow;
     bool unsynced;
+    struct height_cache *cache;
+    bool reading;         /* the last height came, or the next one will come, from the reader and not from the cache */
+    uint64_t pruned_at;   /* the wanted height when the cache was pruned last */
+    bool prefer_fallback; /* set by the owner: use the fallback layers as if the primary were unavailable */
     struct dsdn_error why; /* reading fails; code 0: it does not */
     struct fallback fallback;
     uint64_t newest, moved_ms; /* the newest block, and when it was first heard of */
