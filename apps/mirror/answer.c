@@ -2,11 +2,23 @@
 #include "apps/follower/pages.h"
 #include "apps/mirror/program.h"
 
+enum { STALE_MS = 10000 };
+
+/* "Ready" holds only while the worker renews it. */
 static struct shown look(struct program *p)
 {
     pthread_mutex_lock(&p->sharing);
     struct shown s = p->shown;
     pthread_mutex_unlock(&p->sharing);
+    uint64_t age_ms = clock_ticks() - s.looked_ms;
+    if (!s.looked_ms) {
+        health_because(&s.health, "CATCHING_UP", "wait", "the mirror is starting");
+        s.health.since_ms = clock_ticks();
+    } else if (!s.health.code && age_ms > STALE_MS) {
+        health_because(&s.health, "CATCHING_UP", "wait; if it lasts, check the disk and the connection to the database",
+                       "the mirror has been busy with one step for %llu s", (unsigned long long)(age_ms / 1000));
+        s.health.since_ms = s.looked_ms + STALE_MS;
+    }
     return s;
 }
 

@@ -23,6 +23,7 @@ struct shown {
     struct dsdn_mirror_counts tables;
     uint64_t next, settled, height; /* of the log: as far as it is known here */
     uint64_t loads;                 /* times that all rows were compared */
+    uint64_t looked_ms;             /* when the worker wrote this */
 };
 
 struct program {
@@ -55,7 +56,7 @@ struct program {
     bool begun;     /* feed and tables stand at the same batch */
     bool whole;     /* ... and all rows will be compared */
     uint32_t forks; /* times in a row that the log was another one */
-    uint64_t pause_ms, retry_ms, looked_ms;
+    uint64_t pause_ms, retry_ms, checked_ms;
 };
 
 /* work.c: opening tells what is wrong with options and log; then work_run goes on until it is stopped or

@@ -4,6 +4,10 @@
 #include "apps/follower/service.h"
 #include "net/service.h"
 
+#include <unistd.h>
+
+enum { STOP_MS = 3000 };
+
 static void *work(void *self)
 {
     struct program *p = self;
@@ -25,6 +29,18 @@ static void go_round(struct program *p)
     }
 }
 
+/* Resolving a name and connecting cannot be interrupted.  The process does not wait for them: tables and log
+ * survive an end at any instant. */
+static void join_worker(struct program *p)
+{
+    for (uint64_t begun = clock_ticks(); !p->ended; usleep(10000)) {
+        if (clock_ticks() - begun < STOP_MS) continue;
+        dsdn_line(&p->lines, DSDN_INFO, "mirror", "stopped without finishing the current step");
+        _exit(0);
+    }
+    pthread_join(p->worker, NULL);
+}
+
 static int run(struct program *p, struct dsdn_error *error)
 {
     p->watchdog_ms = dsdn_service_watchdog_ms();
@@ -43,7 +59,7 @@ static int run(struct program *p, struct dsdn_error *error)
         go_round(p);
         p->stopped = true;
         dsdn_service_tell("STOPPING=1");
-        pthread_join(p->worker, NULL);
+        join_worker(p);
         rc = p->rc;
         if (rc && error) *error = p->error;
     }

@@ -11,6 +11,7 @@ enum {
     PAUSE_MOST_MS = 30000,
     TICK_MS = 50,
     SHOW_MS = 1000,
+    CHECK_MS = 1000, /* between checks of the database while there is nothing to write */
     FORKS_MOST = 5 /* a log that is another one each time it is looked at is damaged */
 };
 
@@ -24,6 +25,33 @@ static void judge(struct program *p, struct health *h, uint64_t next)
         health_because(h, "CATCHING_UP", "wait", "the tables are at batch %llu of %llu%s",
                        (unsigned long long)p->now.tables.next, (unsigned long long)next,
                        p->whole ? ": all rows are being written" : "");
+}
+
+static void publish(struct program *p, const struct health_view *v)
+{
+    health_end(&p->now.health, v);
+    p->now.looked_ms = v->now_ms;
+    pthread_mutex_lock(&p->sharing);
+    p->shown = p->now;
+    pthread_mutex_unlock(&p->sharing);
+}
+
+/* The database keeps this thread waiting, perhaps in the middle of a batch: the follower is not asked. */
+static void on_waiting(void *self, const struct dsdn_mirror_wait *wait)
+{
+    struct program *p = self;
+    struct health *h = &p->now.health;
+    struct health_view v = {.lines = &p->lines, .component = "mirror", .now_ms = clock_ticks()};
+    if (p->live && p->live_next > p->now.next) p->now.next = p->live_next;
+    health_begin(h, &v);
+    h->answered_ms = h->head_ms = v.now_ms; /* the Celestia node is not silent: it is not being asked */
+    if (wait->advice) {
+        dsdn_trouble_on(&p->lines, &p->database, "database", wait->message, wait->advice);
+        health_because(h, "DATABASE", wait->advice, "%s", wait->message);
+    } else {
+        health_because(h, "CATCHING_UP", "wait", "%s", wait->message);
+    }
+    publish(p, &v);
 }
 
 static void show(struct program *p)
@@ -53,11 +81,7 @@ static void show(struct program *p)
     health_begin(h, &v);
     if (!follows) h->head = v.read;
     if (!follows || health_reads(h, &v)) judge(p, h, log.next);
-    health_end(h, &v);
-    p->looked_ms = v.now_ms;
-    pthread_mutex_lock(&p->sharing);
-    p->shown = p->now;
-    pthread_mutex_unlock(&p->sharing);
+    publish(p, &v);
 }
 
 static void on_follow(void *self, const struct dsdn_follow_event *e)
@@ -165,6 +189,8 @@ static int commit(struct program *p, struct dsdn_error *error)
     dsdn_line(&p->lines, p->whole ? DSDN_INFO : DSDN_DEBUG, "mirror",
               "the tables are at batch %llu: %llu rows in %llu ms", (unsigned long long)now.next,
               (unsigned long long)(now.rows - before.rows), (unsigned long long)(clock_ticks() - begun));
+    dsdn_trouble_off(&p->lines, &p->database, "database");
+    p->checked_ms = clock_ticks();
     p->whole = false;
     p->pause_ms = 0;
     p->forks = 0;
@@ -178,7 +204,7 @@ static int on_batch(void *self, const struct dsdn_engine *e, const struct dsdn_p
     (void)record;
     int rc = dsdn_mirror_batch(p->mirror, e, prepared, error);
     if (!rc && dsdn_mirror_due(p->mirror)) rc = commit(p, error);
-    if (clock_ticks() - p->looked_ms > SHOW_MS) show(p);
+    if (clock_ticks() - p->now.looked_ms > SHOW_MS) show(p);
     return rc;
 }
 
@@ -195,6 +221,14 @@ static void join(struct program *p)
     feed_close(&p->feed);
 }
 
+/* Without new batches nothing else would notice a server that is gone, or tables that were changed. */
+static int check(struct program *p, struct dsdn_error *error)
+{
+    if (clock_ticks() - p->checked_ms < CHECK_MS) return DSDN_OK;
+    p->checked_ms = clock_ticks();
+    return dsdn_mirror_check(p->mirror, error);
+}
+
 static int go_on(struct program *p, struct dsdn_error *error)
 {
     if (p->late.code) {
@@ -205,7 +239,7 @@ static int go_on(struct program *p, struct dsdn_error *error)
     if (!rc && !p->live) rc = feed_run(&p->feed, on_batch, p, error);
     if (!rc && dsdn_mirror_waits(p->mirror)) rc = commit(p, error);
     if (!rc) join(p);
-    return rc;
+    return rc ? rc : check(p, error);
 }
 
 static void leave(struct program *p)
@@ -216,19 +250,27 @@ static void leave(struct program *p)
     p->late.code = DSDN_OK;
 }
 
-/* The tables once.  What the database refuses is tried again, unless somebody waits for the end. */
-static int mirror(struct program *p, struct dsdn_error *error)
+/* One step with the tables.  What the database refuses is tried again, unless somebody waits for the end. */
+static int mirror(struct program *p, int (*step)(struct program *p, struct dsdn_error *error),
+                  struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
+    bool worked = p->begun; /* the step before succeeded */
     if (clock_ticks() < p->retry_ms) return DSDN_OK;
-    int rc = go_on(p, &why);
+    int rc = step(p, &why);
     if (!rc) {
         dsdn_trouble_off(&p->lines, &p->database, "database");
+        p->pause_ms = 0;
         return rc;
     }
     leave(p);
     bool branch = rc == DSDN_E_CHAIN && strstr(why.message, "rolled back") && ++p->forks < FORKS_MOST;
     if (branch) return DSDN_OK; /* at the next turn, from where both agree */
+    if (rc == DSDN_E_AGAIN && worked) { /* a new connection cures it, or finds the cause */
+        dsdn_line(&p->lines, DSDN_INFO, "database", "reconnecting: %s", why.message);
+        return DSDN_OK;
+    }
+    if (why.code == DSDN_E_LOCKED) rc = DSDN_E_AGAIN; /* another mirror */
     if (rc == DSDN_E_AGAIN && !p->options->once) {
         p->pause_ms = p->pause_ms ? 2 * p->pause_ms : PAUSE_LEAST_MS;
         if (p->pause_ms > PAUSE_MOST_MS) p->pause_ms = PAUSE_MOST_MS;
@@ -256,10 +298,17 @@ static int follow(struct program *p, struct dsdn_error *error)
     return rc;
 }
 
-/* A log directory is looked at as often as a node. */
-static void rest(const struct program *p)
+/* A log directory is looked at as often as a node.  The database is checked meanwhile, and a lost one is not
+ * left waiting for the next look. */
+static int rest(struct program *p, struct dsdn_error *error)
 {
-    for (uint64_t ms = 0; !p->stopped && ms < p->options->poll_ms; ms += TICK_MS) usleep(TICK_MS * 1000);
+    int rc = DSDN_OK;
+    for (uint64_t ms = 0; !rc && !p->stopped && ms < p->options->poll_ms; ms += TICK_MS) {
+        usleep(TICK_MS * 1000);
+        rc = mirror(p, p->begun ? check : go_on, error);
+        show(p);
+    }
+    return rc;
 }
 
 int work_run(struct program *p, struct dsdn_error *error)
@@ -269,10 +318,10 @@ int work_run(struct program *p, struct dsdn_error *error)
         if (p->follower.follow) rc = follow(p, error);
         /* Before the log was read to its end nobody knows whether tables that are ahead of it are of another
          * branch. */
-        if (!rc && p->caught_up) rc = mirror(p, error);
+        if (!rc && p->caught_up) rc = mirror(p, go_on, error);
         show(p);
         if (!rc && p->options->once && p->begun && p->now.tables.next == p->now.next) break;
-        if (!rc && !p->follower.follow) rest(p);
+        if (!rc && !p->follower.follow) rc = rest(p, error);
     }
     return rc == DSDN_E_INTERRUPTED ? DSDN_OK : rc;
 }
@@ -313,7 +362,10 @@ int work_open(struct program *p, struct dsdn_error *error)
                                          .to = o->to,
                                          .schema = o->schema,
                                          .genesis = p->genesis,
-                                         .events = o->events};
+                                         .events = o->events,
+                                         .stopped = &p->stopped,
+                                         .waiting = on_waiting,
+                                         .self = p};
     rc = dsdn_mirror_new(&mirror, &p->mirror, error);
     if (!rc && !o->log) rc = open_follower(p, error);
     if (rc || !o->log) return rc;

@@ -1,6 +1,7 @@
 #include "sinks/mirror/private.h"
 
 #include "log/hash.h"
+#include "sinks/mirror/advice.h"
 #include "sinks/mirror/copy.h"
 
 #include <stdio.h>
@@ -26,11 +27,15 @@ int dsdn_mirror_new(const struct dsdn_mirror_options *options, struct dsdn_mirro
     struct dsdn_mirror *m = calloc(1, sizeof *m);
     if (!m) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a mirror");
     m->options = *options;
+    m->server = (struct dsdn_postgres){.waiting = mirror_waiting, .self = m};
     struct dsdn_text *const texts[] = {&m->statement, &m->batches, &m->events, &m->rows};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) dsdn_text_init(texts[i], ROWS_MAX, 0);
     rc = dsdn_mirror_tables_make(&m->tables, options->catalogue, error);
     if (!rc) {
-        dsdn_schema_create(&m->statement, options->schema, &m->tables);
+        for (uint32_t i = 0; i < DSDN_SCHEMA_OWN + m->tables.cnt; i++) {
+            struct dsdn_schema_layout table = dsdn_schema_layout(&m->tables, i);
+            dsdn_schema_create(&m->statement, options->schema, &table);
+        }
         rc = dsdn_text_status(&m->statement, error);
     }
     if (rc) {
@@ -59,11 +64,10 @@ void dsdn_mirror_free(struct dsdn_mirror *m)
 void dsdn_mirror_close(struct dsdn_mirror *m)
 {
     dsdn_postgres_close(&m->server);
-    memset(m->staged, 0, sizeof m->staged);
     dsdn_text_clear(&m->batches);
     dsdn_text_clear(&m->events);
     m->change_cnt = 0;
-    m->open = m->waits = m->whole = m->cut = false;
+    m->waits = m->whole = m->cut = false;
 }
 
 const char *dsdn_mirror_advice(const struct dsdn_mirror *m)
@@ -92,11 +96,11 @@ static int ask(struct dsdn_mirror *m, const char *before, const char *name, cons
 
 static int odd(struct dsdn_mirror *m, struct dsdn_error *error)
 {
-    m->server.advice = "rename the schema or drop it, and it is made anew";
+    m->server.advice = DSDN_ADVICE_POSITION;
     return dsdn_fail(error, DSDN_E_AGAIN, "the row `position` is not as this program writes it");
 }
 
-static int read_position(struct dsdn_mirror *m, struct dsdn_mirror_position *p, struct dsdn_error *error)
+int mirror_read_position(struct dsdn_mirror *m, struct dsdn_mirror_position *p, struct dsdn_error *error)
 {
     char row[400], *end;
     uint8_t genesis[32];
@@ -117,52 +121,49 @@ static int read_position(struct dsdn_mirror *m, struct dsdn_mirror_position *p, 
                      m->options.schema, of);
 }
 
-/* Who may write into a schema need not be somebody who may make one. */
-static int make_tables(struct dsdn_mirror *m, struct dsdn_error *error)
-{
-    dsdn_text_clear(&m->statement);
-    dsdn_text_format(&m->statement, "BEGIN;\n");
-    dsdn_schema_create(&m->statement, m->options.schema, &m->tables);
-    dsdn_text_format(&m->statement, "COMMIT");
-    return mirror_run(m, error);
-}
-
-/* A name as a value: as hex digits it is no part of the statement. */
-static int has(struct dsdn_mirror *m, const char *catalogue, const char *behind, bool *there,
-               struct dsdn_error *error)
-{
-    char name[2 * 63 + 1], ignored[16];
-    dsdn_hex_encode((const uint8_t *)m->options.schema, strlen(m->options.schema), name);
-    dsdn_text_clear(&m->statement);
-    dsdn_text_format(&m->statement, "SELECT 1 FROM %s = convert_from('\\x%s', 'UTF8')%s", catalogue, name,
-                     behind);
-    int rc = dsdn_text_status(&m->statement, error);
-    return rc ? rc : dsdn_postgres_ask(&m->server, m->statement.bytes, ignored, sizeof ignored, there, error);
-}
-
-static int make_schema(struct dsdn_mirror *m, struct dsdn_error *error)
-{
-    bool there;
-    int rc = has(m, "pg_namespace WHERE nspname", "", &there, error);
-    if (rc || there) return rc;
-    dsdn_text_clear(&m->statement);
-    dsdn_text_format(&m->statement, "CREATE SCHEMA ");
-    dsdn_schema_name(&m->statement, m->options.schema, NULL);
-    return mirror_run(m, error);
-}
-
 int dsdn_mirror_open(struct dsdn_mirror *m, struct dsdn_mirror_position *position, struct dsdn_error *error)
 {
-    bool there;
     dsdn_mirror_close(m);
     int rc = dsdn_postgres_open(&m->server, m->options.to, error);
-    if (!rc) rc = make_schema(m, error);
-    if (!rc) rc = has(m, "pg_tables WHERE schemaname", " AND tablename = 'position'", &there, error);
-    if (!rc && !there) rc = make_tables(m, error);
-    if (!rc) rc = read_position(m, position, error);
-    if (!rc && there && (position->older || !position->there)) rc = make_tables(m, error);
+    if (!rc) rc = mirror_adopt(m, position, error);
     if (!rc) m->position = *position;
     return rc;
+}
+
+/* Fails unless the position is where this mirror left it, or, if that is allowed, further on. */
+static int check_position(struct dsdn_mirror *m, bool may_be_ahead, struct dsdn_error *error)
+{
+    const struct dsdn_mirror_position *left = &m->position;
+    struct dsdn_mirror_position now;
+    int rc = mirror_read_position(m, &now, error);
+    if (rc || (may_be_ahead && now.next > left->next)) return rc;
+    if (now.there == left->there && now.next == left->next && dsdn_equal32(now.hash, left->hash)) return DSDN_OK;
+    m->server.advice = "wait: the mirror writes what is missing";
+    if (!now.there) return dsdn_fail(error, DSDN_E_AGAIN, "the row `position` was deleted");
+    if (now.next < left->next)
+        return dsdn_fail(error, DSDN_E_AGAIN, "the tables went back from batch %llu to %llu, as after a failover",
+                         (unsigned long long)left->next, (unsigned long long)now.next);
+    m->server.advice = "let one mirror write into a schema, or name another one by --schema";
+    return dsdn_fail(error, DSDN_E_LOCKED, "another program wrote into the schema %.63s", m->options.schema);
+}
+
+/* Commits only if the tables are still those that were adopted.  Here the transaction holds a lock on each table
+ * that it wrote, so nobody can swap one between this check and the commit. */
+static int finish(struct dsdn_mirror *m, struct dsdn_error *error)
+{
+    char shape[SHAPE_MAX];
+    int rc = mirror_shape(m, shape, error);
+    if (rc || strcmp(shape, m->shape) == 0) return rc ? rc : dsdn_postgres_commit(&m->server, error);
+    m->server.advice = "wait: the mirror checks them and continues";
+    return dsdn_fail(error, DSDN_E_AGAIN, "tables of the schema %.63s were altered or replaced", m->options.schema);
+}
+
+int dsdn_mirror_check(struct dsdn_mirror *m, struct dsdn_error *error)
+{
+    if (m->server.backend) return DSDN_OK; /* a commit is under way */
+    int rc = dsdn_postgres_begin(&m->server, error);
+    if (!rc) rc = check_position(m, true, error); /* a second mirror may have a batch that is not here yet */
+    return rc ? rc : finish(m, error);
 }
 
 int dsdn_mirror_hash(struct dsdn_mirror *m, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error)
@@ -170,7 +171,9 @@ int dsdn_mirror_hash(struct dsdn_mirror *m, uint64_t sequence, uint8_t hash[32],
     char where[60], row[80];
     bool there;
     snprintf(where, sizeof where, " WHERE sequence = %llu", (unsigned long long)sequence);
-    int rc = ask(m, "SELECT encode(batch_hash, 'hex') FROM ", "batch", where, row, sizeof row, &there, error);
+    int rc = dsdn_postgres_begin(&m->server, error);
+    if (!rc) rc = ask(m, "SELECT encode(batch_hash, 'hex') FROM ", "batch", where, row, sizeof row, &there, error);
+    if (!rc) rc = dsdn_postgres_commit(&m->server, error);
     if (rc) return rc;
     return there && strlen(row) == 64 && dsdn_hex_decode(row, 32, hash)
                ? DSDN_OK
@@ -203,23 +206,15 @@ static int erase_from(struct dsdn_mirror *m, const char *name, struct dsdn_error
  * answer was lost. */
 static int begin(struct dsdn_mirror *m, struct dsdn_error *error)
 {
-    struct dsdn_mirror_position now;
-    if (m->open) return DSDN_OK;
+    if (m->server.backend) return DSDN_OK;
     dsdn_text_clear(&m->statement);
-    dsdn_text_format(&m->statement, "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE; LOCK TABLE ");
+    dsdn_text_format(&m->statement, "LOCK TABLE ");
     dsdn_schema_name(&m->statement, m->options.schema, "position");
     dsdn_text_format(&m->statement, " IN SHARE ROW EXCLUSIVE MODE");
-    int rc = mirror_run(m, error);
-    if (!rc) rc = read_position(m, &now, error);
-    if (rc) return rc;
-    m->open = true;
-    if (now.there != m->position.there || now.next != m->position.next ||
-        !dsdn_equal32(now.hash, m->position.hash)) {
-        m->server.advice = "let one mirror write into a schema, or name another one by --schema";
-        return dsdn_fail(error, DSDN_E_AGAIN, "another program wrote into the schema %.63s",
-                         m->options.schema);
-    }
-    if (m->cut) rc = erase_from(m, "batch", error);
+    int rc = dsdn_postgres_begin(&m->server, error);
+    if (!rc) rc = mirror_run(m, error);
+    if (!rc) rc = check_position(m, false, error);
+    if (!rc && m->cut) rc = erase_from(m, "batch", error);
     if (!rc && m->cut) rc = erase_from(m, "event", error);
     m->cut = false;
     return rc;
@@ -228,8 +223,8 @@ static int begin(struct dsdn_mirror *m, struct dsdn_error *error)
 static int write_facts(struct dsdn_mirror *m, struct dsdn_error *error)
 {
     int rc = begin(m, error);
-    if (!rc) rc = mirror_copy(m, "batch", &m->batches, error);
-    return rc ? rc : mirror_copy(m, "event", &m->events, error);
+    if (!rc) rc = mirror_copy(m, DSDN_SCHEMA_BATCH, &m->batches, error);
+    return rc ? rc : mirror_copy(m, DSDN_SCHEMA_EVENT, &m->events, error);
 }
 
 static int write_position(struct dsdn_mirror *m, const struct dsdn_sys_row_head *head, const uint8_t root[32],
@@ -240,13 +235,13 @@ static int write_position(struct dsdn_mirror *m, const struct dsdn_sys_row_head 
     for (int i = 0; i < 3; i++) dsdn_hex_encode(hashes[i], 32, digits[i]);
     dsdn_text_clear(&m->statement);
     dsdn_text_format(&m->statement, "INSERT INTO ");
-    dsdn_schema_name(&m->statement, m->options.schema, "position");
+    dsdn_schema_target(&m->statement, m->options.schema, DSDN_SCHEMA_POSITION);
     dsdn_text_format(
         &m->statement,
         " VALUES (0, %llu, '\\x%s', '\\x%s', '\\x%s', %llu, %s, '%s') ON CONFLICT (zero) DO UPDATE SET "
         "(sequence, batch_hash, root, genesis, time_ms, events, made) = ROW(excluded.sequence, "
         "excluded.batch_hash, excluded.root, excluded.genesis, excluded.time_ms, excluded.events, "
-        "excluded.made); COMMIT",
+        "excluded.made)",
         (unsigned long long)head->sequence, digits[0], digits[1], digits[2],
         (unsigned long long)head->time_ms, m->options.events ? "true" : "false", m->made);
     return mirror_run(m, error);
@@ -261,8 +256,9 @@ int dsdn_mirror_commit(struct dsdn_mirror *m, struct dsdn_engine *e, struct dsdn
     if (!rc) rc = write_facts(m, error);
     if (!rc) rc = mirror_write(m, s, error);
     if (!rc) rc = write_position(m, head, roots.state, error);
+    if (!rc) rc = finish(m, error);
     if (rc) return rc;
-    m->open = m->whole = m->waits = false;
+    m->whole = m->waits = false;
     m->position =
         (struct dsdn_mirror_position){.there = true, .events = m->options.events, .next = head->sequence};
     memcpy(m->position.hash, head->batch_hash, 32);

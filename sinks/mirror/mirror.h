@@ -15,12 +15,20 @@
  * tables, in the database; only what differs is written, and who reads does not wait.
  *
  * Whatever the database refuses is AGAIN, with advice; then close, and open again later.  Two mirrors of one
- * schema are no danger: one of them finds that the position is not the one that it left, and begins again.
+ * schema are no danger: one of them finds that the other moved the position (LOCKED, with advice), and begins again.
  * One thread. */
 #ifndef DSDN_SINKS_MIRROR_H
 #define DSDN_SINKS_MIRROR_H
 
 #include "statemachine/engine.h"
+
+#include <signal.h>
+
+/* Why a call has been waiting for the database for some seconds. */
+struct dsdn_mirror_wait {
+    char message[300];
+    const char *advice; /* static; NULL: nothing is wrong, the server is working */
+};
 
 struct dsdn_mirror_options {
     const struct dsdn_catalogue *catalogue; /* outlives the mirror, like the texts */
@@ -28,6 +36,10 @@ struct dsdn_mirror_options {
     const char *schema;
     const uint8_t *genesis; /* 32 bytes: of the log */
     bool events;            /* a row for each event too */
+    const volatile sig_atomic_t *stopped; /* when set, a call that waits ends with INTERRUPTED; may be NULL */
+    /* Called every few seconds during a long wait; must not call the mirror.  May be NULL. */
+    void (*waiting)(void *self, const struct dsdn_mirror_wait *wait);
+    void *self;
 };
 
 /* Where the tables stand. */
@@ -53,12 +65,16 @@ int dsdn_mirror_new(const struct dsdn_mirror_options *options, struct dsdn_mirro
 void dsdn_mirror_free(struct dsdn_mirror *m);
 
 /* dsdn_mirror_open connects, makes what is missing, and reads the position.  WRONG_GENESIS when the schema
- * holds another network. */
+ * holds another network; USAGE when it has a table that the mirror needs and did not create. */
 int dsdn_mirror_open(struct dsdn_mirror *m, struct dsdn_mirror_position *position, struct dsdn_error *error);
 /* dsdn_mirror_close drops the connection and whatever was not committed. */
 void dsdn_mirror_close(struct dsdn_mirror *m);
 /* What to do about the newest failure. */
 const char *dsdn_mirror_advice(const struct dsdn_mirror *m);
+
+/* dsdn_mirror_check is for times without commits: it fails if the server is gone or read-only, or if the tables
+ * were replaced or fell behind the position. */
+int dsdn_mirror_check(struct dsdn_mirror *m, struct dsdn_error *error);
 
 /* dsdn_mirror_hash reads the hash of a batch that the tables hold.  NOT_FOUND: they do not. */
 int dsdn_mirror_hash(struct dsdn_mirror *m, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error);

@@ -1,31 +1,21 @@
 #include "sinks/mirror/postgres.h"
 
-#include <libpq-fe.h>
-#include <string.h>
+#include "sinks/mirror/advice.h"
 
-enum { PIECE = 1 << 20 }; /* bytes that libpq takes at a time */
+#include <libpq-fe.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+enum {
+    PIECE = 1 << 20, /* bytes that libpq takes at a time */
+    POLL_MS = 200,
+    COLUMNS_MAX = 8
+};
 
 /* ---- what went wrong ---- */
-
-/* By the first characters of an SQLSTATE (PostgreSQL's manual, appendix A). */
-static const struct {
-    const char *state, *advice;
-} advices[] = {
-    {"28", "look at user and password: the password can stand in ~/.pgpass or PGPASSFILE"},
-    {"3D", "make the database: createdb --encoding UTF8 --template template0 NAME"},
-    {"42501", "give the user the right to it: GRANT CREATE, TEMP ON DATABASE, or the schema to own"},
-    {"25006", "this server only reads: name the one that writes"},
-    {"53100", "make room on the disk of the server, and start it if it ended"},
-    {"53300", "the server has no connection left: raise max_connections, or end some"},
-    {"53", "the server is short of something: its log says more"},
-    {"57P", "the server is stopping or starting: wait"},
-    {"58", "look into the log of the server"},
-    {"42",
-     "the tables are not as this program makes them: rename the schema or drop it, and it is made anew"},
-    {"23",
-     "the tables are not as this program makes them: rename the schema or drop it, and it is made anew"},
-};
-static const char gone[] = "look whether the server runs and can be reached, and whether --to names it";
 
 /* Messages have several lines. */
 static int failed(struct dsdn_postgres *p, const char *message, const char *state, struct dsdn_error *error)
@@ -40,14 +30,7 @@ static int failed(struct dsdn_postgres *p, const char *message, const char *stat
     }
     while (len && (text[len - 1] == ' ' || text[len - 1] == '.')) len--;
     text[len] = 0;
-    p->advice = gone;
-    /* Without room for its own log a server ends, and says so without a state. */
-    if (!state && strstr(text, "No space left on device")) state = "53100";
-    for (size_t i = 0; state && i < sizeof advices / sizeof *advices; i++)
-        if (strncmp(state, advices[i].state, strlen(advices[i].state)) == 0) {
-            p->advice = advices[i].advice;
-            break;
-        }
+    p->advice = dsdn_postgres_advice(state, message);
     return dsdn_fail(error, DSDN_E_AGAIN, "%s", len ? text : "the connection to PostgreSQL is lost");
 }
 
@@ -56,6 +39,56 @@ static int failed_result(struct dsdn_postgres *p, const PGresult *r, struct dsdn
     const char *message = r ? PQresultErrorField(r, PG_DIAG_MESSAGE_PRIMARY) : NULL;
     const char *state = r ? PQresultErrorField(r, PG_DIAG_SQLSTATE) : NULL;
     return failed(p, message ? message : PQerrorMessage(p->connection), state, error);
+}
+
+static int lost(struct dsdn_postgres *p, struct dsdn_error *error)
+{
+    return failed(p, PQerrorMessage(p->connection), NULL, error);
+}
+
+/* ---- waiting ---- */
+
+static uint64_t now_ms(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+/* Until everything is sent and, if one is wanted, a result is there. */
+static int await(struct dsdn_postgres *p, bool result, struct dsdn_error *error)
+{
+    for (uint64_t begun = now_ms(), waited = 0;; waited = now_ms() - begun) {
+        int unsent = PQflush(p->connection);
+        if (unsent < 0) return lost(p, error);
+        if (!unsent && !(result && PQisBusy(p->connection))) return DSDN_OK;
+        int rc = p->waiting(p->self, waited, error);
+        if (rc) return rc;
+        struct pollfd socket = {.fd = PQsocket(p->connection), .events = unsent ? POLLIN | POLLOUT : POLLIN};
+        if (poll(&socket, 1, POLL_MS) > 0 && !PQconsumeInput(p->connection)) return lost(p, error);
+    }
+}
+
+/* Takes the results of what was sent.  *last: the last one, which the caller clears. */
+static int results(struct dsdn_postgres *p, PGresult **last, struct dsdn_error *error)
+{
+    *last = NULL;
+    for (;;) {
+        int rc = await(p, true, error);
+        PGresult *r = rc ? NULL : PQgetResult(p->connection);
+        if (!r) return rc;
+        PQclear(*last);
+        *last = r;
+        ExecStatusType status = PQresultStatus(r);
+        if (status == PGRES_COPY_IN) return DSDN_OK;
+        if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) return failed_result(p, r, error);
+    }
+}
+
+static int execute(struct dsdn_postgres *p, const char *statements, PGresult **last, struct dsdn_error *error)
+{
+    *last = NULL;
+    return PQsendQuery(p->connection, statements) ? results(p, last, error) : lost(p, error);
 }
 
 /* ---- connecting ---- */
@@ -78,55 +111,108 @@ int dsdn_postgres_check(const char *to, struct dsdn_error *error)
     return rc;
 }
 
-static int connection_failed(struct dsdn_postgres *p, struct dsdn_error *error)
+static void ignore_notice(void *self, const char *message)
 {
-    PGconn *c = p->connection;
-    int rc = failed(p, PQerrorMessage(c),
-                    PQconnectionNeedsPassword(c) || PQconnectionUsedPassword(c) ? "28" : NULL, error);
-    if (strstr(PQerrorMessage(c), "database \"")) p->advice = advices[1].advice;
-    return rc;
+    (void)self, (void)message;
+}
+
+/* In libpq's lists, what precedes dbname is a default and what follows it overrides the user; NULL says nothing. */
+static int dial(struct dsdn_postgres *p, const char *to, const char *session, const PGconn *beside,
+                struct dsdn_error *error)
+{
+    const char *const parameters[][2] = {{"connect_timeout", "10"},
+                                         {"tcp_user_timeout", "60000"},
+                                         {"keepalives_idle", "10"},
+                                         {"keepalives_interval", "10"},
+                                         {"target_session_attrs", session},
+                                         {"dbname", to},
+                                         {"fallback_application_name", "dsdn-mirror"},
+                                         {"client_encoding", "UTF8"},
+                                         {"connect_timeout", beside ? "2" : NULL},
+                                         {"host", beside ? PQhost(beside) : NULL},
+                                         {"hostaddr", beside ? PQhostaddr(beside) : NULL},
+                                         {"port", beside ? PQport(beside) : NULL}};
+    enum { CNT = sizeof parameters / sizeof *parameters };
+    const char *names[CNT + 1] = {NULL}, *values[CNT + 1] = {NULL};
+    for (size_t i = 0; i < CNT; i++) {
+        names[i] = parameters[i][0];
+        values[i] = parameters[i][1];
+    }
+    dsdn_postgres_close(p);
+    p->connection = PQconnectdbParams(names, values, 1);
+    if (!p->connection) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a connection");
+    if (PQstatus(p->connection) != CONNECTION_OK || PQsetnonblocking(p->connection, 1) != 0) return lost(p, error);
+    PQsetNoticeProcessor(p->connection, ignore_notice, NULL);
+    return DSDN_OK;
 }
 
 int dsdn_postgres_open(struct dsdn_postgres *p, const char *to, struct dsdn_error *error)
 {
-    /* What stands behind `to` holds whatever the user says; before it are defaults. */
-    static const char *const names[] = {"connect_timeout",           "tcp_user_timeout", "dbname",
-                                        "fallback_application_name", "client_encoding",  NULL};
-    const char *const values[] = {"10", "60000", to, "dsdn-mirror", "UTF8", NULL};
-    p->connection = PQconnectdbParams(names, values, 1);
-    if (!p->connection) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a connection");
-    if (PQstatus(p->connection) != CONNECTION_OK) return connection_failed(p, error);
+    char idle[120];
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = dial(p, to, getenv("PGTARGETSESSIONATTRS") ? NULL : "read-write", NULL, &why);
+    /* A pooler may go on reporting a promoted standby as read-only, so BEGIN has the last word. */
+    if (rc == DSDN_E_AGAIN && strstr(PQerrorMessage(p->connection), "read-only")) rc = dial(p, to, NULL, NULL, &why);
+    if (rc && error) *error = why;
+    if (rc) return rc;
     const char *encoding = PQparameterStatus(p->connection, "server_encoding");
     if (!encoding || strcmp(encoding, "UTF8") != 0) {
-        p->advice = advices[1].advice;
+        p->advice = DSDN_ADVICE_CREATEDB;
         return dsdn_fail(error, DSDN_E_AGAIN,
                          "the database holds text as %.40s, and the log has any: it must be UTF8",
                          encoding ? encoding : "?");
     }
-    /* A server that is asked for long looks now and then whether we still live. */
-    const char *settings =
-        "SET client_min_messages = warning; SET standard_conforming_strings = on; SET statement_timeout = 0; "
-        "SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0";
-    int rc = dsdn_postgres_run(p, settings, error);
-    if (!rc && PQserverVersion(p->connection) >= 140000)
-        rc = dsdn_postgres_run(p, "SET client_connection_check_interval = '5s'", error);
-    return rc;
+    /* The one setting of the session.  A pooler invents the process id, and its sessions are left alone. */
+    snprintf(idle, sizeof idle, "SELECT set_config('idle_session_timeout', '0', false) WHERE pg_backend_pid() = %d",
+             PQbackendPID(p->connection));
+    return PQserverVersion(p->connection) >= 140000 ? dsdn_postgres_run(p, idle, error) : DSDN_OK;
+}
+
+int dsdn_postgres_open_beside(struct dsdn_postgres *p, const struct dsdn_postgres *first, const char *to,
+                              struct dsdn_error *error)
+{
+    return dial(p, to, NULL, first->connection, error);
 }
 
 void dsdn_postgres_close(struct dsdn_postgres *p)
 {
     if (p->connection) PQfinish(p->connection);
     p->connection = NULL;
+    p->backend = 0;
+}
+
+/* ---- transactions ---- */
+
+int dsdn_postgres_begin(struct dsdn_postgres *p, struct dsdn_error *error)
+{
+    int version = PQserverVersion(p->connection);
+    char statements[400], backend[16] = "";
+    bool found;
+    /* With the check interval a server notices a mirror that is gone even while its statement waits for a lock. */
+    snprintf(statements, sizeof statements,
+             "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE; %s SET LOCAL statement_timeout = 0; SET LOCAL "
+             "lock_timeout = 0; SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL "
+             "standard_conforming_strings = on; %s SELECT pg_backend_pid()",
+             version >= 170000 ? "SET LOCAL transaction_timeout = 0;" : "",
+             version >= 140000 ? "SET LOCAL client_connection_check_interval = '2s';" : "");
+    int rc = dsdn_postgres_ask(p, statements, backend, sizeof backend, &found, error);
+    p->backend = (int)strtol(backend, NULL, 10);
+    return rc;
+}
+
+int dsdn_postgres_commit(struct dsdn_postgres *p, struct dsdn_error *error)
+{
+    int rc = dsdn_postgres_run(p, "COMMIT", error);
+    p->backend = 0;
+    return rc;
 }
 
 /* ---- asking ---- */
 
 int dsdn_postgres_run(struct dsdn_postgres *p, const char *statements, struct dsdn_error *error)
 {
-    PGresult *r = PQexec(p->connection, statements);
-    ExecStatusType status = PQresultStatus(r);
-    bool good = status == PGRES_COMMAND_OK || status == PGRES_TUPLES_OK || status == PGRES_EMPTY_QUERY;
-    int rc = good ? DSDN_OK : failed_result(p, r, error);
+    PGresult *r;
+    int rc = execute(p, statements, &r, error);
     PQclear(r);
     return rc;
 }
@@ -134,13 +220,14 @@ int dsdn_postgres_run(struct dsdn_postgres *p, const char *statements, struct ds
 int dsdn_postgres_ask(struct dsdn_postgres *p, const char *query, char *out, size_t cap, bool *found,
                       struct dsdn_error *error)
 {
-    PGresult *r = PQexec(p->connection, query);
-    int rc = PQresultStatus(r) == PGRES_TUPLES_OK ? DSDN_OK : failed_result(p, r, error);
+    PGresult *r;
+    int rc = execute(p, query, &r, error);
     *found = !rc && PQntuples(r) > 0;
-    for (int i = 0; *found && !rc && i < PQnfields(r); i++) {
+    for (int i = 0; *found && i < PQnfields(r); i++) {
         size_t len = (size_t)PQgetlength(r, 0, i) + 1;
         if (len > cap) {
-            rc = failed(p, "an answer is longer than any that this program writes", "42", error);
+            p->advice = DSDN_ADVICE_POSITION;
+            rc = dsdn_fail(error, DSDN_E_AGAIN, "a value is longer than any that the mirror writes");
             break;
         }
         memcpy(out, PQgetvalue(r, 0, i), len);
@@ -151,36 +238,38 @@ int dsdn_postgres_ask(struct dsdn_postgres *p, const char *query, char *out, siz
     return rc;
 }
 
-/* ---- copying ---- */
-
-int dsdn_postgres_copy(struct dsdn_postgres *p, const char *statement, struct dsdn_error *error)
+int dsdn_postgres_rows(struct dsdn_postgres *p, const char *query, void (*each)(void *self, const char *const *row),
+                       void *self, struct dsdn_error *error)
 {
-    PGresult *r = PQexec(p->connection, statement);
-    int rc = PQresultStatus(r) == PGRES_COPY_IN ? DSDN_OK : failed_result(p, r, error);
+    PGresult *r;
+    const char *row[COLUMNS_MAX] = {NULL};
+    int rc = execute(p, query, &r, error);
+    for (int i = 0; !rc && i < PQntuples(r); i++) {
+        for (int k = 0; k < COLUMNS_MAX && k < PQnfields(r); k++) row[k] = PQgetvalue(r, i, k);
+        each(self, row);
+    }
     PQclear(r);
     return rc;
 }
 
+/* ---- copying ---- */
+
 int dsdn_postgres_put(struct dsdn_postgres *p, const void *bytes, size_t len, struct dsdn_error *error)
 {
-    const char *at = bytes;
-    while (len) {
+    int rc = DSDN_OK;
+    for (const char *at = bytes; !rc && len;) {
         int piece = len < PIECE ? (int)len : PIECE;
-        if (PQputCopyData(p->connection, at, piece) != 1)
-            return failed(p, PQerrorMessage(p->connection), NULL, error);
+        rc = PQputCopyData(p->connection, at, piece) == 1 ? await(p, false, error) : lost(p, error);
         at += piece;
         len -= (size_t)piece;
     }
-    return DSDN_OK;
+    return rc;
 }
 
 int dsdn_postgres_copied(struct dsdn_postgres *p, struct dsdn_error *error)
 {
-    int rc = DSDN_OK;
-    if (PQputCopyEnd(p->connection, NULL) != 1) return failed(p, PQerrorMessage(p->connection), NULL, error);
-    for (PGresult *r; (r = PQgetResult(p->connection));) {
-        if (!rc && PQresultStatus(r) != PGRES_COMMAND_OK) rc = failed_result(p, r, error);
-        PQclear(r);
-    }
+    PGresult *r = NULL;
+    int rc = PQputCopyEnd(p->connection, NULL) == 1 ? results(p, &r, error) : lost(p, error);
+    PQclear(r);
     return rc;
 }

@@ -6,6 +6,8 @@
 #include "sinks/mirror/postgres.h"
 #include "sinks/mirror/schema.h"
 
+enum { SHAPE_MAX = 33 };
+
 /* A row that batches touched since the last commit. */
 struct mirror_change {
     uint32_t table;
@@ -23,22 +25,40 @@ struct dsdn_mirror {
     uint64_t begun;                       /* rows about batches from here on are not of this log */
     bool cut;                             /* there may be some */
     bool whole, waits;
-    bool open;                                         /* a transaction is */
-    bool staged[DSDN_STATE_TABLES_MAX];                /* the table on the way was made, on this connection */
+    char shape[SHAPE_MAX];                             /* mirror_shape when the tables were adopted */
+    uint64_t report_ms;                                /* the next report is due when a wait is this long */
     struct dsdn_text statement, batches, events, rows; /* rows for COPY, without beginning and end */
     struct mirror_change *changes;
     size_t change_cnt, change_cap;
     struct dsdn_mirror_counts counts;
 };
 
+/* ---- mirror.c ---- */
+
+/* mirror_read_position: WRONG_GENESIS when it is of another network. */
+int mirror_read_position(struct dsdn_mirror *m, struct dsdn_mirror_position *p, struct dsdn_error *error);
+
+/* ---- adopt.c ---- */
+
+/* mirror_adopt checks that the tables are the mirror's, reads the position and creates what is missing, in a
+ * transaction of its own. */
+int mirror_adopt(struct dsdn_mirror *m, struct dsdn_mirror_position *position, struct dsdn_error *error);
+/* mirror_shape is a digest of the tables' identities and columns: it changes when one is replaced or altered. */
+int mirror_shape(struct dsdn_mirror *m, char shape[SHAPE_MAX], struct dsdn_error *error);
+
+/* ---- waits.c ---- */
+
+/* mirror_waiting is for dsdn_postgres.waiting; self: the mirror. */
+int mirror_waiting(void *self, uint64_t ms, struct dsdn_error *error);
+
 /* ---- write.c ---- */
 
 /* mirror_write brings the rows of all tables, or of those that changed, to the state; in the open
  * transaction. */
 int mirror_write(struct dsdn_mirror *m, const struct dsdn_state *s, struct dsdn_error *error);
-/* mirror_copy copies the rows in `rows` into a table of the schema, and empties them. */
-int mirror_copy(struct dsdn_mirror *m, const char *name, struct dsdn_text *rows, struct dsdn_error *error);
-/* mirror_run runs what stands in m->statement. */
+/* mirror_copy copies the rows in `rows` into one of the mirror's own tables, and empties them. */
+int mirror_copy(struct dsdn_mirror *m, uint32_t own, struct dsdn_text *rows, struct dsdn_error *error);
+/* mirror_run runs what stands in m->statement, which may be nothing. */
 int mirror_run(struct dsdn_mirror *m, struct dsdn_error *error);
 
 #endif

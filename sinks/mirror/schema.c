@@ -26,6 +26,11 @@ void dsdn_schema_name(struct dsdn_text *t, const char *schema, const char *name)
     quoted(t, name, '"');
 }
 
+void dsdn_schema_literal(struct dsdn_text *t, const char *name)
+{
+    quoted(t, name, '\'');
+}
+
 /* Columns [from, end), each behind `prefix`. */
 static void columns(struct dsdn_text *t, const struct dsdn_mirror_table *table, uint32_t from, uint32_t end,
                     const char *prefix)
@@ -43,74 +48,115 @@ static const char *collation(const char *type)
     return strncmp(type, "text", 4) == 0 ? " COLLATE \"C\"" : "";
 }
 
-/* ---- everything ---- */
+/* ---- tables ---- */
 
-static void describe(struct dsdn_text *t, const char *kind, const char *schema, const char *table,
-                     const char *column, const char *doc)
+static const struct dsdn_schema_layout own_tables[DSDN_SCHEMA_OWN] = {
+    [DSDN_SCHEMA_POSITION] =
+        {"position",
+         "One row, written together with all others: the state behind batch sequence - 1, and its root.",
+         1,
+         8,
+         {{"zero", "smallint", NULL}, {"sequence", "bigint", NULL}, {"batch_hash", "bytea", NULL},
+          {"root", "bytea", NULL}, {"genesis", "bytea", NULL}, {"time_ms", "numeric", NULL},
+          {"events", "boolean", NULL}, {"made", "text", NULL}}},
+    [DSDN_SCHEMA_BATCH] =
+        {"batch",
+         "Every batch of the log.",
+         1,
+         9,
+         {{"sequence", "bigint", NULL}, {"batch_hash", "bytea", NULL}, {"time_ms", "numeric", NULL},
+          {"origin_height", "numeric", NULL}, {"publisher", "bytea", NULL}, {"bundles", "integer", NULL},
+          {"events", "integer", NULL}, {"rejected", "integer", NULL}, {"bytes", "integer", NULL}}},
+    [DSDN_SCHEMA_EVENT] =
+        {"event",
+         "Every event and what became of it, when asked for. No author: the authority.",
+         3,
+         8,
+         {{"sequence", "bigint", NULL}, {"bundle", "integer", NULL}, {"event", "integer", NULL},
+          {"type", "text", NULL}, {"author", "bytea", NULL}, {"nonce", "numeric", NULL},
+          {"outcome", "text", NULL}, {"code", "text", NULL}}},
+    [DSDN_SCHEMA_CHOICE] =
+        {"choice",
+         "What columns with names stand for in the log.",
+         3,
+         4,
+         {{"table", "text", NULL}, {"column", "text", NULL}, {"number", "integer", NULL}, {"name", "text", NULL}}}};
+
+struct dsdn_schema_layout dsdn_schema_layout(const struct dsdn_mirror_tables *tables, uint32_t number)
 {
-    put(t, "COMMENT ON ");
-    put(t, kind);
-    put(t, " ");
-    dsdn_schema_name(t, schema, table);
+    if (number < DSDN_SCHEMA_OWN) return own_tables[number];
+    const struct dsdn_mirror_table *table = &tables->list[number - DSDN_SCHEMA_OWN];
+    struct dsdn_schema_layout l = {
+        .name = table->desc->name, .doc = table->desc->doc, .key_cnt = table->key_cnt, .column_cnt = table->column_cnt};
+    for (uint32_t i = 0; i < l.column_cnt; i++) {
+        const struct dsdn_mirror_column *c = &table->columns[i];
+        l.columns[i] = (struct dsdn_schema_column){c->of->name, c->type, c->of->doc};
+    }
+    return l;
+}
+
+/* The first cnt columns, in parentheses. */
+static void column_list(struct dsdn_text *t, const struct dsdn_schema_layout *table, uint32_t cnt)
+{
+    for (uint32_t i = 0; i < cnt; i++) {
+        put(t, i ? ", " : " (");
+        quoted(t, table->columns[i].name, '"');
+    }
+    put(t, ")");
+}
+
+void dsdn_schema_target(struct dsdn_text *t, const char *schema, uint32_t own)
+{
+    dsdn_schema_name(t, schema, own_tables[own].name);
+    column_list(t, &own_tables[own], own_tables[own].column_cnt);
+}
+
+static void define(struct dsdn_text *t, const struct dsdn_schema_column *column)
+{
+    quoted(t, column->name, '"');
+    dsdn_text_format(t, " %s%s", column->type, collation(column->type));
+}
+
+void dsdn_schema_describe(struct dsdn_text *t, const char *schema, const struct dsdn_schema_layout *table,
+                          const struct dsdn_schema_column *column)
+{
+    put(t, column ? "COMMENT ON COLUMN " : "COMMENT ON TABLE ");
+    dsdn_schema_name(t, schema, table->name);
     if (column) {
         put(t, ".");
-        quoted(t, column, '"');
+        quoted(t, column->name, '"');
     }
     put(t, " IS ");
-    quoted(t, doc, '\'');
+    quoted(t, column ? column->doc : table->doc, '\'');
     put(t, ";\n");
 }
 
-static void create_table(struct dsdn_text *t, const char *schema, const struct dsdn_mirror_table *table)
+void dsdn_schema_create(struct dsdn_text *t, const char *schema, const struct dsdn_schema_layout *table)
 {
-    const char *name = table->desc->name;
-    put(t, "CREATE TABLE IF NOT EXISTS ");
-    dsdn_schema_name(t, schema, name);
+    put(t, "CREATE TABLE ");
+    dsdn_schema_name(t, schema, table->name);
     put(t, " (");
-    for (uint32_t i = 0; i < table->key_cnt; i++) {
-        quoted(t, table->columns[i].of->name, '"');
-        dsdn_text_format(t, " %s%s, ", table->columns[i].type, collation(table->columns[i].type));
+    for (uint32_t i = 0; i < table->column_cnt; i++) {
+        define(t, &table->columns[i]);
+        put(t, ", ");
     }
-    put(t, "PRIMARY KEY (");
-    columns(t, table, 0, table->key_cnt, "");
-    put(t, "));\n");
-    for (uint32_t i = table->key_cnt; i < table->column_cnt; i++) {
-        put(t, i == table->key_cnt ? "ALTER TABLE " : ",");
-        if (i == table->key_cnt) dsdn_schema_name(t, schema, name);
-        put(t, " ADD COLUMN IF NOT EXISTS ");
-        quoted(t, table->columns[i].of->name, '"');
-        dsdn_text_format(t, " %s%s", table->columns[i].type, collation(table->columns[i].type));
-        if (i + 1 == table->column_cnt) put(t, ";\n");
-    }
-    describe(t, "TABLE", schema, name, NULL, table->desc->doc);
+    put(t, "PRIMARY KEY");
+    column_list(t, table, table->key_cnt);
+    put(t, ");\n");
+    dsdn_schema_describe(t, schema, table, NULL);
     for (uint32_t i = 0; i < table->column_cnt; i++)
-        describe(t, "COLUMN", schema, name, table->columns[i].of->name, table->columns[i].of->doc);
+        if (table->columns[i].doc) dsdn_schema_describe(t, schema, table, &table->columns[i]);
 }
 
-/* What is no table of the state. */
-static const struct {
-    const char *name, *columns, *doc;
-} others[] = {
-    {"position",
-     "zero smallint PRIMARY KEY, sequence bigint, batch_hash bytea, root bytea, genesis bytea, time_ms "
-     "numeric, "
-     "events boolean, made text",
-     "One row, written together with all others: the state behind batch sequence - 1, and its root."},
-    {"batch",
-     "sequence bigint PRIMARY KEY, batch_hash bytea, time_ms numeric, origin_height numeric, publisher "
-     "bytea, "
-     "bundles integer, events integer, rejected integer, bytes integer",
-     "Every batch of the log."},
-    {"event",
-     "sequence bigint, bundle integer, event integer, type text, author bytea, nonce numeric, outcome text, "
-     "code text, "
-     "PRIMARY KEY (sequence, bundle, event)",
-     "Every event and what became of it, when asked for. No author: the authority."},
-    {"choice",
-     "\"table\" text, \"column\" text, number integer, name text, PRIMARY KEY (\"table\", \"column\", "
-     "number)",
-     "What columns with names stand for in the log."},
-};
+void dsdn_schema_add_column(struct dsdn_text *t, const char *schema, const struct dsdn_schema_layout *table,
+                            const struct dsdn_schema_column *column)
+{
+    put(t, "ALTER TABLE ");
+    dsdn_schema_name(t, schema, table->name);
+    put(t, " ADD COLUMN ");
+    define(t, column);
+    put(t, ";\n");
+}
 
 static void fill_choice(struct dsdn_text *t, const char *schema, const struct dsdn_mirror_table *table)
 {
@@ -122,7 +168,7 @@ static void fill_choice(struct dsdn_text *t, const char *schema, const struct ds
             memcpy(name, c->names[n].bytes, c->names[n].len);
             name[c->names[n].len] = 0;
             put(t, "INSERT INTO ");
-            dsdn_schema_name(t, schema, "choice");
+            dsdn_schema_target(t, schema, DSDN_SCHEMA_CHOICE);
             put(t, " VALUES (");
             quoted(t, table->desc->name, '\'');
             put(t, ", ");
@@ -134,21 +180,18 @@ static void fill_choice(struct dsdn_text *t, const char *schema, const struct ds
     }
 }
 
-void dsdn_schema_create(struct dsdn_text *t, const char *schema, const struct dsdn_mirror_tables *tables)
+void dsdn_schema_choices(struct dsdn_text *t, const char *schema, const struct dsdn_mirror_tables *tables)
 {
-    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
-        put(t, "CREATE TABLE IF NOT EXISTS ");
-        dsdn_schema_name(t, schema, others[i].name);
-        dsdn_text_format(t, " (%s);\n", others[i].columns);
-        describe(t, "TABLE", schema, others[i].name, NULL, others[i].doc);
-    }
-    for (uint32_t i = 0; i < tables->cnt; i++) create_table(t, schema, &tables->list[i]);
     put(t, "DELETE FROM ");
     dsdn_schema_name(t, schema, "choice");
     put(t, ";\n");
     for (uint32_t i = 0; i < tables->cnt; i++) fill_choice(t, schema, &tables->list[i]);
-    /* Strangers choose some of the times: none of them may be an error of a query. */
-    put(t, "CREATE OR REPLACE FUNCTION ");
+}
+
+/* Strangers choose some of the times: none of them may be an error of a query. */
+void dsdn_schema_function(struct dsdn_text *t, const char *schema)
+{
+    put(t, "CREATE FUNCTION ");
     dsdn_schema_name(t, schema, "at");
     put(t, "(ms numeric) RETURNS timestamptz LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$SELECT CASE "
            "WHEN ms < 9000000000000000 THEN to_timestamp(ms::float8 / 1000) ELSE 'infinity' END$$;\n"
@@ -160,11 +203,10 @@ void dsdn_schema_create(struct dsdn_text *t, const char *schema, const struct ds
 
 /* ---- rows on their way ---- */
 
-/* Tables of one connection are apart from all others; the name is the table's. */
+/* A temporary table hides others of its name, from a user's trigger for example: hence the prefix. */
 static void stage(struct dsdn_text *t, const struct dsdn_mirror_table *table)
 {
-    put(t, "pg_temp.");
-    quoted(t, table->desc->name, '"');
+    dsdn_text_format(t, "pg_temp.\"dsdn_staged_%s\"", table->desc->name);
 }
 
 static void copy(struct dsdn_text *t, const char *schema, const struct dsdn_mirror_table *table, bool staged)
@@ -225,8 +267,8 @@ void dsdn_schema_table(struct dsdn_text *t, const char *schema, const struct dsd
     case DSDN_SCHEMA_MERGE: merge(t, schema, table); break;
     case DSDN_SCHEMA_STAGE:
         put(t, "CREATE TEMP TABLE ");
-        quoted(t, table->desc->name, '"');
-        put(t, " ON COMMIT DELETE ROWS AS SELECT ");
+        stage(t, table);
+        put(t, " ON COMMIT DROP AS SELECT ");
         columns(t, table, 0, table->column_cnt, "");
         put(t, ", false AS gone FROM ");
         dsdn_schema_name(t, schema, table->desc->name);

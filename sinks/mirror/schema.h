@@ -5,13 +5,39 @@
 
 #include "sinks/mirror/tables.h"
 
-/* dsdn_schema_create makes everything in a schema that exists, and adds to tables that are there what they
- * lack: columns that their table was not born with are behind all others.  Descriptions are the catalogue's.
- */
-void dsdn_schema_create(struct dsdn_text *t, const char *schema, const struct dsdn_mirror_tables *tables);
+/* The mirror's own tables come before those of the state. */
+enum { DSDN_SCHEMA_POSITION, DSDN_SCHEMA_BATCH, DSDN_SCHEMA_EVENT, DSDN_SCHEMA_CHOICE, DSDN_SCHEMA_OWN };
 
-/* Rows reach a table that has some by way of another one, which lasts as long as the connection and is empty
- * in every new transaction.  It has the same columns, and `gone`. */
+struct dsdn_schema_column {
+    const char *name, *type, *doc; /* doc may be NULL */
+};
+
+struct dsdn_schema_layout {
+    const char *name, *doc;
+    uint32_t key_cnt, column_cnt;
+    struct dsdn_schema_column columns[DSDN_MIRROR_COLUMNS]; /* those of the key first */
+};
+
+/* dsdn_schema_layout describes one table; number < DSDN_SCHEMA_OWN + tables->cnt. */
+struct dsdn_schema_layout dsdn_schema_layout(const struct dsdn_mirror_tables *tables, uint32_t number);
+
+/* dsdn_schema_create creates a table with its descriptions. */
+void dsdn_schema_create(struct dsdn_text *t, const char *schema, const struct dsdn_schema_layout *table);
+void dsdn_schema_add_column(struct dsdn_text *t, const char *schema, const struct dsdn_schema_layout *table,
+                            const struct dsdn_schema_column *column);
+/* dsdn_schema_describe sets the comment of a column, or of the table when column is NULL. */
+void dsdn_schema_describe(struct dsdn_text *t, const char *schema, const struct dsdn_schema_layout *table,
+                          const struct dsdn_schema_column *column);
+/* dsdn_schema_function creates at(), which makes a date of a time. */
+void dsdn_schema_function(struct dsdn_text *t, const char *schema);
+/* dsdn_schema_choices replaces the rows of `choice`. */
+void dsdn_schema_choices(struct dsdn_text *t, const char *schema, const struct dsdn_mirror_tables *tables);
+/* dsdn_schema_target writes "schema"."name" (columns) of one of the mirror's own tables, for INSERT and COPY:
+ * the user may have added columns. */
+void dsdn_schema_target(struct dsdn_text *t, const char *schema, uint32_t own);
+
+/* Rows reach a table that has some by way of a temporary one, which is dropped with the transaction.  It has the
+ * same columns, and `gone`. */
 enum dsdn_schema_step {
     DSDN_SCHEMA_FILL,  /* COPY into the table itself */
     DSDN_SCHEMA_STAGE, /* make the table on the way */
@@ -25,5 +51,7 @@ void dsdn_schema_table(struct dsdn_text *t, const char *schema, const struct dsd
 
 /* dsdn_schema_name writes "schema"."name", or the schema alone when name is NULL. */
 void dsdn_schema_name(struct dsdn_text *t, const char *schema, const char *name);
+/* dsdn_schema_literal writes a name as a string constant. */
+void dsdn_schema_literal(struct dsdn_text *t, const char *name);
 
 #endif

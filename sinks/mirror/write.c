@@ -10,7 +10,7 @@ enum { PIECE = 1 << 18 }; /* bytes of rows between two calls of the server */
 int mirror_run(struct dsdn_mirror *m, struct dsdn_error *error)
 {
     int rc = dsdn_text_status(&m->statement, error);
-    return rc ? rc : dsdn_postgres_run(&m->server, m->statement.bytes, error);
+    return rc || !m->statement.len ? rc : dsdn_postgres_run(&m->server, m->statement.bytes, error);
 }
 
 /* One step about one table: m->statement. */
@@ -29,7 +29,7 @@ static int run(struct dsdn_mirror *m, uint32_t table, enum dsdn_schema_step step
 static int begin_copy(struct dsdn_mirror *m, struct dsdn_error *error)
 {
     int rc = dsdn_text_status(&m->statement, error);
-    if (!rc) rc = dsdn_postgres_copy(&m->server, m->statement.bytes, error);
+    if (!rc) rc = dsdn_postgres_run(&m->server, m->statement.bytes, error);
     dsdn_text_clear(&m->rows);
     dsdn_copy_begin(&m->rows);
     return rc;
@@ -52,13 +52,13 @@ static int end_copy(struct dsdn_mirror *m, int rc, struct dsdn_error *error)
     return rc ? rc : dsdn_postgres_copied(&m->server, error);
 }
 
-int mirror_copy(struct dsdn_mirror *m, const char *name, struct dsdn_text *rows, struct dsdn_error *error)
+int mirror_copy(struct dsdn_mirror *m, uint32_t own, struct dsdn_text *rows, struct dsdn_error *error)
 {
     int rc = dsdn_text_status(rows, error);
     if (rc || !rows->len) return rc;
     dsdn_text_clear(&m->statement);
     dsdn_text_format(&m->statement, "COPY ");
-    dsdn_schema_name(&m->statement, m->options.schema, name);
+    dsdn_schema_target(&m->statement, m->options.schema, own);
     dsdn_text_format(&m->statement, " FROM STDIN BINARY");
     rc = begin_copy(m, error);
     if (!rc) rc = put_rows(m, 0, error);
@@ -87,13 +87,6 @@ static int copy_all(struct dsdn_mirror *m, const struct dsdn_state *s, uint32_t 
     return end_copy(m, rc, error);
 }
 
-static int stage(struct dsdn_mirror *m, uint32_t table, struct dsdn_error *error)
-{
-    int rc = m->staged[table] ? DSDN_OK : run(m, table, DSDN_SCHEMA_STAGE, error);
-    m->staged[table] = true; /* a transaction that fails takes the connection along */
-    return rc;
-}
-
 /* An empty table is filled; one with rows is compared. */
 static int write_all(struct dsdn_mirror *m, const struct dsdn_state *s, uint32_t table,
                      struct dsdn_error *error)
@@ -108,7 +101,7 @@ static int write_all(struct dsdn_mirror *m, const struct dsdn_state *s, uint32_t
     if (!rc) rc = dsdn_postgres_ask(&m->server, m->statement.bytes, ignored, sizeof ignored, &any, error);
     if (rc) return rc;
     if (!any) return s->tables[table].live_cnt ? copy_all(m, s, table, false, error) : DSDN_OK;
-    rc = stage(m, table, error);
+    rc = run(m, table, DSDN_SCHEMA_STAGE, error);
     if (!rc) rc = copy_all(m, s, table, true, error);
     if (!rc) rc = run(m, table, DSDN_SCHEMA_KEEP, error);
     return rc ? rc : run(m, table, DSDN_SCHEMA_MERGE, error);
@@ -130,7 +123,7 @@ static int write_changes(struct dsdn_mirror *m, const struct dsdn_state *s, size
     uint32_t table = m->changes[from].table, fields = m->tables.list[table].column_cnt + 1;
     const struct dsdn_table *t = &s->tables[table];
     bool live = false, gone = false;
-    int rc = stage(m, table, error);
+    int rc = run(m, table, DSDN_SCHEMA_STAGE, error);
     say(m, table, DSDN_SCHEMA_BRING);
     if (!rc) rc = begin_copy(m, error);
     for (size_t i = from; !rc && i < end; i++) {
@@ -156,7 +149,9 @@ static int write_changes(struct dsdn_mirror *m, const struct dsdn_state *s, size
 
 int mirror_write(struct dsdn_mirror *m, const struct dsdn_state *s, struct dsdn_error *error)
 {
-    int rc = DSDN_OK;
+    dsdn_text_clear(&m->statement);
+    if (m->whole) dsdn_schema_choices(&m->statement, m->options.schema, &m->tables);
+    int rc = mirror_run(m, error);
     for (uint32_t i = 0; m->whole && !rc && i < m->tables.cnt; i++) rc = write_all(m, s, i, error);
     if (m->change_cnt) qsort(m->changes, m->change_cnt, sizeof *m->changes, by_key);
     for (size_t from = 0, end; !rc && from < m->change_cnt; from = end) {
