@@ -7,7 +7,8 @@ set -u
 . "$(dirname "$0")/cli.sh"
 patience=${DSDN_PATIENCE:-120}
 bin=$(realpath "$1")
-export PATH=$bin:$PATH
+docs=$(realpath "$(dirname "$0")/../docs")
+export PATH=$bin:$PATH:/usr/sbin
 work=$(in_memory)
 declare -A pid=()
 trap 'clean_up "${pid[@]}"' EXIT
@@ -53,7 +54,7 @@ refuses 1 "--genesis is missing" env -u DSDN_GENESIS dsdn-ingress
 refuses 1 "--listen is HOST:PORT" dsdn-ingress --data x --listen 8080
 refuses 1 "line 2, is no name" dsdn-ingress --data x --listen 127.0.0.1:0 --denied <(echo "# none"; echo abc)
 : >denied
-dsdn-ingress --data gate --listen 127.0.0.1:0 --zone a --poll 50 --rate 40 --denied denied >line.gate 2>log.gate </dev/null &
+dsdn-ingress --data gate --listen 127.0.0.1:0 --zone a --poll 50 --rate 40 --proxy --denied denied >line.gate 2>log.gate </dev/null &
 pid[gate]=$!
 wait_line line.gate
 gate=$(text listening line.gate)
@@ -94,6 +95,48 @@ says "Content-Security-Policy: sandbox" head
 gets 404 "/object/${film//[1-9]/0}"
 gets 400 /object/film.bin
 
+# ---- behind nginx and HAProxy, configured as in the manual ----
+succeeds openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 \
+    -keyout tls.key -out tls.crt
+cat tls.crt tls.key >dsdn.pem
+from_manual() { # PROXY PORT
+    sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/p" "$docs/gateway.md" |
+        sed "/^\`/d; s/:\?443/127.0.0.1:$2/; s/127.0.0.1:45850/${gate#http://}/; s|/etc/ssl/private|$work|"
+}
+behind() { # URL CLIENT-ADDRESS
+    local gate=$1 via=(--cacert tls.crt --interface "$2") i
+    await curl -sf -m "$patience" -o /dev/null "${via[@]}" "$gate/ready" || fail "$gate does not answer: $(cat log.proxies)"
+    gets 200 "/object/$film" "${via[@]}"
+    cmp -s film.bin answer || fail "other bytes from $gate"
+    gets 206 "/object/$film" "${via[@]}" -r -1000 -H "If-Range: \"$film\""
+    cmp -s <(tail -c 1000 film.bin) answer || fail "another range from $gate"
+    gets 304 "/object/$film" "${via[@]}" -H "If-None-Match: \"$film\""
+    gets 204 "/object/$film" "${via[@]}" -X OPTIONS -H "Origin: https://app.example" -H "Access-Control-Request-Method: GET"
+    gets 200 "/object/$page" "${via[@]}"
+    grep -qi '^content-security-policy: sandbox' head || fail "no sandbox from $gate"
+    # A client cannot escape its rate by naming other addresses, and does not use up that of others.
+    for i in 1 2; do curl -sI -m "$patience" "${via[@]}" -H "X-Forwarded-For: 192.0.2.$i" "$gate/object/$page?[1-20]" >/dev/null; done
+    gets 429 "/object/$page" "${via[@]}" -H "X-Forwarded-For: 192.0.2.3"
+    [ "$(grep -ci '^access-control-allow-origin: \*' head)" = 1 ] || fail "a script cannot read the 429 from $gate"
+    gets 200 "/object/$page" --cacert tls.crt --interface "${2}0"
+}
+nginx_port=$(free_port) haproxy_port=$(free_port)
+{
+    echo "daemon off; master_process off; pid $work/nginx.pid; events {} http { access_log off;"
+    for kind in client_body proxy fastcgi uwsgi scgi; do echo "${kind}_temp_path $work/nginx.$kind;"; done
+    from_manual nginx "$nginx_port"
+    echo "}"
+} >nginx.conf
+from_manual haproxy "$haproxy_port" >haproxy.cfg
+nginx -e stderr -c "$work/nginx.conf" >>log.proxies 2>&1 &
+pid[nginx]=$!
+haproxy -db -n 100 -f haproxy.cfg >>log.proxies 2>&1 &
+pid[haproxy]=$!
+behind "https://127.0.0.1:$nginx_port/dsdn" 127.0.2.1
+behind "https://127.0.0.1:$haproxy_port" 127.0.2.2
+stop nginx KILL
+stop haproxy KILL
+
 printf '\xef\xbb\xbf%s law\r\n' "$page" >new # as an editor of Windows saves it
 touch -r denied new && mv new denied # within one tick of the clock
 asked=0
@@ -131,5 +174,8 @@ gets 200 /metrics
 says "dsdn_files_requests_total" answer
 gets 200 /openapi.json
 for path in / /health /ready /status /metrics /openapi.json '/object/{hash}'; do says "\"$path\":{\"get\"" answer; done
+succeeds jq -e '.servers[0].url == "." and .paths["/claims"].post.requestBody.required and
+    ([.paths[][].operationId] | length == (unique | length)) and .components.schemas.Error.properties.code and
+    (.paths["/object/{hash}"].get.parameters | map(.name) | contains(["download", "Range"]))' answer
 stop gate TERM || fail "SIGTERM: exit $? ($(tail -3 log.gate))"
 exit $failed
