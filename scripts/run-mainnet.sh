@@ -62,8 +62,7 @@ read_file() {
     done <"$file"
 }
 
-# Every variable, and what it may be.  DA_RETRY_... stand in older files and do nothing: how often a call is repeated depends on
-# the answer.
+# Every variable, and what it may be.
 declare -A given=() kind=(
     [DA_RPC_URL]=url [DA_NETWORK]="mainnet mocha local" [DA_NAMESPACE]=namespace [DA_TOKEN_FILE]=secret [DA_AUTH_TOKEN]=token
     [DA_TIMEOUT_MS]=1-3600000 [DA_CHAIN_ID]=text [DA_RETRY_COUNT]=0-1000 [DA_RETRY_DELAY_MS]=0-3600000 [DSDN_GENESIS]=file

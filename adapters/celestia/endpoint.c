@@ -1,5 +1,6 @@
 #include "adapters/celestia/endpoint.h"
 
+#include "adapters/celestia/endpoint_env.h"
 #include "adapters/celestia/http.h"
 
 #include <stdio.h>
@@ -42,7 +43,9 @@ int dsdn_endpoint_open(struct dsdn_endpoint *endpoint, const struct dsdn_endpoin
     endpoint->data_ms = options->data_ms ? options->data_ms : DSDN_ENDPOINT_DATA_MS;
     endpoint->retry_cnt = options->retry_cnt == UINT32_MAX ? 0 : options->retry_cnt ? options->retry_cnt : 3;
     endpoint->retry_delay_ms = options->retry_delay_ms ? options->retry_delay_ms : 1000;
-    return DSDN_OK;
+    rc = dsdn_endpoint_apply_env(endpoint, options, error);
+    if (rc) dsdn_endpoint_close(endpoint);
+    return rc;
 }
 
 void dsdn_endpoint_close(struct dsdn_endpoint *endpoint)

@@ -171,7 +171,7 @@ static bool again(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c)
     if (c->end.attempts - c->token_read > e->retry_cnt) return false;
     uint64_t pause = e->retry_delay_ms;
     for (uint32_t i = 1; i < c->end.attempts && pause < PAUSE_MAX_MS; i++) pause *= 2;
-    if (pause > PAUSE_MAX_MS) pause = PAUSE_MAX_MS;
+    if (pause > PAUSE_MAX_MS && pause > e->retry_delay_ms) pause = PAUSE_MAX_MS;
     c->not_before_ms = now_ms() + pause / 2 + next_random(&rpc->random) % (pause / 2 + 1);
     return true;
 }

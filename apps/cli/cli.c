@@ -1,6 +1,7 @@
 #include "apps/cli/cli.h"
 
 #include "apps/cli/env_file.h"
+#include "apps/cli/scope.h"
 #include "log/sign.h"
 #include "log/suggest.h"
 
@@ -187,6 +188,18 @@ static int take_values(struct parse *p, const struct env_file *file, bool enviro
     return rc;
 }
 
+/* The Celestia client reads these from the environment itself, so a file has to pass them on. */
+static int export_client_variables(const struct env_file *file, struct dsdn_error *error)
+{
+    static const char *const names[] = {"DA_AUTH_TOKEN", "DA_TIMEOUT_MS", "DA_RETRY_COUNT", "DA_RETRY_DELAY_MS"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const char *value = env_file_value(file, names[i]), *present = getenv(names[i]);
+        if (value && !(present && *present) && setenv(names[i], value, 1) != 0)
+            return dsdn_fail_errno(error, errno, "setting %s", names[i]);
+    }
+    return DSDN_OK;
+}
+
 static int take_environment(struct parse *p)
 {
     const struct cli_option *files = option_find(p, "env-file", 8);
@@ -197,6 +210,7 @@ static int take_environment(struct parse *p)
     int rc = files ? env_file_load(path ? path : getenv("DSDN_ENV_FILE"), &file, p->error) : DSDN_OK;
     if (!rc) rc = take_values(p, NULL, true);
     if (!rc) rc = take_values(p, file, false);
+    if (!rc) rc = export_client_variables(file, p->error);
     /* Only now it is known where the settings are. */
     path = !rc && p->cli->settings ? p->cli->settings(p->options) : NULL;
     if (path && access(path, F_OK) == 0) rc = env_file_load(path, &file, p->error);
@@ -275,6 +289,19 @@ static void command_first(const struct parse *p, int argc, char **argv)
     argv[1] = name;
 }
 
+/* Completes the options from the environment, and warns about those that will have no effect. */
+static int finish(struct parse *p)
+{
+    bool typed[OPTIONS_MAX];
+    memcpy(typed, p->given, sizeof typed);
+    int rc = take_environment(p);
+    if (rc) return rc;
+    for (const struct cli_option *o = p->cli->options; o->name; o++)
+        if (o->kind == CLI_FLAG && !*((const bool *)p->options + o->offset)) p->given[o - p->cli->options] = false;
+    cli_warn_unused(&(struct cli_usage){p->cli, p->command, p->arguments, typed, p->given}, stderr);
+    return DSDN_OK;
+}
+
 int cli_parse(const struct cli *cli, int argc, char **argv, void *options, const struct cli_command **command,
               struct cli_arguments *arguments, bool *helped, struct dsdn_error *error)
 {
@@ -295,7 +322,7 @@ int cli_parse(const struct cli *cli, int argc, char **argv, void *options, const
     *helped = p.helped;
     if (rc || p.helped) return rc;
     return found
-               ? take_environment(&p)
+               ? finish(&p)
                : dsdn_fail(error, DSDN_E_USAGE, "a command is missing; `%s --help` lists them", cli->program);
 }
 

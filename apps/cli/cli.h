@@ -61,14 +61,23 @@ struct cli_command {
     int (*run)(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 };
 
+/* Options that only some forms of a command use (scope.h).  Each string is a list of words separated by spaces:
+ * options with their dashes, or values of the command's first argument. */
+struct cli_scope {
+    uint64_t commands;
+    const char *options;
+    const char *only_with; /* they take effect if one of these is present; NULL: always */
+    const char *not_with;  /* they take none if one of these is present; may be NULL */
+};
+
 struct cli {
     const char *program, *version;
     const char *about;                  /* one or two sentences */
     const char *after;                  /* behind the overview: exit statuses; may be NULL */
     const struct cli_command *commands; /* ends with a NULL name */
     const struct cli_option *options;   /* ends with a NULL name */
-    /* Bits of commands that take each other's options: what is not theirs has no effect, and help is silent.
-     */
+    const struct cli_scope *scopes;     /* ends with NULL options; may be NULL */
+    /* Bits of commands that accept each other's options, with a warning that they have no effect. */
     uint64_t alike;
     /* The file with the program's settings, in the form of an environment file; it may not exist.  NULL:
      * none. */

@@ -264,6 +264,13 @@ static const char *settings(const void *o)
     return options_home(o, "network", path, sizeof path) ? path : NULL;
 }
 
+static const struct cli_scope scopes[] = {
+    {UPLOADS | ESTIMATE, "--reader", NULL, "--open"},
+    {RUN, "--fee --nodes --no-wait --copies --days", NULL, "--here"},
+    {RUN, "--output --store-after", NULL, "--no-wait"},
+    {KEYS, "--shares --needed", "share", NULL},
+    {.options = NULL}};
+
 int main(int argc, char **argv)
 {
     const struct cli cli = {
@@ -274,6 +281,7 @@ int main(int argc, char **argv)
                  "wrong, 4 damaged or not "
                  "what it\nshould be, 5 interrupted, 6 not complete.",
         .commands = commands,
+        .scopes = scopes,
         .options = options,
         .settings = settings,
     };

@@ -51,6 +51,10 @@ static const struct cli_option rows[] = {
     {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, CLI_ALL, NULL, NULL, "errors only", NULL},
     {.name = NULL}};
 
+static const struct cli_scope scopes[] = {
+    {CLI_ALL, "--da --token-file --fallback --data --trusted-header --trusted-state", NULL, "--log"},
+    {.options = NULL}};
+
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
@@ -68,6 +72,7 @@ int main(int argc, char **argv)
                                             "or proof is wrong, or another network, "
                                             "4 damaged bytes.",
                                    .commands = commands,
+                                   .scopes = scopes,
                                    .options = rows};
     static struct options o = {.to = "",
                                .schema = "dsdn",

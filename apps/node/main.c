@@ -110,6 +110,13 @@ static const struct cli_command commands[] = {
      command_compute},
     {NULL, 0, 0, 0, NULL, NULL, NULL}};
 
+static const struct cli_scope scopes[] = {
+    {RUN, "--compute-memory", "--compute --watch", NULL},
+    {RUN, "--compute-linux", "--compute", NULL},
+    {RUN, "--compute-cgroup", "--compute-linux", NULL},
+    {INIT, "--coordinator", "--post", NULL},
+    {.options = NULL}};
+
 int main(int argc, char **argv)
 {
     static const struct cli cli = {
@@ -119,6 +126,7 @@ int main(int argc, char **argv)
         .after = "Exit: 0 success, 1 usage, 2 unavailable or I/O, 3 a signature or proof is wrong, 4 damaged "
                  "bytes.",
         .commands = commands,
+        .scopes = scopes,
         .options = rows};
     static struct options o = {.data = "node",
                                .listen = "127.0.0.1:45840",

@@ -1,5 +1,6 @@
 #include "apps/replay/celestia.h"
 
+#include "adapters/celestia/endpoint_env.h"
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/rpc.h"
 
@@ -68,11 +69,9 @@ static void endpoint_options(const struct celestia *c, const char *url, struct d
     *out = (struct dsdn_endpoint_options){
         .url = url,
         .token_file = c->options->token_file,
-        .timeout_ms = each < 1000    ? 1000
-                      : each > 30000 ? 30000
-                                     : each,
+        .timeout_ms = dsdn_endpoint_env_or("DA_TIMEOUT_MS", each < 1000 ? 1000 : each > 30000 ? 30000 : each),
         .data_ms = c->timeout_ms > DSDN_ENDPOINT_DATA_MS ? c->timeout_ms : DSDN_ENDPOINT_DATA_MS,
-        .retry_delay_ms = c->timeout_ms / 60 < 1000 ? c->timeout_ms / 60 : 1000,
+        .retry_delay_ms = dsdn_endpoint_env_or("DA_RETRY_DELAY_MS", c->timeout_ms / 60 < 1000 ? c->timeout_ms / 60 : 1000),
     };
 }
 

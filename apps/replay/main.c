@@ -86,6 +86,9 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     return rc;
 }
 
+static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --output --force", "create", NULL},
+                                          {.options = NULL}};
+
 static const struct cli cli = {
     .program = "dsdn-replay",
     .version = DSDN_VERSION,
@@ -94,6 +97,7 @@ static const struct cli cli = {
              "interrupted,\n6 incomplete.",
     .commands = replay_commands,
     .options = replay_options,
+    .scopes = scopes,
     .prepare = prepare,
 };
 

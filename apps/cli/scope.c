@@ -1,0 +1,64 @@
+#include "apps/cli/scope.h"
+
+#include <string.h>
+
+/* Returns whether `word` is one of the space-separated `words`. */
+static bool listed(const char *words, const char *word)
+{
+    size_t len = strlen(word);
+    for (const char *at = words; len && (at = strstr(at, word)); at += len)
+        if ((at == words || at[-1] == ' ') && (!at[len] || at[len] == ' ')) return true;
+    return false;
+}
+
+static bool option_listed(const char *words, const struct cli_option *option)
+{
+    char word[64];
+    snprintf(word, sizeof word, "--%s", option->name);
+    return listed(words, word);
+}
+
+/* Returns whether one of the words is the first argument or an option that is set. */
+static bool any_present(const struct cli_usage *u, const char *words)
+{
+    for (const struct cli_option *o = u->cli->options; o->name; o++)
+        if (u->set[o - u->cli->options] && option_listed(words, o)) return true;
+    return u->arguments->cnt && listed(words, u->arguments->items[0]);
+}
+
+static void warn(const struct cli_usage *u, const struct cli_option *option, const char *relation,
+                 const char *words, FILE *out)
+{
+    fprintf(out, "%s: warning: --%s has no effect %s `", u->cli->program, option->name, relation);
+    for (; *words; words++)
+        if (*words == ' ')
+            fputs("` or `", out);
+        else
+            fputc(*words, out);
+    fputs("`\n", out);
+}
+
+static void check(const struct cli_usage *u, const struct cli_option *option, FILE *out)
+{
+    const struct cli_command *command = u->command;
+    if (!(option->commands & command->bit)) {
+        warn(u, option, "with", *command->name ? command->name : u->cli->program, out);
+        return;
+    }
+    for (const struct cli_scope *s = u->cli->scopes; s && s->options; s++) {
+        if (!(s->commands & command->bit) || !option_listed(s->options, option)) continue;
+        if (s->only_with && !any_present(u, s->only_with))
+            warn(u, option, "without", s->only_with, out);
+        else if (s->not_with && any_present(u, s->not_with))
+            warn(u, option, "with", s->not_with, out);
+        else
+            continue;
+        return;
+    }
+}
+
+void cli_warn_unused(const struct cli_usage *usage, FILE *out)
+{
+    for (const struct cli_option *o = usage->cli->options; o->name; o++)
+        if (usage->typed[o - usage->cli->options]) check(usage, o, out);
+}

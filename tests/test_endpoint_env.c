@@ -1,0 +1,121 @@
+/* DA_RETRY_COUNT, DA_RETRY_DELAY_MS and DA_TIMEOUT_MS decide how a failing request is repeated. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "adapters/celestia/rpc.h"
+
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+static char url[64];
+static int server;
+static struct dsdn_error error;
+
+/* The port is ours, and refuses connections until listen() is called. */
+static int begin(void **state)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t len = sizeof address;
+    (void)state;
+    unsetenv("DA_TIMEOUT_MS");
+    unsetenv("DA_RETRY_COUNT");
+    unsetenv("DA_RETRY_DELAY_MS");
+    server = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(bind(server, (struct sockaddr *)&address, len), 0);
+    assert_int_equal(getsockname(server, (struct sockaddr *)&address, &len), 0);
+    snprintf(url, sizeof url, "http://127.0.0.1:%u", ntohs(address.sin_port));
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    return close(server);
+}
+
+static uint64_t now_ms(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+static uint32_t attempts(uint32_t retry_cnt)
+{
+    const struct dsdn_endpoint_options options = {.url = url, .without_token = true, .retry_cnt = retry_cnt};
+    struct dsdn_endpoint endpoint;
+    struct dsdn_rpc *rpc;
+    struct dsdn_rpc_call *call;
+    assert_int_equal(dsdn_endpoint_open(&endpoint, &options, &error), 0);
+    assert_int_equal(dsdn_rpc_new(&(struct dsdn_rpc_options){.connections = 1}, &rpc, &error), 0);
+    struct dsdn_view params = {(const uint8_t *)"[]", 2};
+    assert_int_equal(dsdn_rpc_start(rpc, &endpoint, DSDN_CELESTIA_HEAD, params, 0, 0, &call, &error), 0);
+    while (!dsdn_rpc_done(call)) assert_int_equal(dsdn_rpc_run(rpc, 10, &error), 0);
+    uint32_t cnt = dsdn_rpc_done(call)->attempts;
+    dsdn_rpc_end_call(rpc, call);
+    dsdn_rpc_free(rpc);
+    dsdn_endpoint_close(&endpoint);
+    return cnt;
+}
+
+static void retry_count(void **state)
+{
+    (void)state;
+    setenv("DA_RETRY_DELAY_MS", "0", 1);
+    assert_int_equal(attempts(0), 4);
+    setenv("DA_RETRY_COUNT", "0", 1);
+    assert_int_equal(attempts(0), 1);
+    setenv("DA_RETRY_COUNT", "20", 1);
+    assert_int_equal(attempts(0), 21);
+    assert_int_equal(attempts(UINT32_MAX), 1); /* the caller has a retry loop of its own */
+}
+
+static void retry_delay(void **state)
+{
+    (void)state;
+    setenv("DA_RETRY_COUNT", "1", 1);
+    setenv("DA_RETRY_DELAY_MS", "2200", 1);
+    uint64_t begun = now_ms();
+    assert_int_equal(attempts(0), 2);
+    assert_true(now_ms() - begun >= 1099); /* the default never waits that long */
+}
+
+static void timeout(void **state)
+{
+    (void)state;
+    assert_int_equal(listen(server, 4), 0);
+    setenv("DA_RETRY_COUNT", "0", 1);
+    setenv("DA_TIMEOUT_MS", "50", 1);
+    uint64_t begun = now_ms();
+    assert_int_equal(attempts(0), 1);
+    assert_true(now_ms() - begun < 29000);
+}
+
+static void bad_values(void **state)
+{
+    static const char *const values[] = {"three", "-1", "1001", "3 ", "99999999999999999999"};
+    const struct dsdn_endpoint_options options = {.url = url, .without_token = true};
+    struct dsdn_endpoint endpoint;
+    (void)state;
+    for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+        setenv("DA_RETRY_COUNT", values[i], 1);
+        assert_int_equal(dsdn_endpoint_open(&endpoint, &options, &error), DSDN_E_USAGE);
+        assert_non_null(strstr(error.message, "DA_RETRY_COUNT"));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(retry_count, begin, end),
+                                       cmocka_unit_test_setup_teardown(retry_delay, begin, end),
+                                       cmocka_unit_test_setup_teardown(timeout, begin, end),
+                                       cmocka_unit_test_setup_teardown(bad_values, begin, end)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
