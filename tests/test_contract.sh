@@ -133,7 +133,7 @@ while read -r method path envelope; do
     ask "${method^^}" "${path/'{hash}'/abc123}" "$body"
     if jq -e '.code' answer >/dev/null 2>&1; then
         case "$code $path" in
-        "404 /event/"* | "404 /receipt/"* | "404 /lease/"* | "404 /fallback/proof" | "501 /scheduler/config" | "400 /bundles") ;;
+        "404 /event/"* | "404 /receipt/"* | "404 /lease/"* | "404 /fallback/proof" | "400 /scheduler/config" | "400 /bundles") ;;
         *) fail "$method $path: $code $(cat answer)" ;;
         esac
         [ "$path" = /bundles ] || jq -e '.message_id and .message_en' answer >/dev/null || fail "$method $path: $(cat answer)"
@@ -149,7 +149,7 @@ markup='%3Cimg%20src=x%3E%22%0d%0aX-More:%201'
 while read -r method path; do
     body=
     case "$method $path" in
-    'post /scheduler/config' | 'post /fallback/reconcile') continue ;; # take nothing
+    'post /fallback/reconcile') continue ;; # takes nothing
     post*) body='<script>' ;;
     *'{'*) ;;
     *) continue ;;

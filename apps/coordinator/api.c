@@ -46,6 +46,8 @@ void api_close(struct api *a)
 {
     trail_close(a->trail);
     mock_free(a->mock);
+    json_decref(a->scheduler);
+    a->scheduler = NULL;
     a->trail = NULL;
     a->mock = NULL;
 }

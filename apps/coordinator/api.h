@@ -25,6 +25,7 @@ struct api {
     struct coordinator *c;
     struct trail *trail;
     struct mock *mock; /* NULL: a real network */
+    json_t *scheduler; /* scheduler.c: the files that were read, by name */
     struct trail_event behind[API_AUDIT_MAX];
     uint32_t behind_cnt;
 };
@@ -58,6 +59,7 @@ struct dsdn_route *api_routes_all(const struct dsdn_route *others);
       "on this network the caller signs: send `bundle`")                                                     \
     X(REFUSED, 403, "yang ditandatangani ditolak", "what was signed is refused")                             \
     X(NOT_MOCK, 403, "hanya di jaringan tiruan", "on a mock network only")                                   \
+    X(NOT_LOCAL, 403, "hanya dari mesin koordinator sendiri", "only from the coordinator's own host")         \
     X(NODE_UNKNOWN, 404, "node tidak terdaftar", "no such node is registered")                               \
     X(OBJECT_UNKNOWN, 404, "objek tidak terdaftar", "no such object is registered")                          \
     X(REPLICA_UNKNOWN, 404, "node itu tidak menyimpan replika objek ini",                                    \
@@ -69,8 +71,6 @@ struct dsdn_route *api_routes_all(const struct dsdn_route *others);
     X(AMBIGUOUS, 409, "lebih dari satu yang bernama demikian", "more than one has this name")                \
     X(CONFLICT, 409, "bertentangan dengan yang sudah terdaftar", "it contradicts what is registered")        \
     X(NO_ELIGIBLE_NODE, 409, "tidak ada node yang memenuhi syarat", "no node is eligible")                   \
-    X(NOT_AVAILABLE, 501, "versi protokol ini tidak memiliki peristiwa untuk itu",                           \
-      "this protocol version has no event for it")                                                           \
     X(CATCHING_UP, 503, "log masih dibaca; coba lagi", "the log is being read; try again")                   \
     X(UNAVAILABLE, 503, "tidak dapat disimpan sekarang; coba lagi", "it cannot be kept now; try again")
 

@@ -31,7 +31,7 @@ void api_da_metrics(void *self, struct dsdn_request *r)
 {
     struct api *a = self;
     struct dsdn_endpoint node = *dsdn_reader_endpoint(a->c->reader, 0);
-    struct dsdn_submitter_spent spent = dsdn_submitter_spent(a->c->submitter);
+    struct dsdn_submitter_spent spent = backfill_total_spent(a->c);
     struct dsdn_text t;
     dsdn_endpoint_add_metrics(&node.metrics, &dsdn_submitter_endpoint(a->c->submitter)->metrics);
     api_begin(a, &t);
@@ -180,7 +180,7 @@ void api_fallback_status(void *self, struct dsdn_request *r)
     api_put(&t, "celestia_latency_ms", a->c->health.interval_ms);             /* between blocks */
     api_put(&t, "since_ms", now - outage->rules.monitor.since_ms);
     api_put_text(&t, "quorum_validators", o->quorum_validators); /* what was asked for */
-    api_put(&t, "quorum_threshold", o->quorum_threshold);
+    api_put(&t, "quorum_threshold", fallback_quorum_percent(&outage->fallback));
     api_put_text(&t, "emergency_da_url", o->emergency_url);
     if (!outage->fallback.cnt) {
         api_put_text(&t, "message_id", "tidak ada lapisan cadangan yang dikonfigurasi");

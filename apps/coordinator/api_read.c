@@ -1,6 +1,7 @@
 /* api_read.c: what the registry knows, from the projected state. */
 #include "apps/coordinator/api.h"
 
+#include "apps/coordinator/scheduler.h"
 #include "roles/registry/queries.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
@@ -96,6 +97,7 @@ void api_node_stats(void *self, struct dsdn_request *r)
     api_put_hex(&t, "id", n->id);
     api_put(&t, "replicas", n->replica_cnt);
     api_put(&t, "used_bytes", n->used_bytes);
+    scheduler_put_report(a, &t, n->id);
     api_details(&t);
     api_put(&t, "capacity_gb", n->capacity_gb);
     api_put(&t, "last_seen_ms", n->last_seen_ms);

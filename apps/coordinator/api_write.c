@@ -3,14 +3,11 @@
  */
 #include "apps/coordinator/api.h"
 
+#include "apps/coordinator/scheduler.h"
 #include "apps/coordinator/words.h"
-#include "log/hash.h"
 #include "log/json_value.h"
 #include "roles/dsdn.h"
-#include "roles/rent/queries.h"
-#include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
-#include "roles/work/queries.h"
 #include "sinks/publish/registration.h"
 
 #include <stdlib.h>
@@ -22,6 +19,7 @@ enum { EVENTS_TEXT = 8 << 20, WAIT_MS = 25, WAITS = 400, REPORTS_MAX = 1024 };
 struct body {
     struct dsdn_json_document document;
     const char *missing; /* the first member that is not as it has to be */
+    const uint8_t *reporter; /* the node whose statistics the body holds; NULL: it holds none */
 };
 
 static bool body_read(struct dsdn_request *r, struct body *b)
@@ -109,7 +107,8 @@ static void begin_events(struct dsdn_text *t)
 }
 
 /* What the caller signed; its first event has to be one that belongs to the route. */
-static void take_signed(struct api *a, struct dsdn_request *r, const char *hex, uint16_t type, uint16_t other)
+static void take_signed(struct api *a, struct dsdn_request *r, struct body *b, const char *hex, uint16_t type,
+                        uint16_t other)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_bundle bundle = {.kind = 0};
@@ -129,13 +128,15 @@ static void take_signed(struct api *a, struct dsdn_request *r, const char *hex, 
         good && !dsdn_frame_next(bytes, &e, p, &frame, &why) && (frame.type == type || frame.type == other);
     if (!good) {
         api_refuse(r, API_MALFORMED, why.code ? why.message : "bundle: one that says what the route is for");
+    } else if (b->reporter && !dsdn_equal32(b->reporter, bundle.author)) {
+        api_refuse(r, API_REFUSED, "bundle: it must be signed by the node that the path names");
     } else {
         enum dsdn_pool_answer answer = dsdn_pool_offer(a->c->pool, dsdn_follow_engine(a->c->follow),
                                                        coordinator_now(), bytes, len, &used, message, &why);
         int rc = answer > DSDN_POOL_KNOWN ? DSDN_E_AUTHORITY : dsdn_pool_sync(a->c->pool, &why);
         if (rc)
             refuse_why(r, rc, &why);
-        else
+        else if (!b->reporter || scheduler_save_report(a, r, b->reporter, b->document.root))
             answer_written(a, r, trail_wrote(a->trail, bundle.author, bundle.nonce, message));
     }
     free(bytes);
@@ -147,7 +148,7 @@ static bool signed_by_caller(struct api *a, struct dsdn_request *r, struct body 
 {
     const char *hex = json_string_value(json_object_get(b->document.root, "bundle"));
     if (hex)
-        take_signed(a, r, hex, type, other);
+        take_signed(a, r, b, hex, type, other);
     else if (!a->mock)
         api_refuse(r, API_SIGNATURE_NEEDED, NULL);
     return hex || !a->mock;
@@ -353,7 +354,7 @@ void api_healed(void *self, struct dsdn_request *r)
 
 /* ---- a heartbeat ---- */
 
-static void beat(struct api *a, struct dsdn_request *r, struct body *b)
+static void beat(struct api *a, struct dsdn_request *r, struct body *b, const struct dsdn_row_node *n)
 {
     struct dsdn_follow_status status;
     struct dsdn_roots roots;
@@ -361,10 +362,6 @@ static void beat(struct api *a, struct dsdn_request *r, struct body *b)
     struct dsdn_text events;
     struct dsdn_error why = DSDN_ERROR_INIT;
     char label[65] = "";
-    uint32_t row;
-    (void)b;
-    if (!api_node(a, r, r->values[0].text, &row)) return;
-    const struct dsdn_row_node *n = dsdn_node_at(api_state(a), row);
     memcpy(label, n->label, n->label_len);
     mock_node_key(label, &key);
     if (!dsdn_equal32(key.public_key, n->id)) {
@@ -376,6 +373,7 @@ static void beat(struct api *a, struct dsdn_request *r, struct body *b)
         api_refuse(r, API_UNAVAILABLE, why.message);
         return;
     }
+    if (!scheduler_save_report(a, r, n->id, b->document.root)) return;
     begin_events(&events);
     words_heartbeat(&events, n->id, status.next - 1, roots.state);
     say(a, r, &key, NULL, &events);
@@ -383,83 +381,37 @@ static void beat(struct api *a, struct dsdn_request *r, struct body *b)
 
 void api_node_stats_post(void *self, struct dsdn_request *r)
 {
-    with_body(self, r, 0x0105, 0x0105, beat);
+    struct api *a = self;
+    struct body b;
+    uint32_t row;
+    if (!api_ready(a, r) || !body_read(r, &b)) return;
+    if (api_node(a, r, r->values[0].text, &row) && scheduler_check_report(r, b.document.root)) {
+        const struct dsdn_row_node *n = dsdn_node_at(api_state(a), row);
+        b.reporter = n->id;
+        if (!signed_by_caller(a, r, &b, 0x0105, 0x0105)) beat(a, r, &b, n);
+    }
+    dsdn_json_unload(&b.document);
 }
 
 /* ---- work ---- */
 
-/* Who would get a Linux program that asks for so much. */
-static uint32_t worker_for(const struct dsdn_state *s, const struct dsdn_row_workload *job)
-{
-    uint32_t row = dsdn_work_plan(s, job, coordinator_now(), NULL);
-    return row == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_node_find(s, dsdn_worker_at(s, row)->node);
-}
-
-/* Where nobody is paid for computing the log knows only the disk of a node: the first on the walk of the job's
- * name with room. */
-static uint32_t node_with_room(const struct dsdn_state *s, const struct dsdn_row_workload *job)
-{
-    struct dsdn_placement plan;
-    dsdn_placement_of(s, coordinator_now(), job->workload, DSDN_PLACEMENT_MAX, &plan);
-    for (uint32_t i = 0; i < plan.cnt; i++) {
-        const struct dsdn_row_node *n = dsdn_node_at(s, plan.node[i]);
-        if (n->used_bytes + ((uint64_t)job->disk_gb << 30) <= (uint64_t)n->capacity_gb << 30) return plan.node[i];
-    }
-    return DSDN_NO_ROW;
-}
-
-/* Everybody who holds the same state finds the same node. */
 void api_schedule(void *self, struct dsdn_request *r)
 {
-    struct api *a = self;
-    const struct dsdn_state *s = api_state(a);
-    struct dsdn_text t;
     struct body b;
-    if (!api_ready(a, r) || !body_read(r, &b)) return;
+    if (!api_ready(self, r) || !body_read(r, &b)) return;
     const char *id = text_of(&b, "id");
     uint64_t cpu = number_of(&b, "cpu", 1, 65536, -1), memory = number_of(&b, "mem", 1, 1 << 24, -1),
              disk = number_of(&b, "disk", 0, UINT32_MAX, -1);
-    if (!body_good(r, &b)) {
-        dsdn_json_unload(&b.document);
-        return;
-    }
-    struct dsdn_row_workload job = {.kind = DSDN_WORK_VM,
-                                    .steps_max = 1,
-                                    .cpu = (uint16_t)(cpu < UINT16_MAX ? cpu : UINT16_MAX),
-                                    .memory_mb = memory < 1u << 22 ? (uint32_t)memory << 10 : UINT32_MAX,
-                                    .disk_gb = (uint32_t)disk};
-    dsdn_tagged("dsdn/job/1", id, strlen(id), job.workload);
-    bool paid = dsdn_rent_known(s);
-    uint32_t node = paid ? worker_for(s, &job) : node_with_room(s, &job);
-    if (node == DSDN_NO_ROW) {
-        api_refuse(r, API_NO_ELIGIBLE_NODE,
-                   paid ? "no active node takes a Linux program with so many cores, so much memory and disk"
-                        : "no active node has so much free disk");
-        dsdn_json_unload(&b.document);
-        return;
-    }
-    const struct dsdn_row_node *n = dsdn_node_at(s, node);
-    api_begin(a, &t);
-    api_put_text(&t, "id", id);
-    dsdn_text_key(&t, "node");
-    dsdn_text_bytes(&t, n->label, n->label_len);
-    api_put_hex(&t, "node_id", n->id);
-    api_details(&t);
-    api_put(&t, "cpu", cpu);
-    api_put(&t, "mem", memory);
-    api_put(&t, "disk", disk);
-    api_put_text(&t, "judged_by", paid ? "cpu, mem, disk" : "disk");
-    api_put_bool(&t, "recorded", false);
-    api_behind_row(a, n->id);
-    api_end(a, r, 200, &t);
+    if (body_good(r, &b)) scheduler_answer(self, r, id, cpu, memory, disk);
     dsdn_json_unload(&b.document);
 }
 
 void api_scheduler(void *self, struct dsdn_request *r)
 {
-    (void)self;
-    api_refuse(r, API_NOT_AVAILABLE,
-               "weights of the scheduler: it has none; who computes what is a rule of the protocol");
+    struct body b;
+    if (!api_ready(self, r) || !body_read(r, &b)) return;
+    scheduler_configure(self, r, b.document.root);
+    dsdn_json_unload(&b.document);
 }
 
 /* ---- what became of it ---- */

@@ -18,7 +18,7 @@ struct contract {
     uint64_t port;
     bool fallback, reconcile_parallel;
     const char *fallback_type, *quorum_validators, *emergency_url;
-    uint64_t quorum_threshold, reconcile_batch, reconcile_retries, reconcile_delay_ms;
+    uint64_t reconcile_batch, reconcile_retries, reconcile_delay_ms;
     /* the others */
     const char *key, *id, *zone, *address, *hash, *node_id;
     uint64_t capacity_gb, copies, cpu, memory_gb, disk_gb;

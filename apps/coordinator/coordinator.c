@@ -91,6 +91,7 @@ static int feed(struct coordinator *c, const struct dsdn_da_height *height, stru
     if (height->height > c->saw_height) { /* heights that are read again are no news to it */
         c->saw_height = height->height;
         dsdn_submitter_saw(c->submitter, height);
+        backfill_saw(&c->backfill, height);
     }
     drills_saw(c, height);
     recovery_look(c);
@@ -172,14 +173,17 @@ static int post(struct coordinator *c, struct dsdn_error *error)
     }
     int rc = DSDN_OK;
     if (dsdn_submitter_free_to_post(c->submitter)) {
-        uint32_t cnt = committee_brings(c->committee) ? outage_post(c, blobs, error) : 0;
+        uint32_t cnt = committee_brings(c->committee) && !backfill_busy(&c->backfill) ? outage_post(c, blobs, error) : 0;
+        uint32_t certified = cnt;
         if (!cnt && outage_publishes(c)) {
             cnt = dsdn_publisher_post(c->publisher, &view, blobs, DSDN_SUBMIT_BLOBS_MAX - 1, DSDN_SUBMIT_BYTES_MAX - WORD_BYTES);
             cnt += post_word(c, &blobs[cnt]);
         }
         if (cnt) rc = dsdn_submitter_post(c->submitter, blobs, cnt, error);
+        if (!rc && certified) rc = backfill_post(c, certified, error);
     }
     if (!rc) rc = dsdn_submitter_run(c->submitter, view.head_height, 0, error);
+    if (!rc) rc = backfill_run(c, view.head_height, error);
     tell_posting(c);
     return rc;
 }

@@ -6,6 +6,7 @@
 
 #include "adapters/celestia/reader.h"
 #include "adapters/celestia/submit.h"
+#include "apps/coordinator/backfill.h"
 #include "apps/coordinator/committee.h"
 #include "apps/coordinator/drills.h"
 #include "apps/coordinator/health.h"
@@ -40,6 +41,7 @@ struct coordinator {
     struct dsdn_publisher *publisher;
     char url[PEER_URL_CAP]; /* where clients reach it; "": unknown */
     struct outage outage;
+    struct backfill backfill;
     struct recovery recovery;
     struct markers markers;
     struct drills drills;

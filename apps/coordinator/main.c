@@ -186,14 +186,13 @@ int command_run(void *options, const struct cli_arguments *arguments, struct dsd
 
 int main(int argc, char **argv)
 {
-    static struct contract c = {.run = {.per_bundle = 50, .protocol = DSDN_PROTOCOL(2, 0, 0)},
+    static struct contract c = {.run = {.per_bundle = 50, .quorum_threshold = 67, .protocol = DSDN_PROTOCOL(2, 0, 0)},
                                 .url = "http://127.0.0.1:45831",
                                 .da_network = "mainnet",
                                 .da_timeout_ms = 30000,
                                 .host = "127.0.0.1",
                                 .port = 45831,
                                 .fallback_type = "none",
-                                .quorum_threshold = 67,
                                 .reconcile_batch = 10,
                                 .reconcile_retries = 3,
                                 .reconcile_delay_ms = 1000,

@@ -57,7 +57,7 @@ static void put_pool(const struct coordinator *c, struct dsdn_text *t)
 static void put_publisher(const struct coordinator *c, struct dsdn_text *t)
 {
     struct dsdn_publisher_status publisher;
-    struct dsdn_submitter_spent spent = dsdn_submitter_spent(c->submitter);
+    struct dsdn_submitter_spent spent = backfill_total_spent(c);
     dsdn_publisher_status(c->publisher, &publisher);
     put(t, GAUGE, "batches_in_flight", "batches signed and not in the log yet", publisher.flight);
     put(t, COUNTER, "batches_made", "batches signed", publisher.made);

@@ -165,7 +165,7 @@ static int write_genesis(const struct options *o, const struct dsdn_da_height *s
     memcpy(validators, o->validators, sizeof validators);
     qsort(validators, o->validator_cnt, 32, compare_keys);
     g.quorum_members = (struct dsdn_list){validators[0], o->validator_cnt, 32 * o->validator_cnt};
-    g.quorum_threshold_pct = o->validator_cnt ? 67 : 0;
+    g.quorum_threshold_pct = o->validator_cnt ? (uint8_t)o->quorum_threshold : 0;
     g.emergency_members = (struct dsdn_list){o->emergency, o->emergency_cnt, 32 * o->emergency_cnt};
     int rc = dsdn_genesis_encode(&genesis, &g, error);
     if (rc) return rc;

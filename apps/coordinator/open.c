@@ -92,7 +92,8 @@ static int open_primary(struct coordinator *c, struct dsdn_error *error)
     if (dsdn_reader_endpoint(c->reader, 0)->token_open && !dsdn_service_credential(o->token_file))
         dsdn_line(c->lines, DSDN_WARN, "node", "others can read the token in %s. To do: chmod 600 it",
                   o->token_file);
-    return dsdn_submitter_new(&submitter, &c->submitter, error);
+    rc = backfill_open(c, submitter, error);
+    return rc ? rc : dsdn_submitter_new(&submitter, &c->submitter, error);
 }
 
 static void on_made(void *self, const struct dsdn_publisher_batch *batch)
@@ -262,6 +263,7 @@ void coordinator_close(struct coordinator *c)
     dsdn_authority_free(c->authority);
     prober_close(&c->prober);
     dsdn_submitter_free(c->submitter);
+    backfill_close(&c->backfill);
     dsdn_reader_free(c->reader);
     dsdn_signer_close(c->signer);
     dsdn_pool_close(c->pool);

@@ -290,8 +290,8 @@ static const struct cli_option options[] = {
      "none quorum emergency", "none, quorum or emergency (none)", NULL},
     {"quorum-validators", 0, CLI_TEXT, "LIST", AT(quorum_validators), 0, 0, SERVE, "QUORUM_VALIDATORS", NULL,
      "addresses of the validators, with commas between", NULL},
-    {"quorum-threshold", 0, CLI_NUMBER, "PERCENT", AT(quorum_threshold), 67, 100, SERVE, "QUORUM_THRESHOLD",
-     NULL, "how many of them have to agree; fewer than 67 could contradict each other (67)", NULL},
+    {"quorum-threshold", 0, CLI_NUMBER, "PERCENT", AT(run.quorum_threshold), 67, 100, SERVE | RUN | INIT, "QUORUM_THRESHOLD",
+     NULL, "share of the validators that must sign a batch, if above the network's; init: the network's (67)", NULL},
     {"emergency-da-url", 0, CLI_TEXT, "URL", AT(emergency_url), 0, 0, SERVE, "EMERGENCY_DA_URL", NULL,
      "the emergency layer", NULL},
     {"reconcile-batch-size", 0, CLI_NUMBER, "N", AT(reconcile_batch), 1, 100, SERVE, "RECONCILE_BATCH_SIZE",
@@ -301,7 +301,7 @@ static const struct cli_option options[] = {
     {"reconcile-retry-delay-ms", 0, CLI_NUMBER, "MS", AT(reconcile_delay_ms), 1, 3600000, SERVE,
      "RECONCILE_RETRY_DELAY_MS", NULL, "pause between them (1000)", NULL},
     {"reconcile-parallel", 0, CLI_FLAG, NULL, AT(reconcile_parallel), 0, 0, SERVE, "RECONCILE_PARALLEL", NULL,
-     "several at the same time", NULL},
+     "keep four submissions in flight, not one", NULL},
     {"log-json", 0, CLI_FLAG, NULL, AT(run.log_json), 0, 0, SERVE, "LOG_JSON", NULL,
      "lines on standard error as JSON", NULL},
     /* what commands speak of */
@@ -474,6 +474,21 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     return rc ? rc : dsdn_typed_keep(&o->token_file, DSDN_GENESIS_MAX, error); /* each connection reads it */
 }
 
+static const struct cli_scope scopes[] = {
+    {SERVE, "--fallback-da-type --quorum-validators --quorum-threshold --emergency-da-url --drill", "--enable-fallback", NULL},
+    {SERVE, "--quorum-threshold", "--quorum-validators", NULL},
+    {SERVE, "--da-rpc-url --da-network --chain-id", NULL, "--mock-da"},
+    {SERVE, "--da-auth-token", NULL, "--token-file"},
+    {RUN, "--drill --quorum-threshold", "--fallback", NULL},
+    {INIT, "--quorum-threshold", "--validator", NULL},
+    {INIT, "--stake", "--committee", NULL},
+    {INIT, "--key", NULL, "--committee"},
+    {NODE, "--id --zone --addr --capacity-gb --key", "register", NULL},
+    {OBJECT, "--size --key", "register", NULL},
+    {OBJECT, "--rf", "placement", NULL},
+    {FALLBACK, "--output", "proof", NULL},
+    {.options = NULL}};
+
 const struct cli coordinator_cli = {
     .program = "dsdn-coordinator",
     .version = DSDN_VERSION,
@@ -483,6 +498,7 @@ const struct cli coordinator_cli = {
              "complete.",
     .commands = commands,
     .options = options,
+    .scopes = scopes,
     .alike = RUN | INIT | SAMPLE | ESTIMATE,
     .prepare = prepare,
 };

@@ -46,6 +46,7 @@ struct options {
     uint32_t timeout_ms;               /* of a call of the node; 0: the usual */
     const char *fallback;              /* layers for while the primary is away (apps/follower/layer.h); NULL: none */
     uint64_t warning_ms, fallback_s, emergency_s, look_ms; /* sinks/fallback/monitor.h; 0: its defaults */
+    uint64_t quorum_threshold; /* percent */
     uint64_t drill_s; /* between drills; 0: none */
     const char *committee, *share, *passphrase, *seat; /* committee.h */
     const struct roster *members;                      /* ceremony: whom the command line names */

@@ -57,6 +57,7 @@ int outage_open(struct coordinator *c, struct dsdn_error *error)
     snprintf(path, sizeof path, "%.4000s/certificates", c->options->data);
     if (!rc) rc = dsdn_shelf_open(&dsdn_io_system, path, c->genesis.hash, &o->shelf, error);
     if (!rc) rc = fallback_open(&o->fallback, o->layers, c->genesis.hash, c->follow, o->shelf, error);
+    o->fallback.percent_min = (uint8_t)c->options->quorum_threshold;
     struct dsdn_outage_options rules = rules_of(c);
     for (uint32_t i = 0; i < o->fallback.cnt; i++)
         *(layer_is_quorum(o->fallback.layers[i].sockets) ? &rules.monitor.quorum : &rules.monitor.emergency) = true;

@@ -143,6 +143,8 @@ int command_serve(void *options, const struct cli_arguments *arguments, struct d
     dsdn_lines_init(&s.lines, s.o.log_json, s.o.quiet ? DSDN_ERROR_LINE : DSDN_INFO);
     if (strlen(c->host) >= sizeof s.o.host) return dsdn_fail(error, DSDN_E_USAGE, "--host is too long");
     strcpy(s.o.host, c->host);
+    if (c->fallback && c->quorum_validators && strcmp(c->fallback_type, "emergency") == 0)
+        dsdn_line(&s.lines, DSDN_WARN, "fallback", "--quorum-validators has no effect with --fallback-da-type emergency");
     int rc = take_token(c->da_token, error);
     if (!rc) rc = open_data(&s, error);
     if (!rc) rc = open_primary(&s, error);

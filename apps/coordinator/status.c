@@ -66,7 +66,7 @@ static void status_trouble(const struct coordinator *c, struct dsdn_text *t)
 static void status_publisher(const struct coordinator *c, struct dsdn_text *t)
 {
     struct dsdn_publisher_status status;
-    struct dsdn_submitter_spent spent = dsdn_submitter_spent(c->submitter);
+    struct dsdn_submitter_spent spent = backfill_total_spent(c);
     dsdn_publisher_status(c->publisher, &status);
     dsdn_text_key(t, "publisher");
     dsdn_text_open(t, '{');

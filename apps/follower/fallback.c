@@ -123,6 +123,19 @@ static int take(struct fallback *f, const struct fallback_layer *l, struct dsdn_
     return dsdn_shelf_put(f->shelf, header.sequence, hash, certificate, error);
 }
 
+/* The log's threshold is a minimum: a certificate with more signatures is valid for every follower. */
+static uint8_t percent_of(const struct fallback *f, const struct dsdn_signer_set *set)
+{
+    return set->kind == DSDN_SET_QUORUM && f->percent_min > set->percent ? f->percent_min : set->percent;
+}
+
+uint8_t fallback_quorum_percent(const struct fallback *f)
+{
+    struct dsdn_signer_set set;
+    uint32_t id;
+    return dsdn_follow_signers(f->follow, DSDN_SET_QUORUM, &id, &set) ? percent_of(f, &set) : f->percent_min;
+}
+
 static int begin(struct fallback *f, struct fallback_layer *l, struct dsdn_view bytes, struct dsdn_error *error)
 {
     struct dsdn_signer_set set;
@@ -134,6 +147,7 @@ static int begin(struct fallback *f, struct fallback_layer *l, struct dsdn_view 
         return DSDN_OK;
     l->begun_ms = clock_ticks();
     l->offered = false;
+    set.percent = percent_of(f, &set);
     return dsdn_certify_begin(l->certify, &batch, id, &set, error);
 }
 
@@ -356,7 +370,7 @@ bool fallback_works(const struct fallback *f, bool quorum)
     uint32_t id;
     if (!l || !dsdn_follow_signers(f->follow, quorum ? DSDN_SET_QUORUM : DSDN_SET_EMERGENCY, &id, &set)) return false;
     if (l->failed_ms && clock_ticks() - l->failed_ms < FAILED_MS) return false;
-    return dsdn_certify_present(l->certify, clock_ticks()) >= dsdn_quorum_needed(set.count, set.percent);
+    return dsdn_certify_present(l->certify, clock_ticks()) >= dsdn_quorum_needed(set.count, percent_of(f, &set));
 }
 
 bool fallback_current(const struct fallback *f)

@@ -29,6 +29,7 @@ struct fallback {
     struct dsdn_shelf *shelf; /* NULL: certificates are not kept, and members not brought up to date */
     struct fallback_layer layers[2];
     uint32_t cnt;
+    uint8_t percent_min; /* a quorum certificate made here has this share of signatures, or the log's if that is higher */
     struct dsdn_buffer blob;
     uint64_t read, certified; /* batches that came from a layer; that were certified here */
     uint64_t compared, differ; /* batches that both have; of them other ones than here ... */
@@ -61,6 +62,9 @@ void fallback_petition(struct fallback *f, struct dsdn_petition *petition);
 
 /* fallback_members writes the keys of the quorum's members that answer, cnt at most; returns how many there are. */
 uint32_t fallback_members(const struct fallback *f, uint8_t (*keys)[32], uint32_t cnt);
+
+/* The share of the quorum, in percent, that must sign the next batch. */
+uint8_t fallback_quorum_percent(const struct fallback *f);
 
 /* Do enough members of that layer answer? */
 bool fallback_works(const struct fallback *f, bool quorum);
