@@ -11,14 +11,12 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <netdb.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 enum {
@@ -27,7 +25,6 @@ enum {
     POST_AGAIN_MS = 1000,
     BEAT_MS = 100,
     FALLBACK_BEAT_MS = 10,
-    PROBE_MS = 1000,
     PASSING_MS = 1000, /* what is over sooner is not told */
     STALLED_MS = 2000  /* without progress in catching up: other commands stop waiting for this one */
 };
@@ -258,25 +255,6 @@ void agent_close(struct agent *a)
 }
 
 /* ---- transfers ---- */
-
-bool agent_refuses(const struct agent *a, const uint8_t node[32])
-{
-    char address[65];
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found;
-    char *colon = follower_address(&a->follower, node, address, sizeof address) ? strrchr(address, ':') : NULL;
-    if (!colon) return false;
-    *colon = 0;
-    if (getaddrinfo(address, colon + 1, &hints, &found) != 0) return false;
-    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), why = 0;
-    struct pollfd ready = {.fd = fd, .events = POLLOUT};
-    socklen_t len = sizeof why;
-    if (fd >= 0 && connect(fd, found->ai_addr, found->ai_addrlen) != 0) why = errno;
-    if (why == EINPROGRESS && (poll(&ready, 1, PROBE_MS) != 1 || getsockopt(fd, SOL_SOCKET, SO_ERROR, &why, &len) != 0))
-        why = 0;
-    if (fd >= 0) close(fd);
-    freeaddrinfo(found);
-    return why == ECONNREFUSED;
-}
 
 static void drain_client(struct agent *a, uint64_t now)
 {

@@ -107,7 +107,7 @@ int agent_object(const struct agent *a, const char *text, uint8_t object[32], st
 /* agent_find is agent_object, and the row that the log has of it now, deleted or not.  NOT_FOUND. */
 int agent_find(const struct agent *a, const char *text, uint8_t object[32], uint32_t *row, struct dsdn_error *error);
 
-/* agent_refuses: nobody listens where the log has this node: it need not be waited for.  Asks within a second. */
+/* agent_refuses: a probe of the node fails within a second, so it need not be waited for (probe.c). */
 bool agent_refuses(const struct agent *a, const uint8_t node[32]);
 
 /* agent_owner: whose objects are meant: --owner, or we. */

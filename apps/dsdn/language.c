@@ -58,8 +58,12 @@ static const struct {
     {"deleted by its owner", "dihapus oleh pemiliknya"},
     {"%u of %u copies, %u zones%s", "%u dari %u salinan, %u zona%s"},
     {": more are on their way", ": salinan lain sedang dibuat"},
-    {"%u of %u copies of chunks were shown just now; the log has %u of %u copies, in %u zones",
-     "%u dari %u salinan bagian baru saja ditunjukkan; log mencatat %u dari %u salinan, di %u zona"},
+    {": the others are on nodes that do not respond", ": sisanya ada di node yang tidak menjawab"},
+    {": no further copy is assigned; see `dsdn why`", ": belum ada salinan lain yang ditugaskan; lihat `dsdn why`"},
+    {"node %s is unreachable: %s", "node %s tidak dapat dihubungi: %s"},
+    {"; the coordinator last reached it %s ago", "; koordinator terakhir menghubunginya %s yang lalu"},
+    {"%u of %u chunk replicas passed the check: %u of %u copies of the file are confirmed",
+     "%u dari %u replika bagian lolos pemeriksaan: %u dari %u salinan berkas terkonfirmasi"},
     {"deleted: its nodes purge the bytes", "dihapus: node-nodenya membuang isinya"},
     /* estimate */
     {"file         %llu bytes", "berkas       %llu byte"},
@@ -209,4 +213,17 @@ void say_line(const char *format, ...)
 const char *language_of_exit(int status)
 {
     return indonesian && status > 0 && status < (int)(sizeof exits / sizeof *exits) ? exits[status] : NULL;
+}
+
+void spoken_duration(uint64_t ms, char *out, size_t cap)
+{
+    unsigned long long seconds = ms / 1000;
+    if (seconds < 120)
+        (void)snprintf(out, cap, spoken("%llu seconds"), seconds);
+    else if (seconds < 7200)
+        (void)snprintf(out, cap, spoken("%llu minutes"), seconds / 60);
+    else if (seconds < 172800)
+        (void)snprintf(out, cap, spoken("%llu hours"), seconds / 3600);
+    else
+        (void)snprintf(out, cap, spoken("%llu days"), seconds / 86400);
 }

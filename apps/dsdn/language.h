@@ -29,4 +29,7 @@ void say_line(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* language_of_exit says what an exit status means, or NULL: in English it need not be said. */
 const char *language_of_exit(int status);
 
+/* spoken_duration writes "40 seconds", "3 hours" and so on, rounded down. */
+void spoken_duration(uint64_t ms, char *out, size_t cap);
+
 #endif

@@ -176,7 +176,8 @@ static const struct cli_command commands[] = {
     {"cancel", CANCEL, 1, 1, "cancel WORKLOAD", "Takes back a workload that waits for a node, and its fee.", command_cancel},
     {"logs", LOGS, 1, 1, "logs WORKLOAD", "Prints what the program of a workload logged.", command_logs},
     {"status", STATUS, 0, 1, "status OBJECT\nstatus [WORKLOAD]",
-     "Says where the log has a file: copies, zones, nodes; or how far a workload is.  Alone it lists our workloads.",
+     "Shows the copies, zones and nodes of a file, counting only nodes that respond now; or how far a workload is.\n"
+     "Alone it lists our workloads.",
      command_status},
     {"verify", VERIFY, 1, 1, "verify OBJECT", "Asks every holder, now, for bytes that nobody could foresee.",
      command_verify},

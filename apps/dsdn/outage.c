@@ -103,19 +103,6 @@ bool outage_pending(const struct agent *a)
     return !fallback_current(layers) && clock_ticks() - a->outage.fallback_ms < FALLBACK_MS;
 }
 
-static void describe_age(uint64_t age_ms, char *out, size_t cap)
-{
-    unsigned long long seconds = age_ms / 1000;
-    if (seconds < 120)
-        (void)snprintf(out, cap, spoken("%llu seconds"), seconds);
-    else if (seconds < 7200)
-        (void)snprintf(out, cap, spoken("%llu minutes"), seconds / 60);
-    else if (seconds < 172800)
-        (void)snprintf(out, cap, spoken("%llu hours"), seconds / 3600);
-    else
-        (void)snprintf(out, cap, spoken("%llu days"), seconds / 86400);
-}
-
 void outage_report(struct agent *a)
 {
     const struct follower *f = &a->follower;
@@ -126,7 +113,7 @@ void outage_report(struct agent *a)
         if (!a->options->quiet) (void)fprintf(stderr, "%s\n", spoken("the DA layer is unavailable; following its fallback layers"));
         return;
     }
-    describe_age(log_age(f), age, sizeof age);
+    spoken_duration(log_age(f), age, sizeof age);
     (void)fprintf(stderr, /* also with --quiet: the result may be out of date */
                   f->why.code ? spoken("warning: the DA node is unavailable; using the local log, which is %s old and lacks any later changes")
                               : spoken("warning: the DA node has no recent block; the log is %s old and lacks any later changes"),
