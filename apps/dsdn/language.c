@@ -50,6 +50,18 @@ static const struct {
     {"%llu minutes", "%llu menit"},
     {"%llu hours", "%llu jam"},
     {"%llu days", "%llu hari"},
+    /* dsdn node */
+    {"%s has address %s, zone %s, capacity %u GiB", "%s beralamat %s, di zona %s, dengan kapasitas %u GiB"},
+    {"waiting for the node to stop accepting new chunks", "menunggu node berhenti menerima bagian baru"},
+    {"%u chunks (%llu bytes) left to move; %u have no replica on another node yet",
+     "%u bagian (%llu byte) belum dipindahkan; %u belum memiliki replika di node lain"},
+    {"waiting for %u workloads that are running or can still be challenged",
+     "menunggu %u beban kerja yang masih berjalan atau masih dapat digugat"},
+    {"waiting for %u rewards to be claimed", "menunggu %u imbalan diklaim"},
+    {"%s has left the network and may be switched off", "%s telah keluar dari jaringan dan boleh dimatikan"},
+    {"%s is retiring and must keep running; run this command without --no-wait to finish",
+     "%s sedang dipensiunkan dan harus tetap berjalan; jalankan perintah ini tanpa --no-wait untuk menyelesaikannya"},
+    {"to get its stake back: dsdn stake %s TOKENS --withdraw", "untuk menarik jaminannya: dsdn stake %s TOKENS --withdraw"},
     /* files */
     {"  (not stored yet: upload it again, and it goes on)", "  (belum tersimpan: unggah lagi, dan proses berlanjut)"},
     {"the log has no file of this key", "log tidak memiliki berkas dari kunci ini"},

@@ -93,7 +93,7 @@ static const struct cli_option options[] = {
     {"zone", 0, CLI_TEXT, "NAME", AT(zone), 0, 0, NODE, NULL, NULL, "what fails together: a room, a city, a provider",
      NULL},
     {"addr", 0, CLI_TEXT, "HOST:PORT", AT(address), 0, 0, NODE, NULL, NULL, "where others reach the node", NULL},
-    {"capacity-gb", 0, CLI_NUMBER, "GB", AT(capacity_gb), 1, 1 << 24, NODE, NULL, NULL, "storage that it offers (100)", NULL},
+    {"capacity-gb", 0, CLI_NUMBER, "GB", AT(capacity_gb), 1, 1 << 24, NODE, NULL, NULL, "storage that it offers (register: 100)", NULL},
     {"datacenter", 0, CLI_FLAG, NULL, AT(datacenter), 0, 0, NODE, NULL, NULL,
      "of class DataCenter: it needs more stake, and gets heavy workloads first", NULL},
     {"id", 0, CLI_TEXT, "NAME", AT(id), 0, 0, NODE, NULL, NULL, "its display name (its zone)", NULL},
@@ -114,8 +114,10 @@ static const struct cli_option options[] = {
     {"nodes", 0, CLI_NUMBER, "N", AT(nodes), 1, 3, RUN | ESTIMATE, NULL, NULL,
      "how many nodes run it, and are paid: they have to agree (1; Linux program: 2)", NULL},
     {"here", 0, CLI_FLAG, NULL, AT(here), 0, 0, RUN, NULL, NULL, "on this machine only, to the same result", NULL},
-    {"no-wait", 0, CLI_FLAG, NULL, AT(no_wait), 0, 0, RUN, NULL, NULL, "print its number once the log has it, and end", NULL},
-    {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, GET | INIT, NULL, NULL, "replace what is there", NULL},
+    {"no-wait", 0, CLI_FLAG, NULL, AT(no_wait), 0, 0, RUN | NODE, NULL, NULL,
+     "run: print its number once the log has it, and end; node retire: only start the retirement", NULL},
+    {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, GET | INIT | NODE, NULL, NULL,
+     "replace what is there; node retire: wait only for last copies and workloads", NULL},
     {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, ONLINE, NULL, NULL, "no progress; errors stay", NULL},
     {"all", 0, CLI_FLAG, NULL, AT(all), 0, 0, LIST, NULL, NULL, "also those of this key that were uploaded from elsewhere", NULL},
     {"withdraw", 0, CLI_FLAG, NULL, AT(withdraw), 0, 0, STAKE, NULL, NULL, "take it back; it is paid out later", NULL},
@@ -188,8 +190,14 @@ static const struct cli_command commands[] = {
      "it earned, and why it is not more; of an owner how long the rent lasts.",
      command_why},
     {"delete", DELETE, 1, 1, "delete OBJECT", "Has a file deleted from all nodes.", command_delete},
-    {"node", NODE, 1, 1, "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--datacenter] [--node-key FILE]",
-     "Registers a storage node, for which we answer from then on.", command_node},
+    {"node", NODE, 1, 2,
+     "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--datacenter] [--node-key FILE]\n"
+     "node update [NODE] [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB]\n"
+     "node retire [NODE] [--force | --no-wait]",
+     "Registers a storage node with you as its operator, changes its registration, or retires it.  `retire` moves the node's\n"
+     "replicas to other nodes, deregisters it, and prints when it may be switched off.  Run it again to resume; `update --zone`\n"
+     "cancels it.  NODE is the node's id or its first digits; --node-key names a node as well.",
+     command_node},
     {"stake", STAKE, 0, 2, "stake\nstake NODE TOKENS [--withdraw]",
      "Locks tokens behind a node, which answers for what it does with them, or takes them back.  Alone it lists what we have\n"
      "and what is locked where.",
@@ -286,7 +294,7 @@ int main(int argc, char **argv)
         .options = options,
         .settings = settings,
     };
-    static struct options o = {.nonce = 1, .copies = 3, .len = UINT64_MAX, .patience = 600, .shares = 3, .needed = 2, .capacity_gb = 100, .days = 30};
+    static struct options o = {.nonce = 1, .copies = 3, .len = UINT64_MAX, .patience = 600, .shares = 3, .needed = 2, .days = 30};
     (void)language_choose(NULL);
     int status = cli_main(&cli, argc, argv, &o);
     if (language_of_exit(status)) fprintf(stderr, "%s\n", language_of_exit(status));

@@ -26,7 +26,8 @@ static const char *const reasons[] = {
     [DSDN_DUTY_REASON_NODE_INACTIVE] = "keeps it, but does not count: the node is not active",
     [DSDN_DUTY_REASON_OBJECT_RENEWED] = "drops it: the object was declared anew",
     [DSDN_DUTY_REASON_ASKED] = "holds it, and was asked to show it",
-    [DSDN_DUTY_REASON_RENT_ENDED] = "drops it: what its owner paid is used up"};
+    [DSDN_DUTY_REASON_RENT_ENDED] = "drops it: what its owner paid is used up",
+    [DSDN_DUTY_REASON_MOVING] = "serves it until another node has it: the node is retiring"};
 
 static void print_node(const struct dsdn_state *s, uint32_t node)
 {

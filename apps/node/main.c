@@ -37,7 +37,7 @@ static const struct cli_option rows[] = {
      "most that chunks may take; the capacity in the log is a limit too", NULL},
     {"threads", 0, CLI_NUMBER, "N", AT(threads), 2, 16, RUN, NULL, NULL, "for disk and hashes (2)", NULL},
     {"collect", 0, CLI_NUMBER, "SECONDS", AT(collect_s), 0, 31536000, RUN, "DSDN_NODE_COLLECT", NULL,
-     "between collections of what owners owe; 0: only by the command collect (the network's rent_look_ms)", NULL},
+     "between collections of what owners owe; 0: only by the command collect (weekly; daily for a large reward)", NULL},
     {"claim-by-hand", 0, CLI_FLAG, NULL, AT(by_hand), 0, 0, RUN, "DSDN_NODE_CLAIM_BY_HAND", NULL,
      "leave receipts to the operator, who claims them with `dsdn claim`", NULL},
     {"compute", 0, CLI_NUMBER, "N", AT(computes), 0, DSDN_NODE_COMPUTES_MAX, RUN, "DSDN_NODE_COMPUTE", NULL,
@@ -102,7 +102,7 @@ static const struct cli_command commands[] = {
      "removes those that the log does not give to this node.",
      command_scrub},
     {"collect", COLLECT, 0, 0, "collect",
-     "Has the running node collect now what owners owe it, as before it leaves the network. It claims the money by itself.",
+     "Has the running node collect now what owners owe it. It claims the money by itself.",
      command_collect},
     {"compute", COMPUTE, 1, 4, "compute FOLDER [LO HI PART]",
      "Runs one workload from its folder in the node's data. `run` calls it for each, in a process of its own with bounds for memory\n"

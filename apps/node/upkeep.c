@@ -94,6 +94,7 @@ struct step {
     uint64_t time_ms, budget; /* time of the log */
     uint64_t orphans_ms;      /* the same, or later: then younger ones are found too */
     bool tidy;
+    bool left;         /* the node is deregistered: every file becomes an orphan sooner or later */
     uint8_t *contents; /* what duties name, sorted; NULL: orphans are not looked for */
     uint32_t content_cnt;
     int code;
@@ -119,7 +120,7 @@ static int drop_orphans(struct step *s)
     if (!found) return dsdn_fail(&s->error, DSDN_E_NO_MEMORY, "no memory to look for orphans");
     int rc = dsdn_chunks_orphans(s->program->store, s->orphans_ms, is_wanted, s, found, ORPHANS, &s->orphans,
                                  &s->error);
-    s->orphans.too_many &= s->orphans.cnt > ORPHANS_FEW;
+    s->orphans.too_many &= s->orphans.cnt > ORPHANS_FEW && !s->left;
     for (uint64_t i = 0; i < s->orphans.cnt && i < ORPHANS && !rc && !s->orphans.too_many; i++)
         rc = dsdn_chunks_drop(s->program->store, found[i].chunk, DSDN_DROP_TRASH, s->time_ms, &s->error);
     free(found);
@@ -192,6 +193,8 @@ void upkeep_step(struct program *p)
                        .tidy = tidy};
     if (!u->all) s->budget = dsdn_chunks_scrub_budget(p->store, u->last_ms ? now - u->last_ms : 0);
     if (sweep) {
+        uint32_t me = dsdn_node_find(state, p->key.public_key);
+        s->left = me != DSDN_NO_ROW && dsdn_node_at(state, me)->status == DSDN_NODE_CLOSED;
         s->contents = dsdn_node_contents(state, p->key.public_key, &s->content_cnt);
         s->orphans_ms = s->time_ms + (u->sweep ? DSDN_CHUNKS_ORPHAN_MS - YOUNG_MS : 0);
         u->orphans_ms = now + ORPHANS_MS;

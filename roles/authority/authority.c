@@ -1,11 +1,13 @@
 #include "roles/authority/authority.h"
 
 #include "roles/authority/allowance.h"
+#include "roles/authority/departed.h"
 #include "roles/authority/dispatch.h"
 #include "roles/authority/receipts.h"
 #include "roles/authority/repair.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/duties/retire.h"
 #include "roles/events.h"
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
@@ -160,6 +162,9 @@ static void count(const struct dsdn_authority *a, uint8_t *under_way, uint32_t s
 /* The node that a chunk without a live replica can still be fetched from, or DSDN_NO_ROW. */
 static uint32_t last_source(const struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk)
 {
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    for (uint32_t i = 0; i < k->suspects_cnt; i++)
+        if (dsdn_retire_released(s, chunk, k->suspects[i])) return k->suspects[i];
     return a->options.liveness && !dsdn_chunk_at(s, chunk)->live_cnt ? dsdn_repair_source(a->options.liveness, s, chunk)
                                                                      : DSDN_NO_ROW;
 }
@@ -416,6 +421,9 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
         for (uint32_t i = 0; more && i < a->needy_cnt[need]; i++)
             more = need == LAST_COPY || need == FEW_COPIES ? heal(a, s, time_ms, a->needy[need][i])
                                                            : place(a, s, time_ms, a->needy[need][i], need);
+    uint32_t stranded[DSDN_DEPARTED_CHUNKS];
+    for (uint32_t i = dsdn_departed_plan(s, stranded); more && i--;)
+        if (last_source(a, s, stranded[i]) == DSDN_NO_ROW) more = place(a, s, time_ms, stranded[i], LAST_COPY);
     /* Last, because the assignments above were planned on the ring as it is before these events. */
     if (a->options.liveness) dsdn_repair_plan(a->options.liveness, s, time_ms, emit, a);
     memcpy(a->looked_at, head->batch_hash, 32);

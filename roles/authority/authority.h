@@ -18,7 +18,7 @@
  * What is said and not carried out comes again by itself: an assignment lapses, and the chunk is short again.  That takes three
  * minutes, and a second for each 64 KiB that the node was given before and does not have yet: a node that died does not hold up an
  * upload for long, and one at the end of a slow line keeps what it is given.
- * A chunk that nobody has any more is not assigned: its owner deletes it, or declares it anew.
+ * A chunk without a live replica is assigned only while a node may still have it (repair.h, departed.h); otherwise its owner deletes it, or declares it anew.
  *
  * No clock, thread or socket.  One look reads every row of chunk, some 50 ns each; and again for each kind of
  * chunks that nobody has brought, while there are any. */

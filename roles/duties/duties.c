@@ -1,6 +1,7 @@
 #include "roles/duties/duties.h"
 
 #include "log/hash.h"
+#include "roles/duties/retire.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "roles/reducers.h"
@@ -44,7 +45,7 @@ static bool live_and_active(const struct dsdn_state *s, uint32_t chunk, uint32_t
            dsdn_node_at(s, node)->status == DSDN_NODE_ACTIVE;
 }
 
-/* Live replicas of a chunk on Active nodes, in the order of its walk when `ordered`. */
+/* Live replicas of a chunk on Active nodes that stay, in the order of its walk when `ordered`. */
 static uint32_t live_holders(const struct dsdn_state *s, uint32_t chunk, bool ordered,
                              struct holder out[DSDN_HOLDER_MAX])
 {
@@ -52,7 +53,7 @@ static uint32_t live_holders(const struct dsdn_state *s, uint32_t chunk, bool or
     uint64_t place = dsdn_chunk_place(k);
     uint32_t cnt = 0;
     for (uint32_t i = 0; i < k->holders_cnt; i++) {
-        if (!live_and_active(s, chunk, k->holders[i])) continue;
+        if (!live_and_active(s, chunk, k->holders[i]) || dsdn_retiring(s, k->holders[i])) continue;
         struct holder h = {ordered ? distance(place, dsdn_node_at(s, k->holders[i])->id) : 0, k->holders[i]};
         uint32_t at = cnt++;
         for (; ordered && at && met_before(s, &h, &out[at - 1]); at--) out[at] = out[at - 1];
@@ -123,6 +124,9 @@ static bool is_surplus(const struct dsdn_state *s, const struct dsdn_duty *d, ui
     uint32_t live = dsdn_chunk_at(s, d->chunk)->live_cnt,
              others = live - (state == DSDN_REPLICA_LIVE && live);
     if (others < wanted(s, d->chunk)) return false; /* the usual case */
+    /* A released replica need not wait for the chunk's other retiring holders, which move their own. */
+    if (dsdn_retiring(s, d->node))
+        return dsdn_retire_live(s, d->chunk, state == DSDN_REPLICA_SUSPECT) >= wanted(s, d->chunk);
     uint32_t cnt = dsdn_follow_surplus(s, d->chunk, nodes, &kept);
     if (state == DSDN_REPLICA_SUSPECT)
         return kept >= wanted(s, d->chunk) && (dsdn_node_at(s, d->node)->status != DSDN_NODE_ACTIVE ||
@@ -131,6 +135,26 @@ static bool is_surplus(const struct dsdn_state *s, const struct dsdn_duty *d, ui
         if (nodes[i] == d->node) return true;
     /* A live one whose node went inactive: it becomes suspect with the next deadlines. */
     return dsdn_node_at(s, d->node)->status != DSDN_NODE_ACTIVE && kept >= wanted(s, d->chunk);
+}
+
+uint32_t dsdn_follow_departed(const struct dsdn_state *s, uint32_t chunk, uint32_t *nodes, uint32_t cap)
+{
+    const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    struct holder best[DSDN_HOLDER_MAX + 1];
+    uint32_t cnt = 0;
+    if (k->live_cnt || !dsdn_chunk_short(s, chunk)) return 0;
+    for (uint32_t row = 0; row < t->row_end; row++) {
+        if (!dsdn_table_live(t, row) || !dsdn_departed(s, row)) continue;
+        /* From the key: each attempt that lapses moves the chunk's place. */
+        struct holder h = {distance(dsdn_placement_place(k->chunk), dsdn_node_at(s, row)->id), row};
+        uint32_t at = cnt;
+        for (; at && met_before(s, &h, &best[at - 1]); at--) best[at] = best[at - 1];
+        best[at] = h;
+        cnt += cnt < cap && cnt < DSDN_HOLDER_MAX;
+    }
+    for (uint32_t i = 0; i < cnt; i++) nodes[i] = best[i].node;
+    return cnt;
 }
 
 /* ---- duties ---- */
@@ -196,6 +220,14 @@ static void prove(struct dsdn_follower *f, const struct dsdn_duty *first, bool s
     f->second.block = due.bytes;
 }
 
+/* Another node is getting a suspect replica of a retiring node, or is about to. */
+static bool is_moving(const struct dsdn_state *s, const struct dsdn_duty *d)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, d->chunk);
+    return dsdn_retire_released(s, d->chunk, d->node) &&
+           (k->holders_cnt > k->live_cnt || dsdn_retire_has_target(s, d->chunk));
+}
+
 /* Fills the duty of a replica, and the second one if there is one. */
 static void judge(struct dsdn_follower *f, struct dsdn_duty *d)
 {
@@ -217,6 +249,8 @@ static void judge(struct dsdn_follower *f, struct dsdn_duty *d)
         d->deadline_ms = r->deadline_ms;
         prove(f, d, true);
         d->source = source_of(s, d->chunk, r->heal_from);
+    } else if (is_moving(s, d)) {
+        give(d, DSDN_DUTY_HOLD, DSDN_DUTY_REASON_MOVING);
     } else {
         give(d, DSDN_DUTY_HOLD, DSDN_DUTY_REASON_SUSPECT);
         prove(f, d, version_2(s));

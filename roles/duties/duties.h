@@ -13,6 +13,7 @@
  *   live, and the node is Active                             hold          live
  *   live, and somebody asked for a proof                     hold, prove   live, asked
  *   live or suspect, and more than rf replicas are live      drop          surplus
+ *   suspect, and it is moving off a retiring node            hold          moving
  *   suspect, and the node is Active                          hold, prove   suspect
  *   any other, and the node is not Active                    hold          node_inactive
  *
@@ -21,7 +22,8 @@
  * chunk's walk would meet their nodes if all stood on the ring, the first of each zone and then the others
  * are kept until there are rf; the rest is surplus.  A suspect replica is surplus when rf are kept without
  * it.  A node lets ReplicaRemoved go first and drops the bytes when the row is gone; what no duty names is
- * not the node's to keep.  It has one file for each content: the file stays as long as another of its chunks has it. */
+ * not the node's to keep.  Replicas on retiring nodes (retire.h) are never among those kept.
+ * A node has one file for each content: the file stays as long as another of its chunks has it. */
 #ifndef DSDN_ROLES_NODE_FOLLOWER_H
 #define DSDN_ROLES_NODE_FOLLOWER_H
 
@@ -51,7 +53,8 @@ enum dsdn_duty_number {
     X(9, NODE_INACTIVE, "node_inactive", "the node is not Active; status and cause of its row say why")      \
     X(10, OBJECT_RENEWED, "object_renewed", "the object was declared anew since: this belongs to what was deleted") \
     X(11, ASKED, "asked", "somebody asked for a proof, by deadline_ms: without one it is suspect")          \
-    X(12, RENT_ENDED, "rent_ended", "what its owner paid for storage is used up")
+    X(12, RENT_ENDED, "rent_ended", "what its owner paid for storage is used up")                              \
+    X(13, MOVING, "moving", "the node is retiring and released it by state_ordinal; it serves the bytes until others have them")
 enum dsdn_duty_reason {
 #define X(number, name, text, doc) DSDN_DUTY_REASON_##name = (number),
     DSDN_DUTY_REASON_LIST(X)
@@ -89,6 +92,10 @@ bool dsdn_follow_next(struct dsdn_follower *f, struct dsdn_duty *out);
  * returns how many; *kept is how many live replicas on Active nodes are not (at most rf). */
 uint32_t dsdn_follow_surplus(const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_HOLDER_MAX],
                              uint32_t *kept);
+
+/* dsdn_follow_departed writes up to cap nodes that may still have a short chunk without a live replica: the recently
+ * deregistered ones, those first that placement would have met first.  Returns how many. */
+uint32_t dsdn_follow_departed(const struct dsdn_state *s, uint32_t chunk, uint32_t *nodes, uint32_t cap);
 
 /* Names of duties and reasons, "?" of a number that is none. */
 const char *dsdn_follow_duty_name(uint8_t duty);

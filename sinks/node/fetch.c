@@ -1,6 +1,8 @@
 /* fetch.c: chunks on their way in: room first, then the leaves as they come. */
 #include "sinks/node/private.h"
 
+#include "roles/duties/duties.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -123,6 +125,8 @@ static uint32_t sources(const struct dsdn_node *n, const struct dsdn_state *s, c
     }
     for (uint32_t i = 0, live = cnt; i < k->suspects_cnt && !live; i++)
         if (k->suspects[i] != me) memcpy(out[cnt++], dsdn_node_at(s, k->suspects[i])->id, 32);
+    uint32_t departed[DSDN_NODE_SOURCES], more = dsdn_follow_departed(s, row, departed, DSDN_NODE_SOURCES - cnt);
+    for (uint32_t i = 0; i < more; i++) memcpy(out[cnt++], dsdn_node_at(s, departed[i])->id, 32);
     return cnt;
 }
 

@@ -3,6 +3,7 @@
 
 #include "roles/dsdn.h"
 #include "roles/duties/duties.h"
+#include "roles/duties/retire.h"
 #include "roles/storage/placement.h"
 
 #include <stdlib.h>
@@ -38,6 +39,14 @@ static struct task *append(struct look *l)
     return &n->tasks[n->task_cnt++];
 }
 
+/* Of a chunk that is to go: its owner did not ask for that. */
+static bool unpaid(const struct dsdn_state *s, uint32_t chunk)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    const struct dsdn_row_object *o = dsdn_object_at(s, k->object);
+    return !k->deleted && !o->deleted && k->life == o->life;
+}
+
 /* A file that rests in the trash is remembered for as long: when its owner deletes the chunk it is purged
  * there, too.  False: there is nothing to remember. */
 static bool watch(struct look *l, const struct task *old)
@@ -51,6 +60,7 @@ static bool watch(struct look *l, const struct task *old)
     if (!t) return false;
     *t = *old;
     if (wanted) return true;
+    t->unpaid = row != DSDN_NO_ROW && unpaid(l->v->state, row);
     t->reason = REMOVED_DELETED;
     t->step = STEP_REST;
     t->have = HAVE_UNKNOWN;
@@ -138,13 +148,16 @@ static bool aim_of(struct look *l, const struct dsdn_duty *d, const struct task 
         t->aim = AIM_PROVE;
         t->due = (struct dsdn_possession){d->leaf, d->leaves, d->block};
         t->confirms = !d->leaves;
+        t->hope = t->hope || dsdn_follow_departed(s, d->chunk, &(uint32_t){0}, 1);
         return true;
     }
+    /* The file may be the last copy.  It goes as an orphan, once no chunk needs it (dsdn_node_contents). */
+    if (d->reason == DSDN_DUTY_REASON_NODE_LEFT) return false;
     if (d->duty == DSDN_DUTY_DROP) {
         t->aim = d->reason == DSDN_DUTY_REASON_SURPLUS ? AIM_REMOVE
-                 : d->reason == DSDN_DUTY_REASON_NODE_LEFT || d->reason == DSDN_DUTY_REASON_NODE_INACTIVE
-                     ? AIM_LEAVE
-                     : AIM_PURGE;
+                 : d->reason == DSDN_DUTY_REASON_NODE_INACTIVE ? AIM_LEAVE
+                                                               : AIM_PURGE;
+        t->unpaid = t->aim == AIM_PURGE && unpaid(s, d->chunk);
         t->reason = t->aim == AIM_PURGE    ? REMOVED_DELETED
                     : t->aim == AIM_REMOVE ? REMOVED_SURPLUS
                                            : REMOVED_LEFT;
@@ -154,7 +167,9 @@ static bool aim_of(struct look *l, const struct dsdn_duty *d, const struct task 
     check(l, t->chunk, t->content);
     bool known = old && (old->aim == AIM_REPORT || old->aim == AIM_RESTORE) && old->step != STEP_OVER;
     t->aim = known ? old->aim : AIM_REPORT;
-    return known || is_lost(l->n, t->content);
+    bool lost = is_lost(l->n, t->content);
+    t->have = lost ? HAVE_NO : HAVE_UNKNOWN;
+    return node_retire_releases(l->n, s, d->chunk) || known || lost;
 }
 
 /* The task goes on, with what the state says now. */
@@ -168,6 +183,7 @@ static void go_on(struct look *l, const struct task *old, struct task *t)
     t->due = now.due;
     t->confirms = now.confirms;
     t->reason = now.reason;
+    t->unpaid = now.unpaid;
     t->shared = false;
     if (l->anew) t->since = l->applied;
     if (hope) t->next_ms = 0;
@@ -205,12 +221,10 @@ static void take(struct look *l, const struct dsdn_duty *d)
     /* What only waits for its owner to bring it leaves room for the others: strangers may have declared it. */
     uint32_t most = t.aim == AIM_PROVE && !t.hope ? DSDN_NODE_TASKS / 2 : DSDN_NODE_TASKS;
     if (new && n->task_cnt >= most) return;
-    if (old) {
+    if (old)
         go_on(l, old, &t);
-    } else {
+    else
         t.since = l->applied;
-        t.have = t.aim == AIM_REPORT ? HAVE_NO : HAVE_UNKNOWN;
-    }
     struct task *place = append(l);
     if (place)
         *place = t;
@@ -288,6 +302,7 @@ int dsdn_node_look(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
     bool heard = node_heard(n, v);
     n->rollbacks = v->rollbacks;
     n->log_ms = dsdn_head(s)->time_ms;
+    node_retire_look(n, v);
     node_pay_look(n, v, heard);
     node_compute_look(n, v, heard);
     node_beat_look(n, v);
@@ -325,11 +340,16 @@ int dsdn_node_look(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
 uint8_t *dsdn_node_contents(const struct dsdn_state *s, const uint8_t node[32], uint32_t *cnt)
 {
     uint32_t me = dsdn_node_find(s, node), cap = me == DSDN_NO_ROW ? 0 : dsdn_node_at(s, me)->replica_cnt;
+    const struct dsdn_table *chunks = &s->tables[dsdn_TABLE_chunk];
+    for (uint32_t row = 0; row < chunks->row_end; row++) cap += dsdn_table_live(chunks, row) && dsdn_chunk_short(s, row);
     uint8_t *out = malloc(32 * ((size_t)cap + 1));
     struct dsdn_follower f;
     struct dsdn_duty d;
     *cnt = 0;
     if (!out || me == DSDN_NO_ROW) return out;
+    for (uint32_t row = 0; row < chunks->row_end; row++)
+        if (dsdn_table_live(chunks, row) && dsdn_chunk_short(s, row))
+            memcpy(out + 32 * (size_t)(*cnt)++, dsdn_chunk_content(dsdn_chunk_at(s, row)), 32);
     uint32_t last = DSDN_NO_ROW;
     for (dsdn_follow(&f, s, me); dsdn_follow_next(&f, &d) && *cnt < cap; last = d.replica)
         if (d.replica != last)

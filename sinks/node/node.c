@@ -38,6 +38,7 @@ void dsdn_node_free(struct dsdn_node *n)
     if (!n) return;
     for (uint32_t i = 0; i < n->task_cnt; i++) free(n->tasks[i].proof);
     for (uint32_t i = 0; i < n->pay.claim_cnt; i++) free(n->pay.claims[i].task.proof);
+    free(n->pay.parked);
     node_compute_free(n);
     free(n->tasks);
     free(n->before);
@@ -171,6 +172,7 @@ void dsdn_node_retry(struct dsdn_node *n)
 {
     for (uint32_t i = 0; i < n->task_cnt; i++) n->tasks[i].next_ms = 0;
     for (uint32_t i = 0; i < n->pay.claim_cnt; i++) n->pay.claims[i].task.next_ms = 0;
+    for (uint32_t i = 0; i < n->pay.parked_cap; i++) n->pay.parked[i].next_ms = 0;
     n->full_ms = 0;
     n->news = true;
 }
@@ -195,7 +197,7 @@ static bool leave(struct dsdn_node *n, struct task *t, const struct dsdn_node_vi
     if (t->aim == AIM_REMOVE) return node_ready(n, t, v->now_ms), false;
     if (v->settled < t->since || node_pay_needs(n, t->content)) return false;
     if (!t->shared && t->have != HAVE_NO)
-        return work(n, t, t->reason == REMOVED_DELETED ? WORK_PURGE : WORK_TRASH, out);
+        return work(n, t, t->reason == REMOVED_DELETED && !t->unpaid ? WORK_PURGE : WORK_TRASH, out);
     if (t->aim == AIM_PURGE)
         node_ready(n, t, v->now_ms);
     else {

@@ -19,6 +19,8 @@
  *     damaged, gone ReplicaMissingReported about itself, and fetched meanwhile; then as if it were assigned
  *     surplus       ReplicaRemoved first; once the row is gone for ever the file goes to the trash
  *     deleted       once the request cannot be rolled back the file is purged; then ReplicaRemoved
+ *     rent ended    the same, but the file goes to the trash
+ *     retiring      rent is collected, then replicas are released a few at a time (roles/duties/retire.h)
  *     earned        RentCollected, every collect_ms; a receipt is claimed as soon as it can be (ClaimSubmitted)
  *
  *     workload      run, if the node computes; ExecutionCommitted, then UsageProofSubmitted.  Otherwise WorkloadFailed, so that
@@ -56,7 +58,7 @@ struct dsdn_node_options {
     uint32_t gather_ms;              /* how long an event waits for company; 0: 1,000 */
     uint32_t again_ms;               /* a bundle that the state does not show is said again; 0: 20,000 */
     uint32_t check_ms;               /* between looks whether all files are there; 0: an hour */
-    uint64_t collect_ms; /* between collections from an owner; 0: rent_look_ms of the network; DSDN_NODE_ASKED: only when asked */
+    uint64_t collect_ms; /* between collections from an owner; 0: weekly, or daily for a large reward; DSDN_NODE_ASKED: only when asked */
     bool by_hand;        /* receipts are left to the operator, who claims them himself */
     uint32_t computes;   /* workloads at the same time; 0: none */
     uint32_t compute_mb; /* the most memory that one may ask for */
@@ -252,8 +254,8 @@ bool dsdn_node_trouble(const struct dsdn_node *n, uint32_t *at, struct dsdn_node
 
 /* ---- orphans ---- */
 
-/* dsdn_node_contents lists what the replicas of a node have as content, sorted, 32 bytes each, to be freed by
- * the caller: files that are not in it are nobody's (dsdn_chunks_orphans).  NULL: no memory. */
+/* dsdn_node_contents lists the contents of a node's replicas and of all chunks that are short of replicas, sorted, 32 bytes
+ * each, to be freed by the caller: files that are not in it are nobody's (dsdn_chunks_orphans).  NULL: no memory. */
 uint8_t *dsdn_node_contents(const struct dsdn_state *s, const uint8_t node[32], uint32_t *cnt);
 
 #endif

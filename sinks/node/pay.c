@@ -8,7 +8,17 @@
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
 
+#include <stdlib.h>
+
 enum { DIRECT_FEES = 3 }; /* two bundles are posted, and of what they bring the node's operator gets 7 of 10 parts */
+enum {
+    DAY_MS = 86400000,
+    WEEK_MS = 7 * DAY_MS,
+    RECEIPT_BYTES = 1900, /* that one receipt adds to the log, from collection to claim */
+    FEE_BYTES = 16384,    /* that direct_fee pays for */
+    WORTH = 100,          /* a reward of so many times the price of its bytes does not wait for the week to end */
+    DRAW_MS = 600000      /* a retiring node waits so long at most for a receipt to be signed and drawn */
+};
 
 static struct claim *claim_of(struct dsdn_node *n, const uint8_t receipt[32])
 {
@@ -19,13 +29,42 @@ static struct claim *claim_of(struct dsdn_node *n, const uint8_t receipt[32])
 
 /* ---- what the state says ---- */
 
+/* Remembers the pause of a claim that leaves its place.  False without memory. */
+static bool park(struct pay *p, const struct dsdn_state *s, const struct claim *c)
+{
+    uint32_t row = dsdn_receipt_find(s, c->receipt);
+    if (row == DSDN_NO_ROW) return true;
+    if (row >= p->parked_cap) {
+        uint32_t cap = s->tables[dsdn_TABLE_receipt].row_end;
+        struct parked *grown = realloc(p->parked, cap * sizeof *grown);
+        if (!grown) return false;
+        memset(grown + p->parked_cap, 0, (cap - p->parked_cap) * sizeof *grown);
+        p->parked = grown;
+        p->parked_cap = cap;
+    }
+    p->parked[row] = (struct parked){dsdn_load64(c->receipt), c->task.next_ms, c->task.tries};
+    return true;
+}
+
+/* A free place, or that of a claim that pauses after a failure; NULL if there is neither. */
+static struct claim *claim_place(struct pay *p, const struct dsdn_state *s, uint64_t now_ms)
+{
+    if (p->claim_cnt < CLAIMS) return &p->claims[p->claim_cnt++];
+    for (struct claim *c = p->claims; c < p->claims + CLAIMS; c++)
+        if (c->task.step == STEP_REST && c->task.next_ms > now_ms && park(p, s, c)) return c;
+    return NULL;
+}
+
 static struct claim *claim_add(struct dsdn_node *n, const struct dsdn_state *s, uint32_t receipt, uint64_t now_ms)
 {
-    if (n->pay.claim_cnt == CLAIMS) return NULL; /* when others are done */
-    struct claim *c = &n->pay.claims[n->pay.claim_cnt++];
     const struct dsdn_row_receipt *r = dsdn_receipt_at(s, receipt);
+    struct parked before = {.tries = 0};
+    if (receipt < n->pay.parked_cap && n->pay.parked[receipt].receipt == dsdn_load64(r->receipt))
+        before = n->pay.parked[receipt];
+    struct claim *c = before.next_ms > now_ms ? NULL : claim_place(&n->pay, s, now_ms);
+    if (!c) return NULL; /* a later look tries again */
     struct dsdn_claim_due due = dsdn_claim_due(s, receipt);
-    *c = (struct claim){.task = {.size = r->size, .due = {due.block, due.blocks, true}}};
+    *c = (struct claim){.task = {.size = r->size, .tries = before.tries, .due = {due.block, due.blocks, true}}};
     memcpy(c->receipt, r->receipt, 32);
     if (!due.chunk) { /* computing, or a node that has nothing: there is nothing to show */
         node_ready(n, &c->task, now_ms);
@@ -88,12 +127,23 @@ static void look_at_receipts(struct dsdn_node *n, const struct dsdn_node_view *v
 }
 
 /* In time means: twice at least before what the node earned goes back to the owner. */
-static uint64_t pause(const struct dsdn_node *n, const struct dsdn_state *s)
+static uint64_t pause(const struct dsdn_node *n, const struct dsdn_state *s, bool large)
 {
     uint64_t most = (uint64_t)DSDN_SETTING(s, claim_ms) / 2, wanted = n->options.collect_ms;
     if (wanted == DSDN_NODE_ASKED) return wanted;
     if (!wanted) wanted = (uint64_t)DSDN_SETTING(s, rent_look_ms);
+    /* Each receipt costs fees on the DA layer.  A network that looks at leases more often than daily keeps its own pace. */
+    if (!n->options.collect_ms && !large && wanted >= DAY_MS && wanted < WEEK_MS) wanted = WEEK_MS;
     return wanted < most ? wanted : most;
+}
+
+static bool undrawn_receipt(const struct dsdn_node *n, const struct dsdn_state *s)
+{
+    struct dsdn_walk w;
+    dsdn_receipts_by_node(&w, s, n->options.key->public_key);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW && dsdn_receipt_at(s, row)->state < DSDN_RECEIPT_READY;)
+        if (dsdn_head(s)->time_ms - dsdn_receipt_at(s, row)->made_ms < DRAW_MS) return true;
+    return false;
 }
 
 static void look_at_holdings(struct dsdn_node *n, const struct dsdn_node_view *v)
@@ -101,7 +151,8 @@ static void look_at_holdings(struct dsdn_node *n, const struct dsdn_node_view *v
     struct pay *p = &n->pay;
     const struct dsdn_state *s = v->state;
     const uint8_t *me = n->options.key->public_key;
-    uint64_t time_ms = dsdn_head(s)->time_ms, every_ms = pause(n, s), sum = 0, reward;
+    uint64_t time_ms = dsdn_head(s)->time_ms, soonest_ms = pause(n, s, true), every_ms = pause(n, s, false), sum = 0, reward;
+    uint64_t large = (uint64_t)DSDN_SETTING(s, direct_fee) * RECEIPT_BYTES * WORTH / FEE_BYTES;
     uint64_t cost = n->options.direct ? DIRECT_FEES * (uint64_t)DSDN_SETTING(s, direct_fee) : 0;
     struct dsdn_walk w;
     if (p->asked) p->asked_ms = time_ms + 1; /* only now: the node may have been behind when it was asked */
@@ -110,8 +161,10 @@ static void look_at_holdings(struct dsdn_node *n, const struct dsdn_node_view *v
     dsdn_rent_holdings(&w, s, me);
     for (uint32_t row; p->owner_cnt < OWNERS && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
         const struct dsdn_row_holding *h = dsdn_holding_at(s, row);
-        bool due = h->paid_ms < p->asked_ms || (time_ms > h->paid_ms && time_ms - h->paid_ms >= every_ms);
-        if (!due || dsdn_rent_due(s, h->owner, me, time_ms, &reward)) continue;
+        uint64_t waited_ms = time_ms > h->paid_ms ? time_ms - h->paid_ms : 0;
+        bool due = h->paid_ms < p->asked_ms || h->paid_ms < n->retirement.since_ms || waited_ms >= every_ms;
+        if ((!due && waited_ms < soonest_ms) || dsdn_rent_due(s, h->owner, me, time_ms, &reward)) continue;
+        if (!due && reward < large) continue;
         memcpy(p->owners[p->owner_cnt++], h->owner, 32);
         sum += reward;
     }
@@ -128,6 +181,7 @@ void node_pay_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool hea
     if (!dsdn_rent_known(v->state)) return;
     look_at_receipts(n, v, heard);
     if (!n->bundle) look_at_holdings(n, v); /* what is under way may be in it */
+    n->pay.unsettled = n->retirement.since_ms && (n->pay.owner_cnt || undrawn_receipt(n, v->state));
 }
 
 void dsdn_node_collect(struct dsdn_node *n)

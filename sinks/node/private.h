@@ -8,11 +8,11 @@
 /* What is to come of a replica. */
 enum aim {
     AIM_PROVE,   /* have the bytes, show them */
-    AIM_REPORT,  /* the log has it as live, and the bytes are gone: say so */
+    AIM_REPORT,  /* the log has it as live, and the bytes are gone or the node retires: say so */
     AIM_RESTORE, /* the log would not hear it: get them back */
     AIM_PURGE,   /* its owner wants it gone */
     AIM_REMOVE,  /* surplus: say so, then AIM_TRASH */
-    AIM_LEAVE,   /* the node left: the log removes the row, then AIM_TRASH */
+    AIM_LEAVE,   /* the node is not Active: the log removes the row, then AIM_TRASH */
     AIM_TRASH    /* the row is gone */
 };
 
@@ -38,6 +38,7 @@ struct task {
     bool hope;      /* somebody may have the bytes */
     bool shared;    /* another replica of this node has the same content */
     bool confirms;  /* protocol version 1: ReplicaHealed instead of a proof */
+    bool unpaid;    /* it goes because the rent ran out, not by its owner's wish: to the trash */
     uint8_t reason; /* enum removal */
     struct dsdn_possession due;
     uint64_t since;    /* batches that were applied when it was to go */
@@ -91,6 +92,13 @@ struct claim {
     struct task task;
 };
 
+/* A failing claim that gave up its place to another one. */
+struct parked {
+    uint64_t receipt; /* the first bytes of its key: rows are reused */
+    uint64_t next_ms;
+    uint32_t tries;
+};
+
 enum { CLAIMS = 64, OWNERS = 128 }; /* of a bundle */
 
 /* What owners owe (pay.c). */
@@ -100,8 +108,19 @@ struct pay {
     uint64_t ready_ms; /* owners wait since then */
     bool asked;        /* to collect, since the last look */
     uint64_t asked_ms; /* who was collected from before this time of the log is due */
+    bool unsettled;    /* rent is being collected: a replica that is released now would void its receipt */
     struct claim claims[CLAIMS];
+    struct parked *parked; /* by rows `receipt` */
+    uint32_t parked_cap;
     struct dsdn_node_unpaid unpaid;
+};
+
+/* What the newest look found about the node's retirement (retire.c). */
+struct retirement {
+    uint64_t not_after; /* the end of the certificate to submit; 0: none */
+    uint32_t tries;     /* such events that have not had their effect yet */
+    uint64_t since_ms;  /* of the log: the node is retiring, and has been given nothing since then; 0 otherwise */
+    uint32_t releases;  /* replicas that this look may still release */
 };
 
 /* States of a run that a game asks for. */
@@ -208,6 +227,7 @@ struct dsdn_node {
         uint32_t len;
     } evidence;
     struct pay pay;
+    struct retirement retirement;
     struct compute compute;
 
     struct dsdn_node_counts counts;
@@ -257,6 +277,11 @@ void node_pay_again(struct dsdn_node *n, uint64_t now_ms);
 void node_beat_look(struct dsdn_node *n, const struct dsdn_node_view *v);
 uint32_t node_beat_put(struct dsdn_node *n, const struct dsdn_node_view *v, struct saying *s);
 void node_beat_said(struct dsdn_node *n);
+
+/* Retirement (retire.c), in the same way.  _releases: the node's live replica of this chunk is to be released now. */
+void node_retire_look(struct dsdn_node *n, const struct dsdn_node_view *v);
+bool node_retire_releases(struct dsdn_node *n, const struct dsdn_state *s, uint32_t chunk);
+uint32_t node_retire_put(struct dsdn_node *n, const struct dsdn_node_view *v, struct saying *s);
 
 /* Workloads (compute.c), in the same way. */
 void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard);

@@ -135,6 +135,7 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
     dsdn_batch_builder_reset(n->builder);
     s.rc = dsdn_batch_builder_begin(n->builder, DSDN_BUNDLE_POOL, me, n->nonce, n->valid_until, NULL);
     events += node_beat_put(n, v, &s);
+    events += node_retire_put(n, v, &s);
     if (n->evidence.there) {
         struct dsdn_ev_slash_evidence_submitted e = {n->evidence.target, DATA_CORRUPTION,
                                                      {n->evidence.bytes, n->evidence.len}};
@@ -163,7 +164,7 @@ static uint64_t gathered(const struct dsdn_node *n)
     uint64_t first = node_pay_since(n), computed = node_compute_since(n);
     if (computed < first) first = computed;
     bool more = false;
-    if (n->beats.due || n->evidence.there || n->ready >= EVENTS_MAX) return 0;
+    if (n->beats.due || n->evidence.there || n->retirement.not_after || n->ready >= EVENTS_MAX) return 0;
     for (uint32_t i = 0; i < n->task_cnt && n->ready; i++) {
         const struct task *t = &n->tasks[i];
         if (t->step == STEP_READY && t->ready_ms < first) first = t->ready_ms;

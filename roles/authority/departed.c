@@ -1,0 +1,37 @@
+#include "roles/authority/departed.h"
+
+#include "roles/duties/retire.h"
+#include "roles/reducers.h"
+
+static bool any_departed(const struct dsdn_state *s)
+{
+    const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
+    for (uint32_t row = 0; row < t->row_end; row++)
+        if (dsdn_table_live(t, row) && dsdn_departed(s, row)) return true;
+    return false;
+}
+
+static bool stranded(const struct dsdn_state *s, uint32_t chunk)
+{
+    if (!dsdn_table_live(&s->tables[dsdn_TABLE_chunk], chunk)) return false;
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    bool placed_as_new = dsdn_zero32(k->content) && !k->suspects_cnt; /* a row of protocol 1.0.0 */
+    return !k->live_cnt && !placed_as_new && dsdn_chunk_short(s, chunk);
+}
+
+uint32_t dsdn_departed_plan(const struct dsdn_state *s, uint32_t chunks[DSDN_DEPARTED_CHUNKS])
+{
+    uint32_t end = any_departed(s) ? s->tables[dsdn_TABLE_chunk].row_end : 0;
+    uint64_t start = dsdn_load32(dsdn_head(s)->batch_hash);
+    uint32_t assigned = 0;
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < end && assigned < DSDN_DEPARTED_CHUNKS; i++) {
+        uint32_t row = (uint32_t)((start + i) % end);
+        if (!stranded(s, row)) continue;
+        if (dsdn_chunk_at(s, row)->holders_cnt)
+            assigned++;
+        else if (cnt < DSDN_DEPARTED_CHUNKS)
+            chunks[cnt++] = row;
+    }
+    return cnt + assigned > DSDN_DEPARTED_CHUNKS ? DSDN_DEPARTED_CHUNKS - assigned : cnt;
+}
