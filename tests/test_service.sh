@@ -166,8 +166,8 @@ wait "$devnet" 2>/dev/null
 becomes 503 NODE_SILENT
 "$coordinator" sample --genesis genesis.json --seed 2 --events 20 --per-bundle 5 -o bundles
 [ "$(post)" = 202 ] || fail "a bundle while the node is away: $(cat answer)"
-until_says 'warn  coordinator: the node has not answered' log
-[ "$(grep -c 'warn  coordinator: the node has not answered' log)" = 1 ] || fail "not said once: $(cat log)"
+until_says 'warn  coordinator: the Celestia node has not answered' log
+[ "$(grep -c 'warn  coordinator: the Celestia node has not answered' log)" = 1 ] || fail "not said once: $(cat log)"
 
 # ---- and it comes back with a chain that was begun anew, below the known head
 network --blocks demand --first-blocks 1

@@ -78,26 +78,26 @@ void health_begin(struct health *h, const struct health_view *v)
 bool health_reads(struct health *h, const struct health_view *v)
 {
     static const char anew[] =
-        "look whether the node is in sync; if its chain was begun anew, this log is of the old one";
+        "check that the Celestia node is in sync; if its chain was begun anew, this log is of the old one";
     uint64_t silent = v->now_ms - h->answered_ms, polls = (uint64_t)SILENT_POLLS * v->poll_ms;
     bool near = v->read + BEHIND_MAX >= h->head; /* further away nobody asks for a newer head */
     if (silent > SILENT_MS && silent > polls)
         health_because(h, "NODE_SILENT",
-                       "look whether the node runs and can be reached, and whether it takes the token",
-                       "the node has not answered for %llu s%s%s", (unsigned long long)(silent / 1000),
+                       "check that the Celestia node is running and reachable, and that it accepts the token",
+                       "the Celestia node has not answered for %llu s%s%s", (unsigned long long)(silent / 1000),
                        v->reading->on ? ": " : "", v->reading->on ? v->reading->message : "");
     else if (v->reading->on && v->now_ms - v->reading->since_ms > SILENT_MS)
         health_because(h, "READING",
                        v->reading->advice
                            ? v->reading->advice
-                           : "`dsdn-replay doctor` asks the node for everything, and tells what is wrong",
+                           : "`dsdn-replay doctor` tests the Celestia node and reports what is wrong",
                        "%s", v->reading->message);
     else if (h->head && h->head < v->read)
         health_because(h, "NODE_BEHIND", anew,
-                       "the newest block of the node is %llu, and this log is read up to %llu",
+                       "the newest block of the Celestia node is %llu, and this log is read up to %llu",
                        (unsigned long long)h->head, (unsigned long long)v->read);
     else if (h->head && near && v->now_ms - h->head_ms > still_after(h))
-        health_because(h, "NO_NEW_BLOCKS", anew, "the node answers, but has had no block above %llu for %llu s",
+        health_because(h, "NO_NEW_BLOCKS", anew, "the Celestia node answers, but has had no block above %llu for %llu s",
                        (unsigned long long)h->head, (unsigned long long)((v->now_ms - h->head_ms) / 1000));
     else if (!v->caught_up || !near)
         health_because(h, "CATCHING_UP", "wait", "the log is being read: height %llu of %llu",

@@ -241,13 +241,13 @@ static void on_exit_of(uv_process_t *process, int64_t status, int signal)
 
 static void run(struct computing *c)
 {
-    static char exe[4096], command[] = "compute", option[] = "--compute-cgroup", cgroup[4096];
-    size_t len = sizeof exe;
+    /* The link opens the running program even after an upgrade has replaced its file. */
+    static char exe[] = "/proc/self/exe", name[] = "dsdn-node", command[] = "compute", option[] = "--compute-cgroup", cgroup[4096];
     struct dsdn_error error = DSDN_ERROR_INIT;
     char question[3][24], *environment[] = {NULL};
     const uint64_t numbers[3] = {c->question.lo, c->question.hi, c->question.part};
     for (int i = 0; i < 3; i++) snprintf(question[i], sizeof question[i], "%" PRIu64, numbers[i]);
-    char *arguments[8] = {exe, command}, **next = arguments + 2;
+    char *arguments[8] = {name, command}, **next = arguments + 2;
     if (c->program->options->cgroup) {
         snprintf(cgroup, sizeof cgroup, "%s", c->program->options->cgroup);
         *next++ = option;
@@ -263,14 +263,11 @@ static void run(struct computing *c)
                                           .env = environment,
                                           .stdio = stdio,
                                           .stdio_count = 3};
-    int rc = uv_exepath(exe, &len);
     c->process.data = c;
-    if (!rc) {
-        rc = uv_spawn(&c->program->loop.uv, &c->process, &options);
-        c->runs = true;
-        if (rc) uv_close((uv_handle_t *)&c->process, on_closed);
-    }
+    int rc = uv_spawn(&c->program->loop.uv, &c->process, &options);
+    c->runs = true;
     if (!rc) return;
+    uv_close((uv_handle_t *)&c->process, on_closed);
     dsdn_fail(&error, DSDN_E_IO, "no process for it: %s", uv_strerror(rc));
     fail(c, DSDN_NODE_BROKEN, &error);
 }

@@ -2,6 +2,7 @@
 
 #include "apps/cli/tokens.h"
 #include "apps/node/program.h"
+#include "roles/authority/repair.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
@@ -13,6 +14,22 @@ static void lacks_stake(struct health *h, const struct dsdn_state *s, const stru
     health_because(h, "NOT_ACTIVE", "its operator locks what is missing behind it: dsdn stake NODE TOKENS",
                    "the log has this node as Quarantined: its stake is %s of %s tokens, %s are missing",
                    cli_tokens_text(stake, there), cli_tokens_text(least, needed), cli_tokens_text(least - stake, lacks));
+}
+
+/* The log tells it too, though later, once the node is quarantined for that reason. */
+static bool unreachable(const struct program *p, const struct dsdn_row_node *n)
+{
+    if (dsdn_repair_quarantined(n)) return p->reach.verdict != REACH_YES;
+    return n->status == DSDN_NODE_ACTIVE && p->reach.verdict == REACH_NO;
+}
+
+static void report_unreachable(struct health *h, const struct program *p, const struct dsdn_row_node *n)
+{
+    health_because(h, "UNREACHABLE",
+                   "open or forward the port, or register the right address: dsdn node update NODE --addr HOST:PORT",
+                   "the coordinator cannot reach this node at %.*s (it listens on port %u): %s", (int)n->address_len,
+                   (const char *)n->address, p->port,
+                   p->reach.verdict == REACH_NO ? p->reach.reason : "it is quarantined until it passes a probe");
 }
 
 /* What the log says about this node. */
@@ -27,6 +44,11 @@ static void judge_row(struct health *h, const struct program *p)
                 "the log does not know this node");
     else if (status == DSDN_NODE_QUARANTINED && dsdn_gate_node_stake(s, dsdn_node_at(s, row)))
         lacks_stake(h, s, dsdn_node_at(s, row));
+    else if (unreachable(p, dsdn_node_at(s, row)))
+        report_unreachable(h, p, dsdn_node_at(s, row));
+    else if (status == DSDN_NODE_CLOSED)
+        health_because(h, "NOT_ACTIVE", "`dsdn node retire NODE` tells whether it may be switched off",
+                       "the log has this node as Closed");
     else if (status != DSDN_NODE_ACTIVE)
         health_because(h, "NOT_ACTIVE",
                 status == DSDN_NODE_PENDING ? "wait until the network admits it"

@@ -15,6 +15,7 @@
 #include "apps/node/health.h"
 #include "apps/node/options.h"
 #include "apps/node/post.h"
+#include "apps/node/reach.h"
 #include "apps/node/workers.h"
 #include "net/server.h"
 #include "sinks/node/door.h"
@@ -82,6 +83,7 @@ struct program {
     struct dsdn_node *node;
     struct workers *workers;
     struct post post;
+    struct reach reach;
     struct health health;
     struct dsdn_server *server;
     uint64_t looked_next, looked_settled, looked_rollbacks, look_ms; /* state and time of the newest look */

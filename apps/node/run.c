@@ -171,6 +171,8 @@ static int go_round(struct program *p, struct dsdn_error *error)
             p->loop.ticked = false;
             rc = turn(p, error);
             post_step(&p->post, dsdn_reader_head(p->follower.reader).height, clock_ticks());
+            if (p->caught_up && dsdn_node_find(follower_state(&p->follower), p->key.public_key) != DSDN_NO_ROW)
+                reach_step(&p->reach, &p->post.coordinators, p->key.public_key, clock_ticks());
             health_look(&p->health, p);
             upkeep_step(p);
             tell_watchdog(p);
@@ -295,6 +297,7 @@ static void program_close(struct program *p)
     transfer_close(p);
     dsdn_node_free(p->node);
     dsdn_chunks_close(p->store);
+    reach_close(&p->reach, &p->post.coordinators);
     post_close(&p->post);
     if (p->follower.follow) follower_close(&p->follower);
     for (struct note *note = p->notes, *next; note; note = next) {

@@ -9,10 +9,11 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 
 #define KEPT_FORMAT 1u
-#define MAP_BYTES   ((size_t)64 << 30) /* address space only; holds the rows of some 10 million chunks */
+#define MAP_BYTES   ((size_t)1 << 20) /* at first; doubled whenever it is full */
 #define HEAD_LEN    (4u + 32u + 16u * KEPT_KINDS)
 #define ROW_LEN     24u
 #define ROW_MAX     (ROW_LEN + 32u * DSDN_LEAVES_MAX + 4u)
@@ -24,6 +25,8 @@ struct kept {
     MDB_dbi dbi;
     char path[PATH_MAX];
     uint8_t store[32];
+    pthread_rwlock_t map; /* shared by transactions; exclusive while the map grows, which moves it */
+    bool unmapped;        /* growing failed after the old map was given up */
     pthread_mutex_t lock; /* of totals */
     struct kept_total totals[KEPT_KINDS];
 };
@@ -57,6 +60,29 @@ static int refused(struct kept *k, int rc, const char *what, struct dsdn_error *
     if (rc == MDB_INVALID || rc == MDB_VERSION_MISMATCH) code = DSDN_E_FORMAT;
     return dsdn_fail_at(error, code, k->path, DSDN_NO_OFFSET, "the index of the chunk store: cannot %s: %s",
                         what, mdb_strerror(rc));
+}
+
+/* After success the caller ends the transaction and unlocks k->map. */
+static int begin(struct kept *k, unsigned flags, MDB_txn **txn)
+{
+    pthread_rwlock_rdlock(&k->map);
+    int rc = k->unmapped ? ENOMEM : mdb_txn_begin(k->env, NULL, flags, txn);
+    if (rc) pthread_rwlock_unlock(&k->map);
+    return rc;
+}
+
+static int grow(struct kept *k)
+{
+    MDB_envinfo info;
+    pthread_rwlock_wrlock(&k->map);
+    int rc = k->unmapped ? ENOMEM : mdb_env_info(k->env, &info);
+    if (!rc) { /* LMDB unmaps first and cannot recover, so find out beforehand whether the address space is there */
+        void *room = mmap(NULL, info.me_mapsize, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+        rc = room == MAP_FAILED ? ENOMEM : munmap(room, info.me_mapsize);
+    }
+    if (!rc) k->unmapped = (rc = mdb_env_set_mapsize(k->env, 2 * info.me_mapsize)) != 0;
+    pthread_rwlock_unlock(&k->map);
+    return rc;
 }
 
 static uint32_t crc_of(const void *key, size_t key_len, const void *value, size_t len)
@@ -161,19 +187,27 @@ static int head_put(struct kept *k, MDB_txn *txn, const struct kept_total totals
     return put(k, txn, &key, value, HEAD_LEN);
 }
 
-int dsdn_kept_change(struct kept *k, const struct kept_change *changes, size_t cnt, struct dsdn_error *error)
+static int change_all(struct kept *k, const struct kept_change *changes, size_t cnt, struct kept_total totals[KEPT_KINDS])
 {
-    struct kept_total totals[KEPT_KINDS];
     MDB_txn *txn;
     dsdn_kept_totals(k, totals);
-    int rc = mdb_txn_begin(k->env, NULL, 0, &txn);
-    if (rc) return refused(k, rc, "begin to write", error);
+    int rc = begin(k, 0, &txn);
+    if (rc) return rc;
     for (size_t i = 0; !rc && i < cnt; i++) rc = change_one(k, txn, &changes[i], &totals[changes[i].kind]);
     if (!rc) rc = head_put(k, txn, totals);
     if (rc)
         mdb_txn_abort(txn);
     else
         rc = mdb_txn_commit(txn);
+    pthread_rwlock_unlock(&k->map);
+    return rc;
+}
+
+int dsdn_kept_change(struct kept *k, const struct kept_change *changes, size_t cnt, struct dsdn_error *error)
+{
+    struct kept_total totals[KEPT_KINDS];
+    int rc;
+    while ((rc = change_all(k, changes, cnt, totals)) == MDB_MAP_FULL && !(rc = grow(k))) continue;
     if (rc) return refused(k, rc, "write", error);
     pthread_mutex_lock(&k->lock);
     memcpy(k->totals, totals, sizeof totals);
@@ -193,10 +227,11 @@ int dsdn_kept_get(struct kept *k, enum kept_kind kind, const uint8_t chunk[32], 
 {
     MDB_txn *txn;
     bool there;
-    int rc = mdb_txn_begin(k->env, NULL, MDB_RDONLY, &txn);
+    int rc = begin(k, MDB_RDONLY, &txn);
     if (rc) return refused(k, rc, "begin to read", error);
     rc = row_get(k, txn, kind, chunk, row, &there);
     mdb_txn_abort(txn);
+    pthread_rwlock_unlock(&k->map);
     if (rc) return refused(k, rc, "read", error);
     if (!there) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the store does not have this chunk");
     return row->size ? DSDN_OK
@@ -212,7 +247,7 @@ static int walk(struct kept *k, const struct key *from, struct kept_entry *entri
     MDB_cursor *cursor = NULL;
     MDB_val key = {from->len, (void *)(uintptr_t)from->bytes}, v;
     *cnt = 0;
-    int rc = mdb_txn_begin(k->env, NULL, MDB_RDONLY, &txn);
+    int rc = begin(k, MDB_RDONLY, &txn);
     if (rc) return refused(k, rc, "begin to read", error);
     rc = mdb_cursor_open(txn, k->dbi, &cursor);
     if (!rc) rc = mdb_cursor_get(cursor, &key, &v, MDB_SET_RANGE);
@@ -233,6 +268,7 @@ static int walk(struct kept *k, const struct key *from, struct kept_entry *entri
     }
     if (cursor) mdb_cursor_close(cursor);
     mdb_txn_abort(txn);
+    pthread_rwlock_unlock(&k->map);
     return rc && rc != MDB_NOTFOUND ? refused(k, rc, "read", error) : DSDN_OK;
 }
 
@@ -290,6 +326,11 @@ int dsdn_kept_open(const char *dir, const uint8_t store[32], bool check, struct 
     struct kept *k = calloc(1, sizeof *k);
     if (!k) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the index of the chunk store");
     pthread_mutex_init(&k->lock, NULL);
+    pthread_rwlockattr_t attributes; /* a stream of readers must not keep the map from growing */
+    pthread_rwlockattr_init(&attributes);
+    pthread_rwlockattr_setkind_np(&attributes, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
+    pthread_rwlock_init(&k->map, &attributes);
+    pthread_rwlockattr_destroy(&attributes);
     memcpy(k->store, store, 32);
     int rc = DSDN_OK, len = snprintf(k->path, sizeof k->path, "%s/data.mdb", dir);
     if (len < 0 || len >= (int)sizeof k->path)
@@ -298,7 +339,7 @@ int dsdn_kept_open(const char *dir, const uint8_t store[32], bool check, struct 
     if (rc == DSDN_E_NOT_FOUND) rc = DSDN_OK;
     if (!rc) {
         int e = mdb_env_create(&k->env);
-        if (!e) e = mdb_env_set_mapsize(k->env, MAP_BYTES);
+        if (!e) e = mdb_env_set_mapsize(k->env, MAP_BYTES); /* LMDB raises it to the size of the data */
         if (!e) e = mdb_env_open(k->env, dir, MDB_NOTLS | MDB_NORDAHEAD, 0644);
         if (!e) mdb_reader_check(k->env, NULL); /* of programs that looked in and were killed */
         rc = e ? refused(k, e, "open the file", error) : start(k, fresh, error);
@@ -314,6 +355,7 @@ void dsdn_kept_close(struct kept *k)
 {
     if (!k) return;
     if (k->env) mdb_env_close(k->env);
+    pthread_rwlock_destroy(&k->map);
     pthread_mutex_destroy(&k->lock);
     free(k);
 }

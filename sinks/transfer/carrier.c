@@ -541,7 +541,7 @@ int dsdn_carry_listen(struct dsdn_carry *c, const char *address, uint16_t *port,
     char host[256], number[8];
     if (c->desks) return dsdn_fail(error, DSDN_E_USAGE, "a carrier listens at one address");
     if (!dsdn_resolve_split(address, host, number))
-        return dsdn_fail(error, DSDN_E_USAGE, "\"%.80s\" is no HOST:PORT to listen at", address);
+        return dsdn_fail(error, DSDN_E_USAGE, "\"%.80s\" is no HOST:PORT to listen at: a port is a number up to 65535", address);
     int unknown = getaddrinfo(*host ? host : NULL, number, &hints, &found);
     if (unknown)
         return dsdn_fail(error, DSDN_E_IO, "cannot listen at %s: %s", address, gai_strerror(unknown));

@@ -22,7 +22,7 @@ bool dsdn_resolve_split(const char *address, char host[256], char port[8])
     size_t len = colon ? (size_t)(colon - address) : 0;
     bool brackets = len >= 2 && address[0] == '[' && colon[-1] == ']';
     if (!colon || len >= 256 || strlen(colon + 1) >= 8 ||
-        strspn(colon + 1, "0123456789") != strlen(colon + 1) || !colon[1])
+        strspn(colon + 1, "0123456789") != strlen(colon + 1) || !colon[1] || strtoul(colon + 1, NULL, 10) > UINT16_MAX)
         return false;
     snprintf(host, 256, "%.*s", (int)(brackets ? len - 2 : len), address + brackets);
     snprintf(port, 8, "%s", colon + 1);
@@ -63,7 +63,7 @@ int dsdn_resolve_new(const char *address, struct dsdn_resolve **out, struct dsdn
     r->fd = -1;
     if (!dsdn_resolve_split(address, r->host, r->port)) {
         dsdn_resolve_free(r);
-        return dsdn_fail(error, DSDN_E_USAGE, "\"%.80s\" is no HOST:PORT", address);
+        return dsdn_fail(error, DSDN_E_USAGE, "\"%.80s\" is no HOST:PORT with a port up to 65535", address);
     }
     ask(r, AI_NUMERICHOST);
     r->over = !r->code;

@@ -1,0 +1,107 @@
+#!/bin/bash
+# `dsdn node update` and `dsdn node retire` with real processes, on a network with prices, and the orphan guard of a running node.
+# usage: test_retire.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator and dsdn-devnet
+set -u
+# shellcheck source=tests/cli.sh
+. "$(dirname "$0")/cli.sh"
+bin=$(realpath "$1")
+export PATH=$bin:$PATH
+work=$(in_memory)
+declare -A pid=() port=() http=() id=()
+trap 'clean_up "${pid[@]}"' EXIT
+cd "$work" || exit 1
+export DSDN_DA DSDN_COORDINATOR_URL DSDN_TOKEN_FILE=$work/token.write DSDN_HOME=$work/user DSDN_LANGUAGE=en
+
+operator() {
+    timeout "$patience" dsdn "$@" --home operator
+}
+run_node() { # NAME
+    : >"$1.line"
+    dsdn-node run --data "$1" --listen "127.0.0.1:${port[$1]}" --http 127.0.0.1:0 --poll 50 >"$1.line" 2>>"$1.log" </dev/null &
+    pid[$1]=$!
+    wait_line "$1.line"
+    http[$1]=$(number http "$1.line")
+}
+add_node() { # NAME [PORT to register]
+    port[$1]=$(free_port)
+    dsdn-node init --data "$1" --genesis genesis.json --zone "zone-$1" --address "127.0.0.1:${port[$1]}" --capacity 2 >out 2>err
+    id[$1]=$(text node out)
+    succeeds operator stake "${id[$1]}" 500
+    succeeds operator node register --node-key "$1/key" --zone "zone-$1" --addr "127.0.0.1:${2:-${port[$1]}}" --capacity-gb 2
+    run_node "$1"
+}
+stop_node() { # NAME
+    kill -9 "${pid[$1]}"
+    wait "${pid[$1]}" 2>/dev/null
+    unset "pid[$1]"
+}
+ready_says() { # NAME TEXT
+    curl -s -m "$patience" -o ready "http://127.0.0.1:${http[$1]}/ready" && file_has "$2" ready
+}
+reads_back() {
+    rm -f back
+    succeeds timeout "$patience" dsdn get file -o back
+    cmp -s file back || fail "the file differs $1"
+}
+files_of() { # NAME
+    find "$1/chunks/objects" -type f | wc -l
+}
+
+dsdn-devnet --listen 127.0.0.1:0 --blocks every=100 --first-blocks 3 --token-file token >devnet.out 2>devnet.err &
+pid[devnet]=$!
+wait_line devnet.out
+DSDN_DA=$(text url devnet.out)
+da="celestia:$DSDN_DA?namespace=$(printf '%038d' 0)6473646e2d7265746972"
+install -d -m 700 user operator
+succeeds dsdn-coordinator init --network test --key key --da "$da" --chain-id devnet-1 --token-file token.read --feature-level 2 \
+    --account "$(dsdn key user/key)=100000" --account "$(dsdn key operator/key)=100000" -o genesis.json
+dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 50 --idle 500 \
+    --listen 127.0.0.1:0 >line 2>coordinator.log </dev/null &
+pid[coordinator]=$!
+wait_line line
+DSDN_COORDINATOR_URL=$(text listening line)
+until_says ready coordinator.log
+succeeds dsdn init --genesis genesis.json
+succeeds operator init --genesis genesis.json
+
+# ---- a wrong address ----
+add_node a "$(free_port)"
+refuses 1 "needs --addr, --zone or --capacity-gb" dsdn node update "${id[a]}"
+refuses 1 "HOST:PORT" dsdn node update "${id[a]}" --addr 127.0.0.1:93036
+refuses 1 "takes no --zone" dsdn node retire "${id[a]}" --zone z
+refuses 1 "has another operator" dsdn node retire "${id[a]}"
+refuses 2 "is not registered" dsdn node retire --home operator
+await ready_says a UNREACHABLE || fail "a node at another address than its registered one: $(cat ready)"
+ends 0 operator node update "${id[a]:0:8}" --addr "127.0.0.1:${port[a]}"
+says "address 127.0.0.1:${port[a]}, zone zone-a, capacity 2 GiB"
+await ready_says a '"ready":true' || fail "not ready at its new address: $(cat ready)"
+
+# ---- the only copy has nowhere to go, then it has ----
+head -c 300000 /dev/urandom >file
+succeeds timeout "$patience" dsdn upload file --copies 1
+refuses 6 "no other node can take" dsdn node retire --node-key a/key --home operator --force
+reads_back "while its node is retiring"
+add_node b
+ends 0 operator node retire "${id[a]}"
+says "may be switched off"
+stop_node a
+reads_back "after its only holder has retired"
+ends 0 operator node retire "${id[a]}"
+says "may be switched off"
+operator rewards "${id[a]}" >out 2>err
+says paid
+
+# ---- a store that the log mostly does not know is left alone ----
+stop_node b
+held=$(files_of b)
+for i in $(seq 20); do
+    head -c 100000 /dev/urandom >orphan
+    name=$(sha256sum <orphan | cut -c1-64)
+    install -D -m 400 orphan "b/chunks/objects/${name:0:2}/$name"
+done
+rm -r b/chunks/index.lmdb
+run_node b
+complains() { dsdn-node scrub --now --data b >out 2>&1 && file_has "none of them is removed" b.log; }
+await complains || fail "no warning about the orphans: $(tail -3 b.log)"
+[ "$(files_of b)" = $((held + 20)) ] || fail "$(files_of b) files are left of $((held + 20))"
+exit $failed
