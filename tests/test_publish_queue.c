@@ -489,6 +489,29 @@ static void who_rests(void **state)
     keep(0, 3, LEAST);
 }
 
+/* An author above the rate limit waits for as long as the excess takes, and nobody else does. */
+static void rate_limit(void **state)
+{
+    (void)state;
+    start();
+    keep(0, 1, LEAST);
+    keep(2, 1, LEAST);
+    dsdn_pool_charge(pool, key(0), DSDN_POOL_VOLUME_BURST, now_ms);
+    assert_int_equal(fill(MIB, 100), 2);
+    for (int i = 0; i < 10 * KIB; i++) dsdn_pool_charge(pool, key(0), 1, now_ms);
+    assert_int_equal(offer_long(0, 2, MIB), DSDN_POOL_AUTHOR_FULL);
+    now_ms += 9900;
+    assert_int_equal(fill(MIB, 100), 1);
+    now_ms += 100;
+    assert_int_equal(fill(MIB, 100), 2);
+    /* An empty queue does not reset the count. */
+    dsdn_pool_took(pool, 1);
+    must(dsdn_pool_settled(pool, 1, test_error()));
+    keep(0, 2, LEAST);
+    dsdn_pool_charge(pool, key(0), KIB, now_ms);
+    assert_int_equal(fill(MIB, 100), 0);
+}
+
 /* Once the pool is more than half full, what waits of him goes, from the highest nonce down. */
 static void half_full(void **state)
 {
@@ -595,7 +618,7 @@ int main(void)
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
     const struct CMUnitTest tests[] = {CASE(few_authors),    CASE(many_authors),
                                        CASE(nonces),         CASE(room_of_a_batch),
-                                       CASE(strangers),      CASE(who_rests),
+                                       CASE(strangers),      CASE(who_rests), CASE(rate_limit),
                                        CASE(rewritten),      CASE(synced),
                                        CASE(half_full),      cmocka_unit_test(memory_of_authors),
                                        CASE(strange_records)};

@@ -3,7 +3,7 @@
  * --wrap=dsdn_authority_say --wrap=dsdn_authority_burden --wrap=dsdn_rotation_draws --wrap=dsdn_pool_fill
  * --wrap=dsdn_pool_settled --wrap=dsdn_pool_refused --wrap=dsdn_signer_settled --wrap=dsdn_signer_begins
  * --wrap=dsdn_signer_sign --wrap=dsdn_batch_builder_finish --wrap=dsdn_batch_builder_bundle
- * --wrap=dsdn_authority_bytes --wrap=dsdn_pool_stats --wrap=dsdn_buffer_add */
+ * --wrap=dsdn_authority_bytes --wrap=dsdn_pool_stats --wrap=dsdn_buffer_add --wrap=dsdn_pool_charge */
 /* One turn of the publisher, alone and as a member of a committee: when a batch is made, on which origin, at
  * which time, what is posted; and whatever fails on the way is said, and costs neither a bundle nor a lock.
  */
@@ -102,6 +102,15 @@ INSTEAD(void, dsdn_pool_refused,
     (void)pool, (void)e, (void)ms;
     for (uint32_t user = 0; user < USERS; user++)
         if (dsdn_equal32(author, user_key(user).public_key)) refused[user] += bytes;
+}
+
+static size_t charged[USERS];
+
+INSTEAD(void, dsdn_pool_charge, (struct dsdn_pool * pool, const uint8_t author[32], size_t bytes, uint64_t ms))
+{
+    (void)pool, (void)ms;
+    for (uint32_t user = 0; user < USERS; user++)
+        if (dsdn_equal32(author, user_key(user).public_key)) charged[user] += bytes;
 }
 
 static bool also(void *self, const struct dsdn_state *s, uint16_t *event, const void **fields)
@@ -496,6 +505,7 @@ static void burdens(void **state)
     p.limits.events_max = 7;
     start();
     memset(refused, 0, sizeof refused);
+    memset(charged, 0, sizeof charged);
     burden = 1000;
     bundle_rf = 0;
     assert_int_equal(offer(&p, 0, 1, 3), DSDN_POOL_ACCEPTED);
@@ -505,6 +515,8 @@ static void burdens(void **state)
     size_t event = (p.newest.len - DSDN_BATCH_FIXED_LEN - 2 * DSDN_BUNDLE_LEN) / 7;
     assert_in_range(refused[0], 3 * (event - 4), 3 * event);
     assert_int_equal(refused[1], 4000);
+    assert_int_equal(charged[0], DSDN_BUNDLE_LEN + 3 * event);
+    assert_int_equal(charged[1], (DSDN_BUNDLE_LEN + 4 * event) / 16);
 }
 
 /* ---- failures ---- */

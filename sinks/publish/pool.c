@@ -142,10 +142,11 @@ static bool expired(uint64_t valid_until, uint64_t time_ms)
     return valid_until && time_ms > valid_until;
 }
 
-/* Too much of him was refused of late. */
+/* Too much of the author was refused, or published, of late. */
 static bool rests(const struct pool_author *author, uint64_t time_ms)
 {
-    return author->debt_ms > time_ms + (uint64_t)FREE_KIB * DSDN_POOL_REFUSED_MS;
+    return author->debt_ms > time_ms + (uint64_t)FREE_KIB * DSDN_POOL_REFUSED_MS ||
+           author->volume_us / 1000 > time_ms + DSDN_POOL_VOLUME_BURST / 1024 * DSDN_POOL_VOLUME_MS;
 }
 
 static enum dsdn_pool_answer judge_room(const struct dsdn_pool *pool, const uint8_t author[32], size_t len,
@@ -323,20 +324,34 @@ void dsdn_pool_took(struct dsdn_pool *pool, uint64_t next)
     pool_entries_take_picked(&pool->entries, next);
 }
 
+/* The bundles of an author who has to wait would keep the room from others for all that time. */
+static void make_way(struct dsdn_pool *pool, struct pool_author *a, uint64_t time_ms)
+{
+    struct pool_entries *entries = &pool->entries;
+    while (a->highest && rests(a, time_ms) &&
+           entries->waiting.bytes + entries->taken.bytes > pool->options.bytes_max / 2)
+        pool_entries_drop(entries, a->highest);
+}
+
 void dsdn_pool_refused(struct dsdn_pool *pool, const struct dsdn_engine *e, const uint8_t author[32],
                        size_t bytes, uint64_t time_ms)
 {
     const struct dsdn_catalogue *catalogue = pool->options.catalogue;
-    struct pool_entries *entries = &pool->entries;
-    struct pool_author *a = pool_entries_author(entries, author);
+    struct pool_author *a = pool_entries_author(&pool->entries, author);
     if (!a) return;
     bool answers = !catalogue->answers || catalogue->answers(dsdn_engine_state(e), author);
     if (a->debt_ms < time_ms) a->debt_ms = time_ms;
     a->debt_ms += (uint64_t)bytes * DSDN_POOL_REFUSED_MS / (answers ? 16384 : 1024);
-    /* What waits behind it would keep the room from others for as long as he waits. */
-    while (a->highest && rests(a, time_ms) &&
-           entries->waiting.bytes + entries->taken.bytes > pool->options.bytes_max / 2)
-        pool_entries_drop(entries, a->highest);
+    make_way(pool, a, time_ms);
+}
+
+void dsdn_pool_charge(struct dsdn_pool *pool, const uint8_t author[32], size_t bytes, uint64_t time_ms)
+{
+    struct pool_author *a = pool_entries_author(&pool->entries, author);
+    if (!a) return;
+    if (a->volume_us < 1000 * time_ms) a->volume_us = 1000 * time_ms;
+    a->volume_us += (uint64_t)bytes * DSDN_POOL_VOLUME_MS * 1000 / 1024;
+    make_way(pool, a, time_ms);
 }
 
 void dsdn_pool_rolled_back(struct dsdn_pool *pool, uint64_t next)

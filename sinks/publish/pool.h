@@ -16,6 +16,10 @@
  * what he says (catalogue.h) a sixteenth of that.  Meanwhile 1 MiB of him is kept, and nothing once the pool
  * is half full. Of an author whom the log has never heard a batch takes one bundle, or 64 KiB of them.
  *
+ * Events that succeed cost the authority too, so each author is also limited to DSDN_POOL_VOLUME_BURST bytes at
+ * once and one KiB every DSDN_POOL_VOLUME_MS after that (volume.h says which bytes count).  An author above
+ * the limit waits in the same way.
+ *
  * Not thread safe. */
 #ifndef DSDN_SINKS_PUBLISH_POOL_H
 #define DSDN_SINKS_PUBLISH_POOL_H
@@ -28,6 +32,8 @@
 #define DSDN_POOL_AUTHOR_BUNDLES 16384u
 #define DSDN_POOL_AUTHOR_BYTES   ((size_t)32 << 20)
 #define DSDN_POOL_REFUSED_MS     4000u
+#define DSDN_POOL_VOLUME_MS      1000u
+#define DSDN_POOL_VOLUME_BURST   ((size_t)1 << 20)
 
 /* What became of a bundle.  name, text */
 #define DSDN_POOL_ANSWER_LIST(X)                                                                             \
@@ -117,6 +123,9 @@ void dsdn_pool_took(struct dsdn_pool *pool, uint64_t next);
  * the state is that of e. */
 void dsdn_pool_refused(struct dsdn_pool *pool, const struct dsdn_engine *e, const uint8_t author[32],
                        size_t bytes, uint64_t time_ms);
+
+/* dsdn_pool_charge counts bytes of a batch of time_ms against the author's rate limit. */
+void dsdn_pool_charge(struct dsdn_pool *pool, const uint8_t author[32], size_t bytes, uint64_t time_ms);
 
 /* dsdn_pool_rolled_back: batches `next` and above do not count any more: what they used waits again. */
 void dsdn_pool_rolled_back(struct dsdn_pool *pool, uint64_t next);

@@ -181,7 +181,7 @@ static void author_remove(struct pool_entry *entry)
 
 static void author_release(struct pool_entries *p, struct pool_author *author)
 {
-    if (author->cnt || author->debt_ms > p->time_ms) return;
+    if (author->cnt || author->debt_ms > p->time_ms || author->volume_us / 1000 > p->time_ms) return;
     struct pool_author **at = author_slot_of(p, author->key);
     while (*at != author) at = &(*at)->hash_next;
     *at = author->hash_next;

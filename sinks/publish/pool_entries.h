@@ -29,6 +29,7 @@ struct pool_author {
     uint32_t cnt;                        /* bundles, taken ones included */
     size_t bytes;
     uint64_t debt_ms; /* when what was refused of him is forgotten; he is remembered until then */
+    uint64_t volume_us; /* when the bytes charged to the author are paid off, in microseconds */
     uint8_t key[32];
 };
 

@@ -1,5 +1,6 @@
 #include "sinks/publish/publisher_private.h"
 
+#include "sinks/publish/volume.h"
 #include "statemachine/checkpoint.h"
 
 #include <stdlib.h>
@@ -213,6 +214,8 @@ void dsdn_publisher_applied(struct dsdn_publisher *p, const struct dsdn_engine *
                 bytes += dsdn_authority_burden(s, batch->ops[op].event);
         if (b->bundle.kind == DSDN_BUNDLE_POOL && bytes)
             dsdn_pool_refused(p->options.pool, e, b->bundle.author, bytes, batch->batch.header.time_ms);
+        if (b->bundle.kind == DSDN_BUNDLE_POOL && p->options.authority)
+            dsdn_pool_charge(p->options.pool, b->bundle.author, dsdn_volume_of(batch, b), batch->batch.header.time_ms);
     }
 }
 
