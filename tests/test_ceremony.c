@@ -108,6 +108,40 @@ static void liars_are_named(void **state)
     run(2, bend_first_share, N - 1, "wrong share");
 }
 
+/* Each side of one exchange learns what differs, and the others go on once the odd one is restarted. */
+static void other_options(void **state)
+{
+    static struct group g;
+    struct dsdn_ceremony *c[N], *odd;
+    struct dsdn_buffer ask = {NULL, 0, 0}, answer = {NULL, 0, 0};
+    struct dsdn_error what = DSDN_ERROR_INIT;
+    const struct {
+        uint32_t first, threshold;
+        const char *text;
+    } cases[] = {{0, T - 1, "threshold"}, {1, T, "list of members"}, {0, T, NULL}};
+    (void)state;
+    group_open(&g, N, T, c);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_ceremony_options o = {.key = &g.keys[1],
+                                          .members = (const uint8_t(*)[32])g.ids + cases[i].first,
+                                          .cnt = N - cases[i].first,
+                                          .threshold = (uint16_t)cases[i].threshold};
+        assert_int_equal(dsdn_ceremony_new(&o, &odd, NULL), 0);
+        assert_int_equal(dsdn_ceremony_ask(odd, 2 - cases[i].first, &ask, NULL), 0);
+        assert_int_equal(dsdn_ceremony_hear(c[2], (struct dsdn_view){ask.bytes, ask.len}, &answer, NULL), 0);
+        dsdn_ceremony_take(odd, (struct dsdn_view){answer.bytes, answer.len});
+        for (int side = 0; side < 2; side++) {
+            assert_int_equal(dsdn_ceremony_differs(side ? odd : c[2], &what), cases[i].text != NULL);
+            if (cases[i].text) assert_non_null(strstr(what.message, cases[i].text));
+        }
+        assert_int_equal(dsdn_ceremony_step(c[2], NULL), DSDN_E_AGAIN);
+        dsdn_ceremony_free(odd);
+    }
+    for (uint32_t i = 0; i < N; i++) dsdn_ceremony_free(c[i]);
+    dsdn_buffer_free(&ask);
+    dsdn_buffer_free(&answer);
+}
+
 static void who_may_take_part(void **state)
 {
     static struct group g;
@@ -194,7 +228,8 @@ static void share_file(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(liars_are_named), cmocka_unit_test(who_may_take_part),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(liars_are_named), cmocka_unit_test(other_options),
+                                       cmocka_unit_test(who_may_take_part),
                                        cmocka_unit_test(share_file)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -81,6 +81,12 @@ ends 0 dsdn-coordinator object placement abc --rf 2
 refuses 2 "--da has no effect with \`--log\`" dsdn-mirror --to "host=$work" --log missing --da http://127.0.0.1:1 --listen 127.0.0.1:0
 stop coordinator
 
+# ---- a ceremony finds out at once that it could not save its result ----
+ceremony=(dsdn-coordinator ceremony --key one.key)
+for name in one two three; do ceremony+=(--member "$(dsdn key $name.key)@127.0.0.1:$(free_port)"); done
+refuses 2 "cannot write --share missing/share" "${ceremony[@]}" --share missing/share -o committee.json
+refuses 2 "cannot write --output missing/committee.json" "${ceremony[@]}" --share share -o missing/committee.json
+
 # ---- a network with three validators ----
 primary=$(free_port)
 devnet() {

@@ -4,6 +4,7 @@
 #include "apps/coordinator/network.h"
 #include "apps/coordinator/roster.h"
 
+#include "apps/cli/writable.h"
 #include "apps/follower/clock.h"
 #include "apps/follower/loop.h"
 #include "log/genesis.h"
@@ -30,7 +31,7 @@ struct making {
     const struct options *o;
     struct roster roster;
     struct dsdn_lines lines;
-    struct dsdn_trouble waiting;
+    struct dsdn_trouble waiting, differing;
     struct loop loop;
     struct dsdn_carry *carrier;
     struct dsdn_ceremony *ceremony;
@@ -91,6 +92,17 @@ static int hear_all(struct making *m, uint64_t now, struct dsdn_error *error)
     return rc;
 }
 
+static void tell_waiting(struct making *m, const char *for_whom)
+{
+    struct dsdn_error what = DSDN_ERROR_INIT;
+    if (dsdn_ceremony_differs(m->ceremony, &what))
+        dsdn_trouble_on(&m->lines, &m->differing, "ceremony", what.message,
+                        "agree on --member and --threshold, and restart `ceremony` where they were wrong");
+    else
+        dsdn_trouble_on(&m->lines, &m->waiting, "ceremony", for_whom,
+                        "check that `ceremony` runs there, is reachable, and lists this member");
+}
+
 /* Goes round until all is done, or failed, and the others know. */
 static int go_round(struct making *m, struct dsdn_error *error)
 {
@@ -104,8 +116,7 @@ static int go_round(struct making *m, struct dsdn_error *error)
         if (said == DSDN_E_AGAIN) {
             said = dsdn_ceremony_step(m->ceremony, &why);
             if (said == DSDN_E_AGAIN)
-                dsdn_trouble_on(&m->lines, &m->waiting, "ceremony", why.message,
-                                "start `ceremony` there, too");
+                tell_waiting(m, why.message);
             else if (error)
                 *error = why;
         }
@@ -175,7 +186,10 @@ int command_ceremony(const struct options *o, struct dsdn_error *error)
     if (access(o->share, F_OK) == 0 || access(o->output, F_OK) == 0)
         return dsdn_fail(error, DSDN_E_EXISTS, "%s is there: it belongs to another ceremony",
                          access(o->share, F_OK) == 0 ? o->share : o->output);
-    int rc = dsdn_key_file_load(o->key, &key, error);
+    if (strcmp(o->share, o->output) == 0) return dsdn_fail(error, DSDN_E_USAGE, "--share and --output name the same file");
+    int rc = cli_check_writable("--share", o->share, error);
+    if (!rc) rc = cli_check_writable("--output", o->output, error);
+    if (!rc) rc = dsdn_key_file_load(o->key, &key, error);
     if (rc) return rc;
     rc = committee_lock(o, &key, &m.lock, error);
     if (!rc) rc = loop_open(&m.loop, error);

@@ -10,6 +10,7 @@
 
 enum { OPENING, PACKAGE, SHARES, READY, STAGES };
 enum { COMPLAINT = 2 + DSDN_DKG_COMPLAINT_LEN };
+enum { OTHER_MEMBERS = UINT16_MAX };
 
 struct dsdn_ceremony {
     struct dsdn_ceremony_options options;
@@ -24,6 +25,8 @@ struct dsdn_ceremony {
     uint8_t theirs[DSDN_FROST_MEMBERS_MAX][32];               /* that hash, as the others said it last ... */
     uint8_t shown[DSDN_FROST_MEMBERS_MAX][32];                /* ... and as they were told it */
     uint8_t transcript[32];
+    /* Of a member that runs with other options: its threshold, or OTHER_MEMBERS; 0: none was heard of. */
+    uint16_t differs[DSDN_FROST_MEMBERS_MAX];
     struct dsdn_error failure;
     struct dsdn_dkg_secret_dealer dealer;
 };
@@ -147,11 +150,40 @@ int dsdn_ceremony_ask(struct dsdn_ceremony *c, uint32_t member, struct dsdn_buff
     return show(c, member, out, error);
 }
 
+static void name_group(const struct dsdn_members *members, uint16_t threshold, uint8_t name[32])
+{
+    struct dsdn_sha256 s;
+    uint8_t bytes[2];
+    dsdn_tag_init(&s, "dsdn/ceremony/1");
+    dsdn_store16(bytes, threshold);
+    dsdn_sha256_update(&s, bytes, sizeof bytes);
+    for (uint32_t i = 0; i < members->cnt; i++) dsdn_sha256_update(&s, members->list[i].key, 32);
+    dsdn_sha256_final(&s, name);
+}
+
+/* A board with another group name.  If one of our members signed it, the name shows what differs.  With another
+ * list its number may differ too, so every key is tried. */
+static bool note_difference(struct dsdn_ceremony *c, const struct dsdn_member_message *m, uint32_t *member)
+{
+    uint8_t name[32];
+    uint32_t i = 0;
+    while (i < c->members.cnt && (i == c->place || !dsdn_member_said(m, c->members.list[i].key))) i++;
+    if (i == c->members.cnt) return false;
+    *member = i;
+    c->differs[i] = OTHER_MEMBERS;
+    for (uint16_t threshold = 1; threshold <= c->members.cnt; threshold++) {
+        name_group(&c->members, threshold, name);
+        if (dsdn_equal32(name, m->genesis)) c->differs[i] = threshold;
+    }
+    return true;
+}
+
 static bool look_at(struct dsdn_ceremony *c, struct dsdn_view message, uint32_t *member)
 {
     struct dsdn_member_message m;
-    if (dsdn_member_read(message.bytes, message.len, &m, NULL) || m.kind != DSDN_MEMBER_BOARD || !m.from ||
-        m.from > c->members.cnt || m.from == c->place + 1 || !dsdn_equal32(m.genesis, c->name) ||
+    if (dsdn_member_read(message.bytes, message.len, &m, NULL) || m.kind != DSDN_MEMBER_BOARD) return false;
+    if (!dsdn_equal32(m.genesis, c->name)) return note_difference(c, &m, member);
+    if (!m.from || m.from > c->members.cnt || m.from == c->place + 1 ||
         !dsdn_member_said(&m, c->members.list[m.from - 1].key))
         return false;
     *member = m.from - 1u;
@@ -318,6 +350,21 @@ static void judge_last(struct dsdn_ceremony *c)
     }
 }
 
+bool dsdn_ceremony_differs(const struct dsdn_ceremony *c, struct dsdn_error *what)
+{
+    char key[65];
+    uint32_t i = 0;
+    while (i < c->members.cnt && (!c->differs[i] || c->words[OPENING][i].len)) i++;
+    if (i == c->members.cnt) return false;
+    dsdn_hex_encode(c->members.list[i].key, 32, key);
+    if (c->differs[i] == OTHER_MEMBERS)
+        dsdn_fail(what, DSDN_E_AGAIN, "member %u (%s) runs with a different list of members", i + 1, key);
+    else
+        dsdn_fail(what, DSDN_E_AGAIN, "member %u (%s) runs with threshold %u, and this member with %u", i + 1, key,
+                  c->differs[i], c->members.threshold);
+    return true;
+}
+
 /* Who has not said his word yet. */
 static int waits(const struct dsdn_ceremony *c, int stage, struct dsdn_error *error)
 {
@@ -366,9 +413,8 @@ static int check(const struct dsdn_ceremony_options *o, uint32_t *place, struct 
 int dsdn_ceremony_new(const struct dsdn_ceremony_options *options, struct dsdn_ceremony **out,
                       struct dsdn_error *error)
 {
-    uint8_t random[32], threshold[2];
+    uint8_t random[32];
     uint32_t place;
-    struct dsdn_sha256 s;
     *out = NULL;
     int rc = check(options, &place, error);
     if (rc) return rc;
@@ -378,15 +424,11 @@ int dsdn_ceremony_new(const struct dsdn_ceremony_options *options, struct dsdn_c
     c->place = place;
     c->members.cnt = options->cnt;
     c->members.threshold = options->threshold;
-    dsdn_tag_init(&s, "dsdn/ceremony/1");
-    dsdn_store16(threshold, options->threshold);
-    dsdn_sha256_update(&s, threshold, sizeof threshold);
     for (uint32_t i = 0; i < options->cnt; i++) {
         c->members.list[i].id = (uint16_t)(i + 1);
         memcpy(c->members.list[i].key, options->members[i], 32);
-        dsdn_sha256_update(&s, options->members[i], 32);
     }
-    dsdn_sha256_final(&s, c->name);
+    name_group(&c->members, options->threshold, c->name);
     if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random)
         rc = dsdn_fail_errno(error, errno, "random bytes for a ceremony");
     else

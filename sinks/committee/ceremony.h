@@ -53,6 +53,10 @@ void dsdn_ceremony_take(struct dsdn_ceremony *c, struct dsdn_view message);
  * said what. Anything else is the end, and error names who lied, or was started twice. */
 int dsdn_ceremony_step(struct dsdn_ceremony *c, struct dsdn_error *error);
 
+/* dsdn_ceremony_differs returns whether a member that is being waited for runs with another threshold or list of
+ * members, and describes the difference.  The ceremony continues once that member is restarted with the same. */
+bool dsdn_ceremony_differs(const struct dsdn_ceremony *c, struct dsdn_error *what);
+
 /* dsdn_ceremony_told: all others have every word that is here, and know that this member has: it may leave.
  */
 bool dsdn_ceremony_told(const struct dsdn_ceremony *c);
