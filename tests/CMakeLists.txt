@@ -73,6 +73,9 @@ target_sources(test_node_keep PRIVATE ${PROJECT_SOURCE_DIR}/apps/node/compute_ke
 target_link_libraries(test_node_keep PRIVATE dsdn_follower)
 target_sources(test_node_post PRIVATE ${PROJECT_SOURCE_DIR}/apps/node/post.c)
 target_link_libraries(test_node_post PRIVATE dsdn_follower)
+target_link_libraries(test_submission PRIVATE dsdn_follower)
+target_link_libraries(test_height_cache PRIVATE dsdn_follower)
+target_sources(test_height_cache PRIVATE ${PROJECT_SOURCE_DIR}/apps/dsdn/log_copy.c)
 target_sources(test_simulate_disk PRIVATE simulate/disk.c)
 
 # What runs WebAssembly, on modules that are text here.
@@ -181,7 +184,7 @@ endif()
 file(GLOB script_tests CONFIGURE_DEPENDS test_*.sh)
 # Sanitized libraries are nothing to install.  What the others start are many slow processes whose parts have sanitized unit tests.
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
-  list(FILTER script_tests EXCLUDE REGEX "test_(install|compute|programs|stories|network|nodes|committee|first_committee|handoff|ingress|routes|contract|audit|begin|upgrade|mainnet|monitoring|mirror|big_files|dashboard|bad_layers)")
+  list(FILTER script_tests EXCLUDE REGEX "test_(install|client|compute|programs|stories|network|nodes|committee|first_committee|handoff|ingress|routes|contract|audit|begin|upgrade|mainnet|monitoring|mirror|big_files|dashboard|bad_layers)")
 endif()
 foreach(script ${script_tests})
   get_filename_component(name ${script} NAME_WE)

@@ -77,12 +77,26 @@ static void a_move_does_not_wait_for_ever(void **unused)
     assert_int_equal(p.direct, 1);
 }
 
+static void says_when_bundles_cannot_reach_the_log(void **unused)
+{
+    (void)unused;
+    assert_null(post_blocked(&p, 20000));
+    p.away_ms = 1000;
+    assert_null(post_blocked(&p, 2000));
+    assert_non_null(post_blocked(&p, 20000));
+    post_say(&p, bundles[0], false, 61001);
+    assert_null(post_blocked(&p, 61001)); /* they go to the primary ... */
+    p.primary.on = true;                  /* ... unless that refuses them, as with a read token */
+    assert_non_null(post_blocked(&p, 61001));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_call_that_hangs_holds_no_bundle_back, begin, end),
         cmocka_unit_test_setup_teardown(nor_a_newer_one, begin, end),
         cmocka_unit_test_setup_teardown(a_move_does_not_wait_for_ever, begin, end),
+        cmocka_unit_test_setup_teardown(says_when_bundles_cannot_reach_the_log, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
