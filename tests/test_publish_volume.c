@@ -21,14 +21,14 @@ static size_t volume(uint16_t first, uint16_t second, dsdn_outcome outcome)
 
 static void weights(void **state)
 {
-    const dsdn_outcome ok = DSDN_RESULT(OK);
+    const dsdn_outcome ok = DSDN_OUTCOME_OK;
     (void)state;
     assert_int_equal(volume(dsdn_EVENT_transfer, dsdn_EVENT_transfer, ok), WHOLE);
     assert_int_equal(volume(dsdn_EVENT_rent_paid, dsdn_EVENT_rent_withdrawn, ok), WHOLE);
     assert_int_equal(volume(dsdn_EVENT_object_declared, dsdn_EVENT_chunk_declared, ok), WHOLE / 16);
     assert_int_equal(volume(dsdn_EVENT_replica_added, dsdn_EVENT_replica_healed, ok), 0);
     assert_int_equal(volume(dsdn_EVENT_replica_added, dsdn_EVENT_transfer, ok), WHOLE - EVENT_BYTES);
-    assert_int_equal(volume(dsdn_EVENT_replica_added, dsdn_EVENT_chunk_declared, DSDN_RESULT(NO_EFFECT)), WHOLE);
+    assert_int_equal(volume(dsdn_EVENT_replica_added, dsdn_EVENT_chunk_declared, DSDN_OUTCOME_NO_EFFECT), WHOLE);
 }
 
 int main(void)
