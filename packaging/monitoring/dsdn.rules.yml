@@ -89,6 +89,11 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations: {summary: "another program runs with the key of {{ $labels.instance }}", runbook: somebody-else-has-the-key}
+      - alert: DsdnNodeCannotSubmit
+        expr: dsdn_unready{reason="CANNOT_SUBMIT"} == 1
+        for: 3m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} cannot submit its proofs", runbook: members-of-a-committee-are-away}
       - alert: DsdnNotActive
         expr: dsdn_unready{reason=~"NOT_REGISTERED|NOT_ACTIVE"} == 1
         for: 15m
