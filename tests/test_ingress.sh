@@ -40,7 +40,7 @@ DSDN_DA=$(text url devnet.out)
 da="celestia:$DSDN_DA?namespace=$(printf '%038d' 0)6473646e2d676174652d"
 succeeds dsdn-coordinator init --network test --key key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json
 dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 50 \
-    --listen 127.0.0.1:0 >line 2>log.coordinator </dev/null &
+    --proxy --listen 127.0.0.1:0 >line 2>log.coordinator </dev/null &
 pid[coordinator]=$!
 wait_line line
 DSDN_COORDINATOR_URL=$(text listening line)
@@ -136,6 +136,28 @@ behind "https://127.0.0.1:$nginx_port/dsdn" 127.0.2.1
 behind "https://127.0.0.1:$haproxy_port" 127.0.2.2
 stop nginx KILL
 stop haproxy KILL
+
+# ---- --proxy of the coordinator and the validator: one client's unfinished bodies leave room for another's ----
+shares() { # URL BODIES BYTES: so many unfinished bodies of this size fill half of the memory for bodies
+    local host=${1#http://} fds=() fd
+    host=${host%/*}
+    posts() { [ "$(curl -s -m "$patience" -o answer -w '%{http_code}' -H "X-Forwarded-For: $3" -d x "$1")" = "$2" ]; }
+    while [ ${#fds[@]} -lt "$2" ]; do
+        exec {fd}<>"/dev/tcp/${host/://}"
+        fds+=("$fd")
+        printf 'POST /%s HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: 192.0.2.1\r\nContent-Length: %d\r\n\r\n' "${1##*/}" $(($3 + 1)) >&"$fd"
+        head -c "$3" /dev/zero >&"$fd"
+    done
+    await posts "$1" 503 192.0.2.1 || fail "$1: one client gets more than half"
+    posts "$1" 503 192.0.2.2 && fail "$1: another client is refused: $(cat answer)"
+    for fd in "${fds[@]}"; do exec {fd}>&-; done
+}
+shares "$DSDN_COORDINATOR_URL/bundles" 2 9000000
+dsdn-validator --key key --data validator --listen "127.0.0.1:$(free_port)" --http 127.0.0.1:0 --proxy >line.validator 2>log.validator </dev/null &
+pid[validator]=$!
+wait_line line.validator
+shares "http://127.0.0.1:$(number http line.validator)/witness" 8 3000000
+stop validator KILL
 
 printf '\xef\xbb\xbf%s law\r\n' "$page" >new # as an editor of Windows saves it
 touch -r denied new && mv new denied # within one tick of the clock

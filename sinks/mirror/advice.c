@@ -11,7 +11,7 @@ static const char slots[] = "raise the connection limit of the server or pooler,
 static const char restarting[] = "the server is stopping or starting: wait";
 static const char addition[] =
     "an index, constraint or trigger that was added to the mirror's tables rejects a row: drop or relax it";
-static const char server_log[] = "the server's log has the details";
+static const char server_log[] = "the log of the server, or of a pooler in front of it, has the details";
 
 struct cause {
     const char *sign, *advice;
@@ -38,6 +38,7 @@ static const struct cause by_message[] = {
     {"the database system is", restarting},
     {"certificate", "check sslmode and sslrootcert in --to against the server's certificate"},
     {"does not support SSL", "turn on TLS in the server, or change sslmode in --to"},
+    {"FATAL:", server_log}, /* it answered, so it is not out of reach */
     {NULL, unreachable}};
 
 /* By the first characters of the SQLSTATE (appendix A of the PostgreSQL manual). */
