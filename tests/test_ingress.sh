@@ -138,7 +138,7 @@ stop nginx KILL
 stop haproxy KILL
 
 # ---- --proxy of the coordinator and the validator: one client's unfinished bodies leave room for another's ----
-shares() { # URL BODIES BYTES: so many unfinished bodies of this size fill half of the memory for bodies
+shares() { # URL BODIES BYTES: so many unfinished bodies of this size need more than half of the memory for bodies
     local host=${1#http://} fds=() fd
     host=${host%/*}
     posts() { [ "$(curl -s -m "$patience" -o answer -w '%{http_code}' -H "X-Forwarded-For: $3" -d x "$1")" = "$2" ]; }
@@ -152,11 +152,11 @@ shares() { # URL BODIES BYTES: so many unfinished bodies of this size fill half 
     posts "$1" 503 192.0.2.2 && fail "$1: another client is refused: $(cat answer)"
     for fd in "${fds[@]}"; do exec {fd}>&-; done
 }
-shares "$DSDN_COORDINATOR_URL/bundles" 2 9000000
+shares "$DSDN_COORDINATOR_URL/bundles" 3 9000000
 dsdn-validator --key key --data validator --listen "127.0.0.1:$(free_port)" --http 127.0.0.1:0 --proxy >line.validator 2>log.validator </dev/null &
 pid[validator]=$!
 wait_line line.validator
-shares "http://127.0.0.1:$(number http line.validator)/witness" 8 3000000
+shares "http://127.0.0.1:$(number http line.validator)/witness" 10 3000000
 stop validator KILL
 
 printf '\xef\xbb\xbf%s law\r\n' "$page" >new # as an editor of Windows saves it
