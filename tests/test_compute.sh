@@ -20,7 +20,7 @@ fail() {
     for log in network/node-*.log; do tail -n 3 "$log"; done
     exit 1
 }
-compile() { clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry -o "$1.wasm" "$examples/$1.c" || fail "compiling $1"; }
+compile() { clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first,-z,stack-size=1048576 -o "$1.wasm" "$examples/$1.c" || fail "compiling $1"; }
 
 # ---- on this machine
 compile words
@@ -31,6 +31,30 @@ dsdn run words.wasm --here --input text --store-after total >out 2>err || fail "
 grep -q "^1 counted$" err || fail "what it logs: $(cat err)"
 dsdn run words.wasm --here --steps 100 >out 2>err
 [ $? = 6 ] && grep -q "used up its steps: it had --steps 100$" err && [ ! -s out ] || fail "too few steps: $(cat out err)"
+# With the documented command a stack overflow traps; with the linker's default layout there is a warning.
+cat >deep.c <<'END'
+#include "dsdn.h"
+static volatile int table[100] DATA;
+int dsdn_run(void)
+{
+    volatile char local[BYTES];
+    for (int i = 0; i < BYTES; i++) local[i] = 1;
+    return table[local[0]];
+}
+END
+read -ra documented < <(sed -n 's/^ *\(clang .*\) -o words.wasm .*/\1/p' "$examples/../../computing.md")
+for data in '' '={1}'; do
+    deep() { "$@" -I"$examples" "-DDATA=$data" -o deep.wasm deep.c || fail "compiling deep.c"; }
+    deep "${documented[@]}" -DBYTES=900000
+    dsdn run deep.wasm --here 2>err && [ ! -s err ] || fail "900 KB of local variables: $(cat err)"
+    deep "${documented[@]}" -DBYTES=1100000
+    refuses 6 "trapped" dsdn run deep.wasm --here
+    for level in -O0 -O2; do
+        deep clang --target=wasm32 $level -nostdlib -Wl,--no-entry -DBYTES=1000
+        ends 0 dsdn run deep.wasm --here
+        says "warning: the stack of this module is above its static data" err
+    done
+done
 refuses 4 "text is no PROGRAM: a module of WebAssembly" dsdn run text --here
 ends 0 dsdn run words.wasm --here --seconds 5
 says "--seconds has no effect" err
@@ -63,6 +87,10 @@ until_says "the log knows that this node runs WebAssembly: 1 at a time" network/
 
 # ---- what cannot be done is said before anything is paid
 refuses 6 "does not end within --steps 100" dsdn estimate words.wasm --input text --steps 100
+head -c 100 words.wasm >cut.wasm
+refuses 4 "the module: " dsdn estimate cut.wasm
+sed 's/input_read/input_reed/' words.wasm >imports.wasm
+refuses 4 "imports dsdn.input_reed" dsdn estimate imports.wasm
 ends 0 dsdn estimate words.wasm --nodes 2
 says "there is only 1.  Say --nodes 1"
 dsdn run words.wasm --nodes 2 2>few &

@@ -82,12 +82,13 @@ static int tell(const struct agent *a, const struct quote *q, struct dsdn_error 
     return DSDN_OK;
 }
 
-static bool is_runnable(const char *path)
+static bool is_runnable(const char *path, bool *module)
 {
     uint8_t head[512] = {0};
     FILE *file = fopen(path, "rbe");
     size_t len = file ? fread(head, 1, sizeof head, file) : 0;
     if (file) fclose(file);
+    *module = !dsdn_is_program((struct dsdn_view){head, len});
     return job_is_runnable((struct dsdn_view){head, len});
 }
 
@@ -123,15 +124,25 @@ static int tell_bill(const struct agent *a, const struct job *j, struct dsdn_err
     return DSDN_OK;
 }
 
-/* Of a program also what a run may cost.  What no node could run is a file like any other. */
+/* A binary or a tar archive may be meant only for storing, unless an option of `run` says otherwise. */
+static bool is_meant_to_run(const struct options *o)
+{
+    return o->work_input || o->store || o->steps || o->seconds || o->processes || o->memory_mb || o->nodes;
+}
+
+/* For a program, also what a run may cost, or why `dsdn run` would refuse it. */
 static int tell_run(const struct agent *a, const char *path, struct dsdn_error *error)
 {
     struct job j;
-    if (!dsdn_rent_known(follower_state(&a->follower)) || !is_runnable(path)) return DSDN_OK;
+    bool module;
+    if (!is_runnable(path, &module)) return DSDN_OK;
     int rc = job_load(&j, a->options, path, error);
-    bool file = rc == DSDN_E_FORMAT || rc == DSDN_E_MALFORMED || rc == DSDN_E_TOO_LARGE;
-    if (!rc && j.asks.kind == DSDN_WORK_WASM) rc = tell_steps(&j, error);
-    if (!rc) rc = tell_bill(a, &j, error);
+    bool refused = rc == DSDN_E_FORMAT || rc == DSDN_E_MALFORMED || rc == DSDN_E_TOO_LARGE;
+    bool file = refused && !module && !is_meant_to_run(a->options);
+    bool computes = dsdn_rent_known(follower_state(&a->follower));
+    if (file && computes) say_line(spoken("cannot run   %s"), error->message);
+    if (!rc && computes && j.asks.kind == DSDN_WORK_WASM) rc = tell_steps(&j, error);
+    if (!rc && computes) rc = tell_bill(a, &j, error);
     job_close(&j);
     return file ? DSDN_OK : rc;
 }

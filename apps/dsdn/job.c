@@ -44,7 +44,12 @@ static int load_module(struct job *j, struct dsdn_error *error)
                                          .cpu = 1,
                                          .memory_mb = WASM_MB};
     j->workload.steps_max = j->asks.steps_max;
-    return dsdn_workload_load(&j->workload, &j->ids, error);
+    int rc = dsdn_workload_load(&j->workload, &j->ids, error);
+    if (!rc && dsdn_wasm_stack_above_data(j->workload.program))
+        fprintf(stderr, "%s\n%s -Wl,--stack-first,-z,stack-size=1048576\n",
+                spoken("warning: the stack of this module is above its static data; an overflow would go unnoticed"),
+                spoken("To make it trap, link with"));
+    return rc;
 }
 
 static int load_program(struct job *j, struct dsdn_error *error)

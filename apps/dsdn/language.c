@@ -93,6 +93,10 @@ static const struct {
     /* workloads */
     {"%s has no effect: it is for %s", "%s tidak berpengaruh: opsi ini untuk %s"},
     {"Linux programs", "program Linux"},
+    {"warning: the stack of this module is above its static data; an overflow would go unnoticed",
+     "peringatan: stack modul ini berada di atas data statisnya; overflow tidak akan terdeteksi"},
+    {"To make it trap, link with", "Agar overflow menghentikan program, tautkan dengan"},
+    {"cannot run   %s", "tidak jalan  %s"},
     {"too few nodes would take it; waiting a little for one that is just starting",
      "terlalu sedikit node yang mau mengambilnya; menunggu sebentar node yang baru mulai"},
     {"%s  waits for another node, for try %u of %u", "%s  menunggu node lain, untuk percobaan %u dari %u"},

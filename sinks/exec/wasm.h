@@ -19,6 +19,8 @@ int dsdn_wasm_load(const uint8_t *module, size_t len, struct dsdn_wasm_program *
 void dsdn_wasm_unload(struct dsdn_wasm_program *program);
 /* The hash that WorkloadSubmitted names. */
 const uint8_t *dsdn_wasm_program_id(const struct dsdn_wasm_program *program);
+/* Whether the module appears to be linked so that a stack overflow overwrites its static data instead of trapping. */
+bool dsdn_wasm_stack_above_data(const struct dsdn_wasm_program *program);
 
 struct dsdn_wasm_options {
     const uint8_t *input, *store; /* copied */

@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "sinks/exec/wasm/stack.h"
+
 /* ---- what a workload may import, and what becomes of it ---- */
 
 static const uint8_t i32s[4] = {0x7F, 0x7F, 0x7F, 0x7F};
@@ -194,6 +196,7 @@ int dsdn_wasm_load(const uint8_t *module, size_t len, struct dsdn_wasm_program *
         if (!rc) rc = refuse(m, error);
         if (!rc) rc = build(p, m, error);
         if (!rc) rc = hash(p, error);
+        if (!rc) p->stack_above_data = wasm_stack_above_data(m);
         wasm_module_free(m);
     }
     free(m);
@@ -215,4 +218,9 @@ void dsdn_wasm_unload(struct dsdn_wasm_program *p)
 const uint8_t *dsdn_wasm_program_id(const struct dsdn_wasm_program *p)
 {
     return p->id;
+}
+
+bool dsdn_wasm_stack_above_data(const struct dsdn_wasm_program *p)
+{
+    return p->stack_above_data;
 }

@@ -13,6 +13,7 @@ struct dsdn_wasm_program {
     struct wasm_tree trees[DSDN_WASM_AREAS]; /* of CODE, CONST, VARS and MEMORY */
     struct dsdn_wasm_extent areas[DSDN_WASM_AREAS];
     uint8_t id[32];
+    bool stack_above_data;
 };
 
 #endif
