@@ -35,6 +35,8 @@ if(DSDN_PROGRAMS)
   install(DIRECTORY systemd/ DESTINATION lib/systemd/system COMPONENT programs)
   # Alarms and a dashboard; the script that starts programs from one env file, and that file.
   install(DIRECTORY monitoring DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs PATTERN dsdn.test.yml EXCLUDE)
+  # What a machine needs before it runs Linux programs; the operator activates it.
+  install(DIRECTORY compute-linux DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(PROGRAMS ${root}/scripts/run-mainnet.sh DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(FILES ${root}/.env.mainnet.example DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(DIRECTORY ${root}/docs DESTINATION ${doc}/dsdn COMPONENT programs)

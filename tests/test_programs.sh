@@ -59,11 +59,23 @@ tar --format=ustar -C root -cf tool.tar .
 [ "$(dsdn run tool.tar --here --input add -q)" = 42 ] || fail "an archive"
 ends 0 dsdn run tool --here --input add --steps 5
 says "--steps has no effect" err
+cp tool foreign && printf '\363' | dd of=foreign bs=1 seek=18 conv=notrunc status=none # RISC-V
+refuses 4 "built for another processor: this machine runs" dsdn run foreign --here
+refuses 4 "nodes run only x86-64 programs" dsdn run foreign
+if command -v go >/dev/null; then
+    printf 'package main\nfunc main() { c := make(chan int); go func() { c <- 42 }(); println(<-c) }\n' >main.go
+    CGO_ENABLED=0 GOCACHE=$work/go-cache go build -gcflags='all=-N -l' -o go-tool main.go || fail "compiling Go"
+    ends 0 dsdn run go-tool --here
+    says 42 err
+fi
 
 # ---- by nodes
 "$run" start >out 2>err || fail "start: $(cat err)"
 first() { [ "$(dsdn run tool --input add -q 2>err)" = 42 ]; }
 await first || fail "run: $(cat err; dsdn status)" # once the log knows which nodes take such programs
+ends 0 dsdn estimate dynamic # it may be meant for storing
+says "cannot run   the binary is not static" out
+refuses 4 "is not static" dsdn estimate dynamic --input add
 dsdn estimate tool >out || fail "estimate"
 grep -q "^run  *at most 0.* tokens, by 2 nodes$" out && ! grep -q "^heavy" out || fail "estimate: $(cat out)"
 ends 0 dsdn estimate tool --memory 4096

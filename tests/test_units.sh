@@ -18,4 +18,11 @@ for unit in "$units"/*.service; do
         { "$bin/$name" --help; "$bin/$name" run --help 2>/dev/null; } | grep -q -- "^  .*$option " || { echo "FAIL: $name has no $option"; failed=1; }
     done
 done
+# The drop-in for Linux programs is valid with its unit, and lifts what a program would inherit.
+mkdir "$work/dsdn-node.service.d" && cp "$units/../compute-linux/dsdn-node.conf" "$work/dsdn-node.service.d"
+said=$(systemd-analyze verify --man=no "$work/dsdn-node.service" 2>&1) && [ -z "$said" ] || { echo "FAIL: the drop-in: $said"; failed=1; }
+SYSTEMD_LOG_LEVEL=debug systemd-analyze verify --man=no "$work/dsdn-node.service" >"$work/out" 2>/dev/null
+for setting in "OOMPolicy: continue" "MemoryDenyWriteExecute: no" "ProtectHostname: no"; do
+    grep -q "$setting" "$work/out" || { echo "FAIL: with the drop-in the node lacks $setting"; failed=1; }
+done
 exit $failed

@@ -3,6 +3,7 @@
 #include "sinks/exec/program.h"
 #include "tests/scratch.h"
 
+#include <elf.h>
 #include <errno.h>
 #include <glob.h>
 #include <linux/filter.h>
@@ -10,6 +11,7 @@
 #include <netinet/in.h>
 #include <sched.h>
 #include <signal.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -235,6 +237,51 @@ static void limits(void **state)
     assert_int_equal(dsdn_vm_start(&options, &vm, NULL), DSDN_E_USAGE);
 }
 
+static void prints(struct dsdn_vm_options options, const char *input, const char *expected)
+{
+    const char *text;
+    options.input = view_of(input);
+    assert_int_equal(run(&options, &text).status, DSDN_VM_RETURNED);
+    assert_string_equal(text, expected);
+}
+
+/* A single process has what language runtimes need; several do not, because it would multiply. */
+static void runtimes(void **state)
+{
+    (void)state;
+    struct dsdn_vm_options options = options_of("");
+    prints(options, "threads", "32");
+    prints(options, "children", "0");
+    prints(options, "pairs", "100");
+    prints(options, "reserve 100", "0");
+    options.processes = 4;
+    prints(options, "threads", "3");
+    prints(options, "pairs", "000");
+}
+
+/* The guest, marked as the Go linker marks its output.  test_programs.sh runs a real Go program. */
+static void go_runtime(void **state)
+{
+    (void)state;
+    or_skip();
+    size_t marker = (guest.len + 15) / 16 * 16;
+    uint8_t *image = calloc(1, marker + 16);
+    assert_non_null(image);
+    memcpy(image, guest.bytes, guest.len);
+    memcpy(image + marker, "\xff Go buildinf:\x08", 16);
+    struct dsdn_vm_options options = options_of("memory");
+    const char *text;
+    options.image = (struct dsdn_view){image, marker + 16};
+    options.processes = 4;
+    assert_int_equal(run(&options, &text).status, DSDN_VM_RETURNED);
+    assert_in_range(atoi(text), 32, 63);
+    prints(options, "reserve 1200", "1");
+    prints(options, "reserve 1400", "0");
+    prints(options, "threads", "35");
+    prints(options, "children", "0");
+    free(image);
+}
+
 /* ---- isolation ---- */
 
 static void no_files(void **state)
@@ -370,6 +417,28 @@ static void refusals(void **state)
     assert_int_equal(where_forbidden(SYS_unshare, CLONE_NEWNS, DSDN_VM_NETWORK, "lacks a mount namespace"), 1);
 }
 
+/* Where AppArmor restricts user namespaces, the message names the setting.  A private mount stands in for it. */
+static void apparmor(void **state)
+{
+    (void)state;
+    or_skip();
+    int status;
+    pid_t pid = fork();
+    if (pid == 0) {
+        const char *setting = "/proc/sys/kernel/apparmor_restrict_unprivileged_userns";
+        if (unshare(CLONE_NEWNS) || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
+            mount("tmpfs", "/proc/sys/kernel", "tmpfs", 0, NULL))
+            _exit(77);
+        spew(setting, (const uint8_t *)"0\n", 2);
+        bool silent = where_forbidden(SYS_unshare, CLONE_NEWNS, 0, "AppArmor") == 2;
+        spew(setting, (const uint8_t *)"1\n", 2);
+        _exit(!silent || where_forbidden(SYS_unshare, CLONE_NEWNS, 0, "apparmor_restrict_unprivileged_userns=1") != 1);
+    }
+    assert_int_equal(waitpid(pid, &status, 0), pid);
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 77) skip(); /* not root */
+    assert_int_equal(status, 0);
+}
+
 /* ---- cgroups ---- */
 
 /* DSDN_CGROUP names a cgroup (version 2) without processes, in which this test may make others; scripts/cgroups has one. */
@@ -455,6 +524,8 @@ static void group_processes(void **state)
     const char *text;
     assert_int_equal(run(&options, &text).status, DSDN_VM_RETURNED);
     assert_string_equal(text, "4");
+    prints(options, "pairs", "100");
+    prints(options, "reserve 4000", "1");
     options.input = view_of("unseen");
     struct dsdn_vm_result result = run(&options, &text);
     assert_int_equal(result.status, DSDN_VM_RETURNED);
@@ -595,6 +666,27 @@ static void archives(void **state)
     free(a.bytes);
 }
 
+/* Nodes run x86-64 programs only. */
+static void processors(void **state)
+{
+    (void)state;
+    static const struct {
+        uint8_t class, machine;
+        int code;
+    } cases[] = {{ELFCLASS64, EM_X86_64, 0}, {ELFCLASS64, EM_AARCH64, DSDN_E_FORMAT}, {ELFCLASS32, EM_386, DSDN_E_FORMAT}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t bytes[512] = {0x7F, 'E', 'L', 'F', cases[i].class, [18] = cases[i].machine};
+        struct dsdn_view binary = {bytes, sizeof bytes};
+        struct archive a = {NULL, 0};
+        assert_int_equal(dsdn_program_check_processor(binary, false, NULL), cases[i].code);
+        add(&a, "main", '0', "", view_of("#!/bin/sh\n"));
+        add(&a, "bin/sh", '0', "", binary);
+        assert_int_equal(dsdn_program_check_processor((struct dsdn_view){a.bytes, a.len + 1024}, false, NULL), cases[i].code);
+        free(a.bytes);
+    }
+    assert_int_equal(dsdn_program_check_processor(guest, true, NULL), 0);
+}
+
 /* Bad images are known before there is a process. */
 static void bad_images(void **state)
 {
@@ -639,6 +731,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(results),    cmocka_unit_test(commitments),    cmocka_unit_test(bad_ends),
         cmocka_unit_test(programs),   cmocka_unit_test(limits),
+        cmocka_unit_test(runtimes), cmocka_unit_test(go_runtime), cmocka_unit_test(apparmor), cmocka_unit_test(processors),
         cmocka_unit_test(ends),       cmocka_unit_test(no_files),
         cmocka_unit_test(no_network), cmocka_unit_test(no_descriptors), cmocka_unit_test(no_powers),
         cmocka_unit_test(refusals),   cmocka_unit_test(dies_with_node), cmocka_unit_test(archives),

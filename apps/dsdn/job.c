@@ -65,7 +65,8 @@ static int load_program(struct job *j, struct dsdn_error *error)
                                          .steps_max = (o->seconds ? o->seconds : SECONDS) * 1000000000,
                                          .cpu = (uint16_t)(o->processes ? o->processes : 1),
                                          .memory_mb = (uint32_t)(o->memory_mb ? o->memory_mb : PROGRAM_MB)};
-    return dsdn_program_load(j->workload.module, j->workload.input, &j->ids, error);
+    int rc = dsdn_program_load(j->workload.module, j->workload.input, &j->ids, error);
+    return rc ? rc : dsdn_program_check_processor(j->workload.module, o->here, error);
 }
 
 int job_load(struct job *j, const struct options *o, const char *path, struct dsdn_error *error)

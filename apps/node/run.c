@@ -5,7 +5,7 @@
 #include "log/key_file.h"
 #include "net/service.h"
 #include "roles/dsdn.h"
-#include "sinks/exec/vm.h"
+#include "sinks/exec/program.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -261,7 +261,7 @@ static bool runs_programs(struct program *p)
 {
     const struct options *o = p->options;
     if (!o->programs || !o->computes) return false;
-    if (!dsdn_vm_able(o->cgroup, &p->lacks)) return true;
+    if (!dsdn_program_able(o->cgroup, &p->lacks)) return true;
     dsdn_line(&p->lines, DSDN_WARN, "compute", "%s", p->lacks.message);
     return false;
 }

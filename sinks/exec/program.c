@@ -2,6 +2,15 @@
 
 #include "sinks/exec/vm/image.h"
 
+#include <elf.h>
+
+/* No sandbox exists for any other processor (vm/filter.c). */
+#ifdef __aarch64__
+static const uint16_t this_machine = EM_AARCH64;
+#else
+static const uint16_t this_machine = EM_X86_64;
+#endif
+
 bool dsdn_is_program(struct dsdn_view b)
 {
     enum { MAGIC = 257 }; /* of an archive (sinks/exec/vm/image.h) */
@@ -21,6 +30,20 @@ int dsdn_program_load(struct dsdn_view image, struct dsdn_view input, struct dsd
     dsdn_workload_hash(input, ids->input_hash);
     dsdn_workload_hash(image, ids->state_root);
     return DSDN_OK;
+}
+
+int dsdn_program_check_processor(struct dsdn_view image, bool here, struct dsdn_error *error)
+{
+    uint16_t machine = here ? this_machine : EM_X86_64;
+    if (dsdn_vm_is_built_for(image, machine)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_FORMAT, "the program is built for another processor: %s only %s programs",
+                     here ? "this machine runs" : "nodes run", machine == EM_X86_64 ? "x86-64" : "aarch64");
+}
+
+int dsdn_program_able(const char *cgroup, struct dsdn_error *error)
+{
+    if (this_machine == EM_X86_64) return dsdn_vm_able(cgroup, error);
+    return dsdn_fail(error, DSDN_E_IO, "Linux programs on a network are for x86-64, and this machine is aarch64");
 }
 
 static uint32_t deadline_ms(uint64_t run_ns)

@@ -36,6 +36,14 @@ bool dsdn_is_program(struct dsdn_view bytes);
 int dsdn_program_load(struct dsdn_view image, struct dsdn_view input, struct dsdn_workload_ids *ids,
                       struct dsdn_error *error);
 
+/* The log names no processor architecture, so all nodes that take Linux programs must have the same one:
+ * x86-64.  dsdn_program_check_processor fails with FORMAT if the image is built for another one, or, with
+ * `here`, for another one than this machine's. */
+int dsdn_program_check_processor(struct dsdn_view image, bool here, struct dsdn_error *error);
+
+/* Whether this machine can take Linux programs from a network.  Fails as dsdn_vm_able does. */
+int dsdn_program_able(const char *cgroup, struct dsdn_error *error);
+
 /* dsdn_program_run runs it from begin to end.  The answer's views live until dsdn_program_end.  Fails with
  * errors of dsdn_vm_start, of which FORMAT, MALFORMED and TOO_LARGE are about the image; INCOMPLETE: it was
  * ended from outside. */

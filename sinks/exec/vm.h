@@ -22,7 +22,7 @@
 
 /* What a caller can do without, by name.  Without one of them a program still has neither files nor processes of the host. */
 enum dsdn_vm_part {
-    DSDN_VM_NETWORK = 1, /* a network of its own, with nothing in it; sockets are refused in any case */
+    DSDN_VM_NETWORK = 1, /* a network of its own, with nothing in it; network sockets are refused in any case */
     DSDN_VM_IPC = 2,     /* message queues of its own */
     DSDN_VM_HOST = 4     /* a host name of its own */
 };
@@ -33,7 +33,7 @@ struct dsdn_vm_options {
     uint64_t memory_bytes;     /* see cgroup */
     uint64_t disk_bytes;       /* of /tmp, which is memory too */
     uint64_t output_bytes_max; /* whoever writes more is ended */
-    uint32_t processes;        /* at a time; threads count */
+    uint32_t processes;        /* at a time; threads count, but see vm/allowance.h */
     uint32_t processors;
     uint32_t deadline_ms; /* from dsdn_vm_start on */
     unsigned without;     /* enum dsdn_vm_part, or-ed; 0: it runs with all of them or not at all */

@@ -3,11 +3,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <pthread.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -129,6 +131,40 @@ static int children(void)
     return 0;
 }
 
+static void *sleep_in_thread(void *unused)
+{
+    sleep_on();
+    return unused;
+}
+
+/* How many threads it gets besides its first. */
+static int threads(void)
+{
+    int got = 0;
+    pthread_attr_t small;
+    if (pthread_attr_init(&small) || pthread_attr_setstacksize(&small, 1 << 17)) return 1;
+    for (pthread_t thread; pthread_create(&thread, &small, sleep_in_thread, NULL) == 0;) got++;
+    printf("%d", got);
+    return 0;
+}
+
+/* Whether it gets a pair of stream sockets, a larger buffer for one, and a pair of datagram sockets. */
+static int pairs(void)
+{
+    int ends[2] = {-1, -1}, size = 1 << 20;
+    printf("%d", socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends) == 0);
+    printf("%d", setsockopt(ends[0], SOL_SOCKET, SO_SNDBUF, &size, sizeof size) == 0);
+    printf("%d", socketpair(AF_UNIX, SOCK_DGRAM, 0, ends) == 0);
+    return 0;
+}
+
+/* Whether it can reserve the named number of MiB of address space. */
+static int reserve(void)
+{
+    printf("%d", mmap(NULL, (size_t)atoi(rest) << 20, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != MAP_FAILED);
+    return 0;
+}
+
 static int bomb(void)
 {
     while (fork() >= -1) continue;
@@ -217,7 +253,7 @@ int main(void)
     } tries[] = {{"echo", echo}, {"code", code}, {"crash", crash}, {"burn", burn}, {"sleep", sleep_on}, {"flood", flood}, {"memory", memory}, {"hoard", hoard},
                  {"children", children}, {"bomb", bomb}, {"files", files}, {"connect", connect_to}, {"look", look},
                  {"descriptors", descriptors}, {"powers", powers}, {"show", show}, {"unseen", burn_unseen}, {"pipes", pipes},
-                 {"tmp", tmp}};
+                 {"tmp", tmp}, {"threads", threads}, {"pairs", pairs}, {"reserve", reserve}};
     char word[16] = "";
     if (scanf("%15s", word) != 1) return 99;
     getchar();

@@ -7,6 +7,7 @@
 #include <linux/seccomp.h>
 #include <sched.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 
 #if defined(__x86_64__)
@@ -30,7 +31,7 @@ static const uint16_t missing[] = {
     /* keys, and the log of the kernel, which belong to the whole machine */
     SYS_add_key, SYS_request_key, SYS_keyctl, SYS_syslog,
     /* memory that no limit counts */
-    SYS_shmget, SYS_msgget, SYS_semget, SYS_socketpair, SYS_memfd_create, 447 /* memfd_secret */,
+    SYS_shmget, SYS_msgget, SYS_semget, SYS_memfd_create, 447 /* memfd_secret */, SYS_setsockopt /* larger buffers */,
     /* more processors than it was given */
     SYS_sched_setaffinity,
     /* large parts of the kernel that hardly any program needs and that had many faults */
@@ -38,7 +39,7 @@ static const uint16_t missing[] = {
     SYS_pidfd_getfd};
 
 #ifdef PROCESSOR
-int dsdn_vm_filter(void)
+int dsdn_vm_filter(bool socket_pairs)
 {
     enum { MISSING = sizeof missing / sizeof *missing, ROOM = 32 + 2 * MISSING };
     const uint32_t worlds = CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS | CLONE_NEWCGROUP;
@@ -53,6 +54,16 @@ int dsdn_vm_filter(void)
         no_call,
     };
     const struct sock_filter tail[] = {
+        /* only connected pairs of Unix sockets, which cannot be given another peer */
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_socketpair, 0, 8),
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[0])),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, AF_UNIX, 0, 5),
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[1])),
+        BPF_STMT(BPF_ALU | BPF_AND | BPF_K, ~(uint32_t)(SOCK_NONBLOCK | SOCK_CLOEXEC)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SOCK_STREAM, 1, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SOCK_SEQPACKET, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, socket_pairs ? SECCOMP_RET_ALLOW : SECCOMP_RET_ERRNO | ENOSYS),
+        no_call,
         BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_clone, 0, 2),
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[0])),
         BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, worlds, 1, 0),
@@ -71,10 +82,41 @@ int dsdn_vm_filter(void)
     program.len = (uint16_t)(len + sizeof tail / sizeof *tail);
     return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program, 0, 0);
 }
-#else
-int dsdn_vm_filter(void)
+
+/* It comes on top of dsdn_vm_filter, which has checked the processor.  All threads share one table of descriptors. */
+int dsdn_vm_stay_one_process(void)
 {
+    const uint32_t thread = CLONE_THREAD | CLONE_FILES;
+    const struct sock_filter no_process = BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EAGAIN); /* as at RLIMIT_NPROC */
+    struct sock_filter code[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+#ifdef SYS_fork
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_fork, 1, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_vfork, 0, 1),
+        no_process,
+#endif
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_close_range, 0, 1), /* it can unshare that table */
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_clone, 0, 4),
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[0])),
+        BPF_STMT(BPF_ALU | BPF_AND | BPF_K, thread),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, thread, 1, 0),
+        no_process,
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+    };
+    struct sock_fprog program = {.len = sizeof code / sizeof *code, .filter = code};
+    return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program, 0, 0);
+}
+#else
+int dsdn_vm_filter(bool socket_pairs)
+{
+    (void)socket_pairs;
     errno = ENOSYS; /* nobody has looked at the system calls of this processor */
     return -1;
+}
+
+int dsdn_vm_stay_one_process(void)
+{
+    return dsdn_vm_filter(false);
 }
 #endif

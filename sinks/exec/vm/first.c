@@ -36,7 +36,7 @@ static int await_end(pid_t program)
     return status;
 }
 
-bool dsdn_vm_first(const struct dsdn_vm_ends *ends)
+bool dsdn_vm_first(const struct dsdn_vm_ends *ends, bool one_process)
 {
     struct sigaction plain = {.sa_handler = SIG_DFL};
     struct dsdn_vm_word word = {.step = DSDN_VM_STEP_PROGRAM};
@@ -46,7 +46,7 @@ bool dsdn_vm_first(const struct dsdn_vm_ends *ends)
     if (pipe2(begun, O_CLOEXEC)) return false;
     pid_t program = (pid_t)syscall(SYS_clone, (unsigned long)SIGCHLD, NULL, NULL, NULL, NULL);
     if (program == 0) {
-        execute();
+        if (!one_process || dsdn_vm_stay_one_process() == 0) execute();
         why = errno;
         _exit(write(begun[1], &why, sizeof why) < 0);
     }

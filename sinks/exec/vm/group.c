@@ -1,5 +1,7 @@
 #include "sinks/exec/vm/group.h"
 
+#include "sinks/exec/vm/allowance.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -72,7 +74,7 @@ int dsdn_vm_group_enter(const struct dsdn_vm_options *o, pid_t pid, char **path,
     const struct {
         const char *name;
         uint64_t value;
-    } limits[] = {{"memory.max", o->memory_bytes}, {"memory.oom.group", 1}, {"pids.max", o->processes + 1ull}, {"cgroup.procs", (uint64_t)pid}};
+    } limits[] = {{"memory.max", o->memory_bytes}, {"memory.oom.group", 1}, {"pids.max", dsdn_vm_allowance_of(o).tasks}, {"cgroup.procs", (uint64_t)pid}};
     const char *lacks = mkdir(group, 0755) ? "a cgroup of its own" : NULL;
     for (size_t i = 0; !lacks && i < sizeof limits / sizeof *limits; i++)
         if (!set(group, limits[i].name, limits[i].value)) lacks = limits[i].name;

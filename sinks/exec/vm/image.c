@@ -2,6 +2,7 @@
 
 #include "sinks/exec/vm.h"
 
+#include <elf.h>
 #include <stdio.h>
 
 enum { BLOCK = 512 };
@@ -121,6 +122,35 @@ static bool wants_loader(struct dsdn_view image)
     for (; cnt && at <= image.len - 4; cnt--, at += size)
         if (dsdn_load32(image.bytes + at) == INTERPRETER) return true;
     return false;
+}
+
+bool dsdn_vm_is_go(struct dsdn_view image)
+{
+    static const char marker[] = "\xff Go buildinf:\x08"; /* the Go linker aligns it to 16 bytes */
+    struct dsdn_vm_entry entry;
+    size_t at = 0;
+    while (!dsdn_vm_next(image, &at, &entry, NULL) && entry.kind != DSDN_VM_LAST) {
+        if (strcmp(entry.path, "main") != 0 || !is_binary(entry.bytes)) continue;
+        for (size_t i = 0; i + 16 <= entry.bytes.len; i += 16)
+            if (memcmp(entry.bytes.bytes + i, marker, sizeof marker - 1) == 0) return true;
+    }
+    return false;
+}
+
+bool dsdn_vm_is_built_for(struct dsdn_view image, uint16_t machine)
+{
+    enum { MACHINE = 18 };
+    struct dsdn_vm_entry entry;
+    size_t at = 0;
+    bool any = false, fitting = false;
+    while (!dsdn_vm_next(image, &at, &entry, NULL) && entry.kind != DSDN_VM_LAST) {
+        if (!entry.executable || !is_binary(entry.bytes)) continue;
+        bool fits = entry.bytes.bytes[EI_CLASS] == ELFCLASS64 && dsdn_load16(entry.bytes.bytes + MACHINE) == machine;
+        if (strcmp(entry.path, "main") == 0) return fits;
+        any = true;
+        fitting |= fits;
+    }
+    return fitting || !any;
 }
 
 int dsdn_vm_check(struct dsdn_view image, struct dsdn_error *error)

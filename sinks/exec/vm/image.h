@@ -22,4 +22,10 @@ int dsdn_vm_next(struct dsdn_view image, size_t *at, struct dsdn_vm_entry *out, 
 /* dsdn_vm_check reads all of it: every entry is good, there is a /main, and the limits of sinks/exec/vm.h are kept. */
 int dsdn_vm_check(struct dsdn_view image, struct dsdn_error *error);
 
+/* Whether /main is a binary that the Go toolchain linked. */
+bool dsdn_vm_is_go(struct dsdn_view image);
+
+/* Whether /main is a 64-bit binary for this ELF machine.  If it is a script or a link: unless all binaries are for other machines. */
+bool dsdn_vm_is_built_for(struct dsdn_view image, uint16_t machine);
+
 #endif

@@ -141,14 +141,15 @@ static bool limit_processors(uint32_t processors)
     return sched_setaffinity(0, sizeof some, &some) == 0;
 }
 
-static bool set_limits(const struct dsdn_vm_options *o)
+static bool set_limits(const struct dsdn_vm_options *o, const struct dsdn_vm_allowance *allowed)
 {
     const struct {
         int what;
         rlim_t most;
     } limits[] = {
-        {RLIMIT_AS, o->cgroup ? o->memory_bytes : o->memory_bytes / o->processes},
-        {RLIMIT_NPROC, o->processes + 1}, /* of this user in this namespace, with its first process */
+        {RLIMIT_AS, allowed->address_space},
+        {RLIMIT_DATA, allowed->data},
+        {RLIMIT_NPROC, allowed->tasks}, /* of this user in this namespace */
         {RLIMIT_FSIZE, o->disk_bytes},
         {RLIMIT_NOFILE, 256},
         {RLIMIT_SIGPENDING, 256},
@@ -197,7 +198,8 @@ static bool name_host(const struct dsdn_vm_options *o)
            ((o->without & DSDN_VM_HOST) || (sethostname("dsdn", 4) == 0 && setdomainname("", 0) == 0));
 }
 
-static bool step(enum dsdn_vm_step which, const struct dsdn_vm_options *o, struct dsdn_vm_ends *ends)
+static bool step(enum dsdn_vm_step which, const struct dsdn_vm_options *o, const struct dsdn_vm_allowance *allowed,
+                 struct dsdn_vm_ends *ends)
 {
     switch (which) {
     case DSDN_VM_STEP_IDENTITY: return take_identity(ends);
@@ -210,11 +212,11 @@ static bool step(enum dsdn_vm_step which, const struct dsdn_vm_options *o, struc
     case DSDN_VM_STEP_READ_ONLY: return close_root();
     case DSDN_VM_STEP_DESCRIPTORS: return set_descriptors(ends);
     case DSDN_VM_STEP_PROCESSORS: return limit_processors(o->processors);
-    case DSDN_VM_STEP_LIMITS: return set_limits(o);
+    case DSDN_VM_STEP_LIMITS: return set_limits(o, allowed);
     case DSDN_VM_STEP_PRIVILEGES: return drop_privileges();
     case DSDN_VM_STEP_LIFE: return die_with_node(ends);
-    case DSDN_VM_STEP_FILTER: return dsdn_vm_filter() == 0;
-    case DSDN_VM_STEP_PROGRAM: return dsdn_vm_first(ends);
+    case DSDN_VM_STEP_FILTER: return dsdn_vm_filter(allowed->socket_pairs) == 0;
+    case DSDN_VM_STEP_PROGRAM: return dsdn_vm_first(ends, allowed->one_process);
     }
     return false;
 }
@@ -223,7 +225,8 @@ void dsdn_vm_inside(const struct dsdn_vm_options *options, const struct dsdn_vm_
 {
     struct dsdn_vm_ends ends = *given;
     struct dsdn_vm_word word = {0};
-    while (step(word.step, options, &ends)) word.step++;
+    const struct dsdn_vm_allowance allowed = dsdn_vm_allowance_of(options);
+    while (step(word.step, options, &allowed, &ends)) word.step++;
     word.errno_value = errno;
     _exit(write(ends.talk, &word, sizeof word) < 0); /* if not, nobody listens */
 }

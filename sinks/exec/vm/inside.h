@@ -5,7 +5,7 @@
 #ifndef DSDN_SINKS_EXEC_VM_INSIDE_H
 #define DSDN_SINKS_EXEC_VM_INSIDE_H
 
-#include "sinks/exec/vm.h"
+#include "sinks/exec/vm/allowance.h"
 
 /* step, code and words when it fails: an IO is a part of the isolation that this machine lacks */
 #define DSDN_VM_STEP_LIST(X)                                              \
@@ -49,7 +49,7 @@ _Noreturn void dsdn_vm_inside(const struct dsdn_vm_options *options, const struc
 
 /* dsdn_vm_first runs the program, and stays as the first process of its world until it ended.  It returns only when nothing runs: false,
  * and errno.  The signal DSDN_VM_END ends the program; what it took is counted, unlike after SIGKILL. */
-bool dsdn_vm_first(const struct dsdn_vm_ends *ends);
+bool dsdn_vm_first(const struct dsdn_vm_ends *ends, bool one_process);
 #define DSDN_VM_END SIGTERM
 
 /* The user that the program is, in its own eyes. */
@@ -57,6 +57,8 @@ bool dsdn_vm_first(const struct dsdn_vm_ends *ends);
 
 /* dsdn_vm_filter forbids this process and all that come from it some system calls (filter.c says which, and why).  It returns 0, or -1
  * and errno. */
-int dsdn_vm_filter(void);
+int dsdn_vm_filter(bool socket_pairs);
+/* dsdn_vm_stay_one_process lets this process start threads, but no other process.  It returns like dsdn_vm_filter. */
+int dsdn_vm_stay_one_process(void);
 
 #endif

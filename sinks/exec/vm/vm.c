@@ -78,6 +78,25 @@ static bool give_identity(pid_t pid)
            write_file(pid, "gid_map", group) && write_file(pid, "uid_map", user);
 }
 
+static bool apparmor_restricts_namespaces(void)
+{
+    char value = '0';
+    int fd = open("/proc/sys/kernel/apparmor_restrict_unprivileged_userns", O_RDONLY | O_CLOEXEC);
+    bool restricts = fd >= 0 && read(fd, &value, 1) == 1 && value == '1';
+    close_fd(&fd);
+    return restricts;
+}
+
+static int cannot_isolate(const char *missing, int errno_value, struct dsdn_error *error)
+{
+    bool apparmor = (errno_value == EPERM || errno_value == EACCES) && apparmor_restricts_namespaces();
+    return dsdn_fail(error, DSDN_E_IO, "no program can be isolated here, because this machine lacks %s: %s%s", missing,
+                     strerror(errno_value),
+                     apparmor ? ".  AppArmor restricts user namespaces (kernel.apparmor_restrict_unprivileged_userns=1): "
+                                "check that the profile dsdn.apparmor is loaded, as docs/programs.md describes"
+                              : "");
+}
+
 static int refuse(const struct dsdn_vm_word *word, struct dsdn_error *error)
 {
     static const struct {
@@ -92,7 +111,7 @@ static int refuse(const struct dsdn_vm_word *word, struct dsdn_error *error)
     int code = steps[word->step].code;
     if (word->errno_value == ENOSPC || word->errno_value == ENOMEM) code = DSDN_E_NO_MEMORY;
     if (code != DSDN_E_IO) return dsdn_fail(error, code, "%s: %s", text, why);
-    return dsdn_fail(error, code, "no program can be isolated here, because this machine lacks %s: %s", text, why);
+    return cannot_isolate(text, word->errno_value, error);
 }
 
 /* Talks with the new process until its program runs. */
@@ -140,8 +159,7 @@ static int launch(struct dsdn_vm *vm, const struct dsdn_vm_options *options, str
         pid_t pid = split(options, &ends, talk[0], &vm->process);
         close_fd(&talk[1]);
         if (pid < 0) {
-            rc = dsdn_fail(error, DSDN_E_IO, "no program can be isolated here, because this machine lacks user and process namespaces: %s",
-                           strerror(errno));
+            rc = cannot_isolate("user and process namespaces", errno, error);
         } else {
             vm->pid = pid;
             rc = dsdn_vm_group_enter(options, pid, &vm->group, error);
