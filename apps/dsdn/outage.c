@@ -70,10 +70,17 @@ void outage_close(struct agent *a)
     a->outage.certificates = NULL;
 }
 
+/* A hosted node that is down may return its provider's error page.  A node that refuses the token, has pruned or returns false
+ * proofs is an error to correct, not an outage. */
+static bool is_unavailable(const struct follower *f)
+{
+    return f->why.code == DSDN_E_AGAIN || f->why.code == DSDN_E_MALFORMED;
+}
+
 /* Old batches beside new blocks mean that the coordinator cannot post, which also sends batches to the fallback layers. */
 static bool needs_fallback(const struct follower *f)
 {
-    if (follower_behind(f)) return f->why.code == DSDN_E_AGAIN;
+    if (follower_behind(f)) return is_unavailable(f);
     return follower_away(f) || age_of(dsdn_reader_head(f->reader).time_ms) > OLD_BLOCK_MS || batch_age(f) > OLD_BATCH_MS;
 }
 
@@ -86,12 +93,11 @@ void outage_turn(struct agent *a)
     if (open_layers(a, layers_of(a), NULL)) (void)open_layers(a, NULL, NULL); /* what a coordinator reported may be malformed */
 }
 
-/* A DA node that refuses the token, has pruned or returns false data is an error to correct, not an outage to ride out. */
 bool outage_may_read(const struct agent *a, uint64_t stalled_ms)
 {
     const struct follower *f = &a->follower;
     uint64_t timeout_ms = a->options->patience * 1000;
-    return f->why.code == DSDN_E_AGAIN && dsdn_head(follower_state(f))->sequence &&
+    return is_unavailable(f) && dsdn_head(follower_state(f))->sequence &&
            stalled_ms >= (timeout_ms < GRACE_MS ? timeout_ms : GRACE_MS);
 }
 

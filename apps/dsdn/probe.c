@@ -47,12 +47,22 @@ static int begin(const struct agent *a, struct running *r, struct probe *p, stru
     return dsdn_check_begin(&r->check, &options, clock_ticks(), error);
 }
 
+/* The transfer client's message begins with its request and the node; the cause follows the node's id. */
+static const char *cause_of(const struct running *r)
+{
+    char id[16];
+    dsdn_hex_encode(r->probe->node, 4, id);
+    memcpy(id + 8, ": ", 3);
+    const char *found = strstr(r->check.error.message, id);
+    return found ? found + strlen(id) : r->check.error.message;
+}
+
 static void end(struct running *r)
 {
     if (r->check.reached)
         r->probe->result = PROBE_REACHABLE;
     else if (r->check.over)
-        set_unreachable(r->probe, r->check.error.message);
+        set_unreachable(r->probe, cause_of(r));
     dsdn_check_end(&r->check);
     r->probe = NULL;
 }

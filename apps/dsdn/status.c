@@ -275,9 +275,9 @@ static int report_verified(const struct asking *a, uint32_t chunks, uint32_t wan
              wanted);
     if (a->good < a->asked)
         return dsdn_fail(error, DSDN_E_PROOF,
-                         "%u replicas that the log counts failed the check; the coordinator replaces replicas that keep failing its "
+                         "%u of %u replicas failed the check; the coordinator replaces replicas that keep failing its "
                          "own checks, if a good copy and a spare node exist",
-                         a->asked - a->good);
+                         a->asked - a->good, a->asked);
     return least ? DSDN_OK : dsdn_fail(error, DSDN_E_INCOMPLETE, "a chunk of the file has no live replica; see `dsdn status`");
 }
 

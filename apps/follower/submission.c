@@ -53,7 +53,7 @@ static enum submission_result classify(const char *shown, const struct dsdn_http
     if (status >= 500 || status == 429 || status == 408) {
         dsdn_fail(error, DSDN_E_AGAIN, "%s: HTTP %ld%s%.40s%s%.160s", shown, status, code ? ": " : "", code ? code : "",
                   *message ? ": " : "", message);
-        return known == DSDN_POOL_AUTHOR_FULL ? SUBMISSION_BUSY : SUBMISSION_UNAVAILABLE;
+        return status == 429 && known != DSDN_POOL_ANSWER_CNT ? SUBMISSION_BUSY : SUBMISSION_UNAVAILABLE;
     }
     if (status < 400 || known == DSDN_POOL_ANSWER_CNT) return foreign(shown, answer, error);
     dsdn_fail(error, DSDN_E_AUTHORITY, "the coordinator refuses what was signed: %s: %.256s", code, message);
