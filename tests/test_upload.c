@@ -326,6 +326,74 @@ static void kills(void **unused)
     }
 }
 
+/* Without power at call `at` of the journal, and then the file changes.  net_take fails if two different ciphertexts ever leave for
+ * one object and place, which is one key and nonce. */
+static bool changed_after_power_loss(uint64_t at, enum fault_loss loss, uint64_t size)
+{
+    struct net *n = net_new(3, size, at);
+    struct fault *f = fault_new();
+    struct dsdn_upload_options o = upload_options(n, &f->io, journal_path(), DSDN_FILE_XCHACHA);
+    const struct dsdn_upload_world world = upload_world(n);
+    struct dsdn_upload *u;
+    enum dsdn_upload_next next = DSDN_UPLOAD_WORK;
+    uint64_t seed = at;
+    f->kind = FAULT_CRASH;
+    f->fail_at = at;
+    n->bundles_lost = UINT32_MAX; /* the journal alone must know what was sent */
+    int rc = dsdn_upload_open(&o, &world, &u, &error);
+    for (int waits = 0; !rc && !f->crashed && waits < 8; waits += next == DSDN_UPLOAD_WAIT) {
+        rc = dsdn_upload_step(u, n->now_ms, &next, &error);
+        if (n->parcel_cnt || next == DSDN_UPLOAD_WAIT) net_pass(n, u);
+    }
+    bool crashed = f->crashed;
+    dsdn_upload_free(u);
+    fault_restart(f);
+    fault_power_loss(f, loss, &seed);
+    n->bundles_lost = 0;
+    for (uint64_t i = 0; i < n->size; i += PART) n->file[i] ^= 1;
+    upload_all(n, folder.text, DSDN_FILE_XCHACHA);
+    check_whole(n);
+    fault_free(f);
+    net_free(n);
+    return crashed;
+}
+
+static void changes_after_power_loss(void **unused)
+{
+    static const uint64_t sizes[] = {1000, 4 * PART + 5000}; /* in its manifest, and sent while it is read */
+    (void)unused;
+    for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
+        uint64_t at = 1;
+        while (changed_after_power_loss(at, at % 3 ? LOSE_ALL : TORN, sizes[i])) at += test_stride();
+        assert_true(at > 5);
+    }
+}
+
+/* Nodes have every chunk when the upload is interrupted, so none is read again for sending. */
+static void changes_after_everything_was_sent(void **unused)
+{
+    (void)unused;
+    for (int run = 0; run < 4; run++) {
+        uint8_t enc = run % 2 ? DSDN_FILE_XCHACHA : DSDN_FILE_PLAIN;
+        struct net *n = net_new(2, run < 2 ? 1000 : 5 * PART + 77, 1); /* a third replica has no node yet */
+        struct dsdn_upload_options o = upload_options(n, &dsdn_io_system, journal_path(), enc);
+        const struct dsdn_upload_world world = upload_world(n);
+        struct dsdn_upload *u;
+        enum dsdn_upload_next next;
+        must(dsdn_upload_open(&o, &world, &u, &error));
+        must(upload_drive(n, u, 10, &next));
+        assert_int_equal(next, DSDN_UPLOAD_WAIT);
+        dsdn_upload_free(u);
+        o.type = "text/plain";
+        assert_int_equal(dsdn_upload_open(&o, &world, &u, &error), DSDN_E_USAGE);
+        active_node(n->w, n->nodes++, "c");
+        n->file[n->size - 1] ^= 1;
+        upload_all(n, folder.text, enc);
+        check_whole(n);
+        net_free(n);
+    }
+}
+
 /* Killed between any two steps. */
 static void kills_between(void **unused)
 {
@@ -451,6 +519,8 @@ int main(void)
         cmocka_unit_test(sizes),          cmocka_unit_test(trouble),       cmocka_unit_test(too_few_nodes),
         cmocka_unit_test(silent_node),    cmocka_unit_test(small_to_all),  cmocka_unit_test(sent_while_read),
         cmocka_unit_test(nobody_answers), cmocka_unit_test(changes),       cmocka_unit_test(never_still),
+        cmocka_unit_test(changes_after_power_loss),
+        cmocka_unit_test(changes_after_everything_was_sent),
         cmocka_unit_test(kills),          cmocka_unit_test(kills_between), cmocka_unit_test(journals),
         cmocka_unit_test(deleted),        cmocka_unit_test(refused),
     };

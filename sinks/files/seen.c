@@ -55,14 +55,14 @@ void dsdn_seen_upload(const struct dsdn_state *s, uint64_t time_ms, const uint8_
     dsdn_object_key(owner, object, key);
     if (row != DSDN_NO_ROW) {
         const struct dsdn_row_object *o = dsdn_object_at(s, row);
-        seen->object = !o->deleted;
-        seen->deleted = o->deleted;
+        seen->deleted = dsdn_object_gone(s, o);
+        seen->object = !seen->deleted;
         if (seen->object) {
             seen->rf = o->rf;
             memcpy(key, o->object, 32);
         }
         if (dsdn_equal32(key, o->object))
-            life = o->life + o->deleted; /* declared anew it begins another one */
+            life = o->life + seen->deleted; /* declared anew it begins another one */
     }
     uint32_t at = seen->object ? dsdn_query_chunk(s, row, chunk->index) : DSDN_NO_ROW;
     if (at != DSDN_NO_ROW && !dsdn_chunk_to_go(s, at)) {

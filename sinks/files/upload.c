@@ -48,6 +48,13 @@ static int begin_anew(struct dsdn_upload *u, enum dsdn_upload_next *next, struct
         struct dsdn_view bundle;
         uint64_t nonce;
         int rc = u->world.look(u->world.self, u->r.object, &u->r.chunks[0], &seen, error);
+        /* An earlier process's declaration may still be on its way.  Repeating it makes the deletion valid either way. */
+        if (!rc && u->rechecks && !seen.object && !seen.deleted && !u->submitted) {
+            rc = u->world.nonce(u->world.self, &nonce, error);
+            if (!rc) rc = dsdn_declare(u->builder, &u->r, u->key, nonce, true, NULL, 0, &bundle, error);
+            if (!rc) rc = u->world.submit(u->world.self, bundle.bytes, bundle.len, error);
+            u->submitted = !rc;
+        }
         if (!rc && (seen.object || u->submitted)) {
             rc = u->world.nonce(u->world.self, &nonce, error);
             if (!rc) rc = dsdn_declare_gone(u->builder, &u->r, u->key, nonce, &bundle, error);
@@ -356,6 +363,7 @@ static int step(struct dsdn_upload *u, enum dsdn_upload_next *next, struct dsdn_
     *next = DSDN_UPLOAD_WORK;
     if (u->changing) return begin_anew(u, next, error);
     if (u->fresh) return upload_read_begin(u, error);
+    if (u->rechecks) return upload_read_recheck(u, error);
     bool read = u->phase == DSDN_UPLOAD_READING && u->index == u->r.chunk_cnt;
     if (u->phase == DSDN_UPLOAD_READING && !u->early)
         return read ? upload_read_on(u, error) : send_some(u, &worked, error);
@@ -432,6 +440,11 @@ void dsdn_upload_sent(struct dsdn_upload *u, uint32_t index, int code)
     slot_free(u, s);
 }
 
+void dsdn_upload_restart(struct dsdn_upload *u)
+{
+    u->changing = true;
+}
+
 void dsdn_upload_refused(struct dsdn_upload *u, const struct dsdn_error *why)
 {
     u->refused = *why;
@@ -469,6 +482,7 @@ static int journal_check(const struct dsdn_upload *u, const struct dsdn_upload_o
     const char *other = !dsdn_equal32(r->genesis, o->genesis)         ? "network"
                         : !dsdn_equal32(r->owner, o->key->public_key) ? "owner"
                         : strcmp(r->file.name, o->name) != 0          ? "file"
+                        : strcmp(r->file.type, o->type ? o->type : "") != 0 ? "type"
                         : r->file.enc != o->enc                       ? "cipher"
                         : r->rf != o->rf                              ? "number of copies"
                         : o->enc && r->head[10] != u->reader_cnt      ? "set of readers"
@@ -503,6 +517,8 @@ static int journal_take(struct dsdn_upload *u, const struct dsdn_upload_options 
     u->early = !found.read;
     u->phase = DSDN_UPLOAD_SENDING;
     if (u->early) upload_read_anew(u);
+    u->rechecks = found.read; /* chunks that were sent are not read again, so nothing else would notice a change */
+    dsdn_sha256_init(&u->whole);
     u->resumed = true;
     u->fresh = false;
     return size == found.file.size ? DSDN_OK : upload_changes(u);
@@ -572,7 +588,8 @@ void dsdn_upload_status(const struct dsdn_upload *u, struct dsdn_upload_status *
     s.resumed = u->resumed;
     s.asked = u->rounds != 0;
     if (u->phase != DSDN_UPLOAD_READING || u->early) memcpy(s.object, u->r.object, 32);
-    if (u->phase != DSDN_UPLOAD_READING) memcpy(s.hash, u->r.file.hash, 32);
+    if (u->rechecks || u->changing) s.phase = DSDN_UPLOAD_READING;
+    if (s.phase != DSDN_UPLOAD_READING) memcpy(s.hash, u->r.file.hash, 32);
     for (uint32_t i = 0; i < u->r.chunk_cnt; i++) {
         const struct progress *p = &u->at[i];
         s.sent += u->r.sent[i] || p->live;

@@ -16,8 +16,8 @@
  * one is deleted if it was declared.
  *
  * Killed programs.  The journal has all that was found out and no secret: the file key stands in it as in the manifest, locked for
- * the owner.  Opened again with the same journal the upload goes on, and sends what no node confirmed; what of the file was not
- * read to its end is read again.
+ * the owner.  Opened again with the same journal the upload goes on, and sends what no node confirmed; the file is read
+ * again first, because it may have changed since.
  *
  * Memory: at most `parallel` chunks, and 100 bytes for each chunk of the file. */
 #ifndef DSDN_SINKS_FILES_UPLOAD_H
@@ -119,6 +119,9 @@ int dsdn_upload_step(struct dsdn_upload *upload, uint64_t now_ms, enum dsdn_uplo
  * for it.  Otherwise the next node is tried, with a growing pause once all were.  AGAIN and IO: the node does not
  * answer; for a minute no chunk goes there as long as others take it. */
 void dsdn_upload_sent(struct dsdn_upload *upload, uint32_t index, int code);
+
+/* dsdn_upload_restart abandons what was done, as if the file had changed: a private file gets a new object. */
+void dsdn_upload_restart(struct dsdn_upload *upload);
 
 /* dsdn_upload_refused: the authority or the log refused a bundle for good (BALANCE_TOO_LOW, say).  The next
  * step returns this. */

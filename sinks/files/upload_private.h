@@ -54,6 +54,7 @@ struct dsdn_upload {
     struct dsdn_error refused;
 
     /* READING */
+    bool rechecks; /* a resumed upload had read the whole file, and now compares its hash: `through` says how far */
     struct dsdn_sha256 whole, content;
     uint32_t index;                           /* next chunk to be read; behind the last: the second look */
     uint32_t look_index, look_leaf, look_sum; /* ... and how far that is */
@@ -87,6 +88,9 @@ static inline int upload_changes(struct dsdn_upload *u)
 /* upload_read_begin takes a new key, and the file from its beginning; upload_read_anew reads with the key that is there. */
 int upload_read_begin(struct dsdn_upload *u, struct dsdn_error *error);
 void upload_read_anew(struct dsdn_upload *u);
+
+/* upload_read_recheck hashes the next piece of the file.  At its end the upload is SENDING, or has found that the file changed. */
+int upload_read_recheck(struct dsdn_upload *u, struct dsdn_error *error);
 
 /* upload_read_leaf: the next leaf of chunk u->index was made: `text` of the file became these bytes. */
 void upload_read_leaf(struct dsdn_upload *u, bool first, struct dsdn_view text, const uint8_t *bytes, uint32_t len);

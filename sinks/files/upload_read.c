@@ -14,7 +14,7 @@ void upload_read_anew(struct dsdn_upload *u)
     u->look_leaf = u->survey = u->rounds = u->streak = u->declare = u->next = 0;
     u->through = u->survey_ms = 0;
     u->declare_ms = u->now_ms + UPLOAD_SURVEY_MS;
-    u->changing = u->submitted = u->fresh = u->object = u->in_vain = u->full = false;
+    u->rechecks = u->changing = u->submitted = u->fresh = u->object = u->in_vain = u->full = false;
 }
 
 /* Nothing of a public file can be sent before its end is known: that makes its name. */
@@ -49,6 +49,25 @@ int upload_read_begin(struct dsdn_upload *u, struct dsdn_error *error)
     if (u->early) rc = dsdn_resume_write(u->io, u->journal, r, error);
     if (!rc) upload_read_anew(u);
     return rc;
+}
+
+int upload_read_recheck(struct dsdn_upload *u, struct dsdn_error *error)
+{
+    uint8_t hash[32];
+    for (int i = 0; i < LOOK_LEAVES && u->through < u->r.file.size; i++) {
+        uint64_t left = u->r.file.size - u->through;
+        size_t len = left < DSDN_LEAF_BYTES ? (size_t)left : DSDN_LEAF_BYTES;
+        int rc = u->world.read(u->world.self, u->through, u->make.text, len, error);
+        if (rc) return rc;
+        dsdn_sha256_update(&u->whole, u->make.text, len);
+        u->through += len;
+    }
+    if (u->through < u->r.file.size) return DSDN_OK;
+    dsdn_sha256_final(&u->whole, hash);
+    if (!dsdn_equal32(hash, u->r.file.hash)) return upload_changes(u);
+    u->rechecks = false;
+    u->through = 0;
+    return DSDN_OK;
 }
 
 void upload_read_leaf(struct dsdn_upload *u, bool first, struct dsdn_view text, const uint8_t *bytes, uint32_t len)
