@@ -34,7 +34,7 @@ if(DSDN_PROGRAMS)
   install(DIRECTORY ${root}/docs/man/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT programs)
   install(DIRECTORY systemd/ DESTINATION lib/systemd/system COMPONENT programs)
   # Alarms and a dashboard; the script that starts programs from one env file, and that file.
-  install(DIRECTORY monitoring DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs PATTERN dsdn.test.yml EXCLUDE)
+  install(DIRECTORY monitoring DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs PATTERN *.test.yml EXCLUDE)
   # What a machine needs before it runs Linux programs; the operator activates it.
   install(DIRECTORY compute-linux DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(PROGRAMS ${root}/scripts/run-mainnet.sh DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)

@@ -181,6 +181,9 @@ says "3 words, 3 in all"
 ends 0 dsdn run words.wasm --input less --patience "$patience"
 [ "$(dsdn list | grep -c less)" = 1 ] || fail "stored twice: $(dsdn list)"
 
+ends 0 dsdn run words.wasm --input <(echo from a pipe too) --patience "$patience"
+says "4 words, 4 in all"
+
 # ---- who deletes what he had run, and then challenges the result, loses: the node has kept it, also across a restart
 echo "soon gone" >gone
 dsdn run words.wasm --input gone >out 2>err || fail "run: $(cat err)"

@@ -74,8 +74,9 @@ static void all_known(const char *path, const char *call)
 
 static void all_translated(void **state)
 {
-    static const char *const files[] = {"agent.c", "claim.c",  "estimate.c", "job.c", "objects.c", "status.c", "outage.c", "rent.c", "rewards.c",
-                                        "run.c",   "upload.c", "why.c",      "why_money.c", "workloads.c"};
+    static const char *const files[] = {"agent.c", "claim.c",  "estimate.c", "job.c", "objects.c", "status.c", "rent.c", "rewards.c",
+                                        "run.c",   "upload.c", "why.c",      "why_money.c", "account.c", "list.c", "names.c", "rent_notice.c",
+                                        "outage.c", "workloads.c"};
     char path[64];
     (void)state;
     for (size_t i = 0; i < sizeof files / sizeof *files; i++) {

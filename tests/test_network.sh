@@ -60,10 +60,9 @@ mkdir new
     dsdn keys import network/user/key >out
     dsdn init --genesis network/genesis.json --da "$(text url network/devnet.out)" \
         --coordinator "$(text listening network/coordinator.out)" >out 2>err || fail "init with a key that was there: $(cat err)"
-    dsdn list >out 2>err
-    grep -q 'dsdn list --all' err || fail "an empty list does not say how to fill it: $(cat err)"
+    dsdn list >first 2>err || fail "list: $(cat err)"
     dsdn list --all >all 2>err || fail "list --all: $(cat err)"
-    dsdn list | cmp - all || fail "names are not remembered"
+    cmp first all || fail "a new machine does not list the key's files"
     cd new || exit 1
     dsdn get film -q 2>err || fail "get by a name that came from the network: $(cat err)"
     dsdn get "$(sed -n 's/ .* letter$//p' ../all)" -q 2>err || fail "get without -o: $(cat err)"

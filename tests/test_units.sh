@@ -10,12 +10,15 @@ trap 'rm -rf "$work"' EXIT
 failed=0
 for unit in "$units"/*.service; do
     name=$(basename "$unit" .service)
+    name=${name/%@/@someone} # a template is checked as an instance
+    read -r program command _ < <(sed -n 's/^ExecStart=//p' "$unit")
+    [[ $command == [a-z]* ]] || command=run
     sed "s|^ExecStart=|&$bin/|" "$unit" >"$work/$name.service"
     said=$(systemd-analyze verify --man=no "$work/$name.service" 2>&1) && [ -z "$said" ] || { echo "FAIL: $name: $said"; failed=1; }
     systemd-analyze security --offline=yes --threshold=20 "$work/$name.service" >"$work/out" 2>&1 ||
         { echo "FAIL: $name: $(tail -1 "$work/out")"; failed=1; }
     for option in $(grep -o ' --[a-z-]*' "$unit" | sort -u); do
-        { "$bin/$name" --help; "$bin/$name" run --help 2>/dev/null; } | grep -q -- "^  .*$option " || { echo "FAIL: $name has no $option"; failed=1; }
+        { "$bin/$program" --help; "$bin/$program" "$command" --help 2>/dev/null; } | grep -q -- "^  .*$option " || { echo "FAIL: $name has no $option"; failed=1; }
     done
 done
 # The drop-in for Linux programs is valid with its unit, and lifts what a program would inherit.

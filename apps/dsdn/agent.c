@@ -233,12 +233,13 @@ int agent_open(struct agent *a, const struct options *o, enum agent_use use, str
     if (!rc) coordinators_discover(&a->coordinators, home, a->follower.genesis.hash);
     if (!rc) rc = open_transfers(a, use, error);
     if (!rc) rc = catch_up(a, error);
-    if (!rc) rent_warn(a);
+    a->opened = !rc;
     return rc;
 }
 
 void agent_close(struct agent *a)
 {
+    if (a->opened) rent_warn(a); /* at the end, so that it counts what the command has paid */
     for (int i = 0; i < AGENT_POSTS; i++) {
         submission_end(&a->posts[i].submission);
         free((void *)a->posts[i].bundle.bytes);

@@ -35,6 +35,7 @@ struct agent {
     uint64_t progress, progress_ms; /* while catching up: heights and batches so far, and when they last grew */
     struct agent_wait da, coordinator;
     uint64_t followed_ms; /* when the log was read last */
+    bool opened;          /* agent_open succeeded */
     int lock; /* descriptor; -1: not taken */
     struct dsdn_sign_key key;
     struct coordinators coordinators;
@@ -100,12 +101,13 @@ int agent_settle(struct agent *a, uint64_t nonce, struct dsdn_error *error);
 /* agent_settle_of is the same for a bundle of somebody else. */
 int agent_settle_of(struct agent *a, const uint8_t author[32], uint64_t nonce, struct dsdn_error *error);
 
-/* agent_object reads what the user calls an object: 64 hex digits, or the name of a file uploaded from here, or on its
- * way.  NOT_FOUND. */
-int agent_object(const struct agent *a, const char *text, uint8_t object[32], struct dsdn_error *error);
+/* agent_object resolves a command's argument: an object's 64 hex digits, or a file name (names.h).  A name gives its current
+ * version, or else its newest unfinished or expired one.  It may read manifests from nodes.  NOT_FOUND; INCOMPLETE when the current
+ * version cannot be determined. */
+int agent_object(struct agent *a, const char *text, uint8_t object[32], struct dsdn_error *error);
 
 /* agent_find is agent_object, and the row that the log has of it now, deleted or not.  NOT_FOUND. */
-int agent_find(const struct agent *a, const char *text, uint8_t object[32], uint32_t *row, struct dsdn_error *error);
+int agent_find(struct agent *a, const char *text, uint8_t object[32], uint32_t *row, struct dsdn_error *error);
 
 /* agent_refuses: a probe of the node fails within a second, so it need not be waited for (probe.c). */
 bool agent_refuses(const struct agent *a, const uint8_t node[32]);

@@ -1,16 +1,17 @@
-/* files.h: the files that were uploaded from here, in the file "files" of the program's home, a line each, the newest
- * last:
+/* files.h: the cache of file names: "files" in the program's home, one line per object.
  *
- *     OBJECT SIZE:PRINT NAME     stored
- *     OBJECT SIZE?PRINT NAME     on its way: the same `dsdn upload` goes on; zeros until the file is read
- *     OBJECT SIZE NAME           stored from elsewhere, or by a version that noted no print
+ *     OBJECT SIZE:PRINT NAME     uploaded from here
+ *     OBJECT SIZE?PRINT NAME     being uploaded from here; PRINT is zeros until the file has been read
+ *     OBJECT SIZE NAME           read from the object's manifest; NAME is "/" for an object that is not a file
  *
- * The print is of all that makes one upload the same as another: bytes, name, cipher, copies, readers.  One command that
- * writes runs at a time (agent.h). */
+ * An object's name and size never change.  Whether it exists, and which version is current, is decided by the log alone, so the
+ * cache may be lost at any time.  PRINT is a hash of the content, name, cipher, number of copies and readers. */
 #ifndef DSDN_APPS_DSDN_FILES_H
 #define DSDN_APPS_DSDN_FILES_H
 
 #include "apps/dsdn/options.h"
+
+#define FILES_NOT_A_FILE "/"
 
 struct file_entry {
     uint8_t object[32];
@@ -20,12 +21,15 @@ struct file_entry {
     const char *name; /* lives until the next call */
 };
 
-/* files_each calls `each` for every entry, the oldest first, until it returns false.  No list is an empty one. */
+/* files_each calls `each` for every entry until it returns false.  A missing cache is an empty one. */
 int files_each(const struct options *o, bool (*each)(void *self, const struct file_entry *e), void *self,
                struct dsdn_error *error);
 
-/* files_put replaces the entries of the same object; entry NULL: only takes those of `object` away. */
+/* files_put replaces the entries of an object; entry NULL: only removes them. */
 int files_put(const struct options *o, const uint8_t object[32], const struct file_entry *entry,
               struct dsdn_error *error);
+
+/* files_add appends an entry, in constant time and without a sync. */
+int files_add(const struct options *o, const struct file_entry *entry, struct dsdn_error *error);
 
 #endif

@@ -1,8 +1,8 @@
-/* get.c: files come back from the nodes, and so do the names of those that the list here does not have. */
-#include "apps/dsdn/agent.h"
+/* get.c: downloads a file, or only its manifest, from the nodes. */
+#include "apps/dsdn/get.h"
 
-#include "apps/dsdn/files.h"
 #include "apps/dsdn/language.h"
+#include "apps/dsdn/rent.h"
 
 #include "log/io.h"
 #include "log/typed.h"
@@ -17,13 +17,18 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { SILENT_S = 5 }; /* nodes that send nothing for so long are told */
+enum {
+    SILENT_S = 5,   /* nodes that send nothing for so long are told */
+    MANIFEST_S = 30 /* ... and a manifest is given up after so long */
+};
 
 struct getting {
-    struct agent agent;
+    struct agent *agent;
     struct dsdn_download *download;
     uint8_t owner[32], object[32];
-    uint32_t fetching; /* transfers that have not ended */
+    bool manifest_only;
+    dsdn_transfer_id transfer; /* the last one that was started ... */
+    uint32_t fetching;         /* ... and how many have not ended */
     uint64_t heard_ms; /* when a node sent something, or we began */
     bool told;         /* that none does */
     char shown[160];
@@ -31,18 +36,20 @@ struct getting {
 
 static uint32_t object_row(const struct getting *g)
 {
-    const struct dsdn_state *s = follower_state(&g->agent.follower);
+    const struct dsdn_state *s = follower_state(&g->agent->follower);
     uint32_t row = dsdn_query_object(s, g->owner, g->object);
-    return row != DSDN_NO_ROW && dsdn_object_at(s, row)->deleted ? DSDN_NO_ROW : row;
+    return row != DSDN_NO_ROW && dsdn_object_gone(s, dsdn_object_at(s, row)) ? DSDN_NO_ROW : row;
 }
 
 static int see_object(void *self, uint32_t *chunk_cnt, struct dsdn_error *error)
 {
     const struct getting *g = self;
     uint32_t row = object_row(g);
+    int rc = rent_check_object(g->agent, dsdn_query_object(follower_state(&g->agent->follower), g->owner, g->object), error);
+    if (rc) return rc;
     if (row == DSDN_NO_ROW)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no such object, or it was deleted");
-    *chunk_cnt = dsdn_object_at(follower_state(&g->agent.follower), row)->chunk_count;
+    *chunk_cnt = dsdn_object_at(follower_state(&g->agent->follower), row)->chunk_count;
     return DSDN_OK;
 }
 
@@ -50,7 +57,7 @@ static uint32_t chunk_row(const struct getting *g, uint32_t index)
 {
     uint32_t object = object_row(g);
     return object == DSDN_NO_ROW ? DSDN_NO_ROW
-                                 : dsdn_query_chunk(follower_state(&g->agent.follower), object, index);
+                                 : dsdn_query_chunk(follower_state(&g->agent->follower), object, index);
 }
 
 static int see_chunk(void *self, uint32_t index, struct dsdn_file_chunk *chunk, uint8_t key[32],
@@ -60,7 +67,7 @@ static int see_chunk(void *self, uint32_t index, struct dsdn_file_chunk *chunk, 
     uint32_t row = chunk_row(g, index);
     if (row == DSDN_NO_ROW)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "chunk %u of the file is not declared", index);
-    const struct dsdn_row_chunk *k = dsdn_chunk_at(follower_state(&g->agent.follower), row);
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(follower_state(&g->agent->follower), row);
     *chunk = (struct dsdn_file_chunk){.index = index, .size = k->size};
     memcpy(chunk->content, dsdn_chunk_content(k), 32);
     memcpy(chunk->leaf_root, k->leaf_root, 32);
@@ -85,7 +92,7 @@ static uint32_t list_nodes(const struct dsdn_state *s, uint32_t chunk, uint32_t 
 static bool all_away(const struct getting *g, uint8_t nodes[][32], uint32_t cnt)
 {
     for (uint32_t i = 0; i < cnt; i++)
-        if (!agent_refuses(&g->agent, nodes[i])) return false;
+        if (!agent_refuses(g->agent, nodes[i])) return false;
     return true;
 }
 
@@ -95,7 +102,7 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
     uint8_t nodes[DSDN_CLIENT_HOLDERS][32];
     uint32_t row = chunk_row(g, want->chunk.index);
     uint32_t cnt =
-        row == DSDN_NO_ROW ? 0 : list_nodes(follower_state(&g->agent.follower), row, want->attempt, nodes);
+        row == DSDN_NO_ROW ? 0 : list_nodes(follower_state(&g->agent->follower), row, want->attempt, nodes);
     if (!cnt) return dsdn_fail(error, DSDN_E_NOT_FOUND, "nobody has chunk %u of the file", want->chunk.index);
     if (!want->chunk.index && all_away(g, nodes, cnt)) /* later on they are waited for */
         return dsdn_fail(error, DSDN_E_IO, "none of the nodes that have it runs (%u, by the log): try again later", cnt);
@@ -109,8 +116,7 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
                                .nodes = nodes[0],
                                .node_cnt = cnt,
                                .user = (void *)(uintptr_t)want};
-    dsdn_transfer_id id;
-    int rc = dsdn_client_fetch(g->agent.client, &fetch, clock_ticks(), &id, error);
+    int rc = dsdn_client_fetch(g->agent->client, &fetch, clock_ticks(), &g->transfer, error);
     g->fetching += !rc;
     return rc;
 }
@@ -143,14 +149,14 @@ static void show(struct getting *g, bool end)
 {
     uint64_t written, total, silent = (clock_ticks() - g->heard_ms) / 1000;
     char text[sizeof g->shown] = "";
-    if (g->agent.options->quiet) return;
+    if (g->agent->options->quiet) return;
     dsdn_download_written(g->download, &written, &total);
     if (!isatty(STDERR_FILENO)) {
         if (silent >= SILENT_S && !g->told && !end) fprintf(stderr, "no node has sent anything for %u s\n", SILENT_S);
         g->told |= silent >= SILENT_S;
         return;
     }
-    if (g->agent.options->len && (total || end))
+    if (!g->manifest_only && (total || end))
         snprintf(text, sizeof text, "%llu of %llu bytes", (unsigned long long)written, (unsigned long long)total);
     size_t len = strlen(text);
     if (silent >= SILENT_S && !end)
@@ -163,13 +169,20 @@ static void show(struct getting *g, bool end)
 static int run(struct getting *g, struct dsdn_error *error)
 {
     enum dsdn_download_next next = DSDN_DOWNLOAD_WORK;
+    uint64_t timeout_s = g->agent->options->patience;
     int rc = DSDN_OK;
+    if (g->manifest_only && timeout_s > MANIFEST_S) timeout_s = MANIFEST_S;
     g->heard_ms = clock_ticks();
     g->told = false;
+    g->agent->out = on_out;
+    g->agent->self = g;
     while (!rc && next != DSDN_DOWNLOAD_DONE) {
-        rc = agent_turn(&g->agent, next == DSDN_DOWNLOAD_WAIT ? 1000 : 0, error);
+        rc = agent_turn(g->agent, next == DSDN_DOWNLOAD_WAIT ? 1000 : 0, error);
         if (!rc) rc = dsdn_download_step(g->download, &next, error);
         if (!rc) show(g, next == DSDN_DOWNLOAD_DONE);
+        if (next != DSDN_DOWNLOAD_WAIT) g->heard_ms = clock_ticks(); /* a slow reader of the output is not the nodes' silence */
+        if (!rc && clock_ticks() - g->heard_ms > timeout_s * 1000)
+            rc = dsdn_fail(error, DSDN_E_IO, "no node has sent anything for %llu s", (unsigned long long)timeout_s);
     }
     if (rc && *g->shown) fputc('\n', stderr); /* the error gets a line of its own */
     *g->shown = 0;
@@ -179,7 +192,7 @@ static int run(struct getting *g, struct dsdn_error *error)
 /* A path that ends in a slash is a folder: the file gets the name that its owner gave it, once that is known. */
 static int open_download(struct getting *g, const char *path, struct dsdn_error *error)
 {
-    const struct options *o = g->agent.options;
+    const struct options *o = g->agent->options;
     static const struct dsdn_download_world world = {
         .object = see_object, .chunk = see_chunk, .fetch = fetch, .write = to_output};
     struct dsdn_download_world ours = world;
@@ -187,20 +200,20 @@ static int open_download(struct getting *g, const char *path, struct dsdn_error 
     struct dsdn_download_options download = {.io = &dsdn_io_system,
                                              .path = path && strcmp(path, "-") == 0 ? NULL : path,
                                              .replace = o->force,
-                                             .reader = &g->agent.key,
-                                             .offset = o->offset,
-                                             .len = o->len};
+                                             .reader = &g->agent->key,
+                                             .offset = g->manifest_only ? 0 : o->offset,
+                                             .len = g->manifest_only ? 0 : o->len};
     memcpy(download.object, g->object, 32);
     return dsdn_download_open(&download, &ours, &g->download, error);
 }
 
 static void end(struct getting *g)
 {
-    struct dsdn_client *client = g->agent.client; /* transfers end before the memory that they write */
-    g->agent.client = NULL;
+    struct dsdn_client *client = g->agent->client; /* transfers end before the memory that they write */
+    g->agent->client = NULL;
     dsdn_client_free(client);
     dsdn_download_free(g->download);
-    agent_close(&g->agent);
+    agent_close(g->agent);
 }
 
 /* Sets *path to a file, to a folder with a trailing slash, or to "-".  Only -o can select standard output, a device or a pipe. */
@@ -234,12 +247,11 @@ static int choose_output(const struct options *o, const char *argument, const ui
 int command_get(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = options;
-    static struct getting g;
-    int rc = agent_open(&g.agent, o, AGENT_READS, error);
-    g.agent.out = on_out;
-    g.agent.self = &g;
-    if (!rc) rc = agent_owner(&g.agent, g.owner, error);
-    if (!rc) rc = agent_object(&g.agent, arguments->items[0], g.object, error);
+    static struct agent agent;
+    struct getting g = {.agent = &agent};
+    int rc = agent_open(&agent, o, AGENT_READS, error);
+    if (!rc) rc = agent_owner(&agent, g.owner, error);
+    if (!rc) rc = agent_object(&agent, arguments->items[0], g.object, error);
     char buffer[PATH_MAX];
     const char *path = "-";
     if (!rc) rc = choose_output(o, arguments->items[0], g.object, buffer, &path, error);
@@ -258,71 +270,22 @@ int command_get(void *options, const struct cli_arguments *arguments, struct dsd
     return rc;
 }
 
-/* ---- names ---- */
-
-struct search {
-    const uint8_t *object;
-    bool found;
-};
-
-static bool is_it(void *self, const struct file_entry *e)
+int get_manifest(struct agent *a, const uint8_t owner[32], const uint8_t object[32], struct manifest *manifest,
+                 struct dsdn_error *error)
 {
-    struct search *s = self;
-    s->found = dsdn_equal32(e->object, s->object);
-    return !s->found;
-}
-
-/* A file's name lies in its first chunk: none of its bytes are asked for. */
-static int recall(struct getting *g, const struct dsdn_row_object *o, struct dsdn_error *error)
-{
-    memcpy(g->object, dsdn_zero32(o->root) ? o->object : o->root, 32);
-    struct search s = {.object = g->object};
-    int rc = files_each(g->agent.options, is_it, &s, error);
-    if (rc || s.found) return rc;
-    if (o->declared_cnt < o->chunk_count)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "its upload did not come to an end");
-    rc = open_download(g, "-", error);
-    if (!rc) rc = run(g, error);
-    if (rc) return rc;
-    const struct dsdn_file *file = dsdn_download_file(g->download);
-    struct file_entry e = {.size = file->size, .stored = true, .name = file->name};
-    memcpy(e.object, g->object, 32);
-    return files_put(g->agent.options, e.object, &e, error);
-}
-
-int get_names(const struct options *options, struct dsdn_error *error)
-{
-    static struct getting g;
-    struct options o = *options;
-    uint32_t unread = 0;
-    o.offset = o.len = 0;
-    int rc = agent_open(&g.agent, &o, AGENT_WRITES, error);
-    g.agent.out = on_out;
-    g.agent.self = &g;
-    memcpy(g.owner, g.agent.key.public_key, 32);
-    for (uint32_t row = 0; !rc; row++) {
-        const struct dsdn_table *objects = &follower_state(&g.agent.follower)->tables[dsdn_TABLE_object];
-        struct dsdn_error why = DSDN_ERROR_INIT;
-        if (row >= objects->row_end) break;
-        if (!dsdn_table_live(objects, row)) continue;
-        const struct dsdn_row_object *object = dsdn_object_at(follower_state(&g.agent.follower), row);
-        if (object->deleted || !dsdn_equal32(object->owner, g.owner)) continue;
-        int one = recall(&g, object, &why);
-        if (one == DSDN_E_INTERRUPTED || g.fetching) { /* stopped, or the log cannot be followed */
-            *error = why;
-            rc = one;
-            break;
-        }
-        if (one) {
-            char hex[65];
-            dsdn_hex_encode(g.object, 32, hex);
-            fprintf(stderr, "%s: %s\n", hex, why.message);
-            unread++;
-        }
-        dsdn_download_free(g.download);
-        g.download = NULL;
-    }
-    end(&g);
-    return rc || !unread ? rc
-                         : dsdn_fail(error, DSDN_E_INCOMPLETE, "the names of %u files cannot be had now", unread);
+    struct getting g = {.agent = a, .manifest_only = true};
+    void (*out)(void *self, const struct dsdn_client_out *out) = a->out;
+    void *self = a->self;
+    memcpy(g.owner, owner, 32);
+    memcpy(g.object, object, 32);
+    int rc = open_download(&g, "-", error);
+    if (!rc) rc = run(&g, error);
+    if (!rc) *manifest = (struct manifest){*dsdn_download_file(g.download), dsdn_download_reader_cnt(g.download)};
+    if (g.fetching) dsdn_client_stop(a->client, g.transfer);
+    bool unusable = g.download && dsdn_download_unusable(g.download);
+    dsdn_download_free(g.download);
+    a->out = out;
+    a->self = self;
+    if (unusable) *manifest = (struct manifest){.reader_cnt = 0};
+    return unusable ? DSDN_OK : rc;
 }

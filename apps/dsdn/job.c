@@ -8,7 +8,11 @@
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #define STEPS 10000000000ull /* without --steps */
 enum {
@@ -69,6 +73,26 @@ static int load_program(struct job *j, struct dsdn_error *error)
     return rc ? rc : dsdn_program_check_processor(j->workload.module, o->here, error);
 }
 
+/* An upload reads its file more than once, which a pipe does not allow.  The copy is named after its content, so the same input is
+ * stored once. */
+static int copy_pipe(struct job *j, int part, struct dsdn_error *error)
+{
+    char folder[PATH_MAX], hex[17];
+    uint8_t hash[32];
+    dsdn_sha256(j->bytes[part], j->lens[part], hash);
+    dsdn_hex_encode(hash, 8, hex);
+    if (!options_home(j->options, "pipe-XXXXXX", folder, sizeof folder))
+        return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
+    if (!mkdtemp(folder)) return dsdn_fail_errno(error, errno, "creating %.300s", folder);
+    if (asprintf(&j->copies[part], "%s/pipe-%s", folder, hex) < 0) {
+        j->copies[part] = NULL;
+        (void)rmdir(folder);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a path");
+    }
+    j->paths[part] = j->copies[part];
+    return dsdn_io_write_file(&dsdn_io_system, j->copies[part], j->bytes[part], j->lens[part], error);
+}
+
 int job_load(struct job *j, const struct options *o, const char *path, struct dsdn_error *error)
 {
     static const size_t most[JOB_PARTS] = {DSDN_PROGRAM_IMAGE_MAX, DSDN_WASM_INPUT_MAX, DSDN_WASM_STORE_MAX};
@@ -90,13 +114,20 @@ int job_load(struct job *j, const struct options *o, const char *path, struct ds
             path);
     rc = dsdn_is_program(j->workload.module) ? load_program(j, error) : load_module(j, error);
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    for (int i = 0; i < JOB_PARTS && !rc && !o->here && o->coordinator; i++)
+        if (j->lens[i] && dsdn_io_special(j->paths[i])) rc = copy_pipe(j, i, error);
     return rc;
 }
 
 void job_close(struct job *j)
 {
     dsdn_workload_end(&j->workload);
-    for (int i = 0; i < JOB_PARTS; i++) free(j->bytes[i]);
+    for (int i = 0; i < JOB_PARTS; i++) {
+        if (j->copies[i]) (void)unlink(j->copies[i]);
+        if (j->copies[i]) (void)rmdir(dirname(j->copies[i]));
+        free(j->copies[i]);
+        free(j->bytes[i]);
+    }
 }
 
 int job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error)

@@ -16,6 +16,7 @@ enum {
 struct job {
     const struct options *options;
     const char *paths[JOB_PARTS]; /* NULL: there is none */
+    char *copies[JOB_PARTS];      /* of pipes: files that can be uploaded, removed by job_close */
     uint8_t *bytes[JOB_PARTS];
     size_t lens[JOB_PARTS];
     struct dsdn_workload workload; /* of a Linux program the image is its module */

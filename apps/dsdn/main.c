@@ -38,13 +38,15 @@ enum {
     RESULT = 8388608,
     LOGS = 16777216,
     CANCEL = 33554432,
-    NONCE = 67108864
+    NONCE = 67108864,
+    BALANCE = 134217728,
+    TRANSFER = 268435456
 };
 #define UPLOADS (UPLOAD | PUT)
 #define RESULTS (RUN | RESULT)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
-     ACCUSE | CLAIM | CANCEL | NONCE)
+     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER)
 
 static bool read_protocol(void *options, const char *text)
 {
@@ -75,8 +77,11 @@ static const struct cli_option options[] = {
      "a secret key: 64 hex digits, readable by its owner only (that of --home)", NULL},
     {"copies", 0, CLI_NUMBER, "N", AT(copies), 1, 16, UPLOADS | ESTIMATE | RUN, NULL, NULL,
      "nodes that are to have the file (3)", NULL},
-    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, UPLOADS | ESTIMATE | RUN, NULL, NULL,
-     "where storage has a price: pay so far ahead, for all that we store (30)", NULL},
+    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, UPLOADS | ESTIMATE | RUN | RENT, NULL, NULL,
+     "where storage has a price: pay so far ahead, for all that we store (30; rent renew: 60)", NULL},
+    {"min-days", 0, CLI_NUMBER, "N", AT(min_days), 1, 3650, STATUS | VERIFY | RENT, NULL, NULL,
+     "exit with status 6 if the rent lasts for fewer days, or has run out", NULL},
+    {"metrics", 0, CLI_TEXT, "FILE", AT(metrics), 0, 0, RENT, NULL, "FILE", "write the deletion date there, for Prometheus", NULL},
     {"open", 0, CLI_FLAG, NULL, AT(open), 0, 0, UPLOADS | ESTIMATE, NULL, NULL, "not encrypted: everybody can read it",
      NULL},
     {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
@@ -84,8 +89,8 @@ static const struct cli_option options[] = {
     {"type", 0, CLI_TEXT, "TYPE", AT(type), 0, 0, UPLOADS | ESTIMATE, NULL, NULL, "such as image/png", NULL},
     {"reader", 0, CLI_LIST, "KEY", AT(readers), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "public key of somebody else who can read it; may be repeated", NULL},
-    {"owner", 0, CLI_TEXT, "KEY", AT(owner), 0, 0, GET | STATUS | VERIFY | WHY | RENT | NONCE, NULL, NULL,
-     "whose file, rent or nonce it is (ours)", NULL},
+    {"owner", 0, CLI_TEXT, "KEY", AT(owner), 0, 0, GET | STATUS | VERIFY | WHY | RENT | NONCE | BALANCE, NULL, NULL,
+     "whose file, rent, balance or nonce it is (ours)", NULL},
     {"from", 0, CLI_NUMBER, "BYTE", AT(offset), 0, UINT64_MAX - 1, GET, NULL, NULL, "begin here (0)", NULL},
     {"bytes", 0, CLI_NUMBER, "N", AT(len), 1, UINT64_MAX - 1, GET, NULL, NULL, "so many, not all", NULL},
     {"patience", 0, CLI_NUMBER, "SECONDS", AT(patience), 1, 31536000, ONLINE, NULL, NULL,
@@ -118,8 +123,9 @@ static const struct cli_option options[] = {
      "run: print its number once the log has it, and end; node retire: only start the retirement", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, GET | INIT | NODE, NULL, NULL,
      "replace what is there; node retire: wait only for last copies and workloads", NULL},
-    {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, ONLINE, NULL, NULL, "no progress; errors stay", NULL},
-    {"all", 0, CLI_FLAG, NULL, AT(all), 0, 0, LIST, NULL, NULL, "also those of this key that were uploaded from elsewhere", NULL},
+    {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, ONLINE, NULL, NULL, "no progress; errors and warnings stay", NULL},
+    {"all", 0, CLI_FLAG, NULL, AT(all), 0, 0, LIST | DELETE, NULL, NULL,
+     "list: also expired files and objects without a name; delete: every version of the name", NULL},
     {"withdraw", 0, CLI_FLAG, NULL, AT(withdraw), 0, 0, STAKE, NULL, NULL, "take it back; it is paid out later", NULL},
     {"shares", 0, CLI_NUMBER, "N", AT(shares), 2, 255, KEYS, NULL, NULL, "pieces to cut the key into (3)", NULL},
     {"needed", 0, CLI_NUMBER, "N", AT(needed), 2, 255, KEYS, NULL, NULL,
@@ -159,12 +165,12 @@ static const struct cli_command commands[] = {
      "what `dsdn run` would cost at most; a module of WebAssembly is tried for that, here, with --input and --store.",
      command_estimate},
     {"get", GET, 1, 1, "get OBJECT [-o FILE]",
-     "Gets a file back, and checks every byte.  OBJECT is what upload printed, or the name of a file of "
-     "ours.",
+     "Downloads a file and verifies every byte.  OBJECT is what upload printed, or a file's name: its newest completely stored\n"
+     "version, from whichever machine it was uploaded.",
      command_get},
     {"list", LIST, 0, 0, "list [--all]",
-     "Lists the files that were uploaded from here.  With --all it first asks the log and the nodes for the others that\n"
-     "belong to our key, such as those of a machine that is gone, and remembers their names.",
+     "Lists every version of this key's files, oldest first: object, size, date, state and name.  The state is current, old,\n"
+     "unfinished, expired, other (not a file) or unknown.",
      command_list},
     {"run", RUN, 1, 1, "run PROGRAM [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\nrun PROGRAM --here",
      "Has nodes run a program, waits, and writes its output.  PROGRAM is a module of WebAssembly, a static binary for Linux, or a\n"
@@ -189,7 +195,11 @@ static const struct cli_command commands[] = {
      "Of a receipt it tells the whole story: who worked, who signed, how it was paid, or what stands in the way; of a node what\n"
      "it earned, and why it is not more; of an owner how long the rent lasts.",
      command_why},
-    {"delete", DELETE, 1, 1, "delete OBJECT", "Has a file deleted from all nodes.", command_delete},
+    {"delete", DELETE, 1, 1, "delete OBJECT [--all]",
+     "Deletes a file from all nodes.  A name that has several versions is refused without --all.", command_delete},
+    {"balance", BALANCE, 0, 0, "balance [--owner KEY]", "Prints how many tokens the account can spend.", command_balance},
+    {"transfer", TRANSFER, 2, 2, "transfer KEY TOKENS", "Sends tokens to the account of a public key.  This cannot be undone.",
+     command_transfer},
     {"node", NODE, 1, 2,
      "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--datacenter] [--node-key FILE]\n"
      "node update [NODE] [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB]\n"
@@ -202,9 +212,10 @@ static const struct cli_command commands[] = {
      "Locks tokens behind a node, which answers for what it does with them, or takes them back.  Alone it lists what we have\n"
      "and what is locked where.",
      command_stake},
-    {"rent", RENT, 0, 2, "rent\nrent pay TOKENS [--owner KEY]\nrent withdraw TOKENS",
-     "Says what is left of the rent for our files, and until when it lasts; pays more, or takes back what is not used. When it is\n"
-     "used up, everything is deleted.",
+    {"rent", RENT, 0, 2, "rent\nrent pay TOKENS [--owner KEY]\nrent renew [LIMIT] [--days N] [--owner KEY]\nrent withdraw TOKENS|all\nrent dismiss",
+     "Shows how long the rent for our files lasts.  When it runs out, everything is deleted, even if the account has tokens.\n"
+     "`renew` pays from the account for --days once a quarter of them is used, at most LIMIT tokens; run it daily from a timer.\n"
+     "`withdraw` takes back what is not used.  `dismiss` ends the notice that files were deleted.",
      command_rent},
     {"rewards", REWARDS, 0, 1, "rewards [NODE]",
      "Says what our nodes earned, what is on its way, and what is not paid, and why; of all nodes when we operate none.  With NODE,\n"
@@ -294,7 +305,7 @@ int main(int argc, char **argv)
         .options = options,
         .settings = settings,
     };
-    static struct options o = {.nonce = 1, .copies = 3, .len = UINT64_MAX, .patience = 600, .shares = 3, .needed = 2, .days = 30};
+    static struct options o = {.nonce = 1, .copies = 3, .len = UINT64_MAX, .patience = 600, .shares = 3, .needed = 2};
     (void)language_choose(NULL);
     int status = cli_main(&cli, argc, argv, &o);
     if (language_of_exit(status)) fprintf(stderr, "%s\n", language_of_exit(status));

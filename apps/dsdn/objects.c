@@ -1,5 +1,5 @@
-/* objects.c: `dsdn list`, `dsdn delete` and `dsdn send`. */
-#include "apps/dsdn/agent.h"
+/* objects.c: `dsdn delete` and `dsdn send`. */
+#include "apps/dsdn/names.h"
 
 #include "apps/dsdn/files.h"
 #include "apps/dsdn/language.h"
@@ -12,50 +12,56 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool print_entry(void *self, const struct file_entry *e)
+static int delete_object(struct agent *a, const uint8_t object[32], struct dsdn_error *error)
 {
-    char object[65], name[512];
-    *(bool *)self = true;
-    dsdn_hex_encode(e->object, 32, object);
-    snprintf(name, sizeof name, "%s", e->name);
-    printf("%s %llu %.*s%s\n", object, (unsigned long long)e->size, (int)dsdn_shown(name, strlen(name)), name,
-           e->stored ? "" : spoken("  (not stored yet: upload it again, and it goes on)"));
-    return true;
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint32_t row = dsdn_query_object(s, a->key.public_key, object);
+    if (row != DSDN_NO_ROW && dsdn_object_at(s, row)->deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "it was deleted before");
+    int rc = row == DSDN_NO_ROW ? DSDN_OK /* an upload that never reached the log */
+                                : agent_do(a, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = object}, error);
+    if (!rc) rc = files_put(a->options, object, NULL, error);
+    if (!rc) puts(spoken("deleted: its nodes purge the bytes"));
+    return rc;
 }
 
-int command_list(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int delete_by_name(struct names *n, const char *name, struct dsdn_error *error)
 {
-    const struct options *o = options;
-    struct dsdn_error other = DSDN_ERROR_INIT;
-    bool any = false;
-    (void)arguments;
-    int rc = o->all ? get_names(o, error) : DSDN_OK, listed = files_each(o, print_entry, &any, rc ? &other : error);
-    if (!rc && !listed && !any)
-        fprintf(stderr, "%s\n",
-                o->all ? spoken("the log has no file of this key")
-                       : spoken("nothing was uploaded from here; `dsdn list --all` asks the log for files of this key"));
-    return rc ? rc : listed;
+    const struct dsdn_versions *all = &n->versions;
+    uint8_t key[32];
+    size_t cnt = 0;
+    if (!dsdn_name_key(name, key)) return names_not_found(name, error);
+    int rc = names_read_all(n, error);
+    for (size_t i = 0; i < all->cnt; i++) cnt += dsdn_version_has_name(&all->items[i], key);
+    if (rc || !cnt) return rc ? rc : names_not_found(name, error);
+    if (cnt > 1 && !n->agent->options->all) {
+        rc = list_versions(all, key, stderr, error);
+        return rc ? rc
+                  : dsdn_fail(error, DSDN_E_USAGE,
+                              "\"%.200s\" has the %zu versions above, and nothing was deleted; give one of these objects, or --all "
+                              "to delete them all",
+                              name, cnt);
+    }
+    /* Oldest first: an interruption must not make an older version the current one. */
+    for (size_t i = all->cnt; i-- && !rc;)
+        if (dsdn_version_has_name(&all->items[i], key)) rc = delete_object(n->agent, all->items[i].object, error);
+    return rc;
 }
-
-/* ---- saying ---- */
 
 int command_delete(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     static struct agent a;
+    struct names n = {.agent = NULL};
+    const char *text = arguments->items[0];
     uint8_t object[32];
-    uint32_t row = 0;
     int rc = agent_open(&a, options, AGENT_WRITES, error);
-    if (!rc) rc = agent_find(&a, arguments->items[0], object, &row, error);
-    if (!rc && dsdn_object_at(follower_state(&a.follower), row)->deleted)
-        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "it was deleted before");
-    struct dsdn_ev_delete_requested e = {.target = object, .kind = 0};
-    if (!rc) rc = agent_say(&a, dsdn_EVENT_delete_requested, &e, error);
-    if (!rc) rc = agent_settle(&a, a.nonce, error);
-    if (!rc && !dsdn_object_at(follower_state(&a.follower), row)->deleted)
-        rc = dsdn_fail(error, DSDN_E_AUTHORITY,
-                       "the log rejected the deletion; `dsdn-replay inspect` says why");
-    if (!rc) rc = files_put(options, object, NULL, error);
-    if (!rc) puts(spoken("deleted: its nodes purge the bytes"));
+    if (!rc) rc = names_open(&n, &a, a.key.public_key, error);
+    if (!rc && !names_is_object(&n, text, object))
+        rc = delete_by_name(&n, text, error);
+    else if (!rc && a.options->all)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--all deletes every version of a name, and this is one object");
+    else if (!rc)
+        rc = delete_object(&a, object, error);
+    names_close(&n);
     agent_close(&a);
     return rc;
 }

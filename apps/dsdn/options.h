@@ -7,10 +7,11 @@
 struct options {
     const char *home; /* NULL: .dsdn in the user's home directory */
     const char *genesis, *da, *coordinator, *token_file, *env_file, *key, *author, *output, *name, *type,
-        *owner, *input, *zone, *address, *id, *node_key, *work_input, *store, *store_after, *fee;
+        *owner, *input, *zone, *address, *id, *node_key, *work_input, *store, *store_after, *fee, *metrics;
     const char *fallback; /* layers as in apps/follower/layer.h; NULL: those that the coordinator reports */
     struct cli_list with, readers;
     uint64_t nonce, valid_until, protocol, copies, offset, len, patience, shares, needed, capacity_gb, days;
+    uint64_t min_days; /* 0: not given, as for days */
     uint64_t steps, nodes, seconds, processes, memory_mb; /* 0: not given */
     bool open, force, quiet, withdraw, all, here, no_wait, datacenter;
 };
@@ -37,15 +38,15 @@ int command_put(void *options, const struct cli_arguments *arguments, struct dsd
 int command_get(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* upload_for_all stores a file as `upload --open` does, prints nothing to standard output, and says what it is called. */
 int upload_for_all(const struct options *o, const char *path, uint8_t object[32], struct dsdn_error *error);
-/* get_names puts our files that the log has, and the list here (files.h) has not, into the list.  INCOMPLETE when the name
- * of one cannot be had: which, and why, is said. */
-int get_names(const struct options *o, struct dsdn_error *error);
 /* node.c */
 int command_node(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* nonce.c */
 int command_nonce(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* stake.c */
 int command_stake(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
+/* account.c */
+int command_balance(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
+int command_transfer(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* claim.c, rent.c, rewards.c */
 int command_claim(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_rent(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
@@ -63,7 +64,7 @@ int command_accuse(void *options, const struct cli_arguments *arguments, struct 
 /* status.c */
 int command_status(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_verify(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* objects.c */
+/* list.c, objects.c */
 int command_list(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_delete(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_send(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-enum { DAY_S = 86400 };
+enum { DAY_S = 86400, UPLOAD_DAYS = 30 };
 
 /* Chunk 0 is made as an upload would make it, for its length alone: of zeros, with a key that opens nothing. */
 static int manifest_len(const struct options *o, const struct dsdn_file *file, const uint8_t owner[32], uint32_t *len,
@@ -63,6 +63,7 @@ static uint64_t kept(const struct dsdn_state *s, const uint8_t owner[32], const 
 {
     uint32_t row = dsdn_zero32(object) ? DSDN_NO_ROW : dsdn_query_object(s, owner, object);
     uint64_t bytes = 0;
+    if (row != DSDN_NO_ROW && dsdn_object_gone(s, dsdn_object_at(s, row))) return 0;
     for (uint32_t i = 0; row != DSDN_NO_ROW && i < dsdn_object_at(s, row)->chunk_count; i++) {
         uint32_t chunk = dsdn_query_chunk(s, row, i);
         if (chunk != DSDN_NO_ROW) bytes += dsdn_rent_size(dsdn_chunk_at(s, chunk)->size, 1) * dsdn_chunk_at(s, chunk)->live_cnt;
@@ -77,12 +78,14 @@ void quote_money(const struct agent *a, const uint8_t object[32], struct quote *
     struct dsdn_lease_now lease;
     uint64_t copies = a->options->copies, bytes = q->paid * copies, there = kept(s, owner, object), now_ms = rent_now(a);
     /* What runs out within rent_grace_ms takes nothing new, and an upload may last a while. */
-    uint64_t seconds = a->options->days * DAY_S, least = (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000 + DAY_S;
+    uint64_t seconds = (a->options->days ? a->options->days : UPLOAD_DAYS) * DAY_S;
+    uint64_t least = (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000 + DAY_S;
     if (seconds < least) seconds = least;
     q->rented = dsdn_rent_known(s) && DSDN_SETTING(s, storage_price) > 0;
     q->days = seconds / DAY_S;
     q->cost = dsdn_rent_cost(s, bytes, seconds);
-    q->pay = dsdn_rent_lacks(s, owner, bytes > there ? bytes - there : 0, seconds, now_ms);
+    const struct dsdn_rent_view view = rent_view(a, owner);
+    q->pay = dsdn_rent_needed(&view, bytes > there ? bytes - there : 0, seconds);
     /* For rows that stay: the object's, those of each chunk, its place and its copies, and a new lease. */
     uint64_t rows = 1 + q->chunks * (2 + copies) + (q->pay && !dsdn_rent_lease(s, owner, now_ms, &lease));
     q->fee = dsdn_rows_priced(s) ? rows * (uint64_t)DSDN_SETTING(s, row_fee) : 0;

@@ -3,6 +3,7 @@
 
 #include "apps/dsdn/language.h"
 #include "apps/dsdn/probe.h"
+#include "apps/dsdn/rent.h"
 #include "apps/dsdn/workloads.h"
 
 #include "log/typed.h"
@@ -200,6 +201,8 @@ static int find_either(struct asking *a, const char *name, bool *workload, struc
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = agent_find(&a->agent, name, a->object, &a->row, error);
+    *workload = rc == DSDN_E_INCOMPLETE && !workloads_find(&a->agent, name, a->object, &why); /* it needs no manifests */
+    if (*workload) return DSDN_OK;
     if (rc != DSDN_E_NOT_FOUND) return rc;
     bool number = strlen(name) == 64 && dsdn_hex_decode(name, 32, a->object);
     if (!number && !agent_object(&a->agent, name, a->object, &why)) return rc; /* a file that the log has not */
@@ -218,7 +221,9 @@ int command_status(void *options, const struct cli_arguments *arguments, struct 
     bool workload = !name;
     if (!rc) rc = name ? find_either(&a, name, &workload, error) : workloads_list(&a.agent, error);
     if (!rc && name && workload) rc = workloads_tell(&a.agent, a.object, error);
+    if (!rc && !workload) rc = rent_check_object(&a.agent, a.row, error);
     if (!rc && !workload) rc = print_file(&a, error);
+    if (!rc) rc = rent_check_days(&a.agent, error);
     asking_close(&a);
     return rc;
 }
@@ -305,7 +310,9 @@ int command_verify(void *options, const struct cli_arguments *arguments, struct 
     static struct asking a;
     int rc = agent_open(&a.agent, options, AGENT_READS, error);
     if (!rc) rc = agent_find(&a.agent, arguments->items[0], a.object, &a.row, error);
+    if (!rc) rc = rent_check_object(&a.agent, a.row, error);
     if (!rc) rc = verify(&a, error);
+    if (!rc) rc = rent_check_days(&a.agent, error);
     asking_close(&a);
     return rc;
 }

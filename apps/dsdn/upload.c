@@ -1,11 +1,13 @@
-#include "apps/dsdn/agent.h"
+#include "apps/dsdn/names.h"
 
 #include "apps/dsdn/files.h"
+#include "apps/dsdn/get.h"
 #include "apps/dsdn/language.h"
 #include "apps/dsdn/rent.h"
 
 #include "log/hash.h"
 #include "log/typed.h"
+#include "roles/dsdn.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/seen.h"
 
@@ -30,9 +32,12 @@ struct sending {
     const uint8_t *readers;
     uint8_t noted[32]; /* the object that stands in the list as on its way; zeros: none ... */
     bool printed;      /* ... with its print */
-    bool known;        /* the same upload was stored before */
+    uint8_t compared[32]; /* the last object that was compared with the other versions of the name */
+    bool known;           /* the same upload was stored before, and is the current version */
     struct quote quote;
-    bool alike; /* a file of this name and size is stored: it may be this one */
+    bool alike;               /* a file of this name and size is stored: it may be this one */
+    uint8_t current[32];      /* a private version that differs at most in its content ... */
+    uint8_t current_hash[32]; /* ... and the hash of that; zeros: none */
     bool paid;
     enum upload_says says;
     uint8_t refuses[8]; /* a node that is waited for and takes no connections: how its id begins */
@@ -177,37 +182,141 @@ static void describe(const struct sending *s, const struct dsdn_upload_status *s
         print_of(s->agent.options, s->agent.key.public_key, status->hash, s->readers, s->name, e->print);
 }
 
-/* An object that is the same upload, stored, and still there; before the file was read, one that could be. */
-struct twin {
+/* What the cache has of earlier uploads from here. */
+struct earlier {
     const struct agent *agent;
-    struct file_entry wanted;
+    struct file_entry wanted; /* by its print, or else by name and size; of any object unless one is set */
     bool found;
 };
 
-static bool is_twin(void *self, const struct file_entry *e)
+static bool is_earlier(void *self, const struct file_entry *e)
 {
-    struct twin *t = self;
+    struct earlier *t = self;
     const struct agent *a = t->agent;
     const struct dsdn_state *s = follower_state(&a->follower);
-    if (!e->stored || !e->has_print) return true;
-    if (t->wanted.has_print ? !dsdn_equal32(e->print, t->wanted.print)
+    if (!dsdn_zero32(t->wanted.object) && !dsdn_equal32(e->object, t->wanted.object)) return true;
+    if (t->wanted.has_print ? !e->has_print || !dsdn_equal32(e->print, t->wanted.print)
                             : e->size != t->wanted.size || strcmp(e->name, t->wanted.name) != 0)
         return true;
-    uint32_t row = dsdn_query_object(s, a->key.public_key, e->object);
-    if (row == DSDN_NO_ROW || dsdn_object_at(s, row)->deleted) return true;
-    memcpy(t->wanted.object, e->object, 32);
-    t->found = true;
-    return false;
+    t->found = dsdn_object_replicated(s, dsdn_query_object(s, a->key.public_key, e->object));
+    return !t->found;
 }
+
+/* ---- versions ---- */
+
+/* A manifest shows how many readers there are, but not who they are: only the cache knows that. */
+static bool same_readers(const struct sending *s, const uint8_t object[32], const struct manifest *m)
+{
+    const struct options *o = s->agent.options;
+    struct earlier t = {.agent = &s->agent, .wanted.has_print = true};
+    if (m->reader_cnt != 1 + o->readers.cnt) return false;
+    memcpy(t.wanted.object, object, 32);
+    print_of(o, s->agent.key.public_key, m->file.hash, s->readers, m->file.name, t.wanted.print);
+    return !o->readers.cnt || (!files_each(o, is_earlier, &t, NULL) && t.found);
+}
+
+/* A private file gets a random object, so it is compared with the current version of its name.  If that cannot be determined or
+ * read, the file is stored as a new version, which is never wrong. */
+static int find_current(struct sending *s, uint64_t size, struct dsdn_error *error)
+{
+    struct agent *a = &s->agent;
+    struct dsdn_version *v = NULL;
+    struct manifest m;
+    struct names n;
+    bool newest = false;
+    int rc = names_open(&n, a, a->key.public_key, error);
+    if (!rc) rc = names_current(&n, s->name, &v, error);
+    if (!rc && v && v->size == size) rc = names_is_newest(&n, s->name, v->object, &newest, error);
+    if (!rc && newest) rc = get_manifest(a, a->key.public_key, v->object, &m, error);
+    if (!rc && newest) {
+        const struct dsdn_state *state = follower_state(&a->follower);
+        uint32_t row = dsdn_query_object(state, a->key.public_key, v->object);
+        s->alike = dsdn_object_replicated(state, row) && dsdn_object_at(state, row)->rf == s->copies &&
+                   strcmp(m.file.type, a->options->type ? a->options->type : "") == 0 && same_readers(s, v->object, &m);
+    }
+    if (s->alike) {
+        memcpy(s->current, v->object, 32);
+        memcpy(s->current_hash, m.file.hash, 32);
+    }
+    names_close(&n);
+    if (rc == DSDN_E_INTERRUPTED) return rc;
+    *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    return DSDN_OK;
+}
+
+/* A public file's object follows from its content, so it is enough to ask whether reading it first could save a payment. */
+static int find_alike(struct sending *s, uint64_t size, struct dsdn_error *error)
+{
+    struct earlier t = {.agent = &s->agent, .wanted = {.size = size, .name = s->name}};
+    if (!s->agent.options->open) return find_current(s, size, error);
+    int rc = files_each(s->agent.options, is_earlier, &t, error);
+    s->alike = t.found;
+    return rc;
+}
+
+/* The log already has this upload's object, and a later version of the name.  A workload refers to its files by object, and does
+ * not care. */
+static int is_superseded(struct sending *s, const uint8_t object[32], bool *superseded, struct dsdn_error *error)
+{
+    const struct dsdn_state *state = follower_state(&s->agent.follower);
+    uint32_t row = dsdn_query_object(state, s->agent.key.public_key, object);
+    struct names n;
+    bool newest = true;
+    *superseded = false;
+    if (s->says == SAYS_NOTHING || row == DSDN_NO_ROW || dsdn_object_gone(state, dsdn_object_at(state, row))) return DSDN_OK;
+    int rc = names_open(&n, &s->agent, s->agent.key.public_key, error);
+    if (!rc) rc = names_is_newest(&n, s->name, object, &newest, error);
+    names_close(&n);
+    *superseded = !rc && !newest;
+    return rc;
+}
+
+/* Versions are ordered by their declaration, so a superseded object has to be declared again to become current.  A public one keeps
+ * its name, and with it its URL, which requires deleting it first. */
+static int declare_again(struct sending *s, const uint8_t object[32], bool resumed, struct dsdn_error *error)
+{
+    static const uint8_t none[32];
+    bool is_public = s->agent.options->open;
+    int rc = DSDN_OK;
+    if (!s->agent.options->quiet)
+        fprintf(stderr, "%s\n", spoken("a newer version has this name; storing this content again to make it the current version"));
+    if (is_public) {
+        s->paid = true;
+        quote_money(&s->agent, none, &s->quote);
+        rc = rent_ahead(&s->agent, &s->quote, error);
+    }
+    if (!rc && is_public)
+        rc = agent_do(&s->agent, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = object}, error);
+    if (!rc && resumed) dsdn_upload_restart(s->upload);
+    return rc;
+}
+
+/* Runs once for each object of the upload, before anything of it is sent. */
+static int compare_versions(struct sending *s, const struct dsdn_upload_status *status, struct dsdn_error *error)
+{
+    const struct options *o = s->agent.options;
+    bool superseded, read = status->phase != DSDN_UPLOAD_READING;
+    if (dsdn_zero32(status->object) || dsdn_equal32(status->object, s->compared) || (o->open && !read)) return DSDN_OK;
+    memcpy(s->compared, status->object, 32);
+    int rc = is_superseded(s, status->object, &superseded, error);
+    if (rc || superseded) return rc ? rc : declare_again(s, status->object, status->resumed, error);
+    const struct dsdn_state *state = follower_state(&s->agent.follower);
+    uint32_t row = dsdn_query_object(state, s->agent.key.public_key, status->object);
+    s->known = o->open ? dsdn_object_replicated(state, row) && dsdn_object_at(state, row)->rf == s->copies
+                       : read && row == DSDN_NO_ROW && !status->resumed && dsdn_equal32(status->hash, s->current_hash);
+    return DSDN_OK;
+}
+
+/* ---- paying and remembering ---- */
 
 /* Before any byte leaves: at once, or when the file was read and turned out to be another one. */
 static int pay_ahead(struct sending *s, struct dsdn_error *error)
 {
     struct dsdn_upload_status status;
     dsdn_upload_status(s->upload, &status);
-    if (s->paid || s->known || (s->alike && status.phase == DSDN_UPLOAD_READING)) return DSDN_OK;
+    if (s->paid || (s->known && !s->agent.options->days) || (s->alike && status.phase == DSDN_UPLOAD_READING)) return DSDN_OK;
     s->paid = true;
-    quote_money(&s->agent, status.object, &s->quote);
+    quote_money(&s->agent, s->known ? s->noted : status.object, &s->quote);
     return rent_ahead(&s->agent, &s->quote, error);
 }
 
@@ -215,16 +324,14 @@ static int pay_ahead(struct sending *s, struct dsdn_error *error)
  * it was before. */
 static int note(struct sending *s, const struct dsdn_upload_status *status, struct dsdn_error *error)
 {
-    struct twin t = {.agent = &s->agent};
+    struct file_entry e;
     bool read = status->phase != DSDN_UPLOAD_READING;
     if (dsdn_zero32(status->object) || (dsdn_equal32(status->object, s->noted) && s->printed == read)) return DSDN_OK;
-    describe(s, status, &t.wanted);
-    int rc = dsdn_zero32(s->noted) ? DSDN_OK : files_put(s->agent.options, s->noted, NULL, error);
-    if (!rc && read && !status->resumed) rc = files_each(s->agent.options, is_twin, &t, error);
-    memcpy(s->noted, t.wanted.object, 32);
+    describe(s, status, &e);
+    int rc = dsdn_zero32(s->noted) || dsdn_equal32(s->noted, e.object) ? DSDN_OK : files_put(s->agent.options, s->noted, NULL, error);
+    memcpy(s->noted, s->known && !s->agent.options->open ? s->current : e.object, 32);
     s->printed = read;
-    s->known = t.found;
-    return rc || t.found ? rc : files_put(s->agent.options, s->noted, &t.wanted, error);
+    return rc || s->known ? rc : files_put(s->agent.options, s->noted, &e, error);
 }
 
 /* As the log has them: nodes name their files so. */
@@ -254,7 +361,8 @@ static int remember(const struct sending *s, const char *journal, struct dsdn_er
     if (!s->known) return files_put(s->agent.options, s->noted, &e, error);
     (void)unlink(journal); /* of an upload that need not be */
     if (!s->agent.options->quiet) fprintf(stderr, "%s\n", spoken("it was stored before, and is still there"));
-    return DSDN_OK;
+    e.stored = true;
+    return s->agent.options->open ? files_put(s->agent.options, s->noted, &e, error) : DSDN_OK;
 }
 
 static int read_readers(const struct cli_list *list, uint8_t *keys, struct dsdn_error *error)
@@ -282,22 +390,24 @@ static bool journal_path(const struct options *o, const char *file, const struct
         dsdn_sha256_update(&all, options, sizeof options);
         dsdn_sha256_update(&all, how->readers, 32 * (size_t)o->readers.cnt);
         dsdn_sha256_update(&all, how->name, strlen(how->name));
+        if (o->type) dsdn_sha256_update(&all, "/", 1);
+        if (o->type) dsdn_sha256_update(&all, o->type, strlen(o->type));
     }
     dsdn_sha256_final(&all, hash);
     dsdn_hex_encode(hash, 16, name + 7);
     return options_home(o, name, path, PATH_LEN);
 }
 
-/* An upload that was interrupted may have been another one of the same file: with more copies, say.  Then this one has a journal
- * of its own, and that one can still go on. */
+/* Each combination of file and options has a journal of its own.  Earlier releases also kept one by path alone.  That one records
+ * the number of readers but not who they are, so it is resumed only without --reader. */
 static int open_upload(struct sending *s, const char *file, struct dsdn_upload_options *upload, const struct dsdn_upload_world *world,
                        char own[PATH_LEN], struct dsdn_error *error)
 {
     if (!journal_path(s->agent.options, file, s, own)) return dsdn_fail(error, DSDN_E_USAGE, "the path is too long");
-    bool begun = access(own, F_OK) == 0;
-    if (begun) upload->journal = own;
-    int rc = dsdn_upload_open(upload, world, &s->upload, error);
-    if (rc != DSDN_E_USAGE || begun) return rc;
+    if (access(own, F_OK) != 0 && !upload->reader_cnt && access(upload->journal, F_OK) == 0) {
+        int rc = dsdn_upload_open(upload, world, &s->upload, error);
+        if (rc != DSDN_E_USAGE) return rc;
+    }
     upload->journal = own;
     return dsdn_upload_open(upload, world, &s->upload, error);
 }
@@ -322,12 +432,14 @@ static int run(struct sending *s, struct dsdn_error *error)
     enum dsdn_upload_next next = DSDN_UPLOAD_WORK;
     struct dsdn_upload_status was = {.size = 0}, now;
     uint64_t moved = clock_ticks(), looked = moved, patience = s->agent.options->patience * 1000;
-    int rc = DSDN_OK;
+    dsdn_upload_status(s->upload, &now);
+    int rc = compare_versions(s, &now, error);
     while (!rc && next != DSDN_UPLOAD_DONE && !s->known && !serves(s)) {
         rc = agent_turn(&s->agent, next == DSDN_UPLOAD_WAIT ? 1000 : 0, error);
         if (s->agent.refused.code) dsdn_upload_refused(s->upload, &s->agent.refused);
         if (!rc) rc = dsdn_upload_step(s->upload, clock_ticks(), &next, error);
         dsdn_upload_status(s->upload, &now);
+        if (!rc) rc = compare_versions(s, &now, error);
         if (!rc) rc = note(s, &now, error);
         if (!rc) rc = pay_ahead(s, error);
         if (moved_on(&was, &now)) {
@@ -373,14 +485,13 @@ static int upload_file(const struct options *o, const char *path, enum upload_sa
         return rc;
     }
     rc = dsdn_file_name_check(name, strlen(name), &why);
-    if (rc) rc = dsdn_fail(error, DSDN_E_USAGE, "%s: --name gives it another one", why.message);
+    if (rc) rc = dsdn_fail(error, DSDN_E_USAGE, "%s: %s", why.message, o->name ? "choose another --name" : "--name gives it another one");
     if (!rc) rc = read_readers(&o->readers, readers, error);
     if (!rc && !journal_path(o, path, NULL, journal)) rc = dsdn_fail(error, DSDN_E_USAGE, "the path is too long");
     if (!rc) rc = agent_open(&s.agent, o, AGENT_WRITES, error);
     s.name = name;
     s.readers = readers;
-    struct twin like = {.agent = &s.agent, .wanted = {.size = (uint64_t)st.st_size, .name = name}};
-    if (!rc) rc = files_each(o, is_twin, &like, error);
+    if (!rc) rc = find_alike(&s, (uint64_t)st.st_size, error);
     s.agent.out = on_out;
     s.agent.self = &s;
     struct dsdn_upload_world world = {.self = &s,
@@ -399,16 +510,16 @@ static int upload_file(const struct options *o, const char *path, enum upload_sa
                                          .enc = o->open ? DSDN_FILE_PLAIN : DSDN_FILE_XCHACHA,
                                          .rf = s.copies,
                                          .readers = readers,
-                                         .read_first = like.found,
+                                         .read_first = s.alike,
                                          .reader_cnt = o->readers.cnt};
     if (!rc) rc = quote_file(&s.agent, path, &s.quote, error);
-    s.alike = like.found;
     if (!rc) rc = open_upload(&s, path, &upload, &world, own, error);
     if (!rc) rc = pay_ahead(&s, error);
     if (!rc) rc = run(&s, error);
     if (!rc && serves(&s)) show(&s, true);
     if (!rc) rc = remember(&s, upload.journal, error);
     if (!rc && says == SAYS_HASHES) rc = print_hashes(&s, error);
+    if (!rc && says != SAYS_NOTHING) rent_tell_deletion_date(&s.agent);
     if (!rc && object) memcpy(object, s.noted, 32);
     struct dsdn_client *client = s.agent.client; /* transfers end before the memory that they read */
     s.agent.client = NULL;
@@ -449,11 +560,11 @@ int quote_for_all(const struct agent *a, const char *path, struct dsdn_view byte
     static const uint8_t nobody[32];
     const char *slash = strrchr(path, '/');
     struct options o = for_all(a->options);
-    struct twin t = {.agent = a, .wanted.has_print = true};
+    struct earlier t = {.agent = a, .wanted.has_print = true};
     uint8_t hash[32];
     dsdn_sha256(bytes.bytes, bytes.len, hash);
     print_of(&o, a->key.public_key, hash, nobody, slash ? slash + 1 : path, t.wanted.print);
     *q = (struct quote){0};
-    int rc = files_each(&o, is_twin, &t, error);
+    int rc = files_each(&o, is_earlier, &t, error);
     return rc || t.found ? rc : quote_cut(&o, path, a->key.public_key, q, error);
 }

@@ -26,7 +26,7 @@ struct dsdn_download {
     char *folder;              /* if set, the file's name comes from the manifest */
     struct dsdn_output output; /* path "": the bytes go to world.write */
     uint32_t reader_cnt;
-    bool known, whole, done;
+    bool known, whole, done, unusable;
     uint32_t object_chunks;
     struct dsdn_file file;
     struct dsdn_view inside;
@@ -122,8 +122,8 @@ static int manifest_ask(struct dsdn_download *d, struct dsdn_error *error)
     int rc = d->world.object(d->world.self, &d->object_chunks, error);
     if (!rc) rc = d->world.chunk(d->world.self, 0, c, s->want.key, error);
     if (rc) return rc;
-    if (!c->size || c->size > DSDN_FILE_MANIFEST_MAX)
-        return dsdn_fail(error, DSDN_E_FORMAT, "the object is no file: its first chunk is too long");
+    d->unusable = !c->size || c->size > DSDN_FILE_MANIFEST_MAX;
+    if (d->unusable) return dsdn_fail(error, DSDN_E_FORMAT, "the object is no file: its first chunk is too long");
     c->index = 0;
     return slot_begin(d, s, 0, 0, c->size, error);
 }
@@ -180,6 +180,7 @@ static int manifest_read(struct dsdn_download *d, struct dsdn_error *error)
     if (!rc)
         rc = dsdn_file_read_manifest(s->want.bytes, len, d->object_chunks, d->cipher, &d->file, &d->inside,
                                      error);
+    d->unusable = rc && rc != DSDN_E_NO_MEMORY;
     return rc ? rc : range_begin(d, error);
 }
 
@@ -381,6 +382,11 @@ void dsdn_download_got(struct dsdn_download *d, uint32_t index, int code)
 const char *dsdn_download_path(const struct dsdn_download *d)
 {
     return d->output.path[0] ? d->output.path : NULL;
+}
+
+bool dsdn_download_unusable(const struct dsdn_download *d)
+{
+    return d->unusable;
 }
 
 uint32_t dsdn_download_reader_cnt(const struct dsdn_download *d)

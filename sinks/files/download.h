@@ -81,6 +81,10 @@ void dsdn_download_got(struct dsdn_download *download, uint32_t index, int code)
 /* dsdn_download_file: what the manifest says, or NULL before it was read (a first step or two). */
 const struct dsdn_file *dsdn_download_file(const struct dsdn_download *download);
 
+/* dsdn_download_unusable: the last step failed because chunk 0, as its owner declared it, is not a manifest that this reader can
+ * open.  No retry and no other holder will change that. */
+bool dsdn_download_unusable(const struct dsdn_download *download);
+
 /* dsdn_download_reader_cnt: how many keys can open the file, the owner's included, once the manifest was read.  0: it is public. */
 uint32_t dsdn_download_reader_cnt(const struct dsdn_download *download);
 

@@ -1,0 +1,34 @@
+/* outlook.h: how long an owner's rent lasts, and when to warn about it.  No I/O.  Amounts are base units, times are milliseconds.
+ *
+ * A scheduled price takes effect at a height of the DA layer, so its time is an estimate.  Increases are counted and decreases
+ * are not, which errs on the side of an earlier date. */
+#ifndef DSDN_SINKS_FILES_OUTLOOK_H
+#define DSDN_SINKS_FILES_OUTLOOK_H
+
+#include "roles/tables.h"
+
+#define DSDN_DAY_MS 86400000ull
+
+struct dsdn_rent_view {
+    const struct dsdn_state *state;
+    const uint8_t *owner;
+    uint64_t now_ms;
+    uint64_t block_ms; /* average time between heights; 0: scheduled prices count from now on */
+};
+
+struct dsdn_rent_outlook {
+    uint64_t deletion_ms; /* when the rent runs out; UINT64_MAX: never, because nothing is stored or storage is free */
+    bool warn;            /* less than half of the time from the last upload to then is left; never below 7 days or above 30 */
+    uint64_t lost_ms;     /* when it last ran out ... */
+    uint32_t lost_cnt;    /* ... and how many objects were lost that way, and not deleted or uploaded again since */
+};
+struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view);
+
+/* dsdn_rent_needed: what must be paid now for everything, and `bytes` more, to last for so many seconds. */
+uint64_t dsdn_rent_needed(const struct dsdn_rent_view *view, uint64_t bytes, uint64_t seconds);
+
+/* dsdn_rent_renewal: what a renewal pays to last for `days`.  0 while more than three quarters of that time are left, so that a
+ * daily timer does not pay daily. */
+uint64_t dsdn_rent_renewal(const struct dsdn_rent_view *view, uint64_t days);
+
+#endif
