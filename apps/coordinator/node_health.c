@@ -1,7 +1,5 @@
 #include "apps/coordinator/node_health.h"
 
-#include "roles/authority/repair.h"
-
 enum { LISTED_MAX = 200, ANSWER_MAX = 4096 };
 
 static const struct dsdn_state *state_of(const struct coordinator *c)
@@ -66,7 +64,7 @@ static void put_gauge(struct dsdn_text *t, const char *name, const char *help, u
 
 static bool suspended(const struct dsdn_liveness *l)
 {
-    return l->down && dsdn_repair_distrusts(l);
+    return l->down && dsdn_liveness_distrusts(l);
 }
 
 void node_health_metrics(const struct coordinator *c, struct dsdn_text *t)

@@ -192,6 +192,7 @@ int dsdn_liveness_step(struct dsdn_liveness *l, const struct dsdn_state *s, stru
     l->now = now;
     l->grace_ms = dsdn_liveness_grace(s);
     l->batch_ms = dsdn_head(s)->time_ms;
+    if (l->down && !l->pending && dsdn_liveness_distrusts(l)) l->distrusted_ms = now.log_ms;
     if (now.ticks_ms < l->survey_ticks) return DSDN_OK;
     l->survey_ticks = now.ticks_ms + SURVEY_MS + chunks->row_end / SURVEY_CHUNKS_PER_MS;
     struct dsdn_node_health **by_row = calloc((size_t)rows + 1, sizeof(struct dsdn_node_health *));

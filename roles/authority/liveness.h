@@ -79,6 +79,7 @@ struct dsdn_liveness {
     struct dsdn_liveness_clock now;
     uint64_t grace_ms, batch_ms, survey_ticks;
     uint32_t up, down, pending; /* Active nodes: healthy; failing and holding replicas; not probed yet */
+    uint64_t distrusted_ms;     /* network time at which too many of them last failed */
     struct dsdn_liveness_totals totals;
     uint64_t results[DSDN_PROBE_SKIPPED + 1];
 };
@@ -104,6 +105,18 @@ struct dsdn_node_health *dsdn_liveness_find(const struct dsdn_liveness *l, const
 /* dsdn_liveness_recent is true if the node's last result is at most five seconds old.  If not, it has the
  * node probed soon. */
 bool dsdn_liveness_recent(const struct dsdn_liveness *l, struct dsdn_node_health *h);
+
+/* A third of the nodes may fail together; in a small network two, but never more than half.  Beyond that the
+ * coordinator distrusts its probes. */
+static inline bool dsdn_liveness_too_many(uint32_t failing, uint32_t healthy)
+{
+    return !healthy || (failing > (failing + healthy) / 3 && (failing > 2 || failing > healthy));
+}
+
+static inline bool dsdn_liveness_distrusts(const struct dsdn_liveness *l)
+{
+    return dsdn_liveness_too_many(l->down, l->up);
+}
 
 static inline bool dsdn_node_unreachable(const struct dsdn_node_health *h)
 {

@@ -7,6 +7,7 @@
 enum {
     BLOCKED_MS = 5000,   /* an assignment waits this long for a failing node: a quick restart fits in */
     HOLDOFF_SHARE = 15,  /* of the grace period: an early quarantine does not follow a release sooner */
+    SETTLE_SHARE = 5,    /* of the grace period: so long after a mass failure probes still decide nothing */
     PASSES_TO_RETURN = 2,
     CHANGES_MAX = 16,    /* nodes considered for quarantine in one batch */
     QUESTIONS_MAX = 64   /* in one batch */
@@ -27,18 +28,6 @@ bool dsdn_repair_quarantined(const struct dsdn_row_node *n)
            n->reason == DSDN_REASON_UNREACHABLE;
 }
 
-/* A third of the nodes may fail together; in a small network two, but never more than half. */
-static bool too_many(uint32_t failing, uint32_t healthy)
-{
-    uint32_t all = failing + healthy;
-    return !healthy || (failing > all / 3 && (failing > 2 || failing > healthy));
-}
-
-bool dsdn_repair_distrusts(const struct dsdn_liveness *l)
-{
-    return too_many(l->down, l->up);
-}
-
 static bool healthy(const struct dsdn_node_health *h)
 {
     return h && h->probes && !h->strikes;
@@ -50,7 +39,7 @@ enum dsdn_target dsdn_repair_target(struct dsdn_liveness *l, const struct dsdn_r
     if (!h) return DSDN_TARGET_WAIT;
     bool recent = dsdn_liveness_recent(l, h);
     if (!h->strikes) return recent ? DSDN_TARGET_GOOD : DSDN_TARGET_WAIT;
-    if (!dsdn_repair_distrusts(l) || (l->up && !h->holds)) return DSDN_TARGET_AVOID;
+    if (!dsdn_liveness_distrusts(l) || (l->up && !h->holds)) return DSDN_TARGET_AVOID;
     return l->pending ? DSDN_TARGET_WAIT : DSDN_TARGET_GOOD; /* users may reach what the coordinator cannot */
 }
 
@@ -157,7 +146,7 @@ static bool others_confirm(struct dsdn_liveness *l, const struct dsdn_node_healt
             h->wanted |= !h->strikes;
         }
     }
-    return failing->holds ? !too_many(unconfirmed, reached) : reached != 0;
+    return failing->holds ? !dsdn_liveness_too_many(unconfirmed, reached) : reached != 0;
 }
 
 static bool quarantine_due(struct planning *p, struct dsdn_node_health *h, const struct dsdn_row_node *n)
@@ -172,8 +161,10 @@ static bool quarantine_due(struct planning *p, struct dsdn_node_health *h, const
     if (h->strikes < DSDN_LIVENESS_STRIKES || (!overdue && !in_the_way)) return false;
     if (!dsdn_liveness_recent(l, h)) return false;
     /* With fewer than two healthy nodes nothing can be copied, and the coordinator is probably cut off. */
-    if (dsdn_repair_distrusts(l) && h->holds) return overdue && l->up >= 2 && silent_in_log(p, h, n);
-    if (dsdn_repair_distrusts(l) && !in_the_way) return false;
+    if (dsdn_liveness_distrusts(l) && h->holds) return overdue && l->up >= 2 && silent_in_log(p, h, n);
+    if (dsdn_liveness_distrusts(l) && !in_the_way) return false;
+    /* When a partition heals, the nodes do not all come back in the same second. */
+    if (h->holds && h->probed_log_ms < l->distrusted_ms + l->grace_ms / SETTLE_SHARE) return false;
     return p->considered++ < CHANGES_MAX && others_confirm(l, h);
 }
 

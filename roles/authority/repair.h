@@ -18,9 +18,6 @@
 /* dsdn_repair_quarantined is true of a node that is in quarantine because it failed its probes. */
 bool dsdn_repair_quarantined(const struct dsdn_row_node *n);
 
-/* dsdn_repair_distrusts is true while too many nodes fail for the probes to be believed. */
-bool dsdn_repair_distrusts(const struct dsdn_liveness *l);
-
 enum dsdn_target {
     DSDN_TARGET_GOOD,
     DSDN_TARGET_WAIT, /* a probe was requested; ask again when it is done */
