@@ -3,6 +3,7 @@
 #include "roles/authority/allowance.h"
 #include "roles/authority/departed.h"
 #include "roles/authority/dispatch.h"
+#include "roles/authority/rebalance.h"
 #include "roles/authority/receipts.h"
 #include "roles/authority/repair.h"
 #include "roles/chain/queries.h"
@@ -449,6 +450,12 @@ int dsdn_authority_say(const struct dsdn_authority *a, struct dsdn_batch_builder
         rc = dsdn_batch_builder_event(builder, dsdn_event_table.events[a->said[i].event].type, 1,
                                       a->said[i].payload, a->said[i].len, error);
     return rc ? rc : dsdn_batch_builder_end(builder, NULL, NULL, error);
+}
+
+int dsdn_authority_conclude(const struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms,
+                            struct dsdn_batch_builder *builder, struct dsdn_error *error)
+{
+    return a->options.liveness ? dsdn_rebalance_complete(a->options.liveness, s, time_ms, builder, error) : DSDN_OK;
 }
 
 uint32_t dsdn_authority_burden(const struct dsdn_state *s, uint16_t event)

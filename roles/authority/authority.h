@@ -70,6 +70,11 @@ int dsdn_authority_say(const struct dsdn_authority *a, struct dsdn_batch_builder
                        struct dsdn_error *error);
 size_t dsdn_authority_bytes(const struct dsdn_authority *a);
 
+/* dsdn_authority_conclude is called when the batch has all its other bundles.  It completes the handovers among them
+ * (rebalance.h). */
+int dsdn_authority_conclude(const struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms,
+                            struct dsdn_batch_builder *builder, struct dsdn_error *error);
+
 /* dsdn_authority_burden is how many bytes of others an event that counted brings into the log, at the
  * authority's cost: where rows have no price whoever asks for a replica pays nothing for the answer, which is
  * ten times as long.  event: its index in the catalogue. */

@@ -67,16 +67,11 @@ static uint32_t wanted(const struct dsdn_state *s, uint32_t chunk)
     return dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object)->rf;
 }
 
-uint32_t dsdn_follow_surplus(const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_HOLDER_MAX],
-                             uint32_t *kept)
+/* Of holders in the order of the walk, those that are not among the rf to keep. */
+static uint32_t beyond(const struct dsdn_state *s, const struct holder *h, uint32_t cnt, uint32_t rf, uint32_t *nodes)
 {
-    struct holder h[DSDN_HOLDER_MAX];
     bool keep[DSDN_HOLDER_MAX] = {false};
-    uint32_t rf = wanted(s, chunk), cnt = live_holders(s, chunk, false, h), surplus = 0;
-    *kept = cnt < rf ? cnt : rf;
-    if (cnt <= rf) return 0;
-    live_holders(s, chunk, true, h);
-    uint32_t left = rf;
+    uint32_t left = rf, surplus = 0;
     for (uint32_t i = 0; i < cnt && left; i++) { /* the first of each zone */
         bool first = true;
         for (uint32_t j = 0; j < i && first; j++)
@@ -89,6 +84,28 @@ uint32_t dsdn_follow_surplus(const struct dsdn_state *s, uint32_t chunk, uint32_
     for (uint32_t i = 0; i < cnt; i++)
         if (!keep[i]) nodes[surplus++] = h[i].node;
     return surplus;
+}
+
+uint32_t dsdn_follow_surplus(const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_HOLDER_MAX],
+                             uint32_t *kept)
+{
+    struct holder h[DSDN_HOLDER_MAX];
+    uint32_t rf = wanted(s, chunk), cnt = live_holders(s, chunk, false, h);
+    *kept = cnt < rf ? cnt : rf;
+    if (cnt <= rf) return 0;
+    live_holders(s, chunk, true, h);
+    return beyond(s, h, cnt, rf, nodes);
+}
+
+uint32_t dsdn_follow_displaced(const struct dsdn_state *s, uint32_t chunk, uint32_t newcomer)
+{
+    struct holder h[DSDN_HOLDER_MAX];
+    struct holder added = {distance(dsdn_chunk_place(dsdn_chunk_at(s, chunk)), dsdn_node_at(s, newcomer)->id), newcomer};
+    uint32_t nodes[DSDN_HOLDER_MAX], cnt = live_holders(s, chunk, true, h), at = cnt;
+    if (cnt != wanted(s, chunk) || cnt == DSDN_HOLDER_MAX) return DSDN_NO_ROW;
+    for (; at && met_before(s, &added, &h[at - 1]); at--) h[at] = h[at - 1];
+    h[at] = added;
+    return beyond(s, h, cnt + 1, cnt, nodes) ? nodes[0] : DSDN_NO_ROW;
 }
 
 /* Of the live replicas of a chunk, the event that made the newest one live. */

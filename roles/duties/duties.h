@@ -97,6 +97,10 @@ uint32_t dsdn_follow_surplus(const struct dsdn_state *s, uint32_t chunk, uint32_
  * deregistered ones, those first that placement would have met first.  Returns how many. */
 uint32_t dsdn_follow_departed(const struct dsdn_state *s, uint32_t chunk, uint32_t *nodes, uint32_t cap);
 
+/* dsdn_follow_displaced is the node whose replica would be surplus if a chunk with exactly rf live replicas got one more,
+ * on `newcomer`; DSDN_NO_ROW when the chunk has another number. */
+uint32_t dsdn_follow_displaced(const struct dsdn_state *s, uint32_t chunk, uint32_t newcomer);
+
 /* Names of duties and reasons, "?" of a number that is none. */
 const char *dsdn_follow_duty_name(uint8_t duty);
 const char *dsdn_follow_reason_name(uint8_t reason);

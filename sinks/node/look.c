@@ -306,6 +306,7 @@ int dsdn_node_look(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
     node_pay_look(n, v, heard);
     node_compute_look(n, v, heard);
     node_beat_look(n, v);
+    node_handover_look(n, v);
 
     struct task *tasks = n->before;
     uint32_t cap = n->before_cap;

@@ -187,6 +187,13 @@ struct compute {
     bool other; /* the log has it otherwise what we compute */
 };
 
+/* Moving replicas to newer nodes (handover.c). */
+struct handover {
+    uint8_t cursor[32]; /* the chunk that was examined last */
+    uint64_t next_ms;   /* by the log's time */
+    bool due;           /* that chunk is to be handed over */
+};
+
 struct dsdn_node {
     struct dsdn_node_options options;
     uint8_t genesis[32];
@@ -229,6 +236,7 @@ struct dsdn_node {
     struct pay pay;
     struct retirement retirement;
     struct compute compute;
+    struct handover handover;
 
     struct dsdn_node_counts counts;
 };
@@ -299,6 +307,10 @@ struct errand *node_errand_add(struct dsdn_node *n, enum purpose purpose, const 
 void node_errand_forget(struct errand *e); /* frees what it holds */
 /* node_mark: a number for something that no other node can foresee, the same after a restart. */
 uint64_t node_mark(const struct dsdn_node *n, const uint8_t what[32], uint64_t number);
+
+/* Handovers (handover.c), like heartbeats.  _look comes after node_pay_look. */
+void node_handover_look(struct dsdn_node *n, const struct dsdn_node_view *v);
+uint32_t node_handover_put(struct dsdn_node *n, struct saying *s);
 
 /* Would this node run it, if it were asked? */
 bool node_compute_takes(const struct dsdn_node *n, const struct dsdn_state *s, const struct dsdn_row_workload *w);

@@ -143,6 +143,7 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
         events++;
     }
     events += node_pay_put(n, &s);
+    events += node_handover_put(n, &s);
     events += node_compute_put(n, v, &s);
     uint32_t end = 0;
     for (; end < n->task_cnt && events < EVENTS_MAX && !s.rc; end++)
@@ -163,6 +164,7 @@ static uint64_t gathered(const struct dsdn_node *n)
 {
     uint64_t first = node_pay_since(n), computed = node_compute_since(n);
     if (computed < first) first = computed;
+    if (n->handover.due) return 0;
     bool more = false;
     if (n->beats.due || n->evidence.there || n->retirement.not_after || n->ready >= EVENTS_MAX) return 0;
     for (uint32_t i = 0; i < n->task_cnt && n->ready; i++) {

@@ -78,6 +78,6 @@ int dsdn_batcher_build(const struct dsdn_batcher_limits *limits, struct dsdn_poo
     if (authority && dsdn_batch_builder_size(builder) + dsdn_authority_bytes(authority) <= most)
         rc = dsdn_authority_say(authority, builder, error);
     if (rc) return rc;
-    return dsdn_pool_fill(pool, e, time_ms, bytes_of(limits, most), events_of(limits), builder, filled,
-                          error);
+    rc = dsdn_pool_fill(pool, e, time_ms, bytes_of(limits, most), events_of(limits), builder, filled, error);
+    return rc || !authority ? rc : dsdn_authority_conclude(authority, s, time_ms, builder, error);
 }

@@ -1,0 +1,31 @@
+/* handover.h: moving replicas to nodes that joined after a chunk was placed (docs/placement.md, "Rebalancing").
+ *
+ * The rules never assign a chunk that has all its holders, and only a node can give up its own replica at once.
+ * So a move takes two parties and one batch:
+ *
+ *     the holder      ReplicaMissingReported, marked with DSDN_HANDOVER_MARK
+ *     the authority   ReplicaAssigned to the new node, then ReplicaHealed for the holder (authority/rebalance.h)
+ *
+ * After that batch the chunk has all its live replicas and one more on its way.  When that one is live, the
+ * holder's is surplus. */
+#ifndef DSDN_ROLES_DUTIES_HANDOVER_H
+#define DSDN_ROLES_DUTIES_HANDOVER_H
+
+#include "roles/tables.h"
+
+#define DSDN_HANDOVER_MARK 1u /* in the field `observed`, which no reducer reads: the bytes are not lost */
+
+/* dsdn_handover_period is the time between two moves from one node: 30 seconds, or a twentieth of
+ * liveness_timeout_ms if that is less. */
+uint64_t dsdn_handover_period(const struct dsdn_state *s);
+
+/* dsdn_handover_target returns the node that should take over the holder's replica of a chunk, or DSDN_NO_ROW.
+ * All three are rows. */
+uint32_t dsdn_handover_target(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);
+
+/* dsdn_handover_next examines the next few replicas of a node, those after the chunk key in `cursor`, and
+ * returns the first chunk to hand over, or DSDN_NO_ROW.  It advances the cursor, which starts as zero and wraps
+ * around.  Examining only a few bounds what a newcomer receives from all nodes together, however many there are. */
+uint32_t dsdn_handover_next(const struct dsdn_state *s, uint64_t time_ms, uint32_t holder, uint8_t cursor[32]);
+
+#endif
