@@ -37,7 +37,7 @@ launch coordinator dsdn-coordinator --genesis genesis.json --key key --data data
 coordinator=$(text listening coordinator.out)
 port=$(free_port)
 succeeds dsdn-node init --data node --zone a --address "127.0.0.1:$port" --capacity 1 --coordinator "$coordinator" --post
-launch node dsdn-node run --data node --listen "127.0.0.1:0" --http 127.0.0.1:0 --poll 50 --coordinator "$coordinator"
+launch node dsdn-node run --data node --listen "127.0.0.1:$port" --http 127.0.0.1:0 --poll 50 --coordinator "$coordinator"
 launch gateway dsdn-ingress --data gate --listen 127.0.0.1:0 --poll 50
 node=http://127.0.0.1:$(number http node.out) gateway=$(text listening gateway.out)
 for role in node gateway; do until_says "ready at height" $role.err; done

@@ -99,6 +99,21 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations: {summary: "the network does not use {{ $labels.instance }} ({{ $labels.reason }})", runbook: a-disk-is-lost}
+      - alert: DsdnReplicasUnavailable
+        expr: dsdn_replicas_unavailable > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} cannot reach {{ $value }} replicas that the log counts", runbook: replicas-are-unavailable}
+      - alert: DsdnRepairStalls
+        expr: dsdn_chunks_degraded > 0 and delta(dsdn_chunks_degraded[1h]) >= 0
+        for: 90m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $value }} chunks lack replicas and are not being repaired", runbook: replicas-are-unavailable}
+      - alert: DsdnDataUnavailable
+        expr: dsdn_chunks_unavailable > 0 or dsdn_repair_mass_failure == 1
+        for: 10m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} reaches no replica of some chunks, or too few nodes", runbook: replicas-are-unavailable}
       - alert: DsdnGatewayFlooded
         expr: rate(dsdn_files_refused_total[5m]) > 10
         for: 5m

@@ -32,6 +32,10 @@ tests:
       - {series: 'dsdn_disk_room_bytes{instance="fills"}', values: "5e9x120"}
       - {series: 'dsdn_disk_stored_bytes{instance="fills"}', values: "95e9x120"}
       - {series: 'dsdn_scrub_lost_total{instance="bits"}', values: "0+1x120"}
+      - {series: 'dsdn_replicas_unavailable{instance="dead node"}', values: "40x120"}
+      - {series: 'dsdn_chunks_degraded{instance="no spare"}', values: "40x120"}
+      - {series: 'dsdn_chunks_unavailable{instance="last replica"}', values: "1x120"}
+      - {series: 'dsdn_repair_mass_failure{instance="cut off"}', values: "1x120"}
       - {series: 'dsdn_files_refused_total{instance="flood"}', values: "0+6000x120"}
       - {series: 'dsdn_files_broken_total{instance="flood"}', values: "0+10x120"}
     promql_expr_test:
@@ -59,6 +63,10 @@ tests:
           - {labels: '{alertname="DsdnPoolFull", instance="full"}', value: 1}
           - {labels: '{alertname="DsdnDiskFillsUp", instance="fills"}', value: 1}
           - {labels: '{alertname="DsdnChunksLost", instance="bits"}', value: 1}
+          - {labels: '{alertname="DsdnReplicasUnavailable", instance="dead node"}', value: 1}
+          - {labels: '{alertname="DsdnRepairStalls", instance="no spare"}', value: 1}
+          - {labels: '{alertname="DsdnDataUnavailable", instance="last replica"}', value: 1}
+          - {labels: '{alertname="DsdnDataUnavailable", instance="cut off"}', value: 1}
           - {labels: '{alertname="DsdnGatewayFlooded", instance="flood"}', value: 1}
           - {labels: '{alertname="DsdnGatewayBreaksOff", instance="flood"}', value: 1}
   - name: health, with a restart and a busy hour
@@ -76,6 +84,8 @@ tests:
       - {series: 'dsdn_disk_room_bytes{instance="a"}', values: "50e9x120"}
       - {series: 'dsdn_disk_stored_bytes{instance="a"}', values: "50e9x120"}
       - {series: 'dsdn_scrub_lost_total{instance="a"}', values: "0x120"}
+      - {series: 'dsdn_replicas_unavailable{instance="a"}', values: "0x20 40x5 0x95"}
+      - {series: 'dsdn_chunks_degraded{instance="a"}', values: "0x20 40x5 0x95"}
       - {series: 'dsdn_files_refused_total{instance="a"}', values: "0+60x120"}
       - {series: 'dsdn_files_broken_total{instance="a"}', values: "0x120"}
     promql_expr_test:
