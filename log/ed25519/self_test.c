@@ -1,106 +1,103 @@
 /* self_test.c: dsdn_sign_self_test of log/sign.h. */
+#include "log/ed25519/self_test.h"
+
 #include "log/sign.h"
 
 #include <sodium.h>
 
-/* Edge cases of C2SP/wycheproof (testvectors_v1/ed25519_test.json, tcId), C2SP/CCTV (ed25519vectors.json,
- * number) and novifinancial/ed25519-speccheck (cases.json, index).  Both halves of the rule are checked on
- * each: a cofactored library, one that re-encodes R, and one that takes non-canonical or torsioned points all
- * stumble somewhere here. */
-static const struct known {
-    const char *key, *signature, *message;
-    bool valid_key, equation; /* verdict of rule 1 and of rule 2 alone */
-} known[] = {
-    {/* wycheproof 2: valid */
-     "7d4d0e7f6153a69b6242b522abbee685fda4420f8834b108c3bdae369ef549fa",
-     "d80737358ede548acb173ef7e0399f83392fe8125b2ce877de7975d8b726ef5b"
-     "1e76632280ee38afad12125ea44b961bf92f1178c9fa819d020869975bcbe109",
-     "78", true, true},
-    {/* speccheck 3: mixed-order A and R, equation holds: this library accepts, the rule does not */
-     "cdb267ce40c5cd45306fa5d2f29731459387dbf9eb933b7bd5aed9a765b88d4d",
-     "9046a64750444938de19f227bb80485e92b83fdb4b6506c160484c016cc1852f"
-     "87909e14428a7a1d62e9f22f3d3ad7802db02eb2e688b6c52fcd6648a98bd009",
-     "9bd9f44f4dcc75bd531b56b2cd280b0bb38fc1cd6d1230e14861d861de092e79", false, true},
-    {/* speccheck 4: mixed order, only the cofactored equation holds */
-     "cdb267ce40c5cd45306fa5d2f29731459387dbf9eb933b7bd5aed9a765b88d4d",
-     "160a1cb0dc9c0258cd0a7d23e94d8fa878bcb1925f2c64246b2dee1796bed512"
-     "5ec6bc982a269b723e0668e540911a9a6a58921d6925e434ab10aa7940551a09",
-     "e47d62c63f830dc7a6851a0b1f33ae4bb2f507fb6cffec4011eaccd55b53f56c", false, false},
-    {/* speccheck 0: A and R of small order, S = 0 */
-     "c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac03fa",
-     "c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a"
+/* Both halves of the rule are checked on each case: a cofactored library, one that re-encodes R, and one that
+ * takes non-canonical or torsioned points all stumble somewhere here. */
+const struct dsdn_edge_case dsdn_edge_cases[DSDN_EDGE_CASES] = {
+    {/* valid */
+     "c89c023d912e382fd8ba3dbc87aa390d53c2cc8b40e0561e7a7851af016a100b",
+     "afb3652c98f63f7320b8cae3616651357878ce9cdf089a7a40aa902be351415e"
+     "053397f7afd5915b8074b8bf82e3253f39d2891d7730a0d40c537961bb581301",
+     "6473646e0000", true, true},
+    {/* A and R of mixed order, the equation holds: libsodium accepts, the rule does not */
+     "30d80906c2305a0ce596af06d833181ce1a024809973f29ef5ce4e405eb03ef8",
+     "00da7969029c6dd467f85354540916fe86d5c62b54bf610c875bb7ac2cc23ccc"
+     "442015ca42f9311511c465104732e69deb1a2e455b15cc2c7541933b61abe70b",
+     "6473646e0109", false, true},
+    {/* A and R of mixed order, only the cofactored equation holds */
+     "b85a72fc85f1d1a51fb66bd31f46bf1bed761cde867280c57c33fdf613fbdcc3",
+     "0bdf822b8cd82022ebba0a0d00bad127f215ad8f0545bbc69f90986367ca94ae"
+     "afbc3899bd25c34ae84f854f090bc4074963f2bea83d46fabd6198670a38910f",
+     "6473646e0200", false, false},
+    {/* A and R of small order, S = 0 */
+     "c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a",
+     "26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc85"
      "0000000000000000000000000000000000000000000000000000000000000000",
-     "8c93255d71dcab10e8f379c26200f3c7bd5f09d9bc3068d3ef4edeb4853022b6", false, false},
-    {/* speccheck 6: S >= L */
-     "442aad9f089ad9e14647b1ef9099a1ff4798d78589e66f28eca69c11f582a623",
-     "e96f66be976d82e60150baecff9906684aebb1ef181f67a7189ac78ea23b6c0e"
-     "547f7690a0e2ddcd04d87dbc3490dc19b3b3052f7ff0538cb68afb369ba3a514",
-     "85e241a07d148b41e47d62c63f830dc7a6851a0b1f33ae4bb2f507fb6cffec40", true, false},
-    {/* speccheck 7: S far above L */
-     "442aad9f089ad9e14647b1ef9099a1ff4798d78589e66f28eca69c11f582a623",
-     "8ce5b96c8f26d0ab6c47958c9e68b937104cd36e13c33566acd2fe8d38aa1942"
-     "7e71f98a473474f2f13f06f97c20d58cc3f54b8bd0d272f42b695dd7e89a8c22",
-     "85e241a07d148b41e47d62c63f830dc7a6851a0b1f33ae4bb2f507fb6cffec40", true, false},
-    {/* wycheproof 64: S + 2L of a valid signature */
-     "7d4d0e7f6153a69b6242b522abbee685fda4420f8834b108c3bdae369ef549fa",
-     "7c38e026f29e14aabd059a0f2db8b0cd783040609a8be684db12f82a27774ab0"
-     "5439412b5395d42f462c67008eba6ca839d4eef676573336a5c51eb6f946b32d",
-     "54657374", true, false},
-    {/* wycheproof 85: S just above L */
-     "100fdf47fb94f1536a4f7c3fda27383fa03375a8f527c537e6f1703c47f94f86",
-     "0971f86d2c9c78582524a103cb9cf949522ae528f8054dc20107d999be673ff4"
-     "e25ebf2f2928766b1248bec6e91697775f8446639ede46ad4df4053000000010",
-     "6a0bc2b0057cedfc0fa2e3f7f7d39279b30f454a69dfd1117c758d86b19d85e0", true, false},
-    {/* wycheproof 151: R is y = 1 with the sign of x set */
-     "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a",
+     "6473646e0309", false, false},
+    {/* S + L of a valid signature */
+     "b1ef2c6354e5115028853a8cd6e04cc989a99c2d45cb8769152eef9d2efae0d9",
+     "72c1caeec6cf4c413fae6d33fd3d6da71943af530fca6d1e49c447b8af45a3bf"
+     "1783a75937fd5641308657d673770a1df3405c3acd6259a7e432320cc79cdc1a",
+     "6473646e0400", true, false},
+    {/* S + 2L of a valid signature */
+     "46300aa462dff64d7b47fd7a96747abd2b96d330ddd4b086b05d2ca5aa062ed9",
+     "8b742ca4bf57f0d6d9ad28ace216505d32414af5740ce98c43b812f62e72052b"
+     "687f019b7a65154c3baa611ef99d0c92af1f151e33f8df4d1f16cc1e7d11e92c",
+     "6473646e0500", true, false},
+    {/* S + 14L of a valid signature: the top bits are set */
+     "a063841e20a0fa08a69709c2e8a4c08164f224b78ab5e31e3bd9e757ade98b4c",
+     "fb6d8f7fa6841cf52e72cedff3eb25ded09bc435398e14be8db617e584005dfc"
+     "b5918a726e54de252f0bfd525d2cfc3854cd6a07660f9f2153d909ce19b534e6",
+     "6473646e0600", true, false},
+    {/* S = L */
+     "d52b885fe70e8f8f95b4750f8908efcdbeefb9c5e1fbdab2483574f14a08a1ee",
+     "02e430ff85394b28f88b363482163c942e108f25cc17fa3e08b22700486af691"
+     "edd3f55c1a631258d69cf7a2def9de1400000000000000000000000000000010",
+     "6473646e0700", true, false},
+    {/* R is y = 1 with the sign of x set */
+     "efe5f7dec673a0ed812a17b901a6b3a1359af56a4494fcb39587b3a78838e665",
      "0100000000000000000000000000000000000000000000000000000000000080"
-     "c803ee1f2342aa96ff698a393d1ab5e66f3eda101d6d120b394c3fd32c117d0a",
-     "313233343030", true, false},
-    {/* wycheproof 43: one bit of R flipped */
-     "7d4d0e7f6153a69b6242b522abbee685fda4420f8834b108c3bdae369ef549fa",
-     "677c1492402ab5ce03e2c3a7f0384d051b9cf3570f1207fc78c1bcc98c281c2b"
-     "c108ca4b87a49c9ed2cf383aecad8f54a962b2899da891e12004d7993a627e01",
-     "313233343030", true, false},
-    {/* cctv 9: A of small order, not canonical */
-     "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
+     "17e48e0cf553877b5d04f508983adc0f8766486c707621bc9971164e393f1e05",
+     "6473646e0800", true, false},
+    {/* one bit of R flipped */
+     "b575e855b5a7ccd595531d56789a9ab23b3cc1268a84ad6404512a61c8e7a28d",
+     "502d3dfd6e2f4b7fe4cc438ce232779248e8766663557ad4ef0c1fce1b89b407"
+     "19a3eee6f6b900001de0925e8a8b90c8578b2d068dd909f37173ccd97835c808",
+     "6473646e0900", true, false},
+    {/* A of small order, not canonical */
+     "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff",
      "0000000000000000000000000000000000000000000000000000000000000000"
      "0000000000000000000000000000000000000000000000000000000000000000",
-     "65643235353139766563746f72732036", false, false},
-    {/* cctv 18: R not canonical and of small order, holds for the re-encoded R only */
-     "10eb7c3acfb2bed3e0d6ab89bf5a3d6afddd1176ce4812e38d9fd485058fdb1f",
-     "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f"
-     "5e176f12cfb0d4e6eb6929b19ae4c998ef05c1c2cf628a9b1fa1c21312627108",
-     "65643235353139766563746f72732037", false, false},
-    {/* cctv 46: A of small order, R of prime order */
-     "0000000000000000000000000000000000000000000000000000000000000000",
-     "b62cf890de42c413b11b1411c9f01f1c4d77aa87ef182258d1251f69af2a3506"
-     "05ba9a796274d80437afa36f1236563f2f3b0aa84cecddc3d20914615ba4fe02",
-     "65643235353139766563746f7273", false, false},
-    {/* cctv 51: A of mixed order, only the cofactored equation holds */
-     "10eb7c3acfb2bed3e0d6ab89bf5a3d6afddd1176ce4812e38d9fd485058fdb1f",
-     "b62cf890de42c413b11b1411c9f01f1c4d77aa87ef182258d1251f69af2a3506"
-     "030b03796b78f7afeadfccaedc9d09ce6d487d1ece1f16b1ae2b59b7e5c40603",
-     "65643235353139766563746f72732033", false, false},
-    {/* cctv 438: A of mixed order, equation holds: this library accepts, the rule does not */
-     "6718d0a3d58deaeaefa655eae3f119071deaa2cfebfd0ca28b670f879d657086",
-     "b62cf890de42c413b11b1411c9f01f1c4d77aa87ef182258d1251f69af2a3506"
-     "06eafe34c35b824e46e082060ca75777e699beb94810d8195d570395c050470f",
-     "65643235353139766563746f72732034", false, true},
-    {/* cctv 267: good A, R of mixed order, only the cofactored equation holds */
-     "ef75b20e7540e3dff77404193652ba2bd13df99c1508eee1515e27ae25f28076",
-     "36684ea91032ba5b1dbab2d02f4debc74c3327f2b3802e2e4d371aa42b12b56b"
-     "2d471882773a677af1e3824e757a33f8ddf7bbeaf3d28a09595eb8daa0d74a03",
-     "65643235353139766563746f72732033", true, false},
-    {/* cctv 279: good A, R not canonical */
-     "ef75b20e7540e3dff77404193652ba2bd13df99c1508eee1515e27ae25f28076",
-     "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f"
-     "ef1195f0610612912016b3ee33054829bcea20ae4de1e9343b1c4e2e15649003",
-     "65643235353139766563746f7273", true, false},
-    {/* cctv 304: good A, R the identity: RFC 8032 accepts, this rule does not */
-     "ef75b20e7540e3dff77404193652ba2bd13df99c1508eee1515e27ae25f28076",
+     "6473646e0a01", false, false},
+    {/* R of small order and not canonical, holds for the re-encoded R only */
+     "9e131586dae8aca8a1772547a84f44d8d06b4c11bd562543bab126a03445ce0e",
+     "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
+     "4348c5d972ff9f0bfa5ba5cd0ffa73ba4aa60d9c77f575e5d49e8f515b757e00",
+     "6473646e0b05", false, false},
+    {/* A of small order, R of prime order */
+     "0000000000000000000000000000000000000000000000000000000000000080",
+     "c73e9a573dce9279a93d26d2bd735dae5c5f7f70212653c8fbbd01f8fdcf3f30"
+     "6eb403328f2fb47eb250d444a3bc22cf9d33b8e5dfc4b43620ae1a4a93b8c808",
+     "6473646e0c00", false, false},
+    {/* A of mixed order, only the cofactored equation holds */
+     "34c90ddf7d7f21531248065bba32e2dc588b6787c20819b0d4edb2fa9847f278",
+     "72cb0a7b6a29d29a58a7c025933ed4fc1c1dadf2e7a38ac67e064e74915b8f53"
+     "d306a500a2a40846158a1f78a857f96beacda5203d571301e4357fdfbaad8606",
+     "6473646e0d00", false, false},
+    {/* A of mixed order, the equation holds: libsodium accepts, the rule does not */
+     "95c278a660c6f884c9600f65fc050224f2571a5444285de72a40ed974527ed11",
+     "dc87e49910fb651a3dba5b925c23273ffb86210cb2633336521456320d3e223a"
+     "34902650d12ca2eaac7517d6e58981cd1e474532bac41f68c08371c54419cc0e",
+     "6473646e0e02", false, true},
+    {/* good A, R of mixed order, only the cofactored equation holds */
+     "63a2b4ebbdc51aa4ed6fca75859e777e2f8e1b7e55231de5e16ded6b3c90093e",
+     "481c4181fa9251a5fadebc826f90d5fb4fc1b11eb616f26e5d5842d27334ead8"
+     "aad861c7e3889907933281ab2b13923e18dae0ae0d58497f629e8b907275220b",
+     "6473646e0f00", true, false},
+    {/* good A, R not canonical */
+     "9b625b3dd58ebcccb4de9f919ce68048daa609371f477718b39c00c5c09bc2cd",
+     "eeffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f"
+     "bd2c3be098adf47dda60494525cd6133687056ed03f898e3384cf666c074ba0f",
+     "6473646e1000", true, false},
+    {/* good A, R the identity: RFC 8032 accepts, the rule does not */
+     "c766c2738eb1f25dc862b161a67d2e34815eabf99bbc0de9dc96790a0a4cbfa6",
      "0100000000000000000000000000000000000000000000000000000000000000"
-     "330b30d6c1f07511e2208d233b6a34d4ed7109da2dea615bcd97daee3a842704",
-     "65643235353139766563746f72732037", true, false},
+     "a68c8fd7a1e873c09a4799804b6899759bc3e2436b27b5348f3f64f7da7bf602",
+     "6473646e1100", true, false},
 };
 
 /* P + T2 of CVE-2025-69277: the base point plus the point of order two, (0, -1).  Subgroup tests that look at
@@ -111,10 +108,11 @@ static const char torsioned_key[] = "9599999999999999999999999999999999999999999
 static const char seed_text[] = "9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60";
 static const char public_text[] = "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a";
 
-enum { CASES = sizeof known / sizeof *known };
+enum { CASES = DSDN_EDGE_CASES };
 
 int dsdn_sign_self_test(struct dsdn_error *error)
 {
+    const struct dsdn_edge_case *known = dsdn_edge_cases;
     if (sodium_init() < 0) return dsdn_fail(error, DSDN_E_SIGNATURE, "libsodium does not start");
     struct {
         uint8_t key[32], signature[64], message[32];
