@@ -35,7 +35,7 @@ struct devnet_options {
     const char *seed;      /* NULL: "devnet" */
     const char *chain_id;  /* NULL: "devnet-1" */
     const char *faults[8]; /* as on the command line: "kind=drop,every=2" */
-    bool skip_auth;
+    bool skip_auth, bridge;
     uint16_t port; /* 0: a free one */
 };
 
@@ -102,6 +102,7 @@ static inline void devnet_child(const struct devnet_options *o, int out)
     if (!rc) rc = dsdn_devnet_node_new(&config, &dsdn_io_system, o->home, &node, &error);
     if (!rc) {
         node->skip_auth = o->skip_auth;
+        node->bridge = o->bridge;
         node->produce_on_submit = o->blocks == DEVNET_ON_SUBMIT;
         for (size_t i = 0; !rc && i < sizeof o->faults / sizeof *o->faults && o->faults[i]; i++) {
             struct dsdn_devnet_fault fault;

@@ -240,6 +240,33 @@ static void test_urls(void **state)
     }
 }
 
+/* Nothing is sent here. */
+static void test_exposed_tokens(void **state)
+{
+    static const struct {
+        const char *url, *name;
+        bool exposed;
+    } cases[] = {{"http://localhost:26658", "http://localhost:26658", false},
+                 {"ws://127.8.0.1:26658", "http://127.8.0.1:26658", false},
+                 {"http://[::1]:26658", "http://[::1]:26658", false},
+                 {"https://node.invalid", "https://node.invalid", false},
+                 {"WSS://node.invalid", "https://node.invalid", false},
+                 {"http://node.invalid", "http://node.invalid", true},
+                 {"ws://192.0.2.1:26658", "http://192.0.2.1:26658", true},
+                 {"http://127.0.0.1.invalid", "http://127.0.0.1.invalid", true},
+                 {"http://[2001:db8::1]", "http://[2001:db8::1]", true}};
+    (void)state;
+    for (size_t i = 0; i < 2 * sizeof cases / sizeof *cases; i++) {
+        struct dsdn_endpoint e;
+        setenv(DSDN_TOKEN_VARIABLE, i % 2 ? "eyJ.a.b" : "", 1);
+        assert_int_equal(dsdn_endpoint_open(&e, &(struct dsdn_endpoint_options){.url = cases[i / 2].url}, NULL), 0);
+        assert_int_equal(strcasecmp(e.name, cases[i / 2].name), 0);
+        assert_int_equal(dsdn_endpoint_exposes_token(&e), i % 2 && cases[i / 2].exposed);
+        dsdn_endpoint_close(&e);
+    }
+    unsetenv(DSDN_TOKEN_VARIABLE);
+}
+
 /* ---- meanings ------------------------------------------------------------------------------------- */
 
 static void test_meanings(void **state)
@@ -534,6 +561,10 @@ static void test_tokens(void **state)
     assert_false(open_file);
     assert_int_equal(dsdn_token_refresh(token, &changed, &error), 0);
     assert_false(changed);
+    spew_private(path, "\n\nWARNING: a custom network.\n**DO NOT** reuse a store!\n\neyJ.after.warning\nSaved it.\n");
+    assert_int_equal(dsdn_token_refresh(token, &changed, &error), 0);
+    assert_true(dsdn_token_header(token, header));
+    assert_string_equal(header, "Authorization: Bearer eyJ.after.warning");
     spew_private(path, "\n eyJ.second\r\n");
     assert_int_equal(dsdn_token_refresh(token, &changed, &error), 0);
     assert_true(changed);
@@ -541,7 +572,9 @@ static void test_tokens(void **state)
     assert_string_equal(header, "Authorization: Bearer eyJ.second");
     /* what could break out of the header, or is no token, is refused and not repeated */
     static const char *const bad[] = {"secret\r\nX: y", "secret two",           "secret\xc3\xa9", "secret\"",
-                                      "secret;x",       "DA_AUTH_TOKEN=secret", "eyJ.a.secret."};
+                                      "secret;x",       "DA_AUTH_TOKEN=secret", "eyJ.a.secret.",
+                                      /* two tokens; a wrapped one; a word that is none */
+                                      "eyJ.a.secret\neyJ.b.secret", "eyJ.a.sec\nsecret", "no token here:\nsecret"};
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
         spew_private(path, bad[i]);
         assert_int_equal(dsdn_token_refresh(token, &changed, &error), DSDN_E_USAGE);
@@ -662,7 +695,7 @@ int main(int argc, char **argv)
 {
     if (argc > 1) cmocka_set_test_filter(argv[1]);
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_transfers),   cmocka_unit_test(test_urls),
+        cmocka_unit_test(test_transfers),   cmocka_unit_test(test_urls), cmocka_unit_test(test_exposed_tokens),
         cmocka_unit_test(test_meanings),    cmocka_unit_test(test_retries),
         cmocka_unit_test(test_keep_alive),  cmocka_unit_test(test_submit_once),
         cmocka_unit_test(test_secret_path), cmocka_unit_test(test_long_refusal),

@@ -102,7 +102,7 @@ static void test_interruptions(void **state)
             int rc = dsdn_reader_next(r, 10000, &h, &answer, &error);
             if (!rc)
                 add(&s, &h);
-            else if (rc != DSDN_E_AGAIN && rc != DSDN_E_MALFORMED)
+            else if (rc != DSDN_E_AGAIN && rc != DSDN_E_IO)
                 fail_msg("%s", error.message);
             assert_true(++s.troubles < 2000);
         }

@@ -357,6 +357,13 @@ static void *connection(void *argument)
             atomic_fetch_add(&between->hits, 1);
             h->act(fd, honest, h->argument);
         }
+        /* The reader must not get around the spoilt data by reading rows. */
+        char row[64];
+        snprintf(row, sizeof row, "\"share.GetRow\",\"params\":[%d,", LIE_AT);
+        if (h && h->data && strstr(body, row)) {
+            lie = true;
+            out_text(fd, "HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
+        }
         bool sent = lie || out_answer(fd, honest, strlen(honest));
         free(honest);
         if (lie || !sent) break;

@@ -134,6 +134,10 @@ static void test_submit_outcomes(void **state)
         enum dsdn_submit_outcome outcome;
         const char *message, *advice; /* a part of it */
     } cases[] = {
+        {DSDN_OUTCOME_UNKNOWN,
+         "rpc error: code = Unavailable desc = connection error: desc = \"transport: Error while dialing: dial tcp "
+         "127.0.0.1:9090: connect: connection refused\"",
+         "cannot reach its --core.ip"},
         {DSDN_OUTCOME_LATER,
          "broadcast tx error: hash " HASH
          " error: insufficient minimum gas price for this node; got: 173utia, "
@@ -340,6 +344,43 @@ static void test_submission_window(void **state)
     devnet_stop(&d);
 }
 
+/* After an unknown outcome the wait is short for as long as the fees at risk stay within the bound together. */
+static void test_small_fees_are_risked(void **state)
+{
+    static const uint8_t bytes[300] = {1};
+    const struct dsdn_view blob = {bytes, sizeof bytes};
+    const uint64_t fee = dsdn_celestia_estimate(sizeof bytes, 1, 1, DSDN_PRICE_MIN);
+    const struct {
+        uint64_t bound;
+        uint32_t windows[4];
+    } cases[] = {{0, {44, 44, 44, 44}}, {fee - 1, {44, 44, 44, 44}}, {fee, {4, 44, 4, 44}}, {2 * fee, {4, 4, 44, 4}}};
+    struct devnet d;
+    (void)state;
+    assert_int_equal(devnet_start(&d, &(struct devnet_options){.first_blocks = 3, .skip_auth = true}), 0);
+    assert_true(devnet_fault(&d, "{\"kind\":\"error\",\"method\":\"blob.Submit\",\"text\":\"rpc error: code = Unavailable\"}") > 0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_submitter_options o = {.endpoint = {.url = d.url, .without_token = true}, .repost_fee_max = cases[i].bound};
+        struct dsdn_da_height empty = {.height = 3};
+        struct dsdn_submitter *s;
+        memcpy(o.ns + 19, "dsdntest2", 9);
+        assert_int_equal(dsdn_submitter_new(&o, &s, NULL), 0);
+        const struct dsdn_submit *now = dsdn_submitter_state(s);
+        for (size_t n = 0; n < 4; n++) {
+            uint64_t head = empty.height;
+            assert_int_equal(dsdn_submitter_post(s, &blob, 1, NULL), 0);
+            while (!now->ended) assert_int_equal(dsdn_submitter_run(s, head, 100, NULL), 0);
+            while (now->phase == DSDN_SUBMIT_LOOKING) {
+                empty.height++;
+                dsdn_submitter_saw(s, &empty);
+            }
+            assert_int_equal(now->phase, DSDN_SUBMIT_FAILED);
+            assert_int_equal(empty.height - head, cases[i].windows[n]);
+        }
+        dsdn_submitter_free(s);
+    }
+    devnet_stop(&d);
+}
+
 /* One fault a line. */
 static void make_trouble(struct devnet *d, const char *faults)
 {
@@ -520,7 +561,7 @@ int main(int argc, char **argv)
     if (argc > 1) cmocka_set_test_filter(argv[1]);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_submit_machine), cmocka_unit_test(test_submit_outcomes),
-        cmocka_unit_test(test_submission),     cmocka_unit_test(test_submission_window),
+        cmocka_unit_test(test_submission),     cmocka_unit_test(test_submission_window), cmocka_unit_test(test_small_fees_are_risked),
         cmocka_unit_test(test_cost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -6,6 +6,8 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 enum { FILE_FIXED = 64, RECORD_LEN = 48, CHECK_LEN = 8, FILE_MAX = 1 << 30, HOLES_MAX = 65536 };
 static const char magic[] = "DSDNHDR1";
@@ -195,6 +197,20 @@ int dsdn_chain_learn(struct dsdn_chain *chain, uint64_t height, const uint8_t ha
     bool fresh;
     int rc = remember(chain, height, hash, &fresh, error);
     return rc || !fresh ? rc : write_record(chain, height, hash, error);
+}
+
+uint64_t dsdn_chain_last_read(const char *state_dir)
+{
+    char path[4096];
+    uint8_t record[RECORD_LEN];
+    struct stat about;
+    if (snprintf(path, sizeof path, "%s/headers", state_dir) >= (int)sizeof path) return 0;
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0) return 0;
+    off_t cnt = fstat(fd, &about) == 0 ? (about.st_size - FILE_FIXED) / RECORD_LEN : 0;
+    bool there = cnt > 0 && pread(fd, record, RECORD_LEN, FILE_FIXED + (cnt - 1) * RECORD_LEN) == RECORD_LEN;
+    close(fd);
+    return there ? dsdn_load64(record) : 0;
 }
 
 /* ---- opening ------------------------------------------------------------------------------------ */

@@ -76,4 +76,8 @@ int dsdn_chain_learn(struct dsdn_chain *chain, uint64_t height, const uint8_t ha
 struct dsdn_view dsdn_chain_steps(const struct dsdn_chain *chain, uint32_t *step_cnt);
 void dsdn_chain_drop_steps(struct dsdn_chain *chain);
 
+/* dsdn_chain_last_read is the height that was verified last in a state_dir, which another process may be
+ * using; 0 when the directory has none. */
+uint64_t dsdn_chain_last_read(const char *state_dir);
+
 #endif

@@ -4,6 +4,7 @@
 #include "adapters/celestia/http.h"
 
 #include <stdio.h>
+#include <strings.h>
 
 static const struct {
     const char *method;
@@ -24,20 +25,32 @@ size_t dsdn_celestia_operation_most(enum dsdn_celestia_operation operation)
     return (unsigned)operation < DSDN_CELESTIA_OPERATION_CNT ? operations[operation].most : 0;
 }
 
+/* Celestia's own clients name a node by ws:// or wss://; the same port serves HTTP. */
+static int http_url(const char *url, char out[DSDN_ENDPOINT_URL_MAX + 1], struct dsdn_error *error)
+{
+    if (!url || !*url) return dsdn_fail(error, DSDN_E_USAGE, "the URL of a node is missing");
+    bool websocket = strncasecmp(url, "ws://", 5) == 0 || strncasecmp(url, "wss://", 6) == 0;
+    if (snprintf(out, DSDN_ENDPOINT_URL_MAX + 1, "%s%s", websocket ? "http" : "", websocket ? url + 2 : url) >
+        (int)DSDN_ENDPOINT_URL_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "the URL of a node has at most %u characters",
+                         DSDN_ENDPOINT_URL_MAX);
+    return dsdn_http_check(out, error);
+}
+
+int dsdn_endpoint_check(const char *url, struct dsdn_error *error)
+{
+    char http[DSDN_ENDPOINT_URL_MAX + 1];
+    return http_url(url, http, error);
+}
+
 int dsdn_endpoint_open(struct dsdn_endpoint *endpoint, const struct dsdn_endpoint_options *options,
                        struct dsdn_error *error)
 {
     *endpoint = (struct dsdn_endpoint){.token = NULL};
-    if (!options->url || !*options->url)
-        return dsdn_fail(error, DSDN_E_USAGE, "the URL of a node is missing");
-    if (strlen(options->url) > DSDN_ENDPOINT_URL_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "the URL of a node has at most %u characters",
-                         DSDN_ENDPOINT_URL_MAX);
-    int rc = dsdn_http_check(options->url, error);
+    int rc = http_url(options->url, endpoint->url, error);
     if (!rc && !options->without_token)
         rc = dsdn_token_new(options->token_file, &endpoint->token, &endpoint->token_open, error);
     if (rc) return rc;
-    snprintf(endpoint->url, sizeof endpoint->url, "%s", options->url);
     dsdn_http_shown(endpoint->url, endpoint->name, sizeof endpoint->name);
     endpoint->timeout_ms = options->timeout_ms ? options->timeout_ms : 30000;
     endpoint->data_ms = options->data_ms ? options->data_ms : DSDN_ENDPOINT_DATA_MS;
@@ -52,6 +65,11 @@ void dsdn_endpoint_close(struct dsdn_endpoint *endpoint)
 {
     dsdn_token_free(endpoint->token);
     endpoint->token = NULL;
+}
+
+bool dsdn_endpoint_exposes_token(const struct dsdn_endpoint *endpoint)
+{
+    return dsdn_token_present(endpoint->token) && dsdn_http_exposed(endpoint->url);
 }
 
 void dsdn_endpoint_add_metrics(struct dsdn_endpoint_metrics *sum, const struct dsdn_endpoint_metrics *more)

@@ -27,23 +27,24 @@
     X(10, READY, "node.Ready", 64u << 10)                                                                    \
     X(11, P2P_INFO, "p2p.Info", 64u << 10)                                                                   \
     X(12, GET_ALL, "blob.GetAll", 64u << 20)                                                                 \
-    X(13, HEADER_RANGE, "header.GetRangeByHeight", 64u << 20)
+    X(13, HEADER_RANGE, "header.GetRangeByHeight", 64u << 20)                                                \
+    X(14, ROW, "share.GetRow", 2u << 20)
 
 enum dsdn_celestia_operation {
 #define X(number, name, method, most) DSDN_CELESTIA_##name = (number),
     DSDN_CELESTIA_OPERATION_LIST(X)
 #undef X
-        DSDN_CELESTIA_OPERATION_CNT = 14
+        DSDN_CELESTIA_OPERATION_CNT = 15
 };
 const char *dsdn_celestia_operation_method(enum dsdn_celestia_operation operation);
 size_t dsdn_celestia_operation_most(enum dsdn_celestia_operation operation);
 
 struct dsdn_endpoint_options {
-    const char *url;        /* http or https; copied */
+    const char *url;        /* http or https; ws and wss mean the same node; copied */
     const char *token_file; /* NULL: the environment variable DA_AUTH_TOKEN, unless without_token */
     bool without_token;
     uint32_t timeout_ms;     /* of a call; 0: 30,000 */
-    uint32_t data_ms;        /* of share.GetNamespaceData; 0: DSDN_ENDPOINT_DATA_MS */
+    uint32_t data_ms;        /* of share.GetNamespaceData and share.GetRow; 0: DSDN_ENDPOINT_DATA_MS */
     uint32_t retry_cnt;      /* further attempts; UINT32_MAX: none; 0: three */
     uint32_t retry_delay_ms; /* before the first of them, doubled for each; 0: 1,000 */
 };
@@ -69,11 +70,20 @@ struct dsdn_endpoint {
     struct dsdn_endpoint_metrics metrics;
 };
 
+/* dsdn_endpoint_check says whether dsdn_endpoint_open would accept a URL.  USAGE. */
+int dsdn_endpoint_check(const char *url, struct dsdn_error *error);
+
 /* dsdn_endpoint_open checks the URL and reads the token; no connection is made.  USAGE, and as
  * dsdn_token_new. */
 int dsdn_endpoint_open(struct dsdn_endpoint *endpoint, const struct dsdn_endpoint_options *options,
                        struct dsdn_error *error);
 void dsdn_endpoint_close(struct dsdn_endpoint *endpoint);
+
+/* dsdn_endpoint_exposes_token: the token is sent to another host without encryption.  The program should warn
+ * with DSDN_ENDPOINT_EXPOSED, a format that takes the endpoint's name. */
+bool dsdn_endpoint_exposes_token(const struct dsdn_endpoint *endpoint);
+#define DSDN_ENDPOINT_EXPOSED                                                                                \
+    "the token is sent in clear text to %.200s, so anyone on the network path can use it; use https:// or a tunnel"
 
 /* dsdn_endpoint_add_metrics adds those of `more`, another connection to the same node. */
 void dsdn_endpoint_add_metrics(struct dsdn_endpoint_metrics *sum, const struct dsdn_endpoint_metrics *more);

@@ -1,9 +1,14 @@
 #include "adapters/celestia/http.h"
 
+#include "log/typed.h"
+
+#include <arpa/inet.h>
 #include <curl/curl.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
+#include <time.h>
 
 #define CONNECT_TIMEOUT_MS 10000
 
@@ -18,7 +23,9 @@ struct dsdn_http_call {
     size_t len, cap, max;
     enum dsdn_http_end refused; /* why the answer was not taken: TOO_LARGE, NO_MEMORY; else ANSWERED */
     bool done;
+    uint64_t sent_ms; /* when the request got its connection; 0: it has none yet */
     struct dsdn_http_answer answer;
+    char why[CURL_ERROR_SIZE];
 };
 
 const char *dsdn_http_end_name(enum dsdn_http_end end)
@@ -115,7 +122,60 @@ void dsdn_http_shown(const char *url, char *out, size_t cap)
     snprintf(out, cap, "%.*s%s", (int)len, url, more ? "/..." : "");
 }
 
+static bool is_https(const char *url)
+{
+    return strncasecmp(url, "https://", 8) == 0;
+}
+
+static bool is_loopback(const char *text)
+{
+    char *host = NULL;
+    struct in_addr address;
+    CURLU *url = curl_url();
+    bool loopback = url && !curl_url_set(url, CURLUPART_URL, text, CURLU_GUESS_SCHEME) &&
+                    !curl_url_get(url, CURLUPART_HOST, &host, 0) &&
+                    (strcasecmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
+                     (inet_pton(AF_INET, host, &address) == 1 && ntohl(address.s_addr) >> 24 == 127));
+    curl_free(host);
+    curl_url_cleanup(url);
+    return loopback;
+}
+
+bool dsdn_http_exposed(const char *url)
+{
+    return !is_https(url) && !is_loopback(url);
+}
+
+bool dsdn_http_configure(void *curl, const char *url)
+{
+    const char *file = getenv("SSL_CERT_FILE"), *dir = getenv("SSL_CERT_DIR");
+    CURLcode code = curl_easy_setopt(curl, CURLOPT_URL, url);
+    if (!code) code = curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+    if (!code) code = curl_easy_setopt(curl, CURLOPT_USERAGENT, "dsdn/" DSDN_VERSION);
+    if (!code && (!is_https(url) || is_loopback(url))) code = curl_easy_setopt(curl, CURLOPT_PROXY, "");
+    if (code || !is_https(url)) return !code;
+    code = curl_easy_setopt(curl, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+    if (!code && file && *file) code = curl_easy_setopt(curl, CURLOPT_CAINFO, file);
+    if (!code && dir && *dir) code = curl_easy_setopt(curl, CURLOPT_CAPATH, dir);
+    return !code;
+}
+
 /* ---- one call ----------------------------------------------------------------------------------- */
+
+static uint64_t now_ms(void)
+{
+    struct timespec t;
+    clock_gettime(CLOCK_MONOTONIC, &t);
+    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+static int connected(void *self, char *remote, char *local, int remote_port, int local_port)
+{
+    struct dsdn_http_call *c = self;
+    (void)remote, (void)local, (void)remote_port, (void)local_port;
+    c->sent_ms = now_ms();
+    return CURL_PREREQFUNC_OK;
+}
 
 static size_t take(char *bytes, size_t size, size_t cnt, void *self)
 {
@@ -164,18 +224,13 @@ static CURLcode set_options(struct dsdn_http_call *c, const struct dsdn_http_req
                    {CURLOPT_TCP_KEEPALIVE, 1},
                    {CURLOPT_FRESH_CONNECT, r->once},
                    {CURLOPT_FORBID_REUSE, r->once},
-                   {CURLOPT_BUFFERSIZE, 256 << 10},
-                   {CURLOPT_SSL_VERIFYPEER, 1},
-                   {CURLOPT_SSL_VERIFYHOST, 2},
-                   {CURLOPT_SSLVERSION, CURL_SSLVERSION_TLSv1_2}};
-    CURLcode code = CURLE_OK;
+                   {CURLOPT_BUFFERSIZE, c->max < 1u << 20 ? 64 << 10 : 256 << 10}};
+    CURLcode code = dsdn_http_configure(c->easy, r->url) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
     for (size_t i = 0; !code && i < sizeof numbers / sizeof *numbers; i++)
         code = curl_easy_setopt(c->easy, numbers[i].option, numbers[i].value);
-    if (!code) code = curl_easy_setopt(c->easy, CURLOPT_URL, r->url);
-    if (!code) code = curl_easy_setopt(c->easy, CURLOPT_PROTOCOLS_STR, "http,https");
-    /* a proxy of the environment would see the token of a node without encryption */
-    if (!code) code = curl_easy_setopt(c->easy, CURLOPT_PROXY, "");
-    if (!code) code = curl_easy_setopt(c->easy, CURLOPT_USERAGENT, "dsdn/" DSDN_VERSION);
+    if (!code) code = curl_easy_setopt(c->easy, CURLOPT_ERRORBUFFER, c->why);
+    if (!code) code = curl_easy_setopt(c->easy, CURLOPT_PREREQFUNCTION, connected);
+    if (!code) code = curl_easy_setopt(c->easy, CURLOPT_PREREQDATA, c);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_HTTPHEADER, c->headers);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.len);
     if (!code) code = curl_easy_setopt(c->easy, CURLOPT_POSTFIELDS, r->body.bytes);
@@ -223,6 +278,7 @@ static enum dsdn_http_end end_of(const struct dsdn_http_call *c, CURLcode code)
         enum dsdn_http_end end;
     } ends[] = {{CURLE_OK, DSDN_HTTP_ANSWERED},
                 {CURLE_COULDNT_RESOLVE_HOST, DSDN_HTTP_RESOLVE},
+                {CURLE_COULDNT_RESOLVE_PROXY, DSDN_HTTP_CONNECT},
                 {CURLE_COULDNT_CONNECT, DSDN_HTTP_CONNECT},
                 {CURLE_OPERATION_TIMEDOUT, DSDN_HTTP_TIMEOUT},
                 {CURLE_SEND_ERROR, DSDN_HTTP_DROPPED},
@@ -256,6 +312,8 @@ static void finish(struct dsdn_http *http, struct dsdn_http_call *c, CURLcode co
     curl_easy_getinfo(c->easy, CURLINFO_TOTAL_TIME_T, &microseconds);
     c->answer.microseconds = (uint64_t)microseconds;
     c->answer.received = c->len;
+    c->why[dsdn_shown(c->why, strlen(c->why))] = 0; /* it may quote the certificate */
+    c->answer.detail = c->answer.end == DSDN_HTTP_TLS ? c->why : "";
     if (c->answer.end == DSDN_HTTP_ANSWERED) c->answer.body = (struct dsdn_view){c->bytes, c->len};
     curl_multi_remove_handle(http->multi, c->easy);
 }
@@ -295,6 +353,11 @@ bool dsdn_http_done(const struct dsdn_http_call *call, struct dsdn_http_answer *
 {
     if (call->done) *answer = call->answer;
     return call->done;
+}
+
+uint64_t dsdn_http_silent_ms(const struct dsdn_http_call *call)
+{
+    return call->sent_ms && !call->len && !call->done ? now_ms() - call->sent_ms : 0;
 }
 
 void dsdn_http_end_call(struct dsdn_http *http, struct dsdn_http_call *call)

@@ -3,7 +3,7 @@
  * Requests run side by side on one thread; dsdn_http_run moves them all on.  Each has a deadline of its own
  * and a bound on its answer; the answer grows as it comes, so a node that promises much and sends little
  * costs little.  An HTTP status is never a failure here: a node answers 500 with an error object in the body.
- * Redirects are not followed, https is verified against the system's authorities, no other scheme is spoken.
+ * Redirects are not followed, https is verified (dsdn_http_configure), no other scheme is spoken.
  */
 #ifndef DSDN_ADAPTERS_CELESTIA_HTTP_H
 #define DSDN_ADAPTERS_CELESTIA_HTTP_H
@@ -54,6 +54,16 @@ int dsdn_http_check(const char *url, struct dsdn_error *error);
  * which is where hosted nodes have their key. */
 void dsdn_http_shown(const char *url, char *out, size_t cap);
 
+/* dsdn_http_exposed: requests to this URL leave the machine without encryption. */
+bool dsdn_http_exposed(const char *url);
+
+/* dsdn_http_configure sets what every outgoing connection shares on a libcurl handle, and the URL.
+ *   - Certificates are verified against the system's authorities, or those of SSL_CERT_FILE and SSL_CERT_DIR.
+ *   - https to another host uses the proxy of https_proxy and no_proxy.  Plain http never uses one, because
+ *     the proxy would see the token.
+ * False: no memory. */
+bool dsdn_http_configure(void *curl, const char *url);
+
 struct dsdn_http_request {
     const char *url;
     const char *authorization; /* a whole header line, or NULL; copied */
@@ -80,10 +90,15 @@ struct dsdn_http_answer {
     uint64_t microseconds; /* from start to end */
     uint64_t received;     /* bytes of body, also of an answer that broke off */
     const char *location;  /* target of a redirect, or NULL; lives as long as the body */
+    const char *detail;    /* TLS: libcurl's reason; else "".  The call's, until dsdn_http_end_call */
 };
 
 /* dsdn_http_done says whether a call ended, and describes the end. */
 bool dsdn_http_done(const struct dsdn_http_call *call, struct dsdn_http_answer *answer);
+
+/* dsdn_http_silent_ms is how long the server has had the request without beginning its response; 0 while the
+ * request waits for a connection, and once the response has begun. */
+uint64_t dsdn_http_silent_ms(const struct dsdn_http_call *call);
 
 /* dsdn_http_end_call forgets a call, ended or not. */
 void dsdn_http_end_call(struct dsdn_http *http, struct dsdn_http_call *call);

@@ -206,6 +206,53 @@ void dsdn_json_write_rows(struct dsdn_text *t, const struct dsdn_namespace_row *
     dsdn_text_close(t, ']');
 }
 
+/* ---- whole rows ---------------------------------------------------------------------------------- */
+
+static const char *const side_names[] = {[DSDN_ROW_LEFT] = "LEFT", [DSDN_ROW_RIGHT] = "RIGHT", [DSDN_ROW_BOTH] = "BOTH"};
+
+static bool read_side(struct dsdn_view value, enum dsdn_row_side *side)
+{
+    char name[8];
+    dsdn_span_text(value, name, sizeof name);
+    for (*side = DSDN_ROW_LEFT; *side < DSDN_ROW_BOTH && strcmp(name, side_names[*side]) != 0;) ++*side;
+    return strcmp(name, side_names[*side]) == 0;
+}
+
+int dsdn_json_read_row(struct dsdn_view value, uint32_t k, uint8_t *shares, enum dsdn_row_side *side,
+                       struct dsdn_error *error)
+{
+    struct dsdn_view v[2] = {{NULL, 0}, {NULL, 0}}, name, share;
+    struct dsdn_span_walk walk;
+    int rc = dsdn_span_none(value) ? DSDN_OK : dsdn_span_members(value, "a row", NAMES("shares", "side"), 2, v, error);
+    if (rc) return rc;
+    if (dsdn_span_none(v[0])) return dsdn_fail(error, DSDN_E_PROOF, "the response has no shares");
+    if (dsdn_span_kind(v[0]) != '[') return dsdn_fail(error, DSDN_E_MALFORMED, "the shares of a row are no array");
+    if (!read_side(v[1], side)) return dsdn_fail(error, DSDN_E_MALFORMED, "the side is not LEFT, RIGHT or BOTH");
+    uint32_t wanted = *side == DSDN_ROW_BOTH ? 2 * k : k, cnt = 0;
+    if (*side == DSDN_ROW_RIGHT) shares += (size_t)k * DSDN_SHARE_LEN;
+    dsdn_span_walk_start(&walk, v[0]);
+    for (; dsdn_span_walk_next(&walk, &name, &share); cnt++)
+        if (cnt < wanted && !dsdn_span_base64(share, shares + (size_t)cnt * DSDN_SHARE_LEN, DSDN_SHARE_LEN))
+            return dsdn_fail(error, DSDN_E_MALFORMED, "a share is not %u bytes of base64", DSDN_SHARE_LEN);
+    if (cnt != wanted) return dsdn_fail(error, DSDN_E_PROOF, "the response has %u shares instead of %u", cnt, wanted);
+    return DSDN_OK;
+}
+
+void dsdn_json_write_row(struct dsdn_text *t, const uint8_t *shares, size_t share_cnt, enum dsdn_row_side side)
+{
+    dsdn_text_open(t, '{');
+    dsdn_text_key(t, "shares");
+    if (share_cnt) {
+        dsdn_text_open(t, '[');
+        for (size_t i = 0; i < share_cnt; i++) dsdn_text_base64(t, shares + i * DSDN_SHARE_LEN, DSDN_SHARE_LEN);
+        dsdn_text_close(t, ']');
+    } else {
+        dsdn_text_null(t);
+    }
+    dsdn_text_member_string(t, "side", side_names[side]);
+    dsdn_text_close(t, '}');
+}
+
 /* ---- commitment proofs --------------------------------------------------------------------------- */
 
 static void write_merkle_proof(struct dsdn_text *t, const struct dsdn_merkle_proof *p)

@@ -18,7 +18,7 @@
 
 #include "adapters/celestia/commitment_proof.h"
 #include "adapters/celestia/json.h"
-#include "adapters/celestia/namespace_data.h"
+#include "adapters/celestia/row.h"
 
 /* ---- ExtendedHeader ---- */
 
@@ -54,6 +54,13 @@ int dsdn_json_read_rows(struct dsdn_view value, uint32_t k, struct dsdn_rows_ans
                         struct dsdn_error *error);
 void dsdn_rows_answer_free(struct dsdn_rows_answer *answer);
 void dsdn_json_write_rows(struct dsdn_text *t, const struct dsdn_namespace_row *rows, size_t row_cnt);
+
+/* dsdn_json_read_row reads the result of share.GetRow for a square of width k into its place among the 2k
+ * `shares`.  PROOF when shares are missing or too many; a node answers null, or no shares, for a row that it
+ * lacks. */
+int dsdn_json_read_row(struct dsdn_view value, uint32_t k, uint8_t *shares, enum dsdn_row_side *side,
+                       struct dsdn_error *error);
+void dsdn_json_write_row(struct dsdn_text *t, const uint8_t *shares, size_t share_cnt, enum dsdn_row_side side);
 
 struct dsdn_proofs_answer {
     struct dsdn_nmt_proof *proofs;

@@ -225,8 +225,10 @@ static void layer(const struct dsdn_leopard *l, uint8_t *work, size_t len, uint3
     }
 }
 
-void dsdn_leopard_encode(const struct dsdn_leopard *l, const uint8_t *const *data, uint8_t *const *parity,
-                         size_t len)
+/* Interpolates through the k points of one half of a row, and evaluates at those of the other half.  A half is
+ * named by the origin of its factors: k - 1 for the data, -1 (place r + distance - 1) for the parity. */
+static void transform(const struct dsdn_leopard *l, const uint8_t *const *in, uint32_t in_origin,
+                      uint8_t *const *out, uint32_t out_origin, size_t len)
 {
     _Alignas(64) uint8_t work[SCRATCH];
     uint32_t k = l->k;
@@ -234,10 +236,21 @@ void dsdn_leopard_encode(const struct dsdn_leopard *l, const uint8_t *const *dat
     if (piece > len) piece = len;
     for (size_t at = 0; at < len; at += piece) {
         if (piece > len - at) piece = len - at;
-        for (uint32_t i = 0; i < k; i++) memcpy(work + i * piece, data[i] + at, piece);
-        for (uint32_t distance = 1; distance < k; distance *= 2) layer(l, work, piece, distance, k - 1, true);
-        for (uint32_t distance = k / 2; distance; distance /= 2)
-            layer(l, work, piece, distance, UINT32_MAX, false); /* origin -1: place r + distance - 1 */
-        for (uint32_t i = 0; i < k; i++) memcpy(parity[i] + at, work + i * piece, piece);
+        for (uint32_t i = 0; i < k; i++) memcpy(work + i * piece, in[i] + at, piece);
+        for (uint32_t distance = 1; distance < k; distance *= 2) layer(l, work, piece, distance, in_origin, true);
+        for (uint32_t distance = k / 2; distance; distance /= 2) layer(l, work, piece, distance, out_origin, false);
+        for (uint32_t i = 0; i < k; i++) memcpy(out[i] + at, work + i * piece, piece);
     }
+}
+
+void dsdn_leopard_encode(const struct dsdn_leopard *l, const uint8_t *const *data, uint8_t *const *parity,
+                         size_t len)
+{
+    transform(l, data, l->k - 1, parity, UINT32_MAX, len);
+}
+
+void dsdn_leopard_decode(const struct dsdn_leopard *l, const uint8_t *const *parity, uint8_t *const *data,
+                         size_t len)
+{
+    transform(l, parity, UINT32_MAX, data, l->k - 1, len);
 }

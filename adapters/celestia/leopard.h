@@ -30,4 +30,8 @@ void dsdn_leopard_free(struct dsdn_leopard *leopard);
 void dsdn_leopard_encode(const struct dsdn_leopard *leopard, const uint8_t *const *data,
                          uint8_t *const *parity, size_t len);
 
+/* dsdn_leopard_decode is the inverse: the k data shares from all k parity shares. */
+void dsdn_leopard_decode(const struct dsdn_leopard *leopard, const uint8_t *const *parity,
+                         uint8_t *const *data, size_t len);
+
 #endif

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { WAIT_MAX_MS = 200, HANDED_MAX = 16 };
+enum { WAIT_MAX_MS = 200, HANDED_MAX = 16, STALL_SILENCES = 3 };
 
 bool dsdn_reader_read_pin(const char *text, uint64_t *height, uint8_t hash[32])
 {
@@ -53,6 +53,8 @@ int dsdn_reader_new(const struct dsdn_reader_options *o, struct dsdn_reader **re
     r->ahead = r->reach = o->ahead ? o->ahead : 2048;
     r->ahead_bytes = o->ahead_bytes ? o->ahead_bytes : (size_t)256 << 20;
     r->poll_ms = o->poll_ms ? o->poll_ms : 1000;
+    r->silence_ms = o->silence_ms ? o->silence_ms : 5000;
+    r->data_calls_max = 2 * (o->connections ? o->connections : DSDN_HTTP_CONNECTIONS);
     r->proofs = o->proofs;
     r->clock_ms = o->clock_ms;
     r->self = o->self;
@@ -86,6 +88,7 @@ void dsdn_reader_free(struct dsdn_reader *r)
         if (r->slots) reader_clear(r);
         slot_clear(r, &r->aux);
         dsdn_rpc_end_call(r->rpc, r->head.call);
+        dsdn_rpc_end_call(r->rpc, r->poll);
         dsdn_rpc_free(r->rpc);
     }
     head_socket_free(r->socket);
@@ -93,6 +96,7 @@ void dsdn_reader_free(struct dsdn_reader *r)
     for (uint32_t i = 0; i < 2 * DSDN_READER_ENDPOINTS_MAX; i++) dsdn_endpoint_close(&r->endpoints[i]);
     dsdn_height_blobs_free(&r->delivered);
     dsdn_bytes_free(&r->proof);
+    dsdn_row_free(&r->row);
     free(r->slots);
     free(r);
 }
@@ -103,6 +107,7 @@ int dsdn_reader_seek(struct dsdn_reader *r, uint64_t height, struct dsdn_error *
         return dsdn_fail(error, DSDN_E_USAGE, "no block has this height: %llu", (unsigned long long)height);
     reader_forget_trust(r);
     reader_clear(r);
+    reader_progress(r);
     r->next = height;
     return DSDN_OK;
 }
@@ -150,8 +155,7 @@ static int deliver(struct dsdn_reader *r, struct dsdn_da_height *height, enum ds
     if (!rc && r->proofs) {
         uint32_t step_cnt;
         struct dsdn_view steps = dsdn_chain_steps(r->chain, &step_cnt);
-        rc = dsdn_celestia_proof_make(r->ns, steps, step_cnt, b, s->rows.rows, s->rows.row_cnt, &r->proof,
-                                      error);
+        rc = dsdn_celestia_proof_make(r->ns, steps, step_cnt, b, s->rows, s->row_cnt, &r->proof, error);
         r->delivered.height.proof = (struct dsdn_view){r->proof.bytes, r->proof.len};
     }
     if (!rc) rc = dsdn_chain_learn(r->chain, s->height, s->hash, error);
@@ -163,6 +167,7 @@ static int deliver(struct dsdn_reader *r, struct dsdn_da_height *height, enum ds
     *height = r->delivered.height;
     *answer = s->run_cnt ? DSDN_DA_PRESENT : DSDN_DA_ABSENT;
     slot_clear(r, s);
+    reader_progress(r);
     r->next++;
     return DSDN_OK;
 }
@@ -198,6 +203,39 @@ static int give_reason(const struct dsdn_reader *r, const struct dsdn_error *why
         dsdn_fail(error, why->code, "%s%.*s", prefix, (int)(sizeof why->message - sizeof prefix),
                   why->message);
     return why->code;
+}
+
+/* Describes the request that keeps the next height from being delivered; false when none is known. */
+static bool waits_for(struct dsdn_reader *r, char *out, size_t cap)
+{
+    const struct slot *s = reader_slot(r, r->descending ? r->down_height : r->next);
+    if (s && data_waits_for(r, s, out, cap)) return true;
+    if (s && s->block.memory && r->climbing) s = r->aux.height == r->climbing ? &r->aux : reader_slot(r, r->climbing);
+    if (s && !s->block.memory) {
+        snprintf(out, cap, "%s (height %llu) from %.200s",
+                 dsdn_celestia_operation_method(s->ranged ? DSDN_CELESTIA_HEADER_RANGE : DSDN_CELESTIA_HEADER),
+                 (unsigned long long)s->height, r->endpoints[s->header.endpoint].name);
+        return true;
+    }
+    for (uint32_t i = 0; i < r->witness_cnt; i++) {
+        if (!r->witnesses[i].call) continue;
+        snprintf(out, cap, "a header from the witness %.200s", r->endpoints[r->endpoint_cnt + i].name);
+        return true;
+    }
+    return false;
+}
+
+/* The next height exists but has not arrived: after a while that is a TIMEOUT, which callers report. */
+static int not_yet(struct dsdn_reader *r, uint64_t now, enum dsdn_da_answer *answer, struct dsdn_error *error)
+{
+    char request[330];
+    uint64_t limit_ms = (uint64_t)STALL_SILENCES * r->silence_ms;
+    if (!r->stalled_ms || !r->head_seen.height) r->stalled_ms = now;
+    if (now - r->stalled_ms < limit_ms || !waits_for(r, request, sizeof request))
+        return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no answer yet", (unsigned long long)r->next);
+    *answer = DSDN_DA_TIMEOUT;
+    return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no progress for over %llu s: waiting for %s",
+                     (unsigned long long)r->next, (unsigned long long)(limit_ms / 1000), request);
 }
 
 int dsdn_reader_next(struct dsdn_reader *r, uint32_t timeout_ms, struct dsdn_da_height *height,
@@ -237,7 +275,7 @@ int dsdn_reader_next(struct dsdn_reader *r, uint32_t timeout_ms, struct dsdn_da_
     if (r->head_seen.height && r->next > r->head_seen.height)
         return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: the head is at %llu", (unsigned long long)r->next,
                          (unsigned long long)r->head_seen.height);
-    return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no answer yet", (unsigned long long)r->next);
+    return not_yet(r, reader_now_ms(), answer, error);
 }
 
 /* ---- what is known ------------------------------------------------------------------------------ */

@@ -4,7 +4,7 @@
  * verified to be all of them or none (namespace_data.h).  Several heights are fetched at once, from one node
  * or several; what comes late is waited for only when it is its turn.  A wrong answer is asked for again at
  * another node; when no node has a right one the caller is told what is wrong at which height, and may call
- * again: nothing is skipped, ever. */
+ * again: nothing is skipped, ever.  Shares that a node cannot serve in one request are read row by row. */
 #ifndef DSDN_ADAPTERS_CELESTIA_READER_H
 #define DSDN_ADAPTERS_CELESTIA_READER_H
 
@@ -38,6 +38,8 @@ struct dsdn_reader_options {
     uint32_t ahead;                   /* heights fetched ahead; 0: 2,048 */
     size_t ahead_bytes;               /* bytes of answers held ahead; 0: 256 MiB */
     uint32_t poll_ms;                 /* between questions for the head; 0: 1,000 */
+    uint32_t silence_ms;              /* a request without a response for this long is made another way, where
+                                         there is one; three times as long without progress is a TIMEOUT; 0: 5,000 */
     uint32_t connections;             /* to one host; 0: DSDN_HTTP_CONNECTIONS */
     bool subscribe;                   /* listen on a WebSocket for new heads: asks sooner, proves nothing */
     bool proofs;                      /* make the bytes an archive keeps */
@@ -60,7 +62,7 @@ void dsdn_reader_free(struct dsdn_reader *reader);
  * 0: *answer is PRESENT or ABSENT and *height is set; it lives until the next call with this reader.
  * Otherwise *answer and the error say why there is none yet, with the height in the message:
  *     AGAIN                           FUTURE: nothing yet, above the head or still being asked for; TIMEOUT,
- *                                     UNAVAILABLE: no node gave it.  Keep calling
+ *                                     UNAVAILABLE: no node gave it, or it makes no progress.  Keep calling
  *     INCOMPLETE                      PRUNED, UNAUTHORISED: nobody asked can give it
  *     UNVERIFIED                      BAD_HEADER: the trusting period is over, a newer anchor is needed
  *     PROOF, CHAIN, SIGNATURE, TIME,

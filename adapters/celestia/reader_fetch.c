@@ -1,18 +1,10 @@
 #include "adapters/celestia/reader_private.h"
 
-#include "adapters/celestia/base64.h"
-#include "adapters/celestia/share.h"
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
 
-#define HEADERS_BYTES ((size_t)64 << 20) /* as JSON, under way or held; one has 48 KB with 100 validators */
 #define DOWN_MS 5000u /* an endpoint that could not be reached is asked last for that long */
-
-/* A head that is lower than the one before is nothing new where several nodes answer in turn; one that stays
- * lower is another chain, or a node that lost its own. */
-enum { HEAD_BACK = 3, HEAD_BACK_CNT = 4 };
 
 uint64_t reader_now_ms(void)
 {
@@ -29,19 +21,6 @@ struct slot *reader_slot(struct dsdn_reader *r, uint64_t height)
     return s->height == height ? s : NULL;
 }
 
-static void drop_data(struct dsdn_reader *r, struct slot *s)
-{
-    dsdn_rpc_end_call(r->rpc, s->data.call);
-    dsdn_rows_answer_free(&s->rows);
-    free(s->runs);
-    r->held -= s->held;
-    s->data = (struct fetch){.call = NULL};
-    s->runs = NULL;
-    s->run_cnt = 0;
-    s->held = 0;
-    s->data_ready = false;
-}
-
 static void drop_header(struct slot *s)
 {
     dsdn_block_answer_free(&s->block);
@@ -50,7 +29,7 @@ static void drop_header(struct slot *s)
 
 void slot_clear(struct dsdn_reader *r, struct slot *s)
 {
-    drop_data(r, s);
+    data_drop(r, s);
     drop_header(s);
     dsdn_rpc_end_call(r->rpc, s->header.call);
     *s = (struct slot){.height = 0};
@@ -61,6 +40,12 @@ void reader_clear(struct dsdn_reader *r)
     ranges_clear(r);
     r->planned = 0;
     for (uint32_t i = 0; i < r->ahead; i++) slot_clear(r, &r->slots[i]);
+}
+
+bool reader_fresh(struct dsdn_reader *r, uint64_t height)
+{
+    const struct slot *s = reader_slot(r, height);
+    return !s || (!s->block.memory && !s->header.call && !s->header.failed && !s->ranged);
 }
 
 struct slot *reader_assign(struct dsdn_reader *r, uint64_t height)
@@ -104,9 +89,9 @@ void fetch_fail(struct dsdn_reader *r, struct fetch *f, enum dsdn_da_answer answ
     f->retry_ms = reader_now_ms() + r->poll_ms;
 }
 
-/* The endpoint to ask: the first that was not asked in this round, one that is down last. */
-static uint32_t choose(const struct dsdn_reader *r, const struct fetch *f, uint64_t now)
+uint32_t fetch_choose(const struct dsdn_reader *r, const struct fetch *f)
 {
+    uint64_t now = reader_now_ms();
     uint32_t chosen = r->endpoint_cnt;
     for (uint32_t i = 0; i < r->endpoint_cnt; i++) {
         if (f->tried >> i & 1) continue;
@@ -116,14 +101,12 @@ static uint32_t choose(const struct dsdn_reader *r, const struct fetch *f, uint6
     return chosen;
 }
 
-/* Asks when nothing is open and no pause is on. */
-static int ask(struct dsdn_reader *r, struct fetch *f, enum dsdn_celestia_operation operation,
-               const char *params, size_t answer_max, struct dsdn_error *error)
+int fetch_ask(struct dsdn_reader *r, struct fetch *f, enum dsdn_celestia_operation operation,
+              const char *params, size_t answer_max, struct dsdn_error *error)
 {
-    uint64_t now = reader_now_ms();
-    if (f->call || (f->failed && now < f->retry_ms)) return DSDN_OK;
+    if (f->call || (f->failed && reader_now_ms() < f->retry_ms)) return DSDN_OK;
     if (f->failed) *f = (struct fetch){.call = NULL};
-    f->endpoint = choose(r, f, now);
+    f->endpoint = fetch_choose(r, f);
     return dsdn_rpc_start(r->rpc, &r->endpoints[f->endpoint], operation,
                           (struct dsdn_view){(const uint8_t *)params, strlen(params)}, 0, answer_max,
                           &f->call, error);
@@ -145,8 +128,7 @@ static void tell_pruned(uint64_t height, struct dsdn_error *error)
               (unsigned long long)height, (unsigned long long)first, why.message);
 }
 
-/* The end of the open call, with a result; or NULL.  height: what it is about; 0: the head. */
-static const struct dsdn_rpc_end *take(struct dsdn_reader *r, struct fetch *f, uint64_t height)
+const struct dsdn_rpc_end *fetch_take(struct dsdn_reader *r, struct fetch *f, uint64_t height)
 {
     const struct dsdn_rpc_end *end = f->call ? dsdn_rpc_done(f->call) : NULL;
     if (!end || end->meaning.answer == DSDN_DA_PRESENT) return end;
@@ -156,9 +138,8 @@ static const struct dsdn_rpc_end *take(struct dsdn_reader *r, struct fetch *f, u
     return NULL;
 }
 
-/* "height H at URL: why", as a failure of the fetch. */
-static void refuse(struct dsdn_reader *r, struct fetch *f, uint64_t height, enum dsdn_da_answer answer,
-                   const struct dsdn_error *why)
+void fetch_refuse(struct dsdn_reader *r, struct fetch *f, uint64_t height, enum dsdn_da_answer answer,
+                  const struct dsdn_error *why)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
     char prefix[48];
@@ -213,20 +194,17 @@ static int read_header(struct dsdn_reader *r, struct slot *s, struct dsdn_view h
     }
     dsdn_dah_rows(&s->block.block.dah, r->ns, &first, &behind);
     s->due = first < behind;
-    /* a share is 684 characters, and what they decode to */
-    s->held = (size_t)(behind - first) * (s->block.block.dah.row_cnt / 2) * (700 + DSDN_SHARE_LEN);
-    r->held += s->held;
     return DSDN_OK;
 }
 
 static void take_header(struct dsdn_reader *r, struct slot *s)
 {
-    const struct dsdn_rpc_end *end = take(r, &s->header, s->height);
+    const struct dsdn_rpc_end *end = fetch_take(r, &s->header, s->height);
     struct dsdn_error why = DSDN_ERROR_INIT;
     bool malformed;
     if (!end) return;
     if (read_header(r, s, end->result, &malformed, &why)) {
-        refuse(r, &s->header, s->height, malformed ? DSDN_DA_MALFORMED : DSDN_DA_BAD_HEADER, &why);
+        fetch_refuse(r, &s->header, s->height, malformed ? DSDN_DA_MALFORMED : DSDN_DA_BAD_HEADER, &why);
         return;
     }
     dsdn_rpc_end_call(r->rpc, s->header.call);
@@ -244,143 +222,19 @@ void slot_give_header(struct dsdn_reader *r, struct slot *s, struct dsdn_view he
 void slot_refuse_header(struct dsdn_reader *r, struct slot *s, const struct dsdn_error *why)
 {
     bool together = s->together;
-    drop_data(r, s);
+    data_drop(r, s);
     drop_header(s);
     s->ranged = false;
     r->moved = true;
-    if (!together) refuse(r, &s->header, s->height, DSDN_DA_BAD_HEADER, why); /* else it is asked for alone */
-}
-
-/* ---- namespace data ----------------------------------------------------------------------------- */
-
-static void take_data(struct dsdn_reader *r, struct slot *s)
-{
-    const struct dsdn_rpc_end *end = take(r, &s->data, s->height);
-    const struct dsdn_dah *dah = &s->block.block.dah;
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    struct dsdn_namespace_result result;
-    if (!end) return;
-    int rc = dsdn_json_read_rows(end->result, dah->row_cnt / 2, &s->rows, &why);
-    bool malformed = rc != 0;
-    if (!rc && s->rows.row_cnt) {
-        s->runs = calloc(s->rows.row_cnt, sizeof *s->runs);
-        if (!s->runs) rc = dsdn_fail(&why, DSDN_E_NO_MEMORY, "no memory for %u rows", s->rows.row_cnt);
-    }
-    if (!rc)
-        rc = dsdn_namespace_data_verify(r->ns, dah->row_roots, dah->row_cnt, s->rows.rows, s->rows.row_cnt,
-                                        s->runs, &result, &why);
-    if (rc) {
-        dsdn_rows_answer_free(&s->rows);
-        free(s->runs);
-        s->runs = NULL;
-        refuse(r, &s->data, s->height, malformed ? DSDN_DA_MALFORMED : DSDN_DA_BAD_PROOF, &why);
-        return;
-    }
-    dsdn_rpc_end_call(r->rpc, s->data.call);
-    s->data.call = NULL;
-    s->data_ready = true;
-    s->run_cnt = result.run_cnt;
-    r->held -= s->held;
-    s->held = (size_t)result.share_cnt * DSDN_SHARE_LEN;
-    r->held += s->held;
-}
-
-/* Bytes that an answer about the namespace's rows can have: whole rows of shares with their proofs, all of it
- * as wide as JSON makes it, and twice that.  Who sends more does not answer the question. */
-static size_t most_data(const struct slot *s, const uint8_t *ns)
-{
-    uint32_t first, behind;
-    size_t share = DSDN_BASE64_LEN(DSDN_SHARE_LEN) + 8,
-           proof = DSDN_NMT_NODES_MAX * (size_t)(DSDN_BASE64_LEN(DSDN_NMT_NODE_LEN) + 8) + 1024;
-    dsdn_dah_rows(&s->block.block.dah, ns, &first, &behind);
-    return 4096 + 2 * (size_t)(behind - first) * (s->block.block.dah.row_cnt / 2 * share + proof);
+    if (!together) fetch_refuse(r, &s->header, s->height, DSDN_DA_BAD_HEADER, why); /* else it is asked for alone */
 }
 
 int slot_run(struct dsdn_reader *r, struct slot *s, bool with_data, struct dsdn_error *error)
 {
-    char params[96], ns[48];
-    int rc;
-    if (!s->block.memory) {
-        if (s->ranged) return DSDN_OK;
-        take_header(r, s);
-        if (s->block.memory) return slot_run(r, s, with_data, error);
-        snprintf(params, sizeof params, "[%llu]", (unsigned long long)s->height);
-        return ask(r, &s->header, DSDN_CELESTIA_HEADER, params, 0, error);
-    }
-    if (!with_data || !s->due || s->data_ready) return DSDN_OK;
-    take_data(r, s);
-    /* ahead of its turn a height waits until there is room for its answer */
-    if (s->data_ready || (s->height != r->next && !s->data.call && r->held > r->ahead_bytes)) return DSDN_OK;
-    struct dsdn_text text;
-    dsdn_text_init(&text, sizeof ns, 0);
-    dsdn_text_base64(&text, r->ns, DSDN_NAMESPACE_LEN);
-    rc = dsdn_text_status(&text, error);
-    if (!rc) {
-        snprintf(params, sizeof params, "[%llu,%s]", (unsigned long long)s->height, text.bytes);
-        rc = ask(r, &s->data, DSDN_CELESTIA_NAMESPACE_DATA, params, most_data(s, r->ns), error);
-    }
-    dsdn_text_free(&text);
-    return rc;
-}
-
-/* ---- the head ----------------------------------------------------------------------------------- */
-
-static void take_head(struct dsdn_reader *r)
-{
-    const struct dsdn_rpc_end *end = take(r, &r->head, 0);
-    struct dsdn_block_answer answer;
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    uint8_t hash[32];
-    if (!end) return;
-    int rc = dsdn_json_read_block(end->result, &answer, &why);
-    if (!rc) rc = dsdn_celestia_header_shape(&answer.block.header, &why);
-    if (!rc) rc = dsdn_chain_check_id(r->chain, &answer.block.header, &why);
-    if (rc) {
-        dsdn_block_answer_free(&answer);
-        struct dsdn_error whole = DSDN_ERROR_INIT;
-        dsdn_fail(&whole, why.code, "the head: %s (%s)", why.message, r->endpoints[r->head.endpoint].name);
-        fetch_fail(r, &r->head, DSDN_DA_MALFORMED, &whole);
-        return;
-    }
-    uint64_t height = (uint64_t)answer.block.header.height, fit = HEADERS_BYTES / (end->result.len + 1);
-    r->reach = fit >= r->ahead ? r->ahead : fit < 64 ? 64 : (uint32_t)fit;
-    if (r->reach > r->ahead) r->reach = r->ahead;
-    r->head_back = height + HEAD_BACK < r->head_seen.height ? r->head_back + 1 : 0;
-    if (r->head_back >= HEAD_BACK_CNT) {
-        dsdn_block_answer_free(&answer);
-        dsdn_fail(&why, DSDN_E_INCOMPLETE,
-                  "the head went back from height %llu to %llu: was the chain begun anew? (%s)",
-                  (unsigned long long)r->head_seen.height, (unsigned long long)height,
-                  r->endpoints[r->head.endpoint].name);
-        fetch_fail(r, &r->head, DSDN_DA_UNAVAILABLE, &why);
-        return;
-    }
-    if (height > r->head_seen.height)
-        r->head_seen = (struct dsdn_reader_head){height, dsdn_celestia_time_ms(answer.block.header.time)};
-    dsdn_celestia_header_hash(&answer.block.header, hash);
-    dsdn_chain_set_anchor(r->chain, height, hash); /* when nothing better is there */
-    dsdn_block_answer_free(&answer);
-    dsdn_rpc_end_call(r->rpc, r->head.call);
-    r->head = (struct fetch){.call = NULL};
-    r->head_asked_ms = reader_now_ms();
-}
-
-bool reader_to_come(struct dsdn_reader *r)
-{
-    const struct slot *s = reader_slot(r, r->descending ? r->down_height : r->next);
-    return s && s->header.failed && s->header.answer == DSDN_DA_FUTURE;
-}
-
-int reader_run_head(struct dsdn_reader *r, struct dsdn_error *error)
-{
-    uint64_t now = reader_now_ms(), wanted = r->next + r->ahead;
-    bool hint = r->socket && head_socket_run(r->socket, now);
-    if (r->to && wanted > r->to + 1) wanted = r->to + 1;
-    take_head(r);
-    /* a height below the known head that is still to come: perhaps the head went back */
-    bool needed =
-        r->head_seen.height + 1 < wanted || !dsdn_chain_anchor(r->chain).height || reader_to_come(r);
-    bool due = !r->head_asked_ms || hint || now - r->head_asked_ms >= r->poll_ms;
-    if (r->head.call || (needed && due)) return ask(r, &r->head, DSDN_CELESTIA_HEAD, "[]", 0, error);
-    return DSDN_OK;
+    char params[32];
+    if (!s->block.memory && !s->ranged) take_header(r, s);
+    if (s->block.memory) return with_data && s->due && !s->data_ready ? data_run(r, s, error) : DSDN_OK;
+    if (s->ranged) return DSDN_OK;
+    snprintf(params, sizeof params, "[%llu]", (unsigned long long)s->height);
+    return fetch_ask(r, &s->header, DSDN_CELESTIA_HEADER, params, 0, error);
 }

@@ -1,6 +1,8 @@
 /* reader_private.h: the inside of a reader, shared by its files.
  *
  *     reader_fetch.c   slots: what was asked for each height and what came of it
+ *     reader_data.c    the shares of a height: in one request, or row by row
+ *     reader_head.c    the newest height
  *     reader_range.c   many headers in one answer
  *     reader_trust.c   which of the headers that came are the chain's
  *     reader.c         the interface, and the order of it all
@@ -29,22 +31,24 @@ struct fetch {
 /* A height. */
 struct slot {
     uint64_t height; /* 0: free */
-    struct fetch header, data;
+    struct fetch header;
+    struct fetch data;              /* only the failure of the transfer: it has no call of its own */
+    struct transfer *transfer;      /* of the data; NULL: not begun */
     bool ranged;                    /* the header comes with others: it is not asked for alone */
     bool together;                  /* the header that is here came with others */
     struct dsdn_block_answer block; /* block.memory NULL: not here yet */
     uint8_t hash[32];               /* of the header that came */
     bool trusted;                   /* it is the chain's */
     bool due;                       /* rows of the square contain the namespace: data is needed */
-    struct dsdn_rows_answer rows;
-    struct dsdn_share_run *runs; /* of verified rows */
-    uint32_t run_cnt;
+    const struct dsdn_namespace_row *rows; /* verified; the transfer owns them */
+    struct dsdn_share_run *runs;           /* of these rows */
+    uint32_t row_cnt, run_cnt;
     bool data_ready;
     size_t held; /* bytes of data, held or to be expected */
 };
 
 /* Headers [first, last]: the first one by itself, then the others in one answer.  first 0: free. */
-enum { RANGES_MAX = DSDN_READER_AHEAD_MAX / 64 + 4 };
+enum { RANGES_MAX = DSDN_READER_AHEAD_MAX / 64 + 4, RANGE_LEAST = 8 };
 struct range {
     uint64_t first, last;
     struct dsdn_rpc_call *call; /* for the others */
@@ -69,7 +73,9 @@ struct dsdn_reader {
     struct dsdn_chain *chain;
     uint8_t ns[DSDN_NAMESPACE_LEN];
     uint64_t next, to;
-    uint32_t ahead, poll_ms;
+    uint32_t ahead, poll_ms, silence_ms;
+    uint32_t data_calls, data_calls_max; /* open requests for shares */
+    uint64_t stalled_ms;                 /* since when `next` has made no progress; 0: it just did */
     uint32_t reach;  /* of `ahead`, as many as their headers leave memory for */
     uint32_t handed; /* heights delivered without a look at the connections */
     size_t ahead_bytes, held;
@@ -83,7 +89,9 @@ struct dsdn_reader {
         planned;    /* the next height (downwards: the next lower one) to be asked for, alone or in a range */
     bool no_ranges; /* the node does not know them */
     struct slot aux;    /* a header outside the window: the anchor, one to bisect */
+    struct dsdn_row row; /* where rows are verified */
     struct fetch head;
+    struct dsdn_rpc_call *poll; /* open: whether the head has changed */
     uint64_t head_asked_ms;
     struct dsdn_reader_head head_seen;
     uint32_t head_back;         /* answers in a row that were well below it */
@@ -115,10 +123,17 @@ struct dsdn_reader {
 uint64_t reader_now_ms(void);
 struct slot *reader_slot(struct dsdn_reader *r, uint64_t height);
 
+static inline void reader_progress(struct dsdn_reader *r)
+{
+    r->stalled_ms = 0;
+}
+
 /* ---- reader_fetch.c ---- */
 
 void slot_clear(struct dsdn_reader *r, struct slot *s);
 void reader_clear(struct dsdn_reader *r); /* all slots */
+/* Nothing was asked for this height yet. */
+bool reader_fresh(struct dsdn_reader *r, uint64_t height);
 /* Gives the slot of a height to it. */
 struct slot *reader_assign(struct dsdn_reader *r, uint64_t height);
 /* Starts and takes what the slot needs.  Only memory can fail. */
@@ -127,12 +142,33 @@ int slot_run(struct dsdn_reader *r, struct slot *s, bool with_data, struct dsdn_
 void slot_give_header(struct dsdn_reader *r, struct slot *s, struct dsdn_view header, uint32_t endpoint);
 /* The header that came is false: another endpoint is asked. */
 void slot_refuse_header(struct dsdn_reader *r, struct slot *s, const struct dsdn_error *why);
-int reader_run_head(struct dsdn_reader *r, struct dsdn_error *error);
-/* Whether the node says that the height which is waited for is still to come. */
-bool reader_to_come(struct dsdn_reader *r);
+/* The endpoint to ask: the first that was not asked in this round, one that is down last. */
+uint32_t fetch_choose(const struct dsdn_reader *r, const struct fetch *f);
+/* Asks when nothing is open and no pause is on. */
+int fetch_ask(struct dsdn_reader *r, struct fetch *f, enum dsdn_celestia_operation operation,
+              const char *params, size_t answer_max, struct dsdn_error *error);
+/* The end of the open call, with a result; or NULL.  height: what it is about; 0: the head. */
+const struct dsdn_rpc_end *fetch_take(struct dsdn_reader *r, struct fetch *f, uint64_t height);
+/* "height H: why (URL)", as a failure of the fetch. */
+void fetch_refuse(struct dsdn_reader *r, struct fetch *f, uint64_t height, enum dsdn_da_answer answer,
+                  const struct dsdn_error *why);
 /* Ends the open call of a fetch as a failure. */
 void fetch_fail(struct dsdn_reader *r, struct fetch *f, enum dsdn_da_answer answer,
                 const struct dsdn_error *why);
+
+/* ---- reader_data.c ---- */
+
+/* Moves the transfer of a slot on; the slot has its header and needs data.  Only memory can fail. */
+int data_run(struct dsdn_reader *r, struct slot *s, struct dsdn_error *error);
+void data_drop(struct dsdn_reader *r, struct slot *s);
+/* Describes the first open request of the transfer; false when there is none. */
+bool data_waits_for(const struct dsdn_reader *r, const struct slot *s, char *out, size_t cap);
+
+/* ---- reader_head.c ---- */
+
+int reader_run_head(struct dsdn_reader *r, struct dsdn_error *error);
+/* Whether the node says that the height which is waited for is still to come. */
+bool reader_to_come(struct dsdn_reader *r);
 
 /* ---- reader_range.c ---- */
 

@@ -6,13 +6,7 @@
  * came alone, and what does not come this way, or is false, is asked for by itself, where errors are told. */
 #include "adapters/celestia/reader_private.h"
 
-enum { RANGE_MOST = 64, RANGE_LEAST = 8 };
-
-static bool fresh(struct dsdn_reader *r, uint64_t height)
-{
-    const struct slot *s = reader_slot(r, height);
-    return !s || (!s->block.memory && !s->header.call && !s->header.failed && !s->ranged);
-}
+enum { RANGE_MOST = 64, RANGE_PATIENCE = 2 /* times the reader's silence_ms */ };
 
 /* Leaves the heights of a range to themselves. */
 static void release_range(struct dsdn_reader *r, struct range *range)
@@ -37,7 +31,7 @@ static bool begin_range(struct dsdn_reader *r, uint64_t first, uint64_t last)
     while (i < RANGES_MAX && r->ranges[i].first) i++;
     if (r->no_ranges || i == RANGES_MAX || last - first + 1 < RANGE_LEAST) return false;
     for (uint64_t h = first; h <= last; h++)
-        if (!fresh(r, h)) return false;
+        if (!reader_fresh(r, h)) return false;
     r->ranges[i] = (struct range){.first = first, .last = last};
     for (uint64_t h = first + 1; h <= last; h++) reader_assign(r, h)->ranged = true;
     return true;
@@ -101,7 +95,8 @@ int ranges_run(struct dsdn_reader *r, struct dsdn_error *error)
         const struct slot *first = reader_slot(r, range->first);
         const struct dsdn_rpc_end *end = range->call ? dsdn_rpc_done(range->call) : NULL;
         if (end) take(r, range, end);
-        if (end || (!range->call && (!first || first->header.failed)))
+        bool silent = range->call && dsdn_rpc_silent_ms(range->call) > (uint64_t)RANGE_PATIENCE * r->silence_ms;
+        if (end || silent || (!range->call && (!first || first->header.failed)))
             release_range(r, range);
         else if (!range->call && first->block.memory)
             rc = ask(r, range, first, error);

@@ -174,7 +174,7 @@ static int climb(struct dsdn_reader *r, uint64_t target, bool *reached, struct d
         case DSDN_LIGHT_BISECT: continue;
         case DSDN_LIGHT_EXPIRED: stick(r, DSDN_DA_BAD_HEADER, &why); return DSDN_OK;
         case DSDN_LIGHT_FORGED: slot_refuse_header(r, s, &why); return DSDN_OK;
-        case DSDN_LIGHT_VERIFIED: break;
+        case DSDN_LIGHT_VERIFIED: reader_progress(r); break;
         }
         if (dsdn_chain_top(r->chain) == target) break;
     }
@@ -294,6 +294,7 @@ static int descend(struct dsdn_reader *r, struct dsdn_error *error)
             slot_refuse_header(r, s, &why);
             return DSDN_OK;
         }
+        reader_progress(r);
         r->down_height--;
         memcpy(r->down_hash, link->bytes, 32);
         int rc = dsdn_chain_learn(r->chain, r->down_height, r->down_hash, error);

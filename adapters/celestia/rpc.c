@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 #include <time.h>
 
 #define PAUSE_MAX_MS 60000u
@@ -19,6 +20,7 @@ struct dsdn_rpc_call {
     uint64_t not_before_ms;
     bool token_read; /* once a call */
     bool bare;       /* the last attempt had no token */
+    bool single;     /* it is not repeated after a pause */
     bool done;
     struct dsdn_rpc_end end;
 };
@@ -111,7 +113,7 @@ static int code_of(enum dsdn_da_answer answer)
     case DSDN_DA_UNAVAILABLE: return DSDN_E_AGAIN;
     case DSDN_DA_PRUNED:
     case DSDN_DA_UNAUTHORISED: return DSDN_E_INCOMPLETE;
-    default: return DSDN_E_MALFORMED;
+    default: return DSDN_E_IO; /* a response outside the protocol says nothing about the log */
     }
 }
 
@@ -130,30 +132,47 @@ static void say(struct dsdn_rpc_call *c, int code, const char *what)
                   what + len - tail);
 }
 
+/* The likely mistake when nothing has ever answered as a Celestia node at this address; "" when there is none. */
+static const char *likely_mistake(const struct dsdn_rpc_call *c, const struct dsdn_http_answer *http)
+{
+    static const char port[] = "; this is not the RPC port of a Celestia light or bridge node (usually 26658; 26657 "
+                               "and 9090 belong to a consensus node)",
+                      port_or_tls[] = "; if the port uses TLS, write https://; the RPC port of a Celestia light or "
+                                      "bridge node is usually 26658 (26657 and 9090 belong to a consensus node)";
+    bool plain = strncasecmp(c->endpoint->url, "https", 5) != 0, answered = http->end == DSDN_HTTP_ANSWERED;
+    if (http->end == DSDN_HTTP_TLS && strstr(http->detail, "wrong version number"))
+        return "; the port does not use TLS: write http://";
+    if (http->end == DSDN_HTTP_TLS && (strstr(http->detail, "self") || strstr(http->detail, "issuer")))
+        return "; for a private certificate, name its authority with --ca-file or SSL_CERT_FILE";
+    if (c->endpoint->metrics.answers[DSDN_DA_PRESENT] || c->operation == DSDN_CELESTIA_SUBMIT) return "";
+    if (http->end == DSDN_HTTP_DROPPED && !http->status) return plain ? port_or_tls : "";
+    if (c->end.meaning.answer != DSDN_DA_MALFORMED) return "";
+    return plain && (!answered || http->status == 400) ? port_or_tls : port;
+}
+
 static void explain(struct dsdn_rpc_call *c, const struct dsdn_http_answer *http,
                     const struct dsdn_rpc_answer *answer, const struct dsdn_error *malformed)
 {
     int code = http->end == DSDN_HTTP_NO_MEMORY || malformed->code == DSDN_E_NO_MEMORY
                    ? DSDN_E_NO_MEMORY
                    : code_of(c->end.meaning.answer);
-    char status[48], text[512];
+    char status[48], text[DSDN_RPC_MESSAGE_MAX + 256];
+    const char *what = malformed->message, *more = likely_mistake(c, http);
     snprintf(status, sizeof status, "HTTP status %ld", http->status);
     if (http->end != DSDN_HTTP_ANSWERED)
-        say(c, code, dsdn_http_end_text(http->end));
-    else if (answer && c->bare && c->end.meaning.retry == DSDN_RETRY_TOKEN) {
-        snprintf(text, sizeof text, "%.400s; no token was given: --token-file", answer->message);
-        say(c, code, text);
-    } else if (answer)
-        say(c, code, answer->message);
+        what = dsdn_http_end_text(http->end);
+    else if (answer && answer->failed)
+        what = answer->message;
     else if (http->status == 401)
-        say(c, code, "HTTP 401: the token is missing, expired or not this node's");
+        what = "HTTP 401: the token is missing, expired or not this node's";
     else if (http->status == 503 &&
              !(http->body.len && memmem(http->body.bytes, http->body.len, "server busy", 11)))
-        say(c, code, DSDN_RPC_FOREIGN_BUSY);
+        what = DSDN_RPC_FOREIGN_BUSY;
     else if (http->status != 200)
-        say(c, code, status);
-    else
-        say(c, code, malformed->message);
+        what = status;
+    if (answer && c->bare && c->end.meaning.retry == DSDN_RETRY_TOKEN) more = "; no token was given: --token-file";
+    snprintf(text, sizeof text, "%s%s%s%s", what, *http->detail ? ": " : "", http->detail, more);
+    say(c, code, text);
 }
 
 /* Whether the call is to be tried again, and from when on. */
@@ -167,7 +186,7 @@ static bool again(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c)
         c->not_before_ms = 0;
         return dsdn_token_refresh(e->token, &changed, NULL) == 0 && changed;
     }
-    if (c->end.meaning.retry != DSDN_RETRY_BACKOFF || c->operation == DSDN_CELESTIA_SUBMIT) return false;
+    if (c->end.meaning.retry != DSDN_RETRY_BACKOFF || c->single) return false;
     if (c->end.attempts - c->token_read > e->retry_cnt) return false;
     uint64_t pause = e->retry_delay_ms;
     for (uint32_t i = 1; i < c->end.attempts && pause < PAUSE_MAX_MS; i++) pause *= 2;
@@ -215,9 +234,9 @@ int dsdn_rpc_start(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint,
     c->endpoint = endpoint;
     c->operation = operation;
     c->id = ++rpc->last_id;
-    c->timeout_ms = timeout_ms                                  ? timeout_ms
-                    : operation == DSDN_CELESTIA_NAMESPACE_DATA ? endpoint->data_ms
-                                                                : endpoint->timeout_ms;
+    c->single = operation == DSDN_CELESTIA_SUBMIT;
+    bool data = operation == DSDN_CELESTIA_NAMESPACE_DATA || operation == DSDN_CELESTIA_ROW;
+    c->timeout_ms = timeout_ms ? timeout_ms : data ? endpoint->data_ms : endpoint->timeout_ms;
     c->answer_max = answer_max && answer_max < most ? answer_max : most;
     dsdn_text_init(&c->request, params.len + 256, 0);
     dsdn_rpc_write_request(&c->request, c->id, dsdn_celestia_operation_method(operation), params);
@@ -271,6 +290,16 @@ int dsdn_rpc_run(struct dsdn_rpc *rpc, uint32_t timeout_ms, struct dsdn_error *e
 const struct dsdn_rpc_end *dsdn_rpc_done(const struct dsdn_rpc_call *call)
 {
     return call->done ? &call->end : NULL;
+}
+
+void dsdn_rpc_no_retries(struct dsdn_rpc_call *call)
+{
+    call->single = true;
+}
+
+uint64_t dsdn_rpc_silent_ms(const struct dsdn_rpc_call *call)
+{
+    return call->http ? dsdn_http_silent_ms(call->http) : 0;
 }
 
 void dsdn_rpc_end_call(struct dsdn_rpc *rpc, struct dsdn_rpc_call *call)

@@ -66,6 +66,12 @@ struct dsdn_rpc_end {
 /* NULL while it runs. */
 const struct dsdn_rpc_end *dsdn_rpc_done(const struct dsdn_rpc_call *call);
 
+/* dsdn_rpc_no_retries lets the first failure end a call, for a caller that has another way to ask. */
+void dsdn_rpc_no_retries(struct dsdn_rpc_call *call);
+
+/* dsdn_rpc_silent_ms is dsdn_http_silent_ms of the current attempt. */
+uint64_t dsdn_rpc_silent_ms(const struct dsdn_rpc_call *call);
+
 /* dsdn_rpc_end_call forgets a call, ended or not.  NULL is allowed. */
 void dsdn_rpc_end_call(struct dsdn_rpc *rpc, struct dsdn_rpc_call *call);
 

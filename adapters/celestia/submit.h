@@ -3,7 +3,7 @@
  * blob.Submit has no id that a client could choose, and its answer can be lost while the transaction is not.
  * So a submission is one sending, and it ends only when its end is certain: DONE when the blobs were read in
  * a block, FAILED when they are in none and can come into none any more.  Only then may the same blobs be
- * posted again.
+ * posted again, unless the caller prefers paying a small fee twice to waiting (repost_fee_max).
  *
  * What is certain when: a mempool keeps a transaction for 36 blocks (celestia-app, default_overrides.go), and
  * as long as a call is open the node hands one that fell out in again, with a new life.  So the head is asked
@@ -21,6 +21,7 @@
 #include "adapters/celestia/rpc.h"
 
 #define DSDN_SUBMIT_WINDOW     44u /* blocks: a life of 36, and some for the way from mempool to mempool */
+#define DSDN_SUBMIT_WINDOW_SHORT 4u /* blocks: a transaction that reached a mempool is nearly always in by then */
 #define DSDN_SUBMIT_BLOBS_MAX  64u
 #define DSDN_SUBMIT_BYTES_MAX  (7u << 20) /* of all blobs of a call: a transaction has at most 8 MiB */
 #define DSDN_SUBMIT_TIMEOUT_MS 180000u    /* of a call: inclusion may take a minute */
@@ -118,6 +119,9 @@ struct dsdn_submitter_options {
     uint32_t timeout_ms; /* of a call; 0: DSDN_SUBMIT_TIMEOUT_MS */
     uint32_t window; /* after so many heights without the blobs they may be posted again, and can then land
                         twice; 0: DSDN_SUBMIT_WINDOW, when they cannot */
+    /* After an unknown outcome, blobs are posted again after DSDN_SUBMIT_WINDOW_SHORT heights as long as the fees
+     * that could then be paid twice stay within this many utia together.  0: never. */
+    uint64_t repost_fee_max;
     uint64_t seed;       /* of the pauses; 0: from the system */
     /* makes the record of the open submission durable; its code is passed on and nothing is sent.  len 0:
      * there is none open any more.  NULL: no record. */

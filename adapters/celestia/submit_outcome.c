@@ -26,6 +26,7 @@ const char *dsdn_submit_outcome_name(enum dsdn_submit_outcome outcome)
 #define UNSURE "nothing; the blobs are looked for, and posted again when they cannot land any more"
 #define PRICE  "offer a higher gas price, or none so that the node estimates it"
 #define FUND   "send TIA to the account of the node"
+#define CORE   "the Celestia node cannot reach its --core.ip: check that consensus node; posting resumes by itself"
 #define WAIT   "nothing; it is tried again"
 
 /* cosmos-sdk types/errors, celestia-core mempool, celestia-app x/blob/types/errors.go. */
@@ -56,7 +57,8 @@ static const struct {
     {"txTracker", NULL, {DSDN_OUTCOME_UNKNOWN, UNSURE}},
     {"already in mempool", NULL, {DSDN_OUTCOME_UNKNOWN, UNSURE}},
     {"was evicted", NULL, {DSDN_OUTCOME_UNKNOWN, UNSURE}},
-    {"failed to setup a tx client", NULL, {DSDN_OUTCOME_LATER, "see whether the node reaches its --core.ip"}},
+    {"failed to setup a tx client", NULL, {DSDN_OUTCOME_LATER, CORE}},
+    {"code = Unavailable", NULL, {DSDN_OUTCOME_UNKNOWN, CORE}}, /* gRPC; perhaps after the broadcast */
     {"deadline exceeded", NULL, {DSDN_OUTCOME_UNKNOWN, UNSURE}},
     {"context canceled", NULL, {DSDN_OUTCOME_UNKNOWN, UNSURE}},
     {"timed out waiting for tx", NULL, {DSDN_OUTCOME_UNKNOWN, UNSURE}},

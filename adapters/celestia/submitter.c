@@ -23,6 +23,9 @@ struct dsdn_submitter {
     bool recorded;           /* a record of the open submission is kept */
     uint64_t not_before_ms;  /* the next submission */
     uint64_t head_ms;        /* the next question for the head */
+    uint64_t fee;            /* of the open submission, estimated; 0: not known */
+    uint64_t at_risk;        /* fees of submissions that were given up early and may still land ... */
+    uint64_t at_risk_until;  /* ... up to this height */
     struct dsdn_submitter_trouble trouble;
     struct dsdn_submitter_spent spent;
     uint64_t random;
@@ -116,6 +119,18 @@ static int write_params(struct dsdn_submitter *s, const struct dsdn_view *blobs,
     return dsdn_text_status(&s->params, error);
 }
 
+static uint64_t gas_price(const struct dsdn_submitter *s)
+{
+    return s->options.config.gas_price_set ? s->options.config.gas_price : DSDN_PRICE_MIN;
+}
+
+static uint64_t fee_of(const struct dsdn_submitter *s, const struct dsdn_view *blobs, uint32_t blob_cnt)
+{
+    uint64_t lens[DSDN_SUBMIT_BLOBS_MAX];
+    for (uint32_t i = 0; i < blob_cnt; i++) lens[i] = blobs[i].len;
+    return dsdn_celestia_fee(dsdn_celestia_gas(lens, blob_cnt, 0), gas_price(s));
+}
+
 int dsdn_submitter_post(struct dsdn_submitter *s, const struct dsdn_view *blobs, uint32_t blob_cnt,
                         struct dsdn_error *error)
 {
@@ -127,12 +142,20 @@ int dsdn_submitter_post(struct dsdn_submitter *s, const struct dsdn_view *blobs,
     end_calls(s); /* of a submission that was seen before its answer came */
     rc = write_params(s, blobs, blob_cnt, error);
     if (rc) s->state = before;
+    s->fee = rc ? 0 : fee_of(s, blobs, blob_cnt);
     return rc;
 }
 
 static void shorten(struct dsdn_submitter *s)
 {
     if (s->options.window && s->state.window > s->options.window) s->state.window = s->options.window;
+    if (s->state.phase != DSDN_SUBMIT_LOOKING || s->state.window <= DSDN_SUBMIT_WINDOW_SHORT) return;
+    if (s->state.read_to > s->at_risk_until) s->at_risk = 0;
+    if (s->state.meaning.outcome != DSDN_OUTCOME_UNKNOWN || !s->fee || s->fee > s->options.repost_fee_max - s->at_risk)
+        return;
+    s->at_risk += s->fee;
+    s->at_risk_until = s->state.read_to + DSDN_SUBMIT_WINDOW;
+    s->state.window = DSDN_SUBMIT_WINDOW_SHORT;
 }
 
 int dsdn_submitter_resume(struct dsdn_submitter *s, const uint8_t *record, size_t len, uint64_t next,
@@ -144,6 +167,7 @@ int dsdn_submitter_resume(struct dsdn_submitter *s, const uint8_t *record, size_
     if (rc) return rc;
     end_calls(s);
     s->state = resumed;
+    s->fee = 0; /* the record has no sizes */
     shorten(s);
     s->recorded = true;
     s->head_ms = 0;
@@ -257,7 +281,6 @@ static int settle(struct dsdn_submitter *s, struct dsdn_error *error)
 static void count_spent(struct dsdn_submitter *s, const struct dsdn_da_height *h)
 {
     uint64_t lens[DSDN_SUBMIT_BLOBS_MAX];
-    uint64_t price = s->options.config.gas_price_set ? s->options.config.gas_price : DSDN_PRICE_MIN;
     for (uint32_t i = 0; i < s->state.blob_cnt; i++) {
         lens[i] = h->blobs[s->state.indices[i]].len;
         s->spent.bytes += lens[i];
@@ -266,7 +289,7 @@ static void count_spent(struct dsdn_submitter *s, const struct dsdn_da_height *h
     s->spent.submissions++;
     s->spent.blobs += s->state.blob_cnt;
     s->spent.gas += gas;
-    s->spent.utia += dsdn_celestia_fee(gas, price);
+    s->spent.utia += dsdn_celestia_fee(gas, gas_price(s));
 }
 
 void dsdn_submitter_saw(struct dsdn_submitter *s, const struct dsdn_da_height *height)

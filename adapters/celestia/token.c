@@ -8,6 +8,8 @@
 #include <strings.h>
 #include <sys/stat.h>
 
+enum { NOTES_MAX = 4096 }; /* bytes around the token in its file */
+
 /* In memory of libsodium: locked, left out of core dumps, wiped when freed. */
 struct dsdn_token {
     char *path; /* NULL: the environment */
@@ -38,10 +40,36 @@ static const char *copied(const char *text, size_t len)
     return dots > 2 && text[len - 1] == '.' ? "a full stop stands behind the token" : NULL;
 }
 
+/* `celestia light auth` prints warnings before the token on some networks.  Narrows a text of several lines to
+ * its one line that is a token, if that is a whole JWT.  A token that was wrapped has several such lines. */
+static void find_token_line(const char **text, size_t *len)
+{
+    const char *end = *text + *len, *found = NULL;
+    size_t found_len = 0;
+    for (const char *at = *text, *next; at < end; at = next + 1) {
+        next = memchr(at, '\n', (size_t)(end - at));
+        if (!next) next = end;
+        const char *line = at;
+        size_t line_len = (size_t)(next - at), good = 0, dots = 0;
+        dsdn_typed_value(&line, &line_len);
+        for (; good < line_len && token_character(line[good]); good++) dots += line[good] == '.';
+        if (line_len && good == line_len) {
+            if (found || dots != 2) return;
+            found = line;
+            found_len = line_len;
+        }
+        if (next == end) break;
+    }
+    if (!found) return;
+    *text = found;
+    *len = found_len;
+}
+
 /* Takes a token out of what surrounds it.  The text itself goes into no message. */
 static int take(struct dsdn_token *t, const char *text, size_t len, const char *from, bool *changed,
                 struct dsdn_error *error)
 {
+    find_token_line(&text, &len);
     dsdn_typed_value(&text, &len);
     if (len > DSDN_TOKEN_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "%s: a token has at most %u characters", from,
@@ -73,7 +101,7 @@ int dsdn_token_refresh(struct dsdn_token *t, bool *changed, struct dsdn_error *e
         const char *text = getenv(DSDN_TOKEN_VARIABLE);
         return take(t, text ? text : "", text ? strlen(text) : 0, DSDN_TOKEN_VARIABLE, changed, error);
     }
-    int rc = dsdn_typed_read(&dsdn_io_system, t->path, DSDN_TOKEN_MAX + 64, &bytes, &len, error);
+    int rc = dsdn_typed_read(&dsdn_io_system, t->path, DSDN_TOKEN_MAX + NOTES_MAX, &bytes, &len, error);
     if (rc) return rc;
     t->open_file = stat(t->path, &about) == 0 && (about.st_mode & 077);
     rc = take(t, (const char *)bytes, len, t->path, changed, error);
@@ -111,10 +139,15 @@ void dsdn_token_free(struct dsdn_token *token)
     sodium_free(token);
 }
 
+bool dsdn_token_present(const struct dsdn_token *token)
+{
+    return token && token->len;
+}
+
 bool dsdn_token_header(const struct dsdn_token *token, char *out)
 {
     *out = 0;
-    if (!token || !token->len) return false;
+    if (!dsdn_token_present(token)) return false;
     snprintf(out, DSDN_TOKEN_HEADER_MAX, "Authorization: Bearer %s", token->text);
     return true;
 }

@@ -26,6 +26,9 @@ void dsdn_token_free(struct dsdn_token *token);
  * the old one stays. */
 int dsdn_token_refresh(struct dsdn_token *token, bool *changed, struct dsdn_error *error);
 
+/* dsdn_token_present is false for NULL, and for an empty source. */
+bool dsdn_token_present(const struct dsdn_token *token);
+
 /* dsdn_token_header writes "Authorization: Bearer ..." and a zero byte to out (DSDN_TOKEN_HEADER_MAX), and
  * returns false when there is no token.  Wipe out after use. */
 #define DSDN_TOKEN_HEADER_MAX (DSDN_TOKEN_MAX + 32u)

@@ -18,11 +18,13 @@
     X(oversize, "VALUE blanks behind the body")                                                              \
     X(drip, "VALUE bytes of the body a second")                                                              \
     X(body, "TEXT for a body")                                                                               \
-    X(withhold, "blob.GetAll null, share.GetNamespaceData an error, though there is data")                   \
+    X(withhold, "blob.GetAll null, share.GetNamespaceData and share.GetRow an error, though there is data")  \
     X(hide, "data of the height is denied: null, [], not found")                                             \
     X(wrong_share, "a byte of share VALUE of the answer is another one")                                     \
     X(missing_share, "the last share of the answer is left out")                                             \
-    X(missing_row, "the last row (blob.GetAll: the last blob) is left out")                                  \
+    X(missing_row, "the last row (blob.GetAll: the last blob; share.GetRow: all of it) is left out")         \
+    X(swapped_row, "share.GetRow returns the neighbouring row")                                              \
+    X(half_row, "share.GetRow returns one half, as a bridge may: the data, or with TEXT right the parity")   \
     X(wrong_proof, "a byte of the last proof is another one")                                                \
     X(wrong_dah, "a byte of row root 0 in the header is another one")                                        \
     X(forged_header, "header made false: TEXT is validators (another set), signature, hash, or time")        \

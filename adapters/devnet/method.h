@@ -80,6 +80,7 @@ enum method_outcome blob_included(struct dsdn_devnet_call *call);
 enum method_outcome blob_get_commitment_proof(struct dsdn_devnet_call *call);
 enum method_outcome blob_subscribe(struct dsdn_devnet_call *call);
 enum method_outcome share_get_namespace_data(struct dsdn_devnet_call *call);
+enum method_outcome share_get_row(struct dsdn_devnet_call *call);
 enum method_outcome share_available(struct dsdn_devnet_call *call);
 /* Writes the blobs of a namespace as an array, or null; only those of kind DATA.  skip_last: a fault. */
 int write_blobs(struct dsdn_text *t, const struct dsdn_devnet_blobs *blobs,

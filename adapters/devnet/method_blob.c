@@ -8,6 +8,10 @@
 
 enum { NAMESPACES_MAX = 64 };
 
+/* A light node asks a bridge for namespace data.  The bridge reserves memory for the whole square, and libp2p
+ * allows a stream 16 MiB, so the request fails from this width on, two minutes later. */
+enum { LIGHT_K_LIMIT = 256, LIGHT_HANG_MS = 120000 };
+
 /* What most of these methods begin with: the height is there, and so is its data. */
 struct opened {
     uint64_t height;
@@ -22,12 +26,30 @@ static enum method_outcome open_height(struct dsdn_devnet_call *call, uint64_t *
     return param_height(call, 0, height) ? call_height(call, *height) : METHOD_FAILED;
 }
 
+/* Opens the square for a request about a namespace.  When no row's range contains the namespace, the header
+ * alone answers it, also on a light node. */
+static enum method_outcome open_square(struct dsdn_devnet_call *call, uint64_t height, const uint8_t *ns,
+                                       const struct dsdn_devnet_data **data)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    uint32_t first, end;
+    if (dsdn_devnet_shelf_open(&call->node->shelf, height, data, &error)) return call_fail_error(call, &error);
+    uint32_t k = (*data)->layout.k;
+    struct dsdn_dah dah = {(*data)->roots, (*data)->roots + 2 * (size_t)k, 2 * k, 2 * k};
+    if (call->node->bridge || k < LIGHT_K_LIMIT) return METHOD_DONE;
+    dsdn_dah_rows(&dah, ns, &first, &end);
+    if (first == end) return METHOD_DONE;
+    call->answer.delay_ms += LIGHT_HANG_MS;
+    return call_fail(call, "all getters failed: server resource limit exceeded\ncontext deadline exceeded\n"
+                           "fetching blocks: context deadline exceeded");
+}
+
 static enum method_outcome open_data(struct dsdn_devnet_call *call, struct opened *o)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
-    int rc = dsdn_devnet_shelf_open(&call->node->shelf, o->height, &o->data, &error);
-    if (!rc) rc = dsdn_devnet_blobs_make(o->data, o->ns, &o->blobs, &error);
-    return rc ? call_fail_error(call, &error) : METHOD_DONE;
+    enum method_outcome outcome = open_square(call, o->height, o->ns, &o->data);
+    if (outcome != METHOD_DONE) return outcome;
+    return dsdn_devnet_blobs_make(o->data, o->ns, &o->blobs, &error) ? call_fail_error(call, &error) : METHOD_DONE;
 }
 
 /* Finds the blob [height, namespace, ..., commitment].  After DONE, o->blobs is to be freed; o->blob is NULL
@@ -325,8 +347,9 @@ enum method_outcome share_get_namespace_data(struct dsdn_devnet_call *call)
         return call_fail(call, "all getters failed: data not found");
     const struct dsdn_devnet_data *data;
     struct dsdn_devnet_rows rows;
-    int rc = dsdn_devnet_shelf_open(&call->node->shelf, height, &data, &error);
-    if (!rc) rc = dsdn_devnet_rows_make(&call->node->shelf, data, ns, &rows, &error);
+    outcome = open_square(call, height, ns, &data);
+    if (outcome != METHOD_DONE) return outcome;
+    int rc = dsdn_devnet_rows_make(&call->node->shelf, data, ns, &rows, &error);
     if (rc) return call_fail_error(call, &error);
     rc = dsdn_devnet_node_rows(call->node, call->request.method, height, &rows, &copy, &error);
     if (call_fault(call, DSDN_DEVNET_FAULT_hide, height)) rows.row_cnt = 0;
@@ -334,6 +357,44 @@ enum method_outcome share_get_namespace_data(struct dsdn_devnet_call *call)
     free(copy);
     dsdn_devnet_rows_free(&rows);
     return rc ? call_fail_error(call, &error) : METHOD_DONE;
+}
+
+/* Writes the shelf's row, as the faults leave it. */
+static void write_row(struct dsdn_devnet_call *call, uint64_t height, struct dsdn_text *t)
+{
+    struct dsdn_row *row = &call->node->shelf.row;
+    const struct dsdn_devnet_fault *half = call_fault(call, DSDN_DEVNET_FAULT_half_row, height),
+                                   *wrong = call_fault(call, DSDN_DEVNET_FAULT_wrong_share, height);
+    enum dsdn_row_side side = !half ? DSDN_ROW_BOTH : strcmp(half->text, "right") == 0 ? DSDN_ROW_RIGHT : DSDN_ROW_LEFT;
+    uint8_t *shares = row->shares + (side == DSDN_ROW_RIGHT ? (size_t)row->k * DSDN_SHARE_LEN : 0);
+    size_t cnt = half ? row->k : 2 * row->k;
+    if (wrong && wrong->value < cnt) shares[wrong->value * DSDN_SHARE_LEN + DSDN_SHARE_LEN - 1] ^= 1;
+    if (call_fault(call, DSDN_DEVNET_FAULT_missing_share, height)) cnt--;
+    if (call_fault(call, DSDN_DEVNET_FAULT_missing_row, height) || call_fault(call, DSDN_DEVNET_FAULT_hide, height))
+        cnt = 0;
+    dsdn_json_write_row(t, shares, cnt, side);
+}
+
+enum method_outcome share_get_row(struct dsdn_devnet_call *call)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    const struct dsdn_devnet_data *data;
+    struct dsdn_text *t;
+    uint64_t height;
+    int64_t index;
+    if (!dsdn_span_i64(call->request.params[1], INT64_MIN, INT64_MAX, &index))
+        return call_fail_param(call, "int", "json: cannot unmarshal the value into Go value of type int");
+    enum method_outcome outcome = open_height(call, &height);
+    if (outcome != METHOD_DONE) return outcome;
+    if (call_fault(call, DSDN_DEVNET_FAULT_withhold, height))
+        return call_fail(call, "all getters failed: data not found");
+    if (dsdn_devnet_shelf_open(&call->node->shelf, height, &data, &error)) return call_fail_error(call, &error);
+    if (index < 0 || index >= 2 * (int64_t)data->layout.k)
+        return call_fail(call, "all getters failed: verifying RowID: row index %lld is out of bounds", (long long)index);
+    if (call_fault(call, DSDN_DEVNET_FAULT_swapped_row, height)) index ^= 1;
+    if (dsdn_devnet_row_make(&call->node->shelf, data, (uint32_t)index, &error)) return call_fail_error(call, &error);
+    if ((t = call_result(call))) write_row(call, height, t);
+    return METHOD_DONE;
 }
 
 enum method_outcome share_available(struct dsdn_devnet_call *call)

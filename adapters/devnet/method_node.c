@@ -61,7 +61,7 @@ enum method_outcome node_info(struct dsdn_devnet_call *call)
     struct dsdn_text *t = call_result(call);
     if (!t) return METHOD_DONE;
     dsdn_text_open(t, '{');
-    dsdn_text_member_string(t, "type", "Light");
+    dsdn_text_member_string(t, "type", call->node->bridge ? "Bridge" : "Light");
     dsdn_text_member_string(t, "api_version", "v0.31.4");
     dsdn_text_close(t, '}');
     return METHOD_DONE;

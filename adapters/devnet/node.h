@@ -29,6 +29,7 @@ struct dsdn_devnet_node {
     struct dsdn_devnet_fork fork;
     uint8_t token_secret[32];
     bool skip_auth;                /* everybody may do everything */
+    bool bridge;                   /* serves the namespace data of wide squares, which a light node cannot */
     bool produce_on_submit;        /* a block as soon as something is submitted */
     struct dsdn_celestia_time now; /* set by whoever has a clock, before each use */
     uint64_t garbage_cnt;     /* calls of devnet.Garbage and devnet.Post so far: part of their contents */

@@ -65,7 +65,7 @@ static const struct method {
     {"share.GetEDS", 1, DSDN_DEVNET_READ, 0, NULL},
     {"share.GetNamespaceData", 2, DSDN_DEVNET_READ, HEIGHT, share_get_namespace_data},
     {"share.GetRange", 3, DSDN_DEVNET_READ, 0, NULL},
-    {"share.GetRow", 2, DSDN_DEVNET_READ, 0, NULL},
+    {"share.GetRow", 2, DSDN_DEVNET_READ, HEIGHT, share_get_row},
     {"share.GetSamples", 2, DSDN_DEVNET_READ, 0, NULL},
     {"share.GetShare", 3, DSDN_DEVNET_READ, 0, NULL},
     {"share.SharesAvailable", 1, DSDN_DEVNET_READ, HEIGHT, share_available},

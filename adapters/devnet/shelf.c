@@ -23,8 +23,7 @@ static void data_free(struct dsdn_devnet_data *data)
 void dsdn_devnet_shelf_free(struct dsdn_devnet_shelf *shelf)
 {
     for (uint32_t i = 0; i < DSDN_DEVNET_SHELF_CNT; i++) data_free(shelf->data + i);
-    dsdn_leopard_free(shelf->leopard);
-    shelf->leopard = NULL;
+    dsdn_row_free(&shelf->row);
 }
 
 int dsdn_devnet_shelf_open(struct dsdn_devnet_shelf *shelf, uint64_t height,
@@ -52,56 +51,33 @@ int dsdn_devnet_shelf_open(struct dsdn_devnet_shelf *shelf, uint64_t height,
 
 /* ---- row trees --------------------------------------------------------------------------------- */
 
-/* Memory for one row at a time: 2k shares, the tree over them. */
-struct bench {
-    uint8_t *shares;
-    struct dsdn_nmt_node *tree;
-    const uint8_t **data;
-    uint8_t **parity;
-};
-
-static void bench_free(struct bench *b)
+/* The left half of a row in the lower half of the extended square: a parity share of each column. */
+static int column_parity(const struct dsdn_layout *l, uint32_t index, uint8_t *out, struct dsdn_error *error)
 {
-    free(b->shares);
-    free(b->tree);
-    free(b->data);
-    free(b->parity);
+    struct dsdn_row column = {.k = 0};
+    int rc = dsdn_row_prepare(&column, l->k, error);
+    for (size_t c = 0; !rc && c < l->k; c++) {
+        for (size_t i = 0; i < l->k; i++)
+            memcpy(column.shares + i * DSDN_SHARE_LEN, l->shares + (i * l->k + c) * DSDN_SHARE_LEN, DSDN_SHARE_LEN);
+        rc = dsdn_row_build(&column, DSDN_ROW_LEFT, true, error);
+        memcpy(out + c * DSDN_SHARE_LEN, column.shares + (size_t)index * DSDN_SHARE_LEN, DSDN_SHARE_LEN);
+    }
+    dsdn_row_free(&column);
+    return rc;
 }
 
-static int bench_make(struct dsdn_devnet_shelf *shelf, uint32_t k, struct bench *b, struct dsdn_error *error)
-{
-    *b = (struct bench){malloc((size_t)2 * k * DSDN_SHARE_LEN),
-                        malloc(DSDN_NMT_TREE_LEN(2 * (size_t)k) * sizeof *b->tree),
-                        malloc(k * sizeof *b->data), malloc(k * sizeof *b->parity)};
-    if (shelf->leopard_k != k) {
-        dsdn_leopard_free(shelf->leopard);
-        shelf->leopard = dsdn_leopard_new(k);
-        shelf->leopard_k = shelf->leopard ? k : 0;
-    }
-    if (b->shares && b->tree && b->data && b->parity && shelf->leopard) {
-        for (uint32_t i = 0; i < k; i++) {
-            b->data[i] = b->shares + (size_t)i * DSDN_SHARE_LEN;
-            b->parity[i] = b->shares + (size_t)(k + i) * DSDN_SHARE_LEN;
-        }
-        return DSDN_OK;
-    }
-    bench_free(b);
-    return no_memory(error);
-}
-
-static int bench_row(const struct dsdn_devnet_shelf *shelf, const struct dsdn_devnet_data *data, uint32_t row,
-                     struct bench *b, struct dsdn_error *error)
+int dsdn_devnet_row_make(struct dsdn_devnet_shelf *shelf, const struct dsdn_devnet_data *data, uint32_t row,
+                         struct dsdn_error *error)
 {
     uint32_t k = data->layout.k;
     size_t half = (size_t)k * DSDN_SHARE_LEN;
-    memcpy(b->shares, data->layout.shares + row * half, half);
-    dsdn_leopard_encode(shelf->leopard, b->data, b->parity, DSDN_SHARE_LEN);
-    dsdn_nmt_leaves(b->shares, DSDN_SHARE_LEN, k, NULL, b->tree);
-    dsdn_nmt_leaves(b->shares + half, DSDN_SHARE_LEN, k, dsdn_namespace_parity, b->tree + k);
-    return dsdn_nmt_build(b->tree, 2 * k, error);
+    int rc = dsdn_row_prepare(&shelf->row, k, error);
+    if (!rc && row < k) memcpy(shelf->row.shares, data->layout.shares + row * half, half);
+    if (!rc && row >= k) rc = column_parity(&data->layout, row, shelf->row.shares, error);
+    return rc ? rc : dsdn_row_build(&shelf->row, DSDN_ROW_LEFT, row >= k, error);
 }
 
-/* Copies a proof whose nodes are in the bench into memory that stays. */
+/* Copies a proof whose nodes are in the shelf's row into memory that stays. */
 static void keep_proof(struct dsdn_nmt_proof *proof, struct dsdn_view *views, struct dsdn_nmt_node *nodes)
 {
     for (uint32_t i = 0; i < proof->node_cnt; i++) {
@@ -124,9 +100,7 @@ int dsdn_devnet_rows_make(struct dsdn_devnet_shelf *shelf, const struct dsdn_dev
     dsdn_dah_rows(&dah, ns, &rows->first, &end);
     if (end > k) end = k; /* parity namespaces are refused before */
     if (end <= rows->first) return DSDN_OK;
-    struct bench bench;
-    int rc = bench_make(shelf, k, &bench, error);
-    if (rc) return rc;
+    int rc = DSDN_OK;
     rows->row_cnt = end - rows->first;
     rows->rows = calloc(rows->row_cnt, sizeof *rows->rows);
     rows->views = calloc(rows->row_cnt, NODES_A_ROW * sizeof *rows->views);
@@ -135,15 +109,14 @@ int dsdn_devnet_rows_make(struct dsdn_devnet_shelf *shelf, const struct dsdn_dev
     for (uint32_t i = 0; !rc && i < rows->row_cnt; i++) {
         struct dsdn_view nodes[DSDN_NMT_NODES_MAX];
         struct dsdn_nmt_proof *proof = &rows->rows[i].proof;
-        rc = bench_row(shelf, data, rows->first + i, &bench, error);
+        rc = dsdn_devnet_row_make(shelf, data, rows->first + i, error);
         if (rc) break;
-        if (dsdn_nmt_prove_namespace(bench.tree, 2 * k, ns, nodes, proof) == DSDN_NMT_PRESENT)
+        if (dsdn_nmt_prove_namespace(shelf->row.tree, 2 * k, ns, nodes, proof) == DSDN_NMT_PRESENT)
             rows->rows[i].shares = (struct dsdn_view){
                 data->layout.shares + ((size_t)(rows->first + i) * k + (size_t)proof->start) * DSDN_SHARE_LEN,
                 (size_t)(proof->end - proof->start) * DSDN_SHARE_LEN};
         keep_proof(proof, rows->views + (size_t)i * NODES_A_ROW, rows->nodes + (size_t)i * NODES_A_ROW);
     }
-    bench_free(&bench);
     if (rc) dsdn_devnet_rows_free(rows);
     return rc;
 }
@@ -249,35 +222,28 @@ int dsdn_devnet_commitment_proof_make(struct dsdn_devnet_shelf *shelf, const str
 {
     uint32_t k = data->layout.k, at = blob->index / (2 * k) * k + blob->index % (2 * k);
     uint32_t end = at + blob->share_cnt, first = at / k, rows = (end - 1) / k - first + 1;
-    struct bench bench;
     *proof = (struct dsdn_commitment_proof){0};
     struct proof_memory *m = calloc(1, sizeof *m);
     if (!m) return no_memory(error);
     proof->row_roots = m->row_roots;
-    int rc = bench_make(shelf, k, &bench, error);
-    if (rc) {
-        dsdn_devnet_commitment_proof_free(proof);
-        return rc;
-    }
     memcpy(proof->ns, data->layout.shares + (size_t)at * DSDN_SHARE_LEN, DSDN_NAMESPACE_LEN);
     proof->start_row = first;
     proof->end_row = first + rows - 1;
     proof->subtree_root_proofs = m->ranges;
     proof->row_proofs = m->row_proofs;
     proof->subtree_root_proof_cnt = proof->row_root_cnt = proof->row_proof_cnt = rows;
-    rc = subtree_roots(&data->layout, blob, at, proof, error);
+    int rc = subtree_roots(&data->layout, blob, at, proof, error);
     dsdn_merkle_leaves_fixed(data->roots[0].bytes, DSDN_NMT_NODE_LEN, 4 * (size_t)k, m->leaves);
     for (uint32_t i = 0; !rc && i < rows; i++) {
         uint32_t row = first + i, from = i ? 0 : at % k, to = row == (end - 1) / k ? (end - 1) % k + 1 : k;
         struct dsdn_view nodes[DSDN_NMT_NODES_MAX];
-        rc = bench_row(shelf, data, row, &bench, error);
+        rc = dsdn_devnet_row_make(shelf, data, row, error);
         if (rc) break;
-        dsdn_nmt_prove(bench.tree, 2 * k, from, to, nodes, m->ranges + i);
+        dsdn_nmt_prove(shelf->row.tree, 2 * k, from, to, nodes, m->ranges + i);
         keep_proof(m->ranges + i, m->views[i], m->nodes[i]);
         dsdn_merkle_prove((const uint8_t(*)[32])m->leaves, 4 * (size_t)k, row, m->row_proofs + i);
         m->row_roots[i] = (struct dsdn_view){data->roots[row].bytes, DSDN_NMT_NODE_LEN};
     }
-    bench_free(&bench);
     if (rc) dsdn_devnet_commitment_proof_free(proof);
     return rc;
 }

@@ -6,8 +6,7 @@
 #define DSDN_ADAPTERS_DEVNET_SHELF_H
 
 #include "adapters/celestia/commitment_proof.h"
-#include "adapters/celestia/leopard.h"
-#include "adapters/celestia/namespace_data.h"
+#include "adapters/celestia/row.h"
 #include "adapters/devnet/chain.h"
 
 #define DSDN_DEVNET_SHELF_CNT 8u
@@ -24,8 +23,7 @@ struct dsdn_devnet_shelf {
     const struct dsdn_devnet_chain *chain;
     struct dsdn_devnet_data data[DSDN_DEVNET_SHELF_CNT];
     uint64_t clock;
-    struct dsdn_leopard *leopard;
-    uint32_t leopard_k;
+    struct dsdn_row row; /* the one that was extended last */
 };
 
 void dsdn_devnet_shelf_init(struct dsdn_devnet_shelf *shelf, const struct dsdn_devnet_chain *chain);
@@ -34,6 +32,10 @@ void dsdn_devnet_shelf_free(struct dsdn_devnet_shelf *shelf);
 /* dsdn_devnet_shelf_open: the data of a height in [tail, head].  NO_MEMORY. */
 int dsdn_devnet_shelf_open(struct dsdn_devnet_shelf *shelf, uint64_t height,
                            const struct dsdn_devnet_data **data, struct dsdn_error *error);
+
+/* dsdn_devnet_row_make extends a row (< 2k) of the square into shelf->row, with its tree.  NO_MEMORY. */
+int dsdn_devnet_row_make(struct dsdn_devnet_shelf *shelf, const struct dsdn_devnet_data *data, uint32_t row,
+                         struct dsdn_error *error);
 
 /* Rows of a namespace, as share.GetNamespaceData returns them; shares are views into the data, all else is
  * memory of the rows. */

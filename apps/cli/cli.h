@@ -47,6 +47,18 @@ struct cli_option {
     bool (*read)(void *options, const char *value);
 };
 
+/* The option --ca-file, for the table of every program that makes HTTPS requests.  It sets SSL_CERT_FILE, which
+ * each of the program's connections reads. */
+bool cli_read_ca_file(void *options, const char *path);
+#define CLI_CA_FILE(commands)                                                                                \
+    {                                                                                                        \
+        "ca-file", 0, CLI_READ, "FILE", 0, 0, 0, (commands), "DSDN_CA_FILE", "FILE",                         \
+            "a readable PEM file with certificate authorities to trust for https:// (SSL_CERT_FILE)",        \
+            cli_read_ca_file                                                                                 \
+    }
+/* cli_ca_file is the absolute path that the option named; NULL: it was not given. */
+const char *cli_ca_file(void);
+
 struct cli_arguments {
     const char *items[CLI_ARGUMENTS_MAX];
     uint32_t cnt;

@@ -186,7 +186,7 @@ int command_run(void *options, const struct cli_arguments *arguments, struct dsd
 
 int main(int argc, char **argv)
 {
-    static struct contract c = {.run = {.per_bundle = 50, .quorum_threshold = 67, .protocol = DSDN_PROTOCOL(2, 0, 0)},
+    static struct contract c = {.run = {.per_bundle = 50, .repost_fee = 10000, .quorum_threshold = 67, .protocol = DSDN_PROTOCOL(2, 0, 0)},
                                 .url = "http://127.0.0.1:45831",
                                 .da_network = "mainnet",
                                 .da_timeout_ms = 30000,

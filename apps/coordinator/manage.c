@@ -5,6 +5,8 @@
 #include "log/typed.h"
 #include "sinks/publish/registration.h"
 
+#include "adapters/celestia/http.h"
+
 #include <curl/curl.h>
 #include <errno.h>
 #include <jansson.h>
@@ -58,12 +60,12 @@ static int call(const struct contract *c, const char *path, const struct dsdn_te
     if (snprintf(url, sizeof url, "%.*s%s", (int)len, c->url, path) >= (int)sizeof url)
         return dsdn_fail(error, DSDN_E_USAGE, "the URL is too long");
     CURL *curl = curl_easy_init();
-    if (!curl) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a request");
+    if (!curl || !dsdn_http_configure(curl, url)) {
+        curl_easy_cleanup(curl);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a request");
+    }
     struct curl_slist *headers = body ? curl_slist_append(NULL, "Content-Type: application/json") : NULL;
     dsdn_text_init(&a->text, ANSWER_MAX, 0);
-    curl_easy_setopt(curl, CURLOPT_URL, url);
-    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)CALL_MS);
     curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, why);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take);

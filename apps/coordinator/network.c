@@ -74,6 +74,8 @@ static int newest_header(const struct options *o, struct dsdn_da_height *height,
     if (rc) return rc;
     if (dsdn_reader_endpoint(reader, 0)->token_open && !o->quiet)
         fprintf(stderr, "dsdn-coordinator: others can read the token in %s; chmod 600 it\n", o->token_file);
+    if (dsdn_endpoint_exposes_token(dsdn_reader_endpoint(reader, 0)))
+        fprintf(stderr, "dsdn-coordinator: warning: " DSDN_ENDPOINT_EXPOSED "\n", dsdn_reader_endpoint(reader, 0)->name);
     rc = await_head(reader, o->quiet, height, error);
     if (!rc) rc = dsdn_reader_seek(reader, dsdn_reader_head(reader).height, error);
     if (!rc) rc = dsdn_reader_next(reader, WAIT_MS, height, &answer, error);

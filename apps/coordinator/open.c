@@ -84,6 +84,7 @@ static int open_primary(struct coordinator *c, struct dsdn_error *error)
     if (rc) return rc;
     struct dsdn_submitter_options submitter = {.endpoint = endpoint, .save = save_submission, .self = c};
     if (g->chain_profile == DSDN_PROFILE_DEVNET) submitter.window = WINDOW_DEVNET;
+    submitter.repost_fee_max = o->repost_fee;
     memcpy(submitter.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
     if (o->gas_price_nano) {
         submitter.config.gas_price_set = true;

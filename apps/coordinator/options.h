@@ -30,6 +30,7 @@ struct options {
     const char *public_url; /* peers.h; NULL: made of host and port */
     uint32_t poll_ms, delay_ms, idle_ms, batch_events;
     uint64_t batch_bytes, gas_price_nano;
+    uint64_t repost_fee; /* utia */
     uint64_t pin_height; /* 0: that of the genesis */
     uint8_t pin_hash[32];
     uint64_t protocol, level; /* init */

@@ -3,6 +3,8 @@
 #include "apps/coordinator/contract.h"
 #include "log/io.h"
 
+#include "adapters/celestia/http.h"
+
 #include <curl/curl.h>
 #include <errno.h>
 #include <string.h>
@@ -33,9 +35,7 @@ static int fetch(const char *url, struct taken *t, struct dsdn_error *error)
 {
     char why[CURL_ERROR_SIZE] = "";
     long status = 0;
-    curl_easy_setopt(t->curl, CURLOPT_URL, url);
-    curl_easy_setopt(t->curl, CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(t->curl, CURLOPT_NOPROXY, "*");
+    if (!dsdn_http_configure(t->curl, url)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a request");
     curl_easy_setopt(t->curl, CURLOPT_ERRORBUFFER, why);
     curl_easy_setopt(t->curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
     curl_easy_setopt(t->curl, CURLOPT_LOW_SPEED_TIME, 60L);

@@ -77,6 +77,8 @@ const struct cli_option devnet_options[] = {
      "write tokens: FILE is JSON, FILE.read, FILE.write and FILE.admin have one token each", NULL},
     {"skip-auth", 0, CLI_FLAG, NULL, AT(skip_auth), 0, 0, CLI_ALL, NULL, NULL, "everybody may do everything",
      NULL},
+    {"bridge", 0, CLI_FLAG, NULL, AT(bridge), 0, 0, CLI_ALL, NULL, NULL,
+     "act as a bridge node: serve namespace data and blobs of squares 256 or more wide, which a light node cannot", NULL},
     {"fault", 0, CLI_READ, "SPEC", 0, 0, 0, CLI_ALL, NULL, NULL,
      "switch a fault on: kind=NAME[,method=M][,heights=A-B][,times=N][,every=N]"
      "[,value=N][,text=T]; may be repeated",

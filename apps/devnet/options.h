@@ -15,7 +15,7 @@ struct options {
     char host[64];
     uint16_t port;
     const char *home, *token_file;
-    bool skip_auth;
+    bool skip_auth, bridge;
     enum blocks blocks;
     uint64_t every_ms, first_blocks;
     struct dsdn_devnet_fault faults[FAULT_OPTIONS_MAX];

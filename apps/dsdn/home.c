@@ -23,7 +23,7 @@ static int write_settings(const struct options *o, const char *path, struct dsdn
         const char *name, *value;
     } lines[] = {
         {"DSDN_DA", o->da}, {"DSDN_COORDINATOR_URL", o->coordinator}, {"DSDN_TOKEN_FILE", o->token_file},
-        {"DSDN_FALLBACK", o->fallback}};
+        {"DSDN_FALLBACK", o->fallback}, {"DSDN_CA_FILE", cli_ca_file()}};
     size_t len = 0;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         if (!plain(lines[i].value))

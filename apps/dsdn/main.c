@@ -71,6 +71,7 @@ static const struct cli_option options[] = {
      "coordinators to submit to, separated by commas; tried in turn", NULL},
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(fallback), 0, 0, INIT | ONLINE, "DSDN_FALLBACK", NULL,
      "follow these while the DA layer is unavailable: quorum:HOST:PORT,... emergency:URL (the coordinator's)", NULL},
+    CLI_CA_FILE(INIT | ONLINE),
     {"token-file", 0, CLI_TEXT, "FILE", AT(token_file), 0, 0, INIT | ONLINE, "DSDN_TOKEN_FILE", "FILE",
      "the DA node's token (default: the environment's DA_AUTH_TOKEN)", NULL},
     {"key", 0, CLI_TEXT, "FILE", AT(key), 0, 0, APPROVE | SIGN | KEYS | ONLINE, NULL, "FILE",

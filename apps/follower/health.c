@@ -67,6 +67,8 @@ static uint64_t still_after(const struct health *h)
 
 void health_begin(struct health *h, const struct health_view *v)
 {
+    if (!h->begun_ms && v->reader && dsdn_endpoint_exposes_token(dsdn_reader_endpoint(v->reader, 0)))
+        dsdn_line(v->lines, DSDN_WARN, "node", DSDN_ENDPOINT_EXPOSED, dsdn_reader_endpoint(v->reader, 0)->name);
     if (!h->begun_ms) h->begun_ms = h->answered_ms = v->now_ms;
     if (v->reader) look_at_node(h, v);
     if (v->reader) look_at_clock(h, v);

@@ -18,6 +18,7 @@ static const struct cli_option rows[] = {
      "the network's genesis file", NULL},
     {"da", 0, CLI_TEXT, "URL", AT(da), 0, 0, CLI_ALL, "DSDN_DA", NULL, "a node of the primary DA layer",
      NULL},
+    CLI_CA_FILE(CLI_ALL),
     {"token-file", 0, CLI_TEXT, "FILE", AT(token_file), 0, 0, CLI_ALL, "DSDN_TOKEN_FILE", "FILE",
      "its token; else from DA_AUTH_TOKEN", NULL},
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(fallback), 0, 0, CLI_ALL, "DSDN_FALLBACK", NULL,

@@ -23,6 +23,7 @@ static const struct cli_option rows[] = {
     {"genesis", 'g', CLI_TEXT, "FILE", AT(genesis), 0, 0, INIT | RUN, "DSDN_GENESIS", "FILE",
      "the network's genesis file; init keeps a copy", NULL},
     {"da", 0, CLI_TEXT, "URL", AT(da), 0, 0, RUN, "DSDN_DA", NULL, "a node of the primary DA layer", NULL},
+    CLI_CA_FILE(INIT | RUN),
     {"token-file", 0, CLI_TEXT, "FILE", AT(token_file), 0, 0, RUN, "DSDN_TOKEN_FILE", "FILE",
      "its token; else from DA_AUTH_TOKEN", NULL},
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,

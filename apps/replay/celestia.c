@@ -30,7 +30,7 @@ static int parse(struct celestia *c, const char *source, const char **ns, struct
                              "a source of Celestia is celestia:URL?namespace=HEX, not \"...%.80s\"", query);
         *ns = query + 11;
     }
-    return dsdn_http_check(c->url, error);
+    return dsdn_endpoint_check(c->url, error);
 }
 
 int celestia_pin(const struct options *options, const struct dsdn_genesis *genesis, uint64_t *height,
@@ -101,7 +101,7 @@ int celestia_bind(struct celestia *c, const char *source, const struct options *
                        "what rests on the node's own word is not kept: no --state with --trusted-header node");
     endpoint_options(c, c->url, &c->endpoint);
     for (uint32_t i = 0; !rc && i < options->witness.cnt; i++) {
-        rc = dsdn_http_check(options->witness.items[i], error);
+        rc = dsdn_endpoint_check(options->witness.items[i], error);
         endpoint_options(c, options->witness.items[i], &c->witnesses[i]);
     }
     return rc;
@@ -138,6 +138,12 @@ static int ask_head(const struct celestia *c, struct dsdn_endpoint *endpoint, ui
     return rc;
 }
 
+static void warn_of_exposure(const struct dsdn_endpoint *endpoint)
+{
+    if (dsdn_endpoint_exposes_token(endpoint))
+        fprintf(stderr, "dsdn-replay: warning: " DSDN_ENDPOINT_EXPOSED "\n", endpoint->name);
+}
+
 int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *error)
 {
     struct dsdn_endpoint endpoint;
@@ -145,6 +151,12 @@ int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *e
     if (rc) return rc;
     if (endpoint.token_open && !c->options->quiet)
         fprintf(stderr, "dsdn-replay: others than its owner can read %s\n", c->options->token_file);
+    warn_of_exposure(&endpoint);
+    for (uint32_t i = 0; i < c->options->witness.cnt; i++) {
+        struct dsdn_endpoint witness;
+        if (dsdn_endpoint_open(&witness, &c->witnesses[i], NULL) == 0) warn_of_exposure(&witness);
+        dsdn_endpoint_close(&witness);
+    }
     rc = ask_head(c, &endpoint, head, error);
     dsdn_endpoint_close(&endpoint);
     return rc;

@@ -2,7 +2,10 @@
 
 #include "apps/replay/commands.h"
 
-#define WAIT_MS 250u /* between looks at the signal handler's word */
+#include <unistd.h>
+
+#define WAIT_MS 250u   /* between looks at the signal handler's word */
+#define TELL_MS 15000u /* a height that takes longer is reported while the run goes on waiting */
 
 /* ---- a reader as the giver -------------------------------------------------------------------- */
 
@@ -17,6 +20,7 @@ int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, st
     struct feed_reader *r = self;
     enum dsdn_da_answer answer;
     uint64_t begun = clock_ns();
+    bool told = false;
     int rc = DSDN_OK;
     if (dsdn_reader_wanted(r->reader) != height) rc = dsdn_reader_seek(r->reader, height, error);
     while (!rc) {
@@ -35,7 +39,12 @@ int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, st
         }
         if (interrupted)
             return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped at height %llu", (unsigned long long)height);
-        if ((clock_ns() - begun) / 1000000 < r->timeout_ms) continue;
+        uint64_t waited_ms = (clock_ns() - begun) / 1000000;
+        if (!told && answer != DSDN_DA_FUTURE && waited_ms >= TELL_MS) {
+            fprintf(stderr, "%sdsdn-replay: still trying: %s\n", isatty(STDERR_FILENO) ? "\r\033[K" : "", why.message);
+            told = true;
+        }
+        if (waited_ms < r->timeout_ms) continue;
         rc = dsdn_fail(error, got, "no height for %u s: %s", r->timeout_ms / 1000, why.message);
     }
     return rc;

@@ -13,7 +13,7 @@ enum doctor_status { DOCTOR_FINE, DOCTOR_NOTE, DOCTOR_WARNING, DOCTOR_FALSE, DOC
 struct doctor_row {
     const char *name;
     enum doctor_status status;
-    char text[300];
+    char text[400];
 };
 
 struct doctor {
@@ -25,6 +25,7 @@ struct doctor {
     uint64_t head, tail;
     int64_t head_seconds;
     bool has_tail;
+    bool may_write; /* says the token */
 };
 
 /* doctor_examine asks the node of an open endpoint, and looks around, for all rows. */

@@ -3,7 +3,10 @@
 #include "apps/replay/doctor.h"
 
 #include "adapters/celestia/base64.h"
+#include "adapters/celestia/chain.h"
+#include "adapters/celestia/cost.h"
 #include "adapters/celestia/json_objects.h"
+#include "apps/replay/progress.h"
 #include "log/json_value.h"
 #include "log/typed.h"
 
@@ -19,6 +22,11 @@
 #define SLOW_US       2000000u /* of one call */
 #define ROOM_BYTES    (UINT64_C(1) << 30)
 #define DAY_S         86400
+#define READ_MS       30000u /* for the data of one height */
+
+/* An idle coordinator posts an empty batch every minute. */
+#define IDLE_BATCH_BYTES   289u
+#define IDLE_BATCHES_A_DAY 1440u
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
@@ -90,6 +98,7 @@ static void say_claims(struct doctor *d, const char *claims)
                        value) if (json_is_string(value) && len < sizeof allowed) len +=
         (size_t)snprintf(allowed + len, sizeof allowed - len, "%s%.20s", len ? ", " : "",
                          json_string_value(value));
+    d->may_write = strstr(allowed, "write") != NULL;
     const char *expires = json_string_value(json_object_get(json.root, "ExpiresAt"));
     bool ends = expires && strncmp(expires, "0001-01-01", 10) != 0;
     say(d, "token", len ? DOCTOR_FINE : DOCTOR_WARNING, "says it allows %s%s%.30s", len ? allowed : "nothing",
@@ -108,6 +117,8 @@ static void check_token(struct doctor *d)
     }
     if (d->endpoint.token_open)
         say(d, "token-file", DOCTOR_WARNING, "others than its owner can read it: chmod 600");
+    if (dsdn_endpoint_exposes_token(&d->endpoint))
+        say(d, "transport", DOCTOR_WARNING, DSDN_ENDPOINT_EXPOSED, d->endpoint.name);
     if (decode_claims(header + sizeof prefix - 1, claims, sizeof claims))
         say_claims(d, claims);
     else
@@ -116,19 +127,36 @@ static void check_token(struct doctor *d)
     explicit_bzero(claims, sizeof claims);
 }
 
+/* A token that allows `write` is meant for publishing, so what prevents that is a warning. */
+static void check_account(struct doctor *d)
+{
+    struct dsdn_rpc_call *call;
+    struct dsdn_balance balance;
+    enum doctor_status bad = d->may_write ? DOCTOR_WARNING : DOCTOR_NOTE;
+    const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_BALANCE, "[]", &call);
+    if (present(end) && dsdn_json_read_balance(end->result, &balance, NULL) == 0) {
+        uint64_t day = dsdn_celestia_estimate(IDLE_BATCH_BYTES, IDLE_BATCHES_A_DAY, 1, DSDN_PRICE_MIN);
+        say(d, "account", balance.amount < day ? bad : DOCTOR_NOTE,
+            "%llu.%06llu TIA: pays for %llu.%llu days of an idle log at the lowest gas price%s",
+            (unsigned long long)(balance.amount / DSDN_UTIA_PER_TIA),
+            (unsigned long long)(balance.amount % DSDN_UTIA_PER_TIA), (unsigned long long)(balance.amount / day),
+            (unsigned long long)(balance.amount % day * 10 / day),
+            balance.amount < day ? "; to publish, send TIA to the node's account" : "");
+    } else if (strstr(why(end), "without state access")) {
+        say(d, "account", bad, "the node was started without --core.ip, so it cannot publish");
+    } else if (strstr(why(end), "code = Unavailable")) {
+        say(d, "account", bad, "the node cannot reach its --core.ip, so it cannot publish");
+    } else {
+        say(d, "account", bad, "the balance is not known, and is needed for publishing only: %.200s", why(end));
+    }
+    dsdn_rpc_end_call(d->rpc, call);
+}
+
 /* What the node lets the token do, whatever it says. */
 static void check_scope(struct doctor *d)
 {
     struct dsdn_rpc_call *call;
-    const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_BALANCE, "[]", &call);
-    struct dsdn_balance balance;
-    if (present(end) && dsdn_json_read_balance(end->result, &balance, NULL) == 0)
-        say(d, "account", DOCTOR_NOTE, "%llu.%06llu TIA: what publishing is paid with",
-            (unsigned long long)(balance.amount / 1000000), (unsigned long long)(balance.amount % 1000000));
-    else
-        say(d, "account", DOCTOR_NOTE, "not told (%.150s): needed for publishing only", why(end));
-    dsdn_rpc_end_call(d->rpc, call);
-    end = ask(d, &d->endpoint, DSDN_CELESTIA_NODE_INFO, "[]", &call);
+    const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_NODE_INFO, "[]", &call);
     if (present(end)) {
         static const char *const names[] = {"type", "api_version"};
         struct dsdn_view values[2];
@@ -140,7 +168,7 @@ static void check_scope(struct doctor *d)
         say(d, "scope", DOCTOR_NOTE, "admin: more than a replay needs (read is enough); a %s node, API %s",
             type, version);
     } else {
-        say(d, "scope", DOCTOR_FINE, "read, not admin");
+        say(d, "scope", DOCTOR_FINE, "%s, not admin", d->may_write ? "write" : "read");
     }
     dsdn_rpc_end_call(d->rpc, call);
 }
@@ -311,22 +339,73 @@ static void check_trust(struct doctor *d)
     dsdn_rpc_end_call(d->rpc, call);
 }
 
+/* Reads one height as a follower would, except that the node's header is taken on trust. */
+static int read_height(struct doctor *d, uint64_t height, struct dsdn_error *error)
+{
+    struct dsdn_reader_options options = {.endpoints = &d->node.endpoint, .endpoint_cnt = 1, .from = height,
+                                          .to = height, .pin_height = height, .period = UINT32_MAX, .ahead = 1};
+    struct dsdn_reader *reader = NULL;
+    struct dsdn_rpc_call *call;
+    struct dsdn_da_height data;
+    struct heading h;
+    enum dsdn_da_answer answer;
+    char params[32];
+    snprintf(params, sizeof params, "[%llu]", (unsigned long long)height);
+    const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_HEADER, params, &call);
+    bool there = present(end) && read_heading(end->result, &h);
+    if (!there)
+        dsdn_fail(error, DSDN_E_AGAIN, "height %llu: %s", (unsigned long long)height,
+                  present(end) ? "the response is not a header" : why(end));
+    dsdn_rpc_end_call(d->rpc, call);
+    if (!there) return DSDN_E_AGAIN;
+    memcpy(options.ns, d->node.ns, DSDN_NAMESPACE_LEN);
+    memcpy(options.pin_hash, h.hash, 32);
+    int rc = dsdn_reader_new(&options, &reader, error);
+    if (rc) return rc;
+    uint64_t end_ns = clock_ns() + UINT64_C(1000000) * (d->node.timeout_ms < READ_MS ? d->node.timeout_ms : READ_MS);
+    do rc = dsdn_reader_next(reader, 250, &data, &answer, error);
+    while (rc == DSDN_E_AGAIN && answer != DSDN_DA_UNAVAILABLE && clock_ns() < end_ns);
+    dsdn_endpoint_add_metrics(&d->endpoint.metrics, &dsdn_reader_endpoint(reader, 0)->metrics);
+    dsdn_reader_free(reader);
+    return rc;
+}
+
+static void check_height(struct doctor *d, const char *name, uint64_t height, const char *which)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    uint64_t begun = clock_ns();
+    int rc = read_height(d, height, &error);
+    if (rc)
+        say(d, name, rc == DSDN_E_PROOF ? DOCTOR_FALSE : DOCTOR_WARNING, "%s", error.message);
+    else
+        say(d, name, DOCTOR_FINE, "height %llu, %s, was read and verified in %llu ms", (unsigned long long)height,
+            which, (unsigned long long)((clock_ns() - begun) / 1000000));
+}
+
 static void check_data(struct doctor *d)
 {
-    struct dsdn_rpc_call *call;
-    char ns[DSDN_BASE64_LEN(DSDN_NAMESPACE_LEN) + 1] = "", hex[2 * DSDN_NAMESPACE_LEN + 1], params[128];
+    char hex[2 * DSDN_NAMESPACE_LEN + 1];
     dsdn_hex_encode(d->node.ns, DSDN_NAMESPACE_LEN, hex);
     say(d, "namespace", DOCTOR_FINE, "%s, as the genesis binds it", hex);
-    dsdn_base64_encode(d->node.ns, DSDN_NAMESPACE_LEN, ns);
-    snprintf(params, sizeof params, "[%llu,\"%s\"]", (unsigned long long)d->head, ns);
-    const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_NAMESPACE_DATA, params, &call);
-    uint64_t us = d->endpoint.metrics.operations[DSDN_CELESTIA_NAMESPACE_DATA].slowest;
-    if (present(end))
-        say(d, "data", us > SLOW_US ? DOCTOR_WARNING : DOCTOR_FINE, "of the head's height in %llu.%llu ms",
-            (unsigned long long)us / 1000, (unsigned long long)us % 1000 / 100);
-    else
-        say(d, "data", DOCTOR_WARNING, "height %llu: %s", (unsigned long long)d->head, why(end));
-    dsdn_rpc_end_call(d->rpc, call);
+    check_height(d, "data", d->head, "the head");
+}
+
+/* The first height that a directory has not read: that of `dsdn-replay --state`, a daemon's --data, or the home
+ * of `dsdn`. */
+static void check_next(struct doctor *d)
+{
+    static const char *const places[] = {"", "/primary", "/follow/primary"};
+    const char *dir = d->node.options->state;
+    char path[4096];
+    uint64_t last = 0;
+    if (!dir) return;
+    for (size_t i = 0; !last && i < sizeof places / sizeof *places; i++)
+        if (snprintf(path, sizeof path, "%s%s", dir, places[i]) < (int)sizeof path) last = dsdn_chain_last_read(path);
+    uint64_t next = last ? last + 1 : d->node.genesis.event.da_start;
+    if (next > d->head)
+        say(d, "next", DOCTOR_FINE, "height %llu is not there yet: the directory is up to date", (unsigned long long)next);
+    else if (last || !d->has_tail || next >= d->tail) /* else the line about retention has said it */
+        check_height(d, "next", next, "the next that the directory needs");
 }
 
 /* ---- around the node ------------------------------------------------------------------------- */
@@ -395,12 +474,14 @@ void doctor_examine(struct doctor *d)
 {
     if (check_head(d)) {
         check_token(d);
+        check_account(d);
         check_scope(d);
         check_sync(d);
         check_tail(d);
         check_start(d);
         check_trust(d);
         check_data(d);
+        check_next(d);
         for (uint32_t i = 0; i < d->node.options->witness.cnt; i++) check_witness(d, &d->node.witnesses[i]);
     } else {
         check_token(d);

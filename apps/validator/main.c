@@ -28,6 +28,7 @@ static const struct cli_option rows[] = {
     {"genesis", 'g', CLI_TEXT, "FILE", AT(genesis), 0, 0, FOLLOWS, "DSDN_GENESIS", "FILE", "the network's genesis file",
      NULL},
     {"da", 0, CLI_TEXT, "URL", AT(da), 0, 0, FOLLOWS, "DSDN_DA", NULL, "a node of the primary DA layer", NULL},
+    CLI_CA_FILE(FOLLOWS),
     {"token-file", 0, CLI_TEXT, "FILE", AT(token_file), 0, 0, FOLLOWS, "DSDN_TOKEN_FILE", "FILE",
      "its token; else from DA_AUTH_TOKEN", NULL},
     {"key", 'k', CLI_TEXT, "FILE", AT(key), 0, 0, RUN, "DSDN_VALIDATOR_KEY", "FILE",
