@@ -16,6 +16,8 @@ endforeach()
 if(TARGET dsdn_adapters)
   add_executable(bench-celestia celestia.c celestia_server.c celestia_stages.c)
   target_link_libraries(bench-celestia PRIVATE dsdn_adapters dsdn_log)
+  add_executable(bench-celestia-rows celestia_rows.c celestia_stages.c)
+  target_link_libraries(bench-celestia-rows PRIVATE dsdn_adapters dsdn_log)
 endif()
 
 if(TARGET dsdn_sinks)
