@@ -1,10 +1,12 @@
 #!/bin/bash
-# `dsdn node update` and `dsdn node retire` with real processes, on a network with prices, and the orphan guard of a running node.
+# `dsdn node update` and `dsdn node retire` with real processes, on a network with prices; and what only a running node shows:
+# its /ready, its guard against removing a store that the log does not know, and an upgrade of its file.
 # usage: test_retire.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator and dsdn-devnet
 set -u
 # shellcheck source=tests/cli.sh
 . "$(dirname "$0")/cli.sh"
 bin=$(realpath "$1")
+tests=$(realpath "$(dirname "$0")")
 export PATH=$bin:$PATH
 work=$(in_memory)
 declare -A pid=() port=() http=() id=()
@@ -15,9 +17,9 @@ export DSDN_DA DSDN_COORDINATOR_URL DSDN_TOKEN_FILE=$work/token.write DSDN_HOME=
 operator() {
     timeout "$patience" dsdn "$@" --home operator
 }
-run_node() { # NAME
+run_node() { # NAME [OPTION...]
     : >"$1.line"
-    dsdn-node run --data "$1" --listen "127.0.0.1:${port[$1]}" --http 127.0.0.1:0 --poll 50 >"$1.line" 2>>"$1.log" </dev/null &
+    installed/dsdn-node run --data "$1" "${@:2}" --listen "127.0.0.1:${port[$1]}" --http 127.0.0.1:0 --poll 50 >"$1.line" 2>>"$1.log" </dev/null &
     pid[$1]=$!
     wait_line "$1.line"
     http[$1]=$(number http "$1.line")
@@ -53,6 +55,7 @@ wait_line devnet.out
 DSDN_DA=$(text url devnet.out)
 da="celestia:$DSDN_DA?namespace=$(printf '%038d' 0)6473646e2d7265746972"
 install -d -m 700 user operator
+install -D "$bin/dsdn-node" installed/dsdn-node
 succeeds dsdn-coordinator init --network test --key key --da "$da" --chain-id devnet-1 --token-file token.read --feature-level 2 \
     --account "$(dsdn key user/key)=100000" --account "$(dsdn key operator/key)=100000" -o genesis.json
 dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 50 --idle 500 \
@@ -100,8 +103,15 @@ for i in $(seq 20); do
     install -D -m 400 orphan "b/chunks/objects/${name:0:2}/$name"
 done
 rm -r b/chunks/index.lmdb
-run_node b
+run_node b --compute 1
 complains() { dsdn-node scrub --now --data b >out 2>&1 && file_has "none of them is removed" b.log; }
 await complains || fail "no warning about the orphans: $(tail -3 b.log)"
 [ "$(files_of b)" = $((held + 20)) ] || fail "$(files_of b) files are left of $((held + 20))"
+
+# ---- a package upgrade replaces the file of a running node ----
+install "$bin/dsdn-node" installed/new && mv installed/new installed/dsdn-node
+succeeds wat2wasm "$tests/wasm/seven.wat" -o seven.wasm
+timeout "$patience" dsdn run seven.wasm --copies 1 --no-wait >out 2>err || fail "dsdn run: $(cat err)"
+computed() { curl -s -m "$patience" -o status "http://127.0.0.1:${http[b]}/status" && file_has '"done":1' status; }
+await computed || fail "no workload runs after the upgrade: $(tail -3 b.log)"
 exit $failed

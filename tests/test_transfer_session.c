@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "sinks/transfer/resolve.h"
 #include "tests/sim/transfer.h"
 
 /* ---- frames ---- */
@@ -132,6 +133,72 @@ static void sessions_refuse(void **state)
     dsdn_sessions_free(p.sessions);
 }
 
+/* Each check of a greeting, failing alone: everything else about the frame is right. */
+static void each_guard_refuses_a_greeting(void **state)
+{
+    (void)state;
+    enum { AT_MAC = DSDN_FRAME_HEAD - 32, AT_PEER = DSDN_FRAME_HEAD + 40, AT_SIGNATURE = AT_PEER + 32 };
+    static const uint8_t other[32] = {9};
+    struct pair p = {.sessions = NULL};
+    struct dsdn_reply a = {.kind = DSDN_ASK_HELLO};
+    uint8_t room[96];
+    uint32_t len = pair_greet(&p);
+    memcpy(p.frame + AT_PEER, p.node.public_key, 32); /* a valid key that the peer does not hold */
+    dsdn_session_seal(p.session.keys.requests, p.frame);
+    assert_int_equal(pair_check(&p, len, 600), DSDN_STATUS_FORGED);
+
+    len = pair_greet(&p);
+    p.frame[AT_SIGNATURE] ^= 1;
+    dsdn_session_seal(p.session.keys.requests, p.frame);
+    assert_int_equal(pair_check(&p, len, 600), DSDN_STATUS_FORGED);
+
+    len = pair_greet(&p);
+    assert_int_equal(pair_check(&p, len, 499), DSDN_STATUS_NO_SESSION); /* before its HELLO */
+    for (int known = 0; known < 2; known++) { /* the MAC, of a new session and of a repeated PROVE */
+        p.frame[AT_MAC] ^= 1;
+        assert_int_equal(pair_check(&p, len, 600), DSDN_STATUS_FORGED);
+        assert_int_equal(dsdn_sessions_cnt(p.sessions), known);
+        p.frame[AT_MAC] ^= 1;
+        assert_int_equal(pair_check(&p, len, 600), DSDN_STATUS_OK);
+    }
+
+    p.session.id[15] ^= 1; /* the right keys under another session's id */
+    assert_int_equal(pair_check(&p, pair_have(&p, 3000), 700), DSDN_STATUS_NO_SESSION);
+
+    len = dsdn_session_hello(&p.session, other, p.node.public_key, other, 1000, p.frame);
+    assert_int_equal(dsdn_ask_decode(p.frame, len, &p.ask, NULL), 0);
+    assert_int_equal(dsdn_sessions_hello(p.sessions, &p.ask, 500, &a, room), DSDN_STATUS_OTHER_NETWORK);
+    dsdn_sessions_free(p.sessions);
+}
+
+/* The same for the peer's checks of a response. */
+static void each_guard_refuses_a_response(void **state)
+{
+    (void)state;
+    enum { NONE, SESSION, KEY, KIND, CASES };
+    struct pair p = {.sessions = NULL};
+    for (int wrong = NONE; wrong < CASES; wrong++) {
+        pair_greet(&p);
+        struct dsdn_reply a = {.kind = wrong == KIND ? DSDN_ASK_PUT : DSDN_ASK_PROVE};
+        memcpy(a.session, p.session.id, 16);
+        a.session[0] ^= wrong == SESSION;
+        dsdn_reply_encode(&a, p.frame);
+        dsdn_session_seal(wrong == KEY ? p.session.keys.requests : p.session.keys.answers, p.frame);
+        assert_int_equal(dsdn_session_proved(&p.session, &a, p.frame, NULL), wrong ? DSDN_E_SIGNATURE : 0);
+    }
+    dsdn_sessions_free(p.sessions);
+}
+
+/* The resolver would take a larger port modulo 65536. */
+static void ports_are_bounded(void **state)
+{
+    (void)state;
+    char host[256], port[8];
+    assert_true(dsdn_resolve_split("[::1]:65535", host, port));
+    assert_false(dsdn_resolve_split("[::1]:65536", host, port));
+    assert_false(dsdn_resolve_split("localhost:9999999", host, port));
+}
+
 /* One key has a few sessions, the newest ones, and they share what a peer may have in flight. */
 static void sessions_of_one_key(void **state)
 {
@@ -237,7 +304,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(frame_example),          cmocka_unit_test(sessions_refuse),
         cmocka_unit_test(sessions_name_the_node), cmocka_unit_test(sessions_of_one_key),
-        cmocka_unit_test(who_asks_too_often),
+        cmocka_unit_test(who_asks_too_often),     cmocka_unit_test(each_guard_refuses_a_greeting),
+        cmocka_unit_test(ports_are_bounded),      cmocka_unit_test(each_guard_refuses_a_response),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);
