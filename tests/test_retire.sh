@@ -97,7 +97,7 @@ says paid
 # ---- a store that the log mostly does not know is left alone ----
 stop_node b
 held=$(files_of b)
-for i in $(seq 20); do
+for _ in $(seq 20); do
     head -c 100000 /dev/urandom >orphan
     name=$(sha256sum <orphan | cut -c1-64)
     install -D -m 400 orphan "b/chunks/objects/${name:0:2}/$name"

@@ -53,8 +53,8 @@ static const struct {
     /* dsdn node */
     {"%s has address %s, zone %s, capacity %u GiB", "%s beralamat %s, di zona %s, dengan kapasitas %u GiB"},
     {"waiting for the node to stop accepting new chunks", "menunggu node berhenti menerima bagian baru"},
-    {"%u chunks (%llu bytes) left to move; %u have no replica on another node yet",
-     "%u bagian (%llu byte) belum dipindahkan; %u belum memiliki replika di node lain"},
+    {"%u chunks (%llu bytes) left to move; %u have no replica yet on a node that stays",
+     "%u bagian (%llu byte) belum dipindahkan; %u belum memiliki replika di node yang tetap tinggal"},
     {"waiting for %u workloads that are running or can still be challenged",
      "menunggu %u beban kerja yang masih berjalan atau masih dapat digugat"},
     {"waiting for %u rewards to be claimed", "menunggu %u imbalan diklaim"},

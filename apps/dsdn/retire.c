@@ -53,7 +53,7 @@ static void describe(const struct dsdn_retire_progress *p, char *text, size_t ca
     if (p->placeable)
         snprintf(text, cap, "%s", spoken("waiting for the node to stop accepting new chunks"));
     else if (p->chunks)
-        snprintf(text, cap, spoken("%u chunks (%llu bytes) left to move; %u have no replica on another node yet"),
+        snprintf(text, cap, spoken("%u chunks (%llu bytes) left to move; %u have no replica yet on a node that stays"),
                  p->chunks, (unsigned long long)p->bytes, p->last_copies);
     else if (p->workloads)
         snprintf(text, cap, spoken("waiting for %u workloads that are running or can still be challenged"), p->workloads);
