@@ -51,6 +51,8 @@ static const struct {
     {"%llu hours", "%llu jam"},
     {"%llu days", "%llu hari"},
     /* dsdn node */
+    {"serves it until another node has it: the node is retiring",
+     "melayaninya sampai node lain memilikinya: node ini sedang dipensiunkan"},
     {"%s has address %s, zone %s, capacity %u GiB", "%s beralamat %s, di zona %s, dengan kapasitas %u GiB"},
     {"waiting for the node to stop accepting new chunks", "menunggu node berhenti menerima bagian baru"},
     {"%u chunks (%llu bytes) left to move; %u have no replica yet on a node that stays",

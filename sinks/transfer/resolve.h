@@ -19,8 +19,8 @@ void dsdn_resolve_free(struct dsdn_resolve *r);
 bool dsdn_resolve_over(const struct dsdn_resolve *r, const struct addrinfo **found, const char **why);
 int dsdn_resolve_fd(const struct dsdn_resolve *r);
 
-/* dsdn_resolve_split copies host and port out of HOST:PORT, without brackets.  False: the port is above 65535, or it is something else.
- */
+/* dsdn_resolve_split copies host and port out of HOST:PORT, without brackets.  False: it is something else, or the port
+ * is above 65535. */
 bool dsdn_resolve_split(const char *address, char host[256], char port[8]);
 
 #endif
