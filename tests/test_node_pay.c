@@ -244,13 +244,14 @@ static void a_retiring_node_is_paid_and_releases_a_few_at_a_time(void **unused)
         file_place(&chain, &files[i]);
     }
     write_to_disk(&files[0]);
-    dsdn_node_ring(s, chain_node(&chain, key_bytes(&chain, SPARE), 1, 0, DSDN_NODE_ACTIVE));
-    dsdn_state_settle(s);
     start(0);
     run_days(1);
     struct dsdn_ev_node_updated retire = {
         key_bytes(&chain, NODE_0), {(const uint8_t *)DSDN_ZONE_RETIRING, sizeof DSDN_ZONE_RETIRING - 1}, {(const uint8_t *)"h:1", 3}, 100};
     gives(OK, chain_event(&chain, ALICE, dsdn_EVENT_node_updated, &retire));
+    /* Not earlier: the node would hand replicas over to it before it retires. */
+    dsdn_node_ring(s, chain_node(&chain, key_bytes(&chain, SPARE), 1, 0, DSDN_NODE_ACTIVE));
+    dsdn_state_settle(s);
     assert_int_equal(dsdn_retire_progress(s, me).rewards, 1);
     turns(15);
     uint32_t released = 0;
