@@ -82,7 +82,7 @@ mv user/follow user/follow-8 # each of the next commands has to duplicate a copy
 call devnet.Fault "[{\"kind\":\"error\",\"text\":\"read twice\",\"from\":1,\"to\":$((old - 1))}]" >fault
 together=()
 for i in 1 2 3 4; do
-    dsdn nonce >nonce.$i 2>&1 &
+    dsdn nonce --patience "$patience" >nonce.$i 2>&1 &
     together+=($!)
 done
 wait "${together[@]}"
