@@ -175,7 +175,7 @@ target_link_libraries(node_liar PRIVATE dsdn_build dsdn_cli dsdn_follower dsdn_a
 target_link_options(node_liar PRIVATE LINKER:--wrap=wasm_run,--wrap=dsdn_answer_head)
 # For test_service.sh: a disk that fails.  For scripts/jitter: a busy machine.  Sanitizers take the same calls, so these go without them.
 if(NOT DSDN_SANITIZE)
-  foreach(preloaded fail_sync jitter)
+  foreach(preloaded fail_output fail_sync jitter)
     add_library(${preloaded} MODULE ${preloaded}.c)
     target_link_libraries(${preloaded} PRIVATE dsdn_build ${CMAKE_DL_LIBS})
     set_target_properties(${preloaded} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

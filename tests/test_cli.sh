@@ -161,11 +161,11 @@ mv out expected
 "$replay" inspect log.dsdn --where 'index < 3' --format csv -o /dev/stdout >out 2>err || fail "-o /dev/stdout: $(cat err)"
 cmp -s out expected || fail "-o /dev/stdout gives other bytes than no -o"
 mkfifo reader
-for to in - reader; do
-    run 1 checkpoint create log.dsdn --at seq:3 -o $to
-    run 1 export log.dsdn -o $to
-    run 1 inspect log.dsdn --format sqlite -o $to
-done
+for to in - reader; do run 1 inspect log.dsdn --format sqlite -o $to; done
+timeout "$patience" cat reader >piped &
+run 0 export log.dsdn -o reader
+wait $!
+cmp -s piped log.dsdn || fail "an archive comes through a pipe with other bytes"
 [ -p reader ] || fail "a file took the place of a pipe"
 [ -e ./- ] && fail "a file is called -"
 touch pointed.ckp && ln -s pointed.ckp link.ckp

@@ -97,6 +97,8 @@ static void chosen(void **state)
     assert_null(language_of_exit(0));
     assert_null(language_of_exit(77));
     assert_false(language_choose("ido"));
+    assert_true(language_choose("ID-id"));
+    assert_true(language_choose("EN"));
     assert_true(language_choose("en"));
     assert_string_equal(spoken("stored"), "stored");
     assert_null(language_of_exit(6));

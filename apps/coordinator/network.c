@@ -1,6 +1,7 @@
 #include "apps/coordinator/network.h"
 
 #include "apps/coordinator/roster.h"
+#include "apps/coordinator/stream.h"
 #include "adapters/celestia/reader.h"
 #include "log/genesis.h"
 #include "log/hash.h"
@@ -175,14 +176,15 @@ static int write_genesis(const struct options *o, const struct dsdn_da_height *s
     rc = dsdn_genesis_write(&genesis, &text, error);
     if (!rc) dsdn_text_line(&text);
     if (!rc) rc = dsdn_text_status(&text, error);
-    if (!rc && access(o->output, F_OK) == 0)
+    bool standard = dsdn_output_is_stdout(o->output);
+    if (!rc && !standard && access(o->output, F_OK) == 0)
         rc = dsdn_fail_at(error, DSDN_E_EXISTS, o->output, DSDN_NO_OFFSET,
                           "a genesis is made once; remove the file first");
-    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, o->output, text.bytes, text.len, error);
+    if (!rc) rc = dsdn_output_write_file(o->output, text.bytes, text.len, error);
     if (!rc && !o->contract) {
         char hash[65];
         dsdn_hex_encode(genesis.hash, 32, hash);
-        printf("{\"genesis\":\"%s\",\"da_start\":%llu}\n", hash, (unsigned long long)start->height);
+        fprintf(standard ? stderr : stdout, "{\"genesis\":\"%s\",\"da_start\":%llu}\n", hash, (unsigned long long)start->height);
     }
     dsdn_text_free(&text);
     dsdn_genesis_free(&genesis);
@@ -276,16 +278,14 @@ int command_sample(const struct options *o, struct dsdn_error *error)
     struct dsdn_sign_key owners[OWNERS];
     int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, o->genesis, error);
     if (rc) return rc;
-    bool standard = strcmp(o->output, "-") == 0;
-    struct sample s = {.out = standard ? stdout : fopen(o->output, "wbe"),
+    struct stream out;
+    rc = stream_open(&out, o->output, error);
+    struct sample s = {.out = out.file,
                        .builder = dsdn_batch_builder_new(),
                        .genesis = genesis.hash,
                        .protocol = dsdn_genesis_version(&genesis.event),
                        .seed = o->seed};
-    if (!s.out)
-        rc = dsdn_fail_errno(error, errno, "writing %s", o->output);
-    else if (!s.builder)
-        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a sample");
+    if (!rc && !s.builder) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a sample");
     for (uint64_t i = 0; i < OWNERS; i++) {
         uint8_t seed[32];
         number_hash("sample/owner", o->seed, i, seed);
@@ -296,8 +296,7 @@ int command_sample(const struct options *o, struct dsdn_error *error)
         rc = put_bundle(&s, &owners[i % OWNERS], 1 + i / OWNERS, cnt, error);
         left -= cnt;
     }
-    if (s.out && (standard ? fflush(s.out) : fclose(s.out)) != 0 && !rc)
-        rc = dsdn_fail_errno(error, errno, "writing %s", o->output);
+    rc = stream_close(&out, rc, error);
     dsdn_batch_builder_free(s.builder);
     dsdn_genesis_free(&genesis);
     return rc;

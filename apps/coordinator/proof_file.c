@@ -1,14 +1,12 @@
 /* proof_file.c: `fallback proof`: fetches the proof of the newest outage from a running coordinator into a
  * file. */
 #include "apps/coordinator/contract.h"
-#include "log/io.h"
+#include "apps/coordinator/stream.h"
 
 #include "adapters/celestia/http.h"
 
 #include <curl/curl.h>
-#include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 /* An answer that is no file is an error, in words: they are short. */
 struct taken {
@@ -56,20 +54,16 @@ static int fetch(const char *url, struct taken *t, struct dsdn_error *error)
 int proof_file_fetch(const struct contract *c, struct dsdn_error *error)
 {
     const char *path = c->run.output;
-    char url[2048], part[4096];
+    char url[2048];
+    struct stream out;
     size_t len = strlen(c->url);
     if (!path) return dsdn_fail(error, DSDN_E_USAGE, "`fallback proof` wants -o FILE");
     while (len && c->url[len - 1] == '/') len--;
-    if (snprintf(url, sizeof url, "%.*s/fallback/proof", (int)len, c->url) >= (int)sizeof url ||
-        snprintf(part, sizeof part, "%s.partial", path) >= (int)sizeof part)
-        return dsdn_fail(error, DSDN_E_USAGE, "the URL or the name of the file is too long");
-    struct taken t = {.curl = curl_easy_init(), .file = fopen(part, "wbe")};
-    int rc = !t.curl   ? dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a request")
-             : !t.file ? dsdn_fail_errno(error, errno, "cannot write %s", part)
-                       : fetch(url, &t, error);
-    if (t.file && fclose(t.file) != 0 && !rc) rc = dsdn_fail_errno(error, errno, "cannot write %s", part);
+    if (snprintf(url, sizeof url, "%.*s/fallback/proof", (int)len, c->url) >= (int)sizeof url)
+        return dsdn_fail(error, DSDN_E_USAGE, "the URL is too long");
+    int rc = stream_open(&out, path, error);
+    struct taken t = {.curl = curl_easy_init(), .file = out.file};
+    if (!rc) rc = t.curl ? fetch(url, &t, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a request");
     curl_easy_cleanup(t.curl);
-    if (!rc && dsdn_io_system.rename(NULL, part, path) != 0) rc = dsdn_fail_errno(error, errno, "cannot write %s", path);
-    if (rc) (void)unlink(part);
-    return rc;
+    return stream_close(&out, rc, error);
 }

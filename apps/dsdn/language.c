@@ -206,9 +206,9 @@ bool language_choose(const char *name)
         name = getenv(variables[i]);
         if (name && !*name) name = NULL;
     }
-    size_t len = name ? strcspn(name, "_.@") : 0;
-    indonesian = len == 2 && memcmp(name, "id", 2) == 0;
-    return indonesian || (len == 2 && memcmp(name, "en", 2) == 0);
+    size_t len = name ? strcspn(name, "_.@-") : 0;
+    indonesian = len == 2 && strncasecmp(name, "id", 2) == 0;
+    return indonesian || (len == 2 && strncasecmp(name, "en", 2) == 0);
 }
 
 const char *spoken(const char *english)

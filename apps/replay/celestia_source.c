@@ -113,6 +113,32 @@ int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struc
 
 /* ---- a node ---------------------------------------------------------------------------------- */
 
+/* Fails if the node's header at da_start is not the one that the genesis names.  A node that has pruned it passes. */
+static int check_same_chain(struct celestia *c, struct dsdn_error *error)
+{
+    struct feed_reader source = {.timeout_ms = c->timeout_ms};
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_da_height first;
+    c->pin_height = c->genesis.event.da_start;
+    memcpy(c->pin_hash, c->genesis.event.da_start_hash, 32);
+    int rc = celestia_reader(c, 0, c->pin_height, false, NULL, &source.reader, &why);
+    if (!rc) rc = feed_from_reader(&source, c->pin_height, &first, &why);
+    dsdn_reader_free(source.reader);
+    if (dsdn_error_exit(rc) != 3 && rc != DSDN_E_INTERRUPTED) return DSDN_OK;
+    if (error) *error = why;
+    return rc;
+}
+
+/* --state had everything that was asked for, so nothing has been compared with the node yet. */
+static int check_unread_node(struct celestia *c, uint64_t head, uint64_t known, struct dsdn_error *error)
+{
+    int rc = check_same_chain(c, error);
+    if (rc || head >= known || c->options->to || c->options->follow) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "the node is behind, or its chain was reset: its head is height %llu, and --state has already read %llu",
+                     (unsigned long long)head, (unsigned long long)known);
+}
+
 static int follow_node(struct input *in, struct celestia *c, uint64_t to, struct dsdn_error *error)
 {
     struct feed_reader source = {.timeout_ms = c->timeout_ms};
@@ -139,6 +165,7 @@ static int follow_node(struct input *in, struct celestia *c, uint64_t to, struct
         rc = feed_run(&feed, error);
         feed_anchor(in->da, source.reader);
     }
+    if (!rc && !in->da->heights) rc = check_unread_node(c, to, feed.first - 1, error);
     dsdn_reader_free(source.reader);
     dsdn_follow_close(feed.follow);
     return rc;

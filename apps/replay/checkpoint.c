@@ -1,5 +1,6 @@
 /* checkpoint.c: `checkpoint create | import | list | info`. */
 #include "apps/replay/commands.h"
+#include "apps/replay/index_copy.h"
 #include "apps/replay/output.h"
 #include "apps/replay/session.h"
 
@@ -9,7 +10,6 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -73,7 +73,7 @@ static void write_lines(struct dsdn_text *t, const char *path, const struct dsdn
     }
 }
 
-static int show(const struct options *o, const char *path, const struct dsdn_checkpoint_info *info,
+static int show(const struct options *o, const char *path, const struct dsdn_checkpoint_info *info, FILE *to,
                 struct dsdn_error *error)
 {
     struct dsdn_text text;
@@ -83,7 +83,7 @@ static int show(const struct options *o, const char *path, const struct dsdn_che
     else
         write_lines(&text, path, info);
     int rc = dsdn_text_status(&text, error);
-    if (!rc && fwrite(text.bytes, 1, text.len, stdout) != text.len)
+    if (!rc && fwrite(text.bytes, 1, text.len, to) != text.len)
         rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
     dsdn_text_free(&text);
     return rc;
@@ -93,7 +93,7 @@ static int info(const struct options *o, struct dsdn_error *error)
 {
     struct dsdn_checkpoint_info found;
     int rc = dsdn_checkpoint_info(&dsdn_io_system, o->arguments->items[1], &found, error);
-    return rc ? rc : show(o, o->arguments->items[1], &found, error);
+    return rc ? rc : show(o, o->arguments->items[1], &found, stdout, error);
 }
 
 /* ---- create ---------------------------------------------------------------------------------- */
@@ -106,13 +106,15 @@ static int create(const struct options *o, struct dsdn_error *error)
     char file[OUTPUT_PATH_MAX];
     if (!o->output || !o->at)
         return dsdn_fail(error, DSDN_E_USAGE, "checkpoint create wants --at seq:N|tip and -o FILE");
-    int rc = output_file(o->output, o->force, file, error);
+    struct spool spool = {.target = NULL};
+    int rc = spool_needed(o->output) ? spool_open(&spool, o->output, error) : output_file(o->output, o->force, file, error);
     if (!rc) rc = session_open(&session, &input, o, "replaying", error);
-    if (rc) return rc;
+    if (rc) return spool_close(&spool, rc, error);
     struct dsdn_view genesis = {input.genesis.bytes, input.genesis.len};
     rc = dsdn_checkpoint_write(session.engine, genesis, options_jobs(o) > 1 ? 2 : 1, &dsdn_io_system,
-                               file, &made, error);
-    if (!rc) rc = show(o, o->output, &made, error);
+                               spool.target ? spool.file : file, &made, error);
+    rc = spool_close(&spool, rc, error);
+    if (!rc) rc = show(o, o->output, &made, output_is_standard(o->output) ? stderr : stdout, error);
     session_end(&session);
     input_close(&input);
     return rc;
@@ -134,26 +136,6 @@ static int compare_chain(struct dsdn_store *store, const struct dsdn_checkpoint_
     return dsdn_error_in(error, c->sequence - 1), DSDN_E_CHAIN;
 }
 
-static int copy_file(const char *from, const char *to, uint64_t bytes, struct dsdn_error *error)
-{
-    struct output out;
-    static uint8_t piece[1 << 16];
-    int fd;
-    int rc = dsdn_io_open(&dsdn_io_system, from, O_RDONLY, 0, &fd, error);
-    if (rc) return rc;
-    rc = output_open(&out, to, true, error);
-    if (!rc) {
-        for (uint64_t at = 0; !rc && at < bytes; at += sizeof piece) {
-            size_t len = bytes - at < sizeof piece ? (size_t)(bytes - at) : sizeof piece;
-            rc = dsdn_io_read_at(&dsdn_io_system, fd, piece, len, at, from, error);
-            if (!rc) rc = output_write(&out, piece, len, error);
-        }
-        rc = output_close(&out, rc, error);
-    }
-    close(fd);
-    return rc;
-}
-
 /* The file into DIR/checkpoints, its row into the index.  The row says whether the root can be trusted. */
 static int adopt(const struct options *o, struct dsdn_store *store, const struct dsdn_checkpoint_info *c,
                  bool verified, struct dsdn_error *error)
@@ -171,7 +153,7 @@ static int adopt(const struct options *o, struct dsdn_store *store, const struct
         return dsdn_fail_errno(error, errno, "cannot make %.200s", path);
     size_t len = strlen(path);
     snprintf(path + len, sizeof path - len, "/%s", row.name);
-    int rc = copy_file(o->arguments->items[1], path, c->bytes, error);
+    int rc = output_copy(o->arguments->items[1], path, error);
     if (!rc) rc = dsdn_index_put_checkpoint(index, &row, error);
     return rc ? rc : dsdn_index_sync(index, error);
 }
@@ -205,7 +187,7 @@ static int import(const struct options *o, struct dsdn_error *error)
                        "the checkpoint holds the state of genesis, which every log directory has");
     if (!rc) rc = compare_chain(store, &found, error);
     if (!rc) rc = adopt(o, store, &found, o->expect_root != NULL, error);
-    if (!rc) rc = show(o, o->arguments->items[1], &found, error);
+    if (!rc) rc = show(o, o->arguments->items[1], &found, stdout, error);
     if (!rc && !o->expect_root)
         rc = dsdn_fail(error, DSDN_E_UNVERIFIED,
                        "imported, but not tied to anything trusted: it is not used without --expect-root");
@@ -219,11 +201,14 @@ static int list(const struct options *o, struct dsdn_error *error)
     struct dsdn_store *store;
     int rc = dsdn_store_open(o->arguments->items[1], NULL, &store, NULL, error);
     if (rc) return rc;
-    struct dsdn_index *index = dsdn_store_index(store);
+    struct dsdn_index *index = dsdn_store_index(store), *copy = NULL;
     struct dsdn_checkpoint_row row;
     struct dsdn_text text;
     dsdn_text_init(&text, DOCUMENT_MAX * 64, 0);
-    if (!index) rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the log directory has no index");
+    if (!index) {
+        rc = index_copy_open(o->arguments->items[1], store, &copy, error);
+        index = copy;
+    }
     if (!rc && o->json) dsdn_text_open(&text, '[');
     for (uint64_t at = UINT64_MAX; !rc; at = row.sequence - 1) {
         int found = dsdn_index_checkpoint_at_or_below(index, at, &row, error);
@@ -256,6 +241,7 @@ static int list(const struct options *o, struct dsdn_error *error)
     if (!rc && text.len && fwrite(text.bytes, 1, text.len, stdout) != text.len)
         rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
     dsdn_text_free(&text);
+    dsdn_index_close(copy);
     dsdn_store_close(store);
     return rc;
 }

@@ -227,7 +227,7 @@ static int export_log(struct copy *c, struct dsdn_error *error)
     if (!c->opened)
         return rc ? rc : dsdn_fail(error, DSDN_E_INCOMPLETE, "there is nothing to export: no batches");
     if (!rc && c->end != UINT64_MAX && c->out.next < c->end) rc = not_there(c, c->end - 1, error);
-    bool keep = rc == DSDN_E_INTERRUPTED && c->out.archive;
+    bool keep = rc == DSDN_E_INTERRUPTED && c->out.archive && !c->out.spool.target;
     rc = log_output_close(&c->out, rc, keep, error);
     if (keep) {
         char command[8192];

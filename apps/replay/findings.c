@@ -13,6 +13,10 @@ int findings_open(struct run *run, struct dsdn_error *error)
     const char *path = run->options->events_out;
     run->events_fd = -1;
     if (!path) return DSDN_OK;
+    if (strcmp(path, "-") == 0) {
+        run->events_fd = dup(STDOUT_FILENO);
+        return run->events_fd < 0 ? dsdn_fail_errno(error, errno, "cannot write findings") : DSDN_OK;
+    }
     /* Devices and pipes are there already, and that is fine; a file is not written over unasked. */
     run->events_fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
     if (run->events_fd < 0 && errno == EEXIST) {

@@ -1,5 +1,6 @@
 /* main.c: dsdn-replay: signals, and how it tells what went wrong. */
 #include "apps/replay/commands.h"
+#include "apps/replay/output.h"
 
 #include "apps/replay/progress.h"
 #include "log/genesis.h"
@@ -83,7 +84,9 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     if (!rc) rc = dsdn_typed_keep(&o->token_file, DSDN_GENESIS_MAX, error);
     if (!rc && command->bit == COMMAND_CHECKPOINT && strcmp(arguments->items[0], "create") != 0)
         rc = dsdn_typed_keep(&arguments->items[1], UINT64_MAX - 1, error);
-    return rc;
+    else if (!rc && o->output)
+        rc = output_check(o->output, error);
+    return rc || !o->state ? rc : output_check_state(o->state, error);
 }
 
 static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --output --force", "create", NULL},

@@ -1,5 +1,6 @@
 #include "apps/replay/output.h"
 
+#include "apps/cli/writable.h"
 #include "apps/replay/source.h"
 
 #include <dirent.h>
@@ -64,10 +65,32 @@ int output_file(const char *path, bool force, char name[OUTPUT_PATH_MAX], struct
 {
     char part[OUTPUT_PATH_MAX];
     int rc = output_taken(path, force, error);
-    if (!rc && (output_is_standard(path) || is_special(path)))
-        rc = dsdn_fail_at(error, DSDN_E_USAGE, path, DSDN_NO_OFFSET,
-                          "this is written to a file, not to standard output, a device or a pipe");
     return rc ? rc : name_part(path, name, part, error);
+}
+
+static void strip_slashes(const char *path, char name[OUTPUT_PATH_MAX])
+{
+    snprintf(name, OUTPUT_PATH_MAX, "%s", path);
+    for (size_t len = strlen(name); len > 1 && name[len - 1] == '/'; len--) name[len - 1] = 0;
+}
+
+int output_check(const char *path, struct dsdn_error *error)
+{
+    char bare[OUTPUT_PATH_MAX], name[OUTPUT_PATH_MAX], part[OUTPUT_PATH_MAX];
+    if (spool_needed(path)) return DSDN_OK;
+    strip_slashes(path, bare);
+    int rc = name_part(bare, name, part, error);
+    return rc ? rc : cli_check_writable("--output", name, error);
+}
+
+int output_check_state(const char *dir, struct dsdn_error *error)
+{
+    char bare[OUTPUT_PATH_MAX], inside[OUTPUT_PATH_MAX + 1];
+    strip_slashes(dir, bare);
+    if (access(bare, F_OK) != 0) return cli_check_writable("--state", bare, error);
+    if (!is_directory(bare)) return dsdn_fail(error, DSDN_E_IO, "--state %.200s is not a directory", bare);
+    snprintf(inside, sizeof inside, "%s/", bare);
+    return cli_check_writable("--state", inside, error);
 }
 
 /* Removes what a run that has ended left.  One that still writes has the lock: LOCKED. */
@@ -129,6 +152,24 @@ int output_close(struct output *out, int rc, struct dsdn_error *error)
     return rc;
 }
 
+int output_copy(const char *from, const char *to, struct dsdn_error *error)
+{
+    static uint8_t piece[1 << 16];
+    struct output out = {.file = NULL};
+    uint64_t size = 0;
+    int fd, rc = dsdn_io_open(&dsdn_io_system, from, O_RDONLY, 0, &fd, error);
+    if (rc) return rc;
+    rc = dsdn_io_size(&dsdn_io_system, fd, &size, from, error);
+    bool opened = !rc && !(rc = output_open(&out, to, true, error));
+    for (uint64_t at = 0; !rc && at < size; at += sizeof piece) {
+        size_t len = size - at < sizeof piece ? (size_t)(size - at) : sizeof piece;
+        rc = dsdn_io_read_at(&dsdn_io_system, fd, piece, len, at, from, error);
+        if (!rc) rc = output_write(&out, piece, len, error);
+    }
+    close(fd);
+    return opened ? output_close(&out, rc, error) : rc;
+}
+
 /* ---- a log ----------------------------------------------------------------------------------- */
 
 bool log_output_is_directory(const char *path)
@@ -158,6 +199,16 @@ static int open_archive(struct log_output *out, const char *path, const struct d
     return dsdn_archive_create(&dsdn_io_system, out->part, &options, &out->archive, error);
 }
 
+static int open_stream(struct log_output *out, const char *path, const struct dsdn_genesis *genesis,
+                       const struct log_start *start, bool resume, struct dsdn_error *error)
+{
+    if (resume) return dsdn_fail(error, DSDN_E_USAGE, "--resume needs a file, not standard output, a device or a pipe");
+    int rc = spool_open(&out->spool, path, error);
+    if (!rc) rc = name_part(out->spool.file, out->path, out->part, error);
+    if (!rc) rc = open_archive(out, out->spool.file, genesis, start, false, false, error);
+    return rc ? spool_close(&out->spool, rc, error) : rc;
+}
+
 static int open_directory(struct log_output *out, const struct dsdn_genesis *genesis,
                           const struct log_start *start, struct dsdn_error *error)
 {
@@ -167,9 +218,11 @@ static int open_directory(struct log_output *out, const struct dsdn_genesis *gen
     if (rmdir(out->path) != 0 && errno != ENOENT) /* an empty directory is as good as none */
         return dsdn_fail_at(error, DSDN_E_EXISTS, out->path, DSDN_NO_OFFSET,
                             "the output exists and is not empty");
+    bool is_new = access(out->part, F_OK) != 0;
     int rc = dsdn_store_create(out->part, &options, (struct dsdn_view){genesis->bytes, genesis->len},
                                genesis->hash, start->sequence ? &begin : NULL, error);
-    out->made = rc == DSDN_OK;
+    /* A directory that could not be completed is removed too, unless it belongs to another run. */
+    out->made = rc == DSDN_OK || (is_new && rc != DSDN_E_LOCKED && rc != DSDN_E_EXISTS);
     return rc ? rc : dsdn_store_open(out->part, &options, &out->store, NULL, error);
 }
 
@@ -180,11 +233,10 @@ int log_output_open(struct log_output *out, const char *path, const struct dsdn_
     char name[OUTPUT_PATH_MAX];
     *out = (struct log_output){.next = start ? start->sequence : 0};
     if (!start) start = &beginning;
+    if (strlen(path) >= sizeof name) return dsdn_fail(error, DSDN_E_USAGE, "the output's name is too long");
+    if (spool_needed(path)) return open_stream(out, path, genesis, start, resume, error);
     bool directory = log_output_is_directory(path);
-    size_t len = strlen(path);
-    if (len >= sizeof name) return dsdn_fail(error, DSDN_E_USAGE, "the output's name is too long");
-    memcpy(name, path, len + 1);
-    for (; len > 1 && name[len - 1] == '/'; len--) name[len - 1] = 0;
+    strip_slashes(path, name);
     int rc = name_part(name, out->path, out->part, error);
     if (rc) return rc;
     if (!directory) return open_archive(out, name, genesis, start, force, resume, error);
@@ -300,5 +352,8 @@ int log_output_close(struct log_output *out, int rc, bool keep_partial, struct d
     out->archive = NULL;
     out->store = NULL;
     out->made = false;
-    return rc;
+    if (out->spool.target)
+        snprintf(out->path, sizeof out->path, "%s",
+                 output_is_standard(out->spool.target) ? "standard output" : out->spool.target);
+    return spool_close(&out->spool, rc, error);
 }

@@ -4,6 +4,7 @@
 #ifndef DSDN_APPS_REPLAY_OUTPUT_H
 #define DSDN_APPS_REPLAY_OUTPUT_H
 
+#include "apps/replay/spool.h"
 #include "log/archive.h"
 #include "log/genesis.h"
 #include "log/store.h"
@@ -32,10 +33,18 @@ int output_write(struct output *out, const void *bytes, size_t len, struct dsdn_
  * the failure. */
 int output_close(struct output *out, int rc, struct dsdn_error *error);
 
+/* output_copy copies the file `from` to an output, replacing what is there. */
+int output_copy(const char *from, const char *to, struct dsdn_error *error);
+
+/* output_check fails if nothing could be written at path, so that a command finds out before its work.
+ * output_check_state does so for --state, a directory that is made when it is needed. */
+int output_check(const char *path, struct dsdn_error *error);
+int output_check_state(const char *dir, struct dsdn_error *error);
+
 /* output_taken is EXISTS when path is taken and force is not set. */
 int output_taken(const char *path, bool force, struct dsdn_error *error);
 /* output_file is for what a library writes by name: name is path, or what the link there points at.  EXISTS as
- * output_taken; USAGE for standard output, a device or a pipe, which a file would replace. */
+ * output_taken.  Standard output, a device or a pipe needs a spool instead. */
 int output_file(const char *path, bool force, char name[OUTPUT_PATH_MAX], struct dsdn_error *error);
 
 /* ---- a log ---- */
@@ -49,6 +58,7 @@ struct log_start {
 struct log_output {
     struct dsdn_archive_writer *archive;
     struct dsdn_store *store;
+    struct spool spool; /* of an archive that goes to a stream; it cannot be resumed */
     bool made; /* a log directory, by this process */
     char path[OUTPUT_PATH_MAX], part[OUTPUT_PATH_MAX];
     uint64_t unsynced; /* bytes since the last sync of a store */

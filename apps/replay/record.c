@@ -188,7 +188,7 @@ static int work(struct recording *r, struct dsdn_error *error)
     dsdn_follow_close(r->feed.follow);
     temporary_remove(dir);
     int class = dsdn_error_exit(rc);
-    bool keep = class == 2 || class == 5 || class == 6;
+    bool keep = (class == 2 || class == 5 || class == 6) && !r->out.spool.target;
     rc = log_output_close(&r->out, rc, keep, error);
     if (!rc) {
         remark(r);

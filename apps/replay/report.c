@@ -139,7 +139,7 @@ static void shown_good(const struct run *run, char *out, size_t cap)
         [ASSURANCE_CONSISTENT] =
             "consistent: hashes and chain of %s hold; signatures were not checked (--verify)",
         [ASSURANCE_AUTHORISED] = "valid: %s are whole, and signed by who had the right to",
-        [ASSURANCE_INCLUDED] = "valid: %s stand on the primary, with nothing left out between them",
+        [ASSURANCE_INCLUDED] = "valid: %s follow one another and are included in blocks of the primary",
         [ASSURANCE_CANONICAL] = "valid: %s are the log of the network, whole and in order",
     };
     char span[80];

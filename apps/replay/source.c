@@ -97,6 +97,22 @@ static int open_stream(struct input *in, int fd, struct dsdn_error *error)
                                     error);
 }
 
+/* Explains a name that was not meant as a file; 0 for any other. */
+static int no_such_source(const char *name, struct dsdn_error *error)
+{
+    static const char *const networks[] = {"mainnet", "testnet", "mocha", "devnet", "celestia"};
+    if (strstr(name, "://"))
+        return dsdn_fail(error, DSDN_E_NOT_FOUND,
+                         "a URL is not a source by itself; for a Celestia node, write celestia:%.200s and add --genesis FILE",
+                         name);
+    for (size_t i = 0; i < sizeof networks / sizeof *networks; i++)
+        if (strcasecmp(name, networks[i]) == 0)
+            return dsdn_fail(error, DSDN_E_NOT_FOUND,
+                             "there is no such file, and networks have no names; write celestia:URL --genesis FILE, "
+                             "with the URL of a Celestia node");
+    return DSDN_OK;
+}
+
 static int open_container(struct input *in, const struct options *options, struct dsdn_error *error)
 {
     bool quiet = options->quiet;
@@ -112,7 +128,8 @@ static int open_container(struct input *in, const struct options *options, struc
     int reason = errno;
     if (celestia_named(in->name)) return celestia_open(in, options, error);
     if (witnesses_named(in->name)) return witnesses_open(in, options, error);
-    int rc = dsdn_fail_errno(error, reason, "cannot open the source");
+    int rc = reason == ENOENT ? no_such_source(in->name, error) : DSDN_OK;
+    if (!rc) rc = dsdn_fail_errno(error, reason, "cannot open the source");
     return dsdn_error_at(error, in->name, DSDN_NO_OFFSET), rc;
 }
 

@@ -241,6 +241,27 @@ int dsdn_json_read_payload(const struct dsdn_event_desc *desc, uint8_t version, 
     return rc;
 }
 
+/* Names an unknown key or event type.  Both are cut, and lose the bytes that a terminal would obey. */
+static bool check_names(struct reader *r, const struct dsdn_event_table *table, json_t *value)
+{
+    const char *type = json_string_value(json_object_get(value, "type"));
+    char name[49];
+    for (void *i = json_object_iter(value); i; i = json_object_iter_next(value, i)) {
+        const char *key = json_object_iter_key(i);
+        if (!strcmp(key, "type") || !strcmp(key, "version") || !strcmp(key, "payload")) continue;
+        snprintf(name, sizeof name, "%s", key);
+        name[dsdn_shown(name, strlen(name))] = 0;
+        return bad(r, &(struct path){NULL, "event", 0}, "expected type, version and payload; unknown key \"%s\"", name);
+    }
+    if (!type || table->event_cnt == 1 || dsdn_event_named(table, type) >= 0) return true;
+    snprintf(name, sizeof name, "%s", type);
+    name[dsdn_shown(name, strlen(name))] = 0;
+    struct dsdn_guess guess = dsdn_guess_for(name);
+    for (uint32_t i = 0; i < table->event_cnt; i++) dsdn_guess_offer(&guess, table->events[i].name);
+    return bad(r, &(struct path){NULL, "type", 0}, "no event type of catalogue %s is called \"%s\"%s%s%s", table->name, name,
+               guess.name ? "; did you mean " : "", guess.name ? guess.name : "", guess.name ? "?" : "");
+}
+
 /* The frame of an event: which one it is, and its payload's value. */
 static int read_frame(const struct dsdn_event_table *table, json_t *value, uint32_t *event, uint8_t *version,
                       json_t **payload, struct dsdn_error *error)
@@ -248,6 +269,7 @@ static int read_frame(const struct dsdn_event_table *table, json_t *value, uint3
     struct reader r = {NULL, NULL, error, 0};
     json_t *type = json_object_get(value, "type"), *number = json_object_get(value, "version");
     *payload = json_object_get(value, "payload");
+    if (!check_names(&r, table, value)) return r.code;
     if (json_object_size(value) != 3 || !type || !number || !*payload) {
         bad(&r, &(struct path){NULL, "event", 0},
             "expected {\"type\":NAME,\"version\":NUMBER,\"payload\":{...}}");
