@@ -75,7 +75,7 @@ target_link_libraries(dsdn-node PRIVATE dsdn_build dsdn_cli dsdn_follower dsdn_a
 
 # A member of the quorum, or the emergency store (docs/fallback.md).
 file(GLOB validator_sources CONFIGURE_DEPENDS validator/*.c)
-add_executable(dsdn-validator ${validator_sources})
+add_executable(dsdn-validator ${validator_sources} node/post.c) # it submits bundles as a node does
 target_link_libraries(dsdn-validator PRIVATE dsdn_build dsdn_cli dsdn_follower dsdn_adapters dsdn_sinks dsdn_roles dsdn_statemachine
                                              dsdn_net dsdn_log)
 

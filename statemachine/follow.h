@@ -71,6 +71,11 @@ struct dsdn_follow_options {
      * are told by ROLLED_BACK, later than those that come in their place are here.  NULL: nobody is called. */
     void (*applied)(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p);
     void *self;
+    /* A log that ends before `trusted` is replaced as by dsdn_follow_switch, and none goes back to an older state. */
+    bool advance;
+    /* Checkpoints are written after the batches whose roots are declared (multiples of attest_every), and after
+     * multiples of checkpoint_every.  With `attests` the first kind is written however large the state is. */
+    bool attested, attests;
 };
 
 /* dsdn_follow_read_trusted reads "ROOT:FILE" for `trusted` and `trusted_root`, the root as 64 hex digits. */
@@ -92,6 +97,13 @@ struct dsdn_follow_report {
  * damage, WRONG_GENESIS, ROOT, and USAGE when the directory holds a log that ends before that state. */
 int dsdn_follow_open(const struct dsdn_follow_options *options, struct dsdn_follow **out,
                      struct dsdn_follow_report *report, struct dsdn_error *error);
+
+/* dsdn_follow_switch continues from a checkpoint that is ahead of the log; the caller vouches for its root.  The
+ * new log is built in DIR.new and then renamed to DIR; the old one is kept as DIR.before-SEQUENCE unless it is
+ * empty.  After a crash dsdn_follow_open finds one of the two, complete.  The follower keeps its address, its
+ * parts are new, and the switch counts as a rollback.  Errors of `trusted` leave it unchanged, and so does USAGE:
+ * the checkpoint is not ahead. */
+int dsdn_follow_switch(struct dsdn_follow *f, const char *checkpoint, const uint8_t root[32], struct dsdn_error *error);
 
 /* dsdn_follow_close releases everything.  What was not synced may be lost, and is read again. */
 void dsdn_follow_close(struct dsdn_follow *f);
@@ -175,6 +187,10 @@ void dsdn_follow_status(const struct dsdn_follow *f, struct dsdn_follow_status *
 /* dsdn_follow_anchor gives the newest header of the primary that whoever trusts this log trusts: the da_origin
  * of its applied state; before batch 0 the one that the genesis names for da_start. */
 void dsdn_follow_anchor(const struct dsdn_follow *f, uint64_t *height, uint8_t hash[32]);
+
+/* dsdn_follow_attestable finds the newest settled checkpoint whose root can be declared: the state after batch
+ * *sequence, a multiple of attest_every above 0.  False: there is none. */
+bool dsdn_follow_attestable(const struct dsdn_follow *f, uint64_t *sequence, uint8_t root[32]);
 
 /* dsdn_follow_origin finds a header that was read: a height after the settled batch's da_origin up to
  * `complete`. */

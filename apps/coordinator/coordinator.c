@@ -23,7 +23,7 @@ static void tell_reading(struct coordinator *c, enum dsdn_da_answer answer, cons
     char text[1024];
     const char *advice =
         answer == DSDN_DA_PRUNED
-            ? "use an archival node, or begin behind a newer state: --trusted-state ROOT:FILE"
+            ? "use an archival node, or begin behind a newer state: --trusted-state ROOT:FILE, or another coordinator's with --coordinator URL"
         : error->code == DSDN_E_UNVERIFIED
             ? "name a header of the last seven days: --trusted-header HEIGHT:HASH"
             : NULL;
@@ -119,6 +119,7 @@ static int read_primary(struct coordinator *c, uint32_t wait_ms, bool *more, str
         if (rc) return rc;
         rc = dsdn_reader_next(c->reader, wait_ms, &height, &answer, &why);
         if (rc) {
+            if (c->options->coordinators && join_failed(&c->joining.join, answer, &why)) return DSDN_OK;
             if (!may_pass(rc)) {
                 if (error) *error = why;
                 return rc;
@@ -126,6 +127,7 @@ static int read_primary(struct coordinator *c, uint32_t wait_ms, bool *more, str
             if (answer != DSDN_DA_FUTURE) tell_reading(c, answer, &why);
             return DSDN_OK;
         }
+        join_reset(&c->joining.join);
         wait_ms = 0;
         rc = feed(c, &height, error);
         if (rc) return rc;
@@ -208,6 +210,8 @@ int coordinator_turn(struct coordinator *c, uint32_t wait_ms, struct dsdn_error 
 {
     bool more;
     int rc = read_primary(c, wait_ms, &more, error);
+    if (!rc) rc = joining_turn(c, error);
+    if (c->joining.restart) return rc;
     if (!rc) rc = outage_turn(c, error);
     recovery_turn(c);
     if (!rc) rc = markers_turn(c, error);

@@ -10,6 +10,7 @@
 #include "apps/coordinator/committee.h"
 #include "apps/coordinator/drills.h"
 #include "apps/coordinator/health.h"
+#include "apps/coordinator/joining.h"
 #include "apps/coordinator/options.h"
 #include "apps/coordinator/markers.h"
 #include "apps/coordinator/outage.h"
@@ -46,6 +47,7 @@ struct coordinator {
     struct markers markers;
     struct drills drills;
     struct rival rival;
+    struct joining joining;
     struct prober prober;
     char follow_dir[4096], pool_path[4096], signer_path[4096], scratch_path[4096], submit_path[4096],
         da_dir[4096];

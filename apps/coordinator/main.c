@@ -115,6 +115,7 @@ static int loop(struct run *run, struct coordinator *c, struct api *api, struct 
         if (run->ticked || behind) {
             run->ticked = false;
             rc = coordinator_turn(c, behind && !busy ? WAIT_MS : 1, error);
+            if (c->joining.restart) break;
             health_look(&c->health, c);
             tell_watchdog(run);
             if (!rc) rc = api_turn(api, error);
@@ -127,7 +128,8 @@ static int loop(struct run *run, struct coordinator *c, struct api *api, struct 
     return rc;
 }
 
-static int work(const struct options *o, struct dsdn_lines *lines, struct dsdn_error *error)
+/* *again: the log was switched to a checkpoint, and all that depends on it has to be opened again. */
+static int work(const struct options *o, struct dsdn_lines *lines, bool *again, struct dsdn_error *error)
 {
     static struct coordinator c;
     static struct api api;
@@ -135,6 +137,7 @@ static int work(const struct options *o, struct dsdn_lines *lines, struct dsdn_e
     struct run run;
     int rc = run_open(&run, error);
     if (rc) return rc;
+    memset(&api, 0, sizeof api);
     rc = coordinator_open(&c, o, lines, error);
     if (!rc) rc = committee_listen(&c, &run.loop, error);
     if (!rc && o->bundles) rc = intake_open(&in, o->bundles, error);
@@ -146,21 +149,22 @@ static int work(const struct options *o, struct dsdn_lines *lines, struct dsdn_e
         dsdn_service_tell("READY=1");
         rc = loop(&run, &c, &api, &in, error);
     }
-    if (!rc && o->once) {
+    *again = !rc && c.joining.restart && !run.stopped;
+    if (!rc && o->once && !*again) {
         if (run.stopped)
             rc = dsdn_fail(error, DSDN_E_INTERRUPTED,
                            "stopped; what was accepted is kept, the same command goes on");
         else
             rc = print_status(&c, error);
     }
-    dsdn_service_tell("STOPPING=1");
+    if (!*again) dsdn_service_tell("STOPPING=1");
     serve_close(&api.serve);
     api_close(&api);
     lines->also = NULL;
     intake_close(&in);
     coordinator_close(&c);
     run_close(&run);
-    if (!rc) dsdn_line(lines, DSDN_INFO, "coordinator", "stopped");
+    if (!rc && !*again) dsdn_line(lines, DSDN_INFO, "coordinator", "stopped");
     return rc;
 }
 
@@ -170,7 +174,8 @@ int run_with_lines(const struct options *o)
     struct dsdn_lines lines;
     char text[1024];
     dsdn_lines_init(&lines, o->log_json, o->quiet ? DSDN_ERROR_LINE : o->verbose ? DSDN_DEBUG : DSDN_INFO);
-    int rc = work(o, &lines, &error);
+    int rc = DSDN_OK;
+    for (bool again = true; !rc && again;) rc = work(o, &lines, &again, &error);
     if (!rc) return DSDN_OK;
     dsdn_error_format(&error, text, sizeof text);
     dsdn_line(&lines, DSDN_ERROR_LINE, "coordinator", "%s", text);

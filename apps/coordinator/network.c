@@ -103,6 +103,15 @@ enum {
     VALIDATOR_LEN = 42 /* a `validator_entry` without stake and name */
 };
 
+/* The members of the quorum are validators too, without stake, so that the log records the roots that they declare. */
+static void put_validators(struct dsdn_ev_genesis_declared *g, uint8_t *validators)
+{
+    uint32_t cnt = g->quorum_members.count;
+    memset(validators, 0, (size_t)cnt * VALIDATOR_LEN);
+    for (size_t i = 0; i < cnt; i++) memcpy(validators + i * VALIDATOR_LEN, g->quorum_members.items + 32 * i, 32);
+    g->validators = (struct dsdn_list){validators, cnt, cnt * VALIDATOR_LEN};
+}
+
 /* The authority is a committee.  Each member stands behind its own seat, as a validator with this stake. */
 static void put_committee(const struct roster *r, uint64_t stake, struct dsdn_ev_genesis_declared *g, uint8_t *seats,
                           uint8_t *validators)
@@ -168,6 +177,7 @@ static int write_genesis(const struct options *o, const struct dsdn_da_height *s
     memcpy(validators, o->validators, sizeof validators);
     qsort(validators, o->validator_cnt, 32, compare_keys);
     g.quorum_members = (struct dsdn_list){validators[0], o->validator_cnt, 32 * o->validator_cnt};
+    if (coordinator) put_validators(&g, backers);
     g.quorum_threshold_pct = o->validator_cnt ? (uint8_t)o->quorum_threshold : 0;
     g.emergency_members = (struct dsdn_list){o->emergency, o->emergency_cnt, 32 * o->emergency_cnt};
     int rc = dsdn_genesis_encode(&genesis, &g, error);

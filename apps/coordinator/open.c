@@ -65,22 +65,18 @@ static int open_primary(struct coordinator *c, struct dsdn_error *error)
     struct dsdn_endpoint_options endpoint = {
         .url = o->da.url, .token_file = o->token_file, .timeout_ms = o->timeout_ms};
     struct dsdn_follow_status status;
-    uint64_t pin_height = o->pin_height;
-    uint8_t pin_hash[32];
-    memcpy(pin_hash, o->pin_hash, 32);
-    if (!pin_height) dsdn_follow_anchor(c->follow, &pin_height, pin_hash);
     dsdn_follow_status(c->follow, &status);
     struct dsdn_reader_options reader = {.endpoints = &endpoint,
                                          .endpoint_cnt = 1,
                                          .chain_id = chain_id,
                                          .from = status.want,
-                                         .pin_height = pin_height,
+                                         .pin_height = o->pin_height,
                                          .state_dir = c->da_dir,
                                          .poll_ms = o->poll_ms,
                                          .subscribe = o->subscribe};
     memcpy(reader.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
-    memcpy(reader.pin_hash, pin_hash, 32);
-    rc = dsdn_reader_new(&reader, &c->reader, error);
+    memcpy(reader.pin_hash, o->pin_hash, 32);
+    rc = join_reader_new(&c->joining.join, c->follow, reader, &c->reader, error);
     if (rc) return rc;
     struct dsdn_submitter_options submitter = {.endpoint = endpoint, .save = save_submission, .self = c};
     if (g->chain_profile == DSDN_PROFILE_DEVNET) submitter.window = WINDOW_DEVNET;
@@ -141,7 +137,7 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
     rc = committee_open(c, error);
     if (rc) return rc;
     struct dsdn_authority_options authority = {
-        .admit = is_mock(&c->genesis.event), .also = markers_say, .self = &c->markers, .sign = receipts_sign, .signer = c};
+        .admit = is_mock(&c->genesis.event), .also = joining_say, .self = c, .sign = receipts_sign, .signer = c};
     rc = prober_open(c, &authority, error);
     if (rc) return rc;
     c->authority = dsdn_authority_new(&authority);
@@ -200,6 +196,8 @@ static void tell_begin(const struct coordinator *c)
 static void on_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
     struct coordinator *c = self;
+    checkpoints_applied(&c->joining.checkpoints, dsdn_engine_state(e), batch);
+    if (!c->committee) return;
     if (c->publisher) dsdn_publisher_applied(c->publisher, e, batch);
     committee_applied(c->committee, dsdn_engine_state(e));
 }
@@ -214,7 +212,10 @@ static int open_follow(struct coordinator *c, struct dsdn_error *error)
                                          .jobs = 2,
                                          .trusted = c->options->trusted,
                                          .trusted_root = c->options->trusted_root,
-                                         .applied = c->committee ? on_applied : NULL,
+                                         .advance = true,
+                                         .attested = true,
+                                         .attests = true,
+                                         .applied = on_applied,
                                          .self = c};
     if (getrandom(&follow.hash_seed, sizeof follow.hash_seed, 0) != (ssize_t)sizeof follow.hash_seed)
         return dsdn_fail_errno(error, errno, "random bytes");
@@ -230,7 +231,8 @@ static int open_follow(struct coordinator *c, struct dsdn_error *error)
 int coordinator_open(struct coordinator *c, const struct options *o, const struct dsdn_lines *lines,
                      struct dsdn_error *error)
 {
-    *c = (struct coordinator){.options = o, .lines = lines, .reading.passing_ms = 3000};
+    struct dsdn_origin header = c->joining.join.header; /* from before a restart within this process */
+    *c = (struct coordinator){.options = o, .lines = lines, .reading.passing_ms = 3000, .joining.join.header = header};
     c->drills.rules.every_ms = 1000 * o->drill_s;
     int rc = load_key(o->key, &c->key, error);
     if (!rc) rc = committee_load(o, &c->key, &c->committee, error);
@@ -243,6 +245,7 @@ int coordinator_open(struct coordinator *c, const struct options *o, const struc
     if (o->da.has_namespace && memcmp(o->da.ns, g->da_namespace, DSDN_NAMESPACE_LEN) != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "the namespace of --da is not the one that the genesis names");
     rc = make_paths(c, o->data, error);
+    if (!rc) rc = joining_open(c, error);
     if (!rc) rc = open_follow(c, error);
     if (!rc) rc = open_publisher(c, error);
     if (!rc) rc = open_primary(c, error);
@@ -255,6 +258,7 @@ int coordinator_open(struct coordinator *c, const struct options *o, const struc
 
 void coordinator_close(struct coordinator *c)
 {
+    joining_close(c);
     committee_close(c->committee);
     committee_close(c->courier);
     recovery_close(&c->recovery);

@@ -43,6 +43,8 @@ struct options {
     uint32_t validator_cnt, emergency_cnt;
     const char *trusted; /* checkpoint or archive to begin behind; NULL: none */
     uint8_t trusted_root[32];
+    const char *coordinators; /* others to get a checkpoint from; NULL: none */
+    const char *public_da;    /* Celestia endpoint that newcomers are told; NULL: none */
     uint64_t seed, events, per_bundle; /* sample */
     uint32_t timeout_ms;               /* of a call of the node; 0: the usual */
     const char *fallback;              /* layers for while the primary is away (apps/follower/layer.h); NULL: none */

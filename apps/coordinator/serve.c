@@ -121,6 +121,7 @@ static const struct dsdn_route routes[] = {
     {.method = "GET", .path = "/metrics", .answer = on_metrics},
     {.method = "GET", .path = "/events", .answer = on_events},
     {.method = "GET", .path = "/node/{id}/health", .answer = on_node_health, .params = {{"id", DSDN_PARAM_ID}}},
+    JOINING_ROUTES,
     DASHBOARD_ROUTES(on_dashboard),
     {.method = NULL}};
 

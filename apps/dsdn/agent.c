@@ -66,6 +66,14 @@ static void on_da(void *self, const struct dsdn_error *why)
     if (!why || !a->outage.reported) waits(a, &a->da, why ? why->message : NULL);
 }
 
+static void on_switching(void *self, const char *notice)
+{
+    struct agent *a = self;
+    a->da.told = false; /* the node did answer */
+    a->progress_ms = clock_ticks();
+    tell(a, "%s", notice);
+}
+
 /* ---- opening ---- */
 
 static volatile sig_atomic_t stopped;
@@ -154,14 +162,15 @@ static int open_follower(struct agent *a, const char *home, const char *genesis,
     dsdn_genesis_free(&network);
     struct follower_options follower = {.dir = a->copy.dir,
                                         .genesis = genesis,
-                                        .url = o->da,
-                                        .token_file = o->token_file,
+                                        .coordinators = &a->coordinators,
+                                        .switching = on_switching,
                                         .poll_ms = 250,
                                         .waits = on_da,
                                         .applied = on_applied,
                                         .catching_up = on_catching_up,
                                         .self = a,
                                         .stopped = &stopped};
+    if ((rc = home_follower(o, &follower, error))) return rc;
     rc = DSDN_E_LOCKED;
     for (int i = 0; i < LOG_COPIES && rc == DSDN_E_LOCKED; i++) {
         rc = log_copy_claim(&a->copy, home, i, error);
@@ -221,7 +230,7 @@ int agent_open(struct agent *a, const struct options *o, enum agent_use use, str
                         .coordinator = {.whom = spoken("the coordinator")},
                         .refused = DSDN_ERROR_INIT};
     catch_signals();
-    if (!o->da || !o->coordinator)
+    if ((!o->da && !o->public_da) || !o->coordinator)
         return dsdn_fail(error, DSDN_E_USAGE, "no network is known; `dsdn init` remembers one");
     if (!options_home(o, "", home, sizeof home) || !options_home(o, "key", key, sizeof key) ||
         !options_home(o, "genesis.json", genesis, sizeof genesis))

@@ -1,17 +1,32 @@
 /* home.c: where the program remembers its network. */
 #include "apps/dsdn/options.h"
 
-#include "log/genesis.h"
+#include "apps/dsdn/language.h"
+#include "apps/follower/follower.h"
+#include "apps/follower/offer.h"
 #include "log/key_file.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum { PATH_LEN = 4096 };
+#define LOCAL_DA "http://127.0.0.1:26658" /* where a Celestia light node listens by default */
 
-static bool plain(const char *text)
+static int too_long(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
+}
+
+static void tell_line(const char *format, const char *text)
+{
+    fprintf(stderr, format, text);
+    fputc('\n', stderr);
+}
+
+static bool is_quotable(const char *text)
 {
     return !text || (!strchr(text, '"') && !strchr(text, '\n'));
 }
@@ -23,10 +38,11 @@ static int write_settings(const struct options *o, const char *path, struct dsdn
         const char *name, *value;
     } lines[] = {
         {"DSDN_DA", o->da}, {"DSDN_COORDINATOR_URL", o->coordinator}, {"DSDN_TOKEN_FILE", o->token_file},
-        {"DSDN_FALLBACK", o->fallback}, {"DSDN_CA_FILE", cli_ca_file()}};
+        {"DSDN_FALLBACK", o->fallback}, {"DSDN_CA_FILE", cli_ca_file()}, {"DSDN_PUBLIC_DA", o->public_da},
+        {"DSDN_TRUSTED_HEADER", o->trusted_header}};
     size_t len = 0;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
-        if (!plain(lines[i].value))
+        if (!is_quotable(lines[i].value))
             return dsdn_fail(error, DSDN_E_USAGE, "a quotation mark in a value for %s", lines[i].name);
         if (lines[i].value && len < sizeof text)
             len +=
@@ -39,46 +55,175 @@ static int write_settings(const struct options *o, const char *path, struct dsdn
 int options_make_home(const struct options *o, struct dsdn_error *error)
 {
     char dir[PATH_LEN];
-    if (!options_home(o, "", dir, sizeof dir))
-        return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
+    if (!options_home(o, "", dir, sizeof dir)) return too_long(error);
     if (mkdir(dir, 0700) != 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "making the directory %s", dir);
     return DSDN_OK;
 }
 
-int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+int home_follower(const struct options *o, struct follower_options *follower, struct dsdn_error *error)
 {
-    const struct options *o = options;
-    char dir[PATH_LEN], settings[PATH_LEN], genesis_path[PATH_LEN], key_path[PATH_LEN], hex[65];
-    struct dsdn_genesis genesis;
+    follower->url = o->da ? o->da : o->public_da;
+    follower->token_file = o->da ? o->token_file : NULL;
+    follower->trusted = o->trusted_state;
+    follower->without_token = !o->da; /* a coordinator must not be able to name who gets it */
+    if (o->trusted_header && !dsdn_reader_read_pin(o->trusted_header, &follower->pin_height, follower->pin_hash))
+        return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header is HEIGHT:HASH (64 hex digits), not \"%.100s\"",
+                         o->trusted_header);
+    return DSDN_OK;
+}
+
+/* ---- the key ---- */
+
+/* "key.new" holds the public key that init made.  The first command that writes makes "lock". */
+static int make_key(const struct options *o, char hex[65], struct dsdn_error *error)
+{
+    char path[PATH_LEN], mark[PATH_LEN];
     struct dsdn_sign_key key;
-    struct stat st;
-    uint8_t *json;
-    size_t len;
-    (void)arguments;
-    if (!o->genesis || !o->da || !o->coordinator)
-        return dsdn_fail(error, DSDN_E_USAGE, "init needs --genesis, --da and --coordinator");
-    if (!options_home(o, "", dir, sizeof dir) || !options_home(o, "network", settings, sizeof settings) ||
-        !options_home(o, "genesis.json", genesis_path, sizeof genesis_path) ||
-        !options_home(o, "key", key_path, sizeof key_path))
-        return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
-    int rc = options_make_home(o, error);
-    if (rc) return rc;
-    if (!o->force && stat(settings, &st) == 0)
-        return dsdn_fail(error, DSDN_E_EXISTS, "%s knows a network already; --force replaces it", dir);
-    rc = dsdn_genesis_load(&genesis, &dsdn_io_system, o->genesis, error);
-    if (rc) return rc;
-    dsdn_genesis_free(&genesis);
-    rc = dsdn_io_read_file(&dsdn_io_system, o->genesis, DSDN_GENESIS_MAX, &json, &len, error);
-    if (rc) return rc;
-    rc = dsdn_io_write_file(&dsdn_io_system, genesis_path, json, len, error);
-    free(json);
-    if (!rc) rc = dsdn_key_file_load(key_path, &key, error);
-    if (rc == DSDN_E_NOT_FOUND) rc = dsdn_key_file_make(key_path, &key, error);
-    if (!rc) rc = write_settings(o, settings, error);
-    if (rc) return rc;
+    if (!options_home(o, "key", path, sizeof path) || !options_home(o, "key.new", mark, sizeof mark)) return too_long(error);
+    int rc = dsdn_key_file_load(path, &key, error);
+    bool made = rc == DSDN_E_NOT_FOUND;
+    if (made) rc = dsdn_key_file_make(path, &key, error);
+    if (!rc) dsdn_hex_encode(key.public_key, 32, hex);
+    dsdn_sign_wipe(&key);
+    return !rc && made ? dsdn_io_write_file(&dsdn_io_system, mark, hex, strlen(hex), error) : rc;
+}
+
+static bool is_unused(const struct options *o, const char *path, char hex[65])
+{
+    char mark[PATH_LEN], lock[PATH_LEN];
+    struct dsdn_sign_key key;
+    uint8_t *marked = NULL;
+    size_t len = 0;
+    if (!options_home(o, "key.new", mark, sizeof mark) || !options_home(o, "lock", lock, sizeof lock) ||
+        access(lock, F_OK) == 0 || dsdn_key_file_load(path, &key, NULL))
+        return false;
     dsdn_hex_encode(key.public_key, 32, hex);
     dsdn_sign_wipe(&key);
+    bool same = !dsdn_io_read_file(&dsdn_io_system, mark, PATH_LEN, &marked, &len, NULL) && len == strlen(hex) &&
+                memcmp(marked, hex, len) == 0;
+    free(marked);
+    return same;
+}
+
+/* It is kept, because somebody may have sent tokens to it or shared a file with it. */
+int home_retire_unused_key(const struct options *o, struct dsdn_error *error)
+{
+    char path[PATH_LEN], retired[PATH_LEN + 32], hex[65];
+    if (!options_home(o, "key", path, sizeof path) || !is_unused(o, path, hex)) return DSDN_OK;
+    snprintf(retired, sizeof retired, "%s.%.16s", path, hex);
+    if (rename(path, retired) != 0) return dsdn_fail_errno(error, errno, "renaming %s", path);
+    tell_line(spoken("the unused key that init made is now %s"), retired);
+    return DSDN_OK;
+}
+
+/* ---- init ---- */
+
+struct init {
+    struct options o; /* completed from the coordinator */
+    struct coordinators coordinators;
+    struct offer offer;
+    struct dsdn_genesis genesis;
+    struct dsdn_buffer genesis_text;
+    bool local_da;
+};
+
+static int get_genesis(struct init *i, struct dsdn_error *error)
+{
+    const struct options *o = &i->o;
+    char url[COORDINATOR_URL_CAP + 16];
+    if (o->genesis) return offer_genesis(o->genesis, o->genesis_hash, &i->genesis_text, &i->genesis, error);
+    int rc = DSDN_E_IO;
+    for (uint32_t at = 0; rc == DSDN_E_IO && at < i->coordinators.cnt; at++) {
+        snprintf(url, sizeof url, "%s/genesis", i->coordinators.urls[at]);
+        rc = offer_genesis(url, o->genesis_hash, &i->genesis_text, &i->genesis, error);
+    }
+    return rc;
+}
+
+/* The settings file and the terminal get this URL from a stranger. */
+static bool is_plain_url(const char *url)
+{
+    for (const char *at = url; *at; at++)
+        if (*at <= ' ' || *at > '~' || strchr("\"'\\$`", *at)) return false;
+    return offer_is_url(url) && !dsdn_http_check(url, NULL);
+}
+
+/* A user who has a token has a node of their own. */
+static void choose_da(struct init *i)
+{
+    struct options *o = &i->o;
+    for (uint32_t at = 0; !o->da && !o->token_file && !o->public_da && at < i->coordinators.cnt; at++)
+        if (!offer_read(&(struct offer_source){.url = i->coordinators.urls[at]}, &i->offer, NULL) &&
+            dsdn_equal32(i->offer.genesis, i->genesis.hash) && is_plain_url(i->offer.public_da))
+            o->public_da = i->offer.public_da;
+    i->local_da = !o->da && !o->public_da;
+    if (i->local_da) o->da = LOCAL_DA;
+}
+
+/* Checks the options for trust; with --trusted-state the log is made now, so the file is not needed later. */
+static int start_log(const struct options *o, const char *genesis, struct dsdn_error *error)
+{
+    char dir[PATH_LEN];
+    struct follower follower;
+    struct follower_options options = {.dir = dir, .genesis = genesis};
+    int rc = options_home(o, "follow", dir, sizeof dir) ? home_follower(o, &options, error) : too_long(error);
+    if (rc || !o->trusted_state) return rc;
+    rc = follower_open(&follower, &options, error);
+    follower_close(&follower);
+    return rc;
+}
+
+static void tell_trust(const struct init *i)
+{
+    const struct options *o = &i->o;
+    char hash[65];
+    if (o->genesis && !offer_is_url(o->genesis) && o->da && !i->local_da) return; /* the user brought everything */
+    dsdn_hex_encode(i->genesis.hash, 32, hash);
+    tell_line(spoken("genesis hash: %s"), hash);
+    if (!o->genesis_hash && (!o->genesis || offer_is_url(o->genesis)))
+        tell_line("%s", spoken("this genesis is taken on the server's word: compare its hash with the one that the network publishes, or pin it with --genesis-hash"));
+    tell_line("%s", spoken("the log is verified against it; a checkpoint needs the signatures of two thirds of its validators, or of its sequencer if it has none"));
+    if (o->public_da) tell_line(spoken("Celestia is read from %s, which the coordinator named; no token is sent there (--da chooses another node)"), o->public_da);
+    if (i->local_da) tell_line(spoken("Celestia is read from a light node at %s, with the token of DA_AUTH_TOKEN or --token-file (--da chooses another node)"), o->da);
+}
+
+static int remember(struct init *i, struct dsdn_error *error)
+{
+    const struct options *o = &i->o;
+    char settings[PATH_LEN], genesis[PATH_LEN], hex[65];
+    if (!options_home(o, "network", settings, sizeof settings) || !options_home(o, "genesis.json", genesis, sizeof genesis))
+        return too_long(error);
+    choose_da(i);
+    int rc = options_make_home(o, error);
+    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, genesis, i->genesis_text.bytes, i->genesis_text.len, error);
+    if (!rc) rc = start_log(o, genesis, error);
+    if (!rc) rc = make_key(o, hex, error);
+    if (!rc) rc = write_settings(o, settings, error);
+    if (rc) return rc;
+    tell_trust(i);
     printf("%s\n", hex);
     return DSDN_OK;
+}
+
+int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    static struct init i;
+    struct options *o = &i.o;
+    char dir[PATH_LEN], settings[PATH_LEN];
+    *o = *(const struct options *)options;
+    if (arguments->cnt) o->coordinator = arguments->items[0];
+    if (!o->coordinator)
+        return dsdn_fail(error, DSDN_E_USAGE, "init needs the URL of a coordinator: dsdn init https://HOST");
+    if (!options_home(o, "", dir, sizeof dir) || !options_home(o, "network", settings, sizeof settings)) return too_long(error);
+    if (!o->force && access(settings, F_OK) == 0)
+        return dsdn_fail(error, DSDN_E_EXISTS, "%s knows a network already; --force replaces it", dir);
+    /* With everything given no coordinator is asked, and its URL is checked when it is used. */
+    int rc = o->genesis && o->da ? DSDN_OK : coordinators_parse(&i.coordinators, o->coordinator, error);
+    if (!rc) rc = get_genesis(&i, error);
+    if (rc) return rc;
+    rc = remember(&i, error);
+    dsdn_genesis_free(&i.genesis);
+    dsdn_buffer_free(&i.genesis_text);
+    return rc;
 }

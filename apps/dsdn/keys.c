@@ -30,6 +30,7 @@ static void print_public(const struct dsdn_sign_key *key)
 static int keep(const struct options *o, const char *path, const struct dsdn_sign_key *key, struct dsdn_error *error)
 {
     int rc = o->key ? DSDN_OK : options_make_home(o, error);
+    if (!rc && !o->key) rc = home_retire_unused_key(o, error);
     if (!rc) rc = dsdn_key_file_write(path, key, error);
     if (rc == DSDN_E_EXISTS)
         return dsdn_fail(error, rc, "%s is there, and may open files: move it away first, or name another by --key", path);

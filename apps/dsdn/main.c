@@ -63,8 +63,20 @@ static bool read_language(void *options, const char *text)
 static const struct cli_option options[] = {
     {"home", 0, CLI_TEXT, "DIR", AT(home), 0, 0, CLI_ALL, "DSDN_HOME", "DIR",
      "where key, network and a copy of the log are (~/.dsdn)", NULL},
-    {"genesis", 0, CLI_TEXT, "FILE", AT(genesis), 0, 0, INIT | DRAFT | SIGN, NULL, "FILE",
+    {"genesis", 0, CLI_TEXT, "FILE", AT(genesis), 0, 0, DRAFT | SIGN, NULL, "FILE",
      "the network's genesis file", NULL},
+    {"genesis", 0, CLI_TEXT, "FILE|URL", AT(genesis), 0, 0, INIT, NULL, "FILE",
+     "the network's genesis (the coordinator's)", NULL},
+    {"genesis-hash", 0, CLI_TEXT, "HASH", AT(genesis_hash), 0, 0, INIT, NULL, NULL,
+     "refuse a genesis that has another hash", NULL},
+    {"public-da", 0, CLI_TEXT, "URL", AT(public_da), 0, 0, ONLINE, "DSDN_PUBLIC_DA", NULL,
+     "a Celestia endpoint that is never sent a token; used when there is no --da", NULL},
+    {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(trusted_header), 0, 0, INIT, NULL, NULL,
+     "a Celestia header of the last seven days from somebody you trust; it is remembered", NULL},
+    {"trusted-header", 0, CLI_TEXT, "HEIGHT:HASH", AT(trusted_header), 0, 0, ONLINE, "DSDN_TRUSTED_HEADER", NULL,
+     "a Celestia header of the last seven days from somebody you trust", NULL},
+    {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", AT(trusted_state), 0, 0, INIT | ONLINE, NULL, NULL,
+     "a checkpoint to continue from, and the root that it must have", NULL},
     {"da", 0, CLI_TEXT, "URL", AT(da), 0, 0, INIT | ONLINE, "DSDN_DA", NULL, "a node of the primary DA layer",
      NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(coordinator), 0, 0, INIT | ONLINE, "DSDN_COORDINATOR_URL", NULL,
@@ -151,8 +163,10 @@ static const struct cli_option options[] = {
 #undef AT
 
 static const struct cli_command commands[] = {
-    {"init", INIT, 0, 0, "init --genesis FILE --da URL --coordinator URL",
-     "Makes a key, and remembers the network: everything else then goes without these options.",
+    {"init", INIT, 0, 1, "init URL [--genesis-hash HASH] [--da URL]\ninit --genesis FILE|URL --da URL --coordinator URL",
+     "Joins the network of the coordinator at URL, makes a key, and prints its public half.  Compare the genesis hash that it\n"
+     "shows with the one that the network's operators publish.  Without --da, Celestia is read from the public endpoint that the\n"
+     "coordinator names, or else from a light node on this machine.",
      command_init},
     {"upload", UPLOAD, 1, 1, "upload FILE [--copies N] [--open]",
      "Encrypts a file, spreads it over nodes in different zones, and says \"stored\" once the log has as "

@@ -10,6 +10,8 @@ struct options {
         *owner, *input, *zone, *address, *id, *node_key, *work_input, *store, *store_after, *fee, *metrics;
     const char *fallback; /* layers as in apps/follower/layer.h; NULL: those that the coordinator reports */
     struct cli_list with, readers;
+    const char *genesis_hash, *trusted_header, *trusted_state;
+    const char *public_da; /* what a coordinator advertised: used when there is no `da`, and never sent a token */
     uint64_t nonce, valid_until, protocol, copies, offset, len, patience, shares, needed, capacity_gb, days;
     uint64_t min_days; /* 0: not given, as for days */
     uint64_t steps, nodes, seconds, processes, memory_mb; /* 0: not given */
@@ -30,6 +32,11 @@ int command_approve(void *options, const struct cli_arguments *arguments, struct
 int command_sign(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* home.c */
 int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
+/* home_follower fills in where the log is read from and what is trusted. */
+struct follower_options;
+int home_follower(const struct options *o, struct follower_options *follower, struct dsdn_error *error);
+/* home_retire_unused_key renames the key of the home if `init` made it and no command has written with it. */
+int home_retire_unused_key(const struct options *o, struct dsdn_error *error);
 /* keys.c */
 int command_keys(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 /* upload.c, get.c */

@@ -28,6 +28,9 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
                                          .genesis = {f->genesis.bytes, f->genesis.len},
                                          .jobs = 2,
                                          .trusted_root = root,
+                                         .advance = true,
+                                         .attested = true,
+                                         .attests = f->options.attests,
                                          .applied = f->options.applied,
                                          .self = f->options.self};
     if (trusted && !dsdn_follow_read_trusted(trusted, root, &follow.trusted))
@@ -45,28 +48,26 @@ static int open_reader(struct follower *f, const char *dir, struct dsdn_error *e
     char chain_id[64] = "";
     memcpy(chain_id, g->da_chain_id.bytes, g->da_chain_id.len < 63 ? g->da_chain_id.len : 63);
     struct dsdn_follow_status status;
-    uint64_t pin_height = o->pin_height;
-    uint8_t pin_hash[32];
-    memcpy(pin_hash, o->pin_hash, 32);
-    if (!pin_height) dsdn_follow_anchor(f->follow, &pin_height, pin_hash);
     dsdn_follow_status(f->follow, &status);
-    struct dsdn_endpoint_options endpoint = {.url = o->url, .token_file = o->token_file};
+    struct dsdn_endpoint_options endpoint = {.url = o->url, .token_file = o->token_file, .without_token = o->without_token};
     struct dsdn_reader_options reader = {.endpoints = &endpoint,
                                          .endpoint_cnt = 1,
                                          .chain_id = chain_id,
                                          .from = status.want,
-                                         .pin_height = pin_height,
+                                         .pin_height = o->pin_height,
                                          .state_dir = dir,
                                          .poll_ms = o->poll_ms};
     memcpy(reader.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
-    memcpy(reader.pin_hash, pin_hash, 32);
-    return dsdn_reader_new(&reader, &f->reader, error);
+    memcpy(reader.pin_hash, o->pin_hash, 32);
+    return join_reader_new(&f->join, f->follow, reader, &f->reader, error);
 }
 
 int follower_open(struct follower *f, const struct follower_options *options, struct dsdn_error *error)
 {
     char dir[PATH_LEN], log[PATH_LEN], primary[PATH_LEN];
     *f = (struct follower){.options = *options};
+    f->join = (struct join){
+        .dir = options->dir, .coordinators = options->coordinators, .switching = options->switching, .self = options->self};
     int rc = dsdn_genesis_load(&f->genesis, &dsdn_io_system, options->genesis, error);
     if (rc) return rc;
     if (!f->genesis.event.da_chain_id.len)
@@ -82,6 +83,7 @@ int follower_open(struct follower *f, const struct follower_options *options, st
 
 void follower_close(struct follower *f)
 {
+    join_reset(&f->join);
     fallback_close(&f->fallback);
     height_cache_close(f->cache);
     dsdn_reader_free(f->reader);
@@ -179,7 +181,7 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
         rc = next_height(f, want, wait_ms, &height, &answer, &why);
         if (rc) {
             bool failed = answer != DSDN_DA_FUTURE || rc != DSDN_E_AGAIN;
-            if (failed && !may_pass(rc)) {
+            if (failed && !join_failed(&f->join, answer, &why) && !may_pass(rc)) {
                 if (error) *error = why;
                 return rc;
             }
@@ -187,6 +189,7 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
             break;
         }
         f->why.code = 0;
+        join_reset(&f->join);
         rc = dsdn_follow_height(f->follow, &height, error);
         if (!rc && f->reading) height_cache_put(f->cache, &height);
         if (!rc && f->options.height) f->options.height(f->options.self, &height);
@@ -202,6 +205,7 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
 
 bool follower_away(const struct follower *f)
 {
+    if (f->join.blocked && !f->join.refusal.code) return false;
     return f->why.code || clock_ticks() - f->moved_ms > STILL_MS;
 }
 
@@ -215,9 +219,31 @@ static int read_fallback(struct follower *f, struct dsdn_error *error)
     return rc ? rc : tell_events(f, error);
 }
 
+/* The old reader stays until there is a new one: callers look at it after a failed turn too. */
+static int rejoin(struct follower *f, struct dsdn_error *error)
+{
+    char primary[PATH_LEN];
+    struct dsdn_reader *old = f->reader;
+    bool moved;
+    int rc = join_turn(&f->join, f->follow, &moved, error);
+    if (f->join.blocked) join_explain(&f->join, &f->why);
+    if (rc || !moved) return rc;
+    rc = make_dir(primary, f->options.dir, "/primary", error);
+    if (!rc) rc = open_reader(f, primary, error);
+    if (rc) {
+        f->reader = old;
+        return rc;
+    }
+    dsdn_reader_free(old);
+    f->why.code = 0;
+    f->answers = f->answered_ms = f->moved_ms = 0;
+    return DSDN_OK;
+}
+
 int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
     int rc = read_some(f, wait_ms, error);
+    if (!rc) rc = rejoin(f, error);
     if (!rc) rc = read_fallback(f, error);
     if (rc) return rc;
     judge(f);
@@ -230,6 +256,7 @@ int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error
 bool follower_behind(const struct follower *f)
 {
     uint64_t head = dsdn_reader_head(f->reader).height, want = dsdn_follow_want(f->follow);
+    if (f->join.blocked && !f->join.refusal.code) return true;
     if (f->fallback.cnt && f->why.code && fallback_current(&f->fallback)) return false;
     return !head || (want != DSDN_HEIGHT_NONE && want <= head);
 }
@@ -243,14 +270,14 @@ int follower_catch_up(struct follower *f, uint32_t patience_ms, struct dsdn_erro
             return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped while the log was being read");
         int rc = follower_turn(f, LOOK_MS, &why);
         if ((!rc || rc == DSDN_E_AGAIN) && f->options.catching_up && f->options.catching_up(f->options.self)) return DSDN_OK;
-        if (dsdn_follow_want(f->follow) != at) {
+        if (dsdn_follow_want(f->follow) != at || f->join.job) {
             at = dsdn_follow_want(f->follow);
             moved = clock_ticks();
         } else if (!rc && clock_ticks() - moved > patience_ms)
             rc = dsdn_fail(&why, DSDN_E_INCOMPLETE, "the node of the primary does not say how far it is");
         /* Who wants a token, or has the beginning no more, says the same in ten minutes. */
         uint32_t patience = why.code == DSDN_E_INCOMPLETE && patience_ms > REFUSED_MS ? REFUSED_MS : patience_ms;
-        if (!rc || (rc == DSDN_E_AGAIN && clock_ticks() - moved <= patience)) continue;
+        if (!rc || (rc == DSDN_E_AGAIN && !f->join.refusal.code && clock_ticks() - moved <= patience)) continue;
         if (error) *error = why;
         return why.code ? why.code : rc;
     }

@@ -12,6 +12,7 @@
 #include "adapters/celestia/reader.h"
 #include "apps/follower/fallback.h"
 #include "apps/follower/height_cache.h"
+#include "apps/follower/join.h"
 #include "log/genesis.h"
 #include "statemachine/follow.h"
 
@@ -22,9 +23,14 @@ struct follower_options {
     const char *genesis;    /* file */
     const char *url;        /* of the node of the primary; without a namespace: that is the genesis' */
     const char *token_file; /* NULL: from the environment's DA_AUTH_TOKEN */
+    bool without_token;     /* send none */
     uint64_t pin_height;    /* a header to trust; 0: the one that the log begins with */
     uint8_t pin_hash[32];
     const char *trusted; /* "ROOT:FILE": the state to begin behind (statemachine/follow.h); NULL: genesis */
+    /* Who is asked for a checkpoint when Celestia has pruned, and who hears of the switch (join.h); may be NULL. */
+    const struct coordinators *coordinators;
+    void (*switching)(void *self, const char *notice);
+    bool attests; /* this program declares roots (statemachine/follow.h) */
     uint32_t poll_ms; /* 0: 1,000 */
     const char *fallback; /* layers to read from while the primary is away (layer.h); NULL: none */
     struct dsdn_shelf *shelf; /* for their certificates; NULL: they are not kept */
@@ -53,6 +59,7 @@ struct follower {
     uint64_t pruned_at;   /* the wanted height when the cache was pruned last */
     bool prefer_fallback; /* set by the owner: use the fallback layers as if the primary were unavailable */
     struct dsdn_error why; /* reading fails; code 0: it does not */
+    struct join join;
     struct fallback fallback;
     uint64_t newest, moved_ms; /* the newest block, and when it was first heard of */
     uint64_t answers;      /* of the node so far ... */

@@ -38,7 +38,7 @@ static void look_at_clock(struct health *h, const struct health_view *v)
     struct dsdn_reader_head head = dsdn_reader_head(v->reader);
     int64_t ahead = (int64_t)(v->time_ms - head.time_ms) / 1000;
     char text[200];
-    if (head.height == h->clock_head || !h->interval_ms) return;
+    if (!head.height || head.height == h->clock_head || !h->interval_ms) return;
     bool before = h->clock_off; /* one block may be the last before the primary stood still */
     h->clock_head = head.height;
     h->clock_off = ahead > CLOCK_SECONDS || ahead < -CLOCK_SECONDS;

@@ -115,6 +115,12 @@ static int go_round(struct program *p, struct dsdn_error *error)
 
 /* ---- opening ---- */
 
+static void on_switching(void *self, const char *notice)
+{
+    const struct program *p = self;
+    dsdn_line(&p->lines, DSDN_INFO, "log", "%s", notice);
+}
+
 static int open_log(struct program *p, struct dsdn_error *error)
 {
     const struct options *o = p->options;
@@ -127,6 +133,8 @@ static int open_log(struct program *p, struct dsdn_error *error)
                                         .token_file = o->token_file,
                                         .pin_height = o->pin_height,
                                         .trusted = o->trusted,
+                                        .coordinators = &p->coordinators,
+                                        .switching = on_switching,
                                         .poll_ms = (uint32_t)o->poll_ms,
                                         .fallback = o->fallback,
                                         .event = on_follow,

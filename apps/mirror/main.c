@@ -41,6 +41,8 @@ static const struct cli_option rows[] = {
      "where it tells how it is (127.0.0.1:45855)", NULL},
     {"poll", 0, CLI_NUMBER, "MS", AT(poll_ms), 10, 600000, CLI_ALL, NULL, NULL,
      "between looks for something new (1000)", NULL},
+    {"coordinator", 0, CLI_TEXT, "URLS", AT(coordinator), 0, 0, CLI_ALL, "DSDN_COORDINATOR_URL", NULL,
+     "coordinators, separated by commas, to get a checkpoint from when Celestia has pruned", NULL},
     {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, CLI_ALL, NULL, NULL,
      "a header of the last seven days from somebody you trust", read_trusted_header},
     {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", AT(trusted), 0, 0, CLI_ALL, NULL, NULL,

@@ -13,6 +13,7 @@ struct options {
     const char *da;         /* URL of a node of the primary */
     const char *token_file; /* for it */
     const char *fallback;   /* layers to read from while it is away */
+    const char *coordinator; /* URLs to get a checkpoint from; NULL: none */
     const char *trusted;    /* ROOT:FILE: the state to begin behind; NULL: genesis */
     const char *listen;     /* HOST:PORT */
     const char *log_format;

@@ -43,7 +43,8 @@ struct program {
     uint8_t genesis[32];
 
     /* The worker's own. */
-    struct follower follower; /* with --log: none */
+    struct follower follower;
+    struct coordinators coordinators; /* cnt 0: started without --coordinator */ /* with --log: none */
     char dir[4096];           /* its log */
     struct feed feed;         /* open until the tables are where the follower is ... */
     bool live;                /* ... and from then on its own state is theirs: */

@@ -328,6 +328,14 @@ int work_run(struct program *p, struct dsdn_error *error)
 
 /* ---- opening ---- */
 
+static void on_switching(void *self, const char *notice)
+{
+    struct program *p = self;
+    dsdn_line(&p->lines, DSDN_INFO, "log", "%s", notice);
+    leave(p); /* the tables are loaded again from the new state */
+    p->caught_up = false;
+}
+
 static int open_follower(struct program *p, struct dsdn_error *error)
 {
     const struct options *o = p->options;
@@ -341,6 +349,8 @@ static int open_follower(struct program *p, struct dsdn_error *error)
                                         .token_file = o->token_file,
                                         .pin_height = o->pin_height,
                                         .trusted = o->trusted,
+                                        .coordinators = &p->coordinators,
+                                        .switching = on_switching,
                                         .poll_ms = (uint32_t)o->poll_ms,
                                         .fallback = o->fallback,
                                         .event = on_follow,
@@ -349,7 +359,8 @@ static int open_follower(struct program *p, struct dsdn_error *error)
                                         .self = p};
     memcpy(follower.pin_hash, o->pin_hash, 32);
     snprintf(p->dir, sizeof p->dir, "%s/log", o->data);
-    int rc = follower_open(&p->follower, &follower, error);
+    int rc = o->coordinator ? coordinators_parse(&p->coordinators, o->coordinator, error) : DSDN_OK;
+    if (!rc) rc = follower_open(&p->follower, &follower, error);
     if (!rc) memcpy(p->genesis, p->follower.genesis.hash, 32);
     return rc;
 }

@@ -3,6 +3,7 @@
 #include "apps/node/post.h"
 #include "apps/node/program.h"
 
+#include "apps/follower/offer.h"
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
@@ -16,6 +17,7 @@
 struct init {
     const struct options *o;
     struct dsdn_genesis genesis;
+    struct dsdn_buffer genesis_text;
     struct dsdn_sign_key node, operator;
     bool signs; /* the operator's key is there */
     uint8_t operator_id[32];
@@ -52,14 +54,10 @@ static int find_operator(struct init *i, struct dsdn_error *error)
 static int make_directory(struct init *i, struct dsdn_error *error)
 {
     char path[4096];
-    uint8_t *bytes = NULL;
-    size_t len;
     if (mkdir(i->o->data, 0700) != 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "making the directory %s", i->o->data);
-    int rc = dsdn_io_read_file(&dsdn_io_system, i->o->genesis, DSDN_GENESIS_MAX, &bytes, &len, error);
-    if (!rc) rc = options_path(i->o, "genesis.json", path, error);
-    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, bytes, len, error);
-    free(bytes);
+    int rc = options_path(i->o, "genesis.json", path, error);
+    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, i->genesis_text.bytes, i->genesis_text.len, error);
     if (!rc) rc = options_path(i->o, "key", path, error);
     if (rc) return rc;
     rc = dsdn_key_file_load(path, &i->node, error);
@@ -94,14 +92,15 @@ static int make_draft(const struct init *i, struct dsdn_draft *d, struct dsdn_er
 
 static int write_output(const struct init *i, const void *bytes, size_t len, struct dsdn_error *error)
 {
-    char path[4096], id[65];
+    char path[4096], id[65], genesis[65];
     int rc = i->o->output ? DSDN_OK : options_path(i->o, "registration", path, error);
     const char *output = i->o->output ? i->o->output : path;
     if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, output, bytes, len, error);
     if (rc) return rc;
     dsdn_hex_encode(i->node.public_key, 32, id);
-    printf("{\"node\":\"%s\",\"registration\":\"%s\",\"signed\":%s,\"posted\":%s}\n", id, output,
-           i->signs ? "true" : "false", i->o->post ? "true" : "false");
+    dsdn_hex_encode(i->genesis.hash, 32, genesis);
+    printf("{\"node\":\"%s\",\"registration\":\"%s\",\"signed\":%s,\"posted\":%s,\"genesis\":\"%s\"}\n", id, output,
+           i->signs ? "true" : "false", i->o->post ? "true" : "false", genesis);
     return DSDN_OK;
 }
 
@@ -134,9 +133,10 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     struct dsdn_draft draft = {.event_cnt = 0};
     (void)arguments;
     int rc = check(i.o, error);
-    if (!rc) rc = dsdn_genesis_load(&i.genesis, &dsdn_io_system, i.o->genesis, error);
+    if (!rc) rc = offer_genesis(i.o->genesis, i.o->genesis_hash, &i.genesis_text, &i.genesis, error);
     if (rc) return rc;
     rc = make_directory(&i, error);
+    dsdn_buffer_free(&i.genesis_text);
     if (!rc) rc = find_operator(&i, error);
     if (!rc) rc = make_store(&i, error);
     if (!rc) rc = make_draft(&i, &draft, error);

@@ -2,6 +2,7 @@
 #include "apps/node/options.h"
 
 #include "adapters/celestia/reader.h"
+#include "apps/follower/offer.h"
 #include "sinks/node/node.h"
 
 #include <stddef.h>
@@ -21,7 +22,9 @@ static const struct cli_option rows[] = {
     {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, CLI_ALL, "DSDN_NODE_DATA", "DIR",
      "key, log and chunks of the node (./node)", NULL},
     {"genesis", 'g', CLI_TEXT, "FILE", AT(genesis), 0, 0, INIT | RUN, "DSDN_GENESIS", "FILE",
-     "the network's genesis file; init keeps a copy", NULL},
+     "the network's genesis file; init also takes a coordinator's URL, and keeps a copy", NULL},
+    {"genesis-hash", 0, CLI_TEXT, "HASH", AT(genesis_hash), 0, 0, INIT, NULL, NULL,
+     "refuse a genesis that has another hash", NULL},
     {"da", 0, CLI_TEXT, "URL", AT(da), 0, 0, RUN, "DSDN_DA", NULL, "a node of the primary DA layer", NULL},
     CLI_CA_FILE(INIT | RUN),
     {"token-file", 0, CLI_TEXT, "FILE", AT(token_file), 0, 0, RUN, "DSDN_TOKEN_FILE", "FILE",
@@ -55,6 +58,8 @@ static const struct cli_option rows[] = {
      "between questions for a new head (1000)", NULL},
     {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, RUN, NULL, NULL,
      "a header of the last seven days from somebody you trust", read_trusted_header},
+    {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", AT(trusted), 0, 0, RUN, NULL, NULL,
+     "a checkpoint to continue from, and the root that it must have", NULL},
     {"log-format", 0, CLI_TEXT, "text|json", AT(log_format), 0, 0, RUN, NULL, "text json",
      "how lines on standard error look (text)", NULL},
     {"verbose", 'v', CLI_FLAG, NULL, AT(verbose), 0, 0, RUN, NULL, NULL, "a line for each chunk", NULL},
@@ -149,7 +154,7 @@ int options_path(const struct options *o, const char *name, char out[4096], stru
 
 const char *options_genesis(const struct options *o, char out[4096])
 {
-    if (o->genesis) return o->genesis;
+    if (o->genesis && !offer_is_url(o->genesis)) return o->genesis; /* init has fetched a URL */
     return options_path(o, "genesis.json", out, NULL) ? "" : out;
 }
 

@@ -25,6 +25,8 @@ struct options {
     uint64_t watches;              /* of so many results of others one is run again; 0: none */
     uint64_t pin_height; /* 0: the genesis' */
     uint8_t pin_hash[32];
+    const char *trusted;      /* ROOT:FILE: a checkpoint to continue from; NULL: none */
+    const char *genesis_hash; /* init: what the genesis must hash to; NULL: anything */
     bool verbose, quiet;
     /* init */
     const char *operator_key, *operator_id, *zone, *address, *label, *output;

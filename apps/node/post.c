@@ -15,6 +15,14 @@ enum {
     RUN_MS = 100     /* of a command that waits */
 };
 
+static int new_submitter(const struct post_options *options, struct dsdn_submitter **out, struct dsdn_error *error)
+{
+    struct dsdn_submitter_options submitter = {
+        .endpoint = {.url = options->da, .token_file = options->token_file}};
+    memcpy(submitter.ns, options->ns, DSDN_NAMESPACE_LEN);
+    return dsdn_submitter_new(&submitter, out, error);
+}
+
 int post_open(struct post *p, const struct post_options *options, struct dsdn_error *error)
 {
     *p = (struct post){.options = *options, .away.passing_ms = 3000};
@@ -23,10 +31,7 @@ int post_open(struct post *p, const struct post_options *options, struct dsdn_er
         if (rc) return rc;
         if (options->data) coordinators_discover(&p->coordinators, options->data, options->genesis);
     }
-    struct dsdn_submitter_options submitter = {
-        .endpoint = {.url = options->da, .token_file = options->token_file}};
-    memcpy(submitter.ns, options->ns, DSDN_NAMESPACE_LEN);
-    return dsdn_submitter_new(&submitter, &p->submitter, error);
+    return new_submitter(options, &p->submitter, error);
 }
 
 void post_close(struct post *p)
@@ -88,8 +93,15 @@ void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now
     if (p->coordinators.cnt && !p->submission.call) call(p);
 }
 
+/* After a switch to a checkpoint the heights that would decide an open submission never come. */
 void post_saw(struct post *p, const struct dsdn_da_height *height)
 {
+    struct dsdn_submitter *fresh;
+    if (p->seen_height && height->height > p->seen_height + 1 && !new_submitter(&p->options, &fresh, NULL)) {
+        dsdn_submitter_free(p->submitter);
+        p->submitter = fresh;
+    }
+    if (height->height > p->seen_height) p->seen_height = height->height;
     dsdn_submitter_saw(p->submitter, height);
 }
 

@@ -21,6 +21,7 @@ struct post {
     struct coordinators coordinators;
     struct submission submission;
     struct dsdn_submitter *submitter;
+    uint64_t seen_height; /* the highest that post_saw got */
     uint8_t newest[32]; /* hash of the bundle that it posted last */
     uint8_t *bundle;    /* being posted, or to be posted again ... */
     uint64_t again_ms;  /* ... at this time; 0: it is not */

@@ -207,6 +207,12 @@ static int open_store(struct program *p, struct dsdn_error *error)
     return rc;
 }
 
+static void on_switching(void *self, const char *notice)
+{
+    const struct program *p = self;
+    dsdn_line(&p->lines, DSDN_INFO, "log", "%s", notice);
+}
+
 static int open_log(struct program *p, struct dsdn_error *error)
 {
     static char url[600], genesis[4096];
@@ -218,6 +224,9 @@ static int open_log(struct program *p, struct dsdn_error *error)
                                         .url = url,
                                         .token_file = o->token_file,
                                         .pin_height = o->pin_height,
+                                        .trusted = o->trusted,
+                                        .coordinators = &p->post.coordinators,
+                                        .switching = on_switching,
                                         .poll_ms = (uint32_t)o->poll_ms,
                                         .fallback = o->fallback,
                                         .event = on_follow,

@@ -20,6 +20,8 @@ struct options {
     uint64_t poll_ms;
     uint64_t pin_height; /* 0: the genesis' */
     uint8_t pin_hash[32];
+    const char *trusted;     /* ROOT:FILE: a checkpoint to continue from; NULL: none */
+    const char *coordinator; /* URLs that take declared roots and serve checkpoints; NULL: none */
     bool verbose, quiet;
     bool proxy; /* dsdn_server_options.proxy, for `http` */
     bool moved; /* data is no copy, though it came from elsewhere */

@@ -8,9 +8,11 @@
 #include "apps/follower/full.h"
 #include "apps/follower/health.h"
 #include "apps/follower/loop.h"
+#include "apps/node/post.h"
 #include "apps/validator/options.h"
 #include "net/server.h"
 #include "sinks/fallback/witness.h"
+#include "sinks/join/declare.h"
 #include "sinks/transfer/carrier.h"
 
 struct program {
@@ -25,6 +27,8 @@ struct program {
     struct dsdn_shelf *shelf;
     struct dsdn_signer_file *signer;
     struct dsdn_witness *witness;
+    struct dsdn_declarer declarer;
+    struct post post; /* for declared roots; only `run` opens it */
     struct dsdn_trouble reading;
     struct health health;
     bool caught_up; /* the state was that of the head once */

@@ -4,6 +4,7 @@
 #include "apps/follower/service.h"
 #include "log/key_file.h"
 #include "net/service.h"
+#include "roles/committee/queries.h"
 #include "roles/dsdn.h"
 
 #include <errno.h>
@@ -43,7 +44,8 @@ static void on_follow(void *self, const struct dsdn_follow_event *e)
 
 static void on_height(void *self, const struct dsdn_da_height *height)
 {
-    const struct program *p = self;
+    struct program *p = self;
+    if (p->post.submitter) post_saw(&p->post, height);
     for (uint32_t i = 0; p->witness && i < height->blob_cnt; i++)
         if (height->blobs[i].bytes) dsdn_witness_saw(p->witness, height->blobs[i].bytes, height->blobs[i].len);
 }
@@ -60,6 +62,12 @@ static void on_waits(void *self, const struct dsdn_error *why)
     dsdn_trouble_on(&p->lines, &p->reading, "primary", text, NULL);
 }
 
+static void on_switching(void *self, const char *notice)
+{
+    const struct program *p = self;
+    dsdn_line(&p->lines, DSDN_INFO, "log", "%s", notice);
+}
+
 int program_log(struct program *p, struct dsdn_shelf *shelf, struct dsdn_error *error)
 {
     const struct options *o = p->options;
@@ -71,6 +79,10 @@ int program_log(struct program *p, struct dsdn_shelf *shelf, struct dsdn_error *
                                         .url = o->da,
                                         .token_file = o->token_file,
                                         .pin_height = o->pin_height,
+                                        .trusted = o->trusted,
+                                        .coordinators = &p->post.coordinators,
+                                        .switching = on_switching,
+                                        .attests = true,
                                         .poll_ms = (uint32_t)o->poll_ms,
                                         .fallback = o->others,
                                         .shelf = shelf,
@@ -79,16 +91,25 @@ int program_log(struct program *p, struct dsdn_shelf *shelf, struct dsdn_error *
                                         .waits = on_waits,
                                         .self = p};
     memcpy(follower.pin_hash, o->pin_hash, 32);
-    return follower_open(&p->follower, &follower, error);
+    int rc = o->coordinator ? coordinators_parse(&p->post.coordinators, o->coordinator, error) : DSDN_OK;
+    return rc ? rc : follower_open(&p->follower, &follower, error);
 }
 
 /* ---- going round ---- */
+
+/* Where there is no quorum set, following the log is all that a validator can be ready for. */
+static bool is_left_out(const struct program *p)
+{
+    const struct dsdn_state *s = follower_state(&p->follower);
+    uint32_t set;
+    return dsdn_head(s)->quorum_pct && !dsdn_witness_member(p->witness, &set) &&
+           !dsdn_validator_active(s, p->key.public_key);
+}
 
 static void look_at_health(struct program *p, uint64_t now)
 {
     struct dsdn_follow_status log;
     struct dsdn_witness_stats witness;
-    uint32_t set;
     dsdn_follow_status(p->follower.follow, &log);
     dsdn_witness_stats(p->witness, &witness);
     struct health_view v = {.lines = &p->lines,
@@ -106,7 +127,7 @@ static void look_at_health(struct program *p, uint64_t now)
     else if (witness.past.code)
         health_because(&p->health, "OLD_DATA", "see that nobody else uses this key; it signs again by itself, once the log has gone on",
                        "%s", witness.past.message);
-    else if (health_reads(&p->health, &v) && !dsdn_witness_member(p->witness, &set))
+    else if (health_reads(&p->health, &v) && is_left_out(p))
         health_because(&p->health, "NO_MEMBER", "give --key the key of a member, or have this one declared: `dsdn-validator declare`",
                        "this key is in no set that certifies");
     health_end(&p->health, &v);
@@ -133,6 +154,15 @@ static bool is_current(const struct follower *f)
     return follower_away(f) ? fallback_current(&f->fallback) : !follower_behind(f);
 }
 
+static void declare_root(struct program *p, uint64_t now)
+{
+    struct follower *f = &p->follower;
+    struct dsdn_view bundle = {NULL, 0};
+    if (!follower_behind(f)) bundle = dsdn_declarer_next(&p->declarer, f->follow, &p->key, now);
+    if (bundle.len) post_say(&p->post, bundle, false, now);
+    post_step(&p->post, dsdn_reader_head(f->reader).height, now);
+}
+
 static int follow(struct program *p, struct dsdn_error *why)
 {
     if (full_rests(&p->full)) return DSDN_OK;
@@ -150,6 +180,7 @@ static int turn(struct program *p, struct dsdn_error *error)
     int rc = follow(p, &why);
     p->caught_up = p->caught_up || !follower_behind(&p->follower);
     if (rc && error) *error = why;
+    if (!rc) declare_root(p, now);
     look_at_health(p, now);
     if (p->watchdog_ms && now - p->watched_ms >= p->watchdog_ms) {
         p->watched_ms = now;
@@ -235,6 +266,16 @@ static int open_witness(struct program *p, struct dsdn_error *error)
     return rc;
 }
 
+static int open_post(struct program *p, struct dsdn_error *error)
+{
+    const struct options *o = p->options;
+    struct post_options post = {
+        .coordinator = o->coordinator, .data = o->data, .da = o->da, .token_file = o->token_file, .lines = &p->lines};
+    memcpy(post.genesis, p->genesis, 32);
+    memcpy(post.ns, p->follower.genesis.event.da_namespace, DSDN_NAMESPACE_LEN);
+    return post_open(&p->post, &post, error);
+}
+
 static int open_sockets(struct program *p, struct dsdn_error *error)
 {
     struct dsdn_carry_options carrier = {
@@ -253,6 +294,7 @@ static void close_all(struct program *p)
     dsdn_witness_free(p->witness);
     dsdn_signer_close(p->signer);
     if (p->follower.follow) follower_close(&p->follower);
+    post_close(&p->post);
     dsdn_shelf_close(p->shelf);
     dsdn_buffer_free(&p->answer);
     dsdn_sign_wipe(&p->key);
@@ -268,6 +310,7 @@ static int run(struct program *p, struct dsdn_error *error)
     loop_catch(&p->loop);
     rc = open_key(p, error);
     if (!rc) rc = open_witness(p, error);
+    if (!rc) rc = open_post(p, error);
     if (!rc) rc = open_sockets(p, error);
     if (!rc) {
         dsdn_hex_encode(p->key.public_key, 32, id);

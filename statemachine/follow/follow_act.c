@@ -166,7 +166,10 @@ static void told_applied(struct dsdn_follow *f, const struct dsdn_action *a, boo
  */
 static bool checkpoint_due(const struct dsdn_follow *f, uint64_t next)
 {
-    return next % f->options.checkpoint_every == 0 &&
+    uint64_t at = f->options.attested ? next - 1 : next;
+    bool declared = f->options.attested && at % (uint64_t)DSDN_SETTING(dsdn_engine_state(f->engine), attest_every) == 0;
+    if (!at || (!declared && at % f->options.checkpoint_every)) return false;
+    return (declared && f->options.attests) ||
            (f->checkpoint_bytes <= f->options.checkpoint_small || f->grown_bytes >= f->checkpoint_bytes);
 }
 

@@ -181,9 +181,12 @@ int dsdn_follow_begun(struct dsdn_follow *f, bool *anew, struct dsdn_error *erro
     dsdn_store_info(f->store, &info);
     bool empty = info.next_sequence == info.first_sequence;
     int rc = state_next(f, &next, error);
-    *anew = !rc && empty && next != info.first_sequence;
+    bool stays = f->options.advance && info.first_sequence; /* it may have switched to a newer state since */
+    *anew = !rc && empty && next != info.first_sequence && !stays;
     if (*anew) return clear_empty(f, info.first_sequence, error);
-    if (rc && empty) return rc;
+    if (rc && empty && !stays) return rc;
+    f->outdated = !rc && f->options.advance && next > info.next_sequence;
+    if (f->outdated) return DSDN_OK;
     /* The option may stay where it is when the file is gone: the log does not need it any more. */
     if (!rc && next > info.next_sequence)
         return dsdn_fail_at(error, DSDN_E_USAGE, f->dir, DSDN_NO_OFFSET,

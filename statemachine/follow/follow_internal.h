@@ -45,6 +45,7 @@ struct follow_era {
 struct follow_checkpoint {
     uint64_t next; /* batches applied */
     uint8_t hash[32];
+    uint8_t root[32]; /* zero: not known */
 };
 
 /* The batch for which the direct bundles of some heights are read again (follow_queue.c). */
@@ -81,6 +82,7 @@ struct dsdn_follow {
     struct dsdn_buffer buffer;
     bool primary;
     uint64_t first; /* batch that the log begins with */
+    bool outdated;  /* while opening: the log ends before the trusted state */
 
     /* What is known of the primary.  headers[i] is of height headers_from + i; everything above read_to is
      * not read yet. */
@@ -144,6 +146,16 @@ void dsdn_follow_checkpoints_cut(struct dsdn_follow *f, uint64_t next);
 void dsdn_follow_checkpoints_prune(struct dsdn_follow *f);
 /* Write DIR/follow if the settled point moved. */
 int dsdn_follow_record(struct dsdn_follow *f, struct dsdn_error *error);
+
+/* Open in zeroed memory; release everything but that memory. */
+int dsdn_follow_init(struct dsdn_follow *f, const struct dsdn_follow_options *options,
+                     struct dsdn_follow_report *report, struct dsdn_error *error);
+void dsdn_follow_release(struct dsdn_follow *f);
+
+/* ---- follow_switch.c ---- */
+
+/* Complete a switch that a crash interrupted between its two renames. */
+int dsdn_follow_switch_finish(const struct dsdn_follow *f, struct dsdn_error *error);
 
 /* ---- follow_begin.c ---- */
 

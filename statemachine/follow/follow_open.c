@@ -134,6 +134,7 @@ int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error)
     struct follow_checkpoint *made = &f->checkpoints[f->checkpoint_cnt++];
     made->next = head->sequence;
     memcpy(made->hash, head->batch_hash, 32);
+    memcpy(made->root, info.roots.state, 32);
     f->checkpoint_bytes = info.bytes;
     f->grown_bytes = 0;
     struct dsdn_index *index = dsdn_store_index(f->store);
@@ -144,6 +145,19 @@ int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error)
     if (index)
         dsdn_index_put_checkpoint(index, &row, NULL); /* without it the file is not trusted after a restart */
     return DSDN_OK;
+}
+
+bool dsdn_follow_attestable(const struct dsdn_follow *f, uint64_t *sequence, uint8_t root[32])
+{
+    uint64_t every = (uint64_t)DSDN_SETTING(dsdn_engine_state(f->engine), attest_every);
+    for (size_t i = f->checkpoint_cnt; i-- > 0;) {
+        const struct follow_checkpoint *c = &f->checkpoints[i];
+        if (c->next > f->root.next || c->next < 2 || (c->next - 1) % every || dsdn_zero32(c->root)) continue;
+        *sequence = c->next - 1;
+        memcpy(root, c->root, 32);
+        return true;
+    }
+    return false;
 }
 
 static int by_next(const void *a, const void *b)
@@ -190,6 +204,7 @@ static int checkpoints_find(struct dsdn_follow *f, struct dsdn_error *error)
                                row.sequence == found.next - 1 && row.verified
                          : f->options.no_index;
         if (!own || checkpoint_hash(f, &found)) continue;
+        if (index) memcpy(found.root, row.root, 32);
         rc = dsdn_follow_room(&f->checkpoints, &f->checkpoint_cap, f->checkpoint_cnt, sizeof found, error);
         if (!rc) f->checkpoints[f->checkpoint_cnt++] = found;
     }
@@ -388,7 +403,8 @@ static void begin_reading(struct dsdn_follow *f)
 
 static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struct dsdn_error *error)
 {
-    int rc = open_store(f, report, error);
+    int rc = f->options.advance ? dsdn_follow_switch_finish(f, error) : DSDN_OK;
+    if (!rc) rc = open_store(f, report, error);
     if (rc) return rc;
     struct dsdn_store_info info;
     dsdn_store_info(f->store, &info);
@@ -421,12 +437,10 @@ static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struc
     return f->s ? DSDN_OK : DSDN_E_NO_MEMORY;
 }
 
-int dsdn_follow_open(const struct dsdn_follow_options *options, struct dsdn_follow **out,
+int dsdn_follow_init(struct dsdn_follow *f, const struct dsdn_follow_options *options,
                      struct dsdn_follow_report *report, struct dsdn_error *error)
 {
     struct dsdn_follow_report ignored;
-    struct dsdn_follow *f = calloc(1, sizeof *f);
-    if (!f) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a follower");
     if (!report) report = &ignored;
     *report = (struct dsdn_follow_report){0};
     f->options = *options;
@@ -448,6 +462,16 @@ int dsdn_follow_open(const struct dsdn_follow_options *options, struct dsdn_foll
     f->options.trusted = NULL;
     f->options.trusted_root = NULL;
     f->options.dir = f->dir;
+    return rc;
+}
+
+int dsdn_follow_open(const struct dsdn_follow_options *options, struct dsdn_follow **out,
+                     struct dsdn_follow_report *report, struct dsdn_error *error)
+{
+    struct dsdn_follow *f = calloc(1, sizeof *f);
+    if (!f) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a follower");
+    int rc = dsdn_follow_init(f, options, report, error);
+    if (!rc && f->outdated) rc = dsdn_follow_switch(f, options->trusted, options->trusted_root, error);
     if (rc)
         dsdn_follow_close(f);
     else
@@ -457,7 +481,12 @@ int dsdn_follow_open(const struct dsdn_follow_options *options, struct dsdn_foll
 
 void dsdn_follow_close(struct dsdn_follow *f)
 {
-    if (!f) return;
+    if (f) dsdn_follow_release(f);
+    free(f);
+}
+
+void dsdn_follow_release(struct dsdn_follow *f)
+{
     for (size_t i = f->event_first; i < f->event_end; i++) {
         free((void *)(uintptr_t)f->events[i].bytes.bytes);
         free((void *)(uintptr_t)f->events[i].second.bytes);
@@ -482,5 +511,4 @@ void dsdn_follow_close(struct dsdn_follow *f)
     dsdn_key_cache_free(f->keys);
     dsdn_store_close(f->store);
     dsdn_genesis_free(&f->genesis);
-    free(f);
 }

@@ -1,0 +1,109 @@
+/* follow_switch.c: replace a log that cannot be continued with one that starts at a newer checkpoint.
+ *
+ * The new log is complete and durable in DIR.new before DIR is touched.  So after a crash, DIR.new is the log
+ * if DIR is missing or empty, and otherwise a leftover that the next switch removes. */
+#include "statemachine/follow/follow_internal.h"
+
+#include <errno.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <unistd.h>
+
+enum { SIBLING_PATH = FOLLOW_PATH + 64, WALK_FILES = 8 };
+
+static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *walk)
+{
+    (void)status, (void)walk;
+    return kind == FTW_DP ? rmdir(path) : unlink(path);
+}
+
+static int remove_tree(const char *path, struct dsdn_error *error)
+{
+    if (nftw(path, remove_entry, WALK_FILES, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT) return DSDN_OK;
+    return dsdn_fail_errno(error, errno, "cannot remove %.200s", path);
+}
+
+static int rename_durably(const struct dsdn_io *io, const char *from, const char *to, struct dsdn_error *error)
+{
+    if (io->rename(io->self, from, to) != 0)
+        return dsdn_fail_errno(error, errno, "cannot rename %.150s to %.150s", from, to);
+    return dsdn_io_sync_parent(io, to, error);
+}
+
+int dsdn_follow_switch_finish(const struct dsdn_follow *f, struct dsdn_error *error)
+{
+    char fresh[SIBLING_PATH];
+    snprintf(fresh, sizeof fresh, "%s.new", f->dir);
+    if (access(fresh, F_OK) != 0) return DSDN_OK;
+    if (f->io->rename(f->io->self, fresh, f->dir) == 0) return dsdn_io_sync_parent(f->io, f->dir, error);
+    return errno == ENOTEMPTY || errno == EEXIST ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot rename %.200s", fresh);
+}
+
+/* Makes a closed log in `dir` that starts after the checkpoint; *first is its first batch. */
+static int build(const struct dsdn_follow *f, const char *dir, const char *checkpoint, const uint8_t root[32],
+                 uint64_t *first, struct dsdn_error *error)
+{
+    struct dsdn_follow_options options = f->options;
+    struct dsdn_follow *fresh = NULL;
+    options.dir = dir;
+    options.genesis = (struct dsdn_view){f->genesis.bytes, f->genesis.len};
+    options.trusted = checkpoint;
+    options.trusted_root = root;
+    options.advance = false;
+    int rc = remove_tree(dir, error);
+    if (!rc) rc = dsdn_follow_open(&options, &fresh, NULL, error);
+    if (!rc) rc = dsdn_follow_sync(fresh, error);
+    if (!rc) *first = fresh->first;
+    dsdn_follow_close(fresh);
+    return rc;
+}
+
+/* The parts of a follower point back at it, so the new one is opened at the same address. */
+static int reopen(struct dsdn_follow *f, struct dsdn_error *error)
+{
+    struct dsdn_follow old = *f;
+    struct dsdn_follow_options options = old.options;
+    options.dir = old.dir;
+    memset(f, 0, sizeof *f);
+    int rc = dsdn_follow_init(f, &options, NULL, error);
+    if (rc) {
+        dsdn_follow_release(f);
+        *f = old;
+        return rc;
+    }
+    f->rollbacks = old.rollbacks + 1;
+    f->refused = old.refused;
+    dsdn_follow_release(&old);
+    return DSDN_OK;
+}
+
+int dsdn_follow_switch(struct dsdn_follow *f, const char *checkpoint, const uint8_t root[32],
+                       struct dsdn_error *error)
+{
+    char fresh[SIBLING_PATH], kept[SIBLING_PATH];
+    struct dsdn_store_info log;
+    uint64_t first = 0;
+    dsdn_store_info(f->store, &log);
+    snprintf(fresh, sizeof fresh, "%s.new", f->dir);
+    int rc = dsdn_follow_sync(f, error);
+    if (!rc) rc = build(f, fresh, checkpoint, root, &first, error);
+    if (!rc && first <= log.next_sequence)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "the checkpoint after batch %llu is not ahead of this log",
+                       (unsigned long long)(first - 1));
+    if (rc) {
+        (void)remove_tree(fresh, NULL);
+        return rc;
+    }
+    snprintf(kept, sizeof kept, "%s.before-%012llu", f->dir, (unsigned long long)first);
+    struct dsdn_error failure = DSDN_ERROR_INIT;
+    rc = rename_durably(f->io, f->dir, kept, &failure);
+    if (!rc) rc = rename_durably(f->io, fresh, f->dir, &failure);
+    if (!rc) rc = reopen(f, &failure);
+    if (rc) { /* the open files may no longer be those of DIR */
+        f->fatal = failure;
+        if (error) *error = failure;
+    } else if (log.next_sequence == log.first_sequence) {
+        (void)remove_tree(kept, NULL);
+    }
+    return rc;
+}
