@@ -119,6 +119,16 @@ sed 's/^{/{"memo":1,/' event.json >bad.json
 ends 4 dsdn sign bad.json --genesis genesis.json --key key
 says 'unknown key "memo"' err
 
+# ---- the report on an archive does not claim that nothing was left out ----
+if command -v chromium >/dev/null; then
+    succeeds dsdn-replay report log.dsdn -o report.html
+    mkdir browser
+    TMPDIR=$work/browser timeout "$patience" chromium --headless --no-sandbox --disable-gpu --disable-background-networking \
+        --user-data-dir=browser --dump-dom "file://$work/report.html" >shown 2>err
+    grep -q '<span>[^<]*Not proven at the level [^<]*authorised[^<]*left out' shown || fail "the report does not state its limits: $(tail -3 err)"
+    says '>Nothing wrong was found in what was checked.<' shown
+fi
+
 # ---- a user who may only read a log directory ----
 succeeds dsdn-replay export log.dsdn -o dir/
 succeeds dsdn-replay checkpoint import tip.checkpoint dir --expect-root "$(dsdn-replay log.dsdn | sed -n 's/^root: *//p')"

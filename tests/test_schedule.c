@@ -5,6 +5,7 @@
 #include "roles/authority/authority.h"
 #include "roles/authority/dispatch.h"
 #include "roles/work/queries.h"
+#include "sinks/schedule/schedule.h"
 #include "statemachine/ring.h"
 
 enum { MINUTE_MS = 60000, HOUR_MS = 60 * MINUTE_MS, TIMES = 24, NOBODY = -2 };
@@ -480,6 +481,40 @@ static uint32_t first_from(uint32_t row, uint8_t number, const uint8_t but[32])
 }
 
 /* Of equal nodes the first on the ring, also where all are behind or too small; each try has its own places. */
+/* `self` is the key of the one node that reports 8 free cores, or NULL. */
+static void eight_cores(void *self, const uint8_t node[32], double values[DSDN_STAT_CNT])
+{
+    if (self && dsdn_equal32(self, node)) values[DSDN_STAT_CPU] = 8;
+}
+
+/* POST /schedule agrees with the protocol until nodes report, and never exceeds what a node declared. */
+static void advice_follows_declarations_and_reports(void **unused)
+{
+    uint8_t reporter[32];
+    (void)unused;
+    for (int node = NODE_0; node < NODE_0 + NODES; node++) {
+        struct dsdn_ev_worker_declared e = rent_worker(&chain, node);
+        e.cpu = 16;
+        e.memory_mb = 4096;
+        gives(OK, declare(node, e));
+    }
+    struct dsdn_schedule request = {
+        .state = state(), .time_ms = chain.time_ms, .cpu = 8, .memory_gb = 4, .stats = eight_cores};
+    struct dsdn_scheduled first = dsdn_schedule_choose(&request);
+    assert_true(first.node != DSDN_NO_ROW && first.node == first.planned && first.checked);
+    for (int node = NODE_0; node < NODE_0 + NODES; node++) {
+        request.self = memcpy(reporter, key_bytes(&chain, node), 32);
+        uint32_t row = dsdn_node_find(state(), reporter);
+        request.cpu = 8;
+        assert_int_equal(dsdn_schedule_choose(&request).node, row);
+        request.cpu = 9;
+        uint32_t other = dsdn_schedule_choose(&request).node;
+        assert_true(other != row && other != DSDN_NO_ROW);
+    }
+    request.memory_gb = 5;
+    assert_int_equal(dsdn_schedule_choose(&request).node, DSDN_NO_ROW);
+}
+
 static void the_ring_decides(void **unused)
 {
     (void)unused;
@@ -692,6 +727,7 @@ int main(void)
         TEST(what_finds_no_node_in_time_ends),
         TEST(the_key_is_of_submitter_and_name),
         TEST(the_ring_decides),
+        TEST(advice_follows_declarations_and_reports),
         TEST(who_does_not_suit_gets_nothing),
         TEST(further_nodes_have_operators_of_their_own),
         TEST(who_waited_long_is_served_first),
