@@ -76,6 +76,7 @@ target_link_libraries(test_node_post PRIVATE dsdn_follower)
 target_link_libraries(test_submission PRIVATE dsdn_follower)
 target_link_libraries(test_height_cache PRIVATE dsdn_follower)
 target_sources(test_height_cache PRIVATE ${PROJECT_SOURCE_DIR}/apps/dsdn/log_copy.c)
+target_sources(test_join_fetch PRIVATE ${PROJECT_SOURCE_DIR}/apps/follower/join_fetch.c ${PROJECT_SOURCE_DIR}/apps/coordinator/checkpoints.c)
 target_sources(test_simulate_disk PRIVATE simulate/disk.c)
 
 # What runs WebAssembly, on modules that are text here.
