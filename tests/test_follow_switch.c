@@ -89,8 +89,9 @@ static void test_only_forward(void **state)
     assert_int_equal(log_in(&s.f.dir).next_sequence, s.batches);
     need(dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error));
 
-    /* An option that stayed on the command line, while the new log is still empty. */
+    /* An option that stayed on the command line, while the new log is still empty and has lost its index. */
     fol_stop(&s.f);
+    assert_int_equal(unlink(sub(&s.f.dir, "index/data.mdb").text), 0);
     s.f.options.trusted = s.early.text;
     s.f.options.trusted_root = s.early_root;
     s.f.settled = 0;

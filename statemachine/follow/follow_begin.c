@@ -177,7 +177,7 @@ int dsdn_follow_begun(struct dsdn_follow *f, bool *anew, struct dsdn_error *erro
     struct dsdn_checkpoint_row row;
     struct dsdn_engine *engine;
     struct dsdn_index *index = dsdn_store_index(f->store);
-    uint64_t next;
+    uint64_t next = 0;
     dsdn_store_info(f->store, &info);
     bool empty = info.next_sequence == info.first_sequence;
     int rc = state_next(f, &next, error);
@@ -193,7 +193,7 @@ int dsdn_follow_begun(struct dsdn_follow *f, bool *anew, struct dsdn_error *erro
                             "this log ends before batch %llu, the trusted state stands behind batch %llu: to "
                             "begin there, move this directory away",
                             (unsigned long long)info.next_sequence, (unsigned long long)next - 1);
-    bool known = !info.first_sequence || !index ||
+    bool known = !info.first_sequence || !index || (stays && next != info.first_sequence) ||
                  (!dsdn_index_checkpoint_at_or_below(index, info.first_sequence - 1, &row, NULL) &&
                   row.sequence == info.first_sequence - 1 && row.verified);
     if (known) return DSDN_OK;

@@ -115,6 +115,17 @@ void dsdn_follow_checkpoints_prune(struct dsdn_follow *f)
     for (; settled > FOLLOW_CHECKPOINTS + kept; settled--) checkpoint_forget(f, kept);
 }
 
+/* Without its row in the index a file is not trusted after a restart. */
+static void checkpoint_vouch(struct dsdn_follow *f, const struct dsdn_checkpoint_info *info)
+{
+    struct dsdn_index *index = dsdn_store_index(f->store);
+    struct dsdn_checkpoint_row row = {.sequence = info->sequence - 1, .bytes = info->bytes, .verified = true};
+    memcpy(row.root, info->roots.state, 32);
+    memcpy(row.sha256, info->file_hash, 32);
+    checkpoint_name(row.name, info->sequence);
+    if (index) dsdn_index_put_checkpoint(index, &row, NULL);
+}
+
 int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(f->engine));
@@ -137,13 +148,7 @@ int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error)
     memcpy(made->root, info.roots.state, 32);
     f->checkpoint_bytes = info.bytes;
     f->grown_bytes = 0;
-    struct dsdn_index *index = dsdn_store_index(f->store);
-    struct dsdn_checkpoint_row row = {.sequence = head->sequence - 1, .bytes = info.bytes, .verified = true};
-    memcpy(row.root, info.roots.state, 32);
-    memcpy(row.sha256, info.file_hash, 32);
-    checkpoint_name(row.name, head->sequence);
-    if (index)
-        dsdn_index_put_checkpoint(index, &row, NULL); /* without it the file is not trusted after a restart */
+    checkpoint_vouch(f, &info);
     return DSDN_OK;
 }
 
@@ -183,6 +188,16 @@ static int checkpoint_hash(struct dsdn_follow *f, struct follow_checkpoint *c)
     rc = dsdn_store_position(f->store, c->next - 1, &position, NULL);
     if (!rc) memcpy(c->hash, position.hash, 32);
     return rc;
+}
+
+/* The index can be lost, and nobody is there to name the root of an automatic switch again.  The file was verified before
+ * the log was made, and every restore checks its rows against its root. */
+static void checkpoint_vouch_first(struct dsdn_follow *f)
+{
+    struct dsdn_checkpoint_info info;
+    char path[FOLLOW_PATH + 64];
+    checkpoint_path(f, path, f->first);
+    if (!dsdn_checkpoint_info(f->io, path, &info, NULL) && info.sequence == f->first) checkpoint_vouch(f, &info);
 }
 
 /* The files in DIR/checkpoints whose state is this log's and not beyond the settled point: their row in the
@@ -413,6 +428,7 @@ static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struc
     if ((rc = find_root(f, report, error))) return rc;
     if (!(f->keys = dsdn_key_cache_new(FOLLOW_KEYS)))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a cache of checked keys");
+    if (f->first && f->options.advance) checkpoint_vouch_first(f);
     rc = checkpoints_find(f, error);
     if (!rc) rc = dsdn_follow_state_at(f, f->root.next, &f->engine, report, error);
     if (rc) return rc;
