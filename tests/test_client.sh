@@ -59,6 +59,7 @@ start node dsdn-node run --data node --da "$url" --coordinator "${http[m1]}" --f
 http[node]=http://127.0.0.1:$(number http node.out)
 await ready node || fail "the node: $(cat ready)"
 succeeds dsdn init --genesis genesis.json --da "$url" --coordinator "${http[m1]}"
+says "${http[m2]}" user/peers
 for f in first second third; do head -c 70000 /dev/urandom >$f; done
 ends 0 dsdn upload first --copies 1 -q
 [ $failed = 0 ] || exit 1

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { PATH_LEN = 4096 };
+enum { PATH_LEN = 4096, DISCOVERY_POLL_MS = 100 };
 #define LOCAL_DA "http://127.0.0.1:26658" /* where a Celestia light node listens by default */
 
 static int too_long(struct dsdn_error *error)
@@ -188,6 +188,17 @@ static void tell_trust(const struct init *i)
     if (i->local_da) tell_line(spoken("Celestia is read from a light node at %s, with the token of DA_AUTH_TOKEN or --token-file (--da chooses another node)"), o->da);
 }
 
+/* So that the first command can already fail over.  Later commands ask again, so a failure here is not an error. */
+static void discover_peers(struct init *i)
+{
+    struct coordinators *c = &i->coordinators;
+    char dir[PATH_LEN];
+    int rc = coordinators_open(c, i->o.coordinator, NULL);
+    if (!rc && options_home(&i->o, "", dir, sizeof dir)) coordinators_discover(c, dir, i->genesis.hash);
+    while (!rc && c->discovery.path[0] && !c->discovery.due_ms) rc = coordinators_turn(c, DISCOVERY_POLL_MS, 0, NULL);
+    coordinators_close(c);
+}
+
 static int remember(struct init *i, struct dsdn_error *error)
 {
     const struct options *o = &i->o;
@@ -201,6 +212,7 @@ static int remember(struct init *i, struct dsdn_error *error)
     if (!rc) rc = make_key(o, hex, error);
     if (!rc) rc = write_settings(o, settings, error);
     if (rc) return rc;
+    discover_peers(i);
     tell_trust(i);
     printf("%s\n", hex);
     return DSDN_OK;
@@ -218,7 +230,7 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     if (!options_home(o, "", dir, sizeof dir) || !options_home(o, "network", settings, sizeof settings)) return too_long(error);
     if (!o->force && access(settings, F_OK) == 0)
         return dsdn_fail(error, DSDN_E_EXISTS, "%s knows a network already; --force replaces it", dir);
-    /* With everything given no coordinator is asked, and its URL is checked when it is used. */
+    /* With everything given no coordinator is needed, and its URL is checked when it is used. */
     int rc = o->genesis && o->da ? DSDN_OK : coordinators_parse(&i.coordinators, o->coordinator, error);
     if (!rc) rc = get_genesis(&i, error);
     if (rc) return rc;
