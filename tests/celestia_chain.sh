@@ -93,11 +93,12 @@ make_node() { # make_node NAME: prints its account
 start_node() { # start_node NAME OPTION...
     [ "$1" = plain ] || set -- "$@" --core.ip 127.0.0.1 --core.port 9090
     start "$1" "$celestia/celestia" "$(kind "$1")" start --node.store "$1" --log.level warn "${@:2}"
-    await reached "$1" 2 || broken "$1" "$1.log"
+    await up_or_gone "$1" && reached "$1" 2 || broken "$1" "$1.log"
 }
+up_or_gone() { reached "$1" 2 || ! kill -0 "${pid[$1]}" 2>/dev/null; }
 
 start_plain() { # its headers begin at the bridge's head of now
-    sed -i -e "s/^\( *SyncFromHeight\) = .*/\1 = $(head_of bridge)/" -e 's/^\( *PruningWindow\) = .*/\1 = "0s"/' \
+    sed -i -e "s/^\( *SyncFromHeight\) = .*/\1 = $(head_of bridge)/" \
         -e 's/^\( *RequestsPerSec\) = .*/\1 = 10/' -e 's/^\( *Burst\) = .*/\1 = 10/' plain/config.toml
     start_node plain --rpc.tls --rpc.tls-cert "$PWD/tls.crt" --rpc.tls-key "$PWD/tls.key" --rpc.rate-limit
 }
@@ -131,8 +132,8 @@ blobs() {
               {}]'
 }
 
-# Posts 7.5 MB in the most wasteful way: with the padding between them, the blobs need more than 128 x 128 shares.
+# Posts the largest transaction that the chain takes, which needs more than 128 x 128 shares.
 post_wide() { # post_wide NAMESPACE: prints the height
-    [ -s "wide-$1.json" ] || blobs "$1" 240 31200 >"wide-$1.json"
+    [ -s "wide-$1.json" ] || blobs "$1" 128 64500 >"wide-$1.json"
     rpc bridge blob.Submit - <"wide-$1.json"
 }

@@ -23,6 +23,7 @@
 #define ROOM_BYTES    (UINT64_C(1) << 30)
 #define DAY_S         86400
 #define READ_MS       30000u /* for the data of one height */
+#define NEXT_HEIGHTS  16u
 
 /* An idle coordinator posts an empty batch every minute. */
 #define IDLE_BATCH_BYTES   289u
@@ -339,11 +340,11 @@ static void check_trust(struct doctor *d)
     dsdn_rpc_end_call(d->rpc, call);
 }
 
-/* Reads one height as a follower would, except that the node's header is taken on trust. */
-static int read_height(struct doctor *d, uint64_t height, struct dsdn_error *error)
+/* Reads heights as a follower would, except that the node's first header is taken on trust. */
+static int read_heights(struct doctor *d, uint64_t height, uint64_t last, struct dsdn_error *error)
 {
     struct dsdn_reader_options options = {.endpoints = &d->node.endpoint, .endpoint_cnt = 1, .from = height,
-                                          .to = height, .pin_height = height, .period = UINT32_MAX, .ahead = 1};
+                                          .to = last, .pin_height = height, .period = UINT32_MAX};
     struct dsdn_reader *reader = NULL;
     struct dsdn_rpc_call *call;
     struct dsdn_da_height data;
@@ -362,24 +363,29 @@ static int read_height(struct doctor *d, uint64_t height, struct dsdn_error *err
     memcpy(options.pin_hash, h.hash, 32);
     int rc = dsdn_reader_new(&options, &reader, error);
     if (rc) return rc;
-    uint64_t end_ns = clock_ns() + UINT64_C(1000000) * (d->node.timeout_ms < READ_MS ? d->node.timeout_ms : READ_MS);
-    do rc = dsdn_reader_next(reader, 250, &data, &answer, error);
-    while (rc == DSDN_E_AGAIN && answer != DSDN_DA_UNAVAILABLE && clock_ns() < end_ns);
+    uint64_t limit_ns = UINT64_C(1000000) * (d->node.timeout_ms < READ_MS ? d->node.timeout_ms : READ_MS);
+    while (!rc && dsdn_reader_wanted(reader) <= last) {
+        uint64_t begun = clock_ns();
+        do rc = dsdn_reader_next(reader, 250, &data, &answer, error);
+        while (rc == DSDN_E_AGAIN && answer != DSDN_DA_UNAVAILABLE && clock_ns() - begun < limit_ns);
+    }
     dsdn_endpoint_add_metrics(&d->endpoint.metrics, &dsdn_reader_endpoint(reader, 0)->metrics);
     dsdn_reader_free(reader);
     return rc;
 }
 
-static void check_height(struct doctor *d, const char *name, uint64_t height, const char *which)
+static void check_heights(struct doctor *d, const char *name, uint64_t first, uint64_t last, const char *which)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
     uint64_t begun = clock_ns();
-    int rc = read_height(d, height, &error);
+    char more[32] = "";
+    int rc = read_heights(d, first, last, &error);
+    if (last > first) snprintf(more, sizeof more, " to %llu", (unsigned long long)last);
     if (rc)
         say(d, name, rc == DSDN_E_PROOF ? DOCTOR_FALSE : DOCTOR_WARNING, "%s", error.message);
     else
-        say(d, name, DOCTOR_FINE, "height %llu, %s, was read and verified in %llu ms", (unsigned long long)height,
-            which, (unsigned long long)((clock_ns() - begun) / 1000000));
+        say(d, name, DOCTOR_FINE, "read and verified height%s %llu%s, %s, in %llu ms", *more ? "s" : "",
+            (unsigned long long)first, more, which, (unsigned long long)((clock_ns() - begun) / 1000000));
 }
 
 static void check_data(struct doctor *d)
@@ -387,10 +393,10 @@ static void check_data(struct doctor *d)
     char hex[2 * DSDN_NAMESPACE_LEN + 1];
     dsdn_hex_encode(d->node.ns, DSDN_NAMESPACE_LEN, hex);
     say(d, "namespace", DOCTOR_FINE, "%s, as the genesis binds it", hex);
-    check_height(d, "data", d->head, "the head");
+    check_heights(d, "data", d->head, d->head, "the head");
 }
 
-/* The first height that a directory has not read: that of `dsdn-replay --state`, a daemon's --data, or the home
+/* The first heights that a directory has not read: that of `dsdn-replay --state`, a daemon's --data, or the home
  * of `dsdn`. */
 static void check_next(struct doctor *d)
 {
@@ -405,7 +411,8 @@ static void check_next(struct doctor *d)
     if (next > d->head)
         say(d, "next", DOCTOR_FINE, "height %llu is not there yet: the directory is up to date", (unsigned long long)next);
     else if (last || !d->has_tail || next >= d->tail) /* else the line about retention has said it */
-        check_height(d, "next", next, "the next that the directory needs");
+        check_heights(d, "next", next, d->head - next < NEXT_HEIGHTS ? d->head : next + NEXT_HEIGHTS - 1,
+                      "which the directory needs next");
 }
 
 /* ---- around the node ------------------------------------------------------------------------- */

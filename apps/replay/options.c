@@ -91,7 +91,7 @@ const struct cli_option replay_options[] = {
     {"state", 0, CLI_TEXT, "DIR", AT(state), 0, 0, LAYERED & ~(uint64_t)COMMAND_RECORD, NULL, "DIR",
      "where an interrupted run keeps its progress, and the log that was read from a primary", NULL},
     {"data", 0, CLI_TEXT, "DIR", AT(state), 0, 0, COMMAND_DOCTOR, NULL, "DIR",
-     "the data directory of a coordinator, node or other follower: also try the next height that it needs", NULL},
+     "the data directory of a coordinator, node or other follower: also try the next heights that it needs", NULL},
     {"resume", 0, CLI_FLAG, NULL, AT(resume), 0, 0, COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_RECORD, NULL,
      NULL, "go on where an interrupted run stopped", NULL},
     {"follow", 0, CLI_FLAG, NULL, AT(follow), 0, 0, COMMAND_REPLAY | COMMAND_INSPECT, NULL, NULL,
