@@ -66,6 +66,7 @@ read_file() {
 declare -A given=() kind=(
     [DA_RPC_URL]=url [DA_NETWORK]="mainnet mocha local" [DA_NAMESPACE]=namespace [DA_TOKEN_FILE]=secret [DA_AUTH_TOKEN]=token
     [DA_TIMEOUT_MS]=1-3600000 [DA_CHAIN_ID]=text [DA_RETRY_COUNT]=0-1000 [DA_RETRY_DELAY_MS]=0-3600000 [DSDN_GENESIS]=file
+    [DA_REPOST_FEE]=0-1000000000 [DSDN_CA_FILE]=file [SSL_CERT_FILE]=file
     [COORDINATOR_DATA]=directory [COORDINATOR_KEY]=secret [COORDINATOR_HOST]=text [COORDINATOR_PORT]=1-65535
     [ENABLE_FALLBACK]=flag [FALLBACK_DA_TYPE]="none quorum emergency" [QUORUM_VALIDATORS]=text [QUORUM_THRESHOLD]=67-100
     [EMERGENCY_DA_URL]=url [FALLBACK_DRILL_SECS]=1-31536000 [WARNING_LATENCY_MS]=1-86400000 [FALLBACK_TRIGGER_SECS]=1-86400
@@ -83,7 +84,7 @@ declare -A given=() kind=(
 check_value() {
     local name=$1 value=${!1} what=${kind[$1]}
     case $what in
-    url) [[ $value =~ ^https?://[^/@?[:blank:]]+(/[^?[:blank:]]*)?$ ]] || say "$name is no URL: http://HOST:PORT, without user or query" ;;
+    url) [[ $value =~ ^(http|ws)s?://[^/@?[:blank:]]+(/[^?[:blank:]]*)?$ ]] || say "$name is no URL: http://HOST:PORT, without user or query" ;;
     namespace)
         if ! [[ $value =~ ^[0-9a-fA-F]{58}$ ]]; then
             say "$name is not 58 hex digits"
