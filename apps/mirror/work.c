@@ -161,7 +161,12 @@ static int begin(struct program *p, struct dsdn_error *error)
     bool anew = !at.there || (p->options->events && !at.events);
     if (!anew) rc = same(p, at.next, at.hash, &is, error);
     if (is) next = at.next;
-    if (!rc && !anew && !is) {
+    if (!rc && !anew && at.next < next) {
+        dsdn_line(&p->lines, DSDN_WARN, "mirror",
+                  "the tables are at batch %llu, and the log starts from a checkpoint at batch %llu: they are loaded again, "
+                  "without the batches in between",
+                  (unsigned long long)at.next, (unsigned long long)next);
+    } else if (!rc && !anew && !is) {
         rc = fork_of(p, at.next, &next, error);
         dsdn_line(&p->lines, DSDN_WARN, "mirror",
                   "the tables are at batch %llu of another branch: back to batch %llu",

@@ -14,7 +14,9 @@ static bool find_batch(struct dsdn_store *store, uint64_t next, uint64_t ordinal
                        uint64_t *first)
 {
     struct dsdn_position at;
-    for (uint64_t low = 0, high = next; low < high;) {
+    struct dsdn_store_info log;
+    dsdn_store_info(store, &log);
+    for (uint64_t low = log.first_sequence, high = next; low < high;) {
         uint64_t middle = low + (high - low) / 2;
         if (dsdn_store_position(store, middle, &at, NULL) || ordinal < at.first_event) {
             high = middle;
