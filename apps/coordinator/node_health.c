@@ -36,11 +36,11 @@ static void put_health(const struct coordinator *c, const struct dsdn_node_healt
     dsdn_text_member_u64(t, "bad_replicas", h ? dsdn_node_bad_replicas(h) : 0);
 }
 
-void node_health_answer(struct coordinator *c, struct dsdn_request *r)
+void node_health_answer(struct coordinator *c, const uint8_t id[32], struct dsdn_request *r)
 {
-    struct dsdn_node_health *h = dsdn_liveness_find(&c->prober.liveness, r->values[0].id);
+    struct dsdn_node_health *h = dsdn_liveness_find(&c->prober.liveness, id);
     struct dsdn_text t;
-    if (c->caught_up && dsdn_node_find(state_of(c), r->values[0].id) == DSDN_NO_ROW) {
+    if (c->caught_up && dsdn_node_find(state_of(c), id) == DSDN_NO_ROW) {
         dsdn_answer_error(r, 404, "NODE_UNKNOWN", "no such node is registered");
         return;
     }

@@ -6,7 +6,7 @@
 #include "net/server.h"
 
 /* GET /node/{id}/health */
-void node_health_answer(struct coordinator *c, struct dsdn_request *r);
+void node_health_answer(struct coordinator *c, const uint8_t id[32], struct dsdn_request *r);
 
 /* Writes metric families; none when this coordinator does not probe. */
 void node_health_metrics(const struct coordinator *c, struct dsdn_text *t);

@@ -160,7 +160,7 @@ const struct api_route api_routes[] = {
      NULL,
      NULL,
      false},
-    {{.method = "GET", .path = "/node/{id}/health", .answer = SERVED, .params = {{"id", DSDN_PARAM_ID}}},
+    {{.method = "GET", .path = "/node/{id}/health", .answer = SERVED, .params = ID},
      "Whether this coordinator can reach the node, and when it last did",
      NULL,
      NULL,

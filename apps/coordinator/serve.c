@@ -88,10 +88,19 @@ static void on_peers(void *self, struct dsdn_request *r)
     dsdn_answer_text(r, 200, "application/json", &t);
 }
 
+/* Where the API is served, a node can also be named by its label. */
 static void on_node_health(void *self, struct dsdn_request *r)
 {
-    const struct serve *s = self;
-    node_health_answer(s->coordinator, r);
+    struct serve *s = self;
+    const char *name = r->values[0].text;
+    uint8_t id[32];
+    uint32_t row;
+    if (strlen(name) == 2 * sizeof id && dsdn_hex_decode(name, sizeof id, id))
+        node_health_answer(s->coordinator, id, r);
+    else if (!s->routes)
+        dsdn_answer_error(r, 400, "PARAMETER", "id has to be 64 hex digits");
+    else if (api_ready(self, r) && api_node(self, r, name, &row))
+        node_health_answer(s->coordinator, dsdn_node_at(api_state(self), row)->id, r);
 }
 
 static void on_events(void *self, struct dsdn_request *r)
@@ -120,7 +129,7 @@ static const struct dsdn_route routes[] = {
     {.method = "GET", .path = "/ready", .answer = on_ready},
     {.method = "GET", .path = "/metrics", .answer = on_metrics},
     {.method = "GET", .path = "/events", .answer = on_events},
-    {.method = "GET", .path = "/node/{id}/health", .answer = on_node_health, .params = {{"id", DSDN_PARAM_ID}}},
+    {.method = "GET", .path = "/node/{id}/health", .answer = on_node_health, .params = {{"id", DSDN_PARAM_TEXT}}},
     JOINING_ROUTES,
     DASHBOARD_ROUTES(on_dashboard),
     {.method = NULL}};
