@@ -100,6 +100,7 @@ ends 0 dsdn upload second --copies 1 -q --patience "$patience"
 # ---- the DA node fails: the fallback layer that the coordinator reported carries an upload
 all_read
 stop devnet
+cp -a user stale # another machine, which will not hear of the next upload
 ends 0 dsdn upload third --copies 1 --patience "$patience"
 says "following its fallback layers" err
 
@@ -108,6 +109,7 @@ stop validator
 ends 0 dsdn get third -o back -q
 cmp -s third back || fail "get without any DA layer"
 grep -q "using the local log, which is [0-9]* [a-z]* old" err || fail "no age of the log: $(cat err)"
+refuses 6 "the coordinator has later changes" dsdn get second -o - --home stale
 refuses 2 "AGAIN" dsdn delete third --patience 3
 
 # ---- a copy on a node that accepts connections and says nothing does not count

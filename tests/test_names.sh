@@ -27,7 +27,7 @@ machine() { # machine HOME: another one with the same key
     mkdir "$1" && cp -p "$DSDN_HOME"/{key,network,genesis.json} "$1"
 }
 
-"$run" start >out 2>err || { cat err; exit 1; }
+DSDN_PARAMETERS="rent_grace_ms=0 rent_look_ms=1000" "$run" start >out 2>err || { cat err; exit 1; }
 machine second
 
 # ---- rent: in its last week every command warns, however quiet
@@ -121,6 +121,29 @@ refuses 6 "within the next ten minutes" dsdn rent withdraw 1000
 ends 0 dsdn rent withdraw "$(grep -oE '[0-9]+\.[0-9]+' err | head -1)"
 ends 0 dsdn rent withdraw all
 says "warning: all files are deleted on" err
+
+# ---- the rent runs out.  `rent withdraw` leaves a minute of it, so the event is written by hand.
+mkdir friend && cp -p "$DSDN_HOME"/{network,genesis.json} friend && cp -p friend.key friend/key
+export DSDN_HOME=$work/friend
+store lost diary --open
+withdraws() {
+    local units
+    units=$(dsdn rent 2>err | sed -n 's/^rent .* and 0\.0*\([0-9]*\) of them.*/\1/p')
+    echo '{"type":"RentWithdrawn","payload":{"amount":{"asset":0,"units":"'$((units - margin))'"}}}' >withdraw.json
+    margin=$((margin * 2))
+    dsdn send withdraw.json >out 2>err
+}
+expired() { dsdn list 2>err | grep -q ' expired diary$'; }
+margin=12 # base units; about three are used each second
+await withdraws && await expired || fail "the file does not expire: $(cat err)"
+ends 0 dsdn rent pay 1 -q
+says "files deleted: 1" err
+refuses 2 "because the rent ran out" dsdn status diary
+ends 6 dsdn rent --min-days 1
+ends 0 dsdn rent dismiss --min-days 1
+lacks "warning" err
+store lost diary --open
+gives lost diary
 
 [ $failed = 0 ] && echo "all good"
 exit $failed

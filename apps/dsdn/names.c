@@ -3,6 +3,7 @@
 #include "apps/dsdn/files.h"
 #include "apps/dsdn/get.h"
 #include "apps/dsdn/language.h"
+#include "apps/dsdn/probe.h"
 
 #include "log/typed.h"
 #include "roles/storage/queries.h"
@@ -155,13 +156,26 @@ static const struct dsdn_version *newer_incomplete(const struct names *n, const 
     return NULL;
 }
 
+/* During an outage the local log may be old.  It still decides, unless a coordinator knows of later changes by this owner. */
+static int check_log_is_current(const struct names *n, const char *name, struct dsdn_error *error)
+{
+    struct agent *a = n->agent;
+    if (!a->outage.reported || fallback_current(&a->follower.fallback) || probe_nonce(a, n->owner) < agent_next(a, n->owner))
+        return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "cannot determine the newest version of \"%.100s\": the coordinator has later changes by its owner, which cannot be "
+                     "read without the DA node.  Try again later, or give an object that `dsdn list` shows",
+                     name);
+}
+
 static int resolve(struct names *n, const char *text, uint8_t object[32], struct dsdn_error *error)
 {
     struct dsdn_version *current;
     if (names_is_object(n, text, object)) return DSDN_OK;
     bool is_hex = strlen(text) == 64 && dsdn_hex_decode(text, 32, object);
     if (is_hex && !uses_cache(n)) return DSDN_OK; /* another owner's manifests are not searched for a mistyped object */
-    int rc = names_current(n, text, &current, error);
+    int rc = check_log_is_current(n, text, error);
+    if (!rc) rc = names_current(n, text, &current, error);
     if (rc) return rc;
     const struct dsdn_version *incomplete = newer_incomplete(n, text, current);
     if (!current && !incomplete) return is_hex ? DSDN_OK : names_not_found(text, error);

@@ -28,12 +28,16 @@ static int delete_by_name(struct names *n, const char *name, struct dsdn_error *
 {
     const struct dsdn_versions *all = &n->versions;
     uint8_t key[32];
-    size_t cnt = 0;
+    size_t cnt = 0, at_stake = 0; /* expired versions have nothing to lose */
     if (!dsdn_name_key(name, key)) return names_not_found(name, error);
     int rc = names_read_all(n, error);
-    for (size_t i = 0; i < all->cnt; i++) cnt += dsdn_version_has_name(&all->items[i], key);
+    for (size_t i = 0; i < all->cnt; i++) {
+        bool named = dsdn_version_has_name(&all->items[i], key);
+        cnt += named;
+        at_stake += named && all->items[i].state != DSDN_VERSION_EXPIRED;
+    }
     if (rc || !cnt) return rc ? rc : names_not_found(name, error);
-    if (cnt > 1 && !n->agent->options->all) {
+    if (at_stake > 1 && !n->agent->options->all) {
         rc = list_versions(all, key, stderr, error);
         return rc ? rc
                   : dsdn_fail(error, DSDN_E_USAGE,

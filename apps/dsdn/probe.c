@@ -96,23 +96,41 @@ bool agent_refuses(const struct agent *a, const uint8_t node[32])
 
 /* ---- what the coordinator knows ---- */
 
-static struct dsdn_http_call *request_health(struct coordinators *c, const uint8_t node[32])
+static struct dsdn_http_call *request_about(struct coordinators *c, uint32_t whom, const char *before, const uint8_t key[32],
+                                            const char *after)
 {
     char url[COORDINATOR_URL_CAP + 96], id[65];
     struct dsdn_http_call *call;
-    dsdn_hex_encode(node, 32, id);
-    (void)snprintf(url, sizeof url, "%s/node/%s/health", c->urls[c->preferred], id);
+    dsdn_hex_encode(key, 32, id);
+    (void)snprintf(url, sizeof url, "%s%s%s%s", c->urls[whom], before, id, after);
     struct dsdn_http_request request = {.url = url, .get = true, .answer_max = 4096, .timeout_ms = CONTACT_MS};
     return dsdn_http_start(c->http, &request, &call, NULL) ? NULL : call;
 }
 
-static uint64_t last_contact(const struct dsdn_http_answer *answer)
+/* Waits for the response, ends the call, and returns one of its numbers, or 0. */
+static uint64_t await_number(struct coordinators *c, struct dsdn_http_call *call, const char *member)
 {
-    json_t *root = answer->status == 200 && answer->body.len ? json_loadb((const char *)answer->body.bytes, answer->body.len, 0, NULL)
-                                                             : NULL;
-    json_int_t time_ms = json_integer_value(json_object_get(root, "last_contact_ms"));
+    struct dsdn_http_answer answer = {.status = 0};
+    while (!dsdn_http_done(call, &answer) && !coordinators_turn(c, CONTACT_MS, clock_ticks(), NULL)) continue;
+    json_t *root = answer.status == 200 && answer.body.len ? json_loadb((const char *)answer.body.bytes, answer.body.len, 0, NULL) : NULL;
+    json_int_t number = json_integer_value(json_object_get(root, member));
     json_decref(root);
-    return time_ms > 0 ? (uint64_t)time_ms : 0;
+    dsdn_http_end_call(c->http, call);
+    return number > 0 ? (uint64_t)number : 0;
+}
+
+uint64_t probe_nonce(struct agent *a, const uint8_t author[32])
+{
+    struct coordinators *c = &a->coordinators;
+    struct dsdn_http_call *calls[COORDINATORS_MAX];
+    uint32_t cnt = c->cnt;
+    uint64_t highest = 0;
+    for (uint32_t i = 0; i < cnt; i++) calls[i] = request_about(c, i, "/system/info?author=", author, "");
+    for (uint32_t i = 0; i < cnt; i++) {
+        uint64_t nonce = calls[i] ? await_number(c, calls[i], "nonce") : 0;
+        if (nonce > highest) highest = nonce;
+    }
+    return highest;
 }
 
 void probe_last_contacts(struct agent *a, struct probe *probes, uint32_t cnt)
@@ -122,13 +140,8 @@ void probe_last_contacts(struct agent *a, struct probe *probes, uint32_t cnt)
     struct probe *asked[DSDN_HTTP_CONNECTIONS];
     uint32_t asked_cnt = 0;
     for (uint32_t i = 0; i < cnt && asked_cnt < DSDN_HTTP_CONNECTIONS; i++) {
-        calls[asked_cnt] = probes[i].result == PROBE_UNREACHABLE ? request_health(c, probes[i].node) : NULL;
+        calls[asked_cnt] = probes[i].result == PROBE_UNREACHABLE ? request_about(c, c->preferred, "/node/", probes[i].node, "/health") : NULL;
         if (calls[asked_cnt]) asked[asked_cnt++] = &probes[i];
     }
-    for (uint32_t i = 0; i < asked_cnt; i++) {
-        struct dsdn_http_answer answer = {.status = 0};
-        while (!dsdn_http_done(calls[i], &answer) && !coordinators_turn(c, CONTACT_MS, clock_ticks(), NULL)) continue;
-        asked[i]->last_contact_ms = last_contact(&answer);
-        dsdn_http_end_call(c->http, calls[i]);
-    }
+    for (uint32_t i = 0; i < asked_cnt; i++) asked[i]->last_contact_ms = await_number(c, calls[i], "last_contact_ms");
 }

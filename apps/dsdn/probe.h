@@ -20,4 +20,7 @@ int probe_nodes(const struct agent *a, struct probe *probes, uint32_t cnt, uint3
 /* probe_last_contacts asks a coordinator when it last reached the unreachable ones, waiting one second at most. */
 void probe_last_contacts(struct agent *a, struct probe *probes, uint32_t cnt);
 
+/* probe_nonce asks all coordinators for the highest nonce that a key has used, waiting one second at most.  0: unknown. */
+uint64_t probe_nonce(struct agent *a, const uint8_t author[32]);
+
 #endif

@@ -20,7 +20,7 @@ struct dsdn_rent_outlook {
     uint64_t deletion_ms; /* when the rent runs out; UINT64_MAX: never, because nothing is stored or storage is free */
     bool warn;            /* less than half of the time from the last upload to then is left; never below 7 days or above 30 */
     uint64_t lost_ms;     /* when it last ran out ... */
-    uint32_t lost_cnt;    /* ... and how many objects were lost that way, and not deleted or uploaded again since */
+    uint32_t lost_cnt;    /* ... and how many objects were lost that way, and not deleted or declared again since */
 };
 struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view);
 
