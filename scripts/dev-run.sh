@@ -18,9 +18,12 @@
 # (`dsdn run --nodes`).  DSDN_PARAMETERS="NAME=VALUE ..." are parameters that the network begins with.  With
 # DSDN_NODE_COMPUTE=1 the nodes run programs (docs/computing.md).  The network remembers DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH from
 # `start`; they count wherever the environment does not have them.  With DSDN_PORTS=N it takes the free ports from N on, not random ones.
+# DSDN_BLOCK_MS (500) is the time between blocks.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 dev=$(realpath -m "${DSDN_DEV:-build/dev}")
+block_ms=${DSDN_BLOCK_MS:-500}
+poll_ms=$((block_ms * 2 / 5))
 zones=(room-a room-b room-c room-a)
 operators=$(cat "$dev/operators" 2>/dev/null || echo "${DSDN_OPERATORS:-1}")
 members=$(cat "$dev/members" 2>/dev/null || echo "${DSDN_MEMBERS:-1}")
@@ -87,7 +90,7 @@ free_port() { # one that nobody listens on or is to, below those that the system
 
 devnet() {
     # Its port stays the same from the second start on: the others remember it.
-    launch devnet "$bin/dsdn-devnet" --listen "127.0.0.1:$(cat "$dev/devnet.port" 2>/dev/null || free_port)" --blocks every=500 \
+    launch devnet "$bin/dsdn-devnet" --listen "127.0.0.1:$(cat "$dev/devnet.port" 2>/dev/null || free_port)" --blocks "every=$block_ms" \
         --first-blocks 3 --skip-auth --home "$dev/devnet"
     said url devnet | sed 's/.*://' >"$dev/devnet.port"
     url=$(said url devnet)
@@ -129,7 +132,7 @@ ceremony() { # the members of the committee make their key, each for himself
 }
 
 publisher() { # publisher NAME OPTION...: a coordinator, at the port that it had before
-    launch "$1" "$bin/dsdn-coordinator" --genesis "$dev/genesis.json" --data "$dev/$1" --da "celestia:$url" --poll 200 --delay 200 \
+    launch "$1" "$bin/dsdn-coordinator" --genesis "$dev/genesis.json" --data "$dev/$1" --da "celestia:$url" --poll $poll_ms --delay $poll_ms \
         --idle 10000 --listen "127.0.0.1:$(cat "$dev/$1.port" 2>/dev/null || free_port)" "${@:2}"
     said listening "$1" | sed 's/.*://' >"$dev/$1.port"
 }
@@ -195,7 +198,7 @@ node() { # node N
         free_port >"$dev/node-$1.port"
         empty_node "$1" --operator-key "$dev/$(operator "$1")/key" --nonce $((($1 - 1) / operators + 2)) --coordinator "$http" --post
     fi
-    launch "node-$1" "$bin/dsdn-node" run --data "$data" --da "$url" --coordinator "$http" --poll 200 \
+    launch "node-$1" "$bin/dsdn-node" run --data "$data" --da "$url" --coordinator "$http" --poll $poll_ms \
         --listen "127.0.0.1:$(cat "$dev/node-$1.port")" --http 127.0.0.1:0
 }
 

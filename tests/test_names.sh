@@ -8,7 +8,7 @@ bin=$(realpath "$1")
 source=$(realpath "$(dirname "$0")/..")
 run=$source/scripts/dev-run.sh
 work=$(in_memory)
-export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
+export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 umask 022
@@ -89,7 +89,8 @@ refuses 2 "a device, pipe or socket" dsdn get notes -o folder --force
 
 # ---- without nodes the newest version is unknown or unreadable, and an upload stays unfinished
 machine third
-for n in 1 2 3 4; do "$run" kill $n; done
+for n in 1 2 3 4; do "$run" kill $n & done
+wait
 refuses 6 "cannot determine the newest version" dsdn get notes -o - --home third
 ends 0 dsdn list -q # from the cache
 echo three >notes
