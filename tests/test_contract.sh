@@ -125,7 +125,7 @@ while read -r method path envelope; do
     [ "$method" = post ] && body='{"id":"node-1","zone":"us-east","addr":"10.0.0.1:50051","hash":"abc123","size":70000000,"node_id":"node-1","cpu":1,"mem":1,"disk":1,"data":"aGVsbG8="}'
     case $path in
     /events) continue ;; # has no end
-    /event/* | /receipt/* | /lease/*) path=${path/'{id}'/$zero} ;;
+    /event/* | /receipt/* | /lease/* | /nonce/*) path=${path/'{id}'/$zero} ;;
     /chain/*) path=/chain/get_stake/$zero ;;
     esac
     path=${path/'{id}'/node-1}

@@ -103,6 +103,17 @@ static void on_node_health(void *self, struct dsdn_request *r)
         node_health_answer(s->coordinator, dsdn_node_at(api_state(self), row)->id, r);
 }
 
+static void on_nonce(void *self, struct dsdn_request *r)
+{
+    const struct serve *s = self;
+    const struct dsdn_state *state = dsdn_engine_state(dsdn_follow_engine(s->coordinator->follow));
+    uint32_t row = dsdn_sys_nonce_find(state, r->values[0].id);
+    struct dsdn_text t;
+    dsdn_text_init(&t, 1 << 10, 0);
+    dsdn_text_format(&t, "{\"nonce\":%llu}\n", row == DSDN_NO_ROW ? 0ull : (unsigned long long)dsdn_sys_nonce_at(state, row)->highest);
+    dsdn_answer_text(r, 200, "application/json", &t);
+}
+
 static void on_events(void *self, struct dsdn_request *r)
 {
     struct serve *s = self;
@@ -130,6 +141,7 @@ static const struct dsdn_route routes[] = {
     {.method = "GET", .path = "/metrics", .answer = on_metrics},
     {.method = "GET", .path = "/events", .answer = on_events},
     {.method = "GET", .path = "/node/{id}/health", .answer = on_node_health, .params = {{"id", DSDN_PARAM_TEXT}}},
+    {.method = "GET", .path = "/nonce/{id}", .answer = on_nonce, .params = {{"id", DSDN_PARAM_ID}}},
     JOINING_ROUTES,
     DASHBOARD_ROUTES(on_dashboard),
     {.method = NULL}};

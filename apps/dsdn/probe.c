@@ -125,7 +125,7 @@ uint64_t probe_nonce(struct agent *a, const uint8_t author[32])
     struct dsdn_http_call *calls[COORDINATORS_MAX];
     uint32_t cnt = c->cnt;
     uint64_t highest = 0;
-    for (uint32_t i = 0; i < cnt; i++) calls[i] = request_about(c, i, "/system/info?author=", author, "");
+    for (uint32_t i = 0; i < cnt; i++) calls[i] = request_about(c, i, "/nonce/", author, "");
     for (uint32_t i = 0; i < cnt; i++) {
         uint64_t nonce = calls[i] ? await_number(c, calls[i], "nonce") : 0;
         if (nonce > highest) highest = nonce;
