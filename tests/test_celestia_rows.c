@@ -1,5 +1,6 @@
 /* Reading a namespace row by row: recorded responses of celestia-node, and a reader against a devnet that cannot serve one
  * request or another. */
+#include "adapters/celestia/http.h"
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/json_rpc.h"
 #include "log/io.h"
@@ -338,6 +339,72 @@ static void a_height_without_progress_names_the_request(void **state)
     }
 }
 
+/* A light node fails this request after two minutes.  Repeating it would keep the rows waiting for eight. */
+static void namespace_data_of_a_wide_square_is_requested_once_a_round(void **state)
+{
+    struct dsdn_reader *r = reader_of(&wide, WITHOUT, WITHOUT, NEVER_MS);
+    struct dsdn_error error;
+    enum dsdn_da_answer answer;
+    (void)state;
+    assert_true(devnet_fault(&wide, "{\"kind\":\"withhold\",\"method\":\"share.GetRow\"}") > 0);
+    assert_true(devnet_fault(&wide, "{\"kind\":\"error\",\"method\":\"share.GetNamespaceData\","
+                                    "\"text\":\"fetching blocks: context deadline exceeded\"}") > 0);
+    assert_int_equal(trouble(r, &answer, &error), DSDN_E_AGAIN);
+    assert_int_equal(calls(r, DSDN_CELESTIA_NAMESPACE_DATA), 1);
+    assert_int_equal(dsdn_reader_endpoint(r, 0)->metrics.retries, 0);
+    dsdn_reader_free(r);
+}
+
+/* ---- silence -------------------------------------------------------------------------------------- */
+
+/* Starts a request that meets `fault`. */
+static struct dsdn_http_call *request_with(struct dsdn_http **http, const char *fault)
+{
+    static const char body[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"header.NetworkHead\",\"params\":[]}";
+    const struct dsdn_http_request request = {
+        .url = narrow.url, .body = {(const uint8_t *)body, sizeof body - 1}, .timeout_ms = NEVER_MS};
+    struct dsdn_http_call *call;
+    assert_true(devnet_fault(&narrow, fault) > 0);
+    assert_int_equal(dsdn_http_new(1, http, NULL), 0);
+    assert_int_equal(dsdn_http_start(*http, &request, &call, NULL), 0);
+    return call;
+}
+
+/* While the caller does other work, the response may be waiting in the socket. */
+static void a_pause_of_the_caller_is_not_silence(void **state)
+{
+    struct dsdn_http *http;
+    struct dsdn_http_call *call = request_with(&http, HANGS("header.NetworkHead"));
+    (void)state;
+    for (int tries = 0; !dsdn_http_silent_ms(call); tries++) {
+        assert_true(tries < 6000);
+        assert_int_equal(dsdn_http_run(http, 10, NULL), 0);
+    }
+    uint64_t before = dsdn_http_silent_ms(call);
+    usleep(20000);
+    assert_int_equal(dsdn_http_silent_ms(call), before);
+    assert_int_equal(dsdn_http_run(http, 0, NULL), 0);
+    assert_true(dsdn_http_silent_ms(call) >= before + 20);
+    dsdn_http_end_call(http, call);
+    dsdn_http_free(http);
+}
+
+static void a_slow_download_is_not_silence(void **state)
+{
+    struct dsdn_http *http;
+    struct dsdn_http_answer answer;
+    struct dsdn_http_call *call = request_with(&http, "{\"kind\":\"drip\",\"value\":10}");
+    (void)state;
+    for (int tries = 0, in_a_row = 0; in_a_row < 20; tries++) {
+        assert_true(tries < 6000);
+        assert_int_equal(dsdn_http_run(http, 5, NULL), 0);
+        in_a_row = dsdn_http_silent_ms(call) ? 0 : in_a_row + 1;
+    }
+    assert_false(dsdn_http_done(call, &answer));
+    dsdn_http_end_call(http, call);
+    dsdn_http_free(http);
+}
+
 /* ---- the head ------------------------------------------------------------------------------------- */
 
 /* Waits for the next height until the node has been polled three more times. */
@@ -392,8 +459,35 @@ static void an_idle_reader_receives_each_header_once(void **state)
     devnet_stop(&d);
 }
 
-int main(void)
+/* The announcement of a block is not lost when it arrives during a poll, whose answer may be older. */
+static void an_announced_head_overtakes_an_open_poll(void **state)
 {
+    struct devnet d;
+    struct seen seen = {.blobs = 0};
+    struct dsdn_da_height h;
+    enum dsdn_da_answer answer;
+    (void)state;
+    assert_int_equal(devnet_start(&d, &(struct devnet_options){.first_blocks = 1, .skip_auth = true}), 0);
+    assert_true(devnet_fault(&d, HANGS("header.SyncState")) > 0);
+    struct dsdn_endpoint_options node = node_at(&d);
+    struct dsdn_reader_options o = options_for(&node, 1);
+    o.silence_ms = NEVER_MS;
+    o.subscribe = true;
+    struct dsdn_reader *r = reader_new(&o);
+    read_to(r, 1, &seen);
+    assert_int_equal(dsdn_reader_next(r, 5 * o.poll_ms, &h, &answer, NULL), DSDN_E_AGAIN);
+    for (int tries = 0; dsdn_reader_wanted(r) == 2; tries++) { /* a block may come before the subscription */
+        assert_true(tries < 300);
+        devnet_produce(&d, 1);
+        (void)dsdn_reader_next(r, 200, &h, &answer, NULL);
+    }
+    dsdn_reader_free(r);
+    devnet_stop(&d);
+}
+
+int main(int argc, char **argv)
+{
+    if (argc > 1) cmocka_set_test_filter(argv[1]);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_recorded_row_gives_the_proof_of_the_bridge),
         cmocka_unit_test(responses_that_are_no_row_are_refused),
@@ -405,6 +499,10 @@ int main(void)
         cmocka_unit_test_setup(a_false_row_is_a_proof_error, clear),
         cmocka_unit_test_setup(a_height_that_neither_way_gives_names_its_row, clear),
         cmocka_unit_test_setup(a_height_without_progress_names_the_request, clear),
+        cmocka_unit_test_setup(namespace_data_of_a_wide_square_is_requested_once_a_round, clear),
+        cmocka_unit_test_setup(a_pause_of_the_caller_is_not_silence, clear),
+        cmocka_unit_test_setup(a_slow_download_is_not_silence, clear),
+        cmocka_unit_test(an_announced_head_overtakes_an_open_poll),
         cmocka_unit_test(an_idle_reader_receives_each_header_once)};
     signal(SIGPIPE, SIG_IGN);
     return cmocka_run_group_tests(tests, start, stop);

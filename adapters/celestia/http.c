@@ -14,9 +14,11 @@
 
 struct dsdn_http {
     CURLM *multi;
+    uint64_t read_ms; /* when the sockets were last read */
 };
 
 struct dsdn_http_call {
+    const struct dsdn_http *http;
     CURL *easy;
     struct curl_slist *headers;
     uint8_t *bytes; /* of the answer */
@@ -256,6 +258,7 @@ int dsdn_http_start(struct dsdn_http *http, const struct dsdn_http_request *requ
     *call = NULL;
     struct dsdn_http_call *c = calloc(1, sizeof *c);
     if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a request");
+    c->http = http;
     c->max = request->answer_max ? request->answer_max : DSDN_HTTP_BODY_MAX;
     c->easy = curl_easy_init();
     /* "Expect" empty: no round trip before a body */
@@ -334,14 +337,20 @@ static bool collect(struct dsdn_http *http)
     return any;
 }
 
-int dsdn_http_run(struct dsdn_http *http, uint32_t timeout_ms, struct dsdn_error *error)
+static CURLMcode perform(struct dsdn_http *http)
 {
     int running;
-    CURLMcode code = curl_multi_perform(http->multi, &running);
+    http->read_ms = now_ms();
+    return curl_multi_perform(http->multi, &running);
+}
+
+int dsdn_http_run(struct dsdn_http *http, uint32_t timeout_ms, struct dsdn_error *error)
+{
+    CURLMcode code = perform(http);
     if (!code && !collect(http) && timeout_ms) {
         code =
             curl_multi_poll(http->multi, NULL, 0, timeout_ms < INT32_MAX ? (int)timeout_ms : INT32_MAX, NULL);
-        if (!code) code = curl_multi_perform(http->multi, &running);
+        if (!code) code = perform(http);
         (void)collect(http);
     }
     if (!code) return DSDN_OK;
@@ -357,7 +366,8 @@ bool dsdn_http_done(const struct dsdn_http_call *call, struct dsdn_http_answer *
 
 uint64_t dsdn_http_silent_ms(const struct dsdn_http_call *call)
 {
-    return call->sent_ms && !call->len && !call->done ? now_ms() - call->sent_ms : 0;
+    if (!call->sent_ms || call->len || call->done) return 0;
+    return call->http->read_ms > call->sent_ms ? call->http->read_ms - call->sent_ms : 0;
 }
 
 void dsdn_http_end_call(struct dsdn_http *http, struct dsdn_http_call *call)

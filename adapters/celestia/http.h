@@ -97,7 +97,8 @@ struct dsdn_http_answer {
 bool dsdn_http_done(const struct dsdn_http_call *call, struct dsdn_http_answer *answer);
 
 /* dsdn_http_silent_ms is how long the server has had the request without beginning its response; 0 while the
- * request waits for a connection, and once the response has begun. */
+ * request waits for a connection, and once the response has begun.  It counts up to the last dsdn_http_run,
+ * because a response that arrived since then has not been seen. */
 uint64_t dsdn_http_silent_ms(const struct dsdn_http_call *call);
 
 /* dsdn_http_end_call forgets a call, ended or not. */

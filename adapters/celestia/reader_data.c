@@ -180,6 +180,8 @@ static int run_whole(struct dsdn_reader *r, struct slot *s, struct fetch **faile
         snprintf(params, sizeof params, "[%llu,\"%s\"]", (unsigned long long)s->height, ns);
         rc = fetch_ask(r, &t->whole, DSDN_CELESTIA_NAMESPACE_DATA, params,
                        answer_max((size_t)t->row_cnt * width_of(s), t->row_cnt), error);
+        /* On a light node each attempt takes two minutes, during which the rows are not tried again. */
+        if (!rc && first_way(s) == BY_ROWS) dsdn_rpc_no_retries(t->whole.call);
     }
     r->data_calls += t->whole.call != NULL;
     return rc;

@@ -97,6 +97,10 @@ int reader_run_head(struct dsdn_reader *r, struct dsdn_error *error)
     uint64_t now = reader_now_ms(), wanted = r->next + r->ahead;
     bool hint = r->socket && head_socket_run(r->socket, now);
     if (r->to && wanted > r->to + 1) wanted = r->to + 1;
+    if (hint) { /* the poll's response may be older than the announced block */
+        dsdn_rpc_end_call(r->rpc, r->poll);
+        r->poll = NULL;
+    }
     if (r->poll) return take_poll(r) ? fetch_ask(r, &r->head, DSDN_CELESTIA_HEAD, "[]", 0, error) : DSDN_OK;
     /* a height below the known head that is still to come: perhaps the head went back */
     bool needed =
