@@ -65,10 +65,15 @@ static uint64_t still_after(const struct health *h)
     return !usual ? STILL_UNKNOWN_MS : usual < STILL_LEAST_MS ? STILL_LEAST_MS : usual;
 }
 
+void health_warn_of_clear_text(const struct dsdn_lines *lines, const struct dsdn_reader *reader)
+{
+    const struct dsdn_endpoint *node = dsdn_reader_endpoint(reader, 0);
+    if (dsdn_endpoint_exposes_token(node)) dsdn_line(lines, DSDN_WARN, "node", DSDN_ENDPOINT_EXPOSED, node->name);
+}
+
 void health_begin(struct health *h, const struct health_view *v)
 {
-    if (!h->begun_ms && v->reader && dsdn_endpoint_exposes_token(dsdn_reader_endpoint(v->reader, 0)))
-        dsdn_line(v->lines, DSDN_WARN, "node", DSDN_ENDPOINT_EXPOSED, dsdn_reader_endpoint(v->reader, 0)->name);
+    if (!h->begun_ms && v->reader) health_warn_of_clear_text(v->lines, v->reader);
     if (!h->begun_ms) h->begun_ms = h->answered_ms = v->now_ms;
     if (v->reader) look_at_node(h, v);
     if (v->reader) look_at_clock(h, v);

@@ -44,6 +44,9 @@ struct health_view {
     uint64_t now_ms, time_ms; /* monotonic; of the world */
 };
 
+/* Warns when the node's token travels unencrypted.  The first health_begin does this for a daemon. */
+void health_warn_of_clear_text(const struct dsdn_lines *lines, const struct dsdn_reader *reader);
+
 void health_begin(struct health *h, const struct health_view *v);
 bool health_reads(struct health *h, const struct health_view *v);
 void health_because(struct health *h, const char *code, const char *advice, const char *format, ...)

@@ -6,7 +6,7 @@
 
 #include "adapters/celestia/rpc.h"
 
-#define DOCTOR_ROWS_MAX 32u
+#define DOCTOR_ROWS_MAX 48u
 
 enum doctor_status { DOCTOR_FINE, DOCTOR_NOTE, DOCTOR_WARNING, DOCTOR_FALSE, DOCTOR_UNREACHABLE };
 

@@ -107,6 +107,12 @@ static void say_claims(struct doctor *d, const char *claims)
     dsdn_json_unload(&json);
 }
 
+static void check_transport(struct doctor *d, const struct dsdn_endpoint *endpoint)
+{
+    if (dsdn_endpoint_exposes_token(endpoint))
+        say(d, "transport", DOCTOR_WARNING, DSDN_ENDPOINT_EXPOSED, endpoint->name);
+}
+
 static void check_token(struct doctor *d)
 {
     char header[DSDN_TOKEN_HEADER_MAX], claims[DSDN_TOKEN_MAX + 4];
@@ -118,8 +124,7 @@ static void check_token(struct doctor *d)
     }
     if (d->endpoint.token_open)
         say(d, "token-file", DOCTOR_WARNING, "others than its owner can read it: chmod 600");
-    if (dsdn_endpoint_exposes_token(&d->endpoint))
-        say(d, "transport", DOCTOR_WARNING, DSDN_ENDPOINT_EXPOSED, d->endpoint.name);
+    check_transport(d, &d->endpoint);
     if (decode_claims(header + sizeof prefix - 1, claims, sizeof claims))
         say_claims(d, claims);
     else
@@ -429,6 +434,7 @@ static void check_witness(struct doctor *d, const struct dsdn_endpoint_options *
         say(d, "witness", DOCTOR_WARNING, "%s", error.message);
         return;
     }
+    check_transport(d, &endpoint);
     snprintf(params, sizeof params, "[%llu]", (unsigned long long)d->head);
     const struct dsdn_rpc_end *a = ask(d, &d->endpoint, DSDN_CELESTIA_HEADER, params, &calls[0]);
     const struct dsdn_rpc_end *b = ask(d, &endpoint, DSDN_CELESTIA_HEADER, params, &calls[1]);

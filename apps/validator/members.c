@@ -49,6 +49,7 @@ int command_declare(void *options, const struct cli_arguments *arguments, struct
                                      : "-o");
     rc = members_sort(o, error);
     if (!rc) rc = program_log(&p, NULL, error);
+    if (!rc) health_warn_of_clear_text(&p.lines, p.follower.reader);
     if (!rc) rc = follower_catch_up(&p.follower, PATIENCE_MS, error);
     if (!rc) rc = gather(&p, &a, error);
     if (!rc)

@@ -97,6 +97,7 @@ int command_takeover(void *options, const struct cli_arguments *arguments, struc
         return dsdn_fail(error, DSDN_E_USAGE, "%s is missing", o->authority ? "--others" : "--authority");
     rc = dsdn_typed_hex("--authority", o->authority, strlen(o->authority), authority, 32, error);
     if (!rc) rc = program_log(&p, NULL, error);
+    if (!rc) health_warn_of_clear_text(&p.lines, p.follower.reader);
     if (!rc) rc = follower_catch_up(&p.follower, PATIENCE_MS, error);
     snprintf(path, sizeof path, "%.4000s/certificates", o->data);
     if (!rc) rc = dsdn_shelf_open(&dsdn_io_system, path, p.follower.genesis.hash, &p.shelf, error);
