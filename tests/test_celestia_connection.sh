@@ -39,6 +39,9 @@ ends 0 timeout "$patience" "${coordinator[@]}" --da "celestia:${url/http/ws}" --
 ends 0 "${verify[@]}" "celestia:$url" --state state
 says canonical
 root=$(sed -n 's/^root: *//p' out)
+call header.SyncState '[]' >synced
+timeout "$patience" "${doctor[@]}" --token-file token.read --state state >out 2>err
+says "height $(($(number height synced) + 1)) is not there yet: the directory is up to date"
 ends 0 "$bin/dsdn-replay" record "celestia:$url" --genesis genesis.json --token-file token.read -o log.dsdn
 ends 0 "$bin/dsdn-replay" --verify log.dsdn --genesis genesis.json --expect-root "$root"
 says canonical

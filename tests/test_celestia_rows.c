@@ -3,6 +3,7 @@
 #include "adapters/celestia/http.h"
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/json_rpc.h"
+#include "adapters/celestia/reader_private.h"
 #include "log/io.h"
 #include "tests/reader_util.h"
 #include "tests/vectors.h"
@@ -100,6 +101,7 @@ static void responses_that_are_no_row_are_refused(void **state)
 /* ---- a reader ------------------------------------------------------------------------------------- */
 
 enum { NEVER_MS = 3600000, SOON_MS = 100, WITHOUT = 4, WITH = 5, LAST = 6, NARROW_LAST = 100 };
+enum { FIRST_ROW = 15 }; /* of the namespace at height WITH */
 
 #define CANNOT_SERVE(method) "{\"kind\":\"error\",\"method\":\"" method "\",\"text\":\"all getters failed\"}"
 #define HANGS(method)        "{\"kind\":\"latency\",\"method\":\"" method "\",\"value\":3600000}"
@@ -186,6 +188,9 @@ static struct run run(const struct devnet *d, uint64_t from, uint64_t to, uint32
     struct dsdn_reader *r = reader_of(d, from, to, silence_ms);
     if (fault) assert_true(devnet_fault(d, fault) > 0);
     read_to(r, to, &result.seen);
+    /* What stays counted would end reading ahead. */
+    assert_int_equal(r->data_calls, 0);
+    assert_int_equal(r->held, 0);
     result.rows = calls(r, DSDN_CELESTIA_ROW);
     result.wholes = calls(r, DSDN_CELESTIA_NAMESPACE_DATA);
     dsdn_reader_free(r);
@@ -326,7 +331,7 @@ static void a_height_without_progress_names_the_request(void **state)
         struct dsdn_reader *r = reader_of(&wide, WITHOUT, WITHOUT, SOON_MS);
         struct dsdn_error error = DSDN_ERROR_INIT;
         struct dsdn_da_height h;
-        enum dsdn_da_answer answer;
+        enum dsdn_da_answer answer = DSDN_DA_FUTURE;
         assert_true(devnet_fault(&wide, cases[i][0]) > 0);
         for (int tries = 0; !strstr(error.message, cases[i][1]); tries++) {
             assert_true(tries < 6000);
@@ -337,6 +342,61 @@ static void a_height_without_progress_names_the_request(void **state)
         devnet_clear(&wide);
         dsdn_reader_free(r);
     }
+}
+
+/* The number in a message counts from the top of the square, not from the first row of the namespace. */
+static void messages_name_the_row_of_the_square(void **state)
+{
+    static const char *const faults[] = {"{\"kind\":\"missing_share\"}", "{\"kind\":\"withhold\"}", HANGS("share.*")};
+    (void)state;
+    for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
+        struct dsdn_reader *r = reader_of(&wide, WITH, WITH, i == 2 ? SOON_MS : NEVER_MS);
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        struct dsdn_da_height h;
+        enum dsdn_da_answer answer;
+        assert_true(devnet_fault(&wide, faults[i]) > 0);
+        for (int tries = 0; !strstr(error.message, "row "); tries++) {
+            assert_true(tries < 6000);
+            assert_int_not_equal(dsdn_reader_next(r, 10, &h, &answer, &error), 0);
+        }
+        assert_in_range(strtoul(strstr(error.message, "row ") + 4, NULL, 10), FIRST_ROW, FIRST_ROW + 7);
+        devnet_clear(&wide);
+        dsdn_reader_free(r);
+    }
+}
+
+static void eight_rows_are_requested_at_a_time(void **state)
+{
+    struct dsdn_reader *r = reader_of(&wide, WITH, WITH, NEVER_MS);
+    struct dsdn_da_height h;
+    enum dsdn_da_answer answer;
+    (void)state;
+    assert_true(devnet_fault(&wide, HANGS("share.GetRow")) > 0);
+    for (int tries = 0; !r->data_calls; tries++) {
+        assert_true(tries < 6000);
+        assert_int_equal(dsdn_reader_next(r, 10, &h, &answer, NULL), DSDN_E_AGAIN);
+    }
+    assert_int_equal(r->data_calls, 8);
+    dsdn_reader_free(r);
+}
+
+/* A height whose rows keep arriving is not reported as stalled. */
+static void each_row_is_progress(void **state)
+{
+    struct dsdn_reader *r = reader_of(&wide, WITH, WITH, NEVER_MS);
+    struct dsdn_da_height h;
+    enum dsdn_da_answer answer;
+    (void)state;
+    assert_true(devnet_fault(&wide, "{\"kind\":\"withhold\"}") > 0);
+    assert_int_equal(dsdn_reader_next(r, 60000, &h, &answer, NULL), DSDN_E_AGAIN); /* the header is here */
+    devnet_clear(&wide);
+    assert_true(devnet_fault(&wide, "{\"kind\":\"latency\",\"method\":\"share.GetRow\",\"every\":5,\"value\":3600000}") > 0);
+    r->stalled_ms = 1;
+    for (int tries = 0; r->stalled_ms == 1; tries++) {
+        assert_true(tries < 3000);
+        assert_int_equal(dsdn_reader_next(r, 10, &h, &answer, NULL), DSDN_E_AGAIN);
+    }
+    dsdn_reader_free(r);
 }
 
 /* A light node fails this request after two minutes.  Repeating it would keep the rows waiting for eight. */
@@ -499,6 +559,9 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup(a_false_row_is_a_proof_error, clear),
         cmocka_unit_test_setup(a_height_that_neither_way_gives_names_its_row, clear),
         cmocka_unit_test_setup(a_height_without_progress_names_the_request, clear),
+        cmocka_unit_test_setup(messages_name_the_row_of_the_square, clear),
+        cmocka_unit_test_setup(eight_rows_are_requested_at_a_time, clear),
+        cmocka_unit_test_setup(each_row_is_progress, clear),
         cmocka_unit_test_setup(namespace_data_of_a_wide_square_is_requested_once_a_round, clear),
         cmocka_unit_test_setup(a_pause_of_the_caller_is_not_silence, clear),
         cmocka_unit_test_setup(a_slow_download_is_not_silence, clear),
