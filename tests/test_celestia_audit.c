@@ -1,7 +1,9 @@
 /* Proofs of heights that a reader makes, and their audit without a network. */
 #include "tests/reader_util.h"
 
+#include "adapters/celestia/keep.h"
 #include "adapters/celestia/proof.h"
+#include "tests/archive_fixture.h"
 
 static struct dsdn_celestia_audit *audit_new(uint64_t pin_height, const uint8_t *pin_hash)
 {
@@ -153,12 +155,38 @@ static void test_proofs_of_a_fork(void **state)
     devnet_stop(&d);
 }
 
+/* The size is that of a proof from dsdn-devnet: 4,094 blobs of 64 shares in a square of width 512. */
+static void test_an_archive_takes_a_full_square(void **state)
+{
+    struct script script;
+    struct memory file;
+    struct dsdn_archive_writer *w;
+    struct dsdn_da_height height = {.height = 5, .proof = {.len = 134248534}};
+    uint8_t *proof = calloc(1, DSDN_HEIGHT_PROOF_MAX + 1);
+    const uint8_t genesis[32] = {0};
+    (void)state;
+    assert_non_null(proof);
+    height.proof.bytes = proof;
+    script_init(&script, 0);
+    memory_init(&file, 1 << 20);
+    struct dsdn_archive_options options = script_options(&script);
+    assert_int_equal(dsdn_archive_create(&file.io, MEMORY_PATH, &options, &w, NULL), 0);
+    assert_int_equal(dsdn_height_keep(w, genesis, &height, NULL, NULL), 0);
+    height.proof.len = DSDN_HEIGHT_PROOF_MAX + 1;
+    assert_int_equal(dsdn_height_keep(w, genesis, &height, NULL, NULL), DSDN_E_TOO_LARGE);
+    dsdn_archive_writer_close(w);
+    memory_free(&file);
+    script_free(&script);
+    free(proof);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1) cmocka_set_test_filter(argv[1]);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_proofs),
         cmocka_unit_test(test_proofs_of_a_fork),
+        cmocka_unit_test(test_an_archive_takes_a_full_square),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

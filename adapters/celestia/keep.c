@@ -1,6 +1,14 @@
 #include "adapters/celestia/keep.h"
 
+#include "adapters/celestia/proof_format.h"
+#include "adapters/celestia/square.h"
 #include "log/batch.h"
+
+enum { ROW_LEN_MAX = ROW_FIXED + DSDN_NMT_NODES_MAX * DSDN_NMT_NODE_LEN + DSDN_SQUARE_K_MAX * DSDN_SHARE_LEN };
+_Static_assert(PROOF_FIXED + HEADER_LEN_MAX + DSDN_ROW_SET_LEN_MAX(2 * DSDN_SQUARE_K_MAX) +
+                       (size_t)DSDN_PROOF_STEPS_MAX * (4 + STEP_LEN_MAX) + (size_t)DSDN_SQUARE_K_MAX * ROW_LEN_MAX <=
+                   DSDN_HEIGHT_PROOF_MAX,
+               "an archive must take the proof of every block");
 
 static int keep_proof(struct dsdn_archive_writer *to, const struct dsdn_da_height *h,
                       struct dsdn_error *error)

@@ -6,7 +6,8 @@
 #include "log/archive.h"
 #include "log/da.h"
 
-#define DSDN_HEIGHT_PROOF_MAX (128u << 20) /* bytes of the proof of one height in an archive */
+/* Bytes of the proof of one height in an archive.  Anyone can fill the widest square, 128 MiB, with the namespace. */
+#define DSDN_HEIGHT_PROOF_MAX (160u << 20)
 
 /* dsdn_height_keep adds a height that came with its proof (struct dsdn_reader_options, `proofs`).
  * Certificates of the network `genesis` (hash) are kept whether they count or not; its highest quorum set
