@@ -1,6 +1,5 @@
 /* Reading a namespace row by row: recorded responses of celestia-node, and a reader against a devnet that cannot serve one
  * request or another. */
-#include "adapters/celestia/http.h"
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/json_rpc.h"
 #include "adapters/celestia/reader_private.h"
@@ -280,6 +279,33 @@ static void a_slow_node_is_waited_for(void **state)
     seen_free(&r.seen);
 }
 
+/* The response begins at once and would take half an hour. */
+static void a_trickle_counts_as_silence(void **state)
+{
+    (void)state;
+    struct run r = run(&wide, WITHOUT, WITHOUT, SOON_MS, "{\"kind\":\"drip\",\"method\":\"share.GetRow\",\"value\":200}");
+    assert_int_equal(r.seen.absent, 1);
+    assert_true(r.wholes >= 1);
+    seen_free(&r.seen);
+}
+
+static void a_request_for_shares_that_timed_out_is_not_repeated(void **state)
+{
+    struct dsdn_endpoint_options node = node_at(&narrow);
+    struct dsdn_reader_options o = options_for(&node, 4);
+    struct seen seen = {.blobs = 0};
+    (void)state;
+    node.data_ms = 3 * SOON_MS;
+    o.to = 4;
+    o.silence_ms = NEVER_MS;
+    assert_true(devnet_fault(&narrow, HANGS("share.GetNamespaceData")) > 0);
+    struct dsdn_reader *r = reader_new(&o);
+    read_to(r, 4, &seen);
+    assert_int_equal(seen.blobs, 1);
+    assert_in_range(calls(r, DSDN_CELESTIA_NAMESPACE_DATA), 1, calls(r, DSDN_CELESTIA_ROW));
+    dsdn_reader_free(r);
+}
+
 /* Although the bridge would serve the namespace data truthfully. */
 static void a_false_row_is_a_proof_error(void **state)
 {
@@ -519,6 +545,27 @@ static void an_idle_reader_receives_each_header_once(void **state)
     devnet_stop(&d);
 }
 
+static void a_frozen_sync_state_does_not_hide_the_head(void **state)
+{
+    struct devnet d;
+    struct seen seen = {.blobs = 0};
+    struct dsdn_da_height h;
+    enum dsdn_da_answer answer;
+    (void)state;
+    assert_int_equal(devnet_start(&d, &(struct devnet_options){.first_blocks = 3, .skip_auth = true}), 0);
+    struct dsdn_endpoint_options node = node_at(&d);
+    struct dsdn_reader_options o = options_for(&node, 1);
+    o.silence_ms = 5 * SOON_MS;
+    struct dsdn_reader *r = reader_new(&o);
+    read_to(r, 3, &seen);
+    assert_true(devnet_fault(&d, "{\"kind\":\"stale_head\",\"method\":\"header.SyncState\",\"value\":1}") > 0);
+    assert_int_equal(devnet_produce(&d, 1), 4);
+    for (int tries = 0; dsdn_reader_next(r, 100, &h, &answer, NULL); tries++) assert_true(tries < 600);
+    assert_int_equal(h.height, 4);
+    dsdn_reader_free(r);
+    devnet_stop(&d);
+}
+
 /* The announcement of a block is not lost when it arrives during a poll, whose answer may be older. */
 static void an_announced_head_overtakes_an_open_poll(void **state)
 {
@@ -556,6 +603,9 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup(a_wide_square_without_the_namespace_costs_one_row, clear),
         cmocka_unit_test_setup(narrow_squares_use_rows_only_when_they_must, clear),
         cmocka_unit_test_setup(a_slow_node_is_waited_for, clear),
+        cmocka_unit_test_setup(a_trickle_counts_as_silence, clear),
+        cmocka_unit_test_setup(a_request_for_shares_that_timed_out_is_not_repeated, clear),
+        cmocka_unit_test(a_frozen_sync_state_does_not_hide_the_head),
         cmocka_unit_test_setup(a_false_row_is_a_proof_error, clear),
         cmocka_unit_test_setup(a_height_that_neither_way_gives_names_its_row, clear),
         cmocka_unit_test_setup(a_height_without_progress_names_the_request, clear),

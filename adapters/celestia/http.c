@@ -25,7 +25,7 @@ struct dsdn_http_call {
     size_t len, cap, max;
     enum dsdn_http_end refused; /* why the answer was not taken: TOO_LARGE, NO_MEMORY; else ANSWERED */
     bool done;
-    uint64_t sent_ms; /* when the request got its connection; 0: it has none yet */
+    uint64_t moved_ms; /* when it got its connection, or DSDN_HTTP_PROGRESS more bytes; 0: it has no connection yet */
     struct dsdn_http_answer answer;
     char why[CURL_ERROR_SIZE];
 };
@@ -175,7 +175,7 @@ static int connected(void *self, char *remote, char *local, int remote_port, int
 {
     struct dsdn_http_call *c = self;
     (void)remote, (void)local, (void)remote_port, (void)local_port;
-    c->sent_ms = now_ms();
+    c->moved_ms = now_ms();
     return CURL_PREREQFUNC_OK;
 }
 
@@ -200,6 +200,7 @@ static size_t take(char *bytes, size_t size, size_t cnt, void *self)
         c->cap = cap;
     }
     if (len) memcpy(c->bytes + c->len, bytes, len);
+    if ((c->len + len) / DSDN_HTTP_PROGRESS > c->len / DSDN_HTTP_PROGRESS) c->moved_ms = now_ms();
     c->len += len;
     return len;
 }
@@ -366,8 +367,8 @@ bool dsdn_http_done(const struct dsdn_http_call *call, struct dsdn_http_answer *
 
 uint64_t dsdn_http_silent_ms(const struct dsdn_http_call *call)
 {
-    if (!call->sent_ms || call->len || call->done) return 0;
-    return call->http->read_ms > call->sent_ms ? call->http->read_ms - call->sent_ms : 0;
+    uint64_t read_ms = call->http->read_ms;
+    return call->moved_ms && !call->done && read_ms > call->moved_ms ? read_ms - call->moved_ms : 0;
 }
 
 void dsdn_http_end_call(struct dsdn_http *http, struct dsdn_http_call *call)

@@ -96,9 +96,10 @@ struct dsdn_http_answer {
 /* dsdn_http_done says whether a call ended, and describes the end. */
 bool dsdn_http_done(const struct dsdn_http_call *call, struct dsdn_http_answer *answer);
 
-/* dsdn_http_silent_ms is how long the server has had the request without beginning its response; 0 while the
- * request waits for a connection, and once the response has begun.  It counts up to the last dsdn_http_run,
- * because a response that arrived since then has not been seen. */
+/* dsdn_http_silent_ms is how long the server has taken for the next DSDN_HTTP_PROGRESS bytes of its response, so a
+ * trickle counts as silence.  It is measured at the last dsdn_http_run: a caller that was busy since then does not
+ * blame the server.  0 while the request waits for a connection. */
+#define DSDN_HTTP_PROGRESS 16384u
 uint64_t dsdn_http_silent_ms(const struct dsdn_http_call *call);
 
 /* dsdn_http_end_call forgets a call, ended or not. */

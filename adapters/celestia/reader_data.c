@@ -5,8 +5,8 @@
  * A wide one is read by rows first, because a light node cannot serve its namespace data: the bridge reserves
  * memory for the whole square, which exceeds the 16 MiB that libp2p allows a stream.
  *
- * When a way fails at every endpoint, or stays silent, the other one is tried.  The caller is told when both
- * have failed.  A response that does not verify is reported at once: the node is not merely unable to answer. */
+ * When a way fails at every endpoint, stays silent or only trickles, the other one is tried.  The caller is told
+ * when both have failed.  A response that does not verify is reported at once: the node is not merely unable to answer. */
 #include "adapters/celestia/reader_private.h"
 
 #include "adapters/celestia/base64.h"
@@ -118,7 +118,7 @@ static const struct dsdn_rpc_end *take_result(struct dsdn_reader *r, struct slot
     uint64_t limit_ms = (uint64_t)t->patience[t->way] * r->silence_ms;
     if (!f->call || dsdn_rpc_silent_ms(f->call) <= limit_ms) return fetch_take(r, f, s->height);
     struct dsdn_error why = DSDN_ERROR_INIT;
-    dsdn_fail(&why, DSDN_E_AGAIN, "%s: %s: no response within %llu ms", r->endpoints[f->endpoint].name,
+    dsdn_fail(&why, DSDN_E_AGAIN, "%s: %s: no response, or a stalled one, for %llu ms", r->endpoints[f->endpoint].name,
               dsdn_celestia_operation_method(t->way == WHOLE ? DSDN_CELESTIA_NAMESPACE_DATA : DSDN_CELESTIA_ROW),
               (unsigned long long)limit_ms);
     t->silent = true;

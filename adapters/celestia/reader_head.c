@@ -2,7 +2,9 @@
  *
  * A header has about 46 KB, and most polls find no new block.  So a poll asks header.SyncState, whose response
  * has 400 bytes, and header.NetworkHead follows only when that names another height or fails.  The head that
- * arrives also serves as the header of its height, so a reader that keeps up receives each header once. */
+ * arrives also serves as the header of its height, so a reader that keeps up receives each header once.
+ *
+ * SyncState describes the node's syncer, which can be stuck while the head moves.  So it is believed only for a while. */
 #include "adapters/celestia/reader_private.h"
 
 #define HEADERS_BYTES ((size_t)64 << 20) /* as JSON, under way or held; one has 48 KB with 100 validators */
@@ -10,6 +12,8 @@
 /* A head that is lower than the one before is nothing new where several nodes answer in turn; one that stays
  * lower is another chain, or a node that lost its own. */
 enum { HEAD_BACK = 3, HEAD_BACK_CNT = 4 };
+
+enum { POLL_PATIENCE = 2 }; /* times silence_ms: how long polls may stand in for the head */
 
 /* Hands the head to the slot of its height, when that is about to be delivered and has no header yet. */
 static void reuse_head(struct dsdn_reader *r, uint64_t height, struct dsdn_view header)
@@ -58,7 +62,7 @@ static void take_head(struct dsdn_reader *r)
     reuse_head(r, height, end->result);
     dsdn_rpc_end_call(r->rpc, r->head.call);
     r->head = (struct fetch){.call = NULL};
-    r->head_asked_ms = reader_now_ms();
+    r->head_asked_ms = r->head_taken_ms = reader_now_ms();
 }
 
 bool reader_to_come(struct dsdn_reader *r)
@@ -107,6 +111,7 @@ int reader_run_head(struct dsdn_reader *r, struct dsdn_error *error)
         r->head_seen.height + 1 < wanted || !dsdn_chain_anchor(r->chain).height || reader_to_come(r);
     bool due = !r->head_asked_ms || hint || now - r->head_asked_ms >= r->poll_ms;
     if (r->head.call || !needed || !due) return DSDN_OK;
-    if (r->head_asked_ms && !hint && !r->head.tried) return start_poll(r, error);
+    bool recent = now - r->head_taken_ms < (uint64_t)POLL_PATIENCE * r->silence_ms;
+    if (r->head_asked_ms && recent && !hint && !r->head.tried) return start_poll(r, error);
     return fetch_ask(r, &r->head, DSDN_CELESTIA_HEAD, "[]", 0, error);
 }

@@ -93,6 +93,7 @@ struct dsdn_reader {
     struct fetch head;
     struct dsdn_rpc_call *poll; /* open: whether the head has changed */
     uint64_t head_asked_ms;
+    uint64_t head_taken_ms; /* when the head itself last came */
     struct dsdn_reader_head head_seen;
     uint32_t head_back;         /* answers in a row that were well below it */
     struct head_socket *socket; /* NULL: none */

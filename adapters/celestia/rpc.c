@@ -73,6 +73,11 @@ void dsdn_rpc_free(struct dsdn_rpc *rpc)
 
 /* ---- attempts ----------------------------------------------------------------------------------- */
 
+static bool reads_shares(enum dsdn_celestia_operation operation)
+{
+    return operation == DSDN_CELESTIA_NAMESPACE_DATA || operation == DSDN_CELESTIA_ROW;
+}
+
 static int begin_attempt(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, struct dsdn_error *error)
 {
     char authorization[DSDN_TOKEN_HEADER_MAX];
@@ -212,6 +217,8 @@ static void judge(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, const struct ds
         return;
     }
     explain(c, http, read ? &answer : NULL, &error);
+    /* Shares have a long timeout and a second way to them, which repeating the request would put off for minutes. */
+    if (http->end == DSDN_HTTP_TIMEOUT && reads_shares(c->operation)) c->single = true;
     if (again(rpc, c)) {
         c->endpoint->metrics.retries++;
         dsdn_http_end_call(rpc->http, c->http);
@@ -235,8 +242,7 @@ int dsdn_rpc_start(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint,
     c->operation = operation;
     c->id = ++rpc->last_id;
     c->single = operation == DSDN_CELESTIA_SUBMIT;
-    bool data = operation == DSDN_CELESTIA_NAMESPACE_DATA || operation == DSDN_CELESTIA_ROW;
-    c->timeout_ms = timeout_ms ? timeout_ms : data ? endpoint->data_ms : endpoint->timeout_ms;
+    c->timeout_ms = timeout_ms ? timeout_ms : reads_shares(operation) ? endpoint->data_ms : endpoint->timeout_ms;
     c->answer_max = answer_max && answer_max < most ? answer_max : most;
     dsdn_text_init(&c->request, params.len + 256, 0);
     dsdn_rpc_write_request(&c->request, c->id, dsdn_celestia_operation_method(operation), params);
