@@ -23,7 +23,7 @@ const char *dsdn_submit_outcome_name(enum dsdn_submit_outcome outcome)
     return (size_t)outcome < sizeof names / sizeof *names ? names[outcome] : "?";
 }
 
-#define UNSURE "nothing; the blobs are looked for, and posted again when they cannot land any more"
+#define UNSURE "nothing; the blobs are looked for, and posted again if they do not appear"
 #define PRICE  "offer a higher gas price, or none so that the node estimates it"
 #define FUND   "send TIA to the account of the node"
 #define CORE   "the Celestia node cannot reach its --core.ip: check that consensus node; posting resumes by itself"
