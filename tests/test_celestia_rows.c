@@ -479,12 +479,14 @@ static void a_slow_download_is_not_silence(void **state)
 {
     struct dsdn_http *http;
     struct dsdn_http_answer answer;
-    struct dsdn_http_call *call = request_with(&http, "{\"kind\":\"drip\",\"value\":10}");
     (void)state;
-    for (int tries = 0, in_a_row = 0; in_a_row < 20; tries++) {
+    assert_true(devnet_fault(&narrow, "{\"kind\":\"oversize\",\"value\":50000000}") > 0);
+    struct dsdn_http_call *call = request_with(&http, "{\"kind\":\"drip\",\"value\":100000}");
+    for (int tries = 0, restarts = 0; restarts < 3; tries++) { /* the silence begins anew as the bytes come */
+        uint64_t before = dsdn_http_silent_ms(call);
         assert_true(tries < 6000);
         assert_int_equal(dsdn_http_run(http, 5, NULL), 0);
-        in_a_row = dsdn_http_silent_ms(call) ? 0 : in_a_row + 1;
+        restarts += dsdn_http_silent_ms(call) < before;
     }
     assert_false(dsdn_http_done(call, &answer));
     dsdn_http_end_call(http, call);
