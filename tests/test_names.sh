@@ -64,7 +64,9 @@ gives one notes --home second
 store one notes --home second
 says "stored before" err
 [ "$object" = "$current" ] || fail "the current version is stored again"
-ends 0 dsdn list --home second
+ends 0 dsdn list --home second # the columns that scripts read
+[ "$(cut -d' ' -f3- out | xargs)" = "notes notes notes" ] || fail "list: $(cat out)"
+ends 0 dsdn list --long --home second
 [ "$(cut -d' ' -f4- out | xargs)" = "old notes old notes current notes" ] || fail "list: $(cat out)"
 grep -Eq "^$current 4 [0-9-]{10}T[0-9:]{8}Z current" out || fail "list: $(cat out)"
 store one notes --type text/plain
@@ -96,7 +98,7 @@ ends 0 dsdn list -q # from the cache
 echo three >notes
 dsdn upload notes >out 2>upload.err &
 upload=$!
-unfinished() { dsdn list -q | grep -q 'Z unfinished notes'; }
+unfinished() { dsdn list -l -q | grep -q 'Z unfinished notes'; }
 await unfinished || fail "no unfinished upload: $(cat upload.err)"
 kill $upload
 wait $upload
@@ -134,7 +136,7 @@ withdraws() {
     margin=$((margin * 2))
     dsdn send withdraw.json >out 2>err
 }
-expired() { dsdn list 2>err | grep -q ' expired diary$'; }
+expired() { dsdn list -l 2>err | grep -q ' expired diary$'; }
 margin=12 # base units; about three are used each second
 await withdraws && await expired || fail "the file does not expire: $(cat err)"
 ends 0 dsdn rent pay 1 -q

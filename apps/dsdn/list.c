@@ -1,4 +1,4 @@
-/* list.c: `dsdn list`: one line per version, oldest first:  OBJECT SIZE DATE STATE NAME */
+/* list.c: `dsdn list`: one line per version, oldest first:  OBJECT SIZE NAME, or with --long:  OBJECT SIZE DATE STATE NAME */
 #include "apps/dsdn/names.h"
 
 #include "apps/dsdn/files.h"
@@ -13,6 +13,7 @@
 
 enum { OFFLINE_S = 15 }; /* without an answer from the network for so long, the cached names are listed */
 
+/* state NULL: the short form. */
 static void print_line(FILE *out, const struct dsdn_version *v, const char *state, const char *name)
 {
     char object[65], date[32] = "-", shown[512];
@@ -21,8 +22,10 @@ static void print_line(FILE *out, const struct dsdn_version *v, const char *stat
     if (v->declared_ms && gmtime_r(&seconds, &tm)) strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%SZ", &tm);
     dsdn_hex_encode(v->object, 32, object);
     snprintf(shown, sizeof shown, "%s", name ? name : FILES_NOT_A_FILE);
-    fprintf(out, "%s %llu %s %s %.*s%s\n", object, (unsigned long long)v->size, date, state, (int)dsdn_shown(shown, strlen(shown)),
-            shown, name && v->state == DSDN_VERSION_UNFINISHED ? spoken("  (not stored yet: upload it again, and it goes on)") : "");
+    fprintf(out, "%s %llu ", object, (unsigned long long)v->size);
+    if (state) fprintf(out, "%s %s ", date, state);
+    fprintf(out, "%.*s%s\n", (int)dsdn_shown(shown, strlen(shown)), shown,
+            name && v->state == DSDN_VERSION_UNFINISHED ? spoken("  (not stored yet: upload it again, and it goes on)") : "");
 }
 
 /* Scripts read these words, so they are not translated.  `certain`: its place among the versions is known. */
@@ -36,6 +39,7 @@ static const char *state_word(const struct dsdn_version *v, bool current, bool c
 struct filter {
     const uint8_t *name_key; /* NULL: any name */
     bool nameless, expired;
+    bool brief; /* without date and state */
 };
 
 static bool passes(const struct filter *f, const struct dsdn_version *v)
@@ -58,7 +62,7 @@ static int print_versions(const struct dsdn_versions *versions, const struct fil
         const struct dsdn_version *v = &versions->items[i];
         if (!passes(filter, v)) continue;
         bool tied = (i && v[-1].declared_ms == v->declared_ms) || (i + 1 < versions->cnt && v[1].declared_ms == v->declared_ms);
-        print_line(out, v, state_word(v, current[i], i < first_unknown && !tied), v->name);
+        print_line(out, v, filter->brief ? NULL : state_word(v, current[i], i < first_unknown && !tied), v->name);
         ++*printed;
     }
     free(current);
@@ -73,7 +77,9 @@ int list_versions(const struct dsdn_versions *versions, const uint8_t name_key[3
 
 static int list_from_log(struct agent *a, struct dsdn_error *error)
 {
-    const struct filter filter = {.nameless = a->options->all, .expired = a->options->all || rent_loss_pending(a)};
+    const struct filter filter = {.nameless = a->options->all,
+                                  .expired = a->options->long_form && (a->options->all || rent_loss_pending(a)),
+                                  .brief = !a->options->long_form};
     struct names n;
     size_t printed = 0;
     int rc = names_open(&n, a, a->key.public_key, error);
@@ -84,7 +90,7 @@ static int list_from_log(struct agent *a, struct dsdn_error *error)
     }
     if (!rc && !n.versions.cnt) fprintf(stderr, "%s\n", spoken("the log has no file of this key"));
     if (!rc && printed < n.versions.cnt && !a->options->quiet)
-        fprintf(stderr, "%s\n", spoken("`dsdn list --all` also shows expired files and objects without a name"));
+        fprintf(stderr, "%s\n", spoken("`dsdn list --all --long` also shows expired files and objects without a name"));
     names_close(&n);
     return rc;
 }
@@ -92,9 +98,9 @@ static int list_from_log(struct agent *a, struct dsdn_error *error)
 static bool print_cached(void *self, const struct file_entry *e)
 {
     struct dsdn_version v = {.size = e->size, .state = e->stored ? DSDN_VERSION_COMPLETE : DSDN_VERSION_UNFINISHED};
-    (void)self;
+    const struct options *o = self;
     memcpy(v.object, e->object, 32);
-    if (strcmp(e->name, FILES_NOT_A_FILE) != 0) print_line(stdout, &v, "unknown", e->name);
+    if (strcmp(e->name, FILES_NOT_A_FILE) != 0) print_line(stdout, &v, o->long_form ? "unknown" : NULL, e->name);
     return true;
 }
 
@@ -112,7 +118,7 @@ int command_list(void *options, const struct cli_arguments *arguments, struct ds
         fprintf(stderr, spoken("warning: listing cached names only, because the log cannot be read: %.*s"),
                 (int)dsdn_shown(error->message, strlen(error->message)), error->message);
         fputc('\n', stderr);
-        rc = files_each(&o, print_cached, NULL, error);
+        rc = files_each(&o, print_cached, &o, error);
     }
     agent_close(&a);
     return rc;

@@ -137,8 +137,9 @@ static const struct cli_option options[] = {
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, GET | INIT | NODE, NULL, NULL,
      "replace what is there; node retire: wait only for last copies and workloads", NULL},
     {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, ONLINE, NULL, NULL, "no progress; errors and warnings stay", NULL},
+    {"long", 'l', CLI_FLAG, NULL, AT(long_form), 0, 0, LIST, NULL, NULL, "also the date and state of each version", NULL},
     {"all", 0, CLI_FLAG, NULL, AT(all), 0, 0, LIST | DELETE, NULL, NULL,
-     "list: also expired files and objects without a name; delete: every version of the name", NULL},
+     "list: also objects without a name, and with --long expired files; delete: every version of the name", NULL},
     {"withdraw", 0, CLI_FLAG, NULL, AT(withdraw), 0, 0, STAKE, NULL, NULL, "take it back; it is paid out later", NULL},
     {"shares", 0, CLI_NUMBER, "N", AT(shares), 2, 255, KEYS, NULL, NULL, "pieces to cut the key into (3)", NULL},
     {"needed", 0, CLI_NUMBER, "N", AT(needed), 2, 255, KEYS, NULL, NULL,
@@ -183,9 +184,9 @@ static const struct cli_command commands[] = {
      "Downloads a file and verifies every byte.  OBJECT is what upload printed, or a file's name: its newest completely stored\n"
      "version, from whichever machine it was uploaded.",
      command_get},
-    {"list", LIST, 0, 0, "list [--all]",
-     "Lists every version of this key's files, oldest first: object, size, date, state and name.  The state is current, old,\n"
-     "unfinished, expired, other (not a file) or unknown.",
+    {"list", LIST, 0, 0, "list [--long] [--all]",
+     "Lists every version of this key's files, oldest first: object, size and name.  --long adds date and state before the\n"
+     "name.  The state is current, old, unfinished, expired, other (not a file) or unknown.",
      command_list},
     {"run", RUN, 1, 1, "run PROGRAM [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\nrun PROGRAM --here",
      "Has nodes run a program, waits, and writes its output.  PROGRAM is a module of WebAssembly, a static binary for Linux, or a\n"

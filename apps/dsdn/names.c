@@ -120,7 +120,7 @@ int names_current(struct names *n, const char *name, struct dsdn_version **versi
     if (found != DSDN_CURRENT_TIE) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "cannot determine the newest version of \"%.100s\": two were declared at the same time.  Give one of the "
-                     "objects that `dsdn list` shows, or upload the right file again",
+                     "objects that `dsdn list --long` shows, or upload the right file again",
                      name);
 }
 

@@ -15,7 +15,7 @@ struct options {
     uint64_t nonce, valid_until, protocol, copies, offset, len, patience, shares, needed, capacity_gb, days;
     uint64_t min_days; /* 0: not given, as for days */
     uint64_t steps, nodes, seconds, processes, memory_mb; /* 0: not given */
-    bool open, force, quiet, withdraw, all, here, no_wait, datacenter;
+    bool open, force, quiet, withdraw, all, long_form, here, no_wait, datacenter;
 };
 
 /* options_home writes the path of a file in the home of this program; "" is the directory.  False: too long.

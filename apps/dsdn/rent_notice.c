@@ -53,7 +53,7 @@ void rent_warn(const struct agent *a)
     if (!told_loss && loss_pending(a, &outlook)) {
         told_loss = true;
         fprintf(stderr,
-                spoken("warning: the rent ran out on %s; files deleted: %u.  `dsdn list` shows them, `dsdn rent dismiss` ends this notice"),
+                spoken("warning: the rent ran out on %s; files deleted: %u.  `dsdn list --long` shows them, `dsdn rent dismiss` ends this notice"),
                 rent_date(outlook.lost_ms, date), outlook.lost_cnt);
         fputc('\n', stderr);
     }
