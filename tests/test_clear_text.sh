@@ -47,6 +47,7 @@ daemon_warns() { # daemon_warns COMMAND...
     wait $pid 2>/dev/null
     pid=
     warned_once "$1"
+    [ $failed = 0 ] || exit 1 # the next daemon would be waited for as long
 }
 
 command_warns dsdn-coordinator init --network test --key key --chain-id devnet-1 --token-file token.read -o genesis.json \
