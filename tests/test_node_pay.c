@@ -2,6 +2,7 @@
  * what it does with files whose rent ran out, and that retiring forfeits nothing. */
 #include "tests/rent_util.h"
 
+#include "roles/authority/rebalance.h"
 #include "roles/duties/retire.h"
 #include "sinks/node/node.h"
 
@@ -15,9 +16,13 @@
 #define HOUR_MS ((uint64_t)3600 * 1000)
 #define DAY_MS  (24 * HOUR_MS)
 
+enum { SPARE = NODE_0 + NODES }; /* a node that joins later */
+
 static struct chain chain;
 static struct dsdn_chunks disk;
 static struct dsdn_node *node;
+static uint64_t signed_cnt, signed_units; /* of the node's receipts */
+static struct dsdn_liveness liveness; /* of the sequencer; empty: it completes no handover */
 
 static void lost(struct dsdn_chunks *store, const uint8_t content[32])
 {
@@ -37,6 +42,7 @@ static void begin(int64_t units)
                                                             {"row_fee", 0}}});
     chain_set(&chain, "storage_price", PRICE * units);
     chain.unchecked = true;
+    signed_cnt = signed_units = 0;
 }
 
 static void start(uint64_t collect_ms)
@@ -50,6 +56,8 @@ static int end(void **unused)
 {
     (void)unused;
     dsdn_node_free(node);
+    dsdn_liveness_free(&liveness);
+    liveness = (struct dsdn_liveness){.random = 1};
     for (int i = 0; i < CHUNKS_MAX; i++) file_remove_from_disk(&disk.files[i]);
     chain_close(&chain);
     return 0;
@@ -81,7 +89,10 @@ static void store(struct file *f, int owner, uint32_t number, uint64_t rent)
 
 static void sign_receipts(void)
 {
-    for (uint32_t row; (row = receipt_of(&chain, NODE_0, DSDN_RECEIPT_OPEN)) != DSDN_NO_ROW;) receipt_sign(&chain, row);
+    for (uint32_t row; (row = receipt_of(&chain, NODE_0, DSDN_RECEIPT_OPEN)) != DSDN_NO_ROW; signed_cnt++) {
+        signed_units += dsdn_receipt_at(chain_state(&chain), row)->reward;
+        receipt_sign(&chain, row);
+    }
 }
 
 /* The node does what it can, its bundle enters the log a second later, and the sequencer signs its receipts. */
@@ -100,6 +111,7 @@ static void turn(void)
         dsdn_node_work(&disk, out.job);
         dsdn_node_done(node, out.job, view.now_ms);
     }
+    assert_int_equal(dsdn_rebalance_complete(&liveness, view.state, chain.time_ms + 1000, chain.log.builder, NULL), 0);
     chain_at(&chain, chain.time_ms + 1000);
     for (uint32_t i = 0; i < chain.log.prepared.op_cnt; i++) gives(OK, chain.log.prepared.outcomes[i]);
     sign_receipts();
@@ -230,7 +242,7 @@ static void unpaid_files_go_to_the_trash(void **unused)
 static void a_retiring_node_is_paid_and_releases_a_few_at_a_time(void **unused)
 {
     (void)unused;
-    enum { FILES = 80, AT_A_TIME = 64, DAY_S = 86400, SPARE = NODE_0 + NODES };
+    enum { FILES = 80, AT_A_TIME = 64, DAY_S = 86400 };
     struct file files[FILES];
     begin(1);
     struct dsdn_state *s = chain_state(&chain);
@@ -263,6 +275,160 @@ static void a_retiring_node_is_paid_and_releases_a_few_at_a_time(void **unused)
     assert_int_equal(p.rewards + p.last_copies + p.stuck + p.placeable, 0);
 }
 
+/* A spare node that the sequencer's probes reach, like all the others. */
+static void add_spare(void)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    struct dsdn_probe probe;
+    dsdn_node_ring(s, chain_node(&chain, key_bytes(&chain, SPARE), 1, 0, DSDN_NODE_ACTIVE));
+    dsdn_state_settle(s);
+    assert_int_equal(dsdn_liveness_step(&liveness, s, (struct dsdn_liveness_clock){1, chain.time_ms, 0}, NULL), 0);
+    assert_int_equal(dsdn_liveness_step(&liveness, s, (struct dsdn_liveness_clock){HOUR_MS, chain.time_ms, 0}, NULL), 0);
+    while (dsdn_liveness_next(&liveness, s, &probe)) dsdn_liveness_done(&liveness, &probe, DSDN_PROBE_PASSED);
+}
+
+static const struct dsdn_row_replica *replica_on(const struct file *f, int person)
+{
+    const struct dsdn_state *s = chain_state(&chain);
+    uint32_t row = dsdn_query_replica(s, f->row, dsdn_node_find(s, key_bytes(&chain, person)));
+    return row == DSDN_NO_ROW ? NULL : dsdn_replica_at(s, row);
+}
+
+/* The rent of BOB that the node was paid or may still collect.  No receipt may have been voided. */
+static uint64_t rent_kept(void)
+{
+    assert_int_equal(paid_receipts(), signed_cnt);
+    return signed_units + dsdn_rent_earned(chain_state(&chain), key_bytes(&chain, BOB), key_bytes(&chain, NODE_0), chain.time_ms);
+}
+
+static uint64_t seconds_since(uint64_t time_ms)
+{
+    return chain.time_ms / 1000 - time_ms / 1000;
+}
+
+static uint64_t collected_ms(void)
+{
+    const struct dsdn_state *s = chain_state(&chain);
+    return dsdn_holding_at(s, dsdn_holding_row(s, key_bytes(&chain, BOB), key_bytes(&chain, NODE_0)))->paid_ms;
+}
+
+enum { STORED = 16 };
+static struct file stored[STORED];
+
+/* Six days of uncollected rent, at one unit a second for each file.  Returns when rent_kept would have been 0. */
+static uint64_t store_for_six_days(uint64_t collect_ms)
+{
+    uint64_t start_ms = chain.time_ms;
+    dsdn_node_edit(chain_state(&chain), dsdn_node_find(chain_state(&chain), key_bytes(&chain, NODE_0)))->tls_fingerprint[0] = 1;
+    for (uint32_t i = 0; i < STORED; i++) store(&stored[i], BOB, i + 1, 10 * TOKEN);
+    assert_int_equal(chain.time_ms, start_ms);
+    start(collect_ms);
+    run_days(6);
+    assert_int_equal(paid_receipts(), 0);
+    assert_int_equal(rent_kept(), STORED * seconds_since(start_ms));
+    return start_ms;
+}
+
+static void a_slow_retirement_collects_again(void **unused)
+{
+    (void)unused;
+    begin(1);
+    uint64_t start_ms = store_for_six_days(0);
+    struct dsdn_ev_node_updated retire = {
+        key_bytes(&chain, NODE_0), {(const uint8_t *)DSDN_ZONE_RETIRING, sizeof DSDN_ZONE_RETIRING - 1}, {(const uint8_t *)"h:1", 3}, 100};
+    gives(OK, chain_event(&chain, ALICE, dsdn_EVENT_node_updated, &retire));
+    run_days(3); /* no node can take its replicas */
+    assert_int_equal(paid_receipts(), 1);
+    chain_at(&chain, chain.time_ms + 6 * HOUR_MS);
+    add_spare();
+    turns(15);
+    for (uint32_t i = 0; i < STORED; i++) assert_int_equal(replica_on(&stored[i], NODE_0)->state, DSDN_REPLICA_SUSPECT);
+    assert_in_range(seconds_since(collected_ms()), 0, 15);
+    assert_int_equal(rent_kept(), STORED * (collected_ms() / 1000 - start_ms / 1000));
+}
+
+/* ---- rebalancing ---- */
+
+/* Runs for at most ten minutes, until the spare node is assigned a file.  NULL: it is not. */
+static struct file *await_handover(void)
+{
+    for (int second = 0; second < 600; second++) {
+        turn();
+        for (struct file *f = stored; f < stored + STORED; f++)
+            if (replica_on(f, SPARE) && replica_on(f, SPARE)->state == DSDN_REPLICA_ASSIGNED) return f;
+    }
+    return NULL;
+}
+
+static void a_handover_forfeits_only_the_rent_since_a_fresh_collection(void **unused)
+{
+    (void)unused;
+    begin(1);
+    uint64_t start_ms = store_for_six_days(0), forfeited = 0, gone_ms[STORED];
+    uint32_t moved = 0;
+    add_spare();
+    for (struct file *f; (f = await_handover()); gone_ms[moved++] = chain.time_ms) {
+        assert_in_range(seconds_since(collected_ms()), 0, moved ? 3600 : 30);
+        forfeited += seconds_since(collected_ms());
+        uint64_t expected = STORED * seconds_since(start_ms) - forfeited;
+        for (uint32_t i = 0; i < moved; i++) expected -= seconds_since(gone_ms[i]);
+        assert_int_equal(rent_kept(), expected);
+        for (int i = 0; i < 10; i++) { /* the old copy stays until the new one is proved */
+            assert_int_equal(dsdn_chunk_at(chain_state(&chain), f->row)->live_cnt, NODES);
+            assert_false(on_disk(f)->trash);
+            turn();
+        }
+        gives(OK, file_prove(&chain, f, SPARE));
+        for (int i = 0; i < 10 && replica_on(f, NODE_0); i++) turn();
+        assert_null(replica_on(f, NODE_0));
+    }
+    assert_in_range(moved, 2, STORED / 2);
+    assert_int_equal(paid_receipts(), 1);
+}
+
+static void a_node_that_collects_on_request_waits_for_one(void **unused)
+{
+    (void)unused;
+    begin(1);
+    store_for_six_days(DSDN_NODE_ASKED);
+    add_spare();
+    assert_null(await_handover());
+    assert_int_equal(paid_receipts(), 0);
+    dsdn_node_collect(node);
+    assert_non_null(await_handover());
+    assert_int_equal(paid_receipts(), 1);
+}
+
+static void rent_too_small_for_a_receipt_does_not_stop_a_handover(void **unused)
+{
+    (void)unused;
+    begin(1);
+    chain_set(&chain, "receipt_min", TOKEN);
+    store_for_six_days(0);
+    add_spare();
+    assert_non_null(await_handover());
+}
+
+/* An older sequencer takes the report for a loss. */
+static void an_incomplete_handover_keeps_the_file(void **unused)
+{
+    (void)unused;
+    struct file *reported = NULL;
+    begin(1);
+    store_for_six_days(0);
+    add_spare();
+    liveness.cnt = 0;
+    for (int second = 0; second < 600 && !reported; second++) {
+        turn();
+        for (struct file *f = stored; f < stored + STORED; f++)
+            if (replica_on(f, NODE_0)->state == DSDN_REPLICA_SUSPECT) reported = f;
+    }
+    assert_non_null(reported);
+    turns(3);
+    assert_false(on_disk(reported)->trash);
+    assert_int_equal(replica_on(reported, NODE_0)->state, DSDN_REPLICA_LIVE);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -271,6 +437,11 @@ int main(void)
         cmocka_unit_test(rent_is_collected_before_it_expires),
         cmocka_unit_test_teardown(failing_claims_do_not_block_others, end),
         cmocka_unit_test_teardown(unpaid_files_go_to_the_trash, end),
-        cmocka_unit_test_teardown(a_retiring_node_is_paid_and_releases_a_few_at_a_time, end)};
+        cmocka_unit_test_teardown(a_retiring_node_is_paid_and_releases_a_few_at_a_time, end),
+        cmocka_unit_test_teardown(a_slow_retirement_collects_again, end),
+        cmocka_unit_test_teardown(a_handover_forfeits_only_the_rent_since_a_fresh_collection, end),
+        cmocka_unit_test_teardown(a_node_that_collects_on_request_waits_for_one, end),
+        cmocka_unit_test_teardown(rent_too_small_for_a_receipt_does_not_stop_a_handover, end),
+        cmocka_unit_test_teardown(an_incomplete_handover_keeps_the_file, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

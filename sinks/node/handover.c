@@ -4,6 +4,7 @@
 #include "roles/dsdn.h"
 #include "roles/duties/handover.h"
 #include "roles/receipts/queries.h"
+#include "roles/rent/rent.h"
 
 /* The log treats the report as a loss, which voids every receipt of that owner whose proof is not drawn yet. */
 static bool collecting(const struct dsdn_node *n, const struct dsdn_state *s)
@@ -15,6 +16,30 @@ static bool collecting(const struct dsdn_node *n, const struct dsdn_state *s)
     return n->pay.owner_cnt || (first != DSDN_NO_ROW && dsdn_receipt_at(s, first)->state < DSDN_RECEIPT_READY);
 }
 
+static const uint8_t *owner_of(const struct dsdn_state *s, uint32_t chunk)
+{
+    return dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object)->owner;
+}
+
+/* Rent that is too small for a receipt is not worth waiting for: the owner of a small file may take years to owe enough. */
+static bool forfeits_rent(const struct dsdn_state *s, const uint8_t node[32], const uint8_t owner[32])
+{
+    uint64_t time_ms = dsdn_head(s)->time_ms;
+    uint32_t row = dsdn_rent_known(s) ? dsdn_holding_row(s, owner, node) : DSDN_NO_ROW;
+    if (row == DSDN_NO_ROW || time_ms <= dsdn_holding_at(s, row)->paid_ms + FORFEIT_MS) return false;
+    uint64_t earned = dsdn_rent_earned(s, owner, node, time_ms);
+    return earned && earned >= (uint64_t)DSDN_SETTING(s, receipt_min);
+}
+
+/* The chunk whose rent the node has just collected, if it should still move, or else the next one. */
+static uint32_t candidate(struct handover *h, const struct dsdn_state *s, uint32_t me)
+{
+    uint64_t time_ms = dsdn_head(s)->time_ms;
+    if (!h->asked_ms) return dsdn_handover_next(s, time_ms, me, h->cursor);
+    uint32_t chunk = dsdn_chunk_find(s, h->cursor);
+    return chunk != DSDN_NO_ROW && dsdn_handover_target(s, time_ms, chunk, me) != DSDN_NO_ROW ? chunk : DSDN_NO_ROW;
+}
+
 void node_handover_look(struct dsdn_node *n, const struct dsdn_node_view *v)
 {
     const struct dsdn_state *s = v->state;
@@ -22,9 +47,17 @@ void node_handover_look(struct dsdn_node *n, const struct dsdn_node_view *v)
     uint32_t me = dsdn_node_find(s, n->options.key->public_key);
     uint64_t time_ms = dsdn_head(s)->time_ms;
     h->due = false;
+    if (n->options.direct) return; /* each report would cost it a fee */
     if (me == DSDN_NO_ROW || n->bundle || time_ms < h->next_ms || collecting(n, s)) return;
     h->next_ms = time_ms + dsdn_handover_period(s);
-    h->due = dsdn_handover_next(s, time_ms, me, h->cursor) != DSDN_NO_ROW && !node_task(n, h->cursor);
+    uint32_t chunk = candidate(h, s, me);
+    bool may_collect = !h->asked_ms && n->options.collect_ms != DSDN_NODE_ASKED;
+    h->asked_ms = 0;
+    if (chunk == DSDN_NO_ROW || node_task(n, h->cursor)) return;
+    h->due = !forfeits_rent(s, n->options.key->public_key, owner_of(s, chunk));
+    if (h->due || !may_collect) return;
+    memcpy(h->owner, owner_of(s, chunk), 32);
+    h->asked_ms = time_ms;
 }
 
 uint32_t node_handover_put(struct dsdn_node *n, struct saying *s)

@@ -146,6 +146,20 @@ static bool undrawn_receipt(const struct dsdn_node *n, const struct dsdn_state *
     return false;
 }
 
+static bool is_requested(const struct dsdn_node *n, const struct dsdn_row_holding *h)
+{
+    return h->paid_ms < n->pay.asked_ms || h->paid_ms < n->retirement.since_ms ||
+           (h->paid_ms < n->handover.asked_ms && dsdn_equal32(h->owner, n->handover.owner));
+}
+
+/* A release that is about to be reported would void a receipt that is made now. */
+static bool releasing(const struct dsdn_node *n)
+{
+    for (uint32_t i = 0; n->retirement.since_ms && i < n->task_cnt; i++)
+        if (n->tasks[i].aim == AIM_REPORT && n->tasks[i].step != STEP_OVER && !n->tasks[i].code) return true;
+    return false;
+}
+
 static void look_at_holdings(struct dsdn_node *n, const struct dsdn_node_view *v)
 {
     struct pay *p = &n->pay;
@@ -162,7 +176,7 @@ static void look_at_holdings(struct dsdn_node *n, const struct dsdn_node_view *v
     for (uint32_t row; p->owner_cnt < OWNERS && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
         const struct dsdn_row_holding *h = dsdn_holding_at(s, row);
         uint64_t waited_ms = time_ms > h->paid_ms ? time_ms - h->paid_ms : 0;
-        bool due = h->paid_ms < p->asked_ms || h->paid_ms < n->retirement.since_ms || waited_ms >= every_ms;
+        bool due = is_requested(n, h) || waited_ms >= every_ms;
         if ((!due && waited_ms < soonest_ms) || dsdn_rent_due(s, h->owner, me, time_ms, &reward)) continue;
         if (!due && reward < large) continue;
         memcpy(p->owners[p->owner_cnt++], h->owner, 32);
@@ -182,6 +196,9 @@ void node_pay_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool hea
     look_at_receipts(n, v, heard);
     if (!n->bundle) look_at_holdings(n, v); /* what is under way may be in it */
     n->pay.unsettled = n->retirement.since_ms && (n->pay.owner_cnt || undrawn_receipt(n, v->state));
+    if (!n->pay.owner_cnt || !releasing(n)) return;
+    n->pay.owner_cnt = 0;
+    n->pay.ready_ms = UINT64_MAX;
 }
 
 void dsdn_node_collect(struct dsdn_node *n)

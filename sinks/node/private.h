@@ -101,6 +101,10 @@ struct parked {
 
 enum { CLAIMS = 64, OWNERS = 128 }; /* of a bundle */
 
+/* The log treats a replica that its node releases as lost: the node forfeits the replica's uncollected rent.  So a node releases
+ * replicas only for this long after it has collected. */
+enum { FORFEIT_MS = 3600000 };
+
 /* What owners owe (pay.c). */
 struct pay {
     uint8_t owners[OWNERS][32]; /* to collect from */
@@ -192,6 +196,8 @@ struct handover {
     uint8_t cursor[32]; /* the chunk that was examined last */
     uint64_t next_ms;   /* by the log's time */
     bool due;           /* that chunk is to be handed over */
+    uint8_t owner[32];  /* its owner, whose rent is due ... */
+    uint64_t asked_ms;  /* ... if it was collected before this time of the log; 0: the chunk does not wait for that */
 };
 
 struct dsdn_node {

@@ -47,6 +47,11 @@ bool node_retire_releases(struct dsdn_node *n, const struct dsdn_state *s, uint3
 {
     if (!n->retirement.releases || n->bundle || n->pay.unsettled) return false;
     if (dsdn_chunk_at(s, chunk)->suspects_cnt == DSDN_SUSPECT_MAX || !dsdn_retire_has_target(s, chunk)) return false;
+    uint64_t collected_ms = n->pay.asked_ms > n->retirement.since_ms ? n->pay.asked_ms : n->retirement.since_ms;
+    if (dsdn_rent_known(s) && dsdn_head(s)->time_ms > collected_ms + FORFEIT_MS) {
+        dsdn_node_collect(n);
+        return false;
+    }
     n->retirement.releases--;
     return true;
 }
