@@ -54,7 +54,7 @@ await knows_all && await ready m1 || fail "the first member: $(cat peers ready)"
 address=127.0.0.1:$(free_port)
 succeeds dsdn-node init --data node --genesis genesis.json --zone a --address "$address" --capacity 1 \
     --coordinator "http://127.0.0.1:$(free_port),${http[m1]}" --post
-start node dsdn-node run --data node --da "$url" --coordinator "${http[m1]}" --fallback "$quorum" --poll 50 --listen "$address" \
+start node dsdn-node run --data node --da "$url" --coordinator "${http[m1]}" --poll 50 --listen "$address" \
     --http 127.0.0.1:0
 http[node]=http://127.0.0.1:$(number http node.out)
 await ready node || fail "the node: $(cat ready)"

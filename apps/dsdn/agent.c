@@ -163,6 +163,7 @@ static int open_follower(struct agent *a, const char *home, const char *genesis,
     struct follower_options follower = {.dir = a->copy.dir,
                                         .genesis = genesis,
                                         .coordinators = &a->coordinators,
+                                        .fallback = o->fallback,
                                         .switching = on_switching,
                                         .poll_ms = 250,
                                         .waits = on_da,
@@ -210,8 +211,8 @@ static int open_transfers(struct agent *a, enum agent_use use, struct dsdn_error
 static int catch_up(struct agent *a, struct dsdn_error *error)
 {
     uint64_t patience = a->options->patience;
-    int rc = outage_open(a, error);
-    if (!rc) rc = follower_catch_up(&a->follower, (uint32_t)(patience < 86400 ? patience * 1000 : 86400000), error);
+    outage_open(a);
+    int rc = follower_catch_up(&a->follower, (uint32_t)(patience < 86400 ? patience * 1000 : 86400000), error);
     log_copy_caught_up(&a->copy);
     log_copy_leave(&a->copy);
     while (!rc && outage_pending(a)) rc = agent_turn(a, FALLBACK_BEAT_MS, error);

@@ -34,19 +34,7 @@ static uint64_t log_age(const struct follower *f)
     return block < batch ? block : batch;
 }
 
-static const char *layers_of(const struct agent *a)
-{
-    return a->options->fallback && *a->options->fallback ? a->options->fallback : a->coordinators.fallback;
-}
-
-static int open_layers(struct agent *a, const char *layers, struct dsdn_error *error)
-{
-    struct follower *f = &a->follower;
-    fallback_close(&f->fallback);
-    return fallback_open(&f->fallback, layers, f->genesis.hash, f->follow, a->outage.certificates, error);
-}
-
-int outage_open(struct agent *a, struct dsdn_error *error)
+void outage_open(struct agent *a)
 {
     char path[LOG_COPY_PATH + 16];
     (void)snprintf(path, sizeof path, "%s/certificates", a->copy.dir);
@@ -55,8 +43,9 @@ int outage_open(struct agent *a, struct dsdn_error *error)
         a->outage.certificates = NULL;
         (void)remove(path);
     }
-    int rc = open_layers(a, a->options->fallback, error); /* checks the option now, not in an outage */
-    return rc ? rc : open_layers(a, NULL, error);
+    a->follower.fallback.shelf = a->outage.certificates;
+    a->follower.hold_fallback = true;
+    follower_open_layers(&a->follower);
 }
 
 void outage_close(struct agent *a)
@@ -88,9 +77,10 @@ void outage_turn(struct agent *a)
 {
     struct follower *f = &a->follower;
     f->prefer_fallback = !follower_behind(f);
-    if (a->outage.fallback_ms || !*layers_of(a) || !needs_fallback(f)) return;
+    if (a->outage.fallback_ms || !*follower_layers(f) || !needs_fallback(f)) return;
     a->outage.fallback_ms = clock_ticks();
-    if (open_layers(a, layers_of(a), NULL)) (void)open_layers(a, NULL, NULL); /* what a coordinator reported may be malformed */
+    f->hold_fallback = false;
+    follower_open_layers(f);
 }
 
 bool outage_may_read(const struct agent *a, uint64_t stalled_ms)

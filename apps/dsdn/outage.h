@@ -17,8 +17,8 @@ struct outage {
     bool reported;                   /* the command has gone on without the primary, and the user was told */
 };
 
-/* outage_open follows follower_open.  USAGE: --fallback is malformed. */
-int outage_open(struct agent *a, struct dsdn_error *error);
+/* outage_open follows follower_open. */
+void outage_open(struct agent *a);
 /* outage_close precedes follower_close. */
 void outage_close(struct agent *a);
 

@@ -62,6 +62,27 @@ static int open_reader(struct follower *f, const char *dir, struct dsdn_error *e
     return join_reader_new(&f->join, f->follow, reader, &f->reader, error);
 }
 
+static int open_layers(struct follower *f, const char *layers, struct dsdn_error *error)
+{
+    struct dsdn_shelf *shelf = f->fallback.shelf;
+    fallback_close(&f->fallback);
+    return fallback_open(&f->fallback, layers, f->genesis.hash, f->follow, shelf, error);
+}
+
+const char *follower_layers(const struct follower *f)
+{
+    const struct follower_options *o = &f->options;
+    return o->fallback && *o->fallback ? o->fallback : o->coordinators ? o->coordinators->fallback : "";
+}
+
+void follower_open_layers(struct follower *f)
+{
+    const char *layers = f->hold_fallback ? "" : follower_layers(f);
+    if (strncmp(layers, f->layers, sizeof f->layers - 1) == 0) return;
+    (void)snprintf(f->layers, sizeof f->layers, "%s", layers);
+    if (open_layers(f, layers, NULL)) (void)open_layers(f, NULL, NULL); /* what a coordinator reported may be malformed */
+}
+
 int follower_open(struct follower *f, const struct follower_options *options, struct dsdn_error *error)
 {
     char dir[PATH_LEN], log[PATH_LEN], primary[PATH_LEN];
@@ -78,7 +99,9 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     if (!rc) rc = open_log(f, log, error);
     if (!rc) rc = open_reader(f, primary, error);
     if (!rc) f->cache = height_cache_open(dir, f->genesis.hash, HEIGHT_CACHE_BYTES);
-    return rc ? rc : fallback_open(&f->fallback, options->fallback, f->genesis.hash, f->follow, options->shelf, error);
+    f->fallback.shelf = options->shelf;
+    (void)snprintf(f->layers, sizeof f->layers, "%s", options->fallback ? options->fallback : "");
+    return rc ? rc : open_layers(f, options->fallback, error);
 }
 
 void follower_close(struct follower *f)
@@ -214,6 +237,7 @@ static int read_fallback(struct follower *f, struct dsdn_error *error)
     uint64_t head = dsdn_reader_head(f->reader).height;
     if (head != f->newest || !f->moved_ms) f->moved_ms = clock_ticks();
     f->newest = head;
+    follower_open_layers(f);
     int rc = fallback_resume(&f->fallback, error);
     if (!rc && f->fallback.cnt) rc = fallback_turn(&f->fallback, f->prefer_fallback || follower_away(f), error);
     return rc ? rc : tell_events(f, error);

@@ -27,12 +27,13 @@ struct follower_options {
     uint64_t pin_height;    /* a header to trust; 0: the one that the log begins with */
     uint8_t pin_hash[32];
     const char *trusted; /* "ROOT:FILE": the state to begin behind (statemachine/follow.h); NULL: genesis */
-    /* Who is asked for a checkpoint when Celestia has pruned, and who hears of the switch (join.h); may be NULL. */
+    /* Who reports the fallback layers and is asked for a checkpoint when Celestia has pruned, and who hears of the switch
+     * (join.h); may be NULL. */
     const struct coordinators *coordinators;
     void (*switching)(void *self, const char *notice);
     bool attests; /* this program declares roots (statemachine/follow.h) */
     uint32_t poll_ms; /* 0: 1,000 */
-    const char *fallback; /* layers to read from while the primary is away (layer.h); NULL: none */
+    const char *fallback; /* layers to read from while the primary is away (layer.h); NULL: those of `coordinators` */
     struct dsdn_shelf *shelf; /* for their certificates; NULL: they are not kept */
     /* Called for each event of dsdn_follow_event, in order; may be NULL. */
     void (*event)(void *self, const struct dsdn_follow_event *event);
@@ -58,6 +59,8 @@ struct follower {
     bool reading;         /* the last height came, or the next one will come, from the reader and not from the cache */
     uint64_t pruned_at;   /* the wanted height when the cache was pruned last */
     bool prefer_fallback; /* set by the owner: use the fallback layers as if the primary were unavailable */
+    bool hold_fallback;   /* set by the owner: do not open the fallback layers yet */
+    char layers[COORDINATORS_FALLBACK_CAP]; /* the start of what `fallback` was opened with */
     struct dsdn_error why; /* reading fails; code 0: it does not */
     struct join join;
     struct fallback fallback;
@@ -77,6 +80,12 @@ int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error
 
 /* follower_answers: how many answers of use the reader's first node gave so far. */
 uint64_t follower_answers(const struct dsdn_reader *reader);
+
+/* follower_layers: the fallback layers of the options, or else those that a coordinator has reported; "": none. */
+const char *follower_layers(const struct follower *f);
+
+/* follower_open_layers brings f->fallback in line with follower_layers and hold_fallback.  Every turn does so. */
+void follower_open_layers(struct follower *f);
 
 /* follower_away: the primary does not answer, or has made no block for half a minute. */
 bool follower_away(const struct follower *f);

@@ -22,7 +22,7 @@ static const struct cli_option rows[] = {
     {"token-file", 0, CLI_TEXT, "FILE", AT(token_file), 0, 0, CLI_ALL, "DSDN_TOKEN_FILE", "FILE",
      "its token; else from DA_AUTH_TOKEN", NULL},
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(fallback), 0, 0, CLI_ALL, "DSDN_FALLBACK", NULL,
-     "read from here while the primary is away: quorum:HOST:PORT,... emergency:URL", NULL},
+     "read from here while the primary is away: quorum:HOST:PORT,... emergency:URL (what the coordinator reports)", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, CLI_ALL, "DSDN_INGRESS_DATA", "DIR",
      "where the log is kept; it can be read again (./ingress)", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, CLI_ALL, "DSDN_INGRESS_LISTEN", NULL,

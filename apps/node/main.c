@@ -30,7 +30,7 @@ static const struct cli_option rows[] = {
     {"token-file", 0, CLI_TEXT, "FILE", AT(token_file), 0, 0, RUN, "DSDN_TOKEN_FILE", "FILE",
      "its token; else from DA_AUTH_TOKEN", NULL},
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,
-     "read from here while the primary is away: quorum:HOST:PORT,... emergency:URL", NULL},
+     "read from here while the primary is away: quorum:HOST:PORT,... emergency:URL (what the coordinator reports)", NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(coordinator), 0, 0, INIT | RUN, "DSDN_COORDINATOR_URL", NULL,
      "coordinators to submit to, separated by commas; without one, bundles go to the primary", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RUN, "DSDN_NODE_LISTEN", NULL,

@@ -92,7 +92,9 @@ int program_log(struct program *p, struct dsdn_shelf *shelf, struct dsdn_error *
                                         .self = p};
     memcpy(follower.pin_hash, o->pin_hash, 32);
     int rc = o->coordinator ? coordinators_parse(&p->post.coordinators, o->coordinator, error) : DSDN_OK;
-    return rc ? rc : follower_open(&p->follower, &follower, error);
+    if (!rc) rc = follower_open(&p->follower, &follower, error);
+    p->follower.hold_fallback = !o->others; /* it passes batches on only to the members that its operator has named */
+    return rc;
 }
 
 /* ---- going round ---- */
