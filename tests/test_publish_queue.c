@@ -512,6 +512,19 @@ static void rate_limit(void **state)
     assert_int_equal(fill(MIB, 100), 0);
 }
 
+static void configured_rate(void **state)
+{
+    (void)state;
+    options.author_rate_kib = 100;
+    start();
+    keep(0, 1, LEAST);
+    dsdn_pool_charge(pool, key(0), DSDN_POOL_VOLUME_BURST + 1000 * (size_t)KIB, now_ms);
+    now_ms += 9999;
+    assert_int_equal(fill(MIB, 100), 0);
+    now_ms += 1;
+    assert_int_equal(fill(MIB, 100), 1);
+}
+
 /* Once the pool is more than half full, what waits of him goes, from the highest nonce down. */
 static void half_full(void **state)
 {
@@ -618,7 +631,8 @@ int main(void)
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
     const struct CMUnitTest tests[] = {CASE(few_authors),    CASE(many_authors),
                                        CASE(nonces),         CASE(room_of_a_batch),
-                                       CASE(strangers),      CASE(who_rests), CASE(rate_limit),
+                                       CASE(strangers),      CASE(who_rests),
+                                       CASE(rate_limit),     CASE(configured_rate),
                                        CASE(rewritten),      CASE(synced),
                                        CASE(half_full),      cmocka_unit_test(memory_of_authors),
                                        CASE(strange_records)};

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "roles/events.h"
+#include "sinks/publish/pool.h"
 #include "sinks/publish/volume.h"
 
 enum { EVENT_BYTES = 1600, FRAME_BYTES = 4, WHOLE = DSDN_BUNDLE_LEN + 2 * EVENT_BYTES };
@@ -31,8 +32,42 @@ static void weights(void **state)
     assert_int_equal(volume(dsdn_EVENT_replica_added, dsdn_EVENT_chunk_declared, DSDN_OUTCOME_NO_EFFECT), WHOLE);
 }
 
+/* What `cnt` successful events are charged when they are sent in bundles of 16. */
+static size_t volume_of_many(uint16_t event, const void *fields, size_t cnt)
+{
+    enum { PER_BUNDLE = 16 };
+    struct dsdn_op ops[PER_BUNDLE] = {{0}};
+    dsdn_outcome outcomes[PER_BUNDLE];
+    uint8_t payload[512];
+    uint32_t len;
+    assert_int_equal(dsdn_event_encode(&dsdn_event_table.events[event], 1, fields, payload, sizeof payload, &len, NULL), 0);
+    for (int i = 0; i < PER_BUNDLE; i++) {
+        ops[i] = (struct dsdn_op){.event = event, .len = len};
+        outcomes[i] = DSDN_OUTCOME(DSDN_OUTCOME_OK, 0);
+    }
+    const struct dsdn_prepared batch = {.ops = ops, .outcomes = outcomes};
+    return cnt / PER_BUNDLE * dsdn_volume_of(&batch, &(struct dsdn_prepared_bundle){.op_cnt = PER_BUNDLE});
+}
+
+/* One author can do each of these at once, without any delay. */
+static void real_use_is_within_the_limit(void **state)
+{
+    static const uint8_t id[32] = {1};
+    const struct dsdn_ev_chunk_declared upload = {.chunk = id, .object = id, .size = 1 << 20, .leaf_size = 4096, .leaf_root = id};
+    const struct dsdn_ev_delete_requested delete = {id, 1, 0};
+    const struct dsdn_ev_replica_missing_reported release = {id, id, 1};
+    const struct dsdn_ev_rent_collected collect = {id};
+    const struct dsdn_ev_transfer pay = {.to = id, .amount = {0, 1}};
+    (void)state;
+    assert_in_range(volume_of_many(dsdn_EVENT_chunk_declared, &upload, 3000000), 1, DSDN_POOL_VOLUME_BURST);
+    assert_in_range(volume_of_many(dsdn_EVENT_delete_requested, &delete, 3000000), 1, DSDN_POOL_VOLUME_BURST);
+    assert_in_range(volume_of_many(dsdn_EVENT_replica_missing_reported, &release, 3000000), 1, DSDN_POOL_VOLUME_BURST);
+    assert_in_range(volume_of_many(dsdn_EVENT_rent_collected, &collect, 3000000), 1, DSDN_POOL_VOLUME_BURST);
+    assert_in_range(volume_of_many(dsdn_EVENT_transfer, &pay, 300000), 1, DSDN_POOL_VOLUME_BURST);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(weights)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(weights), cmocka_unit_test(real_use_is_within_the_limit)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

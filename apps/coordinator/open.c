@@ -120,7 +120,8 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
     struct dsdn_pool_options pool = {.io = &dsdn_io_system,
                                      .path = c->pool_path,
                                      .catalogue = &dsdn_catalogue,
-                                     .genesis = c->genesis.hash};
+                                     .genesis = c->genesis.hash,
+                                     .author_rate_kib = o->author_rate_kib};
     struct dsdn_signer_options signer = {
         .io = &dsdn_io_system, .path = c->signer_path, .genesis = c->genesis.hash, .key = &c->key};
     struct dsdn_pool_report kept;

@@ -186,6 +186,8 @@ static const struct cli_option options[] = {
      "most events of the pool in one batch (10000)", NULL},
     {"batch-bytes", 0, CLI_NUMBER, "N", AT(run.batch_bytes), 1024, 4194304, RUN, NULL, NULL,
      "most bytes of a batch's body (what batch_max allows)", NULL},
+    {"author-rate", 0, CLI_SMALL, "KIB", AT(run.author_rate_kib), 1, 1048576, RUN | SERVE, "DSDN_AUTHOR_RATE", NULL,
+     "KiB a second that one account may publish after its first 32 MiB (1)", NULL},
     {"delay", 0, CLI_SMALL, "MS", AT(run.delay_ms), 1, 3600000, RUN, NULL, NULL,
      "a bundle waits at most so long for company (1000)", NULL},
     {"idle", 0, CLI_SMALL, "MS", AT(run.idle_ms), 1, 86400000, RUN, NULL, NULL,

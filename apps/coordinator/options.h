@@ -29,6 +29,7 @@ struct options {
     uint16_t port;
     const char *public_url; /* peers.h; NULL: made of host and port */
     uint32_t poll_ms, delay_ms, idle_ms, batch_events;
+    uint32_t author_rate_kib; /* pool.h */
     uint64_t batch_bytes, gas_price_nano;
     uint64_t repost_fee; /* utia */
     uint64_t pin_height; /* 0: that of the genesis */

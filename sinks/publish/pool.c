@@ -142,11 +142,18 @@ static bool expired(uint64_t valid_until, uint64_t time_ms)
     return valid_until && time_ms > valid_until;
 }
 
+/* How long the rate limit takes to pay off so many bytes. */
+static uint64_t volume_us(const struct dsdn_pool *pool, size_t bytes)
+{
+    uint64_t kib = pool->options.author_rate_kib ? pool->options.author_rate_kib : DSDN_POOL_VOLUME_KIB;
+    return (uint64_t)bytes * 1000000 / (1024 * kib);
+}
+
 /* Too much of the author was refused, or published, of late. */
-static bool rests(const struct pool_author *author, uint64_t time_ms)
+static bool rests(const struct dsdn_pool *pool, const struct pool_author *author, uint64_t time_ms)
 {
     return author->debt_ms > time_ms + (uint64_t)FREE_KIB * DSDN_POOL_REFUSED_MS ||
-           author->volume_us / 1000 > time_ms + DSDN_POOL_VOLUME_BURST / 1024 * DSDN_POOL_VOLUME_MS;
+           author->volume_us / 1000 > time_ms + volume_us(pool, DSDN_POOL_VOLUME_BURST) / 1000;
 }
 
 static enum dsdn_pool_answer judge_room(const struct dsdn_pool *pool, const uint8_t author[32], size_t len,
@@ -157,7 +164,7 @@ static enum dsdn_pool_answer judge_room(const struct dsdn_pool *pool, const uint
     struct pool_author *a = pool_entries_author(entries, author);
     if (a && (a->cnt >= o->author_bundles_max || a->bytes + len > o->author_bytes_max))
         return DSDN_POOL_AUTHOR_FULL;
-    if (a && rests(a, now_ms) && a->bytes + len > RESTING_BYTES) return DSDN_POOL_AUTHOR_FULL;
+    if (a && rests(pool, a, now_ms) && a->bytes + len > RESTING_BYTES) return DSDN_POOL_AUTHOR_FULL;
     if (!a && len > o->author_bytes_max) return DSDN_POOL_AUTHOR_FULL;
     bool full = entries->waiting.cnt + entries->taken.cnt >= o->bundles_max ||
                 entries->waiting.bytes + entries->taken.bytes + len > o->bytes_max;
@@ -299,7 +306,7 @@ int dsdn_pool_fill(struct dsdn_pool *pool, const struct dsdn_engine *e, uint64_t
         /* Lower nonces of the author leave with this batch, so FAR is judged again for the next one.  He was
          * known when it was accepted: a batch that is rolled back may have made him so, and will again. */
         if (nonce == DSDN_POOL_NONCE_FAR || author_unknown(pool, s, entry->author->key) ||
-            rests(entry->author, time_ms) || unheard(s, entry)) {
+            rests(pool, entry->author, time_ms) || unheard(s, entry)) {
             pool->held_bytes += entry->len;
             pool->held_events += entry->events;
             continue;
@@ -328,7 +335,7 @@ void dsdn_pool_took(struct dsdn_pool *pool, uint64_t next)
 static void make_way(struct dsdn_pool *pool, struct pool_author *a, uint64_t time_ms)
 {
     struct pool_entries *entries = &pool->entries;
-    while (a->highest && rests(a, time_ms) &&
+    while (a->highest && rests(pool, a, time_ms) &&
            entries->waiting.bytes + entries->taken.bytes > pool->options.bytes_max / 2)
         pool_entries_drop(entries, a->highest);
 }
@@ -350,7 +357,7 @@ void dsdn_pool_charge(struct dsdn_pool *pool, const uint8_t author[32], size_t b
     struct pool_author *a = pool_entries_author(&pool->entries, author);
     if (!a) return;
     if (a->volume_us < 1000 * time_ms) a->volume_us = 1000 * time_ms;
-    a->volume_us += (uint64_t)bytes * DSDN_POOL_VOLUME_MS * 1000 / 1024;
+    a->volume_us += volume_us(pool, bytes);
     make_way(pool, a, time_ms);
 }
 

@@ -17,7 +17,7 @@
  * is half full. Of an author whom the log has never heard a batch takes one bundle, or 64 KiB of them.
  *
  * Events that succeed cost the authority too, so each author is also limited to DSDN_POOL_VOLUME_BURST bytes at
- * once and one KiB every DSDN_POOL_VOLUME_MS after that (volume.h says which bytes count).  An author above
+ * once and author_rate_kib a second after that (volume.h says which bytes count).  An author above
  * the limit waits in the same way.
  *
  * Not thread safe. */
@@ -32,8 +32,8 @@
 #define DSDN_POOL_AUTHOR_BUNDLES 16384u
 #define DSDN_POOL_AUTHOR_BYTES   ((size_t)32 << 20)
 #define DSDN_POOL_REFUSED_MS     4000u
-#define DSDN_POOL_VOLUME_MS      1000u
-#define DSDN_POOL_VOLUME_BURST   ((size_t)1 << 20)
+#define DSDN_POOL_VOLUME_KIB     1u
+#define DSDN_POOL_VOLUME_BURST   DSDN_POOL_AUTHOR_BYTES /* what the pool takes from a new author is not delayed */
 
 /* What became of a bundle.  name, text */
 #define DSDN_POOL_ANSWER_LIST(X)                                                                             \
@@ -73,6 +73,7 @@ struct dsdn_pool_options {
     const uint8_t *genesis;                   /* genesis hash */
     uint32_t bundles_max, author_bundles_max; /* 0: the bounds above */
     size_t bytes_max, author_bytes_max;
+    uint32_t author_rate_kib; /* a second; 0: DSDN_POOL_VOLUME_KIB */
 };
 
 /* What opening found. */
