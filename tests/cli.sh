@@ -92,6 +92,12 @@ refuses() {
     says "$text" err
 }
 
+# limited BYTES COMMAND...: no file may grow beyond that size.  Messages go through a pipe, which has no limit.
+limited() {
+    (trap '' XFSZ && exec prlimit --fsize="$1" "${@:2}") 2>&1 </dev/null | cat >err
+    return "${PIPESTATUS[0]}"
+}
+
 # in_memory: makes a folder there, where the system has that, and prints its name.
 in_memory() {
     mktemp -d -p "$([ -w /dev/shm ] && echo /dev/shm || echo "${TMPDIR:-/tmp}")"

@@ -121,7 +121,7 @@ declare_set() { # MEMBERS
     local options=() name
     for name in "$@"; do options+=(--member "${key[$name]}"); done
     dsdn-validator declare --genesis genesis.json --da "$url" --token-file token.read --data declare --poll 50 --others "quorum:$list" \
-        "${options[@]}" -o bundle
+        "${options[@]}" -o - >bundle
 }
 succeeds declare_set a b d
 succeeds curl -sf -m "$patience" --data-binary @bundle "$coordinator/bundles"
@@ -163,6 +163,12 @@ dsdn-coordinator serve --genesis genesis.json --key key --data data --da-rpc-url
 pid[coordinator]=$!
 wait_line line
 ends 0 dsdn-coordinator fallback proof -o outage.dsdn
+mkdir cut && echo earlier >cut/proof
+for limit in 0 $(($(stat -c %s outage.dsdn) - 1)); do
+    ! limited $limit dsdn-coordinator fallback proof -o cut/proof || fail "status 0 with room for $limit bytes of the proof"
+    says "cannot write cut/proof" err
+    [ "$(ls -A cut) $(cat cut/proof)" = "proof earlier" ] || fail "a failed write damaged the earlier proof or left a file"
+done
 ends 6 dsdn-replay outage outage.dsdn --genesis genesis.json
 to=$(grep -o 'trusted-header [0-9]*' err | sed 's/.* //')
 ends 0 dsdn-replay outage outage.dsdn --genesis genesis.json --trusted-header "$to:$(header_hash "$to")"

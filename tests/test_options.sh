@@ -87,6 +87,18 @@ for name in one two three; do ceremony+=(--member "$(dsdn key $name.key)@127.0.0
 refuses 2 "cannot write --share missing/share" "${ceremony[@]}" --share missing/share -o committee.json
 refuses 2 "cannot write --output missing/committee.json" "${ceremony[@]}" --share share -o missing/committee.json
 
+# ---- a member whose disk fills up after it has saved its share is told how to recover, and the others succeed ----
+mkdir full
+others=()
+for name in two three; do
+    dsdn-coordinator ceremony --key $name.key "${ceremony[@]:4}" --share $name.share -o $name.json >/dev/null 2>$name.err &
+    others+=($!)
+done
+! limited 600 "${ceremony[@]}" --share full/share -o full/committee.json || fail "status 0 without a committee file"
+says "where another member has full/committee.json" err
+[ "$(ls -A full)" = share ] || fail "a failed ceremony left: $(ls -A full)"
+for other in "${others[@]}"; do wait "$other" || fail "another member fails: $(cat two.err three.err)"; done
+
 # ---- a network with three validators ----
 primary=$(free_port)
 devnet() {

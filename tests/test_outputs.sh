@@ -18,11 +18,6 @@ empty() { rm -rf o && mkdir o; }
 nothing_left() { # WHAT
     [ -z "$(ls -A o)" ] || fail "$1 left $(ls -A o)"
 }
-# limited BYTES COMMAND...: no file may grow beyond that size.  Messages go through a pipe, which has no limit.
-limited() {
-    (trap '' XFSZ && exec prlimit --fsize="$1" "${@:2}") 2>&1 </dev/null | cat >err
-    return "${PIPESTATUS[0]}"
-}
 # survives COMMAND...: it writes o/file.
 survives() {
     local size limit nth
@@ -103,6 +98,9 @@ says '"kind":"root"'
 ends 0 "${init[@]}" -o -
 mv out piped.json
 ends 0 dsdn-coordinator sample --genesis piped.json --events 1 -o -
+ends 0 dsdn-node init --data node --genesis genesis.json --zone a --address 127.0.0.1:1 --capacity 1 -o -
+says '"registration":"-"' err
+mv out registration
 [ ! -e ./- ] || fail "a file named - was made"
 [ -z "$(ls -A tmp)" ] || fail "temporary files are left: $(ls -A tmp)"
 
@@ -146,10 +144,17 @@ url=http://127.0.0.1:$port
 call devnet.Produce '[40]' >produced
 succeeds dsdn-coordinator sample --genesis genesis.json --events 5 -o bundles
 succeeds dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --poll 20 --delay 20 --bundles bundles --once
+succeeds dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --poll 20 --delay 20 --bundles registration --once
+[ "$(dsdn-replay inspect data/log --where 'type == NodeRegistered' --format ndjson | grep -c '"type"')" = 1 ] ||
+    fail "standard output of dsdn-node init is not a registration"
 call devnet.Produce '[40]' >produced
 survives dsdn-replay record "$da" --genesis genesis.json -o o/file
 verify=(dsdn-replay --verify "$da" --genesis genesis.json --state state)
 ends 0 "${verify[@]}"
+user=(--home user --da "$url" --coordinator "http://127.0.0.1:$(free_port)")
+succeeds dsdn init --genesis genesis.json "${user[@]}"
+ends 0 dsdn nonce "${user[@]}" --patience "$patience"
+[ -n "$(ls -A user/follow/heights)" ] || fail "no height is cached"
 first=$(tr -d ' ' <genesis.json | text da_start /dev/stdin)
 kill -KILL $devnet && wait $devnet 2>/dev/null
 start_devnet --blocks demand --first-blocks $((first + 1)) --seed other

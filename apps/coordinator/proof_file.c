@@ -6,12 +6,14 @@
 #include "adapters/celestia/http.h"
 
 #include <curl/curl.h>
+#include <errno.h>
 #include <string.h>
 
 /* An answer that is no file is an error, in words: they are short. */
 struct taken {
     CURL *curl;
     FILE *file;
+    int write_errno; /* of a failed write to it; 0: none */
     char said[1024];
     size_t len;
 };
@@ -22,7 +24,11 @@ static size_t take(char *bytes, size_t size, size_t cnt, void *self)
     long status = 0;
     size_t len = size * cnt;
     curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status);
-    if (status == 200) return fwrite(bytes, 1, len, t->file);
+    if (status == 200) {
+        size_t written = fwrite(bytes, 1, len, t->file);
+        if (written < len) t->write_errno = errno;
+        return written;
+    }
     size_t room = sizeof t->said - 1 - t->len, more = len < room ? len : room;
     memcpy(t->said + t->len, bytes, more);
     t->len += more;
@@ -64,6 +70,7 @@ int proof_file_fetch(const struct contract *c, struct dsdn_error *error)
     int rc = stream_open(&out, path, error);
     struct taken t = {.curl = curl_easy_init(), .file = out.file};
     if (!rc) rc = t.curl ? fetch(url, &t, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a request");
+    if (t.write_errno) rc = dsdn_fail_errno(error, t.write_errno, "cannot write %s", path);
     curl_easy_cleanup(t.curl);
     return stream_close(&out, rc, error);
 }

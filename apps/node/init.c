@@ -7,6 +7,7 @@
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
+#include "sinks/files/output.h"
 #include "sinks/publish/registration.h"
 
 #include <errno.h>
@@ -95,12 +96,13 @@ static int write_output(const struct init *i, const void *bytes, size_t len, str
     char path[4096], id[65], genesis[65];
     int rc = i->o->output ? DSDN_OK : options_path(i->o, "registration", path, error);
     const char *output = i->o->output ? i->o->output : path;
-    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, output, bytes, len, error);
+    if (!rc) rc = dsdn_output_write_file(output, bytes, len, error);
     if (rc) return rc;
     dsdn_hex_encode(i->node.public_key, 32, id);
     dsdn_hex_encode(i->genesis.hash, 32, genesis);
-    printf("{\"node\":\"%s\",\"registration\":\"%s\",\"signed\":%s,\"posted\":%s,\"genesis\":\"%s\"}\n", id, output,
-           i->signs ? "true" : "false", i->o->post ? "true" : "false", genesis);
+    fprintf(dsdn_output_is_stdout(output) ? stderr : stdout,
+            "{\"node\":\"%s\",\"registration\":\"%s\",\"signed\":%s,\"posted\":%s,\"genesis\":\"%s\"}\n", id, output,
+            i->signs ? "true" : "false", i->o->post ? "true" : "false", genesis);
     return DSDN_OK;
 }
 

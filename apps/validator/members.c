@@ -4,6 +4,7 @@
 #include "apps/follower/agreement.h"
 #include "roles/dsdn.h"
 #include "roles/events.h"
+#include "sinks/files/output.h"
 
 enum { PATIENCE_MS = 60000, WAIT_MS = 50 };
 
@@ -52,9 +53,7 @@ int command_declare(void *options, const struct cli_arguments *arguments, struct
     if (!rc) health_warn_of_clear_text(&p.lines, p.follower.reader);
     if (!rc) rc = follower_catch_up(&p.follower, PATIENCE_MS, error);
     if (!rc) rc = gather(&p, &a, error);
-    if (!rc)
-        rc = dsdn_io_write_file(&dsdn_io_system, o->output, a.petition.bundle.bytes, a.petition.bundle.len,
-                                error);
+    if (!rc) rc = dsdn_output_write_file(o->output, a.petition.bundle.bytes, a.petition.bundle.len, error);
     agreement_end(&a, &p.follower.fallback);
     if (p.follower.follow) follower_close(&p.follower);
     return rc;
