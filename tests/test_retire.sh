@@ -57,7 +57,8 @@ da="celestia:$DSDN_DA?namespace=$(printf '%038d' 0)6473646e2d7265746972"
 install -d -m 700 user operator
 install -D "$bin/dsdn-node" installed/dsdn-node
 succeeds dsdn-coordinator init --network test --key key --da "$da" --chain-id devnet-1 --token-file token.read --feature-level 2 \
-    --account "$(dsdn key user/key)=100000" --account "$(dsdn key operator/key)=100000" -o genesis.json
+    --account "$(dsdn key user/key)=100000" --account "$(dsdn key operator/key)=100000" \
+    --parameter challenge_ms=3600000 --parameter challenge_max_ms=3600000 -o genesis.json
 dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 50 --idle 500 \
     --listen 127.0.0.1:0 >line 2>coordinator.log </dev/null &
 pid[coordinator]=$!
@@ -94,6 +95,27 @@ says "may be switched off"
 operator rewards "${id[a]}" >out 2>err
 says paid
 
+# ---- a download that cannot be written ----
+head -c 4000000 /dev/urandom >pair
+add_node c
+await ready_says c '"ready":true' || fail "node c: $(cat ready)"
+succeeds timeout "$patience" dsdn upload pair --copies 2
+mkdir cut && echo earlier >cut/pair
+! limited 3999999 dsdn get pair -o cut/pair --force || fail "status 0 without room for the last byte"
+says cut/pair err
+[ "$(ls -A cut) $(head -c 9 cut/pair)" = "pair earlier" ] || fail "a failed download damaged the earlier file or left one"
+! timeout "$patience" dsdn get pair -o - >/dev/full 2>err || fail "status 0 although standard output is full"
+says "No space left" err
+
+# ---- with --force a node leaves although no other can take its replica ----
+refuses 6 "use --force" dsdn node retire "${id[c]}" --home operator
+ends 0 operator node retire "${id[c]}" --force
+says "may be switched off"
+stop_node c
+succeeds timeout "$patience" dsdn get pair -o pair.back
+cmp -s pair pair.back || fail "the file differs after a forced retirement"
+reads_back "after a forced retirement"
+
 # ---- a store that the log mostly does not know is left alone ----
 stop_node b
 held=$(files_of b)
@@ -114,4 +136,13 @@ succeeds wat2wasm "$tests/wasm/seven.wat" -o seven.wasm
 timeout "$patience" dsdn run seven.wasm --copies 1 --no-wait >out 2>err || fail "dsdn run: $(cat err)"
 computed() { curl -s -m "$patience" -o status "http://127.0.0.1:${http[b]}/status" && file_has '"done":1' status; }
 await computed || fail "no workload runs after the upgrade: $(tail -3 b.log)"
+
+# ---- even --force waits while a result can be challenged ----
+add_node d
+await ready_says d '"ready":true' || fail "node d: $(cat ready)"
+dsdn node retire "${id[b]}" --force --home operator >retire.out 2>retire.err </dev/null &
+pid[retire]=$!
+until_says "1 workloads that are running or can still be challenged" retire.err
+ends 0 operator node retire "${id[b]}" --no-wait
+says "is retiring and must keep running"
 exit $failed

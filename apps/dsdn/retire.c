@@ -48,11 +48,11 @@ static bool finished(const struct retirement *r, const struct dsdn_retire_progre
     return !p->chunks && !p->placeable && !p->workloads && !p->rewards;
 }
 
-static void describe(const struct dsdn_retire_progress *p, char *text, size_t cap)
+static void describe(const struct dsdn_retire_progress *p, bool force, char *text, size_t cap)
 {
     if (p->placeable)
         snprintf(text, cap, "%s", spoken("waiting for the node to stop accepting new chunks"));
-    else if (p->chunks)
+    else if (force ? p->last_copies : p->chunks)
         snprintf(text, cap, spoken("%u chunks (%llu bytes) left to move; %u have no replica yet on a node that stays"),
                  p->chunks, (unsigned long long)p->bytes, p->last_copies);
     else if (p->workloads)
@@ -64,7 +64,7 @@ static void describe(const struct dsdn_retire_progress *p, char *text, size_t ca
 static void report(struct retirement *r, const struct dsdn_retire_progress *p)
 {
     char text[sizeof r->reported];
-    describe(p, text, sizeof text);
+    describe(p, r->options->force, text, sizeof text);
     if (!r->options->quiet && strcmp(text, r->reported) != 0) fprintf(stderr, "%s\n", text);
     memcpy(r->reported, text, sizeof text);
 }
