@@ -8,15 +8,17 @@
 static struct follower follower;
 static struct path dir;
 static uint64_t wanted, downloads, rollbacks;
+static enum dsdn_da_answer trouble; /* what the node gives instead of a height; DSDN_DA_FUTURE: nothing */
 
 __typeof__(dsdn_reader_next) __wrap_dsdn_reader_next;
 int __wrap_dsdn_reader_next(struct dsdn_reader *reader, uint32_t timeout_ms, struct dsdn_da_height *height,
                             enum dsdn_da_answer *answer, struct dsdn_error *why)
 {
     static struct dsdn_da_blob blobs[BLOBS_MAX];
-    (void)reader, (void)timeout_ms, (void)why;
-    *answer = DSDN_DA_FUTURE;
-    if (wanted > net.now) return DSDN_E_AGAIN;
+    (void)reader, (void)timeout_ms;
+    *answer = trouble;
+    if (trouble == DSDN_DA_BAD_HEADER) return dsdn_fail(why, DSDN_E_CHAIN, "another chain");
+    if (trouble == DSDN_DA_TIMEOUT || wanted > net.now) return dsdn_fail(why, DSDN_E_AGAIN, "no progress");
     net_height(&net, wanted++, height, blobs);
     downloads++;
     return DSDN_OK;
@@ -68,6 +70,7 @@ static int open_network(void **unused)
     need(dsdn_io_write_file(&dsdn_io_system, sub(&dir, "genesis.json").text, text.bytes, text.len, &error));
     dsdn_text_free(&text);
     downloads = 0;
+    trouble = DSDN_DA_FUTURE;
     return 0;
 }
 
@@ -79,15 +82,22 @@ static int close_network(void **unused)
     return 0;
 }
 
+static void start(void)
+{
+    static struct path genesis, data;
+    genesis = sub(&dir, "genesis.json");
+    data = sub(&dir, "data");
+    const struct follower_options options = {
+        .dir = data.text, .genesis = genesis.text, .url = "http://127.0.0.1:1", .without_token = true, .event = on_event};
+    wanted = rollbacks = 0;
+    need(follower_open(&follower, &options, &error));
+}
+
 /* One run of a program: it reads to the head, where its state must be that after batch `tip`. */
 static void run_to(int tip)
 {
-    struct path genesis = sub(&dir, "genesis.json"), data = sub(&dir, "data");
-    const struct follower_options options = {
-        .dir = data.text, .genesis = genesis.text, .url = "http://127.0.0.1:1", .without_token = true, .event = on_event};
     struct dsdn_roots got, expected;
-    wanted = rollbacks = 0;
-    need(follower_open(&follower, &options, &error));
+    start();
     need(follower_catch_up(&follower, UINT32_MAX, &error));
     assert_memory_equal(dsdn_head(follower_state(&follower))->batch_hash, net.nodes[tip].hash, 32);
     need(dsdn_engine_root(dsdn_follow_engine(follower.follow), 1, &got, &error));
@@ -169,11 +179,28 @@ static void a_restart_at_every_height(void **unused)
     expect_each_height_downloaded_once();
 }
 
+/* The reader reports the wrong header first, and later that it makes no progress. */
+static void a_reset_chain_is_not_an_outage(void **unused)
+{
+    (void)unused;
+    run_to(chain_of(GENESIS, 101, 110));
+    net_block(&net, 120);
+    start();
+    trouble = DSDN_DA_BAD_HEADER;
+    assert_int_equal(follower_turn(&follower, 0, &error), DSDN_E_AGAIN);
+    assert_int_equal(dsdn_follow_want(follower.follow), 111);
+    trouble = DSDN_DA_TIMEOUT;
+    assert_int_equal(follower_turn(&follower, 0, &error), DSDN_E_AGAIN);
+    says(&error, DSDN_E_CHAIN, "another chain");
+    follower_close(&follower);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_network, close_network)
     const struct CMUnitTest tests[] = {TEST(a_rival_that_lost_can_still_win),
                                        TEST(a_waiting_direct_bundle_is_still_required),
-                                       TEST(a_rollback_queues_a_direct_bundle_again), TEST(a_restart_at_every_height)};
+                                       TEST(a_rollback_queues_a_direct_bundle_again),
+                                       TEST(a_restart_at_every_height), TEST(a_reset_chain_is_not_an_outage)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

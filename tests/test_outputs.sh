@@ -159,6 +159,10 @@ first=$(tr -d ' ' <genesis.json | text da_start /dev/stdin)
 kill -KILL $devnet && wait $devnet 2>/dev/null
 start_devnet --blocks demand --first-blocks $((first + 1)) --seed other
 ends 3 "${verify[@]}"
+ends 0 dsdn nonce "${user[@]}" # while the new chain is shorter than the cached heights, it looks like a node that is behind
+says "no recent block" err
+call devnet.Produce '[200]' >produced
+refuses 3 "trusted chain" dsdn nonce "${user[@]}" --patience 3
 kill -KILL $devnet && wait $devnet 2>/dev/null
 start_devnet --blocks demand --home backup
 refuses 6 "is behind" "${verify[@]}"

@@ -208,7 +208,8 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
                 if (error) *error = why;
                 return rc;
             }
-            if (failed) f->why = why;
+            /* Answers that fail verification also mean no progress, which must not pass for an outage. */
+            if (failed && !(answer == DSDN_DA_TIMEOUT && dsdn_error_exit(f->why.code) == 3)) f->why = why;
             break;
         }
         f->why.code = 0;
