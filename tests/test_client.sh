@@ -1,7 +1,7 @@
 #!/bin/bash
 # The user's program when parts of the network fail: it downloads no height twice, fails over to a committee member that it was
 # never told about, uploads and reads without the DA node, and does not count a copy on a silent node.
-# usage: test_client.sh DIRECTORY with dsdn, dsdn-coordinator, dsdn-validator, dsdn-node and dsdn-devnet
+# usage: test_client.sh DIRECTORY with dsdn, dsdn-coordinator, dsdn-validator, dsdn-node, dsdn-ingress and dsdn-devnet
 set -u
 # shellcheck source=tests/cli.sh
 . "$(dirname "$0")/cli.sh"
@@ -92,6 +92,10 @@ call devnet.Faults '[]' >faults
 [ "$(number fired faults)" = 0 ] || fail "old heights were requested: $(cat faults)"
 
 # ---- the member that they were given fails
+call devnet.Clear '[0]' >cleared
+gateway=127.0.0.1:$(free_port)
+start gateway dsdn-ingress --genesis genesis.json --da "$url" --coordinator "${http[m1]}" --data gateway --poll 50 --listen "$gateway"
+await file_has "$quorum" gateway/peers && await curl -sfm "$patience" -o ready "$gateway/ready" || fail "the gateway: $(cat gateway.log)"
 await file_has "${http[m2]}" node/peers || fail "the node has not discovered the members"
 stop m1
 unset 'http[m1]'
@@ -101,8 +105,10 @@ ends 0 dsdn upload second --copies 1 -q --patience "$patience"
 all_read
 stop devnet
 cp -a user stale # another machine, which will not hear of the next upload
-ends 0 dsdn upload third --copies 1 --patience "$patience"
+ends 0 dsdn upload third --copies 1 --open --patience "$patience"
 says "following its fallback layers" err
+await curl -sfm "$patience" -o served "$gateway/object/$(grep -om1 '[0-9a-f]\{64\}' out | head -1)" && cmp -s third served ||
+    fail "the gateway does not serve what was stored during the outage: $(cat out)"
 
 # ---- the validator fails too: reading goes on from the local log, including what was stored during the outage
 stop validator
