@@ -8,9 +8,6 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 
 set(DSDN_SANITIZE "" CACHE STRING "sanitizers, e.g. address,undefined or thread")
-if(PROJECT_IS_TOP_LEVEL AND DEFINED CACHE{LMDB_FOUND}) # a build tree that is older than this option keeps its flags
-  set(DSDN_WERROR ON CACHE BOOL "")
-endif()
 option(DSDN_WERROR "treat warnings as errors; the presets turn it on" OFF)
 option(DSDN_FUZZ "build the fuzzers (needs clang)" OFF)
 option(DSDN_COVERAGE "instrument for gcov" OFF)

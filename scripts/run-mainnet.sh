@@ -68,6 +68,7 @@ declare -A given=() kind=(
     [DA_TIMEOUT_MS]=1-3600000 [DA_CHAIN_ID]=text [DA_RETRY_COUNT]=0-1000 [DA_RETRY_DELAY_MS]=0-3600000 [DSDN_GENESIS]=file
     [DA_REPOST_FEE]=0-1000000000 [DSDN_CA_FILE]=file [SSL_CERT_FILE]=file
     [COORDINATOR_DATA]=directory [COORDINATOR_KEY]=secret [COORDINATOR_HOST]=text [COORDINATOR_PORT]=1-65535
+    [COORDINATOR_OTHERS]=urls [COORDINATOR_PUBLIC_URL]=url [COORDINATOR_PUBLIC_DA]=url [COORDINATOR_PROXY]=flag
     [ENABLE_FALLBACK]=flag [FALLBACK_DA_TYPE]="none quorum emergency" [QUORUM_VALIDATORS]=text [QUORUM_THRESHOLD]=67-100
     [EMERGENCY_DA_URL]=url [FALLBACK_DRILL_SECS]=1-31536000 [WARNING_LATENCY_MS]=1-86400000 [FALLBACK_TRIGGER_SECS]=1-86400
     [EMERGENCY_TRIGGER_SECS]=1-864000 [HEALTH_CHECK_INTERVAL_MS]=10-600000
@@ -75,7 +76,7 @@ declare -A given=() kind=(
     [RECONCILE_BATCH_SIZE]=1-100 [RECONCILE_MAX_RETRIES]=0-1000 [RECONCILE_RETRY_DELAY_MS]=1-3600000
     [RECONCILE_PARALLEL]=flag [USE_MOCK_DA]=flag
     [DSDN_NODE_DATA]=directory [DSDN_NODE_LISTEN]=address [DSDN_NODE_HTTP]=address [DSDN_NODE_QUOTA]=1-4294967295
-    [DSDN_NODE_COLLECT]=0-31536000 [DSDN_COORDINATOR_URL]=url [DSDN_FALLBACK]=text
+    [DSDN_NODE_COLLECT]=0-31536000 [DSDN_COORDINATOR_URL]=urls [DSDN_FALLBACK]=text
     [DSDN_INGRESS_DATA]=directory [DSDN_INGRESS_LISTEN]=address [DSDN_INGRESS_ZONE]=text [DSDN_INGRESS_RATE]=0-4294967295
     [DSDN_INGRESS_PROXY]=flag [DSDN_INGRESS_DENIED]=file
     [LOG_LEVEL]="error info debug" [LOG_JSON]=flag)
@@ -85,6 +86,7 @@ check_value() {
     local name=$1 value=${!1} what=${kind[$1]}
     case $what in
     url) [[ $value =~ ^(http|ws)s?://[^/@?[:blank:]]+(/[^?[:blank:]]*)?$ ]] || say "$name is no URL: http://HOST:PORT, without user or query" ;;
+    urls) [[ $value, =~ ^(https?://[^/@?,[:blank:]]+(/[^?,[:blank:]]*)?,)+$ ]] || say "$name is not a list of URLs separated by commas" ;;
     namespace)
         if ! [[ $value =~ ^[0-9a-fA-F]{58}$ ]]; then
             say "$name is not 58 hex digits"

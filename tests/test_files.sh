@@ -150,8 +150,11 @@ cat reader >received &
 run 0 query named --table node --format csv -o reader --force
 wait $!
 cmp received nodes.csv && [ -p reader ] || fail "a pipe as output"
-run 1 export log.dsdn -o reader --force
-says "this is written to a file" err
+cat reader >received &
+run 0 export log.dsdn -o reader --force
+wait $!
+run 0 export log.dsdn -o exported.dsdn --force
+cmp received exported.dsdn && [ -p reader ] || fail "a pipe as output of export"
 for output in kept.dsdn kept.csv; do
     exec 8>$output.partial
     flock 8

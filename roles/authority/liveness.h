@@ -108,9 +108,9 @@ bool dsdn_liveness_recent(const struct dsdn_liveness *l, struct dsdn_node_health
 
 /* A third of the nodes may fail together; in a small network two, but never more than half.  Beyond that the
  * coordinator distrusts its probes. */
-static inline bool dsdn_liveness_too_many(uint32_t failing, uint32_t healthy)
+static inline bool dsdn_liveness_too_many(uint32_t failed, uint32_t healthy)
 {
-    return !healthy || (failing > (failing + healthy) / 3 && (failing > 2 || failing > healthy));
+    return !healthy || (failed > (failed + healthy) / 3 && (failed > 2 || failed > healthy));
 }
 
 static inline bool dsdn_liveness_distrusts(const struct dsdn_liveness *l)
