@@ -21,6 +21,7 @@ static struct join_found found;
 static void (*lie_in_offer)(struct offer *offer);
 static size_t flipped_declaration, flipped_file; /* from the end; 0: none */
 static unsigned downloads;
+static struct dsdn_buffer forged; /* served instead of the declarations, unless it is empty */
 
 /* ---- the requests ---- */
 
@@ -48,6 +49,7 @@ int offer_declarations(const struct offer_source *source, uint64_t sequence, str
                        struct dsdn_error *why)
 {
     (void)source;
+    if (forged.len) return dsdn_buffer_add(declarations, forged.bytes, forged.len, why);
     return served(sequence, "declarations", flipped_declaration, declarations, why);
 }
 
@@ -58,7 +60,7 @@ int offer_download(const struct offer_source *source, const struct offered_check
     (void)source;
     downloads++;
     int rc = served(checkpoint->declared.sequence, "checkpoint", flipped_file, &file, why);
-    if (!rc) spew(path, file.bytes, file.len);
+    spew(path, rc ? (const uint8_t *)"" : file.bytes, file.len); /* the real one truncates the file first */
     dsdn_buffer_free(&file);
     return rc;
 }
@@ -153,6 +155,7 @@ static int tear_down(void **state)
 {
     (void)state;
     dsdn_signers_free(&follower.signers);
+    dsdn_buffer_free(&forged);
     scratch_remove(&data);
     net_close(&net);
     return 0;
@@ -239,6 +242,50 @@ static void test_sequencer_alone(void **state)
     is_refused(DSDN_E_UNVERIFIED, "known sequencer key");
 }
 
+/* Serves a batch that the sequencer really signed, with one declaration by `key` (NULL: by the sequencer). */
+static void serve_batch_with(const struct dsdn_sign_key *key, uint64_t sequence)
+{
+    struct dsdn_header header = {.sequence = EVERY + 9};
+    struct dsdn_view batch;
+    bool added;
+    memcpy(header.genesis, net.genesis.hash, 32);
+    memcpy(header.publisher, net.authority.public_key, 32);
+    dsdn_batch_builder_reset(net.builder);
+    add_declaration(key, sequence, server.kept[0].offered.declared.root);
+    need(dsdn_batch_builder_finish(net.builder, &header, &net.authority, &batch, &error));
+    forged.len = 0;
+    need(dsdn_declarations_add(&forged, DSDN_DECLARATION_BATCH, batch, &added, &error));
+}
+
+/* The sequencer signs batches with anybody's transactions in them. */
+static void test_sequencing_is_not_declaring(void **state)
+{
+    (void)state;
+    follower.signers.cnt = 0;
+    pass_day(1, 7, 0);
+    serve_batch_with(&keys[KEYS - 1], EVERY);
+    is_refused(DSDN_E_ROOT, "the sequencer did not declare");
+    serve_batch_with(NULL, 2 * EVERY);
+    is_refused(DSDN_E_ROOT, "the sequencer did not declare");
+    serve_batch_with(NULL, EVERY);
+    gets_day(1);
+    forged.bytes[forged.len - 1] ^= 1;
+    is_refused(DSDN_E_SIGNATURE, "sequencer's signature");
+}
+
+/* The failed download has overwritten the checkpoint of the step before it. */
+static void test_checkpoint_removed_between_two_steps(void **state)
+{
+    char path[CHECKPOINTS_PATH_CAP];
+    (void)state;
+    pass_day(1, 0x38, 0x3f);
+    pass_day(2, 0x38, 0x38);
+    gets_day(2);
+    checkpoints_path(&server, 2 * EVERY, "checkpoint", path);
+    assert_int_equal(unlink(path), 0);
+    is_refused(DSDN_E_INCOMPLETE, "is no longer served");
+}
+
 static void other_root(struct offer *offer) { offer->checkpoints[0].declared.root[0] ^= 1; }
 static void other_network(struct offer *offer) { offer->genesis[0] ^= 1; }
 static void younger(struct offer *offer) { offer->checkpoints[0].time_ms = follower.now_ms; }
@@ -306,6 +353,8 @@ int main(void)
                                        TEST(test_thresholds),
                                        TEST(test_stake_counts),
                                        TEST(test_sequencer_alone),
+                                       TEST(test_sequencing_is_not_declaring),
+                                       TEST(test_checkpoint_removed_between_two_steps),
                                        TEST(test_lies),
                                        TEST(test_neither_back_nor_away),
                                        TEST(test_header_alone)};

@@ -63,6 +63,9 @@ static int step_to(struct climb *c, const struct offered_checkpoint *offered, st
     struct dsdn_checkpoint_options options = {.expect_root = offered->declared.root, .verify = true};
     struct dsdn_engine *engine = NULL;
     int rc = offer_download(c->source, offered, c->path, error);
+    /* The file of the previous step is overwritten by now, so this one cannot just be skipped. */
+    if (rc == DSDN_E_NOT_FOUND && c->found->checkpoint)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "it was listed, but is no longer served");
     if (!rc) rc = dsdn_checkpoint_restore(&dsdn_catalogue, &options, &dsdn_io_system, c->path, &engine, NULL, error);
     if (rc) return rc;
     const struct dsdn_state *s = dsdn_engine_state(engine);
