@@ -73,6 +73,8 @@ target_sources(test_node_keep PRIVATE ${PROJECT_SOURCE_DIR}/apps/node/compute_ke
 target_link_libraries(test_node_keep PRIVATE dsdn_follower)
 target_sources(test_node_post PRIVATE ${PROJECT_SOURCE_DIR}/apps/node/post.c)
 target_link_libraries(test_node_post PRIVATE dsdn_follower)
+target_sources(test_node_recall PRIVATE ${PROJECT_SOURCE_DIR}/apps/node/recall.c)
+target_link_libraries(test_node_recall PRIVATE dsdn_follower)
 target_link_libraries(test_submission PRIVATE dsdn_follower)
 target_link_libraries(test_follower_cache PRIVATE dsdn_follower)
 target_link_libraries(test_height_cache PRIVATE dsdn_follower)

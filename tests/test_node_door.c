@@ -313,6 +313,34 @@ static void an_offer_that_ends_leaves_a_held_replica(void **unused)
     assert_int_equal(served(&held), SIGNED);
 }
 
+/* Wherever its content sorts among the others that the node holds. */
+static void an_offer_that_ends_leaves_one_of_many_replicas(void **unused)
+{
+    (void)unused;
+    struct declared held, other, offered;
+    must(store(disk.s, &file, NOW, test_error()));
+    hold(&held, BIG, DSDN_LEAF_BYTES, file.root);
+    for (uint8_t i = 0; i < 9; i++) {
+        uint8_t content[32] = {[31] = (uint8_t)(i + 1)};
+        memset(content, i < 3 ? 0x00 : 0xFF, 31);
+        describe(&other, BOB, BIG, DSDN_LEAF_BYTES, file.root);
+        other.event.chunk = content;
+        declare(&other);
+        const struct dsdn_state *s = chain_state(&chain);
+        uint32_t object = dsdn_query_object(s, key_bytes(&chain, BOB), other.name);
+        memcpy(other.key, dsdn_chunk_at(s, dsdn_query_chunk(s, object, 0))->chunk, 32);
+        assign(&other);
+
+        describe(&offered, CAROL, BIG, DSDN_LEAF_BYTES, file.root);
+        declare(&offered);
+        upload(&offered);
+        dsdn_door_tidy(door);
+        delete_chunk(&offered);
+        dsdn_door_tidy(door);
+        assert_int_equal(served(&held), SIGNED);
+    }
+}
+
 static void an_offer_that_ends_leaves_another_offer(void **unused)
 {
     (void)unused;
@@ -368,6 +396,7 @@ int main(void)
                                        TEST(a_damaged_file_is_refused),
                                        cmocka_unit_test_teardown(free_keys_are_served_unsigned, end),
                                        TEST(an_offer_that_ends_leaves_a_held_replica),
+                                       TEST(an_offer_that_ends_leaves_one_of_many_replicas),
                                        TEST(an_offer_that_ends_leaves_another_offer),
                                        TEST(each_guard_refuses_an_offer)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,7 @@
 #include "tests/scratch.h"
 
 #include <errno.h>
+#include <sys/xattr.h>
 
 enum { FORCE = DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_FOLLOW };
 
@@ -111,6 +112,36 @@ static void permissions_never_widen(void **state)
     }
 }
 
+/* Mode 0640, where the group bits are the mask: user 1 may read, and the file's group may not. */
+static bool share_with_one_user(const char *path, const char *attribute)
+{
+    enum { OWNER = 0x01, USER = 0x02, GROUP = 0x04, MASK = 0x10, OTHERS = 0x20 };
+    static const uint8_t acl[] = {2,      0, 0, 0,             /* version */
+                                  OWNER,  0, 6, 0, 0, 0, 0, 0, /* tag, permissions, id */
+                                  USER,   0, 4, 0, 1, 0, 0, 0,
+                                  GROUP,  0, 0, 0, 0, 0, 0, 0,
+                                  MASK,   0, 4, 0, 0, 0, 0, 0,
+                                  OTHERS, 0, 0, 0, 0, 0, 0, 0};
+    return setxattr(path, attribute, acl, sizeof acl, 0) == 0;
+}
+
+static void access_control_lists_never_widen(void **state)
+{
+    static const char access_list[] = "system.posix_acl_access";
+    (void)state;
+    spew_private(file.text, "old");
+    if (!share_with_one_user(file.text, access_list)) skip();
+    assert_int_equal(mode_of(file.text) & 0777, 0640);
+    put(file.text, FORCE, false, "new");
+    assert_int_equal(mode_of(file.text) & 0777, 0600);
+
+    assert_int_equal(chmod(file.text, 0640), 0);
+    assert_true(share_with_one_user(folder.text, "system.posix_acl_default"));
+    put(file.text, FORCE, false, "newer");
+    assert_int_equal(mode_of(file.text) & 0777, 0640);
+    assert_true(getxattr(file.text, access_list, NULL, 0) < 0); /* user 1 could not read the old file */
+}
+
 static void links_and_special_files(void **state)
 {
     struct path link = sub(&folder, "link"), pipe = sub(&folder, "pipe");
@@ -174,6 +205,7 @@ int main(void)
     const struct CMUnitTest tests[] = {TEST(overlapping_outputs),
                                        TEST(a_file_that_appears_meanwhile_stays),
                                        TEST(permissions_never_widen),
+                                       TEST(access_control_lists_never_widen),
                                        TEST(links_and_special_files),
                                        TEST(the_longest_name),
                                        TEST(whole_files_leave_their_neighbours_alone),

@@ -210,6 +210,11 @@ static void members_are_discovered_and_remembered(void **unused)
     assert_int_equal(submit("one"), SUBMISSION_ACCEPTED);
     reopen(servers[1].url, dir); /* another --coordinator means just that */
     assert_int_equal(list.cnt, 1);
+    coordinators_close(&list); /* the directory is reused for another network */
+    assert_int_equal(coordinators_open(&list, servers[0].url, NULL), 0);
+    coordinators_discover(&list, dir, (const uint8_t[32]){1});
+    assert_int_equal(list.cnt, 1);
+    assert_string_equal(list.fallback, "");
     assert_int_equal(remove(list.discovery.path) || remove(dir), 0);
 }
 

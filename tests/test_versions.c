@@ -147,6 +147,63 @@ static void complete_from_the_first_replica_on(void **unused)
     expect("notes", DSDN_CURRENT_FOUND, &new); /* lost, but an older version does not take its place */
 }
 
+/* Declares one more chunk of `whole`, with the content of `part`. */
+static void declare_part(const struct file *whole, struct file *part, uint32_t index)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    uint8_t content[32];
+    file_make(part, BOB, 100 + index);
+    dsdn_sha256(part->block, FILE_SIZE, content);
+    const struct dsdn_ev_chunk_declared chunk = {.chunk = content,
+                                                 .object = whole->id,
+                                                 .index = index,
+                                                 .size = FILE_SIZE,
+                                                 .leaf_size = 1024,
+                                                 .leaf_root = part->hash};
+    gives(OK, chain_event(&chain, BOB, dsdn_EVENT_chunk_declared, &chunk));
+    part->row = dsdn_query_chunk(s, dsdn_query_object(s, key_bytes(&chain, BOB), whole->id), index);
+    memcpy(part->key, dsdn_chunk_at(s, part->row)->chunk, 32);
+}
+
+static void notes_are(const struct file *old, const struct file *new, const struct file *current)
+{
+    load();
+    call(old, "notes");
+    call(new, "notes");
+    expect("notes", DSDN_CURRENT_FOUND, current);
+}
+
+static void every_chunk_counts(void **unused)
+{
+    enum { PARTS = 3 };
+    struct file old, new, parts[PARTS];
+    (void)unused;
+    pay(TOKEN);
+    store_later(&old, 1);
+    chain.time_ms += 1000;
+    file_make(&new, BOB, 2);
+    const struct dsdn_ev_object_declared declared = {
+        .object = new.id, .owner = key_bytes(&chain, BOB), .size = PARTS * FILE_SIZE, .chunk_count = PARTS, .rf = 1};
+    gives(OK, chain_event(&chain, BOB, dsdn_EVENT_object_declared, &declared));
+    for (uint32_t i = 0; i < PARTS; i++) {
+        notes_are(&old, &new, &old);
+        declare_part(&new, &parts[i], i);
+        notes_are(&old, &new, &old);
+        assert_int_equal(file_place(&chain, &parts[i]), 1);
+    }
+    notes_are(&old, &new, &new);
+
+    uint32_t object = dsdn_query_object(chain_state(&chain), key_bytes(&chain, BOB), new.id);
+    assert_true(dsdn_object_replicated(chain_state(&chain), object));
+    const struct file *last = &parts[PARTS - 1];
+    int holder = person_of_node(&chain, dsdn_chunk_at(chain_state(&chain), last->row)->holders[0]);
+    const struct dsdn_ev_replica_missing_reported lost = {.chunk = last->key, .node = key_bytes(&chain, holder)};
+    gives(OK, chain_event(&chain, holder, dsdn_EVENT_replica_missing_reported, &lost));
+    assert_false(dsdn_object_replicated(chain_state(&chain), object));
+    gives(OK, file_delete(&chain, &parts[1]));
+    notes_are(&old, &new, &old);
+}
+
 static void a_tie_has_no_winner(void **unused)
 {
     struct file one, two;
@@ -226,6 +283,26 @@ static void scheduled_prices_count(void **unused)
     assert_int_equal(dsdn_rent_renewal(&view, 60), 56 * 49 * DAY_S);
 }
 
+/* What an upload pays must last as long as it was told, for the new file and the old ones. */
+static void a_quote_lasts_across_price_changes(void **unused)
+{
+    struct file old, new;
+    (void)unused;
+    chain.time_ms -= chain.time_ms % 1000;
+    pay(DAY_S);
+    store_later(&old, 1);
+    schedule("storage_price", 3 * PRICE, 10);
+    schedule("storage_price", 7 * PRICE, 20);
+    const struct dsdn_rent_view view = view_at(chain.time_ms);
+    uint64_t units = dsdn_rent_needed(&view, DSDN_RENT_LEAST, 30 * DAY_S);
+    assert_int_equal(units, (2 * 10 * (1 + 3 + 7) - 1) * DAY_S);
+    pay(units);
+    file_store(&chain, &new, BOB, 2, 1);
+    dsdn_sys_head_edit(chain_state(&chain), 0)->origin_time = chain.time_ms;
+    dsdn_state_settle(chain_state(&chain));
+    assert_int_equal(dsdn_rent_outlook(&view).deletion_ms, chain.time_ms + 30 * DSDN_DAY_MS);
+}
+
 static void daily_renewal_keeps_files_without_a_warning(void **unused)
 {
     struct file f;
@@ -270,9 +347,11 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(equivalent_spellings),
                                        TEST(only_newer_manifests_are_needed),
                                        TEST(complete_from_the_first_replica_on),
+                                       TEST(every_chunk_counts),
                                        TEST(a_tie_has_no_winner),
                                        TEST(warning_boundaries),
                                        TEST(scheduled_prices_count),
+                                       TEST(a_quote_lasts_across_price_changes),
                                        TEST(daily_renewal_keeps_files_without_a_warning),
                                        TEST(a_loss_is_remembered_after_payment)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -249,6 +249,40 @@ static void other_sections(void **state)
     REFUSED("type mismatch", .table = "0404 01 6f0001", .elements = "0907 01 0041000b0100");
 }
 
+/* The default module has one of each, so index 0 is the last valid one and index 1 the first invalid one. */
+static void indices_end_with_their_space(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *before, *after, *space;
+    } uses[] = {{"20", "", "local"},
+                {"23", "", "global"},
+                {"10", "", "function"},
+                {"d2", "", "function"},
+                {"11", "00", "type"},
+                {"02", "00 0b", "type"},
+                {"1100", "", "table"},
+                {"25", "", "table"},
+                {"fc0e", "00", "table"},
+                {"fc0e00", "", "table"},
+                {"fc0c00", "", "table"},
+                {"fc0c", "00", "element segment"},
+                {"fc0d", "", "element segment"},
+                {"fc08", "00", "data segment"},
+                {"fc09", "", "data segment"},
+                {"0c", "", "label"},
+                {"0e01", "00", "label"},
+                {"0e00", "", "label"}};
+    for (size_t i = 0; i < sizeof uses / sizeof *uses; i++) {
+        for (int index = 0; index < 2; index++) {
+            char code[64], message[64]; /* after `unreachable`, which supplies any operands */
+            (void)snprintf(code, sizeof code, "00 %s %02x %s 00", uses[i].before, index, uses[i].after);
+            (void)snprintf(message, sizeof message, "%s 1 does not exist", uses[i].space);
+            expect((struct parts){.code = code}, index ? message : NULL, __LINE__);
+        }
+    }
+}
+
 /* Features after 2.0 that newer versions of wabt enable by default. */
 static void later_features(void **state)
 {
@@ -286,6 +320,7 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(all_opcodes),      cmocka_unit_test(all_value_types),
                                        cmocka_unit_test(typed_select),     cmocka_unit_test(custom_sections),
                                        cmocka_unit_test(other_sections),   cmocka_unit_test(later_features),
-                                       cmocka_unit_test(no_progress_fails)};
+                                       cmocka_unit_test(no_progress_fails),
+                                       cmocka_unit_test(indices_end_with_their_space)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
