@@ -392,7 +392,8 @@ static void test_names(void **state)
     assert_string_equal(dsdn_follow_reason_name(DSDN_DUTY_REASON_SURPLUS), "surplus");
     assert_string_equal(dsdn_follow_duty_name(0), "?");
     assert_string_equal(dsdn_follow_duty_name(5), "?");
-    assert_string_equal(dsdn_follow_reason_name(13), "?");
+    assert_string_equal(dsdn_follow_reason_name(DSDN_DUTY_REASON_MOVING), "moving");
+    assert_string_equal(dsdn_follow_reason_name(14), "?");
 }
 
 /* Rows of a checkpoint may contradict each other: nothing is told of what is not there, and nothing
