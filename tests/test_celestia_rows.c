@@ -267,6 +267,7 @@ static void narrow_squares_use_rows_only_when_they_must(void **state)
         same(rows, &whole);
     }
     same(run(&narrow, 1, NARROW_LAST, SOON_MS, HANGS("header.GetRangeByHeight")), &whole);
+    same(run(&narrow, 1, NARROW_LAST, NEVER_MS, CANNOT_SERVE("header.NetworkHead")), &whole);
     seen_free(&whole.seen);
 }
 

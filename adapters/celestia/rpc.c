@@ -200,6 +200,21 @@ static bool again(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c)
     return true;
 }
 
+/* A node that refuses header.NetworkHead, as one does that cannot ask its peers, may still give the newest header
+ * that it has stored.  Turns the call into that request, once. */
+static bool ask_local_head(struct dsdn_rpc_call *c, const struct dsdn_rpc_answer *answer)
+{
+    if (c->operation != DSDN_CELESTIA_HEAD || !answer || !answer->failed || c->end.meaning.answer == DSDN_DA_UNAUTHORISED)
+        return false;
+    c->operation = DSDN_CELESTIA_LOCAL_HEAD;
+    c->single = true;
+    c->not_before_ms = 0;
+    dsdn_text_clear(&c->request);
+    dsdn_rpc_write_request(&c->request, c->id, dsdn_celestia_operation_method(c->operation),
+                           (struct dsdn_view){(const uint8_t *)"[]", 2});
+    return dsdn_text_status(&c->request, NULL) == 0;
+}
+
 /* What came of an attempt. */
 static void judge(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, const struct dsdn_http_answer *http)
 {
@@ -219,7 +234,7 @@ static void judge(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, const struct ds
     explain(c, http, read ? &answer : NULL, &error);
     /* Shares have a long timeout and a second way to them, which repeating the request would put off for minutes. */
     if (http->end == DSDN_HTTP_TIMEOUT && reads_shares(c->operation)) c->single = true;
-    if (again(rpc, c)) {
+    if (again(rpc, c) || ask_local_head(c, read ? &answer : NULL)) {
         c->endpoint->metrics.retries++;
         dsdn_http_end_call(rpc->http, c->http);
         c->http = NULL;
