@@ -29,7 +29,8 @@ add_node() { # NAME [PORT to register]
     dsdn-node init --data "$1" --genesis genesis.json --zone "zone-$1" --address "127.0.0.1:${port[$1]}" --capacity 2 >out 2>err
     id[$1]=$(text node out)
     succeeds operator stake "${id[$1]}" 500
-    succeeds operator node register --node-key "$1/key" --zone "zone-$1" --addr "127.0.0.1:${2:-${port[$1]}}" --capacity-gb 2
+    ends 0 operator node register --node-key "$1/key" --zone "zone-$1" --addr "127.0.0.1:${2:-${port[$1]}}" --capacity-gb 2
+    says "is registered and active" # the stake admits it
     run_node "$1"
 }
 stop_node() { # NAME
@@ -85,6 +86,8 @@ head -c 300000 /dev/urandom >file
 succeeds timeout "$patience" dsdn upload file --copies 1
 refuses 6 "no other node can take" dsdn node retire --node-key a/key --home operator --force
 reads_back "while its node is retiring"
+ends 0 dsdn why "${id[a]}"
+says "it is retiring"
 add_node b
 ends 0 operator node retire "${id[a]}"
 says "may be switched off"

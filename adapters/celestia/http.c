@@ -50,6 +50,15 @@ const char *dsdn_http_end_text(enum dsdn_http_end end)
     return (unsigned)end < DSDN_HTTP_END_CNT ? texts[end] : "?";
 }
 
+const char *dsdn_http_tls_advice(const struct dsdn_http_answer *answer)
+{
+    if (answer->end != DSDN_HTTP_TLS || !answer->detail) return "";
+    if (strstr(answer->detail, "wrong version number")) return "; the port does not use TLS: write http://";
+    if (strstr(answer->detail, "self") || strstr(answer->detail, "issuer"))
+        return "; for a private certificate, name its authority with --ca-file or SSL_CERT_FILE";
+    return "";
+}
+
 /* ---- start and end of everything ---------------------------------------------------------------- */
 
 static CURLcode global_code;

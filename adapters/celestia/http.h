@@ -93,6 +93,9 @@ struct dsdn_http_answer {
     const char *detail;    /* TLS: libcurl's reason; else "".  The call's, until dsdn_http_end_call */
 };
 
+/* dsdn_http_tls_advice is "; " and what to do about a failed TLS handshake, or "" if the cause is unknown. */
+const char *dsdn_http_tls_advice(const struct dsdn_http_answer *answer);
+
 /* dsdn_http_done says whether a call ended, and describes the end. */
 bool dsdn_http_done(const struct dsdn_http_call *call, struct dsdn_http_answer *answer);
 

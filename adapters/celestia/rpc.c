@@ -145,10 +145,7 @@ static const char *likely_mistake(const struct dsdn_rpc_call *c, const struct ds
                       port_or_tls[] = "; if the port uses TLS, write https://; the RPC port of a Celestia light or "
                                       "bridge node is usually 26658 (26657 and 9090 belong to a consensus node)";
     bool plain = strncasecmp(c->endpoint->url, "https", 5) != 0, answered = http->end == DSDN_HTTP_ANSWERED;
-    if (http->end == DSDN_HTTP_TLS && strstr(http->detail, "wrong version number"))
-        return "; the port does not use TLS: write http://";
-    if (http->end == DSDN_HTTP_TLS && (strstr(http->detail, "self") || strstr(http->detail, "issuer")))
-        return "; for a private certificate, name its authority with --ca-file or SSL_CERT_FILE";
+    if (http->end == DSDN_HTTP_TLS) return dsdn_http_tls_advice(http);
     if (c->endpoint->metrics.answers[DSDN_DA_PRESENT] || c->operation == DSDN_CELESTIA_SUBMIT) return "";
     if (http->end == DSDN_HTTP_DROPPED && !http->status) return plain ? port_or_tls : "";
     if (c->end.meaning.answer != DSDN_DA_MALFORMED) return "";

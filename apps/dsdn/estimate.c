@@ -75,6 +75,7 @@ static int tell(const struct agent *a, const struct quote *q, struct dsdn_error 
            (unsigned long long)copies, plan_zones(s, &plan));
     say_line(spoken("room         %llu bytes on %u nodes"), (unsigned long long)room, nodes);
     print_money(q, copies);
+    if (!plan.cnt) return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node can take a copy now: none is active and has room");
     if (plan.cnt < copies)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "only %u nodes can take a copy now; --copies %u would be stored",
                          plan.cnt, plan.cnt);

@@ -1,6 +1,7 @@
 /* home.c: where the program remembers its network. */
 #include "apps/dsdn/options.h"
 
+#include "adapters/celestia/endpoint.h"
 #include "apps/dsdn/language.h"
 #include "apps/follower/follower.h"
 #include "apps/follower/offer.h"
@@ -125,8 +126,53 @@ struct init {
     struct offer offer;
     struct dsdn_genesis genesis;
     struct dsdn_buffer genesis_text;
+    char token_file[2 * PATH_LEN];
     bool local_da;
 };
+
+/* Later commands run in other directories, also from a timer.  A symbolic link is kept: it may be pointed at a new token. */
+static int make_token_path_absolute(struct init *i, struct dsdn_error *error)
+{
+    char dir[PATH_LEN];
+    const char *path = i->o.token_file;
+    if (!path || *path == '/') return DSDN_OK;
+    if (!getcwd(dir, sizeof dir)) return dsdn_fail_errno(error, errno, "finding the directory of --token-file");
+    if (snprintf(i->token_file, sizeof i->token_file, "%s/%s", dir, path) >= (int)sizeof i->token_file)
+        return dsdn_fail(error, DSDN_E_USAGE, "the path of --token-file is too long");
+    i->o.token_file = i->token_file;
+    return DSDN_OK;
+}
+
+static int check_urls(struct init *i, bool as_argument, struct dsdn_error *error)
+{
+    const struct options *o = &i->o;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (o->da && dsdn_endpoint_check(o->da, &why)) return dsdn_fail(error, why.code, "--da: %s", why.message);
+    /* With everything given no coordinator is needed, and its URL is checked when it is used. */
+    if (o->genesis && o->da) return DSDN_OK;
+    if (as_argument && !strstr(o->coordinator, "://"))
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "init takes a coordinator's URL, which starts with http:// or https://; a genesis file goes after --genesis");
+    return coordinators_parse(&i->coordinators, o->coordinator, error);
+}
+
+/* The log, the cached names and the other settings of a home belong to one network. */
+static int check_same_network(const struct init *i, struct dsdn_error *error)
+{
+    char home[PATH_LEN], path[PATH_LEN], log[PATH_LEN];
+    struct dsdn_genesis known;
+    if (!options_home(&i->o, "", home, sizeof home) || !options_home(&i->o, "genesis.json", path, sizeof path) ||
+        !options_home(&i->o, "follow/log", log, sizeof log))
+        return too_long(error);
+    if (access(log, F_OK) != 0 || dsdn_genesis_load(&known, &dsdn_io_system, path, NULL)) return DSDN_OK;
+    bool same = dsdn_equal32(known.hash, i->genesis.hash);
+    dsdn_genesis_free(&known);
+    if (same) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_EXISTS,
+                     "%.120s has the log of another network, and was not changed; use a new --home, and `dsdn keys import` to take "
+                     "the key along",
+                     home);
+}
 
 static int get_genesis(struct init *i, struct dsdn_error *error)
 {
@@ -214,6 +260,8 @@ static int remember(struct init *i, struct dsdn_error *error)
     if (rc) return rc;
     discover_peers(i);
     tell_trust(i);
+    if (o->token_file && access(o->token_file, R_OK) != 0)
+        tell_line(spoken("warning: the token file %s cannot be read; other commands fail until it can"), o->token_file);
     printf("%s\n", hex);
     return DSDN_OK;
 }
@@ -229,12 +277,13 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
         return dsdn_fail(error, DSDN_E_USAGE, "init needs the URL of a coordinator: dsdn init https://HOST");
     if (!options_home(o, "", dir, sizeof dir) || !options_home(o, "network", settings, sizeof settings)) return too_long(error);
     if (!o->force && access(settings, F_OK) == 0)
-        return dsdn_fail(error, DSDN_E_EXISTS, "%s knows a network already; --force replaces it", dir);
-    /* With everything given no coordinator is needed, and its URL is checked when it is used. */
-    int rc = o->genesis && o->da ? DSDN_OK : coordinators_parse(&i.coordinators, o->coordinator, error);
+        return dsdn_fail(error, DSDN_E_EXISTS, "%s knows a network already; --force changes its settings and keeps the key", dir);
+    int rc = check_urls(&i, arguments->cnt > 0, error);
+    if (!rc) rc = make_token_path_absolute(&i, error);
     if (!rc) rc = get_genesis(&i, error);
     if (rc) return rc;
-    rc = remember(&i, error);
+    rc = check_same_network(&i, error);
+    if (!rc) rc = remember(&i, error);
     dsdn_genesis_free(&i.genesis);
     dsdn_buffer_free(&i.genesis_text);
     return rc;

@@ -97,6 +97,7 @@ static int node_register(const struct options *o, struct dsdn_error *error)
     static struct agent a;
     struct dsdn_sign_key node;
     char id[65];
+    bool active = false;
     int rc = agent_open(&a, o, AGENT_WRITES, error);
     if (!rc && o->node_key) rc = dsdn_key_file_load(o->node_key, &node, error);
     if (!rc && !o->node_key) node = a.key;
@@ -107,10 +108,12 @@ static int node_register(const struct options *o, struct dsdn_error *error)
         if (!rc) rc = say(&a, &node, error);
         if (a.sent.overtaken && known(&a, node.public_key)) rc = DSDN_OK; /* by the same command, which was stopped */
         if (!rc && !known(&a, node.public_key)) rc = agent_in_vain(&a, error);
+        active = !rc && known(&a, node.public_key)->status == DSDN_NODE_ACTIVE;
         dsdn_hex_encode(node.public_key, 32, id);
         dsdn_sign_wipe(&node);
     }
-    if (!rc) say_line(spoken("%s is registered, and gets chunks once the network admits it"), id);
+    if (active) say_line(spoken("%s is registered and active"), id);
+    if (!rc && !active) say_line(spoken("%s is registered, and gets chunks once the network admits it"), id);
     agent_close(&a);
     return rc;
 }
@@ -144,6 +147,8 @@ int node_find(const struct agent *a, const char *name, uint32_t *row, struct dsd
     if (ours) return dsdn_fail(error, DSDN_E_USAGE, "%u of your nodes begin with %s: give more digits", ours, name);
     if (matches)
         return dsdn_fail(error, DSDN_E_USAGE, "node %s has another operator: use that key, with --key or --home", name);
+    if (name == own && !a->options->node_key)
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "your own key is not registered as a node: give the node's id, or --node-key FILE");
     return dsdn_fail(error, DSDN_E_NOT_FOUND, "node \"%.64s\" is not registered: give the node's id, or --node-key FILE", name);
 }
 

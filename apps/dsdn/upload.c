@@ -138,7 +138,7 @@ static void on_out(void *self, const struct dsdn_client_out *out)
 /* ---- telling ---- */
 
 /* A line that changes, or, where nobody sees that, one for each phase, for the copies once the log has all chunks, and for nodes that
- * do not answer. */
+ * do not answer.  The wait for a missing node can be long, so its line is repeated when the number of copies changes. */
 static void show(const struct sending *s, bool end)
 {
     static int told = -1;
@@ -148,6 +148,7 @@ static void show(const struct sending *s, bool end)
     dsdn_upload_say(&status, spoken, text, sizeof text);
     bool copies = status.phase == DSDN_UPLOAD_WAITING && status.declared == status.chunks;
     int what = status.away ? -2 : status.full ? -3 : 4 * (int)status.phase + 2 * copies + status.silent;
+    if (what >= 0 && copies && status.planned < status.rf) what += 256 * (1 + (int)status.live);
     if (s->agent.options->quiet) return;
     if (isatty(STDERR_FILENO))
         fprintf(stderr, "\r\033[K%s%s", text, end ? "\n" : "");

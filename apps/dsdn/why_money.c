@@ -5,8 +5,10 @@
 #include "apps/dsdn/language.h"
 #include "apps/follower/money_story.h"
 
+#include "roles/authority/repair.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/duties/retire.h"
 #include "roles/registry/queries.h"
 
 #include <stdio.h>
@@ -33,6 +35,18 @@ static bool print_stake(const struct dsdn_state *s, const struct dsdn_row_node *
     return true;
 }
 
+static const char *standing(const struct dsdn_state *s, uint32_t row)
+{
+    const struct dsdn_row_node *n = dsdn_node_at(s, row);
+    if (n->status == DSDN_NODE_CLOSED) return spoken("it has left the network");
+    if (n->status == DSDN_NODE_BANNED) return spoken("it gets no work: it is banned");
+    if (dsdn_retiring(s, row)) return spoken("it gets no work: it is retiring");
+    if (n->status == DSDN_NODE_PENDING) return spoken("it gets no work: the network's founders have not admitted it");
+    if (dsdn_repair_quarantined(n))
+        return spoken("it gets no work: it is quarantined until it passes the coordinator's probes at its registered address");
+    return n->status == DSDN_NODE_ACTIVE ? spoken("it is active") : spoken("it gets no work: it is quarantined");
+}
+
 bool why_money(const struct agent *a, const uint8_t key[32])
 {
     const struct dsdn_state *s = follower_state(&a->follower);
@@ -40,18 +54,20 @@ bool why_money(const struct agent *a, const uint8_t key[32])
     const char *table = "lease";
     uint32_t receipt = dsdn_receipt_find(s, key);
     char hex[65];
-    bool lacks = false;
+    bool is_node = false;
     if (receipt != DSDN_NO_ROW) {
         table = "receipt";
         money_story_receipt(&m, s, receipt, NULL);
         money_story_next(&m, s, receipt, rent_now(a));
     } else if (dsdn_node_find(s, key) != DSDN_NO_ROW) {
+        uint32_t row = dsdn_node_find(s, key);
         table = "earning";
-        lacks = print_stake(s, dsdn_node_at(s, dsdn_node_find(s, key)));
+        is_node = true;
+        if (!print_stake(s, dsdn_node_at(s, row))) say_line("%-23s  %s", spoken("now"), standing(s, row));
         money_story_node(&m, s, key, rent_now(a));
     } else
         money_story_lease(&m, s, key, rent_now(a));
-    if (!m.cnt) return lacks;
+    if (!m.cnt) return is_node;
     print_story(&m);
     dsdn_hex_encode(key, 32, hex);
     say_line("%s", spoken("the events behind it:"));

@@ -23,11 +23,20 @@ enum {
 
 /* ---- requests ---- */
 
+static const char *status_advice(long status)
+{
+    if (status >= 300 && status < 400) return "; redirects are not followed: use the URL that it leads to, often https://";
+    if (status == 400 || status == 405) return "; check that this is a coordinator's URL, and not that of a Celestia node";
+    return "";
+}
+
 static int take_answer(const struct dsdn_http_answer *answer, struct dsdn_buffer *body, struct dsdn_error *error)
 {
-    if (answer->end != DSDN_HTTP_ANSWERED) return dsdn_fail(error, DSDN_E_IO, "%s", dsdn_http_end_text(answer->end));
+    if (answer->end != DSDN_HTTP_ANSWERED)
+        return dsdn_fail(error, DSDN_E_IO, "%s%s", dsdn_http_end_text(answer->end), dsdn_http_tls_advice(answer));
     if (answer->status != 200)
-        return dsdn_fail(error, answer->status == 404 ? DSDN_E_NOT_FOUND : DSDN_E_IO, "HTTP status %ld", answer->status);
+        return dsdn_fail(error, answer->status == 404 ? DSDN_E_NOT_FOUND : DSDN_E_IO, "HTTP status %ld%s", answer->status,
+                         status_advice(answer->status));
     body->len = 0;
     return answer->body.len ? dsdn_buffer_add(body, answer->body.bytes, answer->body.len, error) : DSDN_OK;
 }
@@ -189,7 +198,8 @@ static int fetch_genesis(const char *url, struct dsdn_buffer *text, struct dsdn_
     if (rc) return rc;
     rc = get(&(struct offer_source){.url = url}, path, request, text, &why);
     dsdn_http_shown(url, shown, sizeof shown);
-    return rc ? dsdn_fail(error, rc, "cannot get the genesis from %.150s: %s", shown, why.message) : DSDN_OK;
+    const char *advice = rc == DSDN_E_NOT_FOUND ? "; check the URL and its path (older coordinators need --genesis FILE)" : "";
+    return rc ? dsdn_fail(error, rc, "cannot get the genesis from %.150s: %s%s", shown, why.message, advice) : DSDN_OK;
 }
 
 static int check_pin(const struct dsdn_genesis *genesis, const char *pinned, struct dsdn_error *error)

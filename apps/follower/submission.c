@@ -66,7 +66,7 @@ enum submission_result submission_classify(const char *url, const struct dsdn_ht
     dsdn_http_shown(url, shown, sizeof shown);
     *error = (struct dsdn_error)DSDN_ERROR_INIT;
     if (answer->end != DSDN_HTTP_ANSWERED) {
-        dsdn_fail(error, DSDN_E_AGAIN, "%s: %s", shown, dsdn_http_end_text(answer->end));
+        dsdn_fail(error, DSDN_E_AGAIN, "%s: %s%s", shown, dsdn_http_end_text(answer->end), dsdn_http_tls_advice(answer));
         return SUBMISSION_UNAVAILABLE;
     }
     json_t *root = answer->body.len ? json_loadb((const char *)answer->body.bytes, answer->body.len, 0, NULL) : NULL;

@@ -40,7 +40,7 @@ static void judge_row(struct health *h, const struct program *p)
     uint32_t row = dsdn_node_find(s, p->key.public_key);
     uint8_t status = row == DSDN_NO_ROW ? 0 : dsdn_node_at(s, row)->status;
     if (row == DSDN_NO_ROW)
-        health_because(h, "NOT_REGISTERED", "have the registration signed and posted that `dsdn-node init` wrote",
+        health_because(h, "NOT_REGISTERED", "its operator runs `dsdn node register`, or signs and posts the draft of `dsdn-node init`",
                 "the log does not know this node");
     else if (status == DSDN_NODE_QUARANTINED && dsdn_gate_node_stake(s, dsdn_node_at(s, row)))
         lacks_stake(h, s, dsdn_node_at(s, row));

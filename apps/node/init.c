@@ -139,8 +139,8 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     if (rc) return rc;
     rc = make_directory(&i, error);
     dsdn_buffer_free(&i.genesis_text);
+    if (!rc) rc = make_store(&i, error); /* at once: `run` takes a directory without a store for a missing disk */
     if (!rc) rc = find_operator(&i, error);
-    if (!rc) rc = make_store(&i, error);
     if (!rc) rc = make_draft(&i, &draft, error);
     if (!rc) rc = say(&i, &draft, error);
     dsdn_draft_free(&draft);

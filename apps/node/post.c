@@ -165,7 +165,7 @@ int post_ask(const char *url, char **text, struct dsdn_error *error)
     if (!rc) {
         while (!rc && !dsdn_http_done(call, &a)) rc = dsdn_http_run(http, RUN_MS, error);
         if (!rc && a.end != DSDN_HTTP_ANSWERED)
-            rc = dsdn_fail(error, DSDN_E_IO, "%s: %s", url, dsdn_http_end_text(a.end));
+            rc = dsdn_fail(error, DSDN_E_IO, "%s: %s%s", url, dsdn_http_end_text(a.end), dsdn_http_tls_advice(&a));
         if (!rc && !(*text = malloc(a.body.len + 1))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory");
         if (!rc) {
             if (a.body.len) memcpy(*text, a.body.bytes, a.body.len);
