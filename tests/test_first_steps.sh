@@ -77,4 +77,13 @@ says "it is active"
 # ---- an upload that waits for a second node reports the copy that it has ----
 start upload dsdn upload file --copies 2
 until_says "stored 1 of 2, waiting for a node" upload.log
+
+# ---- why does not date a quarantine by the replica ----
+ends 0 dsdn why file
+says "has shown it (since"
+sed 's/"status": 1/"status": 2/' admit.json >quarantine.json
+kill "${pids[-1]}" # commands that write wait for each other
+ends 0 dsdn send quarantine.json --key key
+ends 0 dsdn why file
+grep -q 'the node is not active$' out || fail "a quarantined holder: $(cat out)"
 exit $failed

@@ -86,6 +86,13 @@ static int find_copies(const struct dsdn_state *s, uint32_t object, const char *
     return DSDN_OK;
 }
 
+/* Other reasons come from the node, the object or the rent, and did not begin when the replica entered its state. */
+static bool is_replica_state(const struct dsdn_duty *d)
+{
+    return d->reason == DSDN_DUTY_REASON_LIVE || d->reason == DSDN_DUTY_REASON_SUSPECT || d->reason == DSDN_DUTY_REASON_ASSIGNED ||
+           d->reason == DSDN_DUTY_REASON_HEALING || d->reason == DSDN_DUTY_REASON_MOVING;
+}
+
 /* One line a copy, and with `prefix` the way to its proof. */
 static int print_copies(const struct agent *a, uint32_t object, const char *prefix, struct dsdn_error *error)
 {
@@ -101,7 +108,9 @@ static int print_copies(const struct agent *a, uint32_t object, const char *pref
         strftime(since, sizeof since, "%Y-%m-%d %H:%M:%S", gmtime_r(&seconds, &tm));
         printf("chunk %u  ", copies[i].index);
         print_node(s, d->node);
-        printf("  %s (since %s UTC)\n", spoken(reasons[d->reason]), since);
+        printf("  %s", spoken(reasons[d->reason]));
+        if (is_replica_state(d)) printf(" (since %s UTC)", since);
+        putchar('\n');
         if (prefix) print_proof(a, d);
     }
     free(copies);
