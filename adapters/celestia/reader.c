@@ -108,6 +108,7 @@ int dsdn_reader_seek(struct dsdn_reader *r, uint64_t height, struct dsdn_error *
     reader_forget_trust(r);
     reader_clear(r);
     reader_progress(r);
+    r->too_old = false;
     r->next = height;
     return DSDN_OK;
 }
@@ -168,6 +169,7 @@ static int deliver(struct dsdn_reader *r, struct dsdn_da_height *height, enum ds
     *answer = s->run_cnt ? DSDN_DA_PRESENT : DSDN_DA_ABSENT;
     slot_clear(r, s);
     reader_progress(r);
+    r->too_old = false;
     r->next++;
     return DSDN_OK;
 }
@@ -191,12 +193,15 @@ static struct fetch *failed_fetch(struct dsdn_reader *r)
     return NULL;
 }
 
-static int give_reason(const struct dsdn_reader *r, const struct dsdn_error *why, enum dsdn_da_answer reason,
+/* A failure with a known cause is not a stall: the next attempt gets the full time before it is reported as one. */
+static int give_reason(struct dsdn_reader *r, const struct dsdn_error *why, enum dsdn_da_answer reason,
                        enum dsdn_da_answer *answer, struct dsdn_error *error)
 {
     char prefix[48];
     int len = snprintf(prefix, sizeof prefix, "height %llu: ", (unsigned long long)r->next);
     *answer = reason;
+    reader_progress(r);
+    r->too_old = reason == DSDN_DA_PRUNED || why->code == DSDN_E_UNVERIFIED;
     if (!error) return why->code;
     *error = *why;
     if (len > 0 && strncmp(why->message, "height ", 7) != 0)
@@ -234,6 +239,7 @@ static int not_yet(struct dsdn_reader *r, uint64_t now, enum dsdn_da_answer *ans
     if (now - r->stalled_ms < limit_ms || !waits_for(r, request, sizeof request))
         return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no answer yet", (unsigned long long)r->next);
     *answer = DSDN_DA_TIMEOUT;
+    r->too_old = false;
     return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no progress for over %llu s: waiting for %s",
                      (unsigned long long)r->next, (unsigned long long)(limit_ms / 1000), request);
 }
@@ -283,6 +289,11 @@ int dsdn_reader_next(struct dsdn_reader *r, uint32_t timeout_ms, struct dsdn_da_
 uint64_t dsdn_reader_wanted(const struct dsdn_reader *reader)
 {
     return reader->next;
+}
+
+bool dsdn_reader_too_old(const struct dsdn_reader *reader)
+{
+    return reader->too_old;
 }
 
 struct dsdn_reader_head dsdn_reader_head(const struct dsdn_reader *reader)

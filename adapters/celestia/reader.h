@@ -79,6 +79,9 @@ int dsdn_reader_seek(struct dsdn_reader *reader, uint64_t height, struct dsdn_er
 /* dsdn_reader_wanted is the height to be delivered next. */
 uint64_t dsdn_reader_wanted(const struct dsdn_reader *reader);
 
+/* dsdn_reader_too_old: that height last failed because it is pruned, or because the trusted header has expired. */
+bool dsdn_reader_too_old(const struct dsdn_reader *reader);
+
 /* The newest head seen; it is verified only once its height is delivered.  0 before the first answer. */
 struct dsdn_reader_head {
     uint64_t height, time_ms;

@@ -76,6 +76,7 @@ struct dsdn_reader {
     uint32_t ahead, poll_ms, silence_ms;
     uint32_t data_calls, data_calls_max; /* open requests for shares */
     uint64_t stalled_ms;                 /* since when `next` has made no progress; 0: it just did */
+    bool too_old;                        /* see dsdn_reader_too_old */
     uint32_t reach;  /* of `ahead`, as many as their headers leave memory for */
     uint32_t handed; /* heights delivered without a look at the connections */
     size_t ahead_bytes, held;

@@ -88,17 +88,16 @@ bool health_reads(struct health *h, const struct health_view *v)
         "check that the Celestia node is in sync; if its chain was begun anew, this log is of the old one";
     uint64_t silent = v->now_ms - h->answered_ms, polls = (uint64_t)SILENT_POLLS * v->poll_ms;
     bool near = v->read + BEHIND_MAX >= h->head; /* further away nobody asks for a newer head */
-    if (silent > SILENT_MS && silent > polls)
+    bool too_old = dsdn_reader_too_old(v->reader); /* the node answers, but with errors, or is not asked at all */
+    const char *advice = too_old ? "name a coordinator that has a newer checkpoint, or use an archival Celestia node"
+                                 : "`dsdn-replay doctor` tests the Celestia node and reports what is wrong";
+    if (silent > SILENT_MS && silent > polls && !too_old)
         health_because(h, "NODE_SILENT",
                        "check that the Celestia node is running and reachable, and that it accepts the token",
                        "the Celestia node has not answered for %llu s%s%s", (unsigned long long)(silent / 1000),
                        v->reading->on ? ": " : "", v->reading->on ? v->reading->message : "");
     else if (v->reading->on && v->now_ms - v->reading->since_ms > SILENT_MS)
-        health_because(h, "READING",
-                       v->reading->advice
-                           ? v->reading->advice
-                           : "`dsdn-replay doctor` tests the Celestia node and reports what is wrong",
-                       "%s", v->reading->message);
+        health_because(h, "READING", v->reading->advice ? v->reading->advice : advice, "%s", v->reading->message);
     else if (h->head && h->head < v->read)
         health_because(h, "NODE_BEHIND", anew,
                        "the newest block of the Celestia node is %llu, and this log is read up to %llu",
