@@ -188,7 +188,7 @@ endif()
 file(GLOB script_tests CONFIGURE_DEPENDS test_*.sh)
 # Sanitized libraries are nothing to install.  What the others start are many slow processes whose parts have sanitized unit tests.
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
-  list(FILTER script_tests EXCLUDE REGEX "test_(install|join|names|client|compute|programs|stories|network|self_repair|nodes|retire|committee|first_committee|handoff|ingress|routes|contract|audit|begin|upgrade|mainnet|monitoring|mirror|big_files|dashboard|bad_layers)")
+  list(FILTER script_tests EXCLUDE REGEX "test_(install|join|names|client|compute|programs|stories|network|self_repair|member_returns|nodes|retire|committee|first_committee|handoff|ingress|routes|contract|audit|begin|upgrade|mainnet|monitoring|mirror|big_files|dashboard|bad_layers)")
 endif()
 foreach(script ${script_tests})
   get_filename_component(name ${script} NAME_WE)

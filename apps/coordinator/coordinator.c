@@ -119,7 +119,7 @@ static int read_primary(struct coordinator *c, uint32_t wait_ms, bool *more, str
         if (rc) return rc;
         rc = dsdn_reader_next(c->reader, wait_ms, &height, &answer, &why);
         if (rc) {
-            if (c->options->coordinators && join_failed(&c->joining.join, answer, &why)) return DSDN_OK;
+            if (joining_takes_over(c, answer, &why)) return DSDN_OK;
             if (!may_pass(rc)) {
                 if (error) *error = why;
                 return rc;

@@ -68,6 +68,15 @@ static void declare_as_validator(struct coordinator *c)
     committee_share(coordinator_members(c), bundle.bytes, bundle.len);
 }
 
+bool joining_takes_over(struct coordinator *c, enum dsdn_da_answer answer, struct dsdn_error *why)
+{
+    struct joining *j = &c->joining;
+    if (!dsdn_reader_too_old(c->reader)) return false;
+    j->others.cnt = j->others.configured_cnt;
+    peers_add_members(c, &j->others);
+    return j->others.cnt && join_failed(&j->join, answer, why);
+}
+
 static void tell_blocked(struct coordinator *c)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;

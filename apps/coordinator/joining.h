@@ -17,7 +17,7 @@ struct joining {
     struct dsdn_declared due; /* what `event` points into */
     struct dsdn_ev_checkpoint_declared event;
     struct dsdn_declarer declarer; /* of the member's or the sequencer's key, as a validator */
-    struct coordinators others;    /* --coordinator */
+    struct coordinators others;    /* --coordinator, then the other members */
     struct join join;              /* when this coordinator was away for too long itself */
     bool restart;                  /* it has switched to a checkpoint: everything is opened again */
 };
@@ -29,6 +29,9 @@ void joining_close(struct coordinator *c);
 /* joining_turn submits this key's declaration as a validator, and switches to another coordinator's checkpoint when
  * Celestia cannot be read on. */
 int joining_turn(struct coordinator *c, struct dsdn_error *error);
+
+/* joining_takes_over is called when a height cannot be read.  True: another coordinator is asked for a checkpoint. */
+bool joining_takes_over(struct coordinator *c, enum dsdn_da_answer answer, struct dsdn_error *why);
 
 /* joining_say is dsdn_authority_options.also; self is the coordinator.  Markers of an outage go first. */
 bool joining_say(void *self, const struct dsdn_state *s, uint16_t *event, const void **fields);

@@ -86,6 +86,15 @@ bool peers_handle(struct committee *m, const struct dsdn_carry_in *in)
     return true;
 }
 
+void peers_add_members(const struct coordinator *c, struct coordinators *list)
+{
+    const struct committee *m = coordinator_members(c);
+    for (uint32_t i = 0; m && i < DSDN_FROST_MEMBERS_MAX; i++) {
+        const char *seat = *m->peers[i].url ? committee_address(m, m->peers[i].key) : NULL;
+        if (seat) coordinators_add(list, m->peers[i].url, seat);
+    }
+}
+
 /* ---- for clients ---- */
 
 static void write_coordinators(const struct coordinator *c, struct dsdn_text *t)

@@ -14,6 +14,7 @@
 #define PEERS_TAG    (UINT64_C(3) << 62) /* both bits set: the tag of a request for a URL */
 
 struct coordinator;
+struct coordinators;
 struct committee;
 
 /* What is known about the member at one position of the committee. */
@@ -30,6 +31,9 @@ int peers_set_url(struct coordinator *c, uint16_t port, struct dsdn_error *error
 void peers_ask(struct committee *m, uint64_t now_ms);
 /* peers_handle takes a request for the URL or a response to one.  False: it is something else. */
 bool peers_handle(struct committee *m, const struct dsdn_carry_in *in);
+
+/* peers_add_members appends the URLs that the other members have reported. */
+void peers_add_members(const struct coordinator *c, struct coordinators *list);
 
 /* peers_write writes the response of GET /peers. */
 void peers_write(const struct coordinator *c, struct dsdn_text *t);

@@ -94,14 +94,24 @@ static enum scope scope_of(const char *address)
     return memcmp(ip, zeros, 15) == 0 ? SCOPE_HOST : ip[0] == 0xfe && (ip[1] & 0xc0) == 0x80 ? SCOPE_LINK : SCOPE_GLOBAL;
 }
 
-/* A loopback address that another machine reports means that machine, not this one.  Returns NULL when it is of no use. */
-static const char *usable(const json_t *value, enum scope reporter)
+/* A loopback address that another machine reports means that machine, not this one. */
+static bool is_usable(const char *address, enum scope reporter)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_~:/[]";
-    const char *address = json_string_value(value);
-    if (!address || !*address || address[strspn(address, allowed)] || strlen(address) > 300) return NULL;
+    if (!address || !*address || address[strspn(address, allowed)] || strlen(address) > 300) return false;
     enum scope scope = scope_of(address);
-    return scope == SCOPE_GLOBAL || (scope == SCOPE_HOST && reporter == SCOPE_HOST) ? address : NULL;
+    return scope == SCOPE_GLOBAL || (scope == SCOPE_HOST && reporter == SCOPE_HOST);
+}
+
+/* Returns NULL when the address is of no use. */
+static const char *usable(const json_t *value, enum scope reporter)
+{
+    return is_usable(json_string_value(value), reporter) ? json_string_value(value) : NULL;
+}
+
+void coordinators_add(struct coordinators *c, const char *url, const char *reporter)
+{
+    if (is_usable(url, scope_of(reporter))) (void)add(c, url, strlen(url), NULL);
 }
 
 /* Members that the response omits are kept after those it names: a coordinator that has just started knows only itself. */

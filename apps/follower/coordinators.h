@@ -46,6 +46,9 @@ void coordinators_discover(struct coordinators *c, const char *dir, const uint8_
  * is malformed or of another network. */
 bool coordinators_learn(struct coordinators *c, uint32_t from, struct dsdn_view response);
 
+/* coordinators_add appends a URL that the machine at `reporter` (a URL or HOST:PORT) named, if this machine can use it. */
+void coordinators_add(struct coordinators *c, const char *url, const char *reporter);
+
 /* coordinators_turn advances all requests, those of submissions too, waiting at most wait_ms. */
 int coordinators_turn(struct coordinators *c, uint32_t wait_ms, uint64_t now_ms, struct dsdn_error *error);
 

@@ -116,9 +116,10 @@ static const struct {
                 "%s token dibayarkan kepada operatornya; kuitansi: %s"},
     [UNCOLLECTED] =
         {"uncollected",
-         "%s tokens are earned and not collected: the node does so by itself, at once with dsdn-node collect",
+         "%s tokens are earned and not collected: the node does so by itself, at once with dsdn-node collect; "
+         "what one owner owes must reach the parameter receipt_min first",
          "%s token diperoleh dan belum ditagih: node menagihnya sendiri, atau segera dengan dsdn-node "
-         "collect"},
+         "collect; utang seorang pemilik harus mencapai parameter receipt_min dahulu"},
     [UNSIGNED] = {"unsigned", "%s tokens wait for the authority's signature or the draw",
                   "%s token menunggu tanda tangan otoritas atau pengundian"},
     [UNCLAIMED] = {"unclaimed", "%s tokens wait for the node to claim them",
