@@ -133,6 +133,7 @@ stop 2 KILL
 back "two of four nodes killed"
 rm -rf node2/chunks node2/log node2/primary
 refuses 2 "is its disk mounted" dsdn-node run --data node2 --listen 127.0.0.1:0 --http 127.0.0.1:0
+says "repeat \`dsdn-node init\`" err
 # shellcheck disable=SC2086
 dsdn-node init --data node2 --genesis genesis.json --zone c --address "127.0.0.1:${port[2]}" --capacity 2 >out 2>err ||
     fail "a new store: $(cat err)"

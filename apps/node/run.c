@@ -201,6 +201,10 @@ static int open_store(struct program *p, struct dsdn_error *error)
                                         .self = p};
     int rc = options_path(p->options, "chunks", dir, error);
     if (!rc) rc = dsdn_chunks_open(dir, &store, &p->store, &report, error);
+    if (rc == DSDN_E_NOT_FOUND && error) {
+        size_t len = strlen(error->message);
+        snprintf(error->message + len, sizeof error->message - len, ": repeat `dsdn-node init`, which keeps the key");
+    }
     struct dsdn_chunks_usage usage;
     if (!rc && report.index_rebuilt && !dsdn_chunks_usage(p->store, &usage, NULL) && usage.stored_cnt)
         dsdn_line(&p->lines, DSDN_WARN, "store", "the index was made anew: %s", report.index_reason);
