@@ -689,6 +689,35 @@ static void equal_chunks(void **unused)
     }
 }
 
+/* A node serves a file only under its true size and root.  A replica with others would fail every spot check. */
+static void a_stored_file_is_not_proved_under_another_size(void **unused)
+{
+    (void)unused;
+    struct net *net = net_new(1);
+    struct world *w = net->w;
+    uint8_t object[32];
+    net->rf = HOSTS;
+    net->hurt = true;
+    upload(net, 1, false);
+    until_whole(net, "the upload");
+    const struct chunk *k = &net->chunks[0];
+    object_name(2, object);
+    ahead(w, &w->owner[0], dsdn_EVENT_object_declared,
+          &(struct dsdn_ev_object_declared){
+              .object = object, .owner = w->owner[0].key.public_key, .size = 1, .chunk_count = 1, .rf = RF});
+    ahead(w, &w->owner[0], dsdn_EVENT_chunk_declared,
+          &(struct dsdn_ev_chunk_declared){
+              .chunk = k->content, .object = object, .size = k->size + 1, .leaf_size = DSDN_LEAF_BYTES, .leaf_root = k->root});
+    run_for(net, 120000);
+    const struct dsdn_state *s = state(w);
+    const struct dsdn_row_chunk *declared =
+        dsdn_chunk_at(s, dsdn_query_chunk(s, dsdn_query_object(s, w->owner[0].key.public_key, object), 0));
+    assert_int_equal(declared->holders_cnt, RF);
+    assert_int_equal(declared->live_cnt, 0);
+    until_whole(net, "the false declaration");
+    net_free(net);
+}
+
 /* ---- leaving ---- */
 
 /* A network with stored chunks, in which the holders of the first chunk are to leave. */
@@ -982,6 +1011,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(door), cmocka_unit_test(evidence),
                                        cmocka_unit_test(stories), cmocka_unit_test(equal_chunks),
+                                       cmocka_unit_test(a_stored_file_is_not_proved_under_another_size),
                                        cmocka_unit_test(all_holders_retire_together),
                                        cmocka_unit_test(retirement_waits_for_a_target),
                                        cmocka_unit_test(deregistered_holders_hand_over)};

@@ -62,6 +62,16 @@ static int show(struct dsdn_chunks *store, struct dsdn_node_job *job, struct lea
     return DSDN_OK;
 }
 
+/* The store finds a file by its content hash, which anybody can declare with another size or root.  The log would accept
+ * a proof under a wrong size, but the file is not served under it (door.c), so the replica would fail its spot checks. */
+static int check_declaration(struct dsdn_node_job *job, uint32_t size, const struct leaf *l)
+{
+    uint8_t root[32];
+    dsdn_leaves_root(l->hashes[0], l->cnt, root);
+    if (size == job->size && dsdn_equal32(root, job->leaf_root)) return DSDN_OK;
+    return dsdn_fail(&job->error, DSDN_E_MALFORMED, "its owner declared a size or leaf root that the content does not have");
+}
+
 /* To have the chunk, whole and on disk, and what the log wants to see of it. */
 static int prove(struct dsdn_chunks *store, struct dsdn_node_job *job)
 {
@@ -75,6 +85,7 @@ static int prove(struct dsdn_chunks *store, struct dsdn_node_job *job)
     struct leaf *leaf = malloc(sizeof *leaf);
     if (!leaf) return dsdn_fail(&job->error, DSDN_E_NO_MEMORY, "no memory for a proof");
     rc = dsdn_chunks_leaves(store, job->content, leaf->hashes, &leaf->cnt, &job->error);
+    if (!rc && job->work == WORK_PROVE) rc = check_declaration(job, have.size, leaf);
     if (!rc) rc = show(store, job, leaf);
     free(leaf);
     return rc;
