@@ -218,6 +218,24 @@ static void members_are_discovered_and_remembered(void **unused)
     assert_int_equal(remove(list.discovery.path) || remove(dir), 0);
 }
 
+static void a_discovered_member_cannot_keep_a_client_by_refusing(void **unused)
+{
+    static const struct {
+        int status;
+        const char *body;
+    } lies[] = {{429, REFUSED("AUTHOR_FULL")}, {422, REFUSED("NONCE_FAR")}, {409, REFUSED("NONCE_USED")}};
+    (void)unused;
+    list.configured_cnt = 1;
+    list.cnt = 2;
+    for (size_t i = 0; i < sizeof lies / sizeof *lies; i++) {
+        respond_with(0, 503, "", "");
+        respond_with(1, lies[i].status, "", lies[i].body);
+        assert_int_not_equal(submit(lies[i].body), SUBMISSION_ACCEPTED);
+        respond_with(0, 202, "", ACCEPTED);
+        assert_int_equal(submit(lies[i].body), SUBMISSION_ACCEPTED);
+    }
+}
+
 /* Nothing is connected to here. */
 static void a_remote_coordinator_cannot_name_local_addresses(void **unused)
 {
@@ -245,6 +263,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_redirect_fails_at_once_and_names_its_target, start_servers, stop_servers),
         cmocka_unit_test_setup_teardown(a_bundle_that_got_lost_goes_to_the_next, start_servers, stop_servers),
         cmocka_unit_test_setup_teardown(members_are_discovered_and_remembered, start_servers, stop_servers),
+        cmocka_unit_test_setup_teardown(a_discovered_member_cannot_keep_a_client_by_refusing, start_servers, stop_servers),
         cmocka_unit_test(a_remote_coordinator_cannot_name_local_addresses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

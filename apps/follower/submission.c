@@ -117,7 +117,9 @@ enum submission_result submission_poll(struct submission *s)
     if (result != SUBMISSION_UNAVAILABLE || configured || !s->error.code) s->error = why;
     if (result == SUBMISSION_ACCEPTED) dsdn_sha256(s->bundle.bytes, s->bundle.len, c->accepted);
     if (result == SUBMISSION_UNAVAILABLE || result == SUBMISSION_FOREIGN) s->at = (s->at + 1) % c->cnt;
-    c->preferred = s->at;
+    /* A discovered member that refuses everything must not keep the client from the others. */
+    bool refused = result != SUBMISSION_ACCEPTED && result != SUBMISSION_UNAVAILABLE;
+    c->preferred = refused && !configured ? (s->at + 1) % c->cnt : s->at;
     if (result == SUBMISSION_UNAVAILABLE && s->tried < c->cnt) {
         submission_end(s);
         if (!send_request(s, &s->error)) return SUBMISSION_PENDING;
