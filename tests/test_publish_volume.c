@@ -9,7 +9,7 @@
 #include "sinks/publish/pool.h"
 #include "sinks/publish/volume.h"
 
-enum { EVENT_BYTES = 1600, FRAME_BYTES = 4, WHOLE = DSDN_BUNDLE_LEN + 2 * EVENT_BYTES };
+enum { EVENT_BYTES = 640, FRAME_BYTES = 4, WHOLE = DSDN_BUNDLE_LEN + 2 * EVENT_BYTES };
 
 static size_t volume(uint16_t first, uint16_t second, dsdn_outcome outcome)
 {
@@ -29,7 +29,26 @@ static void weights(void **state)
     assert_int_equal(volume(dsdn_EVENT_object_declared, dsdn_EVENT_chunk_declared, ok), WHOLE / 16);
     assert_int_equal(volume(dsdn_EVENT_replica_added, dsdn_EVENT_replica_healed, ok), 0);
     assert_int_equal(volume(dsdn_EVENT_replica_added, dsdn_EVENT_transfer, ok), WHOLE - EVENT_BYTES);
-    assert_int_equal(volume(dsdn_EVENT_replica_added, dsdn_EVENT_chunk_declared, DSDN_OUTCOME_NO_EFFECT), WHOLE);
+    assert_int_equal(volume(dsdn_EVENT_transfer, dsdn_EVENT_chunk_declared, DSDN_OUTCOME_NO_EFFECT), WHOLE);
+}
+
+/* An owner can have a node's proofs rejected, by deleting the chunks while the proofs are on their way. */
+static void rejected_proofs_count_little(void **state)
+{
+    (void)state;
+    assert_int_equal(volume(dsdn_EVENT_replica_added, dsdn_EVENT_replica_added, DSDN_OUTCOME_NO_EFFECT), WHOLE / 16);
+}
+
+/* A node can report its own replica missing and prove it again, any number of times. */
+static void repeated_proofs_are_not_free(void **state)
+{
+    enum { REPORT_BYTES = 72, PROOF_BYTES = 1600 };
+    struct dsdn_op ops[] = {{.event = dsdn_EVENT_replica_missing_reported, .len = REPORT_BYTES},
+                            {.event = dsdn_EVENT_replica_added, .len = PROOF_BYTES}};
+    dsdn_outcome outcomes[] = {DSDN_OUTCOME_OK, DSDN_OUTCOME_OK};
+    const struct dsdn_prepared batch = {.ops = ops, .outcomes = outcomes};
+    (void)state;
+    assert_true(dsdn_volume_of(&batch, &(struct dsdn_prepared_bundle){.op_cnt = 2}) >= (REPORT_BYTES + PROOF_BYTES) / 16);
 }
 
 /* What `cnt` successful events are charged when they are sent in bundles of 16. */
@@ -68,6 +87,8 @@ static void real_use_is_within_the_limit(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(weights), cmocka_unit_test(real_use_is_within_the_limit)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(weights), cmocka_unit_test(rejected_proofs_count_little),
+                                       cmocka_unit_test(repeated_proofs_are_not_free),
+                                       cmocka_unit_test(real_use_is_within_the_limit)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

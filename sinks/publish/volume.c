@@ -1,6 +1,7 @@
 #include "sinks/publish/volume.h"
 
 #include "roles/events.h"
+#include "roles/storage/queries.h"
 
 enum { FREE = 0, REDUCED = 1, FULL = 16 }; /* sixteenths */
 enum { FRAME_LEN = 4 };                    /* type, version and a short length */
@@ -30,12 +31,21 @@ static size_t weight_of(uint16_t event)
     }
 }
 
+/* Others can have a node's responses rejected, and must not be able to use up its allowance that way. */
+static size_t rejected_weight_of(uint16_t event)
+{
+    return weight_of(event) == FREE ? REDUCED : FULL;
+}
+
 size_t dsdn_volume_of(const struct dsdn_prepared *batch, const struct dsdn_prepared_bundle *bundle)
 {
     size_t sum = 0, heaviest = bundle->op_cnt ? FREE : FULL;
     for (uint32_t op = bundle->first_op; op < bundle->first_op + bundle->op_cnt; op++) {
         bool succeeded = DSDN_OUTCOME_NUMBER(batch->outcomes[op]) == DSDN_OUTCOME_OK;
-        size_t weight = succeeded ? weight_of(batch->ops[op].event) : FULL;
+        uint16_t event = batch->ops[op].event;
+        size_t weight = succeeded ? weight_of(event) : rejected_weight_of(event);
+        /* Only a repeated proof is this long.  A node can repeat one at will, by reporting its own replica missing. */
+        if (event == dsdn_EVENT_replica_added && batch->ops[op].len > DSDN_BLOCK) weight = REDUCED;
         sum += weight * (FRAME_LEN + batch->ops[op].len);
         if (weight > heaviest) heaviest = weight;
     }
