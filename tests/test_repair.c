@@ -12,7 +12,7 @@
 #define MINUTE (60 * SECOND)
 #define HOUR   (60 * MINUTE)
 
-enum { STORED = 24, MEMBERS = 2 };
+enum { STORED = 24, MEMBERS = 2, SLOTS = 4 };
 
 struct host {
     bool off;               /* it does nothing */
@@ -31,6 +31,11 @@ static struct net {
     uint32_t chunks, rf;
     uint64_t ticks_ms;
     bool rebalances;
+    bool timeouts; /* only SLOTS probes run at once, and one that gets no response takes ten seconds */
+    struct {
+        struct dsdn_probe probe;
+        uint64_t end_ticks; /* 0: the slot is free */
+    } slots[SLOTS];
     uint32_t copies, quarantines, questions, least_live;
 } net;
 
@@ -92,13 +97,27 @@ static enum dsdn_probe_result answer_probe(int member, const struct dsdn_probe *
                                                                                : DSDN_PROBE_PASSED;
 }
 
+static void probe_in_slots(struct dsdn_liveness *l)
+{
+    for (int i = 0; i < SLOTS; i++) {
+        struct dsdn_probe *probe = &net.slots[i].probe;
+        while (net.slots[i].end_ticks <= net.ticks_ms) {
+            if (net.slots[i].end_ticks) dsdn_liveness_done(l, probe, answer_probe(0, probe));
+            net.slots[i].end_ticks = 0;
+            if (!dsdn_liveness_next(l, state(net.w), probe)) break;
+            net.slots[i].end_ticks = net.ticks_ms + (answer_probe(0, probe) == DSDN_PROBE_UNREACHABLE ? 10 * SECOND : 0);
+        }
+    }
+}
+
 static void probe_all(uint64_t later_ms)
 {
     struct dsdn_liveness_clock now = {net.ticks_ms += later_ms, net.w->time_ms, net.w->time_ms};
     struct dsdn_probe probe;
     for (int m = 0; m < net.members; m++) {
         must(dsdn_liveness_step(&net.liveness[m], state(net.w), now, &error));
-        while (dsdn_liveness_next(&net.liveness[m], state(net.w), &probe))
+        if (net.timeouts) probe_in_slots(&net.liveness[m]);
+        while (!net.timeouts && dsdn_liveness_next(&net.liveness[m], state(net.w), &probe))
             dsdn_liveness_done(&net.liveness[m], &probe, answer_probe(m, &probe));
     }
 }
@@ -520,6 +539,133 @@ static void a_handover_is_no_way_around_a_proof(void **unused)
     }
 }
 
+static void handovers_without_a_move_do_not_keep_questions_away(void **unused)
+{
+    (void)unused;
+    network(3, 3, 1);
+    struct world *w = net.w;
+    for (uint32_t chunk = 0; chunk < STORED; chunk++) {
+        ahead(w, &w->node[0], dsdn_EVENT_replica_missing_reported,
+              &(struct dsdn_ev_replica_missing_reported){chunk_ids[chunk], id_of(0), DSDN_HANDOVER_MARK});
+        must(dsdn_authority_conclude(net.authority[0], state(w), w->time_ms, w->builder, &error));
+        apply_all_accepted();
+    }
+    assert_int_equal(live_on(0), 1);
+    run(MINUTE);
+    expect_whole();
+}
+
+/* The newcomers stand for one party with many keys.  After the moves each reports its replicas lost, and proves them
+ * again once they have been rebuilt, which makes another replica surplus. */
+static void newcomers_cannot_take_every_replica(void **unused)
+{
+    (void)unused;
+    network(3, 3, 1);
+    join(NODES - 3);
+    net.rebalances = true;
+    run(HOUR);
+    assert_in_range(live_on(0) + live_on(1) + live_on(2), STORED, 3 * STORED / 2);
+    for (int node = 3; node < NODES; node++) {
+        for (uint32_t i = 0; i < STORED; i++) {
+            net.hosts[node].lost[i] = replica(i, node) != NULL;
+            if (replica(i, node)) expect_result(missing(net.w, &net.w->node[node], i, node), OK);
+        }
+        run(30 * SECOND);
+        memset(net.hosts[node].lost, 0, sizeof net.hosts[node].lost);
+        run(5 * MINUTE);
+    }
+    expect_whole();
+    for (uint32_t i = 0; i < STORED; i++) assert_true(replica(i, 0) || replica(i, 1) || replica(i, 2));
+}
+
+/* ---- nodes that abuse the probes ---- */
+
+/* Once within the grace period, and once within leave_ms. */
+static void a_node_that_is_up_only_for_its_probes_is_replaced(void **unused)
+{
+    (void)unused;
+    for (uint64_t away = 6 * MINUTE; away < HOUR; away *= 4) {
+        if (away > 6 * MINUTE) end_network(NULL);
+        network(4, 3, 1);
+        for (uint64_t passed = 0; passed < 8 * HOUR; passed += away) {
+            net.hosts[0].off = false;
+            run(40 * SECOND);
+            net.hosts[0].off = true;
+            run(away);
+        }
+        expect_whole();
+        assert_in_range(net.quarantines, 1, 40);
+        net.hosts[0].off = false;
+        run(9 * HOUR);
+        assert_int_equal(node_row(net.w, 0)->status, DSDN_NODE_ACTIVE);
+    }
+}
+
+static void repeated_partitions_are_not_held_against_the_nodes(void **unused)
+{
+    (void)unused;
+    network(4, 3, 1);
+    for (int round = 0; round < 60; round++) {
+        for (int node = 0; node < 4; node++) net.hosts[node].hidden[0] = round % 2 == 0;
+        run(2 * MINUTE);
+    }
+    net.hosts[0].off = true;
+    run(5 * MINUTE);
+    expect_nothing_happened();
+}
+
+static void silent_nodes_do_not_hold_up_uploads(void **unused)
+{
+    (void)unused;
+    network(3, 3, 1);
+    net.timeouts = true;
+    net.liveness[0].probes_max = SLOTS;
+    for (int node = 3; node < NODES; node++) net.hosts[node].off = true;
+    join(NODES - 3);
+    run(20 * MINUTE);
+    for (int node = 3; node < NODES; node++) assert_true(dsdn_repair_quarantined(node_row(net.w, node)));
+    for (int upload = 0; upload < 8; upload++) {
+        for (int i = 0; i < 7; i++) { /* as anybody can, through /node/ID/health */
+            for (int node = 3; node < NODES; node++)
+                (void)dsdn_liveness_recent(&net.liveness[0], dsdn_liveness_find(&net.liveness[0], id_of(node)));
+            run(SECOND);
+        }
+        declare_chunks(1);
+        run(10 * SECOND);
+        expect_whole();
+    }
+    net.hosts[NODES - 1].off = false;
+    run(2 * MINUTE);
+    assert_int_equal(node_row(net.w, NODES - 1)->status, DSDN_NODE_ACTIVE);
+}
+
+static void small_chunks_do_not_hide_a_large_one(void **unused)
+{
+    (void)unused;
+    uint32_t drawn = 0;
+    network(3, 3, 1);
+    dsdn_chunk_edit(state(net.w), dsdn_chunk_find(state(net.w), chunk_ids[5]))->size = DSDN_CHUNK_MAX;
+    for (int survey = 0; survey < 100; survey++) {
+        probe_all(2 * SECOND);
+        drawn += dsdn_equal32(net.liveness[0].nodes[0].sample, chunk_ids[5]);
+    }
+    assert_in_range(drawn, 80, 99); /* 256 against 23 */
+}
+
+static void a_node_without_stake_or_replicas_is_not_probed(void **unused)
+{
+    (void)unused;
+    network(3, 3, 1);
+    net.hosts[3].off = true;
+    join(1);
+    run(10 * MINUTE);
+    assert_true(dsdn_repair_quarantined(node_row(net.w, 3)));
+    assert_non_null(dsdn_liveness_find(&net.liveness[0], id_of(3)));
+    dsdn_sys_head_edit(state(net.w), 0)->feature_level = 1; /* from this level on a stake is needed, and nobody has one */
+    probe_all(2 * SECOND);
+    assert_null(dsdn_liveness_find(&net.liveness[0], id_of(3)));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, end_network)
@@ -541,6 +687,13 @@ int main(void)
         TEST(new_nodes_get_a_share),
         TEST(a_move_does_not_gather_replicas_with_one_operator),
         TEST(a_handover_is_no_way_around_a_proof),
+        TEST(handovers_without_a_move_do_not_keep_questions_away),
+        TEST(newcomers_cannot_take_every_replica),
+        TEST(a_node_that_is_up_only_for_its_probes_is_replaced),
+        TEST(repeated_partitions_are_not_held_against_the_nodes),
+        TEST(silent_nodes_do_not_hold_up_uploads),
+        TEST(small_chunks_do_not_hide_a_large_one),
+        TEST(a_node_without_stake_or_replicas_is_not_probed),
     };
     make_tree();
     return cmocka_run_group_tests(tests, NULL, NULL);

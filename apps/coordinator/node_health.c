@@ -16,8 +16,10 @@ static const char *reason_of(const struct coordinator *c, const struct dsdn_node
                                      : "the node does not answer at its registered address, nor does any other";
     if (!h->contact_ticks) return "the node has not been reached yet";
     if (h->misses) return "the last probe failed and is being repeated";
-    return dsdn_node_bad_replicas(h) ? "the node answers, but fails spot checks of its replicas"
-                                     : "the node answers at its registered address";
+    if (dsdn_node_bad_replicas(h)) return "the node answers, but fails spot checks of its replicas";
+    return dsdn_liveness_unstable(&c->prober.liveness, h)
+               ? "the node answers, but has had too many outages: a quarantine lasts for up to four hours after the last one"
+               : "the node answers at its registered address";
 }
 
 static void put_health(const struct coordinator *c, const struct dsdn_node_health *h, struct dsdn_text *t)

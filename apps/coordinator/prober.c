@@ -27,6 +27,7 @@ int prober_open(struct coordinator *c, struct dsdn_authority_options *authority,
     if (!rc) rc = fill_random(&p->liveness.random, sizeof p->liveness.random, error);
     if (rc) return rc;
     dsdn_sign_key_from_seed(&p->key, seed);
+    p->liveness.probes_max = PROBES_AT_ONCE;
     p->enabled = true;
     authority->liveness = &p->liveness;
     return DSDN_OK;

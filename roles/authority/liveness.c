@@ -1,6 +1,8 @@
 #include "roles/authority/liveness.h"
 
 #include "roles/reducers.h"
+#include "roles/registry/queries.h"
+#include "roles/rent/queries.h"
 #include "roles/storage/queries.h"
 
 #include <stdlib.h>
@@ -13,6 +15,11 @@ enum {
     RETRY_MS = 1000,
     QUICK_RETRIES = 6,
     RECENT_MS = 5000,
+    SLOW_MS = 3000,
+    OUTAGE_MS = 5000,       /* a shorter failure causes no event, and is not counted */
+    GRACES_PER_OUTAGE = 16, /* one outage is forgiven in this time: two hours */
+    OUTAGES_ALLOWED = 12,
+    OUTAGES_MAX = 14,
     SURVEY_MS = 1000,
     SURVEY_CHUNKS_PER_MS = 200 /* a large table is surveyed less often: about 1 % of a core */
 };
@@ -51,6 +58,11 @@ bool dsdn_liveness_recent(const struct dsdn_liveness *l, struct dsdn_node_health
     bool recent = h->probes && l->now.ticks_ms - h->probed_ticks <= RECENT_MS;
     h->wanted |= !recent;
     return recent;
+}
+
+bool dsdn_liveness_unstable(const struct dsdn_liveness *l, const struct dsdn_node_health *h)
+{
+    return h->forgiven_ms > l->now.log_ms + l->grace_ms * GRACES_PER_OUTAGE * OUTAGES_ALLOWED;
 }
 
 uint32_t dsdn_node_bad_replicas(const struct dsdn_node_health *h)
@@ -99,13 +111,14 @@ static void tally(struct dsdn_liveness *l, const struct dsdn_node_health *h, int
 
 /* ---- survey ---- */
 
-/* Registering is cheap, so a node that was never admitted cannot make the coordinator connect anywhere. */
+/* Registering is cheap, and one stake can be used for node after node.  So a node that was never admitted, or has
+ * neither replicas nor its stake, cannot make the coordinator connect anywhere. */
 static bool worth_watching(const struct dsdn_state *s, uint32_t row)
 {
     const struct dsdn_row_node *n = dsdn_node_at(s, row);
     if (!dsdn_table_live(&s->tables[dsdn_TABLE_node], row) || n->role != DSDN_NODE_ROLE_STORAGE) return false;
     return n->status == DSDN_NODE_ACTIVE || n->replica_cnt ||
-           (n->status == DSDN_NODE_QUARANTINED && n->cause == DSDN_CAUSE_DECISION);
+           (n->status == DSDN_NODE_QUARANTINED && n->cause == DSDN_CAUSE_DECISION && !dsdn_gate_node_stake(s, n));
 }
 
 static bool add_new_nodes(struct dsdn_liveness *l, const struct dsdn_state *s)
@@ -148,12 +161,14 @@ static void survey_node(struct dsdn_liveness *l, const struct dsdn_state *s, con
     l->totals.unknown += !dsdn_node_unreachable(h) && !h->contact_ticks;
 }
 
-/* Reservoir sampling: each replica of a node is equally likely, wherever its key lies on the ring. */
+/* Reservoir sampling: each paid byte of a node is equally likely, so small chunks of its own hide no large ones. */
 static void offer_sample(struct dsdn_liveness *l, struct dsdn_node_health *h, const struct dsdn_row_chunk *k)
 {
     l->random = l->random * 6364136223846793005u + 1442695040888963407u;
     if (h->misses && !dsdn_zero32(h->sample)) return;
-    if ((l->random >> 32) * ++h->seen >> 32 == 0) memcpy(h->sample, k->chunk, 32);
+    uint32_t weight = (k->size + DSDN_RENT_LEAST - 1) / DSDN_RENT_LEAST;
+    h->seen += weight;
+    if ((l->random >> 32) * h->seen >> 32 < weight) memcpy(h->sample, k->chunk, 32);
 }
 
 static bool serves(const struct dsdn_node_health *h, const uint8_t chunk[32])
@@ -234,25 +249,40 @@ static const uint8_t *chunk_to_check(const struct dsdn_node_health *h)
     return again ? h->doubts[h->probes / 2 % h->doubt_cnt].chunk : h->sample;
 }
 
+static enum dsdn_probe_lane lane_of(const struct dsdn_node_health *h)
+{
+    if (h->active) return h->slow ? DSDN_LANE_SLOW : DSDN_LANE_PROMPT;
+    return h->slow || !h->probes ? DSDN_LANE_ABSENT : DSDN_LANE_PROMPT;
+}
+
+static bool has_room(const struct dsdn_liveness *l, enum dsdn_probe_lane lane)
+{
+    return !l->probes_max || lane == DSDN_LANE_PROMPT ||
+           l->running[lane] < l->probes_max / (lane == DSDN_LANE_SLOW ? 2 : 4);
+}
+
 bool dsdn_liveness_next(struct dsdn_liveness *l, const struct dsdn_state *s, struct dsdn_probe *out)
 {
+    struct dsdn_node_health *h = NULL; /* the one that has waited longest */
     for (uint32_t i = 0; i < l->cnt; i++) {
-        l->cursor = (l->cursor + 1) % l->cnt;
-        struct dsdn_node_health *h = &l->nodes[l->cursor];
-        if (!is_due(l, h)) continue;
-        h->probing = true;
-        *out = (struct dsdn_probe){.size = 0};
-        memcpy(out->node, h->id, 32);
-        memcpy(out->address, h->address, sizeof out->address);
-        const struct dsdn_row_chunk *k = held_live(s, chunk_to_check(h), h->id);
-        /* The tree of a chunk of protocol version 1 need not be over blocks. */
-        if (!k || (dsdn_zero32(k->content) && k->leaf_size != DSDN_BLOCK)) return true;
-        memcpy(out->chunk, k->chunk, 32);
-        memcpy(out->leaf_root, k->leaf_root, 32);
-        out->size = k->size;
-        return true;
+        struct dsdn_node_health *other = &l->nodes[i];
+        if (is_due(l, other) && has_room(l, lane_of(other)) && (!h || other->begun_ticks < h->begun_ticks)) h = other;
     }
-    return false;
+    if (!h) return false;
+    h->probing = true;
+    h->begun_ticks = l->now.ticks_ms;
+    h->lane = lane_of(h);
+    l->running[h->lane]++;
+    *out = (struct dsdn_probe){.size = 0};
+    memcpy(out->node, h->id, 32);
+    memcpy(out->address, h->address, sizeof out->address);
+    const struct dsdn_row_chunk *k = held_live(s, chunk_to_check(h), h->id);
+    /* The tree of a chunk of protocol version 1 need not be over blocks. */
+    if (!k || (dsdn_zero32(k->content) && k->leaf_size != DSDN_BLOCK)) return true;
+    memcpy(out->chunk, k->chunk, 32);
+    memcpy(out->leaf_root, k->leaf_root, 32);
+    out->size = k->size;
+    return true;
 }
 
 /* Returns true while a failure is new enough to deserve another probe at once. */
@@ -279,10 +309,23 @@ static void note_strike(const struct dsdn_liveness *l, struct dsdn_node_health *
     uint64_t step = l->now.log_ms > h->probed_log_ms ? l->now.log_ms - h->probed_log_ms : 0;
     uint64_t most = l->grace_ms / STEPS_PER_GRACE;
     h->passes = 0;
-    if (h->strikes++)
+    if (h->strikes++) {
         h->failing_ms += step < most ? step : most;
-    else
-        h->failed_ticks = l->now.ticks_ms;
+        return;
+    }
+    h->failed_ticks = l->now.ticks_ms;
+    h->failed_log_ms = l->now.log_ms;
+}
+
+/* Counts the outage that has just ended, unless the coordinator's own network may have caused it. */
+static void note_return(const struct dsdn_liveness *l, struct dsdn_node_health *h)
+{
+    uint64_t each_ms = l->grace_ms * GRACES_PER_OUTAGE;
+    uint64_t latest_ms = l->now.log_ms + each_ms * OUTAGES_MAX;
+    if (h->strikes < DSDN_LIVENESS_STRIKES || h->probed_ticks - h->failed_ticks < OUTAGE_MS) return;
+    if (l->distrusted_ms >= h->failed_log_ms) return;
+    h->forgiven_ms = (h->forgiven_ms > l->now.log_ms ? h->forgiven_ms : l->now.log_ms) + each_ms;
+    if (h->forgiven_ms > latest_ms) h->forgiven_ms = latest_ms;
 }
 
 void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe, enum dsdn_probe_result result)
@@ -290,6 +333,7 @@ void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe,
     struct dsdn_node_health *h = lookup(l, probe->node);
     bool reached = result != DSDN_PROBE_UNREACHABLE;
     l->results[result]++;
+    l->running[h->lane]--;
     h->probing = h->wanted = false;
     h->due_ticks = l->now.ticks_ms + RETRY_MS;
     if (result == DSDN_PROBE_SKIPPED) {
@@ -299,6 +343,7 @@ void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe,
     tally(l, h, -1);
     bool soon = reached && probe->size && note_check(l, h, probe->chunk, result == DSDN_PROBE_PASSED);
     h->misses = reached ? 0 : h->misses + 1;
+    h->slow = !reached || l->now.ticks_ms - h->begun_ticks > SLOW_MS;
     if (reached) {
         h->contact_ticks = l->now.ticks_ms;
         h->contact_unix_ms = l->now.unix_ms;
@@ -307,6 +352,7 @@ void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe,
         note_strike(l, h);
         soon |= h->strikes <= QUICK_RETRIES;
     } else {
+        note_return(l, h);
         soon |= h->strikes != 0;
         h->passes++;
         h->strikes = 0;

@@ -45,21 +45,34 @@ struct dsdn_doubt {
     uint32_t strikes;
 };
 
+/* A probe that gets no response takes ten seconds or more.  Those that probably will take long share a part of the
+ * caller's slots, so that nodes which do respond are always probed at once. */
+enum dsdn_probe_lane {
+    DSDN_LANE_PROMPT,
+    DSDN_LANE_SLOW,   /* an Active node whose last probe missed it or was slow: half of the slots */
+    DSDN_LANE_ABSENT, /* the same for any other node, or it was not probed yet: a quarter */
+    DSDN_LANES
+};
+
 struct dsdn_node_health {
     uint8_t id[32];
     char address[65];
     bool watched, active, holds; /* it is probed; it is Active; it has replicas */
     bool probing, wanted;        /* a probe is running; somebody waits for a recent result */
     bool blocks;                 /* an upload or a repair waits because the plan names this node */
+    bool slow;                   /* its last probe missed it, or took more than three seconds */
+    enum dsdn_probe_lane lane;   /* of the running probe */
     uint32_t probes;             /* that have a result */
     uint32_t passes, strikes;    /* consecutive probes after which it was healthy, or was not */
     uint32_t misses;             /* consecutive probes that did not reach it */
-    uint64_t due_ticks, probed_ticks, probed_log_ms;
+    uint64_t due_ticks, begun_ticks, probed_ticks, probed_log_ms;
     uint64_t contact_ticks, contact_unix_ms; /* of the last probe that reached it; 0: none */
-    uint64_t failed_ticks;                   /* of the first of `strikes` */
+    uint64_t failed_ticks, failed_log_ms;    /* of the first of `strikes` */
     uint64_t failing_ms;                     /* network time over which the strikes were observed */
     uint8_t sample[32];                      /* a random replica; it does not change while the node misses */
-    uint32_t seen;                           /* replicas that the running survey has met */
+    uint32_t seen;                           /* weight of the replicas that the running survey has met */
+    uint64_t forgiven_ms;                    /* network time at which its past outages no longer count */
+    uint64_t vouched_ms;                     /* batch time of its last handover that moved nothing (rebalance.h) */
     uint32_t doubt_cnt;
     struct dsdn_doubt doubts[DSDN_LIVENESS_DOUBTS];
 };
@@ -71,11 +84,12 @@ struct dsdn_liveness_totals {
     uint64_t degraded, lost; /* stored chunks with fewer available replicas than wanted; of those, with none */
 };
 
-/* Zeroed before the first use, except for `random`, which is a secret seed. */
+/* Zeroed before the first use, except for the first two members. */
 struct dsdn_liveness {
-    uint64_t random;
+    uint64_t random;     /* a secret seed */
+    uint32_t probes_max; /* that the caller runs at once; 0: no limit */
     struct dsdn_node_health *nodes; /* sorted by id */
-    uint32_t cnt, cursor;
+    uint32_t cnt, running[DSDN_LANES];
     struct dsdn_liveness_clock now;
     uint64_t grace_ms, batch_ms, survey_ticks;
     uint32_t up, down, pending; /* Active nodes: healthy; failing and holding replicas; not probed yet */
@@ -122,6 +136,10 @@ static inline bool dsdn_node_unreachable(const struct dsdn_node_health *h)
 {
     return h->misses >= DSDN_LIVENESS_STRIKES;
 }
+
+/* dsdn_liveness_unstable is true of a node that has had too many outages of late.  Otherwise a node could keep its
+ * replicas and their rent by coming up for a moment in every grace period. */
+bool dsdn_liveness_unstable(const struct dsdn_liveness *l, const struct dsdn_node_health *h);
 
 /* dsdn_node_bad_replicas counts the replicas whose failure is confirmed. */
 uint32_t dsdn_node_bad_replicas(const struct dsdn_node_health *h);

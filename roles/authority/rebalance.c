@@ -7,6 +7,7 @@
 
 enum {
     MOVES_MAX = 256,     /* of one batch */
+    GRACES_PER_VOUCH = 8, /* an hour */
     MOVE_BYTES = 256,    /* more than the two events of a move take */
     FETCH_MS = 1200000   /* enough for the largest chunk at 64 KiB a second */
 };
@@ -16,7 +17,7 @@ struct move {
 };
 
 struct moves {
-    const struct dsdn_liveness *liveness;
+    struct dsdn_liveness *liveness;
     const struct dsdn_state *state;
     uint64_t time_ms;
     uint32_t cnt;
@@ -27,6 +28,16 @@ static bool passes_checks(const struct moves *m, uint32_t node)
 {
     const struct dsdn_node_health *h = dsdn_liveness_find(m->liveness, dsdn_node_at(m->state, node)->id);
     return h && h->passes && !h->doubt_cnt;
+}
+
+/* ReplicaHealed needs no proof, and for proof_rest_ms afterwards nobody can request one.  So a node gets it without a
+ * move only once an hour. */
+static bool may_vouch(const struct moves *m, uint32_t node)
+{
+    struct dsdn_node_health *h = dsdn_liveness_find(m->liveness, dsdn_node_at(m->state, node)->id);
+    if (h->vouched_ms && m->time_ms < h->vouched_ms + m->liveness->grace_ms * GRACES_PER_VOUCH) return false;
+    h->vouched_ms = m->time_ms;
+    return true;
 }
 
 /* The holder decided on an older state, so the move may have lost its purpose.  Its replica is then made live again
@@ -45,6 +56,7 @@ static void consider(struct moves *m, const uint8_t author[32], const struct dsd
     const struct dsdn_row_replica *r = row == DSDN_NO_ROW ? NULL : dsdn_replica_at(s, row);
     if (!r || r->state != DSDN_REPLICA_LIVE || r->deadline_ms || dsdn_chunk_to_go(s, move.chunk)) return;
     move.to = dsdn_handover_target(s, m->time_ms, move.chunk, move.from);
+    if (move.to == DSDN_NO_ROW && !may_vouch(m, move.from)) return;
     if (move.to != DSDN_NO_ROW && !passes_checks(m, move.to)) move.to = DSDN_NO_ROW;
     for (uint32_t i = 0; i < m->cnt; i++) {
         if (m->list[i].from == move.from) return; /* one for each node and batch */
@@ -103,7 +115,7 @@ static int put_move(const struct moves *m, const struct move *move, struct dsdn_
                &(struct dsdn_ev_replica_healed){chunk, dsdn_node_at(s, move->from)->id}, error);
 }
 
-int dsdn_rebalance_complete(const struct dsdn_liveness *l, const struct dsdn_state *s, uint64_t time_ms,
+int dsdn_rebalance_complete(struct dsdn_liveness *l, const struct dsdn_state *s, uint64_t time_ms,
                             struct dsdn_batch_builder *builder, struct dsdn_error *error)
 {
     struct moves m = {.liveness = l, .state = s, .time_ms = time_ms};

@@ -9,7 +9,7 @@
  * a bundle at its end.  It vouches only for a node that passes its spot checks.  A handover that it leaves alone,
  * also for lack of room, takes the course of any suspect replica: the chunk is repaired, and the holder proves
  * its own replica again. */
-int dsdn_rebalance_complete(const struct dsdn_liveness *l, const struct dsdn_state *s, uint64_t time_ms,
+int dsdn_rebalance_complete(struct dsdn_liveness *l, const struct dsdn_state *s, uint64_t time_ms,
                             struct dsdn_batch_builder *builder, struct dsdn_error *error);
 
 #endif

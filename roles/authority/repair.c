@@ -155,7 +155,7 @@ static bool quarantine_due(struct planning *p, struct dsdn_node_health *h, const
     /* Members of a committee may disagree: one that cannot reach the node does not undo a release at once. */
     bool released = n->cause == DSDN_CAUSE_DECISION && n->reason == DSDN_REASON_UNREACHABLE;
     uint64_t active_ms = released ? p->time_ms - n->status_ms : UINT64_MAX;
-    bool overdue = h->failing_ms >= l->grace_ms && active_ms >= l->grace_ms;
+    bool overdue = (h->failing_ms >= l->grace_ms || dsdn_liveness_unstable(l, h)) && active_ms >= l->grace_ms;
     bool in_the_way = h->blocks && h->probed_ticks - h->failed_ticks >= BLOCKED_MS &&
                       active_ms >= l->grace_ms / HOLDOFF_SHARE;
     if (h->strikes < DSDN_LIVENESS_STRIKES || (!overdue && !in_the_way)) return false;
@@ -172,6 +172,7 @@ static bool release_due(const struct planning *p, struct dsdn_node_health *h, co
 {
     if (h->passes < PASSES_TO_RETURN || dsdn_gate_papers(n->tls_not_after, n->binding_expiry, p->time_ms))
         return false;
+    if (dsdn_liveness_unstable(p->liveness, h)) return false;
     if (n->cooldown_until > p->time_ms || dsdn_gate_node_stake(p->state, n)) return false;
     return dsdn_liveness_recent(p->liveness, h);
 }

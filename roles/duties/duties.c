@@ -45,7 +45,30 @@ static bool live_and_active(const struct dsdn_state *s, uint32_t chunk, uint32_t
            dsdn_node_at(s, node)->status == DSDN_NODE_ACTIVE;
 }
 
-/* Live replicas of a chunk on Active nodes that stay, in the order of its walk when `ordered`. */
+static uint32_t wanted(const struct dsdn_state *s, uint32_t chunk)
+{
+    return dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object)->rf;
+}
+
+/* The walk follows from keys that operators choose, so by the walk alone newcomers could take every replica of a chunk
+ * of their choice.  The replica that has been live longest therefore comes first.  A single replica has to be movable. */
+static void put_oldest_first(const struct dsdn_state *s, uint32_t chunk, struct holder *h, uint32_t cnt)
+{
+    uint64_t oldest = UINT64_MAX;
+    uint32_t at = 0;
+    if (dsdn_head(s)->version < DSDN_PROTOCOL(2, 0, 0) || wanted(s, chunk) < 2 || !cnt) return;
+    for (uint32_t i = 0; i < cnt; i++) {
+        uint64_t ordinal = dsdn_replica_at(s, dsdn_query_replica(s, chunk, h[i].node))->state_ordinal;
+        if (ordinal >= oldest) continue;
+        oldest = ordinal;
+        at = i;
+    }
+    struct holder first = {0, h[at].node};
+    memmove(h + 1, h, at * sizeof *h);
+    h[0] = first;
+}
+
+/* Live replicas of a chunk on Active nodes that stay; when `ordered`, the oldest and then the others in the order of its walk. */
 static uint32_t live_holders(const struct dsdn_state *s, uint32_t chunk, bool ordered,
                              struct holder out[DSDN_HOLDER_MAX])
 {
@@ -59,12 +82,8 @@ static uint32_t live_holders(const struct dsdn_state *s, uint32_t chunk, bool or
         for (; ordered && at && met_before(s, &h, &out[at - 1]); at--) out[at] = out[at - 1];
         out[at] = h;
     }
+    if (ordered) put_oldest_first(s, chunk, out, cnt);
     return cnt;
-}
-
-static uint32_t wanted(const struct dsdn_state *s, uint32_t chunk)
-{
-    return dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object)->rf;
 }
 
 /* Of holders in the order of the walk, those that are not among the rf to keep. */

@@ -20,7 +20,8 @@
  * The last row holds back on purpose: the copy may be the last one.  Which of the live replicas are beyond
  * rf is the same for everybody: of the chunk's live replicas on Active nodes, in the order in which the
  * chunk's walk would meet their nodes if all stood on the ring, the first of each zone and then the others
- * are kept until there are rf; the rest is surplus.  A suspect replica is surplus when rf are kept without
+ * are kept until there are rf; the rest is surplus.  From version 2 on, if rf is above one, the replica that
+ * has been live longest comes before all others in this order.  A suspect replica is surplus when rf are kept without
  * it.  A node lets ReplicaRemoved go first and drops the bytes when the row is gone; what no duty names is
  * not the node's to keep.  Replicas on retiring nodes (retire.h) are never among those kept.
  * A node has one file for each content: the file stays as long as another of its chunks has it. */

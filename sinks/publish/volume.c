@@ -1,7 +1,7 @@
 #include "sinks/publish/volume.h"
 
 #include "roles/events.h"
-#include "roles/storage/queries.h"
+#include "roles/tables.h"
 
 enum { FREE = 0, REDUCED = 1, FULL = 16 }; /* sixteenths */
 enum { FRAME_LEN = 4 };                    /* type, version and a short length */
