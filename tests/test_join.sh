@@ -40,7 +40,16 @@ devnet() {
     wait_line da.out
 }
 height() { call devnet.Info '[]' | jq ".result.$1"; }
-has_pruned() { [ "$(height tail)" -gt "$1" ]; }
+# Blocks come with submissions.  A coordinator whose submission was lost in a restart waits for blocks first, so one is made
+# whenever the chain has stood still for a second.
+last_head=0 moved=$SECONDS
+has_pruned() {
+    local head
+    head=$(height head)
+    [ "$head" = "$last_head" ] || last_head=$head moved=$SECONDS
+    [ $((SECONDS - moved)) -le 1 ] || call devnet.Produce '[1]' >/dev/null
+    [ "$(height tail)" -gt "$1" ]
+}
 validator() { # NAME OPTION...
     start "$1" dsdn-validator --genesis genesis.json --da "$url" --key "$1.key" --data "$1" --poll 20 --listen 127.0.0.1:0 \
         --http "127.0.0.1:${http[$1]}" "${@:2}"
