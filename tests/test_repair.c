@@ -440,7 +440,29 @@ static void one_member_cannot_condemn_a_node(void **unused)
     run(3 * HOUR);
     assert_int_equal(net.copies, 0);
     assert_int_equal(net.least_live, 3);
-    assert_in_range(net.quarantines, 0, 2 * 3 * HOUR / dsdn_liveness_grace(state(net.w)));
+    assert_in_range(net.quarantines, 0, 2 * 5); /* after 7.5, 15, 30, 60 and 120 minutes */
+}
+
+/* Each quarantine costs two events and fails the node's workloads. */
+static void one_upload_does_not_start_endless_quarantines(void **unused)
+{
+    (void)unused;
+    network(5, 3, 2);
+    net.hosts[0].hidden[1] = true;
+    run(MINUTE);
+    for (int i = 0; i < 4; i++) {
+        declare_chunks(4);
+        run(15 * SECOND); /* so each member leads when some are declared */
+    }
+    run(MINUTE);
+    net.quarantines = 0;
+    run(HOUR);
+    expect_whole();
+    assert_in_range(net.quarantines, 0, 2 * 4);
+
+    net.hosts[0].off = true; /* the other member has no reason to wait */
+    run(2 * HOUR);
+    expect_whole();
 }
 
 /* ---- spot checks ---- */
@@ -682,6 +704,7 @@ int main(void)
         TEST(a_mass_failure_is_repaired_through_the_log),
         TEST(time_without_probes_does_not_count),
         TEST(one_member_cannot_condemn_a_node),
+        TEST(one_upload_does_not_start_endless_quarantines),
         TEST(one_lost_replica_is_found),
         TEST(a_node_that_serves_nothing_is_replaced),
         TEST(new_nodes_get_a_share),

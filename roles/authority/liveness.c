@@ -357,7 +357,6 @@ void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe,
         h->passes++;
         h->strikes = 0;
         h->failing_ms = 0;
-        h->blocks = false;
     }
     h->probes++;
     h->probed_ticks = l->now.ticks_ms;

@@ -8,6 +8,7 @@ enum {
     BLOCKED_MS = 5000,   /* an assignment waits this long for a failing node: a quick restart fits in */
     HOLDOFF_SHARE = 15,  /* of the grace period: an early quarantine does not follow a release sooner */
     SETTLE_SHARE = 5,    /* of the grace period: so long after a mass failure probes still decide nothing */
+    BACKOFF_MAX_MS = 6 * 3600000,
     PASSES_TO_RETURN = 2,
     CHANGES_MAX = 16,    /* nodes considered for quarantine in one batch */
     QUESTIONS_MAX = 64   /* in one batch */
@@ -152,10 +153,12 @@ static bool others_confirm(struct dsdn_liveness *l, const struct dsdn_node_healt
 static bool quarantine_due(struct planning *p, struct dsdn_node_health *h, const struct dsdn_row_node *n)
 {
     struct dsdn_liveness *l = p->liveness;
-    /* Members of a committee may disagree: one that cannot reach the node does not undo a release at once. */
+    /* Members of a committee may disagree: one that cannot reach the node does not undo a release at once,
+     * and waits twice as long after each release that it did not agree with. */
     bool released = n->cause == DSDN_CAUSE_DECISION && n->reason == DSDN_REASON_UNREACHABLE;
     uint64_t active_ms = released ? p->time_ms - n->status_ms : UINT64_MAX;
-    bool overdue = (h->failing_ms >= l->grace_ms || dsdn_liveness_unstable(l, h)) && active_ms >= l->grace_ms;
+    bool backed_off = active_ms >= h->failing_ms / 2 || active_ms >= BACKOFF_MAX_MS;
+    bool overdue = (h->failing_ms >= l->grace_ms || dsdn_liveness_unstable(l, h)) && active_ms >= l->grace_ms && backed_off;
     bool in_the_way = h->blocks && h->probed_ticks - h->failed_ticks >= BLOCKED_MS &&
                       active_ms >= l->grace_ms / HOLDOFF_SHARE;
     if (h->strikes < DSDN_LIVENESS_STRIKES || (!overdue && !in_the_way)) return false;
@@ -191,5 +194,6 @@ void dsdn_repair_plan(struct dsdn_liveness *l, const struct dsdn_state *s, uint6
         else if (dsdn_repair_quarantined(n) && release_due(&p, h, n))
             set_status(&p, n, DSDN_NODE_ACTIVE);
         if (!h->misses) question_doubts(&p, h);
+        h->blocks = false; /* another member may make the assignment; if not, the next plan finds it waiting again */
     }
 }
