@@ -465,6 +465,21 @@ static void one_upload_does_not_start_endless_quarantines(void **unused)
     expect_whole();
 }
 
+static void steady_uploads_do_not_either(void **unused)
+{
+    (void)unused;
+    network(4, 3, 2);
+    net.hosts[0].hidden[1] = true;
+    run(HOUR + 5 * MINUTE);
+    net.quarantines = 0;
+    for (int i = 0; i < 16; i++) {
+        declare_chunks(1);
+        run(55 * SECOND);
+    }
+    expect_whole();
+    assert_in_range(net.quarantines, 0, 2 * 2);
+}
+
 /* ---- spot checks ---- */
 
 static void one_lost_replica_is_found(void **unused)
@@ -705,6 +720,7 @@ int main(void)
         TEST(time_without_probes_does_not_count),
         TEST(one_member_cannot_condemn_a_node),
         TEST(one_upload_does_not_start_endless_quarantines),
+        TEST(steady_uploads_do_not_either),
         TEST(one_lost_replica_is_found),
         TEST(a_node_that_serves_nothing_is_replaced),
         TEST(new_nodes_get_a_share),

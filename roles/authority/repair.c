@@ -157,10 +157,11 @@ static bool quarantine_due(struct planning *p, struct dsdn_node_health *h, const
      * and waits twice as long after each release that it did not agree with. */
     bool released = n->cause == DSDN_CAUSE_DECISION && n->reason == DSDN_REASON_UNREACHABLE;
     uint64_t active_ms = released ? p->time_ms - n->status_ms : UINT64_MAX;
-    bool backed_off = active_ms >= h->failing_ms / 2 || active_ms >= BACKOFF_MAX_MS;
-    bool overdue = (h->failing_ms >= l->grace_ms || dsdn_liveness_unstable(l, h)) && active_ms >= l->grace_ms && backed_off;
+    bool backed_off = active_ms >= h->failing_ms / 2;
+    bool overdue = (h->failing_ms >= l->grace_ms || dsdn_liveness_unstable(l, h)) &&
+                   active_ms >= (backed_off ? l->grace_ms : BACKOFF_MAX_MS);
     bool in_the_way = h->blocks && h->probed_ticks - h->failed_ticks >= BLOCKED_MS &&
-                      active_ms >= l->grace_ms / HOLDOFF_SHARE;
+                      active_ms >= (backed_off ? l->grace_ms / HOLDOFF_SHARE : l->grace_ms);
     if (h->strikes < DSDN_LIVENESS_STRIKES || (!overdue && !in_the_way)) return false;
     if (!dsdn_liveness_recent(l, h)) return false;
     /* With fewer than two healthy nodes nothing can be copied, and the coordinator is probably cut off. */
