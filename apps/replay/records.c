@@ -44,7 +44,7 @@ int records_format(const struct options *options, enum format *format, struct ds
         return dsdn_fail(error, DSDN_E_USAGE, "no %s file is written; spreadsheets open .csv (--format says what else there is)",
                          end);
     char path[OUTPUT_PATH_MAX];
-    bool file = !output_is_standard(options->output);
+    bool file = !spool_needed(options->output); /* SQLite cannot write to a pipe or a device */
     const char *name = options->format ? options->format : names[format_of_file(options->output ? options->output : "-")];
     size_t i = 0;
     while (i < sizeof names / sizeof names[0] && strcmp(name, names[i]) != 0) i++;
