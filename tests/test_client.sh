@@ -120,8 +120,10 @@ refuses 2 "AGAIN" dsdn delete third --patience 3
 
 # ---- a copy on a node that accepts connections and says nothing does not count
 devnet
-ends 0 dsdn status first
-says "1 of 1 copies"
+for _ in {1..20}; do # more than the sessions that a node grants one key in ten seconds
+    ends 0 dsdn status first
+    says "1 of 1 copies"
+done
 kill -STOP "${pid[node]}"
 dsdn verify first >verify 2>&1 &
 verify=$!

@@ -22,12 +22,20 @@ int dsdn_check_begin(struct dsdn_check *c, const struct dsdn_check_options *o, u
     return rc ? rc : dsdn_client_challenge(c->client, &chunk, o->random + 32, now_ms, &id, error);
 }
 
-/* The client sends a transfer's own request only after the handshake has succeeded. */
+static bool is_prove(const struct dsdn_client_out *out)
+{
+    struct dsdn_ask ask;
+    return dsdn_ask_decode(out->head.bytes, out->head.len, &ask, NULL) == 0 && ask.kind == DSDN_ASK_PROVE;
+}
+
+/* The client sends PROVE only after the node has proved its identity, and a transfer's own request only after the
+ * whole handshake.  A check that wants no block stops before PROVE, so it uses none of the few sessions that a node
+ * grants one key. */
 static void send_request(struct dsdn_check *c, const struct dsdn_client_out *out, uint64_t now_ms)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
     uint64_t tag = out->tag;
-    c->reached |= out->transfer != 0;
+    c->reached |= out->transfer != 0 || (!c->wants_block && is_prove(out));
     if (c->reached && !c->wants_block)
         c->over = c->passed = true;
     else if (dsdn_carry_ask(c->carrier, c->address, tag, out->head, out->bytes, &error))
