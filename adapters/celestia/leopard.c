@@ -95,7 +95,7 @@ struct dsdn_leopard *dsdn_leopard_new(uint32_t k)
     if (!k || k > DSDN_LEOPARD_K_MAX || (k & (k - 1))) return NULL;
     bool wide = k > K_NARROW;
     struct field f = {.bits = wide ? 16 : 8, .modulus = wide ? 0xffff : 0xff};
-    uint16_t skew[2 * DSDN_LEOPARD_K_MAX];
+    uint16_t skew[2 * DSDN_LEOPARD_K_MAX] = {0}; /* skew_fill leaves out one unused place for k = 128 */
     uint32_t places = 2 * k - 1, table_len = wide ? TABLE_WIDE : TABLE_NARROW;
     struct dsdn_leopard *leopard = calloc(1, sizeof *leopard + (size_t)places * table_len);
     f.log = calloc(2 * ((size_t)f.modulus + 1), sizeof *f.log);

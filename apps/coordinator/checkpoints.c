@@ -240,7 +240,7 @@ void checkpoints_applied(struct checkpoints *k, const struct dsdn_state *s, cons
         memcpy(k->batch, batch->batch.bytes, sizeof k->batch);
         k->has_batch = true;
     }
-    for (const struct dsdn_prepared_bundle *b = batch->bundles; b < batch->bundles + batch->bundle_cnt; b++)
+    for (const struct dsdn_prepared_bundle *b = batch->bundles; b && b < batch->bundles + batch->bundle_cnt; b++)
         for (uint32_t op = b->first_op; op < b->first_op + b->op_cnt; op++)
             if (batch->ops[op].event == dsdn_EVENT_checkpoint_declared)
                 take_declaration(k, s, batch, &b->bundle, &batch->ops[op]);

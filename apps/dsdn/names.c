@@ -84,7 +84,7 @@ static int read_candidate(struct names *n, const char *name, struct dsdn_version
 int names_read_all(struct names *n, struct dsdn_error *error)
 {
     uint32_t unread = 0;
-    for (struct dsdn_version *v = n->versions.items; v < n->versions.items + n->versions.cnt; v++) {
+    for (struct dsdn_version *v = n->versions.items; v && v < n->versions.items + n->versions.cnt; v++) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         char hex[65];
         int rc = v->known || v->state != DSDN_VERSION_COMPLETE ? DSDN_OK : read_name(n, v, &why);
@@ -129,7 +129,7 @@ int names_is_newest(struct names *n, const char *name, const uint8_t object[32],
     const struct dsdn_version *own = dsdn_versions_find(&n->versions, follower_state(&n->agent->follower), n->owner, object);
     uint8_t key[32];
     *newest = own && dsdn_name_key(name, key);
-    for (struct dsdn_version *v = n->versions.items; *newest && v < n->versions.items + n->versions.cnt; v++) {
+    for (struct dsdn_version *v = n->versions.items; *newest && v && v < n->versions.items + n->versions.cnt; v++) {
         if (v == own || v->declared_ms < own->declared_ms) continue;
         int rc = v->known || v->state != DSDN_VERSION_COMPLETE ? DSDN_OK : read_candidate(n, name, v, error);
         if (rc) return rc;
@@ -151,7 +151,7 @@ static const struct dsdn_version *newer_incomplete(const struct names *n, const 
 {
     uint8_t key[32];
     if (!dsdn_name_key(name, key)) return NULL;
-    for (const struct dsdn_version *v = n->versions.items; v < n->versions.items + n->versions.cnt && v != current; v++)
+    for (const struct dsdn_version *v = n->versions.items; v && v < n->versions.items + n->versions.cnt && v != current; v++)
         if (dsdn_version_has_name(v, key)) return v;
     return NULL;
 }

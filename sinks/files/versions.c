@@ -126,7 +126,7 @@ enum dsdn_current dsdn_versions_current(const struct dsdn_versions *versions, co
                                         struct dsdn_version **version)
 {
     *version = NULL;
-    for (struct dsdn_version *v = versions->items; v < versions->items + versions->cnt; v++) {
+    for (struct dsdn_version *v = versions->items; v && v < versions->items + versions->cnt; v++) {
         if (*version && v->declared_ms < (*version)->declared_ms) break;
         if (v->state != DSDN_VERSION_COMPLETE || (v->known && !dsdn_version_has_name(v, name_key))) continue;
         bool second = *version != NULL;

@@ -88,7 +88,7 @@ static void note_column(struct found *f, const char *const *row)
 static void note(void *self, const char *const *row)
 {
     const struct survey *s = self;
-    for (struct found *f = s->tables; f < s->tables + s->cnt; f++) {
+    for (struct found *f = s->tables; f && f < s->tables + s->cnt; f++) {
         if (strcmp(f->layout.name, row[TABLE]) != 0) continue;
         f->exists = true;
         f->is_table = *row[IS_TABLE] == 't';
@@ -124,7 +124,7 @@ static bool is_ours(const struct survey *s, const struct found *f)
 static int judge(struct dsdn_mirror *m, const struct survey *s, struct dsdn_error *error)
 {
     const char *schema = m->options.schema;
-    for (const struct found *f = s->tables; f < s->tables + s->cnt; f++) {
+    for (const struct found *f = s->tables; f && f < s->tables + s->cnt; f++) {
         if (!f->exists || is_ours(s, f)) continue;
         if (f->described)
             return dsdn_fail(error, DSDN_E_USAGE,
@@ -135,7 +135,7 @@ static int judge(struct dsdn_mirror *m, const struct survey *s, struct dsdn_erro
                          "%.63s.%s exists and was not created by dsdn-mirror; nothing was changed. To do: %s", schema,
                          f->layout.name, DSDN_ADVICE_SCHEMA);
     }
-    for (const struct found *f = s->tables; f < s->tables + s->cnt; f++) {
+    for (const struct found *f = s->tables; f && f < s->tables + s->cnt; f++) {
         if (*f->retyped) {
             m->server.advice = "rename or drop that column, and the mirror adds and fills its own";
             return dsdn_fail(error, DSDN_E_AGAIN, "the column %s of %.63s.%s is not of the type that the mirror writes",
