@@ -54,6 +54,9 @@ const char *dsdn_http_tls_advice(const struct dsdn_http_answer *answer)
 {
     if (answer->end != DSDN_HTTP_TLS || !answer->detail) return "";
     if (strstr(answer->detail, "wrong version number")) return "; the port does not use TLS: write http://";
+    /* A plain HTTP server answers the handshake or closes the connection, depending on the handshake's random bytes. */
+    if (strstr(answer->detail, "SSL_ERROR_SYSCALL") || strstr(answer->detail, "unexpected eof") || strstr(answer->detail, "reset"))
+        return "; the server closed the connection during the handshake; if the port does not use TLS, write http://";
     if (strstr(answer->detail, "self") || strstr(answer->detail, "issuer"))
         return "; for a private certificate, name its authority with --ca-file or SSL_CERT_FILE";
     return "";
