@@ -2,7 +2,7 @@
 
 #include "adapters/celestia/base64.h"
 #include "adapters/celestia/commitment.h"
-#include "adapters/celestia/http.h"
+#include "net/http.h"
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/json_rpc.h"
 #include "adapters/celestia/proof.h"

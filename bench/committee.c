@@ -6,7 +6,7 @@
 #include "sinks/committee/seat.h"
 #include "sinks/committee/stand.h"
 #include "sinks/publish/journal.h"
-#include "sinks/transfer/carrier.h"
+#include "net/rpc/carrier.h"
 
 #include <pthread.h>
 #include <poll.h>

@@ -56,30 +56,30 @@ target_link_libraries(test_full PRIVATE dsdn_follower)
 target_link_libraries(test_dashboard_reader PRIVATE dsdn_dashboard)
 target_link_libraries(test_agreed PRIVATE dsdn_cli)
 # What the coordinator's part sees of log, node and publisher the test says.
-target_sources(test_outage PRIVATE ${PROJECT_SOURCE_DIR}/apps/coordinator/outage.c)
+target_sources(test_outage PRIVATE ${PROJECT_SOURCE_DIR}/services/coordinator/outage.c)
 foreach(name follow_status follow_sync follow_store reader_head submitter_trouble publisher_status publisher_first signer_floor signer_find
              shelf_settled outage_blobs)
   target_link_options(test_outage PRIVATE LINKER:--wrap=dsdn_${name})
 endforeach()
-target_sources(test_outage_markers PRIVATE ${PROJECT_SOURCE_DIR}/apps/coordinator/markers.c)
-target_sources(test_outage_span PRIVATE ${PROJECT_SOURCE_DIR}/apps/coordinator/recovery.c)
-target_sources(test_outage_proof PRIVATE ${PROJECT_SOURCE_DIR}/apps/replay/outage.c ${PROJECT_SOURCE_DIR}/apps/replay/verdict.c
-                                         ${PROJECT_SOURCE_DIR}/apps/follower/quorum_set.c)
-target_sources(test_agreed PRIVATE ${PROJECT_SOURCE_DIR}/apps/validator/agreed.c)
+target_sources(test_outage_markers PRIVATE ${PROJECT_SOURCE_DIR}/services/coordinator/markers.c)
+target_sources(test_outage_span PRIVATE ${PROJECT_SOURCE_DIR}/services/coordinator/recovery.c)
+target_sources(test_outage_proof PRIVATE ${PROJECT_SOURCE_DIR}/audit/outage.c ${PROJECT_SOURCE_DIR}/audit/verdict.c
+                                         ${PROJECT_SOURCE_DIR}/services/host/quorum_set.c)
+target_sources(test_agreed PRIVATE ${PROJECT_SOURCE_DIR}/services/validator/agreed.c)
 target_link_libraries(test_home PRIVATE dsdn_follower)
-target_sources(test_home PRIVATE ${PROJECT_SOURCE_DIR}/apps/validator/home.c)
-target_sources(test_node_keep PRIVATE ${PROJECT_SOURCE_DIR}/apps/node/compute_keep.c ${PROJECT_SOURCE_DIR}/apps/node/compute_files.c
-                                      ${PROJECT_SOURCE_DIR}/apps/node/compute.c)
+target_sources(test_home PRIVATE ${PROJECT_SOURCE_DIR}/services/validator/home.c)
+target_sources(test_node_keep PRIVATE ${PROJECT_SOURCE_DIR}/services/node/compute_keep.c ${PROJECT_SOURCE_DIR}/services/node/compute_files.c
+                                      ${PROJECT_SOURCE_DIR}/services/node/compute.c)
 target_link_libraries(test_node_keep PRIVATE dsdn_follower)
-target_sources(test_node_post PRIVATE ${PROJECT_SOURCE_DIR}/apps/node/post.c)
+target_sources(test_node_post PRIVATE ${PROJECT_SOURCE_DIR}/services/node/post.c)
 target_link_libraries(test_node_post PRIVATE dsdn_follower)
-target_sources(test_node_recall PRIVATE ${PROJECT_SOURCE_DIR}/apps/node/recall.c)
+target_sources(test_node_recall PRIVATE ${PROJECT_SOURCE_DIR}/services/node/recall.c)
 target_link_libraries(test_node_recall PRIVATE dsdn_follower)
 target_link_libraries(test_submission PRIVATE dsdn_follower)
 target_link_libraries(test_follower_cache PRIVATE dsdn_follower)
 target_link_libraries(test_height_cache PRIVATE dsdn_follower)
-target_sources(test_height_cache PRIVATE ${PROJECT_SOURCE_DIR}/apps/dsdn/log_copy.c)
-target_sources(test_join_fetch PRIVATE ${PROJECT_SOURCE_DIR}/apps/follower/join_fetch.c ${PROJECT_SOURCE_DIR}/apps/coordinator/checkpoints.c)
+target_sources(test_height_cache PRIVATE ${PROJECT_SOURCE_DIR}/client/log_copy.c)
+target_sources(test_join_fetch PRIVATE ${PROJECT_SOURCE_DIR}/services/host/join_fetch.c ${PROJECT_SOURCE_DIR}/services/coordinator/checkpoints.c)
 target_sources(test_simulate_disk PRIVATE simulate/disk.c)
 
 # What runs WebAssembly, on modules that are text here.
@@ -116,7 +116,7 @@ add_dependencies(test_vm vm_guest)
 
 # Whole networks in one thread (docs/testing.md).  Sockets, clocks, disks and signatures are the simulator's own.
 file(GLOB simulate_sources CONFIGURE_DEPENDS simulate/*.c)
-add_executable(dsdn-simulate ${simulate_sources} ${PROJECT_SOURCE_DIR}/apps/follower/fallback.c)
+add_executable(dsdn-simulate ${simulate_sources} ${PROJECT_SOURCE_DIR}/services/host/fallback.c)
 target_link_libraries(dsdn-simulate PRIVATE dsdn_build dsdn_cli dsdn_sinks dsdn_roles dsdn_statemachine dsdn_log)
 target_link_options(dsdn-simulate PRIVATE LINKER:--wrap=opendir,--wrap=readdir,--wrap=closedir,--wrap=mmap,--wrap=madvise)
 file(GLOB simulate_cases CONFIGURE_DEPENDS simulate/cases/*.txt) # networks that failed once

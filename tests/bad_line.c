@@ -74,7 +74,7 @@ static bool answer_http(int client, const char *word)
     return false;
 }
 
-/* Makes batches a refusal (sinks/fallback/message.h). */
+/* Makes batches a refusal (log/fallback_message.h). */
 static void refuse(char *bytes, size_t len)
 {
     static const char words[] = "\33]0;rude\7";

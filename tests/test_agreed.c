@@ -1,7 +1,7 @@
 /* An operator agrees to a quorum set as a whole: a part of it, or more, he never saw. */
 #include "tests/scratch.h"
 
-#include "apps/validator/options.h"
+#include "services/validator/options.h"
 
 static void agreed_to_all_or_none(void **state)
 {

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "sinks/transfer/carrier.h"
+#include "net/rpc/carrier.h"
 
 #include <nng/nng.h>
 #include <nng/protocol/reqrep0/rep.h>

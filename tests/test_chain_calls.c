@@ -1,8 +1,8 @@
-/* What programs ask by name about stake and standing (apps/follower/chain_calls.h), as gateway and
+/* What programs ask by name about stake and standing (views/chain_calls.h), as gateway and
  * coordinator answer it. */
 #include "tests/chain_util.h"
 
-#include "apps/follower/chain_calls.h"
+#include "views/chain_calls.h"
 
 static struct chain chain;
 

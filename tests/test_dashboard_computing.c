@@ -2,7 +2,7 @@
  * earlier batch later what it said there when that was the newest. */
 #include "tests/rent_util.h"
 
-#include "apps/dashboard/reader.h"
+#include "views/dashboard/reader.h"
 #include "roles/game/queries.h"
 #include "roles/generator/generator.h"
 #include "roles/wasm/area.h"

@@ -2,7 +2,7 @@
  * supply. */
 #include "tests/rent_util.h"
 
-#include "apps/dashboard/history.h"
+#include "views/dashboard/history.h"
 #include "roles/chain/queries.h"
 #include "roles/generator/generator.h"
 

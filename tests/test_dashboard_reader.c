@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "apps/dashboard/directory.h"
-#include "apps/follower/clock.h"
+#include "views/dashboard/directory.h"
+#include "net/clock.h"
 #include "roles/generator/generator.h"
 #include "tests/scratch.h"
 

@@ -3,7 +3,7 @@
  * batches, direct bundles and rollbacks.  Only the DA node is the test's own. */
 #include "tests/follow_one.h"
 
-#include "apps/follower/follower.h"
+#include "services/host/follower.h"
 
 static struct follower follower;
 static struct path dir;

@@ -1,5 +1,5 @@
 /* A full disk is borne, and one that loses what it took is not. */
-#include "apps/follower/full.h"
+#include "services/host/full.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

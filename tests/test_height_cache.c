@@ -1,13 +1,13 @@
-/* A cached height is exactly what was read, or it is absent (apps/follower/height_cache.h); and the copies of the log that
- * concurrent commands make of each other (apps/dsdn/log_copy.h). */
+/* A cached height is exactly what was read, or it is absent (services/host/height_cache.h); and the copies of the log that
+ * concurrent commands make of each other (client/log_copy.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "apps/dsdn/log_copy.h"
-#include "apps/follower/height_cache.h"
+#include "client/log_copy.h"
+#include "services/host/height_cache.h"
 #include "log/io.h"
 
 #include <ftw.h>

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "apps/dashboard/history.h"
+#include "views/dashboard/history.h"
 #include "roles/dsdn.h"
 #include "roles/generator/generator.h"
 #include "roles/storage/placement.h"

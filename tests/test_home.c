@@ -2,7 +2,7 @@
  * from one that was moved. */
 #include "tests/scratch.h"
 
-#include "apps/validator/program.h"
+#include "services/validator/program.h"
 
 static int check(const char *dir, bool moved)
 {

@@ -2,8 +2,8 @@
  * that lies.  Requests are calls into the coordinator's store; test_join.sh has HTTP. */
 #include "tests/follow_util.h"
 
-#include "apps/coordinator/checkpoints.h"
-#include "apps/follower/join_fetch.h"
+#include "services/coordinator/checkpoints.h"
+#include "services/host/join_fetch.h"
 #include "statemachine/checkpoint.h"
 
 #include <sys/stat.h>

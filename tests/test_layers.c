@@ -2,9 +2,9 @@
  * what was certified without asking anybody. */
 #include "tests/witness_util.h"
 
-#include "apps/follower/clock.h"
-#include "apps/follower/fallback.h"
-#include "sinks/transfer/carrier.h"
+#include "net/clock.h"
+#include "services/host/fallback.h"
+#include "net/rpc/carrier.h"
 
 #include <time.h>
 

@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "sinks/fallback/message.h"
+#include "log/fallback_message.h"
 
 enum { BODY = 64 };
 

@@ -1,11 +1,11 @@
 /* link: --wrap=follower_state --wrap=dsdn_node_computed */
-/* What workloads leave on a node's disk, and for how long (apps/node/compute.h). */
+/* What workloads leave on a node's disk, and for how long (services/node/compute.h). */
 #include "tests/rent_util.h"
 
 #include "tests/scratch.h"
 
-#include "apps/node/compute.h"
-#include "apps/node/program.h"
+#include "services/node/compute.h"
+#include "services/node/program.h"
 #include "roles/work/queries.h"
 
 #include <sys/stat.h>

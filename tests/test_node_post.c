@@ -1,11 +1,11 @@
-/* When a node's bundles go to the primary, past the coordinator (apps/node/post.h). */
+/* When a node's bundles go to the primary, past the coordinator (services/node/post.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "apps/node/post.h"
+#include "services/node/post.h"
 
 #include <netinet/in.h>
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * correct result. */
 #include "tests/follow_util.h"
 
-#include "apps/node/program.h"
+#include "services/node/program.h"
 #include "statemachine/checkpoint.h"
 
 enum { BATCHES = 24, CHECKPOINT = 18, LAST = START + 2 * BATCHES };

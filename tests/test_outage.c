@@ -2,7 +2,7 @@
  * certify them, what the primary gets, and what people are told.  Log, node and layers are numbers that a
  * table changes. */
 #include "apps/coordinator/contract.h"
-#include "apps/coordinator/coordinator.h"
+#include "services/coordinator/coordinator.h"
 #include "tests/fail_call.h"
 #include "tests/scratch.h"
 

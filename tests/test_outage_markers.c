@@ -4,7 +4,7 @@
 #include "tests/fail_call.h"
 #include "tests/follow_util.h"
 
-#include "apps/coordinator/coordinator.h"
+#include "services/coordinator/coordinator.h"
 #include "sinks/fallback/approve.h"
 
 static struct net net;

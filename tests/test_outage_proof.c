@@ -2,8 +2,8 @@
  * Archive, batches and certificates are real; the heights are taken for proven (test_celestia_audit). */
 #include "tests/follow_util.h"
 
-#include "apps/follower/quorum_set.h"
-#include "apps/replay/celestia.h"
+#include "services/host/quorum_set.h"
+#include "audit/celestia.h"
 #include "apps/replay/commands.h"
 #include "log/archive.h"
 

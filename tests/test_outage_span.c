@@ -3,7 +3,7 @@
  * --wrap=dsdn_store_read */
 /* Which batches and heights the coordinator puts into the proof of an outage, and when it has the file made.
  * The log is a story, and whoever makes the file does what the test says. */
-#include "apps/coordinator/coordinator.h"
+#include "services/coordinator/coordinator.h"
 #include "tests/fail_call.h"
 #include "tests/scratch.h"
 

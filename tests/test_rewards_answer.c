@@ -1,8 +1,8 @@
-/* What gateway and coordinator say of a node's rewards (apps/follower/rewards.h) takes bounded work, however
+/* What gateway and coordinator say of a node's rewards (views/rewards.h) takes bounded work, however
  * many receipts it has. */
 #include "tests/rent_util.h"
 
-#include "apps/follower/rewards.h"
+#include "views/rewards.h"
 
 static struct chain chain;
 

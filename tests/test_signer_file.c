@@ -5,7 +5,7 @@
 #include "tests/store_util.h"
 #include "tests/genuine_wrap.h"
 
-#include "sinks/fallback/message.h"
+#include "log/fallback_message.h"
 #include "sinks/fallback/outage.h"
 #include "sinks/publish/journal.h"
 

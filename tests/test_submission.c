@@ -1,11 +1,11 @@
-/* The list of coordinators, what counts as a coordinator's response, and failover (apps/follower/submission.h). */
+/* The list of coordinators, what counts as a coordinator's response, and failover (services/host/submission.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "apps/follower/submission.h"
+#include "services/host/submission.h"
 
 #include <netinet/in.h>
 #include <stdio.h>

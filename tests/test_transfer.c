@@ -7,7 +7,7 @@
 
 #include "roles/storage/chunk.h"
 #include "roles/storage/queries.h"
-#include "sinks/transfer/carrier.h"
+#include "net/rpc/carrier.h"
 
 #include <time.h>
 

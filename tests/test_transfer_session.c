@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "sinks/transfer/resolve.h"
+#include "net/rpc/resolve.h"
 #include "tests/sim/transfer.h"
 
 /* ---- frames ---- */

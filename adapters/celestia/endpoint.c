@@ -1,7 +1,7 @@
 #include "adapters/celestia/endpoint.h"
 
 #include "adapters/celestia/endpoint_env.h"
-#include "adapters/celestia/http.h"
+#include "net/http.h"
 
 #include <stdio.h>
 #include <strings.h>

@@ -8,7 +8,7 @@
 #define DSDN_ADAPTERS_CELESTIA_RPC_H
 
 #include "adapters/celestia/endpoint.h"
-#include "adapters/celestia/http.h"
+#include "net/http.h"
 #include "adapters/celestia/json_rpc.h"
 
 enum dsdn_retry {

@@ -1,12 +1,12 @@
 /* ceremony.c: `ceremony`: the members of a committee make their group key, each on its own machine; and
  * `faults`. */
-#include "apps/coordinator/committee.h"
+#include "services/coordinator/committee.h"
 #include "apps/coordinator/network.h"
-#include "apps/coordinator/roster.h"
+#include "services/coordinator/roster.h"
 
 #include "apps/cli/writable.h"
-#include "apps/follower/clock.h"
-#include "apps/follower/loop.h"
+#include "net/clock.h"
+#include "net/loop.h"
 #include "log/genesis.h"
 #include "log/key_file.h"
 #include "net/lines.h"
@@ -14,7 +14,7 @@
 #include "sinks/committee/accuse.h"
 #include "sinks/committee/ceremony.h"
 #include "sinks/committee/message.h"
-#include "sinks/transfer/carrier.h"
+#include "net/rpc/carrier.h"
 #include "statemachine/engine.h"
 
 #include <stdlib.h>

@@ -4,7 +4,7 @@
 #define DSDN_APPS_COORDINATOR_CONTRACT_H
 
 #include "apps/cli/cli.h"
-#include "apps/coordinator/options.h"
+#include "services/coordinator/options.h"
 
 struct contract {
     const char *url; /* of the running coordinator */

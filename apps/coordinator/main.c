@@ -1,6 +1,6 @@
 /* main.c: dsdn-coordinator: the loop. */
-#include "apps/coordinator/api.h"
-#include "apps/coordinator/run.h"
+#include "services/coordinator/api.h"
+#include "services/coordinator/run.h"
 #include "net/service.h"
 
 #include <signal.h>

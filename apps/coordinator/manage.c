@@ -1,11 +1,11 @@
 /* manage.c: the commands that speak to a running coordinator: clients of its routes (api.h). */
 #include "apps/coordinator/contract.h"
-#include "apps/coordinator/words.h"
+#include "services/coordinator/words.h"
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "sinks/publish/registration.h"
 
-#include "adapters/celestia/http.h"
+#include "net/http.h"
 
 #include <curl/curl.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 #include "apps/coordinator/network.h"
 
-#include "apps/coordinator/roster.h"
-#include "apps/coordinator/stream.h"
+#include "services/coordinator/roster.h"
+#include "services/coordinator/stream.h"
 #include "adapters/celestia/reader.h"
 #include "log/genesis.h"
 #include "log/hash.h"

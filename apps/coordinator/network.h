@@ -3,7 +3,7 @@
 #ifndef DSDN_APPS_COORDINATOR_NETWORK_H
 #define DSDN_APPS_COORDINATOR_NETWORK_H
 
-#include "apps/coordinator/options.h"
+#include "services/coordinator/options.h"
 
 /* The chain id of a primary that is a mock: dsdn-devnet, or the one inside `serve --mock-da`. */
 #define NETWORK_DEVNET_CHAIN "devnet-1"

@@ -1,9 +1,9 @@
 #include "apps/coordinator/contract.h"
 #include "apps/coordinator/network.h"
-#include "apps/coordinator/roster.h"
+#include "services/coordinator/roster.h"
 
 #include "adapters/celestia/reader.h"
-#include "apps/cli/tokens.h"
+#include "views/tokens.h"
 #include "log/genesis.h"
 #include "log/typed.h"
 #include "statemachine/follow.h"

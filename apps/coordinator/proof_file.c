@@ -1,9 +1,9 @@
 /* proof_file.c: `fallback proof`: fetches the proof of the newest outage from a running coordinator into a
  * file. */
 #include "apps/coordinator/contract.h"
-#include "apps/coordinator/stream.h"
+#include "services/coordinator/stream.h"
 
-#include "adapters/celestia/http.h"
+#include "net/http.h"
 
 #include <curl/curl.h>
 #include <errno.h>

@@ -1,7 +1,7 @@
 /* account.c: `dsdn balance` and `dsdn transfer`. */
-#include "apps/dsdn/rent.h"
+#include "client/rent.h"
 
-#include "apps/cli/tokens.h"
+#include "views/tokens.h"
 #include "apps/dsdn/language.h"
 
 #include "log/typed.h"

@@ -1,6 +1,6 @@
 /* accuse.c: members of a committee who broke its rules are shown to the log (docs/formats/disputes.md). */
-#include "apps/cli/tokens.h"
-#include "apps/dsdn/agent.h"
+#include "views/tokens.h"
+#include "client/agent.h"
 
 #include "roles/committee/queries.h"
 #include "roles/dsdn.h"

@@ -1,9 +1,9 @@
 /* estimate.c: what an upload would come to, by the state as it is. */
-#include "apps/dsdn/job.h"
+#include "client/job.h"
 
-#include "apps/cli/tokens.h"
+#include "views/tokens.h"
 #include "apps/dsdn/language.h"
-#include "apps/dsdn/quote.h"
+#include "client/quote.h"
 
 #include "roles/chain/queries.h"
 #include "roles/registry/queries.h"

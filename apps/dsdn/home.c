@@ -3,8 +3,8 @@
 
 #include "adapters/celestia/endpoint.h"
 #include "apps/dsdn/language.h"
-#include "apps/follower/follower.h"
-#include "apps/follower/offer.h"
+#include "services/host/follower.h"
+#include "services/host/offer.h"
 #include "log/key_file.h"
 
 #include <errno.h>

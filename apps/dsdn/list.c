@@ -1,9 +1,9 @@
 /* list.c: `dsdn list`: one line per version, oldest first:  OBJECT SIZE NAME, or with --long:  OBJECT SIZE DATE STATE NAME */
-#include "apps/dsdn/names.h"
+#include "client/names.h"
 
-#include "apps/dsdn/files.h"
+#include "client/files.h"
 #include "apps/dsdn/language.h"
-#include "apps/dsdn/rent.h"
+#include "client/rent.h"
 
 #include "log/typed.h"
 

@@ -1,7 +1,7 @@
 /* node.c: `dsdn node`: registers a storage node, as `dsdn-node init --post` does, and updates it. */
 #include "apps/dsdn/node.h"
 
-#include "apps/cli/tokens.h"
+#include "views/tokens.h"
 #include "apps/dsdn/language.h"
 
 #include "log/key_file.h"

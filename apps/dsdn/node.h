@@ -2,7 +2,7 @@
 #ifndef DSDN_APPS_DSDN_NODE_H
 #define DSDN_APPS_DSDN_NODE_H
 
-#include "apps/dsdn/agent.h"
+#include "client/agent.h"
 
 /* Finds the row of a node that the user operates.  `name` is its id or the first digits of that; NULL means the node of
  * --node-key, or of the user's own key. */

@@ -1,5 +1,5 @@
 /* nonce.c: the number for a bundle that is signed away from the network. */
-#include "apps/dsdn/agent.h"
+#include "client/agent.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
 /* rent_notice.c: tells the owner when files will be deleted, or were. */
-#include "apps/dsdn/rent.h"
+#include "client/rent.h"
 
 #include "apps/dsdn/language.h"
 

@@ -1,9 +1,9 @@
 /* rewards.c: what nodes earned, and why something is not paid (docs/node.md, "Pay"). */
-#include "apps/dsdn/rent.h"
+#include "client/rent.h"
 
-#include "apps/cli/tokens.h"
+#include "views/tokens.h"
 #include "apps/dsdn/language.h"
-#include "apps/follower/rewards.h"
+#include "views/rewards.h"
 
 #include "roles/dsdn.h"
 #include "roles/rent/queries.h"

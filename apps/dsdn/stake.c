@@ -1,6 +1,6 @@
 /* stake.c: tokens locked behind nodes (docs/ledger.md). */
-#include "apps/cli/tokens.h"
-#include "apps/dsdn/agent.h"
+#include "views/tokens.h"
+#include "client/agent.h"
 
 #include "log/typed.h"
 #include "roles/chain/queries.h"

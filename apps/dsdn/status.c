@@ -1,10 +1,10 @@
 /* status.c: `dsdn status` and `dsdn verify`: where the replicas of a file are, and whether their nodes can serve them. */
-#include "apps/dsdn/agent.h"
+#include "client/agent.h"
 
 #include "apps/dsdn/language.h"
-#include "apps/dsdn/probe.h"
-#include "apps/dsdn/rent.h"
-#include "apps/dsdn/workloads.h"
+#include "client/probe.h"
+#include "client/rent.h"
+#include "client/workloads.h"
 
 #include "log/typed.h"
 #include "roles/dsdn.h"

@@ -1,8 +1,8 @@
 /* why.c: why the copies of an object are where they are, and why one that is missing is. */
-#include "apps/dsdn/agent.h"
+#include "client/agent.h"
 
 #include "apps/dsdn/language.h"
-#include "apps/dsdn/rent.h"
+#include "client/rent.h"
 
 #include "roles/dsdn.h"
 #include "roles/duties/duties.h"

@@ -1,9 +1,9 @@
 /* why_money.c: `why` of a receipt, a node or an owner: where the money is, and why it is not more. */
-#include "apps/dsdn/rent.h"
+#include "client/rent.h"
 
-#include "apps/cli/tokens.h"
+#include "views/tokens.h"
 #include "apps/dsdn/language.h"
-#include "apps/follower/money_story.h"
+#include "views/money_story.h"
 
 #include "roles/authority/repair.h"
 #include "roles/chain/queries.h"

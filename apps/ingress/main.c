@@ -1,5 +1,5 @@
 /* main.c: dsdn-ingress: its options. */
-#include "apps/ingress/options.h"
+#include "services/gateway/options.h"
 
 #include "adapters/celestia/reader.h"
 

@@ -1,5 +1,5 @@
 /* main.c: dsdn-mirror: its options. */
-#include "apps/mirror/options.h"
+#include "services/mirror/options.h"
 
 #include "adapters/celestia/reader.h"
 

@@ -1,9 +1,9 @@
 /* init.c: dsdn-node init: a key, an empty store, and the event by which the node enters the registry. */
-#include "apps/node/options.h"
-#include "apps/node/post.h"
-#include "apps/node/program.h"
+#include "services/node/options.h"
+#include "services/node/post.h"
+#include "services/node/program.h"
 
-#include "apps/follower/offer.h"
+#include "services/host/offer.h"
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"

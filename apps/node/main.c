@@ -1,8 +1,8 @@
 /* main.c: dsdn-node: its commands and options. */
-#include "apps/node/options.h"
+#include "services/node/options.h"
 
 #include "adapters/celestia/reader.h"
-#include "apps/follower/offer.h"
+#include "services/host/offer.h"
 #include "sinks/node/node.h"
 
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* checkpoint.c: `checkpoint create | import | list | info`. */
 #include "apps/replay/commands.h"
-#include "apps/replay/index_copy.h"
-#include "apps/replay/output.h"
-#include "apps/replay/session.h"
+#include "audit/index_copy.h"
+#include "audit/output.h"
+#include "audit/session.h"
 
 #include "log/json.h"
 #include "roles/dsdn.h"

@@ -1,7 +1,7 @@
 /* diff.c: `diff`: two logs side by side, up to the first batch where they, or what they do, differ; and the
  * rows that differ there. */
 #include "apps/replay/commands.h"
-#include "apps/replay/sides.h"
+#include "audit/sides.h"
 
 #include <errno.h>
 #include <stdlib.h>

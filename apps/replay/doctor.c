@@ -1,8 +1,8 @@
 /* doctor.c: `doctor`: a node of the primary, looked at as a log needs it. */
-#include "apps/replay/doctor.h"
+#include "audit/doctor.h"
 
 #include "apps/replay/commands.h"
-#include "apps/replay/verdict.h"
+#include "audit/verdict.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* export.c: `export`: a log, or a span of it, copied; or turned back into the bench file it came from. */
 #include "apps/replay/commands.h"
-#include "apps/replay/output.h"
+#include "audit/output.h"
 #include "apps/replay/progress.h"
-#include "apps/replay/source.h"
+#include "audit/source.h"
 
 #include "roles/neutral/bench_file.h"
 #include "statemachine/prepare.h"

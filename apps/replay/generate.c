@@ -1,7 +1,7 @@
 /* generate.c: `generate`: a log from a seed.  An engine runs beside the generator, because the logs declare
  * their roots. */
 #include "apps/replay/commands.h"
-#include "apps/replay/output.h"
+#include "audit/output.h"
 #include "apps/replay/progress.h"
 
 #include "log/typed.h"

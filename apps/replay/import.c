@@ -1,6 +1,6 @@
 /* import.c: `import`: a file of the neutral bench format as a log. */
 #include "apps/replay/commands.h"
-#include "apps/replay/output.h"
+#include "audit/output.h"
 #include "apps/replay/progress.h"
 
 #include "roles/neutral/bench_file.h"

@@ -1,7 +1,7 @@
 /* inspect.c: `inspect`: events with what became of them. */
 #include "apps/replay/commands.h"
-#include "apps/replay/events.h"
-#include "apps/replay/session.h"
+#include "views/events.h"
+#include "audit/session.h"
 
 #include <stdlib.h>
 

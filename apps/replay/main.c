@@ -1,6 +1,6 @@
 /* main.c: dsdn-replay: signals, and how it tells what went wrong. */
 #include "apps/replay/commands.h"
-#include "apps/replay/output.h"
+#include "audit/output.h"
 
 #include "apps/replay/progress.h"
 #include "log/genesis.h"

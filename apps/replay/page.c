@@ -1,7 +1,7 @@
 /* page.c: a report as one HTML file.  Its data is JSON in it; the page itself (page.html) is the same for
  * every log. */
-#include "apps/replay/output.h"
-#include "apps/replay/picture.h"
+#include "audit/output.h"
+#include "views/picture.h"
 
 #include "log/hash.h"
 

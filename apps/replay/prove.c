@@ -1,8 +1,8 @@
 /* prove.c: `prove`: a proof of one row, or of its absence, and its check. */
 #include "apps/replay/commands.h"
-#include "apps/follower/names.h"
-#include "apps/replay/output.h"
-#include "apps/replay/session.h"
+#include "views/names.h"
+#include "audit/output.h"
+#include "audit/session.h"
 
 #include "statemachine/proof.h"
 #include "statemachine/row_json.h"

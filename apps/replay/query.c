@@ -1,10 +1,10 @@
 /* query.c: `query`: rows of the state, one by its key or all of a table in key order; and views, which
  * follow from several tables. */
 #include "apps/replay/commands.h"
-#include "apps/follower/names.h"
-#include "apps/replay/records.h"
-#include "apps/replay/session.h"
-#include "apps/replay/view.h"
+#include "views/names.h"
+#include "views/records.h"
+#include "audit/session.h"
+#include "views/view.h"
 #include "roles/dsdn.h"
 #include "statemachine/system.h"
 

@@ -1,6 +1,6 @@
 /* replay.c: `dsdn-replay [--verify] SOURCE`, and `report`. */
-#include "apps/replay/output.h"
-#include "apps/replay/run.h"
+#include "audit/output.h"
+#include "audit/run.h"
 
 #include "log/typed.h"
 #include "roles/neutral/neutral.h"

@@ -1,8 +1,8 @@
 /* report.c: what a run has shown, as the JSON object that scripts rely on (docs/man/dsdn-replay.1) and
  * as lines. */
-#include "apps/replay/output.h"
-#include "apps/replay/run.h"
-#include "apps/replay/verdict.h"
+#include "audit/output.h"
+#include "audit/run.h"
+#include "audit/verdict.h"
 
 #include "log/filter.h"
 #include "log/typed.h"

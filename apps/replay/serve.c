@@ -1,11 +1,11 @@
 /* serve.c: `serve`: a log as a page, at every batch (apps/dashboard/). */
-#include "apps/replay/celestia.h"
+#include "audit/celestia.h"
 #include "apps/replay/commands.h"
-#include "apps/replay/session.h"
+#include "audit/session.h"
 
-#include "apps/dashboard/dashboard.h"
-#include "apps/follower/loop.h"
-#include "apps/follower/pages.h"
+#include "views/dashboard/dashboard.h"
+#include "net/loop.h"
+#include "services/host/pages.h"
 
 #include <unistd.h>
 

@@ -1,6 +1,6 @@
 /* whatif.c: `whatif`: a log with and without some of its events, side by side. */
 #include "apps/replay/commands.h"
-#include "apps/replay/sides.h"
+#include "audit/sides.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* main.c: dsdn-validator: its commands and options. */
-#include "apps/validator/options.h"
+#include "services/validator/options.h"
 
 #include "adapters/celestia/reader.h"
 #include "log/typed.h"

@@ -1,7 +1,7 @@
 /* members.c: `declare`, which gathers the signatures of the present quorum under the next one (agreed.c). */
-#include "apps/validator/program.h"
+#include "services/validator/program.h"
 
-#include "apps/follower/agreement.h"
+#include "services/host/agreement.h"
 #include "roles/dsdn.h"
 #include "roles/events.h"
 #include "sinks/files/output.h"

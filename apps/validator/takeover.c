@@ -1,7 +1,7 @@
 /* takeover.c: `takeover`: makes the one batch that needs no authority, has the quorum certify it, and brings it to the
  * primary (protocol.md, section 9).  Each validator decides by itself whether the authority has been silent for long
  * enough, and its operator who follows; this program only asks. */
-#include "apps/validator/program.h"
+#include "services/validator/program.h"
 
 #include "adapters/celestia/submit.h"
 #include "log/typed.h"

@@ -10,7 +10,7 @@
 
 #include "log/codec.h"
 #include "log/sign.h"
-#include "sinks/fallback/message.h"
+#include "log/fallback_message.h"
 #include "statemachine/state.h"
 
 /* What stands in the log as the reason of an outage: words that every validator can check. */

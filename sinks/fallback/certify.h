@@ -13,7 +13,7 @@
 
 #include "log/source.h"
 #include "log/state_view.h"
-#include "sinks/fallback/message.h"
+#include "log/fallback_message.h"
 
 #define DSDN_CERTIFY_MEMBERS 256u
 

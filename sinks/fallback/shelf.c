@@ -1,7 +1,7 @@
 #include "sinks/fallback/shelf.h"
 
 #include "log/batch.h"
-#include "sinks/fallback/message.h"
+#include "log/fallback_message.h"
 #include "sinks/publish/journal.h"
 
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #ifndef DSDN_SINKS_TRANSFER_CHECK_H
 #define DSDN_SINKS_TRANSFER_CHECK_H
 
-#include "sinks/transfer/carrier.h"
+#include "net/rpc/carrier.h"
 #include "sinks/transfer/client.h"
 
 struct dsdn_check_options {

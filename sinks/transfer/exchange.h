@@ -12,7 +12,7 @@
 #ifndef DSDN_SINKS_TRANSFER_EXCHANGE_H
 #define DSDN_SINKS_TRANSFER_EXCHANGE_H
 
-#include "sinks/transfer/carrier.h"
+#include "net/rpc/carrier.h"
 #include "sinks/transfer/client.h"
 
 /* The caller's memory; plain. */

@@ -1,4 +1,4 @@
-/* What dsdn-coordinator does around its follower (apps/coordinator/coordinator.c, outage.c). */
+/* What dsdn-coordinator does around its follower (services/coordinator/coordinator.c, outage.c). */
 #include "tests/simulate/world.h"
 
 #include "roles/dsdn.h"

@@ -119,7 +119,7 @@ static void fetch(const struct station *st, const struct dsdn_node_out *out)
 }
 
 /* The authority gets a bundle; one that is silent for a minute cannot keep it out of the log
- * (apps/node/post.c). */
+ * (services/node/post.c). */
 static void say(struct station *st, struct dsdn_view bundle)
 {
     struct keeper *k = st->keeper;

@@ -240,7 +240,7 @@ static bool read_primary(struct station *st)
     return true;
 }
 
-/* As apps/follower/follower.c goes round, and the programs around it. */
+/* As services/host/follower.c goes round, and the programs around it. */
 static void turn(struct station *st)
 {
     bool away = clock_ticks() - st->worked_ms > AWAY_MS;

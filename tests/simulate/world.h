@@ -1,12 +1,12 @@
 /* world.h: a whole network in one thread, under virtual time.  Each station runs the objects that the
- * programs run (statemachine/follow.h, sinks/publish/, sinks/fallback/, apps/follower/fallback.h) on a disk
+ * programs run (statemachine/follow.h, sinks/publish/, sinks/fallback/, services/host/fallback.h) on a disk
  * of its own; sockets, clocks, the way into a block and signatures (tests/stamp.h) are made here.  Each file
  * has its part below. */
 #ifndef DSDN_TESTS_SIMULATE_WORLD_H
 #define DSDN_TESTS_SIMULATE_WORLD_H
 
-#include "apps/follower/clock.h"
-#include "apps/follower/fallback.h"
+#include "net/clock.h"
+#include "services/host/fallback.h"
 #include "log/da.h"
 #include "log/genesis.h"
 #include "log/hash.h"

@@ -1,0 +1,90 @@
+/* more.c: --follow: a source that grows. */
+#include "audit/celestia.h"
+#include "apps/replay/commands.h"
+#include "audit/session.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#define LOG_MS     200u  /* between looks at a log directory */
+#define PRIMARY_MS 1000u /* and at a primary */
+
+/* A signal ends the wait. */
+static void pause_ms(unsigned ms)
+{
+    struct timespec left = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000};
+    if (!interrupted) nanosleep(&left, NULL);
+}
+
+int input_grows(const struct input *in, const struct options *options, struct dsdn_error *error)
+{
+    if (in->kind != INPUT_LOG && in->kind != INPUT_DA)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--follow wants a log directory or celestia:URL; this source does not grow");
+    if (in->kind == INPUT_DA && !options->state)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--follow of a primary wants --state DIR, where its log is kept");
+    return DSDN_OK;
+}
+
+/* The directory of --state is read here, and written by another look at the primary. */
+static int read_on(struct input *in, const struct options *options, struct dsdn_error *error)
+{
+    struct input again;
+    struct options *quietly = malloc(sizeof *quietly);
+    if (!quietly) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to go on");
+    *quietly = *options;
+    quietly->quiet = true;
+    int rc = input_open(&again, in->name, quietly, error);
+    free(quietly);
+    if (rc) return rc;
+    *in->da = *again.da;
+    input_close(&again);
+    return DSDN_OK;
+}
+
+int input_more(struct input *in, const struct options *options, struct dsdn_error *error)
+{
+    bool told = false;
+    pause_ms(in->kind == INPUT_DA ? PRIMARY_MS : LOG_MS);
+    while (in->kind == INPUT_DA && !interrupted) {
+        struct dsdn_error found = DSDN_ERROR_INIT;
+        int rc = read_on(in, options, &found);
+        if (rc == DSDN_E_INTERRUPTED) break;
+        /* A node that is away for a while ends nothing. */
+        if (rc && rc != DSDN_E_AGAIN) return *error = found, rc;
+        if (!rc && told) fprintf(stderr, "dsdn-replay: the primary answers again\n");
+        if (!rc) break;
+        if (!told) command_error(&found, use_color(options));
+        told = true;
+        pause_ms(PRIMARY_MS);
+    }
+    return DSDN_OK;
+}
+
+/* A session that stood at the end of its source goes on when there is more. */
+static int replay_once(struct session *s, const struct dsdn_replay_options *replay, struct dsdn_error *error)
+{
+    struct dsdn_replay_result result;
+    if (s->exhausted && dsdn_source_seek(s->input->source, session_next(s), NULL) == DSDN_OK)
+        s->exhausted = false;
+    if (s->exhausted || session_next(s) >= replay->end) return DSDN_OK;
+    return dsdn_replay(s->engine, s->input->source, replay, &result, error);
+}
+
+int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct options *options,
+                   int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error)
+{
+    for (;;) {
+        int rc = replay_once(s, replay, error);
+        if (!options->follow) return rc;
+        if (rc == DSDN_E_INTERRUPTED) return DSDN_OK; /* that is how it ends */
+        /* Nothing is wrong with a log whose unsettled end gave way to another. */
+        if (rc == DSDN_E_CHAIN && strstr(error->message, "was rolled back while it was read"))
+            return dsdn_fail(error, DSDN_E_AGAIN, "the newest batches were replaced by others: start again");
+        if (!rc) rc = idle(replay->self, error);
+        if (rc || interrupted || session_next(s) >= replay->end) return rc;
+        rc = input_more(s->input, options, error);
+        if (rc || interrupted) return rc;
+    }
+}

@@ -1,0 +1,286 @@
+#include "audit/receipts.h"
+
+#include "views/tokens.h"
+#include "log/hash.h"
+#include "roles/dsdn.h"
+#include "roles/receipts/queries.h"
+#include "roles/reducers.h"
+
+#include <stdlib.h>
+
+enum { FIRST_CAP = 1024, SUBJECT_AT = 11 /* in the key of a deadline: clock, time, kind */ };
+
+enum part { BEFORE, MADE, SIGNED, PAID, BACK, PARTS };
+struct sum {
+    uint64_t cnt, units;
+};
+
+/* What every replay checks: the group's signature below each receipt, and the block that each claim of storage shows. */
+enum check { SIGNATURE, PROOF, CHECKS };
+
+/* A receipt that was there during the span. */
+struct known {
+    uint8_t key[32];
+    uint64_t units;
+    bool there, owed; /* there: the place is taken */
+};
+
+/* A deadline after which a receipt was paid or gone.  Events of its batch come first, and are looked at when that is over. */
+struct ended {
+    uint8_t key[32];
+    bool paid;
+};
+
+struct receipts {
+    struct dsdn_engine *engine;
+    struct known *known; /* open addressing */
+    size_t known_cnt, known_cap;
+    struct ended *ended;
+    size_t ended_cnt, ended_cap;
+    bool refuted; /* a game about a result ended in this batch: it may have taken a receipt along */
+    bool no_memory;
+    struct sum sums[PARTS];
+    uint64_t checks[CHECKS][2]; /* wrong ones, good ones */
+};
+
+static void count(struct sum *s, uint64_t units)
+{
+    s->cnt++;
+    s->units += units;
+}
+
+static struct known *place_of(const struct receipts *r, const uint8_t key[32])
+{
+    size_t at = dsdn_load64(key) & (r->known_cap - 1); /* keys are hashes */
+    while (r->known[at].there && !dsdn_equal32(r->known[at].key, key)) at = (at + 1) & (r->known_cap - 1);
+    return &r->known[at];
+}
+
+static bool grow(struct receipts *r)
+{
+    struct receipts old = *r;
+    if (2 * r->known_cnt < r->known_cap) return true;
+    r->known_cap = old.known_cap ? 2 * old.known_cap : FIRST_CAP;
+    r->known = calloc(r->known_cap, sizeof *r->known);
+    if (!r->known) {
+        r->known = old.known;
+        r->known_cap = old.known_cap;
+        return false;
+    }
+    for (size_t i = 0; i < old.known_cap; i++)
+        if (old.known[i].there) *place_of(r, old.known[i].key) = old.known[i];
+    free(old.known);
+    return true;
+}
+
+static void add(struct receipts *r, enum part part, const uint8_t key[32], uint64_t units)
+{
+    if (!grow(r)) {
+        r->no_memory = true;
+        return;
+    }
+    struct known *k = place_of(r, key);
+    r->known_cnt += !k->there;
+    *k = (struct known){.units = units, .there = true, .owed = true};
+    memcpy(k->key, key, 32);
+    count(&r->sums[part], units);
+}
+
+/* It is owed no more. */
+static void settle(struct receipts *r, enum part part, const uint8_t key[32])
+{
+    struct known *k = place_of(r, key);
+    if (!k->there || !k->owed) return;
+    k->owed = false;
+    count(&r->sums[part], k->units);
+}
+
+static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
+{
+    struct receipts *r = self;
+    r->refuted |= step->kind == DSDN_STEP_DEADLINE && step->number == DSDN_DEADLINE_turn_end;
+    if (step->kind != DSDN_STEP_DEADLINE || (step->number != DSDN_DEADLINE_receipt_draw &&
+                                             step->number != DSDN_DEADLINE_receipt_end && step->number != DSDN_DEADLINE_claim_end))
+        return;
+    uint32_t row = dsdn_receipt_find(s, step->key + SUBJECT_AT);
+    bool paid = row != DSDN_NO_ROW && dsdn_receipt_at(s, row)->state == DSDN_RECEIPT_PAID;
+    if (row != DSDN_NO_ROW && !paid) return;
+    if (r->ended_cnt == r->ended_cap) {
+        size_t cap = r->ended_cap ? 2 * r->ended_cap : 64;
+        struct ended *grown = realloc(r->ended, cap * sizeof *grown);
+        if (!grown) {
+            r->no_memory = true;
+            return;
+        }
+        r->ended = grown;
+        r->ended_cap = cap;
+    }
+    r->ended[r->ended_cnt].paid = paid;
+    memcpy(r->ended[r->ended_cnt++].key, step->key + SUBJECT_AT, 32);
+}
+
+struct receipts *receipts_begin(struct dsdn_engine *e)
+{
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    const struct dsdn_table *t = &s->tables[dsdn_TABLE_receipt];
+    struct receipts *r = calloc(1, sizeof *r);
+    if (!r) return NULL;
+    r->engine = e;
+    r->no_memory = !grow(r);
+    for (uint32_t row = 0; row < t->row_end && !r->no_memory; row++)
+        if (dsdn_table_live(t, row) && dsdn_receipt_at(s, row)->reward)
+            add(r, BEFORE, dsdn_receipt_at(s, row)->receipt, dsdn_receipt_at(s, row)->reward);
+    if (r->no_memory) {
+        receipts_free(r);
+        return NULL;
+    }
+    dsdn_engine_observe(e, stepped, r);
+    return r;
+}
+
+void receipts_free(struct receipts *r)
+{
+    if (!r) return;
+    free(r->known);
+    free(r->ended);
+    free(r);
+}
+
+/* The receipt of a node that was made in this batch for an owner, or a workload. */
+static void made(struct receipts *r, const struct dsdn_prepared *p, const uint8_t about[32], const uint8_t node[32])
+{
+    const struct dsdn_state *s = dsdn_engine_state(r->engine);
+    uint8_t message[72], key[32];
+    memcpy(message, about, 32);
+    memcpy(message + 32, node, 32);
+    dsdn_store64(message + 64, p->batch.header.time_ms);
+    dsdn_tagged("dsdn/receipt/2", message, sizeof message, key);
+    uint32_t row = dsdn_receipt_find(s, key);
+    if (row != DSDN_NO_ROW) add(r, MADE, key, dsdn_receipt_at(s, row)->reward);
+}
+
+/* What the author of an event is owed now; of a workload that several nodes computed, they too. */
+static void owed_now(struct receipts *r, const struct dsdn_prepared *p, uint32_t op)
+{
+    const struct dsdn_state *s = dsdn_engine_state(r->engine);
+    const uint8_t *about = p->ops[op].payload;
+    uint32_t bundle, index, row = dsdn_workload_find(s, about);
+    dsdn_prepared_position(p, op, &bundle, &index);
+    made(r, p, about, p->bundles[bundle].bundle.author);
+    if (row == DSDN_NO_ROW || dsdn_workload_at(s, row)->replicas < 2) return;
+    made(r, p, about, dsdn_workload_at(s, row)->second);
+    made(r, p, about, dsdn_workload_at(s, row)->third);
+}
+
+/* Results that were refuted took their receipts along. */
+static void settle_refuted(struct receipts *r)
+{
+    const struct dsdn_state *s = dsdn_engine_state(r->engine);
+    for (size_t i = 0; r->refuted && i < r->known_cap; i++)
+        if (r->known[i].there && r->known[i].owed && dsdn_receipt_find(s, r->known[i].key) == DSDN_NO_ROW)
+            settle(r, BACK, r->known[i].key);
+    r->refuted = false;
+}
+
+/* Signatures and proofs are what the log refuses last: with another outcome they were not looked at. */
+static void check(struct receipts *r, const struct dsdn_op *op, dsdn_outcome outcome)
+{
+    bool good = outcome == DSDN_RESULT(OK);
+    if (op->event == dsdn_EVENT_receipt_signed && (good || outcome == DSDN_RESULT(BAD_SIGNATURE))) r->checks[SIGNATURE][good]++;
+    if (op->event != dsdn_EVENT_claim_submitted || (!good && outcome != DSDN_UNMET(PROOF_PATH))) return;
+    if (good && op->len <= 34) return; /* receipt, no path, no block: nothing was to be shown */
+    r->checks[PROOF][good]++;
+}
+
+int receipts_batch(struct receipts *r, const struct dsdn_prepared *p, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = dsdn_engine_state(r->engine);
+    for (uint32_t i = 0; i < p->op_cnt; i++) {
+        const uint8_t *key = p->ops[i].payload;
+        check(r, &p->ops[i], p->outcomes[i]);
+        if (p->outcomes[i] != DSDN_RESULT(OK)) continue;
+        switch (p->ops[i].event) {
+        case dsdn_EVENT_rent_collected:
+        case dsdn_EVENT_usage_proof_submitted: owed_now(r, p, i); break;
+        case dsdn_EVENT_bisection_step_proof: r->refuted = true; break;
+        case dsdn_EVENT_receipt_signed: count(&r->sums[SIGNED], place_of(r, key)->units); break;
+        case dsdn_EVENT_claim_submitted: {
+            uint32_t row = dsdn_receipt_find(s, key); /* of computing it is paid later */
+            if (row == DSDN_NO_ROW || dsdn_receipt_at(s, row)->state == DSDN_RECEIPT_PAID) settle(r, PAID, key);
+            break;
+        }
+        default: break;
+        }
+    }
+    for (size_t i = 0; i < r->ended_cnt; i++) settle(r, r->ended[i].paid ? PAID : BACK, r->ended[i].key);
+    r->ended_cnt = 0;
+    settle_refuted(r);
+    return r->no_memory ? dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu receipts", r->known_cnt) : DSDN_OK;
+}
+
+/* What the state owes at the end, and whether that is what is left by the sums. */
+static struct sum owed(const struct receipts *r, bool *adds_up)
+{
+    const struct dsdn_state *s = dsdn_engine_state(r->engine);
+    const struct dsdn_table *t = &s->tables[dsdn_TABLE_receipt];
+    const struct sum *x = r->sums;
+    struct sum after = {0, 0};
+    for (uint32_t row = 0; row < t->row_end; row++)
+        if (dsdn_table_live(t, row) && dsdn_receipt_at(s, row)->reward) count(&after, dsdn_receipt_at(s, row)->reward);
+    *adds_up = x[BEFORE].units + x[MADE].units == x[PAID].units + x[BACK].units + after.units &&
+               x[BEFORE].cnt + x[MADE].cnt == x[PAID].cnt + x[BACK].cnt + after.cnt;
+    return after;
+}
+
+static const char *const names[PARTS] = {[BEFORE] = "owed_before", [MADE] = "made", [SIGNED] = "signed", [PAID] = "paid", [BACK] = "given_back"};
+
+static const char *const check_names[CHECKS] = {[SIGNATURE] = "signatures", [PROOF] = "proofs"};
+
+static void put(struct dsdn_text *t, const char *name, const struct sum *s)
+{
+    dsdn_text_key(t, name);
+    dsdn_text_open(t, '{');
+    dsdn_text_member_u64(t, "count", s->cnt);
+    dsdn_text_member_decimal(t, "units", s->units);
+    dsdn_text_close(t, '}');
+}
+
+void receipts_json(const struct receipts *r, struct dsdn_text *t)
+{
+    bool adds_up;
+    struct sum after = owed(r, &adds_up);
+    dsdn_text_key(t, "receipts");
+    dsdn_text_open(t, '{');
+    for (int i = 0; i < PARTS; i++) put(t, names[i], &r->sums[i]);
+    put(t, "owed_after", &after);
+    dsdn_text_key(t, "adds_up");
+    dsdn_text_bool(t, adds_up);
+    for (int i = 0; i < CHECKS; i++) {
+        dsdn_text_key(t, check_names[i]);
+        dsdn_text_open(t, '{');
+        dsdn_text_member_u64(t, "good", r->checks[i][true]);
+        dsdn_text_member_u64(t, "wrong", r->checks[i][false]);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, '}');
+}
+
+static void line(struct dsdn_text *t, const char *name, const struct sum *s)
+{
+    char tokens[CLI_TOKENS_LEN];
+    dsdn_text_format(t, "%-13s %s tokens, %llu receipts\n", name, cli_tokens_text(s->units, tokens), (unsigned long long)s->cnt);
+}
+
+void receipts_lines(const struct receipts *r, struct dsdn_text *t)
+{
+    static const char *const words[PARTS] = {
+        [BEFORE] = "owed before:", [MADE] = "made:", [SIGNED] = "signed:", [PAID] = "paid:", [BACK] = "given back:"};
+    bool adds_up;
+    struct sum after = owed(r, &adds_up);
+    for (int i = 0; i < PARTS; i++) line(t, words[i], &r->sums[i]);
+    line(t, "owed after:", &after);
+    dsdn_text_format(t, "%-13s %s\n", "receipts:", adds_up ? "the sums add up" : "the sums do NOT add up");
+    for (int i = 0; i < CHECKS; i++)
+        dsdn_text_format(t, "%-13s %llu are good, %llu were wrong and do not count\n", i == PROOF ? "proofs:" : "signatures:",
+                         (unsigned long long)r->checks[i][true], (unsigned long long)r->checks[i][false]);
+}

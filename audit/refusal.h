@@ -1,0 +1,72 @@
+/* refusal.h: why an event was refused: between refusal.c, which finds out, and refusal_tell.c, which says it.
+ */
+#ifndef DSDN_AUDIT_REFUSAL_H
+#define DSDN_AUDIT_REFUSAL_H
+
+#include "audit/sides.h"
+
+#include "statemachine/row_json.h"
+
+#define FACTS_MAX  24u
+#define IDS_MAX    24u
+#define TRIES_MAX  12u
+#define TEXT_BYTES ((size_t)8 << 20)
+
+/* What made a column what it is: an event, or whatever else the engine does between events. */
+struct maker {
+    struct event_place place;
+    uint32_t op;
+    bool event;
+};
+
+/* A row that the refused event is about. */
+struct fact {
+    uint32_t table;
+    bool touched; /* the event says so itself; other rows go by an id that it names */
+    uint8_t key[DSDN_KEY_MAX];
+    uint64_t hash;
+    uint8_t value[DSDN_VALUE_MAX];
+    uint32_t len;
+    bool present;
+    struct dsdn_text row;                /* the value as JSON */
+    struct maker makers[DSDN_CELLS_MAX]; /* by column */
+};
+
+/* A row that it is about and that is not there. */
+struct missing {
+    uint32_t table;
+    uint8_t key[DSDN_KEY_MAX];
+};
+
+struct refusal {
+    const struct options *options;
+    struct event_place place;
+    struct side side; /* of the replay that goes on now */
+    uint32_t op;      /* the event's number in its batch */
+    dsdn_outcome outcome;
+    uint8_t ids[IDS_MAX][32]; /* that the event names, its author first */
+    uint32_t id_cnt;
+    struct fact *facts;
+    uint32_t fact_cnt;
+    struct missing missing[DSDN_EVENT_KEYS_MAX];
+    uint32_t missing_cnt;
+    struct dsdn_text event_line, event_object, maker_line, maker_object;
+    char meaning[256], may[160]; /* of the outcome; who may say such an event */
+    char words[256];             /* whose columns are worth a look: the code's name, or who may say it */
+    uint64_t nonce, valid_until; /* of the event's bundle */
+    uint8_t author[32];
+    struct event_place same_nonce; /* a bundle before it with the same one */
+    bool repeated;
+    const struct dsdn_catalogue *catalogue;
+    const struct dsdn_table_desc *descs[DSDN_STATE_TABLES_MAX];
+    int failed; /* inside the observer */
+};
+
+/* Places in their order, the newest first: for qsort. */
+int newest_first(const void *a, const void *b);
+
+/* refusal_tell writes the answer, for people or as JSON; found: the event without which this one is applied,
+ * or NULL. */
+void refusal_tell(const struct refusal *r, struct dsdn_text *t, const struct event_place *found, bool people);
+
+#endif

@@ -1,0 +1,261 @@
+#include "audit/sides.h"
+
+#include "apps/replay/commands.h"
+#include "views/names.h"
+
+#include "statemachine/row_json.h"
+
+#include <stdlib.h>
+
+/* ---- places ---------------------------------------------------------------------------------- */
+
+int event_place_read(const char *option, const char *text, struct event_place *place,
+                     struct dsdn_error *error)
+{
+    uint64_t numbers[3] = {0, UINT32_MAX, UINT32_MAX};
+    const char *p = text;
+    bool good = true;
+    for (int i = 0; good && i < 3 && *p; i++) {
+        char *end;
+        good = *p >= '0' && *p <= '9';
+        numbers[i] = strtoull(p, &end, 10);
+        good = good && (!*end || (*end == '.' && end[1])) && (i == 0 || numbers[i] < UINT32_MAX);
+        p = end + (*end == '.');
+    }
+    if (!*text || !good || *p || numbers[0] >= UINT64_MAX - 1)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--%s wants the place of an event as `inspect` shows it, like 32.0.1, not \"%.80s\"",
+                         option, text);
+    *place = (struct event_place){numbers[0], (uint32_t)numbers[1], (uint32_t)numbers[2]};
+    return DSDN_OK;
+}
+
+/* An event that nobody may say is not reduced, whatever it says.  Its place and its number stay. */
+static int leave_out(struct side *s, struct dsdn_error *error)
+{
+    struct dsdn_prepared *p = &s->prepared;
+    const struct dsdn_event_table *events = s->input.catalogue->events;
+    uint16_t nobodys = 0;
+    while (nobodys < events->event_cnt && events->events[nobodys].author != DSDN_AUTHOR_NONE) nobodys++;
+    if (s->without_cnt && nobodys == events->event_cnt)
+        return dsdn_fail(error, DSDN_E_USAGE, "events of catalogue %s cannot be left out",
+                         s->input.catalogue->name);
+    for (uint32_t i = 0; i < s->without_cnt; i++) {
+        const struct event_place *w = &s->without[i];
+        if (w->sequence != p->batch.header.sequence) continue;
+        for (uint32_t b = 0; b < p->bundle_cnt; b++)
+            for (uint32_t e = 0; e < p->bundles[b].op_cnt; e++) {
+                if ((w->bundle != UINT32_MAX && w->bundle != b) || (w->event != UINT32_MAX && w->event != e))
+                    continue;
+                p->ops[p->bundles[b].first_op + e].event = nobodys;
+                s->left_out++;
+            }
+    }
+    return DSDN_OK;
+}
+
+/* ---- one side -------------------------------------------------------------------------------- */
+
+int side_open(struct side *s, const struct options *o, uint64_t end, struct dsdn_error *error)
+{
+    struct place place = {0};
+    struct conditions conditions = conditions_make(o);
+    size_t len = strlen(s->argument);
+    const char *at = strrchr(s->argument, '@');
+    int rc = DSDN_OK;
+    conditions.fingerprint = true;
+    s->end = end;
+    if (at && strncmp(at, "@seq:", 5) == 0) {
+        rc = options_place("at", at + 1, PLACE_SEQUENCE, &place, error);
+        len = (size_t)(at - s->argument);
+        if (!rc && place.number + 1 < end) s->end = place.number + 1;
+    }
+    if (!rc && len >= sizeof s->name) rc = dsdn_fail(error, DSDN_E_USAGE, "the name of a source is too long");
+    if (rc) return rc;
+    memcpy(s->name, s->argument, len);
+    s->name[len] = 0;
+    rc = input_open(&s->input, s->name, o, error);
+    return rc ? rc : session_begin(&s->session, &s->input, &conditions, NULL, 0, error);
+}
+
+void side_close(struct side *s)
+{
+    session_end(&s->session);
+    input_close(&s->input);
+    dsdn_prepared_free(&s->prepared);
+    dsdn_buffer_free(&s->buffer);
+}
+
+int side_next(struct side *s, struct dsdn_error *error)
+{
+    uint64_t next = session_next(&s->session);
+    int rc = s->ended || s->session.exhausted || next >= s->end ? DSDN_E_AGAIN : DSDN_OK;
+    if (!rc) rc = dsdn_source_next(s->input.source, &s->buffer, &s->record, error);
+    s->ended = rc == DSDN_E_AGAIN;
+    if (s->ended && s->end != UINT64_MAX && next < s->end)
+        return dsdn_fail_at(error, DSDN_E_NOT_FOUND, s->name, DSDN_NO_OFFSET,
+                            "batch %llu is not in the source, which ends before batch %llu",
+                            (unsigned long long)(s->end - 1), (unsigned long long)next);
+    if (rc) return s->ended ? DSDN_OK : rc;
+    rc = dsdn_record_check(&s->record, error);
+    if (!rc)
+        rc = dsdn_prepare(&s->prepared, s->input.catalogue, dsdn_engine_seed(s->session.engine),
+                          s->record.batch, s->record.len, error);
+    if (rc) dsdn_error_at(error, s->record.file, s->record.offset);
+    return rc ? rc : leave_out(s, error);
+}
+
+int side_apply(struct side *s, struct dsdn_error *error)
+{
+    int rc = dsdn_engine_judge(s->session.engine, &s->prepared, &dsdn_certificate_verified, error);
+    if (!rc) rc = dsdn_engine_apply(s->session.engine, &s->prepared, error);
+    if (rc) dsdn_error_at(error, s->record.file, s->record.offset);
+    s->events += s->prepared.op_cnt;
+    return rc;
+}
+
+int side_step(struct side *s, struct dsdn_error *error)
+{
+    int rc = side_next(s, error);
+    return rc || s->ended ? rc : side_apply(s, error);
+}
+
+const struct dsdn_sys_row_head *head_of(const struct side *s)
+{
+    return dsdn_head(dsdn_engine_state(s->session.engine));
+}
+
+/* ---- rows ------------------------------------------------------------------------------------ */
+
+static bool rows_equal(const struct dsdn_table *a, uint32_t row_a, const struct dsdn_table *b, uint32_t row_b)
+{
+    uint8_t value_a[DSDN_VALUE_MAX], value_b[DSDN_VALUE_MAX];
+    uint32_t size = a->desc->row_size;
+    uint32_t len = a->desc->encode(a->state, dsdn_row_at(a, row_a, size), value_a, NULL);
+    return len == b->desc->encode(b->state, dsdn_row_at(b, row_b, size), value_b, NULL) &&
+           memcmp(value_a, value_b, len) == 0;
+}
+
+/* Both tables in key order, side by side. */
+static int compare_table(struct table_difference *d, const struct dsdn_table *a, const struct dsdn_table *b,
+                         struct dsdn_error *error)
+{
+    uint32_t *rows_a = NULL, *rows_b = NULL, i = 0, j = 0, key_len = a->desc->key_len;
+    int rc = dsdn_table_sorted(a, &rows_a, error);
+    if (!rc) rc = dsdn_table_sorted(b, &rows_b, error);
+    while (!rc && (i < a->live_cnt || j < b->live_cnt)) {
+        const uint8_t *key_a = i < a->live_cnt ? dsdn_row_at(a, rows_a[i], a->desc->row_size) : NULL;
+        const uint8_t *key_b = j < b->live_cnt ? dsdn_row_at(b, rows_b[j], b->desc->row_size) : NULL;
+        int order = !key_a ? 1 : !key_b ? -1 : memcmp(key_a, key_b, key_len);
+        bool same = order == 0 && rows_equal(a, rows_a[i], b, rows_b[j]);
+        d->only_a += order < 0;
+        d->only_b += order > 0;
+        d->changed += order == 0 && !same;
+        if (!same && !d->has_key) {
+            memcpy(d->key, order > 0 ? key_b : key_a, key_len);
+            d->has_key = true;
+        }
+        i += order <= 0;
+        j += order >= 0;
+    }
+    free(rows_a);
+    free(rows_b);
+    return rc;
+}
+
+int differences_find(struct differences *d, const struct side *side_a, const struct side *side_b,
+                     struct dsdn_error *error)
+{
+    const struct dsdn_state *a = dsdn_engine_state(side_a->session.engine);
+    const struct dsdn_state *b = dsdn_engine_state(side_b->session.engine);
+    int rc = DSDN_OK;
+    d->a = side_a;
+    d->b = side_b;
+    d->first = d->table_cnt = a->table_cnt;
+    for (uint32_t t = 0; !rc && t < a->table_cnt; t++)
+        rc = compare_table(&d->tables[t], &a->tables[t], &b->tables[t], error);
+    /* The tables of roles say most, the system's own less; and the head row always differs. */
+    for (uint32_t t = a->table_cnt; t-- > DSDN_SYSTEM_TABLES;)
+        if (d->tables[t].has_key) d->first = t;
+    for (uint32_t t = DSDN_SYSTEM_TABLES;
+         t-- > 0 && (d->first == d->table_cnt || d->first < DSDN_SYSTEM_TABLES);)
+        if (d->tables[t].has_key && (t != dsdn_sys_TABLE_head || d->first == d->table_cnt)) d->first = t;
+    return rc;
+}
+
+static void put_row(struct dsdn_text *t, const char *name, const struct side *s, uint32_t table,
+                    const uint8_t *key)
+{
+    const struct dsdn_state *state = dsdn_engine_state(s->session.engine);
+    const struct dsdn_table_desc *desc = state->tables[table].desc;
+    uint32_t row = dsdn_table_find(&state->tables[table], key, desc->key_len, desc->row_size,
+                                   dsdn_key_hash(&state->hash_key, key, desc->key_len));
+    dsdn_text_key(t, name);
+    if (row == DSDN_NO_ROW)
+        dsdn_text_null(t);
+    else {
+        size_t begin = t->len;
+        dsdn_row_json(t, state, table, row);
+        names_row(t, begin, desc->columns());
+    }
+}
+
+static void put_key(struct dsdn_text *t, const struct dsdn_table_desc *desc, const uint8_t *key)
+{
+    struct dsdn_text inner;
+    dsdn_text_init(&inner, 4 * DSDN_KEY_MAX, 0);
+    dsdn_key_text(&inner, desc, key);
+    dsdn_text_key(t, "key");
+    if (inner.failed)
+        t->failed = inner.failed;
+    else
+        dsdn_text_bytes(t, (const uint8_t *)inner.bytes, inner.len);
+    dsdn_text_free(&inner);
+}
+
+static void put_table(const struct differences *c, struct dsdn_text *t, uint32_t table)
+{
+    const struct dsdn_table_desc *desc = dsdn_engine_state(c->a->session.engine)->tables[table].desc;
+    const struct table_difference *d = &c->tables[table];
+    dsdn_text_open(t, '{');
+    dsdn_text_key(t, "table");
+    dsdn_text_string(t, desc->name);
+    dsdn_text_member_u64(t, "only_a", d->only_a);
+    dsdn_text_member_u64(t, "only_b", d->only_b);
+    dsdn_text_member_u64(t, "changed", d->changed);
+    put_key(t, desc, d->key);
+    put_row(t, "a", c->a, table, d->key);
+    put_row(t, "b", c->b, table, d->key);
+    dsdn_text_close(t, '}');
+}
+
+void differences_json(const struct differences *c, struct dsdn_text *t)
+{
+    dsdn_text_open(t, '[');
+    if (c->first < c->table_cnt) put_table(c, t, c->first);
+    for (uint32_t i = 0; i < c->table_cnt; i++)
+        if (i != c->first && c->tables[i].has_key) put_table(c, t, i);
+    dsdn_text_close(t, ']');
+}
+
+/* The first row on both sides, and how much differs elsewhere. */
+void differences_text(const struct differences *c, struct dsdn_text *t)
+{
+    const struct dsdn_state *state = dsdn_engine_state(c->a->session.engine);
+    for (uint32_t n = 0; n <= c->table_cnt && c->first < c->table_cnt; n++) {
+        uint32_t i = n ? n - 1 : c->first;
+        if ((n && i == c->first) || !c->tables[i].has_key) continue;
+        dsdn_text_format(t, "table %s: %llu rows only in a, %llu only in b, %llu changed\n",
+                         state->tables[i].desc->name, (unsigned long long)c->tables[i].only_a,
+                         (unsigned long long)c->tables[i].only_b, (unsigned long long)c->tables[i].changed);
+        if (n) continue;
+        dsdn_text_format(t, "  first key: ");
+        dsdn_key_text(t, state->tables[i].desc, c->tables[i].key);
+        dsdn_text_format(t, "\n  ");
+        dsdn_text_open(t, '{');
+        put_row(t, "a", c->a, i, c->tables[i].key);
+        put_row(t, "b", c->b, i, c->tables[i].key);
+        dsdn_text_close(t, '}');
+        dsdn_text_line(t);
+    }
+}

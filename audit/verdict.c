@@ -1,0 +1,37 @@
+#include "audit/verdict.h"
+
+#include <stdio.h>
+
+void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failure, const char *good)
+{
+    static const char *const means[] = {[2] = "NOT CHECKED",
+                                        [3] = "FAILED: false",
+                                        [4] = "FAILED: damaged",
+                                        [5] = "INTERRUPTED",
+                                        [6] = "INCOMPLETE: nothing wrong was found, but not all was checked"};
+    static const char same[] = "INCOMPLETE: "; /* a code that says what the verdict says */
+    char why[1024];
+    int class = dsdn_error_exit(rc);
+    if (!rc) {
+        snprintf(out, VERDICT_MAX, "%s", good);
+        return;
+    }
+    dsdn_error_format(failure, why, sizeof why);
+    snprintf(out, VERDICT_MAX, "%s: %s", class >= 2 && class <= 6 ? means[class] : "NOT CHECKED",
+             strncmp(why, same, strlen(same)) == 0 ? why + strlen(same) : why);
+}
+
+void verdict_line(struct dsdn_text *t, int rc, const struct dsdn_error *failure, const char *good)
+{
+    char text[VERDICT_MAX];
+    verdict_write(text, rc, failure, good);
+    dsdn_text_format(t, "%-13s %s\n", "verdict:", text);
+}
+
+void verdict_member(struct dsdn_text *t, int rc, const struct dsdn_error *failure, const char *good)
+{
+    char text[VERDICT_MAX];
+    verdict_write(text, rc, failure, good);
+    dsdn_text_key(t, "verdict");
+    dsdn_text_string(t, text);
+}

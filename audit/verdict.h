@@ -1,0 +1,18 @@
+/* verdict.h: how a report ends: in one sentence, which can be handed on without the exit status. */
+#ifndef DSDN_AUDIT_VERDICT_H
+#define DSDN_AUDIT_VERDICT_H
+
+#include "log/json.h"
+
+#define VERDICT_MAX 1536u
+
+/* verdict_write says how a command ends: `good` when rc is 0, otherwise what `failure` means for whoever
+ * reads the report: FAILED, INCOMPLETE, INTERRUPTED or NOT CHECKED, and why. */
+void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failure, const char *good);
+
+/* verdict_line adds it as the last line of a report, verdict_member as a member of the object that is open.
+ */
+void verdict_line(struct dsdn_text *t, int rc, const struct dsdn_error *failure, const char *good);
+void verdict_member(struct dsdn_text *t, int rc, const struct dsdn_error *failure, const char *good);
+
+#endif

@@ -1,0 +1,460 @@
+/* why.c: `why`: what made a row what it is: every event, deadline and schedule after which it was another,
+ * each with what proves that it is in the log. */
+#include "apps/replay/commands.h"
+#include "views/events.h"
+#include "views/names.h"
+#include "audit/session.h"
+#include "views/story.h"
+#include "views/why_money.h"
+#include "roles/dsdn.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* A step after which the row was another one. */
+struct change {
+    enum dsdn_step_kind kind;
+    uint32_t number;
+    uint8_t key[dsdn_sys_KEY_LEN_deadline]; /* of a deadline */
+    bool present;
+    size_t at, len; /* the value from then on, in `values` */
+    size_t words, words_len; /* what that means, in `words` */
+};
+
+struct why {
+    const struct options *options;
+    struct input input;
+    struct session session;
+    struct progress progress;
+    struct records records;
+    uint32_t table;
+    uint8_t key[DSDN_KEY_MAX];
+    uint64_t hash; /* of the key */
+
+    uint8_t value[DSDN_VALUE_MAX]; /* of the row as it is now */
+    uint32_t value_len;
+    bool present;
+
+    struct change *changes; /* of the batch that is being applied */
+    size_t change_cnt, change_cap;
+    struct dsdn_buffer values;
+    bool no_memory; /* a change was lost */
+    bool people;    /* a story for people, in place of JSON */
+    struct dsdn_text before; /* the row as the story left it, as JSON; empty: none */
+    struct why_money money;
+    struct dsdn_text words;
+    uint64_t seen;  /* events */
+};
+
+/* ---- watching the row ------------------------------------------------------------------------ */
+
+static void look(struct why *w, const struct dsdn_state *s, uint8_t *value, uint32_t *len, bool *present)
+{
+    const struct dsdn_table *t = &s->tables[w->table];
+    uint32_t row = dsdn_table_find(t, w->key, t->desc->key_len, t->desc->row_size, w->hash);
+    *present = row != DSDN_NO_ROW;
+    *len = *present ? t->desc->encode(s, dsdn_row_at(t, row, t->desc->row_size), value, NULL) : 0;
+}
+
+static bool remember(struct why *w, const struct dsdn_step *step)
+{
+    if (w->change_cnt == w->change_cap) {
+        size_t cap = w->change_cap ? 2 * w->change_cap : 16;
+        struct change *grown = realloc(w->changes, cap * sizeof *grown);
+        if (!grown) return false;
+        w->changes = grown;
+        w->change_cap = cap;
+    }
+    if (w->values.len + w->value_len > w->values.cap &&
+        dsdn_buffer_reserve(&w->values, 2 * (w->values.len + w->value_len), NULL))
+        return false;
+    struct change *c = &w->changes[w->change_cnt++];
+    *c = (struct change){
+        .kind = step->kind, .number = step->number, .present = w->present, .at = w->values.len, .len = w->value_len, .words = w->words.len};
+    if (step->key) memcpy(c->key, step->key, sizeof c->key);
+    if (w->value_len) memcpy(w->values.bytes + w->values.len, w->value, w->value_len);
+    w->values.len += w->value_len;
+    return true;
+}
+
+static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
+{
+    struct why *w = self;
+    uint8_t value[DSDN_VALUE_MAX];
+    uint32_t len;
+    bool present;
+    look(w, s, value, &len, &present);
+    if (present == w->present && len == w->value_len && memcmp(value, w->value, len) == 0) return;
+    memcpy(w->value, value, len);
+    w->value_len = len;
+    w->present = present;
+    if (!remember(w, step)) {
+        w->no_memory = true;
+    } else if (w->people && w->input.catalogue == &dsdn_catalogue) {
+        why_money_step(&w->money, s, w->table, w->key, step, &w->words);
+        w->changes[w->change_cnt - 1].words_len = w->words.len - w->changes[w->change_cnt - 1].words;
+    }
+}
+
+/* ---- showing a change ------------------------------------------------------------------------ */
+
+static const char *const kind_names[] = {[DSDN_STEP_SCHEDULE] = "schedule", [DSDN_STEP_NONCE] = "nonce",
+                                         [DSDN_STEP_EVENT] = "event",       [DSDN_STEP_DEADLINE] = "deadline",
+                                         [DSDN_STEP_HEAD] = "head"};
+
+static const char *deadline_name(const struct why *w, uint32_t kind)
+{
+    const struct dsdn_deadline_kind *k = w->input.catalogue->deadlines;
+    while (k && k->name && k->kind != kind) k++;
+    return k && k->name ? k->name : "?";
+}
+
+/* What happened, as members of an open object. */
+static int what_json(const struct why *w, struct dsdn_text *t, const struct dsdn_prepared *p,
+                     const struct change *c, uint64_t first, struct dsdn_error *error)
+{
+    struct shown e;
+    dsdn_text_member_string(t, "change", kind_names[c->kind]);
+    if (c->kind == DSDN_STEP_EVENT) {
+        event_show(&e, w->input.catalogue, p, c->number, first);
+        return event_json(t, &e, error);
+    }
+    dsdn_text_member_decimal(t, "seq", p->batch.header.sequence);
+    dsdn_text_member_decimal(t, "time_ms", p->batch.header.time_ms);
+    if (c->kind == DSDN_STEP_NONCE) {
+        dsdn_text_member_u64(t, "bundle", c->number);
+        dsdn_text_member_hex(t, "author", p->bundles[c->number].bundle.author, 32);
+        dsdn_text_member_decimal(t, "nonce", p->bundles[c->number].bundle.nonce);
+    }
+    if (c->kind == DSDN_STEP_DEADLINE) {
+        dsdn_text_member_string(t, "kind", deadline_name(w, c->number));
+        dsdn_text_member_hex(t, "deadline", c->key, sizeof c->key);
+    }
+    return DSDN_OK;
+}
+
+/* What shows that it is in the log: H(header) is the batch's hash, which the next header repeats as its prev;
+ * the header has H(body); and the event is these bytes of the body (docs/formats/wire.md). */
+static void proof_json(struct dsdn_text *t, const struct dsdn_prepared *p, const struct change *c)
+{
+    uint32_t bundle, index;
+    uint8_t id[32];
+    dsdn_text_key(t, "proof");
+    dsdn_text_open(t, '{');
+    dsdn_text_member_hex(t, "batch_hash", p->batch.hash, 32);
+    dsdn_text_member_hex(t, "header", p->batch.bytes, DSDN_HEADER_LEN);
+    dsdn_text_member_hex(t, "signature", p->batch.signature, 64);
+    if (c->kind == DSDN_STEP_EVENT) {
+        const struct dsdn_op *op = &p->ops[c->number];
+        uint32_t before = 3 + dsdn_varint_len(op->len); /* type, version and length of the frame */
+        dsdn_prepared_position(p, c->number, &bundle, &index);
+        dsdn_prepared_event_id(p, c->number, id);
+        dsdn_text_member_hex(t, "event_id", id, 32);
+        dsdn_text_member_u64(t, "bundle_offset",
+                             (uint64_t)(p->bundles[bundle].bundle.events - p->batch.body) - DSDN_BUNDLE_LEN);
+        dsdn_text_member_u64(t, "event_offset", (uint64_t)(op->payload - p->batch.body) - before);
+        dsdn_text_member_u64(t, "event_len", before + op->len);
+    }
+    dsdn_text_close(t, '}');
+}
+
+static int row_json(const struct why *w, struct dsdn_text *t, bool present, const uint8_t *value, size_t len,
+                    struct dsdn_error *error)
+{
+    uint32_t cnt;
+    const struct dsdn_table_desc *const *tables = dsdn_engine_tables(w->session.engine, &cnt);
+    dsdn_text_key(t, "row");
+    size_t begin = t->len;
+    if (present) {
+        int rc = dsdn_value_json(t, tables, w->table, w->key, value, len, error);
+        if (!rc) names_row(t, begin, tables[w->table]->columns());
+        return rc;
+    }
+    dsdn_text_null(t);
+    return DSDN_OK;
+}
+
+/* ---- the story ------------------------------------------------------------------------------- */
+
+static void tell_what(const struct why *w, struct dsdn_text *t, const struct dsdn_prepared *p,
+                      const struct change *c, uint64_t first)
+{
+    struct shown e;
+    if (c->kind == DSDN_STEP_EVENT) {
+        event_show(&e, w->input.catalogue, p, c->number, first);
+        story_event(t, &e);
+        return;
+    }
+    story_time(t, p->batch.header.time_ms);
+    dsdn_text_format(t, "  %llu", (unsigned long long)p->batch.header.sequence);
+    if (c->kind == DSDN_STEP_NONCE)
+        dsdn_text_format(t, ".%u  nonce %llu of the bundle was noted", c->number,
+                         (unsigned long long)p->bundles[c->number].bundle.nonce);
+    else if (c->kind == DSDN_STEP_DEADLINE)
+        dsdn_text_format(t, "  a deadline was due: %s", deadline_name(w, c->number));
+    else
+        dsdn_text_format(t, c->kind == DSDN_STEP_SCHEDULE ? "  what was scheduled for this height took effect"
+                                                          : "  the batch was done");
+}
+
+/* What became of the row, behind the line that says by what. */
+static int tell_row(struct why *w, struct dsdn_text *t, bool present, const uint8_t *value, size_t len,
+                    struct dsdn_error *error)
+{
+    uint32_t cnt;
+    struct dsdn_text now;
+    const struct dsdn_table_desc *const *tables = dsdn_engine_tables(w->session.engine, &cnt);
+    dsdn_text_init(&now, (size_t)8 << 20, 0);
+    int rc = present ? dsdn_value_json(&now, tables, w->table, w->key, value, len, error) : DSDN_OK;
+    if (!rc) rc = dsdn_text_status(&now, error);
+    dsdn_text_put(t, "\n", 1);
+    if (!rc && present)
+        story_row(t, w->before.len ? w->before.bytes : NULL, w->before.len, now.bytes, now.len,
+                  tables[w->table]->columns());
+    else if (!rc)
+        dsdn_text_format(t, "    the row is gone\n");
+    dsdn_text_free(&w->before);
+    w->before = now;
+    return rc;
+}
+
+/* Money comes from somewhere: a payment from a receipt, a receipt from what a node keeps. */
+static void tell_source(const struct why *w, struct dsdn_text *t, const struct dsdn_prepared *p, const struct change *c)
+{
+    enum { SUBJECT_AT = 11 }; /* in the key of a deadline */
+    const struct options *o = w->options;
+    char hex[65];
+    uint32_t bundle, index;
+    bool event = c && c->kind == DSDN_STEP_EVENT, deadline = c && c->kind == DSDN_STEP_DEADLINE;
+    if (!p || (!event && !deadline) || w->input.catalogue != &dsdn_catalogue) return;
+    if (c->words_len) dsdn_text_put(t, w->words.bytes + c->words, c->words_len);
+    const struct dsdn_op *op = event ? &p->ops[c->number] : NULL;
+    if ((deadline || op->event == dsdn_EVENT_claim_submitted) && w->table == dsdn_TABLE_earning) {
+        const uint8_t *receipt = event ? op->payload : c->key + SUBJECT_AT;
+        why_money_receipt(dsdn_engine_state(w->session.engine), receipt, t);
+        dsdn_hex_encode(receipt, 32, hex);
+        dsdn_text_format(t, "    for this receipt:  dsdn-replay why '%s' --table receipt --key %s\n", o->arguments->items[0], hex);
+    } else if (event && op->event == dsdn_EVENT_rent_collected && w->table == dsdn_TABLE_receipt) {
+        dsdn_prepared_position(p, c->number, &bundle, &index);
+        dsdn_hex_encode(p->bundles[bundle].bundle.author, 32, hex);
+        dsdn_text_format(t, "    earned by these:   dsdn-replay inspect '%s' --where 'type == ReplicaAdded && author == %s'\n",
+                         o->arguments->items[0], hex);
+    }
+}
+
+static int tell(struct why *w, const struct dsdn_prepared *p, const struct change *c, uint64_t first,
+                struct dsdn_error *error)
+{
+    struct dsdn_text *t = records_begin(&w->records);
+    if (p)
+        tell_what(w, t, p, c, first);
+    else
+        dsdn_text_format(t, "The genesis file made the row:");
+    int rc = tell_row(w, t, p ? c->present : true, p ? w->values.bytes + c->at : w->value,
+                      p ? c->len : w->value_len, error);
+    if (!rc) tell_source(w, t, p, c);
+    int ended = records_end(&w->records, rc ? NULL : error);
+    return rc ? rc : ended;
+}
+
+/* ---- JSON ------------------------------------------------------------------------------------ */
+
+static int show(struct why *w, const struct dsdn_prepared *p, const struct change *c, uint64_t first,
+                struct dsdn_error *error)
+{
+    if (w->people) return tell(w, p, c, first, error);
+    struct dsdn_text *t = records_begin(&w->records);
+    dsdn_text_open(t, '{');
+    int rc = what_json(w, t, p, c, first, error);
+    if (!rc) rc = row_json(w, t, c->present, w->values.bytes + c->at, c->len, error);
+    if (!rc) proof_json(t, p, c);
+    dsdn_text_close(t, '}');
+    int ended = records_end(&w->records, rc ? NULL : error);
+    return rc ? rc : ended;
+}
+
+/* The row as the genesis file makes it. */
+static int show_genesis(struct why *w, struct dsdn_error *error)
+{
+    if (w->people) return tell(w, NULL, NULL, 0, error);
+    struct dsdn_text *t = records_begin(&w->records);
+    dsdn_text_open(t, '{');
+    dsdn_text_member_string(t, "change", "genesis");
+    int rc = row_json(w, t, true, w->value, w->value_len, error);
+    dsdn_text_key(t, "proof");
+    dsdn_text_open(t, '{');
+    dsdn_text_member_hex(t, "genesis", w->input.genesis.hash, 32);
+    dsdn_text_close(t, '}');
+    dsdn_text_close(t, '}');
+    int ended = records_end(&w->records, rc ? NULL : error);
+    return rc ? rc : ended;
+}
+
+/* The batch, byte for byte, as a file of --batches. */
+static int keep_batch(const struct why *w, const struct dsdn_prepared *p, struct dsdn_error *error)
+{
+    char path[OUTPUT_PATH_MAX];
+    struct output out;
+    const char *dir = w->options->batches;
+    int len = snprintf(path, sizeof path, "%s/%llu.batch", dir, (unsigned long long)p->batch.header.sequence);
+    if ((size_t)len >= sizeof path) return dsdn_fail(error, DSDN_E_USAGE, "the name after --batches is too long");
+    if (mkdir(dir, 0777) != 0 && errno != EEXIST) {
+        int rc = dsdn_fail_errno(error, errno, "cannot make the folder");
+        return dsdn_error_at(error, dir, DSDN_NO_OFFSET), rc;
+    }
+    int rc = output_open(&out, path, w->options->force, error);
+    if (rc) return rc;
+    rc = output_write(&out, p->batch.bytes, p->batch.len, error);
+    return output_close(&out, rc, error);
+}
+
+/* Refused events about money, and what to do. */
+static int tell_refused(struct why *w, const struct dsdn_prepared *p, uint64_t first, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    if (!w->people || w->input.catalogue != &dsdn_catalogue) return rc;
+    for (uint32_t op = 0; !rc && op < p->op_cnt; op++) {
+        struct dsdn_text words;
+        struct shown e;
+        if (!p->outcomes[op]) continue;
+        dsdn_text_init(&words, 4096, 0);
+        if (why_money_refused(w->table, w->key, p, op, &words)) {
+            struct dsdn_text *t = records_begin(&w->records);
+            event_show(&e, w->input.catalogue, p, op, first);
+            story_event(t, &e);
+            dsdn_text_put(t, "\n", 1);
+            dsdn_text_put(t, words.bytes, words.len);
+            rc = records_end(&w->records, error);
+        }
+        dsdn_text_free(&words);
+    }
+    return rc;
+}
+
+/* How it stands now, and what comes next. */
+static int tell_now(struct why *w, struct dsdn_error *error)
+{
+    struct dsdn_text words;
+    int rc = DSDN_OK;
+    if (!w->people || w->input.catalogue != &dsdn_catalogue) return rc;
+    dsdn_text_init(&words, 16384, 0);
+    why_money_now(dsdn_engine_state(w->session.engine), w->table, w->key, &words);
+    if (words.len) {
+        struct dsdn_text *t = records_begin(&w->records);
+        dsdn_text_format(t, "Now:\n");
+        dsdn_text_put(t, words.bytes, words.len);
+        rc = records_end(&w->records, error);
+    }
+    dsdn_text_free(&words);
+    return rc;
+}
+
+static int applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *p,
+                   const struct dsdn_record *record, struct dsdn_error *error)
+{
+    struct why *w = self;
+    uint64_t first = dsdn_head(dsdn_engine_state(engine))->event_count - p->op_cnt;
+    int rc = w->no_memory ? dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the changes of one batch") : 0;
+    w->seen += p->op_cnt;
+    progress_at(&w->progress, record->sequence + 1, w->seen);
+    for (size_t i = 0; !rc && i < w->change_cnt; i++) rc = show(w, p, &w->changes[i], first, error);
+    if (!rc && w->change_cnt && w->options->batches) rc = keep_batch(w, p, error);
+    if (!rc) rc = tell_refused(w, p, first, error);
+    w->change_cnt = w->values.len = 0;
+    dsdn_text_clear(&w->words);
+    return rc;
+}
+
+/* ---- the command ----------------------------------------------------------------------------- */
+
+int why_format(const struct options *o, enum format *format, bool *people, struct dsdn_error *error)
+{
+    bool file = !output_is_standard(o->output);
+    *people = o->format ? strcmp(o->format, "story") == 0 || strcmp(o->format, "table") == 0
+                        : !file && isatty(STDOUT_FILENO);
+    *format = FORMAT_NDJSON;
+    if (*people || !o->format) return output_taken(o->output, o->force, error);
+    int rc = records_format(o, format, error);
+    if (!rc && *format != FORMAT_JSON && *format != FORMAT_NDJSON)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "why answers in story, ndjson or json");
+    return rc;
+}
+
+/* From genesis on, whatever checkpoints there are: what made the row may be the first event. */
+static int begin(struct why *w, const struct conditions *conditions, struct dsdn_error *error)
+{
+    const struct options *o = w->options;
+    int rc = input_open(&w->input, o->arguments->items[0], o, error);
+    if (!rc) rc = session_begin(&w->session, &w->input, conditions, NULL, 0, error);
+    if (!rc) rc = session_row(&w->session, o, &w->table, w->key, error);
+    if (rc) return rc;
+    const struct dsdn_state *s = dsdn_engine_state(w->session.engine);
+    w->hash = dsdn_key_hash(&s->hash_key, w->key, s->tables[w->table].desc->key_len);
+    look(w, s, w->value, &w->value_len, &w->present);
+    dsdn_engine_observe(w->session.engine, stepped, w);
+    return DSDN_OK;
+}
+
+static int replay(struct why *w, unsigned jobs, uint64_t end, struct dsdn_error *error)
+{
+    struct dsdn_replay_result result;
+    struct dsdn_replay_options options = {
+        .jobs = jobs, .end = end, .interrupted = &interrupted, .applied = applied, .self = w};
+    int rc = w->present ? show_genesis(w, error) : DSDN_OK;
+    if (!rc && !w->session.exhausted)
+        rc = dsdn_replay(w->session.engine, w->input.source, &options, &result, error);
+    if (!rc && end != UINT64_MAX && session_next(&w->session) < end)
+        rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, w->input.name, DSDN_NO_OFFSET,
+                          "batch %llu is not in the source, which ends before batch %llu",
+                          (unsigned long long)(end - 1), (unsigned long long)session_next(&w->session));
+    if (!rc && !w->records.cnt)
+        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "nothing in the log made a row of %s with the key %.200s%s",
+                       w->options->table, w->options->key, session_key_hint(w->options));
+    return rc ? rc : tell_now(w, error);
+}
+
+static int explain(struct why *w, struct dsdn_error *error)
+{
+    const struct options *o = w->options;
+    enum format format;
+    struct place at;
+    struct conditions conditions = conditions_make(o);
+    int rc = why_format(o, &format, &w->people, error);
+    if (!rc) rc = options_place("at", o->at, PLACE_SEQUENCE | PLACE_TIP, &at, error);
+    if (!rc) rc = begin(w, &conditions, error);
+    if (rc) return rc;
+    uint64_t end = at.kind == PLACE_SEQUENCE ? at.number + 1 : UINT64_MAX, count = w->input.source->count;
+    rc = progress_start(&w->progress, o, "replaying", end != UINT64_MAX ? end : count == UINT64_MAX ? 0 : count,
+                        error);
+    if (output_is_standard(o->output))
+        w->progress.on = w->progress.on && o->progress; /* lines would mix */
+    if (!rc) rc = records_open(&w->records, o, format, NULL, NULL, 0, error);
+    if (rc) return rc;
+    rc = replay(w, conditions.jobs, end, error);
+    progress_hide(&w->progress);
+    return records_close(&w->records, rc, error);
+}
+
+int command_why(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *options = self;
+    (void)arguments;
+    if (options->event) return why_refused(options, error);
+    if (!options->table || !options->key)
+        return dsdn_fail(error, DSDN_E_USAGE, "why wants --table and --key, or --event");
+    struct why *w = calloc(1, sizeof *w);
+    if (!w) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    w->options = options;
+    dsdn_text_init(&w->words, (size_t)8 << 20, 0);
+    int rc = explain(w, error);
+    session_end(&w->session);
+    input_close(&w->input);
+    dsdn_buffer_free(&w->values);
+    dsdn_text_free(&w->before);
+    dsdn_text_free(&w->words);
+    free(w->changes);
+    free(w);
+    return rc;
+}

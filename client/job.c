@@ -1,0 +1,253 @@
+#include "client/job.h"
+
+#include "apps/dsdn/language.h"
+#include "client/rent.h"
+
+#include "roles/chain/queries.h"
+#include "roles/dsdn.h"
+#include "roles/wasm/machine.h"
+#include "roles/work/queries.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define STEPS 10000000000ull /* without --steps */
+enum {
+    SECONDS = 60,        /* without --seconds */
+    PROGRAM_MB = 256,    /* without --memory */
+    WASM_MB = 256,       /* all that its machine can have */
+    TRY_SLICE = 1u << 22 /* steps between two looks at the clock */
+};
+
+/* ---- what it asks for ---- */
+
+bool job_is_runnable(struct dsdn_view head)
+{
+    return (head.len >= 4 && memcmp(head.bytes, "\0asm", 4) == 0) || dsdn_is_program(head);
+}
+
+static void tell_unused(const char *option, bool given, const char *whom)
+{
+    if (!given) return;
+    fprintf(stderr, spoken("%s has no effect: it is for %s"), option, whom);
+    fputc('\n', stderr);
+}
+
+static int load_module(struct job *j, struct dsdn_error *error)
+{
+    const struct options *o = j->options;
+    tell_unused("--seconds", o->seconds, spoken("Linux programs"));
+    tell_unused("--memory", o->memory_mb, spoken("Linux programs"));
+    tell_unused("--processes", o->processes, spoken("Linux programs"));
+    j->asks = (struct dsdn_row_workload){.kind = DSDN_WORK_WASM,
+                                         .replicas = (uint8_t)(o->nodes ? o->nodes : 1),
+                                         .steps_max = o->steps ? o->steps : STEPS,
+                                         .cpu = 1,
+                                         .memory_mb = WASM_MB};
+    j->workload.steps_max = j->asks.steps_max;
+    int rc = dsdn_workload_load(&j->workload, &j->ids, error);
+    if (!rc && dsdn_wasm_stack_above_data(j->workload.program))
+        fprintf(stderr, "%s\n%s -Wl,--stack-first,-z,stack-size=1048576\n",
+                spoken("warning: the stack of this module is above its static data; an overflow would go unnoticed"),
+                spoken("To make it trap, link with"));
+    return rc;
+}
+
+static int load_program(struct job *j, struct dsdn_error *error)
+{
+    const struct options *o = j->options;
+    if (o->store || o->store_after)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "--store and --store-after are for WebAssembly; this is a Linux program");
+    tell_unused("--steps", o->steps, "WebAssembly");
+    /* Two nodes: nobody can judge one alone. */
+    j->asks = (struct dsdn_row_workload){.kind = DSDN_WORK_VM,
+                                         .replicas = (uint8_t)(o->nodes ? o->nodes : 2),
+                                         .steps_max = (o->seconds ? o->seconds : SECONDS) * 1000000000,
+                                         .cpu = (uint16_t)(o->processes ? o->processes : 1),
+                                         .memory_mb = (uint32_t)(o->memory_mb ? o->memory_mb : PROGRAM_MB)};
+    int rc = dsdn_program_load(j->workload.module, j->workload.input, &j->ids, error);
+    return rc ? rc : dsdn_program_check_processor(j->workload.module, o->here, error);
+}
+
+/* An upload reads its file more than once, which a pipe does not allow.  The copy is named after its content, so the same input is
+ * stored once. */
+static int copy_pipe(struct job *j, int part, struct dsdn_error *error)
+{
+    char folder[PATH_MAX], hex[17];
+    uint8_t hash[32];
+    dsdn_sha256(j->bytes[part], j->lens[part], hash);
+    dsdn_hex_encode(hash, 8, hex);
+    if (!options_home(j->options, "pipe-XXXXXX", folder, sizeof folder))
+        return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
+    if (!mkdtemp(folder)) return dsdn_fail_errno(error, errno, "creating %.300s", folder);
+    if (asprintf(&j->copies[part], "%s/pipe-%s", folder, hex) < 0) {
+        j->copies[part] = NULL;
+        (void)rmdir(folder);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a path");
+    }
+    j->paths[part] = j->copies[part];
+    return dsdn_io_write_file(&dsdn_io_system, j->copies[part], j->bytes[part], j->lens[part], error);
+}
+
+int job_load(struct job *j, const struct options *o, const char *path, struct dsdn_error *error)
+{
+    static const size_t most[JOB_PARTS] = {DSDN_PROGRAM_IMAGE_MAX, DSDN_WASM_INPUT_MAX, DSDN_WASM_STORE_MAX};
+    *j = (struct job){.options = o, .paths = {path, o->work_input, o->store}};
+    struct dsdn_view *const parts[JOB_PARTS] = {&j->workload.module, &j->workload.input, &j->workload.store};
+    int rc = DSDN_OK;
+    for (int i = 0; i < JOB_PARTS && !rc; i++) {
+        if (!j->paths[i]) continue;
+        rc = dsdn_io_read_file(&dsdn_io_system, j->paths[i], most[i], &j->bytes[i], &j->lens[i], error);
+        *parts[i] = (struct dsdn_view){j->bytes[i], j->lens[i]};
+    }
+    if (rc) return rc;
+    if (!job_is_runnable(j->workload.module))
+        return dsdn_fail(
+            error, DSDN_E_FORMAT,
+            "%.100s is no PROGRAM: a module of WebAssembly, a static binary for Linux, or a tar "
+            "archive, not compressed, with a program /main.  Compile source first; a script goes "
+            "into an archive with its interpreter",
+            path);
+    rc = dsdn_is_program(j->workload.module) ? load_program(j, error) : load_module(j, error);
+    if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    for (int i = 0; i < JOB_PARTS && !rc && !o->here && o->coordinator; i++)
+        if (j->lens[i] && dsdn_io_special(j->paths[i])) rc = copy_pipe(j, i, error);
+    return rc;
+}
+
+void job_close(struct job *j)
+{
+    dsdn_workload_end(&j->workload);
+    for (int i = 0; i < JOB_PARTS; i++) {
+        if (j->copies[i]) (void)unlink(j->copies[i]);
+        if (j->copies[i]) (void)rmdir(dirname(j->copies[i]));
+        free(j->copies[i]);
+        free(j->bytes[i]);
+    }
+}
+
+int job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error)
+{
+    struct dsdn_wasm_image now = {.status = DSDN_WASM_RUNNING};
+    uint64_t begun = clock_ticks();
+    int rc = dsdn_workload_begin(&j->workload, false, error);
+    while (!rc && now.status == DSDN_WASM_RUNNING && now.step < steps && clock_ticks() - begun < ms) {
+        rc = dsdn_wasm_go(j->workload.run, now.step + TRY_SLICE, error);
+        dsdn_wasm_look(j->workload.run, &now);
+    }
+    if (!rc && now.status != DSDN_WASM_RUNNING && now.step < j->asks.steps_max) j->asks.steps_max = now.step;
+    j->used_up = now.status == DSDN_WASM_USED_UP;
+    return rc;
+}
+
+/* ---- who would take it ---- */
+
+struct takers {
+    bool compute, kind, fit; /* there are nodes that compute; such programs; this one */
+    uint32_t memory_mb, cpu; /* the most that one of the second takes */
+    uint8_t operators;       /* of the third, without us, as many as it needs at most */
+};
+
+static struct takers find_takers(const struct agent *a, const struct dsdn_row_workload *asks)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_table *table = &s->tables[dsdn_TABLE_worker];
+    const uint8_t *seen[3];
+    struct takers t = {.operators = 0};
+    for (uint32_t row = 0; row < table->row_end && t.operators < asks->replicas; row++) {
+        const struct dsdn_row_worker *w = dsdn_worker_at(s, row);
+        if (!dsdn_table_live(table, row) || !w->on_ring) continue;
+        t.compute = true;
+        if (asks->kind == DSDN_WORK_VM && !w->programs) continue;
+        t.kind = true;
+        if (w->memory_mb > t.memory_mb) t.memory_mb = w->memory_mb;
+        if (w->cpu > t.cpu) t.cpu = w->cpu;
+        if (!dsdn_worker_fits(w, asks)) continue;
+        t.fit = true;
+        const uint8_t *who = dsdn_node_at(s, dsdn_node_find(s, w->node))->operator;
+        bool counts = !dsdn_chain_affinity(s, who, a->key.public_key);
+        for (uint8_t i = 0; i < t.operators && counts; i++) counts = !dsdn_chain_affinity(s, who, seen[i]);
+        if (counts) seen[t.operators++] = who;
+    }
+    return t;
+}
+
+int job_taken(const struct job *j, const struct agent *a, struct dsdn_error *error)
+{
+    const struct dsdn_row_workload *asks = &j->asks;
+    struct takers t = find_takers(a, asks);
+    if (t.operators >= asks->replicas) return DSDN_OK;
+    if (!t.compute)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "no node of this network computes.  An operator allows it by `dsdn-node run --compute "
+            "N`; `dsdn run --here` needs no node");
+    if (!t.kind)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "no node of this network runs Linux programs.  An operator allows it by `dsdn-node run "
+            "--compute-linux`; `dsdn run --here` needs no node");
+    if (!t.fit && asks->kind == DSDN_WORK_WASM)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "WebAssembly needs %u MiB, and no node gives more than %u.  An operator allows more by "
+            "`dsdn-node run --compute-memory`",
+            asks->memory_mb, t.memory_mb);
+    if (!t.fit)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "no node takes --memory %u with --processes %u.  Ask for less: the most that one takes "
+            "is --memory %u, and --processes %u",
+            asks->memory_mb, asks->cpu, t.memory_mb, t.cpu);
+    if (!t.operators)
+        return dsdn_fail(
+            error, DSDN_E_INCOMPLETE,
+            "only nodes that belong with this key would take it, and nobody works for himself.  Use "
+            "another key, or `dsdn run --here`");
+    return dsdn_fail(
+        error, DSDN_E_INCOMPLETE,
+        "it needs nodes of %u operators that have nothing to do with each other or with you, and "
+        "there %s only %u.  Say --nodes %u",
+        asks->replicas, t.operators == 1 ? "is" : "are", t.operators, t.operators);
+}
+
+/* ---- what it comes to ---- */
+
+static uint64_t most_of_one(const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    uint64_t giga = w->steps_max / 1000000000 + 1; /* steps, or seconds */
+    uint64_t most = w->steps_max / 1000000 * w->cpu * (uint64_t)DSDN_SETTING(s, cycle_price) / 1000 +
+                    giga * (uint64_t)DSDN_SETTING(s, memory_price) * w->memory_mb / (1024ull * 3600) + 1;
+    if (w->kind == DSDN_WORK_WASM) return most;
+    return most + (uint64_t)DSDN_SETTING(s, network_price) / (1024 / (DSDN_PROGRAM_OUTPUT_MAX >> 20)) + 1;
+}
+
+int job_bill(const struct job *j, const struct agent *a, struct job_bill *bill, struct dsdn_error *error)
+{
+    static const uint8_t none[32];
+    const struct dsdn_state *s = follower_state(&a->follower);
+    struct quote all = {0};
+    uint64_t files = 0;
+    for (int i = 0; i < JOB_PARTS; i++) {
+        struct quote q = {0};
+        struct dsdn_view bytes = {j->bytes[i], j->lens[i]};
+        int rc = bytes.len ? quote_for_all(a, j->paths[i], bytes, &q, error) : DSDN_OK;
+        if (rc) return rc;
+        all.paid += q.paid;
+        all.chunks += q.chunks;
+        files += q.chunks != 0;
+    }
+    if (files) quote_money(a, none, &all);
+    /* That has the row of one object; there are those of the others, and the workload's. */
+    uint64_t rows = files ? files : 1, row_fee = dsdn_rows_priced(s) ? (uint64_t)DSDN_SETTING(s, row_fee) : 0;
+    uint64_t least = dsdn_work_worth(s, &j->asks), most = most_of_one(s, &j->asks) * j->asks.replicas;
+    *bill = (struct job_bill){.least = least,
+                              .most = most > least ? most : least,
+                              .files = all.pay + all.fee + rows * row_fee,
+                              .spendable = dsdn_chain_spendable(s, a->key.public_key, rent_now(a))};
+    return DSDN_OK;
+}

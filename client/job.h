@@ -1,0 +1,52 @@
+/* job.h: a workload before it is submitted: its files, what it asks for, whether nodes would take it, and
+ * what it comes to.  Nothing here pays or sends anything. */
+#ifndef DSDN_CLIENT_JOB_H
+#define DSDN_CLIENT_JOB_H
+
+#include "client/agent.h"
+
+#include "roles/tables.h"
+#include "sinks/exec/program.h"
+
+enum {
+    JOB_PARTS = 3,    /* program, input, store */
+    JOB_TRY_MS = 2000 /* that `dsdn run` tries a module here before it is submitted */
+};
+
+struct job {
+    const struct options *options;
+    const char *paths[JOB_PARTS]; /* NULL: there is none */
+    char *copies[JOB_PARTS];      /* of pipes: files that can be uploaded, removed by job_close */
+    uint8_t *bytes[JOB_PARTS];
+    size_t lens[JOB_PARTS];
+    struct dsdn_workload workload; /* of a Linux program the image is its module */
+    struct dsdn_workload_ids ids;
+    struct dsdn_row_workload
+        asks;     /* kind, steps_max, cpu, memory_mb and replicas, as the log will have them */
+    bool used_up; /* it was tried, and did not end within its steps */
+};
+
+/* job_load reads the files, and says which options mean nothing to such a program.  FORMAT, MALFORMED,
+ * TOO_LARGE: no node could run this.  Close the job after a failure too. */
+int job_load(struct job *j, const struct options *o, const char *path, struct dsdn_error *error);
+void job_close(struct job *j);
+
+/* job_is_runnable: these first bytes of a file are those of a PROGRAM. */
+bool job_is_runnable(struct dsdn_view head);
+
+/* job_try runs a module quietly, for `steps` and `ms` at most.  If it ends it asks for as many steps as it
+ * took: it takes as many on every machine, and by them the log chooses a node and says how long that has. */
+int job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error);
+
+/* job_taken: enough nodes would take it.  Otherwise INCOMPLETE, with what lacks and what to do. */
+int job_taken(const struct job *j, const struct agent *a, struct dsdn_error *error);
+
+/* Base units. */
+struct job_bill {
+    uint64_t least, most; /* the smallest fee for which nodes take it; the most that all of them can ask */
+    uint64_t files;       /* rent for those that are not stored yet, and the fee for all rows */
+    uint64_t spendable;   /* what we have */
+};
+int job_bill(const struct job *j, const struct agent *a, struct job_bill *bill, struct dsdn_error *error);
+
+#endif

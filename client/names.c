@@ -1,0 +1,218 @@
+#include "client/names.h"
+
+#include "client/files.h"
+#include "client/get.h"
+#include "apps/dsdn/language.h"
+#include "client/probe.h"
+
+#include "log/typed.h"
+#include "roles/storage/queries.h"
+
+#include <string.h>
+
+/* ---- the cache ---- */
+
+/* Another owner may choose the ids of our objects for different files, so only our own names are cached. */
+static bool uses_cache(const struct names *n)
+{
+    return dsdn_equal32(n->owner, n->agent->key.public_key);
+}
+
+struct loading {
+    struct names *names;
+    struct dsdn_error *error;
+    int rc;
+};
+
+static bool load_entry(void *self, const struct file_entry *e)
+{
+    struct loading *l = self;
+    struct names *n = l->names;
+    const struct dsdn_state *s = follower_state(&n->agent->follower);
+    struct dsdn_version *v = dsdn_versions_find(&n->versions, s, n->owner, e->object);
+    if (!e->stored && dsdn_query_object(s, n->owner, e->object) == DSDN_NO_ROW) {
+        v = dsdn_versions_add_undeclared(&n->versions, e->object);
+        if (!v) l->rc = dsdn_fail(l->error, DSDN_E_NO_MEMORY, "out of memory for the list of files");
+    }
+    if (v) l->rc = dsdn_version_set_name(v, e->name, e->size, l->error);
+    return !l->rc;
+}
+
+int names_open(struct names *n, struct agent *a, const uint8_t owner[32], struct dsdn_error *error)
+{
+    struct loading loading = {.names = n, .error = error};
+    *n = (struct names){.agent = a};
+    memcpy(n->owner, owner, 32);
+    int rc = dsdn_versions_load(follower_state(&a->follower), owner, &n->versions, error);
+    if (!rc && uses_cache(n)) rc = files_each(a->options, load_entry, &loading, error);
+    return rc ? rc : loading.rc;
+}
+
+void names_close(struct names *n)
+{
+    dsdn_versions_free(&n->versions);
+}
+
+/* ---- manifests ---- */
+
+static int read_name(struct names *n, struct dsdn_version *v, struct dsdn_error *error)
+{
+    struct manifest m;
+    int rc = get_manifest(n->agent, n->owner, v->object, &m, error);
+    if (rc) return rc;
+    struct file_entry e = {.size = m.file.size, .stored = true, .name = m.file.name[0] ? m.file.name : FILES_NOT_A_FILE};
+    memcpy(e.object, v->object, 32);
+    if (uses_cache(n)) (void)files_add(n->agent->options, &e, NULL); /* if this fails, the manifest is read again next time */
+    return dsdn_version_set_name(v, e.name, e.size, error);
+}
+
+/* Reads the name of an object that may be a newer version of `name`. */
+static int read_candidate(struct names *n, const char *name, struct dsdn_version *v, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    char hex[65];
+    int rc = read_name(n, v, &why);
+    if (!rc) return DSDN_OK;
+    if (rc == DSDN_E_INTERRUPTED) return dsdn_fail(error, rc, "%s", why.message);
+    dsdn_hex_encode(v->object, 32, hex);
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "cannot determine the newest version of \"%.60s\": it may be object %s, which cannot be read (%.90s).  Try "
+                     "again later, give an object instead of the name, or delete that object",
+                     name, hex, why.message);
+}
+
+int names_read_all(struct names *n, struct dsdn_error *error)
+{
+    uint32_t unread = 0;
+    for (struct dsdn_version *v = n->versions.items; v && v < n->versions.items + n->versions.cnt; v++) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        char hex[65];
+        int rc = v->known || v->state != DSDN_VERSION_COMPLETE ? DSDN_OK : read_name(n, v, &why);
+        if (!rc) continue;
+        if (rc == DSDN_E_INTERRUPTED) return dsdn_fail(error, rc, "%s", why.message);
+        dsdn_hex_encode(v->object, 32, hex);
+        fprintf(stderr, "%s: %.*s\n", hex, (int)dsdn_shown(why.message, strlen(why.message)), why.message);
+        unread++;
+    }
+    return unread ? dsdn_fail(error, DSDN_E_INCOMPLETE, "the names of the objects above (%u) cannot be read now", unread) : DSDN_OK;
+}
+
+/* ---- versions ---- */
+
+bool names_is_object(const struct names *n, const char *text, uint8_t object[32])
+{
+    if (strlen(text) != 64 || !dsdn_hex_decode(text, 32, object)) return false;
+    for (size_t i = 0; i < n->versions.cnt; i++)
+        if (dsdn_equal32(n->versions.items[i].object, object)) return true;
+    return dsdn_query_object(follower_state(&n->agent->follower), n->owner, object) != DSDN_NO_ROW;
+}
+
+int names_current(struct names *n, const char *name, struct dsdn_version **version, struct dsdn_error *error)
+{
+    enum dsdn_current found;
+    uint8_t key[32];
+    *version = NULL;
+    if (!dsdn_name_key(name, key)) return DSDN_OK;
+    while ((found = dsdn_versions_current(&n->versions, key, version)) == DSDN_CURRENT_NEEDS_NAME) {
+        int rc = read_candidate(n, name, *version, error);
+        if (rc) return rc;
+    }
+    if (found != DSDN_CURRENT_TIE) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "cannot determine the newest version of \"%.100s\": two were declared at the same time.  Give one of the "
+                     "objects that `dsdn list --long` shows, or upload the right file again",
+                     name);
+}
+
+int names_is_newest(struct names *n, const char *name, const uint8_t object[32], bool *newest, struct dsdn_error *error)
+{
+    const struct dsdn_version *own = dsdn_versions_find(&n->versions, follower_state(&n->agent->follower), n->owner, object);
+    uint8_t key[32];
+    *newest = own && dsdn_name_key(name, key);
+    for (struct dsdn_version *v = n->versions.items; *newest && v && v < n->versions.items + n->versions.cnt; v++) {
+        if (v == own || v->declared_ms < own->declared_ms) continue;
+        int rc = v->known || v->state != DSDN_VERSION_COMPLETE ? DSDN_OK : read_candidate(n, name, v, error);
+        if (rc) return rc;
+        *newest = !dsdn_version_has_name(v, key);
+    }
+    return DSDN_OK;
+}
+
+int names_not_found(const char *text, struct dsdn_error *error)
+{
+    char shown[201];
+    snprintf(shown, sizeof shown, "%s", text);
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "\"%.*s\" is neither an object nor the name of a stored file%s; `dsdn list` shows them",
+                     (int)dsdn_shown(shown, strlen(shown)), shown, strchr(text, '/') ? " (names have no directory part)" : "");
+}
+
+/* The newest version of the name that is unfinished or expired, and later than `current` if there is one. */
+static const struct dsdn_version *newer_incomplete(const struct names *n, const char *name, const struct dsdn_version *current)
+{
+    uint8_t key[32];
+    if (!dsdn_name_key(name, key)) return NULL;
+    for (const struct dsdn_version *v = n->versions.items; v && v < n->versions.items + n->versions.cnt && v != current; v++)
+        if (dsdn_version_has_name(v, key)) return v;
+    return NULL;
+}
+
+/* During an outage the local log may be old.  It still decides, unless a coordinator knows of later changes by this owner. */
+static int check_log_is_current(const struct names *n, const char *name, struct dsdn_error *error)
+{
+    struct agent *a = n->agent;
+    if (!a->outage.reported || fallback_current(&a->follower.fallback) || probe_nonce(a, n->owner) < agent_next(a, n->owner))
+        return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "cannot determine the newest version of \"%.100s\": the coordinator has later changes by its owner, which cannot be "
+                     "read without the DA node.  Try again later, or give an object that `dsdn list` shows",
+                     name);
+}
+
+static int resolve(struct names *n, const char *text, uint8_t object[32], struct dsdn_error *error)
+{
+    struct dsdn_version *current;
+    if (names_is_object(n, text, object)) return DSDN_OK;
+    bool is_hex = strlen(text) == 64 && dsdn_hex_decode(text, 32, object);
+    if (is_hex && !uses_cache(n)) return DSDN_OK; /* another owner's manifests are not searched for a mistyped object */
+    int rc = check_log_is_current(n, text, error);
+    if (!rc) rc = names_current(n, text, &current, error);
+    if (rc) return rc;
+    const struct dsdn_version *incomplete = newer_incomplete(n, text, current);
+    if (!current && !incomplete) return is_hex ? DSDN_OK : names_not_found(text, error);
+    if (current && incomplete)
+        fprintf(stderr, "%s\n", spoken("warning: a later upload of this name has not finished; using the last complete version"));
+    memcpy(object, (current ? current : incomplete)->object, 32);
+    return DSDN_OK;
+}
+
+/* ---- a command's arguments ---- */
+
+int agent_object(struct agent *a, const char *text, uint8_t object[32], struct dsdn_error *error)
+{
+    struct names n = {.agent = a};
+    uint8_t owner[32];
+    int rc = agent_owner(a, owner, error);
+    if (!rc) rc = names_open(&n, a, owner, error);
+    if (!rc) rc = resolve(&n, text, object, error);
+    names_close(&n);
+    return rc;
+}
+
+int agent_owner(const struct agent *a, uint8_t owner[32], struct dsdn_error *error)
+{
+    const char *text = a->options->owner;
+    memcpy(owner, a->key.public_key, 32);
+    return text ? dsdn_typed_hex("--owner, a public key,", text, strlen(text), owner, 32, error) : DSDN_OK;
+}
+
+int agent_find(struct agent *a, const char *text, uint8_t object[32], uint32_t *row, struct dsdn_error *error)
+{
+    uint8_t owner[32];
+    int rc = agent_owner(a, owner, error);
+    if (!rc) rc = agent_object(a, text, object, error);
+    if (rc) return rc;
+    *row = dsdn_query_object(follower_state(&a->follower), owner, object);
+    if (*row != DSDN_NO_ROW) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_NOT_FOUND,
+                     "the log has no such object of this owner; an interrupted upload goes on when it is given again");
+}

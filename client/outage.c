@@ -1,0 +1,118 @@
+#include "client/outage.h"
+
+#include "client/agent.h"
+#include "apps/dsdn/language.h"
+#include "statemachine/system.h"
+
+#include <stdio.h>
+
+enum {
+    GRACE_MS = 5000,       /* without progress before a reader goes on; a slow link needs a few seconds for one header */
+    FALLBACK_MS = 3000,    /* for the fallback layers to respond */
+    OLD_BLOCK_MS = 30000,  /* the primary makes a block every few seconds */
+    OLD_BATCH_MS = 150000, /* an idle coordinator publishes a batch every minute */
+    STOPPED_MS = 300000    /* from then on batches go to the fallback layers */
+};
+
+static uint64_t age_of(uint64_t time_ms)
+{
+    uint64_t now = clock_time();
+    return now > time_ms ? now - time_ms : 0;
+}
+
+static uint64_t batch_age(const struct follower *f)
+{
+    return age_of(dsdn_head(follower_state(f))->time_ms);
+}
+
+/* Time since the newest block or batch that was read, whichever is younger. */
+static uint64_t log_age(const struct follower *f)
+{
+    struct dsdn_follow_status log;
+    dsdn_follow_status(f->follow, &log);
+    uint64_t block = age_of(log.newest.time_ms), batch = batch_age(f);
+    return block < batch ? block : batch;
+}
+
+void outage_open(struct agent *a)
+{
+    char path[LOG_COPY_PATH + 16];
+    (void)snprintf(path, sizeof path, "%s/certificates", a->copy.dir);
+    /* The validators have the certificates too, so a damaged file is only a delay. */
+    if (dsdn_shelf_open(&dsdn_io_system, path, a->follower.genesis.hash, &a->outage.certificates, NULL)) {
+        a->outage.certificates = NULL;
+        (void)remove(path);
+    }
+    a->follower.fallback.shelf = a->outage.certificates;
+    a->follower.hold_fallback = true;
+    follower_open_layers(&a->follower);
+}
+
+void outage_close(struct agent *a)
+{
+    struct dsdn_follow_status log;
+    if (!a->outage.certificates) return;
+    fallback_close(&a->follower.fallback);
+    dsdn_follow_status(a->follower.follow, &log);
+    (void)dsdn_shelf_settled(a->outage.certificates, log.settled, NULL);
+    dsdn_shelf_close(a->outage.certificates);
+    a->outage.certificates = NULL;
+}
+
+/* A hosted node that is down may return its provider's error page.  A node that refuses the token, has pruned or returns false
+ * proofs is an error to correct, not an outage. */
+static bool is_unavailable(const struct follower *f)
+{
+    return f->why.code == DSDN_E_AGAIN || f->why.code == DSDN_E_MALFORMED;
+}
+
+/* Old batches beside new blocks mean that the coordinator cannot post, which also sends batches to the fallback layers. */
+static bool needs_fallback(const struct follower *f)
+{
+    if (follower_behind(f)) return is_unavailable(f);
+    return follower_away(f) || age_of(dsdn_reader_head(f->reader).time_ms) > OLD_BLOCK_MS || batch_age(f) > OLD_BATCH_MS;
+}
+
+void outage_turn(struct agent *a)
+{
+    struct follower *f = &a->follower;
+    f->prefer_fallback = !follower_behind(f);
+    if (a->outage.fallback_ms || !*follower_layers(f) || !needs_fallback(f)) return;
+    a->outage.fallback_ms = clock_ticks();
+    f->hold_fallback = false;
+    follower_open_layers(f);
+}
+
+bool outage_may_read(const struct agent *a, uint64_t stalled_ms)
+{
+    const struct follower *f = &a->follower;
+    uint64_t timeout_ms = a->options->patience * 1000;
+    return is_unavailable(f) && dsdn_head(follower_state(f))->sequence &&
+           stalled_ms >= (timeout_ms < GRACE_MS ? timeout_ms : GRACE_MS);
+}
+
+bool outage_pending(const struct agent *a)
+{
+    const struct fallback *layers = &a->follower.fallback;
+    if (layers->resuming) return true;
+    if (!layers->cnt) return a->coordinators.discovery.call && needs_fallback(&a->follower);
+    return !fallback_current(layers) && clock_ticks() - a->outage.fallback_ms < FALLBACK_MS;
+}
+
+void outage_report(struct agent *a)
+{
+    const struct follower *f = &a->follower;
+    char age[64];
+    if (!f->why.code && age_of(dsdn_reader_head(f->reader).time_ms) < STOPPED_MS) return;
+    a->outage.reported = true;
+    if (fallback_current(&f->fallback)) {
+        if (!a->options->quiet) (void)fprintf(stderr, "%s\n", spoken("the DA layer is unavailable; following its fallback layers"));
+        return;
+    }
+    spoken_duration(log_age(f), age, sizeof age);
+    (void)fprintf(stderr, /* also with --quiet: the result may be out of date */
+                  f->why.code ? spoken("warning: the DA node is unavailable; using the local log, which is %s old and lacks any later changes")
+                              : spoken("warning: the DA node has no recent block; the log is %s old and lacks any later changes"),
+                  age);
+    (void)fputc('\n', stderr);
+}

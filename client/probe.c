@@ -1,0 +1,147 @@
+#include "client/probe.h"
+
+#include "log/typed.h"
+#include "sinks/transfer/check.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <poll.h>
+#include <sys/random.h>
+
+enum {
+    AT_ONCE = 64, /* three descriptors each */
+    POLL_MS = 2,
+    REFUSAL_MS = 1000,
+    CONTACT_MS = 1000
+};
+
+struct running {
+    struct probe *probe; /* NULL: the slot is free */
+    struct dsdn_check check;
+    char address[65];
+};
+
+static void set_unreachable(struct probe *p, const char *why)
+{
+    p->result = PROBE_UNREACHABLE;
+    (void)snprintf(p->why, sizeof p->why, "%.*s", (int)sizeof p->why - 1, why);
+    p->why[dsdn_shown(p->why, strlen(p->why))] = 0;
+}
+
+static int begin(const struct agent *a, struct running *r, struct probe *p, struct dsdn_error *error)
+{
+    uint8_t random[64];
+    static const uint8_t no_chunk[32];
+    p->result = PROBE_UNKNOWN;
+    if (!follower_address(&a->follower, p->node, r->address, sizeof r->address)) {
+        set_unreachable(p, "the log has no address for it");
+        return DSDN_OK;
+    }
+    if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random) return dsdn_fail_errno(error, errno, "random bytes");
+    struct dsdn_check_options options = {.genesis = a->follower.genesis.hash,
+                                         .key = &a->key,
+                                         .random = random,
+                                         .address = r->address,
+                                         .chunk = {.chunk = no_chunk, .leaf_root = no_chunk, .nodes = p->node, .node_cnt = 1}};
+    r->probe = p;
+    return dsdn_check_begin(&r->check, &options, clock_ticks(), error);
+}
+
+/* The transfer client's message begins with its request and the node; the cause follows the node's id. */
+static const char *cause_of(const struct running *r)
+{
+    char id[16];
+    dsdn_hex_encode(r->probe->node, 4, id);
+    memcpy(id + 8, ": ", 3);
+    const char *found = strstr(r->check.error.message, id);
+    return found ? found + strlen(id) : r->check.error.message;
+}
+
+static void end(struct running *r)
+{
+    if (r->check.reached)
+        r->probe->result = PROBE_REACHABLE;
+    else if (r->check.over)
+        set_unreachable(r->probe, cause_of(r));
+    dsdn_check_end(&r->check);
+    r->probe = NULL;
+}
+
+int probe_nodes(const struct agent *a, struct probe *probes, uint32_t cnt, uint32_t timeout_ms, struct dsdn_error *error)
+{
+    struct running slots[AT_ONCE] = {{.probe = NULL}};
+    uint64_t begun = clock_ticks();
+    uint32_t next = 0;
+    int rc = DSDN_OK;
+    for (bool busy = true; busy && !rc && (!timeout_ms || clock_ticks() - begun < timeout_ms);) {
+        busy = false;
+        for (struct running *r = slots; r < slots + AT_ONCE && !rc; r++) {
+            if (!r->probe && next < cnt) rc = begin(a, r, &probes[next++], error);
+            if (!rc && r->probe && dsdn_check_poll(&r->check, clock_ticks())) end(r);
+            busy |= r->probe || next < cnt;
+        }
+        if (busy) poll(NULL, 0, POLL_MS);
+    }
+    for (struct running *r = slots; r < slots + AT_ONCE; r++)
+        if (r->probe) end(r);
+    return rc;
+}
+
+bool agent_refuses(const struct agent *a, const uint8_t node[32])
+{
+    struct probe p = {.result = PROBE_UNKNOWN};
+    memcpy(p.node, node, 32);
+    return !probe_nodes(a, &p, 1, REFUSAL_MS, NULL) && p.result == PROBE_UNREACHABLE;
+}
+
+/* ---- what the coordinator knows ---- */
+
+static struct dsdn_http_call *request_about(struct coordinators *c, uint32_t whom, const char *before, const uint8_t key[32],
+                                            const char *after)
+{
+    char url[COORDINATOR_URL_CAP + 96], id[65];
+    struct dsdn_http_call *call;
+    dsdn_hex_encode(key, 32, id);
+    (void)snprintf(url, sizeof url, "%s%s%s%s", c->urls[whom], before, id, after);
+    struct dsdn_http_request request = {.url = url, .get = true, .answer_max = 4096, .timeout_ms = CONTACT_MS};
+    return dsdn_http_start(c->http, &request, &call, NULL) ? NULL : call;
+}
+
+/* Waits for the response, ends the call, and returns one of its numbers, or 0. */
+static uint64_t await_number(struct coordinators *c, struct dsdn_http_call *call, const char *member)
+{
+    struct dsdn_http_answer answer = {.status = 0};
+    while (!dsdn_http_done(call, &answer) && !coordinators_turn(c, CONTACT_MS, clock_ticks(), NULL)) continue;
+    json_t *root = answer.status == 200 && answer.body.len ? json_loadb((const char *)answer.body.bytes, answer.body.len, 0, NULL) : NULL;
+    json_int_t number = json_integer_value(json_object_get(root, member));
+    json_decref(root);
+    dsdn_http_end_call(c->http, call);
+    return number > 0 ? (uint64_t)number : 0;
+}
+
+uint64_t probe_nonce(struct agent *a, const uint8_t author[32])
+{
+    struct coordinators *c = &a->coordinators;
+    struct dsdn_http_call *calls[COORDINATORS_MAX];
+    uint32_t cnt = c->cnt;
+    uint64_t highest = 0;
+    for (uint32_t i = 0; i < cnt; i++) calls[i] = request_about(c, i, "/nonce/", author, "");
+    for (uint32_t i = 0; i < cnt; i++) {
+        uint64_t nonce = calls[i] ? await_number(c, calls[i], "nonce") : 0;
+        if (nonce > highest) highest = nonce;
+    }
+    return highest;
+}
+
+void probe_last_contacts(struct agent *a, struct probe *probes, uint32_t cnt)
+{
+    struct coordinators *c = &a->coordinators;
+    struct dsdn_http_call *calls[DSDN_HTTP_CONNECTIONS];
+    struct probe *asked[DSDN_HTTP_CONNECTIONS];
+    uint32_t asked_cnt = 0;
+    for (uint32_t i = 0; i < cnt && asked_cnt < DSDN_HTTP_CONNECTIONS; i++) {
+        calls[asked_cnt] = probes[i].result == PROBE_UNREACHABLE ? request_about(c, c->preferred, "/node/", probes[i].node, "/health") : NULL;
+        if (calls[asked_cnt]) asked[asked_cnt++] = &probes[i];
+    }
+    for (uint32_t i = 0; i < asked_cnt; i++) asked[i]->last_contact_ms = await_number(c, calls[i], "last_contact_ms");
+}

@@ -1,0 +1,10 @@
+/* clock.h: the two clocks of a program, in ms. */
+#ifndef DSDN_NET_CLOCK_H
+#define DSDN_NET_CLOCK_H
+
+#include <stdint.h>
+
+uint64_t clock_ticks(void); /* nobody sets it: for pauses */
+uint64_t clock_time(void);  /* since 1970: for what others read */
+
+#endif

@@ -1,0 +1,115 @@
+/* committee_tell.c: which members are here, and what the group has signed. */
+#include "services/coordinator/committee_private.h"
+#include "sinks/committee/stand.h"
+
+static const struct dsdn_state *state_of(const struct committee *m)
+{
+    return dsdn_engine_state(dsdn_follow_engine(m->c->follow));
+}
+
+/* The committee that is the authority; false: it is one key. */
+static bool authority(const struct committee *m, struct dsdn_members *members)
+{
+    return dsdn_members_of(state_of(m), dsdn_head(state_of(m))->authority_epoch, members);
+}
+
+/* Do members take bundles of this coordinator? */
+static bool takes_part(const struct committee *m)
+{
+    const uint8_t *first = m->c->genesis.event.coordinator;
+    return (first && dsdn_equal32(first, m->key.public_key)) ||
+           dsdn_members_take_part(state_of(m), m->key.public_key);
+}
+
+bool committee_forwards(const struct committee *m)
+{
+    struct dsdn_members members;
+    return m && authority(m, &members) && takes_part(m);
+}
+
+void committee_health(const struct committee *m, struct health *h)
+{
+    struct dsdn_members members;
+    if (!m || h->code) return;
+    if (!authority(m, &members) || !takes_part(m)) {
+        health_because(
+            h, "NO_SEAT",
+            "give --key and --share of a member that the log names, or stake with this key and wait",
+            "this coordinator has no seat in the log, and no part in it");
+        return;
+    }
+    uint32_t cnt = committee_present(m, &members),
+             needed = dsdn_stand_needed(&members, dsdn_head(state_of(m))->sequence);
+    if (cnt < needed)
+        health_because(h, "MEMBERS_AWAY", "start them, or look at the network between the members",
+                       "%u of %u members are here, and the %s batch takes %u", cnt, members.cnt,
+                       needed > members.threshold ? "first" : "next", needed);
+}
+
+static void put_members(const struct committee *m, const struct dsdn_members *members, struct dsdn_text *t)
+{
+    uint64_t now = coordinator_ticks();
+    dsdn_text_key(t, "members");
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0; i < members->cnt; i++) {
+        const struct dsdn_member *member = &members->list[i];
+        const char *address = committee_address(m, member->key);
+        dsdn_text_open(t, '{');
+        dsdn_text_member_u64(t, "id", member->id);
+        dsdn_text_member_hex(t, "key", member->key, 32);
+        dsdn_text_member_string(t, "address", address ? address : "");
+        dsdn_text_key(t, "present");
+        dsdn_text_bool(t, committee_is_present(m, member->key));
+        dsdn_text_key(t, "signs"); /* as asked last */
+        dsdn_text_bool(t, !dsdn_lead_shuns(dsdn_seats_lead(m->seats), member->key, now));
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+}
+
+void committee_status(const struct committee *m, struct dsdn_text *t)
+{
+    struct dsdn_members members = {.cnt = 0};
+    if (!m) return;
+    struct dsdn_seats_view here = dsdn_seats_view(m->seats);
+    if (!authority(m, &members) && here.members) members = *here.members;
+    bool sits = here.members && here.members->epoch == members.epoch;
+    dsdn_text_key(t, "committee");
+    dsdn_text_open(t, '{');
+    dsdn_text_member_u64(t, "epoch", members.epoch);
+    dsdn_text_member_u64(t, "threshold", members.threshold);
+    dsdn_text_member_u64(t, "present", committee_present(m, &members));
+    dsdn_text_member_u64(t, "member", sits ? here.members->list[here.place].id : 0);
+    dsdn_text_member_u64(t, "view", here.turn.view);
+    dsdn_text_member_u64(t, "leader", sits ? here.members->list[here.turn.leader].id : 0);
+    dsdn_text_member_u64(t, "signatures", m->signatures);
+    dsdn_text_member_u64(t, "receipts", m->receipts);
+    dsdn_text_member_u64(t, "failures", m->failures);
+    dsdn_text_member_u64(t, "sign_ms", m->sign_ms);
+    put_members(m, &members, t);
+    dsdn_text_close(t, '}');
+}
+
+void committee_metrics(const struct committee *m, struct dsdn_text *t)
+{
+    struct dsdn_members members = {.cnt = 0};
+    if (!m) return;
+    (void)authority(m, &members);
+    const struct {
+        const char *name, *kind, *suffix, *help;
+        uint64_t value;
+    } all[] = {
+        {"members_present", "gauge", "", "members of the committee that are here",
+         committee_present(m, &members)},
+        {"members_needed", "gauge", "", "members that a batch takes", members.threshold},
+        {"group_signatures", "counter", "_total", "batches that the committee signed for this member",
+         m->signatures},
+        {"group_receipts", "counter", "_total", "receipts that the committee signed for this member",
+         m->receipts},
+        {"group_failures", "counter", "_total", "turns of this member without a signature", m->failures},
+        {"member_lies", "counter", "_total", "wrong partial signatures of others", m->lies}};
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+        dsdn_text_format(t, "# TYPE dsdn_%s %s\n# HELP dsdn_%s %s\ndsdn_%s%s %llu\n", all[i].name,
+                         all[i].kind, all[i].name, all[i].help, all[i].name, all[i].suffix,
+                         (unsigned long long)all[i].value);
+}

@@ -1,0 +1,46 @@
+#include "services/coordinator/health.h"
+
+#include "services/coordinator/coordinator.h"
+
+static const char *advice_for(enum dsdn_publisher_state state)
+{
+    return state == DSDN_PUBLISHER_NO_AUTHORITY ? "give --key the key that the genesis, or the log, names"
+           : state == DSDN_PUBLISHER_HALTED     ? "install a newer version"
+                                                : "wait";
+}
+
+static void judge_publishing(struct health *h, const struct coordinator *c, enum dsdn_publisher_state state)
+{
+    const struct dsdn_submitter_trouble *posting = dsdn_submitter_trouble(c->submitter);
+    if (state == DSDN_PUBLISHER_NO_AUTHORITY && committee_forwards(coordinator_members(c))) return; /* others publish for it */
+    if (state != DSDN_PUBLISHER_PUBLISHING && state != DSDN_PUBLISHER_FULL && state != DSDN_PUBLISHER_NEEDS_DIRECT)
+        health_because(h, dsdn_publisher_state_name(state), advice_for(state), "%s",
+                       dsdn_publisher_state_text(state));
+    else if (posting->cnt > DSDN_OUTAGE_REFUSALS || (posting->cnt && posting->meaning.outcome == DSDN_OUTCOME_REFUSED))
+        health_because(h, "POSTING", posting->meaning.advice, "the node does not take batches: %s",
+                       posting->error.message);
+}
+
+void health_look(struct health *h, const struct coordinator *c)
+{
+    struct dsdn_follow_status log;
+    struct dsdn_publisher_status publisher;
+    dsdn_follow_status(c->follow, &log);
+    dsdn_publisher_status(c->publisher, &publisher);
+    struct health_view v = {.lines = c->lines,
+                            .component = "coordinator",
+                            .reader = c->reader,
+                            .reading = &c->reading,
+                            .poll_ms = c->options->poll_ms,
+                            .read = log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete,
+                            .caught_up = c->caught_up && publisher.state != DSDN_PUBLISHER_CATCHING_UP,
+                            .now_ms = coordinator_ticks(),
+                            .time_ms = coordinator_now()};
+    health_begin(h, &v);
+    if (health_reads(h, &v)) {
+        judge_publishing(h, c, publisher.state);
+        committee_health(coordinator_members(c), h);
+        rival_health(c, h);
+    }
+    health_end(h, &v);
+}

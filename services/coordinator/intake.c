@@ -1,0 +1,304 @@
+#include "services/coordinator/intake.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { CHUNK = 1 << 20, TURN_BUNDLES = 256, SLICE_BUNDLES = 8, TURN_MS = 10, REFUSED_SHOWN = 10, FORGED_MAX = 16, MEMBER_BYTES = 65536 };
+
+static struct dsdn_engine *engine_of(const struct coordinator *c)
+{
+    return dsdn_follow_engine(c->follow);
+}
+
+/* A disk that takes no bundle is told of here; when it takes no batch the program ends. */
+static enum dsdn_pool_answer offer(struct coordinator *c, const uint8_t *bytes, size_t len, size_t *used,
+                                   uint8_t id[32], struct dsdn_error *why)
+{
+    enum dsdn_pool_answer answer =
+        dsdn_pool_offer(c->pool, engine_of(c), coordinator_now(), bytes, len, used, id, why);
+    if (answer == DSDN_POOL_UNAVAILABLE)
+        dsdn_trouble_on(c->lines, &c->keeping, "pool", why->message,
+                        "make room on the disk, or give it memory");
+    else if (answer == DSDN_POOL_ACCEPTED) {
+        dsdn_trouble_off(c->lines, &c->keeping, "pool");
+        if (c->took) c->took(c->took_self, bytes, id);
+    }
+    return answer;
+}
+
+/* What comes in here goes to the other members of a committee, too. */
+static enum dsdn_pool_answer offer_and_share(struct coordinator *c, const uint8_t *bytes, size_t len, size_t *used,
+                                             uint8_t id[32], struct dsdn_error *why)
+{
+    enum dsdn_pool_answer answer = offer(c, bytes, len, used, id, why);
+    if (answer == DSDN_POOL_ACCEPTED) committee_share(coordinator_members(c), bytes, *used);
+    return answer;
+}
+
+void intake_member(struct coordinator *c, struct dsdn_view bundles)
+{
+    enum dsdn_pool_answer answer = DSDN_POOL_ACCEPTED;
+    size_t used = 1, taken = 0;
+    uint8_t id[32];
+    /* An honest member sends no more at once, and nothing that is forged. */
+    while (c->caught_up && taken < bundles.len && taken < MEMBER_BYTES && used && answer != DSDN_POOL_BAD_SIGNATURE) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        answer = offer(c, bundles.bytes + taken, bundles.len - taken, &used, id, &why);
+        taken += used;
+    }
+}
+
+/* ---- HTTP ---- */
+
+/* The status of a request whose first refusal is this one, when nothing was accepted. */
+static unsigned status_of(enum dsdn_pool_answer answer)
+{
+    static const unsigned status[DSDN_POOL_ANSWER_CNT] = {
+        [DSDN_POOL_ACCEPTED] = 202,   [DSDN_POOL_KNOWN] = 202,         [DSDN_POOL_MALFORMED] = 400,
+        [DSDN_POOL_WRONG_KIND] = 400, [DSDN_POOL_TOO_LARGE] = 413,     [DSDN_POOL_TYPE_DISABLED] = 422,
+        [DSDN_POOL_NONCE_USED] = 409, [DSDN_POOL_NONCE_FAR] = 422,     [DSDN_POOL_NONCE_TAKEN] = 409,
+        [DSDN_POOL_EXPIRED] = 422,    [DSDN_POOL_BAD_SIGNATURE] = 403, [DSDN_POOL_AUTHOR_FULL] = 429,
+        [DSDN_POOL_POOL_FULL] = 503,  [DSDN_POOL_UNAVAILABLE] = 503,   [DSDN_POOL_AUTHOR_UNKNOWN] = 403,
+    };
+    return status[answer];
+}
+
+static void write_refusal(struct dsdn_text *t, uint64_t index, const uint8_t id[32],
+                          enum dsdn_pool_answer answer, const struct dsdn_error *why)
+{
+    dsdn_text_open(t, '{');
+    dsdn_text_key(t, "index");
+    dsdn_text_u64(t, index);
+    dsdn_text_key(t, "id");
+    if (dsdn_zero32(id))
+        dsdn_text_null(t);
+    else
+        dsdn_text_hex(t, id, 32);
+    dsdn_text_key(t, "code");
+    dsdn_text_string(t, dsdn_pool_answer_name(answer));
+    dsdn_text_key(t, "message");
+    dsdn_text_string(t, why->message);
+    dsdn_text_close(t, '}');
+}
+
+struct intake_job {
+    struct intake_queue *queue;
+    struct intake_job *next, *previous;
+    struct dsdn_request *request;
+    size_t at;      /* bytes judged */
+    uint64_t index; /* bundles judged */
+    bool queued;    /* not judged to its end */
+    bool any;       /* one was accepted, or known */
+    uint32_t forged; /* signatures that do not verify: each costs as much as a good one */
+    unsigned status;
+    struct dsdn_text accepted, refused;
+};
+
+static void dequeue(struct intake_job *job)
+{
+    *(job->previous ? &job->previous->next : &job->queue->first) = job->next;
+    *(job->next ? &job->next->previous : &job->queue->last) = job->previous;
+    job->next = job->previous = NULL;
+    job->queued = false;
+}
+
+static void enqueue(struct intake_job *job)
+{
+    job->previous = job->queue->last;
+    *(job->previous ? &job->previous->next : &job->queue->first) = job;
+    job->queue->last = job;
+    job->queued = true;
+}
+
+/* The client has its answer, or went away: what it brought and is judged stays. */
+static void on_gone(struct dsdn_request *r)
+{
+    struct intake_job *job = r->state;
+    if (job->queued) dequeue(job);
+    dsdn_text_free(&job->accepted);
+    dsdn_text_free(&job->refused);
+    free(job);
+}
+
+void intake_request(struct intake_queue *queue, struct dsdn_request *r)
+{
+    struct intake_job *job = r->body_len ? calloc(1, sizeof *job) : NULL;
+    if (!r->body_len) {
+        dsdn_answer_error(r, 400, "MALFORMED", "the request holds no bundle");
+        return;
+    }
+    if (!job) {
+        dsdn_answer_error(r, 503, "UNAVAILABLE", "no memory");
+        return;
+    }
+    job->queue = queue;
+    job->request = r;
+    dsdn_text_init(&job->accepted, (size_t)32 << 20, 0);
+    dsdn_text_init(&job->refused, (size_t)8 << 20, 0);
+    dsdn_text_open(&job->accepted, '[');
+    dsdn_text_open(&job->refused, '[');
+    r->state = job;
+    r->gone = on_gone;
+    enqueue(job);
+}
+
+/* Returns whether it has more. */
+static bool judge_one(struct intake_job *job)
+{
+    const struct dsdn_request *r = job->request;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    uint8_t id[32];
+    size_t used;
+    enum dsdn_pool_answer answer =
+        offer_and_share(job->queue->coordinator, r->body + job->at, r->body_len - job->at, &used, id, &why);
+    if (answer <= DSDN_POOL_KNOWN) {
+        job->any = true;
+        dsdn_text_hex(&job->accepted, id, 32);
+    } else {
+        if (!job->status) job->status = status_of(answer);
+        write_refusal(&job->refused, job->index, id, answer, &why);
+    }
+    job->index++;
+    job->at += used;
+    job->forged += answer == DSDN_POOL_BAD_SIGNATURE;
+    return used && job->at < r->body_len && job->forged < FORGED_MAX;
+}
+
+static void answer_job(struct intake_job *job, const struct dsdn_error *unsynced)
+{
+    struct dsdn_text t;
+    if (job->any && unsynced->code) {
+        dsdn_answer_error(job->request, 503, "UNAVAILABLE", unsynced->message);
+        return;
+    }
+    dsdn_text_close(&job->accepted, ']');
+    dsdn_text_close(&job->refused, ']');
+    dsdn_text_init(&t, (size_t)48 << 20, 0);
+    dsdn_text_put(&t, "{\"accepted\":", 12);
+    dsdn_text_put(&t, job->accepted.bytes, job->accepted.len);
+    dsdn_text_put(&t, ",\"refused\":", 11);
+    dsdn_text_put(&t, job->refused.bytes, job->refused.len);
+    dsdn_text_put(&t, "}\n", 2);
+    if (job->accepted.failed || job->refused.failed) t.failed = DSDN_E_NO_MEMORY;
+    dsdn_answer_text(job->request, job->any ? 202 : job->status, "application/json", &t);
+}
+
+bool intake_judge(struct intake_queue *queue)
+{
+    struct intake_job *job, *done[TURN_BUNDLES];
+    size_t done_cnt = 0;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    uint64_t end =
+        coordinator_ticks() + TURN_MS; /* on a slow machine others wait no longer than on a fast one */
+    for (int left = TURN_BUNDLES; left && (job = queue->first) && coordinator_ticks() < end;) {
+        bool more = true;
+        dequeue(job);
+        for (int slice = SLICE_BUNDLES; more && slice && left; slice--, left--) more = judge_one(job);
+        if (more)
+            enqueue(job);
+        else
+            done[done_cnt++] = job;
+    }
+    if (done_cnt) dsdn_pool_sync(queue->coordinator->pool, &why); /* once for all of them */
+    for (size_t i = 0; i < done_cnt; i++) answer_job(done[i], &why);
+    return queue->first != NULL;
+}
+
+/* ---- files ---- */
+
+int intake_open(struct intake *in, const char *path, struct dsdn_error *error)
+{
+    bool standard = strcmp(path, "-") == 0;
+    *in = (struct intake){.fd = -1, .name = standard ? "standard input" : path};
+    in->fd = standard ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
+    if (in->fd < 0) return dsdn_fail_errno(error, errno, "opening %s", path);
+    return DSDN_OK;
+}
+
+void intake_close(struct intake *in)
+{
+    if (in->fd > STDIN_FILENO) close(in->fd);
+    free(in->bytes);
+    *in = (struct intake){.fd = -1, .ended = true};
+}
+
+static int more_bytes(struct intake *in, bool *grew, struct dsdn_error *error)
+{
+    struct pollfd ready = {.fd = in->fd, .events = POLLIN};
+    *grew = false;
+    if (in->ended || poll(&ready, 1, 0) <= 0) return DSDN_OK;
+    if (in->cap - in->len < CHUNK) {
+        size_t cap = in->cap + DSDN_BATCH_LIMIT + CHUNK;
+        uint8_t *grown = cap <= 4 * (size_t)DSDN_BATCH_LIMIT ? realloc(in->bytes, cap) : NULL;
+        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the bundles of %s", in->name);
+        in->bytes = grown;
+        in->cap = cap;
+    }
+    ssize_t got = read(in->fd, in->bytes + in->len, CHUNK);
+    if (got < 0) return errno == EINTR ? DSDN_OK : dsdn_fail_errno(error, errno, "reading %s", in->name);
+    in->ended = got == 0;
+    in->len += (size_t)got;
+    *grew = got != 0;
+    return DSDN_OK;
+}
+
+/* A bundle at the end of what was read may be cut: more has to come before it is judged. */
+static bool whole(const struct intake *in, size_t at)
+{
+    size_t left = in->len - at;
+    if (left < DSDN_BUNDLE_LEN) return in->ended;
+    return in->ended || dsdn_load32(in->bytes + at + DSDN_BUNDLE_AT_EVENTS_LEN) <= left - DSDN_BUNDLE_LEN ||
+           left > DSDN_BATCH_LIMIT;
+}
+
+static void show(const struct coordinator *c, const struct intake *in, size_t at,
+                 enum dsdn_pool_answer answer, const struct dsdn_error *why)
+{
+    if (in->refused > REFUSED_SHOWN) return;
+    dsdn_line(c->lines, DSDN_WARN, "intake", "the bundle at offset %llu of %s is refused: %s: %s%s",
+              (unsigned long long)(in->offset + at), in->name, dsdn_pool_answer_name(answer), why->message,
+              in->refused == REFUSED_SHOWN ? " (more are not shown)" : "");
+}
+
+int intake_read(struct intake *in, struct coordinator *c, bool *more, struct dsdn_error *error)
+{
+    size_t at = 0, used = 1;
+    bool grew = false, full = false;
+    int rc = DSDN_OK;
+    *more = false;
+    if (in->fd < 0 || !c->caught_up) return DSDN_OK;
+    if (in->len < DSDN_BATCH_LIMIT) rc = more_bytes(in, &grew, error);
+    for (int i = 0; !rc && i < TURN_BUNDLES && at < in->len && whole(in, at); i++) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        uint8_t id[32];
+        enum dsdn_pool_answer answer = offer_and_share(c, in->bytes + at, in->len - at, &used, id, &why);
+        full =
+            answer == DSDN_POOL_AUTHOR_FULL || answer == DSDN_POOL_POOL_FULL || answer == DSDN_POOL_NONCE_FAR;
+        if (full) break; /* until batches took some */
+        if (answer == DSDN_POOL_UNAVAILABLE) {
+            if (error) *error = why;
+            rc = why.code;
+            break;
+        }
+        *(answer == DSDN_POOL_ACCEPTED ? &in->accepted
+          : answer == DSDN_POOL_KNOWN  ? &in->known
+                                       : &in->refused) += 1;
+        if (answer > DSDN_POOL_KNOWN) show(c, in, at, answer, &why);
+        if (!used)
+            rc = dsdn_fail_at(error, DSDN_E_MALFORMED, in->name, in->offset + at, "no bundle begins here: %s",
+                              why.message);
+        at += used;
+    }
+    if (at) memmove(in->bytes, in->bytes + at, in->len - at);
+    in->len -= at;
+    in->offset += at;
+    if (!rc) rc = dsdn_pool_sync(c->pool, error);
+    if (in->ended && !in->len) {
+        in->fd = in->fd > STDIN_FILENO ? (close(in->fd), -1) : -1;
+    } else
+        *more = (grew || at) && !full;
+    return rc;
+}

@@ -1,0 +1,43 @@
+/* intake.h: bundles that come in, from a file or over HTTP, one behind the other (docs/publishing.md). */
+#ifndef DSDN_SERVICES_COORDINATOR_INTAKE_H
+#define DSDN_SERVICES_COORDINATOR_INTAKE_H
+
+#include "services/coordinator/coordinator.h"
+#include "net/server.h"
+
+/* Requests whose bundles are being judged: some at a turn, those of all requests in turn, so that a large one
+ * stops nobody. */
+struct intake_job;
+struct intake_queue {
+    struct coordinator *coordinator;
+    struct intake_job *first, *last;
+};
+
+/* intake_request takes up a request with bundles.  It is answered when all of them are judged, and what it
+ * says is accepted is durable. */
+void intake_request(struct intake_queue *queue, struct dsdn_request *r);
+/* intake_judge judges some bundles; returns whether there are more. */
+bool intake_judge(struct intake_queue *queue);
+
+/* intake_member takes bundles that another member of the committee took. */
+void intake_member(struct coordinator *c, struct dsdn_view bundles);
+
+/* A file of bundles that is read as fast as the pool has room. */
+struct intake {
+    int fd; /* -1: none, or at its end */
+    const char *name;
+    uint8_t *bytes;
+    size_t len, cap;
+    bool ended;
+    uint64_t accepted, known, refused;
+    uint64_t offset; /* of bytes[0] in the file */
+};
+
+int intake_open(struct intake *in, const char *path, struct dsdn_error *error);
+void intake_close(struct intake *in);
+
+/* intake_read takes what there is and fits.  *more: it can go on at once.  Refused bundles are counted, and
+ * printed up to a number; MALFORMED when the file cannot be read on. */
+int intake_read(struct intake *in, struct coordinator *c, bool *more, struct dsdn_error *error);
+
+#endif

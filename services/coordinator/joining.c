@@ -1,0 +1,93 @@
+#include "services/coordinator/joining.h"
+
+#include "adapters/celestia/light.h"
+#include "services/coordinator/committee_private.h"
+#include "services/coordinator/intake.h"
+
+static void on_switching(void *self, const char *notice)
+{
+    const struct coordinator *c = self;
+    dsdn_line(c->lines, DSDN_INFO, "log", "%s", notice);
+}
+
+/* Roots are declared by the count of batches, and an idle network makes one in each --idle. */
+static void check_idle(const struct coordinator *c)
+{
+    uint64_t every = (uint64_t)dsdn_genesis_parameter(&c->genesis.event, DSDN_PARAMETER_attest_every);
+    uint64_t seconds = every * c->options->idle_ms / 1000;
+    if (seconds > DSDN_LIGHT_PERIOD / 2)
+        dsdn_line(c->lines, DSDN_WARN, "checkpoint",
+                  "with this --idle an idle network declares a checkpoint only every %llu hours, and Celestia prunes "
+                  "after 168. To do: lower --idle or the parameter attest_every",
+                  (unsigned long long)(seconds / 3600));
+}
+
+int joining_open(struct coordinator *c, struct dsdn_error *error)
+{
+    const struct options *o = c->options;
+    struct joining *j = &c->joining;
+    j->checkpoints.data = o->data;
+    j->checkpoints.genesis = &c->genesis;
+    j->checkpoints.lines = c->lines;
+    j->join = (struct join){
+        .dir = o->data, .coordinators = &j->others, .switching = on_switching, .self = c, .header = j->join.header};
+    check_idle(c);
+    dsdn_text_init(&j->genesis, DSDN_GENESIS_MAX, 2);
+    int rc = dsdn_genesis_write(&c->genesis, &j->genesis, error);
+    dsdn_text_line(&j->genesis);
+    if (!rc) rc = dsdn_text_status(&j->genesis, error);
+    if (!rc && o->public_da) rc = dsdn_http_check(o->public_da, error);
+    if (!rc && o->coordinators) rc = coordinators_parse(&j->others, o->coordinators, error);
+    return rc ? rc : checkpoints_open(&j->checkpoints, error);
+}
+
+void joining_close(struct coordinator *c)
+{
+    join_reset(&c->joining.join);
+    dsdn_text_free(&c->joining.genesis);
+}
+
+bool joining_say(void *self, const struct dsdn_state *s, uint16_t *event, const void **fields)
+{
+    struct coordinator *c = self;
+    struct joining *j = &c->joining;
+    if (markers_say(&c->markers, s, event, fields)) return true;
+    if (!dsdn_declare_due(c->follow, s, NULL, &j->due)) return false;
+    j->event = (struct dsdn_ev_checkpoint_declared){.sequence = j->due.sequence, .root = j->due.root};
+    *event = dsdn_EVENT_checkpoint_declared;
+    *fields = &j->event;
+    return true;
+}
+
+static void declare_as_validator(struct coordinator *c)
+{
+    const struct dsdn_sign_key *key = c->committee ? &c->committee->key : &c->key;
+    struct dsdn_view bundle = dsdn_declarer_next(&c->joining.declarer, c->follow, key, coordinator_ticks());
+    if (!bundle.len) return;
+    intake_member(c, bundle);
+    committee_share(coordinator_members(c), bundle.bytes, bundle.len);
+}
+
+bool joining_takes_over(struct coordinator *c, enum dsdn_da_answer answer, struct dsdn_error *why)
+{
+    struct joining *j = &c->joining;
+    if (!dsdn_reader_too_old(c->reader)) return false;
+    j->others.cnt = j->others.configured_cnt;
+    peers_add_members(c, &j->others);
+    return j->others.cnt && join_failed(&j->join, answer, why);
+}
+
+static void tell_blocked(struct coordinator *c)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    join_explain(&c->joining.join, &why);
+    dsdn_trouble_on(c->lines, &c->reading, "node", why.message, NULL);
+}
+
+int joining_turn(struct coordinator *c, struct dsdn_error *error)
+{
+    if (c->caught_up && !coordinator_behind(c)) declare_as_validator(c);
+    int rc = join_turn(&c->joining.join, c->follow, &c->joining.restart, error);
+    if (c->joining.join.blocked) tell_blocked(c);
+    return rc;
+}

@@ -1,0 +1,133 @@
+/* joining_routes.c: GET /genesis, /network and /checkpoints/...  A download holds no file and no memory of its own
+ * beyond the server's buffer, so the limit on connections bounds the cost. */
+#include "services/coordinator/api.h"
+#include "services/coordinator/joining.h"
+#include "services/coordinator/serve.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { SEQUENCE, FROM, BYTES }; /* parameters of the routes */
+enum { INDEX_MAX = 1 << 20 };
+
+static struct joining *joining_of(void *self)
+{
+    const struct serve *s = self;
+    return &s->coordinator->joining;
+}
+
+static ssize_t read_genesis(struct dsdn_request *r, uint64_t at, char *out, size_t cap)
+{
+    const struct dsdn_text *text = r->state;
+    if (at >= text->len) return DSDN_STREAM_END;
+    size_t len = text->len - at < cap ? text->len - (size_t)at : cap;
+    memcpy(out, text->bytes + at, len);
+    return (ssize_t)len;
+}
+
+void joining_genesis(void *self, struct dsdn_request *r)
+{
+    struct dsdn_text *text = &joining_of(self)->genesis;
+    r->state = text;
+    dsdn_answer_stream(r, 200, "application/json", text->len, read_genesis);
+}
+
+/* ---- /network ---- */
+
+static void write_checkpoint(struct dsdn_text *t, const struct kept_checkpoint *c)
+{
+    dsdn_text_open(t, '{');
+    dsdn_text_member_decimal(t, "sequence", c->offered.declared.sequence);
+    dsdn_text_member_hex(t, "root", c->offered.declared.root, 32);
+    dsdn_text_member_decimal(t, "bytes", c->offered.bytes);
+    dsdn_text_member_decimal(t, "height", c->offered.height);
+    dsdn_text_member_decimal(t, "time_ms", c->offered.time_ms);
+    dsdn_text_key(t, "complete");
+    dsdn_text_bool(t, c->complete);
+    dsdn_text_close(t, '}');
+}
+
+static void write_header(struct dsdn_text *t, const struct checkpoints *k)
+{
+    struct dsdn_header header;
+    char hash[65], pin[96];
+    if (!k->has_batch || dsdn_header_decode(k->batch, sizeof k->batch, &header, NULL)) return;
+    dsdn_hex_encode(header.origin.hash, 32, hash);
+    snprintf(pin, sizeof pin, "%llu:%s", (unsigned long long)header.origin.height, hash);
+    dsdn_text_member_string(t, "header", pin);
+    dsdn_text_member_hex(t, "batch", k->batch, sizeof k->batch);
+}
+
+void joining_network(void *self, struct dsdn_request *r)
+{
+    const struct coordinator *c = ((const struct serve *)self)->coordinator;
+    const struct checkpoints *k = &c->joining.checkpoints;
+    struct dsdn_text t;
+    dsdn_text_init(&t, INDEX_MAX, 0);
+    dsdn_text_open(&t, '{');
+    dsdn_text_member_hex(&t, "genesis", c->genesis.hash, 32);
+    if (c->options->public_da) dsdn_text_member_string(&t, "public_da", c->options->public_da);
+    write_header(&t, k);
+    dsdn_text_key(&t, "checkpoints");
+    dsdn_text_open(&t, '[');
+    for (uint32_t i = k->cnt; i-- > 0;) write_checkpoint(&t, &k->kept[i]);
+    dsdn_text_close(&t, ']');
+    dsdn_text_close(&t, '}');
+    dsdn_text_line(&t);
+    dsdn_answer_header(r, "Cache-Control", "no-cache");
+    dsdn_answer_text(r, 200, "application/json", &t);
+}
+
+/* ---- files ---- */
+
+static const char *kind_of(const struct dsdn_request *r)
+{
+    return r->route->answer == joining_checkpoint ? "checkpoint" : "declarations";
+}
+
+static uint64_t offset_of(const struct dsdn_request *r)
+{
+    return r->values[FROM].given ? r->values[FROM].number : 0;
+}
+
+/* Checkpoints never change and declarations only grow, so it does not matter if the file is replaced meanwhile. */
+static ssize_t read_file(struct dsdn_request *r, uint64_t at, char *out, size_t cap)
+{
+    char path[CHECKPOINTS_PATH_CAP];
+    checkpoints_path(r->state, r->values[SEQUENCE].number, kind_of(r), path);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return DSDN_STREAM_BREAK;
+    ssize_t len = pread(fd, out, cap, (off_t)(offset_of(r) + at));
+    close(fd);
+    return len > 0 ? len : DSDN_STREAM_BREAK;
+}
+
+static void answer_file(struct checkpoints *k, struct dsdn_request *r)
+{
+    char path[CHECKPOINTS_PATH_CAP];
+    struct stat status;
+    checkpoints_path(k, r->values[SEQUENCE].number, kind_of(r), path);
+    if (!checkpoints_find(k, r->values[SEQUENCE].number) || stat(path, &status) != 0) {
+        dsdn_answer_error(r, 404, "NOT_FOUND", "no checkpoint is kept for this batch; /network lists those that are");
+        return;
+    }
+    if (offset_of(r) > (uint64_t)status.st_size) {
+        dsdn_answer_error(r, 400, "USAGE", "`from` is past the end of the checkpoint");
+        return;
+    }
+    uint64_t len = (uint64_t)status.st_size - offset_of(r);
+    if (r->values[BYTES].given && r->values[BYTES].number < len) len = r->values[BYTES].number;
+    r->state = k;
+    dsdn_answer_stream(r, 200, "application/octet-stream", len, read_file);
+}
+
+void joining_checkpoint(void *self, struct dsdn_request *r)
+{
+    answer_file(&joining_of(self)->checkpoints, r);
+}
+
+void joining_declarations(void *self, struct dsdn_request *r)
+{
+    answer_file(&joining_of(self)->checkpoints, r);
+}

@@ -1,0 +1,167 @@
+#include "services/coordinator/markers.h"
+
+#include "services/coordinator/coordinator.h"
+#include "roles/dsdn.h"
+#include "sinks/fallback/approve.h"
+
+enum { AGAIN_MS = 2000 /* before members are asked again */ };
+
+bool markers_say(void *self, const struct dsdn_state *s, uint16_t *event, const void **fields)
+{
+    struct markers *m = self;
+    if (!dsdn_markers_due(&m->rules, s, &m->said) || m->said.agreed) return false;
+    *event = (uint16_t)m->said.event;
+    *fields = &m->said.fields;
+    return true;
+}
+
+static void look(struct coordinator *c)
+{
+    const struct dsdn_outage *o = &c->outage.rules;
+    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(dsdn_follow_engine(c->follow)));
+    struct dsdn_follow_status log;
+    dsdn_follow_status(c->follow, &log);
+    struct dsdn_marker_facts facts = {.status = o->monitor.status,
+                                      .route = dsdn_monitor_route(&o->monitor),
+                                      .time_ms = coordinator_now(),
+                                      .height = log.newest.height < head->origin_height ? head->origin_height
+                                                                                        : log.newest.height,
+                                      .pending = outage_pending(c),
+                                      .brought = o->reconciled,
+                                      .given_up = o->given_up};
+    dsdn_markers_look(&c->markers.rules, &facts);
+}
+
+void markers_close(struct coordinator *c)
+{
+    agreement_end(&c->markers.agreement, &c->outage.fallback);
+}
+
+/* Where the quorum is away too, a founder who decides alone can tell of it, if his is the coordinator's key.
+ */
+static int sign_alone(struct coordinator *c, struct dsdn_marker *due, struct dsdn_error *error)
+{
+    struct dsdn_petition *p = &c->markers.agreement.petition;
+    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->follow));
+    const uint8_t *key = c->key.public_key;
+    uint8_t digest[32], signature[64];
+    struct dsdn_bundle b;
+    bool quorum_only = due->event == dsdn_EVENT_fallback_activated && due->fields.activated.layer == 1;
+    if (quorum_only || dsdn_head(s)->founder_m != 1 || dsdn_sys_founder_find(s, key) == DSDN_NO_ROW)
+        return DSDN_E_AUTHORITY;
+    int rc = dsdn_petition_begin(p, c->genesis.hash, due->event, &due->fields, agreement_nonce(s, key),
+                                 coordinator_now() + DSDN_APPROVAL_MS / 2, key, 1, error);
+    const uint8_t *at = p->bundle.bytes;
+    if (!rc) rc = dsdn_bundle_next(at, &at, at + p->bundle.len, &b, error);
+    if (rc) return rc;
+    dsdn_bundle_message(c->genesis.hash, &b, digest);
+    dsdn_sign(&c->key, digest, signature);
+    dsdn_petition_take(p, key, signature);
+    c->markers.agreement.asking = true;
+    return DSDN_OK;
+}
+
+static int ask(struct coordinator *c, struct dsdn_marker *due, struct dsdn_error *error)
+{
+    struct markers *m = &c->markers;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    m->event = due->event;
+    m->again_ms = coordinator_ticks() + AGAIN_MS;
+    int rc = agreement_ask(&m->agreement, &c->outage.fallback, due->event, &due->fields, &why);
+    if (rc == DSDN_E_AUTHORITY && (rc = sign_alone(c, due, &why)) == DSDN_E_AUTHORITY) {
+        m->trouble = why;
+        return DSDN_OK;
+    }
+    if (rc && error) *error = why;
+    return rc;
+}
+
+/* ---- what came of it ---- */
+
+static bool is_pooled(const struct coordinator *c, const uint8_t author[32], uint16_t type)
+{
+    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->follow));
+    struct dsdn_view bytes;
+    struct dsdn_bundle bundle;
+    struct dsdn_frame frame;
+    if (!dsdn_pool_find(c->pool, author, agreement_nonce(s, author), coordinator_now(), &bytes)) return false;
+    const uint8_t *at = bytes.bytes, *end = at + bytes.len;
+    return !dsdn_bundle_next(bytes.bytes, &at, end, &bundle, NULL) && (at = bundle.events) &&
+           !dsdn_frame_next(bundle.events, &at, end, &frame, NULL) && frame.type == type;
+}
+
+/* What was signed already comes into the log however long that takes, also after a restart: another one beside it would say the
+ * same again, or get its nonce. */
+static bool is_under_way(const struct coordinator *c, uint32_t event)
+{
+    uint16_t type = dsdn_event_table.events[event].type;
+    struct dsdn_signer_set set = {.count = 0};
+    uint32_t id;
+    if (!dsdn_follow_signers(c->follow, DSDN_SET_QUORUM, &id, &set)) set.count = 0;
+    for (uint32_t i = 0; i < set.count; i++)
+        if (is_pooled(c, set.members + 32 * (size_t)i, type)) return true;
+    return is_pooled(c, c->key.public_key, type);
+}
+
+static int hand_in(struct coordinator *c, struct dsdn_error *error)
+{
+    struct markers *m = &c->markers;
+    const struct dsdn_buffer *bundle = &m->agreement.petition.bundle;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    uint8_t id[32];
+    size_t used;
+    enum dsdn_pool_answer answer = dsdn_pool_offer(c->pool, dsdn_follow_engine(c->follow), coordinator_now(),
+                                                   bundle->bytes, bundle->len, &used, id, &why);
+    m->again_ms = coordinator_ticks() + AGAIN_MS;
+    if (answer != DSDN_POOL_ACCEPTED && answer != DSDN_POOL_KNOWN)
+        dsdn_fail(&m->trouble, DSDN_E_AUTHORITY, "the pool does not take what was signed: %s", why.message);
+    else
+        dsdn_line(c->lines, DSDN_INFO, "fallback", "the log is told: %s",
+                  dsdn_event_table.events[m->event].name);
+    return dsdn_pool_sync(c->pool, error);
+}
+
+int markers_turn(struct coordinator *c, struct dsdn_error *error)
+{
+    struct markers *m = &c->markers;
+    struct dsdn_marker due;
+    int rc = DSDN_OK;
+    if (drills_on(c)) return DSDN_OK;
+    look(c);
+    if (!c->caught_up) return DSDN_OK; /* an outage that is open in this state may have been closed since */
+    if (!dsdn_markers_due(&m->rules, dsdn_engine_state(dsdn_follow_engine(c->follow)), &due) || !due.agreed) {
+        if (m->agreement.asking) agreement_end(&m->agreement, &c->outage.fallback);
+        m->trouble.code = 0;
+        m->again_ms = 0;
+        return DSDN_OK;
+    }
+    if (!m->agreement.asking)
+        return coordinator_ticks() < m->again_ms || is_under_way(c, due.event) ? DSDN_OK : ask(c, &due, error);
+    switch (agreement_look(&m->agreement, &m->trouble)) {
+    case AGREEMENT_OPEN: return DSDN_OK;
+    case AGREEMENT_FAILED: m->again_ms = coordinator_ticks() + AGAIN_MS; break;
+    case AGREEMENT_SIGNED: m->trouble.code = 0; rc = hand_in(c, error);
+    }
+    agreement_end(&m->agreement, &c->outage.fallback);
+    return rc;
+}
+
+void markers_write(const struct coordinator *c, struct dsdn_text *t)
+{
+    static const char *const states[] = {"closed", "open", "reconciling", "reconciled"};
+    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->follow));
+    uint32_t row = dsdn_markers_open(s);
+    dsdn_text_open(t, '{');
+    dsdn_text_member_string(t, "state", states[row == DSDN_NO_ROW ? 0 : dsdn_fallback_at(s, row)->state]);
+    dsdn_text_key(t, "activation");
+    if (row == DSDN_NO_ROW)
+        dsdn_text_null(t);
+    else
+        dsdn_text_hex(t, dsdn_fallback_at(s, row)->activation_id, 32);
+    dsdn_text_key(t, "trouble");
+    if (c->markers.trouble.code)
+        dsdn_text_string(t, c->markers.trouble.message);
+    else
+        dsdn_text_null(t);
+    dsdn_text_close(t, '}');
+}

@@ -1,0 +1,127 @@
+#include "services/coordinator/metrics.h"
+
+#include "services/coordinator/node_health.h"
+
+enum kind { GAUGE, COUNTER };
+
+/* A family of one figure. */
+static void put(struct dsdn_text *t, enum kind kind, const char *name, const char *help, uint64_t value)
+{
+    dsdn_text_format(t, "# TYPE dsdn_%s %s\n# HELP dsdn_%s %s\ndsdn_%s%s %llu\n", name,
+                     kind == COUNTER ? "counter" : "gauge", name, help, name, kind == COUNTER ? "_total" : "",
+                     (unsigned long long)value);
+}
+
+static void head(struct dsdn_text *t, enum kind kind, const char *name, const char *help)
+{
+    dsdn_text_format(t, "# TYPE dsdn_%s %s\n# HELP dsdn_%s %s\n", name, kind == COUNTER ? "counter" : "gauge",
+                     name, help);
+}
+
+static void put_log(const struct coordinator *c, struct dsdn_text *t)
+{
+    struct dsdn_follow_status log;
+    uint64_t now = coordinator_ticks();
+    dsdn_follow_status(c->follow, &log);
+    health_figures(&c->health, "1 when a bundle handed in now is published soon", t);
+    put(t, GAUGE, "head_height", "newest block of the primary", c->health.head);
+    put(t, GAUGE, "head_age_seconds", "since that block was heard of",
+        c->health.head ? (now - c->health.head_ms) / 1000 : 0);
+    put(t, GAUGE, "node_silence_seconds", "since the node answered", (now - c->health.answered_ms) / 1000);
+    put(t, GAUGE, "log_height", "height up to which the log is read",
+        log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete);
+    put(t, GAUGE, "log_next_batch", "sequence of the batch that comes next", log.next);
+    put(t, GAUGE, "log_settled_batch", "batches below it cannot be rolled back", log.settled);
+    put(t, GAUGE, "log_events", "events of the log",
+        dsdn_head(dsdn_engine_state(dsdn_follow_engine(c->follow)))->event_count);
+    put(t, COUNTER, "log_rollbacks", "times that applied batches were taken back", log.rollbacks);
+    put(t, COUNTER, "log_evidence", "proofs that the authority did what it may not", c->evidence);
+    put(t, COUNTER, "log_refused_batches", "batches on the primary that do not count", log.refused);
+}
+
+static void put_pool(const struct coordinator *c, struct dsdn_text *t)
+{
+    struct dsdn_pool_stats pool;
+    dsdn_pool_stats(c->pool, &pool);
+    put(t, GAUGE, "pool_bundles", "bundles that wait for a batch", pool.waiting);
+    put(t, GAUGE, "pool_bytes", "their bytes", pool.waiting_bytes);
+    put(t, COUNTER, "pool_expired_bundles", "bundles whose time passed before they were published",
+        pool.expired);
+    head(t, COUNTER, "bundles", "bundles handed in, by the answer");
+    for (uint32_t i = 0; i < DSDN_POOL_ANSWER_CNT; i++)
+        dsdn_text_format(t, "dsdn_bundles_total{answer=\"%s\"} %llu\n",
+                         dsdn_pool_answer_name((enum dsdn_pool_answer)i),
+                         (unsigned long long)pool.answers[i]);
+}
+
+static void put_publisher(const struct coordinator *c, struct dsdn_text *t)
+{
+    struct dsdn_publisher_status publisher;
+    struct dsdn_submitter_spent spent = backfill_total_spent(c);
+    dsdn_publisher_status(c->publisher, &publisher);
+    put(t, GAUGE, "batches_in_flight", "batches signed and not in the log yet", publisher.flight);
+    put(t, COUNTER, "batches_made", "batches signed", publisher.made);
+    put(t, COUNTER, "batches_included", "batches seen in a block", publisher.included);
+    put(t, COUNTER, "batches_abandoned", "batches signed that cannot count any more", publisher.abandoned);
+    put(t, COUNTER, "submissions", "submissions that were included", spent.submissions);
+    put(t, COUNTER, "submitted_bytes", "their bytes", spent.bytes);
+    put(t, COUNTER, "fees_utia", "their fees, estimated", spent.utia);
+}
+
+static void put_fallback(const struct coordinator *c, struct dsdn_text *t)
+{
+    const struct dsdn_drill *d = &c->drills.rules;
+    put(t, GAUGE, "fallback_active", "1 while batches go to a fallback layer", outage_routes(&c->outage) && !drills_on(c));
+    put(t, GAUGE, "fallback_pending_batches", "batches that the primary lacks", outage_pending(c));
+    put(t, COUNTER, "fallback_brought_batches", "certified batches that the primary got", c->outage.rules.reconciled);
+    put(t, COUNTER, "drills", "drills that went well", d->told.done);
+    put(t, COUNTER, "drills_failed", "drills that did not", d->told.failed);
+    put(t, GAUGE, "drill_time_seconds", "when the newest one ended; 0: none yet", c->drills.ended_time_ms / 1000);
+    put(t, GAUGE, "drill_good", "1 when it went well", d->told.ended_ms && !d->told.trouble);
+    put(t, GAUGE, "drill_certified_milliseconds", "how long its batch took to be certified", d->told.certified_ms);
+}
+
+static const struct {
+    const char *name, *help;
+} node_counters[] = {{"node_calls", "calls of a node, by method"},
+                     {"node_failures", "calls without a usable answer"},
+                     {"node_microseconds", "time that calls took"}};
+
+/* Reading and posting have a connection each to the same node. */
+static void put_node(const struct coordinator *c, struct dsdn_text *t)
+{
+    const struct dsdn_endpoint *ends[2] = {dsdn_reader_endpoint(c->reader, 0),
+                                           dsdn_submitter_endpoint(c->submitter)};
+    for (int k = 0; k < 3; k++) {
+        head(t, COUNTER, node_counters[k].name, node_counters[k].help);
+        for (int i = 0; i < DSDN_CELESTIA_OPERATION_CNT; i++) {
+            uint64_t sum = 0, calls = 0;
+            for (int e = 0; e < 2; e++) {
+                const struct dsdn_endpoint_metrics *m = &ends[e]->metrics;
+                calls += m->operations[i].calls;
+                sum += k == 0   ? m->operations[i].calls
+                       : k == 1 ? m->operations[i].failures
+                                : m->operations[i].microseconds;
+            }
+            if (calls)
+                dsdn_text_format(t, "dsdn_%s_total{method=\"%s\"} %llu\n", node_counters[k].name,
+                                 dsdn_celestia_operation_method((enum dsdn_celestia_operation)i),
+                                 (unsigned long long)sum);
+        }
+    }
+}
+
+void metrics_write(const struct serve *s, struct dsdn_text *t)
+{
+    struct dsdn_server_stats http = dsdn_server_stats(s->server);
+    put_log(s->coordinator, t);
+    put_pool(s->coordinator, t);
+    put_publisher(s->coordinator, t);
+    put_fallback(s->coordinator, t);
+    put_node(s->coordinator, t);
+    node_health_metrics(s->coordinator, t);
+    committee_metrics(s->coordinator->committee, t);
+    put(t, GAUGE, "http_connections", "clients that are connected", http.connections);
+    put(t, COUNTER, "http_requests", "requests answered", http.requests);
+    dsdn_text_format(t, "# EOF\n");
+}

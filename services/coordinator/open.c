@@ -1,0 +1,280 @@
+/* open.c: a coordinator takes up what its data directory holds, and lets go of it. */
+#include "services/coordinator/coordinator.h"
+
+#include "apps/coordinator/network.h"
+#include "services/coordinator/receipts.h"
+#include "services/host/service.h"
+#include "log/key_file.h"
+#include "net/service.h"
+#include "roles/dsdn.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { WINDOW_DEVNET = 4 /* heights: where fees are play money a batch may land twice sooner than be late */ };
+
+static int load_key(const char *path, struct dsdn_sign_key *key, struct dsdn_error *error)
+{
+    return dsdn_service_credential(path) ? dsdn_key_file_read(path, key, error) : dsdn_key_file_load(path, key, error);
+}
+
+static int make_dir(const char *path, struct dsdn_error *error)
+{
+    if (mkdir(path, 0700) == 0 || errno == EEXIST) return DSDN_OK;
+    return dsdn_fail_errno(error, errno, "making the directory %s", path);
+}
+
+static int make_paths(struct coordinator *c, const char *data, struct dsdn_error *error)
+{
+    const struct {
+        char *out;
+        const char *name;
+    } paths[] = {
+        {c->follow_dir, "log"},          {c->pool_path, "pool.journal"}, {c->signer_path, "signer.journal"},
+        {c->scratch_path, "copy.state"}, {c->submit_path, "submission"}, {c->da_dir, "primary"}};
+    for (size_t i = 0; i < sizeof paths / sizeof *paths; i++)
+        if (snprintf(paths[i].out, sizeof c->follow_dir, "%s/%s", data, paths[i].name) >=
+            (int)sizeof c->follow_dir)
+            return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
+    int rc = make_dir(data, error);
+    if (!rc) rc = service_room(data, error);
+    return rc ? rc : make_dir(c->da_dir, error);
+}
+
+static int save_submission(void *self, const uint8_t *record, size_t len, struct dsdn_error *error)
+{
+    struct coordinator *c = self;
+    if (!len) { /* should the file come back after a crash, the blobs are looked for once more */
+        (void)unlink(c->submit_path);
+        return DSDN_OK;
+    }
+    return dsdn_io_write_file(&dsdn_io_system, c->submit_path, record, len, error);
+}
+
+static int open_primary(struct coordinator *c, struct dsdn_error *error)
+{
+    const struct options *o = c->options;
+    const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
+    char chain_id[64] = "";
+    memcpy(chain_id, g->da_chain_id.bytes, g->da_chain_id.len);
+    int rc = dsdn_namespace_check(g->da_namespace, chain_id, error);
+    if (rc) return rc;
+    struct dsdn_endpoint_options endpoint = {
+        .url = o->da.url, .token_file = o->token_file, .timeout_ms = o->timeout_ms};
+    struct dsdn_follow_status status;
+    dsdn_follow_status(c->follow, &status);
+    struct dsdn_reader_options reader = {.endpoints = &endpoint,
+                                         .endpoint_cnt = 1,
+                                         .chain_id = chain_id,
+                                         .from = status.want,
+                                         .pin_height = o->pin_height,
+                                         .state_dir = c->da_dir,
+                                         .poll_ms = o->poll_ms,
+                                         .subscribe = o->subscribe};
+    memcpy(reader.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
+    memcpy(reader.pin_hash, o->pin_hash, 32);
+    rc = join_reader_new(&c->joining.join, c->follow, reader, &c->reader, error);
+    if (rc) return rc;
+    struct dsdn_submitter_options submitter = {.endpoint = endpoint, .save = save_submission, .self = c};
+    if (g->chain_profile == DSDN_PROFILE_DEVNET) submitter.window = WINDOW_DEVNET;
+    submitter.repost_fee_max = o->repost_fee;
+    memcpy(submitter.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
+    if (o->gas_price_nano) {
+        submitter.config.gas_price_set = true;
+        submitter.config.gas_price = o->gas_price_nano;
+    }
+    if (dsdn_reader_endpoint(c->reader, 0)->token_open && !dsdn_service_credential(o->token_file))
+        dsdn_line(c->lines, DSDN_WARN, "node", "others can read the token in %s. To do: chmod 600 it",
+                  o->token_file);
+    rc = backfill_open(c, submitter, error);
+    return rc ? rc : dsdn_submitter_new(&submitter, &c->submitter, error);
+}
+
+static void on_made(void *self, const struct dsdn_publisher_batch *batch)
+{
+    const struct coordinator *c = self;
+    char hash[65];
+    dsdn_hex_encode(batch->hash, 32, hash);
+    dsdn_line(c->lines, DSDN_DEBUG, "publisher",
+              "%s %llu %.16s origin %llu time %llu: %u bundles, %u direct, %u events, %zu bytes%s%s",
+              batch->resumed ? "resumed" : "signed", (unsigned long long)batch->sequence, hash,
+              (unsigned long long)batch->origin_height, (unsigned long long)batch->time_ms, batch->bundles,
+              batch->direct, batch->events, batch->len, batch->resumed ? "" : ", ",
+              batch->resumed ? "" : dsdn_batch_reason_name(batch->reason));
+}
+
+/* Whoever makes a network on a mock primary wants his nodes to work at once.  Elsewhere people decide who
+ * takes part, whatever the genesis calls itself: a node that anybody can register gets what others store. */
+static bool is_mock(const struct dsdn_ev_genesis_declared *g)
+{
+    return g->chain_profile == DSDN_PROFILE_DEVNET && g->da_chain_id.len == strlen(NETWORK_DEVNET_CHAIN) &&
+           memcmp(g->da_chain_id.bytes, NETWORK_DEVNET_CHAIN, g->da_chain_id.len) == 0;
+}
+
+static int open_publisher(struct coordinator *c, struct dsdn_error *error)
+{
+    const struct options *o = c->options;
+    struct dsdn_pool_options pool = {.io = &dsdn_io_system,
+                                     .path = c->pool_path,
+                                     .catalogue = &dsdn_catalogue,
+                                     .genesis = c->genesis.hash,
+                                     .author_rate_kib = o->author_rate_kib};
+    struct dsdn_signer_options signer = {
+        .io = &dsdn_io_system, .path = c->signer_path, .genesis = c->genesis.hash, .key = &c->key};
+    struct dsdn_pool_report kept;
+    struct dsdn_signer_report locks;
+    int rc = dsdn_pool_open(&pool, &c->pool, &kept, error);
+    if (!rc) rc = dsdn_signer_open(&signer, &c->signer, &locks, error);
+    if (rc) return rc;
+    if (kept.cut || locks.cut)
+        dsdn_line(c->lines, DSDN_WARN, "publisher",
+                  "a crash cut %llu bytes of a bundle and %llu of a batch, neither of them acknowledged",
+                  (unsigned long long)kept.cut, (unsigned long long)locks.cut);
+    dsdn_line(c->lines, DSDN_DEBUG, "publisher", "%llu bundles kept, %llu batches signed and not settled",
+              (unsigned long long)kept.kept, (unsigned long long)locks.locks);
+    rc = committee_open(c, error);
+    if (rc) return rc;
+    struct dsdn_authority_options authority = {
+        .admit = is_mock(&c->genesis.event), .also = joining_say, .self = c, .sign = receipts_sign, .signer = c};
+    rc = prober_open(c, &authority, error);
+    if (rc) return rc;
+    c->authority = dsdn_authority_new(&authority);
+    if (!c->authority) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for what the authority says");
+    struct dsdn_publisher_options publisher = {
+        .catalogue = &dsdn_catalogue,
+        .genesis = {c->genesis.bytes, c->genesis.len},
+        .io = &dsdn_io_system,
+        .scratch = c->scratch_path,
+        .pool = c->pool,
+        .signer = c->signer,
+        .key = &c->key,
+        .authority = c->authority,
+        .limits = {.events_max = o->batch_events,
+                   .bytes_max = (size_t)o->batch_bytes,
+                   .delay_ms = o->delay_ms,
+                   .idle_ms = o->idle_ms},
+        .group = c->committee != NULL,
+        .fresh_lock = locks.fresh,
+        .made = on_made,
+        .self = c,
+    };
+    return dsdn_publisher_new(&publisher, &c->publisher, error);
+}
+
+/* What an earlier process was posting when it ended may have been included, or may yet be. */
+static int resume_submission(struct coordinator *c, struct dsdn_error *error)
+{
+    struct dsdn_follow_status status;
+    uint8_t *record;
+    size_t len;
+    int rc = dsdn_io_read_file(&dsdn_io_system, c->submit_path, DSDN_SUBMIT_RECORD_MAX, &record, &len, error);
+    if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
+    if (rc) return rc;
+    dsdn_follow_status(c->follow, &status);
+    rc = dsdn_submitter_resume(c->submitter, record, len, status.want, error);
+    if (rc)
+        dsdn_error_at(error, c->submit_path, DSDN_NO_OFFSET);
+    else
+        dsdn_publisher_posting(c->publisher);
+    free(record);
+    return rc;
+}
+
+static void tell_begin(const struct coordinator *c)
+{
+    struct dsdn_follow_status status;
+    dsdn_follow_status(c->follow, &status);
+    if (status.first)
+        dsdn_line(c->lines, DSDN_INFO, "log",
+                  "holds from batch %llu on; the state before it is taken on trust",
+                  (unsigned long long)status.first);
+}
+
+/* Members make batches in turn: each has to know whose events were refused in those of the others. */
+static void on_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
+{
+    struct coordinator *c = self;
+    checkpoints_applied(&c->joining.checkpoints, dsdn_engine_state(e), batch);
+    if (!c->committee) return;
+    if (c->publisher) dsdn_publisher_applied(c->publisher, e, batch);
+    committee_applied(c->committee, dsdn_engine_state(e));
+}
+
+static int open_follow(struct coordinator *c, struct dsdn_error *error)
+{
+    struct dsdn_follow_report report;
+    struct dsdn_follow_options follow = {.catalogue = &dsdn_catalogue,
+                                         .dir = c->follow_dir,
+                                         .genesis = {c->genesis.bytes, c->genesis.len},
+                                         .keep_direct = true,
+                                         .jobs = 2,
+                                         .trusted = c->options->trusted,
+                                         .trusted_root = c->options->trusted_root,
+                                         .advance = true,
+                                         .attested = true,
+                                         .attests = true,
+                                         .applied = on_applied,
+                                         .self = c};
+    if (getrandom(&follow.hash_seed, sizeof follow.hash_seed, 0) != (ssize_t)sizeof follow.hash_seed)
+        return dsdn_fail_errno(error, errno, "random bytes");
+    int rc = dsdn_follow_open(&follow, &c->follow, &report, error);
+    if (!rc && report.store.cut_bytes)
+        dsdn_line(c->lines, DSDN_WARN, "log",
+                  "a crash cut %llu bytes of the log that were not acknowledged; they are read again",
+                  (unsigned long long)report.store.cut_bytes);
+    if (!rc) tell_begin(c);
+    return rc;
+}
+
+int coordinator_open(struct coordinator *c, const struct options *o, const struct dsdn_lines *lines,
+                     struct dsdn_error *error)
+{
+    struct dsdn_origin header = c->joining.join.header; /* from before a restart within this process */
+    *c = (struct coordinator){.options = o, .lines = lines, .reading.passing_ms = 3000, .joining.join.header = header};
+    c->drills.rules.every_ms = 1000 * o->drill_s;
+    int rc = load_key(o->key, &c->key, error);
+    if (!rc) rc = committee_load(o, &c->key, &c->committee, error);
+    if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, o->genesis, error);
+    if (rc) return rc;
+    const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
+    if (!g->da_chain_id.len)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "the network of this genesis has no primary: there is nowhere to publish");
+    if (o->da.has_namespace && memcmp(o->da.ns, g->da_namespace, DSDN_NAMESPACE_LEN) != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "the namespace of --da is not the one that the genesis names");
+    rc = make_paths(c, o->data, error);
+    if (!rc) rc = joining_open(c, error);
+    if (!rc) rc = open_follow(c, error);
+    if (!rc) rc = open_publisher(c, error);
+    if (!rc) rc = open_primary(c, error);
+    if (!rc) rc = outage_open(c, error);
+    if (!rc) rc = recovery_open(c, error);
+    if (!rc) drills_open(c);
+    if (!rc) rc = resume_submission(c, error);
+    return rc;
+}
+
+void coordinator_close(struct coordinator *c)
+{
+    joining_close(c);
+    committee_close(c->committee);
+    committee_close(c->courier);
+    recovery_close(&c->recovery);
+    markers_close(c);
+    outage_close(&c->outage);
+    dsdn_publisher_free(c->publisher);
+    dsdn_authority_free(c->authority);
+    prober_close(&c->prober);
+    dsdn_submitter_free(c->submitter);
+    backfill_close(&c->backfill);
+    dsdn_reader_free(c->reader);
+    dsdn_signer_close(c->signer);
+    dsdn_pool_close(c->pool);
+    if (c->follow) dsdn_follow_sync(c->follow, NULL); /* what is not durable is read again */
+    dsdn_follow_close(c->follow);
+    dsdn_genesis_free(&c->genesis);
+    dsdn_sign_wipe(&c->key);
+}

@@ -1,0 +1,202 @@
+#include "services/coordinator/outage.h"
+
+#include "apps/coordinator/contract.h"
+#include "services/coordinator/coordinator.h"
+
+#include <stdio.h>
+
+/* ---- opening ---- */
+
+/* From --fallback, or from the flags of `serve`. */
+static int name_layers(struct outage *out, const struct options *o, struct dsdn_error *error)
+{
+    const struct contract *c = o->contract;
+    int len = snprintf(out->layers, sizeof out->layers, "%s", o->fallback ? o->fallback : "");
+    if (c && c->fallback) {
+        bool quorum = strcmp(c->fallback_type, "quorum") == 0;
+        len = snprintf(out->layers, sizeof out->layers, "%s%s%s%s", quorum ? "quorum:" : "",
+                       quorum ? c->quorum_validators : "", c->emergency_url ? " emergency:" : "",
+                       c->emergency_url ? c->emergency_url : "");
+    }
+    return len < (int)sizeof out->layers ? DSDN_OK
+                                         : dsdn_fail(error, DSDN_E_USAGE, "the names of the fallback layers are too long");
+}
+
+/* Where blocks come several times a second, nobody waits for minutes. */
+static struct dsdn_monitor_options patience(const struct coordinator *c)
+{
+    struct dsdn_monitor_options m = {.warning_ms = c->options->warning_ms,
+                                     .fallback_ms = 1000 * c->options->fallback_s,
+                                     .emergency_ms = 1000 * c->options->emergency_s,
+                                     .look_ms = c->options->look_ms};
+    if (c->genesis.event.chain_profile != DSDN_PROFILE_DEVNET) return m;
+    if (!m.warning_ms) m.warning_ms = 5000;
+    if (!m.fallback_ms) m.fallback_ms = 30000;
+    if (!m.emergency_ms) m.emergency_ms = 180000;
+    if (!m.look_ms) m.look_ms = 1000;
+    return m;
+}
+
+static struct dsdn_outage_options rules_of(const struct coordinator *c)
+{
+    const struct contract *contract = c->options->contract;
+    struct dsdn_outage_options rules = {
+        .monitor = patience(c), .batches = DSDN_OUTAGE_BATCHES, .retries = 3, .pause_ms = 1000};
+    if (!contract) return rules;
+    if (contract->reconcile_batch < DSDN_OUTAGE_BATCHES) rules.batches = (uint32_t)contract->reconcile_batch;
+    rules.retries = contract->reconcile_retries;
+    rules.pause_ms = contract->reconcile_delay_ms;
+    return rules;
+}
+
+int outage_open(struct coordinator *c, struct dsdn_error *error)
+{
+    struct outage *o = &c->outage;
+    char path[4096];
+    int rc = name_layers(o, c->options, error);
+    snprintf(path, sizeof path, "%.4000s/certificates", c->options->data);
+    if (!rc) rc = dsdn_shelf_open(&dsdn_io_system, path, c->genesis.hash, &o->shelf, error);
+    if (!rc) rc = fallback_open(&o->fallback, o->layers, c->genesis.hash, c->follow, o->shelf, error);
+    o->fallback.percent_min = (uint8_t)c->options->quorum_threshold;
+    struct dsdn_outage_options rules = rules_of(c);
+    for (uint32_t i = 0; i < o->fallback.cnt; i++)
+        *(layer_is_quorum(o->fallback.layers[i].sockets) ? &rules.monitor.quorum : &rules.monitor.emergency) = true;
+    dsdn_outage_init(&o->rules, &rules, coordinator_ticks());
+    return rc;
+}
+
+void outage_close(struct outage *o)
+{
+    fallback_close(&o->fallback);
+    dsdn_shelf_close(o->shelf);
+    for (uint32_t i = 0; i < DSDN_OUTAGE_BATCHES; i++) dsdn_buffer_free(&o->blobs[i]);
+    *o = (struct outage){.shelf = NULL};
+}
+
+/* ---- looking ---- */
+
+/* Blocks that cannot be read are as good as none. */
+static uint64_t worked(const struct coordinator *c)
+{
+    uint64_t at = c->health.head_ms ? c->health.head_ms : c->health.begun_ms;
+    if (at < c->outage.read_ms) at = c->outage.read_ms;
+    return c->reading.on && c->reading.since_ms < at ? c->reading.since_ms : at;
+}
+
+static struct dsdn_outage_facts facts_of(const struct coordinator *c)
+{
+    struct dsdn_publisher_status publisher;
+    struct dsdn_follow_status log;
+    dsdn_publisher_status(c->publisher, &publisher);
+    dsdn_follow_status(c->follow, &log);
+    return (struct dsdn_outage_facts){.now_ms = coordinator_ticks(),
+                                      .worked_ms = worked(c),
+                                      .refusals = dsdn_submitter_trouble(c->submitter)->cnt,
+                                      .quorum_works = fallback_works(&c->outage.fallback, true),
+                                      .next = log.next,
+                                      .included = log.included,
+                                      .read = log.newest.height,
+                                      .head = dsdn_reader_head(c->reader).height,
+                                      .late = publisher.late};
+}
+
+uint64_t outage_pending(const struct coordinator *c)
+{
+    struct dsdn_outage_facts facts = facts_of(c);
+    return dsdn_outage_pending(&facts);
+}
+
+static void tell(struct coordinator *c)
+{
+    struct outage *o = &c->outage;
+    enum dsdn_primary_status status = o->rules.monitor.status;
+    char text[300];
+    if (status == DSDN_PRIMARY_DEGRADED || status == DSDN_PRIMARY_EMERGENCY) {
+        enum dsdn_batch_route route = dsdn_monitor_route(&o->rules.monitor);
+        snprintf(text, sizeof text, "the primary is away; batches go to the %s%s", dsdn_batch_route_name(route),
+                 route == DSDN_ROUTE_EMERGENCY ? " store" : "");
+        dsdn_trouble_on(c->lines, &o->trouble, "fallback", text, "nothing is lost; bring the primary's node back");
+    } else if (status == DSDN_PRIMARY_RECOVERING) {
+        dsdn_line(c->lines, DSDN_INFO, "fallback", "the primary is back, and lacks %llu batches",
+                  (unsigned long long)outage_pending(c));
+    } else if (status == DSDN_PRIMARY_HEALTHY) {
+        dsdn_trouble_off(c->lines, &o->trouble, "fallback");
+    }
+}
+
+int outage_turn(struct coordinator *c, struct dsdn_error *error)
+{
+    struct outage *o = &c->outage;
+    struct dsdn_follow_status log;
+    int rc = fallback_resume(&o->fallback, error);
+    if (rc || !c->health.begun_ms) return rc; /* nobody has looked at the primary yet */
+    dsdn_follow_status(c->follow, &log);
+    /* Far behind nobody asks for a newer head: a long way to it is no outage. */
+    if (log.newest.height > o->read && !outage_routes(o)) {
+        o->read = log.newest.height;
+        o->read_ms = coordinator_ticks();
+    }
+    dsdn_outage_let_go(&o->rules, log.settled, log.durable, o->shelf, c->signer);
+    struct dsdn_outage_facts facts = facts_of(c);
+    bool changed = dsdn_outage_look(&o->rules, &facts);
+    enum dsdn_batch_route route = dsdn_monitor_route(&o->rules.monitor);
+    if (route != o->route && o->rules.monitor.status != DSDN_PRIMARY_RECOVERING) changed = true;
+    o->route = route;
+    if (changed && !drills_on(c)) tell(c);
+    rc = dsdn_shelf_settled(o->shelf, dsdn_signer_floor(c->signer), error);
+    return rc ? rc : fallback_turn(&o->fallback, dsdn_outage_certifies(&o->rules, &facts), error);
+}
+
+bool outage_routes(const struct outage *o)
+{
+    return dsdn_outage_away(&o->rules);
+}
+
+bool outage_saves(const struct coordinator *c)
+{
+    struct dsdn_outage_facts facts = facts_of(c);
+    return dsdn_outage_saves(&c->outage.rules, &facts);
+}
+
+bool outage_publishes(const struct coordinator *c)
+{
+    struct dsdn_outage_facts facts = facts_of(c);
+    return dsdn_outage_publishes(&c->outage.rules, &facts);
+}
+
+/* ---- batches ---- */
+
+int outage_offer(struct coordinator *c, struct dsdn_error *error)
+{
+    struct outage *o = &c->outage;
+    struct dsdn_outage_facts facts = facts_of(c);
+    struct dsdn_view batch = dsdn_publisher_first(c->publisher);
+    fallback_recall(&o->fallback, batch);
+    if (!batch.len || !dsdn_outage_offers(&o->rules, &facts)) return DSDN_OK;
+    return fallback_offer(&o->fallback, dsdn_monitor_layer(&o->rules.monitor) == DSDN_ROUTE_QUORUM, batch, error);
+}
+
+uint32_t outage_post(struct coordinator *c, struct dsdn_view *blobs, struct dsdn_error *error)
+{
+    struct outage *o = &c->outage;
+    struct dsdn_outage_facts facts = facts_of(c);
+    if (!facts.head) return 0; /* nobody knows yet how much is unread: it may have them all */
+    uint32_t cnt = dsdn_outage_brings(&o->rules, &facts);
+    if (!cnt || dsdn_follow_sync(c->follow, error)) return 0;
+    cnt = dsdn_outage_blobs(o->shelf, dsdn_follow_store(c->follow), facts.included, cnt, DSDN_SUBMIT_BYTES_MAX, o->blobs,
+                            blobs);
+    dsdn_outage_posting(&o->rules, cnt);
+    return cnt;
+}
+
+void outage_posted(struct coordinator *c, uint64_t height)
+{
+    struct outage *o = &c->outage;
+    if (height) {
+        o->reconciled_ms = coordinator_now();
+        dsdn_line(c->lines, DSDN_INFO, "fallback", "%u batches brought to the primary, height %llu", o->rules.posting,
+                  (unsigned long long)height);
+    }
+    dsdn_outage_posted(&o->rules, height, coordinator_ticks());
+    for (uint32_t i = 0; i < DSDN_OUTAGE_BATCHES; i++) dsdn_buffer_free(&o->blobs[i]);
+}

@@ -1,0 +1,48 @@
+/* outage.h: the fallback layers of the coordinator: joins the rules (sinks/fallback/outage.h) with what it has of log, signer
+ * and primary, and tells people. */
+#ifndef DSDN_SERVICES_COORDINATOR_OUTAGE_H
+#define DSDN_SERVICES_COORDINATOR_OUTAGE_H
+
+#include "services/host/fallback.h"
+#include "net/lines.h"
+#include "sinks/fallback/outage.h"
+
+struct coordinator;
+
+struct outage {
+    struct dsdn_shelf *shelf;
+    struct fallback fallback;
+    struct dsdn_outage rules;
+    struct dsdn_trouble trouble;
+    enum dsdn_batch_route route; /* of batches, at the newest turn */
+    char layers[4096];
+    struct dsdn_buffer blobs[DSDN_OUTAGE_BATCHES]; /* of the open submission */
+    uint64_t reconciled_ms; /* Unix time when the primary got batches the last time */
+    uint64_t read, read_ms; /* the highest height that was read while batches went to the primary, and when */
+};
+
+int outage_open(struct coordinator *c, struct dsdn_error *error);
+void outage_close(struct outage *o);
+
+/* outage_turn looks at the primary, and moves the layers on. */
+int outage_turn(struct coordinator *c, struct dsdn_error *error);
+
+/* Do batches go to the primary now, or to a fallback layer? */
+bool outage_routes(const struct outage *o);
+/* Batches of the log that the primary lacks. */
+uint64_t outage_pending(const struct coordinator *c);
+
+/* May the publisher post to the primary itself? */
+bool outage_publishes(const struct coordinator *c);
+
+/* May a batch that is too late for the primary yet be certified? */
+bool outage_saves(const struct coordinator *c);
+
+/* outage_offer has the publisher's first batch certified. */
+int outage_offer(struct coordinator *c, struct dsdn_error *error);
+/* outage_post names blobs for the primary, the oldest first; 0: none now.  A submission is open then, until outage_posted:
+ * the height that has them, 0: none has. */
+uint32_t outage_post(struct coordinator *c, struct dsdn_view *blobs, struct dsdn_error *error);
+void outage_posted(struct coordinator *c, uint64_t height);
+
+#endif

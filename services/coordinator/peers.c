@@ -1,0 +1,147 @@
+#include "services/coordinator/peers.h"
+
+#include "net/http.h"
+#include "services/coordinator/committee_private.h"
+
+enum { MAGIC_LEN = 8, FIRST_INTERVAL_MS = 100, INTERVAL_MAX_MS = 60000 };
+static const char magic[] = "DSDNURL1";
+
+static bool is_url(const char *url)
+{
+    for (const char *p = url; *p; p++)
+        if (*p <= ' ' || *p > '~' || *p == ',') return false;
+    return strlen(url) < PEER_URL_CAP && !dsdn_http_check(url, NULL);
+}
+
+int peers_set_url(struct coordinator *c, uint16_t port, struct dsdn_error *error)
+{
+    const struct options *o = c->options;
+    const char *host = o->host;
+    if (o->public_url) {
+        (void)snprintf(c->url, sizeof c->url, "%s", o->public_url);
+        return is_url(o->public_url) ? DSDN_OK
+                                     : dsdn_fail(error, DSDN_E_USAGE, "--public-url is one URL, such as https://a.example");
+    }
+    size_t len = strlen(host);
+    if (host[strspn(host, "0.:[]")] == 0) { /* all interfaces: clients find it where the other members do */
+        const char *seat = c->committee ? committee_address(c->committee, c->committee->key.public_key) : NULL;
+        host = seat ? seat : c->committee ? c->committee->address : "";
+        len = strrchr(host, ':') ? (size_t)(strrchr(host, ':') - host) : 0;
+    }
+    bool bracket = *host != '[' && memchr(host, ':', len);
+    if (len && strspn(host, "0.:[]") < len)
+        (void)snprintf(c->url, sizeof c->url, "http://%s%.*s%s:%u", bracket ? "[" : "", (int)len, host, bracket ? "]" : "", port);
+    return DSDN_OK;
+}
+
+/* ---- between members ---- */
+
+static bool current_members(const struct committee *m, struct dsdn_members *members)
+{
+    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(m->c->follow));
+    return dsdn_members_of(s, dsdn_head(s)->authority_epoch, members);
+}
+
+void peers_ask(struct committee *m, uint64_t now_ms)
+{
+    struct dsdn_members members;
+    if (now_ms < m->peers_due_ms || !current_members(m, &members)) return;
+    m->peers_due_ms = now_ms + FIRST_INTERVAL_MS;
+    for (uint32_t i = 0; i < members.cnt; i++) {
+        struct peer *p = &m->peers[i];
+        if (!dsdn_equal32(p->key, members.list[i].key)) {
+            *p = (struct peer){.interval_ms = FIRST_INTERVAL_MS};
+            memcpy(p->key, members.list[i].key, 32);
+        }
+        if (now_ms < p->due_ms || dsdn_equal32(p->key, m->key.public_key)) continue;
+        p->due_ms = now_ms + p->interval_ms;
+        p->interval_ms = 2 * p->interval_ms < INTERVAL_MAX_MS ? 2 * p->interval_ms : INTERVAL_MAX_MS;
+        (void)committee_ask(m, p->key, PEERS_TAG | (uint64_t)++m->tells << 16 | i,
+                            (struct dsdn_view){(const uint8_t *)magic, MAGIC_LEN}, (struct dsdn_view){m->c->genesis.hash, 32});
+    }
+}
+
+static void take_url(struct peer *p, struct dsdn_view text)
+{
+    char url[PEER_URL_CAP] = "";
+    if (text.len >= sizeof url) return;
+    memcpy(url, text.bytes, text.len);
+    if (!*url || is_url(url)) memcpy(p->url, url, sizeof url);
+}
+
+bool peers_handle(struct committee *m, const struct dsdn_carry_in *in)
+{
+    uint8_t response[MAGIC_LEN + PEER_URL_CAP];
+    if (in->what == DSDN_CARRY_LOST || in->bytes.len < MAGIC_LEN || memcmp(in->bytes.bytes, magic, MAGIC_LEN) != 0) return false;
+    struct dsdn_view rest = {in->bytes.bytes + MAGIC_LEN, in->bytes.len - MAGIC_LEN};
+    if (in->what == DSDN_CARRY_ANSWER) {
+        if ((in->tag & PEERS_TAG) != PEERS_TAG) return false;
+        take_url(&m->peers[(uint16_t)in->tag], rest);
+        return true;
+    }
+    if (rest.len != 32 || !dsdn_equal32(rest.bytes, m->c->genesis.hash)) return false;
+    memcpy(response, magic, MAGIC_LEN);
+    memcpy(response + MAGIC_LEN, m->c->url, PEER_URL_CAP);
+    dsdn_carry_answer(m->carrier, in->slot, (struct dsdn_view){response, MAGIC_LEN + strlen(m->c->url)});
+    return true;
+}
+
+void peers_add_members(const struct coordinator *c, struct coordinators *list)
+{
+    const struct committee *m = coordinator_members(c);
+    for (uint32_t i = 0; m && i < DSDN_FROST_MEMBERS_MAX; i++) {
+        const char *seat = *m->peers[i].url ? committee_address(m, m->peers[i].key) : NULL;
+        if (seat) coordinators_add(list, m->peers[i].url, seat);
+    }
+}
+
+/* ---- for clients ---- */
+
+static void write_coordinators(const struct coordinator *c, struct dsdn_text *t)
+{
+    const struct committee *m = coordinator_members(c);
+    struct dsdn_members members;
+    uint32_t cnt = m && current_members(m, &members) ? members.cnt : 0;
+    dsdn_text_open(t, '[');
+    if (*c->url) dsdn_text_string(t, c->url);
+    for (uint32_t i = 0; i < cnt; i++)
+        if (*m->peers[i].url) dsdn_text_string(t, m->peers[i].url);
+    dsdn_text_close(t, ']');
+}
+
+static void write_quorum(const struct fallback *f, struct dsdn_text *t)
+{
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0; i < f->cnt; i++) {
+        const struct layer *l = f->layers[i].sockets;
+        for (uint32_t k = 0; layer_is_quorum(l) && k < layer_members(l); k++) dsdn_text_string(t, layer_member(l, k));
+    }
+    dsdn_text_close(t, ']');
+}
+
+/* Any path other than the usual one may be a secret. */
+static void write_emergency(const char *layers, struct dsdn_text *t)
+{
+    static const char prefix[] = "emergency:";
+    char url[PEER_URL_CAP] = "";
+    const char *named = strstr(layers, prefix), *start = named ? named + strlen(prefix) : "";
+    (void)snprintf(url, sizeof url, "%.*s", (int)strcspn(start, " "), start);
+    const char *host = strstr(url, "://"), *path = host ? strchr(host + 3, '/') : NULL;
+    if (path && strcmp(path, "/witness") == 0)
+        dsdn_text_string(t, url);
+    else
+        dsdn_text_null(t);
+}
+
+void peers_write(const struct coordinator *c, struct dsdn_text *t)
+{
+    dsdn_text_open(t, '{');
+    dsdn_text_member_hex(t, "genesis", c->genesis.hash, 32);
+    dsdn_text_key(t, "coordinators");
+    write_coordinators(c, t);
+    dsdn_text_key(t, "quorum");
+    write_quorum(&c->outage.fallback, t);
+    dsdn_text_key(t, "emergency");
+    write_emergency(c->outage.layers, t);
+    dsdn_text_close(t, '}');
+}

@@ -1,0 +1,115 @@
+#include "services/coordinator/prober.h"
+
+#include "apps/coordinator/contract.h"
+#include "services/coordinator/coordinator.h"
+
+#include <errno.h>
+#include <sys/random.h>
+
+/* Repairs in flight into or out of one node: 32 small chunks, or two of the largest size. */
+enum { HEALS_PER_NODE = 32, HEAL_BYTES = 4 << 20 };
+
+static int fill_random(void *out, size_t len, struct dsdn_error *error)
+{
+    return getrandom(out, len, 0) == (ssize_t)len ? DSDN_OK : dsdn_fail_errno(error, errno, "random bytes");
+}
+
+int prober_open(struct coordinator *c, struct dsdn_authority_options *authority, struct dsdn_error *error)
+{
+    struct prober *p = &c->prober;
+    const struct options *o = c->options;
+    uint8_t seed[32];
+    authority->heals_node = HEALS_PER_NODE;
+    authority->heal_bytes = HEAL_BYTES;
+    /* The nodes of a mock network are only rows, and a single run ends before probes could decide anything. */
+    if (o->once || (o->contract && o->contract->mock)) return DSDN_OK;
+    int rc = fill_random(seed, sizeof seed, error);
+    if (!rc) rc = fill_random(&p->liveness.random, sizeof p->liveness.random, error);
+    if (rc) return rc;
+    dsdn_sign_key_from_seed(&p->key, seed);
+    p->liveness.probes_max = PROBES_AT_ONCE;
+    p->enabled = true;
+    authority->liveness = &p->liveness;
+    return DSDN_OK;
+}
+
+void prober_close(struct prober *p)
+{
+    for (size_t i = 0; i < PROBES_AT_ONCE; i++)
+        if (p->slots[i].running) dsdn_check_end(&p->slots[i].check);
+    dsdn_liveness_free(&p->liveness);
+}
+
+/* The log is public (/events).  It does not say how a connection failed, or a registered address would be a
+ * way to scan the coordinator's own network. */
+static void log_change(const struct coordinator *c, const struct probe_slot *slot,
+                       const struct dsdn_node_health *before, const struct dsdn_node_health *after)
+{
+    char node[17];
+    char chunk[17];
+    dsdn_hex_encode(after->id, 8, node);
+    dsdn_hex_encode(slot->probe.chunk, 8, chunk);
+    if (dsdn_node_unreachable(after) && !dsdn_node_unreachable(before))
+        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s does not answer at its registered address", node);
+    else if (dsdn_node_unreachable(before) && !dsdn_node_unreachable(after))
+        dsdn_line(c->lines, DSDN_INFO, "repair", "node %s is reachable again", node);
+    if (dsdn_node_bad_replicas(after) > dsdn_node_bad_replicas(before))
+        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s failed the spot check of chunk %s", node, chunk);
+}
+
+static void finish(struct coordinator *c, struct probe_slot *slot, enum dsdn_probe_result result)
+{
+    struct dsdn_liveness *l = &c->prober.liveness;
+    const struct dsdn_node_health *health = dsdn_liveness_find(l, slot->probe.node);
+    struct dsdn_node_health before = health ? *health : (struct dsdn_node_health){.wanted = false};
+    dsdn_liveness_done(l, &slot->probe, result);
+    if (health) log_change(c, slot, &before, health);
+    if (before.wanted) dsdn_authority_anew(c->authority);
+    dsdn_check_end(&slot->check);
+    slot->running = false;
+}
+
+static void begin(struct coordinator *c, struct probe_slot *slot, uint64_t now_ms)
+{
+    const struct dsdn_probe *probe = &slot->probe;
+    uint8_t random[64];
+    struct dsdn_check_options options = {.genesis = c->genesis.hash,
+                                         .key = &c->prober.key,
+                                         .random = random,
+                                         .address = probe->address,
+                                         .chunk = {.chunk = probe->chunk,
+                                                   .leaf_root = probe->leaf_root,
+                                                   .size = probe->size,
+                                                   .nodes = probe->node,
+                                                   .node_cnt = 1}};
+    slot->running = true;
+    if (fill_random(random, sizeof random, NULL) || dsdn_check_begin(&slot->check, &options, now_ms, NULL))
+        finish(c, slot, DSDN_PROBE_SKIPPED);
+}
+
+static enum dsdn_probe_result result_of(const struct dsdn_check *check)
+{
+    if (check->passed) return DSDN_PROBE_PASSED;
+    return check->reached ? DSDN_PROBE_BAD_REPLICA : DSDN_PROBE_UNREACHABLE;
+}
+
+void prober_turn(struct coordinator *c)
+{
+    struct prober *p = &c->prober;
+    if (!p->enabled || !c->caught_up) return;
+    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->follow));
+    struct dsdn_liveness_clock now = {coordinator_ticks(), dsdn_head(s)->time_ms, coordinator_now()};
+    struct dsdn_follow_status log;
+    dsdn_follow_status(c->follow, &log);
+    if (log.complete != DSDN_HEIGHT_NONE && log.newest.time_ms > now.log_ms) now.log_ms = log.newest.time_ms;
+    if (dsdn_liveness_step(&p->liveness, s, now, NULL)) return; /* out of memory: the next survey tries again */
+    bool more = true;
+    for (size_t i = 0; i < PROBES_AT_ONCE; i++) {
+        struct probe_slot *slot = &p->slots[i];
+        if (!slot->running && more) {
+            more = dsdn_liveness_next(&p->liveness, s, &slot->probe);
+            if (more) begin(c, slot, now.ticks_ms);
+        }
+        if (slot->running && dsdn_check_poll(&slot->check, now.ticks_ms)) finish(c, slot, result_of(&slot->check));
+    }
+}

@@ -1,0 +1,31 @@
+/* prober.h: runs the probes that roles/authority/liveness.h asks for, and logs what they find. */
+#ifndef DSDN_SERVICES_COORDINATOR_PROBER_H
+#define DSDN_SERVICES_COORDINATOR_PROBER_H
+
+#include "roles/authority/authority.h"
+#include "roles/authority/liveness.h"
+#include "sinks/transfer/check.h"
+
+enum { PROBES_AT_ONCE = 32 }; /* three descriptors each, within what the HTTP server leaves free */
+
+struct coordinator;
+
+struct prober {
+    bool enabled;
+    struct dsdn_liveness liveness;
+    struct dsdn_sign_key key; /* made at each start: nodes serve any key */
+    struct probe_slot {
+        bool running;
+        struct dsdn_probe probe;
+        struct dsdn_check check;
+    } slots[PROBES_AT_ONCE];
+};
+
+/* prober_open also sets the authority's options for repair. */
+int prober_open(struct coordinator *c, struct dsdn_authority_options *authority, struct dsdn_error *error);
+void prober_close(struct prober *p);
+
+/* prober_turn never waits. */
+void prober_turn(struct coordinator *c);
+
+#endif

@@ -1,0 +1,272 @@
+/* answer.c: what a gateway tells by HTTP: files, and how it is. */
+#include "services/host/pages.h"
+#include "services/gateway/openapi.h"
+#include "services/gateway/program.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* ---- files ---- */
+
+/* A request for a file, in r->state. */
+struct visit {
+    struct program *program;
+    struct dsdn_get *get;
+    bool answered;
+};
+
+static void on_gone(struct dsdn_request *r)
+{
+    struct visit *v = r->state;
+    dsdn_get_free(v->get);
+    free(v);
+}
+
+static ssize_t on_read(struct dsdn_request *r, uint64_t at, char *out, size_t cap)
+{
+    const struct visit *v = r->state;
+    (void)at;
+    _Static_assert(DSDN_GET_WAIT == DSDN_STREAM_WAIT && DSDN_GET_BREAK == DSDN_STREAM_BREAK,
+                   "the same words");
+    return dsdn_get_read(v->get, (uint8_t *)out, cap, clock_ticks());
+}
+
+void answer_more(void *self, void *user)
+{
+    struct dsdn_request *r = user;
+    struct visit *v = r->state;
+    const struct dsdn_gateway_answer *a = dsdn_get_answer(v->get);
+    (void)self;
+    if (v->answered) {
+        dsdn_request_more(r);
+        return;
+    }
+    if (!a) return;
+    v->answered = true;
+    for (uint32_t i = 0; a->headers[i].name; i++)
+        dsdn_answer_header(r, a->headers[i].name, a->headers[i].value);
+    if (a->code)
+        dsdn_answer_error(r, a->status, a->code, a->message);
+    else if (a->status == 304)
+        dsdn_answer_not_modified(r, a->size == DSDN_GET_SIZE_UNKNOWN ? DSDN_STREAM_OPEN : a->size);
+    else if (!a->len)
+        dsdn_answer(r, a->status, a->type, "", 0);
+    else
+        dsdn_answer_stream(r, a->status, a->type, a->len, on_read);
+}
+
+bool answer_admit(const struct program *p, struct dsdn_request *r)
+{
+    uint8_t address[16];
+    uint32_t wait_s;
+    char seconds[16];
+    dsdn_request_address(r, address);
+    if (dsdn_gateway_admit(p->gateway, address, clock_ticks(), &wait_s)) return true;
+    snprintf(seconds, sizeof seconds, "%u", wait_s);
+    dsdn_answer_header(r, "Retry-After", seconds);
+    dsdn_answer_error(r, 429, "RATE", "too many requests of this address in one minute");
+    return false;
+}
+
+static void on_object(void *self, struct dsdn_request *r)
+{
+    struct program *p = self;
+    const char *save = dsdn_request_query(r, "download");
+    struct visit *v = p->caught_up ? calloc(1, sizeof *v) : NULL;
+    if (!v) {
+        dsdn_answer_header(r, "Retry-After", "5");
+        dsdn_answer_error(r, 503, p->caught_up ? "BUSY" : "CATCHING_UP",
+                          p->caught_up ? "no memory for another request"
+                                       : "the log of the network is being read");
+        return;
+    }
+    struct dsdn_gateway_ask ask = {.owner = r->values[1].given ? r->values[1].id : NULL,
+                                   .head = r->head,
+                                   .save = save && strcmp(save, "false") != 0,
+                                   .if_match = dsdn_request_header(r, "If-Match"),
+                                   .if_none_match = dsdn_request_header(r, "If-None-Match"),
+                                   .if_range = dsdn_request_header(r, "If-Range"),
+                                   .range = dsdn_request_header(r, "Range"),
+                                   .user = r};
+    memcpy(ask.name, r->values[0].id, 32);
+    dsdn_request_address(r, ask.address);
+    v->program = p;
+    v->get = dsdn_gateway_get(p->gateway, &ask, clock_ticks());
+    r->state = v;
+    r->gone = on_gone;
+    if (v->get)
+        answer_more(p, r);
+    else
+        dsdn_answer_error(r, 503, "BUSY", "no memory for another request");
+}
+
+/* ---- how it is ---- */
+
+static void on_ready(void *self, struct dsdn_request *r)
+{
+    const struct program *p = self;
+    page_ready(&p->health, r);
+}
+
+enum { FIGURES = 16, OF_LOG = 4 /* the last ones */ };
+
+static uint32_t figures(const struct program *p, struct figure out[FIGURES])
+{
+    struct dsdn_follow_status log;
+    struct dsdn_gateway_counts files;
+    struct dsdn_server_stats http = dsdn_server_stats(p->server);
+    dsdn_follow_status(p->follower.follow, &log);
+    dsdn_gateway_counts(p->gateway, &files);
+    const struct figure all[] = {
+        {"files", "requests", "requests for files", true, files.requests},
+        {"files", "refused", "of these refused by rate or for lack of memory", true, files.refused},
+        {"files", "broken", "answers that ended before their length", true, files.broken},
+        {"files", "bytes", "bytes of files sent", true, files.bytes},
+        {"files", "open", "requests under way", false, files.open},
+        {"files", "memory", "bytes of files in memory", false, files.memory},
+        {"http", "connections", "connections", false, http.connections},
+        {"http", "requests", "requests of any kind", true, http.requests},
+        {"log", "next", "sequence of the batch that comes next", false, log.next},
+        {"log", "settled", "batches below it cannot be rolled back", false, log.settled},
+        {"log", "height", "height up to which the log is read", false,
+         log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete},
+        {"log", "head", "newest block of the primary", false, p->health.head}};
+    _Static_assert(sizeof all / sizeof *all <= FIGURES, "room for all");
+    memcpy(out, all, sizeof all);
+    return sizeof all / sizeof *all;
+}
+
+/* Like every answer of the coordinator: what it comes to, the details, and the log behind it. */
+static void on_status(void *self, struct dsdn_request *r)
+{
+    const struct program *p = self;
+    struct figure f[FIGURES];
+    struct dsdn_text t;
+    uint32_t cnt = figures(p, f);
+    dsdn_text_init(&t, 1 << 16, 0);
+    dsdn_text_open(&t, '{');
+    dsdn_text_key(&t, "summary");
+    dsdn_text_open(&t, '{');
+    health_write(&p->health, clock_ticks(), &t);
+    dsdn_text_close(&t, '}');
+    dsdn_text_key(&t, "details");
+    dsdn_text_open(&t, '{');
+    page_figures(f, cnt - OF_LOG, &t);
+    dsdn_text_close(&t, '}');
+    dsdn_text_key(&t, "audit");
+    dsdn_text_open(&t, '{');
+    dsdn_text_member_hex(&t, "genesis", p->follower.genesis.hash, 32);
+    for (uint32_t i = cnt - OF_LOG; i < cnt; i++) dsdn_text_member_u64(&t, f[i].name, f[i].value);
+    dsdn_text_close(&t, '}');
+    dsdn_text_close(&t, '}');
+    dsdn_text_line(&t);
+    dsdn_answer_text(r, 200, "application/json", &t);
+}
+
+static void on_metrics(void *self, struct dsdn_request *r)
+{
+    const struct program *p = self;
+    struct figure f[FIGURES];
+    page_metrics(&p->health, "1 when the log is read to its end", f, figures(p, f), r);
+}
+
+static void on_root(void *self, struct dsdn_request *r)
+{
+    static const char text[] =
+        "A gateway to a DSDN network. Its public files are at /object/HASH, where HASH is "
+        "what `dsdn upload --open` prints.\n";
+    (void)self;
+    dsdn_answer(r, 200, "text/plain; charset=utf-8", text, sizeof text - 1);
+}
+
+static void on_openapi(void *self, struct dsdn_request *r);
+
+static const struct page_input object_inputs[] = {{"download", "query"},
+                                                  {"Range", "header"},
+                                                  {"If-Range", "header"},
+                                                  {"If-Match", "header"},
+                                                  {"If-None-Match", "header"},
+                                                  {NULL, NULL}};
+
+#define JSON "application/json"
+/* What is public in the network is open to web pages of any origin; what describes this process is not. */
+#define PUBLIC(verb, where, handler) .method = verb, .path = where, .answer = handler, .any_origin = true
+static const struct page pages[] = {
+    {{PUBLIC("GET", "/object/{hash}", on_object), .params = {{"hash", DSDN_PARAM_ID}, {"owner", DSDN_PARAM_ID}}},
+     "getObject",
+     "A public file, or a range of it",
+     "*/*",
+     "200 206 304 400 403 404 410 412 416 429 451 502 503 504",
+     object_inputs},
+    {{PUBLIC("GET", "/node/{id}/rewards", money_rewards), .params = {{"id", DSDN_PARAM_ID}}},
+     "getRewards",
+     "What a node earned, what is on its way, and what is refused, and why",
+     JSON,
+     "200 400 404 429 503",
+     NULL},
+    {{PUBLIC("GET", "/receipt/{id}", money_receipt), .params = {{"id", DSDN_PARAM_ID}}},
+     "getReceipt",
+     "Where the reward of one receipt stands, its story, and what comes next",
+     JSON,
+     "200 400 404 429 503",
+     NULL},
+    {{PUBLIC("GET", "/lease/{id}", money_lease), .params = {{"id", DSDN_PARAM_ID}}},
+     "getLease",
+     "What is left of an owner's rent, and until when it lasts",
+     JSON,
+     "200 400 404 429 503",
+     NULL},
+    {{PUBLIC("POST", "/claims", claims_answer), .body_max = 1 << 20},
+     "postClaims",
+     "Claims what receipts owe: the body is a signed bundle, as bytes",
+     JSON,
+     "200 202 400 403 404 409 413 429 501 502 503",
+     NULL},
+    {{PUBLIC("POST", "/challenges", claims_answer), .body_max = 1 << 20},
+     "postChallenges",
+     "Doubts the result of a workload, or goes on with that: the body is a signed bundle, as bytes",
+     JSON,
+     "200 202 400 403 409 413 429 501 502 503",
+     NULL},
+    {{PUBLIC("GET", "/chain/{call}/{address}", money_chain),
+      .params = {{"call", DSDN_PARAM_TEXT}, {"address", DSDN_PARAM_ID}}},
+     "callChain",
+     "get_stake, get_node_role, get_node_class or check_slashing_status of a key",
+     JSON,
+     "200 400 404 429 503",
+     NULL},
+    {{.method = "GET", .path = "/", .answer = on_root}, "getRoot", "What this is", "text/plain", "200", NULL},
+    {{.method = "GET", .path = "/health", .answer = page_health}, "getHealth", "The process lives", JSON, "200", NULL},
+    {{.method = "GET", .path = "/ready", .answer = on_ready},
+     "getReady",
+     "Whether the log is read, or why not",
+     JSON,
+     "200 503",
+     NULL},
+    {{.method = "GET", .path = "/status", .answer = on_status}, "getStatus", "Figures", JSON, "200", NULL},
+    {{.method = "GET", .path = "/metrics", .answer = on_metrics},
+     "getMetrics",
+     "The same for Prometheus",
+     PAGE_METRICS_TYPE,
+     "200",
+     NULL},
+    {{PUBLIC("GET", "/openapi.json", on_openapi)}, "getOpenApi", "This description", JSON, "200", NULL},
+    {.doc = NULL}};
+
+static void on_openapi(void *self, struct dsdn_request *r)
+{
+    struct dsdn_text t;
+    (void)self;
+    dsdn_text_init(&t, 1 << 16, 0);
+    openapi_write(pages, &t);
+    dsdn_answer_text(r, 200, JSON, &t);
+}
+
+int answer_open(struct program *p, struct dsdn_error *error)
+{
+    static struct dsdn_route routes[sizeof pages / sizeof *pages];
+    for (size_t i = 0; pages[i].route.method; i++) routes[i] = pages[i].route;
+    struct dsdn_server_options options = {
+        .loop = &p->loop.uv, .routes = routes, .self = p, .proxy = p->options->proxy};
+    return page_server("--listen", p->options->listen, &options, &p->server, error);
+}

@@ -1,0 +1,78 @@
+/* fallback.h: the fallback layers of a program that follows the log: while the primary is away it reads certified batches
+ * from them, and has those certified that only it has.  What comes in goes through the follower (statemachine/follow.h),
+ * which believes no more of it than the signatures say.
+ *
+ * Who was restarted meanwhile stands at the newest settled batch, and what the primary included after it cannot be read
+ * there: each such batch is certified again, by witnesses that have it in their logs. */
+#ifndef DSDN_SERVICES_HOST_FALLBACK_H
+#define DSDN_SERVICES_HOST_FALLBACK_H
+
+#include "adapters/fallback/layer.h"
+#include "log/json.h"
+#include "sinks/fallback/certify.h"
+#include "sinks/fallback/shelf.h"
+#include "statemachine/follow.h"
+
+struct fallback_layer {
+    struct layer *sockets;
+    struct dsdn_certify *certify;
+    uint64_t begun_ms;  /* when the batch that is being certified was taken up ... */
+    bool offered;       /* ... by fallback_offer */
+    uint64_t wanted_ms; /* since then batches are offered and none was certified; 0: that is not so */
+    uint64_t offered_ms; /* when one was offered last */
+    uint64_t failed_ms; /* when one that was offered was given up; 0: none since the last success */
+};
+
+struct fallback {
+    const uint8_t *genesis; /* hash */
+    struct dsdn_follow *follow;
+    struct dsdn_shelf *shelf; /* NULL: certificates are not kept, and members not brought up to date */
+    struct fallback_layer layers[2];
+    uint32_t cnt;
+    uint8_t percent_min; /* a quorum certificate made here has this share of signatures, or the log's if that is higher */
+    struct dsdn_buffer blob;
+    uint64_t read, certified; /* batches that came from a layer; that were certified here */
+    uint64_t compared, differ; /* batches that both have; of them other ones than here ... */
+    uint64_t differ_at;        /* ... the lowest sequence of these */
+    bool resuming;    /* fallback_resume is not through */
+    uint64_t blocked; /* sequence + 1 of a batch that it could not apply; 0: none */
+};
+
+/* fallback_open: `layers` as in layer.h, one or two with blanks between; NULL: none, and all else does nothing. */
+int fallback_open(struct fallback *f, const char *layers, const uint8_t *genesis, struct dsdn_follow *follow,
+                  struct dsdn_shelf *shelf, struct dsdn_error *error);
+void fallback_close(struct fallback *f);
+
+/* fallback_resume applies again, after a restart, what the log and the shelf have beyond the state: certified batches that the
+ * primary may lack.  Nobody may publish before it is through (`resuming`), or another batch would take their place. */
+int fallback_resume(struct fallback *f, struct dsdn_error *error);
+
+/* fallback_turn moves everything on.  away: the primary is.  Events of the follower may wait afterwards. */
+int fallback_turn(struct fallback *f, bool away, struct dsdn_error *error);
+
+/* fallback_offer has a batch certified by a layer, which is applied then; called until it is. */
+int fallback_offer(struct fallback *f, bool quorum, struct dsdn_view batch, struct dsdn_error *error);
+/* fallback_recall: this is the next batch of the authority.  Another one that was offered is not certified any more, because its
+ * certificate would contradict those that stand on this one. */
+void fallback_recall(struct fallback *f, struct dsdn_view batch);
+
+/* fallback_petition has members of the quorum sign a bundle (sinks/fallback/petition.h); NULL: no more. */
+struct dsdn_petition;
+void fallback_petition(struct fallback *f, struct dsdn_petition *petition);
+
+/* fallback_members writes the keys of the quorum's members that answer, cnt at most; returns how many there are. */
+uint32_t fallback_members(const struct fallback *f, uint8_t (*keys)[32], uint32_t cnt);
+
+/* The share of the quorum, in percent, that must sign the next batch. */
+uint8_t fallback_quorum_percent(const struct fallback *f);
+
+/* Do enough members of that layer answer? */
+bool fallback_works(const struct fallback *f, bool quorum);
+
+/* Has the follower all that the members which answer have? */
+bool fallback_current(const struct fallback *f);
+
+/* fallback_write writes an array of the layers and their members. */
+void fallback_write(const struct fallback *f, struct dsdn_text *t);
+
+#endif

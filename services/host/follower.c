@@ -1,0 +1,327 @@
+#include "services/host/follower.h"
+
+#include "net/clock.h"
+#include "roles/dsdn.h"
+#include "roles/tables.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+
+enum { HEIGHTS_A_TURN = 64, PATH_LEN = 4096, LOOK_MS = 250, SILENT_MS = 2000, STILL_MS = 30000, REFUSED_MS = 3000 };
+
+static int make_dir(char path[PATH_LEN], const char *dir, const char *name, struct dsdn_error *error)
+{
+    if (snprintf(path, PATH_LEN, "%s%s", dir, name) >= PATH_LEN)
+        return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
+    if (mkdir(path, 0700) == 0 || errno == EEXIST) return DSDN_OK;
+    return dsdn_fail_errno(error, errno, "making the directory %s", path);
+}
+
+static int open_log(struct follower *f, const char *dir, struct dsdn_error *error)
+{
+    const char *trusted = f->options.trusted;
+    uint8_t root[32];
+    struct dsdn_follow_options follow = {.catalogue = &dsdn_catalogue,
+                                         .dir = dir,
+                                         .genesis = {f->genesis.bytes, f->genesis.len},
+                                         .jobs = 2,
+                                         .trusted_root = root,
+                                         .advance = true,
+                                         .attested = true,
+                                         .attests = f->options.attests,
+                                         .applied = f->options.applied,
+                                         .self = f->options.self};
+    if (trusted && !dsdn_follow_read_trusted(trusted, root, &follow.trusted))
+        return dsdn_fail(error, DSDN_E_USAGE, "a trusted state is ROOT:FILE (64 hex digits), not \"%.100s\"",
+                         trusted);
+    if (getrandom(&follow.hash_seed, sizeof follow.hash_seed, 0) != (ssize_t)sizeof follow.hash_seed)
+        return dsdn_fail_errno(error, errno, "random bytes");
+    return dsdn_follow_open(&follow, &f->follow, NULL, error);
+}
+
+static int open_reader(struct follower *f, const char *dir, struct dsdn_error *error)
+{
+    const struct follower_options *o = &f->options;
+    const struct dsdn_ev_genesis_declared *g = &f->genesis.event;
+    char chain_id[64] = "";
+    memcpy(chain_id, g->da_chain_id.bytes, g->da_chain_id.len < 63 ? g->da_chain_id.len : 63);
+    struct dsdn_follow_status status;
+    dsdn_follow_status(f->follow, &status);
+    struct dsdn_endpoint_options endpoint = {.url = o->url, .token_file = o->token_file, .without_token = o->without_token};
+    struct dsdn_reader_options reader = {.endpoints = &endpoint,
+                                         .endpoint_cnt = 1,
+                                         .chain_id = chain_id,
+                                         .from = status.want,
+                                         .pin_height = o->pin_height,
+                                         .state_dir = dir,
+                                         .poll_ms = o->poll_ms};
+    memcpy(reader.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
+    memcpy(reader.pin_hash, o->pin_hash, 32);
+    return join_reader_new(&f->join, f->follow, reader, &f->reader, error);
+}
+
+static int open_layers(struct follower *f, const char *layers, struct dsdn_error *error)
+{
+    struct dsdn_shelf *shelf = f->fallback.shelf;
+    fallback_close(&f->fallback);
+    return fallback_open(&f->fallback, layers, f->genesis.hash, f->follow, shelf, error);
+}
+
+const char *follower_layers(const struct follower *f)
+{
+    const struct follower_options *o = &f->options;
+    return o->fallback && *o->fallback ? o->fallback : o->coordinators ? o->coordinators->fallback : "";
+}
+
+void follower_open_layers(struct follower *f)
+{
+    const char *layers = f->hold_fallback ? "" : follower_layers(f);
+    if (strncmp(layers, f->layers, sizeof f->layers - 1) == 0) return;
+    (void)snprintf(f->layers, sizeof f->layers, "%s", layers);
+    if (open_layers(f, layers, NULL)) (void)open_layers(f, NULL, NULL); /* what a coordinator reported may be malformed */
+}
+
+int follower_open(struct follower *f, const struct follower_options *options, struct dsdn_error *error)
+{
+    char dir[PATH_LEN], log[PATH_LEN], primary[PATH_LEN];
+    *f = (struct follower){.options = *options};
+    f->join = (struct join){
+        .dir = options->dir, .coordinators = options->coordinators, .switching = options->switching, .self = options->self};
+    int rc = dsdn_genesis_load(&f->genesis, &dsdn_io_system, options->genesis, error);
+    if (rc) return rc;
+    if (!f->genesis.event.da_chain_id.len)
+        return dsdn_fail(error, DSDN_E_USAGE, "the network of this genesis has no primary to follow");
+    rc = make_dir(dir, options->dir, "", error);
+    if (!rc) rc = make_dir(log, options->dir, "/log", error);
+    if (!rc) rc = make_dir(primary, options->dir, "/primary", error);
+    if (!rc) rc = open_log(f, log, error);
+    if (!rc) rc = open_reader(f, primary, error);
+    if (!rc) f->cache = height_cache_open(dir, f->genesis.hash, HEIGHT_CACHE_BYTES);
+    f->fallback.shelf = options->shelf;
+    (void)snprintf(f->layers, sizeof f->layers, "%s", options->fallback ? options->fallback : "");
+    return rc ? rc : open_layers(f, options->fallback, error);
+}
+
+void follower_close(struct follower *f)
+{
+    join_reset(&f->join);
+    fallback_close(&f->fallback);
+    height_cache_close(f->cache);
+    dsdn_reader_free(f->reader);
+    if (f->follow) (void)dsdn_follow_sync(f->follow, NULL);
+    dsdn_follow_close(f->follow);
+    dsdn_genesis_free(&f->genesis);
+    *f = (struct follower){.reader = NULL};
+}
+
+static int tell_events(struct follower *f, struct dsdn_error *error)
+{
+    struct dsdn_follow_event e;
+    int rc = DSDN_OK;
+    while (dsdn_follow_event(f->follow, &e)) {
+        f->unsynced = true;
+        if (f->options.event) f->options.event(f->options.self, &e);
+        if (e.kind != DSDN_FOLLOW_HALTED || rc) continue;
+        rc = e.error.code ? e.error.code : DSDN_E_UPGRADE_REQUIRED;
+        if (error) *error = e.error;
+    }
+    return rc;
+}
+
+/* Nodes that answer falsely, late or not at all may be other ones tomorrow. */
+static bool may_pass(int code)
+{
+    return code == DSDN_E_AGAIN || code == DSDN_E_INCOMPLETE || dsdn_error_exit(code) == 3 ||
+           code == DSDN_E_MALFORMED || code == DSDN_E_IO;
+}
+
+uint64_t follower_answers(const struct dsdn_reader *reader)
+{
+    const struct dsdn_endpoint *endpoint = dsdn_reader_endpoint(reader, 0);
+    uint64_t answers = 0;
+    for (int i = 0; i < DSDN_CELESTIA_OPERATION_CNT; i++)
+        answers += endpoint->metrics.operations[i].calls - endpoint->metrics.operations[i].failures;
+    return answers;
+}
+
+/* Trouble lasts until a height is read, or the node says that there is none: while a question is open nobody knows
+ * whether it will fail like the one before.  A node that is away at the beginning is asked for long before it counts as
+ * failing. */
+static void judge(struct follower *f)
+{
+    uint64_t answers = follower_answers(f->reader), now = clock_ticks();
+    bool answered = answers != f->answers, behind = follower_behind(f);
+    if (answered && !behind) f->why.code = 0;
+    if (answered || !behind || !f->answered_ms) f->answered_ms = now;
+    f->answers = answers;
+    if (!f->why.code && now - f->answered_ms > SILENT_MS)
+        dsdn_fail(&f->why, DSDN_E_AGAIN, "no answer from %s", dsdn_reader_endpoint(f->reader, 0)->name);
+}
+
+/* The reader fetches ahead, so once it is at work it goes on until the follower wants another height than its next. */
+static int next_height(struct follower *f, uint64_t want, uint32_t wait_ms, struct dsdn_da_height *height,
+                       enum dsdn_da_answer *answer, struct dsdn_error *error)
+{
+    bool elsewhere = want != dsdn_reader_wanted(f->reader);
+    if ((elsewhere || !f->reading) && height_cache_get(f->cache, want, height)) {
+        f->reading = false;
+        f->answered_ms = clock_ticks();
+        return DSDN_OK;
+    }
+    f->reading = true;
+    int rc = elsewhere ? dsdn_reader_seek(f->reader, want, error) : DSDN_OK;
+    return rc ? rc : dsdn_reader_next(f->reader, wait_ms, height, answer, error);
+}
+
+/* After a sync a restart begins at the cursor of the newest settled batch. */
+static void prune_cache(struct follower *f)
+{
+    struct dsdn_follow_status log;
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record record;
+    struct dsdn_header header;
+    if (dsdn_follow_want(f->follow) / HEIGHT_CACHE_SPAN == f->pruned_at / HEIGHT_CACHE_SPAN) return;
+    dsdn_follow_status(f->follow, &log);
+    f->pruned_at = log.want;
+    if (log.settled > log.first && !dsdn_store_read(dsdn_follow_store(f->follow), log.settled - 1, &buffer, &record, NULL) &&
+        !dsdn_header_decode(record.batch, record.len, &header, NULL))
+        height_cache_prune(f->cache, header.cursor.height);
+    dsdn_buffer_free(&buffer);
+}
+
+static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
+{
+    struct dsdn_da_height height;
+    enum dsdn_da_answer answer = DSDN_DA_FUTURE;
+    int rc = DSDN_OK;
+    if (!wait_ms) wait_ms = 1; /* without waiting at all the reader sends and hears nothing */
+    for (int i = 0; i < HEIGHTS_A_TURN && !rc; i++, wait_ms = 0) {
+        uint64_t want = dsdn_follow_want(f->follow);
+        if (want == DSDN_HEIGHT_NONE) break;
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        rc = next_height(f, want, wait_ms, &height, &answer, &why);
+        if (rc) {
+            bool failed = answer != DSDN_DA_FUTURE || rc != DSDN_E_AGAIN;
+            if (failed && !join_failed(&f->join, answer, &why) && !may_pass(rc)) {
+                if (error) *error = why;
+                return rc;
+            }
+            /* Answers that fail verification also mean no progress, which must not pass for an outage. */
+            if (failed && !(answer == DSDN_DA_TIMEOUT && dsdn_error_exit(f->why.code) == 3)) f->why = why;
+            break;
+        }
+        f->why.code = 0;
+        join_reset(&f->join);
+        rc = dsdn_follow_height(f->follow, &height, error);
+        if (!rc && f->reading) height_cache_put(f->cache, &height);
+        if (!rc && f->options.height) f->options.height(f->options.self, &height);
+        if (!rc) rc = tell_events(f, error);
+        if (rc) return rc;
+    }
+    if (!f->unsynced) return DSDN_OK;
+    rc = dsdn_follow_sync(f->follow, error);
+    f->unsynced = rc != 0;
+    if (!rc) prune_cache(f);
+    return rc ? rc : tell_events(f, error);
+}
+
+bool follower_away(const struct follower *f)
+{
+    if (f->join.blocked && !f->join.refusal.code) return false;
+    return f->why.code || clock_ticks() - f->moved_ms > STILL_MS;
+}
+
+static int read_fallback(struct follower *f, struct dsdn_error *error)
+{
+    uint64_t head = dsdn_reader_head(f->reader).height;
+    if (head != f->newest || !f->moved_ms) f->moved_ms = clock_ticks();
+    f->newest = head;
+    follower_open_layers(f);
+    int rc = fallback_resume(&f->fallback, error);
+    if (!rc && f->fallback.cnt) rc = fallback_turn(&f->fallback, f->prefer_fallback || follower_away(f), error);
+    return rc ? rc : tell_events(f, error);
+}
+
+/* The old reader stays until there is a new one: callers look at it after a failed turn too. */
+static int rejoin(struct follower *f, struct dsdn_error *error)
+{
+    char primary[PATH_LEN];
+    struct dsdn_reader *old = f->reader;
+    bool moved;
+    int rc = join_turn(&f->join, f->follow, &moved, error);
+    if (f->join.blocked) join_explain(&f->join, &f->why);
+    if (rc || !moved) return rc;
+    rc = make_dir(primary, f->options.dir, "/primary", error);
+    if (!rc) rc = open_reader(f, primary, error);
+    if (rc) {
+        f->reader = old;
+        return rc;
+    }
+    dsdn_reader_free(old);
+    f->why.code = 0;
+    f->answers = f->answered_ms = f->moved_ms = 0;
+    return DSDN_OK;
+}
+
+int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
+{
+    int rc = read_some(f, wait_ms, error);
+    if (!rc) rc = rejoin(f, error);
+    if (!rc) rc = read_fallback(f, error);
+    if (rc) return rc;
+    judge(f);
+    if (f->options.waits) f->options.waits(f->options.self, f->why.code ? &f->why : NULL);
+    if (!f->why.code) return DSDN_OK;
+    if (error) *error = f->why;
+    return DSDN_E_AGAIN;
+}
+
+bool follower_behind(const struct follower *f)
+{
+    uint64_t head = dsdn_reader_head(f->reader).height, want = dsdn_follow_want(f->follow);
+    if (f->join.blocked && !f->join.refusal.code) return true;
+    if (f->fallback.cnt && f->why.code && fallback_current(&f->fallback)) return false;
+    return !head || (want != DSDN_HEIGHT_NONE && want <= head);
+}
+
+int follower_catch_up(struct follower *f, uint32_t patience_ms, struct dsdn_error *error)
+{
+    uint64_t moved = clock_ticks(), at = dsdn_follow_want(f->follow);
+    while (follower_behind(f)) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        if (f->options.stopped && *f->options.stopped)
+            return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped while the log was being read");
+        int rc = follower_turn(f, LOOK_MS, &why);
+        if ((!rc || rc == DSDN_E_AGAIN) && f->options.catching_up && f->options.catching_up(f->options.self)) return DSDN_OK;
+        if (dsdn_follow_want(f->follow) != at || f->join.job) {
+            at = dsdn_follow_want(f->follow);
+            moved = clock_ticks();
+        } else if (!rc && clock_ticks() - moved > patience_ms)
+            rc = dsdn_fail(&why, DSDN_E_INCOMPLETE, "the node of the primary does not say how far it is");
+        /* Who wants a token, or has the beginning no more, says the same in ten minutes. */
+        uint32_t patience = why.code == DSDN_E_INCOMPLETE && patience_ms > REFUSED_MS ? REFUSED_MS : patience_ms;
+        if (!rc || (rc == DSDN_E_AGAIN && !f->join.refusal.code && clock_ticks() - moved <= patience)) continue;
+        if (error) *error = why;
+        return why.code ? why.code : rc;
+    }
+    return DSDN_OK;
+}
+
+const struct dsdn_state *follower_state(const struct follower *f)
+{
+    return dsdn_engine_state(dsdn_follow_engine(f->follow));
+}
+
+bool follower_address(const struct follower *f, const uint8_t node[32], char *out, size_t cap)
+{
+    const struct dsdn_state *s = follower_state(f);
+    uint32_t row = dsdn_node_find(s, node);
+    if (row == DSDN_NO_ROW) return false;
+    const struct dsdn_row_node *n = dsdn_node_at(s, row);
+    if (!n->address_len || n->address_len >= cap) return false;
+    memcpy(out, n->address, n->address_len);
+    out[n->address_len] = 0;
+    return true;
+}

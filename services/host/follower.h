@@ -1,0 +1,105 @@
+/* follower.h: what every program that lives by a log does first: read the primary of its network into a log
+ * directory, and have the state that follows from it.
+ *
+ *     dir/log       the log, and checkpoints of the state (statemachine/follow.h)
+ *     dir/primary   headers that were verified (adapters/celestia/reader.h)
+ *     dir/heights   heights that are not final yet, so that a restart does not download them again (height_cache.h)
+ *
+ * One thread.  One process has a directory open at a time. */
+#ifndef DSDN_SERVICES_HOST_FOLLOWER_H
+#define DSDN_SERVICES_HOST_FOLLOWER_H
+
+#include "adapters/celestia/reader.h"
+#include "services/host/fallback.h"
+#include "services/host/height_cache.h"
+#include "services/host/join.h"
+#include "log/genesis.h"
+#include "statemachine/follow.h"
+
+#include <signal.h>
+
+struct follower_options {
+    const char *dir;        /* made when it is not there; its parent must be */
+    const char *genesis;    /* file */
+    const char *url;        /* of the node of the primary; without a namespace: that is the genesis' */
+    const char *token_file; /* NULL: from the environment's DA_AUTH_TOKEN */
+    bool without_token;     /* send none */
+    uint64_t pin_height;    /* a header to trust; 0: the one that the log begins with */
+    uint8_t pin_hash[32];
+    const char *trusted; /* "ROOT:FILE": the state to begin behind (statemachine/follow.h); NULL: genesis */
+    /* Who reports the fallback layers and is asked for a checkpoint when Celestia has pruned, and who hears of the switch
+     * (join.h); may be NULL. */
+    const struct coordinators *coordinators;
+    void (*switching)(void *self, const char *notice);
+    bool attests; /* this program declares roots (statemachine/follow.h) */
+    uint32_t poll_ms; /* 0: 1,000 */
+    const char *fallback; /* layers to read from while the primary is away (layer.h); NULL: those of `coordinators` */
+    struct dsdn_shelf *shelf; /* for their certificates; NULL: they are not kept */
+    /* Called for each event of dsdn_follow_event, in order; may be NULL. */
+    void (*event)(void *self, const struct dsdn_follow_event *event);
+    /* Called for each height that was read, for a submitter; may be NULL. */
+    void (*height)(void *self, const struct dsdn_da_height *height);
+    /* Called at each turn: why nothing can be read now, or NULL; may be NULL. */
+    void (*waits)(void *self, const struct dsdn_error *why);
+    /* Called behind each batch that is applied (statemachine/follow.h); may be NULL. */
+    void (*applied)(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p);
+    /* Called after each turn of follower_catch_up; true ends it, with the state as it is.  May be NULL. */
+    bool (*catching_up)(void *self);
+    void *self;
+    const volatile sig_atomic_t *stopped; /* once it is set follower_catch_up ends with INTERRUPTED; may be NULL */
+};
+
+struct follower {
+    struct follower_options options;
+    struct dsdn_genesis genesis;
+    struct dsdn_reader *reader;
+    struct dsdn_follow *follow;
+    bool unsynced;
+    struct height_cache *cache;
+    bool reading;         /* the last height came, or the next one will come, from the reader and not from the cache */
+    uint64_t pruned_at;   /* the wanted height when the cache was pruned last */
+    bool prefer_fallback; /* set by the owner: use the fallback layers as if the primary were unavailable */
+    bool hold_fallback;   /* set by the owner: do not open the fallback layers yet */
+    char layers[COORDINATORS_FALLBACK_CAP]; /* the start of what `fallback` was opened with */
+    struct dsdn_error why; /* reading fails; code 0: it does not */
+    struct join join;
+    struct fallback fallback;
+    uint64_t newest, moved_ms; /* the newest block, and when it was first heard of */
+    uint64_t answers;      /* of the node so far ... */
+    uint64_t answered_ms;  /* ... and when the last one came that was waited for */
+};
+
+int follower_open(struct follower *f, const struct follower_options *options, struct dsdn_error *error);
+/* Also after a failed open.  What is not durable is read again. */
+void follower_close(struct follower *f);
+
+/* follower_turn reads what there is, 64 heights at most, waiting at most wait_ms for the first.  Trouble that
+ * may pass by itself (the node is gone, late, or answers falsely) is AGAIN, with the reason in *error, until a height
+ * was read or the node says that there is none: call again. */
+int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error);
+
+/* follower_answers: how many answers of use the reader's first node gave so far. */
+uint64_t follower_answers(const struct dsdn_reader *reader);
+
+/* follower_layers: the fallback layers of the options, or else those that a coordinator has reported; "": none. */
+const char *follower_layers(const struct follower *f);
+
+/* follower_open_layers brings f->fallback in line with follower_layers and hold_fallback.  Every turn does so. */
+void follower_open_layers(struct follower *f);
+
+/* follower_away: the primary does not answer, or has made no block for half a minute. */
+bool follower_away(const struct follower *f);
+
+/* follower_behind: the primary has heights that were not read, or nobody told yet how many it has. */
+bool follower_behind(const struct follower *f);
+
+/* follower_catch_up turns until it is not behind.  After patience_ms without a height it fails with the
+ * reason. */
+int follower_catch_up(struct follower *f, uint32_t patience_ms, struct dsdn_error *error);
+
+/* The applied state, until the next turn. */
+const struct dsdn_state *follower_state(const struct follower *f);
+/* follower_address writes where that state says a node can be reached.  False: it does not, or cap is too small. */
+bool follower_address(const struct follower *f, const uint8_t node[32], char *out, size_t cap);
+
+#endif

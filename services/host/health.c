@@ -1,0 +1,169 @@
+#include "services/host/health.h"
+
+#include "services/host/follower.h"
+#include "net/service.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+enum {
+    SILENT_MS = 10000,    /* a node that does not answer for so long, and ... */
+    SILENT_POLLS = 5,     /* ... for so many questions, is away */
+    STILL_INTERVALS = 10, /* a chain without a block for so many times the usual is standing still, but ... */
+    STILL_LEAST_MS = 15000,   /* ... not before */
+    STILL_UNKNOWN_MS = 90000, /* when no two blocks were seen yet */
+    PASSING_MS = 3000,        /* what is over sooner is not told: a lock after a restart */
+    CLOCK_SECONDS = 60,       /* that clocks may differ */
+    BEHIND_MAX = 16           /* heights that may be missing while it counts as caught up */
+};
+
+static void look_at_node(struct health *h, const struct health_view *v)
+{
+    uint64_t answers = follower_answers(v->reader), head = dsdn_reader_head(v->reader).height;
+    if (answers != h->answers) h->answered_ms = v->now_ms;
+    h->answers = answers;
+    if (head <= h->head) return;
+    if (h->head) {
+        uint64_t each = (v->now_ms - h->head_ms) / (head - h->head);
+        h->interval_ms = h->interval_ms ? (7 * h->interval_ms + each) / 8 : each;
+    }
+    h->head = head;
+    h->head_ms = v->now_ms;
+}
+
+/* A block that was made just now has the time of now.  Batches are safe: they take their time from blocks
+ * where the clock is too far off (batcher.h); what bundles say about their end is judged by the clock. */
+static void look_at_clock(struct health *h, const struct health_view *v)
+{
+    struct dsdn_reader_head head = dsdn_reader_head(v->reader);
+    int64_t ahead = (int64_t)(v->time_ms - head.time_ms) / 1000;
+    char text[200];
+    if (!head.height || head.height == h->clock_head || !h->interval_ms) return;
+    bool before = h->clock_off; /* one block may be the last before the primary stood still */
+    h->clock_head = head.height;
+    h->clock_off = ahead > CLOCK_SECONDS || ahead < -CLOCK_SECONDS;
+    if (!h->clock_off) dsdn_trouble_off(v->lines, &h->clock, "clock");
+    if (!h->clock_off || !before) return;
+    snprintf(text, sizeof text, "this clock is %lld s %s the time of a block that was made just now",
+             (long long)(ahead < 0 ? -ahead : ahead), ahead < 0 ? "behind" : "ahead of");
+    dsdn_trouble_on(v->lines, &h->clock, "clock", text, "set it, if it is not the chain's that is wrong");
+}
+
+void health_because(struct health *h, const char *code, const char *advice, const char *format, ...)
+{
+    va_list args;
+    h->code = code;
+    h->advice = advice;
+    va_start(args, format);
+    vsnprintf(h->message, sizeof h->message, format, args);
+    va_end(args);
+}
+
+static uint64_t still_after(const struct health *h)
+{
+    uint64_t usual = STILL_INTERVALS * h->interval_ms;
+    return !usual ? STILL_UNKNOWN_MS : usual < STILL_LEAST_MS ? STILL_LEAST_MS : usual;
+}
+
+void health_warn_of_clear_text(const struct dsdn_lines *lines, const struct dsdn_reader *reader)
+{
+    const struct dsdn_endpoint *node = dsdn_reader_endpoint(reader, 0);
+    if (dsdn_endpoint_exposes_token(node)) dsdn_line(lines, DSDN_WARN, "node", DSDN_ENDPOINT_EXPOSED, node->name);
+}
+
+void health_begin(struct health *h, const struct health_view *v)
+{
+    if (!h->begun_ms && v->reader) health_warn_of_clear_text(v->lines, v->reader);
+    if (!h->begun_ms) h->begun_ms = h->answered_ms = v->now_ms;
+    if (v->reader) look_at_node(h, v);
+    if (v->reader) look_at_clock(h, v);
+    h->before = h->code;
+    h->code = h->advice = NULL;
+    *h->message = 0;
+}
+
+bool health_reads(struct health *h, const struct health_view *v)
+{
+    static const char anew[] =
+        "check that the Celestia node is in sync; if its chain was begun anew, this log is of the old one";
+    uint64_t silent = v->now_ms - h->answered_ms, polls = (uint64_t)SILENT_POLLS * v->poll_ms;
+    bool near = v->read + BEHIND_MAX >= h->head; /* further away nobody asks for a newer head */
+    bool too_old = dsdn_reader_too_old(v->reader); /* the node answers, but with errors, or is not asked at all */
+    const char *advice = too_old ? "name a coordinator that has a newer checkpoint, or use an archival Celestia node"
+                                 : "`dsdn-replay doctor` tests the Celestia node and reports what is wrong";
+    if (silent > SILENT_MS && silent > polls && !too_old)
+        health_because(h, "NODE_SILENT",
+                       "check that the Celestia node is running and reachable, and that it accepts the token",
+                       "the Celestia node has not answered for %llu s%s%s", (unsigned long long)(silent / 1000),
+                       v->reading->on ? ": " : "", v->reading->on ? v->reading->message : "");
+    else if (v->reading->on && v->now_ms - v->reading->since_ms > SILENT_MS)
+        health_because(h, "READING", v->reading->advice ? v->reading->advice : advice, "%s", v->reading->message);
+    else if (h->head && h->head < v->read)
+        health_because(h, "NODE_BEHIND", anew,
+                       "the newest block of the Celestia node is %llu, and this log is read up to %llu",
+                       (unsigned long long)h->head, (unsigned long long)v->read);
+    else if (h->head && near && v->now_ms - h->head_ms > still_after(h))
+        health_because(h, "NO_NEW_BLOCKS", anew, "the Celestia node answers, but has had no block above %llu for %llu s",
+                       (unsigned long long)h->head, (unsigned long long)((v->now_ms - h->head_ms) / 1000));
+    else if (!v->caught_up || !near)
+        health_because(h, "CATCHING_UP", "wait", "the log is being read: height %llu of %llu",
+                       (unsigned long long)v->read, (unsigned long long)h->head);
+    return !h->code;
+}
+
+/* Reading up to the head ends by itself; what is wrong with reading, posting and the disk is told by those who
+ * see it. */
+static bool is_news(const char *code)
+{
+    static const char *const others[] = {"CATCHING_UP", "READING", "POSTING", "DISK", "DATABASE", "KEY_IN_USE"};
+    for (size_t i = 0; code && i < sizeof others / sizeof *others; i++)
+        if (strcmp(code, others[i]) == 0) return false;
+    return code != NULL;
+}
+
+void health_end(struct health *h, const struct health_view *v)
+{
+    if (!h->since_ms || h->before != h->code) {
+        h->since_ms = v->now_ms;
+        h->told = false;
+        dsdn_service_tell("STATUS=%s", h->code ? h->message : "ready");
+        if (!h->code) dsdn_trouble_off(v->lines, &h->trouble, v->component);
+        if (!h->code && !h->was_ready)
+            dsdn_line(v->lines, DSDN_INFO, v->component, "ready at height %llu", (unsigned long long)h->head);
+        h->was_ready = h->was_ready || !h->code;
+    }
+    if (!is_news(h->code) || h->told || v->now_ms - h->since_ms < PASSING_MS) return;
+    h->told = true;
+    dsdn_trouble_on(v->lines, &h->trouble, v->component, h->message, h->advice);
+}
+
+void health_figures(const struct health *h, const char *ready, struct dsdn_text *t)
+{
+    dsdn_text_format(t, "# TYPE dsdn_ready gauge\n# HELP dsdn_ready %s\ndsdn_ready %d\n", ready, !h->code);
+    dsdn_text_format(t, "# TYPE dsdn_unready gauge\n# HELP dsdn_unready 1 for the reason that /ready gives\n");
+    if (h->code) dsdn_text_format(t, "dsdn_unready{reason=\"%s\"} 1\n", h->code);
+    dsdn_text_format(t,
+                     "# TYPE dsdn_clock_differs gauge\n# HELP dsdn_clock_differs 1 while this clock and the "
+                     "blocks differ by more than a minute\ndsdn_clock_differs %d\n",
+                     h->clock.on);
+}
+
+void health_write(const struct health *h, uint64_t now_ms, struct dsdn_text *t)
+{
+    dsdn_text_key(t, "ready");
+    dsdn_text_bool(t, !h->code);
+    dsdn_text_key(t, "reason");
+    if (!h->code) {
+        dsdn_text_null(t);
+        return;
+    }
+    const char *const members[][2] = {
+        {"code", h->code}, {"message", h->message}, {"advice", h->advice ? h->advice : ""}};
+    dsdn_text_open(t, '{');
+    for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
+        dsdn_text_key(t, members[i][0]);
+        dsdn_text_string(t, members[i][1]);
+    }
+    dsdn_text_member_u64(t, "for_ms", now_ms - h->since_ms);
+    dsdn_text_close(t, '}');
+}

@@ -1,0 +1,48 @@
+/* join.h: how every follower gets past heights that Celestia has pruned, or a trusted header that has expired
+ * (docs/joining.md).  The reader's failure starts a thread that asks the coordinators; the caller's thread then switches
+ * the log to the verified checkpoint.  A new follower is just one that fails at its first height. */
+#ifndef DSDN_SERVICES_HOST_JOIN_H
+#define DSDN_SERVICES_HOST_JOIN_H
+
+#include "adapters/celestia/reader.h"
+#include "services/host/coordinators.h"
+#include "statemachine/follow.h"
+
+struct join_job;
+
+/* Zeroed, with the first four set. */
+struct join {
+    const char *dir;                         /* for the download */
+    const struct coordinators *coordinators; /* NULL, or none in it: nobody is asked */
+    /* Called before the log or the trusted header is replaced, with a sentence on what is trusted.  May be NULL. */
+    void (*switching)(void *self, const char *notice);
+    void *self;
+
+    bool blocked, pruned;
+    char cause[128];
+    struct dsdn_error refusal; /* of the last attempt; code 0: none has failed */
+    struct join_job *job;      /* NULL: no attempt is running */
+    uint64_t retry_ms, pause_ms;
+    struct dsdn_origin header; /* to trust from now on; height 0: none */
+};
+
+/* join_failed takes note of a failure of the reader.  True: a coordinator may help, and the caller keeps turning.
+ * If only a coordinator is missing, advice is added to *why. */
+bool join_failed(struct join *j, enum dsdn_da_answer answer, struct dsdn_error *why);
+
+/* join_reset: a height was read, or the follower is being closed.  An attempt that is running is cancelled. */
+void join_reset(struct join *j);
+
+/* join_turn starts and finishes attempts.  *moved: the log or the trusted header is new, so the caller opens its
+ * reader again.  An error is a local one, such as a full disk. */
+int join_turn(struct join *j, struct dsdn_follow *follow, bool *moved, struct dsdn_error *error);
+
+/* join_explain says why a blocked follower is waiting. */
+void join_explain(const struct join *j, struct dsdn_error *why);
+
+/* join_reader_new is dsdn_reader_new with the newest header that is trusted: the pin of the options, the log's, or the
+ * one from a coordinator. */
+int join_reader_new(const struct join *j, const struct dsdn_follow *follow, struct dsdn_reader_options options,
+                    struct dsdn_reader **reader, struct dsdn_error *error);
+
+#endif

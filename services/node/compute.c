@@ -1,0 +1,467 @@
+/* compute.c: workloads of this node: their parts are fetched, a process runs them, and what it wrote down is
+ * told (sinks/node/compute.c decides what and when). */
+#include "services/node/compute.h"
+
+#include "services/node/program.h"
+#include "roles/dsdn.h"
+#include "roles/storage/placement.h"
+#include "roles/storage/queries.h"
+#include "roles/work/queries.h"
+#include "sinks/files/download.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+enum {
+    TIDY_MS = 10000,
+    ROOM_BYTES = 256 << 20, /* for the parts and results of a workload or two */
+    PLAIN_EXTRA = 2 << 20, /* what a file may have around it: its manifest */
+    PLACES =
+        DSDN_NODE_COMPUTES_MAX + 8 /* runs for games, and processes that are ending, have some of their own */
+};
+
+#define KEPT_BYTES ((uint64_t)8 << 30)
+
+struct computing {
+    bool used, runs, fetches;
+    uint8_t workload[32];
+    char folder[4096];
+    struct compute_order order;
+    struct dsdn_node_question question; /* hi 0: it is run as a whole */
+    bool ours;                          /* this node is the one that commits to it */
+    bool served;                        /* somebody may ask for what came of it */
+    bool at_hand;                       /* its parts are those that were kept */
+    uint8_t objects[COMPUTE_PARTS][32]; /* zeros: none */
+    int part;
+    struct dsdn_download *download;
+    const struct dsdn_download_want *want;
+    dsdn_transfer_id transfer;
+    uv_process_t process;
+    struct program *program;
+};
+
+struct computer {
+    struct compute_keep keep;
+    const char *full; /* why there is no room for workloads; NULL: there is */
+    uint64_t tidy_ms;
+    struct computing list[PLACES];
+};
+
+/* ---- parts ---- */
+
+static uint32_t object_row(const struct computing *c)
+{
+    const struct dsdn_state *s = follower_state(&c->program->follower);
+    uint32_t row = dsdn_object_find(s, c->objects[c->part]);
+    return row != DSDN_NO_ROW && dsdn_object_at(s, row)->deleted ? DSDN_NO_ROW : row;
+}
+
+/* Who declared more than a part may have gets nothing fetched. */
+static int see_object(void *self, uint32_t *chunk_cnt, struct dsdn_error *error)
+{
+    const struct computing *c = self;
+    const struct dsdn_state *s = follower_state(&c->program->follower);
+    uint32_t row = object_row(c);
+    uint64_t size = 0, most = compute_most(c->order.kind, (enum compute_part)c->part) + PLAIN_EXTRA;
+    if (row == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no such object any more");
+    *chunk_cnt = dsdn_object_at(s, row)->chunk_count;
+    for (uint32_t i = 0; i < *chunk_cnt && size <= most; i++) {
+        uint32_t chunk = dsdn_query_chunk(s, row, i);
+        if (chunk == DSDN_NO_ROW)
+            return dsdn_fail(error, DSDN_E_INCOMPLETE, "chunk %u of it is not declared", i);
+        size += dsdn_chunk_at(s, chunk)->size;
+    }
+    return size <= most ? DSDN_OK
+                        : dsdn_fail(error, DSDN_E_TOO_LARGE, "its %s is too large", compute_files[c->part]);
+}
+
+static int see_chunk(void *self, uint32_t index, struct dsdn_file_chunk *chunk, uint8_t key[32],
+                     struct dsdn_error *error)
+{
+    const struct computing *c = self;
+    const struct dsdn_state *s = follower_state(&c->program->follower);
+    uint32_t object = object_row(c),
+             row = object == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_query_chunk(s, object, index);
+    if (row == DSDN_NO_ROW)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "chunk %u of it is not declared", index);
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
+    *chunk = (struct dsdn_file_chunk){.index = index, .size = k->size};
+    memcpy(chunk->content, dsdn_chunk_content(k), 32);
+    memcpy(chunk->leaf_root, k->leaf_root, 32);
+    memcpy(key, k->chunk, 32);
+    return DSDN_OK;
+}
+
+/* Live holders; this node itself only when there is no other. */
+static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_error *error)
+{
+    struct computing *c = self;
+    struct program *p = c->program;
+    const struct dsdn_state *s = follower_state(&p->follower);
+    uint32_t rows[DSDN_REPLICAS_MAX], chunk = dsdn_chunk_find(s, want->key), found = 0;
+    uint32_t cnt = chunk == DSDN_NO_ROW ? 0 : dsdn_query_replicas(s, chunk, rows);
+    uint8_t nodes[DSDN_CLIENT_HOLDERS][32];
+    for (int own = 0; own < 2; own++)
+        for (uint32_t i = 0; i < cnt && found < DSDN_CLIENT_HOLDERS; i++) {
+            uint32_t row = rows[(i + want->attempt) % cnt];
+            const uint8_t *id = dsdn_node_at(s, row)->id;
+            if (dsdn_replica_at(s, dsdn_query_replica(s, chunk, row))->state == DSDN_REPLICA_LIVE &&
+                dsdn_equal32(id, p->key.public_key) == (own == 1))
+                memcpy(nodes[found++], id, 32);
+        }
+    if (!found)
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "nobody has chunk %u of its %s", want->chunk.index,
+                         compute_files[c->part]);
+    uint64_t end = (uint64_t)(want->first + want->leaf_cnt) * DSDN_LEAF_BYTES;
+    uint32_t offset = want->first * DSDN_LEAF_BYTES;
+    const struct dsdn_fetch ask = {.chunk = want->key,
+                                   .leaf_root = want->chunk.leaf_root,
+                                   .size = want->chunk.size,
+                                   .offset = offset,
+                                   .len =
+                                       (uint32_t)(end < want->chunk.size ? end : want->chunk.size) - offset,
+                                   .nodes = nodes[0],
+                                   .node_cnt = found,
+                                   .user = c};
+    int rc = dsdn_client_fetch(p->exchange.client, &ask, clock_ticks(), &c->transfer, error);
+    c->want = want;
+    c->fetches = !rc;
+    return rc;
+}
+
+bool compute_take(struct program *p, const struct dsdn_client_out *out)
+{
+    struct computing *c = out->user, *list = p->computer->list;
+    if ((uintptr_t)c < (uintptr_t)list || (uintptr_t)c >= (uintptr_t)(list + PLACES)) return false;
+    const struct dsdn_download_want *want = c->want;
+    if (!c->used || !c->fetches) return true;
+    if (out->what == DSDN_CLIENT_LEAVES) memcpy(want->hashes, out->bytes.bytes, out->bytes.len);
+    if (out->what == DSDN_CLIENT_LEAF)
+        memcpy(want->bytes + (out->offset - want->first * DSDN_LEAF_BYTES), out->bytes.bytes, out->bytes.len);
+    if (out->what != DSDN_CLIENT_DONE) return true;
+    c->fetches = false;
+    dsdn_download_got(c->download, want->chunk.index, out->code);
+    return true;
+}
+
+/* ---- the process ---- */
+
+/* Can there be a game about it in which this node has to speak? */
+static bool may_play(const struct computing *c)
+{
+    const struct dsdn_state *s = follower_state(&c->program->follower);
+    struct dsdn_node_computed said;
+    uint32_t x = dsdn_execution_find(s, c->workload);
+    if (c->question.hi) return true;
+    if (c->order.kind != DSDN_WORK_WASM || compute_said(c->folder, &said, NULL) || said.failed) return false;
+    return c->ours || (x != DSDN_NO_ROW && dsdn_node_doubts(&said, dsdn_execution_at(s, x)));
+}
+
+/* `failed`: then parts that were kept are fetched again the next time, over them. */
+static void over(struct computing *c, bool failed)
+{
+    static const char *const results[] = {"answer", "after", "trace"};
+    if (c->fetches) dsdn_client_stop(c->program->exchange.client, c->transfer);
+    dsdn_download_free(c->download);
+    c->download = NULL;
+    c->used = c->fetches = false;
+    if (!may_play(c)) compute_remove_parts(c->folder);
+    if (!c->served) compute_remove(c->folder, results, sizeof results / sizeof *results);
+    compute_keep_give(&c->program->computer->keep, c->workload, failed && c->at_hand);
+}
+
+static void fail(struct computing *c, enum dsdn_node_failed why, const struct dsdn_error *error)
+{
+    char hex[65];
+    struct program *p = c->program;
+    dsdn_hex_encode(c->workload, 32, hex);
+    dsdn_line(&p->lines, DSDN_WARN, "compute", "workload %.16s: %s", hex, error->message);
+    over(c, true);
+    dsdn_node_not_computed(p->node, c->workload, why, clock_ticks());
+}
+
+static bool answered(struct computing *c)
+{
+    struct dsdn_node_states states;
+    uint8_t *bytes;
+    memcpy(states.workload, c->workload, 32);
+    int rc = compute_states(c->folder, &c->question, &states, &bytes, NULL);
+    if (!rc) {
+        over(c, false);
+        dsdn_node_replayed(c->program->node, &states, clock_ticks());
+    }
+    free(bytes);
+    return !rc;
+}
+
+static bool has_parts(const struct computing *c)
+{
+    char path[4096];
+    for (int i = 0; i < COMPUTE_PARTS; i++) {
+        compute_path(c->folder, compute_files[i], path);
+        if (!dsdn_zero32(c->objects[i]) && access(path, F_OK) != 0) return false;
+    }
+    return true;
+}
+
+/* Is there a word already?  Then nothing is run again. */
+static bool told(struct computing *c)
+{
+    struct dsdn_node_computed result;
+    if (c->question.hi) return answered(c);
+    memcpy(result.workload, c->workload, 32);
+    if (compute_said(c->folder, &result, NULL)) return false;
+    if (c->ours && !result.failed && !compute_size(c->folder, "answer"))
+        return false; /* it ran for others, who ask for nothing */
+    if (may_play(c) && !has_parts(c)) return false; /* they went when no game was in sight */
+    over(c, false);
+    dsdn_node_computed(c->program->node, &result, clock_ticks());
+    return true;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    struct computing *c = handle->data;
+    c->runs = false; /* its place is free only now */
+}
+
+static void on_exit_of(uv_process_t *process, int64_t status, int signal)
+{
+    struct computing *c = process->data;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    uv_close((uv_handle_t *)process, on_closed);
+    if (!c->used || told(c)) return; /* not wanted any more */
+    dsdn_fail(&error, DSDN_E_IO, "its process ended with status %d, signal %d", (int)status, signal);
+    fail(c, DSDN_NODE_BROKEN, &error);
+}
+
+static void run(struct computing *c)
+{
+    /* The link opens the running program even after an upgrade has replaced its file. */
+    static char exe[] = "/proc/self/exe", name[] = "dsdn-node", command[] = "compute", option[] = "--compute-cgroup", cgroup[4096];
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    char question[3][24], *environment[] = {NULL};
+    const uint64_t numbers[3] = {c->question.lo, c->question.hi, c->question.part};
+    for (int i = 0; i < 3; i++) snprintf(question[i], sizeof question[i], "%" PRIu64, numbers[i]);
+    char *arguments[8] = {name, command}, **next = arguments + 2;
+    if (c->program->options->cgroup) {
+        snprintf(cgroup, sizeof cgroup, "%s", c->program->options->cgroup);
+        *next++ = option;
+        *next++ = cgroup;
+    }
+    *next++ = c->folder;
+    for (int i = 0; i < 3 && c->question.hi; i++) *next++ = question[i];
+    uv_stdio_container_t stdio[3] = {
+        {.flags = UV_IGNORE}, {.flags = UV_IGNORE}, {.flags = UV_INHERIT_FD, .data.fd = 2}};
+    const uv_process_options_t options = {.exit_cb = on_exit_of,
+                                          .file = exe,
+                                          .args = arguments,
+                                          .env = environment,
+                                          .stdio = stdio,
+                                          .stdio_count = 3};
+    c->process.data = c;
+    int rc = uv_spawn(&c->program->loop.uv, &c->process, &options);
+    c->runs = true;
+    if (!rc) return;
+    uv_close((uv_handle_t *)&c->process, on_closed);
+    dsdn_fail(&error, DSDN_E_IO, "no process for it: %s", uv_strerror(rc));
+    fail(c, DSDN_NODE_BROKEN, &error);
+}
+
+/* ---- from the log to the process ---- */
+
+/* The process waits for the disk, before it says anything. */
+static int no_sync(void *self, int fd)
+{
+    (void)self, (void)fd;
+    return 0;
+}
+
+static int no_sync_dir(void *self, const char *path)
+{
+    (void)self, (void)path;
+    return 0;
+}
+
+static int open_part(struct computing *c, struct dsdn_error *error)
+{
+    static struct dsdn_io io;
+    io = dsdn_io_system;
+    io.fsync = no_sync;
+    io.sync_dir = no_sync_dir;
+    static const struct dsdn_download_world world = {
+        .object = see_object, .chunk = see_chunk, .fetch = fetch};
+    struct dsdn_download_world ours = world;
+    char path[4096];
+    ours.self = c;
+    compute_path(c->folder, compute_files[c->part], path);
+    struct dsdn_download_options options = {
+        .io = &io, .path = path, .replace = true, .len = UINT64_MAX, .parallel = 1};
+    return dsdn_download_open(&options, &ours, &c->download, error);
+}
+
+/* One piece of work for each turn: others wait for this thread. */
+static void step(struct computing *c)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    enum dsdn_download_next next = DSDN_DOWNLOAD_WORK;
+    int rc = DSDN_OK;
+    while (!c->download && c->part < COMPUTE_PARTS && dsdn_zero32(c->objects[c->part])) c->part++;
+    if (c->part == COMPUTE_PARTS) {
+        run(c);
+        return;
+    }
+    if (!c->download) rc = open_part(c, &error);
+    if (!rc) rc = dsdn_download_step(c->download, &next, &error);
+    if (rc) {
+        fail(c, DSDN_NODE_UNREADABLE, &error);
+    } else if (next == DSDN_DOWNLOAD_DONE) {
+        dsdn_download_free(c->download);
+        c->download = NULL;
+        c->part++;
+    }
+}
+
+void compute_cease(struct program *p, const uint8_t workload[32])
+{
+    for (uint32_t i = 0; i < PLACES; i++) {
+        struct computing *c = &p->computer->list[i];
+        if (!c->used || !dsdn_equal32(c->workload, workload)) continue;
+        if (c->runs) uv_process_kill(&c->process, SIGKILL);
+        over(c, false);
+    }
+}
+
+/* ---- in the loop ---- */
+
+/* A submitter may give the name of a workload that has ended to another one. */
+static void forget_another(const struct computing *c)
+{
+    struct compute_order was;
+    const struct compute_order *o = &c->order;
+    if (compute_order_read(c->folder, &was, NULL)) return;
+    if (was.kind != o->kind || was.steps_max != o->steps_max || was.processes != o->processes ||
+        was.memory_mb != o->memory_mb || !dsdn_equal32(was.program, o->program) ||
+        !dsdn_equal32(was.input_hash, o->input_hash) || !dsdn_equal32(was.state_root, o->state_root))
+        compute_remove_folder(c->folder);
+}
+
+static int prepare(struct computing *c, bool suspect, struct dsdn_error *error)
+{
+    c->at_hand = c->question.hi && !suspect && compute_size(c->folder, compute_files[COMPUTE_MODULE]);
+    if (c->at_hand) {
+        c->part = COMPUTE_PARTS;
+        return DSDN_OK;
+    }
+    if (mkdir(c->folder, 0700) != 0 && errno != EEXIST)
+        return dsdn_fail_errno(error, errno, "making %s", c->folder);
+    return compute_order_write(c->folder, &c->order, error);
+}
+
+void compute_begin(struct program *p, const struct dsdn_node_out *out)
+{
+    const uint8_t *workload = out->workload;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    const struct dsdn_state *s = follower_state(&p->follower);
+    uint32_t row = dsdn_workload_find(s, workload);
+    struct computing *c = p->computer->list, *end = c + PLACES;
+    while (c < end && (c->used || c->runs)) c++;
+    if (c == end || row == DSDN_NO_ROW) {
+        dsdn_node_not_computed(p->node, workload, DSDN_NODE_BROKEN, clock_ticks());
+        return;
+    }
+    const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
+    *c = (struct computing){.used = true,
+                            .program = p,
+                            .order = {.kind = w->kind,
+                                      .steps_max = w->steps_max,
+                                      .processes = w->cpu,
+                                      .processors = (uint32_t)p->options->computes,
+                                      .memory_mb = w->memory_mb},
+                            .question = out->question,
+                            .ours = dsdn_equal32(w->node, p->key.public_key)};
+    c->served = c->ours || w->replicas > 1;
+    memcpy(c->workload, workload, 32);
+    memcpy(c->order.program, w->program, 32);
+    memcpy(c->order.input_hash, w->input_hash, 32);
+    memcpy(c->order.state_root, w->state_root_before, 32);
+    memcpy(c->objects[COMPUTE_MODULE], w->module, 32);
+    memcpy(c->objects[COMPUTE_INPUT], w->input, 32);
+    memcpy(c->objects[COMPUTE_STORE], w->store, 32);
+    compute_keep_folder(&p->computer->keep, workload, c->folder);
+    bool suspect = compute_keep_take(&p->computer->keep, workload);
+    forget_another(c);
+    if (!told(c) && prepare(c, suspect, &error)) fail(c, DSDN_NODE_BROKEN, &error);
+}
+
+/* Who would fail at every workload takes none: they go to others, and lose no try here. */
+static void look_at_room(struct program *p)
+{
+    struct computer *all = p->computer;
+    struct statvfs disk;
+    const char *why = NULL;
+    if (!p->options->computes) return;
+    if (statvfs(all->keep.dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < ROOM_BYTES)
+        why = "there are less than 256 MiB free in DATA/work";
+    else if (all->keep.parts >= all->keep.most)
+        why = "8 GiB are kept in DATA/work for results that can still be challenged";
+    if (why && !all->full) dsdn_line(&p->lines, DSDN_WARN, "compute", "takes no workloads for now: %s", why);
+    if (!why && all->full) dsdn_line(&p->lines, DSDN_INFO, "compute", "takes workloads again");
+    all->full = why;
+    dsdn_node_rests(p->node, why != NULL);
+}
+
+const char *compute_full(const struct program *p)
+{
+    return p->computer->full;
+}
+
+void compute_step(struct program *p)
+{
+    struct computer *all = p->computer;
+    for (uint32_t i = 0; i < PLACES; i++) {
+        struct computing *c = &all->list[i];
+        if (c->used && !c->runs && !c->fetches) step(c);
+    }
+    if (!p->caught_up || clock_ticks() < all->tidy_ms) return;
+    all->tidy_ms = clock_ticks() + TIDY_MS;
+    compute_keep_tidy(&all->keep, follower_state(&p->follower), clock_ticks());
+    look_at_room(p);
+}
+
+int compute_open(struct program *p, struct dsdn_error *error)
+{
+    p->computer = calloc(1, sizeof *p->computer);
+    if (!p->computer) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for workloads");
+    struct compute_keep *keep = &p->computer->keep;
+    keep->most = KEPT_BYTES;
+    int rc = options_path(p->options, "work", keep->dir, error);
+    if (!rc && strlen(keep->dir) > 3900) rc = dsdn_fail(error, DSDN_E_USAGE, "the path of --data is too long");
+    if (!rc && mkdir(keep->dir, 0700) != 0 && errno != EEXIST) rc = dsdn_fail_errno(error, errno, "making %s", keep->dir);
+    return rc ? rc : compute_keep_open(keep, error);
+}
+
+const char *compute_dir(const struct program *p)
+{
+    return p->computer->keep.dir;
+}
+
+void compute_close(struct program *p)
+{
+    for (uint32_t i = 0; p->computer && i < PLACES; i++) {
+        struct computing *c = &p->computer->list[i];
+        if (c->runs) {
+            uv_process_kill(&c->process, SIGKILL);
+            if (!uv_is_closing((uv_handle_t *)&c->process)) uv_close((uv_handle_t *)&c->process, NULL);
+        }
+        if (c->used) {
+            dsdn_download_free(c->download);
+            c->download = NULL;
+        }
+    }
+    if (p->computer) free(p->computer->keep.list);
+}

@@ -1,0 +1,97 @@
+#include "services/node/health.h"
+
+#include "views/tokens.h"
+#include "services/node/program.h"
+#include "roles/authority/repair.h"
+#include "roles/chain/queries.h"
+#include "roles/dsdn.h"
+#include "roles/registry/queries.h"
+
+static void lacks_stake(struct health *h, const struct dsdn_state *s, const struct dsdn_row_node *n)
+{
+    char there[CLI_TOKENS_LEN], needed[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN];
+    uint64_t stake = dsdn_stake_of(s, n->id, n->operator, n->role), least = dsdn_stake_minimum(s, n->role, n->node_class);
+    health_because(h, "NOT_ACTIVE", "its operator locks what is missing behind it: dsdn stake NODE TOKENS",
+                   "the log has this node as Quarantined: its stake is %s of %s tokens, %s are missing",
+                   cli_tokens_text(stake, there), cli_tokens_text(least, needed), cli_tokens_text(least - stake, lacks));
+}
+
+/* The log tells it too, though later, once the node is quarantined for that reason. */
+static bool unreachable(const struct program *p, const struct dsdn_row_node *n)
+{
+    if (dsdn_repair_quarantined(n)) return p->reach.verdict != REACH_YES;
+    return n->status == DSDN_NODE_ACTIVE && p->reach.verdict == REACH_NO;
+}
+
+static void report_unreachable(struct health *h, const struct program *p, const struct dsdn_row_node *n)
+{
+    health_because(h, "UNREACHABLE",
+                   "open or forward the port, or register the right address: dsdn node update NODE --addr HOST:PORT",
+                   "the coordinator cannot reach this node at %.*s (it listens on port %u): %s", (int)n->address_len,
+                   (const char *)n->address, p->port,
+                   p->reach.verdict == REACH_NO ? p->reach.reason : "it is quarantined until it passes a probe");
+}
+
+/* What the log says about this node. */
+static void judge_row(struct health *h, const struct program *p)
+{
+    static const char *const names[] = {"Pending", "Active", "Quarantined", "Banned", "Closed"};
+    const struct dsdn_state *s = follower_state(&p->follower);
+    uint32_t row = dsdn_node_find(s, p->key.public_key);
+    uint8_t status = row == DSDN_NO_ROW ? 0 : dsdn_node_at(s, row)->status;
+    if (row == DSDN_NO_ROW)
+        health_because(h, "NOT_REGISTERED", "its operator runs `dsdn node register`, or signs and posts the draft of `dsdn-node init`",
+                "the log does not know this node");
+    else if (status == DSDN_NODE_QUARANTINED && dsdn_gate_node_stake(s, dsdn_node_at(s, row)))
+        lacks_stake(h, s, dsdn_node_at(s, row));
+    else if (unreachable(p, dsdn_node_at(s, row)))
+        report_unreachable(h, p, dsdn_node_at(s, row));
+    else if (status == DSDN_NODE_CLOSED)
+        health_because(h, "NOT_ACTIVE", "`dsdn node retire NODE` tells whether it may be switched off",
+                       "the log has this node as Closed");
+    else if (status != DSDN_NODE_ACTIVE)
+        health_because(h, "NOT_ACTIVE",
+                status == DSDN_NODE_PENDING ? "wait until the network admits it"
+                                            : "`dsdn-replay why --table node` shows the events behind it",
+                "the log has this node as %s", status <= DSDN_NODE_CLOSED ? names[status] : "?");
+    else if (compute_full(p))
+        health_because(h, "DISK", "make room; until then workloads go to other nodes", "%s", compute_full(p));
+    else if (p->lacks.code)
+        health_because(h, "ISOLATION", "docs/programs.md says what a machine needs; or run the node without --compute-linux", "%s",
+                       p->lacks.message);
+}
+
+void health_look(struct health *h, const struct program *p)
+{
+    struct dsdn_follow_status log;
+    dsdn_follow_status(p->follower.follow, &log);
+    struct health_view v = {.lines = &p->lines,
+                            .component = "node",
+                            .reader = p->follower.reader,
+                            .reading = &p->reading,
+                            .poll_ms = (uint32_t)p->options->poll_ms,
+                            .read = log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete,
+                            .caught_up = p->caught_up,
+                            .now_ms = clock_ticks(),
+                            .time_ms = clock_time()};
+    health_begin(h, &v);
+    if (p->full.on) {
+        health_because(h, "DISK", p->full.advice, "%s", p->full.trouble.message);
+    } else if (health_reads(h, &v)) {
+        struct dsdn_node_counts node;
+        dsdn_node_counts(p->node, &node);
+        if (p->upkeep.disk.on)
+            health_because(h, "DISK", p->upkeep.disk.advice, "%s", p->upkeep.disk.message);
+        else if (node.twice)
+            health_because(h, "RUNS_TWICE",
+                           "stop the one with the older disk, then restart the other; a second node needs an `init` of its own",
+                           "another program runs with this node's key, and each tells the log of its own disk");
+        else
+            judge_row(h, p);
+        const struct dsdn_trouble *blocked = post_blocked(&p->post, v.now_ms);
+        if (blocked && !h->code)
+            health_because(h, "CANNOT_SUBMIT", blocked->advice ? blocked->advice : "check the DA node and its token",
+                           "proofs cannot be submitted: %s", blocked->message);
+    }
+    health_end(h, &v);
+}

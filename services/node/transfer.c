@@ -1,0 +1,265 @@
+/* transfer.c: sockets for chunks, in both directions, and what the node wants done about them. */
+#include "services/node/program.h"
+
+#include "roles/dsdn.h"
+
+#include <stdlib.h>
+#include <sys/random.h>
+
+/* ---- requests of others ---- */
+
+static void request_run(struct work_item *item)
+{
+    struct request *r = (struct request *)item;
+    r->len = dsdn_serve_run(r->program->serve, &r->job, clock_ticks(), r->room);
+}
+
+static void request_done(struct work_item *item)
+{
+    struct request *r = (struct request *)item;
+    struct program *p = r->program;
+    dsdn_serve_done(p->serve, &r->job);
+    dsdn_carry_release(p->carrier, &r->in);
+    dsdn_carry_reply(p->carrier, r->in.slot, r->len);
+}
+
+static void request_take(struct program *p, const struct dsdn_carry_in *in)
+{
+    struct request *r = &p->requests[in->slot];
+    *r = (struct request){.item = {.run = request_run, .done = request_done},
+                          .program = p,
+                          .in = *in,
+                          .room = dsdn_carry_room(p->carrier, in->slot)};
+    bool waits = dsdn_serve_take(p->serve, in->bytes.bytes, in->bytes.len, in->from, clock_ticks(), &r->job);
+    if (r->room && waits) {
+        workers_add(p->workers, WORK_USER, &r->item);
+        return;
+    }
+    if (r->room) request_run(&r->item); /* without room there is no answer */
+    request_done(&r->item);
+}
+
+/* ---- the node's own work ---- */
+
+struct job_item {
+    struct work_item item;
+    struct program *program;
+    struct dsdn_node_job *job;
+    struct dsdn_carry_in in; /* what the job reads; empty: nothing */
+};
+
+static void job_run(struct work_item *item)
+{
+    struct job_item *j = (struct job_item *)item;
+    dsdn_node_work(j->program->store, j->job);
+}
+
+static void job_done(struct work_item *item)
+{
+    struct job_item *j = (struct job_item *)item;
+    dsdn_node_done(j->program->node, j->job, clock_ticks());
+    dsdn_carry_release(j->program->carrier, &j->in);
+    free(j);
+}
+
+/* in: an answer whose bytes the job reads, and keeps; or NULL. */
+static void job_add(struct program *p, struct dsdn_node_job *job, struct dsdn_carry_in *in)
+{
+    struct job_item *j = malloc(sizeof *j);
+    struct job_item here = {.item = {.run = job_run, .done = job_done}, .program = p, .job = job};
+    if (j) {
+        *j = here;
+        if (in) j->in = *in, in->message = NULL;
+        workers_add(p->workers, WORK_HEAL, &j->item);
+    } else { /* better late than never */
+        job_run(&here.item);
+        dsdn_node_done(p->node, job, clock_ticks());
+    }
+}
+
+/* ---- fetches ---- */
+
+static bool address_of(void *self, const uint8_t node[32], char *out, size_t cap)
+{
+    const struct program *p = self;
+    return follower_address(&p->follower, node, out, cap);
+}
+
+static void fetch_take(void *self, const struct dsdn_client_out *out)
+{
+    struct program *p = self;
+    struct transfer *t = out->user;
+    char hex[65];
+    if (out->what == DSDN_CLIENT_EVIDENCE) {
+        dsdn_hex_encode(out->node, 32, hex);
+        dsdn_line(&p->lines, DSDN_WARN, "transfer",
+                  "node %.16s signed a leaf that is not the chunk's; the log hears of it", hex);
+        dsdn_node_evidence(p->node, out->node, out->bytes.bytes, out->bytes.len);
+        return;
+    }
+    if (!t || compute_take(p, out) || !t->used) return;
+    if (out->what == DSDN_CLIENT_LEAVES) {
+        dsdn_node_leaves(p->node, t->chunk, out->bytes.bytes, (uint32_t)out->bytes.len / 32);
+    } else if (out->what == DSDN_CLIENT_LEAF) {
+        struct dsdn_node_job *job =
+            dsdn_node_leaf(p->node, t->chunk, out->leaf, out->bytes.bytes, (uint32_t)out->bytes.len);
+        if (job) job_add(p, job, p->taken);
+    } else if (out->what == DSDN_CLIENT_DONE) {
+        t->used = false;
+        dsdn_hex_encode(t->chunk, 32, hex);
+        dsdn_line(&p->lines, DSDN_DEBUG, "transfer", "chunk %.16s: %s", hex,
+                  out->code && out->error ? out->error->message : "fetched");
+        dsdn_node_fetched(p->node, t->chunk, out->code, out->error, clock_ticks());
+    }
+}
+
+static void fetch_begin(struct program *p, const struct dsdn_node_out *out)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct transfer *t = p->transfers;
+    while (t->used) t++; /* as many as the node fetches at the same time */
+    struct dsdn_fetch fetch = {.chunk = out->chunk,
+                               .leaf_root = out->leaf_root,
+                               .size = out->size,
+                               .nodes = out->sources[0],
+                               .node_cnt = out->source_cnt,
+                               .have = out->have,
+                               .user = t};
+    memcpy(t->chunk, out->chunk, 32);
+    int rc = dsdn_client_fetch(p->exchange.client, &fetch, clock_ticks(), &t->id, &why);
+    t->used = !rc;
+    if (rc) dsdn_node_fetched(p->node, t->chunk, rc, &why, clock_ticks());
+}
+
+static void fetch_stop(struct program *p, const uint8_t chunk[32])
+{
+    for (uint32_t i = 0; i < DSDN_NODE_FETCHES_MAX; i++)
+        if (p->transfers[i].used && dsdn_equal32(p->transfers[i].chunk, chunk)) {
+            dsdn_client_stop(p->exchange.client, p->transfers[i].id);
+            p->transfers[i].used = false;
+        }
+}
+
+/* ---- the loop's part ---- */
+
+static void take_notes(struct program *p)
+{
+    pthread_mutex_lock(&p->noting);
+    struct note *notes = p->notes, *next;
+    p->notes = NULL;
+    pthread_mutex_unlock(&p->noting);
+    for (; notes; notes = next) {
+        char hex[65];
+        next = notes->next;
+        dsdn_hex_encode(notes->hash, 32, hex);
+        if (notes->about == NOTE_LOST) {
+            dsdn_line(&p->lines, DSDN_WARN, "store", "a chunk is lost here and is fetched anew: %s",
+                      notes->why);
+            dsdn_node_lost(p->node, notes->hash);
+        } else if (notes->about == NOTE_FULL) {
+            dsdn_node_full(p->node, notes->hash, notes->why, clock_ticks());
+        } else {
+            dsdn_line(&p->lines, DSDN_DEBUG, "transfer", "chunk %.16s: brought by its owner", hex);
+            dsdn_node_stored(p->node, notes->hash);
+        }
+        free(notes);
+    }
+}
+
+static void say(struct program *p, struct dsdn_view bundle, uint64_t now_ms)
+{
+    struct dsdn_node_counts counts;
+    dsdn_node_counts(p->node, &counts);
+    post_say(&p->post, bundle, counts.playing != 0, now_ms);
+}
+
+void transfer_step(struct program *p)
+{
+    struct dsdn_carry_in in;
+    struct dsdn_node_out out;
+    while (dsdn_carry_next(p->carrier, &in)) {
+        if (in.what == DSDN_CARRY_REQUEST) {
+            request_take(p, &in); /* released when it is answered */
+            continue;
+        }
+        p->taken = &in;
+        dsdn_exchange_take(&p->exchange, &in, clock_ticks());
+        p->taken = NULL;
+        dsdn_carry_release(p->carrier, &in);
+    }
+    workers_done(p->workers);
+    take_notes(p);
+    struct dsdn_node_view view = program_view(p);
+    while (p->caught_up && dsdn_node_next(p->node, &view, &out)) switch (out.what) {
+        case DSDN_NODE_FETCH: fetch_begin(p, &out); break;
+        case DSDN_NODE_STOP: fetch_stop(p, out.chunk); break;
+        case DSDN_NODE_WORK: job_add(p, out.job, NULL); break;
+        case DSDN_NODE_COMPUTE:
+        case DSDN_NODE_REPLAY: compute_begin(p, &out); break;
+        case DSDN_NODE_CEASE: compute_cease(p, out.workload); break;
+        case DSDN_NODE_SAY: say(p, out.bundle, view.now_ms); break;
+        }
+    compute_step(p);
+    dsdn_exchange_step(&p->exchange, clock_ticks());
+}
+
+static void on_wake(void *self)
+{
+    struct program *p = self;
+    uv_async_send(&p->loop.wake);
+}
+
+static void on_stored(void *self, const uint8_t chunk[32])
+{
+    program_note(self, NOTE_STORED, chunk, "");
+}
+
+static void on_full(void *self, const uint8_t chunk[32], const char *why)
+{
+    program_note(self, NOTE_FULL, chunk, why);
+}
+
+int transfer_open(struct program *p, struct dsdn_error *error)
+{
+    uint8_t seeds[2][32];
+    if (getrandom(seeds, sizeof seeds, 0) != (ssize_t)sizeof seeds)
+        return dsdn_fail(error, DSDN_E_IO, "the system gives no random bytes");
+    struct dsdn_door_options door = {
+        .node = p->key.public_key, .store = p->store, .stored = on_stored, .full = on_full, .self = p};
+    p->door = dsdn_door_new(&door);
+    if (!p->door) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for requests");
+    int rc = compute_open(p, error);
+    if (rc) return rc;
+    p->results = dsdn_results_new(compute_dir(p), dsdn_door_store(p->door));
+    if (!p->results) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for requests");
+    struct dsdn_serve_options serve = {.genesis = p->follower.genesis.hash,
+                                       .key = &p->key,
+                                       .seed = seeds[0],
+                                       .store = dsdn_results_store(p->results)};
+    struct dsdn_client_options client = {
+        .genesis = p->follower.genesis.hash, .key = &p->key, .seed = seeds[1]};
+    p->serve = dsdn_serve_new(&serve);
+    p->exchange = (struct dsdn_exchange){
+        .client = dsdn_client_new(&client), .address = address_of, .take = fetch_take, .self = p};
+    if (!p->serve || !p->exchange.client)
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for transfers");
+    rc = workers_new((uint32_t)p->options->threads, on_wake, p, &p->workers, error);
+    if (!rc) rc = dsdn_carry_new(&(struct dsdn_carry_options){.idle_ms = 0}, &p->carrier, error);
+    if (!rc) rc = loop_watch(&p->loop, dsdn_carry_fd(p->carrier), error);
+    if (rc) return rc;
+    p->exchange.carrier = p->carrier;
+    return dsdn_carry_listen(p->carrier, p->options->listen, &p->port, error);
+}
+
+void transfer_close(struct program *p)
+{
+    if (p->workers) workers_free(p->workers); /* before what they use */
+    p->workers = NULL;
+    loop_watch_end(&p->loop);
+    dsdn_carry_free(p->carrier);
+    if (p->exchange.client) dsdn_client_free(p->exchange.client);
+    compute_close(p); /* transfers end before the memory that they write */
+    if (p->serve) dsdn_serve_free(p->serve);
+    dsdn_results_free(p->results);
+    dsdn_door_free(p->door);
+}

@@ -1,0 +1,209 @@
+/* upkeep.c: what a node does now and then: look whether its disk is there and takes chunks, read these, end what lay for
+ * its time, and find what is nobody's. */
+#include "services/node/program.h"
+
+#include "roles/dsdn.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/statvfs.h>
+
+enum {
+    LOOK_MS = 2000,
+    STEP_MS = 60000,
+    ALL_BYTES = 256 << 20, /* of one step when everything is to be read: others want the disk too */
+    ORPHANS_MS = 3600000,
+    ORPHANS = 1024,
+    ORPHANS_FEW = 16, /* go whatever part of the store they are: they rest for days, and come back when they are wanted */
+    YOUNG_MS = 5000   /* not taken for an orphan when somebody asks for them: the log may be about to name it */
+};
+
+/* ---- the disk ---- */
+
+struct disk_look {
+    struct work_item item;
+    struct program *program;
+    struct dsdn_error error; /* code 0: it is there */
+};
+
+/* A store without its identity is another file system, or none: what is mounted there is gone. */
+static void look_run(struct work_item *item)
+{
+    struct disk_look *l = (struct disk_look *)item;
+    char path[4096];
+    uint8_t *id;
+    size_t len;
+    struct statvfs about;
+    if (options_path(l->program->options, "chunks/store.id", path, &l->error)) return;
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, 4096, &id, &len, &l->error);
+    if (rc == DSDN_E_NOT_FOUND) dsdn_fail(&l->error, DSDN_E_IO, "the chunk store is gone: there is no %s", path);
+    if (rc) return;
+    free(id);
+    if (statvfs(path, &about) != 0)
+        dsdn_fail_errno(&l->error, errno, "asking for the file system of %s", path);
+    else if (about.f_flag & ST_RDONLY)
+        dsdn_fail(&l->error, DSDN_E_IO, "the file system of %s takes no writes", path);
+}
+
+/* A chunk that the log gives to this node and that does not fit. */
+static bool refused(const struct program *p, struct dsdn_error *why)
+{
+    struct dsdn_node_trouble t;
+    for (uint32_t at = 0; dsdn_node_trouble(p->node, &at, &t);)
+        if (t.code == DSDN_E_NO_SPACE) return dsdn_fail(why, t.code, "no room for a chunk: %s", t.why) != 0;
+    return false;
+}
+
+static void look_done(struct work_item *item)
+{
+    struct disk_look *l = (struct disk_look *)item;
+    struct upkeep *u = &l->program->upkeep;
+    const struct dsdn_lines *lines = &l->program->lines;
+    u->looking = false;
+    if (l->error.code)
+        dsdn_trouble_on(lines, &u->disk, "store", l->error.message, "see whether the disk is mounted, and well");
+    else if (u->failed.code)
+        dsdn_trouble_on(lines, &u->disk, "store", u->failed.message, "look at the disk");
+    else if (refused(l->program, &l->error))
+        dsdn_trouble_on(lines, &u->disk, "store", l->error.message,
+                        "make room, or raise --quota; `dsdn-node errors --retry` tries again at once");
+    else
+        dsdn_trouble_off(lines, &u->disk, "store");
+    free(l);
+}
+
+static void look_at_disk(struct program *p)
+{
+    struct upkeep *u = &p->upkeep;
+    uint64_t now = clock_ticks();
+    if (u->looking || now < u->look_ms) return;
+    struct disk_look *l = calloc(1, sizeof *l);
+    if (!l) return;
+    *l = (struct disk_look){.item = {.run = look_run, .done = look_done}, .program = p};
+    u->look_ms = now + LOOK_MS;
+    u->looking = true;
+    workers_add(p->workers, WORK_SCRUB, &l->item);
+}
+
+/* ---- the chunks ---- */
+
+struct step {
+    struct work_item item;
+    struct program *program;
+    uint64_t time_ms, budget; /* time of the log */
+    uint64_t orphans_ms;      /* the same, or later: then younger ones are found too */
+    bool tidy;
+    bool left;         /* the node is deregistered: every file becomes an orphan sooner or later */
+    uint8_t *contents; /* what duties name, sorted; NULL: orphans are not looked for */
+    uint32_t content_cnt;
+    int code;
+    struct dsdn_error error;
+    struct dsdn_chunks_scrubbed scrubbed;
+    struct dsdn_chunks_orphans orphans;
+};
+
+static int by_bytes(const void *a, const void *b)
+{
+    return memcmp(a, b, 32);
+}
+
+static bool is_wanted(void *self, const uint8_t content[32])
+{
+    const struct step *s = self;
+    return s->content_cnt && bsearch(content, s->contents, s->content_cnt, 32, by_bytes);
+}
+
+static int drop_orphans(struct step *s)
+{
+    struct dsdn_chunk_entry *found = malloc(ORPHANS * sizeof *found);
+    if (!found) return dsdn_fail(&s->error, DSDN_E_NO_MEMORY, "no memory to look for orphans");
+    int rc = dsdn_chunks_orphans(s->program->store, s->orphans_ms, is_wanted, s, found, ORPHANS, &s->orphans,
+                                 &s->error);
+    s->orphans.too_many &= s->orphans.cnt > ORPHANS_FEW && !s->left;
+    for (uint64_t i = 0; i < s->orphans.cnt && i < ORPHANS && !rc && !s->orphans.too_many; i++)
+        rc = dsdn_chunks_drop(s->program->store, found[i].chunk, DSDN_DROP_TRASH, s->time_ms, &s->error);
+    free(found);
+    return rc;
+}
+
+static void step_run(struct work_item *item)
+{
+    struct step *s = (struct step *)item;
+    struct dsdn_chunks *store = s->program->store;
+    s->code = dsdn_chunks_scrub(store, s->time_ms, s->budget, &s->scrubbed, &s->error);
+    if (!s->code && s->tidy) s->code = dsdn_chunks_expire(store, s->time_ms, NULL, &s->error);
+    if (s->tidy) dsdn_door_tidy(s->program->door);
+    if (!s->code && s->contents) s->code = drop_orphans(s);
+}
+
+static void step_done(struct work_item *item)
+{
+    struct step *s = (struct step *)item;
+    struct upkeep *u = &s->program->upkeep;
+    const struct dsdn_lines *lines = &s->program->lines;
+    u->busy = false;
+    u->read_cnt += s->scrubbed.cnt;
+    u->read_bytes += s->scrubbed.bytes;
+    u->lost_cnt += s->scrubbed.lost_cnt;
+    u->failed = s->error;
+    u->failed.code = s->code;
+    if (u->all && !u->sweep && !s->code && !s->scrubbed.cnt && !s->scrubbed.lost_cnt && s->time_ms == u->all_ms) {
+        u->all = false;
+        dsdn_line(lines, DSDN_INFO, "store", "all chunks were read");
+    }
+    if (s->contents && s->orphans.too_many) {
+        char text[200];
+        snprintf(text, sizeof text,
+                 "the log names %llu of %llu stored chunks no more: none of them is removed",
+                 (unsigned long long)s->orphans.cnt, (unsigned long long)s->orphans.stored_cnt);
+        dsdn_trouble_on(lines, &u->orphans, "store", text,
+                        "look whether this is the right disk and the right log");
+    } else if (s->contents) {
+        u->orphan_cnt += s->orphans.cnt;
+        dsdn_trouble_off(lines, &u->orphans, "store");
+    }
+    free(s->contents);
+    free(s);
+}
+
+void upkeep_all(struct program *p)
+{
+    p->upkeep.all = p->upkeep.sweep = true;
+}
+
+void upkeep_step(struct program *p)
+{
+    struct upkeep *u = &p->upkeep;
+    uint64_t now = clock_ticks();
+    look_at_disk(p);
+    bool tidy = now >= u->next_ms;
+    bool sweep = u->sweep || (tidy && !u->all && now >= u->orphans_ms);
+    if (u->busy || !p->caught_up || (!tidy && !u->all)) return;
+    struct step *s = calloc(1, sizeof *s);
+    if (!s) return;
+    const struct dsdn_state *state = follower_state(&p->follower);
+    uint64_t log_ms = dsdn_head(state)->time_ms;
+    /* Later than whatever was read before, though the time of the log may have stood still. */
+    if (u->sweep) u->all_ms = (log_ms > u->all_ms ? log_ms : u->all_ms) + 1;
+    *s = (struct step){.item = {.run = step_run, .done = step_done},
+                       .program = p,
+                       .time_ms = u->all ? u->all_ms : log_ms,
+                       .budget = ALL_BYTES,
+                       .tidy = tidy};
+    if (!u->all) s->budget = dsdn_chunks_scrub_budget(p->store, u->last_ms ? now - u->last_ms : 0);
+    if (sweep) {
+        uint32_t me = dsdn_node_find(state, p->key.public_key);
+        s->left = me != DSDN_NO_ROW && dsdn_node_at(state, me)->status == DSDN_NODE_CLOSED;
+        s->contents = dsdn_node_contents(state, p->key.public_key, &s->content_cnt);
+        s->orphans_ms = s->time_ms + (u->sweep ? DSDN_CHUNKS_ORPHAN_MS - YOUNG_MS : 0);
+        u->orphans_ms = now + ORPHANS_MS;
+        u->sweep = false;
+    }
+    if (tidy) {
+        u->last_ms = now;
+        u->next_ms = now + STEP_MS;
+    }
+    u->busy = true;
+    workers_add(p->workers, WORK_SCRUB, &s->item);
+}

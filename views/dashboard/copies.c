@@ -1,0 +1,190 @@
+/* copies.c: which chunks lack copies, since when and why. */
+#include "views/dashboard/history.h"
+
+#include "roles/storage/placement.h"
+#include "roles/storage/queries.h"
+
+/* What was seen of a file. */
+struct file {
+    uint32_t parts; /* the newest, + 1 */
+    uint32_t life;
+    uint8_t rf, deleted;
+    bool seen;
+};
+
+/* The copies of a chunk now. */
+struct copies {
+    uint32_t live[DSDN_HOLDER_MAX], live_cnt;
+    const struct dsdn_row_replica *last; /* of those under way, the one that is due last */
+    uint32_t to;
+};
+
+static void count(const struct dsdn_state *s, uint32_t row, struct copies *c)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
+    *c = (struct copies){.to = DSDN_NO_ROW};
+    for (uint32_t i = 0; i < k->holders_cnt; i++) {
+        uint32_t replica =
+            k->live_cnt < k->holders_cnt ? dsdn_query_replica(s, row, k->holders[i]) : DSDN_NO_ROW;
+        const struct dsdn_row_replica *r = replica == DSDN_NO_ROW ? NULL : dsdn_replica_at(s, replica);
+        if (!r || r->state != DSDN_REPLICA_ASSIGNED) {
+            c->live[c->live_cnt++] = k->holders[i];
+        } else if (!c->last || r->deadline_ms > c->last->deadline_ms) {
+            c->last = r;
+            c->to = k->holders[i];
+        }
+    }
+}
+
+static bool among(uint32_t node, const uint32_t *nodes, uint32_t cnt)
+{
+    while (cnt--)
+        if (nodes[cnt] == node) return true;
+    return false;
+}
+
+/* Of the nodes that held it one that does not any more. */
+static uint32_t gone(const struct part *p, const struct copies *c)
+{
+    for (uint32_t i = 0; i < p->held_cnt; i++)
+        if (!among(p->held[i], c->live, c->live_cnt)) return p->held[i];
+    return DSDN_NO_ROW;
+}
+
+/* Why it lacks copies: what was so before, unless another one was lost, or that one is back. */
+static void find_cause(struct lack *l, const struct dsdn_state *s, uint32_t row, const struct part *p,
+                       const struct copies *c)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
+    uint32_t lost = gone(p, c);
+    if (lost == DSDN_NO_ROW && l->lost != DSDN_NO_ROW && !among(l->lost, c->live, c->live_cnt)) return;
+    l->lost = lost;
+    l->status = lost == DSDN_NO_ROW ? 0 : dsdn_node_at(s, lost)->status;
+    if (lost == DSDN_NO_ROW)
+        l->cause = p->brought || c->live_cnt ? LACK_FILLING : LACK_NEW;
+    else if (among(lost, k->suspects, k->suspects_cnt))
+        l->cause = LACK_SILENT;
+    else
+        l->cause = l->status == DSDN_NODE_ACTIVE ? LACK_REMOVED : LACK_STATUS;
+}
+
+/* Until when it stays as it is, at most. */
+static uint64_t until(const struct dsdn_state *s, uint32_t row, const struct copies *c)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
+    if (c->last) return c->last->deadline_ms;
+    return k->open_ms ? k->open_ms + (uint64_t)DSDN_SETTING(s, bring_ms) : 0;
+}
+
+static void remember(struct history *h, struct part *p, const struct copies *c)
+{
+    if (c->live_cnt > p->live) h->now.copied += (uint64_t)(c->live_cnt - p->live) * p->size;
+    p->live = (uint8_t)c->live_cnt;
+    p->brought |= c->live_cnt > 0;
+    p->held_cnt = (uint8_t)(c->live_cnt < HELD_MAX ? c->live_cnt : HELD_MAX);
+    memcpy(p->held, c->live, p->held_cnt * sizeof *p->held);
+}
+
+static bool counts(const struct span *lack)
+{
+    return lack && ((const struct lack *)(const void *)lack)->cause != LACK_NEW;
+}
+
+static int look_at(struct history *h, const struct dsdn_state *s, uint32_t row, uint32_t number,
+                   struct dsdn_error *error)
+{
+    struct part *p = (struct part *)h->parts.start + number;
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
+    uint8_t rf = dsdn_object_at(s, k->object)->rf;
+    uint32_t point = h->point_cnt - 1, wanted = rf < DSDN_RF_MAX ? rf : DSDN_RF_MAX;
+    const struct span *before = spans_now(&h->lacks, number);
+    struct copies c;
+    int rc = DSDN_OK;
+    count(s, row, &c);
+    h->now.lacking -= counts(before);
+    if (c.live_cnt >= wanted || dsdn_chunk_to_go(s, row)) {
+        spans_end(&h->lacks, point, number);
+    } else {
+        struct lack l = {.cause = LACK_NEW, .lost = DSDN_NO_ROW, .since = h->now.sequence};
+        if (before) memcpy(&l, before, sizeof l);
+        uint32_t lost = l.lost, cause = l.cause;
+        find_cause(&l, s, row, p, &c);
+        if (l.cause != cause || l.lost != lost) l.since = h->now.sequence;
+        l.span.subject = number;
+        l.live = (uint8_t)c.live_cnt;
+        l.wanted = (uint8_t)wanted;
+        l.coming = (uint8_t)(k->holders_cnt - c.live_cnt);
+        l.from = c.last ? c.last->heal_from : DSDN_NO_ROW;
+        l.to = c.to;
+        l.until_ms = until(s, row, &c);
+        rc = spans_set(&h->lacks, point, &l.span, error);
+    }
+    h->now.lacking += counts(spans_now(&h->lacks, number));
+    remember(h, p, &c);
+    return rc;
+}
+
+/* ---- rows that changed ---- */
+
+static int add_part(struct history *h, const struct dsdn_row_chunk *k, uint32_t *number,
+                    struct dsdn_error *error)
+{
+    struct part *p = history_room(&h->parts, h->part_cnt, sizeof *p, error);
+    struct file *f = history_room(&h->files, k->object, sizeof *f, error);
+    if (!p || !f) return DSDN_E_NO_MEMORY;
+    *p = (struct part){.file = k->object, .index = k->index, .size = k->size, .next = f->parts};
+    memcpy(p->key, k->chunk, 32);
+    memcpy(p->content, dsdn_chunk_content(k), 32);
+    *number = h->part_cnt++;
+    f->parts = h->part_cnt;
+    return DSDN_OK;
+}
+
+int history_chunk(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error)
+{
+    uint32_t *of = history_room(&h->part_of, row, sizeof *of, error), number;
+    if (!of) return DSDN_E_NO_MEMORY;
+    bool live = dsdn_table_live(&s->tables[dsdn_TABLE_chunk], row);
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
+    if (*of && (!live ||
+                !dsdn_equal32(history_part(h, *of - 1)->key, k->chunk))) { /* its row may be another's now */
+        h->now.lacking -= counts(spans_now(&h->lacks, *of - 1));
+        spans_end(&h->lacks, h->point_cnt - 1, *of - 1);
+        *of = 0;
+    }
+    if (!live) return DSDN_OK;
+    if (!*of) {
+        int rc = add_part(h, k, &number, error);
+        if (rc) return rc;
+        *of = number + 1;
+    }
+    return look_at(h, s, row, *of - 1, error);
+}
+
+/* What a file wants of all its chunks changed. */
+static int each_part(struct history *h, const struct dsdn_state *s, uint32_t number, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    while (!rc && number) {
+        uint32_t row = dsdn_chunk_find(s, history_part(h, number - 1)->key);
+        if (row != DSDN_NO_ROW) rc = history_chunk(h, s, row, error);
+        number = history_part(h, number - 1)->next;
+    }
+    return rc;
+}
+
+int history_file(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error)
+{
+    struct file *f = history_room(&h->files, row, sizeof *f, error);
+    if (!f) return DSDN_E_NO_MEMORY;
+    const struct dsdn_row_object *o = dsdn_object_at(s, row);
+    bool same = f->seen && f->life == o->life && f->rf == o->rf && f->deleted == o->deleted;
+    if (same) return DSDN_OK;
+    h->now.files += !o->deleted;
+    h->now.files -= f->seen && !f->deleted;
+    f->seen = true;
+    f->life = o->life;
+    f->rf = o->rf;
+    f->deleted = o->deleted;
+    return each_part(h, s, f->parts, error);
+}

@@ -1,0 +1,278 @@
+#include "views/dashboard/dashboard.h"
+
+#include "net/events.h"
+
+#include <arpa/inet.h>
+#include <stdlib.h>
+
+enum { WAITING_MAX = 64, ANSWER_MAX = 8 << 20 };
+
+/* Made of the files beside this one by the build. */
+extern const char dashboard_html[], dashboard_css[], dashboard_js[], dashboard_parts_js[],
+    dashboard_behind_js[], dashboard_files_js[], dashboard_money_js[], dashboard_computing_js[];
+
+struct dashboard {
+    struct dashboard_options options;
+    struct dsdn_buffer network;
+    struct reader reader;
+    uv_async_t wake;
+    struct dsdn_feed feed;
+    uint64_t told; /* batches that clients know of */
+    uint32_t waiting;
+    bool closed;
+};
+
+/* ---- who may ask ---- */
+
+/* A page of somebody else may have had its name lead to this machine since (DNS rebinding).  It cannot do so
+ * with an address, or with `localhost`. */
+static bool honest_host(const char *host)
+{
+    char name[256];
+    uint8_t address[16];
+    if (!host) return true; /* HTTP/1.0: no browser */
+    size_t len = *host == '[' ? strcspn(host, "]") : strcspn(host, ":");
+    if (*host == '[') host++, len--;
+    if (len >= sizeof name) return false;
+    memcpy(name, host, len);
+    name[len] = 0;
+    return inet_pton(AF_INET, name, address) == 1 || inet_pton(AF_INET6, name, address) == 1 ||
+           strcasecmp(name, "localhost") == 0;
+}
+
+/* ---- the page ---- */
+
+static void answer_file(struct dsdn_request *r, const char *type, const char *text)
+{
+    dsdn_answer_header(
+        r, "Content-Security-Policy",
+        "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; "
+        "base-uri 'none'; form-action 'none'; frame-ancestors 'none'");
+    dsdn_answer_header(r, "X-Content-Type-Options", "nosniff");
+    dsdn_answer_header(r, "Referrer-Policy", "no-referrer");
+    dsdn_answer_header(r, "Cache-Control", "no-cache");
+    dsdn_answer(r, 200, type, text, strlen(text));
+}
+
+/* ---- questions ---- */
+
+static void put_known(struct dsdn_text *t, const char *key, uint64_t number)
+{
+    dsdn_text_key(t, key);
+    if (number == DASHBOARD_UNKNOWN)
+        dsdn_text_null(t);
+    else
+        dsdn_text_u64(t, number);
+}
+
+/* The state, with what is known beside the log. */
+static void add_live(struct dashboard *d, struct question *q)
+{
+    struct dashboard_live live = {DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN,
+                                  NULL};
+    struct dsdn_text t;
+    live.settled = reader_settled(&d->reader);
+    if (d->options.live) d->options.live(d->options.self, &live);
+    dsdn_text_init(&t, ANSWER_MAX, 0);
+    dsdn_text_open(&t, '{');
+    dsdn_text_key(&t, "network");
+    dsdn_text_bytes(&t, d->network.bytes, d->network.len);
+    dsdn_text_key(&t, "live");
+    dsdn_text_open(&t, '{');
+    put_known(&t, "settled", live.settled);
+    put_known(&t, "height", live.height);
+    put_known(&t, "head", live.head);
+    put_known(&t, "head_age_ms", live.head_age_ms);
+    dsdn_text_key(&t, "trouble");
+    if (live.trouble)
+        dsdn_text_string(&t, live.trouble);
+    else
+        dsdn_text_null(&t);
+    dsdn_text_key(&t, "nodes");
+    if (d->options.nodes && q->kind == QUESTION_STATE)
+        d->options.nodes(d->options.self, &t);
+    else
+        dsdn_text_null(&t);
+    dsdn_text_close(&t, '}');
+    dsdn_text_put(&t, ",\"state\":", 9);
+    dsdn_text_put(&t, q->text.bytes, q->text.len);
+    dsdn_text_close(&t, '}');
+    dsdn_text_free(&q->text);
+    q->text = t;
+}
+
+static void finish(struct dashboard *d, struct question *q)
+{
+    struct dsdn_request *r = q->asker;
+    if (r) {
+        r->gone = NULL;
+        dsdn_answer_header(r, "Cache-Control", "no-store");
+        dsdn_answer_header(r, "X-Content-Type-Options", "nosniff");
+        if (q->error.code) {
+            unsigned status = q->error.code == DSDN_E_USAGE ? 400 : 503;
+            dsdn_answer_error(r, status, dsdn_error_name(q->error.code), q->error.message);
+        } else {
+            if (q->kind == QUESTION_STATE || q->kind == QUESTION_MONEY || q->kind == QUESTION_COMPUTING)
+                add_live(d, q);
+            dsdn_text_line(&q->text);
+            dsdn_answer_text(r, 200, "application/json", &q->text);
+        }
+    }
+    dsdn_text_free(&q->text);
+    free(q);
+    d->waiting--;
+}
+
+static void on_wake(uv_async_t *wake)
+{
+    struct dashboard *d = wake->data;
+    char line[64];
+    struct question *next;
+    for (struct question *q = reader_answers(&d->reader); q; q = next) {
+        next = q->next;
+        finish(d, q);
+    }
+    uint64_t read = reader_next(&d->reader);
+    if (read == d->told) return;
+    d->told = read;
+    int len = snprintf(line, sizeof line, "{\"next\":%llu}", (unsigned long long)read);
+    dsdn_feed_tell(&d->feed, "batch", line, (size_t)len);
+}
+
+/* On the reader's thread. */
+static void on_told(void *self)
+{
+    struct dashboard *d = self;
+    uv_async_send(&d->wake);
+}
+
+static void on_gone(struct dsdn_request *r)
+{
+    struct question *q = r->state;
+    q->asker = NULL;
+}
+
+/* at=SEQUENCE, key=ID, where=EXPRESSION, or find=TEXT in its place: all of them may be left out. */
+static bool read_question(struct dsdn_request *r, struct question *q)
+{
+    const char *at = dsdn_request_query(r, "at"), *key = dsdn_request_query(r, "key"),
+               *where = dsdn_request_query(r, "where");
+    char *end = NULL;
+    if (!where) where = dsdn_request_query(r, "find");
+    q->at = at ? strtoull(at, &end, 10) : UINT64_MAX;
+    if (at && (*at < '0' || *at > '9' || *end)) return false;
+    q->has_key = key != NULL;
+    if (key && (strlen(key) != 64 || !dsdn_hex_decode(key, 32, q->key))) return false;
+    if (where && strlen(where) >= sizeof q->where) return false;
+    if (where) strcpy(q->where, where);
+    return true;
+}
+
+static void ask(struct dashboard *d, struct dsdn_request *r, enum question_kind kind)
+{
+    struct question *q = d->waiting < WAITING_MAX ? calloc(1, sizeof *q) : NULL;
+    if (!q) {
+        dsdn_answer_error(r, 503, "BUSY", "too many questions wait for an answer");
+        return;
+    }
+    *q = (struct question){.kind = kind, .error = DSDN_ERROR_INIT, .asker = r};
+    dsdn_text_init(&q->text, ANSWER_MAX, 0);
+    if (!read_question(r, q)) {
+        free(q);
+        dsdn_answer_error(r, 400, "USAGE", "at is a sequence, key 64 hex digits, where an expression");
+        return;
+    }
+    r->state = q;
+    r->gone = on_gone;
+    d->waiting++;
+    if (reader_ask(&d->reader, q)) return;
+    dsdn_fail(&q->error, DSDN_E_NO_MEMORY, "no thread can be had to read the log");
+    finish(d, q);
+}
+
+/* ---- routes ---- */
+
+static bool answer_part(struct dashboard *d, struct dsdn_request *r, const char *part)
+{
+#define SCRIPT "text/javascript; charset=utf-8"
+    static const struct {
+        const char *part, *type, *text; /* text NULL: a question */
+        enum question_kind kind;
+    } parts[] = {{"style.css", "text/css; charset=utf-8", dashboard_css, 0},
+                 {"script.js", SCRIPT, dashboard_js, 0},
+                 {"parts.js", SCRIPT, dashboard_parts_js, 0},
+                 {"behind.js", SCRIPT, dashboard_behind_js, 0},
+                 {"files.js", SCRIPT, dashboard_files_js, 0},
+                 {"money.js", SCRIPT, dashboard_money_js, 0},
+                 {"computing.js", SCRIPT, dashboard_computing_js, 0},
+                 {"state", NULL, NULL, QUESTION_STATE},
+                 {"course", NULL, NULL, QUESTION_COURSE},
+                 {"events", NULL, NULL, QUESTION_EVENTS},
+                 {"money", NULL, NULL, QUESTION_MONEY},
+                 {"receipts", NULL, NULL, QUESTION_RECEIPTS},
+                 {"payments", NULL, NULL, QUESTION_PAYMENTS},
+                 {"computing", NULL, NULL, QUESTION_COMPUTING},
+                 {"works", NULL, NULL, QUESTION_WORKS}};
+#undef SCRIPT
+    size_t i = 0, cnt = sizeof parts / sizeof *parts;
+    while (i < cnt && strcmp(parts[i].part, part) != 0) i++;
+    if (i == cnt) return false;
+    if (parts[i].text)
+        answer_file(r, parts[i].type, parts[i].text);
+    else
+        ask(d, r, parts[i].kind);
+    return true;
+}
+
+void dashboard_answer(struct dashboard *d, struct dsdn_request *r)
+{
+    const char *part = r->route->params[0].name ? r->values[0].text : "";
+    if (!honest_host(dsdn_request_header(r, "Host")))
+        dsdn_answer_error(r, 403, "HOST", "ask for this page by an address, or by localhost");
+    else if (!*part)
+        answer_file(r, "text/html; charset=utf-8", dashboard_html);
+    else if (strcmp(part, "live") == 0)
+        dsdn_feed_join(&d->feed, r);
+    else if (!answer_part(d, r, part))
+        dsdn_answer_error(r, 404, "NOT_FOUND", "the dashboard has no such part");
+}
+
+int dashboard_open(const struct dashboard_options *options, struct dashboard **dashboard,
+                   struct dsdn_error *error)
+{
+    struct dashboard *d = *dashboard = calloc(1, sizeof *d);
+    if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the dashboard");
+    int rc = dsdn_buffer_add(&d->network, options->network.bytes, options->network.len, error);
+    if (rc) {
+        *dashboard = NULL;
+        free(d);
+        return rc;
+    }
+    d->options = *options;
+    d->wake.data = d;
+    uv_async_init(options->loop, &d->wake, on_wake);
+    reader_init(&d->reader, &options->log, on_told, d);
+    return DSDN_OK;
+}
+
+static void on_closed(uv_handle_t *wake)
+{
+    struct dashboard *d = wake->data;
+    d->closed = true;
+}
+
+void dashboard_close(struct dashboard *d)
+{
+    struct question *left, *next;
+    if (!d) return;
+    reader_close(&d->reader, &left);
+    for (; left; left = next) {
+        next = left->next;
+        dsdn_text_free(&left->text);
+        free(left);
+    }
+    uv_close((uv_handle_t *)&d->wake, on_closed);
+    while (!d->closed) uv_run(d->options.loop, UV_RUN_NOWAIT);
+    dsdn_buffer_free(&d->network);
+    free(d);
+}

@@ -1,0 +1,55 @@
+/* dashboard.h: the page that shows how a network does, at any batch of its log, and the data behind it
+ * (docs/dashboard.md): for every program that serves HTTP and has a log.
+ *
+ *     static void on_dashboard(void *self, struct dsdn_request *r)
+ *     {
+ *         dashboard_answer(((struct program *)self)->dashboard, r);
+ *     }
+ *     static const struct dsdn_route routes[] = {DASHBOARD_ROUTES(on_dashboard), {.method = NULL}};
+ *
+ * It costs nothing until somebody asks.  From then on a thread reads the log into a state of its own: the
+ * loop hands questions over and never waits. */
+#ifndef DSDN_VIEWS_DASHBOARD_DASHBOARD_H
+#define DSDN_VIEWS_DASHBOARD_DASHBOARD_H
+
+#include "views/dashboard/reader.h"
+#include "net/server.h"
+
+/* clang-format off */
+#define DASHBOARD_ROUTES(handler)                                                                            \
+    {.method = "GET", .path = "/", .answer = (handler)},                                                     \
+    {.method = "GET", .path = "/dashboard", .answer = (handler)},                                            \
+    {.method = "GET", .path = "/dashboard/{part}", .answer = (handler), .params = {{"part", DSDN_PARAM_TEXT}}}
+/* clang-format on */
+
+#define DASHBOARD_UNKNOWN UINT64_MAX
+
+/* What only the program knows, now. */
+struct dashboard_live {
+    uint64_t settled;      /* batches below cannot be rolled back */
+    uint64_t height, head; /* of the primary: read up to here; its newest */
+    uint64_t head_age_ms;  /* since that was heard of */
+    const char
+        *trouble; /* why what is handed in now would not be published soon; NULL: it would, or nobody asks */
+};
+
+struct dashboard_options {
+    uv_loop_t *loop;
+    struct dsdn_view network; /* its name, as its genesis has it; copied */
+    struct dashboard_log log;
+    /* Fills in what the program knows: all is DASHBOARD_UNKNOWN before.  On the loop; NULL: nothing. */
+    void (*live)(void *self, struct dashboard_live *live);
+    /* Writes the health of the nodes as one JSON value.  On the loop; NULL: the program does not probe nodes. */
+    void (*nodes)(void *self, struct dsdn_text *t);
+    void *self;
+};
+
+struct dashboard;
+int dashboard_open(const struct dashboard_options *options, struct dashboard **dashboard,
+                   struct dsdn_error *error);
+/* After the server: no request is left. */
+void dashboard_close(struct dashboard *d);
+
+void dashboard_answer(struct dashboard *d, struct dsdn_request *r);
+
+#endif

@@ -1,0 +1,29 @@
+/* picture.h: a log as a page can show it: its course in at most some hundred spans, what was refused and
+ * whose it was, how the tables grew.  Gathered while the log is verified, written as JSON
+ * (docs/formats/dsdn-replay.schema.json, report). */
+#ifndef DSDN_VIEWS_PICTURE_H
+#define DSDN_VIEWS_PICTURE_H
+
+#include "log/json.h"
+#include "statemachine/engine.h"
+
+#define PICTURE_SPANS 240u
+
+struct picture;
+
+/* picture_new makes an empty one, picture_free frees it.  NULL: no memory. */
+struct picture *picture_new(void);
+void picture_free(struct picture *p);
+
+/* picture_batch adds an applied batch.  NO_MEMORY. */
+int picture_batch(struct picture *p, const struct dsdn_engine *e, const struct dsdn_prepared *batch,
+                  size_t len, struct dsdn_error *error);
+
+/* picture_members writes it as members of the object that is open: spans, tables, refusals, authors. */
+void picture_members(const struct picture *p, struct dsdn_text *t, const struct dsdn_catalogue *catalogue);
+
+/* page_write writes the page that shows a report (page.html) with its data, the JSON of one object, in it. */
+struct output;
+int page_write(struct output *out, const char *json, size_t len, struct dsdn_error *error);
+
+#endif
