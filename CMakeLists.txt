@@ -55,10 +55,19 @@ if(DSDN_PROGRAMS) # for wabt's type checker, and nothing else
   set(CMAKE_CXX_STANDARD_REQUIRED ON)
 endif()
 
+# dsdn_embed(TARGET FILE NAME) compiles FILE into the target as the array NAME.
+function(dsdn_embed target file name)
+  add_custom_command(OUTPUT ${name}.c
+                     COMMAND ${CMAKE_COMMAND} -DFROM=${CMAKE_CURRENT_SOURCE_DIR}/${file} -DTO=${name}.c -DNAME=${name}
+                             -P ${PROJECT_SOURCE_DIR}/cmake/embed.cmake
+                     DEPENDS ${file} ${PROJECT_SOURCE_DIR}/cmake/embed.cmake)
+  target_sources(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${name}.c)
+endfunction()
+
 # One library a folder; these lines are the architecture (docs/architecture.md): a wrong arrow does not link.
 set(folders log statemachine roles)
 if(DSDN_PROGRAMS)
-  list(APPEND folders net adapters sinks apps)
+  list(APPEND folders net adapters sinks views services client audit apps)
 endif()
 if(DSDN_PROGRAMS AND NOT DSDN_SANITIZE) # nobody measures what sanitizers slow down
   list(APPEND folders bench)

@@ -14,7 +14,7 @@
 
 #include "adapters/celestia/reader.h"
 #include "log/hash.h"
-#include "tests/devnet_util.h"
+#include "tests/support/devnet_util.h"
 
 #include <getopt.h>
 #include <sched.h>

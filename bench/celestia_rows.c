@@ -9,7 +9,7 @@
 #include "bench/celestia.h"
 
 #include "adapters/celestia/reader.h"
-#include "tests/devnet_util.h"
+#include "tests/support/devnet_util.h"
 
 #include <sys/mman.h>
 

@@ -1,5 +1,5 @@
 /* io.h: the few file operations that durable files are made of, behind one table of functions, so that tests
- * can drop, tear, reorder and refuse writes (tests/io_fault.h).  Offsets and lengths are bytes. */
+ * can drop, tear, reorder and refuse writes (tests/support/io_fault.h).  Offsets and lengths are bytes. */
 #ifndef DSDN_LOG_IO_H
 #define DSDN_LOG_IO_H
 

@@ -2,7 +2,7 @@ file(GLOB sources CONFIGURE_DEPENDS */*.c)
 list(FILTER sources EXCLUDE REGEX "/(mirror|exec)/[^/]*$")
 pkg_check_modules(UTF8PROC REQUIRED libutf8proc)
 add_library(dsdn_sinks STATIC ${sources})
-target_link_libraries(dsdn_sinks PUBLIC dsdn_build dsdn_roles dsdn_statemachine dsdn_log
+target_link_libraries(dsdn_sinks PUBLIC dsdn_build dsdn_roles dsdn_statemachine dsdn_net dsdn_log
                                  PRIVATE OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::LMDB ${UTF8PROC_LINK_LIBRARIES})
 set_source_files_properties(files/unicode.c PROPERTIES INCLUDE_DIRECTORIES "${UTF8PROC_INCLUDE_DIRS}")
 

@@ -11,12 +11,17 @@ endif()
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
-# Every test_*.c is one program named after what it tests.  A first comment `/* link: --wrap=malloc ... */` asks the linker to
+# Every test_*.c is one program named after what it tests, in the folder that mirrors that of the source.  A first comment `/* link: --wrap=malloc ... */` asks the linker to
 # put the test's own functions in place of the named ones.
-file(GLOB unit_tests CONFIGURE_DEPENDS test_*.c)
+file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS test_*.c)
 foreach(source ${unit_tests})
   get_filename_component(name ${source} NAME_WE)
   add_executable(${name} ${source})
+  if(source MATCHES "/tests/services/([a-z]+)/[^/]*$")
+    target_link_libraries(${name} PRIVATE dsdn_service_${CMAKE_MATCH_1} dsdn_cli)
+  elseif(source MATCHES "/tests/(views|client|audit)/[^/]*$")
+    target_link_libraries(${name} PRIVATE dsdn_${CMAKE_MATCH_1} dsdn_cli)
+  endif()
   target_link_libraries(${name} PRIVATE $<TARGET_NAME_IF_EXISTS:dsdn_sinks> dsdn_roles dsdn_statemachine $<TARGET_NAME_IF_EXISTS:dsdn_adapters> dsdn_net dsdn_log PkgConfig::CMOCKA PkgConfig::JANSSON
                                         PkgConfig::SODIUM PkgConfig::ZSTD OpenSSL::Crypto PkgConfig::LMDB)
   target_compile_definitions(${name} PRIVATE DSDN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
@@ -45,41 +50,12 @@ if(DSDN_SANITIZE)
   target_sources(test_ed25519 PRIVATE $<TARGET_OBJECTS:ed25519_checked>)
 endif()
 target_link_libraries(test_cli_table PRIVATE dsdn_cli)
-target_link_libraries(test_history PRIVATE dsdn_dashboard)
-target_link_libraries(test_dashboard_money PRIVATE dsdn_dashboard)
-target_link_libraries(test_dashboard_computing PRIVATE dsdn_dashboard)
-target_link_libraries(test_layers PRIVATE dsdn_follower)
-target_link_libraries(test_reasons PRIVATE dsdn_follower)
-target_link_libraries(test_chain_calls PRIVATE dsdn_follower)
-target_link_libraries(test_rewards_answer PRIVATE dsdn_follower)
-target_link_libraries(test_full PRIVATE dsdn_follower)
-target_link_libraries(test_dashboard_reader PRIVATE dsdn_dashboard)
-target_link_libraries(test_agreed PRIVATE dsdn_cli)
 # What the coordinator's part sees of log, node and publisher the test says.
-target_sources(test_outage PRIVATE ${PROJECT_SOURCE_DIR}/services/coordinator/outage.c)
 foreach(name follow_status follow_sync follow_store reader_head submitter_trouble publisher_status publisher_first signer_floor signer_find
              shelf_settled outage_blobs)
   target_link_options(test_outage PRIVATE LINKER:--wrap=dsdn_${name})
 endforeach()
-target_sources(test_outage_markers PRIVATE ${PROJECT_SOURCE_DIR}/services/coordinator/markers.c)
-target_sources(test_outage_span PRIVATE ${PROJECT_SOURCE_DIR}/services/coordinator/recovery.c)
-target_sources(test_outage_proof PRIVATE ${PROJECT_SOURCE_DIR}/audit/outage.c ${PROJECT_SOURCE_DIR}/audit/verdict.c
-                                         ${PROJECT_SOURCE_DIR}/services/host/quorum_set.c)
-target_sources(test_agreed PRIVATE ${PROJECT_SOURCE_DIR}/services/validator/agreed.c)
-target_link_libraries(test_home PRIVATE dsdn_follower)
-target_sources(test_home PRIVATE ${PROJECT_SOURCE_DIR}/services/validator/home.c)
-target_sources(test_node_keep PRIVATE ${PROJECT_SOURCE_DIR}/services/node/compute_keep.c ${PROJECT_SOURCE_DIR}/services/node/compute_files.c
-                                      ${PROJECT_SOURCE_DIR}/services/node/compute.c)
-target_link_libraries(test_node_keep PRIVATE dsdn_follower)
-target_sources(test_node_post PRIVATE ${PROJECT_SOURCE_DIR}/services/node/post.c)
-target_link_libraries(test_node_post PRIVATE dsdn_follower)
-target_sources(test_node_recall PRIVATE ${PROJECT_SOURCE_DIR}/services/node/recall.c)
-target_link_libraries(test_node_recall PRIVATE dsdn_follower)
-target_link_libraries(test_submission PRIVATE dsdn_follower)
-target_link_libraries(test_follower_cache PRIVATE dsdn_follower)
-target_link_libraries(test_height_cache PRIVATE dsdn_follower)
-target_sources(test_height_cache PRIVATE ${PROJECT_SOURCE_DIR}/client/log_copy.c)
-target_sources(test_join_fetch PRIVATE ${PROJECT_SOURCE_DIR}/services/host/join_fetch.c ${PROJECT_SOURCE_DIR}/services/coordinator/checkpoints.c)
+target_link_libraries(test_height_cache PRIVATE dsdn_client)
 target_sources(test_simulate_disk PRIVATE simulate/disk.c)
 
 # What runs WebAssembly, on modules that are text here.
@@ -148,44 +124,43 @@ foreach(story ${stories})
 endforeach()
 
 # Checks of the tree itself.
-add_test(NAME check_layers COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.cmake)
+add_test(NAME check_layers COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/checks/check_layers.cmake)
 if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
   # The reducers, and the threshold signatures and the VRF, which they may check.
   set(objects "$<TARGET_OBJECTS:dsdn_roles>;$<FILTER:$<TARGET_OBJECTS:dsdn_log>,INCLUDE,/schnorr/>")
   set(others "dsdn_roles.dir/(./)?(generator|authority|fixture|duties/dealer|neutral/bench_file|neutral/digest|.*/stories)")
   add_test(NAME check_purity COMMAND ${CMAKE_COMMAND} "-DOBJECTS=$<FILTER:${objects},EXCLUDE,${others}>" -DNM=${CMAKE_NM}
-                                     -DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols.txt
-                                     -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
+                                     -DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/checks/pure_symbols.txt
+                                     -P ${CMAKE_CURRENT_SOURCE_DIR}/checks/check_purity.cmake)
 endif()
 # For test_cli_celestia.sh: archives with holes, and what an authority that leaves something out would sign.  For
 # test_audit.sh: a log directory that grows.  For test_mirror.sh: one that goes on on another branch.
 foreach(tool archive_cut batch_forge log_grow log_fork)
-  add_executable(${tool} ${tool}.c)
+  add_executable(${tool} tools/${tool}.c)
   target_link_libraries(${tool} PRIVATE dsdn_build dsdn_log)
 endforeach()
 # For test_committee.sh and test_accuse.sh: a member that signs wrongly, and one that signs twice.
 foreach(tool committee_liar sign_again)
-  add_executable(${tool} ${tool}.c)
+  add_executable(${tool} tools/${tool}.c)
   target_link_libraries(${tool} PRIVATE dsdn_build dsdn_sinks dsdn_roles dsdn_statemachine dsdn_log)
 endforeach()
 # For test_bad_layers.sh: a line to a program that spoils what it answers.
-add_executable(bad_line bad_line.c)
+add_executable(bad_line tools/bad_line.c)
 target_link_libraries(bad_line PRIVATE dsdn_build Threads::Threads)
 # For test_compute.sh: a node whose results are false.
 file(GLOB node_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/apps/node/*.c)
-add_executable(node_liar node_liar.c ${node_sources})
-target_link_libraries(node_liar PRIVATE dsdn_build dsdn_cli dsdn_follower dsdn_adapters dsdn_exec dsdn_sinks dsdn_roles dsdn_statemachine
-                                        dsdn_net dsdn_log)
+add_executable(node_liar tools/node_liar.c ${node_sources})
+target_link_libraries(node_liar PRIVATE dsdn_service_node dsdn_cli)
 target_link_options(node_liar PRIVATE LINKER:--wrap=wasm_run,--wrap=dsdn_answer_head)
 # For test_service.sh: a disk that fails.  For scripts/jitter: a busy machine.  Sanitizers take the same calls, so these go without them.
 if(NOT DSDN_SANITIZE)
   foreach(preloaded fail_output fail_sync jitter)
-    add_library(${preloaded} MODULE ${preloaded}.c)
+    add_library(${preloaded} MODULE tools/${preloaded}.c)
     target_link_libraries(${preloaded} PRIVATE dsdn_build ${CMAKE_DL_LIBS})
     set_target_properties(${preloaded} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   endforeach()
 endif()
-file(GLOB script_tests CONFIGURE_DEPENDS test_*.sh)
+file(GLOB script_tests CONFIGURE_DEPENDS e2e/test_*.sh)
 # Sanitized libraries are nothing to install.  What the others start are many slow processes whose parts have sanitized unit tests.
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
   list(FILTER script_tests EXCLUDE REGEX "test_(install|join|names|client|compute|programs|stories|network|self_repair|member_returns|nodes|retire|committee|first_committee|handoff|ingress|routes|contract|audit|begin|upgrade|mainnet|monitoring|mirror|big_files|dashboard|bad_layers)")
@@ -198,7 +173,7 @@ endforeach()
 
 # docs/reference/ is what the programs' own tables say, and the example of docs/embedding.md does what is written there.
 add_test(NAME check_reference COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:dsdn-reference> -DSOURCE_DIR=${PROJECT_SOURCE_DIR}
-                                      -P ${CMAKE_CURRENT_SOURCE_DIR}/check_reference.cmake)
+                                      -P ${CMAKE_CURRENT_SOURCE_DIR}/checks/check_reference.cmake)
 add_executable(example_embed ${PROJECT_SOURCE_DIR}/docs/examples/embed.c)
 target_link_libraries(example_embed PRIVATE dsdn_roles dsdn_statemachine dsdn_log)
 add_test(NAME example_embed COMMAND example_embed)

@@ -1,6 +1,6 @@
 /* init.c: dsdn-node init: a key, an empty store, and the event by which the node enters the registry. */
 #include "services/node/options.h"
-#include "services/node/post.h"
+#include "services/host/post.h"
 #include "services/node/program.h"
 
 #include "services/host/offer.h"

@@ -1,4 +1,4 @@
-/* self_test.h: the edge cases that dsdn_sign_self_test tries at every start.  tests/test_self_test.c constructs
+/* self_test.h: the edge cases that dsdn_sign_self_test tries at every start.  tests/log/test_self_test.c constructs
  * each of them from its description, and checks its verdicts with libsodium. */
 #ifndef DSDN_LOG_ED25519_SELF_TEST_H
 #define DSDN_LOG_ED25519_SELF_TEST_H

@@ -1,7 +1,6 @@
 #include "net/rpc/carrier.h"
 
 #include "net/address.h"
-#include "sinks/transfer/frame.h"
 #include "net/rpc/resolve.h"
 #include "net/rpc/wire.h"
 
@@ -714,8 +713,8 @@ void dsdn_carry_release(struct dsdn_carry *c, struct dsdn_carry_in *in)
  * its pages would cost as much as hashing it. */
 static void keep_memory(void)
 {
-    mallopt(M_MMAP_THRESHOLD, 4 * DSDN_FRAME_MAX);
-    mallopt(M_TRIM_THRESHOLD, 128 * DSDN_FRAME_MAX);
+    mallopt(M_MMAP_THRESHOLD, 4 * DSDN_CARRY_MESSAGE_MAX);
+    mallopt(M_TRIM_THRESHOLD, 128 * DSDN_CARRY_MESSAGE_MAX);
 }
 
 int dsdn_carry_new(const struct dsdn_carry_options *options, struct dsdn_carry **carrier,
@@ -726,7 +725,7 @@ int dsdn_carry_new(const struct dsdn_carry_options *options, struct dsdn_carry *
     keep_memory();
     c->options = *options;
     if (!c->options.idle_ms) c->options.idle_ms = DSDN_CARRY_IDLE_MS;
-    if (!c->options.message_max) c->options.message_max = DSDN_FRAME_MAX;
+    if (!c->options.message_max) c->options.message_max = DSDN_CARRY_MESSAGE_MAX;
     if (!c->options.requests) c->options.requests = DSDN_CARRY_REQUESTS;
     if (!c->options.pipes) c->options.pipes = DSDN_CARRY_PIPES;
     c->last = &c->first;

@@ -32,6 +32,8 @@
 #define DSDN_CARRY_PIPES    1024u   /* connections that a listener keeps */
 #define DSDN_CARRY_IDLE_MS  120000u /* without a whole message */
 
+#define DSDN_CARRY_MESSAGE_MAX 270552u /* default limit: the largest frame of docs/formats/transfer.md */
+
 #define DSDN_CARRY_PIPES_ADDRESS (DSDN_CARRY_PIPES / 8) /* of one address */
 #define DSDN_CARRY_REQUESTS_PIPE                                                                             \
     (DSDN_CARRY_REQUESTS / 2) /* of one connection: more than an honest one has contexts */

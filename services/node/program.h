@@ -14,7 +14,7 @@
 #include "net/loop.h"
 #include "services/node/health.h"
 #include "services/node/options.h"
-#include "services/node/post.h"
+#include "services/host/post.h"
 #include "services/node/reach.h"
 #include "net/workers.h"
 #include "net/server.h"

@@ -8,7 +8,7 @@
 #include "services/host/full.h"
 #include "services/host/health.h"
 #include "net/loop.h"
-#include "services/node/post.h"
+#include "services/host/post.h"
 #include "services/validator/options.h"
 #include "net/server.h"
 #include "sinks/fallback/witness.h"

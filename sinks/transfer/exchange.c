@@ -1,5 +1,7 @@
 #include "sinks/transfer/exchange.h"
 
+_Static_assert(DSDN_CARRY_MESSAGE_MAX == DSDN_FRAME_MAX, "the transport's default limit is one frame");
+
 static void send_out(struct dsdn_exchange *x, const struct dsdn_client_out *out, uint64_t now_ms)
 {
     char address[272];

@@ -7,5 +7,5 @@ module.exports = [
   {basePath: path.join(__dirname, '../..'), ...js.configs.recommended},
   {files: ['**/*.js'], languageOptions: {ecmaVersion: 2022, sourceType: 'script', globals: names('document window fetch setTimeout setInterval EventSource URL URLSearchParams Element ' +
     'HTMLElement HTMLInputElement HTMLDialogElement HTMLButtonElement HTMLOutputElement HTMLOListElement HTMLAnchorElement location console process require module __dirname')}},
-  {files: ['apps/dashboard/*.js'], languageOptions: {sourceType: 'module'}},
+  {files: ['views/dashboard/*.js'], languageOptions: {sourceType: 'module'}},
 ];

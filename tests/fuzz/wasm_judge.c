@@ -5,7 +5,7 @@
 
 #define assert_true(condition)       CHECK(condition)
 #define assert_memory_equal(a, b, n) CHECK(memcmp(a, b, n) == 0)
-#include "tests/wasm_util.h"
+#include "tests/support/wasm_util.h"
 
 static const uint16_t ops[] = {
 #define OP(number, name) number,

@@ -10,8 +10,8 @@
 
 #include "log/hash.h"
 #include "tests/official/machine.h"
-#include "tests/random.h"
-#include "tests/wasm_run.h"
+#include "tests/support/random.h"
+#include "tests/support/wasm_run.h"
 
 enum { STEPS_MAX = 200000 }; /* of a call; the reference is slow */
 

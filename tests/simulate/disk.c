@@ -1,6 +1,6 @@
 #include "tests/simulate/disk.h"
 
-#include "tests/random.h"
+#include "tests/support/random.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* disk.h: the disk of a station, in memory.  It knows what a power loss may leave of it, as tests/io_fault.h
+/* disk.h: the disk of a station, in memory.  It knows what a power loss may leave of it, as tests/support/io_fault.h
  * does for real files, without a call of the system:
  *
  *     disk_stop(d, 0)          the process is dead: from now on every operation fails

@@ -1,5 +1,5 @@
 /* A storage node beside its follower (apps/node/): it does what the log asks of it, and says so.  How chunks
- * travel is simulated elsewhere (tests/test_transfer.c): a node that can be reached hands over what it has.
+ * travel is simulated elsewhere (tests/sinks/test_transfer.c): a node that can be reached hands over what it has.
  */
 #include "tests/simulate/world.h"
 
@@ -7,7 +7,7 @@
 #include "roles/storage/queries.h"
 #include "sinks/node/node.h"
 #include "sinks/publish/registration.h"
-#include "tests/sim/chunks.h"
+#include "tests/support/sim/chunks.h"
 
 enum {
     STEPS = 1000,
@@ -119,7 +119,7 @@ static void fetch(const struct station *st, const struct dsdn_node_out *out)
 }
 
 /* The authority gets a bundle; one that is silent for a minute cannot keep it out of the log
- * (services/node/post.c). */
+ * (services/host/post.c). */
 static void say(struct station *st, struct dsdn_view bundle)
 {
     struct keeper *k = st->keeper;

@@ -1,6 +1,6 @@
 /* dsdn-simulate: plays whole networks, each from one seed or from a text that holds its plan (plan.h). */
 #include "apps/cli/cli.h"
-#include "tests/scale.h"
+#include "tests/support/scale.h"
 #include "tests/simulate/world.h"
 
 #include <malloc.h>

@@ -1,5 +1,5 @@
 /* Signatures that cost a hash. */
-#include "tests/stamp.h"
+#include "tests/support/stamp.h"
 
 #include "tests/simulate/world.h"
 

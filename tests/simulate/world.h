@@ -1,6 +1,6 @@
 /* world.h: a whole network in one thread, under virtual time.  Each station runs the objects that the
  * programs run (statemachine/follow.h, sinks/publish/, sinks/fallback/, services/host/fallback.h) on a disk
- * of its own; sockets, clocks, the way into a block and signatures (tests/stamp.h) are made here.  Each file
+ * of its own; sockets, clocks, the way into a block and signatures (tests/support/stamp.h) are made here.  Each file
  * has its part below. */
 #ifndef DSDN_TESTS_SIMULATE_WORLD_H
 #define DSDN_TESTS_SIMULATE_WORLD_H
@@ -14,7 +14,7 @@
 #include "sinks/fallback/outage.h"
 #include "sinks/fallback/witness.h"
 #include "sinks/publish/publisher.h"
-#include "tests/sim/sim.h"
+#include "tests/support/sim/sim.h"
 #include "tests/simulate/disk.h"
 #include "tests/simulate/plan.h"
 #include "tests/simulate/seen.h"

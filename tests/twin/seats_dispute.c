@@ -4,7 +4,7 @@
 
 #include "log/batch.h"
 #include "roles/events.h"
-#include "tests/member_words.h"
+#include "tests/support/member_words.h"
 
 #include <stdlib.h>
 

@@ -1,0 +1,8 @@
+if(DSDN_SANITIZE) # what takes time is in the layers below
+  add_compile_options(-O0)
+endif()
+
+# What dsdn-replay does: verification, re-execution, explanations and outage proofs.
+file(GLOB sources CONFIGURE_DEPENDS *.c)
+add_library(dsdn_audit STATIC ${sources})
+target_link_libraries(dsdn_audit PUBLIC dsdn_service_host dsdn_exec)

@@ -1,0 +1,193 @@
+#include "services/host/post.h"
+
+#include "net/clock.h"
+#include "log/batch.h"
+#include "log/hash.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    CALL_MS = 15000,
+    AGAIN_MS = 1000, /* after a call that nobody answered */
+    AWAY_MS = 60000, /* the coordinator may be so long away before bundles take the other way */
+    BLOCKED_MS = 10000, /* a coordinator that restarts does not make its nodes unready */
+    RUN_MS = 100     /* of a command that waits */
+};
+
+static int new_submitter(const struct post_options *options, struct dsdn_submitter **out, struct dsdn_error *error)
+{
+    struct dsdn_submitter_options submitter = {
+        .endpoint = {.url = options->da, .token_file = options->token_file}};
+    memcpy(submitter.ns, options->ns, DSDN_NAMESPACE_LEN);
+    return dsdn_submitter_new(&submitter, out, error);
+}
+
+int post_open(struct post *p, const struct post_options *options, struct dsdn_error *error)
+{
+    *p = (struct post){.options = *options, .away.passing_ms = 3000};
+    if (options->coordinator) {
+        int rc = coordinators_open(&p->coordinators, options->coordinator, error);
+        if (rc) return rc;
+        if (options->data) coordinators_discover(&p->coordinators, options->data, options->genesis);
+    }
+    return new_submitter(options, &p->submitter, error);
+}
+
+void post_close(struct post *p)
+{
+    submission_end(&p->submission);
+    coordinators_close(&p->coordinators);
+    dsdn_submitter_free(p->submitter);
+    free(p->bundle);
+    *p = (struct post){.bundle = NULL};
+}
+
+/* The same bundle, as a blob of its author (log/batch.h). */
+static void say_direct(struct post *p)
+{
+    static const char magic[4] = {'D', 'S', 'D', 'D'};
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    uint8_t hash[32];
+    size_t len = sizeof magic + 32 + p->len;
+    dsdn_sha256(p->bundle, p->len, hash);
+    bool there = dsdn_submitter_state(p->submitter)->phase == DSDN_SUBMIT_DONE;
+    if (there && dsdn_equal32(hash, p->newest)) return; /* once is enough, and costs a fee */
+    uint8_t *blob = dsdn_submitter_free_to_post(p->submitter) ? malloc(len) : NULL;
+    if (!blob) return;
+    memcpy(blob, magic, sizeof magic);
+    memcpy(blob + 4, p->options.genesis, 32);
+    memcpy(blob + 36, p->bundle, p->len);
+    blob[36] = DSDN_BUNDLE_DIRECT;
+    struct dsdn_view view = {blob, len};
+    if (dsdn_submitter_post(p->submitter, &view, 1, &why)) {
+        dsdn_trouble_on(p->options.lines, &p->primary, "posting", why.message, NULL);
+    } else {
+        p->direct++;
+        memcpy(p->newest, hash, 32);
+    }
+    free(blob);
+}
+
+static void call(struct post *p)
+{
+    p->again_ms = 0;
+    (void)submission_start(&p->submission, &p->coordinators, (struct dsdn_view){p->bundle, p->len}, NULL);
+}
+
+void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms)
+{
+    if (!p->bundle || p->len != bundle.len || memcmp(p->bundle, bundle.bytes, bundle.len) != 0) {
+        uint8_t *copy = malloc(bundle.len);
+        if (!copy) return;
+        memcpy(copy, bundle.bytes, bundle.len);
+        submission_end(&p->submission); /* the one before is in the log, or too old for it */
+        free(p->bundle);
+        p->bundle = copy;
+        p->len = bundle.len;
+        p->first_ms = now_ms;
+    }
+    bool away = p->away_ms && now_ms - p->away_ms > AWAY_MS, left_out = urgent && now_ms - p->first_ms > AWAY_MS;
+    /* Also while a call is out: to a coordinator that is cut off one nearly always is. */
+    if (!p->coordinators.cnt || away || left_out) say_direct(p);
+    if (p->coordinators.cnt && !p->submission.call) call(p);
+}
+
+/* After a switch to a checkpoint the heights that would decide an open submission never come. */
+void post_saw(struct post *p, const struct dsdn_da_height *height)
+{
+    struct dsdn_submitter *fresh;
+    if (p->seen_height && height->height > p->seen_height + 1 && !new_submitter(&p->options, &fresh, NULL)) {
+        dsdn_submitter_free(p->submitter);
+        p->submitter = fresh;
+    }
+    if (height->height > p->seen_height) p->seen_height = height->height;
+    dsdn_submitter_saw(p->submitter, height);
+}
+
+static void take_result(struct post *p, enum submission_result result, uint64_t now_ms)
+{
+    char text[sizeof p->submission.error.message + 64];
+    bool away = result == SUBMISSION_UNAVAILABLE || result == SUBMISSION_FOREIGN;
+    submission_end(&p->submission);
+    if (away) p->again_ms = now_ms + AGAIN_MS;
+    if (!away || !p->away_ms) p->away_ms = away ? now_ms : 0;
+    if (result == SUBMISSION_ACCEPTED || result == SUBMISSION_DUPLICATE) {
+        p->posted += result == SUBMISSION_ACCEPTED;
+        dsdn_trouble_off(p->options.lines, &p->away, "coordinator");
+        return;
+    }
+    snprintf(text, sizeof text, "%s%s", away ? "no coordinator takes bundles: " : "", p->submission.error.message);
+    dsdn_trouble_on(p->options.lines, &p->away, "coordinator", text,
+                    away ? "check --coordinator; after a minute bundles are posted to the primary, which needs a write token "
+                           "and costs a fee"
+                         : NULL);
+}
+
+const struct dsdn_trouble *post_blocked(const struct post *p, uint64_t now_ms)
+{
+    if (!p->coordinators.cnt) return p->primary.on ? &p->primary : NULL;
+    if (!p->away_ms || now_ms - p->away_ms < BLOCKED_MS) return NULL;
+    bool direct_works = now_ms - p->away_ms > AWAY_MS && p->direct && !p->primary.on;
+    return direct_works ? NULL : &p->away;
+}
+
+void post_step(struct post *p, uint64_t head, uint64_t now_ms)
+{
+    if (p->again_ms && now_ms >= p->again_ms) call(p);
+    if (p->coordinators.cnt) (void)coordinators_turn(&p->coordinators, 0, now_ms, NULL);
+    enum submission_result result = p->submission.call ? submission_poll(&p->submission) : SUBMISSION_PENDING;
+    if (result != SUBMISSION_PENDING) take_result(p, result, now_ms);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const struct dsdn_submitter_trouble *t = dsdn_submitter_trouble(p->submitter);
+    if (dsdn_submitter_run(p->submitter, head, 0, &why))
+        dsdn_trouble_on(p->options.lines, &p->primary, "posting", why.message, NULL);
+    else if (!t->cnt)
+        dsdn_trouble_off(p->options.lines, &p->primary, "posting");
+    else if (t->cnt != p->primary.times)
+        dsdn_trouble_on(p->options.lines, &p->primary, "posting", t->error.message, t->meaning.advice);
+}
+
+/* ---- commands ---- */
+
+int post_ask(const char *url, char **text, struct dsdn_error *error)
+{
+    struct dsdn_http *http;
+    struct dsdn_http_call *call;
+    struct dsdn_http_answer a;
+    struct dsdn_http_request r = {
+        .url = url, .body = {(const uint8_t *)"", 0}, .answer_max = 16 << 20, .timeout_ms = CALL_MS};
+    *text = NULL;
+    int rc = dsdn_http_check(url, error);
+    if (!rc) rc = dsdn_http_new(1, &http, error);
+    if (rc) return rc;
+    rc = dsdn_http_start(http, &r, &call, error);
+    if (!rc) {
+        while (!rc && !dsdn_http_done(call, &a)) rc = dsdn_http_run(http, RUN_MS, error);
+        if (!rc && a.end != DSDN_HTTP_ANSWERED)
+            rc = dsdn_fail(error, DSDN_E_IO, "%s: %s%s", url, dsdn_http_end_text(a.end), dsdn_http_tls_advice(&a));
+        if (!rc && !(*text = malloc(a.body.len + 1))) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory");
+        if (!rc) {
+            if (a.body.len) memcpy(*text, a.body.bytes, a.body.len);
+            (*text)[a.body.len] = 0;
+            if (a.status >= 300)
+                rc = dsdn_fail(error, DSDN_E_IO, "%s: HTTP %ld %.200s", url, a.status, *text);
+        }
+        dsdn_http_end_call(http, call);
+    }
+    dsdn_http_free(http);
+    return rc;
+}
+
+int post_bundle(const char *coordinator, struct dsdn_view bundle, struct dsdn_error *error)
+{
+    struct coordinators coordinators;
+    struct submission s = {.call = NULL};
+    int rc = coordinators_open(&coordinators, coordinator, error);
+    if (!rc) rc = submission_start(&s, &coordinators, bundle, error);
+    while (!rc && submission_poll(&s) == SUBMISSION_PENDING) rc = coordinators_turn(&coordinators, RUN_MS, clock_ticks(), error);
+    if (!rc && s.result != SUBMISSION_ACCEPTED) rc = dsdn_fail(error, DSDN_E_IO, "%s", s.error.message);
+    submission_end(&s);
+    coordinators_close(&coordinators);
+    return rc;
+}

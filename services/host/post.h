@@ -1,0 +1,51 @@
+/* post.h: how a node's bundles come into the log: by the coordinator, or, when that has been away for a
+ * minute, as direct bundles on the primary (docs/publishing.md).  One bundle at a time; the node says it
+ * again until the log shows it, so nothing is kept here. */
+#ifndef DSDN_SERVICES_HOST_POST_H
+#define DSDN_SERVICES_HOST_POST_H
+
+#include "adapters/celestia/submit.h"
+#include "services/host/submission.h"
+#include "net/lines.h"
+
+struct post_options {
+    const char *coordinator; /* URLs, separated by commas; NULL: none */
+    const char *data;        /* directory for the list of discovered coordinators; NULL: no discovery */
+    const char *da, *token_file;
+    uint8_t genesis[32], ns[DSDN_NAMESPACE_LEN];
+    const struct dsdn_lines *lines;
+};
+
+struct post {
+    struct post_options options;
+    struct coordinators coordinators;
+    struct submission submission;
+    struct dsdn_submitter *submitter;
+    uint64_t seen_height; /* the highest that post_saw got */
+    uint8_t newest[32]; /* hash of the bundle that it posted last */
+    uint8_t *bundle;    /* being posted, or to be posted again ... */
+    uint64_t again_ms;  /* ... at this time; 0: it is not */
+    size_t len;
+    uint64_t first_ms; /* when it was said first */
+    uint64_t away_ms; /* since when the coordinator takes nothing; 0: it does */
+    uint64_t posted, direct;
+    struct dsdn_trouble away, primary;
+};
+
+int post_open(struct post *p, const struct post_options *options, struct dsdn_error *error);
+void post_close(struct post *p);
+/* post_say begins to post a bundle; it takes the place of another one that is under way.  urgent: a turn in a game waits for
+ * it; when it is still said after a minute it goes to the primary, whatever the coordinator answers. */
+void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms);
+/* Heights of the primary, as they are read. */
+void post_saw(struct post *p, const struct dsdn_da_height *height);
+void post_step(struct post *p, uint64_t head, uint64_t now_ms);
+/* post_blocked says why bundles can reach the log neither through a coordinator nor directly; NULL: they can. */
+const struct dsdn_trouble *post_blocked(const struct post *p, uint64_t now_ms);
+
+/* post_bundle hands one bundle to a coordinator and waits for its answer. */
+int post_bundle(const char *coordinator, struct dsdn_view bundle, struct dsdn_error *error);
+/* post_ask posts nothing to a URL and copies the answer, ended by a zero byte, to *text, to be freed. */
+int post_ask(const char *url, char **text, struct dsdn_error *error);
+
+#endif

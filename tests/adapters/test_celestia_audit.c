@@ -1,0 +1,192 @@
+/* Proofs of heights that a reader makes, and their audit without a network. */
+#include "tests/support/reader_util.h"
+
+#include "adapters/celestia/keep.h"
+#include "adapters/celestia/proof.h"
+#include "tests/support/archive_fixture.h"
+
+static struct dsdn_celestia_audit *audit_new(uint64_t pin_height, const uint8_t *pin_hash)
+{
+    struct dsdn_audit_options o = {.chain_id = "devnet-1", .pin_height = pin_height};
+    struct dsdn_celestia_audit *a;
+    if (pin_height) memcpy(o.pin_hash, pin_hash, 32);
+    assert_int_equal(dsdn_celestia_audit_new(&o, &a, NULL), 0);
+    return a;
+}
+
+/* Scans all proofs; the code of the first that fails. */
+static int scan(struct dsdn_celestia_audit *a, const struct seen *s, struct dsdn_error *error)
+{
+    int rc = 0;
+    for (uint32_t i = 0; !rc && i < s->proof_cnt; i++) rc = dsdn_celestia_audit_scan(a, s->proofs[i], error);
+    return rc;
+}
+
+static void test_proofs(void **state)
+{
+    struct devnet d;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct seen s = {.blobs = 0}, audited = {.blobs = 0};
+    uint8_t pin[32], middle[32], other[32] = {7};
+    size_t empty_len = 0, steps = 0;
+    (void)state;
+    start_chain(&d, 4);
+    struct dsdn_endpoint_options node = node_at(&d);
+    struct dsdn_reader_options o = options_for(&node, 1);
+    o.proofs = true;
+    o.to = HEIGHTS;
+    o.pin_height = 1;
+    header_hash(&d, 1, pin);
+    header_hash(&d, 31, middle);
+    memcpy(o.pin_hash, pin, 32);
+    struct dsdn_reader *r = reader_new(&o);
+    read_to(r, HEIGHTS, &s);
+    dsdn_reader_free(r);
+    devnet_stop(&d); /* from here on without a network */
+    assert_int_equal(s.proof_cnt, HEIGHTS);
+    for (uint32_t i = 0; i < s.proof_cnt; i++) {
+        assert_int_equal(dsdn_celestia_proof_height(s.proofs[i]), i + 1);
+        if (!empty_len || s.proofs[i].len < empty_len) empty_len = s.proofs[i].len;
+        steps += dsdn_load16(s.proofs[i].bytes + 2);
+    }
+    print_message("an empty height takes %zu bytes; %zu steps for %u heights\n", empty_len, steps,
+                  s.proof_cnt);
+    assert_true(empty_len < 700 && steps >= 4);
+    const struct {
+        uint64_t height;
+        const uint8_t *hash;
+    } pins[] = {{1, pin}, {31, middle}, {0, NULL}};
+    for (size_t i = 0; i < 3; i++) {
+        struct dsdn_celestia_audit *a = audit_new(pins[i].height, pins[i].hash);
+        struct dsdn_audit_result result;
+        if (scan(a, &s, &error)) fail_msg("%s", error.message);
+        dsdn_celestia_audit_result(a, &result);
+        assert_int_equal(result.first, 1);
+        assert_int_equal(result.end, HEIGHTS + 1);
+        assert_int_equal(result.trusted_end, HEIGHTS + 1);
+        assert_int_equal(result.pinned, pins[i].height != 0);
+        assert_int_equal(result.anchor_height, pins[i].height ? pins[i].height : 1);
+        memset(&audited, 0, sizeof audited);
+        for (uint32_t n = 0; n < s.proof_cnt; n++) {
+            struct dsdn_height_blobs blobs;
+            if (dsdn_celestia_audit_height(a, s.proofs[n], ns, &blobs, &error)) fail_msg("%s", error.message);
+            blobs.height.proof.len = 0;
+            add(&audited, &blobs.height);
+            dsdn_height_blobs_free(&blobs);
+        }
+        assert_memory_equal(audited.digest, s.digest, 32);
+        dsdn_celestia_audit_free(a);
+    }
+    /* another pin; a gap; the wrong order; a header of a stranger */
+    struct dsdn_celestia_audit *a = audit_new(31, other);
+    assert_int_equal(scan(a, &s, &error), DSDN_E_CHAIN);
+    dsdn_celestia_audit_free(a);
+    a = audit_new(1, pin);
+    assert_int_equal(dsdn_celestia_audit_scan(a, s.proofs[0], &error), 0);
+    assert_int_equal(dsdn_celestia_audit_scan(a, s.proofs[2], &error), DSDN_E_CHAIN);
+    struct dsdn_height_blobs blobs;
+    struct dsdn_audit_result result;
+    dsdn_celestia_audit_result(a, &result);
+    assert_int_equal(result.trusted_end, 2); /* itself; what is above was not scanned up to a signed one */
+    assert_int_equal(dsdn_celestia_audit_height(a, s.proofs[1], ns, &blobs, &error), DSDN_E_UNVERIFIED);
+    dsdn_celestia_audit_free(a);
+    /* heights above the pin of which no step below is known: a pin alone roots nothing above it */
+    a = audit_new(HEIGHTS - 1, other);
+    dsdn_celestia_audit_result(a, &result);
+    assert_int_equal(result.trusted_end, 0);
+    dsdn_celestia_audit_free(a);
+    /* every byte counts, in headers, row sets and shares alike */
+    a = audit_new(1, pin);
+    assert_int_equal(scan(a, &s, &error), 0);
+    unsigned refused = 0, tried = 0;
+    for (uint32_t n = 3; n < 12; n++) {
+        uint8_t *bytes = (void *)(uintptr_t)s.proofs[n].bytes;
+        size_t len = s.proofs[n].len, steps_at = 16 + dsdn_load16(bytes + 14) + dsdn_load32(bytes + 8);
+        size_t steps_end = steps_at + dsdn_load32(bytes + 4);
+        for (size_t at = 0; at < len; at += 1 + at / 700 * 37) {
+            if (at == 2 || at == 3 || (at >= steps_at && at < steps_end)) continue; /* of the scan */
+            bytes[at] ^= 1;
+            tried++;
+            int rc = dsdn_celestia_audit_height(a, s.proofs[n], ns, &blobs, &error);
+            if (rc) refused++;
+            dsdn_height_blobs_free(&blobs);
+            bytes[at] ^= 1;
+        }
+    }
+    assert_true(tried > 2000);
+    assert_int_equal(refused, tried);
+    dsdn_celestia_audit_free(a);
+    seen_free(&s);
+}
+
+/* Steps that are signed by a stranger's validators on top of a true pinned header root nothing. */
+static void test_proofs_of_a_fork(void **state)
+{
+    struct devnet d;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct seen s = {.blobs = 0};
+    uint8_t pin[32];
+    (void)state;
+    start_chain(&d, 0);
+    struct dsdn_endpoint_options node = node_at(&d);
+    header_hash(&d, 20, pin);
+    /* a record whose anchor is a head of the forger's chain, which contains the true header 20 */
+    assert_true(devnet_fault(&d, "{\"kind\":\"fork\",\"text\":\"forger\",\"from\":21,\"to\":100000}") > 0);
+    struct dsdn_reader_options o = options_for(&node, 15);
+    o.proofs = true;
+    struct dsdn_reader *r = reader_new(&o);
+    read_to(r, 15, &s);
+    uint64_t last = dsdn_reader_anchor(r).height; /* so that the forger's step is read too */
+    read_to(r, last, &s);
+    dsdn_reader_free(r);
+    struct dsdn_celestia_audit *a = audit_new(20, pin);
+    struct dsdn_audit_result result;
+    struct dsdn_height_blobs blobs;
+    if (scan(a, &s, &error)) fail_msg("%s", error.message);
+    dsdn_celestia_audit_result(a, &result);
+    assert_true(result.pinned);
+    assert_int_equal(result.end, last + 1);
+    assert_int_equal(result.trusted_end, 21);
+    assert_int_equal(dsdn_celestia_audit_height(a, s.proofs[5], ns, &blobs, &error), 0);
+    dsdn_height_blobs_free(&blobs);
+    assert_int_equal(dsdn_celestia_audit_height(a, s.proofs[6], ns, &blobs, &error), DSDN_E_UNVERIFIED);
+    dsdn_celestia_audit_free(a);
+    seen_free(&s);
+    devnet_stop(&d);
+}
+
+/* The size is that of a proof from dsdn-devnet: 4,094 blobs of 64 shares in a square of width 512. */
+static void test_an_archive_takes_a_full_square(void **state)
+{
+    struct script script;
+    struct memory file;
+    struct dsdn_archive_writer *w;
+    struct dsdn_da_height height = {.height = 5, .proof = {.len = 134248534}};
+    uint8_t *proof = calloc(1, DSDN_HEIGHT_PROOF_MAX + 1);
+    const uint8_t genesis[32] = {0};
+    (void)state;
+    assert_non_null(proof);
+    height.proof.bytes = proof;
+    script_init(&script, 0);
+    memory_init(&file, 1 << 20);
+    struct dsdn_archive_options options = script_options(&script);
+    assert_int_equal(dsdn_archive_create(&file.io, MEMORY_PATH, &options, &w, NULL), 0);
+    assert_int_equal(dsdn_height_keep(w, genesis, &height, NULL, NULL), 0);
+    height.proof.len = DSDN_HEIGHT_PROOF_MAX + 1;
+    assert_int_equal(dsdn_height_keep(w, genesis, &height, NULL, NULL), DSDN_E_TOO_LARGE);
+    dsdn_archive_writer_close(w);
+    memory_free(&file);
+    script_free(&script);
+    free(proof);
+}
+
+int main(int argc, char **argv)
+{
+    if (argc > 1) cmocka_set_test_filter(argv[1]);
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_proofs),
+        cmocka_unit_test(test_proofs_of_a_fork),
+        cmocka_unit_test(test_an_archive_takes_a_full_square),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

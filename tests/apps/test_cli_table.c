@@ -1,0 +1,200 @@
+/* The command line that all programs share: options, variables, the environment file, help and completion. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "apps/cli/cli.h"
+#include "tests/support/scratch.h"
+
+struct options {
+    bool quick;
+    const char *url, *env_file;
+    struct cli_list peers;
+    uint64_t port;
+    int level;
+};
+
+static bool read_level(void *options, const char *value)
+{
+    struct options *o = options;
+    o->level = strcmp(value, "low") == 0 ? 1 : strcmp(value, "high") == 0 ? 2 : 0;
+    return o->level != 0;
+}
+
+static int ran;
+static int run_serve(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    (void)options, (void)arguments, (void)error;
+    return ran = 1, 0;
+}
+
+enum { SERVE = 1, LIST = 2 };
+#define AT(field) offsetof(struct options, field)
+static const struct cli_option options[] = {
+    {"url", 'u', CLI_TEXT, "URL", AT(url), 0, 0, CLI_ALL, "TEST_URL", NULL, "where", NULL},
+    {"port", 0, CLI_NUMBER, "PORT", AT(port), 1, 65535, SERVE, "TEST_PORT", NULL, "which port", NULL},
+    {"peer", 0, CLI_LIST, "URL", AT(peers), 0, 0, SERVE, NULL, NULL, "somebody's; more than once", NULL},
+    {"quick", 'q', CLI_FLAG, NULL, AT(quick), 0, 0, CLI_ALL, "TEST_QUICK", NULL, "don't wait", NULL},
+    {"level", 0, CLI_READ, "LEVEL", AT(level), 0, 0, SERVE, "TEST_LEVEL", "low high", "how much", read_level},
+    {"env-file", 0, CLI_TEXT, "FILE", AT(env_file), 0, 0, CLI_ALL, NULL, "FILE", "variables", NULL},
+    {.name = NULL}};
+#undef AT
+static const struct cli_command commands[] = {
+    {"serve", SERVE, 0, 0, "serve [options]", "Serves.  Until it is told to stop.", run_serve},
+    {"list", LIST, 1, 2, "list WHAT [WHAT]", "Lists.", run_serve},
+    {.name = NULL}};
+static const struct cli cli = {
+    .program = "some-tool", .version = "1", .about = "A tool.", .commands = commands, .options = options};
+
+static struct options read_as;
+static struct dsdn_error error;
+static const struct cli_command *command;
+static struct cli_arguments arguments;
+static bool helped;
+
+/* The words of a line, separated by single spaces. */
+static int read_line(const char *line)
+{
+    static char copy[1024];
+    char *argv[32];
+    int argc = 0;
+    snprintf(copy, sizeof copy, "%s", line);
+    for (char *word = strtok(copy, " "); word; word = strtok(NULL, " ")) argv[argc++] = word;
+    argv[argc] = NULL;
+    read_as = (struct options){.port = 80, .url = "default"};
+    error = (struct dsdn_error)DSDN_ERROR_INIT;
+    return cli_parse(&cli, argc, argv, &read_as, &command, &arguments, &helped, &error);
+}
+
+static void refused(const char *line, const char *why)
+{
+    assert_int_equal(read_line(line), DSDN_E_USAGE);
+    if (!strstr(error.message, why)) fail_msg("%s: \"%s\" and not \"%s\"", line, error.message, why);
+}
+
+static void options_are_read(void **state)
+{
+    (void)state;
+    assert_int_equal(read_line("some-tool serve --port=9 -u there --peer a --peer b --level high -q"), 0);
+    assert_int_equal(read_as.port, 9);
+    assert_string_equal(read_as.url, "there");
+    assert_int_equal(read_as.peers.cnt, 2);
+    assert_true(read_as.quick && read_as.level == 2 && command == commands);
+    assert_int_equal(read_line("some-tool list a -- --b"), 0);
+    assert_string_equal(arguments.items[1], "--b");
+    assert_int_equal(read_line("some-tool serve --help"), 0);
+    assert_true(helped);
+    /* options before the command */
+    assert_int_equal(read_line("some-tool --port 9 -q -u serve serve --level=low"), 0);
+    assert_true(command == commands && read_as.port == 9 && read_as.quick && read_as.level == 1);
+    assert_string_equal(read_as.url, "serve");
+    refused("some-tool --port 9", "a command is missing");
+    refused("some-tool --hepl", "did you mean --help");
+    refused("some-tool serv", "did you mean serve");
+    refused("some-tool serve --prot 1", "did you mean --port");
+    refused("some-tool list a --port 1", "is no option of `some-tool list`");
+    refused("some-tool serve --port 0", "from 1 to 65535");
+    refused("some-tool serve --port", "wants PORT behind it");
+    refused("some-tool serve --quick=1", "takes no value");
+    refused("some-tool serve --level middle", "it wants LEVEL, how much");
+    refused("some-tool list", "too few");
+    refused("some-tool list a b c", "too many");
+}
+
+/* Option before variable before file before default. */
+static void first_source_counts(void **state)
+{
+    (void)state;
+    struct path dir = scratch_make();
+    char before[4096];
+    assert_non_null(getcwd(before, sizeof before));
+    assert_int_equal(chdir(dir.text), 0);
+    spew_private(".env", "\xef\xbb\xbf# ours\r\nexport TEST_URL = \"from # file\" # why\r\n"
+                         "TEST_PORT=7 # seven\r\nTEST_QUICK=true\r\n");
+    assert_int_equal(read_line("some-tool serve"), 0);
+    assert_string_equal(read_as.url, "from # file");
+    assert_true(read_as.quick && read_as.port == 7);
+    setenv("TEST_PORT", "8", 1);
+    assert_int_equal(read_line("some-tool serve"), 0);
+    assert_int_equal(read_as.port, 8);
+    assert_int_equal(read_line("some-tool serve --port 9"), 0);
+    assert_int_equal(read_as.port, 9);
+    setenv("TEST_PORT", "many", 1);
+    refused("some-tool serve", "TEST_PORT wants a number");
+    assert_int_equal(read_line("some-tool list a"), 0); /* not its option */
+    unsetenv("TEST_PORT");
+
+    spew_private(".env.mainnet", "TEST_URL=main\n");
+    assert_int_equal(read_line("some-tool serve"), 0);
+    assert_string_equal(read_as.url, "main");
+    assert_int_equal(read_line("some-tool serve --env-file .env"), 0);
+    assert_string_equal(read_as.url, "from # file");
+    assert_int_equal(read_line("some-tool serve --env-file none"), DSDN_E_NOT_FOUND);
+    spew_private(".env.mainnet", "A=1\nSECRET sesame\n");
+    assert_int_equal(read_line("some-tool serve"), DSDN_E_MALFORMED);
+    assert_non_null(strstr(error.message, "line 2"));
+    assert_null(strstr(error.message, "sesame"));
+    assert_int_equal(chdir(before), 0);
+    scratch_remove(&dir);
+}
+
+static char *printed(void (*print)(FILE *))
+{
+    char *text;
+    size_t len;
+    FILE *f = open_memstream(&text, &len);
+    print(f);
+    fclose(f);
+    return text;
+}
+
+static void print_help(FILE *f)
+{
+    cli_help(&cli, commands, f);
+}
+
+static void print_bash(FILE *f)
+{
+    assert_true(cli_complete(&cli, "bash", f));
+}
+
+static void print_fish(FILE *f)
+{
+    assert_true(cli_complete(&cli, "fish", f));
+}
+
+static void tells_itself(void **state)
+{
+    (void)state;
+    char *help = printed(print_help), *bash = printed(print_bash), *fish = printed(print_fish);
+    assert_non_null(strstr(help, "usage: some-tool serve [options]\n"));
+    assert_non_null(strstr(help, "      --port PORT"));
+    assert_non_null(strstr(help, "[TEST_PORT]"));
+    assert_non_null(strstr(fish, "-l level -x -a 'low high'"));
+    assert_non_null(strstr(fish, "-d 'don'\\''t wait'"));
+    assert_false(cli_complete(&cli, "csh", stdout));
+    /* A real shell completes with it. */
+    FILE *f = popen("bash", "w");
+    assert_non_null(f);
+    fprintf(f,
+            "%s\n"
+            "try() { COMP_WORDS=(\"$@\") COMP_CWORD=$(($# - 1)); _some_tool; echo \"${COMPREPLY[*]}\"; }\n"
+            "[ \"$(try some-tool s)\" = serve ] || exit 1\n"
+            "[ \"$(try some-tool serve --p)\" = '--port --peer' ] || exit 2\n"
+            "[ \"$(try some-tool list --p)\" = '' ] || exit 3\n"
+            "[ \"$(try some-tool serve --level h)\" = high ] || exit 4\n",
+            bash);
+    assert_int_equal(pclose(f), 0);
+    free(help);
+    free(bash);
+    free(fish);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(options_are_read),
+                                       cmocka_unit_test(first_source_counts), cmocka_unit_test(tells_itself)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

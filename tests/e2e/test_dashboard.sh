@@ -1,0 +1,136 @@
+#!/bin/bash
+# The dashboard of a log: its data, who may ask, what is live; and the page in a browser, where scripts/packages has put one.
+# usage: test_dashboard.sh DIRECTORY with dsdn-replay, dsdn-coordinator and log_grow
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+bin=$(realpath "$1") tests=$(realpath "$(dirname "$0")/..")
+work=$(in_memory)
+server='' feed=''
+trap 'clean_up $server $feed' EXIT
+cd "$work" || exit 1
+export HOME=$work TMPDIR=$work
+unset DSDN_COORDINATOR_URL DSDN_ENV_FILE DSDN_KEY DA_AUTH_TOKEN
+
+# serve PROGRAM ARGUMENTS...: until it has said where it answers.
+serve() {
+    [ -z "$server" ] || { kill "$server" && wait "$server" || fail "the server ended with $?"; }
+    : >line
+    "$bin/$1" "${@:2}" >line 2>err </dev/null &
+    server=$!
+    wait_line line
+    url=$(text listening line)
+}
+
+# get STATUS PART [CURL ARGUMENTS]: the answer in ./out, its headers in ./head.
+get() {
+    local got
+    got=$(curl -s -m "$patience" -o out -D head -w '%{http_code}' "${@:3}" "$url/dashboard$2")
+    [ "$got" = "$1" ] || fail "$got, not $1, of $2: $(head -c 300 out)"
+}
+
+# shows JQ-EXPRESSION: it holds of the state.
+shows() {
+    curl -s -m "$patience" "$url/dashboard/state" >out && jq -e "$1" out >/dev/null
+}
+
+# ---- a log: every figure is what `query` and `inspect` say of the same batch
+"$bin/dsdn-replay" generate --seed 7 --events 6000 --events-per-batch 50 --protocol 2.0.0 -o log.dsdn >/dev/null
+newest=$(($("$bin/dsdn-replay" log.dsdn --json | jq .batches) - 1))
+serve dsdn-replay serve log.dsdn --listen 127.0.0.1:0
+get 200 "/state?at=$newest" # the first question, before anything was read
+jq -e ".state.sequence == $newest" out >/dev/null || fail "another batch than the one that was asked for: $(head -c 300 out)"
+await shows ".state.newest == $newest" || fail "the log is not read: $(head -c 300 out)"
+for at in 40 $((newest / 2)) "$newest"; do
+    get 200 "/state?at=$at"
+    short=$("$bin/dsdn-replay" query log.dsdn --view short --at "seq:$at" --format ndjson | jq -s length)
+    refused=$("$bin/dsdn-replay" inspect log.dsdn --to "seq:$at" --where 'outcome != OK' --format ndjson >events; wc -l <events)
+    jq -e ".state.sequence == $at and .state.refused.count == $refused" out >/dev/null || fail "batch $at: $(head -c 900 out)"
+    [ "$(jq "[.state.files.list[].short] | add // 0" out)" -le "$short" ] || fail "batch $at has $short short chunks"
+    [ "$(jq .state.files.lacking out)" = 0 ] || [ "$short" -gt 0 ] || fail "nothing is short at batch $at"
+    last=$(tail -1 events | jq -c '[.seq, .bundle, .event, .type]')
+    [ "$(jq -c '.state.refused.list[0] | [.seq, .bundle, .event, .type]' out)" = "$last" ] || fail "batch $at: not $last"
+done
+
+# ---- the events behind a figure
+chunk=$(jq -r '.state.files.list[0].chunk' out)
+get 200 "/events?key=$chunk"
+jq -e --arg chunk "$chunk" '[.events[] | select(.payload.chunk == $chunk)] | length > 0' out >/dev/null || fail "no event of $chunk: $(head -c 600 out)"
+get 200 '/events?at=40&where=outcome%20!=%20OK'
+jq -e '[.events[] | select(.outcome == "OK" or (.seq | tonumber) > 40)] == [] and (.events | length) > 0' out >/dev/null || fail "others than refused events"
+get 400 '/events?where=nothing'
+get 400 '/state?at=x'
+get 400 '/events?key=12'
+get 200 /course
+jq -e ".spans[-1].last == $newest" out >/dev/null || fail "the course does not lead to the end"
+
+# ---- money: what `--receipts` says, and from a node to its receipts and their events
+"$bin/dsdn-replay" generate --seed 1 --events 30000 --events-per-batch 100 --families node,chunk,paid --protocol 2.0.0 -o paid.dsdn >/dev/null
+serve dsdn-replay serve paid.dsdn --listen 127.0.0.1:0
+get 200 '/money?at=299'
+"$bin/dsdn-replay" paid.dsdn --to seq:299 --receipts --json | jq -c '.receipts | [.paid, .given_back, .owed_after.units]' >sums
+jq -c '.state | [(.all.paid, .all.given_back | {count, units}), .supply.receipts]' out | cmp -s - sums || fail "not $(cat sums): $(head -c 900 out)"
+jq -e '.state | .supply.adds_up and .paid_work and (.leases.list | length) > 0 and .all.earned == .nodes.earned' out >/dev/null || fail "money: $(head -c 900 out)"
+node=$(jq -r '.state.nodes.list[0].node.id' out)
+get 200 "/money?at=299&find=${node:0:12}"
+jq -e --arg node "$node" '[.state.nodes.list[].node.id] == [$node] and .state.all.earned != .state.nodes.earned' out >/dev/null || fail "not that node alone: $(head -c 900 out)"
+get 200 "/receipts?at=299&key=$node"
+receipt=$(jq -r '[.receipts[] | select(.stage == "paid")][0].receipt' out)
+get 200 "/payments?at=299&key=$receipt"
+jq -e --arg receipt "$receipt" '[.events[] | select(.payload.receipt == $receipt) | .type] | index("ClaimSubmitted") and index("ReceiptSigned")' out >/dev/null ||
+    fail "not the events of $receipt: $(head -c 900 out)"
+get 200 /payments # of nobody in particular
+jq -e '[.events[].family] | unique == ["receipt"]' out >/dev/null || fail "others than events about money: $(head -c 900 out)"
+get 400 /receipts
+
+# ---- computing: what waits or is computed is what the table has; and from a workload to its events
+"$bin/dsdn-replay" query paid.dsdn --table workload --at seq:299 --format ndjson | jq -s -c '[([.[] | select(.state == (0, 1))] | length)]' >rows
+get 200 '/computing?at=299&find=done'
+jq -c '[.state.states[:2] | map(.count) | add]' out | cmp -s - rows || fail "not $(cat rows): $(head -c 900 out)"
+jq -e '.state.workloads | .count > 0 and all(.list[]; .state == "done")' out >/dev/null || fail "others than those that are done: $(head -c 900 out)"
+workload=$(jq -r '.state.workloads.list[0].workload' out)
+get 200 "/works?at=299&key=$workload"
+jq -e '[.events[].type] | index("WorkloadSubmitted") and index("WorkloadAssigned") and index("ExecutionCommitted")' out >/dev/null ||
+    fail "not the events of $workload: $(head -c 900 out)"
+
+# ---- nobody else's page gets in, and nothing from outside gets on this one
+get 403 /state -H 'Host: stranger.example:45832'
+get 200 /state -H 'Host: localhost:1'
+get 200 /state -H 'Host: [::1]:1'
+get 200 ''
+says "default-src 'none'; script-src 'self'; style-src 'self'" head
+get 200 /script.js
+get 404 /nothing
+refuses 2 'cannot open' "$bin/dsdn-replay" serve nothing.dsdn
+refuses 1 '--listen is HOST:PORT' "$bin/dsdn-replay" serve log.dsdn --listen somewhere
+
+# ---- a coordinator's: live, with texts that strangers wrote
+serve dsdn-coordinator serve --mock-da --port 0
+say() { "$bin/dsdn-coordinator" --coordinator-url "$url" "$@" >out 2>&1 || fail "$*: $(cat out)"; }
+get 503 /state # its log has no batch yet, and is read from here on
+curl -sN -m "$patience" "$url/dashboard/live" >feed &
+feed=$!
+until_says : feed # who joins later hears nothing of what was before
+label='<img src=x onerror=alert(1)>'
+for i in 1 2 3 4; do say node register --id "$label$i" --zone "<b>zone-$i" --addr "10.0.0.$i:1" --capacity-gb 1; done
+say object register --hash abc --size 1000000
+await shows '.state.files.count == 1 and .state.nodes.active == 4 and .state.files.lacking == 0 and .live.settled >= 0' ||
+    fail "not what was said: $(head -c 900 out)"
+say replica mark-missing --hash abc --node-id "${label}1"
+until_says '"next":' feed
+say object placement abc
+jq -e . out >/dev/null || fail "the coordinator does not answer"
+
+# ---- the page
+if [ ! -d "$tests/browser/node_modules" ] || ! command -v "${CHROMIUM:-chromium}" >/dev/null; then
+    echo "no browser, or not what it needs (scripts/packages test): the page was not opened"
+    exit $failed
+fi
+succeeds node "$tests/browser/dashboard.js" "$url/" files
+succeeds node "$tests/browser/dashboard.js" "$url/" tabs
+kill $feed
+serve dsdn-replay serve paid.dsdn --listen 127.0.0.1:0
+get 200 '/money?at=299' # or the page may show a part of the log
+succeeds node "$tests/browser/dashboard.js" "$url/" money
+succeeds node "$tests/browser/dashboard.js" "$url/" computing
+exit $failed

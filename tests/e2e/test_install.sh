@@ -1,0 +1,83 @@
+#!/bin/bash
+# What `cmake --install` puts into an empty place works there, wherever it is moved to: programs run, and a project of somebody
+# else finds the engine by find_package and by pkg-config.  The Debian packages hold the same files, and leave nothing behind.
+# usage: test_install.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+build=$(dirname "$(realpath "$1")")
+source_dir=$(realpath "$(dirname "$0")/../..")
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cd "$work" || exit 1
+root=dd515365bb48a3093278a54005dbdff76048946e7e4d10c79db50835740b1b16 # docs/embedding.md
+embeds() { # PROGRAM
+    "$1" 2>&1 | grep -qx "root: $root" || fail "$1 does not print the root"
+}
+
+succeeds env DESTDIR="$work/stage" cmake --install "$build" --prefix /opt/dsdn
+mv stage/opt/dsdn moved
+[ -z "$(find stage -type f)" ] || fail "files outside of the prefix: $(find stage -type f | head -3)"
+grep -rlF -e "$source_dir" -e "$build" -e "$work" moved && fail "these files name a folder of the build"
+
+# ---- programs
+for program in dsdn dsdn-agent storage-cli dsdn-node dsdn-ingress dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet; do
+    moved/bin/$program --version | grep -q "^$program [0-9]" || fail "$program --version"
+    [ -s moved/share/man/man1/$program.1 ] || fail "$program has no man page"
+    for completion in bash-completion/completions/$program zsh/site-functions/_$program fish/vendor_completions.d/$program.fish; do
+        grep -q -- "$program" moved/share/$completion || fail "$completion completes nothing"
+    done
+done
+succeeds moved/bin/dsdn-replay generate --seed 1 --events 2000 -o log.dsdn
+succeeds moved/bin/dsdn-replay --verify log.dsdn
+for unit in moved/lib/systemd/system/*.service; do
+    program=$(sed -n 's/^ExecStart=\([^ ]*\).*/\1/p' "$unit")
+    [ -x "moved/bin/$program" ] || fail "$unit starts $program, which is not there"
+done
+
+# ---- the engine in another project
+cp -r moved/share/doc/dsdn-dev/examples project
+succeeds cmake -S project -B project/build -DCMAKE_PREFIX_PATH="$work/moved"
+succeeds cmake --build project/build
+embeds project/build/embed
+export PKG_CONFIG_PATH=$work/moved/lib/pkgconfig
+# shellcheck disable=SC2046
+succeeds cc project/embed.c -o embed $(pkg-config --cflags --libs dsdn)
+embeds ./embed
+# The tree inside of that project: the same names, and none of our flags.
+mkdir inside
+cp project/embed.c inside
+cat >inside/CMakeLists.txt <<C
+cmake_minimum_required(VERSION 3.22)
+project(inside LANGUAGES C)
+set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+add_subdirectory($source_dir dsdn EXCLUDE_FROM_ALL)
+add_executable(embed embed.c)
+target_link_libraries(embed PRIVATE dsdn::roles)
+C
+succeeds cmake -G Ninja -S inside -B inside/build
+succeeds ninja -C inside/build CMakeFiles/embed.dir/embed.c.o
+grep '"command".*inside/embed\.c' inside/build/compile_commands.json >flags || fail "no command compiles the example"
+grep -E -- ' -[DWfm]' flags && fail "flags are forced on others"
+# Public headers stand for themselves, under flags that are stricter than ours.  What the lists are read through does not:
+# it wants to know which list.
+(cd moved/include/dsdn && find . -name '*.h' | sed 's|^\./||' | grep -vE '(declare|each)_[a-z]+\.h$') >headers
+[ "$(wc -l <headers)" -gt 40 ] || fail "only $(wc -l <headers) headers"
+sed 's/.*/#include "&"/' headers | while read -r line; do
+    echo "$line" | cc -std=c11 -Wall -Wextra -Wpedantic -Wconversion -Werror -fsyntax-only -Imoved/include/dsdn -x c - || exit 1
+done || fail "a header does not compile alone"
+
+# ---- Debian packages, in a root of their own
+if command -v dpkg-shlibdeps >/dev/null; then
+    succeeds cpack --config "$build/CPackConfig.cmake" -B "$work/packages"
+    mkdir -p debian/var/lib/dpkg/{info,updates}
+    touch debian/var/lib/dpkg/status
+    own() { dpkg --root="$work/debian" --log=/dev/null --force-not-root,depends,script-chrootless "$@"; }
+    succeeds own --install packages/*.deb
+    (cd debian/usr && find . -type f) | sort >packed
+    (cd moved && find . -type f) | sort | diff - packed || fail "packages and installation differ"
+    debian/usr/bin/dsdn-replay --verify log.dsdn >/dev/null || fail "the packaged dsdn-replay does not verify"
+    succeeds own --remove dsdn dsdn-dev
+    [ -z "$(find debian -path debian/var -prune -o -type f -print)" ] || fail "removing leaves files"
+fi
+exit $failed

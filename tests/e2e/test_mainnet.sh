@@ -1,0 +1,151 @@
+#!/bin/bash
+# scripts/run-mainnet.sh refuses what is wrong, and the commands of docs/MAINNET_OPERATIONS.md do what the page says.  They are
+# read out of the page, and played on a development chain that calls itself celestia.
+# usage: test_mainnet.sh DIRECTORY with dsdn, dsdn-coordinator, dsdn-node, dsdn-ingress and dsdn-devnet
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+patience=${DSDN_PATIENCE:-120}
+root=$(realpath "$(dirname "$0")/../..")
+DSDN_BIN=$(realpath "$1")
+export DSDN_BIN PATH=$DSDN_BIN:$PATH
+work=$(in_memory)
+devnet=
+cd "$work" || exit 1
+ln -s "$root/scripts" scripts
+run=scripts/run-mainnet.sh
+trap '$run stop >/dev/null 2>&1; clean_up $devnet' EXIT
+
+chain() {
+    : >devnet.out
+    dsdn-devnet --listen "127.0.0.1:$1" --chain-id celestia --blocks every=100 --first-blocks 3 --home chain --token-file token \
+        >devnet.out 2>devnet.err &
+    devnet=$!
+    wait_line devnet.out
+}
+
+# ---- the env file ----
+cp "$root/.env.mainnet.example" .env.mainnet
+ends 1 $run check
+for name in DA_NAMESPACE DA_TOKEN_FILE DSDN_GENESIS COORDINATOR_KEY; do
+    [ "$(grep -c "$name" err)" = 1 ] || fail "$name is not named once: $(cat err)"
+    says "$name still has the value of the example" err
+done
+port=$(free_port)
+chain "$port"
+export url=http://127.0.0.1:$port
+ns=$(printf '%038d' 0)6473646e2d6d61696e74
+init() { dsdn-coordinator init --network test --key "$1" --da "celestia:$url?namespace=$ns" --chain-id celestia --token-file token.read -o "$2"; }
+succeeds init key genesis.json
+sed 's/"da_chain_id": "celestia"/"da_chain_id": "devnet-1"/' genesis.json >devnet.json
+good=(DA_RPC_URL="$url" DA_NAMESPACE="$ns" DA_TOKEN_FILE="$work/token.write" DSDN_GENESIS="$work/genesis.json"
+    COORDINATOR_DATA="$work/coordinator" COORDINATOR_KEY="$work/key" COORDINATOR_PORT="$(free_port)")
+with() { # with NAME=VALUE...: the good file, and these
+    printf '%s\n' "${good[@]}" "$@" >.env.mainnet
+    chmod 600 .env.mainnet
+}
+refused() { # refused TEXT NAME=VALUE...
+    with "${@:2}"
+    ends 1 $run start coordinator
+    says "$1" err
+    [ "$(wc -l <err)" = 1 ] || fail "more than one line: $(cat err)"
+}
+with DA_NAMESPACE=0102030405060708091011121314151617181920212223242526272829
+ends 1 $run check coordinator
+says "DA_NAMESPACE is an example that goes round" err
+cp key open.key && chmod 644 open.key
+refused "others can read $work/open.key: chmod 600" COORDINATOR_KEY="$work/open.key"
+refused "on the development chain devnet-1" DSDN_GENESIS="$work/devnet.json"
+refused "COORDINATOR_PORT is not a number from 1 to 65535" COORDINATOR_PORT=99999
+refused "DA_RPC_URL is no URL" DA_RPC_URL=localhost:26658
+refused "DA_NETWROK: no program knows this variable" DA_NETWROK=mocha
+refused "which is not DA_NETWORK=mocha" DA_NETWORK=mocha
+# What the manuals of the programs name may stand there.
+for name in $(grep -oh 'Ev [A-Z][A-Z_]*' "$root"/docs/man/dsdn-{coordinator,node,ingress}.1 | sed 's/Ev //' | sort -u); do
+    case $name in DSDN_KEY | DSDN_ENV_FILE) ;; *) grep -qF "[$name]=" $run || fail "$run does not know $name" ;; esac
+done
+
+# ---- a coordinator and a node ----
+is() { $run status "$1" 2>&1 | grep -qF -- "$2"; }
+becomes() { await is "$1" "$2" || fail "$1 does not become \"$2\": $($run status "$1") $(tail -n 3 "$work/$1/run.log")"; }
+node_port=$(free_port)
+with DSDN_NODE_DATA="$work/node" DSDN_NODE_LISTEN=127.0.0.1:"$node_port" DSDN_NODE_HTTP=127.0.0.1:"$(free_port)" \
+    DSDN_COORDINATOR_URL="http://127.0.0.1:${good[6]#*=}"
+set -a
+# shellcheck disable=SC1091
+. ./.env.mainnet
+set +a
+succeeds $run start coordinator
+refuses 1 "another coordinator runs on $work/coordinator" $run run coordinator
+becomes coordinator ready
+operator=$(dsdn key operator.key)
+succeeds dsdn-node init --data node --genesis genesis.json --zone berlin-1 --address "127.0.0.1:$node_port" --capacity 1 \
+    --operator-key operator.key --post
+succeeds $run start node
+becomes node "NOT_ACTIVE: the log has this node as Pending"
+id=$(dsdn key node/key)
+echo "{\"type\": \"NodeStatusSet\", \"payload\": {\"node_id\": \"$id\", \"status\": 1, \"reason\": 0, \"until\": \"0\", \"approvals\": []}}" >admit.json
+succeeds dsdn sign admit.json --genesis genesis.json --key key --nonce 1 -o admit
+curl -s -o /dev/null --data-binary @admit "$DSDN_COORDINATOR_URL/bundles"
+becomes node ready
+
+# ---- the page ----
+# play SECTION: runs what is indented there.
+play() {
+    sed -n "/^## $1\$/,/^## [^$]/p" "$root/docs/MAINNET_OPERATIONS.md" | grep '^    [^ ]' |
+        sed "s/--operator KEY/--operator $operator/; s/HOST:PORT/127.0.0.1:$node_port/; s/ZONE/berlin-1/; s/GIB/1/
+            s|DSDN_BIN=[^ ]*|DSDN_BIN=$work/new|; s/^ *\(.* status\)\$/until \1; do sleep 0.1; done/" >commands # it is not ready at once
+    [ -s commands ] || fail "no commands in: $1"
+    timeout "$patience" bash -e commands >out 2>err </dev/null || fail "$1: $(cat commands out err)"
+}
+mv node/chunks lost
+becomes node "DISK: the chunk store is gone"
+play "A disk is lost"
+becomes node ready
+
+mkdir new
+ln -s "$DSDN_BIN"/dsdn-* new/
+play "A release"
+becomes coordinator ready
+grep -q "$work/new" <(tr '\0' '\n' <"/proc/$(cat coordinator/run.pid)/environ") || fail "not the new programs"
+
+kill -9 "$(cat coordinator/run.pid)"
+await is coordinator "does not run"
+play "A program does not run"
+becomes coordinator ready
+
+# Somebody else has the key: a copy of the machine.  It is stopped, and the first goes on.
+succeeds $run stop coordinator
+cp -r coordinator clone
+other=$(free_port)
+sed "s|^COORDINATOR_DATA=.*|COORDINATOR_DATA=$work/clone|; s|^COORDINATOR_PORT=.*|COORDINATOR_PORT=$other|" .env.mainnet >.env.clone
+chmod 600 .env.clone
+succeeds $run start coordinator
+succeeds $run --env-file .env.clone start coordinator
+publish() { # SEED PORT
+    dsdn-coordinator sample --genesis genesis.json --seed "$1" --events 20 --per-bundle 5 -o "bundles.$1" >/dev/null 2>&1
+    curl -s -m "$patience" -o /dev/null --data-binary "@bundles.$1" "http://127.0.0.1:$2/bundles"
+}
+# Where one was quicker the other followed it, and both have to speak again.
+seed=0
+contradict() {
+    seed=$((seed + 2))
+    publish $seed "$COORDINATOR_PORT" &
+    publish $((seed + 1)) "$other"
+    wait $!
+    file_has "EVIDENCE: EQUIVOCATION: one key signed two headers for one sequence" coordinator/run.log &&
+        file_has "another program signs with this key" coordinator/run.log && file_has "another program signs with this key" clone/run.log
+}
+await contradict || fail "two that sign contradict each other, and nobody says so: $(tail -3 coordinator/run.log)"
+succeeds $run --env-file .env.clone stop coordinator
+becomes coordinator ready
+
+play "A backup was restored"
+becomes coordinator "FRESH_LOCK: the signer's lock is new"
+call devnet.Produce '[1300]' >/dev/null
+becomes coordinator ready
+
+ends 0 $run stop
+ends 1 $run status
+says "node: does not run"
+exit $failed

@@ -1,0 +1,27 @@
+#!/bin/bash
+# Man pages name the commands and options that the programs themselves name, and no others.
+# usage: test_man.sh DIRECTORY with the programs
+bin=$(realpath "$1")
+man=$(realpath "$(dirname "$0")/../../docs/man")
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+cd "$work" || exit 1
+failed=0
+for program in dsdn dsdn-node dsdn-ingress dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet; do
+    "$bin/$program" --help >help || { echo "FAIL: $program --help"; failed=1; }
+    {
+        grep -oE -- '(^|[^a-z-])--[a-z][a-z-]*' help | sed 's/.*--/--/'
+        grep -oE "^(usage:)? +$program [a-z]+" help | sed 's/.* //'
+        # Where commands have options of their own, the one help text does not name them.
+        case $program in dsdn | dsdn-node | dsdn-replay | dsdn-coordinator | dsdn-validator) "$bin/$program" help --man | sed 's/.* /--/' ;; esac
+        echo "--help --version" | tr ' ' '\n'
+    } | grep -vx -- --name | sort -u >said
+    sed -n '/^\.Nm$/{n;s/^\.Cm \([a-z]*\).*/\1/p}' "$man/$program.1" >commands
+    # `--name value` shows how options are written.
+    { grep -oE 'Fl -[a-z][a-z-]*' "$man/$program.1" | sed 's/Fl /-/'; cat commands; } | grep -vx -- --name | sort -u >written
+    diff said written >differ || { echo "FAIL: $program --help (<) and $program.1 (>) differ:"; grep '^[<>]' differ; failed=1; }
+done
+if command -v mandoc >/dev/null; then
+    mandoc -T lint -W warning "$man"/*.1 || failed=1
+fi
+exit $failed

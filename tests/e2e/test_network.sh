@@ -1,0 +1,193 @@
+#!/bin/bash
+# What scripts/dev-run.sh starts is a whole network, and the user's program lives on it: files are stored on three nodes in three
+# zones, two nodes are killed, the files come back, whole and in part; what is deleted goes from all disks.
+# usage: test_network.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator and dsdn-devnet
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+patience=300 # nodes purge in their own time
+bin=$(realpath "$1")
+run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
+work=$(in_memory)
+export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
+trap '"$run" stop; rm -rf "$work"' EXIT
+cd "$work" || exit 1
+
+fail() {
+    echo "FAIL: $*"
+    tail -n 3 network/*.log
+    exit 1
+}
+
+files() { find network/node-*/ -path '*objects*' -type f | wc -l; }
+
+"$run" start >out 2>err || fail "start: $(cat err)"
+head -c 3000000 /dev/urandom >film
+printf 'a short letter' >letter
+: >empty
+for f in film letter empty; do dsdn upload $f -q >out 2>err || fail "upload $f: $(cat err)"; done
+dsdn status film >out || fail "status: $(cat out)"
+grep -q '^3 of 3 copies, 3 zones$' out || fail "status: $(cat out)"
+dsdn verify film >out 2>err || fail "verify: $(cat out err)"
+
+# ---- what it would come to, and why it is where it is
+dsdn estimate film >out 2>err || fail "estimate: $(cat err)"
+grep -q '^sent  *30[0-9]* bytes in 2 chunks' out || fail "estimate: $(cat out)"
+grep -q '^room .* on 4 nodes' out || fail "estimate: $(cat out)"
+dsdn estimate film --copies 9 >out 2>err && fail "estimate finds nine nodes: $(cat out)"
+grep -q 'only 4 nodes can take a copy' err || fail "estimate: $(cat err)"
+dsdn why film >out 2>err || fail "why: $(cat err)"
+[ "$(grep -c 'zone room-.*holds it' out)" = 6 ] || fail "why: $(cat out)"
+sort -c -k 2,2n out || fail "why: chunks stand in no order: $(cat out)"
+node=$(sed -n '1s/.*node \([0-9a-f]*\) .*/\1/p' out)
+dsdn why film "$node" >out 2>err || fail "why of a node: $(cat err)"
+eval "$(sed -n 's/^ *\(dsdn-replay why .*\)/\1/p' out | head -1) --format story" >story 2>err || fail "the events behind it: $(cat err)"
+grep -q ReplicaAdded story || fail "the events behind it: $(cat story)"
+dsdn stake --key network/operator/key >out 2>err || fail "stake: $(cat err)"
+[ "$(grep -c ' 500.00000000 tokens$' out)" = 4 ] || fail "what is locked behind four nodes: $(cat out)"
+dsdn status film --language id >out || fail "status in Indonesian"
+grep -q '^3 dari 3 salinan, 3 zona$' out || fail "status in Indonesian: $(cat out)"
+
+# ---- what is no file
+dsdn upload network >out 2>err && fail "a folder is stored"
+grep -q 'a folder: pack it' err || fail "upload of a folder: $(cat err)"
+dsdn upload <(cat letter) >out 2>err && fail "a pipe is stored: $(cat out)"
+
+# ---- the machine is lost, and its key is not
+mkdir new
+(
+    export DSDN_HOME=$work/home
+    dsdn keys import network/user/key >out
+    dsdn init --genesis network/genesis.json --da "$(text url network/devnet.out)" \
+        --coordinator "$(text listening network/coordinator.out)" >out 2>err || fail "init with a key that was there: $(cat err)"
+    dsdn list >first 2>err || fail "list: $(cat err)"
+    dsdn list --all >all 2>err || fail "list --all: $(cat err)"
+    cmp first all || fail "a new machine does not list the key's files"
+    cd new || exit 1
+    dsdn get film -q 2>err || fail "get by a name that came from the network: $(cat err)"
+    dsdn get "$(sed -n 's/ .* letter$//p' ../all)" -q 2>err || fail "get without -o: $(cat err)"
+) || exit 1
+diff <(dsdn list | sort) <(sort all) || fail "list --all has other files"
+for f in film letter; do cmp $f new/$f || fail "$f is another"; done
+
+"$run" kill 1
+"$run" kill 2
+for f in film letter empty; do
+    dsdn get $f -o back -q --force 2>err || fail "get $f: $(cat err)"
+    cmp $f back || fail "$f is another"
+done
+dsdn get film --from 1234567 --bytes 1000 -o - -q >part 2>err || fail "a part: $(cat err)"
+tail -c +1234568 film | head -c 1000 | cmp - part || fail "another part"
+dsdn get letter -o back -q 2>err && fail "a file that exists is replaced"
+
+"$run" kill 3
+"$run" kill 4
+timeout 30 dsdn get film -o none >out 2>err
+got=$?
+[ $got = 2 ] || fail "get without any node ends with $got: $(cat err)"
+grep -q 'none of the nodes that have it runs' err || fail "get without any node: $(cat err)"
+
+for n in 1 2 3 4; do "$run" again $n; done
+"$run" wipe 3 || fail "wipe"
+
+# ---- a damaged copy is named, and healed
+healed() { dsdn status film >out 2>&1 && [ "$(find network/node-3/chunks/objects -type f | wc -l)" -gt 0 ]; }
+await healed || fail "three copies, after two nodes were killed and one was wiped: $(cat out)"
+whole() { dsdn verify film >out 2>err; }
+await whole || fail "verify after a disk was wiped: $(cat out err)"
+name="node-2" # alone in its zone: a copy of node 1 may be one too many since the wipe, and go
+victim=$(find "network/$name/chunks/objects" -type f -size +1M | head -1)
+chmod u+w "$victim"
+flip "$victim" 1000000
+dsdn-node scrub --now --data "network/$name" >out || fail "scrub: $(cat out)"
+until_says "a chunk is lost here" "network/$name.log"
+await whole || fail "verify after a byte was flipped: $(cat out err)"
+
+# ---- a node that stands still holds up nobody who reads, and is named
+slow=$(cat network/node-4.pid)
+kill -STOP "$slow"
+dsdn get film -o back -q --force 2>err
+got=$?
+kill -CONT "$slow"
+[ $got = 0 ] || fail "get beside a node that stands still: $(cat err)"
+cmp film back || fail "film is another"
+
+# A disk that vanished is told, and so is its return.
+ready() { curl -s -m 60 "http://127.0.0.1:$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' network/node-1.out)/ready"; }
+tells() { ready | grep -q "$1"; }
+await tells '"ready":true' || fail "/ready does not say that it is: $(ready)"
+mv network/node-1/chunks network/node-1/away
+await tells '"DISK"' || fail "/ready does not name the disk: $(ready)"
+mv network/node-1/away network/node-1/chunks
+await tells '"ready":true' || fail "/ready does not say that it is: $(ready)"
+
+# A killed coordinator holds up nobody for longer than it is away: what was not handed over is handed over again.
+dsdn rent pay 1 -q >out 2>err || fail "rent: $(cat err)" # who paid enough uploads without it
+"$run" kill coordinator
+head -c 70000 /dev/urandom >late
+timeout 50 dsdn upload late >stored 2>err &
+upload=$!
+until_says "waiting for the log" err
+dsdn status film >out 2>&1 || fail "status beside an upload: $(cat out)"
+dsdn list | grep -q " late .*not stored yet" || fail "an upload on its way is not in the list"
+until_says "waiting for the coordinator" err
+"$run" again coordinator
+wait $upload || fail "an upload without a coordinator: $(cat err)"
+grep -q "the coordinator answers again" err || fail "what was waited for: $(cat err)"
+object=$(cat stored)
+[ "$(dsdn upload late -q)" = "$object" ] || fail "the same file is another object"
+cp -r "$DSDN_HOME" elsewhere # the same user on another machine, who does not hear of what follows
+dsdn delete late >out 2>err || fail "delete: $(cat err)"
+dsdn get "${object%% *}" -o back -q --force 2>err && fail "a deleted file is given back while its copies are there"
+grep -q "it was deleted" err || fail "get of a deleted file: $(cat err)"
+[ "$(DSDN_HOME=elsewhere dsdn upload late -q)" = "$object" ] && fail "what was deleted from another machine counts as stored"
+DSDN_HOME=elsewhere dsdn delete late >out 2>err || fail "delete from another machine: $(cat err)"
+dsdn list | grep " late" && fail "a deleted file is in the list"
+[ "$(dsdn upload late -q)" = "$object" ] && fail "a deleted file counts as stored"
+dsdn delete late >out 2>err || fail "delete: $(cat err)"
+
+# A DA node that is away is waited for, and named.
+"$run" kill devnet
+dsdn status film >out 2>err &
+status=$!
+until_says "waiting for the node of the DA layer" err
+"$run" again devnet
+wait $status || fail "status after the DA node was away: $(cat err)"
+
+dsdn delete film >out 2>err || fail "delete: $(cat err)"
+dsdn delete letter >out 2>err || fail "delete: $(cat err)"
+dsdn delete empty >out 2>err || fail "delete: $(cat err)"
+# A copy that was brought to a node to which the log then did not give it lies there for a day, or until somebody asks.
+gone() {
+    local n
+    for n in 1 2 3 4; do dsdn-node scrub --now --data "network/node-$n" >out 2>&1 || return 1; done
+    [ "$(files)" = 0 ]
+}
+await gone || fail "deleted files are left: $(files)"
+dsdn get film -o back -q --force 2>err && fail "a deleted file is there"
+
+# ---- the other names of the program, and what they have to do with chunks and nodes
+storage-cli put letter -q >hashes 2>err || fail "put: $(cat err)"
+held() { find network/node-*/chunks/objects -type f -exec basename {} \; | sort -u | cmp -s - <(sort -u hashes); }
+await held || fail "nodes hold other chunks than $(cat hashes)"
+cp hashes first
+storage-cli put letter -q >hashes 2>err || fail "put again: $(cat err)"
+cmp first hashes || fail "the same file has other chunks"
+
+# ---- what cannot be stored in one way can be in another, though it was begun
+timeout 50 dsdn upload late --copies 9 >out 2>err &
+until_says " of 9, waiting for a node in " err # also where nobody sees a line that changes
+kill $!
+wait $! && fail "nine copies on four nodes"
+dsdn upload late -q >out 2>err || fail "three copies, after nine were begun: $(cat err)"
+dsdn-agent help node | grep -q '^usage: dsdn-agent node register' || fail "help does not know the name that it was called by"
+dsdn-node init --data more --genesis network/genesis.json --zone room-d --address 127.0.0.1:1 --capacity 1 --operator "$(dsdn keys)" >out
+dsdn node register --zone room-d --addr 127.0.0.1:1 --node-key more/key >out 2>err && fail "a node is registered without a stake"
+grep -q "needs 500.00000000 tokens behind it first" err || fail "node register: $(cat err)"
+dsdn stake "$(dsdn key more/key)" 500 >out 2>err || fail "stake: $(cat err)"
+dsdn-agent node register --zone room-d --addr 127.0.0.1:1 --capacity-gb 1 --node-key more/key >out 2>err || fail "node register: $(cat err)"
+grep -q "^$(dsdn key more/key) is registered" out || fail "node register: $(cat out)"
+dsdn node register --zone room-d --addr 127.0.0.1:1 --node-key more/key >out 2>err && fail "a node is registered twice"
+dsdn node register --zone room-d --addr somewhere >out 2>err && fail "a node without a port is registered"
+grep -q "HOST:PORT" err || fail "node register: $(cat err)"
+exit 0

@@ -1,0 +1,150 @@
+#!/bin/bash
+# Linux programs as workloads, on a network with real processes (docs/programs.md): two nodes of different operators come to the same,
+# whatever the program does, also when they are killed in the middle of it; they are paid for what it took; and a node on a machine that
+# cannot isolate programs says so.
+# usage: test_programs.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator, dsdn-devnet, dsdn-ingress and dsdn-replay
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+bin=$(realpath "$1")
+run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
+work=$(in_memory)
+export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
+export DSDN_NODE_COMPUTE=1 DSDN_NODE_COMPUTE_LINUX=1 DSDN_OPERATORS=4
+trap '"$run" stop; rm -rf "$work"' EXIT
+cd "$work" || exit 1
+
+fail() {
+    echo "FAIL: $*"
+    for log in network/node-*.log; do tail -n 3 "$log"; done
+    exit 1
+}
+
+cat >tool.c <<'END'
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+int main(void)
+{
+    char word[16] = "";
+    int a = 0, b = 0;
+    if (scanf("%15s %d %d", word, &a, &b) < 1) return 2;
+    fprintf(stderr, "to %s\n", word);
+    if (strcmp(word, "add") == 0) return printf("%d\n", a + b) < 0;
+    if (strcmp(word, "wait") == 0) return sleep((unsigned)a) || puts("waited") < 0;
+    if (strcmp(word, "crash") == 0) abort();
+    while (strcmp(word, "fork") == 0) fork();
+    while (strcmp(word, "write") == 0) puts("more and more");
+    for (;;) continue;
+}
+END
+cc -O1 -static -o tool tool.c || fail "compiling"
+cc -O1 -o dynamic tool.c || fail "compiling"
+for word in "add 20 22" "crash" "loop" "fork" "write" "wait 10"; do echo "$word" >"${word%% *}"; done
+
+# ---- on this machine
+dsdn run dynamic --here 2>err && fail "a program that is not static"
+grep -q "is not static" err || fail "a program that is not static: $(cat err)"
+dsdn run tool --here --input add >out 2>err
+if grep -q "no program can be isolated here" err; then
+    echo "skipped: $(cat err)"
+    exit 0
+fi
+[ "$(cat out err)" = "42
+to add" ] || fail "here: $(cat out err)"
+mkdir root && cp tool root/main
+tar --format=ustar -C root -cf tool.tar .
+[ "$(dsdn run tool.tar --here --input add -q)" = 42 ] || fail "an archive"
+ends 0 dsdn run tool --here --input add --steps 5
+says "--steps has no effect" err
+cp tool foreign && printf '\363' | dd of=foreign bs=1 seek=18 conv=notrunc status=none # RISC-V
+refuses 4 "built for another processor: this machine runs" dsdn run foreign --here
+refuses 4 "nodes run only x86-64 programs" dsdn run foreign
+if command -v go >/dev/null; then
+    printf 'package main\nfunc main() { c := make(chan int); go func() { c <- 42 }(); println(<-c) }\n' >main.go
+    CGO_ENABLED=0 GOCACHE=$work/go-cache go build -gcflags='all=-N -l' -o go-tool main.go || fail "compiling Go"
+    ends 0 dsdn run go-tool --here
+    says 42 err
+fi
+
+# ---- by nodes
+"$run" start >out 2>err || fail "start: $(cat err)"
+first() { [ "$(dsdn run tool --input add -q 2>err)" = 42 ]; }
+await first || fail "run: $(cat err; dsdn status)" # once the log knows which nodes take such programs
+ends 0 dsdn estimate dynamic # it may be meant for storing
+says "cannot run   the binary is not static" out
+refuses 4 "is not static" dsdn estimate dynamic --input add
+dsdn estimate tool >out || fail "estimate"
+grep -q "^run  *at most 0.* tokens, by 2 nodes$" out && ! grep -q "^heavy" out || fail "estimate: $(cat out)"
+ends 0 dsdn estimate tool --memory 4096
+says "nodes of class DataCenter get it first"
+says "the most that one takes is --memory 512"
+
+# order WORD OPTION...: orders it, and remembers its number.
+order() {
+    dsdn run tool --input "$1" --no-wait -q "${@:2}" >"$1.number" 2>err || fail "$1: $(cat err)"
+}
+status_says() { dsdn status "$(cat "$1.number")" -q >status && grep -q "$2" status; }
+# ends_so WORD TEXT: what a user is told about it.
+ends_so() {
+    await status_says "$1" "done by nodes" || fail "$1 has no result: $(dsdn status)"
+    dsdn result "$(cat "$1.number")" -q >out 2>err
+    [ $? = 6 ] && grep -q "the program $2" err && [ ! -s out ] || fail "$1: $(cat out err)"
+}
+order crash
+order write
+order loop --seconds 2
+order fork --seconds 2 --processes 4
+ends_so crash "was killed by signal 6"
+ends_so write "was killed by signal 25"
+ends_so loop "used up its time: it had --seconds 2"
+ends_so fork "used up its time"
+[ "$(dsdn logs "$(cat crash.number)" -q)" = "to crash" ] || fail "logs"
+
+# ---- they are paid for what it took
+await status_says loop "costs 0" || fail "nobody is paid: $(cat status)"
+grep -q "done by nodes [0-9a-f]*, [0-9a-f]*: [0-9]* ms of a processor, 0 bytes of output" status || fail "status: $(cat status)"
+two_paid() { # the coordinator reads the log in its own time
+    paid=$(dsdn-replay query network/coordinator/log --table receipt --format ndjson --quiet | grep -c "\"workload\":\"$(cat loop.number)\"")
+    [ "$paid" = 2 ]
+}
+await two_paid || fail "$paid nodes are paid"
+
+# ---- either of the two has the result
+order add
+await status_says add "done by nodes" || fail "add has no result: $(dsdn status)"
+both=()
+for id in $(sed -n 's/.*done by nodes \([0-9a-f]*\), \([0-9a-f]*\):.*/\1 \2/p' status); do
+    for n in 1 2 3 4; do [[ $(dsdn key "network/node-$n/key") != "$id"* ]] || both+=("$n"); done
+done
+"$run" kill "${both[0]}"
+[ "$(dsdn result "$(cat add.number)" -q 2>err)" = 42 ] || fail "without the first node: $(cat err)"
+"$run" kill "${both[1]}"
+refuses 2 "none of the 2 nodes that ran it gives the result" dsdn result "$(cat add.number)" -q
+for n in "${both[@]}"; do "$run" again "$n"; done
+
+# ---- who runs it is killed in the middle
+order wait --seconds 1800
+number=$(cat wait.number)
+run_it() {
+    running=
+    for n in 1 2 3 4; do
+        [ ! -e "network/node-$n/work/$number/order" ] || [ -e "network/node-$n/work/$number/said" ] || running="$running $n"
+    done
+    [ -n "$running" ]
+}
+await run_it || fail "nobody runs it: $(dsdn status)"
+for n in $running; do "$run" kill "$n"; done
+for n in $running; do "$run" again "$n"; done
+await status_says wait "done by node" || fail "no result: $(dsdn status)"
+[ "$(dsdn result "$number" -q)" = waited ] || fail "another result"
+
+# ---- a machine that cannot do it
+"$run" kill 4
+DSDN_NODE_COMPUTE_CGROUP=$work "$run" again 4
+http=$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' network/node-4.out)
+unable() { curl -s -m "$patience" "http://127.0.0.1:$http/ready" | grep -q '"ISOLATION".*lacks memory.max'; }
+await unable || fail "it is ready: $(curl -s "http://127.0.0.1:$http/ready")"
+grep -q "no program can be isolated here" network/node-4.log || fail "it does not say so"

@@ -1,0 +1,40 @@
+#!/bin/bash
+# What the first released version wrote opens, whole, with the roots that it had, and what it offered to programs outside of
+# the tree still compiles: tests/released/ holds data written by that version, and its embedding example with a catalogue of
+# its own.  usage: test_released.sh BIN
+set -euo pipefail
+bin=$(cd "$1" && pwd)
+here=$(cd "$(dirname "$0")/.." && pwd)/released
+work=$(mktemp -d)
+trap 'kill $(jobs -p) 2>/dev/null || true; rm -rf "$work"' EXIT
+cp -r "$here/." "$work/"
+cd "$work"
+
+generated=26df0f2c568b9e6083c6abf129275a3d7334aa42177f8729f956b39968dfa7c9
+published=9c6b6b6e34732b3f0eb950c3b316bc0cde72cd332c983cd73b88e2a5ae0d4678
+bad=0
+same() { # WHAT WANTED GOT
+    [ "$2" = "$3" ] && return
+    echo "$1: '$3', not '$2'"
+    bad=1
+}
+root() { "$bin/dsdn-replay" "$@" --quiet 2>>messages | sed -n 's/^root: *//p'; }
+
+same "an archive" $generated "$(root --verify log.dsdn)"
+same "a log directory" $generated "$(root --verify directory)"
+same "a checkpoint and the rest" $generated "$(root --from checkpoint:batch-2.ckp log.dsdn)"
+"$bin/dsdn-replay" checkpoint create log.dsdn --at seq:2 -o again.ckp >/dev/null
+cmp batch-2.ckp again.ckp || bad=1
+"$bin/dsdn-replay" prove --check node.proof --root $generated >/dev/null || bad=1
+same "an archive with proofs" $published "$(root recorded.dsdn --genesis genesis.json)"
+same "a coordinator's log" $published "$(root coordinator/log --genesis genesis.json)"
+same "a follower's state" $published "$(root follower --genesis genesis.json)"
+
+"$bin/dsdn-devnet" --listen 127.0.0.1:0 --home devnet --blocks demand --skip-auth >devnet.out 2>>messages &
+for _ in $(seq 300); do [ -s devnet.out ] && break; sleep 0.1; done
+url=$(sed -n 's/.*"url": *"\([^"]*\)".*/\1/p' devnet.out)
+height=$(curl -s --max-time 30 -d '{"jsonrpc":"2.0","id":1,"method":"header.LocalHead","params":[]}' "$url" |
+    sed -n 's/.*"height": *"\([0-9]*\)".*/\1/p' | head -1)
+same "a devnet's blocks" 25 "$height"
+
+[ $bad = 0 ] || { cat messages; exit 1; }

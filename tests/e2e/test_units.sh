@@ -1,0 +1,31 @@
+#!/bin/bash
+# The units of packaging/systemd are what systemd understands, name options that the programs have, and keep services apart
+# from the rest of the machine.
+# usage: test_units.sh DIRECTORY with the programs
+bin=$(realpath "$1")
+units=$(realpath "$(dirname "$0")/../../packaging/systemd")
+command -v systemd-analyze >/dev/null || { echo "no systemd-analyze: the units are not checked"; exit 0; }
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+failed=0
+for unit in "$units"/*.service; do
+    name=$(basename "$unit" .service)
+    name=${name/%@/@someone} # a template is checked as an instance
+    read -r program command _ < <(sed -n 's/^ExecStart=//p' "$unit")
+    [[ $command == [a-z]* ]] || command=run
+    sed "s|^ExecStart=|&$bin/|" "$unit" >"$work/$name.service"
+    said=$(systemd-analyze verify --man=no "$work/$name.service" 2>&1) && [ -z "$said" ] || { echo "FAIL: $name: $said"; failed=1; }
+    systemd-analyze security --offline=yes --threshold=20 "$work/$name.service" >"$work/out" 2>&1 ||
+        { echo "FAIL: $name: $(tail -1 "$work/out")"; failed=1; }
+    for option in $(grep -o ' --[a-z-]*' "$unit" | sort -u); do
+        { "$bin/$program" --help; "$bin/$program" "$command" --help 2>/dev/null; } | grep -q -- "^  .*$option " || { echo "FAIL: $name has no $option"; failed=1; }
+    done
+done
+# The drop-in for Linux programs is valid with its unit, and lifts what a program would inherit.
+mkdir "$work/dsdn-node.service.d" && cp "$units/../compute-linux/dsdn-node.conf" "$work/dsdn-node.service.d"
+said=$(systemd-analyze verify --man=no "$work/dsdn-node.service" 2>&1) && [ -z "$said" ] || { echo "FAIL: the drop-in: $said"; failed=1; }
+SYSTEMD_LOG_LEVEL=debug systemd-analyze verify --man=no "$work/dsdn-node.service" >"$work/out" 2>/dev/null
+for setting in "OOMPolicy: continue" "MemoryDenyWriteExecute: no" "ProtectHostname: no"; do
+    grep -q "$setting" "$work/out" || { echo "FAIL: with the drop-in the node lacks $setting"; failed=1; }
+done
+exit $failed

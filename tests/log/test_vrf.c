@@ -1,0 +1,124 @@
+/* ECVRF: published vectors, every changed byte, and the stricter rule for points. */
+#include "tests/support/group_keys.h"
+
+#include "log/vrf.h"
+
+static bool as_published(const json_t *one)
+{
+    enum dsdn_vrf_suite suite = (enum dsdn_vrf_suite)json_integer_value(json_object_get(one, "suite"));
+    const json_t *valid = json_object_get(one, "valid"), *input = json_object_get(one, "alpha");
+    uint8_t text[4096], key[32], proof[DSDN_VRF_PROOF_LEN], hash[64] = {0}, want[64], own[DSDN_VRF_PROOF_LEN];
+    size_t len = hex_len(input);
+    assert_true(len <= sizeof text);
+    hex_of(input, text, len);
+    hex_of(json_object_get(one, "pk"), key, 32);
+    hex_of(json_object_get(one, "pi"), proof, sizeof proof);
+    bool good = dsdn_vrf_verify(suite, key, text, len, proof, hash);
+    assert_int_equal(good, !valid || json_is_true(valid));
+    if (!good) {
+        assert_true(sodium_is_zero(hash, 64));
+        return true;
+    }
+    struct dsdn_sign_key secret;
+    hex_of(json_object_get(one, "sk"), want, 32);
+    dsdn_sign_key_from_seed(&secret, want);
+    assert_memory_equal(secret.public_key, key, 32);
+    hex_of(json_object_get(one, "beta"), want, 64);
+    assert_memory_equal(hash, want, 64);
+    assert_true(dsdn_vrf_prove(suite, &secret, text, len, own));
+    assert_memory_equal(own, proof, sizeof proof);
+    assert_true(dsdn_vrf_hash(suite, proof, hash));
+    assert_memory_equal(hash, want, 64);
+    return true;
+}
+
+static void published_cases(void **state)
+{
+    (void)state;
+    each_vector("ecvrf-", as_published);
+}
+
+static const enum dsdn_vrf_suite suites[2] = {DSDN_VRF_TAI, DSDN_VRF_ELL2};
+
+static void any_input(void **state)
+{
+    (void)state;
+    for (size_t round = 0; round < 200; round++) {
+        struct dsdn_sign_key key, other;
+        uint8_t input[200], seed[32], proof[DSDN_VRF_PROOF_LEN], hash[64];
+        random_bytes(seed, 32);
+        dsdn_sign_key_from_seed(&key, seed);
+        random_bytes(seed, 32);
+        dsdn_sign_key_from_seed(&other, seed);
+        random_bytes(input, sizeof input);
+        enum dsdn_vrf_suite suite = suites[round % 2];
+        assert_true(dsdn_vrf_prove(suite, &key, input, round, proof));
+        assert_true(dsdn_vrf_verify(suite, key.public_key, input, round, proof, hash));
+        assert_false(dsdn_vrf_verify(suite, other.public_key, input, round, proof, hash));
+        assert_false(dsdn_vrf_verify(suite, key.public_key, input, round + 1, proof, hash));
+        assert_false(dsdn_vrf_verify(suites[(round + 1) % 2], key.public_key, input, round, proof, hash));
+    }
+}
+
+static void every_bit_of_a_proof(void **state)
+{
+    (void)state;
+    const uint8_t seed[32] = {5};
+    struct dsdn_sign_key key;
+    dsdn_sign_key_from_seed(&key, seed);
+    for (int s = 0; s < 2; s++) {
+        uint8_t proof[DSDN_VRF_PROOF_LEN];
+        assert_true(dsdn_vrf_prove(suites[s], &key, "x", 1, proof));
+        for (unsigned bit = 0; bit < 8 * DSDN_VRF_PROOF_LEN; bit++) {
+            proof[bit / 8] ^= (uint8_t)(1u << bit % 8);
+            assert_false(dsdn_vrf_verify(suites[s], key.public_key, "x", 1, proof, NULL));
+            proof[bit / 8] ^= (uint8_t)(1u << bit % 8);
+        }
+        assert_true(dsdn_vrf_verify(suites[s], key.public_key, "x", 1, proof, NULL));
+    }
+}
+
+/* Keys and Gammas that the RFC's own rule takes, or that libsodium adds without a word. */
+static void points_that_are_none(void **state)
+{
+    (void)state;
+    const uint8_t seed[32] = {6};
+    struct dsdn_sign_key key;
+    dsdn_sign_key_from_seed(&key, seed);
+    for (size_t i = 0; i < BAD_POINTS; i++) {
+        uint8_t proof[DSDN_VRF_PROOF_LEN], point[32], moved[32];
+        assert_true(dsdn_vrf_prove(suites[i % 2], &key, "y", 1, proof));
+        bad_point(i, point);
+        assert_false(dsdn_vrf_verify(suites[i % 2], point, "y", 1, proof, NULL));
+        if (i < 5 && crypto_core_ed25519_add(moved, proof, point) == 0 && !dsdn_equal32(moved, proof)) {
+            memcpy(proof, moved, 32); /* the same hash, another proof */
+            assert_false(dsdn_vrf_verify(suites[i % 2], key.public_key, "y", 1, proof, NULL));
+        }
+        memcpy(proof, point, 32);
+        assert_false(dsdn_vrf_verify(suites[i % 2], key.public_key, "y", 1, proof, NULL));
+    }
+}
+
+/* A suite that does not exist proves nothing. */
+static void other_suites(void **state)
+{
+    (void)state;
+    const uint8_t seed[32] = {7};
+    uint8_t proof[DSDN_VRF_PROOF_LEN] = {0};
+    struct dsdn_sign_key key;
+    dsdn_sign_key_from_seed(&key, seed);
+    assert_false(dsdn_vrf_prove((enum dsdn_vrf_suite)1, &key, "z", 1, proof));
+    assert_true(dsdn_vrf_prove(DSDN_VRF_TAI, &key, "z", 1, proof));
+    assert_false(dsdn_vrf_verify((enum dsdn_vrf_suite)1, key.public_key, "z", 1, proof, NULL));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(published_cases),      cmocka_unit_test(any_input),
+        cmocka_unit_test(every_bit_of_a_proof), cmocka_unit_test(points_that_are_none),
+        cmocka_unit_test(other_suites),
+    };
+    if (dsdn_sign_self_test(NULL)) return 1;
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,524 @@
+/* What the coordinator makes of what it sees of primary and layers: which way batches go, who is asked to
+ * certify them, what the primary gets, and what people are told.  Log, node and layers are numbers that a
+ * table changes. */
+#include "apps/coordinator/contract.h"
+#include "services/coordinator/coordinator.h"
+#include "tests/support/fail_call.h"
+#include "tests/support/scratch.h"
+
+enum { SECOND = 1000, START = 1000 * SECOND };
+
+static struct {
+    uint64_t now_ms;
+    /* the primary: makes a block a second; refuses so many submissions in a row */
+    bool up;
+    uint32_t refuses;
+    uint64_t height, unread;
+    /* enough members answer */
+    bool quorum, store;
+    /* the log, and what the publisher has beyond it */
+    uint64_t next, included, durable, settled;
+    uint32_t uncertified; /* so many of the newest batches have no certificate here */
+    bool has_batch, late, drill;
+    /* what came of it */
+    char offered; /* 'q'uorum, 'e'mergency, 0: to nobody */
+    bool asked;   /* members are asked as in an outage */
+    size_t recalled; /* bytes of the batch that members need not give up */
+    char said[4096];
+} world;
+
+/* ---- what outage.c asks ---- */
+
+uint64_t coordinator_ticks(void)
+{
+    return world.now_ms;
+}
+
+uint64_t coordinator_now(void)
+{
+    return 1800000000000 + world.now_ms;
+}
+
+bool drills_on(const struct coordinator *c)
+{
+    (void)c;
+    return world.drill;
+}
+
+#define WRAPPED(type, name, ...)                                                                             \
+    type __wrap_##name(__VA_ARGS__);                                                                         \
+    type __wrap_##name(__VA_ARGS__)
+
+WRAPPED(void, dsdn_follow_status, const struct dsdn_follow *f, struct dsdn_follow_status *status)
+{
+    (void)f;
+    *status = (struct dsdn_follow_status){
+        .next = world.next, .included = world.included, .settled = world.settled, .durable = world.durable,
+        .newest.height = world.height};
+}
+
+WRAPPED(int, dsdn_follow_sync, struct dsdn_follow *f, struct dsdn_error *error)
+{
+    int rc = call_fails("sync", error);
+    if (!rc) world.durable = world.next;
+    return (void)f, rc;
+}
+
+WRAPPED(struct dsdn_store *, dsdn_follow_store, struct dsdn_follow *f)
+{
+    return (void)f, NULL;
+}
+
+WRAPPED(struct dsdn_reader_head, dsdn_reader_head, const struct dsdn_reader *reader)
+{
+    (void)reader;
+    return (struct dsdn_reader_head){.height = world.height + world.unread};
+}
+
+WRAPPED(const struct dsdn_submitter_trouble *, dsdn_submitter_trouble, const struct dsdn_submitter *s)
+{
+    static struct dsdn_submitter_trouble trouble;
+    (void)s;
+    trouble.cnt = world.refuses;
+    return &trouble;
+}
+
+WRAPPED(void, dsdn_publisher_status, const struct dsdn_publisher *p, struct dsdn_publisher_status *status)
+{
+    (void)p;
+    *status = (struct dsdn_publisher_status){.late = world.late};
+}
+
+WRAPPED(struct dsdn_view, dsdn_publisher_first, const struct dsdn_publisher *p)
+{
+    (void)p;
+    return (struct dsdn_view){(const uint8_t *)"batch", world.has_batch ? 5 : 0};
+}
+
+WRAPPED(uint64_t, dsdn_signer_floor, const struct dsdn_signer_file *f)
+{
+    return (void)f, world.settled;
+}
+
+WRAPPED(const struct dsdn_signed *, dsdn_signer_find, const struct dsdn_signer_file *f, uint64_t sequence)
+{
+    return (void)f, (void)sequence, NULL;
+}
+
+FAILS(dsdn_shelf_settled, (struct dsdn_shelf * a, uint64_t b, ERROR), (a, b, why))
+
+WRAPPED(uint32_t, dsdn_outage_blobs, const struct dsdn_shelf *shelf, struct dsdn_store *store, uint64_t from,
+        uint32_t cnt, size_t bytes_max, struct dsdn_buffer *buffers, struct dsdn_view *blobs)
+{
+    (void)shelf, (void)store, (void)buffers, (void)blobs;
+    assert_int_equal(from, world.included);
+    assert_int_equal(world.durable, world.next); /* the log gives only what is on the disk */
+    assert_int_equal(bytes_max, DSDN_SUBMIT_BYTES_MAX);
+    return cnt - world.uncertified;
+}
+
+/* ---- layers ---- */
+
+static uint8_t quorum, store;
+
+int fallback_open(struct fallback *f, const char *layers, const uint8_t *genesis, struct dsdn_follow *follow,
+                  struct dsdn_shelf *shelf, struct dsdn_error *error)
+{
+    (void)genesis, (void)follow, (void)shelf;
+    if (strstr(layers, "quorum:")) f->layers[f->cnt++].sockets = (struct layer *)(void *)&quorum;
+    if (strstr(layers, "emergency:")) f->layers[f->cnt++].sockets = (struct layer *)(void *)&store;
+    return call_fails("open", error);
+}
+
+void fallback_close(struct fallback *f)
+{
+    f->cnt = 0;
+}
+
+bool layer_is_quorum(const struct layer *l)
+{
+    return l == (const struct layer *)(void *)&quorum;
+}
+
+int fallback_resume(struct fallback *f, struct dsdn_error *error)
+{
+    return (void)f, call_fails("resume", error);
+}
+
+int fallback_turn(struct fallback *f, bool away, struct dsdn_error *error)
+{
+    world.asked = away;
+    return (void)f, call_fails("turn", error);
+}
+
+bool fallback_works(const struct fallback *f, bool of_quorum)
+{
+    (void)f;
+    return of_quorum ? world.quorum : world.store;
+}
+
+int fallback_offer(struct fallback *f, bool to_quorum, struct dsdn_view batch, struct dsdn_error *error)
+{
+    (void)f;
+    assert_true(batch.len > 0);
+    world.offered = to_quorum ? 'q' : 'e';
+    return call_fails("offer", error);
+}
+
+void fallback_recall(struct fallback *f, struct dsdn_view batch)
+{
+    (void)f;
+    world.recalled = batch.len;
+}
+
+/* ---- the coordinator around it ---- */
+
+static struct coordinator c;
+static struct options options;
+static struct dsdn_lines lines;
+static struct path dir;
+static struct dsdn_error error;
+
+static void hear(void *self, const char *line, size_t len)
+{
+    size_t at = strlen(world.said);
+    (void)self;
+    snprintf(world.said + at, sizeof world.said - at, "%.*s\n", (int)len, line);
+}
+
+static void open_with(const char *layers)
+{
+    world.now_ms = START;
+    world.up = world.quorum = world.store = world.has_batch = true;
+    dir = scratch_make();
+    lines = (struct dsdn_lines){.fd = -1, .also = hear};
+    options = (struct options){.data = dir.text, .fallback = layers};
+    c = (struct coordinator){.options = &options, .lines = &lines, .health.begun_ms = START};
+    c.genesis.event.chain_profile = DSDN_PROFILE_DEVNET; /* 5 s, 30 s, 180 s, a look a second */
+    assert_int_equal(outage_open(&c, &error), 0);
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    memset(&world, 0, sizeof world);
+    world.next = world.included = 10;
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    outage_close(&c.outage);
+    scratch_remove(&dir);
+    return 0;
+}
+
+static void pass(uint32_t seconds)
+{
+    for (uint32_t i = 0; i < seconds; i++) {
+        world.now_ms += SECOND;
+        if (world.up) world.height++, c.health.head_ms = world.now_ms;
+        world.offered = 0;
+        assert_int_equal(outage_turn(&c, &error), 0);
+        assert_int_equal(outage_offer(&c, &error), 0);
+    }
+}
+
+/* ---- cases ---- */
+
+/* What changes, how long that lasts, and how it is then. */
+struct row {
+    const char *what;
+    bool up, quorum, store;
+    uint32_t refuses, certified, included; /* certified, included: batches more, by then */
+    bool late;
+    uint32_t seconds;
+    int status; /* enum dsdn_primary_status */
+    char offered;
+    bool publishes, saves;
+    uint32_t brings;
+    const char *said; /* NULL: nothing new */
+};
+
+enum { H = DSDN_PRIMARY_HEALTHY, W, D, E, R };
+
+static void play(const struct row *rows, size_t cnt)
+{
+    struct dsdn_view blobs[DSDN_OUTAGE_BATCHES];
+    for (const struct row *r = rows; r < rows + cnt; r++) {
+        world.up = r->up, world.quorum = r->quorum, world.store = r->store;
+        world.refuses = r->refuses, world.late = r->late;
+        world.next += r->certified, world.included += r->included;
+        world.said[0] = 0;
+        pass(r->seconds);
+        enum dsdn_primary_status status = c.outage.rules.monitor.status;
+        if ((int)status != r->status) fail_msg("%s: %s", r->what, dsdn_primary_status_name(status));
+        if (world.offered != r->offered) fail_msg("%s: offered to '%c'", r->what, world.offered);
+        if (outage_publishes(&c) != r->publishes) fail_msg("%s: publishes %d", r->what, !r->publishes);
+        if (outage_saves(&c) != r->saves) fail_msg("%s: saves %d", r->what, !r->saves);
+        if (world.asked != (outage_routes(&c.outage) || outage_pending(&c) || r->late))
+            fail_msg("%s: members are asked %d", r->what, world.asked);
+        if (r->said ? !strstr(world.said, r->said) : world.said[0] != 0)
+            fail_msg("%s: %s", r->what, world.said);
+        uint32_t brings = outage_post(&c, blobs, &error);
+        if (brings != r->brings) fail_msg("%s: brings %u", r->what, brings);
+        if (brings) outage_posted(&c, world.height + 1);
+    }
+}
+#define PLAY(rows) play(rows, sizeof rows / sizeof *rows)
+
+static void both_layers(void **state)
+{
+    static const struct row rows[] = {
+        {"all is well", 1, 1, 1, 0, 0, 0, 0, 60, H, 0, true, true, 0, NULL},
+        {"no block for a while", 0, 1, 1, 0, 0, 0, 0, 10, W, 0, true, true, 0, NULL},
+        {"nor later", 0, 1, 1, 0, 0, 0, 0, 25, D, 'q', false, true, 0, "batches go to the quorum"},
+        {"certified, and nowhere to bring", 0, 1, 1, 0, 3, 0, 0, 10, D, 'q', false, true, 0, NULL},
+        {"the quorum goes, too", 0, 0, 1, 0, 0, 0, 0, 5, E, 'e', false, true, 0, "go to the emergency store"},
+        {"and comes back", 0, 1, 1, 0, 2, 0, 0, 5, E, 'q', false, true, 0, NULL},
+        {"the primary is back", 1, 1, 1, 0, 0, 0, 0, 5, R, 0, false, true, 5, "is back, and lacks 5 batches"},
+        {"it has them", 1, 1, 1, 0, 0, 5, 0, 3, H, 0, true, true, 0, "over"},
+    };
+    (void)state;
+    open_with("quorum:a:1,b:1,c:1 emergency:http://s/witness");
+    PLAY(rows);
+}
+
+/* A batch that only a certificate can save is offered while the primary works, and given up after a while. */
+static void late_batches(void **state)
+{
+    static const struct row rows[] = {
+        {"in time", 1, 1, 1, 0, 0, 0, 0, 10, H, 0, true, true, 0, NULL},
+        {"late", 1, 1, 1, 0, 0, 0, 1, 15, H, 'q', true, true, 0, NULL},
+        {"in vain", 1, 1, 1, 0, 0, 0, 1, 10, H, 'q', true, false, 0, NULL},
+        {"another one took its place", 1, 1, 1, 0, 0, 0, 0, 2, H, 0, true, true, 0, NULL},
+        {"the store where the quorum is away", 1, 0, 1, 0, 0, 0, 1, 2, H, 'e', true, true, 0, NULL},
+        {"in an outage it may take long", 0, 1, 1, 0, 0, 0, 1, 100, D, 'q', false, true, 0, "to the quorum"},
+    };
+    (void)state;
+    open_with("quorum:a:1,b:1,c:1 emergency:http://s/witness");
+    PLAY(rows);
+}
+
+/* A node that makes blocks and takes nothing.  Where nobody certifies either, only posting can tell that it
+ * takes batches again. */
+static void taking_nothing(void **state)
+{
+    static const struct row rows[] = {
+        {"it refuses", 1, 1, 0, 3, 0, 0, 0, 10, W, 0, true, true, 0, NULL},
+        {"and goes on", 1, 1, 0, 3, 0, 0, 0, 30, D, 'q', true, true, 0, "to the quorum"},
+        {"what is certified is brought", 1, 1, 0, 3, 2, 0, 0, 2, D, 'q', false, true, 2, NULL},
+        {"it takes them", 1, 1, 0, 0, 0, 2, 0, 5, H, 0, true, true, 0, "over"},
+    };
+    (void)state;
+    open_with("quorum:a:1,b:1,c:1");
+    PLAY(rows);
+}
+
+static void no_layers(void **state)
+{
+    static const struct row rows[] = {
+        {"away", 0, 0, 0, 0, 0, 0, 0, 500, W, 0, true, false, 0, NULL},
+        {"back", 1, 0, 0, 0, 0, 0, 0, 5, H, 0, true, false, 0, NULL},
+    };
+    (void)state;
+    open_with("");
+    PLAY(rows);
+}
+
+/* Who is far behind asks for no newer head: the heights that he reads say that the primary works. */
+static void far_behind(void **state)
+{
+    (void)state;
+    open_with("quorum:a:1,b:1,c:1");
+    pass(1);
+    world.up = false;
+    for (world.unread = 100000; world.unread > 3000; world.unread -= 1000, world.height += 1000) {
+        pass(1);
+        assert_int_equal(c.outage.rules.monitor.status, DSDN_PRIMARY_HEALTHY);
+    }
+    pass(30); /* no more come */
+    assert_int_equal(c.outage.rules.monitor.status, DSDN_PRIMARY_DEGRADED);
+}
+
+/* After a restart certified batches that are not settled count as lacking until the primary is read again. */
+static void head_unknown(void **state)
+{
+    struct dsdn_view blobs[DSDN_OUTAGE_BATCHES];
+    (void)state;
+    open_with("quorum:a:1,b:1,c:1");
+    world.next += 5;
+    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    pass(1);
+    assert_int_equal(outage_post(&c, blobs, &error), 5);
+}
+
+/* What fails is tried again after a pause, and a drill is told of as a drill. */
+static void submissions(void **state)
+{
+    struct dsdn_view blobs[DSDN_OUTAGE_BATCHES];
+    (void)state;
+    open_with("quorum:a:1,b:1,c:1");
+    pass(5);
+    world.drill = true;
+    dsdn_monitor_force(&c.outage.rules.monitor, DSDN_PRIMARY_DEGRADED, world.now_ms);
+    pass(2);
+    assert_int_equal(world.offered, 'q');
+    assert_string_equal(world.said, "");
+    world.next += 100;
+    assert_int_equal(outage_post(&c, blobs, &error), DSDN_OUTAGE_BATCHES);
+    assert_int_equal(outage_post(&c, blobs, &error), 0); /* one at a time */
+    outage_posted(&c, 0);
+    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    pass(1);
+    assert_int_equal(outage_post(&c, blobs, &error), DSDN_OUTAGE_BATCHES);
+    outage_posted(&c, world.height + 2);
+    assert_true(c.outage.reconciled_ms > 0);
+    assert_int_equal(outage_post(&c, blobs, &error), 0); /* until the log has that height */
+    world.included += DSDN_OUTAGE_BATCHES;
+    pass(2);
+    assert_int_equal(outage_post(&c, blobs, &error), 100 - DSDN_OUTAGE_BATCHES);
+}
+
+/* ---- what it is told, and what it passes on ---- */
+
+static int open_anew(void)
+{
+    outage_close(&c.outage);
+    return outage_open(&c, &error);
+}
+
+static void times_are(uint64_t warning_s, uint64_t fallback_s, uint64_t emergency_s, uint64_t look_s)
+{
+    const struct dsdn_monitor_options *o = &c.outage.rules.monitor.options;
+    assert_int_equal(open_anew(), 0);
+    assert_true(o->warning_ms == warning_s * SECOND && o->fallback_ms == fallback_s * SECOND);
+    assert_true(o->emergency_ms == emergency_s * SECOND && o->look_ms == look_s * SECOND);
+}
+
+static void settings(void **state)
+{
+    static const uint64_t asked[] = {1, 63, 64, 65};
+    static char endless[4096 + 1];
+    const struct dsdn_outage_options *rules = &c.outage.rules.options;
+    struct contract contract = {.fallback_type = "quorum", .quorum_validators = "a:1", .reconcile_retries = 7,
+                                .reconcile_delay_ms = 250};
+    (void)state;
+    open_with("emergency:s");
+    assert_true(rules->batches == 64 && rules->retries == 3 && rules->pause_ms == 1000);
+    times_are(5, 30, 180, 1);
+    c.genesis.event.chain_profile = DSDN_PROFILE_DEVNET + 1;
+    times_are(30, 300, 1800, 5);
+    c.genesis.event.chain_profile = DSDN_PROFILE_DEVNET;
+    options.warning_ms = 7000, options.fallback_s = 11, options.emergency_s = 13, options.look_ms = 2000;
+    times_are(7, 11, 13, 2);
+    options.contract = &contract;
+    for (size_t i = 0; i < sizeof asked / sizeof *asked; i++) {
+        contract.reconcile_batch = asked[i];
+        contract.fallback = i > 0;
+        if (i == 2) contract.emergency_url = "u";
+        if (i == 3) contract.fallback_type = "emergency";
+        assert_int_equal(open_anew(), 0);
+        assert_int_equal(rules->batches, i < 2 ? asked[i] : 64);
+        assert_true(rules->retries == 7 && rules->pause_ms == 250);
+        assert_true(rules->monitor.quorum == (i == 1 || i == 2) && rules->monitor.emergency == (i != 1));
+    }
+    options.contract = NULL;
+    options.fallback = memset(endless, 'x', sizeof endless - 1);
+    assert_int_equal(open_anew(), DSDN_E_USAGE);
+    options.fallback = endless + 1;
+    assert_int_equal(open_anew(), 0);
+    fail_call(1, DSDN_E_IO);
+    assert_int_equal(open_anew(), DSDN_E_IO);
+    static struct path nowhere;
+    nowhere = sub(&dir, "nowhere");
+    options.data = nowhere.text;
+    assert_int_equal(open_anew(), DSDN_E_NOT_FOUND);
+}
+
+/* Silence counts from the start, once there was one; blocks that cannot be read are as good as none. */
+static void silence(void **state)
+{
+    const enum dsdn_primary_status *status = &c.outage.rules.monitor.status;
+    (void)state;
+    open_with("quorum:a:1");
+    world.up = false;
+    c.health.begun_ms = 0;
+    pass(100);
+    c.health.begun_ms = world.now_ms;
+    pass(4);
+    assert_int_equal(*status, H);
+    pass(1);
+    assert_int_equal(*status, W);
+    world.up = true;
+    pass(1);
+    c.reading.on = true;
+    c.reading.since_ms = world.now_ms;
+    pass(4);
+    assert_int_equal(*status, H);
+    pass(1);
+    assert_int_equal(*status, W);
+    world.up = c.reading.on = false;
+    pass(5);
+    c.reading.on = true; /* that makes it no shorter */
+    c.reading.since_ms = world.now_ms;
+    pass(1);
+    assert_int_equal(*status, W);
+}
+
+/* Whatever fails is said, and nothing goes to the primary that is not on the disk here. */
+static void failures(void **state)
+{
+    struct dsdn_view blobs[DSDN_OUTAGE_BATCHES];
+    (void)state;
+    open_with("quorum:a:1");
+    pass(1);
+    for (unsigned at = 1; at <= 3; at++) {
+        fail_call(at, DSDN_E_IO);
+        assert_int_equal(outage_turn(&c, &error), DSDN_E_IO);
+    }
+    world.late = true;
+    fail_call(1, DSDN_E_IO);
+    assert_int_equal(outage_offer(&c, &error), DSDN_E_IO);
+    assert_int_equal(world.recalled, 5);
+    world.has_batch = false;
+    pass(1);
+    assert_true(!world.offered && !world.recalled);
+    world.next += 5;
+    fail_call(1, DSDN_E_IO);
+    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    world.unread = 3;
+    assert_int_equal(outage_post(&c, blobs, &error), 0);
+    world.unread = world.uncertified = 2;
+    assert_int_equal(outage_post(&c, blobs, &error), 3);
+    outage_posted(&c, 0);
+    assert_true(!c.outage.reconciled_ms && !c.outage.rules.reconciled);
+    pass(1);
+    assert_int_equal(outage_post(&c, blobs, &error), 3);
+    outage_posted(&c, world.height);
+    assert_int_equal(c.outage.rules.reconciled, 3);
+}
+
+/* A certificate stays until its batch is settled, and a batch in the signer's memory until it is durable. */
+static void forgetting(void **state)
+{
+    (void)state;
+    open_with("quorum:a:1");
+    for (uint64_t i = 10; i < 13; i++)
+        assert_int_equal(dsdn_shelf_put(c.outage.shelf, i, c.genesis.hash, (struct dsdn_view){&store, 1}, &error), 0);
+    world.settled = 11, world.included = 12, world.durable = 13, world.next = 14;
+    pass(1);
+    assert_true(!dsdn_shelf_any(c.outage.shelf, 10) && dsdn_shelf_any(c.outage.shelf, 11));
+    assert_int_equal(c.outage.rules.let_go, 13);
+}
+
+int main(void)
+{
+#define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
+    const struct CMUnitTest tests[] = {CASE(both_layers), CASE(late_batches), CASE(taking_nothing),
+                                       CASE(no_layers), CASE(far_behind), CASE(head_unknown),
+                                       CASE(submissions), CASE(settings), CASE(silence),
+                                       CASE(failures), CASE(forgetting)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

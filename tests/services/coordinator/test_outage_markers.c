@@ -1,0 +1,244 @@
+/* link: --wrap=dsdn_pool_sync */
+/* How the coordinator has the log told of an outage: whom it asks and when, that what was signed is durable,
+ * and that nothing is asked for twice.  Log and pool are real; the quorum does what the test says. */
+#include "tests/support/fail_call.h"
+#include "tests/support/follow_util.h"
+
+#include "services/coordinator/coordinator.h"
+#include "sinks/fallback/approve.h"
+
+static struct net net;
+static struct fol fol;
+static struct coordinator c;
+static uint64_t now_ms, pending;
+static bool drill;
+static unsigned asked, syncs;
+static enum agreement_state outcome;
+static struct dsdn_ev_fallback_activated proposed;
+
+FAILS(dsdn_pool_sync, (struct dsdn_pool * a, ERROR), ((syncs++, a), why))
+
+uint64_t coordinator_ticks(void)
+{
+    return now_ms;
+}
+
+uint64_t coordinator_now(void)
+{
+    return 1800000000000 + now_ms;
+}
+
+bool drills_on(const struct coordinator *of)
+{
+    return (void)of, drill;
+}
+
+uint64_t outage_pending(const struct coordinator *of)
+{
+    return (void)of, pending;
+}
+
+uint64_t agreement_nonce(const struct dsdn_state *s, const uint8_t author[32])
+{
+    return (void)s, (void)author, 1;
+}
+
+/* The last member signs it, and for the pool that is enough. */
+int agreement_ask(struct agreement *a, struct fallback *f, uint32_t event, void *fields,
+                  struct dsdn_error *why)
+{
+    const struct dsdn_sign_key *key = &net.member[MEMBERS - 1];
+    struct dsdn_bundle bundle;
+    uint8_t digest[32], signature[64];
+    int rc = call_fails("ask", why);
+    (void)f;
+    asked++;
+    assert_int_equal(event, dsdn_EVENT_fallback_activated);
+    proposed = *(struct dsdn_ev_fallback_activated *)fields;
+    if (rc) return rc;
+    need(dsdn_petition_begin(&a->petition, net.genesis.hash, event, fields, 1, coordinator_now() + 100000,
+                             key->public_key, 1, &error));
+    const uint8_t *at = a->petition.bundle.bytes;
+    need(dsdn_bundle_next(at, &at, at + a->petition.bundle.len, &bundle, &error));
+    dsdn_bundle_message(net.genesis.hash, &bundle, digest);
+    dsdn_sign(key, digest, signature);
+    dsdn_petition_take(&a->petition, key->public_key, signature);
+    a->asking = true;
+    return DSDN_OK;
+}
+
+enum agreement_state agreement_look(const struct agreement *a, struct dsdn_error *why)
+{
+    if (outcome == AGREEMENT_FAILED) dsdn_fail(why, DSDN_E_AUTHORITY, "a member refused");
+    return (void)a, outcome;
+}
+
+void agreement_end(struct agreement *a, struct fallback *f)
+{
+    (void)f;
+    dsdn_petition_end(&a->petition);
+    a->asking = false;
+}
+
+/* The primary is away, and was read up to START + 3. */
+static int begin(void **state)
+{
+    static struct dsdn_lines lines = {.fd = -1};
+    static struct path file;
+    struct dsdn_pool_report report;
+    (void)state;
+    net_open(&net, true, NULL);
+    fol_open(&fol, &net);
+    net_block(&net, START + 3);
+    fol_read(&fol, START + 3);
+    file = sub(&fol.dir, "pool");
+    c = (struct coordinator){.lines = &lines, .follow = fol.f, .genesis = net.genesis, .key = net.authority};
+    c.caught_up = true;
+    need(dsdn_pool_open(&(struct dsdn_pool_options){.io = &dsdn_io_system,
+                                                    .path = file.text,
+                                                    .catalogue = &dsdn_catalogue,
+                                                    .genesis = net.genesis.hash},
+                        &c.pool, &report, &error));
+    dsdn_outage_init(&c.outage.rules, &(struct dsdn_outage_options){.monitor.quorum = true}, now_ms = 1000);
+    c.outage.rules.monitor.status = DSDN_PRIMARY_DEGRADED;
+    asked = syncs = 0;
+    outcome = AGREEMENT_OPEN;
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    markers_close(&c);
+    dsdn_pool_close(c.pool);
+    fol_close(&fol);
+    net_close(&net);
+    return 0;
+}
+
+static unsigned asked_after(uint64_t ms)
+{
+    now_ms += ms;
+    need(markers_turn(&c, &error));
+    return asked;
+}
+
+static uint32_t pooled(void)
+{
+    struct dsdn_pool_stats stats;
+    dsdn_pool_stats(c.pool, &stats);
+    return stats.waiting;
+}
+
+static void asked_once(void **state)
+{
+    (void)state;
+    drill = true;
+    assert_int_equal(asked_after(0), 0);
+    drill = false;
+    assert_true(asked_after(0) == 1 && proposed.layer == 1 && proposed.celestia_last_height == START + 3);
+    assert_int_equal(proposed.activated_at, coordinator_now());
+    assert_true(asked_after(5000) == 1 && c.markers.agreement.asking && !pooled());
+    outcome = AGREEMENT_FAILED;
+    assert_true(asked_after(0) == 1 && c.markers.trouble.code && !pooled());
+    assert_true(asked_after(1999) == 1 && asked_after(1) == 2);
+    outcome = AGREEMENT_SIGNED;
+    assert_true(asked_after(0) == 2 && pooled() == 1 && syncs == 1 && !c.markers.trouble.code);
+    memset(&c.markers, 0, sizeof c.markers); /* restarted */
+    assert_int_equal(asked_after(100000), 2);
+    assert_int_equal(asked_after(1), 3); /* it cannot come into the log any more */
+    fail_named("dsdn_pool_sync", DSDN_E_IO);
+    assert_int_equal(markers_turn(&c, NULL), DSDN_E_IO);
+}
+
+/* What is not due any more is not asked for any more; who cannot be asked is tried again after a pause. */
+static void given_up(void **state)
+{
+    (void)state;
+    fail_call(1, DSDN_E_AUTHORITY);
+    assert_true(asked_after(0) == 1 && c.markers.trouble.code == DSDN_E_AUTHORITY && asked_after(1999) == 1);
+    fail_call(1, DSDN_E_NO_MEMORY);
+    now_ms++;
+    assert_int_equal(markers_turn(&c, &error), DSDN_E_NO_MEMORY);
+    assert_true(asked_after(2000) == 3 && c.markers.agreement.asking);
+    c.outage.rules.monitor.status = DSDN_PRIMARY_HEALTHY;
+    assert_true(asked_after(0) == 3 && !c.markers.agreement.asking && !c.markers.trouble.code);
+    c.outage.rules.monitor.status = DSDN_PRIMARY_DEGRADED;
+    assert_int_equal(asked_after(0), 4);
+}
+
+/* A founder who decides alone tells of the emergency store himself, never of the quorum. */
+static void founder_alone(void **state)
+{
+    struct dsdn_state *s = dsdn_engine_state_for_restore(dsdn_follow_engine(fol.f));
+    struct dsdn_monitor_options *layers = &c.outage.rules.monitor.options;
+    (void)state;
+    need(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_founder], 1, &error));
+    dsdn_sys_founder_insert(s, net.authority.public_key);
+    outcome = AGREEMENT_SIGNED;
+    for (int way = 0; way < 4; way++) {
+        layers->emergency = way != 0;
+        dsdn_sys_head_edit(s, 0)->founder_m = way == 1 ? 2 : 1;
+        dsdn_state_settle(s);
+        c.key = way == 2 ? net.next : net.authority;
+        fail_call(1, DSDN_E_AUTHORITY);
+        asked_after(2000);
+        asked_after(0);
+        assert_int_equal(pooled(), way == 3);
+    }
+    assert_int_equal(asked_after(2000), 4);
+}
+
+/* After a start the state passes through outages that are over: nobody is asked to end one again. */
+static void while_catching_up(void **state)
+{
+    struct dsdn_state *s = dsdn_engine_state_for_restore(dsdn_follow_engine(fol.f));
+    (void)state;
+    need(dsdn_table_reserve(&s->tables[dsdn_TABLE_fallback], 1, &error));
+    dsdn_fallback_edit_indexed(s, dsdn_fallback_insert(s, net.genesis.hash))->state = 3;
+    dsdn_state_settle(s);
+    c.outage.rules.monitor.status = DSDN_PRIMARY_HEALTHY;
+    c.caught_up = false;
+    pending = 0;
+    assert_int_equal(asked_after(2000), 0);
+}
+
+/* The authority says its own part with the figures of the outage, and nothing that the quorum has to agree
+ * to. */
+static void said_by_the_authority(void **state)
+{
+    struct dsdn_state *s = dsdn_engine_state_for_restore(dsdn_follow_engine(fol.f));
+    const void *fields;
+    uint16_t event;
+    (void)state;
+    asked_after(0);
+    assert_false(markers_say(&c.markers, s, &event, &fields));
+    need(dsdn_table_reserve(&s->tables[dsdn_TABLE_fallback], 1, &error));
+    uint32_t row = dsdn_fallback_insert(s, net.genesis.hash);
+    dsdn_fallback_edit_indexed(s, row)->state = 1;
+    dsdn_state_settle(s);
+    assert_false(markers_say(&c.markers, s, &event, &fields));
+    c.outage.rules.monitor.status = DSDN_PRIMARY_RECOVERING;
+    pending = 9;
+    assert_true(asked_after(2000) == 1 && markers_say(&c.markers, s, &event, &fields));
+    assert_int_equal(event, dsdn_EVENT_reconciliation_started);
+    assert_int_equal(((const struct dsdn_ev_reconciliation_started *)fields)->pending_count, 9);
+    dsdn_fallback_edit_indexed(s, row)->state = 2;
+    dsdn_fallback_edit(s, row)->pending_cnt = 9;
+    dsdn_state_settle(s);
+    c.outage.rules.monitor.status = DSDN_PRIMARY_HEALTHY;
+    c.outage.rules.reconciled = 6;
+    c.outage.rules.given_up = 2;
+    pending = 0;
+    assert_true(asked_after(2000) == 1 && markers_say(&c.markers, s, &event, &fields));
+    const struct dsdn_ev_reconciliation_completed *completed = fields;
+    assert_true(completed->reconciled_count == 6 && completed->failed_count == 2);
+}
+
+int main(void)
+{
+#define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
+    const struct CMUnitTest tests[] = {CASE(asked_once), CASE(given_up), CASE(founder_alone),
+                                       CASE(while_catching_up), CASE(said_by_the_authority)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,102 @@
+/* When a node's bundles go to the primary, past the coordinator (services/host/post.h). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "services/host/post.h"
+
+#include <netinet/in.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+static const uint8_t bytes[2][8] = {{1, 1}, {1, 2}};
+static const struct dsdn_view bundles[2] = {{bytes[0], 8}, {bytes[1], 8}};
+static struct post p;
+static int deaf; /* coordinator and primary: it takes connections, and answers nothing */
+
+static int begin(void **unused)
+{
+    static struct dsdn_lines lines;
+    static char url[64];
+    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof at;
+    (void)unused;
+    deaf = socket(AF_INET, SOCK_STREAM, 0);
+    if (bind(deaf, (struct sockaddr *)&at, len) || listen(deaf, 8) ||
+        getsockname(deaf, (struct sockaddr *)&at, &len))
+        return -1;
+    (void)snprintf(url, sizeof url, "http://127.0.0.1:%u", ntohs(at.sin_port));
+    dsdn_lines_init(&lines, false, DSDN_WARN);
+    return post_open(&p, &(struct post_options){.coordinator = url, .da = url, .ns[20] = 1, .lines = &lines},
+                     NULL);
+}
+
+static int end(void **unused)
+{
+    (void)unused;
+    post_close(&p);
+    return close(deaf);
+}
+
+/* A coordinator that is cut off refuses nothing: one call after the other waits for its end. */
+static void said_during_a_call(struct dsdn_view bundle)
+{
+    p.away_ms = 1000; /* the first call ended then */
+    post_say(&p, bundles[0], false, 61000);
+    assert_true(p.submission.call && !p.direct);
+    post_say(&p, bundle, false, 61001);
+    assert_true(p.submission.call && p.direct == 1);
+    assert_memory_equal(p.bundle, bundle.bytes, bundle.len);
+}
+
+static void a_call_that_hangs_holds_no_bundle_back(void **unused)
+{
+    (void)unused;
+    said_during_a_call(bundles[0]);
+}
+
+static void nor_a_newer_one(void **unused)
+{
+    (void)unused;
+    said_during_a_call(bundles[1]);
+}
+
+/* A coordinator that is not away leaves it out: only a turn in a game is worth the fee. */
+static void a_move_does_not_wait_for_ever(void **unused)
+{
+    (void)unused;
+    post_say(&p, bundles[0], true, 1000);
+    post_say(&p, bundles[1], true, 50000);
+    post_say(&p, bundles[1], true, 110000);
+    post_say(&p, bundles[1], false, 110001);
+    assert_int_equal(p.direct, 0);
+    post_say(&p, bundles[1], true, 110001);
+    assert_int_equal(p.direct, 1);
+}
+
+static void says_when_bundles_cannot_reach_the_log(void **unused)
+{
+    (void)unused;
+    assert_null(post_blocked(&p, 20000));
+    p.away_ms = 1000;
+    assert_null(post_blocked(&p, 2000));
+    assert_non_null(post_blocked(&p, 20000));
+    post_say(&p, bundles[0], false, 61001);
+    assert_null(post_blocked(&p, 61001)); /* they go to the primary ... */
+    p.primary.on = true;                  /* ... unless that refuses them, as with a read token */
+    assert_non_null(post_blocked(&p, 61001));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_call_that_hangs_holds_no_bundle_back, begin, end),
+        cmocka_unit_test_setup_teardown(nor_a_newer_one, begin, end),
+        cmocka_unit_test_setup_teardown(a_move_does_not_wait_for_ever, begin, end),
+        cmocka_unit_test_setup_teardown(says_when_bundles_cannot_reach_the_log, begin, end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

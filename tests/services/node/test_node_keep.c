@@ -1,0 +1,222 @@
+/* link: --wrap=follower_state --wrap=dsdn_node_computed */
+/* What workloads leave on a node's disk, and for how long (services/node/compute.h). */
+#include "tests/support/rent_util.h"
+
+#include "tests/support/scratch.h"
+
+#include "services/node/compute.h"
+#include "services/node/program.h"
+#include "roles/work/queries.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { IDLE_MS = 600000, DAY_MS = 86400000, BYTES = 100 };
+
+static struct chain chain;
+static struct path folder;
+static struct compute_keep keep;
+static uint64_t ticks;
+
+static int begin(void **unused)
+{
+    (void)unused;
+    rent_open(&chain, (struct chain_options){.level = 2});
+    folder = scratch_make();
+    keep = (struct compute_keep){.most = UINT64_MAX};
+    snprintf(keep.dir, sizeof keep.dir, "%s", folder.text);
+    return 0;
+}
+
+static int end(void **unused)
+{
+    (void)unused;
+    free(keep.list);
+    scratch_remove(&folder);
+    chain_close(&chain);
+    return 0;
+}
+
+static const uint8_t *key_for(uint32_t number)
+{
+    static uint8_t key[32];
+    made_key(number, key);
+    return key;
+}
+
+static void folder_put(uint32_t number)
+{
+    static const char *const names[] = {"module", "input", "answer", "said"};
+    static const uint8_t bytes[BYTES];
+    char dir[4096], path[4096];
+    compute_keep_folder(&keep, key_for(number), dir);
+    assert_int_equal(mkdir(dir, 0700), 0);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        compute_path(dir, names[i], path);
+        spew(path, bytes, sizeof bytes);
+    }
+}
+
+/* Its folder, and its row as if it was done just now. */
+static struct dsdn_row_workload *work_put(uint32_t number, int submitter, uint8_t state)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    folder_put(number);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_workload], 1, NULL), 0);
+    struct dsdn_row_workload *w = dsdn_workload_edit_indexed(s, dsdn_workload_insert(s, key_for(number)));
+    memcpy(w->submitter, key_bytes(&chain, submitter), 32);
+    w->state = state;
+    w->assigned_ms = number;
+    w->done_ms = chain.time_ms;
+    dsdn_state_settle(s);
+    return w;
+}
+
+static bool has(uint32_t number, const char *name)
+{
+    char dir[4096], path[4096];
+    compute_keep_folder(&keep, key_for(number), dir);
+    compute_path(dir, name, path);
+    return access(path, F_OK) == 0;
+}
+
+static void tidy_after(uint64_t ms)
+{
+    ticks += ms;
+    compute_keep_tidy(&keep, chain_state(&chain), ticks);
+}
+
+static void parts_stay_while_there_can_be_a_game(void **unused)
+{
+    (void)unused;
+    enum { ASSIGNED, OPEN, PLAYED, FINAL, FAILED, UNKNOWN };
+    struct dsdn_state *s = chain_state(&chain);
+    for (uint32_t i = OPEN; i <= FINAL; i++) (void)work_put(i, BOB, DSDN_WORK_DONE);
+    (void)work_put(ASSIGNED, BOB, DSDN_WORK_ASSIGNED);
+    (void)work_put(FAILED, BOB, DSDN_WORK_FAILED);
+    folder_put(UNKNOWN);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_execution], 1, NULL), 0);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_game], 1, NULL), 0);
+    dsdn_execution_edit(s, dsdn_execution_insert(s, key_for(OPEN)))->until_ms = 1;
+    memcpy(dsdn_game_edit_indexed(s, dsdn_game_insert(s, key_for(PLAYED)))->workload, key_for(PLAYED), 32);
+    dsdn_state_settle(s);
+    assert_int_equal(compute_keep_open(&keep, NULL), 0);
+    tidy_after(0);
+    tidy_after(IDLE_MS - 1); /* a rollback may bring it back */
+    assert_true(keep.parts == 12 * (uint64_t)BYTES && has(UNKNOWN, "module"));
+    tidy_after(1);
+    for (uint32_t i = ASSIGNED; i <= UNKNOWN; i++) {
+        assert_int_equal(has(i, "module") && has(i, "input"), i <= PLAYED);
+        assert_int_equal(has(i, "answer"), i <= FINAL);
+        assert_int_equal(has(i, "."), i <= FINAL);
+    }
+    assert_true(keep.parts == 6 * (uint64_t)BYTES && keep.results == 4 * (uint64_t)BYTES);
+    chain_at(&chain, chain.time_ms + 3 * (uint64_t)DAY_MS - 1);
+    tidy_after(IDLE_MS);
+    tidy_after(IDLE_MS);
+    assert_true(has(FINAL, "answer"));
+    chain_at(&chain, chain.time_ms + 1);
+    tidy_after(0);
+    tidy_after(IDLE_MS);
+    assert_true(!has(FINAL, ".") && has(PLAYED, "module"));
+}
+
+static void what_a_run_uses_is_left_alone(void **unused)
+{
+    (void)unused;
+    folder_put(1);
+    assert_int_equal(compute_keep_open(&keep, NULL), 0);
+    tidy_after(0);
+    assert_false(compute_keep_take(&keep, key_for(1)));
+    tidy_after(IDLE_MS);
+    assert_true(has(1, "module") && !keep.parts);
+    compute_keep_give(&keep, key_for(1), true);
+    assert_int_equal(keep.parts, 2 * BYTES);
+    assert_true(compute_keep_take(&keep, key_for(1)));
+}
+
+static void who_has_most_makes_room(void **unused)
+{
+    (void)unused;
+    (void)work_put(1, BOB, DSDN_WORK_DONE); /* the oldest */
+    for (uint32_t i = 2; i <= 6; i++) (void)work_put(i, CAROL, DSDN_WORK_DONE);
+    folder_put(7);
+    keep.most = 3 * (uint64_t)BYTES;
+    assert_int_equal(compute_keep_open(&keep, NULL), 0);
+    tidy_after(0);
+    for (uint32_t i = 1; i <= 7; i++) {
+        assert_int_equal(has(i, "answer"), i == 1 || i == 5 || i == 6);
+        assert_true(has(i, "module"));
+    }
+    assert_int_equal(keep.results, keep.most);
+}
+
+/* ---- a run: what it sees of log and node the test says ---- */
+
+static uint32_t computed;
+
+const struct dsdn_state *__wrap_follower_state(const struct follower *f);
+const struct dsdn_state *__wrap_follower_state(const struct follower *f)
+{
+    (void)f;
+    return chain_state(&chain);
+}
+
+void __wrap_dsdn_node_computed(struct dsdn_node *n, const struct dsdn_node_computed *result, uint64_t now_ms);
+void __wrap_dsdn_node_computed(struct dsdn_node *n, const struct dsdn_node_computed *result, uint64_t now_ms)
+{
+    (void)n, (void)result, (void)now_ms;
+    computed++;
+}
+
+int options_path(const struct options *o, const char *name, char out[4096], struct dsdn_error *error)
+{
+    (void)o, (void)name, (void)error;
+    snprintf(out, 4096, "%s", folder.text);
+    return DSDN_OK;
+}
+
+/* It ran a workload beside another node, which then gave up, and has the next try itself.  It stands by no result without all that
+ * a game needs: the submitter may delete that, and challenge it. */
+static void who_ran_it_for_another_fetches_its_parts_again(void **unused)
+{
+    (void)unused;
+    static struct program p;
+    static const struct options options;
+    static const char *const names[] = {"module", "input"};
+    char dir[4096], path[4096];
+    struct dsdn_row_workload *w = work_put(1, BOB, DSDN_WORK_ASSIGNED);
+    const struct dsdn_node_out run = {.what = DSDN_NODE_COMPUTE, .workload = w->workload};
+    w->kind = DSDN_WORK_WASM;
+    w->replicas = 2;
+    w->module[0] = w->input[0] = 1;
+    compute_keep_folder(&keep, w->workload, dir);
+    assert_int_equal(compute_say(dir, &(struct dsdn_node_computed){.steps = 1}, NULL), 0);
+    p = (struct program){.options = &options, .key = chain.keys[NODE_0]};
+    assert_int_equal(compute_open(&p, NULL), 0);
+    compute_begin(&p, &run);
+    assert_true(computed == 1 && has(1, "answer") && !has(1, "module"));
+    memcpy(w->node, p.key.public_key, 32);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) { /* each fetch ends after one part */
+        compute_begin(&p, &run);
+        assert_int_equal(computed, 1);
+        compute_path(dir, names[i], path);
+        spew(path, (const uint8_t *)"x", 1);
+        compute_cease(&p, w->workload);
+    }
+    compute_begin(&p, &run);
+    assert_true(computed == 2 && has(1, "module") && has(1, "input"));
+    compute_close(&p);
+    free(p.computer);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(parts_stay_while_there_can_be_a_game, begin, end),
+        cmocka_unit_test_setup_teardown(what_a_run_uses_is_left_alone, begin, end),
+        cmocka_unit_test_setup_teardown(who_has_most_makes_room, begin, end),
+        cmocka_unit_test_setup_teardown(who_ran_it_for_another_fetches_its_parts_again, begin, end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,72 @@
+/* A node finds an earlier event by its number, wherever its log starts.  Without that it loses a game over a
+ * correct result. */
+#include "tests/support/follow_util.h"
+
+#include "services/node/program.h"
+#include "statemachine/checkpoint.h"
+
+enum { BATCHES = 24, CHECKPOINT = 18, LAST = START + 2 * BATCHES };
+
+static struct net net;
+static struct program program;
+static uint64_t ordinals[BATCHES];
+
+/* Nodes of `net` are numbered like batches, and each batch has one event. */
+static void recalls_from(int first)
+{
+    for (int i = 0; i < BATCHES; i++) {
+        const struct net_node *batch = &net.nodes[i];
+        uint8_t payload[256];
+        uint32_t len = 0;
+        bool found = program_recall(&program, ordinals[i], payload, sizeof payload, &len);
+        assert_int_equal(found, i >= first);
+        if (found) assert_true(len && memmem(batch->bytes, batch->len, payload, len));
+    }
+}
+
+static void a_log_that_starts_at_a_checkpoint(void **state)
+{
+    struct dsdn_checkpoint_info info;
+    struct dsdn_position at;
+    struct fol whole, late;
+    (void)state;
+    fol_open(&whole, &net);
+    fol_open(&late, &net);
+    fol_read(&whole, LAST);
+    need(dsdn_follow_sync(whole.f, &error));
+    for (int i = 0; i < BATCHES; i++) {
+        need(dsdn_store_position(dsdn_follow_store(whole.f), (uint64_t)i, &at, &error));
+        ordinals[i] = at.first_event;
+    }
+    program.follower.follow = whole.f;
+    recalls_from(0);
+
+    struct path file = sub(&whole.dir, "state");
+    need(dsdn_checkpoint_write(net_state(&net, CHECKPOINT), (struct dsdn_view){net.genesis.bytes, net.genesis.len},
+                               1, &dsdn_io_system, file.text, &info, &error));
+    need(dsdn_follow_switch(late.f, file.text, info.roots.state, &error));
+    late.chain[CHECKPOINT] = CHECKPOINT;
+    late.next = late.settled = CHECKPOINT + 1;
+    fol_read(&late, LAST);
+    need(dsdn_follow_sync(late.f, &error));
+    program.follower.follow = late.f;
+    recalls_from(CHECKPOINT + 1);
+    fol_close(&late);
+    fol_close(&whole);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_log_that_starts_at_a_checkpoint)};
+    int tip = GENESIS;
+    net_open(&net, true, NULL);
+    for (uint64_t height = START + 1; height <= LAST; height++) {
+        net_block(&net, height);
+        if ((height - START) % 2 == 0) continue;
+        tip = net_make(&net, &(struct net_batch){.parent = tip, .origin = height - 1, .pool = 1});
+        net_post(&net, tip, false);
+    }
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    net_close(&net);
+    return failed;
+}

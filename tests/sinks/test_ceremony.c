@@ -1,0 +1,235 @@
+/* The key ceremony of a committee, and the file with a member's share: everybody ends with the same key,
+ * whoever lies is named by all others, and a wrong key is told from a damaged file. */
+#include "tests/support/committee_util.h"
+
+#include "sinks/committee/message.h"
+#include "sinks/committee/share.h"
+
+enum { N = 4, T = 3 };
+
+/* What the liar, the last member, does with a word of his own before it goes out. */
+typedef void bend_fn(uint8_t *body, size_t len);
+
+static void bend_nothing(uint8_t *body, size_t len)
+{
+    (void)body, (void)len;
+}
+
+static void bend_first_share(uint8_t *body, size_t len)
+{
+    (void)len;
+    body[0] ^= 1;
+}
+
+static void bend_proof(uint8_t *body, size_t len)
+{
+    body[len - 1] ^= 1;
+}
+
+/* Signs a message anew, in place, after its body was changed. */
+static void sign_again(const struct group *g, uint32_t place, uint8_t *bytes, size_t len)
+{
+    struct dsdn_member_message m;
+    uint8_t head[DSDN_MEMBER_HEAD_LEN];
+    assert_int_equal(dsdn_member_read(bytes, len, &m, NULL), 0);
+    dsdn_member_write(&m, &g->keys[place], head);
+    memcpy(bytes, head, sizeof head);
+}
+
+static uint8_t honest[32]; /* hash of the word that he changes */
+
+/* Changes the liar's own word of a stage on the board that he shows. */
+static void bend(const struct group *g, struct dsdn_buffer *board, uint64_t stage, bend_fn *how)
+{
+    uint8_t *p = board->bytes + DSDN_MEMBER_HEAD_LEN, *end = board->bytes + board->len;
+    while (p < end) {
+        size_t len = dsdn_load32(p);
+        struct dsdn_member_message m;
+        assert_int_equal(dsdn_member_read(p + 4, len, &m, NULL), 0);
+        if (m.from == N && m.about.sequence == stage) {
+            if (!*honest) memcpy(honest, m.body_hash, 32);
+            if (memcmp(honest, m.body_hash, 32) == 0) { /* else the others showed him what he told them */
+                how(p + 4 + DSDN_MEMBER_HEAD_LEN, len - DSDN_MEMBER_HEAD_LEN);
+                sign_again(g, N - 1, p + 4, len);
+            }
+        }
+        p += 4 + len;
+    }
+    sign_again(g, N - 1, board->bytes, board->len);
+}
+
+/* Runs a ceremony whose last member bends a word for those below `fooled`.  The others end alike: with a key,
+ * or naming him. */
+static void run(uint64_t stage, bend_fn *how, uint32_t fooled, const char *text)
+{
+    static struct group g;
+    struct dsdn_ceremony *c[N];
+    struct dsdn_buffer ask = {NULL, 0, 0}, answer = {NULL, 0, 0};
+    struct dsdn_error why[N];
+    int rc[N];
+    bool told = !text;
+    memset(honest, 0, sizeof honest);
+    group_open(&g, N, T, c);
+    for (uint32_t i = 0; i < N; i++) rc[i] = DSDN_E_AGAIN;
+    for (int turn = 0; turn < 12; turn++)
+        for (uint32_t i = 0; i < N; i++) {
+            for (uint32_t k = 0; k < N; k++) {
+                if (i == k || (i == N - 1 && k >= fooled)) continue; /* the others hear of him by asking */
+                assert_int_equal(dsdn_ceremony_ask(c[i], k, &ask, NULL), 0);
+                if (i == N - 1) bend(&g, &ask, stage, how);
+                assert_int_equal(
+                    dsdn_ceremony_hear(c[k], (struct dsdn_view){ask.bytes, ask.len}, &answer, NULL), 0);
+                if (k == N - 1 && i < fooled) bend(&g, &answer, stage, how);
+                dsdn_ceremony_take(c[i], (struct dsdn_view){answer.bytes, answer.len});
+            }
+            if (rc[i] == DSDN_E_AGAIN) rc[i] = dsdn_ceremony_step(c[i], &why[i]);
+        }
+    for (uint32_t i = 0; i + 1 < N; i++) {
+        assert_int_equal(rc[i] != 0, text != NULL);
+        if (!text) continue;
+        if (!strstr(why[i].message, "member 4")) fail_msg("member %u says: %s", i + 1, why[i].message);
+        told = told || strstr(why[i].message, text);
+    }
+    assert_true(told);
+    for (uint32_t i = 0; i < N; i++) dsdn_ceremony_free(c[i]);
+    dsdn_buffer_free(&ask);
+    dsdn_buffer_free(&answer);
+}
+
+static void liars_are_named(void **state)
+{
+    (void)state;
+    run(1, bend_nothing, N - 1, NULL);
+    /* He tells two of them another package, or other shares, than the third. */
+    run(1, bend_proof, 2, "something else");
+    run(2, bend_first_share, 2, "something else");
+    /* He tells all of them the same, and it is wrong. */
+    run(1, bend_proof, N - 1, "cannot prove");
+    run(2, bend_first_share, N - 1, "wrong share");
+}
+
+/* Each side of one exchange learns what differs, and the others go on once the odd one is restarted. */
+static void other_options(void **state)
+{
+    static struct group g;
+    struct dsdn_ceremony *c[N], *odd;
+    struct dsdn_buffer ask = {NULL, 0, 0}, answer = {NULL, 0, 0};
+    struct dsdn_error what = DSDN_ERROR_INIT;
+    const struct {
+        uint32_t first, threshold;
+        const char *text;
+    } cases[] = {{0, T - 1, "threshold"}, {1, T, "list of members"}, {0, T, NULL}};
+    (void)state;
+    group_open(&g, N, T, c);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_ceremony_options o = {.key = &g.keys[1],
+                                          .members = (const uint8_t(*)[32])g.ids + cases[i].first,
+                                          .cnt = N - cases[i].first,
+                                          .threshold = (uint16_t)cases[i].threshold};
+        assert_int_equal(dsdn_ceremony_new(&o, &odd, NULL), 0);
+        assert_int_equal(dsdn_ceremony_ask(odd, 2 - cases[i].first, &ask, NULL), 0);
+        assert_int_equal(dsdn_ceremony_hear(c[2], (struct dsdn_view){ask.bytes, ask.len}, &answer, NULL), 0);
+        dsdn_ceremony_take(odd, (struct dsdn_view){answer.bytes, answer.len});
+        for (int side = 0; side < 2; side++) {
+            assert_int_equal(dsdn_ceremony_differs(side ? odd : c[2], &what), cases[i].text != NULL);
+            if (cases[i].text) assert_non_null(strstr(what.message, cases[i].text));
+        }
+        assert_int_equal(dsdn_ceremony_step(c[2], NULL), DSDN_E_AGAIN);
+        dsdn_ceremony_free(odd);
+    }
+    for (uint32_t i = 0; i < N; i++) dsdn_ceremony_free(c[i]);
+    dsdn_buffer_free(&ask);
+    dsdn_buffer_free(&answer);
+}
+
+static void who_may_take_part(void **state)
+{
+    static struct group g;
+    struct dsdn_ceremony *c[N], *more;
+    struct dsdn_buffer ask = {NULL, 0, 0}, answer = {NULL, 0, 0};
+    struct dsdn_sign_key stranger;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    uint8_t seed[32] = {77};
+    (void)state;
+    group_open(&g, N, T, c);
+    struct dsdn_ceremony_options o = {
+        .key = &g.keys[0], .members = (const uint8_t(*)[32])g.ids, .cnt = N, .threshold = N + 1};
+    assert_int_equal(dsdn_ceremony_new(&o, &more, NULL), DSDN_E_USAGE);
+    dsdn_sign_key_from_seed(&stranger, seed);
+    o.threshold = T;
+    o.key = &stranger;
+    assert_int_equal(dsdn_ceremony_new(&o, &more, NULL), DSDN_E_USAGE);
+    /* One who begins a second time, because he was restarted, is no liar; but all have to begin anew. */
+    o.key = &g.keys[1];
+    assert_int_equal(dsdn_ceremony_new(&o, &more, NULL), 0);
+    struct dsdn_ceremony *both[2] = {c[1], more};
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(dsdn_ceremony_ask(both[i], 0, &ask, NULL), 0);
+        assert_int_equal(dsdn_ceremony_hear(c[0], (struct dsdn_view){ask.bytes, ask.len}, &answer, NULL), 0);
+        assert_true(answer.len != 0);
+    }
+    assert_int_equal(dsdn_ceremony_step(c[0], &error), DSDN_E_INCOMPLETE);
+    assert_non_null(strstr(error.message, "started twice"));
+    /* Nobody else is heard. */
+    ask.bytes[DSDN_MEMBER_HEAD_LEN - 1] ^= 1;
+    assert_int_equal(dsdn_ceremony_hear(c[2], (struct dsdn_view){ask.bytes, ask.len}, &answer, NULL), 0);
+    assert_int_equal(answer.len, 0);
+    for (uint32_t i = 0; i < N; i++) dsdn_ceremony_free(c[i]);
+    dsdn_ceremony_free(more);
+    dsdn_buffer_free(&ask);
+    dsdn_buffer_free(&answer);
+}
+
+static void share_file(void **state)
+{
+    struct path dir = scratch_make(), file = dir;
+    struct dsdn_sign_key key, other;
+    uint8_t seed[32] = {1}, public_share[32] = {9}, *bytes;
+    struct dsdn_frost_secret_share share = {.id = 3, .scalar = {5, 6}, .group_key = {7}}, back;
+    struct dsdn_share_lock by_key = {.key = &key}, by_other = {.key = &other},
+                           by_phrase = {.passphrase = {(const uint8_t *)"open", 4}, .key = &key},
+                           by_wrong = {.passphrase = {(const uint8_t *)"opem", 4}, .key = &key};
+    size_t len;
+    (void)state;
+    dsdn_sign_key_from_seed(&key, seed);
+    seed[0] = 2;
+    dsdn_sign_key_from_seed(&other, seed);
+    strcat(file.text, "/share");
+    assert_int_equal(dsdn_share_file_write(file.text, &share, public_share, &by_key, NULL), 0);
+    assert_int_equal(dsdn_share_file_write(file.text, &share, public_share, &by_key, NULL), DSDN_E_EXISTS);
+    assert_int_equal(dsdn_share_file_read(file.text, &by_key, &back, NULL), 0);
+    assert_memory_equal(&back, &share, sizeof share);
+    assert_int_equal(dsdn_share_file_read(file.text, &by_other, &back, NULL), DSDN_E_USAGE);
+    assert_int_equal(dsdn_share_file_read(file.text, &by_phrase, &back, NULL), DSDN_E_USAGE);
+    /* Whichever byte is another one, it is not taken for a wrong key. */
+    assert_int_equal(dsdn_io_read_file(&dsdn_io_system, file.text, 4096, &bytes, &len, NULL), 0);
+    assert_int_equal(len, DSDN_SHARE_FILE_LEN);
+    for (size_t i = 0; i < len; i++) {
+        bytes[i] ^= 0x10;
+        assert_int_equal(dsdn_io_write_file(&dsdn_io_system, file.text, bytes, len, NULL), 0);
+        assert_int_equal(chmod(file.text, 0600), 0);
+        assert_int_equal(dsdn_share_file_read(file.text, &by_key, &back, NULL),
+                         i < 8 ? DSDN_E_FORMAT : DSDN_E_CHECKSUM);
+        bytes[i] ^= 0x10;
+    }
+    assert_int_equal(dsdn_io_write_file(&dsdn_io_system, file.text, bytes, len - 1, NULL), 0);
+    assert_int_equal(chmod(file.text, 0600), 0);
+    assert_int_equal(dsdn_share_file_read(file.text, &by_key, &back, NULL), DSDN_E_TRUNCATED);
+    assert_int_equal(chmod(file.text, 0644), 0);
+    assert_int_equal(dsdn_share_file_read(file.text, &by_key, &back, NULL), DSDN_E_USAGE);
+    unlink(file.text);
+    assert_int_equal(dsdn_share_file_write(file.text, &share, public_share, &by_phrase, NULL), 0);
+    assert_int_equal(dsdn_share_file_read(file.text, &by_phrase, &back, NULL), 0);
+    assert_memory_equal(&back, &share, sizeof share);
+    assert_int_equal(dsdn_share_file_read(file.text, &by_wrong, &back, NULL), DSDN_E_USAGE);
+    free(bytes);
+    scratch_remove(&dir);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(liars_are_named), cmocka_unit_test(other_options),
+                                       cmocka_unit_test(who_may_take_part),
+                                       cmocka_unit_test(share_file)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,403 @@
+/* What a node serves and signs, with a real chunk store, judged by the real reducers: no response of an honest node is
+ * evidence against it, and no offer makes it drop a replica. */
+#include "tests/support/rent_util.h"
+
+#include "sinks/node/door.h"
+#include "sinks/node/results.h"
+
+#define log_open store_log_open /* both helpers have a function of this name */
+#include "tests/support/chunks_util.h"
+#undef log_open
+
+enum { CORRUPTION = 2, NODE = NODE_0, AT_SERVED = 36, AT_PATH = 132 };
+enum served { REFUSED, UNSIGNED, SIGNED };
+
+static struct chain chain;
+static struct world disk;
+static struct dsdn_door *door;
+static struct dsdn_results *results;
+static struct dsdn_serve *server;
+static struct chunk file;
+
+/* A declaration of the file's content hash.  Size, leaf size and root are the declarer's choice. */
+struct declared {
+    int owner;
+    uint8_t name[32], key[32];
+    struct dsdn_ev_chunk_declared event;
+};
+
+static void serve_begin(void)
+{
+    static const uint8_t seed[32] = {1};
+    assert_int_equal(chain_deposit(&chain, ALICE, key_bytes(&chain, NODE), 1, 100 * TOKEN), OK);
+    file = chunk_make(1, BIG);
+    world_make(&disk);
+    door = dsdn_door_new(&(struct dsdn_door_options){.node = key_bytes(&chain, NODE), .store = disk.s});
+    dsdn_door_open(door, chain_state(&chain));
+    results = dsdn_results_new(disk.dir.text, dsdn_door_store(door));
+    server = dsdn_serve_new(&(struct dsdn_serve_options){.genesis = chain.log.genesis.hash,
+                                                         .key = &chain.keys[NODE],
+                                                         .seed = seed,
+                                                         .store = dsdn_results_store(results)});
+}
+
+static int begin(void **unused)
+{
+    (void)unused;
+    rent_open(&chain, (struct chain_options){.parameters = {{"row_fee", 0}, {"storage_price", 0}}});
+    serve_begin();
+    return 0;
+}
+
+static int end(void **unused)
+{
+    (void)unused;
+    dsdn_serve_free(server);
+    dsdn_results_free(results);
+    dsdn_door_free(door);
+    world_free(&disk);
+    free(file.bytes);
+    chain_close(&chain);
+    return 0;
+}
+
+static void describe(struct declared *d, int owner, uint32_t size, uint32_t leaf_size, const uint8_t root[32])
+{
+    static uint32_t objects;
+    uint8_t object[32];
+    d->owner = owner;
+    made_key(objects++, d->name);
+    d->event = (struct dsdn_ev_chunk_declared){
+        .chunk = file.id, .object = d->name, .size = size, .leaf_size = leaf_size, .leaf_root = root};
+    dsdn_object_key(key_bytes(&chain, owner), d->name, object);
+    dsdn_chunk_key(object, 0, &d->event, d->key);
+}
+
+static void declare(const struct declared *d)
+{
+    struct dsdn_ev_object_declared object = {
+        .object = d->name, .owner = key_bytes(&chain, d->owner), .size = 1, .chunk_count = 1, .rf = NODES};
+    gives(OK, chain_event(&chain, d->owner, dsdn_EVENT_object_declared, &object));
+    gives(OK, chain_event(&chain, d->owner, dsdn_EVENT_chunk_declared, &d->event));
+}
+
+static void assign(const struct declared *d)
+{
+    struct dsdn_ev_replica_assigned e = {
+        d->key, key_bytes(&chain, NODE), {(const uint8_t *)"zone", 4}, chain.time_ms + 10 * DAY};
+    gives(OK, chain_event(&chain, AUTHORITY, dsdn_EVENT_replica_assigned, &e));
+}
+
+static void hold(struct declared *d, uint32_t size, uint32_t leaf_size, const uint8_t root[32])
+{
+    describe(d, BOB, size, leaf_size, root);
+    declare(d);
+    assign(d);
+}
+
+static void delete_chunk(const struct declared *d)
+{
+    gives(OK, chain_event(&chain, d->owner, dsdn_EVENT_delete_requested,
+                          &(struct dsdn_ev_delete_requested){d->key, 1, 0}));
+}
+
+/* Its owner uploads the file ahead of the assignment. */
+static void upload(const struct declared *d)
+{
+    const struct dsdn_transfer_store *s = dsdn_door_store(door);
+    const uint8_t *peer = key_bytes(&chain, d->owner);
+    const struct dsdn_offer offer = {
+        .object = d->name, .content = file.id, .size = file.size, .hashes = file.leaves[0]};
+    struct dsdn_have have = {.place = DSDN_HAVE_ABSENT};
+    must(s->offer(s->self, peer, d->key, &offer, file.root, &have));
+    for (uint32_t i = 0; have.place != DSDN_HAVE_STORED && i < file.leaf_cnt; i++)
+        must(s->put(s->self, peer, d->key, i, file.bytes + (size_t)i * DSDN_LEAF_BYTES,
+                    dsdn_leaf_size(file.size, i)));
+    must(s->commit(s->self, peer, d->key));
+}
+
+/* GET of leaf 0.  `evidence` receives the chunk, the leaf number, the hash and the signature. */
+static enum served get(const uint8_t key[32], uint8_t evidence[AT_PATH])
+{
+    static uint8_t frame[DSDN_FRAME_MAX];
+    static const uint8_t none[96];
+    const struct dsdn_job job = {.ask = {.kind = DSDN_ASK_GET, .chunk = key, .deadline_ms = 1}};
+    struct dsdn_reply reply;
+    uint8_t digest[32];
+    must(dsdn_reply_decode(frame, dsdn_serve_run(server, &job, 0, frame), &reply, test_error()));
+    memset(evidence, 0, AT_PATH);
+    memcpy(evidence, key, 32);
+    if (reply.status != DSDN_STATUS_OK) return REFUSED;
+    assert_int_equal(reply.bytes.len, DSDN_LEAF_BYTES);
+    assert_memory_equal(reply.bytes.bytes, file.bytes, DSDN_LEAF_BYTES);
+    memcpy(evidence + AT_SERVED, reply.served, 32);
+    memcpy(evidence + AT_SERVED + 32, reply.signature, 64);
+    if (memcmp(evidence + AT_SERVED, none, sizeof none) == 0) return UNSIGNED;
+    dsdn_served_digest(chain.log.genesis.hash, key, 0, file.leaves[0], digest);
+    assert_true(dsdn_verify(NULL, key_bytes(&chain, NODE), digest, reply.signature));
+    return SIGNED;
+}
+
+static enum served served(const struct declared *d)
+{
+    uint8_t evidence[AT_PATH];
+    return get(d->key, evidence);
+}
+
+/* Submits the response to a GET as evidence, with the path of leaf 0 among `cnt` declared leaves. */
+static dsdn_outcome accuse(const uint8_t key[32], const uint8_t *leaves, uint32_t cnt)
+{
+    uint8_t evidence[AT_PATH + 32 * DSDN_TREE_PATH], path[DSDN_TREE_PATH][32];
+    get(key, evidence);
+    uint32_t steps = dsdn_leaf_path(leaves, cnt, 0, path);
+    memcpy(evidence + AT_PATH, path, 32 * (size_t)steps);
+    return chain_slash(&chain, CAROL, key_bytes(&chain, NODE), CORRUPTION, evidence, AT_PATH + 32 * steps);
+}
+
+/* ---- signatures ---- */
+
+static void a_true_leaf_is_signed(void **unused)
+{
+    (void)unused;
+    struct declared d;
+    must(store(disk.s, &file, NOW, test_error()));
+    hold(&d, BIG, DSDN_LEAF_BYTES, file.root);
+    assert_int_equal(served(&d), SIGNED);
+    gives(NO(EVIDENCE_NOT_PROVEN), accuse(d.key, file.leaves[0], file.leaf_cnt));
+}
+
+static void an_invented_root_or_size_is_refused(void **unused)
+{
+    (void)unused;
+    static const uint8_t leaves[3][32] = {{1}, {2}, {3}};
+    const struct dsdn_transfer_store *s = dsdn_door_store(door);
+    uint8_t root[32], hashes[DSDN_LEAVES_MAX][32];
+    uint32_t cnt;
+    struct declared d;
+    must(store(disk.s, &file, NOW, test_error()));
+    dsdn_leaves_root(leaves[0], 3, root);
+    hold(&d, BIG, DSDN_LEAF_BYTES, root);
+    gives(DSDN_RESULT(BAD_SIGNATURE), accuse(d.key, leaves[0], 3));
+    assert_int_equal(served(&d), REFUSED);
+    assert_int_equal(s->leaves(s->self, d.key, hashes, &cnt), DSDN_E_NOT_FOUND);
+    assert_int_equal(s->commit(s->self, key_bytes(&chain, BOB), d.key), DSDN_E_NOT_FOUND);
+
+    hold(&d, 1, DSDN_LEAF_BYTES, file.root); /* the true root, as the hash of a single leaf */
+    gives(DSDN_RESULT(BAD_SIGNATURE), accuse(d.key, file.root, 1));
+    hold(&d, BIG + 1, DSDN_LEAF_BYTES, file.root);
+    assert_int_equal(served(&d), REFUSED);
+}
+
+/* Such a chunk stays readable, so it can be repaired. */
+static void other_leaf_sizes_are_served_unsigned(void **unused)
+{
+    (void)unused;
+    struct declared d;
+    must(store(disk.s, &file, NOW, test_error()));
+    for (uint32_t leaf_size = DSDN_TREE_BLOCK; leaf_size <= DSDN_CHUNK_MAX; leaf_size *= 2) {
+        hold(&d, BIG, leaf_size, file.root);
+        assert_int_equal(served(&d), leaf_size == DSDN_LEAF_BYTES ? SIGNED : UNSIGNED);
+    }
+    gives(DSDN_RESULT(BAD_SIGNATURE), accuse(d.key, file.root, 1));
+}
+
+static void a_replica_of_others_is_served_unsigned(void **unused)
+{
+    (void)unused;
+    struct declared d;
+    must(store(disk.s, &file, NOW, test_error()));
+    describe(&d, CAROL, BIG, DSDN_LEAF_BYTES, file.root);
+    declare(&d);
+    assert_int_equal(served(&d), UNSIGNED);
+}
+
+/* A signature outlives the chunk's row: the owner can delete the chunk, read the upload, and declare it again. */
+static void an_upload_is_signed_only_for_its_own_tree(void **unused)
+{
+    (void)unused;
+    struct declared d;
+    describe(&d, CAROL, BIG, DSDN_LEAF_BYTES, file.root);
+    upload(&d);
+    assert_int_equal(served(&d), SIGNED);
+
+    describe(&d, CAROL, BIG, DSDN_CHUNK_MAX, file.root);
+    declare(&d);
+    upload(&d);
+    delete_chunk(&d);
+    assert_int_equal(dsdn_chunk_find(chain_state(&chain), d.key), DSDN_NO_ROW);
+    assert_int_equal(served(&d), UNSIGNED);
+}
+
+/* The store keeps what it is told about a staged chunk, and another upload can replace that. */
+static void a_replaced_upload_is_refused(void **unused)
+{
+    (void)unused;
+    struct declared d;
+    struct chunk other = chunk_make(2, BIG);
+    describe(&d, CAROL, BIG, DSDN_LEAF_BYTES, file.root);
+    upload(&d);
+    must(dsdn_chunks_drop(disk.s, file.id, DSDN_DROP_PURGE, NOW, test_error()));
+    memcpy(other.id, file.id, 32);
+    must(stage(disk.s, &other, NOW, test_error()));
+    assert_int_equal(served(&d), REFUSED);
+    free(other.bytes);
+}
+
+static void a_damaged_file_is_refused(void **unused)
+{
+    (void)unused;
+    struct declared d;
+    must(store(disk.s, &file, NOW, test_error()));
+    hold(&d, BIG, DSDN_LEAF_BYTES, file.root);
+    file.bytes[5] ^= 1;
+    spew(chunk_path(&disk, &file, "objects").text, file.bytes, file.size);
+    assert_int_equal(served(&d), REFUSED);
+    assert_int_equal(disk.lost_cnt, 1);
+}
+
+/* Under protocol 1.0.0 the declarer chooses the key, so no key fixes a tree: not a content hash, and not a workload's key. */
+static void free_keys_are_served_unsigned(void **unused)
+{
+    (void)unused;
+    struct declared d;
+    uint8_t evidence[AT_PATH];
+    char name[80];
+    chain_open(&chain, NULL);
+    dsdn_node_ring(chain_state(&chain), chain_node(&chain, key_bytes(&chain, NODE), 1, 0, DSDN_NODE_PENDING));
+    chain_set(&chain, "stake_min_reguler", 0);
+    serve_begin();
+    describe(&d, BOB, BIG, DSDN_LEAF_BYTES, file.root);
+    memcpy(d.key, file.id, 32);
+    upload(&d);
+    assert_int_equal(served(&d), UNSIGNED);
+    struct dsdn_ev_object_declared object = {
+        .object = d.name, .owner = key_bytes(&chain, BOB), .size = 1, .chunk_count = 1, .rf = 1};
+    gives(OK, chain_event(&chain, BOB, dsdn_EVENT_object_declared, &object));
+    log_bundle(&chain.log, DSDN_BUNDLE_POOL, &chain.keys[BOB], ++chain.nonces[BOB], 0);
+    log_event(&chain.log, dsdn_EVENT_chunk_declared, 1, &d.event);
+    log_end(&chain.log);
+    chain_apply(&chain);
+    assign(&d);
+    assert_int_equal(served(&d), UNSIGNED);
+
+    dsdn_hex_encode(d.name, 32, name);
+    struct path folder = sub(&disk.dir, name);
+    assert_int_equal(mkdir(folder.text, 0700), 0);
+    must(dsdn_result_write(sub(&folder, "answer").text, (struct dsdn_view){file.bytes, 0},
+                           (struct dsdn_view){file.bytes, file.size}, test_error()));
+    assert_int_equal(get(d.name, evidence), UNSIGNED);
+}
+
+/* ---- offers ---- */
+
+static void an_offer_that_ends_leaves_a_held_replica(void **unused)
+{
+    (void)unused;
+    struct declared held, offered;
+    must(store(disk.s, &file, NOW, test_error()));
+    hold(&held, BIG, DSDN_LEAF_BYTES, file.root);
+
+    describe(&offered, CAROL, BIG, DSDN_LEAF_BYTES, file.root);
+    upload(&offered);
+    chain_at(&chain, chain.time_ms + DSDN_PROMISED_MS);
+    dsdn_door_tidy(door);
+    assert_int_equal(served(&offered), REFUSED);
+    assert_int_equal(served(&held), SIGNED);
+
+    declare(&offered);
+    upload(&offered);
+    dsdn_door_tidy(door);
+    delete_chunk(&offered);
+    dsdn_door_tidy(door);
+    assert_int_equal(served(&offered), REFUSED);
+    assert_int_equal(served(&held), SIGNED);
+}
+
+/* Wherever its content sorts among the others that the node holds. */
+static void an_offer_that_ends_leaves_one_of_many_replicas(void **unused)
+{
+    (void)unused;
+    struct declared held, other, offered;
+    must(store(disk.s, &file, NOW, test_error()));
+    hold(&held, BIG, DSDN_LEAF_BYTES, file.root);
+    for (uint8_t i = 0; i < 9; i++) {
+        uint8_t content[32] = {[31] = (uint8_t)(i + 1)};
+        memset(content, i < 3 ? 0x00 : 0xFF, 31);
+        describe(&other, BOB, BIG, DSDN_LEAF_BYTES, file.root);
+        other.event.chunk = content;
+        declare(&other);
+        const struct dsdn_state *s = chain_state(&chain);
+        uint32_t object = dsdn_query_object(s, key_bytes(&chain, BOB), other.name);
+        memcpy(other.key, dsdn_chunk_at(s, dsdn_query_chunk(s, object, 0))->chunk, 32);
+        assign(&other);
+
+        describe(&offered, CAROL, BIG, DSDN_LEAF_BYTES, file.root);
+        declare(&offered);
+        upload(&offered);
+        dsdn_door_tidy(door);
+        delete_chunk(&offered);
+        dsdn_door_tidy(door);
+        assert_int_equal(served(&held), SIGNED);
+    }
+}
+
+static void an_offer_that_ends_leaves_another_offer(void **unused)
+{
+    (void)unused;
+    struct declared first, second;
+    describe(&first, BOB, BIG, DSDN_LEAF_BYTES, file.root);
+    describe(&second, CAROL, BIG, DSDN_LEAF_BYTES, file.root);
+    declare(&second);
+    upload(&first);
+    upload(&second);
+    dsdn_door_tidy(door);
+    delete_chunk(&second);
+    dsdn_door_tidy(door);
+    assert_int_equal(served(&first), SIGNED);
+}
+
+/* Each guard of an offer, failing alone. */
+static void each_guard_refuses_an_offer(void **unused)
+{
+    (void)unused;
+    static const uint8_t other[32] = {9};
+    const struct dsdn_transfer_store *s = dsdn_door_store(door);
+    const uint8_t *owner = key_bytes(&chain, BOB), *stranger = key_bytes(&chain, CAROL);
+    struct dsdn_have have;
+    struct declared d;
+    describe(&d, BOB, BIG, DSDN_LEAF_BYTES, file.root);
+    const struct dsdn_offer good = {.object = d.name, .content = file.id, .size = BIG, .hashes = file.leaves[0]};
+    struct dsdn_offer longer = good, renamed = good;
+    longer.size++;
+    renamed.content = other;
+    for (int declared = 0; declared < 2; declared++) {
+        int unlike = declared ? DSDN_E_PROOF : DSDN_E_AUTHORITY; /* before the declaration the key tells */
+        if (declared) declare(&d);
+        assert_int_equal(s->offer(s->self, stranger, d.key, &good, file.root, &have), DSDN_E_AUTHORITY);
+        assert_int_equal(s->offer(s->self, owner, d.key, &longer, file.root, &have), unlike);
+        assert_int_equal(s->offer(s->self, owner, d.key, &renamed, file.root, &have), unlike);
+        assert_int_equal(s->offer(s->self, owner, d.key, &good, other, &have), unlike);
+    }
+    assign(&d);
+    must(s->offer(s->self, stranger, d.key, &good, file.root, &have));
+    delete_chunk(&d);
+    assert_int_equal(s->offer(s->self, owner, d.key, &good, file.root, &have), DSDN_E_AUTHORITY);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+    const struct CMUnitTest tests[] = {TEST(a_true_leaf_is_signed),
+                                       TEST(an_invented_root_or_size_is_refused),
+                                       TEST(other_leaf_sizes_are_served_unsigned),
+                                       TEST(a_replica_of_others_is_served_unsigned),
+                                       TEST(an_upload_is_signed_only_for_its_own_tree),
+                                       TEST(a_replaced_upload_is_refused),
+                                       TEST(a_damaged_file_is_refused),
+                                       cmocka_unit_test_teardown(free_keys_are_served_unsigned, end),
+                                       TEST(an_offer_that_ends_leaves_a_held_replica),
+                                       TEST(an_offer_that_ends_leaves_one_of_many_replicas),
+                                       TEST(an_offer_that_ends_leaves_another_offer),
+                                       TEST(each_guard_refuses_an_offer)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,462 @@
+/* An auditor runs the workloads of a log again (`dsdn-replay --verify --reexecute`): nodes of every character
+ * computed them, an honest one among them.  The log is a story (docs/fixtures.md) with real results, and the
+ * program reads it with nothing but a folder of files. */
+#include "tests/support/scratch.h"
+
+#include "log/hash.h"
+#include "log/sign.h"
+#include "roles/work/queries.h"
+#include "sinks/exec/workload.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <sys/wait.h>
+
+/* What a node does with a result before it stands by it. */
+enum character { HONEST, FLIPS_OUTPUT, CHANGES_STORE, COUNTS_STEPS, SKIPS, CHARACTERS };
+enum { WORKLOADS = 20, STEPS_MAX = 100000000, SHARED = 4 /* of so many one is for two nodes */ };
+
+static struct dsdn_error error;
+static struct path folder;
+static char bin[PATH_MAX];
+
+/* ---- what nodes say ---- */
+
+struct said {
+    struct dsdn_workload_ids ids;
+    struct dsdn_wasm_commitment c;
+    uint8_t roots[8][32];
+    uint32_t root_cnt;
+};
+
+static void bytes_hash(const uint8_t *bytes, size_t len, struct dsdn_wasm_extent *area)
+{
+    area->len = len;
+    dsdn_wasm_area_root(bytes, len, area->root);
+}
+
+/* A liar sticks to the end that he claims: his trace leads there. */
+static void finish(struct said *s)
+{
+    struct dsdn_wasm_extent trace;
+    dsdn_wasm_end_hash(s->c.steps, s->c.output_bytes, s->c.output_hash, s->c.store_after,
+                       s->roots[s->root_cnt - 1]);
+    bytes_hash(s->roots[0], 32 * (size_t)s->root_cnt, &trace);
+    dsdn_wasm_trace_hash(&trace, s->c.trace_root);
+}
+
+static void twist(struct said *s, enum character who, const struct dsdn_answer *answer,
+                  struct dsdn_view store)
+{
+    struct dsdn_wasm_extent area = {.len = 0};
+    uint8_t *changed = malloc(answer->output.len + store.len + 1);
+    assert_non_null(changed);
+    if (who == FLIPS_OUTPUT) {
+        memcpy(changed, answer->output.bytes, answer->output.len);
+        changed[answer->output.len / 2] ^= 1;
+        bytes_hash(changed, answer->output.len, &area);
+        dsdn_wasm_output_hash(answer->status, answer->code, &area, s->c.output_hash);
+    } else if (who == CHANGES_STORE) {
+        memcpy(changed, store.bytes, store.len);
+        changed[0]++;
+        bytes_hash(changed, store.len, &area);
+        dsdn_wasm_bytes_hash(&area, s->c.store_after);
+    } else if (who == COUNTS_STEPS) {
+        s->c.steps++;
+    } else if (who == SKIPS) {
+        dsdn_wasm_output_hash(DSDN_WASM_RETURNED, 0, &area, s->c.output_hash);
+        memcpy(s->c.store_after, s->c.store_before, 32);
+        s->c.output_bytes = 0;
+        s->c.steps = 2;
+    }
+    free(changed);
+    finish(s);
+}
+
+static void compute(struct said *s, const char *module, const char *input, const char *store,
+                    enum character who)
+{
+    const char *const names[] = {module, input, store};
+    struct dsdn_workload w = {.steps_max = STEPS_MAX};
+    struct dsdn_view *const parts[] = {&w.module, &w.input, &w.store}, after;
+    struct dsdn_answer answer;
+    const uint8_t *roots;
+    uint8_t *bytes[3];
+    for (int i = 0; i < 3; i++)
+        parts[i]->bytes = bytes[i] = slurp(sub(&folder, names[i]).text, &parts[i]->len);
+    assert_int_equal(dsdn_workload_load(&w, &s->ids, &error), 0);
+    assert_int_equal(dsdn_workload_begin(&w, true, &error), 0);
+    assert_int_equal(dsdn_workload_run(&w, &answer, &after, &error), 0);
+    assert_int_equal(dsdn_wasm_commit(w.run, &s->c, &roots, &s->root_cnt, &error), 0);
+    assert_in_range(s->root_cnt, 2, 8);
+    memcpy(s->roots, roots, 32 * (size_t)s->root_cnt);
+    twist(s, who, &answer, after);
+    dsdn_workload_end(&w);
+    for (int i = 0; i < 3; i++) free(bytes[i]);
+}
+
+/* ---- a story ---- */
+
+/* The hash or the public key that a story calls so. */
+static const uint8_t *named(const char *name, uint8_t out[32])
+{
+    struct dsdn_sign_key key;
+    dsdn_tagged("dsdn/fixture/1", name, strlen(name), out);
+    if (name[0] == '%') return out;
+    dsdn_sign_key_from_seed(&key, out);
+    memcpy(out, key.public_key, 32);
+    return out;
+}
+
+static const char *hex(const uint8_t hash[32])
+{
+    static char text[8][65];
+    static int next;
+    next = (next + 1) % 8;
+    dsdn_hex_encode(hash, 32, text[next]);
+    return text[next];
+}
+
+/* A network of nodes, each with an operator of its own; sara has work for them, dave doubts. */
+static FILE *story_begin(const char *name, int nodes, int workloads)
+{
+    struct path dir = sub(&folder, name);
+    assert_int_equal(mkdir(dir.text, 0777), 0);
+    FILE *f = fopen(sub(&dir, "story.txt").text, "w");
+    assert_non_null(f);
+    fprintf(f,
+            "title  Results\nwhy    An auditor runs them again.\nprotocol 2.0.0\nlevel  2\nkeys sara dave");
+    for (int i = 0; i < nodes; i++) fprintf(f, " node%d olga%d", i, i);
+    fprintf(f, "\nhashes tls film doubt");
+    for (int i = 0; i < workloads; i++) fprintf(f, " job%d", i);
+    fprintf(f, "\nparameter stake_min_reguler 0\nparameter storage_price 0\nparameter receipt_min "
+               "1\nparameter row_fee 0\n"
+               "account sara 1000\naccount dave 1000\n\nbatch\n");
+    for (int i = 0; i < nodes; i++)
+        fprintf(f,
+                "  bundle author=olga%d nonce=1\n    event NodeRegistered {\"node_id\": \"$node%d\", "
+                "\"zone\": \"eu-1\", "
+                "\"node_sig\": \"sign:node%d\", \"operator\": \"$olga%d\", \"role\": 1, \"node_class\": 0, "
+                "\"address\": "
+                "\"node.example:4000\", \"capacity_gb\": 100, \"tls_fingerprint\": \"%%tls\", "
+                "\"tls_not_after\": \"@300d\", "
+                "\"binding_expiry\": \"@300d\", \"label\": \"\"}\n",
+                i, i, i, i);
+    for (int i = 0; i < nodes; i++)
+        fprintf(f,
+                "  bundle author=node%d nonce=1\n    event WorkerDeclared {\"node_id\": \"$node%d\", \"slots\": 16, "
+                "\"programs\": 1, \"cpu\": 1, \"memory_mb\": 64, \"gpu\": 0}\n",
+                i, i);
+    fprintf(
+        f,
+        "  bundle author=sara nonce=1\n    event ObjectDeclared {\"object\": \"%%film\", \"owner\": "
+        "\"$sara\", \"size\": "
+        "\"0\", \"chunk_count\": 0, \"rf\": 1, \"visibility\": 0, \"enc\": 1}\nobject movie sara %%film\n");
+    for (int i = 0; i < workloads; i++) fprintf(f, "workload work%d sara %%job%d\n", i, i);
+    fprintf(f, "game game dave %%doubt\nbatch name=orders\n  bundle author=sara nonce=2\n");
+    return f;
+}
+
+static void put_order(FILE *f, int number, const struct said *s, int kind, int replicas)
+{
+    static const uint8_t zero[32];
+    fprintf(f,
+            "    event WorkloadSubmitted {\"workload\": \"%%job%d\", \"kind\": %d, \"module\": \"%%movie\", "
+            "\"input\": \"%s\", "
+            "\"store\": \"%s\", \"program\": \"%s\", \"input_hash\": \"%s\", \"state_root_before\": \"%s\", "
+            "\"steps_max\": "
+            "\"%d\", \"cpu\": 1, \"memory_mb\": 64, \"disk_gb\": 0, \"gpu\": 0, \"deadline\": \"@+1h\", "
+            "\"max_fee\": \"1t\", "
+            "\"replicas\": %d, \"consensus\": 0}\n",
+            number, kind, hex(zero), hex(zero), hex(kind == 1 ? s->ids.program : zero),
+            hex(s->ids.input_hash), hex(s->ids.state_root), kind == 1 ? STEPS_MAX : 0, replicas);
+}
+
+/* The log takes the planned node, and what the others say changes nothing. */
+static void put_assignments(FILE *f, int nodes, int workloads)
+{
+    fprintf(f, "  authority\n");
+    for (int i = 0; i < workloads; i++)
+        for (int k = 0; k < nodes; k++)
+            fprintf(f,
+                    "    event WorkloadAssigned {\"workload\": \"%%work%d\", \"node\": \"$node%d\", "
+                    "\"deadline\": \"@+30m\"}\n",
+                    i, k);
+}
+
+static void put_result(FILE *f, int number, const struct said *s, bool traced)
+{
+    static const uint8_t zero[32];
+    fprintf(f,
+            "    event ExecutionCommitted {\"workload\": \"%%work%d\", \"input_hash\": \"%s\", "
+            "\"output_hash\": \"%s\", "
+            "\"state_root_before\": \"%s\", \"state_root_after\": \"%s\", \"trace_root\": \"%s\", "
+            "\"output_bytes\": \"%" PRIu64 "\", \"instructions\": \"%" PRIu64 "\", \"runtime\": 1}\n",
+            number, hex(s->c.input_hash), hex(s->c.output_hash), hex(s->c.store_before),
+            hex(s->c.store_after), hex(traced ? s->c.trace_root : zero), s->c.output_bytes, s->c.steps);
+}
+
+static void put_sealed(FILE *f, int number, int node, const struct said *s)
+{
+    const struct dsdn_work_found found = {s->c.output_hash, s->c.store_after, s->c.trace_root,
+                                          s->c.output_bytes, s->c.steps};
+    uint8_t sara[32], job[32], key[32], id[32], seal[32];
+    char name[16];
+    snprintf(name, sizeof name, "%%job%d", number);
+    dsdn_work_key(named("sara", sara), named(name, job), key);
+    snprintf(name, sizeof name, "node%d", node);
+    dsdn_work_seal(named(name, id), key, &found, seal);
+    fprintf(f, "    event RedundantResultPosted {\"workload\": \"%%work%d\", \"result\": \"%s\"}\n", number,
+            hex(seal));
+}
+
+/* ---- the auditor ---- */
+
+/* Runs `dsdn-replay ARGUMENTS` in the folder; returns what it printed. */
+static json_t *replay(int ends, const char *arguments)
+{
+    char command[3 * PATH_MAX];
+    json_error_t why;
+    snprintf(command, sizeof command, "cd %s && %s/dsdn-replay %s >out 2>err", folder.text, bin, arguments);
+    int status = system(command);
+    if (!WIFEXITED(status) || WEXITSTATUS(status) != ends) {
+        size_t len;
+        uint8_t *err = slurp(sub(&folder, "err").text, &len);
+        fail_msg("ended with %d, not %d: %s\n%.*s", WEXITSTATUS(status), ends, arguments, (int)len,
+                 (const char *)err);
+    }
+    json_t *out = json_load_file(sub(&folder, "out").text, 0, &why);
+    if (!out) fail_msg("%s: %s", arguments, why.text);
+    return out;
+}
+
+/* The report is as the schema says, too. */
+static json_t *audit(int ends, const char *arguments)
+{
+    char command[3 * PATH_MAX];
+    json_t *report = replay(ends, arguments), *results = json_incref(json_object_get(report, "results"));
+    snprintf(command, sizeof command, "%s/test_schema replay <%s/out", bin, folder.text);
+    assert_int_equal(system(command), 0);
+    assert_non_null(results);
+    json_decref(report);
+    return results;
+}
+
+static json_int_t number(const json_t *results, const char *key)
+{
+    return json_integer_value(json_object_get(results, key));
+}
+
+static bool says(const json_t *object, const char *key, const char *text)
+{
+    const char *is = json_string_value(json_object_get(object, key));
+    return is && strcmp(is, text) == 0;
+}
+
+/* ---- nodes of every character ---- */
+
+static struct said truth[CHARACTERS];
+
+static int character_of(const json_t *result)
+{
+    for (int k = 0; k < CHARACTERS; k++) {
+        char node[16], operator[16];
+        uint8_t id[32];
+        snprintf(node, sizeof node, "node%d", k);
+        snprintf(operator, sizeof operator, "olga%d", k);
+        if (!says(result, "node", hex(named(node, id)))) continue;
+        assert_true(says(result, "operator", hex(named(operator, id))));
+        return k;
+    }
+    fail_msg("nobody's node");
+    return -1;
+}
+
+static void write_characters(void)
+{
+    FILE *f = story_begin("log", CHARACTERS, WORKLOADS + 1);
+    for (int k = 0; k < CHARACTERS; k++)
+        compute(&truth[k], "a module", "an input", "a store", (enum character)k);
+    for (int i = 0; i < WORKLOADS; i++) put_order(f, i, &truth[0], 1, i % SHARED ? 0 : 2);
+    put_assignments(f, CHARACTERS, WORKLOADS);
+    fprintf(f, "batch name=sealed time=+1m\n");
+    for (int k = 0; k < CHARACTERS; k++) {
+        fprintf(f, "  bundle author=node%d nonce=2\n", k);
+        for (int i = 0; i < WORKLOADS; i += SHARED) put_sealed(f, i, k, &truth[k]);
+    }
+    fprintf(f, "batch name=said\n");
+    for (int k = 0; k < CHARACTERS; k++) {
+        fprintf(f, "  bundle author=node%d nonce=3\n", k);
+        for (int i = 0; i < WORKLOADS; i++) put_result(f, i, &truth[k], true);
+    }
+    /* Nobody can run this one again. */
+    fprintf(f, "batch name=other\n  bundle author=sara nonce=3\n");
+    put_order(f, WORKLOADS, &truth[0], 2, 0);
+    fprintf(f, "  authority\n");
+    for (int k = 0; k < CHARACTERS; k++)
+        fprintf(f,
+                "    event WorkloadAssigned {\"workload\": \"%%work%d\", \"node\": \"$node%d\", "
+                "\"deadline\": \"@+30m\"}\n",
+                WORKLOADS, k);
+    fprintf(f, "batch name=end\n");
+    for (int k = 0; k < CHARACTERS; k++) {
+        fprintf(f, "  bundle author=node%d nonce=4\n", k);
+        put_result(f, WORKLOADS, &truth[0], false);
+    }
+    assert_int_equal(fclose(f), 0);
+}
+
+/* How many results the log has of the honest node. */
+static json_int_t by_honest(void)
+{
+    uint8_t id[32];
+    const char *node = hex(named("node0", id));
+    json_t *rows = replay(0, "query log --at seq:3 --table workload --format json"), *row;
+    json_int_t cnt = 0;
+    size_t i;
+    json_array_foreach(rows, i, row)
+    {
+        cnt += says(row, "node", node) + says(row, "second", node) + says(row, "third", node);
+    }
+    json_decref(rows);
+    return cnt;
+}
+
+static void each_liar_is_named(void **unused)
+{
+    (void)unused;
+    static const char *const fields[CHARACTERS] = {
+        [FLIPS_OUTPUT] = "output_hash trace_root",
+        [CHANGES_STORE] = "state_root_after trace_root",
+        [COUNTS_STEPS] = "instructions trace_root",
+        [SKIPS] = "output_hash output_bytes state_root_after instructions trace_root"};
+    json_int_t named_cnt[CHARACTERS] = {0}, sealed = 0, last = 0;
+    json_t *results = audit(3, "--verify log --to seq:3 --reexecute --objects . --json"), *one;
+    size_t i, k;
+    json_array_foreach(json_object_get(results, "false"), i, one)
+    {
+        char list[200] = "";
+        const json_t *differs = json_object_get(one, "differs"), *step = json_object_get(one, "first_step");
+        int who = character_of(one);
+        for (k = 0; k < json_array_size(differs); k++)
+            snprintf(list + strlen(list), sizeof list - strlen(list), "%s%s", k ? " " : "",
+                     json_string_value(json_array_get(differs, k)));
+        assert_int_not_equal(who, HONEST);
+        named_cnt[who]++;
+        if (strcmp(list, "result") == 0) {
+            sealed++;
+            assert_true(json_is_null(step));
+            continue;
+        }
+        assert_string_equal(list, fields[who]);
+        assert_int_equal(json_integer_value(step), truth[who].c.steps);
+    }
+    for (k = HONEST + 1; k < CHARACTERS; k++) assert_true(named_cnt[k] > 0), last += named_cnt[k];
+    assert_true(sealed > 0);
+    assert_int_equal(number(results, "wrong"), last);
+    assert_true(number(results, "good") > 0);
+    assert_int_equal(number(results, "good"), by_honest());
+    assert_int_equal(number(results, "good") + last, WORKLOADS + WORKLOADS / SHARED);
+    assert_int_equal(number(results, "not_run"), 0);
+    json_decref(results);
+}
+
+/* What is not there is told, and a lie outweighs it. */
+static void what_cannot_be_run_is_counted(void **unused)
+{
+    (void)unused;
+    json_t *results = audit(3, "--verify log --reexecute --objects . --json -j 1");
+    assert_int_equal(number(results, "not_run"), 1);
+    assert_true(says(json_array_get(json_object_get(results, "missing"), 0), "why",
+                     "only other nodes can confirm what a Linux program comes to"));
+    json_decref(results);
+    static const char *const files[][2] = {{"a module", "no file of --objects is its module"},
+                                           {"an input", "no file of --objects is its input"},
+                                           {"a store", "no file of --objects is its store"}};
+    for (size_t i = 0; i < 3; i++) {
+        struct path there = sub(&folder, files[i][0]), away = sub(&folder, "log/away");
+        assert_int_equal(rename(there.text, away.text), 0);
+        results = audit(6, "--verify log --to seq:3 --reexecute --objects . --json");
+        assert_int_equal(number(results, "not_run"), WORKLOADS + WORKLOADS / SHARED);
+        assert_true(says(json_array_get(json_object_get(results, "missing"), 0), "why", files[i][1]));
+        json_decref(results);
+        assert_int_equal(rename(away.text, there.text), 0);
+    }
+}
+
+/* ---- a long run ---- */
+
+/* The log has one hash of a long trace.  In a game the node names its states, and then everybody sees where
+ * it left the run: here from the third state on. */
+static void a_game_shows_the_first_false_state(void **unused)
+{
+    (void)unused;
+    struct said s;
+    compute(&s, "long module", "long input", "a store", HONEST);
+    assert_int_equal(s.root_cnt, 4);
+    s.c.output_hash[0] ^= 1;
+    s.roots[2][0] ^= 1;
+    finish(&s);
+    FILE *f = story_begin("long", 1, 1);
+    put_order(f, 0, &s, 1, 0);
+    put_assignments(f, 1, 1);
+    fprintf(f, "batch name=said time=+1m\n  bundle author=node0 nonce=2\n");
+    put_result(f, 0, &s, true);
+    fprintf(f,
+            "batch name=game\n  bundle author=dave nonce=1\n    event ChallengeOpened {\"challenge\": "
+            "\"%%doubt\", \"workload\": "
+            "\"%%work0\", \"kind\": 1, \"bond\": \"100t\"}\n  bundle author=node0 nonce=3\n    event "
+            "BisectionMove {\"game\": "
+            "\"%%game\", \"lo\": \"0\", \"pick\": 0, \"roots\": [\"%s\", \"%s\", \"%s\", \"%s\"]}\n",
+            hex(s.roots[0]), hex(s.roots[1]), hex(s.roots[2]), hex(s.roots[3]));
+    assert_int_equal(fclose(f), 0);
+    json_t *results = audit(3, "--verify long --to seq:2 --reexecute --objects . --json");
+    const json_t *lie = json_array_get(json_object_get(results, "false"), 0);
+    assert_true(json_is_null(json_object_get(lie, "first_step")));
+    json_decref(results);
+    results = audit(3, "--verify long --reexecute --objects . --json");
+    lie = json_array_get(json_object_get(results, "false"), 0);
+    assert_int_equal(json_integer_value(json_object_get(lie, "first_step")), 2 * DSDN_WASM_INTERVAL);
+    json_decref(results);
+}
+
+static void copy(const char *from, const char *name)
+{
+    size_t len;
+    uint8_t *bytes = slurp(from, &len);
+    spew(sub(&folder, name).text, bytes, len);
+    free(bytes);
+}
+
+static int setup(void **unused)
+{
+    static const uint8_t zeros[16];
+    (void)unused;
+    ssize_t len = readlink("/proc/self/exe", bin, sizeof bin - 1);
+    if (len <= 0) return -1;
+    bin[len] = 0;
+    *strrchr(bin, '/') = 0;
+    folder = scratch_make();
+    copy(DSDN_WASM_FILES "/judged.wasm", "a module");
+    copy(DSDN_WASM_FILES "/writes.wasm", "long module");
+    spew(sub(&folder, "an input").text, (const uint8_t *)"what it reads", 13);
+    spew(sub(&folder, "long input").text, zeros, sizeof zeros);
+    spew(sub(&folder, "a store").text, (const uint8_t *)"what it kept", 12);
+    write_characters();
+    return 0;
+}
+
+static int teardown(void **unused)
+{
+    (void)unused;
+    scratch_remove(&folder);
+    return 0;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(each_liar_is_named),
+                                       cmocka_unit_test(what_cannot_be_run_is_counted),
+                                       cmocka_unit_test(a_game_shows_the_first_false_state)};
+    return cmocka_run_group_tests(tests, setup, teardown);
+}

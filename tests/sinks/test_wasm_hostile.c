@@ -1,0 +1,180 @@
+/* Modules that want to hurt who loads or runs them: each is refused by name, or ends. */
+#include <sys/resource.h>
+
+#include "tests/support/wasm_run.h"
+
+/* A module is written from the front; sections and bodies are closed when their length is known. */
+struct text {
+    uint8_t *bytes;
+    size_t len;
+};
+#define ROOM (5u << 20)
+
+static void put(struct text *t, const char *bytes, size_t len)
+{
+    assert_true(t->len + len <= ROOM);
+    memcpy(t->bytes + t->len, bytes, len);
+    t->len += len;
+}
+#define PUT(t, literal) put(t, literal, sizeof(literal) - 1)
+
+static void number(struct text *t, uint64_t v)
+{
+    do {
+        char byte = (char)((v & 0x7F) | (v > 0x7F ? 0x80 : 0));
+        put(t, &byte, 1);
+        v >>= 7;
+    } while (v);
+}
+
+/* Puts the length, always five bytes, before what came since `at`. */
+static void close(struct text *t, size_t at)
+{
+    uint32_t len = (uint32_t)(t->len - at);
+    assert_true(t->len + 5 <= ROOM);
+    memmove(t->bytes + at + 5, t->bytes + at, len);
+    for (int i = 0; i < 5; i++)
+        t->bytes[at + (size_t)i] = (uint8_t)((len >> (7 * i) & 0x7F) | (i < 4 ? 0x80 : 0));
+    t->len += 5;
+}
+
+/* One function, dsdn_run, of `turns` times the instructions; what a module has besides comes in `before`
+ * (sections 1 to 9). */
+static struct text module(const char *before, size_t before_len, uint64_t locals, const char *first,
+                          size_t first_len, const char *again, size_t again_len, uint32_t turns,
+                          const char *last, size_t last_len)
+{
+    struct text t = {.bytes = malloc(ROOM)};
+    assert_non_null(t.bytes);
+    PUT(&t, "\0asm\1\0\0\0");
+    put(&t, before, before_len);
+    PUT(&t, "\12");
+    size_t section = t.len;
+    PUT(&t, "\1");
+    size_t body = t.len;
+    PUT(&t, "\1");
+    number(&t, locals);
+    PUT(&t, "\x7F");
+    put(&t, first, first_len);
+    for (uint32_t i = 0; i < turns; i++) put(&t, again, again_len);
+    put(&t, last, last_len);
+    close(&t, body);
+    close(&t, section);
+    return t;
+}
+#define L(literal) literal, sizeof(literal) - 1
+/* () -> i32; the function; a memory of two pages; its export */
+#define RUN                                                                                                  \
+    "\1\5\1\x60\0\1\x7F"                                                                                     \
+    "\3\2\1\0"                                                                                               \
+    "\5\3\1\0\2"                                                                                             \
+    "\7\14\1\10dsdn_run\0\0"
+
+static void refused(struct text t, int code, const char *what)
+{
+    struct dsdn_wasm_program *program;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    int rc = dsdn_wasm_load(t.bytes, t.len, &program, &error);
+    if (rc != code || !strstr(error.message, what)) fail_msg("%d: %s", rc, error.message);
+    free(t.bytes);
+}
+
+static void too_large(void **state)
+{
+    (void)state;
+    refused(module(L(RUN), 0, L(""), L("\2\x40"), 1000000, L("\0\13")), DSDN_E_TOO_LARGE,
+            "blocks within each other");
+    refused(module(L(RUN), 0, L("\0"), L("\2\x40"), 1000000, L("\13")), DSDN_E_TOO_LARGE,
+            "blocks within each other");
+    refused(module(L(RUN), INT32_MAX, L(""), L(""), 0, L("\0\13")), DSDN_E_TOO_LARGE, "locals");
+    refused(module(L(RUN), 0, L(""), L("\x41\0"), 1025, L("\0\13")), DSDN_E_TOO_LARGE, "operands");
+    refused(module(L(RUN), 0, L("\x41\0\x41\0\16\x81\x80\4"), L("\0"), 65538, L("\0\13")), DSDN_E_TOO_LARGE,
+            "br_table");
+    refused(module(L("\1\5\1\x60\0\1\x7F\3\2\1\0\5\4\1\0\x80\x10\7\14\1\10dsdn_run\0\0"), 0, L(""), L(""), 0,
+                   L("\0\13")),
+            DSDN_E_TOO_LARGE, "pages");
+    refused(module(L("\1\5\1\x60\0\1\x7F\3\2\1\0\4\11\1\x70\0\xFF\xFF\xFF\xFF\xF\7\14\1\10dsdn_run\0\0"), 0,
+                   L(""), L(""), 0, L("\0\13")),
+            DSDN_E_TOO_LARGE, "entries");
+    struct text t = module(L(RUN), 0, L(""), L("\1"), 4 << 20, L("\0\13"));
+    refused(t, DSDN_E_TOO_LARGE, "bytes");
+}
+
+static void malformed(void **state)
+{
+    (void)state;
+    refused(module(L(RUN), 0, L(""), L(""), 0, L("\13")), DSDN_E_MALFORMED, "type mismatch");
+    refused(module(L(RUN), 0, L("\0\13"), L("\0"), 1, L("\13")), DSDN_E_MALFORMED, "end");
+    refused(module(L(RUN), 0, L("\x41\0\16\xFF\xFF\xFF\xFF\xF"), L(""), 0, L("\13")), DSDN_E_MALFORMED,
+            "br_table");
+    refused(module(L("\1\5\1\x60\0\1\x7F\2\7\1\1a\1b\0\0\3\2\1\0\7\14\1\10dsdn_run\0\1"), 0, L("\0"), L(""),
+                   0, L("\13")),
+            DSDN_E_FORMAT, "a.b");
+    refused(module(L("\1\5\1\x60\0\1\x7F\3\2\1\0"), 0, L("\0"), L(""), 0, L("\13")), DSDN_E_FORMAT,
+            "dsdn_run");
+}
+
+/* ---- what loads, and then runs ---- */
+
+static struct dsdn_wasm_image ends(struct text t, uint64_t steps_max, bool trace)
+{
+    struct dsdn_wasm_program *program;
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    if (dsdn_wasm_load(t.bytes, t.len, &program, &error)) fail_msg("%s", error.message);
+    struct dsdn_wasm_run *run =
+        begin(program, (struct dsdn_wasm_options){.steps_max = steps_max, .trace = trace, .beside = trace});
+    struct dsdn_wasm_image end = at_step(run, UINT64_MAX);
+    dsdn_wasm_end(run);
+    dsdn_wasm_unload(program);
+    free(t.bytes);
+    return end;
+}
+
+static void runs_on(void **state)
+{
+    (void)state;
+    /* calls itself, without end, and with as many locals as there may be */
+    struct dsdn_wasm_image end = ends(module(L(RUN), 0, L("\x10\0"), L(""), 0, L("\13")), 1 << 30, false);
+    assert_int_equal(end.status, DSDN_WASM_TRAPPED);
+    assert_int_equal(end.code, DSDN_WASM_TRAP_STACK);
+    end = ends(module(L(RUN), 4096, L("\x10\0"), L(""), 0, L("\13")), 1 << 30, false);
+    assert_int_equal(end.code, DSDN_WASM_TRAP_STACK);
+    /* goes round in a circle */
+    end = ends(module(L(RUN), 0, L("\3\x40\14\0\13\0"), L(""), 0, L("\13")), 100000000, true);
+    assert_int_equal(end.status, DSDN_WASM_USED_UP);
+    assert_int_equal(end.step, 100000001);
+    /* writes 64 MiB again and again: 2^20 steps each time */
+    end = ends(module(L(RUN), 0,
+                      L("\x41\xFE\7\x40\0\x1A\3\x40\x41\0\x41\1\x41\x80\x80\x80\x20\xFC\13\0\14\0\13\0"),
+                      L(""), 0, L("\13")),
+               1 << 25, true);
+    assert_int_equal(end.status, DSDN_WASM_USED_UP);
+    /* a line of four million cells, and each stop in it is exact */
+    end = ends(module(L(RUN), 1, L("\3\x40"), L("\x20\0\x1A"), 1390000, L("\14\0\13\0\13")), 3000001, false);
+    assert_int_equal(end.step, 3000002);
+    /* a table as large as may be, whose branches all take values down */
+    end = ends(module(L(RUN), 0, L("\2\x7F\x41\1\x41\2\x41\3\x41\4\x41\xFF\xFF\3\16\x80\x80\4"), L("\0"),
+                      65536, L("\0\13\13")),
+               1000, false);
+    assert_int_equal(end.status, DSDN_WASM_RETURNED);
+    assert_int_equal(end.code, 4);
+}
+
+/* All the above, one after the other, in this process. */
+static void memory(void **state)
+{
+    (void)state;
+    struct rusage used;
+    assert_int_equal(getrusage(RUSAGE_SELF, &used), 0);
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__) &&                                       \
+    !defined(__clang__) /* which keep more than there is */
+    assert_true(used.ru_maxrss < 300 << 10);
+#endif
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(too_large), cmocka_unit_test(malformed),
+                                       cmocka_unit_test(runs_on), cmocka_unit_test(memory)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,191 @@
+/* A follower switches to a checkpoint that is ahead of its log, loses nothing if it is killed meanwhile, and never goes
+ * back.  It keeps the checkpoints whose roots are declared. */
+#include "tests/support/follow_util.h"
+#include "tests/support/io_fault.h"
+
+#include "sinks/join/declare.h"
+#include "statemachine/checkpoint.h"
+
+enum { LAST = 150, AWAY = 120, EARLY = 3, LATE = 18, EVERY = 5 };
+
+static struct net net;
+static int tip;
+
+struct scene {
+    struct fol f;
+    struct path home, early, late;
+    uint8_t early_root[32], late_root[32];
+    uint64_t batches; /* in the log before the switch */
+};
+
+static void write_state(int node, const struct path *file, uint8_t root[32])
+{
+    struct dsdn_checkpoint_info info;
+    need(dsdn_checkpoint_write(net_state(&net, node), (struct dsdn_view){net.genesis.bytes, net.genesis.len}, 1,
+                               &dsdn_io_system, file->text, &info, &error));
+    memcpy(root, info.roots.state, 32);
+}
+
+/* Nodes are numbered like batches.  The follower has read up to AWAY and is closed. */
+static void scene_open(struct scene *s)
+{
+    memset(s, 0, sizeof *s);
+    s->home = scratch_make();
+    s->early = sub(&s->home, "early");
+    s->late = sub(&s->home, "late");
+    write_state(EARLY, &s->early, s->early_root);
+    write_state(LATE, &s->late, s->late_root);
+    s->f.net = &net;
+    s->f.dir = sub(&s->home, "log");
+    s->f.options = (struct dsdn_follow_options){.catalogue = &dsdn_catalogue,
+                                                .dir = s->f.dir.text,
+                                                .genesis = {net.genesis.bytes, net.genesis.len},
+                                                .advance = true,
+                                                .attested = true};
+    fol_start(&s->f);
+    fol_read(&s->f, AWAY);
+    need(dsdn_follow_sync(s->f.f, &error));
+    s->batches = s->f.next;
+    s->f.chain[LATE] = LATE;
+    fol_stop(&s->f);
+}
+
+static void scene_close(struct scene *s)
+{
+    if (s->f.f) fol_stop(&s->f);
+    scratch_remove(&s->home);
+}
+
+static struct dsdn_store_info log_in(const struct path *dir)
+{
+    struct dsdn_store *store;
+    struct dsdn_store_info info;
+    need(dsdn_store_open(dir->text, NULL, &store, NULL, &error));
+    dsdn_store_info(store, &info);
+    dsdn_store_close(store);
+    return info;
+}
+
+static void reaches_the_tip(struct fol *f)
+{
+    struct dsdn_roots roots;
+    uint8_t root[32];
+    f->next = f->settled = LATE + 1;
+    assert_true(dsdn_follow_want(f->f) > AWAY);
+    fol_read(f, LAST);
+    fol_root(f, root);
+    need(dsdn_engine_root(net_state(&net, tip), 1, &roots, &error));
+    assert_memory_equal(root, roots.state, 32);
+}
+
+static void test_only_forward(void **state)
+{
+    struct scene s;
+    (void)state;
+    scene_open(&s);
+    fol_start(&s.f);
+    assert_int_equal(dsdn_follow_switch(s.f.f, s.early.text, s.early_root, &error), DSDN_E_USAGE);
+    assert_int_equal(dsdn_follow_switch(s.f.f, s.late.text, s.early_root, &error), DSDN_E_ROOT);
+    assert_int_equal(log_in(&s.f.dir).next_sequence, s.batches);
+    need(dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error));
+
+    /* An option that stayed on the command line, while the new log is still empty and has lost its index. */
+    fol_stop(&s.f);
+    assert_int_equal(unlink(sub(&s.f.dir, "index/data.mdb").text), 0);
+    s.f.options.trusted = s.early.text;
+    s.f.options.trusted_root = s.early_root;
+    s.f.settled = 0;
+    fol_start(&s.f);
+    assert_int_equal(s.f.next, LATE + 1);
+    reaches_the_tip(&s.f);
+    scene_close(&s);
+}
+
+static void test_killed_at_every_call(void **state)
+{
+    uint64_t at = 1;
+    (void)state;
+    for (bool hit = true; hit; at += test_stride()) {
+        struct fault *fault = fault_new();
+        struct scene s;
+        scene_open(&s);
+        s.f.options.io = &fault->io;
+        fol_start(&s.f);
+        fault->kind = FAULT_CRASH;
+        fault->fail_at = fault->calls + at;
+        (void)dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error);
+        hit = fault->hit;
+        fol_stop(&s.f);
+        fault_free(fault);
+
+        s.f.options.io = NULL;
+        s.f.settled = 0;
+        fol_start(&s.f);
+        if (s.f.next != LATE + 1) assert_int_equal(log_in(&s.f.dir).next_sequence, s.batches);
+        fol_stop(&s.f);
+        s.f.options.trusted = s.late.text;
+        s.f.options.trusted_root = s.late_root;
+        s.f.settled = 0;
+        fol_start(&s.f);
+        reaches_the_tip(&s.f);
+        struct path old = sub(&s.home, "log.before-000000000019");
+        assert_int_equal(log_in(&old).next_sequence, s.batches);
+        scene_close(&s);
+    }
+    assert_true(at > 20);
+}
+
+static void test_declares_settled_roots_only(void **state)
+{
+    struct scene s;
+    struct dsdn_declared due;
+    struct dsdn_roots roots;
+    struct dsdn_declarer declarer = {0}, stranger = {0};
+    (void)state;
+    scene_open(&s);
+    fol_start(&s.f);
+    for (uint64_t height = AWAY; height <= LAST; height++) {
+        fol_read(&s.f, height);
+        assert_true(dsdn_declare_due(s.f.f, dsdn_engine_state(dsdn_follow_engine(s.f.f)), NULL, &due));
+        assert_int_equal(due.sequence, (s.f.settled - 1) / EVERY * EVERY);
+        need(dsdn_engine_root(net_state(&net, (int)due.sequence), 1, &roots, &error));
+        assert_memory_equal(due.root, roots.state, 32);
+    }
+    assert_int_equal(dsdn_declarer_next(&stranger, s.f.f, &net.user[0], 0).len, 0);
+    assert_true(dsdn_declarer_next(&declarer, s.f.f, &net.member[0], 0).len > 0);
+    assert_int_equal(dsdn_declarer_next(&declarer, s.f.f, &net.member[0], 1000).len, 0);
+    assert_true(dsdn_declarer_next(&declarer, s.f.f, &net.member[0], 60000).len > 0);
+    scene_close(&s);
+}
+
+/* A root that was taken on trust is not this follower's to declare. */
+static void test_does_not_repeat_a_root(void **state)
+{
+    struct scene s;
+    struct dsdn_declared due;
+    (void)state;
+    scene_open(&s);
+    fol_start(&s.f);
+    write_state(4 * EVERY, &s.late, s.late_root);
+    need(dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error));
+    assert_false(dsdn_declare_due(s.f.f, dsdn_engine_state(dsdn_follow_engine(s.f.f)), NULL, &due));
+    scene_close(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_only_forward), cmocka_unit_test(test_killed_at_every_call),
+                                       cmocka_unit_test(test_declares_settled_roots_only),
+                                       cmocka_unit_test(test_does_not_repeat_a_root)};
+    net_open(&net, true, (const struct net_parameter[]){{"attest_every", EVERY}, {NULL, 0}});
+    tip = GENESIS;
+    for (uint64_t height = START + 1; height <= LAST; height++) {
+        net_block(&net, height);
+        if (height % 2 == 0) continue;
+        tip = net_make(&net, &(struct net_batch){.parent = tip, .origin = height - 1, .pool = 1});
+        net_post(&net, tip, false);
+    }
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    net_close(&net);
+    return failed;
+}

@@ -1,0 +1,73 @@
+/* What programs ask by name about stake and standing (views/chain_calls.h), as gateway and
+ * coordinator answer it. */
+#include "tests/support/chain_util.h"
+
+#include "views/chain_calls.h"
+
+static struct chain chain;
+
+/* The answer to one call, as a whole object. */
+static const char *answer(const char *call, const uint8_t address[32])
+{
+    static char out[1024];
+    struct dsdn_text t;
+    dsdn_text_init(&t, sizeof out, 0);
+    dsdn_text_open(&t, '{');
+    assert_true(chain_call(&t, call, chain_state(&chain), address, chain.time_ms));
+    dsdn_text_close(&t, '}');
+    snprintf(out, sizeof out, "%.*s", (int)t.len, t.bytes);
+    dsdn_text_free(&t);
+    return out;
+}
+
+static void says(const uint8_t address[32], const char *stake, const char *role, const char *class,
+                 const char *standing)
+{
+    assert_string_equal(answer("get_stake", address), stake);
+    assert_string_equal(answer("get_node_role", address), role);
+    assert_string_equal(answer("get_node_class", address), class);
+    assert_string_equal(answer("check_slashing_status", address), standing);
+    assert_string_equal(answer("get_slashing_status", address), standing); /* as it was called before */
+}
+
+#define NOTHING                                                                                              \
+    "\"banned\":false,\"cooling\":false,\"banned_until_ms\":\"0\",\"cooldown_until_ms\":\"0\",\"faults\":0," \
+    "\"convictions\":0,\"slashed\":\"0\"}"
+
+static void each_kind_of_address(void **unused)
+{
+    (void)unused;
+    uint8_t small[32], large[32], validator[32], stranger[32];
+    struct dsdn_text t;
+    chain_open(&chain, &(struct chain_options){.parameters = {{"liveness_timeout_ms", 60000}}});
+    made_key(1, small), made_key(2, large), made_key(3, validator), made_key(4, stranger);
+    chain_node(&chain, small, DSDN_NODE_ROLE_STORAGE, 0, DSDN_NODE_ACTIVE);
+    chain_node(&chain, large, DSDN_NODE_ROLE_STORAGE, 1, DSDN_NODE_PENDING);
+    chain_node(&chain, validator, DSDN_NODE_ROLE_VALIDATOR, DSDN_NO_CLASS, DSDN_NODE_PENDING);
+    gives(OK, chain_deposit(&chain, ALICE, small, 1, 600 * TOKEN));
+    gives(OK, chain_deposit(&chain, BOB, small, 1, 7 * TOKEN)); /* a stranger's counts for nothing */
+
+    says(stranger, "{\"stake\":\"0\"}", "{\"role\":0}", "{\"class\":null}", "{\"known\":false," NOTHING);
+    says(small, "{\"stake\":\"60000000000\"}", "{\"role\":1}", "{\"class\":0}", "{\"known\":true," NOTHING);
+    says(large, "{\"stake\":\"0\"}", "{\"role\":1}", "{\"class\":1}", "{\"known\":true," NOTHING);
+    says(validator, "{\"stake\":\"0\"}", "{\"role\":2}", "{\"class\":null}", "{\"known\":true," NOTHING);
+
+    chain.time_ms += 1000000; /* silent for too long */
+    gives(OK, chain_slash(&chain, BOB, small, 1, NULL, 0));
+    assert_string_equal(answer("get_stake", small), "{\"stake\":\"59700000000\"}");
+    const char *standing = answer("check_slashing_status", small);
+    assert_non_null(strstr(standing, "\"cooling\":true"));
+    assert_non_null(strstr(standing, "\"faults\":1"));
+
+    dsdn_text_init(&t, 100, 0);
+    assert_false(chain_call(&t, "get_everything", chain_state(&chain), small, chain.time_ms));
+    assert_int_equal(t.len, 0);
+    dsdn_text_free(&t);
+    chain_close(&chain);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(each_kind_of_address)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

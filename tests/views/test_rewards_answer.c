@@ -1,0 +1,76 @@
+/* What gateway and coordinator say of a node's rewards (views/rewards.h) takes bounded work, however
+ * many receipts it has. */
+#include "tests/support/rent_util.h"
+
+#include "views/rewards.h"
+
+static struct chain chain;
+
+/* More receipts of one base unit each for NODE_0. */
+static void receipts(enum dsdn_receipt_state state, uint32_t cnt)
+{
+    static uint32_t number;
+    struct dsdn_state *s = chain_state(&chain);
+    uint8_t key[32];
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_receipt], cnt, NULL), 0);
+    for (uint32_t i = 0; i < cnt; i++, number++) {
+        dsdn_tagged("test/receipt", &number, sizeof number, key);
+        struct dsdn_row_receipt *r = dsdn_receipt_edit_indexed(s, dsdn_receipt_insert(s, key));
+        r->state = (uint8_t)state;
+        r->kind = DSDN_RECEIPT_STORAGE;
+        *(state == DSDN_RECEIPT_PAID ? &r->paid : &r->reward) = 1;
+        memcpy(r->node, key_bytes(&chain, NODE_0), 32);
+        dsdn_state_settle(s);
+    }
+}
+
+static bool says(const char *words)
+{
+    const struct dsdn_state *s = chain_state(&chain);
+    const uint8_t *node = key_bytes(&chain, NODE_0);
+    struct dsdn_reward_sum sum = rewards_sum(s, node, chain.time_ms);
+    struct dsdn_text t;
+    assert_int_equal(sum.stage[DSDN_REWARD_PAID].cnt, 0); /* nobody went through them */
+    dsdn_text_init(&t, 1 << 20, 0);
+    dsdn_text_open(&t, '{');
+    rewards_write_sum(&t, &sum);
+    rewards_write_list(&t, s, node, chain.time_ms, &sum);
+    dsdn_text_close(&t, '}');
+    bool found = memmem(t.bytes, t.len, words, strlen(words)) != NULL;
+    dsdn_text_free(&t);
+    return found;
+}
+
+static void many_receipts(void **unused)
+{
+    (void)unused;
+    rent_open(&chain, (struct chain_options){.level = 2});
+    chain_set(&chain, "stake_min_reguler", 10); /* which it lacks */
+    receipts(DSDN_RECEIPT_PAID, REWARDS_ADDED + 1);
+    receipts(DSDN_RECEIPT_OPEN, 5);
+    receipts(DSDN_RECEIPT_READY, REWARDS_ADDED - 5);
+    assert_true(says("\"unsigned\":{\"units\":\"5\",\"count\":5}"));
+    assert_true(says("\"refused\":{\"units\":\"19995\",\"count\":19995},\"partial\":false"));
+    assert_true(says("\"more\":true"));
+    assert_true(says("\"step\":\"refused\""));
+    assert_false(says("\"step\":\"partial\""));
+
+    receipts(DSDN_RECEIPT_READY, 1);
+    assert_true(says("\"refused\":{\"units\":\"19995\",\"count\":19995},\"partial\":true"));
+    assert_true(says("\"step\":\"partial\""));
+
+    /* Who follows the log himself gets all. */
+    struct dsdn_reward_sum all =
+        dsdn_rewards_sum(chain_state(&chain), key_bytes(&chain, NODE_0), chain.time_ms);
+    assert_false(all.partial);
+    assert_int_equal(all.refused.cnt, REWARDS_ADDED - 4);
+    assert_int_equal(all.stage[DSDN_REWARD_PAID].cnt, REWARDS_ADDED + 1);
+    gives(NO(STAKE_MISSING), all.refusal);
+    chain_close(&chain);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(many_receipts)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,15 @@
+if(DSDN_SANITIZE) # what takes time is in the layers below
+  add_compile_options(-O0)
+endif()
+
+# State as JSON and text, for the command line, HTTP routes and the dashboard.
+pkg_check_modules(SQLITE REQUIRED IMPORTED_TARGET sqlite3)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
+add_library(dsdn_views STATIC ${sources})
+target_link_libraries(dsdn_views PUBLIC dsdn_build dsdn_roles dsdn_statemachine dsdn_net dsdn_log PRIVATE PkgConfig::JANSSON PkgConfig::SQLITE)
+dsdn_embed(dsdn_views dashboard/dashboard.html dashboard_html)
+dsdn_embed(dsdn_views dashboard/style.css dashboard_css)
+dsdn_embed(dsdn_views dashboard/script.js dashboard_js)
+foreach(script parts behind files money computing)
+  dsdn_embed(dsdn_views dashboard/${script}.js dashboard_${script}_js)
+endforeach()
