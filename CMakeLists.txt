@@ -64,7 +64,7 @@ function(dsdn_embed target file name)
   target_sources(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${name}.c)
 endfunction()
 
-# One library a folder; these lines are the architecture (docs/architecture.md): a wrong arrow does not link.
+# One library a folder; these lines are the architecture (docs/explanation/architecture.md): a wrong arrow does not link.
 set(folders log statemachine roles)
 if(DSDN_PROGRAMS)
   list(APPEND folders net adapters sinks views services client audit apps)

@@ -1,4 +1,4 @@
-/* claim.c: claims by hand, for who keeps the operator's key elsewhere (docs/node.md, "Claiming by hand").
+/* claim.c: claims by hand, for who keeps the operator's key elsewhere (docs/how-to/claim-rewards.md).
  *
  *     dsdn claim RECEIPT -o draft        here: fetches the block that was drawn, and writes down what is to
  * be signed dsdn sign draft --key KEY -o bundle    there dsdn claim bundle                  here: hands it

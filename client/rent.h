@@ -1,4 +1,4 @@
-/* rent.h: our lease, from which everything that we store is paid (docs/storing.md, "What it costs"). */
+/* rent.h: our lease, from which everything that we store is paid (docs/how-to/pay-rent.md). */
 #ifndef DSDN_CLIENT_RENT_H
 #define DSDN_CLIENT_RENT_H
 

@@ -1,4 +1,4 @@
-/* run.c: a program, run by nodes that nobody trusts, or here, to the same result (docs/computing.md). */
+/* run.c: a program, run by nodes that nobody trusts, or here, to the same result (docs/reference/workloads.md). */
 #include "client/job.h"
 #include "client/rent.h"
 #include "client/work.h"

@@ -34,7 +34,7 @@
       "source; when every checksum of it is good, it was written so, and the batch is no part of any log.")  \
     X(21, CHECKSUM, 4, "a checksum does not match its bytes",                                                \
       "The file was damaged after it was written. Restore it from its source or a backup "                   \
-      "(docs/operations.md, Recovering from damage).")                                                       \
+      "(docs/how-to/maintain-a-log.md, Recovering from damage).")                                                       \
     X(22, TRUNCATED, 4, "the file ends too early",                                                           \
       "The file was cut. An unfinished archive can be resumed by the command that wrote it.")                \
     X(23, TOO_LARGE, 4, "a length is above its bound",                                                       \
@@ -78,7 +78,7 @@
       "unattested import.")                                                                                  \
     X(71, UPGRADE_REQUIRED, 6, "the log needs a newer program from here on",                                 \
       "The protocol version in state is newer than this program. Install a newer one, then run the same "    \
-      "command again (docs/operations.md, Upgrading).")                                                      \
+      "command again (docs/how-to/upgrade.md).")                                                      \
     X(72, UNVERIFIED, 6, "a checkpoint or a header could not be tied to anything trusted",                   \
       "A checkpoint needs --expect-root with a root that you trust. A header older than the trusting "       \
       "period "                                                                                              \

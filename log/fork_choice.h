@@ -3,7 +3,7 @@
  * A tree of candidates hangs from one settled batch, the root.  Facts are added in any order: where the
  * primary includes a batch, which certificates were seen, what the state said of it.  The chosen path is a
  * function of the set of facts alone, never of the order in which they came (the one exception is a network
- * without a primary, where the first accepted child stays).  docs/fork-choice.md explains the rules with an
+ * without a primary, where the first accepted child stays).  docs/explanation/fork-choice.md explains the rules with an
  * example.
  *
  *     incl(b)   lowest countable inclusion (height, index)

@@ -14,9 +14,9 @@
 #
 # Everything lies in DSDN_DEV (default build/dev).  DSDN_BIN names another folder of programs: then nothing is built.  Each node
 # offers DSDN_CAPACITY (10) GB.  With DSDN_MEMBERS=3 at the first start the authority is a committee of three coordinators, any two of
-# whom sign (docs/committee.md).  With DSDN_OPERATORS=4 (1) each node has an operator of its own, so that several may run one program
+# whom sign (docs/how-to/run-a-committee.md).  With DSDN_OPERATORS=4 (1) each node has an operator of its own, so that several may run one program
 # (`dsdn run --nodes`).  DSDN_PARAMETERS="NAME=VALUE ..." are parameters that the network begins with.  With
-# DSDN_NODE_COMPUTE=1 the nodes run programs (docs/computing.md).  The network remembers DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH from
+# DSDN_NODE_COMPUTE=1 the nodes run programs (docs/reference/workloads.md).  The network remembers DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH from
 # `start`; they count wherever the environment does not have them.  With DSDN_PORTS=N it takes the free ports from N on, not random ones.
 # DSDN_BLOCK_MS (500) is the time between blocks.
 set -euo pipefail

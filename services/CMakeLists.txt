@@ -2,7 +2,7 @@ if(DSDN_SANITIZE) # what takes time is in the layers below
   add_compile_options(-O0)
 endif()
 
-# The host, and one library for each daemon that runs on it (docs/architecture.md).
+# The host, and one library for each daemon that runs on it (docs/explanation/architecture.md).
 foreach(service host coordinator node validator gateway mirror)
   file(GLOB sources CONFIGURE_DEPENDS ${service}/*.c)
   add_library(dsdn_service_${service} STATIC ${sources})

@@ -1,5 +1,5 @@
 /* follow.h: the follower: from the blobs of the DA layers to the applied state and a durable log
- * (protocol.md, sections 5, 7, 8 and 12; docs/following.md).
+ * (protocol.md, sections 5, 7, 8 and 12; docs/explanation/following.md).
  *
  * It joins the sequencer (which batch counts), the engine (what it does), the log directory (what is kept)
  * and the queue of direct bundles (what a batch must hold).  No socket, clock or thread: the caller reads a
@@ -21,7 +21,7 @@
  *
  * Memory: the state; the sequencer (log/sequencer.h); 48 bytes a height and about 250 a batch since the
  * settled batch; the queue of direct bundles, 112 bytes each, at most direct_bytes together with the bundles
- * that are kept.  What does not fit is left out and read again when a batch needs it (docs/following.md,
+ * that are kept.  What does not fit is left out and read again when a batch needs it (docs/explanation/following.md,
  * "Memory").
  *
  * Every function that fails leaves a follower that may be asked again.  Two kinds of failure stay, and every

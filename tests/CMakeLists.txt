@@ -90,7 +90,7 @@ target_link_libraries(test_vm PRIVATE dsdn_exec)
 target_compile_definitions(test_vm PRIVATE DSDN_VM_GUEST="$<TARGET_FILE:vm_guest>")
 add_dependencies(test_vm vm_guest)
 
-# Whole networks in one thread (docs/testing.md).  Sockets, clocks, disks and signatures are the simulator's own.
+# Whole networks in one thread (docs/contributing/testing.md).  Sockets, clocks, disks and signatures are the simulator's own.
 file(GLOB simulate_sources CONFIGURE_DEPENDS simulate/*.c)
 add_executable(dsdn-simulate ${simulate_sources} ${PROJECT_SOURCE_DIR}/services/host/fallback.c)
 target_link_libraries(dsdn-simulate PRIVATE dsdn_build dsdn_cli dsdn_sinks dsdn_roles dsdn_statemachine dsdn_log)
@@ -171,7 +171,7 @@ foreach(script ${script_tests})
   set_tests_properties(${name} PROPERTIES TIMEOUT 1200 COST 100) # the longest, and they wait: they begin, and others fill the time
 endforeach()
 
-# docs/reference/ is what the programs' own tables say, and the example of docs/embedding.md does what is written there.
+# docs/reference/ is what the programs' own tables say, and the example of docs/how-to/embed-the-engine.md does what is written there.
 add_test(NAME check_reference COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:dsdn-reference> -DSOURCE_DIR=${PROJECT_SOURCE_DIR}
                                       -P ${CMAKE_CURRENT_SOURCE_DIR}/checks/check_reference.cmake)
 add_executable(example_embed ${PROJECT_SOURCE_DIR}/docs/examples/embed.c)

@@ -7,7 +7,7 @@
  *     401  a bad token (dsdn_devnet_authorise), empty body
  *     500  text that does not parse, unknown method, wrong number of parameters, parameter of another form
  * Methods that the node has and a devnet has no use for exist, with their parameter counts and permissions,
- * and fail.  Methods devnet.* drive the devnet itself (docs/devnet.md). */
+ * and fail.  Methods devnet.* drive the devnet itself (docs/reference/devnet.md). */
 #ifndef DSDN_ADAPTERS_DEVNET_RPC_H
 #define DSDN_ADAPTERS_DEVNET_RPC_H
 

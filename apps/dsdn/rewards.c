@@ -1,4 +1,4 @@
-/* rewards.c: what nodes earned, and why something is not paid (docs/node.md, "Pay"). */
+/* rewards.c: what nodes earned, and why something is not paid (docs/how-to/claim-rewards.md). */
 #include "client/rent.h"
 
 #include "views/tokens.h"

@@ -1,4 +1,4 @@
-/* say.c: writing events, having them signed, and making the bundle (docs/publishing.md, "Saying something").
+/* say.c: writing events, having them signed, and making the bundle (docs/how-to/submit-events.md).
  */
 #include "apps/dsdn/options.h"
 

@@ -1,4 +1,4 @@
-/* stake.c: tokens locked behind nodes (docs/ledger.md). */
+/* stake.c: tokens locked behind nodes (docs/explanation/economics.md). */
 #include "views/tokens.h"
 #include "client/agent.h"
 

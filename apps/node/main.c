@@ -49,7 +49,7 @@ static const struct cli_option rows[] = {
     {"compute-memory", 0, CLI_NUMBER, "MIB", AT(compute_mb), 1, 1 << 20, RUN, "DSDN_NODE_COMPUTE_MEMORY", NULL,
      "the most that one of them may ask for (512)", NULL},
     {"compute-linux", 0, CLI_FLAG, NULL, AT(programs), 0, 0, RUN, "DSDN_NODE_COMPUTE_LINUX", NULL,
-     "run Linux programs, too: code of strangers, locked up (docs/programs.md)", NULL},
+     "run Linux programs, too: code of strangers, locked up (docs/how-to/run-linux-programs.md)", NULL},
     {"compute-cgroup", 0, CLI_TEXT, "DIR", AT(cgroup), 0, 0, RUN | COMPUTE, "DSDN_NODE_COMPUTE_CGROUP", "DIR",
      "a cgroup (version 2) of this node without processes, for theirs: it bounds and counts what they take", NULL},
     {"watch", 0, CLI_NUMBER, "N", AT(watches), 0, 1 << 20, RUN, "DSDN_NODE_WATCH", NULL,

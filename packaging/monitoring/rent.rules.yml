@@ -1,5 +1,5 @@
 # Alerts for owners of files.  `dsdn rent --metrics FILE` writes the metrics, for the node exporter's textfile collector
-# (docs/storing.md).  The date is absolute, so the first alert also fires when renewal has stopped running.
+# (docs/how-to/pay-rent.md).  The date is absolute, so the first alert also fires when renewal has stopped running.
 groups:
   - name: dsdn-rent
     rules:

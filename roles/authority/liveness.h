@@ -1,5 +1,5 @@
 /* liveness.h: what one coordinator knows about the health of the storage nodes, and whom to probe next
- * (docs/placement.md, "Failure detection").
+ * (docs/explanation/placement.md, "Failure detection").
  *
  * A probe connects to the node's registered address, authenticates it, and requests one random block of one
  * random live replica.  It costs nothing in the log.  The caller does the I/O:

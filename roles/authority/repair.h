@@ -1,4 +1,4 @@
-/* repair.h: what the authority does about the health of nodes (liveness.h; docs/placement.md).
+/* repair.h: what the authority does about the health of nodes (liveness.h; docs/explanation/placement.md).
  *
  *   a node fails for the grace period,   NodeStatusSet Quarantined: it leaves the ring at once, and its
  *   or an assignment waits for it        replicas become suspect after leave_ms.  No stake is slashed.

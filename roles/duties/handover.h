@@ -1,4 +1,4 @@
-/* handover.h: moving replicas to nodes that joined after a chunk was placed (docs/placement.md, "Rebalancing").
+/* handover.h: moving replicas to nodes that joined after a chunk was placed (docs/explanation/placement.md, "Rebalancing").
  *
  * The rules never assign a chunk that has all its holders, and only a node can give up its own replica at once.
  * So a move takes two parties and one batch:

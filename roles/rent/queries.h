@@ -14,7 +14,7 @@ static inline bool dsdn_rent_known(const struct dsdn_state *s)
 
 /* dsdn_rent_size: as how many bytes `size` bytes in so many chunks count wherever rent does, for each copy: every chunk as
  * DSDN_RENT_LEAST at least, because what all who follow the log remember of it is the same however short it is
- * (docs/decisions.md). */
+ * (docs/explanation/design-decisions.md). */
 #define DSDN_RENT_LEAST (256u << 10)
 static inline uint64_t dsdn_rent_size(uint64_t size, uint32_t chunks)
 {

@@ -1,5 +1,5 @@
 /* api.h: the coordinator's HTTP for people and programs that want to know, or say, something about a network
- * (docs/http.md).  One table (routes.c) has every route, what serves it and what /openapi.json says of it.
+ * (docs/reference/http.md).  One table (routes.c) has every route, what serves it and what /openapi.json says of it.
  *
  *     answer    {"summary":{..},"details":{..},"audit":{"next":..,"settled":..,"events":[{..}]}}
  *     error     {"code":"NOT_FOUND","message_id":"..","message_en":"..","detail":".."}

@@ -1,4 +1,4 @@
-/* api_rewards.c: what nodes earned, receipts, and who stands how (docs/http.md, "Money"). */
+/* api_rewards.c: what nodes earned, receipts, and who stands how (docs/reference/http.md, "Rewards"). */
 #include "services/coordinator/api.h"
 #include "views/chain_calls.h"
 #include "views/rewards.h"

@@ -1,4 +1,4 @@
-/* checkpoints.h: the declared checkpoints that a coordinator keeps for followers that join (docs/joining.md).
+/* checkpoints.h: the declared checkpoints that a coordinator keeps for followers that join (docs/explanation/checkpoints.md).
  *
  *     DATA/checkpoints/SEQUENCE.checkpoint     a hard link to the log's checkpoint after that batch
  *     DATA/checkpoints/SEQUENCE.declarations   the signed declarations of its root (sinks/join/signers.h)

@@ -1,4 +1,4 @@
-/* intake.h: bundles that come in, from a file or over HTTP, one behind the other (docs/publishing.md). */
+/* intake.h: bundles that come in, from a file or over HTTP, one behind the other (docs/explanation/publishing.md). */
 #ifndef DSDN_SERVICES_COORDINATOR_INTAKE_H
 #define DSDN_SERVICES_COORDINATOR_INTAKE_H
 

@@ -1,4 +1,4 @@
-/* joining.h: a coordinator's part in letting followers join (docs/joining.md): it declares roots, and serves the genesis
+/* joining.h: a coordinator's part in letting followers join (docs/explanation/checkpoints.md): it declares roots, and serves the genesis
  * and the declared checkpoints. */
 #ifndef DSDN_SERVICES_COORDINATOR_JOINING_H
 #define DSDN_SERVICES_COORDINATOR_JOINING_H

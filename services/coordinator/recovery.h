@@ -1,6 +1,6 @@
 /* recovery.h: the proof that an outage is over, for whoever has the genesis and a header of the primary: an
  * archive with the batches that the primary got with a certificate, the one before and the one behind them,
- * which it got without, and the proofs of all heights from the first to the last (docs/fallback.md, "The
+ * which it got without, and the proofs of all heights from the first to the last (docs/explanation/fallback.md, "The
  * proof of an outage").  `dsdn-replay outage` checks it.
  *
  * Which batches these are is seen as the primary is read; what was seen is kept in DATA/outages/seen, so a

@@ -1,4 +1,4 @@
-/* serve.h: the coordinator's HTTP (docs/publishing.md has the routes). */
+/* serve.h: the coordinator's HTTP (docs/reference/http.md has the routes). */
 #ifndef DSDN_SERVICES_COORDINATOR_SERVE_H
 #define DSDN_SERVICES_COORDINATOR_SERVE_H
 

@@ -1,5 +1,5 @@
 /* claims.c: POST /claims: who was promised money claims it here.  What the log would refuse is refused at
- * once, with the cause; the rest goes to the coordinator, whose answer is passed on (docs/http.md, "Money").
+ * once, with the cause; the rest goes to the coordinator, whose answer is passed on (docs/reference/http.md, "Rewards").
  */
 #include "views/reasons.h"
 #include "services/gateway/program.h"

@@ -1,5 +1,5 @@
 /* money.c: what nodes earned, receipts, and who stands how, from the log that the gateway follows: the same answers as the
- * coordinator's (docs/http.md, "Money"). */
+ * coordinator's (docs/reference/http.md, "Rewards"). */
 #include "views/chain_calls.h"
 #include "views/rewards.h"
 #include "services/gateway/program.h"

@@ -1,4 +1,4 @@
-/* offer.h: what a coordinator offers to followers that join: GET /genesis, /network and /checkpoints/... (docs/joining.md).
+/* offer.h: what a coordinator offers to followers that join: GET /genesis, /network and /checkpoints/... (docs/explanation/checkpoints.md).
  * Everything here blocks, and nothing here is verified unless it says so. */
 #ifndef DSDN_SERVICES_HOST_OFFER_H
 #define DSDN_SERVICES_HOST_OFFER_H

@@ -1,5 +1,5 @@
 /* post.h: how a node's bundles come into the log: by the coordinator, or, when that has been away for a
- * minute, as direct bundles on the primary (docs/publishing.md).  One bundle at a time; the node says it
+ * minute, as direct bundles on the primary (docs/explanation/publishing.md).  One bundle at a time; the node says it
  * again until the log shows it, so nothing is kept here. */
 #ifndef DSDN_SERVICES_HOST_POST_H
 #define DSDN_SERVICES_HOST_POST_H

@@ -57,7 +57,7 @@ static void judge_row(struct health *h, const struct program *p)
     else if (compute_full(p))
         health_because(h, "DISK", "make room; until then workloads go to other nodes", "%s", compute_full(p));
     else if (p->lacks.code)
-        health_because(h, "ISOLATION", "docs/programs.md says what a machine needs; or run the node without --compute-linux", "%s",
+        health_because(h, "ISOLATION", "docs/how-to/run-linux-programs.md says what a machine needs; or run the node without --compute-linux", "%s",
                        p->lacks.message);
 }
 

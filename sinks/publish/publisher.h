@@ -1,4 +1,4 @@
-/* publisher.h: from bundles to batches on the primary (docs/publishing.md): what the authority of a log does
+/* publisher.h: from bundles to batches on the primary (docs/explanation/publishing.md): what the authority of a log does
  * with its pool, as a state machine without sockets, clocks or threads.  For networks with a primary.
  *
  *     follower's state + pool  --batcher-->  batch  --signer's lock-->  signed  --post-->  included  -->

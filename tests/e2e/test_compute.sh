@@ -1,5 +1,5 @@
 #!/bin/bash
-# Workloads on a network with real processes: the examples of docs/computing.md are compiled, run here and by nodes that nobody trusts,
+# Workloads on a network with real processes: the examples of docs/examples/guest are compiled, run here and by nodes that nobody trusts,
 # with the same bytes coming back; a node is killed in the middle of one, and it is done and billed all the same; and nodes that lie are
 # challenged and lose, though both sides are killed meanwhile.
 # usage: test_compute.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator, dsdn-devnet, dsdn-ingress, dsdn-replay and node_liar
@@ -42,7 +42,7 @@ int dsdn_run(void)
     return table[local[0]];
 }
 END
-read -ra documented < <(sed -n 's/^ *\(clang .*\) -o words.wasm .*/\1/p' "$examples/../../computing.md")
+read -ra documented < <(sed -n 's/^ *\(clang .*\) -o words.wasm .*/\1/p' "$examples/../../reference/workloads.md")
 for data in '' '={1}'; do
     deep() { "$@" -I"$examples" "-DDATA=$data" -o deep.wasm deep.c || fail "compiling deep.c"; }
     deep "${documented[@]}" -DBYTES=900000
@@ -244,7 +244,7 @@ lacks() { curl -s -m "$patience" "$(cat "network/node-$node/http")/ready" >out &
 await lacks || fail "a node with too little stake: $(cat out)"
 [ "$(rows game | grep -v "$doubted")" = "" ] || fail "a game goes on: $(rows game)"
 
-# ---- a node of class DataCenter, whose operator has signed much before, and is elsewhere (docs/node.md)
+# ---- a node of class DataCenter, whose operator has signed much before, and is elsewhere (docs/reference/node.md)
 coordinator=$(text listening network/coordinator.out)
 install -d -m 700 big && big=$(dsdn key big/key)
 refuses 1 "needs 5000.00000000 tokens" dsdn node register --datacenter --zone hall --addr 127.0.0.1:1 --node-key big/key

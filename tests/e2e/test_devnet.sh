@@ -56,7 +56,7 @@ refuses 2 'cannot listen on 203.0.113.1' "$devnet" --listen 203.0.113.1:1
 "$devnet" --version | grep -q '^dsdn-devnet [0-9]' || fail "--version"
 "$devnet" --help >help || fail "--help"
 for kind in $(sed -n '/^Faults:/,$s/^  \([a-z_]*\) .*/\1/p' help); do
-    grep -qw -- "$kind" "$source_dir/docs/devnet.md" || fail "docs/devnet.md does not name the fault $kind"
+    grep -qw -- "$kind" "$source_dir/docs/reference/devnet.md" || fail "docs/reference/devnet.md does not name the fault $kind"
 done
 
 # ---- status codes and tokens

@@ -1,5 +1,5 @@
 /* test_twin.c: the engine against the naive twin (tests/twin): random logs, the same verdicts and the same
- * rows after every batch, invariants after every event.  docs/testing.md.
+ * rows after every batch, invariants after every event.  docs/contributing/testing.md.
  *
  * DSDN_TWIN_LOGS   how many logs (2,000)
  * DSDN_TWIN_SEED   seed of the first (1)

@@ -1,5 +1,5 @@
 /* The engine against the naive twin in logs about committees: key ceremonies with members who are silent or
- * lie, committees that follow each other, and disputes (tests/twin/seats.h).  docs/testing.md.
+ * lie, committees that follow each other, and disputes (tests/twin/seats.h).  docs/contributing/testing.md.
  *
  * DSDN_TWIN_LOGS   how many logs (250)
  * DSDN_TWIN_SEED   seed of the first (1) */

@@ -1,4 +1,4 @@
-/* Which rule of fork choice decided (docs/fork-choice.md), as the blobs on the primary tell: counted, so that
+/* Which rule of fork choice decided (docs/explanation/fork-choice.md), as the blobs on the primary tell: counted, so that
  * a long run knows that each of them did. */
 #include "tests/simulate/world.h"
 

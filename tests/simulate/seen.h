@@ -56,7 +56,7 @@ enum {
         CASE_CNT
 };
 
-/* What decided between rivals (docs/fork-choice.md). */
+/* What decided between rivals (docs/explanation/fork-choice.md). */
 #define RULE_LIST(X)                                                                                         \
     X(certificate, "the lowest certificate, against a lower inclusion")                                      \
     X(inclusion, "the lowest inclusion")                                                                     \

@@ -425,7 +425,7 @@ static void second_outage(void **state)
     assert_false(dsdn_outage_offers(&o, &f));
 }
 
-/* Every answer on both sides of each bound, against the rules as outage.h and docs/fallback.md say them. */
+/* Every answer on both sides of each bound, against the rules as outage.h and docs/explanation/fallback.md say them. */
 static void every_bound(void **state)
 {
     enum { NOW = 1000 * S, WARNING = 30 * S, NEXT = 500, READ = 70 };

@@ -293,7 +293,7 @@ static inline uint64_t devnet_produce(const struct devnet *d, uint64_t cnt)
     return devnet_number(d, "devnet.Produce", params);
 }
 
-/* Switches a fault on (an object as in docs/devnet.md); its id. */
+/* Switches a fault on (an object as in docs/reference/devnet.md); its id. */
 static inline uint64_t devnet_fault(const struct devnet *d, const char *object)
 {
     char params[512];

@@ -1,5 +1,5 @@
 /* dashboard.h: the page that shows how a network does, at any batch of its log, and the data behind it
- * (docs/dashboard.md): for every program that serves HTTP and has a log.
+ * (docs/reference/dashboard.md): for every program that serves HTTP and has a log.
  *
  *     static void on_dashboard(void *self, struct dsdn_request *r)
  *     {

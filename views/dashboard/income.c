@@ -1,5 +1,5 @@
 /* income.c: who earned, who pays, and what the supply is made of, behind one batch, as JSON
- * (docs/dashboard.md). */
+ * (docs/reference/dashboard.md). */
 #include "views/dashboard/answer.h"
 
 #include "roles/chain/queries.h"

@@ -1,4 +1,4 @@
-/* overview.c: the figures behind one batch, as JSON (docs/dashboard.md). */
+/* overview.c: the figures behind one batch, as JSON (docs/reference/dashboard.md). */
 #include "views/dashboard/answer.h"
 
 #include "log/choice.h"

@@ -1,7 +1,7 @@
 // @ts-check
 // parts.js: what the pages are made of: elements, numbers as text, tables.
 /**
- * The data, as docs/dashboard.md describes it.
+ * The data, as docs/reference/dashboard.md describes it.
  * @typedef {{id: string, label: string, zone: string}} Node
  * @typedef {{first: number, newest: number, sequence: number, time_ms: number, events: number, height: number, trouble: string | null}} Place
  * @typedef {Node & {status: string, replicas: number, reachable: boolean | null, last_contact_ms: number | null, reason: string, bad_replicas: number}} Probed

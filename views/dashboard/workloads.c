@@ -1,5 +1,5 @@
 /* workloads.c: what was to be computed, by whom, and what came of it, behind one batch, as JSON
- * (docs/dashboard.md). */
+ * (docs/reference/dashboard.md). */
 #include "views/dashboard/answer.h"
 
 #include "roles/game/queries.h"

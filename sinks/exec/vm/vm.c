@@ -93,7 +93,7 @@ static int cannot_isolate(const char *missing, int errno_value, struct dsdn_erro
     return dsdn_fail(error, DSDN_E_IO, "no program can be isolated here, because this machine lacks %s: %s%s", missing,
                      strerror(errno_value),
                      apparmor ? ".  AppArmor restricts user namespaces (kernel.apparmor_restrict_unprivileged_userns=1): "
-                                "check that the profile dsdn.apparmor is loaded, as docs/programs.md describes"
+                                "check that the profile dsdn.apparmor is loaded, as docs/how-to/run-linux-programs.md describes"
                               : "");
 }
 

@@ -1,0 +1,74 @@
+#!/bin/bash
+# Checks the manual against the tree:
+#   - every relative link in a Markdown file leads to a file, and its anchor to a heading;
+#   - every repository path that a page mentions exists;
+#   - every docs/ path that is mentioned outside the manual exists;
+#   - every page is linked from docs/README.md.
+#
+#   tests/checks/check_docs.sh [SOURCE_DIR]
+set -uo pipefail
+export LC_ALL=C
+cd "${1:-$(dirname "$0")/../..}" || exit 2
+
+folders=(adapters apps audit bench client cmake docs log net packaging replay-fixtures roles scripts services sinks statemachine tests views)
+mapfile -t pages < <(find ./*.md "${folders[@]}" -name '*.md' -not -path '*/node_modules/*' | sed 's|^\./||' | sort)
+failed=0
+fail() {
+    echo "$*"
+    failed=1
+}
+
+# prose FILE...: prints FILE:LINE:TEXT for each line outside fenced code blocks.
+prose() {
+    awk 'FNR == 1 { code = 0 } /^ *```/ { code = !code; next } !code { print FILENAME ":" FNR ":" $0 }' "$@"
+}
+
+# Anchors are made from headings as GitHub makes them.
+declare -A anchors linked
+while read -r anchor; do anchors[$anchor]=1; done < <(prose "${pages[@]}" | awk -F: '$3 ~ /^#+ / {
+    title = tolower($0); sub(/^[^#]*#+ +/, "", title); gsub(/[^a-z0-9 _-]/, "", title); gsub(/ /, "-", title); print $1 "#" title }')
+
+# Prints PAGE LINE LINK TARGET, where TARGET is the link's path from the root of the tree.
+links() {
+    prose "${pages[@]}" | awk -F: '{
+        for (rest = $0; match(rest, /\]\([^) ]+\)|(src|srcset)="[^"]+"/); rest = after) {
+            link = substr(rest, RSTART, RLENGTH); after = substr(rest, RSTART + RLENGTH)
+            gsub(/^\]\(|^[a-z]+="|[)"]$/, "", link)
+            if (link ~ /^[a-z]+:/) continue
+            target = $1
+            if (link !~ /^#/) sub(/[^\/]*$/, "", target)
+            target = target link
+            while (sub(/[^\/.][^\/]*\/\.\.\//, "", target)) {}
+            print $1, $2, link, target
+        } }'
+}
+while read -r page line link target; do
+    [ "$page" != docs/README.md ] || linked[${target%%#*}]=1
+    if [ ! -e "${target%%#*}" ]; then
+        fail "$page:$line: the link $link leads to no file"
+    elif [[ $target == *.md#* && -z ${anchors[$target]:-} ]]; then
+        fail "$page:$line: the link $link leads to no heading"
+    fi
+done < <(links)
+
+for page in "${pages[@]}"; do
+    [[ $page != docs/* || $page == docs/README.md || $page == docs/formats/* || -n ${linked[$page]:-} ]] ||
+        fail "docs/README.md does not link to $page"
+done
+
+# A data directory has a log/ too, so only source files count below that name.
+pattern="(^|[ \`(])(($(IFS='|' && echo "${folders[*]}"))/[A-Za-z0-9_@./*-]*[A-Za-z0-9_/*])"
+while IFS=: read -r page line path; do
+    path=${path#[ \`(]}
+    [[ $path != log/* || $path =~ \.(c|h|def)$ ]] && [[ ! $path =~ /[A-Z]{3,}(/|$) ]] || continue
+    compgen -G "$path" >/dev/null || fail "$page:$line: $path does not exist"
+done < <(grep -noE "$pattern" "${pages[@]}" | grep -v '^CHANGELOG\.md:')
+
+# tests/released keeps files of earlier releases as they were.
+while IFS=: read -r file line path; do
+    [ -e "${path#?}" ] || fail "$file:$line: ${path#?} does not exist"
+done < <(grep -rnoIE --exclude='*.md' --exclude-dir=released --exclude-dir=node_modules \
+    '[^a-z]docs/[A-Za-z0-9_/-]+\.(md|json|[ch1])\b' "${folders[@]}" CMakeLists.txt .env.mainnet.example |
+    grep -v '^adapters/celestia/nmt\.h:') # cites a page of another project
+
+exit $failed
