@@ -1,10 +1,14 @@
 # One libFuzzer program for every decoder of outside bytes, fuzz-NAME from NAME.c; scripts/fuzz runs them on tests/corpus/NAME.
 # fuzz-seeds writes the first corpora.
 add_compile_options(-fsanitize=fuzzer-no-link)
-foreach(library log statemachine roles net adapters sinks exec) # fuzzers see which way their input goes
-  if(TARGET dsdn_${library})
-    target_compile_options(dsdn_${library} PRIVATE -fsanitize=fuzzer-no-link)
-  endif()
+# The fuzzers see which edges an input takes in the libraries.  Tracing comparisons as well costs a call for each of them, which every
+# test of the same build would pay, so only the build for long runs has it.
+set(feedback -fsanitize-coverage=inline-8bit-counters,pc-table)
+if(DSDN_FUZZ_COMPARISONS)
+  set(feedback -fsanitize=fuzzer-no-link)
+endif()
+foreach(library dsdn_log dsdn_statemachine dsdn_roles dsdn_net dsdn_adapters dsdn_sinks dsdn_exec ed25519_checked)
+  target_compile_options(${library} PRIVATE ${feedback})
 endforeach()
 add_custom_target(fuzzers)
 file(GLOB targets CONFIGURE_DEPENDS *.c)
@@ -18,7 +22,4 @@ foreach(source ${targets})
     add_dependencies(fuzzers fuzz-${name})
   endif()
 endforeach()
-if(TARGET ed25519_checked)
-  target_compile_options(ed25519_checked PRIVATE -fsanitize=fuzzer-no-link)
-  target_sources(fuzz-signature PRIVATE $<TARGET_OBJECTS:ed25519_checked>)
-endif()
+target_sources(fuzz-signature PRIVATE $<TARGET_OBJECTS:ed25519_checked>)
