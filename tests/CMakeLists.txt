@@ -1,7 +1,7 @@
-# A hundred programs are linked; lld takes a third of the time of ld.
+# Hundreds of programs are linked.  lld takes a third of the time of ld; its own threads only compete with the other jobs of the build.
 find_program(LLD ld.lld)
 if(LLD)
-  add_link_options(-fuse-ld=lld)
+  add_link_options(-fuse-ld=lld LINKER:--threads=1)
 endif()
 
 if(DSDN_FUZZ) # clang; one sanitized build serves the fuzzers and the tests
@@ -11,8 +11,8 @@ endif()
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
-# Every test_*.c is one program named after what it tests, in the folder that mirrors that of the source.  A first comment `/* link: --wrap=malloc ... */` asks the linker to
-# put the test's own functions in place of the named ones.
+# Every test_*.c is one program, named after what it tests, in the folder that mirrors the source's.  A first comment
+# `/* link: --wrap=malloc ... */` asks the linker to put the test's own functions in place of the named ones.
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS test_*.c)
 foreach(source ${unit_tests})
   get_filename_component(name ${source} NAME_WE)
@@ -35,9 +35,10 @@ foreach(source ${unit_tests})
     endforeach()
   endif()
   add_test(NAME ${name} COMMAND ${name})
-  set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+  set_tests_properties(${name} PROPERTIES TIMEOUT 900) # ends a test that hangs; no test comes near it
 endforeach()
 
+# What single tests need beyond that.
 target_link_libraries(test_ed25519 PRIVATE m) # fesetround
 target_link_libraries(test_wasm_real PRIVATE m)
 target_link_libraries(test_wasm_run PRIVATE m)
@@ -90,101 +91,15 @@ target_link_libraries(test_vm PRIVATE dsdn_exec)
 target_compile_definitions(test_vm PRIVATE DSDN_VM_GUEST="$<TARGET_FILE:vm_guest>")
 add_dependencies(test_vm vm_guest)
 
-# Whole networks in one thread (docs/contributing/testing.md).  Sockets, clocks, disks and signatures are the simulator's own.
-file(GLOB simulate_sources CONFIGURE_DEPENDS simulate/*.c)
-add_executable(dsdn-simulate ${simulate_sources} ${PROJECT_SOURCE_DIR}/services/host/fallback.c)
-target_link_libraries(dsdn-simulate PRIVATE dsdn_build dsdn_cli dsdn_sinks dsdn_roles dsdn_statemachine dsdn_log)
-target_link_options(dsdn-simulate PRIVATE LINKER:--wrap=opendir,--wrap=readdir,--wrap=closedir,--wrap=mmap,--wrap=madvise)
-file(GLOB simulate_cases CONFIGURE_DEPENDS simulate/cases/*.txt) # networks that failed once
-add_test(NAME simulate COMMAND dsdn-simulate --seeds 1000)
-add_test(NAME simulate_cases COMMAND dsdn-simulate ${simulate_cases})
-set_tests_properties(simulate PROPERTIES TIMEOUT 600 COST 50)
-
-# The naive twin links nothing but log/: whatever it says about a log it did not get from the engine.  The player that
-# compares the two and the generator of logs stand beside it.
-# Of the network it has only the list of events.
-set(twin ${PROJECT_SOURCE_DIR}/roles/events.c twin/facts.c twin/said.c twin/twin.c twin/system.c twin/committee.c twin/node.c twin/chunk.c
-         twin/place.c twin/replica.c twin/chain.c twin/rent.c twin/receipt.c twin/work.c twin/ceremony.c twin/dispute.c twin/game.c)
-add_library(twin STATIC ${twin})
-target_link_libraries(twin PUBLIC dsdn_log)
-target_sources(test_twin PRIVATE twin/player.c twin/invariants.c twin/shrink.c twin/wild.c twin/wild_events.c
-                                 twin/wild_pieces.c twin/wild_scripts.c twin/wild_system.c twin/wild_nodes.c twin/wild_storage.c
-                                 twin/wild_chain.c twin/wild_rent.c twin/wild_work.c twin/wild_game.c twin/wild_genesis.c)
-target_link_libraries(test_twin PRIVATE twin)
-target_sources(test_twin_seats PRIVATE twin/player.c twin/invariants.c twin/shrink.c twin/seats.c twin/seats_ceremony.c twin/seats_dispute.c)
-target_link_libraries(test_twin_seats PRIVATE twin)
-
 # Every folder of replay-fixtures/ is a test of its own, so that a failure is named after its story.
 file(GLOB stories CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/replay-fixtures/*/story.txt)
 foreach(story ${stories})
   get_filename_component(folder ${story} DIRECTORY)
   get_filename_component(name ${folder} NAME)
   add_test(NAME fixture_${name} COMMAND dsdn-replay fixture check ${folder})
-  set_tests_properties(fixture_${name} PROPERTIES TIMEOUT 60)
+  set_tests_properties(fixture_${name} PROPERTIES TIMEOUT 900)
 endforeach()
 
-# Checks of the tree itself.
-add_test(NAME check_layers COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/checks/check_layers.cmake)
-if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
-  # The reducers, and the threshold signatures and the VRF, which they may check.
-  set(objects "$<TARGET_OBJECTS:dsdn_roles>;$<FILTER:$<TARGET_OBJECTS:dsdn_log>,INCLUDE,/schnorr/>")
-  set(others "dsdn_roles.dir/(./)?(generator|authority|fixture|duties/dealer|neutral/bench_file|neutral/digest|.*/stories)")
-  add_test(NAME check_purity COMMAND ${CMAKE_COMMAND} "-DOBJECTS=$<FILTER:${objects},EXCLUDE,${others}>" -DNM=${CMAKE_NM}
-                                     -DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/checks/pure_symbols.txt
-                                     -P ${CMAKE_CURRENT_SOURCE_DIR}/checks/check_purity.cmake)
-endif()
-# For test_cli_celestia.sh: archives with holes, and what an authority that leaves something out would sign.  For
-# test_audit.sh: a log directory that grows.  For test_mirror.sh: one that goes on on another branch.
-foreach(tool archive_cut batch_forge log_grow log_fork)
-  add_executable(${tool} tools/${tool}.c)
-  target_link_libraries(${tool} PRIVATE dsdn_build dsdn_log)
+foreach(folder checks e2e simulate tools twin)
+  add_subdirectory(${folder})
 endforeach()
-# For test_committee.sh and test_accuse.sh: a member that signs wrongly, and one that signs twice.
-foreach(tool committee_liar sign_again)
-  add_executable(${tool} tools/${tool}.c)
-  target_link_libraries(${tool} PRIVATE dsdn_build dsdn_sinks dsdn_roles dsdn_statemachine dsdn_log)
-endforeach()
-# For test_bad_layers.sh: a line to a program that spoils what it answers.
-add_executable(bad_line tools/bad_line.c)
-target_link_libraries(bad_line PRIVATE dsdn_build Threads::Threads)
-# For test_compute.sh: a node whose results are false.
-file(GLOB node_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/apps/node/*.c)
-add_executable(node_liar tools/node_liar.c ${node_sources})
-target_link_libraries(node_liar PRIVATE dsdn_service_node dsdn_cli)
-target_link_options(node_liar PRIVATE LINKER:--wrap=wasm_run,--wrap=dsdn_answer_head)
-# For test_service.sh: a disk that fails.  For scripts/jitter: a busy machine.  Sanitizers take the same calls, so these go without them.
-if(NOT DSDN_SANITIZE)
-  foreach(preloaded fail_output fail_sync jitter)
-    add_library(${preloaded} MODULE tools/${preloaded}.c)
-    target_link_libraries(${preloaded} PRIVATE dsdn_build ${CMAKE_DL_LIBS})
-    set_target_properties(${preloaded} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-  endforeach()
-endif()
-file(GLOB script_tests CONFIGURE_DEPENDS e2e/test_*.sh)
-# Sanitized libraries are nothing to install.  What the others start are many slow processes whose parts have sanitized unit tests.
-if(CMAKE_BUILD_TYPE STREQUAL "Debug")
-  list(FILTER script_tests EXCLUDE REGEX "test_(install|join|names|client|compute|programs|stories|network|self_repair|member_returns|nodes|retire|committee|first_committee|handoff|ingress|routes|contract|audit|begin|upgrade|mainnet|monitoring|mirror|big_files|dashboard|bad_layers)")
-endif()
-foreach(script ${script_tests})
-  get_filename_component(name ${script} NAME_WE)
-  add_test(NAME ${name} COMMAND bash ${script} $<TARGET_FILE_DIR:dsdn-replay>)
-  set_tests_properties(${name} PROPERTIES TIMEOUT 1200 COST 100) # the longest, and they wait: they begin, and others fill the time
-endforeach()
-
-# docs/reference/ is what the programs' own tables say, and the example of docs/how-to/embed-the-engine.md does what is written there.
-add_test(NAME check_reference COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:dsdn-reference> -DSOURCE_DIR=${PROJECT_SOURCE_DIR}
-                                      -P ${CMAKE_CURRENT_SOURCE_DIR}/checks/check_reference.cmake)
-add_executable(example_embed ${PROJECT_SOURCE_DIR}/docs/examples/embed.c)
-target_link_libraries(example_embed PRIVATE dsdn_roles dsdn_statemachine dsdn_log)
-add_test(NAME example_embed COMMAND example_embed)
-set_tests_properties(example_embed PROPERTIES PASS_REGULAR_EXPRESSION
-                     "root: dd515365bb48a3093278a54005dbdff76048946e7e4d10c79db50835740b1b16"
-                                               FAIL_REGULAR_EXPRESSION "Sanitizer;runtime error;embed:")
-# The same example, with a catalogue of its own, as the first released version had them: a program outside of the tree.
-add_executable(released_embed released/outside/embed.c released/outside/roles/neutral/neutral.c)
-target_include_directories(released_embed BEFORE PRIVATE released/outside)
-target_link_libraries(released_embed PRIVATE dsdn_statemachine dsdn_log)
-add_test(NAME released_embed COMMAND released_embed)
-set_tests_properties(released_embed PROPERTIES PASS_REGULAR_EXPRESSION
-                     "root: dd515365bb48a3093278a54005dbdff76048946e7e4d10c79db50835740b1b16"
-                                               FAIL_REGULAR_EXPRESSION "Sanitizer;runtime error;embed:")

@@ -1,0 +1,28 @@
+# Checks of the tree itself.
+add_test(NAME check_layers COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.cmake)
+if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
+  # The reducers, and the threshold signatures and the VRF, which they may check.
+  set(objects "$<TARGET_OBJECTS:dsdn_roles>;$<FILTER:$<TARGET_OBJECTS:dsdn_log>,INCLUDE,/schnorr/>")
+  set(others "dsdn_roles.dir/(./)?(generator|authority|fixture|duties/dealer|neutral/bench_file|neutral/digest|.*/stories)")
+  add_test(NAME check_purity COMMAND ${CMAKE_COMMAND} "-DOBJECTS=$<FILTER:${objects},EXCLUDE,${others}>" -DNM=${CMAKE_NM}
+                                     -DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols.txt
+                                     -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
+endif()
+
+# docs/reference/ is what the programs' own tables say, and the example of docs/how-to/embed-the-engine.md does what is written there.
+add_test(NAME check_reference COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:dsdn-reference> -DSOURCE_DIR=${PROJECT_SOURCE_DIR}
+                                      -P ${CMAKE_CURRENT_SOURCE_DIR}/check_reference.cmake)
+add_executable(example_embed ${PROJECT_SOURCE_DIR}/docs/examples/embed.c)
+target_link_libraries(example_embed PRIVATE dsdn_roles dsdn_statemachine dsdn_log)
+add_test(NAME example_embed COMMAND example_embed)
+set_tests_properties(example_embed PROPERTIES PASS_REGULAR_EXPRESSION
+                     "root: dd515365bb48a3093278a54005dbdff76048946e7e4d10c79db50835740b1b16"
+                                               FAIL_REGULAR_EXPRESSION "Sanitizer;runtime error;embed:")
+# The same example, with a catalogue of its own, as the first released version had them: a program outside of the tree.
+add_executable(released_embed ../released/outside/embed.c ../released/outside/roles/neutral/neutral.c)
+target_include_directories(released_embed BEFORE PRIVATE ../released/outside)
+target_link_libraries(released_embed PRIVATE dsdn_statemachine dsdn_log)
+add_test(NAME released_embed COMMAND released_embed)
+set_tests_properties(released_embed PROPERTIES PASS_REGULAR_EXPRESSION
+                     "root: dd515365bb48a3093278a54005dbdff76048946e7e4d10c79db50835740b1b16"
+                                               FAIL_REGULAR_EXPRESSION "Sanitizer;runtime error;embed:")

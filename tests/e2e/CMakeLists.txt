@@ -1,0 +1,11 @@
+# Every test_*.sh runs real processes.  Its argument is the directory of the programs.
+file(GLOB scripts CONFIGURE_DEPENDS test_*.sh)
+# Sanitized libraries are not installed.  The other scripts named here start many processes whose parts have sanitized unit tests.
+if(CMAKE_BUILD_TYPE STREQUAL "Debug")
+  list(FILTER scripts EXCLUDE REGEX "test_(install|join|names|client|compute|programs|stories|network|self_repair|member_returns|nodes|retire|committee|first_committee|handoff|ingress|routes|contract|audit|begin|upgrade|mainnet|monitoring|mirror|big_files|dashboard|bad_layers)")
+endif()
+foreach(script ${scripts})
+  get_filename_component(name ${script} NAME_WE)
+  add_test(NAME ${name} COMMAND bash ${script} $<TARGET_FILE_DIR:dsdn-replay>)
+  set_tests_properties(${name} PROPERTIES LABELS e2e TIMEOUT 1200 COST 100) # they mostly wait, so they start first
+endforeach()

@@ -1,0 +1,29 @@
+# Programs and preloaded libraries that the scripts in tests/e2e use.
+
+# For test_cli_celestia.sh: archives with holes, and what an authority that leaves something out would sign.  For
+# test_audit.sh: a log directory that grows.  For test_mirror.sh: one that goes on on another branch.
+foreach(tool archive_cut batch_forge log_grow log_fork)
+  add_executable(${tool} ${tool}.c)
+  target_link_libraries(${tool} PRIVATE dsdn_build dsdn_log)
+endforeach()
+# For test_committee.sh and test_accuse.sh: a member that signs wrongly, and one that signs twice.
+foreach(tool committee_liar sign_again)
+  add_executable(${tool} ${tool}.c)
+  target_link_libraries(${tool} PRIVATE dsdn_build dsdn_sinks dsdn_roles dsdn_statemachine dsdn_log)
+endforeach()
+# For test_bad_layers.sh: a line to a program that spoils what it answers.
+add_executable(bad_line bad_line.c)
+target_link_libraries(bad_line PRIVATE dsdn_build Threads::Threads)
+# For test_compute.sh: a node whose results are false.
+file(GLOB node_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/apps/node/*.c)
+add_executable(node_liar node_liar.c ${node_sources})
+target_link_libraries(node_liar PRIVATE dsdn_service_node dsdn_cli)
+target_link_options(node_liar PRIVATE LINKER:--wrap=wasm_run,--wrap=dsdn_answer_head)
+# For test_service.sh: a disk that fails.  For scripts/jitter: a busy machine.  Sanitizers take the same calls, so these go without them.
+if(NOT DSDN_SANITIZE)
+  foreach(preloaded fail_output fail_sync jitter)
+    add_library(${preloaded} MODULE ${preloaded}.c)
+    target_link_libraries(${preloaded} PRIVATE dsdn_build ${CMAKE_DL_LIBS})
+    set_target_properties(${preloaded} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  endforeach()
+endif()
