@@ -14,75 +14,75 @@
 
 /* code, name, exit status, one line, what to do about it */
 #define DSDN_ERROR_LIST(X)                                                                                   \
-    X(1, USAGE, 1, "the command line or the call is wrong",                                                  \
-      "Compare the arguments with `dsdn-replay help` and the man page.")                                     \
-    X(2, IO, 2, "the operating system refused an operation",                                                 \
-      "The message carries the system's reason. Disk, permissions and file limits are the usual causes; "    \
-      "the same command can be repeated once the cause is gone, nothing acknowledged was lost.")             \
-    X(3, NO_SPACE, 2, "no space left for a write",                                                           \
-      "Free some space on the named file system and repeat. What was acknowledged is on disk.")              \
-    X(4, NO_MEMORY, 2, "an allocation failed",                                                               \
-      "The run needs more memory: state grows with live rows (docs/reference/tables.md has bytes per row).") \
-    X(5, NOT_FOUND, 2, "the source, file or entry does not exist",                                           \
-      "Check the path or the sequence number; `inspect` and `checkpoint list` show what there is.")          \
-    X(6, LOCKED, 2, "another process is writing this log",                                                   \
-      "One writer per log directory. Stop the other one, or read: readers need no lock.")                    \
-    X(7, AGAIN, 2, "not available yet; the same call may succeed later", "Wait for more input and repeat.")  \
-    X(8, EXISTS, 2, "the output exists already", "Choose another name or remove the file.")                  \
-    X(20, MALFORMED, 4, "the bytes do not parse",                                                            \
-      "The named offset does not hold what the format requires (docs/formats/). Restore the file from its "  \
-      "source; when every checksum of it is good, it was written so, and the batch is no part of any log.")  \
-    X(21, CHECKSUM, 4, "a checksum does not match its bytes",                                                \
-      "The file was damaged after it was written. Restore it from its source or a backup "                   \
-      "(docs/how-to/maintain-a-log.md, Recovering from damage).")                                                       \
-    X(22, TRUNCATED, 4, "the file ends too early",                                                           \
-      "The file was cut. An unfinished archive can be resumed by the command that wrote it.")                \
-    X(23, TOO_LARGE, 4, "a length is above its bound",                                                       \
-      "A declared size is larger than the protocol allows, so nothing was allocated for it.")                \
-    X(24, FORMAT, 4, "not a file of this kind, or of a version this program does not know",                  \
-      "Check that the file is what you think; a newer program may have written it.")                         \
-    X(40, WRONG_GENESIS, 3, "the bytes belong to another network",                                           \
-      "The genesis hash differs. One genesis, one log: use the genesis file of the network you mean.")       \
-    X(41, CHAIN, 3, "the hash chain is broken",                                                              \
-      "A batch does not follow its predecessor (sequence or prev hash). The source is not one honest log.")  \
-    X(42, BODY_HASH, 3, "a batch body does not match the hash in its header",                                \
-      "The body was exchanged after the header was signed.")                                                 \
-    X(43, SIGNATURE, 3, "a signature does not verify",                                                       \
-      "The named batch, bundle or certificate was not signed by the key it names, under the rule of "        \
-      "docs/formats/wire.md.")                                                                               \
-    X(44, AUTHORITY, 3, "the publisher is not the authority of the log here",                                \
-      "State after the previous batch names another publisher or committee epoch.")                          \
-    X(45, TIME, 3, "a batch time or origin breaks the time rules",                                           \
-      "time_ms and da_origin may not step back, and a batch is not older than its origin.")                  \
-    X(46, TYPE_DISABLED, 3, "an event type or version is not enabled here",                                  \
-      "The protocol version in state does not enable it, so the batch that carries it is invalid.")          \
-    X(47, BACKLOG, 3, "a batch carries bundles while more deadlines are due than one batch drains",          \
-      "While a backlog of deadlines exists a valid batch is empty and leaves da_cursor alone.")              \
-    X(48, ROOT, 3, "a root differs from the expected one",                                                   \
-      "The same log gave another state, or the expectation belongs to another place. `prove`, `inspect` "    \
-      "and the outcome transcript narrow it down.")                                                          \
-    X(49, PROOF, 3, "a proof does not verify",                                                               \
-      "The proof, the row or the root it is checked against differs.")                                       \
-    X(50, CURSOR, 3, "da_cursor breaks its rule",                                                            \
-      "The cursor may not step back, and is zero on a network without a primary.")                           \
-    X(51, EQUIVOCATION, 3, "two certificates or two signed headers exist for one sequence",                  \
-      "Somebody signed twice. The pair is evidence; the primary decides which one counts.")                  \
-    X(52, TRANSCRIPT, 3, "the outcome transcript differs",                                                   \
-      "The batches were executed differently, not only hashed differently.")                                 \
-    X(53, DIRECT, 3, "a batch does not begin with the direct bundles that the primary demands",              \
-      "The message names the first one that is left out or not selected (docs/formats/state.md, Direct "     \
-      "bundles). The batch is invalid; its sequence stays open for a valid one.")                            \
-    X(60, INTERRUPTED, 5, "interrupted", "Progress is saved; the printed command resumes it.")               \
-    X(70, INCOMPLETE, 6, "nothing wrong was found, but something could not be checked",                      \
-      "The message says what and why: a pruned span, a missing proof or certificate, no batches, an "        \
-      "unattested import.")                                                                                  \
-    X(71, UPGRADE_REQUIRED, 6, "the log needs a newer program from here on",                                 \
-      "The protocol version in state is newer than this program. Install a newer one, then run the same "    \
-      "command again (docs/how-to/upgrade.md).")                                                      \
-    X(72, UNVERIFIED, 6, "a checkpoint or a header could not be tied to anything trusted",                   \
-      "A checkpoint needs --expect-root with a root that you trust. A header older than the trusting "       \
-      "period "                                                                                              \
-      "needs a newer one: --trusted-header HEIGHT:HASH, or --state of a run within the last week.")
+    X(1, USAGE, 1, "invalid command line or arguments",                                                            \
+      "Check the arguments against --help or the man page.")                                                       \
+    X(2, IO, 2, "an operating system call failed",                                                                 \
+      "The message includes the system error. Common causes are disk faults, permissions and file limits. Fix "    \
+      "the cause and run the command again; no acknowledged data was lost.")                                       \
+    X(3, NO_SPACE, 2, "no disk space left",                                                                        \
+      "Free some space on the file system and try again. All acknowledged data is on disk.")                       \
+    X(4, NO_MEMORY, 2, "out of memory",                                                                            \
+      "Provide more memory. The state grows with the number of rows (see docs/reference/tables.md).")              \
+    X(5, NOT_FOUND, 2, "the source, file or entry does not exist",                                                 \
+      "Check the path or sequence number. `inspect` and `checkpoint list` show what exists.")                      \
+    X(6, LOCKED, 2, "another process is writing this log",                                                         \
+      "A log directory can have only one writer. Stop the other process. Reading needs no lock.")                  \
+    X(7, AGAIN, 2, "not available yet; the same call may succeed later", "Wait for more input and retry.")         \
+    X(8, EXISTS, 2, "the output already exists", "Choose another name or remove the file.")                        \
+    X(20, MALFORMED, 4, "the data cannot be parsed",                                                               \
+      "The data at the given offset violates the format (docs/formats/). Restore the file from its source. If "    \
+      "all its checksums are correct, the batch was written this way and is invalid.")                             \
+    X(21, CHECKSUM, 4, "a checksum does not match the data",                                                       \
+      "The file was damaged after it was written. Restore it from its source or from a backup (see "               \
+      "docs/how-to/maintain-a-log.md).")                                                                           \
+    X(22, TRUNCATED, 4, "the file is truncated",                                                                   \
+      "The end of the file is missing. To finish an incomplete archive, rerun the command that wrote it.")         \
+    X(23, TOO_LARGE, 4, "a length exceeds its limit",                                                              \
+      "A declared size is larger than the protocol allows. No memory was allocated for it.")                       \
+    X(24, FORMAT, 4, "wrong file type or unsupported format version",                                              \
+      "Check that this is the right file. It may have been written by a newer release.")                           \
+    X(40, WRONG_GENESIS, 3, "the data belongs to a different network",                                             \
+      "The genesis hashes differ. Use the genesis file of the network that this log belongs to.")                  \
+    X(41, CHAIN, 3, "the hash chain is broken",                                                                    \
+      "A batch's sequence number or prev hash does not match its predecessor. The source is not one valid log.")   \
+    X(42, BODY_HASH, 3, "a batch body does not match the hash in its header",                                      \
+      "The body was changed after the header was signed.")                                                         \
+    X(43, SIGNATURE, 3, "a signature does not verify",                                                             \
+      "The batch, transaction or certificate has no valid signature by the key that it names (see "                \
+      "docs/formats/wire.md).")                                                                                    \
+    X(44, AUTHORITY, 3, "the batch was not signed by the current sequencer",                                       \
+      "The state after the previous batch requires a different publisher or committee epoch.")                     \
+    X(45, TIME, 3, "a batch has an invalid time or DA origin",                                                     \
+      "time_ms and da_origin must not decrease, and a batch must not be older than its DA origin.")                \
+    X(46, TYPE_DISABLED, 3, "an event type or version is not enabled",                                             \
+      "The active protocol version does not allow it, so the batch that contains it is invalid.")                  \
+    X(47, BACKLOG, 3, "a batch contains transactions although there is a backlog of deadlines",                    \
+      "While more deadlines are due than one batch can process, batches must be empty and keep da_cursor.")        \
+    X(48, ROOT, 3, "a root differs from the expected one",                                                         \
+      "Either the replay produced a different state, or the expected root is for another batch. Use `prove`, "     \
+      "`inspect` and the outcome transcript to narrow it down.")                                                   \
+    X(49, PROOF, 3, "a proof does not verify",                                                                     \
+      "The proof does not match the row or the root that it was checked against.")                                 \
+    X(50, CURSOR, 3, "da_cursor is invalid",                                                                       \
+      "The cursor must not decrease, and must be zero on a network without a DA layer.")                           \
+    X(51, EQUIVOCATION, 3, "two certificates or signed headers exist for one sequence number",                     \
+      "A key signed twice. Keep both as evidence. The order on the DA layer decides which one counts.")            \
+    X(52, TRANSCRIPT, 3, "the outcome transcript differs",                                                         \
+      "At least one event had a different outcome, so the difference is in execution, not only in hashing.")       \
+    X(53, DIRECT, 3, "a batch does not start with the required forced-inclusion transactions",                     \
+      "The message names the first missing or unexpected one (docs/formats/state.md, Direct bundles). The batch "  \
+      "is invalid; a valid batch can still use its sequence number.")                                              \
+    X(60, INTERRUPTED, 5, "interrupted", "Progress was saved. Run the printed command to resume.")                 \
+    X(70, INCOMPLETE, 6, "no errors were found, but something could not be checked",                               \
+      "The message gives the reason: a pruned range, a missing proof or certificate, an empty log, or an import "  \
+      "without attestation.")                                                                                      \
+    X(71, UPGRADE_REQUIRED, 6, "the rest of the log requires a newer release",                                     \
+      "The log has switched to a protocol version that this program does not support. Install a newer release "    \
+      "and run the command again (see docs/how-to/upgrade.md).")                                                   \
+    X(72, UNVERIFIED, 6, "a checkpoint or header could not be linked to a trusted root",                           \
+      "For a checkpoint, pass --expect-root with a root that you trust. If the header is older than the "          \
+      "trusting period, pass a newer one with --trusted-header HEIGHT:HASH, or use --state from a run within "     \
+      "the last week.")
 
 enum dsdn_error_code {
     DSDN_OK = 0,

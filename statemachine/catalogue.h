@@ -14,16 +14,16 @@
 /* What becomes of an event.  Numbers are public and never change. */
 #define DSDN_OUTCOME_LIST(X)                                                                                 \
     X(0, OK, "applied")                                                                                      \
-    X(1, DUPLICATE, "this nonce was accepted before")                                                        \
-    X(2, STALE, "the nonce is below its window")                                                             \
+    X(1, DUPLICATE, "this nonce has already been used")                                                      \
+    X(2, STALE, "the nonce is too old (below the author's nonce window)")                                    \
     X(3, EXPIRED, "valid_until has passed")                                                                  \
-    X(4, CONFLICT, "contradicts a fact in state")                                                            \
+    X(4, CONFLICT, "the event conflicts with the current state")                                             \
     X(5, BAD_SIGNATURE, "a signature inside the payload does not verify")                                    \
-    X(6, NOT_AUTHORISED, "the author may not assert this")                                                   \
-    X(7, PRECONDITION, "a precondition does not hold; the code says which")                                  \
-    X(8, LIMIT, "a limit of the protocol is reached; of a nonce: it is too far above its window")            \
-    X(9, DISABLED, "the feature level does not include it")                                                  \
-    X(10, NO_EFFECT, "true already")
+    X(6, NOT_AUTHORISED, "the author is not allowed to submit this event")                                   \
+    X(7, PRECONDITION, "a precondition failed; the code identifies it")                                      \
+    X(8, LIMIT, "a protocol limit was reached, or the nonce is too far above its window")                    \
+    X(9, DISABLED, "the event is disabled at this feature level")                                            \
+    X(10, NO_EFFECT, "the event would change nothing")
 enum dsdn_outcome_number {
 #define X(number, name, doc) DSDN_OUTCOME_##name = (number),
     DSDN_OUTCOME_LIST(X)

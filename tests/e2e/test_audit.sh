@@ -219,7 +219,7 @@ sed -n 's/.*id="data">//p' page.html | head -c 10 | grep -q '^{"source":' || fai
 run 2 report log.dsdn -o page.html
 run 0 report log.dsdn --json
 says '"spans":[{"first":0,"last":0,'
-says '"reason":"CHUNK_UNKNOWN","meaning":"no such chunk is declared",'
+says '"reason":"CHUNK_UNKNOWN","meaning":"the chunk has not been declared",'
 [ "$(grep -o '"refused":[0-9]*' out | cut -d : -f 2 | paste -sd +)" ] || fail "no refused events"
 refused=$(($(grep -o '"refused":[0-9]*' out | cut -d : -f 2 | paste -sd +)))
 [ "$refused" = "$(("$("$replay" inspect log.dsdn --where 'outcome != OK' | wc -l)" - 1))" ] || fail "$refused refused events"

@@ -154,7 +154,7 @@ ends 0 dsdn sign early --key network/operator/key -o stale
 refuses 6 "has moved past its nonce" dsdn claim stale
 dsdn claim bundle >story 2>err && grep -q 'went to the operator' story || fail "a bundle is handed in: $(cat story err)"
 dsdn claim "$receipt" --key network/operator/key >out 2>err && fail "a second claim"
-grep -q 'RECEIPT_CLAIMED: it was claimed before' err || fail "why a second claim is refused: $(cat err)"
+grep -q 'RECEIPT_CLAIMED: the receipt has already been claimed' err || fail "why a second claim is refused: $(cat err)"
 dsdn why "$node" | grep -q 'tokens were paid to its operator' || fail "the story of a node"
 "$run" stop
 
