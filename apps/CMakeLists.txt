@@ -5,7 +5,7 @@ endif()
 # The command line, which is the same for all programs.
 file(GLOB cli_sources CONFIGURE_DEPENDS cli/*.c)
 add_library(dsdn_cli STATIC ${cli_sources})
-target_link_libraries(dsdn_cli PUBLIC dsdn_build dsdn_views dsdn_log)
+target_link_libraries(dsdn_cli PUBLIC dsdn_build dsdn_views dsdn_adapters dsdn_log)
 
 # program(NAME FOLDER LIBRARY...): a folder has main, options and terminal output; the libraries do the work.
 function(program name folder)

@@ -67,6 +67,11 @@ void loop_watch_end(struct loop *l)
     if (l->watched.type == UV_POLL && !uv_is_closing((uv_handle_t *)&l->watched)) uv_close((uv_handle_t *)&l->watched, NULL);
 }
 
+void loop_turn(struct loop *l, bool wait)
+{
+    uv_run(&l->uv, wait ? UV_RUN_ONCE : UV_RUN_NOWAIT);
+}
+
 void loop_close(struct loop *l)
 {
     uv_close((uv_handle_t *)&l->wake, NULL);

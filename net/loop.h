@@ -27,6 +27,8 @@ void loop_catch(struct loop *loop);
  * a loop_watch, too. */
 int loop_watch(struct loop *loop, int fd, struct dsdn_error *error);
 void loop_watch_end(struct loop *loop);
+/* loop_turn runs the callbacks that are due; with `wait` it first sleeps until there is one. */
+void loop_turn(struct loop *loop, bool wait);
 /* Everything else that the program opened on it is closed. */
 void loop_close(struct loop *loop);
 

@@ -208,6 +208,7 @@ void request_resume(struct request *r)
 
 static void ask(struct request *r)
 {
+    const struct dsdn_server_options *o = &r->connection->server->options;
     r->asked = true;
     connection_phase(r->connection, PHASE_ANSWER);
     if (r->response) return; /* route->take knew it before */
@@ -215,8 +216,8 @@ static void ask(struct request *r)
         dsdn_answer_error(&r->open, r->refused.status, r->refused.code, r->refused.message);
     else if (r->preflight)
         dsdn_answer(&r->open, 204, NULL, "", 0);
-    else
-        r->route->answer(r->connection->server->options.self, &r->open);
+    else if (r->route->any_phase || !o->admit || o->admit(o->self, &r->open))
+        r->route->answer(o->self, &r->open);
 }
 
 enum MHD_Result request_step(void *self, struct MHD_Connection *mhd, const char *path, const char *method,

@@ -52,7 +52,7 @@ static void read_values(struct request *r, const struct span spans[DSDN_PARAMS_M
         const char *text = spans[i].begin ? spans[i].begin : dsdn_request_query(&r->open, param->name);
         if (spans[i].begin) *spans[i].end = 0;
         if (!text || read_value(param->kind, text, &r->open.values[i])) continue;
-        request_refuse(r, 400, "PARAMETER", "%s has to be %s", param->name, kinds[param->kind]);
+        request_refuse(r, 400, "PARAMETER", "%s must be %s", param->name, kinds[param->kind]);
         return;
     }
 }

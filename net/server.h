@@ -65,6 +65,7 @@ struct dsdn_route {
     struct dsdn_param params[DSDN_PARAMS_MAX];
     size_t body_max; /* 0: the request has none, whatever comes is dropped */
     bool any_origin; /* web pages of any origin may call it (CORS); the server answers their preflight requests */
+    bool any_phase;  /* dsdn_server_options.admit is not asked */
     bool cut;        /* a longer body is no error: the handler gets its beginning */
     /* For bodies that are not to be held in memory: each piece is handed over as it comes, and `answer` is
      * called behind the last one.  Returns how many bytes were taken; what is left comes again after
@@ -95,6 +96,8 @@ struct dsdn_server_options {
     size_t bodies_max;        /* bytes of all bodies in memory; 0: 64 MiB.  An address has no more than is free,
                                  unless it is for a single one */
     bool proxy;               /* every request comes through a reverse proxy that appends to X-Forwarded-For */
+    /* Called before the handler of a route without `any_phase`; false: it has answered instead.  May be NULL. */
+    bool (*admit)(void *self, struct dsdn_request *r);
 };
 
 /* dsdn_server_new listens, and raises the process' soft limit of open files to the hard one.  USAGE for a

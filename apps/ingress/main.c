@@ -1,78 +1,52 @@
 /* main.c: dsdn-ingress: its options. */
-#include "services/gateway/options.h"
+#include "apps/cli/daemon.h"
+#include "services/gateway/gateway.h"
 
-#include "adapters/celestia/reader.h"
-
-#include <stddef.h>
-
-static bool read_trusted_header(void *options, const char *text)
-{
-    struct options *o = options;
-    return dsdn_reader_read_pin(text, &o->pin_height, o->pin_hash);
-}
-
-#define AT(field) offsetof(struct options, field)
+#define AT(field) offsetof(struct gateway_options, field)
 
 static const struct cli_option rows[] = {
-    {"genesis", 'g', CLI_TEXT, "FILE", AT(genesis), 0, 0, CLI_ALL, "DSDN_GENESIS", "FILE",
-     "the network's genesis file", NULL},
-    {"da", 0, CLI_TEXT, "URL", AT(da), 0, 0, CLI_ALL, "DSDN_DA", NULL, "a node of the primary DA layer",
-     NULL},
-    CLI_CA_FILE(CLI_ALL),
-    {"token-file", 0, CLI_TEXT, "FILE", AT(token_file), 0, 0, CLI_ALL, "DSDN_TOKEN_FILE", "FILE",
-     "its token; else from DA_AUTH_TOKEN", NULL},
-    {"fallback", 0, CLI_TEXT, "LAYERS", AT(fallback), 0, 0, CLI_ALL, "DSDN_FALLBACK", NULL,
-     "read from here while the primary is away: quorum:HOST:PORT,... emergency:URL (what the coordinator reports)", NULL},
-    {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, CLI_ALL, "DSDN_INGRESS_DATA", "DIR",
-     "where the log is kept; it can be read again (./ingress)", NULL},
+    {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, CLI_ALL, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
+    DAEMON_DA_OPTIONS(CLI_ALL),
+    {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, CLI_ALL, "DSDN_FALLBACK", NULL,
+     "layers to read while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
+    {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL, "DSDN_INGRESS_DATA", "DIR",
+     "directory for the local copy of the log (./ingress)", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, CLI_ALL, "DSDN_INGRESS_LISTEN", NULL,
-     "where browsers ask (127.0.0.1:45850)", NULL},
-    {"coordinator", 0, CLI_TEXT, "URLS", AT(coordinator), 0, 0, CLI_ALL, "DSDN_COORDINATOR_URL", NULL,
-     "coordinators for claims posted to /claims, separated by commas (none are taken)", NULL},
+     "address to serve HTTP on (127.0.0.1:45850)", NULL},
+    {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, CLI_ALL, "DSDN_COORDINATOR_URL", NULL,
+     "coordinators, separated by commas; without one, POST /claims is refused", NULL},
     {"zone", 'z', CLI_TEXT, "NAME", AT(zone), 0, 0, CLI_ALL, "DSDN_INGRESS_ZONE", NULL,
-     "where this gateway stands: nodes in zones whose names begin alike are asked first", NULL},
+     "this gateway's zone; nodes whose zone has the same prefix are preferred", NULL},
     {"rate", 0, CLI_NUMBER, "N", AT(rate), 0, UINT32_MAX, CLI_ALL, "DSDN_INGRESS_RATE", NULL,
-     "requests for files, about money, and posts, all together, that one address may make in a minute; 0: any number (100)", NULL},
+     "limit of file, payment and POST requests per minute and client address; 0: no limit (100)", NULL},
     {"proxy", 0, CLI_FLAG, NULL, AT(proxy), 0, 0, CLI_ALL, "DSDN_INGRESS_PROXY", NULL,
-     "a proxy stands in front: the address is the last one in X-Forwarded-For", NULL},
-    {"memory", 0, CLI_NUMBER, "MIB", AT(memory_mib), 8, 1 << 20, CLI_ALL, NULL, NULL,
-     "for files that are being read (512)", NULL},
+     "behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
+    {"memory", 0, CLI_NUMBER, "MIB", AT(memory_mib), 8, 1 << 20, CLI_ALL, NULL, NULL, "memory for downloads in progress (512)", NULL},
     {"denied", 0, CLI_TEXT, "FILE", AT(denied), 0, 0, CLI_ALL, "DSDN_INGRESS_DENIED", "FILE",
-     "files that are not served: a name in each line, behind it perhaps the word law", NULL},
-    {"poll", 0, CLI_NUMBER, "MS", AT(poll_ms), 10, 600000, CLI_ALL, NULL, NULL,
-     "between questions for a new head (1000)", NULL},
-    {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, CLI_ALL, NULL, NULL,
-     "a header of the last seven days from somebody you trust", read_trusted_header},
-    {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", AT(trusted), 0, 0, CLI_ALL, NULL, NULL,
-     "a checkpoint to begin behind, and the root that it must have", NULL},
-    {"log-format", 0, CLI_TEXT, "text|json", AT(log_format), 0, 0, CLI_ALL, NULL, "text json",
-     "how lines on standard error look (text)", NULL},
-    {"verbose", 'v', CLI_FLAG, NULL, AT(verbose), 0, 0, CLI_ALL, NULL, NULL, "a line for each batch", NULL},
-    {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, CLI_ALL, NULL, NULL, "errors only", NULL},
+     "deny list: one file hash per line, followed by the word law for status 451", NULL},
+    DAEMON_LOG_OPTIONS(CLI_ALL),
     {.name = NULL}};
+
+static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    (void)arguments;
+    return gateway_run(options, error);
+}
 
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
         {"", 1, 0, 0, "--genesis FILE --da URL [--listen HOST:PORT] [--zone NAME] [options]",
-         "Follows the log of a network and serves its public files at /object/HASH. No coordinator is "
-         "asked.\n"
-         "Prints one line of JSON when it listens.",
+         "Follows a network's log and serves its public files at /object/HASH. It needs no coordinator.\n"
+         "Prints one line of JSON once it is listening.",
          command_run},
         {.name = NULL}};
-    static const struct cli cli = {
-        .program = "dsdn-ingress",
-        .version = DSDN_VERSION,
-        .about = "A gateway to a DSDN network: any browser, curl and wget read its public files.",
-        .after = "Exit: 0 success, 1 usage, 2 unavailable or I/O, 3 a signature or proof is wrong, 4 damaged "
-                 "bytes.",
-        .commands = commands,
-        .options = rows};
-    static struct options o = {.data = "ingress",
-                               .listen = "127.0.0.1:45850",
-                               .log_format = "text",
-                               .rate = 100,
-                               .memory_mib = 512,
-                               .poll_ms = 1000};
+    static const struct cli cli = {.program = "dsdn-ingress",
+                                   .version = DSDN_VERSION,
+                                   .about = "An HTTP gateway to a DSDN network: serves its public files to browsers, curl and wget.",
+                                   .after = DAEMON_EXIT_CODES,
+                                   .commands = commands,
+                                   .options = rows};
+    static struct gateway_options o = {.host = DAEMON_DEFAULTS("ingress"), .listen = "127.0.0.1:45850", .rate = 100, .memory_mib = 512};
     return cli_main(&cli, argc, argv, &o);
 }

@@ -1,7 +1,7 @@
 /* answer.c: what a gateway tells by HTTP: files, and how it is. */
 #include "services/host/pages.h"
 #include "services/gateway/openapi.h"
-#include "services/gateway/program.h"
+#include "services/gateway/private.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 
 /* A request for a file, in r->state. */
 struct visit {
-    struct program *program;
+    struct gateway *program;
     struct dsdn_get *get;
     bool answered;
 };
@@ -31,7 +31,7 @@ static ssize_t on_read(struct dsdn_request *r, uint64_t at, char *out, size_t ca
     return dsdn_get_read(v->get, (uint8_t *)out, cap, clock_ticks());
 }
 
-void answer_more(void *self, void *user)
+void gateway_more(void *self, void *user)
 {
     struct dsdn_request *r = user;
     struct visit *v = r->state;
@@ -55,7 +55,7 @@ void answer_more(void *self, void *user)
         dsdn_answer_stream(r, a->status, a->type, a->len, on_read);
 }
 
-bool answer_admit(const struct program *p, struct dsdn_request *r)
+bool gateway_admit(const struct gateway *p, struct dsdn_request *r)
 {
     uint8_t address[16];
     uint32_t wait_s;
@@ -64,20 +64,18 @@ bool answer_admit(const struct program *p, struct dsdn_request *r)
     if (dsdn_gateway_admit(p->gateway, address, clock_ticks(), &wait_s)) return true;
     snprintf(seconds, sizeof seconds, "%u", wait_s);
     dsdn_answer_header(r, "Retry-After", seconds);
-    dsdn_answer_error(r, 429, "RATE", "too many requests of this address in one minute");
+    dsdn_answer_error(r, 429, "RATE", "too many requests from this address in one minute");
     return false;
 }
 
 static void on_object(void *self, struct dsdn_request *r)
 {
-    struct program *p = self;
+    struct gateway *p = self;
     const char *save = dsdn_request_query(r, "download");
-    struct visit *v = p->caught_up ? calloc(1, sizeof *v) : NULL;
+    struct visit *v = calloc(1, sizeof *v);
     if (!v) {
         dsdn_answer_header(r, "Retry-After", "5");
-        dsdn_answer_error(r, 503, p->caught_up ? "BUSY" : "CATCHING_UP",
-                          p->caught_up ? "no memory for another request"
-                                       : "the log of the network is being read");
+        dsdn_answer_error(r, 503, "BUSY", "no memory for another request");
         return;
     }
     struct dsdn_gateway_ask ask = {.owner = r->values[1].given ? r->values[1].id : NULL,
@@ -95,43 +93,28 @@ static void on_object(void *self, struct dsdn_request *r)
     r->state = v;
     r->gone = on_gone;
     if (v->get)
-        answer_more(p, r);
+        gateway_more(p, r);
     else
         dsdn_answer_error(r, 503, "BUSY", "no memory for another request");
 }
 
 /* ---- how it is ---- */
 
-static void on_ready(void *self, struct dsdn_request *r)
+uint32_t gateway_figures(const void *self, struct figure *out)
 {
-    const struct program *p = self;
-    page_ready(&p->health, r);
-}
-
-enum { FIGURES = 16, OF_LOG = 4 /* the last ones */ };
-
-static uint32_t figures(const struct program *p, struct figure out[FIGURES])
-{
-    struct dsdn_follow_status log;
+    const struct gateway *p = self;
     struct dsdn_gateway_counts files;
-    struct dsdn_server_stats http = dsdn_server_stats(p->server);
-    dsdn_follow_status(p->follower.follow, &log);
+    struct dsdn_server_stats http = dsdn_server_stats(p->host.server);
     dsdn_gateway_counts(p->gateway, &files);
     const struct figure all[] = {
         {"files", "requests", "requests for files", true, files.requests},
-        {"files", "refused", "of these refused by rate or for lack of memory", true, files.refused},
-        {"files", "broken", "answers that ended before their length", true, files.broken},
+        {"files", "refused", "file requests refused by the rate limit or for lack of memory", true, files.refused},
+        {"files", "broken", "responses that ended before their announced length", true, files.broken},
         {"files", "bytes", "bytes of files sent", true, files.bytes},
-        {"files", "open", "requests under way", false, files.open},
+        {"files", "open", "file requests in progress", false, files.open},
         {"files", "memory", "bytes of files in memory", false, files.memory},
-        {"http", "connections", "connections", false, http.connections},
-        {"http", "requests", "requests of any kind", true, http.requests},
-        {"log", "next", "sequence of the batch that comes next", false, log.next},
-        {"log", "settled", "batches below it cannot be rolled back", false, log.settled},
-        {"log", "height", "height up to which the log is read", false,
-         log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete},
-        {"log", "head", "newest block of the primary", false, p->health.head}};
-    _Static_assert(sizeof all / sizeof *all <= FIGURES, "room for all");
+        {"http", "connections", "open connections", false, http.connections},
+        {"http", "requests", "requests of any kind", true, http.requests}};
     memcpy(out, all, sizeof all);
     return sizeof all / sizeof *all;
 }
@@ -139,35 +122,27 @@ static uint32_t figures(const struct program *p, struct figure out[FIGURES])
 /* Like every answer of the coordinator: what it comes to, the details, and the log behind it. */
 static void on_status(void *self, struct dsdn_request *r)
 {
-    const struct program *p = self;
-    struct figure f[FIGURES];
+    const struct gateway *p = self;
+    struct figure f[HOST_FIGURES];
     struct dsdn_text t;
-    uint32_t cnt = figures(p, f);
     dsdn_text_init(&t, 1 << 16, 0);
     dsdn_text_open(&t, '{');
     dsdn_text_key(&t, "summary");
     dsdn_text_open(&t, '{');
-    health_write(&p->health, clock_ticks(), &t);
+    health_write(&p->host.health, clock_ticks(), &t);
     dsdn_text_close(&t, '}');
     dsdn_text_key(&t, "details");
     dsdn_text_open(&t, '{');
-    page_figures(f, cnt - OF_LOG, &t);
+    page_figures(f, gateway_figures(p, f), &t);
     dsdn_text_close(&t, '}');
     dsdn_text_key(&t, "audit");
     dsdn_text_open(&t, '{');
-    dsdn_text_member_hex(&t, "genesis", p->follower.genesis.hash, 32);
-    for (uint32_t i = cnt - OF_LOG; i < cnt; i++) dsdn_text_member_u64(&t, f[i].name, f[i].value);
+    dsdn_text_member_hex(&t, "genesis", p->host.follower.genesis.hash, 32);
+    for (uint32_t i = 0, cnt = host_log_figures(&p->host, f); i < cnt; i++) dsdn_text_member_u64(&t, f[i].name, f[i].value);
     dsdn_text_close(&t, '}');
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);
     dsdn_answer_text(r, 200, "application/json", &t);
-}
-
-static void on_metrics(void *self, struct dsdn_request *r)
-{
-    const struct program *p = self;
-    struct figure f[FIGURES];
-    page_metrics(&p->health, "1 when the log is read to its end", f, figures(p, f), r);
 }
 
 static void on_root(void *self, struct dsdn_request *r)
@@ -191,6 +166,7 @@ static const struct page_input object_inputs[] = {{"download", "query"},
 #define JSON "application/json"
 /* What is public in the network is open to web pages of any origin; what describes this process is not. */
 #define PUBLIC(verb, where, handler) .method = verb, .path = where, .answer = handler, .any_origin = true
+#define OWN(where, handler)          .method = "GET", .path = where, .answer = handler, .any_phase = true
 static const struct page pages[] = {
     {{PUBLIC("GET", "/object/{hash}", on_object), .params = {{"hash", DSDN_PARAM_ID}, {"owner", DSDN_PARAM_ID}}},
      "getObject",
@@ -200,31 +176,31 @@ static const struct page pages[] = {
      object_inputs},
     {{PUBLIC("GET", "/node/{id}/rewards", money_rewards), .params = {{"id", DSDN_PARAM_ID}}},
      "getRewards",
-     "What a node earned, what is on its way, and what is refused, and why",
+     "A node's paid, pending and refused rewards, with the reasons",
      JSON,
      "200 400 404 429 503",
      NULL},
     {{PUBLIC("GET", "/receipt/{id}", money_receipt), .params = {{"id", DSDN_PARAM_ID}}},
      "getReceipt",
-     "Where the reward of one receipt stands, its story, and what comes next",
+     "The state and history of one receipt's reward, and the next step",
      JSON,
      "200 400 404 429 503",
      NULL},
     {{PUBLIC("GET", "/lease/{id}", money_lease), .params = {{"id", DSDN_PARAM_ID}}},
      "getLease",
-     "What is left of an owner's rent, and until when it lasts",
+     "An owner's remaining prepaid rent, and when it runs out",
      JSON,
      "200 400 404 429 503",
      NULL},
     {{PUBLIC("POST", "/claims", claims_answer), .body_max = 1 << 20},
      "postClaims",
-     "Claims what receipts owe: the body is a signed bundle, as bytes",
+     "Claims the rewards of receipts; the body is a signed transaction (bundle) in binary",
      JSON,
      "200 202 400 403 404 409 413 429 501 502 503",
      NULL},
     {{PUBLIC("POST", "/challenges", claims_answer), .body_max = 1 << 20},
      "postChallenges",
-     "Doubts the result of a workload, or goes on with that: the body is a signed bundle, as bytes",
+     "Opens or continues a dispute about a workload's result; the body is a signed transaction (bundle) in binary",
      JSON,
      "200 202 400 403 409 413 429 501 502 503",
      NULL},
@@ -235,22 +211,12 @@ static const struct page pages[] = {
      JSON,
      "200 400 404 429 503",
      NULL},
-    {{.method = "GET", .path = "/", .answer = on_root}, "getRoot", "What this is", "text/plain", "200", NULL},
-    {{.method = "GET", .path = "/health", .answer = page_health}, "getHealth", "The process lives", JSON, "200", NULL},
-    {{.method = "GET", .path = "/ready", .answer = on_ready},
-     "getReady",
-     "Whether the log is read, or why not",
-     JSON,
-     "200 503",
-     NULL},
-    {{.method = "GET", .path = "/status", .answer = on_status}, "getStatus", "Figures", JSON, "200", NULL},
-    {{.method = "GET", .path = "/metrics", .answer = on_metrics},
-     "getMetrics",
-     "The same for Prometheus",
-     PAGE_METRICS_TYPE,
-     "200",
-     NULL},
-    {{PUBLIC("GET", "/openapi.json", on_openapi)}, "getOpenApi", "This description", JSON, "200", NULL},
+    {{OWN("/", on_root)}, "getRoot", "A description of this service", "text/plain", "200", NULL},
+    {{OWN("/health", page_health)}, "getHealth", "Liveness check", JSON, "200", NULL},
+    {{OWN("/ready", host_route_ready)}, "getReady", "Readiness check, with the reason if it fails", JSON, "200 503", NULL},
+    {{OWN("/status", on_status)}, "getStatus", "Status and metrics", JSON, "200", NULL},
+    {{OWN("/metrics", host_route_metrics)}, "getMetrics", "Metrics for Prometheus", PAGE_METRICS_TYPE, "200", NULL},
+    {{OWN("/openapi.json", on_openapi), .any_origin = true}, "getOpenApi", "This description", JSON, "200", NULL},
     {.doc = NULL}};
 
 static void on_openapi(void *self, struct dsdn_request *r)
@@ -262,11 +228,9 @@ static void on_openapi(void *self, struct dsdn_request *r)
     dsdn_answer_text(r, 200, JSON, &t);
 }
 
-int answer_open(struct program *p, struct dsdn_error *error)
+int gateway_listen(struct gateway *p, struct dsdn_error *error)
 {
-    static struct dsdn_route routes[sizeof pages / sizeof *pages];
-    for (size_t i = 0; pages[i].route.method; i++) routes[i] = pages[i].route;
-    struct dsdn_server_options options = {
-        .loop = &p->loop.uv, .routes = routes, .self = p, .proxy = p->options->proxy};
-    return page_server("--listen", p->options->listen, &options, &p->server, error);
+    _Static_assert(sizeof pages / sizeof *pages <= GATEWAY_ROUTES, "every route fits");
+    for (size_t i = 0; pages[i].route.method; i++) p->routes[i] = pages[i].route;
+    return host_listen(&p->host, "--listen", p->options->listen, p->routes, p->options->proxy, error);
 }

@@ -2,7 +2,7 @@
  * once, with the cause; the rest goes to the coordinator, whose answer is passed on (docs/reference/http.md, "Rewards").
  */
 #include "views/reasons.h"
-#include "services/gateway/program.h"
+#include "services/gateway/private.h"
 
 #include "roles/dsdn.h"
 #include "roles/receipts/queries.h"
@@ -19,7 +19,7 @@ enum { LOOK_MS = 20 };
 
 /* A claim that waits for the coordinator; in r->state. */
 struct handing {
-    struct program *program;
+    struct gateway *program;
     struct submission submission;
     struct dsdn_text accepted; /* what is said when he took it */
 };
@@ -44,7 +44,7 @@ static unsigned status_of(dsdn_outcome outcome)
 static void refuse(struct dsdn_request *r, dsdn_outcome outcome)
 {
     if (outcome == NOT_THESE) {
-        dsdn_answer_error(r, 400, "MALFORMED", "the body is no signed bundle of such events alone");
+        dsdn_answer_error(r, 400, "MALFORMED", "the body must be one signed transaction that contains only events of this route");
         return;
     }
     struct reason why = reason_of(outcome);
@@ -85,7 +85,7 @@ static dsdn_outcome judge(const struct dsdn_state *s, const uint8_t author[32],
 }
 
 /* One event of a request: to the log it goes, unless it is a claim that would be refused. */
-static dsdn_outcome read_event(const struct program *p, const struct dsdn_request *r,
+static dsdn_outcome read_event(const struct gateway *p, const struct dsdn_request *r,
                                const struct dsdn_bundle *bundle, const struct dsdn_frame *frame)
 {
     int event = dsdn_event_find(&dsdn_event_table, frame->type);
@@ -97,12 +97,12 @@ static dsdn_outcome read_event(const struct program *p, const struct dsdn_reques
     if (event != dsdn_EVENT_claim_submitted ||
         dsdn_event_decode(desc, frame->version, frame->payload, frame->len, &e, NULL))
         return NOT_THESE;
-    return judge(follower_state(&p->follower), bundle->author, &e, money_now(p));
+    return judge(host_state(&p->host), bundle->author, &e, money_now(p));
 }
 
 /* The body is one signed bundle.  *accepted gets an id for each event; those begin with what they are about.
  */
-static dsdn_outcome read_bundle(const struct program *p, const struct dsdn_request *r,
+static dsdn_outcome read_bundle(const struct gateway *p, const struct dsdn_request *r,
                                 struct dsdn_text *accepted)
 {
     const char *list = r->route->path + 1; /* "claims" */
@@ -113,7 +113,7 @@ static dsdn_outcome read_bundle(const struct program *p, const struct dsdn_reque
     if (!r->body_len || dsdn_bundle_next(r->body, &at, end, &bundle, NULL) || at != end ||
         bundle.kind != DSDN_BUNDLE_POOL)
         return NOT_THESE;
-    dsdn_bundle_message(p->follower.genesis.hash, &bundle, message);
+    dsdn_bundle_message(p->host.follower.genesis.hash, &bundle, message);
     if (!dsdn_verify(NULL, bundle.author, message, bundle.signature)) return DSDN_RESULT(BAD_SIGNATURE);
     dsdn_text_open(accepted, '{');
     dsdn_text_key(accepted, list);
@@ -143,17 +143,17 @@ static void look(struct dsdn_request *r)
 {
     struct handing *h = r->state;
     const struct submission *s = &h->submission;
-    claims_step(h->program);
+    (void)coordinators_turn(&h->program->host.post.coordinators, 0, clock_ticks(), NULL);
     enum submission_result result = submission_poll(&h->submission);
-    if (result == SUBMISSION_ACCEPTED) dsdn_trouble_off(&h->program->lines, &h->program->submitting, "coordinator");
+    if (result == SUBMISSION_ACCEPTED) dsdn_trouble_off(&h->program->host.lines, &h->program->submitting, "coordinator");
     if (result == SUBMISSION_PENDING) {
         dsdn_request_after(r, LOOK_MS, look);
     } else if (result == SUBMISSION_ACCEPTED) {
         dsdn_answer_text(r, 202, "application/json", &h->accepted);
     } else if (result == SUBMISSION_UNAVAILABLE || result == SUBMISSION_FOREIGN) {
         char text[64]; /* the coordinators' addresses are for the operator, not for the public */
-        snprintf(text, sizeof text, "no coordinator took the bundle: HTTP %ld", s->answer.status);
-        dsdn_trouble_on(&h->program->lines, &h->program->submitting, "coordinator", s->error.message, NULL);
+        snprintf(text, sizeof text, "no coordinator accepted the transaction: HTTP %ld", s->answer.status);
+        dsdn_trouble_on(&h->program->host.lines, &h->program->submitting, "coordinator", s->error.message, NULL);
         dsdn_answer_header(r, "Retry-After", "5");
         dsdn_answer_error(r, s->answer.status == 503 ? 503 : 502, "COORDINATOR",
                           s->answer.end == DSDN_HTTP_ANSWERED ? text : dsdn_http_end_text(s->answer.end));
@@ -163,15 +163,14 @@ static void look(struct dsdn_request *r)
 
 void claims_answer(void *self, struct dsdn_request *r)
 {
-    struct program *p = self;
+    struct gateway *p = self;
     struct dsdn_error error = DSDN_ERROR_INIT;
-    if (!answer_admit(p, r)) return;
-    if (!p->options->coordinator) {
+    if (!gateway_admit(p, r)) return;
+    if (!p->options->host.coordinator) {
         dsdn_answer_error(r, 501, "NO_COORDINATOR",
-                          "this gateway hands nothing in: it was started without --coordinator");
+                          "this gateway does not accept transactions: it was started without --coordinator");
         return;
     }
-    if (!money_ready(p, r)) return;
     struct handing *h = calloc(1, sizeof *h);
     if (!h) {
         dsdn_answer_error(r, 503, "BUSY", "no memory for another claim");
@@ -186,26 +185,8 @@ void claims_answer(void *self, struct dsdn_request *r)
         refuse(r, refusal);
         return;
     }
-    if (submission_start(&h->submission, &p->coordinators, (struct dsdn_view){r->body, r->body_len}, &error))
+    if (submission_start(&h->submission, &p->host.post.coordinators, (struct dsdn_view){r->body, r->body_len}, &error))
         dsdn_answer_error(r, 503, "BUSY", error.message);
     else
         look(r);
-}
-
-int claims_open(struct program *p, struct dsdn_error *error)
-{
-    if (!p->options->coordinator) return DSDN_OK;
-    int rc = coordinators_open(&p->coordinators, p->options->coordinator, error);
-    if (!rc) coordinators_discover(&p->coordinators, p->follower.options.dir, p->follower.genesis.hash);
-    return rc;
-}
-
-void claims_step(struct program *p)
-{
-    if (p->coordinators.cnt) (void)coordinators_turn(&p->coordinators, 0, clock_ticks(), NULL);
-}
-
-void claims_close(struct program *p)
-{
-    coordinators_close(&p->coordinators);
 }

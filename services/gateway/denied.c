@@ -36,7 +36,7 @@ static int read_lines(char *text, const char *path, struct denied *out, struct d
         at++;
         if (!read_line(line, &out->list[out->cnt], &out->cnt))
             return dsdn_fail(error, DSDN_E_USAGE,
-                             "%s, line %u, is no name of 64 hex digits, alone or with the word law", path,
+                             "%s, line %u, is not a file hash of 64 hex digits, optionally followed by the word law", path,
                              at);
     }
     qsort(out->list, out->cnt, sizeof *out->list, by_name);

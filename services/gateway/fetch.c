@@ -1,44 +1,44 @@
 /* fetch.c: transfers from nodes, and the gateway that needs them. */
-#include "services/gateway/program.h"
+#include "services/gateway/private.h"
 
 #include <sys/random.h>
 
 static bool address_of(void *self, const uint8_t node[32], char *out, size_t cap)
 {
-    const struct program *p = self;
-    return follower_address(&p->follower, node, out, cap);
+    const struct gateway *p = self;
+    return follower_address(&p->host.follower, node, out, cap);
 }
 
 static void on_out(void *self, const struct dsdn_client_out *out)
 {
-    struct program *p = self;
+    struct gateway *p = self;
     char hex[65];
     if (out->what == DSDN_CLIENT_EVIDENCE) {
         dsdn_hex_encode(out->node, 32, hex);
-        dsdn_line(&p->lines, DSDN_WARN, "transfer", "node %.16s signed a leaf that is not the chunk's", hex);
+        dsdn_line(&p->host.lines, DSDN_WARN, "transfer", "node %.16s sent signed data that does not belong to the chunk", hex);
     }
     dsdn_gateway_take(p->gateway, out, clock_ticks());
 }
 
 static const struct dsdn_state *state_of(void *self)
 {
-    const struct program *p = self;
-    return follower_state(&p->follower);
+    const struct gateway *p = self;
+    return host_state(&p->host);
 }
 
-int fetch_open(struct program *p, struct dsdn_error *error)
+int gateway_fetch_open(struct gateway *p, struct dsdn_error *error)
 {
     uint8_t seeds[3][32];
     if (getrandom(seeds, sizeof seeds, 0) != (ssize_t)sizeof seeds)
-        return dsdn_fail(error, DSDN_E_IO, "the system gives no random bytes");
+        return dsdn_fail(error, DSDN_E_IO, "cannot get random bytes from the system");
     dsdn_sign_key_from_seed(&p->key, seeds[0]);
     struct dsdn_carry_options carry = {.refusals = true};
     int rc = dsdn_carry_new(&carry, &p->exchange.carrier, error);
-    if (!rc) rc = loop_watch(&p->loop, dsdn_carry_fd(p->exchange.carrier), error);
+    if (!rc) rc = loop_watch(&p->host.loop, dsdn_carry_fd(p->exchange.carrier), error);
     if (rc) return rc;
     /* Somebody waits: who does not answer twice is passed over. */
     struct dsdn_client_options client = {
-        .genesis = p->follower.genesis.hash, .key = &p->key, .seed = seeds[1], .tries = 2};
+        .genesis = p->host.follower.genesis.hash, .key = &p->key, .seed = seeds[1], .tries = 2};
     p->exchange.client = dsdn_client_new(&client);
     p->exchange.address = address_of;
     p->exchange.take = on_out;
@@ -49,29 +49,30 @@ int fetch_open(struct program *p, struct dsdn_error *error)
                                            .memory_max = (size_t)p->options->memory_mib << 20,
                                            .seed = dsdn_load64(seeds[2]),
                                            .state = state_of,
-                                           .more = answer_more,
+                                           .more = gateway_more,
                                            .self = p};
     p->gateway = p->exchange.client ? dsdn_gateway_new(&gateway) : NULL;
-    return p->gateway ? claims_open(p, error)
-                      : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for transfers");
+    return p->gateway ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for transfers");
 }
 
-void fetch_close(struct program *p)
+void gateway_fetch_close(struct gateway *p)
 {
-    claims_close(p);
     dsdn_gateway_free(p->gateway);
     dsdn_client_free(p->exchange.client);
-    loop_watch_end(&p->loop);
+    loop_watch_end(&p->host.loop);
     dsdn_carry_free(p->exchange.carrier);
     dsdn_sign_wipe(&p->key);
 }
 
-void fetch_step(struct program *p)
+int gateway_fetch_step(void *self, struct dsdn_error *error)
 {
+    struct gateway *p = self;
     struct dsdn_carry_in in;
+    (void)error;
     while (dsdn_carry_next(p->exchange.carrier, &in)) {
         dsdn_exchange_take(&p->exchange, &in, clock_ticks());
         dsdn_carry_release(p->exchange.carrier, &in);
     }
     dsdn_exchange_step(&p->exchange, clock_ticks());
+    return DSDN_OK;
 }

@@ -2,11 +2,11 @@
  * coordinator's (docs/reference/http.md, "Rewards"). */
 #include "views/chain_calls.h"
 #include "views/rewards.h"
-#include "services/gateway/program.h"
+#include "services/gateway/private.h"
 
-uint64_t money_now(const struct program *p)
+uint64_t money_now(const struct gateway *p)
 {
-    uint64_t log_ms = dsdn_head(follower_state(&p->follower))->time_ms, now_ms = clock_time();
+    uint64_t log_ms = dsdn_head(host_state(&p->host))->time_ms, now_ms = clock_time();
     return now_ms > log_ms ? now_ms : log_ms;
 }
 
@@ -29,13 +29,13 @@ static void details(struct dsdn_text *t)
     open_member(t, "details");
 }
 
-static void end(const struct program *p, struct dsdn_request *r, struct dsdn_text *t)
+static void end(const struct gateway *p, struct dsdn_request *r, struct dsdn_text *t)
 {
     struct dsdn_follow_status log;
-    dsdn_follow_status(p->follower.follow, &log);
+    dsdn_follow_status(p->host.follower.follow, &log);
     dsdn_text_close(t, '}');
     open_member(t, "audit");
-    dsdn_text_member_hex(t, "genesis", p->follower.genesis.hash, 32);
+    dsdn_text_member_hex(t, "genesis", p->host.follower.genesis.hash, 32);
     dsdn_text_member_u64(t, "next", log.next);
     dsdn_text_member_u64(t, "settled", log.settled);
     dsdn_text_close(t, '}');
@@ -44,24 +44,18 @@ static void end(const struct program *p, struct dsdn_request *r, struct dsdn_tex
     dsdn_answer_text(r, 200, "application/json", t);
 }
 
-bool money_ready(const struct program *p, struct dsdn_request *r)
-{
-    if (!p->caught_up) dsdn_answer_error(r, 503, "CATCHING_UP", "the log of the network is being read");
-    return p->caught_up;
-}
-
 /* Whether a question is answered; if not, it is told why. */
-static bool there(const struct program *p, struct dsdn_request *r, bool known, const char *code, const char *message)
+static bool there(const struct gateway *p, struct dsdn_request *r, bool known, const char *code, const char *message)
 {
-    if (!answer_admit(p, r) || !money_ready(p, r)) return false;
+    if (!gateway_admit(p, r)) return false;
     if (!known) dsdn_answer_error(r, 404, code, message);
     return known;
 }
 
 void money_rewards(void *self, struct dsdn_request *r)
 {
-    const struct program *p = self;
-    const struct dsdn_state *s = follower_state(&p->follower);
+    const struct gateway *p = self;
+    const struct dsdn_state *s = host_state(&p->host);
     const uint8_t *id = r->values[0].id;
     struct dsdn_text t;
     if (!there(p, r, dsdn_node_find(s, id) != DSDN_NO_ROW, "NODE_UNKNOWN", "no such node is registered")) return;
@@ -76,11 +70,11 @@ void money_rewards(void *self, struct dsdn_request *r)
 
 void money_receipt(void *self, struct dsdn_request *r)
 {
-    const struct program *p = self;
-    const struct dsdn_state *s = follower_state(&p->follower);
+    const struct gateway *p = self;
+    const struct dsdn_state *s = host_state(&p->host);
     uint32_t row = dsdn_receipt_find(s, r->values[0].id);
     struct dsdn_text t;
-    if (!there(p, r, row != DSDN_NO_ROW, "RECEIPT_UNKNOWN", "there is no such receipt, or not any more")) return;
+    if (!there(p, r, row != DSDN_NO_ROW, "RECEIPT_UNKNOWN", "there is no such receipt, or it has been removed")) return;
     struct dsdn_reward reward = dsdn_reward_of(s, row, money_now(p));
     begin(&t);
     dsdn_text_member_string(&t, "stage", reward_stage_name(reward.stage));
@@ -91,11 +85,11 @@ void money_receipt(void *self, struct dsdn_request *r)
 
 void money_lease(void *self, struct dsdn_request *r)
 {
-    const struct program *p = self;
-    const struct dsdn_state *s = follower_state(&p->follower);
+    const struct gateway *p = self;
+    const struct dsdn_state *s = host_state(&p->host);
     const uint8_t *owner = r->values[0].id;
     struct dsdn_text t;
-    if (!there(p, r, dsdn_lease_find(s, owner) != DSDN_NO_ROW, "LEASE_UNKNOWN", "nobody ever paid rent for this owner")) return;
+    if (!there(p, r, dsdn_lease_find(s, owner) != DSDN_NO_ROW, "LEASE_UNKNOWN", "no rent has been paid for this owner")) return;
     begin(&t);
     details(&t);
     rewards_write_lease(&t, s, owner, money_now(p));
@@ -104,11 +98,11 @@ void money_lease(void *self, struct dsdn_request *r)
 
 void money_chain(void *self, struct dsdn_request *r)
 {
-    const struct program *p = self;
+    const struct gateway *p = self;
     struct dsdn_text t;
     if (!there(p, r, true, NULL, NULL)) return;
     begin(&t);
-    if (!chain_call(&t, r->values[0].text, follower_state(&p->follower), r->values[1].id, money_now(p))) {
+    if (!chain_call(&t, r->values[0].text, host_state(&p->host), r->values[1].id, money_now(p))) {
         dsdn_text_free(&t);
         dsdn_answer_error(r, 404, "NOT_FOUND", "get_stake, get_node_role, get_node_class or check_slashing_status");
         return;

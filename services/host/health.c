@@ -44,9 +44,9 @@ static void look_at_clock(struct health *h, const struct health_view *v)
     h->clock_off = ahead > CLOCK_SECONDS || ahead < -CLOCK_SECONDS;
     if (!h->clock_off) dsdn_trouble_off(v->lines, &h->clock, "clock");
     if (!h->clock_off || !before) return;
-    snprintf(text, sizeof text, "this clock is %lld s %s the time of a block that was made just now",
+    snprintf(text, sizeof text, "the local clock is %lld s %s the newest block's timestamp",
              (long long)(ahead < 0 ? -ahead : ahead), ahead < 0 ? "behind" : "ahead of");
-    dsdn_trouble_on(v->lines, &h->clock, "clock", text, "set it, if it is not the chain's that is wrong");
+    dsdn_trouble_on(v->lines, &h->clock, "clock", text, "synchronize the system clock, unless the chain's time is wrong");
 }
 
 void health_because(struct health *h, const char *code, const char *advice, const char *format, ...)
@@ -85,7 +85,7 @@ void health_begin(struct health *h, const struct health_view *v)
 bool health_reads(struct health *h, const struct health_view *v)
 {
     static const char anew[] =
-        "check that the Celestia node is in sync; if its chain was begun anew, this log is of the old one";
+        "check that the Celestia node is in sync; if its chain was reset, this log belongs to the old chain";
     uint64_t silent = v->now_ms - h->answered_ms, polls = (uint64_t)SILENT_POLLS * v->poll_ms;
     bool near = v->read + BEHIND_MAX >= h->head; /* further away nobody asks for a newer head */
     bool too_old = dsdn_reader_too_old(v->reader); /* the node answers, but with errors, or is not asked at all */
@@ -100,7 +100,7 @@ bool health_reads(struct health *h, const struct health_view *v)
         health_because(h, "READING", v->reading->advice ? v->reading->advice : advice, "%s", v->reading->message);
     else if (h->head && h->head < v->read)
         health_because(h, "NODE_BEHIND", anew,
-                       "the newest block of the Celestia node is %llu, and this log is read up to %llu",
+                       "the newest block of the Celestia node is %llu, but this log has been read up to %llu",
                        (unsigned long long)h->head, (unsigned long long)v->read);
     else if (h->head && near && v->now_ms - h->head_ms > still_after(h))
         health_because(h, "NO_NEW_BLOCKS", anew, "the Celestia node answers, but has had no block above %llu for %llu s",

@@ -1,6 +1,6 @@
 /* agreed.c: `agree`, by which the operator of a validator says whom he wants in the next quorum set, or in place of a lost
  * authority.  DATA/agreed has the keys of the first in hex, one a line, ascending; DATA/heir that of the second. */
-#include "services/validator/options.h"
+#include "services/validator/private.h"
 
 #include "log/io.h"
 #include "log/typed.h"
@@ -12,14 +12,14 @@
 
 enum { LINE = 65 };
 
-static void path_of(const struct options *o, const char *name, char path[4096])
+static void path_of(const struct validator_options *o, const char *name, char path[4096])
 {
-    snprintf(path, 4096, "%.4000s/%s", o->data, name);
+    snprintf(path, 4096, "%.4000s/%s", o->host.data, name);
 }
 
 bool members_agreed(void *self, const struct dsdn_list *members)
 {
-    const struct options *o = self;
+    const struct validator_options *o = self;
     char path[4096], line[LINE];
     uint8_t *text = NULL;
     size_t len = 0;
@@ -52,7 +52,7 @@ static int compare(const void *a, const void *b)
     return memcmp(a, b, 32);
 }
 
-int members_sort(struct options *o, struct dsdn_error *error)
+int members_sort(struct validator_options *o, struct dsdn_error *error)
 {
     qsort(o->members, o->member_cnt, 32, compare);
     for (uint32_t i = 1; i < o->member_cnt; i++)
@@ -61,7 +61,7 @@ int members_sort(struct options *o, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static int keys_write(const struct options *o, const char *name, const uint8_t *keys, uint32_t cnt, struct dsdn_error *error)
+static int keys_write(const struct validator_options *o, const char *name, const uint8_t *keys, uint32_t cnt, struct dsdn_error *error)
 {
     char path[4096], text[VALIDATOR_MEMBERS * LINE + 1];
     path_of(o, name, path);
@@ -73,11 +73,9 @@ static int keys_write(const struct options *o, const char *name, const uint8_t *
     return dsdn_io_write_file(&dsdn_io_system, path, text, cnt * (size_t)LINE, error);
 }
 
-int command_agree(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+int validator_agree(struct validator_options *o, struct dsdn_error *error)
 {
-    struct options *o = options;
     uint8_t heir[32];
-    (void)arguments;
     int rc = members_sort(o, error);
     if (!rc && o->authority) rc = dsdn_typed_hex("--authority", o->authority, strlen(o->authority), heir, 32, error);
     if (!rc) rc = keys_write(o, "agreed", (const uint8_t *)o->members, o->member_cnt, error);

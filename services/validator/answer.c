@@ -1,56 +1,40 @@
 /* answer.c: what a validator tells by HTTP, and frames of those who come by HTTP: the emergency store is reached so. */
 #include "services/host/pages.h"
-#include "services/validator/program.h"
+#include "services/validator/private.h"
 #include "net/address.h"
 
 #include <stdlib.h>
 
 enum {
-    FIGURES = 16,
     LENT = 32 << 20, /* of long answers that clients have not taken yet */
     SHORT = 4096     /* signatures and refusals always go out */
 };
 
 struct loan {
-    struct program *p;
+    struct validator *p;
     struct loan *next;
     uint64_t from;
     size_t len;
 };
 
-static uint32_t figures(const struct program *p, struct figure out[FIGURES])
+uint32_t validator_figures(const void *self, struct figure *out)
 {
-    struct dsdn_follow_status log;
+    const struct validator *p = self;
     struct dsdn_witness_stats witness;
-    dsdn_follow_status(p->follower.follow, &log);
     dsdn_witness_stats(p->witness, &witness);
-    const struct figure all[] = {
-        {"log", "next", "sequence of the batch that comes next", false, log.next},
-        {"log", "included", "batches below it are on the primary", false, log.included},
-        {"log", "settled", "batches below it cannot be rolled back", false, log.settled},
-        {"log", "height", "height up to which the log is read", false,
-         log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete},
-        {"log", "head", "newest block of the primary", false, p->health.head},
-        {"witness", "signed", "signatures given", true, witness.signed_cnt},
-        {"witness", "kept", "certified batches taken", true, witness.kept},
-        {"witness", "waited", "batches that came before what they need", true, witness.waited},
-        {"witness", "refused", "batches and frames refused", true, witness.refused},
-        {"witness", "read", "answers to readers of the log", true, witness.read}};
-    _Static_assert(sizeof all / sizeof *all <= FIGURES, "room for all");
+    const struct figure all[] = {{"witness", "signed", "signatures given", true, witness.signed_cnt},
+                                 {"witness", "kept", "certified batches stored", true, witness.kept},
+                                 {"witness", "waited", "batches that arrived before their predecessors", true, witness.waited},
+                                 {"witness", "refused", "batches and requests refused", true, witness.refused},
+                                 {"witness", "read", "responses to readers of the log", true, witness.read}};
     memcpy(out, all, sizeof all);
     return sizeof all / sizeof *all;
 }
 
-static void on_ready(void *self, struct dsdn_request *r)
-{
-    const struct program *p = self;
-    page_ready(&p->health, r);
-}
-
 static void on_status(void *self, struct dsdn_request *r)
 {
-    const struct program *p = self;
-    struct figure f[FIGURES];
+    const struct validator *p = self;
+    struct figure f[HOST_FIGURES];
     struct dsdn_witness_stats witness;
     struct dsdn_text t;
     uint32_t set;
@@ -64,25 +48,18 @@ static void on_status(void *self, struct dsdn_request *r)
         dsdn_text_u64(&t, set);
     else
         dsdn_text_null(&t);
-    health_write(&p->health, clock_ticks(), &t);
-    page_figures(f, figures(p, f), &t);
+    health_write(&p->host.health, clock_ticks(), &t);
+    page_figures(f, host_figures(&p->host, f), &t);
     dsdn_text_key(&t, "refusal");
     if (witness.refusal.code)
         dsdn_text_string(&t, witness.refusal.message);
     else
         dsdn_text_null(&t);
     dsdn_text_key(&t, "others");
-    fallback_write(&p->follower.fallback, &t);
+    fallback_write(&p->host.follower.fallback, &t);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);
     dsdn_answer_text(r, 200, "application/json", &t);
-}
-
-static void on_metrics(void *self, struct dsdn_request *r)
-{
-    const struct program *p = self;
-    struct figure f[FIGURES];
-    page_metrics(&p->health, "1 when the log is read and the key belongs to a set", f, figures(p, f), r);
 }
 
 static void on_taken(struct dsdn_request *r)
@@ -96,7 +73,7 @@ static void on_taken(struct dsdn_request *r)
 
 /* Who asks for batches and does not take them keeps them in memory: no more than there is room for, and one address no more
  * than stays for all others. */
-static bool lend(struct program *p, uint64_t from, struct dsdn_request *r)
+static bool lend(struct validator *p, uint64_t from, struct dsdn_request *r)
 {
     size_t own = 0, lent = p->lent + p->answer.len;
     if (p->answer.len <= SHORT) return true;
@@ -115,31 +92,28 @@ static bool lend(struct program *p, uint64_t from, struct dsdn_request *r)
 
 static void on_witness(void *self, struct dsdn_request *r)
 {
-    struct program *p = self;
+    struct validator *p = self;
     uint8_t address[16];
     dsdn_request_address(r, address);
     uint64_t from = dsdn_address_network(address);
     if (p->failed.code ||
         dsdn_witness_answer(p->witness, from, r->body, r->body_len, clock_time(), &p->answer, &p->failed)) {
-        dsdn_answer_error(r, 503, "UNAVAILABLE", "nothing can be promised here now");
+        dsdn_answer_error(r, 503, "UNAVAILABLE", "this validator cannot sign at the moment");
         return;
     }
     if (lend(p, from, r))
         dsdn_answer(r, 200, "application/octet-stream", p->answer.bytes, p->answer.len);
     else
-        dsdn_answer_error(r, 503, "BUSY", "too many read from here; try again");
+        dsdn_answer_error(r, 503, "BUSY", "too many clients are reading from this validator; try again");
 }
 
-int answer_open(struct program *p, struct dsdn_error *error)
+int validator_listen(struct validator *p, struct dsdn_error *error)
 {
     static const struct dsdn_route routes[] = {
-        {.method = "GET", .path = "/health", .answer = page_health},
-        {.method = "GET", .path = "/ready", .answer = on_ready},
-        {.method = "GET", .path = "/status", .answer = on_status},
-        {.method = "GET", .path = "/metrics", .answer = on_metrics},
-        {.method = "POST", .path = "/witness", .answer = on_witness, .body_max = DSDN_WITNESS_FRAME_MAX},
+        HOST_ROUTES,
+        {.method = "GET", .path = "/status", .answer = on_status, .any_phase = true},
+        /* The witness decides by itself what it may sign before it has caught up. */
+        {.method = "POST", .path = "/witness", .answer = on_witness, .body_max = DSDN_WITNESS_FRAME_MAX, .any_phase = true},
         {.method = NULL}};
-    struct dsdn_server_options options = {
-        .loop = &p->loop.uv, .routes = routes, .self = p, .proxy = p->options->proxy};
-    return page_server("--http", p->options->http, &options, &p->server, error);
+    return host_listen(&p->host, "--http", p->options->http, routes, p->options->proxy, error);
 }

@@ -2,7 +2,7 @@
  * written there.  A copy, or a backup that was restored, knows less than the key signed.  So DATA/home names
  * the machine and its own place on the disk (inode), which no copy has; who moved the directory for good says
  * so with --moved. */
-#include "services/validator/program.h"
+#include "services/validator/private.h"
 
 #include "log/hash.h"
 
@@ -49,10 +49,10 @@ static int settle(const char *path, struct dsdn_error *error)
                   : dsdn_io_sync_parent(&dsdn_io_system, path, error);
 }
 
-int home_check(const struct options *o, struct dsdn_error *error)
+int home_check(const struct validator_options *o, struct dsdn_error *error)
 {
     char path[4096], line[LINE] = "", said[LINE] = "";
-    snprintf(path, sizeof path, "%.4000s/home", o->data);
+    snprintf(path, sizeof path, "%.4000s/home", o->host.data);
     if (o->moved && unlink(path) != 0 && errno != ENOENT)
         return dsdn_fail_errno(error, errno, "cannot replace %s", path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -64,8 +64,7 @@ int home_check(const struct options *o, struct dsdn_error *error)
     if (here) return DSDN_OK;
     return dsdn_fail(
         error, DSDN_E_INCOMPLETE,
-        "%.200s is a copy, or was restored or moved: the key may have signed more than it knows. If it was "
-        "moved, and "
-        "nobody uses the place it came from, say --moved once; otherwise take a new key and an empty --data",
-        o->data);
+        "%.200s is a copy, or was restored or moved, so the key may have signed more than is recorded there. If it was moved "
+        "and the old location is no longer in use, pass --moved once; otherwise use a new key and an empty --data",
+        o->host.data);
 }

@@ -561,12 +561,12 @@ static void heads(void **state)
     assert_non_null(strstr(r.head, "X-Head: yes"));
     snprintf(text, sizeof text, "GET /number/7x/of/%s HTTP/1.1\r\nHost: x\r\n\r\n", id);
     say_text(fd, text);
-    expect(fd, 400, "n has to be a whole number");
+    expect(fd, 400, "n must be a whole number");
     snprintf(text, sizeof text, "GET /number/99999999999999999999/of/%s HTTP/1.1\r\nHost: x\r\n\r\n", id);
     say_text(fd, text);
-    expect(fd, 400, "n has to be a whole number");
+    expect(fd, 400, "n must be a whole number");
     say_text(fd, "GET /number/7/of/abc HTTP/1.1\r\nHost: x\r\n\r\n");
-    expect(fd, 400, "id has to be 64 hex digits");
+    expect(fd, 400, "id must be 64 hex digits");
     say_text(fd, "GET /letters?len=-1 HTTP/1.1\r\nHost: x\r\n\r\n");
     expect(fd, 400, "len has to be");
     say_text(fd, "GET /echo HTTP/1.1\r\nHost: x\r\n\r\n");

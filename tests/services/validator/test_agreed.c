@@ -1,17 +1,17 @@
 /* An operator agrees to a quorum set as a whole: a part of it, or more, he never saw. */
 #include "tests/support/scratch.h"
 
-#include "services/validator/options.h"
+#include "services/validator/private.h"
 
 static void agreed_to_all_or_none(void **state)
 {
     struct path dir = scratch_make();
-    struct options o = {.data = dir.text, .members = {{3}, {1}, {2}}, .member_cnt = 3};
+    struct validator_options o = {.host.data = dir.text, .members = {{3}, {1}, {2}}, .member_cnt = 3};
     uint8_t keys[4][32] = {{1}, {2}, {3}, {4}}; /* as an event has them: ascending */
     struct dsdn_list members = {.items = keys[0], .count = 3, .len = 96};
     (void)state;
     assert_false(members_agreed(&o, &members)); /* to nothing yet */
-    assert_int_equal(command_agree(&o, NULL, NULL), 0);
+    assert_int_equal(validator_agree(&o, NULL), 0);
     for (members.count = 1; members.count <= 4; members.count++)
         assert_int_equal(members_agreed(&o, &members), members.count == 3);
     members.count = 3;
@@ -19,7 +19,7 @@ static void agreed_to_all_or_none(void **state)
     assert_false(members_agreed(&o, &members));
     keys[2][31] = 0;
     o.member_cnt = 0; /* he takes it back */
-    assert_int_equal(command_agree(&o, NULL, NULL), 0);
+    assert_int_equal(validator_agree(&o, NULL), 0);
     assert_false(members_agreed(&o, &members));
     scratch_remove(&dir);
 }
@@ -27,16 +27,16 @@ static void agreed_to_all_or_none(void **state)
 static void an_heir(void **state)
 {
     struct path dir = scratch_make();
-    struct options o = {.data = dir.text, .authority = "0700000000000000000000000000000000000000000000000000000000000009"};
+    struct validator_options o = {.host.data = dir.text, .authority = "0700000000000000000000000000000000000000000000000000000000000009"};
     uint8_t key[32];
     (void)state;
     assert_false(heir_agreed(&o, key));
-    assert_int_equal(command_agree(&o, NULL, NULL), 0);
+    assert_int_equal(validator_agree(&o, NULL), 0);
     assert_true(heir_agreed(&o, key) && key[0] == 7 && key[31] == 9);
     o.authority = "07";
-    assert_int_not_equal(command_agree(&o, NULL, NULL), 0);
+    assert_int_not_equal(validator_agree(&o, NULL), 0);
     o.authority = NULL; /* he takes it back */
-    assert_int_equal(command_agree(&o, NULL, NULL), 0);
+    assert_int_equal(validator_agree(&o, NULL), 0);
     assert_false(heir_agreed(&o, key));
     scratch_remove(&dir);
 }
@@ -44,9 +44,9 @@ static void an_heir(void **state)
 static void named_twice(void **state)
 {
     struct path dir = scratch_make();
-    struct options o = {.data = dir.text, .members = {{1}, {2}, {1}}, .member_cnt = 3};
+    struct validator_options o = {.host.data = dir.text, .members = {{1}, {2}, {1}}, .member_cnt = 3};
     (void)state;
-    assert_int_equal(command_agree(&o, NULL, NULL), DSDN_E_USAGE);
+    assert_int_equal(validator_agree(&o, NULL), DSDN_E_USAGE);
     scratch_remove(&dir);
 }
 

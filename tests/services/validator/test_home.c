@@ -2,11 +2,11 @@
  * from one that was moved. */
 #include "tests/support/scratch.h"
 
-#include "services/validator/program.h"
+#include "services/validator/private.h"
 
 static int check(const char *dir, bool moved)
 {
-    struct options o = {.data = dir, .moved = moved};
+    struct validator_options o = {.host.data = dir, .moved = moved};
     return home_check(&o, NULL);
 }
 

@@ -1,5 +1,5 @@
 /* members.c: `declare`, which gathers the signatures of the present quorum under the next one (agreed.c). */
-#include "services/validator/program.h"
+#include "services/validator/private.h"
 
 #include "services/host/agreement.h"
 #include "roles/dsdn.h"
@@ -9,52 +9,46 @@
 enum { PATIENCE_MS = 60000, WAIT_MS = 50 };
 
 /* Asks until enough have signed; who refuses may be asked again with others. */
-static int gather(struct program *p, struct agreement *a, struct dsdn_error *error)
+static int gather(struct validator *p, struct agreement *a, struct dsdn_error *error)
 {
-    const struct options *o = p->options;
+    const struct validator_options *o = p->options;
     struct dsdn_ev_quorum_validator_set_declared e = {
-        .set_id = dsdn_head(follower_state(&p->follower))->quorum_set + 1,
+        .set_id = dsdn_head(host_state(&p->host))->quorum_set + 1,
         .members = {.items = o->members[0], .count = o->member_cnt, .len = 32 * o->member_cnt},
         .threshold_pct = 67};
     uint64_t begun = clock_ticks(), again = 0;
     struct dsdn_error why = DSDN_ERROR_INIT;
     for (;;) {
-        int rc = follower_turn(&p->follower, WAIT_MS, error);
+        int rc = follower_turn(&p->host.follower, WAIT_MS, error);
         if (rc && rc != DSDN_E_AGAIN) return rc;
         uint64_t now = clock_ticks();
         if (!a->asking && now >= again) {
             again = now + 1000;
-            rc = agreement_ask(a, &p->follower.fallback, dsdn_EVENT_quorum_validator_set_declared, &e, &why);
+            rc = agreement_ask(a, &p->host.follower.fallback, dsdn_EVENT_quorum_validator_set_declared, &e, &why);
             if (rc && rc != DSDN_E_AUTHORITY) return *error = why, rc;
         }
         enum agreement_state state = a->asking ? agreement_look(a, &why) : AGREEMENT_OPEN;
         if (state == AGREEMENT_SIGNED) return DSDN_OK;
-        if (state == AGREEMENT_FAILED) agreement_end(a, &p->follower.fallback);
+        if (state == AGREEMENT_FAILED) agreement_end(a, &p->host.follower.fallback);
         if (now - begun > PATIENCE_MS)
             return dsdn_fail(error, DSDN_E_INCOMPLETE, "the quorum does not agree: %.400s", why.message);
     }
 }
 
-int command_declare(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+int validator_declare(struct validator_options *o, struct dsdn_error *error)
 {
-    static struct program p;
-    struct options *o = options;
+    struct validator p = {.options = o};
     struct agreement a = {.asking = false};
-    (void)arguments;
-    int rc = program_lines(&p, o, error);
-    if (rc) return rc;
-    if (!o->others || !o->member_cnt || !o->output)
+    if (!o->host.fallback || !o->member_cnt || !o->output)
         return dsdn_fail(error, DSDN_E_USAGE, "%s is missing",
-                         !o->others  ? "--others"
+                         !o->host.fallback  ? "--others"
                          : o->output ? "--member"
                                      : "-o");
-    rc = members_sort(o, error);
-    if (!rc) rc = program_log(&p, NULL, error);
-    if (!rc) health_warn_of_clear_text(&p.lines, p.follower.reader);
-    if (!rc) rc = follower_catch_up(&p.follower, PATIENCE_MS, error);
+    int rc = members_sort(o, error);
+    if (!rc) rc = validator_begin(&p, o, error);
     if (!rc) rc = gather(&p, &a, error);
     if (!rc) rc = dsdn_output_write_file(o->output, a.petition.bundle.bytes, a.petition.bundle.len, error);
-    agreement_end(&a, &p.follower.fallback);
-    if (p.follower.follow) follower_close(&p.follower);
+    agreement_end(&a, &p.host.follower.fallback);
+    host_end(&p.host);
     return rc;
 }

@@ -1,0 +1,21 @@
+/* gateway.h: the gateway service (dsdn-ingress): serves the network's public files over HTTP. */
+#ifndef DSDN_SERVICES_GATEWAY_GATEWAY_H
+#define DSDN_SERVICES_GATEWAY_GATEWAY_H
+
+#include "log/error.h"
+#include "services/host/options.h"
+
+struct gateway_options {
+    struct host_options host;
+    const char *listen; /* HOST:PORT */
+    const char *zone;   /* nodes in similar zones are preferred; may be NULL */
+    const char *denied; /* file with the deny list; may be NULL */
+    uint64_t rate;      /* requests per minute and client address; 0: unlimited */
+    uint64_t memory_mib;
+    bool proxy; /* dsdn_server_options.proxy */
+};
+
+/* gateway_run returns when the gateway is stopped or fails. */
+int gateway_run(const struct gateway_options *options, struct dsdn_error *error);
+
+#endif

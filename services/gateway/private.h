@@ -1,0 +1,47 @@
+/* private.h: the parts of the gateway service.  Its rules are in sinks/gateway/. */
+#ifndef DSDN_SERVICES_GATEWAY_PRIVATE_H
+#define DSDN_SERVICES_GATEWAY_PRIVATE_H
+
+#include "services/gateway/denied.h"
+#include "services/gateway/gateway.h"
+#include "services/host/host.h"
+#include "sinks/gateway/gateway.h"
+#include "sinks/transfer/exchange.h"
+
+enum { GATEWAY_ROUTES = 16 };
+
+struct gateway {
+    struct host host;
+    const struct gateway_options *options;
+    struct dsdn_sign_key key; /* new at each start: reading public files needs no identity */
+    struct dsdn_exchange exchange;
+    struct dsdn_gateway *gateway;
+    struct denied denied;
+    uint64_t denied_ms; /* when the deny list was last read */
+    struct dsdn_trouble denying, submitting;
+    struct dsdn_route routes[GATEWAY_ROUTES];
+};
+
+/* fetch.c: transfers from storage nodes. */
+int gateway_fetch_open(struct gateway *p, struct dsdn_error *error);
+void gateway_fetch_close(struct gateway *p);
+int gateway_fetch_step(void *self, struct dsdn_error *error);
+
+/* answer.c: the route table, files and status. */
+int gateway_listen(struct gateway *p, struct dsdn_error *error);
+uint32_t gateway_figures(const void *self, struct figure *out);
+/* gateway_admit counts a request against the rate limit.  False: it has been answered with 429. */
+bool gateway_admit(const struct gateway *p, struct dsdn_request *r);
+/* gateway_more is dsdn_gateway_options.more. */
+void gateway_more(void *self, void *user);
+
+/* money.c and claims.c: route handlers. */
+void money_rewards(void *self, struct dsdn_request *r);
+void money_receipt(void *self, struct dsdn_request *r);
+void money_lease(void *self, struct dsdn_request *r);
+void money_chain(void *self, struct dsdn_request *r);
+void claims_answer(void *self, struct dsdn_request *r);
+/* money_now is the time as of which balances and claims are evaluated. */
+uint64_t money_now(const struct gateway *p);
+
+#endif

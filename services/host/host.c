@@ -1,0 +1,237 @@
+/* host.c: the life of a daemon: open, follow the log and run the service, close. */
+#include "services/host/host.h"
+
+#include "net/service.h"
+#include "services/host/service.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <unistd.h>
+
+enum { READING_PASSES_MS = 3000 /* a shorter interruption is not logged */ };
+
+/* ---- the log ---- */
+
+static void log_event(const struct dsdn_lines *lines, const struct dsdn_follow_event *e)
+{
+    char text[1024];
+    if (e->kind == DSDN_FOLLOW_APPLIED) {
+        dsdn_line(lines, DSDN_DEBUG, "log", "applied %llu: %u event%s%s", (unsigned long long)e->sequence, e->events,
+                  e->events == 1 ? "" : "s", e->provisional ? ", provisionally" : "");
+    } else if (e->kind == DSDN_FOLLOW_ROLLED_BACK) {
+        dsdn_line(lines, DSDN_WARN, "log", "rolled back from batch %llu to %llu", (unsigned long long)e->from,
+                  (unsigned long long)e->sequence);
+    } else if (e->kind == DSDN_FOLLOW_EVIDENCE || e->kind == DSDN_FOLLOW_ALARM || e->kind == DSDN_FOLLOW_HALTED) {
+        dsdn_error_format(&e->error, text, sizeof text);
+        dsdn_line(lines, DSDN_ERROR_LINE, "log", "%s: %s", dsdn_follow_event_name(e->kind), text);
+    }
+}
+
+static void on_event(void *self, const struct dsdn_follow_event *e)
+{
+    struct host *h = self;
+    if (e->kind == DSDN_FOLLOW_ROLLED_BACK) h->generation++;
+    if (h->service->event) h->service->event(h, e);
+    log_event(&h->lines, e);
+}
+
+static void on_height(void *self, const struct dsdn_da_height *height)
+{
+    struct host *h = self;
+    post_saw(&h->post, height);
+    if (h->service->height) h->service->height(h, height);
+}
+
+static void on_waits(void *self, const struct dsdn_error *why)
+{
+    struct host *h = self;
+    char text[1024];
+    if (!why) {
+        dsdn_trouble_off(&h->lines, &h->reading, "primary");
+        return;
+    }
+    dsdn_error_format(why, text, sizeof text);
+    dsdn_trouble_on(&h->lines, &h->reading, "primary", text, NULL);
+}
+
+static void on_switching(void *self, const char *notice)
+{
+    struct host *h = self;
+    h->generation++;
+    h->has_state = false;
+    h->phase = HOST_CATCHING_UP;
+    dsdn_line(&h->lines, DSDN_INFO, "log", "%s", notice);
+}
+
+int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *error)
+{
+    const struct host_options *o = h->options;
+    if (!o->da) return dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node");
+    if (!o->genesis) return dsdn_fail(error, DSDN_E_USAGE, "--genesis is missing: the network's genesis file");
+    struct follower_options follower = {.dir = o->data,
+                                        .genesis = o->genesis,
+                                        .url = o->da,
+                                        .token_file = o->token_file,
+                                        .pin_height = o->pin_height,
+                                        .trusted = o->trusted,
+                                        .coordinators = &h->post.coordinators,
+                                        .attests = h->service->attests,
+                                        .poll_ms = (uint32_t)o->poll_ms,
+                                        .fallback = o->fallback,
+                                        .shelf = shelf,
+                                        .switching = on_switching,
+                                        .event = on_event,
+                                        .height = on_height,
+                                        .waits = on_waits,
+                                        .applied = h->service->applied,
+                                        .self = h};
+    memcpy(follower.pin_hash, o->pin_hash, 32);
+    /* A wrong URL is reported before a long log is opened. */
+    int rc = o->coordinator ? coordinators_parse(&h->post.coordinators, o->coordinator, error) : DSDN_OK;
+    if (!rc) rc = follower_open(&h->follower, &follower, error);
+    if (rc) return rc;
+    struct post_options post = {
+        .coordinator = o->coordinator, .data = o->data, .da = o->da, .token_file = o->token_file, .lines = &h->lines};
+    memcpy(post.genesis, h->follower.genesis.hash, 32);
+    memcpy(post.ns, h->follower.genesis.event.da_namespace, DSDN_NAMESPACE_LEN);
+    return post_open(&h->post, &post, error);
+}
+
+/* ---- the loop ---- */
+
+static enum host_phase phase_of(const struct follower *f)
+{
+    if (follower_away(f)) return f->fallback.cnt && fallback_current(&f->fallback) ? HOST_LIVE : HOST_STALLED;
+    return follower_behind(f) ? HOST_CATCHING_UP : HOST_LIVE;
+}
+
+static int follow(struct host *h, struct dsdn_error *error)
+{
+    int rc = follower_turn(&h->follower, follower_behind(&h->follower) ? LOOP_TICK_MS : 1, error);
+    if (rc && rc != DSDN_E_AGAIN) return rc; /* on_waits has logged the reason for AGAIN */
+    h->phase = phase_of(&h->follower);
+    if (!follower_behind(&h->follower)) h->has_state = true;
+    return h->phase == HOST_LIVE && h->has_state && h->service->duties ? h->service->duties(h, error) : DSDN_OK;
+}
+
+/* The service manager restarts a daemon whose loop has stopped turning. */
+static void notify_watchdog(struct host *h, uint64_t now)
+{
+    if (!h->watchdog_ms || now - h->watched_ms < h->watchdog_ms) return;
+    h->watched_ms = now;
+    dsdn_service_tell("WATCHDOG=1");
+}
+
+static int tick(struct host *h, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    bool reads = h->follower.follow && !full_rests(&h->full);
+    int rc = reads ? follow(h, &why) : DSDN_OK;
+    if (!rc && h->service->tick) rc = h->service->tick(h, &why);
+    if (reads || rc) rc = full_bear(&h->full, &h->lines, h->options->data, rc, &why);
+    if (rc && error) *error = why;
+    if (rc) return rc;
+    if (h->full.on) h->phase = HOST_STALLED;
+    uint64_t now = clock_ticks();
+    if (h->follower.follow) post_step(&h->post, dsdn_reader_head(h->follower.reader).height, now);
+    host_check_health(h);
+    notify_watchdog(h, now);
+    return DSDN_OK;
+}
+
+/* While blocks are missing the loop does not sleep: it waits inside the read instead. */
+static int run_loop(struct host *h, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    while (!rc && !h->loop.stopped) {
+        bool behind = h->follower.follow && !h->full.on && follower_behind(&h->follower);
+        if (h->loop.ticked || behind) {
+            h->loop.ticked = false;
+            rc = tick(h, error);
+        }
+        if (!rc && h->service->io) rc = h->service->io(h, error);
+        if (!rc && !h->loop.stopped) loop_turn(&h->loop, !behind);
+    }
+    return rc;
+}
+
+/* ---- listening ---- */
+
+static bool admit(void *self, struct dsdn_request *r)
+{
+    const struct host *h = self;
+    if (h->has_state) return true;
+    dsdn_answer_header(r, "Retry-After", "5");
+    dsdn_answer_error(r, 503, "CATCHING_UP", "the network's log is still being read");
+    return false;
+}
+
+int host_listen(struct host *h, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
+                struct dsdn_error *error)
+{
+    struct dsdn_server_options options = {.loop = &h->loop.uv, .routes = routes, .self = h, .proxy = proxy, .admit = admit};
+    return page_server(option, address, &options, &h->server, error);
+}
+
+/* Until now a signal ends the process at once: opening a long log can be interrupted at any point. */
+void host_announce(struct host *h, const char *members, ...)
+{
+    char inner[512], line[sizeof inner + 32];
+    va_list args;
+    va_start(args, members);
+    (void)vsnprintf(inner, sizeof inner, members, args);
+    va_end(args);
+    (void)snprintf(line, sizeof line, "{%s,\"pid\":%d}", inner, (int)getpid());
+    loop_catch(&h->loop);
+    if (h->options->announce) h->options->announce(line);
+    dsdn_service_tell("READY=1");
+}
+
+void host_announce_url(struct host *h, const char *address)
+{
+    const char *colon = strrchr(address, ':');
+    bool brackets = strchr(address, ':') != colon && *address != '['; /* an IPv6 address in a URL */
+    host_announce(h, "\"listening\":\"http://%s%.*s%s:%u\"", brackets ? "[" : "", (int)(colon - address), address,
+                  brackets ? "]" : "", dsdn_server_port(h->server));
+}
+
+/* ---- start and end ---- */
+
+int host_begin(const struct service *service, struct host *h, const struct host_options *o, struct dsdn_error *error)
+{
+    h->service = service;
+    h->options = o;
+    h->reading.passing_ms = READING_PASSES_MS;
+    h->full.advice = service->disk_advice;
+    return service_lines(&h->lines, o->log_format, o->quiet, o->verbose, error);
+}
+
+void host_end(struct host *h)
+{
+    follower_close(&h->follower);
+    post_close(&h->post);
+}
+
+void host_stop(struct host *h)
+{
+    h->loop.stopped = true;
+}
+
+int host_run(const struct service *service, struct host *h, const struct host_options *options, struct dsdn_error *error)
+{
+    int rc = host_begin(service, h, options, error);
+    if (!rc) rc = loop_open(&h->loop, error);
+    if (rc) return rc;
+    h->watchdog_ms = dsdn_service_watchdog_ms();
+    dsdn_service_starting(DSDN_SERVICE_EXTEND_MS);
+    rc = service->open(h, error);
+    if (!rc) rc = run_loop(h, error);
+    dsdn_service_tell("STOPPING=1");
+    if (h->server) dsdn_server_free(h->server);
+    h->server = NULL;
+    if (service->close) service->close(h);
+    host_end(h);
+    loop_close(&h->loop);
+    if (!rc) dsdn_line(&h->lines, DSDN_INFO, service->name, "stopped");
+    return rc;
+}

@@ -1,0 +1,128 @@
+/* host.h: the shell that every daemon runs in.  The host owns the event loop, the log, the phase, the rollback generation,
+ * submissions, health and metrics; a service supplies only what is its own (docs/explanation/architecture.md).
+ *
+ *     struct gateway {
+ *         struct host host;      first member: every callback and route handler gets this object as `self`
+ *         ...
+ *     };
+ *     int rc = host_run(&gateway_service, &gateway->host, &options->host, error);
+ *
+ * Everything runs on one thread, and a service keeps no state outside its object.  It reaches clocks, sockets and threads
+ * only through net/, which is how the simulator runs many services in one process. */
+#ifndef DSDN_SERVICES_HOST_HOST_H
+#define DSDN_SERVICES_HOST_HOST_H
+
+#include "net/clock.h"
+#include "net/loop.h"
+#include "services/host/follower.h"
+#include "services/host/full.h"
+#include "services/host/health.h"
+#include "services/host/options.h"
+#include "services/host/pages.h"
+#include "services/host/post.h"
+
+enum host_phase {
+    HOST_CATCHING_UP, /* blocks that are known to exist have not been read yet */
+    HOST_LIVE,        /* the state is the newest one, from Celestia or from a fallback layer */
+    HOST_STALLED,     /* no DA layer can be read, or the disk is full: the state may be out of date */
+};
+
+/* Every callback except `open` may be NULL.  An error from one of them stops the daemon, except NO_SPACE from `duties` or
+ * `tick`, which stalls it until there is space. */
+struct service {
+    const char *name;        /* component in the log output */
+    const char *ready_help;  /* help text of the metric dsdn_ready */
+    const char *disk_code;   /* reason that /ready gives for a full disk; NULL: "DISK" */
+    const char *disk_advice; /* what the operator should know about a full disk */
+    bool attests;            /* it declares state roots (statemachine/follow.h) */
+
+    /* Calls host_open_log and host_listen, and ends with host_announce.  `close` is called even if it fails. */
+    int (*open)(void *self, struct dsdn_error *error);
+    void (*close)(void *self);
+
+    /* Called while the log is read, in any phase. */
+    void (*height)(void *self, const struct dsdn_da_height *height);
+    void (*event)(void *self, const struct dsdn_follow_event *event);
+    void (*applied)(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch);
+
+    /* At every tick while the phase is HOST_LIVE: all decisions that are derived from the state belong here. */
+    int (*duties)(void *self, struct dsdn_error *error);
+    /* At every tick in any phase, after `duties`: timers and work that is under way. */
+    int (*tick)(void *self, struct dsdn_error *error);
+    /* Whenever the loop wakes: sockets and finished jobs. */
+    int (*io)(void *self, struct dsdn_error *error);
+
+    /* Reports the service's own reasons for not being ready with health_because.  `reading` is false if the host has
+     * already found a problem with reading the log; a later reason replaces an earlier one. */
+    void (*health)(void *self, struct health *health, bool reading);
+    /* Writes the service's metrics, at most HOST_SERVICE_FIGURES, and returns their number. */
+    uint32_t (*figures)(const void *self, struct figure *out);
+};
+
+enum { HOST_SERVICE_FIGURES = 56, HOST_FIGURES = HOST_SERVICE_FIGURES + 8 };
+
+/* A service may read all of this. */
+struct host {
+    const struct service *service;
+    const struct host_options *options;
+    struct dsdn_lines lines;
+    struct loop loop;
+    struct follower follower;
+    struct post post; /* coordinators, and the transaction that is being submitted */
+    struct dsdn_server *server;
+    struct health health;
+    struct full full;
+
+    enum host_phase phase;
+    bool has_state;      /* it has been live since the start or the last switch to a checkpoint: requests can be answered */
+    uint64_t generation; /* rises with each rollback and each switch: what was derived from an older one is void */
+
+    struct dsdn_trouble reading;
+    uint64_t watchdog_ms, watched_ms;
+};
+
+/* host_run opens the service and runs it until a signal, host_stop or an error.  *host is zeroed. */
+int host_run(const struct service *service, struct host *host, const struct host_options *options, struct dsdn_error *error);
+/* host_stop makes host_run return 0 after the current round. */
+void host_stop(struct host *host);
+
+/* host_open_log opens the log in options->data.  shelf: where certificates of the fallback layers are kept, or NULL. */
+int host_open_log(struct host *host, struct dsdn_shelf *shelf, struct dsdn_error *error);
+
+/* host_listen starts the HTTP server.  option: the flag that gave `address`, for messages.  Until the host has a state, it
+ * answers 503 CATCHING_UP for every route that is not marked `any_phase`. */
+int host_listen(struct host *host, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
+                struct dsdn_error *error);
+
+/* host_announce reports that the daemon listens: one JSON object with these members and "pid". */
+void host_announce(struct host *host, const char *members, ...) __attribute__((format(printf, 2, 3)));
+/* host_announce_url does so with the member "listening"; address is the one given to host_listen. */
+void host_announce_url(struct host *host, const char *address);
+
+/* For a command that reads the log once and has no loop: host_begin, host_open_log, follower_catch_up, ..., host_end. */
+int host_begin(const struct service *service, struct host *host, const struct host_options *options, struct dsdn_error *error);
+void host_end(struct host *host);
+
+static inline const struct dsdn_state *host_state(const struct host *host)
+{
+    return follower_state(&host->follower);
+}
+
+/* ---- status.c ---- */
+
+/* host_check_health updates host->health and logs what changed. */
+void host_check_health(struct host *host);
+
+/* host_log_figures writes the metrics of the group "log"; host_figures those, the host's and the service's. */
+uint32_t host_log_figures(const struct host *host, struct figure *out);
+uint32_t host_figures(const struct host *host, struct figure out[HOST_FIGURES]);
+
+/* Route handlers. */
+void host_route_ready(void *self, struct dsdn_request *r);
+void host_route_metrics(void *self, struct dsdn_request *r);
+#define HOST_ROUTES                                                                        \
+    {.method = "GET", .path = "/health", .answer = page_health, .any_phase = true},        \
+        {.method = "GET", .path = "/ready", .answer = host_route_ready, .any_phase = true}, \
+        {.method = "GET", .path = "/metrics", .answer = host_route_metrics, .any_phase = true}
+
+#endif

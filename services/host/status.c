@@ -1,0 +1,65 @@
+/* status.c: health and metrics of a daemon: the host's part, joined with the service's. */
+#include "services/host/host.h"
+
+static struct dsdn_follow_status log_status(const struct host *h)
+{
+    struct dsdn_follow_status log = {.next = 0};
+    if (h->follower.follow) dsdn_follow_status(h->follower.follow, &log);
+    if (log.complete == DSDN_HEIGHT_NONE) log.complete = 0;
+    return log;
+}
+
+void host_check_health(struct host *h)
+{
+    const struct service *s = h->service;
+    struct health_view v = {.lines = &h->lines,
+                            .component = s->name,
+                            .reader = h->follower.reader,
+                            .reading = &h->reading,
+                            .poll_ms = (uint32_t)h->options->poll_ms,
+                            .read = log_status(h).complete,
+                            .caught_up = h->has_state,
+                            .now_ms = clock_ticks(),
+                            .time_ms = clock_time()};
+    health_begin(&h->health, &v);
+    if (h->full.on) {
+        health_because(&h->health, s->disk_code ? s->disk_code : "DISK", h->full.advice, "%s", h->full.trouble.message);
+    } else {
+        bool reading = !h->follower.follow || health_reads(&h->health, &v);
+        if (s->health) s->health(h, &h->health, reading);
+    }
+    health_end(&h->health, &v);
+}
+
+uint32_t host_log_figures(const struct host *h, struct figure *out)
+{
+    struct dsdn_follow_status log = log_status(h);
+    const struct figure all[] = {{"log", "next", "sequence number of the next batch", false, log.next},
+                                 {"log", "included", "batches below this number are on Celestia", false, log.included},
+                                 {"log", "settled", "batches below this number are final", false, log.settled},
+                                 {"log", "height", "Celestia height up to which the log has been read", false, log.complete},
+                                 {"log", "head", "newest known Celestia height", false, h->health.head}};
+    memcpy(out, all, sizeof all);
+    return sizeof all / sizeof *all;
+}
+
+uint32_t host_figures(const struct host *h, struct figure out[HOST_FIGURES])
+{
+    uint32_t cnt = host_log_figures(h, out);
+    out[cnt++] = (struct figure){"host", "phase", "0: catching up, 1: live, 2: stalled", false, h->phase};
+    out[cnt++] = (struct figure){"host", "generation", "rollbacks and switches to a checkpoint", false, h->generation};
+    return cnt + (h->service->figures ? h->service->figures(h, out + cnt) : 0);
+}
+
+void host_route_ready(void *self, struct dsdn_request *r)
+{
+    const struct host *h = self;
+    page_ready(&h->health, r);
+}
+
+void host_route_metrics(void *self, struct dsdn_request *r)
+{
+    const struct host *h = self;
+    struct figure figures[HOST_FIGURES];
+    page_metrics(&h->health, h->service->ready_help, figures, host_figures(h, figures), r);
+}

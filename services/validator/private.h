@@ -1,0 +1,45 @@
+/* private.h: the parts of the validator service.  Its rules are in sinks/fallback/witness.h. */
+#ifndef DSDN_SERVICES_VALIDATOR_PRIVATE_H
+#define DSDN_SERVICES_VALIDATOR_PRIVATE_H
+
+#include "net/rpc/carrier.h"
+#include "services/host/host.h"
+#include "services/validator/validator.h"
+#include "sinks/fallback/witness.h"
+#include "sinks/join/declare.h"
+
+struct validator {
+    struct host host;
+    const struct validator_options *options;
+    struct dsdn_sign_key key;
+    uint8_t genesis[32]; /* hash */
+    struct dsdn_shelf *shelf;
+    struct dsdn_signer_file *signer;
+    struct dsdn_witness *witness;
+    struct dsdn_declarer declarer;
+
+    struct dsdn_carry *carrier;
+    uint16_t port;
+    struct dsdn_buffer answer;
+    struct loan *loans;       /* HTTP responses that clients have not received yet ... */
+    size_t lent;              /* ... and their bytes */
+    struct dsdn_error failed; /* why the witness cannot sign any more; code 0: it can */
+};
+
+/* validator_begin reads the log to its end for a one-time command.  *p is zeroed; call host_end afterwards in any case. */
+int validator_begin(struct validator *p, const struct validator_options *options, struct dsdn_error *error);
+
+/* agreed.c: whether the operator approved exactly these members; and which sequencer, if any.  self: the options. */
+bool members_agreed(void *self, const struct dsdn_list *members);
+bool heir_agreed(void *self, uint8_t key[32]);
+/* members_sort sorts the members of the options.  USAGE: one is named twice. */
+int members_sort(struct validator_options *o, struct dsdn_error *error);
+
+/* home.c: INCOMPLETE if the data directory is a copy. */
+int home_check(const struct validator_options *o, struct dsdn_error *error);
+
+/* answer.c: HTTP. */
+int validator_listen(struct validator *p, struct dsdn_error *error);
+uint32_t validator_figures(const void *self, struct figure *out);
+
+#endif

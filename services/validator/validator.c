@@ -1,0 +1,229 @@
+#include "services/validator/private.h"
+
+#include "log/key_file.h"
+#include "net/service.h"
+#include "roles/committee/queries.h"
+#include "roles/dsdn.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum {
+    REQUESTS = 16,     /* in progress at once: each may hold a batch */
+    HALVES = 64 << 20, /* bytes of incomplete requests: anybody may send them */
+    CATCH_UP_MS = 60000
+};
+
+static void on_event(void *self, const struct dsdn_follow_event *e)
+{
+    const struct validator *p = self;
+    if (p->witness && e->kind == DSDN_FOLLOW_APPLIED) dsdn_witness_applied(p->witness, e->sequence, e->hash);
+}
+
+static void on_height(void *self, const struct dsdn_da_height *height)
+{
+    const struct validator *p = self;
+    for (uint32_t i = 0; p->witness && i < height->blob_cnt; i++)
+        if (height->blobs[i].bytes) dsdn_witness_saw(p->witness, height->blobs[i].bytes, height->blobs[i].len);
+}
+
+/* Where there is no quorum set, following the log is all that a validator can be ready for. */
+static bool is_left_out(const struct validator *p)
+{
+    const struct dsdn_state *s = host_state(&p->host);
+    uint32_t set;
+    return dsdn_head(s)->quorum_pct && !dsdn_witness_member(p->witness, &set) &&
+           !dsdn_validator_active(s, p->key.public_key);
+}
+
+static void on_health(void *self, struct health *h, bool reading)
+{
+    const struct validator *p = self;
+    struct dsdn_witness_stats witness;
+    dsdn_witness_stats(p->witness, &witness);
+    if (witness.full)
+        health_because(h, "DISK_FULL", p->host.full.advice, "the disk of --data is full");
+    else if (witness.past.code)
+        health_because(h, "OLD_DATA", "make sure that nobody else uses this key; signing resumes once the log has advanced", "%s",
+                       witness.past.message);
+    else if (reading && is_left_out(p))
+        health_because(h, "NO_MEMBER", "pass a member's key as --key, or add this key to the set with `dsdn-validator declare`",
+                       "this key is not a member of the quorum set or the emergency set");
+}
+
+/* Frames of others.  Each is answered at once: a signature costs a sync of the disk. */
+static int on_io(void *self, struct dsdn_error *error)
+{
+    struct validator *p = self;
+    struct dsdn_carry_in in;
+    int rc = DSDN_OK;
+    while (!rc && dsdn_carry_next(p->carrier, &in)) {
+        rc = dsdn_witness_answer(p->witness, in.from, in.bytes.bytes, in.bytes.len, clock_time(), &p->answer, error);
+        dsdn_carry_release(p->carrier, &in);
+        if (rc)
+            dsdn_carry_reply(p->carrier, in.slot, 0);
+        else
+            dsdn_carry_answer(p->carrier, in.slot, (struct dsdn_view){p->answer.bytes, p->answer.len});
+    }
+    if (rc || !p->failed.code) return rc;
+    *error = p->failed;
+    return error->code;
+}
+
+static int on_duties(void *self, struct dsdn_error *error)
+{
+    struct validator *p = self;
+    uint64_t now = clock_ticks();
+    (void)error;
+    dsdn_witness_current(p->witness);
+    struct dsdn_view root = dsdn_declarer_next(&p->declarer, p->host.follower.follow, &p->key, now);
+    if (root.len) post_say(&p->host.post, root, false, now);
+    return DSDN_OK;
+}
+
+static int on_tick(void *self, struct dsdn_error *error)
+{
+    struct validator *p = self;
+    if (full_rests(&p->host.full)) return DSDN_OK;
+    return dsdn_witness_turn(p->witness, clock_time(), follower_away(&p->host.follower), error);
+}
+
+/* ---- opening ---- */
+
+static int open_log(struct validator *p, struct dsdn_error *error)
+{
+    int rc = host_open_log(&p->host, p->shelf, error);
+    p->host.follower.hold_fallback = !p->options->host.fallback; /* batches go only to members that the operator named */
+    return rc;
+}
+
+static int open_key(struct validator *p, struct dsdn_error *error)
+{
+    const char *path = p->options->key;
+    if (!path) return dsdn_fail(error, DSDN_E_USAGE, "--key is missing: the secret key of a member");
+    return dsdn_service_credential(path) ? dsdn_key_file_read(path, &p->key, error)
+                                         : dsdn_key_file_load(path, &p->key, error);
+}
+
+/* What the key signed must be known.  Where a log is and this file is not, somebody lost it. */
+static int open_signer(struct validator *p, struct dsdn_error *error)
+{
+    struct dsdn_signer_report report;
+    char path[4096], log[4096];
+    snprintf(path, sizeof path, "%.4000s/signed", p->options->host.data);
+    snprintf(log, sizeof log, "%.4000s/log", p->options->host.data);
+    if (access(path, F_OK) != 0 && access(log, F_OK) == 0)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "%.200s is missing, so it is unknown what this key has signed, and it could sign a conflicting batch. Start with "
+                         "a new key and an empty --data, and add the key with `dsdn-validator declare`", path);
+    struct dsdn_signer_options signer = {
+        .io = &dsdn_io_system, .path = path, .genesis = p->genesis, .key = &p->key, .witness = true};
+    int rc = dsdn_signer_open(&signer, &p->signer, &report, error);
+    if (!rc && report.cut)
+        dsdn_line(&p->host.lines, DSDN_WARN, "validator", "discarded %llu bytes of a batch that was not signed before a crash",
+                  (unsigned long long)report.cut);
+    return rc;
+}
+
+/* What was signed and what certifies it lie beside the log. */
+static int open_witness(struct validator *p, struct dsdn_error *error)
+{
+    struct dsdn_genesis genesis;
+    char path[4096];
+    if (!p->options->host.genesis) return open_log(p, error); /* reports what is missing */
+    int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, p->options->host.genesis, error);
+    if (rc) return rc;
+    if (mkdir(p->options->host.data, 0700) != 0 && errno != EEXIST)
+        rc = dsdn_fail_errno(error, errno, "making the directory %s", p->options->host.data);
+    snprintf(path, sizeof path, "%.4000s/certificates", p->options->host.data);
+    if (!rc) rc = dsdn_shelf_open(&dsdn_io_system, path, genesis.hash, &p->shelf, error);
+    memcpy(p->genesis, genesis.hash, 32);
+    dsdn_genesis_free(&genesis);
+    if (!rc) rc = open_signer(p, error);
+    if (!rc) rc = home_check(p->options, error);
+    if (!rc) rc = open_log(p, error);
+    struct dsdn_witness_options witness = {.catalogue = &dsdn_catalogue,
+                                           .genesis = p->genesis,
+                                           .follow = p->host.follower.follow,
+                                           .shelf = p->shelf,
+                                           .signer = p->signer,
+                                           .key = &p->key,
+                                           .agreed = members_agreed,
+                                           .heir = heir_agreed,
+                                           .self = (void *)(uintptr_t)p->options};
+    if (!rc && !(p->witness = dsdn_witness_new(&witness)))
+        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a witness");
+    return rc;
+}
+
+static int open_sockets(struct validator *p, struct dsdn_error *error)
+{
+    struct dsdn_carry_options carrier = {
+        .message_max = DSDN_WITNESS_FRAME_MAX, .requests = REQUESTS, .halves_max = HALVES};
+    int rc = dsdn_carry_new(&carrier, &p->carrier, error);
+    if (!rc) rc = loop_watch(&p->host.loop, dsdn_carry_fd(p->carrier), error);
+    if (!rc) rc = dsdn_carry_listen(p->carrier, p->options->listen, &p->port, error);
+    return rc ? rc : validator_listen(p, error);
+}
+
+static int on_open(void *self, struct dsdn_error *error)
+{
+    struct validator *p = self;
+    char id[65];
+    int rc = open_key(p, error);
+    if (!rc) rc = open_witness(p, error);
+    if (!rc) rc = open_sockets(p, error);
+    if (rc) return rc;
+    dsdn_hex_encode(p->key.public_key, 32, id);
+    host_announce(&p->host, "\"validator\":\"%s\",\"port\":%u,\"http\":%u", id, p->port, dsdn_server_port(p->host.server));
+    return DSDN_OK;
+}
+
+static void on_close(void *self)
+{
+    struct validator *p = self;
+    loop_watch_end(&p->host.loop);
+    dsdn_carry_free(p->carrier);
+    dsdn_witness_free(p->witness);
+    dsdn_signer_close(p->signer);
+    dsdn_buffer_free(&p->answer);
+    dsdn_sign_wipe(&p->key);
+}
+
+static const struct service service = {.name = "validator",
+                                       .ready_help = "1 when the log has been read and the key is a member of a set",
+                                       .disk_code = "DISK_FULL",
+                                       .disk_advice = "free some disk space; until then this validator signs nothing",
+                                       .attests = true,
+                                       .open = on_open,
+                                       .close = on_close,
+                                       .height = on_height,
+                                       .event = on_event,
+                                       .duties = on_duties,
+                                       .tick = on_tick,
+                                       .io = on_io,
+                                       .health = on_health,
+                                       .figures = validator_figures};
+
+int validator_run(const struct validator_options *options, struct dsdn_error *error)
+{
+    struct validator *p = calloc(1, sizeof *p);
+    if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a validator");
+    p->options = options;
+    int rc = host_run(&service, &p->host, &options->host, error);
+    dsdn_shelf_close(p->shelf); /* the log used it until it was closed */
+    free(p);
+    return rc;
+}
+
+int validator_begin(struct validator *p, const struct validator_options *options, struct dsdn_error *error)
+{
+    p->options = options;
+    int rc = host_begin(&service, &p->host, &options->host, error);
+    if (!rc) rc = open_log(p, error);
+    if (!rc) health_warn_of_clear_text(&p->host.lines, p->host.follower.reader);
+    return rc ? rc : follower_catch_up(&p->host.follower, CATCH_UP_MS, error);
+}

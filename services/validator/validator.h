@@ -1,0 +1,36 @@
+/* validator.h: the validator service (dsdn-validator): certifies batches while Celestia is unavailable, as a member of the
+ * quorum or as the emergency store.  Also the operator's commands. */
+#ifndef DSDN_SERVICES_VALIDATOR_VALIDATOR_H
+#define DSDN_SERVICES_VALIDATOR_VALIDATOR_H
+
+#include "log/codec.h"
+#include "services/host/options.h"
+
+#define VALIDATOR_MEMBERS 255u /* the largest quorum set */
+
+struct validator_options {
+    struct host_options host; /* fallback: the other members; data also records what the key has signed */
+    const char *key;          /* file */
+    const char *listen;       /* HOST:PORT for requests over TCP */
+    const char *http;         /* HOST:PORT for health, and for requests over HTTP */
+    bool proxy;               /* dsdn_server_options.proxy */
+    bool moved;               /* the data directory was moved here, not copied */
+    const char *authority;    /* takeover, agree: the next sequencer's public key, in hex */
+    uint8_t members[VALIDATOR_MEMBERS][32]; /* agree, declare: the next quorum set */
+    uint32_t member_cnt;
+    const char *output; /* declare: file */
+};
+
+/* validator_run returns when the validator is stopped or fails. */
+int validator_run(const struct validator_options *options, struct dsdn_error *error);
+
+/* validator_agree records the operator's approval of `members` and `authority`, and withdraws any earlier one. */
+int validator_agree(struct validator_options *options, struct dsdn_error *error);
+
+/* validator_declare collects the current members' signatures for the next quorum set and writes the transaction. */
+int validator_declare(struct validator_options *options, struct dsdn_error *error);
+
+/* validator_take_over replaces a silent sequencer.  It returns the batch that does so and its Celestia height. */
+int validator_take_over(const struct validator_options *options, uint64_t *sequence, uint64_t *height, struct dsdn_error *error);
+
+#endif
