@@ -30,7 +30,7 @@ static int parse(struct celestia *c, const char *source, const char **ns, struct
                              "a source of Celestia is celestia:URL?namespace=HEX, not \"...%.80s\"", query);
         *ns = query + 11;
     }
-    return dsdn_endpoint_check(c->url, error);
+    return dsdn_primary_check_url(c->url, error);
 }
 
 int celestia_pin(const struct options *options, const struct dsdn_genesis *genesis, uint64_t *height,
@@ -42,7 +42,7 @@ int celestia_pin(const struct options *options, const struct dsdn_genesis *genes
     if (!text) return DSDN_OK;
     *height = 0;
     if (strcmp(text, "node") == 0) return DSDN_OK;
-    if (!dsdn_reader_read_pin(text, height, hash))
+    if (!dsdn_primary_read_pin(text, height, hash))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--trusted-header wants HEIGHT:HASH (64 hex digits) or node, not \"%.100s\"", text);
     return DSDN_OK;
@@ -101,7 +101,7 @@ int celestia_bind(struct celestia *c, const char *source, const struct options *
                        "what rests on the node's own word is not kept: no --state with --trusted-header node");
     endpoint_options(c, c->url, &c->endpoint);
     for (uint32_t i = 0; !rc && i < options->witness.cnt; i++) {
-        rc = dsdn_endpoint_check(options->witness.items[i], error);
+        rc = dsdn_primary_check_url(options->witness.items[i], error);
         endpoint_options(c, options->witness.items[i], &c->witnesses[i]);
     }
     return rc;
@@ -141,7 +141,7 @@ static int ask_head(const struct celestia *c, struct dsdn_endpoint *endpoint, ui
 static void warn_of_exposure(const struct dsdn_endpoint *endpoint)
 {
     if (dsdn_endpoint_exposes_token(endpoint))
-        fprintf(stderr, "dsdn-replay: warning: " DSDN_ENDPOINT_EXPOSED "\n", endpoint->name);
+        fprintf(stderr, "dsdn-replay: warning: " DSDN_DA_TOKEN_EXPOSED "\n", endpoint->name);
 }
 
 int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *error)

@@ -110,7 +110,7 @@ static void say_claims(struct doctor *d, const char *claims)
 static void check_transport(struct doctor *d, const struct dsdn_endpoint *endpoint)
 {
     if (dsdn_endpoint_exposes_token(endpoint))
-        say(d, "transport", DOCTOR_WARNING, DSDN_ENDPOINT_EXPOSED, endpoint->name);
+        say(d, "transport", DOCTOR_WARNING, DSDN_DA_TOKEN_EXPOSED, endpoint->name);
 }
 
 static void check_token(struct doctor *d)

@@ -241,8 +241,8 @@ int agent_open(struct agent *a, const struct options *o, enum agent_use use, str
     if (!rc && use == AGENT_WRITES) rc = lock_home(a, error);
     if (!rc) rc = await_follower(a, home, genesis, error);
     if (!rc) coordinators_discover(&a->coordinators, home, a->follower.genesis.hash);
-    if (!rc && dsdn_endpoint_exposes_token(dsdn_reader_endpoint(a->follower.reader, 0)))
-        fprintf(stderr, "dsdn: warning: " DSDN_ENDPOINT_EXPOSED "\n", dsdn_reader_endpoint(a->follower.reader, 0)->name);
+    if (!rc && a->follower.da->token_exposed)
+        fprintf(stderr, "dsdn: warning: " DSDN_DA_TOKEN_EXPOSED "\n", a->follower.da->name);
     if (!rc) rc = open_transfers(a, use, error);
     if (!rc) rc = catch_up(a, error);
     a->opened = !rc;

@@ -70,7 +70,7 @@ static bool is_unavailable(const struct follower *f)
 static bool needs_fallback(const struct follower *f)
 {
     if (follower_behind(f)) return is_unavailable(f);
-    return follower_away(f) || age_of(dsdn_reader_head(f->reader).time_ms) > OLD_BLOCK_MS || batch_age(f) > OLD_BATCH_MS;
+    return follower_away(f) || age_of(dsdn_da_head(f->da).time_ms) > OLD_BLOCK_MS || batch_age(f) > OLD_BATCH_MS;
 }
 
 void outage_turn(struct agent *a)
@@ -103,7 +103,7 @@ void outage_report(struct agent *a)
 {
     const struct follower *f = &a->follower;
     char age[64];
-    if (!f->why.code && age_of(dsdn_reader_head(f->reader).time_ms) < STOPPED_MS) return;
+    if (!f->why.code && age_of(dsdn_da_head(f->da).time_ms) < STOPPED_MS) return;
     a->outage.reported = true;
     if (fallback_current(&f->fallback)) {
         if (!a->options->quiet) (void)fprintf(stderr, "%s\n", spoken("the DA layer is unavailable; following its fallback layers"));

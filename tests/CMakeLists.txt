@@ -52,7 +52,7 @@ if(DSDN_SANITIZE)
 endif()
 target_link_libraries(test_cli_table PRIVATE dsdn_cli)
 # What the coordinator's part sees of log, node and publisher the test says.
-foreach(name follow_status follow_sync follow_store reader_head submitter_trouble publisher_status publisher_first signer_floor signer_find
+foreach(name follow_status follow_sync follow_store submitter_trouble publisher_status publisher_first signer_floor signer_find
              shelf_settled outage_blobs)
   target_link_options(test_outage PRIVATE LINKER:--wrap=dsdn_${name})
 endforeach()

@@ -1,6 +1,7 @@
 #include "adapters/celestia/endpoint.h"
 
 #include "adapters/celestia/endpoint_env.h"
+#include "adapters/primary.h"
 #include "net/http.h"
 
 #include <stdio.h>
@@ -39,7 +40,7 @@ static int http_url(const char *url, char out[DSDN_ENDPOINT_URL_MAX + 1], struct
     return dsdn_http_check(out, error);
 }
 
-int dsdn_endpoint_check(const char *url, struct dsdn_error *error)
+int dsdn_primary_check_url(const char *url, struct dsdn_error *error)
 {
     char http[DSDN_ENDPOINT_URL_MAX + 1];
     return http_url(url, http, error);

@@ -70,9 +70,6 @@ struct dsdn_endpoint {
     struct dsdn_endpoint_metrics metrics;
 };
 
-/* dsdn_endpoint_check says whether dsdn_endpoint_open would accept a URL.  USAGE. */
-int dsdn_endpoint_check(const char *url, struct dsdn_error *error);
-
 /* dsdn_endpoint_open checks the URL and reads the token; no connection is made.  USAGE, and as
  * dsdn_token_new. */
 int dsdn_endpoint_open(struct dsdn_endpoint *endpoint, const struct dsdn_endpoint_options *options,
@@ -80,10 +77,8 @@ int dsdn_endpoint_open(struct dsdn_endpoint *endpoint, const struct dsdn_endpoin
 void dsdn_endpoint_close(struct dsdn_endpoint *endpoint);
 
 /* dsdn_endpoint_exposes_token: the token is sent to another host without encryption.  The program should warn
- * with DSDN_ENDPOINT_EXPOSED, a format that takes the endpoint's name. */
+ * with DSDN_DA_TOKEN_EXPOSED, a format that takes the endpoint's name. */
 bool dsdn_endpoint_exposes_token(const struct dsdn_endpoint *endpoint);
-#define DSDN_ENDPOINT_EXPOSED                                                                                \
-    "the token is sent in clear text to %.200s, so anyone on the network path can use it; use https:// or a tunnel"
 
 /* dsdn_endpoint_add_metrics adds those of `more`, another connection to the same node. */
 void dsdn_endpoint_add_metrics(struct dsdn_endpoint_metrics *sum, const struct dsdn_endpoint_metrics *more);

@@ -8,7 +8,7 @@
 
 enum { WAIT_MAX_MS = 200, HANDED_MAX = 16, STALL_SILENCES = 3 };
 
-bool dsdn_reader_read_pin(const char *text, uint64_t *height, uint8_t hash[32])
+bool dsdn_primary_read_pin(const char *text, uint64_t *height, uint8_t hash[32])
 {
     char *end;
     if (*text < '1' || *text > '9') return false;

@@ -10,7 +10,7 @@
 
 #include "adapters/celestia/endpoint.h"
 #include "adapters/celestia/namespace.h"
-#include "log/da.h"
+#include "adapters/primary.h"
 
 #define DSDN_READER_ENDPOINTS_MAX 8u
 #define DSDN_READER_AHEAD_MAX     4096u
@@ -47,9 +47,6 @@ struct dsdn_reader_options {
     uint64_t (*clock_ms)(void *self); /* Unix time in ms; NULL: the system's */
     void *self;
 };
-
-/* dsdn_reader_read_pin reads "HEIGHT:HASH", the hash as 64 hex digits. */
-bool dsdn_reader_read_pin(const char *text, uint64_t *height, uint8_t hash[32]);
 
 struct dsdn_reader;
 

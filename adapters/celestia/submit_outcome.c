@@ -13,16 +13,6 @@
 
 #include <stdlib.h>
 
-const char *dsdn_submit_outcome_name(enum dsdn_submit_outcome outcome)
-{
-    static const char *const names[] = {
-#define X(number, name, text) [number] = #name,
-        DSDN_SUBMIT_OUTCOME_LIST(X)
-#undef X
-    };
-    return (size_t)outcome < sizeof names / sizeof *names ? names[outcome] : "?";
-}
-
 #define UNSURE "nothing; the blobs are looked for, and posted again if they do not appear"
 #define PRICE  "offer a higher gas price, or none so that the node estimates it"
 #define FUND   "send TIA to the account of the node"

@@ -1,13 +1,13 @@
 #include "apps/cli/daemon.h"
 
-#include "adapters/celestia/reader.h"
+#include "adapters/primary.h"
 
 #include <stdio.h>
 
 bool daemon_read_trusted_header(void *options, const char *text)
 {
     struct host_options *o = options;
-    return dsdn_reader_read_pin(text, &o->pin_height, o->pin_hash);
+    return dsdn_primary_read_pin(text, &o->pin_height, o->pin_hash);
 }
 
 void daemon_announce(const char *line)

@@ -2,7 +2,7 @@
 
 #include "services/coordinator/roster.h"
 #include "services/coordinator/stream.h"
-#include "adapters/celestia/reader.h"
+#include "adapters/primary.h"
 #include "log/genesis.h"
 #include "log/hash.h"
 #include "log/key_file.h"
@@ -28,7 +28,7 @@ static int key_of_file(const char *path, uint8_t public_key[32], struct dsdn_err
     return DSDN_OK;
 }
 
-/* A reader names the height that it was asked for; here it was asked for none. */
+/* A da names the height that it was asked for; here it was asked for none. */
 static void name_no_height(struct dsdn_error *error)
 {
     char prefix[48];
@@ -38,16 +38,16 @@ static void name_no_height(struct dsdn_error *error)
 }
 
 /* The node may have been started a moment ago.  What keeps it from answering is told at once. */
-static int await_head(struct dsdn_reader *reader, bool quiet, struct dsdn_da_height *height,
+static int await_head(struct dsdn_da *da, bool quiet, struct dsdn_da_height *height,
                       struct dsdn_error *error)
 {
-    const char *node = dsdn_reader_endpoint(reader, 0)->name;
+    const char *node = da->name;
     struct dsdn_error why = DSDN_ERROR_INIT;
     enum dsdn_da_answer answer;
     bool told = false;
     dsdn_fail(error, DSDN_E_AGAIN, "%s does not answer", node);
-    for (int i = 0; i < WAIT_MS / 100 && !dsdn_reader_head(reader).height; i++) {
-        int rc = dsdn_reader_next(reader, 100, height, &answer, &why);
+    for (int i = 0; i < WAIT_MS / 100 && !dsdn_da_head(da).height; i++) {
+        int rc = dsdn_da_next(da, 100, height, &answer, &why);
         if (!rc || (rc == DSDN_E_AGAIN && answer == DSDN_DA_FUTURE)) continue;
         name_no_height(&why);
         if (error) *error = why;
@@ -55,32 +55,32 @@ static int await_head(struct dsdn_reader *reader, bool quiet, struct dsdn_da_hei
         if (!told && !quiet) fprintf(stderr, "dsdn-coordinator: waiting for a node: %s\n", why.message);
         told = true;
     }
-    return dsdn_reader_head(reader).height ? DSDN_OK : DSDN_E_AGAIN;
+    return dsdn_da_head(da).height ? DSDN_OK : DSDN_E_AGAIN;
 }
 
 /* The primary's newest header, as the node says: whoever makes a network decides what it begins with. */
 static int newest_header(const struct options *o, struct dsdn_da_height *height, struct dsdn_error *error)
 {
-    struct dsdn_endpoint_options endpoint = {
-        .url = o->da.url, .token_file = o->token_file, .timeout_ms = o->timeout_ms, .retry_cnt = UINT32_MAX};
-    struct dsdn_reader_options options = {.endpoints = &endpoint,
-                                          .endpoint_cnt = 1,
-                                          .chain_id = o->chain_id,
-                                          .from = INT64_MAX,
-                                          .poll_ms = 100};
-    struct dsdn_reader *reader;
+    struct dsdn_primary_options options = {.url = o->da.url,
+                                           .token_file = o->token_file,
+                                           .chain_id = o->chain_id,
+                                           .from = INT64_MAX,
+                                           .poll_ms = 100,
+                                           .timeout_ms = o->timeout_ms,
+                                           .without_retries = true};
+    struct dsdn_da *da;
     enum dsdn_da_answer answer;
     memcpy(options.ns, o->da.ns, DSDN_NAMESPACE_LEN);
-    int rc = dsdn_reader_new(&options, &reader, error);
+    int rc = dsdn_primary_open(&options, &da, error);
     if (rc) return rc;
-    if (dsdn_reader_endpoint(reader, 0)->token_open && !o->quiet)
+    if (da->token_readable && !o->quiet)
         fprintf(stderr, "dsdn-coordinator: others can read the token in %s; chmod 600 it\n", o->token_file);
-    if (dsdn_endpoint_exposes_token(dsdn_reader_endpoint(reader, 0)))
-        fprintf(stderr, "dsdn-coordinator: warning: " DSDN_ENDPOINT_EXPOSED "\n", dsdn_reader_endpoint(reader, 0)->name);
-    rc = await_head(reader, o->quiet, height, error);
-    if (!rc) rc = dsdn_reader_seek(reader, dsdn_reader_head(reader).height, error);
-    if (!rc) rc = dsdn_reader_next(reader, WAIT_MS, height, &answer, error);
-    dsdn_reader_free(reader); /* what is used of *height is no pointer */
+    if (da->token_exposed)
+        fprintf(stderr, "dsdn-coordinator: warning: " DSDN_DA_TOKEN_EXPOSED "\n", da->name);
+    rc = await_head(da, o->quiet, height, error);
+    if (!rc) rc = dsdn_da_seek(da, dsdn_da_head(da).height, NULL, error);
+    if (!rc) rc = dsdn_da_next(da, WAIT_MS, height, &answer, error);
+    dsdn_da_close(da); /* what is used of *height is no pointer */
     return rc;
 }
 

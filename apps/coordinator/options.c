@@ -2,7 +2,7 @@
 #include "apps/coordinator/network.h"
 #include "services/coordinator/roster.h"
 
-#include "adapters/celestia/reader.h"
+#include "adapters/primary.h"
 #include "views/tokens.h"
 #include "log/genesis.h"
 #include "log/typed.h"
@@ -44,7 +44,7 @@ static bool read_da(void *self, const char *text)
     text += sizeof scheme - 1;
     const char *ns = strstr(text, query);
     size_t len = ns ? (size_t)(ns - text) : strlen(text);
-    if (!len || len > DSDN_ENDPOINT_URL_MAX) return false;
+    if (!len || len > DSDN_PRIMARY_URL_MAX) return false;
     memcpy(o->da.url, text, len);
     o->da.url[len] = 0;
     o->da.has_namespace = ns != NULL;
@@ -101,7 +101,7 @@ static bool read_trusted_state(void *self, const char *t)
 static bool read_trusted_header(void *self, const char *t)
 {
     struct options *o = run_of(self);
-    return dsdn_reader_read_pin(t, &o->pin_height, o->pin_hash);
+    return dsdn_primary_read_pin(t, &o->pin_height, o->pin_hash);
 }
 
 static bool read_protocol(void *self, const char *t)

@@ -1,7 +1,7 @@
 /* home.c: where the program remembers its network. */
 #include "apps/dsdn/options.h"
 
-#include "adapters/celestia/endpoint.h"
+#include "adapters/primary.h"
 #include "apps/dsdn/language.h"
 #include "services/host/follower.h"
 #include "services/host/offer.h"
@@ -68,7 +68,7 @@ int home_follower(const struct options *o, struct follower_options *follower, st
     follower->token_file = o->da ? o->token_file : NULL;
     follower->trusted = o->trusted_state;
     follower->without_token = !o->da; /* a coordinator must not be able to name who gets it */
-    if (o->trusted_header && !dsdn_reader_read_pin(o->trusted_header, &follower->pin_height, follower->pin_hash))
+    if (o->trusted_header && !dsdn_primary_read_pin(o->trusted_header, &follower->pin_height, follower->pin_hash))
         return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header is HEIGHT:HASH (64 hex digits), not \"%.100s\"",
                          o->trusted_header);
     return DSDN_OK;
@@ -147,7 +147,7 @@ static int check_urls(struct init *i, bool as_argument, struct dsdn_error *error
 {
     const struct options *o = &i->o;
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (o->da && dsdn_endpoint_check(o->da, &why)) return dsdn_fail(error, why.code, "--da: %s", why.message);
+    if (o->da && dsdn_primary_check_url(o->da, &why)) return dsdn_fail(error, why.code, "--da: %s", why.message);
     /* With everything given no coordinator is needed, and its URL is checked when it is used. */
     if (o->genesis && o->da) return DSDN_OK;
     if (as_argument && !strstr(o->coordinator, "://"))

@@ -1,14 +1,14 @@
 /* main.c: dsdn-mirror: its options. */
 #include "services/mirror/options.h"
 
-#include "adapters/celestia/reader.h"
+#include "adapters/primary.h"
 
 #include <stddef.h>
 
 static bool read_trusted_header(void *options, const char *text)
 {
     struct options *o = options;
-    return dsdn_reader_read_pin(text, &o->pin_height, o->pin_hash);
+    return dsdn_primary_read_pin(text, &o->pin_height, o->pin_hash);
 }
 
 #define AT(field) offsetof(struct options, field)

@@ -1,7 +1,7 @@
 /* main.c: dsdn-node: its commands and options. */
 #include "services/node/options.h"
 
-#include "adapters/celestia/reader.h"
+#include "adapters/primary.h"
 #include "services/host/offer.h"
 #include "sinks/node/node.h"
 
@@ -13,7 +13,7 @@ enum { INIT = 1, RUN = 2, ERRORS = 4, SCRUB = 8, COLLECT = 16, COMPUTE = 32 };
 static bool read_trusted_header(void *options, const char *text)
 {
     struct options *o = options;
-    return dsdn_reader_read_pin(text, &o->pin_height, o->pin_hash);
+    return dsdn_primary_read_pin(text, &o->pin_height, o->pin_hash);
 }
 
 #define AT(field) offsetof(struct options, field)

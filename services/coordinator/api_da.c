@@ -30,17 +30,15 @@ static const char *status_name(const struct api *a)
 void api_da_metrics(void *self, struct dsdn_request *r)
 {
     struct api *a = self;
-    struct dsdn_endpoint node = *dsdn_reader_endpoint(a->c->reader, 0);
     struct dsdn_submitter_spent spent = backfill_total_spent(a->c);
     struct dsdn_text t;
-    dsdn_endpoint_add_metrics(&node.metrics, &dsdn_submitter_endpoint(a->c->submitter)->metrics);
     api_begin(a, &t);
     api_put(&t, "submissions", spent.submissions);
     api_put(&t, "blob_bytes", spent.bytes);
     api_put(&t, "utia", spent.utia);
     api_details(&t);
     dsdn_text_key(&t, "primary");
-    dsdn_endpoint_write_metrics(&t, &node);
+    dsdn_da_write(a->c->da, &t);
     api_end(a, r, 200, &t);
 }
 
@@ -56,7 +54,7 @@ void api_da_routing(void *self, struct dsdn_request *r)
                  : away                     ? "the primary is away, or lacks batches yet"
                                             : "the primary works");
     api_details(&t);
-    api_put_text(&t, "primary", dsdn_reader_endpoint(a->c->reader, 0)->name);
+    api_put_text(&t, "primary", a->c->da->name);
     api_put_bool(&t, "healthy", !a->c->health.code);
     api_put_text(&t, "trouble", a->c->health.code ? a->c->health.message : NULL);
     api_end(a, r, 200, &t);
@@ -121,11 +119,10 @@ static void post(struct api *a, struct dsdn_request *r, const uint8_t *bytes, si
     p->begun_ms = coordinator_ticks();
     memcpy(p->ns, a->c->genesis.event.da_namespace, sizeof p->ns);
     p->ns[sizeof p->ns - 1] ^= 1;
-    struct dsdn_submitter_options options = {.endpoint = {.url = a->c->options->da.url}};
-    memcpy(options.ns, p->ns, sizeof p->ns);
+    struct dsdn_submitter_options options = {.post.ns = p->ns};
     r->state = p;
     r->gone = on_gone;
-    int rc = dsdn_submitter_new(&options, &p->submitter, &why);
+    int rc = dsdn_submitter_new(a->c->da, &options, &p->submitter, &why);
     if (!rc) rc = dsdn_submitter_post(p->submitter, &blob, 1, &why);
     if (rc)
         api_refuse(r, API_UNAVAILABLE, why.message);

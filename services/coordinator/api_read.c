@@ -236,7 +236,7 @@ void api_system(void *self, struct dsdn_request *r)
     snprintf(version, sizeof version, "%u.%u.%u", (unsigned)(head->version >> 32),
              (unsigned)(head->version >> 16 & 0xffff), (unsigned)(head->version & 0xffff));
     api_put_text(&t, "protocol", version);
-    api_put_text(&t, "da", dsdn_reader_endpoint(a->c->reader, 0)->name);
+    api_put_text(&t, "da", a->c->da->name);
     api_put_hex(&t, "authority", head->authority);
     api_put(&t, "events", head->event_count);
     api_put(&t, "uptime_ms", coordinator_ticks() - a->c->health.begun_ms);

@@ -14,7 +14,7 @@ int backfill_open(struct coordinator *c, struct dsdn_submitter_options options, 
                   (unsigned long long)serve->reconcile_batch, DSDN_OUTAGE_BATCHES);
     options.save = NULL;
     for (int i = 0; !rc && serve->reconcile_parallel && i < BACKFILL_LANES; i++)
-        rc = dsdn_submitter_new(&options, &c->backfill.lanes[i].submitter, error);
+        rc = dsdn_submitter_new(c->da, &options, &c->backfill.lanes[i].submitter, error);
     return rc;
 }
 

@@ -7,7 +7,7 @@
 #ifndef DSDN_SERVICES_COORDINATOR_BACKFILL_H
 #define DSDN_SERVICES_COORDINATOR_BACKFILL_H
 
-#include "adapters/celestia/submit.h"
+#include "adapters/submit.h"
 
 enum { BACKFILL_LANES = 3 };
 

@@ -79,7 +79,7 @@ static void tell_events(struct coordinator *c)
 static int feed(struct coordinator *c, const struct dsdn_da_height *height, struct dsdn_error *error)
 {
     uint64_t lag = lag_max(c);
-    if (!c->first_head) c->first_head = dsdn_reader_head(c->reader).height;
+    if (!c->first_head) c->first_head = dsdn_da_head(c->da).height;
     int rc = dsdn_follow_height(c->follow, height, error);
     if (rc) return rc;
     for (uint32_t i = 0; i < height->blob_cnt; i++)
@@ -115,9 +115,9 @@ static int read_primary(struct coordinator *c, uint32_t wait_ms, bool *more, str
     for (int i = 0; i < HEIGHTS_A_TURN; i++) {
         uint64_t want = dsdn_follow_want(c->follow);
         if (want == DSDN_HEIGHT_NONE) return DSDN_OK;
-        int rc = want == dsdn_reader_wanted(c->reader) ? DSDN_OK : dsdn_reader_seek(c->reader, want, error);
+        int rc = want == dsdn_da_wanted(c->da) ? DSDN_OK : dsdn_da_seek(c->da, want, NULL, error);
         if (rc) return rc;
-        rc = dsdn_reader_next(c->reader, wait_ms, &height, &answer, &why);
+        rc = dsdn_da_next(c->da, wait_ms, &height, &answer, &why);
         if (rc) {
             if (joining_takes_over(c, answer, &why)) return DSDN_OK;
             if (!may_pass(rc)) {
@@ -141,7 +141,7 @@ static int read_primary(struct coordinator *c, uint32_t wait_ms, bool *more, str
 static struct dsdn_publisher_view view_of(const struct coordinator *c)
 {
     struct dsdn_publisher_view view =
-        dsdn_publisher_look(c->follow, dsdn_reader_head(c->reader).height, coordinator_now(), outage_routes(&c->outage));
+        dsdn_publisher_look(c->follow, dsdn_da_head(c->da).height, coordinator_now(), outage_routes(&c->outage));
     view.leads = committee_leads(c->committee);
     view.saves = outage_saves(c);
     return view;
@@ -229,7 +229,7 @@ int coordinator_turn(struct coordinator *c, uint32_t wait_ms, struct dsdn_error 
 
 bool coordinator_behind(const struct coordinator *c)
 {
-    uint64_t head = dsdn_reader_head(c->reader).height;
+    uint64_t head = dsdn_da_head(c->da).height;
     return !head || dsdn_follow_want(c->follow) <= head;
 }
 

@@ -4,8 +4,8 @@
 #ifndef DSDN_SERVICES_COORDINATOR_COORDINATOR_H
 #define DSDN_SERVICES_COORDINATOR_COORDINATOR_H
 
-#include "adapters/celestia/reader.h"
-#include "adapters/celestia/submit.h"
+#include "adapters/primary.h"
+#include "adapters/submit.h"
 #include "services/coordinator/backfill.h"
 #include "services/coordinator/committee.h"
 #include "services/coordinator/drills.h"
@@ -33,7 +33,7 @@ struct coordinator {
     struct dsdn_sign_key key;    /* the authority's; of a committee the public half alone */
     struct committee *committee; /* whose member this is; NULL: the authority is one key ... */
     struct committee *courier;   /* ... or was: speaks with the members that followed */
-    struct dsdn_reader *reader;
+    struct dsdn_da *da;
     struct dsdn_submitter *submitter;
     struct dsdn_follow *follow;
     struct dsdn_pool *pool;

@@ -29,7 +29,7 @@ void health_look(struct health *h, const struct coordinator *c)
     dsdn_publisher_status(c->publisher, &publisher);
     struct health_view v = {.lines = c->lines,
                             .component = "coordinator",
-                            .reader = c->reader,
+                            .da = c->da,
                             .reading = &c->reading,
                             .poll_ms = c->options->poll_ms,
                             .read = log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete,

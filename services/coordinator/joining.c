@@ -1,6 +1,6 @@
 #include "services/coordinator/joining.h"
 
-#include "adapters/celestia/light.h"
+#include "adapters/primary.h"
 #include "services/coordinator/committee_private.h"
 #include "services/coordinator/intake.h"
 
@@ -15,7 +15,7 @@ static void check_idle(const struct coordinator *c)
 {
     uint64_t every = (uint64_t)dsdn_genesis_parameter(&c->genesis.event, DSDN_PARAMETER_attest_every);
     uint64_t seconds = every * c->options->idle_ms / 1000;
-    if (seconds > DSDN_LIGHT_PERIOD / 2)
+    if (seconds > DSDN_PRIMARY_PERIOD / 2)
         dsdn_line(c->lines, DSDN_WARN, "checkpoint",
                   "with this --idle an idle network declares a checkpoint only every %llu hours, and Celestia prunes "
                   "after 168. To do: lower --idle or the parameter attest_every",
@@ -71,7 +71,7 @@ static void declare_as_validator(struct coordinator *c)
 bool joining_takes_over(struct coordinator *c, enum dsdn_da_answer answer, struct dsdn_error *why)
 {
     struct joining *j = &c->joining;
-    if (!dsdn_reader_too_old(c->reader)) return false;
+    if (!dsdn_da_health(c->da).too_old) return false;
     j->others.cnt = j->others.configured_cnt;
     peers_add_members(c, &j->others);
     return j->others.cnt && join_failed(&j->join, answer, why);

@@ -87,26 +87,16 @@ static const struct {
                      {"node_failures", "calls without a usable answer"},
                      {"node_microseconds", "time that calls took"}};
 
-/* Reading and posting have a connection each to the same node. */
 static void put_node(const struct coordinator *c, struct dsdn_text *t)
 {
-    const struct dsdn_endpoint *ends[2] = {dsdn_reader_endpoint(c->reader, 0),
-                                           dsdn_submitter_endpoint(c->submitter)};
+    struct dsdn_da_counter n;
     for (int k = 0; k < 3; k++) {
         head(t, COUNTER, node_counters[k].name, node_counters[k].help);
-        for (int i = 0; i < DSDN_CELESTIA_OPERATION_CNT; i++) {
-            uint64_t sum = 0, calls = 0;
-            for (int e = 0; e < 2; e++) {
-                const struct dsdn_endpoint_metrics *m = &ends[e]->metrics;
-                calls += m->operations[i].calls;
-                sum += k == 0   ? m->operations[i].calls
-                       : k == 1 ? m->operations[i].failures
-                                : m->operations[i].microseconds;
-            }
-            if (calls)
-                dsdn_text_format(t, "dsdn_%s_total{method=\"%s\"} %llu\n", node_counters[k].name,
-                                 dsdn_celestia_operation_method((enum dsdn_celestia_operation)i),
-                                 (unsigned long long)sum);
+        for (uint32_t i = 0; dsdn_da_counter(c->da, i, &n); i++) {
+            const uint64_t values[] = {n.calls, n.failures, n.microseconds};
+            if (n.calls)
+                dsdn_text_format(t, "dsdn_%s_total{method=\"%s\"} %llu\n", node_counters[k].name, n.method,
+                                 (unsigned long long)values[k]);
         }
     }
 }

@@ -62,35 +62,30 @@ static int open_primary(struct coordinator *c, struct dsdn_error *error)
     memcpy(chain_id, g->da_chain_id.bytes, g->da_chain_id.len);
     int rc = dsdn_namespace_check(g->da_namespace, chain_id, error);
     if (rc) return rc;
-    struct dsdn_endpoint_options endpoint = {
-        .url = o->da.url, .token_file = o->token_file, .timeout_ms = o->timeout_ms};
     struct dsdn_follow_status status;
     dsdn_follow_status(c->follow, &status);
-    struct dsdn_reader_options reader = {.endpoints = &endpoint,
-                                         .endpoint_cnt = 1,
-                                         .chain_id = chain_id,
-                                         .from = status.want,
-                                         .pin_height = o->pin_height,
-                                         .state_dir = c->da_dir,
-                                         .poll_ms = o->poll_ms,
-                                         .subscribe = o->subscribe};
-    memcpy(reader.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
-    memcpy(reader.pin_hash, o->pin_hash, 32);
-    rc = join_reader_new(&c->joining.join, c->follow, reader, &c->reader, error);
+    struct dsdn_primary_options primary = {.url = o->da.url,
+                                           .token_file = o->token_file,
+                                           .chain_id = chain_id,
+                                           .from = status.want,
+                                           .pin.height = o->pin_height,
+                                           .trusted = join_trusted(&c->joining.join, c->follow),
+                                           .state_dir = c->da_dir,
+                                           .poll_ms = o->poll_ms,
+                                           .timeout_ms = o->timeout_ms,
+                                           .subscribe = o->subscribe};
+    memcpy(primary.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
+    memcpy(primary.pin.hash, o->pin_hash, 32);
+    rc = dsdn_primary_open(&primary, &c->da, error);
     if (rc) return rc;
-    struct dsdn_submitter_options submitter = {.endpoint = endpoint, .save = save_submission, .self = c};
+    struct dsdn_submitter_options submitter = {.post.gas_price = o->gas_price_nano, .save = save_submission, .self = c};
     if (g->chain_profile == DSDN_PROFILE_DEVNET) submitter.window = WINDOW_DEVNET;
     submitter.repost_fee_max = o->repost_fee;
-    memcpy(submitter.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
-    if (o->gas_price_nano) {
-        submitter.config.gas_price_set = true;
-        submitter.config.gas_price = o->gas_price_nano;
-    }
-    if (dsdn_reader_endpoint(c->reader, 0)->token_open && !dsdn_service_credential(o->token_file))
+    if (c->da->token_readable && !dsdn_service_credential(o->token_file))
         dsdn_line(c->lines, DSDN_WARN, "node", "others can read the token in %s. To do: chmod 600 it",
                   o->token_file);
     rc = backfill_open(c, submitter, error);
-    return rc ? rc : dsdn_submitter_new(&submitter, &c->submitter, error);
+    return rc ? rc : dsdn_submitter_new(c->da, &submitter, &c->submitter, error);
 }
 
 static void on_made(void *self, const struct dsdn_publisher_batch *batch)
@@ -270,7 +265,7 @@ void coordinator_close(struct coordinator *c)
     prober_close(&c->prober);
     dsdn_submitter_free(c->submitter);
     backfill_close(&c->backfill);
-    dsdn_reader_free(c->reader);
+    dsdn_da_close(c->da);
     dsdn_signer_close(c->signer);
     dsdn_pool_close(c->pool);
     if (c->follow) dsdn_follow_sync(c->follow, NULL); /* what is not durable is read again */

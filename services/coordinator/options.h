@@ -2,8 +2,7 @@
 #ifndef DSDN_SERVICES_COORDINATOR_OPTIONS_H
 #define DSDN_SERVICES_COORDINATOR_OPTIONS_H
 
-#include "adapters/celestia/endpoint.h"
-#include "adapters/celestia/namespace.h"
+#include "adapters/primary.h"
 #include "services/coordinator/accounts.h"
 #include "apps/coordinator/parameters.h"
 #include "log/error.h"
@@ -14,7 +13,7 @@ enum { FOUNDERS_MAX = 64 };
 
 /* celestia:URL?namespace=HEX */
 struct da_address {
-    char url[DSDN_ENDPOINT_URL_MAX + 1];
+    char url[DSDN_PRIMARY_URL_MAX + 1];
     bool has_namespace;
     uint8_t ns[DSDN_NAMESPACE_LEN];
 };

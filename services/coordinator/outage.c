@@ -96,7 +96,7 @@ static struct dsdn_outage_facts facts_of(const struct coordinator *c)
                                       .next = log.next,
                                       .included = log.included,
                                       .read = log.newest.height,
-                                      .head = dsdn_reader_head(c->reader).height,
+                                      .head = dsdn_da_head(c->da).height,
                                       .late = publisher.late};
 }
 

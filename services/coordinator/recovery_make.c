@@ -4,6 +4,7 @@
 #include "services/coordinator/coordinator.h"
 
 #include "adapters/celestia/keep.h"
+#include "adapters/celestia/reader.h"
 #include "services/host/quorum_set.h"
 
 #include <pthread.h>

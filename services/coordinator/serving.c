@@ -107,7 +107,7 @@ static int open_primary(struct serving *s, struct dsdn_error *error)
         o->delay_ms = MOCK_DELAY_MS;
         if (!ns) ns = mock_namespace;
     }
-    if (strlen(url) > DSDN_ENDPOINT_URL_MAX)
+    if (strlen(url) > DSDN_PRIMARY_URL_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "--da-rpc-url is too long");
     strcpy(o->da.url, url);
     o->has_da = o->da.has_namespace = true;

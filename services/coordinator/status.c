@@ -112,7 +112,6 @@ void coordinator_write_ready(const struct coordinator *c, struct dsdn_text *t)
 
 void coordinator_status(const struct coordinator *c, struct dsdn_text *t)
 {
-    struct dsdn_endpoint node;
     dsdn_text_open(t, '{');
     dsdn_text_key(t, "network");
     dsdn_text_bytes(t, c->genesis.event.network_id.bytes, c->genesis.event.network_id.len);
@@ -128,8 +127,6 @@ void coordinator_status(const struct coordinator *c, struct dsdn_text *t)
     status_fallback(c, t);
     committee_status(coordinator_members(c), t);
     dsdn_text_key(t, "node");
-    node = *dsdn_reader_endpoint(c->reader, 0);
-    dsdn_endpoint_add_metrics(&node.metrics, &dsdn_submitter_endpoint(c->submitter)->metrics);
-    dsdn_endpoint_write_metrics(t, &node);
+    dsdn_da_write(c->da, t);
     dsdn_text_close(t, '}');
 }

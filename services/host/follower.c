@@ -41,7 +41,7 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
     return dsdn_follow_open(&follow, &f->follow, NULL, error);
 }
 
-static int open_reader(struct follower *f, const char *dir, struct dsdn_error *error)
+static int open_primary(struct follower *f, const char *dir, struct dsdn_error *error)
 {
     const struct follower_options *o = &f->options;
     const struct dsdn_ev_genesis_declared *g = &f->genesis.event;
@@ -49,17 +49,18 @@ static int open_reader(struct follower *f, const char *dir, struct dsdn_error *e
     memcpy(chain_id, g->da_chain_id.bytes, g->da_chain_id.len < 63 ? g->da_chain_id.len : 63);
     struct dsdn_follow_status status;
     dsdn_follow_status(f->follow, &status);
-    struct dsdn_endpoint_options endpoint = {.url = o->url, .token_file = o->token_file, .without_token = o->without_token};
-    struct dsdn_reader_options reader = {.endpoints = &endpoint,
-                                         .endpoint_cnt = 1,
-                                         .chain_id = chain_id,
-                                         .from = status.want,
-                                         .pin_height = o->pin_height,
-                                         .state_dir = dir,
-                                         .poll_ms = o->poll_ms};
-    memcpy(reader.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
-    memcpy(reader.pin_hash, o->pin_hash, 32);
-    return join_reader_new(&f->join, f->follow, reader, &f->reader, error);
+    struct dsdn_primary_options primary = {.url = o->url,
+                                           .token_file = o->token_file,
+                                           .without_token = o->without_token,
+                                           .chain_id = chain_id,
+                                           .from = status.want,
+                                           .pin.height = o->pin_height,
+                                           .trusted = join_trusted(&f->join, f->follow),
+                                           .state_dir = dir,
+                                           .poll_ms = o->poll_ms};
+    memcpy(primary.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
+    memcpy(primary.pin.hash, o->pin_hash, 32);
+    return dsdn_primary_open(&primary, &f->da, error);
 }
 
 static int open_layers(struct follower *f, const char *layers, struct dsdn_error *error)
@@ -97,7 +98,7 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     if (!rc) rc = make_dir(log, options->dir, "/log", error);
     if (!rc) rc = make_dir(primary, options->dir, "/primary", error);
     if (!rc) rc = open_log(f, log, error);
-    if (!rc) rc = open_reader(f, primary, error);
+    if (!rc) rc = open_primary(f, primary, error);
     if (!rc) f->cache = height_cache_open(dir, f->genesis.hash, HEIGHT_CACHE_BYTES);
     f->fallback.shelf = options->shelf;
     (void)snprintf(f->layers, sizeof f->layers, "%s", options->fallback ? options->fallback : "");
@@ -109,11 +110,11 @@ void follower_close(struct follower *f)
     join_reset(&f->join);
     fallback_close(&f->fallback);
     height_cache_close(f->cache);
-    dsdn_reader_free(f->reader);
+    dsdn_da_close(f->da);
     if (f->follow) (void)dsdn_follow_sync(f->follow, NULL);
     dsdn_follow_close(f->follow);
     dsdn_genesis_free(&f->genesis);
-    *f = (struct follower){.reader = NULL};
+    *f = (struct follower){.da = NULL};
 }
 
 static int tell_events(struct follower *f, struct dsdn_error *error)
@@ -137,42 +138,33 @@ static bool may_pass(int code)
            code == DSDN_E_MALFORMED || code == DSDN_E_IO;
 }
 
-uint64_t follower_answers(const struct dsdn_reader *reader)
-{
-    const struct dsdn_endpoint *endpoint = dsdn_reader_endpoint(reader, 0);
-    uint64_t answers = 0;
-    for (int i = 0; i < DSDN_CELESTIA_OPERATION_CNT; i++)
-        answers += endpoint->metrics.operations[i].calls - endpoint->metrics.operations[i].failures;
-    return answers;
-}
-
 /* Trouble lasts until a height is read, or the node says that there is none: while a question is open nobody knows
  * whether it will fail like the one before.  A node that is away at the beginning is asked for long before it counts as
  * failing. */
 static void judge(struct follower *f)
 {
-    uint64_t answers = follower_answers(f->reader), now = clock_ticks();
+    uint64_t answers = dsdn_da_health(f->da).responses, now = clock_ticks();
     bool answered = answers != f->answers, behind = follower_behind(f);
     if (answered && !behind) f->why.code = 0;
     if (answered || !behind || !f->answered_ms) f->answered_ms = now;
     f->answers = answers;
     if (!f->why.code && now - f->answered_ms > SILENT_MS)
-        dsdn_fail(&f->why, DSDN_E_AGAIN, "no answer from %s", dsdn_reader_endpoint(f->reader, 0)->name);
+        dsdn_fail(&f->why, DSDN_E_AGAIN, "no answer from %s", f->da->name);
 }
 
 /* The reader fetches ahead, so once it is at work it goes on until the follower wants another height than its next. */
 static int next_height(struct follower *f, uint64_t want, uint32_t wait_ms, struct dsdn_da_height *height,
                        enum dsdn_da_answer *answer, struct dsdn_error *error)
 {
-    bool elsewhere = want != dsdn_reader_wanted(f->reader);
+    bool elsewhere = want != dsdn_da_wanted(f->da);
     if ((elsewhere || !f->reading) && height_cache_get(f->cache, want, height)) {
         f->reading = false;
         f->answered_ms = clock_ticks();
         return DSDN_OK;
     }
     f->reading = true;
-    int rc = elsewhere ? dsdn_reader_seek(f->reader, want, error) : DSDN_OK;
-    return rc ? rc : dsdn_reader_next(f->reader, wait_ms, height, answer, error);
+    int rc = elsewhere ? dsdn_da_seek(f->da, want, NULL, error) : DSDN_OK;
+    return rc ? rc : dsdn_da_next(f->da, wait_ms, height, answer, error);
 }
 
 /* After a sync a restart begins at the cursor of the newest settled batch. */
@@ -235,7 +227,7 @@ bool follower_away(const struct follower *f)
 
 static int read_fallback(struct follower *f, struct dsdn_error *error)
 {
-    uint64_t head = dsdn_reader_head(f->reader).height;
+    uint64_t head = dsdn_da_head(f->da).height;
     if (head != f->newest || !f->moved_ms) f->moved_ms = clock_ticks();
     f->newest = head;
     follower_open_layers(f);
@@ -244,22 +236,15 @@ static int read_fallback(struct follower *f, struct dsdn_error *error)
     return rc ? rc : tell_events(f, error);
 }
 
-/* The old reader stays until there is a new one: callers look at it after a failed turn too. */
 static int rejoin(struct follower *f, struct dsdn_error *error)
 {
-    char primary[PATH_LEN];
-    struct dsdn_reader *old = f->reader;
     bool moved;
     int rc = join_turn(&f->join, f->follow, &moved, error);
     if (f->join.blocked) join_explain(&f->join, &f->why);
     if (rc || !moved) return rc;
-    rc = make_dir(primary, f->options.dir, "/primary", error);
-    if (!rc) rc = open_reader(f, primary, error);
-    if (rc) {
-        f->reader = old;
-        return rc;
-    }
-    dsdn_reader_free(old);
+    struct dsdn_origin trusted = join_trusted(&f->join, f->follow);
+    rc = dsdn_da_seek(f->da, dsdn_follow_want(f->follow), &trusted, error);
+    if (rc) return rc;
     f->why.code = 0;
     f->answers = f->answered_ms = f->moved_ms = 0;
     return DSDN_OK;
@@ -280,7 +265,7 @@ int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error
 
 bool follower_behind(const struct follower *f)
 {
-    uint64_t head = dsdn_reader_head(f->reader).height, want = dsdn_follow_want(f->follow);
+    uint64_t head = dsdn_da_head(f->da).height, want = dsdn_follow_want(f->follow);
     if (f->join.blocked && !f->join.refusal.code) return true;
     if (f->fallback.cnt && f->why.code && fallback_current(&f->fallback)) return false;
     return !head || (want != DSDN_HEIGHT_NONE && want <= head);

@@ -2,14 +2,14 @@
  * directory, and have the state that follows from it.
  *
  *     dir/log       the log, and checkpoints of the state (statemachine/follow.h)
- *     dir/primary   headers that were verified (adapters/celestia/reader.h)
+ *     dir/primary   headers that were verified (adapters/primary.h)
  *     dir/heights   heights that are not final yet, so that a restart does not download them again (height_cache.h)
  *
  * One thread.  One process has a directory open at a time. */
 #ifndef DSDN_SERVICES_HOST_FOLLOWER_H
 #define DSDN_SERVICES_HOST_FOLLOWER_H
 
-#include "adapters/celestia/reader.h"
+#include "adapters/primary.h"
 #include "services/host/fallback.h"
 #include "services/host/height_cache.h"
 #include "services/host/join.h"
@@ -52,7 +52,7 @@ struct follower_options {
 struct follower {
     struct follower_options options;
     struct dsdn_genesis genesis;
-    struct dsdn_reader *reader;
+    struct dsdn_da *da; /* the primary; the same object until follower_close */
     struct dsdn_follow *follow;
     bool unsynced;
     struct height_cache *cache;
@@ -77,9 +77,6 @@ void follower_close(struct follower *f);
  * may pass by itself (the node is gone, late, or answers falsely) is AGAIN, with the reason in *error, until a height
  * was read or the node says that there is none: call again. */
 int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error);
-
-/* follower_answers: how many answers of use the reader's first node gave so far. */
-uint64_t follower_answers(const struct dsdn_reader *reader);
 
 /* follower_layers: the fallback layers of the options, or else those that a coordinator has reported; "": none. */
 const char *follower_layers(const struct follower *f);

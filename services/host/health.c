@@ -1,6 +1,5 @@
 #include "services/host/health.h"
 
-#include "services/host/follower.h"
 #include "net/service.h"
 
 #include <stdarg.h>
@@ -19,7 +18,7 @@ enum {
 
 static void look_at_node(struct health *h, const struct health_view *v)
 {
-    uint64_t answers = follower_answers(v->reader), head = dsdn_reader_head(v->reader).height;
+    uint64_t answers = dsdn_da_health(v->da).responses, head = dsdn_da_head(v->da).height;
     if (answers != h->answers) h->answered_ms = v->now_ms;
     h->answers = answers;
     if (head <= h->head) return;
@@ -35,7 +34,7 @@ static void look_at_node(struct health *h, const struct health_view *v)
  * where the clock is too far off (batcher.h); what bundles say about their end is judged by the clock. */
 static void look_at_clock(struct health *h, const struct health_view *v)
 {
-    struct dsdn_reader_head head = dsdn_reader_head(v->reader);
+    struct dsdn_da_head head = dsdn_da_head(v->da);
     int64_t ahead = (int64_t)(v->time_ms - head.time_ms) / 1000;
     char text[200];
     if (!head.height || head.height == h->clock_head || !h->interval_ms) return;
@@ -65,18 +64,17 @@ static uint64_t still_after(const struct health *h)
     return !usual ? STILL_UNKNOWN_MS : usual < STILL_LEAST_MS ? STILL_LEAST_MS : usual;
 }
 
-void health_warn_of_clear_text(const struct dsdn_lines *lines, const struct dsdn_reader *reader)
+void health_warn_of_clear_text(const struct dsdn_lines *lines, const struct dsdn_da *da)
 {
-    const struct dsdn_endpoint *node = dsdn_reader_endpoint(reader, 0);
-    if (dsdn_endpoint_exposes_token(node)) dsdn_line(lines, DSDN_WARN, "node", DSDN_ENDPOINT_EXPOSED, node->name);
+    if (da->token_exposed) dsdn_line(lines, DSDN_WARN, "node", DSDN_DA_TOKEN_EXPOSED, da->name);
 }
 
 void health_begin(struct health *h, const struct health_view *v)
 {
-    if (!h->begun_ms && v->reader) health_warn_of_clear_text(v->lines, v->reader);
+    if (!h->begun_ms && v->da) health_warn_of_clear_text(v->lines, v->da);
     if (!h->begun_ms) h->begun_ms = h->answered_ms = v->now_ms;
-    if (v->reader) look_at_node(h, v);
-    if (v->reader) look_at_clock(h, v);
+    if (v->da) look_at_node(h, v);
+    if (v->da) look_at_clock(h, v);
     h->before = h->code;
     h->code = h->advice = NULL;
     *h->message = 0;
@@ -88,7 +86,7 @@ bool health_reads(struct health *h, const struct health_view *v)
         "check that the Celestia node is in sync; if its chain was reset, this log belongs to the old chain";
     uint64_t silent = v->now_ms - h->answered_ms, polls = (uint64_t)SILENT_POLLS * v->poll_ms;
     bool near = v->read + BEHIND_MAX >= h->head; /* further away nobody asks for a newer head */
-    bool too_old = dsdn_reader_too_old(v->reader); /* the node answers, but with errors, or is not asked at all */
+    bool too_old = dsdn_da_health(v->da).too_old; /* the node answers, but with errors, or is not asked at all */
     const char *advice = too_old ? "name a coordinator that has a newer checkpoint, or use an archival Celestia node"
                                  : "`dsdn-replay doctor` tests the Celestia node and reports what is wrong";
     if (silent > SILENT_MS && silent > polls && !too_old)

@@ -9,7 +9,7 @@
 #ifndef DSDN_SERVICES_HOST_HEALTH_H
 #define DSDN_SERVICES_HOST_HEALTH_H
 
-#include "adapters/celestia/reader.h"
+#include "adapters/da.h"
 #include "log/json.h"
 #include "net/lines.h"
 
@@ -36,7 +36,7 @@ struct health {
 struct health_view {
     const struct dsdn_lines *lines;
     const char *component; /* who is ready or not: "coordinator" */
-    const struct dsdn_reader *reader;   /* NULL: the log comes from elsewhere, and nobody calls health_reads */
+    const struct dsdn_da *da;           /* NULL: the log comes from elsewhere, and nobody calls health_reads */
     const struct dsdn_trouble *reading; /* trouble with it */
     uint32_t poll_ms;
     uint64_t read;          /* height up to which the log is read */
@@ -45,7 +45,7 @@ struct health_view {
 };
 
 /* Warns when the node's token travels unencrypted.  The first health_begin does this for a daemon. */
-void health_warn_of_clear_text(const struct dsdn_lines *lines, const struct dsdn_reader *reader);
+void health_warn_of_clear_text(const struct dsdn_lines *lines, const struct dsdn_da *da);
 
 void health_begin(struct health *h, const struct health_view *v);
 bool health_reads(struct health *h, const struct health_view *v);

@@ -133,7 +133,7 @@ static int tick(struct host *h, struct dsdn_error *error)
     if (rc) return rc;
     if (h->full.on) h->phase = HOST_STALLED;
     uint64_t now = clock_ticks();
-    if (h->follower.follow) post_step(&h->post, dsdn_reader_head(h->follower.reader).height, now);
+    if (h->follower.follow) post_step(&h->post, dsdn_da_head(h->follower.da).height, now);
     host_check_health(h);
     notify_watchdog(h, now);
     return DSDN_OK;

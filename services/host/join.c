@@ -158,19 +158,9 @@ void join_explain(const struct join *j, struct dsdn_error *why)
         dsdn_fail(why, DSDN_E_INCOMPLETE, "%s; asking a coordinator", j->cause);
 }
 
-int join_reader_new(const struct join *j, const struct dsdn_follow *follow, struct dsdn_reader_options options,
-                    struct dsdn_reader **reader, struct dsdn_error *error)
+struct dsdn_origin join_trusted(const struct join *j, const struct dsdn_follow *follow)
 {
-    struct dsdn_origin newest;
-    dsdn_follow_anchor(follow, &newest.height, newest.hash);
-    if (j->header.height > newest.height) newest = j->header;
-    /* An old pin is still compared with the headers that were verified, but trust does not go back to it. */
-    if (options.pin_height) {
-        int rc = dsdn_reader_new(&options, reader, error);
-        if (rc || dsdn_reader_anchor(*reader).height >= newest.height) return rc;
-        dsdn_reader_free(*reader);
-    }
-    options.pin_height = newest.height;
-    memcpy(options.pin_hash, newest.hash, 32);
-    return dsdn_reader_new(&options, reader, error);
+    struct dsdn_origin logged = {.height = 0};
+    dsdn_follow_anchor(follow, &logged.height, logged.hash);
+    return j->header.height > logged.height ? j->header : logged;
 }

@@ -4,7 +4,7 @@
 #ifndef DSDN_SERVICES_HOST_JOIN_H
 #define DSDN_SERVICES_HOST_JOIN_H
 
-#include "adapters/celestia/reader.h"
+#include "adapters/primary.h"
 #include "services/host/coordinators.h"
 #include "statemachine/follow.h"
 
@@ -40,9 +40,7 @@ int join_turn(struct join *j, struct dsdn_follow *follow, bool *moved, struct ds
 /* join_explain says why a blocked follower is waiting. */
 void join_explain(const struct join *j, struct dsdn_error *why);
 
-/* join_reader_new is dsdn_reader_new with the newest header that is trusted: the pin of the options, the log's, or the
- * one from a coordinator. */
-int join_reader_new(const struct join *j, const struct dsdn_follow *follow, struct dsdn_reader_options options,
-                    struct dsdn_reader **reader, struct dsdn_error *error);
+/* join_trusted returns the newest trusted Celestia header: the log's, or the one from a coordinator. */
+struct dsdn_origin join_trusted(const struct join *j, const struct dsdn_follow *follow);
 
 #endif

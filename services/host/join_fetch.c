@@ -1,6 +1,6 @@
 #include "services/host/join_fetch.h"
 
-#include "adapters/celestia/light.h"
+#include "adapters/primary.h"
 #include "roles/dsdn.h"
 #include "sinks/join/declare.h"
 #include "statemachine/checkpoint.h"
@@ -31,7 +31,7 @@ int join_need_of(struct dsdn_follow *follow, struct join_need *need, struct dsdn
 
 static bool is_expired(const struct join_need *need, uint64_t time_ms)
 {
-    return time_ms < need->now_ms && need->now_ms - time_ms >= (uint64_t)DSDN_LIGHT_PERIOD * 1000;
+    return time_ms < need->now_ms && need->now_ms - time_ms >= (uint64_t)DSDN_PRIMARY_PERIOD * 1000;
 }
 
 static bool is_useful(const struct join_need *need, uint64_t height, uint64_t time_ms)

@@ -15,12 +15,9 @@ enum {
     RUN_MS = 100     /* of a command that waits */
 };
 
-static int new_submitter(const struct post_options *options, struct dsdn_submitter **out, struct dsdn_error *error)
+static int new_submitter(struct post *p, struct dsdn_submitter **out, struct dsdn_error *error)
 {
-    struct dsdn_submitter_options submitter = {
-        .endpoint = {.url = options->da, .token_file = options->token_file}};
-    memcpy(submitter.ns, options->ns, DSDN_NAMESPACE_LEN);
-    return dsdn_submitter_new(&submitter, out, error);
+    return dsdn_submitter_new(p->da, &(struct dsdn_submitter_options){.window = 0}, out, error);
 }
 
 int post_open(struct post *p, const struct post_options *options, struct dsdn_error *error)
@@ -31,7 +28,10 @@ int post_open(struct post *p, const struct post_options *options, struct dsdn_er
         if (rc) return rc;
         if (options->data) coordinators_discover(&p->coordinators, options->data, options->genesis);
     }
-    return new_submitter(options, &p->submitter, error);
+    struct dsdn_primary_options primary = {.url = options->da, .token_file = options->token_file};
+    memcpy(primary.ns, options->ns, DSDN_NAMESPACE_LEN);
+    int rc = dsdn_primary_open(&primary, &p->da, error);
+    return rc ? rc : new_submitter(p, &p->submitter, error);
 }
 
 void post_close(struct post *p)
@@ -39,6 +39,7 @@ void post_close(struct post *p)
     submission_end(&p->submission);
     coordinators_close(&p->coordinators);
     dsdn_submitter_free(p->submitter);
+    dsdn_da_close(p->da);
     free(p->bundle);
     *p = (struct post){.bundle = NULL};
 }
@@ -97,7 +98,7 @@ void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now
 void post_saw(struct post *p, const struct dsdn_da_height *height)
 {
     struct dsdn_submitter *fresh;
-    if (p->seen_height && height->height > p->seen_height + 1 && !new_submitter(&p->options, &fresh, NULL)) {
+    if (p->seen_height && height->height > p->seen_height + 1 && !new_submitter(p, &fresh, NULL)) {
         dsdn_submitter_free(p->submitter);
         p->submitter = fresh;
     }

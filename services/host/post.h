@@ -4,7 +4,8 @@
 #ifndef DSDN_SERVICES_HOST_POST_H
 #define DSDN_SERVICES_HOST_POST_H
 
-#include "adapters/celestia/submit.h"
+#include "adapters/primary.h"
+#include "adapters/submit.h"
 #include "services/host/submission.h"
 #include "net/lines.h"
 
@@ -20,6 +21,7 @@ struct post {
     struct post_options options;
     struct coordinators coordinators;
     struct submission submission;
+    struct dsdn_da *da;
     struct dsdn_submitter *submitter;
     uint64_t seen_height; /* the highest that post_saw got */
     uint8_t newest[32]; /* hash of the bundle that it posted last */

@@ -14,7 +14,7 @@ void host_check_health(struct host *h)
     const struct service *s = h->service;
     struct health_view v = {.lines = &h->lines,
                             .component = s->name,
-                            .reader = h->follower.reader,
+                            .da = h->follower.da,
                             .reading = &h->reading,
                             .poll_ms = (uint32_t)h->options->poll_ms,
                             .read = log_status(h).complete,

@@ -67,7 +67,7 @@ static void show(struct program *p)
     }
     struct health_view v = {.lines = &p->lines,
                             .component = "mirror",
-                            .reader = p->follower.reader,
+                            .da = p->follower.da,
                             .reading = &p->reading,
                             .poll_ms = (uint32_t)p->options->poll_ms,
                             .read = log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete,

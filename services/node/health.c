@@ -67,7 +67,7 @@ void health_look(struct health *h, const struct program *p)
     dsdn_follow_status(p->follower.follow, &log);
     struct health_view v = {.lines = &p->lines,
                             .component = "node",
-                            .reader = p->follower.reader,
+                            .da = p->follower.da,
                             .reading = &p->reading,
                             .poll_ms = (uint32_t)p->options->poll_ms,
                             .read = log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete,

@@ -170,7 +170,7 @@ static int go_round(struct program *p, struct dsdn_error *error)
         if (p->loop.ticked || behind) {
             p->loop.ticked = false;
             rc = turn(p, error);
-            post_step(&p->post, dsdn_reader_head(p->follower.reader).height, clock_ticks());
+            post_step(&p->post, dsdn_da_head(p->follower.da).height, clock_ticks());
             if (p->caught_up && dsdn_node_find(follower_state(&p->follower), p->key.public_key) != DSDN_NO_ROW)
                 reach_step(&p->reach, &p->post.coordinators, p->key.public_key, clock_ticks());
             health_look(&p->health, p);

@@ -3,7 +3,7 @@
  * enough, and its operator who follows; this program only asks. */
 #include "services/validator/private.h"
 
-#include "adapters/celestia/submit.h"
+#include "adapters/submit.h"
 #include "log/typed.h"
 #include "sinks/fallback/takeover.h"
 
@@ -60,16 +60,15 @@ static int succeeded(const struct validator *p, const uint8_t authority[32], uin
 
 static int post(struct validator *p, uint64_t sequence, uint64_t *height, struct dsdn_error *error)
 {
-    struct dsdn_submitter_options options = {.endpoint = {.url = p->options->host.da, .token_file = p->options->host.token_file}};
+    struct dsdn_submitter_options options = {.window = 0};
     struct dsdn_submitter *submitter = NULL;
     struct dsdn_buffer blob = {NULL, 0, 0};
-    memcpy(options.ns, p->host.follower.genesis.event.da_namespace, sizeof options.ns);
     int rc = dsdn_follow_sync(p->host.follower.follow, error);
     if (!rc) rc = dsdn_shelf_blob(p->shelf, dsdn_follow_store(p->host.follower.follow), sequence, &blob, error);
-    if (!rc) rc = dsdn_submitter_new(&options, &submitter, error);
+    if (!rc) rc = dsdn_submitter_new(p->host.follower.da, &options, &submitter, error);
     if (!rc) rc = dsdn_submitter_post(submitter, &(struct dsdn_view){blob.bytes, blob.len}, 1, error);
     for (uint64_t begun = clock_ticks(); !rc && !dsdn_submitter_state(submitter)->returned;) {
-        rc = dsdn_submitter_run(submitter, dsdn_reader_head(p->host.follower.reader).height, WAIT_MS, error);
+        rc = dsdn_submitter_run(submitter, dsdn_da_head(p->host.follower.da).height, WAIT_MS, error);
         const struct dsdn_submitter_trouble *trouble = dsdn_submitter_trouble(submitter);
         if (!rc && clock_ticks() - begun > 3 * PATIENCE_MS)
             rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the quorum has signed, but Celestia does not accept the batch: %s",

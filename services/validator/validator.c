@@ -224,6 +224,6 @@ int validator_begin(struct validator *p, const struct validator_options *options
     p->options = options;
     int rc = host_begin(&service, &p->host, &options->host, error);
     if (!rc) rc = open_log(p, error);
-    if (!rc) health_warn_of_clear_text(&p->host.lines, p->host.follower.reader);
+    if (!rc) health_warn_of_clear_text(&p->host.lines, p->host.follower.da);
     return rc ? rc : follower_catch_up(&p->host.follower, CATCH_UP_MS, error);
 }

@@ -265,6 +265,15 @@ static int save(void *self, const uint8_t *record, size_t len, struct dsdn_error
     return DSDN_OK;
 }
 
+static struct dsdn_da *posting_to(const char *url, const uint8_t *ns)
+{
+    struct dsdn_primary_options options = {.url = url, .without_token = true, .timeout_ms = PATIENCE_MS};
+    struct dsdn_da *da;
+    memcpy(options.ns, ns, DSDN_NAMESPACE_LEN);
+    assert_int_equal(dsdn_primary_open(&options, &da, NULL), 0);
+    return da;
+}
+
 static uint64_t test_clock(void *self)
 {
     return ((struct saved *)self)->ms;
@@ -322,13 +331,13 @@ static void test_submission_window(void **state)
     struct dsdn_endpoint_options node = {.url = d.url, .without_token = true, .timeout_ms = PATIENCE_MS};
     struct dsdn_reader_options ro = {.endpoints = &node, .endpoint_cnt = 1, .from = 1, .poll_ms = 5};
     struct dsdn_submitter_options so = {
-        .endpoint = node, .window = 4, .save = save, .clock_ms = test_clock, .self = &saved};
+        .window = 4, .save = save, .clock_ms = test_clock, .self = &saved};
     memcpy(ro.ns + 19, "dsdntest2", 9);
-    memcpy(so.ns, ro.ns, sizeof so.ns);
+    struct dsdn_da *da = posting_to(d.url, ro.ns);
     assert_int_equal(dsdn_submit_begin(&killed, (const uint8_t(*)[32])names, 1, &error), 0);
     size_t len = dsdn_submit_send(&killed, 3, record);
     assert_int_equal(dsdn_reader_new(&ro, &r, &error), 0);
-    assert_int_equal(dsdn_submitter_new(&so, &s, &error), 0);
+    assert_int_equal(dsdn_submitter_new(da, &so, &s, &error), 0);
     assert_int_equal(dsdn_submitter_resume(s, record, len, 1, &error), 0);
     const struct dsdn_submit *now = dsdn_submitter_state(s);
     for (int i = 0; i < 4000 && now->phase == DSDN_SUBMIT_LOOKING; i++) {
@@ -340,6 +349,7 @@ static void test_submission_window(void **state)
     assert_int_equal(now->phase, DSDN_SUBMIT_FAILED);
     assert_int_equal(now->read_to, now->ended + 4);
     dsdn_submitter_free(s);
+    dsdn_da_close(da);
     dsdn_reader_free(r);
     devnet_stop(&d);
 }
@@ -359,11 +369,11 @@ static void test_small_fees_are_risked(void **state)
     assert_int_equal(devnet_start(&d, &(struct devnet_options){.first_blocks = 3, .skip_auth = true}), 0);
     assert_true(devnet_fault(&d, "{\"kind\":\"error\",\"method\":\"blob.Submit\",\"text\":\"rpc error: code = Unavailable\"}") > 0);
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct dsdn_submitter_options o = {.endpoint = {.url = d.url, .without_token = true}, .repost_fee_max = cases[i].bound};
+        struct dsdn_submitter_options o = {.repost_fee_max = cases[i].bound};
         struct dsdn_da_height empty = {.height = 3};
         struct dsdn_submitter *s;
-        memcpy(o.ns + 19, "dsdntest2", 9);
-        assert_int_equal(dsdn_submitter_new(&o, &s, NULL), 0);
+        struct dsdn_da *da = posting_to(d.url, (const uint8_t[DSDN_NAMESPACE_LEN]){[19] = 't', 'e', 's', 't'});
+        assert_int_equal(dsdn_submitter_new(da, &o, &s, NULL), 0);
         const struct dsdn_submit *now = dsdn_submitter_state(s);
         for (size_t n = 0; n < 4; n++) {
             uint64_t head = empty.height;
@@ -377,6 +387,7 @@ static void test_small_fees_are_risked(void **state)
             assert_int_equal(empty.height - head, cases[i].windows[n]);
         }
         dsdn_submitter_free(s);
+        dsdn_da_close(da);
     }
     devnet_stop(&d);
 }
@@ -434,8 +445,7 @@ static void test_submission(void **state)
             .url = d.url, .without_token = true, .timeout_ms = PATIENCE_MS, .retry_delay_ms = 1};
         struct dsdn_reader_options ro = {
             .endpoints = &node, .endpoint_cnt = 1, .from = 1, .poll_ms = 5, .ahead = 8, .seed = 1};
-        struct dsdn_submitter_options so = {.endpoint = node,
-                                            .timeout_ms = PATIENCE_MS,
+        struct dsdn_submitter_options so = {.post.timeout_ms = PATIENCE_MS,
                                             .seed = 5,
                                             .save = save,
                                             .clock_ms = test_clock,
@@ -444,13 +454,13 @@ static void test_submission(void **state)
         struct dsdn_submitter *s;
         struct dsdn_view blobs[3];
         memcpy(ro.ns, ns, sizeof ns);
-        memcpy(so.ns, ns, sizeof ns);
+        struct dsdn_da *da = posting_to(d.url, ns);
         for (uint32_t b = 0; b < 3; b++) {
             memset(bytes[b], (int)(16 * i + b + 1), sizeof bytes[b]);
             blobs[b] = (struct dsdn_view){bytes[b], 100 + 400 * b};
         }
         assert_int_equal(dsdn_reader_new(&ro, &r, &error), 0);
-        assert_int_equal(dsdn_submitter_new(&so, &s, &error), 0);
+        assert_int_equal(dsdn_submitter_new(da, &so, &s, &error), 0);
         if (cases[i].fault) make_trouble(&d, cases[i].fault);
         assert_true(dsdn_submitter_free_to_post(s));
         assert_int_equal(dsdn_submitter_post(s, blobs, 3, &error), 0);
@@ -504,7 +514,7 @@ static void test_submission(void **state)
         /* a new process that knows only the record finds it */
         if (done->phase == DSDN_SUBMIT_DONE) {
             struct dsdn_submitter *next;
-            assert_int_equal(dsdn_submitter_new(&so, &next, &error), 0);
+            assert_int_equal(dsdn_submitter_new(da, &so, &next, &error), 0);
             assert_int_equal(dsdn_submitter_resume(next, open.record, open.len, 1, &error), 0);
             assert_int_equal(dsdn_reader_seek(r, dsdn_submitter_state(next)->head0 + 1, &error), 0);
             assert_int_equal(run_submission(&d, r, next, &saved, blobs, 3), 1);
@@ -512,6 +522,7 @@ static void test_submission(void **state)
             dsdn_submitter_free(next);
         }
         dsdn_submitter_free(s);
+        dsdn_da_close(da);
         dsdn_reader_free(r);
     }
     devnet_stop(&d);

@@ -13,6 +13,7 @@
 
 #include "adapters/celestia/commitment.h"
 #include "adapters/celestia/submit.h"
+#include "adapters/primary.h"
 #include "tests/support/random.h"
 
 #include <arpa/inet.h>
@@ -72,6 +73,7 @@ struct conn {
 };
 
 struct world {
+    struct dsdn_da *da;
     uint64_t random, head, up_from; /* the node is gone below that height */
     int listening;
     uint16_t port;
@@ -311,18 +313,11 @@ static struct dsdn_submitter *start_client(struct world *w, uint64_t next)
     struct dsdn_error error = DSDN_ERROR_INIT;
     char url[64];
     snprintf(url, sizeof url, "http://127.0.0.1:%u", w->port);
-    struct dsdn_submitter_options o = {.endpoint = {.url = url,
-                                                    .without_token = true,
-                                                    .timeout_ms = 1000,
-                                                    .retry_cnt = UINT32_MAX,
-                                                    .retry_delay_ms = 1},
-                                       .timeout_ms = CALL_MS,
-                                       .seed = 7,
-                                       .save = save,
-                                       .clock_ms = clock_of,
-                                       .self = w};
-    memcpy(o.ns, ns, sizeof ns);
-    assert_int_equal(dsdn_submitter_new(&o, &s, &error), 0);
+    struct dsdn_primary_options primary = {.url = url, .without_token = true, .timeout_ms = 1000, .without_retries = true};
+    struct dsdn_submitter_options o = {.post.timeout_ms = CALL_MS, .seed = 7, .save = save, .clock_ms = clock_of, .self = w};
+    memcpy(primary.ns, ns, sizeof ns);
+    if (!w->da) assert_int_equal(dsdn_primary_open(&primary, &w->da, &error), 0);
+    assert_int_equal(dsdn_submitter_new(w->da, &o, &s, &error), 0);
     if (w->record_len) assert_int_equal(dsdn_submitter_resume(s, w->record, w->record_len, next, &error), 0);
     return s;
 }
@@ -378,6 +373,7 @@ static void play(uint64_t seed, uint32_t seen[TROUBLE_CNT], uint32_t *paid)
         }
     }
     dsdn_submitter_free(s);
+    dsdn_da_close(w->da);
     stop_listening(w);
     for (uint32_t i = 0; i < w->tx_cnt; i++) *paid += w->txs[i].landed != 0;
     for (int i = 0; i < TROUBLE_CNT; i++) seen[i] += w->seen[i];

@@ -69,11 +69,14 @@ WRAPPED(struct dsdn_store *, dsdn_follow_store, struct dsdn_follow *f)
     return (void)f, NULL;
 }
 
-WRAPPED(struct dsdn_reader_head, dsdn_reader_head, const struct dsdn_reader *reader)
+static struct dsdn_da_head primary_head(const struct dsdn_da *da)
 {
-    (void)reader;
-    return (struct dsdn_reader_head){.height = world.height + world.unread};
+    (void)da;
+    return (struct dsdn_da_head){.height = world.height + world.unread};
 }
+
+static const struct dsdn_da_ops primary_ops = {.head = primary_head};
+static struct dsdn_da primary = {.ops = &primary_ops};
 
 WRAPPED(const struct dsdn_submitter_trouble *, dsdn_submitter_trouble, const struct dsdn_submitter *s)
 {
@@ -193,7 +196,7 @@ static void open_with(const char *layers)
     dir = scratch_make();
     lines = (struct dsdn_lines){.fd = -1, .also = hear};
     options = (struct options){.data = dir.text, .fallback = layers};
-    c = (struct coordinator){.options = &options, .lines = &lines, .health.begun_ms = START};
+    c = (struct coordinator){.options = &options, .da = &primary, .lines = &lines, .health.begun_ms = START};
     c.genesis.event.chain_profile = DSDN_PROFILE_DEVNET; /* 5 s, 30 s, 180 s, a look a second */
     assert_int_equal(outage_open(&c, &error), 0);
 }

@@ -3,6 +3,7 @@
  * batches, direct bundles and rollbacks.  Only the DA node is the test's own. */
 #include "tests/support/follow_one.h"
 
+#include "adapters/celestia/reader.h"
 #include "services/host/follower.h"
 
 static struct follower follower;

@@ -1,9 +1,19 @@
-#include "adapters/celestia/submit.h"
+#include "adapters/submit.h"
 
 #include "log/hash.h"
 
 static const char record_magic[4] = "DSUB";
 enum { RECORD_FIXED = 20, RECORD_END = 4 };
+
+const char *dsdn_submit_outcome_name(enum dsdn_submit_outcome outcome)
+{
+    static const char *const names[] = {
+#define X(number, name, text) [number] = #name,
+        DSDN_SUBMIT_OUTCOME_LIST(X)
+#undef X
+    };
+    return (size_t)outcome < sizeof names / sizeof *names ? names[outcome] : "?";
+}
 
 /* ---- records ------------------------------------------------------------------------------------ */
 

@@ -1,11 +1,9 @@
-#include "adapters/celestia/submit.h"
+#include "adapters/submit.h"
 
-#include "adapters/celestia/commitment.h"
-#include "adapters/celestia/cost.h"
+#include "net/clock.h"
 
 #include <sodium.h>
 #include <stdlib.h>
-#include <time.h>
 
 enum {
     PAUSE_MIN_MS = 3000, /* at least a block */
@@ -14,12 +12,9 @@ enum {
 };
 
 struct dsdn_submitter {
-    struct dsdn_endpoint endpoint;
-    struct dsdn_rpc *rpc;
-    struct dsdn_rpc_call *call, *head_call;
+    struct dsdn_da_post *post;
     struct dsdn_submitter_options options;
     struct dsdn_submit state;
-    struct dsdn_text params; /* of the open submission */
     bool recorded;           /* a record of the open submission is kept */
     uint64_t not_before_ms;  /* the next submission */
     uint64_t head_ms;        /* the next question for the head */
@@ -31,44 +26,28 @@ struct dsdn_submitter {
     uint64_t random;
 };
 
-int dsdn_submitter_new(const struct dsdn_submitter_options *options, struct dsdn_submitter **submitter,
+int dsdn_submitter_new(struct dsdn_da *da, const struct dsdn_submitter_options *options, struct dsdn_submitter **submitter,
                        struct dsdn_error *error)
 {
-    *submitter = NULL;
-    if (dsdn_namespace_compare(options->ns, dsdn_namespace_tail_padding) >= 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "padding and parity are no namespaces to post to");
     struct dsdn_submitter *s = calloc(1, sizeof *s);
+    *submitter = NULL;
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a submitter");
-    const struct dsdn_rpc_options rpc = {.connections = 2, .seed = options->seed};
     s->options = *options;
-    int rc = dsdn_rpc_new(&rpc, &s->rpc, error);
-    if (!rc) rc = dsdn_endpoint_open(&s->endpoint, &options->endpoint, error);
+    int rc = da->ops->post_open(da, &options->post, &s->post, error);
     if (rc) {
-        dsdn_submitter_free(s);
+        free(s);
         return rc;
     }
-    /* 2 bytes of JSON for each of blobs would do; the bound is for the sum of them with everything else */
-    dsdn_text_init(&s->params, 2u * DSDN_SUBMIT_BYTES_MAX, 0);
     s->random = options->seed;
     while (!s->random) randombytes_buf(&s->random, sizeof s->random);
     *submitter = s;
     return DSDN_OK;
 }
 
-static void end_calls(struct dsdn_submitter *s)
-{
-    dsdn_rpc_end_call(s->rpc, s->call);
-    dsdn_rpc_end_call(s->rpc, s->head_call);
-    s->call = s->head_call = NULL;
-}
-
 void dsdn_submitter_free(struct dsdn_submitter *s)
 {
     if (!s) return;
-    if (s->rpc) end_calls(s);
-    dsdn_rpc_free(s->rpc);
-    dsdn_endpoint_close(&s->endpoint);
-    dsdn_text_free(&s->params);
+    s->post->ops->close(s->post);
     free(s);
 }
 
@@ -80,11 +59,9 @@ static bool is_open(const struct dsdn_submitter *s)
 
 /* ---- blobs -------------------------------------------------------------------------------------- */
 
-static int commitments_of(const struct dsdn_submitter *s, const struct dsdn_view *blobs, uint32_t blob_cnt,
-                          uint8_t (*commitments)[32], struct dsdn_error *error)
+static int check_sizes(const struct dsdn_view *blobs, uint32_t blob_cnt, struct dsdn_error *error)
 {
     size_t total = 0;
-    int rc = DSDN_OK;
     if (!blob_cnt || blob_cnt > DSDN_SUBMIT_BLOBS_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "a submission has 1 to %u blobs, not %u", DSDN_SUBMIT_BLOBS_MAX,
                          blob_cnt);
@@ -94,55 +71,25 @@ static int commitments_of(const struct dsdn_submitter *s, const struct dsdn_view
                              DSDN_SUBMIT_BYTES_MAX);
         total += blobs[i].len;
     }
-    for (uint32_t i = 0; !rc && i < blob_cnt; i++)
-        rc =
-            dsdn_commitment_data(s->options.ns, 0, NULL, blobs[i].bytes, blobs[i].len, commitments[i], error);
-    return rc;
-}
-
-static int write_params(struct dsdn_submitter *s, const struct dsdn_view *blobs, uint32_t blob_cnt,
-                        struct dsdn_error *error)
-{
-    struct dsdn_json_blob blob = {.index = -1, .has_commitment = true};
-    memcpy(blob.ns, s->options.ns, DSDN_NAMESPACE_LEN);
-    dsdn_text_clear(&s->params);
-    dsdn_text_open(&s->params, '[');
-    dsdn_text_open(&s->params, '[');
-    for (uint32_t i = 0; i < blob_cnt; i++) {
-        blob.data = blobs[i];
-        memcpy(blob.commitment, s->state.commitments[i], 32);
-        dsdn_json_write_blob(&s->params, &blob);
-    }
-    dsdn_text_close(&s->params, ']');
-    dsdn_json_write_tx_config(&s->params, &s->options.config);
-    dsdn_text_close(&s->params, ']');
-    return dsdn_text_status(&s->params, error);
-}
-
-static uint64_t gas_price(const struct dsdn_submitter *s)
-{
-    return s->options.config.gas_price_set ? s->options.config.gas_price : DSDN_PRICE_MIN;
+    return DSDN_OK;
 }
 
 static uint64_t fee_of(const struct dsdn_submitter *s, const struct dsdn_view *blobs, uint32_t blob_cnt)
 {
     uint64_t lens[DSDN_SUBMIT_BLOBS_MAX];
     for (uint32_t i = 0; i < blob_cnt; i++) lens[i] = blobs[i].len;
-    return dsdn_celestia_fee(dsdn_celestia_gas(lens, blob_cnt, 0), gas_price(s));
+    return s->post->ops->cost(s->post, lens, blob_cnt).utia;
 }
 
 int dsdn_submitter_post(struct dsdn_submitter *s, const struct dsdn_view *blobs, uint32_t blob_cnt,
                         struct dsdn_error *error)
 {
     uint8_t commitments[DSDN_SUBMIT_BLOBS_MAX][32];
-    struct dsdn_submit before = s->state;
-    int rc = commitments_of(s, blobs, blob_cnt, commitments, error);
+    if (is_open(s)) return dsdn_fail(error, DSDN_E_USAGE, "a submission is open");
+    int rc = check_sizes(blobs, blob_cnt, error);
+    if (!rc) rc = s->post->ops->prepare(s->post, blobs, blob_cnt, commitments, error);
     if (!rc) rc = dsdn_submit_begin(&s->state, (const uint8_t(*)[32])commitments, blob_cnt, error);
-    if (rc) return rc;
-    end_calls(s); /* of a submission that was seen before its answer came */
-    rc = write_params(s, blobs, blob_cnt, error);
-    if (rc) s->state = before;
-    s->fee = rc ? 0 : fee_of(s, blobs, blob_cnt);
+    if (!rc) s->fee = fee_of(s, blobs, blob_cnt);
     return rc;
 }
 
@@ -165,7 +112,7 @@ int dsdn_submitter_resume(struct dsdn_submitter *s, const uint8_t *record, size_
     if (is_open(s)) return dsdn_fail(error, DSDN_E_USAGE, "a submission is open");
     int rc = dsdn_submit_resume(&resumed, record, len, next, error);
     if (rc) return rc;
-    end_calls(s);
+    s->post->ops->cancel(s->post);
     s->state = resumed;
     s->fee = 0; /* the record has no sizes */
     shorten(s);
@@ -178,10 +125,7 @@ int dsdn_submitter_resume(struct dsdn_submitter *s, const uint8_t *record, size_
 
 static uint64_t now_ms(const struct dsdn_submitter *s)
 {
-    struct timespec t;
-    if (s->options.clock_ms) return s->options.clock_ms(s->options.self);
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+    return s->options.clock_ms ? s->options.clock_ms(s->options.self) : clock_ticks();
 }
 
 bool dsdn_submitter_free_to_post(const struct dsdn_submitter *s)
@@ -193,7 +137,7 @@ bool dsdn_submitter_free_to_post(const struct dsdn_submitter *s)
  * once. */
 static uint64_t next_pause(struct dsdn_submitter *s)
 {
-    uint64_t pause = s->endpoint.retry_delay_ms > PAUSE_MIN_MS ? s->endpoint.retry_delay_ms : PAUSE_MIN_MS;
+    uint64_t pause = s->post->pause_ms > PAUSE_MIN_MS ? s->post->pause_ms : PAUSE_MIN_MS;
     for (uint32_t i = 1; i < s->trouble.cnt && pause < PAUSE_MAX_MS; i++) pause *= 2;
     if (pause > PAUSE_MAX_MS) pause = PAUSE_MAX_MS;
     s->random ^= s->random << 13;
@@ -210,10 +154,7 @@ static int send_call(struct dsdn_submitter *s, uint64_t head, struct dsdn_error 
     int rc = s->options.save ? s->options.save(s->options.self, record, len, error) : DSDN_OK;
     if (!rc) {
         s->recorded = true;
-        rc = dsdn_rpc_start(s->rpc, &s->endpoint, DSDN_CELESTIA_SUBMIT,
-                            (struct dsdn_view){(const uint8_t *)s->params.bytes, s->params.len},
-                            s->options.timeout_ms ? s->options.timeout_ms : DSDN_SUBMIT_TIMEOUT_MS, 0,
-                            &s->call, error);
+        rc = s->post->ops->send(s->post, error);
     }
     if (rc) s->state = before; /* nothing was sent */
     return rc;
@@ -229,41 +170,28 @@ static void note_trouble(struct dsdn_submitter *s)
 
 static void take_answer(struct dsdn_submitter *s)
 {
-    const struct dsdn_rpc_end *end = s->call ? dsdn_rpc_done(s->call) : NULL;
-    uint64_t height = 0;
-    if (!end) return;
-    struct dsdn_submit_meaning meaning = dsdn_submit_meaning(end);
-    struct dsdn_error why = end->error;
-    if (meaning.outcome == DSDN_OUTCOME_INCLUDED)
-        (void)dsdn_span_u64(end->result, INT64_MAX, &height);
-    else if (!why.code)
-        dsdn_fail(&why, DSDN_E_MALFORMED, "the node's answer to blob.Submit is no height");
+    struct dsdn_da_result result;
+    if (!s->post->ops->result(s->post, &result)) return;
     bool seen = s->state.phase != DSDN_SUBMIT_SENT;
-    dsdn_submit_answered(&s->state, meaning, height, &why);
+    dsdn_submit_answered(&s->state, result.meaning, result.height, &result.error);
     shorten(s);
-    if (!seen && meaning.outcome != DSDN_OUTCOME_INCLUDED) note_trouble(s);
-    dsdn_rpc_end_call(s->rpc, s->call);
-    s->call = NULL;
+    if (!seen && result.meaning.outcome != DSDN_OUTCOME_INCLUDED) note_trouble(s);
     s->head_ms = 0;
 }
 
 /* The head behind the end of the call: from there on the time of what it left behind counts. */
 static int ask_head(struct dsdn_submitter *s, struct dsdn_error *error)
 {
-    bool wanted = s->state.phase == DSDN_SUBMIT_LOOKING && !s->head_call && now_ms(s) >= s->head_ms;
+    bool wanted = s->state.phase == DSDN_SUBMIT_LOOKING && now_ms(s) >= s->head_ms;
     if (!wanted || (s->state.ended && s->state.ended <= s->state.read_to)) return DSDN_OK;
-    return dsdn_rpc_start(s->rpc, &s->endpoint, DSDN_CELESTIA_HEAD,
-                          (struct dsdn_view){(const uint8_t *)"[]", 2}, 0, 0, &s->head_call, error);
+    return s->post->ops->ask_head(s->post, error);
 }
 
 /* head: the newest that the caller knows; a node may be behind. */
 static void take_head(struct dsdn_submitter *s, uint64_t head)
 {
-    const struct dsdn_rpc_end *end = s->head_call ? dsdn_rpc_done(s->head_call) : NULL;
-    if (!end) return;
-    uint64_t height = end->meaning.answer == DSDN_DA_PRESENT ? dsdn_json_read_block_height(end->result) : 0;
-    dsdn_rpc_end_call(s->rpc, s->head_call);
-    s->head_call = NULL;
+    uint64_t height;
+    if (!s->post->ops->head(s->post, &height)) return;
     s->head_ms = now_ms(s) + (height ? HEAD_AGAIN_MS : PAUSE_MIN_MS);
     if (height) dsdn_submit_ended(&s->state, height > head ? height : head);
 }
@@ -285,11 +213,11 @@ static void count_spent(struct dsdn_submitter *s, const struct dsdn_da_height *h
         lens[i] = h->blobs[s->state.indices[i]].len;
         s->spent.bytes += lens[i];
     }
-    uint64_t gas = dsdn_celestia_gas(lens, s->state.blob_cnt, 0);
+    struct dsdn_da_cost cost = s->post->ops->cost(s->post, lens, s->state.blob_cnt);
     s->spent.submissions++;
     s->spent.blobs += s->state.blob_cnt;
-    s->spent.gas += gas;
-    s->spent.utia += dsdn_celestia_fee(gas, gas_price(s));
+    s->spent.gas += cost.gas;
+    s->spent.utia += cost.utia;
 }
 
 void dsdn_submitter_saw(struct dsdn_submitter *s, const struct dsdn_da_height *height)
@@ -308,7 +236,7 @@ int dsdn_submitter_run(struct dsdn_submitter *s, uint64_t head, uint32_t timeout
     take_answer(s);
     if (s->state.phase == DSDN_SUBMIT_READY) rc = send_call(s, head, error);
     if (!rc) rc = ask_head(s, error);
-    if (!rc && (s->call || s->head_call)) rc = dsdn_rpc_run(s->rpc, timeout_ms, error);
+    if (!rc) rc = s->post->ops->run(s->post, timeout_ms, error);
     if (rc) return rc;
     take_answer(s);
     take_head(s, head);
@@ -328,9 +256,4 @@ const struct dsdn_submitter_trouble *dsdn_submitter_trouble(const struct dsdn_su
 struct dsdn_submitter_spent dsdn_submitter_spent(const struct dsdn_submitter *submitter)
 {
     return submitter->spent;
-}
-
-const struct dsdn_endpoint *dsdn_submitter_endpoint(const struct dsdn_submitter *submitter)
-{
-    return &submitter->endpoint;
 }

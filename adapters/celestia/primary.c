@@ -1,0 +1,206 @@
+/* primary.c: Celestia behind the DA interface: the verifying reader, and posts that share one endpoint. */
+#include "adapters/primary.h"
+
+#include "adapters/celestia/light.h"
+#include "adapters/celestia/post.h"
+#include "adapters/celestia/reader.h"
+
+#include <stdlib.h>
+
+_Static_assert(DSDN_PRIMARY_URL_MAX == DSDN_ENDPOINT_URL_MAX, "one limit for URLs");
+_Static_assert(DSDN_PRIMARY_PERIOD == DSDN_LIGHT_PERIOD, "one trusting period");
+
+struct primary {
+    struct dsdn_da base;
+    struct dsdn_primary_options options; /* its strings are in `strings` */
+    struct dsdn_reader *reader;          /* NULL: the layer is only posted to */
+    struct dsdn_endpoint posting;        /* opened for the first post */
+    bool posting_open;
+    char name[DSDN_ENDPOINT_URL_MAX + 5];
+    char strings[];
+};
+
+static struct dsdn_endpoint_options endpoint_options(const struct dsdn_primary_options *o)
+{
+    return (struct dsdn_endpoint_options){.url = o->url,
+                                          .token_file = o->token_file,
+                                          .without_token = o->without_token,
+                                          .timeout_ms = o->timeout_ms,
+                                          .retry_cnt = o->without_retries ? UINT32_MAX : 0};
+}
+
+static int reader_at(const struct dsdn_primary_options *o, uint64_t from, const struct dsdn_origin *trusted,
+                     struct dsdn_reader **reader, struct dsdn_error *error)
+{
+    struct dsdn_endpoint_options endpoint = endpoint_options(o);
+    struct dsdn_reader_options options = {.endpoints = &endpoint,
+                                          .endpoint_cnt = 1,
+                                          .chain_id = o->chain_id,
+                                          .from = from,
+                                          .pin_height = trusted->height,
+                                          .state_dir = o->state_dir,
+                                          .poll_ms = o->poll_ms,
+                                          .subscribe = o->subscribe};
+    memcpy(options.ns, o->ns, DSDN_NAMESPACE_LEN);
+    memcpy(options.pin_hash, trusted->hash, 32);
+    return dsdn_reader_new(&options, reader, error);
+}
+
+/* An old pin is still compared with the headers that were verified, but trust does not go back to it. */
+static int open_reader(const struct dsdn_primary_options *o, uint64_t from, const struct dsdn_origin *trusted,
+                       struct dsdn_reader **reader, struct dsdn_error *error)
+{
+    if (o->pin.height) {
+        int rc = reader_at(o, from, &o->pin, reader, error);
+        if (rc || dsdn_reader_anchor(*reader).height >= trusted->height) return rc;
+        dsdn_reader_free(*reader);
+    }
+    return reader_at(o, from, trusted, reader, error);
+}
+
+static int open_posting(struct primary *p, struct dsdn_error *error)
+{
+    struct dsdn_endpoint_options endpoint = endpoint_options(&p->options);
+    int rc = p->posting_open ? DSDN_OK : dsdn_endpoint_open(&p->posting, &endpoint, error);
+    p->posting_open = !rc;
+    return rc;
+}
+
+static int next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *height, enum dsdn_da_answer *answer,
+                struct dsdn_error *error)
+{
+    struct primary *p = (struct primary *)da;
+    if (p->reader) return dsdn_reader_next(p->reader, wait_ms, height, answer, error);
+    *answer = DSDN_DA_UNAVAILABLE;
+    return dsdn_fail(error, DSDN_E_USAGE, "no height to read from was given");
+}
+
+static int seek(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *trusted, struct dsdn_error *error)
+{
+    struct primary *p = (struct primary *)da;
+    struct dsdn_reader *reader;
+    if (p->reader && !trusted) return dsdn_reader_seek(p->reader, height, error);
+    int rc = open_reader(&p->options, height, trusted ? trusted : &p->options.trusted, &reader, error);
+    if (rc) return rc;
+    dsdn_reader_free(p->reader);
+    p->reader = reader;
+    return DSDN_OK;
+}
+
+static uint64_t wanted(const struct dsdn_da *da)
+{
+    const struct primary *p = (const struct primary *)da;
+    return p->reader ? dsdn_reader_wanted(p->reader) : 0;
+}
+
+static struct dsdn_da_head head(const struct dsdn_da *da)
+{
+    const struct primary *p = (const struct primary *)da;
+    struct dsdn_reader_head seen = p->reader ? dsdn_reader_head(p->reader) : (struct dsdn_reader_head){0, 0};
+    return (struct dsdn_da_head){seen.height, seen.time_ms};
+}
+
+static struct dsdn_da_health health(const struct dsdn_da *da)
+{
+    const struct primary *p = (const struct primary *)da;
+    struct dsdn_da_health h = {.too_old = p->reader && dsdn_reader_too_old(p->reader)};
+    if (!p->reader) return h;
+    const struct dsdn_endpoint_metrics *m = &dsdn_reader_endpoint(p->reader, 0)->metrics;
+    for (int i = 0; i < DSDN_CELESTIA_OPERATION_CNT; i++) h.responses += m->operations[i].calls - m->operations[i].failures;
+    return h;
+}
+
+static int post_open(struct dsdn_da *da, const struct dsdn_da_post_options *options, struct dsdn_da_post **post,
+                     struct dsdn_error *error)
+{
+    struct primary *p = (struct primary *)da;
+    struct dsdn_da_post_options with_ns = *options;
+    if (!with_ns.ns) with_ns.ns = p->options.ns;
+    int rc = open_posting(p, error);
+    return rc ? rc : dsdn_celestia_post_open(&p->posting, &with_ns, post, error);
+}
+
+/* The node with the counters of reads and posts added up. */
+static struct dsdn_endpoint whole_node(const struct primary *p)
+{
+    struct dsdn_endpoint node = p->reader ? *dsdn_reader_endpoint(p->reader, 0) : p->posting;
+    if (p->reader && p->posting_open) dsdn_endpoint_add_metrics(&node.metrics, &p->posting.metrics);
+    return node;
+}
+
+static bool counter(const struct dsdn_da *da, uint32_t index, struct dsdn_da_counter *out)
+{
+    if (index >= DSDN_CELESTIA_OPERATION_CNT) return false;
+    struct dsdn_endpoint node = whole_node((const struct primary *)da);
+    *out = (struct dsdn_da_counter){.method = dsdn_celestia_operation_method((enum dsdn_celestia_operation)index),
+                                    .calls = node.metrics.operations[index].calls,
+                                    .failures = node.metrics.operations[index].failures,
+                                    .microseconds = node.metrics.operations[index].microseconds};
+    return true;
+}
+
+static void write_status(const struct dsdn_da *da, struct dsdn_text *t)
+{
+    struct dsdn_endpoint node = whole_node((const struct primary *)da);
+    dsdn_endpoint_write_metrics(t, &node);
+}
+
+static void close_primary(struct dsdn_da *da)
+{
+    struct primary *p = (struct primary *)da;
+    dsdn_reader_free(p->reader);
+    dsdn_endpoint_close(&p->posting);
+    free(p);
+}
+
+static const struct dsdn_da_ops ops = {.next = next,
+                                       .seek = seek,
+                                       .wanted = wanted,
+                                       .head = head,
+                                       .health = health,
+                                       .post_open = post_open,
+                                       .counter = counter,
+                                       .write = write_status,
+                                       .close = close_primary};
+
+/* Allocates a layer with its own copy of the options. */
+static struct primary *primary_new(const struct dsdn_primary_options *options)
+{
+    struct dsdn_primary_options o = *options;
+    const char **strings[] = {&o.url, &o.token_file, &o.chain_id, &o.state_dir};
+    enum { STRING_CNT = sizeof strings / sizeof *strings };
+    size_t len = 0;
+    for (int i = 0; i < STRING_CNT; i++) len += *strings[i] ? strlen(*strings[i]) + 1 : 0;
+    struct primary *p = calloc(1, sizeof *p + len);
+    if (!p) return NULL;
+    char *at = p->strings;
+    for (int i = 0; i < STRING_CNT; i++) {
+        if (!*strings[i]) continue;
+        size_t size = strlen(*strings[i]) + 1;
+        *strings[i] = memcpy(at, *strings[i], size);
+        at += size;
+    }
+    p->options = o;
+    return p;
+}
+
+int dsdn_primary_open(const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error)
+{
+    struct primary *p = primary_new(options);
+    *da = NULL;
+    if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the Celestia client");
+    int rc = options->from ? seek(&p->base, options->from, NULL, error) : open_posting(p, error);
+    if (rc) {
+        close_primary(&p->base);
+        return rc;
+    }
+    const struct dsdn_endpoint *node = p->reader ? dsdn_reader_endpoint(p->reader, 0) : &p->posting;
+    memcpy(p->name, node->name, sizeof p->name);
+    p->base = (struct dsdn_da){.ops = &ops,
+                               .kind = DSDN_DA_PRIMARY,
+                               .name = p->name,
+                               .token_exposed = dsdn_endpoint_exposes_token(node),
+                               .token_readable = node->token_open};
+    *da = &p->base;
+    return DSDN_OK;
+}
