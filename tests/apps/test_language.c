@@ -74,15 +74,13 @@ static void all_known(const char *path, const char *call)
 
 static void all_translated(void **state)
 {
-    static const char *const files[] = {"agent.c", "claim.c",  "estimate.c", "job.c", "objects.c", "status.c", "rent.c", "rewards.c",
-                                        "run.c",   "upload.c", "why.c",      "why_money.c", "account.c", "list.c", "names.c", "rent_notice.c",
-                                        "outage.c", "workloads.c"};
-    char path[64];
+    static const char *const files[] = {
+        "apps/dsdn/account.c", "apps/dsdn/estimate.c", "apps/dsdn/list.c", "apps/dsdn/rent_notice.c",
+        "apps/dsdn/rewards.c", "apps/dsdn/status.c", "apps/dsdn/why.c", "apps/dsdn/why_money.c",
+        "client/agent.c", "client/claim.c", "client/job.c", "client/names.c", "client/objects.c",
+        "client/outage.c", "client/rent.c", "client/run.c", "client/upload.c", "client/workloads.c"};
     (void)state;
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++) {
-        snprintf(path, sizeof path, "apps/dsdn/%s", files[i]);
-        all_known(path, "spoken(\"");
-    }
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++) all_known(files[i], "spoken(\"");
     all_known("apps/dsdn/why.c", "] = \"");
     all_known("sinks/files/upload_say.c", "in(\"");
 }
