@@ -55,14 +55,17 @@ static void make_good(void)
     good.item = (struct dsdn_ed25519_item){&good.key, good.signature, good.digest, false};
 }
 
-/* Checks one item in every place of two groups of lanes and a bit, all others being good. */
+/* Checks one item in every place of two groups of lanes and a bit, all others being good.  A run that takes a
+ * share of the places goes on where the previous item stopped, so that all places have their turn. */
 static void check_everywhere(const struct dsdn_ed25519_backend *b, const struct dsdn_ed25519_item *item,
                              bool want, const char *what, size_t number)
 {
     enum { N = 17 };
     struct dsdn_ed25519_item items[N];
     bool verdicts[N];
-    for (size_t place = 0; place < N; place++) {
+    static size_t turn;
+    for (; turn < N; turn += test_stride()) {
+        size_t place = turn;
         for (size_t i = 0; i < N; i++) items[i] = good.item;
         items[place] = *item;
         b->verify(items, N, verdicts);
@@ -71,6 +74,7 @@ static void check_everywhere(const struct dsdn_ed25519_backend *b, const struct 
                 fail_msg("%s: %s %zu in place %zu: place %zu says %d", b->name, what, number, place, i,
                          verdicts[i]);
     }
+    turn -= N;
 }
 
 static size_t bytes_of(const json_t *object, const char *name, uint8_t *out, size_t cap)
@@ -153,8 +157,8 @@ static void scalars_at_their_edges(void **state)
     (void)state;
     static struct dsdn_ed25519_key key;
     struct dsdn_ed25519_key *keys[1] = {&key};
-    size_t accepted = 0;
-    for (size_t round = 0; round < 3000; round++) {
+    size_t accepted = 0, rounds = 3000 / test_stride();
+    for (size_t round = 0; round < rounds; round++) {
         uint8_t hash[64] = {0}, s[32] = {0}, secret[64], k[32], sb[32], ka[32], signature[64];
         int by = (int)random_below(7) - 3;
         bool valid = true;
@@ -198,7 +202,7 @@ static void scalars_at_their_edges(void **state)
             signature[round % 32] ^= 4;
         }
     }
-    assert_true(accepted > 2000);
+    assert_true(accepted > rounds * 2 / 3);
 }
 
 static BIGNUM *number_of(const uint64_t limbs[5])
