@@ -29,12 +29,12 @@ says() {
 
 # await COMMAND...: until it succeeds; false when it never does.
 await() {
-    local end=$((SECONDS + patience)) pause=0.02 tries=0
+    local end=$((SECONDS + patience)) pause_ms=10 pause
     until "$@"; do
         [ $SECONDS -lt $end ] || return 1
-        nap $pause
-        tries=$((tries + 1))
-        [ $tries -lt 50 ] || pause=0.2 # what takes a second is not kept from its work by questions
+        printf -v pause 0.%03d $pause_ms
+        nap "$pause"
+        pause_ms=$((pause_ms < 150 ? pause_ms * 4 / 3 : 200)) # polling must not take the processor from what it waits for
     done
 }
 
@@ -51,11 +51,27 @@ wait_line() {
 
 # number KEY FILE, text KEY FILE: the first value under that key in JSON without spaces.
 number() {
-    grep -o "\"$1\":[0-9]*" "$2" | head -1 | sed 's/.*://'
+    local LC_ALL=C pattern="\"$1\":([0-9]*)"
+    [[ ! $(<"$2") =~ $pattern ]] || echo "${BASH_REMATCH[1]}"
 }
 text() {
-    grep -o "\"$1\":\"[^\"]*\"" "$2" | head -1 | sed 's/.*:"//; s/"$//'
+    local LC_ALL=C pattern="\"$1\":\"([^\"]*)\""
+    [[ ! $(<"$2") =~ $pattern ]] || printf '%s\n' "${BASH_REMATCH[1]}"
 }
+
+# fetch [-f] URL: prints the body of the response to a GET; false if there is no response or, with -f, if its status is not 2xx.  For
+# polling: starting curl takes ten times as long.
+fetch() (
+    LC_ALL=C url=${*: -1}
+    url=${url#http://}
+    host=${url%%/*}
+    exec 2>/dev/null {socket}<>"/dev/tcp/${host%:*}/${host##*:}" || exit 1
+    printf 'GET %s HTTP/1.0\r\nHost: %s\r\n\r\n' "${url#"$host"}" "$host" >&$socket || exit 1
+    read -rt "$patience" -N $((1 << 24)) response <&$socket
+    head=${response%%$'\r\n\r\n'*}
+    [[ $head = HTTP/* && ($1 != -f || $head = HTTP/1.?\ 2*) ]] || exit 1
+    printf %s "${response:${#head}+4}"
+)
 
 # call METHOD PARAMS: the answer of the devnet at $url to its admin.
 call() {
@@ -112,9 +128,10 @@ for ((port_range = 10000; port_range < 19970; port_range += 30)); do
 done
 
 # free_port: a port of this machine where nobody listens.  A test gets none twice, because what is to listen there may start much later.
+# They are taken from the top of the range, because scripts/dev-run.sh takes them from the bottom.
 free_port() {
     local p
-    while p=$((port_range + $(cat "$work/ports" 2>/dev/null | wc -l) % 30)) && echo >>"$work/ports" &&
+    while p=$((port_range + 29 - $(cat "$work/ports" 2>/dev/null | wc -l) % 30)) && echo >>"$work/ports" &&
         (: <"/dev/tcp/127.0.0.1/$p") 2>/dev/null; do :; done
     echo "$p"
 }

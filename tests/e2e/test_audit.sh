@@ -7,7 +7,7 @@ set -u
 bin=$(realpath "$1")
 replay=$bin/dsdn-replay
 source_dir=$(realpath "$(dirname "$0")/../..")
-work=$(mktemp -d)
+work=$(in_memory)
 trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
@@ -181,24 +181,16 @@ run 2 bisect log.dsdn log.dsdn@engine=./nothing
 "$replay" bisect log.dsdn - <log.dsdn >out 2>err && fail "a stream is bisected"
 
 # ---- a log that grows while it is read
-# follows FILE TEXT: waits until the text is there.
-follows() {
-    for _ in $(seq 600); do
-        grep -qF -- "$2" "$1" && return
-        sleep 0.05
-    done
-    fail "no \"$2\" in $1: $(tail -c 300 "$1")"
-}
 run 0 export log.dsdn -o growing/ --to seq:59
 "$replay" inspect growing --follow --format ndjson >events 2>err </dev/null &
 listing=$!
 "$replay" --verify growing --follow >report 2>told </dev/null &
 verifying=$!
-follows events '"seq":"59",'
-follows told 'batch 59: 3000 events so far, nothing wrong'
+until_says '"seq":"59",' events
+until_says 'batch 59: 3000 events so far, nothing wrong' told
 "$bin/log_grow" log.dsdn growing || fail "the log does not grow"
-follows events '"seq":"119","bundle"'
-follows told 'batch 119: 6000 events so far, nothing wrong'
+until_says '"seq":"119","bundle"' events
+until_says 'batch 119: 6000 events so far, nothing wrong' told
 kill -INT $listing $verifying
 wait $listing || fail "inspect --follow ends with $?"
 wait $verifying || fail "--follow ends with $?"

@@ -77,7 +77,7 @@ coordinator=$(text listening line)
 status() { # [NAME]: of the coordinator, or of a validator
     local at=$coordinator
     [ $# = 0 ] || at=http://127.0.0.1:${port[http.$1]}
-    curl -s -m "$patience" "$at/status" >"status.${1:-coordinator}"
+    fetch "$at/status" >"status.${1:-coordinator}"
 }
 next() {
     status "$@" && number next "status.${1:-coordinator}"

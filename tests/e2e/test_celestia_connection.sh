@@ -7,7 +7,7 @@ set -u
 . "$(dirname "$0")/cli.sh"
 bin=$(realpath "$1")
 front=$(realpath "$(dirname "$0")/node_front.mjs")
-work=$(mktemp -d)
+work=$(in_memory)
 devnet= fronts= pid=
 trap 'clean_up $pid $fronts $devnet' EXIT
 cd "$work" || exit 1
@@ -106,6 +106,6 @@ doctor_says 6 "account     warning     the node was started without --core.ip" -
 doctor_says any "account     note" --token-file token.read --timeout 6
 
 until_says "height $stuck: no progress for over 15 s: waiting for share." log
-names_it() { curl -sm "$patience" "$(text listening line)/ready" >ready && file_has "height $stuck: " ready; }
+names_it() { fetch "$(text listening line)/ready" >ready && file_has "height $stuck: " ready; }
 await names_it || fail "/ready does not name the height: $(cat ready)"
 exit $failed

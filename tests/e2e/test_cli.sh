@@ -9,7 +9,7 @@ replay=$1
 replay=$(realpath "$replay")
 [ -x "$replay" ] || exit 1
 source_dir=$(realpath "$(dirname "$0")/../..")
-work=$(mktemp -d)
+work=$(in_memory)
 trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 1
 

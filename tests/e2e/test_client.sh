@@ -23,7 +23,7 @@ stop() {
     wait "${pid[$1]}" 2>/dev/null
     unset "pid[$1]"
 }
-ready() { curl -sfm "$patience" "${http[$1]}/ready" >ready; }
+ready() { fetch -f "${http[$1]}/ready" >ready; }
 
 # ---- a committee of three, a validator, and a storage node; node and user are given only the first member
 url=http://127.0.0.1:$(free_port) quorum=quorum:127.0.0.1:$(free_port)
@@ -49,7 +49,7 @@ for m in 1 2 3; do
         --warning-latency-ms 500 --fallback-trigger-secs 2 --health-check-interval-ms 100
     http[m$m]=$(text listening m$m.out)
 done
-knows_all() { curl -sm "$patience" "${http[m1]}/peers" >peers && file_has "${http[m2]}" peers && file_has "${http[m3]}" peers; }
+knows_all() { fetch "${http[m1]}/peers" >peers && file_has "${http[m2]}" peers && file_has "${http[m3]}" peers; }
 await knows_all && await ready m1 || fail "the first member: $(cat peers ready)"
 address=127.0.0.1:$(free_port)
 succeeds dsdn-node init --data node --genesis genesis.json --zone a --address "$address" --capacity 1 \
@@ -68,7 +68,7 @@ ends 0 dsdn upload first --copies 1 -q
 read_so_far() {
     local name
     for name in "${!http[@]}"; do
-        curl -sfm "$patience" "${http[$name]}/status" >status && [ "$(number height status)" -ge "$old" ] || return 1
+        fetch -f "${http[$name]}/status" >status && [ "$(number height status)" -ge "$old" ] || return 1
     done
 }
 all_read() { # sets $old to the head

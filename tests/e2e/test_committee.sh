@@ -54,13 +54,13 @@ member() { # NUMBER
 }
 for i in $(seq "$members"); do member "$i"; done
 
-status() { curl -s -m "$patience" "${url[$1]}/status" >"status.$1"; }
+status() { fetch "${url[$1]}/status" >"status.$1"; }
 has() { status "$1" && [ "$(number events "status.$1")" -ge "$events" ]; }
 events=0
 # publish MEMBER: 40 events are handed to it, and come into its log, whoever publishes them.
 publish() {
     dsdn-coordinator sample --genesis genesis.json --events 40 --seed $((++seed)) -o bundles >/dev/null 2>&1 || fail "no sample"
-    until curl -sf -m "$patience" --data-binary @bundles "${url[$1]}/bundles" >answer; do sleep 0.1; done
+    await curl -sf -m "$patience" -o answer --data-binary @bundles "${url[$1]}/bundles" || fail "the coordinator does not accept a transaction"
     events=$((events + 40))
     await has "$1" || fail "$(number events "status.$1") events of $events are in the log of $1: $(head -c 1500 "status.$1")"
 }

@@ -240,7 +240,7 @@ await refuted || fail "the lie stands: $(dsdn status; rows game)"
 punished() { rows stake | grep "$liar" | grep -q '"amount":"45000000000"'; }
 await punished || fail "it costs the liar nothing: $(rows stake)"
 dsdn why "$liar" | grep -q "its stake is 450.00000000 of 500.00000000 tokens.*dsdn stake $liar 50.0" || fail "why: $(dsdn why "$liar")"
-lacks() { curl -s -m "$patience" "$(cat "network/node-$node/http")/ready" >out && grep -q "stake is 450.* 50.00000000 are missing" out; }
+lacks() { fetch "$(cat "network/node-$node/http")/ready" >out && grep -q "stake is 450.* 50.00000000 are missing" out; }
 await lacks || fail "a node with too little stake: $(cat out)"
 [ "$(rows game | grep -v "$doubted")" = "" ] || fail "a game goes on: $(rows game)"
 

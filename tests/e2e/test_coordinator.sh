@@ -95,7 +95,7 @@ code=$(post huge)
 [ "$(curl -s -m "$patience" -o answer -w '%{http_code}' "$http/nowhere")" = 404 ] || fail "a path that is none"
 [ "$(curl -s -m "$patience" -o answer -w '%{http_code}' "$http/bundles")" = 405 ] || fail "GET /bundles"
 has_ten() {
-    curl -s -m "$patience" "$http/status" >status
+    fetch "$http/status" >status
     [ "$(number events status)" = 10 ]
 }
 await has_ten || fail "the bundles are not in the log: $(cat status)"
@@ -136,13 +136,13 @@ done
 [ "$acknowledged" -gt 2 ] || fail "no bundle was acknowledged in $cycles lives"
 cat bundle.* | tail -c +$((acknowledged * len + 1)) >rest
 # shellcheck disable=SC2086
-timeout 120 "$coordinator" $run --bundles rest --once -v >status 2>>log || fail "the last run: $(tail -3 log)"
+timeout "$patience" "$coordinator" $run --bundles rest --once -v >status 2>>log || fail "the last run: $(tail -3 log)"
 [ "$(number events status)" = $((5 * (cycles + 1))) ] || fail "events: $(number events status) ($(head -c 800 status))"
 [ "$(number refused status)" = 0 ] || fail "batches were refused: $(cat status)"
 # A reader who saw nothing but the primary.
 head -c 64 /dev/zero | tr '\0' 1 >stranger
 chmod 600 stranger
-timeout 120 "$coordinator" --genesis genesis.json --key stranger --data second --da "$da" --token-file token.read \
+timeout "$patience" "$coordinator" --genesis genesis.json --key stranger --data second --da "$da" --token-file token.read \
     --poll 20 --bundles empty --once -v >status2 2>log2 || fail "the reader: $(tail -3 log2)"
 grep -hE "EVIDENCE|ALARM" log log2 && fail "the key was used twice"
 [ "$(number events status2)" = $((5 * (cycles + 1))) ] || fail "events of the reader: $(head -c 400 status2)"

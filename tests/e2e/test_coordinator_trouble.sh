@@ -57,7 +57,7 @@ await accepted || fail "no bundle is taken: $(cat answer)"
 until_says "others can read the token in token.write" log
 until_says 'insufficient fee code: 13 (LATER). To do: offer a higher gas price' log
 refused_again() {
-    curl -s -m "$patience" "$http/status" >status
+    fetch "$http/status" >status
     [ "$(number times status)" -gt 1 ]
 }
 await refused_again || fail "no second attempt: $(cat status)"

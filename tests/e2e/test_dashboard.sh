@@ -31,7 +31,7 @@ get() {
 
 # shows JQ-EXPRESSION: it holds of the state.
 shows() {
-    curl -s -m "$patience" "$url/dashboard/state" >out && jq -e "$1" out >/dev/null
+    fetch "$url/dashboard/state" >out && jq -e "$1" out >/dev/null
 }
 
 # ---- a log: every figure is what `query` and `inspect` say of the same batch

@@ -61,12 +61,12 @@ for name in a b c; do validator $name; done
 coordinator
 
 # publish SEED: 40 events more are accepted, and come into the log.
-status() { curl -s -m "$patience" "$coordinator/status" >status; }
+status() { fetch "$coordinator/status" >status; }
 applied() { status && [ "$(number events status)" -ge "$1" ]; }
 events=0
 publish() {
     dsdn-coordinator sample --genesis genesis.json --events 40 --seed "$1" -o bundles >/dev/null 2>&1 || fail "no sample"
-    until curl -sf -m "$patience" --data-binary @bundles "$coordinator/bundles" >answer; do sleep 0.2; done
+    await curl -sf -m "$patience" -o answer --data-binary @bundles "$coordinator/bundles" || fail "the coordinator does not accept a transaction"
     status
     events=$((events + 40))
     await applied $events || fail "$(number events status) events of $events are in the log: $(head -c 1500 status)"
@@ -78,7 +78,7 @@ read_by() { # NAME...: who is far behind the primary when it goes can judge no b
     local name
     call devnet.Info '[]' >info
     for name; do
-        curl -sf -m "$patience" "http://127.0.0.1:${port[http.$name]}/status" >"status.$name" &&
+        fetch -f "http://127.0.0.1:${port[http.$name]}/status" >"status.$name" &&
             [ "$(number height "status.$name")" -ge $(($(number head info) - 5)) ] || return 1
     done
 }
@@ -93,7 +93,7 @@ coordinator
 publish 4
 validator b
 caught_up() { # NAME BATCHES
-    curl -sf -m "$patience" "http://127.0.0.1:${port[http.$1]}/status" >"status.$1" && [ "$(number next "status.$1")" -ge "$2" ]
+    fetch -f "http://127.0.0.1:${port[http.$1]}/status" >"status.$1" && [ "$(number next "status.$1")" -ge "$2" ]
 }
 status
 await caught_up b "$(number next status)" || fail "a validator that was killed stays behind: $(cat status.b)"
@@ -125,7 +125,7 @@ ends 0 dsdn-replay data/log --to "seq:$((certified - 1))" --json
 for name in a b c store; do validator $name; done
 
 # ---- it gets what it lacks, and who reads nothing else has the same log
-quiet() { status && grep -q '"ready":true' status && curl -s "$coordinator/status" >status && ! grep -q 'fallback' <(tail -1 log.coordinator); }
+quiet() { status && grep -q '"ready":true' status && fetch "$coordinator/status" >status && ! grep -q 'fallback' <(tail -1 log.coordinator); }
 await quiet
 publish 6
 settled() { # the last events, too, may have come by the quorum

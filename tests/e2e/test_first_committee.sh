@@ -31,7 +31,7 @@ coordinator() { # NUMBER OPTION...
 }
 hand_in() { # KEY NONCE FILE: to the first coordinator
     dsdn sign "$3" --genesis genesis.json --key "$1" --nonce "$2" -o bundle >/dev/null 2>err || fail "no bundle: $(cat err)"
-    until curl -sf -m "$patience" --data-binary @bundle "${url[0]}/bundles" >answer; do sleep 0.1; done
+    await curl -sf -m "$patience" -o answer --data-binary @bundle "${url[0]}/bundles" || fail "the coordinator does not accept a transaction"
 }
 coordinator 0
 for m in 1 2 3 4; do
@@ -44,7 +44,7 @@ done
 
 # ---- gifts to somebody, before and behind the moment
 echo "{\"type\":\"Transfer\",\"payload\":{\"to\":\"$(printf '%064d' 5)\",\"amount\":{\"asset\":0,\"units\":\"1\"},\"max_fee\":{\"asset\":0,\"units\":\"0\"}}}" >gift.json
-status() { curl -s -m "$patience" "${url[$1]}/status" >"status.$1"; }
+status() { fetch "${url[$1]}/status" >"status.$1"; }
 taken_over() {
     hand_in user.key $((++gifts)) gift.json
     status 0 && grep -q '"committee":{"epoch":1,' status.0

@@ -52,13 +52,13 @@ end() { # NAME SIGNAL
 }
 for i in $(seq "$members"); do member "$i"; done
 
-status() { curl -s -m "$patience" "${url[$1]}/status" >"status.$1"; }
+status() { fetch "${url[$1]}/status" >"status.$1"; }
 published() { status "$1" && grep -q '"pool":{"waiting":0,' "status.$1"; }
 echo "{\"type\":\"Transfer\",\"payload\":{\"to\":\"$(printf '%064d' 5)\",\"amount\":{\"asset\":0,\"units\":\"1\"},\"max_fee\":{\"asset\":0,\"units\":\"0\"}}}" >gift.json
 gifts=0
 publish() { # MEMBER: something is handed to it, and comes into its log, whether it has a seat or not
     dsdn sign gift.json --genesis genesis.json --key user.key --nonce $((++gifts)) -o bundle >/dev/null 2>err || fail "no bundle: $(cat err)"
-    until curl -sf -m "$patience" --data-binary @bundle "${url[$1]}/bundles" >answer; do sleep 0.1; done
+    await curl -sf -m "$patience" -o answer --data-binary @bundle "${url[$1]}/bundles" || fail "the coordinator does not accept a transaction"
     await published "$1" || fail "a bundle is not in the log of $1: $(head -c 1500 "status.$1")"
 }
 epoch_of() { grep -o '"committee":{"epoch":[0-9]*' "status.$1" | sed 's/.*://'; }
@@ -83,7 +83,7 @@ for epoch in $(seq "$last"); do
     echo "{\"type\":\"StakeDeposited\",\"payload\":{\"staker\":\"$(dsdn key 6.key)\",\"beneficiary\":\"$(dsdn key 6.key)\",\"role\":2,
         \"amount\":{\"asset\":0,\"units\":\"9000000000000000\"},\"proof\":null}}" >stake.json
     dsdn sign stake.json --genesis genesis.json --key 6.key --nonce 1 -o bundle >/dev/null 2>err || fail "no stake: $(cat err)"
-    until curl -sf -m "$patience" --data-binary @bundle "${url[$here]}/bundles" >answer; do sleep 0.1; done
+    await curl -sf -m "$patience" -o answer --data-binary @bundle "${url[$here]}/bundles" || fail "the coordinator does not accept a transaction"
 done
 sits() { status 6 && grep -q '"member":[1-9]' status.6; }
 await sits || fail "somebody new gets no seat: $(head -c 2500 status.6)"

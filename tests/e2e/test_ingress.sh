@@ -78,7 +78,7 @@ read -r film _ <film.bin.object
 read -r page _ <page.html.object
 # Both files are in the blocks that there are now.  Questions for /status do not count among the 40 of a minute.
 stored=$(text height <(url=$DSDN_DA call header.LocalHead '[]'))
-sees() { [ "$(number height <(curl -s -m "$patience" "$gate/status"))" -ge "$stored" ]; }
+sees() { [ "$(number height <(fetch "$gate/status"))" -ge "$stored" ]; }
 await sees || fail "the gateway does not see what is stored"
 
 gets 200 "/object/$film"

@@ -7,7 +7,7 @@ set -u
 . "$(dirname "$0")/cli.sh"
 build=$(dirname "$(realpath "$1")")
 source_dir=$(realpath "$(dirname "$0")/../..")
-work=$(mktemp -d)
+work=$(in_memory)
 trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 1
 root=dd515365bb48a3093278a54005dbdff76048946e7e4d10c79db50835740b1b16 # docs/how-to/embed-the-engine.md

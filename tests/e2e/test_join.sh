@@ -32,7 +32,7 @@ stop() {
     kill -9 "${pids[$1]}" && wait "${pids[$1]}" 2>/dev/null
     unset "pids[$1]"
 }
-is_ready() { curl -sf "http://127.0.0.1:${http[$1]}/ready" >/dev/null; }
+is_ready() { fetch -f "http://127.0.0.1:${http[$1]}/ready" >/dev/null; }
 becomes_ready() { await is_ready "$1" || fail "$1 is not ready: $(tail -3 "$1.log")"; }
 devnet() {
     start da dsdn-devnet --listen "127.0.0.1:${http[da]}" --home chain --skip-auth --token-file token --blocks submit \

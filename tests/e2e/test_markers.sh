@@ -61,7 +61,7 @@ coordinator
 until_says "a drill failed: too few members of the fallback layers answer" log.coordinator
 for name in b c d; do validator $name; done
 
-status() { curl -s -m "$patience" "$coordinator/status" >status; }
+status() { fetch "$coordinator/status" >status; }
 marked() { status && grep -q "\"markers\":{\"state\":\"$1\"" status; }
 
 # ---- in quiet times a batch travels as in an outage, and everybody has the same log
@@ -74,7 +74,7 @@ for log in data a; do
     await has $log || fail "$log does not get the batch of the drill"
     ends 0 dsdn-replay bisect $log primary.dsdn --to "seq:$drill"
 done
-shown() { curl -s -m "$patience" "$coordinator/metrics" >metrics && file_has 'dsdn_drill_good 1' metrics; } # of the newest one
+shown() { fetch "$coordinator/metrics" >metrics && file_has 'dsdn_drill_good 1' metrics; } # of the newest one
 await shown || fail "no drill is shown as good: $(grep drill metrics)"
 stop coordinator KILL # who is started again meets that batch once more, and takes it for no outage
 coordinator
@@ -87,7 +87,7 @@ read_by() {
     newest=$(number head info)
     status && [ "$(number height status)" -ge $((newest - 5)) ] || return 1
     for name; do
-        curl -s -m "$patience" "http://127.0.0.1:${port[http.$name]}/status" >"status.$name"
+        fetch "http://127.0.0.1:${port[http.$name]}/status" >"status.$name"
         [ "$(number height "status.$name")" -ge $((newest - 5)) ] || return 1
     done
 }
@@ -126,7 +126,7 @@ declare_set() { # MEMBERS
 succeeds declare_set a b d
 succeeds curl -sf -m "$patience" --data-binary @bundle "$coordinator/bundles"
 set_of() { # NAME SET
-    curl -s -m "$patience" "http://127.0.0.1:${port[http.$1]}/status" >"status.$1" && grep -q "\"set\":$2," "status.$1"
+    fetch "http://127.0.0.1:${port[http.$1]}/status" >"status.$1" && grep -q "\"set\":$2," "status.$1"
 }
 await set_of d 1 || fail "the new member is none: $(cat status.d)"
 await set_of c null || fail "the old one is one still: $(cat status.c)"
@@ -137,7 +137,7 @@ await read_by b d || fail "not all read the primary: $(cat status status.[bd])"
 stop devnet KILL
 await marked open || fail "the new set certifies nothing: $(grep -o '"fallback":.*"node":' status)"
 stop d KILL
-refused() { curl -s -m "$patience" "http://127.0.0.1:${port[http.c]}/status" | grep -q 'in no set that certifies'; }
+refused() { fetch "http://127.0.0.1:${port[http.c]}/status" | grep -q 'in no set that certifies'; }
 await refused || fail "the old member signs: $(cat status.c)"
 status
 stands=$(number next status)

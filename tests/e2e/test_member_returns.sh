@@ -42,7 +42,7 @@ until_says "serving the declared checkpoint" c.log
 
 { kill -9 "${pid[c]}" && wait "${pid[c]}"; } 2>/dev/null
 away=$(info head)
-has_read() { curl -sm "$patience" "$(text listening "$1.out")/status" >status && [ "$(number height status)" -ge "$head" ]; }
+has_read() { fetch "$(text listening "$1.out")/status" >status && [ "$(number height status)" -ge "$head" ]; }
 while [ "$(info tail)" -le "$away" ]; do
     call devnet.Produce '[30]' >produced
     head=$(number result produced)
@@ -54,7 +54,7 @@ dsdn key alone.key >/dev/null
 start alone dsdn-validator --genesis genesis.json --da "$url" --key alone.key --data alone --listen 127.0.0.1:0 --http "$alone"
 member c
 until_says "continuing from the checkpoint" c.log
-signs() { curl -sfm "$patience" "$(text listening <(tail -n 1 c.out))/ready" >ready; }
+signs() { fetch -f "$(text listening <(tail -n 1 c.out))/ready" >ready; }
 await signs || fail "the member is not ready: $(cat ready)"
 
 has_a_reason() { curl -sm "$patience" "http://$alone/ready" >ready && ! file_has CATCHING_UP ready; }

@@ -94,7 +94,7 @@ says "of another branch: back to batch 12" said
 [ "$(sql "SELECT count(*), max(sequence), sum(events) FROM dsdn.batch")" = "19|18|$(sql "SELECT event_count FROM dsdn.head")" ] || fail "batches of two branches"
 equal grows
 # Without a server it is not ready, says so once, and goes on when there is one again.
-ready() { curl -s -m 5 "$(text listening line)/ready"; }
+ready() { fetch "$(text listening line)/ready"; }
 ready_is() { [[ $(ready) = *"\"ready\":$1"* ]]; }
 await ready_is true || fail "not ready: $(ready)"
 ends_with postgres KILL
@@ -166,7 +166,7 @@ is_taken() {
 for part in part.*; do await is_taken "$part" || fail "$part: $(cat answer)"; done
 has_all() { [ "$(sql "SELECT event_count FROM dsdn.head")" = $((20 * (kills + 1))) ]; }
 await has_all || fail "events are missing: $(sql "SELECT event_count FROM dsdn.head") $(tail -3 said)"
-is_ready() { curl -s -m 5 "$at/ready" | grep -q '"ready":true'; }
+is_ready() { fetch "$at/ready" | grep -q '"ready":true'; }
 await is_ready || fail "not ready: $(curl -s "$at/ready") $(tail -3 said)"
 ends_with mirror TERM || fail "SIGTERM: exit $? ($(tail -3 said))"
 equal mirror/log

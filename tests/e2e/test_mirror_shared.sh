@@ -28,7 +28,7 @@ mirror() { # ARGUMENTS...: in the background
     pid[mirror]=$!
     wait_line line
 }
-ready() { curl -s -m 5 "$(text listening line)/ready"; }
+ready() { fetch "$(text listening line)/ready"; }
 ready_has() { [[ $(ready) = *"$1"* ]]; }
 reports() { await ready_has "$1" || fail "no \"$1\" in /ready: $(ready)"; }
 gives() { [ "$(sql "$2" 2>&1)" = "$1" ]; }

@@ -82,7 +82,7 @@ dsdn get letter -o back -q 2>err && fail "a file that exists is replaced"
 
 "$run" kill 3
 "$run" kill 4
-timeout 30 dsdn get film -o none >out 2>err
+timeout "$patience" dsdn get film -o none >out 2>err
 got=$?
 [ $got = 2 ] || fail "get without any node ends with $got: $(cat err)"
 grep -q 'none of the nodes that have it runs' err || fail "get without any node: $(cat err)"
@@ -113,7 +113,7 @@ kill -CONT "$slow"
 cmp film back || fail "film is another"
 
 # A disk that vanished is told, and so is its return.
-ready() { curl -s -m 60 "http://127.0.0.1:$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' network/node-1.out)/ready"; }
+ready() { fetch "http://127.0.0.1:$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' network/node-1.out)/ready"; }
 tells() { ready | grep -q "$1"; }
 await tells '"ready":true' || fail "/ready does not say that it is: $(ready)"
 mv network/node-1/chunks network/node-1/away
@@ -125,7 +125,7 @@ await tells '"ready":true' || fail "/ready does not say that it is: $(ready)"
 dsdn rent pay 1 -q >out 2>err || fail "rent: $(cat err)" # who paid enough uploads without it
 "$run" kill coordinator
 head -c 70000 /dev/urandom >late
-timeout 50 dsdn upload late >stored 2>err &
+timeout "$patience" dsdn upload late >stored 2>err &
 upload=$!
 until_says "waiting for the log" err
 dsdn status film >out 2>&1 || fail "status beside an upload: $(cat out)"
@@ -175,7 +175,7 @@ storage-cli put letter -q >hashes 2>err || fail "put again: $(cat err)"
 cmp first hashes || fail "the same file has other chunks"
 
 # ---- what cannot be stored in one way can be in another, though it was begun
-timeout 50 dsdn upload late --copies 9 >out 2>err &
+timeout "$patience" dsdn upload late --copies 9 >out 2>err &
 until_says " of 9, waiting for a node in " err # also where nobody sees a line that changes
 kill $!
 wait $! && fail "nine copies on four nodes"

@@ -34,7 +34,7 @@ stop() {
 
 # figure N GROUP NAME: of a node's /status
 figure() {
-    curl -s -m "$patience" "http://127.0.0.1:${http[$1]}/status" | grep -o "\"$2\":{[^}]*}" | grep -o "\"$3\":[0-9]*" | sed 's/.*://'
+    fetch "http://127.0.0.1:${http[$1]}/status" | grep -o "\"$2\":{[^}]*}" | grep -o "\"$3\":[0-9]*" | sed 's/.*://'
 }
 
 # until_all SUM GROUP NAME NODES...: the figures of these nodes come to add up to it.
@@ -60,7 +60,7 @@ is_settled() {
     local n held=0 stored=0 moving=0
     seen=
     for n in 0 1 2 3; do
-        curl -s -m "$patience" "http://127.0.0.1:${http[$n]}/status" >status || return 1
+        fetch "http://127.0.0.1:${http[$n]}/status" >status || return 1
         held=$((held + $(number held status))) stored=$((stored + $(number stored_cnt status)))
         moving=$((moving + $(number wanted status) + $(number leaving status)))
         seen+="$(number held status) $(number stored_cnt status) $(number wanted status) $(number leaving status); "
@@ -109,7 +109,7 @@ is_ready() { [ "$(curl -s -o answer -w '%{http_code}' "http://127.0.0.1:${http[0
 await is_ready || fail "not ready: $(cat answer)"
 promised() { [ "$(figure 0 disk room_bytes)" -le $((2 << 30)) ]; } # the log has its capacity, and --quota may only be less
 await promised || fail "a node of 2 GB takes $(figure 0 disk room_bytes) bytes"
-measured() { curl -s "http://127.0.0.1:${http[0]}/metrics" | grep -q "^dsdn_ready 1$"; }
+measured() { fetch "http://127.0.0.1:${http[0]}/metrics" | grep -q "^dsdn_ready 1$"; }
 await measured || fail "no metrics"
 refuses 2 LOCKED dsdn-node run --data node0 --listen 127.0.0.1:0 --http 127.0.0.1:0
 

@@ -26,7 +26,7 @@ serve() { # OPTION...
     export DSDN_COORDINATOR_URL
     await dsdn-coordinator node list >out 2>err || fail "the coordinator does not start: $(tail -3 log.coordinator)"
 }
-get() { curl -s -m "$patience" "$DSDN_COORDINATOR_URL$1" >answer; }
+get() { fetch "$DSDN_COORDINATOR_URL$1" >answer; }
 post() { # STATUS PATH BODY [CURL-OPTION...]
     local code
     code=$(curl -s -m "$patience" -o answer -w '%{http_code}' --data-binary "$3" "${@:4}" "$DSDN_COORDINATOR_URL$2")
@@ -135,7 +135,7 @@ post 200 /scheduler/config '{"w_cpu":2}'
 
 # ---- the log needs two of three signatures, and this coordinator waits for all ----
 validator_at() { # NAME KEY LEAST
-    curl -sf -m "$patience" "http://127.0.0.1:${http[$1]}/status" >"status.$1" && [ "$(number "$2" "status.$1")" -ge "$3" ]
+    fetch -f "http://127.0.0.1:${http[$1]}/status" >"status.$1" && [ "$(number "$2" "status.$1")" -ge "$3" ]
 }
 applied() { get /status && [ "$(number events answer)" -ge "$1" ]; }
 publish() { # SEED

@@ -112,7 +112,7 @@ if [ -n "$receipt" ]; then
 fi
 curl -s "$gateway/receipt/$node" | grep -q RECEIPT_UNKNOWN || fail "a receipt that is none"
 curl -s "$gateway/chain/get_stake/$node" | grep -q '"summary":{"stake":"50000000000"}' || fail "stake by HTTP"
-standing() { curl -s "$gateway/chain/$1/$node" | sed 's/,"audit":.*//'; } # how far the log is may change in between
+standing() { fetch "$gateway/chain/$1/$node" | sed 's/,"audit":.*//'; } # how far the log is may change in between
 [ "$(standing check_slashing_status)" = "$(standing get_slashing_status)" ] || fail "two names of one question have two answers"
 curl -s "$gateway/lease/$(dsdn keys)" | grep -q '"step":"lasts"' || fail "a lease by HTTP"
 
@@ -126,7 +126,7 @@ DSDN_NODE_CLAIM_BY_HAND=1 "$run" again $n
 waits() { # the operator has other nodes, too, which claim by themselves
     dsdn-node collect --data "network/node-$n" >out 2>&1
     for receipt in $(claimable | grep -vxFf before); do
-        ! curl -s "$gateway/receipt/$receipt" | grep -q "\"node\":\"$node\"" || return 0
+        ! fetch "$gateway/receipt/$receipt" | grep -q "\"node\":\"$node\"" || return 0
     done
     return 1
 }

@@ -145,6 +145,6 @@ await status_says wait "done by node" || fail "no result: $(dsdn status)"
 "$run" kill 4
 DSDN_NODE_COMPUTE_CGROUP=$work "$run" again 4
 http=$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' network/node-4.out)
-unable() { curl -s -m "$patience" "http://127.0.0.1:$http/ready" | grep -q '"ISOLATION".*lacks memory.max'; }
+unable() { fetch "http://127.0.0.1:$http/ready" | grep -q '"ISOLATION".*lacks memory.max'; }
 await unable || fail "it is ready: $(curl -s "http://127.0.0.1:$http/ready")"
 grep -q "no program can be isolated here" network/node-4.log || fail "it does not say so"

@@ -31,7 +31,7 @@ same "a coordinator's log" $published "$(root coordinator/log --genesis genesis.
 same "a follower's state" $published "$(root follower --genesis genesis.json)"
 
 "$bin/dsdn-devnet" --listen 127.0.0.1:0 --home devnet --blocks demand --skip-auth >devnet.out 2>>messages &
-for _ in $(seq 300); do [ -s devnet.out ] && break; sleep 0.1; done
+for _ in $(seq 1200); do [ -s devnet.out ] && break; sleep 0.1; done
 url=$(sed -n 's/.*"url": *"\([^"]*\)".*/\1/p' devnet.out)
 height=$(curl -s --max-time 30 -d '{"jsonrpc":"2.0","id":1,"method":"header.LocalHead","params":[]}' "$url" |
     sed -n 's/.*"height": *"\([0-9]*\)".*/\1/p' | head -1)

@@ -30,7 +30,7 @@ run() { # NAME PROGRAM ARGUMENTS...: its address comes to ${at[NAME]}
     at[$1]=$(text listening "line.$1")
     at[$1]=${at[$1]:-http://127.0.0.1:$(number http "line.$1")}
     is_ready() { curl -sf -m "$patience" -o /dev/null "${at[$name]}/ready"; }
-    await is_ready || fail "$1 is not ready: $(curl -s "${at[$1]}/ready") $(tail -n 3 "log.$1")"
+    await is_ready || fail "$1 is not ready: $(fetch "${at[$1]}/ready") $(tail -n 3 "log.$1")"
 }
 run coordinator dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --delay 50 \
     --listen 127.0.0.1:0

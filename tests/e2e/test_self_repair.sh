@@ -72,7 +72,7 @@ run_node() {
         --listen "127.0.0.1:${port[$1]}" --http 127.0.0.1:0
 }
 health_is() { # health_is NODE true|false
-    curl -s -m "$patience" "$coordinator/node/${id[$1]}/health" >health && file_has "\"reachable\":$2" health
+    fetch "$coordinator/node/${id[$1]}/health" >health && file_has "\"reachable\":$2" health
 }
 add_node() {
     port[$1]=$(free_port)
@@ -84,7 +84,7 @@ add_node() {
     run_node "$1"
     await health_is "$1" true || fail "node $1 is not reached: $(cat health)"
 }
-metric() { curl -s -m "$patience" "$coordinator/metrics" | sed -n "s/^dsdn_$1 //p"; }
+metric() { fetch "$coordinator/metrics" | sed -n "s/^dsdn_$1 //p"; }
 metric_is() { [ "$(metric "$1")" = "$2" ]; }
 metric_above() { [ "$(metric "$1")" -gt "$2" ]; }
 events() { # events EXPRESSION: how many the log has

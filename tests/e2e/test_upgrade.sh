@@ -22,7 +22,8 @@ produce() {
 
 # until_true COMMAND...: a block after the other, until it succeeds.
 until_true() {
-    for _ in $(seq 600); do
+    local end=$((SECONDS + patience))
+    while [ $SECONDS -lt $end ]; do
         "$@" && return
         [ -z "$url" ] || produce 1
         sleep 0.05
@@ -69,7 +70,7 @@ post() {
 }
 # in_log N: so many events are in the log.
 in_log() {
-    curl -s -m "$patience" "$http/status" >status
+    fetch "$http/status" >status
     [ "$(member events status)" = "$1" ]
 }
 
