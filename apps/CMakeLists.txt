@@ -32,4 +32,4 @@ endforeach()
 
 # Prints docs/reference/ from the programs' own tables; scripts/reference writes the files.
 add_executable(dsdn-reference reference.c)
-target_link_libraries(dsdn-reference PRIVATE dsdn_build dsdn_roles dsdn_statemachine dsdn_log)
+target_link_libraries(dsdn-reference PRIVATE dsdn_build dsdn_views dsdn_roles dsdn_statemachine dsdn_log)

@@ -6,15 +6,12 @@
  *     dsdn-reference          the names, one a line */
 #include "log/genesis.h"
 #include "log/kind.h"
-#include "roles/dsdn.h"
-#include "roles/neutral/neutral.h"
+#include "statemachine/system.h"
+#include "views/catalogues.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
-
-static const struct dsdn_catalogue *const catalogues[] = {&dsdn_catalogue, &neutral_catalogue};
-enum { CATALOGUE_CNT = sizeof catalogues / sizeof catalogues[0] };
 
 /* ---- Markdown -------------------------------------------------------------------------------- */
 
@@ -114,11 +111,11 @@ static void print_events(void)
 {
     title("Events", "Every event of every catalogue. docs/formats/wire.md specifies how each kind of field is encoded.\n"
                     "docs/formats/reducers.md specifies the effects of the events of the dsdn catalogue.");
-    for (size_t c = 0; c < CATALOGUE_CNT; c++) {
-        const struct dsdn_event_table *t = catalogues[c]->events;
+    for (size_t c = 0; catalogues[c].catalogue; c++) {
+        const struct dsdn_event_table *t = catalogues[c].catalogue->events;
         printf("\n## Catalogue %s\n\n| type | event | version | family | author |\n| --- | --- | --- | --- | "
                "--- |\n",
-               catalogues[c]->name);
+               catalogues[c].catalogue->name);
         for (uint32_t i = 0; i < t->event_cnt; i++) {
             const struct dsdn_event_desc *e = &t->events[i];
             printf("| 0x%04x | %s | %u | %s | ", e->type, e->name, e->version, e->family);
@@ -251,11 +248,11 @@ static void print_tables(void)
     title("Tables", "Every table of every catalogue. docs/formats/state.md specifies how each kind of column is encoded.\n"
                     "Columns marked *added* were introduced after their table.");
     puts("\n## Role system, in every catalogue");
-    for (uint32_t i = 0; i < DSDN_SYSTEM_TABLES; i++) table(&dsdn_catalogue, &dsdn_sys_tables[i]);
-    for (size_t c = 0; c < CATALOGUE_CNT; c++) {
-        printf("\n## Catalogue %s\n", catalogues[c]->name);
-        for (uint32_t i = 0; i < catalogues[c]->table_cnt; i++)
-            table(catalogues[c], &catalogues[c]->tables[i]);
+    for (uint32_t i = 0; i < DSDN_SYSTEM_TABLES; i++) table(catalogue_default(), &dsdn_sys_tables[i]);
+    for (size_t c = 0; catalogues[c].catalogue; c++) {
+        printf("\n## Catalogue %s\n", catalogues[c].catalogue->name);
+        for (uint32_t i = 0; i < catalogues[c].catalogue->table_cnt; i++)
+            table(catalogues[c].catalogue, &catalogues[c].catalogue->tables[i]);
     }
     puts("\n## Memory\n\n"
          "Bytes of memory per live row on x86-64. The hash table has 2 to 8 slots of 8 bytes per row, "
@@ -266,10 +263,10 @@ static void print_tables(void)
          "root is computed; the last column includes them.\n\n"
          "| table | row | slots | indexes, groups | without roots | with roots |\n| --- | --- | --- | --- | "
          "--- | --- |");
-    memory(&dsdn_catalogue, 0, DSDN_SYSTEM_TABLES);
-    for (size_t c = 0; c < CATALOGUE_CNT; c++) {
-        if (catalogues[c] != &dsdn_catalogue) printf("| *catalogue %s* | | | | | |\n", catalogues[c]->name);
-        memory(catalogues[c], DSDN_SYSTEM_TABLES, DSDN_SYSTEM_TABLES + catalogues[c]->table_cnt);
+    memory(catalogue_default(), 0, DSDN_SYSTEM_TABLES);
+    for (size_t c = 0; catalogues[c].catalogue; c++) {
+        if (c) printf("| *catalogue %s* | | | | | |\n", catalogues[c].catalogue->name);
+        memory(catalogues[c].catalogue, DSDN_SYSTEM_TABLES, DSDN_SYSTEM_TABLES + catalogues[c].catalogue->table_cnt);
     }
 }
 
@@ -312,20 +309,20 @@ static void print_outcomes(void)
         text(dsdn_outcome_doc(i));
         puts(" |");
     }
-    for (size_t c = 0; c < CATALOGUE_CNT; c++) {
+    for (size_t c = 0; catalogues[c].catalogue; c++) {
         printf("\n## Precondition codes of catalogue %s\n\nThese codes accompany outcome %u, PRECONDITION; every "
                "other outcome has "
                "code 0.\n\n| code | name | meaning |\n| --- | --- | --- |\n",
-               catalogues[c]->name, DSDN_OUTCOME_PRECONDITION);
-        for (const struct dsdn_code_name *code = catalogues[c]->codes; code && code->name; code++) {
+               catalogues[c].catalogue->name, DSDN_OUTCOME_PRECONDITION);
+        for (const struct dsdn_code_name *code = catalogues[c].catalogue->codes; code && code->name; code++) {
             printf("| %u | %s | ", code->code, code->name);
             text(code->doc);
             puts(" |");
         }
-        if (!catalogues[c]->deadlines) continue;
+        if (!catalogues[c].catalogue->deadlines) continue;
         printf("\n## Deadlines of catalogue %s\n\n| kind | name | what happens |\n| --- | --- | --- |\n",
-               catalogues[c]->name);
-        for (const struct dsdn_deadline_kind *kind = catalogues[c]->deadlines; kind->name; kind++) {
+               catalogues[c].catalogue->name);
+        for (const struct dsdn_deadline_kind *kind = catalogues[c].catalogue->deadlines; kind->name; kind++) {
             printf("| %u | %s | ", kind->kind, kind->name);
             text(kind->doc);
             puts(" |");

@@ -1,8 +1,8 @@
 #include "services/host/follower.h"
 
 #include "net/clock.h"
-#include "roles/dsdn.h"
 #include "roles/tables.h"
+#include "views/catalogues.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -23,7 +23,7 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
 {
     const char *trusted = f->options.trusted;
     uint8_t root[32];
-    struct dsdn_follow_options follow = {.catalogue = &dsdn_catalogue,
+    struct dsdn_follow_options follow = {.catalogue = catalogue_of_genesis(&f->genesis),
                                          .dir = dir,
                                          .genesis = {f->genesis.bytes, f->genesis.len},
                                          .jobs = 2,
@@ -94,6 +94,9 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     if (rc) return rc;
     if (!f->genesis.event.da_chain_id.len)
         return dsdn_fail(error, DSDN_E_USAGE, "the network of this genesis has no primary to follow");
+    const struct dsdn_catalogue *catalogue = catalogue_of_genesis(&f->genesis);
+    if (!options->any_catalogue && catalogue != catalogue_default())
+        return dsdn_fail(error, DSDN_E_USAGE, "this program cannot follow a log of catalogue %s", catalogue->name);
     rc = make_dir(dir, options->dir, "", error);
     if (!rc) rc = make_dir(log, options->dir, "/log", error);
     if (!rc) rc = make_dir(primary, options->dir, "/primary", error);

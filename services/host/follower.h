@@ -31,6 +31,7 @@ struct follower_options {
      * (join.h); may be NULL. */
     const struct coordinators *coordinators;
     void (*switching)(void *self, const char *notice);
+    bool any_catalogue; /* false: the program reads the tables of the default catalogue (views/catalogues.h) */
     bool attests; /* this program declares roots (statemachine/follow.h) */
     uint32_t poll_ms; /* 0: 1,000 */
     const char *fallback; /* layers to read from while the primary is away (layer.h); NULL: those of `coordinators` */

@@ -1,7 +1,6 @@
 #include "services/host/join_fetch.h"
 
 #include "adapters/primary.h"
-#include "roles/dsdn.h"
 #include "sinks/join/declare.h"
 #include "statemachine/checkpoint.h"
 
@@ -23,7 +22,8 @@ int join_need_of(struct dsdn_follow *follow, struct join_need *need, struct dsdn
     const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(follow));
     struct dsdn_store_info log;
     dsdn_store_info(dsdn_follow_store(follow), &log);
-    *need = (struct join_need){.log_end = log.next_sequence, .height = dsdn_follow_want(follow)};
+    *need = (struct join_need){.catalogue = dsdn_engine_catalogue(dsdn_follow_engine(follow)),
+                               .log_end = log.next_sequence, .height = dsdn_follow_want(follow)};
     (void)dsdn_declared_newest(s, &need->recorded);
     (void)dsdn_follow_attestable(follow, &need->computed.sequence, need->computed.root);
     return dsdn_signers_of(s, &need->signers, error);
@@ -66,7 +66,7 @@ static int step_to(struct climb *c, const struct offered_checkpoint *offered, st
     /* The file of the previous step is overwritten by now, so this one cannot just be skipped. */
     if (rc == DSDN_E_NOT_FOUND && c->found->checkpoint)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "it was listed, but is no longer served");
-    if (!rc) rc = dsdn_checkpoint_restore(&dsdn_catalogue, &options, &dsdn_io_system, c->path, &engine, NULL, error);
+    if (!rc) rc = dsdn_checkpoint_restore(c->need->catalogue, &options, &dsdn_io_system, c->path, &engine, NULL, error);
     if (rc) return rc;
     const struct dsdn_state *s = dsdn_engine_state(engine);
     const struct dsdn_sys_row_head *head = dsdn_head(s);

@@ -7,6 +7,7 @@
 #include "statemachine/follow.h"
 
 struct join_need {
+    const struct dsdn_catalogue *catalogue;
     struct dsdn_signers signers;
     uint64_t log_end; /* batches that the log has */
     uint64_t height;  /* of Celestia, to be read next */

@@ -2,8 +2,8 @@
 
 #include "log/archive.h"
 #include "log/batch.h"
-#include "roles/dsdn.h"
 #include "statemachine/checkpoint.h"
+#include "views/catalogues.h"
 
 #include <errno.h>
 #include <sys/random.h>
@@ -95,14 +95,14 @@ int feed_seek(struct feed *f, uint64_t next, struct dsdn_error *error)
         return dsdn_fail_errno(error, errno, "random bytes");
     dsdn_engine_free(f->engine);
     f->engine = NULL;
-    int rc =
-        dsdn_checkpoint_nearest(&dsdn_catalogue, &restore, f->store, f->path, next, &f->engine, &info, path);
+    const struct dsdn_catalogue *catalogue = catalogue_of_genesis(&f->genesis);
+    int rc = dsdn_checkpoint_nearest(catalogue, &restore, f->store, f->path, next, &f->engine, &info, path);
     if (rc && f->source->first)
         return dsdn_fail_at(error, DSDN_E_INCOMPLETE, f->path, DSDN_NO_OFFSET,
                             "the log begins at batch %llu, and the state before it is not here",
                             (unsigned long long)f->source->first);
     if (rc) {
-        rc = dsdn_engine_new(&dsdn_catalogue, &engine, &f->engine, error);
+        rc = dsdn_engine_new(catalogue, &engine, &f->engine, error);
         if (!rc) rc = dsdn_engine_genesis(f->engine, f->genesis.bytes, f->genesis.len, error);
     }
     struct dsdn_replay_options options = {.jobs = JOBS, .end = next, .interrupted = f->stopped};

@@ -2,6 +2,8 @@
 #include "services/mirror/program.h"
 
 #include "roles/dsdn.h"
+#include "views/catalogues.h"
+#include "log/typed.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -341,7 +343,7 @@ static void on_switching(void *self, const char *notice)
     p->caught_up = false;
 }
 
-static int open_follower(struct program *p, struct dsdn_error *error)
+static int open_follower(struct program *p, const char *genesis, struct dsdn_error *error)
 {
     const struct options *o = p->options;
     if (!o->da || !o->genesis)
@@ -349,7 +351,7 @@ static int open_follower(struct program *p, struct dsdn_error *error)
                          o->da ? "the network's genesis file"
                                : "a node of the primary DA layer; or name a log by --log");
     struct follower_options follower = {.dir = o->data,
-                                        .genesis = o->genesis,
+                                        .genesis = genesis,
                                         .url = o->da,
                                         .token_file = o->token_file,
                                         .pin_height = o->pin_height,
@@ -358,6 +360,7 @@ static int open_follower(struct program *p, struct dsdn_error *error)
                                         .switching = on_switching,
                                         .poll_ms = (uint32_t)o->poll_ms,
                                         .fallback = o->fallback,
+                                        .any_catalogue = true,
                                         .event = on_follow,
                                         .applied = on_applied,
                                         .stopped = &p->stopped,
@@ -370,11 +373,29 @@ static int open_follower(struct program *p, struct dsdn_error *error)
     return rc;
 }
 
+/* If the genesis cannot be read, opening the log reports why. */
+static const struct dsdn_catalogue *choose_catalogue(struct program *p, const char *genesis_file)
+{
+    const struct options *o = p->options;
+    const struct dsdn_catalogue *catalogue = catalogue_default();
+    struct dsdn_genesis genesis;
+    if (o->log) {
+        if (!feed_open(&p->feed, o->log, NULL, &p->stopped, NULL)) catalogue = catalogue_of_genesis(&p->feed.genesis);
+        feed_close(&p->feed);
+    } else if (genesis_file && !dsdn_genesis_load(&genesis, &dsdn_io_system, genesis_file, NULL)) {
+        catalogue = catalogue_of_genesis(&genesis);
+        dsdn_genesis_free(&genesis);
+    }
+    return catalogue;
+}
+
 int work_open(struct program *p, struct dsdn_error *error)
 {
     const struct options *o = p->options;
-    int rc = DSDN_OK;
-    struct dsdn_mirror_options mirror = {.catalogue = &dsdn_catalogue,
+    const char *genesis = o->genesis; /* is read twice, and may be a pipe */
+    int rc = dsdn_typed_keep(&genesis, DSDN_GENESIS_MAX, error);
+    if (rc) return rc;
+    struct dsdn_mirror_options mirror = {.catalogue = choose_catalogue(p, genesis),
                                          .to = o->to,
                                          .schema = o->schema,
                                          .genesis = p->genesis,
@@ -383,7 +404,7 @@ int work_open(struct program *p, struct dsdn_error *error)
                                          .waiting = on_waiting,
                                          .self = p};
     rc = dsdn_mirror_new(&mirror, &p->mirror, error);
-    if (!rc && !o->log) rc = open_follower(p, error);
+    if (!rc && !o->log) rc = open_follower(p, genesis, error);
     if (rc || !o->log) return rc;
     rc = feed_open(&p->feed, o->log, NULL, &p->stopped, error);
     if (!rc) memcpy(p->genesis, p->feed.genesis.hash, 32);

@@ -144,7 +144,7 @@ static int set_up(void **state)
     download = sub(&data, "download");
     assert_int_equal(mkdir(sub(&data, "log").text, 0700) | mkdir(sub(&data, "log/checkpoints").text, 0700), 0);
     start_server();
-    follower = (struct join_need){.height = START, .pruned = true};
+    follower = (struct join_need){.catalogue = &dsdn_catalogue, .height = START, .pruned = true};
     need(dsdn_signers_of(dsdn_engine_state(net_state(&net, GENESIS)), &follower.signers, &error));
     lie_in_offer = NULL;
     flipped_declaration = flipped_file = downloads = 0;

@@ -1,0 +1,41 @@
+/* catalogues.h: the catalogues that the programs know, and which of them a log or a proof belongs to.
+ *
+ * To add a catalogue, add a row to the list in catalogues.c.  Replay, proofs, the mirror, the reference pages and
+ * the dashboard's slider, events and table browser then work for it. */
+#ifndef DSDN_VIEWS_CATALOGUES_H
+#define DSDN_VIEWS_CATALOGUES_H
+
+#include "log/genesis.h"
+#include "statemachine/catalogue.h"
+
+/* Groups of tables that have a dashboard page, views and explanations of their own. */
+enum catalogue_page { CATALOGUE_STORAGE = 1, CATALOGUE_MONEY = 2, CATALOGUE_COMPUTING = 4 };
+
+struct catalogue_entry {
+    const struct dsdn_catalogue *catalogue;
+    const char *profile;    /* the first bytes of the genesis field `profile`; "" matches every genesis */
+    const char *network_id; /* NULL matches every genesis */
+    const char *time_unit;  /* what a batch's time_ms counts, such as "anchor"; NULL: Unix milliseconds */
+    unsigned pages;         /* bits of enum catalogue_page */
+};
+
+/* Ends with a NULL catalogue.  The first row is the default, for a genesis that matches no other row. */
+extern const struct catalogue_entry catalogues[];
+
+const struct dsdn_catalogue *catalogue_default(void);
+
+/* Returns the catalogue of the log that starts with this genesis.  Never NULL. */
+const struct dsdn_catalogue *catalogue_of_genesis(const struct dsdn_genesis *genesis);
+/* The same choice among the rows of any list. */
+const struct catalogue_entry *catalogue_choose(const struct catalogue_entry *list,
+                                               const struct dsdn_genesis *genesis);
+
+/* Returns the catalogue that has the table of an encoded proof (statemachine/proof.h).  For a system table, an
+ * unknown table or bytes that are not a proof, it returns the default.  The proof is not checked. */
+const struct dsdn_catalogue *catalogue_of_proof(const uint8_t *proof, size_t len);
+
+/* For a catalogue that is not in the list, these return false and NULL. */
+bool catalogue_has(const struct dsdn_catalogue *catalogue, enum catalogue_page page);
+const char *catalogue_time_unit(const struct dsdn_catalogue *catalogue);
+
+#endif
