@@ -23,7 +23,6 @@ program(dsdn-mirror mirror dsdn_service_mirror)
 program(dsdn-node node dsdn_service_node)
 program(dsdn-replay replay dsdn_audit)
 program(dsdn-validator validator dsdn_service_validator)
-dsdn_embed(dsdn-replay replay/page.html page_html)
 
 # The user's program has two more names.
 foreach(name dsdn-agent storage-cli)

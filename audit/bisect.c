@@ -3,8 +3,8 @@
  * A batch names the hash of the one before it: where batch N is the same in two logs, all before it are.  So
  * hashes are enough to find where they part.  A copy can be damaged behind them, so two logs are called equal only when
  * every body has its hash.  What two programs make of them is compared by state roots, which each program is asked for. */
-#include "apps/replay/commands.h"
-#include "audit/output.h"
+#include "audit/audit.h"
+#include "views/output.h"
 #include "audit/session.h"
 
 #include "log/json.h"
@@ -28,7 +28,7 @@ struct half {
 };
 
 struct bisection {
-    const struct options *options;
+    const struct audit_options *options;
     struct half halves[2];
     bool roots;           /* compare state roots, not hashes of batches */
     uint64_t first, last; /* of the batches that both have */
@@ -53,7 +53,7 @@ static int batch_hash(struct half *h, uint64_t sequence, uint8_t out[32], struct
     return rc;
 }
 
-static int own_root(const struct options *o, struct half *h, uint64_t sequence, uint8_t out[32],
+static int own_root(const struct audit_options *o, struct half *h, uint64_t sequence, uint8_t out[32],
                     struct dsdn_error *error)
 {
     struct session session = {0};
@@ -123,7 +123,7 @@ static int same(struct bisection *b, uint64_t sequence, bool *equal, struct dsdn
              : h->engine ? engine_root(h, sequence, b->marks[i], error)
                          : own_root(b->options, h, sequence, b->marks[i], error);
     }
-    if (!rc && interrupted) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
+    if (!rc && options_stopped(b->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
     *equal = !rc && dsdn_equal32(b->marks[0], b->marks[1]);
     b->steps++;
     return rc;
@@ -148,7 +148,7 @@ static int read_whole(struct bisection *b, struct dsdn_error *error)
             if (!dsdn_equal32(hash, batch.header.body_hash))
                 rc = dsdn_fail(error, DSDN_E_BODY_HASH, "the body does not match the hash in its header");
             if (rc) dsdn_error_at(error, record.file, record.offset), dsdn_error_in(error, sequence);
-            if (!rc && interrupted) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
+            if (!rc && options_stopped(b->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
         }
         if (rc) dsdn_error_at(error, h->name, DSDN_NO_OFFSET);
     }
@@ -182,7 +182,7 @@ static int search(struct bisection *b, struct dsdn_error *error)
     return rc;
 }
 
-static int half_open(struct half *h, const char *argument, const struct options *o, struct dsdn_error *error)
+static int half_open(struct half *h, const char *argument, const struct audit_options *o, struct dsdn_error *error)
 {
     static const char mark[] = "@engine=";
     const char *at = strstr(argument, mark);
@@ -266,7 +266,7 @@ static int report(const struct bisection *b, struct dsdn_error *error)
         dsdn_text_format(t, "verdict: %s\n", verdict);
     }
     int rc = dsdn_text_status(t, error);
-    if (!rc && fwrite(t->bytes, 1, t->len, stdout) != t->len)
+    if (!rc && fwrite(t->bytes, 1, t->len, b->options->out) != t->len)
         rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
     dsdn_text_free(t);
     return rc;
@@ -274,11 +274,11 @@ static int report(const struct bisection *b, struct dsdn_error *error)
 
 static int work(struct bisection *b, struct dsdn_error *error)
 {
-    const struct options *o = b->options;
+    const struct audit_options *o = b->options;
     struct place to;
     struct half *h = b->halves;
     int rc = options_place("to", o->to, PLACE_SEQUENCE, &to, error);
-    for (int i = 0; !rc && i < 2; i++) rc = half_open(&h[i], o->arguments->items[i], o, error);
+    for (int i = 0; !rc && i < 2; i++) rc = half_open(&h[i], o->arguments.items[i], o, error);
     if (rc) return rc;
     if (!dsdn_equal32(h[0].input.genesis.hash, h[1].input.genesis.hash))
         return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the two sources belong to different networks");
@@ -302,10 +302,8 @@ static int work(struct bisection *b, struct dsdn_error *error)
     return dsdn_error_in(error, b->parts ? b->found : b->last + 1), rc;
 }
 
-int command_bisect(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_bisect(const struct audit_options *options, struct dsdn_error *error)
 {
-    const struct options *options = self;
-    (void)arguments;
     struct bisection *b = calloc(1, sizeof *b);
     if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
     b->options = options;

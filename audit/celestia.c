@@ -33,7 +33,7 @@ static int parse(struct celestia *c, const char *source, const char **ns, struct
     return dsdn_primary_check_url(c->url, error);
 }
 
-int celestia_pin(const struct options *options, const struct dsdn_genesis *genesis, uint64_t *height,
+int celestia_pin(const struct audit_options *options, const struct dsdn_genesis *genesis, uint64_t *height,
                  uint8_t hash[32], struct dsdn_error *error)
 {
     const char *text = options->trusted_header;
@@ -75,7 +75,7 @@ static void endpoint_options(const struct celestia *c, const char *url, struct d
     };
 }
 
-int celestia_bind(struct celestia *c, const char *source, const struct options *options,
+int celestia_bind(struct celestia *c, const char *source, const struct audit_options *options,
                   struct dsdn_error *error)
 {
     const char *ns;
@@ -138,10 +138,10 @@ static int ask_head(const struct celestia *c, struct dsdn_endpoint *endpoint, ui
     return rc;
 }
 
-static void warn_of_exposure(const struct dsdn_endpoint *endpoint)
+static void warn_of_exposure(const struct celestia *c, const struct dsdn_endpoint *endpoint)
 {
     if (dsdn_endpoint_exposes_token(endpoint))
-        fprintf(stderr, "dsdn-replay: warning: " DSDN_DA_TOKEN_EXPOSED "\n", endpoint->name);
+        fprintf(c->options->err, "dsdn-replay: warning: " DSDN_DA_TOKEN_EXPOSED "\n", endpoint->name);
 }
 
 int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *error)
@@ -150,11 +150,11 @@ int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *e
     int rc = dsdn_endpoint_open(&endpoint, &c->endpoint, error);
     if (rc) return rc;
     if (endpoint.token_open && !c->options->quiet)
-        fprintf(stderr, "dsdn-replay: others than its owner can read %s\n", c->options->token_file);
-    warn_of_exposure(&endpoint);
+        fprintf(c->options->err, "dsdn-replay: others than its owner can read %s\n", c->options->token_file);
+    warn_of_exposure(c, &endpoint);
     for (uint32_t i = 0; i < c->options->witness.cnt; i++) {
         struct dsdn_endpoint witness;
-        if (dsdn_endpoint_open(&witness, &c->witnesses[i], NULL) == 0) warn_of_exposure(&witness);
+        if (dsdn_endpoint_open(&witness, &c->witnesses[i], NULL) == 0) warn_of_exposure(c, &witness);
         dsdn_endpoint_close(&witness);
     }
     rc = ask_head(c, &endpoint, head, error);

@@ -6,8 +6,8 @@
 #ifndef DSDN_AUDIT_CELESTIA_H
 #define DSDN_AUDIT_CELESTIA_H
 
-#include "apps/replay/options.h"
-#include "apps/replay/progress.h"
+#include "audit/options.h"
+#include "audit/progress.h"
 #include "audit/source.h"
 
 #include "adapters/celestia/proof.h"
@@ -42,7 +42,7 @@ struct da_facts {
 /* ---- celestia.c: SOURCE, genesis and options ---- */
 
 struct celestia {
-    const struct options *options;
+    const struct audit_options *options;
     char url[DSDN_ENDPOINT_URL_MAX + 1];
     struct dsdn_genesis genesis;
     uint8_t ns[DSDN_NAMESPACE_LEN];
@@ -50,7 +50,7 @@ struct celestia {
     uint64_t pin_height; /* 0: the node's own word was asked for */
     uint8_t pin_hash[32];
     uint32_t timeout_ms;
-    struct dsdn_endpoint_options endpoint, witnesses[CLI_LIST_MAX];
+    struct dsdn_endpoint_options endpoint, witnesses[AUDIT_LIST_MAX];
 };
 
 /* celestia_named says whether an argument is a source of this kind. */
@@ -59,13 +59,13 @@ bool celestia_named(const char *source);
 /* celestia_bind reads the source, the genesis file and the options that belong to it, and asks nobody.
  * USAGE, WRONG_GENESIS; the errors of the genesis file.  celestia_release may follow in any case once *c was
  * zeroed. */
-int celestia_bind(struct celestia *c, const char *source, const struct options *options,
+int celestia_bind(struct celestia *c, const char *source, const struct audit_options *options,
                   struct dsdn_error *error);
 void celestia_release(struct celestia *c);
 
 /* celestia_pin reads --trusted-header; without it the genesis' da_start is the trusted header.  height 0:
  * "node".  USAGE. */
-int celestia_pin(const struct options *options, const struct dsdn_genesis *genesis, uint64_t *height,
+int celestia_pin(const struct audit_options *options, const struct dsdn_genesis *genesis, uint64_t *height,
                  uint8_t hash[32], struct dsdn_error *error);
 
 /* celestia_head asks the node for the newest height.  AGAIN when it cannot be reached, INCOMPLETE when the
@@ -83,6 +83,7 @@ int celestia_end(const struct celestia *c, uint64_t *to, struct dsdn_error *erro
 /* ---- celestia_follow.c: heights into a log ---- */
 
 struct feed {
+    const struct audit_options *options;
     struct dsdn_follow *follow;
     uint64_t to;     /* last height */
     uint64_t settle; /* stop when the batches below are settled; UINT64_MAX: never */
@@ -105,6 +106,7 @@ int feed_run(struct feed *feed, struct dsdn_error *error);
 
 /* A reader as the giver of heights. */
 struct feed_reader {
+    const struct audit_options *options;
     struct dsdn_reader *reader;
     uint32_t timeout_ms; /* without any height: AGAIN */
     bool whole;          /* the log is wanted from its beginning: no other place to begin is offered */
@@ -121,8 +123,8 @@ struct proofs;
 /* proofs_open checks the headers of all proofs of an archive from a trusted header on (height 0: none), held
  * against chain id and namespace of its genesis.  *out is NULL when it has no proofs.  CHAIN, PROOF,
  * SIGNATURE ... naming the height; MALFORMED; NO_MEMORY. */
-int proofs_open(struct dsdn_source *archive, const struct dsdn_genesis *genesis, uint64_t pin_height,
-                const uint8_t pin_hash[32], struct proofs **out, struct dsdn_error *error);
+int proofs_open(const struct audit_options *o, struct dsdn_source *archive, const struct dsdn_genesis *genesis,
+                uint64_t pin_height, const uint8_t pin_hash[32], struct proofs **out, struct dsdn_error *error);
 void proofs_close(struct proofs *proofs);
 
 /* proofs_get is a giver of heights. */
@@ -138,14 +140,14 @@ void proofs_result(const struct proofs *proofs, uint64_t *first, uint64_t *end, 
 /* ---- celestia_source.c: both as sources ---- */
 
 /* celestia_open follows the primary and makes in->source and in->store the log that came out. */
-int celestia_open(struct input *in, const struct options *options, struct dsdn_error *error);
+int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 
 /* archive_audit follows the proofs that the archive in *in has, compares its batches with the log that comes
  * out, and fills in->da; without proofs it does nothing. */
-int archive_audit(struct input *in, const struct options *options, struct dsdn_error *error);
+int archive_audit(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 
 /* A follower in a directory.  trusted: ROOT:FILE, behind whose state a new one begins; NULL: at genesis. */
-int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struct options *options,
+int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struct audit_options *options,
                   const char *trusted, struct dsdn_follow **follow, struct dsdn_error *error);
 
 /* A directory in TMPDIR, and its removal with all that is in it. */

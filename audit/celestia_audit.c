@@ -4,7 +4,6 @@
 #include "audit/celestia.h"
 
 #include "adapters/celestia/keep.h"
-#include "apps/replay/commands.h"
 #include "log/archive.h"
 
 #include <stdlib.h>
@@ -89,12 +88,12 @@ static int remember_place(struct proofs *p, uint64_t cursor, struct dsdn_error *
 }
 
 /* Up to the first height that is missing: what comes behind a hole cannot be followed anyway. */
-static int scan(struct proofs *p, struct dsdn_error *error)
+static int scan(struct proofs *p, const struct audit_options *o, struct dsdn_error *error)
 {
     uint64_t cnt = 0, cursor = 0, last = 0;
     int rc = DSDN_OK;
     while (!rc) {
-        if (interrupted) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped among the proofs");
+        if (options_stopped(o)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped among the proofs");
         rc = next_proof(p, &cursor, error);
         if (rc || !p->height) break;
         if (cnt && p->height > last + 1) {
@@ -111,8 +110,8 @@ static int scan(struct proofs *p, struct dsdn_error *error)
     return rc;
 }
 
-int proofs_open(struct dsdn_source *archive, const struct dsdn_genesis *genesis, uint64_t pin_height,
-                const uint8_t pin_hash[32], struct proofs **out, struct dsdn_error *error)
+int proofs_open(const struct audit_options *o, struct dsdn_source *archive, const struct dsdn_genesis *genesis,
+                uint64_t pin_height, const uint8_t pin_hash[32], struct proofs **out, struct dsdn_error *error)
 {
     char chain_id[DSDN_CELESTIA_CHAIN_ID_MAX + 1] = "";
     struct dsdn_view id = genesis->event.da_chain_id;
@@ -126,7 +125,7 @@ int proofs_open(struct dsdn_source *archive, const struct dsdn_genesis *genesis,
     p->archive = archive;
     memcpy(p->ns, genesis->event.da_namespace, DSDN_NAMESPACE_LEN);
     int rc = dsdn_celestia_audit_new(&options, &p->audit, error);
-    if (!rc) rc = scan(p, error);
+    if (!rc) rc = scan(p, o, error);
     if (rc || p->result.end == p->result.first)
         proofs_close(p);
     else

@@ -1,8 +1,6 @@
 #include "audit/celestia.h"
+#include "net/clock.h"
 
-#include "apps/replay/commands.h"
-
-#include <unistd.h>
 
 #define WAIT_MS 250u   /* between looks at the signal handler's word */
 #define TELL_MS 15000u /* a height that takes longer is reported while the run goes on waiting */
@@ -19,7 +17,7 @@ int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, st
 {
     struct feed_reader *r = self;
     enum dsdn_da_answer answer;
-    uint64_t begun = clock_ns();
+    uint64_t begun = clock_ticks();
     bool told = false;
     int rc = DSDN_OK;
     if (dsdn_reader_wanted(r->reader) != height) rc = dsdn_reader_seek(r->reader, height, error);
@@ -37,11 +35,12 @@ int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, st
             if (got && error) *error = why;
             return got;
         }
-        if (interrupted)
+        if (options_stopped(r->options))
             return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped at height %llu", (unsigned long long)height);
-        uint64_t waited_ms = (clock_ns() - begun) / 1000000;
+        uint64_t waited_ms = clock_ticks() - begun;
         if (!told && answer != DSDN_DA_FUTURE && waited_ms >= TELL_MS) {
-            fprintf(stderr, "%sdsdn-replay: still trying: %s\n", isatty(STDERR_FILENO) ? "\r\033[K" : "", why.message);
+            if (r->options->progress) r->options->progress(r->options->self, NULL);
+            fprintf(r->options->err, "dsdn-replay: still trying: %s\n", why.message);
             told = true;
         }
         if (waited_ms < r->timeout_ms) continue;
@@ -108,7 +107,7 @@ static int feed_heights(struct feed *f, struct dsdn_error *error)
             return dsdn_fail(error, DSDN_E_INCOMPLETE, "the follower stands still at height %llu",
                              (unsigned long long)status.complete);
         if (want > f->to) return DSDN_OK;
-        if (interrupted)
+        if (options_stopped(f->options))
             return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped at height %llu", (unsigned long long)want);
         int rc = f->get(f->self, want, &h, error);
         if (rc) return rc;

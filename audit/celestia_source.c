@@ -4,6 +4,7 @@
 #include "log/hash.h"
 #include "log/typed.h"
 #include "statemachine/checkpoint.h"
+#include "net/clock.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -64,7 +65,7 @@ static int make_facts(struct input *in, const struct dsdn_genesis *genesis, stru
 }
 
 /* The root that a state has to have: the one that is named; where validators vouch for it later, its own. */
-static int trusted_root(const struct options *options, const char *trusted, struct dsdn_follow_options *o,
+static int trusted_root(const struct audit_options *options, const char *trusted, struct dsdn_follow_options *o,
                         uint8_t root[32], struct dsdn_error *error)
 {
     struct dsdn_checkpoint_info info;
@@ -88,12 +89,12 @@ static int trusted_root(const struct options *options, const char *trusted, stru
     return rc;
 }
 
-int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struct options *options,
+int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struct audit_options *options,
                   const char *trusted, struct dsdn_follow **follow, struct dsdn_error *error)
 {
     uint8_t root[32];
     struct dsdn_follow_options o = {
-        .catalogue = input_catalogue(genesis),
+        .catalogue = catalogue_of_genesis(genesis),
         .dir = dir,
         .genesis = {genesis->bytes, genesis->len},
         .jobs = options_jobs(options),
@@ -102,10 +103,10 @@ int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struc
     int rc = trusted_root(options, trusted, &o, root, error);
     if (rc) return rc;
     if (getrandom(&o.hash_seed, sizeof o.hash_seed, GRND_NONBLOCK) != sizeof o.hash_seed)
-        o.hash_seed = clock_ns();
+        o.hash_seed = clock_ticks();
     rc = dsdn_follow_open(&o, follow, &report, error);
     if (!rc && report.record_lost && !options->quiet)
-        fprintf(stderr,
+        fprintf(options->err,
                 "dsdn-replay: %s: the record of the settled point is damaged; all heights are read again\n",
                 dir);
     return rc;
@@ -116,7 +117,7 @@ int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struc
 /* Fails if the node's header at da_start is not the one that the genesis names.  A node that has pruned it passes. */
 static int check_same_chain(struct celestia *c, struct dsdn_error *error)
 {
-    struct feed_reader source = {.timeout_ms = c->timeout_ms};
+    struct feed_reader source = {.options = c->options, .timeout_ms = c->timeout_ms};
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_da_height first;
     c->pin_height = c->genesis.event.da_start;
@@ -141,10 +142,11 @@ static int check_unread_node(struct celestia *c, uint64_t head, uint64_t known, 
 
 static int follow_node(struct input *in, struct celestia *c, uint64_t to, struct dsdn_error *error)
 {
-    struct feed_reader source = {.timeout_ms = c->timeout_ms};
+    struct feed_reader source = {.options = c->options, .timeout_ms = c->timeout_ms};
     struct progress progress = {0};
     struct place place = {PLACE_NONE, 0, NULL};
-    struct feed feed = {.to = to,
+    struct feed feed = {.options = c->options,
+                        .to = to,
                         .settle = UINT64_MAX,
                         .get = feed_from_reader,
                         .self = &source,
@@ -159,7 +161,7 @@ static int follow_node(struct input *in, struct celestia *c, uint64_t to, struct
     if (!rc) {
         uint64_t want = dsdn_follow_want(feed.follow);
         feed.first = want;
-        rc = progress_start(&progress, c->options, "following", want <= to ? to + 1 - want : 0, error);
+        progress_start(&progress, c->options, "following", want <= to ? to + 1 - want : 0);
     }
     if (!rc) {
         rc = feed_run(&feed, error);
@@ -171,7 +173,7 @@ static int follow_node(struct input *in, struct celestia *c, uint64_t to, struct
     return rc;
 }
 
-int celestia_open(struct input *in, const struct options *options, struct dsdn_error *error)
+int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct celestia *c = calloc(1, sizeof *c);
     uint64_t to;
@@ -242,7 +244,7 @@ static void explain_gap(struct da_facts *facts, const struct proofs *proofs, uin
                  (unsigned long long)first, (unsigned long long)end - 1, (unsigned long long)equal);
 }
 
-static int audit(struct input *in, struct proofs *proofs, const struct options *options, const char *dir,
+static int audit(struct input *in, struct proofs *proofs, const struct audit_options *options, const char *dir,
                  struct dsdn_error *error)
 {
     struct progress progress = {0};
@@ -250,7 +252,8 @@ static int audit(struct input *in, struct proofs *proofs, const struct options *
     struct dsdn_source *log = NULL;
     uint64_t first, end, trusted_end, equal = 0;
     proofs_result(proofs, &first, &end, &trusted_end);
-    struct feed feed = {.to = end - 1,
+    struct feed feed = {.options = options,
+                        .to = end - 1,
                         .settle = UINT64_MAX,
                         .get = proofs_get,
                         .self = proofs,
@@ -261,7 +264,7 @@ static int audit(struct input *in, struct proofs *proofs, const struct options *
         options_place("to", options->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &place, NULL);
     if (place.kind == PLACE_HEIGHT && place.number < feed.to) feed.to = place.number;
     int rc = feed_follow(dir, &in->genesis, options, NULL, &feed.follow, error);
-    if (!rc) rc = progress_start(&progress, options, "auditing", end - first, error);
+    if (!rc) progress_start(&progress, options, "auditing", end - first);
     if (!rc) rc = feed_run(&feed, error);
     if (!rc) rc = dsdn_store_source(dsdn_follow_store(feed.follow), &log, error);
     if (!rc) rc = compare_batches(in, log, &equal, error);
@@ -272,14 +275,14 @@ static int audit(struct input *in, struct proofs *proofs, const struct options *
     return DSDN_OK;
 }
 
-int archive_audit(struct input *in, const struct options *options, struct dsdn_error *error)
+int archive_audit(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct proofs *proofs = NULL;
     uint64_t pin_height;
     uint8_t pin_hash[32];
     char dir[INPUT_DIR_MAX] = "";
     int rc = celestia_pin(options, &in->genesis, &pin_height, pin_hash, error);
-    if (!rc) rc = proofs_open(in->source, &in->genesis, pin_height, pin_hash, &proofs, error);
+    if (!rc) rc = proofs_open(options, in->source, &in->genesis, pin_height, pin_hash, &proofs, error);
     if (rc || !proofs) return rc;
     rc = make_facts(in, &in->genesis, error);
     if (!rc) rc = temporary_directory(dir, sizeof dir, error);

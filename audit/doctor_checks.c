@@ -6,9 +6,10 @@
 #include "adapters/celestia/chain.h"
 #include "adapters/celestia/cost.h"
 #include "adapters/celestia/json_objects.h"
-#include "apps/replay/progress.h"
+#include "audit/progress.h"
 #include "log/json_value.h"
 #include "log/typed.h"
+#include "net/clock.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -368,11 +369,11 @@ static int read_heights(struct doctor *d, uint64_t height, uint64_t last, struct
     memcpy(options.pin_hash, h.hash, 32);
     int rc = dsdn_reader_new(&options, &reader, error);
     if (rc) return rc;
-    uint64_t limit_ns = UINT64_C(1000000) * (d->node.timeout_ms < READ_MS ? d->node.timeout_ms : READ_MS);
+    uint64_t limit_ms = d->node.timeout_ms < READ_MS ? d->node.timeout_ms : READ_MS;
     while (!rc && dsdn_reader_wanted(reader) <= last) {
-        uint64_t begun = clock_ns();
+        uint64_t begun = clock_ticks();
         do rc = dsdn_reader_next(reader, 250, &data, &answer, error);
-        while (rc == DSDN_E_AGAIN && answer != DSDN_DA_UNAVAILABLE && clock_ns() - begun < limit_ns);
+        while (rc == DSDN_E_AGAIN && answer != DSDN_DA_UNAVAILABLE && clock_ticks() - begun < limit_ms);
     }
     dsdn_endpoint_add_metrics(&d->endpoint.metrics, &dsdn_reader_endpoint(reader, 0)->metrics);
     dsdn_reader_free(reader);
@@ -382,7 +383,7 @@ static int read_heights(struct doctor *d, uint64_t height, uint64_t last, struct
 static void check_heights(struct doctor *d, const char *name, uint64_t first, uint64_t last, const char *which)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
-    uint64_t begun = clock_ns();
+    uint64_t begun = clock_ticks();
     char more[32] = "";
     int rc = read_heights(d, first, last, &error);
     if (last > first) snprintf(more, sizeof more, " to %llu", (unsigned long long)last);
@@ -390,7 +391,7 @@ static void check_heights(struct doctor *d, const char *name, uint64_t first, ui
         say(d, name, rc == DSDN_E_PROOF ? DOCTOR_FALSE : DOCTOR_WARNING, "%s", error.message);
     else
         say(d, name, DOCTOR_FINE, "read and verified height%s %llu%s, %s, in %llu ms", *more ? "s" : "",
-            (unsigned long long)first, more, which, (unsigned long long)((clock_ns() - begun) / 1000000));
+            (unsigned long long)first, more, which, (unsigned long long)(clock_ticks() - begun));
 }
 
 static void check_data(struct doctor *d)

@@ -14,7 +14,7 @@ int findings_open(struct run *run, struct dsdn_error *error)
     run->events_fd = -1;
     if (!path) return DSDN_OK;
     if (strcmp(path, "-") == 0) {
-        run->events_fd = dup(STDOUT_FILENO);
+        run->events_fd = dup(fileno(run->options->out));
         return run->events_fd < 0 ? dsdn_fail_errno(error, errno, "cannot write findings") : DSDN_OK;
     }
     /* Devices and pipes are there already, and that is fine; a file is not written over unasked. */
@@ -120,7 +120,7 @@ int finding_add(struct run *run, const struct dsdn_error *found, struct dsdn_err
     }
     run->findings[run->finding_cnt++] = *found;
     progress_hide(&run->progress);
-    command_error(found, run->progress.color);
+    if (run->options->problem) run->options->problem(run->options->self, found);
     if (run->events_fd < 0) return DSDN_OK;
     dsdn_text_init(&text, LINE_BYTES, 0);
     dsdn_text_open(&text, '{');
@@ -183,7 +183,7 @@ int findings_scan(struct run *run, uint64_t sequence, struct dsdn_error *error)
     int rc = s.cache ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a cache of checked keys");
     bool there = false; /* the source stands at `sequence` */
     /* A source that cannot step over its damage (a stream) ends the search. */
-    while (!rc && ++sequence < end && run->finding_cnt < run->options->max_errors && !interrupted) {
+    while (!rc && ++sequence < end && run->finding_cnt < run->options->max_errors && !options_stopped(run->options)) {
         struct dsdn_error found = DSDN_ERROR_INIT;
         struct dsdn_record record;
         int fault = there ? DSDN_OK : dsdn_source_seek(source, sequence, &found);

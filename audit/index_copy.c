@@ -1,9 +1,10 @@
 #include "audit/index_copy.h"
 
 #include "audit/celestia.h"
-#include "audit/output.h"
+#include "views/output.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <sys/stat.h>
 
 enum { ATTEMPTS = 10 };
@@ -13,7 +14,7 @@ static int copy_unchanged(const char *from, const char *to, struct dsdn_error *e
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
         struct stat before, after;
         if (stat(from, &before) != 0) return dsdn_fail_errno(error, errno, "cannot read the index %.200s", from);
-        int rc = output_copy(from, to, error);
+        int rc = output_copy(from, NULL, to, error);
         if (rc) return rc;
         if (stat(from, &after) == 0 && before.st_mtim.tv_sec == after.st_mtim.tv_sec &&
             before.st_mtim.tv_nsec == after.st_mtim.tv_nsec)

@@ -1,6 +1,5 @@
 /* more.c: --follow: a source that grows. */
 #include "audit/celestia.h"
-#include "apps/replay/commands.h"
 #include "audit/session.h"
 
 #include <stdlib.h>
@@ -10,13 +9,13 @@
 #define PRIMARY_MS 1000u /* and at a primary */
 
 /* A signal ends the wait. */
-static void pause_ms(unsigned ms)
+static void pause_ms(const struct audit_options *options, unsigned ms)
 {
     struct timespec left = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000};
-    if (!interrupted) nanosleep(&left, NULL);
+    if (!options_stopped(options)) nanosleep(&left, NULL);
 }
 
-int input_grows(const struct input *in, const struct options *options, struct dsdn_error *error)
+int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     if (in->kind != INPUT_LOG && in->kind != INPUT_DA)
         return dsdn_fail(error, DSDN_E_USAGE,
@@ -28,10 +27,10 @@ int input_grows(const struct input *in, const struct options *options, struct ds
 }
 
 /* The directory of --state is read here, and written by another look at the primary. */
-static int read_on(struct input *in, const struct options *options, struct dsdn_error *error)
+static int read_on(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct input again;
-    struct options *quietly = malloc(sizeof *quietly);
+    struct audit_options *quietly = malloc(sizeof *quietly);
     if (!quietly) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to go on");
     *quietly = *options;
     quietly->quiet = true;
@@ -43,21 +42,21 @@ static int read_on(struct input *in, const struct options *options, struct dsdn_
     return DSDN_OK;
 }
 
-int input_more(struct input *in, const struct options *options, struct dsdn_error *error)
+int input_more(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     bool told = false;
-    pause_ms(in->kind == INPUT_DA ? PRIMARY_MS : LOG_MS);
-    while (in->kind == INPUT_DA && !interrupted) {
+    pause_ms(options, in->kind == INPUT_DA ? PRIMARY_MS : LOG_MS);
+    while (in->kind == INPUT_DA && !options_stopped(options)) {
         struct dsdn_error found = DSDN_ERROR_INIT;
         int rc = read_on(in, options, &found);
         if (rc == DSDN_E_INTERRUPTED) break;
         /* A node that is away for a while ends nothing. */
         if (rc && rc != DSDN_E_AGAIN) return *error = found, rc;
-        if (!rc && told) fprintf(stderr, "dsdn-replay: the primary answers again\n");
+        if (!rc && told) fprintf(options->err, "dsdn-replay: the primary answers again\n");
         if (!rc) break;
-        if (!told) command_error(&found, use_color(options));
+        if (!told && options->problem) options->problem(options->self, &found);
         told = true;
-        pause_ms(PRIMARY_MS);
+        pause_ms(options, PRIMARY_MS);
     }
     return DSDN_OK;
 }
@@ -72,7 +71,7 @@ static int replay_once(struct session *s, const struct dsdn_replay_options *repl
     return dsdn_replay(s->engine, s->input->source, replay, &result, error);
 }
 
-int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct options *options,
+int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
                    int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error)
 {
     for (;;) {
@@ -83,8 +82,8 @@ int session_replay(struct session *s, const struct dsdn_replay_options *replay, 
         if (rc == DSDN_E_CHAIN && strstr(error->message, "was rolled back while it was read"))
             return dsdn_fail(error, DSDN_E_AGAIN, "the newest batches were replaced by others: start again");
         if (!rc) rc = idle(replay->self, error);
-        if (rc || interrupted || session_next(s) >= replay->end) return rc;
+        if (rc || options_stopped(options) || session_next(s) >= replay->end) return rc;
         rc = input_more(s->input, options, error);
-        if (rc || interrupted) return rc;
+        if (rc || options_stopped(options)) return rc;
     }
 }

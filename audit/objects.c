@@ -1,6 +1,5 @@
 #include "audit/objects.h"
 
-#include "apps/replay/commands.h"
 #include "log/io.h"
 #include "sinks/exec/workload.h"
 
@@ -61,8 +60,9 @@ static int by_hash(const void *a, const void *b)
     return memcmp(a, b, 32);
 }
 
-int objects_open(const char *folder, struct objects **out, struct dsdn_error *error)
+int objects_open(const struct audit_options *options, struct objects **out, struct dsdn_error *error)
 {
+    const char *folder = options->objects;
     struct objects *o = calloc(1, sizeof *o);
     DIR *dir = opendir(folder);
     int rc = DSDN_OK;
@@ -78,7 +78,7 @@ int objects_open(const char *folder, struct objects **out, struct dsdn_error *er
         snprintf(path, sizeof path, "%s/%s", folder, d->d_name);
         if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || (uint64_t)st.st_size > DSDN_WASM_STORE_MAX)
             continue;
-        rc = interrupted ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped before the results")
+        rc = options_stopped(options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped before the results")
                          : add_file(o, path, error);
     }
     if (dir) closedir(dir);

@@ -8,14 +8,15 @@
  *   - batches are a chain of hashes, so none between the first and the last is left out;
  *   - each has its place, byte for byte: with a certificate of the quorum or the emergency store, or, before
  * and behind the outage, without one.  So nothing of the outage is pending. */
+#include "audit/audit.h"
 #include "audit/celestia.h"
-#include "apps/replay/commands.h"
-#include "audit/output.h"
+#include "views/output.h"
 #include "audit/verdict.h"
 
 #include "services/host/quorum_set.h"
 #include "log/hash.h"
 #include "log/typed.h"
+#include "log/archive.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -31,7 +32,7 @@ struct placed {
 };
 
 struct outage {
-    const struct options *options;
+    const struct audit_options *options;
     struct input input;
     struct proofs *proofs;
     struct quorum_set *sets; /* sets[i]: set i, from the genesis on */
@@ -216,7 +217,7 @@ static int place_all(struct outage *o, struct dsdn_error *error)
                          (unsigned long long)o->from, (unsigned long long)o->to, (unsigned long long)o->to);
     for (uint64_t h = o->from; h < end; h++) {
         struct dsdn_da_height height;
-        int rc = interrupted ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command")
+        int rc = options_stopped(o->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command")
                              : proofs_get(o->proofs, h, &height, error);
         for (uint32_t i = 0; !rc && i < height.blob_cnt; i++) rc = place(o, h, &height.blobs[i], error);
         if (rc) return rc;
@@ -341,7 +342,7 @@ static int report(const struct outage *o, int rc, const struct dsdn_error *failu
         verdict_line(t, rc, failure, good);
     }
     int failed = dsdn_text_status(t, error);
-    if (!failed && fwrite(t->bytes, 1, t->len, stdout) != t->len)
+    if (!failed && fwrite(t->bytes, 1, t->len, o->options->out) != t->len)
         failed = dsdn_fail_errno(error, errno, "cannot write to standard output");
     dsdn_text_free(t);
     return failed;
@@ -349,12 +350,12 @@ static int report(const struct outage *o, int rc, const struct dsdn_error *failu
 
 static int work(struct outage *o, struct dsdn_error *error)
 {
-    const struct options *options = o->options;
+    const struct audit_options *options = o->options;
     uint64_t pin_height;
     uint8_t pin_hash[32];
     if (!options->genesis)
         return dsdn_fail(error, DSDN_E_USAGE, "outage wants --genesis FILE: it says whose log it is");
-    int rc = input_open(&o->input, options->arguments->items[0], options, error);
+    int rc = input_open(&o->input, options->arguments.items[0], options, error);
     if (!rc && o->input.kind != INPUT_ARCHIVE)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "outage wants the file that `dsdn-coordinator fallback proof` writes");
@@ -362,7 +363,7 @@ static int work(struct outage *o, struct dsdn_error *error)
     if (!rc) rc = celestia_pin(options, &o->input.genesis, &pin_height, pin_hash, error);
     if (!rc) rc = read_sets(o, error);
     if (!rc) rc = read_batches(o, error);
-    if (!rc) rc = proofs_open(o->input.source, &o->input.genesis, pin_height, pin_hash, &o->proofs, error);
+    if (!rc) rc = proofs_open(options, o->input.source, &o->input.genesis, pin_height, pin_hash, &o->proofs, error);
     if (!rc && !o->proofs) rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the archive has no proofs of heights");
     if (!rc) rc = place_all(o, error);
     if (rc) return rc;
@@ -373,12 +374,11 @@ static int work(struct outage *o, struct dsdn_error *error)
     return rc ? rc : printed;
 }
 
-int command_outage(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_outage(const struct audit_options *options, struct dsdn_error *error)
 {
     struct outage *o = calloc(1, sizeof *o);
-    (void)arguments;
     if (!o) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
-    o->options = self;
+    o->options = options;
     int rc = work(o, error);
     proofs_close(o->proofs);
     input_close(&o->input);

@@ -5,9 +5,9 @@
  * Those that are not settled at the end follow at the end.  So nothing that stands in it has to be taken
  * back, and an interrupted recording goes on behind its last batch: the follower gets the heights before from
  * the proofs that are there. */
+#include "audit/audit.h"
 #include "audit/celestia.h"
-#include "apps/replay/commands.h"
-#include "audit/output.h"
+#include "audit/log_output.h"
 
 #include "adapters/celestia/keep.h"
 
@@ -78,7 +78,7 @@ static int on_event(void *self, const struct dsdn_follow_event *e, struct dsdn_e
  * archive may hang on one that was not recorded yet. */
 static int feed_again(struct recording *r, uint64_t to, struct dsdn_error *error)
 {
-    struct feed_reader source = {.timeout_ms = r->node.timeout_ms, .whole = true};
+    struct feed_reader source = {.options = r->node.options, .timeout_ms = r->node.timeout_ms, .whole = true};
     int rc = celestia_reader(&r->node, dsdn_follow_want(r->feed.follow), r->to, false, NULL, &source.reader,
                              error);
     r->feed.get = feed_from_reader;
@@ -100,7 +100,7 @@ static int go_on(struct recording *r, struct dsdn_error *error)
         rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, r->out.part, DSDN_NO_OFFSET,
                           "the unfinished archive belongs to another network");
     if (!rc)
-        rc = proofs_open(partial, &r->node.genesis, r->node.pin_height, r->node.pin_hash, &proofs, error);
+        rc = proofs_open(r->node.options, partial, &r->node.genesis, r->node.pin_height, r->node.pin_hash, &proofs, error);
     if (!rc && proofs) {
         proofs_result(proofs, &first, &end, &trusted_end);
         r->last = end - 1;
@@ -119,11 +119,11 @@ static int go_on(struct recording *r, struct dsdn_error *error)
 
 static int record_heights(struct recording *r, struct dsdn_error *error)
 {
-    struct feed_reader source = {.timeout_ms = r->node.timeout_ms, .whole = true};
+    struct feed_reader source = {.options = r->node.options, .timeout_ms = r->node.timeout_ms, .whole = true};
     uint64_t from = r->last ? r->last + 1 : r->node.genesis.event.da_start;
     if (from > r->to) return DSDN_OK;
-    int rc = progress_start(&r->progress, r->node.options, "recording", r->to + 1 - from, error);
-    if (!rc) rc = celestia_reader(&r->node, from, r->to, true, NULL, &source.reader, error);
+    progress_start(&r->progress, r->node.options, "recording", r->to + 1 - from);
+    int rc = celestia_reader(&r->node, from, r->to, true, NULL, &source.reader, error);
     r->feed.get = feed_from_reader;
     r->feed.self = &source;
     r->feed.to = r->to;
@@ -144,41 +144,41 @@ static int record(struct recording *r, struct dsdn_error *error)
 
 static void remark(const struct recording *r)
 {
-    const struct options *o = r->node.options;
+    const struct audit_options *o = r->node.options;
     if (o->quiet) return;
-    fprintf(stderr,
+    fprintf(o->err,
             "%s: %llu batches, heights %llu to %llu proved, %llu recorded now with %llu bytes of proofs",
             r->out.path, (unsigned long long)r->out.next, (unsigned long long)r->facts.start,
             (unsigned long long)r->facts.complete, (unsigned long long)r->recorded,
             (unsigned long long)r->proof_bytes);
     if (r->empty_cnt)
-        fprintf(stderr, " (%llu a height without blobs)",
+        fprintf(o->err, " (%llu a height without blobs)",
                 (unsigned long long)(r->empty_bytes / r->empty_cnt));
-    fputc('\n', stderr);
+    fputc('\n', o->err);
     for (uint32_t i = 0; i < r->facts.found_cnt; i++) {
         char text[1024];
         dsdn_error_format(&r->facts.found[i], text, sizeof text);
-        fprintf(stderr, "dsdn-replay: recorded as it is: %s\n", text);
+        fprintf(o->err, "dsdn-replay: recorded as it is: %s\n", text);
     }
     if (!r->facts.anchored && r->recorded)
-        fprintf(stderr, "dsdn-replay: the trusted header was taken from the node itself\n");
+        fprintf(o->err, "dsdn-replay: the trusted header was taken from the node itself\n");
 }
 
 static int open_output(struct recording *r, struct dsdn_error *error)
 {
-    const struct options *o = r->node.options;
+    const struct audit_options *o = r->node.options;
     if (log_output_is_directory(o->output))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "record writes an archive; `export` makes a log directory of one");
-    int rc = log_output_open(&r->out, o->output, &r->node.genesis, NULL, o->force, o->resume, error);
+    int rc = log_output_open(&r->out, o, &r->node.genesis, NULL, o->force, o->resume, error);
     if (rc == DSDN_E_TRUNCATED && o->resume) /* nothing whole was written: from the beginning */
-        rc = log_output_open(&r->out, o->output, &r->node.genesis, NULL, true, false, error);
+        rc = log_output_open(&r->out, o, &r->node.genesis, NULL, true, false, error);
     return rc;
 }
 
 static int work(struct recording *r, struct dsdn_error *error)
 {
-    const struct options *o = r->node.options;
+    const struct audit_options *o = r->node.options;
     char dir[INPUT_DIR_MAX];
     int rc = open_output(r, error);
     if (rc) return rc;
@@ -195,26 +195,26 @@ static int work(struct recording *r, struct dsdn_error *error)
     } else if (keep) {
         char command[8192];
         options_resume(o, command, sizeof command);
-        fprintf(stderr, "resume with: %s\n", command);
+        fprintf(o->err, "resume with: %s\n", command);
     }
     return rc;
 }
 
-int command_record(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_record(const struct audit_options *o, struct dsdn_error *error)
 {
-    const struct options *o = self;
     struct place to;
-    if (!celestia_named(arguments->items[0]))
+    if (!celestia_named(o->arguments.items[0]))
         return dsdn_fail(error, DSDN_E_USAGE, "record wants a source celestia:URL, not \"%.80s\"",
-                         arguments->items[0]);
+                         o->arguments.items[0]);
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "record wants -o ARCHIVE");
     int rc = options_place("to", o->to, PLACE_HEIGHT, &to, error);
     if (rc) return rc;
     struct recording *r = calloc(1, sizeof *r);
     if (!r) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
-    rc = celestia_bind(&r->node, arguments->items[0], o, error);
+    rc = celestia_bind(&r->node, o->arguments.items[0], o, error);
     if (!rc) rc = celestia_end(&r->node, &r->to, error);
-    r->feed = (struct feed){.settle = UINT64_MAX,
+    r->feed = (struct feed){.options = o,
+                            .settle = UINT64_MAX,
                             .height = on_height,
                             .event = on_event,
                             .listener = r,

@@ -1,15 +1,14 @@
 #include "audit/reexecute.h"
 
-#include "apps/replay/commands.h"
 #include "audit/objects.h"
 #include "log/io.h"
 #include "roles/dsdn.h"
 #include "roles/reducers.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/workload.h"
+#include "net/workers.h"
 
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -41,8 +40,7 @@ struct reexecution {
     struct result *results;
     size_t cnt, cap;
     struct objects *objects;
-    pthread_mutex_t lock;
-    size_t next; /* to be run */
+    const struct audit_options *options;
 };
 
 static const struct {
@@ -69,9 +67,7 @@ static const char *field_name(uint32_t i)
 
 struct reexecution *reexecution_new(void)
 {
-    struct reexecution *r = calloc(1, sizeof *r);
-    if (r) pthread_mutex_init(&r->lock, NULL);
-    return r;
+    return calloc(1, sizeof(struct reexecution));
 }
 
 void reexecution_free(struct reexecution *r)
@@ -80,7 +76,6 @@ void reexecution_free(struct reexecution *r)
     for (size_t i = 0; i < r->cnt; i++) free(r->results[i].list);
     free(r->results);
     objects_free(r->objects);
-    pthread_mutex_destroy(&r->lock);
     free(r);
 }
 
@@ -254,7 +249,7 @@ static const char *take(const struct reexecution *r, const uint8_t hash[32], con
     return NULL;
 }
 
-static const char *run(struct dsdn_workload *w, struct result *x, size_t cnt)
+static const char *run(const struct reexecution *r, struct dsdn_workload *w, struct result *x, size_t cnt)
 {
     struct dsdn_workload_ids ids;
     struct dsdn_wasm_image now = {.status = DSDN_WASM_RUNNING};
@@ -265,7 +260,7 @@ static const char *run(struct dsdn_workload *w, struct result *x, size_t cnt)
         return "a file of --objects has changed meanwhile, or there is no memory for it";
     int rc = dsdn_workload_begin(w, true, NULL);
     for (uint64_t step = SLICE; !rc && !now.status; step += SLICE) {
-        if (interrupted) return x->why;
+        if (options_stopped(r->options)) return x->why;
         rc = dsdn_wasm_go(w->run, step, NULL);
         dsdn_wasm_look(w->run, &now);
     }
@@ -283,25 +278,53 @@ static void run_again(const struct reexecution *r, struct result *x, size_t cnt)
     const char *why = take(r, x->ids.program, "no file of --objects is its module", &w.module, &bytes[0]);
     if (!why) why = take(r, x->ids.input_hash, "no file of --objects is its input", &w.input, &bytes[1]);
     if (!why) why = take(r, x->ids.state_root, "no file of --objects is its store", &w.store, &bytes[2]);
-    if (!why) why = run(&w, x, cnt);
+    if (!why) why = run(r, &w, x, cnt);
     dsdn_workload_end(&w);
     for (int i = 0; i < 3; i++) free(bytes[i]);
     for (size_t i = 0; i < cnt && why; i++) x[i].why = why;
 }
 
-static void *work(void *self)
+/* One workload to run again.  A job writes only to its own results. */
+struct job {
+    struct work_item item;
+    const struct reexecution *r;
+    struct result *results;
+    size_t cnt;
+};
+
+static void run_job(struct work_item *item)
 {
-    struct reexecution *r = self;
-    while (!interrupted) {
-        pthread_mutex_lock(&r->lock);
-        size_t from = r->next, end = from + (from < r->cnt);
-        while (end < r->cnt && !dsdn_zero32(r->results[end].seal)) end++;
-        r->next = end;
-        pthread_mutex_unlock(&r->lock);
-        if (from == end) break;
-        if (r->results[from].steps_max) run_again(r, &r->results[from], end - from);
+    const struct job *job = (struct job *)item;
+    if (job->results->steps_max && !options_stopped(job->r->options)) run_again(job->r, job->results, job->cnt);
+}
+
+static void job_done(struct work_item *item)
+{
+    (void)item;
+}
+
+static void no_wake(void *self)
+{
+    (void)self;
+}
+
+static int run_all(struct reexecution *r, uint64_t threads, struct dsdn_error *error)
+{
+    struct workers *workers = NULL;
+    struct job *jobs = calloc(r->cnt, sizeof *jobs);
+    if (!jobs) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu results", r->cnt);
+    if (threads > 1) (void)workers_new((uint32_t)threads, no_wake, NULL, &workers, NULL); /* else on this thread */
+    for (size_t from = 0, end; from < r->cnt; from = end) {
+        for (end = from + 1; end < r->cnt && !dsdn_zero32(r->results[end].seal);) end++;
+        jobs[from] = (struct job){{.run = run_job, .done = job_done}, r, &r->results[from], end - from};
+        if (workers)
+            workers_add(workers, WORK_USER, &jobs[from].item);
+        else
+            run_job(&jobs[from].item);
     }
-    return NULL;
+    workers_free(workers);
+    free(jobs);
+    return DSDN_OK;
 }
 
 static uint64_t count(const struct reexecution *r, enum verdict verdict)
@@ -332,20 +355,19 @@ static int judge(const struct reexecution *r, struct dsdn_error *error)
     return wrong ? DSDN_E_PROOF : DSDN_E_INCOMPLETE;
 }
 
-int reexecution_run(struct reexecution *r, const char *folder, unsigned jobs, struct dsdn_error *error)
+int reexecution_run(struct reexecution *r, const struct audit_options *options, struct dsdn_error *error)
 {
     uint64_t memory = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE),
              room = memory / 2 / RUN_BYTES;
-    pthread_t threads[JOBS_MAX];
-    unsigned cnt = 0;
-    int rc = r->cnt ? objects_open(folder, &r->objects, error) : DSDN_OK;
-    if (rc || !r->cnt) return rc;
-    while (cnt + 1 < jobs && cnt + 1 < room && cnt + 1 < r->cnt &&
-           !pthread_create(&threads[cnt], NULL, work, r))
-        cnt++;
-    work(r);
-    while (cnt) pthread_join(threads[--cnt], NULL);
-    return interrupted ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped before all results were run again")
+    uint64_t threads = options_jobs(options);
+    if (threads > room) threads = room;
+    if (threads > r->cnt) threads = r->cnt;
+    if (!r->cnt) return DSDN_OK;
+    r->options = options;
+    int rc = objects_open(options, &r->objects, error);
+    if (!rc) rc = run_all(r, threads, error);
+    if (rc) return rc;
+    return options_stopped(r->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped before all results were run again")
                        : judge(r, error);
 }
 

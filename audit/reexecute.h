@@ -3,6 +3,7 @@
 #ifndef DSDN_AUDIT_REEXECUTE_H
 #define DSDN_AUDIT_REEXECUTE_H
 
+#include "audit/options.h"
 #include "log/json.h"
 #include "statemachine/engine.h"
 
@@ -15,10 +16,10 @@ void reexecution_free(struct reexecution *r); /* NULL is fine */
 int reexecution_batch(struct reexecution *r, const struct dsdn_state *s, const struct dsdn_prepared *p,
                       struct dsdn_error *error);
 
-/* reexecution_run runs what lies in the folder, at most `jobs` workloads beside each other, and fewer where
+/* reexecution_run runs what lies in options->objects, at most options->jobs workloads beside each other, and fewer where
  * the machine's memory would not do.  Returns OK when every result came out again; PROOF when one is false;
  * INCOMPLETE when one could not be run; INTERRUPTED; errors of objects_open. */
-int reexecution_run(struct reexecution *r, const char *folder, unsigned jobs, struct dsdn_error *error);
+int reexecution_run(struct reexecution *r, const struct audit_options *options, struct dsdn_error *error);
 
 /* How many results came out again. */
 uint64_t reexecution_good(const struct reexecution *r);

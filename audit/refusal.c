@@ -3,7 +3,6 @@
  * Reducers say no by a code.  Which fact they looked at is found by trying: the rows that the event is about
  * are watched from genesis on, and the log is replayed without each of the events that made them what they
  * are, the newest first.  Without which the refused event is applied, that one is in its way. */
-#include "apps/replay/commands.h"
 #include "views/names.h"
 #include "audit/refusal.h"
 #include "views/story.h"
@@ -228,7 +227,7 @@ static int replay(struct refusal *r, const struct event_place *place, const stru
 {
     struct side *s = &r->side;
     *s = (struct side){
-        .argument = r->options->arguments->items[0], .without = without, .without_cnt = without != NULL};
+        .argument = r->options->arguments.items[0], .without = without, .without_cnt = without != NULL};
     int rc = side_open(s, r->options, place->sequence + 1, error);
     if (!rc && all) watch_genesis(r, dsdn_engine_state(s->session.engine));
     while (!rc) {
@@ -243,7 +242,7 @@ static int replay(struct refusal *r, const struct event_place *place, const stru
         if (step && (all || last)) dsdn_engine_observe(s->session.engine, step, r);
         rc = side_apply(s, error);
         if (!rc && r->failed) rc = dsdn_fail(error, r->failed, "no memory for the rows of an event");
-        if (!rc && interrupted) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
+        if (!rc && options_stopped(r->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
         if (last) break;
     }
     if (!rc) r->outcome = s->prepared.outcomes[r->op];
@@ -343,7 +342,7 @@ static int find_reason(struct refusal *r, struct event_place *found, bool *any, 
     return rc;
 }
 
-int why_refused(const struct options *options, struct dsdn_error *error)
+int why_refused(const struct audit_options *options, struct dsdn_error *error)
 {
     enum format format;
     bool people, any = false;
@@ -369,7 +368,7 @@ int why_refused(const struct options *options, struct dsdn_error *error)
         refusal_tell(r, &text, any ? &found : NULL, people);
         rc = dsdn_text_status(&text, error);
     }
-    if (!rc) rc = output_open(&out, options->output, options->force, error);
+    if (!rc) rc = output_open(&out, options->out, options->output, options->force, error);
     if (!rc) rc = output_close(&out, output_write(&out, text.bytes, text.len, error), error);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) dsdn_text_free(texts[i]);
     for (uint32_t i = 0; i < r->fact_cnt; i++) dsdn_text_free(&r->facts[i].row);

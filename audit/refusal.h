@@ -6,6 +6,7 @@
 #include "audit/sides.h"
 
 #include "statemachine/row_json.h"
+#include "views/records.h"
 
 #define FACTS_MAX  24u
 #define IDS_MAX    24u
@@ -39,7 +40,7 @@ struct missing {
 };
 
 struct refusal {
-    const struct options *options;
+    const struct audit_options *options;
     struct event_place place;
     struct side side; /* of the replay that goes on now */
     uint32_t op;      /* the event's number in its batch */
@@ -68,5 +69,12 @@ int newest_first(const void *a, const void *b);
 /* refusal_tell writes the answer, for people or as JSON; found: the event without which this one is applied,
  * or NULL. */
 void refusal_tell(const struct refusal *r, struct dsdn_text *t, const struct event_place *found, bool people);
+
+/* why_format reads --format for `why`: a story or JSON.  Without it a terminal gets the story, everything
+ * else NDJSON.  USAGE, EXISTS. */
+int why_format(const struct audit_options *options, enum format *format, bool *people, struct dsdn_error *error);
+
+/* why_refused is `why --event` (refusal.c). */
+int why_refused(const struct audit_options *options, struct dsdn_error *error);
 
 #endif

@@ -4,7 +4,6 @@
 #include "views/reasons.h"
 #include "audit/refusal.h"
 #include "views/story.h"
-#include "roles/dsdn.h"
 
 #include <stdlib.h>
 #include <strings.h>
@@ -237,7 +236,7 @@ static void answer_people(const struct refusal *r, struct dsdn_text *t, const st
     char verdict[512];
     dsdn_text_init(&facts, TEXT_BYTES, 0);
     dsdn_text_format(t, "%s\n  %s\n", r->event_line.bytes, r->meaning);
-    if (r->catalogue == &dsdn_catalogue && reason_of(r->outcome).advice)
+    if (r->catalogue == catalogue_default() && reason_of(r->outcome).advice)
         dsdn_text_format(t, "  what to do: %s\n", reason_of(r->outcome).advice);
     if (DSDN_OUTCOME_NUMBER(r->outcome) == DSDN_OUTCOME_NOT_AUTHORISED)
         dsdn_text_format(t, "  who may say it: %s\n", r->may);

@@ -4,6 +4,7 @@
 
 #include "log/json_value.h"
 #include "statemachine/checkpoint.h"
+#include "net/clock.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -74,7 +75,7 @@ static int write_progress(const struct run *run, const char *path, const uint8_t
     dsdn_text_member_decimal(t, "checks", run->checks);
     dsdn_text_member_decimal(t, "begin", run->session.begin);
     dsdn_text_member_decimal(t, "root_every", run->options->root_every);
-    dsdn_text_member_decimal(t, "milliseconds", (clock_ns() - run->begun) / 1000000 + run->seconds_before_ms);
+    dsdn_text_member_decimal(t, "milliseconds", clock_ticks() - run->begun + run->seconds_before_ms);
 #define X(name) dsdn_text_member_decimal(t, #name, run->name);
     COUNTERS(X)
 #undef X

@@ -258,7 +258,7 @@ static int followed(void *self, struct dsdn_error *error)
     (void)error;
     if (run->next == run->told || run->options->quiet) return DSDN_OK;
     progress_hide(&run->progress);
-    fprintf(stderr, "batch %llu: %llu events so far, nothing wrong\n", (unsigned long long)run->next - 1,
+    fprintf(run->options->err, "batch %llu: %llu events so far, nothing wrong\n", (unsigned long long)run->next - 1,
             (unsigned long long)run->events);
     run->told = run->next;
     return DSDN_OK;
@@ -281,7 +281,7 @@ int run_span(struct run *run, struct dsdn_error *error)
         .end = run->end,
         .end_time_ms = run->to.kind == PLACE_TIME ? run->to.number : 0,
         .root_every = run->options->root_every,
-        .interrupted = &interrupted,
+        .interrupted = run->options->stop,
         .uncertified = uncertified,
         .applied = applied,
         .rooted = rooted,

@@ -4,7 +4,6 @@
 #define DSDN_AUDIT_RUN_H
 
 #include "audit/celestia.h"
-#include "apps/replay/commands.h"
 #include "views/picture.h"
 #include "audit/receipts.h"
 #include "audit/reexecute.h"
@@ -45,7 +44,7 @@ struct gap {
 #define GAPS_MAX 16u
 
 struct run {
-    const struct options *options;
+    const struct audit_options *options;
     struct conditions conditions;
     struct input input;
     struct session session;

@@ -1,18 +1,18 @@
 #include "audit/session.h"
 
-#include "apps/replay/commands.h"
 #include "log/suggest.h"
 #include "log/typed.h"
 #include "statemachine/row_json.h"
+#include "net/clock.h"
 
 #include <sys/random.h>
 
-struct conditions conditions_make(const struct options *options)
+struct conditions conditions_make(const struct audit_options *options)
 {
     struct conditions c = {.jobs = options_jobs(options), .fingerprint = options->fingerprint};
     /* Against chosen keys; without random bytes the clock is better than a constant. */
     if (getrandom(&c.hash_seed, sizeof c.hash_seed, GRND_NONBLOCK) != sizeof c.hash_seed)
-        c.hash_seed = clock_ns();
+        c.hash_seed = clock_ticks();
     return c;
 }
 
@@ -139,7 +139,7 @@ int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t 
     struct dsdn_replay_options options = {.jobs = jobs,
                                           .checks = checks,
                                           .end = end,
-                                          .interrupted = &interrupted,
+                                          .interrupted = s->input->options->stop,
                                           .applied = forward_applied,
                                           .self = &f};
     if (session_next(s) >= end) return DSDN_OK;
@@ -174,7 +174,7 @@ static int no_table(const struct dsdn_table_desc *const *tables, uint32_t cnt, c
     return dsdn_fail(error, DSDN_E_USAGE, "no table is called \"%.80s\"; there are %s", typed, list);
 }
 
-int session_row(const struct session *s, const struct options *options, uint32_t *table,
+int session_row(const struct session *s, const struct audit_options *options, uint32_t *table,
                 uint8_t key[DSDN_KEY_MAX], struct dsdn_error *error)
 {
     uint32_t cnt;
@@ -185,13 +185,13 @@ int session_row(const struct session *s, const struct options *options, uint32_t
     return options->key ? dsdn_key_parse(tables[number], options->key, key, error) : DSDN_OK;
 }
 
-const char *session_key_hint(const struct options *options)
+const char *session_key_hint(const struct audit_options *options)
 {
     if (strcmp(options->table, "object")) return "";
     return "; what `dsdn` prints is the column root: `query --table object --format ndjson` has both";
 }
 
-int session_open(struct session *s, struct input *input, const struct options *options, const char *verb,
+int session_open(struct session *s, struct input *input, const struct audit_options *options, const char *verb,
                  struct dsdn_error *error)
 {
     struct place at;
@@ -200,11 +200,11 @@ int session_open(struct session *s, struct input *input, const struct options *o
     *input = (struct input){0};
     int rc = options_place("at", options->at, PLACE_SEQUENCE | PLACE_TIP, &at, error);
     if (!rc)
-        rc = input_open(input, options->arguments->items[options->arguments->cnt - 1], options, error);
+        rc = input_open(input, options->arguments.items[options->arguments.cnt - 1], options, error);
     if (rc) return rc;
     uint64_t end = at.kind == PLACE_SEQUENCE ? at.number + 1 : UINT64_MAX, count = input->source->count;
     uint64_t total = end != UINT64_MAX ? end : count == UINT64_MAX ? 0 : input->source->first + count;
-    rc = progress_start(&progress, options, verb, total, error);
+    progress_start(&progress, options, verb, total);
     if (!rc) rc = session_begin(s, input, &conditions, NULL, end, error);
     if (!rc) {
         rc = session_forward(s, conditions.jobs, 0, end, &progress, error);

@@ -3,8 +3,8 @@
 #ifndef DSDN_AUDIT_SESSION_H
 #define DSDN_AUDIT_SESSION_H
 
-#include "apps/replay/options.h"
-#include "apps/replay/progress.h"
+#include "audit/options.h"
+#include "audit/progress.h"
 #include "audit/source.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/replay.h"
@@ -28,7 +28,7 @@ struct session {
 };
 
 /* conditions_make: the threads asked for and a random hash seed. */
-struct conditions conditions_make(const struct options *options);
+struct conditions conditions_make(const struct audit_options *options);
 
 /* session_begin makes an engine that stands at the start: after the checkpoint `from` names, or at the newest
  * verified checkpoint of a log directory that is not behind `latest`, or at genesis.  latest 0: genesis,
@@ -48,18 +48,18 @@ int session_forward(struct session *s, unsigned jobs, uint32_t checks, uint64_t 
 
 /* session_replay replays the source, once, or with --follow until a signal: then `idle` is called with the
  * options' self whenever all that is there was replayed. */
-int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct options *options,
+int session_replay(struct session *s, const struct dsdn_replay_options *replay, const struct audit_options *options,
                    int (*idle)(void *self, struct dsdn_error *error), struct dsdn_error *error);
 
 /* session_row finds the table that --table names and reads --key, when there is one, into key.  USAGE. */
-int session_row(const struct session *s, const struct options *options, uint32_t *table,
+int session_row(const struct session *s, const struct audit_options *options, uint32_t *table,
                 uint8_t key[DSDN_KEY_MAX], struct dsdn_error *error);
 
 /* session_key_hint follows the message that no row has --key. */
-const char *session_key_hint(const struct options *options);
+const char *session_key_hint(const struct audit_options *options);
 
 /* session_open is what commands do that need the state at --at: input, session and forward. */
-int session_open(struct session *s, struct input *input, const struct options *options, const char *verb,
+int session_open(struct session *s, struct input *input, const struct audit_options *options, const char *verb,
                  struct dsdn_error *error);
 
 #endif

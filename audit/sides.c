@@ -1,6 +1,5 @@
 #include "audit/sides.h"
 
-#include "apps/replay/commands.h"
 #include "views/names.h"
 
 #include "statemachine/row_json.h"
@@ -56,7 +55,7 @@ static int leave_out(struct side *s, struct dsdn_error *error)
 
 /* ---- one side -------------------------------------------------------------------------------- */
 
-int side_open(struct side *s, const struct options *o, uint64_t end, struct dsdn_error *error)
+int side_open(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error)
 {
     struct place place = {0};
     struct conditions conditions = conditions_make(o);

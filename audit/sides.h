@@ -3,7 +3,7 @@
 #ifndef DSDN_AUDIT_SIDES_H
 #define DSDN_AUDIT_SIDES_H
 
-#include "audit/output.h"
+#include "views/output.h"
 #include "audit/session.h"
 
 #include "log/json.h"
@@ -37,7 +37,7 @@ struct side {
 
 /* side_open opens SOURCE or SOURCE@seq:N and stands before its first batch; `end`: stop before this sequence.
  */
-int side_open(struct side *s, const struct options *o, uint64_t end, struct dsdn_error *error);
+int side_open(struct side *s, const struct audit_options *o, uint64_t end, struct dsdn_error *error);
 void side_close(struct side *s);
 
 /* side_step applies the next batch; s->ended: there was none.  side_next and side_apply are its halves: read

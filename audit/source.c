@@ -5,8 +5,6 @@
 #include "log/archive.h"
 #include "log/batch.h"
 #include "roles/fixture/fixture.h"
-#include "roles/dsdn.h"
-#include "roles/neutral/bench_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -15,30 +13,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-bool is_directory(const char *path)
+static void remark(const struct input *in, const struct dsdn_store_report *r)
 {
-    struct stat st;
-    return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
-}
-
-bool is_regular(const char *path)
-{
-    struct stat st;
-    return stat(path, &st) == 0 && S_ISREG(st.st_mode);
-}
-
-const struct dsdn_catalogue *input_catalogue(const struct dsdn_genesis *genesis)
-{
-    const struct dsdn_view *id = &genesis->event.network_id;
-    bool neutral = id->len == sizeof NEUTRAL_NETWORK - 1 && memcmp(id->bytes, NEUTRAL_NETWORK, id->len) == 0;
-    return neutral ? &neutral_catalogue : &dsdn_catalogue;
-}
-
-static void remark(const struct dsdn_store_report *r, const char *name)
-{
+    const char *name = in->name;
     if (r->slot_damaged)
-        fprintf(stderr, "dsdn-replay: %s: one durable slot is not whole, the other one is used\n", name);
-    if (r->index_reason[0]) fprintf(stderr, "dsdn-replay: %s: no index is used: %s\n", name, r->index_reason);
+        fprintf(in->options->err, "dsdn-replay: %s: one durable slot is not whole, the other one is used\n", name);
+    if (r->index_reason[0]) fprintf(in->options->err, "dsdn-replay: %s: no index is used: %s\n", name, r->index_reason);
 }
 
 /* Programs that follow a network keep their log in DATA/log: the name of either will do. */
@@ -57,7 +37,7 @@ static int open_log(struct input *in, bool quiet, struct dsdn_error *error)
     find_log(in);
     int rc = dsdn_store_open(in->dir, NULL, &in->store, &report, error);
     if (rc) return rc;
-    if (!quiet) remark(&report, in->name);
+    if (!quiet) remark(in, &report);
     return dsdn_store_source(in->store, &in->source, error);
 }
 
@@ -71,7 +51,7 @@ static bool is_fixture(const char *directory)
 static int open_fixture(struct input *in, struct dsdn_error *error)
 {
     in->kind = INPUT_FIXTURE;
-    return dsdn_fixture_source_open(&dsdn_catalogue, in->name, &in->source, error);
+    return dsdn_fixture_source_open(catalogue_default(), in->name, &in->source, error);
 }
 
 /* Files that are meant for other arguments: say which. */
@@ -113,7 +93,7 @@ static int no_such_source(const char *name, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static int open_container(struct input *in, const struct options *options, struct dsdn_error *error)
+static int open_container(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     bool quiet = options->quiet;
     struct stat st;
@@ -157,13 +137,13 @@ static int open_genesis(struct input *in, const char *path, struct dsdn_error *e
     return rc;
 }
 
-int input_open(struct input *in, const char *argument, const struct options *options,
+int input_open(struct input *in, const char *argument, const struct audit_options *options,
                struct dsdn_error *error)
 {
-    *in = (struct input){.name = argument, .fd = -1};
+    *in = (struct input){.options = options, .name = argument, .fd = -1};
     int rc = open_container(in, options, error);
     if (!rc) rc = open_genesis(in, options->genesis, error);
-    if (!rc) in->catalogue = input_catalogue(&in->genesis);
+    if (!rc) in->catalogue = catalogue_of_genesis(&in->genesis);
     bool untouched = in->untouched;
     if (rc) input_close(in);
     in->untouched = untouched;

@@ -3,12 +3,14 @@
 #ifndef DSDN_AUDIT_SOURCE_H
 #define DSDN_AUDIT_SOURCE_H
 
+#include "audit/options.h"
 #include "log/genesis.h"
 #include "log/source.h"
 #include "log/store.h"
 #include "statemachine/catalogue.h"
+#include "views/catalogues.h"
+#include "views/output.h"
 
-struct options;
 struct da_facts;
 
 #define INPUT_DIR_MAX 4096u
@@ -16,6 +18,7 @@ struct da_facts;
 enum input_kind { INPUT_ARCHIVE, INPUT_STREAM, INPUT_LOG, INPUT_FIXTURE, INPUT_DA };
 
 struct input {
+    const struct audit_options *options;
     enum input_kind kind;
     const char *name; /* as typed; belongs to argv */
     struct dsdn_source *source;
@@ -35,15 +38,15 @@ struct input {
  * of DA layers are read for those only.  NOT_FOUND, USAGE, WRONG_GENESIS, and the errors of what it opens.
  * Remarks about what was found go to stderr unless --quiet.  input_close may follow in any case, once *in was
  * zeroed. */
-int input_open(struct input *in, const char *argument, const struct options *options,
+int input_open(struct input *in, const char *argument, const struct audit_options *options,
                struct dsdn_error *error);
 void input_close(struct input *in);
 
 /* input_grows: USAGE for a source that --follow cannot wait for.  input_more waits a moment and looks for
  * what is new: a primary is read on.  Then, or on a signal, it returns; the source goes on with what is
  * there. */
-int input_grows(const struct input *in, const struct options *options, struct dsdn_error *error);
-int input_more(struct input *in, const struct options *options, struct dsdn_error *error);
+int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error);
+int input_more(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 
 /* input_check reads the whole container and checks every byte of it, batches' contents aside (log/archive.h,
  * dsdn_archive_check; log/store.h, dsdn_store_verify).  A stream checks itself while it is read. */
@@ -55,14 +58,6 @@ int input_height(struct input *in, uint64_t height, uint64_t *sequence, struct d
 
 /* input_place turns height:N into the sequence it stands for: of --from the first batch at N or above, of
  * --to the last one at N or below (DA layers: that height N leads to).  Other places stay as they are. */
-struct place;
 int input_place(struct input *in, struct place *place, bool end, struct dsdn_error *error);
-
-/* input_catalogue is the catalogue for a network. */
-const struct dsdn_catalogue *input_catalogue(const struct dsdn_genesis *genesis);
-
-/* What a path names; false when there is nothing. */
-bool is_directory(const char *path);
-bool is_regular(const char *path);
 
 #endif

@@ -6,18 +6,17 @@
 #include "log/error.h"
 
 #include <limits.h>
+#include <stdio.h>
 
 struct spool {
+    FILE *standard;
     const char *target; /* NULL: not in use */
     char dir[PATH_MAX - 16];
     char file[PATH_MAX]; /* the caller writes this */
 };
 
-/* Returns whether the path is standard output, a device or a pipe. */
-bool spool_needed(const char *path);
-
 /* `target` must outlive the spool.  USAGE if it is a terminal. */
-int spool_open(struct spool *spool, const char *target, struct dsdn_error *error);
+int spool_open(struct spool *spool, FILE *standard, const char *target, struct dsdn_error *error);
 
 /* Copies the file to the target if rc is 0, and removes it.  Returns rc or the failure. */
 int spool_close(struct spool *spool, int rc, struct dsdn_error *error);

@@ -1,12 +1,13 @@
 /* why.c: `why`: what made a row what it is: every event, deadline and schedule after which it was another,
  * each with what proves that it is in the log. */
-#include "apps/replay/commands.h"
+#include "audit/audit.h"
 #include "views/events.h"
 #include "views/names.h"
 #include "audit/session.h"
 #include "views/story.h"
 #include "views/why_money.h"
 #include "roles/dsdn.h"
+#include "audit/refusal.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -24,7 +25,7 @@ struct change {
 };
 
 struct why {
-    const struct options *options;
+    const struct audit_options *options;
     struct input input;
     struct session session;
     struct progress progress;
@@ -92,7 +93,7 @@ static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_st
     w->present = present;
     if (!remember(w, step)) {
         w->no_memory = true;
-    } else if (w->people && w->input.catalogue == &dsdn_catalogue) {
+    } else if (w->people && catalogue_has(w->input.catalogue, CATALOGUE_MONEY)) {
         why_money_step(&w->money, s, w->table, w->key, step, &w->words);
         w->changes[w->change_cnt - 1].words_len = w->words.len - w->changes[w->change_cnt - 1].words;
     }
@@ -224,23 +225,23 @@ static int tell_row(struct why *w, struct dsdn_text *t, bool present, const uint
 static void tell_source(const struct why *w, struct dsdn_text *t, const struct dsdn_prepared *p, const struct change *c)
 {
     enum { SUBJECT_AT = 11 }; /* in the key of a deadline */
-    const struct options *o = w->options;
+    const struct audit_options *o = w->options;
     char hex[65];
     uint32_t bundle, index;
     bool event = c && c->kind == DSDN_STEP_EVENT, deadline = c && c->kind == DSDN_STEP_DEADLINE;
-    if (!p || (!event && !deadline) || w->input.catalogue != &dsdn_catalogue) return;
+    if (!p || (!event && !deadline) || !catalogue_has(w->input.catalogue, CATALOGUE_MONEY)) return;
     if (c->words_len) dsdn_text_put(t, w->words.bytes + c->words, c->words_len);
     const struct dsdn_op *op = event ? &p->ops[c->number] : NULL;
     if ((deadline || op->event == dsdn_EVENT_claim_submitted) && w->table == dsdn_TABLE_earning) {
         const uint8_t *receipt = event ? op->payload : c->key + SUBJECT_AT;
         why_money_receipt(dsdn_engine_state(w->session.engine), receipt, t);
         dsdn_hex_encode(receipt, 32, hex);
-        dsdn_text_format(t, "    for this receipt:  dsdn-replay why '%s' --table receipt --key %s\n", o->arguments->items[0], hex);
+        dsdn_text_format(t, "    for this receipt:  dsdn-replay why '%s' --table receipt --key %s\n", o->arguments.items[0], hex);
     } else if (event && op->event == dsdn_EVENT_rent_collected && w->table == dsdn_TABLE_receipt) {
         dsdn_prepared_position(p, c->number, &bundle, &index);
         dsdn_hex_encode(p->bundles[bundle].bundle.author, 32, hex);
         dsdn_text_format(t, "    earned by these:   dsdn-replay inspect '%s' --where 'type == ReplicaAdded && author == %s'\n",
-                         o->arguments->items[0], hex);
+                         o->arguments.items[0], hex);
     }
 }
 
@@ -304,7 +305,7 @@ static int keep_batch(const struct why *w, const struct dsdn_prepared *p, struct
         int rc = dsdn_fail_errno(error, errno, "cannot make the folder");
         return dsdn_error_at(error, dir, DSDN_NO_OFFSET), rc;
     }
-    int rc = output_open(&out, path, w->options->force, error);
+    int rc = output_open(&out, w->options->out, path, w->options->force, error);
     if (rc) return rc;
     rc = output_write(&out, p->batch.bytes, p->batch.len, error);
     return output_close(&out, rc, error);
@@ -314,7 +315,7 @@ static int keep_batch(const struct why *w, const struct dsdn_prepared *p, struct
 static int tell_refused(struct why *w, const struct dsdn_prepared *p, uint64_t first, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    if (!w->people || w->input.catalogue != &dsdn_catalogue) return rc;
+    if (!w->people || !catalogue_has(w->input.catalogue, CATALOGUE_MONEY)) return rc;
     for (uint32_t op = 0; !rc && op < p->op_cnt; op++) {
         struct dsdn_text words;
         struct shown e;
@@ -338,7 +339,7 @@ static int tell_now(struct why *w, struct dsdn_error *error)
 {
     struct dsdn_text words;
     int rc = DSDN_OK;
-    if (!w->people || w->input.catalogue != &dsdn_catalogue) return rc;
+    if (!w->people || !catalogue_has(w->input.catalogue, CATALOGUE_MONEY)) return rc;
     dsdn_text_init(&words, 16384, 0);
     why_money_now(dsdn_engine_state(w->session.engine), w->table, w->key, &words);
     if (words.len) {
@@ -369,14 +370,14 @@ static int applied(void *self, const struct dsdn_engine *engine, const struct ds
 
 /* ---- the command ----------------------------------------------------------------------------- */
 
-int why_format(const struct options *o, enum format *format, bool *people, struct dsdn_error *error)
+int why_format(const struct audit_options *o, enum format *format, bool *people, struct dsdn_error *error)
 {
     bool file = !output_is_standard(o->output);
     *people = o->format ? strcmp(o->format, "story") == 0 || strcmp(o->format, "table") == 0
-                        : !file && isatty(STDOUT_FILENO);
+                        : !file && isatty(fileno(o->out));
     *format = FORMAT_NDJSON;
     if (*people || !o->format) return output_taken(o->output, o->force, error);
-    int rc = records_format(o, format, error);
+    int rc = records_format(o->format, o->output, o->force, format, error);
     if (!rc && *format != FORMAT_JSON && *format != FORMAT_NDJSON)
         rc = dsdn_fail(error, DSDN_E_USAGE, "why answers in story, ndjson or json");
     return rc;
@@ -385,8 +386,8 @@ int why_format(const struct options *o, enum format *format, bool *people, struc
 /* From genesis on, whatever checkpoints there are: what made the row may be the first event. */
 static int begin(struct why *w, const struct conditions *conditions, struct dsdn_error *error)
 {
-    const struct options *o = w->options;
-    int rc = input_open(&w->input, o->arguments->items[0], o, error);
+    const struct audit_options *o = w->options;
+    int rc = input_open(&w->input, o->arguments.items[0], o, error);
     if (!rc) rc = session_begin(&w->session, &w->input, conditions, NULL, 0, error);
     if (!rc) rc = session_row(&w->session, o, &w->table, w->key, error);
     if (rc) return rc;
@@ -401,7 +402,7 @@ static int replay(struct why *w, unsigned jobs, uint64_t end, struct dsdn_error 
 {
     struct dsdn_replay_result result;
     struct dsdn_replay_options options = {
-        .jobs = jobs, .end = end, .interrupted = &interrupted, .applied = applied, .self = w};
+        .jobs = jobs, .end = end, .interrupted = w->options->stop, .applied = applied, .self = w};
     int rc = w->present ? show_genesis(w, error) : DSDN_OK;
     if (!rc && !w->session.exhausted)
         rc = dsdn_replay(w->session.engine, w->input.source, &options, &result, error);
@@ -417,7 +418,7 @@ static int replay(struct why *w, unsigned jobs, uint64_t end, struct dsdn_error 
 
 static int explain(struct why *w, struct dsdn_error *error)
 {
-    const struct options *o = w->options;
+    const struct audit_options *o = w->options;
     enum format format;
     struct place at;
     struct conditions conditions = conditions_make(o);
@@ -426,21 +427,18 @@ static int explain(struct why *w, struct dsdn_error *error)
     if (!rc) rc = begin(w, &conditions, error);
     if (rc) return rc;
     uint64_t end = at.kind == PLACE_SEQUENCE ? at.number + 1 : UINT64_MAX, count = w->input.source->count;
-    rc = progress_start(&w->progress, o, "replaying", end != UINT64_MAX ? end : count == UINT64_MAX ? 0 : count,
-                        error);
+    progress_start(&w->progress, o, "replaying", end != UINT64_MAX ? end : count == UINT64_MAX ? 0 : count);
     if (output_is_standard(o->output))
-        w->progress.on = w->progress.on && o->progress; /* lines would mix */
-    if (!rc) rc = records_open(&w->records, o, format, NULL, NULL, 0, error);
+        w->progress.options = o->force_progress ? w->progress.options : NULL; /* lines would mix */
+    if (!rc) rc = records_open(&w->records, o->out, o->output, o->force, format, NULL, NULL, 0, error);
     if (rc) return rc;
     rc = replay(w, conditions.jobs, end, error);
     progress_hide(&w->progress);
     return records_close(&w->records, rc, error);
 }
 
-int command_why(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_why(const struct audit_options *options, struct dsdn_error *error)
 {
-    const struct options *options = self;
-    (void)arguments;
     if (options->event) return why_refused(options, error);
     if (!options->table || !options->key)
         return dsdn_fail(error, DSDN_E_USAGE, "why wants --table and --key, or --event");

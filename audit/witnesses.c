@@ -3,9 +3,7 @@
 #include "net/clock.h"
 #include "adapters/fallback/layer.h"
 #include "audit/celestia.h"
-#include "apps/replay/commands.h"
 #include "log/typed.h"
-#include "roles/dsdn.h"
 #include "statemachine/replay.h"
 
 #include <time.h>
@@ -31,6 +29,7 @@ struct member {
 };
 
 struct reading {
+    const struct audit_options *options;
     struct layer *layer;
     const struct dsdn_genesis *genesis;
     struct dsdn_store *store;
@@ -51,7 +50,7 @@ static int ask(struct reading *r, uint32_t member, struct dsdn_answered *a, stru
     dsdn_asked_encode(&asked, head);
     int rc = layer_ask(r->layer, member, (struct dsdn_view){head, sizeof head}, (struct dsdn_view){NULL, 0}, ASK_MS, error);
     while (!rc && !layer_next(r->layer, &from, &frame, &why)) {
-        if (interrupted) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped while a layer was read");
+        if (options_stopped(r->options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped while a layer was read");
         nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000}, NULL);
     }
     if (!rc && why) rc = dsdn_fail(error, DSDN_E_IO, "%s", why);
@@ -106,7 +105,7 @@ static int take(struct reading *r, struct dsdn_view batches, struct dsdn_error *
     struct items items = {.source = {.ops = &ops, .kind = "stream", .count = UINT64_MAX}, .left = batches, .next = r->next};
     struct dsdn_replay_options options = {.checks = DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES,
                                           .end = UINT64_MAX,
-                                          .interrupted = &interrupted,
+                                          .interrupted = r->options->stop,
                                           .applied = append,
                                           .self = r};
     struct dsdn_replay_result result;
@@ -161,12 +160,12 @@ static int read_all(struct reading *r, bool quiet, struct dsdn_error *error)
             return dsdn_fail(error, m->why.code, "%s: %.400s", layer_member(r->layer, i), m->why.message);
         /* It may be the member's word. */
         m->why.message[dsdn_shown(m->why.message, strlen(m->why.message))] = 0;
-        if (!quiet) fprintf(stderr, "dsdn-replay: %s is left out: %s\n", layer_member(r->layer, i), m->why.message);
+        if (!quiet) fprintf(r->options->err, "dsdn-replay: %s is left out: %s\n", layer_member(r->layer, i), m->why.message);
     }
     return DSDN_OK;
 }
 
-int witnesses_open(struct input *in, const struct options *options, struct dsdn_error *error)
+int witnesses_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct dsdn_store_options write = {.write = true};
     struct dsdn_genesis genesis;
@@ -174,8 +173,7 @@ int witnesses_open(struct input *in, const struct options *options, struct dsdn_
         return dsdn_fail(error, DSDN_E_USAGE, "--genesis names the network whose log %s is asked for", in->name);
     int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, options->genesis, error);
     if (rc) return rc;
-    static struct reading r;
-    r = (struct reading){.genesis = &genesis};
+    struct reading r = {.options = options, .genesis = &genesis};
     in->kind = INPUT_LOG;
     rc = layer_open(in->name, &r.layer, error);
     if (!rc) rc = temporary_directory(in->dir, sizeof in->dir, error);
@@ -183,7 +181,7 @@ int witnesses_open(struct input *in, const struct options *options, struct dsdn_
     if (!rc)
         rc = dsdn_store_create(in->dir, &write, (struct dsdn_view){genesis.bytes, genesis.len}, genesis.hash, NULL, error);
     if (!rc) rc = dsdn_store_open(in->dir, &write, &r.store, NULL, error);
-    if (!rc) rc = dsdn_engine_new(&dsdn_catalogue, NULL, &r.engine, error);
+    if (!rc) rc = dsdn_engine_new(catalogue_of_genesis(&genesis), NULL, &r.engine, error);
     if (!rc) rc = dsdn_engine_genesis(r.engine, genesis.bytes, genesis.len, error);
     if (!rc) rc = read_all(&r, options->quiet, error);
     if (!rc) rc = dsdn_store_sync(r.store, error);

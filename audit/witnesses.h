@@ -10,6 +10,6 @@ bool witnesses_named(const char *name);
 
 /* witnesses_open reads all batches that a member has into a temporary log directory, which becomes the source.  One member
  * after the other is asked; the next goes on where one ends.  Needs --genesis. */
-int witnesses_open(struct input *in, const struct options *options, struct dsdn_error *error);
+int witnesses_open(struct input *in, const struct audit_options *options, struct dsdn_error *error);
 
 #endif

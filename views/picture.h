@@ -22,7 +22,7 @@ int picture_batch(struct picture *p, const struct dsdn_engine *e, const struct d
 /* picture_members writes it as members of the object that is open: spans, tables, refusals, authors. */
 void picture_members(const struct picture *p, struct dsdn_text *t, const struct dsdn_catalogue *catalogue);
 
-/* page_write writes the page that shows a report (page.html) with its data, the JSON of one object, in it. */
+/* page_write writes the page that shows a report (report_page.html) with its data, the JSON of one object, in it. */
 struct output;
 int page_write(struct output *out, const char *json, size_t len, struct dsdn_error *error);
 

@@ -37,15 +37,16 @@ static const char *foreign(const char *path)
     return NULL;
 }
 
-int records_format(const struct options *options, enum format *format, struct dsdn_error *error)
+int records_format(const char *given, const char *output, bool force, enum format *format,
+                   struct dsdn_error *error)
 {
-    const char *end = options->format ? NULL : foreign(options->output);
+    const char *end = given ? NULL : foreign(output);
     if (end)
         return dsdn_fail(error, DSDN_E_USAGE, "no %s file is written; spreadsheets open .csv (--format says what else there is)",
                          end);
     char path[OUTPUT_PATH_MAX];
-    bool file = !spool_needed(options->output); /* SQLite cannot write to a pipe or a device */
-    const char *name = options->format ? options->format : names[format_of_file(options->output ? options->output : "-")];
+    bool file = !output_is_stream(output); /* SQLite cannot write to a pipe or a device */
+    const char *name = given ? given : names[format_of_file(output ? output : "-")];
     size_t i = 0;
     while (i < sizeof names / sizeof names[0] && strcmp(name, names[i]) != 0) i++;
     if (i == sizeof names / sizeof names[0])
@@ -54,8 +55,8 @@ int records_format(const struct options *options, enum format *format, struct ds
     *format = (enum format)i;
     if (*format == FORMAT_SQLITE && !file)
         return dsdn_fail(error, DSDN_E_USAGE, "--format sqlite wants -o FILE");
-    return *format == FORMAT_SQLITE ? output_file(options->output, options->force, path, error)
-                                    : output_taken(options->output, options->force, error);
+    return *format == FORMAT_SQLITE ? output_file(output, force, path, error)
+                                    : output_taken(output, force, error);
 }
 
 /* ---- fields of one line ---------------------------------------------------------------------- */
@@ -165,13 +166,13 @@ static void header(struct records *r)
 
 /* ---- the list -------------------------------------------------------------------------------- */
 
-int records_open(struct records *r, const struct options *options, enum format format, const char *name,
-                 const struct field *fields, uint32_t field_cnt, struct dsdn_error *error)
+int records_open(struct records *r, FILE *standard, const char *output, bool force, enum format format,
+                 const char *name, const struct field *fields, uint32_t field_cnt, struct dsdn_error *error)
 {
     int rc;
     *r = (struct records){.format = format, .fields = fields, .field_cnt = field_cnt};
     dsdn_text_init(&r->text, RECORD_MAX + 2 * FLUSH_BYTES, 0);
-    rc = output_open(&r->out, options->output, options->force, error);
+    rc = output_open(&r->out, standard, output, force, error);
     if (rc) return rc;
     r->terminal = isatty(fileno(r->out.file));
     if (format == FORMAT_TABLE || format == FORMAT_CSV) header(r);

@@ -10,17 +10,17 @@
 #ifndef DSDN_VIEWS_RECORDS_H
 #define DSDN_VIEWS_RECORDS_H
 
-#include "apps/replay/options.h"
-#include "audit/output.h"
+#include "views/output.h"
 
 #include "log/json.h"
 #include "statemachine/row_json.h"
 
 enum format { FORMAT_TABLE, FORMAT_JSON, FORMAT_NDJSON, FORMAT_CSV, FORMAT_SQLITE };
 
-/* records_format reads --format, without which the ending of the output's name decides, or it is a table; and sees to it
+/* records_format reads `given` (--format), without which the ending of the output's name decides, or it is a table; and sees to it
  * that the output can be written before any work is done.  USAGE, EXISTS. */
-int records_format(const struct options *options, enum format *format, struct dsdn_error *error);
+int records_format(const char *given, const char *output, bool force, enum format *format,
+                   struct dsdn_error *error);
 
 enum field_type { FIELD_TEXT, FIELD_NUMBER, FIELD_LONG };
 struct field {
@@ -43,11 +43,11 @@ struct records {
     bool terminal;         /* CSV goes to one, which would obey what is in a text */
 };
 
-/* records_open starts a list in the file of --output, or on standard output; `name` is the table of a SQLite
+/* records_open starts a list in the file `output`, or on `standard` (output.h); `name` is the table of a SQLite
  * database.  fields live as long as the list.  EXISTS, USAGE, IO.  After a failure there
  * is nothing to close. */
-int records_open(struct records *r, const struct options *options, enum format format, const char *name,
-                 const struct field *fields, uint32_t field_cnt, struct dsdn_error *error);
+int records_open(struct records *r, FILE *standard, const char *output, bool force, enum format format,
+                 const char *name, const struct field *fields, uint32_t field_cnt, struct dsdn_error *error);
 
 /* records_json says whether a record is written as JSON, between records_begin and records_end; otherwise it
  * is one call of records_row. */

@@ -18,11 +18,4 @@ void story_row(struct dsdn_text *t, const char *before, size_t before_len, const
 struct member;
 void story_value(struct dsdn_text *t, const struct member *m);
 
-/* why_format reads --format for `why`: a story or JSON.  Without it a terminal gets the story, everything
- * else NDJSON.  USAGE, EXISTS. */
-int why_format(const struct options *options, enum format *format, bool *people, struct dsdn_error *error);
-
-/* why_refused is `why --event` (refusal.c). */
-int why_refused(const struct options *options, struct dsdn_error *error);
-
 #endif

@@ -1,7 +1,6 @@
 /* view.c: the table of views, and how a row of one is written. */
 #include "views/view.h"
 
-#include "apps/replay/commands.h"
 #include "roles/tables.h"
 
 #include <stdlib.h>
@@ -144,7 +143,7 @@ static void json_cell(struct dsdn_text *out, const struct view_list *v, uint32_t
 
 int view_row(struct view_list *v, struct dsdn_error *error)
 {
-    int rc = interrupted ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped") : dsdn_text_status(v->text, error);
+    int rc = v->stop && *v->stop ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped") : dsdn_text_status(v->text, error);
     if (!rc && records_json(v->records)) {
         struct dsdn_text *out = records_begin(v->records);
         dsdn_text_open(out, '{');

@@ -6,6 +6,8 @@
 #include "views/records.h"
 #include "statemachine/state.h"
 
+#include <signal.h>
+
 struct view;
 
 /* The list being made.  A row is its cells in the order of the columns, then view_row. */
@@ -13,6 +15,7 @@ struct view_list {
     const struct view *view;
     const struct dsdn_state *s;
     uint64_t time_ms; /* of the newest batch: the time that plans are made at */
+    const volatile sig_atomic_t *stop; /* non-zero ends the list; may be NULL */
     struct records *records;
     struct dsdn_text *text; /* of one row */
     struct dsdn_cell cells[DSDN_CELLS_MAX];

@@ -3,6 +3,7 @@
 
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "log/typed.h"
 
 #include <stdlib.h>
 
@@ -29,7 +30,8 @@ static int read_hash(const char *key, uint8_t hash[32], uint32_t *rf, struct dsd
         *rf = (uint32_t)number;
     }
     snprintf(digits, sizeof digits, "%.*s", len < 64 ? (int)len : 64, key);
-    return options_hex32("key", len > 64 ? key : digits, hash, error);
+    const char *text = len > 64 ? key : digits;
+    return dsdn_typed_hex("--key", text, strlen(text), hash, 32, error);
 }
 
 int view_placement(struct view_list *v, const char *key, struct dsdn_error *error)
@@ -129,7 +131,7 @@ int view_deletion(struct view_list *v, const char *key, struct dsdn_error *error
 {
     uint8_t request[33] = {0};
     if (!key) return view_each(v, dsdn_TABLE_delete_request, NULL, request_one, error);
-    int rc = options_hex32("key", key, request + 1, error);
+    int rc = dsdn_typed_hex("--key", key, strlen(key), request + 1, 32, error);
     if (rc) return rc;
     for (; request[0] < 2; request[0]++) {
         uint32_t row = dsdn_delete_request_find(v->s, request);

@@ -4,6 +4,7 @@
 #include "apps/cli/scope.h"
 #include "log/sign.h"
 #include "log/suggest.h"
+#include "log/text/number.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -83,14 +84,7 @@ static const struct cli_option *letter_find(const struct parse *p, char letter)
 
 bool cli_number(const char *text, uint64_t *number)
 {
-    uint64_t sum = 0;
-    if (!*text) return false;
-    for (; *text; text++)
-        if (*text < '0' || *text > '9' || __builtin_mul_overflow(sum, UINT64_C(10), &sum) ||
-            __builtin_add_overflow(sum, (uint64_t)(*text - '0'), &sum))
-            return false;
-    *number = sum;
-    return true;
+    return text_number(text, number);
 }
 
 static bool read_truth(const char *text, bool *truth)

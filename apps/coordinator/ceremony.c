@@ -4,7 +4,7 @@
 #include "apps/coordinator/network.h"
 #include "services/coordinator/roster.h"
 
-#include "apps/cli/writable.h"
+#include "views/output.h"
 #include "net/clock.h"
 #include "net/loop.h"
 #include "log/genesis.h"
@@ -187,8 +187,8 @@ int command_ceremony(const struct options *o, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_EXISTS, "%s is there: it belongs to another ceremony",
                          access(o->share, F_OK) == 0 ? o->share : o->output);
     if (strcmp(o->share, o->output) == 0) return dsdn_fail(error, DSDN_E_USAGE, "--share and --output name the same file");
-    int rc = cli_check_writable("--share", o->share, error);
-    if (!rc) rc = cli_check_writable("--output", o->output, error);
+    int rc = output_check_writable("--share", o->share, error);
+    if (!rc) rc = output_check_writable("--output", o->output, error);
     if (!rc) rc = dsdn_key_file_load(o->key, &key, error);
     if (rc) return rc;
     rc = committee_lock(o, &key, &m.lock, error);

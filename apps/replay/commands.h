@@ -32,26 +32,9 @@ enum {
 
 extern const struct cli_command replay_commands[];
 
-int command_replay(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_generate(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_import(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_export(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_inspect(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_checkpoint(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_prove(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_explain(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_fixture(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_query(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_why(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_diff(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_record(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_doctor(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_bisect(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_whatif(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_outage(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_exec(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 int command_serve(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_report(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 
 /* ---- what is shared by several commands ---- */
 

@@ -3,13 +3,9 @@
 
 #include "log/genesis.h"
 #include "log/kind.h"
-#include "roles/dsdn.h"
-#include "roles/neutral/neutral.h"
+#include "views/catalogues.h"
 
 #include <strings.h>
-
-static const struct dsdn_catalogue *const catalogues[] = {&dsdn_catalogue, &neutral_catalogue};
-enum { CATALOGUE_CNT = sizeof catalogues / sizeof catalogues[0] };
 
 static const struct {
     int code;
@@ -45,11 +41,11 @@ static bool explain_outcome(const char *name)
 static bool explain_code(const char *name)
 {
     bool any = false;
-    for (size_t c = 0; c < CATALOGUE_CNT; c++)
-        for (const struct dsdn_code_name *code = catalogues[c]->codes; code->name; code++) {
+    for (size_t c = 0; catalogues[c].catalogue; c++)
+        for (const struct dsdn_code_name *code = catalogues[c].catalogue->codes; code->name; code++) {
             if (strcasecmp(code->name, name) != 0) continue;
             printf("%s: code %u of outcome PRECONDITION, network kind %s\n  %s\n", code->name, code->code,
-                   catalogues[c]->name, code->doc);
+                   catalogues[c].catalogue->name, code->doc);
             any = true;
         }
     return any;
@@ -58,12 +54,12 @@ static bool explain_code(const char *name)
 static bool explain_event(const char *name)
 {
     bool any = false;
-    for (size_t c = 0; c < CATALOGUE_CNT; c++) {
-        int index = dsdn_event_named(catalogues[c]->events, name);
+    for (size_t c = 0; catalogues[c].catalogue; c++) {
+        int index = dsdn_event_named(catalogues[c].catalogue->events, name);
         if (index < 0) continue;
-        const struct dsdn_event_desc *d = &catalogues[c]->events->events[index];
+        const struct dsdn_event_desc *d = &catalogues[c].catalogue->events->events[index];
         printf("%s: event 0x%04X, version %u, family %s, network kind %s\n  %s\n  author: %s\n", d->name,
-               d->type, d->version, d->family, catalogues[c]->name, d->doc, d->author_doc);
+               d->type, d->version, d->family, catalogues[c].catalogue->name, d->doc, d->author_doc);
         for (const struct dsdn_field *f = d->fields(); f->name; f++)
             printf("  %-20s %-9s %s\n", f->name, dsdn_kinds[f->kind].name, f->doc);
         any = true;
@@ -91,7 +87,7 @@ static void list_all(void)
     for (int i = 0; i < DSDN_OUTCOME_CNT; i++)
         printf("  %-18s %s\n", dsdn_outcome_name((uint8_t)i), dsdn_outcome_doc((uint8_t)i));
     puts("codes of PRECONDITION:");
-    for (const struct dsdn_code_name *code = dsdn_catalogue.codes; code->name; code++)
+    for (const struct dsdn_code_name *code = catalogue_default()->codes; code->name; code++)
         printf("  %-18s %s\n", code->name, code->doc);
 }
 

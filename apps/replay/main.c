@@ -1,6 +1,6 @@
 /* main.c: dsdn-replay: signals, and how it tells what went wrong. */
 #include "apps/replay/commands.h"
-#include "audit/output.h"
+#include "views/output.h"
 
 #include "apps/replay/progress.h"
 #include "log/genesis.h"
@@ -73,19 +73,39 @@ void command_error(const struct dsdn_error *error, bool color)
     fprintf(stderr, "dsdn-replay: %serror%s %s\n", color ? "\033[1;31m" : "", color ? "\033[0m" : "", text);
 }
 
+static void on_problem(void *self, const struct dsdn_error *found)
+{
+    command_error(found, use_color(self));
+}
+
+static struct audit_list list_of(const char *const *items, uint32_t cnt)
+{
+    _Static_assert(AUDIT_LIST_MAX >= CLI_LIST_MAX, "every repeated option fits");
+    struct audit_list list = {.cnt = cnt < AUDIT_LIST_MAX ? cnt : AUDIT_LIST_MAX}; /* only `fixture` takes more */
+    memcpy(list.items, items, list.cnt * sizeof *items);
+    return list;
+}
+
 /* Files that are read more than once, or in any order, may be pipes. */
 static int prepare(void *self, const struct cli_command *command, struct cli_arguments *arguments,
                    struct dsdn_error *error)
 {
-    struct options *o = self;
-    o->arguments = arguments;
+    struct options *options = self;
+    struct audit_options *o = &options->audit;
+    options->command = command->bit;
+    o->quiet = options->quiet;
+    o->witness = list_of(options->witness.items, options->witness.cnt);
+    o->without = list_of(options->without.items, options->without.cnt);
+    o->inputs = list_of(options->inputs.items, options->inputs.cnt);
     interrupt_catch();
-    int rc = dsdn_typed_keep(&o->genesis, DSDN_GENESIS_MAX, error);
+    int rc = progress_connect(options, error);
+    if (!rc) rc = dsdn_typed_keep(&o->genesis, DSDN_GENESIS_MAX, error);
     if (!rc) rc = dsdn_typed_keep(&o->token_file, DSDN_GENESIS_MAX, error);
     if (!rc && command->bit == COMMAND_CHECKPOINT && strcmp(arguments->items[0], "create") != 0)
         rc = dsdn_typed_keep(&arguments->items[1], UINT64_MAX - 1, error);
     else if (!rc && o->output)
         rc = output_check(o->output, error);
+    o->arguments = list_of(arguments->items, arguments->cnt);
     return rc || !o->state ? rc : output_check_state(o->state, error);
 }
 
@@ -105,10 +125,10 @@ static const struct cli cli = {
 };
 
 /* A mistyped command is taken for a source, which is not there. */
-static int not_found(const struct options *o, struct dsdn_error *error)
+static int not_found(const struct options *o, const char *typed, struct dsdn_error *error)
 {
-    const char *typed = o->argv[1], *meant = cli_suggest(&cli, typed);
-    if (!meant || !o->arguments || o->arguments->items[0] != typed) return DSDN_E_NOT_FOUND;
+    const char *meant = cli_suggest(&cli, typed);
+    if (!meant || o->audit.arguments.items[0] != typed) return DSDN_E_NOT_FOUND;
     return dsdn_fail(error, DSDN_E_USAGE, "no source and no command \"%.80s\"; did you mean %s?", typed,
                      meant);
 }
@@ -122,12 +142,16 @@ static void tell(const struct options *o, const struct dsdn_error *error)
 
 int main(int argc, char **argv)
 {
-    static struct options options = {.max_errors = 1, .repeat = 1, .signatures = 10, .seed = SEED_NONE, .steps = 10000000000, .listen = "127.0.0.1:45832"};
+    static char command_line[8192];
+    static struct options options = {
+        .audit = {AUDIT_DEFAULTS, .stop = &interrupted, .problem = on_problem, .self = &options, .command_line = command_line},
+        .listen = "127.0.0.1:45832"};
     struct dsdn_error error = DSDN_ERROR_INIT;
-    options.argc = argc;
-    options.argv = argv;
+    options_command_line(argc, argv, command_line, sizeof command_line);
+    options.audit.out = stdout;
+    options.audit.err = stderr;
     int rc = cli_run(&cli, argc, argv, &options, &error);
-    if (rc == DSDN_E_NOT_FOUND) rc = not_found(&options, &error);
+    if (rc == DSDN_E_NOT_FOUND) rc = not_found(&options, argv[1], &error);
     bool written = fflush(stdout) == 0;
     if (unread) end_unread();
     if (!written && !rc) rc = dsdn_fail(&error, DSDN_E_IO, "cannot write to standard output");

@@ -3,20 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <time.h>
 #include <unistd.h>
 
-#define SECOND    UINT64_C(1000000000)
-#define REDRAW_NS (SECOND / 10)
+#define SECOND    UINT64_C(1000)
 #define BAR_MAX   40
 #define LINE_MAX  160
-
-uint64_t clock_ns(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * SECOND + (uint64_t)t.tv_nsec;
-}
 
 static bool dumb_terminal(void)
 {
@@ -28,21 +19,6 @@ bool use_color(const struct options *options)
 {
     const char *no = getenv("NO_COLOR");
     return !options->no_color && !(no && *no) && isatty(STDERR_FILENO) && !dumb_terminal();
-}
-
-int progress_start(struct progress *p, const struct options *options, const char *verb, uint64_t total,
-                   struct dsdn_error *error)
-{
-    const char *when = options->progress ? options->progress : "auto";
-    bool always = strcmp(when, "always") == 0;
-    if (!always && strcmp(when, "never") != 0 && strcmp(when, "auto") != 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "--progress wants auto, always or never, not \"%.40s\"", when);
-    bool automatic =
-        strcmp(when, "auto") == 0 && !options->quiet && isatty(STDERR_FILENO) && !dumb_terminal();
-    *p = (struct progress){
-        .on = always || automatic, .color = use_color(options), .verb = verb, .total = total};
-    p->begun = p->last = clock_ns();
-    return DSDN_OK;
 }
 
 static int columns(void)
@@ -86,9 +62,9 @@ static void draw_bar(char *out, size_t cap, unsigned permille, int width)
     }
 }
 
-static void draw(struct progress *p, uint64_t done, uint64_t events, uint64_t now)
+static void draw(const struct audit_step *p, bool color)
 {
-    uint64_t elapsed = now - p->begun;
+    uint64_t elapsed = p->elapsed_ms, done = p->done, events = p->events;
     char count[24], rate[24], left[24], bar[BAR_MAX * 4 + 1] = "", text[96];
     format_count(events, count, sizeof count);
     format_count(elapsed ? (uint64_t)((double)events * (double)SECOND / (double)elapsed) : 0, rate,
@@ -104,26 +80,29 @@ static void draw(struct progress *p, uint64_t done, uint64_t events, uint64_t no
         int room = columns() - (int)strlen(p->verb) - len - 6;
         if (room > BAR_MAX) room = BAR_MAX;
         if (room >= 4) draw_bar(bar, sizeof bar, (unsigned)(part * 1000), room);
-        fprintf(stderr, "\r\033[K%s %s%s%s %s", p->verb, p->color ? "\033[36m" : "", bar,
-                p->color ? "\033[0m" : "", text);
+        fprintf(stderr, "\r\033[K%s %s%s%s %s", p->verb, color ? "\033[36m" : "", bar,
+                color ? "\033[0m" : "", text);
     }
-    fflush(stderr);
-    p->drawn = true;
 }
 
-void progress_at(struct progress *p, uint64_t done, uint64_t events)
+static void on_progress(void *self, const struct audit_step *step)
 {
-    if (!p->on) return;
-    uint64_t now = clock_ns();
-    if (now - p->last < REDRAW_NS) return;
-    p->last = now;
-    draw(p, done, events, now);
+    static bool drawn;
+    if (step)
+        draw(step, use_color(self));
+    else if (drawn)
+        fputs("\r\033[K", stderr);
+    fflush(stderr);
+    drawn = step != NULL;
 }
 
-void progress_hide(struct progress *p)
+int progress_connect(struct options *options, struct dsdn_error *error)
 {
-    if (!p->drawn) return;
-    fputs("\r\033[K", stderr);
-    fflush(stderr);
-    p->drawn = false;
+    const char *when = options->progress ? options->progress : "auto";
+    bool always = strcmp(when, "always") == 0, automatic = strcmp(when, "auto") == 0;
+    if (!always && !automatic && strcmp(when, "never") != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "--progress wants auto, always or never, not \"%.40s\"", when);
+    options->audit.force_progress = always;
+    if (always || (automatic && isatty(STDERR_FILENO) && !dumb_terminal())) options->audit.progress = on_progress;
+    return DSDN_OK;
 }

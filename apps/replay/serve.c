@@ -1,4 +1,4 @@
-/* serve.c: `serve`: a log as a page, at every batch (apps/dashboard/). */
+/* serve.c: `serve`: a log as a page, at every batch (views/dashboard/). */
 #include "audit/celestia.h"
 #include "apps/replay/commands.h"
 #include "audit/session.h"
@@ -25,8 +25,8 @@ static int open_log(void *self, struct dsdn_engine **engine, struct dsdn_source 
                     struct dsdn_error *error)
 {
     struct serve *s = self;
-    struct conditions conditions = conditions_make(s->options);
-    int rc = s->fresh ? DSDN_OK : input_open(&s->input, s->options->arguments->items[0], s->options, error);
+    struct conditions conditions = conditions_make(&s->options->audit);
+    int rc = s->fresh ? DSDN_OK : input_open(&s->input, s->options->audit.arguments.items[0], &s->options->audit, error);
     s->fresh = false;
     if (!rc) rc = session_begin(&s->session, &s->input, &conditions, NULL, 0, error);
     if (rc) {
@@ -93,7 +93,7 @@ int command_serve(void *options, const struct cli_arguments *arguments, struct d
 {
     static struct serve s;
     s.options = options;
-    int rc = input_open(&s.input, arguments->items[0], s.options, error);
+    int rc = input_open(&s.input, arguments->items[0], &s.options->audit, error);
     if (rc) return rc;
     s.fresh = true;
     rc = loop_open(&s.loop, error);

@@ -4,7 +4,7 @@
 
 #include "services/host/quorum_set.h"
 #include "audit/celestia.h"
-#include "apps/replay/commands.h"
+#include "audit/audit.h"
 #include "log/archive.h"
 
 enum { STORY_MAX = 8, INCOMPLETE = DSDN_E_INCOMPLETE };
@@ -13,14 +13,12 @@ static struct net net;
 static struct path dir;
 static int nodes[STORY_MAX], node_cnt;
 static uint64_t untrusted, unproven; /* so many of the newest heights; one that cannot be had */
-static struct options options;
+static struct audit_options options;
 static char said[8192];
 
 /* ---- what the command asks ---- */
 
-volatile sig_atomic_t interrupted;
-
-int input_open(struct input *in, const char *argument, const struct options *o, struct dsdn_error *why)
+int input_open(struct input *in, const char *argument, const struct audit_options *o, struct dsdn_error *why)
 {
     (void)o;
     in->kind = INPUT_ARCHIVE;
@@ -38,7 +36,7 @@ void input_close(struct input *in)
     dsdn_source_close(in->source);
 }
 
-int celestia_pin(const struct options *o, const struct dsdn_genesis *genesis, uint64_t *height,
+int celestia_pin(const struct audit_options *o, const struct dsdn_genesis *genesis, uint64_t *height,
                  uint8_t hash[32], struct dsdn_error *why)
 {
     *height = net.now;
@@ -46,12 +44,12 @@ int celestia_pin(const struct options *o, const struct dsdn_genesis *genesis, ui
     return (void)o, (void)genesis, (void)why, DSDN_OK;
 }
 
-int proofs_open(struct dsdn_source *archive, const struct dsdn_genesis *genesis, uint64_t pin_height,
-                const uint8_t pin_hash[32], struct proofs **out, struct dsdn_error *why)
+int proofs_open(const struct audit_options *o, struct dsdn_source *archive, const struct dsdn_genesis *genesis,
+                uint64_t pin_height, const uint8_t pin_hash[32], struct proofs **out, struct dsdn_error *why)
 {
     assert_true(pin_height == net.now && dsdn_equal32(pin_hash, header_at(net.now).hash));
     *out = (struct proofs *)(void *)&net;
-    return (void)archive, (void)genesis, (void)why, DSDN_OK;
+    return (void)o, (void)archive, (void)genesis, (void)why, DSDN_OK;
 }
 
 void proofs_close(struct proofs *proofs)
@@ -147,7 +145,7 @@ static struct dsdn_view declaration(int node)
 static int check(int first, int end, bool declares)
 {
     struct path file = sub(&dir, "proof.dsdn");
-    struct cli_arguments arguments = {.items = {file.text}, .cnt = 1};
+    struct audit_list arguments = {.items = {file.text}, .cnt = 1};
     struct dsdn_archive_writer *w;
     struct dsdn_archive_options archive = {
         .genesis = {net.genesis.bytes, net.genesis.len}, .first = (uint64_t)first, .unchecked = true};
@@ -163,16 +161,13 @@ static int check(int first, int end, bool declares)
         need(dsdn_archive_append(w, net.nodes[nodes[i]].bytes, net.nodes[nodes[i]].len, &error));
     need(dsdn_archive_finish(w, NULL, &error));
     dsdn_archive_writer_close(w);
-    options.arguments = &arguments;
+    options.arguments = arguments;
     options.genesis = "genesis.json";
     options.json = true;
-    FILE *shown = stdout;
     memset(said, 0, sizeof said);
-    stdout = fmemopen(said, sizeof said - 1, "w");
-    int rc = command_outage(&options, &arguments, &error);
-    fclose(stdout);
-    stdout = shown;
-    options.arguments = NULL;
+    options.out = fmemopen(said, sizeof said - 1, "w");
+    int rc = audit_outage(&options, &error);
+    fclose(options.out);
     return rc;
 }
 

@@ -1,9 +1,10 @@
 /* exec.c: `dsdn-replay exec`: what the machine of workloads does with a module, step by step
  * (docs/formats/wasm.md).  For who writes modules, and for who wants to know why two results differ. */
-#include "apps/replay/commands.h"
 
+#include "audit/audit.h"
 #include "log/io.h"
 #include "sinks/exec/workload.h"
+#include "log/text/number.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -18,11 +19,11 @@ struct running {
     uint8_t *bytes[PARTS];
 };
 
-static void print_hash(const char *name, const uint8_t hash[32])
+static void print_hash(const struct audit_options *o, const char *name, const uint8_t hash[32])
 {
     char hex[65];
     dsdn_hex_encode(hash, 32, hex);
-    printf("%-18s %s\n", name, hex);
+    fprintf(o->out, "%-18s %s\n", name, hex);
 }
 
 static int read_part(struct running *r, int part, const char *path, struct dsdn_view *out,
@@ -35,10 +36,10 @@ static int read_part(struct running *r, int part, const char *path, struct dsdn_
 }
 
 /* which: the first or the second --input, for diff; the first one counts for both when there is no other. */
-static int load(struct running *r, const struct options *o, const char *module, uint32_t which,
+static int load(struct running *r, const struct audit_options *o, const char *module, uint32_t which,
                 struct dsdn_error *error)
 {
-    const struct cli_list *inputs = &o->inputs;
+    const struct audit_list *inputs = &o->inputs;
     const char *input = !inputs->cnt ? NULL : inputs->items[which < inputs->cnt ? which : 0];
     *r = (struct running){.w = {.steps_max = o->steps}};
     int rc = read_part(r, 0, module, &r->w.module, error);
@@ -72,7 +73,7 @@ static const char *cell_name(const struct dsdn_wasm_image *at)
 
 /* ---- run, trace ---- */
 
-static int print_run(const struct options *o, const char *const *arguments, bool roots_too,
+static int print_run(const struct audit_options *o, const char *const *arguments, bool roots_too,
                      struct dsdn_error *error)
 {
     struct running r;
@@ -90,28 +91,28 @@ static int print_run(const struct options *o, const char *const *arguments, bool
         for (uint32_t i = 0; i < cnt; i++) {
             uint64_t step = i + 1 == cnt ? c.steps : i * DSDN_WASM_INTERVAL;
             dsdn_hex_encode(roots + 32 * (size_t)i, 32, hex);
-            printf("%12" PRIu64 " %s\n", step, hex);
+            fprintf(o->out, "%12" PRIu64 " %s\n", step, hex);
         }
     } else if (!rc) {
-        printf("%s after %" PRIu64 " steps, with %" PRIu64 " bytes of output\n",
+        fprintf(o->out, "%s after %" PRIu64 " steps, with %" PRIu64 " bytes of output\n",
                dsdn_answer_word(answer.status, answer.code, word), c.steps, c.output_bytes);
-        print_hash("program", r.ids.program);
-        print_hash("input_hash", c.input_hash);
-        print_hash("output_hash", c.output_hash);
-        print_hash("state_root_before", c.store_before);
-        print_hash("state_root_after", c.store_after);
-        print_hash("trace_root", c.trace_root);
+        print_hash(o, "program", r.ids.program);
+        print_hash(o, "input_hash", c.input_hash);
+        print_hash(o, "output_hash", c.output_hash);
+        print_hash(o, "state_root_before", c.store_before);
+        print_hash(o, "state_root_after", c.store_after);
+        print_hash(o, "trace_root", c.trace_root);
     }
     unload(&r);
     return rc;
 }
 
-static int exec_run(const struct options *o, const char *const *arguments, struct dsdn_error *error)
+static int exec_run(const struct audit_options *o, const char *const *arguments, struct dsdn_error *error)
 {
     return print_run(o, arguments, false, error);
 }
 
-static int exec_trace(const struct options *o, const char *const *arguments, struct dsdn_error *error)
+static int exec_trace(const struct audit_options *o, const char *const *arguments, struct dsdn_error *error)
 {
     return print_run(o, arguments, true, error);
 }
@@ -127,24 +128,24 @@ static int go(struct running *r, uint64_t step, struct dsdn_wasm_image *at, uint
     return rc;
 }
 
-static void print_stack(const struct dsdn_wasm_image *at)
+static void print_stack(const struct audit_options *o, const struct dsdn_wasm_image *at)
 {
     uint64_t slots = at->len[DSDN_WASM_STACK] / 8, first = slots > 4 ? slots - 4 : 0;
-    printf("%-18s %" PRIu64 " slots, on top", "stack", slots);
+    fprintf(o->out, "%-18s %" PRIu64 " slots, on top", "stack", slots);
     for (uint64_t i = slots; i > first; i--)
-        printf(" %" PRIx64, dsdn_load64(at->bytes[DSDN_WASM_STACK] + 8 * (i - 1)));
-    printf("\n");
+        fprintf(o->out, " %" PRIx64, dsdn_load64(at->bytes[DSDN_WASM_STACK] + 8 * (i - 1)));
+    fprintf(o->out, "\n");
 }
 
 /* The judge has to find the state that the interpreter comes to. */
-static int exec_step(const struct options *o, const char *const *arguments, struct dsdn_error *error)
+static int exec_step(const struct audit_options *o, const char *const *arguments, struct dsdn_error *error)
 {
-    static uint8_t witness[DSDN_WASM_WITNESS_MAX];
+    uint8_t witness[DSDN_WASM_WITNESS_MAX];
     struct running r;
     struct dsdn_wasm_image at;
     uint64_t step;
     uint8_t before[32], judged[32], after[32];
-    if (!cli_number(arguments[1], &step))
+    if (!text_number(arguments[1], &step))
         return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is no number of steps", arguments[1]);
     int rc = load(&r, o, arguments[0], 0, error);
     if (!rc) rc = dsdn_workload_begin(&r.w, false, error);
@@ -152,22 +153,22 @@ static int exec_step(const struct options *o, const char *const *arguments, stru
     if (!rc) {
         char word[DSDN_ANSWER_WORD];
         if (at.status)
-            printf("%-18s %" PRIu64 ": %s\n", "ended at", at.step,
+            fprintf(o->out, "%-18s %" PRIu64 ": %s\n", "ended at", at.step,
                    dsdn_answer_word(at.status, at.code, word));
         else
-            printf("%-18s %" PRIu64 ": cell %" PRIu32 ", %s\n", "before step", at.step + 1, at.pc,
+            fprintf(o->out, "%-18s %" PRIu64 ": cell %" PRIu32 ", %s\n", "before step", at.step + 1, at.pc,
                    cell_name(&at));
-        print_stack(&at);
-        print_hash("state", before);
+        print_stack(o, &at);
+        print_hash(o, "state", before);
         uint32_t len = dsdn_wasm_witness(&at, dsdn_wasm_run_node, r.w.run, witness);
         bool good = len && dsdn_wasm_judge(before, witness, len, judged);
         rc = go(&r, step + 1, &at, after, error);
-        if (!rc) print_hash("state after it", after);
-        if (!rc) printf("%-18s %" PRIu32 " bytes\n", "witness", len);
+        if (!rc) print_hash(o, "state after it", after);
+        if (!rc) fprintf(o->out, "%-18s %" PRIu32 " bytes\n", "witness", len);
         if (!rc && !(good && dsdn_equal32(judged, after)))
             rc = dsdn_fail(error, DSDN_E_PROOF, "the judge finds %s",
                            good ? "another state" : "that the witness proves nothing");
-        if (!rc) printf("%-18s %s\n", "judge", "finds the same");
+        if (!rc) fprintf(o->out, "%-18s %s\n", "judge", "finds the same");
     }
     unload(&r);
     return rc;
@@ -204,7 +205,7 @@ static const char *difference(struct running r[2], const struct dsdn_wasm_image 
 
 /* From `from` on, looking each `part` steps: the first look at which they differ, in at[].step; *what NULL:
  * both ended alike. */
-static int seek(struct running r[2], uint64_t from, uint64_t part, struct dsdn_wasm_image at[2],
+static int seek(const struct audit_options *o, struct running r[2], uint64_t from, uint64_t part, struct dsdn_wasm_image at[2],
                 const char **what, enum dsdn_wasm_area *area, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
@@ -220,7 +221,7 @@ static int seek(struct running r[2], uint64_t from, uint64_t part, struct dsdn_w
     for (uint64_t step = from; !rc; step += part) {
         for (int k = 0; k < 2 && !rc; k++) rc = go(&r[k], step, &at[k], root, error);
         if (rc || (*what = difference(r, at, area)) || at[0].status) break;
-        if (interrupted)
+        if (options_stopped(o))
             rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped: both did the same for %" PRIu64 " steps",
                            step);
     }
@@ -228,29 +229,29 @@ static int seek(struct running r[2], uint64_t from, uint64_t part, struct dsdn_w
 }
 
 /* What run k has where they differ first: a slot of the stack, a byte of other areas. */
-static void print_own(const struct dsdn_wasm_image at[2], int k, const char *what, enum dsdn_wasm_area area)
+static void print_own(const struct audit_options *o, const struct dsdn_wasm_image at[2], int k, const char *what, enum dsdn_wasm_area area)
 {
     char word[DSDN_ANSWER_WORD];
-    printf("%s: after %" PRIu64 " steps at cell %" PRIu32 ", %s: ", k ? "second" : "first ", at[k].step, at[k].pc,
+    fprintf(o->out, "%s: after %" PRIu64 " steps at cell %" PRIu32 ", %s: ", k ? "second" : "first ", at[k].step, at[k].pc,
            cell_name(&at[k]));
     if (area == DSDN_WASM_AREAS) {
         if (at[k].status)
-            printf("it %s\n", dsdn_answer_word(at[k].status, at[k].code, word));
+            fprintf(o->out, "it %s\n", dsdn_answer_word(at[k].status, at[k].code, word));
         else
-            printf("it runs, in the frame at slot %" PRIu32 "\n", at[k].fp);
+            fprintf(o->out, "it runs, in the frame at slot %" PRIu32 "\n", at[k].fp);
         return;
     }
     uint64_t i = 0;
     while (i < at[0].len[area] && i < at[1].len[area] && at[0].bytes[area][i] == at[1].bytes[area][i]) i++;
     if (i == at[k].len[area])
-        printf("%s ends after %" PRIu64 " bytes\n", what, i);
+        fprintf(o->out, "%s ends after %" PRIu64 " bytes\n", what, i);
     else if (area == DSDN_WASM_STACK)
-        printf("slot %" PRIu64 " of the stack is 0x%" PRIx64 "\n", i / 8, dsdn_load64(at[k].bytes[area] + i / 8 * 8));
+        fprintf(o->out, "slot %" PRIu64 " of the stack is 0x%" PRIx64 "\n", i / 8, dsdn_load64(at[k].bytes[area] + i / 8 * 8));
     else
-        printf("byte %" PRIu64 " of %s is 0x%02x\n", i, what, at[k].bytes[area][i]);
+        fprintf(o->out, "byte %" PRIu64 " of %s is 0x%02x\n", i, what, at[k].bytes[area][i]);
 }
 
-static int exec_diff(const struct options *o, const char *const *arguments, struct dsdn_error *error)
+static int exec_diff(const struct audit_options *o, const char *const *arguments, struct dsdn_error *error)
 {
     static const uint64_t parts[] = {1 << 22, 1 << 11, 1};
     struct running r[2];
@@ -262,38 +263,38 @@ static int exec_diff(const struct options *o, const char *const *arguments, stru
     int rc = load(&r[0], o, arguments[0], 0, error);
     if (!rc) rc = load(&r[1], o, arguments[1] ? arguments[1] : arguments[0], 1, error);
     for (size_t i = 0; i < sizeof parts / sizeof *parts && !rc; i++) {
-        rc = seek(r, from, parts[i], at, &what, &area, error);
+        rc = seek(o, r, from, parts[i], at, &what, &area, error);
         if (!what) break;
         uint64_t step = at[0].step > at[1].step ? at[0].step : at[1].step;
         from = step > parts[i] ? step - parts[i] : 0;
     }
-    if (!rc && !what) printf("both do the same, for %" PRIu64 " steps\n", at[0].step);
-    for (int k = 0; k < 2 && !rc && what; k++) print_own(at, k, what, area);
+    if (!rc && !what) fprintf(o->out, "both do the same, for %" PRIu64 " steps\n", at[0].step);
+    for (int k = 0; k < 2 && !rc && what; k++) print_own(o, at, k, what, area);
     if (!rc && what) rc = dsdn_fail(error, DSDN_E_ROOT, "they differ first in %s", what);
     unload(&r[0]);
     unload(&r[1]);
     return rc;
 }
 
-int command_exec(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_exec(const struct audit_options *options, struct dsdn_error *error)
 {
     static const struct {
         const char *name;
         uint32_t least, most;
-        int (*run)(const struct options *o, const char *const *arguments, struct dsdn_error *error);
+        int (*run)(const struct audit_options *o, const char *const *arguments, struct dsdn_error *error);
     } words[] = {{"run", 1, 1, exec_run},
                  {"trace", 1, 1, exec_trace},
                  {"step", 2, 2, exec_step},
                  {"diff", 1, 2, exec_diff}};
-    const char *const *rest = arguments->items + 1;
+    const char *const *rest = options->arguments.items + 1;
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (strcmp(words[i].name, arguments->items[0]) != 0) continue;
-        if (arguments->cnt - 1 < words[i].least || arguments->cnt - 1 > words[i].most)
+        if (strcmp(words[i].name, options->arguments.items[0]) != 0) continue;
+        if (options->arguments.cnt - 1 < words[i].least || options->arguments.cnt - 1 > words[i].most)
             return dsdn_fail(error, DSDN_E_USAGE, "`dsdn-replay help exec` says what `exec %s` takes",
                              words[i].name);
-        const char *const given[2] = {rest[0], arguments->cnt > 2 ? rest[1] : NULL};
+        const char *const given[2] = {rest[0], options->arguments.cnt > 2 ? rest[1] : NULL};
         return words[i].run(options, given, error);
     }
     return dsdn_fail(error, DSDN_E_USAGE, "there is no `exec %.40s`: run, trace, step or diff",
-                     arguments->items[0]);
+                     options->arguments.items[0]);
 }

@@ -1,11 +1,10 @@
 /* query.c: `query`: rows of the state, one by its key or all of a table in key order; and views, which
  * follow from several tables. */
-#include "apps/replay/commands.h"
+#include "audit/audit.h"
 #include "views/names.h"
 #include "views/records.h"
 #include "audit/session.h"
 #include "views/view.h"
-#include "roles/dsdn.h"
 #include "statemachine/system.h"
 
 #include <stdlib.h>
@@ -71,18 +70,18 @@ static int show(struct query *q, uint32_t row, struct dsdn_error *error)
     return records_row(&q->records, &q->text, cells, error);
 }
 
-static int list(struct query *q, struct dsdn_error *error)
+static int list(struct query *q, const struct audit_options *o, struct dsdn_error *error)
 {
     const struct dsdn_table *table = &q->state->tables[q->table];
     uint32_t *rows = NULL;
     int rc = dsdn_table_sorted(table, &rows, error);
     for (uint32_t i = 0; !rc && i < table->live_cnt; i++)
-        rc = interrupted ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped") : show(q, rows[i], error);
+        rc = options_stopped(o) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped") : show(q, rows[i], error);
     free(rows);
     return rc;
 }
 
-static int answer(struct query *q, const struct session *session, const struct options *o, enum format format,
+static int answer(struct query *q, const struct session *session, const struct audit_options *o, enum format format,
                   struct dsdn_error *error)
 {
     struct field fields[DSDN_CELLS_MAX];
@@ -99,38 +98,37 @@ static int answer(struct query *q, const struct session *session, const struct o
             return dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s has no row with the key %.200s%s",
                              t->desc->name, o->key, session_key_hint(o));
     }
-    rc = records_open(&q->records, o, format, t->desc->name, fields, fields_of(t->desc, fields), error);
+    rc = records_open(&q->records, o->out, o->output, o->force, format, t->desc->name, fields, fields_of(t->desc, fields), error);
     if (rc) return rc;
-    rc = o->key ? show(q, row, error) : list(q, error);
+    rc = o->key ? show(q, row, error) : list(q, o, error);
     return records_close(&q->records, rc, error);
 }
 
 /* ---- views ---- */
 
-static int answer_view(struct query *q, const struct session *session, const struct options *o,
+static int answer_view(struct query *q, const struct session *session, const struct audit_options *o,
                        const struct view *view, enum format format, struct dsdn_error *error)
 {
     uint32_t fields = 0;
     q->state = dsdn_engine_state(session->engine);
-    if (session->input->catalogue != &dsdn_catalogue)
+    if (!catalogue_has(session->input->catalogue, CATALOGUE_STORAGE))
         return dsdn_fail(error, DSDN_E_USAGE, "views are for logs of a network, not of catalogue %s",
                          session->input->catalogue->name);
     while (view->fields[fields].name) fields++;
     struct view_list list = {.view = view,
                              .s = q->state,
                              .time_ms = dsdn_head(q->state)->time_ms,
+                             .stop = o->stop,
                              .records = &q->records,
                              .text = &q->text};
-    int rc = records_open(&q->records, o, format, view->name, view->fields, fields, error);
+    int rc = records_open(&q->records, o->out, o->output, o->force, format, view->name, view->fields, fields, error);
     if (rc) return rc;
     rc = view->list(&list, o->key, error);
     return records_close(&q->records, rc, error);
 }
 
-int command_query(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_query(const struct audit_options *options, struct dsdn_error *error)
 {
-    const struct options *options = self;
-    (void)arguments;
     struct input input;
     struct session session = {0};
     struct query q = {0};
@@ -139,7 +137,7 @@ int command_query(void *self, const struct cli_arguments *arguments, struct dsdn
     if (!options->table == !options->view)
         return dsdn_fail(error, DSDN_E_USAGE, "query wants either --table or --view");
     int rc = options->view ? view_find(options->view, options->key, &view, error) : DSDN_OK;
-    if (!rc) rc = records_format(options, &format, error);
+    if (!rc) rc = records_format(options->format, options->output, options->force, &format, error);
     if (!rc) rc = session_open(&session, &input, options, "replaying", error);
     if (rc) return rc;
     dsdn_text_init(&q.text, TEXT_MAX, 0);

@@ -1,13 +1,11 @@
 /* prove.c: `prove`: a proof of one row, or of its absence, and its check. */
-#include "apps/replay/commands.h"
+#include "audit/audit.h"
 #include "views/names.h"
-#include "audit/output.h"
+#include "views/output.h"
 #include "audit/session.h"
 
 #include "statemachine/proof.h"
 #include "statemachine/row_json.h"
-#include "roles/dsdn.h"
-#include "roles/neutral/neutral.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -16,29 +14,26 @@
 
 /* ---- what a proof says ----------------------------------------------------------------------- */
 
-/* The table that a proof is about and its number in `tables`, which is filled; NULL when no catalogue has it.
- * A proof does not name its network's catalogue; the tables of either are told apart by id. */
-static const struct dsdn_table_desc *table_of(const struct dsdn_proof *p,
+/* The table that a proof is about and its number in `tables`, which is filled; NULL if the catalogue lacks it. */
+static const struct dsdn_table_desc *table_of(const struct dsdn_catalogue *catalogue, const struct dsdn_proof *p,
                                               const struct dsdn_table_desc **tables, uint32_t *number)
 {
-    static const struct dsdn_catalogue *const catalogues[] = {&dsdn_catalogue, &neutral_catalogue};
-    for (size_t i = 0; i < 2; i++) {
-        uint32_t cnt = dsdn_catalogue_tables(catalogues[i], tables);
-        for (*number = 0; *number < cnt; ++*number) {
-            const struct dsdn_table_desc *t = tables[*number];
-            if (t->id == p->table && t->role == p->role && t->key_len == p->key_len) return t;
-        }
+    uint32_t cnt = dsdn_catalogue_tables(catalogue, tables);
+    for (*number = 0; *number < cnt; ++*number) {
+        const struct dsdn_table_desc *t = tables[*number];
+        if (t->id == p->table && t->role == p->role && t->key_len == p->key_len) return t;
     }
     return NULL;
 }
 
 /* One JSON object on stdout. */
-static int show(const struct dsdn_proof *p, struct dsdn_error *error)
+static int show(const struct audit_options *o, const struct dsdn_catalogue *catalogue, const struct dsdn_proof *p,
+                struct dsdn_error *error)
 {
     const struct dsdn_table_desc *tables[DSDN_STATE_TABLES_MAX];
     struct dsdn_text text, *t = &text;
     uint32_t number;
-    const struct dsdn_table_desc *table = table_of(p, tables, &number);
+    const struct dsdn_table_desc *table = table_of(catalogue, p, tables, &number);
     int rc = DSDN_OK;
     dsdn_text_init(t, DOCUMENT_MAX, 0);
     dsdn_text_open(t, '{');
@@ -72,7 +67,7 @@ static int show(const struct dsdn_proof *p, struct dsdn_error *error)
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
     if (!rc) rc = dsdn_text_status(t, error);
-    if (!rc && fwrite(t->bytes, 1, t->len, stdout) != t->len)
+    if (!rc && fwrite(t->bytes, 1, t->len, o->out) != t->len)
         rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
     dsdn_text_free(t);
     return rc;
@@ -80,28 +75,29 @@ static int show(const struct dsdn_proof *p, struct dsdn_error *error)
 
 /* ---- check ----------------------------------------------------------------------------------- */
 
-static int check(const struct options *o, struct dsdn_error *error)
+static int check(const struct audit_options *o, struct dsdn_error *error)
 {
     uint8_t root[32], *bytes;
     size_t len;
     struct dsdn_proof proof;
-    if (!o->root || o->arguments->cnt || o->output || o->table || o->key || o->at)
+    if (!o->root || o->arguments.cnt || o->output || o->table || o->key || o->at)
         return dsdn_fail(error, DSDN_E_USAGE, "prove --check FILE goes with --root HEX and nothing else");
     int rc = options_hex32("root", o->root, root, error);
     if (!rc) rc = dsdn_io_read_file(&dsdn_io_system, o->check, DSDN_PROOF_MAX, &bytes, &len, error);
     if (rc) return rc;
-    rc = dsdn_proof_check_of(&dsdn_catalogue, bytes, len, root, &proof, error);
+    const struct dsdn_catalogue *catalogue = catalogue_of_proof(bytes, len);
+    rc = dsdn_proof_check_of(catalogue, bytes, len, root, &proof, error);
     if (rc)
         dsdn_error_at(error, o->check, DSDN_NO_OFFSET);
     else
-        rc = show(&proof, error);
+        rc = show(o, catalogue, &proof, error);
     free(bytes);
     return rc;
 }
 
 /* ---- make ------------------------------------------------------------------------------------ */
 
-static int make(const struct options *o, struct dsdn_error *error)
+static int make(const struct audit_options *o, struct dsdn_error *error)
 {
     struct input input;
     struct session session = {0};
@@ -110,7 +106,7 @@ static int make(const struct options *o, struct dsdn_error *error)
     struct output out;
     uint8_t key[DSDN_KEY_MAX];
     uint32_t table = 0;
-    if (!o->arguments->cnt || !o->table || !o->key || !o->output)
+    if (!o->arguments.cnt || !o->table || !o->key || !o->output)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "prove wants SOURCE, --table, --key and -o FILE (or --check FILE --root HEX)");
     int rc = output_taken(o->output, o->force, error);
@@ -119,21 +115,19 @@ static int make(const struct options *o, struct dsdn_error *error)
     rc = session_row(&session, o, &table, key, error);
     if (!rc) rc = dsdn_proof_make(session.engine, table, key, options_jobs(o) > 1 ? 2 : 1, &bytes, error);
     if (!rc) rc = dsdn_proof_check_of(input.catalogue, bytes.bytes, bytes.len, NULL, &proof, error);
-    if (!rc) rc = output_open(&out, o->output, o->force, error);
+    if (!rc) rc = output_open(&out, o->out, o->output, o->force, error);
     if (!rc) {
         rc = output_write(&out, bytes.bytes, bytes.len, error);
         rc = output_close(&out, rc, error);
     }
-    if (!rc && !output_is_standard(o->output)) rc = show(&proof, error);
+    if (!rc && !output_is_standard(o->output)) rc = show(o, input.catalogue, &proof, error);
     dsdn_buffer_free(&bytes);
     session_end(&session);
     input_close(&input);
     return rc;
 }
 
-int command_prove(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_prove(const struct audit_options *options, struct dsdn_error *error)
 {
-    const struct options *options = self;
-    (void)arguments;
     return options->check ? check(options, error) : make(options, error);
 }

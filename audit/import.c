@@ -1,7 +1,7 @@
 /* import.c: `import`: a file of the neutral bench format as a log. */
-#include "apps/replay/commands.h"
-#include "audit/output.h"
-#include "apps/replay/progress.h"
+#include "audit/audit.h"
+#include "audit/log_output.h"
+#include "audit/progress.h"
 
 #include "roles/neutral/bench_file.h"
 
@@ -22,15 +22,14 @@ static int put_batch(void *self, const struct dsdn_view *batch, uint64_t sequenc
     struct making *m = self;
     int rc = log_output_batch(&m->out, batch->bytes, batch->len, sequence, events, error);
     progress_at(&m->progress, m->out.events, m->out.events);
-    if (!rc && interrupted)
+    if (!rc && options_stopped(m->out.options))
         return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was kept, repeat the command");
     return rc;
 }
 
-int command_import(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_import(const struct audit_options *o, struct dsdn_error *error)
 {
-    const struct options *o = self;
-    const char *path = arguments->items[0];
+    const char *path = o->arguments.items[0];
     uint8_t header[NEUTRAL_FILE_HEADER];
     struct dsdn_genesis genesis = {0};
     struct dsdn_sign_key key;
@@ -46,8 +45,8 @@ int command_import(void *self, const struct cli_arguments *arguments, struct dsd
         rc = neutral_genesis(header, &genesis, &key, error);
         if (rc) dsdn_error_at(error, path, 0);
     }
-    if (!rc) rc = progress_start(&m.progress, o, "importing", dsdn_load64(header + 16), error);
-    if (!rc) rc = log_output_open(&m.out, o->output, &genesis, NULL, o->force, false, error);
+    if (!rc) progress_start(&m.progress, o, "importing", dsdn_load64(header + 16));
+    if (!rc) rc = log_output_open(&m.out, o, &genesis, NULL, o->force, false, error);
     if (!rc) {
         uint32_t per_batch = o->per_batch ? (uint32_t)o->per_batch : PER_BATCH;
         rc = neutral_import(fd, path, header, &genesis, &key, per_batch, put_batch, &m, error);

@@ -1,11 +1,11 @@
 /* generate.c: `generate`: a log from a seed.  An engine runs beside the generator, because the logs declare
  * their roots. */
-#include "apps/replay/commands.h"
-#include "audit/output.h"
-#include "apps/replay/progress.h"
+#include "audit/audit.h"
+#include "audit/log_output.h"
+#include "audit/progress.h"
 
 #include "log/typed.h"
-#include "roles/dsdn.h"
+#include "views/catalogues.h"
 #include "roles/generator/generator.h"
 #include "statemachine/engine.h"
 
@@ -21,12 +21,12 @@ static int emit(void *self, const struct dsdn_generated_batch *batch, struct dsd
     struct generating *g = self;
     int rc = log_output_batch(&g->out, batch->bytes, batch->len, batch->sequence, batch->events, error);
     if (!rc && g->engine)
-        rc = dsdn_prepare(&g->prepared, &dsdn_catalogue, dsdn_engine_seed(g->engine), batch->bytes,
+        rc = dsdn_prepare(&g->prepared, catalogue_default(), dsdn_engine_seed(g->engine), batch->bytes,
                           batch->len, error);
     if (!rc && g->engine) rc = dsdn_engine_judge(g->engine, &g->prepared, NULL, error);
     if (!rc && g->engine) rc = dsdn_engine_apply(g->engine, &g->prepared, error);
     progress_at(&g->progress, g->out.events, g->out.events);
-    if (!rc && interrupted)
+    if (!rc && options_stopped(g->out.options))
         return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was kept, repeat the command");
     return rc;
 }
@@ -43,15 +43,13 @@ static int root_after(void *self, uint64_t sequence, uint8_t root[32], struct ds
 
 static int start_engine(struct generating *g, const struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
-    int rc = dsdn_engine_new(&dsdn_catalogue, NULL, &g->engine, error);
+    int rc = dsdn_engine_new(catalogue_default(), NULL, &g->engine, error);
     if (!rc) rc = dsdn_engine_genesis(g->engine, genesis->bytes, genesis->len, error);
     return rc ? rc : dsdn_engine_track(g->engine, error);
 }
 
-int command_generate(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_generate(const struct audit_options *o, struct dsdn_error *error)
 {
-    const struct options *o = self;
-    (void)arguments;
     struct generating g = {0};
     struct dsdn_genesis genesis = {0};
     struct dsdn_generator_options make = {.seed = o->seed,
@@ -68,15 +66,15 @@ int command_generate(void *self, const struct cli_arguments *arguments, struct d
     if (o->protocol && !dsdn_typed_protocol(o->protocol, &make.protocol))
         return dsdn_fail(error, DSDN_E_USAGE, "--protocol is a version like 2.0.0, not \"%.40s\"",
                          o->protocol);
-    int rc = dsdn_catalogue_version(&dsdn_catalogue, make.protocol, error);
+    int rc = dsdn_catalogue_version(catalogue_default(), make.protocol, error);
     if (!rc && o->families) rc = dsdn_generator_families(o->families, &make.families, error);
-    if (!rc) rc = progress_start(&g.progress, o, "generating", o->events, error);
+    if (!rc) progress_start(&g.progress, o, "generating", o->events);
     if (!rc) rc = dsdn_generator_genesis_of(&make, &genesis, error);
     if (!rc && (!make.families || make.families & DSDN_GENERATE_SYSTEM)) {
         make.root = root_after;
         rc = start_engine(&g, &genesis, error);
     }
-    if (!rc) rc = log_output_open(&g.out, o->output, &genesis, NULL, o->force, false, error);
+    if (!rc) rc = log_output_open(&g.out, o, &genesis, NULL, o->force, false, error);
     if (!rc) {
         rc = dsdn_generate(&make, error);
         progress_hide(&g.progress);

@@ -1,5 +1,5 @@
 /* inspect.c: `inspect`: events with what became of them. */
-#include "apps/replay/commands.h"
+#include "audit/audit.h"
 #include "views/events.h"
 #include "audit/session.h"
 
@@ -8,7 +8,7 @@
 #define TEXT_MAX  ((size_t)8 << 20) /* JSON of one event: a payload of 512 KiB as hex, and room */
 
 struct listing {
-    const struct options *options;
+    const struct audit_options *options;
     struct input input;
     struct session session;
     struct progress progress;
@@ -60,7 +60,7 @@ static int compile(struct listing *l, struct dsdn_error *error)
     if (rc == DSDN_E_USAGE) {
         char caret[2 * DSDN_FILTER_TEXT_MAX + 8];
         dsdn_filter_caret(l->options->where, error, caret, sizeof caret);
-        fprintf(stderr, "%s\n", caret);
+        fprintf(l->options->err, "%s\n", caret);
     }
     return rc;
 }
@@ -83,7 +83,7 @@ static int list_events(struct listing *l, struct dsdn_error *error)
     struct dsdn_replay_options options = {.jobs = conditions.jobs,
                                           .end = end,
                                           .end_time_ms = l->to.kind == PLACE_TIME ? l->to.number : 0,
-                                          .interrupted = &interrupted,
+                                          .interrupted = l->options->stop,
                                           .applied = applied,
                                           .self = l};
     rc = session_replay(&l->session, &options, l->options, written, error);
@@ -94,12 +94,12 @@ static int list_events(struct listing *l, struct dsdn_error *error)
 
 static int list(struct listing *l, struct dsdn_error *error)
 {
-    const struct options *o = l->options;
+    const struct audit_options *o = l->options;
     bool people = l->format == FORMAT_TABLE;
     int rc = options_place("from", o->from, PLACE_GENESIS | PLACE_SEQUENCE | PLACE_CHECKPOINT | PLACE_HEIGHT,
                            &l->from, error);
     if (!rc) rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &l->to, error);
-    if (!rc) rc = input_open(&l->input, o->arguments->items[0], o, error);
+    if (!rc) rc = input_open(&l->input, o->arguments.items[0], o, error);
     if (!rc && o->follow) rc = input_grows(&l->input, o, error);
     if (!rc) rc = input_place(&l->input, &l->from, false, error);
     if (!rc) rc = input_place(&l->input, &l->to, true, error);
@@ -108,11 +108,11 @@ static int list(struct listing *l, struct dsdn_error *error)
     if (!rc && o->where) rc = compile(l, error);
     if (rc) return rc;
     uint64_t count = l->input.source->count;
-    rc = progress_start(&l->progress, o, "reading", count == UINT64_MAX ? 0 : count, error);
+    progress_start(&l->progress, o, "reading", count == UINT64_MAX ? 0 : count);
     if (output_is_standard(o->output))
-        l->progress.on = l->progress.on && o->progress; /* lines would mix */
+        l->progress.options = o->force_progress ? l->progress.options : NULL; /* lines would mix */
     if (!rc)
-        rc = records_open(&l->records, o, l->format, "events", people ? event_table_fields : event_fields,
+        rc = records_open(&l->records, o->out, o->output, o->force, l->format, "events", people ? event_table_fields : event_fields,
                           people ? EVENT_TABLE_FIELDS : EVENT_FIELDS, error);
     if (rc) return rc;
     rc = list_events(l, error);
@@ -120,15 +120,13 @@ static int list(struct listing *l, struct dsdn_error *error)
     return records_close(&l->records, rc, error);
 }
 
-int command_inspect(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_inspect(const struct audit_options *options, struct dsdn_error *error)
 {
-    const struct options *options = self;
-    (void)arguments;
     struct listing *l = calloc(1, sizeof *l);
     if (!l) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
     l->options = options;
     dsdn_text_init(&l->text, TEXT_MAX, 0);
-    int rc = records_format(options, &l->format, error);
+    int rc = records_format(options->format, options->output, options->force, &l->format, error);
     if (!rc) rc = list(l, error);
     dsdn_text_free(&l->text);
     event_filter_close(&l->filter);

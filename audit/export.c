@@ -1,14 +1,14 @@
 /* export.c: `export`: a log, or a span of it, copied; or turned back into the bench file it came from. */
-#include "apps/replay/commands.h"
-#include "audit/output.h"
-#include "apps/replay/progress.h"
+#include "audit/audit.h"
+#include "audit/log_output.h"
+#include "audit/progress.h"
 #include "audit/source.h"
 
 #include "roles/neutral/bench_file.h"
 #include "statemachine/prepare.h"
 
 struct copy {
-    const struct options *options;
+    const struct audit_options *options;
     struct input input;
     struct progress progress;
     struct place from, to;
@@ -107,9 +107,9 @@ static int not_there(struct copy *c, uint64_t sequence, struct dsdn_error *error
                         "batch %llu is not in the source", (unsigned long long)sequence);
 }
 
-static int stopped(struct dsdn_error *error)
+static int stopped(const struct copy *c, struct dsdn_error *error)
 {
-    return interrupted ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped") : DSDN_OK;
+    return options_stopped(c->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped") : DSDN_OK;
 }
 
 /* The ordinal of the first event of batch c->first, which log directories keep: counted, since nothing else
@@ -126,7 +126,7 @@ static int count_before(struct copy *c, uint64_t *events, struct dsdn_error *err
         uint32_t cnt = 0;
         rc = next_batch(c, &record, &batch, &cnt, error);
         *events += cnt;
-        if (!rc) rc = stopped(error);
+        if (!rc) rc = stopped(c, error);
     }
     return rc;
 }
@@ -151,9 +151,9 @@ static int find_start(struct copy *c, uint64_t *event, struct dsdn_error *error)
 static int open_output(struct copy *c, const uint8_t prev[32], uint64_t event, struct dsdn_error *error)
 {
     struct log_start start = {.sequence = c->first, .event = event};
-    const struct options *o = c->options;
+    const struct audit_options *o = c->options;
     memcpy(start.prev, prev, 32);
-    int rc = log_output_open(&c->out, o->output, &c->input.genesis, &start, o->force, o->resume, error);
+    int rc = log_output_open(&c->out, o, &c->input.genesis, &start, o->force, o->resume, error);
     c->opened = !rc;
     memcpy(c->prev, c->first ? prev : c->input.genesis.hash, 32);
     c->chained = true;
@@ -215,7 +215,7 @@ static int copy_log(struct copy *c, struct dsdn_error *error)
         memcpy(c->prev, batch.hash, 32);
         c->chained = true;
         progress_at(&c->progress, record.sequence + 1 - c->first, c->out.events);
-        rc = stopped(error);
+        rc = stopped(c, error);
     }
     return rc;
 }
@@ -232,10 +232,10 @@ static int export_log(struct copy *c, struct dsdn_error *error)
     if (keep) {
         char command[8192];
         options_resume(c->options, command, sizeof command);
-        fprintf(stderr, "resume with: %s\n", command);
+        fprintf(c->options->err, "resume with: %s\n", command);
     }
     if (!rc && !c->options->quiet)
-        fprintf(stderr, "%s: batches %llu to %llu\n", c->out.path, (unsigned long long)c->first,
+        fprintf(c->options->err, "%s: batches %llu to %llu\n", c->out.path, (unsigned long long)c->first,
                 (unsigned long long)c->out.next - 1);
     return rc;
 }
@@ -245,11 +245,11 @@ static int export_log(struct copy *c, struct dsdn_error *error)
 static int export_events(struct copy *c, struct output *out, struct dsdn_prepared *p, uint64_t *ordinal,
                          struct dsdn_error *error)
 {
-    static uint8_t bytes[NEUTRAL_RECORD_MAX];
+    uint8_t bytes[NEUTRAL_RECORD_MAX];
     const struct dsdn_event_desc *events = c->input.catalogue->events->events;
     struct dsdn_record record;
     int rc = DSDN_OK;
-    for (uint64_t next = 0; !rc && !interrupted; next++) {
+    for (uint64_t next = 0; !rc && !options_stopped(c->options); next++) {
         rc = dsdn_source_next(c->input.source, &c->buffer, &record, error);
         if (rc == DSDN_E_AGAIN) return DSDN_OK;
         if (rc) return rc;
@@ -281,7 +281,7 @@ static int export_bench(struct copy *c, struct dsdn_error *error)
     if (c->from.kind || c->to.kind)
         return dsdn_fail(error, DSDN_E_USAGE, "a bench file is made of the whole log: no --from, no --to");
     int rc = neutral_export_header(&c->input.genesis, header, error);
-    if (!rc) rc = output_open(&out, c->options->output, c->options->force, error);
+    if (!rc) rc = output_open(&out, c->options->out, c->options->output, c->options->force, error);
     if (rc) return rc;
     memcpy(c->prev, c->input.genesis.hash, 32);
     rc = output_write(&out, header, sizeof header, error);
@@ -301,14 +301,13 @@ static bool ends_in(const char *text, const char *end)
     return len > tail && memcmp(text + len - tail, end, tail) == 0;
 }
 
-int command_export(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_export(const struct audit_options *o, struct dsdn_error *error)
 {
-    const struct options *o = self;
     struct copy c = {.options = o, .end = UINT64_MAX};
     if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "export wants -o ARCHIVE, -o DIR/ or -o FILE.bin");
     int rc = options_place("from", o->from, PLACE_SEQUENCE | PLACE_GENESIS | PLACE_HEIGHT, &c.from, error);
     if (!rc) rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &c.to, error);
-    if (!rc) rc = input_open(&c.input, arguments->items[0], o, error);
+    if (!rc) rc = input_open(&c.input, o->arguments.items[0], o, error);
     if (rc) return rc;
     rc = input_place(&c.input, &c.from, false, error);
     if (!rc) rc = input_place(&c.input, &c.to, true, error);
@@ -323,7 +322,7 @@ int command_export(void *self, const struct cli_arguments *arguments, struct dsd
         return rc;
     }
     uint64_t count = c.input.source->count;
-    rc = progress_start(&c.progress, o, "exporting", count == UINT64_MAX ? 0 : count, error);
+    progress_start(&c.progress, o, "exporting", count == UINT64_MAX ? 0 : count);
     bool bench = ends_in(o->output, ".bin") && c.input.catalogue != NULL &&
                  strcmp(c.input.catalogue->name, "neutral") == 0;
     if (!rc) rc = bench ? export_bench(&c, error) : export_log(&c, error);

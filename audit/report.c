@@ -1,11 +1,12 @@
 /* report.c: what a run has shown, as the JSON object that scripts rely on (docs/man/dsdn-replay.1) and
  * as lines. */
-#include "audit/output.h"
+#include "views/output.h"
 #include "audit/run.h"
 #include "audit/verdict.h"
 
 #include "log/filter.h"
 #include "log/typed.h"
+#include "net/clock.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -56,7 +57,7 @@ int report_roles(const struct run *run, struct dsdn_error *error)
 
 static uint64_t elapsed_ms(const struct run *run)
 {
-    return (clock_ns() - run->begun) / 1000000 + run->seconds_before_ms;
+    return clock_ticks() - run->begun + run->seconds_before_ms;
 }
 
 static uint64_t per_second(uint64_t events, uint64_t ms)
@@ -104,11 +105,11 @@ static void tally_name(const struct run *run, const struct tally *t, char *out, 
         snprintf(out, cap, "%s", dsdn_outcome_name(t->outcome));
 }
 
-static int print(const struct dsdn_text *text, struct dsdn_error *error)
+static int print(const struct run *run, const struct dsdn_text *text, struct dsdn_error *error)
 {
     int rc = dsdn_text_status(text, error);
     if (rc) return rc;
-    if (fwrite(text->bytes, 1, text->len, stdout) == text->len && fflush(stdout) == 0) return DSDN_OK;
+    if (fwrite(text->bytes, 1, text->len, run->options->out) == text->len && fflush(run->options->out) == 0) return DSDN_OK;
     return dsdn_fail_errno(error, errno, "cannot write to standard output");
 }
 
@@ -171,7 +172,7 @@ int report_verdict(const struct run *run, int rc, const struct dsdn_error *failu
     shown_good(run, good, sizeof good);
     dsdn_text_init(&text, REPORT_MAX, 0);
     verdict_line(&text, run->input.untouched ? DSDN_E_IO : rc, failure, good);
-    int failed = print(&text, error);
+    int failed = print(run, &text, error);
     dsdn_text_free(&text);
     return failed;
 }
@@ -205,7 +206,7 @@ static void put_span(struct dsdn_text *t, const struct run *run)
 
 static void put_rejected(struct dsdn_text *t, const struct run *run)
 {
-    static struct tallies list; /* 64 KiB: too much for the stack; there is one report */
+    struct tallies list;
     rejected(run, &list);
     dsdn_text_key(t, "rejected");
     dsdn_text_open(t, '{');
@@ -414,20 +415,20 @@ int report_json(struct run *run, int rc, const struct dsdn_error *failure, struc
     dsdn_text_init(&text, REPORT_MAX, 0);
     put_report(&text, run, rc, failure);
     dsdn_text_line(&text);
-    int failed = print(&text, error);
+    int failed = print(run, &text, error);
     dsdn_text_free(&text);
     return failed;
 }
 
 int report_page(struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error)
 {
-    const struct options *o = run->options;
+    const struct audit_options *o = run->options;
     struct dsdn_text text, *t = &text;
     struct output out;
     dsdn_text_init(t, REPORT_MAX, 0);
     dsdn_text_open(t, '{');
     dsdn_text_key(t, "source");
-    dsdn_text_string(t, run->input.kind == INPUT_DA ? "the primary" : o->arguments->items[0]);
+    dsdn_text_string(t, run->input.kind == INPUT_DA ? "the primary" : o->arguments.items[0]);
     dsdn_text_key(t, "program");
     dsdn_text_string(t, "dsdn-replay " DSDN_VERSION);
     dsdn_text_key(t, "run");
@@ -436,7 +437,7 @@ int report_page(struct run *run, int rc, const struct dsdn_error *failure, struc
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
     int failed = dsdn_text_status(t, error);
-    if (!failed) failed = output_open(&out, o->output, o->force, error);
+    if (!failed) failed = output_open(&out, o->out, o->output, o->force, error);
     if (!failed) {
         failed =
             o->json ? output_write(&out, t->bytes, t->len, error) : page_write(&out, t->bytes, t->len, error);
@@ -457,7 +458,7 @@ static void line_hex(struct dsdn_text *t, const char *key, const uint8_t hash[32
 
 static void lines_rejected(struct dsdn_text *t, const struct run *run)
 {
-    static struct tallies list;
+    struct tallies list;
     uint64_t sum = 0;
     rejected(run, &list);
     for (uint32_t i = 0; i < list.cnt; i++) sum += list.list[i].count;
@@ -560,7 +561,7 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
                      (unsigned long long)per_second(run->events, ms), (unsigned long long)mib10 / 10,
                      (unsigned long long)mib10 % 10);
     lines_roots(t, run, whole);
-    int rc = print(t, error);
+    int rc = print(run, t, error);
     dsdn_text_free(t);
     return rc;
 }

@@ -1,7 +1,7 @@
 /* doctor.c: `doctor`: a node of the primary, looked at as a log needs it. */
+#include "audit/audit.h"
 #include "audit/doctor.h"
 
-#include "apps/replay/commands.h"
 #include "audit/verdict.h"
 
 #include <errno.h>
@@ -65,22 +65,21 @@ static int print_rows(const struct doctor *d, struct dsdn_error *error)
         dsdn_text_line(t);
     }
     int rc = dsdn_text_status(t, error);
-    if (!rc && (fwrite(t->bytes, 1, t->len, stdout) != t->len || fflush(stdout) != 0))
+    if (!rc && (fwrite(t->bytes, 1, t->len, d->node.options->out) != t->len || fflush(d->node.options->out) != 0))
         rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
     dsdn_text_free(t);
     return rc;
 }
 
-int command_doctor(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_doctor(const struct audit_options *options, struct dsdn_error *error)
 {
-    const struct options *options = self;
     struct dsdn_rpc_options rpc = {.connections = 1};
-    if (!celestia_named(arguments->items[0]))
+    if (!celestia_named(options->arguments.items[0]))
         return dsdn_fail(error, DSDN_E_USAGE, "doctor wants a source celestia:URL, not \"%.80s\"",
-                         arguments->items[0]);
+                         options->arguments.items[0]);
     struct doctor *d = calloc(1, sizeof *d);
     if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
-    int rc = celestia_bind(&d->node, arguments->items[0], options, error);
+    int rc = celestia_bind(&d->node, options->arguments.items[0], options, error);
     if (!rc) rc = dsdn_rpc_new(&rpc, &d->rpc, error);
     if (!rc) {
         rc = dsdn_endpoint_open(&d->endpoint, &d->node.endpoint, error);

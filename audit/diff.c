@@ -1,6 +1,6 @@
 /* diff.c: `diff`: two logs side by side, up to the first batch where they, or what they do, differ; and the
  * rows that differ there. */
-#include "apps/replay/commands.h"
+#include "audit/audit.h"
 #include "audit/sides.h"
 
 #include <errno.h>
@@ -13,7 +13,7 @@ enum difference { SAME, BATCH, LENGTH, OUTCOMES, ROWS };
 static const char *const difference_names[] = {"nothing", "batch", "length", "outcomes", "rows"};
 
 struct comparison {
-    const struct options *options;
+    const struct audit_options *options;
     struct progress progress;
     struct side a, b;
     enum difference difference;
@@ -54,14 +54,14 @@ static int compare_logs(struct comparison *c, struct dsdn_error *error)
         else
             rc = compare_batch(c, error);
         progress_at(&c->progress, c->sequence + 1, c->a.events);
-        if (!rc && interrupted) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped");
+        if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped");
     }
     /* One log goes on where the other ends: the two ends are compared. */
     struct side *longer = c->a.ended ? &c->b : &c->a;
     while (!rc && c->difference == LENGTH && !longer->ended) {
         rc = side_step(longer, error);
         progress_at(&c->progress, session_next(&longer->session), longer->events);
-        if (!rc && interrupted) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped");
+        if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped");
     }
     return rc;
 }
@@ -151,7 +151,7 @@ static int report(const struct comparison *c, struct dsdn_error *error)
     else
         report_text(c, &text);
     int rc = dsdn_text_status(&text, error);
-    if (!rc && fwrite(text.bytes, 1, text.len, stdout) != text.len)
+    if (!rc && fwrite(text.bytes, 1, text.len, c->options->out) != text.len)
         rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
     dsdn_text_free(&text);
     return rc;
@@ -161,7 +161,7 @@ static int report(const struct comparison *c, struct dsdn_error *error)
 
 static int compare(struct comparison *c, struct dsdn_error *error)
 {
-    const struct options *o = c->options;
+    const struct audit_options *o = c->options;
     struct dsdn_roots roots[2];
     struct place to;
     int rc = options_place("to", o->to, PLACE_SEQUENCE, &to, error);
@@ -171,8 +171,8 @@ static int compare(struct comparison *c, struct dsdn_error *error)
     if (rc) return rc;
     if (!dsdn_equal32(c->a.input.genesis.hash, c->b.input.genesis.hash))
         return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the two sources belong to different networks");
-    rc = progress_start(&c->progress, o, "comparing",
-                        c->a.input.source->count == UINT64_MAX ? 0 : c->a.input.source->count, error);
+    progress_start(&c->progress, o, "comparing",
+                        c->a.input.source->count == UINT64_MAX ? 0 : c->a.input.source->count);
     if (!rc) rc = compare_logs(c, error);
     progress_hide(&c->progress);
     for (int k = 0; !rc && k < 2; k++) {
@@ -187,14 +187,13 @@ static int compare(struct comparison *c, struct dsdn_error *error)
     return dsdn_error_in(error, c->sequence), rc;
 }
 
-int command_diff(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_diff(const struct audit_options *options, struct dsdn_error *error)
 {
-    const struct options *options = self;
     struct comparison *c = calloc(1, sizeof *c);
     if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
     c->options = options;
-    c->a.argument = arguments->items[0];
-    c->b.argument = arguments->items[1];
+    c->a.argument = options->arguments.items[0];
+    c->b.argument = options->arguments.items[1];
     int rc = compare(c, error);
     side_close(&c->a);
     side_close(&c->b);

@@ -1,11 +1,11 @@
-/* page.c: a report as one HTML file.  Its data is JSON in it; the page itself (page.html) is the same for
+/* report_page.c: a report as one HTML file.  Its data is JSON in it; the page itself (report_page.html) is the same for
  * every log. */
-#include "audit/output.h"
+#include "views/output.h"
 #include "views/picture.h"
 
 #include "log/hash.h"
 
-extern const char page_html[]; /* made of page.html by the build */
+extern const char page_html[]; /* made of report_page.html by the build */
 
 static void base64(const uint8_t hash[32], char out[45])
 {

@@ -1,5 +1,5 @@
 /* whatif.c: `whatif`: a log with and without some of its events, side by side. */
-#include "apps/replay/commands.h"
+#include "audit/audit.h"
 #include "audit/sides.h"
 
 #include <errno.h>
@@ -17,8 +17,8 @@ struct change {
 };
 
 struct whatif {
-    const struct options *options;
-    struct event_place places[CLI_LIST_MAX];
+    const struct audit_options *options;
+    struct event_place places[AUDIT_LIST_MAX];
     struct progress progress;
     struct side as_is, without;
     struct change *changes;
@@ -68,7 +68,7 @@ static int replay(struct whatif *w, struct dsdn_error *error)
         if (!rc) rc = side_step(&w->as_is, error);
         if (!rc) compare_outcomes(w);
         progress_at(&w->progress, session_next(&w->as_is.session), w->as_is.events);
-        if (!rc && interrupted) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
+        if (!rc && options_stopped(w->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
     }
     return rc;
 }
@@ -153,7 +153,7 @@ static int report(const struct whatif *w, struct dsdn_error *error)
     dsdn_text_init(&text, REPORT_MAX, 0);
     (w->options->json ? report_json : report_text)(w, &text, verdict);
     int rc = dsdn_text_status(&text, error);
-    if (!rc && fwrite(text.bytes, 1, text.len, stdout) != text.len)
+    if (!rc && fwrite(text.bytes, 1, text.len, w->options->out) != text.len)
         rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
     dsdn_text_free(&text);
     return rc;
@@ -161,21 +161,21 @@ static int report(const struct whatif *w, struct dsdn_error *error)
 
 static int work(struct whatif *w, struct dsdn_error *error)
 {
-    const struct options *o = w->options;
+    const struct audit_options *o = w->options;
     struct place to;
     if (!o->without.cnt) return dsdn_fail(error, DSDN_E_USAGE, "whatif wants --without PLACE");
     int rc = options_place("to", o->to, PLACE_SEQUENCE, &to, error);
     uint64_t end = to.kind == PLACE_SEQUENCE ? to.number + 1 : UINT64_MAX;
     for (uint32_t i = 0; !rc && i < o->without.cnt; i++)
         rc = event_place_read("without", o->without.items[i], &w->places[i], error);
-    w->as_is.argument = w->without.argument = o->arguments->items[0];
+    w->as_is.argument = w->without.argument = o->arguments.items[0];
     w->without.without = w->places;
     w->without.without_cnt = o->without.cnt;
     if (!rc) rc = side_open(&w->as_is, o, end, error);
     if (!rc) rc = side_open(&w->without, o, end, error);
     if (rc) return rc;
     uint64_t count = w->as_is.input.source->count;
-    rc = progress_start(&w->progress, o, "replaying", count == UINT64_MAX ? 0 : count, error);
+    progress_start(&w->progress, o, "replaying", count == UINT64_MAX ? 0 : count);
     if (!rc) rc = replay(w, error);
     progress_hide(&w->progress);
     if (!rc && !w->without.left_out)
@@ -184,10 +184,8 @@ static int work(struct whatif *w, struct dsdn_error *error)
     return rc ? rc : report(w, error);
 }
 
-int command_whatif(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_whatif(const struct audit_options *options, struct dsdn_error *error)
 {
-    const struct options *options = self;
-    (void)arguments;
     struct whatif *w = calloc(1, sizeof *w);
     if (w) w->changes = calloc(CHANGES_MAX, sizeof *w->changes);
     if (!w || !w->changes) return free(w), dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");

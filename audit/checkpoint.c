@@ -1,12 +1,13 @@
 /* checkpoint.c: `checkpoint create | import | list | info`. */
-#include "apps/replay/commands.h"
+#include "audit/audit.h"
 #include "audit/index_copy.h"
-#include "audit/output.h"
+#include "views/output.h"
 #include "audit/session.h"
 
 #include "log/json.h"
 #include "roles/dsdn.h"
 #include "statemachine/checkpoint.h"
+#include "audit/spool.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -73,7 +74,7 @@ static void write_lines(struct dsdn_text *t, const char *path, const struct dsdn
     }
 }
 
-static int show(const struct options *o, const char *path, const struct dsdn_checkpoint_info *info, FILE *to,
+static int show(const struct audit_options *o, const char *path, const struct dsdn_checkpoint_info *info, FILE *to,
                 struct dsdn_error *error)
 {
     struct dsdn_text text;
@@ -89,16 +90,16 @@ static int show(const struct options *o, const char *path, const struct dsdn_che
     return rc;
 }
 
-static int info(const struct options *o, struct dsdn_error *error)
+static int info(const struct audit_options *o, struct dsdn_error *error)
 {
     struct dsdn_checkpoint_info found;
-    int rc = dsdn_checkpoint_info(&dsdn_io_system, o->arguments->items[1], &found, error);
-    return rc ? rc : show(o, o->arguments->items[1], &found, stdout, error);
+    int rc = dsdn_checkpoint_info(&dsdn_io_system, o->arguments.items[1], &found, error);
+    return rc ? rc : show(o, o->arguments.items[1], &found, o->out, error);
 }
 
 /* ---- create ---------------------------------------------------------------------------------- */
 
-static int create(const struct options *o, struct dsdn_error *error)
+static int create(const struct audit_options *o, struct dsdn_error *error)
 {
     struct input input;
     struct session session = {0};
@@ -107,14 +108,14 @@ static int create(const struct options *o, struct dsdn_error *error)
     if (!o->output || !o->at)
         return dsdn_fail(error, DSDN_E_USAGE, "checkpoint create wants --at seq:N|tip and -o FILE");
     struct spool spool = {.target = NULL};
-    int rc = spool_needed(o->output) ? spool_open(&spool, o->output, error) : output_file(o->output, o->force, file, error);
+    int rc = output_is_stream(o->output) ? spool_open(&spool, o->out, o->output, error) : output_file(o->output, o->force, file, error);
     if (!rc) rc = session_open(&session, &input, o, "replaying", error);
     if (rc) return spool_close(&spool, rc, error);
     struct dsdn_view genesis = {input.genesis.bytes, input.genesis.len};
     rc = dsdn_checkpoint_write(session.engine, genesis, options_jobs(o) > 1 ? 2 : 1, &dsdn_io_system,
                                spool.target ? spool.file : file, &made, error);
     rc = spool_close(&spool, rc, error);
-    if (!rc) rc = show(o, o->output, &made, output_is_standard(o->output) ? stderr : stdout, error);
+    if (!rc) rc = show(o, o->output, &made, output_is_standard(o->output) ? o->err : o->out, error);
     session_end(&session);
     input_close(&input);
     return rc;
@@ -137,7 +138,7 @@ static int compare_chain(struct dsdn_store *store, const struct dsdn_checkpoint_
 }
 
 /* The file into DIR/checkpoints, its row into the index.  The row says whether the root can be trusted. */
-static int adopt(const struct options *o, struct dsdn_store *store, const struct dsdn_checkpoint_info *c,
+static int adopt(const struct audit_options *o, struct dsdn_store *store, const struct dsdn_checkpoint_info *c,
                  bool verified, struct dsdn_error *error)
 {
     char path[OUTPUT_PATH_MAX];
@@ -147,18 +148,18 @@ static int adopt(const struct options *o, struct dsdn_store *store, const struct
     snprintf(row.name, sizeof row.name, "%012llu.checkpoint", (unsigned long long)c->sequence - 1);
     memcpy(row.root, c->roots.state, 32);
     memcpy(row.sha256, c->file_hash, 32);
-    if ((size_t)snprintf(path, sizeof path, "%s/checkpoints", o->arguments->items[2]) >= sizeof path - 64)
+    if ((size_t)snprintf(path, sizeof path, "%s/checkpoints", o->arguments.items[2]) >= sizeof path - 64)
         return dsdn_fail(error, DSDN_E_USAGE, "the directory's name is too long");
     if (mkdir(path, 0777) != 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "cannot make %.200s", path);
     size_t len = strlen(path);
     snprintf(path + len, sizeof path - len, "/%s", row.name);
-    int rc = output_copy(o->arguments->items[1], path, error);
+    int rc = output_copy(o->arguments.items[1], o->out, path, error);
     if (!rc) rc = dsdn_index_put_checkpoint(index, &row, error);
     return rc ? rc : dsdn_index_sync(index, error);
 }
 
-static int import(const struct options *o, struct dsdn_error *error)
+static int import(const struct audit_options *o, struct dsdn_error *error)
 {
     struct dsdn_store_options writing = {.write = true};
     struct dsdn_store *store = NULL;
@@ -166,9 +167,9 @@ static int import(const struct options *o, struct dsdn_error *error)
     struct dsdn_genesis genesis = {0};
     struct dsdn_checkpoint_info found;
     uint8_t expected[32];
-    if (o->arguments->cnt < 3) return dsdn_fail(error, DSDN_E_USAGE, "checkpoint import wants FILE and DIR");
+    if (o->arguments.cnt < 3) return dsdn_fail(error, DSDN_E_USAGE, "checkpoint import wants FILE and DIR");
     int rc = o->expect_root ? options_hex32("expect-root", o->expect_root, expected, error) : DSDN_OK;
-    if (!rc) rc = dsdn_store_open(o->arguments->items[2], &writing, &store, NULL, error);
+    if (!rc) rc = dsdn_store_open(o->arguments.items[2], &writing, &store, NULL, error);
     if (rc) return rc;
     struct dsdn_view bytes = dsdn_store_genesis(store);
     rc = dsdn_genesis_decode(&genesis, bytes.bytes, bytes.len, error);
@@ -176,18 +177,18 @@ static int import(const struct options *o, struct dsdn_error *error)
                                               .verify = true,
                                               .threads = options_jobs(o) > 16 ? 16 : options_jobs(o)};
     if (!rc)
-        rc = dsdn_checkpoint_restore(input_catalogue(&genesis), &restore, &dsdn_io_system, o->arguments->items[1],
+        rc = dsdn_checkpoint_restore(catalogue_of_genesis(&genesis), &restore, &dsdn_io_system, o->arguments.items[1],
                                      &engine, &found, error);
     dsdn_engine_free(engine);
     if (!rc && !dsdn_equal32(found.genesis, genesis.hash))
-        rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, o->arguments->items[1], DSDN_NO_OFFSET,
+        rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, o->arguments.items[1], DSDN_NO_OFFSET,
                           "the checkpoint belongs to another network");
     if (!rc && !found.sequence)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "the checkpoint holds the state of genesis, which every log directory has");
     if (!rc) rc = compare_chain(store, &found, error);
     if (!rc) rc = adopt(o, store, &found, o->expect_root != NULL, error);
-    if (!rc) rc = show(o, o->arguments->items[1], &found, stdout, error);
+    if (!rc) rc = show(o, o->arguments.items[1], &found, o->out, error);
     if (!rc && !o->expect_root)
         rc = dsdn_fail(error, DSDN_E_UNVERIFIED,
                        "imported, but not tied to anything trusted: it is not used without --expect-root");
@@ -196,17 +197,17 @@ static int import(const struct options *o, struct dsdn_error *error)
     return rc;
 }
 
-static int list(const struct options *o, struct dsdn_error *error)
+static int list(const struct audit_options *o, struct dsdn_error *error)
 {
     struct dsdn_store *store;
-    int rc = dsdn_store_open(o->arguments->items[1], NULL, &store, NULL, error);
+    int rc = dsdn_store_open(o->arguments.items[1], NULL, &store, NULL, error);
     if (rc) return rc;
     struct dsdn_index *index = dsdn_store_index(store), *copy = NULL;
     struct dsdn_checkpoint_row row;
     struct dsdn_text text;
     dsdn_text_init(&text, DOCUMENT_MAX * 64, 0);
     if (!index) {
-        rc = index_copy_open(o->arguments->items[1], store, &copy, error);
+        rc = index_copy_open(o->arguments.items[1], store, &copy, error);
         index = copy;
     }
     if (!rc && o->json) dsdn_text_open(&text, '[');
@@ -238,7 +239,7 @@ static int list(const struct options *o, struct dsdn_error *error)
         dsdn_text_line(&text);
     }
     if (!rc) rc = dsdn_text_status(&text, error);
-    if (!rc && text.len && fwrite(text.bytes, 1, text.len, stdout) != text.len)
+    if (!rc && text.len && fwrite(text.bytes, 1, text.len, o->out) != text.len)
         rc = dsdn_fail_errno(error, errno, "cannot write to standard output");
     dsdn_text_free(&text);
     dsdn_index_close(copy);
@@ -246,21 +247,20 @@ static int list(const struct options *o, struct dsdn_error *error)
     return rc;
 }
 
-int command_checkpoint(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_checkpoint(const struct audit_options *o, struct dsdn_error *error)
 {
-    const struct options *o = self;
     static const struct {
         const char *name;
         unsigned arguments;
-        int (*run)(const struct options *, struct dsdn_error *);
+        int (*run)(const struct audit_options *, struct dsdn_error *);
     } verbs[] = {{"create", 2, create}, {"import", 3, import}, {"list", 2, list}, {"info", 2, info}};
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
-        if (strcmp(arguments->items[0], verbs[i].name) != 0) continue;
-        if (arguments->cnt == verbs[i].arguments) return verbs[i].run(o, error);
+        if (strcmp(o->arguments.items[0], verbs[i].name) != 0) continue;
+        if (o->arguments.cnt == verbs[i].arguments) return verbs[i].run(o, error);
         return dsdn_fail(error, DSDN_E_USAGE,
                          "checkpoint %s takes %u arguments; see `dsdn-replay help checkpoint`", verbs[i].name,
                          verbs[i].arguments - 1);
     }
     return dsdn_fail(error, DSDN_E_USAGE, "checkpoint create, import, list or info, not \"%.40s\"",
-                     arguments->items[0]);
+                     o->arguments.items[0]);
 }

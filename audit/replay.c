@@ -1,9 +1,11 @@
 /* replay.c: `dsdn-replay [--verify] SOURCE`, and `report`. */
-#include "audit/output.h"
+#include "audit/audit.h"
+#include "views/output.h"
 #include "audit/run.h"
 
 #include "log/typed.h"
 #include "roles/neutral/neutral.h"
+#include "net/clock.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -30,12 +32,12 @@ static int read_vouchers(struct run *run, const char *list, struct dsdn_error *e
     }
 }
 
-static int read_options(struct run *run, const struct options *o, struct dsdn_error *error)
+static int read_options(struct run *run, const struct audit_options *o, struct dsdn_error *error)
 {
     run->options = o;
     run->events_fd = -1;
     run->end = UINT64_MAX;
-    run->begun = clock_ns();
+    run->begun = clock_ticks();
     run->conditions = conditions_make(o);
     run->checks = o->verify   ? DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES
                   : o->hashes ? DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS
@@ -52,7 +54,7 @@ static int read_options(struct run *run, const struct options *o, struct dsdn_er
                          "--require wants consistent, authorised, included or canonical, not \"%.40s\"",
                          o->require);
     run->required = (enum assurance)level;
-    if (o->trusted_state && !celestia_named(o->arguments->items[0]))
+    if (o->trusted_state && !celestia_named(o->arguments.items[0]))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--trusted-state is for a log that is read from its primary; behind a checkpoint "
                          "others begin with --from checkpoint:FILE");
@@ -76,15 +78,15 @@ static int read_options(struct run *run, const struct options *o, struct dsdn_er
 
 static int check_options(const struct run *run, struct dsdn_error *error)
 {
-    const struct options *o = run->options;
+    const struct audit_options *o = run->options;
     if (o->repeat > 1 && run->input.kind == INPUT_STREAM)
         return dsdn_fail(error, DSDN_E_USAGE, "standard input can be read only once: no --repeat");
     if (o->digest && run->input.catalogue != &neutral_catalogue)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--digest is about the neutral bench format; this is another network");
-    if (o->receipts && (run->input.catalogue == &neutral_catalogue || o->resume))
+    if (o->receipts && (!catalogue_has(run->input.catalogue, CATALOGUE_MONEY) || o->resume))
         return dsdn_fail(error, DSDN_E_USAGE, "--receipts is for logs of the network, and does not go with --resume");
-    if (o->reexecute && (run->input.catalogue == &neutral_catalogue || o->resume || o->follow))
+    if (o->reexecute && (!catalogue_has(run->input.catalogue, CATALOGUE_COMPUTING) || o->resume || o->follow))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--reexecute is for logs of the network, and does not go with --resume or --follow");
     return report_roles(run, error);
@@ -93,7 +95,7 @@ static int check_options(const struct run *run, struct dsdn_error *error)
 /* What depends on what the source is. */
 static int read_places(struct run *run, struct dsdn_error *error)
 {
-    const struct options *o = run->options;
+    const struct audit_options *o = run->options;
     int rc = input_place(&run->input, &run->from, false, error);
     if (!rc) rc = input_place(&run->input, &run->to, true, error);
     if (rc) return rc;
@@ -257,11 +259,11 @@ static int note_found(struct run *run, int rc, struct dsdn_error *error)
 
 static int open_source(struct run *run, struct dsdn_error *error)
 {
-    const struct options *o = run->options;
-    int rc = input_open(&run->input, o->arguments->items[0], o, error);
+    const struct audit_options *o = run->options;
+    int rc = input_open(&run->input, o->arguments.items[0], o, error);
     if (run->input.untouched) return rc;
     if (!rc && o->verify && run->input.kind == INPUT_ARCHIVE) rc = archive_audit(&run->input, o, error);
-    if (rc == DSDN_E_INTERRUPTED && o->state && celestia_named(o->arguments->items[0]))
+    if (rc == DSDN_E_INTERRUPTED && o->state && celestia_named(o->arguments.items[0]))
         options_again(o, run->resume, sizeof run->resume); /* the log in the directory goes on by itself */
     return note_found(run, rc, error);
 }
@@ -297,7 +299,7 @@ static int check_container(struct run *run, struct dsdn_error *error)
 static int check_results(struct run *run, int rc, struct dsdn_error *error)
 {
     struct dsdn_error found = DSDN_ERROR_INIT;
-    int results = reexecution_run(run->results, run->options->objects, options_jobs(run->options), &found);
+    int results = reexecution_run(run->results, run->options, &found);
     if (!results || (rc && dsdn_error_exit(results) == 6)) return rc;
     if (error) *error = found;
     return results;
@@ -305,15 +307,14 @@ static int check_results(struct run *run, int rc, struct dsdn_error *error)
 
 static int work(struct run *run, struct dsdn_error *error)
 {
-    const struct options *o = run->options;
+    const struct audit_options *o = run->options;
     int rc = findings_open(run, error);
     if (!rc) rc = open_source(run, error);
     if (!rc) rc = check_options(run, error);
     if (!rc && o->follow) rc = input_grows(&run->input, o, error);
     if (!rc) rc = read_places(run, error);
     if (!rc)
-        rc = progress_start(&run->progress, o, o->verify ? "verifying" : "replaying", expected_batches(run),
-                            error);
+        progress_start(&run->progress, o, o->verify ? "verifying" : "replaying", expected_batches(run));
     if (rc) return rc;
     const struct dsdn_event_table *events = run->input.catalogue->events;
     run->attesting = (o->verify || o->root_every || o->trusted_validators) &&
@@ -336,7 +337,7 @@ static int work(struct run *run, struct dsdn_error *error)
 /* What became of the run, to whoever asked: a page, an object or lines. */
 static int tell(struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error)
 {
-    const struct options *o = run->options;
+    const struct audit_options *o = run->options;
     int class = dsdn_error_exit(rc);
     if (run->picture) return class != 1 && class != 2 ? report_page(run, rc, failure, error) : DSDN_OK;
     if (o->json) return report_json(run, rc, failure, error);
@@ -345,7 +346,7 @@ static int tell(struct run *run, int rc, const struct dsdn_error *failure, struc
     return printed || class == 1 || !said ? printed : report_verdict(run, rc, failure, error);
 }
 
-static int replay_and_tell(const struct options *options, struct picture *picture, struct dsdn_error *error)
+static int replay_and_tell(const struct audit_options *options, struct picture *picture, struct dsdn_error *error)
 {
     struct run *run = calloc(1, sizeof *run);
     if (!run) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
@@ -355,7 +356,7 @@ static int replay_and_tell(const struct options *options, struct picture *pictur
     if (!rc) rc = work(run, error);
     progress_hide(&run->progress);
     int printed = tell(run, rc, error, &late);
-    if (run->resume[0]) fprintf(stderr, "resume with: %s\n", run->resume);
+    if (run->resume[0]) fprintf(options->err, "resume with: %s\n", run->resume);
     if (run->events_fd >= 0 && close(run->events_fd) != 0 && !rc)
         rc = dsdn_fail(error, DSDN_E_IO, "cannot write findings");
     run_free(run);
@@ -367,21 +368,17 @@ static int replay_and_tell(const struct options *options, struct picture *pictur
     return rc;
 }
 
-int command_replay(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_replay(const struct audit_options *options, struct dsdn_error *error)
 {
-    const struct options *options = self;
-    (void)arguments;
     return replay_and_tell(options, NULL, error);
 }
 
 /* `report` verifies, and shows what it saw on a page; also, and above all, when something is wrong. */
-int command_report(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
+int audit_report(const struct audit_options *options, struct dsdn_error *error)
 {
-    const struct options *options = self;
-    (void)arguments;
     int rc = output_taken(options->output, options->force, error);
     if (rc) return rc;
-    struct options *verifying = malloc(sizeof *verifying);
+    struct audit_options *verifying = malloc(sizeof *verifying);
     struct picture *picture = picture_new();
     if (verifying && picture) {
         *verifying = *options;

@@ -1,0 +1,74 @@
+#include "audit/options.h"
+
+#include "log/base.h"
+#include "log/text/number.h"
+#include "log/typed.h"
+
+#include <unistd.h>
+
+static void write_command(const struct audit_options *options, const char *suffix, char *out, size_t cap)
+{
+    const char *line = options->command_line;
+    if (!line || !*line || (size_t)snprintf(out, cap, "%s%s", line, suffix) >= cap) out[0] = 0;
+}
+
+void options_resume(const struct audit_options *options, char *out, size_t cap)
+{
+    write_command(options, " --resume", out, cap);
+}
+
+void options_again(const struct audit_options *options, char *out, size_t cap)
+{
+    write_command(options, "", out, cap);
+}
+
+int options_hex32(const char *name, const char *text, uint8_t out[32], struct dsdn_error *error)
+{
+    char what[64];
+    snprintf(what, sizeof what, "--%s", name);
+    return dsdn_typed_hex(what, text, strlen(text), out, 32, error);
+}
+
+int options_place(const char *name, const char *text, unsigned allowed, struct place *place,
+                  struct dsdn_error *error)
+{
+    static const struct {
+        enum place_kind kind;
+        const char *prefix, *form;
+    } kinds[] = {{PLACE_GENESIS, "genesis", "genesis"},
+                 {PLACE_TIP, "tip", "tip"},
+                 {PLACE_SEQUENCE, "seq:", "seq:N"},
+                 {PLACE_HEIGHT, "height:", "height:N"},
+                 {PLACE_TIME, "time:", "time:2023-11-14T22:13:21Z or time:MILLISECONDS"},
+                 {PLACE_CHECKPOINT, "checkpoint:", "checkpoint:FILE"}};
+    char forms[192] = "";
+    size_t len = 0;
+    *place = (struct place){PLACE_NONE, 0, NULL};
+    if (!text) return DSDN_OK;
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        if (!(allowed & kinds[i].kind)) continue;
+        len += (size_t)snprintf(forms + len, sizeof forms - len, "%s%s", len ? ", " : "", kinds[i].form);
+        size_t prefix = strlen(kinds[i].prefix);
+        if (strncmp(text, kinds[i].prefix, prefix) != 0) continue;
+        const char *rest = text + prefix;
+        bool good = kinds[i].kind & (PLACE_GENESIS | PLACE_TIP) ? !*rest
+                    : kinds[i].kind == PLACE_CHECKPOINT         ? *rest != 0
+                                                                : text_number(rest, &place->number);
+        if (!good && kinds[i].kind == PLACE_TIME) good = dsdn_typed_time(rest, &place->number);
+        /* The largest sequence is kept free: spans end at sequence + 1. */
+        if (!good || (kinds[i].kind != PLACE_CHECKPOINT && place->number == UINT64_MAX)) continue;
+        if (kinds[i].kind == PLACE_TIME && !place->number)
+            place->number = 1; /* as early; 0 is no end at all */
+        place->kind = kinds[i].kind;
+        place->path = rest;
+        return DSDN_OK;
+    }
+    return dsdn_fail(error, DSDN_E_USAGE, "--%s wants %s, not \"%.80s\"", name, forms, text);
+}
+
+unsigned options_jobs(const struct audit_options *options)
+{
+    long cores = sysconf(_SC_NPROCESSORS_ONLN);
+    if (options->jobs) return (unsigned)options->jobs;
+    return cores < 1 ? 1 : cores > (long)JOBS_MAX ? JOBS_MAX : (unsigned)cores;
+}

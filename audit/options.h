@@ -1,0 +1,89 @@
+/* options.h: the arguments of the functions in audit.h, and their connection to the caller. */
+#ifndef DSDN_AUDIT_OPTIONS_H
+#define DSDN_AUDIT_OPTIONS_H
+
+#include "log/error.h"
+
+#include <signal.h>
+#include <stdio.h>
+
+#define JOBS_MAX       64u
+#define SEED_NONE      UINT64_MAX
+#define AUDIT_LIST_MAX 8u
+#define AUDIT_DEFAULTS .max_errors = 1, .repeat = 1, .signatures = 10, .seed = SEED_NONE, .steps = 10000000000
+
+struct audit_list {
+    const char *items[AUDIT_LIST_MAX];
+    uint32_t cnt;
+};
+
+/* How far a long step has come. */
+struct audit_step {
+    const char *verb;     /* "verifying" */
+    uint64_t done, total; /* in a unit of the step's choice; total is 0 if it is unknown */
+    uint64_t events, elapsed_ms;
+};
+
+/* All strings are borrowed.  Fields without a comment are the options of dsdn-replay with the same name. */
+struct audit_options {
+    FILE *out; /* reports and lists; also what the output path "-" means */
+    FILE *err; /* warnings and notes */
+
+    /* These may be NULL. */
+    const volatile sig_atomic_t *stop; /* non-zero ends the function with INTERRUPTED, or ends `follow` */
+    void (*progress)(void *self, const struct audit_step *step); /* NULL step: other output follows, or it ended */
+    void (*problem)(void *self, const struct dsdn_error *found); /* called as soon as one is found */
+    void *self;
+    const char *command_line; /* quoted for a shell and without --resume; shown after an interruption */
+    bool force_progress;      /* report progress despite `quiet`, and while a list is written to `out` */
+
+    struct audit_list arguments; /* positional ones, as many as the command requires */
+    bool verify, receipts, reexecute, hashes, fingerprint, digest, perturb, json, quiet, verbose, resume, force, follow;
+    const char *from, *to, *at, *roles, *genesis, *expect_root, *events_out, *state, *require, *output;
+    const char *token_file, *trusted_header, *trusted_state, *trusted_validators;
+    struct audit_list witness, without, inputs;
+    const char *store, *objects;
+    const char *families, *where, *format, *table, *view, *key, *check, *root, *batches, *event, *protocol;
+    uint64_t root_every, jobs, max_errors, repeat, seed, steps, events, timeout;
+    uint64_t signatures; /* --signed */
+    uint64_t per_batch;  /* --events-per-batch */
+};
+
+/* ---- for the files of the library ---- */
+
+static inline bool options_stopped(const struct audit_options *options)
+{
+    return options->stop && *options->stop;
+}
+
+/* Writes the command that continues an interrupted run, with or without --resume; "" if there is none. */
+void options_resume(const struct audit_options *options, char *out, size_t cap);
+void options_again(const struct audit_options *options, char *out, size_t cap);
+
+/* options_hex32 reads the 64 hex digits of an option; USAGE names it. */
+int options_hex32(const char *name, const char *text, uint8_t out[32], struct dsdn_error *error);
+
+/* A place in a log, as --from, --to and --at name it. */
+enum place_kind {
+    PLACE_NONE = 0,
+    PLACE_GENESIS = 1,
+    PLACE_SEQUENCE = 2,
+    PLACE_CHECKPOINT = 4,
+    PLACE_TIME = 8,
+    PLACE_TIP = 16,
+    PLACE_HEIGHT = 32
+};
+struct place {
+    enum place_kind kind;
+    uint64_t number;  /* sequence, milliseconds, or height */
+    const char *path; /* of the checkpoint */
+};
+
+/* options_place reads a place of one of the kinds in the mask `allowed`; text NULL is NONE. */
+int options_place(const char *name, const char *text, unsigned allowed, struct place *place,
+                  struct dsdn_error *error);
+
+/* options_jobs is the number of threads to use: --jobs, or the processors there are. */
+unsigned options_jobs(const struct audit_options *options);
+
+#endif
