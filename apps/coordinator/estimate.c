@@ -1,6 +1,6 @@
 /* estimate.c: `estimate`: what blobs cost on Celestia; the table of docs/CELESTIA_MAINNET_SETUP.md. */
 #include "adapters/celestia/cost.h"
-#include "apps/coordinator/network.h"
+#include "apps/coordinator/commands.h"
 
 enum { MONTHLY = 10 << 10 }; /* bytes of the blobs of a month */
 
@@ -32,8 +32,10 @@ static void print_table(uint64_t price)
            tia(dsdn_celestia_estimate(MONTHLY, DSDN_MONTH_BLOBS, DSDN_CALL_RULE, price)));
 }
 
-int command_estimate(const struct options *o, struct dsdn_error *error)
+int command_estimate(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
+    const struct coordinator_options *o = &((const struct settings *)options)->run;
+    (void)arguments;
     print_table(o->gas_price_nano ? o->gas_price_nano : DSDN_PRICE_MIN);
     if (!o->gas_price_nano) {
         putchar('\n');

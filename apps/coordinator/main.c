@@ -1,208 +1,223 @@
-/* main.c: dsdn-coordinator: the loop. */
-#include "services/coordinator/api.h"
-#include "services/coordinator/run.h"
-#include "net/service.h"
+/* main.c: dsdn-coordinator: the commands that run a coordinator or set up a network, and their output. */
+#include "apps/cli/daemon.h"
+#include "apps/coordinator/commands.h"
+#include "apps/coordinator/stream.h"
+#include "roles/dsdn.h"
+#include "services/coordinator/ceremony.h"
+#include "services/coordinator/serving.h"
+#include "services/host/service.h"
+#include "sinks/committee/accuse.h"
+#include "statemachine/engine.h"
+#include "views/output.h"
 
-#include <signal.h>
+#include <stdlib.h>
 #include <unistd.h>
 
-enum { WAIT_MS = 20 };
+/* ---- running ---- */
 
-/* The loop, and what wakes it. */
-struct run {
-    uv_loop_t loop;
-    uv_timer_t tick; /* the node is asked without waiting, so often */
-    uv_signal_t signals[3];
-    uint64_t watchdog_ms, watched_ms; /* of the service manager: how often, and when last */
-    bool ticked, stopped;
-};
-
-static void on_tick(uv_timer_t *tick)
+/* The error that ends a daemon is part of its log output, so it is printed in that format. */
+static int run(const struct coordinator_options *o, struct dsdn_error *error)
 {
-    struct run *run = tick->data;
-    run->ticked = true;
-}
-
-/* The first one ends the loop in good order, a second one the process. */
-static void on_signal(uv_signal_t *caught, int number)
-{
-    struct run *run = caught->data;
-    (void)number;
-    run->stopped = true;
-    for (size_t i = 0; i < 3; i++) uv_signal_stop(&run->signals[i]);
-}
-
-static int run_open(struct run *run, struct dsdn_error *error)
-{
-    *run = (struct run){.watchdog_ms = dsdn_service_watchdog_ms()};
-    dsdn_service_starting(DSDN_SERVICE_EXTEND_MS);
-    if (uv_loop_init(&run->loop) != 0) return dsdn_fail(error, DSDN_E_IO, "no event loop can be had");
-    signal(SIGPIPE, SIG_IGN);
-    signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is an error like a full disk */
-    uv_timer_init(&run->loop, &run->tick);
-    run->tick.data = run;
-    uv_timer_start(&run->tick, on_tick, 0, WAIT_MS);
-    for (size_t i = 0; i < 3; i++) {
-        uv_signal_init(&run->loop, &run->signals[i]);
-        run->signals[i].data = run;
-    }
-    return DSDN_OK;
-}
-
-/* From here on the loop ends the process.  Before, while a long log is opened, a signal does: nothing is
- * lost. */
-static void catch_signals(struct run *run)
-{
-    static const int numbers[3] = {SIGINT, SIGTERM, SIGHUP};
-    struct sigaction now;
-    for (size_t i = 0; i < 3; i++) {
-        bool ignored = sigaction(numbers[i], NULL, &now) == 0 && now.sa_handler == SIG_IGN; /* nohup */
-        if (!ignored) uv_signal_start(&run->signals[i], on_signal, numbers[i]);
-    }
-}
-
-static void run_close(struct run *run)
-{
-    uv_close((uv_handle_t *)&run->tick, NULL);
-    for (size_t i = 0; i < 3; i++) uv_close((uv_handle_t *)&run->signals[i], NULL);
-    uv_run(&run->loop, UV_RUN_DEFAULT);
-    uv_loop_close(&run->loop);
-}
-
-/* The one line that scripts wait for. */
-static void announce(const struct options *o, const struct serve *serve)
-{
-    bool brackets = strchr(o->host, ':') && *o->host != '['; /* an IPv6 address in a URL */
-    if (serve->server)
-        printf("{\"listening\":\"http://%s%s%s:%u\",\"pid\":%d}\n", brackets ? "[" : "", o->host,
-               brackets ? "]" : "", dsdn_server_port(serve->server), (int)getpid());
-    else
-        printf("{\"listening\":null,\"pid\":%d}\n", (int)getpid());
-    fflush(stdout);
-}
-
-static int print_status(const struct coordinator *c, struct dsdn_error *error)
-{
-    struct dsdn_text t;
-    dsdn_text_init(&t, 1 << 20, 0);
-    coordinator_status(c, &t);
-    dsdn_text_line(&t);
-    int rc = dsdn_text_status(&t, error);
-    if (!rc && (fwrite(t.bytes, 1, t.len, stdout) != t.len || fflush(stdout) != 0))
-        rc = dsdn_fail(error, DSDN_E_IO, "cannot write to standard output");
-    dsdn_text_free(&t);
-    return rc;
-}
-
-/* It sees the loop go round, and starts a process anew whose loop does not. */
-static void tell_watchdog(struct run *run)
-{
-    uint64_t now = coordinator_ticks();
-    if (!run->watchdog_ms || now - run->watched_ms < run->watchdog_ms) return;
-    run->watched_ms = now;
-    dsdn_service_tell("WATCHDOG=1");
-}
-
-/* Clients are waited for, and the node is asked at each tick.  Only while heights are missing it is the other
- * way round.  The reader moves only when it may wait, so it always may, a little. */
-static int loop(struct run *run, struct coordinator *c, struct api *api, struct intake *in,
-                struct dsdn_error *error)
-{
-    int rc = DSDN_OK;
-    bool more = false;
-    while (!rc && !run->stopped) {
-        bool busy = intake_judge(&api->serve.queue) || more, behind = coordinator_behind(c);
-        if (run->ticked || behind) {
-            run->ticked = false;
-            rc = coordinator_turn(c, behind && !busy ? WAIT_MS : 1, error);
-            if (c->joining.restart) break;
-            health_look(&c->health, c);
-            tell_watchdog(run);
-            if (!rc) rc = api_turn(api, error);
-        }
-        if (!rc) rc = committee_turn(c, error);
-        if (!rc) rc = intake_read(in, c, &more, error);
-        if (!rc && c->options->once && in->fd < 0 && coordinator_done(c)) break;
-        uv_run(&run->loop, behind || busy || more ? UV_RUN_NOWAIT : UV_RUN_ONCE);
-    }
-    return rc;
-}
-
-/* *again: the log was switched to a checkpoint, and all that depends on it has to be opened again. */
-static int work(const struct options *o, struct dsdn_lines *lines, bool *again, struct dsdn_error *error)
-{
-    static struct coordinator c;
-    static struct api api;
-    struct intake in = {.fd = -1, .ended = true};
-    struct run run;
-    int rc = run_open(&run, error);
-    if (rc) return rc;
-    memset(&api, 0, sizeof api);
-    rc = coordinator_open(&c, o, lines, error);
-    if (!rc) rc = committee_listen(&c, &run.loop, error);
-    if (!rc && o->bundles) rc = intake_open(&in, o->bundles, error);
-    if (!rc && o->has_listen) rc = serve_open(&api.serve, &c, &run.loop, lines, error);
-    if (!rc && o->contract) rc = api_open(&api, &c, error);
-    if (!rc) {
-        catch_signals(&run);
-        announce(o, &api.serve);
-        dsdn_service_tell("READY=1");
-        rc = loop(&run, &c, &api, &in, error);
-    }
-    *again = !rc && c.joining.restart && !run.stopped;
-    if (!rc && o->once && !*again) {
-        if (run.stopped)
-            rc = dsdn_fail(error, DSDN_E_INTERRUPTED,
-                           "stopped; what was accepted is kept, the same command goes on");
-        else
-            rc = print_status(&c, error);
-    }
-    if (!*again) dsdn_service_tell("STOPPING=1");
-    serve_close(&api.serve);
-    api_close(&api);
-    lines->also = NULL;
-    intake_close(&in);
-    coordinator_close(&c);
-    run_close(&run);
-    if (!rc && !*again) dsdn_line(lines, DSDN_INFO, "coordinator", "stopped");
-    return rc;
-}
-
-int run_with_lines(const struct options *o)
-{
-    struct dsdn_error error = DSDN_ERROR_INIT;
     struct dsdn_lines lines;
     char text[1024];
-    dsdn_lines_init(&lines, o->log_json, o->quiet ? DSDN_ERROR_LINE : o->verbose ? DSDN_DEBUG : DSDN_INFO);
-    int rc = DSDN_OK;
-    for (bool again = true; !rc && again;) rc = work(o, &lines, &again, &error);
-    if (!rc) return DSDN_OK;
-    dsdn_error_format(&error, text, sizeof text);
+    int rc = coordinator_run(o, error);
+    if (!rc || service_lines(&lines, o->host.log_format, true, false, NULL)) return rc;
+    dsdn_error_format(error, text, sizeof text);
     dsdn_line(&lines, DSDN_ERROR_LINE, "coordinator", "%s", text);
+    *error = (struct dsdn_error)DSDN_ERROR_INIT;
     return rc;
 }
 
 int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    const struct contract *c = options;
-    (void)arguments, (void)error;
-    return run_with_lines(&c->run);
+    struct settings *s = options;
+    struct dsdn_text status;
+    (void)arguments;
+    if (!s->once) return run(&s->run, error);
+    dsdn_text_init(&status, 1 << 20, 0);
+    struct coordinator_options o = s->run;
+    o.once = &status;
+    int rc = run(&o, error);
+    dsdn_text_line(&status);
+    if (!rc) rc = dsdn_text_status(&status, error);
+    if (!rc && (fwrite(status.bytes, 1, status.len, stdout) != status.len || fflush(stdout) != 0))
+        rc = dsdn_fail(error, DSDN_E_IO, "cannot write to standard output");
+    dsdn_text_free(&status);
+    return rc;
+}
+
+static void print_notice(void *self, bool important, const char *text)
+{
+    const struct settings *s = self;
+    if (important || !s->run.host.quiet) (void)fprintf(stderr, "dsdn-coordinator: %s\n", text);
+}
+
+static struct genesis_options *network_of(struct settings *s)
+{
+    struct genesis_options *g = &s->network;
+    g->output = s->output;
+    g->da = s->run.host.da;
+    g->token_file = s->run.host.token_file;
+    g->ns = s->run.ns;
+    g->timeout_ms = s->run.timeout_ms;
+    g->key = s->run.key;
+    g->committee = s->run.committee;
+    g->quorum_threshold = s->run.quorum_threshold;
+    g->notice = print_notice;
+    g->self = s;
+    return g;
+}
+
+/* Other users can read the command line, so the token is copied to the environment and its original is overwritten. */
+static int hide_token(const char *token, struct dsdn_error *error)
+{
+    char *original;
+    char *copy = strdup(token);
+    bool moved = copy && setenv("DA_AUTH_TOKEN", copy, 1) == 0;
+    free(copy);
+    if (!moved) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    memcpy((void *)&original, (const void *)&token, sizeof original);
+    memset(original, 'x', strlen(original));
+    return DSDN_OK;
+}
+
+static const char *chain_id_of(const char *da_network)
+{
+    return strcmp(da_network, "mainnet") == 0 ? "celestia" : strcmp(da_network, "mocha") == 0 ? "mocha-4" : GENESIS_DEVNET_CHAIN;
+}
+
+int command_serve(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    static struct serving serving;
+    static char listen[72];
+    struct settings *s = options;
+    struct coordinator_options *o = &s->run;
+    (void)arguments;
+    if (strlen(s->host) >= 64) return dsdn_fail(error, DSDN_E_USAGE, "--host is too long");
+    if (!s->api.mock && strlen(o->host.da) > DSDN_PRIMARY_URL_MAX) return dsdn_fail(error, DSDN_E_USAGE, "--da-rpc-url is too long");
+    (void)snprintf(listen, sizeof listen, "%s:%u", s->host, (unsigned)s->port);
+    o->listen = listen;
+    o->api = &s->api;
+    o->timeout_ms = (uint32_t)s->da_timeout_ms;
+    if (s->log_json) o->host.log_format = "json";
+    if (s->da_namespace) o->ns = s->ns;
+    if (!s->network.chain_id) s->network.chain_id = chain_id_of(s->da_network);
+    int rc = s->da_token ? hide_token(s->da_token, error) : DSDN_OK;
+    if (!rc && s->da_namespace) rc = dsdn_namespace_parse(s->da_namespace, s->ns, error);
+    if (!rc) rc = serving_open(&serving, o, network_of(s), error);
+    if (!rc) rc = run(&serving.options, error);
+    serving_close(&serving);
+    return rc;
+}
+
+/* ---- setting up a network ---- */
+
+int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct settings *s = options;
+    struct genesis_created created;
+    char hash[65];
+    (void)arguments;
+    int rc = genesis_create(network_of(s), &created, error);
+    if (rc) return rc;
+    dsdn_hex_encode(created.hash, 32, hash);
+    (void)fprintf(dsdn_output_is_stdout(s->output) ? stderr : stdout, "{\"genesis\":\"%s\",\"da_start\":%llu}\n", hash,
+                  (unsigned long long)created.da_start);
+    return DSDN_OK;
+}
+
+int command_sample(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct settings *s = options;
+    struct dsdn_genesis genesis;
+    struct stream out;
+    (void)arguments;
+    int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, s->run.host.genesis, error);
+    if (rc) return rc;
+    rc = stream_open(&out, s->output, error);
+    if (!rc) rc = sample_write(&s->sample, &genesis, out.file, error);
+    rc = stream_close(&out, rc, error);
+    dsdn_genesis_free(&genesis);
+    return rc;
+}
+
+int command_ceremony(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct settings *s = options;
+    const struct dsdn_members *members = &s->members.members;
+    const struct ceremony_options o = {.key = s->run.key,
+                                       .passphrase = s->run.passphrase,
+                                       .share = s->run.share,
+                                       .output = s->output,
+                                       .seat = s->run.seat,
+                                       .threshold = (uint16_t)s->threshold,
+                                       .quiet = s->run.host.quiet};
+    uint32_t share_index;
+    char key[65];
+    (void)arguments;
+    const char *existing = access(o.share, F_OK) == 0 ? o.share : access(o.output, F_OK) == 0 ? o.output : NULL;
+    if (existing) return dsdn_fail(error, DSDN_E_EXISTS, "%s already exists: it belongs to another ceremony", existing);
+    if (strcmp(o.share, o.output) == 0) return dsdn_fail(error, DSDN_E_USAGE, "--share and --output name the same file");
+    int rc = output_check_writable("--share", o.share, error);
+    if (!rc) rc = output_check_writable("--output", o.output, error);
+    if (!rc) rc = ceremony_run(&o, &s->members, &share_index, error);
+    if (rc) return rc;
+    dsdn_hex_encode(members->group_key, 32, key);
+    printf("{\"group_public\":\"%s\",\"threshold\":%u,\"members\":%u,\"share_index\":%u}\n", key, members->threshold, members->cnt,
+           share_index);
+    return DSDN_OK;
+}
+
+static int print_fault(void *self, const struct dsdn_accusation *found, struct dsdn_error *error)
+{
+    const struct dsdn_members *m = self;
+    char key[65];
+    (void)error;
+    dsdn_hex_encode(found->of.member, 32, key);
+    printf("{\"member\":%u,\"key\":\"%s\",", m->list[dsdn_members_by_key(m, found->of.member)].id, key);
+    if (found->kind == DSDN_DISPUTE_BATCHES)
+        printf("\"sequence\":%llu,", (unsigned long long)found->of.sequence);
+    printf("\"fault\":\"%s\"}\n", dsdn_accuse_fault(found->kind));
+    return DSDN_OK;
+}
+
+int command_faults(void *options, const struct cli_arguments *journals, struct dsdn_error *error)
+{
+    const struct settings *s = options;
+    static struct dsdn_members members;
+    struct dsdn_genesis genesis;
+    struct dsdn_engine *engine = NULL;
+    int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, s->run.host.genesis, error);
+    if (rc) return rc;
+    rc = dsdn_engine_new(&dsdn_catalogue, NULL, &engine, error);
+    if (!rc) rc = dsdn_engine_genesis(engine, genesis.bytes, genesis.len, error);
+    if (!rc && (!genesis.event.group_public ||
+                !dsdn_members_read(dsdn_engine_state(engine), genesis.event.group_public, &members)))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "the sequencer of this network is not a committee");
+    if (!rc) {
+        const struct dsdn_accuse_search search = {dsdn_engine_state(engine), genesis.hash, print_fault,
+                                                  &members};
+        rc = dsdn_accuse_find(&search, journals->items, journals->cnt, error);
+    }
+    dsdn_engine_free(engine);
+    dsdn_genesis_free(&genesis);
+    return rc;
 }
 
 int main(int argc, char **argv)
 {
-    static struct contract c = {.run = {.per_bundle = 50, .repost_fee = 10000, .quorum_threshold = 67, .protocol = DSDN_PROTOCOL(2, 0, 0)},
-                                .url = "http://127.0.0.1:45831",
-                                .da_network = "mainnet",
-                                .da_timeout_ms = 30000,
-                                .host = "127.0.0.1",
-                                .port = 45831,
-                                .fallback_type = "none",
-                                .reconcile_batch = 10,
-                                .reconcile_retries = 3,
-                                .reconcile_delay_ms = 1000,
-                                .capacity_gb = 100,
-                                .size = UINT64_MAX,
-                                .copies = 3};
-    return cli_main(&coordinator_cli, argc, argv, &c);
+    static struct settings s = {
+        .run = {.host = DAEMON_DEFAULTS(NULL), .repost_fee = 10000, .quorum_threshold = 67},
+        .api = {.fallback_type = "none", .reconcile_batch = 10, .reconcile_retries = 3, .reconcile_delay_ms = 1000},
+        .da_network = "mainnet",
+        .da_timeout_ms = 30000,
+        .host = "127.0.0.1",
+        .port = 45831,
+        .network.protocol = DSDN_PROTOCOL(2, 0, 0),
+        .sample.per_bundle = 50,
+        .url = "http://127.0.0.1:45831",
+        .capacity_gb = 100,
+        .size = UINT64_MAX,
+        .copies = 3};
+    return cli_main(&coordinator_cli, argc, argv, &s);
 }

@@ -1,5 +1,5 @@
 /* manage.c: the commands that speak to a running coordinator: clients of its routes (api.h). */
-#include "apps/coordinator/contract.h"
+#include "apps/coordinator/commands.h"
 #include "services/coordinator/words.h"
 #include "log/key_file.h"
 #include "log/typed.h"
@@ -50,7 +50,7 @@ static size_t take(char *bytes, size_t size, size_t cnt, void *self)
 }
 
 /* body NULL: GET.  What comes back is JSON, or the answer is none of a coordinator. */
-static int call(const struct contract *c, const char *path, const struct dsdn_text *body, struct answer *a,
+static int call(const struct settings *c, const char *path, const struct dsdn_text *body, struct answer *a,
                 struct dsdn_error *error)
 {
     char url[2048], why[CURL_ERROR_SIZE] = "";
@@ -127,7 +127,7 @@ static void print(const struct answer *a)
 }
 
 /* A coordinator that has just started reads its log first. */
-static int call_patiently(const struct contract *c, const char *path, const struct dsdn_text *body,
+static int call_patiently(const struct settings *c, const char *path, const struct dsdn_text *body,
                           struct answer *a, struct dsdn_error *error)
 {
     for (long waited = 0;; waited += PAUSE_MS) {
@@ -140,7 +140,7 @@ static int call_patiently(const struct contract *c, const char *path, const stru
     }
 }
 
-static int show(const struct contract *c, const char *path, const struct dsdn_text *body,
+static int show(const struct settings *c, const char *path, const struct dsdn_text *body,
                 struct dsdn_error *error)
 {
     struct answer a;
@@ -154,7 +154,7 @@ static int show(const struct contract *c, const char *path, const struct dsdn_te
 }
 
 /* A path with a part that the user typed. */
-static int show_one(const struct contract *c, const char *before, const char *typed, const char *after,
+static int show_one(const struct settings *c, const char *before, const char *typed, const char *after,
                     struct dsdn_error *error)
 {
     char path[1024];
@@ -168,7 +168,7 @@ static int show_one(const struct contract *c, const char *before, const char *ty
 /* ---- writing ---- */
 
 /* Waits until the log says what became of it. */
-static int follow(const struct contract *c, const char *id, struct dsdn_error *error)
+static int follow(const struct settings *c, const char *id, struct dsdn_error *error)
 {
     char path[128];
     struct answer a;
@@ -196,7 +196,7 @@ static int follow(const struct contract *c, const char *id, struct dsdn_error *e
     return rc;
 }
 
-static int write_out(const struct contract *c, const char *path, struct dsdn_text *body,
+static int write_out(const struct settings *c, const char *path, struct dsdn_text *body,
                      struct dsdn_error *error)
 {
     struct answer a = {.status = 0};
@@ -219,7 +219,7 @@ struct signing {
     struct words_author author;
 };
 
-static int ask_network(const struct contract *c, struct signing *s, struct dsdn_error *error)
+static int ask_network(const struct settings *c, struct signing *s, struct dsdn_error *error)
 {
     char path[128], key[65] = "";
     struct answer a;
@@ -295,7 +295,7 @@ static int unknown(const char *command, const char *word, struct dsdn_error *err
 
 /* Ends the body of a request, on a real network with the events as the caller signs them, and sends it.  Both
  * texts are freed. */
-static int say(const struct contract *c, const char *path, struct signing *s, struct dsdn_text *events,
+static int say(const struct settings *c, const char *path, struct signing *s, struct dsdn_text *events,
                struct dsdn_text *body, struct dsdn_error *error)
 {
     int rc = s->mock ? DSDN_OK : put_signed(s, events, body, error);
@@ -306,7 +306,7 @@ static int say(const struct contract *c, const char *path, struct signing *s, st
     return rc;
 }
 
-static int node_register(const struct contract *c, struct dsdn_error *error)
+static int node_register(const struct settings *c, struct dsdn_error *error)
 {
     struct signing s = {.mock = false};
     struct dsdn_text body, events;
@@ -339,7 +339,7 @@ int command_node(void *options, const struct cli_arguments *arguments, struct ds
     return unknown("node", arguments->items[0], error);
 }
 
-static int object_register(const struct contract *c, struct dsdn_error *error)
+static int object_register(const struct settings *c, struct dsdn_error *error)
 {
     struct signing s = {.mock = false};
     struct dsdn_text body, events;
@@ -360,7 +360,7 @@ static int object_register(const struct contract *c, struct dsdn_error *error)
 
 int command_object(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    const struct contract *c = options;
+    const struct settings *c = options;
     const char *what = arguments->items[0], *name = arguments->cnt > 1 ? arguments->items[1] : c->hash;
     char query[32];
     if (strcmp(what, "register") == 0) return object_register(c, error);
@@ -385,7 +385,7 @@ static bool has_replica(const json_t *chunk, const char *node)
 }
 
 /* On a real network the node itself reports: its key signs, and the log names the chunks. */
-static int put_reports(const struct contract *c, struct signing *s, struct dsdn_text *events,
+static int put_reports(const struct settings *c, struct signing *s, struct dsdn_text *events,
                        struct dsdn_error *error)
 {
     char path[128], key[65];
@@ -416,7 +416,7 @@ static int put_reports(const struct contract *c, struct signing *s, struct dsdn_
 
 int command_replica(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    const struct contract *c = options;
+    const struct settings *c = options;
     const char *what = arguments->items[0];
     struct signing s = {.mock = false};
     struct dsdn_text body, events;
@@ -444,7 +444,7 @@ int command_replica(void *options, const struct cli_arguments *arguments, struct
 
 int command_schedule(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    const struct contract *c = options;
+    const struct settings *c = options;
     struct dsdn_text body;
     (void)arguments;
     int rc = wants("schedule", "id", c->id, error);

@@ -1,14 +1,9 @@
-#include "apps/coordinator/contract.h"
-#include "apps/coordinator/network.h"
-#include "services/coordinator/roster.h"
-
-#include "adapters/primary.h"
-#include "views/tokens.h"
-#include "log/genesis.h"
+/* options.c: the commands and options of dsdn-coordinator. */
+#include "apps/cli/daemon.h"
+#include "apps/coordinator/commands.h"
 #include "log/typed.h"
 #include "statemachine/follow.h"
-
-#include <stddef.h>
+#include "views/tokens.h"
 
 enum {
     RUN = 1,
@@ -31,43 +26,44 @@ enum {
 
 /* ---- values ---- */
 
-static struct options *run_of(void *self)
+static struct coordinator_options *run_of(void *self)
 {
-    return &((struct contract *)self)->run;
+    return &((struct settings *)self)->run;
+}
+
+static struct genesis_options *network_of(void *self)
+{
+    return &((struct settings *)self)->network;
 }
 
 static bool read_da(void *self, const char *text)
 {
-    struct options *o = run_of(self);
+    struct settings *s = self;
     static const char scheme[] = "celestia:", query[] = "?namespace=";
     if (strncmp(text, scheme, sizeof scheme - 1) != 0) return false;
     text += sizeof scheme - 1;
     const char *ns = strstr(text, query);
     size_t len = ns ? (size_t)(ns - text) : strlen(text);
     if (!len || len > DSDN_PRIMARY_URL_MAX) return false;
-    memcpy(o->da.url, text, len);
-    o->da.url[len] = 0;
-    o->da.has_namespace = ns != NULL;
-    o->has_da = true;
-    return !ns || dsdn_namespace_parse(ns + sizeof query - 1, o->da.ns, NULL) == 0;
+    memcpy(s->da_url, text, len);
+    s->da_url[len] = 0;
+    s->run.host.da = s->da_url;
+    s->run.ns = ns ? s->ns : NULL;
+    return !ns || dsdn_namespace_parse(ns + sizeof query - 1, s->ns, NULL) == 0;
 }
 
 static bool read_listen(void *self, const char *text)
 {
-    struct options *o = run_of(self);
     const char *colon = strrchr(text, ':');
     uint64_t port;
-    if (!colon || colon == text || !cli_number(colon + 1, &port) || port > UINT16_MAX) return false;
-    if ((size_t)(colon - text) >= sizeof o->host) return false;
-    snprintf(o->host, sizeof o->host, "%.*s", (int)(colon - text), text);
-    o->port = (uint16_t)port;
-    return o->has_listen = true;
+    run_of(self)->listen = text;
+    return colon && colon != text && colon - text < 64 && cli_number(colon + 1, &port) && port <= UINT16_MAX;
 }
 
 /* "0.004" utia per gas, at most nine digits behind the point. */
 static bool read_gas_price(void *self, const char *text)
 {
-    struct options *o = run_of(self);
+    struct coordinator_options *o = run_of(self);
     uint64_t whole = 0, part = 0, digits = 0;
     const char *p = text;
     for (; *p >= '0' && *p <= '9' && whole < 1000; p++) whole = whole * 10 + (uint64_t)(*p - '0');
@@ -82,87 +78,81 @@ static bool read_gas_price(void *self, const char *text)
 
 static bool read_network(void *self, const char *t)
 {
-    run_of(self)->network = t;
+    network_of(self)->network = t;
     return strlen(t) <= 16;
 }
 
 static bool read_log_format(void *self, const char *t)
 {
-    bool json = run_of(self)->log_json = strcmp(t, "json") == 0;
-    return json || strcmp(t, "text") == 0;
+    run_of(self)->host.log_format = t;
+    return strcmp(t, "json") == 0 || strcmp(t, "text") == 0;
 }
 
 static bool read_trusted_state(void *self, const char *t)
 {
-    struct options *o = run_of(self);
-    return dsdn_follow_read_trusted(t, o->trusted_root, &o->trusted);
-}
-
-static bool read_trusted_header(void *self, const char *t)
-{
-    struct options *o = run_of(self);
-    return dsdn_primary_read_pin(t, &o->pin_height, o->pin_hash);
+    uint8_t root[32];
+    const char *file;
+    run_of(self)->host.trusted = t;
+    return dsdn_follow_read_trusted(t, root, &file);
 }
 
 static bool read_protocol(void *self, const char *t)
 {
-    return dsdn_typed_protocol(t, &run_of(self)->protocol);
+    return dsdn_typed_protocol(t, &network_of(self)->protocol);
 }
 
 static bool read_account(void *self, const char *t)
 {
-    return accounts_add(&run_of(self)->accounts, t);
+    return accounts_add(&network_of(self)->accounts, t);
 }
 
 static bool read_parameter(void *self, const char *t)
 {
-    return parameters_add(&run_of(self)->parameters, t);
+    return parameters_add(&network_of(self)->parameters, t);
 }
 
 static bool read_stake(void *self, const char *t)
 {
-    return cli_tokens(t, &run_of(self)->stake);
+    return cli_tokens(t, &network_of(self)->stake);
+}
+
+static bool add_key(struct genesis_keys *k, uint32_t max, const char *t)
+{
+    return k->cnt < max && dsdn_typed_hex("a key", t, strlen(t), k->keys[k->cnt++], 32, NULL) == 0;
 }
 
 static bool read_founder(void *self, const char *t)
 {
-    struct options *o = run_of(self);
-    return o->founder_cnt < FOUNDERS_MAX &&
-           dsdn_typed_hex("a founder", t, strlen(t), o->founders[o->founder_cnt++], 32, NULL) == 0;
+    return add_key(&network_of(self)->founders, GENESIS_KEYS_MAX, t);
 }
 
 static bool read_validator(void *self, const char *t)
 {
-    struct options *o = run_of(self);
-    return o->validator_cnt < FOUNDERS_MAX &&
-           dsdn_typed_hex("a validator", t, strlen(t), o->validators[o->validator_cnt++], 32, NULL) == 0;
+    return add_key(&network_of(self)->validators, GENESIS_KEYS_MAX, t);
 }
 
 static bool read_emergency(void *self, const char *t)
 {
-    struct options *o = run_of(self);
-    return !o->emergency_cnt++ && dsdn_typed_hex("the emergency store", t, strlen(t), o->emergency, 32, NULL) == 0;
+    return add_key(&network_of(self)->emergency, 1, t);
 }
 
 static bool read_member(void *self, const char *t)
 {
-    static struct roster members;
-    run_of(self)->members = &members;
-    return roster_add(&members, t);
+    return roster_add(&((struct settings *)self)->members, t);
 }
 
 /* ---- options ---- */
 
-#define AT(field) offsetof(struct contract, field)
+#define AT(field) offsetof(struct settings, field)
 static const struct cli_option options[] = {
     /* what runs keep, and where the primary is */
-    {"genesis", 0, CLI_TEXT, "FILE", AT(run.genesis), 0, 0, SERVE | RUN | SAMPLE | FAULTS, "DSDN_GENESIS", "FILE",
+    {"genesis", 0, CLI_TEXT, "FILE", AT(run.host.genesis), 0, 0, SERVE | RUN | SAMPLE | FAULTS, "DSDN_GENESIS", "FILE",
      "the network's genesis file (serve: genesis.json in --data, made when there is none)", NULL},
     {"key", 0, CLI_TEXT, "FILE", AT(run.key), 0, 0, SERVE | RUN | INIT | CEREMONY, "COORDINATOR_KEY", "FILE",
      "the authority's key: 64 hex digits, readable by its owner only (serve: key in --data, made when there "
      "is none)",
      NULL},
-    {"data", 0, CLI_TEXT, "DIR", AT(run.data), 0, 0, SERVE | RUN, "COORDINATOR_DATA", "DIR",
+    {"data", 0, CLI_TEXT, "DIR", AT(run.host.data), 0, 0, SERVE | RUN, "COORDINATOR_DATA", "DIR",
      "log, state, accepted bundles and the signer's lock (serve: ~/.dsdn/coordinator; with --mock-da a "
      "temporary one)",
      NULL},
@@ -170,9 +160,9 @@ static const struct cli_option options[] = {
      "the node of the primary, and the log's namespace in 58 hex digits; without one that of the genesis",
      read_da},
     CLI_CA_FILE(SERVE | RUN | INIT | MANAGE),
-    {"token-file", 0, CLI_TEXT, "FILE", AT(run.token_file), 0, 0, SERVE | RUN | INIT, "DA_TOKEN_FILE", "FILE",
+    {"token-file", 0, CLI_TEXT, "FILE", AT(run.host.token_file), 0, 0, SERVE | RUN | INIT, "DA_TOKEN_FILE", "FILE",
      "the node's token, which needs `write`, read anew when it changes; else from DA_AUTH_TOKEN", NULL},
-    {"chain-id", 0, CLI_TEXT, "ID", AT(run.chain_id), 0, 0, SERVE | INIT, "DA_CHAIN_ID", NULL,
+    {"chain-id", 0, CLI_TEXT, "ID", AT(network.chain_id), 0, 0, SERVE | INIT, "DA_CHAIN_ID", NULL,
      "chain id of the primary, as its headers have it (serve: the usual one of --da-network)", NULL},
     {"listen", 0, CLI_READ, "HOST:PORT", 0, 0, 0, RUN, NULL, NULL,
      "take bundles by HTTP, and tell how it goes: /bundles, /status, /ready, /metrics", read_listen},
@@ -180,7 +170,7 @@ static const struct cli_option options[] = {
      "behind a reverse proxy: the client's address is the last one in X-Forwarded-For", NULL},
     {"bundles", 0, CLI_TEXT, "FILE|-", AT(run.bundles), 0, 0, RUN, NULL, "FILE",
      "take bundles from a file, or from standard input", NULL},
-    {"once", 0, CLI_FLAG, NULL, AT(run.once), 0, 0, RUN, NULL, NULL,
+    {"once", 0, CLI_FLAG, NULL, AT(once), 0, 0, RUN, NULL, NULL,
      "with --bundles: end when all of them are in the log, print the status", NULL},
     {"batch-events", 0, CLI_SMALL, "N", AT(run.batch_events), 1, 1000000, RUN, NULL, NULL,
      "most events of the pool in one batch (10000)", NULL},
@@ -192,11 +182,11 @@ static const struct cli_option options[] = {
      "a bundle waits at most so long for company (1000)", NULL},
     {"idle", 0, CLI_SMALL, "MS", AT(run.idle_ms), 1, 86400000, RUN, NULL, NULL,
      "an empty batch after so long without one (60000)", NULL},
-    {"poll", 0, CLI_SMALL, "MS", AT(run.poll_ms), 10, 600000, RUN, NULL, NULL,
+    {"poll", 0, CLI_NUMBER, "MS", AT(run.host.poll_ms), 10, 600000, RUN, NULL, NULL,
      "between questions for a new head (1000)", NULL},
     {"subscribe", 0, CLI_FLAG, NULL, AT(run.subscribe), 0, 0, RUN, NULL, NULL,
      "hear of new heads by WebSocket: asks sooner", NULL},
-    {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,
+    {"fallback", 0, CLI_TEXT, "LAYERS", AT(run.host.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,
      "have batches certified here while the primary is away: quorum:HOST:PORT,... emergency:URL", NULL},
     {"warning-latency-ms", 0, CLI_NUMBER, "MS", AT(run.warning_ms), 1, 86400000, RUN | SERVE, "WARNING_LATENCY_MS", NULL,
      "without a new block for so long the primary is in doubt (30000; a devnet's 5000)", NULL},
@@ -210,11 +200,11 @@ static const struct cli_option options[] = {
      "send one batch through the fallback layers so often, in quiet times, as in an outage (never)", NULL},
     {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, RUN | SERVE, NULL, NULL,
      "a header of the last seven days from somebody you trust; needed after a longer rest",
-     read_trusted_header},
+     daemon_read_trusted_header},
     {"trusted-state", 0, CLI_READ, "ROOT:FILE", 0, 0, 0, RUN | SERVE, NULL, NULL,
      "begin behind the state of a checkpoint or archive, where the node has pruned what was before",
      read_trusted_state},
-    {"coordinator", 0, CLI_TEXT, "URLS", AT(run.coordinators), 0, 0, RUN | SERVE, "COORDINATOR_OTHERS", NULL,
+    {"coordinator", 0, CLI_TEXT, "URLS", AT(run.host.coordinator), 0, 0, RUN | SERVE, "COORDINATOR_OTHERS", NULL,
      "other coordinators, separated by commas, to get a checkpoint from when Celestia has pruned", NULL},
     {"public-da", 0, CLI_TEXT, "URL", AT(run.public_da), 0, 0, RUN | SERVE, "COORDINATOR_PUBLIC_DA", NULL,
      "a Celestia endpoint that needs no token; it is published for `dsdn init` (none)", NULL},
@@ -222,9 +212,9 @@ static const struct cli_option options[] = {
      "price per gas, e.g. 0.004; else the node estimates one", read_gas_price},
     {"repost-fee", 0, CLI_NUMBER, "UTIA", AT(run.repost_fee), 0, 1000000000, RUN | SERVE, "DA_REPOST_FEE", NULL,
      "fees that may be paid twice in order to post again 4 blocks after an unknown outcome instead of 44 (10000)", NULL},
-    {"verbose", 'v', CLI_FLAG, NULL, AT(run.verbose), 0, 0, SERVE | RUN, NULL, NULL, "a line for each batch",
+    {"verbose", 'v', CLI_FLAG, NULL, AT(run.host.verbose), 0, 0, SERVE | RUN, NULL, NULL, "a line for each batch",
      NULL},
-    {"quiet", 'q', CLI_FLAG, NULL, AT(run.quiet), 0, 0, SERVE | RUN | INIT | CEREMONY, NULL, NULL, "errors only", NULL},
+    {"quiet", 'q', CLI_FLAG, NULL, AT(run.host.quiet), 0, 0, SERVE | RUN | INIT | CEREMONY, NULL, NULL, "errors only", NULL},
     {"log-format", 0, CLI_READ, "text|json", 0, 0, 0, RUN, NULL, "text json",
      "how lines on standard error look (text)", read_log_format},
     /* a committee */
@@ -240,14 +230,14 @@ static const struct cli_option options[] = {
      "listen here for the other members (the address that they know); without --share: take part, and wait to be drawn", NULL},
     {"member", 0, CLI_READ, "KEY@HOST:PORT", 0, 0, 0, CEREMONY, NULL, NULL,
      "a member's public key and address; as often as there are members, this one included", read_member},
-    {"threshold", 0, CLI_NUMBER, "N", AT(run.threshold), 1, 255, CEREMONY, NULL, NULL,
+    {"threshold", 0, CLI_NUMBER, "N", AT(threshold), 1, 255, CEREMONY, NULL, NULL,
      "members that a signature takes (more than two thirds; of three two can do)", NULL},
     /* a network to try */
     {"network", 0, CLI_READ, "NAME", 0, 0, 0, INIT, NULL, NULL, "name of the network, at most 16 bytes",
      read_network},
     {"protocol", 0, CLI_READ, "X.Y.Z", 0, 0, 0, INIT, NULL, NULL, "protocol version of the network (2.0.0)",
      read_protocol},
-    {"feature-level", 0, CLI_NUMBER, "N", AT(run.level), 0, 2, INIT, NULL, NULL,
+    {"feature-level", 0, CLI_NUMBER, "N", AT(network.level), 0, 2, INIT, NULL, NULL,
      "0: files alone; 1: accounts and stake, too; 2: storage and computing are paid for (0)", NULL},
     {"account", 0, CLI_READ, "KEY=TOKENS", 0, 0, 0, INIT, NULL, NULL,
      "who has tokens when the network begins, from level 1 on; as often as there are accounts", read_account},
@@ -265,17 +255,17 @@ static const struct cli_option options[] = {
      read_validator},
     {"emergency", 0, CLI_READ, "KEY", 0, 0, 0, INIT, NULL, NULL,
      "public key of the emergency store, which does so where the quorum cannot", read_emergency},
-    {"seed", 0, CLI_NUMBER, "N", AT(run.seed), 0, INT64_MAX, SAMPLE, NULL, NULL,
+    {"seed", 0, CLI_NUMBER, "N", AT(sample.seed), 0, INT64_MAX, SAMPLE, NULL, NULL,
      "the same seed gives the same bundles", NULL},
-    {"events", 0, CLI_NUMBER, "N", AT(run.events), 1, 100000000, SAMPLE, NULL, NULL, "events in all", NULL},
-    {"per-bundle", 0, CLI_NUMBER, "N", AT(run.per_bundle), 1, 2000, SAMPLE, NULL, NULL,
+    {"events", 0, CLI_NUMBER, "N", AT(sample.events), 1, 100000000, SAMPLE, NULL, NULL, "events in all", NULL},
+    {"per-bundle", 0, CLI_NUMBER, "N", AT(sample.per_bundle), 1, 2000, SAMPLE, NULL, NULL,
      "events of a bundle (50)", NULL},
-    {"output", 'o', CLI_TEXT, "FILE", AT(run.output), 0, 0, INIT | SAMPLE | FALLBACK | CEREMONY, NULL, "FILE", "what to write",
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, INIT | SAMPLE | FALLBACK | CEREMONY, NULL, "FILE", "what to write",
      NULL},
     {"coordinator-url", 0, CLI_TEXT, "URL", AT(url), 0, 0, MANAGE, "DSDN_COORDINATOR_URL", NULL,
      "the running coordinator (http://127.0.0.1:45831)", NULL},
     /* the primary */
-    {"da-rpc-url", 0, CLI_TEXT, "URL", AT(da_url), 0, 0, SERVE, "DA_RPC_URL", NULL, "the Celestia node",
+    {"da-rpc-url", 0, CLI_TEXT, "URL", AT(run.host.da), 0, 0, SERVE, "DA_RPC_URL", NULL, "the Celestia node",
      NULL},
     {"da-namespace", 0, CLI_TEXT, "HEX", AT(da_namespace), 0, 0, SERVE, "DA_NAMESPACE", NULL,
      "the namespace of the network: 58 hex digits", NULL},
@@ -285,7 +275,7 @@ static const struct cli_option options[] = {
      "mainnet, mocha or local (mainnet)", NULL},
     {"da-timeout-ms", 0, CLI_NUMBER, "MS", AT(da_timeout_ms), 1, 3600000, SERVE, "DA_TIMEOUT_MS", NULL,
      "how long a call of the node may take (30000)", NULL},
-    {"mock-da", 0, CLI_FLAG, NULL, AT(mock), 0, 0, SERVE, "USE_MOCK_DA", NULL,
+    {"mock-da", 0, CLI_FLAG, NULL, AT(api.mock), 0, 0, SERVE, "USE_MOCK_DA", NULL,
      "make a whole network on this machine; nothing else is needed", NULL},
     /* HTTP */
     {"host", 0, CLI_TEXT, "ADDRESS", AT(host), 0, 0, SERVE, "COORDINATOR_HOST", NULL,
@@ -293,25 +283,25 @@ static const struct cli_option options[] = {
     {"port", 0, CLI_NUMBER, "PORT", AT(port), 0, 65535, SERVE, "COORDINATOR_PORT", NULL,
      "and at this port; 0 takes a free one (45831)", NULL},
     /* fallback */
-    {"enable-fallback", 0, CLI_FLAG, NULL, AT(fallback), 0, 0, SERVE, "ENABLE_FALLBACK", NULL,
+    {"enable-fallback", 0, CLI_FLAG, NULL, AT(api.fallback), 0, 0, SERVE, "ENABLE_FALLBACK", NULL,
      "have batches certified by a fallback layer while the DA layer is away", NULL},
-    {"fallback-da-type", 0, CLI_TEXT, "TYPE", AT(fallback_type), 0, 0, SERVE, "FALLBACK_DA_TYPE",
+    {"fallback-da-type", 0, CLI_TEXT, "TYPE", AT(api.fallback_type), 0, 0, SERVE, "FALLBACK_DA_TYPE",
      "none quorum emergency", "none, quorum or emergency (none)", NULL},
-    {"quorum-validators", 0, CLI_TEXT, "LIST", AT(quorum_validators), 0, 0, SERVE, "QUORUM_VALIDATORS", NULL,
+    {"quorum-validators", 0, CLI_TEXT, "LIST", AT(api.quorum_validators), 0, 0, SERVE, "QUORUM_VALIDATORS", NULL,
      "addresses of the validators, with commas between", NULL},
     {"quorum-threshold", 0, CLI_NUMBER, "PERCENT", AT(run.quorum_threshold), 67, 100, SERVE | RUN | INIT, "QUORUM_THRESHOLD",
      NULL, "share of the validators that must sign a batch, if above the network's; init: the network's (67)", NULL},
-    {"emergency-da-url", 0, CLI_TEXT, "URL", AT(emergency_url), 0, 0, SERVE, "EMERGENCY_DA_URL", NULL,
+    {"emergency-da-url", 0, CLI_TEXT, "URL", AT(api.emergency_url), 0, 0, SERVE, "EMERGENCY_DA_URL", NULL,
      "the emergency layer", NULL},
-    {"reconcile-batch-size", 0, CLI_NUMBER, "N", AT(reconcile_batch), 1, 100, SERVE, "RECONCILE_BATCH_SIZE",
+    {"reconcile-batch-size", 0, CLI_NUMBER, "N", AT(api.reconcile_batch), 1, 100, SERVE, "RECONCILE_BATCH_SIZE",
      NULL, "blobs brought to the primary at a time (10)", NULL},
-    {"reconcile-max-retries", 0, CLI_NUMBER, "N", AT(reconcile_retries), 0, 1000, SERVE,
+    {"reconcile-max-retries", 0, CLI_NUMBER, "N", AT(api.reconcile_retries), 0, 1000, SERVE,
      "RECONCILE_MAX_RETRIES", NULL, "further attempts for each (3)", NULL},
-    {"reconcile-retry-delay-ms", 0, CLI_NUMBER, "MS", AT(reconcile_delay_ms), 1, 3600000, SERVE,
+    {"reconcile-retry-delay-ms", 0, CLI_NUMBER, "MS", AT(api.reconcile_delay_ms), 1, 3600000, SERVE,
      "RECONCILE_RETRY_DELAY_MS", NULL, "pause between them (1000)", NULL},
-    {"reconcile-parallel", 0, CLI_FLAG, NULL, AT(reconcile_parallel), 0, 0, SERVE, "RECONCILE_PARALLEL", NULL,
+    {"reconcile-parallel", 0, CLI_FLAG, NULL, AT(api.reconcile_parallel), 0, 0, SERVE, "RECONCILE_PARALLEL", NULL,
      "keep four submissions in flight, not one", NULL},
-    {"log-json", 0, CLI_FLAG, NULL, AT(run.log_json), 0, 0, SERVE, "LOG_JSON", NULL,
+    {"log-json", 0, CLI_FLAG, NULL, AT(log_json), 0, 0, SERVE, "LOG_JSON", NULL,
      "lines on standard error as JSON", NULL},
     /* what commands speak of */
     {"id", 0, CLI_TEXT, "ID", AT(id), 0, 0, NODE, NULL, NULL, "name of the node, as lists show it", NULL},
@@ -336,35 +326,6 @@ static const struct cli_option options[] = {
 #undef AT
 
 /* ---- commands ---- */
-
-static int init(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
-{
-    (void)arguments;
-    return command_init(run_of(self), error);
-}
-
-static int sample(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
-{
-    (void)arguments;
-    return command_sample(run_of(self), error);
-}
-
-static int ceremony(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
-{
-    (void)arguments;
-    return command_ceremony(run_of(self), error);
-}
-
-static int faults(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
-{
-    return command_faults(run_of(self), arguments->items, arguments->cnt, error);
-}
-
-static int estimate(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
-{
-    (void)arguments;
-    return command_estimate(run_of(self), error);
-}
 
 static const struct cli_command commands[] = {
     {"", RUN, 0, 0, "--genesis FILE --key FILE --data DIR --da celestia:URL?namespace=HEX [options]",
@@ -399,19 +360,19 @@ static const struct cli_command commands[] = {
      command_fallback},
     {"init", INIT, 0, 0,
      "init --network NAME --key FILE --da celestia:URL?namespace=HEX --chain-id ID --output GENESIS",
-     "Writes the genesis of a network that begins at the primary's head.", init},
+     "Writes the genesis of a network that begins at the primary's head.", command_init},
     {"ceremony", CEREMONY, 0, 0,
      "ceremony --key FILE --member KEY@HOST:PORT --member ... [--threshold N] --share FILE --output COMMITTEE",
      "Makes the group key of a committee together with the other members, each of whom runs this on his own machine.",
-     ceremony},
+     command_ceremony},
     {"faults", FAULTS, 1, 16, "faults --genesis FILE JOURNAL...",
      "Names members of the first committee who signed wrongly, or two batches for one place, as members'\n"
      "journals prove it.",
-     faults},
+     command_faults},
     {"sample", SAMPLE, 0, 0, "sample --genesis FILE --events N [--seed N] [--per-bundle N] --output FILE",
-     "Writes bundles to try a network with.", sample},
+     "Writes bundles to try a network with.", command_sample},
     {"estimate", ESTIMATE, 0, 0, "estimate [--gas-price UTIA]", "Tells what blobs cost on the primary.",
-     estimate},
+     command_estimate},
     {.name = NULL}};
 
 static bool one_of(const char *text, const char *const *words)
@@ -421,7 +382,7 @@ static bool one_of(const char *text, const char *const *words)
 }
 
 /* What goes together. */
-static int check_serve(const struct contract *c, struct dsdn_error *error)
+static int check_serve(const struct settings *c, struct dsdn_error *error)
 {
     static const char *const networks[] = {"mainnet", "mocha", "local", NULL}, *const types[] = {
                                                                                    "none", "quorum",
@@ -429,43 +390,44 @@ static int check_serve(const struct contract *c, struct dsdn_error *error)
     const char *wrong = NULL;
     if (!one_of(c->da_network, networks))
         wrong = "--da-network is mainnet, mocha or local";
-    else if (!one_of(c->fallback_type, types))
+    else if (!one_of(c->api.fallback_type, types))
         wrong = "--fallback-da-type is none, quorum or emergency";
-    else if (!c->mock && !c->da_url)
+    else if (!c->api.mock && !c->run.host.da)
         wrong = "--da-rpc-url is needed, or --mock-da";
-    else if (!c->mock && !c->da_namespace)
+    else if (!c->api.mock && !c->da_namespace)
         wrong = "--da-namespace is needed, or --mock-da";
-    else if (!c->mock && !c->da_token && !c->run.token_file && strcmp(c->da_network, "mainnet") == 0)
+    else if (!c->api.mock && !c->da_token && !c->run.host.token_file && strcmp(c->da_network, "mainnet") == 0)
         wrong = "--da-auth-token is needed on mainnet";
-    else if (c->fallback && strcmp(c->fallback_type, "none") == 0)
+    else if (c->api.fallback && strcmp(c->api.fallback_type, "none") == 0)
         wrong = "--enable-fallback wants a --fallback-da-type";
-    else if (c->fallback && strcmp(c->fallback_type, "quorum") == 0 && !c->quorum_validators)
+    else if (c->api.fallback && strcmp(c->api.fallback_type, "quorum") == 0 && !c->api.quorum_validators)
         wrong = "a quorum wants --quorum-validators";
-    else if (c->fallback && strcmp(c->fallback_type, "emergency") == 0 && !c->emergency_url)
+    else if (c->api.fallback && strcmp(c->api.fallback_type, "emergency") == 0 && !c->api.emergency_url)
         wrong = "the emergency layer wants --emergency-da-url";
     return wrong ? dsdn_fail(error, DSDN_E_USAGE, "%s", wrong) : DSDN_OK;
 }
 
 /* The first thing that a command without defaults misses; NULL: none. */
-static const char *missing(const struct options *o, uint64_t command)
+static const char *missing(const struct settings *s, uint64_t command)
 {
+    const struct coordinator_options *o = &s->run;
     const struct {
         uint64_t commands;
         bool said;
         const char *name;
-    } needs[] = {{INIT, o->network, "--network"},
-                 {RUN | SAMPLE | FAULTS, o->genesis, "--genesis"},
+    } needs[] = {{INIT, s->network.network, "--network"},
+                 {RUN | SAMPLE | FAULTS, o->host.genesis, "--genesis"},
                  {RUN | CEREMONY, o->key, "--key"},
                  {INIT, o->key || o->committee, "--key"},
-                 {CEREMONY, o->members, "--member"},
+                 {CEREMONY, s->members.members.cnt, "--member"},
                  {CEREMONY, o->share, "--share"},
-                 {RUN, o->data, "--data"},
-                 {RUN | INIT, o->has_da, "--da"},
-                 {INIT, o->chain_id, "--chain-id"},
-                 {SAMPLE, o->events, "--events"},
-                 {INIT | SAMPLE | CEREMONY, o->output, "-o"},
-                 {INIT, o->da.has_namespace, "a namespace in --da (celestia:URL?namespace=HEX)"},
-                 {RUN, !o->once || o->bundles, "--bundles, with --once,"}};
+                 {RUN, o->host.data, "--data"},
+                 {RUN | INIT, o->host.da, "--da"},
+                 {INIT, s->network.chain_id, "--chain-id"},
+                 {SAMPLE, s->sample.events, "--events"},
+                 {INIT | SAMPLE | CEREMONY, s->output, "-o"},
+                 {INIT, o->ns, "a namespace in --da (celestia:URL?namespace=HEX)"},
+                 {RUN, !s->once || o->bundles, "--bundles, with --once,"}};
     for (size_t i = 0; i < sizeof needs / sizeof *needs; i++)
         if (needs[i].commands & command && !needs[i].said) return needs[i].name;
     return NULL;
@@ -474,13 +436,13 @@ static const char *missing(const struct options *o, uint64_t command)
 static int prepare(void *self, const struct cli_command *command, struct cli_arguments *arguments,
                    struct dsdn_error *error)
 {
-    struct options *o = run_of(self);
-    const char *name = missing(o, command->bit);
+    struct coordinator_options *o = run_of(self);
+    const char *name = missing(self, command->bit);
     (void)arguments;
     if (name) return dsdn_fail(error, DSDN_E_USAGE, "%s is needed; see dsdn-coordinator --help", name);
     int rc = command->bit == SERVE ? check_serve(self, error) : DSDN_OK;
-    if (!rc) rc = dsdn_typed_keep(&o->genesis, DSDN_GENESIS_MAX, error);
-    return rc ? rc : dsdn_typed_keep(&o->token_file, DSDN_GENESIS_MAX, error); /* each connection reads it */
+    if (!rc) rc = dsdn_typed_keep(&o->host.genesis, DSDN_GENESIS_MAX, error);
+    return rc ? rc : dsdn_typed_keep(&o->host.token_file, DSDN_GENESIS_MAX, error); /* each connection reads it */
 }
 
 static const struct cli_scope scopes[] = {

@@ -1,7 +1,7 @@
 /* proof_file.c: `fallback proof`: fetches the proof of the newest outage from a running coordinator into a
  * file. */
-#include "apps/coordinator/contract.h"
-#include "services/coordinator/stream.h"
+#include "apps/coordinator/commands.h"
+#include "apps/coordinator/stream.h"
 
 #include "net/http.h"
 
@@ -57,9 +57,9 @@ static int fetch(const char *url, struct taken *t, struct dsdn_error *error)
                      t->said);
 }
 
-int proof_file_fetch(const struct contract *c, struct dsdn_error *error)
+int proof_file_fetch(const struct settings *c, struct dsdn_error *error)
 {
-    const char *path = c->run.output;
+    const char *path = c->output;
     char url[2048];
     struct stream out;
     size_t len = strlen(c->url);

@@ -37,8 +37,8 @@ int api_open(struct api *a, struct coordinator *c, struct dsdn_error *error)
         a->trail->self = c->took_self = a;
         c->took = on_bundle;
     }
-    if (c->options->contract && c->options->contract->mock) a->mock = mock_new(c);
-    if (a->trail && (a->mock || !c->options->contract || !c->options->contract->mock)) return DSDN_OK;
+    if (c->options->api && c->options->api->mock) a->mock = mock_new(c);
+    if (a->trail && (a->mock || !c->options->api || !c->options->api->mock)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for what HTTP answers");
 }
 

@@ -10,7 +10,6 @@
 #ifndef DSDN_SERVICES_COORDINATOR_API_H
 #define DSDN_SERVICES_COORDINATOR_API_H
 
-#include "apps/coordinator/contract.h"
 #include "services/coordinator/mock.h"
 #include "services/coordinator/serve.h"
 #include "services/coordinator/trail.h"

@@ -10,7 +10,7 @@ enum { STEP_MS = 20, POST_MS = 30000, PENDING_MAX = 256 };
 
 static void put_fallback(const struct api *a, struct dsdn_text *t)
 {
-    const struct contract *o = a->c->options->contract;
+    const struct coordinator_api *o = a->c->options->api;
     api_put_bool(t, "enabled", o->fallback);
     api_put_text(t, "type", o->fallback_type);
     api_put_bool(t, "configured", a->c->outage.fallback.cnt != 0);
@@ -158,7 +158,7 @@ void api_da_post(void *self, struct dsdn_request *r)
 void api_fallback_status(void *self, struct dsdn_request *r)
 {
     struct api *a = self;
-    const struct contract *o = a->c->options->contract;
+    const struct coordinator_api *o = a->c->options->api;
     const struct outage *outage = &a->c->outage;
     uint64_t now = coordinator_ticks(), worked = a->c->health.head_ms ? a->c->health.head_ms : a->c->health.begun_ms;
     struct dsdn_text t;
@@ -253,7 +253,7 @@ static void put_why_brought(const struct api *a, struct dsdn_text *t)
 void api_fallback_reconcile(void *self, struct dsdn_request *r)
 {
     struct api *a = self;
-    const struct contract *o = a->c->options->contract;
+    const struct coordinator_api *o = a->c->options->api;
     struct outage *outage = &a->c->outage;
     struct dsdn_text t;
     if (!api_ready(a, r)) return;

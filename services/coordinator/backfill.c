@@ -1,11 +1,10 @@
 #include "services/coordinator/backfill.h"
 
-#include "apps/coordinator/contract.h"
 #include "services/coordinator/coordinator.h"
 
 int backfill_open(struct coordinator *c, struct dsdn_submitter_options options, struct dsdn_error *error)
 {
-    const struct contract *serve = c->options->contract;
+    const struct coordinator_api *serve = c->options->api;
     int rc = DSDN_OK;
     if (!serve) return DSDN_OK;
     if (serve->reconcile_batch > DSDN_OUTAGE_BATCHES)

@@ -17,18 +17,18 @@ enum {
 
 /* ---- opening ---- */
 
-int committee_lock(const struct options *o, const struct dsdn_sign_key *key, struct committee_lock *lock,
+int committee_lock(const char *passphrase_file, const struct dsdn_sign_key *key, struct committee_lock *lock,
                    struct dsdn_error *error)
 {
     *lock = (struct committee_lock){.with.key = key};
-    if (!o->passphrase) return DSDN_OK;
-    int rc = dsdn_typed_read(&dsdn_io_system, o->passphrase, 4096, &lock->text, &lock->len, error);
+    if (!passphrase_file) return DSDN_OK;
+    int rc = dsdn_typed_read(&dsdn_io_system, passphrase_file, 4096, &lock->text, &lock->len, error);
     if (rc) return rc;
     const char *text = (const char *)lock->text;
     size_t len = lock->len;
     dsdn_typed_value(&text, &len);
     lock->with.passphrase = (struct dsdn_view){(const uint8_t *)text, len};
-    return len ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "there is no passphrase in %s", o->passphrase);
+    return len ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "there is no passphrase in %s", passphrase_file);
 }
 
 void committee_unlock(struct committee_lock *lock)
@@ -38,7 +38,7 @@ void committee_unlock(struct committee_lock *lock)
     lock->text = NULL;
 }
 
-static int load_share(struct committee *m, const struct options *o, struct dsdn_error *error)
+static int load_share(struct committee *m, const struct coordinator_options *o, struct dsdn_error *error)
 {
     if (!o->committee)
         return dsdn_fail(error, DSDN_E_USAGE, "--share wants --committee, which says where the others are");
@@ -51,7 +51,7 @@ static int load_share(struct committee *m, const struct options *o, struct dsdn_
     return rc;
 }
 
-int committee_load(const struct options *o, struct dsdn_sign_key *group, struct committee **out,
+int committee_load(const struct coordinator_options *o, struct dsdn_sign_key *group, struct committee **out,
                    struct dsdn_error *error)
 {
     *out = NULL;
@@ -59,7 +59,7 @@ int committee_load(const struct options *o, struct dsdn_sign_key *group, struct 
     struct committee *m = calloc(1, sizeof *m);
     if (!m) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a committee");
     m->key = *group;
-    int rc = committee_lock(o, &m->key, &m->lock, error);
+    int rc = committee_lock(o->passphrase, &m->key, &m->lock, error);
     if (!rc && o->committee) rc = roster_read(o->committee, &m->roster, error);
     if (!rc && o->share) rc = load_share(m, o, error);
     const char *address = rc ? NULL : roster_address(&m->roster, m->key.public_key);
@@ -72,12 +72,6 @@ int committee_load(const struct options *o, struct dsdn_sign_key *group, struct 
     memcpy(group->public_key, m->share.group_key, 32);
     *out = m;
     return DSDN_OK;
-}
-
-/* What came in is looked at whenever the loop goes round. */
-static void on_readable(uv_poll_t *watched, int status, int events)
-{
-    (void)watched, (void)status, (void)events;
 }
 
 static void on_bundles(void *self, struct dsdn_view bundles)
@@ -121,7 +115,7 @@ int committee_open(struct coordinator *c, struct dsdn_error *error)
     if (!m) return DSDN_OK;
     m->c = c;
     bool devnet = c->genesis.event.chain_profile == DSDN_PROFILE_DEVNET;
-    snprintf(path, sizeof path, "%.4000s/members.journal", c->options->data);
+    snprintf(path, sizeof path, "%.4000s/members.journal", c->options->host.data);
     int rc = dsdn_member_record_open(path, c->genesis.hash, RECORD_BYTES, &m->record, error);
     if (rc) return rc;
     struct dsdn_seats_options seats = {.genesis = c->genesis.hash,
@@ -137,7 +131,7 @@ int committee_open(struct coordinator *c, struct dsdn_error *error)
     m->seats = dsdn_seats_new(&seats);
     m->builder = dsdn_batch_builder_new();
     if (!m->seats || !m->builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a seat");
-    snprintf(path, sizeof path, "%.4000s/keyring.journal", c->options->data);
+    snprintf(path, sizeof path, "%.4000s/keyring.journal", c->options->host.data);
     struct dsdn_keyring_options keyring = {
         .io = &dsdn_io_system, .path = path, .genesis = c->genesis.hash, .lock = &m->lock.with};
     rc = dsdn_keyring_open(&keyring, &m->keyring, error);
@@ -154,7 +148,7 @@ int committee_open(struct coordinator *c, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-int committee_listen(struct coordinator *c, uv_loop_t *loop, struct dsdn_error *error)
+int committee_listen(struct coordinator *c, struct loop *loop, struct dsdn_error *error)
 {
     struct committee *m = c->committee;
     if (!m) return DSDN_OK;
@@ -164,23 +158,13 @@ int committee_listen(struct coordinator *c, uv_loop_t *loop, struct dsdn_error *
                                          .refusals = true};
     int rc = dsdn_carry_new(&carrier, &m->carrier, error);
     if (rc) return rc;
-    m->watching = uv_poll_init(loop, &m->watched, dsdn_carry_fd(m->carrier)) == 0;
-    if (!m->watching || uv_poll_start(&m->watched, UV_READABLE, on_readable) != 0)
-        return dsdn_fail(error, DSDN_E_IO, "the event loop cannot watch a descriptor");
-    return dsdn_carry_listen(m->carrier, c->options->seat ? c->options->seat : m->address, NULL, error);
-}
-
-static void on_closed(uv_handle_t *watched)
-{
-    free(watched->data);
+    rc = loop_watch(loop, dsdn_carry_fd(m->carrier), error);
+    return rc ? rc : dsdn_carry_listen(m->carrier, c->options->seat ? c->options->seat : m->address, NULL, error);
 }
 
 void committee_close(struct committee *m)
 {
     if (!m) return;
-    bool watching = m->watching;
-    m->watched.data = m;
-    if (watching) uv_close((uv_handle_t *)&m->watched, on_closed); /* the loop has it until it goes round */
     dsdn_carry_free(m->carrier);
     dsdn_applicant_free(m->applicant);
     dsdn_seats_free(m->seats);
@@ -193,7 +177,7 @@ void committee_close(struct committee *m)
     committee_unlock(&m->lock);
     dsdn_frost_wipe(&m->share, sizeof m->share);
     dsdn_sign_wipe(&m->key);
-    if (!watching) free(m);
+    free(m);
 }
 
 /* ---- what the log says ---- */

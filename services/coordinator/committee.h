@@ -5,13 +5,11 @@
 #ifndef DSDN_SERVICES_COORDINATOR_COMMITTEE_H
 #define DSDN_SERVICES_COORDINATOR_COMMITTEE_H
 
-#include "services/coordinator/options.h"
+#include "services/coordinator/service.h"
 #include "log/json.h"
 #include "log/sign.h"
 #include "sinks/committee/share.h"
 #include "statemachine/state.h"
-
-#include <uv.h>
 
 #define COMMITTEE_REQUESTS 64u /* of others, in hand at once: each may hold a batch */
 #define COMMITTEE_HALVES   (64u << 20) /* bytes of those that have not come whole: anybody may send them */
@@ -20,6 +18,7 @@ struct coordinator;
 struct committee;
 struct dsdn_ev_receipt_signed;
 struct health;
+struct loop;
 
 /* What opens the share: the text of --passphrase-file, else the member's key. */
 struct committee_lock {
@@ -27,18 +26,18 @@ struct committee_lock {
     uint8_t *text;
     size_t len;
 };
-int committee_lock(const struct options *o, const struct dsdn_sign_key *key, struct committee_lock *lock,
+int committee_lock(const char *passphrase_file, const struct dsdn_sign_key *key, struct committee_lock *lock,
                    struct dsdn_error *error);
 void committee_unlock(struct committee_lock *lock); /* wipes the text */
 
 /* committee_load reads share and roster.  *group: its public half is the group's, and there is no secret one.
  * *out is NULL without --share and --seat: the authority is one key. */
-int committee_load(const struct options *o, struct dsdn_sign_key *group, struct committee **out,
+int committee_load(const struct coordinator_options *o, struct dsdn_sign_key *group, struct committee **out,
                    struct dsdn_error *error);
 /* committee_open takes the seats that it has, once the coordinator's log and lock are open; committee_listen
  * hears the others. */
 int committee_open(struct coordinator *c, struct dsdn_error *error);
-int committee_listen(struct coordinator *c, uv_loop_t *loop, struct dsdn_error *error);
+int committee_listen(struct coordinator *c, struct loop *loop, struct dsdn_error *error);
 void committee_close(struct committee *m);
 
 /* committee_turn hears the others, and has signed what is due; to be called whenever the loop goes round. */

@@ -31,8 +31,6 @@ struct committee {
     struct dsdn_error failure;
 
     struct dsdn_carry *carrier;
-    uv_poll_t watched; /* what others send ends a wait of the loop */
-    bool watching;
     struct ask {
         uint64_t tag, late_ms; /* late_ms 0: free */
         uint8_t key[32];       /* whom */
@@ -57,9 +55,9 @@ struct committee {
 
 /* ---- committee_talk.c ---- */
 
-/* Where a coordinator is reached: as --committee says, else as the log does; NULL: nobody knows.  Good until
- * the next call. */
-const char *committee_address(const struct committee *m, const uint8_t key[32]);
+/* Where a coordinator is reached: as --committee says, else as the log does; NULL: nobody knows.  The result
+ * may point into `buffer`. */
+const char *committee_address(const struct committee *m, const uint8_t key[32], char buffer[ROSTER_ADDRESS + 1]);
 /* Sends one question; false: it cannot be asked now, and is lost, as when nobody answers. */
 bool committee_ask(struct committee *m, const uint8_t key[32], uint64_t tag, struct dsdn_view head,
                    struct dsdn_view body);

@@ -20,17 +20,16 @@ static const struct dsdn_state *state_of(const struct committee *m)
 
 /* ---- who is where ---- */
 
-const char *committee_address(const struct committee *m, const uint8_t key[32])
+const char *committee_address(const struct committee *m, const uint8_t key[32], char buffer[ROSTER_ADDRESS + 1])
 {
-    static char address[ROSTER_ADDRESS + 1];
     const char *known = roster_address(&m->roster, key);
     const struct dsdn_state *s = state_of(m);
     uint32_t row = known ? DSDN_NO_ROW : dsdn_node_find(s, key);
     if (row == DSDN_NO_ROW) return known;
     const struct dsdn_row_node *n = dsdn_node_at(s, row);
-    memcpy(address, n->address, n->address_len);
-    address[n->address_len] = 0;
-    return n->address_len ? address : NULL;
+    memcpy(buffer, n->address, n->address_len);
+    buffer[n->address_len] = 0;
+    return n->address_len ? buffer : NULL;
 }
 
 /* What is known of a member, or room for it: that of whom nobody heard for longest. */
@@ -83,7 +82,8 @@ void committee_name(struct committee *m, uint64_t now)
 bool committee_ask(struct committee *m, const uint8_t key[32], uint64_t tag, struct dsdn_view head,
                    struct dsdn_view body)
 {
-    const char *address = committee_address(m, key);
+    char buffer[ROSTER_ADDRESS + 1];
+    const char *address = committee_address(m, key, buffer);
     struct ask *ask = m->asks;
     while (ask < m->asks + COMMITTEE_ASKS && ask->late_ms) ask++;
     if (!address || ask == m->asks + COMMITTEE_ASKS ||

@@ -53,7 +53,8 @@ static void put_members(const struct committee *m, const struct dsdn_members *me
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; i < members->cnt; i++) {
         const struct dsdn_member *member = &members->list[i];
-        const char *address = committee_address(m, member->key);
+        char buffer[ROSTER_ADDRESS + 1];
+        const char *address = committee_address(m, member->key, buffer);
         dsdn_text_open(t, '{');
         dsdn_text_member_u64(t, "id", member->id);
         dsdn_text_member_hex(t, "key", member->key, 32);

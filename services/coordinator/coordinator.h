@@ -11,7 +11,7 @@
 #include "services/coordinator/drills.h"
 #include "services/coordinator/health.h"
 #include "services/coordinator/joining.h"
-#include "services/coordinator/options.h"
+#include "services/coordinator/service.h"
 #include "services/coordinator/markers.h"
 #include "services/coordinator/outage.h"
 #include "services/coordinator/peers.h"
@@ -20,12 +20,13 @@
 #include "services/coordinator/rival.h"
 #include "log/genesis.h"
 #include "log/json.h"
+#include "net/loop.h"
 #include "roles/authority/authority.h"
 #include "sinks/publish/publisher.h"
 #include "statemachine/follow.h"
 
 struct coordinator {
-    const struct options *options;
+    const struct coordinator_options *options;
     const struct dsdn_lines *lines; /* what people are told */
     struct dsdn_trouble reading, posting, keeping;
     struct health health;
@@ -58,13 +59,14 @@ struct coordinator {
     uint64_t saw_height; /* newest height that the submitter was told */
     struct dsdn_publisher_once once;
     uint64_t events_applied;
+    uint8_t receipt_signature[64]; /* of the receipt that was signed last */
     /* Called for each bundle that came in and was kept, with its id; NULL: nobody asks. */
     void (*took)(void *self, const uint8_t *bundle, const uint8_t id[32]);
     void *took_self;
 };
 
 /* coordinator_open takes up what the data directory holds, or makes it. */
-int coordinator_open(struct coordinator *c, const struct options *o, const struct dsdn_lines *lines,
+int coordinator_open(struct coordinator *c, const struct coordinator_options *o, const struct dsdn_lines *lines,
                      struct dsdn_error *error);
 void coordinator_close(struct coordinator *c);
 

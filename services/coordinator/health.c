@@ -21,7 +21,7 @@ static void judge_publishing(struct health *h, const struct coordinator *c, enum
                        posting->error.message);
 }
 
-void health_look(struct health *h, const struct coordinator *c)
+void coordinator_check_health(struct health *h, const struct coordinator *c)
 {
     struct dsdn_follow_status log;
     struct dsdn_publisher_status publisher;
@@ -31,7 +31,7 @@ void health_look(struct health *h, const struct coordinator *c)
                             .component = "coordinator",
                             .da = c->da,
                             .reading = &c->reading,
-                            .poll_ms = c->options->poll_ms,
+                            .poll_ms = (uint32_t)c->options->host.poll_ms,
                             .read = log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete,
                             .caught_up = c->caught_up && publisher.state != DSDN_PUBLISHER_CATCHING_UP,
                             .now_ms = coordinator_ticks(),

@@ -6,7 +6,7 @@
 
 struct coordinator;
 
-/* health_look brings it up to date, and prints what changed.  Called at each turn. */
-void health_look(struct health *h, const struct coordinator *c);
+/* coordinator_check_health brings it up to date, and prints what changed.  Called at each turn. */
+void coordinator_check_health(struct health *h, const struct coordinator *c);
 
 #endif

@@ -24,20 +24,20 @@ static void check_idle(const struct coordinator *c)
 
 int joining_open(struct coordinator *c, struct dsdn_error *error)
 {
-    const struct options *o = c->options;
+    const struct coordinator_options *o = c->options;
     struct joining *j = &c->joining;
-    j->checkpoints.data = o->data;
+    j->checkpoints.data = o->host.data;
     j->checkpoints.genesis = &c->genesis;
     j->checkpoints.lines = c->lines;
     j->join = (struct join){
-        .dir = o->data, .coordinators = &j->others, .switching = on_switching, .self = c, .header = j->join.header};
+        .dir = o->host.data, .coordinators = &j->others, .switching = on_switching, .self = c, .header = j->join.header};
     check_idle(c);
     dsdn_text_init(&j->genesis, DSDN_GENESIS_MAX, 2);
     int rc = dsdn_genesis_write(&c->genesis, &j->genesis, error);
     dsdn_text_line(&j->genesis);
     if (!rc) rc = dsdn_text_status(&j->genesis, error);
     if (!rc && o->public_da) rc = dsdn_http_check(o->public_da, error);
-    if (!rc && o->coordinators) rc = coordinators_parse(&j->others, o->coordinators, error);
+    if (!rc && o->host.coordinator) rc = coordinators_parse(&j->others, o->host.coordinator, error);
     return rc ? rc : checkpoints_open(&j->checkpoints, error);
 }
 

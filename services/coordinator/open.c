@@ -1,7 +1,7 @@
 /* open.c: a coordinator takes up what its data directory holds, and lets go of it. */
 #include "services/coordinator/coordinator.h"
 
-#include "apps/coordinator/network.h"
+#include "services/coordinator/genesis.h"
 #include "services/coordinator/receipts.h"
 #include "services/host/service.h"
 #include "log/key_file.h"
@@ -56,7 +56,7 @@ static int save_submission(void *self, const uint8_t *record, size_t len, struct
 
 static int open_primary(struct coordinator *c, struct dsdn_error *error)
 {
-    const struct options *o = c->options;
+    const struct coordinator_options *o = c->options;
     const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
     char chain_id[64] = "";
     memcpy(chain_id, g->da_chain_id.bytes, g->da_chain_id.len);
@@ -64,26 +64,26 @@ static int open_primary(struct coordinator *c, struct dsdn_error *error)
     if (rc) return rc;
     struct dsdn_follow_status status;
     dsdn_follow_status(c->follow, &status);
-    struct dsdn_primary_options primary = {.url = o->da.url,
-                                           .token_file = o->token_file,
+    struct dsdn_primary_options primary = {.url = o->host.da,
+                                           .token_file = o->host.token_file,
                                            .chain_id = chain_id,
                                            .from = status.want,
-                                           .pin.height = o->pin_height,
+                                           .pin.height = o->host.pin_height,
                                            .trusted = join_trusted(&c->joining.join, c->follow),
                                            .state_dir = c->da_dir,
-                                           .poll_ms = o->poll_ms,
+                                           .poll_ms = (uint32_t)o->host.poll_ms,
                                            .timeout_ms = o->timeout_ms,
                                            .subscribe = o->subscribe};
     memcpy(primary.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
-    memcpy(primary.pin.hash, o->pin_hash, 32);
+    memcpy(primary.pin.hash, o->host.pin_hash, 32);
     rc = dsdn_primary_open(&primary, &c->da, error);
     if (rc) return rc;
     struct dsdn_submitter_options submitter = {.post.gas_price = o->gas_price_nano, .save = save_submission, .self = c};
     if (g->chain_profile == DSDN_PROFILE_DEVNET) submitter.window = WINDOW_DEVNET;
     submitter.repost_fee_max = o->repost_fee;
-    if (c->da->token_readable && !dsdn_service_credential(o->token_file))
+    if (c->da->token_readable && !dsdn_service_credential(o->host.token_file))
         dsdn_line(c->lines, DSDN_WARN, "node", "others can read the token in %s. To do: chmod 600 it",
-                  o->token_file);
+                  o->host.token_file);
     rc = backfill_open(c, submitter, error);
     return rc ? rc : dsdn_submitter_new(c->da, &submitter, &c->submitter, error);
 }
@@ -105,13 +105,13 @@ static void on_made(void *self, const struct dsdn_publisher_batch *batch)
  * takes part, whatever the genesis calls itself: a node that anybody can register gets what others store. */
 static bool is_mock(const struct dsdn_ev_genesis_declared *g)
 {
-    return g->chain_profile == DSDN_PROFILE_DEVNET && g->da_chain_id.len == strlen(NETWORK_DEVNET_CHAIN) &&
-           memcmp(g->da_chain_id.bytes, NETWORK_DEVNET_CHAIN, g->da_chain_id.len) == 0;
+    return g->chain_profile == DSDN_PROFILE_DEVNET && g->da_chain_id.len == strlen(GENESIS_DEVNET_CHAIN) &&
+           memcmp(g->da_chain_id.bytes, GENESIS_DEVNET_CHAIN, g->da_chain_id.len) == 0;
 }
 
 static int open_publisher(struct coordinator *c, struct dsdn_error *error)
 {
-    const struct options *o = c->options;
+    const struct coordinator_options *o = c->options;
     struct dsdn_pool_options pool = {.io = &dsdn_io_system,
                                      .path = c->pool_path,
                                      .catalogue = &dsdn_catalogue,
@@ -201,18 +201,20 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
 static int open_follow(struct coordinator *c, struct dsdn_error *error)
 {
     struct dsdn_follow_report report;
+    uint8_t root[32];
     struct dsdn_follow_options follow = {.catalogue = &dsdn_catalogue,
                                          .dir = c->follow_dir,
                                          .genesis = {c->genesis.bytes, c->genesis.len},
                                          .keep_direct = true,
                                          .jobs = 2,
-                                         .trusted = c->options->trusted,
-                                         .trusted_root = c->options->trusted_root,
+                                         .trusted_root = root,
                                          .advance = true,
                                          .attested = true,
                                          .attests = true,
                                          .applied = on_applied,
                                          .self = c};
+    if (c->options->host.trusted && !dsdn_follow_read_trusted(c->options->host.trusted, root, &follow.trusted))
+        return dsdn_fail(error, DSDN_E_USAGE, "a trusted state is ROOT:FILE");
     if (getrandom(&follow.hash_seed, sizeof follow.hash_seed, 0) != (ssize_t)sizeof follow.hash_seed)
         return dsdn_fail_errno(error, errno, "random bytes");
     int rc = dsdn_follow_open(&follow, &c->follow, &report, error);
@@ -224,7 +226,7 @@ static int open_follow(struct coordinator *c, struct dsdn_error *error)
     return rc;
 }
 
-int coordinator_open(struct coordinator *c, const struct options *o, const struct dsdn_lines *lines,
+int coordinator_open(struct coordinator *c, const struct coordinator_options *o, const struct dsdn_lines *lines,
                      struct dsdn_error *error)
 {
     struct dsdn_origin header = c->joining.join.header; /* from before a restart within this process */
@@ -232,15 +234,15 @@ int coordinator_open(struct coordinator *c, const struct options *o, const struc
     c->drills.rules.every_ms = 1000 * o->drill_s;
     int rc = load_key(o->key, &c->key, error);
     if (!rc) rc = committee_load(o, &c->key, &c->committee, error);
-    if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, o->genesis, error);
+    if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, o->host.genesis, error);
     if (rc) return rc;
     const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
     if (!g->da_chain_id.len)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "the network of this genesis has no primary: there is nowhere to publish");
-    if (o->da.has_namespace && memcmp(o->da.ns, g->da_namespace, DSDN_NAMESPACE_LEN) != 0)
+    if (o->ns && memcmp(o->ns, g->da_namespace, DSDN_NAMESPACE_LEN) != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "the namespace of --da is not the one that the genesis names");
-    rc = make_paths(c, o->data, error);
+    rc = make_paths(c, o->host.data, error);
     if (!rc) rc = joining_open(c, error);
     if (!rc) rc = open_follow(c, error);
     if (!rc) rc = open_publisher(c, error);

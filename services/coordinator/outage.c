@@ -1,6 +1,5 @@
 #include "services/coordinator/outage.h"
 
-#include "apps/coordinator/contract.h"
 #include "services/coordinator/coordinator.h"
 
 #include <stdio.h>
@@ -8,10 +7,10 @@
 /* ---- opening ---- */
 
 /* From --fallback, or from the flags of `serve`. */
-static int name_layers(struct outage *out, const struct options *o, struct dsdn_error *error)
+static int name_layers(struct outage *out, const struct coordinator_options *o, struct dsdn_error *error)
 {
-    const struct contract *c = o->contract;
-    int len = snprintf(out->layers, sizeof out->layers, "%s", o->fallback ? o->fallback : "");
+    const struct coordinator_api *c = o->api;
+    int len = snprintf(out->layers, sizeof out->layers, "%s", o->host.fallback ? o->host.fallback : "");
     if (c && c->fallback) {
         bool quorum = strcmp(c->fallback_type, "quorum") == 0;
         len = snprintf(out->layers, sizeof out->layers, "%s%s%s%s", quorum ? "quorum:" : "",
@@ -39,13 +38,13 @@ static struct dsdn_monitor_options patience(const struct coordinator *c)
 
 static struct dsdn_outage_options rules_of(const struct coordinator *c)
 {
-    const struct contract *contract = c->options->contract;
+    const struct coordinator_api *api = c->options->api;
     struct dsdn_outage_options rules = {
         .monitor = patience(c), .batches = DSDN_OUTAGE_BATCHES, .retries = 3, .pause_ms = 1000};
-    if (!contract) return rules;
-    if (contract->reconcile_batch < DSDN_OUTAGE_BATCHES) rules.batches = (uint32_t)contract->reconcile_batch;
-    rules.retries = contract->reconcile_retries;
-    rules.pause_ms = contract->reconcile_delay_ms;
+    if (!api) return rules;
+    if (api->reconcile_batch < DSDN_OUTAGE_BATCHES) rules.batches = (uint32_t)api->reconcile_batch;
+    rules.retries = api->reconcile_retries;
+    rules.pause_ms = api->reconcile_delay_ms;
     return rules;
 }
 
@@ -53,8 +52,11 @@ int outage_open(struct coordinator *c, struct dsdn_error *error)
 {
     struct outage *o = &c->outage;
     char path[4096];
+    const struct coordinator_api *api = c->options->api;
+    if (api && api->fallback && api->quorum_validators && strcmp(api->fallback_type, "emergency") == 0)
+        dsdn_line(c->lines, DSDN_WARN, "fallback", "--quorum-validators has no effect with --fallback-da-type emergency");
     int rc = name_layers(o, c->options, error);
-    snprintf(path, sizeof path, "%.4000s/certificates", c->options->data);
+    snprintf(path, sizeof path, "%.4000s/certificates", c->options->host.data);
     if (!rc) rc = dsdn_shelf_open(&dsdn_io_system, path, c->genesis.hash, &o->shelf, error);
     if (!rc) rc = fallback_open(&o->fallback, o->layers, c->genesis.hash, c->follow, o->shelf, error);
     o->fallback.percent_min = (uint8_t)c->options->quorum_threshold;

@@ -15,16 +15,17 @@ static bool is_url(const char *url)
 
 int peers_set_url(struct coordinator *c, uint16_t port, struct dsdn_error *error)
 {
-    const struct options *o = c->options;
-    const char *host = o->host;
+    const struct coordinator_options *o = c->options;
+    const char *host = o->listen;
+    char buffer[ROSTER_ADDRESS + 1];
     if (o->public_url) {
         (void)snprintf(c->url, sizeof c->url, "%s", o->public_url);
         return is_url(o->public_url) ? DSDN_OK
                                      : dsdn_fail(error, DSDN_E_USAGE, "--public-url is one URL, such as https://a.example");
     }
-    size_t len = strlen(host);
-    if (host[strspn(host, "0.:[]")] == 0) { /* all interfaces: clients find it where the other members do */
-        const char *seat = c->committee ? committee_address(c->committee, c->committee->key.public_key) : NULL;
+    size_t len = (size_t)(strrchr(host, ':') - host);
+    if (strspn(host, "0.:[]") >= len) { /* all interfaces: clients find it where the other members do */
+        const char *seat = c->committee ? committee_address(c->committee, c->committee->key.public_key, buffer) : NULL;
         host = seat ? seat : c->committee ? c->committee->address : "";
         len = strrchr(host, ':') ? (size_t)(strrchr(host, ':') - host) : 0;
     }
@@ -89,8 +90,9 @@ bool peers_handle(struct committee *m, const struct dsdn_carry_in *in)
 void peers_add_members(const struct coordinator *c, struct coordinators *list)
 {
     const struct committee *m = coordinator_members(c);
+    char buffer[ROSTER_ADDRESS + 1];
     for (uint32_t i = 0; m && i < DSDN_FROST_MEMBERS_MAX; i++) {
-        const char *seat = *m->peers[i].url ? committee_address(m, m->peers[i].key) : NULL;
+        const char *seat = *m->peers[i].url ? committee_address(m, m->peers[i].key, buffer) : NULL;
         if (seat) coordinators_add(list, m->peers[i].url, seat);
     }
 }

@@ -1,6 +1,5 @@
 #include "services/coordinator/prober.h"
 
-#include "apps/coordinator/contract.h"
 #include "services/coordinator/coordinator.h"
 
 #include <errno.h>
@@ -17,12 +16,12 @@ static int fill_random(void *out, size_t len, struct dsdn_error *error)
 int prober_open(struct coordinator *c, struct dsdn_authority_options *authority, struct dsdn_error *error)
 {
     struct prober *p = &c->prober;
-    const struct options *o = c->options;
+    const struct coordinator_options *o = c->options;
     uint8_t seed[32];
     authority->heals_node = HEALS_PER_NODE;
     authority->heal_bytes = HEAL_BYTES;
     /* The nodes of a mock network are only rows, and a single run ends before probes could decide anything. */
-    if (o->once || (o->contract && o->contract->mock)) return DSDN_OK;
+    if (o->once || (o->api && o->api->mock)) return DSDN_OK;
     int rc = fill_random(seed, sizeof seed, error);
     if (!rc) rc = fill_random(&p->liveness.random, sizeof p->liveness.random, error);
     if (rc) return rc;

@@ -95,7 +95,7 @@ int recovery_open(struct coordinator *c, struct dsdn_error *error)
     struct recovery *r = &c->recovery;
     struct dsdn_follow_status log;
     struct dsdn_fork_root root;
-    if (snprintf(r->dir, sizeof r->dir, "%s/outages", c->options->data) >= (int)sizeof r->dir)
+    if (snprintf(r->dir, sizeof r->dir, "%s/outages", c->options->host.data) >= (int)sizeof r->dir)
         return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
     if (mkdir(r->dir, 0700) != 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "making the directory %s", r->dir);

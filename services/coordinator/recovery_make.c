@@ -149,8 +149,8 @@ int recovery_begin(const struct coordinator *c, const struct recovery_span *span
     if (!w) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the proof of an outage");
     w->span = *span;
     w->genesis = &c->genesis;
-    w->node = (struct dsdn_endpoint_options){.url = c->options->da.url,
-                                             .token_file = c->options->token_file,
+    w->node = (struct dsdn_endpoint_options){.url = c->options->host.da,
+                                             .token_file = c->options->host.token_file,
                                              .timeout_ms = c->options->timeout_ms};
     w->log = c->follow_dir;
     w->why = (struct dsdn_error)DSDN_ERROR_INIT;

@@ -3,6 +3,7 @@
 #include "services/coordinator/api.h"
 #include "services/coordinator/metrics.h"
 #include "services/coordinator/node_health.h"
+#include "services/host/pages.h"
 
 #include <stdlib.h>
 
@@ -150,16 +151,14 @@ int serve_open(struct serve *s, struct coordinator *c, uv_loop_t *loop, struct d
                struct dsdn_error *error)
 {
     *s = (struct serve){.coordinator = c, .queue = {.coordinator = c}};
-    if (c->options->contract && !(s->routes = api_routes_all(routes)))
+    if (c->options->api && !(s->routes = api_routes_all(routes)))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the routes");
     struct dsdn_server_options options = {.loop = loop,
-                                          .host = c->options->host,
-                                          .port = c->options->port,
                                           .proxy = c->options->proxy,
                                           .routes = s->routes ? s->routes : routes,
                                           .self = s};
     int rc = board_open(&s->board, c, loop, error);
-    if (!rc) rc = dsdn_server_new(&options, &s->server, error);
+    if (!rc) rc = page_server(s->routes ? "--port" : "--listen", c->options->listen, &options, &s->server, error);
     if (rc == DSDN_E_IO && s->routes && error) rc = error->code = DSDN_E_USAGE; /* --port is another's */
     if (!rc) rc = peers_set_url(c, dsdn_server_port(s->server), error);
     if (rc) return rc;

@@ -1,7 +1,6 @@
 /* What the coordinator makes of what it sees of primary and layers: which way batches go, who is asked to
  * certify them, what the primary gets, and what people are told.  Log, node and layers are numbers that a
  * table changes. */
-#include "apps/coordinator/contract.h"
 #include "services/coordinator/coordinator.h"
 #include "tests/support/fail_call.h"
 #include "tests/support/scratch.h"
@@ -177,7 +176,7 @@ void fallback_recall(struct fallback *f, struct dsdn_view batch)
 /* ---- the coordinator around it ---- */
 
 static struct coordinator c;
-static struct options options;
+static struct coordinator_options options;
 static struct dsdn_lines lines;
 static struct path dir;
 static struct dsdn_error error;
@@ -195,7 +194,7 @@ static void open_with(const char *layers)
     world.up = world.quorum = world.store = world.has_batch = true;
     dir = scratch_make();
     lines = (struct dsdn_lines){.fd = -1, .also = hear};
-    options = (struct options){.data = dir.text, .fallback = layers};
+    options = (struct coordinator_options){.host = {.data = dir.text, .fallback = layers}};
     c = (struct coordinator){.options = &options, .da = &primary, .lines = &lines, .health.begun_ms = START};
     c.genesis.event.chain_profile = DSDN_PROFILE_DEVNET; /* 5 s, 30 s, 180 s, a look a second */
     assert_int_equal(outage_open(&c, &error), 0);
@@ -405,7 +404,7 @@ static void settings(void **state)
     static const uint64_t asked[] = {1, 63, 64, 65};
     static char endless[4096 + 1];
     const struct dsdn_outage_options *rules = &c.outage.rules.options;
-    struct contract contract = {.fallback_type = "quorum", .quorum_validators = "a:1", .reconcile_retries = 7,
+    struct coordinator_api contract = {.fallback_type = "quorum", .quorum_validators = "a:1", .reconcile_retries = 7,
                                 .reconcile_delay_ms = 250};
     (void)state;
     open_with("emergency:s");
@@ -416,7 +415,7 @@ static void settings(void **state)
     c.genesis.event.chain_profile = DSDN_PROFILE_DEVNET;
     options.warning_ms = 7000, options.fallback_s = 11, options.emergency_s = 13, options.look_ms = 2000;
     times_are(7, 11, 13, 2);
-    options.contract = &contract;
+    options.api = &contract;
     for (size_t i = 0; i < sizeof asked / sizeof *asked; i++) {
         contract.reconcile_batch = asked[i];
         contract.fallback = i > 0;
@@ -427,16 +426,16 @@ static void settings(void **state)
         assert_true(rules->retries == 7 && rules->pause_ms == 250);
         assert_true(rules->monitor.quorum == (i == 1 || i == 2) && rules->monitor.emergency == (i != 1));
     }
-    options.contract = NULL;
-    options.fallback = memset(endless, 'x', sizeof endless - 1);
+    options.api = NULL;
+    options.host.fallback = memset(endless, 'x', sizeof endless - 1);
     assert_int_equal(open_anew(), DSDN_E_USAGE);
-    options.fallback = endless + 1;
+    options.host.fallback = endless + 1;
     assert_int_equal(open_anew(), 0);
     fail_call(1, DSDN_E_IO);
     assert_int_equal(open_anew(), DSDN_E_IO);
     static struct path nowhere;
     nowhere = sub(&dir, "nowhere");
-    options.data = nowhere.text;
+    options.host.data = nowhere.text;
     assert_int_equal(open_anew(), DSDN_E_NOT_FOUND);
 }
 

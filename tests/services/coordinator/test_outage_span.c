@@ -119,7 +119,7 @@ void recovery_end(struct recovery_work *w)
 static void start(void)
 {
     static struct dsdn_lines lines = {.fd = -1};
-    static struct options options = {.data = dir.text};
+    static struct coordinator_options options = {.host.data = dir.text};
     c = (struct coordinator){.options = &options, .lines = &lines};
     assert_int_equal(recovery_open(&c, NULL), 0);
 }

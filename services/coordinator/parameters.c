@@ -1,4 +1,4 @@
-#include "apps/coordinator/parameters.h"
+#include "services/coordinator/parameters.h"
 
 #include "log/base.h"
 

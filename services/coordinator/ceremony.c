@@ -1,24 +1,15 @@
-/* ceremony.c: `ceremony`: the members of a committee make their group key, each on its own machine; and
- * `faults`. */
-#include "services/coordinator/committee.h"
-#include "apps/coordinator/network.h"
-#include "services/coordinator/roster.h"
+#include "services/coordinator/ceremony.h"
 
-#include "views/output.h"
-#include "net/clock.h"
-#include "net/loop.h"
-#include "log/genesis.h"
 #include "log/key_file.h"
+#include "net/clock.h"
 #include "net/lines.h"
-#include "roles/dsdn.h"
-#include "sinks/committee/accuse.h"
+#include "net/loop.h"
+#include "net/rpc/carrier.h"
+#include "services/coordinator/committee.h"
 #include "sinks/committee/ceremony.h"
 #include "sinks/committee/message.h"
-#include "net/rpc/carrier.h"
-#include "statemachine/engine.h"
 
 #include <stdlib.h>
-#include <unistd.h>
 
 enum {
     ASK_MS = 100,    /* between two questions to a member */
@@ -28,7 +19,7 @@ enum {
 };
 
 struct making {
-    const struct options *o;
+    const struct ceremony_options *o;
     struct roster roster;
     struct dsdn_lines lines;
     struct dsdn_trouble waiting, differing;
@@ -36,6 +27,7 @@ struct making {
     struct dsdn_carry *carrier;
     struct dsdn_ceremony *ceremony;
     struct committee_lock lock;
+    uint8_t keys[DSDN_FROST_MEMBERS_MAX][32];
     uint32_t self;
     struct {
         bool asked;
@@ -128,22 +120,10 @@ static int go_round(struct making *m, struct dsdn_error *error)
         rc = ask_all(m, now, error);
         if (!rc) rc = hear_all(m, now, error); /* it also sends what was asked */
         if (rc) return rc;
-        uv_run(&m->loop.uv, UV_RUN_ONCE);
+        loop_turn(&m->loop, true);
     }
     return said != DSDN_E_AGAIN ? said
                                 : dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped before everybody was ready");
-}
-
-static int finish(struct making *m, struct dsdn_error *error)
-{
-    char key[65];
-    dsdn_ceremony_result(m->ceremony, &m->roster.members, m->roster.transcript);
-    int rc = roster_write(m->o->output, &m->roster, error);
-    if (rc) return rc;
-    dsdn_hex_encode(m->roster.members.group_key, 32, key);
-    printf("{\"group_public\":\"%s\",\"threshold\":%u,\"members\":%u,\"share_index\":%u}\n", key,
-           m->roster.members.threshold, m->roster.members.cnt, m->self + 1);
-    return DSDN_OK;
 }
 
 static int open_all(struct making *m, const struct dsdn_sign_key *key, uint8_t (*keys)[32],
@@ -173,81 +153,46 @@ static int open_all(struct making *m, const struct dsdn_sign_key *key, uint8_t (
     return rc ? rc : dsdn_carry_listen(m->carrier, listen, NULL, error);
 }
 
-int command_ceremony(const struct options *o, struct dsdn_error *error)
+static int generate(struct making *m, const struct dsdn_sign_key *key, struct dsdn_error *error)
 {
-    static struct making m;
-    static uint8_t keys[DSDN_FROST_MEMBERS_MAX][32];
-    struct dsdn_sign_key key;
-    m.o = o;
-    m.waiting.passing_ms = 3000;
-    m.roster = *o->members;
-    m.roster.members.threshold = (uint16_t)o->threshold;
-    dsdn_lines_init(&m.lines, false, o->quiet ? DSDN_ERROR_LINE : DSDN_INFO);
-    if (access(o->share, F_OK) == 0 || access(o->output, F_OK) == 0)
-        return dsdn_fail(error, DSDN_E_EXISTS, "%s is there: it belongs to another ceremony",
-                         access(o->share, F_OK) == 0 ? o->share : o->output);
-    if (strcmp(o->share, o->output) == 0) return dsdn_fail(error, DSDN_E_USAGE, "--share and --output name the same file");
-    int rc = output_check_writable("--share", o->share, error);
-    if (!rc) rc = output_check_writable("--output", o->output, error);
-    if (!rc) rc = dsdn_key_file_load(o->key, &key, error);
+    const struct ceremony_options *o = m->o;
+    int rc = loop_open(&m->loop, error);
     if (rc) return rc;
-    rc = committee_lock(o, &key, &m.lock, error);
-    if (!rc) rc = loop_open(&m.loop, error);
-    if (!rc) {
-        loop_catch(&m.loop);
-        rc = open_all(&m, &key, keys, error);
-        if (!rc) rc = go_round(&m, error);
-        if (!rc) rc = finish(&m, error);
-        if (rc && m.kept) /* the others may have heard that it is there, and be done */
-            dsdn_line(&m.lines, DSDN_WARN, "ceremony",
-                      "where another member has %s all is well: copy it.  If none has, remove %s, and all "
-                      "begin anew",
-                      o->output, o->share);
-        loop_watch_end(&m.loop);
-        dsdn_carry_free(m.carrier);
-        dsdn_ceremony_free(m.ceremony);
-        dsdn_buffer_free(&m.message);
-        loop_close(&m.loop);
-    }
-    committee_unlock(&m.lock);
-    dsdn_sign_wipe(&key);
+    loop_catch(&m->loop);
+    rc = open_all(m, key, m->keys, error);
+    if (!rc) rc = go_round(m, error);
+    if (!rc) dsdn_ceremony_result(m->ceremony, &m->roster.members, m->roster.transcript);
+    if (!rc) rc = roster_write(o->output, &m->roster, error);
+    if (rc && m->kept) /* the others may have learned that the share is saved, and have finished */
+        dsdn_line(&m->lines, DSDN_WARN, "ceremony",
+                  "if another member has %s, the ceremony succeeded: copy that file. Otherwise remove %s, and have all "
+                  "members start again",
+                  o->output, o->share);
+    loop_watch_end(&m->loop);
+    dsdn_carry_free(m->carrier);
+    dsdn_ceremony_free(m->ceremony);
+    dsdn_buffer_free(&m->message);
+    loop_close(&m->loop);
     return rc;
 }
 
-/* ---- faults ---- */
-
-static int print_fault(void *self, const struct dsdn_accusation *found, struct dsdn_error *error)
+int ceremony_run(const struct ceremony_options *o, struct roster *roster, uint32_t *share_index, struct dsdn_error *error)
 {
-    const struct dsdn_members *m = self;
-    char key[65];
-    (void)error;
-    dsdn_hex_encode(found->of.member, 32, key);
-    printf("{\"member\":%u,\"key\":\"%s\",", m->list[dsdn_members_by_key(m, found->of.member)].id, key);
-    if (found->kind == DSDN_DISPUTE_BATCHES)
-        printf("\"sequence\":%llu,", (unsigned long long)found->of.sequence);
-    printf("\"fault\":\"%s\"}\n", dsdn_accuse_fault(found->kind));
-    return DSDN_OK;
-}
-
-int command_faults(const struct options *o, const char *const *journals, uint32_t cnt,
-                   struct dsdn_error *error)
-{
-    static struct dsdn_members members;
-    struct dsdn_genesis genesis;
-    struct dsdn_engine *engine = NULL;
-    int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, o->genesis, error);
-    if (rc) return rc;
-    rc = dsdn_engine_new(&dsdn_catalogue, NULL, &engine, error);
-    if (!rc) rc = dsdn_engine_genesis(engine, genesis.bytes, genesis.len, error);
-    if (!rc && (!genesis.event.group_public ||
-                !dsdn_members_read(dsdn_engine_state(engine), genesis.event.group_public, &members)))
-        rc = dsdn_fail(error, DSDN_E_USAGE, "the authority of this network is no committee");
-    if (!rc) {
-        const struct dsdn_accuse_search search = {dsdn_engine_state(engine), genesis.hash, print_fault,
-                                                  &members};
-        rc = dsdn_accuse_find(&search, journals, cnt, error);
-    }
-    dsdn_engine_free(engine);
-    dsdn_genesis_free(&genesis);
+    struct dsdn_sign_key key;
+    struct making *m = calloc(1, sizeof *m);
+    if (!m) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    m->o = o;
+    m->waiting.passing_ms = 3000;
+    m->roster = *roster;
+    m->roster.members.threshold = o->threshold;
+    dsdn_lines_init(&m->lines, false, o->quiet ? DSDN_ERROR_LINE : DSDN_INFO);
+    int rc = dsdn_key_file_load(o->key, &key, error);
+    if (!rc) rc = committee_lock(o->passphrase, &key, &m->lock, error);
+    if (!rc) rc = generate(m, &key, error);
+    *roster = m->roster;
+    *share_index = m->self + 1;
+    committee_unlock(&m->lock);
+    dsdn_sign_wipe(&key);
+    free(m);
     return rc;
 }

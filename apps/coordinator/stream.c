@@ -1,4 +1,4 @@
-#include "services/coordinator/stream.h"
+#include "apps/coordinator/stream.h"
 
 #include <errno.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 /* parameters.h: the parameters that a network begins with: those of development networks on a devnet, and what the command line
  * says. */
-#ifndef DSDN_APPS_COORDINATOR_PARAMETERS_H
-#define DSDN_APPS_COORDINATOR_PARAMETERS_H
+#ifndef DSDN_SERVICES_COORDINATOR_PARAMETERS_H
+#define DSDN_SERVICES_COORDINATOR_PARAMETERS_H
 
 #include "log/event.h"
 #include "log/genesis.h"

@@ -1,0 +1,47 @@
+/* commands.h: the command line of dsdn-coordinator.  options.c has the tables. */
+#ifndef DSDN_APPS_COORDINATOR_COMMANDS_H
+#define DSDN_APPS_COORDINATOR_COMMANDS_H
+
+#include "adapters/primary.h"
+#include "apps/cli/cli.h"
+#include "services/coordinator/genesis.h"
+#include "services/coordinator/roster.h"
+#include "services/coordinator/sample.h"
+#include "services/coordinator/service.h"
+
+struct settings {
+    struct coordinator_options run; /* first, for apps/cli/daemon.h; other commands also find the key and the DA node here */
+    char da_url[DSDN_PRIMARY_URL_MAX + 1];
+    uint8_t ns[DSDN_NAMESPACE_LEN];
+    bool once;
+    const char *output, *env_file;
+    /* serve */
+    struct coordinator_api api;
+    const char *da_namespace, *da_token, *da_network, *host;
+    uint64_t da_timeout_ms, port;
+    bool log_json;
+    /* init, sample, ceremony */
+    struct genesis_options network;
+    struct sample_options sample;
+    struct roster members;
+    uint64_t threshold;
+    /* commands that send requests to a running coordinator */
+    const char *url, *key, *id, *zone, *address, *hash, *node_id;
+    uint64_t capacity_gb, copies, cpu, memory_gb, disk_gb;
+    uint64_t size; /* UINT64_MAX: not given */
+};
+
+extern const struct cli coordinator_cli;
+
+typedef int command_fn(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
+
+/* main.c */
+command_fn command_run, command_serve, command_init, command_sample, command_ceremony, command_faults;
+/* estimate.c */
+command_fn command_estimate;
+/* manage.c */
+command_fn command_node, command_object, command_replica, command_schedule, command_health, command_ready, command_fallback;
+
+int proof_file_fetch(const struct settings *s, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,246 @@
+#include "services/coordinator/genesis.h"
+
+#include "adapters/primary.h"
+#include "log/key_file.h"
+#include "roles/dsdn.h"
+#include "services/coordinator/roster.h"
+#include "sinks/files/output.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { WAIT_MS = 10000 };
+
+__attribute__((format(printf, 3, 4))) static void notify(const struct genesis_options *o, bool important, const char *format, ...)
+{
+    char text[1024];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    if (o->notice) o->notice(o->self, important, text);
+}
+
+/* An existing key file is used; a new one is for its owner only. */
+static int key_of_file(const char *path, uint8_t public_key[32], struct dsdn_error *error)
+{
+    struct dsdn_sign_key key;
+    int rc = dsdn_key_file_read(path, &key, error);
+    if (rc == DSDN_E_NOT_FOUND) rc = dsdn_key_file_make(path, &key, error);
+    if (rc) return rc;
+    memcpy(public_key, key.public_key, 32);
+    dsdn_sign_wipe(&key);
+    return DSDN_OK;
+}
+
+/* An error names the wanted height, but here that is only a placeholder. */
+static void name_no_height(struct dsdn_error *error)
+{
+    char prefix[48];
+    int len = snprintf(prefix, sizeof prefix, "height %llu: ", (unsigned long long)INT64_MAX);
+    if (error && len > 0 && strncmp(error->message, prefix, (size_t)len) == 0)
+        memmove(error->message, error->message + len, strlen(error->message + len) + 1);
+}
+
+/* The node may have been started a moment ago.  What keeps it from answering is told at once. */
+static int await_head(const struct genesis_options *o, struct dsdn_da *da, struct dsdn_da_height *height,
+                      struct dsdn_error *error)
+{
+    const char *node = da->name;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    enum dsdn_da_answer answer;
+    bool told = false;
+    dsdn_fail(error, DSDN_E_AGAIN, "%s does not answer", node);
+    for (int i = 0; i < WAIT_MS / 100 && !dsdn_da_head(da).height; i++) {
+        int rc = dsdn_da_next(da, 100, height, &answer, &why);
+        if (!rc || (rc == DSDN_E_AGAIN && answer == DSDN_DA_FUTURE)) continue;
+        name_no_height(&why);
+        if (error) *error = why;
+        if (rc != DSDN_E_AGAIN) return rc;
+        if (!told) notify(o, false, "waiting for a node: %s", why.message);
+        told = true;
+    }
+    return dsdn_da_head(da).height ? DSDN_OK : DSDN_E_AGAIN;
+}
+
+/* The primary's newest header, as the node says: whoever makes a network decides what it begins with. */
+static int newest_header(const struct genesis_options *o, struct dsdn_da_height *height, struct dsdn_error *error)
+{
+    struct dsdn_primary_options options = {.url = o->da,
+                                           .token_file = o->token_file,
+                                           .chain_id = o->chain_id,
+                                           .from = INT64_MAX,
+                                           .poll_ms = 100,
+                                           .timeout_ms = o->timeout_ms,
+                                           .without_retries = true};
+    struct dsdn_da *da;
+    enum dsdn_da_answer answer;
+    memcpy(options.ns, o->ns, DSDN_NAMESPACE_LEN);
+    int rc = dsdn_primary_open(&options, &da, error);
+    if (rc) return rc;
+    if (da->token_readable) notify(o, false, "other users can read the token in %s; run chmod 600 on it", o->token_file);
+    if (da->token_exposed) notify(o, true, "warning: " DSDN_DA_TOKEN_EXPOSED, da->name);
+    rc = await_head(o, da, height, error);
+    if (!rc) rc = dsdn_da_seek(da, dsdn_da_head(da).height, NULL, error);
+    if (!rc) rc = dsdn_da_next(da, WAIT_MS, height, &answer, error);
+    dsdn_da_close(da); /* what is used of *height is no pointer */
+    return rc;
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+    return memcmp(a, b, 32);
+}
+
+/* What a network is for follows from the primary that it stands on.  Only one that is a devnet itself has the
+ * parameters of development networks, and admits nodes by itself (coordinator.c). */
+static uint8_t profile_of(const char *chain_id)
+{
+    return strcmp(chain_id, GENESIS_DEVNET_CHAIN) == 0 ? DSDN_PROFILE_DEVNET
+           : strcmp(chain_id, "celestia") == 0         ? DSDN_PROFILE_MAINNET
+                                                       : DSDN_PROFILE_TESTNET;
+}
+
+enum {
+    MEMBER_LEN = 98,   /* a `member` of log/events.def */
+    VALIDATOR_LEN = 42 /* a `validator_entry` without stake and name */
+};
+
+/* The members of the quorum are validators too, without stake, so that the log records the roots that they declare. */
+static void put_validators(struct dsdn_ev_genesis_declared *g, uint8_t *validators)
+{
+    uint32_t cnt = g->quorum_members.count;
+    memset(validators, 0, (size_t)cnt * VALIDATOR_LEN);
+    for (size_t i = 0; i < cnt; i++) memcpy(validators + i * VALIDATOR_LEN, g->quorum_members.items + 32 * i, 32);
+    g->validators = (struct dsdn_list){validators, cnt, cnt * VALIDATOR_LEN};
+}
+
+/* The authority is a committee.  Each member stands behind its own seat, as a validator with this stake. */
+static void put_committee(const struct roster *r, uint64_t stake, struct dsdn_ev_genesis_declared *g, uint8_t *seats,
+                          uint8_t *validators)
+{
+    const struct dsdn_members *m = &r->members;
+    for (uint32_t i = 0; i < m->cnt; i++) {
+        uint8_t *seat = seats + (size_t)i * MEMBER_LEN, *validator = validators + (size_t)i * VALIDATOR_LEN;
+        memcpy(seat, m->list[i].key, 32);
+        memcpy(seat + 32, m->list[i].key, 32);
+        memcpy(seat + 64, m->list[i].share, 32);
+        dsdn_store16(seat + 96, m->list[i].id);
+        memset(validator, 0, VALIDATOR_LEN);
+        memcpy(validator, m->list[i].key, 32);
+        dsdn_store64(validator + 33, stake);
+    }
+    g->committee = (struct dsdn_list){seats, m->cnt, m->cnt * MEMBER_LEN};
+    g->validators = (struct dsdn_list){validators, m->cnt, m->cnt * VALIDATOR_LEN};
+    g->committee_threshold = m->threshold;
+    g->group_public = m->group_key;
+    g->tss_transcript = r->transcript;
+}
+
+/* What the lists of a genesis event point into. */
+struct draft {
+    struct roster roster;
+    uint8_t sequencer[32];
+    struct parameters parameters;
+    struct genesis_keys founders, quorum;
+    uint8_t seats[DSDN_FROST_MEMBERS_MAX * MEMBER_LEN], validators[DSDN_FROST_MEMBERS_MAX * VALIDATOR_LEN];
+};
+
+static struct dsdn_list sorted_list(struct genesis_keys *k)
+{
+    qsort(k->keys, k->cnt, 32, compare_keys);
+    return (struct dsdn_list){k->keys[0], k->cnt, 32 * k->cnt};
+}
+
+/* Except on a devnet, somebody has to decide which nodes take part. */
+static void choose_founders(const struct genesis_options *o, struct draft *d)
+{
+    struct genesis_keys *f = &d->founders;
+    *f = o->founders;
+    if (f->cnt || profile_of(o->chain_id) == DSDN_PROFILE_DEVNET) return;
+    if (!o->committee) memcpy(f->keys[f->cnt++], d->sequencer, 32);
+    for (; o->committee && f->cnt < d->roster.members.cnt && f->cnt < GENESIS_KEYS_MAX; f->cnt++)
+        memcpy(f->keys[f->cnt], d->roster.members.list[f->cnt].key, 32);
+}
+
+static int encode(const struct genesis_options *o, const struct dsdn_da_height *start, struct draft *d,
+                  struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    static const uint8_t zero[32];
+    struct dsdn_ev_genesis_declared g = {
+        .network_id = {(const uint8_t *)o->network, strlen(o->network)},
+        .da_chain_id = {(const uint8_t *)o->chain_id, strlen(o->chain_id)},
+        .da_namespace = o->ns,
+        .da_start = start->height,
+        .da_start_hash = start->hash,
+        .version_major = (uint16_t)(o->protocol >> 32),
+        .version_minor = (uint16_t)(o->protocol >> 16),
+        .version_patch = (uint16_t)o->protocol,
+        .chain_profile = profile_of(o->chain_id),
+        .feature_level = (uint8_t)o->level,
+        .allocations = accounts_list(&o->accounts),
+        .genesis_time = start->time_ms,
+        .coordinator = o->committee ? NULL : d->sequencer,
+        .tss_transcript = zero,
+        .quorum_threshold_pct = o->validators.cnt ? (uint8_t)o->quorum_threshold : 0,
+        .emergency_members = {o->emergency.keys[0], o->emergency.cnt, 32 * o->emergency.cnt},
+    };
+    d->parameters = o->parameters;
+    g.params = parameters_list(&d->parameters, o->protocol, g.chain_profile == DSDN_PROFILE_DEVNET);
+    choose_founders(o, d);
+    g.founder_keys = sorted_list(&d->founders);
+    g.founder_m = (uint8_t)(d->founders.cnt ? d->founders.cnt / 2 + 1 : 0);
+    d->quorum = o->validators;
+    g.quorum_members = sorted_list(&d->quorum);
+    if (o->committee)
+        put_committee(&d->roster, o->stake, &g, d->seats, d->validators);
+    else
+        put_validators(&g, d->validators);
+    return dsdn_genesis_encode(genesis, &g, error);
+}
+
+static int save(const char *path, const struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    struct dsdn_text text;
+    dsdn_text_init(&text, DSDN_GENESIS_MAX, 2);
+    int rc = dsdn_genesis_write(genesis, &text, error);
+    if (!rc) dsdn_text_line(&text);
+    if (!rc) rc = dsdn_text_status(&text, error);
+    if (!rc && !dsdn_output_is_stdout(path) && access(path, F_OK) == 0)
+        rc = dsdn_fail_at(error, DSDN_E_EXISTS, path, DSDN_NO_OFFSET, "a genesis file is never overwritten; remove the file first");
+    if (!rc) rc = dsdn_output_write_file(path, text.bytes, text.len, error);
+    dsdn_text_free(&text);
+    return rc;
+}
+
+static int check(const struct genesis_options *o, struct dsdn_error *error)
+{
+    if (o->level == 2 && o->protocol < DSDN_PROTOCOL(2, 0, 0))
+        return dsdn_fail(error, DSDN_E_USAGE, "--feature-level 2 needs protocol version 2");
+    if (o->accounts.cnt && !o->level)
+        return dsdn_fail(error, DSDN_E_USAGE, "--account needs --feature-level 1 or 2: level 0 has no tokens");
+    return dsdn_namespace_check(o->ns, o->chain_id, error);
+}
+
+int genesis_create(const struct genesis_options *o, struct genesis_created *created, struct dsdn_error *error)
+{
+    struct dsdn_da_height start = {.height = 0};
+    struct dsdn_genesis genesis;
+    struct draft *d = calloc(1, sizeof *d);
+    if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    int rc = dsdn_catalogue_version(&dsdn_catalogue, o->protocol, error);
+    if (!rc && o->committee) rc = roster_read(o->committee, &d->roster, error);
+    if (!rc) rc = check(o, error);
+    if (!rc) rc = newest_header(o, &start, error);
+    if (!rc && !o->committee) rc = key_of_file(o->key, d->sequencer, error);
+    if (!rc) rc = encode(o, &start, d, &genesis, error);
+    free(d);
+    if (rc) return rc;
+    rc = save(o->output, &genesis, error);
+    memcpy(created->hash, genesis.hash, 32);
+    created->da_start = start.height;
+    dsdn_genesis_free(&genesis);
+    return rc;
+}

@@ -1,0 +1,52 @@
+/* genesis.h: creates the genesis of a new network (`dsdn-coordinator init`). */
+#ifndef DSDN_SERVICES_COORDINATOR_GENESIS_H
+#define DSDN_SERVICES_COORDINATOR_GENESIS_H
+
+#include "services/coordinator/accounts.h"
+#include "services/coordinator/parameters.h"
+
+/* The chain ID of dsdn-devnet and of `serve --mock-da`.  Only a network on this chain has the development parameters and admits
+ * nodes automatically. */
+#define GENESIS_DEVNET_CHAIN "devnet-1"
+
+enum { GENESIS_KEYS_MAX = 64 };
+
+struct genesis_keys {
+    uint8_t keys[GENESIS_KEYS_MAX][32]; /* public, in any order */
+    uint32_t cnt;
+};
+
+struct genesis_options {
+    const char *output;  /* file, which must not exist; "-": standard output */
+    const char *network; /* its name */
+    uint64_t protocol;   /* DSDN_PROTOCOL */
+    uint64_t level;      /* feature level */
+
+    /* The network starts at the newest block of this Celestia node. */
+    const char *da, *token_file, *chain_id;
+    const uint8_t *ns;
+    uint32_t timeout_ms; /* 0: the default */
+
+    const char *key;       /* file with the sequencer's key; created if it does not exist */
+    const char *committee; /* instead of `key`: the file that a key ceremony wrote */
+    uint64_t stake;        /* of each committee member, in base units */
+
+    struct accounts accounts;
+    struct parameters parameters;
+    struct genesis_keys founders; /* none: the sequencer or the members, except on a devnet */
+    struct genesis_keys validators, emergency;
+    uint64_t quorum_threshold; /* percent */
+
+    /* Receives progress and warnings; `important` ones should be shown even with --quiet.  May be NULL. */
+    void (*notice)(void *self, bool important, const char *text);
+    void *self;
+};
+
+struct genesis_created {
+    uint8_t hash[32];
+    uint64_t da_start;
+};
+
+int genesis_create(const struct genesis_options *options, struct genesis_created *created, struct dsdn_error *error);
+
+#endif

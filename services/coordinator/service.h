@@ -1,0 +1,64 @@
+/* service.h: the coordinator service (dsdn-coordinator): follows a network's log, accepts transactions, and publishes them in
+ * batches, as the sequencer or as a member of a committee (docs/explanation/publishing.md). */
+#ifndef DSDN_SERVICES_COORDINATOR_SERVICE_H
+#define DSDN_SERVICES_COORDINATOR_SERVICE_H
+
+#include "log/error.h"
+#include "log/json.h"
+#include "services/host/options.h"
+
+/* Settings that only `dsdn-coordinator serve` has. */
+struct coordinator_api {
+    bool mock; /* the coordinator also plays the nodes and users that requests name (mock.h) */
+    /* The fallback layers; with `fallback` they replace host.fallback. */
+    bool fallback;
+    const char *fallback_type;     /* "none", "quorum" or "emergency" */
+    const char *quorum_validators; /* HOST:PORT,...; may be NULL */
+    const char *emergency_url;     /* may be NULL */
+    /* Reconciliation: posting certified batches to Celestia after an outage. */
+    uint64_t reconcile_batch, reconcile_retries, reconcile_delay_ms;
+    bool reconcile_parallel;
+};
+
+/* A number that is 0 selects the default, unless its comment says otherwise. */
+struct coordinator_options {
+    struct host_options host; /* coordinator: other coordinators, which are asked for checkpoints */
+    const char *key;          /* file: the sequencer's key, or this member's own */
+    const uint8_t *ns;        /* the namespace that the genesis must name; NULL: any */
+    uint32_t timeout_ms;      /* of a request to the Celestia node */
+    bool subscribe;           /* also listen for new blocks on a WebSocket */
+
+    /* HTTP */
+    const char *listen;                /* HOST:PORT; NULL: no server */
+    bool proxy;                        /* dsdn_server_options.proxy */
+    const char *public_url;            /* what GET /peers reports; NULL: derived from `listen` */
+    const char *public_da;             /* a Celestia endpoint that GET /network reports; NULL: none */
+    const struct coordinator_api *api; /* adds the routes of api.h; NULL: only the basic ones */
+
+    /* Batches */
+    uint32_t delay_ms;        /* the longest wait for more transactions */
+    uint32_t idle_ms;         /* an empty batch after this long without one */
+    uint32_t batch_events;    /* limit */
+    uint64_t batch_bytes;     /* limit */
+    uint32_t author_rate_kib; /* sinks/publish/pool.h */
+    uint64_t gas_price_nano;  /* in 10^-9 utia; 0: the node's estimate */
+    uint64_t repost_fee;      /* dsdn_submitter_options.repost_fee_max; 0: never repost early */
+
+    /* Outages (sinks/fallback/monitor.h) */
+    uint64_t warning_ms, fallback_s, emergency_s, look_ms;
+    uint64_t quorum_threshold; /* percent, if above the network's */
+    uint64_t drill_s;          /* between failover tests; 0: none */
+
+    /* Committee membership (committee.h); all NULL for a single sequencer */
+    const char *committee, *share, *passphrase; /* files */
+    const char *seat;                           /* HOST:PORT for the other members */
+
+    const char *bundles; /* a file of transactions to publish, or "-"; NULL: none */
+    /* Not NULL: stop once all of `bundles` is in the log, and write the status here as one JSON object. */
+    struct dsdn_text *once;
+};
+
+/* coordinator_run returns when the coordinator is stopped or fails. */
+int coordinator_run(const struct coordinator_options *options, struct dsdn_error *error);
+
+#endif
