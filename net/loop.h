@@ -29,6 +29,8 @@ int loop_watch(struct loop *loop, int fd, struct dsdn_error *error);
 void loop_watch_end(struct loop *loop);
 /* loop_turn runs the callbacks that are due; with `wait` it first sleeps until there is one. */
 void loop_turn(struct loop *loop, bool wait);
+/* loop_wake ends a wait; it may be called on any thread.  loop: the struct loop. */
+void loop_wake(void *loop);
 /* Everything else that the program opened on it is closed. */
 void loop_close(struct loop *loop);
 

@@ -117,6 +117,14 @@ void workers_add(struct workers *w, enum work_kind kind, struct work_item *item)
     pthread_mutex_unlock(&w->lock);
 }
 
+void workers_post(struct workers *w, struct work_item *item)
+{
+    pthread_mutex_lock(&w->lock);
+    put(&w->ended, item);
+    w->wake(w->self);
+    pthread_mutex_unlock(&w->lock);
+}
+
 void workers_done(struct workers *w)
 {
     for (;;) {

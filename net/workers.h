@@ -28,6 +28,8 @@ int workers_new(uint32_t cnt, void (*wake)(void *self), void *self, struct worke
 /* workers_free waits for all that was added, and calls its `done`. */
 void workers_free(struct workers *w);
 void workers_add(struct workers *w, enum work_kind kind, struct work_item *item);
+/* workers_post may be called on any thread: item->done runs on the loop, and item->run not at all. */
+void workers_post(struct workers *w, struct work_item *item);
 void workers_done(struct workers *w);
 
 #endif

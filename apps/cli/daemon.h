@@ -17,7 +17,6 @@ void daemon_announce(const char *line);
 /* Rows of an option table: how to reach Celestia and whom to trust; and the log output. */
 #define DAEMON_DA_OPTIONS(commands)                                                                                           \
     {"da", 0, CLI_TEXT, "URL", HOST_AT(da), 0, 0, commands, "DSDN_DA", NULL, "URL of a Celestia node", NULL},                 \
-        CLI_CA_FILE(commands),                                                                                                \
         {"token-file", 0, CLI_TEXT, "FILE", HOST_AT(token_file), 0, 0, commands, "DSDN_TOKEN_FILE", "FILE",                   \
          "file with the Celestia node's token (default: DA_AUTH_TOKEN)", NULL},                                               \
         {"poll", 0, CLI_NUMBER, "MS", HOST_AT(poll_ms), 10, 600000, commands, NULL, NULL,                                     \

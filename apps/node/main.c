@@ -1,170 +1,190 @@
 /* main.c: dsdn-node: its commands and options. */
-#include "services/node/options.h"
-
-#include "adapters/primary.h"
-#include "services/host/offer.h"
+#include "apps/cli/daemon.h"
+#include "services/node/node.h"
+#include "sinks/files/output.h"
 #include "sinks/node/node.h"
 
-#include <stddef.h>
-#include <string.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 enum { INIT = 1, RUN = 2, ERRORS = 4, SCRUB = 8, COLLECT = 16, COMPUTE = 32 };
 
-static bool read_trusted_header(void *options, const char *text)
-{
-    struct options *o = options;
-    return dsdn_primary_read_pin(text, &o->pin_height, o->pin_hash);
-}
+struct options {
+    struct node_options node;
+    bool retry, now;
+};
 
-#define AT(field) offsetof(struct options, field)
+#define AT(field) offsetof(struct options, node.field)
 
 static const struct cli_option rows[] = {
-    {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, CLI_ALL, "DSDN_NODE_DATA", "DIR",
-     "key, log and chunks of the node (./node)", NULL},
-    {"genesis", 'g', CLI_TEXT, "FILE", AT(genesis), 0, 0, INIT | RUN, "DSDN_GENESIS", "FILE",
-     "the network's genesis file; init also takes a coordinator's URL, and keeps a copy", NULL},
-    {"genesis-hash", 0, CLI_TEXT, "HASH", AT(genesis_hash), 0, 0, INIT, NULL, NULL,
-     "refuse a genesis that has another hash", NULL},
-    {"da", 0, CLI_TEXT, "URL", AT(da), 0, 0, RUN, "DSDN_DA", NULL, "a node of the primary DA layer", NULL},
+    {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL, "DSDN_NODE_DATA", "DIR",
+     "directory for the node's key, log and chunks (./node)", NULL},
+    {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, INIT | RUN, "DSDN_GENESIS", "FILE",
+     "the network's genesis file; init also accepts a coordinator's URL, and keeps a copy", NULL},
+    {"genesis-hash", 0, CLI_TEXT, "HASH", AT(genesis_hash), 0, 0, INIT, NULL, NULL, "refuse a genesis with a different hash", NULL},
     CLI_CA_FILE(INIT | RUN),
-    {"token-file", 0, CLI_TEXT, "FILE", AT(token_file), 0, 0, RUN, "DSDN_TOKEN_FILE", "FILE",
-     "its token; else from DA_AUTH_TOKEN", NULL},
-    {"fallback", 0, CLI_TEXT, "LAYERS", AT(fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,
-     "read from here while the primary is away: quorum:HOST:PORT,... emergency:URL (what the coordinator reports)", NULL},
-    {"coordinator", 0, CLI_TEXT, "URLS", AT(coordinator), 0, 0, INIT | RUN, "DSDN_COORDINATOR_URL", NULL,
-     "coordinators to submit to, separated by commas; without one, bundles go to the primary", NULL},
+    DAEMON_DA_OPTIONS(RUN),
+    {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,
+     "layers to read while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
+    {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, INIT | RUN, "DSDN_COORDINATOR_URL", NULL,
+     "coordinators to submit to, separated by commas; without one, transactions are posted to Celestia", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RUN, "DSDN_NODE_LISTEN", NULL,
-     "where chunks are served (127.0.0.1:45840)", NULL},
+     "address to serve chunks on (127.0.0.1:45840)", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(http), 0, 0, RUN, "DSDN_NODE_HTTP", NULL,
-     "/health /ready /status /metrics /errors (127.0.0.1:45841)", NULL},
+     "address for /health, /ready, /status, /metrics and /errors (127.0.0.1:45841)", NULL},
     {"quota", 0, CLI_NUMBER, "GIB", AT(quota_gb), 1, 1 << 24, RUN, "DSDN_NODE_QUOTA", NULL,
-     "most that chunks may take; the capacity in the log is a limit too", NULL},
-    {"threads", 0, CLI_NUMBER, "N", AT(threads), 2, 16, RUN, NULL, NULL, "for disk and hashes (2)", NULL},
+     "disk space limit for chunks; the registered capacity also applies", NULL},
+    {"threads", 0, CLI_NUMBER, "N", AT(threads), 2, 16, RUN, NULL, NULL, "threads for disk access and hashing (2)", NULL},
     {"collect", 0, CLI_NUMBER, "SECONDS", AT(collect_s), 0, 31536000, RUN, "DSDN_NODE_COLLECT", NULL,
-     "between collections of what owners owe; 0: only by the command collect (weekly; daily for a large reward)", NULL},
+     "interval between rent collections; 0: only on `dsdn-node collect` (weekly; daily for large amounts)", NULL},
     {"claim-by-hand", 0, CLI_FLAG, NULL, AT(by_hand), 0, 0, RUN, "DSDN_NODE_CLAIM_BY_HAND", NULL,
-     "leave receipts to the operator, who claims them with `dsdn claim`", NULL},
+     "do not claim rewards automatically; the operator runs `dsdn claim`", NULL},
     {"compute", 0, CLI_NUMBER, "N", AT(computes), 0, DSDN_NODE_COMPUTES_MAX, RUN, "DSDN_NODE_COMPUTE", NULL,
-     "workloads to run at the same time, a processor each; 0: none (0)", NULL},
+     "number of workloads to run concurrently, each on one processor (0)", NULL},
     {"compute-memory", 0, CLI_NUMBER, "MIB", AT(compute_mb), 1, 1 << 20, RUN, "DSDN_NODE_COMPUTE_MEMORY", NULL,
-     "the most that one of them may ask for (512)", NULL},
+     "memory limit of a workload (512)", NULL},
     {"compute-linux", 0, CLI_FLAG, NULL, AT(programs), 0, 0, RUN, "DSDN_NODE_COMPUTE_LINUX", NULL,
-     "run Linux programs, too: code of strangers, locked up (docs/how-to/run-linux-programs.md)", NULL},
+     "also run untrusted Linux programs, in a sandbox (docs/how-to/run-linux-programs.md)", NULL},
     {"compute-cgroup", 0, CLI_TEXT, "DIR", AT(cgroup), 0, 0, RUN | COMPUTE, "DSDN_NODE_COMPUTE_CGROUP", "DIR",
-     "a cgroup (version 2) of this node without processes, for theirs: it bounds and counts what they take", NULL},
+     "an empty cgroup (version 2), delegated to this node, to limit and measure Linux programs", NULL},
     {"watch", 0, CLI_NUMBER, "N", AT(watches), 0, 1 << 20, RUN, "DSDN_NODE_WATCH", NULL,
-     "run one of N results of others again, and challenge it when it is false; 0: none (0)", NULL},
-    {"poll", 0, CLI_NUMBER, "MS", AT(poll_ms), 10, 600000, RUN, NULL, NULL,
-     "between questions for a new head (1000)", NULL},
-    {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, RUN, NULL, NULL,
-     "a header of the last seven days from somebody you trust", read_trusted_header},
-    {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", AT(trusted), 0, 0, RUN, NULL, NULL,
-     "a checkpoint to continue from, and the root that it must have", NULL},
-    {"log-format", 0, CLI_TEXT, "text|json", AT(log_format), 0, 0, RUN, NULL, "text json",
-     "how lines on standard error look (text)", NULL},
-    {"verbose", 'v', CLI_FLAG, NULL, AT(verbose), 0, 0, RUN, NULL, NULL, "a line for each chunk", NULL},
-    {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, RUN, NULL, NULL, "errors only", NULL},
-    {"zone", 'z', CLI_TEXT, "NAME", AT(zone), 0, 0, INIT, NULL, NULL,
-     "what fails together: a room, a city, a provider", NULL},
-    {"address", 'a', CLI_TEXT, "HOST:PORT", AT(address), 0, 0, INIT, NULL, NULL,
-     "where others reach --listen of this node", NULL},
-    {"capacity", 'c', CLI_NUMBER, "GIB", AT(capacity_gb), 1, 1 << 24, INIT, NULL, NULL, "storage offered",
-     NULL},
+     "re-execute one in N results of other nodes, and challenge a wrong one; 0: none (0)", NULL},
+    DAEMON_LOG_OPTIONS(RUN),
+    {"zone", 'z', CLI_TEXT, "NAME", AT(zone), 0, 0, INIT, NULL, NULL, "failure domain, such as a room, a city or a provider", NULL},
+    {"address", 'a', CLI_TEXT, "HOST:PORT", AT(address), 0, 0, INIT, NULL, NULL, "public address at which others reach --listen", NULL},
+    {"capacity", 'c', CLI_NUMBER, "GIB", AT(capacity_gb), 1, 1 << 24, INIT, NULL, NULL, "storage offered", NULL},
     {"datacenter", 0, CLI_FLAG, NULL, AT(datacenter), 0, 0, INIT, NULL, NULL,
-     "of class DataCenter: it needs more stake, and gets heavy workloads first", NULL},
+     "register in class DataCenter, which needs more stake and is preferred for heavy workloads", NULL},
     {"label", 0, CLI_TEXT, "TEXT", AT(label), 0, 0, INIT, NULL, NULL, "display name", NULL},
     {"operator", 0, CLI_TEXT, "KEY", AT(operator_id), 0, 0, INIT, NULL, NULL,
-     "public key of who answers for the node, and signs its registration", NULL},
+     "public key of the operator, who signs the registration later", NULL},
     {"operator-key", 0, CLI_TEXT, "FILE", AT(operator_key), 0, 0, INIT, NULL, "FILE",
-     "his secret key, to sign it now", NULL},
+     "the operator's secret key, to sign the registration now", NULL},
     {"nonce", 0, CLI_NUMBER, "N", AT(nonce), 1, INT64_MAX, INIT, NULL, NULL,
-     "number of this bundle among the operator's: `dsdn nonce` prints a free one (1)", NULL},
-    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, INIT, NULL, "FILE",
-     "the registration, to be signed or posted (DATA/registration)", NULL},
-    {"post", 0, CLI_FLAG, NULL, AT(post), 0, 0, INIT, NULL, NULL,
-     "hand the signed registration to --coordinator", NULL},
-    {"retry", 0, CLI_FLAG, NULL, AT(retry), 0, 0, ERRORS, NULL, NULL, "try all of them again now", NULL},
-    {"now", 0, CLI_FLAG, NULL, AT(now), 0, 0, SCRUB, NULL, NULL,
-     "read all chunks once, as fast as the disk allows", NULL},
-    {NULL, 0, CLI_FLAG, NULL, 0, 0, 0, 0, NULL, NULL, NULL, NULL}};
+     "nonce of the operator's transaction; `dsdn nonce` prints an unused one (1)", NULL},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, INIT, NULL, "FILE", "file for the registration (DATA/registration)", NULL},
+    {"post", 0, CLI_FLAG, NULL, AT(post), 0, 0, INIT, NULL, NULL, "submit the signed registration to --coordinator", NULL},
+    {"retry", 0, CLI_FLAG, NULL, offsetof(struct options, retry), 0, 0, ERRORS, NULL, NULL, "retry all of them now", NULL},
+    {"now", 0, CLI_FLAG, NULL, offsetof(struct options, now), 0, 0, SCRUB, NULL, NULL,
+     "scrub all chunks now, as fast as the disk allows", NULL},
+    {.name = NULL}};
+
+static int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct node_options *o = options;
+    struct node_registration r;
+    struct dsdn_text t;
+    (void)arguments;
+    int rc = node_init(o, &r, error);
+    if (rc) return rc;
+    dsdn_text_init(&t, 1 << 16, 0);
+    dsdn_text_open(&t, '{');
+    dsdn_text_member_hex(&t, "node", r.node, 32);
+    dsdn_text_member_string(&t, "registration", r.path);
+    dsdn_text_key(&t, "signed");
+    dsdn_text_bool(&t, r.is_signed);
+    dsdn_text_key(&t, "posted");
+    dsdn_text_bool(&t, o->post);
+    dsdn_text_member_hex(&t, "genesis", r.genesis, 32);
+    dsdn_text_close(&t, '}');
+    dsdn_text_line(&t);
+    rc = dsdn_text_status(&t, error);
+    if (!rc) fwrite(t.bytes, 1, t.len, dsdn_output_is_stdout(r.path) ? stderr : stdout);
+    dsdn_text_free(&t);
+    return rc;
+}
+
+static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    (void)arguments;
+    return node_run(options, error);
+}
+
+static int print_response(const struct options *o, const char *route, struct dsdn_error *error)
+{
+    char *response;
+    int rc = node_request(&o->node, route, &response, error);
+    if (!rc) fputs(response, stdout);
+    free(response);
+    return rc;
+}
+
+static int command_errors(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    (void)arguments;
+    return print_response(o, o->retry ? "/errors/retry" : "/errors", error);
+}
+
+static int command_scrub(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    (void)arguments;
+    return print_response(o, o->now ? "/scrub" : "/status", error);
+}
+
+static int command_collect(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    (void)arguments;
+    return print_response(options, "/collect", error);
+}
+
+static int command_compute(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    uint64_t range[3];
+    const char *const *item = (const char *const *)arguments->items;
+    if (arguments->cnt == 1) return node_compute(options, item[0], NULL, error);
+    if (arguments->cnt == 4 && cli_number(item[1], &range[0]) && cli_number(item[2], &range[1]) &&
+        cli_number(item[3], &range[2]) && range[0] < range[1] && range[2])
+        return node_compute(options, item[0], range, error);
+    return dsdn_fail(error, DSDN_E_USAGE, "LO HI PART must be step counts, with LO below HI and PART above 0");
+}
 
 static const struct cli_command commands[] = {
-    {"init", INIT, 0, 0,
-     "init --genesis FILE --zone NAME --address HOST:PORT --capacity GIB [--operator KEY]",
-     "Makes the node's key, its empty chunk store, and the event that registers it.\n"
-     "Its operator signs that event: with --operator the draft is written, for `dsdn sign`; with "
-     "--operator-key\n"
-     "the signed bundle. On a development network the node can be its own operator, and --post is enough.",
+    {"init", INIT, 0, 0, "init --genesis FILE --zone NAME --address HOST:PORT --capacity GIB [--operator KEY]",
+     "Creates the node's key, an empty chunk store, and the registration that its operator signs.\n"
+     "With --operator it writes a draft for `dsdn sign`; with --operator-key, the signed transaction.\n"
+     "On a development network the node can be its own operator, and --post is enough.",
      command_init},
     {"run", RUN, 0, 0, "run --da URL [--coordinator URL] [--listen HOST:PORT] [--http HOST:PORT]",
-     "Follows the log and does what it asks of this node: fetches, serves, proves and drops chunks.\n"
-     "Prints one line of JSON when it listens.",
+     "Follows the log, and fetches, serves, proves and removes the chunks that it assigns to this node.\n"
+     "Prints one line of JSON once it is listening.",
      command_run},
     {"errors", ERRORS, 0, 0, "errors [--retry]",
-     "Lists the chunks with which something is wrong at the running node: cause, and next try.",
-     command_errors},
+     "Lists the running node's chunks that have an error, with the cause and the time of the next attempt.", command_errors},
     {"scrub", SCRUB, 0, 0, "scrub [--now]",
-     "Tells how the running node checks its chunks. All are read once in 30 days; --now reads them at once, and\n"
-     "removes those that the log does not give to this node.",
+     "Shows the running node's scrub progress. Every chunk is checked once in 30 days; --now checks all of them\n"
+     "at once, and removes those that are not assigned to this node.",
      command_scrub},
-    {"collect", COLLECT, 0, 0, "collect",
-     "Has the running node collect now what owners owe it. It claims the money by itself.",
+    {"collect", COLLECT, 0, 0, "collect", "Makes the running node collect the rent that is due now. It then claims the reward.",
      command_collect},
     {"compute", COMPUTE, 1, 4, "compute FOLDER [LO HI PART]",
-     "Runs one workload from its folder in the node's data. `run` calls it for each, in a process of its own with bounds for memory\n"
-     "and files.  With LO, HI and PART it finds the states that a game about the result asks for.",
+     "Runs one workload from its folder in the data directory; `run` starts this command with resource limits.\n"
+     "With LO, HI and PART it computes the intermediate states that a dispute asks for.",
      command_compute},
-    {NULL, 0, 0, 0, NULL, NULL, NULL}};
+    {.name = NULL}};
 
-static const struct cli_scope scopes[] = {
-    {RUN, "--compute-memory", "--compute --watch", NULL},
-    {RUN, "--compute-linux", "--compute", NULL},
-    {RUN, "--compute-cgroup", "--compute-linux", NULL},
-    {INIT, "--coordinator", "--post", NULL},
-    {.options = NULL}};
+static const struct cli_scope scopes[] = {{RUN, "--compute-memory", "--compute --watch", NULL},
+                                          {RUN, "--compute-linux", "--compute", NULL},
+                                          {RUN, "--compute-cgroup", "--compute-linux", NULL},
+                                          {INIT, "--coordinator", "--post", NULL},
+                                          {.options = NULL}};
 
 int main(int argc, char **argv)
 {
-    static const struct cli cli = {
-        .program = "dsdn-node",
-        .version = DSDN_VERSION,
-        .about = "A storage node of a DSDN network: keeps the chunks that the log gives it.",
-        .after = "Exit: 0 success, 1 usage, 2 unavailable or I/O, 3 a signature or proof is wrong, 4 damaged "
-                 "bytes.",
-        .commands = commands,
-        .scopes = scopes,
-        .options = rows};
-    static struct options o = {.data = "node",
-                               .listen = "127.0.0.1:45840",
-                               .http = "127.0.0.1:45841",
-                               .log_format = "text",
-                               .threads = 2,
-                               .poll_ms = 1000,
-                               .collect_s = UINT64_MAX,
-                               .compute_mb = 512,
-                               .nonce = 1};
+    static const struct cli cli = {.program = "dsdn-node",
+                                   .version = DSDN_VERSION,
+                                   .about = "A storage node of a DSDN network: stores the chunks that the log assigns to it.",
+                                   .after = DAEMON_EXIT_CODES,
+                                   .commands = commands,
+                                   .scopes = scopes,
+                                   .options = rows};
+    static struct options o = {.node = {.host = DAEMON_DEFAULTS("node"),
+                                        .listen = "127.0.0.1:45840",
+                                        .http = "127.0.0.1:45841",
+                                        .threads = 2,
+                                        .collect_s = UINT64_MAX,
+                                        .compute_mb = 512,
+                                        .nonce = 1}};
     return cli_main(&cli, argc, argv, &o);
-}
-
-int options_path(const struct options *o, const char *name, char out[4096], struct dsdn_error *error)
-{
-    if (snprintf(out, 4096, "%s/%s", o->data, name) < 4096) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "the path of --data is too long");
-}
-
-const char *options_genesis(const struct options *o, char out[4096])
-{
-    if (o->genesis && !offer_is_url(o->genesis)) return o->genesis; /* init has fetched a URL */
-    return options_path(o, "genesis.json", out, NULL) ? "" : out;
-}
-
-bool options_da(const struct options *o, char *out, size_t cap)
-{
-    static const char scheme[] = "celestia:";
-    const char *url = strncmp(o->da, scheme, sizeof scheme - 1) == 0 ? o->da + sizeof scheme - 1 : o->da;
-    size_t len = strcspn(url, "?");
-    if (len >= cap) return false;
-    memcpy(out, url, len);
-    out[len] = 0;
-    return true;
 }

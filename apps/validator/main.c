@@ -20,6 +20,7 @@ static bool read_member(void *options, const char *text)
 static const struct cli_option rows[] = {
     {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, FOLLOWS, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
     DAEMON_DA_OPTIONS(FOLLOWS),
+    CLI_CA_FILE(FOLLOWS),
     {"key", 'k', CLI_TEXT, "FILE", AT(key), 0, 0, RUN, "DSDN_VALIDATOR_KEY", "FILE",
      "secret key of a member of the quorum set or the emergency set", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL, "DSDN_VALIDATOR_DATA", "DIR",

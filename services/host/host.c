@@ -149,10 +149,16 @@ static int run_loop(struct host *h, struct dsdn_error *error)
             h->loop.ticked = false;
             rc = tick(h, error);
         }
+        if (h->jobs) workers_done(h->jobs);
         if (!rc && h->service->io) rc = h->service->io(h, error);
         if (!rc && !h->loop.stopped) loop_turn(&h->loop, !behind);
     }
     return rc;
+}
+
+int host_open_jobs(struct host *h, uint32_t threads, struct dsdn_error *error)
+{
+    return workers_new(threads, loop_wake, &h->loop, &h->jobs, error);
 }
 
 /* ---- listening ---- */
@@ -229,6 +235,8 @@ int host_run(const struct service *service, struct host *h, const struct host_op
     dsdn_service_tell("STOPPING=1");
     if (h->server) dsdn_server_free(h->server);
     h->server = NULL;
+    workers_free(h->jobs);
+    h->jobs = NULL;
     if (service->close) service->close(h);
     host_end(h);
     loop_close(&h->loop);

@@ -14,6 +14,7 @@
 
 #include "net/clock.h"
 #include "net/loop.h"
+#include "net/workers.h"
 #include "services/host/follower.h"
 #include "services/host/full.h"
 #include "services/host/health.h"
@@ -69,6 +70,7 @@ struct host {
     struct loop loop;
     struct follower follower;
     struct post post; /* coordinators, and the transaction that is being submitted */
+    struct workers *jobs; /* the pool for slow work; NULL before host_open_jobs */
     struct dsdn_server *server;
     struct health health;
     struct full full;
@@ -88,6 +90,10 @@ void host_stop(struct host *host);
 
 /* host_open_log opens the log in options->data.  shelf: where certificates of the fallback layers are kept, or NULL. */
 int host_open_log(struct host *host, struct dsdn_shelf *shelf, struct dsdn_error *error);
+
+/* host_open_jobs starts the pool.  A job works on copies and never reads the state; its `done` runs on the loop.  All jobs
+ * have ended before the service's `close`. */
+int host_open_jobs(struct host *host, uint32_t threads, struct dsdn_error *error);
 
 /* host_listen starts the HTTP server.  option: the flag that gave `address`, for messages.  Until the host has a state, it
  * answers 503 CATCHING_UP for every route that is not marked `any_phase`. */

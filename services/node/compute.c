@@ -2,7 +2,7 @@
  * told (sinks/node/compute.c decides what and when). */
 #include "services/node/compute.h"
 
-#include "services/node/program.h"
+#include "services/node/private.h"
 #include "roles/dsdn.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
@@ -41,7 +41,7 @@ struct computing {
     const struct dsdn_download_want *want;
     dsdn_transfer_id transfer;
     uv_process_t process;
-    struct program *program;
+    struct node_service *program;
 };
 
 struct computer {
@@ -55,7 +55,7 @@ struct computer {
 
 static uint32_t object_row(const struct computing *c)
 {
-    const struct dsdn_state *s = follower_state(&c->program->follower);
+    const struct dsdn_state *s = host_state(&c->program->host);
     uint32_t row = dsdn_object_find(s, c->objects[c->part]);
     return row != DSDN_NO_ROW && dsdn_object_at(s, row)->deleted ? DSDN_NO_ROW : row;
 }
@@ -64,7 +64,7 @@ static uint32_t object_row(const struct computing *c)
 static int see_object(void *self, uint32_t *chunk_cnt, struct dsdn_error *error)
 {
     const struct computing *c = self;
-    const struct dsdn_state *s = follower_state(&c->program->follower);
+    const struct dsdn_state *s = host_state(&c->program->host);
     uint32_t row = object_row(c);
     uint64_t size = 0, most = compute_most(c->order.kind, (enum compute_part)c->part) + PLAIN_EXTRA;
     if (row == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no such object any more");
@@ -83,7 +83,7 @@ static int see_chunk(void *self, uint32_t index, struct dsdn_file_chunk *chunk, 
                      struct dsdn_error *error)
 {
     const struct computing *c = self;
-    const struct dsdn_state *s = follower_state(&c->program->follower);
+    const struct dsdn_state *s = host_state(&c->program->host);
     uint32_t object = object_row(c),
              row = object == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_query_chunk(s, object, index);
     if (row == DSDN_NO_ROW)
@@ -100,8 +100,8 @@ static int see_chunk(void *self, uint32_t index, struct dsdn_file_chunk *chunk, 
 static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_error *error)
 {
     struct computing *c = self;
-    struct program *p = c->program;
-    const struct dsdn_state *s = follower_state(&p->follower);
+    struct node_service *p = c->program;
+    const struct dsdn_state *s = host_state(&p->host);
     uint32_t rows[DSDN_REPLICAS_MAX], chunk = dsdn_chunk_find(s, want->key), found = 0;
     uint32_t cnt = chunk == DSDN_NO_ROW ? 0 : dsdn_query_replicas(s, chunk, rows);
     uint8_t nodes[DSDN_CLIENT_HOLDERS][32];
@@ -133,7 +133,7 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
     return rc;
 }
 
-bool compute_take(struct program *p, const struct dsdn_client_out *out)
+bool compute_take(struct node_service *p, const struct dsdn_client_out *out)
 {
     struct computing *c = out->user, *list = p->computer->list;
     if ((uintptr_t)c < (uintptr_t)list || (uintptr_t)c >= (uintptr_t)(list + PLACES)) return false;
@@ -153,7 +153,7 @@ bool compute_take(struct program *p, const struct dsdn_client_out *out)
 /* Can there be a game about it in which this node has to speak? */
 static bool may_play(const struct computing *c)
 {
-    const struct dsdn_state *s = follower_state(&c->program->follower);
+    const struct dsdn_state *s = host_state(&c->program->host);
     struct dsdn_node_computed said;
     uint32_t x = dsdn_execution_find(s, c->workload);
     if (c->question.hi) return true;
@@ -177,9 +177,9 @@ static void over(struct computing *c, bool failed)
 static void fail(struct computing *c, enum dsdn_node_failed why, const struct dsdn_error *error)
 {
     char hex[65];
-    struct program *p = c->program;
+    struct node_service *p = c->program;
     dsdn_hex_encode(c->workload, 32, hex);
-    dsdn_line(&p->lines, DSDN_WARN, "compute", "workload %.16s: %s", hex, error->message);
+    dsdn_line(&p->host.lines, DSDN_WARN, "compute", "workload %.16s: %s", hex, error->message);
     over(c, true);
     dsdn_node_not_computed(p->node, c->workload, why, clock_ticks());
 }
@@ -264,7 +264,7 @@ static void run(struct computing *c)
                                           .stdio = stdio,
                                           .stdio_count = 3};
     c->process.data = c;
-    int rc = uv_spawn(&c->program->loop.uv, &c->process, &options);
+    int rc = uv_spawn(&c->program->host.loop.uv, &c->process, &options);
     c->runs = true;
     if (!rc) return;
     uv_close((uv_handle_t *)&c->process, on_closed);
@@ -326,7 +326,7 @@ static void step(struct computing *c)
     }
 }
 
-void compute_cease(struct program *p, const uint8_t workload[32])
+void compute_cease(struct node_service *p, const uint8_t workload[32])
 {
     for (uint32_t i = 0; i < PLACES; i++) {
         struct computing *c = &p->computer->list[i];
@@ -362,11 +362,11 @@ static int prepare(struct computing *c, bool suspect, struct dsdn_error *error)
     return compute_order_write(c->folder, &c->order, error);
 }
 
-void compute_begin(struct program *p, const struct dsdn_node_out *out)
+void compute_begin(struct node_service *p, const struct dsdn_node_out *out)
 {
     const uint8_t *workload = out->workload;
     struct dsdn_error error = DSDN_ERROR_INIT;
-    const struct dsdn_state *s = follower_state(&p->follower);
+    const struct dsdn_state *s = host_state(&p->host);
     uint32_t row = dsdn_workload_find(s, workload);
     struct computing *c = p->computer->list, *end = c + PLACES;
     while (c < end && (c->used || c->runs)) c++;
@@ -399,7 +399,7 @@ void compute_begin(struct program *p, const struct dsdn_node_out *out)
 }
 
 /* Who would fail at every workload takes none: they go to others, and lose no try here. */
-static void look_at_room(struct program *p)
+static void look_at_room(struct node_service *p)
 {
     struct computer *all = p->computer;
     struct statvfs disk;
@@ -409,48 +409,48 @@ static void look_at_room(struct program *p)
         why = "there are less than 256 MiB free in DATA/work";
     else if (all->keep.parts >= all->keep.most)
         why = "8 GiB are kept in DATA/work for results that can still be challenged";
-    if (why && !all->full) dsdn_line(&p->lines, DSDN_WARN, "compute", "takes no workloads for now: %s", why);
-    if (!why && all->full) dsdn_line(&p->lines, DSDN_INFO, "compute", "takes workloads again");
+    if (why && !all->full) dsdn_line(&p->host.lines, DSDN_WARN, "compute", "takes no workloads for now: %s", why);
+    if (!why && all->full) dsdn_line(&p->host.lines, DSDN_INFO, "compute", "takes workloads again");
     all->full = why;
     dsdn_node_rests(p->node, why != NULL);
 }
 
-const char *compute_full(const struct program *p)
+const char *compute_full(const struct node_service *p)
 {
     return p->computer->full;
 }
 
-void compute_step(struct program *p)
+void compute_step(struct node_service *p)
 {
     struct computer *all = p->computer;
     for (uint32_t i = 0; i < PLACES; i++) {
         struct computing *c = &all->list[i];
         if (c->used && !c->runs && !c->fetches) step(c);
     }
-    if (!p->caught_up || clock_ticks() < all->tidy_ms) return;
+    if (!p->host.has_state || clock_ticks() < all->tidy_ms) return;
     all->tidy_ms = clock_ticks() + TIDY_MS;
-    compute_keep_tidy(&all->keep, follower_state(&p->follower), clock_ticks());
+    compute_keep_tidy(&all->keep, host_state(&p->host), clock_ticks());
     look_at_room(p);
 }
 
-int compute_open(struct program *p, struct dsdn_error *error)
+int compute_open(struct node_service *p, struct dsdn_error *error)
 {
     p->computer = calloc(1, sizeof *p->computer);
     if (!p->computer) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for workloads");
     struct compute_keep *keep = &p->computer->keep;
     keep->most = KEPT_BYTES;
-    int rc = options_path(p->options, "work", keep->dir, error);
+    int rc = node_path(p->options, "work", keep->dir, error);
     if (!rc && strlen(keep->dir) > 3900) rc = dsdn_fail(error, DSDN_E_USAGE, "the path of --data is too long");
     if (!rc && mkdir(keep->dir, 0700) != 0 && errno != EEXIST) rc = dsdn_fail_errno(error, errno, "making %s", keep->dir);
     return rc ? rc : compute_keep_open(keep, error);
 }
 
-const char *compute_dir(const struct program *p)
+const char *compute_dir(const struct node_service *p)
 {
     return p->computer->keep.dir;
 }
 
-void compute_close(struct program *p)
+void compute_close(struct node_service *p)
 {
     for (uint32_t i = 0; p->computer && i < PLACES; i++) {
         struct computing *c = &p->computer->list[i];

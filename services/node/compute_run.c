@@ -3,7 +3,7 @@
  * does costs the node nothing but time that others do not want. */
 #include "services/node/compute.h"
 
-#include "services/node/options.h"
+#include "services/node/node.h"
 #include "roles/duties/game.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/program.h"
@@ -165,17 +165,6 @@ static bool from_trace(const char *folder, const struct dsdn_node_question *q)
     return good;
 }
 
-static int read_question(const struct cli_arguments *arguments, struct dsdn_node_question *q,
-                         struct dsdn_error *error)
-{
-    if (arguments->cnt == 1) return DSDN_OK;
-    if (arguments->cnt == 4 && cli_number(arguments->items[1], &q->lo) &&
-        cli_number(arguments->items[2], &q->hi) && cli_number(arguments->items[3], &q->part) &&
-        q->lo < q->hi && q->part)
-        return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "states are asked for as LO HI PART, numbers of steps");
-}
-
 static bool is_same(const struct compute_order *order, const struct dsdn_workload_ids *ids)
 {
     return dsdn_equal32(ids->program, order->program) && dsdn_equal32(ids->input_hash, order->input_hash) &&
@@ -239,18 +228,17 @@ static int run_module(const char *folder, const struct compute_order *order, str
     return question->hi ? find_states(folder, w, question, error) : finish(folder, w, said, error);
 }
 
-int command_compute(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+int node_compute(const struct node_options *options, const char *folder, const uint64_t range[3], struct dsdn_error *error)
 {
-    const char *folder = arguments->items[0];
     struct compute_order order;
     struct dsdn_workload w = {.steps_max = 0};
-    struct dsdn_program program = {.cgroup = ((const struct options *)options)->cgroup};
+    struct dsdn_program program = {.cgroup = options->cgroup};
     struct dsdn_node_computed said = {.failed = 0};
     uint8_t *bytes[COMPUTE_PARTS] = {NULL};
     struct dsdn_view *const parts[COMPUTE_PARTS] = {&w.module, &w.input, &w.store};
     struct dsdn_node_question question = {.hi = 0};
-    int rc = read_question(arguments, &question, error);
-    if (!rc) rc = compute_order_read(folder, &order, error);
+    if (range) question = (struct dsdn_node_question){.lo = range[0], .hi = range[1], .part = range[2]};
+    int rc = compute_order_read(folder, &order, error);
     if (!rc) rc = confine(&order, error);
     if (!rc && from_trace(folder, &question)) return DSDN_OK;
     for (int i = 0; i < COMPUTE_PARTS && !rc; i++)

@@ -1,7 +1,6 @@
-#include "services/node/health.h"
-
+/* health.c: whether the node can do what the log assigns to it; if not, why, and what to do. */
 #include "views/tokens.h"
-#include "services/node/program.h"
+#include "services/node/private.h"
 #include "roles/authority/repair.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
@@ -17,13 +16,13 @@ static void lacks_stake(struct health *h, const struct dsdn_state *s, const stru
 }
 
 /* The log tells it too, though later, once the node is quarantined for that reason. */
-static bool unreachable(const struct program *p, const struct dsdn_row_node *n)
+static bool unreachable(const struct node_service *p, const struct dsdn_row_node *n)
 {
     if (dsdn_repair_quarantined(n)) return p->reach.verdict != REACH_YES;
     return n->status == DSDN_NODE_ACTIVE && p->reach.verdict == REACH_NO;
 }
 
-static void report_unreachable(struct health *h, const struct program *p, const struct dsdn_row_node *n)
+static void report_unreachable(struct health *h, const struct node_service *p, const struct dsdn_row_node *n)
 {
     health_because(h, "UNREACHABLE",
                    "open or forward the port, or register the right address: dsdn node update NODE --addr HOST:PORT",
@@ -33,10 +32,10 @@ static void report_unreachable(struct health *h, const struct program *p, const 
 }
 
 /* What the log says about this node. */
-static void judge_row(struct health *h, const struct program *p)
+static void judge_row(struct health *h, const struct node_service *p)
 {
     static const char *const names[] = {"Pending", "Active", "Quarantined", "Banned", "Closed"};
-    const struct dsdn_state *s = follower_state(&p->follower);
+    const struct dsdn_state *s = host_state(&p->host);
     uint32_t row = dsdn_node_find(s, p->key.public_key);
     uint8_t status = row == DSDN_NO_ROW ? 0 : dsdn_node_at(s, row)->status;
     if (row == DSDN_NO_ROW)
@@ -61,37 +60,22 @@ static void judge_row(struct health *h, const struct program *p)
                        p->lacks.message);
 }
 
-void health_look(struct health *h, const struct program *p)
+void node_health(void *self, struct health *h, bool reading)
 {
-    struct dsdn_follow_status log;
-    dsdn_follow_status(p->follower.follow, &log);
-    struct health_view v = {.lines = &p->lines,
-                            .component = "node",
-                            .da = p->follower.da,
-                            .reading = &p->reading,
-                            .poll_ms = (uint32_t)p->options->poll_ms,
-                            .read = log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete,
-                            .caught_up = p->caught_up,
-                            .now_ms = clock_ticks(),
-                            .time_ms = clock_time()};
-    health_begin(h, &v);
-    if (p->full.on) {
-        health_because(h, "DISK", p->full.advice, "%s", p->full.trouble.message);
-    } else if (health_reads(h, &v)) {
-        struct dsdn_node_counts node;
-        dsdn_node_counts(p->node, &node);
-        if (p->upkeep.disk.on)
-            health_because(h, "DISK", p->upkeep.disk.advice, "%s", p->upkeep.disk.message);
-        else if (node.twice)
-            health_because(h, "RUNS_TWICE",
-                           "stop the one with the older disk, then restart the other; a second node needs an `init` of its own",
-                           "another program runs with this node's key, and each tells the log of its own disk");
-        else
-            judge_row(h, p);
-        const struct dsdn_trouble *blocked = post_blocked(&p->post, v.now_ms);
-        if (blocked && !h->code)
-            health_because(h, "CANNOT_SUBMIT", blocked->advice ? blocked->advice : "check the DA node and its token",
-                           "proofs cannot be submitted: %s", blocked->message);
-    }
-    health_end(h, &v);
+    const struct node_service *p = self;
+    struct dsdn_node_counts node;
+    if (!reading) return;
+    dsdn_node_counts(p->node, &node);
+    if (p->upkeep.disk.on)
+        health_because(h, "DISK", p->upkeep.disk.advice, "%s", p->upkeep.disk.message);
+    else if (node.twice)
+        health_because(h, "RUNS_TWICE",
+                       "stop the process with the older disk, then restart the other; a second node needs its own `init`",
+                       "another process is running with this node's key, and the two report different disks");
+    else
+        judge_row(h, p);
+    const struct dsdn_trouble *blocked = post_blocked(&p->host.post, clock_ticks());
+    if (blocked && !h->code)
+        health_because(h, "CANNOT_SUBMIT", blocked->advice ? blocked->advice : "check the Celestia node and its token",
+                       "proofs cannot be submitted: %s", blocked->message);
 }

@@ -1,37 +1,37 @@
 /* pay.c: what the operator hears of his pay.  The node collects and claims by itself (sinks/node/pay.c). */
 #include "views/tokens.h"
 #include "views/rewards.h"
-#include "services/node/program.h"
+#include "services/node/private.h"
 
 #include <stdio.h>
 
-uint64_t pay_every(const struct options *o)
+uint64_t pay_every(const struct node_options *o)
 {
     return o->collect_s == UINT64_MAX ? 0 : o->collect_s ? o->collect_s * 1000 : DSDN_NODE_ASKED;
 }
 
-static void tell_watching(struct program *p)
+static void tell_watching(struct node_service *p)
 {
     struct dsdn_node_counts counts;
     dsdn_node_counts(p->node, &counts);
     if (counts.poor)
-        dsdn_trouble_on(&p->lines, &p->unwatched, "watch", "no result of others is checked: who challenges one puts a bond aside",
+        dsdn_trouble_on(&p->host.lines, &p->unwatched, "watch", "no result of others is checked: who challenges one puts a bond aside",
                         "send the network's challenge_bond to the node's own account");
     else
-        dsdn_trouble_off(&p->lines, &p->unwatched, "watch");
+        dsdn_trouble_off(&p->host.lines, &p->unwatched, "watch");
 }
 
-void pay_tell(struct program *p)
+void pay_tell(struct node_service *p)
 {
     tell_watching(p);
     struct dsdn_node_unpaid u = dsdn_node_unpaid(p->node);
     char text[384], tokens[CLI_TOKENS_LEN];
     if (!u.receipts) {
-        dsdn_trouble_off(&p->lines, &p->unpaid, "pay");
+        dsdn_trouble_off(&p->host.lines, &p->unpaid, "pay");
         return;
     }
     struct reason why = reason_of(u.why);
     snprintf(text, sizeof text, "the log does not pay %s tokens of %u receipts: %s: %s", cli_tokens_text(u.units, tokens),
              u.receipts, why.code, why.meaning);
-    dsdn_trouble_on(&p->lines, &p->unpaid, "pay", text, why.advice ? why.advice : "wait; `dsdn rewards` says until when");
+    dsdn_trouble_on(&p->host.lines, &p->unpaid, "pay", text, why.advice ? why.advice : "wait; `dsdn rewards` says until when");
 }

@@ -1,6 +1,6 @@
 /* recall.c: what somebody said in the log, by the number of the event: a move in a game repeats the one
  * before. */
-#include "services/node/program.h"
+#include "services/node/private.h"
 
 #include "log/batch.h"
 #include "log/source.h"
@@ -51,16 +51,16 @@ static bool find_frame(const struct dsdn_record *record, uint64_t skip, struct d
     return false;
 }
 
-bool program_recall(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uint32_t *len)
+bool node_recall(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uint32_t *len)
 {
-    const struct program *p = self;
-    struct dsdn_store *store = dsdn_follow_store(p->follower.follow);
+    const struct node_service *p = self;
+    struct dsdn_store *store = dsdn_follow_store(p->host.follower.follow);
     struct dsdn_buffer buffer = {.bytes = NULL};
     struct dsdn_record record;
     struct dsdn_frame frame;
     uint64_t sequence, first;
     bool found =
-        find_batch(store, dsdn_head(follower_state(&p->follower))->sequence, ordinal, &sequence, &first) &&
+        find_batch(store, dsdn_head(host_state(&p->host))->sequence, ordinal, &sequence, &first) &&
         !dsdn_store_read(store, sequence, &buffer, &record, NULL) &&
         find_frame(&record, ordinal - first, &frame) && frame.len <= cap;
     if (found) {

@@ -1,5 +1,5 @@
 /* transfer.c: sockets for chunks, in both directions, and what the node wants done about them. */
-#include "services/node/program.h"
+#include "services/node/private.h"
 
 #include "roles/dsdn.h"
 
@@ -17,13 +17,14 @@ static void request_run(struct work_item *item)
 static void request_done(struct work_item *item)
 {
     struct request *r = (struct request *)item;
-    struct program *p = r->program;
+    struct node_service *p = r->program;
+    if (r->job.store) dsdn_door_leave(p->door, &r->visit);
     dsdn_serve_done(p->serve, &r->job);
     dsdn_carry_release(p->carrier, &r->in);
     dsdn_carry_reply(p->carrier, r->in.slot, r->len);
 }
 
-static void request_take(struct program *p, const struct dsdn_carry_in *in)
+static void request_take(struct node_service *p, const struct dsdn_carry_in *in)
 {
     struct request *r = &p->requests[in->slot];
     *r = (struct request){.item = {.run = request_run, .done = request_done},
@@ -32,7 +33,10 @@ static void request_take(struct program *p, const struct dsdn_carry_in *in)
                           .room = dsdn_carry_room(p->carrier, in->slot)};
     bool waits = dsdn_serve_take(p->serve, in->bytes.bytes, in->bytes.len, in->from, clock_ticks(), &r->job);
     if (r->room && waits) {
-        workers_add(p->workers, WORK_USER, &r->item);
+        dsdn_door_enter(p->door, host_state(&p->host), r->job.peer.id, &r->job.ask, &r->visit);
+        dsdn_results_init(&r->results, compute_dir(p), &r->visit.store);
+        r->job.store = &r->results.store;
+        workers_add(p->host.jobs, WORK_USER, &r->item);
         return;
     }
     if (r->room) request_run(&r->item); /* without room there is no answer */
@@ -43,7 +47,7 @@ static void request_take(struct program *p, const struct dsdn_carry_in *in)
 
 struct job_item {
     struct work_item item;
-    struct program *program;
+    struct node_service *program;
     struct dsdn_node_job *job;
     struct dsdn_carry_in in; /* what the job reads; empty: nothing */
 };
@@ -63,14 +67,14 @@ static void job_done(struct work_item *item)
 }
 
 /* in: an answer whose bytes the job reads, and keeps; or NULL. */
-static void job_add(struct program *p, struct dsdn_node_job *job, struct dsdn_carry_in *in)
+static void job_add(struct node_service *p, struct dsdn_node_job *job, struct dsdn_carry_in *in)
 {
     struct job_item *j = malloc(sizeof *j);
     struct job_item here = {.item = {.run = job_run, .done = job_done}, .program = p, .job = job};
     if (j) {
         *j = here;
         if (in) j->in = *in, in->message = NULL;
-        workers_add(p->workers, WORK_HEAL, &j->item);
+        workers_add(p->host.jobs, WORK_HEAL, &j->item);
     } else { /* better late than never */
         job_run(&here.item);
         dsdn_node_done(p->node, job, clock_ticks());
@@ -81,18 +85,18 @@ static void job_add(struct program *p, struct dsdn_node_job *job, struct dsdn_ca
 
 static bool address_of(void *self, const uint8_t node[32], char *out, size_t cap)
 {
-    const struct program *p = self;
-    return follower_address(&p->follower, node, out, cap);
+    const struct node_service *p = self;
+    return follower_address(&p->host.follower, node, out, cap);
 }
 
 static void fetch_take(void *self, const struct dsdn_client_out *out)
 {
-    struct program *p = self;
+    struct node_service *p = self;
     struct transfer *t = out->user;
     char hex[65];
     if (out->what == DSDN_CLIENT_EVIDENCE) {
         dsdn_hex_encode(out->node, 32, hex);
-        dsdn_line(&p->lines, DSDN_WARN, "transfer",
+        dsdn_line(&p->host.lines, DSDN_WARN, "transfer",
                   "node %.16s signed a leaf that is not the chunk's; the log hears of it", hex);
         dsdn_node_evidence(p->node, out->node, out->bytes.bytes, out->bytes.len);
         return;
@@ -107,13 +111,13 @@ static void fetch_take(void *self, const struct dsdn_client_out *out)
     } else if (out->what == DSDN_CLIENT_DONE) {
         t->used = false;
         dsdn_hex_encode(t->chunk, 32, hex);
-        dsdn_line(&p->lines, DSDN_DEBUG, "transfer", "chunk %.16s: %s", hex,
+        dsdn_line(&p->host.lines, DSDN_DEBUG, "transfer", "chunk %.16s: %s", hex,
                   out->code && out->error ? out->error->message : "fetched");
         dsdn_node_fetched(p->node, t->chunk, out->code, out->error, clock_ticks());
     }
 }
 
-static void fetch_begin(struct program *p, const struct dsdn_node_out *out)
+static void fetch_begin(struct node_service *p, const struct dsdn_node_out *out)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct transfer *t = p->transfers;
@@ -131,7 +135,7 @@ static void fetch_begin(struct program *p, const struct dsdn_node_out *out)
     if (rc) dsdn_node_fetched(p->node, t->chunk, rc, &why, clock_ticks());
 }
 
-static void fetch_stop(struct program *p, const uint8_t chunk[32])
+static void fetch_stop(struct node_service *p, const uint8_t chunk[32])
 {
     for (uint32_t i = 0; i < DSDN_NODE_FETCHES_MAX; i++)
         if (p->transfers[i].used && dsdn_equal32(p->transfers[i].chunk, chunk)) {
@@ -142,41 +146,19 @@ static void fetch_stop(struct program *p, const uint8_t chunk[32])
 
 /* ---- the loop's part ---- */
 
-static void take_notes(struct program *p)
-{
-    pthread_mutex_lock(&p->noting);
-    struct note *notes = p->notes, *next;
-    p->notes = NULL;
-    pthread_mutex_unlock(&p->noting);
-    for (; notes; notes = next) {
-        char hex[65];
-        next = notes->next;
-        dsdn_hex_encode(notes->hash, 32, hex);
-        if (notes->about == NOTE_LOST) {
-            dsdn_line(&p->lines, DSDN_WARN, "store", "a chunk is lost here and is fetched anew: %s",
-                      notes->why);
-            dsdn_node_lost(p->node, notes->hash);
-        } else if (notes->about == NOTE_FULL) {
-            dsdn_node_full(p->node, notes->hash, notes->why, clock_ticks());
-        } else {
-            dsdn_line(&p->lines, DSDN_DEBUG, "transfer", "chunk %.16s: brought by its owner", hex);
-            dsdn_node_stored(p->node, notes->hash);
-        }
-        free(notes);
-    }
-}
-
-static void say(struct program *p, struct dsdn_view bundle, uint64_t now_ms)
+static void say(struct node_service *p, struct dsdn_view bundle, uint64_t now_ms)
 {
     struct dsdn_node_counts counts;
     dsdn_node_counts(p->node, &counts);
-    post_say(&p->post, bundle, counts.playing != 0, now_ms);
+    post_say(&p->host.post, bundle, counts.playing != 0, now_ms);
 }
 
-void transfer_step(struct program *p)
+int node_transfer_step(void *self, struct dsdn_error *error)
 {
+    struct node_service *p = self;
     struct dsdn_carry_in in;
     struct dsdn_node_out out;
+    (void)error;
     while (dsdn_carry_next(p->carrier, &in)) {
         if (in.what == DSDN_CARRY_REQUEST) {
             request_take(p, &in); /* released when it is answered */
@@ -187,10 +169,8 @@ void transfer_step(struct program *p)
         p->taken = NULL;
         dsdn_carry_release(p->carrier, &in);
     }
-    workers_done(p->workers);
-    take_notes(p);
-    struct dsdn_node_view view = program_view(p);
-    while (p->caught_up && dsdn_node_next(p->node, &view, &out)) switch (out.what) {
+    struct dsdn_node_view view = node_view(p);
+    while (p->host.has_state && dsdn_node_next(p->node, &view, &out)) switch (out.what) {
         case DSDN_NODE_FETCH: fetch_begin(p, &out); break;
         case DSDN_NODE_STOP: fetch_stop(p, out.chunk); break;
         case DSDN_NODE_WORK: job_add(p, out.job, NULL); break;
@@ -201,25 +181,25 @@ void transfer_step(struct program *p)
         }
     compute_step(p);
     dsdn_exchange_step(&p->exchange, clock_ticks());
-}
-
-static void on_wake(void *self)
-{
-    struct program *p = self;
-    uv_async_send(&p->loop.wake);
+    return DSDN_OK;
 }
 
 static void on_stored(void *self, const uint8_t chunk[32])
 {
-    program_note(self, NOTE_STORED, chunk, "");
+    struct node_service *p = self;
+    char hex[65];
+    dsdn_hex_encode(chunk, 32, hex);
+    dsdn_line(&p->host.lines, DSDN_DEBUG, "transfer", "chunk %.16s: uploaded by its owner", hex);
+    dsdn_node_stored(p->node, chunk);
 }
 
 static void on_full(void *self, const uint8_t chunk[32], const char *why)
 {
-    program_note(self, NOTE_FULL, chunk, why);
+    struct node_service *p = self;
+    dsdn_node_full(p->node, chunk, why, clock_ticks());
 }
 
-int transfer_open(struct program *p, struct dsdn_error *error)
+int node_transfer_open(struct node_service *p, struct dsdn_error *error)
 {
     uint8_t seeds[2][32];
     if (getrandom(seeds, sizeof seeds, 0) != (ssize_t)sizeof seeds)
@@ -230,36 +210,27 @@ int transfer_open(struct program *p, struct dsdn_error *error)
     if (!p->door) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for requests");
     int rc = compute_open(p, error);
     if (rc) return rc;
-    p->results = dsdn_results_new(compute_dir(p), dsdn_door_store(p->door));
-    if (!p->results) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for requests");
-    struct dsdn_serve_options serve = {.genesis = p->follower.genesis.hash,
-                                       .key = &p->key,
-                                       .seed = seeds[0],
-                                       .store = dsdn_results_store(p->results)};
+    struct dsdn_serve_options serve = {.genesis = p->host.follower.genesis.hash, .key = &p->key, .seed = seeds[0]};
     struct dsdn_client_options client = {
-        .genesis = p->follower.genesis.hash, .key = &p->key, .seed = seeds[1]};
+        .genesis = p->host.follower.genesis.hash, .key = &p->key, .seed = seeds[1]};
     p->serve = dsdn_serve_new(&serve);
     p->exchange = (struct dsdn_exchange){
         .client = dsdn_client_new(&client), .address = address_of, .take = fetch_take, .self = p};
     if (!p->serve || !p->exchange.client)
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for transfers");
-    rc = workers_new((uint32_t)p->options->threads, on_wake, p, &p->workers, error);
-    if (!rc) rc = dsdn_carry_new(&(struct dsdn_carry_options){.idle_ms = 0}, &p->carrier, error);
-    if (!rc) rc = loop_watch(&p->loop, dsdn_carry_fd(p->carrier), error);
+    rc = dsdn_carry_new(&(struct dsdn_carry_options){.idle_ms = 0}, &p->carrier, error);
+    if (!rc) rc = loop_watch(&p->host.loop, dsdn_carry_fd(p->carrier), error);
     if (rc) return rc;
     p->exchange.carrier = p->carrier;
     return dsdn_carry_listen(p->carrier, p->options->listen, &p->port, error);
 }
 
-void transfer_close(struct program *p)
+void node_transfer_close(struct node_service *p)
 {
-    if (p->workers) workers_free(p->workers); /* before what they use */
-    p->workers = NULL;
-    loop_watch_end(&p->loop);
+    loop_watch_end(&p->host.loop);
     dsdn_carry_free(p->carrier);
     if (p->exchange.client) dsdn_client_free(p->exchange.client);
     compute_close(p); /* transfers end before the memory that they write */
     if (p->serve) dsdn_serve_free(p->serve);
-    dsdn_results_free(p->results);
     dsdn_door_free(p->door);
 }

@@ -1,6 +1,6 @@
 /* upkeep.c: what a node does now and then: look whether its disk is there and takes chunks, read these, end what lay for
  * its time, and find what is nobody's. */
-#include "services/node/program.h"
+#include "services/node/private.h"
 
 #include "roles/dsdn.h"
 
@@ -23,7 +23,7 @@ enum {
 
 struct disk_look {
     struct work_item item;
-    struct program *program;
+    struct node_service *program;
     struct dsdn_error error; /* code 0: it is there */
 };
 
@@ -35,7 +35,7 @@ static void look_run(struct work_item *item)
     uint8_t *id;
     size_t len;
     struct statvfs about;
-    if (options_path(l->program->options, "chunks/store.id", path, &l->error)) return;
+    if (node_path(l->program->options, "chunks/store.id", path, &l->error)) return;
     int rc = dsdn_io_read_file(&dsdn_io_system, path, 4096, &id, &len, &l->error);
     if (rc == DSDN_E_NOT_FOUND) dsdn_fail(&l->error, DSDN_E_IO, "the chunk store is gone: there is no %s", path);
     if (rc) return;
@@ -47,7 +47,7 @@ static void look_run(struct work_item *item)
 }
 
 /* A chunk that the log gives to this node and that does not fit. */
-static bool refused(const struct program *p, struct dsdn_error *why)
+static bool refused(const struct node_service *p, struct dsdn_error *why)
 {
     struct dsdn_node_trouble t;
     for (uint32_t at = 0; dsdn_node_trouble(p->node, &at, &t);)
@@ -59,7 +59,7 @@ static void look_done(struct work_item *item)
 {
     struct disk_look *l = (struct disk_look *)item;
     struct upkeep *u = &l->program->upkeep;
-    const struct dsdn_lines *lines = &l->program->lines;
+    const struct dsdn_lines *lines = &l->program->host.lines;
     u->looking = false;
     if (l->error.code)
         dsdn_trouble_on(lines, &u->disk, "store", l->error.message, "see whether the disk is mounted, and well");
@@ -73,7 +73,7 @@ static void look_done(struct work_item *item)
     free(l);
 }
 
-static void look_at_disk(struct program *p)
+static void look_at_disk(struct node_service *p)
 {
     struct upkeep *u = &p->upkeep;
     uint64_t now = clock_ticks();
@@ -83,14 +83,14 @@ static void look_at_disk(struct program *p)
     *l = (struct disk_look){.item = {.run = look_run, .done = look_done}, .program = p};
     u->look_ms = now + LOOK_MS;
     u->looking = true;
-    workers_add(p->workers, WORK_SCRUB, &l->item);
+    workers_add(p->host.jobs, WORK_SCRUB, &l->item);
 }
 
 /* ---- the chunks ---- */
 
 struct step {
     struct work_item item;
-    struct program *program;
+    struct node_service *program;
     uint64_t time_ms, budget; /* time of the log */
     uint64_t orphans_ms;      /* the same, or later: then younger ones are found too */
     bool tidy;
@@ -133,7 +133,7 @@ static void step_run(struct work_item *item)
     struct dsdn_chunks *store = s->program->store;
     s->code = dsdn_chunks_scrub(store, s->time_ms, s->budget, &s->scrubbed, &s->error);
     if (!s->code && s->tidy) s->code = dsdn_chunks_expire(store, s->time_ms, NULL, &s->error);
-    if (s->tidy) dsdn_door_tidy(s->program->door);
+    if (s->tidy) dsdn_door_tidy_run(s->program->door);
     if (!s->code && s->contents) s->code = drop_orphans(s);
 }
 
@@ -141,8 +141,9 @@ static void step_done(struct work_item *item)
 {
     struct step *s = (struct step *)item;
     struct upkeep *u = &s->program->upkeep;
-    const struct dsdn_lines *lines = &s->program->lines;
+    const struct dsdn_lines *lines = &s->program->host.lines;
     u->busy = false;
+    dsdn_door_tidy_end(s->program->door);
     u->read_cnt += s->scrubbed.cnt;
     u->read_bytes += s->scrubbed.bytes;
     u->lost_cnt += s->scrubbed.lost_cnt;
@@ -167,22 +168,22 @@ static void step_done(struct work_item *item)
     free(s);
 }
 
-void upkeep_all(struct program *p)
+void upkeep_all(struct node_service *p)
 {
     p->upkeep.all = p->upkeep.sweep = true;
 }
 
-void upkeep_step(struct program *p)
+void upkeep_step(struct node_service *p)
 {
     struct upkeep *u = &p->upkeep;
     uint64_t now = clock_ticks();
     look_at_disk(p);
     bool tidy = now >= u->next_ms;
     bool sweep = u->sweep || (tidy && !u->all && now >= u->orphans_ms);
-    if (u->busy || !p->caught_up || (!tidy && !u->all)) return;
+    if (u->busy || p->host.phase == HOST_CATCHING_UP || !p->host.has_state || (!tidy && !u->all)) return;
     struct step *s = calloc(1, sizeof *s);
     if (!s) return;
-    const struct dsdn_state *state = follower_state(&p->follower);
+    const struct dsdn_state *state = host_state(&p->host);
     uint64_t log_ms = dsdn_head(state)->time_ms;
     /* Later than whatever was read before, though the time of the log may have stood still. */
     if (u->sweep) u->all_ms = (log_ms > u->all_ms ? log_ms : u->all_ms) + 1;
@@ -201,9 +202,10 @@ void upkeep_step(struct program *p)
         u->sweep = false;
     }
     if (tidy) {
+        dsdn_door_tidy_begin(p->door, state);
         u->last_ms = now;
         u->next_ms = now + STEP_MS;
     }
     u->busy = true;
-    workers_add(p->workers, WORK_SCRUB, &s->item);
+    workers_add(p->host.jobs, WORK_SCRUB, &s->item);
 }

@@ -5,7 +5,7 @@
 #include "roles/storage/queries.h"
 #include "sinks/node/node.h"
 
-#include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* A chunk that the log has not given to this node yet. */
@@ -15,30 +15,25 @@ struct promise {
     bool moves;          /* something was brought since the last tidy */
     bool whole;          /* it is stored */
     bool declared;       /* the log had it once */
-    bool signs;          /* as in struct entry */
+    bool signs;          /* as in struct dsdn_door_entry */
     uint64_t since_ms;   /* of the log */
+};
+
+/* The file of a promise that has ended. */
+struct leftover {
+    uint8_t content[32];
+    bool goes; /* its owner wants it gone */
 };
 
 struct dsdn_door {
     struct dsdn_door_options options;
     uint8_t node[32];
-    struct dsdn_transfer_store store;
-    pthread_rwlock_t lock; /* of the state */
-    const struct dsdn_state *state;
-    pthread_mutex_t promising; /* taken inside `lock`, never around it */
     struct promise *promises;
     uint32_t promise_cnt;
-    uint64_t came; /* bytes, of all promises */
-};
-
-/* What a request needs to know about a chunk. */
-struct entry {
-    uint8_t content[32], root[32];
-    uint32_t size;
-    bool known; /* the log has it */
-    bool given; /* the log gives it to this node */
-    bool goes;  /* its owner wants it gone */
-    bool signs; /* its leaves are served with a signature: see door.h */
+    uint64_t came;         /* bytes, of all promises */
+    struct leftover *left; /* between dsdn_door_tidy_begin and dsdn_door_tidy_end */
+    uint32_t left_cnt;
+    uint64_t left_ms; /* time of the log */
 };
 
 /* ---- looking up ---- */
@@ -50,11 +45,10 @@ static struct promise *promise_of(const struct dsdn_door *g, const uint8_t chunk
     return NULL;
 }
 
-static void find(struct dsdn_door *g, const uint8_t chunk[32], struct entry *e)
+static void find(const struct dsdn_door *g, const struct dsdn_state *s, const uint8_t chunk[32], struct dsdn_door_entry *e)
 {
-    const struct dsdn_state *s = g->state;
     uint32_t row = dsdn_chunk_find(s, chunk), me = dsdn_node_find(s, g->node);
-    *e = (struct entry){.known = row != DSDN_NO_ROW};
+    *e = (struct dsdn_door_entry){.known = row != DSDN_NO_ROW};
     if (!e->known) return;
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
     memcpy(e->content, dsdn_chunk_content(k), 32);
@@ -67,14 +61,11 @@ static void find(struct dsdn_door *g, const uint8_t chunk[32], struct entry *e)
 }
 
 /* Describes a chunk that may be read or written here, from the log or from a promise.  NOT_FOUND otherwise. */
-static int describe(struct dsdn_door *g, const uint8_t chunk[32], struct entry *e)
+static int describe(const struct dsdn_door *g, const struct dsdn_state *s, const uint8_t chunk[32], struct dsdn_door_entry *e)
 {
-    pthread_rwlock_rdlock(&g->lock);
-    find(g, chunk, e);
-    pthread_rwlock_unlock(&g->lock);
+    find(g, s, chunk, e);
     if (e->goes) return DSDN_E_NOT_FOUND;
     if (e->known) return DSDN_OK;
-    pthread_mutex_lock(&g->promising);
     const struct promise *p = promise_of(g, chunk);
     if (p) {
         memcpy(e->content, p->content, 32);
@@ -82,35 +73,35 @@ static int describe(struct dsdn_door *g, const uint8_t chunk[32], struct entry *
         e->size = p->size;
         e->signs = p->signs;
     }
-    pthread_mutex_unlock(&g->promising);
     return p ? DSDN_OK : DSDN_E_NOT_FOUND;
 }
 
 /* The store finds a file by its content hash, and anybody can declare that hash with another size or root.  Returns the
  * file's leaf hashes if the file is the declared chunk, and NOT_FOUND if it is not. */
-static int matching_leaves(struct dsdn_door *g, const struct entry *e, uint8_t (*hashes)[32], uint32_t *cnt)
+static int matching_leaves(const struct dsdn_door_visit *v, uint8_t (*hashes)[32], uint32_t *cnt)
 {
+    const struct dsdn_door_entry *e = &v->entry;
     struct dsdn_chunk_have file;
     uint8_t root[32];
-    int rc = dsdn_chunks_have(g->options.store, e->content, &file, NULL);
+    int rc = dsdn_chunks_have(v->chunks, e->content, &file, NULL);
     if (!rc && file.size != e->size) rc = DSDN_E_NOT_FOUND;
-    if (!rc) rc = dsdn_chunks_leaves(g->options.store, e->content, hashes, cnt, NULL);
+    if (!rc) rc = dsdn_chunks_leaves(v->chunks, e->content, hashes, cnt, NULL);
     if (rc) return rc;
     if (*cnt != dsdn_leaves(e->size)) return DSDN_E_NOT_FOUND; /* replaced between the two calls */
     dsdn_leaves_root(hashes[0], *cnt, root);
     return dsdn_equal32(root, e->root) ? DSDN_OK : DSDN_E_NOT_FOUND;
 }
 
-/* ---- reading ---- */
+/* ---- on a worker ---- */
 
 static int door_have(void *self, const uint8_t chunk[32], struct dsdn_have *have)
 {
-    struct dsdn_door *g = self;
+    const struct dsdn_door_visit *v = self;
     struct dsdn_chunk_have there;
-    struct entry e;
-    if (describe(g, chunk, &e)) return DSDN_OK; /* absent */
-    int rc = dsdn_chunks_have(g->options.store, e.content, &there, NULL);
-    if (rc || there.place == DSDN_CHUNK_ABSENT || there.size != e.size) return rc;
+    (void)chunk;
+    if (v->refusal) return DSDN_OK; /* absent */
+    int rc = dsdn_chunks_have(v->chunks, v->entry.content, &there, NULL);
+    if (rc || there.place == DSDN_CHUNK_ABSENT || there.size != v->entry.size) return rc;
     have->place = there.place == DSDN_CHUNK_STORED ? DSDN_HAVE_STORED : DSDN_HAVE_STAGED;
     have->size = there.size;
     memcpy(have->there, there.there, sizeof have->there);
@@ -119,33 +110,75 @@ static int door_have(void *self, const uint8_t chunk[32], struct dsdn_have *have
 
 static int door_leaves(void *self, const uint8_t chunk[32], uint8_t (*hashes)[32], uint32_t *cnt)
 {
-    struct dsdn_door *g = self;
-    struct entry e;
-    int rc = describe(g, chunk, &e);
-    return rc ? rc : matching_leaves(g, &e, hashes, cnt);
+    const struct dsdn_door_visit *v = self;
+    (void)chunk;
+    return v->refusal ? v->refusal : matching_leaves(v, hashes, cnt);
 }
 
 /* The hash to sign comes from leaves that fold to the declared root, whatever the disk returns. */
 static int door_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, uint32_t *len,
                      uint8_t hash[32])
 {
-    struct dsdn_door *g = self;
-    struct entry e;
+    const struct dsdn_door_visit *v = self;
     uint8_t hashes[DSDN_LEAVES_MAX][32];
     size_t got;
     uint32_t cnt;
-    int rc = describe(g, chunk, &e);
-    if (!rc) rc = dsdn_chunks_read(g->options.store, e.content, leaf, bytes, &got, NULL);
-    if (!rc) rc = matching_leaves(g, &e, hashes, &cnt);
+    int rc = v->refusal;
+    (void)chunk;
+    if (!rc) rc = dsdn_chunks_read(v->chunks, v->entry.content, leaf, bytes, &got, NULL);
+    if (!rc) rc = matching_leaves(v, hashes, &cnt);
     if (rc) return rc;
     if (leaf >= cnt) return DSDN_E_NOT_FOUND;
     memset(hash, 0, 32);
-    if (e.signs) memcpy(hash, hashes[leaf], 32);
+    if (v->entry.signs) memcpy(hash, hashes[leaf], 32);
     *len = (uint32_t)got;
     return DSDN_OK;
 }
 
-/* ---- writing ---- */
+static int door_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32],
+                      const struct dsdn_offer *offer, const uint8_t root[32], struct dsdn_have *have)
+{
+    struct dsdn_door_visit *v = self;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    enum dsdn_chunk_place place;
+    bool given = v->entry.given;
+    (void)peer;
+    if (v->refusal) return v->refusal;
+    int rc = (given ? dsdn_chunks_reserve : dsdn_chunks_expect)(v->chunks, offer->content, offer->size, root, v->time_ms,
+                                                                &place, &why);
+    if (rc == DSDN_E_NO_SPACE && given) (void)snprintf(v->full, sizeof v->full, "%.255s", why.message);
+    /* The log vouches for this one, and for none that was offered before with other leaves. */
+    if (rc == DSDN_E_USAGE && given && !dsdn_chunks_abandon(v->chunks, offer->content, NULL))
+        rc = dsdn_chunks_reserve(v->chunks, offer->content, offer->size, root, v->time_ms, &place, NULL);
+    if (!rc && place == DSDN_CHUNK_STAGED)
+        rc = dsdn_chunks_give_leaves(v->chunks, offer->content, offer->hashes, dsdn_leaves(offer->size), NULL);
+    return rc ? rc : door_have(v, chunk, have);
+}
+
+/* Whatever was offered is known by its leaf hashes: nobody can write anything else. */
+static int door_put(void *self, const uint8_t peer[32], const uint8_t chunk[32], uint32_t leaf,
+                    const uint8_t *bytes, uint32_t len)
+{
+    struct dsdn_door_visit *v = self;
+    (void)peer, (void)chunk;
+    int rc = v->refusal ? v->refusal : dsdn_chunks_put(v->chunks, v->entry.content, leaf, bytes, len, NULL, NULL);
+    if (!rc) v->received = len;
+    return rc;
+}
+
+static int door_commit(void *self, const uint8_t peer[32], const uint8_t chunk[32])
+{
+    struct dsdn_door_visit *v = self;
+    uint8_t hashes[DSDN_LEAVES_MAX][32];
+    uint32_t cnt;
+    (void)peer, (void)chunk;
+    int rc = v->refusal ? v->refusal : dsdn_chunks_commit(v->chunks, v->entry.content, 1, v->time_ms, NULL, NULL);
+    if (!rc) rc = matching_leaves(v, hashes, &cnt);
+    v->stored = !rc;
+    return rc;
+}
+
+/* ---- on the loop: uploads ---- */
 
 static bool planned(const struct dsdn_placement *plan, uint32_t node)
 {
@@ -156,10 +189,9 @@ static bool planned(const struct dsdn_placement *plan, uint32_t node)
 
 /* Will the log give the chunk to this node, and is `peer` its owner?  Before the object is declared nobody
  * knows how many replicas it wants: then the largest plan counts. */
-static bool awaited(const struct dsdn_door *g, const uint8_t peer[32], const uint8_t chunk[32],
+static bool awaited(const struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const uint8_t chunk[32],
                     const struct dsdn_offer *offer, const uint8_t root[32])
 {
-    const struct dsdn_state *s = g->state;
     uint32_t row = dsdn_chunk_find(s, chunk), me = dsdn_node_find(s, g->node);
     uint64_t time_ms = dsdn_head(s)->time_ms;
     struct dsdn_placement plan = {.cnt = 0};
@@ -186,19 +218,17 @@ static void promise_end(struct dsdn_door *g, struct promise *p)
     *p = g->promises[--g->promise_cnt];
 }
 
-/* Promises that the log has kept count no more.  With the state at hand. */
-static void promises_kept(struct dsdn_door *g)
+/* Promises that the log has kept count no more. */
+static void promises_kept(struct dsdn_door *g, const struct dsdn_state *s)
 {
-    pthread_mutex_lock(&g->promising);
     for (uint32_t i = 0; i < g->promise_cnt;) {
-        struct entry e;
-        find(g, g->promises[i].chunk, &e);
+        struct dsdn_door_entry e;
+        find(g, s, g->promises[i].chunk, &e);
         if (e.given)
             promise_end(g, &g->promises[i]);
         else
             i++;
     }
-    pthread_mutex_unlock(&g->promising);
 }
 
 /* Keeps a place for a chunk that may come; AGAIN when too much is promised. */
@@ -208,7 +238,6 @@ static int promise(struct dsdn_door *g, const uint8_t peer[32], const uint8_t ch
     uint64_t owners = offer->size;
     uint32_t places = 0;
     int rc = DSDN_OK;
-    pthread_mutex_lock(&g->promising);
     if (!promise_of(g, chunk)) {
         for (uint32_t i = 0; i < g->promise_cnt; i++)
             if (dsdn_equal32(g->promises[i].owner, peer)) {
@@ -228,23 +257,19 @@ static int promise(struct dsdn_door *g, const uint8_t peer[32], const uint8_t ch
             p->signs = dsdn_offer_owned(peer, chunk, offer, root);
         }
     }
-    pthread_mutex_unlock(&g->promising);
     return rc;
 }
 
 /* Offers count as what was brought of them, so all together may still bring too much: AGAIN. */
 static int promise_fits(struct dsdn_door *g, const uint8_t chunk[32], uint32_t len)
 {
-    pthread_mutex_lock(&g->promising);
     bool full = g->came + len > DSDN_PROMISED_BYTES && promise_of(g, chunk);
-    pthread_mutex_unlock(&g->promising);
     return full ? DSDN_E_AGAIN : DSDN_OK;
 }
 
 /* What was brought of a promise; of what the log has given there is none. */
 static void promise_came(struct dsdn_door *g, const uint8_t chunk[32], uint32_t len, bool whole)
 {
-    pthread_mutex_lock(&g->promising);
     struct promise *p = promise_of(g, chunk);
     if (p) {
         if (len > p->size - p->came) len = p->size - p->came; /* a leaf came twice */
@@ -253,72 +278,32 @@ static void promise_came(struct dsdn_door *g, const uint8_t chunk[32], uint32_t 
         p->moves = true;
         p->whole |= whole;
     }
-    pthread_mutex_unlock(&g->promising);
 }
 
-static int door_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32],
-                      const struct dsdn_offer *offer, const uint8_t root[32], struct dsdn_have *have)
+static bool being_dropped(const struct dsdn_door *g, const uint8_t content[32])
 {
-    struct dsdn_door *g = self;
-    struct entry e;
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    enum dsdn_chunk_place place;
-    pthread_rwlock_rdlock(&g->lock);
-    find(g, chunk, &e);
-    uint64_t time_ms = dsdn_head(g->state)->time_ms;
-    bool wanted = !e.goes && (e.given || awaited(g, peer, chunk, offer, root));
+    for (uint32_t i = 0; i < g->left_cnt; i++)
+        if (dsdn_equal32(g->left[i].content, content)) return true;
+    return false;
+}
+
+static int judge_offer(struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const uint8_t chunk[32],
+                       const struct dsdn_offer *offer)
+{
+    struct dsdn_door_entry e;
+    uint8_t root[32];
+    uint64_t time_ms = dsdn_head(s)->time_ms;
+    dsdn_leaves_root(offer->hashes, dsdn_leaves(offer->size), root);
+    find(g, s, chunk, &e);
+    bool wanted = !e.goes && (e.given || awaited(g, s, peer, chunk, offer, root));
     bool alike = !e.known || (e.size == offer->size && dsdn_equal32(e.root, root) && dsdn_equal32(e.content, offer->content));
     int rc = !wanted ? DSDN_E_AUTHORITY : !alike ? DSDN_E_PROOF : DSDN_OK;
+    if (!rc && being_dropped(g, offer->content)) return DSDN_E_AGAIN;
     if (!rc && !e.given && (rc = promise(g, peer, chunk, offer, root, time_ms)) == DSDN_E_AGAIN) {
-        promises_kept(g);
+        promises_kept(g, s);
         rc = promise(g, peer, chunk, offer, root, time_ms);
     }
-    pthread_rwlock_unlock(&g->lock);
-    if (!rc)
-        rc = (e.given ? dsdn_chunks_reserve : dsdn_chunks_expect)(g->options.store, offer->content,
-                                                                  offer->size, root, time_ms, &place, &why);
-    if (rc == DSDN_E_NO_SPACE && e.given && g->options.full) g->options.full(g->options.self, chunk, why.message);
-    /* The log vouches for this one, and for none that was offered before with other leaves. */
-    if (rc == DSDN_E_USAGE && e.given && !dsdn_chunks_abandon(g->options.store, offer->content, NULL))
-        rc = dsdn_chunks_reserve(g->options.store, offer->content, offer->size, root, time_ms, &place, NULL);
-    if (!rc && place == DSDN_CHUNK_STAGED)
-        rc = dsdn_chunks_give_leaves(g->options.store, offer->content, offer->hashes,
-                                     dsdn_leaves(offer->size), NULL);
-    return rc ? rc : door_have(g, chunk, have);
-}
-
-/* Whatever was offered is known by its leaf hashes: nobody can write anything else. */
-static int door_put(void *self, const uint8_t peer[32], const uint8_t chunk[32], uint32_t leaf,
-                    const uint8_t *bytes, uint32_t len)
-{
-    struct dsdn_door *g = self;
-    struct entry e;
-    (void)peer;
-    int rc = describe(g, chunk, &e);
-    if (!rc) rc = promise_fits(g, chunk, len);
-    if (!rc) rc = dsdn_chunks_put(g->options.store, e.content, leaf, bytes, len, NULL, NULL);
-    if (!rc) promise_came(g, chunk, len, false);
     return rc;
-}
-
-static int door_commit(void *self, const uint8_t peer[32], const uint8_t chunk[32])
-{
-    struct dsdn_door *g = self;
-    struct entry e;
-    uint8_t hashes[DSDN_LEAVES_MAX][32];
-    uint32_t cnt;
-    (void)peer;
-    int rc = describe(g, chunk, &e);
-    if (rc) return rc;
-    pthread_rwlock_rdlock(&g->lock);
-    uint64_t time_ms = dsdn_head(g->state)->time_ms;
-    pthread_rwlock_unlock(&g->lock);
-    rc = dsdn_chunks_commit(g->options.store, e.content, 1, time_ms, NULL, NULL);
-    if (!rc) rc = matching_leaves(g, &e, hashes, &cnt);
-    if (rc) return rc;
-    promise_came(g, chunk, 0, true);
-    if (g->options.stored) g->options.stored(g->options.self, chunk);
-    return DSDN_OK;
 }
 
 /* ---- the door ---- */
@@ -333,51 +318,37 @@ struct dsdn_door *dsdn_door_new(const struct dsdn_door_options *options)
     }
     g->options = *options;
     memcpy(g->node, options->node, 32);
-    g->store =
-        (struct dsdn_transfer_store){g, door_have, door_leaves, door_read, door_offer, door_put, door_commit};
-    pthread_mutex_init(&g->promising, NULL);
-    pthread_rwlockattr_t attributes; /* many readers may not keep the log waiting */
-    pthread_rwlockattr_init(&attributes);
-    pthread_rwlockattr_setkind_np(&attributes, PTHREAD_RWLOCK_PREFER_WRITER_NONRECURSIVE_NP);
-    pthread_rwlock_init(&g->lock, &attributes);
-    pthread_rwlockattr_destroy(&attributes);
-    pthread_rwlock_wrlock(&g->lock);
     return g;
 }
 
 void dsdn_door_free(struct dsdn_door *g)
 {
     if (!g) return;
-    if (!g->state) pthread_rwlock_unlock(&g->lock);
-    pthread_rwlock_destroy(&g->lock);
-    pthread_mutex_destroy(&g->promising);
+    free(g->left);
     free(g->promises);
     free(g);
 }
 
-void dsdn_door_shut(struct dsdn_door *g)
+void dsdn_door_enter(struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const struct dsdn_ask *ask,
+                     struct dsdn_door_visit *v)
 {
-    pthread_rwlock_wrlock(&g->lock);
-    g->state = NULL;
+    *v = (struct dsdn_door_visit){.store = {v, door_have, door_leaves, door_read, door_offer, door_put, door_commit},
+                                  .chunks = g->options.store,
+                                  .time_ms = dsdn_head(s)->time_ms};
+    memcpy(v->chunk, ask->chunk, 32);
+    if (ask->kind == DSDN_ASK_OFFER) v->refusal = judge_offer(g, s, peer, ask->chunk, &ask->offer);
+    if (!v->refusal) v->refusal = describe(g, s, ask->chunk, &v->entry);
+    if (!v->refusal && ask->kind == DSDN_ASK_PUT) v->refusal = promise_fits(g, ask->chunk, (uint32_t)ask->bytes.len);
 }
 
-void dsdn_door_open(struct dsdn_door *g, const struct dsdn_state *s)
+void dsdn_door_leave(struct dsdn_door *g, const struct dsdn_door_visit *v)
 {
-    g->state = s;
-    pthread_rwlock_unlock(&g->lock);
+    if (v->received || v->stored) promise_came(g, v->chunk, v->received, v->stored);
+    if (v->stored && g->options.stored) g->options.stored(g->options.self, v->chunk);
+    if (*v->full && g->options.full) g->options.full(g->options.self, v->chunk, v->full);
 }
 
-/* Contents that a promise which ended has left, and what the node has to hold. */
-struct leavings {
-    struct {
-        uint8_t content[32];
-        bool goes; /* its owner wants it gone */
-    } * left;
-    uint32_t cnt;
-    uint8_t *held; /* sorted; NULL: no memory, or nobody asks */
-    uint32_t held_cnt;
-    uint64_t time_ms;
-};
+/* ---- tidying ---- */
 
 static int by_bytes(const void *a, const void *b)
 {
@@ -385,18 +356,14 @@ static int by_bytes(const void *a, const void *b)
 }
 
 /* Ends the promises that the log has kept, those that nobody brings, and those that are too old. */
-static void end_promises(struct dsdn_door *g, struct leavings *l)
+static void end_promises(struct dsdn_door *g, const struct dsdn_state *s)
 {
-    pthread_rwlock_rdlock(&g->lock);
-    pthread_mutex_lock(&g->promising);
-    l->time_ms = dsdn_head(g->state)->time_ms;
     for (uint32_t i = 0; i < g->promise_cnt;) {
         struct promise *p = &g->promises[i];
-        struct entry e;
-        find(g, p->chunk, &e);
+        struct dsdn_door_entry e;
+        find(g, s, p->chunk, &e);
         bool goes = e.goes || (p->declared && !e.known);
-        bool stays =
-            !e.given && !goes && (p->whole || p->moves) && l->time_ms < p->since_ms + DSDN_PROMISED_MS;
+        bool stays = !e.given && !goes && (p->whole || p->moves) && g->left_ms < p->since_ms + DSDN_PROMISED_MS;
         p->moves = false;
         p->declared |= e.known;
         if (stays) {
@@ -404,42 +371,47 @@ static void end_promises(struct dsdn_door *g, struct leavings *l)
             continue;
         }
         if (!e.given) {
-            memcpy(l->left[l->cnt].content, p->content, 32);
-            l->left[l->cnt++].goes = goes;
+            memcpy(g->left[g->left_cnt].content, p->content, 32);
+            g->left[g->left_cnt++].goes = goes;
         }
         promise_end(g, p);
     }
-    pthread_mutex_unlock(&g->promising);
-    if (l->cnt) l->held = dsdn_node_contents(g->state, g->node, &l->held_cnt);
-    pthread_rwlock_unlock(&g->lock);
 }
 
-static bool promised(struct dsdn_door *g, const uint8_t content[32])
+static bool promised(const struct dsdn_door *g, const uint8_t content[32])
 {
-    bool is = false;
-    pthread_mutex_lock(&g->promising);
-    for (uint32_t i = 0; i < g->promise_cnt && !is; i++) is = dsdn_equal32(g->promises[i].content, content);
-    pthread_mutex_unlock(&g->promising);
-    return is;
+    for (uint32_t i = 0; i < g->promise_cnt; i++)
+        if (dsdn_equal32(g->promises[i].content, content)) return true;
+    return false;
 }
 
-void dsdn_door_tidy(struct dsdn_door *g)
+void dsdn_door_tidy_begin(struct dsdn_door *g, const struct dsdn_state *s)
 {
-    struct leavings l = {.left = malloc(DSDN_PROMISES * sizeof *l.left)};
-    if (!l.left) return; /* next time */
-    end_promises(g, &l);
-    for (uint32_t i = 0; l.held && i < l.cnt; i++) {
-        const uint8_t *content = l.left[i].content;
-        if (promised(g, content) || bsearch(content, l.held, l.held_cnt, 32, by_bytes)) continue;
-        /* To the trash: should the log give the node these bytes just now they are taken back. */
-        (void)dsdn_chunks_drop(g->options.store, content, l.left[i].goes ? DSDN_DROP_PURGE : DSDN_DROP_TRASH,
-                               l.time_ms, NULL);
+    uint32_t held_cnt = 0, cnt = 0;
+    if (!g->promise_cnt || !(g->left = malloc(g->promise_cnt * sizeof *g->left))) return; /* next time */
+    g->left_ms = dsdn_head(s)->time_ms;
+    end_promises(g, s);
+    uint8_t *held = g->left_cnt ? dsdn_node_contents(s, g->node, &held_cnt) : NULL;
+    for (uint32_t i = 0; held && i < g->left_cnt; i++) {
+        const uint8_t *content = g->left[i].content;
+        if (promised(g, content) || bsearch(content, held, held_cnt, 32, by_bytes)) continue;
+        g->left[cnt++] = g->left[i];
     }
-    free(l.held);
-    free(l.left);
+    g->left_cnt = cnt;
+    free(held);
 }
 
-const struct dsdn_transfer_store *dsdn_door_store(const struct dsdn_door *g)
+/* To the trash: should the log give the node these bytes just now they are taken back. */
+void dsdn_door_tidy_run(const struct dsdn_door *g)
 {
-    return &g->store;
+    for (uint32_t i = 0; i < g->left_cnt; i++)
+        (void)dsdn_chunks_drop(g->options.store, g->left[i].content, g->left[i].goes ? DSDN_DROP_PURGE : DSDN_DROP_TRASH,
+                               g->left_ms, NULL);
+}
+
+void dsdn_door_tidy_end(struct dsdn_door *g)
+{
+    free(g->left);
+    g->left = NULL;
+    g->left_cnt = 0;
 }

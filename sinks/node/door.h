@@ -14,8 +14,12 @@
  * a file with the declared size and root, and it is signed only if the node holds or was promised the chunk, the chunk's key
  * fixes its tree (protocol 2.0.0), and the log counts its leaves as transfers do.  Other leaves are served unsigned.
  *
- * The server's functions may run on any thread.  Between dsdn_door_shut and dsdn_door_open they wait: the
- * state is changing. */
+ * The door belongs to the loop thread and has no locks.  A request is judged there, and the worker that serves it gets a copy
+ * of what the state says about its chunk:
+ *
+ *     loop      dsdn_door_enter     looks the chunk up, and decides about an offer
+ *     worker    visit.store         disk and hashes only
+ *     loop      dsdn_door_leave     counts what was uploaded, and reports it */
 #ifndef DSDN_SINKS_NODE_DOOR_H
 #define DSDN_SINKS_NODE_DOOR_H
 
@@ -34,29 +38,52 @@ struct dsdn_door;
 struct dsdn_door_options {
     const uint8_t *node;       /* 32 bytes: whose door it is; copied */
     struct dsdn_chunks *store; /* outlives the door */
-    /* A chunk (key of its row) was brought and is stored.  Called on the thread that stored it; may be NULL.
-     */
+    /* Called by dsdn_door_leave when a chunk (key of its row) was uploaded and is stored; may be NULL. */
     void (*stored)(void *self, const uint8_t chunk[32]);
     /* One that the log gives to this node was offered, and the store has no room for it.  The same. */
     void (*full)(void *self, const uint8_t chunk[32], const char *why);
     void *self;
 };
 
-/* dsdn_door_new: NULL without memory.  It is shut. */
+/* What a request needs to know about a chunk. */
+struct dsdn_door_entry {
+    uint8_t content[32], root[32];
+    uint32_t size;
+    bool known; /* the log has it */
+    bool given; /* the log gives it to this node */
+    bool goes;  /* its owner wants it gone */
+    bool signs; /* its leaves are served with a signature */
+};
+
+/* One request.  It must not move between dsdn_door_enter and dsdn_door_leave. */
+struct dsdn_door_visit {
+    struct dsdn_transfer_store store; /* serves this request only, on any thread */
+    struct dsdn_chunks *chunks;
+    uint8_t chunk[32];
+    struct dsdn_door_entry entry;
+    uint64_t time_ms; /* of the log */
+    int refusal;      /* 0, or the error that the request gets */
+    /* Written by the worker. */
+    uint32_t received; /* bytes */
+    bool stored;
+    char full[256]; /* why there is no space for an assigned chunk; "": there is */
+};
+
+/* dsdn_door_new: NULL without memory. */
 struct dsdn_door *dsdn_door_new(const struct dsdn_door_options *options);
 /* No request is under way any more. */
 void dsdn_door_free(struct dsdn_door *g);
 
-/* One thread shuts and opens.  The state does not change until the door is shut again. */
-void dsdn_door_shut(struct dsdn_door *g);
-void dsdn_door_open(struct dsdn_door *g, const struct dsdn_state *s);
+/* ask: a request about a chunk, from the authenticated `peer`. */
+void dsdn_door_enter(struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const struct dsdn_ask *ask,
+                     struct dsdn_door_visit *visit);
+void dsdn_door_leave(struct dsdn_door *g, const struct dsdn_door_visit *visit);
 
-/* dsdn_door_tidy ends promises that the log has kept, that are too old, or of which nothing came since the
- * call before; what was brought for the last two goes to the trash, or for ever when its owner deleted it.
- * Waits for the disk.  Once a minute. */
-void dsdn_door_tidy(struct dsdn_door *g);
-
-/* For dsdn_serve_new. */
-const struct dsdn_transfer_store *dsdn_door_store(const struct dsdn_door *g);
+/* Once a minute.  dsdn_door_tidy_begin ends promises that the log has kept, that are too old, or that have received nothing
+ * since the previous call.  dsdn_door_tidy_run, on any thread, moves the files of the last two kinds to the trash, or purges
+ * them if their owner deleted them.  Until dsdn_door_tidy_end, offers of the same contents are answered with AGAIN. */
+void dsdn_door_tidy_begin(struct dsdn_door *g, const struct dsdn_state *s);
+void dsdn_door_tidy_run(const struct dsdn_door *g);
+void dsdn_door_tidy_end(struct dsdn_door *g);
 
 #endif

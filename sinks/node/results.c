@@ -7,12 +7,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-struct dsdn_results {
-    char dir[4096];
-    const struct dsdn_transfer_store *chunks;
-    struct dsdn_transfer_store store;
-};
-
 /* ---- files ---- */
 
 static const uint8_t *byte_at(struct dsdn_view head, struct dsdn_view body, size_t at)
@@ -125,23 +119,8 @@ static int results_commit(void *self, const uint8_t peer[32], const uint8_t chun
     return r->chunks->commit(r->chunks->self, peer, chunk);
 }
 
-struct dsdn_results *dsdn_results_new(const char *dir, const struct dsdn_transfer_store *chunks)
+void dsdn_results_init(struct dsdn_results *r, const char *dir, const struct dsdn_transfer_store *chunks)
 {
-    struct dsdn_results *r = calloc(1, sizeof *r);
-    if (!r) return NULL;
-    snprintf(r->dir, sizeof r->dir, "%s", dir);
-    r->chunks = chunks;
-    r->store = (struct dsdn_transfer_store){
-        r, results_have, results_leaves, results_read, results_offer, results_put, results_commit};
-    return r;
-}
-
-void dsdn_results_free(struct dsdn_results *r)
-{
-    free(r);
-}
-
-const struct dsdn_transfer_store *dsdn_results_store(const struct dsdn_results *r)
-{
-    return &r->store;
+    *r = (struct dsdn_results){
+        {r, results_have, results_leaves, results_read, results_offer, results_put, results_commit}, dir, chunks};
 }

@@ -16,12 +16,14 @@
 int dsdn_result_write(const char *path, struct dsdn_view head, struct dsdn_view body,
                       struct dsdn_error *error);
 
-struct dsdn_results;
+struct dsdn_results {
+    struct dsdn_transfer_store store;
+    const char *dir;
+    const struct dsdn_transfer_store *chunks;
+};
 
-/* dsdn_results_new: a store that has what `chunks` has, and the results in dir.  Both outlive it; NULL
- * without memory.  Its functions may run on any thread, and files may come and go. */
-struct dsdn_results *dsdn_results_new(const char *dir, const struct dsdn_transfer_store *chunks);
-void dsdn_results_free(struct dsdn_results *r);
-const struct dsdn_transfer_store *dsdn_results_store(const struct dsdn_results *r);
+/* dsdn_results_init makes r->store a store that has what `chunks` has, and the results in dir.  Both outlive it.  Its
+ * functions may run on any thread, and files may come and go. */
+void dsdn_results_init(struct dsdn_results *r, const char *dir, const struct dsdn_transfer_store *chunks);
 
 #endif

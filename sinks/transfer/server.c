@@ -117,6 +117,7 @@ bool dsdn_serve_take(struct dsdn_serve *s, const uint8_t *frame, size_t len, uin
                      struct dsdn_job *job)
 {
     memset(job, 0, sizeof *job);
+    job->store = s->store;
     job->status = admit(s, frame, len, from, now_ms, job);
     s->counts.requests++;
     s->counts.busy += job->status == DSDN_STATUS_BUSY;
@@ -146,7 +147,7 @@ struct work {
 /* A leaf that turned out damaged is one that the node does not have. */
 static int read_leaf(struct work *w, uint32_t leaf, uint8_t *bytes, uint32_t *len)
 {
-    int rc = w->s->store->read(w->s->store->self, w->ask->chunk, leaf, bytes, len, w->served);
+    int rc = w->job->store->read(w->job->store->self, w->ask->chunk, leaf, bytes, len, w->served);
     return rc == DSDN_E_CHECKSUM ? DSDN_E_NOT_FOUND : rc;
 }
 
@@ -170,7 +171,7 @@ static int get(struct work *w)
 static int leaves(struct work *w, uint32_t *cnt)
 {
     *cnt = 0;
-    int rc = w->s->store->leaves(w->s->store->self, w->ask->chunk, w->hashes, cnt);
+    int rc = w->job->store->leaves(w->job->store->self, w->ask->chunk, w->hashes, cnt);
     return rc ? rc : *cnt ? 0 : DSDN_E_NOT_FOUND;
 }
 
@@ -178,7 +179,7 @@ static int challenge(struct work *w)
 {
     struct dsdn_have have = {.place = DSDN_HAVE_ABSENT};
     uint32_t cnt, len = 0;
-    int rc = w->s->store->have(w->s->store->self, w->ask->chunk, &have);
+    int rc = w->job->store->have(w->job->store->self, w->ask->chunk, &have);
     if (rc) return rc;
     if (have.place != DSDN_HAVE_STORED) return DSDN_E_NOT_FOUND;
     if ((rc = leaves(w, &cnt))) return rc;
@@ -198,13 +199,13 @@ static int offer(struct work *w)
     uint8_t root[32];
     const struct dsdn_offer *o = &w->ask->offer;
     dsdn_leaves_root(o->hashes, dsdn_leaves(o->size), root);
-    return w->s->store->offer(w->s->store->self, w->job->peer.id, w->ask->chunk, o, root, &w->reply.have);
+    return w->job->store->offer(w->job->store->self, w->job->peer.id, w->ask->chunk, o, root, &w->reply.have);
 }
 
 static int commit(struct work *w)
 {
     uint8_t digest[32];
-    int rc = w->s->store->commit(w->s->store->self, w->job->peer.id, w->ask->chunk);
+    int rc = w->job->store->commit(w->job->store->self, w->job->peer.id, w->ask->chunk);
     if (rc) return rc;
     dsdn_stored_digest(w->s->genesis, w->ask->chunk, digest);
     dsdn_sign(w->s->key, digest, w->signature);
@@ -214,7 +215,7 @@ static int commit(struct work *w)
 
 static int work(struct work *w)
 {
-    const struct dsdn_transfer_store *store = w->s->store;
+    const struct dsdn_transfer_store *store = w->job->store;
     const struct dsdn_ask *r = w->ask;
     switch (r->kind) {
     case DSDN_ASK_HAVE: return store->have(store->self, r->chunk, &w->reply.have);

@@ -54,15 +54,16 @@ struct dsdn_serve_options {
     const uint8_t *genesis;                  /* 32 bytes, copied */
     const struct dsdn_sign_key *key;         /* the node's; outlives the server */
     const uint8_t *seed;                     /* 32 random bytes, others at each start; copied */
-    const struct dsdn_transfer_store *store; /* outlives the server */
+    const struct dsdn_transfer_store *store; /* outlives the server; NULL if every job gets its own */
     uint32_t bytes_max;                      /* 0: DSDN_SERVE_BYTES */
     uint32_t peer_bytes_max;                 /* 0: DSDN_SERVE_PEER_BYTES */
     uint32_t peers_max;                      /* sessions; 0: 4,096 */
     uint32_t busy_ms;                        /* BUSY names so long a wait; 0: 50 */
 };
 
-/* One request in hand.  The caller's memory, plain; only `ask` is for his eyes. */
+/* One request in hand.  The caller's memory, plain; the caller may read `ask` and `peer`, and set `store`. */
 struct dsdn_job {
+    const struct dsdn_transfer_store *store; /* for this request; take sets the server's */
     struct dsdn_ask ask;           /* points into the frame, which stays valid until run is over */
     struct dsdn_session_peer peer; /* who asks; its answers are sealed when `sealed` */
     enum dsdn_status status;       /* not OK: refused, and run only writes that */

@@ -12,7 +12,7 @@
 #include "roles/duties/retire.h"
 #include "tests/support/sim/chunks.h"
 #include "tests/support/sim/sim.h"
-#include "sinks/node/door.h"
+#include "tests/support/door_util.h"
 #include "sinks/node/node.h"
 #include "roles/storage/chunk.h"
 #include "tests/support/scale.h"
@@ -892,7 +892,7 @@ static void door(void **unused)
     struct world *w = world_with((struct world_options){.version = 2});
     static const char *const zones[] = {"a", "b", "c"};
     static struct dsdn_chunks disks[HOSTS];
-    struct dsdn_door *doors[HOSTS];
+    struct porter doors[HOSTS];
     const uint8_t *owner = w->owner[0].key.public_key, *stranger = w->owner[1].key.public_key;
     struct parcel p;
     struct dsdn_have have;
@@ -905,9 +905,8 @@ static void door(void **unused)
     for (int i = 0; i < HOSTS; i++) {
         struct dsdn_door_options options = {
             .node = w->node[i].key.public_key, .store = &disks[i], .stored = count_stored, .self = &stored};
-        doors[i] = dsdn_door_new(&options);
-        dsdn_door_open(doors[i], state(w));
-        const struct dsdn_transfer_store *store = dsdn_door_store(doors[i]);
+        porter_open(&doors[i], &options, state(w));
+        const struct dsdn_transfer_store *store = &doors[i].store;
         assert_int_equal(store->offer(store->self, stranger, p.key, &p.offer, p.root, &have),
                          DSDN_E_AUTHORITY);
         int rc = store->offer(store->self, owner, p.key, &p.offer, p.root, &have);
@@ -915,7 +914,7 @@ static void door(void **unused)
         *(rc ? &shut : &open) = i;
     }
     assert_true(open >= 0 && shut >= 0);
-    const struct dsdn_transfer_store *store = dsdn_door_store(doors[open]);
+    const struct dsdn_transfer_store *store = &doors[open].store;
     uint8_t leaf[DSDN_LEAF_BYTES], hash[32];
     uint32_t len;
     assert_int_equal(have.place, DSDN_HAVE_STAGED);
@@ -925,11 +924,11 @@ static void door(void **unused)
     assert_int_equal(stored, 1);
     assert_int_equal(store->read(store->self, p.key, 0, leaf, &len, hash), 0);
     assert_memory_equal(hash, p.root, 32);
-    store = dsdn_door_store(doors[shut]);
+    store = &doors[shut].store;
     assert_int_equal(store->put(store->self, owner, p.key, 0, p.bytes, sizeof p.bytes), DSDN_E_NOT_FOUND);
 
     /* He cannot fill a disk with what he never declares: 1 GiB. */
-    store = dsdn_door_store(doors[open]);
+    store = &doors[open].store;
     uint32_t taken = 0, busy = 0;
     for (uint32_t i = 8; i < 60; i++) {
         parcel_make(&p, owner, i, DSDN_CHUNK_MAX);
@@ -942,9 +941,9 @@ static void door(void **unused)
 
     /* What is only offered ends soon, though the time of the log stands still. */
     uint32_t files = files_of(&disks[open]);
-    dsdn_door_tidy(doors[open]);
+    porter_tidy(&doors[open]);
     assert_int_equal(files_of(&disks[open]), files);
-    dsdn_door_tidy(doors[open]);
+    porter_tidy(&doors[open]);
     assert_int_equal(files_of(&disks[open]), 1);
     parcel_make(&p, owner, busy, DSDN_CHUNK_MAX);
     assert_int_equal(store->offer(store->self, owner, p.key, &p.offer, p.root, &have), 0);
@@ -952,10 +951,8 @@ static void door(void **unused)
     /* A whole chunk that the log never gave to the node is kept for a day, and is nobody's orphan then. */
     parcel_make(&p, owner, 7, sizeof p.bytes);
     assert_false(file_of(&disks[open], p.content)->trash);
-    dsdn_door_shut(doors[open]);
     pass(w, DAY_MS);
-    dsdn_door_open(doors[open], state(w));
-    dsdn_door_tidy(doors[open]);
+    porter_tidy(&doors[open]);
     assert_true(file_of(&disks[open], p.content)->trash);
 
     /* What its owner deletes before the log gave it to the node is gone with the next tidy. */
@@ -973,18 +970,14 @@ static void door(void **unused)
                                        .leaf_size = DSDN_LEAF_BYTES,
                                        .leaf_root = p.root};
     struct dsdn_ev_delete_requested d = {.target = p.key, .kind = 1};
-    dsdn_door_shut(doors[open]);
     expect_result(play(w, &w->owner[0], dsdn_EVENT_chunk_declared, &k), OK);
-    dsdn_door_open(doors[open], state(w));
-    dsdn_door_tidy(doors[open]);
+    porter_tidy(&doors[open]);
     assert_non_null(file_of(&disks[open], p.content));
-    dsdn_door_shut(doors[open]);
     expect_result(play(w, &w->owner[0], dsdn_EVENT_delete_requested, &d), OK);
-    dsdn_door_open(doors[open], state(w));
-    dsdn_door_tidy(doors[open]);
+    porter_tidy(&doors[open]);
     assert_null(file_of(&disks[open], p.content));
     for (int i = 0; i < HOSTS; i++) {
-        dsdn_door_free(doors[i]);
+        dsdn_door_free(doors[i].door);
         for (int f = 0; f < CHUNKS_MAX; f++) file_remove(&disks[i].files[f]);
     }
     world_free(w);

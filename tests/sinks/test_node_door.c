@@ -2,7 +2,7 @@
  * evidence against it, and no offer makes it drop a replica. */
 #include "tests/support/rent_util.h"
 
-#include "sinks/node/door.h"
+#include "tests/support/door_util.h"
 #include "sinks/node/results.h"
 
 #define log_open store_log_open /* both helpers have a function of this name */
@@ -14,8 +14,8 @@ enum served { REFUSED, UNSIGNED, SIGNED };
 
 static struct chain chain;
 static struct world disk;
-static struct dsdn_door *door;
-static struct dsdn_results *results;
+static struct porter door;
+static struct dsdn_results results;
 static struct dsdn_serve *server;
 static struct chunk file;
 
@@ -32,13 +32,12 @@ static void serve_begin(void)
     assert_int_equal(chain_deposit(&chain, ALICE, key_bytes(&chain, NODE), 1, 100 * TOKEN), OK);
     file = chunk_make(1, BIG);
     world_make(&disk);
-    door = dsdn_door_new(&(struct dsdn_door_options){.node = key_bytes(&chain, NODE), .store = disk.s});
-    dsdn_door_open(door, chain_state(&chain));
-    results = dsdn_results_new(disk.dir.text, dsdn_door_store(door));
+    porter_open(&door, &(struct dsdn_door_options){.node = key_bytes(&chain, NODE), .store = disk.s}, chain_state(&chain));
+    dsdn_results_init(&results, disk.dir.text, &door.store);
     server = dsdn_serve_new(&(struct dsdn_serve_options){.genesis = chain.log.genesis.hash,
                                                          .key = &chain.keys[NODE],
                                                          .seed = seed,
-                                                         .store = dsdn_results_store(results)});
+                                                         .store = &results.store});
 }
 
 static int begin(void **unused)
@@ -53,8 +52,7 @@ static int end(void **unused)
 {
     (void)unused;
     dsdn_serve_free(server);
-    dsdn_results_free(results);
-    dsdn_door_free(door);
+    dsdn_door_free(door.door);
     world_free(&disk);
     free(file.bytes);
     chain_close(&chain);
@@ -104,7 +102,7 @@ static void delete_chunk(const struct declared *d)
 /* Its owner uploads the file ahead of the assignment. */
 static void upload(const struct declared *d)
 {
-    const struct dsdn_transfer_store *s = dsdn_door_store(door);
+    const struct dsdn_transfer_store *s = &door.store;
     const uint8_t *peer = key_bytes(&chain, d->owner);
     const struct dsdn_offer offer = {
         .object = d->name, .content = file.id, .size = file.size, .hashes = file.leaves[0]};
@@ -121,7 +119,7 @@ static enum served get(const uint8_t key[32], uint8_t evidence[AT_PATH])
 {
     static uint8_t frame[DSDN_FRAME_MAX];
     static const uint8_t none[96];
-    const struct dsdn_job job = {.ask = {.kind = DSDN_ASK_GET, .chunk = key, .deadline_ms = 1}};
+    const struct dsdn_job job = {.store = &results.store, .ask = {.kind = DSDN_ASK_GET, .chunk = key, .deadline_ms = 1}};
     struct dsdn_reply reply;
     uint8_t digest[32];
     must(dsdn_reply_decode(frame, dsdn_serve_run(server, &job, 0, frame), &reply, test_error()));
@@ -170,7 +168,7 @@ static void an_invented_root_or_size_is_refused(void **unused)
 {
     (void)unused;
     static const uint8_t leaves[3][32] = {{1}, {2}, {3}};
-    const struct dsdn_transfer_store *s = dsdn_door_store(door);
+    const struct dsdn_transfer_store *s = &door.store;
     uint8_t root[32], hashes[DSDN_LEAVES_MAX][32];
     uint32_t cnt;
     struct declared d;
@@ -300,15 +298,15 @@ static void an_offer_that_ends_leaves_a_held_replica(void **unused)
     describe(&offered, CAROL, BIG, DSDN_LEAF_BYTES, file.root);
     upload(&offered);
     chain_at(&chain, chain.time_ms + DSDN_PROMISED_MS);
-    dsdn_door_tidy(door);
+    porter_tidy(&door);
     assert_int_equal(served(&offered), REFUSED);
     assert_int_equal(served(&held), SIGNED);
 
     declare(&offered);
     upload(&offered);
-    dsdn_door_tidy(door);
+    porter_tidy(&door);
     delete_chunk(&offered);
-    dsdn_door_tidy(door);
+    porter_tidy(&door);
     assert_int_equal(served(&offered), REFUSED);
     assert_int_equal(served(&held), SIGNED);
 }
@@ -334,9 +332,9 @@ static void an_offer_that_ends_leaves_one_of_many_replicas(void **unused)
         describe(&offered, CAROL, BIG, DSDN_LEAF_BYTES, file.root);
         declare(&offered);
         upload(&offered);
-        dsdn_door_tidy(door);
+        porter_tidy(&door);
         delete_chunk(&offered);
-        dsdn_door_tidy(door);
+        porter_tidy(&door);
         assert_int_equal(served(&held), SIGNED);
     }
 }
@@ -350,10 +348,31 @@ static void an_offer_that_ends_leaves_another_offer(void **unused)
     declare(&second);
     upload(&first);
     upload(&second);
-    dsdn_door_tidy(door);
+    porter_tidy(&door);
     delete_chunk(&second);
-    dsdn_door_tidy(door);
+    porter_tidy(&door);
     assert_int_equal(served(&first), SIGNED);
+}
+
+/* The file of an ended offer is removed by a job.  An upload that began meanwhile would lose its bytes to that job. */
+static void an_offer_waits_while_its_content_is_being_dropped(void **unused)
+{
+    (void)unused;
+    struct declared first, second;
+    struct dsdn_have have;
+    describe(&first, CAROL, BIG, DSDN_LEAF_BYTES, file.root);
+    describe(&second, BOB, BIG, DSDN_LEAF_BYTES, file.root);
+    const struct dsdn_offer offer = {.object = second.name, .content = file.id, .size = BIG, .hashes = file.leaves[0]};
+    declare(&first);
+    upload(&first);
+    porter_tidy(&door);
+    delete_chunk(&first);
+    dsdn_door_tidy_begin(door.door, door.state);
+    assert_int_equal(porter_offer(&door, key_bytes(&chain, BOB), second.key, &offer, file.root, &have), DSDN_E_AGAIN);
+    dsdn_door_tidy_run(door.door);
+    dsdn_door_tidy_end(door.door);
+    upload(&second);
+    assert_int_equal(served(&second), SIGNED);
 }
 
 /* Each guard of an offer, failing alone. */
@@ -361,7 +380,7 @@ static void each_guard_refuses_an_offer(void **unused)
 {
     (void)unused;
     static const uint8_t other[32] = {9};
-    const struct dsdn_transfer_store *s = dsdn_door_store(door);
+    const struct dsdn_transfer_store *s = &door.store;
     const uint8_t *owner = key_bytes(&chain, BOB), *stranger = key_bytes(&chain, CAROL);
     struct dsdn_have have;
     struct declared d;
@@ -398,6 +417,7 @@ int main(void)
                                        TEST(an_offer_that_ends_leaves_a_held_replica),
                                        TEST(an_offer_that_ends_leaves_one_of_many_replicas),
                                        TEST(an_offer_that_ends_leaves_another_offer),
+                                       TEST(an_offer_waits_while_its_content_is_being_dropped),
                                        TEST(each_guard_refuses_an_offer)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

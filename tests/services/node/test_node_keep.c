@@ -5,7 +5,7 @@
 #include "tests/support/scratch.h"
 
 #include "services/node/compute.h"
-#include "services/node/program.h"
+#include "services/node/private.h"
 #include "roles/work/queries.h"
 
 #include <sys/stat.h>
@@ -169,20 +169,14 @@ void __wrap_dsdn_node_computed(struct dsdn_node *n, const struct dsdn_node_compu
     computed++;
 }
 
-int options_path(const struct options *o, const char *name, char out[4096], struct dsdn_error *error)
-{
-    (void)o, (void)name, (void)error;
-    snprintf(out, 4096, "%s", folder.text);
-    return DSDN_OK;
-}
 
 /* It ran a workload beside another node, which then gave up, and has the next try itself.  It stands by no result without all that
  * a game needs: the submitter may delete that, and challenge it. */
 static void who_ran_it_for_another_fetches_its_parts_again(void **unused)
 {
     (void)unused;
-    static struct program p;
-    static const struct options options;
+    static struct node_service p;
+    static const struct node_options options;
     static const char *const names[] = {"module", "input"};
     char dir[4096], path[4096];
     struct dsdn_row_workload *w = work_put(1, BOB, DSDN_WORK_ASSIGNED);
@@ -192,7 +186,7 @@ static void who_ran_it_for_another_fetches_its_parts_again(void **unused)
     w->module[0] = w->input[0] = 1;
     compute_keep_folder(&keep, w->workload, dir);
     assert_int_equal(compute_say(dir, &(struct dsdn_node_computed){.steps = 1}, NULL), 0);
-    p = (struct program){.options = &options, .key = chain.keys[NODE_0]};
+    p = (struct node_service){.options = &options, .key = chain.keys[NODE_0]};
     assert_int_equal(compute_open(&p, NULL), 0);
     compute_begin(&p, &run);
     assert_true(computed == 1 && has(1, "answer") && !has(1, "module"));

@@ -2,13 +2,13 @@
  * correct result. */
 #include "tests/support/follow_util.h"
 
-#include "services/node/program.h"
+#include "services/node/private.h"
 #include "statemachine/checkpoint.h"
 
 enum { BATCHES = 24, CHECKPOINT = 18, LAST = START + 2 * BATCHES };
 
 static struct net net;
-static struct program program;
+static struct node_service program;
 static uint64_t ordinals[BATCHES];
 
 /* Nodes of `net` are numbered like batches, and each batch has one event. */
@@ -18,7 +18,7 @@ static void recalls_from(int first)
         const struct net_node *batch = &net.nodes[i];
         uint8_t payload[256];
         uint32_t len = 0;
-        bool found = program_recall(&program, ordinals[i], payload, sizeof payload, &len);
+        bool found = node_recall(&program, ordinals[i], payload, sizeof payload, &len);
         assert_int_equal(found, i >= first);
         if (found) assert_true(len && memmem(batch->bytes, batch->len, payload, len));
     }
@@ -38,7 +38,7 @@ static void a_log_that_starts_at_a_checkpoint(void **state)
         need(dsdn_store_position(dsdn_follow_store(whole.f), (uint64_t)i, &at, &error));
         ordinals[i] = at.first_event;
     }
-    program.follower.follow = whole.f;
+    program.host.follower.follow = whole.f;
     recalls_from(0);
 
     struct path file = sub(&whole.dir, "state");
@@ -49,7 +49,7 @@ static void a_log_that_starts_at_a_checkpoint(void **state)
     late.next = late.settled = CHECKPOINT + 1;
     fol_read(&late, LAST);
     need(dsdn_follow_sync(late.f, &error));
-    program.follower.follow = late.f;
+    program.host.follower.follow = late.f;
     recalls_from(CHECKPOINT + 1);
     fol_close(&late);
     fol_close(&whole);

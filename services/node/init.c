@@ -1,7 +1,5 @@
 /* init.c: dsdn-node init: a key, an empty store, and the event by which the node enters the registry. */
-#include "services/node/options.h"
-#include "services/host/post.h"
-#include "services/node/program.h"
+#include "services/node/private.h"
 
 #include "services/host/offer.h"
 #include "log/key_file.h"
@@ -16,7 +14,8 @@
 #include <sys/stat.h>
 
 struct init {
-    const struct options *o;
+    const struct node_options *o;
+    struct node_registration *out;
     struct dsdn_genesis genesis;
     struct dsdn_buffer genesis_text;
     struct dsdn_sign_key node, operator;
@@ -24,18 +23,18 @@ struct init {
     uint8_t operator_id[32];
 };
 
-static int check(const struct options *o, struct dsdn_error *error)
+static int check(const struct node_options *o, struct dsdn_error *error)
 {
-    if (!o->genesis || !o->zone || !o->address || !o->capacity_gb)
+    if (!o->host.genesis || !o->zone || !o->address || !o->capacity_gb)
         return dsdn_fail(error, DSDN_E_USAGE, "init needs --genesis, --zone, --address and --capacity");
-    if (o->post && !o->coordinator) return dsdn_fail(error, DSDN_E_USAGE, "--post needs --coordinator");
+    if (o->post && !o->host.coordinator) return dsdn_fail(error, DSDN_E_USAGE, "--post needs --coordinator");
     return DSDN_OK;
 }
 
 /* Who answers for the node: the key or id that was given; on development networks the node itself. */
 static int find_operator(struct init *i, struct dsdn_error *error)
 {
-    const struct options *o = i->o;
+    const struct node_options *o = i->o;
     if (o->operator_key) {
         int rc = dsdn_key_file_load(o->operator_key, &i->operator, error);
         if (rc) return rc;
@@ -55,11 +54,11 @@ static int find_operator(struct init *i, struct dsdn_error *error)
 static int make_directory(struct init *i, struct dsdn_error *error)
 {
     char path[4096];
-    if (mkdir(i->o->data, 0700) != 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "making the directory %s", i->o->data);
-    int rc = options_path(i->o, "genesis.json", path, error);
+    if (mkdir(i->o->host.data, 0700) != 0 && errno != EEXIST)
+        return dsdn_fail_errno(error, errno, "making the directory %s", i->o->host.data);
+    int rc = node_path(i->o, "genesis.json", path, error);
     if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, i->genesis_text.bytes, i->genesis_text.len, error);
-    if (!rc) rc = options_path(i->o, "key", path, error);
+    if (!rc) rc = node_path(i->o, "key", path, error);
     if (rc) return rc;
     rc = dsdn_key_file_load(path, &i->node, error);
     return rc == DSDN_E_NOT_FOUND ? dsdn_key_file_make(path, &i->node, error) : rc;
@@ -71,7 +70,7 @@ static int make_store(const struct init *i, struct dsdn_error *error)
     char dir[4096];
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct dsdn_chunks_options store = {.node = i->node.public_key, .genesis = i->genesis.hash};
-    int rc = options_path(i->o, "chunks", dir, error);
+    int rc = node_path(i->o, "chunks", dir, error);
     if (!rc) rc = dsdn_chunks_create(dir, &store, &why);
     if (rc && rc != DSDN_E_EXISTS && error && why.code) *error = why;
     return rc == DSDN_E_EXISTS ? DSDN_OK : rc;
@@ -93,17 +92,13 @@ static int make_draft(const struct init *i, struct dsdn_draft *d, struct dsdn_er
 
 static int write_output(const struct init *i, const void *bytes, size_t len, struct dsdn_error *error)
 {
-    char path[4096], id[65], genesis[65];
-    int rc = i->o->output ? DSDN_OK : options_path(i->o, "registration", path, error);
-    const char *output = i->o->output ? i->o->output : path;
-    if (!rc) rc = dsdn_output_write_file(output, bytes, len, error);
-    if (rc) return rc;
-    dsdn_hex_encode(i->node.public_key, 32, id);
-    dsdn_hex_encode(i->genesis.hash, 32, genesis);
-    fprintf(dsdn_output_is_stdout(output) ? stderr : stdout,
-            "{\"node\":\"%s\",\"registration\":\"%s\",\"signed\":%s,\"posted\":%s,\"genesis\":\"%s\"}\n", id, output,
-            i->signs ? "true" : "false", i->o->post ? "true" : "false", genesis);
-    return DSDN_OK;
+    struct node_registration *out = i->out;
+    memcpy(out->node, i->node.public_key, 32);
+    memcpy(out->genesis, i->genesis.hash, 32);
+    out->is_signed = i->signs;
+    int rc = i->o->output ? DSDN_OK : node_path(i->o, "registration", out->path, error);
+    if (i->o->output) (void)snprintf(out->path, sizeof out->path, "%s", i->o->output);
+    return rc ? rc : dsdn_output_write_file(i->o->output ? i->o->output : out->path, bytes, len, error);
 }
 
 static int say(const struct init *i, const struct dsdn_draft *d, struct dsdn_error *error)
@@ -123,19 +118,18 @@ static int say(const struct init *i, const struct dsdn_draft *d, struct dsdn_err
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
     int rc = dsdn_draft_seal(d, &i->operator, builder, &bundle, error);
-    if (!rc && i->o->post) rc = post_bundle(i->o->coordinator, bundle, error);
+    if (!rc && i->o->post) rc = post_bundle(i->o->host.coordinator, bundle, error);
     if (!rc) rc = write_output(i, bundle.bytes, bundle.len, error);
     dsdn_batch_builder_free(builder);
     return rc;
 }
 
-int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+int node_init(const struct node_options *options, struct node_registration *out, struct dsdn_error *error)
 {
-    struct init i = {.o = options};
+    struct init i = {.o = options, .out = out};
     struct dsdn_draft draft = {.event_cnt = 0};
-    (void)arguments;
     int rc = check(i.o, error);
-    if (!rc) rc = offer_genesis(i.o->genesis, i.o->genesis_hash, &i.genesis_text, &i.genesis, error);
+    if (!rc) rc = offer_genesis(i.o->host.genesis, i.o->genesis_hash, &i.genesis_text, &i.genesis, error);
     if (rc) return rc;
     rc = make_directory(&i, error);
     dsdn_buffer_free(&i.genesis_text);

@@ -1,0 +1,265 @@
+#include "services/node/private.h"
+
+#include "log/key_file.h"
+#include "roles/dsdn.h"
+#include "services/host/offer.h"
+#include "sinks/exec/program.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    LOOK_SHARE = 10, /* looking at the state takes at most a tenth of the time */
+    LOOK_MS = 30000  /* and is done so often though nothing changed */
+};
+
+int node_path(const struct node_options *o, const char *name, char out[4096], struct dsdn_error *error)
+{
+    if (snprintf(out, 4096, "%s/%s", o->host.data, name) < 4096) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "the path of --data is too long");
+}
+
+struct dsdn_node_view node_view(const struct node_service *p)
+{
+    struct dsdn_follow_status log;
+    dsdn_follow_status(p->host.follower.follow, &log);
+    return (struct dsdn_node_view){.state = host_state(&p->host),
+                                   .settled = log.settled,
+                                   .rollbacks = p->host.generation,
+                                   .time_ms = clock_time(),
+                                   .now_ms = clock_ticks()};
+}
+
+struct dsdn_row_worker node_worker(const struct node_service *p)
+{
+    const struct dsdn_state *s = host_state(&p->host);
+    uint32_t row = dsdn_worker_find(s, p->key.public_key);
+    return row == DSDN_NO_ROW ? (struct dsdn_row_worker){.slots = 0} : *dsdn_worker_at(s, row);
+}
+
+/* ---- the log ---- */
+
+static void tell_worker(struct node_service *p)
+{
+    struct dsdn_row_worker w = node_worker(p);
+    if (w.slots && (w.slots != p->told.slots || w.programs != p->told.programs || w.memory_mb != p->told.memory_mb))
+        dsdn_line(&p->host.lines, DSDN_INFO, "compute", "the log knows that this node runs WebAssembly%s: %u at a time, with up to %u MiB",
+                  w.programs ? " and Linux programs" : "", w.slots, w.memory_mb);
+    if (!w.slots && p->told.slots) dsdn_line(&p->host.lines, DSDN_INFO, "compute", "the log knows that this node runs no workloads");
+    p->told = w;
+}
+
+/* The node's capacity in the log is a promise; --quota may be less. */
+static void set_quota(struct node_service *p)
+{
+    const struct dsdn_state *s = host_state(&p->host);
+    uint32_t row = dsdn_node_find(s, p->key.public_key);
+    uint64_t quota = p->options->quota_gb << 30;
+    uint64_t capacity = row == DSDN_NO_ROW ? 0 : (uint64_t)dsdn_node_at(s, row)->capacity_gb << 30;
+    if (capacity && (!quota || capacity < quota)) quota = capacity;
+    dsdn_chunks_set_quota(p->store, quota);
+}
+
+/* Duties are only those of the newest state: an old one names what was deleted since. */
+static int on_duties(void *self, struct dsdn_error *error)
+{
+    struct node_service *p = self;
+    struct dsdn_follow_status log;
+    struct dsdn_node_view view = node_view(p);
+    struct dsdn_roots roots;
+    dsdn_follow_status(p->host.follower.follow, &log);
+    bool changed = dsdn_node_stale(p->node) || log.next != p->looked.next ||
+                   log.settled != p->looked.settled || p->host.generation != p->looked.generation;
+    uint64_t since = view.now_ms - p->looked.ms;
+    if (since < LOOK_SHARE * p->looked.took_ms || (!changed && since < LOOK_MS)) return DSDN_OK;
+    if (dsdn_node_beats(p->node, &view)) {
+        int rc = dsdn_engine_root(dsdn_follow_engine(p->host.follower.follow), 1, &roots, error);
+        if (rc) return rc;
+        view.root = roots.state;
+    }
+    p->looked.next = log.next;
+    p->looked.settled = log.settled;
+    p->looked.generation = p->host.generation;
+    set_quota(p);
+    if (dsdn_node_look(p->node, &view, NULL)) p->looked.next = 0; /* no memory: again */
+    pay_tell(p);
+    tell_worker(p);
+    p->looked.ms = clock_ticks();
+    p->looked.took_ms = p->looked.ms - view.now_ms;
+    return DSDN_OK;
+}
+
+static int on_tick(void *self, struct dsdn_error *error)
+{
+    struct node_service *p = self;
+    (void)error;
+    if (p->host.has_state && dsdn_node_find(host_state(&p->host), p->key.public_key) != DSDN_NO_ROW)
+        reach_step(&p->reach, &p->host.post.coordinators, p->key.public_key, clock_ticks());
+    upkeep_step(p);
+    return DSDN_OK;
+}
+
+/* ---- opening ---- */
+
+/* A damaged or missing chunk, on its way from the thread that found it to the loop. */
+struct loss {
+    struct work_item item;
+    struct node_service *program;
+    uint8_t content[32];
+    char why[256];
+};
+
+static void take_loss(struct work_item *item)
+{
+    struct loss *loss = (struct loss *)item;
+    struct node_service *p = loss->program;
+    dsdn_line(&p->host.lines, DSDN_WARN, "store", "a chunk is lost here and will be fetched again: %s", loss->why);
+    if (p->node) dsdn_node_lost(p->node, loss->content);
+    free(loss);
+}
+
+static void on_lost(void *self, const uint8_t content[32], const char *why)
+{
+    struct node_service *p = self;
+    struct loss *loss = p->host.jobs ? malloc(sizeof *loss) : NULL;
+    if (!loss) return; /* it is found again when the files are compared with the log */
+    *loss = (struct loss){.item.done = take_loss, .program = p};
+    memcpy(loss->content, content, 32);
+    (void)snprintf(loss->why, sizeof loss->why, "%s", why);
+    workers_post(p->host.jobs, &loss->item);
+}
+
+static int open_store(struct node_service *p, struct dsdn_error *error)
+{
+    char dir[4096];
+    struct dsdn_chunks_report report;
+    struct dsdn_chunks_options store = {.node = p->key.public_key,
+                                        .genesis = p->host.follower.genesis.hash,
+                                        .quota_bytes = p->options->quota_gb << 30,
+                                        .lost = on_lost,
+                                        .self = p};
+    int rc = node_path(p->options, "chunks", dir, error);
+    if (!rc) rc = dsdn_chunks_open(dir, &store, &p->store, &report, error);
+    if (rc == DSDN_E_NOT_FOUND && error) {
+        size_t len = strlen(error->message);
+        snprintf(error->message + len, sizeof error->message - len, ": repeat `dsdn-node init`, which keeps the key");
+    }
+    struct dsdn_chunks_usage usage;
+    if (!rc && report.index_rebuilt && !dsdn_chunks_usage(p->store, &usage, NULL) && usage.stored_cnt)
+        dsdn_line(&p->host.lines, DSDN_WARN, "store", "the index was made anew: %s", report.index_reason);
+    return rc;
+}
+
+static int load_key(const struct node_options *o, struct dsdn_sign_key *key, struct dsdn_error *error)
+{
+    char path[4096];
+    int rc = node_path(o, "key", path, error);
+    if (rc) return rc;
+    rc = dsdn_key_file_load(path, key, error);
+    if (rc == DSDN_E_NOT_FOUND)
+        return dsdn_fail(error, rc, "there is no node in %s: `dsdn-node init` makes one", o->host.data);
+    return rc;
+}
+
+/* For `errors` and `scrub`, which ask this process. */
+static int write_address(const struct node_service *p, struct dsdn_error *error)
+{
+    char path[4096], url[300];
+    int rc = node_path(p->options, "http", path, error);
+    const char *colon = strrchr(p->options->http, ':');
+    int len = snprintf(url, sizeof url, "http://%.*s:%u", (int)(colon - p->options->http), p->options->http,
+                       dsdn_server_port(p->host.server));
+    return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, url, (size_t)len, error);
+}
+
+/* Programs of strangers run locked up, or not at all. */
+static bool runs_programs(struct node_service *p)
+{
+    const struct node_options *o = p->options;
+    if (!o->programs || !o->computes) return false;
+    if (!dsdn_program_able(o->cgroup, &p->lacks)) return true;
+    dsdn_line(&p->host.lines, DSDN_WARN, "compute", "%s", p->lacks.message);
+    return false;
+}
+
+static int on_open(void *self, struct dsdn_error *error)
+{
+    struct node_service *p = self;
+    char id[65];
+    int rc = load_key(p->options, &p->key, error);
+    if (!rc) rc = host_open_log(&p->host, NULL, error);
+    if (!rc) rc = host_open_jobs(&p->host, (uint32_t)p->options->threads, error);
+    if (!rc) rc = open_store(p, error);
+    struct dsdn_node_options node = {
+        .genesis = p->host.follower.genesis.hash,
+        .key = &p->key,
+        .collect_ms = pay_every(p->options),
+        .by_hand = p->options->by_hand,
+        .computes = (uint32_t)p->options->computes,
+        .compute_mb = (uint32_t)p->options->compute_mb,
+        .programs = runs_programs(p),
+        .watches = p->options->watches,
+        .recall = node_recall,
+        .self = p,
+        .direct = !p->options->host.coordinator,
+    };
+    if (!rc && !(p->node = dsdn_node_new(&node)))
+        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a node");
+    if (!rc) rc = node_transfer_open(p, error);
+    if (!rc) rc = node_listen(p, error);
+    if (!rc) rc = write_address(p, error);
+    if (rc) return rc;
+    dsdn_hex_encode(p->key.public_key, 32, id);
+    host_announce(&p->host, "\"node\":\"%s\",\"port\":%u,\"http\":%u", id, p->port, dsdn_server_port(p->host.server));
+    return DSDN_OK;
+}
+
+static void on_close(void *self)
+{
+    struct node_service *p = self;
+    node_transfer_close(p);
+    dsdn_node_free(p->node);
+    dsdn_chunks_close(p->store);
+    reach_close(&p->reach, &p->host.post.coordinators);
+    dsdn_sign_wipe(&p->key);
+}
+
+/* --da may be written as the coordinator's is, with celestia: and ?namespace=.  A genesis URL was fetched by init. */
+static int resolve_options(struct node_service *p, struct dsdn_error *error)
+{
+    static const char scheme[] = "celestia:";
+    struct host_options *o = &p->host_options;
+    *o = p->options->host;
+    if (o->da) {
+        const char *url = strncmp(o->da, scheme, sizeof scheme - 1) == 0 ? o->da + sizeof scheme - 1 : o->da;
+        size_t len = strcspn(url, "?");
+        if (len >= sizeof p->da) return dsdn_fail(error, DSDN_E_USAGE, "the URL of --da is too long");
+        o->da = memcpy(p->da, url, len);
+    }
+    if (o->genesis && !offer_is_url(o->genesis)) return DSDN_OK;
+    o->genesis = p->genesis;
+    return node_path(p->options, "genesis.json", p->genesis, error);
+}
+
+int node_run(const struct node_options *options, struct dsdn_error *error)
+{
+    static const struct service service = {.name = "node",
+                                           .ready_help = "1 when the node can do everything that the log assigns to it",
+                                           .disk_advice = "free some disk space; until then stored chunks can only be read",
+                                           .open = on_open,
+                                           .close = on_close,
+                                           .duties = on_duties,
+                                           .tick = on_tick,
+                                           .io = node_transfer_step,
+                                           .health = node_health,
+                                           .figures = node_figures};
+    struct node_service *p = calloc(1, sizeof *p);
+    if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a node");
+    p->options = options;
+    p->lacks = (struct dsdn_error)DSDN_ERROR_INIT;
+    int rc = resolve_options(p, error);
+    if (!rc) rc = host_run(&service, &p->host, &p->host_options, error);
+    free(p->computer); /* the loop held on to its processes until it was closed */
+    free(p);
+    return rc;
+}

@@ -1,0 +1,48 @@
+/* node.h: the storage node service (dsdn-node): stores, serves and repairs the chunks that the log assigns to it, and runs
+ * workloads.  Also the operator's commands. */
+#ifndef DSDN_SERVICES_NODE_NODE_H
+#define DSDN_SERVICES_NODE_NODE_H
+
+#include "log/error.h"
+#include "services/host/options.h"
+
+struct node_options {
+    struct host_options host; /* genesis NULL: DATA/genesis.json; coordinator NULL: transactions go to Celestia */
+    const char *listen;       /* HOST:PORT for chunks */
+    const char *http;         /* HOST:PORT for health */
+    uint64_t quota_gb;        /* 0: the registered capacity */
+    uint64_t threads;
+    bool by_hand;                  /* the operator claims receipts */
+    uint64_t collect_s;            /* between rent collections; 0: on request; UINT64_MAX: the network's default */
+    uint64_t computes, compute_mb; /* concurrent workloads, and the memory limit of each */
+    bool programs;                 /* workloads may be Linux programs */
+    const char *cgroup;            /* parent cgroup for Linux programs; may be NULL */
+    uint64_t watches;              /* one in so many results of other nodes is re-executed; 0: none */
+
+    /* node_init */
+    const char *genesis_hash; /* the expected hash of the genesis; may be NULL */
+    const char *operator_key, *operator_id, *zone, *address, *label, *output;
+    uint64_t capacity_gb, nonce;
+    bool post, datacenter;
+};
+
+/* node_run returns when the node is stopped or fails. */
+int node_run(const struct node_options *options, struct dsdn_error *error);
+
+struct node_registration {
+    uint8_t node[32], genesis[32];
+    char path[4096]; /* where the registration was written */
+    bool is_signed;
+};
+
+/* node_init creates the key and an empty chunk store, and writes the registration; with options->post it submits it too. */
+int node_init(const struct node_options *options, struct node_registration *out, struct dsdn_error *error);
+
+/* node_request posts to a route of the node that runs in the data directory.  The caller frees *response. */
+int node_request(const struct node_options *options, const char *route, char **response, struct dsdn_error *error);
+
+/* node_compute runs the workload in `folder` after it has limited the resources of the calling process.  range: NULL, or the
+ * first step, the last step and the stride of the states that a dispute asks for. */
+int node_compute(const struct node_options *options, const char *folder, const uint64_t range[3], struct dsdn_error *error);
+
+#endif

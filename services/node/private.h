@@ -1,0 +1,125 @@
+/* private.h: the parts of the node service.  Its decisions are made in sinks/node/.
+ *
+ *     loop thread    log, decisions, sockets        jobs    disk, hashes, signatures of responses */
+#ifndef DSDN_SERVICES_NODE_PRIVATE_H
+#define DSDN_SERVICES_NODE_PRIVATE_H
+
+#include "services/host/host.h"
+#include "services/node/node.h"
+#include "services/node/reach.h"
+#include "sinks/node/door.h"
+#include "sinks/node/node.h"
+#include "sinks/node/results.h"
+#include "sinks/transfer/exchange.h"
+
+struct node_service;
+struct computer; /* compute.c */
+
+/* A request of somebody else, by the carrier's slot. */
+struct request {
+    struct work_item item;
+    struct node_service *program;
+    struct dsdn_carry_in in;
+    struct dsdn_job job;
+    struct dsdn_door_visit visit;
+    struct dsdn_results results;
+    uint8_t *room;
+    uint32_t len;
+};
+
+/* A chunk that this node fetches. */
+struct transfer {
+    bool used;
+    dsdn_transfer_id id;
+    uint8_t chunk[32];
+};
+
+/* What is done now and then. */
+struct upkeep {
+    uint64_t next_ms, last_ms; /* a step of scrubbing, and cleaning up */
+    uint64_t orphans_ms;       /* when to look for them */
+    bool busy;
+    bool all;        /* read everything: somebody asked */
+    uint64_t all_ms; /* of the log: what was read before is read again */
+    bool sweep;      /* look for orphans, also young ones: likewise */
+    uint64_t read_cnt, read_bytes, lost_cnt, orphan_cnt;
+    struct dsdn_trouble orphans, disk;
+    uint64_t look_ms;         /* when to look at the disk again */
+    bool looking;
+    struct dsdn_error failed; /* the newest step of scrubbing; code 0: it did not */
+};
+
+struct node_service {
+    struct host host;
+    const struct node_options *options;
+    struct host_options host_options; /* those of `options`, with the two paths below */
+    char da[600], genesis[4096];
+
+    struct dsdn_sign_key key;
+    struct dsdn_trouble unpaid, unwatched;
+    struct dsdn_chunks *store;
+    struct dsdn_door *door;
+    struct dsdn_node *node;
+    struct reach reach;
+    struct {
+        uint64_t next, settled, generation; /* of the log */
+        uint64_t ms, took_ms;
+    } looked; /* the last time that duties were derived from the state */
+
+    struct dsdn_carry *carrier;
+    struct dsdn_carry_in *taken; /* the answer that leaves are read from now */
+    struct dsdn_serve *serve;
+    struct dsdn_exchange exchange;
+    uint16_t port;
+    struct request requests[DSDN_CARRY_REQUESTS];
+    struct transfer transfers[DSDN_NODE_FETCHES_MAX];
+
+    struct upkeep upkeep;
+    struct computer *computer;
+    struct dsdn_error lacks; /* what this machine has not that Linux programs need; code 0: nothing, or nobody asked */
+    struct dsdn_row_worker told; /* what the operator heard last of node_worker */
+};
+
+struct dsdn_node_view node_view(const struct node_service *p);
+/* What the log has that this node computes; zeros: nothing. */
+struct dsdn_row_worker node_worker(const struct node_service *p);
+/* node_path writes DATA/name.  USAGE: it is too long. */
+int node_path(const struct node_options *o, const char *name, char out[4096], struct dsdn_error *error);
+
+/* transfer.c: sockets for chunks, and what the node wants done. */
+int node_transfer_open(struct node_service *p, struct dsdn_error *error);
+void node_transfer_close(struct node_service *p);
+int node_transfer_step(void *self, struct dsdn_error *error);
+
+/* upkeep.c */
+void upkeep_step(struct node_service *p);
+void upkeep_all(struct node_service *p);
+
+/* compute.c: workloads.  _begin and _cease do what the node decided; _take is for what comes of a transfer: false, it was another's.
+ * After _close the loop is closed, and then p->computer can be freed. */
+int compute_open(struct node_service *p, struct dsdn_error *error);
+void compute_close(struct node_service *p);
+void compute_step(struct node_service *p);
+void compute_begin(struct node_service *p, const struct dsdn_node_out *out);
+void compute_cease(struct node_service *p, const uint8_t workload[32]);
+bool compute_take(struct node_service *p, const struct dsdn_client_out *out);
+/* Where results lie (sinks/node/results.h). */
+const char *compute_dir(const struct node_service *p);
+const char *compute_full(const struct node_service *p); /* why it takes no workloads for now; NULL: it does */
+
+/* recall.c: dsdn_node_options.recall. */
+bool node_recall(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uint32_t *len);
+
+/* pay.c: says once why receipts are not paid, and what to do. */
+void pay_tell(struct node_service *p);
+/* pay_every is dsdn_node_options.collect_ms. */
+uint64_t pay_every(const struct node_options *o);
+
+/* health.c */
+void node_health(void *self, struct health *h, bool reading);
+
+/* answer.c: HTTP. */
+uint32_t node_figures(const void *self, struct figure *out);
+int node_listen(struct node_service *p, struct dsdn_error *error);
+
+#endif
