@@ -164,7 +164,7 @@ int node_request(const struct node_options *o, const char *path, char **response
     *response = NULL;
     int rc = node_path(o, "http", file, error);
     if (!rc) rc = dsdn_io_read_file(&dsdn_io_system, file, 300, &address, &len, error);
-    if (rc) return rc == DSDN_E_NOT_FOUND ? dsdn_fail(error, rc, "no node ran in %s yet", o->host.data) : rc;
+    if (rc) return rc == DSDN_E_NOT_FOUND ? dsdn_fail(error, rc, "no node has run in %s yet", o->host.data) : rc;
     snprintf(url, sizeof url, "%.*s%s", (int)len, (const char *)address, path);
     free(address);
     return post_ask(url, response, error);

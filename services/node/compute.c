@@ -67,12 +67,12 @@ static int see_object(void *self, uint32_t *chunk_cnt, struct dsdn_error *error)
     const struct dsdn_state *s = host_state(&c->program->host);
     uint32_t row = object_row(c);
     uint64_t size = 0, most = compute_most(c->order.kind, (enum compute_part)c->part) + PLAIN_EXTRA;
-    if (row == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no such object any more");
+    if (row == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the object no longer exists");
     *chunk_cnt = dsdn_object_at(s, row)->chunk_count;
     for (uint32_t i = 0; i < *chunk_cnt && size <= most; i++) {
         uint32_t chunk = dsdn_query_chunk(s, row, i);
         if (chunk == DSDN_NO_ROW)
-            return dsdn_fail(error, DSDN_E_INCOMPLETE, "chunk %u of it is not declared", i);
+            return dsdn_fail(error, DSDN_E_INCOMPLETE, "its chunk %u is not declared", i);
         size += dsdn_chunk_at(s, chunk)->size;
     }
     return size <= most ? DSDN_OK
@@ -87,7 +87,7 @@ static int see_chunk(void *self, uint32_t index, struct dsdn_file_chunk *chunk, 
     uint32_t object = object_row(c),
              row = object == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_query_chunk(s, object, index);
     if (row == DSDN_NO_ROW)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "chunk %u of it is not declared", index);
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "its chunk %u is not declared", index);
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
     *chunk = (struct dsdn_file_chunk){.index = index, .size = k->size};
     memcpy(chunk->content, dsdn_chunk_content(k), 32);
@@ -114,7 +114,7 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
                 memcpy(nodes[found++], id, 32);
         }
     if (!found)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "nobody has chunk %u of its %s", want->chunk.index,
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "no node has chunk %u of its %s", want->chunk.index,
                          compute_files[c->part]);
     uint64_t end = (uint64_t)(want->first + want->leaf_cnt) * DSDN_LEAF_BYTES;
     uint32_t offset = want->first * DSDN_LEAF_BYTES;
@@ -268,7 +268,7 @@ static void run(struct computing *c)
     c->runs = true;
     if (!rc) return;
     uv_close((uv_handle_t *)&c->process, on_closed);
-    dsdn_fail(&error, DSDN_E_IO, "no process for it: %s", uv_strerror(rc));
+    dsdn_fail(&error, DSDN_E_IO, "cannot start its process: %s", uv_strerror(rc));
     fail(c, DSDN_NODE_BROKEN, &error);
 }
 
@@ -406,11 +406,11 @@ static void look_at_room(struct node_service *p)
     const char *why = NULL;
     if (!p->options->computes) return;
     if (statvfs(all->keep.dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < ROOM_BYTES)
-        why = "there are less than 256 MiB free in DATA/work";
+        why = "less than 256 MiB is free in DATA/work";
     else if (all->keep.parts >= all->keep.most)
         why = "8 GiB are kept in DATA/work for results that can still be challenged";
-    if (why && !all->full) dsdn_line(&p->host.lines, DSDN_WARN, "compute", "takes no workloads for now: %s", why);
-    if (!why && all->full) dsdn_line(&p->host.lines, DSDN_INFO, "compute", "takes workloads again");
+    if (why && !all->full) dsdn_line(&p->host.lines, DSDN_WARN, "compute", "not accepting workloads: %s", why);
+    if (!why && all->full) dsdn_line(&p->host.lines, DSDN_INFO, "compute", "accepting workloads again");
     all->full = why;
     dsdn_node_rests(p->node, why != NULL);
 }

@@ -124,7 +124,7 @@ int compute_states(const char *folder, const struct dsdn_node_question *question
     uint64_t cnt = len < STATES_HEAD ? UINT64_MAX : dsdn_load64(p + 24);
     bool same = cnt <= (len - STATES_HEAD) / 32 && cnt > 1 && dsdn_load64(p) == question->lo &&
                 dsdn_load64(p + 8) == question->hi && dsdn_load64(p + 16) == question->part;
-    if (!same) return dsdn_fail(error, DSDN_E_NOT_FOUND, "%s answers another question", path);
+    if (!same) return dsdn_fail(error, DSDN_E_NOT_FOUND, "%s holds states for a different request", path);
     size_t roots = STATES_HEAD + 32 * (size_t)cnt;
     states->question = *question;
     states->roots = p + STATES_HEAD;

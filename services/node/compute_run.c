@@ -39,14 +39,14 @@ static int confine(const struct compute_order *order, struct dsdn_error *error)
     for (size_t i = 0; i < sizeof limits / sizeof *limits && order->kind == DSDN_WORK_WASM; i++) {
         struct rlimit now;
         if (getrlimit(limits[i].what, &now) != 0)
-            return dsdn_fail_errno(error, errno, "a limit of this process");
+            return dsdn_fail_errno(error, errno, "setting a resource limit");
         rlim_t most = limits[i].most < now.rlim_max ? limits[i].most : now.rlim_max;
         if (setrlimit(limits[i].what, &(struct rlimit){most, most}) != 0)
-            return dsdn_fail_errno(error, errno, "a limit of this process");
+            return dsdn_fail_errno(error, errno, "setting a resource limit");
     }
     (void)setpriority(PRIO_PROCESS, 0, NICE);
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
-        return dsdn_fail_errno(error, errno, "confining this process");
+        return dsdn_fail_errno(error, errno, "sandboxing this process");
     return DSDN_OK;
 }
 

@@ -10,8 +10,8 @@ static void lacks_stake(struct health *h, const struct dsdn_state *s, const stru
 {
     char there[CLI_TOKENS_LEN], needed[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN];
     uint64_t stake = dsdn_stake_of(s, n->id, n->operator, n->role), least = dsdn_stake_minimum(s, n->role, n->node_class);
-    health_because(h, "NOT_ACTIVE", "its operator locks what is missing behind it: dsdn stake NODE TOKENS",
-                   "the log has this node as Quarantined: its stake is %s of %s tokens, %s are missing",
+    health_because(h, "NOT_ACTIVE", "add the missing stake: dsdn stake NODE TOKENS",
+                   "this node is Quarantined: its stake is %s of %s tokens, %s are missing",
                    cli_tokens_text(stake, there), cli_tokens_text(least, needed), cli_tokens_text(least - stake, lacks));
 }
 
@@ -39,24 +39,24 @@ static void judge_row(struct health *h, const struct node_service *p)
     uint32_t row = dsdn_node_find(s, p->key.public_key);
     uint8_t status = row == DSDN_NO_ROW ? 0 : dsdn_node_at(s, row)->status;
     if (row == DSDN_NO_ROW)
-        health_because(h, "NOT_REGISTERED", "its operator runs `dsdn node register`, or signs and posts the draft of `dsdn-node init`",
-                "the log does not know this node");
+        health_because(h, "NOT_REGISTERED", "run `dsdn node register`, or sign and submit the draft from `dsdn-node init`",
+                "this node is not registered");
     else if (status == DSDN_NODE_QUARANTINED && dsdn_gate_node_stake(s, dsdn_node_at(s, row)))
         lacks_stake(h, s, dsdn_node_at(s, row));
     else if (unreachable(p, dsdn_node_at(s, row)))
         report_unreachable(h, p, dsdn_node_at(s, row));
     else if (status == DSDN_NODE_CLOSED)
-        health_because(h, "NOT_ACTIVE", "`dsdn node retire NODE` tells whether it may be switched off",
-                       "the log has this node as Closed");
+        health_because(h, "NOT_ACTIVE", "`dsdn node retire NODE` shows whether it can be switched off",
+                       "this node is Closed");
     else if (status != DSDN_NODE_ACTIVE)
         health_because(h, "NOT_ACTIVE",
                 status == DSDN_NODE_PENDING ? "wait until the network admits it"
-                                            : "`dsdn-replay why --table node` shows the events behind it",
-                "the log has this node as %s", status <= DSDN_NODE_CLOSED ? names[status] : "?");
+                                            : "`dsdn-replay why --table node` shows the events that caused this",
+                "this node is %s", status <= DSDN_NODE_CLOSED ? names[status] : "?");
     else if (compute_full(p))
-        health_because(h, "DISK", "make room; until then workloads go to other nodes", "%s", compute_full(p));
+        health_because(h, "DISK", "free some disk space; until then workloads go to other nodes", "%s", compute_full(p));
     else if (p->lacks.code)
-        health_because(h, "ISOLATION", "docs/how-to/run-linux-programs.md says what a machine needs; or run the node without --compute-linux", "%s",
+        health_because(h, "ISOLATION", "docs/how-to/run-linux-programs.md lists the requirements; or run the node without --compute-linux", "%s",
                        p->lacks.message);
 }
 

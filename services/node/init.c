@@ -44,7 +44,7 @@ static int find_operator(struct init *i, struct dsdn_error *error)
     } else if (i->genesis.event.chain_profile == DSDN_PROFILE_DEVNET) {
         i->operator= i->node;
     } else {
-        return dsdn_fail(error, DSDN_E_USAGE, "somebody answers for a node: --operator or --operator-key");
+        return dsdn_fail(error, DSDN_E_USAGE, "a node needs an operator: pass --operator or --operator-key");
     }
     i->signs = true;
     memcpy(i->operator_id, i->operator.public_key, 32);
@@ -106,7 +106,7 @@ static int say(const struct init *i, const struct dsdn_draft *d, struct dsdn_err
     if (!i->signs) {
         struct dsdn_text t;
         if (i->o->post)
-            return dsdn_fail(error, DSDN_E_USAGE, "--post needs --operator-key: the bundle is not signed");
+            return dsdn_fail(error, DSDN_E_USAGE, "--post needs --operator-key: the transaction is not signed");
         dsdn_text_init(&t, 1 << 20, 2);
         dsdn_draft_write(d, &t);
         int rc = dsdn_text_status(&t, error);

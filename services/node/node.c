@@ -43,9 +43,9 @@ static void tell_worker(struct node_service *p)
 {
     struct dsdn_row_worker w = node_worker(p);
     if (w.slots && (w.slots != p->told.slots || w.programs != p->told.programs || w.memory_mb != p->told.memory_mb))
-        dsdn_line(&p->host.lines, DSDN_INFO, "compute", "the log knows that this node runs WebAssembly%s: %u at a time, with up to %u MiB",
+        dsdn_line(&p->host.lines, DSDN_INFO, "compute", "this node is registered to run WebAssembly%s: %u at a time, with up to %u MiB",
                   w.programs ? " and Linux programs" : "", w.slots, w.memory_mb);
-    if (!w.slots && p->told.slots) dsdn_line(&p->host.lines, DSDN_INFO, "compute", "the log knows that this node runs no workloads");
+    if (!w.slots && p->told.slots) dsdn_line(&p->host.lines, DSDN_INFO, "compute", "this node is no longer registered to run workloads");
     p->told = w;
 }
 
@@ -146,7 +146,7 @@ static int open_store(struct node_service *p, struct dsdn_error *error)
     }
     struct dsdn_chunks_usage usage;
     if (!rc && report.index_rebuilt && !dsdn_chunks_usage(p->store, &usage, NULL) && usage.stored_cnt)
-        dsdn_line(&p->host.lines, DSDN_WARN, "store", "the index was made anew: %s", report.index_reason);
+        dsdn_line(&p->host.lines, DSDN_WARN, "store", "the index was rebuilt: %s", report.index_reason);
     return rc;
 }
 
@@ -157,7 +157,7 @@ static int load_key(const struct node_options *o, struct dsdn_sign_key *key, str
     if (rc) return rc;
     rc = dsdn_key_file_load(path, key, error);
     if (rc == DSDN_E_NOT_FOUND)
-        return dsdn_fail(error, rc, "there is no node in %s: `dsdn-node init` makes one", o->host.data);
+        return dsdn_fail(error, rc, "there is no node in %s: `dsdn-node init` creates one", o->host.data);
     return rc;
 }
 

@@ -15,7 +15,7 @@ static void tell_watching(struct node_service *p)
     struct dsdn_node_counts counts;
     dsdn_node_counts(p->node, &counts);
     if (counts.poor)
-        dsdn_trouble_on(&p->host.lines, &p->unwatched, "watch", "no result of others is checked: who challenges one puts a bond aside",
+        dsdn_trouble_on(&p->host.lines, &p->unwatched, "watch", "results of other nodes are not checked: this node cannot pay the bond for a challenge",
                         "send the network's challenge_bond to the node's own account");
     else
         dsdn_trouble_off(&p->host.lines, &p->unwatched, "watch");
@@ -31,7 +31,7 @@ void pay_tell(struct node_service *p)
         return;
     }
     struct reason why = reason_of(u.why);
-    snprintf(text, sizeof text, "the log does not pay %s tokens of %u receipts: %s: %s", cli_tokens_text(u.units, tokens),
+    snprintf(text, sizeof text, "claims for %s tokens (receipts: %u) would be rejected: %s: %s", cli_tokens_text(u.units, tokens),
              u.receipts, why.code, why.meaning);
-    dsdn_trouble_on(&p->host.lines, &p->unpaid, "pay", text, why.advice ? why.advice : "wait; `dsdn rewards` says until when");
+    dsdn_trouble_on(&p->host.lines, &p->unpaid, "pay", text, why.advice ? why.advice : "wait; `dsdn rewards` shows until when");
 }

@@ -97,7 +97,7 @@ static void fetch_take(void *self, const struct dsdn_client_out *out)
     if (out->what == DSDN_CLIENT_EVIDENCE) {
         dsdn_hex_encode(out->node, 32, hex);
         dsdn_line(&p->host.lines, DSDN_WARN, "transfer",
-                  "node %.16s signed a leaf that is not the chunk's; the log hears of it", hex);
+                  "node %.16s sent signed data that does not belong to the chunk; submitting the evidence", hex);
         dsdn_node_evidence(p->node, out->node, out->bytes.bytes, out->bytes.len);
         return;
     }
@@ -203,7 +203,7 @@ int node_transfer_open(struct node_service *p, struct dsdn_error *error)
 {
     uint8_t seeds[2][32];
     if (getrandom(seeds, sizeof seeds, 0) != (ssize_t)sizeof seeds)
-        return dsdn_fail(error, DSDN_E_IO, "the system gives no random bytes");
+        return dsdn_fail(error, DSDN_E_IO, "cannot get random bytes from the system");
     struct dsdn_door_options door = {
         .node = p->key.public_key, .store = p->store, .stored = on_stored, .full = on_full, .self = p};
     p->door = dsdn_door_new(&door);

@@ -43,7 +43,7 @@ static void look_run(struct work_item *item)
     if (statvfs(path, &about) != 0)
         dsdn_fail_errno(&l->error, errno, "asking for the file system of %s", path);
     else if (about.f_flag & ST_RDONLY)
-        dsdn_fail(&l->error, DSDN_E_IO, "the file system of %s takes no writes", path);
+        dsdn_fail(&l->error, DSDN_E_IO, "the file system of %s is read-only", path);
 }
 
 /* A chunk that the log gives to this node and that does not fit. */
@@ -62,12 +62,12 @@ static void look_done(struct work_item *item)
     const struct dsdn_lines *lines = &l->program->host.lines;
     u->looking = false;
     if (l->error.code)
-        dsdn_trouble_on(lines, &u->disk, "store", l->error.message, "see whether the disk is mounted, and well");
+        dsdn_trouble_on(lines, &u->disk, "store", l->error.message, "check that the disk is mounted and healthy");
     else if (u->failed.code)
-        dsdn_trouble_on(lines, &u->disk, "store", u->failed.message, "look at the disk");
+        dsdn_trouble_on(lines, &u->disk, "store", u->failed.message, "check the disk");
     else if (refused(l->program, &l->error))
         dsdn_trouble_on(lines, &u->disk, "store", l->error.message,
-                        "make room, or raise --quota; `dsdn-node errors --retry` tries again at once");
+                        "free some disk space or raise --quota; `dsdn-node errors --retry` retries at once");
     else
         dsdn_trouble_off(lines, &u->disk, "store");
     free(l);
@@ -151,15 +151,15 @@ static void step_done(struct work_item *item)
     u->failed.code = s->code;
     if (u->all && !u->sweep && !s->code && !s->scrubbed.cnt && !s->scrubbed.lost_cnt && s->time_ms == u->all_ms) {
         u->all = false;
-        dsdn_line(lines, DSDN_INFO, "store", "all chunks were read");
+        dsdn_line(lines, DSDN_INFO, "store", "all chunks were scrubbed");
     }
     if (s->contents && s->orphans.too_many) {
         char text[200];
         snprintf(text, sizeof text,
-                 "the log names %llu of %llu stored chunks no more: none of them is removed",
+                 "%llu of %llu stored chunks are no longer assigned to this node: too many, so none is removed",
                  (unsigned long long)s->orphans.cnt, (unsigned long long)s->orphans.stored_cnt);
         dsdn_trouble_on(lines, &u->orphans, "store", text,
-                        "look whether this is the right disk and the right log");
+                        "check that this is the right disk and the right network");
     } else if (s->contents) {
         u->orphan_cnt += s->orphans.cnt;
         dsdn_trouble_off(lines, &u->orphans, "store");

@@ -290,7 +290,7 @@ static void refused(struct dsdn_node *n, struct task *t, uint64_t now_ms)
         node_rest(n, t);
         return;
     }
-    node_fail(n, t, DSDN_E_AUTHORITY, "the log did not take what this node said about it", now_ms);
+    node_fail(n, t, DSDN_E_AUTHORITY, "this node's event about the chunk was not applied", now_ms);
     if (!again) t->next_ms = now_ms;
 }
 

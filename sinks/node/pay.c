@@ -115,7 +115,7 @@ static void look_at_receipts(struct dsdn_node *n, const struct dsdn_node_view *v
         if (!heard || c->task.step != STEP_SAID) continue;
         bool again = c->task.tries > 0; /* once it may have been another bundle with this nonce, of an earlier process */
         node_forget(n, &c->task);
-        node_fail(n, &c->task, DSDN_E_AUTHORITY, "the log did not take what this node claimed", v->now_ms);
+        node_fail(n, &c->task, DSDN_E_AUTHORITY, "this node's claim was not applied", v->now_ms);
         if (!again) c->task.next_ms = v->now_ms;
     }
     for (uint32_t i = 0; i < p->claim_cnt; i++)

@@ -83,7 +83,7 @@ wait $!
 says "The dashboard is at $(text listening network/coordinator.out)/"
 all_compute() { [ "$("$run" status | grep -c "computes WebAssembly$")" = 4 ]; }
 await all_compute || fail "which nodes compute: $("$run" status)"
-until_says "the log knows that this node runs WebAssembly: 1 at a time" network/node-1.log
+until_says "this node is registered to run WebAssembly: 1 at a time" network/node-1.log
 
 # ---- what cannot be done is said before anything is paid
 refuses 6 "does not end within --steps 100" dsdn estimate words.wasm --input text --steps 100

@@ -82,7 +82,7 @@ operator=$(dsdn key operator.key)
 succeeds dsdn-node init --data node --genesis genesis.json --zone berlin-1 --address "127.0.0.1:$node_port" --capacity 1 \
     --operator-key operator.key --post
 succeeds $run start node
-becomes node "NOT_ACTIVE: the log has this node as Pending"
+becomes node "NOT_ACTIVE: this node is Pending"
 id=$(dsdn key node/key)
 echo "{\"type\": \"NodeStatusSet\", \"payload\": {\"node_id\": \"$id\", \"status\": 1, \"reason\": 0, \"until\": \"0\", \"approvals\": []}}" >admit.json
 succeeds dsdn sign admit.json --genesis genesis.json --key key --nonce 1 -o admit

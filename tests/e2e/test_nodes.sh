@@ -145,7 +145,7 @@ until_settled 6 # a copy that is about to be dropped would be missed by nobody
 owner=1 # alone in its zone: node 0 may not have read yet that its copy is one too many
 victim=$(find "node$owner/chunks/objects" -type f -size +100k | head -1)
 dsdn-node scrub --now --data "node$owner" >out || fail "scrub: $(cat out)" # what was just read is read again, too
-until_says "all chunks were read" "log$owner"
+until_says "all chunks were scrubbed" "log$owner"
 chmod u+w "$victim"
 flip "$victim" 1000000
 dsdn-node scrub --now --data "node$owner" >out || fail "scrub: $(cat out)"

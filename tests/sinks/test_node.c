@@ -851,6 +851,7 @@ static void deregistered_holders_hand_over(void **unused)
 
 /* What the owner brings before the log has it: chunk `index` of his object, all bytes alike. */
 struct parcel {
+    uint8_t leaves[DSDN_LEAVES_MAX][32];
     uint8_t content[32], root[32], key[32], bytes[2000];
     struct dsdn_offer offer;
 };
@@ -860,7 +861,8 @@ static void parcel_make(struct parcel *p, const uint8_t owner[32], uint32_t inde
     uint8_t object[32];
     memset(p->bytes, (int)index, sizeof p->bytes);
     dsdn_sha256(p->bytes, sizeof p->bytes, p->content);
-    dsdn_leaf_hash(p->bytes, sizeof p->bytes, p->root);
+    for (uint32_t i = 0; i < dsdn_leaves(size); i++) dsdn_leaf_hash(p->bytes, sizeof p->bytes, p->leaves[i]);
+    dsdn_leaves_root(p->leaves[0], dsdn_leaves(size), p->root);
     dsdn_object_key(owner, object_id, object);
     struct dsdn_ev_chunk_declared e = {.chunk = p->content,
                                        .index = index,
@@ -869,7 +871,7 @@ static void parcel_make(struct parcel *p, const uint8_t owner[32], uint32_t inde
                                        .leaf_root = p->root};
     dsdn_chunk_key(object, 0, &e, p->key);
     p->offer = (struct dsdn_offer){
-        .object = object_id, .content = p->content, .index = index, .size = size, .hashes = p->root};
+        .object = object_id, .content = p->content, .index = index, .size = size, .hashes = p->leaves[0]};
 }
 
 static void count_stored(void *self, const uint8_t chunk[32])

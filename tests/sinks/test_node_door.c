@@ -379,14 +379,15 @@ static void an_offer_waits_while_its_content_is_being_dropped(void **unused)
 static void each_guard_refuses_an_offer(void **unused)
 {
     (void)unused;
-    static const uint8_t other[32] = {9};
+    static const uint8_t other[32 * DSDN_LEAVES_MAX] = {9};
     const struct dsdn_transfer_store *s = &door.store;
     const uint8_t *owner = key_bytes(&chain, BOB), *stranger = key_bytes(&chain, CAROL);
     struct dsdn_have have;
     struct declared d;
     describe(&d, BOB, BIG, DSDN_LEAF_BYTES, file.root);
     const struct dsdn_offer good = {.object = d.name, .content = file.id, .size = BIG, .hashes = file.leaves[0]};
-    struct dsdn_offer longer = good, renamed = good;
+    struct dsdn_offer longer = good, renamed = good, forged = good;
+    forged.hashes = other;
     longer.size++;
     renamed.content = other;
     for (int declared = 0; declared < 2; declared++) {
@@ -395,7 +396,7 @@ static void each_guard_refuses_an_offer(void **unused)
         assert_int_equal(s->offer(s->self, stranger, d.key, &good, file.root, &have), DSDN_E_AUTHORITY);
         assert_int_equal(s->offer(s->self, owner, d.key, &longer, file.root, &have), unlike);
         assert_int_equal(s->offer(s->self, owner, d.key, &renamed, file.root, &have), unlike);
-        assert_int_equal(s->offer(s->self, owner, d.key, &good, other, &have), unlike);
+        assert_int_equal(s->offer(s->self, owner, d.key, &forged, file.root, &have), unlike);
     }
     assign(&d);
     must(s->offer(s->self, stranger, d.key, &good, file.root, &have));

@@ -1,4 +1,4 @@
-/* link: --wrap=follower_state --wrap=dsdn_node_computed */
+/* link: --wrap=node_path --wrap=follower_state --wrap=dsdn_node_computed */
 /* What workloads leave on a node's disk, and for how long (services/node/compute.h). */
 #include "tests/support/rent_util.h"
 
@@ -169,6 +169,13 @@ void __wrap_dsdn_node_computed(struct dsdn_node *n, const struct dsdn_node_compu
     computed++;
 }
 
+int __wrap_node_path(const struct node_options *o, const char *name, char out[4096], struct dsdn_error *error);
+int __wrap_node_path(const struct node_options *o, const char *name, char out[4096], struct dsdn_error *error)
+{
+    (void)o, (void)name, (void)error;
+    snprintf(out, 4096, "%s", folder.text);
+    return DSDN_OK;
+}
 
 /* It ran a workload beside another node, which then gave up, and has the next try itself.  It stands by no result without all that
  * a game needs: the submitter may delete that, and challenge it. */
