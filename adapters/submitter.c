@@ -1,5 +1,6 @@
 #include "adapters/submit.h"
 
+#include "net/backoff.h"
 #include "net/clock.h"
 
 #include <sodium.h>
@@ -138,8 +139,7 @@ bool dsdn_submitter_free_to_post(const struct dsdn_submitter *s)
 static uint64_t next_pause(struct dsdn_submitter *s)
 {
     uint64_t pause = s->post->pause_ms > PAUSE_MIN_MS ? s->post->pause_ms : PAUSE_MIN_MS;
-    for (uint32_t i = 1; i < s->trouble.cnt && pause < PAUSE_MAX_MS; i++) pause *= 2;
-    if (pause > PAUSE_MAX_MS) pause = PAUSE_MAX_MS;
+    pause = backoff_after(s->trouble.cnt, pause, PAUSE_MAX_MS);
     s->random ^= s->random << 13;
     s->random ^= s->random >> 7;
     s->random ^= s->random << 17;

@@ -24,7 +24,7 @@ struct proofs {
     struct dsdn_archive_blob blob; /* the section that follows it */
     uint64_t blob_cursor;          /* before that section */
     bool pending, ended;
-    struct dsdn_bytes whole;
+    struct dsdn_buffer whole;
     struct dsdn_height_blobs blobs;
 };
 
@@ -61,7 +61,7 @@ static int next_proof(struct proofs *p, uint64_t *cursor, struct dsdn_error *err
         if (p->blob.len > DSDN_HEIGHT_PROOF_MAX - p->whole.len)
             return dsdn_fail(error, DSDN_E_TOO_LARGE, "the proof of height %llu has more than %u bytes",
                              (unsigned long long)key, DSDN_HEIGHT_PROOF_MAX);
-        rc = dsdn_bytes_put(&p->whole, p->blob.bytes, p->blob.len, error);
+        rc = dsdn_buffer_add(&p->whole, p->blob.bytes, p->blob.len, error);
         p->pending = false;
         if (!rc) rc = next_section(p, error);
     }
@@ -137,7 +137,7 @@ void proofs_close(struct proofs *p)
 {
     if (!p) return;
     dsdn_height_blobs_free(&p->blobs);
-    dsdn_bytes_free(&p->whole);
+    dsdn_buffer_free(&p->whole);
     dsdn_buffer_free(&p->section);
     dsdn_celestia_audit_free(p->audit);
     free(p->places);

@@ -28,7 +28,7 @@ struct height {
     struct dsdn_share_run runs[DSDN_NMT_LEAVES_MAX / 2];
     uint32_t run_cnt;
     uint8_t hash[32];
-    struct dsdn_bytes proof;
+    struct dsdn_buffer proof;
 };
 
 static int fetch(struct height *h, int which, const char *url, const char *method, const char *params,
@@ -168,7 +168,7 @@ int celestia_measure(const char *url, uint64_t height, const uint8_t ns[DSDN_NAM
     for (int i = 0; i < CELESTIA_STAGE_CNT; i++) out->seconds[i] = 1e9;
     int rc = dsdn_http_new(1, &h.http, error);
     for (unsigned i = 0; !rc && i < rounds; i++) rc = one_round(&h, url, height, ns, out, error);
-    dsdn_bytes_free(&h.proof);
+    dsdn_buffer_free(&h.proof);
     dsdn_http_free(h.http);
     return rc;
 }

@@ -17,7 +17,7 @@ struct dsdn_chain {
     struct dsdn_reader_anchor anchor;
     char chain_id[DSDN_CELESTIA_CHAIN_ID_MAX + 1]; /* "": not known yet */
     bool keep_steps;
-    struct dsdn_bytes steps;
+    struct dsdn_buffer steps;
     uint32_t step_cnt, marked_cnt;
     size_t marked_len;
     uint8_t (*hashes)[32]; /* of heights [low, high), the first at place `at` */
@@ -280,7 +280,7 @@ void dsdn_chain_close(struct dsdn_chain *chain)
 {
     if (!chain) return;
     if (chain->fd >= 0) (void)dsdn_io_system.close(dsdn_io_system.self, chain->fd);
-    dsdn_bytes_free(&chain->steps);
+    dsdn_buffer_free(&chain->steps);
     free(chain->hashes);
     free(chain);
 }

@@ -26,6 +26,11 @@ struct dsdn_celestia_time {
     int32_t nanos;
 };
 
+static inline struct dsdn_celestia_time dsdn_celestia_time_of(uint64_t unix_ms)
+{
+    return (struct dsdn_celestia_time){(int64_t)(unix_ms / 1000), (int32_t)(unix_ms % 1000 * 1000000)};
+}
+
 struct dsdn_celestia_block_id {
     struct dsdn_view hash; /* 32 bytes; empty with the other two for "no block" (block 1 has no last one) */
     uint32_t parts_total;

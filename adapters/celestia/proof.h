@@ -13,32 +13,23 @@
 #include "adapters/celestia/light.h"
 #include "adapters/celestia/namespace_data.h"
 #include "log/da.h"
+#include "log/source.h"
 
 #define DSDN_PROOF_VERSION   1u
 #define DSDN_PROOF_STEPS_MAX 256u
 
 /* ---- making ---- */
 
-/* A growing list of bytes. */
-struct dsdn_bytes {
-    uint8_t *bytes;
-    size_t len, cap;
-};
-void dsdn_bytes_free(struct dsdn_bytes *bytes);
-
-/* Appending; the failure is NO_MEMORY or TOO_LARGE (above 2^31 bytes). */
-int dsdn_bytes_put(struct dsdn_bytes *out, const void *bytes, size_t len, struct dsdn_error *error);
-
 /* dsdn_light_block_encode appends header, commit and validators of a block: one step of a proof.  TOO_LARGE,
  * NO_MEMORY. */
-int dsdn_light_block_encode(const struct dsdn_celestia_block *block, struct dsdn_bytes *out,
+int dsdn_light_block_encode(const struct dsdn_celestia_block *block, struct dsdn_buffer *out,
                             struct dsdn_error *error);
 
 /* dsdn_celestia_proof_make writes the proof of a height to *out (emptied first): steps is a concatenation of
  * encoded light blocks, step_cnt of them; rows are those of a verified answer.  NO_MEMORY, TOO_LARGE. */
 int dsdn_celestia_proof_make(const uint8_t ns[DSDN_NAMESPACE_LEN], struct dsdn_view steps, uint32_t step_cnt,
                              const struct dsdn_celestia_block *block, const struct dsdn_namespace_row *rows,
-                             uint32_t row_cnt, struct dsdn_bytes *out, struct dsdn_error *error);
+                             uint32_t row_cnt, struct dsdn_buffer *out, struct dsdn_error *error);
 
 /* ---- blobs of a height ---- */
 

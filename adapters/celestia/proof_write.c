@@ -6,26 +6,10 @@
 
 #define BYTES_MAX ((size_t)1 << 31)
 
-void dsdn_bytes_free(struct dsdn_bytes *bytes)
+static int put(struct dsdn_buffer *out, const void *bytes, size_t len, struct dsdn_error *error)
 {
-    free(bytes->bytes);
-    *bytes = (struct dsdn_bytes){.bytes = NULL};
-}
-
-int dsdn_bytes_put(struct dsdn_bytes *out, const void *bytes, size_t len, struct dsdn_error *error)
-{
-    if (len > BYTES_MAX - out->len) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a proof above 2^31 bytes");
-    if (out->len + len > out->cap) {
-        size_t cap = out->cap ? 2 * out->cap : 1024;
-        if (cap < out->len + len) cap = out->len + len;
-        uint8_t *grown = realloc(out->bytes, cap);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a proof of %zu bytes", cap);
-        out->bytes = grown;
-        out->cap = cap;
-    }
-    if (len) memcpy(out->bytes + out->len, bytes, len);
-    out->len += len;
-    return DSDN_OK;
+    if (len > BYTES_MAX - out->len) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a proof is larger than 2^31 bytes");
+    return dsdn_buffer_add(out, bytes, len, error);
 }
 
 /* ---- headers ------------------------------------------------------------------------------------ */
@@ -65,7 +49,7 @@ static int encode_header(const struct dsdn_celestia_header *h, uint8_t out[HEADE
 
 /* ---- steps -------------------------------------------------------------------------------------- */
 
-int dsdn_light_block_encode(const struct dsdn_celestia_block *block, struct dsdn_bytes *out,
+int dsdn_light_block_encode(const struct dsdn_celestia_block *block, struct dsdn_buffer *out,
                             struct dsdn_error *error)
 {
     uint8_t header[HEADER_LEN_MAX], fixed[4 + BLOCK_ID_LEN + 2], vote[VALIDATOR_FIXED + VOTE_LEN], number[4];
@@ -74,16 +58,16 @@ int dsdn_light_block_encode(const struct dsdn_celestia_block *block, struct dsdn
     int rc = dsdn_celestia_shape(block, error);
     if (!rc) rc = encode_header(&block->header, header, &header_len, error);
     if (rc) return rc;
-    rc = dsdn_bytes_put(out, "\0\0\0", 4, error);
+    rc = put(out, "\0\0\0", 4, error);
     dsdn_store16(number, (uint16_t)header_len);
-    if (!rc) rc = dsdn_bytes_put(out, number, 2, error);
-    if (!rc) rc = dsdn_bytes_put(out, header, header_len, error);
+    if (!rc) rc = put(out, number, 2, error);
+    if (!rc) rc = put(out, header, header_len, error);
     dsdn_store32(fixed, (uint32_t)c->round);
     memcpy(fixed + 4, c->block_id.hash.bytes, 32);
     dsdn_store32(fixed + 36, c->block_id.parts_total);
     memcpy(fixed + 40, c->block_id.parts_hash.bytes, 32);
     dsdn_store16(fixed + 72, (uint16_t)block->validator_cnt);
-    if (!rc) rc = dsdn_bytes_put(out, fixed, sizeof fixed, error);
+    if (!rc) rc = put(out, fixed, sizeof fixed, error);
     for (uint32_t i = 0; !rc && i < block->validator_cnt; i++) {
         const struct dsdn_celestia_vote *v = &c->votes[i];
         size_t len = VALIDATOR_FIXED;
@@ -96,7 +80,7 @@ int dsdn_light_block_encode(const struct dsdn_celestia_block *block, struct dsdn
             memcpy(vote + 53, v->signature.bytes, 64);
             len += VOTE_LEN;
         }
-        rc = dsdn_bytes_put(out, vote, len, error);
+        rc = put(out, vote, len, error);
     }
     if (rc)
         out->len = start;
@@ -107,7 +91,7 @@ int dsdn_light_block_encode(const struct dsdn_celestia_block *block, struct dsdn
 
 /* ---- proofs ------------------------------------------------------------------------------------- */
 
-static int put_row(const struct dsdn_namespace_row *row, struct dsdn_bytes *out, struct dsdn_error *error)
+static int put_row(const struct dsdn_namespace_row *row, struct dsdn_buffer *out, struct dsdn_error *error)
 {
     const struct dsdn_nmt_proof *p = &row->proof;
     uint8_t fixed[ROW_FIXED];
@@ -116,17 +100,17 @@ static int put_row(const struct dsdn_namespace_row *row, struct dsdn_bytes *out,
     dsdn_store16(fixed + 2, (uint16_t)p->end);
     fixed[4] = (uint8_t)p->node_cnt;
     fixed[5] = absent;
-    int rc = dsdn_bytes_put(out, fixed, sizeof fixed, error);
+    int rc = put(out, fixed, sizeof fixed, error);
     for (uint32_t i = 0; !rc && i < p->node_cnt; i++)
-        rc = dsdn_bytes_put(out, p->nodes[i].bytes, p->nodes[i].len, error);
+        rc = put(out, p->nodes[i].bytes, p->nodes[i].len, error);
     struct dsdn_view rest = absent ? p->leaf_hash : row->shares;
-    if (!rc) rc = dsdn_bytes_put(out, rest.bytes, rest.len, error);
+    if (!rc) rc = put(out, rest.bytes, rest.len, error);
     return rc;
 }
 
 int dsdn_celestia_proof_make(const uint8_t ns[DSDN_NAMESPACE_LEN], struct dsdn_view steps, uint32_t step_cnt,
                              const struct dsdn_celestia_block *block, const struct dsdn_namespace_row *rows,
-                             uint32_t row_cnt, struct dsdn_bytes *out, struct dsdn_error *error)
+                             uint32_t row_cnt, struct dsdn_buffer *out, struct dsdn_error *error)
 {
     uint8_t fixed[PROOF_FIXED] = {DSDN_PROOF_VERSION}, header[HEADER_LEN_MAX];
     size_t header_len, row_set_len, most = DSDN_ROW_SET_LEN_MAX(block->dah.row_cnt);
@@ -144,11 +128,11 @@ int dsdn_celestia_proof_make(const uint8_t ns[DSDN_NAMESPACE_LEN], struct dsdn_v
         dsdn_store32(fixed + 8, (uint32_t)row_set_len);
         dsdn_store16(fixed + 12, (uint16_t)row_cnt);
         dsdn_store16(fixed + 14, (uint16_t)header_len);
-        rc = dsdn_bytes_put(out, fixed, sizeof fixed, error);
+        rc = put(out, fixed, sizeof fixed, error);
     }
-    if (!rc) rc = dsdn_bytes_put(out, header, header_len, error);
-    if (!rc) rc = dsdn_bytes_put(out, row_set, row_set_len, error);
-    if (!rc) rc = dsdn_bytes_put(out, steps.bytes, steps.len, error);
+    if (!rc) rc = put(out, header, header_len, error);
+    if (!rc) rc = put(out, row_set, row_set_len, error);
+    if (!rc) rc = put(out, steps.bytes, steps.len, error);
     for (uint32_t i = 0; !rc && i < row_cnt; i++) rc = put_row(&rows[i], out, error);
     free(row_set);
     return rc;

@@ -95,7 +95,7 @@ void dsdn_reader_free(struct dsdn_reader *r)
     dsdn_chain_close(r->chain);
     for (uint32_t i = 0; i < 2 * DSDN_READER_ENDPOINTS_MAX; i++) dsdn_endpoint_close(&r->endpoints[i]);
     dsdn_height_blobs_free(&r->delivered);
-    dsdn_bytes_free(&r->proof);
+    dsdn_buffer_free(&r->proof);
     dsdn_row_free(&r->row);
     free(r->slots);
     free(r);
@@ -247,7 +247,7 @@ static int not_yet(struct dsdn_reader *r, uint64_t now, enum dsdn_da_answer *ans
 int dsdn_reader_next(struct dsdn_reader *r, uint32_t timeout_ms, struct dsdn_da_height *height,
                      enum dsdn_da_answer *answer, struct dsdn_error *error)
 {
-    uint64_t deadline = reader_now_ms() + timeout_ms;
+    uint64_t deadline = clock_ticks() + timeout_ms;
     *answer = DSDN_DA_FUTURE;
     r->stuck = (struct dsdn_error)DSDN_ERROR_INIT;
     if (r->handed++ < HANDED_MAX && ready(r)) return deliver(r, height, answer, error);
@@ -262,7 +262,7 @@ int dsdn_reader_next(struct dsdn_reader *r, uint32_t timeout_ms, struct dsdn_da_
         if (r->stuck.code) return give_reason(r, &r->stuck, r->stuck_answer, answer, error);
         if (ready(r)) return deliver(r, height, answer, error);
         struct fetch *failed = failed_fetch(r);
-        uint64_t now = reader_now_ms();
+        uint64_t now = clock_ticks();
         if (failed && (!failed->told || now >= deadline)) {
             failed->told = true;
             return give_reason(r, &failed->error, failed->answer, answer, error);
@@ -281,7 +281,7 @@ int dsdn_reader_next(struct dsdn_reader *r, uint32_t timeout_ms, struct dsdn_da_
     if (r->head_seen.height && r->next > r->head_seen.height)
         return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: the head is at %llu", (unsigned long long)r->next,
                          (unsigned long long)r->head_seen.height);
-    return not_yet(r, reader_now_ms(), answer, error);
+    return not_yet(r, clock_ticks(), answer, error);
 }
 
 /* ---- what is known ------------------------------------------------------------------------------ */

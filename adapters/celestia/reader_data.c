@@ -286,7 +286,7 @@ static void change_way(struct dsdn_reader *r, struct slot *s, const struct fetch
     end_requests(r, t);
     t->silent = false;
     s->data.failed = t->second || proved_false;
-    s->data.retry_ms = reader_now_ms() + r->poll_ms;
+    s->data.retry_ms = clock_ticks() + r->poll_ms;
     t->second = !s->data.failed;
     t->way = t->second ? (t->way == WHOLE ? BY_ROWS : WHOLE) : first_way(s);
     r->moved = true;
@@ -311,7 +311,7 @@ static int begin_transfer(struct dsdn_reader *r, struct slot *s, struct dsdn_err
 int data_run(struct dsdn_reader *r, struct slot *s, struct dsdn_error *error)
 {
     struct fetch *failed = NULL;
-    if (s->data.failed && reader_now_ms() < s->data.retry_ms) return DSDN_OK;
+    if (s->data.failed && clock_ticks() < s->data.retry_ms) return DSDN_OK;
     s->data.failed = false;
     if (!s->transfer) {
         /* ahead of its turn a height waits until there is room for its data */

@@ -2,16 +2,8 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #define DOWN_MS 5000u /* an endpoint that could not be reached is asked last for that long */
-
-uint64_t reader_now_ms(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
 
 /* ---- slots -------------------------------------------------------------------------------------- */
 
@@ -76,7 +68,7 @@ void fetch_fail(struct dsdn_reader *r, struct fetch *f, enum dsdn_da_answer answ
     dsdn_rpc_end_call(r->rpc, f->call);
     f->call = NULL;
     if (answer == DSDN_DA_UNAVAILABLE || answer == DSDN_DA_TIMEOUT)
-        r->down_ms[f->endpoint] = reader_now_ms() + DOWN_MS;
+        r->down_ms[f->endpoint] = clock_ticks() + DOWN_MS;
     if (!f->error.code || gravity(answer) > gravity(f->answer)) {
         f->answer = answer;
         f->error = *why;
@@ -86,12 +78,12 @@ void fetch_fail(struct dsdn_reader *r, struct fetch *f, enum dsdn_da_answer answ
     if (f->tried != all) return;
     f->failed = true;
     f->told = false;
-    f->retry_ms = reader_now_ms() + r->poll_ms;
+    f->retry_ms = clock_ticks() + r->poll_ms;
 }
 
 uint32_t fetch_choose(const struct dsdn_reader *r, const struct fetch *f)
 {
-    uint64_t now = reader_now_ms();
+    uint64_t now = clock_ticks();
     uint32_t chosen = r->endpoint_cnt;
     for (uint32_t i = 0; i < r->endpoint_cnt; i++) {
         if (f->tried >> i & 1) continue;
@@ -104,7 +96,7 @@ uint32_t fetch_choose(const struct dsdn_reader *r, const struct fetch *f)
 int fetch_ask(struct dsdn_reader *r, struct fetch *f, enum dsdn_celestia_operation operation,
               const char *params, size_t answer_max, struct dsdn_error *error)
 {
-    if (f->call || (f->failed && reader_now_ms() < f->retry_ms)) return DSDN_OK;
+    if (f->call || (f->failed && clock_ticks() < f->retry_ms)) return DSDN_OK;
     if (f->failed) *f = (struct fetch){.call = NULL};
     f->endpoint = fetch_choose(r, f);
     return dsdn_rpc_start(r->rpc, &r->endpoints[f->endpoint], operation,

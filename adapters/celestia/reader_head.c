@@ -62,7 +62,7 @@ static void take_head(struct dsdn_reader *r)
     reuse_head(r, height, end->result);
     dsdn_rpc_end_call(r->rpc, r->head.call);
     r->head = (struct fetch){.call = NULL};
-    r->head_asked_ms = r->head_taken_ms = reader_now_ms();
+    r->head_asked_ms = r->head_taken_ms = clock_ticks();
 }
 
 bool reader_to_come(struct dsdn_reader *r)
@@ -82,7 +82,7 @@ static bool take_poll(struct dsdn_reader *r)
     dsdn_rpc_end_call(r->rpc, r->poll);
     r->poll = NULL;
     if (same) r->head_back = 0;
-    if (same) r->head_asked_ms = reader_now_ms();
+    if (same) r->head_asked_ms = clock_ticks();
     return !same;
 }
 
@@ -98,7 +98,7 @@ static int start_poll(struct dsdn_reader *r, struct dsdn_error *error)
 int reader_run_head(struct dsdn_reader *r, struct dsdn_error *error)
 {
     take_head(r);
-    uint64_t now = reader_now_ms(), wanted = r->next + r->ahead;
+    uint64_t now = clock_ticks(), wanted = r->next + r->ahead;
     bool hint = r->socket && head_socket_run(r->socket, now);
     if (r->to && wanted > r->to + 1) wanted = r->to + 1;
     if (hint) { /* the poll's response may be older than the announced block */

@@ -14,6 +14,7 @@
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/reader.h"
 #include "adapters/celestia/rpc.h"
+#include "net/clock.h"
 
 /* Something to be got from one of the endpoints: each is asked once a round, and after a round without
  * success there is a pause. */
@@ -118,11 +119,10 @@ struct dsdn_reader {
     struct dsdn_error stuck;
 
     struct dsdn_height_blobs delivered;
-    struct dsdn_bytes proof;
+    struct dsdn_buffer proof;
 };
 
 /* Monotonic. */
-uint64_t reader_now_ms(void);
 struct slot *reader_slot(struct dsdn_reader *r, uint64_t height);
 
 static inline void reader_progress(struct dsdn_reader *r)

@@ -1,19 +1,12 @@
 #include "adapters/celestia/reader_private.h"
 
 #include <stdio.h>
-#include <time.h>
 
 #define CHUNK_WAIT_MS 300u /* a stalled header holds up the verification of those below it so long */
 
 static struct dsdn_celestia_time now_time(const struct dsdn_reader *r)
 {
-    if (r->clock_ms) {
-        uint64_t ms = r->clock_ms(r->self);
-        return (struct dsdn_celestia_time){(int64_t)(ms / 1000), (int32_t)(ms % 1000 * 1000000)};
-    }
-    struct timespec t;
-    clock_gettime(CLOCK_REALTIME, &t);
-    return (struct dsdn_celestia_time){t.tv_sec, (int32_t)t.tv_nsec};
+    return dsdn_celestia_time_of(r->clock_ms ? r->clock_ms(r->self) : clock_time());
 }
 
 static void stick(struct dsdn_reader *r, enum dsdn_da_answer answer, const struct dsdn_error *why)
@@ -222,7 +215,7 @@ static void go_around(struct dsdn_reader *r)
 /* Verifies the highest header of the window that is here with all below it. */
 static int verify_chunk(struct dsdn_reader *r, struct dsdn_error *error)
 {
-    uint64_t goal = r->next + r->reach - 1, top = r->next, now = reader_now_ms();
+    uint64_t goal = r->next + r->reach - 1, top = r->next, now = clock_ticks();
     bool reached;
     if (goal > r->head_seen.height) goal = r->head_seen.height;
     if (r->to && goal > r->to) goal = r->to;

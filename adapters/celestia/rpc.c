@@ -1,10 +1,12 @@
 #include "adapters/celestia/rpc.h"
 
+#include "net/backoff.h"
+#include "net/clock.h"
+
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
-#include <time.h>
 
 #define PAUSE_MAX_MS 60000u
 
@@ -30,13 +32,6 @@ struct dsdn_rpc {
     struct dsdn_rpc_call *calls;
     uint64_t last_id, random;
 };
-
-static uint64_t now_ms(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
 
 /* xorshift64*: pauses need no better. */
 static uint64_t next_random(uint64_t *state)
@@ -190,10 +185,9 @@ static bool again(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c)
     }
     if (c->end.meaning.retry != DSDN_RETRY_BACKOFF || c->single) return false;
     if (c->end.attempts - c->token_read > e->retry_cnt) return false;
-    uint64_t pause = e->retry_delay_ms;
-    for (uint32_t i = 1; i < c->end.attempts && pause < PAUSE_MAX_MS; i++) pause *= 2;
-    if (pause > PAUSE_MAX_MS && pause > e->retry_delay_ms) pause = PAUSE_MAX_MS;
-    c->not_before_ms = now_ms() + pause / 2 + next_random(&rpc->random) % (pause / 2 + 1);
+    uint64_t most = e->retry_delay_ms > PAUSE_MAX_MS ? e->retry_delay_ms : PAUSE_MAX_MS;
+    uint64_t pause = backoff_after(c->end.attempts, e->retry_delay_ms, most);
+    c->not_before_ms = clock_ticks() + pause / 2 + next_random(&rpc->random) % (pause / 2 + 1);
     return true;
 }
 
@@ -276,7 +270,7 @@ int dsdn_rpc_start(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint,
 static bool step(struct dsdn_rpc *rpc, uint64_t *pause, int *rc, struct dsdn_error *error)
 {
     bool ended = false;
-    uint64_t now = now_ms();
+    uint64_t now = clock_ticks();
     for (struct dsdn_rpc_call *c = rpc->calls; c; c = c->next) {
         struct dsdn_http_answer answer;
         if (!c->done && c->http && dsdn_http_done(c->http, &answer)) {

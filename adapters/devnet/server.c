@@ -1,14 +1,13 @@
 #include "adapters/devnet/session.h"
 
+#include "net/clock.h"
+
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 void session_now(struct dsdn_devnet_server *s)
 {
-    struct timespec t;
-    clock_gettime(CLOCK_REALTIME, &t);
-    s->node->now = (struct dsdn_celestia_time){t.tv_sec, (int32_t)t.tv_nsec};
+    s->node->now = dsdn_celestia_time_of(clock_time());
 }
 
 /* ---- sessions ---------------------------------------------------------------------------------- */

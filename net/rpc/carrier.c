@@ -1,6 +1,7 @@
 #include "net/rpc/carrier.h"
 
 #include "net/address.h"
+#include "net/backoff.h"
 #include "net/rpc/resolve.h"
 #include "net/rpc/wire.h"
 
@@ -194,9 +195,7 @@ static void line_down(struct dsdn_carry *c, struct line *l, const char *why)
         line_lose(c, l, why);
         return;
     }
-    l->pause_ms = !l->pause_ms                      ? RECONNECT_MS
-                  : l->pause_ms < RECONNECT_MOST_MS ? 2 * l->pause_ms
-                                                    : RECONNECT_MOST_MS;
+    l->pause_ms = (uint32_t)backoff_next(l->pause_ms, RECONNECT_MS, RECONNECT_MOST_MS);
     l->again_ms = now() + l->pause_ms;
 }
 

@@ -1,9 +1,10 @@
 #include "services/host/join.h"
 
+#include "net/backoff.h"
 #include "net/clock.h"
+#include "net/workers.h"
 #include "services/host/join_fetch.h"
 
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -11,24 +12,26 @@
 enum { PAUSE_LEAST_MS = 1000, PAUSE_MOST_MS = 120000, SHOWN_CAP = 64, PATH_CAP = 4200, NOTICE_CAP = 512 };
 
 struct join_job {
-    pthread_t thread;
-    atomic_bool cancelled, done;
+    struct work_item item;
+    struct workers *workers; /* attempts are rare, so each has its own pool */
+    atomic_bool cancelled;
+    bool done;
     char urls[COORDINATORS_MAX][COORDINATOR_URL_CAP];
     uint32_t cnt;
     char path[PATH_CAP];
     struct join_need need;
-    /* Written by the thread, and read once it is done. */
+    /* Written by the job, and read once it is done. */
     struct join_found found;
     struct dsdn_error refusal;
     char shown[SHOWN_CAP]; /* the coordinator that `found` is from */
 };
 
-/* ---- the thread ---- */
+/* ---- the job ---- */
 
 /* What a coordinator offered wrongly is more use to the reader of a message than that another one is down. */
-static void *ask_coordinators(void *self)
+static void ask_coordinators(struct work_item *item)
 {
-    struct join_job *job = self;
+    struct join_job *job = (struct join_job *)item;
     for (uint32_t i = 0; i < job->cnt && !job->cancelled; i++) {
         struct offer_source source = {.url = job->urls[i], .cancelled = &job->cancelled};
         struct dsdn_error why = DSDN_ERROR_INIT;
@@ -41,12 +44,22 @@ static void *ask_coordinators(void *self)
         if (!job->refusal.code || job->refusal.code == DSDN_E_IO)
             dsdn_fail(&job->refusal, rc, "coordinator %s: %.300s", job->shown, why.message);
     }
-    job->done = true;
-    return NULL;
+}
+
+static void on_done(struct work_item *item)
+{
+    ((struct join_job *)item)->done = true;
+}
+
+/* join_turn polls for the result. */
+static void on_wake(void *self)
+{
+    (void)self;
 }
 
 static void free_job(struct join *j)
 {
+    workers_free(j->job->workers);
     (void)unlink(j->job->path);
     dsdn_signers_free(&j->job->need.signers);
     free(j->job);
@@ -63,9 +76,12 @@ static int start_job(struct join *j, struct dsdn_follow *follow, struct dsdn_err
     int rc = join_need_of(follow, &job->need, error);
     job->need.pruned = j->pruned;
     job->need.now_ms = clock_time();
-    if (!rc && pthread_create(&job->thread, NULL, ask_coordinators, job) != 0)
-        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no thread to fetch a checkpoint");
-    if (rc) free_job(j);
+    job->item = (struct work_item){.run = ask_coordinators, .done = on_done};
+    if (!rc) rc = workers_new(2, on_wake, NULL, &job->workers, error);
+    if (rc)
+        free_job(j);
+    else
+        workers_add(job->workers, WORK_USER, &job->item);
     return rc;
 }
 
@@ -100,7 +116,6 @@ void join_reset(struct join *j)
     j->pause_ms = 0;
     if (!j->job) return;
     j->job->cancelled = true;
-    pthread_join(j->job->thread, NULL);
     free_job(j);
 }
 
@@ -124,7 +139,6 @@ static int finish_job(struct join *j, struct dsdn_follow *follow, bool *moved, s
     struct join_job *job = j->job;
     struct dsdn_store_info log;
     int rc = DSDN_OK;
-    pthread_join(job->thread, NULL);
     dsdn_store_info(dsdn_follow_store(follow), &log);
     j->refusal = job->refusal;
     /* A fallback layer may have extended the log meanwhile. */
@@ -136,8 +150,7 @@ static int finish_job(struct join *j, struct dsdn_follow *follow, bool *moved, s
         *moved = !rc;
         j->blocked = !*moved;
     }
-    j->pause_ms = j->pause_ms ? 2 * j->pause_ms : PAUSE_LEAST_MS;
-    if (j->pause_ms > PAUSE_MOST_MS) j->pause_ms = PAUSE_MOST_MS;
+    j->pause_ms = backoff_next(j->pause_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
     j->retry_ms = *moved ? 0 : clock_ticks() + j->pause_ms;
     free_job(j);
     return rc;
@@ -146,6 +159,7 @@ static int finish_job(struct join *j, struct dsdn_follow *follow, bool *moved, s
 int join_turn(struct join *j, struct dsdn_follow *follow, bool *moved, struct dsdn_error *error)
 {
     *moved = false;
+    if (j->job) workers_done(j->job->workers);
     if (j->job) return j->job->done ? finish_job(j, follow, moved, error) : DSDN_OK;
     return j->blocked && clock_ticks() >= j->retry_ms ? start_job(j, follow, error) : DSDN_OK;
 }

@@ -1,5 +1,5 @@
 /* join.h: how every follower gets past heights that Celestia has pruned, or a trusted header that has expired
- * (docs/explanation/checkpoints.md).  The reader's failure starts a thread that asks the coordinators; the caller's thread then switches
+ * (docs/explanation/checkpoints.md).  The reader's failure starts a job that asks the coordinators; the caller's thread then switches
  * the log to the verified checkpoint.  A new follower is just one that fails at its first height. */
 #ifndef DSDN_SERVICES_HOST_JOIN_H
 #define DSDN_SERVICES_HOST_JOIN_H

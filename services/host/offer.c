@@ -1,6 +1,6 @@
 #include "services/host/offer.h"
 
-#include "apps/cli/cli.h"
+#include "log/text/number.h"
 #include "log/typed.h"
 
 #include <fcntl.h>
@@ -88,7 +88,7 @@ static bool hex_member(const json_t *object, const char *key, uint8_t *out, size
 
 static bool number_member(const json_t *object, const char *key, uint64_t *out)
 {
-    return cli_number(text_member(object, key), out) && *out <= INT64_MAX;
+    return text_number(text_member(object, key), out) && *out <= INT64_MAX;
 }
 
 static bool parse_offer(const json_t *root, struct offer *offer)

@@ -1,5 +1,6 @@
 #include "sinks/fallback/certify.h"
 
+#include "net/backoff.h"
 #include "sinks/fallback/petition.h"
 
 #include <stdio.h>
@@ -198,8 +199,7 @@ static bool read_from(struct dsdn_certify *c, uint32_t number, uint64_t now_ms, 
 {
     struct member *m = &c->members[number];
     uint64_t most = c->look_ms > LOST_MOST_MS ? c->look_ms : LOST_MOST_MS;
-    m->pause_ms = m->read_ms && m->read_from == c->have ? 2 * m->pause_ms : c->look_ms;
-    if (m->pause_ms > most) m->pause_ms = most;
+    m->pause_ms = backoff_next(m->read_ms && m->read_from == c->have ? m->pause_ms : 0, c->look_ms, most);
     m->read_from = c->have;
     m->read_ms = now_ms;
     reads(c, number, now_ms);
@@ -360,8 +360,7 @@ void dsdn_certify_lost(struct dsdn_certify *c, uint32_t number, const char *why,
     m->asked = 0;
     m->seen.known = false;
     m->seen.lost = true;
-    m->lost_ms = m->lost_ms ? 2 * m->lost_ms : LOST_MS;
-    if (m->lost_ms > LOST_MOST_MS) m->lost_ms = LOST_MOST_MS;
+    m->lost_ms = backoff_next(m->lost_ms, LOST_MS, LOST_MOST_MS);
     m->again_ms = now_ms + m->lost_ms;
     dsdn_fail(&m->seen.trouble, DSDN_E_IO, "%s", why);
 }

@@ -1,5 +1,6 @@
 #include "sinks/node/private.h"
 
+#include "net/backoff.h"
 #include "roles/dsdn.h"
 
 #include <stdio.h>
@@ -88,11 +89,8 @@ void node_ready(struct dsdn_node *n, struct task *t, uint64_t now_ms)
 
 void node_fail(struct dsdn_node *n, struct task *t, int code, const char *why, uint64_t now_ms)
 {
-    uint64_t pause = n->options.pause_ms;
-    for (uint32_t i = 0; i < t->tries && pause < n->options.pause_max_ms; i++) pause *= 2;
-    if (pause > n->options.pause_max_ms) pause = n->options.pause_max_ms;
     t->tries++;
-    t->next_ms = now_ms + pause;
+    t->next_ms = now_ms + backoff_after(t->tries, n->options.pause_ms, n->options.pause_max_ms);
     t->code = code;
     snprintf(t->why, sizeof t->why, "%s", why && *why ? why : dsdn_error_text(code));
     node_rest(n, t);

@@ -13,7 +13,7 @@ enum { K2 = 2 };
 static uint8_t ns[DSDN_NAMESPACE_LEN] = {[28] = 1, [20] = 7};
 
 struct made {
-    struct dsdn_bytes proof;
+    struct dsdn_buffer proof;
     uint8_t hash[32];
 };
 
@@ -63,13 +63,13 @@ static void make(struct made *m, bool with_data)
     struct dsdn_view nodes[DSDN_NMT_NODES_MAX];
     struct dsdn_namespace_row row = {.shares = {shares[0], DSDN_SHARE_LEN}};
     dsdn_nmt_prove(tree, 2, 0, 1, nodes, &row.proof);
-    struct dsdn_bytes steps = {.bytes = NULL};
+    struct dsdn_buffer steps = {.bytes = NULL};
     CHECK_OK(dsdn_light_block_encode(&b, &steps, &error), &error);
     CHECK_OK(dsdn_celestia_proof_make(ns, (struct dsdn_view){steps.bytes, steps.len}, 1, &b, &row, with_data,
                                       &m->proof, &error),
              &error);
     memcpy(m->hash, hash, 32);
-    dsdn_bytes_free(&steps);
+    dsdn_buffer_free(&steps);
 }
 
 /* Scans a proof with and without a pin. */
