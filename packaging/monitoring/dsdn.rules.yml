@@ -7,32 +7,32 @@ groups:
         expr: up{job="dsdn"} == 0
         for: 2m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.role }} {{ $labels.instance }} does not answer", runbook: a-program-does-not-run}
+        annotations: {summary: "{{ $labels.role }} {{ $labels.instance }} does not answer", runbook: a-program-is-down}
       - alert: DsdnPrimaryAway
         expr: dsdn_unready{reason=~"NODE_SILENT|READING"} == 1
         for: 2m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} cannot read the primary ({{ $labels.reason }})", runbook: the-primary-is-away}
+        annotations: {summary: "{{ $labels.instance }} cannot read the primary ({{ $labels.reason }})", runbook: celestia-is-unavailable}
       - alert: DsdnChainStands
         expr: dsdn_unready{reason=~"NODE_BEHIND|NO_NEW_BLOCKS"} == 1
         for: 5m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} hears of no new blocks ({{ $labels.reason }})", runbook: the-chain-was-begun-anew}
+        annotations: {summary: "{{ $labels.instance }} hears of no new blocks ({{ $labels.reason }})", runbook: the-chain-was-reset}
       - alert: DsdnPostingFails
         expr: dsdn_unready{reason="POSTING"} == 1
         for: 2m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} cannot post batches", runbook: batches-are-not-taken}
+        annotations: {summary: "{{ $labels.instance }} cannot post batches", runbook: batches-are-refused}
       - alert: DsdnNoAuthority
         expr: dsdn_unready{reason=~"NO_AUTHORITY|HALTED"} == 1
         for: 1m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} may not publish ({{ $labels.reason }})", runbook: a-release}
+        annotations: {summary: "{{ $labels.instance }} may not publish ({{ $labels.reason }})", runbook: deploying-a-release}
       - alert: DsdnMembersAway
         expr: dsdn_unready{reason=~"MEMBERS_AWAY|NO_SEAT"} == 1
         for: 2m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} lacks members that a batch takes ({{ $labels.reason }})", runbook: members-of-a-committee-are-away}
+        annotations: {summary: "{{ $labels.instance }} lacks members that a batch takes ({{ $labels.reason }})", runbook: committee-members-are-unavailable}
       - alert: DsdnWaitsForItsLock
         expr: dsdn_unready{reason=~"LOCKED|FRESH_LOCK"} == 1
         for: 90m
@@ -42,7 +42,7 @@ groups:
         expr: dsdn_drill_good == 0 and dsdn_drill_time_seconds > 0
         for: 1m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} tried its fallback layers in vain", runbook: a-drill-failed}
+        annotations: {summary: "{{ $labels.instance }} tried its fallback layers in vain", runbook: a-failover-test-failed}
       - alert: DsdnBehind
         expr: (dsdn_log_head - dsdn_log_height > 100) or (dsdn_head_height - dsdn_log_height > 100)
         for: 15m
@@ -56,20 +56,20 @@ groups:
       - alert: DsdnKeyUsedTwice
         expr: increase(dsdn_log_evidence_total[15m]) > 0 or max without (reason) (dsdn_unready{reason="KEY_IN_USE"}) == 1
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} saw that another program signs with its key", runbook: somebody-else-has-the-key}
+        annotations: {summary: "{{ $labels.instance }} saw that another program signs with its key", runbook: a-key-is-used-twice-or-stolen}
       - alert: DsdnRollback
         expr: increase(dsdn_log_rollbacks_total[15m]) > 0
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} took back batches that it had applied", runbook: somebody-else-has-the-key}
+        annotations: {summary: "{{ $labels.instance }} took back batches that it had applied", runbook: a-key-is-used-twice-or-stolen}
       - alert: DsdnStrangeBatches
         expr: increase(dsdn_log_refused_batches_total[15m]) > 10
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} refuses batches on the primary", runbook: somebody-else-has-the-key}
+        annotations: {summary: "{{ $labels.instance }} refuses batches on the primary", runbook: a-key-is-used-twice-or-stolen}
       - alert: DsdnPoolFull
         expr: dsdn_pool_bundles > 200000 or dsdn_pool_bytes > 200e6
         for: 5m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} soon takes no more bundles", runbook: batches-are-not-taken}
+        annotations: {summary: "{{ $labels.instance }} soon takes no more bundles", runbook: batches-are-refused}
       - alert: DsdnDisk
         expr: dsdn_unready{reason="DISK"} == 1
         for: 1m
@@ -88,17 +88,17 @@ groups:
         expr: dsdn_unready{reason="RUNS_TWICE"} == 1
         for: 1m
         labels: {severity: page}
-        annotations: {summary: "another program runs with the key of {{ $labels.instance }}", runbook: somebody-else-has-the-key}
+        annotations: {summary: "another program runs with the key of {{ $labels.instance }}", runbook: a-key-is-used-twice-or-stolen}
       - alert: DsdnNodeCannotSubmit
         expr: dsdn_unready{reason="CANNOT_SUBMIT"} == 1
         for: 3m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} cannot submit its proofs", runbook: members-of-a-committee-are-away}
+        annotations: {summary: "{{ $labels.instance }} cannot submit its proofs", runbook: committee-members-are-unavailable}
       - alert: DsdnNotActive
         expr: dsdn_unready{reason=~"NOT_REGISTERED|NOT_ACTIVE"} == 1
         for: 15m
         labels: {severity: ticket}
-        annotations: {summary: "the network does not use {{ $labels.instance }} ({{ $labels.reason }})", runbook: a-disk-is-lost}
+        annotations: {summary: "the network does not use {{ $labels.instance }} ({{ $labels.reason }})", runbook: a-node-is-not-active}
       - alert: DsdnReplicasUnavailable
         expr: dsdn_replicas_unavailable > 0
         for: 10m
@@ -118,8 +118,8 @@ groups:
         expr: rate(dsdn_files_refused_total[5m]) > 10
         for: 5m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} refuses {{ $value | humanize }} requests a second", runbook: a-gateway-is-flooded}
+        annotations: {summary: "{{ $labels.instance }} refuses {{ $value | humanize }} requests a second", runbook: a-gateway-is-overloaded}
       - alert: DsdnGatewayBreaksOff
         expr: increase(dsdn_files_broken_total[15m]) > 10
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} loses holders half-way", runbook: a-gateway-is-flooded}
+        annotations: {summary: "{{ $labels.instance }} loses holders half-way", runbook: a-gateway-is-overloaded}

@@ -9,7 +9,8 @@ if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
                                      -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
 endif()
 
-# docs/reference/ is what the programs' own tables say, and the example of docs/how-to/embed-the-engine.md does what is written there.
+# The manual: its links and paths exist, its generated pages are current, and its example of embedding works.
+add_test(NAME check_docs COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_docs.sh ${PROJECT_SOURCE_DIR})
 add_test(NAME check_reference COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:dsdn-reference> -DSOURCE_DIR=${PROJECT_SOURCE_DIR}
                                       -P ${CMAKE_CURRENT_SOURCE_DIR}/check_reference.cmake)
 add_executable(example_embed ${PROJECT_SOURCE_DIR}/docs/examples/embed.c)

@@ -105,13 +105,13 @@ becomes node ready
 
 mkdir new
 ln -s "$DSDN_BIN"/dsdn-* new/
-play "A release"
+play "Deploying a release"
 becomes coordinator ready
 grep -q "$work/new" <(tr '\0' '\n' <"/proc/$(cat coordinator/run.pid)/environ") || fail "not the new programs"
 
 kill -9 "$(cat coordinator/run.pid)"
 await is coordinator "does not run"
-play "A program does not run"
+play "A program is down"
 becomes coordinator ready
 
 # Somebody else has the key: a copy of the machine.  It is stopped, and the first goes on.
