@@ -3,7 +3,7 @@
 # Makes a test of each story in FOLDER, that is of each FOLDER/*/story.txt: PREFIX_ and the name of its folder (PREFIX is
 # `story` where nothing is said).  Stories are about the network of dsdn, or about a catalogue of one's own: CATALOGUE is the
 # name of its `const struct dsdn_catalogue`, LIBRARY the target that has it.  What happens in them is what
-# `dsdn-replay fixture check` does (docs/fixtures.md).
+# `dsdn-replay fixture check` does (docs/reference/fixtures.md).
 #
 # The program behind the tests is the target dsdn_stories_SYMBOL.  It also writes expect.txt:
 #     dsdn_stories_SYMBOL record FOLDER/new-one     dsdn_stories_SYMBOL bless FOLDER/changed-one

@@ -164,11 +164,9 @@ const struct cli_command replay_commands[] = {
      command_audit},
     {"fixture", COMMAND_FIXTURE, 2, CLI_ARGUMENTS_MAX,
      "fixture check DIR...\nfixture record DIR...\nfixture bless DIR...\nfixture minimize DIR...",
-     "Plays golden fixtures: stories in folders with story.txt.  `check` compares with expect.txt and plays "
-     "every\n"
-     "story in all the ways that must not matter; `record` writes an expect.txt that is missing, `bless` "
-     "replaces one;\n"
-     "`minimize` prints the smallest part of a story that still goes wrong as the whole does.",
+     "Runs replay tests: folders with a story.txt.  `check` plays every story in DIR and its subfolders and compares\n"
+     "the result with expect.txt.  `record` creates expect.txt, and `bless` replaces it after an intended change.\n"
+     "`minimize` prints the smallest story that fails in the same way.",
      command_fixture},
     {"explain", COMMAND_EXPLAIN, 0, 1, "explain [NAME]",
      "Explains an error, an outcome, a code, an event or a parameter by its name.  Without a name: lists "

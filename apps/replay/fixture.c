@@ -5,7 +5,8 @@
 #include "roles/dsdn.h"
 #include "roles/fixture/fixture.h"
 
-#define REPORT_MAX ((size_t)4 << 20)
+#define REPORT_MAX  ((size_t)4 << 20)
+#define FOLDERS_MAX ((size_t)64 << 20) /* bytes of the paths of all stories under one argument */
 
 static const char *base_name(const char *path)
 {
@@ -24,8 +25,9 @@ static int check(const char *directory, const struct options *o, struct dsdn_err
     if (rc)
         printf("FAIL %s\n", base_name(directory));
     else if (!o->quiet)
-        printf("ok   %s: %u batches, %u refused, %u events, %u ways\n", base_name(directory), result.batches,
-               result.refused, result.events, result.ways);
+        printf("ok   %s: %u batch%s, %u refused, %u event%s, %u ways\n", base_name(directory), result.batches,
+               result.batches == 1 ? "" : "es", result.refused, result.events, result.events == 1 ? "" : "s",
+               result.ways);
     dsdn_text_free(&report);
     return rc;
 }
@@ -72,43 +74,67 @@ static const char *folder_of(const char *typed, char folder[4096])
     return folder;
 }
 
+struct verb {
+    const char *name;
+    int (*run)(const char *, const struct options *, struct dsdn_error *);
+    bool searches; /* in subfolders */
+};
+
+struct tally {
+    unsigned cnt, failed;
+    int code; /* of the first failure */
+    struct dsdn_error *first;
+};
+
+/* The first failure becomes the command's error.  Later ones are printed, so that none is hidden. */
+static void count(struct tally *t, int rc, const char *directory, struct dsdn_error *found, const struct options *o)
+{
+    t->cnt++;
+    if (!rc) return;
+    dsdn_error_at(found, directory, DSDN_NO_OFFSET);
+    if (t->failed++) {
+        command_error(found, use_color(o));
+    } else {
+        *t->first = *found;
+        t->code = rc;
+    }
+}
+
+static void run_all(const struct verb *verb, const char *directory, const struct options *o, struct tally *t)
+{
+    struct dsdn_error found = DSDN_ERROR_INIT;
+    struct dsdn_text folders;
+    dsdn_text_init(&folders, FOLDERS_MAX, 0);
+    int rc = verb->searches ? dsdn_fixture_find(directory, &folders, &found) : verb->run(directory, o, &found);
+    if (rc || !verb->searches) count(t, rc, directory, &found, o);
+    for (size_t at = 0; !rc && at < folders.len && !interrupted; at += strlen(folders.bytes + at) + 1) {
+        found = (struct dsdn_error)DSDN_ERROR_INIT;
+        count(t, verb->run(folders.bytes + at, o, &found), folders.bytes + at, &found, o);
+    }
+    dsdn_text_free(&folders);
+}
+
 int command_fixture(void *self, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct options *o = self;
-    static const struct {
-        const char *name;
-        int (*run)(const char *, const struct options *, struct dsdn_error *);
-    } verbs[] = {{"check", check}, {"record", record}, {"bless", bless}, {"minimize", minimize}};
-    size_t verb = 0;
-    while (verb < sizeof verbs / sizeof verbs[0] && strcmp(arguments->items[0], verbs[verb].name) != 0) verb++;
-    if (verb == sizeof verbs / sizeof verbs[0])
-        return dsdn_fail(error, DSDN_E_USAGE, "fixture check, record, bless or minimize, not \"%.40s\"",
+    static const struct verb verbs[] = {
+        {"check", check, true}, {"record", record, false}, {"bless", bless, true}, {"minimize", minimize, false}, {0}};
+    const struct verb *verb = verbs;
+    while (verb->name && strcmp(arguments->items[0], verb->name) != 0) verb++;
+    if (!verb->name)
+        return dsdn_fail(error, DSDN_E_USAGE, "expected fixture check, record, bless or minimize, not \"%.40s\"",
                          arguments->items[0]);
-    /* One that fails does not hide the others; the first failure is the command's. */
-    int first = DSDN_OK;
-    unsigned failed = 0, cnt = arguments->cnt - 1;
+    struct tally t = {.first = error};
     for (unsigned i = 1; i < arguments->cnt && !interrupted; i++) {
-        struct dsdn_error found = DSDN_ERROR_INIT;
         char folder[4096];
-        const char *directory = folder_of(arguments->items[i], folder);
-        int rc = verbs[verb].run(directory, o, &found);
-        if (!rc) continue;
-        failed++;
-        dsdn_error_at(&found, directory, DSDN_NO_OFFSET);
-        if (first)
-            command_error(&found, use_color(o));
-        else {
-            *error = found;
-            first = rc;
-        }
+        run_all(verb, folder_of(arguments->items[i], folder), o, &t);
     }
-    if (verbs[verb].run == check && !interrupted && !(o->quiet && !failed)) {
-        if (failed)
-            printf("verdict: FAILED: %u of %u stories do not hold\n", failed, cnt);
-        else
-            printf("verdict: %s\n", cnt == 1 ? "the story holds, in every way it was played"
-                                             : "all stories hold, in every way they were played");
+    if (verb->run == check && !interrupted) {
+        const char *stories = t.cnt == 1 ? "story" : "stories";
+        if (t.failed)
+            printf("verdict: FAILED: %u of %u %s failed\n", t.failed, t.cnt, stories);
+        else if (!o->quiet)
+            printf("verdict: %u %s passed\n", t.cnt, stories);
     }
-    return first || !interrupted ? first
-                                 : dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
+    return t.code || !interrupted ? t.code : dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
 }

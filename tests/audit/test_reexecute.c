@@ -1,5 +1,5 @@
 /* An auditor runs the workloads of a log again (`dsdn-replay --verify --reexecute`): nodes of every character
- * computed them, an honest one among them.  The log is a story (docs/fixtures.md) with real results, and the
+ * computed them, an honest one among them.  The log is a story (docs/reference/fixtures.md) with real results, and the
  * program reads it with nothing but a folder of files. */
 #include "tests/support/scratch.h"
 

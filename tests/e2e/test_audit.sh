@@ -48,7 +48,7 @@ run 1 --verify log.dsdn --nonsense
 run 0 diff log.dsdn log.dsdn
 verdict equal:
 run 0 fixture check "$source_dir/replay-fixtures/wire-chain"
-verdict 'the story holds'
+verdict '1 story passed'
 
 # ---- numbers that stand for something have their name
 run 0 query log.dsdn --table node

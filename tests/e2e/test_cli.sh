@@ -407,7 +407,22 @@ run 0 export "$story" -o story.dsdn
 [ "$(root "$story")" = "$(root story.dsdn)" ] || fail "a fixture and its archive differ"
 mkdir story
 run 2 fixture check story
+says "no story.txt in this folder or its subfolders" err
 run 1 fixture chekc story
+mkdir -p story/a story/b/c
+cp "$story"/* story/a
+cp "$source_dir/replay-fixtures/deadline-ban-end/story.txt" story/b/c
+run 2 fixture check story
+says "ok   a:" out
+says "verdict: FAILED: 1 of 2 stories failed" out
+says 'run `record`' err
+run 0 fixture record story/b/c
+sed -i 's/"capacity_gb": 100/"capacity_gb": 200/' story/b/c/story.txt
+run 3 fixture check story
+says "capacity_gb: 100 -> 200" out
+run 0 fixture bless story
+run 0 fixture check story
+says "verdict: 2 stories passed" out
 
 # ---- interrupted and resumed.  The pipe for findings holds the program up until it is read.
 mkfifo pipe

@@ -25,10 +25,11 @@ hashes photo
 
 batch
   authority
-    event NodeRegistered {"timestamp": "@+0", "node": "$node1", "capacity": "1000", "zone": 1, "address": ""}
+    event NodeRegistered {"timestamp": "@+0", "node": "$node1", "capacity": 1000, "zone": 1}
     event ChunkDeclared {"timestamp": "@+0", "chunk": "%photo", "uploader": "$node1", "size": "10", "rf": 3, "policy": 0, "meta": ""}
     event ReplicaAdded {"timestamp": "@+0", "chunk": "%photo", "node": "$node1", "index": 0, "proof": "%photo"}
     event ReplicaAdded gives=NO_EFFECT {"timestamp": "@+0", "chunk": "%photo", "node": "$node1", "index": 0, "proof": "%photo"}
+expect chunk %photo {"size": 10, "replicas": ["$node1"]}
 END
 cat >project/CMakeLists.txt <<'END'
 cmake_minimum_required(VERSION 3.22)
@@ -44,6 +45,7 @@ END
 succeeds cmake -S project -B out -DCMAKE_PREFIX_PATH="$work/installed"
 succeeds cmake --build out
 succeeds out/dsdn_stories_mine_catalogue record project/own/chunk
+succeeds out/dsdn_stories_mine_catalogue check project/own
 succeeds ctest --test-dir out --output-on-failure
 grep -q ' story_node .*Passed' log && grep -q ' mine_chunk .*Passed' log || fail "no test is named after its story: $(cat log)"
 # What a story says is held against what happens.

@@ -33,7 +33,7 @@ static void refuses_what_is_no_story(void **state)
         {"title t\nwhy\n", "line 2: say why"},
         {"title t\nwhy w\nrecut no:\n", "line 3: write `recut no: ` and the reason"},
         {"title t\nwhy w\nrecut maybe\n", "line 3: write `recut no: `"},
-        {"title t\n# c\n\nwhat is this\n", "line 4: no line begins like this: \"what\""},
+        {"title t\n# c\n\nwhat is this\n", "line 4: unknown statement: \"what\""},
         {BEGIN "batch\nkeys late\n", "line 7: this stands before the first batch"},
         {BEGIN "keys olga\n", "line 6: the name olga is taken"},
         {BEGIN "hashes olga\n", "line 6: the name olga is taken"},

@@ -1,4 +1,4 @@
-/* story_util.h: stories (docs/fixtures.md) as short texts, for tests of what becomes of them.  Static
+/* story_util.h: stories (docs/reference/fixtures.md) as short texts, for tests of what becomes of them.  Static
  * functions only. */
 #ifndef DSDN_TESTS_STORY_UTIL_H
 #define DSDN_TESTS_STORY_UTIL_H
