@@ -60,7 +60,8 @@ done
 pattern="(^|[ \`(])(($(IFS='|' && echo "${folders[*]}"))/[A-Za-z0-9_@./*-]*[A-Za-z0-9_/*])"
 while IFS=: read -r page line path; do
     path=${path#[ \`(]}
-    [[ $path != log/* || $path =~ \.(c|h|def)$ ]] && [[ ! $path =~ /[A-Z]{3,}(/|$) ]] || continue
+    [[ $path != log/* || $path =~ \.(c|h|def)$ ]] || continue
+    [[ ! $path =~ /[A-Z]{3,}(/|$) ]] || continue # a placeholder
     [[ $path != replay-fixtures/* || $page != docs/*@(fixtures|replay-test).md ]] || continue # the reader creates these
     compgen -G "$path" >/dev/null || fail "$page:$line: $path does not exist"
 done < <(grep -noE "$pattern" "${pages[@]}" | grep -v '^CHANGELOG\.md:')
