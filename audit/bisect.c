@@ -48,7 +48,7 @@ static int batch_hash(struct half *h, uint64_t sequence, uint8_t out[32], struct
     if (!rc) rc = dsdn_source_next(h->input.source, &h->buffer, &record, error);
     if (!rc) rc = dsdn_record_check(&record, error);
     if (!rc && record.len < DSDN_HEADER_LEN)
-        rc = dsdn_fail(error, DSDN_E_TRUNCATED, "a batch without a header");
+        rc = dsdn_fail(error, DSDN_E_TRUNCATED, "the batch has no header");
     if (!rc) dsdn_batch_hash(record.batch, out);
     return rc;
 }
@@ -76,7 +76,7 @@ static int ask(const char *engine, char *const arguments[], struct dsdn_text *an
     pid_t child;
     char part[4096];
     posix_spawn_file_actions_t actions;
-    if (pipe2(ends, O_CLOEXEC) != 0) return dsdn_fail_errno(error, errno, "cannot make a pipe");
+    if (pipe2(ends, O_CLOEXEC) != 0) return dsdn_fail_errno(error, errno, "cannot create a pipe");
     posix_spawn_file_actions_init(&actions);
     posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
     failed = posix_spawnp(&child, engine, &actions, NULL, arguments, environ);
@@ -106,7 +106,7 @@ static int engine_root(struct half *h, uint64_t sequence, uint8_t out[32], struc
     int rc = ask(h->engine, arguments, &answer, error);
     const char *root = !rc && answer.len ? strstr(answer.bytes, key) : NULL;
     if (!rc && (!root || !dsdn_hex_decode(root + strlen(key), 32, out))) {
-        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the engine gives no root after batch %llu",
+        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the engine printed no root after batch %llu",
                        (unsigned long long)sequence);
         dsdn_error_at(error, h->engine, DSDN_NO_OFFSET);
     }
@@ -123,7 +123,7 @@ static int same(struct bisection *b, uint64_t sequence, bool *equal, struct dsdn
              : h->engine ? engine_root(h, sequence, b->marks[i], error)
                          : own_root(b->options, h, sequence, b->marks[i], error);
     }
-    if (!rc && options_stopped(b->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
+    if (!rc && options_stopped(b->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
     *equal = !rc && dsdn_equal32(b->marks[0], b->marks[1]);
     b->steps++;
     return rc;
@@ -148,7 +148,7 @@ static int read_whole(struct bisection *b, struct dsdn_error *error)
             if (!dsdn_equal32(hash, batch.header.body_hash))
                 rc = dsdn_fail(error, DSDN_E_BODY_HASH, "the body does not match the hash in its header");
             if (rc) dsdn_error_at(error, record.file, record.offset), dsdn_error_in(error, sequence);
-            if (!rc && options_stopped(b->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
+            if (!rc && options_stopped(b->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
         }
         if (rc) dsdn_error_at(error, h->name, DSDN_NO_OFFSET);
     }
@@ -187,17 +187,17 @@ static int half_open(struct half *h, const char *argument, const struct audit_op
     static const char mark[] = "@engine=";
     const char *at = strstr(argument, mark);
     size_t len = at ? (size_t)(at - argument) : strlen(argument);
-    if (len >= sizeof h->name) return dsdn_fail(error, DSDN_E_USAGE, "the name of a source is too long");
+    if (len >= sizeof h->name) return dsdn_fail(error, DSDN_E_USAGE, "the source name is too long");
     if (at && !at[strlen(mark)])
-        return dsdn_fail(error, DSDN_E_USAGE, "@engine= wants the path of a dsdn-replay");
+        return dsdn_fail(error, DSDN_E_USAGE, "@engine= requires the path of a dsdn-replay program");
     memcpy(h->name, argument, len);
     h->engine = at ? at + strlen(mark) : NULL;
     int rc = input_open(&h->input, h->name, o, error);
     if (!rc && h->input.source->count == UINT64_MAX)
         rc = dsdn_fail(error, DSDN_E_USAGE,
-                       "bisect wants sources that can be read in any order, not a stream");
+                       "bisect requires seekable sources, not a stream");
     if (!rc && !h->input.source->count)
-        rc = dsdn_fail_at(error, DSDN_E_INCOMPLETE, h->name, DSDN_NO_OFFSET, "the source holds no batches");
+        rc = dsdn_fail_at(error, DSDN_E_INCOMPLETE, h->name, DSDN_NO_OFFSET, "the source contains no batches");
     return rc;
 }
 
@@ -209,10 +209,10 @@ static void put_verdict(const struct bisection *b, char *out, size_t cap)
     if (b->parts)
         snprintf(out, cap,
                  b->roots ? "different: batch %llu is the first after which the state roots differ"
-                          : "different: from batch %llu on these are two logs",
+                          : "different: the logs diverge at batch %llu",
                  found);
     else if (b->longer)
-        snprintf(out, cap, "equal up to batch %llu, where one ends", last);
+        snprintf(out, cap, "equal up to batch %llu, where one log ends", last);
     else
         snprintf(out, cap,
                  b->roots ? "equal: the same state root after batch %llu"
@@ -298,14 +298,14 @@ static int work(struct bisection *b, struct dsdn_error *error)
     if (!rc && !b->parts && !b->roots) rc = read_whole(b, error);
     if (!rc) rc = report(b, error);
     if (rc || (!b->parts && !b->longer)) return rc;
-    rc = dsdn_fail(error, b->roots ? DSDN_E_ROOT : DSDN_E_CHAIN, "the sources part at this batch");
+    rc = dsdn_fail(error, b->roots ? DSDN_E_ROOT : DSDN_E_CHAIN, "the sources diverge at this batch");
     return dsdn_error_in(error, b->parts ? b->found : b->last + 1), rc;
 }
 
 int audit_bisect(const struct audit_options *options, struct dsdn_error *error)
 {
     struct bisection *b = calloc(1, sizeof *b);
-    if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     b->options = options;
     int rc = work(b, error);
     for (int i = 0; i < 2; i++) {

@@ -20,14 +20,14 @@ static int parse(struct celestia *c, const char *source, const char **ns, struct
     size_t len = query ? (size_t)(query - url) : strlen(url);
     *ns = NULL;
     if (len >= sizeof c->url)
-        return dsdn_fail(error, DSDN_E_USAGE, "the node's address has more than %u characters",
+        return dsdn_fail(error, DSDN_E_USAGE, "the node's URL is longer than %u characters",
                          DSDN_ENDPOINT_URL_MAX);
     memcpy(c->url, url, len);
     c->url[len] = 0;
     if (query) {
         if (strncmp(query, "?namespace=", 11) != 0 || strchr(query, '&'))
             return dsdn_fail(error, DSDN_E_USAGE,
-                             "a source of Celestia is celestia:URL?namespace=HEX, not \"...%.80s\"", query);
+                             "a Celestia source has the form celestia:URL?namespace=HEX, not \"...%.80s\"", query);
         *ns = query + 11;
     }
     return dsdn_primary_check_url(c->url, error);
@@ -44,7 +44,7 @@ int celestia_pin(const struct audit_options *options, const struct dsdn_genesis 
     if (strcmp(text, "node") == 0) return DSDN_OK;
     if (!dsdn_primary_read_pin(text, height, hash))
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--trusted-header wants HEIGHT:HASH (64 hex digits) or node, not \"%.100s\"", text);
+                         "--trusted-header expects HEIGHT:HASH (64 hex digits) or node, not \"%.100s\"", text);
     return DSDN_OK;
 }
 
@@ -59,7 +59,7 @@ static int bind_namespace(struct celestia *c, const char *text, struct dsdn_erro
     if (rc || memcmp(c->ns, g->da_namespace, DSDN_NAMESPACE_LEN) == 0) return rc;
     dsdn_hex_encode(g->da_namespace, DSDN_NAMESPACE_LEN, hex);
     return dsdn_fail(error, DSDN_E_USAGE,
-                     "the genesis binds its log to namespace %s, the source names another", hex);
+                     "the genesis specifies namespace %s, but the source specifies a different one", hex);
 }
 
 static void endpoint_options(const struct celestia *c, const char *url, struct dsdn_endpoint_options *out)
@@ -84,21 +84,21 @@ int celestia_bind(struct celestia *c, const char *source, const struct audit_opt
     int rc = parse(c, source, &ns, error);
     if (!rc && !options->genesis)
         rc = dsdn_fail(error, DSDN_E_USAGE,
-                       "a source of Celestia wants --genesis FILE: it says what the log is");
+                       "a Celestia source requires --genesis FILE to identify the log");
     if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, options->genesis, error);
     if (rc) return rc;
     struct dsdn_view id = c->genesis.event.da_chain_id;
     if (!id.len)
         return dsdn_fail_at(error, DSDN_E_USAGE, options->genesis, DSDN_NO_OFFSET,
-                            "a network without a primary: its log is not on Celestia");
+                            "this network has no DA layer, so its log is not on Celestia");
     if (id.len >= sizeof c->chain_id)
-        return dsdn_fail(error, DSDN_E_USAGE, "the genesis names a chain id of %zu characters", id.len);
+        return dsdn_fail(error, DSDN_E_USAGE, "the chain id in the genesis is too long (%zu characters)", id.len);
     memcpy(c->chain_id, id.bytes, id.len);
     rc = bind_namespace(c, ns, error);
     if (!rc) rc = celestia_pin(options, &c->genesis, &c->pin_height, c->pin_hash, error);
     if (!rc && !c->pin_height && options->state) /* a later run would take it for verified */
         rc = dsdn_fail(error, DSDN_E_USAGE,
-                       "what rests on the node's own word is not kept: no --state with --trusted-header node");
+                       "--state cannot be used with --trusted-header node: unverified headers are not saved");
     endpoint_options(c, c->url, &c->endpoint);
     for (uint32_t i = 0; !rc && i < options->witness.cnt; i++) {
         rc = dsdn_primary_check_url(options->witness.items[i], error);
@@ -150,7 +150,7 @@ int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *e
     int rc = dsdn_endpoint_open(&endpoint, &c->endpoint, error);
     if (rc) return rc;
     if (endpoint.token_open && !c->options->quiet)
-        fprintf(c->options->err, "dsdn-replay: others than its owner can read %s\n", c->options->token_file);
+        fprintf(c->options->err, "dsdn-replay: %s is readable by other users\n", c->options->token_file);
     warn_of_exposure(c, &endpoint);
     for (uint32_t i = 0; i < c->options->witness.cnt; i++) {
         struct dsdn_endpoint witness;
@@ -172,7 +172,7 @@ int celestia_end(const struct celestia *c, uint64_t *to, struct dsdn_error *erro
     if (rc) return rc;
     *to = place.kind == PLACE_HEIGHT ? place.number : head;
     if (*to < c->genesis.event.da_start)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log begins at height %llu; there is only %llu",
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log starts at height %llu, above the last height to read, %llu",
                          (unsigned long long)c->genesis.event.da_start, (unsigned long long)*to);
     if (*to > head)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the node's head is height %llu, below --to height:%llu",

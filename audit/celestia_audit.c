@@ -68,7 +68,7 @@ static int next_proof(struct proofs *p, uint64_t *cursor, struct dsdn_error *err
     if (rc) return rc;
     p->height = key;
     if (dsdn_celestia_proof_height((struct dsdn_view){p->whole.bytes, p->whole.len}) == key) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_MALFORMED, "the section for height %llu holds another height's proof",
+    return dsdn_fail(error, DSDN_E_MALFORMED, "the section for height %llu contains the proof of a different height",
                      (unsigned long long)key);
 }
 
@@ -79,7 +79,7 @@ static int remember_place(struct proofs *p, uint64_t cursor, struct dsdn_error *
     if (p->place_cnt == p->place_cap) {
         size_t cap = p->place_cap ? 2 * p->place_cap : 256;
         uint64_t *grown = realloc(p->places, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the places of proofs");
+        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the index of proofs");
         p->places = grown;
         p->place_cap = cap;
     }
@@ -93,7 +93,7 @@ static int scan(struct proofs *p, const struct audit_options *o, struct dsdn_err
     uint64_t cnt = 0, cursor = 0, last = 0;
     int rc = DSDN_OK;
     while (!rc) {
-        if (options_stopped(o)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped among the proofs");
+        if (options_stopped(o)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted while reading the proofs");
         rc = next_proof(p, &cursor, error);
         if (rc || !p->height) break;
         if (cnt && p->height > last + 1) {
@@ -121,7 +121,7 @@ int proofs_open(const struct audit_options *o, struct dsdn_source *archive, cons
     memcpy(chain_id, id.bytes, id.len);
     memcpy(options.pin_hash, pin_hash, 32);
     struct proofs *p = calloc(1, sizeof *p);
-    if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an audit");
+    if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an audit");
     p->archive = archive;
     memcpy(p->ns, genesis->event.da_namespace, DSDN_NAMESPACE_LEN);
     int rc = dsdn_celestia_audit_new(&options, &p->audit, error);

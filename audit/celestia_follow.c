@@ -26,17 +26,17 @@ int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, st
         int got = dsdn_reader_next(r->reader, WAIT_MS, out, &answer, &why);
         if (got != DSDN_E_AGAIN) {
             if (got == DSDN_E_UNVERIFIED)
-                say_needed(&why, "; a newer one is needed: --trusted-header HEIGHT:HASH, or the --state of a "
-                                 "younger run");
+                say_needed(&why, "; pass a newer one with --trusted-header HEIGHT:HASH, or the --state of a more "
+                                 "recent run");
             else if (answer == DSDN_DA_PRUNED)
-                say_needed(&why, r->whole ? "; an archival node has it"
-                                          : "; an archival node has it, or begin behind a state that is not "
-                                            "older: --trusted-state ROOT:FILE");
+                say_needed(&why, r->whole ? "; use an archival node"
+                                          : "; use an archival node, or start from a recent state with "
+                                            "--trusted-state ROOT:FILE");
             if (got && error) *error = why;
             return got;
         }
         if (options_stopped(r->options))
-            return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped at height %llu", (unsigned long long)height);
+            return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted at height %llu", (unsigned long long)height);
         uint64_t waited_ms = clock_ticks() - begun;
         if (!told && answer != DSDN_DA_FUTURE && waited_ms >= TELL_MS) {
             if (r->options->progress) r->options->progress(r->options->self, NULL);
@@ -44,7 +44,7 @@ int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, st
             told = true;
         }
         if (waited_ms < r->timeout_ms) continue;
-        rc = dsdn_fail(error, got, "no height for %u s: %s", r->timeout_ms / 1000, why.message);
+        rc = dsdn_fail(error, got, "no height was received for %u s: %s", r->timeout_ms / 1000, why.message);
     }
     return rc;
 }
@@ -104,11 +104,11 @@ static int feed_heights(struct feed *f, struct dsdn_error *error)
         dsdn_follow_status(f->follow, &status);
         if (status.settled >= f->settle) return DSDN_OK;
         if (want == DSDN_HEIGHT_NONE)
-            return dsdn_fail(error, DSDN_E_INCOMPLETE, "the follower stands still at height %llu",
+            return dsdn_fail(error, DSDN_E_INCOMPLETE, "the follower is stalled at height %llu",
                              (unsigned long long)status.complete);
         if (want > f->to) return DSDN_OK;
         if (options_stopped(f->options))
-            return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped at height %llu", (unsigned long long)want);
+            return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted at height %llu", (unsigned long long)want);
         int rc = f->get(f->self, want, &h, error);
         if (rc) return rc;
         if (f->height) rc = f->height(f->listener, &h, error);

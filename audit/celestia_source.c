@@ -5,6 +5,7 @@
 #include "log/typed.h"
 #include "statemachine/checkpoint.h"
 #include "net/clock.h"
+#include "log/text/plural.h"
 
 #include <errno.h>
 #include <ftw.h>
@@ -24,7 +25,7 @@ int temporary_directory(char *path, size_t cap, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_USAGE, "TMPDIR is too long");
     }
     if (mkdtemp(path)) return DSDN_OK;
-    int rc = dsdn_fail_errno(error, errno, "cannot make a temporary directory");
+    int rc = dsdn_fail_errno(error, errno, "cannot create a temporary directory");
     dsdn_error_at(error, path, DSDN_NO_OFFSET);
     path[0] = 0;
     return rc;
@@ -51,14 +52,14 @@ static int log_directory(struct input *in, const char *state, struct dsdn_error 
     if (snprintf(in->dir, sizeof in->dir, "%s", state) >= (int)sizeof in->dir)
         return dsdn_fail(error, DSDN_E_USAGE, "--state is too long");
     if (mkdir(in->dir, 0777) == 0 || errno == EEXIST) return DSDN_OK;
-    int rc = dsdn_fail_errno(error, errno, "cannot make the directory of --state");
+    int rc = dsdn_fail_errno(error, errno, "cannot create the --state directory");
     return dsdn_error_at(error, in->dir, DSDN_NO_OFFSET), rc;
 }
 
 static int make_facts(struct input *in, const struct dsdn_genesis *genesis, struct dsdn_error *error)
 {
     in->da = calloc(1, sizeof *in->da);
-    if (!in->da) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    if (!in->da) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     in->da->da_start = genesis->event.da_start;
     in->da->start = in->da->complete = DSDN_HEIGHT_NONE;
     return DSDN_OK;
@@ -74,14 +75,14 @@ static int trusted_root(const struct audit_options *options, const char *trusted
     if (!options->trusted_validators) {
         if (!dsdn_follow_read_trusted(trusted, root, &o->trusted))
             return dsdn_fail(error, DSDN_E_USAGE,
-                             "--trusted-state wants ROOT:FILE (64 hex digits), not \"%.100s\"", trusted);
+                             "--trusted-state expects ROOT:FILE (64 hex digits), not \"%.100s\"", trusted);
         return dsdn_typed_keep(&o->trusted, UINT64_MAX - 1, error);
     }
     if (!options->trusted_header || strcmp(options->trusted_header, "node") == 0 || options->state)
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "--trusted-validators wants --trusted-header HEIGHT:HASH, and no --state: a state is kept "
-            "once its root is known to be good");
+            "--trusted-validators requires --trusted-header HEIGHT:HASH and cannot be used with --state, which saves "
+            "only verified states");
     o->trusted = trusted;
     int rc = dsdn_typed_keep(&o->trusted, UINT64_MAX - 1, error);
     if (!rc) rc = dsdn_checkpoint_info(&dsdn_io_system, o->trusted, &info, error);
@@ -107,7 +108,7 @@ int feed_follow(const char *dir, const struct dsdn_genesis *genesis, const struc
     rc = dsdn_follow_open(&o, follow, &report, error);
     if (!rc && report.record_lost && !options->quiet)
         fprintf(options->err,
-                "dsdn-replay: %s: the record of the settled point is damaged; all heights are read again\n",
+                "dsdn-replay: %s: the record of the last final batch is damaged; reading all heights again\n",
                 dir);
     return rc;
 }
@@ -177,7 +178,7 @@ int celestia_open(struct input *in, const struct audit_options *options, struct 
 {
     struct celestia *c = calloc(1, sizeof *c);
     uint64_t to;
-    if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     in->kind = INPUT_DA;
     int rc = celestia_bind(c, in->name, options, error);
     if (!rc) rc = celestia_end(c, &to, error);
@@ -211,7 +212,7 @@ static int compare_batches(struct input *in, struct dsdn_source *log, uint64_t *
         if (rc) break;
         if (ours.len != theirs.len || memcmp(ours.batch, theirs.batch, ours.len) != 0) {
             rc = dsdn_fail_at(error, DSDN_E_CHAIN, theirs.file, theirs.offset,
-                              "the batch is not the one that the primary makes canonical");
+                              "the batch differs from the canonical batch on Celestia");
             dsdn_error_in(error, ours.sequence);
         } else {
             ++*equal;
@@ -231,17 +232,17 @@ static void explain_gap(struct da_facts *facts, const struct proofs *proofs, uin
     if (first > facts->da_start) hole = facts->da_start; /* the first of all is a hole too */
     if (hole)
         snprintf(facts->gap, sizeof facts->gap,
-                 "height %llu has no proof, so heights from %llu on are not tied to the trusted header",
+                 "height %llu has no proof, so height %llu and later heights are not linked to the trusted header",
                  (unsigned long long)hole, (unsigned long long)(trusted_end > first ? trusted_end : first));
     else if (trusted_end < end)
         snprintf(facts->gap, sizeof facts->gap,
-                 "heights %llu to %llu do not follow from the trusted header (--trusted-header)",
+                 "heights %llu to %llu are not linked to the trusted header (--trusted-header)",
                  (unsigned long long)(trusted_end > first ? trusted_end : first),
                  (unsigned long long)end - 1);
     else
         snprintf(facts->gap, sizeof facts->gap,
-                 "proofs of heights are there from %llu to %llu, and lead to %llu batches",
-                 (unsigned long long)first, (unsigned long long)end - 1, (unsigned long long)equal);
+                 "the proofs cover heights %llu to %llu, which contain only %s",
+                 (unsigned long long)first, (unsigned long long)end - 1, COUNTED(equal, "batch", "batches"));
 }
 
 static int audit(struct input *in, struct proofs *proofs, const struct audit_options *options, const char *dir,

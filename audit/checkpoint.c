@@ -8,6 +8,7 @@
 #include "roles/dsdn.h"
 #include "statemachine/checkpoint.h"
 #include "audit/spool.h"
+#include "log/text/plural.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -65,7 +66,7 @@ static void write_lines(struct dsdn_text *t, const char *path, const struct dsdn
     if (info->origin_height)
         dsdn_text_format(t, "%-12s %llu\n", "height:", (unsigned long long)info->origin_height);
     dsdn_text_format(t, "%-12s %llu\n", "events:", (unsigned long long)info->event_count);
-    dsdn_text_format(t, "%-12s %llu in %u tables\n", "rows:", (unsigned long long)rows, info->table_cnt);
+    dsdn_text_format(t, "%-12s %llu in %s\n", "rows:", (unsigned long long)rows, COUNTED(info->table_cnt, "table", "tables"));
     dsdn_text_format(t, "%-12s %llu\n", "bytes:", (unsigned long long)info->bytes);
     for (size_t i = 0; i < sizeof hashes / sizeof hashes[0]; i++) {
         char hex[65];
@@ -106,7 +107,7 @@ static int create(const struct audit_options *o, struct dsdn_error *error)
     struct dsdn_checkpoint_info made;
     char file[OUTPUT_PATH_MAX];
     if (!o->output || !o->at)
-        return dsdn_fail(error, DSDN_E_USAGE, "checkpoint create wants --at seq:N|tip and -o FILE");
+        return dsdn_fail(error, DSDN_E_USAGE, "checkpoint create requires --at seq:N|tip and -o FILE");
     struct spool spool = {.target = NULL};
     int rc = output_is_stream(o->output) ? spool_open(&spool, o->out, o->output, error) : output_file(o->output, o->force, file, error);
     if (!rc) rc = session_open(&session, &input, o, "replaying", error);
@@ -133,7 +134,7 @@ static int compare_chain(struct dsdn_store *store, const struct dsdn_checkpoint_
     int rc = dsdn_store_position(store, c->sequence - 1, &position, error);
     if (rc) return rc;
     if (dsdn_equal32(position.hash, c->batch_hash)) return DSDN_OK;
-    dsdn_fail(error, DSDN_E_CHAIN, "the log holds another batch where the checkpoint was made");
+    dsdn_fail(error, DSDN_E_CHAIN, "the log has a different batch at the checkpoint's position");
     return dsdn_error_in(error, c->sequence - 1), DSDN_E_CHAIN;
 }
 
@@ -144,14 +145,14 @@ static int adopt(const struct audit_options *o, struct dsdn_store *store, const 
     char path[OUTPUT_PATH_MAX];
     struct dsdn_checkpoint_row row = {.sequence = c->sequence - 1, .bytes = c->bytes, .verified = verified};
     struct dsdn_index *index = dsdn_store_index(store);
-    if (!index) return dsdn_fail(error, DSDN_E_IO, "the log directory has no index to put it into");
+    if (!index) return dsdn_fail(error, DSDN_E_IO, "the log directory has no index to record the checkpoint in");
     snprintf(row.name, sizeof row.name, "%012llu.checkpoint", (unsigned long long)c->sequence - 1);
     memcpy(row.root, c->roots.state, 32);
     memcpy(row.sha256, c->file_hash, 32);
     if ((size_t)snprintf(path, sizeof path, "%s/checkpoints", o->arguments.items[2]) >= sizeof path - 64)
-        return dsdn_fail(error, DSDN_E_USAGE, "the directory's name is too long");
+        return dsdn_fail(error, DSDN_E_USAGE, "the directory name is too long");
     if (mkdir(path, 0777) != 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "cannot make %.200s", path);
+        return dsdn_fail_errno(error, errno, "cannot create %.200s", path);
     size_t len = strlen(path);
     snprintf(path + len, sizeof path - len, "/%s", row.name);
     int rc = output_copy(o->arguments.items[1], o->out, path, error);
@@ -167,7 +168,7 @@ static int import(const struct audit_options *o, struct dsdn_error *error)
     struct dsdn_genesis genesis = {0};
     struct dsdn_checkpoint_info found;
     uint8_t expected[32];
-    if (o->arguments.cnt < 3) return dsdn_fail(error, DSDN_E_USAGE, "checkpoint import wants FILE and DIR");
+    if (o->arguments.cnt < 3) return dsdn_fail(error, DSDN_E_USAGE, "checkpoint import requires FILE and DIR");
     int rc = o->expect_root ? options_hex32("expect-root", o->expect_root, expected, error) : DSDN_OK;
     if (!rc) rc = dsdn_store_open(o->arguments.items[2], &writing, &store, NULL, error);
     if (rc) return rc;
@@ -185,13 +186,13 @@ static int import(const struct audit_options *o, struct dsdn_error *error)
                           "the checkpoint belongs to another network");
     if (!rc && !found.sequence)
         rc = dsdn_fail(error, DSDN_E_USAGE,
-                       "the checkpoint holds the state of genesis, which every log directory has");
+                       "the checkpoint contains only the genesis state, so there is nothing to import");
     if (!rc) rc = compare_chain(store, &found, error);
     if (!rc) rc = adopt(o, store, &found, o->expect_root != NULL, error);
     if (!rc) rc = show(o, o->arguments.items[1], &found, o->out, error);
     if (!rc && !o->expect_root)
         rc = dsdn_fail(error, DSDN_E_UNVERIFIED,
-                       "imported, but not tied to anything trusted: it is not used without --expect-root");
+                       "imported as unverified, so it will not be used; import it with --expect-root");
     dsdn_genesis_free(&genesis);
     dsdn_store_close(store);
     return rc;
@@ -258,9 +259,9 @@ int audit_checkpoint(const struct audit_options *o, struct dsdn_error *error)
         if (strcmp(o->arguments.items[0], verbs[i].name) != 0) continue;
         if (o->arguments.cnt == verbs[i].arguments) return verbs[i].run(o, error);
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "checkpoint %s takes %u arguments; see `dsdn-replay help checkpoint`", verbs[i].name,
-                         verbs[i].arguments - 1);
+                         "checkpoint %s takes %s; see `dsdn-replay help checkpoint`", verbs[i].name,
+                         COUNTED(verbs[i].arguments - 1, "argument", "arguments"));
     }
-    return dsdn_fail(error, DSDN_E_USAGE, "checkpoint create, import, list or info, not \"%.40s\"",
+    return dsdn_fail(error, DSDN_E_USAGE, "checkpoint expects create, import, list or info, not \"%.40s\"",
                      o->arguments.items[0]);
 }

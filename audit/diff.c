@@ -2,6 +2,7 @@
  * rows that differ there. */
 #include "audit/audit.h"
 #include "audit/sides.h"
+#include "log/text/plural.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -54,14 +55,14 @@ static int compare_logs(struct comparison *c, struct dsdn_error *error)
         else
             rc = compare_batch(c, error);
         progress_at(&c->progress, c->sequence + 1, c->a.events);
-        if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped");
+        if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
     }
     /* One log goes on where the other ends: the two ends are compared. */
     struct side *longer = c->a.ended ? &c->b : &c->a;
     while (!rc && c->difference == LENGTH && !longer->ended) {
         rc = side_step(longer, error);
         progress_at(&c->progress, session_next(&longer->session), longer->events);
-        if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped");
+        if (!rc && options_stopped(c->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
     }
     return rc;
 }
@@ -84,11 +85,11 @@ static void put_side(struct dsdn_text *t, const char *name, const struct side *s
 static void put_verdict(const struct comparison *c, char *out, size_t cap)
 {
     static const char *const means[] = {
-        [SAME] = "equal: the same %llu batches, outcomes and rows",
-        [BATCH] = "different: from batch %llu on these are two logs",
-        [LENGTH] = "different: one log ends before batch %llu, and the other goes on",
-        [OUTCOMES] = "different: the same events of batch %llu came to other outcomes",
-        [ROWS] = "different: the same events of batch %llu left other rows",
+        [SAME] = "equal: both logs have the same batches, outcomes and rows (%llu compared)",
+        [BATCH] = "different: the logs diverge at batch %llu",
+        [LENGTH] = "different: one log ends before batch %llu, and the other continues",
+        [OUTCOMES] = "different: the same events in batch %llu had different outcomes",
+        [ROWS] = "different: the same events in batch %llu produced different rows",
     };
     snprintf(out, cap, means[c->difference],
              (unsigned long long)(c->difference ? c->sequence : session_next(&c->a.session)));
@@ -125,7 +126,7 @@ static void report_text(const struct comparison *c, struct dsdn_text *t)
     char verdict[160];
     put_verdict(c, verdict, sizeof verdict);
     if (!c->difference) {
-        dsdn_text_format(t, "equal: %llu batches\nroot: ", (unsigned long long)session_next(&c->a.session));
+        dsdn_text_format(t, "equal: %s\nroot: ", COUNTED(session_next(&c->a.session), "batch", "batches"));
         for (int i = 0; i < 32; i++) dsdn_text_format(t, "%02x", c->roots[0][i]);
         dsdn_text_format(t, "\nverdict: %s\n", verdict);
         return;
@@ -133,8 +134,8 @@ static void report_text(const struct comparison *c, struct dsdn_text *t)
     dsdn_text_format(t, "first different batch: %llu (%s)\n", (unsigned long long)c->sequence,
                      difference_names[c->difference]);
     for (int k = 0; k < 2; k++) {
-        dsdn_text_format(t, "%c: %s: %llu batches, root ", 'a' + k, sides[k]->argument,
-                         (unsigned long long)session_next(&sides[k]->session));
+        dsdn_text_format(t, "%c: %s: %s, root ", 'a' + k, sides[k]->argument,
+                         COUNTED(session_next(&sides[k]->session), "batch", "batches"));
         for (int i = 0; i < 32; i++) dsdn_text_format(t, "%02x", c->roots[k][i]);
         dsdn_text_format(t, "\n");
     }
@@ -183,14 +184,14 @@ static int compare(struct comparison *c, struct dsdn_error *error)
     if (!rc) rc = report(c, error);
     if (rc || !c->difference) return rc;
     rc = dsdn_fail(error, c->difference == OUTCOMES ? DSDN_E_TRANSCRIPT : DSDN_E_ROOT,
-                   "the sources differ from this batch on");
+                   "the sources diverge at this batch");
     return dsdn_error_in(error, c->sequence), rc;
 }
 
 int audit_diff(const struct audit_options *options, struct dsdn_error *error)
 {
     struct comparison *c = calloc(1, sizeof *c);
-    if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     c->options = options;
     c->a.argument = options->arguments.items[0];
     c->b.argument = options->arguments.items[1];

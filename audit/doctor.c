@@ -54,7 +54,7 @@ static int print_rows(const struct doctor *d, struct dsdn_error *error)
     }
     struct dsdn_error found = DSDN_ERROR_INIT;
     int ends = verdict(d, &found);
-    static const char good[] = "ready: the node has what this log needs";
+    static const char good[] = "ready: the node can serve this log";
     if (!json) verdict_line(t, ends, &found, good);
     if (json) {
         dsdn_text_close(t, ']');
@@ -75,10 +75,10 @@ int audit_doctor(const struct audit_options *options, struct dsdn_error *error)
 {
     struct dsdn_rpc_options rpc = {.connections = 1};
     if (!celestia_named(options->arguments.items[0]))
-        return dsdn_fail(error, DSDN_E_USAGE, "doctor wants a source celestia:URL, not \"%.80s\"",
+        return dsdn_fail(error, DSDN_E_USAGE, "doctor requires a celestia:URL source, not \"%.80s\"",
                          options->arguments.items[0]);
     struct doctor *d = calloc(1, sizeof *d);
-    if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     int rc = celestia_bind(&d->node, options->arguments.items[0], options, error);
     if (!rc) rc = dsdn_rpc_new(&rpc, &d->rpc, error);
     if (!rc) {

@@ -10,6 +10,7 @@
 #include "log/json_value.h"
 #include "log/typed.h"
 #include "net/clock.h"
+#include "log/text/plural.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -65,7 +66,7 @@ static bool present(const struct dsdn_rpc_end *end)
 
 static const char *why(const struct dsdn_rpc_end *end)
 {
-    return end ? end->error.message : "no memory";
+    return end ? end->error.message : "out of memory";
 }
 
 /* ---- the token ------------------------------------------------------------------------------- */
@@ -93,7 +94,7 @@ static void say_claims(struct doctor *d, const char *claims)
     size_t len = 0, i;
     json_t *value;
     if (dsdn_json_load(&json, claims, strlen(claims), NULL)) {
-        say(d, "token", DOCTOR_WARNING, "not a token that a node makes");
+        say(d, "token", DOCTOR_WARNING, "not a Celestia node token");
         return;
     }
     json_array_foreach(json_object_get(json.root, "Allow"), i,
@@ -103,8 +104,8 @@ static void say_claims(struct doctor *d, const char *claims)
     d->may_write = strstr(allowed, "write") != NULL;
     const char *expires = json_string_value(json_object_get(json.root, "ExpiresAt"));
     bool ends = expires && strncmp(expires, "0001-01-01", 10) != 0;
-    say(d, "token", len ? DOCTOR_FINE : DOCTOR_WARNING, "says it allows %s%s%.30s", len ? allowed : "nothing",
-        ends ? ", until " : ", without end", ends ? expires : "");
+    say(d, "token", len ? DOCTOR_FINE : DOCTOR_WARNING, "allows %s%s%.30s", len ? allowed : "nothing",
+        ends ? ", until " : ", no expiry", ends ? expires : "");
     dsdn_json_unload(&json);
 }
 
@@ -120,16 +121,16 @@ static void check_token(struct doctor *d)
     static const char prefix[] = "Authorization: Bearer ";
     if (!d->endpoint.token || !dsdn_token_header(d->endpoint.token, header)) {
         say(d, "token", DOCTOR_NOTE,
-            "none (DA_AUTH_TOKEN, --token-file): enough for a node with --rpc.skip-auth only");
+            "none (DA_AUTH_TOKEN, --token-file): works only if the node runs with --rpc.skip-auth");
         return;
     }
     if (d->endpoint.token_open)
-        say(d, "token-file", DOCTOR_WARNING, "others than its owner can read it: chmod 600");
+        say(d, "token-file", DOCTOR_WARNING, "readable by other users; run chmod 600 on it");
     check_transport(d, &d->endpoint);
     if (decode_claims(header + sizeof prefix - 1, claims, sizeof claims))
         say_claims(d, claims);
     else
-        say(d, "token", DOCTOR_WARNING, "not a token that a node makes");
+        say(d, "token", DOCTOR_WARNING, "not a Celestia node token");
     explicit_bzero(header, sizeof header);
     explicit_bzero(claims, sizeof claims);
 }
@@ -154,7 +155,7 @@ static void check_account(struct doctor *d)
     } else if (strstr(why(end), "code = Unavailable")) {
         say(d, "account", bad, "the node cannot reach its --core.ip, so it cannot publish");
     } else {
-        say(d, "account", bad, "the balance is not known, and is needed for publishing only: %.200s", why(end));
+        say(d, "account", bad, "unknown balance (needed only for publishing): %.200s", why(end));
     }
     dsdn_rpc_end_call(d->rpc, call);
 }
@@ -213,7 +214,7 @@ static void check_clock(struct doctor *d, int64_t seconds)
             (long long)-age);
     else if (age > HEAD_OLD_S)
         say(d, "clock", DOCTOR_WARNING,
-            "the head is %lld s old: the node stands still, or this clock is wrong", (long long)age);
+            "the head is %lld s old: the node is stalled, or the local clock is wrong", (long long)age);
     else
         say(d, "clock", DOCTOR_FINE, "the head is %lld s old", (long long)age);
 }
@@ -230,14 +231,14 @@ static bool check_head(struct doctor *d)
             end && end->meaning.answer == DSDN_DA_UNAUTHORISED ? DOCTOR_WARNING : DOCTOR_UNREACHABLE, "%s",
             why(end));
     else if (!up)
-        say(d, "node", DOCTOR_FALSE, "%s: the head is no header", d->endpoint.name);
+        say(d, "node", DOCTOR_FALSE, "%s: the head is not a valid header", d->endpoint.name);
     dsdn_rpc_end_call(d->rpc, call);
     if (!up) return false;
     uint64_t us = d->endpoint.metrics.operations[DSDN_CELESTIA_HEAD].slowest;
-    say(d, "node", us > SLOW_US ? DOCTOR_WARNING : DOCTOR_FINE, "%s answers in %llu.%llu ms",
+    say(d, "node", us > SLOW_US ? DOCTOR_WARNING : DOCTOR_FINE, "%s responds in %llu.%llu ms",
         d->endpoint.name, (unsigned long long)us / 1000, (unsigned long long)us % 1000 / 100);
     bool ours = strcmp(head.chain_id, d->node.chain_id) == 0;
-    say(d, "chain", ours ? DOCTOR_FINE : DOCTOR_FALSE, ours ? "%s" : "%s, and the genesis names %s",
+    say(d, "chain", ours ? DOCTOR_FINE : DOCTOR_FALSE, ours ? "%s" : "%s, but the genesis specifies %s",
         head.chain_id, d->node.chain_id);
     d->head = head.height;
     d->head_seconds = head.seconds;
@@ -252,7 +253,7 @@ static void check_sync(struct doctor *d)
     struct dsdn_sync_state state;
     const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_SYNC_STATE, "[]", &call);
     if (!present(end) || dsdn_json_read_sync_state(end->result, &state, NULL))
-        say(d, "sync", DOCTOR_WARNING, "not told: %s", why(end));
+        say(d, "sync", DOCTOR_WARNING, "not reported: %s", why(end));
     else if (state.to_height > state.height)
         say(d, "sync", DOCTOR_WARNING, "at height %llu of %llu%s%s", (unsigned long long)state.height,
             (unsigned long long)state.to_height, state.error[0] ? ": " : "", state.error);
@@ -268,18 +269,17 @@ static void check_tail(struct doctor *d)
     uint64_t start = d->node.genesis.event.da_start;
     const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_TAIL, "[]", &call);
     if (!present(end) || !read_heading(end->result, &tail)) {
-        say(d, "retention", DOCTOR_NOTE, "not told (nodes before v0.26): %s", why(end));
+        say(d, "retention", DOCTOR_NOTE, "not reported (nodes before v0.26): %s", why(end));
     } else {
         d->tail = tail.height;
         d->has_tail = true;
         long long days = (long long)(d->head_seconds - tail.seconds) / DAY_S;
         bool all = tail.height <= start;
         say(d, "retention", all ? DOCTOR_FINE : DOCTOR_WARNING,
-            all ? "from height %llu on, %lld days; the log begins at %llu"
-                : "from height %llu on, %lld days, and the log begins at %llu: an archive, an archival node "
-                  "or a "
-                  "state directory is needed for what is before, or --trusted-state to do without",
-            (unsigned long long)tail.height, days, (unsigned long long)start);
+            all ? "from height %llu (%s); the log starts at %llu"
+                : "from height %llu (%s), but the log starts at %llu: use an archive, an archival node or a state "
+                  "directory, or skip the earlier heights with --trusted-state",
+            (unsigned long long)tail.height, COUNTED(days < 0 ? 0 : (uint64_t)days, "day", "days"), (unsigned long long)start);
     }
     dsdn_rpc_end_call(d->rpc, call);
 }
@@ -293,7 +293,7 @@ static void check_start(struct doctor *d)
     char params[32];
     if (d->has_tail && d->tail > g->da_start) return;
     if (g->da_start > d->head) {
-        say(d, "start", DOCTOR_WARNING, "the log begins at height %llu, which is not there yet",
+        say(d, "start", DOCTOR_WARNING, "the log starts at height %llu, which the node has not reached yet",
             (unsigned long long)g->da_start);
         return;
     }
@@ -302,10 +302,10 @@ static void check_start(struct doctor *d)
     if (!present(end) || !read_heading(end->result, &h))
         say(d, "start", DOCTOR_WARNING, "height %llu: %s", (unsigned long long)g->da_start, why(end));
     else if (!dsdn_equal32(h.hash, g->da_start_hash))
-        say(d, "start", DOCTOR_FALSE, "height %llu has another header than the genesis names",
+        say(d, "start", DOCTOR_FALSE, "the header at height %llu does not match the genesis",
             (unsigned long long)g->da_start);
     else
-        say(d, "start", DOCTOR_FINE, "height %llu has the header that the genesis names",
+        say(d, "start", DOCTOR_FINE, "the header at height %llu matches the genesis",
             (unsigned long long)g->da_start);
     dsdn_rpc_end_call(d->rpc, call);
 }
@@ -317,12 +317,12 @@ static void check_trust(struct doctor *d)
     struct heading h;
     char params[32];
     if (!d->node.pin_height) {
-        say(d, "trust", DOCTOR_WARNING, "the node's own head, as asked for: no verdict above authorised");
+        say(d, "trust", DOCTOR_WARNING, "trusting the node's own head, as requested: assurance is at most authorised");
         return;
     }
     if (d->node.pin_height > d->head || (d->has_tail && d->node.pin_height < d->tail)) {
         say(d, "trust", DOCTOR_WARNING,
-            "the node does not have the trusted header (height %llu): --trusted-header",
+            "the node does not have the trusted header (height %llu); pass another with --trusted-header",
             (unsigned long long)d->node.pin_height);
         return;
     }
@@ -333,16 +333,16 @@ static void check_trust(struct doctor *d)
     if (!there)
         say(d, "trust", DOCTOR_WARNING, "height %llu: %s", (unsigned long long)d->node.pin_height, why(end));
     else if (!dsdn_equal32(h.hash, d->node.pin_hash))
-        say(d, "trust", DOCTOR_FALSE, "height %llu has another header than the trusted one",
+        say(d, "trust", DOCTOR_FALSE, "the header at height %llu does not match the trusted header",
             (unsigned long long)d->node.pin_height);
     else if (age > DSDN_LIGHT_PERIOD)
         say(d, "trust", DOCTOR_WARNING,
-            "the trusted header (height %llu) is %lld days old, more than %u: give a newer one "
-            "with --trusted-header, or a --state directory of an earlier run",
+            "the trusted header (height %llu) is %lld days old, more than %u: pass a newer one with "
+            "--trusted-header, or the --state directory of an earlier run",
             (unsigned long long)d->node.pin_height, (long long)(age / DAY_S), DSDN_LIGHT_PERIOD / DAY_S);
     else
-        say(d, "trust", DOCTOR_FINE, "the trusted header (height %llu) is good for %lld more hours",
-            (unsigned long long)d->node.pin_height, (long long)((DSDN_LIGHT_PERIOD - age) / 3600));
+        say(d, "trust", DOCTOR_FINE, "the trusted header (height %llu) is valid for %s",
+            (unsigned long long)d->node.pin_height, COUNTED((uint64_t)(DSDN_LIGHT_PERIOD - age) / 3600, "more hour", "more hours"));
     dsdn_rpc_end_call(d->rpc, call);
 }
 
@@ -398,7 +398,7 @@ static void check_data(struct doctor *d)
 {
     char hex[2 * DSDN_NAMESPACE_LEN + 1];
     dsdn_hex_encode(d->node.ns, DSDN_NAMESPACE_LEN, hex);
-    say(d, "namespace", DOCTOR_FINE, "%s, as the genesis binds it", hex);
+    say(d, "namespace", DOCTOR_FINE, "%s, as specified in the genesis", hex);
     check_heights(d, "data", d->head, d->head, "the head");
 }
 
@@ -415,7 +415,7 @@ static void check_next(struct doctor *d)
         if (snprintf(path, sizeof path, "%s%s", dir, places[i]) < (int)sizeof path) last = dsdn_chain_last_read(path);
     uint64_t next = last ? last + 1 : d->node.genesis.event.da_start;
     if (next > d->head)
-        say(d, "next", DOCTOR_FINE, "height %llu is not there yet: the directory is up to date", (unsigned long long)next);
+        say(d, "next", DOCTOR_FINE, "height %llu does not exist yet: the directory is up to date", (unsigned long long)next);
     else if (last || !d->has_tail || next >= d->tail) /* else the line about retention has said it */
         check_heights(d, "next", next, d->head - next < NEXT_HEIGHTS ? d->head : next + NEXT_HEIGHTS - 1,
                       "which the directory needs next");
@@ -442,7 +442,7 @@ static void check_witness(struct doctor *d, const struct dsdn_endpoint_options *
     if (!present(a) || !read_heading(a->result, &ours) || !present(b) || !read_heading(b->result, &theirs))
         say(d, "witness", DOCTOR_WARNING, "%s", why(present(a) ? b : a));
     else if (!dsdn_equal32(ours.hash, theirs.hash))
-        say(d, "witness", DOCTOR_FALSE, "%s has another header at height %llu", endpoint.name,
+        say(d, "witness", DOCTOR_FALSE, "%s has a different header at height %llu", endpoint.name,
             (unsigned long long)d->head);
     else
         say(d, "witness", DOCTOR_FINE, "%s agrees at height %llu", endpoint.name,
@@ -481,7 +481,7 @@ static void check_room(struct doctor *d)
     uint64_t bytes = (uint64_t)st.f_bavail * st.f_frsize;
     say(d, "disk", bytes < ROOM_BYTES ? DOCTOR_WARNING : DOCTOR_FINE, "%llu MiB free in %.150s%s",
         (unsigned long long)(bytes >> 20), where,
-        dir ? "" : " (no --state: a run begins at the start of the log)");
+        dir ? "" : " (no --state: every run starts from the beginning of the log)");
 }
 
 void doctor_examine(struct doctor *d)

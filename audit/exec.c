@@ -146,7 +146,7 @@ static int exec_step(const struct audit_options *o, const char *const *arguments
     uint64_t step;
     uint8_t before[32], judged[32], after[32];
     if (!text_number(arguments[1], &step))
-        return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is no number of steps", arguments[1]);
+        return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is not a number of steps", arguments[1]);
     int rc = load(&r, o, arguments[0], 0, error);
     if (!rc) rc = dsdn_workload_begin(&r.w, false, error);
     if (!rc) rc = go(&r, step, &at, before, error);
@@ -156,7 +156,7 @@ static int exec_step(const struct audit_options *o, const char *const *arguments
             fprintf(o->out, "%-18s %" PRIu64 ": %s\n", "ended at", at.step,
                    dsdn_answer_word(at.status, at.code, word));
         else
-            fprintf(o->out, "%-18s %" PRIu64 ": cell %" PRIu32 ", %s\n", "before step", at.step + 1, at.pc,
+            fprintf(o->out, "%-18s %" PRIu64 ": instruction %" PRIu32 ", %s\n", "before step", at.step + 1, at.pc,
                    cell_name(&at));
         print_stack(o, &at);
         print_hash(o, "state", before);
@@ -166,9 +166,9 @@ static int exec_step(const struct audit_options *o, const char *const *arguments
         if (!rc) print_hash(o, "state after it", after);
         if (!rc) fprintf(o->out, "%-18s %" PRIu32 " bytes\n", "witness", len);
         if (!rc && !(good && dsdn_equal32(judged, after)))
-            rc = dsdn_fail(error, DSDN_E_PROOF, "the judge finds %s",
-                           good ? "another state" : "that the witness proves nothing");
-        if (!rc) fprintf(o->out, "%-18s %s\n", "judge", "finds the same");
+            rc = dsdn_fail(error, DSDN_E_PROOF, "the step verifier finds %s",
+                           good ? "a different state" : "that the step proof is invalid");
+        if (!rc) fprintf(o->out, "%-18s %s\n", "judge", "agrees");
     }
     unload(&r);
     return rc;
@@ -189,8 +189,8 @@ static const char *difference(struct running r[2], const struct dsdn_wasm_image 
                  {DSDN_WASM_OUTPUT, "output"},
                  {DSDN_WASM_STORE, "the store"}};
     *area = DSDN_WASM_AREAS;
-    if (at[0].status != at[1].status || at[0].code != at[1].code) return "how they ended";
-    if (at[0].pc != at[1].pc || at[0].fp != at[1].fp) return "where they are";
+    if (at[0].status != at[1].status || at[0].code != at[1].code) return "their exit status";
+    if (at[0].pc != at[1].pc || at[0].fp != at[1].fp) return "their position";
     for (size_t i = 0; i < sizeof areas / sizeof *areas; i++) {
         uint8_t roots[2][32];
         for (int k = 0; k < 2; k++)
@@ -222,7 +222,7 @@ static int seek(const struct audit_options *o, struct running r[2], uint64_t fro
         for (int k = 0; k < 2 && !rc; k++) rc = go(&r[k], step, &at[k], root, error);
         if (rc || (*what = difference(r, at, area)) || at[0].status) break;
         if (options_stopped(o))
-            rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped: both did the same for %" PRIu64 " steps",
+            rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted: both runs are identical for %" PRIu64 " steps",
                            step);
     }
     return rc;
@@ -232,7 +232,7 @@ static int seek(const struct audit_options *o, struct running r[2], uint64_t fro
 static void print_own(const struct audit_options *o, const struct dsdn_wasm_image at[2], int k, const char *what, enum dsdn_wasm_area area)
 {
     char word[DSDN_ANSWER_WORD];
-    fprintf(o->out, "%s: after %" PRIu64 " steps at cell %" PRIu32 ", %s: ", k ? "second" : "first ", at[k].step, at[k].pc,
+    fprintf(o->out, "%s: after %" PRIu64 " steps at instruction %" PRIu32 ", %s: ", k ? "second" : "first ", at[k].step, at[k].pc,
            cell_name(&at[k]));
     if (area == DSDN_WASM_AREAS) {
         if (at[k].status)
@@ -268,9 +268,9 @@ static int exec_diff(const struct audit_options *o, const char *const *arguments
         uint64_t step = at[0].step > at[1].step ? at[0].step : at[1].step;
         from = step > parts[i] ? step - parts[i] : 0;
     }
-    if (!rc && !what) fprintf(o->out, "both do the same, for %" PRIu64 " steps\n", at[0].step);
+    if (!rc && !what) fprintf(o->out, "both runs are identical for %" PRIu64 " steps\n", at[0].step);
     for (int k = 0; k < 2 && !rc && what; k++) print_own(o, at, k, what, area);
-    if (!rc && what) rc = dsdn_fail(error, DSDN_E_ROOT, "they differ first in %s", what);
+    if (!rc && what) rc = dsdn_fail(error, DSDN_E_ROOT, "the runs first differ in %s", what);
     unload(&r[0]);
     unload(&r[1]);
     return rc;
@@ -290,11 +290,11 @@ int audit_exec(const struct audit_options *options, struct dsdn_error *error)
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
         if (strcmp(words[i].name, options->arguments.items[0]) != 0) continue;
         if (options->arguments.cnt - 1 < words[i].least || options->arguments.cnt - 1 > words[i].most)
-            return dsdn_fail(error, DSDN_E_USAGE, "`dsdn-replay help exec` says what `exec %s` takes",
+            return dsdn_fail(error, DSDN_E_USAGE, "wrong number of arguments for `exec %s`; see `dsdn-replay help exec`",
                              words[i].name);
         const char *const given[2] = {rest[0], options->arguments.cnt > 2 ? rest[1] : NULL};
         return words[i].run(options, given, error);
     }
-    return dsdn_fail(error, DSDN_E_USAGE, "there is no `exec %.40s`: run, trace, step or diff",
+    return dsdn_fail(error, DSDN_E_USAGE, "unknown command `exec %.40s`; expected run, trace, step or diff",
                      options->arguments.items[0]);
 }

@@ -6,6 +6,7 @@
 
 #include "roles/neutral/bench_file.h"
 #include "statemachine/prepare.h"
+#include "log/text/plural.h"
 
 struct copy {
     const struct audit_options *options;
@@ -78,7 +79,7 @@ static uint32_t count_events(const struct dsdn_batch *batch, int *rc, struct dsd
         *rc = dsdn_bundle_next(batch->bytes, &p, end, &bundle, error);
         if (!*rc) events += bundle.event_count;
     }
-    if (!*rc && p != end) *rc = dsdn_fail(error, DSDN_E_MALFORMED, "bytes behind the last bundle");
+    if (!*rc && p != end) *rc = dsdn_fail(error, DSDN_E_MALFORMED, "unexpected bytes after the last transaction");
     return events;
 }
 
@@ -109,7 +110,7 @@ static int not_there(struct copy *c, uint64_t sequence, struct dsdn_error *error
 
 static int stopped(const struct copy *c, struct dsdn_error *error)
 {
-    return options_stopped(c->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped") : DSDN_OK;
+    return options_stopped(c->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted") : DSDN_OK;
 }
 
 /* The ordinal of the first event of batch c->first, which log directories keep: counted, since nothing else
@@ -256,7 +257,7 @@ static int export_events(struct copy *c, struct output *out, struct dsdn_prepare
         rc = dsdn_record_check(&record, error);
         if (!rc) rc = dsdn_prepare(p, c->input.catalogue, 0, record.batch, record.len, error);
         if (!rc && p->unknown_type)
-            rc = dsdn_fail(error, DSDN_E_TYPE_DISABLED, "no event of the bench format");
+            rc = dsdn_fail(error, DSDN_E_TYPE_DISABLED, "the event is not part of the bench format");
         if (!rc && (p->batch.header.sequence != next || !dsdn_equal32(p->batch.header.prev, c->prev)))
             rc = dsdn_fail(error, DSDN_E_CHAIN, "the batch does not follow the one before it");
         if (rc) return dsdn_error_in(error, next), dsdn_error_at(error, record.file, record.offset), rc;
@@ -269,7 +270,7 @@ static int export_events(struct copy *c, struct output *out, struct dsdn_prepare
         memcpy(c->prev, p->batch.hash, 32);
         progress_at(&c->progress, next + 1, *ordinal);
     }
-    return rc ? rc : dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was kept, repeat the command");
+    return rc ? rc : dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; nothing was saved, so run the command again");
 }
 
 static int export_bench(struct copy *c, struct dsdn_error *error)
@@ -279,7 +280,8 @@ static int export_bench(struct copy *c, struct dsdn_error *error)
     struct output out;
     uint64_t ordinal = 0;
     if (c->from.kind || c->to.kind)
-        return dsdn_fail(error, DSDN_E_USAGE, "a bench file is made of the whole log: no --from, no --to");
+        return dsdn_fail(error, DSDN_E_USAGE, "--from and --to cannot be used for a bench file, which contains the "
+                                              "whole log");
     int rc = neutral_export_header(&c->input.genesis, header, error);
     if (!rc) rc = output_open(&out, c->options->out, c->options->output, c->options->force, error);
     if (rc) return rc;
@@ -287,8 +289,8 @@ static int export_bench(struct copy *c, struct dsdn_error *error)
     rc = output_write(&out, header, sizeof header, error);
     if (!rc) rc = export_events(c, &out, &prepared, &ordinal, error);
     if (!rc && ordinal != dsdn_load64(header + 16))
-        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the log holds %llu events, the bench file had %llu",
-                       (unsigned long long)ordinal, (unsigned long long)dsdn_load64(header + 16));
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the log has %s, but the bench file had %llu",
+                       COUNTED(ordinal, "event", "events"), (unsigned long long)dsdn_load64(header + 16));
     dsdn_prepared_free(&prepared);
     return output_close(&out, rc, error);
 }
@@ -304,7 +306,7 @@ static bool ends_in(const char *text, const char *end)
 int audit_export(const struct audit_options *o, struct dsdn_error *error)
 {
     struct copy c = {.options = o, .end = UINT64_MAX};
-    if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "export wants -o ARCHIVE, -o DIR/ or -o FILE.bin");
+    if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "export requires -o ARCHIVE, -o DIR/ or -o FILE.bin");
     int rc = options_place("from", o->from, PLACE_SEQUENCE | PLACE_GENESIS | PLACE_HEIGHT, &c.from, error);
     if (!rc) rc = options_place("to", o->to, PLACE_SEQUENCE | PLACE_TIME | PLACE_HEIGHT, &c.to, error);
     if (!rc) rc = input_open(&c.input, o->arguments.items[0], o, error);
@@ -316,7 +318,7 @@ int audit_export(const struct audit_options *o, struct dsdn_error *error)
     if (rc == DSDN_E_NOT_FOUND) rc = DSDN_OK; /* no batches: said below */
     if (!rc && c.to.kind == PLACE_SEQUENCE) c.end = c.to.number + 1;
     if (!rc && c.from.kind == PLACE_SEQUENCE && c.from.number >= c.end)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "--from is behind --to");
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
     if (rc) {
         input_close(&c.input);
         return rc;

@@ -114,7 +114,7 @@ int finding_add(struct run *run, const struct dsdn_error *found, struct dsdn_err
     if (run->finding_cnt == run->finding_cap) {
         size_t cap = run->finding_cap ? run->finding_cap * 2 : 4;
         struct dsdn_error *grown = realloc(run->findings, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu findings", cap);
+        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu findings", cap);
         run->findings = grown;
         run->finding_cap = cap;
     }
@@ -180,7 +180,7 @@ int findings_scan(struct run *run, uint64_t sequence, struct dsdn_error *error)
     struct scan s = {.cache = dsdn_key_cache_new(1u << 14)};
     uint64_t end = source->count == UINT64_MAX ? UINT64_MAX : source->first + source->count;
     if (end > run->end) end = run->end;
-    int rc = s.cache ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a cache of checked keys");
+    int rc = s.cache ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a cache of checked keys");
     bool there = false; /* the source stands at `sequence` */
     /* A source that cannot step over its damage (a stream) ends the search. */
     while (!rc && ++sequence < end && run->finding_cnt < run->options->max_errors && !options_stopped(run->options)) {

@@ -27,7 +27,7 @@ static int emit(void *self, const struct dsdn_generated_batch *batch, struct dsd
     if (!rc && g->engine) rc = dsdn_engine_apply(g->engine, &g->prepared, error);
     progress_at(&g->progress, g->out.events, g->out.events);
     if (!rc && options_stopped(g->out.options))
-        return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was kept, repeat the command");
+        return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; nothing was saved, so run the command again");
     return rc;
 }
 
@@ -62,9 +62,9 @@ int audit_generate(const struct audit_options *o, struct dsdn_error *error)
                                           .self = &g};
     if (!o->output || !o->events || o->seed == SEED_NONE)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "generate wants --seed N, --events N and -o ARCHIVE or -o DIR/");
+                         "generate requires --seed N, --events N and -o ARCHIVE or -o DIR/");
     if (o->protocol && !dsdn_typed_protocol(o->protocol, &make.protocol))
-        return dsdn_fail(error, DSDN_E_USAGE, "--protocol is a version like 2.0.0, not \"%.40s\"",
+        return dsdn_fail(error, DSDN_E_USAGE, "--protocol expects a version such as 2.0.0, not \"%.40s\"",
                          o->protocol);
     int rc = dsdn_catalogue_version(catalogue_default(), make.protocol, error);
     if (!rc && o->families) rc = dsdn_generator_families(o->families, &make.families, error);

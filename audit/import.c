@@ -23,7 +23,7 @@ static int put_batch(void *self, const struct dsdn_view *batch, uint64_t sequenc
     int rc = log_output_batch(&m->out, batch->bytes, batch->len, sequence, events, error);
     progress_at(&m->progress, m->out.events, m->out.events);
     if (!rc && options_stopped(m->out.options))
-        return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was kept, repeat the command");
+        return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; nothing was saved, so run the command again");
     return rc;
 }
 
@@ -35,7 +35,7 @@ int audit_import(const struct audit_options *o, struct dsdn_error *error)
     struct dsdn_sign_key key;
     struct making m = {0};
     int fd = -1;
-    if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "import wants -o ARCHIVE or -o DIR/");
+    if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "import requires -o ARCHIVE or -o DIR/");
     int rc = dsdn_io_open(&dsdn_io_system, path, O_RDONLY, 0, &fd, error);
     if (rc) return rc;
     rc = dsdn_io_read_at(&dsdn_io_system, fd, header, sizeof header, 0, path, error);

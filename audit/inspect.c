@@ -88,7 +88,7 @@ static int list_events(struct listing *l, struct dsdn_error *error)
                                           .self = l};
     rc = session_replay(&l->session, &options, l->options, written, error);
     if (!rc && !l->any && (l->options->from || l->options->to))
-        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the span holds no batches");
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "the range contains no batches");
     return rc;
 }
 
@@ -104,7 +104,7 @@ static int list(struct listing *l, struct dsdn_error *error)
     if (!rc) rc = input_place(&l->input, &l->from, false, error);
     if (!rc) rc = input_place(&l->input, &l->to, true, error);
     if (!rc && l->from.kind == PLACE_SEQUENCE && l->to.kind == PLACE_SEQUENCE && l->from.number > l->to.number)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "--from is behind --to");
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
     if (!rc && o->where) rc = compile(l, error);
     if (rc) return rc;
     uint64_t count = l->input.source->count;
@@ -123,7 +123,7 @@ static int list(struct listing *l, struct dsdn_error *error)
 int audit_inspect(const struct audit_options *options, struct dsdn_error *error)
 {
     struct listing *l = calloc(1, sizeof *l);
-    if (!l) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    if (!l) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     l->options = options;
     dsdn_text_init(&l->text, TEXT_MAX, 0);
     int rc = records_format(options->format, options->output, options->force, &l->format, error);

@@ -1,5 +1,6 @@
 #include "audit/log_output.h"
 #include "log/batch.h"
+#include "log/text/plural.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -69,7 +70,7 @@ int log_output_open(struct log_output *out, const struct audit_options *options,
     char name[OUTPUT_PATH_MAX];
     *out = (struct log_output){.options = options, .next = start ? start->sequence : 0};
     if (!start) start = &beginning;
-    if (strlen(path) >= sizeof name) return dsdn_fail(error, DSDN_E_USAGE, "the output's name is too long");
+    if (strlen(path) >= sizeof name) return dsdn_fail(error, DSDN_E_USAGE, "the output name is too long");
     if (output_is_stream(path)) return open_stream(out, path, genesis, start, resume, error);
     bool directory = log_output_is_directory(path);
     output_strip_slashes(path, name);
@@ -77,15 +78,15 @@ int log_output_open(struct log_output *out, const struct audit_options *options,
     if (rc) return rc;
     if (!directory) return open_archive(out, name, genesis, start, force, resume, error);
     if (resume)
-        return dsdn_fail(error, DSDN_E_USAGE, "--resume goes on with an archive, not with a log directory");
+        return dsdn_fail(error, DSDN_E_USAGE, "--resume works with an archive, not with a log directory");
     rc = open_directory(out, genesis, start, error);
     return rc ? log_output_close(out, rc, false, error) : rc;
 }
 
 void log_output_remark(const struct log_output *out)
 {
-    fprintf(out->options->err, "%s: %llu events in %llu batches, %llu bytes\n", out->path,
-            (unsigned long long)out->events, (unsigned long long)out->batches,
+    fprintf(out->options->err, "%s: %s in %s, %llu bytes\n", out->path,
+            COUNTED(out->events, "event", "events"), COUNTED(out->batches, "batch", "batches"),
             (unsigned long long)out->bytes);
 }
 
@@ -166,7 +167,7 @@ static void remove_log(const char *dir)
 static int give_name(struct log_output *out, int rc, struct dsdn_error *error)
 {
     if (!rc && rename(out->part, out->path) != 0) {
-        rc = dsdn_fail_errno(error, errno, "cannot give the output its name");
+        rc = dsdn_fail_errno(error, errno, "cannot rename the output");
         dsdn_error_at(error, out->path, DSDN_NO_OFFSET);
     }
     return rc ? rc : dsdn_io_sync_parent(&dsdn_io_system, out->path, error);

@@ -19,10 +19,10 @@ int input_grows(const struct input *in, const struct audit_options *options, str
 {
     if (in->kind != INPUT_LOG && in->kind != INPUT_DA)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--follow wants a log directory or celestia:URL; this source does not grow");
+                         "--follow requires a log directory or celestia:URL; this source does not grow");
     if (in->kind == INPUT_DA && !options->state)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--follow of a primary wants --state DIR, where its log is kept");
+                         "--follow with a Celestia source requires --state DIR to store the log");
     return DSDN_OK;
 }
 
@@ -31,7 +31,7 @@ static int read_on(struct input *in, const struct audit_options *options, struct
 {
     struct input again;
     struct audit_options *quietly = malloc(sizeof *quietly);
-    if (!quietly) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to go on");
+    if (!quietly) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     *quietly = *options;
     quietly->quiet = true;
     int rc = input_open(&again, in->name, quietly, error);
@@ -52,7 +52,7 @@ int input_more(struct input *in, const struct audit_options *options, struct dsd
         if (rc == DSDN_E_INTERRUPTED) break;
         /* A node that is away for a while ends nothing. */
         if (rc && rc != DSDN_E_AGAIN) return *error = found, rc;
-        if (!rc && told) fprintf(options->err, "dsdn-replay: the primary answers again\n");
+        if (!rc && told) fprintf(options->err, "dsdn-replay: the Celestia node is responding again\n");
         if (!rc) break;
         if (!told && options->problem) options->problem(options->self, &found);
         told = true;
@@ -80,7 +80,7 @@ int session_replay(struct session *s, const struct dsdn_replay_options *replay, 
         if (rc == DSDN_E_INTERRUPTED) return DSDN_OK; /* that is how it ends */
         /* Nothing is wrong with a log whose unsettled end gave way to another. */
         if (rc == DSDN_E_CHAIN && strstr(error->message, "was rolled back while it was read"))
-            return dsdn_fail(error, DSDN_E_AGAIN, "the newest batches were replaced by others: start again");
+            return dsdn_fail(error, DSDN_E_AGAIN, "the latest batches were rolled back; run the command again");
         if (!rc) rc = idle(replay->self, error);
         if (rc || options_stopped(options) || session_next(s) >= replay->end) return rc;
         rc = input_more(s->input, options, error);

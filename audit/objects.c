@@ -25,14 +25,14 @@ static int add(struct objects *o, const uint8_t hash[32], const char *path, stru
     if (o->cnt == o->cap) {
         size_t cap = o->cap ? 2 * o->cap : 64;
         struct object *grown = realloc(o->list, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu objects", cap);
+        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu objects", cap);
         o->list = grown;
         o->cap = cap;
     }
     struct object *x = &o->list[o->cnt];
     memcpy(x->hash, hash, 32);
     x->path = strdup(path);
-    if (!x->path) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the name of an object");
+    if (!x->path) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the name of an object");
     o->cnt++;
     return DSDN_OK;
 }
@@ -67,10 +67,10 @@ int objects_open(const struct audit_options *options, struct objects **out, stru
     DIR *dir = opendir(folder);
     int rc = DSDN_OK;
     if (!dir) {
-        rc = dsdn_fail_errno(error, errno, "cannot read the folder of --objects");
+        rc = dsdn_fail_errno(error, errno, "cannot read the --objects directory");
         dsdn_error_at(error, folder, DSDN_NO_OFFSET);
     } else if (!o) {
-        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for objects");
+        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for objects");
     }
     for (struct dirent *d; !rc && (d = readdir(dir));) {
         char path[4096 + sizeof d->d_name];
@@ -78,7 +78,7 @@ int objects_open(const struct audit_options *options, struct objects **out, stru
         snprintf(path, sizeof path, "%s/%s", folder, d->d_name);
         if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || (uint64_t)st.st_size > DSDN_WASM_STORE_MAX)
             continue;
-        rc = options_stopped(options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped before the results")
+        rc = options_stopped(options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted before re-execution")
                          : add_file(o, path, error);
     }
     if (dir) closedir(dir);

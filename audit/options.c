@@ -63,7 +63,7 @@ int options_place(const char *name, const char *text, unsigned allowed, struct p
         place->path = rest;
         return DSDN_OK;
     }
-    return dsdn_fail(error, DSDN_E_USAGE, "--%s wants %s, not \"%.80s\"", name, forms, text);
+    return dsdn_fail(error, DSDN_E_USAGE, "--%s expects %s, not \"%.80s\"", name, forms, text);
 }
 
 unsigned options_jobs(const struct audit_options *options)

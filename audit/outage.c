@@ -17,6 +17,7 @@
 #include "log/hash.h"
 #include "log/typed.h"
 #include "log/archive.h"
+#include "log/text/plural.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -62,7 +63,7 @@ static int read_named(struct outage *o, const char *list, struct dsdn_error *err
     while (!rc && list && *list) {
         size_t len = strcspn(list, ",");
         if (s->cnt == sizeof s->members / 32)
-            return dsdn_fail(error, DSDN_E_USAGE, "--trusted-validators names too many");
+            return dsdn_fail(error, DSDN_E_USAGE, "--trusted-validators lists too many keys");
         rc = dsdn_typed_hex("--trusted-validators", list, len, s->members[s->cnt++], 32, error);
         list += len + (list[len] == ',');
     }
@@ -77,7 +78,7 @@ static int read_sets(struct outage *o, struct dsdn_error *error)
     uint64_t cursor = 0;
     int rc = read_named(o, o->options->trusted_validators, error);
     o->sets = calloc(1, sizeof *o->sets);
-    if (!rc && !o->sets) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a quorum set");
+    if (!rc && !o->sets) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a quorum set");
     if (!rc) o->set_cnt = quorum_set_first(o->sets, &o->input.genesis);
     while (!rc && o->set_cnt && o->set_cnt < SETS_MAX &&
            !(rc = dsdn_archive_blob_next(o->input.source, &cursor, 1u << DSDN_ARCHIVE_DECLARATION, &buffer,
@@ -89,7 +90,7 @@ static int read_sets(struct outage *o, struct dsdn_error *error)
             !quorum_set_next(&next, &o->input.genesis, &bundle))
             continue; /* whoever it names is nobody then */
         struct quorum_set *sets = realloc(o->sets, (o->set_cnt + 1) * sizeof *sets);
-        if (!sets) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %u quorum sets", o->set_cnt);
+        if (!sets) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u quorum sets", o->set_cnt);
         if (!sets) break;
         o->sets = sets;
         o->sets[o->set_cnt++] = next;
@@ -119,7 +120,7 @@ static int check_batch(const struct outage *o, const struct dsdn_batch *b, uint6
     const struct dsdn_header *h = &b->header;
     uint8_t digest[32];
     if (!dsdn_equal32(h->genesis, o->input.genesis.hash))
-        return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "a batch of another network");
+        return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the batch belongs to another network");
     if (h->sequence != sequence || !dsdn_equal32(h->prev, prev))
         return dsdn_fail(error, DSDN_E_CHAIN, "the batch does not follow the one before it");
     dsdn_body_hash(b->body, h->body_len, digest);
@@ -139,10 +140,10 @@ static int read_batches(struct outage *o, struct dsdn_error *error)
     struct dsdn_batch b;
     uint8_t prev[32];
     o->first = s->first;
-    if (!s->count) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the archive holds no batches");
+    if (!s->count) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the archive contains no batches");
     o->batches = calloc(s->count, sizeof *o->batches);
     if (!o->batches)
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %llu batches", (unsigned long long)s->count);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %llu batches", (unsigned long long)s->count);
     memcpy(prev, dsdn_archive_info(s)->prev, 32);
     int rc = dsdn_source_seek(s, o->first, error);
     for (; !rc && o->cnt < s->count; o->cnt++) {
@@ -189,8 +190,8 @@ static int place(struct outage *o, uint64_t height, const struct dsdn_da_blob *b
         return DSDN_OK;
     if (!dsdn_equal32(b.hash, p->hash)) {
         dsdn_fail(error, DSDN_E_EQUIVOCATION,
-                  "the primary has another batch of this sequence too, at height %llu, %s",
-                  (unsigned long long)height, wrapped ? "certified" : "signed by the same authority");
+                  "Celestia has a competing batch with this sequence number at height %llu, %s",
+                  (unsigned long long)height, wrapped ? "certified" : "signed by the same sequencer");
         return dsdn_error_in(error, b.header.sequence), DSDN_E_EQUIVOCATION;
     }
     dsdn_sha256(b.bytes, b.len, digest);
@@ -211,13 +212,12 @@ static int place_all(struct outage *o, struct dsdn_error *error)
     o->to = end - 1;
     if (trusted_end < end)
         return dsdn_fail(error, DSDN_E_UNVERIFIED,
-                         "no header of the primary that you trust leads to heights %llu to %llu: name that "
-                         "of the last of them as any "
-                         "of its nodes or explorers shows it, --trusted-header %llu:HASH",
+                         "heights %llu to %llu are not linked to a trusted Celestia header: look up the last one on "
+                         "a node or explorer that you trust, and pass --trusted-header %llu:HASH",
                          (unsigned long long)o->from, (unsigned long long)o->to, (unsigned long long)o->to);
     for (uint64_t h = o->from; h < end; h++) {
         struct dsdn_da_height height;
-        int rc = options_stopped(o->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command")
+        int rc = options_stopped(o->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again")
                              : proofs_get(o->proofs, h, &height, error);
         for (uint32_t i = 0; !rc && i < height.blob_cnt; i++) rc = place(o, h, &height.blobs[i], error);
         if (rc) return rc;
@@ -250,14 +250,13 @@ static int judge(struct outage *o, struct dsdn_error *error)
     const struct placed *last = &o->batches[o->cnt - 1];
     if (o->unknown && o->pending)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "quorum set %u certified it, and nothing here leads from the genesis to that set: "
-                         "name its members with "
-                         "--trusted-validators",
+                         "quorum set %u certified it, but the file does not link that set to the genesis: list its "
+                         "members with --trusted-validators",
                          o->unknown);
     if (o->pending)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "the primary has no place for %llu batches in these heights, the first is %llu",
-                         (unsigned long long)o->pending, (unsigned long long)lacks);
+                         "Celestia lacks %s in these heights, starting with batch %llu",
+                         COUNTED(o->pending, "batch", "batches"), (unsigned long long)lacks);
     if (!o->certified)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "no batch here was certified: there was no outage");
     if (o->begin == o->first && o->first)
@@ -265,7 +264,7 @@ static int judge(struct outage *o, struct dsdn_error *error)
                          "the batch before the outage is missing: it may have begun earlier");
     if (last->certified || !is_known(o, last->publisher))
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "the batch behind the outage is missing: others may be pending");
+                         "the batch after the outage is missing: others may be pending");
     return DSDN_OK;
 }
 
@@ -324,7 +323,7 @@ static int report(const struct outage *o, int rc, const struct dsdn_error *failu
 {
     struct dsdn_text text, *t = &text;
     static const char good[] =
-        "the primary has every batch of the outage, byte for byte, and nothing is pending";
+        "Celestia has every batch of the outage, byte for byte, and nothing is pending";
     char header[65];
     dsdn_text_init(t, (size_t)1 << 30, 0);
     dsdn_hex_encode(o->header, 32, header);
@@ -354,11 +353,11 @@ static int work(struct outage *o, struct dsdn_error *error)
     uint64_t pin_height;
     uint8_t pin_hash[32];
     if (!options->genesis)
-        return dsdn_fail(error, DSDN_E_USAGE, "outage wants --genesis FILE: it says whose log it is");
+        return dsdn_fail(error, DSDN_E_USAGE, "outage requires --genesis FILE to identify the log");
     int rc = input_open(&o->input, options->arguments.items[0], options, error);
     if (!rc && o->input.kind != INPUT_ARCHIVE)
         rc = dsdn_fail(error, DSDN_E_USAGE,
-                       "outage wants the file that `dsdn-coordinator fallback proof` writes");
+                       "outage requires the file that `dsdn-coordinator fallback proof` writes");
     if (!rc) rc = input_check(&o->input, error);
     if (!rc) rc = celestia_pin(options, &o->input.genesis, &pin_height, pin_hash, error);
     if (!rc) rc = read_sets(o, error);
@@ -377,7 +376,7 @@ static int work(struct outage *o, struct dsdn_error *error)
 int audit_outage(const struct audit_options *options, struct dsdn_error *error)
 {
     struct outage *o = calloc(1, sizeof *o);
-    if (!o) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    if (!o) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     o->options = options;
     int rc = work(o, error);
     proofs_close(o->proofs);

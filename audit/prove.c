@@ -62,7 +62,7 @@ static int show(const struct audit_options *o, const struct dsdn_catalogue *cata
     } else
         dsdn_text_null(t);
     dsdn_text_key(t, "verdict");
-    dsdn_text_string(t, p->present ? "proven: the state with this root has this row"
+    dsdn_text_string(t, p->present ? "proven: the state with this root contains this row"
                                    : "proven: the state with this root has no row with this key");
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
@@ -81,7 +81,7 @@ static int check(const struct audit_options *o, struct dsdn_error *error)
     size_t len;
     struct dsdn_proof proof;
     if (!o->root || o->arguments.cnt || o->output || o->table || o->key || o->at)
-        return dsdn_fail(error, DSDN_E_USAGE, "prove --check FILE goes with --root HEX and nothing else");
+        return dsdn_fail(error, DSDN_E_USAGE, "prove --check FILE requires --root HEX and takes no other arguments");
     int rc = options_hex32("root", o->root, root, error);
     if (!rc) rc = dsdn_io_read_file(&dsdn_io_system, o->check, DSDN_PROOF_MAX, &bytes, &len, error);
     if (rc) return rc;
@@ -108,7 +108,7 @@ static int make(const struct audit_options *o, struct dsdn_error *error)
     uint32_t table = 0;
     if (!o->arguments.cnt || !o->table || !o->key || !o->output)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "prove wants SOURCE, --table, --key and -o FILE (or --check FILE --root HEX)");
+                         "prove requires SOURCE, --table, --key and -o FILE (or --check FILE --root HEX)");
     int rc = output_taken(o->output, o->force, error);
     if (!rc) rc = session_open(&session, &input, o, "replaying", error);
     if (rc) return rc;

@@ -76,7 +76,7 @@ static int list(struct query *q, const struct audit_options *o, struct dsdn_erro
     uint32_t *rows = NULL;
     int rc = dsdn_table_sorted(table, &rows, error);
     for (uint32_t i = 0; !rc && i < table->live_cnt; i++)
-        rc = options_stopped(o) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped") : show(q, rows[i], error);
+        rc = options_stopped(o) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted") : show(q, rows[i], error);
     free(rows);
     return rc;
 }
@@ -112,7 +112,7 @@ static int answer_view(struct query *q, const struct session *session, const str
     uint32_t fields = 0;
     q->state = dsdn_engine_state(session->engine);
     if (!catalogue_has(session->input->catalogue, CATALOGUE_STORAGE))
-        return dsdn_fail(error, DSDN_E_USAGE, "views are for logs of a network, not of catalogue %s",
+        return dsdn_fail(error, DSDN_E_USAGE, "views require a DSDN log; this log has catalogue %s",
                          session->input->catalogue->name);
     while (view->fields[fields].name) fields++;
     struct view_list list = {.view = view,
@@ -135,7 +135,7 @@ int audit_query(const struct audit_options *options, struct dsdn_error *error)
     enum format format;
     const struct view *view = NULL;
     if (!options->table == !options->view)
-        return dsdn_fail(error, DSDN_E_USAGE, "query wants either --table or --view");
+        return dsdn_fail(error, DSDN_E_USAGE, "query requires either --table or --view");
     int rc = options->view ? view_find(options->view, options->key, &view, error) : DSDN_OK;
     if (!rc) rc = records_format(options->format, options->output, options->force, &format, error);
     if (!rc) rc = session_open(&session, &input, options, "replaying", error);

@@ -5,6 +5,7 @@
 #include "roles/dsdn.h"
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
+#include "log/text/plural.h"
 
 #include <stdlib.h>
 
@@ -215,7 +216,7 @@ int receipts_batch(struct receipts *r, const struct dsdn_prepared *p, struct dsd
     for (size_t i = 0; i < r->ended_cnt; i++) settle(r, r->ended[i].paid ? PAID : BACK, r->ended[i].key);
     r->ended_cnt = 0;
     settle_refuted(r);
-    return r->no_memory ? dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu receipts", r->known_cnt) : DSDN_OK;
+    return r->no_memory ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu receipts", r->known_cnt) : DSDN_OK;
 }
 
 /* What the state owes at the end, and whether that is what is left by the sums. */
@@ -268,7 +269,7 @@ void receipts_json(const struct receipts *r, struct dsdn_text *t)
 static void line(struct dsdn_text *t, const char *name, const struct sum *s)
 {
     char tokens[CLI_TOKENS_LEN];
-    dsdn_text_format(t, "%-13s %s tokens, %llu receipts\n", name, cli_tokens_text(s->units, tokens), (unsigned long long)s->cnt);
+    dsdn_text_format(t, "%-13s %s tokens, %s\n", name, cli_tokens_text(s->units, tokens), COUNTED(s->cnt, "receipt", "receipts"));
 }
 
 void receipts_lines(const struct receipts *r, struct dsdn_text *t)
@@ -281,6 +282,6 @@ void receipts_lines(const struct receipts *r, struct dsdn_text *t)
     line(t, "owed after:", &after);
     dsdn_text_format(t, "%-13s %s\n", "receipts:", adds_up ? "the sums add up" : "the sums do NOT add up");
     for (int i = 0; i < CHECKS; i++)
-        dsdn_text_format(t, "%-13s %llu are good, %llu were wrong and do not count\n", i == PROOF ? "proofs:" : "signatures:",
+        dsdn_text_format(t, "%-13s %llu valid, %llu invalid and ignored\n", i == PROOF ? "proofs:" : "signatures:",
                          (unsigned long long)r->checks[i][true], (unsigned long long)r->checks[i][false]);
 }

@@ -10,6 +10,7 @@
 #include "audit/log_output.h"
 
 #include "adapters/celestia/keep.h"
+#include "log/text/plural.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -147,18 +148,18 @@ static void remark(const struct recording *r)
     const struct audit_options *o = r->node.options;
     if (o->quiet) return;
     fprintf(o->err,
-            "%s: %llu batches, heights %llu to %llu proved, %llu recorded now with %llu bytes of proofs",
-            r->out.path, (unsigned long long)r->out.next, (unsigned long long)r->facts.start,
+            "%s: %s, heights %llu to %llu proven, %llu recorded in this run with %llu bytes of proofs",
+            r->out.path, COUNTED(r->out.next, "batch", "batches"), (unsigned long long)r->facts.start,
             (unsigned long long)r->facts.complete, (unsigned long long)r->recorded,
             (unsigned long long)r->proof_bytes);
     if (r->empty_cnt)
-        fprintf(o->err, " (%llu a height without blobs)",
+        fprintf(o->err, " (%llu per empty height)",
                 (unsigned long long)(r->empty_bytes / r->empty_cnt));
     fputc('\n', o->err);
     for (uint32_t i = 0; i < r->facts.found_cnt; i++) {
         char text[1024];
         dsdn_error_format(&r->facts.found[i], text, sizeof text);
-        fprintf(o->err, "dsdn-replay: recorded as it is: %s\n", text);
+        fprintf(o->err, "dsdn-replay: recorded despite this problem: %s\n", text);
     }
     if (!r->facts.anchored && r->recorded)
         fprintf(o->err, "dsdn-replay: the trusted header was taken from the node itself\n");
@@ -169,7 +170,7 @@ static int open_output(struct recording *r, struct dsdn_error *error)
     const struct audit_options *o = r->node.options;
     if (log_output_is_directory(o->output))
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "record writes an archive; `export` makes a log directory of one");
+                         "record writes an archive; use `export` to convert it to a log directory");
     int rc = log_output_open(&r->out, o, &r->node.genesis, NULL, o->force, o->resume, error);
     if (rc == DSDN_E_TRUNCATED && o->resume) /* nothing whole was written: from the beginning */
         rc = log_output_open(&r->out, o, &r->node.genesis, NULL, true, false, error);
@@ -204,13 +205,13 @@ int audit_record(const struct audit_options *o, struct dsdn_error *error)
 {
     struct place to;
     if (!celestia_named(o->arguments.items[0]))
-        return dsdn_fail(error, DSDN_E_USAGE, "record wants a source celestia:URL, not \"%.80s\"",
+        return dsdn_fail(error, DSDN_E_USAGE, "record requires a celestia:URL source, not \"%.80s\"",
                          o->arguments.items[0]);
-    if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "record wants -o ARCHIVE");
+    if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "record requires -o ARCHIVE");
     int rc = options_place("to", o->to, PLACE_HEIGHT, &to, error);
     if (rc) return rc;
     struct recording *r = calloc(1, sizeof *r);
-    if (!r) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    if (!r) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     rc = celestia_bind(&r->node, o->arguments.items[0], o, error);
     if (!rc) rc = celestia_end(&r->node, &r->to, error);
     r->feed = (struct feed){.options = o,

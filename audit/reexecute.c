@@ -7,6 +7,7 @@
 #include "roles/work/queries.h"
 #include "sinks/exec/workload.h"
 #include "net/workers.h"
+#include "log/text/plural.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -86,7 +87,7 @@ static int add(struct reexecution *r, const struct result *x, struct dsdn_error 
     if (r->cnt == r->cap) {
         size_t cap = r->cap ? 2 * r->cap : 64;
         struct result *grown = realloc(r->results, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu results", cap);
+        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu results", cap);
         r->results = grown;
         r->cap = cap;
     }
@@ -106,7 +107,7 @@ static int note(struct reexecution *r, const struct dsdn_state *s, const struct 
                 const struct dsdn_ev_execution_committed *e, struct dsdn_error *error)
 {
     struct result x = {
-        .sequence = p->batch.header.sequence, .why = "the run did not come so far", .first_step = UNKNOWN};
+        .sequence = p->batch.header.sequence, .why = "re-execution stopped before it", .first_step = UNKNOWN};
     uint32_t bundle, index, row = dsdn_workload_find(s, e->workload),
                             execution = dsdn_execution_find(s, e->workload);
     dsdn_prepared_position(p, op, &bundle, &index);
@@ -122,7 +123,7 @@ static int note(struct reexecution *r, const struct dsdn_state *s, const struct 
     x.said.steps = e->instructions;
     const struct dsdn_row_workload *w = row == DSDN_NO_ROW ? NULL : dsdn_workload_at(s, row);
     if (!w || w->kind != DSDN_WORK_WASM) {
-        x.why = w ? "only other nodes can confirm what a Linux program comes to" : "the workload was over within the batch";
+        x.why = w ? "only redundant executors can confirm the result of a Linux program" : "the workload ended in the same batch";
         return add(r, &x, error);
     }
     memcpy(x.ids.program, w->program, 32);
@@ -165,7 +166,7 @@ static int note_list(struct reexecution *r, const struct dsdn_list *roots, struc
         if (x->list || !dsdn_zero32(x->seal) || states(x) != roots->count) continue;
         if (!dsdn_equal32(x->said.trace_root, hash)) continue;
         x->list = malloc(roots->len);
-        if (!x->list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a list of states");
+        if (!x->list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of states");
         memcpy(x->list, roots->items, roots->len);
     }
     return DSDN_OK;
@@ -244,7 +245,7 @@ static const char *take(const struct reexecution *r, const uint8_t hash[32], con
     const char *path = objects_find(r->objects, hash);
     if (!path) return missing;
     if (dsdn_io_read_file(&dsdn_io_system, path, DSDN_WASM_STORE_MAX, bytes, &out->len, NULL))
-        return "a file of --objects cannot be read any more";
+        return "a file in --objects can no longer be read";
     out->bytes = *bytes;
     return NULL;
 }
@@ -257,7 +258,7 @@ static const char *run(const struct reexecution *r, struct dsdn_workload *w, str
     const uint8_t *roots;
     uint32_t root_cnt;
     if (dsdn_workload_load(w, &ids, NULL) || memcmp(&ids, &x->ids, sizeof ids) != 0)
-        return "a file of --objects has changed meanwhile, or there is no memory for it";
+        return "a file in --objects has changed or does not fit in memory";
     int rc = dsdn_workload_begin(w, true, NULL);
     for (uint64_t step = SLICE; !rc && !now.status; step += SLICE) {
         if (options_stopped(r->options)) return x->why;
@@ -265,7 +266,7 @@ static const char *run(const struct reexecution *r, struct dsdn_workload *w, str
         dsdn_wasm_look(w->run, &now);
     }
     if (!rc) rc = dsdn_wasm_commit(w->run, &c, &roots, &root_cnt, NULL);
-    if (rc) return "there is no memory to run it";
+    if (rc) return "not enough memory to run it";
     for (size_t i = 0; i < cnt; i++) compare(&x[i], &c, roots, root_cnt);
     return NULL;
 }
@@ -275,9 +276,9 @@ static void run_again(const struct reexecution *r, struct result *x, size_t cnt)
 {
     struct dsdn_workload w = {.steps_max = x->steps_max};
     uint8_t *bytes[3] = {NULL, NULL, NULL};
-    const char *why = take(r, x->ids.program, "no file of --objects is its module", &w.module, &bytes[0]);
-    if (!why) why = take(r, x->ids.input_hash, "no file of --objects is its input", &w.input, &bytes[1]);
-    if (!why) why = take(r, x->ids.state_root, "no file of --objects is its store", &w.store, &bytes[2]);
+    const char *why = take(r, x->ids.program, "its module is not in --objects", &w.module, &bytes[0]);
+    if (!why) why = take(r, x->ids.input_hash, "its input is not in --objects", &w.input, &bytes[1]);
+    if (!why) why = take(r, x->ids.state_root, "its store is not in --objects", &w.store, &bytes[2]);
     if (!why) why = run(r, &w, x, cnt);
     dsdn_workload_end(&w);
     for (int i = 0; i < 3; i++) free(bytes[i]);
@@ -345,12 +346,12 @@ static int judge(const struct reexecution *r, struct dsdn_error *error)
     dsdn_hex_encode(x->node, 32, node);
     if (wrong)
         dsdn_fail(error, DSDN_E_PROOF,
-                  "%" PRIu64 " of %zu results are false; the first is that of node %s for workload %s", wrong,
-                  r->cnt, node, workload);
+                  "%" PRIu64 " of %s failed re-execution; the first is from node %s for workload %s", wrong,
+                  COUNTED(r->cnt, "result", "results"), node, workload);
     else
         dsdn_fail(error, DSDN_E_INCOMPLETE,
-                  "%" PRIu64 " of %zu results were not run again; the first is of workload %s: %s", missing,
-                  r->cnt, workload, x->why);
+                  "%" PRIu64 " of %s could not be re-executed; the first is for workload %s: %s", missing,
+                  COUNTED(r->cnt, "result", "results"), workload, x->why);
     dsdn_error_in(error, x->sequence);
     return wrong ? DSDN_E_PROOF : DSDN_E_INCOMPLETE;
 }
@@ -367,7 +368,7 @@ int reexecution_run(struct reexecution *r, const struct audit_options *options, 
     int rc = objects_open(options, &r->objects, error);
     if (!rc) rc = run_all(r, threads, error);
     if (rc) return rc;
-    return options_stopped(r->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped before all results were run again")
+    return options_stopped(r->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted during re-execution")
                        : judge(r, error);
 }
 
@@ -424,11 +425,11 @@ static void line_result(struct dsdn_text *t, const struct result *x)
         before = ", ";
     }
     if (!dsdn_zero32(x->seal))
-        dsdn_text_format(t, " is false, and sealed: it says no more\n");
+        dsdn_text_format(t, " is wrong; it is sealed, so no details are available\n");
     else if (x->first_step == UNKNOWN)
-        dsdn_text_format(t, "; the log does not say which of its states is the first false one\n");
+        dsdn_text_format(t, "; the log does not show which state is the first wrong one\n");
     else
-        dsdn_text_format(t, "; its first false state is the one after %" PRIu64 " steps\n", x->first_step);
+        dsdn_text_format(t, "; the first wrong state is after %" PRIu64 " steps\n", x->first_step);
 }
 
 /* Those with a verdict, up to LISTED_MAX. */
@@ -461,7 +462,7 @@ void reexecution_json(const struct reexecution *r, struct dsdn_text *t)
 
 void reexecution_lines(const struct reexecution *r, struct dsdn_text *t)
 {
-    dsdn_text_format(t, "%-13s %zu: %" PRIu64 " came out again, %" PRIu64 " false, %" PRIu64 " not run\n",
+    dsdn_text_format(t, "%-13s %zu: %" PRIu64 " reproduced, %" PRIu64 " wrong, %" PRIu64 " not run\n",
                      "results:", r->cnt, count(r, GOOD), count(r, WRONG), count(r, NOT_RUN));
     each(r, WRONG, t, line_result);
     each(r, NOT_RUN, t, line_result);

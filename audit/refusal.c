@@ -241,8 +241,8 @@ static int replay(struct refusal *r, const struct event_place *place, const stru
         if (last) r->op = s->prepared.bundles[place->bundle].first_op + place->event;
         if (step && (all || last)) dsdn_engine_observe(s->session.engine, step, r);
         rc = side_apply(s, error);
-        if (!rc && r->failed) rc = dsdn_fail(error, r->failed, "no memory for the rows of an event");
-        if (!rc && options_stopped(r->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
+        if (!rc && r->failed) rc = dsdn_fail(error, r->failed, "out of memory for the rows of an event");
+        if (!rc && options_stopped(r->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
         if (last) break;
     }
     if (!rc) r->outcome = s->prepared.outcomes[r->op];
@@ -277,7 +277,7 @@ static int try_without(struct refusal *r, struct event_place *found, bool *any, 
 {
     struct event_place *places = calloc(FACTS_MAX * DSDN_CELLS_MAX, sizeof *places);
     dsdn_outcome refused = r->outcome;
-    int rc = places ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for places");
+    int rc = places ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for places");
     uint32_t cnt = rc ? 0 : candidates(r, places);
     for (uint32_t i = 0; !rc && !*any && i < cnt && i < TRIES_MAX; i++) {
         struct dsdn_error ignored = DSDN_ERROR_INIT;
@@ -351,7 +351,7 @@ int why_refused(const struct audit_options *options, struct dsdn_error *error)
     struct dsdn_text text;
     struct refusal *r = calloc(1, sizeof *r);
     if (r) r->facts = calloc(FACTS_MAX, sizeof *r->facts);
-    if (!r || !r->facts) return free(r), dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    if (!r || !r->facts) return free(r), dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     r->options = options;
     struct dsdn_text *const texts[] = {&r->event_line, &r->event_object, &r->maker_line, &r->maker_object,
                                        &text};
@@ -359,10 +359,10 @@ int why_refused(const struct audit_options *options, struct dsdn_error *error)
     int rc = why_format(options, &format, &people, error);
     if (!rc && (options->table || options->key))
         rc = dsdn_fail(error, DSDN_E_USAGE,
-                       "why asks about a row (--table, --key) or about an event (--event)");
+                       "why takes either --table and --key, or --event");
     if (!rc) rc = event_place_read("event", options->event, &r->place, error);
     if (!rc && r->place.event == UINT32_MAX)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "--event wants one event: BATCH.BUNDLE.EVENT");
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--event requires the position of one event: BATCH.BUNDLE.EVENT");
     if (!rc) rc = find_reason(r, &found, &any, error);
     if (!rc) {
         refusal_tell(r, &text, any ? &found : NULL, people);

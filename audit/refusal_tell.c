@@ -176,16 +176,16 @@ static bool nonce_verdict(const struct refusal *r, const struct told *one, char 
     uint8_t number = DSDN_OUTCOME_NUMBER(r->outcome);
     if (number == DSDN_OUTCOME_EXPIRED) {
         event_time(r->valid_until, time, sizeof time);
-        snprintf(out, cap, "its bundle was valid until %s", time);
+        snprintf(out, cap, "its transaction expired at %s", time);
     } else if (number == DSDN_OUTCOME_DUPLICATE && r->repeated)
-        snprintf(out, cap, "bundle %llu.%u of the same author has nonce %llu too",
+        snprintf(out, cap, "transaction %llu.%u of the same author already used nonce %llu",
                  (unsigned long long)r->same_nonce.sequence, r->same_nonce.bundle,
                  (unsigned long long)r->nonce);
     else if (number == DSDN_OUTCOME_STALE || number == DSDN_OUTCOME_DUPLICATE)
-        snprintf(out, cap, "nonce %llu of its author is used up", (unsigned long long)r->nonce);
+        snprintf(out, cap, "its author has already used nonce %llu", (unsigned long long)r->nonce);
     else if (number == DSDN_OUTCOME_LIMIT && !dsdn_zero32(r->author) && one->fact &&
              r->nonce > strtoull(one->column.value + 1, NULL, 10) + 64)
-        snprintf(out, cap, "nonce %llu is too far above %.*s, the highest of its author",
+        snprintf(out, cap, "nonce %llu is too far above %.*s, the author's highest nonce",
                  (unsigned long long)r->nonce, (int)one->column.value_len - 2, one->column.value + 1);
     else
         return false;
@@ -195,10 +195,10 @@ static bool nonce_verdict(const struct refusal *r, const struct told *one, char 
 static void put_verdict(const struct refusal *r, const struct event_place *found, const struct told *one,
                         char *out, size_t cap)
 {
-    char outcome[96], why[256] = "no single fact in the state is in its way";
+    char outcome[96], why[256] = "no single value in the state caused it";
     put_outcome(r, outcome, sizeof outcome);
     if (r->outcome == DSDN_OUTCOME_OK) {
-        snprintf(out, cap, "applied: nothing was in the way of this event");
+        snprintf(out, cap, "applied: this event was not rejected");
         return;
     }
     for (uint32_t i = r->missing_cnt; i-- > 0;)
@@ -206,7 +206,7 @@ static void put_verdict(const struct refusal *r, const struct event_place *found
             snprintf(why, sizeof why, "there is no such %s", r->descs[r->missing[i].table]->name);
     if (nonce_verdict(r, one, why, sizeof why)) {
     } else if (found)
-        snprintf(why, sizeof why, "without event %llu.%u.%u it is applied",
+        snprintf(why, sizeof why, "it would have been applied without event %llu.%u.%u",
                  (unsigned long long)found->sequence, found->bundle, found->event);
     else if (one->fact) {
         struct dsdn_text value;
@@ -226,7 +226,7 @@ static void put_verdict(const struct refusal *r, const struct event_place *found
                      (unsigned long long)one->since.sequence, one->since.bundle, one->since.event);
         dsdn_text_free(&value);
     }
-    snprintf(out, cap, "refused with %s: %s", outcome, why);
+    snprintf(out, cap, "rejected with %s: %s", outcome, why);
 }
 
 static void answer_people(const struct refusal *r, struct dsdn_text *t, const struct event_place *found)
@@ -239,18 +239,18 @@ static void answer_people(const struct refusal *r, struct dsdn_text *t, const st
     if (r->catalogue == catalogue_default() && reason_of(r->outcome).advice)
         dsdn_text_format(t, "  what to do: %s\n", reason_of(r->outcome).advice);
     if (DSDN_OUTCOME_NUMBER(r->outcome) == DSDN_OUTCOME_NOT_AUTHORISED)
-        dsdn_text_format(t, "  who may say it: %s\n", r->may);
+        dsdn_text_format(t, "  allowed authors: %s\n", r->may);
     for (uint32_t i = 0; i < r->missing_cnt; i++) {
         if (!missed(r, i)) continue;
-        dsdn_text_format(t, "not there: %s ", r->descs[r->missing[i].table]->name);
+        dsdn_text_format(t, "missing: %s ", r->descs[r->missing[i].table]->name);
         dsdn_key_text(t, r->descs[r->missing[i].table], r->missing[i].key);
         dsdn_text_put(t, "\n", 1);
     }
     tell_facts(r, &facts, found, false, &one);
     if (found)
-        dsdn_text_format(t, "in the way, by\n%s:\n", r->maker_line.bytes);
+        dsdn_text_format(t, "blocked by\n%s:\n", r->maker_line.bytes);
     else if (facts.len)
-        dsdn_text_format(t, "in the way:\n");
+        dsdn_text_format(t, "blocked by:\n");
     dsdn_text_put(t, facts.bytes, facts.len);
     dsdn_text_free(&facts);
     put_verdict(r, found, &one, verdict, sizeof verdict);

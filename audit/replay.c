@@ -6,6 +6,7 @@
 #include "log/typed.h"
 #include "roles/neutral/neutral.h"
 #include "net/clock.h"
+#include "log/text/plural.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -17,14 +18,14 @@ static int read_vouchers(struct run *run, const char *list, struct dsdn_error *e
     uint32_t most = 1;
     for (const char *at = list; *at; at++) most += *at == ',';
     run->vouchers = calloc(most, sizeof *run->vouchers);
-    if (!run->vouchers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %u validators", most);
+    if (!run->vouchers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u validators", most);
     for (;;) {
         size_t len = strcspn(list, ",");
         uint8_t *key = run->vouchers[run->voucher_cnt].key;
         int rc = dsdn_typed_hex("--trusted-validators", list, len, key, 32, error);
         for (uint32_t i = 0; !rc && i < run->voucher_cnt; i++)
             if (dsdn_equal32(run->vouchers[i].key, key))
-                rc = dsdn_fail(error, DSDN_E_USAGE, "--trusted-validators names %.64s twice", list);
+                rc = dsdn_fail(error, DSDN_E_USAGE, "--trusted-validators lists %.64s twice", list);
         if (rc) return rc;
         run->voucher_cnt++;
         if (!list[len]) return DSDN_OK;
@@ -51,28 +52,27 @@ static int read_options(struct run *run, const struct audit_options *o, struct d
     int level = o->require ? assurance_find(o->require) : ASSURANCE_NONE;
     if (level < 0)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--require wants consistent, authorised, included or canonical, not \"%.40s\"",
+                         "--require expects consistent, authorised, included or canonical, not \"%.40s\"",
                          o->require);
     run->required = (enum assurance)level;
     if (o->trusted_state && !celestia_named(o->arguments.items[0]))
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--trusted-state is for a log that is read from its primary; behind a checkpoint "
-                         "others begin with --from checkpoint:FILE");
+                         "--trusted-state requires a Celestia source; for other sources, use --from checkpoint:FILE");
     if (o->trusted_validators && !o->trusted_state)
-        return dsdn_fail(error, DSDN_E_USAGE, "--trusted-validators vouch for --trusted-state FILE");
+        return dsdn_fail(error, DSDN_E_USAGE, "--trusted-validators requires --trusted-state FILE");
     rc = o->trusted_validators ? read_vouchers(run, o->trusted_validators, error) : DSDN_OK;
     if (rc) return rc;
     if (o->resume && o->repeat > 1)
-        return dsdn_fail(error, DSDN_E_USAGE, "--resume does not go with --repeat");
+        return dsdn_fail(error, DSDN_E_USAGE, "--resume cannot be used with --repeat");
     if (o->follow && o->repeat > 1)
-        return dsdn_fail(error, DSDN_E_USAGE, "--follow does not go with --repeat");
+        return dsdn_fail(error, DSDN_E_USAGE, "--follow cannot be used with --repeat");
     if (o->perturb && o->repeat < 2)
-        return dsdn_fail(error, DSDN_E_USAGE, "--perturb wants --repeat N with N of 2 or more");
+        return dsdn_fail(error, DSDN_E_USAGE, "--perturb requires --repeat 2 or more");
     if (o->reexecute && (!o->verify || !o->objects))
-        return dsdn_fail(error, DSDN_E_USAGE, "--reexecute goes with --verify, and wants --objects DIR");
-    if (o->objects && !o->reexecute) return dsdn_fail(error, DSDN_E_USAGE, "--objects is for --reexecute");
+        return dsdn_fail(error, DSDN_E_USAGE, "--reexecute requires --verify and --objects DIR");
+    if (o->objects && !o->reexecute) return dsdn_fail(error, DSDN_E_USAGE, "--objects requires --reexecute");
     if (o->objects && !is_directory(o->objects)) /* a long replay comes before it is read */
-        return dsdn_fail_at(error, DSDN_E_NOT_FOUND, o->objects, DSDN_NO_OFFSET, "--objects wants a folder");
+        return dsdn_fail_at(error, DSDN_E_NOT_FOUND, o->objects, DSDN_NO_OFFSET, "--objects must be a directory");
     return DSDN_OK;
 }
 
@@ -80,15 +80,15 @@ static int check_options(const struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
     if (o->repeat > 1 && run->input.kind == INPUT_STREAM)
-        return dsdn_fail(error, DSDN_E_USAGE, "standard input can be read only once: no --repeat");
+        return dsdn_fail(error, DSDN_E_USAGE, "--repeat cannot be used with standard input, which can be read only once");
     if (o->digest && run->input.catalogue != &neutral_catalogue)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--digest is about the neutral bench format; this is another network");
+                         "--digest requires a log that was imported from a neutral bench file");
     if (o->receipts && (!catalogue_has(run->input.catalogue, CATALOGUE_MONEY) || o->resume))
-        return dsdn_fail(error, DSDN_E_USAGE, "--receipts is for logs of the network, and does not go with --resume");
+        return dsdn_fail(error, DSDN_E_USAGE, "--receipts requires a DSDN log and cannot be used with --resume");
     if (o->reexecute && (!catalogue_has(run->input.catalogue, CATALOGUE_COMPUTING) || o->resume || o->follow))
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--reexecute is for logs of the network, and does not go with --resume or --follow");
+                         "--reexecute requires a DSDN log and cannot be used with --resume or --follow");
     return report_roles(run, error);
 }
 
@@ -101,7 +101,7 @@ static int read_places(struct run *run, struct dsdn_error *error)
     if (rc) return rc;
     if (run->to.kind == PLACE_SEQUENCE) run->end = run->to.number + 1;
     if (run->from.kind == PLACE_SEQUENCE && run->from.number >= run->end)
-        return dsdn_fail(error, DSDN_E_USAGE, "--from is behind --to");
+        return dsdn_fail(error, DSDN_E_USAGE, "--from is after --to");
     bool begun =
         run->input.kind == INPUT_DA && run->input.source->first; /* more than included cannot be shown */
     if (o->verify && !o->require)
@@ -142,7 +142,7 @@ static int compare(const struct dsdn_roots *a, const struct dsdn_roots *b, uint6
             role = a->roles[r].name;
             break;
         }
-    dsdn_fail(error, DSDN_E_ROOT, "repetition %llu came to another state root; role %s differs",
+    dsdn_fail(error, DSDN_E_ROOT, "repetition %llu produced a different state root; role %s differs",
               (unsigned long long)i, role);
     return dsdn_error_in(error, sequence), DSDN_E_ROOT;
 }
@@ -160,12 +160,12 @@ static int repeat(struct run *run, struct dsdn_error *error)
         void *moved = malloc(shift); /* held during the run, so that what comes later lies elsewhere */
         run_reset(run);
         if (run->options->perturb) perturb(run, i);
-        rc = moved ? run_span(run, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to perturb");
+        rc = moved ? run_span(run, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
         free(moved);
         if (rc) break;
         rc = compare(&first, &run->roots, i, run->next ? run->next - 1 : 0, error);
         if (!rc && !dsdn_equal32(transcript, dsdn_head(dsdn_engine_state(run->session.engine))->transcript))
-            rc = dsdn_fail(error, DSDN_E_TRANSCRIPT, "repetition %llu came to another outcome transcript",
+            rc = dsdn_fail(error, DSDN_E_TRANSCRIPT, "repetition %llu produced a different outcome transcript",
                            (unsigned long long)i);
         if (rc) {
             struct dsdn_error found = *error;
@@ -186,12 +186,12 @@ static int compare_follower(struct run *run, struct dsdn_error *error)
     if (run->next != da->next) {
         if (run->session.unverified && run->session.begin && !run->has_expected)
             run_gap(run, 0, run->session.begin - 1,
-                    "the checkpoint's root is tied to nothing trusted before batch %llu (--expect-root)",
+                    "the checkpoint's root is not linked to a trusted root before batch %llu (--expect-root)",
                     (unsigned long long)da->next - 1);
         return DSDN_OK;
     }
     if (dsdn_equal32(da->root, run->roots.state)) return DSDN_OK;
-    dsdn_fail(error, DSDN_E_ROOT, "the state root is not the one that following the primary gave");
+    dsdn_fail(error, DSDN_E_ROOT, "the state root differs from the one computed while following Celestia");
     dsdn_error_in(error, run->next - 1);
     struct dsdn_error found = *error;
     int rc = finding_add(run, &found, error);
@@ -203,12 +203,12 @@ static const char *reason(const struct run *run)
 {
     const struct da_facts *da = run->input.da;
     if (da && run_assurance(run) == ASSURANCE_INCLUDED)
-        return "; the log begins behind a state that is taken on trust";
+        return "; the log starts from a trusted state, not from genesis";
     if (!da || run_assurance(run) != ASSURANCE_AUTHORISED) return "";
-    if (da->anchored) return "; the newest batches are not on the primary";
+    if (da->anchored) return "; the latest batches are not on Celestia";
     return run->input.kind == INPUT_DA
                ? "; the trusted header was taken from the node itself (--trusted-header HEIGHT:HASH)"
-               : "; nothing outside the archive names its network (--genesis FILE)";
+               : "; only the archive itself identifies its network (--genesis FILE)";
 }
 
 /* Nothing was wrong with the log: was what was asked for there, and what was expected? */
@@ -224,15 +224,15 @@ static int judge(struct run *run, struct dsdn_error *error)
         return rc ? rc : DSDN_E_ROOT;
     }
     if (!run->batches)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing was checked: the span holds no batches");
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing was checked: the range contains no batches");
     if (run->end != UINT64_MAX && run->next < run->end)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends after batch %llu, before --to",
                          (unsigned long long)run->next - 1);
     if (run->voucher_cnt && run->agree_cnt * UINT64_C(3) <= run->voucher_cnt * UINT64_C(2))
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
-            "%u of %u validators vouch for the state behind batch %llu, more than two thirds have to",
-            run->agree_cnt, run->voucher_cnt, (unsigned long long)run->input.source->first - 1);
+            "only %u of %s confirmed the state after batch %llu; more than two thirds are required",
+            run->agree_cnt, COUNTED(run->voucher_cnt, "validator", "validators"), (unsigned long long)run->input.source->first - 1);
     if (run->options->verify && run->gap_cnt)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "batches %llu to %llu are unverified: %s",
                          (unsigned long long)run->gaps[0].from, (unsigned long long)run->gaps[0].to,
@@ -326,9 +326,9 @@ static int work(struct run *run, struct dsdn_error *error)
     if (rc == DSDN_E_INTERRUPTED) {
         int saved = resume_save(run, error);
         if (saved) return saved;
-        return dsdn_fail(error, rc, "stopped before batch %llu; %s",
+        return dsdn_fail(error, rc, "interrupted before batch %llu; %s",
                          (unsigned long long)session_next(&run->session),
-                         run->resume[0] ? "progress is saved" : "nothing was saved, which takes --state DIR");
+                         run->resume[0] ? "progress is saved" : "progress was not saved (use --state DIR)");
     }
     if (!rc && o->resume) resume_forget(run);
     return run->results && (!rc || dsdn_error_exit(rc) == 6) ? check_results(run, rc, error) : rc;
@@ -349,7 +349,7 @@ static int tell(struct run *run, int rc, const struct dsdn_error *failure, struc
 static int replay_and_tell(const struct audit_options *options, struct picture *picture, struct dsdn_error *error)
 {
     struct run *run = calloc(1, sizeof *run);
-    if (!run) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    if (!run) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     struct dsdn_error late = DSDN_ERROR_INIT;
     run->picture = picture;
     int rc = read_options(run, options, error);
@@ -385,7 +385,7 @@ int audit_report(const struct audit_options *options, struct dsdn_error *error)
         verifying->verify = true;
         rc = replay_and_tell(verifying, picture, error);
     } else
-        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     picture_free(picture);
     free(verifying);
     return rc;

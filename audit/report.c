@@ -7,6 +7,7 @@
 #include "log/filter.h"
 #include "log/typed.h"
 #include "net/clock.h"
+#include "log/text/plural.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -47,7 +48,7 @@ int report_roles(const struct run *run, struct dsdn_error *error)
                 len += (size_t)snprintf(known + len, sizeof known - len, ", %s", role);
         }
         snprintf(name, sizeof name, "%.*s", item < 63 ? (int)item : 63, list);
-        if (!found) return dsdn_fail(error, DSDN_E_USAGE, "no role \"%s\"; this network has %s", name, known);
+        if (!found) return dsdn_fail(error, DSDN_E_USAGE, "unknown role \"%s\"; this network has %s", name, known);
         list = list[item] ? list + item + 1 : NULL;
     }
     return DSDN_OK;
@@ -131,17 +132,30 @@ static uint64_t holds_from(const struct run *run, uint8_t root[32])
     return first;
 }
 
+/* What the next levels of assurance would add; NULL at the highest. */
+static const char *not_proven(const struct run *run)
+{
+    static const char *const missing[] = {
+        [ASSURANCE_NONE] = "that all batches are intact and signed by authorised keys, or that the log is complete",
+        [ASSURANCE_CONSISTENT] = "that the batches are signed by authorised keys, or that the log is complete",
+        [ASSURANCE_AUTHORISED] = "that the batches are on Celestia, or that no batch or transaction there was left out",
+        [ASSURANCE_INCLUDED] = "that the state before the first batch is correct, or that nothing was left out",
+        [ASSURANCE_CANONICAL] = NULL,
+    };
+    return missing[run_assurance(run)];
+}
+
 /* What a run without a failure has shown, in words. */
 static void shown_good(const struct run *run, char *out, size_t cap)
 {
     static const char *const means[] = {
         [ASSURANCE_NONE] =
-            "replayed: %s follow one another and give the root; signatures were not checked (--verify)",
+            "replayed: the chain of %s is unbroken; signatures were not checked (--verify)",
         [ASSURANCE_CONSISTENT] =
-            "consistent: hashes and chain of %s hold; signatures were not checked (--verify)",
-        [ASSURANCE_AUTHORISED] = "valid: %s are whole, and signed by who had the right to",
-        [ASSURANCE_INCLUDED] = "valid: %s follow one another and are included in blocks of the primary",
-        [ASSURANCE_CANONICAL] = "valid: %s are the log of the network, whole and in order",
+            "consistent: the hashes and the chain of %s are correct; signatures were not checked (--verify)",
+        [ASSURANCE_AUTHORISED] = "valid: %s are intact and signed by authorised keys",
+        [ASSURANCE_INCLUDED] = "valid: %s are intact, signed by authorised keys and included in Celestia blocks",
+        [ASSURANCE_CANONICAL] = "valid: %s are the network's canonical log, complete and in order",
     };
     char span[80];
     uint8_t root[32];
@@ -153,15 +167,15 @@ static void shown_good(const struct run *run, char *out, size_t cap)
         snprintf(span, sizeof span, "batches %llu to %llu", first, last);
     int len = snprintf(out, cap, means[run_assurance(run)], span);
     if (run->results)
-        len += snprintf(out + len, cap - (size_t)len, "; %llu results of workloads came out again",
-                        (unsigned long long)reexecution_good(run->results));
+        len += snprintf(out + len, cap - (size_t)len, "; re-execution reproduced %s",
+                        COUNTED(reexecution_good(run->results), "workload result", "workload results"));
     if (run->has_expected)
-        snprintf(out + len, cap - (size_t)len, "; the state root is the expected one");
+        snprintf(out + len, cap - (size_t)len, "; the state root is as expected");
     else if (run->voucher_cnt)
-        snprintf(out + len, cap - (size_t)len, "; %u of %u validators vouch for the state behind batch %llu",
-                 run->agree_cnt, run->voucher_cnt, (unsigned long long)from - 1);
+        snprintf(out + len, cap - (size_t)len, "; %u of %s confirmed the state after batch %llu",
+                 run->agree_cnt, COUNTED(run->voucher_cnt, "validator", "validators"), (unsigned long long)from - 1);
     else if (from)
-        snprintf(out + len, cap - (size_t)len, "; the state behind batch %llu is taken on trust",
+        snprintf(out + len, cap - (size_t)len, "; the state after batch %llu is trusted, not verified",
                  (unsigned long long)from - 1);
 }
 
@@ -358,6 +372,11 @@ static void put_verified(struct dsdn_text *t, const struct run *run)
     dsdn_text_close(t, ']');
     dsdn_text_key(t, "assurance");
     dsdn_text_string(t, assurance_name(run_assurance(run)));
+    dsdn_text_key(t, "not_proven");
+    if (not_proven(run))
+        dsdn_text_string(t, not_proven(run));
+    else
+        dsdn_text_null(t);
     put_holds_from(t, run);
     put_as_of(t, run->input.da);
     put_anchor(t, run);
@@ -428,7 +447,7 @@ int report_page(struct run *run, int rc, const struct dsdn_error *failure, struc
     dsdn_text_init(t, REPORT_MAX, 0);
     dsdn_text_open(t, '{');
     dsdn_text_key(t, "source");
-    dsdn_text_string(t, run->input.kind == INPUT_DA ? "the primary" : o->arguments.items[0]);
+    dsdn_text_string(t, run->input.kind == INPUT_DA ? "Celestia" : o->arguments.items[0]);
     dsdn_text_key(t, "program");
     dsdn_text_string(t, "dsdn-replay " DSDN_VERSION);
     dsdn_text_key(t, "run");
@@ -456,39 +475,56 @@ static void line_hex(struct dsdn_text *t, const char *key, const uint8_t hash[32
     dsdn_text_format(t, "%-13s %s\n", key, hex);
 }
 
+static int most_frequent_first(const void *a, const void *b)
+{
+    const struct tally *x = a, *y = b;
+    return x->count != y->count ? (x->count < y->count ? 1 : -1) : tally_order(a, b);
+}
+
+/* The total and the most frequent reason; with --verbose, one line for each reason. */
 static void lines_rejected(struct dsdn_text *t, const struct run *run)
 {
     struct tallies list;
     uint64_t sum = 0;
+    char name[96];
     rejected(run, &list);
+    qsort(list.list, list.cnt, sizeof *list.list, most_frequent_first);
     for (uint32_t i = 0; i < list.cnt; i++) sum += list.list[i].count;
     dsdn_text_format(t, "%-13s %llu", "rejected:", (unsigned long long)sum);
-    for (uint32_t i = 0; i < list.cnt; i++) {
-        char name[96];
-        tally_name(run, &list.list[i], name, sizeof name);
-        dsdn_text_format(t, "%s%s %llu", i ? ", " : " (", name, (unsigned long long)list.list[i].count);
+    if (list.cnt && !run->options->verbose) {
+        tally_name(run, &list.list[0], name, sizeof name);
+        dsdn_text_format(t, " (%s %llu", name, (unsigned long long)list.list[0].count);
+        if (list.cnt > 1)
+            dsdn_text_format(t, " and %s; -v lists all", COUNTED(list.cnt - 1, "other reason", "other reasons"));
+        dsdn_text_format(t, ")");
     }
-    dsdn_text_format(t, "%s\n", list.cnt ? ")" : "");
+    dsdn_text_format(t, "\n");
+    for (uint32_t i = 0; run->options->verbose && i < list.cnt; i++) {
+        tally_name(run, &list.list[i], name, sizeof name);
+        dsdn_text_format(t, "%14s%s %llu\n", "", name, (unsigned long long)list.list[i].count);
+    }
 }
 
 static void lines_roots(struct dsdn_text *t, const struct run *run, bool whole)
 {
+    const struct audit_options *o = run->options;
     for (size_t i = 0; run->options->root_every && i < run->rooted_cnt; i++) {
         char key[40];
         snprintf(key, sizeof key, "root@%llu:", (unsigned long long)run->rooted[i].sequence);
         line_hex(t, key, run->rooted[i].root);
     }
     if (!run->has_roots) return;
-    for (uint32_t i = 0; i < run->roots.role_cnt; i++) {
+    for (uint32_t i = 0; (o->verbose || o->roles) && i < run->roots.role_cnt; i++) {
         char key[80];
         if (!wanted(run, run->roots.roles[i].name)) continue;
         snprintf(key, sizeof key, "%s:", run->roots.roles[i].name);
         line_hex(t, key, run->roots.roles[i].root);
     }
-    line_hex(t, "transcript:", dsdn_head(dsdn_engine_state(run->session.engine))->transcript);
+    if (o->verbose) line_hex(t, "transcript:", dsdn_head(dsdn_engine_state(run->session.engine))->transcript);
     if (run->has_digest) line_hex(t, "digest:", run->digest);
     if (run->options->fingerprint && run->batches) line_hex(t, "fingerprint:", run->fingerprint);
-    if (run->checks & DSDN_CHECK_EVENT_IDS) line_hex(t, "event ids:", run->event_id_sum);
+    if (run->checks & DSDN_CHECK_EVENT_IDS && (o->verbose || o->hashes))
+        line_hex(t, "event ids:", run->event_id_sum);
     /* Of a run that stopped early nobody may take the root for the result. */
     if (whole) line_hex(t, "root:", run->roots.state);
 }
@@ -498,9 +534,9 @@ static void lines_primary(struct dsdn_text *t, const struct run *run)
     const struct da_facts *da = run->input.da;
     char hex[65];
     if (!da || da->complete == DSDN_HEIGHT_NONE) return;
-    dsdn_text_format(t, "%-13s heights %llu..%llu complete, %llu batches included, %llu settled\n",
+    dsdn_text_format(t, "%-13s heights %llu..%llu complete, %s included, %llu final\n",
                      "primary:", (unsigned long long)da->start, (unsigned long long)da->complete,
-                     (unsigned long long)da->included, (unsigned long long)da->settled);
+                     COUNTED(da->included, "batch", "batches"), (unsigned long long)da->settled);
     if (!da->header_height) return;
     dsdn_hex_encode(da->header_hash, 32, hex);
     dsdn_text_format(t, "%-13s height %llu, %s (%s)\n", "anchor:", (unsigned long long)da->header_height, hex,
@@ -519,10 +555,10 @@ static void lines_trusted(struct dsdn_text *t, const struct run *run)
         dsdn_text_format(t, ", height %llu", (unsigned long long)da->start);
     dsdn_hex_encode(root, 32, hex);
     if (run->voucher_cnt)
-        dsdn_text_format(t, "\n%-13s %u of %u validators, for the state behind batch %llu, root %s\n",
-                         "vouching:", run->agree_cnt, run->voucher_cnt, (unsigned long long)first - 1, hex);
+        dsdn_text_format(t, "\n%-13s %u of %s, for the state after batch %llu, root %s\n",
+                         "vouching:", run->agree_cnt, COUNTED(run->voucher_cnt, "validator", "validators"), (unsigned long long)first - 1, hex);
     else
-        dsdn_text_format(t, "\n%-13s the state behind batch %llu, root %s\n",
+        dsdn_text_format(t, "\n%-13s the state after batch %llu, root %s\n",
                          "on trust:", (unsigned long long)first - 1, hex);
 }
 
@@ -547,14 +583,15 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
     if (run->receipts) receipts_lines(run->receipts, &text);
     if (run->results) reexecution_lines(run->results, &text);
     if (run->checks & DSDN_CHECK_SIGNATURES || run_proved(run))
-        dsdn_text_format(t, "%-13s %llu signatures, %llu declared roots\n",
-                         "verified:", (unsigned long long)run->signatures,
-                         (unsigned long long)run->attestations);
+        dsdn_text_format(t, "%-13s %s, %s\n",
+                         "verified:", COUNTED(run->signatures, "signature", "signatures"),
+                         COUNTED(run->attestations, "declared root", "declared roots"));
     lines_primary(t, run);
     for (uint32_t i = 0; i < run->gap_cnt; i++)
         dsdn_text_format(t, "%-13s %llu..%llu: %s\n", "unverified:", (unsigned long long)run->gaps[i].from,
                          (unsigned long long)run->gaps[i].to, run->gaps[i].why);
     dsdn_text_format(t, "%-13s %s\n", "assurance:", assurance_name(run_assurance(run)));
+    if (whole && not_proven(run)) dsdn_text_format(t, "%-13s %s\n", "not proven:", not_proven(run));
     lines_trusted(t, run);
     dsdn_text_format(t, "%-13s %llu.%03llu s, %llu events/s, %llu.%llu MiB\n",
                      "time:", (unsigned long long)ms / 1000, (unsigned long long)ms % 1000,

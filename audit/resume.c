@@ -97,7 +97,7 @@ int resume_save(struct run *run, struct dsdn_error *error)
     struct dsdn_view genesis = {run->input.genesis.bytes, run->input.genesis.len};
     if (!run->started || !run->batches || run->options->repeat > 1 || !folder(run, dir)) return DSDN_OK;
     if (mkdir(dir, 0777) != 0 && errno != EEXIST) {
-        int rc = dsdn_fail_errno(error, errno, "cannot make the folder for progress");
+        int rc = dsdn_fail_errno(error, errno, "cannot create the directory for saved progress");
         return dsdn_error_at(error, dir, DSDN_NO_OFFSET), rc;
     }
     file_names(dir, json, state);
@@ -197,14 +197,14 @@ static int read_progress(struct run *run, const char *path, json_t *object, uint
     good = good && read_before(run, object) && read_roots(run, object) && read_gaps(run, object);
     if (!good)
         return dsdn_fail_at(error, DSDN_E_MALFORMED, path, DSDN_NO_OFFSET,
-                            "the saved progress does not hold what it must");
+                            "the saved progress is incomplete or damaged");
     if (!dsdn_equal32(genesis, run->input.genesis.hash))
         return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, DSDN_NO_OFFSET,
                             "the progress belongs to another network");
     if (checks != run->checks || every != run->options->root_every)
         return dsdn_fail_at(
             error, DSDN_E_USAGE, path, DSDN_NO_OFFSET,
-            "the interrupted run had other options (--verify, --hashes or --root-every): repeat them");
+            "the interrupted run used different options (--verify, --hashes or --root-every); use the same ones");
     return DSDN_OK;
 }
 
@@ -216,7 +216,7 @@ int resume_load(struct run *run, struct dsdn_error *error)
     uint64_t begin = 0;
     struct dsdn_json_document progress = {NULL, NULL};
     if (!folder(run, dir))
-        return dsdn_fail(error, DSDN_E_USAGE, "--resume wants the --state DIR of the interrupted run");
+        return dsdn_fail(error, DSDN_E_USAGE, "--resume requires the --state DIR of the interrupted run");
     file_names(dir, json, state);
     int rc = dsdn_io_read_file(&dsdn_io_system, json, PROGRESS_MAX, &text, &len, error);
     if (!rc) {

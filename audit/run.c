@@ -3,6 +3,7 @@
 
 #include "log/hash.h"
 #include "roles/neutral/neutral.h"
+#include "log/text/plural.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -71,7 +72,7 @@ static int remember_root(struct run *run, uint64_t sequence, const uint8_t root[
     if (run->rooted_cnt == run->rooted_cap) {
         size_t cap = run->rooted_cap ? run->rooted_cap * 2 : 64;
         struct rooted *grown = realloc(run->rooted, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu roots", cap);
+        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %zu roots", cap);
         run->rooted = grown;
         run->rooted_cap = cap;
     }
@@ -126,7 +127,7 @@ static int compare_attestations(struct run *run, struct dsdn_error *error)
         if (sequence < run->session.begin && !computed) continue; /* about a part that this run did not see */
         if (!computed) {
             run_gap(run, sequence, sequence,
-                    "a root was declared that was not computed: attest_every has changed");
+                    "a declared root was not computed, because attest_every changed");
             continue;
         }
         run->attestations++;
@@ -136,8 +137,8 @@ static int compare_attestations(struct run *run, struct dsdn_error *error)
         }
         char signer[65];
         dsdn_hex_encode(a->signer, 32, signer);
-        dsdn_fail(error, DSDN_E_ROOT, "the state root after batch %llu is not the one that %s declared",
-                  (unsigned long long)sequence, dsdn_zero32(a->signer) ? "the authority" : signer);
+        dsdn_fail(error, DSDN_E_ROOT, "the state root after batch %llu differs from the one that %s declared",
+                  (unsigned long long)sequence, dsdn_zero32(a->signer) ? "the sequencer" : signer);
         return dsdn_error_in(error, sequence), DSDN_E_ROOT;
     }
     return DSDN_OK;
@@ -186,9 +187,9 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
     }
     int rc = run->picture && run->in_span ? picture_batch(run->picture, e, p, record->len, error) : DSDN_OK;
     if (!rc && run->options->receipts && run->in_span)
-        rc = run->receipts ? receipts_batch(run->receipts, p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for receipts");
+        rc = run->receipts ? receipts_batch(run->receipts, p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for receipts");
     if (!rc && run->options->reexecute && run->in_span)
-        rc = run->results ? reexecution_batch(run->results, dsdn_engine_state(e), p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for results");
+        rc = run->results ? reexecution_batch(run->results, dsdn_engine_state(e), p, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for results");
     if (!rc && run->conditions.fingerprint && run->in_span) {
         rc = dsdn_engine_fingerprint(e, run->fingerprint, error);
         if (!rc) rc = finding_fingerprint(run, record->sequence, run->fingerprint, error);
@@ -202,7 +203,7 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
 static int uncertified(void *self, uint64_t sequence, struct dsdn_error *error)
 {
     (void)error;
-    run_gap(self, sequence, sequence, "the source does not have the quorum certificate of this takeover");
+    run_gap(self, sequence, sequence, "the source lacks the quorum certificate for this sequencer failover");
     return DSDN_OK;
 }
 
@@ -222,7 +223,7 @@ static int begin(struct run *run, struct dsdn_error *error)
     /* Where a follower has the state too, the root at the end says whether the checkpoint's was right. */
     if (run->session.unverified && !run->has_expected && run->session.begin && !run_proved(run))
         run_gap(run, 0, run->session.begin - 1,
-                "the checkpoint's root is not tied to anything trusted (--expect-root)");
+                "the checkpoint's root is not linked to a trusted root (--expect-root)");
     if (session_next(&run->session) >= latest) enter_span(run);
     return DSDN_OK;
 }
@@ -258,8 +259,8 @@ static int followed(void *self, struct dsdn_error *error)
     (void)error;
     if (run->next == run->told || run->options->quiet) return DSDN_OK;
     progress_hide(&run->progress);
-    fprintf(run->options->err, "batch %llu: %llu events so far, nothing wrong\n", (unsigned long long)run->next - 1,
-            (unsigned long long)run->events);
+    fprintf(run->options->err, "batch %llu: %s so far, no problems\n", (unsigned long long)run->next - 1,
+            COUNTED(run->events, "event", "events"));
     run->told = run->next;
     return DSDN_OK;
 }

@@ -73,7 +73,7 @@ static int seek(struct session *s, struct dsdn_error *error)
     if (source->first > s->begin)
         return dsdn_fail_at(
             error, DSDN_E_INCOMPLETE, s->input->name, DSDN_NO_OFFSET,
-            "the source begins at batch %llu; give a checkpoint of the state before it with --from",
+            "the source starts at batch %llu; pass a checkpoint of the preceding state with --from",
             (unsigned long long)source->first);
     bool behind = source->count != UINT64_MAX && s->begin >= source->first + source->count;
     if (behind || (s->begin == source->first && s->input->kind == INPUT_STREAM)) {
@@ -170,8 +170,8 @@ static int no_table(const struct dsdn_table_desc *const *tables, uint32_t cnt, c
             len += (size_t)snprintf(list + len, sizeof list - len, "%s%s", len ? ", " : "", name);
     }
     if (best)
-        return dsdn_fail(error, DSDN_E_USAGE, "no table is called \"%.80s\"; did you mean %s?", typed, best);
-    return dsdn_fail(error, DSDN_E_USAGE, "no table is called \"%.80s\"; there are %s", typed, list);
+        return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; did you mean %s?", typed, best);
+    return dsdn_fail(error, DSDN_E_USAGE, "unknown table \"%.80s\"; the tables are %s", typed, list);
 }
 
 int session_row(const struct session *s, const struct audit_options *options, uint32_t *table,
@@ -188,7 +188,7 @@ int session_row(const struct session *s, const struct audit_options *options, ui
 const char *session_key_hint(const struct audit_options *options)
 {
     if (strcmp(options->table, "object")) return "";
-    return "; what `dsdn` prints is the column root: `query --table object --format ndjson` has both";
+    return "; `dsdn` prints the column root, not the key: `query --table object --format ndjson` shows both";
 }
 
 int session_open(struct session *s, struct input *input, const struct audit_options *options, const char *verb,

@@ -3,6 +3,7 @@
 #include "views/names.h"
 
 #include "statemachine/row_json.h"
+#include "log/text/plural.h"
 
 #include <stdlib.h>
 
@@ -23,7 +24,7 @@ int event_place_read(const char *option, const char *text, struct event_place *p
     }
     if (!*text || !good || *p || numbers[0] >= UINT64_MAX - 1)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--%s wants the place of an event as `inspect` shows it, like 32.0.1, not \"%.80s\"",
+                         "--%s expects an event position as `inspect` shows it, such as 32.0.1, not \"%.80s\"",
                          option, text);
     *place = (struct event_place){numbers[0], (uint32_t)numbers[1], (uint32_t)numbers[2]};
     return DSDN_OK;
@@ -69,7 +70,7 @@ int side_open(struct side *s, const struct audit_options *o, uint64_t end, struc
         len = (size_t)(at - s->argument);
         if (!rc && place.number + 1 < end) s->end = place.number + 1;
     }
-    if (!rc && len >= sizeof s->name) rc = dsdn_fail(error, DSDN_E_USAGE, "the name of a source is too long");
+    if (!rc && len >= sizeof s->name) rc = dsdn_fail(error, DSDN_E_USAGE, "the source name is too long");
     if (rc) return rc;
     memcpy(s->name, s->argument, len);
     s->name[len] = 0;
@@ -244,8 +245,8 @@ void differences_text(const struct differences *c, struct dsdn_text *t)
     for (uint32_t n = 0; n <= c->table_cnt && c->first < c->table_cnt; n++) {
         uint32_t i = n ? n - 1 : c->first;
         if ((n && i == c->first) || !c->tables[i].has_key) continue;
-        dsdn_text_format(t, "table %s: %llu rows only in a, %llu only in b, %llu changed\n",
-                         state->tables[i].desc->name, (unsigned long long)c->tables[i].only_a,
+        dsdn_text_format(t, "table %s: %s only in a, %llu only in b, %llu changed\n",
+                         state->tables[i].desc->name, COUNTED(c->tables[i].only_a, "row", "rows"),
                          (unsigned long long)c->tables[i].only_b, (unsigned long long)c->tables[i].changed);
         if (n) continue;
         dsdn_text_format(t, "  first key: ");

@@ -17,8 +17,8 @@ static void remark(const struct input *in, const struct dsdn_store_report *r)
 {
     const char *name = in->name;
     if (r->slot_damaged)
-        fprintf(in->options->err, "dsdn-replay: %s: one durable slot is not whole, the other one is used\n", name);
-    if (r->index_reason[0]) fprintf(in->options->err, "dsdn-replay: %s: no index is used: %s\n", name, r->index_reason);
+        fprintf(in->options->err, "dsdn-replay: %s: one durable slot is damaged; using the other one\n", name);
+    if (r->index_reason[0]) fprintf(in->options->err, "dsdn-replay: %s: not using the index: %s\n", name, r->index_reason);
 }
 
 /* Programs that follow a network keep their log in DATA/log: the name of either will do. */
@@ -66,7 +66,7 @@ static int open_file(struct input *in, bool verify, struct dsdn_error *error)
     close(fd);
     if (n == 8 && memcmp(magic, "DSDNBEV1", 8) == 0)
         return dsdn_fail_at(error, DSDN_E_FORMAT, in->name, 0,
-                            "a bench file; turn it into a log with `import`");
+                            "this is a bench file; convert it to a log with `import`");
     return dsdn_archive_open(&dsdn_io_system, in->name, verify ? DSDN_ARCHIVE_CHECKED : 0, &in->source, error);
 }
 
@@ -122,7 +122,7 @@ static int open_genesis(struct input *in, const char *path, struct dsdn_error *e
     in->untouched = rc != DSDN_OK;
     if (!rc && !own.len && !path)
         rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, in->name, DSDN_NO_OFFSET,
-                          "the source carries no genesis; give it with --genesis");
+                          "the source contains no genesis; pass it with --genesis");
     if (!rc && own.len) rc = dsdn_genesis_decode(&in->genesis, own.bytes, own.len, error);
     if (rc) {
         dsdn_error_at(error, in->untouched || (path && !own.len) ? path : in->name, DSDN_NO_OFFSET);
@@ -175,7 +175,7 @@ int input_height(struct input *in, uint64_t height, uint64_t *sequence, struct d
     struct dsdn_record record;
     struct dsdn_header header;
     if (in->kind == INPUT_STREAM)
-        return dsdn_fail(error, DSDN_E_USAGE, "standard input can be read only once: no height:N");
+        return dsdn_fail(error, DSDN_E_USAGE, "height:N cannot be used with standard input, which can be read only once");
     int rc = dsdn_source_seek(in->source, in->source->first, error);
     while (!rc) {
         rc = dsdn_source_next(in->source, &buffer, &record, error);

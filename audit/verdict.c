@@ -8,7 +8,7 @@ void verdict_write(char out[VERDICT_MAX], int rc, const struct dsdn_error *failu
                                         [3] = "FAILED: false",
                                         [4] = "FAILED: damaged",
                                         [5] = "INTERRUPTED",
-                                        [6] = "INCOMPLETE: nothing wrong was found, but not all was checked"};
+                                        [6] = "INCOMPLETE: no problem was found, but not everything was checked"};
     static const char same[] = "INCOMPLETE: "; /* a code that says what the verdict says */
     char why[1024];
     int class = dsdn_error_exit(rc);

@@ -1,6 +1,7 @@
 /* whatif.c: `whatif`: a log with and without some of its events, side by side. */
 #include "audit/audit.h"
 #include "audit/sides.h"
+#include "log/text/plural.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -68,7 +69,7 @@ static int replay(struct whatif *w, struct dsdn_error *error)
         if (!rc) rc = side_step(&w->as_is, error);
         if (!rc) compare_outcomes(w);
         progress_at(&w->progress, session_next(&w->as_is.session), w->as_is.events);
-        if (!rc && options_stopped(w->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; repeat the command");
+        if (!rc && options_stopped(w->options)) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted; run the command again");
     }
     return rc;
 }
@@ -86,11 +87,11 @@ static void put_verdict(const struct whatif *w, char *out, size_t cap)
     for (uint32_t i = DSDN_SYSTEM_TABLES; i < w->rows.table_cnt; i++) tables += w->rows.tables[i].has_key;
     unsigned long long left_out = w->without.left_out, changed = w->change_cnt;
     int len =
-        snprintf(out, cap, "without %s %llu other event%s to another outcome, and %u table%s other rows",
-                 left_out == 1 ? "this event" : "these events", changed, changed == 1 ? " comes" : "s come",
-                 tables, tables == 1 ? " holds" : "s hold");
+        snprintf(out, cap, "without %s, %s a different outcome and %s different rows",
+                 left_out == 1 ? "this event" : "these events", COUNTED(changed, "other event has", "other events have"),
+                 COUNTED(tables, "table has", "tables have"));
     if (w->stop.code)
-        snprintf(out + len, cap - (size_t)len, "; batch %llu is then no valid one: %s",
+        snprintf(out + len, cap - (size_t)len, "; batch %llu becomes invalid: %s",
                  (unsigned long long)session_next(&w->as_is.session), w->stop.message);
 }
 
@@ -106,7 +107,7 @@ static void report_text(const struct whatif *w, struct dsdn_text *t, const char 
     }
     if (w->change_cnt > CHANGES_MAX)
         dsdn_text_format(t, "and %llu more\n", (unsigned long long)(w->change_cnt - CHANGES_MAX));
-    dsdn_text_format(t, "a is the log as it is, b without the events:\n");
+    dsdn_text_format(t, "a is the original log, b is the log without the events:\n");
     differences_text(&w->rows, t);
     dsdn_text_format(t, "verdict: %s\n", verdict);
 }
@@ -163,7 +164,7 @@ static int work(struct whatif *w, struct dsdn_error *error)
 {
     const struct audit_options *o = w->options;
     struct place to;
-    if (!o->without.cnt) return dsdn_fail(error, DSDN_E_USAGE, "whatif wants --without PLACE");
+    if (!o->without.cnt) return dsdn_fail(error, DSDN_E_USAGE, "whatif requires --without PLACE");
     int rc = options_place("to", o->to, PLACE_SEQUENCE, &to, error);
     uint64_t end = to.kind == PLACE_SEQUENCE ? to.number + 1 : UINT64_MAX;
     for (uint32_t i = 0; !rc && i < o->without.cnt; i++)
@@ -188,7 +189,7 @@ int audit_whatif(const struct audit_options *options, struct dsdn_error *error)
 {
     struct whatif *w = calloc(1, sizeof *w);
     if (w) w->changes = calloc(CHANGES_MAX, sizeof *w->changes);
-    if (!w || !w->changes) return free(w), dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    if (!w || !w->changes) return free(w), dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     w->options = options;
     int rc = work(w, error);
     side_close(&w->as_is);

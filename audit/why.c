@@ -191,13 +191,13 @@ static void tell_what(const struct why *w, struct dsdn_text *t, const struct dsd
     story_time(t, p->batch.header.time_ms);
     dsdn_text_format(t, "  %llu", (unsigned long long)p->batch.header.sequence);
     if (c->kind == DSDN_STEP_NONCE)
-        dsdn_text_format(t, ".%u  nonce %llu of the bundle was noted", c->number,
+        dsdn_text_format(t, ".%u  the transaction's nonce %llu was recorded", c->number,
                          (unsigned long long)p->bundles[c->number].bundle.nonce);
     else if (c->kind == DSDN_STEP_DEADLINE)
-        dsdn_text_format(t, "  a deadline was due: %s", deadline_name(w, c->number));
+        dsdn_text_format(t, "  a deadline passed: %s", deadline_name(w, c->number));
     else
-        dsdn_text_format(t, c->kind == DSDN_STEP_SCHEDULE ? "  what was scheduled for this height took effect"
-                                                          : "  the batch was done");
+        dsdn_text_format(t, c->kind == DSDN_STEP_SCHEDULE ? "  a scheduled change took effect"
+                                                          : "  the batch ended");
 }
 
 /* What became of the row, behind the line that says by what. */
@@ -215,7 +215,7 @@ static int tell_row(struct why *w, struct dsdn_text *t, bool present, const uint
         story_row(t, w->before.len ? w->before.bytes : NULL, w->before.len, now.bytes, now.len,
                   tables[w->table]->columns());
     else if (!rc)
-        dsdn_text_format(t, "    the row is gone\n");
+        dsdn_text_format(t, "    the row was deleted\n");
     dsdn_text_free(&w->before);
     w->before = now;
     return rc;
@@ -252,7 +252,7 @@ static int tell(struct why *w, const struct dsdn_prepared *p, const struct chang
     if (p)
         tell_what(w, t, p, c, first);
     else
-        dsdn_text_format(t, "The genesis file made the row:");
+        dsdn_text_format(t, "The genesis created the row:");
     int rc = tell_row(w, t, p ? c->present : true, p ? w->values.bytes + c->at : w->value,
                       p ? c->len : w->value_len, error);
     if (!rc) tell_source(w, t, p, c);
@@ -300,9 +300,9 @@ static int keep_batch(const struct why *w, const struct dsdn_prepared *p, struct
     struct output out;
     const char *dir = w->options->batches;
     int len = snprintf(path, sizeof path, "%s/%llu.batch", dir, (unsigned long long)p->batch.header.sequence);
-    if ((size_t)len >= sizeof path) return dsdn_fail(error, DSDN_E_USAGE, "the name after --batches is too long");
+    if ((size_t)len >= sizeof path) return dsdn_fail(error, DSDN_E_USAGE, "the --batches path is too long");
     if (mkdir(dir, 0777) != 0 && errno != EEXIST) {
-        int rc = dsdn_fail_errno(error, errno, "cannot make the folder");
+        int rc = dsdn_fail_errno(error, errno, "cannot create the directory");
         return dsdn_error_at(error, dir, DSDN_NO_OFFSET), rc;
     }
     int rc = output_open(&out, w->options->out, path, w->options->force, error);
@@ -357,7 +357,7 @@ static int applied(void *self, const struct dsdn_engine *engine, const struct ds
 {
     struct why *w = self;
     uint64_t first = dsdn_head(dsdn_engine_state(engine))->event_count - p->op_cnt;
-    int rc = w->no_memory ? dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the changes of one batch") : 0;
+    int rc = w->no_memory ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the changes of one batch") : 0;
     w->seen += p->op_cnt;
     progress_at(&w->progress, record->sequence + 1, w->seen);
     for (size_t i = 0; !rc && i < w->change_cnt; i++) rc = show(w, p, &w->changes[i], first, error);
@@ -379,7 +379,7 @@ int why_format(const struct audit_options *o, enum format *format, bool *people,
     if (*people || !o->format) return output_taken(o->output, o->force, error);
     int rc = records_format(o->format, o->output, o->force, format, error);
     if (!rc && *format != FORMAT_JSON && *format != FORMAT_NDJSON)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "why answers in story, ndjson or json");
+        rc = dsdn_fail(error, DSDN_E_USAGE, "why supports the formats story, ndjson and json");
     return rc;
 }
 
@@ -411,7 +411,7 @@ static int replay(struct why *w, unsigned jobs, uint64_t end, struct dsdn_error 
                           "batch %llu is not in the source, which ends before batch %llu",
                           (unsigned long long)(end - 1), (unsigned long long)session_next(&w->session));
     if (!rc && !w->records.cnt)
-        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "nothing in the log made a row of %s with the key %.200s%s",
+        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s never had a row with the key %.200s%s",
                        w->options->table, w->options->key, session_key_hint(w->options));
     return rc ? rc : tell_now(w, error);
 }
@@ -441,9 +441,9 @@ int audit_why(const struct audit_options *options, struct dsdn_error *error)
 {
     if (options->event) return why_refused(options, error);
     if (!options->table || !options->key)
-        return dsdn_fail(error, DSDN_E_USAGE, "why wants --table and --key, or --event");
+        return dsdn_fail(error, DSDN_E_USAGE, "why requires --table and --key, or --event");
     struct why *w = calloc(1, sizeof *w);
-    if (!w) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to start");
+    if (!w) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     w->options = options;
     dsdn_text_init(&w->words, (size_t)8 << 20, 0);
     int rc = explain(w, error);

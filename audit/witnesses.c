@@ -50,7 +50,7 @@ static int ask(struct reading *r, uint32_t member, struct dsdn_answered *a, stru
     dsdn_asked_encode(&asked, head);
     int rc = layer_ask(r->layer, member, (struct dsdn_view){head, sizeof head}, (struct dsdn_view){NULL, 0}, ASK_MS, error);
     while (!rc && !layer_next(r->layer, &from, &frame, &why)) {
-        if (options_stopped(r->options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped while a layer was read");
+        if (options_stopped(r->options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted while reading a fallback layer");
         nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000}, NULL);
     }
     if (!rc && why) rc = dsdn_fail(error, DSDN_E_IO, "%s", why);
@@ -160,7 +160,7 @@ static int read_all(struct reading *r, bool quiet, struct dsdn_error *error)
             return dsdn_fail(error, m->why.code, "%s: %.400s", layer_member(r->layer, i), m->why.message);
         /* It may be the member's word. */
         m->why.message[dsdn_shown(m->why.message, strlen(m->why.message))] = 0;
-        if (!quiet) fprintf(r->options->err, "dsdn-replay: %s is left out: %s\n", layer_member(r->layer, i), m->why.message);
+        if (!quiet) fprintf(r->options->err, "dsdn-replay: skipping %s: %s\n", layer_member(r->layer, i), m->why.message);
     }
     return DSDN_OK;
 }
@@ -170,7 +170,7 @@ int witnesses_open(struct input *in, const struct audit_options *options, struct
     struct dsdn_store_options write = {.write = true};
     struct dsdn_genesis genesis;
     if (!options->genesis)
-        return dsdn_fail(error, DSDN_E_USAGE, "--genesis names the network whose log %s is asked for", in->name);
+        return dsdn_fail(error, DSDN_E_USAGE, "the source %s requires --genesis FILE to identify the log", in->name);
     int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, options->genesis, error);
     if (rc) return rc;
     struct reading r = {.options = options, .genesis = &genesis};

@@ -60,101 +60,101 @@ enum step {
 static const struct {
     const char *name, *en, *id;
 } texts[] = {
-    [BEGAN_STORAGE] = {"began", "node %s earned by keeping data of %s since %s",
+    [BEGAN_STORAGE] = {"began", "node %s earned rent for storing data of %s since %s",
                        "node %s memperoleh upah dari menyimpan data milik %s sejak %s"},
-    [BEGAN_COMPUTING] = {"began", "node %s began to compute for %s on %s",
+    [BEGAN_COMPUTING] = {"began", "node %s started a workload for %s on %s",
                          "node %s mulai menghitung untuk %s pada %s"},
-    [MADE_STORAGE] = {"made", "the node collected %s tokens of rent, which made the receipt",
+    [MADE_STORAGE] = {"made", "the node collected %s tokens of rent, which created the receipt",
                       "node menagih sewa %s token; dari situ kuitansi ini dibuat"},
-    [MADE_COMPUTING] = {"made", "what it used came to %s tokens, which made the receipt",
+    [MADE_COMPUTING] = {"made", "the resources used cost %s tokens, which created the receipt",
                         "pemakaiannya bernilai %s token; dari situ kuitansi ini dibuat"},
-    [VOUCHED] = {"vouched", "member %s of the committee agreed in advance",
+    [VOUCHED] = {"vouched", "committee member %s approved it in advance",
                  "anggota komite %s menyetujuinya lebih dahulu"},
-    [SIGNED] = {"signed", "the authority of epoch %s signed it", "otoritas epoch %s menandatanganinya"},
+    [SIGNED] = {"signed", "the sequencer of epoch %s signed it", "otoritas epoch %s menandatanganinya"},
     [SIGNED_BY_SEATS] = {"signed", "the committee of epoch %s signed it: %s",
                          "komite epoch %s menandatanganinya: %s"},
-    [DRAWN] = {"drawn", "block %s of %s of chunk %s was drawn, for the node to show",
+    [DRAWN] = {"drawn", "block %s of %s of chunk %s was sampled for the storage proof",
                "blok %s dari %s pada bagian %s diundi untuk ditunjukkan oleh node"},
     [DRAWN_NOTHING] =
-        {"drawn", "the node keeps nothing of which a block could be drawn, so it has nothing to show",
+        {"drawn", "the node stores no block that could be sampled, so no storage proof is required",
          "node tidak menyimpan apa pun yang bloknya dapat diundi, jadi tidak ada yang harus ditunjukkan"},
-    [CLAIMED] = {"claimed", "the node claimed it; until %s it can be challenged",
+    [CLAIMED] = {"claimed", "the node claimed it; it can be challenged until %s",
                  "node mengklaimnya; sampai %s klaim ini dapat disanggah"},
     [PAID] = {"paid",
-              "of %s tokens %s went to the operator %s (70 %%), %s to the validators (20 %%), %s to the "
-              "treasury (10 %%, and what rounding left)",
+              "of %s tokens, %s went to the operator %s (70 %%), %s to the validators (20 %%), %s to the treasury "
+              "(10 %% plus the rounding remainder)",
               "dari %s token, %s untuk operator %s (70 %%), %s untuk validator (20 %%), %s untuk kas (10 %% "
               "dan sisa pembulatan)"},
     [NEXT_SIGNATURE] = {"next",
-                        "the authority has to sign it; unless it does by %s, it goes back to who pays",
+                        "the sequencer must sign it by %s, or it is refunded to the payer",
                         "otoritas harus menandatanganinya; jika belum pada %s, uangnya kembali ke pembayar"},
-    [NEXT_DRAW] = {"next", "what the node has to show is drawn with the next batch",
+    [NEXT_DRAW] = {"next", "the block for the storage proof is sampled in the next batch",
                    "yang harus ditunjukkan node diundi pada batch berikutnya"},
     [NEXT_CLAIM] =
-        {"next", "the node has to claim it by %s: it does so by itself, or its operator does: dsdn claim %s",
+        {"next", "the node must claim it by %s; it does so automatically, or its operator can run: dsdn claim %s",
          "node harus mengklaimnya sebelum %s: node melakukannya sendiri, atau operatornya: dsdn claim %s"},
-    [NEXT_REFUSED] = {"refused", "a claim would be refused, and on %s it goes back to who pays",
+    [NEXT_REFUSED] = {"refused", "a claim would be rejected, and on %s it is refunded to the payer",
                       "klaim akan ditolak, dan pada %s uangnya kembali ke pembayar"},
-    [NEXT_CHALLENGE] = {"next", "it is paid on %s unless somebody proves the result wrong",
+    [NEXT_CHALLENGE] = {"next", "it is paid on %s unless the result is proven wrong",
                         "dibayar pada %s kecuali ada yang membuktikan hasilnya salah"},
-    [NEXT_NOTHING] = {"next", "nothing: the receipt is forgotten on %s, what was paid stays",
+    [NEXT_NOTHING] = {"next", "nothing: the receipt is deleted on %s, and the payment stands",
                       "tidak ada: kuitansi ini dilupakan pada %s, yang sudah dibayar tetap"},
     [NEXT_GAME] =
-        {"next", "somebody doubts the result; it is paid once that is decided, unless it proves wrong",
+        {"next", "the result is disputed; it is paid when the dispute ends, unless the result is proven wrong",
          "ada yang meragukan hasilnya; dibayar setelah itu diputuskan, kecuali hasilnya terbukti salah"},
-    [BACK_REFUTED] = {"back", "%s tokens went back to %s: the result was proven wrong",
+    [BACK_REFUTED] = {"back", "%s tokens were refunded to %s: the result was proven wrong",
                       "%s token kembali ke %s: hasilnya terbukti salah"},
-    [BACK_UNSIGNED] = {"back", "%s tokens went back to %s: the authority did not sign the receipt in time",
+    [BACK_UNSIGNED] = {"back", "%s tokens were refunded to %s: the sequencer did not sign the receipt in time",
                        "%s token kembali ke %s: otoritas tidak menandatangani kuitansi ini tepat waktu"},
-    [BACK_LOST] = {"back", "%s tokens went back to %s: the node lost something of that owner before the draw",
+    [BACK_LOST] = {"back", "%s tokens were refunded to %s: the node lost data of that owner before a block was sampled",
                    "%s token kembali ke %s: node kehilangan sesuatu milik pemilik itu sebelum pengundian"},
-    [BACK_UNCLAIMED] = {"back", "%s tokens went back to %s: nobody claimed them in time",
+    [BACK_UNCLAIMED] = {"back", "%s tokens were refunded to %s: nobody claimed them in time",
                         "%s token kembali ke %s: tidak ada yang mengklaimnya tepat waktu"},
-    [BACK_REFUSED] = {"back", "%s tokens went back to %s: no claim would have counted",
+    [BACK_REFUSED] = {"back", "%s tokens were refunded to %s: any claim would have been rejected",
                       "%s token kembali ke %s: tidak ada klaim yang akan diterima"},
     [EARNED] = {"earned", "%s tokens were paid to its operator; receipts: %s",
                 "%s token dibayarkan kepada operatornya; kuitansi: %s"},
     [UNCOLLECTED] =
         {"uncollected",
-         "%s tokens are earned and not collected: the node does so by itself, at once with dsdn-node collect; "
-         "what one owner owes must reach the parameter receipt_min first",
+         "%s tokens are earned but not collected; the node collects once an owner owes receipt_min, automatically or "
+         "with dsdn-node collect",
          "%s token diperoleh dan belum ditagih: node menagihnya sendiri, atau segera dengan dsdn-node "
          "collect; utang seorang pemilik harus mencapai parameter receipt_min dahulu"},
-    [UNSIGNED] = {"unsigned", "%s tokens wait for the authority's signature or the draw",
+    [UNSIGNED] = {"unsigned", "%s tokens are waiting for the sequencer's signature or for sampling",
                   "%s token menunggu tanda tangan otoritas atau pengundian"},
-    [UNCLAIMED] = {"unclaimed", "%s tokens wait for the node to claim them",
+    [UNCLAIMED] = {"unclaimed", "%s tokens are waiting for the node to claim them",
                    "%s token menunggu diklaim oleh node"},
     [UNCHALLENGED] = {"claimed", "%s tokens are claimed and can still be challenged",
                       "%s token sudah diklaim dan masih dapat disanggah"},
     [NOT_PAID] = {"refused", "%s tokens would not be paid now", "%s token tidak akan dibayar sekarang"},
-    [PARTIAL] = {"partial", "more is on its way than is added up here; all of it: dsdn rewards",
+    [PARTIAL] = {"partial", "more is pending than is shown here; for the full list, run: dsdn rewards",
                  "yang masih dalam proses lebih banyak daripada yang dijumlahkan di sini; seluruhnya: dsdn rewards"},
-    [LEASE] = {"lease", "%s tokens are paid in, and %s of them are not used",
+    [LEASE] = {"lease", "%s tokens were paid in, of which %s are unused",
                "%s token sudah dibayar, dan %s di antaranya belum terpakai"},
-    [KEPT] = {"kept", "nodes are paid for %s bytes, each copy counted, and each chunk as 256 KiB at least: %s tokens a day",
+    [KEPT] = {"kept", "nodes are paid for %s bytes, counting every replica and at least 256 KiB per chunk: %s tokens "
+                      "a day",
               "node dibayar untuk %s byte, tiap salinan dihitung, dan tiap bagian minimal 256 KiB: %s token sehari"},
-    [LASTS] = {"lasts", "that lasts until %s; then everything that was declared before is deleted",
+    [LASTS] = {"lasts", "the rent lasts until %s; then all files are deleted",
                "itu cukup sampai %s; setelah itu semua yang didaftarkan sebelumnya dihapus"},
     [LASTS_SHORT] =
-        {"refused", "it lasts until %s, too short to take anything new: dsdn rent pay TOKENS",
+        {"refused", "the rent lasts until %s, which is too short for new uploads: dsdn rent pay TOKENS",
          "itu hanya cukup sampai %s, terlalu singkat untuk menerima yang baru: dsdn rent pay TOKEN"},
     [BEHIND] = {"behind",
-                "more is used than was paid, so nodes cannot collect; at the next look, on %s, everything is "
-                "deleted unless somebody pays: dsdn rent pay TOKENS",
+                "the rent is overdue, so nodes cannot collect; all files are deleted at the next check, on %s, "
+                "unless it is paid: dsdn rent pay TOKENS",
                 "yang terpakai melebihi yang dibayar, jadi node tidak dapat menagih; pada pemeriksaan "
                 "berikutnya, %s, semuanya dihapus kecuali ada yang membayar: dsdn rent pay TOKEN"},
     [OVER] =
         {"over",
-         "the rent was used up on %s, so everything that was declared before is deleted; pay, and upload "
-         "anew",
+         "the rent ran out on %s, so all earlier files are deleted; pay rent and upload them again",
          "sewa habis pada %s, jadi semua yang didaftarkan sebelumnya dihapus; bayarlah, lalu unggah lagi"},
-    [WENT_IN] = {"in", "%s tokens went into the lease, which has %s now",
+    [WENT_IN] = {"in", "%s tokens were paid into the lease, which now has %s",
                  "%s token masuk ke sewa, yang kini berisi %s"},
-    [WENT_OUT] = {"out", "%s tokens went out of the lease, which has %s now",
+    [WENT_OUT] = {"out", "%s tokens were taken from the lease, which now has %s",
                   "%s token keluar dari sewa, yang kini berisi %s"},
-    [USED_UP] = {"over", "all is used up: everything that was declared before is deleted",
+    [USED_UP] = {"over", "the rent ran out: all earlier files are deleted",
                  "semuanya habis terpakai: semua yang didaftarkan sebelumnya dihapus"},
-    [REFUSED] = {"refused", "it does not count", "ini tidak dihitung"},
+    [REFUSED] = {"refused", "it was rejected", "ini tidak dihitung"},
 };
 
 /* ---- words ---- */
@@ -235,7 +235,7 @@ static void tell_signed(struct money_story *m, const struct dsdn_state *s, const
         uint32_t row = dsdn_sys_committee_member_find(s, seat);
         len += (size_t)snprintf(names + len, sizeof names - len, "%s%s", len ? ", " : "",
                                 row == DSDN_NO_ROW
-                                    ? "a seat that is gone"
+                                    ? "a former member"
                                     : key(&w, 0, dsdn_sys_committee_member_at(s, row)->coordinator_id));
     }
     if (len)

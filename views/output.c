@@ -30,14 +30,14 @@ int output_names(const char *path, char *name, char *part, struct dsdn_error *er
     if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode) && realpath(path, target)) path = target;
     size_t len = strlen(path);
     if (len + sizeof ".partial" > OUTPUT_PATH_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "the output's name is too long");
+        return dsdn_fail(error, DSDN_E_USAGE, "the output name is too long");
     memcpy(name, path, len + 1);
     memcpy(part, path, len + 1);
     char *slash = strrchr(part, '/');
     if (slash && slash != part) {
         *slash = 0;
         if (!is_directory(part))
-            return dsdn_fail_at(error, DSDN_E_NOT_FOUND, part, DSDN_NO_OFFSET, "there is no such folder for the output");
+            return dsdn_fail_at(error, DSDN_E_NOT_FOUND, part, DSDN_NO_OFFSET, "the output directory does not exist");
         *slash = '/';
     }
     memcpy(part + len, ".partial", sizeof ".partial");
@@ -72,7 +72,7 @@ int output_taken(const char *path, bool force, struct dsdn_error *error)
     bool folder = is_directory(path);
     if (!folder && (force || lstat(path, &st) != 0 || is_special(path))) return DSDN_OK;
     return dsdn_fail_at(error, DSDN_E_EXISTS, path, DSDN_NO_OFFSET, "%s",
-                        folder ? "the output is a folder" : "the output exists; --force replaces a file");
+                        folder ? "the output is a directory" : "the output exists; --force replaces a file");
 }
 
 int output_file(const char *path, bool force, char name[OUTPUT_PATH_MAX], struct dsdn_error *error)

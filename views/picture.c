@@ -80,7 +80,7 @@ static int grow(struct picture *p, struct dsdn_error *error)
     size_t cap = p->refusal_cap ? 2 * p->refusal_cap : 256;
     if (2 * p->refusal_cnt < p->refusal_cap) return DSDN_OK;
     struct refusals *list = calloc(cap, sizeof *list);
-    if (!list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the authors of refused events");
+    if (!list) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the authors of rejected events");
     for (size_t i = 0; i < p->refusal_cap; i++)
         if (p->refusals[i].outcome)
             *find(list, cap, p->refusals[i].author, p->refusals[i].outcome) = p->refusals[i];

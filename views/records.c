@@ -42,7 +42,8 @@ int records_format(const char *given, const char *output, bool force, enum forma
 {
     const char *end = given ? NULL : foreign(output);
     if (end)
-        return dsdn_fail(error, DSDN_E_USAGE, "no %s file is written; spreadsheets open .csv (--format says what else there is)",
+        return dsdn_fail(error, DSDN_E_USAGE, "the %s format is not supported; use .csv for a spreadsheet, or see "
+                                              "--format",
                          end);
     char path[OUTPUT_PATH_MAX];
     bool file = !output_is_stream(output); /* SQLite cannot write to a pipe or a device */
@@ -51,10 +52,10 @@ int records_format(const char *given, const char *output, bool force, enum forma
     while (i < sizeof names / sizeof names[0] && strcmp(name, names[i]) != 0) i++;
     if (i == sizeof names / sizeof names[0])
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "--format wants table, json, ndjson, csv or sqlite, not \"%.40s\"", name);
+                         "--format expects table, json, ndjson, csv or sqlite, not \"%.40s\"", name);
     *format = (enum format)i;
     if (*format == FORMAT_SQLITE && !file)
-        return dsdn_fail(error, DSDN_E_USAGE, "--format sqlite wants -o FILE");
+        return dsdn_fail(error, DSDN_E_USAGE, "--format sqlite requires -o FILE");
     return *format == FORMAT_SQLITE ? output_file(output, force, path, error)
                                     : output_taken(output, force, error);
 }
@@ -178,7 +179,7 @@ int records_open(struct records *r, FILE *standard, const char *output, bool for
     if (format == FORMAT_TABLE || format == FORMAT_CSV) header(r);
     if (format != FORMAT_SQLITE) return DSDN_OK;
     rc = r->out.path[0] ? database_open(&r->database, r->out.part, name, fields, field_cnt, error)
-                        : dsdn_fail(error, DSDN_E_USAGE, "a database is written to a file");
+                        : dsdn_fail(error, DSDN_E_USAGE, "a database must be written to a file");
     return rc ? output_close(&r->out, rc, error) : rc;
 }
 

@@ -83,7 +83,7 @@ int database_open(struct database **database, const char *path, const char *name
                   uint32_t field_cnt, struct dsdn_error *error)
 {
     struct database *d = calloc(1, sizeof *d);
-    if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a database");
+    if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a database");
     d->field_cnt = field_cnt;
     int rc = DSDN_OK;
     if (sqlite3_open_v2(path, &d->handle, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, NULL)) {

@@ -13,7 +13,7 @@ void story_time(struct dsdn_text *t, uint64_t time_ms)
 
 void story_event(struct dsdn_text *t, const struct shown *e)
 {
-    char hex[65] = "the authority";
+    char hex[65] = "the sequencer";
     if (!dsdn_zero32(e->seen.author)) dsdn_hex_encode(e->seen.author, 32, hex);
     story_time(t, e->seen.time_ms);
     dsdn_text_format(t, "  %llu.%u.%u  %s by %s", (unsigned long long)e->seen.seq, e->bundle, e->index,

@@ -68,9 +68,9 @@ int view_find(const char *name, const char *key, const struct view **view, struc
     for (*view = views; (*view)->name && strcmp((*view)->name, name) != 0; ++*view)
         used += (size_t)snprintf(names + used, sizeof names - used, " %s", (*view)->name);
     if (!(*view)->name)
-        return dsdn_fail(error, DSDN_E_USAGE, "no view is called \"%.40s\"; there are%s", name, names);
+        return dsdn_fail(error, DSDN_E_USAGE, "unknown view \"%.40s\"; the views are%s", name, names);
     if (!key && (*view)->takes == VIEW_KEY_MUST)
-        return dsdn_fail(error, DSDN_E_USAGE, "view %s wants --key %s", name, (*view)->key_doc);
+        return dsdn_fail(error, DSDN_E_USAGE, "view %s requires --key %s", name, (*view)->key_doc);
     if (key && (*view)->takes == VIEW_KEY_NONE)
         return dsdn_fail(error, DSDN_E_USAGE, "view %s takes no --key", name);
     return DSDN_OK;
@@ -143,7 +143,7 @@ static void json_cell(struct dsdn_text *out, const struct view_list *v, uint32_t
 
 int view_row(struct view_list *v, struct dsdn_error *error)
 {
-    int rc = v->stop && *v->stop ? dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped") : dsdn_text_status(v->text, error);
+    int rc = v->stop && *v->stop ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted") : dsdn_text_status(v->text, error);
     if (!rc && records_json(v->records)) {
         struct dsdn_text *out = records_begin(v->records);
         dsdn_text_open(out, '{');

@@ -25,7 +25,7 @@ static int read_hash(const char *key, uint8_t hash[32], uint32_t *rf, struct dsd
     if (slash) {
         unsigned long number = strtoul(slash + 1, &end, 10);
         if (slash[1] < '0' || slash[1] > '9' || *end || number < 1 || number > DSDN_RF_MAX)
-            return dsdn_fail(error, DSDN_E_USAGE, "--key HASH/RF wants 1 to %u replicas, not \"%.40s\"",
+            return dsdn_fail(error, DSDN_E_USAGE, "--key HASH/RF expects 1 to %u replicas, not \"%.40s\"",
                              DSDN_RF_MAX, slash + 1);
         *rf = (uint32_t)number;
     }
@@ -137,5 +137,5 @@ int view_deletion(struct view_list *v, const char *key, struct dsdn_error *error
         uint32_t row = dsdn_delete_request_find(v->s, request);
         if (row != DSDN_NO_ROW) return request_one(v, row, error);
     }
-    return dsdn_fail(error, DSDN_E_NOT_FOUND, "nobody asked to delete an object or chunk %s", key);
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "no deletion was requested for an object or chunk %s", key);
 }

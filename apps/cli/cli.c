@@ -49,22 +49,22 @@ static int unknown_option(const struct parse *p, const char *typed, size_t len)
     char name[64];
     const struct cli_command *c = p->command;
     if (access(typed, F_OK) == 0)
-        return dsdn_fail(p->error, DSDN_E_USAGE, "no option \"%.80s\"; write the file as ./%.80s", typed,
+        return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"%.80s\"; write the file as ./%.80s", typed,
                          typed);
-    if (typed[1] != '-') return dsdn_fail(p->error, DSDN_E_USAGE, "no option \"%.40s\"", typed);
+    if (typed[1] != '-') return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"%.40s\"", typed);
     snprintf(name, sizeof name, "%.*s", len < 63 ? (int)len : 63, typed + 2);
     struct dsdn_guess guess = dsdn_guess_for(name);
     for (const struct cli_option *o = p->cli->options; o->name; o++) {
         if (o->commands & c->bit)
             dsdn_guess_offer(&guess, o->name);
         else if (strcmp(o->name, name) == 0)
-            return dsdn_fail(p->error, DSDN_E_USAGE, "--%s is no option of `%s%s%s`", name, p->cli->program,
+            return dsdn_fail(p->error, DSDN_E_USAGE, "--%s is not an option of `%s%s%s`", name, p->cli->program,
                              space_before(c->name), c->name);
     }
     dsdn_guess_offer(&guess, "help");
     if (guess.name)
-        return dsdn_fail(p->error, DSDN_E_USAGE, "no option \"--%s\"; did you mean --%s?", name, guess.name);
-    return dsdn_fail(p->error, DSDN_E_USAGE, "no option \"--%s\"; `%s%s%s --help` lists them", name,
+        return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"--%s\"; did you mean --%s?", name, guess.name);
+    return dsdn_fail(p->error, DSDN_E_USAGE, "unknown option \"--%s\"; `%s%s%s --help` lists them", name,
                      p->cli->program, space_before(c->name), c->name);
 }
 
@@ -100,24 +100,24 @@ static int option_set(const struct parse *p, const struct cli_option *o, const c
     struct cli_list *list = (struct cli_list *)(void *)field;
     uint64_t number;
     if (o->kind != CLI_FLAG && !*value)
-        return dsdn_fail(p->error, DSDN_E_USAGE, "%s wants %s, not nothing", by, o->argument);
+        return dsdn_fail(p->error, DSDN_E_USAGE, "%s expects %s, not an empty value", by, o->argument);
     switch (o->kind) {
     case CLI_FLAG:
         if (!value)
             *(bool *)field = true;
         else if (!read_truth(value, (bool *)field))
-            return dsdn_fail(p->error, DSDN_E_USAGE, "%s wants true or false, not \"%.40s\"", by, value);
+            return dsdn_fail(p->error, DSDN_E_USAGE, "%s expects true or false, not \"%.40s\"", by, value);
         return DSDN_OK;
     case CLI_TEXT: memcpy(field, &value, sizeof value); return DSDN_OK;
     case CLI_LIST:
         if (list->cnt == CLI_LIST_MAX)
-            return dsdn_fail(p->error, DSDN_E_USAGE, "%s is there more than %u times", by, CLI_LIST_MAX);
+            return dsdn_fail(p->error, DSDN_E_USAGE, "%s is given more than %u times", by, CLI_LIST_MAX);
         list->items[list->cnt++] = value;
         return DSDN_OK;
     case CLI_NUMBER:
     case CLI_SMALL:
         if (!cli_number(value, &number) || number < o->least || number > o->most)
-            return dsdn_fail(p->error, DSDN_E_USAGE, "%s wants a number from %llu to %llu, not \"%.40s\"", by,
+            return dsdn_fail(p->error, DSDN_E_USAGE, "%s expects a number from %llu to %llu, not \"%.40s\"", by,
                              (unsigned long long)o->least, (unsigned long long)o->most, value);
         if (o->kind == CLI_SMALL)
             *(uint32_t *)(void *)field = (uint32_t)number;
@@ -128,7 +128,7 @@ static int option_set(const struct parse *p, const struct cli_option *o, const c
     }
     return o->read(p->options, value)
                ? DSDN_OK
-               : dsdn_fail(p->error, DSDN_E_USAGE, "%s cannot be \"%.200s\": it wants %s, %s", by, value,
+               : dsdn_fail(p->error, DSDN_E_USAGE, "%s cannot be \"%.200s\": expected %s, %s", by, value,
                            o->argument, o->doc);
 }
 
@@ -157,7 +157,7 @@ static int option_take(struct parse *p, int argc, char **argv, int *i)
     if (o->kind == CLI_FLAG && value) return dsdn_fail(p->error, DSDN_E_USAGE, "%s takes no value", by);
     if (o->kind != CLI_FLAG && !value) {
         if (*i + 1 >= argc)
-            return dsdn_fail(p->error, DSDN_E_USAGE, "%s needs a value: it wants %s behind it", by,
+            return dsdn_fail(p->error, DSDN_E_USAGE, "%s needs a value: %s", by,
                              o->argument);
         value = argv[++*i];
     }
@@ -224,8 +224,8 @@ const char *cli_suggest(const struct cli *cli, const char *typed)
 static int unknown_command(const struct cli *cli, const char *typed, struct dsdn_error *error)
 {
     const char *meant = cli_suggest(cli, typed);
-    if (meant) return dsdn_fail(error, DSDN_E_USAGE, "no command \"%.80s\"; did you mean %s?", typed, meant);
-    return dsdn_fail(error, DSDN_E_USAGE, "no command \"%.80s\"; `%s --help` lists them", typed,
+    if (meant) return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%.80s\"; did you mean %s?", typed, meant);
+    return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%.80s\"; `%s --help` lists them", typed,
                      cli->program);
 }
 
@@ -246,7 +246,7 @@ static int take_all(struct parse *p, int argc, char **argv)
     for (int i = 0; i < argc && !rc; i++) {
         const char *typed = argv[i];
         if (strnlen(typed, CLI_ARGUMENT_MAX) == CLI_ARGUMENT_MAX)
-            return dsdn_fail(p->error, DSDN_E_USAGE, "an argument of more than %u bytes", CLI_ARGUMENT_MAX);
+            return dsdn_fail(p->error, DSDN_E_USAGE, "an argument is longer than %u bytes", CLI_ARGUMENT_MAX);
         if (ended || typed[0] != '-' || !typed[1]) {
             if (p->arguments->cnt == CLI_ARGUMENTS_MAX ||
                 (!p->helped && p->arguments->cnt == p->command->most))
@@ -360,7 +360,7 @@ int cli_run(const struct cli *cli, int argc, char **argv, void *options, struct 
     if (strcmp(first, "help") == 0 && argc <= 3) return answer_help(cli, second, error);
     if (strcmp(first, "completion") == 0 && argc == 3) {
         if (cli_complete(cli, second, stdout)) return DSDN_OK;
-        return dsdn_fail(error, DSDN_E_USAGE, "completion is there for bash, zsh and fish, not for \"%.40s\"",
+        return dsdn_fail(error, DSDN_E_USAGE, "completion is available for bash, zsh and fish, not for \"%.40s\"",
                          second);
     }
     if (argc < 2 && (*cli->commands[0].name || cli->commands[0].least)) {
@@ -429,7 +429,7 @@ static void print_options(const struct cli *cli, uint64_t commands, FILE *out)
         fprintf(out, "  %-27s %s", left, o->doc);
         fprintf(out, o->variable ? " [%s]\n" : "\n", o->variable);
     }
-    fprintf(out, "  %-27s %s\n", "-h, --help", "show how the command is used");
+    fprintf(out, "  %-27s %s\n", "-h, --help", "show this help");
 }
 
 void cli_help(const struct cli *cli, const struct cli_command *command, FILE *out)
@@ -449,9 +449,9 @@ void cli_overview(const struct cli *cli, FILE *out)
     if (!*first->name) {
         fputs("\noptions:\n", out);
         print_options(cli, first->bit, out);
-        fprintf(out, "  %-27s %s\n", "-V, --version", "name and version");
+        fprintf(out, "  %-27s %s\n", "-V, --version", "show the version");
     }
-    if (first[1].name) fprintf(out, "\n`%s help COMMAND` says more.\n", cli->program);
+    if (first[1].name) fprintf(out, "\nRun `%s help COMMAND` for details.\n", cli->program);
     if (cli->after) print_lines(out, cli->after, "", "");
 }
 

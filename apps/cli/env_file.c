@@ -87,7 +87,7 @@ int env_file_load(const char *path, struct env_file **out, struct dsdn_error *er
     free(text);
     if (!copy) {
         free(file);
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an environment file");
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an environment file");
     }
     unsigned number = 1;
     for (char *line = copy, *end; line; line = end, number++) {

@@ -44,7 +44,7 @@ static bool explain_code(const char *name)
     for (size_t c = 0; catalogues[c].catalogue; c++)
         for (const struct dsdn_code_name *code = catalogues[c].catalogue->codes; code->name; code++) {
             if (strcasecmp(code->name, name) != 0) continue;
-            printf("%s: code %u of outcome PRECONDITION, network kind %s\n  %s\n", code->name, code->code,
+            printf("%s: code %u of outcome PRECONDITION, catalogue %s\n  %s\n", code->name, code->code,
                    catalogues[c].catalogue->name, code->doc);
             any = true;
         }
@@ -58,7 +58,7 @@ static bool explain_event(const char *name)
         int index = dsdn_event_named(catalogues[c].catalogue->events, name);
         if (index < 0) continue;
         const struct dsdn_event_desc *d = &catalogues[c].catalogue->events->events[index];
-        printf("%s: event 0x%04X, version %u, family %s, network kind %s\n  %s\n  author: %s\n", d->name,
+        printf("%s: event 0x%04X, version %u, family %s, catalogue %s\n  %s\n  author: %s\n", d->name,
                d->type, d->version, d->family, catalogues[c].catalogue->name, d->doc, d->author_doc);
         for (const struct dsdn_field *f = d->fields(); f->name; f++)
             printf("  %-20s %-9s %s\n", f->name, dsdn_kinds[f->kind].name, f->doc);
@@ -112,8 +112,8 @@ int command_explain(void *self, const struct cli_arguments *arguments, struct ds
             known && (kinds[i] == explain_outcome || kinds[i] == explain_code) && strcasecmp(name, "OK") != 0;
         any |= known;
     }
-    if (any && refusal) puts("  Why one event came to it: dsdn-replay why LOG --event BATCH.BUNDLE.EVENT");
+    if (any && refusal) puts("  To see why an event had this outcome: dsdn-replay why LOG --event BATCH.BUNDLE.EVENT");
     if (any) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE,
-                     "nothing is called \"%.80s\"; `dsdn-replay explain` lists errors and codes", typed);
+                     "unknown name \"%.80s\"; `dsdn-replay explain` lists errors and codes", typed);
 }

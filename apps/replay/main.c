@@ -116,8 +116,8 @@ static const struct cli cli = {
     .program = "dsdn-replay",
     .version = DSDN_VERSION,
     .about = "dsdn-replay replays, verifies and inspects DSDN logs.",
-    .after = "Exit: 0 success, 1 usage, 2 unavailable or I/O, 3 well-formed but false, 4 damaged bytes, 5 "
-             "interrupted,\n6 incomplete.",
+    .after = "Exit status: 0 success, 1 usage error, 2 unavailable or I/O error, 3 verification failed, 4 damaged data,\n"
+             "5 interrupted, 6 incomplete.",
     .commands = replay_commands,
     .options = replay_options,
     .scopes = scopes,
@@ -129,7 +129,7 @@ static int not_found(const struct options *o, const char *typed, struct dsdn_err
 {
     const char *meant = cli_suggest(&cli, typed);
     if (!meant || o->audit.arguments.items[0] != typed) return DSDN_E_NOT_FOUND;
-    return dsdn_fail(error, DSDN_E_USAGE, "no source and no command \"%.80s\"; did you mean %s?", typed,
+    return dsdn_fail(error, DSDN_E_USAGE, "\"%.80s\" is neither a source nor a command; did you mean %s?", typed,
                      meant);
 }
 

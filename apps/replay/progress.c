@@ -101,7 +101,7 @@ int progress_connect(struct options *options, struct dsdn_error *error)
     const char *when = options->progress ? options->progress : "auto";
     bool always = strcmp(when, "always") == 0, automatic = strcmp(when, "auto") == 0;
     if (!always && !automatic && strcmp(when, "never") != 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "--progress wants auto, always or never, not \"%.40s\"", when);
+        return dsdn_fail(error, DSDN_E_USAGE, "--progress expects auto, always or never, not \"%.40s\"", when);
     options->audit.force_progress = always;
     if (always || (automatic && isatty(STDERR_FILENO) && !dumb_terminal())) options->audit.progress = on_progress;
     return DSDN_OK;

@@ -94,11 +94,11 @@ static void options_are_read(void **state)
     refused("some-tool --hepl", "did you mean --help");
     refused("some-tool serv", "did you mean serve");
     refused("some-tool serve --prot 1", "did you mean --port");
-    refused("some-tool list a --port 1", "is no option of `some-tool list`");
+    refused("some-tool list a --port 1", "is not an option of `some-tool list`");
     refused("some-tool serve --port 0", "from 1 to 65535");
     refused("some-tool serve --port", "wants PORT behind it");
     refused("some-tool serve --quick=1", "takes no value");
-    refused("some-tool serve --level middle", "it wants LEVEL, how much");
+    refused("some-tool serve --level middle", "expected LEVEL, how much");
     refused("some-tool list", "too few");
     refused("some-tool list a b c", "too many");
 }
@@ -122,7 +122,7 @@ static void first_source_counts(void **state)
     assert_int_equal(read_line("some-tool serve --port 9"), 0);
     assert_int_equal(read_as.port, 9);
     setenv("TEST_PORT", "many", 1);
-    refused("some-tool serve", "TEST_PORT wants a number");
+    refused("some-tool serve", "TEST_PORT expects a number");
     assert_int_equal(read_line("some-tool list a"), 0); /* not its option */
     unsetenv("TEST_PORT");
 

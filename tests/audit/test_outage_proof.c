@@ -214,7 +214,7 @@ static void verdicts(void **state)
             "\"from_height\":101,\"to_height\":%d,",
             rows[i].first_seq, rows[i].last_seq, rows[i].quorum + rows[i].emergency, rows[i].quorum,
             rows[i].emergency, rows[i].pending, START + node_cnt);
-        if (rows[i].pending) assert_non_null(strstr(error.message, "the primary has no place for"));
+        if (rows[i].pending) assert_non_null(strstr(error.message, "Celestia lacks"));
         if (rc == INCOMPLETE && !rows[i].quorum)
             assert_non_null(strstr(error.message, "there was no outage"));
         if (rc != DSDN_E_EQUIVOCATION) says(text), says(rc ? "\"ok\":false" : "\"ok\":true");

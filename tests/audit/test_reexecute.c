@@ -368,11 +368,11 @@ static void what_cannot_be_run_is_counted(void **unused)
     json_t *results = audit(3, "--verify log --reexecute --objects . --json -j 1");
     assert_int_equal(number(results, "not_run"), 1);
     assert_true(says(json_array_get(json_object_get(results, "missing"), 0), "why",
-                     "only other nodes can confirm what a Linux program comes to"));
+                     "only redundant executors can confirm the result of a Linux program"));
     json_decref(results);
-    static const char *const files[][2] = {{"a module", "no file of --objects is its module"},
-                                           {"an input", "no file of --objects is its input"},
-                                           {"a store", "no file of --objects is its store"}};
+    static const char *const files[][2] = {{"a module", "its module is not in --objects"},
+                                           {"an input", "its input is not in --objects"},
+                                           {"a store", "its store is not in --objects"}};
     for (size_t i = 0; i < 3; i++) {
         struct path there = sub(&folder, files[i][0]), away = sub(&folder, "log/away");
         assert_int_equal(rename(there.text, away.text), 0);

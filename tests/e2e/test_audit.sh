@@ -95,10 +95,10 @@ refused() {
 # ---- why an event was refused: the fact in the way, and the event that made it, without which it is applied
 place=$(refused CONFLICT ObjectDeclared)
 run 0 why log.dsdn --event "$place" --format story
-says 'in the way, by'
+says 'blocked by'
 says '  ObjectDeclared by '
 says '    owner '
-verdict 'refused with CONFLICT: without event [0-9.]+ it is applied'
+verdict 'rejected with CONFLICT: without event [0-9.]+ it is applied'
 maker=$(sed -n 's/^verdict: .*without event \([0-9.]*\) .*/\1/p' out)
 run 0 why log.dsdn --event "$place"
 says "\"since\":\"$maker\""
@@ -107,13 +107,13 @@ run 0 whatif log.dsdn --without "$maker"
 says "$place ObjectDeclared: OK, not CONFLICT"
 place=$("$replay" inspect log.dsdn --where 'code == STATUS_TRANSITION' | sed -n '2s/ .*//p')
 run 0 why log.dsdn --event "$place" --format story
-verdict 'refused with PRECONDITION:STATUS_TRANSITION: status of the node is Active since event'
+verdict 'rejected with PRECONDITION:STATUS_TRANSITION: status of the node is Active since event'
 place=$("$replay" inspect log.dsdn --where 'code == CHUNK_UNKNOWN' | sed -n '2s/ .*//p')
 run 0 why log.dsdn --event "$place" --format story
 says 'not there: chunk '
 place=$(refused DUPLICATE ObjectDeclared)
 run 0 why log.dsdn --event "$place" --format story
-verdict 'refused with DUPLICATE: bundle [0-9.]+ of the same author has nonce'
+verdict 'rejected with DUPLICATE: transaction [0-9.]+ of the same author already used nonce'
 run 0 why log.dsdn --event 0.0.0 --format story
 verdict applied:
 run 2 why log.dsdn --event 0.0.999
@@ -157,7 +157,7 @@ flip copy.dsdn $(($(stat -c %s copy.dsdn) * 2 / 5))
 run 4 bisect log.dsdn copy.dsdn
 says 'file copy.dsdn, ' err
 run 3 bisect log.dsdn head.dsdn
-verdict 'equal up to batch 59, where one ends'
+verdict 'equal up to batch 59, where one log ends'
 run 0 bisect log.dsdn head.dsdn --to seq:30
 run 0 generate --seed 11 --events 3010 --events-per-batch 50 -o fork.dsdn
 run 3 diff log.dsdn fork.dsdn
@@ -187,10 +187,10 @@ listing=$!
 "$replay" --verify growing --follow >report 2>told </dev/null &
 verifying=$!
 until_says '"seq":"59",' events
-until_says 'batch 59: 3000 events so far, nothing wrong' told
+until_says 'batch 59: 3000 events so far, no problems' told
 "$bin/log_grow" log.dsdn growing || fail "the log does not grow"
 until_says '"seq":"119","bundle"' events
-until_says 'batch 119: 6000 events so far, nothing wrong' told
+until_says 'batch 119: 6000 events so far, no problems' told
 kill -INT $listing $verifying
 wait $listing || fail "inspect --follow ends with $?"
 wait $verifying || fail "--follow ends with $?"

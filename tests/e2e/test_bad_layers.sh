@@ -134,9 +134,9 @@ for how in false "cut 3000" away rude; do
     is a "$how"
     ends 0 dsdn-replay --verify "${spoiled%% *}" --genesis genesis.json --json
     [ "$(number batches out)" -gt 20 ] || fail "$(number batches out) batches from a quorum with a member that is $how"
-    says "${line[a]} is left out: " err
+    says "skipping ${line[a]}: " err
 done
-says "is left out: ?]0;rude?" err # its words do nothing to a terminal
+says ": ?]0;rude?" err # its words do nothing to a terminal
 is a good
 
 # ---- the quorum goes: the emergency store alone is left, and may be as bad

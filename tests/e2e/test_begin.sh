@@ -83,12 +83,12 @@ node --keep $((head - 10))
 run 6 --verify $source
 says "height 3: pruned, the first one that the node still has is 11" err
 says "requested header (3) is below Tail (11)" err
-says "an archival node has it, or begin behind a state that is not older: --trusted-state ROOT:FILE" err
+says "use an archival node, or start from a recent state with --trusted-state ROOT:FILE" err
 # shellcheck disable=SC2086
 run 6 --verify $source --state fresh # what it leaves is in nobody's way
 # shellcheck disable=SC2086
 run 6 record $source -o no.dsdn
-says "an archival node has it" err
+says "use an archival node" err
 grep -q -- --trusted-state err && fail "record offers what it does not take"
 
 begins() { # BATCH HEIGHT ROOT FILE
@@ -109,7 +109,7 @@ says "on trust:     the state behind batch 7, root $root7" out
 says "root:         $root" out
 # shellcheck disable=SC2086
 run 6 --verify $source --state fresh --require canonical
-says "the log begins behind a state that is taken on trust" err
+says "the log starts from a trusted state" err
 # shellcheck disable=SC2086
 run 0 --verify $source --state fresh --from seq:10 --json
 says "\"trusted_root\":\"$root7\"" out
@@ -143,8 +143,8 @@ refuses() { # STATUS TEXT ROOT:FILE
 }
 run 1 --verify begin.dsdn --trusted-state "$root7:7.ckp"
 says "--from checkpoint:FILE" err
-refuses 1 "--trusted-state wants ROOT:FILE" 7.ckp
-refuses 1 "--trusted-state wants ROOT:FILE" "${root7%?}:7.ckp"
+refuses 1 "--trusted-state expects ROOT:FILE" 7.ckp
+refuses 1 "--trusted-state expects ROOT:FILE" "${root7%?}:7.ckp"
 refuses 2 "gone.ckp" "$root7:gone.ckp"
 refuses 3 "ROOT: the checkpoint's state root is $root7, expected was $root1" "$root1:7.ckp"
 refuses 3 "ROOT: the state root behind the archive's last batch is $archive_root" "$root1:begin.dsdn"
@@ -258,19 +258,19 @@ v1=$("$bin/dsdn" key v1) v2=$("$bin/dsdn" key v2) v3=$("$bin/dsdn" key v3)
 # shellcheck disable=SC2086
 run 0 --verify $source --trusted-state 0.ckp --trusted-validators "$v1,$v2" --trusted-header "$young" --json
 says "\"holds_from\":{\"seq\":1,\"height\":174,\"trusted_root\":\"$root0\",\"validators\":2,\"agree\":2}" out
-says "2 of 2 validators vouch for the state behind batch 0" out
+says "2 of 2 validators confirmed the state after batch 0" out
 # shellcheck disable=SC2086
 run 6 --verify $source --trusted-state 0.ckp --trusted-validators "$v1,$v2,$v3" --trusted-header "$young"
-says "2 of 3 validators vouch for the state behind batch 0, more than two thirds have to" err
+says "2 of 3 validators confirmed the state after batch 0; more than two thirds are required" err
 # shellcheck disable=SC2086
 run 1 --verify $source --trusted-state 0.ckp --trusted-validators "$v1,$v2"
-says "--trusted-validators wants --trusted-header HEIGHT:HASH" err
+says "--trusted-validators requires --trusted-header HEIGHT:HASH" err
 # shellcheck disable=SC2086
 run 1 --verify $source --trusted-state 0.ckp --trusted-validators "$v1,$v1" --trusted-header "$young"
 says "twice" err
 # shellcheck disable=SC2086
 run 1 --verify $source --trusted-validators "$v1"
-says "--trusted-validators vouch for --trusted-state FILE" err
+says "--trusted-validators requires --trusted-state FILE" err
 # shellcheck disable=SC2086
 run 0 --verify $source --trusted-state "$root0:0.ckp"
 old=$(header "$(call devnet.Info '[]' | sed 's/.*"tail":\([0-9]*\).*/\1/')")

@@ -41,7 +41,7 @@ says canonical
 root=$(sed -n 's/^root: *//p' out)
 call header.SyncState '[]' >synced
 timeout "$patience" "${doctor[@]}" --token-file token.read --state state >out 2>err
-says "height $(($(number height synced) + 1)) is not there yet: the directory is up to date"
+says "height $(($(number height synced) + 1)) does not exist yet: the directory is up to date"
 ends 0 "$bin/dsdn-replay" record "celestia:$url" --genesis genesis.json --token-file token.read -o log.dsdn
 ends 0 "$bin/dsdn-replay" --verify log.dsdn --genesis genesis.json --expect-root "$root"
 says canonical

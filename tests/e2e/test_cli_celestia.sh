@@ -65,7 +65,7 @@ for i in 1 2 3 4 5 6; do
     call devnet.Produce '[2]' >/dev/null
     # Somebody follows the log from its second day on.
     [ $i != 2 ] || { "$replay" --verify "$da" --genesis genesis.json --token-file token.read --state following --follow \
-        >followed 2>told </dev/null & pid=$!; until_says "nothing wrong" told; }
+        >followed 2>told </dev/null & pid=$!; until_says "no problems" told; }
 done
 call devnet.Produce '[84]' >/dev/null
 head=$(call devnet.Info '[]' | sed 's/.*"head":\([0-9]*\).*/\1/')
@@ -75,7 +75,7 @@ source="$da --genesis genesis.json --token-file token.read"
 run 1 --verify "$da"
 says "--genesis FILE" err
 run 1 --verify "${da%2}3" --genesis genesis.json
-says "the genesis binds its log to namespace $ns" err
+says "the genesis specifies namespace $ns" err
 run 1 --verify "${da%2}" --genesis genesis.json
 run 1 --verify "celestia:ftp://x" --genesis genesis.json
 run 1 --verify "$da&x=1" --genesis genesis.json
@@ -96,7 +96,7 @@ for chain in celestia mocha-4; do
     run 1 doctor "celestia:$url?namespace=$zero" --genesis public.json
     says "reserved" err
     run 3 doctor "$da" --genesis public.json --token-file token.read
-    says "and the genesis names $chain" out
+    says "but the genesis specifies $chain" out
 done
 "$replay" generate --seed 1 --events 50 -o plain.dsdn >/dev/null 2>&1
 run 2 --verify celestia:http://127.0.0.1:1 --genesis genesis.json --timeout 1
@@ -119,23 +119,23 @@ run 0 $source
 says "assurance:    canonical" out
 says "root:         $root" out
 says "heights $start..$head complete" out
-says "verdict:      valid: batches 0 to $((batches - 1)) are the log of the network" out
+says "verdict:      valid: batches 0 to $((batches - 1)) are the network's canonical log" out
 # shellcheck disable=SC2086
 run 0 report $source --json
 says "\"as_of\":{\"height\":$head," out
-until_says "batch $((batches - 1)): 15000 events so far, nothing wrong" told
+until_says "batch $((batches - 1)): 15000 events so far, no problems" told
 kill -INT $pid
 wait $pid || fail "--follow ends with $?: $(tail -c 600 told)"
 pid=
 says "root:         $root" followed
-says "verdict:      valid: batches 0 to $((batches - 1)) are the log of the network" followed
+says "verdict:      valid: batches 0 to $((batches - 1)) are the network's canonical log" followed
 [ "$(wc -l <told)" -gt 1 ] || fail "the log was not seen growing: $(cat told)"
 # ---- doctor ----
 # healthy ARGUMENTS...: doctor finds nothing, except on a slow machine, where the head has become old by now.
 healthy() {
     # shellcheck disable=SC2086
     timeout "$patience" "$replay" doctor $source "$@" >out 2>err </dev/null && return
-    grep -q 'old: the node stands still' out && [ "$(grep -ow warning out | wc -l)" = 1 ] || fail "doctor $*: $(cat out err)"
+    grep -q 'old: the node is stalled' out && [ "$(grep -ow warning out | wc -l)" = 1 ] || fail "doctor $*: $(cat out err)"
     return 1
 }
 healthy && says "verdict:      ready: " out
@@ -254,7 +254,7 @@ run 0 --verify $source --state killed --expect-root "$root"
 # shellcheck disable=SC2086
 run 0 record $source -o log.dsdn
 says "heights $start to $head proved" err
-empty=$(sed -n 's/.*(\([0-9]*\) a height without blobs).*/\1/p' err)
+empty=$(sed -n 's/.*(\([0-9]*\) per empty height).*/\1/p' err)
 [ -n "$empty" ] && [ "$empty" -lt 1500 ] || fail "an empty height takes $empty bytes"
 # shellcheck disable=SC2086
 run 2 record $source -o log.dsdn
@@ -410,7 +410,7 @@ says '"findings":[{"code":"DIRECT"' out
 says "\"root\":\"$root\"" out
 # shellcheck disable=SC2086
 run 0 record $source -o censored.dsdn
-says "recorded as it is: DIRECT" err
+says "recorded despite this problem: DIRECT" err
 # The next batch of an honest authority takes the bundle; the evidence stays.
 "$bin/dsdn-coordinator" sample --genesis genesis.json --seed 14 --events 40 --per-bundle 20 -o all || fail "sample"
 publish data all || fail "publish after a refused batch: $(head -c 400 err)"
@@ -440,7 +440,7 @@ run 3 --verify $source
 says "EQUIVOCATION: one key signed two headers for one sequence (seen at height" err
 # shellcheck disable=SC2086
 run 0 record $source -o twice.dsdn
-says "recorded as it is: EQUIVOCATION" err
+says "recorded despite this problem: EQUIVOCATION" err
 
 # ---- the archive, with the node gone ----
 kill "$devnet" && wait "$devnet" 2>/dev/null
@@ -487,7 +487,7 @@ for byte in 100 300 999999; do # header, and the middle of what follows
 done
 "$bin/archive_cut" log.dsdn altered.dsdn 0 0 4 || fail "archive_cut"
 run 3 --verify altered.dsdn --genesis genesis.json
-says "CHAIN: the batch is not the one that the primary makes canonical" err
+says "CHAIN: the batch differs from the canonical batch on Celestia" err
 says "batch 4" err
 "$bin/archive_cut" log.dsdn none.dsdn 0 999999 || fail "archive_cut"
 run 0 --verify none.dsdn --genesis genesis.json --json

@@ -30,7 +30,7 @@ refuses 1 'did you mean serve' "$bin/dsdn-coordinator" serv
 # What a released version took without using it is still taken.
 ends 0 "$bin/dsdn-coordinator" estimate --poll 100 --quiet
 ends 0 "$bin/dsdn-devnet" --seed ours --version
-refuses 1 'is no option of `dsdn-coordinator health`' "$bin/dsdn-coordinator" health --poll 100
+refuses 1 'is not an option of `dsdn-coordinator health`' "$bin/dsdn-coordinator" health --poll 100
 refuses 2 'at http://127.0.0.1:1:' "$bin/dsdn-coordinator" --coordinator-url http://127.0.0.1:1 health
 
 # ---- errors

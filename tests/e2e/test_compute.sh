@@ -63,12 +63,12 @@ dsdn-replay exec run words.wasm --input text >out || fail "exec run"
 grep -q "^returned 0 after [0-9]* steps, with 18 bytes of output$" out || fail "exec run: $(cat out)"
 steps=$(sed -n 's/.* after \([0-9]*\) steps.*/\1/p' out)
 for step in 0 1 $((steps / 2)) $((steps - 1)) "$steps"; do
-    dsdn-replay exec step words.wasm "$step" --input text >out 2>err && grep -q "^judge *finds the same$" out || fail "exec step $step: $(cat out err)"
+    dsdn-replay exec step words.wasm "$step" --input text >out 2>err && grep -q "^judge *agrees$" out || fail "exec step $step: $(cat out err)"
 done
 echo "one two thre" >other
 dsdn-replay exec diff words.wasm --input text >out || fail "a run differs from itself: $(cat out)"
 dsdn-replay exec diff words.wasm --input text --input other >out 2>err
-[ $? = 3 ] && grep -q "differ first in" err || fail "exec diff: $(cat out err)"
+[ $? = 3 ] && grep -q "first differ in" err || fail "exec diff: $(cat out err)"
 [ "$(cut -d: -f2- out | sort -u | wc -l)" = 2 ] || fail "exec diff does not show what differs: $(cat out)"
 echo 100000000 >many
 dsdn-replay exec diff primes.wasm --input many >out 2>err &

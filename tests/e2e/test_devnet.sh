@@ -47,7 +47,7 @@ call() {
 }
 
 # ---- options
-refuses 1 'no option "--nothing"' "$devnet" --nothing
+refuses 1 'unknown option "--nothing"' "$devnet" --nothing
 refuses 1 'option --blocks cannot be "often"' "$devnet" --blocks often
 refuses 1 'option --seed needs a value' "$devnet" --seed
 refuses 1 'option --fault cannot be' "$devnet" --fault kind=unheard

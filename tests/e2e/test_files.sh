@@ -55,9 +55,9 @@ grep -q "'" out && fail "an apostrophe where no text begins like a formula: $(gr
 
 # ---- a file gets what its name promises, or a reason
 run 1 query named --table node -o nodes.xlsx
-says 'spreadsheets open .csv' err
+says 'use .csv for a spreadsheet' err
 run 2 query named --table node -o nowhere/nodes.csv
-says 'there is no such folder for the output (file nowhere)' err
+says 'the output directory does not exist (file nowhere)' err
 run 2 export named -o nowhere/log.dsdn
 says '(file nowhere)' err
 
@@ -141,7 +141,7 @@ python3 -c 'import json; json.load(open("nodes.json")); json.loads(open("nodes.n
 head -c 15 nodes.db | grep -q '^SQLite format 3' || fail "nodes.db is no database"
 run 1 query named --table node --format sqlite -o /dev/null
 run 2 query named --table node -o folder --force
-says "the output is a folder" err
+says "the output is a directory" err
 ln -s nodes.txt link
 run 0 query named --table zone -o link --force
 [ -L link ] && grep -q Paulo nodes.txt || fail "a link is replaced, not what it points at"
@@ -172,7 +172,7 @@ cmp kept.csv nodes.csv || fail "what a run left is in the way"
 # ---- a span without batches is no list of none
 for span in "--to time:0" "--to time:1767225" "--from seq:99999"; do
     run 6 inspect log.dsdn $span
-    says "the span holds no batches" err
+    says "the range contains no batches" err
 done
 
 # ---- what others wrote does nothing on a terminal

@@ -107,7 +107,7 @@ mv out registration
 # ---- mistakes are found at the start, and named ----
 refuses 2 "cannot write --state runs/today" dsdn-replay --verify log.dsdn --state runs/today/
 refuses 2 "--state log.dsdn is not a directory" dsdn-replay --verify log.dsdn --state log.dsdn
-refuses 2 "no such folder" dsdn-replay report nowhere.dsdn -o runs/report.html
+refuses 2 "directory does not exist" dsdn-replay report nowhere.dsdn -o runs/report.html
 refuses 2 "write celestia:http://127.0.0.1:$port" dsdn-replay --verify "http://127.0.0.1:$port"
 refuses 2 "celestia:URL" dsdn-replay --verify mainnet
 sed 's/Transfer/Tranfer/' event.json >bad.json
@@ -124,7 +124,7 @@ if command -v chromium >/dev/null; then
     TMPDIR=$work/browser timeout "$patience" chromium --headless --no-sandbox --disable-gpu --disable-background-networking \
         --user-data-dir=browser --dump-dom "file://$work/report.html" >shown 2>err
     grep -q '<span>[^<]*Not proven at the level [^<]*authorised[^<]*left out' shown || fail "the report does not state its limits: $(tail -3 err)"
-    says '>Nothing wrong was found in what was checked.<' shown
+    says '>No problems were found in what was checked.<' shown
 fi
 
 # ---- a user who may only read a log directory ----

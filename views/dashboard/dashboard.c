@@ -172,14 +172,14 @@ static void ask(struct dashboard *d, struct dsdn_request *r, enum question_kind 
 {
     struct question *q = d->waiting < WAITING_MAX ? calloc(1, sizeof *q) : NULL;
     if (!q) {
-        dsdn_answer_error(r, 503, "BUSY", "too many questions wait for an answer");
+        dsdn_answer_error(r, 503, "BUSY", "too many requests are waiting");
         return;
     }
     *q = (struct question){.kind = kind, .error = DSDN_ERROR_INIT, .asker = r};
     dsdn_text_init(&q->text, ANSWER_MAX, 0);
     if (!read_question(r, q)) {
         free(q);
-        dsdn_answer_error(r, 400, "USAGE", "at is a sequence, key 64 hex digits, where an expression");
+        dsdn_answer_error(r, 400, "USAGE", "at must be a batch number, key 64 hex digits, and where an expression");
         return;
     }
     r->state = q;
@@ -228,20 +228,20 @@ void dashboard_answer(struct dashboard *d, struct dsdn_request *r)
 {
     const char *part = r->route->params[0].name ? r->values[0].text : "";
     if (!honest_host(dsdn_request_header(r, "Host")))
-        dsdn_answer_error(r, 403, "HOST", "ask for this page by an address, or by localhost");
+        dsdn_answer_error(r, 403, "HOST", "open this page by IP address or as localhost");
     else if (!*part)
         answer_file(r, "text/html; charset=utf-8", dashboard_html);
     else if (strcmp(part, "live") == 0)
         dsdn_feed_join(&d->feed, r);
     else if (!answer_part(d, r, part))
-        dsdn_answer_error(r, 404, "NOT_FOUND", "the dashboard has no such part");
+        dsdn_answer_error(r, 404, "NOT_FOUND", "the dashboard has no such resource");
 }
 
 int dashboard_open(const struct dashboard_options *options, struct dashboard **dashboard,
                    struct dsdn_error *error)
 {
     struct dashboard *d = *dashboard = calloc(1, sizeof *d);
-    if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the dashboard");
+    if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the dashboard");
     int rc = dsdn_buffer_add(&d->network, options->network.bytes, options->network.len, error);
     if (rc) {
         *dashboard = NULL;

@@ -30,7 +30,7 @@ const struct refused *history_refused(const struct history *h, size_t number)
 int history_new(struct history **history, struct dsdn_engine *e, struct dsdn_error *error)
 {
     struct history *h = *history = calloc(1, sizeof *h);
-    if (!h) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the history of a log");
+    if (!h) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the history of a log");
     h->bytes_max = HISTORY_BYTES;
     h->first = dsdn_head(dsdn_engine_state(e))->sequence;
     h->first_event = dsdn_head(dsdn_engine_state(e))->event_count;

@@ -210,7 +210,7 @@ static int put_leases(struct dsdn_text *t, const struct history *h, const struct
     struct total sum = {0}, behind = {0}, over = {0};
     uint64_t used = 0, time_ms = history_points(h)[number].time_ms;
     const struct span *span;
-    if (!all) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to look at %u leases", rows);
+    if (!all) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory while listing %u leases", rows);
     for (uint32_t at = 0; (span = spans_next(leases, number, &at));) {
         struct owner *o = &all[cnt++];
         *o = owner_at((const void *)span, time_ms);
@@ -283,7 +283,7 @@ int answer_money(struct reader *r, struct question *q, struct dsdn_error *error)
     const struct point *p = history_find(h, q->at, &number);
     uint32_t batch = history_batch_of(h, p->sequence);
     struct earner *nodes = calloc((size_t)rows + 1, sizeof *nodes);
-    if (!nodes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to look at %u nodes", rows);
+    if (!nodes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory while listing %u nodes", rows);
     for (uint32_t i = 0; i < h->money.receipt_cnt; i++) {
         const struct money_receipt *one = money_receipt(&h->money, i);
         if (one->at[MONEY_OPEN] > batch) break; /* they come in the order in which they were made */

@@ -59,7 +59,7 @@ static int find_short(const struct history *h, const struct dsdn_state *s, uint3
     *out = (struct shortage){.files = malloc(((size_t)rows + 1) * sizeof *out->files)};
     if (!place || !out->files) {
         free(place);
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to look at %u files", rows);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory while listing %u files", rows);
     }
     for (uint32_t at = 0; (span = spans_next(&h->lacks, number, &at));) {
         const struct lack *l = (const void *)span;

@@ -69,7 +69,7 @@ int answer_receipts(struct reader *r, struct question *q, struct dsdn_error *err
     uint32_t number;
     uint32_t batch = history_batch_of(r->history, history_find(r->history, q->at, &number)->sequence);
     if (!q->has_key)
-        return dsdn_fail(error, DSDN_E_USAGE, "key is the id of a node, of who pays, or of a receipt");
+        return dsdn_fail(error, DSDN_E_USAGE, "key must be the id of a node, a payer or a receipt");
     bills_find(&bills, r, q->key, batch);
     dsdn_text_open(&q->text, '{');
     dsdn_text_key(&q->text, "receipts");

@@ -121,7 +121,7 @@ static void answer(struct reader *r, struct question *q)
         if (r->trouble.code)
             q->error = r->trouble;
         else
-            dsdn_fail(&q->error, DSDN_E_AGAIN, "no batch of the log was read yet");
+            dsdn_fail(&q->error, DSDN_E_AGAIN, "no batch of the log has been read yet");
         rc = q->error.code;
     }
     if (!rc) rc = answers[q->kind](r, q, &q->error);

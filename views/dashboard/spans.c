@@ -20,7 +20,7 @@ static int grow(struct dsdn_pages *p, size_t need, size_t first, struct dsdn_err
     if (need <= p->len) return DSDN_OK;
     size_t want = p->len + p->len / 2;
     if (want < first) want = first;
-    return dsdn_pages_grow(p, want < need ? need : want, "what was so in a log", error);
+    return dsdn_pages_grow(p, want < need ? need : want, "the history of a log", error);
 }
 
 const struct span *spans_now(const struct spans *s, uint32_t subject)

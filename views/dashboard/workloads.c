@@ -129,7 +129,7 @@ static int take_jobs(struct scene *c, struct dsdn_error *error)
     const struct computing *all = &c->history->computing;
     const struct span *span;
     bool *nodes = calloc((size_t)c->node_cnt + 1, sizeof *nodes);
-    if (!nodes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to look at %u nodes", c->node_cnt);
+    if (!nodes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory while listing %u nodes", c->node_cnt);
     for (uint32_t i = 0; i < c->node_cnt; i++) nodes[i] = wanted_node(dsdn_node_at(c->state, i), c->find);
     for (uint32_t at = 0; (span = spans_next(&all->stages, c->number, &at));)
         take_job(c, (const void *)span, nodes);
@@ -353,7 +353,7 @@ int answer_computing(struct reader *r, struct question *q, struct dsdn_error *er
     int rc =
         c.jobs && c.workers && c.disputes
             ? DSDN_OK
-            : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to look at %u workloads", h->computing.work_cnt);
+            : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory while listing %u workloads", h->computing.work_cnt);
     if (!rc) take_costs(&c);
     if (!rc) rc = take_jobs(&c, error);
     if (!rc) {
