@@ -462,7 +462,7 @@ void reexecution_json(const struct reexecution *r, struct dsdn_text *t)
 
 void reexecution_lines(const struct reexecution *r, struct dsdn_text *t)
 {
-    dsdn_text_format(t, "%-13s %zu: %" PRIu64 " reproduced, %" PRIu64 " wrong, %" PRIu64 " not run\n",
+    dsdn_text_format(t, "%-13s %zu: %" PRIu64 " reproduced, %" PRIu64 " false, %" PRIu64 " not run\n",
                      "results:", r->cnt, count(r, GOOD), count(r, WRONG), count(r, NOT_RUN));
     each(r, WRONG, t, line_result);
     each(r, NOT_RUN, t, line_result);

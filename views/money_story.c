@@ -129,7 +129,7 @@ static const struct {
     [NOT_PAID] = {"refused", "%s tokens would not be paid now", "%s token tidak akan dibayar sekarang"},
     [PARTIAL] = {"partial", "more is pending than is shown here; for the full list, run: dsdn rewards",
                  "yang masih dalam proses lebih banyak daripada yang dijumlahkan di sini; seluruhnya: dsdn rewards"},
-    [LEASE] = {"lease", "%s tokens were paid in, of which %s are unused",
+    [LEASE] = {"lease", "%s tokens are paid in, and %s of them are unused",
                "%s token sudah dibayar, dan %s di antaranya belum terpakai"},
     [KEPT] = {"kept", "nodes are paid for %s bytes, counting every replica and at least 256 KiB per chunk: %s tokens "
                       "a day",

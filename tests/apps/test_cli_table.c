@@ -96,7 +96,7 @@ static void options_are_read(void **state)
     refused("some-tool serve --prot 1", "did you mean --port");
     refused("some-tool list a --port 1", "is not an option of `some-tool list`");
     refused("some-tool serve --port 0", "from 1 to 65535");
-    refused("some-tool serve --port", "wants PORT behind it");
+    refused("some-tool serve --port", "needs a value: PORT");
     refused("some-tool serve --quick=1", "takes no value");
     refused("some-tool serve --level middle", "expected LEVEL, how much");
     refused("some-tool list", "too few");

@@ -25,7 +25,14 @@ run 0 generate --seed 11 --events 6000 --events-per-batch 50 -o log.dsdn
 
 # ---- a report in a file says by itself what it comes to
 run 0 --verify log.dsdn
-verdict 'valid: batches 0 to 119 are whole, and signed'
+verdict 'valid: batches 0 to 119 are intact and signed'
+# The report is short, names what was not proven, and leaves the details to -v.
+says 'not proven:   that the batches are on Celestia'
+[ "$(grep -cE '[0-9a-f]{64}' out)" = 2 ] && [ "$(wc -L <out)" -le 120 ] || fail "the report is not short: $(cat out)"
+rejected=$(awk '$1 == "rejected:" { print $2 }' out)
+run 0 --verify log.dsdn -v
+for label in system: transcript: 'event ids:' root:; do says "$label"; done
+[ "$(awk '/^ +[A-Z_:]+ [0-9]+$/ { sum += $2 } END { print sum }' out)" = "$rejected" ] || fail "-v does not list $rejected rejected events: $(cat out)"
 run 0 log.dsdn
 verdict 'replayed: .*signatures were not checked'
 run 0 log.dsdn --hashes
@@ -98,8 +105,8 @@ run 0 why log.dsdn --event "$place" --format story
 says 'blocked by'
 says '  ObjectDeclared by '
 says '    owner '
-verdict 'rejected with CONFLICT: without event [0-9.]+ it is applied'
-maker=$(sed -n 's/^verdict: .*without event \([0-9.]*\) .*/\1/p' out)
+verdict 'rejected with CONFLICT: it would have been applied without event [0-9.]+'
+maker=$(sed -n 's/^verdict: .*without event \([0-9.]*\)$/\1/p' out)
 run 0 why log.dsdn --event "$place"
 says "\"since\":\"$maker\""
 says '"made_by":{"seq":'
@@ -110,7 +117,7 @@ run 0 why log.dsdn --event "$place" --format story
 verdict 'rejected with PRECONDITION:STATUS_TRANSITION: status of the node is Active since event'
 place=$("$replay" inspect log.dsdn --where 'code == CHUNK_UNKNOWN' | sed -n '2s/ .*//p')
 run 0 why log.dsdn --event "$place" --format story
-says 'not there: chunk '
+says 'missing: chunk '
 place=$(refused DUPLICATE ObjectDeclared)
 run 0 why log.dsdn --event "$place" --format story
 verdict 'rejected with DUPLICATE: transaction [0-9.]+ of the same author already used nonce'

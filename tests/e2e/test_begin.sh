@@ -105,7 +105,7 @@ begins 10 16 "$archive_root" begin.dsdn
 # shellcheck disable=SC2086
 run 0 --verify $source --trusted-state "$root7:7.ckp" --state fresh
 says "holds from:   batch 8 on, height 13" out
-says "on trust:     the state behind batch 7, root $root7" out
+says "on trust:     the state after batch 7, root $root7" out
 says "root:         $root" out
 # shellcheck disable=SC2086
 run 6 --verify $source --state fresh --require canonical

@@ -253,7 +253,7 @@ run 0 --verify $source --state killed --expect-root "$root"
 # ---- recorded ----
 # shellcheck disable=SC2086
 run 0 record $source -o log.dsdn
-says "heights $start to $head proved" err
+says "heights $start to $head proven" err
 empty=$(sed -n 's/.*(\([0-9]*\) per empty height).*/\1/p' err)
 [ -n "$empty" ] && [ "$empty" -lt 1500 ] || fail "an empty height takes $empty bytes"
 # shellcheck disable=SC2086

@@ -123,7 +123,7 @@ if command -v chromium >/dev/null; then
     mkdir browser
     TMPDIR=$work/browser timeout "$patience" chromium --headless --no-sandbox --disable-gpu --disable-background-networking \
         --user-data-dir=browser --dump-dom "file://$work/report.html" >shown 2>err
-    grep -q '<span>[^<]*Not proven at the level [^<]*authorised[^<]*left out' shown || fail "the report does not state its limits: $(tail -3 err)"
+    grep -q '<span>[^<]*Not proven at assurance level [^<]*authorised[^<]*left out' shown || fail "the report does not state its limits: $(tail -3 err)"
     says '>No problems were found in what was checked.<' shown
 fi
 

@@ -42,7 +42,7 @@ dsdn rent withdraw 1 >out 2>err && fail "rent is taken back that nobody paid: $(
 
 # ---- a node is killed with money under way
 dsdn upload film -q >stored 2>err || fail "upload: $(cat err)"
-dsdn rent | grep -q "^rent .* $tokens tokens were paid" || fail "rent: $(dsdn rent)"
+dsdn rent | grep -q "^rent .* $tokens tokens are paid" || fail "rent: $(dsdn rent)"
 paid() { [ "$(dsdn rewards -q | grep -c 'last paid')" -ge 3 ]; }
 for n in 1 2 3; do "$run" kill $n; done
 for n in 1 2 3; do "$run" again $n; done
