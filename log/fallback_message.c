@@ -12,9 +12,9 @@ static void put_head(uint8_t *head, uint8_t kind)
 static int check_head(const uint8_t *frame, size_t len, size_t least, uint8_t kinds, struct dsdn_error *error)
 {
     if (len < least || memcmp(frame, "DSDW", 4) != 0)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "this is no frame of a witness");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "not a frame of the validator protocol");
     if (frame[4] != VERSION || !frame[5] || frame[5] >= kinds || dsdn_load16(frame + 6))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a frame of another version, or of an unknown kind");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the frame has an unsupported version or an unknown kind");
     return DSDN_OK;
 }
 
@@ -58,7 +58,7 @@ int dsdn_answered_decode(const uint8_t *frame, size_t len, struct dsdn_answered 
                                 .body = {frame + DSDN_WITNESS_ANSWER_LEN, len - DSDN_WITNESS_ANSWER_LEN}};
     memcpy(a->witness, frame + 8, 32);
     if (a->answer == DSDN_ANSWER_SIGNED && a->body.len != 64)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a signature has 64 bytes, not %zu", a->body.len);
+        return dsdn_fail(error, DSDN_E_MALFORMED, "a signature must be 64 bytes, not %zu", a->body.len);
     return DSDN_OK;
 }
 

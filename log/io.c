@@ -140,7 +140,7 @@ int dsdn_io_size(const struct dsdn_io *io, int fd, uint64_t *size, const char *p
     int64_t len;
     do len = io->size(io->self, fd);
     while (len < 0 && errno == EINTR);
-    if (len < 0) return refused(error, errno, "ask for the length of the file", path, DSDN_NO_OFFSET);
+    if (len < 0) return refused(error, errno, "get the size of the file", path, DSDN_NO_OFFSET);
     *size = (uint64_t)len;
     return DSDN_OK;
 }
@@ -151,7 +151,7 @@ int dsdn_io_truncate(const struct dsdn_io *io, int fd, uint64_t len, const char 
     int rc;
     do rc = io->ftruncate(io->self, fd, len);
     while (rc < 0 && errno == EINTR);
-    return rc >= 0 ? DSDN_OK : refused(error, errno, "cut the file", path, len);
+    return rc >= 0 ? DSDN_OK : refused(error, errno, "truncate the file", path, len);
 }
 
 int dsdn_io_sync(const struct dsdn_io *io, int fd, const char *path, struct dsdn_error *error)
@@ -202,7 +202,7 @@ int dsdn_io_lock(const struct dsdn_io *io, int fd, const char *path, struct dsdn
     while (rc < 0 && errno == EINTR);
     if (rc >= 0) return DSDN_OK;
     if (errno == EWOULDBLOCK)
-        return dsdn_fail_at(error, DSDN_E_LOCKED, path, DSDN_NO_OFFSET, "another process is writing here");
+        return dsdn_fail_at(error, DSDN_E_LOCKED, path, DSDN_NO_OFFSET, "another process is writing to this location");
     return refused(error, errno, "lock the file", path, DSDN_NO_OFFSET);
 }
 
@@ -236,7 +236,7 @@ int dsdn_io_write_at(const struct dsdn_io *io, int fd, const void *bytes, size_t
             if (errno == EINTR) continue;
             return refused(error, errno, "write", path, offset);
         }
-        if (put == 0) return refused(error, EIO, "write (nothing was taken)", path, offset);
+        if (put == 0) return refused(error, EIO, "write (no bytes were accepted)", path, offset);
         p += put;
         len -= (size_t)put;
         offset += (uint64_t)put;
@@ -310,7 +310,7 @@ static int read_on(const struct dsdn_io *io, int fd, const char *path, size_t ma
         if (got < 0) return refused(error, errno, "read", path, *len);
         if (got == 0) return DSDN_OK;
         *len += (size_t)got;
-        if (*len > max) return dsdn_fail_at(error, DSDN_E_TOO_LARGE, path, DSDN_NO_OFFSET, "at most %zu bytes are read", max);
+        if (*len > max) return dsdn_fail_at(error, DSDN_E_TOO_LARGE, path, DSDN_NO_OFFSET, "the file exceeds the limit of %zu bytes", max);
     }
 }
 
@@ -326,7 +326,7 @@ int dsdn_io_read_file(const struct dsdn_io *io, const char *path, size_t max, ui
     uint8_t *bytes = NULL;
     rc = dsdn_io_size(io, fd, &size, path, error);
     if (!rc && size > max)
-        rc = dsdn_fail_at(error, DSDN_E_TOO_LARGE, path, DSDN_NO_OFFSET, "%llu bytes, at most %zu are read",
+        rc = dsdn_fail_at(error, DSDN_E_TOO_LARGE, path, DSDN_NO_OFFSET, "the file is %llu bytes; the limit is %zu",
                           (unsigned long long)size, max);
     size_t got = (size_t)size;
     if (!rc && !size)

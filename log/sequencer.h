@@ -35,18 +35,18 @@
 
 /* What became of a blob.  name, text */
 #define DSDN_VERDICT_LIST(X)                                                                                 \
-    X(ACCEPTED, "a batch whose predecessor is applied, or news about one")                                   \
-    X(HELD, "early: kept until its predecessor is applied")                                                  \
-    X(DUPLICATE, "known, and this copy tells nothing new")                                                   \
-    X(STALE, "its sequence is settled")                                                                      \
+    X(ACCEPTED, "a batch whose predecessor is applied, or an update about one")                              \
+    X(HELD, "early: buffered until its predecessor is applied")                                              \
+    X(DUPLICATE, "already known; this copy adds nothing")                                                    \
+    X(STALE, "its sequence number is already final")                                                         \
     X(GARBAGE, "not a batch: wrong magic, length or header")                                                 \
     X(WRONG_GENESIS, "a batch of another network")                                                           \
     X(OUT_OF_WINDOW, "too far ahead of the tip; will be read again")                                         \
-    X(UNKNOWN_PUBLISHER, "its publisher has no right that is known yet")                                     \
+    X(UNKNOWN_PUBLISHER, "its publisher is not a known sequencer yet")                                       \
     X(BAD_SIGNATURE, "the batch signature or its certificate does not verify")                               \
-    X(BODY_MISMATCH, "the body is not the one the header names")                                             \
-    X(INVALID, "the state refused it; its sequence stays open for a sibling")                                \
-    X(DROPPED, "no room to keep it; will be read again")
+    X(BODY_MISMATCH, "the body does not match the header")                                                   \
+    X(INVALID, "invalid; a competing batch can still use its sequence number")                               \
+    X(DROPPED, "the buffer is full; will be read again")
 
 enum dsdn_verdict {
 #define X(name, text) DSDN_BLOB_##name,

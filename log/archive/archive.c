@@ -56,7 +56,7 @@ int dsdn_archive_header_encode(const struct dsdn_archive_options *options, struc
     const struct dsdn_view *genesis = &options->genesis;
     if (genesis->len == 0) return dsdn_fail(error, DSDN_E_USAGE, "an archive needs the genesis bytes");
     if (genesis->len > DSDN_ARCHIVE_GENESIS_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "genesis of %zu bytes; an archive holds at most %u",
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the genesis is %zu bytes; the limit for an archive is %u",
                          genesis->len, DSDN_ARCHIVE_GENESIS_MAX);
     if (options->first == DSDN_NO_SEQUENCE)
         return dsdn_fail(error, DSDN_E_USAGE, "no batch has that sequence");
@@ -88,11 +88,11 @@ int dsdn_archive_header_decode(const uint8_t *h, struct dsdn_archive_info *info,
         rc = dsdn_fail(error, DSDN_E_FORMAT,
                        "not a DSDN archive (it does not begin with " DSDN_ARCHIVE_MAGIC ")");
     else if (offset = H_VERSION, dsdn_load32(h + H_VERSION) != DSDN_ARCHIVE_VERSION)
-        rc = dsdn_fail(error, DSDN_E_FORMAT, "archive version %" PRIu32 "; this program reads version %u",
+        rc = dsdn_fail(error, DSDN_E_FORMAT, "unsupported archive version %" PRIu32 "; this program reads version %u",
                        dsdn_load32(h + H_VERSION), DSDN_ARCHIVE_VERSION);
     else if (offset = H_GENESIS_LEN, *genesis_len == 0 || *genesis_len > DSDN_ARCHIVE_GENESIS_MAX)
         rc = dsdn_fail(error, *genesis_len ? DSDN_E_TOO_LARGE : DSDN_E_MALFORMED,
-                       "genesis length %" PRIu32 "; it is 1 to %u", *genesis_len, DSDN_ARCHIVE_GENESIS_MAX);
+                       "invalid genesis length %" PRIu32 "; it must be 1 to %u", *genesis_len, DSDN_ARCHIVE_GENESIS_MAX);
     if (rc) return dsdn_error_at(error, path, offset), rc;
     *info = (struct dsdn_archive_info){.first = dsdn_load64(h + H_FIRST)};
     memcpy(info->genesis, h + H_GENESIS, 32);
@@ -114,14 +114,14 @@ int dsdn_archive_header_check(const struct dsdn_buffer *header, const struct dsd
     else if (offset = H_ZERO, dsdn_load32(h + H_ZERO) != 0)
         rc = dsdn_fail(error, DSDN_E_MALFORMED, "reserved bytes of the archive header are not zero");
     else if (offset = H_FIRST, info->first == DSDN_NO_SEQUENCE)
-        rc = dsdn_fail(error, DSDN_E_MALFORMED, "the first sequence is %" PRIu64 ", which no batch has",
+        rc = dsdn_fail(error, DSDN_E_MALFORMED, "invalid first sequence number %" PRIu64 "",
                        info->first);
     else if (offset = H_PREV, info->first == 0 && !dsdn_equal32(info->prev, info->genesis))
         rc = dsdn_fail(error, DSDN_E_CHAIN, "the predecessor of batch 0 is not the genesis hash");
     else if (offset = H_GENESIS, dsdn_tagged("dsdn/genesis/1", genesis, genesis_len, hash),
              !dsdn_equal32(hash, info->genesis))
         rc = dsdn_fail(error, DSDN_E_WRONG_GENESIS,
-                       "the genesis bytes do not have the genesis hash of the header");
+                       "the genesis does not match the genesis hash in the header");
     if (rc) dsdn_error_at(error, path, offset);
     return rc;
 }
@@ -160,11 +160,11 @@ int dsdn_archive_section_decode(const uint8_t *p, struct dsdn_archive_section *s
     bool table = s->kind == DSDN_ARCHIVE_TABLE, frame = s->kind == DSDN_ARCHIVE_FRAME;
     int rc = DSDN_OK;
     if (s->kind == 0 || s->kind > DSDN_ARCHIVE_TABLE)
-        rc = dsdn_fail(error, DSDN_E_MALFORMED, "there is no section kind %u", s->kind);
+        rc = dsdn_fail(error, DSDN_E_MALFORMED, "unknown section kind %u", s->kind);
     else if (dsdn_load16(p + S_ZERO) != 0)
         rc = dsdn_fail(error, DSDN_E_MALFORMED, "reserved bytes of a section header are not zero");
     else if (s->coding != (table ? DSDN_ARCHIVE_RAW : DSDN_ARCHIVE_ZSTD))
-        rc = dsdn_fail(error, DSDN_E_MALFORMED, "a section of kind %u does not have coding %u", s->kind,
+        rc = dsdn_fail(error, DSDN_E_MALFORMED, "a section of kind %u cannot use encoding %u", s->kind,
                        s->coding);
     else if (!table && (s->content_len > DSDN_ARCHIVE_CONTENT_MAX || s->stored_len > DSDN_ARCHIVE_STORED_MAX))
         rc = dsdn_fail(error, DSDN_E_TOO_LARGE,
@@ -182,10 +182,10 @@ int dsdn_archive_section_decode(const uint8_t *p, struct dsdn_archive_section *s
             dsdn_fail(error, DSDN_E_MALFORMED, "%" PRIu32 " batches cannot fill a frame of %" PRIu32 " bytes",
                       s->count, s->content_len);
     else if (frame && (s->key == DSDN_NO_SEQUENCE || s->count > DSDN_NO_SEQUENCE - s->key))
-        rc = dsdn_fail(error, DSDN_E_MALFORMED, "sequences of a frame run past the last number");
+        rc = dsdn_fail(error, DSDN_E_MALFORMED, "the sequence numbers of a frame overflow");
     else if (!frame && (s->follow || (!table && (s->count != 1 || s->events))))
         rc =
-            dsdn_fail(error, DSDN_E_MALFORMED, "a section of kind %u carries the counts of a frame", s->kind);
+            dsdn_fail(error, DSDN_E_MALFORMED, "a section of kind %u has counts that only a frame may have", s->kind);
     if (rc) dsdn_error_at(error, path, offset);
     return rc;
 }
@@ -205,7 +205,7 @@ int dsdn_archive_section_check(const uint8_t *p, const struct dsdn_archive_secti
 static const char *zstd_refusal(const uint8_t *p, size_t len, uint32_t content_len)
 {
     if (len < 6 || dsdn_load32(p) != ZSTD_MAGICNUMBER) return "it is not a zstd frame";
-    if (p[4] & 3) return "it asks for a dictionary";
+    if (p[4] & 3) return "it requires a dictionary";
     if (!(p[4] & 0x20)) { /* no single segment: a window descriptor follows */
         uint64_t base = 1ull << (10 + (p[5] >> 3));
         if (base + (base >> 3) * (p[5] & 7) > DSDN_ARCHIVE_WINDOW_MAX) return "its window is above 8 MiB";
@@ -234,7 +234,7 @@ int dsdn_archive_section_content(void *dctx, const uint8_t *p, const struct dsdn
     }
     if (why)
         return dsdn_fail_at(error, DSDN_E_MALFORMED, path, offset + DSDN_ARCHIVE_SECTION_LEN,
-                            "the zstd frame of a section is refused: %s", why);
+                            "invalid zstd frame in a section: %s", why);
     content->len = s->content_len;
     return DSDN_OK;
 }

@@ -59,7 +59,7 @@ static int section_read(struct archive *a, uint64_t offset, uint32_t stored_len,
     if (rc) return rc;
     if (section->stored_len != stored_len)
         return dsdn_fail_at(error, DSDN_E_MALFORMED, a->path, offset,
-                            "a section of %" PRIu32 " stored bytes where %" PRIu32 " are due",
+                            "a section has %" PRIu32 " stored bytes; expected %" PRIu32 "",
                             section->stored_len, stored_len);
     return dsdn_archive_section_check(a->stored.bytes, section, a->path, offset, error);
 }
@@ -115,8 +115,7 @@ static int frame_load(struct archive *a, uint64_t frame, struct dsdn_error *erro
     }
     if (!good)
         return dsdn_fail_at(error, DSDN_E_MALFORMED, a->path, e.offset,
-                            "the seek table promises a frame of %" PRIu32 " batches from %" PRIu64
-                            ", and it is not here",
+                            "the seek table lists a frame of %" PRIu32 " batches from %" PRIu64 ", but it is not at this offset",
                             e.count, e.first);
     a->frame = frame;
     a->at_sequence = e.first;
@@ -217,7 +216,7 @@ static int table_check(const struct archive *a, const struct dsdn_archive_footer
             why = "its offset is not between its neighbours";
         else if (e.stored_len > DSDN_ARCHIVE_STORED_MAX ||
                  DSDN_ARCHIVE_SECTION_LEN + (uint64_t)e.stored_len > f->table_offset - e.offset)
-            why = "it ends behind the sections";
+            why = "it extends past the last section";
         else if (e.first != sequence)
             why = "it does not begin where its predecessor ends";
         else if (e.count == 0 || e.count > DSDN_NO_SEQUENCE - sequence)
@@ -248,8 +247,7 @@ static int open_finished(struct archive *a, uint64_t size, struct dsdn_error *er
     if (!at || memcmp(bytes, DSDN_ARCHIVE_FOOTER_MAGIC, 8) != 0)
         return dsdn_fail_at(
             error, DSDN_E_TRUNCATED, a->path, size,
-            "the archive does not end in a footer: it is unfinished or was cut. The command that wrote "
-            "it goes on when it is given again");
+            "the archive has no footer: it is unfinished or truncated. Run the command that wrote it again to resume");
     struct dsdn_archive_footer f;
     rc = dsdn_archive_footer_decode(bytes, &f, a->path, at, error);
     if (rc) return rc;
@@ -257,8 +255,8 @@ static int open_finished(struct archive *a, uint64_t size, struct dsdn_error *er
     if (f.frames > DSDN_ARCHIVE_FRAMES_MAX || f.table_offset < a->header.len || f.table_offset > at ||
         at - f.table_offset != DSDN_ARCHIVE_SECTION_LEN + f.frames * DSDN_ARCHIVE_ENTRY_LEN)
         return dsdn_fail_at(error, DSDN_E_MALFORMED, a->path, at,
-                            "the footer places a seek table of %" PRIu64 " frames at byte %" PRIu64
-                            ", which is not right before it",
+                            "the footer places a seek table of %" PRIu64 " frames at byte %" PRIu64 ", which is not "
+                            "directly before the footer",
                             f.frames, f.table_offset);
     struct dsdn_archive_section s;
     size_t len = (size_t)f.frames * DSDN_ARCHIVE_ENTRY_LEN;
@@ -314,7 +312,7 @@ static int open_recovered(struct archive *a, struct dsdn_archive_walk *w, uint64
     a->info = w->info;
     a->info.dropped = size - a->info.len;
     a->source.unverified =
-        "the archive is unfinished or damaged: only what stands before its first bad section is read";
+        "the archive is unfinished or damaged; only the part before its first bad section is read";
     return DSDN_OK;
 }
 
@@ -407,7 +405,7 @@ static int blob_head(struct archive *a, uint64_t at, struct dsdn_archive_section
     if (s->kind < DSDN_ARCHIVE_CERTIFICATE || s->kind > DSDN_ARCHIVE_BLOB_LAST ||
         DSDN_ARCHIVE_SECTION_LEN + (uint64_t)s->stored_len > a->end - at)
         return dsdn_fail_at(error, DSDN_E_MALFORMED, a->path, at,
-                            "a section of kind %u is not where the seek table has it", s->kind);
+                            "a section of kind %u is not at the offset given in the seek table", s->kind);
     return DSDN_OK;
 }
 
@@ -415,7 +413,7 @@ int dsdn_archive_group_end(struct dsdn_source *source, uint64_t offset, uint64_t
                            struct dsdn_error *error)
 {
     if (source->ops != &archive_ops)
-        return dsdn_fail(error, DSDN_E_USAGE, "only an archive file has its blobs at hand");
+        return dsdn_fail(error, DSDN_E_USAGE, "blobs can be read only from an archive file, not from a stream");
     struct archive *a = (struct archive *)source;
     uint8_t head[DSDN_ARCHIVE_SECTION_LEN];
     struct dsdn_archive_section s;
@@ -437,7 +435,7 @@ int dsdn_archive_blob_next(struct dsdn_source *source, uint64_t *cursor, unsigne
                            struct dsdn_error *error)
 {
     if (source->ops != &archive_ops)
-        return dsdn_fail(error, DSDN_E_USAGE, "only an archive file has its blobs at hand");
+        return dsdn_fail(error, DSDN_E_USAGE, "blobs can be read only from an archive file, not from a stream");
     struct archive *a = (struct archive *)source;
     uint64_t at = *cursor ? *cursor : a->header.len;
     while (at < a->end) {

@@ -171,7 +171,7 @@ static int stream_seek(struct dsdn_source *source, uint64_t sequence, struct dsd
     if (!rc && s->next == sequence) return DSDN_OK;
     dsdn_fail(error, DSDN_E_NOT_FOUND,
               rc ? "the archive stream ended before that batch, at %" PRIu64
-                 : "a stream does not go back; it stands at batch %" PRIu64,
+                 : "cannot seek backwards in a stream; it is at batch %" PRIu64,
               s->next);
     if (error) error->sequence = sequence;
     return dsdn_error_at(error, s->name, DSDN_NO_OFFSET), DSDN_E_NOT_FOUND;

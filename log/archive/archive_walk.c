@@ -66,7 +66,7 @@ static int walk_footer(struct dsdn_archive_walk *w, struct dsdn_error *error)
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
         if (memcmp(bytes + fields[i].from, expected + fields[i].from, fields[i].len) != 0)
             return dsdn_fail_at(error, DSDN_E_CHAIN, w->path, at + fields[i].from,
-                                "the footer's %s is not that of the sections", fields[i].name);
+                                "the footer's %s does not match the sections", fields[i].name);
     dsdn_archive_state_info(&w->state, &footer, &w->info);
     return DSDN_E_AGAIN;
 }
@@ -83,7 +83,7 @@ static int check_place(const struct dsdn_archive_walk *w, struct dsdn_error *err
                          state->follow);
     if (s->kind == DSDN_ARCHIVE_FRAME && s->key != state->first + state->batches)
         return dsdn_fail(error, DSDN_E_CHAIN,
-                         "a frame begins with batch %" PRIu64 " where %" PRIu64 " is due", s->key,
+                         "a frame starts with batch %" PRIu64 "; expected %" PRIu64 "", s->key,
                          state->first + state->batches);
     if (s->kind != DSDN_ARCHIVE_TABLE) return DSDN_OK;
     uint8_t want[32], have[32];
@@ -91,7 +91,7 @@ static int check_place(const struct dsdn_archive_walk *w, struct dsdn_error *err
     dsdn_sha256_final(&table, want);
     dsdn_sha256(w->stored.bytes + DSDN_ARCHIVE_SECTION_LEN, s->stored_len, have);
     if (!dsdn_equal32(want, have))
-        return dsdn_fail(error, DSDN_E_CHAIN, "the seek table is not that of the frames before it");
+        return dsdn_fail(error, DSDN_E_CHAIN, "the seek table does not match the frames before it");
     return DSDN_OK;
 }
 

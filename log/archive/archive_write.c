@@ -204,13 +204,13 @@ static int batch_check(const struct dsdn_archive_writer *w, const uint8_t *bytes
                        uint8_t hash[32], struct dsdn_error *error)
 {
     if (len > DSDN_ARCHIVE_BATCH_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "batch of %zu bytes; an archive takes at most %u", len,
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the batch is %zu bytes; the limit for an archive is %u", len,
                          DSDN_ARCHIVE_BATCH_MAX);
     if (len < DSDN_BATCH_FIXED_LEN)
-        return dsdn_fail(error, DSDN_E_TRUNCATED, "a batch has at least %u bytes, not %zu",
+        return dsdn_fail(error, DSDN_E_TRUNCATED, "a batch must be at least %u bytes, not %zu",
                          DSDN_BATCH_FIXED_LEN, len);
     if (w->next == DSDN_NO_SEQUENCE)
-        return dsdn_fail(error, DSDN_E_USAGE, "the sequence numbers are used up");
+        return dsdn_fail(error, DSDN_E_USAGE, "the sequence number would overflow");
     if (w->unchecked) {
         dsdn_batch_hash(bytes, hash);
         return DSDN_OK;
@@ -220,13 +220,13 @@ static int batch_check(const struct dsdn_archive_writer *w, const uint8_t *bytes
     int rc = dsdn_batch_decode(bytes, len, &batch, error);
     if (rc) return rc;
     if (!dsdn_equal32(batch.header.genesis, w->info.genesis))
-        return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the batch has another genesis hash than the archive");
+        return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the batch and the archive have different genesis hashes");
     if (batch.header.sequence != w->next)
-        return dsdn_fail(error, DSDN_E_CHAIN, "batch %" PRIu64 " where the archive continues with %" PRIu64,
+        return dsdn_fail(error, DSDN_E_CHAIN, "got batch %" PRIu64 ", but the next batch of the archive is %" PRIu64,
                          batch.header.sequence, w->next);
     if (!dsdn_equal32(batch.header.prev, w->last))
         return dsdn_fail(error, DSDN_E_CHAIN,
-                         "the batch does not name the hash of its predecessor in the archive");
+                         "the batch's prev hash does not match the last batch in the archive");
     (void)dsdn_archive_events(bytes, len, &whole);
     if (!whole) return dsdn_fail(error, DSDN_E_MALFORMED, "the bundles of the batch do not fill its body");
     memcpy(hash, batch.hash, 32);
@@ -271,9 +271,9 @@ int dsdn_archive_append_blob(struct dsdn_archive_writer *w, enum dsdn_archive_ki
     if (rc) return rc;
     if (kind < DSDN_ARCHIVE_CERTIFICATE || kind > DSDN_ARCHIVE_DECLARATION)
         return dsdn_fail(error, DSDN_E_USAGE, "section kind %d does not hold a blob", (int)kind);
-    if (len == 0) return dsdn_fail(error, DSDN_E_USAGE, "an archive holds no empty blobs");
+    if (len == 0) return dsdn_fail(error, DSDN_E_USAGE, "an archive cannot hold an empty blob");
     if (len > DSDN_ARCHIVE_CONTENT_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "blob of %zu bytes; an archive takes at most %u", len,
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the blob is %zu bytes; the limit for an archive is %u", len,
                          DSDN_ARCHIVE_CONTENT_MAX);
     rc = dsdn_buffer_reserve(&pending->blobs, pending->blobs.len + DSDN_ARCHIVE_PENDING_LEN + len, error);
     if (rc) return fail(w, rc, error);

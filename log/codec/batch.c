@@ -35,11 +35,11 @@ void dsdn_header_encode(const struct dsdn_header *header, uint8_t out[DSDN_HEADE
 int dsdn_header_decode(const uint8_t *bytes, size_t len, struct dsdn_header *header, struct dsdn_error *error)
 {
     if (len < DSDN_HEADER_LEN)
-        return FAIL_AT(len, DSDN_E_TRUNCATED, "a batch header has %u bytes, here are %zu", DSDN_HEADER_LEN,
+        return FAIL_AT(len, DSDN_E_TRUNCATED, "a batch header needs %u bytes; found %zu", DSDN_HEADER_LEN,
                        len);
     if (memcmp(bytes, "DSDB", 4) != 0)
         return FAIL_AT(0, DSDN_E_FORMAT, "not a batch: it does not begin with DSDB");
-    if (bytes[4] != 1) return FAIL_AT(4, DSDN_E_FORMAT, "batch format %u is not known here", bytes[4]);
+    if (bytes[4] != 1) return FAIL_AT(4, DSDN_E_FORMAT, "unknown batch format %u", bytes[4]);
     memcpy(header->genesis, bytes + 5, 32);
     header->sequence = dsdn_load64(bytes + 37);
     memcpy(header->prev, bytes + 45, 32);
@@ -84,7 +84,7 @@ int dsdn_batch_decode(const uint8_t *bytes, size_t len, struct dsdn_batch *batch
     int code = dsdn_header_decode(bytes, len, &batch->header, error);
     if (code) return code;
     size_t want = DSDN_BATCH_FIXED_LEN + (size_t)batch->header.body_len;
-    if (len < want) return FAIL_AT(len, DSDN_E_TRUNCATED, "the batch has %zu bytes, here are %zu", want, len);
+    if (len < want) return FAIL_AT(len, DSDN_E_TRUNCATED, "the batch declares %zu bytes; found %zu", want, len);
     if (len > want) return FAIL_AT(want, DSDN_E_MALFORMED, "%zu bytes follow the batch", len - want);
     batch->bytes = bytes;
     batch->len = len;
@@ -107,7 +107,7 @@ static __attribute__((cold, noinline)) int bad_bundle(const uint8_t *base, const
 {
     size_t offset = (size_t)(p - base), room = (size_t)(end - p);
     if (room < DSDN_BUNDLE_LEN)
-        return FAIL_AT(offset, DSDN_E_TRUNCATED, "a bundle has at least %u bytes, here are %zu",
+        return FAIL_AT(offset, DSDN_E_TRUNCATED, "a bundle needs at least %u bytes; found %zu",
                        DSDN_BUNDLE_LEN, room);
     if (p[0] > DSDN_BUNDLE_DIRECT)
         return FAIL_AT(offset, DSDN_E_MALFORMED, "bundle kind %u does not exist", p[0]);
@@ -118,7 +118,7 @@ static __attribute__((cold, noinline)) int bad_bundle(const uint8_t *base, const
              len = dsdn_load32(p + DSDN_BUNDLE_AT_EVENTS_LEN);
     if (len > room - DSDN_BUNDLE_LEN)
         return FAIL_AT(offset + DSDN_BUNDLE_AT_EVENTS_LEN, DSDN_E_TRUNCATED,
-                       "a bundle declares %u bytes of events, here are %zu", len, room - DSDN_BUNDLE_LEN);
+                       "a bundle declares %u bytes of events; found %zu", len, room - DSDN_BUNDLE_LEN);
     if (count == 0 || count > len / FRAME_MIN)
         return FAIL_AT(offset + DSDN_BUNDLE_AT_EVENT_COUNT, DSDN_E_MALFORMED,
                        "%u events cannot fill %u bytes", count, len);
@@ -158,7 +158,7 @@ __attribute__((cold)) int dsdn_frame_bad(const uint8_t *base, const uint8_t *p, 
     size_t offset = (size_t)(p - base), room = (size_t)(end - p);
     uint32_t len;
     if (room < FRAME_MIN)
-        return FAIL_AT(offset, DSDN_E_TRUNCATED, "an event has at least %d bytes, here are %zu", FRAME_MIN,
+        return FAIL_AT(offset, DSDN_E_TRUNCATED, "an event needs at least %d bytes; found %zu", FRAME_MIN,
                        room);
     const uint8_t *payload = dsdn_varint_get(p + 3, end, &len);
     if (!payload)
@@ -167,7 +167,7 @@ __attribute__((cold)) int dsdn_frame_bad(const uint8_t *base, const uint8_t *p, 
     if (len > DSDN_PAYLOAD_MAX)
         return FAIL_AT(offset + 3, DSDN_E_TOO_LARGE, "an event payload of %u bytes is above %u", len,
                        DSDN_PAYLOAD_MAX);
-    return FAIL_AT(offset + 3, DSDN_E_TRUNCATED, "an event declares %u bytes of payload, here are %zu", len,
+    return FAIL_AT(offset + 3, DSDN_E_TRUNCATED, "an event declares %u bytes of payload; found %zu", len,
                    (size_t)(end - payload));
 }
 
@@ -219,17 +219,17 @@ int dsdn_direct_decode(const uint8_t *bytes, size_t len, const uint8_t genesis[3
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "a direct bundle of %zu bytes is above %u", len,
                          DSDN_DIRECT_MAX);
     if (len < DIRECT_FIXED)
-        return FAIL_AT(len, DSDN_E_TRUNCATED, "a direct bundle has more than %d bytes, here are %zu",
+        return FAIL_AT(len, DSDN_E_TRUNCATED, "a direct bundle needs more than %d bytes; found %zu",
                        DIRECT_FIXED, len);
     if (memcmp(bytes, "DSDD", 4) != 0)
         return FAIL_AT(0, DSDN_E_FORMAT, "not a direct bundle: it does not begin with DSDD");
     if (!dsdn_equal32(bytes + 4, genesis))
-        return FAIL_AT(4, DSDN_E_WRONG_GENESIS, "the direct bundle names another genesis");
+        return FAIL_AT(4, DSDN_E_WRONG_GENESIS, "the direct bundle belongs to a different network");
     const uint8_t *p = bytes + DIRECT_FIXED, *end = bytes + len;
     int code = dsdn_bundle_next(bytes, &p, end, bundle, error);
     if (code) return code;
     if (bundle->kind != DSDN_BUNDLE_DIRECT)
-        return FAIL_AT(DIRECT_FIXED, DSDN_E_MALFORMED, "a direct bundle is of kind %d, this one of kind %u",
+        return FAIL_AT(DIRECT_FIXED, DSDN_E_MALFORMED, "a direct bundle must be of kind %d, not %u",
                        DSDN_BUNDLE_DIRECT, bundle->kind);
     if (p != end)
         return FAIL_AT((size_t)(p - bytes), DSDN_E_MALFORMED, "%zu bytes follow the direct bundle",
@@ -296,14 +296,14 @@ int dsdn_certificate_verify(const struct dsdn_certificate *certificate, const ui
 {
     if (certificate->member_count != n)
         return dsdn_fail(error, DSDN_E_SIGNATURE,
-                         "the certificate is about a set of %u members, set %u has %u",
+                         "the certificate is for a set of %u members, but set %u has %u",
                          certificate->member_count, certificate->set_id, n);
     uint32_t need = dsdn_quorum_needed(n, percent);
     if (need > n)
-        return dsdn_fail(error, DSDN_E_SIGNATURE, "set %u has %u members and a threshold of %u percent: no "
-                         "certificate of it counts", certificate->set_id, n, percent);
+        return dsdn_fail(error, DSDN_E_SIGNATURE, "set %u has %u members and a threshold of %u percent, so it cannot "
+                                                  "issue a valid certificate", certificate->set_id, n, percent);
     if (certificate->signer_count < need)
-        return dsdn_fail(error, DSDN_E_SIGNATURE, "the certificate has %u signers of %u, it takes %u",
+        return dsdn_fail(error, DSDN_E_SIGNATURE, "the certificate has %u signers of %u; %u are required",
                          certificate->signer_count, n, need);
     uint8_t message[32];
     dsdn_certificate_message(genesis, certificate->set_id, sequence, batch_hash, message);

@@ -45,14 +45,13 @@ static int reserve(struct dsdn_batch_builder *b, size_t len, struct dsdn_error *
 int dsdn_batch_builder_begin(struct dsdn_batch_builder *b, uint8_t kind, const uint8_t author[32],
                              uint64_t nonce, uint64_t valid_until, struct dsdn_error *error)
 {
-    if (b->open) return dsdn_fail(error, DSDN_E_USAGE, "a bundle is open already");
+    if (b->open) return dsdn_fail(error, DSDN_E_USAGE, "a bundle is already open");
     bool named = author && !dsdn_zero32(author);
     if (kind > DSDN_BUNDLE_DIRECT)
         return dsdn_fail(error, DSDN_E_USAGE, "bundle kind %u does not exist", kind);
     if (kind == DSDN_BUNDLE_AUTHORITY ? named || nonce || valid_until : !named)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "a bundle of the authority names no author, nonce or end of validity, "
-                         "every other one names an author");
+                         "a sequencer bundle must have no author, nonce or valid_until; any other bundle must have an author");
     int code = reserve(b, DSDN_BUNDLE_LEN, error);
     if (code) return code;
     uint8_t *p = b->buffer.bytes + b->buffer.len;
@@ -116,7 +115,7 @@ int dsdn_batch_builder_end(struct dsdn_batch_builder *b, const uint8_t genesis[3
 int dsdn_batch_builder_bundle(struct dsdn_batch_builder *b, const uint8_t *bytes, size_t len,
                               struct dsdn_error *error)
 {
-    if (b->open) return dsdn_fail(error, DSDN_E_USAGE, "a bundle is open already");
+    if (b->open) return dsdn_fail(error, DSDN_E_USAGE, "a bundle is already open");
     struct dsdn_bundle bundle;
     const uint8_t *p = bytes;
     int code = dsdn_bundle_next(bytes, &p, bytes + len, &bundle, error);

@@ -112,8 +112,8 @@ static bool next(struct parser *s)
     }
     if (*s->p == '=') return fail(s, s->at, "compare with == (or =~ for a glob)");
     if (*s->p == '&' || *s->p == '|') return fail(s, s->at, "write %c%c", *s->p, *s->p);
-    if ((uint8_t)*s->p >= 0x80) return fail(s, s->at, "write plain spaces, and \" or ' around a text");
-    return fail(s, s->at, "this cannot stand here");
+    if ((uint8_t)*s->p >= 0x80) return fail(s, s->at, "use plain spaces, and \" or ' around a string");
+    return fail(s, s->at, "unexpected character");
 }
 
 /* ---- values ---------------------------------------------------------------------------------- */
@@ -154,23 +154,23 @@ static const char *mismatch(const struct dsdn_field *f, enum operator op, const 
 {
     const struct dsdn_kind_info *kind = &dsdn_kinds[f->kind];
     if (v->is_null) {
-        if (!kind->optional) return "is always there: it cannot be null";
-        return op == OP_EQ || op == OP_NE ? NULL : "compares with null by == and != only";
+        if (!kind->optional) return "is not optional, so it cannot be null";
+        return op == OP_EQ || op == OP_NE ? NULL : "can be compared with null only by == and !=";
     }
     switch (kind->form) {
     case DSDN_FORM_HEX:
     case DSDN_FORM_BYTES:
         if (op != OP_EQ && op != OP_NE && op != OP_GLOB) return "has no order: use ==, != or =~";
-        if (v->quoted || !hex_text(v, op == OP_GLOB)) return "is compared with bare hex digits";
+        if (v->quoted || !hex_text(v, op == OP_GLOB)) return "must be compared with unquoted hex digits";
         if (op == OP_GLOB) return NULL;
         if (kind->form == DSDN_FORM_HEX && v->len != 2u * kind->width)
-            return kind->width == 32 ? "has 64 hex digits (=~ takes a part: ab12*)"
-                                     : "has another number of hex digits (=~ takes a part: ab12*)";
-        return v->len % 2 ? "has an even number of hex digits" : NULL;
+            return kind->width == 32 ? "needs 64 hex digits (use =~ to match a part: ab12*)"
+                                     : "has the wrong number of hex digits (use =~ to match a part: ab12*)";
+        return v->len % 2 ? "needs an even number of hex digits" : NULL;
     case DSDN_FORM_TEXT: return v->quoted ? NULL : "is text: put the value in quotes";
     default:
         if (op == OP_GLOB) return "is a number: =~ is for text and hex";
-        return !v->quoted && v->is_number ? NULL : "is compared with a decimal number";
+        return !v->quoted && v->is_number ? NULL : "must be compared with a decimal number";
     }
 }
 
@@ -193,7 +193,7 @@ static bool compile_payload(struct parser *s, struct test *t, const char *field_
                         dsdn_choice_number(f->doc, t->value.text, t->value.len, &t->numbers[e]);
             if (name)
                 why = t->op == OP_EQ || t->op == OP_NE ? NULL
-                                                       : "has names without an order: use ==, != or a number";
+                                                       : "cannot be ordered by name: use ==, != or a number";
             t->named |= name;
             if (why && !reason) reason = why;
             if (why) continue;
@@ -282,7 +282,7 @@ static bool compile_place(struct parser *s, struct test *t, const char *value_at
         if (!*end) return true;
         p = end;
     }
-    return fail(s, value_at, "place is BATCH.BUNDLE.EVENT, like 32.0.1");
+    return fail(s, value_at, "place must be BATCH.BUNDLE.EVENT, such as 32.0.1");
 }
 
 static const struct {
@@ -318,9 +318,9 @@ static bool compile_test(struct parser *s, const char *name, const char *name_at
             if (t->subject == ON_TIME && dsdn_typed_time(t->value.text, &t->value.bits)) return true;
             if (t->subject == ON_TIME && (!t->value.is_number || t->value.quoted))
                 return fail(s, value_at,
-                            "time is compared with milliseconds or a time like '2023-11-14T22:13:21Z'");
+                            "time must be compared with milliseconds or a time such as '2023-11-14T22:13:21Z'");
             if (!t->value.is_number || t->value.quoted)
-                return fail(s, value_at, "%s is compared with a decimal number", name);
+                return fail(s, value_at, "%s must be compared with a decimal number", name);
             return true;
         }
     }
@@ -360,13 +360,13 @@ static int16_t parse_test(struct parser *s)
     struct test *t = &s->filter->tests[s->filter->test_cnt];
     if (!next(s)) return -1;
     if (s->token != T_OP) {
-        fail(s, s->at, "an operator is missing behind %.64s", name);
+        fail(s, s->at, "an operator is missing after %.64s", name);
         return -1;
     }
     t->op = s->op;
     if (!next(s)) return -1;
     if (s->token != T_WORD && s->token != T_STRING) {
-        fail(s, s->at, "a value is missing behind the operator");
+        fail(s, s->at, "a value is missing after the operator");
         return -1;
     }
     t->value = (struct value){.text = s->word, .len = s->word_len, .quoted = s->token == T_STRING};
@@ -461,7 +461,7 @@ int dsdn_filter_compile(const char *text, const struct dsdn_event_table *table,
         .table = table, .filter = f, .error = error, .start = text, .p = text, .store = f->text};
     int16_t root = next(&s) ? parse_or(&s) : (int16_t)-1;
     if (root >= 0 && s.token != T_END) {
-        fail(&s, s.at, s.token == T_CLOSE ? "this ) closes nothing" : "&& or || is missing here");
+        fail(&s, s.at, s.token == T_CLOSE ? "unmatched )" : "&& or || is missing here");
         root = -1;
     }
     if (root < 0) {

@@ -68,7 +68,7 @@ static bool names_operator(const char *name, size_t len)
 const struct dsdn_parameter_desc *dsdn_parameter_rule(const void *name, size_t len)
 {
     static const struct dsdn_parameter_desc of_operator = {
-        "op:ADDRESS",          0, 0, 0, 1, "0 or 1", "1: this operator registers nodes while gate_pilot is 1",
+        "op:ADDRESS",          0, 0, 0, 1, "0 or 1", "if 1, this operator can register nodes while gate_pilot is 1",
         DSDN_PROTOCOL(1, 0, 0)};
     const struct dsdn_parameter_desc *desc = dsdn_parameter_find(name, len);
     return desc || !names_operator(name, len) ? desc : &of_operator;
@@ -114,19 +114,19 @@ static int check_primary(const struct dsdn_ev_genesis_declared *g, struct dsdn_e
     struct dsdn_view chain = g->da_chain_id;
     if (!chain.len) {
         if (!zero(ns, 29))
-            return refuse(error, "a network without a primary (empty da_chain_id) has da_namespace zero");
+            return refuse(error, "da_namespace must be zero if da_chain_id is empty");
         if (g->da_start)
-            return refuse(error, "a network without a primary (empty da_chain_id) has da_start 0");
+            return refuse(error, "da_start must be 0 if da_chain_id is empty");
         if (!dsdn_zero32(g->da_start_hash))
-            return refuse(error, "a network without a primary (empty da_chain_id) has da_start_hash zero");
+            return refuse(error, "da_start_hash must be zero if da_chain_id is empty");
         return DSDN_OK;
     }
     bool public = (starts_with(chain, "celestia") && chain.len == 8) || starts_with(chain, "mocha-") ||
                   starts_with(chain, "corto-") || starts_with(chain, "arabica-");
     if (!public) return DSDN_OK; /* mocks and local chains take any namespace */
     if (ns[0] != 0)
-        return refuse(error, "da_namespace has version %u; Celestia takes version 0 for data", ns[0]);
-    if (!zero(ns + 1, 18)) return refuse(error, "da_namespace needs 18 zero bytes behind its version byte");
+        return refuse(error, "da_namespace has version %u; Celestia requires version 0 for data", ns[0]);
+    if (!zero(ns + 1, 18)) return refuse(error, "da_namespace needs 18 zero bytes after its version byte");
     if (zero(ns + 1, 27)) return refuse(error, "da_namespace is reserved by Celestia (ids 0 to 255)");
     return DSDN_OK;
 }
@@ -146,7 +146,7 @@ static int check_committee(const struct dsdn_ev_genesis_declared *g, struct dsdn
     uint32_t n = g->committee.count, at = 0, needed = 2 * n / 3 + 1;
     uint8_t ids[255][32], shares[65536 / 8] = {0};
     struct dsdn_rec_member member;
-    if (n > 255) return refuse(error, "a committee of %u; at most 255", n);
+    if (n > 255) return refuse(error, "the committee has %u members; the limit is 255", n);
     if (!g->group_public) return refuse(error, "the committee has no group_public");
     if (dsdn_zero32(g->group_public)) return refuse(error, "group_public is zero");
     if (g->committee_threshold != needed && !(n == 3 && g->committee_threshold == 2))
@@ -154,7 +154,7 @@ static int check_committee(const struct dsdn_ev_genesis_declared *g, struct dsdn
                       g->committee_threshold, n, needed, n == 3 ? " or 2" : "");
     for (struct dsdn_list left = g->committee; next_member(&left, &member);) {
         if (!is_validator(g->validators, g->validators.count, member.validator_id))
-            return refuse(error, "committee[%u].validator_id is no validator of this genesis", at);
+            return refuse(error, "committee[%u].validator_id is not a validator of this genesis", at);
         if (member.share_index == 0) return refuse(error, "committee[%u].share_index is 0", at);
         if (shares[member.share_index / 8] >> member.share_index % 8 & 1)
             return refuse(error, "committee[%u].share_index %u occurs twice", at, member.share_index);
@@ -196,12 +196,12 @@ static int check_params(const struct dsdn_ev_genesis_declared *g, struct dsdn_er
     for (struct dsdn_list left = g->params; next_parameter(&left, &parameter);) {
         const struct dsdn_parameter_desc *desc = dsdn_parameter_rule(parameter.key.bytes, parameter.key.len);
         if (!desc || desc->since > dsdn_genesis_version(g))
-            return refuse(error, "params[%u].key names no parameter of this protocol version", at);
+            return refuse(error, "params[%u].key is not a parameter of this protocol version", at);
         if (at && !is_below(before, parameter.key))
-            return refuse(error, "params[%u] (%s) is not behind its predecessor: sort by key, each once", at,
+            return refuse(error, "params[%u] (%s) is out of order or repeated; sort the parameters by key", at,
                           desc->name);
         if (parameter.value < desc->least || parameter.value > desc->most)
-            return refuse(error, "%s is %lld; allowed are %lld to %lld %s", desc->name,
+            return refuse(error, "%s is %lld; the allowed range is %lld to %lld %s", desc->name,
                           (long long)parameter.value, (long long)desc->least, (long long)desc->most,
                           desc->unit);
         before = parameter.key;
@@ -227,7 +227,7 @@ static int check_allocated_once(const struct dsdn_ev_genesis_declared *g, struct
     for (at = 1; at < cnt && !dsdn_equal32(accounts[at - 1], accounts[at]);) at++;
     bool twice = at < cnt;
     free(accounts);
-    return twice ? refuse(error, "two allocations are for one account") : DSDN_OK;
+    return twice ? refuse(error, "an account has two allocations") : DSDN_OK;
 }
 
 static int check_accounts(const struct dsdn_ev_genesis_declared *g, struct dsdn_error *error)
@@ -249,7 +249,7 @@ static int check_accounts(const struct dsdn_ev_genesis_declared *g, struct dsdn_
     if (rc) return rc;
     for (struct dsdn_list left = g->allocations; next_allocation(&left, &allocation);) {
         uint64_t *sum = &supply[allocation.amount.asset];
-        if (!allocation.amount.units) return refuse(error, "allocations[%u] is of 0 units", at);
+        if (!allocation.amount.units) return refuse(error, "allocations[%u] has an amount of 0", at);
         if (__builtin_add_overflow(*sum, allocation.amount.units, sum))
             return refuse(error, "asset %u overflows 64 bits at allocations[%u]", allocation.amount.asset,
                           at);
@@ -266,7 +266,7 @@ int dsdn_genesis_check(const struct dsdn_ev_genesis_declared *g, struct dsdn_err
     if (!g->chain_profile) return refuse(error, "chain_profile is 0; 1 is devnet, 2 testnet, 3 mainnet");
     uint8_t pct = g->quorum_threshold_pct;
     if (pct > 100 || (pct < 67 && (pct != 0 || g->quorum_members.count)))
-        return refuse(error, "quorum_threshold_pct is %u; allowed are 67 to 100%s", pct,
+        return refuse(error, "quorum_threshold_pct is %u; the allowed range is 67 to 100%s", pct,
                       g->quorum_members.count ? "" : ", or 0 without members");
     if (g->founder_m > g->founder_keys.count)
         return refuse(error, "founder_m is %u of %u founders", g->founder_m, g->founder_keys.count);
@@ -335,7 +335,7 @@ int dsdn_genesis_encode(struct dsdn_genesis *g, const struct dsdn_ev_genesis_dec
 int dsdn_genesis_decode(struct dsdn_genesis *g, const uint8_t *bytes, size_t len, struct dsdn_error *error)
 {
     if (len > DSDN_GENESIS_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "a genesis of %zu bytes; at most %u", len,
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the genesis is %zu bytes; the limit is %u", len,
                          DSDN_GENESIS_MAX);
     uint8_t *copy = buffer(len + 1, error); /* never malloc(0) */
     if (!copy) return DSDN_E_NO_MEMORY;
@@ -348,7 +348,7 @@ int dsdn_genesis_parse(struct dsdn_genesis *g, const void *text, size_t len, str
     uint32_t event, bytes_len;
     uint8_t version;
     if (len > DSDN_GENESIS_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "a genesis file of %zu bytes; at most %u", len,
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the genesis file is %zu bytes; the limit is %u", len,
                          DSDN_GENESIS_MAX);
     uint8_t *bytes = buffer(DSDN_GENESIS_MAX, error);
     if (!bytes) return DSDN_E_NO_MEMORY;

@@ -35,7 +35,7 @@ int dsdn_text_status(const struct dsdn_text *t, struct dsdn_error *error)
     if (!t->failed) return DSDN_OK;
     if (t->failed == DSDN_E_NO_MEMORY)
         return dsdn_fail(error, t->failed, "no memory for more than %zu bytes of text", t->len);
-    return dsdn_fail(error, t->failed, "the text is longer than its bound of %zu bytes", t->max);
+    return dsdn_fail(error, t->failed, "the text exceeds the limit of %zu bytes", t->max);
 }
 
 /* Room for len bytes and a zero byte at the end of the text, or NULL. */

@@ -205,7 +205,7 @@ static bool read_fields(struct reader *r, const struct dsdn_field *fields, uint8
         if (!f) return unknown_key(r, fields, json_object_iter_key(i), path);
         struct path here = {path, f->name, 0};
         if (f->since > version)
-            return bad(r, &here, "a field of version %u in an event of version %u", f->since, version);
+            return bad(r, &here, "this field requires event version %u, but the event has version %u", f->since, version);
     }
     for (const struct dsdn_field *f = fields; f->name; f++) {
         struct path here = {path, f->name, 0};

@@ -125,7 +125,7 @@ int dsdn_json_load(struct dsdn_json_document *document, const void *text, size_t
 {
     *document = (struct dsdn_json_document){NULL, NULL};
     if (len > DSDN_JSON_TEXT_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "JSON of %zu bytes; at most %u are read", len,
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the JSON text is %zu bytes; the limit is %u", len,
                          DSDN_JSON_TEXT_MAX);
     if (!len) return dsdn_fail(error, DSDN_E_MALFORMED, "the JSON document is empty");
     int rc = scan(text, len, error);

@@ -34,7 +34,8 @@ int dsdn_key_file_load(const char *path, struct dsdn_sign_key *key, struct dsdn_
     struct stat status;
     if (stat(path, &status) == 0 && S_ISREG(status.st_mode) && status.st_mode & 077)
         return dsdn_fail_at(error, DSDN_E_USAGE, path, DSDN_NO_OFFSET,
-                            "others can read the key; chmod 600 it (and think about who has read it)");
+                            "the key file is readable by other users; run chmod 600 on it, and replace the key if it "
+                            "may have been read");
     return dsdn_key_file_read(path, key, error);
 }
 
@@ -64,7 +65,7 @@ int dsdn_key_file_make(const char *path, struct dsdn_sign_key *key, struct dsdn_
 {
     uint8_t seed[32];
     if (getrandom(seed, sizeof seed, 0) != (ssize_t)sizeof seed)
-        return dsdn_fail_errno(error, errno, "random bytes for a key");
+        return dsdn_fail_errno(error, errno, "cannot get random bytes for a key");
     dsdn_sign_key_from_seed(key, seed);
     explicit_bzero(seed, sizeof seed);
     int rc = dsdn_key_file_write(path, key, error);

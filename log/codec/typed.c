@@ -89,7 +89,7 @@ int dsdn_typed_plain(uint8_t **typed, size_t *len, struct dsdn_error *error)
         unsigned line = 1;
         for (const uint8_t *at = text, *end; (end = memchr(at, '\n', *len - (size_t)(at - text))); at = end + 1, line++)
             if (!dsdn_utf8_valid(at, (size_t)(end - at))) break;
-        return dsdn_fail(error, DSDN_E_MALFORMED, "line %u is no UTF-8; save the text as UTF-8", line);
+        return dsdn_fail(error, DSDN_E_MALFORMED, "line %u is not valid UTF-8; save the text as UTF-8", line);
     }
     for (; from < *len; from++) {
         if (text[from] != '\r')
@@ -163,10 +163,10 @@ int dsdn_typed_hex(const char *what, const char *text, size_t len, uint8_t *out,
     dsdn_typed_value(&text, &len);
     if (len > 2 && *text == '0' && (text[1] | 32) == 'x') text += 2, len -= 2;
     if (len != 2 * bytes)
-        return dsdn_fail(error, DSDN_E_USAGE, "%s has %zu hex digits, not %zu characters", what, 2 * bytes, len);
+        return dsdn_fail(error, DSDN_E_USAGE, "%s must be %zu hex digits, not %zu characters", what, 2 * bytes, len);
     for (size_t i = 0; i < len; i++)
         if (!isxdigit((uint8_t)text[i]))
-            return dsdn_fail(error, DSDN_E_USAGE, "%s has %zu hex digits; character %zu is none", what, len, i + 1);
+            return dsdn_fail(error, DSDN_E_USAGE, "%s must be %zu hex digits; character %zu is not one", what, len, i + 1);
     dsdn_hex_decode(text, bytes, out);
     return DSDN_OK;
 }
@@ -198,12 +198,12 @@ int dsdn_typed_keep(const char **path, uint64_t max, struct dsdn_error *error)
     struct stat status;
     int from, to;
     if (!*path || stat(*path, &status) != 0 || !S_ISFIFO(status.st_mode)) return DSDN_OK;
-    if (cnt == KEPT_MAX) return dsdn_fail(error, DSDN_E_USAGE, "at most %d pipes are read", (int)KEPT_MAX);
+    if (cnt == KEPT_MAX) return dsdn_fail(error, DSDN_E_USAGE, "at most %d inputs can be pipes", (int)KEPT_MAX);
     int rc = dsdn_io_open(&dsdn_io_system, *path, O_RDONLY, 0, &from, error);
     if (rc) return rc;
     to = memfd_create("dsdn", MFD_CLOEXEC);
     if (to < 0 || fchmod(to, 0600) != 0)
-        rc = dsdn_fail_errno(error, errno, "keeping what %s gives", *path);
+        rc = dsdn_fail_errno(error, errno, "cannot buffer the input from %s", *path);
     else
         rc = copy(from, to, max, *path, error);
     close(from);

@@ -113,7 +113,7 @@ enum { CASES = DSDN_EDGE_CASES };
 int dsdn_sign_self_test(struct dsdn_error *error)
 {
     const struct dsdn_edge_case *known = dsdn_edge_cases;
-    if (sodium_init() < 0) return dsdn_fail(error, DSDN_E_SIGNATURE, "libsodium does not start");
+    if (sodium_init() < 0) return dsdn_fail(error, DSDN_E_SIGNATURE, "cannot initialize libsodium");
     struct {
         uint8_t key[32], signature[64], message[32];
     } cases[CASES + 1];
@@ -124,30 +124,29 @@ int dsdn_sign_self_test(struct dsdn_error *error)
         if (!dsdn_hex_decode(known[i].key, 32, cases[i].key) ||
             !dsdn_hex_decode(known[i].signature, 64, cases[i].signature) || len > sizeof cases[i].message ||
             !dsdn_hex_decode(known[i].message, len, cases[i].message))
-            return dsdn_fail(error, DSDN_E_SIGNATURE, "Ed25519 self-test case %zu does not read", i);
+            return dsdn_fail(error, DSDN_E_SIGNATURE, "cannot parse Ed25519 self-test case %zu", i);
         items[i] = (struct dsdn_signature){cases[i].key, cases[i].signature, cases[i].message, len};
         if (dsdn_key_valid(cases[i].key) != known[i].valid_key ||
             (crypto_sign_verify_detached(cases[i].signature, cases[i].message, len, cases[i].key) == 0) !=
                 known[i].equation)
             return dsdn_fail(error, DSDN_E_SIGNATURE,
-                             "libsodium %s judges Ed25519 edge case %zu otherwise than rule DSDN-Ed25519-v1: "
-                             "signatures checked by it could part this log from others",
+                             "libsodium %s disagrees with rule DSDN-Ed25519-v1 on Ed25519 edge case %zu; using it could "
+                             "make this node diverge from the network",
                              sodium_version_string(), i);
     }
     uint8_t key[32], seed[32];
     if (!dsdn_hex_decode(torsioned_key, 32, key) || dsdn_key_valid(key))
         return dsdn_fail(error, DSDN_E_SIGNATURE,
-                         "libsodium %s takes a key outside the prime-order subgroup (CVE-2025-69277): "
-                         "install a fixed version",
+                         "libsodium %s accepts a key outside the prime-order subgroup (CVE-2025-69277); install a fixed version",
                          sodium_version_string());
     struct dsdn_sign_key own;
     if (!dsdn_hex_decode(seed_text, 32, seed) || !dsdn_hex_decode(public_text, 32, key))
-        return dsdn_fail(error, DSDN_E_SIGNATURE, "the Ed25519 self-test key does not read");
+        return dsdn_fail(error, DSDN_E_SIGNATURE, "cannot parse the Ed25519 self-test key");
     dsdn_sign_key_from_seed(&own, seed);
     dsdn_sign(&own, key, cases[CASES].signature);
     if (!dsdn_equal32(own.public_key, key) ||
         crypto_sign_verify_detached(cases[CASES].signature, key, 32, key) != 0)
-        return dsdn_fail(error, DSDN_E_SIGNATURE, "libsodium %s does not sign as RFC 8032 says",
+        return dsdn_fail(error, DSDN_E_SIGNATURE, "libsodium %s does not produce the signatures of RFC 8032",
                          sodium_version_string());
     items[CASES] = (struct dsdn_signature){key, cases[CASES].signature, key, 32};
     dsdn_verify_many(NULL, items, CASES + 1, verdicts);
@@ -155,8 +154,8 @@ int dsdn_sign_self_test(struct dsdn_error *error)
         if (verdicts[i] != (i == CASES || (known[i].valid_key && known[i].equation)))
             return dsdn_fail(
                 error, DSDN_E_SIGNATURE,
-                "the Ed25519 code for %s judges edge case %zu otherwise than rule DSDN-Ed25519-v1: "
-                "signatures checked by it could part this log from others",
+                "the Ed25519 code for %s disagrees with rule DSDN-Ed25519-v1 on edge case %zu; using it could make this "
+                "node diverge from the network",
                 dsdn_sign_backend_name(), i);
     return DSDN_OK;
 }

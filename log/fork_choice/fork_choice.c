@@ -107,7 +107,7 @@ static int take(struct dsdn_fork_choice *f, const struct dsdn_candidate *candida
 {
     if (f->count >= f->max)
         return dsdn_fail(error, DSDN_E_TOO_LARGE,
-                         "the fork choice tree is full: %u candidates are not settled", f->count);
+                         "the fork choice tree is full: %u candidates are not final", f->count);
     if (f->free_list == DSDN_FORK_NONE) {
         int code = grow(f, error);
         if (code) return code;

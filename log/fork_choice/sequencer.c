@@ -328,7 +328,7 @@ struct dsdn_sequencer *dsdn_sequencer_new(const struct dsdn_sequencer_config *co
                                           const struct dsdn_state_view *view, struct dsdn_error *error)
 {
     if (config->sources < 1 || config->sources > DSDN_SEQUENCER_SOURCES) {
-        dsdn_fail(error, DSDN_E_USAGE, "a sequencer has 1 to %u sources, not %u", DSDN_SEQUENCER_SOURCES,
+        dsdn_fail(error, DSDN_E_USAGE, "fork choice needs 1 to %u sources, not %u", DSDN_SEQUENCER_SOURCES,
                   config->sources);
         return NULL;
     }

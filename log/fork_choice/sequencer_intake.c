@@ -33,7 +33,7 @@ static enum dsdn_verdict parse(const struct dsdn_sequencer *s, const uint8_t *by
         return DSDN_BLOB_GARBAGE;
     }
     if (!dsdn_equal32(p->header.genesis, s->config.genesis)) {
-        dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the batch names another genesis");
+        dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the batch belongs to a different network");
         return DSDN_BLOB_WRONG_GENESIS;
     }
     return DSDN_BLOB_ACCEPTED;
@@ -47,14 +47,14 @@ static enum dsdn_verdict admit(struct dsdn_sequencer *s, const struct parsed *p,
     const struct dsdn_header *h = &p->header;
     uint64_t settled = dsdn_fork_choice_next(s->fork, dsdn_fork_choice_root(s->fork));
     if (h->sequence < settled) {
-        dsdn_fail(error, DSDN_E_CHAIN, "sequence %llu is settled", (unsigned long long)h->sequence);
+        dsdn_fail(error, DSDN_E_CHAIN, "sequence %llu is already final", (unsigned long long)h->sequence);
         return DSDN_BLOB_STALE;
     }
     bool takeover = dsdn_zero32(h->publisher);
     if (takeover ? p->certified
                  : s->view->may(s->view->self, h->publisher, h->committee_epoch) != DSDN_RIGHT_UNKNOWN)
         return DSDN_BLOB_ACCEPTED;
-    dsdn_fail(error, DSDN_E_AUTHORITY, "the publisher has no right that is known here");
+    dsdn_fail(error, DSDN_E_AUTHORITY, "the publisher is not a known sequencer");
     /* With its parent applied the state's word is final. */
     if (!takeover && !dsdn_hold_parent_applied(s, h->prev, h->sequence)) dsdn_hold_stranger(s, place);
     return DSDN_BLOB_UNKNOWN_PUBLISHER;
@@ -85,7 +85,7 @@ static enum dsdn_verdict check(struct dsdn_sequencer *s, const struct parsed *p,
                                                 p->header.sequence, p->hash, carrier, error) ||
                          (takeover && *carrier != DSDN_CARRIER_QUORUM))) {
         if (takeover && *carrier == DSDN_CARRIER_EMERGENCY)
-            dsdn_fail(error, DSDN_E_AUTHORITY, "a takeover needs a quorum certificate");
+            dsdn_fail(error, DSDN_E_AUTHORITY, "a failover batch needs a quorum certificate");
         if (*wait) dsdn_hold_stranger(s, place);
         return DSDN_BLOB_BAD_SIGNATURE;
     }
@@ -196,7 +196,7 @@ static enum dsdn_verdict take(struct dsdn_sequencer *s, const struct dsdn_place 
         dsdn_hold_read_own(s, node);
     if (!known) dsdn_hold_equivocation(s, node, &p.header);
     if (!dsdn_hold_keep(s, node, p.batch, p.len, place)) {
-        dsdn_fail(error, DSDN_E_NO_MEMORY, "no room to hold the batch");
+        dsdn_fail(error, DSDN_E_NO_MEMORY, "the buffer for early batches is full");
         return DSDN_BLOB_DROPPED; /* its node stays and knows where the bytes are: RESCAN when it is chosen */
     }
     if (dsdn_equal32(p.header.prev, s->head.hash) && p.header.sequence == s->head.next &&
@@ -205,7 +205,7 @@ static enum dsdn_verdict take(struct dsdn_sequencer *s, const struct dsdn_place 
         if (dsdn_fork_choice_validity(s->fork, node) == DSDN_INVALID) return DSDN_BLOB_INVALID;
     }
     if (thin_out(s, node, p.header.prev)) {
-        dsdn_fail(error, DSDN_E_EQUIVOCATION, "two siblings of this batch are held");
+        dsdn_fail(error, DSDN_E_EQUIVOCATION, "two competing batches are already buffered");
         return DSDN_BLOB_DROPPED;
     }
     return dsdn_hold_parent_applied(s, p.header.prev, p.header.sequence) ? DSDN_BLOB_ACCEPTED

@@ -72,11 +72,11 @@ int dsdn_durable_read(const struct dsdn_io *io, int fd, const char *path, struct
     }
     if (!found)
         return dsdn_fail_at(error, DSDN_E_CHECKSUM, path, 0,
-                            "neither slot of the durable record is whole, so what is durable is not known");
+                            "both copies of the durable record are damaged, so the committed length of the log is unknown");
     if (durable->segment_first < durable->first_sequence || durable->next_sequence < durable->segment_first ||
         durable->sealed_next > durable->segment_first || durable->segment_bytes < DSDN_SEGMENT_HEADER_LEN)
         return dsdn_fail_at(error, DSDN_E_MALFORMED, path, durable->counter % 2 * DSDN_DURABLE_SLOT_STEP,
-                            "the durable record contradicts itself");
+                            "the durable record is inconsistent");
     return DSDN_OK;
 }
 

@@ -45,7 +45,7 @@ int dsdn_rows_begin_read(struct dsdn_index *index, MDB_txn **txn, struct dsdn_er
         rc = mdb_env_set_mapsize(index->env, 0);
         if (!rc) rc = mdb_txn_renew(index->reader);
     }
-    if (rc) return lmdb_fail(error, rc, "begin to read", index->path);
+    if (rc) return lmdb_fail(error, rc, "begin a read transaction", index->path);
     *txn = index->reader;
     return DSDN_OK;
 }
@@ -59,7 +59,7 @@ void dsdn_rows_end_read(struct dsdn_index *index, const MDB_txn *txn)
 static int refuse_broken(const struct dsdn_index *index, struct dsdn_error *error)
 {
     return dsdn_fail_at(error, DSDN_E_IO, index->path, DSDN_NO_OFFSET,
-                        "the index lost what was not committed when a write failed: open it again");
+                        "a write to the index failed and uncommitted changes were lost; reopen the index");
 }
 
 /* The map is doubled here, between transactions, whenever it is half full; a
@@ -76,7 +76,7 @@ int dsdn_rows_begin_write(struct dsdn_index *index, struct dsdn_error *error)
     if (!rc && (info.me_last_pgno + 1) * stat.ms_psize > info.me_mapsize / 2)
         rc = mdb_env_set_mapsize(index->env, info.me_mapsize * 2);
     if (!rc) rc = mdb_txn_begin(index->env, NULL, 0, &index->writer);
-    return rc ? lmdb_fail(error, rc, "begin to write", index->path) : DSDN_OK;
+    return rc ? lmdb_fail(error, rc, "begin a write transaction", index->path) : DSDN_OK;
 }
 
 /* What was pending is gone after a failed put: LMDB leaves the transaction in no usable state.  The handle

@@ -82,7 +82,7 @@ static int meta_read(struct walk *w, uint64_t offset, struct meta *meta)
     if (rc) return rc;
     const uint8_t *m = bytes + PAGE_HEADER;
     if (!(dsdn_load16(bytes + 10) & META_PAGE) || dsdn_load32(m) != 0xbeefc0de || dsdn_load32(m + 4) != 1)
-        return dsdn_fail_at(w->error, DSDN_E_FORMAT, w->path, offset, "not a data file of LMDB, format 1");
+        return dsdn_fail_at(w->error, DSDN_E_FORMAT, w->path, offset, "not an LMDB data file of format 1");
     for (int i = 0; i < 2; i++) {
         const uint8_t *t = m + 24 + 48 * i;
         meta->tree[i] = (struct tree){.flags = dsdn_load16(t + 4),
@@ -115,7 +115,7 @@ static int page_read(struct walk *w, uint64_t page, uint8_t *bytes)
 {
     if (page >= w->file_pages)
         return dsdn_fail_at(w->error, DSDN_E_TRUNCATED, w->path, w->file_pages * w->meta.page_len,
-                            "the index: a page in use lies behind the end of the file");
+                            "the index: a page in use is past the end of the file");
     int rc =
         dsdn_io_read_at(w->io, w->fd, bytes, w->meta.page_len, page * w->meta.page_len, w->path, w->error);
     return !rc && dsdn_load64(bytes) != page ? bad(w, page, "a page has another page's number") : rc;
@@ -139,7 +139,7 @@ static int big_value(struct walk *w, uint64_t page, uint64_t first, uint64_t len
     if (!mark(w, first, cnt)) return bad(w, page, "an overflow page is used twice or out of range");
     if (first + cnt > w->file_pages)
         return dsdn_fail_at(w->error, DSDN_E_TRUNCATED, w->path, w->file_pages * w->meta.page_len,
-                            "the index: an overflow page lies behind the end of the file");
+                            "the index: an overflow page is past the end of the file");
     uint8_t head[PAGE_HEADER];
     int rc = dsdn_io_read_at(w->io, w->fd, head, sizeof head, first * w->meta.page_len, w->path, w->error);
     if (rc) return rc;
@@ -247,14 +247,14 @@ static int walk_all(struct walk *w)
     if (rc || size == 0) return rc;
     if (size > FILE_MAX)
         return dsdn_fail_at(w->error, DSDN_E_TOO_LARGE, w->path, DSDN_NO_OFFSET,
-                            "the index: a file of %llu bytes, at most %llu are read",
+                            "the index: the file is %llu bytes; the limit is %llu",
                             (unsigned long long)size, (unsigned long long)FILE_MAX);
     if ((rc = metas_read(w))) return rc;
     w->file_pages = size / w->meta.page_len;
     /* Pages that were freed in the transaction that made them may never have been written: the file may be a
      * little shorter than last_page says, but not by an absurd number, which would size our bitmap. */
     if (w->meta.last_page / 4 > w->file_pages + 65536)
-        return bad(w, 0, "the last page lies far behind the file");
+        return bad(w, 0, "the last page is far past the end of the file");
     w->seen = calloc(1, (size_t)(w->meta.last_page / 8 + 1));
     w->stack = malloc((size_t)w->meta.page_len * DEPTH_MAX);
     if (!w->seen || !w->stack) rc = dsdn_fail(w->error, DSDN_E_NO_MEMORY, "no memory to check the index");

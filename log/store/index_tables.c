@@ -181,7 +181,7 @@ int dsdn_index_put_evidence(struct dsdn_index *index, uint64_t sequence, uint8_t
                             size_t len, struct dsdn_error *error)
 {
     if (len > DSDN_EVIDENCE_BYTES_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "evidence of %zu bytes, at most %u are kept", len,
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the evidence is %zu bytes; the limit is %u", len,
                          DSDN_EVIDENCE_BYTES_MAX);
     for (uint8_t slot = 0; slot < DSDN_EVIDENCE_MAX; slot++) {
         struct key key = evidence_key(sequence, slot);
@@ -197,7 +197,7 @@ int dsdn_index_put_evidence(struct dsdn_index *index, uint64_t sequence, uint8_t
         if (rc == DSDN_E_NOT_FOUND) return dsdn_rows_put(index, &key, &kind, 1, bytes, len, error);
         if (rc || same) return rc;
     }
-    dsdn_fail(error, DSDN_E_TOO_LARGE, "%u pieces of evidence are kept for one batch already",
+    dsdn_fail(error, DSDN_E_TOO_LARGE, "this batch already has %u pieces of evidence",
               DSDN_EVIDENCE_MAX);
     dsdn_error_in(error, sequence);
     return DSDN_E_TOO_LARGE;
@@ -276,7 +276,7 @@ int dsdn_index_remove_checkpoint(struct dsdn_index *index, uint64_t sequence, st
     MDB_val k = {key.len, key.bytes};
     rc = mdb_del(index->writer, index->dbi, &k, NULL);
     if (rc == MDB_NOTFOUND)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "the catalogue has no checkpoint of this batch");
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "no checkpoint is recorded for this batch");
     if (rc) return dsdn_rows_give_up(index, rc, "remove a row", error);
     index->pending++;
     return DSDN_OK;

@@ -84,7 +84,7 @@ int dsdn_segment_header_read(const struct dsdn_io *io, int fd, const char *path,
     if (rc) return rc;
     if (memcmp(bytes, header_magic, 8) != 0)
         return dsdn_fail_at(error, DSDN_E_FORMAT, path, 0,
-                            "no segment of the log: its magic is not DSDNSEG1");
+                            "not a log segment: its magic is not DSDNSEG1");
     if (dsdn_load32(bytes + 88) != dsdn_crc32c(0, bytes, 88))
         return dsdn_fail_at(error, DSDN_E_CHECKSUM, path, 0, "the CRC32C of a segment header does not match");
     memcpy(header->genesis, bytes + 8, 32);
@@ -108,7 +108,7 @@ int dsdn_segment_trailer_read(const struct dsdn_io *io, int fd, const char *path
     int rc = dsdn_io_size(io, fd, &size, path, error);
     if (rc) return rc;
     if (size < DSDN_SEGMENT_HEADER_LEN + DSDN_RECORD_HEADER_LEN + DSDN_SEGMENT_TRAILER_LEN)
-        return dsdn_fail_at(error, DSDN_E_TRUNCATED, path, size, "a closed segment is longer than this");
+        return dsdn_fail_at(error, DSDN_E_TRUNCATED, path, size, "the file is too short for a closed segment");
     uint64_t at = size - DSDN_SEGMENT_TRAILER_LEN;
     uint8_t bytes[DSDN_SEGMENT_TRAILER_LEN];
     rc = dsdn_io_read_at(io, fd, bytes, sizeof bytes, at, path, error);
@@ -141,19 +141,19 @@ int dsdn_segment_check(const struct dsdn_segment_record *record, const struct ds
 {
     int rc = DSDN_OK;
     if (record->sequence != cursor->sequence)
-        rc = dsdn_fail_at(error, DSDN_E_MALFORMED, path, cursor->offset + 8, "a record says it is batch %llu",
+        rc = dsdn_fail_at(error, DSDN_E_MALFORMED, path, cursor->offset + 8, "a record has the unexpected sequence number %llu",
                           (ull)record->sequence);
     else if (record->first_event != cursor->event)
         rc = dsdn_fail_at(error, DSDN_E_MALFORMED, path, cursor->offset + 16,
-                          "a record says its first event is %llu, but %llu events came before it",
+                          "a record starts at event %llu, but %llu events came before it",
                           (ull)record->first_event, (ull)cursor->event);
     else if (record->len == 0 || record->len > DSDN_BATCH_LIMIT)
         rc =
             dsdn_fail_at(error, DSDN_E_TOO_LARGE, path, cursor->offset + 4,
-                         "a record says it has %u bytes, 1 to %u are allowed", record->len, DSDN_BATCH_LIMIT);
+                         "a record declares %u bytes; the allowed range is 1 to %u", record->len, DSDN_BATCH_LIMIT);
     else if (record->len > end - cursor->offset - DSDN_RECORD_HEADER_LEN)
         rc = dsdn_fail_at(error, DSDN_E_TRUNCATED, path, end,
-                          "a record says it has %u bytes, the records end before", record->len);
+                          "a record declares %u bytes, which extends past the last record", record->len);
     if (rc) dsdn_error_in(error, cursor->sequence);
     return rc;
 }
@@ -235,7 +235,7 @@ int dsdn_segment_describe(const struct dsdn_segment_record *head, const uint8_t 
         int rc = dsdn_record_check(record, error);
         if (rc) return rc;
         dsdn_fail_at(error, DSDN_E_MALFORMED, path, offset + DSDN_RECORD_HEADER_LEN,
-                     "a record of %u bytes says that %zu of them are certificates", head->len, certified);
+                     "a record of %u bytes declares %zu bytes of certificates", head->len, certified);
         return dsdn_error_in(error, head->sequence), DSDN_E_MALFORMED;
     }
     record->certificate = (struct dsdn_view){record->batch + 4, certified};

@@ -56,7 +56,7 @@ static int load(struct dsdn_segments *s, struct dsdn_segment_info *info, uint64_
         rc = dsdn_io_size(s->io, fd, &size, info->path, error);
         if (!rc && size < durable->segment_bytes)
             rc = dsdn_fail_at(error, DSDN_E_TRUNCATED, info->path, size,
-                              "the file ends here, but %llu bytes were durable",
+                              "the file is truncated: %llu bytes had been committed",
                               (unsigned long long)durable->segment_bytes);
         info->bytes = durable->segment_bytes;
         info->next_sequence = durable->next_sequence;
@@ -120,7 +120,7 @@ int dsdn_segments_open(struct dsdn_segments *s, const struct dsdn_io *io, const 
     int rc = dsdn_io_open(io, s->durable_path, writable ? O_RDWR : O_RDONLY, 0, &s->durable_fd, error);
     if (rc == DSDN_E_NOT_FOUND)
         return dsdn_fail_at(error, DSDN_E_NOT_FOUND, dir, DSDN_NO_OFFSET,
-                            "no log directory: it has no file `durable`");
+                            "not a log directory: it has no file `durable`");
     if (rc) return rc;
     for (int i = 0; i < RACES_MAX; i++) {
         rc = dsdn_durable_read(io, s->durable_fd, s->durable_path, &s->durable, &s->slot_damaged, error);

@@ -62,7 +62,7 @@ static int start(struct dsdn_store *s, const struct dsdn_io *io, const char *dir
     int rc = dsdn_io_read_file(io, genesis, DSDN_STORE_GENESIS_MAX, &s->genesis, &s->genesis_len, error);
     free(genesis);
     if (rc == DSDN_E_NOT_FOUND)
-        dsdn_fail_at(error, rc, dir, DSDN_NO_OFFSET, "there is no log: this folder has no genesis.bin");
+        dsdn_fail_at(error, rc, dir, DSDN_NO_OFFSET, "not a log directory: it has no genesis.bin");
     if (!rc && s->write) rc = lock_take(s, io, dir, error);
     if (!rc) rc = dsdn_segments_open(&s->segments, io, dir, s->write, error);
     if (rc) return rc;
@@ -155,7 +155,7 @@ static int refuse_existing(const struct dsdn_store *s, struct dsdn_error *error)
     int fd, rc = dsdn_io_open(io_of(s), s->segments.durable_path, O_RDONLY, 0, &fd, error);
     if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
     io_of(s)->close(io_of(s)->self, fd);
-    return dsdn_fail_at(error, DSDN_E_EXISTS, s->segments.dir, DSDN_NO_OFFSET, "there is a log already");
+    return dsdn_fail_at(error, DSDN_E_EXISTS, s->segments.dir, DSDN_NO_OFFSET, "a log already exists here");
 }
 
 int dsdn_store_create(const char *dir, const struct dsdn_store_options *options, struct dsdn_view genesis,
@@ -166,7 +166,7 @@ int dsdn_store_create(const char *dir, const struct dsdn_store_options *options,
     if (!error) error = &local;
     const struct dsdn_io *io = options && options->io ? options->io : &dsdn_io_system;
     if (genesis.len > DSDN_STORE_GENESIS_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "a genesis of %zu bytes, at most %zu are allowed",
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the genesis is %zu bytes; the limit is %zu",
                          genesis.len, DSDN_STORE_GENESIS_MAX);
     struct dsdn_durable durable = {.counter = 1, .segment_bytes = DSDN_SEGMENT_HEADER_LEN};
     memcpy(durable.genesis, genesis_hash, 32);
@@ -316,7 +316,7 @@ int dsdn_store_cut(struct dsdn_store *s, uint64_t next_sequence, struct dsdn_err
     if (next_sequence > s->tail.next.sequence || next_sequence < durable->first_sequence ||
         next_sequence < durable->sealed_next)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "cannot roll back to batch %llu: batches [%llu, %llu) may be cut",
+                         "cannot roll back to batch %llu: only batches [%llu, %llu) can be removed",
                          (ull)next_sequence, (ull)durable->sealed_next, (ull)s->tail.next.sequence);
     /* From one durable state to another: the record below may not speak of bytes that are not durable. */
     if ((rc = dsdn_store_sync(s, error))) return rc;

@@ -232,7 +232,7 @@ int dsdn_store_find(struct dsdn_store *s, const uint8_t hash[32], uint64_t *sequ
     if (!error) error = &local;
     struct dsdn_position position;
     if (!s->index)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "no batch is found by its hash without the index");
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "looking up a batch by hash requires the index");
     int rc = dsdn_index_find(s->index, hash, sequence, error);
     if (rc && dsdn_error_exit(rc) != 4) return rc;
     if (!rc) {
@@ -252,7 +252,8 @@ int dsdn_store_rebuild_index(struct dsdn_store *s, struct dsdn_error *error)
     uint64_t added;
     if (!error) error = &local;
     if (!s->write || !s->use_index)
-        return dsdn_fail(error, DSDN_E_USAGE, "the index is rebuilt by a writing handle that uses it");
+        return dsdn_fail(error, DSDN_E_USAGE, "rebuilding the index requires opening the log for writing, with the "
+                                              "index enabled");
     return index_rebuild(s, &added, error);
 }
 
@@ -299,7 +300,7 @@ static int verify_segment(struct dsdn_store *s, size_t at, struct dsdn_buffer *b
     if (cursor.sequence != info->next_sequence || cursor.event != info->next_event ||
         !dsdn_equal32(cursor.head, head))
         return dsdn_fail_at(error, DSDN_E_CHAIN, info->path, info->bytes,
-                            "the segment does not end where the next one or the durable record says");
+                            "the end of the segment does not match the next segment or the durable record");
     return DSDN_OK;
 }
 

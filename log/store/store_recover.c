@@ -80,7 +80,7 @@ static int tail_follow(struct dsdn_store *s, uint64_t *size, struct dsdn_error *
         if (dsdn_error_exit(rc) == 4 || rc == DSDN_E_WRONG_GENESIS ||
             (!rc &&
              (info->header.first_event != w->next.event || !dsdn_equal32(info->header.prev, w->next.head))))
-            rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the next segment is no segment that follows");
+            rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the next segment does not continue this one");
         if (rc) io_of(s)->close(io_of(s)->self, fd);
     }
     if (rc) {

@@ -41,7 +41,7 @@ static int explain(struct log_source *s, int rc, struct dsdn_error *error)
     bool changed, cut = false;
     if (dsdn_segments_refresh(&s->segments, &changed, &cut, &ignored) || !cut) return rc;
     return dsdn_fail_at(error, DSDN_E_CHAIN, s->segments.dir, DSDN_NO_OFFSET,
-                        "the log was rolled back while it was read: open it again");
+                        "the log was rolled back while it was being read; open it again");
 }
 
 /* Make sure that there are bytes at the cursor: enter the next segment, or look whether more became durable.

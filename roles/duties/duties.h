@@ -31,11 +31,11 @@
 #include "roles/tables.h"
 
 #define DSDN_DUTY_LIST(X)                                                                                    \
-    X(1, HOLD, "hold", "keep the bytes")                                                                     \
-    X(2, FETCH, "fetch", "get the bytes by deadline_ms, from source; without one from the owner")            \
+    X(1, HOLD, "hold", "keep the data")                                                                      \
+    X(2, FETCH, "fetch", "fetch the data by deadline_ms, from source or else from the owner")                \
     X(3, PROVE, "prove",                                                                                     \
-      "ReplicaAdded with the path of `leaf`; a suspect one under protocol version 1: look, then ReplicaHealed")                   \
-    X(4, DROP, "drop", "let go of the replica")
+      "submit ReplicaAdded with the path of `leaf`; for a suspect replica under protocol version 1, check it and submit ReplicaHealed") \
+    X(4, DROP, "drop", "delete the replica")
 enum dsdn_duty_number {
 #define X(number, name, text, doc) DSDN_DUTY_##name = (number),
     DSDN_DUTY_LIST(X)
@@ -43,19 +43,19 @@ enum dsdn_duty_number {
 };
 
 #define DSDN_DUTY_REASON_LIST(X)                                                                             \
-    X(1, LIVE, "live", "the log has it as live; state_ordinal made it so")                                   \
-    X(2, SUSPECT, "suspect", "reported missing by state_ordinal; source can restore it")                     \
-    X(3, ASSIGNED, "assigned", "placed here by assigned_ordinal")                                            \
-    X(4, HEALING, "healing", "placed here by assigned_ordinal because a copy was missing")                    \
-    X(5, OBJECT_DELETED, "object_deleted", "its owner wants the object gone; cause_ordinal asked")           \
-    X(6, CHUNK_DELETED, "chunk_deleted", "its owner wants the chunk gone; cause_ordinal asked")              \
-    X(7, SURPLUS, "surplus", "rf others are live; cause_ordinal is the newest that became so")               \
+    X(1, LIVE, "live", "recorded as live by event state_ordinal")                                            \
+    X(2, SUSPECT, "suspect", "reported missing by event state_ordinal; it can be restored from source")      \
+    X(3, ASSIGNED, "assigned", "assigned by event assigned_ordinal")                                         \
+    X(4, HEALING, "healing", "assigned by event assigned_ordinal to replace a missing replica")               \
+    X(5, OBJECT_DELETED, "object_deleted", "the owner requested deletion of the object in event cause_ordinal") \
+    X(6, CHUNK_DELETED, "chunk_deleted", "the owner requested deletion of the chunk in event cause_ordinal") \
+    X(7, SURPLUS, "surplus", "rf other replicas are live; the last of them since event cause_ordinal")       \
     X(8, NODE_LEFT, "node_left", "the node is Closed")                                                       \
-    X(9, NODE_INACTIVE, "node_inactive", "the node is not Active; status and cause of its row say why")      \
-    X(10, OBJECT_RENEWED, "object_renewed", "the object was declared anew since: this belongs to what was deleted") \
-    X(11, ASKED, "asked", "somebody asked for a proof, by deadline_ms: without one it is suspect")          \
-    X(12, RENT_ENDED, "rent_ended", "what its owner paid for storage is used up")                              \
-    X(13, MOVING, "moving", "the node is retiring and released it by state_ordinal; it serves the bytes until others have them")
+    X(9, NODE_INACTIVE, "node_inactive", "the node is not Active; see the status and cause in its row")      \
+    X(10, OBJECT_RENEWED, "object_renewed", "the object was deleted and declared again; this replica belongs to the deleted version") \
+    X(11, ASKED, "asked", "challenged: without a proof by deadline_ms it becomes suspect")                  \
+    X(12, RENT_ENDED, "rent_ended", "the owner's rent has run out")                                            \
+    X(13, MOVING, "moving", "the node is retiring and released it in event state_ordinal; it serves the data until other nodes have it")
 enum dsdn_duty_reason {
 #define X(number, name, text, doc) DSDN_DUTY_REASON_##name = (number),
     DSDN_DUTY_REASON_LIST(X)

@@ -27,7 +27,7 @@ int dsdn_generator_families(const char *list, uint32_t *mask, struct dsdn_error 
         while (i < cnt && (strlen(families[i].name) != len || memcmp(families[i].name, at, len) != 0)) i++;
         if (i == cnt)
             return dsdn_fail(error, DSDN_E_USAGE,
-                             "no family \"%.*s\"; there are node, chunk, system, upgrade, chain, audit, "
+                             "unknown family \"%.*s\"; choose from node, chunk, system, upgrade, chain, audit, "
                              "fallback, committee, paid, income and all",
                              (int)(len < 32 ? len : 32), at);
         *mask |= families[i].bit;
@@ -196,7 +196,8 @@ static int options_check(struct dsdn_generator_options *o, struct dsdn_error *er
     if (o->families & (DSDN_GENERATE_PAID | DSDN_GENERATE_INCOME) && o->protocol < DSDN_PROTOCOL(2, 0, 0))
         return dsdn_fail(error, DSDN_E_USAGE, "the families paid and income need protocol version 2.0.0");
     if (o->families & DSDN_GENERATE_INCOME && (o->families != DSDN_GENERATE_INCOME || !o->signed_percent))
-        return dsdn_fail(error, DSDN_E_USAGE, "the family income goes with no other, and needs more than 0 %% signatures");
+        return dsdn_fail(error, DSDN_E_USAGE, "the family income cannot be combined with others, and needs more than 0 "
+                                              "%% signatures");
     if (o->families & ~(DSDN_GENERATE_ALL | DSDN_GENERATE_PAID | DSDN_GENERATE_INCOME))
         return dsdn_fail(error, DSDN_E_USAGE, "unknown families 0x%x", o->families);
     if (o->signed_percent > 100)
@@ -205,7 +206,7 @@ static int options_check(struct dsdn_generator_options *o, struct dsdn_error *er
         return dsdn_fail(error, DSDN_E_USAGE, "%u events per batch; at most 65535", o->events_per_batch);
     if (!(o->families & ~(DSDN_GENERATE_SYSTEM | DSDN_GENERATE_FALLBACK | DSDN_GENERATE_COMMITTEE)))
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "checkpoints, quorum sets and committees alone make no log: add another family");
+                         "checkpoints, quorum sets and committees alone cannot fill a log; add another family");
     if (!o->signed_percent && !(o->families & (DSDN_GENERATE_NODE | DSDN_GENERATE_CHUNK)))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "these families are author-signed: they need more than 0 %% signatures");

@@ -154,13 +154,13 @@ static int take_record(struct import *im, const uint8_t *record, uint32_t len, s
     uint32_t n = record[1] == 1 && dsdn_load16(record + 2) == 0 ? to_payload(record, len, payload) : 0;
     uint64_t time_ms = dsdn_load64(record + 12);
     if (!n)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "record %llu breaks the bench format",
+        return dsdn_fail(error, DSDN_E_MALFORMED, "record %llu violates the bench format",
                          (unsigned long long)im->ordinal);
     if (dsdn_load64(record + 4) != im->ordinal)
         return dsdn_fail(error, DSDN_E_MALFORMED, "record %llu has sequence %llu",
                          (unsigned long long)im->ordinal, (unsigned long long)dsdn_load64(record + 4));
     if (time_ms < im->last_ms)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the timestamp of record %llu falls",
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the timestamp of record %llu decreases",
                          (unsigned long long)im->ordinal);
     int rc = DSDN_OK;
     if (im->open && (im->open == im->per_batch || dsdn_batch_builder_size(im->builder) + n > 1u << 20))
@@ -212,7 +212,7 @@ static int import_records(struct import *im, int fd, uint64_t body_len, uint64_t
         memmove(buffer, buffer + at, have);
     }
     if (have || offset != end || im->ordinal != events) {
-        dsdn_fail(error, DSDN_E_TRUNCATED, "%llu events in %llu bytes; the header promises %llu in %llu",
+        dsdn_fail(error, DSDN_E_TRUNCATED, "found %llu events in %llu bytes; the header declares %llu in %llu",
                   (unsigned long long)im->ordinal, (unsigned long long)(offset + have - NEUTRAL_FILE_HEADER),
                   (unsigned long long)events, (unsigned long long)body_len);
         return dsdn_error_at(error, im->path, offset), DSDN_E_TRUNCATED;

@@ -112,7 +112,7 @@ static dsdn_outcome neutral_reduce_stake_updated(struct dsdn_context *c,
 static const struct dsdn_code_name codes[] = {
     {NEUTRAL_CODE_UNKNOWN, "UNKNOWN", "the chunk or node is not known"},
     {NEUTRAL_CODE_NOT_LIVE, "NOT_LIVE", "the chunk is deleted"},
-    {NEUTRAL_CODE_FULL, "FULL", "the chunk has 10 replicas"},
+    {NEUTRAL_CODE_FULL, "FULL", "the chunk already has 10 replicas"},
     {NEUTRAL_CODE_BELOW_ZERO, "BELOW_ZERO", "the stake would fall below zero"},
     {0, NULL, NULL},
 };

@@ -56,7 +56,7 @@ static int read_leaves(struct dsdn_chunks *s, struct stage *stage, int fd, uint3
     free(bytes);
     if (!rc && wrong)
         rc = dsdn_fail(error, DSDN_E_INCOMPLETE,
-                       "%u of %u leaves were lost after they had been put: put them again", wrong,
+                       "%u of %u leaves were lost after upload; upload them again", wrong,
                        stage->leaf_cnt);
     return rc;
 }
@@ -76,7 +76,7 @@ static int check(struct dsdn_chunks *s, struct member *m)
     dsdn_sha256_final(&again, hash);
     if (!rc && !dsdn_equal32(hash, stage->chunk))
         rc = dsdn_fail(&m->error, DSDN_E_MALFORMED,
-                       "the leaf root that the log declares is not that of a chunk with this content hash");
+                       "the leaf root declared in the log does not match the chunk with this content hash");
     else { /* memory changed under us: the hash so far is worth nothing */
         dsdn_sha256_init(&stage->whole);
         stage->hashed = stage->turns = 0;
@@ -128,11 +128,11 @@ static void write_back(struct dsdn_chunks *s, struct member *group, uint32_t cnt
         m->code = dsdn_io_open(s->io, path.text, O_RDWR, 0, &m->fd, &m->error);
         if (m->code == DSDN_E_NOT_FOUND) {
             m->gone = true;
-            m->code = dsdn_fail(&m->error, DSDN_E_IO, "%s is gone", path.text);
+            m->code = dsdn_fail(&m->error, DSDN_E_IO, "%s no longer exists", path.text);
         }
         if (!m->code) m->code = check(s, m);
         if (!m->code && fchmod(m->fd, 0400) < 0)
-            m->code = dsdn_fail_errno(&m->error, errno, "cannot protect %s", path.text);
+            m->code = dsdn_fail_errno(&m->error, errno, "cannot make %s read-only", path.text);
         if (!m->code) sync_file_range(m->fd, 0, 0, SYNC_FILE_RANGE_WRITE);
     }
     for (uint32_t i = 0; i < cnt; i++) {
@@ -194,7 +194,7 @@ static int index_all(struct dsdn_chunks *s, struct member *group, uint32_t cnt, 
         if (!goes_well(m)) continue;
         m->gone = access(home(s, m).text, F_OK) < 0 && errno == ENOENT; /* by a purge, since it got its name */
         if (m->gone) {
-            m->code = dsdn_fail(&m->error, DSDN_E_NOT_FOUND, "the chunk was dropped meanwhile");
+            m->code = dsdn_fail(&m->error, DSDN_E_NOT_FOUND, "the chunk was dropped in the meantime");
             continue;
         }
         struct kept_row *row = &rows[change_cnt];

@@ -47,7 +47,7 @@ static int trash(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t time_m
     if (rc) return rc;
     *strrchr(day.text, '/') = 0;
     if (s->io->mkdir(s->io->self, day.text, 0755) < 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "cannot make %s", day.text);
+        return dsdn_fail_errno(error, errno, "cannot create %s", day.text);
     rc = dsdn_io_sync_parent(s->io, day.text, error);
     row.time_ms = time_ms;
     struct kept_change changes[] = {{.op = KEPT_REMOVE, .kind = KEPT_STORED, .chunk = chunk},

@@ -228,7 +228,7 @@ int dsdn_kept_get(struct kept *k, enum kept_kind kind, const uint8_t chunk[32], 
     MDB_txn *txn;
     bool there;
     int rc = begin(k, MDB_RDONLY, &txn);
-    if (rc) return refused(k, rc, "begin to read", error);
+    if (rc) return refused(k, rc, "begin a read transaction", error);
     rc = row_get(k, txn, kind, chunk, row, &there);
     mdb_txn_abort(txn);
     pthread_rwlock_unlock(&k->map);
@@ -248,7 +248,7 @@ static int walk(struct kept *k, const struct key *from, struct kept_entry *entri
     MDB_val key = {from->len, (void *)(uintptr_t)from->bytes}, v;
     *cnt = 0;
     int rc = begin(k, MDB_RDONLY, &txn);
-    if (rc) return refused(k, rc, "begin to read", error);
+    if (rc) return refused(k, rc, "begin a read transaction", error);
     rc = mdb_cursor_open(txn, k->dbi, &cursor);
     if (!rc) rc = mdb_cursor_get(cursor, &key, &v, MDB_SET_RANGE);
     while (!rc && *cnt < cap && key.mv_size >= 34 && memcmp(key.mv_data, from->bytes, 2) == 0) {
@@ -297,7 +297,7 @@ static int start(struct kept *k, bool *fresh, struct dsdn_error *error)
     MDB_val at = {key.len, key.bytes}, v;
     MDB_txn *txn;
     int rc = mdb_txn_begin(k->env, NULL, MDB_RDONLY, &txn);
-    if (rc) return refused(k, rc, "begin to read", error);
+    if (rc) return refused(k, rc, "begin a read transaction", error);
     rc = mdb_dbi_open(txn, NULL, 0, &k->dbi);
     if (!rc) rc = mdb_get(txn, k->dbi, &at, &v);
     *fresh = rc == MDB_NOTFOUND;
@@ -308,7 +308,7 @@ static int start(struct kept *k, bool *fresh, struct dsdn_error *error)
         code = dsdn_fail_at(error, DSDN_E_FORMAT, k->path, DSDN_NO_OFFSET, "the index has a bad head");
     else if (!rc && !dsdn_equal32((const uint8_t *)v.mv_data + 4, k->store))
         code =
-            dsdn_fail_at(error, DSDN_E_FORMAT, k->path, DSDN_NO_OFFSET, "the index is that of another store");
+            dsdn_fail_at(error, DSDN_E_FORMAT, k->path, DSDN_NO_OFFSET, "the index belongs to a different chunk store");
     for (size_t i = 0; !rc && !code && i < KEPT_KINDS; i++) {
         k->totals[i].cnt = dsdn_load64((const uint8_t *)v.mv_data + 36 + 16 * i);
         k->totals[i].bytes = dsdn_load64((const uint8_t *)v.mv_data + 44 + 16 * i);
@@ -322,7 +322,7 @@ int dsdn_kept_open(const char *dir, const uint8_t store[32], bool check, struct 
                    struct dsdn_error *error)
 {
     *out = NULL;
-    if (mkdir(dir, 0755) < 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "cannot make %s", dir);
+    if (mkdir(dir, 0755) < 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "cannot create %s", dir);
     struct kept *k = calloc(1, sizeof *k);
     if (!k) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the index of the chunk store");
     pthread_mutex_init(&k->lock, NULL);

@@ -38,7 +38,7 @@ static int learn(struct dsdn_chunks *s, const char *path, int fd, const uint8_t 
     }
     dsdn_sha256_final(&whole, hash);
     if (!rc && !dsdn_equal32(hash, chunk))
-        rc = damaged(error, path, 0, "the bytes do not have the hash of the name");
+        rc = damaged(error, path, 0, "the contents do not match the chunk's hash");
     if (!rc) row->leaf_cnt = leaf_count(row->size);
     return rc;
 }
@@ -49,10 +49,10 @@ int dsdn_chunks_judge(struct dsdn_chunks *s, const char *path, const uint8_t chu
     uint64_t size;
     uint8_t hash[32];
     int fd, rc = dsdn_io_open(s->io, path, O_RDONLY, 0, &fd, error);
-    if (rc) return rc == DSDN_E_NOT_FOUND ? damaged(error, path, DSDN_NO_OFFSET, "the file is gone") : rc;
+    if (rc) return rc == DSDN_E_NOT_FOUND ? damaged(error, path, DSDN_NO_OFFSET, "the file no longer exists") : rc;
     rc = dsdn_io_size(s->io, fd, &size, path, error);
     if (!rc && (!size || size > DSDN_CHUNK_MAX || (row->size && size != row->size)))
-        rc = damaged(error, path, size, "the file has another length than the chunk");
+        rc = damaged(error, path, size, "the file's length does not match the chunk");
     if (!rc) row->size = (uint32_t)size;
     bool known = row->leaf_cnt;
     if (!rc && !known) rc = learn(s, path, fd, chunk, row, bytes, error);
@@ -62,7 +62,7 @@ int dsdn_chunks_judge(struct dsdn_chunks *s, const char *path, const uint8_t chu
         rc = read_leaf(s, path, fd, row->size, i, bytes, hash, error);
         if (!rc && !dsdn_equal32(hash, row->leaves[i]))
             rc = damaged(error, path, (uint64_t)i * DSDN_LEAF_BYTES,
-                         "the bytes of the leaf do not have its hash");
+                         "the leaf does not match its hash");
     }
     s->io->close(s->io->self, fd);
     return rc;
@@ -117,7 +117,7 @@ static int lose(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t leaf, u
     pthread_mutex_unlock(&s->names);
     if (rc) return rc;
     char text[sizeof why.message + sizeof why.file + 64];
-    snprintf(text, sizeof text, "%s: %s%s", why.file, why.message, file ? "; set aside in bad/" : "");
+    snprintf(text, sizeof text, "%s: %s%s", why.file, why.message, file ? "; moved to bad/" : "");
     if (s->lost) s->lost(s->self, chunk, text);
     if (error) *error = why;
     return DSDN_E_CHECKSUM;
@@ -165,7 +165,7 @@ int dsdn_chunks_leaves(struct dsdn_chunks *s, const uint8_t chunk[32], uint8_t h
     if (*cnt) memcpy(hashes, stage->leaves, 32u * *cnt);
     pthread_mutex_unlock(&s->lock);
     if (*cnt) return DSDN_OK;
-    if (stage) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the leaf hashes have not come yet");
+    if (stage) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the leaf hashes have not been received yet");
     int rc = dsdn_chunks_row(s, chunk, &row, error);
     if (rc) return rc;
     *cnt = row.leaf_cnt;
@@ -184,7 +184,7 @@ static int read_staged(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t 
     bool there = stage && leaf < stage->leaf_cnt && bit(stage->there, leaf);
     if (there) stage->refs++;
     pthread_mutex_unlock(&s->lock);
-    if (!there) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the leaf is not there yet");
+    if (!there) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the leaf has not been received yet");
 
     struct name path = dsdn_chunks_staging(s, chunk, "");
     int fd, rc = dsdn_io_open(s->io, path.text, O_RDONLY, 0, &fd, error);
@@ -221,7 +221,7 @@ int dsdn_chunks_read(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t le
         rc = dsdn_chunks_judge(s, path.text, chunk, &row, leaf, bytes, error);
         if (rc != DSDN_E_CHECKSUM || (rc = lose(s, chunk, leaf, bytes, error))) return rc;
     }
-    return dsdn_fail(error, DSDN_E_AGAIN, "the chunk reads differently every time");
+    return dsdn_fail(error, DSDN_E_AGAIN, "repeated reads of the chunk return different data");
 }
 
 /* ---- scrub ---- */

@@ -165,7 +165,7 @@ static int make_files(struct dsdn_chunks *s, const struct stage *stage, bool fre
     if (rc) return rc;
     rc = dsdn_io_truncate(s->io, fd, stage->size, path.text, error);
     int failed = rc || stage->sparse ? 0 : s->disk->allocate(s->disk->self, fd, stage->size);
-    if (failed) rc = dsdn_fail_errno(error, failed, "no room for %u bytes in %s", stage->size, path.text);
+    if (failed) rc = dsdn_fail_errno(error, failed, "not enough free space for %u bytes in %s", stage->size, path.text);
     s->io->close(s->io->self, fd);
     return rc ? rc : dsdn_stage_map_write(s, stage, error);
 }
@@ -177,13 +177,13 @@ static int no_room(struct dsdn_chunks *s, uint32_t size, const struct dsdn_chunk
 {
     if (u->inodes_short)
         return dsdn_fail(error, DSDN_E_NO_SPACE,
-                         "the file system of %s has %llu of %llu inodes left, and 2 %% stay free", s->dir,
+                         "the file system of %s has %llu of %llu inodes left, and 2 %% must stay free", s->dir,
                          (unsigned long long)u->disk.free_inodes, (unsigned long long)u->disk.total_inodes);
     uint64_t used = u->stored_bytes + u->staged_bytes + u->trash_bytes + u->bad_bytes + u->reserve_bytes;
     if (u->quota_bytes && used + size > u->quota_bytes)
         return dsdn_fail(error, DSDN_E_NO_SPACE, "%u bytes do not fit the quota of %s: %llu of %llu are used",
                          size, s->dir, (unsigned long long)used, (unsigned long long)u->quota_bytes);
-    return dsdn_fail(error, DSDN_E_NO_SPACE, "%u bytes do not fit %s: %llu are free, and %llu stay free",
+    return dsdn_fail(error, DSDN_E_NO_SPACE, "%u bytes do not fit in %s: %llu are free, and %llu must stay free",
                      size, s->dir, (unsigned long long)u->disk.free_bytes,
                      (unsigned long long)u->floor_bytes);
 }
@@ -223,7 +223,7 @@ static int same(uint32_t size, const uint8_t *leaf_root, uint32_t other_size, co
 {
     if (size == other_size && dsdn_equal32(leaf_root, other_root)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE,
-                     "the store has this chunk with another size or leaf root (%u bytes, not %u)", other_size,
+                     "the store has this chunk with a different size or leaf root (%u bytes, not %u)", other_size,
                      size);
 }
 
@@ -244,7 +244,7 @@ static int reserve(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size
     uint8_t root[32];
     *place = DSDN_CHUNK_ABSENT;
     if (!size || size > DSDN_CHUNK_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "a chunk has 1 to %u bytes, not %u", DSDN_CHUNK_MAX, size);
+        return dsdn_fail(error, DSDN_E_USAGE, "a chunk must be 1 to %u bytes, not %u", DSDN_CHUNK_MAX, size);
     dsdn_chunks_see(s, time_ms);
     int rc = take_back(s, chunk, time_ms, error);
     if (rc) return rc;
@@ -329,7 +329,7 @@ int dsdn_chunks_give_leaves(struct dsdn_chunks *s, const uint8_t chunk[32], cons
 
     dsdn_leaves_root(hashes, cnt, root);
     if (!dsdn_equal32(root, stage->leaf_root))
-        rc = dsdn_fail(error, DSDN_E_PROOF, "the leaf hashes do not fold to the chunk's leaf root");
+        rc = dsdn_fail(error, DSDN_E_PROOF, "the leaf hashes do not match the chunk's leaf root");
     if (!rc) memcpy(stage->leaves, hashes, 32u * cnt);
     if (!rc) rc = dsdn_stage_map_write(s, stage, error);
     pthread_mutex_lock(&s->lock);
@@ -346,7 +346,7 @@ static int write_leaf(struct dsdn_chunks *s, const struct stage *stage, uint32_t
     uint64_t at = (uint64_t)leaf * DSDN_LEAF_BYTES;
     int fd,
         rc = dsdn_io_open(s->io, path.text, O_RDWR | (stage->leaf_cnt == 1 ? O_CREAT : 0), 0600, &fd, error);
-    if (rc == DSDN_E_NOT_FOUND) return dsdn_fail(error, DSDN_E_IO, "%s is gone", path.text);
+    if (rc == DSDN_E_NOT_FOUND) return dsdn_fail(error, DSDN_E_IO, "%s no longer exists", path.text);
     if (rc) return rc;
     rc = dsdn_io_write_at(s->io, fd, bytes, len, at, path.text, error);
     /* A hint: the disk works while the next leaf is on its way, and the sync of the commit has less to wait
@@ -432,10 +432,10 @@ int dsdn_chunks_put(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t lea
     struct stage *stage = dsdn_stage_wait(s, chunk);
     int rc = stage ? DSDN_OK : not_staged(error);
     if (!rc && (leaf >= stage->leaf_cnt || len != leaf_len(stage->size, leaf)))
-        rc = dsdn_fail(error, DSDN_E_USAGE, "leaf %u of %zu bytes is none of a chunk of %u", leaf, len,
+        rc = dsdn_fail(error, DSDN_E_USAGE, "leaf %u of %zu bytes does not fit a chunk of %u bytes", leaf, len,
                        stage->size);
     if (!rc && !stage->leaves_known)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "the leaf hashes come before the leaves");
+        rc = dsdn_fail(error, DSDN_E_USAGE, "the leaf hashes must be sent before the leaves");
     bool news = !rc && !bit(stage->there, leaf);
     if (news && stage->sparse && (rc = fits(s, (uint32_t)len, error))) news = false;
     if (news) stage->refs++;
@@ -444,7 +444,7 @@ int dsdn_chunks_put(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t lea
     if (!news) return rc;
 
     if (!right(stage, leaf, bytes, len, hash, turn ? &whole : NULL))
-        rc = dsdn_fail(error, DSDN_E_CHECKSUM, "the bytes are not those of leaf %u", leaf);
+        rc = dsdn_fail(error, DSDN_E_CHECKSUM, "the data does not match the hash of leaf %u", leaf);
     if (turn) {
         pthread_mutex_lock(&s->lock);
         turn_over(s, stage, rc ? NULL : &whole);

@@ -126,7 +126,7 @@ int dsdn_chunks_count(struct dsdn_chunks *s, struct dsdn_chunks_usage *u, struct
                                     .quota_bytes = s->quota_bytes,
                                     .oldest_check_ms = UINT64_MAX};
     int failed = s->disk->space(s->disk->self, s->dir, &u->disk);
-    if (failed) return dsdn_fail_errno(error, failed, "cannot ask for the free space of %s", s->dir);
+    if (failed) return dsdn_fail_errno(error, failed, "cannot get the free space of %s", s->dir);
     u->floor_bytes = s->floor_bytes;
     if (!u->floor_bytes)
         u->floor_bytes = u->disk.total_bytes / 50 > (1u << 30) ? u->disk.total_bytes / 50 : 1u << 30;
@@ -221,7 +221,7 @@ static int make_folders(struct dsdn_chunks *s, struct dsdn_error *error)
         struct name path = dsdn_chunks_sub(s, name);
         if (access(path.text, F_OK) == 0) continue;
         if (s->io->mkdir(s->io->self, path.text, 0755) < 0 && errno != EEXIST)
-            return dsdn_fail_errno(error, errno, "cannot make %s", path.text);
+            return dsdn_fail_errno(error, errno, "cannot create %s", path.text);
     }
     return DSDN_OK;
 }
@@ -234,9 +234,9 @@ int dsdn_chunks_create(const char *dir, const struct dsdn_chunks_options *option
     if (len < 0 || len >= (int)sizeof s.dir)
         return dsdn_fail(error, DSDN_E_USAGE, "the path %s is too long", dir);
     if (access(dsdn_chunks_sub(&s, "store.id").text, F_OK) == 0)
-        return dsdn_fail_at(error, DSDN_E_EXISTS, dir, DSDN_NO_OFFSET, "there is a chunk store already");
+        return dsdn_fail_at(error, DSDN_E_EXISTS, dir, DSDN_NO_OFFSET, "a chunk store already exists here");
     if (s.io->mkdir(s.io->self, dir, 0755) < 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "cannot make %s", dir);
+        return dsdn_fail_errno(error, errno, "cannot create %s", dir);
     int rc = make_folders(&s, error);
     if (!rc) rc = mark(&s, "closed", error);
     if (!rc) rc = dsdn_io_sync_dir(s.io, dsdn_chunks_sub(&s, "objects").text, error);
@@ -244,7 +244,7 @@ int dsdn_chunks_create(const char *dir, const struct dsdn_chunks_options *option
     memcpy(identity, magic, 8);
     memcpy(identity + 8, options->node, 32);
     memcpy(identity + 40, options->genesis, 32);
-    if (getrandom(identity + 72, 32, 0) != 32) return dsdn_fail_errno(error, errno, "no random bytes");
+    if (getrandom(identity + 72, 32, 0) != 32) return dsdn_fail_errno(error, errno, "cannot get random bytes");
     dsdn_store32(identity + 104, dsdn_crc32c(0, identity, 104));
     return rc ? rc
               : dsdn_io_write_file(s.io, dsdn_chunks_sub(&s, "store.id").text, identity, sizeof identity,
@@ -287,15 +287,15 @@ static int identify(struct dsdn_chunks *s, const struct dsdn_chunks_options *opt
         char mount[PATH_MAX];
         mount_point(s->dir, mount);
         return dsdn_fail(error, rc,
-                         "no chunk store in %.90s, which is on the file system mounted at %.90s: is its disk "
-                         "mounted?  A new store is made only when it is asked for",
+                         "no chunk store in %.90s, which is on the file system mounted at %.90s: is its disk mounted?  "
+                         "A new store is never created automatically",
                          s->dir, mount);
     }
     if (rc) return rc;
     if (len != IDENTITY_LEN || memcmp(bytes, magic, 8) != 0)
-        rc = dsdn_fail_at(error, DSDN_E_FORMAT, path.text, 0, "not the identity of a chunk store");
+        rc = dsdn_fail_at(error, DSDN_E_FORMAT, path.text, 0, "not a chunk store identity file");
     else if (dsdn_load32(bytes + 104) != dsdn_crc32c(0, bytes, 104))
-        rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, path.text, 0, "the identity of the chunk store is damaged");
+        rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, path.text, 0, "the identity file of the chunk store is damaged");
     else if (!dsdn_equal32(bytes + 40, options->genesis))
         rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path.text, 40,
                           "the chunk store belongs to another network");

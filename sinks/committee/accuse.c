@@ -214,9 +214,9 @@ static int look_at_both(struct reading *r, size_t one, size_t other, size_t firs
 const char *dsdn_accuse_fault(enum dsdn_dispute_kind kind)
 {
     switch (kind) {
-    case DSDN_DISPUTE_BATCHES: return "signed two batches for one place in the log";
+    case DSDN_DISPUTE_BATCHES: return "signed two batches with the same sequence number";
     case DSDN_DISPUTE_PARTIAL: return "sent a wrong partial signature";
-    default: return "signed a receipt for signers without a right to it";
+    default: return "signed a receipt that lists unauthorised signers";
     }
 }
 

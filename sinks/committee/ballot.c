@@ -85,14 +85,14 @@ static enum dsdn_seat_word hear_leader(struct dsdn_ballot *b, const struct dsdn_
 {
     const struct dsdn_sys_row_head *head = dsdn_head(state_of(b));
     if (about->sequence > head->sequence)
-        return say(DSDN_SEAT_WAITS, why, "the batch before it is not here yet");
+        return say(DSDN_SEAT_WAITS, why, "this member does not have the previous batch yet");
     if (about->sequence < head->sequence)
-        return say(DSDN_SEAT_NO, why, "another batch has this sequence here");
+        return say(DSDN_SEAT_NO, why, "this member has a different batch with this sequence number");
     if (too_fresh(b))
         return say(DSDN_SEAT_WAITS, why,
-                   "this member's lock is new: what it signed before has to pass first");
+                   "this member's signer lock is new; it waits until anything it signed earlier has expired");
     if (!may_lead(b, about, time_ms))
-        return say(DSDN_SEAT_NO, why, "it is not this member's turn; are both clocks right?");
+        return say(DSDN_SEAT_NO, why, "it is not this member's turn to lead; check both clocks");
     if (b->sequence != head->sequence || !dsdn_equal32(b->prev, head->batch_hash)) {
         b->sequence = head->sequence;
         memcpy(b->prev, head->batch_hash, 32);
@@ -101,7 +101,7 @@ static enum dsdn_seat_word hear_leader(struct dsdn_ballot *b, const struct dsdn_
         b->batch.len = b->signers.len = 0;
         b->signed_ms = 0;
     }
-    if (about->view < b->view) return say(DSDN_SEAT_NO, why, "the next one's turn has begun");
+    if (about->view < b->view) return say(DSDN_SEAT_NO, why, "the next leader's turn has started");
     if (about->view > b->view) {
         b->committed = false;
         b->bad = 0;
@@ -175,24 +175,24 @@ static int judge(void *self, const struct dsdn_member_message *ask, uint64_t tim
     if (*word != DSDN_SEAT_YES) return DSDN_OK;
     if (b->committed) { /* found good before, in this very view and on this very log */
         if (!dsdn_equal32(b->digest, ask->about.digest))
-            *word = say(DSDN_SEAT_NO, why, "it proposed another batch in this turn");
+            *word = say(DSDN_SEAT_NO, why, "the leader already proposed a different batch in this turn");
         return DSDN_OK;
     }
     const struct dsdn_signed *lock = held(b, &stand);
     *word = DSDN_SEAT_NO;
     if (lock && !dsdn_equal32(stand.digest, ask->about.digest))
-        return say(DSDN_SEAT_NO, why, "another batch of this sequence was signed here"), DSDN_OK;
+        return say(DSDN_SEAT_NO, why, "this member already signed a different batch with this sequence number"), DSDN_OK;
     if (lock && under_way(b, lock, ask->from, time_ms))
-        return *word = say(DSDN_SEAT_WAITS, why, "it was signed a moment ago, and is under way"), DSDN_OK;
+        return *word = say(DSDN_SEAT_WAITS, why, "the batch was just signed and is being published"), DSDN_OK;
     if (dsdn_batch_decode(ask->body.bytes, ask->body.len, &batch, why)) return DSDN_OK;
     dsdn_batch_message(batch.bytes, digest);
     if (!dsdn_equal32(digest, ask->about.digest) || batch.header.sequence != ask->about.sequence ||
         batch.header.committee_epoch != m->epoch || !dsdn_equal32(batch.header.publisher, m->group_key))
-        return say(DSDN_SEAT_NO, why, "the batch is not the one that is to be signed"), DSDN_OK;
+        return say(DSDN_SEAT_NO, why, "the batch does not match the signing request"), DSDN_OK;
     if (batch.header.time_ms > time_ms + DSDN_CLOCK_SLACK_MS)
-        return say(DSDN_SEAT_NO, why, "its time is more than two minutes ahead of this clock"), DSDN_OK;
+        return say(DSDN_SEAT_NO, why, "the batch's time is more than two minutes ahead of this member's clock"), DSDN_OK;
     if (b->bad >= BAD_MOST)
-        return say(DSDN_SEAT_NO, why, "it proposed too many bad batches in this turn"), DSDN_OK;
+        return say(DSDN_SEAT_NO, why, "the leader proposed too many invalid batches in this turn"), DSDN_OK;
     int rc = dsdn_follow_judge(b->options.follow, &batch, why);
     if (rc == DSDN_E_NO_MEMORY) return rc;
     if (rc == DSDN_E_AGAIN) *word = DSDN_SEAT_WAITS;
@@ -227,7 +227,7 @@ static int promise(void *self, const struct dsdn_member_message *ask, uint64_t t
                           lag_of(b), &answer, why);
     if (rc) return rc;
     if (answer == DSDN_SIGN_REFUSE)
-        return *word = say(DSDN_SEAT_NO, why, "another batch of this sequence was signed here"), DSDN_OK;
+        return *word = say(DSDN_SEAT_NO, why, "this member already signed a different batch with this sequence number"), DSDN_OK;
     b->signed_in = ask->about;
     b->signed_ms = time_ms;
     b->signers.len = 0;

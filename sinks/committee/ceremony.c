@@ -116,10 +116,10 @@ static void take_word(struct dsdn_ceremony *c, struct dsdn_view bytes)
     }
     if (c->second.len || dsdn_buffer_add(&c->second, bytes.bytes, bytes.len, NULL)) return;
     if (stage == OPENING)
-        fail(c, DSDN_E_INCOMPLETE, m.from - 1, "was started twice: begin the ceremony anew, on all machines");
+        fail(c, DSDN_E_INCOMPLETE, m.from - 1, "was started twice; restart the DKG on all machines");
     else
         fail(c, DSDN_E_EQUIVOCATION, m.from - 1,
-             "told others something else than us, and signed both: begin without it");
+             "signed conflicting messages for different members; restart without it");
 }
 
 /* The words of the first stage name the session that the others belong to. */
@@ -239,11 +239,11 @@ static int deal(struct dsdn_ceremony *c, struct dsdn_error *error)
 {
     uint8_t random[32], body[32 * DSDN_FROST_MEMBERS_MAX + 96];
     if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random)
-        return dsdn_fail_errno(error, errno, "random bytes for a key");
+        return dsdn_fail_errno(error, errno, "cannot get random bytes for a key");
     bool good =
         dsdn_dkg_begin(&c->dealer, c->session, (uint16_t)(c->place + 1), c->members.threshold, random);
     dsdn_frost_wipe(random, sizeof random);
-    if (!good) return dsdn_fail(error, DSDN_E_USAGE, "no key has %u signers", c->members.threshold);
+    if (!good) return dsdn_fail(error, DSDN_E_USAGE, "invalid number of signers: %u", c->members.threshold);
     struct dsdn_dkg_package p = dsdn_dkg_published(&c->dealer);
     size_t len = 32 * (size_t)p.threshold;
     memcpy(body, p.commitments, len);
@@ -258,7 +258,7 @@ static int hand_out(struct dsdn_ceremony *c, struct dsdn_error *error)
     for (uint32_t i = 0; i < c->members.cnt; i++) {
         struct dsdn_dkg_package p = package_of(c, i);
         if (!dsdn_dkg_package_valid(&p)) {
-            fail(c, DSDN_E_PROOF, i, "cannot prove its part of the key: begin without it");
+            fail(c, DSDN_E_PROOF, i, "sent an invalid proof for its part of the key; restart without it");
             return DSDN_OK;
         }
         if (i != c->place) dsdn_dkg_seal(&c->dealer, (uint16_t)(i + 1), c->members.list[i].key, body[i]);
@@ -277,7 +277,7 @@ static int complain(struct dsdn_ceremony *c, uint32_t dealer, struct dsdn_error 
     uint8_t body[COMPLAINT], random[32];
     struct dsdn_dkg_package p = package_of(c, dealer);
     if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random)
-        return dsdn_fail_errno(error, errno, "random bytes for a complaint");
+        return dsdn_fail_errno(error, errno, "cannot get random bytes for a complaint");
     dsdn_store16(body, (uint16_t)(dealer + 1));
     if (!dsdn_dkg_complain(&p, (uint16_t)(c->place + 1), c->options.key, random, body + 2))
         return dsdn_fail(error, DSDN_E_PROOF, "a package changed while it was read");
@@ -316,7 +316,7 @@ static int gather(struct dsdn_ceremony *c, struct dsdn_error *error)
     if (good) {
         good = dsdn_dkg_group(packages, n, ids, n, c->members.group_key, publics[0]) &&
                dsdn_dkg_finish(&c->dealer, shares[0], cnt, c->members.group_key, publics[c->place], &share);
-        if (!good) rc = dsdn_fail(error, DSDN_E_PROOF, "the shares of all members make no key");
+        if (!good) rc = dsdn_fail(error, DSDN_E_PROOF, "the members' shares do not combine into a valid key");
     }
     for (uint32_t i = 0; good && i < n; i++) memcpy(c->members.list[i].share, publics[i], 32);
     if (good) rc = c->options.keep(c->options.self, &share, publics[c->place], error);
@@ -336,16 +336,16 @@ static void judge_last(struct dsdn_ceremony *c)
         uint32_t dealer = body.len == COMPLAINT ? dsdn_load16(body.bytes) - 1u : 0;
         if (body.len == 32) {
             if (!dsdn_equal32(body.bytes, c->transcript))
-                fail(c, DSDN_E_EQUIVOCATION, i, "is ready with other words than ours: begin without it");
+                fail(c, DSDN_E_EQUIVOCATION, i, "finished with a different transcript; restart without it");
         } else if (dealer >= c->members.cnt || dealer == i) {
-            fail(c, DSDN_E_PROOF, i, "complains of nobody: begin without it");
+            fail(c, DSDN_E_PROOF, i, "sent a complaint that names no valid member; restart without it");
         } else {
             struct dsdn_dkg_package p = package_of(c, dealer);
             bool holds = dsdn_dkg_complaint_holds(&p, (uint16_t)(i + 1), c->members.list[i].key,
                                                   sealed_for(c, dealer, i), body.bytes + 2);
             fail(c, DSDN_E_PROOF, holds ? dealer : i,
-                 holds ? "sent a wrong share: begin without it"
-                       : "complains of a share that is right: begin without it");
+                 holds ? "sent a wrong share; restart without it"
+                       : "complained about a valid share; restart without it");
         }
     }
 }
@@ -372,7 +372,7 @@ static int waits(const struct dsdn_ceremony *c, int stage, struct dsdn_error *er
     int len = 0;
     for (uint32_t i = 0; i < c->members.cnt && len < (int)sizeof who - 16; i++)
         if (!c->words[stage][i].len) len += snprintf(who + len, sizeof who - (size_t)len, " %u", i + 1);
-    return dsdn_fail(error, DSDN_E_AGAIN, "stage %d of 4 waits for member%s", stage + 1, who);
+    return dsdn_fail(error, DSDN_E_AGAIN, "stage %d of 4 is waiting for member%s", stage + 1, who);
 }
 
 int dsdn_ceremony_step(struct dsdn_ceremony *c, struct dsdn_error *error)
@@ -400,14 +400,14 @@ static int check(const struct dsdn_ceremony_options *o, uint32_t *place, struct 
 {
     *place = DSDN_NO_MEMBER;
     if (!o->cnt || o->cnt > DSDN_FROST_MEMBERS_MAX || !o->threshold || o->threshold > o->cnt)
-        return dsdn_fail(error, DSDN_E_USAGE, "%u of %u members cannot sign", o->threshold, o->cnt);
+        return dsdn_fail(error, DSDN_E_USAGE, "invalid threshold: %u of %u members", o->threshold, o->cnt);
     for (uint32_t i = 0; i < o->cnt; i++) {
         if (!dsdn_key_valid(o->members[i]) || (i && memcmp(o->members[i - 1], o->members[i], 32) >= 0))
-            return dsdn_fail(error, DSDN_E_USAGE, "member %u has no valid key, or stands there twice", i + 1);
+            return dsdn_fail(error, DSDN_E_USAGE, "member %u has an invalid key or is listed twice", i + 1);
         if (dsdn_equal32(o->members[i], o->key->public_key)) *place = i;
     }
     return *place != DSDN_NO_MEMBER ? DSDN_OK
-                                    : dsdn_fail(error, DSDN_E_USAGE, "the key is none of the members'");
+                                    : dsdn_fail(error, DSDN_E_USAGE, "this key is not in the list of members");
 }
 
 int dsdn_ceremony_new(const struct dsdn_ceremony_options *options, struct dsdn_ceremony **out,
@@ -430,7 +430,7 @@ int dsdn_ceremony_new(const struct dsdn_ceremony_options *options, struct dsdn_c
     }
     name_group(&c->members, options->threshold, c->name);
     if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random)
-        rc = dsdn_fail_errno(error, errno, "random bytes for a ceremony");
+        rc = dsdn_fail_errno(error, errno, "cannot get random bytes for the DKG");
     else
         rc = say(c, OPENING, (struct dsdn_view){random, sizeof random}, error);
     if (rc)

@@ -71,7 +71,7 @@ static int recall(void *self, const uint8_t *payload, size_t len, struct dsdn_er
         return DSDN_OK;
     }
     if (len != HEAD + DSDN_SHARE_FILE_LEN || (payload[0] != RANDOM && payload[0] != SHARE))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "an unknown record among the secrets of key ceremonies");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the file of DKG secrets has an unknown record");
     memcpy(place_for(k, payload[0], dsdn_load64(payload + 1))->record, payload, len);
     return DSDN_OK;
 }
@@ -141,9 +141,9 @@ int dsdn_keyring_random(struct dsdn_keyring *k, uint64_t epoch, bool known, uint
             return DSDN_OK;
         }
     if (known)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "there are no random bytes for the ceremony of this epoch");
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "the secret seed for this epoch's DKG is missing");
     if (getrandom(fresh.scalar, 32, 0) != 32)
-        return dsdn_fail_errno(error, errno, "random bytes for a key ceremony");
+        return dsdn_fail_errno(error, errno, "cannot get random bytes for the DKG");
     int rc = write_down(k, RANDOM, epoch, &fresh, nobody, error);
     if (!rc) memcpy(random, fresh.scalar, 32);
     dsdn_frost_wipe(&fresh, sizeof fresh);

@@ -327,7 +327,7 @@ static void finish(struct dsdn_lead *l, struct session *s, uint64_t now_ms)
         convict(l, s, dsdn_members_place(&s->members, culprit), now_ms);
         try_without(l, s, now_ms);
     } else {
-        dsdn_fail(&s->why, DSDN_E_SIGNATURE, "the members' public shares are not those of their group key");
+        dsdn_fail(&s->why, DSDN_E_SIGNATURE, "the members' public shares do not match their group key");
         over(s, false);
     }
 }
@@ -379,7 +379,7 @@ int dsdn_lead_begin(struct dsdn_lead *l, const struct dsdn_members *members,
     struct session *s = l->sessions;
     while (s < l->sessions + DSDN_LEAD_SESSIONS && s->id) s++;
     if (s == l->sessions + DSDN_LEAD_SESSIONS)
-        return dsdn_fail(error, DSDN_E_AGAIN, "%u signatures are being made", DSDN_LEAD_SESSIONS);
+        return dsdn_fail(error, DSDN_E_AGAIN, "%u signing sessions are already in progress", DSDN_LEAD_SESSIONS);
     struct peer *peers = calloc(members->cnt, sizeof *peers);
     if (!peers || dsdn_buffer_add(&s->body, work->body.bytes, work->body.len, error)) {
         free(peers);

@@ -43,9 +43,9 @@ int dsdn_member_read(const uint8_t *bytes, size_t len, struct dsdn_member_messag
                      struct dsdn_error *error)
 {
     if (len < DSDN_MEMBER_HEAD_LEN || memcmp(bytes, "DSDM", 4) != 0)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "this is no message of a member");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "not a committee message");
     if (bytes[4] != VERSION || !bytes[5] || bytes[5] >= DSDN_MEMBER_KINDS || bytes[7])
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a message of another version, or of an unknown kind");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the message has an unsupported version or an unknown kind");
     *m = (struct dsdn_member_message){.kind = (enum dsdn_member_kind)bytes[5],
                                       .from = dsdn_load16(bytes + 8),
                                       .about = {.subject = bytes[6],
@@ -81,7 +81,7 @@ int dsdn_signers_read(const struct dsdn_members *members, const uint8_t genesis[
     memcpy(committed.genesis, genesis, 32);
     *cnt = (uint32_t)(body.len / DSDN_MEMBER_SIGNER_LEN);
     if (body.len % DSDN_MEMBER_SIGNER_LEN || *cnt < members->threshold || *cnt > members->cnt)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "%zu bytes are no list of %u to %u signers", body.len,
+        return dsdn_fail(error, DSDN_E_MALFORMED, "%zu bytes are not a valid list of %u to %u signers", body.len,
                          members->threshold, members->cnt);
     for (uint32_t i = 0; i < *cnt; i++) {
         const uint8_t *p = body.bytes + (size_t)i * DSDN_MEMBER_SIGNER_LEN;
@@ -91,7 +91,7 @@ int dsdn_signers_read(const struct dsdn_members *members, const uint8_t genesis[
         memcpy(signer->binding, p + 34, 32);
         uint32_t place = dsdn_members_place(members, signer->id);
         if (place == DSDN_NO_MEMBER || (i && signer->id <= signers[i - 1].id))
-            return dsdn_fail(error, DSDN_E_AUTHORITY, "signer %u is no member, or out of order", signer->id);
+            return dsdn_fail(error, DSDN_E_AUTHORITY, "signer %u is not a member, or is out of order", signer->id);
         committed.from = signer->id;
         committed.body = (struct dsdn_view){p + 2, 64};
         put_head(&committed, head, digests[i]);

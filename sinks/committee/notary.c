@@ -206,17 +206,17 @@ static enum dsdn_seat_word look(const struct dsdn_notary *n, const struct dsdn_m
 {
     struct dsdn_ev_receipt_signed e;
     uint8_t digest[32];
-    if (body.len <= 32 || body.len > BODY_MAX) return refuse(why, "this names no receipt and its signers");
+    if (body.len <= 32 || body.len > BODY_MAX) return refuse(why, "the request does not identify a receipt and its signers");
     dsdn_outcome outcome = owed(n, body.bytes, ask->about.epoch,
                                 (struct dsdn_view){body.bytes + 32, body.len - 32}, time_ms, &e, digest);
     if (!outcome)
         return dsdn_equal32(digest, ask->about.digest) ? DSDN_SEAT_YES
-                                                       : refuse(why, "the receipt owes something else here");
+                                                       : refuse(why, "the receipt does not match this member's state");
     if (ask->about.sequence > dsdn_head(state_of(n))->sequence) {
-        dsdn_fail(why, DSDN_E_AGAIN, "the batch that made it is not here yet");
+        dsdn_fail(why, DSDN_E_AGAIN, "this member does not have the batch that created the receipt yet");
         return DSDN_SEAT_WAITS;
     }
-    dsdn_fail(why, DSDN_E_AUTHORITY, "it is not owed here: %s",
+    dsdn_fail(why, DSDN_E_AUTHORITY, "the receipt is not due in this member's state: %s",
               dsdn_code_name(&dsdn_catalogue, DSDN_OUTCOME_CODE(outcome)));
     return DSDN_SEAT_NO;
 }
@@ -258,7 +258,7 @@ static int promise(void *self, const struct dsdn_member_message *ask, uint64_t t
         *word = refuse(why, "this member did not commit to it");
     else if (!dsdn_members_of(state_of(n), ask->about.epoch, &members) ||
              !names(&members, (struct dsdn_view){j->body + 32, j->len - 32}, ask->body))
-        *word = refuse(why, "others sign than the receipt names");
+        *word = refuse(why, "the signers differ from those listed in the receipt");
     else
         *word = look(n, ask, (struct dsdn_view){j->body, j->len}, time_ms, why);
     return DSDN_OK;

@@ -79,7 +79,7 @@ static int commit(struct dsdn_seat *s, const struct dsdn_seat_subject *subject,
         int rc = subject->judge(subject->self, ask, time_ms, word, why);
         if (rc || *word != DSDN_SEAT_YES) return rc;
         if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random)
-            return dsdn_fail_errno(why, errno, "random bytes for a signature");
+            return dsdn_fail_errno(why, errno, "cannot get random bytes for a signature");
         o = place_for(s, ask->about.leader);
         o->number = ++s->number;
         o->about = ask->about;
@@ -100,11 +100,11 @@ static int sign(struct dsdn_seat *s, const struct dsdn_members *members,
     uint8_t partial[32];
     uint32_t cnt;
     *word = DSDN_SEAT_NO;
-    if (!o) return dsdn_fail(why, DSDN_E_AGAIN, "this session is not open here"), DSDN_OK;
+    if (!o) return dsdn_fail(why, DSDN_E_AGAIN, "this member has no such open session"), DSDN_OK;
     if (dsdn_signers_read(members, s->options.genesis, &ask->about, ask->body, signers, &cnt, why))
         return DSDN_OK;
     if (!dsdn_frost_begin(&session, members->group_key, ask->about.digest, 32, signers, cnt, NULL))
-        return dsdn_fail(why, DSDN_E_MALFORMED, "a commitment is no pair of points"), DSDN_OK;
+        return dsdn_fail(why, DSDN_E_MALFORMED, "a commitment is not a valid pair of points"), DSDN_OK;
     int rc = subject->promise(subject->self, ask, time_ms, word, why);
     if (rc || *word != DSDN_SEAT_YES) return rc;
     bool good = dsdn_frost_sign(&session, s->options.share, &o->nonces, partial);
@@ -112,7 +112,7 @@ static int sign(struct dsdn_seat *s, const struct dsdn_members *members,
     if (!good) {
         *word = DSDN_SEAT_NO;
         return dsdn_fail(why, DSDN_E_MALFORMED,
-                         "the list of signers does not have what this member committed to"),
+                         "the list of signers lacks this member's commitment"),
                DSDN_OK;
     }
     rc = dsdn_buffer_add(body, partial, 32, why);
@@ -131,13 +131,13 @@ static int answer_to(struct dsdn_seat *s, const struct dsdn_members *members,
         return DSDN_OK;
     }
     if (!number || number > s->options.subject_cnt || ask->about.leader != ask->from)
-        return dsdn_fail(why, DSDN_E_MALFORMED, "nothing of this kind is signed here"), DSDN_OK;
+        return dsdn_fail(why, DSDN_E_MALFORMED, "this member does not sign this kind of message"), DSDN_OK;
     const struct dsdn_seat_subject *subject = &s->options.subjects[number - 1];
     if (ask->kind == DSDN_MEMBER_LOOK && subject->look)
         return subject->look(subject->self, ask, time_ms, body, word, why);
     if (ask->kind == DSDN_MEMBER_COMMIT) return commit(s, subject, ask, time_ms, body, word, why);
     if (ask->kind == DSDN_MEMBER_SIGN) return sign(s, members, subject, ask, time_ms, body, word, why);
-    return dsdn_fail(why, DSDN_E_MALFORMED, "this is no question"), DSDN_OK;
+    return dsdn_fail(why, DSDN_E_MALFORMED, "the message is not a request"), DSDN_OK;
 }
 
 int dsdn_seat_hear(struct dsdn_seat *s, const struct dsdn_members *members, struct dsdn_view message,

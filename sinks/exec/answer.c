@@ -23,7 +23,7 @@ int dsdn_answer_read(const uint8_t *bytes, size_t len, const uint8_t *output_has
     uint8_t hash[32];
     uint32_t log_len = len < DSDN_ANSWER_HEAD ? UINT32_MAX : dsdn_load32(bytes + 12);
     if (log_len > DSDN_ANSWER_LOG)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "that is no result of a workload");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "not a valid workload result");
     *a = (struct dsdn_answer){.status = bytes[0],
                               .code = dsdn_load32(bytes + 4),
                               .store_len = dsdn_load64(bytes + 16),
@@ -34,7 +34,7 @@ int dsdn_answer_read(const uint8_t *bytes, size_t len, const uint8_t *output_has
     dsdn_wasm_output_hash(a->status, a->code, &output, hash);
     return dsdn_equal32(hash, output_hash)
                ? DSDN_OK
-               : dsdn_fail(error, DSDN_E_PROOF, "the node's result is not the one that it committed to");
+               : dsdn_fail(error, DSDN_E_PROOF, "the node's result does not match its commitment");
 }
 
 bool dsdn_answer_store(const uint8_t *bytes, size_t len, const uint8_t state_root[32])
@@ -58,13 +58,13 @@ const char *dsdn_answer_word(uint8_t status, uint32_t code, char out[DSDN_ANSWER
     static const char *const traps[] = {"?",
                                         "unreachable code",
                                         "division by zero",
-                                        "a division that overflows",
-                                        "a number that no integer is",
-                                        "out of bounds of memory",
-                                        "out of bounds of a table",
-                                        "call of an empty entry",
-                                        "call of a function of another type",
-                                        "the stack is full"};
+                                        "integer overflow in a division",
+                                        "invalid conversion to integer",
+                                        "out-of-bounds memory access",
+                                        "out-of-bounds table access",
+                                        "call of an uninitialized table entry",
+                                        "indirect call type mismatch",
+                                        "stack overflow"};
     switch (status) {
     case DSDN_WASM_RETURNED: snprintf(out, DSDN_ANSWER_WORD, "returned %d", (int)code); break;
     case DSDN_WASM_TRAPPED:

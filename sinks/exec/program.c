@@ -22,7 +22,7 @@ int dsdn_program_load(struct dsdn_view image, struct dsdn_view input, struct dsd
                       struct dsdn_error *error)
 {
     if (image.len > DSDN_PROGRAM_IMAGE_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "an image of %zu bytes; nodes take at most %u", image.len,
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the image is %zu bytes; nodes accept at most %u", image.len,
                          DSDN_PROGRAM_IMAGE_MAX);
     int rc = dsdn_vm_check(image, error);
     if (rc) return rc;

@@ -27,17 +27,17 @@ static enum dsdn_witness_answer judge_activated(const struct dsdn_approver *a,
                                                 struct dsdn_error *why)
 {
     if (!a->away) {
-        dsdn_fail(why, DSDN_E_AGAIN, "the primary works here: height %llu was read",
+        dsdn_fail(why, DSDN_E_AGAIN, "this validator can reach the DA layer: it has read height %llu",
                   (unsigned long long)a->read);
         return DSDN_ANSWER_WAITS;
     }
     if (e->reason.len != strlen(DSDN_REASON_SILENT) ||
         memcmp(e->reason.bytes, DSDN_REASON_SILENT, e->reason.len) != 0)
-        return refuse(why, "the reason is none that can be seen from here");
+        return refuse(why, "this validator cannot confirm the given reason");
     if (apart(e->celestia_last_height, a->read, NEAR))
-        return refuse(why, "another height was the last one here");
+        return refuse(why, "this validator last read a different height");
     return apart(e->activated_at, a->time_ms, DSDN_CLOCK_SLACK_MS)
-               ? refuse(why, "its time is not that of this clock")
+               ? refuse(why, "its time is too far from this validator's clock")
                : DSDN_ANSWER_SIGNED;
 }
 
@@ -47,17 +47,17 @@ static enum dsdn_witness_answer judge_deactivated(const struct dsdn_approver *a,
 {
     uint32_t row = dsdn_fallback_find(a->state, e->activation_id);
     if (row == DSDN_NO_ROW || dsdn_fallback_at(a->state, row)->state == CLOSED)
-        return refuse(why, "no such fallback is open here");
+        return refuse(why, "this validator knows no such active fallback");
     if (a->away || a->included < a->next) {
         dsdn_fail(why, DSDN_E_AGAIN,
-                  a->away ? "the primary is silent here" : "by this reading the primary lacks %llu batches",
+                  a->away ? "this validator cannot reach the DA layer" : "this validator finds %llu batches missing from the DA layer",
                   (unsigned long long)(a->next - a->included));
         return DSDN_ANSWER_WAITS;
     }
     if (e->celestia_recovery_height > a->read + NEAR)
-        return refuse(why, "it names a height that nobody can have read");
+        return refuse(why, "it names a DA height that cannot exist yet");
     return apart(e->deactivated_at, a->time_ms, DSDN_CLOCK_SLACK_MS)
-               ? refuse(why, "its time is not that of this clock")
+               ? refuse(why, "its time is too far from this validator's clock")
                : DSDN_ANSWER_SIGNED;
 }
 
@@ -80,11 +80,11 @@ static enum dsdn_witness_answer judge_set(const struct dsdn_approver *a,
                                           const struct dsdn_ev_quorum_validator_set_declared *e,
                                           struct dsdn_error *why)
 {
-    if (e->set_id != dsdn_head(a->state)->quorum_set + 1) return refuse(why, "it is not the next set");
-    if (is_present_set(a->state, &e->members)) return refuse(why, "these are the members already");
+    if (e->set_id != dsdn_head(a->state)->quorum_set + 1) return refuse(why, "it is not the next quorum set");
+    if (is_present_set(a->state, &e->members)) return refuse(why, "the quorum set already has these members");
     return a->agreed && a->agreed(a->self, &e->members)
                ? DSDN_ANSWER_SIGNED
-               : refuse(why, "its operator has not agreed to these members (dsdn-validator agree)");
+               : refuse(why, "the validator's operator has not agreed to these members (dsdn-validator agree)");
 }
 
 static enum dsdn_witness_answer judge(const struct dsdn_approver *a, int event, const union dsdn_decoded *e,
@@ -93,7 +93,7 @@ static enum dsdn_witness_answer judge(const struct dsdn_approver *a, int event, 
     if (event == dsdn_EVENT_fallback_activated) return judge_activated(a, (const void *)e, why);
     if (event == dsdn_EVENT_fallback_deactivated) return judge_deactivated(a, (const void *)e, why);
     if (event == dsdn_EVENT_quorum_validator_set_declared) return judge_set(a, (const void *)e, why);
-    return refuse(why, "validators sign no such event for others");
+    return refuse(why, "validators do not co-sign this type of event");
 }
 
 /* Of all bundles with one nonce the log takes one: whoever has several signed gets nothing by it. */
@@ -125,17 +125,17 @@ enum dsdn_witness_answer dsdn_approve(const struct dsdn_approver *a, struct dsdn
     uint8_t digest[32];
     if (dsdn_bundle_next(bytes.bytes, &p, end, &b, why) || p != end || b.kind != DSDN_BUNDLE_POOL ||
         b.event_count != 1)
-        return refuse(why, "this is no bundle with one event");
+        return refuse(why, "not a transaction with exactly one event");
     p = b.events;
     if (dsdn_frame_next(b.events, &p, end, &f, why) || p != end)
-        return refuse(why, "this is no bundle with one event");
+        return refuse(why, "not a transaction with exactly one event");
     int event = dsdn_event_find(&dsdn_event_table, f.type);
     if (event < 0 || dsdn_event_decode(&dsdn_event_table.events[event], f.version, f.payload, f.len, &e, why))
-        return refuse(why, "an event that is not known here");
+        return refuse(why, "unknown event type");
     enum dsdn_witness_answer said = judge(a, event, &e, why);
     if (said != DSDN_ANSWER_SIGNED) return said;
     if (!is_next_nonce(a->state, b.author, b.nonce))
-        return refuse(why, "it does not have its author's next nonce");
+        return refuse(why, "it does not use its author's next nonce");
     if (dsdn_embedded_message(&dsdn_event_table.events[event], f.version, "approvals", a->genesis, b.author,
                               b.nonce, f.payload, f.len, digest, why))
         return DSDN_ANSWER_REFUSED;
@@ -143,7 +143,7 @@ enum dsdn_witness_answer dsdn_approve(const struct dsdn_approver *a, struct dsdn
         if (!all_signed(a, dsdn_petition_approvals((uint32_t)event, &e), digest))
             return refuse(why, "too few members have signed before its author");
         if (b.valid_until <= a->time_ms || b.valid_until > a->time_ms + DSDN_APPROVAL_MS)
-            return refuse(why, "as the author this validator signs for minutes only");
+            return refuse(why, "a transaction authored by this validator must expire within minutes");
         dsdn_bundle_message(a->genesis, &b, digest);
     }
     dsdn_sign(a->key, digest, signature);

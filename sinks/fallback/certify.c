@@ -152,7 +152,7 @@ void dsdn_certify_blame(struct dsdn_certify *c, const char *why)
 {
     struct dsdn_certify_member *m = &c->members[c->read_by].seen;
     m->lies++;
-    dsdn_fail(&m->trouble, DSDN_E_SIGNATURE, "it sent a false batch: %.300s", why);
+    dsdn_fail(&m->trouble, DSDN_E_SIGNATURE, "it sent an invalid batch: %.300s", why);
 }
 
 void dsdn_certify_petition(struct dsdn_certify *c, struct dsdn_petition *petition)
@@ -291,7 +291,7 @@ static void take_signature(struct dsdn_certify *c, struct member *m, const struc
     uint32_t i = 0;
     while (i < c->cnt && !dsdn_equal32(c->keys + 32 * (size_t)i, a->witness)) i++;
     if ((!late && i == c->cnt) || a->set != m->set) {
-        dsdn_fail(&m->seen.trouble, DSDN_E_AUTHORITY, "it is no member of the set that certifies now");
+        dsdn_fail(&m->seen.trouble, DSDN_E_AUTHORITY, "it is not a member of the current quorum set");
     } else if (!dsdn_verify(NULL, a->witness, m->digest, a->body.bytes)) {
         dsdn_fail(&m->seen.trouble, DSDN_E_SIGNATURE, "its signature does not verify");
         m->seen.lies++;
@@ -340,7 +340,8 @@ void dsdn_certify_take(struct dsdn_certify *c, uint32_t number, const uint8_t *f
     for (uint32_t i = 0; i < number; i++)
         if (c->members[i].seen.heard_ms && !c->members[i].lost_ms && dsdn_equal32(c->members[i].seen.key, a.witness))
             dsdn_fail(&m->seen.trouble, DSDN_E_EQUIVOCATION,
-                      "it has the key of member %u of this list: one of them uses a copy, and both may sign", i + 1);
+                      "it has the same key as member %u of this list; one of them uses a copied key and could "
+                      "double-sign", i + 1);
     /* Kept, and yet it lacks the same: it need not get it again at once. */
     if (asked == DSDN_ASK_KEEP && a.answer == DSDN_ANSWER_KEPT && a.next <= before) m->again_ms = now_ms + REFUSED_MS;
     if (a.answer == DSDN_ANSWER_SIGNED && asked == DSDN_ASK_SIGN) take_signature(c, m, &a);

@@ -4,7 +4,7 @@
 
 enum { CERTIFY_MS = 30000, BRING_MS = 600000 };
 
-static const char nobody[] = "too few members of the fallback layers answer";
+static const char nobody[] = "too few members of the fallback layers are responding";
 
 static bool end(struct dsdn_drill *d, uint64_t now_ms, const char *trouble)
 {
@@ -44,17 +44,17 @@ bool dsdn_drill_look(struct dsdn_drill *d, const struct dsdn_drill_facts *f)
     switch (d->phase) {
     case DSDN_DRILL_RESTS: return f->quiet && f->now_ms >= d->next_ms && begin(d, f);
     case DSDN_DRILL_CERTIFIES:
-        if (f->silent) return end(d, f->now_ms, "the primary went away meanwhile");
+        if (f->silent) return end(d, f->now_ms, "the DA layer became unavailable during the test");
         if (f->next <= d->sequence)
             return took >= CERTIFY_MS && end(d, f->now_ms, "no layer certified the batch within 30 seconds");
         d->certified_ms = took;
         d->phase = DSDN_DRILL_BRINGS;
         return true;
     case DSDN_DRILL_BRINGS:
-        if (d->differs) return end(d, f->now_ms, "the primary got other bytes than were certified");
+        if (d->differs) return end(d, f->now_ms, "the batch on the DA layer differs from the certified one");
         if (f->included > d->sequence && f->over) return end(d, f->now_ms, NULL);
-        if (f->silent) return end(d, f->now_ms, "the primary went away meanwhile");
-        return took >= BRING_MS && end(d, f->now_ms, "the primary did not get the batch within 10 minutes");
+        if (f->silent) return end(d, f->now_ms, "the DA layer became unavailable during the test");
+        return took >= BRING_MS && end(d, f->now_ms, "the batch did not reach the DA layer within 10 minutes");
     }
     return false;
 }

@@ -42,8 +42,8 @@ void dsdn_past_saw(struct dsdn_past *p, uint64_t sequence, const uint8_t hash[32
         return;
     p->from = UINT64_MAX;
     dsdn_fail(&p->why, DSDN_E_INCOMPLETE,
-              "this key signed batch %llu, and --data does not know of it: it is a backup or a copy, or "
-              "somebody else uses the key",
+              "this key signed batch %llu, but --data has no record of it: the directory is a backup or a copy, or the "
+              "key is in use elsewhere",
               (unsigned long long)sequence);
 }
 

@@ -54,7 +54,7 @@ int dsdn_petition_begin(struct dsdn_petition *p, const uint8_t genesis[32], uint
     uint32_t len = 0;
     dsdn_petition_end(p);
     if (!approvals || !cnt || cnt > DSDN_PETITION_SIGNERS)
-        return dsdn_fail(error, DSDN_E_USAGE, "nobody approves of a %s", desc->name);
+        return dsdn_fail(error, DSDN_E_USAGE, "validators do not approve events of type %s", desc->name);
     uint8_t *entries = calloc(cnt, ENTRY_LEN), *payload = malloc(DSDN_PAYLOAD_MAX);
     int rc = entries && payload
                  ? dsdn_buffer_reserve(&p->bundle, DSDN_BUNDLE_LEN + FRAME_MOST + DSDN_PAYLOAD_MAX, error)

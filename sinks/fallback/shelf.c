@@ -73,7 +73,7 @@ static int recall(void *self, const uint8_t *payload, size_t len, struct dsdn_er
         forget(s, dsdn_load64(payload));
         return DSDN_OK;
     }
-    if (len <= FIXED) return dsdn_fail(error, DSDN_E_MALFORMED, "an unknown record among the certificates");
+    if (len <= FIXED) return dsdn_fail(error, DSDN_E_MALFORMED, "the certificate store has an unknown record");
     if (dsdn_load64(payload) < s->floor) return DSDN_OK;
     return add(s, dsdn_load64(payload), payload + 8, (struct dsdn_view){payload + FIXED, len - FIXED}, error);
 }
@@ -160,7 +160,7 @@ int dsdn_shelf_blob(const struct dsdn_shelf *s, struct dsdn_store *store, uint64
         dsdn_batch_hash(record.batch, hash);
         struct dsdn_view certificate = record.certificate.len ? record.certificate : dsdn_shelf_find(s, sequence, hash);
         if (!certificate.len)
-            rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "batch %llu has no certificate here", (unsigned long long)sequence);
+            rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "no certificate is stored for batch %llu", (unsigned long long)sequence);
         if (!rc) rc = dsdn_buffer_add(out, (const uint8_t *)"DSDC", 4, error);
         if (!rc) rc = dsdn_buffer_add(out, certificate.bytes, certificate.len, error);
         if (!rc) rc = dsdn_buffer_add(out, record.batch, record.len, error);

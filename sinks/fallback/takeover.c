@@ -18,7 +18,7 @@ int dsdn_takeover_make(struct dsdn_follow *follow, const uint8_t genesis[32], co
                             .time_ms = head->time_ms};
     memcpy(h.origin.hash, head->origin_hash, 32);
     if (!head->sequence && !dsdn_follow_origin(follow, head->origin_height + 1, &h.origin)) /* a genesis has no time of a header */
-        return dsdn_fail(error, DSDN_E_AGAIN, "the primary is not read yet");
+        return dsdn_fail(error, DSDN_E_AGAIN, "the DA layer has not been read yet");
     if (h.time_ms < h.origin.time_ms) h.time_ms = h.origin.time_ms;
     memcpy(h.genesis, genesis, 32);
     memcpy(h.prev, head->batch_hash, 32);

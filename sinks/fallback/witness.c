@@ -136,7 +136,7 @@ static int judge_alone(struct dsdn_witness *w, const struct dsdn_batch *batch, s
     if (!rc) rc = dsdn_prepare_signatures(p, !takeover, 0, UINT32_MAX, NULL, error);
     for (uint32_t i = 0; !rc && !takeover && i < p->bundle_cnt; i++)
         if (p->bundles[i].bundle.kind == DSDN_BUNDLE_DIRECT)
-            rc = dsdn_fail(error, DSDN_E_DIRECT, "a direct bundle that the primary does not hold");
+            rc = dsdn_fail(error, DSDN_E_DIRECT, "a forced-inclusion transaction that is not on the DA layer");
     return rc ? rc : dsdn_engine_judge(engine, p, &dsdn_certificate_verified, error);
 }
 
@@ -151,16 +151,16 @@ static enum dsdn_witness_answer judge(struct dsdn_witness *w, const struct dsdn_
     if ((*rc = is_in_log(w, batch, &known, why))) return DSDN_ANSWER_REFUSED;
     if (known) return DSDN_ANSWER_SIGNED; /* it was applied, perhaps before a restart */
     if (batch->header.sequence < head->sequence) {
-        dsdn_fail(why, DSDN_E_CHAIN, "another batch has this sequence here");
+        dsdn_fail(why, DSDN_E_CHAIN, "this member has a different batch with this sequence number");
         return DSDN_ANSWER_REFUSED;
     }
     if (batch->header.sequence > head->sequence || !dsdn_equal32(batch->header.prev, head->batch_hash)) {
-        dsdn_fail(why, DSDN_E_AGAIN, "batch %llu is the next one here", (unsigned long long)head->sequence);
+        dsdn_fail(why, DSDN_E_AGAIN, "this validator expects batch %llu next", (unsigned long long)head->sequence);
         return DSDN_ANSWER_WAITS;
     }
     /* An old one is good: the authority signed it and may sign no other, however long nobody could certify it. */
     if (batch->header.time_ms > time_ms + DSDN_CLOCK_SLACK_MS) {
-        dsdn_fail(why, DSDN_E_TIME, "its time is more than two minutes ahead of this clock");
+        dsdn_fail(why, DSDN_E_TIME, "the batch's time is more than two minutes ahead of this member's clock");
         return DSDN_ANSWER_REFUSED;
     }
     if (dsdn_zero32(batch->header.publisher) || stands_still(head, &batch->header))
@@ -171,7 +171,7 @@ static enum dsdn_witness_answer judge(struct dsdn_witness *w, const struct dsdn_
     if (said == DSDN_VALID) return DSDN_ANSWER_SIGNED;
     if (said == DSDN_UNJUDGED && (verdict == DSDN_BLOB_ACCEPTED || verdict == DSDN_BLOB_DUPLICATE)) {
         if (cannot_be_read(w, &batch->header) && !judge_alone(w, batch, why)) return DSDN_ANSWER_SIGNED;
-        dsdn_fail(why, DSDN_E_AGAIN, "the primary is not read up to height %llu here",
+        dsdn_fail(why, DSDN_E_AGAIN, "this validator has not read the DA layer up to height %llu",
                   (unsigned long long)batch->header.origin.height);
         return DSDN_ANSWER_WAITS;
     }
@@ -202,16 +202,19 @@ static int judge_heir(struct dsdn_witness *w, const struct dsdn_batch *batch, ui
     uint8_t heir[32];
     struct dsdn_view wanted;
     if (!w->options.heir || !w->options.heir(w->options.self, heir))
-        return dsdn_fail(why, DSDN_E_AUTHORITY, "its operator has agreed to no new authority (dsdn-validator agree)");
+        return dsdn_fail(why, DSDN_E_AUTHORITY, "the validator's operator has not agreed to a new sequencer "
+                                                "(dsdn-validator agree)");
     if (settled < batch->header.sequence)
         return dsdn_fail(why, DSDN_E_AUTHORITY,
-                         "batch %llu is not settled yet; if the primary lacks it, a coordinator with --fallback brings it there",
+                         "batch %llu is not final yet; if it is missing from the DA layer, a coordinator with "
+                         "--fallback will backfill it",
                          (unsigned long long)batch->header.sequence - 1);
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     int rc = builder ? dsdn_takeover_make(w->options.follow, w->options.genesis, heir, builder, &wanted, why)
                      : dsdn_fail(why, DSDN_E_NO_MEMORY, "no memory for a batch");
     if (!rc && memcmp(wanted.bytes, batch->bytes, DSDN_HEADER_LEN) != 0)
-        rc = dsdn_fail(why, DSDN_E_AUTHORITY, "its operator has agreed to another takeover (dsdn-validator agree)");
+        rc = dsdn_fail(why, DSDN_E_AUTHORITY, "the validator's operator has agreed to a different failover "
+                                              "(dsdn-validator agree)");
     dsdn_batch_builder_free(builder);
     return rc;
 }
@@ -225,7 +228,7 @@ static enum dsdn_witness_answer sign(struct dsdn_witness *w, struct dsdn_view bo
     enum dsdn_signer_answer may;
     if (dsdn_batch_decode(body.bytes, body.len, &batch, why)) return DSDN_ANSWER_REFUSED;
     if (!member_of(w, batch.header.sequence, &a->set)) {
-        dsdn_fail(why, DSDN_E_AUTHORITY, "this key is in no set that certifies now");
+        dsdn_fail(why, DSDN_E_AUTHORITY, "this key is not in the current quorum set");
         return DSDN_ANSWER_REFUSED;
     }
     enum dsdn_witness_answer said = judge(w, &batch, time_ms, rc, why);
@@ -246,10 +249,11 @@ static enum dsdn_witness_answer sign(struct dsdn_witness *w, struct dsdn_view bo
     if (may != DSDN_SIGN_REFUSE) return DSDN_ANSWER_SIGNED;
     if (takeover && (!facts.primary_live || facts.certificate || facts.quiet_ms < facts.authority_timeout))
         dsdn_fail(why, DSDN_E_AUTHORITY,
-                  "the authority may yet speak: it has been silent for %llu s of the primary's time, of %llu",
+                  "the sequencer has not timed out: it has been silent for %llu s of DA time, and the timeout is %llu s",
                   (unsigned long long)facts.quiet_ms / 1000, (unsigned long long)facts.authority_timeout / 1000);
     else
-        dsdn_fail(why, DSDN_E_EQUIVOCATION, "another batch of this sequence was signed here, or it is settled");
+        dsdn_fail(why, DSDN_E_EQUIVOCATION, "this validator signed a different batch with this sequence number, or that "
+                                            "batch is already final");
     return DSDN_ANSWER_REFUSED;
 }
 
@@ -294,7 +298,7 @@ static enum dsdn_witness_answer keep(struct dsdn_witness *w, struct dsdn_view bo
     if (!*rc) *rc = is_in_log(w, &batch, &known, why);
     if (*rc) return DSDN_ANSWER_REFUSED;
     if (verdict == DSDN_BLOB_HELD || verdict == DSDN_BLOB_OUT_OF_WINDOW || verdict == DSDN_BLOB_DROPPED) {
-        dsdn_fail(why, DSDN_E_AGAIN, "what comes before batch %llu is not here", (unsigned long long)batch.header.sequence);
+        dsdn_fail(why, DSDN_E_AGAIN, "this validator lacks the batches before batch %llu", (unsigned long long)batch.header.sequence);
         return DSDN_ANSWER_WAITS;
     }
     if (verdict != DSDN_BLOB_ACCEPTED && !known) return DSDN_ANSWER_REFUSED;
@@ -368,7 +372,7 @@ static enum dsdn_witness_answer read_log(struct dsdn_witness *w, uint64_t client
 {
     struct reader *reader = reader_of(w, client);
     if (from < dsdn_head(state_of(w))->sequence && !may_read(w, reader, time_ms)) {
-        dsdn_fail(why, DSDN_E_AGAIN, "too much is being read here; ask again");
+        dsdn_fail(why, DSDN_E_AGAIN, "too many reads are in progress; try again");
         return DSDN_ANSWER_WAITS;
     }
     *rc = read_from(w, from, out, why);
@@ -404,7 +408,7 @@ int dsdn_witness_answer(struct dsdn_witness *w, uint64_t from, const uint8_t *fr
     if (dsdn_asked_decode(frame, len, &asked, &why)) {
         asked.ask = DSDN_ASK_ASKS;
     } else if (!dsdn_equal32(asked.genesis, w->options.genesis)) {
-        dsdn_fail(&why, DSDN_E_WRONG_GENESIS, "this is a witness of another network");
+        dsdn_fail(&why, DSDN_E_WRONG_GENESIS, "this validator belongs to a different network");
         asked.ask = DSDN_ASK_ASKS;
     }
     if (asked.ask == DSDN_ASK_SIGN) {

@@ -18,19 +18,19 @@ static const struct {
     uint16_t retry_s; /* 0: another try tells the same */
     const char *code, *message;
 } refusals[REFUSAL_CNT] = {
-    [REFUSED_UNKNOWN] = {404, 0, "NOT_FOUND", "the network has no file of this name"},
-    [REFUSED_DELETED] = {410, 0, "DELETED", "its owner deleted the file"},
+    [REFUSED_UNKNOWN] = {404, 0, "NOT_FOUND", "the network has no such file"},
+    [REFUSED_DELETED] = {410, 0, "DELETED", "the file was deleted by its owner"},
     [REFUSED_PRIVATE] = {403, 0, "PRIVATE_OBJECT",
-                         "the file is encrypted; its owner reads it with `dsdn get`"},
+                         "the file is encrypted; its owner can download it with `dsdn get`"},
     [REFUSED_DENIED] = {410, 0, "DENIED", "this gateway does not serve the file"},
     [REFUSED_LAW] = {451, 0, "UNLAWFUL", "this gateway may not serve the file"},
-    [REFUSED_MATCH] = {412, 0, "CHANGED", "the file is not one of those that If-Match names"},
-    [REFUSED_RANGE] = {416, 0, "RANGE", "the range begins behind the end of the file"},
-    [REFUSED_RATE] = {429, 1, "RATE", "too many requests of this address in one minute"},
+    [REFUSED_MATCH] = {412, 0, "CHANGED", "the file does not match If-Match"},
+    [REFUSED_RANGE] = {416, 0, "RANGE", "the range starts after the end of the file"},
+    [REFUSED_RATE] = {429, 1, "RATE", "too many requests from this address in one minute"},
     [REFUSED_MEMORY] = {503, 5, "BUSY", "too many files are being read; try again"},
-    [REFUSED_NO_FILE] = {502, 0, "NO_FILE", "the bytes of this name are no file that can be read"},
-    [REFUSED_HOLDERS] = {502, 10, "NO_HOLDER", "no holder gives the file"},
-    [REFUSED_SLOW] = {504, 10, "SLOW", "the holders of the file do not answer in time"}};
+    [REFUSED_NO_FILE] = {502, 0, "NO_FILE", "the stored data is not a readable file"},
+    [REFUSED_HOLDERS] = {502, 10, "NO_HOLDER", "no node that stores the file returned it"},
+    [REFUSED_SLOW] = {504, 10, "SLOW", "the nodes that store the file did not respond in time"}};
 
 static void header(struct dsdn_get *get, const char *name, const char *value)
 {
@@ -79,7 +79,7 @@ void get_failed(struct dsdn_get *get, enum refusal why, uint32_t index)
         if (chunk != DSDN_NO_ROW && refusals[why].retry_s) dsdn_find_zones(s, chunk, zones, sizeof zones);
         size_t at = strlen(get->answer.message);
         snprintf(get->answer.message + at, sizeof get->answer.message - at, "%s%s",
-                 *zones ? "; zones that were asked: " : "", zones);
+                 *zones ? "; zones tried: " : "", zones);
     }
     tell(get);
 }

@@ -53,9 +53,9 @@ int head_keep(struct dsdn_gateway *g, const uint8_t content[32], uint8_t *bytes,
     dsdn_sha256(bytes, len, hash);
     int rc = !head ? dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a file") : DSDN_OK;
     if (!rc && !dsdn_equal32(hash, content))
-        rc = dsdn_fail(error, DSDN_E_PROOF, "its first chunk is not the one that the log names");
+        rc = dsdn_fail(error, DSDN_E_PROOF, "its first chunk does not match the log");
     if (!rc && dsdn_file_enc_of(bytes, len) != DSDN_FILE_PLAIN)
-        rc = dsdn_fail(error, DSDN_E_FORMAT, "it is no file that everybody can read");
+        rc = dsdn_fail(error, DSDN_E_FORMAT, "it is not a public file");
     if (!rc) rc = dsdn_file_read_manifest(bytes, len, chunks, NULL, &head->file, &head->inside, error);
     if (rc) {
         free(head);

@@ -105,7 +105,7 @@ static bool check_place(void *self, const struct place *place)
     if (message_of(s, place, digest)) return false;
     if (dsdn_verify(NULL, place->signer, digest, place->signature)) return true;
     dsdn_hex_encode(place->signer, 32, hex);
-    dsdn_fail(s->error, DSDN_E_SIGNATURE, "event %u (%s): the signature of %s (%s) is missing, or over something else",
+    dsdn_fail(s->error, DSDN_E_SIGNATURE, "event %u (%s): the signature of %s (%s) is missing or does not match",
               (unsigned)(s->event - s->draft->events), desc_of(s->draft, s->event)->name, hex, place->field);
     return false;
 }
@@ -115,7 +115,7 @@ int dsdn_draft_seal(const struct dsdn_draft *d, const struct dsdn_sign_key *key,
 {
     struct dsdn_header header = {.sequence = 0};
     if (!dsdn_equal32(d->author, key->public_key))
-        return dsdn_fail(error, DSDN_E_AUTHORITY, "the key is not that of the draft's author");
+        return dsdn_fail(error, DSDN_E_AUTHORITY, "the key does not belong to the draft's author");
     dsdn_batch_builder_reset(builder);
     int rc = dsdn_batch_builder_begin(builder, DSDN_BUNDLE_POOL, d->author, d->nonce, d->valid_until, error);
     for (uint32_t i = 0; i < d->event_cnt && !rc; i++) {
@@ -256,14 +256,14 @@ static int read_head(struct dsdn_draft *d, const json_t *root, struct dsdn_error
         dsdn_json_decimal(json_object_get(root, "valid_until"), false, &d->valid_until) && json_object_size(root) == 5)
         return DSDN_OK;
     return dsdn_fail(error, DSDN_E_MALFORMED,
-                     "a draft has genesis and author (64 hex digits), nonce and valid_until (decimal strings), events");
+                     "a draft needs genesis and author (64 hex digits), nonce and valid_until (decimal strings), and events");
 }
 
 int dsdn_draft_read(struct dsdn_draft *d, uint64_t protocol, const void *text, size_t len, struct dsdn_error *error)
 {
     struct dsdn_json_document document;
     if (len > DSDN_DRAFT_TEXT_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "a draft of %zu bytes; at most %u", len, DSDN_DRAFT_TEXT_MAX);
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the draft is %zu bytes; the limit is %u", len, DSDN_DRAFT_TEXT_MAX);
     int rc = dsdn_json_load(&document, text, len, error);
     if (rc) return rc;
     const json_t *events = json_object_get(document.root, "events");
@@ -272,7 +272,7 @@ int dsdn_draft_read(struct dsdn_draft *d, uint64_t protocol, const void *text, s
     bool single = !json_is_array(events);
     size_t cnt = single ? 1 : json_array_size(events);
     if (!rc && (!cnt || cnt > DSDN_DRAFT_EVENTS_MAX))
-        rc = dsdn_fail(error, DSDN_E_MALFORMED, "%zu events; a draft has 1 to %u", cnt, DSDN_DRAFT_EVENTS_MAX);
+        rc = dsdn_fail(error, DSDN_E_MALFORMED, "the draft has %zu events; it must have 1 to %u", cnt, DSDN_DRAFT_EVENTS_MAX);
     struct dsdn_text t;
     dsdn_text_init(&t, DSDN_DRAFT_TEXT_MAX, 0);
     uint8_t *payload = rc ? NULL : malloc(DSDN_PAYLOAD_MAX);

@@ -42,7 +42,7 @@ static int header_check(struct dsdn_journal *j, const uint8_t *header, struct ds
     if (dsdn_load32(header + 60) != dsdn_crc32c(0, header, 60))
         return dsdn_fail_at(error, DSDN_E_CHECKSUM, j->path, 0, "the header of the journal is damaged");
     if (dsdn_load32(header + 8) != (uint32_t)j->kind)
-        return dsdn_fail_at(error, DSDN_E_FORMAT, j->path, 8, "a journal of another kind (%u)",
+        return dsdn_fail_at(error, DSDN_E_FORMAT, j->path, 8, "the journal is of the wrong kind (%u)",
                             dsdn_load32(header + 8));
     if (!dsdn_equal32(header + 16, j->genesis))
         return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, j->path, 16,
@@ -75,7 +75,7 @@ static size_t record_at(const struct dsdn_journal *j, const uint8_t *bytes, size
 static int judge_tail(const struct dsdn_journal *j, uint64_t at, uint64_t size, struct dsdn_error *error)
 {
     if (size - at > TAIL_MAX + j->payload_max)
-        return dsdn_fail_at(error, DSDN_E_CHECKSUM, j->path, at, "a damaged record with %llu bytes behind it",
+        return dsdn_fail_at(error, DSDN_E_CHECKSUM, j->path, at, "a damaged record is followed by %llu more bytes",
                             (unsigned long long)(size - at));
     size_t len = (size_t)(size - at);
     uint8_t *tail = malloc(len);
@@ -87,7 +87,7 @@ static int judge_tail(const struct dsdn_journal *j, uint64_t at, uint64_t size, 
         if (dsdn_load32(tail + i) == RECORD_MAGIC && dsdn_load64(tail + i + 8) > at &&
             dsdn_load64(tail + i + 8) <= at + i && record_at(j, tail + i, len - i))
             rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, j->path, at,
-                              "a damaged record; the one at offset %llu says that it was durable",
+                              "a damaged record had been committed, according to the record at offset %llu",
                               (unsigned long long)(at + i));
     free(tail);
     return rc;
@@ -172,7 +172,7 @@ static int start(struct dsdn_journal *j, const struct dsdn_journal_options *opti
     int rc = dsdn_io_open(j->io, j->path, O_RDWR, 0600, &j->fd, error);
     if (rc == DSDN_E_NOT_FOUND) {
         if (getrandom(j->salt, sizeof j->salt, 0) != (ssize_t)sizeof j->salt)
-            return dsdn_fail_errno(error, errno, "random bytes for %s", j->path);
+            return dsdn_fail_errno(error, errno, "cannot get random bytes for %s", j->path);
         header_encode(j, header);
         rc = dsdn_io_write_file(j->io, j->path, header, sizeof header, error);
         *created = true;

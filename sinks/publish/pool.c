@@ -58,7 +58,7 @@ static int recall(void *self, const uint8_t *payload, size_t len, struct dsdn_er
     int rc = dsdn_bundle_next(payload, &p, payload + len, &bundle, error);
     if (rc) return rc;
     if (p != payload + len || bundle.kind != DSDN_BUNDLE_POOL)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a record of the pool is not one pool bundle");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the pool's journal has a record that is not a valid transaction");
     dsdn_bundle_message(pool->options.genesis, &bundle, id);
     /* Two of one nonce: the first had left the pool before the second was accepted, and the file is not
      * rewritten yet. */
@@ -190,7 +190,7 @@ static enum dsdn_pool_answer judge_content(struct dsdn_pool *pool, const struct 
     const struct dsdn_prepared *p = &pool->prepared;
     if (p->unknown_type || p->since > dsdn_head(dsdn_engine_state(e))->version) {
         dsdn_fail(error, DSDN_E_TYPE_DISABLED,
-                  "the bundle holds an event type or version that is not enabled");
+                  "the transaction contains an event type or version that is not enabled");
         return DSDN_POOL_TYPE_DISABLED;
     }
     const struct dsdn_bundle *bundle = &p->bundles[0].bundle;

@@ -37,21 +37,21 @@
 
 /* What became of a bundle.  name, text */
 #define DSDN_POOL_ANSWER_LIST(X)                                                                             \
-    X(ACCEPTED, "kept; durable after the next sync")                                                         \
-    X(KNOWN, "this very bundle is in the pool already")                                                      \
-    X(MALFORMED, "the bytes are no bundle in canonical form, or an event in it does not decode")             \
-    X(WRONG_KIND, "only pool bundles (kind 1) are taken here; direct ones are posted to the primary")        \
-    X(TOO_LARGE, "larger than a bundle may be here")                                                         \
-    X(TYPE_DISABLED, "an event type or version in it is not enabled")                                        \
+    X(ACCEPTED, "accepted; durable after the next sync")                                                     \
+    X(KNOWN, "this transaction is already in the pool")                                                      \
+    X(MALFORMED, "not a canonically encoded transaction, or one of its events cannot be decoded")            \
+    X(WRONG_KIND, "only kind 1 is accepted here; forced-inclusion transactions are posted to the DA layer")  \
+    X(TOO_LARGE, "the transaction exceeds the size limit")                                                   \
+    X(TYPE_DISABLED, "it contains an event type or version that is not enabled")                             \
     X(NONCE_USED, "the nonce was used, or is below the window of 64")                                        \
     X(NONCE_FAR, "the nonce is more than 65,536 above the highest one used")                                 \
-    X(NONCE_TAKEN, "another bundle of this author with this nonce is in the pool")                           \
+    X(NONCE_TAKEN, "the pool has a different transaction with this author and nonce")                        \
     X(EXPIRED, "valid_until has passed")                                                                     \
     X(BAD_SIGNATURE, "the signature does not verify: wrong key, altered bytes, or another network")          \
-    X(AUTHOR_FULL, "too much of this author is waiting; try later")                                          \
-    X(POOL_FULL, "too much is waiting; try later")                                                           \
-    X(UNAVAILABLE, "it could not be kept: memory or disk")                                                   \
-    X(AUTHOR_UNKNOWN, "the author has no account and no part in the network: no batch would count it yet")
+    X(AUTHOR_FULL, "this author has too many pending transactions; try later")                               \
+    X(POOL_FULL, "the pool is full; try later")                                                              \
+    X(UNAVAILABLE, "it could not be stored: out of memory, or a disk error")                                 \
+    X(AUTHOR_UNKNOWN, "the author has no account and no role in the network, so no batch could include it yet")
 
 enum dsdn_pool_answer {
 #define X(name, text) DSDN_POOL_##name,

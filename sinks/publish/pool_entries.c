@@ -18,7 +18,7 @@ int pool_entries_init(struct pool_entries *p, struct dsdn_error *error)
 {
     *p = (struct pool_entries){0};
     if (getrandom(&p->seed, sizeof p->seed, 0) != (ssize_t)sizeof p->seed)
-        return dsdn_fail_errno(error, errno, "random bytes for the pool");
+        return dsdn_fail_errno(error, errno, "cannot get random bytes for the pool");
     p->slots = calloc(SLOTS_START, sizeof(struct pool_entry *));
     p->author_slots = calloc(SLOTS_START, sizeof(struct pool_author *));
     if (!p->slots || !p->author_slots) return no_memory(error);

@@ -110,14 +110,14 @@ void dsdn_publisher_free(struct dsdn_publisher *p);
 
 /* What keeps it from making batches.  name, text */
 #define DSDN_PUBLISHER_STATE_LIST(X)                                                                         \
-    X(PUBLISHING, "makes batches when they are due")                                                         \
-    X(CATCHING_UP, "reads the primary up to its head first")                                                 \
-    X(FULL, "as many batches are under way as may be; waits for their inclusion")                            \
-    X(LOCKED, "signed another header for the next sequence, which may still count; waits until it cannot")   \
-    X(FRESH_LOCK, "the signer's lock is new on a log that has batches; waits origin_lag_max heights")        \
-    X(NO_AUTHORITY, "the key is not the authority of the log here")                                          \
-    X(NEEDS_DIRECT, "a direct bundle has to be read again")                                                  \
-    X(HALTED, "the log needs a newer program")
+    X(PUBLISHING, "publishing batches as they become due")                                                   \
+    X(CATCHING_UP, "catching up with the DA layer")                                                          \
+    X(FULL, "the limit of batches in flight is reached; waiting for their inclusion")                        \
+    X(LOCKED, "it already signed a different header for the next batch; waiting until that expires")         \
+    X(FRESH_LOCK, "the signer lock is new but the log is not; waiting origin_lag_max heights")               \
+    X(NO_AUTHORITY, "this key is not the current sequencer")                                                 \
+    X(NEEDS_DIRECT, "a forced-inclusion transaction must be read again")                                     \
+    X(HALTED, "the log requires a newer release")
 
 enum dsdn_publisher_state {
 #define X(name, text) DSDN_PUBLISHER_##name,

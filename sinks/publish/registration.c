@@ -25,12 +25,12 @@ bool dsdn_registration_address(const char *text)
 static int check(const struct dsdn_registration *r, struct dsdn_error *error)
 {
     if (!r->zone || !r->address || (!r->capacity_gb && !r->coordinator))
-        return dsdn_fail(error, DSDN_E_USAGE, "a node has a zone, an address and a capacity");
+        return dsdn_fail(error, DSDN_E_USAGE, "a node needs a zone, an address and a capacity");
     if (strlen(r->zone) > 32 || strlen(r->address) > 64 || (r->label && strlen(r->label) > 64))
-        return dsdn_fail(error, DSDN_E_USAGE, "a zone has at most 32 bytes, an address and a label 64");
+        return dsdn_fail(error, DSDN_E_USAGE, "a zone is limited to 32 bytes, an address and a label to 64");
     if (!dsdn_registration_address(r->address))
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "an address is HOST:PORT, where others reach the node, not \"%s\"", r->address);
+                         "the address must be the node's public HOST:PORT, not \"%s\"", r->address);
     return DSDN_OK;
 }
 

@@ -37,7 +37,7 @@ static int make_room(struct dsdn_signer_file *f, uint64_t sequence, struct dsdn_
 {
     if (sequence < f->floor || sequence - f->floor >= OPEN_MAX)
         return dsdn_fail(error, DSDN_E_CHAIN,
-                         "a lock for sequence %llu, where %llu is the first that is not settled",
+                         "cannot lock sequence %llu; the first sequence that is not final is %llu",
                          (unsigned long long)sequence, (unsigned long long)f->floor);
     uint32_t place = (uint32_t)(sequence - f->floor);
     if (place >= f->cap) {
@@ -98,12 +98,12 @@ static int recall(void *self, const uint8_t *payload, size_t len, struct dsdn_er
     f->fresh = false;
     bool whole = payload[0] == RECORD_BATCH;
     if (!whole && payload[0] != RECORD_HEADER)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "an unknown record in the signer's file");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the signer lock file has an unknown record");
     int rc = dsdn_header_decode(payload + 1, len - 1, &header, error);
     if (rc) return rc;
     if (len != 1 + (whole ? DSDN_BATCH_FIXED_LEN + (size_t)header.body_len : DSDN_HEADER_LEN))
         return dsdn_fail(error, DSDN_E_MALFORMED,
-                         "a record of the signer's file has another length than its batch");
+                         "a record in the signer lock file does not match the length of its batch");
     if (header.sequence < f->floor) return DSDN_OK; /* settled meanwhile; the file was not rewritten yet */
     rc = make_room(f, header.sequence, &lock, error);
     uint8_t *kept = NULL;

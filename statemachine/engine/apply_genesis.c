@@ -112,7 +112,7 @@ int dsdn_engine_genesis(struct dsdn_engine *e, const uint8_t *bytes, size_t len,
     struct dsdn_genesis genesis;
     struct dsdn_state *s = &e->state;
     if (s->tables[dsdn_sys_TABLE_head].live_cnt)
-        return dsdn_fail(error, DSDN_E_USAGE, "the engine has a genesis already");
+        return dsdn_fail(error, DSDN_E_USAGE, "the engine already has a genesis");
     int rc = dsdn_genesis_decode(&genesis, bytes, len, error);
     if (rc) return rc;
     rc = reserve_all(e, &genesis.event, error);

@@ -137,17 +137,17 @@ static int read_head(struct dsdn_checkpoint_info *info, const struct dsdn_catalo
     uint32_t format = dsdn_load32(p + 8);
     if (memcmp(p, magic, 8) != 0) return dsdn_fail_at(error, DSDN_E_FORMAT, path, 0, "not a checkpoint");
     if (format != 1 && format != 2)
-        return dsdn_fail_at(error, DSDN_E_FORMAT, path, 8, "checkpoint format %u; this program knows 1 and 2",
+        return dsdn_fail_at(error, DSDN_E_FORMAT, path, 8, "unsupported checkpoint format %u; this program reads formats 1 and 2",
                             format);
     if (dsdn_crc32c(0, p, 252) != dsdn_load32(p + 252))
         return dsdn_fail_at(error, DSDN_E_CHECKSUM, path, 252,
-                            "the checkpoint's head does not match its checksum");
+                            "the checkpoint's header does not match its checksum");
     info->version = dsdn_load64(p + 56);
     int rc = catalogue ? dsdn_catalogue_version(catalogue, info->version, error) : DSDN_OK;
     if (rc) return dsdn_error_at(error, path, 56), rc;
     if (format != dsdn_form(info->version))
         return dsdn_fail_at(error, DSDN_E_MALFORMED, path, 56,
-                            "a state of this protocol version is written in format %u",
+                            "a checkpoint of this protocol version must use format %u",
                             dsdn_form(info->version));
     info->table_cnt = dsdn_load32(p + 12);
     info->bytes = dsdn_load64(p + 16);
@@ -163,24 +163,24 @@ static int read_head(struct dsdn_checkpoint_info *info, const struct dsdn_catalo
     info->block_cnt = dsdn_load32(p + 228);
     if (!name_valid(p + 192) || !all_zero(p + 232, 20))
         return dsdn_fail_at(error, DSDN_E_MALFORMED, path, 192,
-                            "a name or a reserved field of the head is not canonical");
+                            "a name or a reserved field of the header is not canonical");
     /* Format 2 has no bound, but no version that this program knows has more tables than it has room for. */
     uint32_t most = format == 1 ? TABLES_MAX_1 : DSDN_STATE_TABLES_MAX;
     if (info->table_cnt == 0 || info->table_cnt > most)
         return dsdn_fail_at(error, format == 1 ? DSDN_E_TOO_LARGE : DSDN_E_MALFORMED, path, 12,
-                            "%u tables; 1 to %u are possible", info->table_cnt, most);
+                            "the checkpoint has %u tables; it must have 1 to %u", info->table_cnt, most);
     if (info->genesis_len == 0 || info->genesis_len > DSDN_GENESIS_MAX)
-        return dsdn_fail_at(error, DSDN_E_TOO_LARGE, path, 224, "a genesis of %u bytes; 1 to %u are possible",
+        return dsdn_fail_at(error, DSDN_E_TOO_LARGE, path, 224, "the genesis is %u bytes; it must be 1 to %u",
                             info->genesis_len, DSDN_GENESIS_MAX);
     if (size < info->bytes)
         return dsdn_fail_at(error, DSDN_E_TRUNCATED, path, size,
-                            "the file ends here; its head says %llu bytes", (unsigned long long)info->bytes);
+                            "the file is truncated; its header declares %llu bytes", (unsigned long long)info->bytes);
     if (size > info->bytes)
         return dsdn_fail_at(error, DSDN_E_MALFORMED, path, info->bytes,
                             "%llu bytes follow the end of the checkpoint",
                             (unsigned long long)(size - info->bytes));
     if (info->bytes < header_len(info) + CKP_TRAILER)
-        return dsdn_fail_at(error, DSDN_E_MALFORMED, path, 16, "%llu bytes cannot hold what the head counts",
+        return dsdn_fail_at(error, DSDN_E_MALFORMED, path, 16, "%llu bytes are too few for the counts in the header",
                             (unsigned long long)info->bytes);
     return DSDN_OK;
 }
@@ -236,7 +236,7 @@ static int read_directory(struct ckp_header *h, const char *path, struct dsdn_er
         }
         if (!good)
             return dsdn_fail_at(error, DSDN_E_MALFORMED, path, at,
-                                "table 0x%04x stands at a wrong place of the directory, or is impossible",
+                                "the directory entry of table 0x%04x is invalid or out of order",
                                 t->id);
         int rc = check_blocks(h, t, block, path, at, error);
         if (rc) return rc;
@@ -245,8 +245,7 @@ static int read_directory(struct ckp_header *h, const char *path, struct dsdn_er
     }
     if (block != info->block_cnt || sum != info->bytes)
         return dsdn_fail_at(error, DSDN_E_MALFORMED, path, CKP_HEAD,
-                            "the tables have %u blocks and end at byte %llu; the "
-                            "head says %u and %llu",
+                            "the tables have %u blocks and end at byte %llu; the header declares %u and %llu",
                             block, (unsigned long long)sum, info->block_cnt, (unsigned long long)info->bytes);
     return DSDN_OK;
 }
@@ -265,12 +264,12 @@ static int check_hashes(struct ckp_header *h, const char *path, struct dsdn_erro
     dsdn_roots_of_form(list, info->table_cnt, dsdn_form(info->version), &info->roots);
     if (memcmp(info->roots.state, h->bytes + 96, 32) != 0)
         return dsdn_fail_at(error, DSDN_E_ROOT, path, 96,
-                            "the state root does not follow from the table roots");
+                            "the state root does not match the table roots");
     uint8_t hash[32];
     dsdn_tagged("dsdn/genesis/1", ckp_genesis(h), info->genesis_len, hash);
     if (memcmp(hash, info->genesis, 32) != 0)
         return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, CKP_HEAD,
-                            "the genesis is not the one of the genesis hash");
+                            "the genesis does not match the genesis hash");
     return DSDN_OK;
 }
 

@@ -86,7 +86,7 @@ static int decode_rows(struct restore *r, const struct block *b, const uint8_t *
     if (needed) __atomic_store_n(&r->needed[b->table], true, __ATOMIC_RELAXED);
     if (p != end)
         return dsdn_fail_at(error, DSDN_E_MALFORMED, r->path, b->offset + (uint64_t)(p - bytes),
-                            "bytes are left behind the rows of a block of table %s", desc->name);
+                            "unexpected bytes follow the rows in a block of table %s", desc->name);
     return DSDN_OK;
 }
 
@@ -188,7 +188,7 @@ static int match_by_id(struct restore *r, struct dsdn_error *error)
         if (t->role != desc->role || t->key_len != desc->key_len || t->columns < born || t->columns > all ||
             t->rows_per_block != ckp_rows_per_block(dsdn_ckp_rows(desc, t->columns - born)))
             return dsdn_fail_at(error, DSDN_E_MALFORMED, r->path, place_of(info, i),
-                                "table %s has another role, key or other columns", desc->name);
+                                "table %s has a different role, key or columns", desc->name);
         r->tables[i] = (uint8_t)number;
         r->added[number] = t->columns - born;
     }
@@ -315,7 +315,7 @@ static int check_head(const struct restore *r, struct dsdn_error *error)
         memcmp(said.batch_hash, info->batch_hash, 32) != 0 ||
         memcmp(said.transcript, info->transcript, 32) != 0)
         return dsdn_fail_at(error, DSDN_E_MALFORMED, r->path, 24,
-                            "the head of the file and its head row disagree");
+                            "the file header and the head row disagree");
     return DSDN_OK;
 }
 
@@ -327,7 +327,7 @@ static int check_roots(const struct restore *r, unsigned threads, struct dsdn_er
     for (uint32_t i = 0; i < r->header.info.table_cnt; i++)
         if (memcmp(roots.tables[r->tables[i]], r->header.info.roots.tables[i], 32) != 0)
             return dsdn_fail_at(error, DSDN_E_ROOT, r->path, DSDN_NO_OFFSET,
-                                "the rows of table %s have another root than the header says",
+                                "the rows of table %s do not match the root in the header",
                                 r->state->tables[r->tables[i]].desc->name);
     return DSDN_OK; /* the state root follows from these: dsdn_ckp_read checked it */
 }
@@ -338,7 +338,7 @@ static int expect(const struct restore *r, const uint8_t *root, struct dsdn_erro
     char has[65], wanted[65];
     dsdn_hex_encode(r->header.info.roots.state, 32, has);
     dsdn_hex_encode(root, 32, wanted);
-    return dsdn_fail_at(error, DSDN_E_ROOT, r->path, 96, "the checkpoint's state root is %s, expected was %s",
+    return dsdn_fail_at(error, DSDN_E_ROOT, r->path, 96, "the checkpoint's state root is %s; expected %s",
                         has, wanted);
 }
 

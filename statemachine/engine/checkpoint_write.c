@@ -218,11 +218,11 @@ int dsdn_checkpoint_write(struct dsdn_engine *engine, struct dsdn_view genesis, 
     struct dsdn_roots roots;
     uint8_t hash[32];
     if (w.state->tables[dsdn_sys_TABLE_head].live_cnt != 1)
-        return dsdn_fail(error, DSDN_E_USAGE, "a checkpoint of an engine without genesis");
+        return dsdn_fail(error, DSDN_E_USAGE, "cannot checkpoint an engine that has no genesis");
     dsdn_tagged("dsdn/genesis/1", genesis.bytes, genesis.len, hash);
     if (memcmp(hash, dsdn_head(w.state)->genesis, 32) != 0 || genesis.len > DSDN_GENESIS_MAX)
         return dsdn_fail(error, DSDN_E_WRONG_GENESIS,
-                         "the genesis given for a checkpoint is not that of its log");
+                         "the genesis given for a checkpoint does not belong to its log");
 
     int rc = dsdn_engine_root(engine, threads, &roots, error);
     if (!rc) rc = sort_tables(&w, error);

@@ -107,7 +107,7 @@ static int read_events(const struct dsdn_catalogue *c, const struct dsdn_bundle 
         if (its > *since) *since = its;
     }
     return at == end ? DSDN_OK
-                     : dsdn_fail(error, DSDN_E_MALFORMED, "%zu bytes behind the events of a bundle",
+                     : dsdn_fail(error, DSDN_E_MALFORMED, "%zu unexpected bytes after the events of a bundle",
                                  (size_t)(end - at));
 }
 
@@ -141,7 +141,7 @@ int dsdn_direct_queue_add(struct dsdn_direct_queue *q, const struct dsdn_catalog
     struct dsdn_direct d = {.height = height, .index = index, .len = (uint32_t)len};
     uint8_t message[32];
     if (len > DSDN_DIRECT_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "a direct blob of %zu bytes; no network takes more than %u",
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "a direct blob is %zu bytes; the protocol limit is %u",
                          len, DSDN_DIRECT_MAX);
     int rc = dsdn_direct_decode(bytes, len, genesis, &b, error);
     if (rc) return rc;
@@ -150,11 +150,11 @@ int dsdn_direct_queue_add(struct dsdn_direct_queue *q, const struct dsdn_catalog
     struct dsdn_direct *have = at ? &q->entries[at - 1] : NULL;
     if (have && have->height == height && have->index == index) {
         if (!dsdn_equal32(have->digest, d.digest))
-            return dsdn_fail(error, DSDN_E_USAGE, "another direct blob stands at height %llu index %u",
+            return dsdn_fail(error, DSDN_E_USAGE, "there is a different direct blob at height %llu index %u",
                              (unsigned long long)height, index);
         return keep && !have->bundle ? keep_bundle(q, have, bytes, error) : DSDN_OK;
     }
-    if (at != q->cnt) return dsdn_fail(error, DSDN_E_USAGE, "direct blobs come in order of their places");
+    if (at != q->cnt) return dsdn_fail(error, DSDN_E_USAGE, "direct blobs must be added in DA order");
     if ((rc = read_events(c, &b, &d.since, error))) return rc;
     dsdn_bundle_message(genesis, &b, message);
     if (!dsdn_verify(cache, b.author, message, b.signature))
@@ -484,7 +484,7 @@ static int differs(const struct dsdn_direct_queue *q, const struct dsdn_prepared
             later = dsdn_equal32(selection->blobs[k]->digest, digest);
     }
     if (later && want) {
-        dsdn_fail(error, DSDN_E_DIRECT, "the direct bundle of %s at height %llu index %u is left out",
+        dsdn_fail(error, DSDN_E_DIRECT, "the forced-inclusion transaction of %s at height %llu index %u is left out",
                   who(want->author, want->nonce, name), (unsigned long long)want->height, want->index);
     } else {
         const struct dsdn_bundle *b = &p->bundles[i].bundle;
@@ -494,11 +494,11 @@ static int differs(const struct dsdn_direct_queue *q, const struct dsdn_prepared
         if (seen)
             dsdn_fail(
                 error, DSDN_E_DIRECT,
-                "the direct bundle of %s at height %llu index %u is not one of those that this batch takes",
+                "the forced-inclusion transaction of %s at height %llu index %u does not belong in this batch",
                 who(b->author, b->nonce, name), (unsigned long long)seen->height, seen->index);
         else
             dsdn_fail(error, DSDN_E_DIRECT,
-                      "the primary does not have the direct bundle of %s behind the cursor",
+                      "the DA layer has no forced-inclusion transaction of %s after the cursor",
                       who(b->author, b->nonce, name));
     }
     if (error) {
@@ -524,7 +524,7 @@ int dsdn_direct_judge(const struct dsdn_direct_queue *q, const struct dsdn_prepa
     if (h->cursor.height == selection->cursor.height && h->cursor.blob_index == selection->cursor.blob_index)
         return DSDN_OK;
     dsdn_fail(error, DSDN_E_CURSOR,
-              "da_cursor is at height %llu index %u; what this batch takes ends at %llu index %u",
+              "da_cursor is at height %llu index %u; expected height %llu index %u",
               (unsigned long long)h->cursor.height, h->cursor.blob_index,
               (unsigned long long)selection->cursor.height, selection->cursor.blob_index);
     return dsdn_error_in(error, h->sequence), DSDN_E_CURSOR;

@@ -24,9 +24,9 @@ static int judge_chain(const struct dsdn_sys_row_head *head, const struct dsdn_h
                        struct dsdn_error *error)
 {
     if (!dsdn_equal32(h->genesis, head->genesis))
-        return refuse(error, h->sequence, DSDN_E_WRONG_GENESIS, "the batch belongs to another genesis");
+        return refuse(error, h->sequence, DSDN_E_WRONG_GENESIS, "the batch belongs to a different network");
     if (h->sequence != head->sequence)
-        return refuse(error, h->sequence, DSDN_E_CHAIN, "sequence %llu where %llu is next",
+        return refuse(error, h->sequence, DSDN_E_CHAIN, "got sequence %llu; expected %llu",
                       (unsigned long long)h->sequence, (unsigned long long)head->sequence);
     if (!dsdn_equal32(h->prev, head->batch_hash))
         return refuse(error, h->sequence, DSDN_E_CHAIN, "prev is not the hash of the batch before it");
@@ -56,7 +56,7 @@ static int judge_publisher(const struct dsdn_engine *e, const struct dsdn_header
     default:
         return refuse(
             error, h->sequence, DSDN_E_AUTHORITY,
-            "the publisher or its committee epoch %llu is not the authority of the log (epoch %llu)",
+            "the publisher or its committee epoch %llu is not the current sequencer (epoch %llu)",
             (unsigned long long)h->committee_epoch, (unsigned long long)head->authority_epoch);
     }
 }
@@ -70,7 +70,7 @@ static int judge_authority(const struct dsdn_engine *e, const struct dsdn_prepar
     if (!dsdn_zero32(h->publisher)) {
         if (p->takeover_cnt)
             return refuse(error, h->sequence, DSDN_E_AUTHORITY,
-                          "only a takeover batch may carry AuthorityReplaced");
+                          "only a failover batch may contain AuthorityReplaced");
         return judge_publisher(e, h, error);
     }
     /* Takeover: the quorum certificate stands in place of the signature (protocol.md, section 9). */
@@ -78,20 +78,20 @@ static int judge_authority(const struct dsdn_engine *e, const struct dsdn_prepar
         p->takeover_cnt != 1)
         return refuse(
             error, h->sequence, DSDN_E_AUTHORITY,
-            "a takeover batch holds one authority bundle with one AuthorityReplaced and nothing else");
+            "a failover batch must contain exactly one sequencer bundle with exactly one AuthorityReplaced");
     if (h->committee_epoch != head->authority_epoch)
         return refuse(error, h->sequence, DSDN_E_AUTHORITY,
-                      "a takeover in epoch %llu; the authority is of epoch %llu",
+                      "the failover batch is for epoch %llu, but the current epoch is %llu",
                       (unsigned long long)h->committee_epoch, (unsigned long long)head->authority_epoch);
     if (h->cursor.height != head->cursor_height || h->cursor.blob_index != head->cursor_index)
         return refuse(error, h->sequence, DSDN_E_CURSOR,
-                      "a takeover batch takes no direct bundles: it leaves da_cursor alone");
+                      "a failover batch must not change da_cursor");
     if (!certificate)
-        return refuse(error, h->sequence, DSDN_E_AUTHORITY, "a takeover batch needs a quorum certificate");
+        return refuse(error, h->sequence, DSDN_E_AUTHORITY, "a failover batch needs a quorum certificate");
     if (certificate == &dsdn_certificate_verified) return DSDN_OK;
     if (certificate->set_id != head->quorum_set)
         return refuse(error, h->sequence, DSDN_E_AUTHORITY,
-                      "the certificate is of set %u; the quorum is set %u", certificate->set_id,
+                      "the certificate is from set %u, but the current quorum is set %u", certificate->set_id,
                       head->quorum_set);
     uint8_t members[DSDN_QUORUM_MEMBER_MAX * 32], prefix[4];
     uint32_t n = 0;
@@ -122,7 +122,7 @@ static int judge_types(const struct dsdn_engine *e, const struct dsdn_prepared *
         while (dsdn_event_since(&events[op->event], op->version) <= version) op++;
         uint64_t since = dsdn_event_since(&events[op->event], op->version);
         dsdn_prepared_position(p, (uint32_t)(op - p->ops), &bundle, &index);
-        rc = refuse(error, sequence, DSDN_E_TYPE_DISABLED, "%s v%u is enabled from protocol version %u.%u.%u on",
+        rc = refuse(error, sequence, DSDN_E_TYPE_DISABLED, "%s v%u requires protocol version %u.%u.%u",
                     events[op->event].name, op->version, (unsigned)(since >> 32), (unsigned)(since >> 16 & 0xffff),
                     (unsigned)(since & 0xffff));
     }
@@ -140,16 +140,16 @@ static int judge_time(const struct dsdn_sys_row_head *head, const struct dsdn_he
     if (!head->has_primary) {
         if (o->height || o->time_ms || !dsdn_zero32(o->hash) || h->cursor.height || h->cursor.blob_index)
             return refuse(error, h->sequence, DSDN_E_TIME,
-                          "da_origin and da_cursor are zero on a network without a primary");
+                          "da_origin and da_cursor must be zero on a network without a DA layer");
     } else {
         if (o->height < head->origin_height)
-            return refuse(error, h->sequence, DSDN_E_TIME, "da_origin steps back from height %llu to %llu",
+            return refuse(error, h->sequence, DSDN_E_TIME, "da_origin decreases from height %llu to %llu",
                           (unsigned long long)head->origin_height, (unsigned long long)o->height);
         /* Before batch 0 the head names da_start: its hash is known, its time is not. */
         bool same =
             dsdn_equal32(o->hash, head->origin_hash) && (!head->sequence || o->time_ms == head->origin_time);
         if (o->height == head->origin_height && !same)
-            return refuse(error, h->sequence, DSDN_E_TIME, "da_origin names another header for height %llu",
+            return refuse(error, h->sequence, DSDN_E_TIME, "da_origin names a different header for height %llu",
                           (unsigned long long)o->height);
         if (h->cursor.height > o->height)
             return refuse(error, h->sequence, DSDN_E_CURSOR,
@@ -157,7 +157,7 @@ static int judge_time(const struct dsdn_sys_row_head *head, const struct dsdn_he
                           (unsigned long long)h->cursor.height, (unsigned long long)o->height);
         if (h->cursor.height < head->cursor_height ||
             (h->cursor.height == head->cursor_height && h->cursor.blob_index < head->cursor_index))
-            return refuse(error, h->sequence, DSDN_E_CURSOR, "da_cursor steps back");
+            return refuse(error, h->sequence, DSDN_E_CURSOR, "da_cursor decreases");
     }
     uint64_t least = head->time_ms > o->time_ms ? head->time_ms : o->time_ms;
     if (h->time_ms < least)
@@ -188,8 +188,8 @@ static int judge_bundles(const struct dsdn_state *s, const struct dsdn_prepared 
         }
         if (!head->has_primary || others) {
             refuse(error, h->sequence, DSDN_E_CURSOR, "%s",
-                   others ? "direct bundles come before all others"
-                          : "a network without a primary has no direct bundles");
+                   others ? "direct bundles must come before all others"
+                          : "a network without a DA layer cannot have direct bundles");
             if (error) error->bundle = i;
             return DSDN_E_CURSOR;
         }
@@ -199,7 +199,7 @@ static int judge_bundles(const struct dsdn_state *s, const struct dsdn_prepared 
     if (p->bundle_cnt || h->cursor.height != head->cursor_height ||
         h->cursor.blob_index != head->cursor_index)
         return refuse(error, h->sequence, DSDN_E_BACKLOG,
-                      "more than %u deadlines are due: a valid batch is empty and leaves da_cursor alone",
+                      "more than %u deadlines are due, so the batch must be empty and must not change da_cursor",
                       (uint32_t)DSDN_SETTING(s, deadline_budget));
     return DSDN_OK;
 }

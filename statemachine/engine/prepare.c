@@ -112,7 +112,7 @@ static int prepare_bundle(struct dsdn_prepared *p, const struct dsdn_catalogue *
         if (fits && c->reducers[event].embedded && (rc = note_embedded(p, p->op_cnt + i, error))) return rc;
     }
     if (at != end) {
-        dsdn_fail(error, DSDN_E_MALFORMED, "%zu bytes behind the %u events of a bundle", (size_t)(end - at),
+        dsdn_fail(error, DSDN_E_MALFORMED, "%zu unexpected bytes after the %u events of a bundle", (size_t)(end - at),
                   b->op_cnt);
         return located(error, p, number, UINT32_MAX);
     }
@@ -149,7 +149,7 @@ int dsdn_prepare(struct dsdn_prepared *p, const struct dsdn_catalogue *c, uint64
         p->bundle_cnt++;
     }
     if (at != end) {
-        dsdn_fail(error, DSDN_E_MALFORMED, "%zu bytes behind the last of %u bundles", (size_t)(end - at),
+        dsdn_fail(error, DSDN_E_MALFORMED, "%zu unexpected bytes after the last of %u bundles", (size_t)(end - at),
                   p->bundle_cnt);
         return located(error, p, UINT32_MAX, UINT32_MAX);
     }

@@ -98,7 +98,7 @@ int dsdn_proof_make(struct dsdn_engine *e, uint32_t table, const uint8_t *key, u
     int rc = dsdn_engine_root(e, threads, &roots, error);
     unsigned form = dsdn_form(dsdn_head(s)->version);
     if (!rc && form == 1 && !memchr(roots.order, (int)table, roots.order_cnt))
-        rc = dsdn_fail(error, DSDN_E_USAGE, "protocol version 1 has no table %s: nothing of it can be proven",
+        rc = dsdn_fail(error, DSDN_E_USAGE, "protocol version 1 has no table %s, so its rows cannot be proved",
                        tables[table]->name);
     if (!rc && roots.role_cnt > ROLES_MAX)
         rc = dsdn_fail(error, DSDN_E_USAGE, "a state of %u roles; a proof has at most %u", roots.role_cnt,
@@ -202,7 +202,7 @@ static int read_path(struct reader *r, const struct dsdn_proof *proof, bool leaf
     const uint8_t *bitmap = take(r, (proof->depth + 7) / 8);
     if (!bitmap) return DSDN_E_TRUNCATED;
     if (proof->depth % 8 && (uint8_t)(bitmap[proof->depth / 8] << proof->depth % 8))
-        return malformed(r, "bits behind the last sibling");
+        return malformed(r, "unexpected bits after the last sibling");
     for (uint32_t i = 0; i < proof->depth; i++) {
         if (!(bitmap[i / 8] & 0x80 >> i % 8)) continue; /* empty: zero bytes */
         if (!(p = take(r, 32))) return DSDN_E_TRUNCATED;
@@ -248,7 +248,7 @@ static int read_tables(struct reader *r, const struct dsdn_proof *proof, unsigne
     }
     dsdn_sha256_final(&sum, role_root);
     if (has_head != (role == HEAD_ROLE) || has_table != listed)
-        return malformed(r, "a role without the table that it should have, or with one that it should not");
+        return malformed(r, "a role lacks a required table or has an unexpected one");
     return DSDN_OK;
 }
 
@@ -280,7 +280,7 @@ static int read_roles(struct reader *r, struct dsdn_proof *proof, unsigned form,
     }
     dsdn_sha256_final(&sum, proof->root);
     if (!has_head || (!has_table && (form == 1 || !dsdn_zero32(table_root))))
-        return malformed(r, "the role of the table, or the system's, is missing");
+        return malformed(r, "the table's role or the system role is missing");
     return r->at == r->end ? DSDN_OK : malformed(r, "bytes follow");
 }
 
@@ -296,15 +296,16 @@ static int read_head_row(struct reader *r, const struct dsdn_catalogue *catalogu
     memcpy(row + 1, value, len);
     /* The head refers to no other row, so that it has one form in values and checkpoints. */
     const uint8_t *end = row + 1 + len, *at = desc->restore(row, end, &proof->head, NULL, 0);
-    if (!at) return malformed(r, "the head row is none");
+    if (!at) return malformed(r, "the head row is invalid");
     int rc = catalogue ? dsdn_catalogue_version(catalogue, proof->head.version, r->error) : DSDN_OK;
     if (rc) return rc;
-    if (form != dsdn_form(proof->head.version)) return malformed(r, "the head's version has proofs of another form");
+    if (form != dsdn_form(proof->head.version)) return malformed(r, "the proof format does not match the protocol "
+                                                                    "version in the head row");
     /* How many of its added columns are there its length tells. */
     uint32_t added = 0;
     while (at && at != end && added < len) at = desc->restore(row, end, &proof->head, NULL, ++added);
     bool good = at == end && desc->added(&proof->head) == added && (form > 1 || !added);
-    return good ? DSDN_OK : malformed(r, "the head row is none");
+    return good ? DSDN_OK : malformed(r, "the head row is invalid");
 }
 
 /* What only who knows the tables can say: that this one is of that role.  With another role a proof of form 2
@@ -316,7 +317,7 @@ static int check_table(struct reader *r, const struct dsdn_catalogue *catalogue,
     uint32_t cnt = dsdn_catalogue_tables(catalogue, tables), i = 0;
     while (i < cnt && tables[i]->id != proof->table) i++;
     if (i == cnt || tables[i]->role != proof->role || tables[i]->key_len != proof->key_len)
-        return malformed(r, "there is no such table, or its role or key is another");
+        return malformed(r, "the table does not exist, or has a different role or key");
     return proof->present ? dsdn_value_check(tables, i, proof->value, proof->value_len, r->error) : DSDN_OK;
 }
 
@@ -328,9 +329,9 @@ int dsdn_proof_check_of(const struct dsdn_catalogue *catalogue, const uint8_t *b
     unsigned form = 2;
     while (form && (len < 8 || memcmp(bytes, magics[form - 1], 8) != 0)) form--;
     if (!form)
-        return dsdn_fail(error, DSDN_E_FORMAT, "not a proof, or of a form that this program does not know");
+        return dsdn_fail(error, DSDN_E_FORMAT, "not a proof, or an unsupported proof format");
     uint32_t most = form == 1 ? MAX_1 : DSDN_PROOF_MAX, key_max = form == 1 ? DSDN_KEY_MAX : 255;
-    if (len > most) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a proof of %zu bytes; at most %u", len, most);
+    if (len > most) return dsdn_fail(error, DSDN_E_TOO_LARGE, "the proof is %zu bytes; the limit is %u", len, most);
     const uint8_t *fixed = take(&r, FIXED);
     if (!fixed) return DSDN_E_TRUNCATED;
     proof->table = dsdn_load16(fixed + 8);
@@ -344,7 +345,7 @@ int dsdn_proof_check_of(const struct dsdn_catalogue *catalogue, const uint8_t *b
         return malformed(&r, "a flag that is neither 0 nor 1");
     if (proof->key_len == 0 || proof->key_len > key_max || proof->value_len > DSDN_VALUE_MAX ||
         proof->depth > DSDN_TREE_DEPTH_MAX || roles > ROLES_MAX || (!proof->present && proof->value_len))
-        return malformed(&r, "an impossible length");
+        return malformed(&r, "an invalid length");
     if (!(proof->key = take(&r, proof->key_len)) || !(proof->value = take(&r, proof->value_len)))
         return DSDN_E_TRUNCATED;
     if (!proof->present) proof->value = NULL;
@@ -355,7 +356,7 @@ int dsdn_proof_check_of(const struct dsdn_catalogue *catalogue, const uint8_t *b
     int rc = read_head_row(&r, catalogue, proof, form, head, head_len);
     if (!rc && form == 2 && !catalogue)
         rc = dsdn_fail(error, DSDN_E_UPGRADE_REQUIRED,
-                       "a proof of form 2 needs a catalogue: dsdn_proof_check_of");
+                       "a proof of format 2 needs a catalogue; use dsdn_proof_check_of");
     if (!rc && form == 2) rc = check_table(&r, catalogue, proof);
     if (!rc) rc = read_path(&r, proof, fixed[13] == 1, table_root);
     if (!rc) rc = read_roles(&r, proof, form, roles, table_root, root_of_head);
@@ -366,7 +367,7 @@ int dsdn_proof_check_of(const struct dsdn_catalogue *catalogue, const uint8_t *b
         char has[65], wanted[65];
         dsdn_hex_encode(proof->root, 32, has);
         dsdn_hex_encode(expected_root, 32, wanted);
-        return dsdn_fail(error, DSDN_E_PROOF, "the proof leads to root %s, expected was %s", has, wanted);
+        return dsdn_fail(error, DSDN_E_PROOF, "the proof leads to root %s; expected %s", has, wanted);
     }
     return DSDN_OK;
 }

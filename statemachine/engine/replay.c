@@ -214,7 +214,7 @@ static int judge_certificate(const struct ring *r, const struct slot *s, struct 
     int rc = DSDN_E_INCOMPLETE;
     if (!rest.len && o->uncertified) return o->uncertified(o->self, s->record.sequence, error);
     if (!rest.len)
-        dsdn_fail(&why, rc, "the source does not have the quorum certificate of this takeover batch");
+        dsdn_fail(&why, rc, "the source does not have the quorum certificate of this failover batch");
     while (rc && rest.len) { /* one is enough: anybody may have posted others */
         struct dsdn_certificate certificate;
         rc = dsdn_certificate_decode(rest.bytes, rest.len, &certificate, &why);

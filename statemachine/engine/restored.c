@@ -6,7 +6,7 @@
 
 static int out_of_range(const struct dsdn_parameter_desc *desc, int64_t value, struct dsdn_error *error)
 {
-    return dsdn_fail(error, DSDN_E_MALFORMED, "parameter %s is %lld; it is %lld to %lld", desc->name,
+    return dsdn_fail(error, DSDN_E_MALFORMED, "parameter %s is %lld; the allowed range is %lld to %lld", desc->name,
                      (long long)value, (long long)desc->least, (long long)desc->most);
 }
 
@@ -32,7 +32,7 @@ static int check_parameters(const struct dsdn_state *s, struct dsdn_error *error
 int dsdn_engine_restored(struct dsdn_engine *e, struct dsdn_error *error)
 {
     if (e->state.tables[dsdn_sys_TABLE_head].live_cnt != 1 || dsdn_head(&e->state)->zero[0] != 0)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a checkpoint has exactly one head row, of key 0");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "a checkpoint must have exactly one head row, with key 0");
     dsdn_parameters_read(&e->state);
     int rc = check_parameters(&e->state, error);
     for (uint32_t t = 0; !rc && t < e->table_cnt; t++) rc = dsdn_table_index_all(&e->state.tables[t], error);

@@ -53,7 +53,7 @@ int dsdn_catalogue_version(const struct dsdn_catalogue *catalogue, uint64_t vers
     if (knows(catalogue, version)) return DSDN_OK;
     const uint64_t newest[] = {catalogue->version, 0};
     char text[256];
-    int len = snprintf(text, sizeof text, "protocol version %u.%u.%u is in force; this program knows",
+    int len = snprintf(text, sizeof text, "protocol version %u.%u.%u is active; this program supports",
                        (unsigned)(version >> 32), (unsigned)(version >> 16 & 0xffff), (unsigned)(version & 0xffff));
     for (const uint64_t *v = catalogue->versions ? catalogue->versions : newest; *v && len < (int)sizeof text; v++)
         len += snprintf(text + len, sizeof text - (size_t)len, " %u.%u.%u", (unsigned)(*v >> 32),

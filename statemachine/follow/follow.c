@@ -59,10 +59,10 @@ static int check_header(const struct dsdn_follow *f, const struct dsdn_da_height
     const struct follow_header *known = dsdn_follow_header(f, h->height);
     if (h->height == g->da_start && !dsdn_equal32(h->hash, g->da_start_hash))
         return dsdn_fail(error, DSDN_E_CHAIN,
-                         "the genesis names another header for height %llu of the primary",
+                         "the DA header at height %llu does not match the genesis",
                          (unsigned long long)h->height);
     if (known && (!dsdn_equal32(known->hash, h->hash) || known->time_ms != h->time_ms))
-        return dsdn_fail(error, DSDN_E_CHAIN, "height %llu of the primary had another header before",
+        return dsdn_fail(error, DSDN_E_CHAIN, "the DA header at height %llu differs from the one read earlier",
                          (unsigned long long)h->height);
     return DSDN_OK;
 }
@@ -83,9 +83,9 @@ int dsdn_follow_height(struct dsdn_follow *f, const struct dsdn_da_height *h, st
         if (error) *error = f->fatal;
         return f->fatal.code;
     }
-    if (!f->primary) return dsdn_fail(error, DSDN_E_USAGE, "a network without a primary has no heights");
+    if (!f->primary) return dsdn_fail(error, DSDN_E_USAGE, "a network without a DA layer has no heights");
     if (h->height > f->want)
-        return dsdn_fail(error, DSDN_E_USAGE, "height %llu was fed where %llu is wanted",
+        return dsdn_fail(error, DSDN_E_USAGE, "got height %llu; expected %llu",
                          (unsigned long long)h->height, (unsigned long long)f->want);
     int rc = check_header(f, h, error);
     bool fresh = h->height == f->read_to + 1; /* DSDN_HEIGHT_NONE + 1 is 0 */
@@ -227,16 +227,16 @@ int dsdn_follow_select(struct dsdn_follow *f, const struct dsdn_origin *origin, 
                        struct dsdn_direct_selection *selection, struct dsdn_error *error)
 {
     if (!f->options.keep_direct)
-        return dsdn_fail(error, DSDN_E_USAGE, "this follower keeps no direct bundles");
+        return dsdn_fail(error, DSDN_E_USAGE, "this follower does not keep forced-inclusion transactions");
     if (f->primary && !dsdn_follow_queue_ready(f, f->engine, origin, time_ms))
-        return dsdn_fail(error, DSDN_E_AGAIN, "the direct bundles up to height %llu have to be read first",
+        return dsdn_fail(error, DSDN_E_AGAIN, "the forced-inclusion transactions up to height %llu must be read first",
                          (unsigned long long)origin->height);
     int rc = dsdn_direct_select(f->engine, &f->queue, origin, time_ms, selection, error);
     for (uint32_t i = 0; !rc && i < selection->cnt; i++) {
         const struct dsdn_direct *d = selection->blobs[i];
         if (d->bundle) continue;
         f->fetch = d->height;
-        rc = dsdn_fail(error, DSDN_E_AGAIN, "the direct bundles of height %llu must be read again",
+        rc = dsdn_fail(error, DSDN_E_AGAIN, "the forced-inclusion transactions of height %llu must be read again",
                        (unsigned long long)d->height);
     }
     return rc;

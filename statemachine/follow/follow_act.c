@@ -289,7 +289,7 @@ static void told_alarm(struct dsdn_follow *f, const struct dsdn_action *a)
         e->error = f->halt;
     else if (a->code == DSDN_E_TOO_LARGE)
         dsdn_fail(&e->error, a->code,
-                  "more unsettled batches than there is room for; new ones wait until some settle");
+                  "too many batches are not final yet; new ones must wait");
     else
         dsdn_fail(&e->error, a->code, "%s", dsdn_error_text(a->code));
     dsdn_error_in(&e->error, a->sequence);
@@ -324,8 +324,8 @@ static void tell_full(struct dsdn_follow *f)
     struct dsdn_follow_event *e =
         tell(f, DSDN_FOLLOW_ALARM, dsdn_head(dsdn_engine_state(f->engine))->sequence);
     dsdn_fail(&e->error, DSDN_E_TOO_LARGE,
-              "more direct bundles wait for a batch than there is room for: those from height %llu on are "
-              "read again when one comes",
+              "too many forced-inclusion transactions are pending; those from height %llu on will be read again after "
+              "the next batch",
               (unsigned long long)f->queue_next);
     f->told_full = true;
 }

@@ -49,7 +49,7 @@ static int open_archive(struct dsdn_follow *f, struct dsdn_source **source, stru
     else if ((*source)->first)
         rc =
             dsdn_fail_at(error, DSDN_E_INCOMPLETE, f->options.trusted, DSDN_NO_OFFSET,
-                         "the archive begins at batch %llu: only one that begins at batch 0 leads to a state",
+                         "the archive begins at batch %llu, but computing a state requires one that begins at batch 0",
                          (unsigned long long)(*source)->first);
     if (rc) dsdn_source_close(*source);
     return rc;
@@ -95,7 +95,7 @@ static int from_archive(struct dsdn_follow *f, const struct dsdn_engine_options 
     char hex[65];
     dsdn_hex_encode(roots.state, 32, hex);
     return dsdn_fail_at(error, DSDN_E_ROOT, f->options.trusted, DSDN_NO_OFFSET,
-                        "the state root behind the archive's last batch is %s, not the trusted one", hex);
+                        "the state root after the archive's last batch is %s, not the trusted one", hex);
 }
 
 static int trusted_state(struct dsdn_follow *f, struct dsdn_engine **engine, struct dsdn_error *error)
@@ -111,7 +111,7 @@ static int trusted_state(struct dsdn_follow *f, struct dsdn_engine **engine, str
     int rc = state_next(f, &next, error); /* another network is told before another root */
     if (!rc && !next)
         rc = dsdn_fail_at(error, DSDN_E_USAGE, f->options.trusted, DSDN_NO_OFFSET,
-                          "the trusted state is that of genesis, which every log begins with");
+                          "the trusted state is the genesis state, from which every log starts anyway");
     if (!rc) rc = is_archive(f, &archive, error);
     if (!rc)
         rc = archive ? from_archive(f, &options, engine, error)
@@ -190,8 +190,8 @@ int dsdn_follow_begun(struct dsdn_follow *f, bool *anew, struct dsdn_error *erro
     /* The option may stay where it is when the file is gone: the log does not need it any more. */
     if (!rc && next > info.next_sequence)
         return dsdn_fail_at(error, DSDN_E_USAGE, f->dir, DSDN_NO_OFFSET,
-                            "this log ends before batch %llu, the trusted state stands behind batch %llu: to "
-                            "begin there, move this directory away",
+                            "this log ends before batch %llu, and the trusted state is after batch %llu; to start from "
+                            "that state, move this directory away",
                             (unsigned long long)info.next_sequence, (unsigned long long)next - 1);
     bool known = !info.first_sequence || !index || (stays && next != info.first_sequence) ||
                  (!dsdn_index_checkpoint_at_or_below(index, info.first_sequence - 1, &row, NULL) &&

@@ -72,9 +72,10 @@ static int record_read(struct dsdn_follow *f, struct dsdn_error *error)
     if (rc) return rc;
     if (len != FOLLOW_RECORD || memcmp(bytes, record_magic, 8) != 0 ||
         dsdn_load32(bytes + 120) != dsdn_crc32c(0, bytes, 120)) {
-        rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, path, 0, "the record of the settled point is damaged");
+        rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, path, 0, "the record of the last final batch is damaged");
     } else if (!dsdn_equal32(bytes + 8, f->genesis.hash)) {
-        rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, 8, "the settled point is of another network");
+        rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, 8, "the record of the last final batch belongs to a "
+                                                                "different network");
     } else {
         f->start = dsdn_load64(bytes + 40);
         f->root = (struct dsdn_fork_root){
@@ -134,7 +135,7 @@ int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error)
     char path[FOLLOW_PATH + 64];
     path_of(f, path, "checkpoints");
     if (f->io->mkdir(f->io->self, path, 0777) != 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "cannot make %.200s", path);
+        return dsdn_fail_errno(error, errno, "cannot create %.200s", path);
     checkpoint_path(f, path, head->sequence);
     int rc = dsdn_follow_room(&f->checkpoints, &f->checkpoint_cap, f->checkpoint_cnt, sizeof *f->checkpoints,
                               error);
@@ -249,7 +250,7 @@ static int from_checkpoint(struct dsdn_follow *f, const struct follow_checkpoint
     }
     dsdn_engine_free(*engine);
     *engine = NULL;
-    return dsdn_fail_at(error, DSDN_E_CHAIN, path, DSDN_NO_OFFSET, "the checkpoint is not of this log");
+    return dsdn_fail_at(error, DSDN_E_CHAIN, path, DSDN_NO_OFFSET, "the checkpoint does not belong to this log");
 }
 
 static int from_genesis(struct dsdn_follow *f, struct dsdn_engine **engine, struct dsdn_error *error)
@@ -259,8 +260,7 @@ static int from_genesis(struct dsdn_follow *f, struct dsdn_engine **engine, stru
     if (f->first)
         return dsdn_fail_at(
             error, DSDN_E_INCOMPLETE, f->dir, DSDN_NO_OFFSET,
-            "the log begins at batch %llu, and the checkpoint to begin with is not here or not "
-            "known to be good: name the trusted state again",
+            "the log begins at batch %llu, and its starting checkpoint is missing or unverified; specify the trusted state again",
             (unsigned long long)f->first);
     int rc = dsdn_engine_new(f->options.catalogue, &options, engine, error);
     if (!rc) rc = dsdn_engine_genesis(*engine, f->genesis.bytes, f->genesis.len, error);
@@ -397,7 +397,7 @@ static int find_root(struct dsdn_follow *f, struct dsdn_follow_report *report, s
     if (f->root.next < f->first) f->root.next = f->first; /* nothing recorded yet, or lost: begin_at_state */
     if (f->root.next <= info.durable_next) return DSDN_OK;
     return dsdn_fail_at(error, DSDN_E_CHAIN, f->dir, DSDN_NO_OFFSET,
-                        "%llu batches are settled, and the log holds %llu", (unsigned long long)f->root.next,
+                        "%llu batches are final, but the log holds %llu", (unsigned long long)f->root.next,
                         (unsigned long long)info.durable_next);
 }
 
@@ -436,7 +436,7 @@ static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struc
     if (unrecorded) begin_at_state(f);
     if (!dsdn_equal32(dsdn_head(dsdn_engine_state(f->engine))->batch_hash, f->root.hash))
         return dsdn_fail_at(error, DSDN_E_CHAIN, f->dir, DSDN_NO_OFFSET,
-                            "the log does not lead to the settled point of %llu batches",
+                            "the log does not match the recorded final state after %llu batches",
                             (unsigned long long)f->root.next);
     begin_reading(f);
     if (unrecorded) f->start = f->want;

@@ -175,10 +175,10 @@ static int check_data(struct dsdn_follow *f, const struct dsdn_engine *e, const 
     const struct follow_header *header = dsdn_follow_header(f, h->origin.height);
     if (header && !dsdn_equal32(header->hash, h->origin.hash))
         return dsdn_fail(error, DSDN_E_TIME,
-                         "da_origin names a header of height %llu that the primary does not have",
+                         "da_origin names a header at height %llu that is not on the DA layer",
                          (unsigned long long)h->origin.height);
     if (header && header->time_ms != h->origin.time_ms)
-        return dsdn_fail(error, DSDN_E_TIME, "da_origin says %llu ms; the header of height %llu says %llu",
+        return dsdn_fail(error, DSDN_E_TIME, "da_origin has time %llu ms, but the header at height %llu has %llu",
                          (unsigned long long)h->origin.time_ms, (unsigned long long)h->origin.height,
                          (unsigned long long)header->time_ms);
     int rc = dsdn_direct_select(e, &f->queue, &h->origin, h->time_ms, &f->selection, error);
@@ -232,7 +232,7 @@ int dsdn_follow_judge(struct dsdn_follow *f, const struct dsdn_batch *batch, str
                  head->cursor_index == DSDN_CURSOR_END;
     for (uint32_t i = 0; still && i < p->bundle_cnt; i++) still = p->bundles[i].bundle.kind != DSDN_BUNDLE_DIRECT;
     return still ? DSDN_OK
-                 : dsdn_fail(error, DSDN_E_AGAIN, "the primary is not read up to height %llu here",
+                 : dsdn_fail(error, DSDN_E_AGAIN, "this validator has not read the DA layer up to height %llu",
                              (unsigned long long)h->origin.height);
 }
 

@@ -5,7 +5,7 @@
 
 int dsdn_table_fill(struct dsdn_table *t, uint32_t rows, struct dsdn_error *error)
 {
-    if (t->row_end) return dsdn_fail(error, DSDN_E_USAGE, "table %s has rows already", t->desc->name);
+    if (t->row_end) return dsdn_fail(error, DSDN_E_USAGE, "table %s already has rows", t->desc->name);
     int rc = dsdn_table_reserve(t, rows, error);
     if (rc) return rc;
     memset(t->live, 0xff, rows / 64 * 8);

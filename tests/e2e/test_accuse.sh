@@ -77,7 +77,7 @@ succeeds sign_again genesis.json 4.key "data.$i/members.journal" second.journal
 ends 0 speak accuser accuse second.journal
 says "convicts nobody" err
 ends 0 speak accuser accuse "data.$i/members.journal" second.journal
-says "$(dsdn key 4.key) signed two batches for one place in the log, and lost 99.50000000 tokens"
+says "$(dsdn key 4.key) signed two batches with the same sequence number, and lost 99.50000000 tokens"
 ends 0 speak accuser accuse data.*/members.journal second.journal
 says "convicts nobody" err
 ends 0 dsdn-coordinator faults --genesis genesis.json data.[123]/members.journal second.journal

@@ -124,7 +124,7 @@ cmp -s out nodes || fail "another state"
 rm -rf fresh/index
 # shellcheck disable=SC2086
 run 6 --verify $source --state fresh
-says "name the trusted state again" err
+says "specify the trusted state again" err
 # shellcheck disable=SC2086
 run 0 --verify $source --state fresh --trusted-state "$root7:7.ckp" --expect-root "$root"
 # The settled point is read again from the first state on.
@@ -146,8 +146,8 @@ says "--from checkpoint:FILE" err
 refuses 1 "--trusted-state expects ROOT:FILE" 7.ckp
 refuses 1 "--trusted-state expects ROOT:FILE" "${root7%?}:7.ckp"
 refuses 2 "gone.ckp" "$root7:gone.ckp"
-refuses 3 "ROOT: the checkpoint's state root is $root7, expected was $root1" "$root1:7.ckp"
-refuses 3 "ROOT: the state root behind the archive's last batch is $archive_root" "$root1:begin.dsdn"
+refuses 3 "ROOT: the checkpoint's state root is $root7; expected $root1" "$root1:7.ckp"
+refuses 3 "ROOT: the state root after the archive's last batch is $archive_root" "$root1:begin.dsdn"
 refuses 6 "height 3: pruned, the first one that the node still has is 11" "$root1:1.ckp"
 refuses 6 "the archive begins at batch 6" "$root1:tail.dsdn"
 refuses 4 "not a checkpoint" "$root7:genesis.json"
@@ -168,7 +168,7 @@ run 0 --verify begin.dsdn --genesis genesis.json
 run 0 export begin.dsdn --to seq:3 -o short/
 # shellcheck disable=SC2086
 run 1 --verify $source --state short --trusted-state "$root7:7.ckp"
-says "this log ends before batch 4, the trusted state stands behind batch 7: to begin there, move this directory away" err
+says "this log ends before batch 4, and the trusted state is after batch 7; to start from that state, move this directory away" err
 # A node that says something else each time, and one with another chain.
 call devnet.Fault '[{"kind":"error","method":"header.*","from":1,"to":60,"text":"requested header (7) is below Tail (9)"}]' >/dev/null
 refuses 6 "the node contradicts itself, it says that this is pruned and that it begins at 9" "$root7:7.ckp"

@@ -378,7 +378,7 @@ run 6 --verify old.dsdn --genesis old.json
 says "heights 1..1 complete" out
 sed 's/"da_start_hash": "[0-9a-f]*"/"da_start_hash": "'"$(printf '%064d' 7)"'"/' old.json >wrong.json
 run 3 --verify "celestia:$old_url" --genesis wrong.json --trusted-header "34:$young"
-says "the genesis names another header for height 1" err
+says "the DA header at height 1 does not match the genesis" err
 
 # ---- an authority that leaves a direct bundle out ----
 # post FILE: as a blob of somebody's; prints its height.
@@ -402,7 +402,7 @@ seconds=$(date -d "$(sed 's/.*"time":"\([^"]*\)","last_block_id".*/\1/' <<<"$hea
 refused=$(post forged)
 # shellcheck disable=SC2086
 run 3 --verify $source --json
-says "DIRECT: the direct bundle of author" err
+says "DIRECT: the forced-inclusion transaction of author" err
 says "at height $posted index 0 is left out (seen at height $refused)" err
 says "batch $batches" err
 says '"ok":false' out
@@ -455,7 +455,7 @@ says "\"as_of\":{\"height\":$((head - 30))," out
 run 6 --verify log.dsdn
 says "--genesis FILE" err
 run 3 --verify censored.dsdn --genesis genesis.json
-says "DIRECT: the direct bundle of author" err
+says "DIRECT: the forced-inclusion transaction of author" err
 run 3 --verify twice.dsdn --genesis genesis.json
 says "EQUIVOCATION" err
 run 0 --verify log.dsdn --require authorised

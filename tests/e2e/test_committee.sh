@@ -27,7 +27,7 @@ for i in $(seq "$members"); do
     key=$(dsdn key "$i.key") || fail "no key"
     named+=(--member "$key@127.0.0.1:$(free_port)")
 done
-refuses 1 "none of the members" dsdn-coordinator ceremony --key 1.key "${named[@]:2}" --share x.share -o x.json
+refuses 1 "not in the list of members" dsdn-coordinator ceremony --key 1.key "${named[@]:2}" --share x.share -o x.json
 ceremonies=()
 for i in $(seq "$members"); do
     dsdn-coordinator ceremony --key "$i.key" "${named[@]}" --threshold "$threshold" --share "$i.share" -o "$i.json" >"$i.made" 2>"$i.err" &

@@ -52,7 +52,7 @@ refuses 3 "WRONG_GENESIS" "$coordinator" init --network test --key key --da "$da
 run="--genesis genesis.json --key key --data data --da $da --token-file token.write --poll 20 --delay 20 --idle 300"
 chmod 644 key
 # shellcheck disable=SC2086
-refuses 1 "others can read the key" "$coordinator" $run
+refuses 1 "the key file is readable by other users" "$coordinator" $run
 chmod 600 key
 refuses 1 "not the one that the genesis names" "$coordinator" --genesis genesis.json --key key --data d --da "${da%1}2"
 

@@ -94,12 +94,12 @@ done
 
 printf 'title  caf\xE9\n' >plain/story.txt
 run 4 fixture check plain
-says "line 1 is no UTF-8" err
+says "line 1 is not valid UTF-8" err
 story spaced eu-1 one
 sed -i 's/^keys   olga/keys\xC2\xA0olga/' spaced/story.txt
 run 4 query spaced --table node
 says "line 4: no line begins like this" err
-says "a space of another kind" err
+says "a non-breaking space" err
 story bracket eu-1 one
 sed -i 's/^why .*/why    Moments in [0, 1h) count, {so they say\nparameter ban_ms 3600000/' bracket/story.txt
 run 0 query bracket --table parameter --format csv
@@ -122,7 +122,7 @@ printf '\xEF\xBB\xBF\t%s\t\r\n' "$key" >key && chmod 600 key
 [ "$("$bin/dsdn" key key)" = "$public" ] || fail "a key with a mark, tabs and CRLF"
 printf '%s\n%s\n' "$key" "$key" >keys && chmod 600 keys
 "$bin/dsdn" key keys 2>err && fail "two keys in one file are one"
-says "a key has 64 hex digits, not 129 characters" err
+says "a key must be 64 hex digits, not 129 characters" err
 
 run 0 checkpoint create log.dsdn --at seq:9 -o nine.ckp
 run 0 prove log.dsdn --table parameter --key ban_ms -o one.proof
@@ -132,7 +132,7 @@ root=$("$replay" log.dsdn | sed -n 's/^root: *//p')
 "$replay" prove --check <(cat one.proof) --root "$root" >out 2>err || fail "a proof from a pipe: $(cat err)"
 run 0 prove --check one.proof --root "0x${root^^}"
 run 1 prove --check one.proof --root "${root%?}"
-says "--root has 64 hex digits, not 63 characters" err
+says "--root must be 64 hex digits, not 63 characters" err
 
 # ---- outputs: a format as the name says it, no run spoils another's, a device stays one
 for file in nodes.csv nodes.json nodes.ndjson nodes.db nodes.txt; do run 0 query named --table node -o $file; done

@@ -182,7 +182,7 @@ cmp -s film.bin part || fail "resumed to other bytes"
 stop b KILL
 stop c KILL
 gets 502 "/object/$film" -r 5000000-5000001
-says "no holder gives the file; zones that were asked: " answer
+says "no node that stores the file returned it; zones tried: " answer
 
 # ---- limits, lists and figures ----
 # From an address whose minute begins now.

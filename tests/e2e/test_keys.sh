@@ -15,7 +15,7 @@ refuses 2 "dsdn keys make" "$dsdn" keys
 ends 0 "$dsdn" keys make
 public=$(cat out)
 [ ${#public} = 64 ] || fail "a public key: $public"
-[ "$(stat -c %a home/key)" = 600 ] || fail "others can read the key"
+[ "$(stat -c %a home/key)" = 600 ] || fail "the key file is readable by other users"
 ends 0 "$dsdn" keys
 says "$public" out
 refuses 2 "home/key" "$dsdn" keys make
@@ -48,7 +48,7 @@ refuses 2 "move it away first" "$dsdn" keys recover share-4 share-2 share-1
 ends 0 "$dsdn" keys import lost/key --key other
 says "$public" out
 chmod 644 lost/key
-refuses 1 "others can read the key" "$dsdn" keys import lost/key --key third
+refuses 1 "the key file is readable by other users" "$dsdn" keys import lost/key --key third
 refuses 1 "takes one file" "$dsdn" keys import
 refuses 1 'does not know "sell"' "$dsdn" keys sell
 refuses 1 "cara memakainya" "$dsdn" keys sell --language id

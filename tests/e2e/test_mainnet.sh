@@ -141,7 +141,7 @@ succeeds $run --env-file .env.clone stop coordinator
 becomes coordinator ready
 
 play "A backup was restored"
-becomes coordinator "FRESH_LOCK: the signer's lock is new"
+becomes coordinator "FRESH_LOCK: the signer lock is new"
 call devnet.Produce '[1300]' >/dev/null
 becomes coordinator ready
 

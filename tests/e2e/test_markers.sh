@@ -58,7 +58,7 @@ coordinator() {
 validator a
 coordinator
 # Members whom nobody misses are what drills are for.
-until_says "a drill failed: too few members of the fallback layers answer" log.coordinator
+until_says "a drill failed: too few members of the fallback layers are responding" log.coordinator
 for name in b c d; do validator $name; done
 
 status() { fetch "$coordinator/status" >status; }
@@ -137,7 +137,7 @@ await read_by b d || fail "not all read the primary: $(cat status status.[bd])"
 stop devnet KILL
 await marked open || fail "the new set certifies nothing: $(grep -o '"fallback":.*"node":' status)"
 stop d KILL
-refused() { fetch "http://127.0.0.1:${port[http.c]}/status" | grep -q 'in no set that certifies'; }
+refused() { fetch "http://127.0.0.1:${port[http.c]}/status" | grep -q 'not in the current quorum set'; }
 await refused || fail "the old member signs: $(cat status.c)"
 status
 stands=$(number next status)

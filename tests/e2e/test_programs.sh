@@ -48,7 +48,7 @@ for word in "add 20 22" "crash" "loop" "fork" "write" "wait 10"; do echo "$word"
 dsdn run dynamic --here 2>err && fail "a program that is not static"
 grep -q "is not static" err || fail "a program that is not static: $(cat err)"
 dsdn run tool --here --input add >out 2>err
-if grep -q "no program can be isolated here" err; then
+if grep -q "cannot sandbox programs" err; then
     echo "skipped: $(cat err)"
     exit 0
 fi
@@ -147,4 +147,4 @@ DSDN_NODE_COMPUTE_CGROUP=$work "$run" again 4
 http=$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' network/node-4.out)
 unable() { fetch "http://127.0.0.1:$http/ready" | grep -q '"ISOLATION".*lacks memory.max'; }
 await unable || fail "it is ready: $(curl -s "http://127.0.0.1:$http/ready")"
-grep -q "no program can be isolated here" network/node-4.log || fail "it does not say so"
+grep -q "cannot sandbox programs" network/node-4.log || fail "it does not say so"

@@ -143,7 +143,7 @@ static void test_simple_rules(void **state)
     CHANGED("network_id is empty", g.network_id.len = 0);
     CHANGED("protocol version 0.0.0 enables no event", g.version_major = 0);
     CHANGED("chain_profile is 0", g.chain_profile = 0);
-    CHANGED("quorum_threshold_pct is 66; allowed are 67 to 100", g.quorum_threshold_pct = 66);
+    CHANGED("quorum_threshold_pct is 66; the allowed range is 67 to 100", g.quorum_threshold_pct = 66);
     CHANGED("quorum_threshold_pct is 101", g.quorum_threshold_pct = 101);
     CHANGED("quorum_threshold_pct is 0", g.quorum_threshold_pct = 0);
     CHANGED(NULL, g.quorum_threshold_pct = 0; g.quorum_members.count = 0; g.quorum_members.len = 0);
@@ -163,10 +163,10 @@ static void test_primary(void **state)
 {
     (void)state;
     uint8_t ns[29] = {0};
-    CHANGED("has da_start 0", g.da_start = 1);
-    CHANGED("has da_start_hash zero", g.da_start_hash = keys);
+    CHANGED("da_start must be 0", g.da_start = 1);
+    CHANGED("da_start_hash must be zero", g.da_start_hash = keys);
     ns[28] = 1;
-    CHANGED("has da_namespace zero", g.da_namespace = ns);
+    CHANGED("da_namespace must be zero", g.da_namespace = ns);
 #define ON(chain, message)                                                                                   \
     CHANGED(message, g.da_chain_id = (struct dsdn_view){(const uint8_t *)chain, strlen(chain)};              \
             g.da_namespace = ns; g.da_start = 7; g.da_start_hash = keys)
@@ -209,15 +209,15 @@ static void test_params(void **state)
     uint8_t bytes[512];
     struct dsdn_list none = {bytes, 0, 0}, two;
     CHANGED(NULL, g.params = put_param(bytes, none, "fork_window", 20));
-    CHANGED("params[0].key names no parameter", g.params = put_param(bytes, none, "fork_windo", 20));
-    CHANGED("fork_window is 0; allowed are 1 to 1000000 heights",
+    CHANGED("params[0].key is not a parameter", g.params = put_param(bytes, none, "fork_windo", 20));
+    CHANGED("fork_window is 0; the allowed range is 1 to 1000000 heights",
             g.params = put_param(bytes, none, "fork_window", 0));
-    CHANGED("params[0].key names no parameter", g.params = put_param(bytes, none, "row_fee", 20));
+    CHANGED("params[0].key is not a parameter", g.params = put_param(bytes, none, "row_fee", 20));
     CHANGED(NULL, g.version_major = 2; g.params = put_param(bytes, none, "row_fee", 20));
     two = put_param(bytes, none, "fork_window", 20);
     CHANGED(NULL, g.params = put_param(bytes, two, "origin_lag_max", 60));
-    CHANGED("params[1] (fork_window) is not behind", g.params = put_param(bytes, two, "fork_window", 20));
-    CHANGED("params[1] (batch_max) is not behind", g.params = put_param(bytes, two, "batch_max", 2000000));
+    CHANGED("params[1] (fork_window) is out of order", g.params = put_param(bytes, two, "fork_window", 20));
+    CHANGED("params[1] (batch_max) is out of order", g.params = put_param(bytes, two, "batch_max", 2000000));
 
     /* The table: sorted, defaults and devnet values in range, and no allowed set can stall direct bundles. */
     const struct dsdn_parameter_desc *p = dsdn_parameters;
@@ -281,7 +281,7 @@ static void test_accounts(void **state)
     allocations[32] = 1; /* another asset */
     CHANGED(NULL, g.validators = one; g.allocations = allocation);
     dsdn_store64(allocations + 33, 0);
-    CHANGED("allocations[0] is of 0 units", g.allocations = allocation);
+    CHANGED("allocations[0] has an amount of 0", g.allocations = allocation);
 
     static uint8_t many[66 * 300]; /* of distinct accounts in no order, until two meet */
     for (uint32_t i = 0; i < 300; i++) {
@@ -291,7 +291,7 @@ static void test_accounts(void **state)
     struct dsdn_list all = {many, 300, sizeof many};
     CHANGED(NULL, g.allocations = all);
     memcpy(many + 66 * 271, many + 66 * 13, 32);
-    CHANGED("two allocations are for one account", g.allocations = all);
+    CHANGED("an account has two allocations", g.allocations = all);
     many[66 * 271 + 31] ^= 1;
     CHANGED(NULL, g.allocations = all);
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -347,10 +347,10 @@ static void test_operators(void **state)
     assert_ptr_equal(dsdn_parameter_rule("fork_window", 11), &dsdn_parameters[DSDN_PARAMETER_fork_window]);
     struct dsdn_list one = put_param(bytes, none, name, 1);
     CHANGED(NULL, g.params = one);
-    CHANGED("op:ADDRESS is 2; allowed are 0 to 1", g.params = put_param(bytes, none, name, 2));
-    CHANGED("params[1] (op:ADDRESS) is not behind", one = put_param(bytes, none, name, 1);
+    CHANGED("op:ADDRESS is 2; the allowed range is 0 to 1", g.params = put_param(bytes, none, name, 2));
+    CHANGED("params[1] (op:ADDRESS) is out of order", one = put_param(bytes, none, name, 1);
             g.params = put_param(bytes, one, name, 0));
-    CHANGED("params[1] (max_validators) is not behind",
+    CHANGED("params[1] (max_validators) is out of order",
             g.params = put_param(bytes, one, "max_validators", 5));
     CHANGED(NULL, g.params = put_param(bytes, one, "origin_lag_max", 60));
     one = put_param(bytes, none, "max_validators", 5);
@@ -381,9 +381,9 @@ static void test_committee(void **state)
     COMMITTEE("coordinator and committee are both given", m, 1, g.coordinator = keys);
     COMMITTEE("the committee has no group_public", m, 1, g.group_public = NULL);
     COMMITTEE("group_public is zero", m, 1, g.group_public = zeros);
-    COMMITTEE("committee[0].validator_id is no validator", m, 1,
+    COMMITTEE("committee[0].validator_id is not a validator", m, 1,
               g.validators = (struct dsdn_list){NULL, 0, 0});
-    COMMITTEE("committee[1].validator_id is no validator", put_member(members, m, keys, keys + 96, 2), 2,
+    COMMITTEE("committee[1].validator_id is not a validator", put_member(members, m, keys, keys + 96, 2), 2,
               (void)0);
     COMMITTEE("committee[1].share_index is 0", put_member(members, m, keys, keys, 0), 2, (void)0);
     COMMITTEE("committee[1].share_index 1 occurs twice", put_member(members, m, keys, keys, 1), 2, (void)0);

@@ -241,7 +241,7 @@ static void test_refused(void **state)
     refused(r, "\"role\":1,", "\"role\":1,\"role\":1,", "duplicate object key near '\"role\"'");
     refused(r, "\"role\":1,", "\"role\":1,\"\x7fhat\":1,", "payload: unknown field \"?hat\"");
     refused(r, "\"role\":1,", "\"role\":1,\"label\":\"\",",
-            "payload.label: a field of version 2 in an event of version 1");
+            "payload.label: this field requires event version 2, but the event has version 1");
     refused(r, "\"role\":1,", "\"role\":5,", "payload.role: expected a whole number from 0 to 4");
     refused(r, "\"role\":1,", "\"role\":-1,", "payload.role: ");
     refused(r, "\"role\":1,", "\"role\":1.0,", "payload.role: ");

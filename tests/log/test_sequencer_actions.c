@@ -170,7 +170,7 @@ static void test_reasons(void **unused)
     GIVES(ACCEPTED, x, 0, 2, 0, a);
     read_to(2 + WINDOW);
     ASKS("apply a");
-    refuses(a, DSDN_BLOB_STALE, DSDN_E_CHAIN, "sequence 0 is settled");
+    refuses(a, DSDN_BLOB_STALE, DSDN_E_CHAIN, "sequence 0 is already final");
     bad.len++;
     refuses(&bad, DSDN_BLOB_GARBAGE, DSDN_E_MALFORMED, "a blob of 418 bytes holds a batch of 417");
     bad.len--;
@@ -191,7 +191,7 @@ static void test_reasons(void **unused)
         free(cut);
     }
     refuses(wrapped(b, 7), DSDN_BLOB_BAD_SIGNATURE, DSDN_E_SIGNATURE, "no certificate set 7");
-    refuses(sealed(batch(a, 0, "s"), &stranger), DSDN_BLOB_UNKNOWN_PUBLISHER, DSDN_E_AUTHORITY, "no right");
+    refuses(sealed(batch(a, 0, "s"), &stranger), DSDN_BLOB_UNKNOWN_PUBLISHER, DSDN_E_AUTHORITY, "not a known sequencer");
     struct made *t = sealed(batch(a, 0, "t"), NULL);
     refuses(wrapped(t, 2), DSDN_BLOB_BAD_SIGNATURE, DSDN_E_AUTHORITY, "needs a quorum");
     bad = certified(t, 1, 2);
@@ -213,7 +213,7 @@ static void test_reasons(void **unused)
     assert_int_equal(dsdn_sequencer_validity(x->s, a->hash), DSDN_VALID);
     assert_int_equal(dsdn_sequencer_validity(x->s, far->hash), DSDN_UNJUDGED);
     assert_int_equal(stats().held_bytes + stats().held_batches, 0);
-    assert_string_equal(dsdn_verdict_text(DSDN_BLOB_STALE), "its sequence is settled");
+    assert_string_equal(dsdn_verdict_text(DSDN_BLOB_STALE), "its sequence number is already final");
     end();
 }
 
@@ -646,7 +646,7 @@ static void test_who_makes_room(void **unused)
     for (uint32_t i = 1; i < ALL; i++) GIVES(HELD, x, 0, 2, i, &all[i]);
     GIVES(HELD, x, 1, 1, 0, batch(&all[9], 20, ""));
     assert_true(is_held(&all[ALL - 1]));
-    refuses(batch(&all[ALL - 2], 20, ""), DSDN_BLOB_DROPPED, DSDN_E_NO_MEMORY, "no room");
+    refuses(batch(&all[ALL - 2], 20, ""), DSDN_BLOB_DROPPED, DSDN_E_NO_MEMORY, "is full");
     GIVES(HELD, x, 1, 1, 0, batch(&all[ALL - 3], 20, ""));
     assert_true(!is_held(&all[ALL - 1]) && is_held(&all[ALL - 2]));
     assert_int_equal(stats().held_batches_peak, ALL);
@@ -679,7 +679,7 @@ static void test_siblings(void **unused)
                 *d = batch(NULL, 0, "d");
     GIVES(ACCEPTED, x, 0, 5, 0, a);
     GIVES(ACCEPTED, x, 0, 6, 0, b);
-    refuses(c, DSDN_BLOB_DROPPED, DSDN_E_EQUIVOCATION, "two siblings");
+    refuses(c, DSDN_BLOB_DROPPED, DSDN_E_EQUIVOCATION, "two competing batches");
     GIVES(ACCEPTED, x, 0, 4, 0, d);
     GIVES(ACCEPTED, x, 0, 3, 0, c);
     assert_int_equal(stats().held_batches, 2);

@@ -30,9 +30,9 @@ static void plain_text(void **state)
         {TEXT("\xFE\xFF\0a\x20\xAC"), "a\xE2\x82\xAC", NULL},
         {TEXT("a\0\x3D\xD8\x00\xDE"), "a\xF0\x9F\x98\x80", NULL}, /* a pair */
         {TEXT("\0a\0b"), "ab", NULL},
-        {TEXT("\xFF\xFE" "a\0\x3D\xD8"), NULL, "line 1 is no UTF-8"}, /* half of one */
-        {TEXT("a\nb\ncaf\xE9\n"), NULL, "line 3 is no UTF-8; save the text as UTF-8"},
-        {TEXT("caf\xE9"), NULL, "line 1 is no UTF-8"},
+        {TEXT("\xFF\xFE" "a\0\x3D\xD8"), NULL, "line 1 is not valid UTF-8"}, /* half of one */
+        {TEXT("a\nb\ncaf\xE9\n"), NULL, "line 3 is not valid UTF-8; save the text as UTF-8"},
+        {TEXT("caf\xE9"), NULL, "line 1 is not valid UTF-8"},
         {TEXT("a\r\n\x1A"), "a\n", NULL}, /* as Windows' `copy con` ends it */
         {TEXT("\x1F\x8B\x08"), NULL, "gzip-compressed; unpack it first"},
         {TEXT("PK\3\4x"), NULL, "an office document; save it as plain text"},
@@ -67,11 +67,11 @@ static void hex_digits(void **state)
                                        "\u00A000ff\u200B", "\u201C00ff\u201D", "\u201E 00ff \u201C", "\uFEFF00ff"};
     static const struct {
         const char *typed, *message;
-    } bad[] = {{"", "it has 4 hex digits, not 0 characters"},
+    } bad[] = {{"", "it must be 4 hex digits, not 0 characters"},
                {"0x", "not 2 characters"},
                {"00f", "not 3 characters"},
                {"00ff 00ff", "not 9 characters"},
-               {"00fg", "it has 4 hex digits; character 4 is none"},
+               {"00fg", "it must be 4 hex digits; character 4 is not one"},
                {"00ff\"", "not 5 characters"},
                {"\"", "not 1 characters"}};
     (void)state;

@@ -40,7 +40,7 @@ static void check_notices_other_outcomes(void **state)
                                             "frame 0901 01 20 $node1\nframe\n",
                                       &error),
                      DSDN_E_MALFORMED);
-    assert_non_null(strstr(error.message, "line 7: the bytes hold other events than the lines"));
+    assert_non_null(strstr(error.message, "line 7: the encoded events do not match the lines"));
     assert_int_equal(dsdn_fixture_record(&dsdn_catalogue, directory.text, false, &error), DSDN_E_EXISTS);
     scratch_remove(&directory);
 }

@@ -229,10 +229,10 @@ static void as_seen(void **state)
         int silent, back;    /* the answers to FallbackActivated and FallbackDeactivated ... */
         const char *text;    /* ... and the reason of the second */
     } rows[] = {
-        {true, true, 0, 0, 0, SIGNED, WAITS, "the primary is silent here"},
+        {true, true, 0, 0, 0, SIGNED, WAITS, "this validator cannot reach the DA layer"},
         {false, true, 0, 0, 0, WAITS, SIGNED, ""},
-        {false, true, 3, 0, 0, WAITS, WAITS, "the primary lacks 3 batches"},
-        {false, false, 0, 0, 0, WAITS, REFUSED, "no such fallback is open"},
+        {false, true, 3, 0, 0, WAITS, WAITS, "3 batches missing from the DA layer"},
+        {false, false, 0, 0, 0, WAITS, REFUSED, "no such active fallback"},
         {true, true, 0, 30, 0, SIGNED, WAITS, ""},
         {true, true, 0, 31, 0, REFUSED, WAITS, ""},
         {true, true, 0, -30, 0, SIGNED, WAITS, ""},
@@ -242,10 +242,10 @@ static void as_seen(void **state)
         {true, true, 0, 0, -120000, SIGNED, WAITS, ""},
         {true, true, 0, 0, -120001, REFUSED, WAITS, ""},
         {false, true, 0, 30, 120000, WAITS, SIGNED, ""},
-        {false, true, 0, 31, 0, WAITS, REFUSED, "a height that nobody can have read"},
+        {false, true, 0, 31, 0, WAITS, REFUSED, "height that cannot exist yet"},
         {false, true, 0, -500, -120000, WAITS, SIGNED, ""}, /* it came back long ago */
-        {false, true, 0, 0, 120001, WAITS, REFUSED, "not that of this clock"},
-        {false, true, 0, 0, -120001, WAITS, REFUSED, "not that of this clock"},
+        {false, true, 0, 0, 120001, WAITS, REFUSED, "too far from this validator's clock"},
+        {false, true, 0, 0, -120001, WAITS, REFUSED, "too far from this validator's clock"},
     };
     static const char reason[] = DSDN_REASON_SILENT;
     struct dsdn_engine *e = engine_of_network();

@@ -101,10 +101,10 @@ static void liars_are_named(void **state)
     (void)state;
     run(1, bend_nothing, N - 1, NULL);
     /* He tells two of them another package, or other shares, than the third. */
-    run(1, bend_proof, 2, "something else");
-    run(2, bend_first_share, 2, "something else");
+    run(1, bend_proof, 2, "conflicting messages");
+    run(2, bend_first_share, 2, "conflicting messages");
     /* He tells all of them the same, and it is wrong. */
-    run(1, bend_proof, N - 1, "cannot prove");
+    run(1, bend_proof, N - 1, "invalid proof");
     run(2, bend_first_share, N - 1, "wrong share");
 }
 

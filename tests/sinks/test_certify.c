@@ -232,7 +232,7 @@ static void one_key_twice(void **state)
     now_ms += LOOK_MS;
     while (dsdn_certify_next(c, now_ms, &out)) answers(out.member, DSDN_ANSWER_BATCHES, SEQUENCE, NULL, 0);
     assert_int_equal(dsdn_certify_member(c, 2)->trouble.code, DSDN_E_EQUIVOCATION);
-    assert_non_null(strstr(dsdn_certify_member(c, 2)->trouble.message, "the key of member 2"));
+    assert_non_null(strstr(dsdn_certify_member(c, 2)->trouble.message, "the same key as member 2"));
     dsdn_certify_free(c);
 }
 

@@ -116,7 +116,7 @@ static void test_refused(void **state)
         {"{\"type\":\"NoSuchEvent\",\"payload\":{}}", "type"},
         {"{\"type\":\"NodeDeregistered\",\"payload\":{\"node\":\"00\"}}", "node"},
         {"{\"type\":\"NodeDeregistered\",\"version\":9,\"payload\":{}}", "version"},
-        {"{\"events\":[]}", "a draft has"},
+        {"{\"events\":[]}", "a draft needs"},
         {"{\"type\":", "line 1"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

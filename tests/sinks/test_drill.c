@@ -71,7 +71,7 @@ static void good(void **state)
             assert_false(dsdn_drill_look(&d, &f));
             f.over = true;
         }
-        ends(&d, &f, same ? NULL : "other bytes");
+        ends(&d, &f, same ? NULL : "differs from the certified");
         assert_int_equal(d.told.certified_ms, 30);
     }
 }
@@ -85,17 +85,17 @@ static void bad(void **state)
     ends(&d, &f, "no layer certified");
     d = begun(&f);
     f.silent = true;
-    ends(&d, &f, "went away");
+    ends(&d, &f, "became unavailable");
     d = begun(&f);
     f.next = 8;
     assert_true(dsdn_drill_look(&d, &f));
     f.now_ms += 600000;
-    ends(&d, &f, "did not get the batch");
+    ends(&d, &f, "did not reach the DA layer");
     d = begun(&f);
     f.next = 8;
     assert_true(dsdn_drill_look(&d, &f));
     f.silent = true;
-    ends(&d, &f, "went away");
+    ends(&d, &f, "became unavailable");
 }
 
 /* Members that went unnoticed are what a drill is for: it says so once, and begins when they are back. */

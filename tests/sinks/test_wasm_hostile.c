@@ -83,9 +83,9 @@ static void too_large(void **state)
 {
     (void)state;
     refused(module(L(RUN), 0, L(""), L("\2\x40"), 1000000, L("\0\13")), DSDN_E_TOO_LARGE,
-            "blocks within each other");
+            "nested blocks");
     refused(module(L(RUN), 0, L("\0"), L("\2\x40"), 1000000, L("\13")), DSDN_E_TOO_LARGE,
-            "blocks within each other");
+            "nested blocks");
     refused(module(L(RUN), INT32_MAX, L(""), L(""), 0, L("\0\13")), DSDN_E_TOO_LARGE, "locals");
     refused(module(L(RUN), 0, L(""), L("\x41\0"), 1025, L("\0\13")), DSDN_E_TOO_LARGE, "operands");
     refused(module(L(RUN), 0, L("\x41\0\x41\0\16\x81\x80\4"), L("\0"), 65538, L("\0\13")), DSDN_E_TOO_LARGE,

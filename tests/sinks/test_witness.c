@@ -210,13 +210,13 @@ static void one_for_each_sequence(void **state)
     assert_int_equal(said.answer, DSDN_ANSWER_SIGNED);
     memcpy(signature, said.body.bytes, 64);
     said = ask(m, DSDN_ASK_SIGN, 0, bytes_of(b));
-    says(&said, DSDN_ANSWER_REFUSED, "another batch of this sequence was signed here");
+    says(&said, DSDN_ANSWER_REFUSED, "signed a different batch with this sequence number");
     said = ask(m, DSDN_ASK_SIGN, 0, bytes_of(behind));
-    says(&said, DSDN_ANSWER_WAITS, "batch 1 is the next one here");
+    says(&said, DSDN_ANSWER_WAITS, "this validator expects batch 1 next");
     member_restart(m); /* what it signed it knows, and signs again; nothing else */
     read_all(START + 3);
     said = ask(m, DSDN_ASK_SIGN, 0, bytes_of(b));
-    says(&said, DSDN_ANSWER_REFUSED, "another batch of this sequence was signed here");
+    says(&said, DSDN_ANSWER_REFUSED, "signed a different batch with this sequence number");
     said = ask(m, DSDN_ASK_SIGN, 0, bytes_of(a));
     assert_int_equal(said.answer, DSDN_ANSWER_SIGNED);
     assert_memory_equal(said.body.bytes, signature, 64);
@@ -260,7 +260,7 @@ static void put_back(void **state)
     assert_int_equal(stats.past.code, 0); /* nobody told yet */
     keeps(m, 1);
     struct dsdn_answered said = ask(m, DSDN_ASK_SIGN, 0, bytes_of(batches[2]));
-    says(&said, DSDN_ANSWER_REFUSED, "this key signed batch 1, and --data does not know of it");
+    says(&said, DSDN_ANSWER_REFUSED, "this key signed batch 1, but --data has no record of it");
     dsdn_witness_current(m->witness); /* batch 2 comes next, and may have been signed, too */
     said = ask(m, DSDN_ASK_SIGN, 0, bytes_of(batches[2]));
     says(&said, DSDN_ANSWER_REFUSED, "this key signed batch 1");
@@ -374,14 +374,14 @@ static void what_is_refused(void **state)
     struct dsdn_answered said;
     now_ms = right - 120001;
     said = ask(m, DSDN_ASK_SIGN, 0, bytes_of(good));
-    says(&said, DSDN_ANSWER_REFUSED, "two minutes ahead of this clock");
+    says(&said, DSDN_ANSWER_REFUSED, "two minutes ahead of this member's clock");
     now_ms = right;
     said = ask(m, DSDN_ASK_SIGN, 0, bytes_of(stranger));
     says(&said, DSDN_ANSWER_REFUSED, "publisher");
     said = ask(m, DSDN_ASK_SIGN, 0, bytes_of(bad));
     says(&said, DSDN_ANSWER_REFUSED, "signature");
     said = ask(m, DSDN_ASK_SIGN, 0, bytes_of(unread));
-    says(&said, DSDN_ANSWER_WAITS, "not read up to height 109");
+    says(&said, DSDN_ANSWER_WAITS, "not read the DA layer up to height 109");
     said = ask(m, DSDN_ASK_SIGN, 0, (struct dsdn_view){net.nodes[good].bytes, 200});
     says(&said, DSDN_ANSWER_REFUSED, "");
     said = ask(m, DSDN_ASK_KEEP, 0, bytes_of(good));
@@ -396,17 +396,17 @@ static void what_is_refused(void **state)
     m->key = &net.user[0];
     member_start(m);
     said = ask(m, DSDN_ASK_SIGN, 0, bytes_of(good));
-    says(&said, DSDN_ANSWER_REFUSED, "in no set that certifies");
+    says(&said, DSDN_ANSWER_REFUSED, "not in the current quorum set");
     member_stop(m);
     m->key = &net.member[1];
     member_start(m);
     of_another_network = true;
     said = ask(m, DSDN_ASK_READ, 0, (struct dsdn_view){NULL, 0});
     of_another_network = false;
-    says(&said, DSDN_ANSWER_REFUSED, "another network");
+    says(&said, DSDN_ANSWER_REFUSED, "a different network");
     need(dsdn_witness_answer(m->witness, asker, (const uint8_t *)"GET / HTTP/1.1", 14, now_ms, &answer, &error));
     need(dsdn_answered_decode(answer.bytes, answer.len, &said, &error));
-    says(&said, DSDN_ANSWER_REFUSED, "no frame of a witness");
+    says(&said, DSDN_ANSWER_REFUSED, "not a frame of the validator protocol");
     assert_int_equal(dsdn_answered_decode(answer.bytes, 63, &said, &error), DSDN_E_MALFORMED);
     /* A member whose signatures do not verify is none of the two that are needed. */
     members[0].lies = members[2].away = true;
@@ -477,10 +477,10 @@ static void the_last_blocks(void **state)
     int far = net_make(&net, &(struct net_batch){
                                  .parent = tip, .origin = START + 4 + LAG / 2, .pool = 2, .time_ms = now_ms + 5 * BLOCK_MS});
     struct dsdn_answered said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(last));
-    says(&said, DSDN_ANSWER_WAITS, "not read up to height 105");
+    says(&said, DSDN_ANSWER_WAITS, "not read the DA layer up to height 105");
     for (int i = 0; i < MEMBERS; i++) need(dsdn_witness_turn(members[i].witness, now_ms, true, &error));
     said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(far));
-    says(&said, DSDN_ANSWER_WAITS, "not read up to height 108");
+    says(&said, DSDN_ANSWER_WAITS, "not read the DA layer up to height 108");
     assert_true(certified(last, 200));
     int next = net_make(&net, &(struct net_batch){.parent = last, .origin = START + 5, .pool = 3, .time_ms = now_ms + 3 * BLOCK_MS});
     assert_true(certified(next, 200));
@@ -564,7 +564,7 @@ static void greedy_reader(void **state)
     struct dsdn_answered said;
     while ((said = ask(m, DSDN_ASK_READ, 0, (struct dsdn_view){NULL, 0})).answer == DSDN_ANSWER_BATCHES)
         assert_true(times++ < 100);
-    says(&said, DSDN_ANSWER_WAITS, "ask again");
+    says(&said, DSDN_ANSWER_WAITS, "try again");
     assert_true(times > 1);
     int next = net_make(&net, &(struct net_batch){.parent = tip, .origin = START + 3, .pool = 1, .time_ms = now_ms});
     assert_int_equal(ask(m, DSDN_ASK_SIGN, 0, bytes_of(next)).answer, DSDN_ANSWER_SIGNED);
@@ -639,7 +639,7 @@ static void the_old_set(void **state)
     assert_int_equal(said.set, 0);
     int next = net_make(&net, &(struct net_batch){.parent = change, .origin = START + 3, .pool = 1, .time_ms = now_ms});
     said = ask(&members[2], DSDN_ASK_SIGN, 0, bytes_of(next));
-    says(&said, DSDN_ANSWER_REFUSED, "in no set that certifies");
+    says(&said, DSDN_ANSWER_REFUSED, "not in the current quorum set");
 }
 
 static void fill_direct(struct net *n)
@@ -670,7 +670,7 @@ static void standing_still(void **state)
     read_all(START + 6);
     int invents = net_make(&net, &(struct net_batch){.parent = rest, .origin = START + 4, .stand_still = true, .fill = fill_direct});
     said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(invents));
-    says(&said, DSDN_ANSWER_REFUSED, "a direct bundle that the primary does not hold");
+    says(&said, DSDN_ANSWER_REFUSED, "a forced-inclusion transaction that is not on the DA layer");
     int quiet = net_make(&net, &(struct net_batch){.parent = rest, .origin = START + 4, .stand_still = true});
     said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(quiet));
     assert_int_equal(said.answer, DSDN_ANSWER_SIGNED);
@@ -714,13 +714,13 @@ static void takeover(void **state)
     int tip = first_batch();
     int over = net_takeover(&net, tip);
     struct dsdn_answered said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(over));
-    says(&said, DSDN_ANSWER_REFUSED, "batch 0 is not settled yet");
+    says(&said, DSDN_ANSWER_REFUSED, "batch 0 is not final yet");
     net_block(&net, START + 1 + WINDOW);
     read_all(net.now);
     now_ms += 100000; /* the primary's time counts, not this clock */
     said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(over));
     now_ms -= 100000;
-    says(&said, DSDN_ANSWER_REFUSED, "the authority may yet speak");
+    says(&said, DSDN_ANSWER_REFUSED, "the sequencer has not timed out");
     /* Nobody signed it, so nobody makes a validator look at a long one. */
     struct dsdn_buffer swollen = {NULL, 0, 0};
     static uint8_t more[2000];
@@ -730,7 +730,7 @@ static void takeover(void **state)
     header.body_len += sizeof more;
     dsdn_header_encode(&header, swollen.bytes);
     said = ask(&members[0], DSDN_ASK_SIGN, 0, (struct dsdn_view){swollen.bytes, swollen.len});
-    says(&said, DSDN_ANSWER_REFUSED, "a takeover of");
+    says(&said, DSDN_ANSWER_REFUSED, "has an invalid size");
     dsdn_buffer_free(&swollen);
     net_block(&net, START + 3 + 60000 / BLOCK_MS); /* a minute of blocks without a batch */
     now_ms = net.now * BLOCK_MS;
@@ -745,7 +745,7 @@ static void takeover(void **state)
     says(&said, DSDN_ANSWER_REFUSED, "silent for 0 s");
     need(dsdn_witness_turn(members[0].witness, now_ms + 300000, false, &error)); /* nobody speaks on a primary that stands still */
     said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(over));
-    says(&said, DSDN_ANSWER_REFUSED, "the authority may yet speak");
+    says(&said, DSDN_ANSWER_REFUSED, "the sequencer has not timed out");
     need(dsdn_witness_turn(members[0].witness, now_ms, false, &error));
     assert_true(certified(over, 200));
     fol_is_at(&authority, over);
@@ -770,7 +770,7 @@ static void no_takeover(void **state)
     }
     int over = net_takeover(&net, next);
     struct dsdn_answered said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(over));
-    says(&said, DSDN_ANSWER_REFUSED, "the authority may yet speak: it has been silent for 36 s");
+    says(&said, DSDN_ANSWER_REFUSED, "the sequencer has not timed out: it has been silent for 36 s");
 }
 
 static void certified_is_no_silence(void **state)
@@ -791,7 +791,7 @@ static void certified_is_no_silence(void **state)
     }
     int over = net_takeover(&net, tip);
     struct dsdn_answered said = ask(&members[0], DSDN_ASK_SIGN, 0, bytes_of(over));
-    says(&said, DSDN_ANSWER_REFUSED, "the authority may yet speak");
+    says(&said, DSDN_ANSWER_REFUSED, "the sequencer has not timed out");
 }
 
 int main(void)

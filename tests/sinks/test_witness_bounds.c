@@ -297,12 +297,12 @@ static void heirs(void **state)
     (void)state;
     block(READ + TIMEOUT_MS / BLOCK_MS);
     m.no_heir = true;
-    refused_for(net_takeover(&net, tip), "agreed to no new authority");
+    refused_for(net_takeover(&net, tip), "not agreed to a new sequencer");
     m.no_heir = false;
     m.other_heir = true;
-    refused_for(net_takeover(&net, tip), "agreed to another takeover");
+    refused_for(net_takeover(&net, tip), "agreed to a different failover");
     m.other_heir = false;
-    refused_for(child(tip, .origin = net.now, .takeover = net.next.public_key, .time_ms = now_ms), "agreed to another takeover");
+    refused_for(child(tip, .origin = net.now, .takeover = net.next.public_key, .time_ms = now_ms), "agreed to a different failover");
     assert_int_equal(takeover(), SIGNED);
     assert_int_equal(takeover(), SIGNED);
 }

@@ -360,19 +360,19 @@ static void test_the_reason_names_the_bundle(void **state)
     log_must(&c.log, dsdn_batch_builder_bundle(c.log.builder, queue.entries[3].bundle,
                                                queue.entries[3].len - DSDN_DIRECT_PREFIX, &c.log.error));
     assert_int_equal(judged(&c), DSDN_E_DIRECT);
-    says("nonce 1 at height 101 index 3 is not one of those");
+    says("nonce 1 at height 101 index 3 does not belong in this batch");
 
     take_selection(&c, 101);
     make_blob(&c, &c.keys[DAVE], 44, 0, 1);
     log_must(&c.log, dsdn_batch_builder_bundle(c.log.builder, blob + DSDN_DIRECT_PREFIX,
                                                blob_len - DSDN_DIRECT_PREFIX, &c.log.error));
     assert_int_equal(judged(&c), DSDN_E_DIRECT);
-    says("the primary does not have the direct bundle of"), says("nonce 44");
+    says("the DA layer has no forced-inclusion transaction of"), says("nonce 44");
 
     take_selection(&c, 101);
     c.log.next.cursor = (struct dsdn_cursor){101, 2};
     assert_int_equal(judged(&c), DSDN_E_CURSOR);
-    says("at height 101 index 2; what this batch takes ends at 101 index 4294967295");
+    says("at height 101 index 2; expected height 101 index 4294967295");
     close_world(&c);
 }
 

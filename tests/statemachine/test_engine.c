@@ -360,13 +360,13 @@ static void test_versions(void **state)
     assert_int_equal(dsdn_catalogue_version(&catalogue, DSDN_PROTOCOL(1, 0, 7), &error), DSDN_OK);
     assert_int_equal(dsdn_catalogue_version(&catalogue, DSDN_PROTOCOL(1, 1, 1), &error),
                      DSDN_E_UPGRADE_REQUIRED);
-    assert_string_equal(error.message, "protocol version 1.1.1 is in force; this program knows 1.1.0");
+    assert_string_equal(error.message, "protocol version 1.1.1 is active; this program supports 1.1.0");
     catalogue.versions = known;
     for (int i = 0; i < 2; i++)
         assert_int_equal(dsdn_catalogue_version(&catalogue, known[i], &error), DSDN_OK);
     assert_int_equal(dsdn_catalogue_version(&catalogue, DSDN_PROTOCOL(1, 0, 1), &error),
                      DSDN_E_UPGRADE_REQUIRED);
-    assert_string_equal(error.message, "protocol version 1.0.1 is in force; this program knows 1.0.0 2.0.0");
+    assert_string_equal(error.message, "protocol version 1.0.1 is active; this program supports 1.0.0 2.0.0");
 
     struct log l;
     log_open(&l, &(struct log_options){.catalogue = &catalogue});

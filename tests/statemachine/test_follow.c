@@ -71,13 +71,13 @@ static void test_wrong_calls(void **state)
     net_height(&net, START, &h, none);
     h.hash[0] ^= 1;
     assert_int_equal(dsdn_follow_height(fol.f, &h, &error), DSDN_E_CHAIN);
-    says(&error, DSDN_E_CHAIN, "the genesis names another header for height 100");
+    says(&error, DSDN_E_CHAIN, "at height 100 does not match the genesis");
     fol_read(&fol, 102);
     net_height(&net, 101, &h, none);
     need(dsdn_follow_height(fol.f, &h, &error));
     h.time_ms++;
     assert_int_equal(dsdn_follow_height(fol.f, &h, &error), DSDN_E_CHAIN);
-    says(&error, DSDN_E_CHAIN, "had another header before");
+    says(&error, DSDN_E_CHAIN, "differs from the one read earlier");
     fol_read(&fol, 103);
     struct dsdn_follow *second = NULL;
     assert_int_equal(dsdn_follow_open(&fol.options, &second, NULL, &error), DSDN_E_LOCKED);
@@ -138,11 +138,11 @@ static void test_refusals(void **state)
             "at height 103 index 2 is left out");
     refused((struct net_batch){.stand_still = true, .pool = 3}, DSDN_E_DIRECT,
             "at height 103 index 1 is left out");
-    refused((struct net_batch){.lie_hash = true}, DSDN_E_TIME, "names a header of height 103");
-    refused((struct net_batch){.lie_ms = -1}, DSDN_E_TIME, "the header of height 103 says 618000");
-    refused((struct net_batch){.lie_ms = 1, .time_ms = 618005}, DSDN_E_TIME, "the header of height 103 says 618000");
+    refused((struct net_batch){.lie_hash = true}, DSDN_E_TIME, "names a header at height 103");
+    refused((struct net_batch){.lie_ms = -1}, DSDN_E_TIME, "the header at height 103 has 618000");
+    refused((struct net_batch){.lie_ms = 1, .time_ms = 618005}, DSDN_E_TIME, "the header at height 103 has 618000");
     refused((struct net_batch){.pool = 2, .bad_bundle = true}, DSDN_E_SIGNATURE, "bundle's signature");
-    refused((struct net_batch){.origin = 101}, DSDN_E_TIME, "steps back");
+    refused((struct net_batch){.origin = 101}, DSDN_E_TIME, "decreases");
 }
 
 /* ---- origins ---- */
@@ -410,7 +410,7 @@ static void test_upgrade_required(void **state)
     fol_start(&fol);
     fol_read(&fol, 102);
     assert_int_equal(fol.seen[DSDN_FOLLOW_HALTED], 1);
-    says(&fol.alarm, DSDN_E_UPGRADE_REQUIRED, "protocol version 1.0.0 is in force; this program knows 0.9.9");
+    says(&fol.alarm, DSDN_E_UPGRADE_REQUIRED, "protocol version 1.0.0 is active; this program supports 0.9.9");
     assert_int_equal(fol.alarm.sequence, 0);
     assert_int_equal(dsdn_follow_want(fol.f), DSDN_HEIGHT_NONE);
     assert_true(status_now().halted);

@@ -276,7 +276,7 @@ static void test_what_is_trusted(void **state)
     archive_write(&net, &file, 1, 2);
     does_not_open(&f, DSDN_E_INCOMPLETE, "begins at batch 1");
     archive_write(&net, &file, 0, 0);
-    does_not_open(&f, DSDN_E_USAGE, "that of genesis");
+    does_not_open(&f, DSDN_E_USAGE, "is the genesis state");
     archive_write(&other, &file, 0, 0);
     does_not_open(&f, DSDN_E_WRONG_GENESIS, "another network");
     need(dsdn_checkpoint_write(net_state(&other, GENESIS),
@@ -333,7 +333,7 @@ static void test_index_lost(void **state)
     does_not_open(&f, DSDN_E_NOT_FOUND, "");
     assert_int_equal(rename(away.text, file.text), 0);
     f.options.trusted = NULL;
-    does_not_open(&f, DSDN_E_INCOMPLETE, "name the trusted state again");
+    does_not_open(&f, DSDN_E_INCOMPLETE, "specify the trusted state again");
     f.options.trusted = later.text;
     does_not_open(&f, DSDN_E_ROOT, "");
     f.options.trusted_root = later_root;

@@ -120,7 +120,7 @@ static void test_waiting_and_room(void **state)
     assert_int_equal(last[DSDN_FOLLOW_WAITING].sequence, 2);
     assert_int_equal(last[DSDN_FOLLOW_WAITING].height, 105);
     assert_int_equal(hear(DSDN_FOLLOW_EMERGENCY, 7, MAKE(.parent = tip, .origin = 102)), DSDN_BLOB_DROPPED);
-    says(&last[DSDN_FOLLOW_ALARM].error, DSDN_E_TOO_LARGE, "more unsettled batches");
+    says(&last[DSDN_FOLLOW_ALARM].error, DSDN_E_TOO_LARGE, "too many batches are not final");
     assert_true(last[DSDN_FOLLOW_ALARM].sequence == 2 && last[DSDN_FOLLOW_ALARM].error.sequence == 2);
     fol_read(&fol, 101 + WINDOW);
     assert_int_equal(fol.seen[DSDN_FOLLOW_RESCAN], 1);

@@ -99,7 +99,7 @@ static void test_queue_full(void **state)
     assert_true(status_now().queue_full);
     assert_int_equal(status_now().complete, 110);
     assert_int_equal(status_now().direct_cnt, 8);
-    says(&fol.alarm, DSDN_E_TOO_LARGE, "those from height 105 on are read again");
+    says(&fol.alarm, DSDN_E_TOO_LARGE, "those from height 105 on will be read again");
     assert_int_equal(fol.seen[DSDN_FOLLOW_ALARM], 1);
 
     /* A batch that takes them all: height 105 is read again to judge it. */

@@ -112,11 +112,11 @@ static void test_record(void **state)
         fol_stop(&fol);
     }
     record_write(want, 39, 1, RECORD);
-    does_not_open(DSDN_E_WRONG_GENESIS, "the settled point is of another network");
+    does_not_open(DSDN_E_WRONG_GENESIS, "the record of the last final batch belongs to a different network");
     record_write(want, 87, 1, RECORD);
-    does_not_open(DSDN_E_CHAIN, "does not lead to the settled point of 14 batches");
+    does_not_open(DSDN_E_CHAIN, "does not match the recorded final state after 14 batches");
     record_write(want, 48, 14 ^ 21, RECORD);
-    does_not_open(DSDN_E_CHAIN, "21 batches are settled, and the log holds 20");
+    does_not_open(DSDN_E_CHAIN, "21 batches are final, but the log holds 20");
     end();
 }
 

@@ -18,7 +18,7 @@ int dsdn_vm_commit(struct dsdn_view image, struct dsdn_view input, const struct 
     /* It was the machine, which had no memory left, or its owner; or the program itself, and nobody can tell. */
     bool from_outside = result->status == DSDN_VM_KILLED && result->code == SIGKILL;
     if (from_outside || result->status == DSDN_VM_STOPPED)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the program was ended from outside: there is no result");
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the program was stopped externally, so there is no result");
 
     bool returned = result->status == DSDN_VM_RETURNED;
     struct dsdn_wasm_extent of_input = extent_of(input), of_image = extent_of(image);

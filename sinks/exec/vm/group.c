@@ -66,7 +66,7 @@ int dsdn_vm_group_enter(const struct dsdn_vm_options *o, pid_t pid, char **path,
     *path = NULL;
     if (!o->cgroup) return DSDN_OK;
     if (!hand_on(o->cgroup))
-        return dsdn_fail(error, DSDN_E_IO, "no program can be isolated here, because the cgroup %s has processes of its own", o->cgroup);
+        return dsdn_fail(error, DSDN_E_IO, "cannot sandbox programs, because the cgroup %s has processes of its own", o->cgroup);
     sweep(o->cgroup, pid);
     char *group;
     if (asprintf(&group, "%s/" PREFIX "%d", o->cgroup, (int)pid) < 0)
@@ -81,7 +81,7 @@ int dsdn_vm_group_enter(const struct dsdn_vm_options *o, pid_t pid, char **path,
     if (!lacks && !set(group, "memory.swap.max", 0) && errno != ENOENT) lacks = "memory.swap.max"; /* there may be no swap */
     *path = group;
     if (!lacks) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_IO, "no program can be isolated here, because this machine lacks %s in the cgroup %s: %s", lacks, o->cgroup,
+    return dsdn_fail(error, DSDN_E_IO, "cannot sandbox programs, because this machine lacks %s in the cgroup %s: %s", lacks, o->cgroup,
                      strerror(errno));
 }
 

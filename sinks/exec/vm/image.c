@@ -74,7 +74,8 @@ static int read_entry(struct dsdn_view image, size_t *at, struct dsdn_vm_entry *
     copy(out->path + len, head + NAME, 100);
     copy(out->target, head + TARGET, 100);
     if (!tidy(out->path))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the archive has a path that leaves it or has an empty part, at %zu", *at);
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the archive has a path that escapes its root or has an empty "
+                                                  "component, at %zu", *at);
     switch (head[TYPE]) {
     case 0:
     case '0': out->kind = DSDN_VM_FILE; break;
@@ -82,8 +83,8 @@ static int read_entry(struct dsdn_view image, size_t *at, struct dsdn_vm_entry *
     case '5': out->kind = DSDN_VM_FOLDER; break;
     default:
         return dsdn_fail(error, DSDN_E_FORMAT,
-                         "the archive has something that is no file, folder or symbolic link, at %zu "
-                         "(of hard links `tar --hard-dereference` makes files)",
+                         "the archive has an entry that is not a file, folder or symbolic link, at %zu (for hard links "
+                         "use `tar --hard-dereference`)",
                          *at);
     }
     if (out->kind != DSDN_VM_FILE) size = 0;
@@ -159,7 +160,7 @@ int dsdn_vm_check(struct dsdn_view image, struct dsdn_error *error)
     size_t at = 0;
     bool runs = false;
     if (image.len > DSDN_VM_IMAGE_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "an image of %zu bytes; the most is %u", image.len, DSDN_VM_IMAGE_MAX);
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the image is %zu bytes; the limit is %u", image.len, DSDN_VM_IMAGE_MAX);
     if (image.len < BLOCK) return dsdn_fail(error, DSDN_E_FORMAT, "the image is neither a binary nor an archive");
     if (wants_loader(image)) return dsdn_fail(error, DSDN_E_FORMAT, "the binary is not static: link it with -static, or make an archive");
     for (uint32_t cnt = 0;; cnt++) {

@@ -9,19 +9,19 @@
 
 /* step, code and words when it fails: an IO is a part of the isolation that this machine lacks */
 #define DSDN_VM_STEP_LIST(X)                                              \
-    X(IDENTITY, IO, "a user of its own")                                  \
+    X(IDENTITY, IO, "a separate user ID")                                 \
     X(MOUNTS, IO, "a mount namespace")                                    \
     X(IPC, IO, "an IPC namespace (DSDN_VM_IPC)")                          \
     X(HOST, IO, "a UTS namespace (DSDN_VM_HOST)")                         \
     X(NETWORK, IO, "a network namespace (DSDN_VM_NETWORK)")               \
     X(ROOT, IO, "a root file system in memory")                           \
     X(FILES, MALFORMED, "the image cannot be unpacked")                   \
-    X(READ_ONLY, IO, "a root file system that cannot be written")         \
+    X(READ_ONLY, IO, "a read-only root file system")                      \
     X(DESCRIPTORS, IO, "a way to close all descriptors (close_range)")    \
-    X(PROCESSORS, IO, "a limit of processors")                            \
-    X(LIMITS, IO, "limits of memory, processes and files")                \
-    X(PRIVILEGES, IO, "a way to give up privileges")                      \
-    X(LIFE, IO, "a way to end with the process that started it")          \
+    X(PROCESSORS, IO, "a CPU limit")                                      \
+    X(LIMITS, IO, "limits on memory, processes and files")                \
+    X(PRIVILEGES, IO, "a way to drop privileges")                         \
+    X(LIFE, IO, "a way to exit when its parent exits")                    \
     X(FILTER, IO, "a filter of system calls (seccomp)")                   \
     X(PROGRAM, FORMAT, "/main of the image cannot be executed here")
 

@@ -90,7 +90,7 @@ static bool apparmor_restricts_namespaces(void)
 static int cannot_isolate(const char *missing, int errno_value, struct dsdn_error *error)
 {
     bool apparmor = (errno_value == EPERM || errno_value == EACCES) && apparmor_restricts_namespaces();
-    return dsdn_fail(error, DSDN_E_IO, "no program can be isolated here, because this machine lacks %s: %s%s", missing,
+    return dsdn_fail(error, DSDN_E_IO, "cannot sandbox programs, because this machine lacks %s: %s%s", missing,
                      strerror(errno_value),
                      apparmor ? ".  AppArmor restricts user namespaces (kernel.apparmor_restrict_unprivileged_userns=1): "
                                 "check that the profile dsdn.apparmor is loaded, as docs/how-to/run-linux-programs.md describes"
@@ -153,7 +153,7 @@ static int launch(struct dsdn_vm *vm, const struct dsdn_vm_options *options, str
 {
     int talk[2] = {-1, -1}, output[2] = {-1, -1}, log[2] = {-1, -1}, rc;
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, talk) || pipe2(output, O_CLOEXEC) || pipe2(log, O_CLOEXEC)) {
-        rc = dsdn_fail_errno(error, errno, "no pipe to a new process");
+        rc = dsdn_fail_errno(error, errno, "cannot create a pipe to a new process");
     } else {
         const struct dsdn_vm_ends ends = {.talk = talk[1], .output = output[1], .log = log[1]};
         pid_t pid = split(options, &ends, talk[0], &vm->process);
@@ -181,7 +181,7 @@ int dsdn_vm_start(const struct dsdn_vm_options *o, struct dsdn_vm **out, struct 
     static pthread_mutex_t turn = PTHREAD_MUTEX_INITIALIZER;
     *out = NULL;
     if (!o->memory_bytes || !o->disk_bytes || !o->output_bytes_max || !o->processes || !o->processors || !o->deadline_ms)
-        return dsdn_fail(error, DSDN_E_USAGE, "a limit of a program is 0");
+        return dsdn_fail(error, DSDN_E_USAGE, "a resource limit of the program is 0");
     int rc = dsdn_vm_check(o->image, error);
     if (rc) return rc;
     struct dsdn_vm *vm = calloc(1, sizeof *vm);
@@ -265,7 +265,7 @@ int dsdn_vm_wait(struct dsdn_vm *vm, struct dsdn_vm_result *out, struct dsdn_err
         int64_t left = vm->due_ms - now_ms();
         if (left <= 0) end_it(vm, DSDN_VM_LATE);
         if (poll(on, 3, left <= 0 ? -1 : (int)(left < INT32_MAX ? left : INT32_MAX)) < 0 && errno != EINTR)
-            return dsdn_fail_errno(error, errno, "waiting for a program");
+            return dsdn_fail_errno(error, errno, "cannot wait for the program");
         if (on[0].revents) take(&vm->output);
         if (on[1].revents) take(&vm->log);
         if (on[2].revents) runs = false;
@@ -277,7 +277,8 @@ int dsdn_vm_wait(struct dsdn_vm *vm, struct dsdn_vm_result *out, struct dsdn_err
     dsdn_vm_group_usage(vm->group, &group_ns, &group_bytes);
     vm->pid = 0;
     while (wait4(pid, &status, 0, &took) < 0)
-        if (errno != EINTR) return dsdn_fail_errno(error, errno, "somebody else has waited for a program, so nobody knows how it ended");
+        if (errno != EINTR) return dsdn_fail_errno(error, errno, "the program was reaped elsewhere, so its exit status "
+                                                                 "is unknown");
 
     struct dsdn_vm_word last;
     bool told = recv(vm->talk, &last, sizeof last, MSG_DONTWAIT) == sizeof last;

@@ -49,7 +49,7 @@ static bool too_many(struct wasm_module *m, uint64_t cnt, uint64_t most, const c
 {
     if (cnt <= most) return false;
     if (!m->failed)
-        m->failed = dsdn_fail(m->error, DSDN_E_TOO_LARGE, "the module has %llu %s, at most %llu may be",
+        m->failed = dsdn_fail(m->error, DSDN_E_TOO_LARGE, "the module has %llu %s; the limit is %llu",
                               (unsigned long long)cnt, what, (unsigned long long)most);
     return true;
 }
@@ -200,7 +200,7 @@ bool wasm_set_init(struct wasm_module *m, enum wasm_init kind, uint64_t bits)
 
 static bool add(struct wasm_module *m, uint16_t op, uint32_t n, uint32_t a, uint64_t b)
 {
-    if (too_many(m, m->cells.cnt + 1ull, WASM_CELLS_MAX, "cells of code")) return false;
+    if (too_many(m, m->cells.cnt + 1ull, WASM_CELLS_MAX, "instructions")) return false;
     struct dsdn_wasm_cell *cell = wasm_push(&m->cells);
     if (!cell) return no_memory(m);
     *cell = (struct dsdn_wasm_cell){op, (uint16_t)n, a, b};
@@ -289,7 +289,7 @@ bool wasm_emit_local(struct wasm_module *m, uint16_t op, uint32_t local, size_t 
 
 bool wasm_begin(struct wasm_module *m, enum wasm_block kind, size_t floor, size_t params, size_t results)
 {
-    if (too_many(m, m->depth + m->dead + 1ull, WASM_NESTING_MAX, "blocks within each other") ||
+    if (too_many(m, m->depth + m->dead + 1ull, WASM_NESTING_MAX, "nested blocks") ||
         too_many(m, params, WASM_VALUES_MAX, "parameters of a block") ||
         too_many(m, results, WASM_VALUES_MAX, "results of a block"))
         return false;

@@ -67,12 +67,12 @@ static int add_imports(struct wasm_world *w, const struct wasm_module *m, struct
                 is(import->name, hosts[k].name))
                 host = &hosts[k];
         if (!host)
-            return dsdn_fail(error, DSDN_E_FORMAT, "the module imports %.*s.%.*s, which no workload has",
+            return dsdn_fail(error, DSDN_E_FORMAT, "the module imports %.*s.%.*s, which is not available to workloads",
                              shown(import->module), (const char *)import->module.bytes, shown(import->name),
                              (const char *)import->name.bytes);
         /* Only functions are imported, so import i is function i. */
         if (!has_type(m, i, host->params, host->results))
-            return dsdn_fail(error, DSDN_E_FORMAT, "the module imports dsdn.%s with another type",
+            return dsdn_fail(error, DSDN_E_FORMAT, "the module imports dsdn.%s with the wrong type",
                              host->name);
         places[i].at = w->cells.cnt;
         if (!add_stub(w, host, m->types.at[m->functions.at[i].type].same))
@@ -104,12 +104,12 @@ static int refuse(const struct wasm_module *m, struct dsdn_error *error)
 {
     uint32_t entry = entry_of(m);
     if (m->externref)
-        return dsdn_fail(error, DSDN_E_FORMAT, "the module has externref, which only a host could fill");
+        return dsdn_fail(error, DSDN_E_FORMAT, "the module uses externref, which workloads do not support");
     if (entry == WASM_NONE || !has_type(m, entry, 0, 1))
         return dsdn_fail(error, DSDN_E_FORMAT, "the module exports no function dsdn_run that returns an i32");
     if (slots_of(m) > WASM_SLOTS_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE,
-                         "globals, segments and tables take %llu slots, at most %u may be",
+                         "globals, segments and tables take %llu slots; the limit is %u",
                          (unsigned long long)slots_of(m), WASM_SLOTS_MAX);
     return 0;
 }
@@ -131,7 +131,7 @@ static int build(struct dsdn_wasm_program *p, const struct wasm_module *m, struc
     int rc = ok ? add_imports(w, m, imports, error)
                 : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a program");
     if (!rc && w->cells.cnt + (uint64_t)m->cells.cnt > WASM_CELLS_MAX)
-        rc = dsdn_fail(error, DSDN_E_TOO_LARGE, "the module has more than %u cells of code", WASM_CELLS_MAX);
+        rc = dsdn_fail(error, DSDN_E_TOO_LARGE, "the module has more than %u instructions", WASM_CELLS_MAX);
     if (!rc) rc = wasm_link(w, m, imports, NULL, &linked, error);
     if (!rc) {
         if (start != WASM_NONE) w->cells.at[1].a = linked.functions[start].at;
@@ -185,7 +185,7 @@ int dsdn_wasm_load(const uint8_t *module, size_t len, struct dsdn_wasm_program *
 {
     *out = NULL;
     if (len > WASM_MODULE_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the module has %zu bytes, at most %u may be", len,
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the module has %zu bytes; the limit is %u", len,
                          WASM_MODULE_MAX);
     struct wasm_module *m = malloc(sizeof *m);
     struct dsdn_wasm_program *p = calloc(1, sizeof *p);

@@ -91,12 +91,12 @@ int dsdn_wasm_begin(const struct dsdn_wasm_program *program, const struct dsdn_w
 {
     *out = NULL;
     if (options->input_len > DSDN_WASM_INPUT_MAX || options->store_len > DSDN_WASM_STORE_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the %s of a workload has at most %llu bytes",
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the %s of a workload is limited to %llu bytes",
                          options->input_len > DSDN_WASM_INPUT_MAX ? "input" : "store",
                          options->input_len > DSDN_WASM_INPUT_MAX ? DSDN_WASM_INPUT_MAX
                                                                   : DSDN_WASM_STORE_MAX);
     if (!options->steps_max || options->steps_max > DSDN_WASM_STEPS_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "a workload has 1 to %llu steps", DSDN_WASM_STEPS_MAX);
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "the step limit of a workload must be 1 to %llu", DSDN_WASM_STEPS_MAX);
     struct dsdn_wasm_run *run = calloc(1, sizeof *run);
     if (!run) return no_memory(error);
     if (!begin(run, program, options)) {
