@@ -6,6 +6,7 @@
 #include "sinks/committee/seat.h"
 #include "sinks/committee/stand.h"
 #include "sinks/publish/journal.h"
+#include "net/memory.h"
 #include "net/rpc/carrier.h"
 
 #include <pthread.h>
@@ -280,6 +281,7 @@ int main(int argc, char **argv)
 {
     uint32_t cnt = argc > 1 ? (uint32_t)strtoul(argv[1], NULL, 10) : 1000;
     const char *dir = argc > 2 ? argv[2] : ".";
+    dsdn_memory_tune();
     uint64_t *alone = calloc(cnt, sizeof *alone), *group = calloc(cnt, sizeof *group),
              *receipt = calloc(cnt, sizeof *receipt);
     if (!cnt || !alone || !group || !receipt) return 1;

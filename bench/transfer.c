@@ -11,6 +11,7 @@
  * processes was running.  The second one hardly changes when the machine has other work.  Medians of all
  * rounds; exit 3 when either ratio misses the target, 2 when a peer program is not there. */
 #include "bench/workload.h"
+#include "net/memory.h"
 #include "sinks/transfer/exchange.h"
 #include "sinks/transfer/server.h"
 
@@ -223,6 +224,7 @@ int main(int argc, char **argv)
 {
     static struct speeds ours, streams, sums;
     uint32_t chunks = 1024 / 64;
+    dsdn_memory_tune();
     int rounds = 5, ports[2];
     for (int i = 1; i + 1 < argc; i += 2) {
         if (!strcmp(argv[i], "--mib")) chunks = (uint32_t)(atoi(argv[i + 1]) + 63) / 64;

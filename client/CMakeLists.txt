@@ -2,6 +2,20 @@ if(DSDN_SANITIZE) # what takes time is in the layers below
   add_compile_options(-O0)
 endif()
 
+# The client (dsdn.h).  `dsdn` and the simulator link it statically.
 file(GLOB sources CONFIGURE_DEPENDS *.c)
 add_library(dsdn_client STATIC ${sources})
 target_link_libraries(dsdn_client PUBLIC dsdn_service_host dsdn_exec)
+
+# libdsdn-client.so has what the exported functions need.  The linker takes it from the static libraries.
+set(exports ${CMAKE_CURRENT_SOURCE_DIR}/shared/exports.map)
+file(READ ${exports} text)
+string(REGEX MATCHALL "dsdn_[a-z_]+" symbols "${text}")
+list(TRANSFORM symbols PREPEND "LINKER:--undefined=")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${exports})
+add_library(dsdn_client_shared SHARED shared/wabt_stub.c)
+target_link_libraries(dsdn_client_shared PRIVATE dsdn_client)
+target_link_options(dsdn_client_shared PRIVATE ${symbols} LINKER:--version-script=${exports},--as-needed
+                                               $<$<NOT:$<BOOL:${DSDN_SANITIZE}>>:LINKER:--no-undefined>)
+set_target_properties(dsdn_client_shared PROPERTIES OUTPUT_NAME dsdn-client VERSION 1.0.0 SOVERSION 1 EXPORT_NAME client LINK_DEPENDS ${exports}
+                                                    LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib)

@@ -1,55 +1,60 @@
 #include "client/agent.h"
 
-#include "apps/dsdn/language.h"
-#include "client/rent.h"
-#include "views/reasons.h"
-
-#include "log/key_file.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
-#include "roles/storage/queries.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdarg.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
 
 enum {
-    PATH_LEN = 4096,
-    RESUBMIT_MS = 30000, /* a coordinator may accept a bundle and then fail, or be cut off from its committee */
-    POST_AGAIN_MS = 1000,
     BEAT_MS = 100,
     FALLBACK_BEAT_MS = 10,
-    PASSING_MS = 1000, /* what is over sooner is not told */
-    STALLED_MS = 2000  /* without progress in catching up: other commands stop waiting for this one */
+    PASSING_MS = 1000, /* a shorter wait is not reported */
+    STALLED_MS = 2000, /* without progress in catching up: other clients stop waiting for this one */
+    IDLE_MS = 2000,    /* after this the follower no longer knows where the log ends */
+    CATCH_UP_MAX_MS = 86400000
 };
 
-/* ---- waiting ---- */
+/* ---- callbacks ---- */
 
-static void tell(const struct agent *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void tell(const struct agent *a, const char *format, ...)
+void client_notice(const struct dsdn_options *o, enum dsdn_notice_level level, const char *format, ...)
 {
-    char text[PATH_LEN];
+    char text[AGENT_PATH_LEN];
     va_list args;
-    if (a->options->quiet) return;
+    if (!o->notice) return;
     va_start(args, format);
-    vsnprintf(text, sizeof text, format, args);
+    (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    text[dsdn_shown(text, strlen(text))] = 0; /* what a server said may be in it */
-    fprintf(stderr, "%s%s\n", isatty(STDERR_FILENO) ? "\r\033[K" : "", text); /* over the line that changes */
+    text[dsdn_shown(text, strlen(text))] = 0; /* it may quote a server */
+    o->notice(o->self, level, text);
 }
 
-/* why NULL: it answers. */
-static void waits(const struct agent *a, struct agent_wait *w, const char *why)
+void agent_progress(const struct dsdn *a, const struct dsdn_progress *progress)
+{
+    if (a->options.progress) a->options.progress(a->options.self, progress);
+}
+
+int agent_confirm(const struct dsdn *a, const struct dsdn_price *price, struct dsdn_error *error)
+{
+    if (!price->amount || !a->options.confirm || a->options.confirm(a->options.self, price)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INTERRUPTED, "the price was declined; nothing was paid");
+}
+
+static bool is_cancelled(void *self)
+{
+    struct dsdn *a = self;
+    if (!a->stopped && a->options.cancelled && a->options.cancelled(a->options.self)) a->stopped = 1;
+    return a->stopped;
+}
+
+void agent_waits(const struct dsdn *a, struct agent_wait *w, const char *why)
 {
     uint64_t now = clock_ticks();
     if (!why) {
-        if (w->told) tell(a, spoken("%s answers again"), w->whom);
+        if (w->told) agent_info(a, TR(a, "%s answers again"), w->whom);
         w->told = false;
         w->since_ms = 0;
         return;
@@ -57,103 +62,106 @@ static void waits(const struct agent *a, struct agent_wait *w, const char *why)
     if (!w->since_ms) w->since_ms = now;
     if (w->told || now - w->since_ms < PASSING_MS) return;
     w->told = true;
-    tell(a, spoken("waiting for %s: %s"), w->whom, why);
+    agent_info(a, TR(a, "waiting for %s: %s"), w->whom, why);
 }
+
+/* ---- the lock of writers ----
+ * HOME/lock holds a counter that is odd while a writer is at work.  If it has changed, the log may have a nonce of this key
+ * that the follower has not read yet. */
+
+static uint64_t read_counter(int fd)
+{
+    uint8_t bytes[8];
+    return pread(fd, bytes, sizeof bytes, 0) == (ssize_t)sizeof bytes ? dsdn_load64(bytes) : 0;
+}
+
+/* On a full disk other clients miss the change.  At worst a transaction of theirs then ends as overtaken. */
+static void write_counter(struct dsdn *a, uint64_t value)
+{
+    uint8_t bytes[8];
+    dsdn_store64(bytes, value);
+    if (pwrite(a->lock, bytes, sizeof bytes, 0) == (ssize_t)sizeof bytes) a->writes_seen = value;
+}
+
+static uint64_t peek_counter(const struct dsdn *a)
+{
+    char path[AGENT_PATH_LEN];
+    int fd = client_path(a->options.home, "lock", path, NULL) ? -1 : open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0) return 0;
+    uint64_t counter = read_counter(fd);
+    close(fd);
+    return counter;
+}
+
+static int fail_not_started(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was begun");
+}
+
+/* There is no timeout: the other writer may be in a long upload. */
+static int lock_home(struct dsdn *a, struct dsdn_error *error)
+{
+    char path[AGENT_PATH_LEN];
+    int rc = client_path(a->options.home, "lock", path, error);
+    if (rc) return rc;
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0) return dsdn_fail_errno(error, errno, "opening %s", path);
+    for (bool told = false; (rc = dsdn_io_lock(&dsdn_io_system, fd, path, error)) == DSDN_E_LOCKED && !is_cancelled(a); told = true) {
+        if (!told) agent_info(a, TR(a, "waiting for another dsdn command that writes, in %s"), path);
+        clock_sleep(BEAT_MS);
+    }
+    if (rc) {
+        close(fd);
+        return rc == DSDN_E_LOCKED ? fail_not_started(error) : rc;
+    }
+    a->lock = fd;
+    uint64_t counter = read_counter(fd);
+    if (counter != a->writes_seen || counter % 2) agent_disconnect(a);
+    write_counter(a, (counter + 2) | 1);
+    return DSDN_OK;
+}
+
+/* ---- the follower ---- */
 
 static void on_da(void *self, const struct dsdn_error *why)
 {
-    struct agent *a = self;
-    if (!why || !a->outage.reported) waits(a, &a->da, why ? why->message : NULL);
+    struct dsdn *a = self;
+    if (!why || !a->outage.reported) agent_waits(a, &a->da, why ? why->message : NULL);
 }
 
 static void on_switching(void *self, const char *notice)
 {
-    struct agent *a = self;
-    a->da.told = false; /* the node did answer */
+    struct dsdn *a = self;
+    a->da.told = false; /* the node did respond */
     a->progress_ms = clock_ticks();
-    tell(a, "%s", notice);
+    agent_info(a, "%s", notice);
 }
 
-/* ---- opening ---- */
-
-static volatile sig_atomic_t stopped;
-
-static void on_signal(int number)
-{
-    (void)number;
-    stopped = 1;
-}
-
-static void catch_signals(void)
-{
-    struct sigaction action = {.sa_handler = on_signal,
-                               .sa_flags = (int)SA_RESETHAND}; /* a second one ends us */
-    sigemptyset(&action.sa_mask);
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
-    sigaction(SIGHUP, &action, NULL);
-    signal(SIGPIPE, SIG_IGN); /* a node that went away is no reason to end */
-}
-
-/* Until the other command has ended: it may be a long upload. */
-static int lock_home(struct agent *a, struct dsdn_error *error)
-{
-    char path[PATH_LEN];
-    bool told = false;
-    if (!options_home(a->options, "lock", path, sizeof path))
-        return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
-    a->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (a->lock < 0) return dsdn_fail_errno(error, errno, "opening %s", path);
-    for (;;) {
-        int rc = dsdn_io_lock(&dsdn_io_system, a->lock, path, error);
-        if (rc != DSDN_E_LOCKED) return rc;
-        if (stopped) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was begun");
-        if (!told) tell(a, spoken("waiting for another dsdn command that writes, in %s"), path);
-        told = true;
-        poll(NULL, 0, BEAT_MS);
-    }
-}
-
-/* What became of the bundle that was sent last. */
 static void on_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p)
 {
-    struct agent *a = self;
-    uint32_t cnt = 0;
     (void)e;
-    for (uint32_t i = 0; i < p->bundle_cnt && a->sent.nonce; i++) {
-        const struct dsdn_bundle *b = &p->bundles[i].bundle;
-        if (b->nonce == a->sent.nonce && dsdn_equal32(b->author, a->sent.author))
-            a->sent.overtaken = memcmp(b->signature, a->sent.signature, sizeof a->sent.signature) != 0;
-    }
-    for (uint32_t i = 0; i < p->op_cnt && a->nonce; i++) {
-        uint32_t number, index;
-        if (p->outcomes[i] == DSDN_OUTCOME_OK) continue;
-        dsdn_prepared_position(p, i, &number, &index);
-        const struct dsdn_bundle *b = &p->bundles[number].bundle;
-        if (b->nonce != a->nonce || !dsdn_equal32(b->author, a->key.public_key)) continue;
-        if (!cnt++) a->unmet = p->outcomes[i];
-    }
-    if (cnt) a->unmet_cnt = cnt;
+    tracker_applied(&((struct dsdn *)self)->tracker, p);
 }
 
 static bool on_catching_up(void *self)
 {
-    struct agent *a = self;
+    struct dsdn *a = self;
     uint64_t now = clock_ticks(), progress = dsdn_follow_want(a->follower.follow) + dsdn_head(follower_state(&a->follower))->sequence;
     if (progress != a->progress) a->progress_ms = now;
     a->progress = progress;
-    if (now - a->progress_ms > STALLED_MS) log_copy_caught_up(&a->copy);
-    log_copy_leave(&a->copy);
+    (void)is_cancelled(a); /* the follower reads a->stopped */
+    if (now - a->progress_ms > STALLED_MS) client_log_copy_caught_up(&a->copy);
+    client_log_copy_leave(&a->copy);
     (void)coordinators_turn(&a->coordinators, 0, now, NULL);
-    (void)log_copy_enter(&a->copy, true);
-    outage_turn(a);
-    return a->use == AGENT_READS && outage_may_read(a, now - a->progress_ms);
+    (void)client_log_copy_enter(&a->copy, true);
+    client_outage_turn(a);
+    return a->use == AGENT_READS && client_outage_may_read(a, now - a->progress_ms);
 }
 
 /* The first copy of the log that nobody else has open. */
-static int open_follower(struct agent *a, const char *home, const char *genesis, struct dsdn_error *error)
+static int open_follower(struct dsdn *a, const char *genesis, struct dsdn_error *error)
 {
-    const struct options *o = a->options;
+    const struct dsdn_options *o = &a->options;
     struct dsdn_genesis network;
     uint8_t hash[32];
     int rc = dsdn_genesis_load(&network, &dsdn_io_system, genesis, error);
@@ -170,323 +178,186 @@ static int open_follower(struct agent *a, const char *home, const char *genesis,
                                         .applied = on_applied,
                                         .catching_up = on_catching_up,
                                         .self = a,
-                                        .stopped = &stopped};
-    if ((rc = home_follower(o, &follower, error))) return rc;
+                                        .stopped = &a->stopped};
+    if ((rc = client_follower_options(o, &follower, error))) return rc;
     rc = DSDN_E_LOCKED;
     for (int i = 0; i < LOG_COPIES && rc == DSDN_E_LOCKED; i++) {
-        rc = log_copy_claim(&a->copy, home, i, error);
-        if (!rc) log_copy_refresh(&a->copy, hash, &stopped);
+        rc = client_log_copy_claim(&a->copy, o->home, i, error);
+        if (!rc) client_log_copy_refresh(&a->copy, hash, is_cancelled, a);
         if (!rc) rc = follower_open(&a->follower, &follower, error);
         if (rc) follower_close(&a->follower);
-        if (rc) log_copy_release(&a->copy);
+        if (rc) client_log_copy_release(&a->copy);
     }
     return rc;
 }
 
-/* Until one of the commands that have them has ended. */
-static int await_follower(struct agent *a, const char *home, const char *genesis, struct dsdn_error *error)
+/* Waits until one of the clients that have the copies has closed. */
+static int connect_follower(struct dsdn *a, struct dsdn_error *error)
 {
-    for (bool told = false;; told = true) {
-        int rc = open_follower(a, home, genesis, error);
-        if (rc != DSDN_E_LOCKED) return rc;
-        if (stopped) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was begun");
-        if (!told) tell(a, spoken("waiting for one of %d other dsdn commands to end"), LOG_COPIES);
-        poll(NULL, 0, BEAT_MS);
-    }
-}
-
-/* Whoever sends has other nodes, or tries again: who refuses a connection is not waited for. */
-static int open_transfers(struct agent *a, enum agent_use use, struct dsdn_error *error)
-{
-    uint8_t seed[32];
-    if (getrandom(seed, sizeof seed, 0) != (ssize_t)sizeof seed)
-        return dsdn_fail_errno(error, errno, "random bytes");
-    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = use == AGENT_WRITES}, &a->carry, error);
+    char genesis[AGENT_PATH_LEN];
+    const char *own = a->options.genesis_file;
+    int rc = client_path(a->options.home, "genesis.json", genesis, error);
     if (rc) return rc;
-    struct dsdn_client_options client = {.genesis = a->follower.genesis.hash, .key = &a->key, .seed = seed};
-    a->client = dsdn_client_new(&client);
-    return a->client ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for transfers");
-}
-
-static int catch_up(struct agent *a, struct dsdn_error *error)
-{
-    uint64_t patience = a->options->patience;
-    outage_open(a);
-    int rc = follower_catch_up(&a->follower, (uint32_t)(patience < 86400 ? patience * 1000 : 86400000), error);
-    log_copy_caught_up(&a->copy);
-    log_copy_leave(&a->copy);
-    while (!rc && outage_pending(a)) rc = agent_turn(a, FALLBACK_BEAT_MS, error);
-    if (!rc) outage_report(a);
-    return rc;
-}
-
-int agent_open(struct agent *a, const struct options *o, enum agent_use use, struct dsdn_error *error)
-{
-    char home[PATH_LEN], key[PATH_LEN], genesis[PATH_LEN];
-    *a = (struct agent){.options = o,
-                        .use = use,
-                        .copy.locks = -1,
-                        .lock = -1,
-                        .da = {.whom = spoken("the node of the DA layer")},
-                        .coordinator = {.whom = spoken("the coordinator")},
-                        .refused = DSDN_ERROR_INIT};
-    catch_signals();
-    if ((!o->da && !o->public_da) || !o->coordinator)
-        return dsdn_fail(error, DSDN_E_USAGE, "no network is known; `dsdn init` remembers one");
-    if (!options_home(o, "", home, sizeof home) || !options_home(o, "key", key, sizeof key) ||
-        !options_home(o, "genesis.json", genesis, sizeof genesis))
-        return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
-    int rc = dsdn_key_file_load(o->key ? o->key : key, &a->key, error);
-    if (!rc) rc = coordinators_open(&a->coordinators, o->coordinator, error);
-    if (!rc && use == AGENT_WRITES) rc = lock_home(a, error);
-    if (!rc) rc = await_follower(a, home, genesis, error);
-    if (!rc) coordinators_discover(&a->coordinators, home, a->follower.genesis.hash);
-    if (!rc && a->follower.da->token_exposed)
-        fprintf(stderr, "dsdn: warning: " DSDN_DA_TOKEN_EXPOSED "\n", a->follower.da->name);
-    if (!rc) rc = open_transfers(a, use, error);
-    if (!rc) rc = catch_up(a, error);
-    a->opened = !rc;
-    return rc;
-}
-
-void agent_close(struct agent *a)
-{
-    if (a->opened) rent_warn(a); /* at the end, so that it counts what the command has paid */
-    for (int i = 0; i < AGENT_POSTS; i++) {
-        submission_end(&a->posts[i].submission);
-        free((void *)a->posts[i].bundle.bytes);
+    a->writes_seen = peek_counter(a);
+    for (bool told = false; (rc = open_follower(a, own ? own : genesis, error)) == DSDN_E_LOCKED; told = true) {
+        if (is_cancelled(a)) return fail_not_started(error);
+        if (!told) agent_info(a, TR(a, "waiting for one of %d other dsdn commands to end"), LOG_COPIES);
+        clock_sleep(BEAT_MS);
     }
-    coordinators_close(&a->coordinators);
-    dsdn_client_free(a->client);
-    dsdn_carry_free(a->carry);
-    if (a->follower.follow) (void)log_copy_enter(&a->copy, true);
-    outage_close(a);
+    if (rc) return rc;
+    if (!a->coordinators.discovery.path[0]) coordinators_discover(&a->coordinators, a->options.home, a->follower.genesis.hash);
+    if (a->follower.da->token_exposed) agent_warn(a, "dsdn: warning: " DSDN_DA_TOKEN_EXPOSED, a->follower.da->name);
+    client_outage_open(a);
+    return DSDN_OK;
+}
+
+void agent_disconnect(struct dsdn *a)
+{
+    if (a->follower.follow) (void)client_log_copy_enter(&a->copy, true);
+    client_outage_close(a);
     follower_close(&a->follower);
-    log_copy_release(&a->copy);
-    if (a->lock >= 0) close(a->lock);
-    dsdn_sign_wipe(&a->key);
+    client_log_copy_release(&a->copy);
+    a->outage = (struct outage){.certificates = NULL};
+    a->progress = 0;
+    a->connected = false;
+}
+
+static int catch_up(struct dsdn *a, struct dsdn_error *error)
+{
+    (void)client_log_copy_enter(&a->copy, true);
+    a->progress_ms = clock_ticks();
+    int rc = follower_catch_up(&a->follower, (uint32_t)(a->timeout_ms < CATCH_UP_MAX_MS ? a->timeout_ms : CATCH_UP_MAX_MS), error);
+    client_log_copy_caught_up(&a->copy);
+    client_log_copy_leave(&a->copy);
+    if (!a->connected) a->followed_ms = clock_ticks();
+    while (!rc && client_outage_pending(a)) rc = agent_turn(a, FALLBACK_BEAT_MS, error);
+    if (!rc) client_outage_report(a);
+    a->connected = !rc;
+    return rc;
+}
+
+uint64_t agent_now(const struct dsdn *a)
+{
+    uint64_t log_ms = dsdn_head(follower_state(&a->follower))->time_ms, now_ms = clock_time();
+    return now_ms > log_ms ? now_ms : log_ms;
 }
 
 /* ---- transfers ---- */
 
-static void drain_client(struct agent *a, uint64_t now)
+static bool find_address(void *self, const uint8_t node[32], char *out, size_t cap)
 {
-    struct dsdn_client_out out;
-    while (dsdn_client_next(a->client, now, &out)) {
-        char address[65];
-        struct dsdn_error why = DSDN_ERROR_INIT;
-        if (out.what == DSDN_CLIENT_CANCEL) {
-            dsdn_carry_cancel(a->carry, out.tag);
-        } else if (out.what == DSDN_CLIENT_SEND) {
-            int rc = follower_address(&a->follower, out.node, address, sizeof address)
-                         ? dsdn_carry_ask(a->carry, address, out.tag, out.head, out.bytes, &why)
-                         : dsdn_fail(&why, DSDN_E_NOT_FOUND, "the log has no address of it");
-            if (rc) dsdn_client_lost(a->client, out.tag, why.message, now);
-        } else if (a->out)
-            a->out(a->self, &out);
-    }
+    return follower_address(&((struct dsdn *)self)->follower, node, out, cap);
 }
 
-static void take_answers(struct agent *a, uint64_t now)
+static void take_transfer(void *self, const struct dsdn_client_out *out)
+{
+    struct dsdn *a = self;
+    if (a->out) a->out(a->self, out);
+}
+
+/* An upload has other nodes or retries, so it does not wait for a node that refuses connections. */
+int agent_open_transfers(struct dsdn *a, struct dsdn_error *error)
+{
+    struct dsdn_carry *carrier;
+    uint8_t seed[32];
+    if (a->transfers.client) return DSDN_OK;
+    if (getrandom(seed, sizeof seed, 0) != (ssize_t)sizeof seed) return dsdn_fail_errno(error, errno, "reading random bytes");
+    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = a->use == AGENT_WRITES}, &carrier, error);
+    if (rc) return rc;
+    struct dsdn_client_options client = {.genesis = a->follower.genesis.hash, .key = &a->key, .seed = seed};
+    a->transfers = (struct dsdn_exchange){dsdn_client_new(&client), carrier, find_address, take_transfer, a};
+    if (a->transfers.client) return DSDN_OK;
+    agent_close_transfers(a);
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for transfers");
+}
+
+void agent_close_transfers(struct dsdn *a)
+{
+    dsdn_client_free(a->transfers.client);
+    dsdn_carry_free(a->transfers.carrier);
+    a->transfers = (struct dsdn_exchange){.client = NULL};
+    a->out = NULL;
+}
+
+/* Returns the wait that transfers allowed. */
+static uint32_t turn_transfers(struct dsdn *a, uint32_t wait_ms)
 {
     struct dsdn_carry_in in;
-    while (dsdn_carry_next(a->carry, &in)) {
-        if (in.what == DSDN_CARRY_ANSWER)
-            dsdn_client_answer(a->client, in.tag, in.bytes.bytes, in.bytes.len, now);
-        if (in.what == DSDN_CARRY_LOST) dsdn_client_lost(a->client, in.tag, in.why, now);
-        drain_client(a, now); /* the answer's bytes live until release */
-        dsdn_carry_release(a->carry, &in);
+    if (!a->transfers.client) {
+        clock_sleep(wait_ms);
+        return wait_ms;
     }
-    drain_client(a, now);
-}
-
-/* ---- bundles ---- */
-
-static uint64_t highest_nonce(const struct agent *a, const uint8_t author[32])
-{
-    const struct dsdn_state *s = follower_state(&a->follower);
-    uint32_t row = dsdn_sys_nonce_find(s, author);
-    return row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(s, row)->highest;
-}
-
-static void free_post(struct agent_post *p)
-{
-    submission_end(&p->submission);
-    free((void *)p->bundle.bytes);
-    *p = (struct agent_post){.accepted = false};
-}
-
-static bool nonce_reached(const struct agent *a, const uint8_t *bundle)
-{
-    return highest_nonce(a, bundle + DSDN_BUNDLE_AT_AUTHOR) >= dsdn_load64(bundle + DSDN_BUNDLE_AT_NONCE);
-}
-
-static void take_result(struct agent *a, struct agent_post *p, enum submission_result result)
-{
-    bool retry = result == SUBMISSION_UNAVAILABLE || result == SUBMISSION_BUSY;
-    bool failed = result == SUBMISSION_REFUSED || result == SUBMISSION_FOREIGN;
-    bool newest = memcmp(p->bundle.bytes + DSDN_BUNDLE_AT_SIGNATURE, a->sent.signature, sizeof a->sent.signature) == 0;
-    if (result != SUBMISSION_FOREIGN) waits(a, &a->coordinator, retry ? p->submission.error.message : NULL);
-    if (failed && !p->accepted && !a->refused.code) a->refused = p->submission.error;
-    submission_end(&p->submission);
-    p->accepted |= !retry && !failed;
-    p->again_ms = clock_ticks() + (p->accepted ? RESUBMIT_MS : POST_AGAIN_MS);
-    if (failed || (p->accepted && !newest)) free_post(p);
-}
-
-static int take_posts(struct agent *a, struct dsdn_error *error)
-{
-    int rc = DSDN_OK;
-    for (struct agent_post *p = a->posts; p < a->posts + AGENT_POSTS && !rc; p++) {
-        if (p->submission.call) {
-            enum submission_result result = submission_poll(&p->submission);
-            if (result != SUBMISSION_PENDING) take_result(a, p, result);
-        } else if (p->accepted && nonce_reached(a, p->bundle.bytes)) {
-            free_post(p);
-        } else if (p->bundle.bytes && clock_ticks() >= p->again_ms) {
-            rc = submission_start(&p->submission, &a->coordinators, p->bundle, error);
-        }
+    uint64_t now = clock_ticks(), due = dsdn_client_due(a->transfers.client);
+    if (due < now + wait_ms) wait_ms = due > now ? (uint32_t)(due - now) : 0;
+    dsdn_carry_wait(a->transfers.carrier, wait_ms);
+    now = clock_ticks();
+    while (dsdn_carry_next(a->transfers.carrier, &in)) {
+        dsdn_exchange_take(&a->transfers, &in, now);
+        dsdn_carry_release(a->transfers.carrier, &in);
     }
+    (void)dsdn_exchange_step(&a->transfers, now);
+    return wait_ms;
+}
+
+/* ---- calls ---- */
+
+int agent_begin(struct dsdn *a, enum agent_use use, struct dsdn_error *error)
+{
+    if (a->depth && use == AGENT_WRITES && a->use != AGENT_WRITES)
+        return dsdn_fail(error, DSDN_E_USAGE, "a call that writes was made during a call that only reads");
+    if (a->depth++) return DSDN_OK;
+    a->use = use;
+    a->stopped = 0;
+    a->nonce = 0;
+    a->sent = (struct tracker_result){.end = TRACKER_PENDING};
+    a->refused = (struct dsdn_error)DSDN_ERROR_INIT;
+    int rc = use == AGENT_WRITES ? lock_home(a, error) : DSDN_OK;
+    if (!rc && clock_ticks() - a->followed_ms > IDLE_MS) agent_disconnect(a);
+    if (!rc && !a->connected) rc = connect_follower(a, error);
+    if (!rc) rc = catch_up(a, error);
+    return rc ? agent_end(a, rc) : DSDN_OK;
+}
+
+int agent_end(struct dsdn *a, int rc)
+{
+    if (--a->depth) return rc;
+    agent_close_transfers(a);
+    tracker_clear(&a->tracker);
+    if (!a->connected) agent_disconnect(a);
+    if (a->lock < 0) return rc;
+    write_counter(a, read_counter(a->lock) + 1);
+    close(a->lock);
+    a->lock = -1;
     return rc;
 }
 
-int agent_submit(struct agent *a, const uint8_t *bundle, size_t len, struct dsdn_error *error)
+static int turn_follower(struct dsdn *a, struct dsdn_error *error)
 {
-    struct agent_post *p = NULL;
-    for (int i = 0; i < AGENT_POSTS; i++) {
-        if (a->posts[i].accepted) free_post(&a->posts[i]);
-        if (!p && !a->posts[i].bundle.bytes) p = &a->posts[i];
-    }
-    if (!p) return dsdn_fail(error, DSDN_E_AGAIN, "the coordinator has %d bundles to answer", AGENT_POSTS);
-    uint8_t *copy = malloc(len);
-    if (!copy) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
-    memcpy(copy, bundle, len);
-    p->bundle = (struct dsdn_view){copy, len};
-    a->sent.nonce = dsdn_load64(bundle + DSDN_BUNDLE_AT_NONCE);
-    a->sent.overtaken = false;
-    memcpy(a->sent.author, bundle + DSDN_BUNDLE_AT_AUTHOR, sizeof a->sent.author);
-    memcpy(a->sent.signature, bundle + DSDN_BUNDLE_AT_SIGNATURE, sizeof a->sent.signature);
-    int rc = submission_start(&p->submission, &a->coordinators, p->bundle, error);
-    if (rc) free_post(p);
-    return rc;
-}
-
-static int settle_timeout(const struct agent *a, struct dsdn_error *error)
-{
-    for (const struct agent_post *p = a->posts; p < a->posts + AGENT_POSTS; p++)
-        if (p->bundle.bytes && !p->accepted)
-            return dsdn_fail(error, DSDN_E_INCOMPLETE, "no coordinator has confirmed the bundle, and it is not in the log");
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the coordinator has it, and the log does not yet");
-}
-
-uint64_t agent_next(const struct agent *a, const uint8_t author[32])
-{
-    return highest_nonce(a, author) + 1;
-}
-
-uint64_t agent_nonce(struct agent *a)
-{
-    uint64_t highest = highest_nonce(a, a->key.public_key);
-    if (a->nonce < highest) a->nonce = highest;
-    return ++a->nonce;
-}
-
-int agent_say(struct agent *a, uint32_t event, const void *fields, struct dsdn_error *error)
-{
-    const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
-    uint8_t version = dsdn_event_newest(desc, dsdn_head(follower_state(&a->follower))->version),
-            payload[65536];
-    struct dsdn_header header = {.sequence = 0};
-    struct dsdn_view batch;
-    uint32_t len;
-    struct dsdn_batch_builder *b = dsdn_batch_builder_new();
-    if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
-    int rc = dsdn_event_encode(desc, version, fields, payload, sizeof payload, &len, error);
-    if (!rc) rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, a->key.public_key, agent_nonce(a), 0, error);
-    if (!rc) rc = dsdn_batch_builder_event(b, desc->type, version, payload, len, error);
-    if (!rc) rc = dsdn_batch_builder_end(b, a->follower.genesis.hash, &a->key, error);
-    if (!rc) rc = dsdn_batch_builder_finish(b, &header, NULL, &batch, error);
-    if (!rc)
-        rc = agent_submit(a, batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN, error);
-    dsdn_batch_builder_free(b);
-    return rc;
-}
-
-int agent_send(struct agent *a, const struct dsdn_draft *draft, struct dsdn_error *error)
-{
-    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
-    struct dsdn_view bundle;
-    if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
-    int rc = dsdn_draft_seal(draft, &a->key, builder, &bundle, error);
-    if (!rc) rc = agent_submit(a, bundle.bytes, bundle.len, error);
-    dsdn_batch_builder_free(builder);
-    if (!rc) rc = agent_settle(a, draft->nonce, error);
-    return rc || !a->sent.overtaken ? rc : agent_in_vain(a, error);
-}
-
-int agent_do(struct agent *a, uint32_t event, const void *fields, struct dsdn_error *error)
-{
-    a->unmet_cnt = 0;
-    int rc = agent_say(a, event, fields, error);
-    if (!rc) rc = agent_settle(a, a->nonce, error);
-    return rc || (!a->sent.overtaken && !a->unmet_cnt) ? rc : agent_in_vain(a, error);
-}
-
-int agent_in_vain(const struct agent *a, struct dsdn_error *error)
-{
-    if (a->sent.overtaken)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "another bundle of this key came first with nonce %llu, perhaps that of a command that was stopped: "
-                         "this one is not in the log",
-                         (unsigned long long)a->sent.nonce);
-    if (!a->unmet_cnt) return dsdn_fail(error, DSDN_E_AUTHORITY, "the log rejected it; `dsdn-replay inspect` says why");
-    struct reason why = reason_of(a->unmet);
-    return dsdn_fail(error, DSDN_E_AUTHORITY, "the log rejected it: %s: %s%s%s", why.code, why.meaning,
-                     why.advice ? "; " : "", why.advice ? why.advice : "");
-}
-
-/* ---- moving on ---- */
-
-int agent_turn(struct agent *a, uint32_t wait_ms, struct dsdn_error *error)
-{
-    uint64_t now = clock_ticks(), due = dsdn_client_due(a->client);
-    struct pollfd transfers = {.fd = dsdn_carry_fd(a->carry), .events = POLLIN};
-    if (stopped) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; the same command goes on");
-    if (wait_ms > BEAT_MS) wait_ms = BEAT_MS; /* log and bundles have no descriptor to wait for */
-    if (due <= now)
-        wait_ms = 0;
-    else if (due - now < wait_ms)
-        wait_ms = (uint32_t)(due - now);
-    (void)poll(&transfers, 1, (int)wait_ms);
-    take_answers(a, clock_ticks());
-    int rc = coordinators_turn(&a->coordinators, 0, clock_ticks(), error);
-    if (!rc) rc = take_posts(a, error);
-    if (rc || (!wait_ms && clock_ticks() - a->followed_ms < BEAT_MS)) return rc; /* there is other work */
-    if (!log_copy_enter(&a->copy, false)) return DSDN_OK;
-    rc = follower_turn(&a->follower, 1, error); /* it reads only when it may wait, a little: some ms on a busy machine */
-    log_copy_leave(&a->copy);
-    outage_turn(a);
+    if (!client_log_copy_enter(&a->copy, false)) return DSDN_OK;
+    int rc = follower_turn(&a->follower, 1, error); /* it reads only if it may wait a little */
+    client_log_copy_leave(&a->copy);
+    client_outage_turn(a);
     a->followed_ms = clock_ticks();
-    return rc == DSDN_E_AGAIN ? DSDN_OK : rc; /* the node of the primary may be back at the next turn */
-}
-
-int agent_settle(struct agent *a, uint64_t nonce, struct dsdn_error *error)
-{
-    return agent_settle_of(a, a->key.public_key, nonce, error);
-}
-
-int agent_settle_of(struct agent *a, const uint8_t author[32], uint64_t nonce, struct dsdn_error *error)
-{
-    uint64_t begun = clock_ticks();
-    int rc = DSDN_OK;
-    while (!rc) {
-        if (highest_nonce(a, author) >= nonce) return DSDN_OK;
-        if (a->refused.code) {
-            *error = a->refused;
-            return a->refused.code;
-        }
-        if (clock_ticks() - begun > a->options->patience * 1000) return settle_timeout(a, error);
-        rc = agent_turn(a, 1000, error);
-    }
+    if (rc == DSDN_E_AGAIN) return DSDN_OK; /* the DA node may be back at the next turn */
+    if (rc) a->connected = false;
     return rc;
+}
+
+int agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *error)
+{
+    if (is_cancelled(a)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; the same command goes on");
+    wait_ms = turn_transfers(a, wait_ms < BEAT_MS ? wait_ms : BEAT_MS); /* the log and submissions are polled */
+    int rc = coordinators_turn(&a->coordinators, 0, clock_ticks(), error);
+    if (!rc && (wait_ms || clock_ticks() - a->followed_ms >= BEAT_MS)) rc = turn_follower(a, error);
+    return rc ? rc : tracker_turn(&a->tracker, follower_state(&a->follower), clock_ticks(), error);
+}
+
+int dsdn_poll(struct dsdn *client, uint32_t wait_ms, struct dsdn_error *error)
+{
+    uint64_t until = clock_ticks() + wait_ms;
+    int rc = agent_begin(client, AGENT_READS, error);
+    if (rc) return rc;
+    rc = agent_turn(client, 0, error);
+    for (uint64_t now; !rc && (now = clock_ticks()) < until;) rc = agent_turn(client, (uint32_t)(until - now), error);
+    return agent_end(client, rc);
 }

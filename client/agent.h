@@ -1,118 +1,128 @@
-/* agent.h: what the commands need of a network: the state that its log makes, a coordinator that takes
- * bundles, and nodes that take and give chunks.  One thread; everything moves on in agent_turn. */
+/* agent.h: the inside of a client (dsdn.h): the state that the log produces, coordinators that take transactions, and nodes that
+ * take and serve chunks.  Every call of the library runs between agent_begin and agent_end, and makes progress in agent_turn. */
 #ifndef DSDN_CLIENT_AGENT_H
 #define DSDN_CLIENT_AGENT_H
 
+#include "client/dsdn.h"
 #include "client/log_copy.h"
-#include "apps/dsdn/options.h"
 #include "client/outage.h"
 #include "net/clock.h"
 #include "services/host/follower.h"
-#include "services/host/submission.h"
+#include "services/host/tracker.h"
 #include "sinks/publish/draft.h"
-#include "net/rpc/carrier.h"
-#include "sinks/transfer/client.h"
+#include "sinks/transfer/exchange.h"
+#include "views/report.h"
 
-enum { AGENT_POSTS = 16 };
+enum { AGENT_PATH_LEN = 4096, AGENT_STRINGS = 10 };
 
-/* What a command does with the network.  Those that write wait for each other, because each of their bundles has the next
- * nonce of one key; the others do not wait for them. */
+/* Calls that write wait for each other, also across processes, because each transaction needs the next nonce of one key. */
 enum agent_use { AGENT_READS, AGENT_WRITES };
 
-/* Something that is waited for.  People hear of it after a second, once, and when it is over. */
+/* An unavailable server is reported after a second, once, and again when it is back. */
 struct agent_wait {
     const char *whom;  /* "the coordinator" */
-    uint64_t since_ms; /* 0: it is there */
+    uint64_t since_ms; /* 0: it is available */
     bool told;
 };
 
-struct agent {
-    const struct options *options;
-    struct follower follower;
-    enum agent_use use;
-    struct log_copy copy; /* the follower's directory */
-    struct outage outage;
-    uint64_t progress, progress_ms; /* while catching up: heights and batches so far, and when they last grew */
-    struct agent_wait da, coordinator;
-    uint64_t followed_ms; /* when the log was read last */
-    bool opened;          /* agent_open succeeded */
-    int lock; /* descriptor; -1: not taken */
+struct dsdn {
+    struct dsdn_options options;
+    char *strings[AGENT_STRINGS]; /* that `options` points to */
+    report_words *words;
+    uint64_t timeout_ms;
     struct dsdn_sign_key key;
     struct coordinators coordinators;
-    struct agent_post {
-        struct submission submission; /* call NULL: the next attempt is at again_ms */
-        struct dsdn_view bundle;      /* ours; bytes NULL: the slot is free */
-        uint64_t again_ms;
-        bool accepted; /* kept because it is the newest bundle: it is submitted again if the log does not get it */
-    } posts[AGENT_POSTS];
-    struct dsdn_carry *carry;
-    struct dsdn_client *client;
-    uint64_t nonce;            /* the highest that was given out */
-    struct dsdn_error refused; /* code 0: no bundle was refused for good */
-    uint32_t unmet_cnt;        /* events of bundle `nonce` that the log has and refused ... */
-    dsdn_outcome unmet;        /* ... and why the first of them */
-    struct {
-        uint8_t author[32], signature[64];
-        uint64_t nonce;
-        bool overtaken; /* the log has another bundle with its nonce */
-    } sent;             /* the bundle that was submitted last */
-    /* What transfers come to; set by the command. */
-    void (*out)(void *self, const struct dsdn_client_out *out);
+
+    struct follower follower;
+    struct log_copy copy; /* the follower's directory */
+    struct outage outage;
+    bool connected;                 /* the follower is open, and has caught up */
+    uint64_t followed_ms;           /* when the log was last read */
+    uint64_t writes_seen;           /* the counter in the lock file, as of the follower's state */
+    uint64_t progress, progress_ms; /* while catching up: heights and batches so far, and when they last grew */
+    struct agent_wait da, coordinator;
+
+    /* The current call. */
+    uint32_t depth; /* of nested agent_begin */
+    enum agent_use use;
+    int lock; /* descriptor; -1: not taken */
+    volatile sig_atomic_t stopped;
+    struct dsdn_exchange transfers;
+    void (*out)(void *self, const struct dsdn_client_out *out); /* receives what transfers produce */
     void *self;
+    struct tracker tracker;
+    uint64_t nonce;             /* the highest that was handed out */
+    struct tracker_result sent; /* of the transaction that was submitted last */
+    struct dsdn_error refused;  /* the first refusal by a coordinator; code 0: none */
 };
 
-/* agent_open follows the log to its end.  Close the agent after a failure too.  Commands that run at the same time have a
- * copy of the log each (log_copy.h); more than eight wait for their turn.  During an outage of the primary the log may end
- * earlier (outage.h). */
-int agent_open(struct agent *a, const struct options *o, enum agent_use use, struct dsdn_error *error);
-void agent_close(struct agent *a);
+/* ---- open.c ---- */
 
-/* agent_turn moves log, bundles and transfers on, waiting at most wait_ms for something to happen.  INTERRUPTED after SIGINT,
- * SIGTERM or SIGHUP. */
-int agent_turn(struct agent *a, uint32_t wait_ms, struct dsdn_error *error);
+/* client_path writes the path of a file in a home.  USAGE: it is too long. */
+int client_path(const char *home, const char *name, char out[AGENT_PATH_LEN], struct dsdn_error *error);
 
-/* agent_nonce is the next one that neither the log nor a bundle from here has used. */
-uint64_t agent_nonce(struct agent *a);
+/* client_copy_in copies a caller's struct that begins with struct_size, which may be of another version.  USAGE. */
+int client_copy_in(void *ours, size_t size, const void *theirs, struct dsdn_error *error);
+/* client_check_out fails with USAGE unless a struct for results is NULL or has its struct_size; client_copy_out fills it. */
+int client_check_out(const void *theirs, struct dsdn_error *error);
+void client_copy_out(void *theirs, const void *ours, size_t size);
 
-/* agent_submit hands a signed bundle to the coordinator.  AGAIN when too many are under way.  What is lost
- * shows by not becoming state; what is refused for good is in a->refused.  When no coordinator is available they are tried
- * again each second. */
-int agent_submit(struct agent *a, const uint8_t *bundle, size_t len, struct dsdn_error *error);
+/* client_fail copies a failure to *error, which may be NULL, and returns its code. */
+int client_fail(struct dsdn_error *error, const struct dsdn_error *why);
 
-/* agent_next is the next nonce of anybody, as far as the log knows. */
-uint64_t agent_next(const struct agent *a, const uint8_t author[32]);
+/* client_follower_options fills in where the log is read from and what is trusted. */
+int client_follower_options(const struct dsdn_options *o, struct follower_options *follower, struct dsdn_error *error);
 
-/* agent_say signs one event of ours and submits it. */
-int agent_say(struct agent *a, uint32_t event, const void *fields, struct dsdn_error *error);
+/* ---- agent.c ---- */
 
-/* agent_send seals a draft of ours whose nonce is agent_nonce's, submits it, and settles.  INCOMPLETE when another bundle got
- * the nonce. */
-int agent_send(struct agent *a, const struct dsdn_draft *draft, struct dsdn_error *error);
+/* agent_begin starts a call: it follows the log to its end, or during an outage as far as it can (outage.h).  If it succeeds,
+ * agent_end is due, which returns rc.  Calls nest, except one that writes inside one that only reads. */
+int agent_begin(struct dsdn *a, enum agent_use use, struct dsdn_error *error);
+int agent_end(struct dsdn *a, int rc);
+void agent_disconnect(struct dsdn *a);
 
-/* agent_do says one event, and settles; it fails unless the log has taken that very one. */
-int agent_do(struct agent *a, uint32_t event, const void *fields, struct dsdn_error *error);
+/* agent_turn advances the log, submissions and transfers, waiting at most wait_ms.  INTERRUPTED: the call was cancelled. */
+int agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *error);
 
-/* agent_in_vain fails with why what was settled last has changed nothing. */
-int agent_in_vain(const struct agent *a, struct dsdn_error *error);
+/* agent_open_transfers is due before a transfer starts.  agent_close_transfers ends all of them, so that their buffers can be freed. */
+int agent_open_transfers(struct dsdn *a, struct dsdn_error *error);
+void agent_close_transfers(struct dsdn *a);
 
-/* agent_settle turns until the log has a nonce of ours, whatever became of its events: the state shows that.  The refusal of
- * the coordinator; INCOMPLETE after --patience. */
-int agent_settle(struct agent *a, uint64_t nonce, struct dsdn_error *error);
-/* agent_settle_of is the same for a bundle of somebody else. */
-int agent_settle_of(struct agent *a, const uint8_t author[32], uint64_t nonce, struct dsdn_error *error);
+void client_notice(const struct dsdn_options *o, enum dsdn_notice_level level, const char *format, ...) __attribute__((format(printf, 3, 4)));
+#define agent_info(a, ...) client_notice(&(a)->options, DSDN_NOTICE_INFO, __VA_ARGS__)
+#define agent_warn(a, ...) client_notice(&(a)->options, DSDN_NOTICE_WARNING, __VA_ARGS__)
+void agent_progress(const struct dsdn *a, const struct dsdn_progress *progress);
+/* agent_confirm fails with INTERRUPTED if the user declines. */
+int agent_confirm(const struct dsdn *a, const struct dsdn_price *price, struct dsdn_error *error);
+/* agent_waits: `why` is NULL when the server is available. */
+void agent_waits(const struct dsdn *a, struct agent_wait *w, const char *why);
 
-/* agent_object resolves a command's argument: an object's 64 hex digits, or a file name (names.h).  A name gives its current
- * version, or else its newest unfinished or expired one.  It may read manifests from nodes.  NOT_FOUND; INCOMPLETE when the current
- * version cannot be determined. */
-int agent_object(struct agent *a, const char *text, uint8_t object[32], struct dsdn_error *error);
+/* agent_now is the time by the clock, or the log's if that is later: rent accrues while the log is idle. */
+uint64_t agent_now(const struct dsdn *a);
 
-/* agent_find is agent_object, and the row that the log has of it now, deleted or not.  NOT_FOUND. */
-int agent_find(struct agent *a, const char *text, uint8_t object[32], uint32_t *row, struct dsdn_error *error);
+static inline const uint8_t *agent_owner(const struct dsdn *a, const uint8_t *owner)
+{
+    return owner ? owner : a->key.public_key;
+}
 
-/* agent_refuses: a probe of the node fails within a second, so it need not be waited for (probe.c). */
-bool agent_refuses(const struct agent *a, const uint8_t node[32]);
+/* ---- submit.c ---- */
 
-/* agent_owner: whose objects are meant: --owner, or we. */
-int agent_owner(const struct agent *a, uint8_t owner[32], struct dsdn_error *error);
+void agent_open_tracker(struct dsdn *a);
+
+/* agent_next is an author's next nonce according to the log; agent_nonce is ours, counting those that this call has used. */
+uint64_t agent_next(const struct dsdn *a, const uint8_t author[32]);
+uint64_t agent_nonce(struct dsdn *a);
+
+/* agent_submit starts to submit a signed bundle and does not wait.  AGAIN: too many are unconfirmed. */
+int agent_submit(struct dsdn *a, const uint8_t *bundle, size_t len, struct dsdn_error *error);
+
+/* These submit a transaction and wait for its end, which is then in a->sent.  They fail unless it was applied.  A draft's nonce is
+ * from agent_nonce. */
+int agent_send_signed(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error);
+int agent_send(struct dsdn *a, const struct dsdn_draft *draft, struct dsdn_error *error);
+int agent_do(struct dsdn *a, uint32_t event, const void *fields, struct dsdn_error *error);
+
+/* agent_decided: the log has decided the last transaction, so the state shows whether it or an equivalent one took effect. */
+bool agent_decided(const struct dsdn *a);
 
 #endif

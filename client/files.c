@@ -1,5 +1,6 @@
 #include "client/files.h"
 
+#include "client/agent.h"
 #include "log/hash.h"
 #include "log/io.h"
 #include "log/json.h"
@@ -12,7 +13,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-enum { PATH_LEN = 4096, LINE = 8192, OBJECT = 64, LIST_MAX = 256 << 20 };
+enum { LINE = 8192, OBJECT = 64, LIST_MAX = 256 << 20 };
 
 /* False for a malformed line, or one that a crash cut short: it would give a wrong name. */
 static bool read_entry(char *line, struct file_entry *e)
@@ -33,21 +34,21 @@ static bool read_entry(char *line, struct file_entry *e)
     return *end == ' ' && *e->name;
 }
 
-static int open_list(const struct options *o, char path[PATH_LEN], FILE **f, struct dsdn_error *error)
+static int open_list(const char *home, char path[AGENT_PATH_LEN], FILE **f, struct dsdn_error *error)
 {
-    if (!options_home(o, "files", path, PATH_LEN))
-        return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
+    int rc = client_path(home, "files", path, error);
+    if (rc) return rc;
     *f = fopen(path, "re");
     return *f || errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "opening %s", path);
 }
 
-int files_each(const struct options *o, bool (*each)(void *self, const struct file_entry *e), void *self,
+int client_files_each(const char *home, bool (*each)(void *self, const struct file_entry *e), void *self,
                struct dsdn_error *error)
 {
-    char path[PATH_LEN], line[LINE];
+    char path[AGENT_PATH_LEN], line[LINE];
     struct file_entry e;
     FILE *f = NULL;
-    int rc = open_list(o, path, &f, error);
+    int rc = open_list(home, path, &f, error);
     while (f && fgets(line, sizeof line, f))
         if (read_entry(line, &e) && !each(self, &e)) break;
     if (f) fclose(f);
@@ -66,23 +67,23 @@ static void write_entry(struct dsdn_text *t, const struct file_entry *e)
 }
 
 /* Commands that only read the network also add to the cache, so it has a lock of its own.  Close *fd to release it. */
-static int lock_list(const struct options *o, int *fd, struct dsdn_error *error)
+static int lock_list(const char *home, int *fd, struct dsdn_error *error)
 {
-    char path[PATH_LEN];
-    if (!options_home(o, "files.lock", path, sizeof path)) return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
-    int rc = dsdn_io_open(&dsdn_io_system, path, O_RDWR | O_CREAT, 0600, fd, error);
+    char path[AGENT_PATH_LEN];
+    int rc = client_path(home, "files.lock", path, error);
+    if (!rc) rc = dsdn_io_open(&dsdn_io_system, path, O_RDWR | O_CREAT, 0600, fd, error);
     while (!rc && flock(*fd, LOCK_EX) != 0)
         if (errno != EINTR) rc = dsdn_fail_errno(error, errno, "locking %s", path);
     return rc;
 }
 
-static int rewrite(const struct options *o, const uint8_t object[32], const struct file_entry *entry, struct dsdn_error *error)
+static int rewrite(const char *home, const uint8_t object[32], const struct file_entry *entry, struct dsdn_error *error)
 {
-    char path[PATH_LEN], line[LINE], kept[LINE];
+    char path[AGENT_PATH_LEN], line[LINE], kept[LINE];
     struct file_entry e;
     struct dsdn_text t;
     FILE *f = NULL;
-    int rc = open_list(o, path, &f, error);
+    int rc = open_list(home, path, &f, error);
     if (rc) return rc;
     dsdn_text_init(&t, LIST_MAX, 0);
     while (f && fgets(line, sizeof line, f)) {
@@ -97,11 +98,11 @@ static int rewrite(const struct options *o, const uint8_t object[32], const stru
     return rc;
 }
 
-int files_put(const struct options *o, const uint8_t object[32], const struct file_entry *entry,
+int client_files_put(const char *home, const uint8_t object[32], const struct file_entry *entry,
               struct dsdn_error *error)
 {
-    int lock = -1, rc = lock_list(o, &lock, error);
-    if (!rc) rc = rewrite(o, object, entry, error);
+    int lock = -1, rc = lock_list(home, &lock, error);
+    if (!rc) rc = rewrite(home, object, entry, error);
     if (lock >= 0) close(lock);
     return rc;
 }
@@ -123,11 +124,11 @@ static bool append(const char *path, const struct file_entry *entry)
     return done;
 }
 
-int files_add(const struct options *o, const struct file_entry *entry, struct dsdn_error *error)
+int client_files_add(const char *home, const struct file_entry *entry, struct dsdn_error *error)
 {
-    char path[PATH_LEN];
-    int lock = -1, rc = lock_list(o, &lock, error);
-    if (!rc && !(options_home(o, "files", path, sizeof path) && append(path, entry))) rc = rewrite(o, entry->object, entry, error);
+    char path[AGENT_PATH_LEN];
+    int lock = -1, rc = lock_list(home, &lock, error);
+    if (!rc && (client_path(home, "files", path, NULL) || !append(path, entry))) rc = rewrite(home, entry->object, entry, error);
     if (lock >= 0) close(lock);
     return rc;
 }

@@ -9,7 +9,7 @@
 #ifndef DSDN_CLIENT_FILES_H
 #define DSDN_CLIENT_FILES_H
 
-#include "apps/dsdn/options.h"
+#include "log/error.h"
 
 #define FILES_NOT_A_FILE "/"
 
@@ -21,15 +21,15 @@ struct file_entry {
     const char *name; /* lives until the next call */
 };
 
-/* files_each calls `each` for every entry until it returns false.  A missing cache is an empty one. */
-int files_each(const struct options *o, bool (*each)(void *self, const struct file_entry *e), void *self,
+/* client_files_each calls `each` for every entry until it returns false.  A missing cache is an empty one. */
+int client_files_each(const char *home, bool (*each)(void *self, const struct file_entry *e), void *self,
                struct dsdn_error *error);
 
-/* files_put replaces the entries of an object; entry NULL: only removes them. */
-int files_put(const struct options *o, const uint8_t object[32], const struct file_entry *entry,
+/* client_files_put replaces the entries of an object; entry NULL: only removes them. */
+int client_files_put(const char *home, const uint8_t object[32], const struct file_entry *entry,
               struct dsdn_error *error);
 
-/* files_add appends an entry, in constant time and without a sync. */
-int files_add(const struct options *o, const struct file_entry *entry, struct dsdn_error *error);
+/* client_files_add appends an entry, in constant time and without a sync. */
+int client_files_add(const char *home, const struct file_entry *entry, struct dsdn_error *error);
 
 #endif

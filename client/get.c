@@ -1,21 +1,12 @@
 /* get.c: downloads a file, or only its manifest, from the nodes. */
 #include "client/get.h"
 
-#include "apps/dsdn/language.h"
+#include "client/names.h"
+#include "client/probe.h"
 #include "client/rent.h"
-
-#include "log/io.h"
-#include "log/typed.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/download.h"
-#include "sinks/files/output.h"
-
-#include <errno.h>
-#include <limits.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 enum {
     SILENT_S = 5,   /* nodes that send nothing for so long are told */
@@ -23,15 +14,15 @@ enum {
 };
 
 struct getting {
-    struct agent *agent;
+    struct dsdn *agent;
+    const struct dsdn_get_options *options; /* NULL: only the manifest is wanted */
     struct dsdn_download *download;
     uint8_t owner[32], object[32];
-    bool manifest_only;
     dsdn_transfer_id transfer; /* the last one that was started ... */
     uint32_t fetching;         /* ... and how many have not ended */
     uint64_t heard_ms; /* when a node sent something, or we began */
     bool told;         /* that none does */
-    char shown[160];
+    char shown[160];   /* the last progress */
 };
 
 static uint32_t object_row(const struct getting *g)
@@ -45,7 +36,7 @@ static int see_object(void *self, uint32_t *chunk_cnt, struct dsdn_error *error)
 {
     const struct getting *g = self;
     uint32_t row = object_row(g);
-    int rc = rent_check_object(g->agent, dsdn_query_object(follower_state(&g->agent->follower), g->owner, g->object), error);
+    int rc = client_rent_check_object(g->agent, dsdn_query_object(follower_state(&g->agent->follower), g->owner, g->object), error);
     if (rc) return rc;
     if (row == DSDN_NO_ROW)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no such object, or it was deleted");
@@ -92,7 +83,7 @@ static uint32_t list_nodes(const struct dsdn_state *s, uint32_t chunk, uint32_t 
 static bool all_away(const struct getting *g, uint8_t nodes[][32], uint32_t cnt)
 {
     for (uint32_t i = 0; i < cnt; i++)
-        if (!agent_refuses(g->agent, nodes[i])) return false;
+        if (!client_probe_refuses(g->agent, nodes[i])) return false;
     return true;
 }
 
@@ -116,7 +107,7 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
                                .nodes = nodes[0],
                                .node_cnt = cnt,
                                .user = (void *)(uintptr_t)want};
-    int rc = dsdn_client_fetch(g->agent->client, &fetch, clock_ticks(), &g->transfer, error);
+    int rc = dsdn_client_fetch(g->agent->transfers.client, &fetch, clock_ticks(), &g->transfer, error);
     g->fetching += !rc;
     return rc;
 }
@@ -139,39 +130,36 @@ static void on_out(void *self, const struct dsdn_client_out *out)
 
 static int to_output(void *self, const uint8_t *bytes, size_t len, struct dsdn_error *error)
 {
-    (void)self;
-    return fwrite(bytes, 1, len, stdout) == len ? DSDN_OK
-                                                : dsdn_fail_errno(error, errno, "writing standard output");
+    const struct getting *g = self;
+    int rc = g->options && len ? g->options->write(g->options->self, bytes, len) : DSDN_OK;
+    if (rc == DSDN_E_AGAIN) rc = DSDN_E_IO; /* the download would offer the same bytes forever */
+    return rc ? dsdn_fail(error, rc, "the write callback failed") : DSDN_OK;
 }
 
-/* A line that changes; where nobody sees that, only that nothing comes, once. */
 static void show(struct getting *g, bool end)
 {
-    uint64_t written, total, silent = (clock_ticks() - g->heard_ms) / 1000;
+    const struct dsdn *a = g->agent;
     char text[sizeof g->shown] = "";
-    if (g->agent->options->quiet) return;
-    dsdn_download_written(g->download, &written, &total);
-    if (!isatty(STDERR_FILENO)) {
-        if (silent >= SILENT_S && !g->told && !end) fprintf(stderr, "no node has sent anything for %u s\n", SILENT_S);
-        g->told |= silent >= SILENT_S;
-        return;
-    }
-    if (!g->manifest_only && (total || end))
-        snprintf(text, sizeof text, "%llu of %llu bytes", (unsigned long long)written, (unsigned long long)total);
-    size_t len = strlen(text);
-    if (silent >= SILENT_S && !end)
-        snprintf(text + len, sizeof text - len, "%sno node has sent anything for %llu s", len ? "; " : "",
-                 (unsigned long long)silent);
-    if (strcmp(text, g->shown) != 0 || (end && *text)) fprintf(stderr, "\r\033[K%s%s", text, end && *text ? "\n" : "");
+    struct dsdn_progress p = {.text = text, .last = end};
+    unsigned long long silent_s = (clock_ticks() - g->heard_ms) / 1000;
+    bool silent = silent_s >= SILENT_S && !end;
+    dsdn_download_written(g->download, &p.done, &p.total);
+    if (silent)
+        (void)snprintf(text, sizeof text, TR(a, "no node has sent anything for %llu s"), silent_s);
+    else if (g->options && (p.total || end))
+        (void)snprintf(text, sizeof text, TR(a, "%llu of %s"), (unsigned long long)p.done, TR_COUNTED(a, p.total, "byte", "bytes"));
+    p.milestone = silent && !g->told;
+    g->told |= silent;
+    if (*text && (end || strcmp(text, g->shown) != 0)) agent_progress(a, &p);
     memcpy(g->shown, text, sizeof text);
 }
 
 static int run(struct getting *g, struct dsdn_error *error)
 {
     enum dsdn_download_next next = DSDN_DOWNLOAD_WORK;
-    uint64_t timeout_s = g->agent->options->patience;
-    int rc = DSDN_OK;
-    if (g->manifest_only && timeout_s > MANIFEST_S) timeout_s = MANIFEST_S;
+    uint64_t timeout_s = g->agent->timeout_ms / 1000;
+    int rc = agent_open_transfers(g->agent, error);
+    if (!g->options && timeout_s > MANIFEST_S) timeout_s = MANIFEST_S;
     g->heard_ms = clock_ticks();
     g->told = false;
     g->agent->out = on_out;
@@ -184,108 +172,79 @@ static int run(struct getting *g, struct dsdn_error *error)
         if (!rc && clock_ticks() - g->heard_ms > timeout_s * 1000)
             rc = dsdn_fail(error, DSDN_E_IO, "no node has sent anything for %llu s", (unsigned long long)timeout_s);
     }
-    if (rc && *g->shown) fputc('\n', stderr); /* the error gets a line of its own */
-    *g->shown = 0;
     return rc;
 }
 
-/* A path that ends in a slash is a folder: the file gets the name that its owner gave it, once that is known. */
-static int open_download(struct getting *g, const char *path, struct dsdn_error *error)
+static int open_download(struct getting *g, struct dsdn_error *error)
 {
-    const struct options *o = g->agent->options;
-    static const struct dsdn_download_world world = {
-        .object = see_object, .chunk = see_chunk, .fetch = fetch, .write = to_output};
-    struct dsdn_download_world ours = world;
-    ours.self = g;
-    struct dsdn_download_options download = {.io = &dsdn_io_system,
-                                             .path = path && strcmp(path, "-") == 0 ? NULL : path,
-                                             .replace = o->force,
-                                             .reader = &g->agent->key,
-                                             .offset = g->manifest_only ? 0 : o->offset,
-                                             .len = g->manifest_only ? 0 : o->len};
+    const struct dsdn_get_options *o = g->options;
+    const struct dsdn_download_world world = {.self = g, .object = see_object, .chunk = see_chunk, .fetch = fetch, .write = to_output};
+    struct dsdn_download_options download = {.io = &dsdn_io_system, .reader = &g->agent->key};
+    if (o) {
+        download.path = o->path;
+        download.replace = o->replace;
+        download.offset = o->offset;
+        download.len = o->len ? o->len : UINT64_MAX;
+    }
     memcpy(download.object, g->object, 32);
-    return dsdn_download_open(&download, &ours, &g->download, error);
+    return dsdn_download_open(&download, &world, &g->download, error);
 }
 
-static void end(struct getting *g)
-{
-    struct dsdn_client *client = g->agent->client; /* transfers end before the memory that they write */
-    g->agent->client = NULL;
-    dsdn_client_free(client);
-    dsdn_download_free(g->download);
-    agent_close(g->agent);
-}
-
-/* Sets *path to a file, to a folder with a trailing slash, or to "-".  Only -o can select standard output, a device or a pipe. */
-static int choose_output(const struct options *o, const char *argument, const uint8_t object[32], char buffer[PATH_MAX],
-                         const char **path, struct dsdn_error *error)
-{
-    uint8_t typed[32];
-    struct stat st;
-    if (!o->output) {
-        bool by_object = strlen(argument) == 64 && dsdn_hex_decode(argument, 32, typed) && dsdn_equal32(typed, object);
-        if (by_object && o->owner) /* another user does not choose file names on this disk */
-            return dsdn_fail(error, DSDN_E_USAGE, "-o says where the file goes; - is standard output");
-        *path = by_object ? "./" : strcmp(argument, "-") == 0 ? "./-" : argument;
-        return DSDN_OK;
-    }
-    *path = o->output;
-    if (!*o->output) return dsdn_fail(error, DSDN_E_USAGE, "-o is empty; - is standard output");
-    if (dsdn_output_is_stdout(o->output)) *path = "-";
-    if (strcmp(*path, "-") == 0 || stat(o->output, &st) != 0 || S_ISREG(st.st_mode)) return DSDN_OK;
-    if (S_ISDIR(st.st_mode)) {
-        *path = buffer;
-        return snprintf(buffer, PATH_MAX, "%s/", o->output) < PATH_MAX ? DSDN_OK
-                                                                       : dsdn_fail(error, DSDN_E_USAGE, "the path of -o is too long");
-    }
-    if (S_ISBLK(st.st_mode) && !o->force)
-        return dsdn_fail(error, DSDN_E_EXISTS, "%.280s is a disk", o->output);
-    *path = "-";
-    return freopen(o->output, "wb", stdout) ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot write to %s", o->output);
-}
-
-int command_get(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
-{
-    const struct options *o = options;
-    static struct agent agent;
-    struct getting g = {.agent = &agent};
-    int rc = agent_open(&agent, o, AGENT_READS, error);
-    if (!rc) rc = agent_owner(&agent, g.owner, error);
-    if (!rc) rc = agent_object(&agent, arguments->items[0], g.object, error);
-    char buffer[PATH_MAX];
-    const char *path = "-";
-    if (!rc) rc = choose_output(o, arguments->items[0], g.object, buffer, &path, error);
-    if (!rc) rc = open_download(&g, path, error);
-    if (!rc) rc = run(&g, error);
-    if (rc == DSDN_E_EXISTS) {
-        const struct dsdn_error why = *error;
-        dsdn_fail(error, rc, "%s; --force replaces it, -o names another", why.message);
-    }
-    if (!rc && path[strlen(path) - 1] == '/' && !o->quiet) {
-        char name[DSDN_FILE_NAME_MAX + 1];
-        snprintf(name, sizeof name, "%s", dsdn_download_file(g.download)->name);
-        fprintf(stderr, "%.*s\n", (int)dsdn_shown(name, strlen(name)), name);
-    }
-    end(&g);
-    return rc;
-}
-
-int get_manifest(struct agent *a, const uint8_t owner[32], const uint8_t object[32], struct manifest *manifest,
+int client_get_manifest(struct dsdn *a, const uint8_t owner[32], const uint8_t object[32], struct manifest *manifest,
                  struct dsdn_error *error)
 {
-    struct getting g = {.agent = a, .manifest_only = true};
+    struct getting g = {.agent = a};
     void (*out)(void *self, const struct dsdn_client_out *out) = a->out;
     void *self = a->self;
     memcpy(g.owner, owner, 32);
     memcpy(g.object, object, 32);
-    int rc = open_download(&g, "-", error);
+    int rc = open_download(&g, error);
     if (!rc) rc = run(&g, error);
     if (!rc) *manifest = (struct manifest){*dsdn_download_file(g.download), dsdn_download_reader_cnt(g.download)};
-    if (g.fetching) dsdn_client_stop(a->client, g.transfer);
+    if (g.fetching) dsdn_client_stop(a->transfers.client, g.transfer);
     bool unusable = g.download && dsdn_download_unusable(g.download);
     dsdn_download_free(g.download);
     a->out = out;
     a->self = self;
     if (unusable) *manifest = (struct manifest){.reader_cnt = 0};
     return unusable ? DSDN_OK : rc;
+}
+
+static void describe(const struct getting *g, struct dsdn_file_info *info)
+{
+    const struct dsdn_file *file = dsdn_download_file(g->download);
+    struct dsdn_file_info ours = {.size = file->size, .is_public = file->enc == DSDN_FILE_PLAIN};
+    memcpy(ours.object, g->object, 32);
+    memcpy(ours.sha256, file->hash, 32);
+    memcpy(ours.name, file->name, strlen(file->name));
+    memcpy(ours.type, file->type, strlen(file->type));
+    client_copy_out(info, &ours, sizeof ours);
+}
+
+static int download(struct getting *g, const char *file, const uint8_t *owner, struct dsdn_file_info *info, struct dsdn_error *error)
+{
+    int rc = client_check_out(info, error);
+    if (rc || (rc = agent_begin(g->agent, AGENT_READS, error))) return rc;
+    memcpy(g->owner, agent_owner(g->agent, owner), 32);
+    rc = client_names_resolve(g->agent, owner, file, g->object, error);
+    if (!rc) rc = open_download(g, error);
+    if (!rc) rc = run(g, error);
+    if (!rc) describe(g, info);
+    agent_close_transfers(g->agent);
+    dsdn_download_free(g->download);
+    return agent_end(g->agent, rc);
+}
+
+int dsdn_get_file(struct dsdn *client, const struct dsdn_get_options *options, struct dsdn_file_info *info, struct dsdn_error *error)
+{
+    struct dsdn_get_options o;
+    int rc = client_copy_in(&o, sizeof o, options, error);
+    if (rc) return rc;
+    if (!o.path == !o.write) return dsdn_fail(error, DSDN_E_USAGE, "a download needs either a path or a write callback");
+    return download(&(struct getting){.agent = client, .options = &o}, o.file, o.owner, info, error);
+}
+
+int dsdn_stat_file(struct dsdn *client, const char *file, const uint8_t *owner, struct dsdn_file_info *info, struct dsdn_error *error)
+{
+    return download(&(struct getting){.agent = client}, file, owner, info, error);
 }

@@ -10,8 +10,8 @@ struct manifest {
     uint32_t reader_cnt;   /* keys that can open it, the owner's included; 0: it is public */
 };
 
-/* get_manifest downloads chunk 0 of an object.  No other transfer of the agent may be running. */
-int get_manifest(struct agent *a, const uint8_t owner[32], const uint8_t object[32], struct manifest *manifest,
+/* client_get_manifest downloads chunk 0 of an object.  No other transfer of the agent may be running. */
+int client_get_manifest(struct dsdn *a, const uint8_t owner[32], const uint8_t object[32], struct manifest *manifest,
                  struct dsdn_error *error);
 
 #endif

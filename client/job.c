@@ -1,7 +1,6 @@
 #include "client/job.h"
 
-#include "apps/dsdn/language.h"
-#include "client/rent.h"
+#include "client/upload.h"
 
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
@@ -10,12 +9,12 @@
 
 #include <errno.h>
 #include <libgen.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #define STEPS 10000000000ull /* without --steps */
 enum {
+    NODES_MAX = 3,
     SECONDS = 60,        /* without --seconds */
     PROGRAM_MB = 256,    /* without --memory */
     WASM_MB = 256,       /* all that its machine can have */
@@ -24,24 +23,22 @@ enum {
 
 /* ---- what it asks for ---- */
 
-bool job_is_runnable(struct dsdn_view head)
+bool client_job_is_runnable(struct dsdn_view head)
 {
     return (head.len >= 4 && memcmp(head.bytes, "\0asm", 4) == 0) || dsdn_is_program(head);
 }
 
-static void tell_unused(const char *option, bool given, const char *whom)
+static void tell_unused(const struct job *j, const char *option, bool given, const char *whom)
 {
-    if (!given) return;
-    fprintf(stderr, spoken("%s has no effect: it is for %s"), option, whom);
-    fputc('\n', stderr);
+    if (given) client_notice(j->client, DSDN_NOTICE_WARNING, TR(j, "%s has no effect: it is for %s"), option, whom);
 }
 
 static int load_module(struct job *j, struct dsdn_error *error)
 {
-    const struct options *o = j->options;
-    tell_unused("--seconds", o->seconds, spoken("Linux programs"));
-    tell_unused("--memory", o->memory_mb, spoken("Linux programs"));
-    tell_unused("--processes", o->processes, spoken("Linux programs"));
+    const struct dsdn_run_options *o = &j->options;
+    tell_unused(j, "--seconds", o->seconds, TR(j, "Linux programs"));
+    tell_unused(j, "--memory", o->memory_mb, TR(j, "Linux programs"));
+    tell_unused(j, "--processes", o->processes, TR(j, "Linux programs"));
     j->asks = (struct dsdn_row_workload){.kind = DSDN_WORK_WASM,
                                          .replicas = (uint8_t)(o->nodes ? o->nodes : 1),
                                          .steps_max = o->steps ? o->steps : STEPS,
@@ -49,40 +46,40 @@ static int load_module(struct job *j, struct dsdn_error *error)
                                          .memory_mb = WASM_MB};
     j->workload.steps_max = j->asks.steps_max;
     int rc = dsdn_workload_load(&j->workload, &j->ids, error);
-    if (!rc && dsdn_wasm_stack_above_data(j->workload.program))
-        fprintf(stderr, "%s\n%s -Wl,--stack-first,-z,stack-size=1048576\n",
-                spoken("warning: the stack of this module is above its static data; an overflow would go unnoticed"),
-                spoken("To make it trap, link with"));
+    if (rc || !dsdn_wasm_stack_above_data(j->workload.program)) return rc;
+    client_notice(j->client, DSDN_NOTICE_WARNING, "%s",
+                  TR(j, "warning: the stack of this module is above its static data; an overflow would go unnoticed"));
+    client_notice(j->client, DSDN_NOTICE_WARNING, "%s -Wl,--stack-first,-z,stack-size=1048576", TR(j, "To make it trap, link with"));
     return rc;
 }
 
 static int load_program(struct job *j, struct dsdn_error *error)
 {
-    const struct options *o = j->options;
-    if (o->store || o->store_after)
+    const struct dsdn_run_options *o = &j->options;
+    if (o->store || o->store_wanted)
         return dsdn_fail(error, DSDN_E_USAGE,
                          "--store and --store-after are for WebAssembly; this is a Linux program");
-    tell_unused("--steps", o->steps, "WebAssembly");
+    tell_unused(j, "--steps", o->steps, "WebAssembly");
     /* Two nodes: nobody can judge one alone. */
     j->asks = (struct dsdn_row_workload){.kind = DSDN_WORK_VM,
                                          .replicas = (uint8_t)(o->nodes ? o->nodes : 2),
-                                         .steps_max = (o->seconds ? o->seconds : SECONDS) * 1000000000,
+                                         .steps_max = (o->seconds ? o->seconds : SECONDS) * 1000000000ull,
                                          .cpu = (uint16_t)(o->processes ? o->processes : 1),
-                                         .memory_mb = (uint32_t)(o->memory_mb ? o->memory_mb : PROGRAM_MB)};
+                                         .memory_mb = o->memory_mb ? o->memory_mb : PROGRAM_MB};
     int rc = dsdn_program_load(j->workload.module, j->workload.input, &j->ids, error);
-    return rc ? rc : dsdn_program_check_processor(j->workload.module, o->here, error);
+    return rc ? rc : dsdn_program_check_processor(j->workload.module, j->local, error);
 }
 
 /* An upload reads its file more than once, which a pipe does not allow.  The copy is named after its content, so the same input is
  * stored once. */
 static int copy_pipe(struct job *j, int part, struct dsdn_error *error)
 {
-    char folder[PATH_MAX], hex[17];
+    char folder[AGENT_PATH_LEN], hex[17];
     uint8_t hash[32];
     dsdn_sha256(j->bytes[part], j->lens[part], hash);
     dsdn_hex_encode(hash, 8, hex);
-    if (!options_home(j->options, "pipe-XXXXXX", folder, sizeof folder))
-        return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
+    int rc = client_path(j->client->home, "pipe-XXXXXX", folder, error);
+    if (rc) return rc;
     if (!mkdtemp(folder)) return dsdn_fail_errno(error, errno, "creating %.300s", folder);
     if (asprintf(&j->copies[part], "%s/pipe-%s", folder, hex) < 0) {
         j->copies[part] = NULL;
@@ -93,19 +90,27 @@ static int copy_pipe(struct job *j, int part, struct dsdn_error *error)
     return dsdn_io_write_file(&dsdn_io_system, j->copies[part], j->bytes[part], j->lens[part], error);
 }
 
-int job_load(struct job *j, const struct options *o, const char *path, struct dsdn_error *error)
+int client_job_load(struct job *j, const struct dsdn_options *client, const struct dsdn_run_options *options, bool local, struct dsdn_error *error)
 {
     static const size_t most[JOB_PARTS] = {DSDN_PROGRAM_IMAGE_MAX, DSDN_WASM_INPUT_MAX, DSDN_WASM_STORE_MAX};
-    *j = (struct job){.options = o, .paths = {path, o->work_input, o->store}};
+    *j = (struct job){.client = client, .words = client->translate, .local = local};
+    int rc = client_copy_in(&j->options, sizeof j->options, options, error);
+    const char *path = j->options.program;
+    if (rc) return rc;
+    if (!path) return dsdn_fail(error, DSDN_E_USAGE, "a workload needs a program");
+    if (j->options.nodes > NODES_MAX || j->options.processes > UINT16_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "a workload has at most %d nodes and %d processes", NODES_MAX, UINT16_MAX);
+    j->paths[0] = path;
+    j->paths[1] = j->options.input;
+    j->paths[2] = j->options.store;
     struct dsdn_view *const parts[JOB_PARTS] = {&j->workload.module, &j->workload.input, &j->workload.store};
-    int rc = DSDN_OK;
     for (int i = 0; i < JOB_PARTS && !rc; i++) {
         if (!j->paths[i]) continue;
         rc = dsdn_io_read_file(&dsdn_io_system, j->paths[i], most[i], &j->bytes[i], &j->lens[i], error);
         *parts[i] = (struct dsdn_view){j->bytes[i], j->lens[i]};
     }
     if (rc) return rc;
-    if (!job_is_runnable(j->workload.module))
+    if (!client_job_is_runnable(j->workload.module))
         return dsdn_fail(
             error, DSDN_E_FORMAT,
             "%.100s is no PROGRAM: a module of WebAssembly, a static binary for Linux, or a tar "
@@ -114,12 +119,21 @@ int job_load(struct job *j, const struct options *o, const char *path, struct ds
             path);
     rc = dsdn_is_program(j->workload.module) ? load_program(j, error) : load_module(j, error);
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
-    for (int i = 0; i < JOB_PARTS && !rc && !o->here && o->coordinator; i++)
+    for (int i = 0; i < JOB_PARTS && !rc && !local; i++)
         if (j->lens[i] && dsdn_io_special(j->paths[i])) rc = copy_pipe(j, i, error);
     return rc;
 }
 
-void job_close(struct job *j)
+struct dsdn_put_options client_job_upload_options(const struct job *j, int part)
+{
+    return (struct dsdn_put_options){.struct_size = sizeof(struct dsdn_put_options),
+                                     .path = j->paths[part],
+                                     .is_public = true,
+                                     .copies = j->options.copies,
+                                     .days = j->options.days};
+}
+
+void client_job_close(struct job *j)
 {
     dsdn_workload_end(&j->workload);
     for (int i = 0; i < JOB_PARTS; i++) {
@@ -130,7 +144,7 @@ void job_close(struct job *j)
     }
 }
 
-int job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error)
+int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error)
 {
     struct dsdn_wasm_image now = {.status = DSDN_WASM_RUNNING};
     uint64_t begun = clock_ticks();
@@ -152,7 +166,7 @@ struct takers {
     uint8_t operators;       /* of the third, without us, as many as it needs at most */
 };
 
-static struct takers find_takers(const struct agent *a, const struct dsdn_row_workload *asks)
+static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_workload *asks)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     const struct dsdn_table *table = &s->tables[dsdn_TABLE_worker];
@@ -176,7 +190,7 @@ static struct takers find_takers(const struct agent *a, const struct dsdn_row_wo
     return t;
 }
 
-int job_taken(const struct job *j, const struct agent *a, struct dsdn_error *error)
+int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_error *error)
 {
     const struct dsdn_row_workload *asks = &j->asks;
     struct takers t = find_takers(a, asks);
@@ -226,28 +240,31 @@ static uint64_t most_of_one(const struct dsdn_state *s, const struct dsdn_row_wo
     return most + (uint64_t)DSDN_SETTING(s, network_price) / (1024 / (DSDN_PROGRAM_OUTPUT_MAX >> 20)) + 1;
 }
 
-int job_bill(const struct job *j, const struct agent *a, struct job_bill *bill, struct dsdn_error *error)
+int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *bill, struct dsdn_error *error)
 {
-    static const uint8_t none[32];
     const struct dsdn_state *s = follower_state(&a->follower);
+    struct dsdn_put_options put = {.path = NULL};
     struct quote all = {0};
     uint64_t files = 0;
     for (int i = 0; i < JOB_PARTS; i++) {
         struct quote q = {0};
-        struct dsdn_view bytes = {j->bytes[i], j->lens[i]};
-        int rc = bytes.len ? quote_for_all(a, j->paths[i], bytes, &q, error) : DSDN_OK;
+        if (!j->lens[i]) continue;
+        put = client_job_upload_options(j, i);
+        int rc = client_quote_prepare(&put, error);
+        if (!rc) rc = client_upload_quote(a, &put, (struct dsdn_view){j->bytes[i], j->lens[i]}, &q, error);
         if (rc) return rc;
         all.paid += q.paid;
         all.chunks += q.chunks;
         files += q.chunks != 0;
     }
-    if (files) quote_money(a, none, &all);
+    if (files) client_quote_money(a, &put, NULL, &all);
     /* That has the row of one object; there are those of the others, and the workload's. */
     uint64_t rows = files ? files : 1, row_fee = dsdn_rows_priced(s) ? (uint64_t)DSDN_SETTING(s, row_fee) : 0;
     uint64_t least = dsdn_work_worth(s, &j->asks), most = most_of_one(s, &j->asks) * j->asks.replicas;
     *bill = (struct job_bill){.least = least,
                               .most = most > least ? most : least,
                               .files = all.pay + all.fee + rows * row_fee,
-                              .spendable = dsdn_chain_spendable(s, a->key.public_key, rent_now(a))};
+                              .days = all.days,
+                              .spendable = dsdn_chain_spendable(s, a->key.public_key, agent_now(a))};
     return DSDN_OK;
 }

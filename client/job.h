@@ -14,9 +14,12 @@ enum {
 };
 
 struct job {
-    const struct options *options;
+    struct dsdn_run_options options;
+    const struct dsdn_options *client; /* for its home and its notices */
+    report_words *words;
+    bool local; /* it runs on this machine only */
     const char *paths[JOB_PARTS]; /* NULL: there is none */
-    char *copies[JOB_PARTS];      /* of pipes: files that can be uploaded, removed by job_close */
+    char *copies[JOB_PARTS];      /* of pipes: files that can be uploaded, removed by client_job_close */
     uint8_t *bytes[JOB_PARTS];
     size_t lens[JOB_PARTS];
     struct dsdn_workload workload; /* of a Linux program the image is its module */
@@ -26,27 +29,31 @@ struct job {
     bool used_up; /* it was tried, and did not end within its steps */
 };
 
-/* job_load reads the files, and says which options mean nothing to such a program.  FORMAT, MALFORMED,
+/* client_job_load reads the files, and says which options mean nothing to such a program.  FORMAT, MALFORMED,
  * TOO_LARGE: no node could run this.  Close the job after a failure too. */
-int job_load(struct job *j, const struct options *o, const char *path, struct dsdn_error *error);
-void job_close(struct job *j);
+int client_job_load(struct job *j, const struct dsdn_options *client, const struct dsdn_run_options *options, bool local, struct dsdn_error *error);
+void client_job_close(struct job *j);
 
-/* job_is_runnable: these first bytes of a file are those of a PROGRAM. */
-bool job_is_runnable(struct dsdn_view head);
+/* client_job_upload_options are those of one part. */
+struct dsdn_put_options client_job_upload_options(const struct job *j, int part);
 
-/* job_try runs a module quietly, for `steps` and `ms` at most.  If it ends it asks for as many steps as it
+/* client_job_is_runnable: these first bytes of a file are those of a PROGRAM. */
+bool client_job_is_runnable(struct dsdn_view head);
+
+/* client_job_try runs a module quietly, for `steps` and `ms` at most.  If it ends it asks for as many steps as it
  * took: it takes as many on every machine, and by them the log chooses a node and says how long that has. */
-int job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error);
+int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error);
 
-/* job_taken: enough nodes would take it.  Otherwise INCOMPLETE, with what lacks and what to do. */
-int job_taken(const struct job *j, const struct agent *a, struct dsdn_error *error);
+/* client_job_taken: enough nodes would take it.  Otherwise INCOMPLETE, with what lacks and what to do. */
+int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_error *error);
 
 /* Base units. */
 struct job_bill {
     uint64_t least, most; /* the smallest fee for which nodes take it; the most that all of them can ask */
     uint64_t files;       /* rent for those that are not stored yet, and the fee for all rows */
+    uint64_t days;        /* of that rent */
     uint64_t spendable;   /* what we have */
 };
-int job_bill(const struct job *j, const struct agent *a, struct job_bill *bill, struct dsdn_error *error);
+int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *bill, struct dsdn_error *error);
 
 #endif

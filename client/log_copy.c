@@ -8,7 +8,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
-#include <poll.h>
 #include <stdio.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
@@ -45,22 +44,22 @@ static void unlock(const struct log_copy *c, int byte)
     (void)set_lock(c, byte, F_UNLCK, false);
 }
 
-bool log_copy_enter(const struct log_copy *c, bool wait)
+bool client_log_copy_enter(const struct log_copy *c, bool wait)
 {
     bool entered = set_lock(c, byte_of(c->number, QUEUE), F_WRLCK, wait) && set_lock(c, byte_of(c->number, CHANGING), F_WRLCK, wait);
     unlock(c, byte_of(c->number, QUEUE));
     return entered;
 }
 
-void log_copy_leave(const struct log_copy *c)
+void client_log_copy_leave(const struct log_copy *c)
 {
     unlock(c, byte_of(c->number, CHANGING));
 }
 
-static bool share_lock(const struct log_copy *c, int byte, const volatile sig_atomic_t *stopped)
+static bool share_lock(const struct log_copy *c, int byte, bool (*cancelled)(void *self), void *self)
 {
-    for (uint64_t begun = clock_ticks(); !set_lock(c, byte, F_RDLCK, false); poll(NULL, 0, POLL_MS))
-        if (*stopped || clock_ticks() - begun > BUSY_MS) return false;
+    for (uint64_t begun = clock_ticks(); !set_lock(c, byte, F_RDLCK, false); clock_sleep(POLL_MS))
+        if (cancelled(self) || clock_ticks() - begun > BUSY_MS) return false;
     return true;
 }
 
@@ -72,7 +71,7 @@ static void dir_of(const struct log_copy *c, int number, char out[LOG_COPY_PATH]
         (void)snprintf(out, LOG_COPY_PATH, "%s/follow", c->home);
 }
 
-int log_copy_claim(struct log_copy *c, const char *home, int number, struct dsdn_error *error)
+int client_log_copy_claim(struct log_copy *c, const char *home, int number, struct dsdn_error *error)
 {
     char path[LOG_COPY_PATH];
     *c = (struct log_copy){.locks = -1, .number = number};
@@ -85,11 +84,11 @@ int log_copy_claim(struct log_copy *c, const char *home, int number, struct dsdn
     if (!set_lock(c, byte_of(number, OWNER), F_WRLCK, false))
         return errno == EAGAIN || errno == EACCES ? dsdn_fail(error, DSDN_E_LOCKED, "another command uses %s", c->dir)
                                                   : dsdn_fail_errno(error, errno, "locking %s", path);
-    (void)log_copy_enter(c, true);
+    (void)client_log_copy_enter(c, true);
     return DSDN_OK;
 }
 
-void log_copy_release(struct log_copy *c)
+void client_log_copy_release(struct log_copy *c)
 {
     if (c->locks >= 0) close(c->locks);
     c->locks = -1;
@@ -174,7 +173,7 @@ static bool is_open(const char *dir)
     return locked;
 }
 
-static void duplicate(const struct log_copy *c, int source, const volatile sig_atomic_t *stopped)
+static void duplicate(const struct log_copy *c, int source, bool (*cancelled)(void *self), void *self)
 {
     char from[LOG_COPY_PATH], fresh[LOG_COPY_PATH + 8], old[LOG_COPY_PATH + 8];
     dir_of(c, source, from);
@@ -182,7 +181,7 @@ static void duplicate(const struct log_copy *c, int source, const volatile sig_a
     (void)snprintf(old, sizeof old, "%s.old", c->dir);
     remove_tree(fresh);
     remove_tree(old);
-    bool copied = share_lock(c, byte_of(source, QUEUE), stopped) && share_lock(c, byte_of(source, CHANGING), stopped) &&
+    bool copied = share_lock(c, byte_of(source, QUEUE), cancelled, self) && share_lock(c, byte_of(source, CHANGING), cancelled, self) &&
                   copy_tree((struct level){AT_FDCWD, AT_FDCWD, AT_FDCWD}, from, c->dir, fresh, 0);
     unlock(c, byte_of(source, CHANGING));
     unlock(c, byte_of(source, QUEUE));
@@ -205,25 +204,25 @@ static uint64_t highest_other(const struct log_copy *c, const uint8_t genesis[32
     return highest;
 }
 
-void log_copy_refresh(struct log_copy *c, const uint8_t genesis[32], const volatile sig_atomic_t *stopped)
+void client_log_copy_refresh(struct log_copy *c, const uint8_t genesis[32], bool (*cancelled)(void *self), void *self)
 {
     int source = 0;
     uint64_t seen = 0, checked_ms = clock_ticks();
-    log_copy_leave(c); /* the command that is waited for may want to duplicate this copy */
-    while (!set_lock(c, CATCHING_UP, F_WRLCK, false) && !*stopped) {
-        poll(NULL, 0, POLL_MS);
+    client_log_copy_leave(c); /* the command that is waited for may want to duplicate this copy */
+    while (!set_lock(c, CATCHING_UP, F_WRLCK, false) && !cancelled(self)) {
+        clock_sleep(POLL_MS);
         if (clock_ticks() - checked_ms < STALLED_MS) continue;
         uint64_t top = highest_other(c, genesis, &source);
         if (top == seen) break;
         seen = top;
         checked_ms = clock_ticks();
     }
-    (void)log_copy_enter(c, true);
+    (void)client_log_copy_enter(c, true);
     uint64_t other = highest_other(c, genesis, &source), own = other ? height_cache_top(c->dir, genesis) : 0;
-    if (other > (own ? own + WORTH_HEIGHTS : 0) && !is_open(c->dir)) duplicate(c, source, stopped);
+    if (other > (own ? own + WORTH_HEIGHTS : 0) && !is_open(c->dir)) duplicate(c, source, cancelled, self);
 }
 
-void log_copy_caught_up(const struct log_copy *c)
+void client_log_copy_caught_up(const struct log_copy *c)
 {
     unlock(c, CATCHING_UP);
 }

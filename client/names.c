@@ -2,7 +2,6 @@
 
 #include "client/files.h"
 #include "client/get.h"
-#include "apps/dsdn/language.h"
 #include "client/probe.h"
 
 #include "log/typed.h"
@@ -38,17 +37,17 @@ static bool load_entry(void *self, const struct file_entry *e)
     return !l->rc;
 }
 
-int names_open(struct names *n, struct agent *a, const uint8_t owner[32], struct dsdn_error *error)
+int client_names_open(struct names *n, struct dsdn *a, const uint8_t owner[32], struct dsdn_error *error)
 {
     struct loading loading = {.names = n, .error = error};
     *n = (struct names){.agent = a};
     memcpy(n->owner, owner, 32);
     int rc = dsdn_versions_load(follower_state(&a->follower), owner, &n->versions, error);
-    if (!rc && uses_cache(n)) rc = files_each(a->options, load_entry, &loading, error);
+    if (!rc && uses_cache(n)) rc = client_files_each(a->options.home, load_entry, &loading, error);
     return rc ? rc : loading.rc;
 }
 
-void names_close(struct names *n)
+void client_names_close(struct names *n)
 {
     dsdn_versions_free(&n->versions);
 }
@@ -58,11 +57,11 @@ void names_close(struct names *n)
 static int read_name(struct names *n, struct dsdn_version *v, struct dsdn_error *error)
 {
     struct manifest m;
-    int rc = get_manifest(n->agent, n->owner, v->object, &m, error);
+    int rc = client_get_manifest(n->agent, n->owner, v->object, &m, error);
     if (rc) return rc;
     struct file_entry e = {.size = m.file.size, .stored = true, .name = m.file.name[0] ? m.file.name : FILES_NOT_A_FILE};
     memcpy(e.object, v->object, 32);
-    if (uses_cache(n)) (void)files_add(n->agent->options, &e, NULL); /* if this fails, the manifest is read again next time */
+    if (uses_cache(n)) (void)client_files_add(n->agent->options.home, &e, NULL); /* if this fails, the manifest is read again next time */
     return dsdn_version_set_name(v, e.name, e.size, error);
 }
 
@@ -81,7 +80,7 @@ static int read_candidate(struct names *n, const char *name, struct dsdn_version
                      name, hex, why.message);
 }
 
-int names_read_all(struct names *n, struct dsdn_error *error)
+int client_names_read_all(struct names *n, struct dsdn_error *error)
 {
     uint32_t unread = 0;
     for (struct dsdn_version *v = n->versions.items; v && v < n->versions.items + n->versions.cnt; v++) {
@@ -91,7 +90,7 @@ int names_read_all(struct names *n, struct dsdn_error *error)
         if (!rc) continue;
         if (rc == DSDN_E_INTERRUPTED) return dsdn_fail(error, rc, "%s", why.message);
         dsdn_hex_encode(v->object, 32, hex);
-        fprintf(stderr, "%s: %.*s\n", hex, (int)dsdn_shown(why.message, strlen(why.message)), why.message);
+        agent_warn(n->agent, "%s: %s", hex, why.message);
         unread++;
     }
     return unread ? dsdn_fail(error, DSDN_E_INCOMPLETE, "the names of the objects above (%u) cannot be read now", unread) : DSDN_OK;
@@ -99,7 +98,7 @@ int names_read_all(struct names *n, struct dsdn_error *error)
 
 /* ---- versions ---- */
 
-bool names_is_object(const struct names *n, const char *text, uint8_t object[32])
+bool client_names_is_object(const struct names *n, const char *text, uint8_t object[32])
 {
     if (strlen(text) != 64 || !dsdn_hex_decode(text, 32, object)) return false;
     for (size_t i = 0; i < n->versions.cnt; i++)
@@ -107,7 +106,7 @@ bool names_is_object(const struct names *n, const char *text, uint8_t object[32]
     return dsdn_query_object(follower_state(&n->agent->follower), n->owner, object) != DSDN_NO_ROW;
 }
 
-int names_current(struct names *n, const char *name, struct dsdn_version **version, struct dsdn_error *error)
+int client_names_current(struct names *n, const char *name, struct dsdn_version **version, struct dsdn_error *error)
 {
     enum dsdn_current found;
     uint8_t key[32];
@@ -124,7 +123,7 @@ int names_current(struct names *n, const char *name, struct dsdn_version **versi
                      name);
 }
 
-int names_is_newest(struct names *n, const char *name, const uint8_t object[32], bool *newest, struct dsdn_error *error)
+int client_names_is_newest(struct names *n, const char *name, const uint8_t object[32], bool *newest, struct dsdn_error *error)
 {
     const struct dsdn_version *own = dsdn_versions_find(&n->versions, follower_state(&n->agent->follower), n->owner, object);
     uint8_t key[32];
@@ -138,7 +137,7 @@ int names_is_newest(struct names *n, const char *name, const uint8_t object[32],
     return DSDN_OK;
 }
 
-int names_not_found(const char *text, struct dsdn_error *error)
+int client_names_not_found(const char *text, struct dsdn_error *error)
 {
     char shown[201];
     snprintf(shown, sizeof shown, "%s", text);
@@ -159,8 +158,8 @@ static const struct dsdn_version *newer_incomplete(const struct names *n, const 
 /* During an outage the local log may be old.  It still decides, unless a coordinator knows of later changes by this owner. */
 static int check_log_is_current(const struct names *n, const char *name, struct dsdn_error *error)
 {
-    struct agent *a = n->agent;
-    if (!a->outage.reported || fallback_current(&a->follower.fallback) || probe_nonce(a, n->owner) < agent_next(a, n->owner))
+    struct dsdn *a = n->agent;
+    if (!a->outage.reported || fallback_current(&a->follower.fallback) || client_probe_nonce(a, n->owner) < agent_next(a, n->owner))
         return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "cannot determine the newest version of \"%.100s\": the coordinator has later changes by its owner, which cannot be "
@@ -171,47 +170,35 @@ static int check_log_is_current(const struct names *n, const char *name, struct 
 static int resolve(struct names *n, const char *text, uint8_t object[32], struct dsdn_error *error)
 {
     struct dsdn_version *current;
-    if (names_is_object(n, text, object)) return DSDN_OK;
+    if (client_names_is_object(n, text, object)) return DSDN_OK;
     bool is_hex = strlen(text) == 64 && dsdn_hex_decode(text, 32, object);
     if (is_hex && !uses_cache(n)) return DSDN_OK; /* another owner's manifests are not searched for a mistyped object */
     int rc = check_log_is_current(n, text, error);
-    if (!rc) rc = names_current(n, text, &current, error);
+    if (!rc) rc = client_names_current(n, text, &current, error);
     if (rc) return rc;
     const struct dsdn_version *incomplete = newer_incomplete(n, text, current);
-    if (!current && !incomplete) return is_hex ? DSDN_OK : names_not_found(text, error);
+    if (!current && !incomplete) return is_hex ? DSDN_OK : client_names_not_found(text, error);
     if (current && incomplete)
-        fprintf(stderr, "%s\n", spoken("warning: a later upload of this name has not finished; using the last complete version"));
+        agent_warn(n->agent, "%s", TR(n->agent, "warning: a later upload of this name has not finished; using the last complete version"));
     memcpy(object, (current ? current : incomplete)->object, 32);
     return DSDN_OK;
 }
 
-/* ---- a command's arguments ---- */
-
-int agent_object(struct agent *a, const char *text, uint8_t object[32], struct dsdn_error *error)
+int client_names_resolve(struct dsdn *a, const uint8_t *owner, const char *text, uint8_t object[32], struct dsdn_error *error)
 {
-    struct names n = {.agent = a};
-    uint8_t owner[32];
-    int rc = agent_owner(a, owner, error);
-    if (!rc) rc = names_open(&n, a, owner, error);
+    struct names n;
+    if (!text) return dsdn_fail(error, DSDN_E_USAGE, "no file name or object ID was given");
+    int rc = client_names_open(&n, a, agent_owner(a, owner), error);
     if (!rc) rc = resolve(&n, text, object, error);
-    names_close(&n);
+    client_names_close(&n);
     return rc;
 }
 
-int agent_owner(const struct agent *a, uint8_t owner[32], struct dsdn_error *error)
+int client_names_find(struct dsdn *a, const uint8_t *owner, const char *text, uint8_t object[32], uint32_t *row, struct dsdn_error *error)
 {
-    const char *text = a->options->owner;
-    memcpy(owner, a->key.public_key, 32);
-    return text ? dsdn_typed_hex("--owner, a public key,", text, strlen(text), owner, 32, error) : DSDN_OK;
-}
-
-int agent_find(struct agent *a, const char *text, uint8_t object[32], uint32_t *row, struct dsdn_error *error)
-{
-    uint8_t owner[32];
-    int rc = agent_owner(a, owner, error);
-    if (!rc) rc = agent_object(a, text, object, error);
+    int rc = client_names_resolve(a, owner, text, object, error);
     if (rc) return rc;
-    *row = dsdn_query_object(follower_state(&a->follower), owner, object);
+    *row = dsdn_query_object(follower_state(&a->follower), agent_owner(a, owner), object);
     if (*row != DSDN_NO_ROW) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
                      "the log has no such object of this owner; an interrupted upload goes on when it is given again");

@@ -1,44 +1,88 @@
-/* objects.c: `dsdn delete` and `dsdn send`. */
+/* objects.c: lists and deletes files. */
 #include "client/names.h"
 
 #include "client/files.h"
-#include "apps/dsdn/language.h"
-#include "views/reasons.h"
-
-#include "log/typed.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
 
 #include <stdlib.h>
-#include <string.h>
 
-static int delete_object(struct agent *a, const uint8_t object[32], struct dsdn_error *error)
+/* ---- listing ---- */
+
+/* `certain`: its position among the versions is known. */
+static enum dsdn_entry_state state_of(const struct dsdn_version *v, bool current, bool certain)
+{
+    if (v->state != DSDN_VERSION_COMPLETE) return v->state == DSDN_VERSION_EXPIRED ? DSDN_ENTRY_EXPIRED : DSDN_ENTRY_UNFINISHED;
+    if (v->known && !v->name) return DSDN_ENTRY_OTHER;
+    return current ? DSDN_ENTRY_CURRENT : certain ? DSDN_ENTRY_OLD : DSDN_ENTRY_UNKNOWN;
+}
+
+/* name_key NULL: any name. */
+static int report_versions(const struct dsdn_versions *versions, const uint8_t *name_key, dsdn_entry_fn *each, void *self,
+                           struct dsdn_error *error)
+{
+    bool *current = calloc(versions->cnt + 1, sizeof *current);
+    size_t first_unknown = 0;
+    if (!current) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of files");
+    int rc = dsdn_versions_mark_current(versions, current, error);
+    while (first_unknown < versions->cnt &&
+           (versions->items[first_unknown].known || versions->items[first_unknown].state != DSDN_VERSION_COMPLETE))
+        first_unknown++;
+    for (size_t i = versions->cnt; i-- && !rc;) {
+        const struct dsdn_version *v = &versions->items[i];
+        if (name_key && !dsdn_version_has_name(v, name_key)) continue;
+        bool tied = (i && v[-1].declared_ms == v->declared_ms) || (i + 1 < versions->cnt && v[1].declared_ms == v->declared_ms);
+        struct dsdn_entry entry = {
+            .name = v->name, .size = v->size, .declared_ms = v->declared_ms, .state = state_of(v, current[i], i < first_unknown && !tied)};
+        memcpy(entry.object, v->object, 32);
+        each(self, &entry);
+    }
+    free(current);
+    return rc;
+}
+
+int dsdn_list_files(struct dsdn *client, const uint8_t *owner, dsdn_entry_fn *each, void *self, struct dsdn_error *error)
+{
+    struct names n;
+    int rc = agent_begin(client, AGENT_READS, error);
+    if (rc) return rc;
+    rc = client_names_open(&n, client, agent_owner(client, owner), error);
+    if (!rc) rc = client_names_read_all(&n, error);
+    int failed = !rc || rc == DSDN_E_INCOMPLETE ? report_versions(&n.versions, NULL, each, self, error) : DSDN_OK;
+    client_names_close(&n);
+    return agent_end(client, failed ? failed : rc);
+}
+
+/* ---- deleting ---- */
+
+static int delete_object(struct dsdn *a, const struct dsdn_delete_options *o, const uint8_t object[32], struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     uint32_t row = dsdn_query_object(s, a->key.public_key, object);
     if (row != DSDN_NO_ROW && dsdn_object_at(s, row)->deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "it was deleted before");
     int rc = row == DSDN_NO_ROW ? DSDN_OK /* an upload that never reached the log */
                                 : agent_do(a, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = object}, error);
-    if (!rc) rc = files_put(a->options, object, NULL, error);
-    if (!rc) puts(spoken("deleted: its nodes purge the bytes"));
+    if (!rc) rc = client_files_put(a->options.home, object, NULL, error);
+    if (!rc && o->deleted) o->deleted(o->self, object);
     return rc;
 }
 
-static int delete_by_name(struct names *n, const char *name, struct dsdn_error *error)
+static int delete_by_name(struct names *n, const struct dsdn_delete_options *o, struct dsdn_error *error)
 {
+    const char *name = o->file;
     const struct dsdn_versions *all = &n->versions;
     uint8_t key[32];
     size_t cnt = 0, at_stake = 0; /* expired versions have nothing to lose */
-    if (!dsdn_name_key(name, key)) return names_not_found(name, error);
-    int rc = names_read_all(n, error);
+    if (!dsdn_name_key(name, key)) return client_names_not_found(name, error);
+    int rc = client_names_read_all(n, error);
     for (size_t i = 0; i < all->cnt; i++) {
         bool named = dsdn_version_has_name(&all->items[i], key);
         cnt += named;
         at_stake += named && all->items[i].state != DSDN_VERSION_EXPIRED;
     }
-    if (rc || !cnt) return rc ? rc : names_not_found(name, error);
-    if (at_stake > 1 && !n->agent->options->all) {
-        rc = list_versions(all, key, stderr, error);
+    if (rc || !cnt) return rc ? rc : client_names_not_found(name, error);
+    if (at_stake > 1 && !o->all_versions) {
+        if (o->ambiguous) rc = report_versions(all, key, o->ambiguous, o->self, error);
         return rc ? rc
                   : dsdn_fail(error, DSDN_E_USAGE,
                               "\"%.200s\" has the %zu versions above, and nothing was deleted; give one of these objects, or --all "
@@ -47,57 +91,26 @@ static int delete_by_name(struct names *n, const char *name, struct dsdn_error *
     }
     /* Oldest first: an interruption must not make an older version the current one. */
     for (size_t i = all->cnt; i-- && !rc;)
-        if (dsdn_version_has_name(&all->items[i], key)) rc = delete_object(n->agent, all->items[i].object, error);
+        if (dsdn_version_has_name(&all->items[i], key)) rc = delete_object(n->agent, o, all->items[i].object, error);
     return rc;
 }
 
-int command_delete(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+int dsdn_delete_file(struct dsdn *client, const struct dsdn_delete_options *options, struct dsdn_error *error)
 {
-    static struct agent a;
-    struct names n = {.agent = NULL};
-    const char *text = arguments->items[0];
+    struct dsdn_delete_options o;
+    struct names n;
     uint8_t object[32];
-    int rc = agent_open(&a, options, AGENT_WRITES, error);
-    if (!rc) rc = names_open(&n, &a, a.key.public_key, error);
-    if (!rc && !names_is_object(&n, text, object))
-        rc = delete_by_name(&n, text, error);
-    else if (!rc && a.options->all)
+    int rc = client_copy_in(&o, sizeof o, options, error);
+    if (rc) return rc;
+    if (!o.file) return dsdn_fail(error, DSDN_E_USAGE, "no file name or object ID was given");
+    if ((rc = agent_begin(client, AGENT_WRITES, error))) return rc;
+    rc = client_names_open(&n, client, client->key.public_key, error);
+    if (!rc && !client_names_is_object(&n, o.file, object))
+        rc = delete_by_name(&n, &o, error);
+    else if (!rc && o.all_versions)
         rc = dsdn_fail(error, DSDN_E_USAGE, "--all deletes every version of a name, and this is one object");
     else if (!rc)
-        rc = delete_object(&a, object, error);
-    names_close(&n);
-    agent_close(&a);
-    return rc;
-}
-
-static int tell_refused(const struct agent *a, uint32_t events, struct dsdn_error *error)
-{
-    struct reason why = reason_of(a->unmet);
-    return dsdn_fail(error, DSDN_E_AUTHORITY, "the log refused %u of %u events: %s: %s%s%s", a->unmet_cnt, events,
-                     why.code, why.meaning, why.advice ? "; " : "", why.advice ? why.advice : "");
-}
-
-int command_send(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
-{
-    static struct agent a;
-    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue};
-    uint8_t *text = NULL;
-    size_t len;
-    int rc = agent_open(&a, options, AGENT_WRITES, error);
-    if (!rc)
-        rc = dsdn_typed_read(&dsdn_io_system, arguments->items[0], DSDN_DRAFT_TEXT_MAX, &text, &len, error);
-    if (!rc) {
-        memcpy(draft.genesis, a.follower.genesis.hash, 32);
-        memcpy(draft.author, a.key.public_key, 32);
-        draft.nonce = agent_nonce(&a);
-        rc = dsdn_draft_read(&draft, dsdn_head(follower_state(&a.follower))->version, text, len, error);
-        if (rc) dsdn_error_at(error, arguments->items[0], DSDN_NO_OFFSET);
-    }
-    if (!rc) rc = agent_send(&a, &draft, error);
-    if (!rc && a.unmet_cnt) rc = tell_refused(&a, draft.event_cnt, error);
-    if (!rc) printf("in the log: %u events, nonce %llu\n", draft.event_cnt, (unsigned long long)draft.nonce);
-    free(text);
-    dsdn_draft_free(&draft);
-    agent_close(&a);
-    return rc;
+        rc = delete_object(client, &o, object, error);
+    client_names_close(&n);
+    return agent_end(client, rc);
 }

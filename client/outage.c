@@ -1,7 +1,6 @@
 #include "client/outage.h"
 
 #include "client/agent.h"
-#include "apps/dsdn/language.h"
 #include "statemachine/system.h"
 
 #include <stdio.h>
@@ -34,7 +33,7 @@ static uint64_t log_age(const struct follower *f)
     return block < batch ? block : batch;
 }
 
-void outage_open(struct agent *a)
+void client_outage_open(struct dsdn *a)
 {
     char path[LOG_COPY_PATH + 16];
     (void)snprintf(path, sizeof path, "%s/certificates", a->copy.dir);
@@ -48,7 +47,7 @@ void outage_open(struct agent *a)
     follower_open_layers(&a->follower);
 }
 
-void outage_close(struct agent *a)
+void client_outage_close(struct dsdn *a)
 {
     struct dsdn_follow_status log;
     if (!a->outage.certificates) return;
@@ -73,7 +72,7 @@ static bool needs_fallback(const struct follower *f)
     return follower_away(f) || age_of(dsdn_da_head(f->da).time_ms) > OLD_BLOCK_MS || batch_age(f) > OLD_BATCH_MS;
 }
 
-void outage_turn(struct agent *a)
+void client_outage_turn(struct dsdn *a)
 {
     struct follower *f = &a->follower;
     f->prefer_fallback = !follower_behind(f);
@@ -83,15 +82,15 @@ void outage_turn(struct agent *a)
     follower_open_layers(f);
 }
 
-bool outage_may_read(const struct agent *a, uint64_t stalled_ms)
+bool client_outage_may_read(const struct dsdn *a, uint64_t stalled_ms)
 {
     const struct follower *f = &a->follower;
-    uint64_t timeout_ms = a->options->patience * 1000;
+    uint64_t timeout_ms = a->timeout_ms;
     return is_unavailable(f) && dsdn_head(follower_state(f))->sequence &&
            stalled_ms >= (timeout_ms < GRACE_MS ? timeout_ms : GRACE_MS);
 }
 
-bool outage_pending(const struct agent *a)
+bool client_outage_pending(const struct dsdn *a)
 {
     const struct fallback *layers = &a->follower.fallback;
     if (layers->resuming) return true;
@@ -99,20 +98,18 @@ bool outage_pending(const struct agent *a)
     return !fallback_current(layers) && clock_ticks() - a->outage.fallback_ms < FALLBACK_MS;
 }
 
-void outage_report(struct agent *a)
+void client_outage_report(struct dsdn *a)
 {
     const struct follower *f = &a->follower;
-    char age[64];
-    if (!f->why.code && age_of(dsdn_da_head(f->da).time_ms) < STOPPED_MS) return;
-    a->outage.reported = true;
-    if (fallback_current(&f->fallback)) {
-        if (!a->options->quiet) (void)fprintf(stderr, "%s\n", spoken("the DA layer is unavailable; following its fallback layers"));
-        return;
-    }
-    spoken_duration(log_age(f), age, sizeof age);
-    (void)fprintf(stderr, /* also with --quiet: the result may be out of date */
-                  f->why.code ? spoken("warning: the DA node is unavailable; using the local log, which is %s old and lacks any later changes")
-                              : spoken("warning: the DA node has no recent block; the log is %s old and lacks any later changes"),
-                  age);
-    (void)fputc('\n', stderr);
+    char age[REPORT_DURATION_LEN];
+    bool reported = a->outage.reported;
+    a->outage.reported = f->why.code || age_of(dsdn_da_head(f->da).time_ms) >= STOPPED_MS;
+    if (reported || !a->outage.reported) return;
+    if (fallback_current(&f->fallback))
+        agent_info(a, "%s", TR(a, "the DA layer is unavailable; following its fallback layers"));
+    else /* the result may be out of date */
+        agent_warn(a,
+                   f->why.code ? TR(a, "warning: the DA node is unavailable; using the local log, which is %s old and lacks any later changes")
+                               : TR(a, "warning: the DA node has no recent block; the log is %s old and lacks any later changes"),
+                   report_duration(a->words, log_age(f), age));
 }

@@ -9,7 +9,7 @@
 #include "log/error.h"
 #include "sinks/fallback/shelf.h"
 
-struct agent;
+struct dsdn;
 
 struct outage {
     struct dsdn_shelf *certificates; /* of batches that the primary lacks, so that the next command has them too */
@@ -17,21 +17,21 @@ struct outage {
     bool reported;                   /* the command has gone on without the primary, and the user was told */
 };
 
-/* outage_open follows follower_open. */
-void outage_open(struct agent *a);
-/* outage_close precedes follower_close. */
-void outage_close(struct agent *a);
+/* client_outage_open follows follower_open. */
+void client_outage_open(struct dsdn *a);
+/* client_outage_close precedes follower_close. */
+void client_outage_close(struct dsdn *a);
 
-/* outage_turn starts to follow the fallback layers once that is needed and they are known. */
-void outage_turn(struct agent *a);
+/* client_outage_turn starts to follow the fallback layers once that is needed and they are known. */
+void client_outage_turn(struct dsdn *a);
 
-/* outage_may_read: catching up has made no progress for stalled_ms; may a command that only reads go on without the rest? */
-bool outage_may_read(const struct agent *a, uint64_t stalled_ms);
+/* client_outage_may_read: catching up has made no progress for stalled_ms; may a command that only reads go on without the rest? */
+bool client_outage_may_read(const struct dsdn *a, uint64_t stalled_ms);
 
-/* outage_pending: catching up has ended, but the fallback layers may still have newer batches. */
-bool outage_pending(const struct agent *a);
+/* client_outage_pending: catching up has ended, but the fallback layers may still have newer batches. */
+bool client_outage_pending(const struct dsdn *a);
 
-/* outage_report tells the user when the state is not, or not only, from the primary. */
-void outage_report(struct agent *a);
+/* client_outage_report tells the user when the state is not, or not only, from the primary. */
+void client_outage_report(struct dsdn *a);
 
 #endif

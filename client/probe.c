@@ -1,11 +1,10 @@
 #include "client/probe.h"
 
+#include "log/json_value.h"
 #include "log/typed.h"
 #include "sinks/transfer/check.h"
 
 #include <errno.h>
-#include <jansson.h>
-#include <poll.h>
 #include <sys/random.h>
 
 enum {
@@ -28,7 +27,7 @@ static void set_unreachable(struct probe *p, const char *why)
     p->why[dsdn_shown(p->why, strlen(p->why))] = 0;
 }
 
-static int begin(const struct agent *a, struct running *r, struct probe *p, struct dsdn_error *error)
+static int begin(const struct dsdn *a, struct running *r, struct probe *p, struct dsdn_error *error)
 {
     uint8_t random[64];
     static const uint8_t no_chunk[32];
@@ -67,7 +66,7 @@ static void end(struct running *r)
     r->probe = NULL;
 }
 
-int probe_nodes(const struct agent *a, struct probe *probes, uint32_t cnt, uint32_t timeout_ms, struct dsdn_error *error)
+int client_probe_nodes(const struct dsdn *a, struct probe *probes, uint32_t cnt, uint32_t timeout_ms, struct dsdn_error *error)
 {
     struct running slots[AT_ONCE] = {{.probe = NULL}};
     uint64_t begun = clock_ticks();
@@ -80,18 +79,18 @@ int probe_nodes(const struct agent *a, struct probe *probes, uint32_t cnt, uint3
             if (!rc && r->probe && dsdn_check_poll(&r->check, clock_ticks())) end(r);
             busy |= r->probe || next < cnt;
         }
-        if (busy) poll(NULL, 0, POLL_MS);
+        if (busy) clock_sleep(POLL_MS);
     }
     for (struct running *r = slots; r < slots + AT_ONCE; r++)
         if (r->probe) end(r);
     return rc;
 }
 
-bool agent_refuses(const struct agent *a, const uint8_t node[32])
+bool client_probe_refuses(const struct dsdn *a, const uint8_t node[32])
 {
     struct probe p = {.result = PROBE_UNKNOWN};
     memcpy(p.node, node, 32);
-    return !probe_nodes(a, &p, 1, REFUSAL_MS, NULL) && p.result == PROBE_UNREACHABLE;
+    return !client_probe_nodes(a, &p, 1, REFUSAL_MS, NULL) && p.result == PROBE_UNREACHABLE;
 }
 
 /* ---- what the coordinator knows ---- */
@@ -112,14 +111,15 @@ static uint64_t await_number(struct coordinators *c, struct dsdn_http_call *call
 {
     struct dsdn_http_answer answer = {.status = 0};
     while (!dsdn_http_done(call, &answer) && !coordinators_turn(c, CONTACT_MS, clock_ticks(), NULL)) continue;
-    json_t *root = answer.status == 200 && answer.body.len ? json_loadb((const char *)answer.body.bytes, answer.body.len, 0, NULL) : NULL;
-    json_int_t number = json_integer_value(json_object_get(root, member));
-    json_decref(root);
+    struct dsdn_json_document document = {NULL, NULL};
+    if (answer.status == 200) (void)dsdn_json_load(&document, answer.body.bytes, answer.body.len, NULL);
+    json_int_t number = json_integer_value(json_object_get(document.root, member));
+    dsdn_json_unload(&document);
     dsdn_http_end_call(c->http, call);
     return number > 0 ? (uint64_t)number : 0;
 }
 
-uint64_t probe_nonce(struct agent *a, const uint8_t author[32])
+uint64_t client_probe_nonce(struct dsdn *a, const uint8_t author[32])
 {
     struct coordinators *c = &a->coordinators;
     struct dsdn_http_call *calls[COORDINATORS_MAX];
@@ -133,7 +133,7 @@ uint64_t probe_nonce(struct agent *a, const uint8_t author[32])
     return highest;
 }
 
-void probe_last_contacts(struct agent *a, struct probe *probes, uint32_t cnt)
+void client_probe_last_contacts(struct dsdn *a, struct probe *probes, uint32_t cnt)
 {
     struct coordinators *c = &a->coordinators;
     struct dsdn_http_call *calls[DSDN_HTTP_CONNECTIONS];

@@ -10,17 +10,20 @@ struct probe {
     uint8_t node[32]; /* set by the caller */
     enum probe_result result;
     char why[200];            /* of UNREACHABLE; safe to print */
-    uint64_t last_contact_ms; /* Unix time, set by probe_last_contacts; 0: unknown */
+    uint64_t last_contact_ms; /* Unix time, set by client_probe_last_contacts; 0: unknown */
 };
 
-/* probe_nodes authenticates each node, many at once, trying every address of its host name.  A node that is silent for three
+/* client_probe_nodes authenticates each node, many at once, trying every address of its host name.  A node that is silent for three
  * seconds is unreachable.  One whose probe is still running after timeout_ms (0: no limit) stays UNKNOWN. */
-int probe_nodes(const struct agent *a, struct probe *probes, uint32_t cnt, uint32_t timeout_ms, struct dsdn_error *error);
+int client_probe_nodes(const struct dsdn *a, struct probe *probes, uint32_t cnt, uint32_t timeout_ms, struct dsdn_error *error);
 
-/* probe_last_contacts asks a coordinator when it last reached the unreachable ones, waiting one second at most. */
-void probe_last_contacts(struct agent *a, struct probe *probes, uint32_t cnt);
+/* client_probe_refuses: a probe of the node fails within a second, so it need not be waited for. */
+bool client_probe_refuses(const struct dsdn *a, const uint8_t node[32]);
 
-/* probe_nonce asks all coordinators for the highest nonce that a key has used, waiting one second at most.  0: unknown. */
-uint64_t probe_nonce(struct agent *a, const uint8_t author[32]);
+/* client_probe_last_contacts asks a coordinator when it last reached the unreachable ones, waiting one second at most. */
+void client_probe_last_contacts(struct dsdn *a, struct probe *probes, uint32_t cnt);
+
+/* client_probe_nonce asks all coordinators for the highest nonce that a key has used, waiting one second at most.  0: unknown. */
+uint64_t client_probe_nonce(struct dsdn *a, const uint8_t author[32]);
 
 #endif

@@ -2,27 +2,30 @@
 #include "client/rent.h"
 
 #include "roles/chain/queries.h"
+#include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
+#include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/format.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 
-enum { DAY_S = 86400, UPLOAD_DAYS = 30 };
+enum { DAY_S = 86400, UPLOAD_DAYS = 30, COPIES = 3, COPIES_MAX = 16 };
 
 /* Chunk 0 is made as an upload would make it, for its length alone: of zeros, with a key that opens nothing. */
-static int manifest_len(const struct options *o, const struct dsdn_file *file, const uint8_t owner[32], uint32_t *len,
+static int manifest_len(const struct dsdn_put_options *put, const struct dsdn_file *file, const uint8_t owner[32], uint32_t *len,
                         struct dsdn_error *error)
 {
     static const uint8_t nothing[32];
-    uint8_t head[DSDN_FILE_HEAD_MAX], readers[32 * (CLI_LIST_MAX + 1)];
+    uint8_t head[DSDN_FILE_HEAD_MAX], readers[32 * (DSDN_READERS_MAX + 1)];
     bool sealed = file->enc != DSDN_FILE_PLAIN;
     uint8_t *out = malloc(DSDN_FILE_MANIFEST_MAX), *inside = calloc(1, DSDN_FILE_INSIDE);
     struct dsdn_file_cipher *cipher = sealed ? dsdn_file_cipher_new(file->enc, nothing, nothing) : NULL;
-    uint32_t cnt = 1 + o->readers.cnt;
+    uint32_t cnt = 1 + put->reader_cnt;
     for (uint32_t i = 0; i < cnt; i++) memcpy(readers + 32 * (size_t)i, owner, 32);
     bool ready = out && inside && (cipher || !sealed);
     if (ready) {
@@ -36,18 +39,33 @@ static int manifest_len(const struct options *o, const struct dsdn_file *file, c
     return ready ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a manifest");
 }
 
-int quote_cut(const struct options *o, const char *path, const uint8_t owner[32], struct quote *q, struct dsdn_error *error)
+int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error)
 {
-    const char *slash = strrchr(path, '/'), *name = o->name ? o->name : slash ? slash + 1 : path;
     struct stat st;
+    if (!put->copies) put->copies = COPIES;
+    if (put->copies > COPIES_MAX) return dsdn_fail(error, DSDN_E_USAGE, "a file has at most %d copies", COPIES_MAX);
+    if (put->reader_cnt > DSDN_READERS_MAX) return dsdn_fail(error, DSDN_E_USAGE, "a file has at most %u other readers", DSDN_READERS_MAX);
+    if (put->reader_cnt && put->is_public) return dsdn_fail(error, DSDN_E_USAGE, "a public file has no list of readers");
+    if (!put->path == !put->read) return dsdn_fail(error, DSDN_E_USAGE, "an upload needs either a path or a read callback");
+    if (!put->path) return put->name ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "an upload from a read callback needs a name");
+    const char *slash = strrchr(put->path, '/');
+    if (!put->name) put->name = slash ? slash + 1 : put->path;
+    if (stat(put->path, &st) != 0) return dsdn_fail_errno(error, errno, "opening %s", put->path);
+    put->size = (uint64_t)st.st_size;
+    if (S_ISREG(st.st_mode)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "%s is %s", put->path, /* a pipe has no length, and can be read only once */
+                     S_ISDIR(st.st_mode) ? "a folder: pack it into one file first, with tar or zip"
+                                         : "no file: write what comes from it to one first");
+}
+
+int client_quote_cut(const struct dsdn_put_options *put, const uint8_t owner[32], struct quote *q, struct dsdn_error *error)
+{
+    struct dsdn_file file = {.size = put->size, .enc = put->is_public ? DSDN_FILE_PLAIN : DSDN_FILE_XCHACHA};
     uint32_t len = 0;
-    if (stat(path, &st) != 0) return dsdn_fail_errno(error, errno, "reading %s", path);
-    if (!S_ISREG(st.st_mode)) return dsdn_fail(error, DSDN_E_USAGE, "%s is no file", path);
-    struct dsdn_file file = {.size = (uint64_t)st.st_size, .enc = o->open ? DSDN_FILE_PLAIN : DSDN_FILE_XCHACHA};
-    snprintf(file.name, sizeof file.name, "%s", name);
-    snprintf(file.type, sizeof file.type, "%s", o->type ? o->type : "");
+    snprintf(file.name, sizeof file.name, "%s", put->name);
+    snprintf(file.type, sizeof file.type, "%s", put->type ? put->type : "");
     int rc = dsdn_file_cut(&file, error);
-    if (!rc) rc = manifest_len(o, &file, owner, &len, error);
+    if (!rc) rc = manifest_len(put, &file, owner, &len, error);
     if (rc) return rc;
     *q = (struct quote){.size = file.size, .stored = len, .paid = dsdn_rent_size(len, 1), .chunks = dsdn_file_chunks(&file)};
     for (uint32_t i = 1; i < q->chunks; i++) {
@@ -59,9 +77,9 @@ int quote_cut(const struct options *o, const char *path, const uint8_t owner[32]
 }
 
 /* Copies that are kept, and paid for, already: of an upload that goes on. */
-static uint64_t kept(const struct dsdn_state *s, const uint8_t owner[32], const uint8_t object[32])
+static uint64_t kept(const struct dsdn_state *s, const uint8_t owner[32], const uint8_t *object)
 {
-    uint32_t row = dsdn_zero32(object) ? DSDN_NO_ROW : dsdn_query_object(s, owner, object);
+    uint32_t row = !object || dsdn_zero32(object) ? DSDN_NO_ROW : dsdn_query_object(s, owner, object);
     uint64_t bytes = 0;
     if (row != DSDN_NO_ROW && dsdn_object_gone(s, dsdn_object_at(s, row))) return 0;
     for (uint32_t i = 0; row != DSDN_NO_ROW && i < dsdn_object_at(s, row)->chunk_count; i++) {
@@ -71,20 +89,20 @@ static uint64_t kept(const struct dsdn_state *s, const uint8_t owner[32], const 
     return bytes;
 }
 
-void quote_money(const struct agent *a, const uint8_t object[32], struct quote *q)
+void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t *object, struct quote *q)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     const uint8_t *owner = a->key.public_key;
     struct dsdn_lease_now lease;
-    uint64_t copies = a->options->copies, bytes = q->paid * copies, there = kept(s, owner, object), now_ms = rent_now(a);
+    uint64_t copies = put->copies, bytes = q->paid * copies, there = kept(s, owner, object), now_ms = agent_now(a);
     /* What runs out within rent_grace_ms takes nothing new, and an upload may last a while. */
-    uint64_t seconds = (a->options->days ? a->options->days : UPLOAD_DAYS) * DAY_S;
+    uint64_t seconds = (uint64_t)(put->days ? put->days : UPLOAD_DAYS) * DAY_S;
     uint64_t least = (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000 + DAY_S;
     if (seconds < least) seconds = least;
     q->rented = dsdn_rent_known(s) && DSDN_SETTING(s, storage_price) > 0;
     q->days = seconds / DAY_S;
     q->cost = dsdn_rent_cost(s, bytes, seconds);
-    const struct dsdn_rent_view view = rent_view(a, owner);
+    const struct dsdn_rent_view view = client_rent_view(a, owner);
     q->pay = dsdn_rent_needed(&view, bytes > there ? bytes - there : 0, seconds);
     /* For rows that stay: the object's, those of each chunk, its place and its copies, and a new lease. */
     uint64_t rows = 1 + q->chunks * (2 + copies) + (q->pay && !dsdn_rent_lease(s, owner, now_ms, &lease));
@@ -92,10 +110,40 @@ void quote_money(const struct agent *a, const uint8_t object[32], struct quote *
     q->spendable = dsdn_chain_spendable(s, owner, now_ms);
 }
 
-int quote_file(const struct agent *a, const char *path, struct quote *q, struct dsdn_error *error)
+static uint64_t free_bytes(const struct dsdn_state *s, uint64_t now_ms, uint32_t *nodes)
 {
-    static const uint8_t none[32];
-    int rc = quote_cut(a->options, path, a->key.public_key, q, error);
-    if (!rc) quote_money(a, none, q);
-    return rc;
+    uint64_t sum = 0;
+    *nodes = 0;
+    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_node].row_end; row++) {
+        const struct dsdn_row_node *n = dsdn_node_at(s, row);
+        if (dsdn_gate_store(n, 1, now_ms)) continue;
+        sum += ((uint64_t)n->capacity_gb << 30) - n->used_bytes;
+        ++*nodes;
+    }
+    return sum;
+}
+
+/* Zones of the nodes that would have a chunk. */
+static uint32_t plan_zones(const struct dsdn_state *s, const struct dsdn_placement *plan)
+{
+    uint32_t zones = 0;
+    for (uint32_t i = 0; i < plan->cnt; i++) {
+        uint32_t same = 0;
+        while (same < i && dsdn_node_at(s, plan->node[same])->zone != dsdn_node_at(s, plan->node[i])->zone) same++;
+        zones += same == i;
+    }
+    return zones;
+}
+
+int client_quote_placement(const struct dsdn *a, uint32_t copies, struct quote_placement *p, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    struct dsdn_placement plan;
+    uint8_t any[32];
+    if (getrandom(any, sizeof any, 0) != (ssize_t)sizeof any) return dsdn_fail_errno(error, errno, "reading random bytes");
+    dsdn_placement_of(s, dsdn_head(s)->time_ms, any, copies, &plan);
+    p->free_bytes = free_bytes(s, dsdn_head(s)->time_ms, &p->nodes);
+    p->copies = plan.cnt;
+    p->zones = plan_zones(s, &plan);
+    return DSDN_OK;
 }

@@ -17,16 +17,20 @@ struct quote {
     uint64_t spendable; /* what we have */
 };
 
-int quote_file(const struct agent *a, const char *path, struct quote *q, struct dsdn_error *error);
+/* client_quote_prepare fills in the defaults of the options, and the size of the file at their path. */
+int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error);
 
-/* quote_cut has the bytes and chunks only, of an upload with these options. */
-int quote_cut(const struct options *o, const char *path, const uint8_t owner[32], struct quote *q, struct dsdn_error *error);
+/* client_quote_cut computes only the bytes and chunks of an upload with prepared options. */
+int client_quote_cut(const struct dsdn_put_options *put, const uint8_t owner[32], struct quote *q, struct dsdn_error *error);
 
-/* quote_for_all is quote_cut of what upload_for_all would do with a file that has these bytes; zeros: it is stored already.
- * (upload.c) */
-int quote_for_all(const struct agent *a, const char *path, struct dsdn_view bytes, struct quote *q, struct dsdn_error *error);
+/* client_quote_money brings the amounts up to date.  `object` is what is already being uploaded; NULL or zeros: nothing. */
+void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t *object, struct quote *q);
 
-/* quote_money brings the amounts up to date; object: what is on its way already, or zeros. */
-void quote_money(const struct agent *a, const uint8_t object[32], struct quote *q);
+struct quote_placement {
+    uint64_t free_bytes;
+    uint32_t nodes;         /* that take chunks */
+    uint32_t copies, zones; /* that a chunk would get now */
+};
+int client_quote_placement(const struct dsdn *a, uint32_t copies, struct quote_placement *p, struct dsdn_error *error);
 
 #endif

@@ -1,19 +1,13 @@
-/* run.c: a program, run by nodes that nobody trusts, or here, to the same result (docs/reference/workloads.md). */
+/* run.c: submits a workload: checks that nodes would take it and that it can be paid, and uploads its files. */
 #include "client/job.h"
-#include "client/rent.h"
-#include "client/work.h"
-#include "client/workloads.h"
 
+#include "client/upload.h"
 #include "views/tokens.h"
-#include "apps/dsdn/language.h"
 
-#include "log/typed.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
-
-#include <unistd.h>
 
 enum {
     DEADLINE_MS = 3 * 3600000, /* room for three tries of the longest workload */
@@ -21,76 +15,37 @@ enum {
 };
 
 struct running {
-    const struct options *options;
     struct job job;
     uint8_t objects[JOB_PARTS][32]; /* zeros: none */
     uint64_t fee;
 };
 
-/* ---- here ---- */
-
-static void on_log(void *self, const char *line, size_t len)
+static int await_workers(const struct job *j, struct dsdn *a, struct dsdn_error *error)
 {
-    (void)self;
-    fprintf(stderr, "%.*s\n", (int)len, line);
-}
-
-static int run_program(struct running *r, struct dsdn_error *error)
-{
-    struct dsdn_program p = {.image = r->job.workload.module,
-                             .input = r->job.workload.input,
-                             .processes = r->job.asks.cpu,
-                             .processors = r->job.asks.cpu,
-                             .memory_mb = r->job.asks.memory_mb,
-                             .run_ns = r->job.asks.steps_max};
-    struct dsdn_vm_commitment commitment;
-    struct dsdn_program_use use;
-    struct dsdn_answer answer;
-    int rc = dsdn_program_run(&p, &commitment, &answer, &use, error);
-    if (!rc && !r->options->quiet) (void)work_print(answer.log, stderr, NULL);
-    if (!rc) rc = work_put(r->options, &answer, (struct dsdn_view){NULL, 0}, p.run_ns, error);
-    dsdn_program_end(&p);
-    return rc;
-}
-
-static int run_module(struct running *r, struct dsdn_error *error)
-{
-    struct dsdn_answer answer;
-    struct dsdn_view store;
-    if (!r->options->quiet) r->job.workload.log = on_log;
-    int rc = dsdn_workload_begin(&r->job.workload, false, error);
-    if (!rc) rc = dsdn_workload_run(&r->job.workload, &answer, &store, error);
-    return rc ? rc : work_put(r->options, &answer, store, r->job.asks.steps_max, error);
-}
-
-/* ---- by a node ---- */
-
-static int await_workers(const struct job *j, struct agent *a, struct dsdn_error *error)
-{
-    uint64_t begun = clock_ticks(), ms = a->options->patience * 1000;
+    uint64_t begun = clock_ticks(), ms = a->timeout_ms;
     struct dsdn_error lacks = DSDN_ERROR_INIT;
     int rc = DSDN_OK;
     if (ms > NEWS_MS) ms = NEWS_MS;
-    for (bool told = a->options->quiet; !rc && job_taken(j, a, &lacks); told = true) {
-        if (clock_ticks() - begun >= ms) return job_taken(j, a, error);
-        if (!told) fprintf(stderr, "%s\n", spoken("too few nodes would take it; waiting a little for one that is just starting"));
+    for (bool told = false; !rc && client_job_taken(j, a, &lacks); told = true) {
+        if (clock_ticks() - begun >= ms) return client_job_taken(j, a, error);
+        if (!told) agent_info(a, "%s", TR(a, "too few nodes would take it; waiting a little for one that is just starting"));
         rc = agent_turn(a, 200, error);
     }
     return rc;
 }
 
-static int check_money(struct running *r, const struct agent *a, struct dsdn_error *error)
+static int check_money(struct running *r, const struct dsdn *a, struct dsdn_error *error)
 {
     char all[CLI_TOKENS_LEN], fee[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], key[65];
     struct job_bill bill;
-    int rc = job_bill(&r->job, a, &bill, error);
+    int rc = client_job_bill(&r->job, a, &bill, error);
     if (rc) return rc;
     if (!r->fee) r->fee = bill.most;
     if (r->fee < bill.least)
         return dsdn_fail(error, DSDN_E_USAGE, "--fee is at least %s on this network, for all that it may take",
                          cli_tokens_text(bill.least, fee));
     uint64_t needed = r->fee < UINT64_MAX - bill.files ? r->fee + bill.files : UINT64_MAX;
-    if (needed <= bill.spendable) return DSDN_OK;
+    if (needed <= bill.spendable) return agent_confirm(a, &(struct dsdn_price){needed, bill.spendable, bill.days}, error);
     dsdn_hex_encode(a->key.public_key, 32, key);
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "%s tokens are needed, %s of them for the run, and %s are there: %s are missing.  Nothing was paid.  Have them "
@@ -100,31 +55,32 @@ static int check_money(struct running *r, const struct agent *a, struct dsdn_err
 }
 
 /* Before anything is paid: is there a network that computes it, and is there enough for all of it? */
-static int check(struct running *r, struct dsdn_error *error)
+static int check(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
-    static struct agent a;
-    int rc = agent_open(&a, r->options, AGENT_READS, error);
-    if (!rc && !dsdn_rent_known(follower_state(&a.follower)))
+    int rc = agent_begin(a, AGENT_READS, error);
+    if (rc) return rc;
+    if (!dsdn_rent_known(follower_state(&a->follower)))
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "nobody is paid for computing on this network: it has feature level %u",
-                       dsdn_head(follower_state(&a.follower))->feature_level);
-    if (!rc) rc = await_workers(&r->job, &a, error);
-    if (!rc) rc = check_money(r, &a, error);
-    agent_close(&a);
-    return rc;
+                       dsdn_head(follower_state(&a->follower))->feature_level);
+    if (!rc) rc = await_workers(&r->job, a, error);
+    if (!rc) rc = check_money(r, a, error);
+    return agent_end(a, rc);
 }
 
-static int upload(struct running *r, struct dsdn_error *error)
+static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    for (int i = 0; i < JOB_PARTS && !rc; i++)
-        if (r->job.lens[i]) rc = upload_for_all(r->options, r->job.paths[i], r->objects[i], error);
+    for (int i = 0; i < JOB_PARTS && !rc; i++) {
+        const struct dsdn_put_options put = client_job_upload_options(&r->job, i);
+        if (r->job.lens[i]) rc = client_upload_for_workload(a, &put, r->objects[i], error);
+    }
     return rc;
 }
 
 /* A command that is repeated while the bundle of the first is on its way has the same nonce: so it means the same
  * workload. */
-static void name_of(const struct running *r, const struct agent *a, uint8_t name[32])
+static void name_of(const struct running *r, const struct dsdn *a, uint8_t name[32])
 {
     const struct dsdn_row_workload *asks = &r->job.asks;
     const uint64_t numbers[] = {agent_next(a, a->key.public_key), asks->steps_max, asks->cpu, asks->memory_mb, asks->replicas, r->fee};
@@ -136,11 +92,11 @@ static void name_of(const struct running *r, const struct agent *a, uint8_t name
 }
 
 /* Says it to the log, and looks whether that counted. */
-static int submit(struct running *r, struct agent *a, uint8_t key[32], struct dsdn_error *error)
+static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     uint8_t name[32], rows[3][32] = {{0}};
-    uint64_t most = (uint64_t)DSDN_SETTING(s, claim_ms) / 2, now = rent_now(a);
+    uint64_t most = (uint64_t)DSDN_SETTING(s, claim_ms) / 2, now = agent_now(a);
     name_of(r, a, name);
     for (int i = 0; i < 3; i++)
         if (!dsdn_zero32(r->objects[i])) {
@@ -165,71 +121,23 @@ static int submit(struct running *r, struct agent *a, uint8_t key[32], struct ds
                                                  .replicas =
                                                      (uint8_t)(r->job.asks.replicas > 1 ? r->job.asks.replicas : 0)};
     dsdn_work_key(a->key.public_key, name, key);
-    int rc = agent_say(a, dsdn_EVENT_workload_submitted, &e, error);
-    if (!rc) rc = agent_settle(a, a->nonce, error);
-    if (rc || dsdn_workload_find(follower_state(&a->follower), key) != DSDN_NO_ROW) return rc;
-    return agent_in_vain(a, error);
-}
-
-static void tell_number(const char *hex)
-{
-    fprintf(stderr, spoken("workload %s"), hex);
-    fputc('\n', stderr);
-}
-
-static int run_there(struct running *r, struct dsdn_error *error)
-{
-    static struct agent a;
-    const struct options *o = r->options;
-    struct work_result result = {.bytes = NULL};
-    uint8_t key[32] = {0};
-    char hex[65];
-    int rc = agent_open(&a, o, AGENT_WRITES, error);
-    if (!rc) rc = submit(r, &a, key, error);
-    dsdn_hex_encode(key, 32, hex);
-    if (rc == DSDN_E_INTERRUPTED && !dsdn_zero32(key))
-        rc = dsdn_fail(error, rc, "stopped; the workload may be on its way: `dsdn status %s`", hex);
-    if (!rc) {
-        if (o->no_wait)
-            puts(hex);
-        else if (!o->quiet)
-            tell_number(hex);
-    }
-    if (a.lock >= 0) close(a.lock); /* others may write while we wait */
-    a.lock = -1;
-    bool submitted = !rc;
-    if (!rc && !o->no_wait) {
-        rc = workloads_wait(&a, key, error);
-        if (!rc) rc = work_get(&a, key, o->store_after != NULL, &result, error);
-        if (!rc)
-            rc = work_put(o, &result.answer, (struct dsdn_view){result.store, result.store ? result.answer.store_len : 0},
-                          result.steps_max, error);
-    }
-    if (submitted && rc == DSDN_E_INTERRUPTED)
-        rc = dsdn_fail(error, rc, "stopped; the workload goes on, and `dsdn result %s` gets what it comes to",
-                       hex);
-    agent_close(&a);
-    work_free(&result);
+    int rc = agent_do(a, dsdn_EVENT_workload_submitted, &e, error);
+    if (dsdn_workload_find(follower_state(&a->follower), key) != DSDN_NO_ROW) return DSDN_OK;
+    if (agent_decided(a) || a->sent.end == TRACKER_REJECTED) memset(key, 0, 32);
     return rc;
 }
 
-int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+int dsdn_run_workload(struct dsdn *client, const struct dsdn_run_options *options, uint8_t workload[32], struct dsdn_error *error)
 {
-    struct running r = {.options = options};
-    const char *fee = r.options->fee;
-    if (fee && !cli_tokens(fee, &r.fee)) return dsdn_fail(error, DSDN_E_USAGE, "--fee is a number of tokens, such as 5 or 0.25");
-    int rc = work_can_put(r.options, error);
-    if (rc) return rc;
-    rc = job_load(&r.job, r.options, arguments->items[0], error);
-    bool module = r.job.asks.kind == DSDN_WORK_WASM;
-    if (!rc && r.options->here) {
-        rc = module ? run_module(&r, error) : run_program(&r, error);
-    } else if (!rc) {
-        if (module) rc = job_try(&r.job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
-        if (!rc) rc = check(&r, error);
-        if (!rc) rc = upload(&r, error);
-        if (!rc) rc = run_there(&r, error);
-    }
-    job_close(&r.job);
+    struct running r = {.fee = 0};
+    memset(workload, 0, 32);
+    int rc = client_job_load(&r.job, &client->options, options, false, error);
+    r.fee = r.job.options.max_fee;
+    if (!rc && r.job.asks.kind == DSDN_WORK_WASM) rc = client_job_try(&r.job, DSDN_WORK_LIGHT_STEPS, JOB_TRY_MS, error);
+    if (!rc) rc = check(&r, client, error);
+    if (!rc) rc = upload(&r, client, error);
+    if (!rc) rc = agent_begin(client, AGENT_WRITES, error);
+    if (!rc) rc = agent_end(client, submit(&r, client, workload, error));
+    client_job_close(&r.job);
     return rc;
 }

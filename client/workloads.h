@@ -4,17 +4,21 @@
 #define DSDN_CLIENT_WORKLOADS_H
 
 #include "client/agent.h"
+#include "sinks/exec/answer.h"
 
-/* workloads_find reads what the user calls a workload: its number, or of one of ours the first digits.
+/* client_workloads_find reads what the user calls a workload: its number, or of one of ours the first digits.
  * NOT_FOUND; USAGE: several begin so. */
-int workloads_find(const struct agent *a, const char *text, uint8_t workload[32], struct dsdn_error *error);
+int client_workloads_find(const struct dsdn *a, const char *text, uint8_t workload[32], struct dsdn_error *error);
 
-/* workloads_tell prints how far one is that the log has; workloads_list each of ours, the newest last. */
-int workloads_tell(const struct agent *a, const uint8_t workload[32], struct dsdn_error *error);
-int workloads_list(const struct agent *a, struct dsdn_error *error);
+/* client_workloads_report describes a workload that the log has; client_workloads_report_all each of ours, the newest last. */
+int client_workloads_report(const struct dsdn *a, const struct report *r, const uint8_t workload[32], struct dsdn_error *error);
+int client_workloads_report_all(const struct dsdn *a, const struct report *r, struct dsdn_error *error);
 
-/* workloads_wait turns until one has a result.  INCOMPLETE: nobody computes it any more, or --patience is
+/* client_work_describe fills a result that points into the answer and the store. */
+void client_work_describe(const struct dsdn_answer *answer, struct dsdn_view store, uint64_t steps_max, struct dsdn_result *result);
+
+/* client_workloads_wait turns until one has a result.  INCOMPLETE: nobody computes it any more, or --patience is
  * over. */
-int workloads_wait(struct agent *a, const uint8_t workload[32], struct dsdn_error *error);
+int client_workloads_wait(struct dsdn *a, const uint8_t workload[32], struct dsdn_error *error);
 
 #endif

@@ -11,8 +11,8 @@
  * allocations come from an arena of the document, and when that cannot grow, the parse is left by longjmp and
  * the arena is released as a whole.
  *
- * Process-wide state: a constructor installs the arena's allocator by json_set_alloc_funcs; nobody else may
- * call that.  Outside dsdn_json_load it is malloc and free: other users of libjansson notice nothing. */
+ * That needs libjansson's allocator, which is process-wide, so a program turns it on with
+ * dsdn_json_guard_allocations.  No library does.  Without it documents use whichever allocator is installed. */
 #ifndef DSDN_LOG_JSON_VALUE_H
 #define DSDN_LOG_JSON_VALUE_H
 
@@ -30,6 +30,10 @@ struct dsdn_json_document {
     json_t *root; /* an object or an array */
     struct dsdn_json_chunk *memory;
 };
+
+/* dsdn_json_guard_allocations installs the arena's allocator.  Call it before libjansson is used.  Outside
+ * dsdn_json_load it is malloc and free, so other users of libjansson notice nothing. */
+void dsdn_json_guard_allocations(void);
 
 /* dsdn_json_load reads one document; the text may go away afterwards.  The caller bounds len: the tree takes
  * 2 to 9 bytes a byte of a genesis or of saved progress, and up to 80 of a text made for it ("[{},{},...").

@@ -18,3 +18,8 @@ uint64_t clock_time(void)
 {
     return read_ms(CLOCK_REALTIME);
 }
+
+void clock_sleep(uint32_t ms)
+{
+    (void)nanosleep(&(struct timespec){.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L}, NULL);
+}

@@ -1,5 +1,7 @@
 #include "net/loop.h"
 
+#include "net/memory.h"
+
 #include <signal.h>
 
 static void on_tick(uv_timer_t *tick)
@@ -25,6 +27,7 @@ static void on_wake(uv_async_t *wake)
 int loop_open(struct loop *l, struct dsdn_error *error)
 {
     if (uv_loop_init(&l->uv) != 0) return dsdn_fail(error, DSDN_E_IO, "no event loop can be had");
+    dsdn_memory_tune();
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is an error like a full disk */
     uv_async_init(&l->uv, &l->wake, on_wake);

@@ -51,6 +51,7 @@ if(DSDN_SANITIZE)
   target_sources(test_ed25519 PRIVATE $<TARGET_OBJECTS:ed25519_checked>)
 endif()
 target_link_libraries(test_cli_table PRIVATE dsdn_cli)
+target_link_libraries(test_language PRIVATE dsdn_views)
 # What the coordinator's part sees of log, node and publisher the test says.
 foreach(name follow_status follow_sync follow_store submitter_trouble publisher_status publisher_first signer_floor signer_find
              shelf_settled outage_blobs)

@@ -2,6 +2,7 @@
 
 #include "apps/cli/env_file.h"
 #include "apps/cli/scope.h"
+#include "log/json_value.h"
 #include "log/sign.h"
 #include "log/suggest.h"
 #include "log/text/number.h"
@@ -353,6 +354,7 @@ int cli_run(const struct cli *cli, int argc, char **argv, void *options, struct 
     const struct cli_command *command;
     bool helped;
     const char *first = argc > 1 ? argv[1] : "", *second = argc > 2 ? argv[2] : NULL;
+    dsdn_json_guard_allocations();
     if (asks_version(argc, argv)) {
         printf("%s %s\n", cli->program, cli->version);
         return DSDN_OK;

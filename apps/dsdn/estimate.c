@@ -1,44 +1,11 @@
 /* estimate.c: what an upload would come to, by the state as it is. */
+#include "apps/dsdn/session.h"
+
 #include "client/job.h"
-
-#include "views/tokens.h"
-#include "apps/dsdn/language.h"
 #include "client/quote.h"
-
-#include "roles/chain/queries.h"
-#include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
-#include "roles/storage/placement.h"
 #include "roles/work/queries.h"
-#include "statemachine/catalogue.h"
-
-#include <errno.h>
-#include <sys/random.h>
-
-static uint64_t free_bytes(const struct dsdn_state *s, uint64_t now_ms, uint32_t *nodes)
-{
-    uint64_t sum = 0;
-    *nodes = 0;
-    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_node].row_end; row++) {
-        const struct dsdn_row_node *n = dsdn_node_at(s, row);
-        if (dsdn_gate_store(n, 1, now_ms)) continue;
-        sum += ((uint64_t)n->capacity_gb << 30) - n->used_bytes;
-        ++*nodes;
-    }
-    return sum;
-}
-
-/* Zones of the nodes that would have a chunk. */
-static uint32_t plan_zones(const struct dsdn_state *s, const struct dsdn_placement *plan)
-{
-    uint32_t zones = 0;
-    for (uint32_t i = 0; i < plan->cnt; i++) {
-        uint32_t same = 0;
-        while (same < i && dsdn_node_at(s, plan->node[same])->zone != dsdn_node_at(s, plan->node[i])->zone) same++;
-        zones += same == i;
-    }
-    return zones;
-}
+#include "views/tokens.h"
 
 static void print_money(const struct quote *q, uint64_t copies)
 {
@@ -58,28 +25,23 @@ static void print_money(const struct quote *q, uint64_t copies)
         say_line("%s", spoken("fee          none on this network"));
 }
 
-static int tell(const struct agent *a, const struct quote *q, struct dsdn_error *error)
+static int tell_upload(const struct dsdn *a, const struct quote *q, uint32_t copies, struct dsdn_error *error)
 {
-    const struct dsdn_state *s = follower_state(&a->follower);
-    uint64_t now_ms = dsdn_head(s)->time_ms, copies = a->options->copies;
-    struct dsdn_placement plan;
-    uint8_t any[32];
-    uint32_t nodes;
-    uint64_t room = free_bytes(s, now_ms, &nodes);
-    if (getrandom(any, sizeof any, 0) != (ssize_t)sizeof any) return dsdn_fail_errno(error, errno, "random bytes");
-    dsdn_placement_of(s, now_ms, any, (uint32_t)copies, &plan);
+    struct quote_placement plan;
+    int rc = client_quote_placement(a, copies, &plan, error);
+    if (rc) return rc;
     say_line(spoken("file         %llu bytes"), (unsigned long long)q->size);
     say_line(spoken("sent         %llu bytes in %u chunks; nodes copy them among themselves"), (unsigned long long)q->stored,
            q->chunks);
     say_line(spoken("stored       %llu bytes: %llu copies, in %u zones"), (unsigned long long)q->stored * copies,
-           (unsigned long long)copies, plan_zones(s, &plan));
-    say_line(spoken("room         %llu bytes on %u nodes"), (unsigned long long)room, nodes);
+           (unsigned long long)copies, plan.zones);
+    say_line(spoken("room         %llu bytes on %u nodes"), (unsigned long long)plan.free_bytes, plan.nodes);
     print_money(q, copies);
-    if (!plan.cnt) return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node can take a copy now: none is active and has room");
-    if (plan.cnt < copies)
+    if (!plan.copies) return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node can take a copy now: none is active and has room");
+    if (plan.copies < copies)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "only %u nodes can take a copy now; --copies %u would be stored",
-                         plan.cnt, plan.cnt);
-    if (q->stored * copies > room) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the nodes have no room for it now");
+                         plan.copies, plan.copies);
+    if (q->stored * copies > plan.free_bytes) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the nodes have no room for it now");
     return DSDN_OK;
 }
 
@@ -90,14 +52,14 @@ static bool is_runnable(const char *path, bool *module)
     size_t len = file ? fread(head, 1, sizeof head, file) : 0;
     if (file) fclose(file);
     *module = !dsdn_is_program((struct dsdn_view){head, len});
-    return job_is_runnable((struct dsdn_view){head, len});
+    return client_job_is_runnable((struct dsdn_view){head, len});
 }
 
 static int tell_steps(struct job *j, struct dsdn_error *error)
 {
     unsigned long long allowed = j->asks.steps_max;
     uint64_t begun = clock_ticks();
-    int rc = job_try(j, UINT64_MAX, UINT64_MAX, error);
+    int rc = client_job_try(j, UINT64_MAX, UINT64_MAX, error);
     unsigned long long steps = j->asks.steps_max;
     if (rc) return rc;
     if (j->used_up)
@@ -109,19 +71,19 @@ static int tell_steps(struct job *j, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-static int tell_bill(const struct agent *a, const struct job *j, struct dsdn_error *error)
+static int tell_bill(const struct dsdn *a, const struct job *j, struct dsdn_error *error)
 {
     struct dsdn_error lacks = DSDN_ERROR_INIT;
     struct job_bill bill;
     char one[CLI_TOKENS_LEN], two[CLI_TOKENS_LEN];
-    int rc = job_bill(j, a, &bill, error);
+    int rc = client_job_bill(j, a, &bill, error);
     if (rc) return rc;
     if (dsdn_work_heavy(&j->asks)) say_line("%s", spoken("heavy        nodes of class DataCenter get it first"));
     say_line(spoken("run          at most %s tokens, by %u %s"), cli_tokens_text(bill.most, one), j->asks.replicas,
              j->asks.replicas > 1 ? spoken("nodes") : "node");
     say_line(spoken("in all       at most %s tokens, with %s for storing program, input and store"),
              cli_tokens_text(bill.most + bill.files, one), cli_tokens_text(bill.files, two));
-    if (job_taken(j, a, &lacks)) say_line(spoken("not now      %s"), lacks.message);
+    if (client_job_taken(j, a, &lacks)) say_line(spoken("not now      %s"), lacks.message);
     return DSDN_OK;
 }
 
@@ -132,30 +94,35 @@ static bool is_meant_to_run(const struct options *o)
 }
 
 /* For a program, also what a run may cost, or why `dsdn run` would refuse it. */
-static int tell_run(const struct agent *a, const char *path, struct dsdn_error *error)
+static int tell_run(const struct session *s, const char *path, struct dsdn_error *error)
 {
+    const struct dsdn *a = s->client;
+    const struct dsdn_run_options run = options_for_run(s->options, path);
     struct job j;
     bool module;
     if (!is_runnable(path, &module)) return DSDN_OK;
-    int rc = job_load(&j, a->options, path, error);
+    int rc = client_job_load(&j, &a->options, &run, false, error);
     bool refused = rc == DSDN_E_FORMAT || rc == DSDN_E_MALFORMED || rc == DSDN_E_TOO_LARGE;
-    bool file = refused && !module && !is_meant_to_run(a->options);
+    bool file = refused && !module && !is_meant_to_run(s->options);
     bool computes = dsdn_rent_known(follower_state(&a->follower));
     if (file && computes) say_line(spoken("cannot run   %s"), error->message);
     if (!rc && computes && j.asks.kind == DSDN_WORK_WASM) rc = tell_steps(&j, error);
     if (!rc && computes) rc = tell_bill(a, &j, error);
-    job_close(&j);
+    client_job_close(&j);
     return file ? DSDN_OK : rc;
 }
 
 int command_estimate(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    static struct agent a;
+    struct session s;
+    struct dsdn_put_options put;
     struct quote q = {0};
-    int rc = agent_open(&a, options, AGENT_READS, error);
-    if (!rc) rc = quote_file(&a, arguments->items[0], &q, error);
-    if (!rc) rc = tell(&a, &q, error);
-    if (!rc) rc = tell_run(&a, arguments->items[0], error);
-    agent_close(&a);
-    return rc;
+    uint8_t readers[32 * CLI_LIST_MAX];
+    int rc = session_begin(&s, options, AGENT_READS, error);
+    if (!rc) rc = options_for_put(options, arguments->items[0], readers, &put, error);
+    if (!rc) rc = client_quote_prepare(&put, error);
+    if (!rc) rc = client_quote_cut(&put, dsdn_public_key(s.client), &q, error);
+    if (!rc) client_quote_money(s.client, &put, NULL, &q);
+    if (!rc) rc = tell_upload(s.client, &q, put.copies, error);
+    return session_close(&s, rc ? rc : tell_run(&s, put.path, error));
 }

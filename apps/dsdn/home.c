@@ -1,8 +1,7 @@
 /* home.c: where the program remembers its network. */
-#include "apps/dsdn/options.h"
+#include "apps/dsdn/session.h"
 
 #include "adapters/primary.h"
-#include "apps/dsdn/language.h"
 #include "services/host/follower.h"
 #include "services/host/offer.h"
 #include "log/key_file.h"
@@ -59,18 +58,6 @@ int options_make_home(const struct options *o, struct dsdn_error *error)
     if (!options_home(o, "", dir, sizeof dir)) return too_long(error);
     if (mkdir(dir, 0700) != 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "making the directory %s", dir);
-    return DSDN_OK;
-}
-
-int home_follower(const struct options *o, struct follower_options *follower, struct dsdn_error *error)
-{
-    follower->url = o->da ? o->da : o->public_da;
-    follower->token_file = o->da ? o->token_file : NULL;
-    follower->trusted = o->trusted_state;
-    follower->without_token = !o->da; /* a coordinator must not be able to name who gets it */
-    if (o->trusted_header && !dsdn_primary_read_pin(o->trusted_header, &follower->pin_height, follower->pin_hash))
-        return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header is HEIGHT:HASH (64 hex digits), not \"%.100s\"",
-                         o->trusted_header);
     return DSDN_OK;
 }
 
@@ -213,7 +200,11 @@ static int start_log(const struct options *o, const char *genesis, struct dsdn_e
     char dir[PATH_LEN];
     struct follower follower;
     struct follower_options options = {.dir = dir, .genesis = genesis};
-    int rc = options_home(o, "follow", dir, sizeof dir) ? home_follower(o, &options, error) : too_long(error);
+    struct dsdn_options client;
+    struct session session;
+    int rc = session_options(&session, o, &client, error);
+    if (!rc) rc = client_path(client.home, "follow", dir, error);
+    if (!rc) rc = client_follower_options(&client, &options, error);
     if (rc || !o->trusted_state) return rc;
     rc = follower_open(&follower, &options, error);
     follower_close(&follower);

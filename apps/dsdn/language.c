@@ -1,7 +1,5 @@
 #include "apps/dsdn/language.h"
 
-#include "log/typed.h"
-
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -68,10 +66,18 @@ static const struct {
      "peringatan: node DA tidak tersedia; memakai log lokal, yang berumur %s dan tidak memuat perubahan sesudahnya"},
     {"warning: the DA node has no recent block; the log is %s old and lacks any later changes",
      "peringatan: node DA tidak memiliki blok baru; log berumur %s dan tidak memuat perubahan sesudahnya"},
-    {"%llu seconds", "%llu detik"},
-    {"%llu minutes", "%llu menit"},
-    {"%llu hours", "%llu jam"},
-    {"%llu days", "%llu hari"},
+    {"second", "detik"},
+    {"seconds", "detik"},
+    {"minute", "menit"},
+    {"minutes", "menit"},
+    {"hour", "jam"},
+    {"hours", "jam"},
+    {"day", "hari"},
+    {"days", "hari"},
+    {"byte", "byte"},
+    {"bytes", "byte"},
+    {"%llu of %s", "%llu dari %s"},
+    {"no node has sent anything for %llu s", "tidak ada node yang mengirim data selama %llu detik"},
     /* dsdn node */
     {"serves it until another node has it: the node is retiring",
      "melayaninya sampai node lain memilikinya: node ini sedang dipensiunkan"},
@@ -102,7 +108,7 @@ static const struct {
     {": more are on their way", ": salinan lain sedang dibuat"},
     {": the others are on nodes that do not respond", ": sisanya ada di node yang tidak menjawab"},
     {": no further copy is assigned; see `dsdn why`", ": belum ada salinan lain yang ditugaskan; lihat `dsdn why`"},
-    {"node %s is unreachable: %s", "node %s tidak dapat dihubungi: %s"},
+    {"node %s is unreachable: %s%s", "node %s tidak dapat dihubungi: %s%s"},
     {"; the coordinator last reached it %s ago", "; koordinator terakhir menghubunginya %s yang lalu"},
     {"%u of %u chunk replicas passed the check: %u of %u copies of the file are confirmed",
      "%u dari %u replika bagian lolos pemeriksaan: %u dari %u salinan berkas terkonfirmasi"},
@@ -162,7 +168,7 @@ static const struct {
     {"a node runs it", "sebuah node menjalankannya"},
     {"workload %s", "pekerjaan %s"},
     /* rent */
-    {"without end", "tanpa batas"},
+    {"indefinitely", "tanpa batas"},
     {"the rent is used up: what was stored before is deleted", "sewa sudah habis: yang disimpan sebelumnya dihapus"},
     {"warning: all files are deleted on %s unless rent is paid: `dsdn rent renew`",
      "peringatan: semua berkas dihapus pada %s jika sewa tidak dibayar: `dsdn rent renew`"},
@@ -240,17 +246,9 @@ const char *spoken(const char *english)
     return english;
 }
 
-const char *either(const char *english, const char *other)
+bool language_is_indonesian(void)
 {
-    return indonesian ? other : english;
-}
-
-const char *plain(const uint8_t *name, size_t len, char out[PLAIN_LEN])
-{
-    len = strnlen((const char *)name, len < PLAIN_LEN ? len : PLAIN_LEN - 1);
-    memcpy(out, name, len);
-    out[dsdn_shown(out, len)] = 0;
-    return out;
+    return indonesian;
 }
 
 void say_line(const char *format, ...)
@@ -265,17 +263,4 @@ void say_line(const char *format, ...)
 const char *language_of_exit(int status)
 {
     return indonesian && status > 0 && status < (int)(sizeof exits / sizeof *exits) ? exits[status] : NULL;
-}
-
-void spoken_duration(uint64_t ms, char *out, size_t cap)
-{
-    unsigned long long seconds = ms / 1000;
-    if (seconds < 120)
-        (void)snprintf(out, cap, spoken("%llu seconds"), seconds);
-    else if (seconds < 7200)
-        (void)snprintf(out, cap, spoken("%llu minutes"), seconds / 60);
-    else if (seconds < 172800)
-        (void)snprintf(out, cap, spoken("%llu hours"), seconds / 3600);
-    else
-        (void)snprintf(out, cap, spoken("%llu days"), seconds / 86400);
 }

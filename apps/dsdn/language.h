@@ -15,21 +15,12 @@ bool language_choose(const char *name);
  * of language.c (tests/apps/test_language.c). */
 const char *spoken(const char *english) __attribute__((format_arg(1)));
 
-/* either is the text in that language, of something that says itself in both. */
-const char *either(const char *english, const char *indonesian);
-
-/* plain copies a name that somebody else chose, so that nothing of it acts on a terminal.  It ends at a zero,
- * or after len bytes. */
-#define PLAIN_LEN 65u /* labels are the longest */
-const char *plain(const uint8_t *name, size_t len, char out[PLAIN_LEN]);
+bool language_is_indonesian(void);
 
 /* say_line prints to standard output what printf would, and ends the line. */
 void say_line(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* language_of_exit says what an exit status means, or NULL: in English it need not be said. */
 const char *language_of_exit(int status);
-
-/* spoken_duration writes "40 seconds", "3 hours" and so on, rounded down. */
-void spoken_duration(uint64_t ms, char *out, size_t cap);
 
 #endif

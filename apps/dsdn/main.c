@@ -5,6 +5,7 @@
 #include "apps/dsdn/language.h"
 
 #include "log/typed.h"
+#include "net/memory.h"
 #include "sinks/node/node.h"
 
 #include <stddef.h>
@@ -322,6 +323,7 @@ int main(int argc, char **argv)
         .settings = settings,
     };
     static struct options o = {.nonce = 1, .copies = 3, .len = UINT64_MAX, .patience = 600, .shares = 3, .needed = 2};
+    dsdn_memory_tune();
     (void)language_choose(NULL);
     int status = cli_main(&cli, argc, argv, &o);
     if (language_of_exit(status)) fprintf(stderr, "%s\n", language_of_exit(status));

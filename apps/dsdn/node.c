@@ -1,22 +1,21 @@
-/* node.c: `dsdn node`: registers a storage node, as `dsdn-node init --post` does, and updates it. */
-#include "apps/dsdn/node.h"
+/* node.c: the commands for operators: `node`, `stake`, `rewards`, `claim` and `accuse`. */
+#include "apps/dsdn/session.h"
 
-#include "views/tokens.h"
-#include "apps/dsdn/language.h"
-
+#include "client/operator.h"
 #include "log/key_file.h"
+#include "log/typed.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/duties/retire.h"
-#include "roles/registry/queries.h"
-#include "sinks/publish/registration.h"
+#include "roles/rent/queries.h"
+#include "views/tokens.h"
 
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
+#include <stdlib.h>
+
+/* ---- node ---- */
 
 enum subcommand { REGISTER = 1, UPDATE = 2, RETIRE = 4 };
-enum { CAPACITY_GB = 100, ZONE_MAX = 32, ADDRESS_MAX = 64 };
+enum { CAPACITY_GB = 100, ZONE_MAX = 32, ADDRESS_MAX = 64, BUNDLE_MAX = 1 << 20 };
 
 static int check(const struct options *o, const char *what, const char *name, enum subcommand command,
                  struct dsdn_error *error)
@@ -52,144 +51,65 @@ static int check(const struct options *o, const char *what, const char *name, en
     return DSDN_OK;
 }
 
-/* ---- register ---- */
-
-/* Where nodes need a stake it has to be there first. */
-static int check_stake(const struct agent *a, const uint8_t node[32], struct dsdn_error *error)
+static int register_node(struct session *s, const struct dsdn_sign_key *node, const char *id, struct dsdn_error *error)
 {
-    const struct dsdn_state *s = follower_state(&a->follower);
-    char id[65], tokens[CLI_TOKENS_LEN];
-    uint8_t node_class = a->options->datacenter;
-    if (!dsdn_gate_stake(s, node, a->key.public_key, DSDN_NODE_ROLE_STORAGE, node_class)) return DSDN_OK;
-    dsdn_hex_encode(node, 32, id);
-    return dsdn_fail(error, DSDN_E_USAGE, "the node needs %s tokens behind it first: dsdn stake %s TOKENS",
-                     cli_tokens_text(dsdn_stake_minimum(s, DSDN_NODE_ROLE_STORAGE, node_class), tokens), id);
-}
-
-static int say(struct agent *a, const struct dsdn_sign_key *node, struct dsdn_error *error)
-{
-    const struct options *o = a->options;
-    const struct dsdn_registration r = {
-        .node = node, .zone = o->zone, .address = o->address, .label = o->id,
-        .capacity_gb = o->capacity_gb ? o->capacity_gb : CAPACITY_GB, .datacenter = o->datacenter};
-    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = agent_nonce(a)};
-    memcpy(draft.genesis, a->follower.genesis.hash, 32);
-    memcpy(draft.author, a->key.public_key, 32);
-    int rc = dsdn_registration_write(&r, dsdn_head(follower_state(&a->follower))->version, clock_time(),
-                                     &draft, error);
-    if (!rc) rc = check_stake(a, node->public_key, error);
-    if (!rc) rc = agent_send(a, &draft, error);
-    dsdn_draft_free(&draft);
-    return rc;
-}
-
-/* The row that the log has of a node, unless it left. */
-static const struct dsdn_row_node *known(const struct agent *a, const uint8_t node[32])
-{
-    const struct dsdn_state *s = follower_state(&a->follower);
-    uint32_t row = dsdn_node_find(s, node);
-    return row == DSDN_NO_ROW || dsdn_node_at(s, row)->status == DSDN_NODE_CLOSED ? NULL
-                                                                                  : dsdn_node_at(s, row);
-}
-
-static int node_register(const struct options *o, struct dsdn_error *error)
-{
-    static struct agent a;
-    struct dsdn_sign_key node;
-    char id[65];
+    const struct options *o = s->options;
+    const struct dsdn_registration r = {.node = node,
+                                        .zone = o->zone,
+                                        .address = o->address,
+                                        .label = o->id,
+                                        .capacity_gb = o->capacity_gb ? o->capacity_gb : CAPACITY_GB,
+                                        .datacenter = o->datacenter};
     bool active = false;
-    int rc = agent_open(&a, o, AGENT_WRITES, error);
-    if (!rc && o->node_key) rc = dsdn_key_file_load(o->node_key, &node, error);
-    if (!rc && !o->node_key) node = a.key;
-    if (!rc) {
-        if (known(&a, node.public_key))
-            rc = dsdn_fail(error, DSDN_E_EXISTS,
-                           "the log has this node already; `dsdn node update` changes it");
-        if (!rc) rc = say(&a, &node, error);
-        if (a.sent.overtaken && known(&a, node.public_key)) rc = DSDN_OK; /* by the same command, which was stopped */
-        if (!rc && !known(&a, node.public_key)) rc = agent_in_vain(&a, error);
-        active = !rc && known(&a, node.public_key)->status == DSDN_NODE_ACTIVE;
-        dsdn_hex_encode(node.public_key, 32, id);
-        dsdn_sign_wipe(&node);
-    }
-    if (active) say_line(spoken("%s is registered and active"), id);
+    int rc = agent_begin(s->client, AGENT_WRITES, error);
+    if (!rc) rc = client_node_register(s->client, &r, &active, error);
+    if (!rc && active) say_line(spoken("%s is registered and active"), id);
     if (!rc && !active) say_line(spoken("%s is registered, and gets chunks once the network admits it"), id);
-    agent_close(&a);
     return rc;
 }
 
-/* ---- update ---- */
-
-int node_find(const struct agent *a, const char *name, uint32_t *row, struct dsdn_error *error)
+static int update_node(struct session *s, const char *name, struct dsdn_error *error)
 {
-    const struct dsdn_state *s = follower_state(&a->follower);
-    const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
-    char own[65], id[65];
-    uint32_t matches = 0, ours = 0;
-    if (!name) {
-        struct dsdn_sign_key key = a->key;
-        int rc = a->options->node_key ? dsdn_key_file_load(a->options->node_key, &key, error) : DSDN_OK;
-        dsdn_hex_encode(key.public_key, 32, own);
-        dsdn_sign_wipe(&key);
-        if (rc) return rc;
-        name = own;
-    }
-    for (uint32_t i = 0; *name && i < t->row_end; i++) {
-        if (!dsdn_table_live(t, i)) continue;
-        dsdn_hex_encode(dsdn_node_at(s, i)->id, 32, id);
-        if (strncasecmp(id, name, strlen(name)) != 0) continue;
-        matches++;
-        if (!dsdn_equal32(dsdn_node_at(s, i)->operator, a->key.public_key)) continue;
-        ours++;
-        *row = i;
-    }
-    if (ours == 1) return DSDN_OK;
-    if (ours) return dsdn_fail(error, DSDN_E_USAGE, "%u of your nodes begin with %s: give more digits", ours, name);
-    if (matches)
-        return dsdn_fail(error, DSDN_E_USAGE, "node %s has another operator: use that key, with --key or --home", name);
-    if (name == own && !a->options->node_key)
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "your own key is not registered as a node: give the node's id, or --node-key FILE");
-    return dsdn_fail(error, DSDN_E_NOT_FOUND, "node \"%.64s\" is not registered: give the node's id, or --node-key FILE", name);
-}
-
-int node_update(struct agent *a, uint32_t row, const char *zone, const char *address, uint64_t capacity_gb,
-                struct dsdn_error *error)
-{
-    const struct dsdn_state *s = follower_state(&a->follower);
-    const struct dsdn_row_node n = *dsdn_node_at(s, row); /* copies: the state changes while the event is on its way */
-    char old_zone[ZONE_MAX + 1] = "", old_address[ADDRESS_MAX + 1] = "";
-    memcpy(old_zone, dsdn_zone_at(s, n.zone)->name, ZONE_MAX);
-    memcpy(old_address, n.address, n.address_len);
-    if (!zone) zone = old_zone;
-    if (!address) address = old_address;
-    if (!capacity_gb) capacity_gb = n.capacity_gb;
-    if (n.status == DSDN_NODE_CLOSED)
-        return dsdn_fail(error, DSDN_E_USAGE, "the node has left the network; `dsdn node register` brings it back");
-    if (strcmp(zone, old_zone) == 0 && strcmp(address, old_address) == 0 && capacity_gb == n.capacity_gb) return DSDN_OK;
-    const struct dsdn_ev_node_updated e = {.node_id = n.id,
-                                           .zone = {(const uint8_t *)zone, (uint32_t)strlen(zone)},
-                                           .address = {(const uint8_t *)address, (uint32_t)strlen(address)},
-                                           .capacity_gb = (uint32_t)capacity_gb};
-    return agent_do(a, dsdn_EVENT_node_updated, &e, error);
-}
-
-static int update(const struct options *o, const char *name, struct dsdn_error *error)
-{
-    static struct agent a;
-    char id[65], zone[PLAIN_LEN], address[PLAIN_LEN];
+    const struct options *o = s->options;
+    char id[65], zone[REPORT_NAME_LEN], address[REPORT_NAME_LEN];
     uint32_t row = DSDN_NO_ROW;
-    int rc = agent_open(&a, o, AGENT_WRITES, error);
-    if (!rc) rc = node_find(&a, name, &row, error);
-    if (!rc) rc = node_update(&a, row, o->zone, o->address, o->capacity_gb, error);
-    if (!rc) rc = node_find(&a, name, &row, error);
-    if (!rc) {
-        const struct dsdn_state *s = follower_state(&a.follower);
-        const struct dsdn_row_node *n = dsdn_node_at(s, row);
-        dsdn_hex_encode(n->id, 32, id);
-        say_line(spoken("%s has address %s, zone %s, capacity %u GiB"), id, plain(n->address, n->address_len, address),
-                 plain(dsdn_zone_at(s, n->zone)->name, ZONE_MAX, zone), n->capacity_gb);
-    }
-    agent_close(&a);
+    int rc = agent_begin(s->client, AGENT_WRITES, error);
+    if (!rc) rc = client_node_find(s->client, name, &row, error);
+    if (!rc) rc = client_node_update(s->client, row, o->zone, o->address, o->capacity_gb, error);
+    if (!rc) rc = client_node_find(s->client, name, &row, error);
+    if (rc) return rc;
+    const struct dsdn_row_node *n = dsdn_node_at(session_state(s), row);
+    dsdn_hex_encode(n->id, 32, id);
+    say_line(spoken("%s has address %s, zone %s, capacity %u GiB"), id, report_name(n->address, n->address_len, address),
+             report_name(dsdn_zone_at(session_state(s), n->zone)->name, ZONE_MAX, zone), n->capacity_gb);
+    return DSDN_OK;
+}
+
+static int retire_node(struct session *s, const char *name, struct dsdn_error *error)
+{
+    struct retire_result r;
+    char id[65];
+    int rc = client_node_retire(s->client, &(struct retire_request){name, s->options->force, s->options->no_wait}, &r, error);
+    if (rc) return rc;
+    dsdn_hex_encode(r.node, 32, id);
+    if (r.left)
+        say_line(spoken("%s has left the network and may be switched off"), id);
+    else
+        say_line(spoken("%s is retiring and must keep running; run this command without --no-wait to finish"), id);
+    if (r.left && r.staked) say_line(spoken("to get its stake back: dsdn stake %s TOKENS --withdraw"), id);
+    return DSDN_OK;
+}
+
+static int change_node(struct session *s, enum subcommand command, const char *name, struct dsdn_error *error)
+{
+    struct dsdn_sign_key node = s->client->key;
+    char id[65];
+    int rc = s->options->node_key ? dsdn_key_file_load(s->options->node_key, &node, error) : DSDN_OK;
+    dsdn_hex_encode(node.public_key, 32, id);
+    if (!rc && command == REGISTER) rc = register_node(s, &node, id, error);
+    if (!rc && command == UPDATE) rc = update_node(s, name ? name : id, error);
+    if (!rc && command == RETIRE) rc = retire_node(s, name ? name : id, error);
+    dsdn_sign_wipe(&node);
     return rc;
 }
 
@@ -201,6 +121,118 @@ int command_node(void *options, const struct cli_arguments *arguments, struct ds
         return dsdn_fail(error, DSDN_E_USAGE, "there is no `node %.40s`; `dsdn help node` says what there is", what);
     int rc = check(options, what, name, command, error);
     if (rc) return rc;
-    if (command == REGISTER) return node_register(options, error);
-    return command == UPDATE ? update(options, name, error) : node_retire(options, name, error);
+    struct session s;
+    rc = session_open(&s, options, error);
+    return session_close(&s, rc ? rc : change_node(&s, command, name, error));
+}
+
+/* ---- stake and rewards ---- */
+
+static int read_stake(const struct cli_arguments *arguments, uint8_t node[32], uint64_t *units, struct dsdn_error *error)
+{
+    const char *id = arguments->items[0], *tokens = arguments->items[1];
+    if (arguments->cnt < 2) return dsdn_fail(error, DSDN_E_USAGE, "stake NODE needs a number of tokens behind it");
+    int rc = dsdn_typed_hex("a node's id", id, strlen(id), node, 32, error);
+    if (rc || cli_tokens(tokens, units)) return rc;
+    return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is no number of tokens, such as 500 or 0.25", tokens);
+}
+
+int command_stake(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct session s;
+    uint8_t node[32];
+    uint64_t units = 0;
+    bool moves = arguments->cnt > 0;
+    int rc = moves ? read_stake(arguments, node, &units, error) : DSDN_OK;
+    if (rc) return rc;
+    rc = session_begin(&s, options, moves ? AGENT_WRITES : AGENT_READS, error);
+    if (!rc && !dsdn_stake_judged(session_state(&s)))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "this network has no tokens: its nodes need no stake");
+    if (!rc && moves) rc = client_stake(s.client, node, units, s.options->withdraw, error);
+    return session_close(&s, rc ? rc : report_stakes(session_report(&s), error));
+}
+
+int command_rewards(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct session s;
+    const char *prefix = arguments->cnt ? arguments->items[0] : NULL;
+    int rc = session_begin(&s, options, AGENT_READS, error);
+    if (!rc && !dsdn_rent_known(session_state(&s)))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "nobody is paid on this network: it has feature level %u",
+                       dsdn_head(session_state(&s))->feature_level);
+    if (!rc && !prefix && !report_user_has_nodes(session_report(&s)))
+        agent_info(s.client, "%s", spoken("this key operates no node; these are the nodes of everybody"));
+    return session_close(&s, rc ? rc : report_rewards(session_report(&s), prefix, error));
+}
+
+/* ---- claim ---- */
+
+static void print_claimed(void *self, const uint8_t receipt[32])
+{
+    (void)report_money(session_report(self), receipt);
+}
+
+static int claim_receipt(struct session *s, const uint8_t receipt[32], struct dsdn_error *error)
+{
+    const struct options *o = s->options;
+    struct dsdn_draft draft;
+    uint8_t author[32];
+    int rc = o->author ? dsdn_typed_hex("--author, a public key,", o->author, strlen(o->author), author, 32, error) : DSDN_OK;
+    if (rc) return rc;
+    if (o->output) {
+        rc = client_claim_draft(s->client, receipt, o->author ? author : NULL, &draft, error);
+        if (!rc) rc = write_draft(o, &draft, error);
+        dsdn_draft_free(&draft);
+        return rc;
+    }
+    if (o->author && !dsdn_equal32(author, dsdn_public_key(s->client)))
+        return dsdn_fail(error, DSDN_E_USAGE, "--author names another key, so add -o DRAFT and have that key sign it");
+    rc = client_claim(s->client, receipt, error);
+    if (!rc) print_claimed(s, receipt);
+    return rc;
+}
+
+static int claim_file(struct session *s, const char *path, struct dsdn_error *error)
+{
+    uint8_t *bytes;
+    size_t len;
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, BUNDLE_MAX, &bytes, &len, error);
+    if (rc) return rc;
+    rc = client_claim_signed(s->client, (struct dsdn_view){bytes, len}, print_claimed, s, error);
+    if (dsdn_error_exit(rc) == dsdn_error_exit(DSDN_E_MALFORMED)) dsdn_error_at(error, path, DSDN_NO_OFFSET);
+    free(bytes);
+    return rc;
+}
+
+int command_claim(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    const char *what = arguments->cnt ? arguments->items[0] : NULL;
+    struct session s;
+    uint8_t receipt[32];
+    bool hex = what && strlen(what) == 64 && dsdn_hex_decode(what, 32, receipt);
+    int rc = session_begin(&s, o, hex && !o->output ? AGENT_WRITES : AGENT_READS, error);
+    if (!rc && !what) report_claims(session_report(&s));
+    if (!rc && what) rc = hex ? claim_receipt(&s, receipt, error) : claim_file(&s, what, error);
+    return session_close(&s, rc);
+}
+
+/* ---- accuse ---- */
+
+static void print_convicted(void *self, const struct dsdn_accusation *accusation, uint64_t slashed)
+{
+    char member[65], tokens[CLI_TOKENS_LEN];
+    *(bool *)self = true;
+    dsdn_hex_encode(accusation->of.member, 32, member);
+    printf("%s %s, and lost %s tokens\n", member, dsdn_accuse_fault(accusation->kind), cli_tokens_text(slashed, tokens));
+}
+
+int command_accuse(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct session s;
+    bool any = false;
+    int rc = session_begin(&s, options, AGENT_WRITES, error);
+    if (!rc) rc = client_accuse(s.client, arguments->items, arguments->cnt, print_convicted, &any, error);
+    if (!rc && !any) agent_warn(s.client, "this convicts nobody of anything new");
+    return session_close(&s, rc);
 }

@@ -25,55 +25,23 @@ bool options_home(const struct options *o, const char *name, char *out, size_t c
 /* options_make_home makes that directory, for its owner only, when it is not there. */
 int options_make_home(const struct options *o, struct dsdn_error *error);
 
-/* say.c */
-int command_key(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_draft(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_approve(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_sign(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* home.c */
-int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* home_follower fills in where the log is read from and what is trusted. */
-struct follower_options;
-int home_follower(const struct options *o, struct follower_options *follower, struct dsdn_error *error);
 /* home_retire_unused_key renames the key of the home if `init` made it and no command has written with it. */
 int home_retire_unused_key(const struct options *o, struct dsdn_error *error);
-/* keys.c */
-int command_keys(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* upload.c, get.c */
-int command_upload(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_put(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_get(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* upload_for_all stores a file as `upload --open` does, prints nothing to standard output, and says what it is called. */
-int upload_for_all(const struct options *o, const char *path, uint8_t object[32], struct dsdn_error *error);
-/* node.c */
-int command_node(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* nonce.c */
-int command_nonce(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* stake.c */
-int command_stake(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* account.c */
-int command_balance(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_transfer(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* claim.c, rent.c, rewards.c */
-int command_claim(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_rent(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_rewards(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* estimate.c, why.c */
-int command_estimate(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_why(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* run.c, work.c, workloads.c */
-int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_result(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_logs(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_cancel(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* accuse.c */
-int command_accuse(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* status.c */
-int command_status(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_verify(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-/* list.c, objects.c */
-int command_list(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_delete(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
-int command_send(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
+
+/* write_draft writes to --output. */
+struct dsdn_draft;
+int write_draft(const struct options *o, const struct dsdn_draft *d, struct dsdn_error *error);
+
+typedef int command_fn(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
+command_fn command_init;                                                              /* home.c */
+command_fn command_keys;                                                              /* keys.c */
+command_fn command_key, command_draft, command_approve, command_sign;                 /* say.c */
+command_fn command_upload, command_put, command_get, command_list, command_delete;    /* files.c */
+command_fn command_status, command_verify, command_why;                               /* status.c */
+command_fn command_estimate;                                                          /* estimate.c */
+command_fn command_rent;                                                              /* rent.c */
+command_fn command_balance, command_transfer, command_nonce, command_send;            /* account.c */
+command_fn command_run, command_result, command_logs, command_cancel;                 /* run.c */
+command_fn command_node, command_stake, command_rewards, command_claim, command_accuse; /* node.c */
 
 #endif

@@ -72,7 +72,7 @@ static int read_draft(const struct options *o, const uint8_t *author, struct dsd
     return rc;
 }
 
-static int write_draft(const struct options *o, const struct dsdn_draft *d, struct dsdn_error *error)
+int write_draft(const struct options *o, const struct dsdn_draft *d, struct dsdn_error *error)
 {
     struct dsdn_text t;
     dsdn_text_init(&t, 4 * (size_t)DSDN_DRAFT_TEXT_MAX, 2);

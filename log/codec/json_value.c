@@ -62,7 +62,7 @@ static void give(void *taken)
     if (!loading) free(taken); /* what an arena gave goes with it */
 }
 
-__attribute__((constructor)) static void install(void)
+void dsdn_json_guard_allocations(void)
 {
     json_set_alloc_funcs(take, give);
 }
@@ -150,6 +150,7 @@ int dsdn_json_load(struct dsdn_json_document *document, const void *text, size_t
 
 void dsdn_json_unload(struct dsdn_json_document *document)
 {
+    if (!document->memory) json_decref(document->root); /* it was loaded without the guard */
     release(document->memory);
     *document = (struct dsdn_json_document){NULL, NULL};
 }

@@ -6,9 +6,9 @@
 #include "net/rpc/wire.h"
 
 #include <errno.h>
-#include <malloc.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
@@ -708,20 +708,11 @@ void dsdn_carry_release(struct dsdn_carry *c, struct dsdn_carry_in *in)
 
 /* ---- beginning and end ---- */
 
-/* By default malloc gets so large a piece as a leaf from the system and gives it back at once: the faults of
- * its pages would cost as much as hashing it. */
-static void keep_memory(void)
-{
-    mallopt(M_MMAP_THRESHOLD, 4 * DSDN_CARRY_MESSAGE_MAX);
-    mallopt(M_TRIM_THRESHOLD, 128 * DSDN_CARRY_MESSAGE_MAX);
-}
-
 int dsdn_carry_new(const struct dsdn_carry_options *options, struct dsdn_carry **carrier,
                    struct dsdn_error *error)
 {
     struct dsdn_carry *c = calloc(1, sizeof *c);
     if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a carrier");
-    keep_memory();
     c->options = *options;
     if (!c->options.idle_ms) c->options.idle_ms = DSDN_CARRY_IDLE_MS;
     if (!c->options.message_max) c->options.message_max = DSDN_CARRY_MESSAGE_MAX;
@@ -744,6 +735,12 @@ int dsdn_carry_new(const struct dsdn_carry_options *options, struct dsdn_carry *
 int dsdn_carry_fd(const struct dsdn_carry *c)
 {
     return c->epoll;
+}
+
+void dsdn_carry_wait(struct dsdn_carry *c, uint32_t wait_ms)
+{
+    struct pollfd ready = {.fd = c->epoll, .events = POLLIN};
+    (void)poll(&ready, 1, (int)wait_ms);
 }
 
 void dsdn_carry_free(struct dsdn_carry *c)

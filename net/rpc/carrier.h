@@ -60,6 +60,9 @@ void dsdn_carry_free(struct dsdn_carry *carrier);
 /* dsdn_carry_fd can be read when dsdn_carry_next has something to do. */
 int dsdn_carry_fd(const struct dsdn_carry *carrier);
 
+/* dsdn_carry_wait is for a caller without a loop: it waits at most wait_ms for dsdn_carry_fd to become readable. */
+void dsdn_carry_wait(struct dsdn_carry *carrier, uint32_t wait_ms);
+
 /* dsdn_carry_listen: address is HOST:PORT, an IP address or a name; port 0: any free one.  *port (may be
  * NULL) becomes the one in use.  Once for each carrier. */
 int dsdn_carry_listen(struct dsdn_carry *carrier, const char *address, uint16_t *port,

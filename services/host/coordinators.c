@@ -1,9 +1,9 @@
 #include "services/host/coordinators.h"
 
 #include "log/io.h"
+#include "log/json_value.h"
 #include "net/address.h"
 
-#include <jansson.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -160,7 +160,9 @@ static bool has_string(const json_t *object, const char *key, const char *expect
 
 bool coordinators_learn(struct coordinators *c, uint32_t from, struct dsdn_view response)
 {
-    json_t *root = response.len ? json_loadb((const char *)response.bytes, response.len, 0, NULL) : NULL;
+    struct dsdn_json_document document;
+    (void)dsdn_json_load(&document, response.bytes, response.len, NULL);
+    const json_t *root = document.root;
     const json_t *urls = json_object_get(root, "coordinators");
     bool valid = json_is_array(urls) && has_string(root, "genesis", c->discovery.genesis);
     if (valid) {
@@ -168,7 +170,7 @@ bool coordinators_learn(struct coordinators *c, uint32_t from, struct dsdn_view 
         learn_members(c, urls, reporter);
         learn_fallback(c, root, reporter);
     }
-    json_decref(root);
+    dsdn_json_unload(&document);
     return valid;
 }
 
@@ -198,7 +200,13 @@ void coordinators_discover(struct coordinators *c, const char *dir, const uint8_
         c->discovery.path[0] = 0;
     dsdn_hex_encode(genesis, 32, c->discovery.genesis);
     c->discovery.interval_ms = FIRST_INTERVAL_MS;
-    json_t *root = json_load_file(c->discovery.path, 0, NULL), *configured = urls_json(c, 0, c->configured_cnt);
+    struct dsdn_json_document document = {NULL, NULL};
+    uint8_t *bytes = NULL;
+    size_t len;
+    if (!dsdn_io_read_file(&dsdn_io_system, c->discovery.path, PEERS_BYTES_MAX, &bytes, &len, NULL)) (void)dsdn_json_load(&document, bytes, len, NULL);
+    free(bytes);
+    const json_t *root = document.root;
+    json_t *configured = urls_json(c, 0, c->configured_cnt);
     const char *fallback = json_string_value(json_object_get(root, "fallback"));
     if (fallback && has_string(root, "genesis", c->discovery.genesis) &&
         json_equal(json_object_get(root, "configured"), configured)) {
@@ -206,7 +214,7 @@ void coordinators_discover(struct coordinators *c, const char *dir, const uint8_
         append_layer(c, "", fallback);
     }
     json_decref(configured);
-    json_decref(root);
+    dsdn_json_unload(&document);
 }
 
 static bool learn_and_save(struct coordinators *c, struct dsdn_view response)

@@ -1,10 +1,10 @@
 #include "services/host/submission.h"
 
 #include "log/hash.h"
+#include "log/json_value.h"
 #include "log/typed.h"
 #include "sinks/publish/pool.h"
 
-#include <jansson.h>
 #include <stdio.h>
 
 enum {
@@ -69,9 +69,10 @@ enum submission_result submission_classify(const char *url, const struct dsdn_ht
         dsdn_fail(error, DSDN_E_AGAIN, "%s: %s%s", shown, dsdn_http_end_text(answer->end), dsdn_http_tls_advice(answer));
         return SUBMISSION_UNAVAILABLE;
     }
-    json_t *root = answer->body.len ? json_loadb((const char *)answer->body.bytes, answer->body.len, 0, NULL) : NULL;
-    enum submission_result result = classify(shown, answer, root, error);
-    json_decref(root);
+    struct dsdn_json_document document;
+    (void)dsdn_json_load(&document, answer->body.bytes, answer->body.len, NULL);
+    enum submission_result result = classify(shown, answer, document.root, error);
+    dsdn_json_unload(&document);
     error->message[dsdn_shown(error->message, strlen(error->message))] = 0;
     return result;
 }

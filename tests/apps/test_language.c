@@ -7,6 +7,9 @@
 
 #include "apps/dsdn/language.c" /* NOLINT(bugprone-suspicious-include): its table is looked at */
 #include "log/io.h"
+#include "views/report.h"
+
+#include <glob.h>
 
 /* The conversions of a format, one behind the other: "%u%s". */
 static const char *places(const char *format, char out[64])
@@ -36,12 +39,12 @@ static void names_are_plain(void **state)
 {
     static const uint8_t zone[32] = "\33]0;mine\7 \303\251";
     uint8_t label[64];
-    char out[PLAIN_LEN];
+    char out[REPORT_NAME_LEN];
     (void)state;
-    assert_string_equal(plain(zone, sizeof zone, out), "?]0;mine? \303\251");
+    assert_string_equal(report_name(zone, sizeof zone, out), "?]0;mine? \303\251");
     memset(label, 'a', sizeof label);
-    assert_int_equal(strlen(plain(label, sizeof label, out)), sizeof label);
-    assert_string_equal(plain(label, 2, out), "aa");
+    assert_int_equal(strlen(report_name(label, sizeof label, out)), sizeof label);
+    assert_string_equal(report_name(label, 2, out), "aa");
 }
 
 static bool known(const char *english, size_t len)
@@ -51,38 +54,45 @@ static bool known(const char *english, size_t len)
     return false;
 }
 
-/* Every literal that a file hands to `call` has a translation. */
-static void all_known(const char *path, const char *call)
+/* Every literal that follows `call` in a file has a translation.  Returns how many there are. */
+static uint32_t all_known(const char *path, const char *call)
 {
     uint8_t *text;
     size_t len;
-    char whole[512];
     struct dsdn_error error = DSDN_ERROR_INIT;
-    snprintf(whole, sizeof whole, DSDN_SOURCE_DIR "/%s", path);
-    assert_int_equal(dsdn_io_read_file(&dsdn_io_system, whole, 1 << 20, &text, &len, &error), 0);
+    assert_int_equal(dsdn_io_read_file(&dsdn_io_system, path, 1 << 20, &text, &len, &error), 0);
     char *source = strndup((const char *)text, len);
     uint32_t found = 0;
     for (const char *p = source; (p = strstr(p, call)) != NULL; found++) {
-        p += strlen(call);
-        size_t end = strcspn(p, "\"");
-        if (!known(p, end)) fail_msg("%s: no translation of \"%.*s\"", path, (int)end, p);
+        const char *end = p + strlen(call);
+        p = call[strlen(call) - 1] == '"' ? end - 1 : strchr(end, '"');
+        do { /* TR_COUNTED has two */
+            end = strchr(++p, '"');
+            if (!known(p, (size_t)(end - p))) fail_msg("%s: no translation of \"%.*s\"", path, (int)(end - p), p);
+            p = end + 3;
+        } while (strstr(call, "COUNTED") && strncmp(end, "\", \"", 4) == 0);
+        p = end;
     }
-    assert_true(found > 0);
     free(source);
     free(text);
+    return found;
 }
 
 static void all_translated(void **state)
 {
-    static const char *const files[] = {
-        "apps/dsdn/account.c", "apps/dsdn/estimate.c", "apps/dsdn/list.c", "apps/dsdn/rent_notice.c",
-        "apps/dsdn/rewards.c", "apps/dsdn/status.c", "apps/dsdn/why.c", "apps/dsdn/why_money.c",
-        "client/agent.c", "client/claim.c", "client/job.c", "client/names.c", "client/objects.c",
-        "client/outage.c", "client/rent.c", "client/run.c", "client/upload.c", "client/workloads.c"};
+    static const char *const patterns[] = {DSDN_SOURCE_DIR "/apps/dsdn/*.c", DSDN_SOURCE_DIR "/client/*.c", DSDN_SOURCE_DIR "/views/report*.c"};
     (void)state;
-    for (size_t i = 0; i < sizeof files / sizeof *files; i++) all_known(files[i], "spoken(\"");
-    all_known("apps/dsdn/why.c", "] = \"");
-    all_known("sinks/files/upload_say.c", "in(\"");
+    for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++) {
+        glob_t files;
+        uint32_t found = 0;
+        assert_int_equal(glob(patterns[i], 0, NULL, &files), 0);
+        for (char **path = files.gl_pathv; *path; path++)
+            found += all_known(*path, "spoken(\"") + all_known(*path, "TR(") + all_known(*path, "_COUNTED(");
+        globfree(&files);
+        assert_true(found > 20);
+    }
+    assert_true(all_known(DSDN_SOURCE_DIR "/views/report_placement.c", "] = \"") > 10);
+    assert_true(all_known(DSDN_SOURCE_DIR "/sinks/files/upload_say.c", "in(\"") > 10);
 }
 
 static void chosen(void **state)

@@ -5,6 +5,8 @@
 #ifndef DSDN_TESTS_FAIL_NTH_H
 #define DSDN_TESTS_FAIL_NTH_H
 
+#include "log/json_value.h"
+
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -21,6 +23,12 @@ void *__wrap_calloc(size_t cnt, size_t size);
 void *__wrap_realloc(void *p, size_t size);
 void *__wrap_mmap(void *at, size_t len, int protection, int flags, int fd, off_t offset);
 void *__wrap_mremap(void *p, size_t old_len, size_t new_len, int flags, ...);
+
+/* As in the programs: it makes libjansson's allocations fail here too. */
+__attribute__((constructor)) static void guard_json(void)
+{
+    dsdn_json_guard_allocations();
+}
 
 static unsigned fail_from; /* 0: no failure is due */
 static unsigned fail_seen; /* allocations since fail_nth */

@@ -5,6 +5,14 @@
 #include "log/base.h"
 #include "log/error.h"
 
+#include <elf.h>
+
+#ifdef __aarch64__
+#define DSDN_VM_THIS_MACHINE EM_AARCH64
+#else
+#define DSDN_VM_THIS_MACHINE EM_X86_64
+#endif
+
 enum dsdn_vm_kind { DSDN_VM_LAST, DSDN_VM_FILE, DSDN_VM_FOLDER, DSDN_VM_LINK };
 
 struct dsdn_vm_entry {

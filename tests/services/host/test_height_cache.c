@@ -130,28 +130,33 @@ static void blobs_stay_within_the_limit(void **unused)
     assert_int_equal(count(genesis, 1, 100), 1 + 25); /* the first, and those without blobs */
 }
 
+static bool never_cancelled(void *self)
+{
+    (void)self;
+    return false;
+}
+
 static void a_second_command_starts_from_the_first(void **unused)
 {
-    static const volatile sig_atomic_t stopped = 0;
     struct log_copy first, second;
     (void)unused;
-    assert_int_equal(log_copy_claim(&first, dir, 0, NULL), 0);
+    assert_int_equal(client_log_copy_claim(&first, dir, 0, NULL), 0);
     fill(first.dir, 1, 300, HEIGHT_CACHE_BYTES);
-    log_copy_leave(&first);
-    assert_int_equal(log_copy_claim(&second, dir, 0, NULL), DSDN_E_LOCKED);
-    log_copy_release(&second);
-    assert_int_equal(log_copy_claim(&second, dir, 1, NULL), 0);
-    log_copy_refresh(&second, other_genesis, &stopped);
+    client_log_copy_leave(&first);
+    assert_int_equal(client_log_copy_claim(&second, dir, 0, NULL), DSDN_E_LOCKED);
+    client_log_copy_release(&second);
+    assert_int_equal(client_log_copy_claim(&second, dir, 1, NULL), 0);
+    client_log_copy_refresh(&second, other_genesis, never_cancelled, NULL);
     assert_int_not_equal(access(second.dir, F_OK), 0);
-    log_copy_refresh(&second, genesis, &stopped);
+    client_log_copy_refresh(&second, genesis, never_cancelled, NULL);
     assert_int_equal(height_cache_top(second.dir, genesis), 300);
 
     fill(second.dir, 301, 400, HEIGHT_CACHE_BYTES); /* and the other way round, when the second gets ahead */
     assert_int_equal(height_cache_top(first.dir, genesis), 300);
-    log_copy_release(&second);
-    log_copy_refresh(&first, genesis, &stopped);
+    client_log_copy_release(&second);
+    client_log_copy_refresh(&first, genesis, never_cancelled, NULL);
     assert_int_equal(height_cache_top(first.dir, genesis), 400);
-    log_copy_release(&first);
+    client_log_copy_release(&first);
 }
 
 int main(void)

@@ -1,8 +1,5 @@
-/* why.c: why the copies of an object are where they are, and why one that is missing is. */
-#include "client/agent.h"
-
-#include "apps/dsdn/language.h"
-#include "client/rent.h"
+/* report_placement.c: why the replicas of an object are where they are, and why some are missing. */
+#include "views/report.h"
 
 #include "roles/dsdn.h"
 #include "roles/duties/duties.h"
@@ -29,22 +26,23 @@ static const char *const reasons[] = {
     [DSDN_DUTY_REASON_RENT_ENDED] = "drops it: what its owner paid is used up",
     [DSDN_DUTY_REASON_MOVING] = "serves it until another node has it: the node is retiring"};
 
-static void print_node(const struct dsdn_state *s, uint32_t node)
+static void print_node(const struct report *r, uint32_t node)
 {
+    const struct dsdn_state *s = r->state;
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
-    char id[17], zone[PLAIN_LEN];
+    char id[17], zone[REPORT_NAME_LEN];
     dsdn_hex_encode(n->id, 8, id);
-    printf("node %s  zone %s", id, plain(dsdn_zone_at(s, n->zone)->name, 32, zone));
+    fprintf(r->out, "node %s  zone %s", id, report_name(dsdn_zone_at(s, n->zone)->name, 32, zone));
 }
 
 /* The command that shows the events which made a replica what it is. */
-static void print_proof(const struct agent *a, const struct dsdn_duty *d)
+static void print_proof(const struct report *r, const struct dsdn_duty *d)
 {
-    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_state *s = r->state;
     char chunk[65], node[65];
     dsdn_hex_encode(dsdn_chunk_at(s, d->chunk)->chunk, 32, chunk);
     dsdn_hex_encode(dsdn_node_at(s, d->node)->id, 32, node);
-    printf("    dsdn-replay why '%s/log' --table replica --key %s/%s\n", a->copy.dir, chunk, node);
+    fprintf(r->out, "    dsdn-replay why '%s/log' --table replica --key %s/%s\n", r->dir, chunk, node);
 }
 
 struct copy {
@@ -94,9 +92,9 @@ static bool is_replica_state(const struct dsdn_duty *d)
 }
 
 /* One line a copy, and with `prefix` the way to its proof. */
-static int print_copies(const struct agent *a, uint32_t object, const char *prefix, struct dsdn_error *error)
+static int print_copies(const struct report *r, uint32_t object, const char *prefix, struct dsdn_error *error)
 {
-    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_state *s = r->state;
     struct copy *copies = NULL;
     uint32_t cnt = 0;
     int rc = find_copies(s, object, prefix, &copies, &cnt, error);
@@ -106,12 +104,12 @@ static int print_copies(const struct agent *a, uint32_t object, const char *pref
         struct tm tm;
         char since[32];
         strftime(since, sizeof since, "%Y-%m-%d %H:%M:%S", gmtime_r(&seconds, &tm));
-        printf("chunk %u  ", copies[i].index);
-        print_node(s, d->node);
-        printf("  %s", spoken(reasons[d->reason]));
-        if (is_replica_state(d)) printf(" (since %s UTC)", since);
-        putchar('\n');
-        if (prefix) print_proof(a, d);
+        fprintf(r->out, "chunk %u  ", copies[i].index);
+        print_node(r, d->node);
+        fprintf(r->out, "  %s", report_translate(r->words, reasons[d->reason]));
+        if (is_replica_state(d)) fprintf(r->out, " (since %s UTC)", since);
+        fputc('\n', r->out);
+        if (prefix) print_proof(r, d);
     }
     free(copies);
     if (!rc && !cnt && prefix)
@@ -119,64 +117,49 @@ static int print_copies(const struct agent *a, uint32_t object, const char *pref
     return rc;
 }
 
-static void print_refusals(const struct dsdn_state *s, uint32_t chunk, uint64_t now_ms)
+static void print_refusals(const struct report *r, uint32_t chunk, uint64_t now_ms)
 {
+    const struct dsdn_state *s = r->state;
     uint32_t size = dsdn_chunk_at(s, chunk)->size;
     for (uint32_t node = 0; node < s->tables[dsdn_TABLE_node].row_end; node++) {
         dsdn_outcome no = dsdn_gate_store(dsdn_node_at(s, node), size, now_ms);
         if (dsdn_query_replica(s, chunk, node) != DSDN_NO_ROW) continue;
-        printf("    ");
-        print_node(s, node);
-        printf("  %s\n", no ? dsdn_code_name(&dsdn_catalogue, DSDN_OUTCOME_CODE(no)) : "free");
+        fprintf(r->out, "    ");
+        print_node(r, node);
+        fprintf(r->out, "  %s\n", no ? dsdn_code_name(&dsdn_catalogue, DSDN_OUTCOME_CODE(no)) : "free");
     }
 }
 
 /* Who gets the copies that a chunk lacks. */
-static void print_missing(const struct dsdn_state *s, uint32_t chunk)
+static void print_missing(const struct report *r, uint32_t chunk)
 {
+    const struct dsdn_state *s = r->state;
     struct dsdn_heal heal;
     uint64_t now_ms = dsdn_head(s)->time_ms;
     if (!dsdn_heal_plan(s, now_ms, chunk, &heal)) return;
     uint32_t want = dsdn_placement_want(s, chunk), index = dsdn_chunk_at(s, chunk)->index;
     for (uint32_t i = 0; i < heal.targets.cnt; i++) {
-        printf("chunk %u  ", index);
-        print_node(s, heal.targets.node[i]);
-        printf("  %s\n", spoken("is the next to get it"));
+        fprintf(r->out, "chunk %u  ", index);
+        print_node(r, heal.targets.node[i]);
+        fprintf(r->out, "  %s\n", TR(r, "is the next to get it"));
     }
-    if (heal.source == DSDN_NO_ROW) 
-        printf("chunk %u  %s\n", index, spoken("no node has shown it: only its owner can bring it"));
+    if (heal.source == DSDN_NO_ROW)
+        fprintf(r->out, "chunk %u  %s\n", index, TR(r, "no node has shown it: only its owner can bring it"));
     if (heal.targets.cnt >= want) return;
-    printf("chunk %u  ", index);
-    say_line(spoken("%u more wanted, and no other node can take it:"), want - heal.targets.cnt);
-    print_refusals(s, chunk, now_ms);
+    fprintf(r->out, "chunk %u  ", index);
+    report_line(r, TR(r, "%u more wanted, and no other node can take it:"), want - heal.targets.cnt);
+    print_refusals(r, chunk, now_ms);
 }
 
-int command_why(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+int report_placement(const struct report *r, uint32_t object, const char *prefix, struct dsdn_error *error)
 {
-    static struct agent a;
-    const char *prefix = arguments->cnt > 1 ? arguments->items[1] : NULL;
-    uint8_t object[32];
-    uint32_t row = DSDN_NO_ROW;
-    const char *what = arguments->items[0];
-    int rc = agent_open(&a, options, AGENT_READS, error);
-    if (!rc) rc = agent_find(&a, what, object, &row, error);
-    if (rc == DSDN_E_NOT_FOUND && strlen(what) == 64 && dsdn_hex_decode(what, 32, object)) {
-        rc = why_money(&a, object) ? DSDN_OK
-                                   : dsdn_fail(error, DSDN_E_NOT_FOUND,
-                                               "the log has no object, receipt, node or owner with this name now; `dsdn-replay why "
-                                               "--table receipt` tells of receipts that are gone");
-        agent_close(&a);
-        return rc;
-    }
-    if (!rc) rc = print_copies(&a, row, prefix, error);
-    const struct dsdn_state *s = rc || prefix ? NULL : follower_state(&a.follower);
-    for (uint32_t i = 0, found = 0; s && found < dsdn_object_at(s, row)->declared_cnt; i++) {
-        uint32_t chunk = dsdn_query_chunk(s, row, i);
-        if (i == dsdn_object_at(s, row)->chunk_count) break;
+    const struct dsdn_row_object *o = dsdn_object_at(r->state, object);
+    int rc = print_copies(r, object, prefix, error);
+    for (uint32_t i = 0, found = 0; !rc && !prefix && found < o->declared_cnt && i < o->chunk_count; i++) {
+        uint32_t chunk = dsdn_query_chunk(r->state, object, i);
         if (chunk == DSDN_NO_ROW) continue;
         found++;
-        print_missing(s, chunk);
+        print_missing(r, chunk);
     }
-    agent_close(&a);
     return rc;
 }

@@ -1,9 +1,8 @@
 /* retire.c: `dsdn node retire` marks a node as retiring, reports while the node and the sequencer move its replicas, and
  * deregisters it (roles/duties/retire.h).  The command keeps no state, so running it again resumes.  It takes the lock of
  * commands that write only to submit its two events: the wait between them can take hours. */
-#include "apps/dsdn/node.h"
+#include "client/operator.h"
 
-#include "apps/dsdn/language.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/duties/retire.h"
@@ -14,16 +13,17 @@
 enum { LOOK_MS = 500, REPORT_MS = 2000 };
 
 struct retirement {
-    struct agent agent;
-    const struct options *options;
+    struct dsdn *agent;
+    const struct retire_request *request;
     uint8_t node[32];
     char id[65], reported[256];
-    bool left; /* it is deregistered */
+    bool left;   /* it is deregistered */
+    bool staked; /* by the user */
 };
 
 static const struct dsdn_state *state_of(const struct retirement *r)
 {
-    return follower_state(&r->agent.follower);
+    return follower_state(&r->agent->follower);
 }
 
 /* A banned node cannot be updated, and its replicas are repaired without its help. */
@@ -44,28 +44,28 @@ static int look(const struct retirement *r, struct dsdn_retire_progress *p, stru
 
 static bool finished(const struct retirement *r, const struct dsdn_retire_progress *p)
 {
-    if (r->options->force) return !p->last_copies && !p->workloads;
+    if (r->request->force) return !p->last_copies && !p->workloads;
     return !p->chunks && !p->placeable && !p->workloads && !p->rewards;
 }
 
-static void describe(const struct dsdn_retire_progress *p, bool force, char *text, size_t cap)
+static void describe(const struct dsdn *a, const struct dsdn_retire_progress *p, bool force, char *text, size_t cap)
 {
     if (p->placeable)
-        snprintf(text, cap, "%s", spoken("waiting for the node to stop accepting new chunks"));
+        snprintf(text, cap, "%s", TR(a, "waiting for the node to stop accepting new chunks"));
     else if (force ? p->last_copies : p->chunks)
-        snprintf(text, cap, spoken("%u chunks (%llu bytes) left to move; %u have no replica yet on a node that stays"),
+        snprintf(text, cap, TR(a, "%u chunks (%llu bytes) left to move; %u have no replica yet on a node that stays"),
                  p->chunks, (unsigned long long)p->bytes, p->last_copies);
     else if (p->workloads)
-        snprintf(text, cap, spoken("waiting for %u workloads that are running or can still be challenged"), p->workloads);
+        snprintf(text, cap, TR(a, "waiting for %u workloads that are running or can still be challenged"), p->workloads);
     else
-        snprintf(text, cap, spoken("waiting for %u rewards to be claimed"), p->rewards);
+        snprintf(text, cap, TR(a, "waiting for %u rewards to be claimed"), p->rewards);
 }
 
 static void report(struct retirement *r, const struct dsdn_retire_progress *p)
 {
     char text[sizeof r->reported];
-    describe(p, r->options->force, text, sizeof text);
-    if (!r->options->quiet && strcmp(text, r->reported) != 0) fprintf(stderr, "%s\n", text);
+    describe(r->agent, p, r->request->force, text, sizeof text);
+    if (strcmp(text, r->reported) != 0) agent_info(r->agent, "%s", text);
     memcpy(r->reported, text, sizeof text);
 }
 
@@ -79,7 +79,7 @@ static int fail_stuck(const struct dsdn_retire_progress *p, struct dsdn_error *e
 
 static int fail_timeout(const struct retirement *r, const struct dsdn_retire_progress *p, struct dsdn_error *error)
 {
-    unsigned long long seconds = r->options->patience;
+    unsigned long long seconds = r->agent->timeout_ms / 1000;
     if (p->placeable || p->chunks)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
                          "no progress for %llu s, with %u chunks left to move. Check that the node runs this version and "
@@ -98,7 +98,7 @@ static int await_drained(struct retirement *r, struct dsdn_error *error)
     int rc = DSDN_OK;
     while (!rc && !(rc = look(r, &p, error)) && !finished(r, &p)) {
         uint64_t now = clock_ticks(), left = (uint64_t)p.chunks + p.last_copies + p.rewards + p.placeable;
-        bool chunks = r->options->force ? p.last_copies : p.chunks;
+        bool chunks = r->request->force ? p.last_copies : p.chunks;
         if (now >= report_ms) {
             report(r, &p);
             report_ms = now + REPORT_MS;
@@ -106,10 +106,10 @@ static int await_drained(struct retirement *r, struct dsdn_error *error)
         if (left != before || (p.workloads && !chunks)) moved_ms = now; /* workloads end at a deadline of the log */
         before = left;
         if (chunks && p.stuck == p.chunks) return fail_stuck(&p, error);
-        if (now - moved_ms > r->options->patience * 1000) return fail_timeout(r, &p, error);
+        if (now - moved_ms > r->agent->timeout_ms) return fail_timeout(r, &p, error);
         /* A look reads every replica of the node. */
         for (uint64_t until = clock_ticks() + LOOK_MS + 4 * (clock_ticks() - now); !rc && clock_ticks() < until;)
-            rc = agent_turn(&r->agent, LOOK_MS, error);
+            rc = agent_turn(r->agent, LOOK_MS, error);
     }
     return rc;
 }
@@ -129,17 +129,18 @@ static int check_departed(const struct retirement *r, uint32_t node, struct dsdn
                      r->id, cnt);
 }
 
-static int mark(struct retirement *r, const char *name, struct dsdn_error *error)
+static int mark(struct retirement *r, struct dsdn_error *error)
 {
     uint32_t row;
-    int rc = node_find(&r->agent, name, &row, error);
+    int rc = client_node_find(r->agent, r->request->prefix, &row, error);
     if (rc) return rc;
     const struct dsdn_row_node *n = dsdn_node_at(state_of(r), row);
     memcpy(r->node, n->id, 32);
     dsdn_hex_encode(r->node, 32, r->id);
+    r->staked = dsdn_stake_of(state_of(r), r->node, r->agent->key.public_key, DSDN_NODE_ROLE_STORAGE);
     r->left = n->status == DSDN_NODE_CLOSED;
     if (r->left) return check_departed(r, row, error);
-    return drains(state_of(r), row) ? DSDN_OK : node_update(&r->agent, row, DSDN_ZONE_RETIRING, NULL, 0, error);
+    return drains(state_of(r), row) ? DSDN_OK : client_node_update(r->agent, row, DSDN_ZONE_RETIRING, NULL, 0, error);
 }
 
 static int deregister(struct retirement *r, struct dsdn_error *error)
@@ -147,37 +148,26 @@ static int deregister(struct retirement *r, struct dsdn_error *error)
     struct dsdn_retire_progress p = {.chunks = 0};
     int rc = look(r, &p, error);
     if (rc || !finished(r, &p)) return rc; /* the state has changed since the wait ended */
-    rc = agent_do(&r->agent, dsdn_EVENT_node_deregistered, &(struct dsdn_ev_node_deregistered){r->node}, error);
+    rc = agent_do(r->agent, dsdn_EVENT_node_deregistered, &(struct dsdn_ev_node_deregistered){r->node}, error);
     r->left = !rc;
     return rc;
 }
 
-static int with_agent(struct retirement *r, enum agent_use use, int (*step)(struct retirement *, struct dsdn_error *),
-                      struct dsdn_error *error)
+static int in_call(struct retirement *r, enum agent_use use, int (*step)(struct retirement *, struct dsdn_error *), struct dsdn_error *error)
 {
-    int rc = agent_open(&r->agent, r->options, use, error);
-    if (!rc) rc = step(r, error);
-    agent_close(&r->agent);
-    return rc;
+    int rc = agent_begin(r->agent, use, error);
+    return rc ? rc : agent_end(r->agent, step(r, error));
 }
 
-int node_retire(const struct options *o, const char *name, struct dsdn_error *error)
+int client_node_retire(struct dsdn *a, const struct retire_request *request, struct retire_result *result, struct dsdn_error *error)
 {
-    static struct retirement r;
-    r.options = o;
-    int rc = agent_open(&r.agent, o, AGENT_WRITES, error);
-    if (!rc) rc = mark(&r, name, error);
-    bool staked = !rc && dsdn_stake_of(state_of(&r), r.node, r.agent.key.public_key, DSDN_NODE_ROLE_STORAGE);
-    agent_close(&r.agent);
-    while (!rc && !r.left && !o->no_wait) {
-        rc = with_agent(&r, AGENT_READS, await_drained, error);
-        if (!rc) rc = with_agent(&r, AGENT_WRITES, deregister, error);
+    struct retirement r = {.agent = a, .request = request};
+    int rc = in_call(&r, AGENT_WRITES, mark, error);
+    while (!rc && !r.left && !request->no_wait) {
+        rc = in_call(&r, AGENT_READS, await_drained, error);
+        if (!rc) rc = in_call(&r, AGENT_WRITES, deregister, error);
     }
-    if (rc) return rc;
-    if (r.left)
-        say_line(spoken("%s has left the network and may be switched off"), r.id);
-    else
-        say_line(spoken("%s is retiring and must keep running; run this command without --no-wait to finish"), r.id);
-    if (r.left && staked) say_line(spoken("to get its stake back: dsdn stake %s TOKENS --withdraw"), r.id);
-    return DSDN_OK;
+    *result = (struct retire_result){.left = r.left, .staked = r.staked};
+    memcpy(result->node, r.node, 32);
+    return rc;
 }

@@ -1,0 +1,207 @@
+/* run.c: `run`, `result`, `logs` and `cancel`. */
+#include "apps/dsdn/session.h"
+
+#include "client/job.h"
+#include "client/workloads.h"
+#include "log/typed.h"
+#include "roles/work/queries.h"
+#include "sinks/files/output.h"
+#include "views/tokens.h"
+
+#include <errno.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* ---- output ---- */
+
+/* On a terminal, control characters are replaced.  Anything else gets the exact bytes. */
+static int print_bytes(struct dsdn_view bytes, FILE *to, struct dsdn_error *error)
+{
+    bool good = true;
+    if (!isatty(fileno(to))) {
+        good = fwrite(bytes.bytes, 1, bytes.len, to) == bytes.len;
+    } else {
+        for (size_t at = 0, len; at < bytes.len && good; at += len) {
+            char line[4096];
+            const uint8_t *end = memchr(bytes.bytes + at, '\n', bytes.len - at);
+            len = end ? (size_t)(end - bytes.bytes) - at : bytes.len - at;
+            if (len > sizeof line) len = sizeof line;
+            memcpy(line, bytes.bytes + at, len);
+            size_t shown = dsdn_shown(line, len);
+            good = fwrite(line, 1, shown, to) == shown;
+            if (at + len < bytes.len && bytes.bytes[at + len] == '\n') {
+                fputc('\n', to);
+                len++;
+            } else if (at + len == bytes.len) {
+                fputc('\n', to); /* the shell begins on a line of its own */
+            }
+        }
+    }
+    return good && fflush(to) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "writing standard output");
+}
+
+/* Fails before the workload is paid for. */
+static int can_write(const char *path, struct dsdn_error *error)
+{
+    struct dsdn_output out;
+    struct stat st;
+    if (dsdn_output_is_stdout(path) || dsdn_io_special(path)) return DSDN_OK;
+    if (stat(path, &st) == 0 ? S_ISDIR(st.st_mode) : errno != ENOENT)
+        return dsdn_fail(error, DSDN_E_USAGE, "%s cannot be the name of a file", path);
+    int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_FOLLOW, error);
+    if (!rc) rc = dsdn_output_open(&out, false, error);
+    dsdn_output_close(&out);
+    return rc;
+}
+
+static int check_outputs(const struct options *o, struct dsdn_error *error)
+{
+    int rc = can_write(o->output, error);
+    return rc ? rc : can_write(o->store_after, error);
+}
+
+/* A program that did not exit with status 0 is an error, as it is to a shell. */
+static int write_result(const struct options *o, const struct dsdn_result *r, struct dsdn_error *error)
+{
+    bool to_file = o->output && strcmp(o->output, "-") != 0;
+    int rc = to_file ? dsdn_output_write_file(o->output, r->output, r->output_len, error)
+                     : print_bytes((struct dsdn_view){r->output, r->output_len}, stdout, error);
+    if (!rc && o->store_after) rc = dsdn_output_write_file(o->store_after, r->store, r->store_len, error);
+    return rc || !r->failure.code ? rc : client_fail(error, &r->failure);
+}
+
+static int fetch_result(const struct session *s, const uint8_t workload[32], struct dsdn_error *error)
+{
+    struct dsdn_result *result;
+    int rc = dsdn_get_result(s->client, workload, s->options->store_after != NULL, &result, error);
+    if (!rc) rc = write_result(s->options, result, error);
+    dsdn_free_result(result);
+    return rc;
+}
+
+/* ---- on this machine ---- */
+
+static void on_log(void *self, const char *line, size_t len)
+{
+    (void)self;
+    fprintf(stderr, "%.*s\n", (int)len, line);
+}
+
+static int run_job(const struct options *o, struct job *j, struct dsdn_error *error)
+{
+    struct dsdn_program p = {.image = j->workload.module,
+                             .input = j->workload.input,
+                             .processes = j->asks.cpu,
+                             .processors = j->asks.cpu,
+                             .memory_mb = j->asks.memory_mb,
+                             .run_ns = j->asks.steps_max};
+    struct dsdn_vm_commitment commitment;
+    struct dsdn_program_use use;
+    struct dsdn_answer answer;
+    struct dsdn_view store = {NULL, 0};
+    struct dsdn_result result;
+    bool module = j->asks.kind == DSDN_WORK_WASM;
+    if (!o->quiet) j->workload.log = on_log;
+    int rc = module ? dsdn_workload_begin(&j->workload, false, error) : dsdn_program_run(&p, &commitment, &answer, &use, error);
+    if (!rc && module) rc = dsdn_workload_run(&j->workload, &answer, &store, error);
+    if (!rc && !module && !o->quiet) (void)print_bytes(answer.log, stderr, NULL);
+    if (!rc) client_work_describe(&answer, store, j->asks.steps_max, &result);
+    if (!rc) rc = write_result(o, &result, error);
+    dsdn_program_end(&p);
+    return rc;
+}
+
+static int run_locally(const struct options *o, const struct dsdn_run_options *run, struct dsdn_error *error)
+{
+    struct dsdn_options client;
+    struct session s;
+    struct job j;
+    int rc = session_options(&s, o, &client, error);
+    if (rc) return rc;
+    rc = client_job_load(&j, &client, run, true, error);
+    if (!rc) rc = run_job(o, &j, error);
+    client_job_close(&j);
+    return rc;
+}
+
+/* ---- on the network ---- */
+
+static int run_remotely(const struct session *s, const struct dsdn_run_options *run, struct dsdn_error *error)
+{
+    uint8_t workload[32];
+    char hex[65];
+    int rc = dsdn_run_workload(s->client, run, workload, error);
+    dsdn_hex_encode(workload, 32, hex);
+    if (rc == DSDN_E_INTERRUPTED && !dsdn_zero32(workload))
+        return dsdn_fail(error, rc, "stopped; the workload may be on its way: `dsdn status %s`", hex);
+    if (!rc && s->options->no_wait) puts(hex);
+    if (rc || s->options->no_wait) return rc;
+    agent_info(s->client, spoken("workload %s"), hex);
+    rc = fetch_result(s, workload, error);
+    if (rc != DSDN_E_INTERRUPTED) return rc;
+    return dsdn_fail(error, rc, "stopped; the workload goes on, and `dsdn result %s` gets what it comes to", hex);
+}
+
+/* ---- commands ---- */
+
+struct dsdn_run_options options_for_run(const struct options *o, const char *program)
+{
+    return (struct dsdn_run_options){.struct_size = sizeof(struct dsdn_run_options),
+                                     .program = program,
+                                     .input = o->work_input,
+                                     .store = o->store,
+                                     .steps = o->steps,
+                                     .seconds = (uint32_t)o->seconds,
+                                     .processes = (uint32_t)o->processes,
+                                     .memory_mb = (uint32_t)o->memory_mb,
+                                     .nodes = (uint32_t)o->nodes,
+                                     .store_wanted = o->store_after != NULL,
+                                     .copies = (uint32_t)o->copies,
+                                     .days = (uint32_t)o->days};
+}
+
+int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    struct dsdn_run_options run = options_for_run(o, arguments->items[0]);
+    struct session s;
+    if (o->fee && !cli_tokens(o->fee, &run.max_fee)) return dsdn_fail(error, DSDN_E_USAGE, "--fee is a number of tokens, such as 5 or 0.25");
+    int rc = check_outputs(o, error);
+    if (rc || o->here) return rc ? rc : run_locally(o, &run, error);
+    rc = session_open(&s, o, error);
+    return session_close(&s, rc ? rc : run_remotely(&s, &run, error));
+}
+
+int command_result(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct session s;
+    uint8_t workload[32];
+    int rc = check_outputs(options, error);
+    if (rc) return rc;
+    rc = session_begin(&s, options, AGENT_READS, error);
+    if (!rc) rc = client_workloads_find(s.client, arguments->items[0], workload, error);
+    return session_close(&s, rc ? rc : fetch_result(&s, workload, error));
+}
+
+int command_logs(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct dsdn_result *result = NULL;
+    struct session s;
+    uint8_t workload[32];
+    int rc = session_begin(&s, options, AGENT_READS, error);
+    if (!rc) rc = client_workloads_find(s.client, arguments->items[0], workload, error);
+    if (!rc) rc = dsdn_get_result(s.client, workload, false, &result, error);
+    if (!rc) rc = print_bytes((struct dsdn_view){result->log, result->log_len}, stdout, error);
+    dsdn_free_result(result);
+    return session_close(&s, rc);
+}
+
+int command_cancel(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct session s;
+    uint8_t workload[32];
+    int rc = session_begin(&s, options, AGENT_WRITES, error);
+    if (!rc) rc = client_workloads_find(s.client, arguments->items[0], workload, error);
+    if (!rc) rc = dsdn_cancel_workload(s.client, workload, error);
+    return session_close(&s, rc ? rc : client_workloads_report(s.client, session_report(&s), workload, error));
+}

@@ -1,0 +1,112 @@
+#include "apps/dsdn/session.h"
+
+#include "log/typed.h"
+
+#include <signal.h>
+#include <unistd.h>
+
+static volatile sig_atomic_t stopped;
+
+static void on_signal(int number)
+{
+    (void)number;
+    stopped = 1;
+}
+
+static void catch_signals(void)
+{
+    struct sigaction action = {.sa_handler = on_signal, .sa_flags = (int)SA_RESETHAND}; /* a second signal ends the process */
+    sigemptyset(&action.sa_mask);
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+    sigaction(SIGHUP, &action, NULL);
+    signal(SIGPIPE, SIG_IGN); /* a closed output is reported as an error */
+}
+
+static bool is_stopped(void *self)
+{
+    (void)self;
+    return stopped;
+}
+
+static void on_notice(void *self, enum dsdn_notice_level level, const char *text)
+{
+    struct session *s = self;
+    if (s->options->quiet && level == DSDN_NOTICE_INFO) return;
+    fprintf(stderr, "%s%s\n", s->line_open ? "\r\033[K" : "", text);
+    s->line_open = false;
+}
+
+/* A terminal gets one line that changes; a log gets the milestones. */
+static void on_progress(void *self, const struct dsdn_progress *p)
+{
+    struct session *s = self;
+    if (s->options->quiet) return;
+    if (isatty(STDERR_FILENO)) {
+        fprintf(stderr, "\r\033[K%s%s", p->text, p->last ? "\n" : "");
+        s->line_open = !p->last;
+    } else if (p->milestone) {
+        fprintf(stderr, "%s\n", p->text);
+    }
+}
+
+int session_options(struct session *s, const struct options *o, struct dsdn_options *out, struct dsdn_error *error)
+{
+    *s = (struct session){.options = o};
+    *out = (struct dsdn_options){.struct_size = sizeof *out,
+                                 .home = s->home,
+                                 .key_file = o->key,
+                                 .coordinator = o->coordinator,
+                                 .da = o->da,
+                                 .token_file = o->token_file,
+                                 .public_da = o->public_da,
+                                 .fallback = o->fallback,
+                                 .trusted_header = o->trusted_header,
+                                 .trusted_state = o->trusted_state,
+                                 .token_from_environment = true,
+                                 .timeout_s = (uint32_t)o->patience,
+                                 .self = s,
+                                 .notice = on_notice,
+                                 .progress = on_progress,
+                                 .cancelled = is_stopped,
+                                 .translate = spoken};
+    return options_home(o, "", s->home, sizeof s->home) ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
+}
+
+int session_open(struct session *s, const struct options *o, struct dsdn_error *error)
+{
+    struct dsdn_options options;
+    catch_signals();
+    int rc = session_options(s, o, &options, error);
+    if (!rc) rc = dsdn_open(&options, &s->client, error);
+    if (rc) return rc;
+    s->owner = o->owner ? s->owner_key : dsdn_public_key(s->client);
+    return o->owner ? dsdn_typed_hex("--owner, a public key,", o->owner, strlen(o->owner), s->owner_key, 32, error) : DSDN_OK;
+}
+
+int session_begin(struct session *s, const struct options *o, enum agent_use use, struct dsdn_error *error)
+{
+    int rc = session_open(s, o, error);
+    return rc ? rc : agent_begin(s->client, use, error);
+}
+
+int session_close(struct session *s, int rc)
+{
+    if (s->line_open) fputc('\n', stderr);
+    s->line_open = false;
+    if (s->client && s->client->connected) print_rent_warnings(s); /* last, so that they count what the command has paid */
+    dsdn_close(s->client);
+    return rc;
+}
+
+const struct dsdn_state *session_state(const struct session *s)
+{
+    return follower_state(&s->client->follower);
+}
+
+const struct report *session_report(struct session *s)
+{
+    const struct dsdn *a = s->client;
+    s->report = (struct report){stdout, session_state(s), agent_now(a), a->key.public_key, a->copy.dir, spoken, language_is_indonesian()};
+    return &s->report;
+}

@@ -1,0 +1,43 @@
+/* session.h: a command's use of the client library: its options, its messages on the terminal, and signals. */
+#ifndef DSDN_APPS_DSDN_SESSION_H
+#define DSDN_APPS_DSDN_SESSION_H
+
+#include "apps/dsdn/language.h"
+#include "apps/dsdn/options.h"
+#include "client/agent.h"
+
+struct session {
+    const struct options *options;
+    struct dsdn *client;
+    const uint8_t *owner; /* --owner, or the user */
+    struct report report;
+    bool line_open; /* progress is on the terminal, without a newline */
+    char home[AGENT_PATH_LEN];
+    uint8_t owner_key[32];
+};
+
+/* session_options translates the command line, and needs neither a network nor a key. */
+int session_options(struct session *s, const struct options *o, struct dsdn_options *out, struct dsdn_error *error);
+
+/* session_open opens the client.  session_begin also starts a call that lasts until session_close, so that all of a command sees
+ * one log.  session_close is due after a failure too; it prints warnings about rent, and returns rc. */
+int session_open(struct session *s, const struct options *o, struct dsdn_error *error);
+int session_begin(struct session *s, const struct options *o, enum agent_use use, struct dsdn_error *error);
+int session_close(struct session *s, int rc);
+
+const struct dsdn_state *session_state(const struct session *s);
+/* session_report writes to standard output, and is valid until the client's next turn. */
+const struct report *session_report(struct session *s);
+
+/* files.c, run.c */
+int options_for_put(const struct options *o, const char *path, uint8_t readers[32 * CLI_LIST_MAX], struct dsdn_put_options *put,
+                    struct dsdn_error *error);
+struct dsdn_run_options options_for_run(const struct options *o, const char *program);
+
+/* rent.c */
+void print_rent_warnings(const struct session *s);
+void print_deletion_date(const struct session *s);
+/* check_min_days fails with INCOMPLETE if the owner's rent lasts for less than --min-days. */
+int check_min_days(const struct session *s, struct dsdn_error *error);
+
+#endif

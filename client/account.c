@@ -1,0 +1,53 @@
+/* account.c: balances and token transfers. */
+#include "client/agent.h"
+
+#include "roles/chain/queries.h"
+#include "roles/dsdn.h"
+#include "views/tokens.h"
+
+static uint64_t balance_of(const struct dsdn *a, const uint8_t account[32])
+{
+    return dsdn_chain_spendable(follower_state(&a->follower), account, agent_now(a));
+}
+
+/* The flat fee, and the price of the rows that a transfer adds: the recipient's account, and the link between the two. */
+static uint64_t transfer_fees(const struct dsdn_state *s, const uint8_t from[32], const uint8_t to[32], uint64_t units)
+{
+    uint8_t link[64];
+    memcpy(link, from, 32);
+    memcpy(link + 32, to, 32);
+    uint64_t rows = dsdn_account_find(s, to) == DSDN_NO_ROW;
+    rows += units >= (uint64_t)DSDN_SETTING(s, affinity_transfer_min) && dsdn_transfer_link_find(s, link) == DSDN_NO_ROW;
+    return (uint64_t)DSDN_SETTING(s, transfer_fee) + (dsdn_rows_priced(s) ? rows * (uint64_t)DSDN_SETTING(s, row_fee) : 0);
+}
+
+static int transfer(struct dsdn *a, const uint8_t to[32], uint64_t units, uint64_t *fee, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    char amount[CLI_TOKENS_LEN], cost[CLI_TOKENS_LEN];
+    uint64_t before = balance_of(a, a->key.public_key), fees = transfer_fees(s, a->key.public_key, to, units);
+    if (dsdn_equal32(to, a->key.public_key)) return dsdn_fail(error, DSDN_E_USAGE, "that is this key's own account");
+    if (before < fees || units > before - fees)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "at most %s tokens can be sent, after fees of %s; nothing was sent",
+                         cli_tokens_text(before > fees ? before - fees : 0, amount), cli_tokens_text(fees, cost));
+    int rc = agent_do(a, dsdn_EVENT_transfer, &(struct dsdn_ev_transfer){.to = to, .amount = {0, units}, .max_fee = {0, fees}}, error);
+    if (rc == DSDN_E_INTERRUPTED || a->sent.end == TRACKER_TIMED_OUT)
+        return dsdn_fail(error, rc, "the transfer was submitted and is not confirmed yet.  It may still happen: check `dsdn balance` "
+                                    "before sending it again");
+    if (!rc && fee) *fee = fees;
+    return rc;
+}
+
+int dsdn_get_balance(struct dsdn *client, const uint8_t *owner, uint64_t *spendable, struct dsdn_error *error)
+{
+    int rc = agent_begin(client, AGENT_READS, error);
+    if (rc) return rc;
+    *spendable = balance_of(client, agent_owner(client, owner));
+    return agent_end(client, DSDN_OK);
+}
+
+int dsdn_transfer_tokens(struct dsdn *client, const uint8_t to[32], uint64_t amount, uint64_t *fee, struct dsdn_error *error)
+{
+    int rc = agent_begin(client, AGENT_WRITES, error);
+    return rc ? rc : agent_end(client, transfer(client, to, amount, fee, error));
+}

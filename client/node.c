@@ -1,0 +1,107 @@
+/* node.c: registers and updates a storage node, and moves its stake. */
+#include "client/operator.h"
+
+#include "roles/chain/queries.h"
+#include "roles/dsdn.h"
+#include "roles/registry/queries.h"
+#include "views/tokens.h"
+
+#include <strings.h>
+
+enum { ZONE_MAX = 32, ADDRESS_MAX = 64 };
+
+/* Where nodes need a stake it has to be there first. */
+static int check_stake(const struct dsdn *a, const uint8_t node[32], uint8_t node_class, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    char id[65], tokens[CLI_TOKENS_LEN];
+    if (!dsdn_gate_stake(s, node, a->key.public_key, DSDN_NODE_ROLE_STORAGE, node_class)) return DSDN_OK;
+    dsdn_hex_encode(node, 32, id);
+    return dsdn_fail(error, DSDN_E_USAGE, "the node needs %s tokens behind it first: dsdn stake %s TOKENS",
+                     cli_tokens_text(dsdn_stake_minimum(s, DSDN_NODE_ROLE_STORAGE, node_class), tokens), id);
+}
+
+/* The row that the log has of a node, unless it left. */
+static const struct dsdn_row_node *known(const struct dsdn *a, const uint8_t node[32])
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint32_t row = dsdn_node_find(s, node);
+    return row == DSDN_NO_ROW || dsdn_node_at(s, row)->status == DSDN_NODE_CLOSED ? NULL
+                                                                                  : dsdn_node_at(s, row);
+}
+
+int client_node_register(struct dsdn *a, const struct dsdn_registration *registration, bool *active, struct dsdn_error *error)
+{
+    const uint8_t *node = registration->node->public_key;
+    if (known(a, node)) return dsdn_fail(error, DSDN_E_EXISTS, "the log has this node already; `dsdn node update` changes it");
+    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = agent_nonce(a)};
+    memcpy(draft.genesis, a->follower.genesis.hash, 32);
+    memcpy(draft.author, a->key.public_key, 32);
+    int rc = dsdn_registration_write(registration, dsdn_head(follower_state(&a->follower))->version, clock_time(), &draft, error);
+    if (!rc) rc = check_stake(a, node, registration->datacenter, error);
+    if (!rc) rc = agent_send(a, &draft, error);
+    dsdn_draft_free(&draft);
+    const struct dsdn_row_node *row = known(a, node); /* perhaps through the same command, which was interrupted */
+    *active = row && row->status == DSDN_NODE_ACTIVE;
+    return row ? DSDN_OK : rc;
+}
+
+int client_node_find(const struct dsdn *a, const char *prefix, uint32_t *row, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
+    char own[65], id[65];
+    uint32_t matches = 0, ours = 0;
+    for (uint32_t i = 0; *prefix && i < t->row_end; i++) {
+        if (!dsdn_table_live(t, i)) continue;
+        dsdn_hex_encode(dsdn_node_at(s, i)->id, 32, id);
+        if (strncasecmp(id, prefix, strlen(prefix)) != 0) continue;
+        matches++;
+        if (!dsdn_equal32(dsdn_node_at(s, i)->operator, a->key.public_key)) continue;
+        ours++;
+        *row = i;
+    }
+    if (ours == 1) return DSDN_OK;
+    if (ours) return dsdn_fail(error, DSDN_E_USAGE, "%u of your nodes begin with %s: give more digits", ours, prefix);
+    if (matches)
+        return dsdn_fail(error, DSDN_E_USAGE, "node %s has another operator: use that key, with --key or --home", prefix);
+    dsdn_hex_encode(a->key.public_key, 32, own);
+    if (strcmp(prefix, own) == 0)
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "your own key is not registered as a node: give the node's id, or --node-key FILE");
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "node \"%.64s\" is not registered: give the node's id, or --node-key FILE", prefix);
+}
+
+int client_node_update(struct dsdn *a, uint32_t row, const char *zone, const char *address, uint64_t capacity_gb,
+                       struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct dsdn_row_node n = *dsdn_node_at(s, row); /* copies: the state changes while the event is on its way */
+    char old_zone[ZONE_MAX + 1] = "", old_address[ADDRESS_MAX + 1] = "";
+    memcpy(old_zone, dsdn_zone_at(s, n.zone)->name, ZONE_MAX);
+    memcpy(old_address, n.address, n.address_len);
+    if (!zone) zone = old_zone;
+    if (!address) address = old_address;
+    if (!capacity_gb) capacity_gb = n.capacity_gb;
+    if (n.status == DSDN_NODE_CLOSED)
+        return dsdn_fail(error, DSDN_E_USAGE, "the node has left the network; `dsdn node register` brings it back");
+    if (strcmp(zone, old_zone) == 0 && strcmp(address, old_address) == 0 && capacity_gb == n.capacity_gb) return DSDN_OK;
+    const struct dsdn_ev_node_updated e = {.node_id = n.id,
+                                           .zone = {(const uint8_t *)zone, (uint32_t)strlen(zone)},
+                                           .address = {(const uint8_t *)address, (uint32_t)strlen(address)},
+                                           .capacity_gb = (uint32_t)capacity_gb};
+    return agent_do(a, dsdn_EVENT_node_updated, &e, error);
+}
+
+int client_stake(struct dsdn *a, const uint8_t node[32], uint64_t units, bool withdraw, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint32_t row = dsdn_node_find(s, node);
+    struct dsdn_ev_stake_withdraw_requested back = {.beneficiary = node, .amount = {.units = units}};
+    struct dsdn_ev_stake_deposited there = {.staker = a->key.public_key,
+                                            .beneficiary = node,
+                                            /* a storage node is registered behind its stake */
+                                            .role = row == DSDN_NO_ROW ? DSDN_NODE_ROLE_STORAGE : dsdn_node_at(s, row)->role,
+                                            .amount = {.units = units}};
+    return withdraw ? agent_do(a, dsdn_EVENT_stake_withdraw_requested, &back, error)
+                    : agent_do(a, dsdn_EVENT_stake_deposited, &there, error);
+}

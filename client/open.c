@@ -1,0 +1,187 @@
+/* open.c: creates a client from its options, and adapts the structs of callers that were built for another version. */
+#include "client/agent.h"
+
+#include "adapters/primary.h"
+#include "log/key_file.h"
+
+#include <stdlib.h>
+
+enum { TIMEOUT_S = 600, SETTINGS_MAX = 1 << 16, STRUCT_SIZE_MAX = 4096 };
+
+/* ---- helpers ---- */
+
+int client_path(const char *home, const char *name, char out[AGENT_PATH_LEN], struct dsdn_error *error)
+{
+    if (snprintf(out, AGENT_PATH_LEN, "%s/%s", home, name) < AGENT_PATH_LEN) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "the path of the home directory is too long");
+}
+
+static size_t size_of(const void *theirs)
+{
+    return *(const size_t *)theirs;
+}
+
+int client_check_out(const void *theirs, struct dsdn_error *error)
+{
+    if (!theirs || (size_of(theirs) > sizeof(size_t) && size_of(theirs) <= STRUCT_SIZE_MAX)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "struct_size must be the size of the struct, not %zu", size_of(theirs));
+}
+
+int client_copy_in(void *ours, size_t size, const void *theirs, struct dsdn_error *error)
+{
+    memset(ours, 0, size);
+    if (!theirs) return dsdn_fail(error, DSDN_E_USAGE, "the options are NULL");
+    int rc = client_check_out(theirs, error);
+    if (rc) return rc;
+    for (size_t i = size; i < size_of(theirs); i++)
+        if (((const uint8_t *)theirs)[i])
+            return dsdn_fail(error, DSDN_E_USAGE, "an option is set that this version of the library (" DSDN_VERSION ") does not have");
+    memcpy(ours, theirs, size_of(theirs) < size ? size_of(theirs) : size);
+    memcpy(ours, &size, sizeof size);
+    return DSDN_OK;
+}
+
+void client_copy_out(void *theirs, const void *ours, size_t size)
+{
+    if (!theirs) return;
+    size_t their_size = size_of(theirs);
+    memset(theirs, 0, their_size);
+    memcpy(theirs, ours, their_size < size ? their_size : size);
+    memcpy(theirs, &their_size, sizeof their_size);
+}
+
+int client_fail(struct dsdn_error *error, const struct dsdn_error *why)
+{
+    if (error) *error = *why;
+    return why->code;
+}
+
+int client_follower_options(const struct dsdn_options *o, struct follower_options *follower, struct dsdn_error *error)
+{
+    follower->url = o->da ? o->da : o->public_da;
+    follower->token_file = o->da ? o->token_file : NULL;
+    follower->trusted = o->trusted_state;
+    /* public_da comes from a coordinator, which must not be able to choose who gets the token. */
+    follower->without_token = !o->da || (!o->token_file && !o->token_from_environment);
+    if (o->trusted_header && !dsdn_primary_read_pin(o->trusted_header, &follower->pin_height, follower->pin_hash))
+        return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header is HEIGHT:HASH (64 hex digits), not \"%.100s\"", o->trusted_header);
+    return DSDN_OK;
+}
+
+/* ---- options ---- */
+
+/* Finds a line NAME="VALUE" or NAME=VALUE. */
+static const char *find_setting(const char *text, const char *name, size_t *len)
+{
+    size_t name_len = strlen(name);
+    for (const char *line = text; *line; line += strcspn(line, "\n"), line += *line == '\n') {
+        if (strncmp(line, name, name_len) != 0 || line[name_len] != '=') continue;
+        const char *value = line + name_len + 1 + (line[name_len + 1] == '"');
+        *len = strcspn(value, "\"\r\n");
+        return *len ? value : NULL;
+    }
+    return NULL;
+}
+
+/* *text is NULL if the home has no settings. */
+static int read_settings(const char *home, char **text, struct dsdn_error *error)
+{
+    char path[AGENT_PATH_LEN];
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    int rc = client_path(home, "network", path, &why);
+    if (!rc) rc = dsdn_io_read_file(&dsdn_io_system, path, SETTINGS_MAX, &bytes, &len, &why);
+    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : client_fail(error, &why);
+    *text = strndup(len ? (const char *)bytes : "", len);
+    free(bytes);
+    return *text ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the settings");
+}
+
+static int copy_strings(struct dsdn *a, const char *settings, struct dsdn_error *error)
+{
+    struct dsdn_options *o = &a->options;
+    const struct {
+        const char **value, *setting;
+    } members[AGENT_STRINGS] = {{&o->home, NULL},
+                                {&o->key_file, NULL},
+                                {&o->genesis_file, NULL},
+                                {&o->trusted_state, NULL},
+                                {&o->coordinator, "DSDN_COORDINATOR_URL"},
+                                {&o->da, "DSDN_DA"},
+                                {&o->token_file, "DSDN_TOKEN_FILE"},
+                                {&o->public_da, "DSDN_PUBLIC_DA"},
+                                {&o->fallback, "DSDN_FALLBACK"},
+                                {&o->trusted_header, "DSDN_TRUSTED_HEADER"}};
+    for (int i = 0; i < AGENT_STRINGS; i++) {
+        size_t len = SIZE_MAX;
+        const char *value = *members[i].value;
+        if (!value && settings && members[i].setting) value = find_setting(settings, members[i].setting, &len);
+        if (!value) continue;
+        *members[i].value = a->strings[i] = strndup(value, len);
+        if (!a->strings[i]) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the options");
+    }
+    return DSDN_OK;
+}
+
+static int take_options(struct dsdn *a, const struct dsdn_options *options, struct dsdn_error *error)
+{
+    struct dsdn_options *o = &a->options;
+    char *settings = NULL;
+    int rc = client_copy_in(o, sizeof *o, options, error);
+    if (rc) return rc;
+    if (!o->home) return dsdn_fail(error, DSDN_E_USAGE, "a client needs a home directory");
+    if (!o->coordinator) rc = read_settings(o->home, &settings, error);
+    if (!rc) rc = copy_strings(a, settings, error);
+    free(settings);
+    if (!rc && ((!o->da && !o->public_da) || !o->coordinator))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "no network is known; `dsdn init` remembers one");
+    return rc;
+}
+
+/* ---- the client ---- */
+
+int dsdn_open(const struct dsdn_options *options, struct dsdn **client, struct dsdn_error *error)
+{
+    char key[AGENT_PATH_LEN];
+    struct dsdn *a = calloc(1, sizeof *a);
+    *client = NULL;
+    if (!a) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a client");
+    a->lock = a->copy.locks = -1;
+    int rc = take_options(a, options, error);
+    if (!rc) rc = client_path(a->options.home, "key", key, error);
+    if (!rc) rc = dsdn_key_file_load(a->options.key_file ? a->options.key_file : key, &a->key, error);
+    if (!rc) rc = coordinators_open(&a->coordinators, a->options.coordinator, error);
+    if (rc) {
+        dsdn_close(a);
+        return rc;
+    }
+    a->words = a->options.translate;
+    a->da.whom = TR(a, "the node of the DA layer");
+    a->coordinator.whom = TR(a, "the coordinator");
+    dsdn_set_timeout(a, a->options.timeout_s);
+    agent_open_tracker(a);
+    *client = a;
+    return DSDN_OK;
+}
+
+void dsdn_close(struct dsdn *client)
+{
+    if (!client) return;
+    while (client->depth) (void)agent_end(client, DSDN_OK);
+    agent_disconnect(client);
+    coordinators_close(&client->coordinators);
+    dsdn_sign_wipe(&client->key);
+    for (int i = 0; i < AGENT_STRINGS; i++) free(client->strings[i]);
+    free(client);
+}
+
+const uint8_t *dsdn_public_key(const struct dsdn *client)
+{
+    return client->key.public_key;
+}
+
+void dsdn_set_timeout(struct dsdn *client, uint32_t seconds)
+{
+    client->timeout_ms = (seconds ? seconds : TIMEOUT_S) * 1000ull;
+}

@@ -1,0 +1,60 @@
+/* operator.h: what the operator of a node does.  These are for `dsdn` and the simulator, and are not part of the shared library.
+ * Each function except client_node_retire runs between agent_begin and agent_end. */
+#ifndef DSDN_CLIENT_OPERATOR_H
+#define DSDN_CLIENT_OPERATOR_H
+
+#include "client/agent.h"
+#include "sinks/committee/accuse.h"
+#include "sinks/publish/registration.h"
+
+/* ---- node.c ---- */
+
+/* client_node_register: EXISTS if the node is already registered.  *active: it gets chunks without being admitted first. */
+int client_node_register(struct dsdn *a, const struct dsdn_registration *registration, bool *active, struct dsdn_error *error);
+
+/* client_node_find finds the row of a node that the user operates, by its ID or the first digits of that. */
+int client_node_find(const struct dsdn *a, const char *prefix, uint32_t *row, struct dsdn_error *error);
+
+/* client_node_update: NULL and 0 keep the present values. */
+int client_node_update(struct dsdn *a, uint32_t row, const char *zone, const char *address, uint64_t capacity_gb, struct dsdn_error *error);
+
+/* client_stake locks tokens for a node, or requests them back. */
+int client_stake(struct dsdn *a, const uint8_t node[32], uint64_t units, bool withdraw, struct dsdn_error *error);
+
+/* ---- retire.c ---- */
+
+struct retire_request {
+    const char *prefix; /* as for client_node_find */
+    bool force;         /* wait only for last replicas and for workloads */
+    bool no_wait;       /* only start the retirement */
+};
+
+struct retire_result {
+    uint8_t node[32];
+    bool left;   /* it is deregistered */
+    bool staked; /* the user has a stake in it */
+};
+
+/* client_node_retire moves a node's replicas away and deregisters it.  Calling it again resumes. */
+int client_node_retire(struct dsdn *a, const struct retire_request *request, struct retire_result *result, struct dsdn_error *error);
+
+/* ---- claim.c ---- */
+
+/* client_claim_draft prepares the claim of a receipt for `author`; NULL: the node's operator.  Free the draft in any case. */
+int client_claim_draft(struct dsdn *a, const uint8_t receipt[32], const uint8_t *author, struct dsdn_draft *draft, struct dsdn_error *error);
+
+/* client_claim claims a receipt with our key. */
+int client_claim(struct dsdn *a, const uint8_t receipt[32], struct dsdn_error *error);
+
+/* client_claim_signed submits a bundle that someone has signed, and calls `claimed` for each of its receipts that is now claimed. */
+int client_claim_signed(struct dsdn *a, struct dsdn_view bundle, void (*claimed)(void *self, const uint8_t receipt[32]), void *self,
+                        struct dsdn_error *error);
+
+/* ---- accuse.c ---- */
+
+/* client_accuse submits what the journals of committee members prove, and calls `convicted` with each slashed amount. */
+int client_accuse(struct dsdn *a, const char *const *journals, uint32_t cnt,
+                  void (*convicted)(void *self, const struct dsdn_accusation *accusation, uint64_t slashed), void *self,
+                  struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,278 @@
+/* status.c: where the replicas of a file are, and whether their nodes can serve them. */
+#include "client/names.h"
+
+#include "client/probe.h"
+#include "client/rent.h"
+#include "roles/dsdn.h"
+#include "roles/storage/placement.h"
+#include "roles/storage/queries.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+
+enum { CHALLENGES_AT_ONCE = 64 };
+
+struct asking {
+    struct dsdn *agent;
+    struct dsdn_status_options options;
+    struct dsdn_file_status status;
+    uint32_t row;          /* of the object */
+    struct probe *holders; /* nodes with a live replica of it, sorted by id */
+    uint32_t holder_cnt;
+    uint32_t pending;              /* verify: challenges */
+    uint8_t *passed;               /* verify: replicas of each chunk that passed */
+};
+
+/* An object may declare four billion chunks and never register them. */
+static uint32_t chunks_of(const struct dsdn_row_object *o)
+{
+    return o->declared_cnt < o->chunk_count ? 0 : o->chunk_count;
+}
+
+static uint8_t replica_state(const struct dsdn_state *s, uint32_t chunk, uint32_t node)
+{
+    return dsdn_replica_at(s, dsdn_query_replica(s, chunk, node))->state;
+}
+
+/* ---- which holders respond ---- */
+
+static int by_id(const void *a, const void *b)
+{
+    return memcmp(((const struct probe *)a)->node, ((const struct probe *)b)->node, 32);
+}
+
+static bool is_unreachable(const struct asking *a, uint32_t node)
+{
+    struct probe key;
+    memcpy(key.node, dsdn_node_at(follower_state(&a->agent->follower), node)->id, 32);
+    const struct probe *found = a->holder_cnt ? bsearch(&key, a->holders, a->holder_cnt, sizeof key, by_id) : NULL;
+    return found && found->result == PROBE_UNREACHABLE;
+}
+
+static int list_holders(struct asking *a, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->agent->follower);
+    uint32_t nodes = s->tables[dsdn_TABLE_node].row_end, cnt = 0;
+    bool *holds = calloc(nodes + (size_t)1, sizeof *holds);
+    for (uint32_t i = 0; holds && i < chunks_of(dsdn_object_at(s, a->row)); i++) {
+        uint32_t k = dsdn_query_chunk(s, a->row, i);
+        for (uint8_t h = 0; k != DSDN_NO_ROW && h < dsdn_chunk_at(s, k)->holders_cnt; h++) {
+            uint32_t node = dsdn_chunk_at(s, k)->holders[h];
+            if (holds[node] || replica_state(s, k, node) != DSDN_REPLICA_LIVE) continue;
+            holds[node] = true;
+            cnt++;
+        }
+    }
+    a->holders = holds ? calloc(cnt + (size_t)1, sizeof *a->holders) : NULL;
+    for (uint32_t node = 0; a->holders && node < nodes; node++)
+        if (holds[node]) memcpy(a->holders[a->holder_cnt++].node, dsdn_node_at(s, node)->id, 32);
+    free(holds);
+    if (!a->holders) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the list of holders");
+    qsort(a->holders, a->holder_cnt, sizeof *a->holders, by_id);
+    return DSDN_OK;
+}
+
+static void report_unreachable(const struct dsdn *a, const struct probe *p)
+{
+    char id[17], age[REPORT_DURATION_LEN], contact[160] = "";
+    uint64_t now = clock_time();
+    dsdn_hex_encode(p->node, 8, id);
+    if (p->last_contact_ms)
+        (void)snprintf(contact, sizeof contact, TR(a, "; the coordinator last reached it %s ago"),
+                       report_duration(a->words, now > p->last_contact_ms ? now - p->last_contact_ms : 0, age));
+    agent_warn(a, TR(a, "node %s is unreachable: %s%s"), id, p->why, contact);
+}
+
+static int probe_holders(struct asking *a, struct dsdn_error *error)
+{
+    int rc = list_holders(a, error);
+    if (!rc) rc = client_probe_nodes(a->agent, a->holders, a->holder_cnt, 0, error);
+    if (rc) return rc;
+    client_probe_last_contacts(a->agent, a->holders, a->holder_cnt);
+    for (uint32_t i = 0; i < a->holder_cnt; i++)
+        if (a->holders[i].result == PROBE_UNREACHABLE) report_unreachable(a->agent, &a->holders[i]);
+    return DSDN_OK;
+}
+
+/* ---- status ---- */
+
+/* A copy counts if it is live in the log and its node responds. */
+struct copies {
+    uint32_t least, zones; /* copies of the chunk that has the fewest; the same for zones */
+    uint32_t missing;      /* chunks for which the log itself has too few */
+    uint32_t unreadable;   /* chunks whose live replicas are all unreachable */
+    bool unreachable;      /* some live replica is */
+    bool assigned;         /* a node has been assigned another replica */
+};
+
+static void count_chunk(const struct asking *a, uint32_t k, struct copies *c)
+{
+    const struct dsdn_state *s = follower_state(&a->agent->follower);
+    uint32_t nodes[DSDN_REPLICAS_MAX], zones[DSDN_REPLICAS_MAX], zone_cnt = 0, live = 0, reachable = 0;
+    uint32_t cnt = k == DSDN_NO_ROW ? 0 : dsdn_query_replicas(s, k, nodes);
+    for (uint32_t i = 0; i < cnt; i++) {
+        uint8_t state = replica_state(s, k, nodes[i]);
+        c->assigned |= state == DSDN_REPLICA_ASSIGNED;
+        live += state == DSDN_REPLICA_LIVE;
+        if (state != DSDN_REPLICA_LIVE || is_unreachable(a, nodes[i])) continue;
+        reachable++;
+        uint32_t zone = dsdn_node_at(s, nodes[i])->zone, at = 0;
+        while (at < zone_cnt && zones[at] != zone) at++;
+        if (at == zone_cnt) zones[zone_cnt++] = zone;
+    }
+    c->missing += live < dsdn_object_at(s, a->row)->rf;
+    c->unreadable += live && !reachable;
+    c->unreachable |= reachable < live;
+    if (reachable < c->least) c->least = reachable;
+    if (zone_cnt < c->zones) c->zones = zone_cnt;
+}
+
+static struct copies count_copies(const struct asking *a)
+{
+    const struct dsdn_state *s = follower_state(&a->agent->follower);
+    const struct dsdn_row_object *o = dsdn_object_at(s, a->row);
+    struct copies c = {.least = UINT32_MAX, .zones = UINT32_MAX};
+    if (!chunks_of(o)) return (struct copies){.missing = o->chunk_count - o->declared_cnt};
+    for (uint32_t i = 0; i < o->chunk_count; i++) count_chunk(a, dsdn_query_chunk(s, a->row, i), &c);
+    return c;
+}
+
+static void report_chunk(const struct asking *a, uint32_t k)
+{
+    static const enum dsdn_copy_state states[] = {
+        [DSDN_REPLICA_ASSIGNED] = DSDN_COPY_ASSIGNED, [DSDN_REPLICA_LIVE] = DSDN_COPY_LIVE, [DSDN_REPLICA_SUSPECT] = DSDN_COPY_SUSPECT};
+    const struct dsdn_state *s = follower_state(&a->agent->follower);
+    uint32_t rows[DSDN_REPLICAS_MAX], cnt = dsdn_query_replicas(s, k, rows);
+    for (uint32_t i = 0; i < cnt; i++) {
+        const struct dsdn_row_node *n = dsdn_node_at(s, rows[i]);
+        char zone[REPORT_NAME_LEN];
+        struct dsdn_copy copy = {.chunk = dsdn_chunk_at(s, k)->index,
+                                 .state = is_unreachable(a, rows[i]) ? DSDN_COPY_UNREACHABLE : states[replica_state(s, k, rows[i])],
+                                 .zone = report_name(dsdn_zone_at(s, n->zone)->name, 32, zone)};
+        memcpy(copy.node, n->id, 32);
+        a->options.each(a->options.self, &copy);
+    }
+}
+
+static int count_file(struct asking *a, struct dsdn_file_status *status, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->agent->follower);
+    const struct dsdn_row_object *o = dsdn_object_at(s, a->row);
+    int rc = o->deleted ? DSDN_OK : probe_holders(a, error);
+    if (rc) return rc;
+    struct copies c = count_copies(a);
+    a->status.deleted = o->deleted;
+    a->status.wanted = o->rf;
+    a->status.copies = c.least;
+    a->status.zones = c.zones;
+    a->status.unreachable = c.unreachable;
+    a->status.repairing = c.assigned;
+    client_copy_out(status, &a->status, sizeof a->status);
+    for (uint32_t i = 0; a->options.each && i < chunks_of(o); i++) {
+        uint32_t k = dsdn_query_chunk(s, a->row, i);
+        if (k != DSDN_NO_ROW) report_chunk(a, k);
+    }
+    if (o->deleted || a->options.verify) return DSDN_OK;
+    if (c.unreadable)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the file cannot be read now: no holder of %u of its %u chunks responds",
+                         c.unreadable, o->chunk_count);
+    return c.missing ? dsdn_fail(error, DSDN_E_INCOMPLETE, "%u of %u chunks have fewer copies than wanted", c.missing, o->chunk_count)
+                     : DSDN_OK;
+}
+
+/* ---- verify ---- */
+
+static void on_answer(void *self, const struct dsdn_client_out *out)
+{
+    struct asking *a = self;
+    char text[1024];
+    if (out->what != DSDN_CLIENT_DONE) return;
+    a->pending--;
+    a->status.passed += !out->code;
+    if (!out->code) a->passed[(uintptr_t)out->user]++;
+    if (!out->code) return;
+    dsdn_error_format(out->error, text, sizeof text);
+    agent_warn(a->agent, "chunk %u: %s", (uint32_t)(uintptr_t)out->user, text);
+}
+
+static int ask_holders(struct asking *a, uint32_t k, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->agent->follower);
+    const struct dsdn_row_chunk *chunk = dsdn_chunk_at(s, k);
+    int rc = DSDN_OK;
+    for (uint8_t i = 0; i < chunk->holders_cnt && !rc; i++) {
+        uint8_t random[32];
+        dsdn_transfer_id id;
+        if (replica_state(s, k, chunk->holders[i]) != DSDN_REPLICA_LIVE) continue;
+        if (is_unreachable(a, chunk->holders[i])) {
+            a->status.challenged++;
+            continue;
+        }
+        struct dsdn_fetch ask = {.chunk = chunk->chunk,
+                                 .leaf_root = chunk->leaf_root,
+                                 .size = chunk->size,
+                                 .nodes = dsdn_node_at(s, chunk->holders[i])->id,
+                                 .node_cnt = 1,
+                                 .user = (void *)(uintptr_t)chunk->index};
+        if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random)
+            return dsdn_fail_errno(error, errno, "random bytes");
+        rc = dsdn_client_challenge(a->agent->transfers.client, &ask, random, clock_ticks(), &id, error);
+        a->status.challenged++;
+        a->pending += !rc;
+    }
+    return rc;
+}
+
+static int report_verified(struct asking *a, uint32_t chunks, struct dsdn_error *error)
+{
+    uint32_t least = chunks ? UINT32_MAX : 0;
+    for (uint32_t i = 0; i < chunks; i++)
+        if (a->passed[i] < least) least = a->passed[i];
+    a->status.verified = least;
+    if (a->status.passed < a->status.challenged)
+        return dsdn_fail(error, DSDN_E_PROOF,
+                         "%u of %u replicas failed the check; the coordinator replaces replicas that keep failing its "
+                         "own checks, if a good copy and a spare node exist",
+                         a->status.challenged - a->status.passed, a->status.challenged);
+    return least ? DSDN_OK : dsdn_fail(error, DSDN_E_INCOMPLETE, "a chunk of the file has no live replica; see `dsdn status`");
+}
+
+static int verify(struct asking *a, struct dsdn_error *error)
+{
+    const struct dsdn_row_object *o = dsdn_object_at(follower_state(&a->agent->follower), a->row);
+    uint32_t chunks = chunks_of(o);
+    if (o->deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "it was deleted");
+    a->passed = calloc(chunks + (size_t)1, sizeof *a->passed);
+    if (!a->passed) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %u chunks", chunks);
+    a->agent->out = on_answer;
+    a->agent->self = a;
+    int rc = agent_open_transfers(a->agent, error);
+    for (uint32_t i = 0; i < chunks && !rc; i++) {
+        uint32_t k = dsdn_query_chunk(follower_state(&a->agent->follower), a->row, i);
+        if (k != DSDN_NO_ROW) rc = ask_holders(a, k, error);
+        while (!rc && a->pending >= CHALLENGES_AT_ONCE) rc = agent_turn(a->agent, 1000, error);
+    }
+    while (!rc && a->pending) rc = agent_turn(a->agent, 1000, error);
+    agent_close_transfers(a->agent);
+    return rc ? rc : report_verified(a, chunks, error);
+}
+
+int dsdn_get_status(struct dsdn *client, const struct dsdn_status_options *options, struct dsdn_file_status *status, struct dsdn_error *error)
+{
+    struct asking a = {.agent = client};
+    int rc = client_check_out(status, error);
+    if (rc) return rc;
+    client_copy_out(status, &a.status, sizeof a.status);
+    rc = client_copy_in(&a.options, sizeof a.options, options, error);
+    if (rc || (rc = agent_begin(client, AGENT_READS, error))) return rc;
+    rc = client_names_find(client, a.options.owner, a.options.file, a.status.object, &a.row, error);
+    if (!rc) rc = client_rent_check_object(client, a.row, error);
+    if (!rc) rc = count_file(&a, status, error);
+    if (!rc && a.options.verify) rc = verify(&a, error);
+    client_copy_out(status, &a.status, sizeof a.status);
+    free(a.holders);
+    free(a.passed);
+    return agent_end(client, rc);
+}

@@ -1,0 +1,130 @@
+/* submit.c: signs transactions, submits them and waits for their outcome. */
+#include "client/agent.h"
+
+#include "roles/dsdn.h"
+#include "statemachine/system.h"
+
+static void on_ended(void *self, const struct tracker_result *result)
+{
+    struct dsdn *a = self;
+    if (dsdn_equal32(result->hash, a->sent.hash)) a->sent = *result;
+    if (result->end == TRACKER_REJECTED && !result->rejected_cnt && !a->refused.code) a->refused = result->error;
+}
+
+static void on_waits(void *self, const char *why)
+{
+    struct dsdn *a = self;
+    agent_waits(a, &a->coordinator, why);
+}
+
+void agent_open_tracker(struct dsdn *a)
+{
+    a->tracker = (struct tracker){.coordinators = &a->coordinators, .ended = on_ended, .waits = on_waits, .self = a};
+}
+
+uint64_t agent_next(const struct dsdn *a, const uint8_t author[32])
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint32_t row = dsdn_sys_nonce_find(s, author);
+    return row == DSDN_NO_ROW ? 1 : dsdn_sys_nonce_at(s, row)->highest + 1;
+}
+
+uint64_t agent_nonce(struct dsdn *a)
+{
+    uint64_t next = agent_next(a, a->key.public_key);
+    a->nonce = a->nonce < next ? next : a->nonce + 1;
+    return a->nonce;
+}
+
+int agent_submit(struct dsdn *a, const uint8_t *bundle, size_t len, struct dsdn_error *error)
+{
+    return tracker_submit(&a->tracker, (struct dsdn_view){bundle, len}, clock_ticks() + a->timeout_ms, &a->sent, error);
+}
+
+int agent_send_signed(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error)
+{
+    a->sent = (struct tracker_result){.end = TRACKER_PENDING};
+    int rc = agent_submit(a, bundle.bytes, bundle.len, error);
+    while (!rc && a->sent.end == TRACKER_PENDING) rc = agent_turn(a, 1000, error);
+    return rc || a->sent.end == TRACKER_APPLIED ? rc : client_fail(error, &a->sent.error);
+}
+
+bool agent_decided(const struct dsdn *a)
+{
+    return a->sent.end == TRACKER_APPLIED || a->sent.end == TRACKER_OVERTAKEN || a->sent.rejected_cnt;
+}
+
+int agent_send(struct dsdn *a, const struct dsdn_draft *draft, struct dsdn_error *error)
+{
+    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
+    struct dsdn_view bundle;
+    if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
+    int rc = dsdn_draft_seal(draft, &a->key, builder, &bundle, error);
+    if (!rc) rc = agent_send_signed(a, bundle, error);
+    dsdn_batch_builder_free(builder);
+    return rc;
+}
+
+int agent_do(struct dsdn *a, uint32_t event, const void *fields, struct dsdn_error *error)
+{
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
+    uint8_t version = dsdn_event_newest(desc, dsdn_head(follower_state(&a->follower))->version),
+            payload[65536];
+    struct dsdn_header header = {.sequence = 0};
+    struct dsdn_view batch;
+    uint32_t len;
+    struct dsdn_batch_builder *b = dsdn_batch_builder_new();
+    if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
+    int rc = dsdn_event_encode(desc, version, fields, payload, sizeof payload, &len, error);
+    if (!rc) rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, a->key.public_key, agent_nonce(a), 0, error);
+    if (!rc) rc = dsdn_batch_builder_event(b, desc->type, version, payload, len, error);
+    if (!rc) rc = dsdn_batch_builder_end(b, a->follower.genesis.hash, &a->key, error);
+    if (!rc) rc = dsdn_batch_builder_finish(b, &header, NULL, &batch, error);
+    if (!rc) rc = agent_send_signed(a, (struct dsdn_view){batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN}, error);
+    dsdn_batch_builder_free(b);
+    return rc;
+}
+
+/* ---- the public functions ---- */
+
+static int end_submission(struct dsdn *a, int rc, struct dsdn_submitted *submitted)
+{
+    static const enum dsdn_outcome_kind kinds[] = {[TRACKER_PENDING] = DSDN_SUBMITTED_UNKNOWN,
+                                                   [TRACKER_APPLIED] = DSDN_SUBMITTED_APPLIED,
+                                                   [TRACKER_REJECTED] = DSDN_SUBMITTED_REJECTED,
+                                                   [TRACKER_OVERTAKEN] = DSDN_SUBMITTED_OVERTAKEN,
+                                                   [TRACKER_TIMED_OUT] = DSDN_SUBMITTED_TIMED_OUT};
+    const struct tracker_result *r = &a->sent;
+    bool refused = r->end == TRACKER_REJECTED && !r->rejected_cnt;
+    const struct dsdn_submitted ours = {
+        .outcome = kinds[r->end], .nonce = r->nonce, .event_cnt = r->event_cnt, .rejected_cnt = refused ? r->event_cnt : r->rejected_cnt};
+    client_copy_out(submitted, &ours, sizeof ours);
+    return agent_end(a, rc);
+}
+
+static int begin_submission(struct dsdn *a, enum agent_use use, struct dsdn_submitted *submitted, struct dsdn_error *error)
+{
+    int rc = client_check_out(submitted, error);
+    if (rc) return rc;
+    client_copy_out(submitted, &(struct dsdn_submitted){.outcome = DSDN_SUBMITTED_UNKNOWN}, sizeof *submitted);
+    return agent_begin(a, use, error);
+}
+
+int dsdn_submit_events(struct dsdn *client, const char *json, size_t len, struct dsdn_submitted *submitted, struct dsdn_error *error)
+{
+    int rc = begin_submission(client, AGENT_WRITES, submitted, error);
+    if (rc) return rc;
+    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = agent_nonce(client)};
+    memcpy(draft.genesis, client->follower.genesis.hash, 32);
+    memcpy(draft.author, client->key.public_key, 32);
+    rc = dsdn_draft_read(&draft, dsdn_head(follower_state(&client->follower))->version, json, len, error);
+    if (!rc) rc = agent_send(client, &draft, error);
+    dsdn_draft_free(&draft);
+    return end_submission(client, rc, submitted);
+}
+
+int dsdn_submit_signed(struct dsdn *client, const void *bytes, size_t len, struct dsdn_submitted *submitted, struct dsdn_error *error)
+{
+    int rc = begin_submission(client, AGENT_READS, submitted, error); /* it has its nonce, so it needs no lock */
+    return rc ? rc : end_submission(client, agent_send_signed(client, (struct dsdn_view){bytes, len}, error), submitted);
+}

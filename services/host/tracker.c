@@ -1,0 +1,182 @@
+#include "services/host/tracker.h"
+
+#include "log/hash.h"
+#include "statemachine/system.h"
+#include "views/reasons.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum {
+    RETRY_MS = 1000,
+    RESUBMIT_MS = 30000, /* a coordinator may accept a bundle and then fail, or be cut off from its committee */
+    NONCE_WINDOW = 64
+};
+
+struct tracked {
+    struct tracked *next;
+    struct tracker_result result;
+    struct dsdn_bundle bundle;    /* points into `bytes` */
+    struct submission submission; /* call NULL: the next attempt is at again_ms */
+    uint64_t again_ms, deadline_ms;
+    bool accepted;
+    size_t len;
+    uint8_t bytes[];
+};
+
+/* The kind is left out: the same transaction may reach the log through a coordinator or by forced inclusion. */
+static void hash_of(const struct dsdn_bundle *b, uint8_t hash[32])
+{
+    dsdn_sha256(b->author, (size_t)(b->events + b->events_len - b->author), hash);
+}
+
+static void release(struct tracked **link)
+{
+    struct tracked *s = *link;
+    *link = s->next;
+    submission_end(&s->submission);
+    free(s);
+}
+
+void tracker_clear(struct tracker *t)
+{
+    while (t->pending) release(&t->pending);
+}
+
+static int send_bundle(struct tracker *t, struct tracked *s, struct dsdn_error *error)
+{
+    return submission_start(&s->submission, t->coordinators, (struct dsdn_view){s->bytes, s->len}, error);
+}
+
+int tracker_submit(struct tracker *t, struct dsdn_view bundle, uint64_t deadline_ms, struct tracker_result *result, struct dsdn_error *error)
+{
+    struct tracked **last = &t->pending;
+    uint32_t unconfirmed = 0;
+    for (; *last; last = &(*last)->next) unconfirmed += !(*last)->accepted;
+    if (unconfirmed >= TRACKER_UNCONFIRMED_MAX)
+        return dsdn_fail(error, DSDN_E_AGAIN, "%u transactions are waiting for the coordinator's response", unconfirmed);
+    struct tracked *s = malloc(sizeof *s + bundle.len);
+    if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
+    *s = (struct tracked){.result.error = DSDN_ERROR_INIT, .deadline_ms = deadline_ms, .len = bundle.len};
+    memcpy(s->bytes, bundle.bytes, bundle.len);
+    const uint8_t *at = s->bytes, *end = at + s->len;
+    int rc = dsdn_bundle_next(s->bytes, &at, end, &s->bundle, error);
+    if (!rc && at != end) rc = dsdn_fail(error, DSDN_E_MALFORMED, "unexpected bytes after the transaction");
+    if (!rc) rc = send_bundle(t, s, error);
+    if (rc) {
+        free(s);
+        return rc;
+    }
+    hash_of(&s->bundle, s->result.hash);
+    s->result.nonce = s->bundle.nonce;
+    s->result.event_cnt = s->bundle.event_count;
+    *result = s->result;
+    *last = s;
+    return DSDN_OK;
+}
+
+/* ---- ends ---- */
+
+static void report_ended(struct tracker *t)
+{
+    for (struct tracked **link = &t->pending; *link;) {
+        if (!(*link)->result.end) {
+            link = &(*link)->next;
+            continue;
+        }
+        t->ended(t->self, &(*link)->result);
+        release(link);
+    }
+}
+
+static void set_overtaken(struct tracker_result *r)
+{
+    r->end = TRACKER_OVERTAKEN;
+    dsdn_fail(&r->error, DSDN_E_INCOMPLETE,
+              "another transaction of this key used nonce %llu first, perhaps from an interrupted command; this one was not applied",
+              (unsigned long long)r->nonce);
+}
+
+static void set_rejected(struct tracker_result *r)
+{
+    struct reason why = reason_of(r->outcome);
+    char what[64] = "it";
+    if (r->event_cnt > 1) (void)snprintf(what, sizeof what, "%u of %u events", r->rejected_cnt, r->event_cnt);
+    r->end = TRACKER_REJECTED;
+    dsdn_fail(&r->error, DSDN_E_AUTHORITY, "the log rejected %s: %s: %s%s%s", what, why.code, why.meaning, why.advice ? "; " : "",
+              why.advice ? why.advice : "");
+}
+
+static void take_outcomes(struct tracker_result *r, const dsdn_outcome *outcomes, uint32_t cnt)
+{
+    for (uint32_t i = 0; i < cnt; i++)
+        if (outcomes[i] != DSDN_OUTCOME_OK && !r->rejected_cnt++) r->outcome = outcomes[i];
+    if (!r->rejected_cnt)
+        r->end = TRACKER_APPLIED;
+    else if (r->outcome == DSDN_OUTCOME_DUPLICATE && r->rejected_cnt == cnt)
+        set_overtaken(r);
+    else
+        set_rejected(r);
+}
+
+void tracker_applied(struct tracker *t, const struct dsdn_prepared *batch)
+{
+    for (struct tracked *s = t->pending; s; s = s->next)
+        for (const struct dsdn_prepared_bundle *b = batch->bundles; b && b < batch->bundles + batch->bundle_cnt && !s->result.end; b++) {
+            uint8_t hash[32];
+            if (b->bundle.nonce != s->bundle.nonce || !dsdn_equal32(b->bundle.author, s->bundle.author)) continue;
+            hash_of(&b->bundle, hash);
+            if (dsdn_equal32(hash, s->result.hash)) take_outcomes(&s->result, batch->outcomes + b->first_op, b->op_cnt);
+        }
+    report_ended(t);
+}
+
+static bool nonce_spent(const struct dsdn_state *state, const struct dsdn_bundle *b)
+{
+    uint32_t row = dsdn_sys_nonce_find(state, b->author);
+    if (row == DSDN_NO_ROW) return false;
+    const struct dsdn_sys_row_nonce *n = dsdn_sys_nonce_at(state, row);
+    return b->nonce <= n->highest && (n->highest - b->nonce >= NONCE_WINDOW || (n->window >> (n->highest - b->nonce) & 1));
+}
+
+/* ---- sending ---- */
+
+static void take_response(struct tracker *t, struct tracked *s, enum submission_result response, uint64_t now_ms)
+{
+    bool retry = response == SUBMISSION_UNAVAILABLE || response == SUBMISSION_BUSY;
+    bool refused = response == SUBMISSION_REFUSED || response == SUBMISSION_FOREIGN;
+    if (response != SUBMISSION_FOREIGN && t->waits) t->waits(t->self, retry ? s->submission.error.message : NULL);
+    if (refused && !s->accepted) {
+        s->result.end = TRACKER_REJECTED;
+        s->result.error = s->submission.error;
+    }
+    submission_end(&s->submission);
+    s->accepted |= !retry && !refused;
+    s->again_ms = refused ? UINT64_MAX : now_ms + (s->accepted ? RESUBMIT_MS : RETRY_MS);
+}
+
+static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state *state, uint64_t now_ms, struct dsdn_error *error)
+{
+    enum submission_result response = s->submission.call ? submission_poll(&s->submission) : SUBMISSION_PENDING;
+    if (response != SUBMISSION_PENDING) take_response(t, s, response, now_ms);
+    if (s->result.end) return DSDN_OK;
+    if (nonce_spent(state, &s->bundle)) {
+        set_overtaken(&s->result);
+    } else if (now_ms > s->deadline_ms) {
+        s->result.end = TRACKER_TIMED_OUT;
+        dsdn_fail(&s->result.error, DSDN_E_INCOMPLETE, "%s",
+                  s->accepted ? "the coordinator accepted the transaction, but it is not in the log yet"
+                              : "no coordinator has confirmed the transaction, and it is not in the log");
+    } else if (!s->submission.call && now_ms >= s->again_ms && (!s->accepted || !s->next)) {
+        return send_bundle(t, s, error);
+    }
+    return DSDN_OK;
+}
+
+int tracker_turn(struct tracker *t, const struct dsdn_state *state, uint64_t now_ms, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (struct tracked *s = t->pending; s && !rc; s = s->next) rc = advance(t, s, state, now_ms, error);
+    report_ended(t);
+    return rc;
+}

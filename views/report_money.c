@@ -1,0 +1,230 @@
+/* report_money.c: receipts, rewards, rent and stakes: where the tokens are, and what holds them up. */
+#include "views/report.h"
+
+#include "roles/authority/repair.h"
+#include "roles/chain/queries.h"
+#include "roles/dsdn.h"
+#include "roles/duties/retire.h"
+#include "roles/reducers.h"
+#include "roles/registry/queries.h"
+#include "roles/rent/queries.h"
+#include "views/money_story.h"
+#include "views/reasons.h"
+#include "views/rewards.h"
+#include "views/tokens.h"
+
+#include <stdlib.h>
+
+static const char *either(const struct report *r, const char *english, const char *indonesian)
+{
+    return r->indonesian ? indonesian : english;
+}
+
+/* ---- the history of a receipt, a node or an owner ---- */
+
+static void print_story(const struct report *r, const struct money_story *m)
+{
+    char date[REPORT_DATE_LEN];
+    for (uint32_t i = 0; i < m->cnt; i++) {
+        const struct money_line *line = &m->lines[i];
+        report_line(r, "%-23s  %s", line->time_ms ? report_date(r->words, line->time_ms, date) : TR(r, "now"), either(r, line->en, line->id));
+    }
+}
+
+/* What keeps a node from all work, and so from all pay. */
+static bool print_stake(const struct report *r, const struct dsdn_row_node *n)
+{
+    const struct dsdn_state *s = r->state;
+    char there[CLI_TOKENS_LEN], needed[CLI_TOKENS_LEN], lacks[CLI_TOKENS_LEN], id[65];
+    if (n->status == DSDN_NODE_CLOSED || n->role != DSDN_NODE_ROLE_STORAGE || !dsdn_gate_node_stake(s, n)) return false;
+    uint64_t stake = dsdn_stake_of(s, n->id, n->operator, n->role), least = dsdn_stake_minimum(s, n->role, n->node_class);
+    dsdn_hex_encode(n->id, 32, id);
+    fprintf(r->out, "%-23s  ", TR(r, "now"));
+    report_line(r, TR(r, "it gets no work: its stake is %s of %s tokens; its operator adds the rest by `dsdn stake %s %s`"),
+             cli_tokens_text(stake, there), cli_tokens_text(least, needed), id, cli_tokens_text(least - stake, lacks));
+    return true;
+}
+
+static const char *standing(const struct report *r, uint32_t row)
+{
+    const struct dsdn_state *s = r->state;
+    const struct dsdn_row_node *n = dsdn_node_at(s, row);
+    if (n->status == DSDN_NODE_CLOSED) return TR(r, "it has left the network");
+    if (n->status == DSDN_NODE_BANNED) return TR(r, "it gets no work: it is banned");
+    if (dsdn_retiring(s, row)) return TR(r, "it gets no work: it is retiring");
+    if (n->status == DSDN_NODE_PENDING) return TR(r, "it gets no work: the network's founders have not admitted it");
+    if (dsdn_repair_quarantined(n))
+        return TR(r, "it gets no work: it is quarantined until it passes the coordinator's probes at its registered address");
+    return n->status == DSDN_NODE_ACTIVE ? TR(r, "it is active") : TR(r, "it gets no work: it is quarantined");
+}
+
+bool report_money(const struct report *r, const uint8_t key[32])
+{
+    const struct dsdn_state *s = r->state;
+    struct money_story m = {.cnt = 0};
+    const char *table = "lease";
+    uint32_t receipt = dsdn_receipt_find(s, key);
+    char hex[65];
+    bool is_node = false;
+    if (receipt != DSDN_NO_ROW) {
+        table = "receipt";
+        money_story_receipt(&m, s, receipt, NULL);
+        money_story_next(&m, s, receipt, r->now_ms);
+    } else if (dsdn_node_find(s, key) != DSDN_NO_ROW) {
+        uint32_t row = dsdn_node_find(s, key);
+        table = "earning";
+        is_node = true;
+        if (!print_stake(r, dsdn_node_at(s, row))) report_line(r, "%-23s  %s", TR(r, "now"), standing(r, row));
+        money_story_node(&m, s, key, r->now_ms);
+    } else
+        money_story_lease(&m, s, key, r->now_ms);
+    if (!m.cnt) return is_node;
+    print_story(r, &m);
+    dsdn_hex_encode(key, 32, hex);
+    report_line(r, "%s", TR(r, "the events behind it:"));
+    fprintf(r->out, "    dsdn-replay why '%s/log' --table %s --key %s\n", r->dir, table, hex);
+    return true;
+}
+
+/* ---- rewards ---- */
+
+static void print_refusal(const struct report *r, dsdn_outcome refusal)
+{
+    struct reason why = reason_of(refusal);
+    const char *advice = either(r, why.advice, why.advice_id);
+    fprintf(r->out, "  %s: %s%s%s\n", why.code, either(r, why.meaning, why.meaning_id), advice ? "; " : "", advice ? advice : "");
+}
+
+static void print_sum(const struct report *r, const struct dsdn_row_node *node, const struct dsdn_reward_sum *sum)
+{
+    char id[65], label[REPORT_NAME_LEN], tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
+    dsdn_hex_encode(node->id, 32, id);
+    fprintf(r->out, "%s  %s\n", id, report_name(node->label, node->label_len, label));
+    report_line(r, TR(r, "  earned       %s tokens by %llu receipts"), cli_tokens_text(sum->earned, tokens),
+             (unsigned long long)sum->paid_cnt);
+    if (sum->paid_ms) report_line(r, TR(r, "  last paid    %s"), report_date(r->words, sum->paid_ms, date));
+    for (int i = 0; i < DSDN_REWARD_PAID; i++)
+        if (sum->stage[i].cnt)
+            fprintf(r->out, "  %-12s %s (%u)\n", reward_stage_name((enum dsdn_reward_stage)i), cli_tokens_text(sum->stage[i].units, tokens),
+                   sum->stage[i].cnt);
+    if (sum->refused.cnt) fprintf(r->out, "  %-12s %s (%u)\n", "refused", cli_tokens_text(sum->refused.units, tokens), sum->refused.cnt);
+}
+
+/* Each with its receipt; the events behind one: `dsdn-replay why`. */
+static void print_each(const struct report *r, const uint8_t node[32])
+{
+    struct dsdn_reward_walk w;
+    struct dsdn_reward reward;
+    char id[65], tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
+    uint32_t receipts = 0;
+    dsdn_rewards(&w, r->state, node, r->now_ms);
+    while (dsdn_rewards_next(&w, &reward)) {
+        dsdn_hex_encode(reward.receipt ? reward.receipt : reward.payer, 32, id);
+        fprintf(r->out, "%-12s %s  %s %s  %s\n", reward_stage_name(reward.stage), cli_tokens_text(reward.units, tokens),
+               reward.receipt ? "receipt" : "owner", id, report_date(r->words, reward.paid_ms ? reward.paid_ms : reward.made_ms ? reward.made_ms : reward.since_ms, date));
+        if (reward.refusal) print_refusal(r, reward.refusal);
+        receipts += reward.receipt != NULL;
+    }
+    if (!receipts) return;
+    report_line(r, "%s", TR(r, "the events behind a receipt:"));
+    fprintf(r->out, "    dsdn-replay why '%s/log' --table receipt --key RECEIPT\n", r->dir);
+}
+
+/* Why the first of them is not paid, once for all. */
+static void print_why(const struct report *r, const uint8_t node[32])
+{
+    struct dsdn_reward_walk w;
+    struct dsdn_reward reward;
+    dsdn_rewards(&w, r->state, node, r->now_ms);
+    while (dsdn_rewards_next(&w, &reward))
+        if (reward.refusal) {
+            print_refusal(r, reward.refusal);
+            return;
+        }
+}
+
+bool report_user_has_nodes(const struct report *r)
+{
+    const struct dsdn_table *nodes = &r->state->tables[dsdn_TABLE_node];
+    for (uint32_t row = 0; row < nodes->row_end; row++)
+        if (dsdn_table_live(nodes, row) && dsdn_equal32(dsdn_node_at(r->state, row)->operator, r->user)) return true;
+    return false;
+}
+
+int report_rewards(const struct report *r, const char *prefix, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = r->state;
+    const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
+    uint32_t *rows = NULL, shown = 0;
+    bool ours = report_user_has_nodes(r);
+    int rc = dsdn_table_sorted(nodes, &rows, error);
+    if (rc) return rc;
+    for (uint32_t i = 0; i < nodes->live_cnt; i++) {
+        const struct dsdn_row_node *node = dsdn_node_at(s, rows[i]);
+        char id[65];
+        dsdn_hex_encode(node->id, 32, id);
+        if (prefix ? strncmp(id, prefix, strlen(prefix)) != 0 : ours && !dsdn_equal32(node->operator, r->user)) continue;
+        struct dsdn_reward_sum sum = dsdn_rewards_sum(s, node->id, r->now_ms);
+        print_sum(r, node, &sum);
+        if (prefix)
+            print_each(r, node->id);
+        else if (sum.refused.cnt)
+            print_why(r, node->id);
+        shown++;
+    }
+    free(rows);
+    if (shown || !prefix) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "no node has an id that begins with %.64s", prefix);
+}
+
+/* ---- claims and stakes ---- */
+
+void report_claims(const struct report *r)
+{
+    const struct dsdn_state *s = r->state;
+    struct dsdn_walk w;
+    char id[65], tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
+    uint32_t cnt = 0;
+    dsdn_receipts_by_state(&w, s, DSDN_RECEIPT_READY);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
+        const struct dsdn_row_receipt *receipt = dsdn_receipt_at(s, row);
+        uint32_t node = dsdn_node_find(s, receipt->node);
+        if (node == DSDN_NO_ROW || !dsdn_equal32(dsdn_node_at(s, node)->operator, r->user))
+            continue;
+        dsdn_outcome why = dsdn_claim_refusal(s, row, r->now_ms);
+        dsdn_hex_encode(receipt->receipt, 32, id);
+        report_line(r, "%s  %s  %s", id, cli_tokens_text(receipt->reward, tokens), report_date(r->words, receipt->end_ms, date));
+        if (why)
+            report_line(r, "  %s: %s", reason_of(why).code,
+                     either(r, reason_of(why).meaning, reason_of(why).meaning_id));
+        cnt++;
+    }
+    if (!cnt) report_line(r, "%s", TR(r, "no receipt of our nodes waits for a claim"));
+}
+
+static void print_units(const struct report *r, const char *before, uint64_t units)
+{
+    char text[CLI_TOKENS_LEN];
+    fprintf(r->out, "%s%s tokens\n", before, cli_tokens_text(units, text));
+}
+
+int report_stakes(const struct report *r, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = r->state;
+    const struct dsdn_table *stakes = &s->tables[dsdn_TABLE_stake];
+    uint32_t *rows = NULL;
+    int rc = dsdn_table_sorted(stakes, &rows, error);
+    if (rc) return rc;
+    print_units(r, "free ", dsdn_chain_spendable(s, r->user, dsdn_head(s)->time_ms));
+    for (uint32_t i = 0; i < stakes->live_cnt; i++) {
+        const struct dsdn_row_stake *row = dsdn_stake_at(s, rows[i]);
+        char node[65];
+        if (!dsdn_equal32(row->staker, r->user)) continue;
+        dsdn_hex_encode(row->beneficiary, 32, node);
+        fprintf(r->out, "%s ", node);
+        print_units(r, "", row->amount);
+        if (row->unbonding) print_units(r, "  on its way back: ", row->unbonding);
+    }
+    free(rows);
+    return DSDN_OK;
+}

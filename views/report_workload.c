@@ -1,0 +1,86 @@
+/* report_workload.c: how far a workload is, and what it cost. */
+#include "views/report.h"
+
+#include "roles/dsdn.h"
+#include "roles/work/queries.h"
+#include "views/tokens.h"
+
+enum { NODES_LEN = 64 /* three IDs of 16 digits, with commas */ };
+
+/* Those that came to the result, each of which is paid; returns how many. */
+static uint32_t name_nodes(const struct dsdn_row_workload *w, const struct dsdn_row_execution *x,
+                           char out[NODES_LEN])
+{
+    const uint8_t *nodes[3];
+    uint32_t cnt = dsdn_work_finders(w, x, nodes);
+    for (uint32_t i = 0, len = 0; i < cnt; i++) {
+        char id[17];
+        dsdn_hex_encode(nodes[i], 8, id);
+        len += (uint32_t)snprintf(out + len, NODES_LEN - len, "%s%s", i ? ", " : "", id);
+    }
+    return cnt;
+}
+
+/* Of how a program ended the log knows only whether it used up its steps. */
+static void tell_done(const struct report *r, const struct dsdn_row_workload *w, const char *id)
+{
+    const struct dsdn_state *s = r->state;
+    char paid[CLI_TOKENS_LEN], nodes[NODES_LEN];
+    uint32_t x = dsdn_execution_find(s, w->workload), receipt = dsdn_receipt_find(s, w->receipt);
+    if (x == DSDN_NO_ROW) return;
+    const struct dsdn_row_execution *result = dsdn_execution_at(s, x);
+    unsigned long long steps = result->instructions, bytes = result->output_bytes;
+    uint32_t cnt = name_nodes(w, result, nodes);
+    const char *by = cnt > 1 ? TR(r, "nodes") : "node";
+    if (w->kind != DSDN_WORK_WASM)
+        report_line(r, TR(r, "%s  done by %s %s: %llu ms of a processor, %llu bytes of output"), id, by, nodes,
+                 steps / 1000000, bytes);
+    else if (steps > w->steps_max)
+        report_line(r, TR(r, "%s  used up its %llu steps (--steps) at %s %s, and has no output"), id,
+                 (unsigned long long)w->steps_max, by, nodes);
+    else
+        report_line(r, TR(r, "%s  done by %s %s: %llu steps, %llu bytes of output"), id, by, nodes, steps, bytes);
+    if (receipt == DSDN_NO_ROW) return;
+    const struct dsdn_row_receipt *bill = dsdn_receipt_at(s, receipt);
+    report_line(r, TR(r, "  costs %s tokens"),
+             cli_tokens_text((bill->reward + bill->paid) * (bill->agreed ? cnt : 1), paid));
+}
+
+const char *report_workload_failure(report_words *words, const struct dsdn_row_workload *w)
+{
+    const struct report *r = &(struct report){.words = words};
+    bool costs = w->kind != DSDN_WORK_WASM && w->tries;
+    if (w->state == DSDN_WORK_CANCELLED)
+        return costs ? TR(r, "cancelled; each try cost a third of its price") : TR(r, "cancelled; the money is back");
+    if (w->done_ms) return TR(r, "its result was proven false; the money is back");
+    if (!w->tries) return TR(r, "no node had room for it in time; the money is back");
+    if (costs && w->replicas > 1)
+        return TR(r, "not enough nodes came to the same result; each try cost a third of its price");
+    return costs ? TR(r, "no node did it; each try cost a third of its price") : TR(r, "no node did it; the money is back");
+}
+
+/* When it was done, or else submitted: its row stays for claim_ms after that. */
+uint64_t report_workload_time(const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    uint64_t stays = (uint64_t)DSDN_SETTING(s, claim_ms);
+    return w->done_ms ? w->done_ms : w->end_ms - (stays < w->end_ms ? stays : w->end_ms);
+}
+
+void report_workload(const struct report *r, const struct dsdn_row_workload *w, const char *program, const char *input)
+{
+    char id[65], node[17], date[REPORT_DATE_LEN];
+    dsdn_hex_encode(w->workload, 32, id);
+    dsdn_hex_encode(w->node, 8, node);
+    if (w->state == DSDN_WORK_QUEUED && w->tries)
+        report_line(r, TR(r, "%s  waits for another node, for try %u of %u"), id, w->tries + 1u, DSDN_WORK_TRIES);
+    else if (w->state == DSDN_WORK_QUEUED)
+        report_line(r, "%s  %s", id, TR(r, "waiting for a node"));
+    else if (w->state == DSDN_WORK_ASSIGNED)
+        report_line(r, TR(r, "%s  node %s has it until %s"), id, node, report_date(r->words, w->due_ms, date));
+    else if (w->state == DSDN_WORK_DONE)
+        tell_done(r, w, id);
+    else
+        report_line(r, "%s  %s", id, report_workload_failure(r->words, w));
+    report_line(r, "  %s %s%s%s%s%s", w->done_ms ? TR(r, "ended") : TR(r, "submitted"),
+                report_date(r->words, report_workload_time(r->state, w), date), *program ? "  " : "", program, *input ? " < " : "", input);
+}
