@@ -23,4 +23,4 @@ set_source_files_properties(exec/wasm/decode.cc PROPERTIES COMPILE_OPTIONS "-Wno
 pkg_check_modules(PQ REQUIRED IMPORTED_TARGET libpq)
 file(GLOB mirror_sources CONFIGURE_DEPENDS mirror/*.c)
 add_library(dsdn_mirror STATIC ${mirror_sources})
-target_link_libraries(dsdn_mirror PUBLIC dsdn_build dsdn_statemachine dsdn_log PRIVATE PkgConfig::PQ)
+target_link_libraries(dsdn_mirror PUBLIC dsdn_build dsdn_net dsdn_statemachine dsdn_log PRIVATE PkgConfig::PQ)

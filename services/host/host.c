@@ -76,6 +76,7 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
                                         .trusted = o->trusted,
                                         .coordinators = &h->post.coordinators,
                                         .attests = h->service->attests,
+                                        .any_catalogue = h->service->any_catalogue,
                                         .poll_ms = (uint32_t)o->poll_ms,
                                         .fallback = o->fallback,
                                         .shelf = shelf,
@@ -125,6 +126,7 @@ static void notify_watchdog(struct host *h, uint64_t now)
 static int tick(struct host *h, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!h->follower.follow) h->phase = HOST_LIVE; /* the service reads a log of its own */
     bool reads = h->follower.follow && !full_rests(&h->full);
     int rc = reads ? follow(h, &why) : DSDN_OK;
     if (!rc && h->service->tick) rc = h->service->tick(h, &why);
@@ -161,12 +163,46 @@ int host_open_jobs(struct host *h, uint32_t threads, struct dsdn_error *error)
     return workers_new(threads, loop_wake, &h->loop, &h->jobs, error);
 }
 
+struct call {
+    struct work_item item;
+    struct host *host;
+    void (*step)(void *self);
+};
+
+static void call_run(struct work_item *item)
+{
+    const struct call *c = (struct call *)item;
+    c->step(c->host);
+}
+
+static void call_done(struct work_item *item)
+{
+    const struct call *c = (struct call *)item;
+    c->host->calling = false;
+}
+
+void host_call(struct host *h, void (*step)(void *self))
+{
+    struct call call = {{.run = call_run, .done = call_done}, h, step};
+    h->calling = true;
+    workers_add(h->jobs, WORK_USER, &call.item);
+    while (h->calling) {
+        loop_turn(&h->loop, true);
+        workers_done(h->jobs);
+        if (!h->calling || !h->loop.ticked) continue;
+        h->loop.ticked = false;
+        if (h->service->waiting) h->service->waiting(h);
+        host_check_health(h);
+        notify_watchdog(h, clock_ticks());
+    }
+}
+
 /* ---- listening ---- */
 
 static bool admit(void *self, struct dsdn_request *r)
 {
     const struct host *h = self;
-    if (h->has_state) return true;
+    if (h->has_state && !h->calling) return true;
     dsdn_answer_header(r, "Retry-After", "5");
     dsdn_answer_error(r, 503, "CATCHING_UP", "the network's log is still being read");
     return false;
@@ -228,6 +264,7 @@ int host_run(const struct service *service, struct host *h, const struct host_op
     int rc = host_begin(service, h, options, error);
     if (!rc) rc = loop_open(&h->loop, error);
     if (rc) return rc;
+    h->health.code = "CATCHING_UP"; /* until the first check */
     h->watchdog_ms = dsdn_service_watchdog_ms();
     dsdn_service_starting(DSDN_SERVICE_EXTEND_MS);
     rc = service->open(h, error);

@@ -35,6 +35,7 @@ struct service {
     const char *ready_help;  /* help text of the metric dsdn_ready */
     const char *disk_code;   /* reason that /ready gives for a full disk; NULL: "DISK" */
     const char *disk_advice; /* what the operator should know about a full disk */
+    bool any_catalogue;      /* it can follow logs of other catalogues than DSDN's */
     bool attests;            /* it declares state roots (statemachine/follow.h) */
 
     /* Calls host_open_log and host_listen, and ends with host_announce.  `close` is called even if it fails. */
@@ -52,6 +53,9 @@ struct service {
     int (*tick)(void *self, struct dsdn_error *error);
     /* Whenever the loop wakes: sockets and finished jobs. */
     int (*io)(void *self, struct dsdn_error *error);
+
+    /* At every tick of a host_call, in place of all the above. */
+    void (*waiting)(void *self);
 
     /* Reports the service's own reasons for not being ready with health_because.  `reading` is false if the host has
      * already found a problem with reading the log; a later reason replaces an earlier one. */
@@ -75,6 +79,8 @@ struct host {
     struct health health;
     struct full full;
 
+    struct dsdn_follow_status log; /* as of the last tick; a service that opens no log fills it in */
+    bool calling;                  /* within host_call */
     enum host_phase phase;
     bool has_state;      /* it has been live since the start or the last switch to a checkpoint: requests can be answered */
     uint64_t generation; /* rises with each rollback and each switch: what was derived from an older one is void */
@@ -94,6 +100,10 @@ int host_open_log(struct host *host, struct dsdn_shelf *shelf, struct dsdn_error
 /* host_open_jobs starts the pool.  A job works on copies and never reads the state; its `done` runs on the loop.  All jobs
  * have ended before the service's `close`. */
 int host_open_jobs(struct host *host, uint32_t threads, struct dsdn_error *error);
+
+/* host_call runs a step that may block for long as a job, and returns when it has ended.  The job may use the state, because
+ * meanwhile the loop does not read the log: it only answers health checks, signals and the service manager. */
+void host_call(struct host *host, void (*step)(void *self));
 
 /* host_listen starts the HTTP server.  option: the flag that gave `address`, for messages.  Until the host has a state, it
  * answers 503 CATCHING_UP for every route that is not marked `any_phase`. */

@@ -1,31 +1,28 @@
 /* status.c: health and metrics of a daemon: the host's part, joined with the service's. */
 #include "services/host/host.h"
 
-static struct dsdn_follow_status log_status(const struct host *h)
-{
-    struct dsdn_follow_status log = {.next = 0};
-    if (h->follower.follow) dsdn_follow_status(h->follower.follow, &log);
-    if (log.complete == DSDN_HEIGHT_NONE) log.complete = 0;
-    return log;
-}
-
 void host_check_health(struct host *h)
 {
     const struct service *s = h->service;
+    bool follows = h->follower.follow && !h->calling;
+    if (follows) dsdn_follow_status(h->follower.follow, &h->log);
+    if (h->log.complete == DSDN_HEIGHT_NONE) h->log.complete = 0;
     struct health_view v = {.lines = &h->lines,
                             .component = s->name,
-                            .da = h->follower.da,
+                            .da = follows ? h->follower.da : NULL,
                             .reading = &h->reading,
                             .poll_ms = (uint32_t)h->options->poll_ms,
-                            .read = log_status(h).complete,
+                            .read = h->log.complete,
                             .caught_up = h->has_state,
                             .now_ms = clock_ticks(),
                             .time_ms = clock_time()};
     health_begin(&h->health, &v);
+    if (!h->follower.follow) h->health.head = v.read;
+    if (h->calling) h->health.answered_ms = h->health.head_ms = v.now_ms; /* Celestia is not silent: it is not being asked */
     if (h->full.on) {
         health_because(&h->health, s->disk_code ? s->disk_code : "DISK", h->full.advice, "%s", h->full.trouble.message);
     } else {
-        bool reading = !h->follower.follow || health_reads(&h->health, &v);
+        bool reading = !follows || health_reads(&h->health, &v);
         if (s->health) s->health(h, &h->health, reading);
     }
     health_end(&h->health, &v);
@@ -33,7 +30,7 @@ void host_check_health(struct host *h)
 
 uint32_t host_log_figures(const struct host *h, struct figure *out)
 {
-    struct dsdn_follow_status log = log_status(h);
+    const struct dsdn_follow_status log = h->log;
     const struct figure all[] = {{"log", "next", "sequence number of the next batch", false, log.next},
                                  {"log", "included", "batches below this number are on Celestia", false, log.included},
                                  {"log", "settled", "batches below this number are final", false, log.settled},

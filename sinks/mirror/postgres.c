@@ -1,5 +1,6 @@
 #include "sinks/mirror/postgres.h"
 
+#include "net/clock.h"
 #include "sinks/mirror/advice.h"
 
 #include <libpq-fe.h>
@@ -7,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 enum {
     PIECE = 1 << 20, /* bytes that libpq takes at a time */
@@ -48,17 +48,10 @@ static int lost(struct dsdn_postgres *p, struct dsdn_error *error)
 
 /* ---- waiting ---- */
 
-static uint64_t now_ms(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
 /* Until everything is sent and, if one is wanted, a result is there. */
 static int await(struct dsdn_postgres *p, bool result, struct dsdn_error *error)
 {
-    for (uint64_t begun = now_ms(), waited = 0;; waited = now_ms() - begun) {
+    for (uint64_t begun = clock_ticks(), waited = 0;; waited = clock_ticks() - begun) {
         int unsent = PQflush(p->connection);
         if (unsent < 0) return lost(p, error);
         if (!unsent && !(result && PQisBusy(p->connection))) return DSDN_OK;
@@ -100,7 +93,7 @@ int dsdn_postgres_check(const char *to, struct dsdn_error *error)
     if (!options)
         return dsdn_fail(
             error, DSDN_E_USAGE,
-            "--to is no connection string: \"host=db dbname=dsdn\" or postgres://USER@HOST/DATABASE");
+            "--to is not a connection string: \"host=db dbname=dsdn\" or postgres://USER@HOST/DATABASE");
     for (const PQconninfoOption *o = options; o->keyword; o++)
         if (o->val && (strcmp(o->keyword, "password") == 0 || strcmp(o->keyword, "sslpassword") == 0))
             rc = dsdn_fail(
@@ -159,7 +152,7 @@ int dsdn_postgres_open(struct dsdn_postgres *p, const char *to, struct dsdn_erro
     if (!encoding || strcmp(encoding, "UTF8") != 0) {
         p->advice = DSDN_ADVICE_CREATEDB;
         return dsdn_fail(error, DSDN_E_AGAIN,
-                         "the database holds text as %.40s, and the log has any: it must be UTF8",
+                         "the database's encoding is %.40s: it must be UTF8",
                          encoding ? encoding : "?");
     }
     /* The one setting of the session.  A pooler invents the process id, and its sessions are left alone. */

@@ -25,7 +25,7 @@ struct probe {
 
 static bool stopped(const struct dsdn_mirror *m)
 {
-    return m->options.stopped && *m->options.stopped;
+    return m->options.stopped && __atomic_load_n(m->options.stopped, __ATOMIC_RELAXED);
 }
 
 static int probe_waits(void *self, uint64_t ms, struct dsdn_error *error)

@@ -266,7 +266,7 @@ static int apply_slot(struct ring *r, struct slot *s, struct dsdn_replay_result 
         rc = dsdn_engine_root(r->engine, o->jobs > 1 ? 2 : 1, &roots, error);
         if (!rc && o->rooted) rc = o->rooted(o->self, h->sequence, &roots, error);
     }
-    if (!rc && o->interrupted && *o->interrupted)
+    if (!rc && o->interrupted && __atomic_load_n(o->interrupted, __ATOMIC_RELAXED))
         rc =
             dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped after batch %llu", (unsigned long long)h->sequence);
     return rc;

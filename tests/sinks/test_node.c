@@ -932,7 +932,7 @@ static void door(void **unused)
     /* He cannot fill a disk with what he never declares: 1 GiB. */
     store = &doors[open].store;
     uint32_t taken = 0, busy = 0;
-    for (uint32_t i = 8; i < 60; i++) {
+    for (uint32_t i = 100; i < 200; i++) {
         parcel_make(&p, owner, i, DSDN_CHUNK_MAX);
         int rc = store->offer(store->self, owner, p.key, &p.offer, p.root, &have);
         taken += !rc;

@@ -1,0 +1,290 @@
+/* mirror.c: when the mirror's steps run, what follows from their failures, and its health. */
+#include "services/mirror/private.h"
+
+#include "log/typed.h"
+#include "views/catalogues.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum {
+    PAUSE_LEAST_MS = 500, /* before the database is tried again, doubled up to ... */
+    PAUSE_MOST_MS = 30000,
+    CHECK_MS = 1000,  /* between checks of the database while there is nothing to write */
+    STALE_MS = 10000, /* a step without a report for this long makes the mirror unready */
+    STOP_MS = 3000,
+    FORKS_MOST = 5 /* a log that is on another branch each time is corrupt */
+};
+
+/* ---- progress ---- */
+
+static struct mirror_progress progress_of(const struct mirror *p)
+{
+    struct mirror_progress now = {
+        .tables = dsdn_mirror_counts(p->mirror), .loads = p->loads, .begun = p->begun, .whole = p->whole, .ms = clock_ticks()};
+    if (p->live) now.next = p->live_next;
+    if (p->feed.engine) {
+        const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(p->feed.engine));
+        now.next = head->sequence;
+        now.height = head->origin_height;
+    }
+    return now;
+}
+
+static void show(struct mirror *p, struct mirror_progress now)
+{
+    struct dsdn_follow_status *log = &p->host.log;
+    if (now.wait.advice)
+        dsdn_trouble_on(&p->host.lines, &p->database, "database", now.wait.message, now.wait.advice);
+    else if (now.tables.commits != p->shown.tables.commits)
+        dsdn_trouble_off(&p->host.lines, &p->database, "database");
+    p->shown = now;
+    if (p->options->log || now.next > log->next) log->next = now.next;
+    if (p->options->log) log->complete = now.height;
+}
+
+struct report {
+    struct work_item item;
+    struct mirror *mirror;
+    struct mirror_progress progress;
+};
+
+static void take_report(struct work_item *item)
+{
+    struct report *r = (struct report *)item;
+    show(r->mirror, r->progress);
+    free(r);
+}
+
+void mirror_report(void *self, const struct dsdn_mirror_wait *wait)
+{
+    struct mirror *p = self;
+    struct report *r = malloc(sizeof *r);
+    if (!r) return;
+    *r = (struct report){{.done = take_report}, p, progress_of(p)};
+    if (wait) r->progress.wait = *wait;
+    p->reported_ms = r->progress.ms;
+    workers_post(p->host.jobs, &r->item);
+}
+
+static void on_health(void *self, struct health *h, bool reading)
+{
+    const struct mirror *p = self;
+    const struct mirror_progress *s = &p->shown;
+    uint64_t age_ms = clock_ticks() - s->ms;
+    if (!reading) return;
+    if (p->database.on)
+        health_because(h, "DATABASE", p->database.advice, "%s", p->database.message);
+    else if (*s->wait.message)
+        health_because(h, "CATCHING_UP", "wait", "%s", s->wait.message);
+    else if (!s->begun || s->tables.next < p->host.log.next)
+        health_because(h, "CATCHING_UP", "wait", "the tables are at batch %llu of %llu%s", (unsigned long long)s->tables.next,
+                       (unsigned long long)p->host.log.next, s->whole ? ": all rows are being written" : "");
+    else if (p->host.calling && age_ms > STALE_MS)
+        health_because(h, "CATCHING_UP", "wait; if it lasts, check the disk and the connection to the database",
+                       "the mirror has been busy with one step for %llu s", (unsigned long long)(age_ms / 1000));
+}
+
+static uint32_t figures(const void *self, struct figure *out)
+{
+    const struct mirror_progress *s = &((const struct mirror *)self)->shown;
+    const struct figure all[] = {{"tables", "next", "batches below this number are in the tables", false, s->tables.next},
+                                 {"tables", "time_ms", "timestamp of the newest batch in the tables", false, s->tables.time_ms},
+                                 {"tables", "commits", "database transactions", true, s->tables.commits},
+                                 {"tables", "rows", "state rows written or compared", true, s->tables.rows},
+                                 {"tables", "batches", "batches written", true, s->tables.batches},
+                                 {"tables", "events", "events in the batches written", true, s->tables.events},
+                                 {"tables", "loads", "full comparisons of the tables with the state", true, s->loads}};
+    memcpy(out, all, sizeof all);
+    return sizeof all / sizeof *all;
+}
+
+static void on_status(void *self, struct dsdn_request *r)
+{
+    const struct mirror *p = self;
+    struct figure f[HOST_FIGURES];
+    struct dsdn_text t;
+    dsdn_text_init(&t, 1 << 16, 0);
+    dsdn_text_open(&t, '{');
+    dsdn_text_member_hex(&t, "genesis", p->genesis, 32);
+    dsdn_text_member_string(&t, "schema", p->options->schema);
+    health_write(&p->host.health, clock_ticks(), &t);
+    page_figures(f, host_figures(&p->host, f), &t);
+    dsdn_text_close(&t, '}');
+    dsdn_text_line(&t);
+    dsdn_answer_text(r, 200, "application/json", &t);
+}
+
+/* ---- steps ---- */
+
+static void call(struct mirror *p, void (*step)(void *self))
+{
+    p->shown.ms = clock_ticks();
+    host_call(&p->host, step);
+}
+
+/* Resolving a name and connecting cannot be interrupted.  Tables and log survive an exit at any point. */
+static void on_waiting(void *self)
+{
+    struct mirror *p = self;
+    if (!p->host.loop.stopped) return;
+    __atomic_store_n(&p->stopped, 1, __ATOMIC_RELAXED);
+    if (!p->stop_ms) p->stop_ms = clock_ticks();
+    if (clock_ticks() - p->stop_ms < STOP_MS) return;
+    dsdn_line(&p->host.lines, DSDN_INFO, "mirror", "stopped without finishing the current step");
+    _exit(0);
+}
+
+/* A rollback is reported only after the batches of the new branch have been applied. */
+static void on_applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch)
+{
+    struct mirror *p = self;
+    if (!p->live || p->failed.code) return;
+    if (p->generation != p->host.generation || batch->batch.header.sequence != p->live_next++) {
+        mirror_disconnect(p);
+        return;
+    }
+    p->engine = engine;
+    p->batch = batch;
+    call(p, mirror_take_batch);
+}
+
+/* What the database refuses is retried, except with --once.  worked: the step before succeeded. */
+static int recover(struct mirror *p, bool worked, struct dsdn_error *error)
+{
+    const struct dsdn_error why = p->failed;
+    int rc = why.code == DSDN_E_LOCKED ? DSDN_E_AGAIN : why.code; /* LOCKED: another mirror */
+    mirror_disconnect(p);
+    if (rc == DSDN_E_INTERRUPTED) return DSDN_OK;
+    if (rc == DSDN_E_CHAIN && strstr(why.message, "rolled back") && ++p->forks < FORKS_MOST) return DSDN_OK;
+    if (why.code == DSDN_E_AGAIN && worked) { /* a new connection cures it, or finds the cause */
+        dsdn_line(&p->host.lines, DSDN_INFO, "database", "reconnecting: %s", why.message);
+        return DSDN_OK;
+    }
+    if (rc != DSDN_E_AGAIN) {
+        *error = why;
+        return rc;
+    }
+    if (p->options->once) return dsdn_fail(error, rc, "%.200s. To do: %s", why.message, dsdn_mirror_advice(p->mirror));
+    p->pause_ms = p->pause_ms ? 2 * p->pause_ms : PAUSE_LEAST_MS;
+    if (p->pause_ms > PAUSE_MOST_MS) p->pause_ms = PAUSE_MOST_MS;
+    p->retry_ms = clock_ticks() + p->pause_ms;
+    dsdn_trouble_on(&p->host.lines, &p->database, "database", why.message, dsdn_mirror_advice(p->mirror));
+    return DSDN_OK;
+}
+
+static bool has_work(const struct mirror *p, uint64_t now)
+{
+    if (!p->begun) return true;
+    if (p->options->log) return p->options->once || now - p->polled_ms >= p->options->host.poll_ms;
+    return !p->live || dsdn_mirror_waits(p->mirror);
+}
+
+/* Until the log has been read to its end, tables that are ahead of it cannot be told from tables of another branch. */
+static int on_tick(void *self, struct dsdn_error *error)
+{
+    struct mirror *p = self;
+    uint64_t now = clock_ticks();
+    if (p->generation != p->host.generation) mirror_disconnect(p);
+    p->generation = p->host.generation;
+    bool worked = p->begun, due = (p->host.has_state || p->options->log) && now >= p->retry_ms;
+    if (due && !p->failed.code && has_work(p, now)) {
+        p->polled_ms = now;
+        call(p, mirror_advance);
+    }
+    if (due && !p->failed.code && clock_ticks() - p->checked_ms >= CHECK_MS) call(p, mirror_check);
+    if (due && !p->failed.code) {
+        dsdn_trouble_off(&p->host.lines, &p->database, "database");
+        p->pause_ms = 0;
+    }
+    show(p, progress_of(p));
+    if (p->failed.code) {
+        p->shown.begun = false;
+        return recover(p, worked, error);
+    }
+    bool reached = p->live || p->options->log;
+    if (p->options->once && p->begun && reached && p->shown.tables.next == p->shown.next) host_stop(&p->host);
+    return DSDN_OK;
+}
+
+/* ---- opening ---- */
+
+/* If the genesis file cannot be read, opening the log reports why. */
+static int find_catalogue(struct mirror *p, const struct dsdn_catalogue **catalogue, struct dsdn_error *error)
+{
+    const char **file = &p->host_options.genesis;
+    struct dsdn_genesis genesis;
+    *catalogue = catalogue_default();
+    if (p->options->log) {
+        int rc = feed_open(&p->feed, p->options->log, NULL, &p->stopped, error);
+        if (!rc) *catalogue = catalogue_of_genesis(&p->feed.genesis);
+        if (!rc) memcpy(p->genesis, p->feed.genesis.hash, 32);
+        feed_close(&p->feed);
+        return rc;
+    }
+    int rc = dsdn_typed_keep(file, DSDN_GENESIS_MAX, error); /* it is read twice, and may be a pipe */
+    if (rc || !*file || dsdn_genesis_load(&genesis, &dsdn_io_system, *file, NULL)) return rc;
+    *catalogue = catalogue_of_genesis(&genesis);
+    memcpy(p->genesis, genesis.hash, 32);
+    dsdn_genesis_free(&genesis);
+    return DSDN_OK;
+}
+
+static int on_open(void *self, struct dsdn_error *error)
+{
+    static const struct dsdn_route routes[] = {
+        HOST_ROUTES, {.method = "GET", .path = "/status", .answer = on_status, .any_phase = true}, {.method = NULL}};
+    struct mirror *p = self;
+    const struct mirror_options *o = p->options;
+    struct dsdn_mirror_options tables = {.catalogue = catalogue_default(),
+                                         .to = o->to,
+                                         .schema = o->schema,
+                                         .genesis = p->genesis,
+                                         .events = o->events,
+                                         .stopped = &p->stopped,
+                                         .waiting = mirror_report,
+                                         .self = p};
+    struct dsdn_error no_log = DSDN_ERROR_INIT;
+    (void)snprintf(p->dir, sizeof p->dir, "%s/log", o->host.data);
+    int unreadable = find_catalogue(p, &tables.catalogue, &no_log);
+    int rc = dsdn_mirror_new(&tables, &p->mirror, error); /* a usage error comes first */
+    if (!rc && unreadable) *error = no_log, rc = unreadable;
+    if (!rc && !o->log && !o->host.da)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node; or name a log by --log");
+    if (!rc && !o->log) rc = host_open_log(&p->host, NULL, error);
+    if (!rc) rc = host_open_jobs(&p->host, 2, error);
+    if (!rc) rc = host_listen(&p->host, "--listen", o->listen, routes, false, error);
+    if (!rc) host_announce_url(&p->host, o->listen);
+    return rc;
+}
+
+static void on_close(void *self)
+{
+    struct mirror *p = self;
+    if (p->mirror) mirror_disconnect(p);
+    dsdn_mirror_free(p->mirror);
+}
+
+int mirror_run(const struct mirror_options *options, struct dsdn_error *error)
+{
+    static const struct service service = {.name = "mirror",
+                                           .ready_help = "1 when the tables are up to date with the log",
+                                           .disk_advice = "free some disk space; until then the tables are not updated",
+                                           .any_catalogue = true,
+                                           .open = on_open,
+                                           .close = on_close,
+                                           .applied = on_applied,
+                                           .tick = on_tick,
+                                           .waiting = on_waiting,
+                                           .health = on_health,
+                                           .figures = figures};
+    struct mirror *p = calloc(1, sizeof *p);
+    if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a mirror");
+    p->options = options;
+    p->host_options = options->host;
+    p->failed = (struct dsdn_error)DSDN_ERROR_INIT;
+    int rc = host_run(&service, &p->host, &p->host_options, error);
+    free(p);
+    return rc;
+}

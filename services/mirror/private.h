@@ -1,0 +1,60 @@
+/* private.h: the parts of the mirror service.  Every step with the database runs as a host_call, because it may wait for as
+ * long as the server takes. */
+#ifndef DSDN_SERVICES_MIRROR_PRIVATE_H
+#define DSDN_SERVICES_MIRROR_PRIVATE_H
+
+#include "services/host/host.h"
+#include "services/mirror/feed.h"
+#include "services/mirror/mirror.h"
+#include "sinks/mirror/mirror.h"
+
+/* How far the tables are. */
+struct mirror_progress {
+    struct dsdn_mirror_counts tables;
+    uint64_t next, height; /* of the log, as far as the feed has read it */
+    uint64_t loads;        /* times that all rows were compared */
+    bool begun, whole;
+    struct dsdn_mirror_wait wait; /* message "": the step is not waiting for the database */
+    uint64_t ms;                  /* when this was reported */
+};
+
+struct mirror {
+    struct host host;
+    const struct mirror_options *options;
+    struct host_options host_options;
+    uint8_t genesis[32];
+    char dir[4096];                /* the follower's log */
+    volatile sig_atomic_t stopped; /* set by the loop for a running step; accessed atomically */
+
+    /* The loop's own. */
+    struct mirror_progress shown;
+    struct dsdn_trouble database;
+    uint64_t generation; /* of the log that the tables follow */
+    uint64_t pause_ms, retry_ms, stop_ms, polled_ms;
+
+    /* A running step's, and otherwise the loop's. */
+    struct dsdn_mirror *mirror;
+    struct feed feed;   /* open until the tables have reached the follower ... */
+    bool live;          /* ... and from then on they follow its state */
+    uint64_t live_next; /* the batch that comes next; any other means a rollback */
+    bool begun;         /* the feed and the tables are at the same batch */
+    bool whole;         /* all rows will be compared */
+    uint32_t forks;     /* consecutive rollbacks under the feed */
+    uint64_t loads, checked_ms, reported_ms;
+    const struct dsdn_engine *engine; /* arguments of mirror_take_batch */
+    const struct dsdn_prepared *batch;
+    struct dsdn_error failed; /* the result of the last step; code 0: it succeeded */
+};
+
+/* step.c: steps for host_call.  mirror_advance brings the tables to the end of the log; mirror_check only tests the
+ * connection and the position; mirror_take_batch adds a batch that the follower has just applied. */
+void mirror_advance(void *self);
+void mirror_check(void *self);
+void mirror_take_batch(void *self);
+/* mirror_disconnect drops what is not committed.  The next step starts from where log and tables agree. */
+void mirror_disconnect(struct mirror *p);
+
+/* mirror.c: a running step sends its progress to the loop.  wait: why the database keeps it waiting, or NULL. */
+void mirror_report(void *self, const struct dsdn_mirror_wait *wait);
+
+#endif

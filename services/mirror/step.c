@@ -1,0 +1,152 @@
+/* step.c: brings the tables to the end of the log.  All of it runs as a job. */
+#include "services/mirror/private.h"
+
+enum { REPORT_MS = 1000 };
+
+/* ---- where log and tables agree ---- */
+
+static int same(struct mirror *p, uint64_t next, const uint8_t hash[32], bool *is, struct dsdn_error *error)
+{
+    uint8_t of_log[32];
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = feed_hash(&p->feed, next, of_log, &why);
+    *is = !rc && dsdn_equal32(of_log, hash);
+    if (!rc || rc == DSDN_E_NOT_FOUND) return DSDN_OK;
+    if (error) *error = why;
+    return rc;
+}
+
+/* Batches name their predecessors, so whatever stands before one that both have is the same too. */
+static int fork_of(struct mirror *p, uint64_t most, uint64_t *next, struct dsdn_error *error)
+{
+    uint64_t low, high;
+    feed_span(&p->feed, &low, &high);
+    if (high > most) high = most;
+    while (low < high) {
+        uint64_t middle = low + (high - low) / 2;
+        uint8_t hash[32];
+        bool is = false;
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        int rc = dsdn_mirror_hash(p->mirror, middle, hash, &why);
+        if (!rc) rc = same(p, middle + 1, hash, &is, &why);
+        if (rc && rc != DSDN_E_NOT_FOUND) {
+            if (error) *error = why;
+            return rc;
+        }
+        if (is)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    *next = low;
+    return DSDN_OK;
+}
+
+static int begin(struct mirror *p, struct dsdn_error *error)
+{
+    struct dsdn_mirror_position at;
+    uint64_t next, end;
+    bool is = false;
+    struct dsdn_store *store = p->host.follower.follow ? dsdn_follow_store(p->host.follower.follow) : NULL;
+    int rc = dsdn_mirror_open(p->mirror, &at, error);
+    if (!rc) rc = feed_open(&p->feed, store ? p->dir : p->options->log, store, &p->stopped, error);
+    if (rc) return rc;
+    feed_span(&p->feed, &next, &end);
+    bool anew = !at.there || (p->options->events && !at.events);
+    if (!anew) rc = same(p, at.next, at.hash, &is, error);
+    if (is) next = at.next;
+    if (!rc && !anew && at.next < next) {
+        dsdn_line(&p->host.lines, DSDN_WARN, "mirror",
+                  "the tables are at batch %llu, and the log starts from a checkpoint at batch %llu: they are loaded again, "
+                  "without the batches in between",
+                  (unsigned long long)at.next, (unsigned long long)next);
+    } else if (!rc && !anew && !is) {
+        rc = fork_of(p, at.next, &next, error);
+        dsdn_line(&p->host.lines, DSDN_WARN, "mirror",
+                  "the tables are at batch %llu of another branch: back to batch %llu",
+                  (unsigned long long)at.next, (unsigned long long)next);
+    }
+    if (!rc) rc = feed_seek(&p->feed, next, error);
+    if (rc) return rc;
+    p->whole = !is || at.older;
+    p->loads += p->whole;
+    dsdn_mirror_begin(p->mirror, next, dsdn_head(dsdn_engine_state(p->feed.engine))->time_ms, p->whole);
+    p->begun = true;
+    return DSDN_OK;
+}
+
+/* ---- going on ---- */
+
+static int commit(struct mirror *p, struct dsdn_error *error)
+{
+    struct dsdn_mirror_counts before = dsdn_mirror_counts(p->mirror);
+    uint64_t begun = clock_ticks();
+    struct dsdn_engine *engine = p->live ? dsdn_follow_engine(p->host.follower.follow) : p->feed.engine;
+    int rc = dsdn_mirror_commit(p->mirror, engine, error);
+    if (rc) return rc;
+    struct dsdn_mirror_counts now = dsdn_mirror_counts(p->mirror);
+    dsdn_line(&p->host.lines, p->whole ? DSDN_INFO : DSDN_DEBUG, "mirror",
+              "the tables are at batch %llu: %llu rows in %llu ms", (unsigned long long)now.next,
+              (unsigned long long)(now.rows - before.rows), (unsigned long long)(clock_ticks() - begun));
+    p->checked_ms = clock_ticks();
+    p->whole = false;
+    p->forks = 0;
+    return DSDN_OK;
+}
+
+static int on_batch(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *prepared,
+                    const struct dsdn_record *record, struct dsdn_error *error)
+{
+    struct mirror *p = self;
+    (void)record;
+    int rc = dsdn_mirror_batch(p->mirror, e, prepared, error);
+    if (!rc && dsdn_mirror_due(p->mirror)) rc = commit(p, error);
+    if (clock_ticks() - p->reported_ms > REPORT_MS) mirror_report(p, NULL);
+    return rc;
+}
+
+/* One state in memory is enough: where the follower stands behind the same batch, its own is that of the
+ * tables. */
+static void join(struct mirror *p)
+{
+    if (p->live || !p->host.follower.follow) return;
+    const struct dsdn_sys_row_head *here = dsdn_head(dsdn_engine_state(p->feed.engine));
+    const struct dsdn_sys_row_head *there = dsdn_head(follower_state(&p->host.follower));
+    if (here->sequence != there->sequence || !dsdn_equal32(here->batch_hash, there->batch_hash)) return;
+    p->live_next = here->sequence;
+    p->live = true;
+    feed_close(&p->feed);
+}
+
+/* Without new batches nothing else would notice a server that is gone, or tables that were changed. */
+void mirror_check(void *self)
+{
+    struct mirror *p = self;
+    p->checked_ms = clock_ticks();
+    p->failed.code = dsdn_mirror_check(p->mirror, &p->failed);
+}
+
+void mirror_advance(void *self)
+{
+    struct mirror *p = self;
+    struct dsdn_error *error = &p->failed;
+    int rc = p->begun ? DSDN_OK : begin(p, error);
+    if (!rc && !p->live) rc = feed_run(&p->feed, on_batch, p, error);
+    if (!rc && dsdn_mirror_waits(p->mirror)) rc = commit(p, error);
+    if (!rc) join(p);
+    error->code = rc;
+}
+
+void mirror_take_batch(void *self)
+{
+    struct mirror *p = self;
+    p->failed.code = dsdn_mirror_batch(p->mirror, p->engine, p->batch, &p->failed);
+}
+
+void mirror_disconnect(struct mirror *p)
+{
+    dsdn_mirror_close(p->mirror);
+    feed_close(&p->feed);
+    p->begun = p->whole = p->live = false;
+    p->failed.code = DSDN_OK;
+}
