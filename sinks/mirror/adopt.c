@@ -186,7 +186,7 @@ static int create_missing(struct dsdn_mirror *m, const struct survey *s, struct 
     for (uint32_t i = 0; i < s->cnt; i++)
         if (!s->tables[i].exists) dsdn_schema_create(t, m->options.schema, &s->tables[i].layout);
     if (!has_function) dsdn_schema_function(t, m->options.schema);
-    return mirror_run(m, error);
+    return mirror_execute(m, error);
 }
 
 static int alter(struct dsdn_mirror *m, const struct found *f, struct dsdn_error *error)
@@ -200,7 +200,7 @@ static int alter(struct dsdn_mirror *m, const struct found *f, struct dsdn_error
         if (!(f->present >> i & 1)) dsdn_schema_add_column(&m->statement, schema, &f->layout, c);
         if (!(f->documented >> i & 1) && c->doc) dsdn_schema_describe(&m->statement, schema, &f->layout, c);
     }
-    int rc = mirror_run(m, &why);
+    int rc = mirror_execute(m, &why);
     return rc ? dsdn_fail(error, rc, "cannot alter %.63s.%s: %.250s", schema, f->layout.name, why.message) : rc;
 }
 
@@ -228,7 +228,7 @@ static int owe_rows(struct dsdn_mirror *m, const struct survey *s, struct dsdn_m
     dsdn_text_format(&m->statement, "%s WHERE zero = 0", history ? "" : " SET made = ''");
     if (history) *position = (struct dsdn_mirror_position){.there = false};
     position->older = position->there;
-    return s->tables[DSDN_SCHEMA_POSITION].exists ? mirror_run(m, error) : DSDN_OK;
+    return s->tables[DSDN_SCHEMA_POSITION].exists ? mirror_execute(m, error) : DSDN_OK;
 }
 
 static int adopt(struct dsdn_mirror *m, struct survey *s, struct dsdn_mirror_position *position,

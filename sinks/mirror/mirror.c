@@ -199,7 +199,7 @@ static int erase_from(struct dsdn_mirror *m, const char *name, struct dsdn_error
     dsdn_text_format(&m->statement, "DELETE FROM ");
     dsdn_schema_name(&m->statement, m->options.schema, name);
     dsdn_text_format(&m->statement, " WHERE sequence >= %llu", (unsigned long long)m->begun);
-    return mirror_run(m, error);
+    return mirror_execute(m, error);
 }
 
 /* From here on no other mirror writes; and none did since the position was read, nor a commit of ours whose
@@ -212,7 +212,7 @@ static int begin(struct dsdn_mirror *m, struct dsdn_error *error)
     dsdn_schema_name(&m->statement, m->options.schema, "position");
     dsdn_text_format(&m->statement, " IN SHARE ROW EXCLUSIVE MODE");
     int rc = dsdn_postgres_begin(&m->server, error);
-    if (!rc) rc = mirror_run(m, error);
+    if (!rc) rc = mirror_execute(m, error);
     if (!rc) rc = check_position(m, false, error);
     if (!rc && m->cut) rc = erase_from(m, "batch", error);
     if (!rc && m->cut) rc = erase_from(m, "event", error);
@@ -244,7 +244,7 @@ static int write_position(struct dsdn_mirror *m, const struct dsdn_sys_row_head 
         "excluded.made)",
         (unsigned long long)head->sequence, digits[0], digits[1], digits[2],
         (unsigned long long)head->time_ms, m->options.events ? "true" : "false", m->made);
-    return mirror_run(m, error);
+    return mirror_execute(m, error);
 }
 
 int dsdn_mirror_commit(struct dsdn_mirror *m, struct dsdn_engine *e, struct dsdn_error *error)

@@ -58,7 +58,7 @@ int mirror_waiting(void *self, uint64_t ms, struct dsdn_error *error);
 int mirror_write(struct dsdn_mirror *m, const struct dsdn_state *s, struct dsdn_error *error);
 /* mirror_copy copies the rows in `rows` into one of the mirror's own tables, and empties them. */
 int mirror_copy(struct dsdn_mirror *m, uint32_t own, struct dsdn_text *rows, struct dsdn_error *error);
-/* mirror_run runs what stands in m->statement, which may be nothing. */
-int mirror_run(struct dsdn_mirror *m, struct dsdn_error *error);
+/* mirror_execute runs what stands in m->statement, which may be nothing. */
+int mirror_execute(struct dsdn_mirror *m, struct dsdn_error *error);
 
 #endif

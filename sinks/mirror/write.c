@@ -7,7 +7,7 @@
 
 enum { PIECE = 1 << 18 }; /* bytes of rows between two calls of the server */
 
-int mirror_run(struct dsdn_mirror *m, struct dsdn_error *error)
+int mirror_execute(struct dsdn_mirror *m, struct dsdn_error *error)
 {
     int rc = dsdn_text_status(&m->statement, error);
     return rc || !m->statement.len ? rc : dsdn_postgres_run(&m->server, m->statement.bytes, error);
@@ -23,7 +23,7 @@ static void say(struct dsdn_mirror *m, uint32_t table, enum dsdn_schema_step ste
 static int run(struct dsdn_mirror *m, uint32_t table, enum dsdn_schema_step step, struct dsdn_error *error)
 {
     say(m, table, step);
-    return mirror_run(m, error);
+    return mirror_execute(m, error);
 }
 
 static int begin_copy(struct dsdn_mirror *m, struct dsdn_error *error)
@@ -151,7 +151,7 @@ int mirror_write(struct dsdn_mirror *m, const struct dsdn_state *s, struct dsdn_
 {
     dsdn_text_clear(&m->statement);
     if (m->whole) dsdn_schema_choices(&m->statement, m->options.schema, &m->tables);
-    int rc = mirror_run(m, error);
+    int rc = mirror_execute(m, error);
     for (uint32_t i = 0; m->whole && !rc && i < m->tables.cnt; i++) rc = write_all(m, s, i, error);
     if (m->change_cnt) qsort(m->changes, m->change_cnt, sizeof *m->changes, by_key);
     for (size_t from = 0, end; !rc && from < m->change_cnt; from = end) {
