@@ -204,6 +204,6 @@ await file_has '}' line.b || fail "a validator that was moved does not run: $(ta
 # ---- a validator that lost what it signed does not go on
 stop a KILL
 rm a/signed
-refuses 6 "and with it what this key signed" dsdn-validator --genesis genesis.json --da "$url" --token-file token.read --key a.key --data a
+refuses 6 "unknown what this key has signed" dsdn-validator --genesis genesis.json --da "$url" --token-file token.read --key a.key --data a
 
 exit $failed

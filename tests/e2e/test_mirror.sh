@@ -36,7 +36,7 @@ equal() { same_tables "$@" || fail "the tables are not the state of $1 at batch 
 refuses 1 "a password in --to" dsdn-mirror --to "host=h password=MARKER" --log x
 grep -q MARKER err && fail "the password is printed"
 refuses 1 "a password in --to" dsdn-mirror --to "postgres://u:MARKER@h/d" --log x
-refuses 1 "is no connection string" dsdn-mirror --to "host=h 'MARKER" --log x
+refuses 1 "is not a connection string" dsdn-mirror --to "host=h 'MARKER" --log x
 grep -q MARKER err && fail "what may be a password is printed"
 refuses 1 "--da is missing" dsdn-mirror
 

@@ -91,7 +91,7 @@ until_says ready log
 refuses 1 "init needs" dsdn-node init --data x --zone a
 refuses 1 "did you mean --zone" dsdn-node init --zne a
 refuses 2 "there is no node in x" dsdn-node run --data x --genesis genesis.json
-refuses 2 "no node ran in x" dsdn-node errors --data x
+refuses 2 "no node has run in x" dsdn-node errors --data x
 
 # ---- four nodes ----
 declare -A port=() http=()

@@ -83,7 +83,7 @@ becomes 200 '"ready":true,"reason":null'
 until_says 'READY=1' notified
 until_says 'STATUS=ready' notified
 until_says 'WATCHDOG=1' notified
-until_says '"level":"warn","component":"node","message":"others can read the token in token.write' log
+until_says '"level":"warn","component":"node","message":"other users can read the token in token.write' log
 until_says '"component":"coordinator","message":"ready at height' log
 chmod 600 token.write
 curl -sN -m "$patience" "$http/events" >events &
@@ -171,11 +171,11 @@ until_says 'warn  coordinator: the Celestia node has not answered' log
 
 # ---- and it comes back with a chain that was begun anew, below the known head
 network --blocks demand --first-blocks 1
-becomes 503 "begun anew"
+becomes 503 "was reset"
 [ "$before" -gt 60 ] || fail "the old chain was at $before"
 finish TERM 0
 run
-becomes 503 "begun anew"
+becomes 503 "was reset"
 finish TERM 0
 
 # anew OPTIONS...: another devnet, and a network that begins there
@@ -191,7 +191,7 @@ anew() {
 # ---- a clock that is a day ahead of the blocks, and one that is behind them
 anew --blocks every=100 --first-blocks 3 --time-step 2600
 run
-until_says 's ahead of the time of a block' log
+until_says 's ahead of the newest block' log
 becomes 200 true
 finish TERM 0
 # No block comes while the genesis is made: it would be refused.
@@ -200,7 +200,7 @@ url=http://127.0.0.1:$port
 while sleep 0.1; do call devnet.Produce '[1]'; done >/dev/null &
 producer=$!
 run
-until_says 's behind the time of a block' log
+until_says 's behind the newest block' log
 becomes 503 'set the clock'
 finish TERM 0
 kill $producer
