@@ -1,5 +1,10 @@
 #include "adapters/da.h"
 
+const char *dsdn_da_kind_name(enum dsdn_da_kind kind)
+{
+    return kind == DSDN_DA_PRIMARY ? "primary" : kind == DSDN_DA_QUORUM ? "quorum" : "emergency";
+}
+
 int dsdn_da_next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *height,
                  enum dsdn_da_answer *answer, struct dsdn_error *error)
 {

@@ -5,9 +5,10 @@
  *
  *     layer        a height is          its blobs are                           opened with
  *     primary      a Celestia block     all blobs of the namespace, proved      primary.h
- *     quorum       a batch sequence     one batch and its certificate           fallback/layer.h
- *     emergency    a batch sequence     one batch and its certificate           fallback/layer.h
+ *     quorum       a sequence plus one  one batch and its certificate           fallback.h
+ *     emergency    a sequence plus one  one batch and its certificate           fallback.h
  *
+ * router.h chooses between them, and tests/support/da_conformance.h checks an implementation.
  * One thread uses a layer.  No operation blocks, except for as long as its wait_ms allows.  An implementation embeds
  * struct dsdn_da as its first member. */
 #ifndef DSDN_ADAPTERS_DA_H
@@ -19,15 +20,18 @@
 
 /* In order of priority. */
 enum dsdn_da_kind { DSDN_DA_PRIMARY, DSDN_DA_QUORUM, DSDN_DA_EMERGENCY, DSDN_DA_KIND_CNT };
+const char *dsdn_da_kind_name(enum dsdn_da_kind kind); /* "primary", "quorum", "emergency" */
 
 /* The newest height that the layer has reported; it is verified only when it is read. */
 struct dsdn_da_head {
-    uint64_t height, time_ms; /* 0: not known yet */
+    uint64_t height, time_ms; /* each 0 when it is not known */
 };
 
 struct dsdn_da_health {
     uint64_t responses; /* usable responses to reads so far; it stops rising while the layer is unreachable */
     bool too_old;       /* the wanted height is pruned, or the trusted header has expired */
+    bool cannot_read;   /* it is known to be unreachable, or to refuse reads */
+    bool cannot_post;   /* it is known that a post would not be included */
 };
 
 /* Requests of one kind since the layer was opened. */
@@ -80,7 +84,7 @@ struct dsdn_da_post {
 };
 
 struct dsdn_da_post_ops {
-    /* Cancels open requests and copies the blobs.  ids: the commitments that they will have when they are read. */
+    /* Copies the blobs, which replace those of an open request.  ids: the commitments that they will have when they are read. */
     int (*prepare)(struct dsdn_da_post *post, const struct dsdn_view *blobs, uint32_t cnt, uint8_t (*ids)[32],
                    struct dsdn_error *error);
     /* Sends the prepared blobs, to be included together and in order. */
@@ -133,7 +137,7 @@ struct dsdn_da_ops {
                      struct dsdn_error *error);
     /* The counters of reads and posts together, for index 0, 1, ...; false after the last. */
     bool (*counter)(const struct dsdn_da *da, uint32_t index, struct dsdn_da_counter *counter);
-    /* Writes one JSON object for status pages. */
+    /* Writes one JSON value for status pages. */
     void (*write)(const struct dsdn_da *da, struct dsdn_text *t);
     void (*close)(struct dsdn_da *da);
 };

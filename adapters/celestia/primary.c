@@ -16,6 +16,8 @@ struct primary {
     struct dsdn_reader *reader;          /* NULL: the layer is only posted to */
     struct dsdn_endpoint posting;        /* opened for the first post */
     bool posting_open;
+    bool failed;               /* a read found the node unreachable or was refused ... */
+    uint64_t failed_responses; /* ... after this many responses */
     char name[DSDN_ENDPOINT_URL_MAX + 5];
     char strings[];
 };
@@ -66,13 +68,28 @@ static int open_posting(struct primary *p, struct dsdn_error *error)
     return rc;
 }
 
+static uint64_t responses_of(const struct dsdn_reader *reader)
+{
+    const struct dsdn_endpoint_metrics *m = &dsdn_reader_endpoint(reader, 0)->metrics;
+    uint64_t responses = 0;
+    for (int i = 0; i < DSDN_CELESTIA_OPERATION_CNT; i++) responses += m->operations[i].calls - m->operations[i].failures;
+    return responses;
+}
+
 static int next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *height, enum dsdn_da_answer *answer,
                 struct dsdn_error *error)
 {
     struct primary *p = (struct primary *)da;
-    if (p->reader) return dsdn_reader_next(p->reader, wait_ms, height, answer, error);
     *answer = DSDN_DA_UNAVAILABLE;
-    return dsdn_fail(error, DSDN_E_USAGE, "no height to read from was given");
+    if (!p->reader) return dsdn_fail(error, DSDN_E_USAGE, "no height to read from was given");
+    int rc = dsdn_reader_next(p->reader, wait_ms, height, answer, error);
+    if (!rc) {
+        p->failed = false;
+    } else if (*answer == DSDN_DA_TIMEOUT || *answer == DSDN_DA_UNAVAILABLE || *answer == DSDN_DA_UNAUTHORISED) {
+        p->failed = true;
+        p->failed_responses = responses_of(p->reader);
+    }
+    return rc;
 }
 
 static int seek(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *trusted, struct dsdn_error *error)
@@ -84,6 +101,7 @@ static int seek(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *t
     if (rc) return rc;
     dsdn_reader_free(p->reader);
     p->reader = reader;
+    p->failed = false;
     return DSDN_OK;
 }
 
@@ -103,11 +121,12 @@ static struct dsdn_da_head head(const struct dsdn_da *da)
 static struct dsdn_da_health health(const struct dsdn_da *da)
 {
     const struct primary *p = (const struct primary *)da;
-    struct dsdn_da_health h = {.too_old = p->reader && dsdn_reader_too_old(p->reader)};
-    if (!p->reader) return h;
-    const struct dsdn_endpoint_metrics *m = &dsdn_reader_endpoint(p->reader, 0)->metrics;
-    for (int i = 0; i < DSDN_CELESTIA_OPERATION_CNT; i++) h.responses += m->operations[i].calls - m->operations[i].failures;
-    return h;
+    if (!p->reader) return (struct dsdn_da_health){.responses = 0};
+    uint64_t responses = responses_of(p->reader);
+    bool down = p->failed && responses == p->failed_responses;
+    /* While the node cannot be read, no inclusion can be confirmed either. */
+    return (struct dsdn_da_health){
+        .responses = responses, .too_old = dsdn_reader_too_old(p->reader), .cannot_read = down, .cannot_post = down};
 }
 
 static int post_open(struct dsdn_da *da, const struct dsdn_da_post_options *options, struct dsdn_da_post **post,

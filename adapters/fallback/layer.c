@@ -38,8 +38,8 @@ static int add(struct layer *l, const char *address, size_t len, struct dsdn_err
     while (len && *address == ' ') address++, len--;
     while (len && address[len - 1] == ' ') len--;
     if (l->cnt == LAYER_MEMBERS)
-        return dsdn_fail(error, DSDN_E_USAGE, "a layer has at most %u members", LAYER_MEMBERS);
-    if (!len || len >= ADDRESS) return dsdn_fail(error, DSDN_E_USAGE, "an address of %zu characters", len);
+        return dsdn_fail(error, DSDN_E_USAGE, "a fallback layer can have at most %u members", LAYER_MEMBERS);
+    if (!len || len >= ADDRESS) return dsdn_fail(error, DSDN_E_USAGE, "an address must have 1 to %d characters, not %zu", ADDRESS - 1, len);
     memcpy(m->address, address, len);
     m->address[len] = 0;
     if (!l->quorum) {
@@ -50,7 +50,7 @@ static int add(struct layer *l, const char *address, size_t len, struct dsdn_err
         const char *colon = strrchr(m->address, ':');
         if (!colon && len + sizeof PORT <= ADDRESS) memcpy(m->address + len, PORT, sizeof PORT);
         if (colon && (colon == m->address || strspn(colon + 1, "0123456789") != strlen(colon + 1) || !colon[1]))
-            return dsdn_fail(error, DSDN_E_USAGE, "a validator is HOST:PORT, not \"%.80s\"", m->address);
+            return dsdn_fail(error, DSDN_E_USAGE, "a validator must be given as HOST:PORT, not \"%.80s\"", m->address);
         memcpy(m->shown, m->address, sizeof m->shown);
     }
     l->cnt++;
@@ -61,7 +61,7 @@ static int read_name(struct layer *l, const char *name, struct dsdn_error *error
 {
     l->quorum = strncmp(name, quorum, sizeof quorum - 1) == 0;
     if (!l->quorum && strncmp(name, emergency, sizeof emergency - 1) != 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "a fallback layer is quorum:HOST:PORT,... or emergency:URL, not \"%.80s\"",
+        return dsdn_fail(error, DSDN_E_USAGE, "a fallback layer must be quorum:HOST:PORT,... or emergency:URL, not \"%.80s\"",
                          name);
     name += l->quorum ? sizeof quorum - 1 : sizeof emergency - 1;
     for (int rc;; name++) {
@@ -76,7 +76,7 @@ int layer_open(const char *name, struct layer **out, struct dsdn_error *error)
 {
     struct layer *l = calloc(1, sizeof *l);
     *out = NULL;
-    if (!l) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a layer");
+    if (!l) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a fallback layer");
     struct dsdn_carry_options carrier = {.refusals = true, .message_max = DSDN_WITNESS_FRAME_MAX};
     int rc = read_name(l, name, error);
     if (!rc) rc = l->quorum ? dsdn_carry_new(&carrier, &l->carrier, error) : dsdn_http_new(1, &l->http, error);
@@ -174,7 +174,7 @@ static const char *why_none(struct layer *l, const struct dsdn_http_answer *a)
     if (a->end != DSDN_HTTP_ANSWERED) return dsdn_http_end_text(a->end);
     if (a->status == 200) return NULL;
     if (a->status == 404) return "there is no emergency store at this URL";
-    snprintf(l->why, sizeof l->why, "it answers with HTTP status %ld", (long)a->status);
+    snprintf(l->why, sizeof l->why, "it responded with HTTP status %ld", (long)a->status);
     return l->why;
 }
 

@@ -58,11 +58,11 @@ int outage_open(struct coordinator *c, struct dsdn_error *error)
     int rc = name_layers(o, c->options, error);
     snprintf(path, sizeof path, "%.4000s/certificates", c->options->host.data);
     if (!rc) rc = dsdn_shelf_open(&dsdn_io_system, path, c->genesis.hash, &o->shelf, error);
-    if (!rc) rc = fallback_open(&o->fallback, o->layers, c->genesis.hash, c->follow, o->shelf, error);
+    if (!rc) rc = fallback_open(&o->fallback, &o->router, o->layers, c->genesis.hash, c->follow, o->shelf, error);
     o->fallback.percent_min = (uint8_t)c->options->quorum_threshold;
     struct dsdn_outage_options rules = rules_of(c);
-    for (uint32_t i = 0; i < o->fallback.cnt; i++)
-        *(layer_is_quorum(o->fallback.layers[i].sockets) ? &rules.monitor.quorum : &rules.monitor.emergency) = true;
+    rules.monitor.quorum = o->router.layers[DSDN_DA_QUORUM] != NULL;
+    rules.monitor.emergency = o->router.layers[DSDN_DA_EMERGENCY] != NULL;
     dsdn_outage_init(&o->rules, &rules, coordinator_ticks());
     return rc;
 }

@@ -11,6 +11,7 @@ struct coordinator;
 
 struct outage {
     struct dsdn_shelf *shelf;
+    struct dsdn_router router;
     struct fallback fallback;
     struct dsdn_outage rules;
     struct dsdn_trouble trouble;

@@ -114,10 +114,8 @@ static void write_coordinators(const struct coordinator *c, struct dsdn_text *t)
 static void write_quorum(const struct fallback *f, struct dsdn_text *t)
 {
     dsdn_text_open(t, '[');
-    for (uint32_t i = 0; i < f->cnt; i++) {
-        const struct layer *l = f->layers[i].sockets;
-        for (uint32_t k = 0; layer_is_quorum(l) && k < layer_members(l); k++) dsdn_text_string(t, layer_member(l, k));
-    }
+    const struct layer *l = fallback_quorum(f) ? dsdn_fallback_members(fallback_quorum(f)) : NULL;
+    for (uint32_t i = 0; l && i < layer_members(l); i++) dsdn_text_string(t, layer_member(l, i));
     dsdn_text_close(t, ']');
 }
 

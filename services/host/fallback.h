@@ -7,28 +7,18 @@
 #ifndef DSDN_SERVICES_HOST_FALLBACK_H
 #define DSDN_SERVICES_HOST_FALLBACK_H
 
-#include "adapters/fallback/layer.h"
-#include "log/json.h"
-#include "sinks/fallback/certify.h"
+#include "adapters/router.h"
 #include "sinks/fallback/shelf.h"
 #include "statemachine/follow.h"
 
-struct fallback_layer {
-    struct layer *sockets;
-    struct dsdn_certify *certify;
-    uint64_t begun_ms;  /* when the batch that is being certified was taken up ... */
-    bool offered;       /* ... by fallback_offer */
-    uint64_t wanted_ms; /* since then batches are offered and none was certified; 0: that is not so */
-    uint64_t offered_ms; /* when one was offered last */
-    uint64_t failed_ms; /* when one that was offered was given up; 0: none since the last success */
-};
-
 struct fallback {
-    const uint8_t *genesis; /* hash */
+    struct dsdn_router *router; /* has the layers */
+    const uint8_t *genesis;     /* hash */
     struct dsdn_follow *follow;
     struct dsdn_shelf *shelf; /* NULL: certificates are not kept, and members not brought up to date */
-    struct fallback_layer layers[2];
-    uint32_t cnt;
+    uint32_t cnt;             /* of layers */
+    bool away;                /* as given to fallback_turn ... */
+    uint64_t next;            /* ... and the next batch of the log when a layer's turn began */
     uint8_t percent_min; /* a quorum certificate made here has this share of signatures, or the log's if that is higher */
     struct dsdn_buffer blob;
     uint64_t read, certified; /* batches that came from a layer; that were certified here */
@@ -38,9 +28,9 @@ struct fallback {
     uint64_t blocked; /* sequence + 1 of a batch that it could not apply; 0: none */
 };
 
-/* fallback_open: `layers` as in layer.h, one or two with blanks between; NULL: none, and all else does nothing. */
-int fallback_open(struct fallback *f, const char *layers, const uint8_t *genesis, struct dsdn_follow *follow,
-                  struct dsdn_shelf *shelf, struct dsdn_error *error);
+/* fallback_open adds `layers` to the router, as dsdn_router_open_fallback does; fallback_close removes them again. */
+int fallback_open(struct fallback *f, struct dsdn_router *router, const char *layers, const uint8_t *genesis,
+                  struct dsdn_follow *follow, struct dsdn_shelf *shelf, struct dsdn_error *error);
 void fallback_close(struct fallback *f);
 
 /* fallback_resume applies again, after a restart, what the log and the shelf have beyond the state: certified batches that the
@@ -55,6 +45,9 @@ int fallback_offer(struct fallback *f, bool quorum, struct dsdn_view batch, stru
 /* fallback_recall: this is the next batch of the authority.  Another one that was offered is not certified any more, because its
  * certificate would contradict those that stand on this one. */
 void fallback_recall(struct fallback *f, struct dsdn_view batch);
+
+/* The quorum layer; NULL: none. */
+struct dsdn_da *fallback_quorum(const struct fallback *f);
 
 /* fallback_petition has members of the quorum sign a bundle (sinks/fallback/petition.h); NULL: no more. */
 struct dsdn_petition;

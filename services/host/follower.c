@@ -9,7 +9,7 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 
-enum { HEIGHTS_A_TURN = 64, PATH_LEN = 4096, LOOK_MS = 250, SILENT_MS = 2000, STILL_MS = 30000, REFUSED_MS = 3000 };
+enum { HEIGHTS_A_TURN = 64, PATH_LEN = 4096, LOOK_MS = 250, SILENT_MS = 2000, REFUSED_MS = 3000 };
 
 static int make_dir(char path[PATH_LEN], const char *dir, const char *name, struct dsdn_error *error)
 {
@@ -60,14 +60,16 @@ static int open_primary(struct follower *f, const char *dir, struct dsdn_error *
                                            .poll_ms = o->poll_ms};
     memcpy(primary.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
     memcpy(primary.pin.hash, o->pin_hash, 32);
-    return dsdn_primary_open(&primary, &f->da, error);
+    int rc = dsdn_primary_open(&primary, &f->da, error);
+    f->router.layers[DSDN_DA_PRIMARY] = f->da;
+    return rc;
 }
 
 static int open_layers(struct follower *f, const char *layers, struct dsdn_error *error)
 {
     struct dsdn_shelf *shelf = f->fallback.shelf;
     fallback_close(&f->fallback);
-    return fallback_open(&f->fallback, layers, f->genesis.hash, f->follow, shelf, error);
+    return fallback_open(&f->fallback, &f->router, layers, f->genesis.hash, f->follow, shelf, error);
 }
 
 const char *follower_layers(const struct follower *f)
@@ -113,7 +115,7 @@ void follower_close(struct follower *f)
     join_reset(&f->join);
     fallback_close(&f->fallback);
     height_cache_close(f->cache);
-    dsdn_da_close(f->da);
+    dsdn_router_close(&f->router);
     if (f->follow) (void)dsdn_follow_sync(f->follow, NULL);
     dsdn_follow_close(f->follow);
     dsdn_genesis_free(&f->genesis);
@@ -146,12 +148,9 @@ static bool may_pass(int code)
  * failing. */
 static void judge(struct follower *f)
 {
-    uint64_t answers = dsdn_da_health(f->da).responses, now = clock_ticks();
-    bool answered = answers != f->answers, behind = follower_behind(f);
-    if (answered && !behind) f->why.code = 0;
-    if (answered || !behind || !f->answered_ms) f->answered_ms = now;
-    f->answers = answers;
-    if (!f->why.code && now - f->answered_ms > SILENT_MS)
+    bool behind = follower_behind(f);
+    if (dsdn_router_watch_responses(&f->router, behind) && !behind) f->why.code = 0;
+    if (!f->why.code && dsdn_router_silence_ms(&f->router) > SILENT_MS)
         dsdn_fail(&f->why, DSDN_E_AGAIN, "no answer from %s", f->da->name);
 }
 
@@ -162,7 +161,7 @@ static int next_height(struct follower *f, uint64_t want, uint32_t wait_ms, stru
     bool elsewhere = want != dsdn_da_wanted(f->da);
     if ((elsewhere || !f->reading) && height_cache_get(f->cache, want, height)) {
         f->reading = false;
-        f->answered_ms = clock_ticks();
+        (void)dsdn_router_watch_responses(&f->router, false);
         return DSDN_OK;
     }
     f->reading = true;
@@ -225,14 +224,12 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
 bool follower_away(const struct follower *f)
 {
     if (f->join.blocked && !f->join.refusal.code) return false;
-    return f->why.code || clock_ticks() - f->moved_ms > STILL_MS;
+    return f->why.code || !dsdn_router_works(&f->router, DSDN_DA_PRIMARY);
 }
 
 static int read_fallback(struct follower *f, struct dsdn_error *error)
 {
-    uint64_t head = dsdn_da_head(f->da).height;
-    if (head != f->newest || !f->moved_ms) f->moved_ms = clock_ticks();
-    f->newest = head;
+    dsdn_router_watch_head(&f->router);
     follower_open_layers(f);
     int rc = fallback_resume(&f->fallback, error);
     if (!rc && f->fallback.cnt) rc = fallback_turn(&f->fallback, f->prefer_fallback || follower_away(f), error);
@@ -249,7 +246,7 @@ static int rejoin(struct follower *f, struct dsdn_error *error)
     rc = dsdn_da_seek(f->da, dsdn_follow_want(f->follow), &trusted, error);
     if (rc) return rc;
     f->why.code = 0;
-    f->answers = f->answered_ms = f->moved_ms = 0;
+    memset(&f->router.primary, 0, sizeof f->router.primary);
     return DSDN_OK;
 }
 

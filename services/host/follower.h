@@ -53,7 +53,8 @@ struct follower_options {
 struct follower {
     struct follower_options options;
     struct dsdn_genesis genesis;
-    struct dsdn_da *da; /* the primary; the same object until follower_close */
+    struct dsdn_router router;
+    struct dsdn_da *da; /* the router's primary; the same object until follower_close */
     struct dsdn_follow *follow;
     bool unsynced;
     struct height_cache *cache;
@@ -65,9 +66,6 @@ struct follower {
     struct dsdn_error why; /* reading fails; code 0: it does not */
     struct join join;
     struct fallback fallback;
-    uint64_t newest, moved_ms; /* the newest block, and when it was first heard of */
-    uint64_t answers;      /* of the node so far ... */
-    uint64_t answered_ms;  /* ... and when the last one came that was waited for */
 };
 
 int follower_open(struct follower *f, const struct follower_options *options, struct dsdn_error *error);

@@ -13,12 +13,12 @@ enum { PATIENCE_MS = 60000, WAIT_MS = 100, WORD_MS = 3000 /* what takes longer i
 
 static void tell_refusals(const struct fallback *f, struct dsdn_error *error)
 {
-    const struct fallback_layer *l = &f->layers[0];
-    for (uint32_t i = 0; i < layer_members(l->sockets); i++) {
-        const struct dsdn_certify_member *m = dsdn_certify_member(l->certify, i);
+    const struct dsdn_da *quorum = fallback_quorum(f);
+    for (uint32_t i = 0; quorum && i < layer_members(dsdn_fallback_members(quorum)); i++) {
+        const struct dsdn_certify_member *m = dsdn_fallback_member(quorum, i);
         if (m->trouble.code)
-            dsdn_fail(error, DSDN_E_AUTHORITY, "the quorum does not sign; %s: %.300s", layer_member(l->sockets, i),
-                      m->trouble.message);
+            dsdn_fail(error, DSDN_E_AUTHORITY, "the quorum does not sign; %s: %.300s",
+                      layer_member(dsdn_fallback_members(quorum), i), m->trouble.message);
     }
 }
 

@@ -41,4 +41,7 @@ bool dsdn_petition_wants(const struct dsdn_petition *p, const uint8_t key[32]);
 void dsdn_petition_take(struct dsdn_petition *p, const uint8_t key[32], const uint8_t signature[64]);
 void dsdn_petition_refused(struct dsdn_petition *p, const char *who, const char *why);
 
+/* Initializes a struct dsdn_certify_petition (adapters/fallback/certify.h). */
+#define DSDN_PETITION_CALLBACKS(p) {(p), &(p)->bundle, dsdn_petition_wants, dsdn_petition_take, dsdn_petition_refused}
+
 #endif

@@ -171,11 +171,11 @@ static bool at_rest(void)
 /* Why its batch is not certified. */
 static void tell_members(const struct fallback *f)
 {
-    for (uint32_t i = 0; i < f->cnt; i++)
-        for (uint32_t k = 0; k < layer_members(f->layers[i].sockets); k++) {
-            const struct dsdn_certify_member *m = dsdn_certify_member(f->layers[i].certify, k);
+    for (uint32_t i = DSDN_DA_QUORUM; i <= f->cnt; i++)
+        for (uint32_t k = 0; k < layer_members(dsdn_fallback_members(f->router->layers[i])); k++) {
+            const struct dsdn_certify_member *m = dsdn_fallback_member(f->router->layers[i], k);
             if (m->trouble.code)
-                fprintf(stderr, "    %s member %u: %s\n", i ? "emergency" : "quorum", k, m->trouble.message);
+                fprintf(stderr, "    %s member %u: %s\n", dsdn_da_kind_name(i), k, m->trouble.message);
         }
 }
 

@@ -91,7 +91,7 @@ static bool open_all(struct station *st)
         return open_all(st);
     }
     if (!alive(st, rc) || (st->key && st->number < OTHERS && !open_signing(st, &fresh))) return false;
-    if (st->layers && !alive(st, fallback_open(&st->fallback, "quorum emergency", world->genesis.hash,
+    if (st->layers && !alive(st, fallback_open(&st->fallback, &st->router, "quorum emergency", world->genesis.hash,
                                                st->follow, st->shelf, &error)))
         return false;
     if (publishes(st)) return authority_start(st, fresh);
@@ -315,8 +315,8 @@ static void on_message(void *self, struct sim *s, uint32_t number, uint32_t from
     bytes += sizeof letter;
     len -= sizeof letter;
     if (letter.answer) {
-        for (uint32_t i = 0; i < st->fallback.cnt; i++)
-            if (layer_answered(st->fallback.layers[i].sockets, &letter, bytes, len))
+        for (uint32_t i = DSDN_DA_QUORUM; i <= st->fallback.cnt; i++)
+            if (layer_answered(dsdn_fallback_members(st->router.layers[i]), &letter, bytes, len))
                 station_soon(st, s->now_ms + 10);
     } else if (st->witness) {
         answer(st, from, letter, bytes, len);

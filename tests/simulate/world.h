@@ -75,6 +75,7 @@ struct station {
     struct dsdn_follow *follow;
     struct dsdn_shelf *shelf;
     struct dsdn_signer_file *signer;
+    struct dsdn_router router;
     struct fallback fallback;
     struct dsdn_witness *witness;
     struct dsdn_buffer answer;

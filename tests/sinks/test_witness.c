@@ -2,7 +2,7 @@
  * killed; whoever was away is brought up to date; a silent authority is replaced. */
 #include "tests/support/witness_util.h"
 
-#include "sinks/fallback/certify.h"
+#include "adapters/fallback/certify.h"
 #include "sinks/fallback/outage.h"
 
 #include <errno.h>

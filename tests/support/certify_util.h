@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "roles/events.h"
-#include "sinks/fallback/certify.h"
+#include "adapters/fallback/certify.h"
 #include "sinks/fallback/petition.h"
 
 #include <stdio.h>

@@ -121,25 +121,20 @@ WRAPPED(uint32_t, dsdn_outage_blobs, const struct dsdn_shelf *shelf, struct dsdn
 
 /* ---- layers ---- */
 
-static uint8_t quorum, store;
+static struct dsdn_da quorum, store;
 
-int fallback_open(struct fallback *f, const char *layers, const uint8_t *genesis, struct dsdn_follow *follow,
-                  struct dsdn_shelf *shelf, struct dsdn_error *error)
+int fallback_open(struct fallback *f, struct dsdn_router *router, const char *layers, const uint8_t *genesis,
+                  struct dsdn_follow *follow, struct dsdn_shelf *shelf, struct dsdn_error *error)
 {
     (void)genesis, (void)follow, (void)shelf;
-    if (strstr(layers, "quorum:")) f->layers[f->cnt++].sockets = (struct layer *)(void *)&quorum;
-    if (strstr(layers, "emergency:")) f->layers[f->cnt++].sockets = (struct layer *)(void *)&store;
+    if (strstr(layers, "quorum:")) f->cnt++, router->layers[DSDN_DA_QUORUM] = &quorum;
+    if (strstr(layers, "emergency:")) f->cnt++, router->layers[DSDN_DA_EMERGENCY] = &store;
     return call_fails("open", error);
 }
 
 void fallback_close(struct fallback *f)
 {
     f->cnt = 0;
-}
-
-bool layer_is_quorum(const struct layer *l)
-{
-    return l == (const struct layer *)(void *)&quorum;
 }
 
 int fallback_resume(struct fallback *f, struct dsdn_error *error)
@@ -508,7 +503,7 @@ static void forgetting(void **state)
     (void)state;
     open_with("quorum:a:1");
     for (uint64_t i = 10; i < 13; i++)
-        assert_int_equal(dsdn_shelf_put(c.outage.shelf, i, c.genesis.hash, (struct dsdn_view){&store, 1}, &error), 0);
+        assert_int_equal(dsdn_shelf_put(c.outage.shelf, i, c.genesis.hash, (struct dsdn_view){c.genesis.hash, 1}, &error), 0);
     world.settled = 11, world.included = 12, world.durable = 13, world.next = 14;
     pass(1);
     assert_true(!dsdn_shelf_any(c.outage.shelf, 10) && dsdn_shelf_any(c.outage.shelf, 11));

@@ -13,6 +13,7 @@ enum { PATIENCE_MS = 30000, LIAR = 0 };
 static struct net net;
 static struct member members[MEMBERS], own; /* own: the log and the certificates of whoever asks */
 static struct dsdn_carry *carriers[MEMBERS];
+static struct dsdn_router router;
 static struct fallback fallback;
 static struct dsdn_buffer answer;
 static uint64_t now_ms;
@@ -37,7 +38,7 @@ static int begin(void **state)
         need(dsdn_carry_listen(carriers[i], "127.0.0.1:0", &port, &error));
         snprintf(layers + len, sizeof layers - len, "%s127.0.0.1:%u", i ? "," : "", port);
     }
-    need(fallback_open(&fallback, layers, net.genesis.hash, own.fol.f, own.shelf, &error));
+    need(fallback_open(&fallback, &router, layers, net.genesis.hash, own.fol.f, own.shelf, &error));
     return 0;
 }
 
@@ -128,7 +129,7 @@ static void a_liar(void **state)
     struct dsdn_header header = net.nodes[forged].header;
     memcpy(header.publisher, net.authority.public_key, 32);
     dsdn_header_encode(&header, net.nodes[forged].bytes);
-    fallback.layers[0].failed_ms = clock_ticks(); /* it certified nothing a while ago: one batch, and it works again */
+    router.lanes[DSDN_DA_QUORUM].failed_ms = clock_ticks(); /* it certified nothing a while ago: one batch, and it works again */
     assert_false(fallback_works(&fallback, true));
     certify(good, 1000, (struct dsdn_view){net.nodes[forged].bytes, net.nodes[forged].len});
     assert_true(fallback_works(&fallback, true));
@@ -179,7 +180,7 @@ static void nothing_for_a_minute(void **state)
     need(fallback_offer(&fallback, true, (struct dsdn_view){net.nodes[next].bytes, net.nodes[next].len}, &error));
     need(fallback_turn(&fallback, true, &error));
     assert_true(fallback_works(&fallback, true));
-    fallback.layers[0].wanted_ms -= 60000;
+    router.lanes[DSDN_DA_QUORUM].waiting_ms -= 60000;
     need(fallback_turn(&fallback, true, &error));
     assert_false(fallback_works(&fallback, true));
 }
@@ -195,7 +196,7 @@ static void after_a_restart(void **state)
     need(dsdn_follow_sync(own.fol.f, &error));
     fallback_close(&fallback);
     member_restart(&own);
-    need(fallback_open(&fallback, NULL, net.genesis.hash, own.fol.f, own.shelf, &error));
+    need(fallback_open(&fallback, &router, NULL, net.genesis.hash, own.fol.f, own.shelf, &error));
     need(fallback_resume(&fallback, &error));
     assert_false(fallback.resuming); /* the first batch is on the primary, and comes from there */
     assert_int_equal(own.fol.next, 0);

@@ -116,7 +116,7 @@ static void petition(void **state)
         assert_int_equal(dsdn_petition_begin(&p, genesis, dsdn_EVENT_quorum_validator_set_declared, &e, 1, 1,
                                              members[0], 2, NULL),
                          0);
-        dsdn_certify_petition(c, &p);
+        dsdn_certify_petition(c, &(struct dsdn_certify_petition)DSDN_PETITION_CALLBACKS(&p));
         assert_int_equal(asks(0), DSDN_ASK_SIGN); /* he is the author, and the last one */
         assert_int_equal(asks(1), DSDN_ASK_APPROVE);
         assert_int_equal(out.body.len, p.bundle.len);
@@ -151,7 +151,7 @@ static void a_late_answer(void **state)
         assert_int_equal(dsdn_petition_begin(&p, genesis, dsdn_EVENT_quorum_validator_set_declared, &e, 1, 1,
                                              members[0], 2, NULL),
                          0);
-        dsdn_certify_petition(c, &p);
+        dsdn_certify_petition(c, &(struct dsdn_certify_petition)DSDN_PETITION_CALLBACKS(&p));
         assert_int_equal(asks(1), DSDN_ASK_APPROVE);
         assert_int_equal(dsdn_petition_begin(&p, genesis, dsdn_EVENT_quorum_validator_set_declared, &e, 2, 1,
                                              members[2], 1, NULL),
@@ -179,7 +179,7 @@ static void a_late_approval(void **state)
             assert_int_equal(dsdn_petition_begin(&p, genesis, dsdn_EVENT_quorum_validator_set_declared, &e, nonce, 1,
                                                  members[0], 2, NULL),
                              0);
-            dsdn_certify_petition(c, &p);
+            dsdn_certify_petition(c, &(struct dsdn_certify_petition)DSDN_PETITION_CALLBACKS(&p));
             assert_int_equal(asks(1), nonce == 1 ? DSDN_ASK_APPROVE : 0);
         }
         if (answer == 0) answers(1, DSDN_ANSWER_WAITS, SEQUENCE, "not yet", 7);

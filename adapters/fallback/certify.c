@@ -1,7 +1,6 @@
-#include "sinks/fallback/certify.h"
+#include "adapters/fallback/certify.h"
 
 #include "net/backoff.h"
-#include "sinks/fallback/petition.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,7 +53,7 @@ struct dsdn_certify {
     uint8_t *keys, *signatures; /* of the set's members; 32 and 64 bytes each */
     bool *given;
 
-    struct dsdn_petition *petition; /* NULL: none */
+    struct dsdn_certify_petition petition; /* self NULL: none */
     struct dsdn_buffer earlier;
     uint8_t head[DSDN_WITNESS_ASK_LEN];
 };
@@ -100,7 +99,7 @@ int dsdn_certify_begin(struct dsdn_certify *c, const struct dsdn_batch *batch, u
     c->given = calloc(set->count, sizeof *c->given);
     if (!c->batch || !c->keys || !c->signatures || !c->given) {
         give_up(c);
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to certify a batch");
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory to certify a batch");
     }
     memcpy(c->batch, batch->bytes, batch->len);
     memcpy(c->keys, set->members, 32 * (size_t)set->count);
@@ -155,9 +154,9 @@ void dsdn_certify_blame(struct dsdn_certify *c, const char *why)
     dsdn_fail(&m->trouble, DSDN_E_SIGNATURE, "it sent an invalid batch: %.300s", why);
 }
 
-void dsdn_certify_petition(struct dsdn_certify *c, struct dsdn_petition *petition)
+void dsdn_certify_petition(struct dsdn_certify *c, const struct dsdn_certify_petition *petition)
 {
-    c->petition = petition;
+    c->petition = petition ? *petition : (struct dsdn_certify_petition){.self = NULL};
     for (uint32_t i = 0; i < c->options.members; i++) c->members[i].approves = false;
 }
 
@@ -170,7 +169,7 @@ static bool say(struct dsdn_certify *c, uint32_t number, enum dsdn_witness_ask a
     memcpy(asked.genesis, c->options.genesis, 32);
     dsdn_asked_encode(&asked, c->head);
     c->members[number].asked = ask;
-    *out = (struct dsdn_certify_out){number, {c->head, sizeof c->head}, body};
+    *out = (struct dsdn_certify_out){number, {c->head, sizeof c->head}, body, ask};
     return true;
 }
 
@@ -247,10 +246,10 @@ bool dsdn_certify_next(struct dsdn_certify *c, uint64_t now_ms, struct dsdn_cert
     for (uint32_t i = 0; i < c->options.members; i++) {
         uint32_t number = (c->turn + i) % c->options.members;
         struct member *m = &c->members[number];
-        bool wanted = c->petition && m->seen.heard_ms && !m->lost_ms && dsdn_petition_wants(c->petition, m->seen.key);
+        bool wanted = c->petition.self && m->seen.heard_ms && !m->lost_ms && c->petition.wants(c->petition.self, m->seen.key);
         if (m->asked || (!wanted && (now_ms < m->again_ms || !ask(c, number, now_ms, out)))) continue;
         if (wanted)
-            say(c, number, DSDN_ASK_APPROVE, 0, (struct dsdn_view){c->petition->bundle.bytes, c->petition->bundle.len}, out);
+            say(c, number, DSDN_ASK_APPROVE, 0, (struct dsdn_view){c->petition.bundle->bytes, c->petition.bundle->len}, out);
         m->approves = wanted;
         c->turn = number + 1;
         m->asked_ms = now_ms;
@@ -274,14 +273,14 @@ static bool has_read(struct dsdn_certify *c, uint32_t number)
 static void take_approval(struct dsdn_certify *c, const struct member *m, const struct dsdn_answered *a)
 {
     char who[2 * 4 + 1], why[400];
-    if (!m->approves || !dsdn_petition_wants(c->petition, m->seen.key)) return; /* another one meanwhile */
+    if (!m->approves || !c->petition.wants(c->petition.self, m->seen.key)) return; /* another one meanwhile */
     if (a->answer == DSDN_ANSWER_SIGNED) {
-        dsdn_petition_take(c->petition, a->witness, a->body.bytes);
+        c->petition.take(c->petition.self, a->witness, a->body.bytes);
         return;
     }
     dsdn_hex_encode(a->witness, 4, who);
     snprintf(why, sizeof why, "%.*s", a->body.len < 300 ? (int)a->body.len : 300, (const char *)a->body.bytes);
-    dsdn_petition_refused(c->petition, who, why);
+    c->petition.refused(c->petition.self, who, why);
 }
 
 /* Others may have been enough meanwhile: then it is only late. */
@@ -293,7 +292,7 @@ static void take_signature(struct dsdn_certify *c, struct member *m, const struc
     if ((!late && i == c->cnt) || a->set != m->set) {
         dsdn_fail(&m->seen.trouble, DSDN_E_AUTHORITY, "it is not a member of the current quorum set");
     } else if (!dsdn_verify(NULL, a->witness, m->digest, a->body.bytes)) {
-        dsdn_fail(&m->seen.trouble, DSDN_E_SIGNATURE, "its signature does not verify");
+        dsdn_fail(&m->seen.trouble, DSDN_E_SIGNATURE, "its signature is invalid");
         m->seen.lies++;
     } else if (!late) {
         memcpy(c->signatures + 64 * (size_t)i, a->body.bytes, 64);
@@ -357,7 +356,7 @@ void dsdn_certify_lost(struct dsdn_certify *c, uint32_t number, const char *why,
 {
     struct member *m = &c->members[number];
     has_read(c, number);
-    if (m->asked == DSDN_ASK_APPROVE && m->approves) dsdn_petition_refused(c->petition, "a member", why);
+    if (m->asked == DSDN_ASK_APPROVE && m->approves) c->petition.refused(c->petition.self, "a member", why);
     m->asked = 0;
     m->seen.known = false;
     m->seen.lost = true;

@@ -8,8 +8,8 @@
  *     if (dsdn_certify_done(c, certificate, &len)) ...
  *
  * Members are numbered as the caller has their addresses; who is behind one is learned from what it signs. */
-#ifndef DSDN_SINKS_FALLBACK_CERTIFY_H
-#define DSDN_SINKS_FALLBACK_CERTIFY_H
+#ifndef DSDN_ADAPTERS_FALLBACK_CERTIFY_H
+#define DSDN_ADAPTERS_FALLBACK_CERTIFY_H
 
 #include "log/source.h"
 #include "log/state_view.h"
@@ -53,6 +53,7 @@ bool dsdn_certify_read(struct dsdn_certify *c, struct dsdn_view *batches);
 struct dsdn_certify_out {
     uint32_t member;
     struct dsdn_view head, body; /* until the next call */
+    enum dsdn_witness_ask ask;
 };
 
 /* dsdn_certify_blame: what dsdn_certify_read handed out last is false. */
@@ -66,9 +67,18 @@ void dsdn_certify_lost(struct dsdn_certify *c, uint32_t member, const char *why,
 /* dsdn_certify_done: enough have signed the batch that was begun; writes the certificate. */
 bool dsdn_certify_done(const struct dsdn_certify *c, uint8_t certificate[DSDN_CERTIFICATE_MAX], size_t *len);
 
-/* dsdn_certify_petition has members sign a bundle, too, before anything else; NULL: none.  It outlives c, or the next call. */
+/* A transaction that members are to sign, and the functions of sinks/fallback/petition.h that collect its signatures. */
 struct dsdn_petition;
-void dsdn_certify_petition(struct dsdn_certify *c, struct dsdn_petition *petition);
+struct dsdn_certify_petition {
+    struct dsdn_petition *self; /* outlives c, or the next call */
+    const struct dsdn_buffer *bundle;
+    bool (*wants)(const struct dsdn_petition *self, const uint8_t key[32]);
+    void (*take)(struct dsdn_petition *self, const uint8_t key[32], const uint8_t signature[64]);
+    void (*refused)(struct dsdn_petition *self, const char *who, const char *why);
+};
+
+/* dsdn_certify_petition has members sign it before anything else; NULL: none. */
+void dsdn_certify_petition(struct dsdn_certify *c, const struct dsdn_certify_petition *petition);
 
 /* dsdn_certify_lacks: the lowest sequence from `from` on that a member lacks, that `earlier` has no certificate for and that
  * lies below what the caller has: it wants to be certified first.  UINT64_MAX: none. */
