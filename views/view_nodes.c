@@ -6,6 +6,7 @@
 #include "roles/dsdn.h"
 #include "roles/duties/duties.h"
 #include "roles/chain/queries.h"
+#include "views/reasons.h"
 
 static const char *name_of(const char *const *names, size_t cnt, uint8_t number)
 {
@@ -84,8 +85,7 @@ int view_duties(struct view_list *v, const char *key, struct dsdn_error *error)
 
 static const char *reason_name(dsdn_outcome reason)
 {
-    uint16_t code = DSDN_OUTCOME_CODE(reason);
-    return code ? dsdn_code_name(&dsdn_catalogue, code) : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(reason));
+    return reason_of(reason).code;
 }
 
 static int gate_one(struct view_list *v, uint32_t node, struct dsdn_error *error)

@@ -11,7 +11,7 @@
 
 struct serve {
     const struct options *options;
-    struct input input;     /* after the start the dashboard's thread has it, */
+    struct input input;     /* after the start the dashboard's jobs have it, */
     struct session session; /* and this */
     bool fresh;             /* the input was opened and nobody has it yet */
     struct loop loop;

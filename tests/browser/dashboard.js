@@ -1,6 +1,6 @@
 // Opens a dashboard as people do, and fails on the first thing that is wrong:
 //
-//     node dashboard.js URL [files|money|computing|all [FOLDER FOR PICTURES]]
+//     node dashboard.js URL [files|money|computing|log|all [FOLDER FOR PICTURES]]
 //
 // `tabs` in place of a page opens many at once; it registers a node, so URL is that of `dsdn-coordinator serve --mock-da`.
 // CHROMIUM names the browser (default: chromium on PATH).  It says what it saw, one line a check.
@@ -23,8 +23,9 @@ const open = (profile) => puppeteer.launch({
     ...(process.getuid() === 0 ? ['--no-sandbox'] : [])]});
 
 const text = (page, id) => page.$eval('#' + id, (node) => node.textContent);
-const pages = {files: {end: '', figures: '#figures'}, money: {end: '#money', figures: '#money-figures'}, computing: {end: '#computing', figures: '#computing-figures'}};
-const settled = (page, {figures}) => page.waitForFunction((id) => document.querySelectorAll(id + ' dd').length === 5, {}, figures);
+const pages = {files: {end: '', figures: '#figures', cnt: 5}, money: {end: '#money', figures: '#money-figures', cnt: 5},
+  computing: {end: '#computing', figures: '#computing-figures', cnt: 5}, log: {end: '#log', figures: '#log-figures', cnt: 3}};
+const settled = (page, {figures, cnt}) => page.waitForFunction((id, n) => document.querySelectorAll(id + ' dd').length === n, {}, figures, cnt);
 
 /** Colours, names, order, roles: whatever axe-core knows to be wrong, and nothing wider than the window. */
 const looks = async (page, name, scheme, width) => {
@@ -62,8 +63,8 @@ const keyboard = async (page, name) => {
   await shows(/batch (\S+) of \1$/); // the log may have grown meanwhile
   console.log('ok the slider by keys');
 
-  assert.equal((await page.$$(pages[name].figures + ' button')).length, 5);
-  for (let i = 0; i < 5; i++) {
+  assert.equal((await page.$$(pages[name].figures + ' button')).length, pages[name].cnt);
+  for (let i = 0; i < pages[name].cnt; i++) {
     await focus(page, pages[name].figures + ' button', i);
     await page.keyboard.press('Enter');
     await page.waitForSelector('#behind[open] #events li');
@@ -108,6 +109,42 @@ const workloads = async (page) => {
   console.log('ok from a figure to its workloads and their events');
 };
 
+/** The table browser of a log that has no other page, with 30 nodes and one rejected event far back. */
+const tables = async (page) => {
+  const keys = () => page.$$eval('#table-rows tbody td:first-child', (all) => all.map((one) => one.title));
+  const shows = (cnt) => page.waitForFunction((n) => document.querySelectorAll('#table-rows tbody tr').length === n, {}, cnt);
+  const press = (name) => page.$$eval('#table-rows button', (all, title) => all.find((one) => one.textContent === title).click(), name);
+  assert.deepEqual(await page.$$eval('nav a:not([hidden])', (all) => all.map((one) => one.textContent)), ['Log']);
+  await shows(25);
+  const first = await keys();
+  await press('Next');
+  await shows(5);
+  assert.ok((await keys())[0] > first[24]);
+  await press('Previous');
+  await shows(25);
+  await page.type('#find-key', first[3].slice(0, 2));
+  await shows(1);
+  assert.deepEqual(await keys(), [first[3]]);
+  await page.select('#table', 'system.head');
+  await page.waitForFunction(() => document.getElementById('table-rows-title').textContent === 'system.head' && document.querySelector('#table-rows td'));
+  console.log('ok the table browser');
+
+  await focus(page, '#log-figures button', 2);
+  await page.keyboard.press('Enter');
+  await page.waitForSelector('#behind[open] #events li');
+  assert.match(await text(page, 'events'), /^StakeUpdatedRejected/);
+  await shut(page);
+  console.log('ok a search continues until it finds an event');
+
+  await page.setRequestInterception(true);
+  page.on('request', (request) => (request.url().endsWith('/catalogue') ?
+    request.respond({body: JSON.stringify({name: 'other', time_unit: 'anchor', pages: ['log']})}) : request.continue()));
+  await page.reload({waitUntil: 'domcontentloaded'});
+  await settled(page, pages.log);
+  assert.match(await text(page, 'when'), /^anchor [\d,]+ · batch/);
+  console.log('ok the unit of time is the catalogue’s');
+};
+
 /** More tabs than a browser has connections to one server; and the first of them catches up when it is shown again. */
 const tabs = async (browser, first) => {
   const show = async (tab) => {
@@ -149,6 +186,7 @@ const tabs = async (browser, first) => {
     }
     if (which === 'all' || which === 'money') await payments(page);
     if (which === 'all' || which === 'computing') await workloads(page);
+    if (which === 'log') await tables(page);
     if (which === 'tabs') await tabs(browser, page);
     assert.deepEqual(wrong, []);
     console.log('ok no error, no other host');

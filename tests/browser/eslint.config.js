@@ -6,6 +6,6 @@ const names = (text) => Object.fromEntries(text.split(' ').map((name) => [name, 
 module.exports = [
   {basePath: path.join(__dirname, '../..'), ...js.configs.recommended},
   {files: ['**/*.js'], languageOptions: {ecmaVersion: 2022, sourceType: 'script', globals: names('document window fetch setTimeout setInterval EventSource URL URLSearchParams Element ' +
-    'HTMLElement HTMLInputElement HTMLDialogElement HTMLButtonElement HTMLOutputElement HTMLOListElement HTMLAnchorElement location console process require module __dirname')}},
+    'HTMLElement HTMLInputElement HTMLSelectElement HTMLDialogElement HTMLButtonElement HTMLOutputElement HTMLOListElement HTMLAnchorElement location console process require module __dirname')}},
   {files: ['views/dashboard/*.js'], languageOptions: {sourceType: 'module'}},
 ];

@@ -93,10 +93,49 @@ get 200 "/works?at=299&key=$workload"
 jq -e '[.events[].type] | index("WorkloadSubmitted") and index("WorkloadAssigned") and index("ExecutionCommitted")' out >/dev/null ||
     fail "not the events of $workload: $(head -c 900 out)"
 
+get 200 /catalogue
+jq -e '. == {name: "dsdn", time_unit: null, pages: ["storage", "money", "computing", "log"]}' out >/dev/null || fail "pages: $(cat out)"
+
+# ---- another catalogue: 30 nodes, one rejected event, and then more batches than one request searches
+python3 - >bench.bin <<'END'
+import struct, sys
+def node(n): return bytes([n]) * 32
+def stake(n): return 6, node(n) + struct.pack('<q', 1) + node(0)
+events = [(1, node(n) + struct.pack('<QIH', 1, 1, 0)) for n in range(30, 0, -1)] + [stake(99)] + [stake(1)] * 16000
+body = b''.join(struct.pack('<IBBHQQ', 20 + len(b), kind, 1, 0, i, 1000 + i) + b for i, (kind, b) in enumerate(events))
+sys.stdout.buffer.write(struct.pack('<8sIIQQQQ16x', b'DSDNBEV1', 1, 64, len(events), 7, len(body), 1) + body)
+END
+succeeds "$bin/dsdn-replay" import bench.bin --events-per-batch 1 -o neutral.dsdn
+serve dsdn-replay serve neutral.dsdn --listen 127.0.0.1:0
+get 200 '/tables?at=16030'
+jq -e '.state | .refused.count == 1 and .table.name == "neutral.node" and .table.count == 30' out >/dev/null || fail "tables: $(head -c 900 out)"
+jq -c '.state.table.list[].row' out >rows
+get 200 "/tables?table=node&after=$(jq -r '.state.table.list[-1].key' out)"
+jq -c '.state.table.list[].row' out >>rows
+"$bin/dsdn-replay" query neutral.dsdn --table node --format ndjson | jq -c . | cmp -s - rows || fail "the two pages are not the table: $(head -c 900 rows)"
+get 200 /catalogue
+jq -e '.name == "neutral" and .pages == ["log"]' out >/dev/null || fail "pages: $(cat out)"
+get 200 /course
+get 200 "/events?at=40&key=$(printf '63%.0s' {1..32})"
+jq -e '[.events[].seq] == ["30"] and .more == false' out >/dev/null || fail "events of a key: $(head -c 900 out)"
+for part in /state /money /computing /payments /works '/tables?table=nothing' '/tables?after=x'; do get 400 "$part"; done
+
+# How far one request searches does not depend on time: the result is the same if the server is paused during it.
+rejected='/events?where=outcome%20!=%20OK'
+get 200 "$rejected"
+jq -e '.events == [] and .more' out >/dev/null || fail "the first request searched the whole log: $(head -c 900 out)"
+mv out idle
+{ sleep 0.02; kill -STOP "$server"; sleep 0.5; kill -CONT "$server"; } &
+get 200 "$rejected"
+wait $!
+cmp -s idle out || fail "a paused server searched to batch $(jq .searched_to out), not $(jq .searched_to idle)"
+get 200 "$rejected&at=$(($(jq .searched_to idle) - 1))"
+jq -e '[.events[].seq] == ["30"] and .more == false' out >/dev/null || fail "the second request: $(head -c 900 out)"
+
 # ---- nobody else's page gets in, and nothing from outside gets on this one
 get 403 /state -H 'Host: stranger.example:45832'
-get 200 /state -H 'Host: localhost:1'
-get 200 /state -H 'Host: [::1]:1'
+get 200 /tables -H 'Host: localhost:1'
+get 200 /tables -H 'Host: [::1]:1'
 get 200 ''
 says "default-src 'none'; script-src 'self'; style-src 'self'" head
 get 200 /script.js
@@ -133,4 +172,7 @@ serve dsdn-replay serve paid.dsdn --listen 127.0.0.1:0
 get 200 '/money?at=299' # or the page may show a part of the log
 succeeds node "$tests/browser/dashboard.js" "$url/" money
 succeeds node "$tests/browser/dashboard.js" "$url/" computing
+serve dsdn-replay serve neutral.dsdn --listen 127.0.0.1:0
+get 200 '/tables?at=16030'
+succeeds node "$tests/browser/dashboard.js" "$url/" log
 exit $failed

@@ -1,4 +1,4 @@
-/* The thread behind a dashboard: it follows a log directory that grows and is rolled back, and answers all
+/* The reader of a dashboard: it follows a log directory that grows and is rolled back, and answers all
  * the while. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -58,14 +58,14 @@ static void told(void *self)
     sem_post(self);
 }
 
-/* Asks until the answer has the text: what is there changes, and the thread sees it soon. */
+/* Asks until the answer has the text: what is there changes, and the reader sees it soon. */
 static void expect(struct reader *r, sem_t *answered, enum question_kind kind, const char *text)
 {
     for (int tries = 0; tries < 20000; tries++) {
         struct question q = {.kind = kind, .at = UINT64_MAX, .error = DSDN_ERROR_INIT};
         dsdn_text_init(&q.text, 1 << 20, 0);
-        assert_true(reader_ask(r, &q));
-        while (!reader_answers(r)) sem_wait(answered);
+        must(reader_ask(r, &q, &error));
+        while (!reader_poll(r)) sem_wait(answered);
         bool found = !q.error.code && strstr(q.text.bytes, text);
         dsdn_text_free(&q.text);
         if (found) return;
@@ -81,8 +81,8 @@ static void expect_at_once(struct reader *r, sem_t *answered, const char *text)
     struct question q = {.kind = QUESTION_STATE, .at = UINT64_MAX, .error = DSDN_ERROR_INIT};
     dsdn_text_init(&q.text, 1 << 20, 0);
     uint64_t asked_ms = clock_ticks();
-    assert_true(reader_ask(r, &q));
-    while (!reader_answers(r)) sem_wait(answered);
+    must(reader_ask(r, &q, &error));
+    while (!reader_poll(r)) sem_wait(answered);
     assert_int_equal(q.error.code, 0);
     assert_true(strstr(q.text.bytes, text) || clock_ticks() - asked_ms >= 1000);
     dsdn_text_free(&q.text);
@@ -118,7 +118,7 @@ static void test_follows(void **unused)
     write_batches(&w, HALF, BATCHES - 1);
     expect(&r, &answered, QUESTION_STATE, "\"newest\":58,");
     dsdn_text_init(&last.text, 1 << 20, 0);
-    assert_true(reader_ask(&r, &last));
+    must(reader_ask(&r, &last, &error));
     reader_close(&r, &left);
     assert_ptr_equal(left, &last);
     dsdn_text_free(&last.text);

@@ -1,6 +1,6 @@
 #include "views/dashboard/answer.h"
 
-#include "roles/dsdn.h"
+#include "views/reasons.h"
 
 void offer(struct first_few *f, const void *item)
 {
@@ -64,8 +64,8 @@ uint64_t time_of_batch(const struct history *h, uint32_t batch)
 
 void put_code(struct dsdn_text *t, uint16_t code)
 {
-    const char *const texts[] = {code ? dsdn_code_name(&dsdn_catalogue, code) : NULL,
-                                 code ? event_meaning(&dsdn_catalogue, DSDN_PRECONDITION(code)) : NULL};
+    struct reason why = reason_of(DSDN_PRECONDITION(code));
+    const char *const texts[] = {code ? why.code : NULL, code ? why.meaning : NULL};
     for (int i = 0; i < 2; i++) {
         dsdn_text_key(t, i ? "meaning" : "code");
         if (texts[i])

@@ -1,12 +1,13 @@
 /* behind.c: the events behind a figure. */
 #include "views/dashboard/answer.h"
 
-#include "roles/dsdn.h"
-
 #include <stdlib.h>
-#include <time.h>
 
-enum { REFUSED_MAX = 10, EVENTS_MAX = 50, POINTS_MAX = 64, SEARCH_MS = 300, TEXT_FULL = 256 << 10 };
+enum { REFUSED_MAX = 10, EVENTS_MAX = 50, POINTS_MAX = 64, TEXT_FULL = 256 << 10 };
+
+/* One request examines about this many events, and each batch counts as BATCH_COST more.  The limit is an amount
+ * of work, not of time, so that the response does not depend on the load of the machine. */
+enum { SEARCH_COST = 300000, BATCH_COST = 20 };
 
 /* The node that an event is about: one that its payload begins with, or its author. */
 static uint32_t node_of(const struct dsdn_state *s, const struct shown *e)
@@ -19,6 +20,7 @@ static uint32_t node_of(const struct dsdn_state *s, const struct shown *e)
 
 int behind_refused(struct reader *r, const struct point *p, struct dsdn_text *t, struct dsdn_error *error)
 {
+    const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(r->engine);
     const struct dsdn_state *s = dsdn_engine_state(r->engine);
     struct shown e;
     int rc = DSDN_OK;
@@ -31,12 +33,12 @@ int behind_refused(struct reader *r, const struct point *p, struct dsdn_text *t,
         const struct refused *one = history_refused(r->history, p->refused - 1 - i);
         if (reader_look(r, one->sequence, error))
             break; /* a stream does not go back: the count is what is left */
-        event_show(&e, &dsdn_catalogue, &r->looked, one->op, r->looked_first);
+        event_show(&e, catalogue, &r->looked, one->op, r->looked_first);
         dsdn_text_open(t, '{');
         event_place_json(t, &e);
-        dsdn_text_member_string(t, "meaning", event_meaning(&dsdn_catalogue, one->outcome));
+        dsdn_text_member_string(t, "meaning", event_meaning(catalogue, one->outcome));
         dsdn_text_key(t, "node");
-        node_json(t, s, node_of(s, &e));
+        node_json(t, s, catalogue_has(catalogue, CATALOGUE_STORAGE) ? node_of(s, &e) : DSDN_NO_ROW);
         dsdn_text_close(t, '}');
     }
     dsdn_text_close(t, ']');
@@ -49,6 +51,7 @@ int behind_refused(struct reader *r, const struct point *p, struct dsdn_text *t,
 struct search {
     struct reader *r;
     struct question *q;
+    const struct dsdn_catalogue *catalogue;
     struct event_filter filter;
     struct bills bills; /* of PAYMENTS */
     struct works works; /* of WORKS */
@@ -57,6 +60,8 @@ struct search {
         point_cnt; /* at which the row changed, the newest first; none: they are not known */
     uint32_t found;
     uint64_t sequence; /* looked at last */
+    uint64_t cost;
+    bool more; /* earlier batches remain to be searched */
 };
 
 static bool names(const struct search *f, const struct shown *e)
@@ -78,13 +83,14 @@ static int look_at_batch(struct search *f, uint64_t sequence, struct dsdn_error 
     struct shown e;
     int rc = reader_look(f->r, sequence, error);
     f->sequence = sequence;
+    f->cost += f->r->looked.op_cnt + BATCH_COST;
     for (uint32_t op = rc ? 0 : f->r->looked.op_cnt; !rc && op-- && f->found < EVENTS_MAX;) {
-        event_show(&e, &dsdn_catalogue, &f->r->looked, op, f->r->looked_first);
+        event_show(&e, f->catalogue, &f->r->looked, op, f->r->looked_first);
         if (!names(f, &e) || (f->filter.filter && !dsdn_filter_match(f->filter.filter, &e.seen))) continue;
         f->found++;
         dsdn_text_open(t, '{');
         rc = event_json(t, &e, error);
-        dsdn_text_member_string(t, "meaning", event_meaning(&dsdn_catalogue, f->r->looked.outcomes[op]));
+        dsdn_text_member_string(t, "meaning", event_meaning(f->catalogue, f->r->looked.outcomes[op]));
         dsdn_text_close(t, '}');
     }
     return rc;
@@ -125,13 +131,6 @@ static int look_at_point(struct search *f, uint32_t number, struct dsdn_error *e
     return rc;
 }
 
-static uint64_t now_ms(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
 /* Something changed at a known place, and no event names it: a time had come. */
 static void put_deadline(struct search *f, uint32_t number)
 {
@@ -145,18 +144,17 @@ static void put_deadline(struct search *f, uint32_t number)
     dsdn_text_close(t, '}');
 }
 
-/* Without known places from the end back, for a moment. */
+/* Searches the known points, or all of them, from the latest one back. */
 static int search(struct search *f, uint32_t last, struct dsdn_error *error)
 {
-    uint64_t end = now_ms() + SEARCH_MS;
-    uint32_t cnt = f->point_cnt ? f->point_cnt : last + 1;
+    uint32_t cnt = f->point_cnt ? f->point_cnt : last + 1, i = 0;
     int rc = DSDN_OK;
-    for (uint32_t i = 0; !rc && i < cnt && f->found < EVENTS_MAX && f->q->text.len < TEXT_FULL; i++) {
+    for (; !rc && i < cnt && f->found < EVENTS_MAX && f->q->text.len < TEXT_FULL && f->cost < SEARCH_COST; i++) {
         uint32_t point = f->point_cnt ? f->points[i] : last - i, found = f->found;
         rc = look_at_point(f, point, error);
         if (!rc && f->point_cnt && !f->filter.filter && found == f->found) put_deadline(f, point);
-        if (now_ms() >= end) break;
     }
+    f->more = (i < cnt || f->found == EVENTS_MAX) && f->sequence > f->r->history->first;
     return rc;
 }
 
@@ -195,8 +193,9 @@ static void find_places(struct search *f, uint32_t last)
 {
     const struct history *h = f->r->history;
     const uint8_t *key = f->q->key;
-    uint32_t node = dsdn_node_find(dsdn_engine_state(f->r->engine), key);
     f->keys[0] = key;
+    if (!catalogue_has(f->catalogue, CATALOGUE_STORAGE)) return;
+    uint32_t node = dsdn_node_find(dsdn_engine_state(f->r->engine), key);
     if (node != DSDN_NO_ROW) add_changes(f, &h->full, node, last);
     for (uint32_t i = 0; node == DSDN_NO_ROW && i < h->part_cnt; i++)
         if (dsdn_equal32(history_part(h, i)->key, key)) {
@@ -207,7 +206,7 @@ static void find_places(struct search *f, uint32_t last)
 
 int answer_events(struct reader *r, struct question *q, struct dsdn_error *error)
 {
-    struct search f = {.r = r, .q = q};
+    struct search f = {.r = r, .q = q, .catalogue = dsdn_engine_catalogue(r->engine)};
     uint32_t last = 0;
     history_find(r->history, q->at, &last);
     if (q->has_key && q->kind == QUESTION_PAYMENTS)
@@ -216,7 +215,7 @@ int answer_events(struct reader *r, struct question *q, struct dsdn_error *error
         find_works(&f, last);
     else if (q->has_key)
         find_places(&f, last);
-    int rc = *q->where ? event_filter_open(&f.filter, &dsdn_catalogue, q->where, error) : DSDN_OK;
+    int rc = *q->where ? event_filter_open(&f.filter, f.catalogue, q->where, error) : DSDN_OK;
     if (rc) return rc;
     dsdn_text_open(&q->text, '{');
     dsdn_text_key(&q->text, "events");
@@ -224,6 +223,8 @@ int answer_events(struct reader *r, struct question *q, struct dsdn_error *error
     rc = search(&f, last, error);
     dsdn_text_close(&q->text, ']');
     dsdn_text_member_u64(&q->text, "searched_to", f.sequence);
+    dsdn_text_key(&q->text, "more");
+    dsdn_text_bool(&q->text, f.more);
     dsdn_text_close(&q->text, '}');
     event_filter_close(&f.filter);
     return rc;

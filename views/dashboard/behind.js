@@ -1,6 +1,6 @@
 // @ts-check
 // behind.js: the events behind a figure, in a sheet beside the page.
-import {called, find, focusKept, make, mark, plain, time} from './parts.js';
+import {called, count, find, focusKept, make, mark, plain, time} from './parts.js';
 /**
  * @typedef {import('./parts.js').Node} Node
  * @typedef {import('./parts.js').Child} Child
@@ -12,48 +12,62 @@ import {called, find, focusKept, make, mark, plain, time} from './parts.js';
  */
 
 const sheet = find('behind', HTMLDialogElement), further = find('further', HTMLButtonElement), list = find('events', HTMLOListElement);
+const searching = find('searching', HTMLElement);
 
 let shown = 0; // the batch that the page shows
 /** @param {number} sequence */
 export const setShown = (sequence) => { shown = sequence; };
 /** @type {Behind} */
 let behind;
-let searched = 0;
+let searched = 0, opened = 0; // opened: counts the times that the sheet got new contents
 
 /** @param {Event} e */
 const entry = (e) => {
   const place = make('small', {}, time(Number(e.time_ms)) + ' · batch ' + e.seq);
-  if (!e.type) return make('li', {}, make('strong', {}, 'A time limit passed'), make('small', {}, 'Then the log goes on by itself: no event says it.'), place);
+  if (!e.type) return make('li', {}, make('strong', {}, 'A deadline passed'), make('small', {}, 'Deadlines change the state without an event.'), place);
   const fields = Object.entries(e.payload || {}).filter(([, value]) => value !== null && value !== '' && typeof value !== 'object')
     .map(([name, value]) => [name, /(deadline|observed|expiry|until|after|_ms)$/.test(name) && Number(value) > 1e12 ? time(Number(value)) : String(value).slice(0, 200)]);
-  return make('li', {}, make('strong', {}, e.type), e.outcome === 'OK' ? null : make('p', {class: 'no'}, 'Refused, ' + (e.code || e.outcome) + ': ' + e.meaning),
+  return make('li', {}, make('strong', {}, e.type), e.outcome === 'OK' ? null : make('p', {class: 'no'}, 'Rejected, ' + (e.code || e.outcome) + ': ' + e.meaning),
     make('small', {}, time(Number(e.time_ms)) + ` · ${e.seq}.${e.bundle}.${e.event}`),
     make('dl', {}, make('dt', {}, 'author'), make('dd', {class: 'hash'}, e.author),
       ...fields.flatMap(([name, value]) => [make('dt', {}, name), make('dd', {class: 'hash'}, value)])));
 };
 
-/** @param {number} at */
+/** Fetches JSON for the sheet.  Returns null if the sheet has been closed or shows something else by then.
+ * @param {string} path @returns {Promise<{ok: boolean, data: any} | null>} */
+const request = async (path) => {
+  const asked = opened;
+  const response = await fetch('dashboard/' + path).then(async (answer) => ({ok: answer.ok, data: await answer.json()}))
+    .catch(() => ({ok: false, data: {message: 'The server is not responding.'}}));
+  return asked === opened && sheet.open ? response : null;
+};
+
+/** One request searches only part of a long log, so this continues until it finds events or reaches the first batch.
+ * @param {number} at */
 const load = async (at) => {
   const query = new URLSearchParams({at: String(at)});
   if (behind.key) query.set('key', behind.key);
   if (behind.where) query.set('where', behind.where);
-  const asked = behind, answer = await fetch(`dashboard/${behind.events || 'events'}?${query}`), data = await answer.json();
-  if (asked !== behind) return;
-  further.hidden = !answer.ok || Boolean(behind.key) || data.searched_to === 0;
-  if (!answer.ok) { list.replaceChildren(make('li', {}, data.message)); return; }
+  further.hidden = true;
+  searching.textContent = `Searching from batch ${count(at)}…`;
+  const response = await request(`${behind.events || 'events'}?${query}`);
+  if (!response) return;
+  const {ok, data} = response;
+  if (ok && data.more && !data.events.length) { void load(data.searched_to - 1); return; }
+  searching.textContent = '';
+  if (!ok) { list.append(make('li', {class: 'no'}, data.message)); return; }
+  further.hidden = !data.more;
   searched = data.searched_to;
   list.append(...data.events.map(entry));
-  if (!list.childElementCount && further.hidden) list.append(make('li', {class: 'empty'}, 'No event in the log names it.'));
+  if (!list.childElementCount) list.append(make('li', {class: 'empty'}, 'No matching events.'));
 };
 
-/** What stands above the events: the rows that a figure counts. */
+/** The rows that a figure counts, which are listed above the events. */
 const loadRows = async () => {
-  const asked = behind, place = find('rows', HTMLOListElement);
+  const {rows} = behind, place = find('rows', HTMLOListElement);
   place.replaceChildren();
-  if (!behind.rows) return;
-  const answer = await fetch(`dashboard/${behind.rows.question}&at=${shown}`);
-  if (asked !== behind || !answer.ok) return;
-  place.append(...behind.rows.list(await answer.json()));
+  const response = rows && await request(`${rows.question}&at=${shown}`);
+  if (response) place.append(...(response.ok ? rows.list(response.data) : [make('li', {class: 'no'}, response.data.message)]));
 };
 
 let refocus = () => {};
@@ -61,6 +75,7 @@ let refocus = () => {};
 /** @param {Behind} what */
 export const open = (what) => {
   behind = what;
+  opened++;
   find('behind-title', HTMLElement).textContent = plain(what.title);
   find('behind-note', HTMLElement).textContent = plain(what.note);
   find('command', HTMLElement).textContent = plain(what.command);
@@ -86,9 +101,9 @@ export const why = (table, key) => `dsdn-replay why LOG --table ${table} --key $
 /** Who copies it into a shell runs no more than that, whatever a zone is called. @param {string} where */
 export const inspect = (where) => `dsdn-replay inspect LOG --to seq:${shown} --where '${where.replaceAll("'", "'\\''")}'`;
 /** @param {string} title @param {string} where @returns {Behind} */
-export const all = (title, where) => ({title, note: 'The newest come first.', where, command: inspect(where)});
+export const all = (title, where) => ({title, note: 'Latest first.', where, command: inspect(where)});
 /** @param {Node} n @returns {Behind} */
-export const node = (n) => ({title: called(n), note: 'What the log says of this node, the newest first.', key: n.id, command: why('node', n.id)});
+export const node = (n) => ({title: called(n), note: 'Events about this node, latest first.', key: n.id, command: why('node', n.id)});
 /** @param {Node | null} n */
 export const nodeLink = (n) => (n ? make('span', {}, leads(called(n), node(n)), ' ', mark(n)) : 'a node');
 find('close', HTMLButtonElement).addEventListener('click', () => sheet.close());

@@ -16,8 +16,8 @@ import {brief, called, count, figure, find, make, mark, section, size, some, spa
  */
 
 /** What became of a workload, by the words of its state. @type {Record<string, string>} */
-const words = {queued: 'queued', assigned: 'being computed', open: 'done, can be challenged', final: 'done', missed: 'failed: no node did it',
-  differed: 'failed: the nodes came to different results', refuted: 'failed: the result was proven wrong', expired: 'failed: no node had it in time', cancelled: 'cancelled'};
+const words = {queued: 'queued', assigned: 'running', open: 'done, open to dispute', final: 'done', missed: 'failed: no node completed it',
+  differed: 'failed: the nodes returned different results', refuted: 'failed: the result was proven wrong', expired: 'failed: it was not assigned in time', cancelled: 'cancelled'};
 /** @param {{state: string, how: string | null}} one */
 const name = (one) => one.how || one.state;
 /** @param {Computing} c @param {string} which */
@@ -30,18 +30,18 @@ const entry = (w) => make('li', {class: w.state === 'failed' ? 'no' : ''}, make(
   make('span', {}, make('strong', {}, words[name(w)]), ' ', workloadLink(w.workload), make('small', {}, (w.nodes.length ? 'by ' + w.nodes.map(called).join(', ') + ' · ' : '') + time(w.since_ms))));
 /** The workloads for which a word holds: a state, or how a key begins. @param {string} word @returns {Behind['rows']} */
 const rows = (word) => ({question: 'computing?find=' + word, list: ({state}) => [...state.workloads.list.map(entry),
-  ...(state.workloads.count > state.workloads.list.length ? [make('li', {class: 'soft'}, `and ${count(state.workloads.count - state.workloads.list.length)} older ones`)] : [])]});
+  ...(state.workloads.count > state.workloads.list.length ? [make('li', {class: 'soft'}, `and ${some(state.workloads.count - state.workloads.list.length, 'older one')}`)] : [])]});
 /** @param {string} title @param {string} word @param {string} where @returns {Behind} */
-const inState = (title, word, where) => ({title, note: 'Those that got there last, with what they cost, or may cost; then the events that lead there.', where, rows: rows(word), command: inspect(where)});
+const inState = (title, word, where) => ({title, note: 'The latest workloads with this status and their actual or maximum cost, then the related events.', where, rows: rows(word), command: inspect(where)});
 /** @param {string} key */
-const workloadLink = (key) => leads(brief(key), {title: 'Workload ' + key.slice(0, 10), note: 'Its life, with games about its result and its receipts, the newest first.', events: 'works', key,
+const workloadLink = (key) => leads(brief(key), {title: 'Workload ' + key.slice(0, 10), note: 'Events about this workload, its disputes and its receipts, latest first.', events: 'works', key,
   command: why('workload', key)});
 /** @param {string} title @param {string} key @param {string} tableName @returns {Behind} */
-const party = (title, key, tableName) => ({title, note: 'The newest workloads, and their events.', events: 'works', key, rows: rows(key), command: why(tableName, key)});
+const party = (title, key, tableName) => ({title, note: 'The latest workloads and their events.', events: 'works', key, rows: rows(key), command: why(tableName, key)});
 /** @param {Node} n */
 const nodeLink = (n) => make('div', {}, leads(called(n), party(called(n), n.id, 'node')), ' ', mark(n));
 /** @param {string | null} key */
-const accountLink = (key) => (key ? leads(brief(key), party('Account ' + key.slice(0, 10), key, 'account')) : 'somebody');
+const accountLink = (key) => (key ? leads(brief(key), party('Account ' + key.slice(0, 10), key, 'account')) : 'unknown');
 
 /** As until(), within a sentence. @param {number | null} ms @param {Computing} c */
 const left = (ms, c) => make('span', {title: time(ms || 0)}, until(ms, c)?.textContent);
@@ -52,8 +52,8 @@ const took = (w, steps) => (w.kind === 'WebAssembly' ? count(steps) : `${count(M
 
 /** @param {Workload} w @param {Computing} c */
 const stateOf = (w, c) => {
-  const ago = span(Math.max(0, c.time_ms - w.since_ms)) + ' ago', again = w.tries && w.state !== 'failed' ? make('small', {class: 'no'}, `${some(w.tries, 'node')} did not do it`) : null;
-  return make('td', {class: w.state === 'failed' ? 'no' : ''}, w.games ? 'done, is being challenged' : words[name(w)],
+  const ago = span(Math.max(0, c.time_ms - w.since_ms)) + ' ago', again = w.tries && w.state !== 'failed' ? make('small', {class: 'no'}, `${some(w.tries, 'failed attempt')}`) : null;
+  return make('td', {class: w.state === 'failed' ? 'no' : ''}, w.games ? 'done, disputed' : words[name(w)],
     make('small', {}, make('span', {title: time(w.since_ms)}, ago), ...(w.until_ms ? [w.how === 'open' ? ', final ' : ', due ', left(w.until_ms, c)] : [])), again);
 };
 
@@ -65,8 +65,8 @@ const workloads = (c) => {
     make('td', {class: 'wide'}, ...(w.nodes.length ? w.nodes.map(nodeLink) : [w.state === 'queued' ? 'no node yet' : 'no node'])),
     make('td', {class: 'number', 'data-name': 'steps'}, w.steps ? took(w, w.steps) : null, w.steps ? make('small', {}, size(w.output_bytes) + ' output') : w.steps_max ? make('small', {}, `at most ${took(w, w.steps_max)}`) : null),
     make('td', {class: 'number', 'data-name': 'tokens'}, w.cost === '0' ? null : tokens(w.cost), w.fee === '0' ? null : make('small', {}, `at most ${tokens(w.fee)}`))));
-  section('workloads', 'Workloads', all.count > lines.length ? `The ${lines.length} that changed last, of ${count(all.count)}` : some(all.count, 'workload'),
-    lines.length ? table(['Workload', 'State', 'Node', '#Steps', '#Tokens'], lines, 'Workloads') : make('p', {class: 'empty'}, 'There is no such workload.'));
+  section('workloads', 'Workloads', all.count > lines.length ? `The ${lines.length} most recently changed of ${count(all.count)}` : some(all.count, 'workload'),
+    lines.length ? table(['Workload', 'Status', 'Node', '#Steps', '#Tokens'], lines, 'Workloads') : make('p', {class: 'empty'}, 'No matching workloads.'));
 };
 
 /** @param {string} title @param {number} n @param {string} [kind] */
@@ -75,25 +75,25 @@ const cell = (title, n, kind) => make('td', {class: 'number ' + (kind || ''), 'd
 /** @param {Computing} c */
 const workers = (c) => {
   const lines = c.nodes.list.map((one) => make('tr', {}, make('th', {scope: 'row'}, nodeLink(one.node), make('small', {}, one.node.zone)),
-    cell('computes', one.assigned), cell('done', one.done), cell('not done', one.missed, 'no'), cell('proven wrong', one.refuted, 'no'),
+    cell('running', one.assigned), cell('done', one.done), cell('missed', one.missed, 'no'), cell('proven wrong', one.refuted, 'no'),
     make('td', {class: 'number', 'data-name': 'tokens'}, one.units === '0' ? null : tokens(one.units))));
-  section('workers', 'Nodes that computed', c.nodes.count > lines.length ? `${lines.length} of ${count(c.nodes.count)}: who was wrong, then who did most` : some(c.nodes.count, 'node'),
-    lines.length ? table(['Node', '#Computes', '#Done', '#Not done', '#Proven wrong', '#Tokens'], lines, 'Nodes that computed') : make('p', {class: 'empty'}, 'No such node has computed anything.'));
+  section('workers', 'Compute nodes', c.nodes.count > lines.length ? `${lines.length} of ${count(c.nodes.count)}, by wrong results and then by work done` : some(c.nodes.count, 'node'),
+    lines.length ? table(['Node', '#Running', '#Done', '#Missed', '#Proven wrong', '#Tokens'], lines, 'Compute nodes') : make('p', {class: 'empty'}, 'No matching node has run a workload.'));
 };
 
 /** @param {Game} g @param {Computing} c */
 const turn = (g, c) => {
-  const ends = {upheld: 'the result stands', refuted: 'the result was wrong', moot: 'another game was faster'};
+  const ends = {upheld: 'result upheld', refuted: 'result refuted', moot: 'settled by another dispute'};
   if (g.end) return make('td', {class: g.end === 'refuted' ? 'no' : ''}, ends[/** @type {'upheld' | 'refuted' | 'moot'} */ (g.end)], make('small', {}, time(g.since_ms)));
-  return make('td', {}, g.turn === 'node' ? 'the node’s turn' : 'the challenger’s turn', make('small', {}, 'ends ', left(g.until_ms, c), `; ${some(g.steps, 'step')} in doubt`));
+  return make('td', {}, g.turn === 'node' ? 'the node’s turn' : 'the challenger’s turn', make('small', {}, 'ends ', left(g.until_ms, c), `; ${some(g.steps, 'step')} in dispute`));
 };
 
 /** @param {Computing} c */
 const games = (c) => {
   const g = c.games, lines = g.list.map((one) => make('tr', {}, make('th', {scope: 'row'}, workloadLink(one.workload), make('small', {}, 'by ' + called(one.node))),
-    turn(one, c), make('td', {class: 'wide', 'data-name': 'challenged by'}, accountLink(one.challenger), make('small', {}, `${tokens(one.bond)} put aside`))));
-  section('games', 'Challenged results', g.count ? `${count(g.going_on)} going on; ${some(g.upheld, 'result')} stood, ${count(g.refuted)} were wrong` : 'Who doubts a result has the log carry out the step in doubt',
-    lines.length ? table(['Workload', 'Game', 'Challenger'], lines, 'Challenged results') : make('p', {class: 'empty'}, 'Nobody has challenged such a result.'));
+    turn(one, c), make('td', {class: 'wide', 'data-name': 'challenged by'}, accountLink(one.challenger), make('small', {}, `bond of ${tokens(one.bond)}`))));
+  section('games', 'Disputes', g.count ? `${count(g.going_on)} open; ${some(g.upheld, 'result')} upheld, ${count(g.refuted)} refuted` : 'Disputes are settled by re-executing the disputed instruction',
+    lines.length ? table(['Workload', 'Status', 'Challenger'], lines, 'Disputes') : make('p', {class: 'empty'}, 'No matching disputes.'));
 };
 
 const undoneEvents = {missed: 'type == WorkloadFailed', differed: 'type == ExecutionCommitted || type == RedundantResultPosted',
@@ -104,8 +104,8 @@ const undone = (c) => {
     const title = words[which].replace('failed: ', '').replace(/^./, (first) => first.toUpperCase());
     return make('tr', {}, make('th', {scope: 'row'}, title), make('td', {class: 'number'}, leads(count(sum.count), inState(title, which, where))), make('td', {class: 'number'}, tokens(sum.fee)));
   });
-  section('undone', 'Not done, and why', 'Who ordered it has his tokens again; of a Linux program each try costs a third',
-    lines.length ? table(['Cause', '#Workloads', '#Tokens'], lines, 'Not done, and why') : make('p', {class: 'empty'}, 'Every workload was done, or still can be.'));
+  section('undone', 'Failures by cause', 'Failed workloads are refunded. Each attempt at a Linux program costs a third of its maximum price',
+    lines.length ? table(['Cause', '#Workloads', '#Tokens'], lines, 'Failures by cause') : make('p', {class: 'empty'}, 'No workloads have failed.'));
 };
 
 /** @param {Computing} c */
@@ -113,10 +113,10 @@ const figures = (c) => {
   const queued = total(c, 'queued'), assigned = total(c, 'assigned'), open = total(c, 'open'), final = total(c, 'final'), cancelled = total(c, 'cancelled').count;
   const failed = total(c, 'missed').count + total(c, 'differed').count + total(c, 'refuted').count + total(c, 'expired').count;
   find('computing-figures', HTMLElement).replaceChildren(
-    figure('Queued', leads(count(queued.count), inState('Queued', 'queued', 'type == WorkloadSubmitted')), queued.count ? `for at most ${tokens(queued.fee)} tokens` : 'nobody waits for a node'),
-    figure('Being computed', leads(count(assigned.count), inState('Being computed', 'assigned', 'type == WorkloadAssigned')), assigned.count ? `for at most ${tokens(assigned.fee)} tokens` : 'no node computes'),
-    figure('Done, can be challenged', leads(count(open.count), inState('Done, can be challenged', 'open', 'type == ExecutionCommitted || family == game')), c.games.going_on ? some(c.games.going_on, 'game') + ' going on' : 'no game going on'),
-    figure('Done for good', leads(count(final.count), inState('Done for good', 'final', 'type == ExecutionCommitted || type == UsageProofSubmitted')), `for ${tokens(final.cost)} tokens`),
+    figure('Queued', leads(count(queued.count), inState('Queued', 'queued', 'type == WorkloadSubmitted')), queued.count ? `for at most ${tokens(queued.fee)} tokens` : 'none waiting'),
+    figure('Running', leads(count(assigned.count), inState('Running', 'assigned', 'type == WorkloadAssigned')), assigned.count ? `for at most ${tokens(assigned.fee)} tokens` : 'none running'),
+    figure('Open to dispute', leads(count(open.count), inState('Open to dispute', 'open', 'type == ExecutionCommitted || family == game')), c.games.going_on ? some(c.games.going_on, 'open dispute') : 'no open disputes'),
+    figure('Final', leads(count(final.count), inState('Final', 'final', 'type == ExecutionCommitted || type == UsageProofSubmitted')), `for ${tokens(final.cost)} tokens`),
     figure('Failed', leads(count(failed), inState('Failed', 'failed', 'type == WorkloadFailed || family == game'), failed ? 'bad' : ''), `${count(cancelled)} cancelled`));
 };
 
@@ -124,7 +124,7 @@ const figures = (c) => {
 export const showComputing = (c) => {
   const line = find('verdict', HTMLElement), g = c.games.going_on;
   line.className = g || !c.paid_work ? '' : 'good';
-  line.textContent = !c.paid_work ? 'Nothing is computed on this network' : g ? `${some(g, 'result')} ${g === 1 ? 'is' : 'are'} being challenged` : 'Nobody challenges a result';
+  line.textContent = !c.paid_work ? 'This network does not run workloads' : g ? `${some(g, 'result')} ${g === 1 ? 'is' : 'are'} disputed` : 'No results are disputed';
   figures(c);
   workloads(c);
   workers(c);

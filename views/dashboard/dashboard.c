@@ -9,17 +9,18 @@ enum { WAITING_MAX = 64, ANSWER_MAX = 8 << 20 };
 
 /* Made of the files beside this one by the build. */
 extern const char dashboard_html[], dashboard_css[], dashboard_js[], dashboard_parts_js[],
-    dashboard_behind_js[], dashboard_files_js[], dashboard_money_js[], dashboard_computing_js[];
+    dashboard_behind_js[], dashboard_files_js[], dashboard_money_js[], dashboard_computing_js[], dashboard_log_js[];
 
 struct dashboard {
     struct dashboard_options options;
     struct dsdn_buffer network;
     struct reader reader;
     uv_async_t wake;
+    uv_timer_t follow; /* runs from the first request on */
     struct dsdn_feed feed;
     uint64_t told; /* batches that clients know of */
     uint32_t waiting;
-    bool closed;
+    uint32_t handles; /* that are not closed yet */
 };
 
 /* ---- who may ask ---- */
@@ -71,7 +72,7 @@ static void add_live(struct dashboard *d, struct question *q)
     struct dashboard_live live = {DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN, DASHBOARD_UNKNOWN,
                                   NULL};
     struct dsdn_text t;
-    live.settled = reader_settled(&d->reader);
+    live.settled = d->reader.settled;
     if (d->options.live) d->options.live(d->options.self, &live);
     dsdn_text_init(&t, ANSWER_MAX, 0);
     dsdn_text_open(&t, '{');
@@ -112,7 +113,8 @@ static void finish(struct dashboard *d, struct question *q)
             unsigned status = q->error.code == DSDN_E_USAGE ? 400 : 503;
             dsdn_answer_error(r, status, dsdn_error_name(q->error.code), q->error.message);
         } else {
-            if (q->kind == QUESTION_STATE || q->kind == QUESTION_MONEY || q->kind == QUESTION_COMPUTING)
+            if (q->kind == QUESTION_STATE || q->kind == QUESTION_MONEY || q->kind == QUESTION_COMPUTING ||
+                q->kind == QUESTION_TABLES)
                 add_live(d, q);
             dsdn_text_line(&q->text);
             dsdn_answer_text(r, 200, "application/json", &q->text);
@@ -128,19 +130,25 @@ static void on_wake(uv_async_t *wake)
     struct dashboard *d = wake->data;
     char line[64];
     struct question *next;
-    for (struct question *q = reader_answers(&d->reader); q; q = next) {
+    for (struct question *q = reader_poll(&d->reader); q; q = next) {
         next = q->next;
         finish(d, q);
     }
-    uint64_t read = reader_next(&d->reader);
+    uint64_t read = d->reader.next;
     if (read == d->told) return;
     d->told = read;
     int len = snprintf(line, sizeof line, "{\"next\":%llu}", (unsigned long long)read);
     dsdn_feed_tell(&d->feed, "batch", line, (size_t)len);
 }
 
-/* On the reader's thread. */
-static void on_told(void *self)
+static void on_follow(uv_timer_t *timer)
+{
+    struct dashboard *d = timer->data;
+    reader_follow(&d->reader);
+}
+
+/* On the job's thread. */
+static void on_job_ended(void *self)
 {
     struct dashboard *d = self;
     uv_async_send(&d->wake);
@@ -152,20 +160,25 @@ static void on_gone(struct dsdn_request *r)
     q->asker = NULL;
 }
 
-/* at=SEQUENCE, key=ID, where=EXPRESSION, or find=TEXT in its place: all of them may be left out. */
+static bool copy_text(char *out, size_t cap, const char *text)
+{
+    return !text || (size_t)snprintf(out, cap, "%s", text) < cap;
+}
+
+/* at=SEQUENCE, key=ID, where=EXPRESSION or find=TEXT, table=NAME and after=KEY are all optional. */
 static bool read_question(struct dsdn_request *r, struct question *q)
 {
     const char *at = dsdn_request_query(r, "at"), *key = dsdn_request_query(r, "key"),
-               *where = dsdn_request_query(r, "where");
+               *where = dsdn_request_query(r, "where"), *after = dsdn_request_query(r, "after");
     char *end = NULL;
     if (!where) where = dsdn_request_query(r, "find");
     q->at = at ? strtoull(at, &end, 10) : UINT64_MAX;
     if (at && (*at < '0' || *at > '9' || *end)) return false;
     q->has_key = key != NULL;
     if (key && (strlen(key) != 64 || !dsdn_hex_decode(key, 32, q->key))) return false;
-    if (where && strlen(where) >= sizeof q->where) return false;
-    if (where) strcpy(q->where, where);
-    return true;
+    q->has_after = after != NULL;
+    return copy_text(q->where, sizeof q->where, where) && copy_text(q->after, sizeof q->after, after) &&
+           copy_text(q->table, sizeof q->table, dsdn_request_query(r, "table"));
 }
 
 static void ask(struct dashboard *d, struct dsdn_request *r, enum question_kind kind)
@@ -185,9 +198,10 @@ static void ask(struct dashboard *d, struct dsdn_request *r, enum question_kind 
     r->state = q;
     r->gone = on_gone;
     d->waiting++;
-    if (reader_ask(&d->reader, q)) return;
-    dsdn_fail(&q->error, DSDN_E_NO_MEMORY, "no thread can be had to read the log");
-    finish(d, q);
+    if (reader_ask(&d->reader, q, &q->error))
+        finish(d, q);
+    else if (!uv_is_active((uv_handle_t *)&d->follow))
+        uv_timer_start(&d->follow, on_follow, READER_FOLLOW_MS, READER_FOLLOW_MS);
 }
 
 /* ---- routes ---- */
@@ -205,6 +219,9 @@ static bool answer_part(struct dashboard *d, struct dsdn_request *r, const char 
                  {"files.js", SCRIPT, dashboard_files_js, 0},
                  {"money.js", SCRIPT, dashboard_money_js, 0},
                  {"computing.js", SCRIPT, dashboard_computing_js, 0},
+                 {"log.js", SCRIPT, dashboard_log_js, 0},
+                 {"catalogue", NULL, NULL, QUESTION_CATALOGUE},
+                 {"tables", NULL, NULL, QUESTION_TABLES},
                  {"state", NULL, NULL, QUESTION_STATE},
                  {"course", NULL, NULL, QUESTION_COURSE},
                  {"events", NULL, NULL, QUESTION_EVENTS},
@@ -249,16 +266,18 @@ int dashboard_open(const struct dashboard_options *options, struct dashboard **d
         return rc;
     }
     d->options = *options;
-    d->wake.data = d;
+    d->wake.data = d->follow.data = d;
+    d->handles = 2;
+    uv_timer_init(options->loop, &d->follow);
     uv_async_init(options->loop, &d->wake, on_wake);
-    reader_init(&d->reader, &options->log, on_told, d);
+    reader_init(&d->reader, &options->log, on_job_ended, d);
     return DSDN_OK;
 }
 
-static void on_closed(uv_handle_t *wake)
+static void on_closed(uv_handle_t *handle)
 {
-    struct dashboard *d = wake->data;
-    d->closed = true;
+    struct dashboard *d = handle->data;
+    d->handles--;
 }
 
 void dashboard_close(struct dashboard *d)
@@ -272,7 +291,8 @@ void dashboard_close(struct dashboard *d)
         free(left);
     }
     uv_close((uv_handle_t *)&d->wake, on_closed);
-    while (!d->closed) uv_run(d->options.loop, UV_RUN_NOWAIT);
+    uv_close((uv_handle_t *)&d->follow, on_closed);
+    while (d->handles) uv_run(d->options.loop, UV_RUN_NOWAIT);
     dsdn_buffer_free(&d->network);
     free(d);
 }

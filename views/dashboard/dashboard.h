@@ -7,7 +7,7 @@
  *     }
  *     static const struct dsdn_route routes[] = {DASHBOARD_ROUTES(on_dashboard), {.method = NULL}};
  *
- * It costs nothing until somebody asks.  From then on a thread reads the log into a state of its own: the
+ * It costs nothing until somebody asks.  From then on jobs read the log into a state of its own: the
  * loop hands questions over and never waits. */
 #ifndef DSDN_VIEWS_DASHBOARD_DASHBOARD_H
 #define DSDN_VIEWS_DASHBOARD_DASHBOARD_H

@@ -1,6 +1,5 @@
 #include "views/dashboard/directory.h"
 
-#include "roles/dsdn.h"
 #include "statemachine/checkpoint.h"
 
 #include <limits.h>
@@ -21,13 +20,18 @@ static int begin(struct directory *d, struct dsdn_error *error)
 {
     char path[PATH_MAX];
     struct dsdn_view genesis = dsdn_store_genesis(d->store);
+    struct dsdn_genesis decoded;
+    int rc = dsdn_genesis_decode(&decoded, genesis.bytes, genesis.len, error);
+    if (rc) return rc;
+    const struct dsdn_catalogue *catalogue = catalogue_of_genesis(&decoded);
+    dsdn_genesis_free(&decoded);
     if (d->source->first) {
         snprintf(path, sizeof path, "%s/checkpoints/%012llu.checkpoint", d->path,
                  (unsigned long long)d->source->first - 1);
-        return dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){0}, &dsdn_io_system,
+        return dsdn_checkpoint_restore(catalogue, &(struct dsdn_checkpoint_options){0}, &dsdn_io_system,
                                        path, &d->engine, NULL, error);
     }
-    int rc = dsdn_engine_new(&dsdn_catalogue, NULL, &d->engine, error);
+    rc = dsdn_engine_new(catalogue, NULL, &d->engine, error);
     return rc ? rc : dsdn_engine_genesis(d->engine, genesis.bytes, genesis.len, error);
 }
 

@@ -9,7 +9,7 @@
 struct directory {
     const char *path;
 
-    /* of the dashboard's thread */
+    /* of the dashboard's jobs */
     struct dsdn_store *store;
     struct dsdn_source *source;
     struct dsdn_engine *engine;

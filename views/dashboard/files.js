@@ -22,30 +22,30 @@ import {brief, called, count, draw, figure, find, make, section, size, some, spa
  */
 
 /** @param {Lack} l @param {string} title @returns {Behind} */
-const chunk = (l, title) => ({title, note: 'What happened to the copies of this chunk, the newest first.', key: l.chunk, command: why('chunk', l.chunk)});
+const chunk = (l, title) => ({title, note: 'Events about the replicas of this chunk, latest first.', key: l.chunk, command: why('chunk', l.chunk)});
 
 /** @param {Lack} l */
 const copies = (l) => {
-  const text = `${l.live} of ${l.wanted}` + (l.coming ? `, ${l.coming} coming` : '');
+  const text = `${l.live} of ${l.wanted}` + (l.coming ? `, ${l.coming} pending` : '');
   const marks = Array.from({length: l.wanted}, (_, i) => make('i', {class: i < l.live ? 'live' : i < l.live + l.coming ? 'coming' : ''}));
   return make('span', {class: l.live || l.cause === 'new' ? 'copies' : 'copies none', title: text}, make('span', {'aria-hidden': 'true'}, ...marks), ` ${l.live} of ${l.wanted}`);
 };
 /** @param {Lack} l */
 const cause = (l) => {
-  if (l.cause === 'silent') return make('span', {}, nodeLink(l.lost), ' could not prove its copy');
+  if (l.cause === 'silent') return make('span', {}, nodeLink(l.lost), ' failed a storage proof');
   if (l.cause === 'status') return make('span', {}, nodeLink(l.lost), l.status === 'Closed' ? ' left the network' : ' is ' + (l.status || 'not active').toLowerCase());
-  if (l.cause === 'removed') return make('span', {}, nodeLink(l.lost), ' let go of its copy');
-  return make('span', {}, l.cause === 'new' ? 'Its owner has not brought it yet' : 'Its copies are still being made');
+  if (l.cause === 'removed') return make('span', {}, nodeLink(l.lost), ' dropped its replica');
+  return make('span', {}, l.cause === 'new' ? 'Not uploaded yet' : 'Still being replicated');
 };
 /** @param {Lack} l */
 const next = (l) => {
   const since = `since batch ${count(l.since)}; `;
-  if (l.coming && l.to) return make('small', {}, since + (l.from ? `is copied from ${called(l.from)} to ` : 'is brought to ') + called(l.to));
-  return make('small', {}, since + (l.live || l.cause === 'new' ? 'no other node has been chosen yet' : 'only its owner or that node can bring it back'));
+  if (l.coming && l.to) return make('small', {}, since + (l.from ? `copying from ${called(l.from)} to ` : 'uploading to ') + called(l.to));
+  return make('small', {}, since + (l.live || l.cause === 'new' ? 'no new node is assigned yet' : 'only its owner or that node can restore it'));
 };
 
 /** Replicas that the log counts and the probes do not; empty if there are none. @param {Health | null} health */
-const unavailable = (health) => (health?.replicas_unavailable ? some(health.replicas_unavailable, 'copy', 'copies') + ' that the log counts cannot be reached' : '');
+const unavailable = (health) => (health?.replicas_unavailable ? some(health.replicas_unavailable, 'recorded replica') + ' cannot be reached' : '');
 
 /** @param {State} s @param {Health | null} health */
 const files = (s, health) => {
@@ -54,9 +54,9 @@ const files = (s, health) => {
       (file.short < file.chunks ? `${count(file.short)} of ${some(file.chunks, 'chunk')}` : some(file.chunks, 'chunk')))),
     make('td', {}, copies(file)), make('td', {class: 'wide'}, cause(file), next(file)),
     make('td', {class: 'number wide'}, until(file.until_ms, s))));
-  section('files', 'Files with fewer copies than wanted', f.lacking + f.arriving > rows.length ? `The worst ${rows.length} of ${count(f.lacking + f.arriving)}` :
+  section('files', 'Under-replicated files', f.lacking + f.arriving > rows.length ? `The worst ${rows.length} of ${count(f.lacking + f.arriving)}` :
     `${some(f.count, 'file')} in ${some(f.chunks, 'chunk')}`,
-  rows.length ? table(['File', 'Copies', 'Why', '#Until'], rows, 'Files') : unavailable(health) ? null : make('p', {class: 'empty'}, 'Every file has all its copies.'),
+  rows.length ? table(['File', 'Replicas', 'Cause', '#Due'], rows, 'Files') : unavailable(health) ? null : make('p', {class: 'empty'}, 'All files are fully replicated.'),
   unavailable(health) ? make('p', {class: 'bad'}, unavailable(health) + '; see Node health.') : null);
 };
 
@@ -65,9 +65,9 @@ const healing = (s) => {
   const h = s.healing, rows = h.list.map((copy) => make('tr', {},
     make('th', {scope: 'row'}, leads(brief(copy.file), chunk(copy, `Chunk ${copy.index} of ${copy.file.slice(0, 10)}`)), make('small', {}, `chunk ${copy.index}, ${size(copy.size)}`)),
     make('td', {class: 'number'}, until(copy.until_ms, s)), make('td', {class: 'wide'}, (copy.from ? called(copy.from) : 'the owner') + ' → ', nodeLink(copy.to))));
-  const pace = h.bytes_per_second ? `${size(h.bytes_per_second)}/s lately` : 'nothing was copied lately';
-  section('healing', 'Copies under way', h.copies ? `${some(h.copies, 'copy', 'copies')} of ${size(h.bytes)}; ${pace}` : pace,
-    rows.length ? table(['File', '#Due', 'From and to'], rows, 'Copies') : make('p', {class: 'empty'}, 'Nothing has to be copied.'));
+  const pace = h.bytes_per_second ? `${size(h.bytes_per_second)}/s recently` : 'No recent repairs';
+  section('healing', 'Repairs in progress', h.copies ? `${some(h.copies, 'replica')}, ${size(h.bytes)}; ${pace}` : pace,
+    rows.length ? table(['File', '#Due', 'Source and target'], rows, 'Repairs') : make('p', {class: 'empty'}, 'No repairs are needed.'));
 };
 
 /** @param {Health | null} health */
@@ -78,11 +78,11 @@ const nodeHealth = (health) => {
     const failing = node.reachable === false || node.bad_replicas > 0;
     const word = node.reachable === null ? 'unknown' : !node.reachable ? 'unreachable' : failing ? 'fails spot checks' : 'reachable';
     return make('tr', {}, make('th', {scope: 'row'}, nodeLink(node), make('small', {}, node.zone)),
-      make('td', {}, make('span', {class: failing ? 'bad' : '', title: node.reason}, word), make('small', {}, `${node.status}, ${some(node.replicas, 'copy', 'copies')}`)),
+      make('td', {}, make('span', {class: failing ? 'bad' : '', title: node.reason}, word), make('small', {}, `${node.status}, ${some(node.replicas, 'replica')}`)),
       make('td', {class: 'number wide'}, node.last_contact_ms === null ? 'none yet' : span(health.now_ms - node.last_contact_ms) + ' ago'));
   });
   section('health', 'Node health', `${count(health.reachable)} of ${some(all, 'node')} reachable from this coordinator` + (all > rows.length ? `; the first ${rows.length}` : ''),
-    rows.length ? table(['Node', 'Health', '#Last contact'], rows, 'Node health') : make('p', {class: 'empty'}, 'There is no storage node.'));
+    rows.length ? table(['Node', 'Health', '#Last contact'], rows, 'Node health') : make('p', {class: 'empty'}, 'There are no storage nodes.'));
 };
 
 /** @param {number} used @param {number} capacity @param {boolean} full */
@@ -98,10 +98,10 @@ const room = (s) => {
   const zones = z.list.map((one) => make('tr', {}, make('th', {scope: 'row'}, leads(one.zone || '–', all('Zone ' + one.zone, `payload.zone == ${JSON.stringify(one.zone)}`))),
     make('td', {class: 'number'}, `${count(one.ready)} of ${some(one.nodes, 'node')}`),
     make('td', {class: 'wide'}, `${size(one.used)} of ${size(one.capacity)}`, gauge(one.used, one.capacity, one.ready === 0))));
-  section('room', 'Nodes and room', `${size(z.used)} of ${size(z.capacity)} in ${some(z.count, 'zone')} are taken`,
-    make('h3', {}, 'Nodes that run out of room'),
-    full.length ? table(['Node', '#For another chunk', 'Taken'], full, 'Nodes that run out of room') : make('p', {class: 'empty'}, 'No node is nearly full.'),
-    make('h3', {}, 'Zones'), table(['Zone', '#Can take more', 'Taken'], zones, 'Zones'));
+  section('room', 'Capacity', `${size(z.used)} of ${size(z.capacity)} used in ${some(z.count, 'zone')}`,
+    make('h3', {}, 'Nodes low on space'),
+    full.length ? table(['Node', '#Space for a chunk', 'Used'], full, 'Nodes low on space') : make('p', {class: 'empty'}, 'No node is nearly full.'),
+    make('h3', {}, 'Zones'), table(['Zone', '#Available', 'Used'], zones, 'Zones'));
 };
 
 /** @param {State} s */
@@ -109,34 +109,34 @@ const refused = (s) => {
   const rows = s.refused.list.map((e) => {
     const place = `${e.seq}.${e.bundle}.${e.event}`, where = `place == ${place}`;
     return make('tr', {}, make('th', {scope: 'row'}, leads(e.type, {title: 'Event ' + place, note: e.meaning, where, command: `dsdn-replay why LOG --event ${place}`}),
-      make('small', {}, time(Number(e.time_ms)))), make('td', {}, e.node ? nodeLink(e.node) : e.author === 'authority' ? 'the authority' : brief(e.author)),
+      make('small', {}, time(Number(e.time_ms)))), make('td', {}, e.node ? nodeLink(e.node) : e.author === 'authority' ? 'the sequencer' : brief(e.author)),
     make('td', {class: 'wide'}, make('code', {}, e.code || e.outcome), make('small', {}, e.meaning)));
   });
-  section('refused', 'Refused last', `${some(s.refused.count, 'event')} of ${count(s.events)} so far`,
-    rows.length ? table(['Event', 'Node or author', 'Cause'], rows, 'Refused events') : make('p', {class: 'empty'}, 'No event was refused.'));
+  section('refused', 'Latest rejected events', `${count(s.refused.count)} of ${some(s.events, 'event')}`,
+    rows.length ? table(['Event', 'Node or author', 'Cause'], rows, 'Rejected events') : make('p', {class: 'empty'}, 'No events were rejected.'));
 };
 
 /** @param {State} s @param {Live} live */
 const log = (s, live) => {
   const open = live.settled === null ? null : s.sequence + 1 - live.settled, behindHead = live.head === null || live.height === null ? null : live.head - live.height;
-  const final = open === null ? 'finality is not known here' : open > 0 ? some(open, 'batch', 'batches') + ' not final yet' : 'final';
+  const final = open === null ? 'finality unknown' : open > 0 ? some(open, 'batch', 'batches') + ' not final yet' : 'final';
   const lag = behindHead === null ? '' : behindHead > 0 ? `; ${some(behindHead, 'height')} behind` : '; up to date';
-  return figure('Batches in the log', leads(count(s.sequence + 1), all('The newest events', 'seq >= 0')), final + lag);
+  return figure('Batches in the log', leads(count(s.sequence + 1), all('Latest events', 'seq >= 0')), final + lag);
 };
 
 /** @param {State} s @param {Live} live */
 const figures = (s, live) => {
   const f = s.files, n = s.nodes, h = s.healing, away = n.pending + n.quarantined + n.banned, fullest = n.list[0], last = s.refused.list[0];
   find('figures', HTMLElement).replaceChildren(
-    figure('Files that lack copies', leads(unavailable(live.nodes) ? count(Math.max(1, f.lacking)) + '+' : count(f.lacking),
-      all('Copies that were lost or are missing', 'type =~ Replica*'), f.lacking || unavailable(live.nodes) ? 'bad' : ''),
-      (unavailable(live.nodes) && unavailable(live.nodes) + '; ') + (f.lost ? `${count(f.lost)} without any; ` : '') + `${count(f.arriving)} still arriving, of ${count(f.count)}`),
-    figure('Healed in', leads(h.copies ? (h.takes_ms ? span(h.takes_ms) : 'unknown') : '–', all('Copies that were ordered', 'type == HealAssigned')),
-      h.copies ? size(h.bytes) + ' to copy' + (h.until_ms ? `, due in ${span(Math.max(0, h.until_ms - s.time_ms))}` : '') : 'nothing to copy'),
-    figure('Nodes without room', leads(count(n.full), all('Nodes that came, left or changed', 'family == node && type != NodeHeartbeat'), n.full ? 'bad' : ''),
-      (fullest && fullest.lacks ? `${called(fullest.node)} lacks ${size(fullest.lacks)}; ` : '') + `${count(n.active)} active` +
-      (live.nodes?.unreachable ? `, ${count(live.nodes.unreachable)} unreachable` : '') + (away ? `, ${count(away)} held back` : '')),
-    figure('Refused events', leads(count(s.refused.count), all('Refused events', 'outcome != OK')),
+    figure('Under-replicated files', leads(unavailable(live.nodes) ? count(Math.max(1, f.lacking)) + '+' : count(f.lacking),
+      all('Replica events', 'type =~ Replica*'), f.lacking || unavailable(live.nodes) ? 'bad' : ''),
+      (unavailable(live.nodes) && unavailable(live.nodes) + '; ') + (f.lost ? `${count(f.lost)} unreadable; ` : '') + `${count(f.arriving)} uploading; ${count(f.count)} in total`),
+    figure('Time to repair', leads(h.copies ? (h.takes_ms ? span(h.takes_ms) : 'unknown') : '–', all('Assigned repairs', 'type == HealAssigned')),
+      h.copies ? size(h.bytes) + ' to copy' + (h.until_ms ? `, due in ${span(Math.max(0, h.until_ms - s.time_ms))}` : '') : 'nothing to repair'),
+    figure('Nodes out of space', leads(count(n.full), all('Node registrations and changes', 'family == node && type != NodeHeartbeat'), n.full ? 'bad' : ''),
+      (fullest && fullest.lacks ? `${called(fullest.node)} is ${size(fullest.lacks)} short; ` : '') + `${count(n.active)} active` +
+      (live.nodes?.unreachable ? `, ${count(live.nodes.unreachable)} unreachable` : '') + (away ? `, ${count(away)} inactive` : '')),
+    figure('Rejected events', leads(count(s.refused.count), all('Rejected events', 'outcome != OK')),
       last ? `${last.code || last.outcome}${last.node ? ' at ' + called(last.node) : ''}, ${span(Math.max(0, s.time_ms - Number(last.time_ms)))} ago` : 'none'),
     log(s, live));
 };
@@ -146,12 +146,12 @@ const verdict = (s, health) => {
   const f = s.files, line = find('verdict', HTMLElement);
   if (health?.replicas_unavailable) {
     line.className = health.chunks_unavailable ? 'bad' : '';
-    line.textContent = health.chunks_unavailable ? `No copy of ${some(health.chunks_unavailable, 'chunk')} can be reached` : unavailable(health);
+    line.textContent = health.chunks_unavailable ? `No replica of ${some(health.chunks_unavailable, 'chunk')} can be reached` : unavailable(health);
     return;
   }
   line.className = f.lost ? 'bad' : f.lacking ? '' : 'good';
-  line.textContent = f.lost ? some(f.lost, 'file') + ' cannot be read now' : f.lacking ? `All files can be read, ${count(f.lacking)} lack copies` :
-    'All files have their copies';
+  line.textContent = f.lost ? some(f.lost, 'file') + ' cannot be read now' : f.lacking ? `All files are readable; ${some(f.lacking, 'file is', 'files are')} under-replicated` :
+    'All files are fully replicated';
 };
 
 /** @param {State} s @param {Live} live */

@@ -70,6 +70,17 @@ static int each_changed(struct history *h, const struct dsdn_state *s, uint32_t 
     return rc;
 }
 
+static int take_storage(struct history *h, const struct dsdn_state *s, struct dsdn_error *error)
+{
+    int rc = each_changed(h, s, dsdn_TABLE_object, history_file, error);
+    if (!rc) rc = each_changed(h, s, dsdn_TABLE_chunk, history_chunk, error);
+    if (!rc) rc = each_changed(h, s, dsdn_TABLE_node, history_node, error);
+    if (!rc) rc = each_changed(h, s, dsdn_TABLE_zone, history_zone, error);
+    h->now.chunks = s->tables[dsdn_TABLE_chunk].live_cnt;
+    h->now.copies = s->tables[dsdn_TABLE_replica].live_cnt;
+    return rc;
+}
+
 static int take_refused(struct history *h, const struct dsdn_prepared *batch, struct dsdn_error *error)
 {
     for (uint32_t op = 0; op < batch->op_cnt; op++) {
@@ -110,6 +121,7 @@ int history_batch(struct history *h, struct dsdn_engine *e, const struct dsdn_pr
                   struct dsdn_error *error)
 {
     const struct dsdn_state *s = dsdn_engine_state(e);
+    const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(e);
     const struct dsdn_header *header = &batch->batch.header;
     h->now.sequence = header->sequence;
     h->now.time_ms = header->time_ms;
@@ -119,20 +131,16 @@ int history_batch(struct history *h, struct dsdn_engine *e, const struct dsdn_pr
     uint32_t number = (uint32_t)((header->sequence - h->first) / h->width);
     h->point_cnt = number + 1; /* spans count from it */
     int rc = take_refused(h, batch, error);
-    if (!rc) rc = each_changed(h, s, dsdn_TABLE_object, history_file, error);
-    if (!rc) rc = each_changed(h, s, dsdn_TABLE_chunk, history_chunk, error);
-    if (!rc) rc = each_changed(h, s, dsdn_TABLE_node, history_node, error);
-    if (!rc) rc = each_changed(h, s, dsdn_TABLE_zone, history_zone, error);
+    if (!rc && catalogue_has(catalogue, CATALOGUE_STORAGE)) rc = take_storage(h, s, error);
     uint32_t order = history_batch_of(h, header->sequence);
-    if (!rc)
+    if (!rc && catalogue_has(catalogue, CATALOGUE_COMPUTING))
         rc = computing_batch(&h->computing, s, batch, order, number,
                              error); /* first: receipts name workloads */
-    if (!rc) rc = money_batch(&h->money, &h->computing, s, order, number, error);
+    if (!rc && catalogue_has(catalogue, CATALOGUE_MONEY))
+        rc = money_batch(&h->money, &h->computing, s, order, number, error);
     dsdn_engine_seen(e);
     h->now.supply = h->money.now;
     h->now.refused = h->refused_cnt;
-    h->now.chunks = s->tables[dsdn_TABLE_chunk].live_cnt;
-    h->now.copies = s->tables[dsdn_TABLE_replica].live_cnt;
     struct point *point = rc ? NULL : history_room(&h->points, number, sizeof *point, error);
     if (!point) return DSDN_E_NO_MEMORY;
     *point = h->now;

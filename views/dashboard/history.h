@@ -16,6 +16,7 @@
 #include "views/dashboard/spans.h"
 #include "roles/tables.h"
 #include "statemachine/engine.h"
+#include "views/catalogues.h"
 
 #define HISTORY_BYTES ((size_t)512 << 20)
 #define HELD_MAX      4u /* holders of a chunk that are remembered by name */

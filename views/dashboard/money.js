@@ -25,53 +25,53 @@ const underWay = (s) => ({units: sum(s.unsigned.units, s.signed.units, s.claimed
 
 /** Why a reward went back, or would not be paid. @param {Why} why */
 const reason = (why) => {
-  const causes = {unsigned: 'the committee did not sign it in time', lost: 'the node lost something of that owner before it was drawn what to show',
-    refuted: 'the result was proven wrong', unclaimed: why.code ? 'it could not be claimed: ' + why.meaning : 'nobody claimed it in time'};
+  const causes = {unsigned: 'the committee did not sign it in time', lost: 'the node lost the owner’s data before a block was sampled',
+    refuted: 'the result was proven wrong', unclaimed: why.code ? 'it could not be claimed: ' + why.meaning : 'it was not claimed in time'};
   return why.cause ? causes[/** @type {'unsigned' | 'lost' | 'refuted' | 'unclaimed'} */ (why.cause)] : why.meaning || '';
 };
 
 /** @param {Receipt} r @returns {Behind} */
-const payment = (r) => ({title: 'Receipt ' + r.receipt.slice(0, 10), note: `${tokens(r.units)} tokens for ${r.kind} by ${called(r.node)}. Its life, the newest first.`,
+const payment = (r) => ({title: 'Receipt ' + r.receipt.slice(0, 10), note: `${tokens(r.units)} tokens for ${r.kind} by ${called(r.node)}. Latest events first.`,
   ...paid(r.receipt), command: why('receipt', r.receipt)});
 /** @param {Receipt} r */
-const receipt = (r) => make('li', {class: r.stage === 'given_back' ? 'no' : ''}, make('span', {class: 'amount'}, tokens(r.units)), make('span', {}, make('strong', {}, r.stage.replace('_', ' ')), ' ',
+const receipt = (r) => make('li', {class: r.stage === 'given_back' ? 'no' : ''}, make('span', {class: 'amount'}, tokens(r.units)), make('span', {}, make('strong', {}, r.stage === 'given_back' ? 'refunded' : r.stage), ' ',
   leads(make('span', {}, 'receipt ', brief(r.receipt)), payment(r)), make('small', {}, `${r.kind} by ${called(r.node)} · ${time(r.time_ms)}`), r.cause ? make('small', {}, reason(r)) : null));
 /** The receipts of a node, of who pays, or one of them, and their events. @param {string} key @returns {Pick<Behind, 'key' | 'events' | 'rows'>} */
 const paid = (key) => ({key, events: 'payments', rows: {question: 'receipts?key=' + key,
   list: ({receipts, more}) => [...receipts.map(receipt), ...(more ? [make('li', {class: 'soft'}, 'and older ones')] : [])]}});
 
 /** @param {Node} n @returns {Behind} */
-const nodeMoney = (n) => ({title: called(n), note: 'Its newest receipts, and the events behind them.', ...paid(n.id), command: why('earning', n.id)});
+const nodeMoney = (n) => ({title: called(n), note: 'The latest receipts of this node, and their events.', ...paid(n.id), command: why('earning', n.id)});
 /** @param {string} owner @returns {Behind} */
-const ownerMoney = (owner) => ({title: 'Owner ' + owner.slice(0, 10), note: 'Who keeps data for this owner and was paid for it, and what he paid in.', ...paid(owner),
+const ownerMoney = (owner) => ({title: 'Owner ' + owner.slice(0, 10), note: 'This owner’s rent payments, and the receipts of the nodes that store the data.', ...paid(owner),
   command: why('lease', owner)});
 
 /** @param {Money} m */
 const nodes = (m) => {
   const n = m.nodes, rows = n.list.map((one) => {
     const way = underWay(one), back = one.given_back, later = one.uncollected === null || one.uncollected === '0' ? null : make('small', {}, tokens(one.uncollected) + ' to collect');
-    return make('tr', {}, make('th', {scope: 'row'}, leads(called(one.node), nodeMoney(one.node)), ' ', mark(one.node), make('small', {}, one.node.zone), one.meaning ? make('small', {class: 'no'}, 'not paid now: ' + one.meaning) : null),
+    return make('tr', {}, make('th', {scope: 'row'}, leads(called(one.node), nodeMoney(one.node)), ' ', mark(one.node), make('small', {}, one.node.zone), one.meaning ? make('small', {class: 'no'}, 'cannot be paid now: ' + one.meaning) : null),
       make('td', {class: 'number'}, make('strong', {}, tokens(one.earned)), make('small', {}, some(one.paid.count, 'receipt'))),
-      make('td', {class: 'number', 'data-name': 'under way'}, way.count ? tokens(way.units) : '–', later),
-      make('td', {class: 'number' + (back.count ? ' no' : ''), 'data-name': 'given back'}, back.count ? tokens(back.units) : '–', back.count ? make('small', {}, some(back.count, 'receipt')) : null));
+      make('td', {class: 'number', 'data-name': 'pending'}, way.count ? tokens(way.units) : '–', later),
+      make('td', {class: 'number' + (back.count ? ' no' : ''), 'data-name': 'refunded'}, back.count ? tokens(back.units) : '–', back.count ? make('small', {}, some(back.count, 'receipt')) : null));
   });
-  section('earned', 'What nodes earned', n.count > rows.length ? `The ${rows.length} with the most, of ${count(n.count)}: together ${tokens(n.earned)} tokens` :
-    `${some(n.count, 'node')}, together ${tokens(n.earned)} tokens`,
-  rows.length ? table(['Node', '#Earned', '#Under way', '#Given back'], rows, 'What nodes earned') : make('p', {class: 'empty'}, 'No such node has earned anything.'));
+  section('earned', 'Node earnings', n.count > rows.length ? `Top ${rows.length} of ${count(n.count)} nodes; ${tokens(n.earned)} tokens in total` :
+    `${some(n.count, 'node')}; ${tokens(n.earned)} tokens in total`,
+  rows.length ? table(['Node', '#Earned', '#Pending', '#Refunded'], rows, 'Node earnings') : make('p', {class: 'empty'}, 'No matching node has earned anything.'));
 };
 
 /** @param {Money} m */
 const unpaid = (m) => {
   const rows = m.causes.map((one) => make('tr', {}, make('th', {scope: 'row'}, reason(one).replace(/^./, (first) => first.toUpperCase()), one.code ? make('small', {}, make('code', {}, one.code)) : null),
     make('td', {class: 'number'}, tokens(one.units), make('small', {}, some(one.count, 'receipt')))));
-  section('unpaid', 'Given back, and why', 'What a node does not get goes back to who would have paid it',
-    rows.length ? table(['Cause', '#Tokens'], rows, 'Given back, and why') : make('p', {class: 'empty'}, 'Every reward was paid, or still can be.'));
+  section('unpaid', 'Refunds by cause', 'Rewards that are not paid to a node are refunded to the payer',
+    rows.length ? table(['Cause', '#Tokens'], rows, 'Refunds by cause') : make('p', {class: 'empty'}, 'No rewards were refunded.'));
 };
 
 /** @param {Lease} l @param {Money} m */
 const lasts = (l, m) => {
-  if (l.state !== 'runs') return l.state === 'over' ? 'used up' : 'behind';
-  return l.until_ms === null ? 'no end' : make('span', {title: 'until ' + time(l.until_ms)}, span(l.until_ms - m.time_ms));
+  if (l.state !== 'runs') return l.state === 'over' ? 'expired' : 'overdue';
+  return l.until_ms === null ? 'no expiry' : make('span', {title: 'until ' + time(l.until_ms)}, span(l.until_ms - m.time_ms));
 };
 
 /** @param {Money} m */
@@ -79,12 +79,12 @@ const leases = (m) => {
   const l = m.leases, rows = l.list.map((one) => make('tr', {}, make('th', {scope: 'row'}, leads(brief(one.owner), ownerMoney(one.owner)), make('small', {}, size(one.bytes) + ' paid for')),
     make('td', {class: 'number'}, tokens(one.left), make('small', {}, `of ${tokens(one.funds)} paid in`)),
     make('td', {class: 'number' + (one.state === 'runs' ? '' : ' no'), 'data-name': 'lasts'}, lasts(one, m))));
-  section('leases', 'Who pays for storage', `${some(l.count, 'owner')} with ${tokens(l.left)} tokens left; ${tokens(l.uncollected)} are earned and not collected`,
-    rows.length ? table(['Owner', '#Left', '#Lasts'], rows, 'Who pays for storage') : make('p', {class: 'empty'}, 'No such owner has paid rent.'));
+  section('leases', 'Storage rent', `${some(l.count, 'owner')} with ${tokens(l.left)} tokens left; ${tokens(l.uncollected)} earned but not collected`,
+    rows.length ? table(['Owner', '#Left', '#Lasts'], rows, 'Storage rent') : make('p', {class: 'empty'}, 'No matching owner has paid rent.'));
 };
 
-const pots = /** @type {[keyof Supply, string][]} */ ([['balances', 'In accounts'], ['staked', 'Staked'], ['unbonding', 'On its way out of stake'], ['leases', 'Rent that was paid in'],
-  ['workloads', 'Put aside for computing'], ['receipts', 'Owed by receipts'], ['validators', 'For the validators, at the end of their epoch'], ['treasury', 'Treasury']]);
+const pots = /** @type {[keyof Supply, string][]} */ ([['balances', 'In accounts'], ['staked', 'Staked'], ['unbonding', 'Unbonding'], ['leases', 'Prepaid rent'],
+  ['workloads', 'Reserved for workloads'], ['receipts', 'Owed on receipts'], ['validators', 'Due to validators at the end of the epoch'], ['treasury', 'Treasury']]);
 
 /** @param {Money} m */
 const supply = (m) => {
@@ -97,10 +97,10 @@ const supply = (m) => {
   }));
   const rows = pots.map(([name, title], i) => make('tr', {}, make('th', {scope: 'row'}, make('i', {class: 'pot pot' + i, 'aria-hidden': 'true'}), title),
     make('td', {class: 'number'}, tokens(String(s[name]))), make('td', {class: 'number soft'}, (100 * Number(s[name]) / issued).toFixed(2) + ' %')));
-  const total = make('tr', {class: 'sum'}, make('th', {scope: 'row'}, s.adds_up ? 'Sum: every token that was issued' : 'The sum is NOT what was issued'),
+  const total = make('tr', {class: 'sum'}, make('th', {scope: 'row'}, s.adds_up ? 'Total issued' : 'The total does NOT match the tokens issued'),
     make('td', {class: 'number'}, tokens(s.issued)), make('td', {class: 'number soft'}, '100 %'));
-  section('supply', 'Where all tokens are', `Of what was earned, validators got ${tokens(m.all.validators)} and the treasury ${tokens(m.all.treasury)}`, bar,
-    make('table', {'aria-label': 'Where all tokens are'}, make('tbody', {}, ...rows, total)));
+  section('supply', 'Token supply', `From rewards, validators received ${tokens(m.all.validators)} and the treasury ${tokens(m.all.treasury)}`, bar,
+    make('table', {'aria-label': 'Token supply'}, make('tbody', {}, ...rows, total)));
 };
 
 /** @param {Money} m */
@@ -109,21 +109,21 @@ const figures = (m) => {
   const worst = [...m.causes].sort((a, b) => b.count - a.count)[0], late = l.behind + l.over;
   find('money-figures', HTMLElement).replaceChildren(
     figure('Earned by nodes', leads(tokens(m.all.earned), all('Payments', 'type == ClaimSubmitted && outcome == OK')), some(m.all.paid.count, 'receipt') + ' paid'),
-    figure('Under way', leads(tokens(way.units), all('Receipts that were made and signed', 'type =~ Receipt* || type == RentCollected || type == UsageProofSubmitted')),
+    figure('Pending', leads(tokens(way.units), all('Created and signed receipts', 'type =~ Receipt* || type == RentCollected || type == UsageProofSubmitted')),
       `${count(m.all.unsigned.count)} to be signed, ${count(m.all.signed.count)} to be claimed` + (m.all.claimed.count ? `, ${count(m.all.claimed.count)} open to challenge` : '')),
-    figure('Given back', leads(tokens(m.all.given_back.units), all('Refused collections and claims', 'family == receipt && outcome != OK'), 100 * Number(m.all.given_back.units) > Number(m.all.paid.units) ? 'bad' : ''),
-      worst ? `mostly because ${reason(worst)}` : 'nothing'),
-    figure('Owners without rent', leads(count(late), all('What owners paid and took back', 'type == RentPaid || type == RentWithdrawn'), late ? 'bad' : ''),
-      next && next.until_ms ? `the next runs out in ${span(Math.max(0, next.until_ms - m.time_ms))}` : 'none runs out'),
-    figure('Supply', leads(tokens(m.supply.issued), {title: 'The supply', note: 'Only the genesis issues tokens; what moves them are all these events.', where: 'family == chain || family == receipt',
-      command: 'dsdn-replay query LOG --table supply --at seq:' + m.sequence}, m.supply.adds_up ? '' : 'bad'), m.supply.adds_up ? 'adds up to the last unit' : 'does NOT add up'));
+    figure('Refunded', leads(tokens(m.all.given_back.units), all('Rejected collections and claims', 'family == receipt && outcome != OK'), 100 * Number(m.all.given_back.units) > Number(m.all.paid.units) ? 'bad' : ''),
+      worst ? `mostly because ${reason(worst)}` : 'none'),
+    figure('Owners out of rent', leads(count(late), all('Rent payments and withdrawals', 'type == RentPaid || type == RentWithdrawn'), late ? 'bad' : ''),
+      next && next.until_ms ? `next expiry in ${span(Math.max(0, next.until_ms - m.time_ms))}` : 'no upcoming expiry'),
+    figure('Supply', leads(tokens(m.supply.issued), {title: 'Token supply', note: 'Only the genesis issues tokens. These events move them.', where: 'family == chain || family == receipt',
+      command: 'dsdn-replay query LOG --table supply --at seq:' + m.sequence}, m.supply.adds_up ? '' : 'bad'), m.supply.adds_up ? 'adds up exactly' : 'does NOT add up'));
 };
 
 /** @param {Money} m */
 export const showMoney = (m) => {
   const line = find('verdict', HTMLElement), bad = !m.supply.adds_up;
   line.className = bad ? 'bad' : 'good';
-  line.textContent = bad ? 'The sum of all tokens is not the supply' : m.paid_work ? 'Every token is accounted for' : 'Nobody is paid for work on this network';
+  line.textContent = bad ? 'The token totals do not match the supply' : m.paid_work ? 'Every token is accounted for' : 'This network does not pay for work';
   figures(m);
   nodes(m);
   unpaid(m);

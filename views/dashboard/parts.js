@@ -49,8 +49,14 @@ export const tokens = (units) => {
   const places = whole >= 1000000n || (!whole && first < 0) ? 0 : whole ? 2 : Math.min(8, Math.max(2, first + 2));
   return whole.toLocaleString('en') + (places ? '.' + rest.slice(0, places) : '');
 };
+/** What the catalogue's time counts; null for Unix time. @type {string | null} */
+let timeUnit = null;
+/** @param {string | null} unit */
+export const setTimeUnit = (unit) => { timeUnit = unit; };
 /** @param {number} ms */
-export const time = (ms) => (ms > 0 && ms < 253402300800000 ? new Date(ms).toISOString().replace('T', ' ').replace(/\.\d+Z/, '') : count(ms) + ' ms');
+export const timeWithZone = (ms) => time(ms) + (timeUnit ? '' : ' UTC');
+/** @param {number} ms */
+export const time = (ms) => (timeUnit ? `${timeUnit} ${count(ms)}` : ms > 0 && ms < 253402300800000 ? new Date(ms).toISOString().replace('T', ' ').replace(/\.\d+Z/, '') : count(ms) + ' ms');
 /** @param {number} ms */
 export const span = (ms) => {
   const s = Math.max(1, Math.round(ms / 1000));

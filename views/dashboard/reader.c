@@ -1,21 +1,13 @@
 #include "views/dashboard/reader.h"
 
-#include "roles/dsdn.h"
+#include "net/clock.h"
 
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
-#include <time.h>
 #include <unistd.h>
 
-enum { LOOK_MS = 200, TELL_EVERY = 256, NICE = 10, FIRST_MS = 1000 };
-
-static uint64_t now_ms(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
+enum { THREADS = 2, JOB_MS = 100, NICE = 10, FIRST_MS = 1000 };
 
 /* ---- the log ---- */
 
@@ -32,11 +24,9 @@ static void shut(struct reader *r)
 static int begin(struct reader *r, struct dsdn_error *error)
 {
     int rc = r->log.open(r->log.self, &r->engine, &r->source, error);
-    if (!rc && dsdn_engine_catalogue(r->engine) != &dsdn_catalogue)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "this network has no files and nodes to show");
     if (!rc) rc = history_new(&r->history, r->engine, error);
     r->moved = false;
-    r->begun_ms = now_ms();
+    r->begun_ms = clock_ticks();
     return rc;
 }
 
@@ -51,8 +41,8 @@ static int read_batch(struct reader *r, struct dsdn_error *error)
     rc = dsdn_source_next(r->source, &r->buffer, &record, error);
     if (!rc) rc = dsdn_record_check(&record, error);
     if (!rc)
-        rc = dsdn_prepare(&r->batch, &dsdn_catalogue, dsdn_engine_seed(r->engine), record.batch, record.len,
-                          error);
+        rc = dsdn_prepare(&r->batch, dsdn_engine_catalogue(r->engine), dsdn_engine_seed(r->engine), record.batch,
+                          record.len, error);
     if (!rc) rc = dsdn_engine_judge(r->engine, &r->batch, &dsdn_certificate_verified, error);
     if (!rc) rc = dsdn_engine_apply(r->engine, &r->batch, error);
     return rc ? rc : history_batch(r->history, r->engine, &r->batch, error);
@@ -95,8 +85,8 @@ int reader_look(struct reader *r, uint64_t sequence, struct dsdn_error *error)
     for (; !rc; at++) {
         rc = dsdn_source_next(r->source, &r->looked_buffer, &record, error);
         if (!rc)
-            rc = dsdn_prepare(&r->looked, &dsdn_catalogue, dsdn_engine_seed(r->engine), record.batch,
-                              record.len, error);
+            rc = dsdn_prepare(&r->looked, dsdn_engine_catalogue(r->engine), dsdn_engine_seed(r->engine),
+                              record.batch, record.len, error);
         if (rc || at == sequence) break;
         r->looked_first += r->looked.op_cnt;
     }
@@ -111,11 +101,19 @@ int reader_look(struct reader *r, uint64_t sequence, struct dsdn_error *error)
 
 static void answer(struct reader *r, struct question *q)
 {
-    static int (*const answers[])(struct reader *, struct question *, struct dsdn_error *) = {
-        [QUESTION_STATE] = answer_state,   [QUESTION_COURSE] = answer_course,
-        [QUESTION_EVENTS] = answer_events, [QUESTION_PAYMENTS] = answer_events,
-        [QUESTION_WORKS] = answer_events,  [QUESTION_COMPUTING] = answer_computing,
-        [QUESTION_MONEY] = answer_money,   [QUESTION_RECEIPTS] = answer_receipts};
+    static const struct {
+        int (*answer)(struct reader *r, struct question *q, struct dsdn_error *error);
+        enum catalogue_page page; /* 0: every catalogue answers it */
+    } kinds[] = {[QUESTION_CATALOGUE] = {answer_catalogue, 0},
+                 [QUESTION_COURSE] = {answer_course, 0},
+                 [QUESTION_EVENTS] = {answer_events, 0},
+                 [QUESTION_TABLES] = {answer_tables, 0},
+                 [QUESTION_STATE] = {answer_state, CATALOGUE_STORAGE},
+                 [QUESTION_MONEY] = {answer_money, CATALOGUE_MONEY},
+                 [QUESTION_RECEIPTS] = {answer_receipts, CATALOGUE_MONEY},
+                 [QUESTION_PAYMENTS] = {answer_events, CATALOGUE_MONEY},
+                 [QUESTION_COMPUTING] = {answer_computing, CATALOGUE_COMPUTING},
+                 [QUESTION_WORKS] = {answer_events, CATALOGUE_COMPUTING}};
     int rc = DSDN_OK;
     if (!r->history || !r->history->point_cnt) {
         if (r->trouble.code)
@@ -124,138 +122,128 @@ static void answer(struct reader *r, struct question *q)
             dsdn_fail(&q->error, DSDN_E_AGAIN, "no batch of the log has been read yet");
         rc = q->error.code;
     }
-    if (!rc) rc = answers[q->kind](r, q, &q->error);
+    enum catalogue_page page = kinds[q->kind].page;
+    if (!rc && page && !catalogue_has(dsdn_engine_catalogue(r->engine), page))
+        rc = dsdn_fail(&q->error, DSDN_E_USAGE, "catalogue %s has no such page; see dashboard/catalogue",
+                       dsdn_engine_catalogue(r->engine)->name);
+    if (!rc) rc = kinds[q->kind].answer(r, q, &q->error);
     if (!rc) rc = dsdn_text_status(&q->text, &q->error);
     if (rc) dsdn_text_free(&q->text);
 }
 
-/* The first question that the batches before `next` can answer, taken out of the line; NULL: none.  One about a later batch
- * waits until that is read, or the log's end is reached. */
-static struct question *take_question(struct reader *r, uint64_t next)
+static uint64_t batches_read(const struct reader *r)
 {
-    struct question **at = &r->asked, *q;
-    while (*at && (!next || ((*at)->at != UINT64_MAX && (*at)->at >= next))) at = &(*at)->next;
-    q = *at;
-    if (q) *at = q->next;
-    return q;
+    return r->history && r->history->point_cnt ? r->history->now.sequence + 1 : 0;
 }
 
-/* With the mutex; it is free while an answer is made.  next UINT64_MAX: there is no more to read now. */
-static void answer_all(struct reader *r, uint64_t next)
+static void append(struct question **list, struct question *more)
 {
-    struct question *q;
-    while (!r->stopping && (q = take_question(r, next)) != NULL) {
-        pthread_mutex_unlock(&r->mutex);
-        answer(r, q);
-        pthread_mutex_lock(&r->mutex);
-        q->next = r->answered;
-        r->answered = q;
-        r->told(r->self);
-    }
+    while (*list) list = &(*list)->next;
+    *list = more;
 }
 
-static void rest(struct reader *r)
+/* A request about a later batch waits until that batch is read or the log ends.  Other requests wait up to
+ * FIRST_MS, so that a log that is read quickly is never shown in part. */
+static bool can_answer(const struct reader *r, const struct question *q)
 {
-    struct timespec until;
-    clock_gettime(CLOCK_REALTIME, &until);
-    until.tv_nsec += LOOK_MS * 1000000L;
-    until.tv_sec += until.tv_nsec / 1000000000L;
-    until.tv_nsec %= 1000000000L;
-    if (!r->asked && !r->stopping) pthread_cond_timedwait(&r->changed, &r->mutex, &until);
+    uint64_t next = batches_read(r);
+    if (!r->more) return true;
+    return next && (q->at == UINT64_MAX || q->at < next) && clock_ticks() - r->begun_ms >= FIRST_MS;
 }
 
-static void *run(void *self)
+/* ---- the job ---- */
+
+static struct reader *reader_of(struct work_item *item)
 {
-    struct reader *r = self;
-    setpriority(PRIO_PROCESS, (id_t)syscall(SYS_gettid), NICE); /* the program's own work comes first */
-    pthread_mutex_lock(&r->mutex);
-    while (!r->stopping) {
-        pthread_mutex_unlock(&r->mutex);
-        bool more = !r->ended && read_on(r);
-        uint64_t next = r->history && r->history->point_cnt ? r->history->now.sequence + 1 : 0;
-        uint64_t settled = !more && r->source && r->log.settled ? r->log.settled(r->log.self) : UINT64_MAX;
-        pthread_mutex_lock(&r->mutex);
-        if (!more) r->settled = settled;
-        bool tell = next != r->next && (!more || next % TELL_EVERY == 0);
-        if (tell) {
-            r->next = next;
-            r->told(r->self);
+    return (struct reader *)(void *)((char *)item - offsetof(struct reader, item));
+}
+
+static void run_job(struct work_item *item)
+{
+    struct reader *r = reader_of(item);
+    uint64_t end = clock_ticks() + JOB_MS;
+    setpriority(PRIO_PROCESS, (id_t)syscall(SYS_gettid), NICE); /* the pool is ours; the program comes first */
+    do r->more = !r->ended && read_on(r);
+    while (r->more && clock_ticks() < end);
+    if (!r->more) r->found_settled = r->source && r->log.settled ? r->log.settled(r->log.self) : UINT64_MAX;
+    for (struct question **at = &r->taken; *at;) {
+        struct question *q = *at;
+        if (!can_answer(r, q)) {
+            at = &q->next;
+            continue;
         }
-        /* A log that is read within a second is never shown in part. */
-        if (!more || now_ms() - r->begun_ms >= FIRST_MS) answer_all(r, more ? next : UINT64_MAX);
-        if (!more) rest(r);
+        *at = q->next;
+        answer(r, q);
+        q->next = NULL;
+        append(&r->made, q);
     }
-    pthread_mutex_unlock(&r->mutex);
-    shut(r);
-    return NULL;
 }
 
-/* ---- the asking side ---- */
+/* ---- the loop ---- */
 
-void reader_init(struct reader *r, const struct dashboard_log *log, void (*told)(void *self), void *self)
+static void start_job(struct reader *r)
 {
-    *r = (struct reader){
-        .log = *log, .told = told, .self = self, .settled = UINT64_MAX, .looked_at = UINT64_MAX};
-    pthread_mutex_init(&r->mutex, NULL);
-    pthread_cond_init(&r->changed, NULL);
+    if (r->running || !r->workers) return;
+    append(&r->taken, r->asked);
+    r->asked = NULL;
+    r->running = true;
+    workers_add(r->workers, WORK_USER, &r->item);
+}
+
+static void job_done(struct work_item *item)
+{
+    struct reader *r = reader_of(item);
+    r->running = false;
+    append(&r->answered, r->made);
+    r->made = NULL;
+    r->next = batches_read(r);
+    r->settled = r->found_settled;
+}
+
+void reader_init(struct reader *r, const struct dashboard_log *log, void (*wake)(void *self), void *self)
+{
+    *r = (struct reader){.log = *log,
+                         .wake = wake,
+                         .self = self,
+                         .settled = UINT64_MAX,
+                         .item = {.run = run_job, .done = job_done},
+                         .found_settled = UINT64_MAX,
+                         .looked_at = UINT64_MAX};
 }
 
 void reader_close(struct reader *r, struct question **left)
 {
-    pthread_mutex_lock(&r->mutex);
-    r->stopping = true;
-    pthread_cond_signal(&r->changed);
-    pthread_mutex_unlock(&r->mutex);
-    if (r->started) pthread_join(r->thread, NULL);
-    struct question **end = &r->answered;
-    while (*end) end = &(*end)->next;
-    *end = r->asked;
+    workers_free(r->workers);
+    shut(r);
     *left = r->answered;
-    pthread_mutex_destroy(&r->mutex);
-    pthread_cond_destroy(&r->changed);
+    append(left, r->taken);
+    append(left, r->asked);
     dsdn_prepared_free(&r->batch);
     dsdn_prepared_free(&r->looked);
     dsdn_buffer_free(&r->buffer);
     dsdn_buffer_free(&r->looked_buffer);
 }
 
-bool reader_ask(struct reader *r, struct question *q)
+int reader_ask(struct reader *r, struct question *q, struct dsdn_error *error)
 {
-    if (!r->started) r->started = pthread_create(&r->thread, NULL, run, r) == 0;
-    if (!r->started) return false;
-    pthread_mutex_lock(&r->mutex);
-    struct question **end = &r->asked;
-    while (*end) end = &(*end)->next;
+    int rc = r->workers ? DSDN_OK : workers_new(THREADS, r->wake, r->self, &r->workers, error);
+    if (rc) return rc;
     q->next = NULL;
-    *end = q;
-    pthread_cond_signal(&r->changed);
-    pthread_mutex_unlock(&r->mutex);
-    return true;
+    append(&r->asked, q);
+    start_job(r);
+    return DSDN_OK;
 }
 
-struct question *reader_answers(struct reader *r)
+struct question *reader_poll(struct reader *r)
 {
-    pthread_mutex_lock(&r->mutex);
+    if (r->workers) workers_done(r->workers);
+    if (!r->running && (r->more || r->asked)) start_job(r);
     struct question *all = r->answered;
     r->answered = NULL;
-    pthread_mutex_unlock(&r->mutex);
     return all;
 }
 
-static uint64_t peek(struct reader *r, const uint64_t *number)
+void reader_follow(struct reader *r)
 {
-    pthread_mutex_lock(&r->mutex);
-    uint64_t seen = *number;
-    pthread_mutex_unlock(&r->mutex);
-    return seen;
-}
-
-uint64_t reader_next(struct reader *r)
-{
-    return peek(r, &r->next);
-}
-
-uint64_t reader_settled(struct reader *r)
-{
-    return peek(r, &r->settled);
+    start_job(r);
 }

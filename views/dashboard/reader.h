@@ -1,17 +1,15 @@
-/* reader.h: the thread that reads a log for its dashboard, follows it, and answers questions from what it has
- * read.
+/* reader.h: reads a log for its dashboard, follows it, and answers requests from what it has read.
  *
- * It has a state of its own, so whoever asks never waits: questions go in, answers come out later.  While the
- * log is read for the first time they are answered between two batches, from its first second on. */
+ * The reader has a state of its own.  The work is a series of jobs (net/workers.h), one at a time: each takes the
+ * waiting requests, reads for a short while, and returns the answers to the loop.  The loop never waits. */
 #ifndef DSDN_VIEWS_DASHBOARD_READER_H
 #define DSDN_VIEWS_DASHBOARD_READER_H
 
 #include "views/dashboard/history.h"
+#include "net/workers.h"
 #include "views/event.h"
 
-#include <pthread.h>
-
-/* Where the log comes from.  Called on the reader's thread; `open` again after a rollback. */
+/* Where the log comes from.  Called by the jobs; `open` again after a rollback. */
 struct dashboard_log {
     /* Gives an engine that stands before the first batch of a source.  They are the callee's, until `close`.
      */
@@ -31,10 +29,13 @@ enum question_kind {
     QUESTION_RECEIPTS,  /* the newest receipts of `key` */
     QUESTION_PAYMENTS,  /* as EVENTS, those behind the receipts of `key` */
     QUESTION_COMPUTING, /* what was to be computed, and what came of it, behind batch `at` */
-    QUESTION_WORKS      /* as EVENTS, those behind the workloads of `key` */
+    QUESTION_WORKS,     /* as EVENTS, those behind the workloads of `key` */
+    QUESTION_CATALOGUE, /* its name, its pages and the unit of its time */
+    QUESTION_TABLES     /* the tables, and one page of the rows of `table` */
 };
 
 #define QUESTION_WHERE_MAX 1024u
+#define QUESTION_TABLE_MAX 96u
 struct question {
     struct question *next;
     void *asker; /* the asking side's */
@@ -46,6 +47,9 @@ struct question {
     bool has_key;
     uint8_t key[32];
     char where[QUESTION_WHERE_MAX];
+    /* For TABLES: only rows whose key text starts with `where`, and whose key is greater than `after`. */
+    char table[QUESTION_TABLE_MAX], after[QUESTION_WHERE_MAX];
+    bool has_after;
 
     struct dsdn_error error; /* the answer: code 0 and one JSON object, or why there is none */
     struct dsdn_text text;
@@ -53,17 +57,20 @@ struct question {
 
 struct reader {
     struct dashboard_log log;
-    void (*told)(void *self); /* there are answers, or new batches; on the reader's thread */
+    void (*wake)(void *self); /* a job has ended: call reader_poll.  Called on the job's thread */
     void *self;
 
-    pthread_t thread;
-    pthread_mutex_t mutex; /* of what follows */
-    pthread_cond_t changed;
+    /* the loop's */
+    struct workers *workers;           /* NULL before the first request */
     struct question *asked, *answered; /* asked: the oldest first */
-    uint64_t next, settled;            /* batches read; that cannot be rolled back */
-    bool started, stopping;
+    uint64_t next, settled;            /* batches read; final ones, or UINT64_MAX if that is not known */
+    bool running;
 
-    /* the thread's own */
+    /* the job's, while one is running */
+    struct work_item item;
+    struct question *taken, *made; /* not answered yet; answered by this job */
+    bool more;                     /* the job stopped before the end of the log */
+    uint64_t found_settled;
     struct dsdn_engine *engine;
     struct dsdn_source *source;
     struct history *history;
@@ -78,20 +85,19 @@ struct reader {
 };
 
 /* reader_init makes a reader that does nothing until it is asked. */
-void reader_init(struct reader *r, const struct dashboard_log *log, void (*told)(void *self), void *self);
-/* reader_close waits for the thread.  Questions without an answer are in *left. */
+void reader_init(struct reader *r, const struct dashboard_log *log, void (*wake)(void *self), void *self);
+/* reader_close waits for the job.  Questions without an answer are in *left. */
 void reader_close(struct reader *r, struct question **left);
 
-/* reader_ask hands a question over, reader_answers takes all that have an answer.  The first question starts
- * the thread. False: there is none to be had. */
-bool reader_ask(struct reader *r, struct question *q);
-struct question *reader_answers(struct reader *r);
-/* reader_next: how many batches were read; reader_settled: how many stay, UINT64_MAX when that is not known.
- */
-uint64_t reader_next(struct reader *r);
-uint64_t reader_settled(struct reader *r);
+/* reader_ask queues a request.  The first one starts the pool, which can fail. */
+int reader_ask(struct reader *r, struct question *q, struct dsdn_error *error);
+/* reader_poll collects the job that has ended, starts the next if there is work, and returns the answers. */
+struct question *reader_poll(struct reader *r);
+/* reader_follow looks for new batches.  Call it every READER_FOLLOW_MS. */
+void reader_follow(struct reader *r);
+enum { READER_FOLLOW_MS = 200 };
 
-/* ---- between the files of this folder: on the reader's thread ---- */
+/* ---- between the files of this folder: in a job ---- */
 
 /* reader_look reads a batch again, into r->looked, with its outcomes.  Errors of the source. */
 int reader_look(struct reader *r, uint64_t sequence, struct dsdn_error *error);
@@ -107,6 +113,9 @@ int behind_refused(struct reader *r, const struct point *p, struct dsdn_text *t,
 /* income.c, payments.c */
 int answer_money(struct reader *r, struct question *q, struct dsdn_error *error);
 int answer_receipts(struct reader *r, struct question *q, struct dsdn_error *error);
+/* tables.c */
+int answer_catalogue(struct reader *r, struct question *q, struct dsdn_error *error);
+int answer_tables(struct reader *r, struct question *q, struct dsdn_error *error);
 /* workloads.c */
 int answer_computing(struct reader *r, struct question *q, struct dsdn_error *error);
 

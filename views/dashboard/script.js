@@ -3,8 +3,9 @@
 import {setShown} from './behind.js';
 import {showComputing} from './computing.js';
 import {showFiles} from './files.js';
+import {chooseRows, showLog} from './log.js';
 import {showMoney} from './money.js';
-import {count, draw, find, focusKept, plain, time} from './parts.js';
+import {count, draw, find, focusKept, plain, setTimeUnit, time, timeWithZone} from './parts.js';
 
 const slider = find('at', HTMLInputElement);
 const course = /** @type {Element} */ (document.getElementById('course'));
@@ -16,12 +17,14 @@ const pages = {
   storage: {question: 'state', title: 'Files', first: '#files', show: showFiles},
   money: {question: 'money', title: 'Money', first: '#earned', show: showMoney},
   computing: {question: 'computing', title: 'Computing', first: '#workloads', show: showComputing},
+  log: {question: 'tables', title: 'Log', first: '#table-rows', show: showLog},
 };
+/** The pages that the log's catalogue has; empty until the server has named them. @type {(keyof typeof pages)[]} */
+let offered = [];
 /** @returns {keyof typeof pages} */
 const page = () => {
   const named = document.getElementById(location.hash.slice(1));
-  for (const name of /** @type {(keyof typeof pages)[]} */ (Object.keys(pages))) if (named?.closest('#' + name)) return name;
-  return 'storage';
+  return offered.find((name) => named?.closest('#' + name)) || offered[0];
 };
 
 /** @param {{first: number, spans: {last: number, lacking: number, refused: number}[]}} data */
@@ -44,7 +47,7 @@ const showPlace = (state) => {
   slider.max = String(state.newest);
   if (following) slider.value = String(state.newest);
   slider.setAttribute('aria-valuetext', `batch ${count(state.sequence)}, ${time(state.time_ms)}`);
-  find('when', HTMLOutputElement).textContent = `${time(state.time_ms)} UTC · batch ${count(state.sequence)} of ${count(state.newest)}`;
+  find('when', HTMLOutputElement).textContent = `${timeWithZone(state.time_ms)} · batch ${count(state.sequence)} of ${count(state.newest)}`;
   find('now', HTMLButtonElement).setAttribute('aria-pressed', String(following));
 };
 
@@ -54,36 +57,52 @@ const show = (name, {network, state, live}) => {
   find('network', HTMLElement).textContent = plain(network);
   document.title = `${pages[name].title}, ${plain(network)}, DSDN`;
   showPlace(state);
-  pages[name].show(state, following ? live : {...live, nodes: null}); // probes are about the present
+  pages[name].show(state, following ? live : {...live, nodes: null}, () => void ask()); // probes are about the present
   if (!trouble) return;
   line.className = 'bad';
   line.textContent = plain(trouble);
 };
 
-// One question at a time: who moves the slider sees the newest place as soon as the one before is drawn.
+/** Throws the server's message if the request fails. @param {string} path */
+const request = async (path) => {
+  const answer = await fetch('dashboard/' + path), data = await answer.json();
+  if (!answer.ok) throw new RangeError(data.message);
+  return data;
+};
+
+const askCatalogue = async () => {
+  const catalogue = await request('catalogue');
+  offered = catalogue.pages;
+  setTimeUnit(catalogue.time_unit);
+  turn();
+  void askCourse();
+};
+
+// One request at a time.  Changes that happen meanwhile lead to one more.
 const ask = async () => {
   if (asking) { again = true; return; }
   asking = true;
   try {
+    if (!offered.length) await askCatalogue();
     const name = page(), query = new URLSearchParams(following ? {} : {at: slider.value});
     const search = find(name, HTMLElement).querySelector('input');
     if (search?.value) query.set('find', search.value.trim());
-    const answer = await fetch(`dashboard/${pages[name].question}?${query}`), data = await answer.json();
-    const refocus = focusKept();
-    if (answer.ok && name === page()) show(name, data);
-    else if (!answer.ok) find('verdict', HTMLElement).textContent = plain(data.message);
+    if (name === 'log') chooseRows(query);
+    const data = await request(`${pages[name].question}?${query}`), refocus = focusKept();
+    if (name === page()) show(name, data);
     refocus();
-    if (!answer.ok) setTimeout(ask, 500);
-  } catch {
-    find('verdict', HTMLElement).textContent = 'The server does not answer';
-    setTimeout(ask, 5000);
+  } catch (error) {
+    find('verdict', HTMLElement).textContent = error instanceof RangeError ? plain(error.message) : 'The server is not responding';
+    setTimeout(ask, error instanceof RangeError ? 500 : 5000);
   }
   asking = false;
   if (again) { again = false; void ask(); }
 };
 
 const turn = () => {
-  for (const name of Object.keys(pages)) {
+  if (!offered.length) return;
+  for (const name of /** @type {(keyof typeof pages)[]} */ (Object.keys(pages))) {
+    find('to-' + name, HTMLAnchorElement).hidden = !offered.includes(name);
     find(name, HTMLElement).hidden = name !== page();
     find('to-' + name, HTMLAnchorElement).setAttribute('aria-current', name === page() ? 'page' : 'false');
   }
@@ -102,7 +121,7 @@ const askCourse = async () => {
 };
 
 slider.addEventListener('input', () => go(Number(slider.value)));
-for (const search of document.querySelectorAll('.search input')) search.addEventListener('input', () => void ask());
+for (const search of document.querySelectorAll('.search input, .search select')) search.addEventListener('input', () => void ask());
 window.addEventListener('hashchange', () => { turn(); void ask(); });
 find('back', HTMLButtonElement).addEventListener('click', () => go(Number(slider.value) - 1));
 find('on', HTMLButtonElement).addEventListener('click', () => go(Number(slider.value) + 1));
@@ -132,5 +151,4 @@ const listen = () => {
 document.addEventListener('visibilitychange', listen);
 listen();
 setInterval(() => { if (following && !document.hidden) void ask(); }, 15000);
-turn();
-void ask().then(askCourse);
+void ask();
