@@ -1,24 +1,26 @@
 #!/bin/bash
-# A whole network on this machine: a node of the primary DA layer, a coordinator, four storage nodes in three zones, a gateway
-# for browsers, a user who pays for what he stores, and an operator whose nodes earn it.
+# Runs a whole network on this machine: a devnet in place of Celestia, a coordinator, four storage nodes in three zones and a
+# gateway, with a funded user and a node operator.
 #
-#   scripts/dev-run.sh start      builds, starts everything, and says what to try
-#   eval "$(scripts/dev-run.sh env)"   makes `dsdn` speak to it in this shell; `env operator`: as who operates the nodes
-#   scripts/dev-run.sh status     what runs, what the nodes hold, and which compute
-#   scripts/dev-run.sh kill N     kills storage node N at once, as a power cut would; or `kill coordinator`, `kill coordinator-2`,
-#                                 `kill devnet`
-#   scripts/dev-run.sh again N    starts it again, and the other two where they do not run
-#   scripts/dev-run.sh wipe N     kills storage node N and starts it with an empty disk: the log tells it what to fetch
-#   scripts/dev-run.sh stop       stops everything; the data stays
+#   scripts/dev-run.sh start      builds, starts everything, and prints commands to try
+#   eval "$(scripts/dev-run.sh env)"   points `dsdn` at the network in this shell; `env operator`: as the nodes' operator
+#   scripts/dev-run.sh status     shows what is running, and each node's chunks and workload support
+#   scripts/dev-run.sh kill N     kills storage node N with SIGKILL; also `kill coordinator`, `kill coordinator-2`, `kill devnet`
+#   scripts/dev-run.sh again N    restarts it, and the devnet and the coordinator if they are not running
+#   scripts/dev-run.sh wipe N     kills storage node N and restarts it with an empty disk, which it then refills
+#   scripts/dev-run.sh stop       stops everything and keeps the data
 #   scripts/dev-run.sh clean      stops everything and removes the data
 #
-# Everything lies in DSDN_DEV (default build/dev).  DSDN_BIN names another folder of programs: then nothing is built.  Each node
-# offers DSDN_CAPACITY (10) GB.  With DSDN_MEMBERS=3 at the first start the authority is a committee of three coordinators, any two of
-# whom sign (docs/how-to/run-a-committee.md).  With DSDN_OPERATORS=4 (1) each node has an operator of its own, so that several may run one program
-# (`dsdn run --nodes`).  DSDN_PARAMETERS="NAME=VALUE ..." are parameters that the network begins with.  With
-# DSDN_NODE_COMPUTE=1 the nodes run programs (docs/reference/workloads.md).  The network remembers DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH from
-# `start`; they count wherever the environment does not have them.  With DSDN_PORTS=N it takes the free ports from N on, not random ones.
-# DSDN_BLOCK_MS (500) is the time between blocks.
+#   DSDN_DEV          data directory (build/dev)
+#   DSDN_BIN          directory with the programs; nothing is built then
+#   DSDN_CAPACITY     GB that each node offers (10)
+#   DSDN_MEMBERS      3 at the first start: a committee of three coordinators, two of which sign (docs/how-to/run-a-committee.md)
+#   DSDN_OPERATORS    4: one operator per node, as `dsdn run --nodes` requires (1)
+#   DSDN_PARAMETERS   "NAME=VALUE ...": parameters for the genesis
+#   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH are
+#                     remembered from `start`
+#   DSDN_PORTS        use free ports from this number upwards instead of random ones
+#   DSDN_BLOCK_MS     block time (500)
 set -euo pipefail
 cd "$(dirname "$0")/.."
 dev=$(realpath -m "${DSDN_DEV:-build/dev}")

@@ -1,14 +1,14 @@
 #!/bin/bash
 # Runs a coordinator, a storage node or a gateway on Celestia with the options of an env file (.env.mainnet.example).
 #
-#   scripts/run-mainnet.sh check [ROLE...]    says what is wrong with the file
-#   scripts/run-mainnet.sh run ROLE           in the foreground, as a service manager wants it
+#   scripts/run-mainnet.sh check [ROLE...]    reports errors in the file
+#   scripts/run-mainnet.sh run ROLE           in the foreground, for a service manager
 #   scripts/run-mainnet.sh start [ROLE...]    in the background
-#   scripts/run-mainnet.sh status [ROLE...]   what runs, whether it is ready, and why not
-#   scripts/run-mainnet.sh logs ROLE          its lines, and those to come
+#   scripts/run-mainnet.sh status [ROLE...]   shows what is running, and why it is not ready
+#   scripts/run-mainnet.sh logs ROLE          follows its log output
 #   scripts/run-mainnet.sh stop [ROLE...]
 #
-# ROLE is coordinator, node or gateway; without one all that have a data directory in the file are meant.
+# ROLE is coordinator, node or gateway; the default is every role that has a data directory in the file.
 # The file is --env-file FILE (the first argument), DSDN_ENV_FILE, or .env.mainnet here.  Programs: DSDN_BIN, build/release/bin
 # beside this script, or those on PATH.
 # Exit status: 0, or 1 when something is wrong, with a line for each.
@@ -52,7 +52,7 @@ read_file() {
             value=${value%"${value##*[![:blank:]]}"}
         fi
         if [ -z "${kind[$name]:-}" ]; then
-            say "$name: no program knows this variable"
+            say "$name: unknown variable"
         elif [[ $value = *"<"*">"* || $value =~ ^your[_-] ]]; then
             say "$name still has the value of the example"
         else
@@ -86,13 +86,13 @@ declare -A given=() kind=(
 check_value() {
     local name=$1 value=${!1} what=${kind[$1]}
     case $what in
-    url) [[ $value =~ ^(http|ws)s?://[^/@?[:blank:]]+(/[^?[:blank:]]*)?$ ]] || say "$name is no URL: http://HOST:PORT, without user or query" ;;
+    url) [[ $value =~ ^(http|ws)s?://[^/@?[:blank:]]+(/[^?[:blank:]]*)?$ ]] || say "$name is not a URL: http://HOST:PORT, without user or query" ;;
     urls) [[ $value, =~ ^(https?://[^/@?,[:blank:]]+(/[^?,[:blank:]]*)?,)+$ ]] || say "$name is not a list of URLs separated by commas" ;;
     namespace)
         if ! [[ $value =~ ^[0-9a-fA-F]{58}$ ]]; then
             say "$name is not 58 hex digits"
         elif [[ $value =~ ^0+$ || $value = 0102030405* ]]; then
-            say "$name is an example that goes round: take one of your own"
+            say "$name is a well-known example: choose your own"
         fi
         ;;
     address) [[ $value =~ ^[^[:blank:]]+:[0-9]+$ ]] || say "$name is not HOST:PORT" ;;
@@ -103,7 +103,7 @@ check_value() {
     token | text) [ -n "$value" ] || say "$name is empty" ;;
     [0-9]*-*) [[ $value =~ ^[0-9]{1,10}$ ]] && [ "$value" -ge "${what%-*}" ] && [ "$value" -le "${what#*-}" ] ||
         say "$name is not a number from ${what%-*} to ${what#*-}" ;;
-    *) [[ " $what " = *" $value "* && $value != *" "* ]] || say "$name is none of: $what" ;;
+    *) [[ " $what " = *" $value "* && $value != *" "* ]] || say "$name must be one of: $what" ;;
     esac
 }
 
@@ -111,7 +111,7 @@ check_secret() { # check_secret NAME FILE
     if [ ! -r "$2" ]; then
         say "$1: $2 cannot be read"
     elif [ $((0$(stat -Lc %a "$2") & 077)) != 0 ]; then
-        say "$1: others can read $2: chmod 600"
+        say "$1: other users can read $2: chmod 600"
     fi
 }
 
@@ -123,14 +123,14 @@ check_genesis() {
     local chain namespace
     chain=$(member da_chain_id) namespace=$(member da_namespace)
     if [ -z "$chain" ]; then
-        say "DSDN_GENESIS: $DSDN_GENESIS is no genesis"
+        say "DSDN_GENESIS: $DSDN_GENESIS is not a genesis file"
         return
     fi
     case ${DA_NETWORK:-mainnet}:$chain in
     mainnet:celestia | mocha:mocha-*) ;;
-    *:devnet* | *:mock*) say "DSDN_GENESIS: its network lives on the development chain $chain, where everybody is admitted" ;;
+    *:devnet* | *:mock*) say "DSDN_GENESIS: its network is on the development chain $chain, which admits everybody" ;;
     local:*) ;;
-    *) say "DSDN_GENESIS: its network lives on the chain $chain, which is not DA_NETWORK=${DA_NETWORK:-mainnet}" ;;
+    *) say "DSDN_GENESIS: its network is on the chain $chain, which is not DA_NETWORK=${DA_NETWORK:-mainnet}" ;;
     esac
     [ -z "${DA_NAMESPACE:-}" ] || [ "${DA_NAMESPACE,,}" = "${namespace,,}" ] || say "DA_NAMESPACE is not that of the genesis, $namespace"
 }
@@ -145,7 +145,7 @@ data_of() { # data_of ROLE: the variable with its data directory
     coordinator) echo COORDINATOR_DATA ;;
     node) echo DSDN_NODE_DATA ;;
     gateway) echo DSDN_INGRESS_DATA ;;
-    *) echo "$1 is none of coordinator, node and gateway" >&2; exit 1 ;;
+    *) echo "$1 is not coordinator, node or gateway" >&2; exit 1 ;;
     esac
 }
 
@@ -156,7 +156,7 @@ check() { # check ROLE...: ends the script when anything is wrong
     [ -n "${given[DA_TOKEN_FILE]:-}${given[DA_AUTH_TOKEN]:-}" ] || say "DA_TOKEN_FILE is missing"
     [ ! -r "${DSDN_GENESIS:-}" ] || check_genesis
     [ -z "${DA_AUTH_TOKEN:-}" ] || check_secret "DA_AUTH_TOKEN stands in a file" "$file"
-    case ${USE_MOCK_DA:-} in 1 | true | yes) say "USE_MOCK_DA makes a network of this machine alone" ;; esac
+    case ${USE_MOCK_DA:-} in 1 | true | yes) say "USE_MOCK_DA is for local development only" ;; esac
     [ $# -gt 0 ] || say "no role has a data directory: COORDINATOR_DATA, DSDN_NODE_DATA or DSDN_INGRESS_DATA"
     for role; do
         needs "$(data_of "$role")"
@@ -164,7 +164,7 @@ check() { # check ROLE...: ends the script when anything is wrong
         coordinator) needs DA_NAMESPACE COORDINATOR_KEY ;;
         node)
             needs DSDN_NODE_LISTEN
-            [ -z "${DSDN_NODE_DATA:-}" ] || [ -e "$DSDN_NODE_DATA/key" ] || say "DSDN_NODE_DATA: $DSDN_NODE_DATA is no node yet: dsdn-node init"
+            [ -z "${DSDN_NODE_DATA:-}" ] || [ -e "$DSDN_NODE_DATA/key" ] || say "DSDN_NODE_DATA: $DSDN_NODE_DATA has no node yet: dsdn-node init"
             [ ! -e "${DSDN_NODE_DATA:-}/key" ] || check_secret DSDN_NODE_DATA "$DSDN_NODE_DATA/key"
             ;;
         esac

@@ -10,30 +10,30 @@
 
 /* name, what it does */
 #define DSDN_DEVNET_FAULT_LIST(X)                                                                            \
-    X(latency, "answer VALUE ms late")                                                                       \
-    X(status, "HTTP status VALUE with the body that belongs to it (401, 429, 500, 503)")                     \
+    X(latency, "respond VALUE ms late")                                                                       \
+    X(status, "HTTP status VALUE with its usual response body (401, 429, 500, 503)")                     \
     X(error, "error object with TEXT")                                                                       \
     X(drop, "close the connection instead of answering")                                                     \
     X(truncate, "close the connection after VALUE bytes of the body")                                        \
-    X(oversize, "VALUE blanks behind the body")                                                              \
+    X(oversize, "VALUE spaces after the body")                                                              \
     X(drip, "VALUE bytes of the body a second")                                                              \
-    X(body, "TEXT for a body")                                                                               \
+    X(body, "TEXT as the body")                                                                               \
     X(withhold, "blob.GetAll null, share.GetNamespaceData and share.GetRow an error, though there is data")  \
     X(hide, "data of the height is denied: null, [], not found")                                             \
-    X(wrong_share, "a byte of share VALUE of the answer is another one")                                     \
-    X(missing_share, "the last share of the answer is left out")                                             \
+    X(wrong_share, "corrupt one byte of share VALUE of the response")                                     \
+    X(missing_share, "omit the last share of the response")                                             \
     X(missing_row, "the last row (blob.GetAll: the last blob; share.GetRow: all of it) is left out")         \
     X(swapped_row, "share.GetRow returns the neighbouring row")                                              \
     X(half_row, "share.GetRow returns one half, as a bridge may: the data, or with TEXT right the parity")   \
-    X(wrong_proof, "a byte of the last proof is another one")                                                \
-    X(wrong_dah, "a byte of row root 0 in the header is another one")                                        \
-    X(forged_header, "header made false: TEXT is validators (another set), signature, hash, or time")        \
+    X(wrong_proof, "corrupt one byte of the last proof")                                                \
+    X(wrong_dah, "corrupt one byte of row root 0 in the header")                                        \
+    X(forged_header, "forged header: TEXT is validators (another set), signature, hash, or time")        \
     X(fork, "headers of another chain from the first height of the scope on: the same validators sign it; "  \
             "with TEXT forger others do")                                                                    \
     X(stale_head, "the head is VALUE heights behind")                                                        \
     X(sync_lag, "the local head is VALUE heights behind the network's: syncing in progress")                 \
-    X(submit_late, "Submit loses sight of what it posted, which lands VALUE heights later than it would")    \
-    X(submit_lost, "Submit says that what it posted was evicted, and nothing lands")                         \
+    X(submit_late, "Submit loses track of what it posted, which lands VALUE heights later than it would")    \
+    X(submit_lost, "Submit reports that what it posted was evicted, and nothing lands")                         \
     X(submit_twice, "what Submit posts lands again VALUE heights later")                                     \
     X(submit_taken, "what Submit posts lands, but the connection ends without an answer")                    \
     X(submit_restart, "what Submit posts lands, but the node is gone at once, for VALUE ms")                 \

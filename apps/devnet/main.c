@@ -199,7 +199,7 @@ int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
         {"", 1, 0, 0, "[options]",
-         "Makes blocks as the Celestia network does, and serves them by the JSON-RPC of a light node.", run},
+         "Produces blocks in Celestia's format and serves them through the JSON-RPC API of a light node.", run},
         {.name = NULL}};
     struct dsdn_devnet_config usual;
     dsdn_devnet_config_default(&usual);
@@ -216,7 +216,7 @@ int main(int argc, char **argv)
     struct cli cli = {
         .program = "dsdn-devnet",
         .version = DSDN_VERSION,
-        .about = "A Celestia-compatible node for one machine: true blocks, the node's JSON-RPC, faults on "
+        .about = "A local Celestia-compatible node: valid blocks, the node's JSON-RPC API, and faults on "
                  "request.",
         .after = list_faults(),
         .commands = commands,

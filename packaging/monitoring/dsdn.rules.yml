@@ -7,17 +7,17 @@ groups:
         expr: up{job="dsdn"} == 0
         for: 2m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.role }} {{ $labels.instance }} does not answer", runbook: a-program-is-down}
+        annotations: {summary: "{{ $labels.role }} {{ $labels.instance }} does not respond", runbook: a-program-is-down}
       - alert: DsdnPrimaryAway
         expr: dsdn_unready{reason=~"NODE_SILENT|READING"} == 1
         for: 2m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} cannot read the primary ({{ $labels.reason }})", runbook: celestia-is-unavailable}
+        annotations: {summary: "{{ $labels.instance }} cannot read Celestia ({{ $labels.reason }})", runbook: celestia-is-unavailable}
       - alert: DsdnChainStands
         expr: dsdn_unready{reason=~"NODE_BEHIND|NO_NEW_BLOCKS"} == 1
         for: 5m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} hears of no new blocks ({{ $labels.reason }})", runbook: the-chain-was-reset}
+        annotations: {summary: "{{ $labels.instance }} sees no new blocks ({{ $labels.reason }})", runbook: the-chain-was-reset}
       - alert: DsdnPostingFails
         expr: dsdn_unready{reason="POSTING"} == 1
         for: 2m
@@ -32,17 +32,17 @@ groups:
         expr: dsdn_unready{reason=~"MEMBERS_AWAY|NO_SEAT"} == 1
         for: 2m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} lacks members that a batch takes ({{ $labels.reason }})", runbook: committee-members-are-unavailable}
+        annotations: {summary: "{{ $labels.instance }} reaches too few committee members to sign a batch ({{ $labels.reason }})", runbook: committee-members-are-unavailable}
       - alert: DsdnWaitsForItsLock
         expr: dsdn_unready{reason=~"LOCKED|FRESH_LOCK"} == 1
         for: 90m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} waits for its lock for too long", runbook: the-coordinators-machine-is-lost}
+        annotations: {summary: "{{ $labels.instance }} has waited too long for its lock", runbook: the-coordinators-machine-is-lost}
       - alert: DsdnDrillFailed
         expr: dsdn_drill_good == 0 and dsdn_drill_time_seconds > 0
         for: 1m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} tried its fallback layers in vain", runbook: a-failover-test-failed}
+        annotations: {summary: "{{ $labels.instance }} failed its failover test", runbook: a-failover-test-failed}
       - alert: DsdnBehind
         expr: (dsdn_log_head - dsdn_log_height > 100) or (dsdn_head_height - dsdn_log_height > 100)
         for: 15m
@@ -56,39 +56,39 @@ groups:
       - alert: DsdnKeyUsedTwice
         expr: increase(dsdn_log_evidence_total[15m]) > 0 or max without (reason) (dsdn_unready{reason="KEY_IN_USE"}) == 1
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} saw that another program signs with its key", runbook: a-key-is-used-twice-or-stolen}
+        annotations: {summary: "{{ $labels.instance }} found that another process signs with its key", runbook: a-key-is-used-twice-or-stolen}
       - alert: DsdnRollback
         expr: increase(dsdn_log_rollbacks_total[15m]) > 0
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} took back batches that it had applied", runbook: a-key-is-used-twice-or-stolen}
+        annotations: {summary: "{{ $labels.instance }} rolled back batches", runbook: a-key-is-used-twice-or-stolen}
       - alert: DsdnStrangeBatches
         expr: increase(dsdn_log_refused_batches_total[15m]) > 10
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} refuses batches on the primary", runbook: a-key-is-used-twice-or-stolen}
+        annotations: {summary: "{{ $labels.instance }} found invalid batches on Celestia", runbook: a-key-is-used-twice-or-stolen}
       - alert: DsdnPoolFull
         expr: dsdn_pool_bundles > 200000 or dsdn_pool_bytes > 200e6
         for: 5m
         labels: {severity: page}
-        annotations: {summary: "{{ $labels.instance }} soon takes no more bundles", runbook: batches-are-refused}
+        annotations: {summary: "{{ $labels.instance }} has an almost full transaction pool", runbook: batches-are-refused}
       - alert: DsdnDisk
         expr: dsdn_unready{reason="DISK"} == 1
         for: 1m
         labels: {severity: page}
-        annotations: {summary: "the disk of {{ $labels.instance }} is gone, broken or full", runbook: a-disk-is-lost}
+        annotations: {summary: "the disk of {{ $labels.instance }} is missing, failing or full", runbook: a-disk-is-lost}
       - alert: DsdnDiskFillsUp
         expr: dsdn_disk_room_bytes <= 0.1 * (dsdn_disk_room_bytes + dsdn_disk_stored_bytes)
         for: 15m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} has room for {{ $value | humanize1024 }}B more", runbook: a-disk-is-full}
+        annotations: {summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B free for chunks", runbook: a-disk-is-full}
       - alert: DsdnChunksLost
         expr: increase(dsdn_scrub_lost_total[1h]) > 0
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} found chunks damaged or gone", runbook: a-disk-is-lost}
+        annotations: {summary: "{{ $labels.instance }} found corrupt or missing chunks", runbook: a-disk-is-lost}
       - alert: DsdnNodeRunsTwice
         expr: dsdn_unready{reason="RUNS_TWICE"} == 1
         for: 1m
         labels: {severity: page}
-        annotations: {summary: "another program runs with the key of {{ $labels.instance }}", runbook: a-key-is-used-twice-or-stolen}
+        annotations: {summary: "another process is running with the key of {{ $labels.instance }}", runbook: a-key-is-used-twice-or-stolen}
       - alert: DsdnNodeCannotSubmit
         expr: dsdn_unready{reason="CANNOT_SUBMIT"} == 1
         for: 3m
@@ -103,7 +103,7 @@ groups:
         expr: dsdn_replicas_unavailable > 0
         for: 10m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} cannot reach {{ $value }} replicas that the log counts", runbook: replicas-are-unavailable}
+        annotations: {summary: "{{ $labels.instance }} cannot reach {{ $value }} replicas that are recorded as live", runbook: replicas-are-unavailable}
       - alert: DsdnRepairStalls
         expr: dsdn_chunks_degraded > 0 and delta(dsdn_chunks_degraded[1h]) >= 0
         for: 90m
@@ -122,4 +122,4 @@ groups:
       - alert: DsdnGatewayBreaksOff
         expr: increase(dsdn_files_broken_total[15m]) > 10
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} loses holders half-way", runbook: a-gateway-is-overloaded}
+        annotations: {summary: "{{ $labels.instance }} aborts downloads because nodes stop responding", runbook: a-gateway-is-overloaded}

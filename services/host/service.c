@@ -1,7 +1,5 @@
 #include "services/host/service.h"
 
-#include "net/service.h"
-
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -31,14 +29,4 @@ int service_room(const char *dir, struct dsdn_error *error)
         close(fd);
     }
     return why ? dsdn_fail_errno(error, why, "the data directory %s has no room for %d MiB", dir, ROOM_MIB) : DSDN_OK;
-}
-
-void service_listens(const char *listen, const struct dsdn_server *server)
-{
-    const char *colon = strrchr(listen, ':');
-    bool brackets = strchr(listen, ':') != colon && *listen != '['; /* an IPv6 address in a URL */
-    printf("{\"listening\":\"http://%s%.*s%s:%u\",\"pid\":%d}\n", brackets ? "[" : "", (int)(colon - listen), listen,
-           brackets ? "]" : "", dsdn_server_port(server), (int)getpid());
-    fflush(stdout);
-    dsdn_service_tell("READY=1");
 }

@@ -3,7 +3,6 @@
 #define DSDN_SERVICES_HOST_SERVICE_H
 
 #include "net/lines.h"
-#include "net/server.h"
 
 /* service_lines opens the lines on standard error as --log-format, --quiet and --verbose say.  USAGE: another format than
  * text or json. */
@@ -12,9 +11,5 @@ int service_lines(struct dsdn_lines *lines, const char *format, bool quiet, bool
 /* service_room looks whether the data directory `dir`, which is there, takes some more bytes.  What begins on a full disk would end
  * soon after, when somebody believes that it runs.  NO_SPACE. */
 int service_room(const char *dir, struct dsdn_error *error);
-
-/* service_listens prints {"listening":"http://HOST:PORT","pid":N} and tells the service manager that the program is ready;
- * listen: HOST:PORT as it was asked for, the port is the server's own. */
-void service_listens(const char *listen, const struct dsdn_server *server);
 
 #endif

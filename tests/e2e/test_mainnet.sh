@@ -52,13 +52,13 @@ refused() { # refused TEXT NAME=VALUE...
 }
 with DA_NAMESPACE=0102030405060708091011121314151617181920212223242526272829
 ends 1 $run check coordinator
-says "DA_NAMESPACE is an example that goes round" err
+says "DA_NAMESPACE is a well-known example" err
 cp key open.key && chmod 644 open.key
-refused "others can read $work/open.key: chmod 600" COORDINATOR_KEY="$work/open.key"
+refused "other users can read $work/open.key: chmod 600" COORDINATOR_KEY="$work/open.key"
 refused "on the development chain devnet-1" DSDN_GENESIS="$work/devnet.json"
 refused "COORDINATOR_PORT is not a number from 1 to 65535" COORDINATOR_PORT=99999
-refused "DA_RPC_URL is no URL" DA_RPC_URL=localhost:26658
-refused "DA_NETWROK: no program knows this variable" DA_NETWROK=mocha
+refused "DA_RPC_URL is not a URL" DA_RPC_URL=localhost:26658
+refused "DA_NETWROK: unknown variable" DA_NETWROK=mocha
 refused "which is not DA_NETWORK=mocha" DA_NETWORK=mocha
 # What the manuals of the programs name may stand there.
 for name in $(grep -oh 'Ev [A-Z][A-Z_]*' "$root"/docs/man/dsdn-{coordinator,node,ingress}.1 | sed 's/Ev //' | sort -u); do
