@@ -98,7 +98,7 @@ says "line 1 is not valid UTF-8" err
 story spaced eu-1 one
 sed -i 's/^keys   olga/keys\xC2\xA0olga/' spaced/story.txt
 run 4 query spaced --table node
-says "line 4: no line begins like this" err
+says "line 4: unknown statement" err
 says "a non-breaking space" err
 story bracket eu-1 one
 sed -i 's/^why .*/why    Moments in [0, 1h) count, {so they say\nparameter ban_ms 3600000/' bracket/story.txt
