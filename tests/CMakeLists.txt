@@ -57,6 +57,7 @@ foreach(name follow_status follow_sync follow_store submitter_trouble publisher_
              shelf_settled outage_blobs)
   target_link_options(test_outage PRIVATE LINKER:--wrap=dsdn_${name})
 endforeach()
+target_link_options(test_outage PRIVATE LINKER:--wrap=clock_ticks LINKER:--wrap=clock_time)
 target_link_libraries(test_height_cache PRIVATE dsdn_client)
 target_sources(test_simulate_disk PRIVATE simulate/disk.c)
 

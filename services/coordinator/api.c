@@ -12,51 +12,38 @@ static void on_write(void *self, const struct trail_write *w)
 {
     struct api *a = self;
     struct dsdn_text t;
-    if (!a->serve.lines.listeners) return;
+    if (!a->c->serve.lines.listeners) return;
     dsdn_text_init(&t, 4096, 0);
     dsdn_text_open(&t, '{');
     api_put_hex(&t, "bundle", w->message);
     api_put_write(&t, w);
     dsdn_text_close(&t, '}');
-    if (!t.failed) dsdn_feed_tell(&a->serve.lines, "bundle", t.bytes, t.len);
+    if (!t.failed) dsdn_feed_tell(&a->c->serve.lines, "bundle", t.bytes, t.len);
     dsdn_text_free(&t);
 }
 
-static void on_bundle(void *self, const uint8_t *bundle, const uint8_t id[32])
+int api_open(struct coordinator *c, struct dsdn_error *error)
 {
-    const struct api *a = self;
-    trail_wrote(a->trail, bundle + DSDN_BUNDLE_AT_AUTHOR, dsdn_load64(bundle + DSDN_BUNDLE_AT_NONCE), id);
-}
-
-int api_open(struct api *a, struct coordinator *c, struct dsdn_error *error)
-{
+    struct api *a = c->api = calloc(1, sizeof *a);
+    if (!a) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     a->c = c;
     a->trail = trail_open(c->follow);
-    if (a->trail) {
-        a->trail->told = on_write;
-        a->trail->self = c->took_self = a;
-        c->took = on_bundle;
-    }
-    if (c->options->api && c->options->api->mock) a->mock = mock_new(c);
-    if (a->trail && (a->mock || !c->options->api || !c->options->api->mock)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for what HTTP answers");
+    if (c->options->api->mock) a->mock = mock_new(c);
+    if (!a->trail || (c->options->api->mock && !a->mock)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    a->trail->told = on_write;
+    a->trail->self = a;
+    return DSDN_OK;
 }
 
-void api_close(struct api *a)
+void api_close(struct coordinator *c)
 {
+    struct api *a = c->api;
+    if (!a) return;
     trail_close(a->trail);
     mock_free(a->mock);
     json_decref(a->scheduler);
-    a->scheduler = NULL;
-    a->trail = NULL;
-    a->mock = NULL;
-}
-
-int api_turn(struct api *a, struct dsdn_error *error)
-{
-    if (!a->trail) return DSDN_OK;
-    int rc = trail_turn(a->trail, error);
-    return rc || !a->mock || !a->c->caught_up ? rc : mock_turn(a->mock, error);
+    free(a);
+    c->api = NULL;
 }
 
 /* ---- answers ---- */
@@ -185,7 +172,7 @@ void api_end(struct api *a, struct dsdn_request *r, unsigned status, struct dsdn
 
 void api_envelope(struct api *a, struct dsdn_text *t, bool good)
 {
-    const struct health *h = &a->c->health;
+    const struct health *h = &a->c->host.health;
     dsdn_text_key(t, "summary");
     dsdn_text_open(t, '{');
     api_put_bool(t, "ok", good);
@@ -193,7 +180,7 @@ void api_envelope(struct api *a, struct dsdn_text *t, bool good)
     dsdn_text_key(t, "details");
     dsdn_text_open(t, '{');
     api_put_text(t, "version", DSDN_VERSION);
-    api_put(t, "uptime_ms", coordinator_ticks() - h->begun_ms);
+    api_put(t, "uptime_ms", clock_ticks() - h->begun_ms);
     api_put(t, "head", h->head);
     api_put_bool(t, "ready", !h->code);
     api_put_text(t, "reason", h->code);
@@ -209,12 +196,6 @@ void api_envelope(struct api *a, struct dsdn_text *t, bool good)
 const struct dsdn_state *api_state(const struct api *a)
 {
     return dsdn_engine_state(dsdn_follow_engine(a->c->follow));
-}
-
-bool api_ready(struct api *a, struct dsdn_request *r)
-{
-    if (!a->c->caught_up) api_refuse(r, API_CATCHING_UP, NULL);
-    return a->c->caught_up;
 }
 
 static bool hex_id(const char *name, uint8_t id[32])

@@ -11,7 +11,6 @@
 #define DSDN_SERVICES_COORDINATOR_API_H
 
 #include "services/coordinator/mock.h"
-#include "services/coordinator/serve.h"
 #include "services/coordinator/trail.h"
 
 #include <jansson.h>
@@ -20,7 +19,6 @@
 #define API_BODY_MAX  65536u
 
 struct api {
-    struct serve serve; /* first: routes of serve.h get it as their own */
     struct coordinator *c;
     struct trail *trail;
     struct mock *mock; /* NULL: a real network */
@@ -29,23 +27,15 @@ struct api {
     uint32_t behind_cnt;
 };
 
-int api_open(struct api *a, struct coordinator *c, struct dsdn_error *error);
-void api_close(struct api *a);
-/* api_turn does what goes on without requests. */
-int api_turn(struct api *a, struct dsdn_error *error);
+/* api_open sets c->api. */
+int api_open(struct coordinator *c, struct dsdn_error *error);
+void api_close(struct coordinator *c);
 
-/* ---- routes.c ---- */
-
-struct api_route {
-    struct dsdn_route route;
-    const char *doc;
-    const char *body;  /* "id:string zone:string capacity_gb:integer?"; NULL: none */
-    const char *query; /* "rf:integer"; NULL: none */
-    bool raw;          /* the answer is no envelope */
-};
-extern const struct api_route api_routes[];
-/* api_routes_all makes a server's table of them and others, to be freed; NULL: no memory. */
-struct dsdn_route *api_routes_all(const struct dsdn_route *others);
+static inline struct api *api_of(void *self)
+{
+    const struct coordinator *c = self;
+    return c->api;
+}
 
 /* ---- answers ---- */
 
@@ -103,13 +93,11 @@ void api_put_write(struct dsdn_text *t, const struct trail_write *w);
 /* ---- names ---- */
 
 const struct dsdn_state *api_state(const struct api *a);
-/* api_ready refuses while the state is not there yet. */
-bool api_ready(struct api *a, struct dsdn_request *r);
 /* Both find a row by hex digits or a label, or refuse. */
 bool api_node(struct api *a, struct dsdn_request *r, const char *name, uint32_t *row);
 bool api_object(struct api *a, struct dsdn_request *r, const char *name, uint32_t *row);
 
-/* ---- handlers ---- */
+/* ---- handlers; self is the coordinator ---- */
 
 void api_nodes(void *self, struct dsdn_request *r);
 void api_node_one(void *self, struct dsdn_request *r);
@@ -139,7 +127,5 @@ void api_fallback_pending(void *self, struct dsdn_request *r);
 void api_fallback_reconcile(void *self, struct dsdn_request *r);
 void api_fallback_consistency(void *self, struct dsdn_request *r);
 void api_fallback_proof(void *self, struct dsdn_request *r);
-
-void api_openapi(void *self, struct dsdn_request *r);
 
 #endif

@@ -22,7 +22,7 @@ static void on_gone(struct dsdn_request *r)
 
 void api_fallback_proof(void *self, struct dsdn_request *r)
 {
-    const struct api *a = self;
+    const struct api *a = api_of(self);
     char path[4200], named[4300];
     struct stat st;
     int *fd = malloc(sizeof *fd);

@@ -36,12 +36,11 @@ static void put_node(const struct dsdn_state *s, uint32_t row, struct dsdn_text 
 
 void api_nodes(void *self, struct dsdn_request *r)
 {
-    struct api *a = self;
+    struct api *a = api_of(self);
     const struct dsdn_state *s = api_state(a);
     const struct dsdn_table *nodes = &s->tables[dsdn_TABLE_node];
     struct dsdn_text t;
     uint64_t cnt = 0, active = 0, capacity = 0;
-    if (!api_ready(a, r)) return;
     for (uint32_t i = 0; i < nodes->row_end; i++) {
         const struct dsdn_row_node *n = dsdn_node_at(s, i);
         if (!dsdn_table_live(nodes, i) || n->status == DSDN_NODE_CLOSED) continue;
@@ -69,11 +68,11 @@ void api_nodes(void *self, struct dsdn_request *r)
 
 void api_node_one(void *self, struct dsdn_request *r)
 {
-    struct api *a = self;
+    struct api *a = api_of(self);
     const struct dsdn_state *s = api_state(a);
     struct dsdn_text t;
     uint32_t row;
-    if (!api_ready(a, r) || !api_node(a, r, r->values[0].text, &row)) return;
+    if (!api_node(a, r, r->values[0].text, &row)) return;
     api_begin(a, &t);
     api_put_hex(&t, "id", dsdn_node_at(s, row)->id);
     api_put_text(&t, "status", statuses[dsdn_node_at(s, row)->status]);
@@ -86,11 +85,11 @@ void api_node_one(void *self, struct dsdn_request *r)
 /* What the log knows of its work: what it holds, and when it was heard of. */
 void api_node_stats(void *self, struct dsdn_request *r)
 {
-    struct api *a = self;
+    struct api *a = api_of(self);
     const struct dsdn_state *s = api_state(a);
     struct dsdn_text t;
     uint32_t row;
-    if (!api_ready(a, r) || !api_node(a, r, r->values[0].text, &row)) return;
+    if (!api_node(a, r, r->values[0].text, &row)) return;
     const struct dsdn_row_node *n = dsdn_node_at(s, row);
     uint32_t beat = dsdn_sys_heartbeat_find(s, n->id);
     api_begin(a, &t);
@@ -134,11 +133,11 @@ static void put_replicas(struct api *a, const struct dsdn_state *s, uint32_t chu
 
 void api_object_one(void *self, struct dsdn_request *r)
 {
-    struct api *a = self;
+    struct api *a = api_of(self);
     const struct dsdn_state *s = api_state(a);
     struct dsdn_text t;
     uint32_t row, live = UINT32_MAX, missing = 0;
-    if (!api_ready(a, r) || !api_object(a, r, r->values[0].text, &row)) return;
+    if (!api_object(a, r, r->values[0].text, &row)) return;
     const struct dsdn_row_object *o = dsdn_object_at(s, row);
     /* Anybody can promise four billion chunks; they cost him only once they are declared. */
     bool whole = o->declared_cnt >= o->chunk_count;
@@ -182,13 +181,12 @@ void api_object_one(void *self, struct dsdn_request *r)
 void api_placement(void *self, struct dsdn_request *r)
 {
     static const char *const rules[] = {"", "ring", "zone", "again"};
-    struct api *a = self;
+    struct api *a = api_of(self);
     const struct dsdn_state *s = api_state(a);
     struct dsdn_placement plan;
     struct dsdn_text t;
     uint32_t row;
     uint64_t copies = r->values[1].given ? r->values[1].number : 3;
-    if (!api_ready(a, r)) return;
     if (copies < 1 || copies > DSDN_PLACEMENT_MAX) {
         api_refuse(r, API_OUT_OF_RANGE, "rf is 1 to 16");
         return;
@@ -196,7 +194,7 @@ void api_placement(void *self, struct dsdn_request *r)
     if (!api_object(a, r, r->values[0].text, &row)) return;
     const struct dsdn_row_object *o = dsdn_object_at(s, row);
     uint32_t chunk = dsdn_query_chunk(s, row, 0);
-    dsdn_placement_of(s, coordinator_now(), chunk == DSDN_NO_ROW ? o->object : dsdn_chunk_at(s, chunk)->chunk,
+    dsdn_placement_of(s, clock_time(), chunk == DSDN_NO_ROW ? o->object : dsdn_chunk_at(s, chunk)->chunk,
                       (uint32_t)copies, &plan);
     api_begin(a, &t);
     api_put(&t, "rf", copies);
@@ -221,11 +219,14 @@ void api_placement(void *self, struct dsdn_request *r)
 
 void api_system(void *self, struct dsdn_request *r)
 {
-    struct api *a = self;
+    struct api *a = api_of(self);
     const struct dsdn_sys_row_head *head = dsdn_head(api_state(a));
     struct dsdn_text t;
     char version[32];
-    if (r->values[0].given && !api_ready(a, r)) return;
+    if (r->values[0].given && !a->c->host.has_state) {
+        api_refuse(r, API_CATCHING_UP, NULL);
+        return;
+    }
     api_begin(a, &t);
     api_put_text(&t, "version", DSDN_VERSION);
     dsdn_text_key(&t, "network");
@@ -239,7 +240,7 @@ void api_system(void *self, struct dsdn_request *r)
     api_put_text(&t, "da", a->c->da->name);
     api_put_hex(&t, "authority", head->authority);
     api_put(&t, "events", head->event_count);
-    api_put(&t, "uptime_ms", coordinator_ticks() - a->c->health.begun_ms);
+    api_put(&t, "uptime_ms", clock_ticks() - a->c->host.health.begun_ms);
     if (r->values[0].given) { /* what somebody who signs by himself has to know */
         uint32_t row = dsdn_sys_nonce_find(api_state(a), r->values[0].id);
         api_put(&t, "nonce", row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(api_state(a), row)->highest);

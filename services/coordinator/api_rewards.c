@@ -6,17 +6,17 @@
 /* Rent runs on while the log is silent. */
 static uint64_t now(const struct api *a)
 {
-    uint64_t log_ms = dsdn_head(api_state(a))->time_ms, now_ms = coordinator_now();
+    uint64_t log_ms = dsdn_head(api_state(a))->time_ms, now_ms = clock_time();
     return now_ms > log_ms ? now_ms : log_ms;
 }
 
 void api_rewards(void *self, struct dsdn_request *r)
 {
-    struct api *a = self;
+    struct api *a = api_of(self);
     const struct dsdn_state *s = api_state(a);
     struct dsdn_text t;
     uint32_t row;
-    if (!api_ready(a, r) || !api_node(a, r, r->values[0].text, &row)) return;
+    if (!api_node(a, r, r->values[0].text, &row)) return;
     const uint8_t *id = dsdn_node_at(s, row)->id;
     struct dsdn_reward_sum sum = rewards_sum(s, id, now(a));
     api_begin(a, &t);
@@ -30,11 +30,10 @@ void api_rewards(void *self, struct dsdn_request *r)
 
 void api_receipt(void *self, struct dsdn_request *r)
 {
-    struct api *a = self;
+    struct api *a = api_of(self);
     const struct dsdn_state *s = api_state(a);
     struct dsdn_text t;
     uint32_t row = dsdn_receipt_find(s, r->values[0].id);
-    if (!api_ready(a, r)) return;
     if (row == DSDN_NO_ROW) {
         api_refuse(r, API_RECEIPT_UNKNOWN, NULL);
         return;
@@ -50,10 +49,9 @@ void api_receipt(void *self, struct dsdn_request *r)
 
 void api_lease(void *self, struct dsdn_request *r)
 {
-    struct api *a = self;
+    struct api *a = api_of(self);
     struct dsdn_text t;
     const uint8_t *owner = r->values[0].id;
-    if (!api_ready(a, r)) return;
     if (dsdn_lease_find(api_state(a), owner) == DSDN_NO_ROW) {
         api_refuse(r, API_LEASE_UNKNOWN, NULL);
         return;
@@ -67,9 +65,8 @@ void api_lease(void *self, struct dsdn_request *r)
 
 void api_chain(void *self, struct dsdn_request *r)
 {
-    struct api *a = self;
+    struct api *a = api_of(self);
     struct dsdn_text t;
-    if (!api_ready(a, r)) return;
     api_begin(a, &t);
     if (!chain_call(&t, r->values[0].text, api_state(a), r->values[1].id, now(a))) {
         dsdn_text_free(&t);

@@ -132,7 +132,7 @@ static void take_signed(struct api *a, struct dsdn_request *r, struct body *b, c
         api_refuse(r, API_REFUSED, "bundle: it must be signed by the node that the path names");
     } else {
         enum dsdn_pool_answer answer = dsdn_pool_offer(a->c->pool, dsdn_follow_engine(a->c->follow),
-                                                       coordinator_now(), bytes, len, &used, message, &why);
+                                                       clock_time(), bytes, len, &used, message, &why);
         int rc = answer > DSDN_POOL_KNOWN ? DSDN_E_AUTHORITY : dsdn_pool_sync(a->c->pool, &why);
         if (rc)
             refuse_why(r, rc, &why);
@@ -225,19 +225,19 @@ static void with_body(struct api *a, struct dsdn_request *r, uint16_t type, uint
                       void (*then)(struct api *a, struct dsdn_request *r, struct body *b))
 {
     struct body b;
-    if (!api_ready(a, r) || !body_read(r, &b)) return;
+    if (!body_read(r, &b)) return;
     if (!signed_by_caller(a, r, &b, type, other)) then(a, r, &b);
     dsdn_json_unload(&b.document);
 }
 
 void api_register(void *self, struct dsdn_request *r)
 {
-    with_body(self, r, 0x0101, 0x0102, register_node);
+    with_body(api_of(self), r, 0x0101, 0x0102, register_node);
 }
 
 void api_object_register(void *self, struct dsdn_request *r)
 {
-    with_body(self, r, 0x0201, 0x0201, register_object);
+    with_body(api_of(self), r, 0x0201, 0x0201, register_object);
 }
 
 /* ---- replicas ---- */
@@ -281,7 +281,7 @@ static uint32_t report(const struct waiting *w, struct dsdn_text *events, uint32
         if (w->healed)
             mock_proof(w->a->mock, row, events);
         else
-            words_replica_missing(events, p->chunk, p->node, coordinator_now());
+            words_replica_missing(events, p->chunk, p->node, clock_time());
         ++*said;
     }
     return cnt;
@@ -344,12 +344,12 @@ static void report_healed(struct api *a, struct dsdn_request *r, struct body *b)
 
 void api_missing(void *self, struct dsdn_request *r)
 {
-    with_body(self, r, 0x0207, 0x0207, report_missing);
+    with_body(api_of(self), r, 0x0207, 0x0207, report_missing);
 }
 
 void api_healed(void *self, struct dsdn_request *r)
 {
-    with_body(self, r, 0x0204, 0x0208, report_healed);
+    with_body(api_of(self), r, 0x0204, 0x0208, report_healed);
 }
 
 /* ---- a heartbeat ---- */
@@ -381,10 +381,10 @@ static void beat(struct api *a, struct dsdn_request *r, struct body *b, const st
 
 void api_node_stats_post(void *self, struct dsdn_request *r)
 {
-    struct api *a = self;
+    struct api *a = api_of(self);
     struct body b;
     uint32_t row;
-    if (!api_ready(a, r) || !body_read(r, &b)) return;
+    if (!body_read(r, &b)) return;
     if (api_node(a, r, r->values[0].text, &row) && scheduler_check_report(r, b.document.root)) {
         const struct dsdn_row_node *n = dsdn_node_at(api_state(a), row);
         b.reporter = n->id;
@@ -398,19 +398,19 @@ void api_node_stats_post(void *self, struct dsdn_request *r)
 void api_schedule(void *self, struct dsdn_request *r)
 {
     struct body b;
-    if (!api_ready(self, r) || !body_read(r, &b)) return;
+    if (!body_read(r, &b)) return;
     const char *id = text_of(&b, "id");
     uint64_t cpu = number_of(&b, "cpu", 1, 65536, -1), memory = number_of(&b, "mem", 1, 1 << 24, -1),
              disk = number_of(&b, "disk", 0, UINT32_MAX, -1);
-    if (body_good(r, &b)) scheduler_answer(self, r, id, cpu, memory, disk);
+    if (body_good(r, &b)) scheduler_answer(api_of(self), r, id, cpu, memory, disk);
     dsdn_json_unload(&b.document);
 }
 
 void api_scheduler(void *self, struct dsdn_request *r)
 {
     struct body b;
-    if (!api_ready(self, r) || !body_read(r, &b)) return;
-    scheduler_configure(self, r, b.document.root);
+    if (!body_read(r, &b)) return;
+    scheduler_configure(api_of(self), r, b.document.root);
     dsdn_json_unload(&b.document);
 }
 
@@ -438,7 +438,7 @@ void api_put_write(struct dsdn_text *t, const struct trail_write *w)
 
 void api_event(void *self, struct dsdn_request *r)
 {
-    struct api *a = self;
+    struct api *a = api_of(self);
     const struct trail_write *w = trail_write_find(a->trail, r->values[0].id);
     struct dsdn_text t;
     if (!w) {

@@ -191,7 +191,7 @@ void committee_look(struct coordinator *c)
 {
     struct committee *m = c->committee;
     if (!m) return;
-    dsdn_seats_look(m->seats, coordinator_now());
+    dsdn_seats_look(m->seats, clock_time());
     struct dsdn_seats_view here = dsdn_seats_view(m->seats);
     memset(c->key.public_key, 0, 32);
     if (here.members) memcpy(c->key.public_key, here.members->group_key, 32); /* in whose name it publishes */
@@ -206,7 +206,7 @@ bool committee_brings(const struct committee *m)
 {
     if (!m) return true;
     struct dsdn_seats_view here = dsdn_seats_view(m->seats);
-    return here.members && coordinator_now() / BRING_MS % here.members->cnt == here.place;
+    return here.members && clock_time() / BRING_MS % here.members->cnt == here.place;
 }
 
 void committee_applied(struct committee *m, const struct dsdn_state *s)
@@ -232,9 +232,9 @@ static void tell_lack(struct committee *m)
 struct dsdn_view committee_word(struct committee *m, uint64_t height)
 {
     struct dsdn_view blob = {NULL, 0};
-    if (m && m->c->caught_up && !m->failed)
+    if (m && m->c->host.has_state && !m->failed)
         m->failed =
-            dsdn_applicant_word(m->applicant, state_of(m), height, coordinator_now(), &blob, &m->failure);
+            dsdn_applicant_word(m->applicant, state_of(m), height, clock_time(), &blob, &m->failure);
     if (m) tell_lack(m);
     return blob;
 }
@@ -271,10 +271,10 @@ static int ask_self(struct committee *m, const struct dsdn_lead_out *out, struct
     if (!rc) rc = committee_hear(m, &any, error);
     if (!rc)
         rc = dsdn_seats_hear(m->seats, (struct dsdn_view){m->message.bytes, m->message.len},
-                             coordinator_now(), &m->answer, error);
+                             clock_time(), &m->answer, error);
     if (!rc)
         dsdn_lead_hear(dsdn_seats_lead(m->seats), tag, (struct dsdn_view){m->answer.bytes, m->answer.len},
-                       coordinator_ticks());
+                       clock_ticks());
     return rc;
 }
 
@@ -305,14 +305,14 @@ static int sign_on(struct committee *m, uint64_t now, struct dsdn_error *error)
     struct dsdn_lead_end end;
     uint32_t receipts = 0;
     int rc =
-        dsdn_seats_work(m->seats, dsdn_publisher_proposal(m->c->publisher), coordinator_now(), now, error);
-    while (!rc && dsdn_lead_next(lead, coordinator_ticks(), &out)) {
+        dsdn_seats_work(m->seats, dsdn_publisher_proposal(m->c->publisher), clock_time(), now, error);
+    while (!rc && dsdn_lead_next(lead, clock_ticks(), &out)) {
         if (dsdn_equal32(out.key, m->key.public_key))
             rc = ask_self(m, &out, error);
         else if (!committee_ask(m, out.key, out.tag, out.head, out.body))
             dsdn_lead_lost(lead, out.tag, now);
     }
-    while (!rc && dsdn_seats_ended(m->seats, coordinator_ticks(), &end, &receipts)) {
+    while (!rc && dsdn_seats_ended(m->seats, clock_ticks(), &end, &receipts)) {
         if (end.good) {
             rc = take_signature(m, &end, error);
             continue;
@@ -336,13 +336,13 @@ int committee_turn(struct coordinator *c, struct dsdn_error *error)
         return m->failed;
     }
     committee_look(c);
-    committee_give_up_late(m, coordinator_ticks());
-    committee_name(m, coordinator_ticks());
+    committee_give_up_late(m, clock_ticks());
+    committee_name(m, clock_ticks());
     int rc = forget_old(m, error);
     if (!rc) rc = committee_hear(m, &any, error);
     /* What is asked goes out when the carrier is asked what came, and answers lead to more questions. */
     for (any = true; !rc && any;) {
-        uint64_t now = coordinator_ticks();
+        uint64_t now = clock_ticks();
         committee_tell(m, now);
         rc = sign_on(m, now, error);
         if (!rc) rc = committee_hear(m, &any, error);

@@ -47,7 +47,7 @@ static struct heard *heard_of(struct committee *m, const uint8_t key[32])
 
 bool committee_is_present(const struct committee *m, const uint8_t key[32])
 {
-    uint64_t now = coordinator_ticks();
+    uint64_t now = clock_ticks();
     if (dsdn_equal32(key, m->key.public_key)) return true;
     for (uint32_t i = 0; i < DSDN_FROST_MEMBERS_MAX; i++)
         if (dsdn_equal32(m->heard[i].key, key)) return m->heard[i].ms && now - m->heard[i].ms < HEARD_MS;
@@ -89,7 +89,7 @@ bool committee_ask(struct committee *m, const uint8_t key[32], uint64_t tag, str
     if (!address || ask == m->asks + COMMITTEE_ASKS ||
         dsdn_carry_ask(m->carrier, address, tag, head, body, NULL))
         return false;
-    *ask = (struct ask){tag, coordinator_ticks() + LATE_MS, {0}};
+    *ask = (struct ask){tag, clock_ticks() + LATE_MS, {0}};
     memcpy(ask->key, key, 32);
     return true;
 }
@@ -112,12 +112,12 @@ static void note_asker(struct committee *m, struct dsdn_view message)
     uint32_t place = DSDN_NO_MEMBER;
     if (dsdn_members_of(state_of(m), dsdn_load64(message.bytes + 44), &members))
         place = dsdn_members_place(&members, dsdn_load16(message.bytes + 8));
-    if (place != DSDN_NO_MEMBER) heard_of(m, members.list[place].key)->ms = coordinator_ticks();
+    if (place != DSDN_NO_MEMBER) heard_of(m, members.list[place].key)->ms = clock_ticks();
 }
 
 static int answer_one(struct committee *m, const struct dsdn_carry_in *in, struct dsdn_error *error)
 {
-    int rc = dsdn_seats_hear(m->seats, in->bytes, coordinator_now(), &m->answer, error);
+    int rc = dsdn_seats_hear(m->seats, in->bytes, clock_time(), &m->answer, error);
     if (rc || !m->answer.len) {
         dsdn_carry_reply(m->carrier, in->slot, 0);
         return rc;
@@ -129,7 +129,7 @@ static int answer_one(struct committee *m, const struct dsdn_carry_in *in, struc
 
 static void take_answer(struct committee *m, const struct dsdn_carry_in *in)
 {
-    uint64_t now = coordinator_ticks();
+    uint64_t now = clock_ticks();
     bool heard = in->what == DSDN_CARRY_ANSWER;
     struct ask *ask = m->asks;
     while (ask < m->asks + COMMITTEE_ASKS && (!ask->late_ms || ask->tag != in->tag)) ask++;

@@ -48,7 +48,7 @@ void committee_health(const struct committee *m, struct health *h)
 
 static void put_members(const struct committee *m, const struct dsdn_members *members, struct dsdn_text *t)
 {
-    uint64_t now = coordinator_ticks();
+    uint64_t now = clock_ticks();
     dsdn_text_key(t, "members");
     dsdn_text_open(t, '[');
     for (uint32_t i = 0; i < members->cnt; i++) {

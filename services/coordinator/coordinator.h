@@ -1,46 +1,45 @@
-/* coordinator.h: what dsdn-coordinator joins: reader and submitter of the primary, follower, pool, signer,
- * publisher. One thread; coordinator_turn does a little of everything and never waits longer than it is told.
- */
+/* coordinator.h: the coordinator's object, shared by the files of this folder.  service.h is the interface for others. */
 #ifndef DSDN_SERVICES_COORDINATOR_COORDINATOR_H
 #define DSDN_SERVICES_COORDINATOR_COORDINATOR_H
 
-#include "adapters/primary.h"
 #include "adapters/submit.h"
+#include "roles/authority/authority.h"
 #include "services/coordinator/backfill.h"
 #include "services/coordinator/committee.h"
 #include "services/coordinator/drills.h"
-#include "services/coordinator/health.h"
+#include "services/coordinator/intake.h"
 #include "services/coordinator/joining.h"
-#include "services/coordinator/service.h"
 #include "services/coordinator/markers.h"
 #include "services/coordinator/outage.h"
 #include "services/coordinator/peers.h"
 #include "services/coordinator/prober.h"
 #include "services/coordinator/recovery.h"
 #include "services/coordinator/rival.h"
-#include "log/genesis.h"
-#include "log/json.h"
-#include "net/loop.h"
-#include "roles/authority/authority.h"
+#include "services/coordinator/serve.h"
+#include "services/coordinator/service.h"
+#include "services/host/host.h"
 #include "sinks/publish/publisher.h"
-#include "statemachine/follow.h"
 
 struct coordinator {
+    struct host host;
     const struct coordinator_options *options;
-    const struct dsdn_lines *lines; /* what people are told */
-    struct dsdn_trouble reading, posting, keeping;
-    struct health health;
-    struct dsdn_genesis genesis;
-    struct dsdn_sign_key key;    /* the authority's; of a committee the public half alone */
-    struct committee *committee; /* whose member this is; NULL: the authority is one key ... */
-    struct committee *courier;   /* ... or was: speaks with the members that followed */
-    struct dsdn_da *da;
-    struct dsdn_submitter *submitter;
+    const struct dsdn_lines *lines; /* the host's, as are the next two */
     struct dsdn_follow *follow;
+    struct dsdn_da *da;
+    struct dsdn_genesis genesis;    /* loaded before the log is opened */
+    struct dsdn_sign_key key;       /* the sequencer's; of a committee only the public half */
+    struct committee *committee;    /* NULL: this is not a member of a committee */
+    struct committee *courier;      /* of a former single sequencer: forwards transactions to the committee */
+    struct dsdn_submitter *submitter;
     struct dsdn_pool *pool;
     struct dsdn_signer_file *signer;
     struct dsdn_authority *authority;
     struct dsdn_publisher *publisher;
+    struct dsdn_publisher_once once;
+    struct dsdn_trouble posting, keeping;
+    struct intake file; /* --bundles */
+    struct serve serve;
+    struct api *api;        /* NULL without options->api */
     char url[PEER_URL_CAP]; /* where clients reach it; "": unknown */
     struct outage outage;
     struct backfill backfill;
@@ -50,49 +49,45 @@ struct coordinator {
     struct rival rival;
     struct joining joining;
     struct prober prober;
-    char follow_dir[4096], pool_path[4096], signer_path[4096], scratch_path[4096], submit_path[4096],
-        da_dir[4096];
-    uint64_t evidence;   /* proofs that the authority did what it may not, since the start */
-    uint64_t first_head; /* of the primary when this program first read: what is above is newer than it; 0: not yet */
-    bool caught_up;      /* has been at the primary's head once: the state is good enough to judge bundles, and to be shown */
-    bool unsynced;       /* the follower has something to make durable */
-    uint64_t saw_height; /* newest height that the submitter was told */
-    struct dsdn_publisher_once once;
-    uint64_t events_applied;
+    char follow_dir[4096], pool_path[4096], signer_path[4096], scratch_path[4096], submit_path[4096];
+    uint64_t evidence;   /* proofs of the sequencer's misbehaviour since the start */
+    uint64_t first_head; /* Celestia's newest height at the start: what is above is newer than this process; 0: not known yet */
+    uint64_t saw_height; /* the highest height that was read since the start */
+    uint64_t origin_lag; /* origin_lag_max in the state before the next height */
     uint8_t receipt_signature[64]; /* of the receipt that was signed last */
-    /* Called for each bundle that came in and was kept, with its id; NULL: nobody asks. */
-    void (*took)(void *self, const uint8_t *bundle, const uint8_t id[32]);
-    void *took_self;
+    bool finished;                 /* options->once: everything is in the log */
 };
 
-/* coordinator_open takes up what the data directory holds, or makes it. */
-int coordinator_open(struct coordinator *c, const struct coordinator_options *o, const struct dsdn_lines *lines,
-                     struct dsdn_error *error);
+/* ---- open.c ---- */
+
+/* coordinator_open opens or creates everything in the data directory.  Call coordinator_close even if it fails. */
+int coordinator_open(struct coordinator *c, struct dsdn_error *error);
 void coordinator_close(struct coordinator *c);
 
-/* coordinator_turn reads what there is of the primary (waiting at most wait_ms for it), makes batches, posts
- * them. Trouble that may pass is printed and tried again; what comes back as an error ends the program. */
-int coordinator_turn(struct coordinator *c, uint32_t wait_ms, struct dsdn_error *error);
+/* ---- publish.c ---- */
 
-/* There are heights that the follower has not read. */
-bool coordinator_behind(const struct coordinator *c);
+/* publish_saw is told of every height that was read. */
+void publish_saw(struct coordinator *c, const struct dsdn_da_height *height);
+/* publish_turn makes the batches that are due and submits them.  It is called in every phase: the publisher keeps its journals
+ * in step with the log, and signs nothing while it is catching up. */
+int publish_turn(struct coordinator *c, struct dsdn_error *error);
+/* Whether the publisher waits for heights or for certified batches that are applied again. */
+bool publish_lags(const struct coordinator *c);
+/* Whether everything that was accepted is in the log. */
+bool publish_done(const struct coordinator *c);
 
-/* Everything accepted is in the log as the follower applied it, and nothing is under way. */
-bool coordinator_done(const struct coordinator *c);
+/* ---- health.c, metrics.c, status.c ---- */
 
-/* Unix time in ms, for what others read; and a clock that nobody sets, for pauses. */
-uint64_t coordinator_now(void);
-uint64_t coordinator_ticks(void);
+/* Adds the reasons why a transaction that is submitted now would not be published soon. */
+void coordinator_health(const struct coordinator *c, struct health *h);
+void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t);
+/* Writes one JSON object. */
+void coordinator_status(const struct coordinator *c, struct dsdn_text *t);
 
-/* coordinator_write_ready writes the members "ready" and "reason" into an open object. */
-void coordinator_write_ready(const struct coordinator *c, struct dsdn_text *t);
 /* Who speaks with the members of a committee here; NULL: nobody. */
 static inline struct committee *coordinator_members(const struct coordinator *c)
 {
     return c->committee ? c->committee : c->courier;
 }
-
-/* One JSON object. */
-void coordinator_status(const struct coordinator *c, struct dsdn_text *t);
 
 #endif

@@ -36,13 +36,13 @@ int courier_turn(struct coordinator *c, struct dsdn_error *error)
     const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->follow));
     struct dsdn_members members;
     bool any;
-    if (c->committee || !c->caught_up || dsdn_equal32(dsdn_head(s)->authority, c->key.public_key) ||
+    if (c->committee || !c->host.has_state || dsdn_equal32(dsdn_head(s)->authority, c->key.public_key) ||
         !dsdn_members_of(s, dsdn_head(s)->authority_epoch, &members))
         return DSDN_OK;
     int rc = c->courier ? DSDN_OK : begin(c, error);
     if (rc) return rc;
-    committee_give_up_late(c->courier, coordinator_ticks());
+    committee_give_up_late(c->courier, clock_ticks());
     rc = committee_hear(c->courier, &any, error);
-    committee_tell(c->courier, coordinator_ticks());
+    committee_tell(c->courier, clock_ticks());
     return rc ? rc : committee_hear(c->courier, &any, error);
 }

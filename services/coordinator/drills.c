@@ -55,7 +55,7 @@ static struct dsdn_drill_facts facts_of(const struct coordinator *c)
     struct dsdn_publisher_status publisher;
     struct dsdn_pool_stats pool;
     struct dsdn_follow_status log;
-    uint64_t now = coordinator_ticks();
+    uint64_t now = clock_ticks();
     dsdn_publisher_status(c->publisher, &publisher);
     dsdn_pool_stats(c->pool, &pool);
     dsdn_follow_status(c->follow, &log);
@@ -64,8 +64,8 @@ static struct dsdn_drill_facts facts_of(const struct coordinator *c)
         .now_ms = now,
         .quiet = healthy && !pool.waiting && publisher.flight == 1 && !publisher.posting &&
                  c->outage.rules.posting == 0,
-        .layer = fallback_works(&c->outage.fallback, true) || fallback_works(&c->outage.fallback, false),
-        .silent = c->reading.on || now - c->health.head_ms >= m->options.fallback_ms,
+        .layer = fallback_works(&c->host.follower.fallback, true) || fallback_works(&c->host.follower.fallback, false),
+        .silent = c->host.reading.on || now - c->host.health.head_ms >= m->options.fallback_ms,
         .next = log.next,
         .included = log.included,
         .over = healthy};
@@ -91,7 +91,7 @@ void drills_turn(struct coordinator *c)
     /* From then on everything goes as in an outage that is over: the monitor sees that the primary works. */
     dsdn_monitor_force(m, d->phase == DSDN_DRILL_CERTIFIES ? DSDN_PRIMARY_DEGRADED : -1, facts.now_ms);
     if (d->phase != DSDN_DRILL_RESTS) return;
-    c->drills.ended_time_ms = coordinator_now();
+    c->drills.ended_time_ms = clock_time();
     if (d->told.trouble)
         dsdn_line(c->lines, DSDN_WARN, "fallback",
                   "a drill failed: %s.  To do: see which members answer (GET /status)", d->told.trouble);

@@ -1,5 +1,4 @@
-#include "services/coordinator/health.h"
-
+/* health.c: whether a transaction that is submitted now will be published soon. */
 #include "services/coordinator/coordinator.h"
 
 static const char *advice_for(enum dsdn_publisher_state state)
@@ -21,26 +20,12 @@ static void judge_publishing(struct health *h, const struct coordinator *c, enum
                        posting->error.message);
 }
 
-void coordinator_check_health(struct health *h, const struct coordinator *c)
+void coordinator_health(const struct coordinator *c, struct health *h)
 {
-    struct dsdn_follow_status log;
     struct dsdn_publisher_status publisher;
-    dsdn_follow_status(c->follow, &log);
     dsdn_publisher_status(c->publisher, &publisher);
-    struct health_view v = {.lines = c->lines,
-                            .component = "coordinator",
-                            .da = c->da,
-                            .reading = &c->reading,
-                            .poll_ms = (uint32_t)c->options->host.poll_ms,
-                            .read = log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete,
-                            .caught_up = c->caught_up && publisher.state != DSDN_PUBLISHER_CATCHING_UP,
-                            .now_ms = coordinator_ticks(),
-                            .time_ms = coordinator_now()};
-    health_begin(h, &v);
-    if (health_reads(h, &v)) {
-        judge_publishing(h, c, publisher.state);
-        committee_health(coordinator_members(c), h);
-        rival_health(c, h);
-    }
-    health_end(h, &v);
+    judge_publishing(h, c, publisher.state);
+    if (publisher.state == DSDN_PUBLISHER_CATCHING_UP) return;
+    committee_health(coordinator_members(c), h);
+    rival_health(c, h);
 }

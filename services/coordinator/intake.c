@@ -1,5 +1,7 @@
 #include "services/coordinator/intake.h"
 
+#include "services/coordinator/api.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -18,13 +20,13 @@ static enum dsdn_pool_answer offer(struct coordinator *c, const uint8_t *bytes, 
                                    uint8_t id[32], struct dsdn_error *why)
 {
     enum dsdn_pool_answer answer =
-        dsdn_pool_offer(c->pool, engine_of(c), coordinator_now(), bytes, len, used, id, why);
+        dsdn_pool_offer(c->pool, engine_of(c), clock_time(), bytes, len, used, id, why);
     if (answer == DSDN_POOL_UNAVAILABLE)
         dsdn_trouble_on(c->lines, &c->keeping, "pool", why->message,
                         "make room on the disk, or give it memory");
     else if (answer == DSDN_POOL_ACCEPTED) {
         dsdn_trouble_off(c->lines, &c->keeping, "pool");
-        if (c->took) c->took(c->took_self, bytes, id);
+        if (c->api) trail_wrote(c->api->trail, bytes + DSDN_BUNDLE_AT_AUTHOR, dsdn_load64(bytes + DSDN_BUNDLE_AT_NONCE), id);
     }
     return answer;
 }
@@ -44,7 +46,7 @@ void intake_member(struct coordinator *c, struct dsdn_view bundles)
     size_t used = 1, taken = 0;
     uint8_t id[32];
     /* An honest member sends no more at once, and nothing that is forged. */
-    while (c->caught_up && taken < bundles.len && taken < MEMBER_BYTES && used && answer != DSDN_POOL_BAD_SIGNATURE) {
+    while (c->host.has_state && taken < bundles.len && taken < MEMBER_BYTES && used && answer != DSDN_POOL_BAD_SIGNATURE) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         answer = offer(c, bundles.bytes + taken, bundles.len - taken, &used, id, &why);
         taken += used;
@@ -192,8 +194,8 @@ bool intake_judge(struct intake_queue *queue)
     size_t done_cnt = 0;
     struct dsdn_error why = DSDN_ERROR_INIT;
     uint64_t end =
-        coordinator_ticks() + TURN_MS; /* on a slow machine others wait no longer than on a fast one */
-    for (int left = TURN_BUNDLES; left && (job = queue->first) && coordinator_ticks() < end;) {
+        clock_ticks() + TURN_MS; /* on a slow machine others wait no longer than on a fast one */
+    for (int left = TURN_BUNDLES; left && (job = queue->first) && clock_ticks() < end;) {
         bool more = true;
         dequeue(job);
         for (int slice = SLICE_BUNDLES; more && slice && left; slice--, left--) more = judge_one(job);
@@ -269,7 +271,7 @@ int intake_read(struct intake *in, struct coordinator *c, bool *more, struct dsd
     bool grew = false, full = false;
     int rc = DSDN_OK;
     *more = false;
-    if (in->fd < 0 || !c->caught_up) return DSDN_OK;
+    if (in->fd < 0 || !c->host.has_state) return DSDN_OK;
     if (in->len < DSDN_BATCH_LIMIT) rc = more_bytes(in, &grew, error);
     for (int i = 0; !rc && i < TURN_BUNDLES && at < in->len && whole(in, at); i++) {
         struct dsdn_error why = DSDN_ERROR_INIT;

@@ -2,8 +2,9 @@
 #ifndef DSDN_SERVICES_COORDINATOR_INTAKE_H
 #define DSDN_SERVICES_COORDINATOR_INTAKE_H
 
-#include "services/coordinator/coordinator.h"
 #include "net/server.h"
+
+struct coordinator;
 
 /* Requests whose bundles are being judged: some at a turn, those of all requests in turn, so that a large one
  * stops nobody. */

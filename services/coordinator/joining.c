@@ -2,13 +2,6 @@
 
 #include "adapters/primary.h"
 #include "services/coordinator/committee_private.h"
-#include "services/coordinator/intake.h"
-
-static void on_switching(void *self, const char *notice)
-{
-    const struct coordinator *c = self;
-    dsdn_line(c->lines, DSDN_INFO, "log", "%s", notice);
-}
 
 /* Roots are declared by the count of batches, and an idle network makes one in each --idle. */
 static void check_idle(const struct coordinator *c)
@@ -29,8 +22,6 @@ int joining_open(struct coordinator *c, struct dsdn_error *error)
     j->checkpoints.data = o->host.data;
     j->checkpoints.genesis = &c->genesis;
     j->checkpoints.lines = c->lines;
-    j->join = (struct join){
-        .dir = o->host.data, .coordinators = &j->others, .switching = on_switching, .self = c, .header = j->join.header};
     check_idle(c);
     dsdn_text_init(&j->genesis, DSDN_GENESIS_MAX, 2);
     int rc = dsdn_genesis_write(&c->genesis, &j->genesis, error);
@@ -43,7 +34,6 @@ int joining_open(struct coordinator *c, struct dsdn_error *error)
 
 void joining_close(struct coordinator *c)
 {
-    join_reset(&c->joining.join);
     dsdn_text_free(&c->joining.genesis);
 }
 
@@ -59,35 +49,19 @@ bool joining_say(void *self, const struct dsdn_state *s, uint16_t *event, const 
     return true;
 }
 
-static void declare_as_validator(struct coordinator *c)
+void joining_declare(struct coordinator *c)
 {
     const struct dsdn_sign_key *key = c->committee ? &c->committee->key : &c->key;
-    struct dsdn_view bundle = dsdn_declarer_next(&c->joining.declarer, c->follow, key, coordinator_ticks());
+    struct dsdn_view bundle = dsdn_declarer_next(&c->joining.declarer, c->follow, key, clock_ticks());
     if (!bundle.len) return;
     intake_member(c, bundle);
     committee_share(coordinator_members(c), bundle.bytes, bundle.len);
 }
 
-bool joining_takes_over(struct coordinator *c, enum dsdn_da_answer answer, struct dsdn_error *why)
+void joining_turn(struct coordinator *c)
 {
-    struct joining *j = &c->joining;
-    if (!dsdn_da_health(c->da).too_old) return false;
-    j->others.cnt = j->others.configured_cnt;
-    peers_add_members(c, &j->others);
-    return j->others.cnt && join_failed(&j->join, answer, why);
-}
-
-static void tell_blocked(struct coordinator *c)
-{
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    join_explain(&c->joining.join, &why);
-    dsdn_trouble_on(c->lines, &c->reading, "node", why.message, NULL);
-}
-
-int joining_turn(struct coordinator *c, struct dsdn_error *error)
-{
-    if (c->caught_up && !coordinator_behind(c)) declare_as_validator(c);
-    int rc = join_turn(&c->joining.join, c->follow, &c->joining.restart, error);
-    if (c->joining.join.blocked) tell_blocked(c);
-    return rc;
+    struct coordinators *others = &c->joining.others;
+    if (!dsdn_da_health(c->da).too_old) return;
+    others->cnt = others->configured_cnt;
+    peers_add_members(c, others);
 }

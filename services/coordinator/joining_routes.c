@@ -1,8 +1,6 @@
 /* joining_routes.c: GET /genesis, /network and /checkpoints/...  A download holds no file and no memory of its own
  * beyond the server's buffer, so the limit on connections bounds the cost. */
-#include "services/coordinator/api.h"
-#include "services/coordinator/joining.h"
-#include "services/coordinator/serve.h"
+#include "services/coordinator/coordinator.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -13,8 +11,8 @@ enum { INDEX_MAX = 1 << 20 };
 
 static struct joining *joining_of(void *self)
 {
-    const struct serve *s = self;
-    return &s->coordinator->joining;
+    struct coordinator *c = self;
+    return &c->joining;
 }
 
 static ssize_t read_genesis(struct dsdn_request *r, uint64_t at, char *out, size_t cap)
@@ -61,7 +59,7 @@ static void write_header(struct dsdn_text *t, const struct checkpoints *k)
 
 void joining_network(void *self, struct dsdn_request *r)
 {
-    const struct coordinator *c = ((const struct serve *)self)->coordinator;
+    const struct coordinator *c = self;
     const struct checkpoints *k = &c->joining.checkpoints;
     struct dsdn_text t;
     dsdn_text_init(&t, INDEX_MAX, 0);

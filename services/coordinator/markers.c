@@ -23,7 +23,7 @@ static void look(struct coordinator *c)
     dsdn_follow_status(c->follow, &log);
     struct dsdn_marker_facts facts = {.status = o->monitor.status,
                                       .route = dsdn_monitor_route(&o->monitor),
-                                      .time_ms = coordinator_now(),
+                                      .time_ms = clock_time(),
                                       .height = log.newest.height < head->origin_height ? head->origin_height
                                                                                         : log.newest.height,
                                       .pending = outage_pending(c),
@@ -34,7 +34,7 @@ static void look(struct coordinator *c)
 
 void markers_close(struct coordinator *c)
 {
-    agreement_end(&c->markers.agreement, &c->outage.fallback);
+    agreement_end(&c->markers.agreement, &c->host.follower.fallback);
 }
 
 /* Where the quorum is away too, a founder who decides alone can tell of it, if his is the coordinator's key.
@@ -50,7 +50,7 @@ static int sign_alone(struct coordinator *c, struct dsdn_marker *due, struct dsd
     if (quorum_only || dsdn_head(s)->founder_m != 1 || dsdn_sys_founder_find(s, key) == DSDN_NO_ROW)
         return DSDN_E_AUTHORITY;
     int rc = dsdn_petition_begin(p, c->genesis.hash, due->event, &due->fields, agreement_nonce(s, key),
-                                 coordinator_now() + DSDN_APPROVAL_MS / 2, key, 1, error);
+                                 clock_time() + DSDN_APPROVAL_MS / 2, key, 1, error);
     const uint8_t *at = p->bundle.bytes;
     if (!rc) rc = dsdn_bundle_next(at, &at, at + p->bundle.len, &b, error);
     if (rc) return rc;
@@ -66,8 +66,8 @@ static int ask(struct coordinator *c, struct dsdn_marker *due, struct dsdn_error
     struct markers *m = &c->markers;
     struct dsdn_error why = DSDN_ERROR_INIT;
     m->event = due->event;
-    m->again_ms = coordinator_ticks() + AGAIN_MS;
-    int rc = agreement_ask(&m->agreement, &c->outage.fallback, due->event, &due->fields, &why);
+    m->again_ms = clock_ticks() + AGAIN_MS;
+    int rc = agreement_ask(&m->agreement, &c->host.follower.fallback, due->event, &due->fields, &why);
     if (rc == DSDN_E_AUTHORITY && (rc = sign_alone(c, due, &why)) == DSDN_E_AUTHORITY) {
         m->trouble = why;
         return DSDN_OK;
@@ -84,7 +84,7 @@ static bool is_pooled(const struct coordinator *c, const uint8_t author[32], uin
     struct dsdn_view bytes;
     struct dsdn_bundle bundle;
     struct dsdn_frame frame;
-    if (!dsdn_pool_find(c->pool, author, agreement_nonce(s, author), coordinator_now(), &bytes)) return false;
+    if (!dsdn_pool_find(c->pool, author, agreement_nonce(s, author), clock_time(), &bytes)) return false;
     const uint8_t *at = bytes.bytes, *end = at + bytes.len;
     return !dsdn_bundle_next(bytes.bytes, &at, end, &bundle, NULL) && (at = bundle.events) &&
            !dsdn_frame_next(bundle.events, &at, end, &frame, NULL) && frame.type == type;
@@ -110,9 +110,9 @@ static int hand_in(struct coordinator *c, struct dsdn_error *error)
     struct dsdn_error why = DSDN_ERROR_INIT;
     uint8_t id[32];
     size_t used;
-    enum dsdn_pool_answer answer = dsdn_pool_offer(c->pool, dsdn_follow_engine(c->follow), coordinator_now(),
+    enum dsdn_pool_answer answer = dsdn_pool_offer(c->pool, dsdn_follow_engine(c->follow), clock_time(),
                                                    bundle->bytes, bundle->len, &used, id, &why);
-    m->again_ms = coordinator_ticks() + AGAIN_MS;
+    m->again_ms = clock_ticks() + AGAIN_MS;
     if (answer != DSDN_POOL_ACCEPTED && answer != DSDN_POOL_KNOWN)
         dsdn_fail(&m->trouble, DSDN_E_AUTHORITY, "the pool does not take what was signed: %s", why.message);
     else
@@ -128,21 +128,21 @@ int markers_turn(struct coordinator *c, struct dsdn_error *error)
     int rc = DSDN_OK;
     if (drills_on(c)) return DSDN_OK;
     look(c);
-    if (!c->caught_up) return DSDN_OK; /* an outage that is open in this state may have been closed since */
+    if (c->host.phase != HOST_LIVE) return DSDN_OK; /* an outage that is open in this state may have been closed since */
     if (!dsdn_markers_due(&m->rules, dsdn_engine_state(dsdn_follow_engine(c->follow)), &due) || !due.agreed) {
-        if (m->agreement.asking) agreement_end(&m->agreement, &c->outage.fallback);
+        if (m->agreement.asking) agreement_end(&m->agreement, &c->host.follower.fallback);
         m->trouble.code = 0;
         m->again_ms = 0;
         return DSDN_OK;
     }
     if (!m->agreement.asking)
-        return coordinator_ticks() < m->again_ms || is_under_way(c, due.event) ? DSDN_OK : ask(c, &due, error);
+        return clock_ticks() < m->again_ms || is_under_way(c, due.event) ? DSDN_OK : ask(c, &due, error);
     switch (agreement_look(&m->agreement, &m->trouble)) {
     case AGREEMENT_OPEN: return DSDN_OK;
-    case AGREEMENT_FAILED: m->again_ms = coordinator_ticks() + AGAIN_MS; break;
+    case AGREEMENT_FAILED: m->again_ms = clock_ticks() + AGAIN_MS; break;
     case AGREEMENT_SIGNED: m->trouble.code = 0; rc = hand_in(c, error);
     }
-    agreement_end(&m->agreement, &c->outage.fallback);
+    agreement_end(&m->agreement, &c->host.follower.fallback);
     return rc;
 }
 

@@ -1,5 +1,4 @@
-#include "services/coordinator/metrics.h"
-
+/* metrics.c: GET /metrics. */
 #include "services/coordinator/node_health.h"
 
 enum kind { GAUGE, COUNTER };
@@ -21,15 +20,14 @@ static void head(struct dsdn_text *t, enum kind kind, const char *name, const ch
 static void put_log(const struct coordinator *c, struct dsdn_text *t)
 {
     struct dsdn_follow_status log;
-    uint64_t now = coordinator_ticks();
+    struct figure common[HOST_FIGURES];
+    uint64_t now = clock_ticks();
     dsdn_follow_status(c->follow, &log);
-    health_figures(&c->health, "1 when a bundle handed in now is published soon", t);
-    put(t, GAUGE, "head_height", "newest block of the primary", c->health.head);
+    page_write_metrics(&c->host.health, c->host.service->ready_help, common, host_figures(&c->host, common), t);
+    put(t, GAUGE, "head_height", "newest block of the primary", c->host.health.head);
     put(t, GAUGE, "head_age_seconds", "since that block was heard of",
-        c->health.head ? (now - c->health.head_ms) / 1000 : 0);
-    put(t, GAUGE, "node_silence_seconds", "since the node answered", (now - c->health.answered_ms) / 1000);
-    put(t, GAUGE, "log_height", "height up to which the log is read",
-        log.complete == DSDN_HEIGHT_NONE ? 0 : log.complete);
+        c->host.health.head ? (now - c->host.health.head_ms) / 1000 : 0);
+    put(t, GAUGE, "node_silence_seconds", "since the node answered", (now - c->host.health.answered_ms) / 1000);
     put(t, GAUGE, "log_next_batch", "sequence of the batch that comes next", log.next);
     put(t, GAUGE, "log_settled_batch", "batches below it cannot be rolled back", log.settled);
     put(t, GAUGE, "log_events", "events of the log",
@@ -101,16 +99,16 @@ static void put_node(const struct coordinator *c, struct dsdn_text *t)
     }
 }
 
-void metrics_write(const struct serve *s, struct dsdn_text *t)
+void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t)
 {
-    struct dsdn_server_stats http = dsdn_server_stats(s->server);
-    put_log(s->coordinator, t);
-    put_pool(s->coordinator, t);
-    put_publisher(s->coordinator, t);
-    put_fallback(s->coordinator, t);
-    put_node(s->coordinator, t);
-    node_health_metrics(s->coordinator, t);
-    committee_metrics(s->coordinator->committee, t);
+    struct dsdn_server_stats http = dsdn_server_stats(c->host.server);
+    put_log(c, t);
+    put_pool(c, t);
+    put_publisher(c, t);
+    put_fallback(c, t);
+    put_node(c, t);
+    node_health_metrics(c, t);
+    committee_metrics(c->committee, t);
     put(t, GAUGE, "http_connections", "clients that are connected", http.connections);
     put(t, COUNTER, "http_requests", "requests answered", http.requests);
     dsdn_text_format(t, "# EOF\n");

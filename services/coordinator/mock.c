@@ -108,7 +108,7 @@ int mock_say(struct mock *m, const struct dsdn_sign_key *key, const struct dsdn_
         author.nonce++;
         int rc = words_sign(&author, events, m->builder, &bundle, error);
         if (rc) return rc;
-        answer = dsdn_pool_offer(m->c->pool, dsdn_follow_engine(m->c->follow), coordinator_now(),
+        answer = dsdn_pool_offer(m->c->pool, dsdn_follow_engine(m->c->follow), clock_time(),
                                  bundle.bytes, bundle.len, &used, message, error);
     }
     *nonce = author.nonce;
@@ -118,7 +118,7 @@ int mock_say(struct mock *m, const struct dsdn_sign_key *key, const struct dsdn_
         struct player *p = m->players[i];
         if (!p || !dsdn_equal32(p->key.public_key, key->public_key)) continue;
         p->nonce = author.nonce;
-        p->said_ms = coordinator_ticks();
+        p->said_ms = clock_ticks();
     }
     return dsdn_pool_sync(m->c->pool, error);
 }
@@ -126,7 +126,7 @@ int mock_say(struct mock *m, const struct dsdn_sign_key *key, const struct dsdn_
 /* The log may never take what is wrong: nobody waits for it for ever. */
 static bool waits(const struct mock *m, const struct player *p)
 {
-    return p->nonce > nonce_used(state_of(m), p->key.public_key) && coordinator_ticks() - p->said_ms < PATIENCE_MS;
+    return p->nonce > nonce_used(state_of(m), p->key.public_key) && clock_ticks() - p->said_ms < PATIENCE_MS;
 }
 
 bool mock_heard(const struct mock *m, uint32_t node)
@@ -300,7 +300,7 @@ static void consider(struct mock *m, const struct dsdn_state *s, const struct ds
 int mock_turn(struct mock *m, struct dsdn_error *error)
 {
     const struct dsdn_state *s = state_of(m);
-    uint64_t now = coordinator_ticks();
+    uint64_t now = clock_ticks();
     struct dsdn_follower duties;
     struct dsdn_duty duty;
     uint8_t message[32];

@@ -15,7 +15,7 @@
 /* ---- the primary ---- */
 
 struct mock_primary;
-/* mock_primary_start runs a devnet on a thread of its own; its blocks are kept in dir. */
+/* mock_primary_start runs a devnet in the background; its blocks are kept in dir. */
 int mock_primary_start(const char *dir, struct mock_primary **out, struct dsdn_error *error);
 void mock_primary_stop(struct mock_primary *p);
 /* mock_primary_url lives as long as the primary; *height and hash: a header to trust. */

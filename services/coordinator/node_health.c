@@ -42,7 +42,7 @@ void node_health_answer(struct coordinator *c, const uint8_t id[32], struct dsdn
 {
     struct dsdn_node_health *h = dsdn_liveness_find(&c->prober.liveness, id);
     struct dsdn_text t;
-    if (c->caught_up && dsdn_node_find(state_of(c), id) == DSDN_NO_ROW) {
+    if (c->host.has_state && dsdn_node_find(state_of(c), id) == DSDN_NO_ROW) {
         dsdn_answer_error(r, 404, "NODE_UNKNOWN", "no such node is registered");
         return;
     }
@@ -130,7 +130,7 @@ void node_health_list(const struct coordinator *c, struct dsdn_text *t)
         return;
     }
     dsdn_text_open(t, '{');
-    dsdn_text_member_u64(t, "now_ms", coordinator_now());
+    dsdn_text_member_u64(t, "now_ms", clock_time());
     dsdn_text_member_u64(t, "reachable", n->reachable);
     dsdn_text_member_u64(t, "unreachable", n->unreachable);
     dsdn_text_member_u64(t, "unknown", n->unknown);

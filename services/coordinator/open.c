@@ -10,7 +10,6 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -21,12 +20,6 @@ static int load_key(const char *path, struct dsdn_sign_key *key, struct dsdn_err
     return dsdn_service_credential(path) ? dsdn_key_file_read(path, key, error) : dsdn_key_file_load(path, key, error);
 }
 
-static int make_dir(const char *path, struct dsdn_error *error)
-{
-    if (mkdir(path, 0700) == 0 || errno == EEXIST) return DSDN_OK;
-    return dsdn_fail_errno(error, errno, "making the directory %s", path);
-}
-
 static int make_paths(struct coordinator *c, const char *data, struct dsdn_error *error)
 {
     const struct {
@@ -34,14 +27,13 @@ static int make_paths(struct coordinator *c, const char *data, struct dsdn_error
         const char *name;
     } paths[] = {
         {c->follow_dir, "log"},          {c->pool_path, "pool.journal"}, {c->signer_path, "signer.journal"},
-        {c->scratch_path, "copy.state"}, {c->submit_path, "submission"}, {c->da_dir, "primary"}};
+        {c->scratch_path, "copy.state"}, {c->submit_path, "submission"}};
     for (size_t i = 0; i < sizeof paths / sizeof *paths; i++)
         if (snprintf(paths[i].out, sizeof c->follow_dir, "%s/%s", data, paths[i].name) >=
             (int)sizeof c->follow_dir)
             return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
-    int rc = make_dir(data, error);
-    if (!rc) rc = service_room(data, error);
-    return rc ? rc : make_dir(c->da_dir, error);
+    if (mkdir(data, 0700) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "creating the directory %s", data);
+    return service_room(data, error);
 }
 
 static int save_submission(void *self, const uint8_t *record, size_t len, struct dsdn_error *error)
@@ -54,37 +46,17 @@ static int save_submission(void *self, const uint8_t *record, size_t len, struct
     return dsdn_io_write_file(&dsdn_io_system, c->submit_path, record, len, error);
 }
 
-static int open_primary(struct coordinator *c, struct dsdn_error *error)
+static int open_submitter(struct coordinator *c, struct dsdn_error *error)
 {
     const struct coordinator_options *o = c->options;
     const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
-    char chain_id[64] = "";
-    memcpy(chain_id, g->da_chain_id.bytes, g->da_chain_id.len);
-    int rc = dsdn_namespace_check(g->da_namespace, chain_id, error);
-    if (rc) return rc;
-    struct dsdn_follow_status status;
-    dsdn_follow_status(c->follow, &status);
-    struct dsdn_primary_options primary = {.url = o->host.da,
-                                           .token_file = o->host.token_file,
-                                           .chain_id = chain_id,
-                                           .from = status.want,
-                                           .pin.height = o->host.pin_height,
-                                           .trusted = join_trusted(&c->joining.join, c->follow),
-                                           .state_dir = c->da_dir,
-                                           .poll_ms = (uint32_t)o->host.poll_ms,
-                                           .timeout_ms = o->timeout_ms,
-                                           .subscribe = o->subscribe};
-    memcpy(primary.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
-    memcpy(primary.pin.hash, o->host.pin_hash, 32);
-    rc = dsdn_primary_open(&primary, &c->da, error);
-    if (rc) return rc;
     struct dsdn_submitter_options submitter = {.post.gas_price = o->gas_price_nano, .save = save_submission, .self = c};
     if (g->chain_profile == DSDN_PROFILE_DEVNET) submitter.window = WINDOW_DEVNET;
     submitter.repost_fee_max = o->repost_fee;
     if (c->da->token_readable && !dsdn_service_credential(o->host.token_file))
-        dsdn_line(c->lines, DSDN_WARN, "node", "others can read the token in %s. To do: chmod 600 it",
+        dsdn_line(c->lines, DSDN_WARN, "node", "other users can read the token in %s; run chmod 600 on it",
                   o->host.token_file);
-    rc = backfill_open(c, submitter, error);
+    int rc = backfill_open(c, submitter, error);
     return rc ? rc : dsdn_submitter_new(c->da, &submitter, &c->submitter, error);
 }
 
@@ -178,75 +150,58 @@ static int resume_submission(struct coordinator *c, struct dsdn_error *error)
     return rc;
 }
 
-static void tell_begin(const struct coordinator *c)
+static int open_log(struct coordinator *c, struct dsdn_error *error)
 {
+    struct follower *f = &c->host.follower;
+    struct follower_options options = host_follower_options(&c->host);
     struct dsdn_follow_status status;
+    options.coordinators = &c->joining.others;
+    options.header = c->joining.header;
+    options.fallback = NULL; /* outage_open opens the layers, once the directory is locked */
+    options.keep_direct = options.routes = true;
+    options.subscribe = c->options->subscribe;
+    options.timeout_ms = c->options->timeout_ms;
+    int rc = follower_open(f, &options, error);
+    if (rc) return rc;
+    c->follow = f->follow;
+    c->da = f->da;
+    c->origin_lag = (uint64_t)DSDN_SETTING(host_state(&c->host), origin_lag_max);
+    if (f->report.store.cut_bytes)
+        dsdn_line(c->lines, DSDN_WARN, "log", "a crash cut %llu unacknowledged bytes from the log; they are read again",
+                  (unsigned long long)f->report.store.cut_bytes);
     dsdn_follow_status(c->follow, &status);
     if (status.first)
-        dsdn_line(c->lines, DSDN_INFO, "log",
-                  "holds from batch %llu on; the state before it is taken on trust",
+        dsdn_line(c->lines, DSDN_INFO, "log", "holds from batch %llu on; the state before it is taken on trust",
                   (unsigned long long)status.first);
+    return DSDN_OK;
 }
 
-/* Members make batches in turn: each has to know whose events were refused in those of the others. */
-static void on_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
+static int check_genesis(const struct coordinator *c, struct dsdn_error *error)
 {
-    struct coordinator *c = self;
-    checkpoints_applied(&c->joining.checkpoints, dsdn_engine_state(e), batch);
-    if (!c->committee) return;
-    if (c->publisher) dsdn_publisher_applied(c->publisher, e, batch);
-    committee_applied(c->committee, dsdn_engine_state(e));
+    const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
+    char chain_id[64] = "";
+    if (!g->da_chain_id.len)
+        return dsdn_fail(error, DSDN_E_USAGE, "the network of this genesis has no primary: there is nowhere to publish");
+    if (c->options->ns && memcmp(c->options->ns, g->da_namespace, DSDN_NAMESPACE_LEN) != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "the namespace of --da is not the one that the genesis names");
+    memcpy(chain_id, g->da_chain_id.bytes, g->da_chain_id.len < sizeof chain_id ? g->da_chain_id.len : sizeof chain_id - 1);
+    return dsdn_namespace_check(g->da_namespace, chain_id, error);
 }
 
-static int open_follow(struct coordinator *c, struct dsdn_error *error)
+int coordinator_open(struct coordinator *c, struct dsdn_error *error)
 {
-    struct dsdn_follow_report report;
-    uint8_t root[32];
-    struct dsdn_follow_options follow = {.catalogue = &dsdn_catalogue,
-                                         .dir = c->follow_dir,
-                                         .genesis = {c->genesis.bytes, c->genesis.len},
-                                         .keep_direct = true,
-                                         .jobs = 2,
-                                         .trusted_root = root,
-                                         .advance = true,
-                                         .attested = true,
-                                         .attests = true,
-                                         .applied = on_applied,
-                                         .self = c};
-    if (c->options->host.trusted && !dsdn_follow_read_trusted(c->options->host.trusted, root, &follow.trusted))
-        return dsdn_fail(error, DSDN_E_USAGE, "a trusted state is ROOT:FILE");
-    if (getrandom(&follow.hash_seed, sizeof follow.hash_seed, 0) != (ssize_t)sizeof follow.hash_seed)
-        return dsdn_fail_errno(error, errno, "random bytes");
-    int rc = dsdn_follow_open(&follow, &c->follow, &report, error);
-    if (!rc && report.store.cut_bytes)
-        dsdn_line(c->lines, DSDN_WARN, "log",
-                  "a crash cut %llu bytes of the log that were not acknowledged; they are read again",
-                  (unsigned long long)report.store.cut_bytes);
-    if (!rc) tell_begin(c);
-    return rc;
-}
-
-int coordinator_open(struct coordinator *c, const struct coordinator_options *o, const struct dsdn_lines *lines,
-                     struct dsdn_error *error)
-{
-    struct dsdn_origin header = c->joining.join.header; /* from before a restart within this process */
-    *c = (struct coordinator){.options = o, .lines = lines, .reading.passing_ms = 3000, .joining.join.header = header};
+    const struct coordinator_options *o = c->options;
+    c->lines = &c->host.lines;
     c->drills.rules.every_ms = 1000 * o->drill_s;
     int rc = load_key(o->key, &c->key, error);
     if (!rc) rc = committee_load(o, &c->key, &c->committee, error);
     if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, o->host.genesis, error);
-    if (rc) return rc;
-    const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
-    if (!g->da_chain_id.len)
-        return dsdn_fail(error, DSDN_E_USAGE,
-                         "the network of this genesis has no primary: there is nowhere to publish");
-    if (o->ns && memcmp(o->ns, g->da_namespace, DSDN_NAMESPACE_LEN) != 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "the namespace of --da is not the one that the genesis names");
-    rc = make_paths(c, o->host.data, error);
+    if (!rc) rc = check_genesis(c, error);
+    if (!rc) rc = make_paths(c, o->host.data, error);
     if (!rc) rc = joining_open(c, error);
-    if (!rc) rc = open_follow(c, error);
+    if (!rc) rc = open_log(c, error);
     if (!rc) rc = open_publisher(c, error);
-    if (!rc) rc = open_primary(c, error);
+    if (!rc) rc = open_submitter(c, error);
     if (!rc) rc = outage_open(c, error);
     if (!rc) rc = recovery_open(c, error);
     if (!rc) drills_open(c);
@@ -267,11 +222,9 @@ void coordinator_close(struct coordinator *c)
     prober_close(&c->prober);
     dsdn_submitter_free(c->submitter);
     backfill_close(&c->backfill);
-    dsdn_da_close(c->da);
     dsdn_signer_close(c->signer);
     dsdn_pool_close(c->pool);
-    if (c->follow) dsdn_follow_sync(c->follow, NULL); /* what is not durable is read again */
-    dsdn_follow_close(c->follow);
+    follower_close(&c->host.follower); /* its layers point to the genesis */
     dsdn_genesis_free(&c->genesis);
     dsdn_sign_wipe(&c->key);
 }

@@ -51,6 +51,7 @@ static struct dsdn_outage_options rules_of(const struct coordinator *c)
 int outage_open(struct coordinator *c, struct dsdn_error *error)
 {
     struct outage *o = &c->outage;
+    struct follower *f = &c->host.follower;
     char path[4096];
     const struct coordinator_api *api = c->options->api;
     if (api && api->fallback && api->quorum_validators && strcmp(api->fallback_type, "emergency") == 0)
@@ -58,18 +59,17 @@ int outage_open(struct coordinator *c, struct dsdn_error *error)
     int rc = name_layers(o, c->options, error);
     snprintf(path, sizeof path, "%.4000s/certificates", c->options->host.data);
     if (!rc) rc = dsdn_shelf_open(&dsdn_io_system, path, c->genesis.hash, &o->shelf, error);
-    if (!rc) rc = fallback_open(&o->fallback, &o->router, o->layers, c->genesis.hash, c->follow, o->shelf, error);
-    o->fallback.percent_min = (uint8_t)c->options->quorum_threshold;
+    if (!rc) rc = fallback_open(&f->fallback, &f->router, o->layers, c->genesis.hash, c->follow, o->shelf, error);
+    f->fallback.percent_min = (uint8_t)c->options->quorum_threshold;
     struct dsdn_outage_options rules = rules_of(c);
-    rules.monitor.quorum = o->router.layers[DSDN_DA_QUORUM] != NULL;
-    rules.monitor.emergency = o->router.layers[DSDN_DA_EMERGENCY] != NULL;
-    dsdn_outage_init(&o->rules, &rules, coordinator_ticks());
+    rules.monitor.quorum = f->router.layers[DSDN_DA_QUORUM] != NULL;
+    rules.monitor.emergency = f->router.layers[DSDN_DA_EMERGENCY] != NULL;
+    dsdn_outage_init(&o->rules, &rules, clock_ticks());
     return rc;
 }
 
 void outage_close(struct outage *o)
 {
-    fallback_close(&o->fallback);
     dsdn_shelf_close(o->shelf);
     for (uint32_t i = 0; i < DSDN_OUTAGE_BATCHES; i++) dsdn_buffer_free(&o->blobs[i]);
     *o = (struct outage){.shelf = NULL};
@@ -80,9 +80,9 @@ void outage_close(struct outage *o)
 /* Blocks that cannot be read are as good as none. */
 static uint64_t worked(const struct coordinator *c)
 {
-    uint64_t at = c->health.head_ms ? c->health.head_ms : c->health.begun_ms;
+    uint64_t at = c->host.health.head_ms ? c->host.health.head_ms : c->host.health.begun_ms;
     if (at < c->outage.read_ms) at = c->outage.read_ms;
-    return c->reading.on && c->reading.since_ms < at ? c->reading.since_ms : at;
+    return c->host.reading.on && c->host.reading.since_ms < at ? c->host.reading.since_ms : at;
 }
 
 static struct dsdn_outage_facts facts_of(const struct coordinator *c)
@@ -91,10 +91,10 @@ static struct dsdn_outage_facts facts_of(const struct coordinator *c)
     struct dsdn_follow_status log;
     dsdn_publisher_status(c->publisher, &publisher);
     dsdn_follow_status(c->follow, &log);
-    return (struct dsdn_outage_facts){.now_ms = coordinator_ticks(),
+    return (struct dsdn_outage_facts){.now_ms = clock_ticks(),
                                       .worked_ms = worked(c),
                                       .refusals = dsdn_submitter_trouble(c->submitter)->cnt,
-                                      .quorum_works = fallback_works(&c->outage.fallback, true),
+                                      .quorum_works = fallback_works(&c->host.follower.fallback, true),
                                       .next = log.next,
                                       .included = log.included,
                                       .read = log.newest.height,
@@ -130,13 +130,12 @@ int outage_turn(struct coordinator *c, struct dsdn_error *error)
 {
     struct outage *o = &c->outage;
     struct dsdn_follow_status log;
-    int rc = fallback_resume(&o->fallback, error);
-    if (rc || !c->health.begun_ms) return rc; /* nobody has looked at the primary yet */
+    if (!c->host.health.begun_ms) return DSDN_OK; /* nobody has looked at the primary yet */
     dsdn_follow_status(c->follow, &log);
     /* Far behind nobody asks for a newer head: a long way to it is no outage. */
     if (log.newest.height > o->read && !outage_routes(o)) {
         o->read = log.newest.height;
-        o->read_ms = coordinator_ticks();
+        o->read_ms = clock_ticks();
     }
     dsdn_outage_let_go(&o->rules, log.settled, log.durable, o->shelf, c->signer);
     struct dsdn_outage_facts facts = facts_of(c);
@@ -145,8 +144,8 @@ int outage_turn(struct coordinator *c, struct dsdn_error *error)
     if (route != o->route && o->rules.monitor.status != DSDN_PRIMARY_RECOVERING) changed = true;
     o->route = route;
     if (changed && !drills_on(c)) tell(c);
-    rc = dsdn_shelf_settled(o->shelf, dsdn_signer_floor(c->signer), error);
-    return rc ? rc : fallback_turn(&o->fallback, dsdn_outage_certifies(&o->rules, &facts), error);
+    c->host.follower.prefer_fallback = dsdn_outage_certifies(&o->rules, &facts);
+    return dsdn_shelf_settled(o->shelf, dsdn_signer_floor(c->signer), error);
 }
 
 bool outage_routes(const struct outage *o)
@@ -173,9 +172,9 @@ int outage_offer(struct coordinator *c, struct dsdn_error *error)
     struct outage *o = &c->outage;
     struct dsdn_outage_facts facts = facts_of(c);
     struct dsdn_view batch = dsdn_publisher_first(c->publisher);
-    fallback_recall(&o->fallback, batch);
+    fallback_recall(&c->host.follower.fallback, batch);
     if (!batch.len || !dsdn_outage_offers(&o->rules, &facts)) return DSDN_OK;
-    return fallback_offer(&o->fallback, dsdn_monitor_layer(&o->rules.monitor) == DSDN_ROUTE_QUORUM, batch, error);
+    return fallback_offer(&c->host.follower.fallback, dsdn_monitor_layer(&o->rules.monitor) == DSDN_ROUTE_QUORUM, batch, error);
 }
 
 uint32_t outage_post(struct coordinator *c, struct dsdn_view *blobs, struct dsdn_error *error)
@@ -195,10 +194,10 @@ void outage_posted(struct coordinator *c, uint64_t height)
 {
     struct outage *o = &c->outage;
     if (height) {
-        o->reconciled_ms = coordinator_now();
+        o->reconciled_ms = clock_time();
         dsdn_line(c->lines, DSDN_INFO, "fallback", "%u batches brought to the primary, height %llu", o->rules.posting,
                   (unsigned long long)height);
     }
-    dsdn_outage_posted(&o->rules, height, coordinator_ticks());
+    dsdn_outage_posted(&o->rules, height, clock_ticks());
     for (uint32_t i = 0; i < DSDN_OUTAGE_BATCHES; i++) dsdn_buffer_free(&o->blobs[i]);
 }

@@ -11,8 +11,6 @@ struct coordinator;
 
 struct outage {
     struct dsdn_shelf *shelf;
-    struct dsdn_router router;
-    struct fallback fallback;
     struct dsdn_outage rules;
     struct dsdn_trouble trouble;
     enum dsdn_batch_route route; /* of batches, at the newest turn */
@@ -25,7 +23,7 @@ struct outage {
 int outage_open(struct coordinator *c, struct dsdn_error *error);
 void outage_close(struct outage *o);
 
-/* outage_turn looks at the primary, and moves the layers on. */
+/* outage_turn checks the primary, and tells the follower whether to use the fallback layers. */
 int outage_turn(struct coordinator *c, struct dsdn_error *error);
 
 /* Do batches go to the primary now, or to a fallback layer? */

@@ -140,7 +140,7 @@ void peers_write(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_key(t, "coordinators");
     write_coordinators(c, t);
     dsdn_text_key(t, "quorum");
-    write_quorum(&c->outage.fallback, t);
+    write_quorum(&c->host.follower.fallback, t);
     dsdn_text_key(t, "emergency");
     write_emergency(c->outage.layers, t);
     dsdn_text_close(t, '}');

@@ -95,9 +95,9 @@ static enum dsdn_probe_result result_of(const struct dsdn_check *check)
 void prober_turn(struct coordinator *c)
 {
     struct prober *p = &c->prober;
-    if (!p->enabled || !c->caught_up) return;
+    if (!p->enabled || !c->host.has_state) return;
     const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->follow));
-    struct dsdn_liveness_clock now = {coordinator_ticks(), dsdn_head(s)->time_ms, coordinator_now()};
+    struct dsdn_liveness_clock now = {clock_ticks(), dsdn_head(s)->time_ms, clock_time()};
     struct dsdn_follow_status log;
     dsdn_follow_status(c->follow, &log);
     if (log.complete != DSDN_HEIGHT_NONE && log.newest.time_ms > now.log_ms) now.log_ms = log.newest.time_ms;

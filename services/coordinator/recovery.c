@@ -2,6 +2,7 @@
 
 #include "services/coordinator/coordinator.h"
 #include "log/hash.h"
+#include "net/backoff.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -214,10 +215,8 @@ static void made(struct coordinator *c)
     recovery_end(r->work);
     r->work = NULL;
     if (r->trouble.code) {
-        r->pause_ms = !r->pause_ms                      ? AGAIN_MS
-                      : r->pause_ms < AGAIN_MOST_MS / 2 ? 2 * r->pause_ms
-                                                        : AGAIN_MOST_MS;
-        r->again_ms = coordinator_ticks() + r->pause_ms;
+        r->pause_ms = backoff_next(r->pause_ms, AGAIN_MS, AGAIN_MOST_MS);
+        r->again_ms = clock_ticks() + r->pause_ms;
         dsdn_line(c->lines, DSDN_WARN, "fallback", "no proof of the outage yet: %s", r->trouble.message);
         return;
     }
@@ -239,7 +238,7 @@ void recovery_turn(struct coordinator *c)
         return;
     }
     dsdn_follow_status(c->follow, &log);
-    if (!r->due.end || log.durable < r->due.end || coordinator_ticks() < r->again_ms) return;
+    if (!r->due.end || log.durable < r->due.end || clock_ticks() < r->again_ms) return;
     file_name(r, &r->due, path, sizeof path);
     if (recovery_begin(c, &r->due, path, &r->work, &r->trouble)) made(c);
 }

@@ -4,7 +4,7 @@
  * proof of an outage").  `dsdn-replay outage` checks it.
  *
  * Which batches these are is seen as the primary is read; what was seen is kept in DATA/outages/seen, so a
- * restart forgets nothing.  The file is made by a thread of its own, which reads the heights once more, with
+ * restart forgets nothing.  The file is made by a job, which reads the heights once more, with
  * their proofs. */
 #ifndef DSDN_SERVICES_COORDINATOR_RECOVERY_H
 #define DSDN_SERVICES_COORDINATOR_RECOVERY_H
@@ -47,10 +47,12 @@ bool recovery_file(const struct recovery *r, char *path, size_t cap);
 
 /* ---- recovery_make.c ---- */
 
-/* recovery_begin starts the work, recovery_done tells that it ended and why, recovery_end gives it up. */
+/* recovery_begin starts the job, and recovery_done reports its end.  recovery_cancel makes it end soon.  recovery_end frees a job
+ * that has ended.  The last two accept NULL. */
 int recovery_begin(const struct coordinator *c, const struct recovery_span *span, const char *path,
                    struct recovery_work **work, struct dsdn_error *error);
 bool recovery_done(const struct recovery_work *work, struct dsdn_error *why);
+void recovery_cancel(struct recovery_work *work);
 void recovery_end(struct recovery_work *work);
 
 #endif

@@ -1,405 +1,125 @@
-/* routes.c: every route for which `serve` listens, beside those of serve.c; and /openapi.json, made from
- * them. */
+/* routes.c: every route of the coordinator, and /openapi.json, which is generated from this table. */
 #include "services/coordinator/api.h"
+#include "services/host/openapi.h"
 
-#include <stdlib.h>
+static serve_handler on_openapi;
 
-/* Routes that serve.c answers too, described here. */
-#define SERVED NULL
-#define ID                                                                                                   \
-    {                                                                                                        \
-        {                                                                                                    \
-            "id", DSDN_PARAM_TEXT                                                                            \
-        }                                                                                                    \
-    }
+#define JSON   "application/json"
+#define BINARY "application/octet-stream"
 
-const struct api_route api_routes[] = {
-    {{.method = "POST", .path = "/register", .answer = api_register, .body_max = API_BODY_MAX},
-     "Register a storage node, or change what it offers",
-     "id:string zone:string addr:string capacity_gb:integer? bundle:string?",
-     NULL,
-     false},
-    {{.method = "GET", .path = "/nodes", .answer = api_nodes}, "All registered nodes", NULL, NULL, false},
-    {{.method = "GET", .path = "/node/{id}", .answer = api_node_one, .params = ID},
-     "One node, by its key or label",
-     NULL,
-     NULL,
-     false},
-    {{.method = "GET", .path = "/node/{id}/stats", .answer = api_node_stats, .params = ID},
-     "What a node holds, its last report, and its last heartbeat",
-     NULL,
-     NULL,
-     false},
-    {{.method = "POST",
-      .path = "/node/{id}/stats",
-      .answer = api_node_stats_post,
-      .params = ID,
-      .body_max = API_BODY_MAX},
-     "Report a node's runtime statistics, with a heartbeat",
-     "cpu_free:number? ram_free_mb:number? gpu_free:number? latency_ms:number? io_pressure:number? bundle:string?",
-     NULL,
-     false},
-    {{.method = "GET", .path = "/node/{id}/rewards", .answer = api_rewards, .params = ID},
-     "What a node earned, what is on its way, and what is refused, and why",
-     NULL,
-     NULL,
-     false},
-    {{.method = "GET", .path = "/receipt/{id}", .answer = api_receipt, .params = {{"id", DSDN_PARAM_ID}}},
-     "Where the reward of one receipt stands",
-     NULL,
-     NULL,
-     false},
-    {{.method = "GET", .path = "/lease/{id}", .answer = api_lease, .params = {{"id", DSDN_PARAM_ID}}},
-     "What is left of an owner's rent, and until when it lasts",
-     NULL,
-     NULL,
-     false},
-    {{.method = "GET",
-      .path = "/chain/{call}/{address}",
-      .answer = api_chain,
-      .params = {{"call", DSDN_PARAM_TEXT}, {"address", DSDN_PARAM_ID}}},
-     "get_stake, get_node_role, get_node_class or check_slashing_status of a key",
-     NULL,
-     NULL,
-     false},
-    {{.method = "GET",
-      .path = "/placement/{hash}",
-      .answer = api_placement,
-      .params = {{"hash", DSDN_PARAM_TEXT}, {"rf", DSDN_PARAM_U64}}},
-     "The nodes that are to hold an object",
-     NULL,
-     "rf:integer",
-     false},
-    {{.method = "POST", .path = "/schedule", .answer = api_schedule, .body_max = API_BODY_MAX},
-     "The node for a workload",
-     "id:string cpu:integer mem:integer disk:integer",
-     NULL,
-     false},
-    {{.method = "POST", .path = "/scheduler/config", .answer = api_scheduler, .body_max = API_BODY_MAX},
-     "Change the scheduler's weights; returns all of them",
-     "w_cpu:number? w_ram:number? w_gpu:number? w_latency:number? w_io:number?",
-     NULL,
-     false},
-    {{.method = "POST", .path = "/object/register", .answer = api_object_register, .body_max = API_BODY_MAX},
-     "Register an object",
-     "hash:string size:integer bundle:string?",
-     NULL,
-     false},
-    {{.method = "GET",
-      .path = "/object/{hash}",
-      .answer = api_object_one,
-      .params = {{"hash", DSDN_PARAM_TEXT}}},
-     "An object and its replicas",
-     NULL,
-     NULL,
-     false},
-    {{.method = "POST", .path = "/replica/mark_missing", .answer = api_missing, .body_max = API_BODY_MAX},
-     "A node says that it lost an object",
-     "hash:string node_id:string bundle:string?",
-     NULL,
-     false},
-    {{.method = "POST", .path = "/replica/mark_healed", .answer = api_healed, .body_max = API_BODY_MAX},
-     "A node proves that it has an object again",
-     "hash:string node_id:string bundle:string?",
-     NULL,
-     false},
-    {{.method = "POST", .path = "/da/post", .answer = api_da_post, .body_max = 2 << 20},
-     "Put a blob on the DA layer",
-     "data:string",
-     NULL,
-     false},
-    {{.method = "GET", .path = "/da/metrics", .answer = api_da_metrics},
-     "Calls of the DA node, and what was spent",
-     NULL,
-     NULL,
-     false},
-    {{.method = "GET", .path = "/da/routing", .answer = api_da_routing},
-     "Which DA layer is written to, and why",
-     NULL,
-     NULL,
-     false},
-    {{.method = "GET", .path = "/fallback/status", .answer = api_fallback_status},
-     "State of the fallback layers",
-     NULL,
-     NULL,
-     false},
-    {{.method = "GET", .path = "/fallback/pending", .answer = api_fallback_pending},
-     "Blobs that wait for reconciliation",
-     NULL,
-     NULL,
-     false},
+#define GET(where, handler)  .method = "GET", .path = (where), .answer = (handler)
+#define POST(where, handler) .method = "POST", .path = (where), .answer = (handler), .body_max = API_BODY_MAX
+#define ALWAYS               .any_phase = true /* also answered while the log is being read */
+#define NAME(name)           .params = {{name, DSDN_PARAM_TEXT}}
+#define KEY(name)            .params = {{name, DSDN_PARAM_ID}}
+
+/* The response: of this type, in the envelope of api.h, or the ID of a write in that envelope. */
+#define RAW(content)   .type = (content), .statuses = "200 default"
+#define ANSWER         RAW(JSON), .schema = "Answer"
+#define WRITE(members) .type = JSON, .statuses = "202 default", .schema = "Answer", .body = members " bundle:string?"
+
+static const struct page_input dashboard_inputs[] = {
+    {"at", "query", "integer"}, {"key", "query", NULL}, {"where", "query", NULL}, {NULL, NULL, NULL}};
+
+/* The basic routes come first, up to /openapi.json. */
+static const struct page pages[] = {
+    {{.method = "POST", .path = "/bundles", .answer = serve_bundles, .body_max = SERVE_BODY_MAX},
+     "postBundles", "Submits signed transactions (bundles), concatenated in binary", .type = JSON, .statuses = "202 default"},
+    {{GET("/status", serve_status), ALWAYS}, "getStatus", "Details of the log, the pool, the publisher and the Celestia node", RAW(JSON)},
+    {{GET("/peers", serve_peers), ALWAYS},
+     "getPeers", "URLs of the committee members and addresses of the fallback layers, for clients to fail over to", RAW(JSON)},
+    {{GET("/health", serve_health), ALWAYS}, "getHealth", "Liveness check", ANSWER},
+    {{GET("/ready", serve_ready), ALWAYS},
+     "getReady", "Readiness check: 200 if a transaction that is submitted now will be published soon, otherwise 503", ANSWER},
+    {{GET("/metrics", serve_metrics), ALWAYS}, "getMetrics", "Metrics for Prometheus", RAW(PAGE_METRICS_TYPE)},
+    {{GET("/events", serve_events), ALWAYS}, "getEvents", "The log output, as server-sent events", RAW("text/event-stream")},
+    {{GET("/node/{id}/health", serve_node_health), NAME("id"), ALWAYS},
+     "getNodeHealth", "Whether this coordinator can reach the node, and when it last did", RAW(JSON)},
+    {{GET("/nonce/{id}", serve_nonce), KEY("id"), ALWAYS},
+     "getNonce", "The highest nonce of a key in the part of the log that this coordinator has read", RAW(JSON)},
+    {{GET("/genesis", joining_genesis), ALWAYS}, "getGenesis", "The genesis file", RAW(JSON)},
+    {{GET("/network", joining_network), ALWAYS},
+     "getNetwork", "What a follower needs to join: the genesis hash, a recent Celestia header and the declared checkpoints", RAW(JSON)},
+    {{GET("/checkpoints/{sequence}", joining_checkpoint), ALWAYS,
+      .params = {{"sequence", DSDN_PARAM_U64}, {"from", DSDN_PARAM_U64}, {"bytes", DSDN_PARAM_U64}}},
+     "getCheckpoint", "The checkpoint after that batch, or a part of it", RAW(BINARY)},
+    {{GET("/checkpoints/{sequence}/declarations", joining_declarations), ALWAYS, .params = {{"sequence", DSDN_PARAM_U64}}},
+     "getDeclarations", "The signed declarations of that checkpoint's state root", RAW(BINARY)},
+    {{GET("/", serve_dashboard), ALWAYS}, "getRoot", "The dashboard", RAW("text/html")},
+    {{GET("/dashboard", serve_dashboard), ALWAYS}, "getDashboard", "The dashboard", RAW("text/html")},
+    {{GET("/dashboard/{part}", serve_dashboard), NAME("part"), ALWAYS},
+     "getDashboardData", "The dashboard's data: state, course or events; live is a stream of server-sent events", RAW(JSON),
+     .inputs = dashboard_inputs},
+
+    {{GET("/openapi.json", on_openapi), ALWAYS}, "getOpenApi", "This description", RAW(JSON)},
+    {{POST("/register", api_register)},
+     "registerNode", "Registers a storage node, or changes its registration",
+     WRITE("id:string zone:string addr:string capacity_gb:integer?")},
+    {{GET("/nodes", api_nodes)}, "getNodes", "All registered nodes", ANSWER},
+    {{GET("/node/{id}", api_node_one), NAME("id")}, "getNode", "One node, by its key or label", ANSWER},
+    {{GET("/node/{id}/stats", api_node_stats), NAME("id")},
+     "getNodeStats", "What a node stores, its last report and its last heartbeat", ANSWER},
+    {{POST("/node/{id}/stats", api_node_stats_post), NAME("id")},
+     "reportNodeStats", "Reports a node's runtime statistics, with a heartbeat",
+     WRITE("cpu_free:number? ram_free_mb:number? gpu_free:number? latency_ms:number? io_pressure:number?")},
+    {{GET("/node/{id}/rewards", api_rewards), NAME("id")},
+     "getRewards", "A node's paid, pending and refused rewards, with the reasons", ANSWER},
+    {{GET("/receipt/{id}", api_receipt), KEY("id")}, "getReceipt", "The state of one receipt's reward", ANSWER},
+    {{GET("/lease/{id}", api_lease), KEY("id")}, "getLease", "An owner's remaining prepaid rent, and when it runs out", ANSWER},
+    {{GET("/chain/{call}/{address}", api_chain), .params = {{"call", DSDN_PARAM_TEXT}, {"address", DSDN_PARAM_ID}}},
+     "callChain", "get_stake, get_node_role, get_node_class or check_slashing_status of a key", ANSWER},
+    {{GET("/placement/{hash}", api_placement), .params = {{"hash", DSDN_PARAM_TEXT}, {"rf", DSDN_PARAM_U64}}},
+     "getPlacement", "The nodes that should store an object", ANSWER},
+    {{POST("/schedule", api_schedule)},
+     "schedule", "The best node for a workload", ANSWER, .body = "id:string cpu:integer mem:integer disk:integer"},
+    {{POST("/scheduler/config", api_scheduler)},
+     "configureScheduler", "Changes the scheduler's weights, and returns all of them", ANSWER,
+     .body = "w_cpu:number? w_ram:number? w_gpu:number? w_latency:number? w_io:number?"},
+    {{POST("/object/register", api_object_register)}, "registerObject", "Registers an object", WRITE("hash:string size:integer")},
+    {{GET("/object/{hash}", api_object_one), NAME("hash")}, "getObject", "An object and its replicas", ANSWER},
+    {{POST("/replica/mark_missing", api_missing)},
+     "markMissing", "Reports that a node has lost an object", WRITE("hash:string node_id:string")},
+    {{POST("/replica/mark_healed", api_healed)},
+     "markHealed", "Proves that a node stores an object again", WRITE("hash:string node_id:string")},
+    {{.method = "POST", .path = "/da/post", .answer = api_da_post, .body_max = 2 << 20, ALWAYS},
+     "postBlob", "Posts a blob to the DA layer of a mock network", ANSWER, .body = "data:string"},
+    {{GET("/da/metrics", api_da_metrics), ALWAYS}, "getDaMetrics", "Requests to the Celestia node, and the fees paid", ANSWER},
+    {{GET("/da/routing", api_da_routing), ALWAYS}, "getDaRouting", "The DA layer that batches are sent to, and why", ANSWER},
+    {{GET("/fallback/status", api_fallback_status), ALWAYS}, "getFallbackStatus", "The state of the fallback layers", ANSWER},
+    {{GET("/fallback/pending", api_fallback_pending)}, "getFallbackPending", "Batches that wait for reconciliation", ANSWER},
     {{.method = "POST", .path = "/fallback/reconcile", .answer = api_fallback_reconcile},
-     "Bring them to the primary",
-     NULL,
-     NULL,
-     false},
-    {{.method = "GET", .path = "/fallback/consistency", .answer = api_fallback_consistency},
-     "Do the layers agree? Changes nothing",
-     NULL,
-     NULL,
-     false},
-    {{.method = "GET", .path = "/fallback/proof", .answer = api_fallback_proof},
-     "That the primary has all of the newest outage: a file for `dsdn-replay outage`",
-     NULL,
-     NULL,
-     true},
-    {{.method = "GET", .path = "/system/info", .answer = api_system, .params = {{"author", DSDN_PARAM_ID}}},
-     "Version, network, protocol",
-     NULL,
-     "author:string",
-     false},
-    {{.method = "GET", .path = "/event/{id}", .answer = api_event, .params = {{"id", DSDN_PARAM_ID}}},
-     "What became of something that was written",
-     NULL,
-     NULL,
-     false},
-    {{.method = "GET", .path = "/openapi.json", .answer = api_openapi}, "This description", NULL, NULL, true},
-    {{.method = "GET", .path = "/health", .answer = SERVED}, "How the coordinator does", NULL, NULL, false},
-    {{.method = "GET", .path = "/ready", .answer = SERVED},
-     "200 when what is handed in now is published soon, else 503",
-     NULL,
-     NULL,
-     false},
-    {{.method = "GET", .path = "/node/{id}/health", .answer = SERVED, .params = ID},
-     "Whether this coordinator can reach the node, and when it last did",
-     NULL,
-     NULL,
-     true},
-    {{.method = "GET", .path = "/nonce/{id}", .answer = SERVED, .params = {{"id", DSDN_PARAM_ID}}},
-     "The highest nonce of a key in the log, as far as this coordinator has read it",
-     NULL,
-     NULL,
-     true},
-    {{.method = "GET", .path = "/metrics", .answer = SERVED},
-     "The same for monitoring, as OpenMetrics",
-     NULL,
-     NULL,
-     true},
-    {{.method = "GET", .path = "/status", .answer = SERVED},
-     "Log, pool, publisher and DA node in detail",
-     NULL,
-     NULL,
-     true},
-    {{.method = "GET", .path = "/peers", .answer = SERVED},
-     "URLs of the committee members and addresses of the fallback layers, for clients to fail over to",
-     NULL,
-     NULL,
-     true},
-    {{.method = "GET", .path = "/genesis", .answer = SERVED}, "The genesis file", NULL, NULL, true},
-    {{.method = "GET", .path = "/network", .answer = SERVED},
-     "What a follower needs to join: genesis hash, a recent Celestia header, the declared checkpoints",
-     NULL,
-     NULL,
-     true},
-    {{.method = "GET", .path = "/checkpoints/{sequence}", .answer = SERVED, .params = {{"sequence", DSDN_PARAM_U64}}},
-     "The checkpoint after that batch, or a part of it",
-     NULL,
-     "from:integer bytes:integer",
-     true},
-    {{.method = "GET",
-      .path = "/checkpoints/{sequence}/declarations",
-      .answer = SERVED,
-      .params = {{"sequence", DSDN_PARAM_U64}}},
-     "The signed declarations of its root",
-     NULL,
-     NULL,
-     true},
-    {{.method = "GET", .path = "/events", .answer = SERVED},
-     "What the coordinator tells, as server-sent events",
-     NULL,
-     NULL,
-     true},
-    {{.method = "GET", .path = "/", .answer = SERVED}, "The dashboard, for people", NULL, NULL, true},
-    {{.method = "GET", .path = "/dashboard", .answer = SERVED}, "The same", NULL, NULL, true},
-    {{.method = "GET", .path = "/dashboard/{part}", .answer = SERVED, .params = {{"part", DSDN_PARAM_TEXT}}},
-     "Its data: state, course, events; live is server-sent events",
-     NULL,
-     "at:integer key:string where:string",
-     true},
-    {{.method = "POST", .path = "/bundles", .answer = SERVED},
-     "Signed bundles, one behind the other, as bytes",
-     NULL,
-     NULL,
-     true},
-    {{.method = NULL}, NULL, NULL, NULL, false}};
+     "reconcile", "Retries posting the pending batches to Celestia now", ANSWER},
+    {{GET("/fallback/consistency", api_fallback_consistency)},
+     "getFallbackConsistency", "Whether the fallback layers agree with this log", ANSWER},
+    {{GET("/fallback/proof", api_fallback_proof), ALWAYS},
+     "getOutageProof", "Proof that Celestia has every batch of the latest outage, for `dsdn-replay outage`", RAW(BINARY)},
+    {{GET("/system/info", api_system), KEY("author"), ALWAYS}, "getSystemInfo", "Version, network and protocol", ANSWER},
+    {{GET("/event/{id}", api_event), KEY("id"), ALWAYS}, "getEvent", "The outcome of a write that was accepted with 202", ANSWER},
+    {.doc = NULL}};
 
-struct dsdn_route *api_routes_all(const struct dsdn_route *others)
-{
-    size_t cnt = 1, at = 0;
-    for (const struct api_route *a = api_routes; a->route.method; a++) cnt++;
-    for (const struct dsdn_route *o = others; o->method; o++) cnt++;
-    struct dsdn_route *all = calloc(cnt, sizeof *all);
-    if (!all) return NULL;
-    for (; others->method; others++) all[at++] = *others;
-    for (const struct api_route *a = api_routes; a->route.method; a++)
-        if (a->route.answer) all[at++] = a->route;
-    return all;
-}
-
-/* ---- OpenAPI ---- */
-
-/* One word of "name:type name:type?"; false at the end. */
-static bool next_member(const char **at, char name[32], char type[16], bool *needed)
-{
-    int len = 0;
-    if (!*at || sscanf(*at, " %31[^:]:%15[a-z]%n", name, type, &len) != 2) return false;
-    *at += len;
-    *needed = **at != '?';
-    *at += !*needed;
-    return true;
-}
-
-static void put_schema(struct dsdn_text *t, const char *type)
-{
-    dsdn_text_key(t, "schema");
-    dsdn_text_open(t, '{');
-    api_put_text(t, "type", type);
-    dsdn_text_close(t, '}');
-}
-
-static void put_parameter(struct dsdn_text *t, const char *name, const char *in, const char *type)
-{
-    dsdn_text_open(t, '{');
-    api_put_text(t, "name", name);
-    api_put_text(t, "in", in);
-    api_put_bool(t, "required", *in == 'p');
-    put_schema(t, type);
-    dsdn_text_close(t, '}');
-}
-
-static void put_parameters(struct dsdn_text *t, const struct api_route *a)
-{
-    const char *at = a->query;
-    char name[32], type[16];
-    bool needed;
-    dsdn_text_key(t, "parameters");
-    dsdn_text_open(t, '[');
-    for (uint32_t i = 0; i < DSDN_PARAMS_MAX && a->route.params[i].name; i++)
-        if (!at || strncmp(at, a->route.params[i].name, strlen(a->route.params[i].name)) != 0)
-            put_parameter(t, a->route.params[i].name, "path", "string");
-    while (next_member(&at, name, type, &needed)) put_parameter(t, name, "query", type);
-    dsdn_text_close(t, ']');
-}
-
-static void open_content(struct dsdn_text *t, const char *type)
-{
-    dsdn_text_key(t, "content");
-    dsdn_text_open(t, '{');
-    dsdn_text_key(t, type);
-    dsdn_text_open(t, '{');
-    dsdn_text_key(t, "schema");
-    dsdn_text_open(t, '{');
-}
-
-static void close_content(struct dsdn_text *t)
-{
-    for (int i = 0; i < 3; i++) dsdn_text_close(t, '}');
-}
-
-static void put_body(struct dsdn_text *t, const char *members)
-{
-    char name[32], type[16];
-    const char *at = members;
-    bool needed;
-    if (!members) return;
-    dsdn_text_key(t, "requestBody");
-    dsdn_text_open(t, '{');
-    open_content(t, "application/json");
-    api_put_text(t, "type", "object");
-    dsdn_text_key(t, "properties");
-    dsdn_text_open(t, '{');
-    while (next_member(&at, name, type, &needed)) {
-        dsdn_text_key(t, name);
-        dsdn_text_open(t, '{');
-        api_put_text(t, "type", type);
-        dsdn_text_close(t, '}');
-    }
-    dsdn_text_close(t, '}');
-    dsdn_text_key(t, "required");
-    dsdn_text_open(t, '[');
-    for (at = members; next_member(&at, name, type, &needed);)
-        if (needed) dsdn_text_string(t, name);
-    dsdn_text_close(t, ']');
-    close_content(t);
-    dsdn_text_close(t, '}');
-}
-
-static void put_response(struct dsdn_text *t, const char *status, const char *doc, const char *schema)
-{
-    char reference[64];
-    dsdn_text_key(t, status);
-    dsdn_text_open(t, '{');
-    api_put_text(t, "description", doc);
-    if (schema) {
-        snprintf(reference, sizeof reference, "#/components/schemas/%s", schema);
-        open_content(t, "application/json");
-        api_put_text(t, "$ref", reference);
-        close_content(t);
-    }
-    dsdn_text_close(t, '}');
-}
-
-static void put_operation(struct dsdn_text *t, const struct api_route *a)
-{
-    char method[8] = "";
-    for (size_t i = 0; a->route.method[i] && i < sizeof method - 1; i++)
-        method[i] = (char)(a->route.method[i] | 0x20);
-    dsdn_text_key(t, method);
-    dsdn_text_open(t, '{');
-    api_put_text(t, "summary", a->doc);
-    put_parameters(t, a);
-    put_body(t, a->body);
-    dsdn_text_key(t, "responses");
-    dsdn_text_open(t, '{');
-    bool writes = a->body && strstr(a->body, "bundle");
-    put_response(t, writes ? "202" : "200",
-                 writes ? "taken; /event/{id} tells what became of it" : "the answer",
-                 a->raw ? NULL : "Answer");
-    put_response(t, "default", "refused", "Error");
-    dsdn_text_close(t, '}');
-    dsdn_text_close(t, '}');
-}
-
+#define TYPED(name, type) "\"" name "\":{\"type\":\"" type "\"}"
+/* clang-format off */
 static const char schemas[] =
-    "{\"schemas\":{\"Answer\":{\"type\":\"object\",\"required\":[\"summary\",\"details\",\"audit\"],"
-    "\"properties\":{"
-    "\"summary\":{\"type\":\"object\"},\"details\":{\"type\":\"object\"},\"audit\":{\"type\":\"object\","
-    "\"required\":"
-    "[\"next\",\"settled\",\"events\"],\"properties\":{\"next\":{\"type\":\"integer\"},\"settled\":{\"type\":"
-    "\"integer\"},\"events\":{\"type\":\"array\",\"items\":{\"type\":\"object\",\"required\":[\"sequence\","
-    "\"ordinal\"],\"properties\":{\"sequence\":{\"type\":\"integer\"},\"ordinal\":{\"type\":\"integer\"},"
-    "\"type\":{"
-    "\"type\":\"string\"}}}}}}}},\"Error\":{\"type\":\"object\",\"required\":[\"code\"],\"properties\":{"
-    "\"code\":{"
-    "\"type\":\"string\"},\"message_id\":{\"type\":\"string\"},\"message_en\":{\"type\":\"string\"}}}}}";
+    "{\"Answer\":{\"type\":\"object\",\"required\":[\"summary\",\"details\",\"audit\"],\"properties\":{"
+        TYPED("summary", "object") "," TYPED("details", "object") ","
+        "\"audit\":{\"type\":\"object\",\"required\":[\"next\",\"settled\",\"events\"],\"properties\":{"
+            TYPED("next", "integer") "," TYPED("settled", "integer") ","
+            "\"events\":{\"type\":\"array\",\"items\":{\"type\":\"object\",\"required\":[\"sequence\",\"ordinal\"],\"properties\":{"
+                TYPED("sequence", "integer") "," TYPED("ordinal", "integer") "," TYPED("type", "string") "}}}}}}},"
+    "\"Error\":{\"type\":\"object\",\"required\":[\"code\"],\"properties\":{"
+        TYPED("code", "string") "," TYPED("message_id", "string") "," TYPED("message_en", "string") "}}}";
+/* clang-format on */
 
-void api_openapi(void *self, struct dsdn_request *r)
+static void on_openapi(void *self, struct dsdn_request *r)
 {
-    struct dsdn_text t;
     (void)self;
-    dsdn_text_init(&t, 1 << 20, 0);
-    dsdn_text_open(&t, '{');
-    api_put_text(&t, "openapi", "3.0.3");
-    dsdn_text_key(&t, "info");
-    dsdn_text_open(&t, '{');
-    api_put_text(&t, "title", "dsdn-coordinator");
-    api_put_text(&t, "version", DSDN_VERSION);
-    dsdn_text_close(&t, '}');
-    dsdn_text_key(&t, "paths");
-    dsdn_text_open(&t, '{');
-    for (const struct api_route *a = api_routes; a->route.method;) {
-        const char *path = a->route.path; /* operations of one path stand side by side */
-        dsdn_text_key(&t, path);
-        dsdn_text_open(&t, '{');
-        for (; a->route.method && strcmp(a->route.path, path) == 0; a++) put_operation(&t, a);
-        dsdn_text_close(&t, '}');
-    }
-    dsdn_text_close(&t, '}');
-    dsdn_text_key(&t, "components");
-    dsdn_text_put(&t, schemas, sizeof schemas - 1);
-    t.after_key = false;
-    t.comma = true;
-    dsdn_text_close(&t, '}');
-    dsdn_text_line(&t);
-    dsdn_answer_text(r, 200, "application/json", &t);
+    openapi_answer(&(struct openapi){"dsdn-coordinator", pages, schemas}, r);
+}
+
+void serve_routes(struct dsdn_route routes[SERVE_ROUTES_MAX], bool api)
+{
+    _Static_assert(sizeof pages / sizeof *pages <= SERVE_ROUTES_MAX, "every route fits");
+    size_t i = 0;
+    for (; pages[i].route.method && (api || pages[i].route.answer != on_openapi); i++) routes[i] = pages[i].route;
+    routes[i] = (struct dsdn_route){.method = NULL};
 }

@@ -130,7 +130,7 @@ bool scheduler_save_report(struct api *a, struct dsdn_request *r, const uint8_t 
     if (json_object_size(body) == (json_object_get(body, "bundle") != NULL)) return true;
     dsdn_hex_encode(node, 32, name);
     return save(a, r, name,
-                json_pack("{s:o,s:I}", "stats", report_of(body), "time_ms", (json_int_t)coordinator_now()));
+                json_pack("{s:o,s:I}", "stats", report_of(body), "time_ms", (json_int_t)clock_time()));
 }
 
 static const json_t *report_member(struct api *a, const uint8_t node[32], const char *member)
@@ -215,7 +215,7 @@ void scheduler_answer(struct api *a, struct dsdn_request *r, const char *id, uin
 {
     const struct dsdn_state *s = api_state(a);
     struct dsdn_schedule request = {.state = s,
-                                    .time_ms = coordinator_now(),
+                                    .time_ms = clock_time(),
                                     .cpu = cpu,
                                     .memory_gb = memory_gb,
                                     .disk_gb = disk_gb,

@@ -1,11 +1,7 @@
 #include "services/coordinator/serve.h"
 
 #include "services/coordinator/api.h"
-#include "services/coordinator/metrics.h"
 #include "services/coordinator/node_health.h"
-#include "services/host/pages.h"
-
-#include <stdlib.h>
 
 /* A publisher that is not at work yet says nothing about its key; the log does. */
 static enum dsdn_publisher_state publisher_state(const struct coordinator *c)
@@ -18,96 +14,100 @@ static enum dsdn_publisher_state publisher_state(const struct coordinator *c)
     return waits && !named ? DSDN_PUBLISHER_NO_AUTHORITY : publisher.state;
 }
 
-/* Bundles are taken while the node is away: they are kept, and published when it is back.  Not so when the
- * state that they are judged by is not there yet, or nobody will publish them. */
-static void on_bundles(void *self, struct dsdn_request *r)
+/* Transactions are accepted while Celestia is unavailable, and published later; but not if nobody will publish them. */
+void serve_bundles(void *self, struct dsdn_request *r)
 {
-    struct serve *s = self;
-    enum dsdn_publisher_state state = publisher_state(s->coordinator);
-    if (!s->coordinator->caught_up)
-        dsdn_answer_error(r, 503, "CATCHING_UP", "the log is being read; try again");
-    else if ((state == DSDN_PUBLISHER_NO_AUTHORITY && !committee_forwards(coordinator_members(s->coordinator))) ||
-             state == DSDN_PUBLISHER_HALTED)
+    struct coordinator *c = self;
+    enum dsdn_publisher_state state = publisher_state(c);
+    if ((state == DSDN_PUBLISHER_NO_AUTHORITY && !committee_forwards(coordinator_members(c))) || state == DSDN_PUBLISHER_HALTED)
         dsdn_answer_error(r, 503, dsdn_publisher_state_name(state), dsdn_publisher_state_text(state));
     else
-        intake_request(&s->queue, r);
+        intake_request(&c->serve.queue, r);
 }
 
-/* The process lives: a supervisor need not start it anew. */
-static void on_health(void *self, struct dsdn_request *r)
+/* POST /bundles is the only basic route that needs a state; the routes of api.h have an error format of their own. */
+bool serve_refuse(struct dsdn_request *r)
 {
-    struct serve *s = self;
+    if (r->route->answer == serve_bundles) return false;
+    api_refuse(r, API_CATCHING_UP, NULL);
+    return true;
+}
+
+static void answer_json(struct dsdn_request *r, unsigned status, struct dsdn_text *t)
+{
+    dsdn_text_line(t);
+    dsdn_answer_text(r, status, "application/json", t);
+}
+
+void serve_health(void *self, struct dsdn_request *r)
+{
+    const struct coordinator *c = self;
     struct dsdn_text t;
     dsdn_text_init(&t, 65536, 0);
     dsdn_text_open(&t, '{');
-    dsdn_text_key(&t, "alive");
-    dsdn_text_bool(&t, true);
-    if (s->routes) api_envelope((struct api *)s, &t, true);
+    api_put_bool(&t, "alive", true);
+    if (c->api) api_envelope(c->api, &t, true);
     dsdn_text_close(&t, '}');
-    dsdn_text_line(&t);
-    dsdn_answer_text(r, 200, "application/json", &t);
+    answer_json(r, 200, &t);
 }
 
-static void on_ready(void *self, struct dsdn_request *r)
+void serve_ready(void *self, struct dsdn_request *r)
 {
-    struct serve *s = self;
+    const struct coordinator *c = self;
+    const struct health *h = &c->host.health;
     struct dsdn_text t;
     dsdn_text_init(&t, 65536, 0);
     dsdn_text_open(&t, '{');
-    coordinator_write_ready(s->coordinator, &t);
-    if (s->routes) api_envelope((struct api *)s, &t, !s->coordinator->health.code);
+    health_write(h, clock_ticks(), &t);
+    if (c->api) api_envelope(c->api, &t, !h->code);
     dsdn_text_close(&t, '}');
-    dsdn_text_line(&t);
-    dsdn_answer_text(r, s->coordinator->health.code ? 503 : 200, "application/json", &t);
+    answer_json(r, h->code ? 503 : 200, &t);
 }
 
-static void on_metrics(void *self, struct dsdn_request *r)
+void serve_metrics(void *self, struct dsdn_request *r)
 {
     struct dsdn_text t;
     dsdn_text_init(&t, 1 << 20, 0);
-    metrics_write(self, &t);
-    dsdn_answer_text(r, 200, METRICS_TYPE, &t);
+    coordinator_metrics(self, &t);
+    dsdn_answer_text(r, 200, PAGE_METRICS_TYPE, &t);
 }
 
-static void on_status(void *self, struct dsdn_request *r)
+void serve_status(void *self, struct dsdn_request *r)
 {
-    const struct serve *s = self;
     struct dsdn_text t;
     dsdn_text_init(&t, 1 << 20, 0);
-    coordinator_status(s->coordinator, &t);
-    dsdn_text_line(&t);
-    dsdn_answer_text(r, 200, "application/json", &t);
+    coordinator_status(self, &t);
+    answer_json(r, 200, &t);
 }
 
-static void on_peers(void *self, struct dsdn_request *r)
+void serve_peers(void *self, struct dsdn_request *r)
 {
-    const struct serve *s = self;
     struct dsdn_text t;
     dsdn_text_init(&t, 1 << 20, 0);
-    peers_write(s->coordinator, &t);
-    dsdn_text_line(&t);
-    dsdn_answer_text(r, 200, "application/json", &t);
+    peers_write(self, &t);
+    answer_json(r, 200, &t);
 }
 
 /* Where the API is served, a node can also be named by its label. */
-static void on_node_health(void *self, struct dsdn_request *r)
+void serve_node_health(void *self, struct dsdn_request *r)
 {
-    struct serve *s = self;
+    struct coordinator *c = self;
     const char *name = r->values[0].text;
     uint8_t id[32];
     uint32_t row;
     if (strlen(name) == 2 * sizeof id && dsdn_hex_decode(name, sizeof id, id))
-        node_health_answer(s->coordinator, id, r);
-    else if (!s->routes)
+        node_health_answer(c, id, r);
+    else if (!c->api)
         dsdn_answer_error(r, 400, "PARAMETER", "id has to be 64 hex digits");
-    else if (api_ready(self, r) && api_node(self, r, name, &row))
-        node_health_answer(s->coordinator, dsdn_node_at(api_state(self), row)->id, r);
+    else if (!c->host.has_state)
+        api_refuse(r, API_CATCHING_UP, NULL);
+    else if (api_node(c->api, r, name, &row))
+        node_health_answer(c, dsdn_node_at(host_state(&c->host), row)->id, r);
 }
 
-static void on_nonce(void *self, struct dsdn_request *r)
+void serve_nonce(void *self, struct dsdn_request *r)
 {
-    const struct serve *s = self;
-    const struct dsdn_state *state = dsdn_engine_state(dsdn_follow_engine(s->coordinator->follow));
+    const struct dsdn_state *state = host_state(self);
     uint32_t row = dsdn_sys_nonce_find(state, r->values[0].id);
     struct dsdn_text t;
     dsdn_text_init(&t, 1 << 10, 0);
@@ -115,63 +115,76 @@ static void on_nonce(void *self, struct dsdn_request *r)
     dsdn_answer_text(r, 200, "application/json", &t);
 }
 
-static void on_events(void *self, struct dsdn_request *r)
+void serve_events(void *self, struct dsdn_request *r)
 {
-    struct serve *s = self;
-    dsdn_feed_join(&s->lines, r);
-}
-
-static void on_dashboard(void *self, struct dsdn_request *r)
-{
-    const struct serve *s = self;
-    dashboard_answer(s->board.dashboard, r);
+    struct coordinator *c = self;
+    dsdn_feed_join(&c->serve.lines, r);
 }
 
 static void on_line(void *self, const char *line, size_t len)
 {
-    struct serve *s = self;
-    dsdn_feed_tell(&s->lines, "line", line, len);
+    dsdn_feed_tell(self, "line", line, len);
 }
 
-static const struct dsdn_route routes[] = {
-    {.method = "POST", .path = "/bundles", .answer = on_bundles, .body_max = SERVE_BODY_MAX},
-    {.method = "GET", .path = "/status", .answer = on_status},
-    {.method = "GET", .path = "/peers", .answer = on_peers},
-    {.method = "GET", .path = "/health", .answer = on_health},
-    {.method = "GET", .path = "/ready", .answer = on_ready},
-    {.method = "GET", .path = "/metrics", .answer = on_metrics},
-    {.method = "GET", .path = "/events", .answer = on_events},
-    {.method = "GET", .path = "/node/{id}/health", .answer = on_node_health, .params = {{"id", DSDN_PARAM_TEXT}}},
-    {.method = "GET", .path = "/nonce/{id}", .answer = on_nonce, .params = {{"id", DSDN_PARAM_ID}}},
-    JOINING_ROUTES,
-    DASHBOARD_ROUTES(on_dashboard),
-    {.method = NULL}};
+/* ---- the dashboard ---- */
 
-int serve_open(struct serve *s, struct coordinator *c, uv_loop_t *loop, struct dsdn_lines *lines,
-               struct dsdn_error *error)
+void serve_dashboard(void *self, struct dsdn_request *r)
 {
-    *s = (struct serve){.coordinator = c, .queue = {.coordinator = c}};
-    if (c->options->api && !(s->routes = api_routes_all(routes)))
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the routes");
-    struct dsdn_server_options options = {.loop = loop,
-                                          .proxy = c->options->proxy,
-                                          .routes = s->routes ? s->routes : routes,
-                                          .self = s};
-    int rc = board_open(&s->board, c, loop, error);
-    if (!rc) rc = page_server(s->routes ? "--port" : "--listen", c->options->listen, &options, &s->server, error);
-    if (rc == DSDN_E_IO && s->routes && error) rc = error->code = DSDN_E_USAGE; /* --port is another's */
-    if (!rc) rc = peers_set_url(c, dsdn_server_port(s->server), error);
+    const struct coordinator *c = self;
+    dashboard_answer(c->serve.dashboard, r);
+}
+
+static void on_live(void *self, struct dashboard_live *l)
+{
+    const struct coordinator *c = self;
+    const struct health *health = &c->host.health;
+    struct dsdn_follow_status status;
+    dsdn_follow_status(c->follow, &status);
+    l->settled = status.settled;
+    if (status.complete != DSDN_HEIGHT_NONE) l->height = status.complete;
+    if (health->head) {
+        l->head = health->head;
+        l->head_age_ms = clock_ticks() - health->head_ms;
+    }
+    if (health->code) l->trouble = health->message;
+}
+
+static void on_nodes(void *self, struct dsdn_text *t)
+{
+    node_health_list(self, t);
+}
+
+static int open_dashboard(struct coordinator *c, struct dsdn_error *error)
+{
+    c->serve.log.path = c->follow_dir;
+    struct dashboard_options options = {.loop = &c->host.loop.uv,
+                                        .network = c->genesis.event.network_id,
+                                        .log = directory_log(&c->serve.log),
+                                        .live = on_live,
+                                        .nodes = on_nodes,
+                                        .self = c};
+    return dashboard_open(&options, &c->serve.dashboard, error);
+}
+
+/* ---- the server ---- */
+
+int serve_open(struct coordinator *c, struct dsdn_error *error)
+{
+    struct serve *s = &c->serve;
+    s->queue.coordinator = c;
+    serve_routes(s->routes, c->api != NULL);
+    int rc = open_dashboard(c, error);
+    if (!rc) rc = host_listen(&c->host, c->api ? "--port" : "--listen", c->options->listen, s->routes, c->options->proxy, error);
+    if (rc == DSDN_E_IO && c->api && error) rc = error->code = DSDN_E_USAGE; /* `serve` exits with 1 if its port is in use */
+    if (!rc) rc = peers_set_url(c, dsdn_server_port(c->host.server), error);
     if (rc) return rc;
-    lines->self = s;
-    lines->also = on_line;
+    c->host.lines.self = &s->lines;
+    c->host.lines.also = on_line;
     return DSDN_OK;
 }
 
-void serve_close(struct serve *s)
+void serve_close(struct coordinator *c)
 {
-    dsdn_server_free(s->server);
-    s->server = NULL;
-    board_close(&s->board);
-    free(s->routes);
-    s->routes = NULL;
+    c->host.lines.also = NULL;
+    dashboard_close(c->serve.dashboard);
 }

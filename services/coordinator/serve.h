@@ -1,25 +1,37 @@
-/* serve.h: the coordinator's HTTP (docs/reference/http.md has the routes). */
+/* serve.h: the coordinator's HTTP server and its basic routes (docs/reference/http.md).  routes.c has the table. */
 #ifndef DSDN_SERVICES_COORDINATOR_SERVE_H
 #define DSDN_SERVICES_COORDINATOR_SERVE_H
 
-#include "services/coordinator/board.h"
-#include "services/coordinator/intake.h"
 #include "net/events.h"
+#include "services/coordinator/intake.h"
+#include "views/dashboard/dashboard.h"
+#include "views/dashboard/directory.h"
 
 #define SERVE_BODY_MAX ((size_t)16 << 20) /* bytes of a request */
 
+enum { SERVE_ROUTES_MAX = 64 };
+
 struct serve {
-    struct coordinator *coordinator;
     struct intake_queue queue;
-    struct dsdn_server *server;
-    struct dsdn_feed lines;
-    struct board board;
-    struct dsdn_route *routes; /* with those of api.h */
+    struct dsdn_feed lines; /* GET /events */
+    struct dashboard *dashboard;
+    struct directory log; /* the dashboard reads the log directory by itself */
+    struct dsdn_route routes[SERVE_ROUTES_MAX];
 };
 
-/* serve_open listens, and has clients hear the lines too.  As dsdn_server_new. */
-int serve_open(struct serve *s, struct coordinator *c, uv_loop_t *loop, struct dsdn_lines *lines,
-               struct dsdn_error *error);
-void serve_close(struct serve *s);
+int serve_open(struct coordinator *c, struct dsdn_error *error);
+/* After the host has closed the server. */
+void serve_close(struct coordinator *c);
+
+/* serve_refuse is service.refuse (services/host/host.h). */
+bool serve_refuse(struct dsdn_request *r);
+
+/* Handlers; self is the coordinator. */
+typedef void serve_handler(void *self, struct dsdn_request *r);
+serve_handler serve_bundles, serve_health, serve_ready, serve_metrics, serve_status, serve_peers, serve_node_health, serve_nonce,
+    serve_events, serve_dashboard;
+
+/* routes.c: copies the basic routes, and with `api` those of api.h too. */
+void serve_routes(struct dsdn_route routes[SERVE_ROUTES_MAX], bool api);
 
 #endif

@@ -1,114 +1,155 @@
-/* service.c: the coordinator's loop. */
-#include "services/coordinator/service.h"
-
-#include "net/service.h"
+/* service.c: the coordinator as a service of the host. */
 #include "services/coordinator/api.h"
-#include "services/host/service.h"
 
-#include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
-struct run {
-    struct coordinator c;
-    struct api api;
-    struct intake in;
-    struct loop loop;
-    struct dsdn_lines lines;
-    uint64_t watchdog_ms, watched_ms;
-};
+enum { THREADS = 2 };
 
-static void announce(const struct coordinator_options *o, const struct serve *serve)
+static int on_open(void *self, struct dsdn_error *error)
 {
-    char line[512];
-    const char *colon = o->listen ? strrchr(o->listen, ':') : NULL;
-    bool brackets = colon && strchr(o->listen, ':') != colon && *o->listen != '['; /* an IPv6 address in a URL */
-    if (colon)
-        snprintf(line, sizeof line, "{\"listening\":\"http://%s%.*s%s:%u\",\"pid\":%d}", brackets ? "[" : "", (int)(colon - o->listen),
-                 o->listen, brackets ? "]" : "", dsdn_server_port(serve->server), (int)getpid());
-    else
-        snprintf(line, sizeof line, "{\"listening\":null,\"pid\":%d}", (int)getpid());
-    if (o->host.announce) o->host.announce(line);
-}
-
-static void tell_watchdog(struct run *run)
-{
-    uint64_t now = coordinator_ticks();
-    if (!run->watchdog_ms || now - run->watched_ms < run->watchdog_ms) return;
-    run->watched_ms = now;
-    dsdn_service_tell("WATCHDOG=1");
-}
-
-static int loop(struct run *run, struct dsdn_error *error)
-{
-    struct coordinator *c = &run->c;
-    int rc = DSDN_OK;
-    bool more = false;
-    while (!rc && !run->loop.stopped) {
-        bool busy = intake_judge(&run->api.serve.queue) || more, behind = coordinator_behind(c);
-        if (run->loop.ticked || behind) {
-            run->loop.ticked = false;
-            rc = coordinator_turn(c, behind && !busy ? LOOP_TICK_MS : 1, error);
-            if (c->joining.restart) break;
-            coordinator_check_health(&c->health, c);
-            tell_watchdog(run);
-            if (!rc) rc = api_turn(&run->api, error);
-        }
-        if (!rc) rc = committee_turn(c, error);
-        if (!rc) rc = intake_read(&run->in, c, &more, error);
-        if (!rc && c->options->once && run->in.fd < 0 && coordinator_done(c)) break;
-        loop_turn(&run->loop, !(behind || busy || more));
-    }
-    return rc;
-}
-
-/* *again: the log was switched to a checkpoint, and all that depends on it has to be opened again. */
-static int work(struct run *run, const struct coordinator_options *o, bool *again, struct dsdn_error *error)
-{
-    struct coordinator *c = &run->c;
-    run->in = (struct intake){.fd = -1, .ended = true};
-    memset(&run->loop, 0, sizeof run->loop);
-    memset(&run->api, 0, sizeof run->api);
-    dsdn_service_starting(DSDN_SERVICE_EXTEND_MS);
-    int rc = loop_open(&run->loop, error);
+    struct coordinator *c = self;
+    const struct coordinator_options *o = c->options;
+    int rc = coordinator_open(c, error);
+    if (!rc) rc = host_open_jobs(&c->host, THREADS, error);
+    if (!rc) rc = committee_listen(c, &c->host.loop, error);
+    if (!rc && o->bundles) rc = intake_open(&c->file, o->bundles, error);
+    if (!rc && o->api) rc = api_open(c, error);
+    if (!rc && o->listen) rc = serve_open(c, error);
     if (rc) return rc;
-    rc = coordinator_open(c, o, &run->lines, error);
-    if (!rc) rc = committee_listen(c, &run->loop, error);
-    if (!rc && o->bundles) rc = intake_open(&run->in, o->bundles, error);
-    if (!rc && o->listen) rc = serve_open(&run->api.serve, c, &run->loop.uv, &run->lines, error);
-    if (!rc && o->api) rc = api_open(&run->api, c, error);
-    if (!rc) {
-        loop_catch(&run->loop);
-        announce(o, &run->api.serve);
-        dsdn_service_tell("READY=1");
-        rc = loop(run, error);
-    }
-    *again = !rc && c->joining.restart && !run->loop.stopped;
-    if (!rc && o->once && !*again) {
-        if (run->loop.stopped)
-            rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; what was accepted is kept, the same command goes on");
-        else
-            coordinator_status(c, o->once);
-    }
-    if (!*again) dsdn_service_tell("STOPPING=1");
-    serve_close(&run->api.serve);
-    api_close(&run->api);
-    run->lines.also = NULL;
-    intake_close(&run->in);
-    loop_watch_end(&run->loop);
-    coordinator_close(c);
-    loop_close(&run->loop);
-    if (!rc && !*again) dsdn_line(&run->lines, DSDN_INFO, "coordinator", "stopped");
-    return rc;
+    if (o->listen)
+        host_announce_url(&c->host, o->listen);
+    else
+        host_announce(&c->host, "\"listening\":null");
+    return DSDN_OK;
 }
 
+static void on_cancel(void *self)
+{
+    struct coordinator *c = self;
+    recovery_cancel(c->recovery.work);
+}
+
+static void on_close(void *self)
+{
+    struct coordinator *c = self;
+    c->joining.header = c->host.follower.join.header;
+    serve_close(c);
+    api_close(c);
+    intake_close(&c->file);
+    loop_watch_end(&c->host.loop);
+    coordinator_close(c);
+}
+
+/* ---- the log ---- */
+
+static void on_height(void *self, const struct dsdn_da_height *height)
+{
+    struct coordinator *c = self;
+    publish_saw(c, height);
+    drills_saw(c, height);
+    recovery_look(c);
+}
+
+static void on_event(void *self, const struct dsdn_follow_event *e)
+{
+    struct coordinator *c = self;
+    rival_look(c, e);
+    c->evidence += e->kind == DSDN_FOLLOW_EVIDENCE;
+    if (e->kind == DSDN_FOLLOW_SETTLED) dsdn_line(c->lines, DSDN_DEBUG, "log", "settled below %llu", (unsigned long long)e->sequence);
+}
+
+/* Members make batches in turn, so each has to know whose events were rejected in the batches of the others. */
+static void on_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
+{
+    struct coordinator *c = self;
+    checkpoints_applied(&c->joining.checkpoints, dsdn_engine_state(e), batch);
+    if (!c->committee) return;
+    if (c->publisher) dsdn_publisher_applied(c->publisher, e, batch);
+    committee_applied(c->committee, dsdn_engine_state(e));
+}
+
+static bool on_lags(const void *self)
+{
+    return publish_lags(self);
+}
+
+/* ---- work ---- */
+
+static int on_duties(void *self, struct dsdn_error *error)
+{
+    struct coordinator *c = self;
+    joining_declare(c);
+    return c->api && c->api->mock ? mock_turn(c->api->mock, error) : DSDN_OK;
+}
+
+static int on_tick(void *self, struct dsdn_error *error)
+{
+    struct coordinator *c = self;
+    joining_turn(c);
+    int rc = outage_turn(c, error);
+    recovery_turn(c);
+    if (!rc) rc = markers_turn(c, error);
+    rival_turn(c);
+    prober_turn(c);
+    if (!rc) rc = publish_turn(c, error);
+    return rc || !c->api ? rc : trail_turn(c->api->trail, error);
+}
+
+static int on_io(void *self, struct dsdn_error *error)
+{
+    struct coordinator *c = self;
+    bool more = false;
+    int rc = committee_turn(c, error);
+    if (!rc) rc = intake_read(&c->file, c, &more, error);
+    c->host.busy = intake_judge(&c->serve.queue) || more;
+    if (rc || !c->options->once || c->file.fd >= 0 || !publish_done(c)) return rc;
+    coordinator_status(c, c->options->once);
+    c->finished = true;
+    host_stop(&c->host);
+    return DSDN_OK;
+}
+
+static void on_health(void *self, struct health *health, bool reading)
+{
+    if (reading) coordinator_health(self, health);
+}
+
+static const struct service service = {.name = "coordinator",
+                                       .ready_help = "1 if a transaction that is submitted now will be published soon",
+                                       .needs_disk = true,
+                                       .reopens = true,
+                                       .attests = true,
+                                       .open = on_open,
+                                       .close = on_close,
+                                       .cancel = on_cancel,
+                                       .height = on_height,
+                                       .event = on_event,
+                                       .applied = on_applied,
+                                       .lags = on_lags,
+                                       .refuse = serve_refuse,
+                                       .duties = on_duties,
+                                       .tick = on_tick,
+                                       .io = on_io,
+                                       .health = on_health};
+
+/* The pool, the publisher and the committee all depend on the log, so everything is opened again after a switch to a checkpoint. */
 int coordinator_run(const struct coordinator_options *o, struct dsdn_error *error)
 {
-    struct run *run = calloc(1, sizeof *run);
-    if (!run) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
-    run->watchdog_ms = dsdn_service_watchdog_ms();
-    int rc = service_lines(&run->lines, o->host.log_format, o->host.quiet, o->host.verbose, error);
-    for (bool again = true; !rc && again;) rc = work(run, o, &again, error);
-    free(run);
+    struct coordinator *c = calloc(1, sizeof *c);
+    int rc;
+    if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    do {
+        struct dsdn_origin header = c->joining.header;
+        uint64_t generation = c->host.generation;
+        memset(c, 0, sizeof *c);
+        c->options = o;
+        c->joining.header = header;
+        c->host.generation = generation;
+        c->file.fd = -1;
+        rc = host_run(&service, &c->host, &o->host, error);
+    } while (c->host.reopen);
+    if (!rc && o->once && !c->finished)
+        rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; accepted transactions are kept. Run the same command again to resume");
+    free(c);
     return rc;
 }

@@ -10,15 +10,15 @@ static void status_follow(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_member_u64(t, "next", status.next);
     dsdn_text_member_u64(t, "settled", status.settled);
     dsdn_text_member_u64(t, "height", status.complete == DSDN_HEIGHT_NONE ? 0 : status.complete);
-    dsdn_text_member_u64(t, "head", c->health.head);
-    dsdn_text_member_u64(t, "head_age_ms", c->health.head ? coordinator_ticks() - c->health.head_ms : 0);
+    dsdn_text_member_u64(t, "head", c->host.health.head);
+    dsdn_text_member_u64(t, "head_age_ms", c->host.health.head ? clock_ticks() - c->host.health.head_ms : 0);
     dsdn_text_member_u64(t, "events",
                          dsdn_head(dsdn_engine_state(dsdn_follow_engine(c->follow)))->event_count);
     dsdn_text_member_u64(t, "rollbacks", status.rollbacks);
     dsdn_text_member_u64(t, "refused", status.refused);
     dsdn_text_key(t, "trouble"); /* with the node, until the next height; or null */
-    if (c->reading.on)
-        dsdn_text_string(t, c->reading.message);
+    if (c->host.reading.on)
+        dsdn_text_string(t, c->host.reading.message);
     else
         dsdn_text_null(t);
     dsdn_text_close(t, '}');
@@ -101,13 +101,8 @@ static void status_fallback(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_key(t, "drill");
     drills_write(c, t);
     dsdn_text_key(t, "layers");
-    fallback_write(&c->outage.fallback, t);
+    fallback_write(&c->host.follower.fallback, t);
     dsdn_text_close(t, '}');
-}
-
-void coordinator_write_ready(const struct coordinator *c, struct dsdn_text *t)
-{
-    health_write(&c->health, coordinator_ticks(), t);
 }
 
 void coordinator_status(const struct coordinator *c, struct dsdn_text *t)
@@ -119,8 +114,8 @@ void coordinator_status(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_hex(t, c->genesis.hash, 32);
     dsdn_text_key(t, "version");
     dsdn_text_string(t, DSDN_VERSION);
-    dsdn_text_member_u64(t, "uptime_ms", coordinator_ticks() - c->health.begun_ms);
-    coordinator_write_ready(c, t);
+    dsdn_text_member_u64(t, "uptime_ms", clock_ticks() - c->host.health.begun_ms);
+    health_write(&c->host.health, clock_ticks(), t);
     status_follow(c, t);
     status_pool(c, t);
     status_publisher(c, t);

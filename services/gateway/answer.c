@@ -1,6 +1,6 @@
 /* answer.c: what a gateway tells by HTTP: files, and how it is. */
 #include "services/host/pages.h"
-#include "services/gateway/openapi.h"
+#include "services/host/openapi.h"
 #include "services/gateway/private.h"
 
 #include <stdio.h>
@@ -156,12 +156,12 @@ static void on_root(void *self, struct dsdn_request *r)
 
 static void on_openapi(void *self, struct dsdn_request *r);
 
-static const struct page_input object_inputs[] = {{"download", "query"},
-                                                  {"Range", "header"},
-                                                  {"If-Range", "header"},
-                                                  {"If-Match", "header"},
-                                                  {"If-None-Match", "header"},
-                                                  {NULL, NULL}};
+static const struct page_input object_inputs[] = {{"download", "query", NULL},
+                                                  {"Range", "header", NULL},
+                                                  {"If-Range", "header", NULL},
+                                                  {"If-Match", "header", NULL},
+                                                  {"If-None-Match", "header", NULL},
+                                                  {NULL, NULL, NULL}};
 
 #define JSON "application/json"
 /* What is public in the network is open to web pages of any origin; what describes this process is not. */
@@ -173,59 +173,56 @@ static const struct page pages[] = {
      "A public file, or a range of it",
      "*/*",
      "200 206 304 400 403 404 410 412 416 429 451 502 503 504",
-     object_inputs},
+     .inputs = object_inputs},
     {{PUBLIC("GET", "/node/{id}/rewards", money_rewards), .params = {{"id", DSDN_PARAM_ID}}},
      "getRewards",
      "A node's paid, pending and refused rewards, with the reasons",
      JSON,
      "200 400 404 429 503",
-     NULL},
+     .inputs = NULL},
     {{PUBLIC("GET", "/receipt/{id}", money_receipt), .params = {{"id", DSDN_PARAM_ID}}},
      "getReceipt",
      "The state and history of one receipt's reward, and the next step",
      JSON,
      "200 400 404 429 503",
-     NULL},
+     .inputs = NULL},
     {{PUBLIC("GET", "/lease/{id}", money_lease), .params = {{"id", DSDN_PARAM_ID}}},
      "getLease",
      "An owner's remaining prepaid rent, and when it runs out",
      JSON,
      "200 400 404 429 503",
-     NULL},
+     .inputs = NULL},
     {{PUBLIC("POST", "/claims", claims_answer), .body_max = 1 << 20},
      "postClaims",
      "Claims the rewards of receipts; the body is a signed transaction (bundle) in binary",
      JSON,
      "200 202 400 403 404 409 413 429 501 502 503",
-     NULL},
+     .inputs = NULL},
     {{PUBLIC("POST", "/challenges", claims_answer), .body_max = 1 << 20},
      "postChallenges",
      "Opens or continues a dispute about a workload's result; the body is a signed transaction (bundle) in binary",
      JSON,
      "200 202 400 403 409 413 429 501 502 503",
-     NULL},
+     .inputs = NULL},
     {{PUBLIC("GET", "/chain/{call}/{address}", money_chain),
       .params = {{"call", DSDN_PARAM_TEXT}, {"address", DSDN_PARAM_ID}}},
      "callChain",
      "get_stake, get_node_role, get_node_class or check_slashing_status of a key",
      JSON,
      "200 400 404 429 503",
-     NULL},
-    {{OWN("/", on_root)}, "getRoot", "A description of this service", "text/plain", "200", NULL},
-    {{OWN("/health", page_health)}, "getHealth", "Liveness check", JSON, "200", NULL},
-    {{OWN("/ready", host_route_ready)}, "getReady", "Readiness check, with the reason if it fails", JSON, "200 503", NULL},
-    {{OWN("/status", on_status)}, "getStatus", "Status and metrics", JSON, "200", NULL},
-    {{OWN("/metrics", host_route_metrics)}, "getMetrics", "Metrics for Prometheus", PAGE_METRICS_TYPE, "200", NULL},
-    {{OWN("/openapi.json", on_openapi), .any_origin = true}, "getOpenApi", "This description", JSON, "200", NULL},
+     .inputs = NULL},
+    {{OWN("/", on_root)}, "getRoot", "A description of this service", "text/plain", "200", .inputs = NULL},
+    {{OWN("/health", page_health)}, "getHealth", "Liveness check", JSON, "200", .inputs = NULL},
+    {{OWN("/ready", host_route_ready)}, "getReady", "Readiness check, with the reason if it fails", JSON, "200 503", .inputs = NULL},
+    {{OWN("/status", on_status)}, "getStatus", "Status and metrics", JSON, "200", .inputs = NULL},
+    {{OWN("/metrics", host_route_metrics)}, "getMetrics", "Metrics for Prometheus", PAGE_METRICS_TYPE, "200", .inputs = NULL},
+    {{OWN("/openapi.json", on_openapi), .any_origin = true}, "getOpenApi", "This description", JSON, "200", .inputs = NULL},
     {.doc = NULL}};
 
 static void on_openapi(void *self, struct dsdn_request *r)
 {
-    struct dsdn_text t;
     (void)self;
-    dsdn_text_init(&t, 1 << 16, 0);
-    openapi_write(pages, &t);
-    dsdn_answer_text(r, 200, JSON, &t);
+    openapi_answer(&(struct openapi){.title = "dsdn-ingress", .pages = pages}, r);
 }
 
 int gateway_listen(struct gateway *p, struct dsdn_error *error)

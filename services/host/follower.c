@@ -26,6 +26,7 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
     struct dsdn_follow_options follow = {.catalogue = catalogue_of_genesis(&f->genesis),
                                          .dir = dir,
                                          .genesis = {f->genesis.bytes, f->genesis.len},
+                                         .keep_direct = f->options.keep_direct,
                                          .jobs = 2,
                                          .trusted_root = root,
                                          .advance = true,
@@ -38,7 +39,7 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
                          trusted);
     if (getrandom(&follow.hash_seed, sizeof follow.hash_seed, 0) != (ssize_t)sizeof follow.hash_seed)
         return dsdn_fail_errno(error, errno, "random bytes");
-    return dsdn_follow_open(&follow, &f->follow, NULL, error);
+    return dsdn_follow_open(&follow, &f->follow, &f->report, error);
 }
 
 static int open_primary(struct follower *f, const char *dir, struct dsdn_error *error)
@@ -57,7 +58,9 @@ static int open_primary(struct follower *f, const char *dir, struct dsdn_error *
                                            .pin.height = o->pin_height,
                                            .trusted = join_trusted(&f->join, f->follow),
                                            .state_dir = dir,
-                                           .poll_ms = o->poll_ms};
+                                           .poll_ms = o->poll_ms,
+                                           .timeout_ms = o->timeout_ms,
+                                           .subscribe = o->subscribe};
     memcpy(primary.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
     memcpy(primary.pin.hash, o->pin_hash, 32);
     int rc = dsdn_primary_open(&primary, &f->da, error);
@@ -92,6 +95,7 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     *f = (struct follower){.options = *options};
     f->join = (struct join){
         .dir = options->dir, .coordinators = options->coordinators, .switching = options->switching, .self = options->self};
+    f->join.header = options->header;
     int rc = dsdn_genesis_load(&f->genesis, &dsdn_io_system, options->genesis, error);
     if (rc) return rc;
     if (!f->genesis.event.da_chain_id.len)
@@ -232,7 +236,8 @@ static int read_fallback(struct follower *f, struct dsdn_error *error)
     dsdn_router_watch_head(&f->router);
     follower_open_layers(f);
     int rc = fallback_resume(&f->fallback, error);
-    if (!rc && f->fallback.cnt) rc = fallback_turn(&f->fallback, f->prefer_fallback || follower_away(f), error);
+    bool away = f->prefer_fallback || (!f->options.routes && follower_away(f));
+    if (!rc && f->fallback.cnt) rc = fallback_turn(&f->fallback, away, error);
     return rc ? rc : tell_events(f, error);
 }
 

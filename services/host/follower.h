@@ -32,6 +32,11 @@ struct follower_options {
     const struct coordinators *coordinators;
     void (*switching)(void *self, const char *notice);
     bool any_catalogue; /* false: the program reads the tables of the default catalogue (views/catalogues.h) */
+    struct dsdn_origin header; /* a header that a coordinator supplied before the follower was reopened; height 0: none */
+    bool keep_direct;          /* keep forced-inclusion transactions, to put them into batches (statemachine/follow.h) */
+    bool routes;               /* the owner alone decides when the fallback layers are used, with prefer_fallback */
+    bool subscribe;            /* adapters/primary.h, as is the next */
+    uint32_t timeout_ms;
     bool attests; /* this program declares roots (statemachine/follow.h) */
     uint32_t poll_ms; /* 0: 1,000 */
     const char *fallback; /* layers to read from while the primary is away (layer.h); NULL: those of `coordinators` */
@@ -56,6 +61,7 @@ struct follower {
     struct dsdn_router router;
     struct dsdn_da *da; /* the router's primary; the same object until follower_close */
     struct dsdn_follow *follow;
+    struct dsdn_follow_report report; /* of opening the log */
     bool unsynced;
     struct height_cache *cache;
     bool reading;         /* the last height came, or the next one will come, from the reader and not from the cache */

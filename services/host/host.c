@@ -38,7 +38,7 @@ static void on_event(void *self, const struct dsdn_follow_event *e)
 static void on_height(void *self, const struct dsdn_da_height *height)
 {
     struct host *h = self;
-    post_saw(&h->post, height);
+    if (h->post.submitter) post_saw(&h->post, height);
     if (h->service->height) h->service->height(h, height);
 }
 
@@ -59,15 +59,14 @@ static void on_switching(void *self, const char *notice)
     struct host *h = self;
     h->generation++;
     h->has_state = false;
+    h->reopen = h->service->reopens;
     h->phase = HOST_CATCHING_UP;
     dsdn_line(&h->lines, DSDN_INFO, "log", "%s", notice);
 }
 
-int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *error)
+struct follower_options host_follower_options(struct host *h)
 {
     const struct host_options *o = h->options;
-    if (!o->da) return dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node");
-    if (!o->genesis) return dsdn_fail(error, DSDN_E_USAGE, "--genesis is missing: the network's genesis file");
     struct follower_options follower = {.dir = o->data,
                                         .genesis = o->genesis,
                                         .url = o->da,
@@ -79,7 +78,6 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
                                         .any_catalogue = h->service->any_catalogue,
                                         .poll_ms = (uint32_t)o->poll_ms,
                                         .fallback = o->fallback,
-                                        .shelf = shelf,
                                         .switching = on_switching,
                                         .event = on_event,
                                         .height = on_height,
@@ -87,6 +85,16 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
                                         .applied = h->service->applied,
                                         .self = h};
     memcpy(follower.pin_hash, o->pin_hash, 32);
+    return follower;
+}
+
+int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *error)
+{
+    const struct host_options *o = h->options;
+    if (!o->da) return dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node");
+    if (!o->genesis) return dsdn_fail(error, DSDN_E_USAGE, "--genesis is missing: the network's genesis file");
+    struct follower_options follower = host_follower_options(h);
+    follower.shelf = shelf;
     /* A wrong URL is reported before a long log is opened. */
     int rc = o->coordinator ? coordinators_parse(&h->post.coordinators, o->coordinator, error) : DSDN_OK;
     if (!rc) rc = follower_open(&h->follower, &follower, error);
@@ -100,18 +108,22 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
 
 /* ---- the loop ---- */
 
-static enum host_phase phase_of(const struct follower *f)
+static enum host_phase phase_of(const struct host *h, bool lags)
 {
-    if (follower_away(f)) return f->fallback.cnt && fallback_current(&f->fallback) ? HOST_LIVE : HOST_STALLED;
-    return follower_behind(f) ? HOST_CATCHING_UP : HOST_LIVE;
+    const struct follower *f = &h->follower;
+    if (!follower_away(f)) return lags ? HOST_CATCHING_UP : HOST_LIVE;
+    if (!f->fallback.cnt || !fallback_current(&f->fallback)) return HOST_STALLED;
+    return lags && h->service->lags ? HOST_CATCHING_UP : HOST_LIVE;
 }
 
 static int follow(struct host *h, struct dsdn_error *error)
 {
-    int rc = follower_turn(&h->follower, follower_behind(&h->follower) ? LOOP_TICK_MS : 1, error);
+    int rc = follower_turn(&h->follower, follower_behind(&h->follower) && !h->busy ? LOOP_TICK_MS : 1, error);
     if (rc && rc != DSDN_E_AGAIN) return rc; /* on_waits has logged the reason for AGAIN */
-    h->phase = phase_of(&h->follower);
-    if (!follower_behind(&h->follower)) h->has_state = true;
+    if (h->reopen) return DSDN_OK;
+    bool lags = h->service->lags ? h->service->lags(h) : follower_behind(&h->follower);
+    h->phase = phase_of(h, lags);
+    if (!lags) h->has_state = true;
     return h->phase == HOST_LIVE && h->has_state && h->service->duties ? h->service->duties(h, error) : DSDN_OK;
 }
 
@@ -129,13 +141,13 @@ static int tick(struct host *h, struct dsdn_error *error)
     if (!h->follower.follow) h->phase = HOST_LIVE; /* the service reads a log of its own */
     bool reads = h->follower.follow && !full_rests(&h->full);
     int rc = reads ? follow(h, &why) : DSDN_OK;
-    if (!rc && h->service->tick) rc = h->service->tick(h, &why);
-    if (reads || rc) rc = full_bear(&h->full, &h->lines, h->options->data, rc, &why);
+    if (!rc && !h->reopen && h->service->tick) rc = h->service->tick(h, &why);
+    if ((reads || rc) && !h->service->needs_disk) rc = full_bear(&h->full, &h->lines, h->options->data, rc, &why);
     if (rc && error) *error = why;
     if (rc) return rc;
     if (h->full.on) h->phase = HOST_STALLED;
     uint64_t now = clock_ticks();
-    if (h->follower.follow) post_step(&h->post, dsdn_da_head(h->follower.da).height, now);
+    if (h->post.submitter) post_step(&h->post, dsdn_da_head(h->follower.da).height, now);
     host_check_health(h);
     notify_watchdog(h, now);
     return DSDN_OK;
@@ -151,9 +163,10 @@ static int run_loop(struct host *h, struct dsdn_error *error)
             h->loop.ticked = false;
             rc = tick(h, error);
         }
+        if (h->reopen) break;
         if (h->jobs) workers_done(h->jobs);
         if (!rc && h->service->io) rc = h->service->io(h, error);
-        if (!rc && !h->loop.stopped) loop_turn(&h->loop, !behind);
+        if (!rc && !h->loop.stopped) loop_turn(&h->loop, !behind && !h->busy);
     }
     return rc;
 }
@@ -204,7 +217,8 @@ static bool admit(void *self, struct dsdn_request *r)
     const struct host *h = self;
     if (h->has_state && !h->calling) return true;
     dsdn_answer_header(r, "Retry-After", "5");
-    dsdn_answer_error(r, 503, "CATCHING_UP", "the network's log is still being read");
+    if (!h->service->refuse || !h->service->refuse(r))
+        dsdn_answer_error(r, 503, "CATCHING_UP", "the network's log is still being read");
     return false;
 }
 
@@ -269,14 +283,16 @@ int host_run(const struct service *service, struct host *h, const struct host_op
     dsdn_service_starting(DSDN_SERVICE_EXTEND_MS);
     rc = service->open(h, error);
     if (!rc) rc = run_loop(h, error);
-    dsdn_service_tell("STOPPING=1");
+    h->reopen = h->reopen && !rc && !h->loop.stopped;
+    if (!h->reopen) dsdn_service_tell("STOPPING=1");
     if (h->server) dsdn_server_free(h->server);
     h->server = NULL;
+    if (service->cancel) service->cancel(h);
     workers_free(h->jobs);
     h->jobs = NULL;
     if (service->close) service->close(h);
     host_end(h);
     loop_close(&h->loop);
-    if (!rc) dsdn_line(&h->lines, DSDN_INFO, service->name, "stopped");
+    if (!rc && !h->reopen) dsdn_line(&h->lines, DSDN_INFO, service->name, "stopped");
     return rc;
 }

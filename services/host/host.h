@@ -36,16 +36,25 @@ struct service {
     const char *disk_code;   /* reason that /ready gives for a full disk; NULL: "DISK" */
     const char *disk_advice; /* what the operator should know about a full disk */
     bool any_catalogue;      /* it can follow logs of other catalogues than DSDN's */
+    bool needs_disk;         /* a full disk stops it instead of stalling it */
+    bool reopens;            /* after a switch to a checkpoint host_run returns with `reopen` set, and is called again */
     bool attests;            /* it declares state roots (statemachine/follow.h) */
 
     /* Calls host_open_log and host_listen, and ends with host_announce.  `close` is called even if it fails. */
     int (*open)(void *self, struct dsdn_error *error);
     void (*close)(void *self);
+    /* Tells its jobs to end soon; called before the host waits for them. */
+    void (*cancel)(void *self);
 
     /* Called while the log is read, in any phase. */
     void (*height)(void *self, const struct dsdn_da_height *height);
     void (*event)(void *self, const struct dsdn_follow_event *event);
     void (*applied)(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch);
+
+    /* Whether the state is still catching up, for a service whose own rules decide that.  NULL: follower_behind. */
+    bool (*lags)(const void *self);
+    /* Answers a request that needs a state while there is none.  False: the host answers. */
+    bool (*refuse)(struct dsdn_request *r);
 
     /* At every tick while the phase is HOST_LIVE: all decisions that are derived from the state belong here. */
     int (*duties)(void *self, struct dsdn_error *error);
@@ -85,6 +94,9 @@ struct host {
     bool has_state;      /* it has been live since the start or the last switch to a checkpoint: requests can be answered */
     uint64_t generation; /* rises with each rollback and each switch: what was derived from an older one is void */
 
+    bool reopen;         /* see struct service */
+    bool busy;           /* set by the service while it has work at hand: the loop does not sleep */
+
     struct dsdn_trouble reading;
     uint64_t watchdog_ms, watched_ms;
 };
@@ -96,6 +108,8 @@ void host_stop(struct host *host);
 
 /* host_open_log opens the log in options->data.  shelf: where certificates of the fallback layers are kept, or NULL. */
 int host_open_log(struct host *host, struct dsdn_shelf *shelf, struct dsdn_error *error);
+/* host_follower_options is for a service that calls follower_open itself instead, and does not use `post`. */
+struct follower_options host_follower_options(struct host *host);
 
 /* host_open_jobs starts the pool.  A job works on copies and never reads the state; its `done` runs on the loop.  All jobs
  * have ended before the service's `close`. */

@@ -94,7 +94,7 @@ bool join_failed(struct join *j, enum dsdn_da_answer answer, struct dsdn_error *
     if (!j->coordinators || !j->coordinators->cnt) {
         size_t len = strlen(why->message);
         snprintf(why->message + len, sizeof why->message - len, "; %s",
-                 pruned ? "continue from a checkpoint with --coordinator URL or --trusted-state ROOT:FILE"
+                 pruned ? "use an archival node, or continue from a checkpoint with --coordinator URL or --trusted-state ROOT:FILE"
                         : "with --coordinator URL it is fetched automatically");
         return false;
     }

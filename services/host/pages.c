@@ -35,16 +35,21 @@ void page_figures(const struct figure *f, uint32_t cnt, struct dsdn_text *t)
     if (cnt) dsdn_text_close(t, '}');
 }
 
+void page_write_metrics(const struct health *h, const char *ready, const struct figure *f, uint32_t cnt, struct dsdn_text *t)
+{
+    health_figures(h, ready, t);
+    for (uint32_t i = 0; i < cnt; i++)
+        dsdn_text_format(t, "# TYPE dsdn_%s_%s %s\n# HELP dsdn_%s_%s %s\ndsdn_%s_%s%s %llu\n", f[i].group,
+                         f[i].name, f[i].counter ? "counter" : "gauge", f[i].group, f[i].name, f[i].help,
+                         f[i].group, f[i].name, f[i].counter ? "_total" : "", (unsigned long long)f[i].value);
+}
+
 void page_metrics(const struct health *h, const char *ready, const struct figure *f, uint32_t cnt,
                   struct dsdn_request *r)
 {
     struct dsdn_text t;
     dsdn_text_init(&t, 1 << 20, 0);
-    health_figures(h, ready, &t);
-    for (uint32_t i = 0; i < cnt; i++)
-        dsdn_text_format(&t, "# TYPE dsdn_%s_%s %s\n# HELP dsdn_%s_%s %s\ndsdn_%s_%s%s %llu\n", f[i].group,
-                         f[i].name, f[i].counter ? "counter" : "gauge", f[i].group, f[i].name, f[i].help,
-                         f[i].group, f[i].name, f[i].counter ? "_total" : "", (unsigned long long)f[i].value);
+    page_write_metrics(h, ready, f, cnt, &t);
     dsdn_text_format(&t, "# EOF\n");
     dsdn_answer_text(r, 200, PAGE_METRICS_TYPE, &t);
 }

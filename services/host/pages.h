@@ -24,6 +24,8 @@ void page_figures(const struct figure *figures, uint32_t cnt, struct dsdn_text *
 /* page_metrics: the same for Prometheus; `ready` says what it means that dsdn_ready is 1. */
 void page_metrics(const struct health *h, const char *ready, const struct figure *figures, uint32_t cnt,
                   struct dsdn_request *r);
+/* page_write_metrics writes the same without the end mark, for a service that adds metrics with labels. */
+void page_write_metrics(const struct health *h, const char *ready, const struct figure *f, uint32_t cnt, struct dsdn_text *t);
 
 /* page_server opens a server at HOST:PORT, which the user gave as `option`; fills in host and port of `options`.
  * USAGE for another text, and the errors of dsdn_server_new. */

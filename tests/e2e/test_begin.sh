@@ -196,7 +196,7 @@ sample 7 all
 coordinator lost --listen 127.0.0.1:0 >line 2>log &
 pid=$!
 until_says "height 3: pruned, the first one that the node still has is 11" log
-says "To do: use an archival node, or begin behind a newer state: --trusted-state ROOT:FILE" log
+says "use an archival node, or continue from a checkpoint with --coordinator URL or --trusted-state ROOT:FILE" log
 kill $pid
 wait $pid
 coordinator lost --trusted-state "$root7:7.ckp" --bundles all --once -v >status 2>log &

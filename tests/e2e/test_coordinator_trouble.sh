@@ -54,7 +54,7 @@ accepted() {
     [ "$(curl -s -m "$patience" -o answer -w '%{http_code}' --data-binary @bundles "$http/bundles")" = 202 ]
 }
 await accepted || fail "no bundle is taken: $(cat answer)"
-until_says "others can read the token in token.write" log
+until_says "other users can read the token in token.write" log
 until_says 'insufficient fee code: 13 (LATER). To do: offer a higher gas price' log
 refused_again() {
     fetch "$http/status" >status

@@ -62,7 +62,7 @@ network --blocks every=100 --first-blocks 60
 chmod 640 token.read
 "$coordinator" init --network test --key key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json >out 2>err ||
     fail "init: $(cat err)"
-until_says 'others can read the token in token.read' err
+until_says 'other users can read the token in token.read' err
 chmod 600 token.read
 "$coordinator" sample --genesis genesis.json --events 20 --per-bundle 5 -o bundles || fail sample
 

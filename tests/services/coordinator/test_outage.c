@@ -21,19 +21,20 @@ static struct {
     bool has_batch, late, drill;
     /* what came of it */
     char offered; /* 'q'uorum, 'e'mergency, 0: to nobody */
-    bool asked;   /* members are asked as in an outage */
     size_t recalled; /* bytes of the batch that members need not give up */
     char said[4096];
 } world;
 
 /* ---- what outage.c asks ---- */
 
-uint64_t coordinator_ticks(void)
+uint64_t __wrap_clock_ticks(void);
+uint64_t __wrap_clock_ticks(void)
 {
     return world.now_ms;
 }
 
-uint64_t coordinator_now(void)
+uint64_t __wrap_clock_time(void);
+uint64_t __wrap_clock_time(void)
 {
     return 1800000000000 + world.now_ms;
 }
@@ -132,22 +133,6 @@ int fallback_open(struct fallback *f, struct dsdn_router *router, const char *la
     return call_fails("open", error);
 }
 
-void fallback_close(struct fallback *f)
-{
-    f->cnt = 0;
-}
-
-int fallback_resume(struct fallback *f, struct dsdn_error *error)
-{
-    return (void)f, call_fails("resume", error);
-}
-
-int fallback_turn(struct fallback *f, bool away, struct dsdn_error *error)
-{
-    world.asked = away;
-    return (void)f, call_fails("turn", error);
-}
-
 bool fallback_works(const struct fallback *f, bool of_quorum)
 {
     (void)f;
@@ -190,7 +175,7 @@ static void open_with(const char *layers)
     dir = scratch_make();
     lines = (struct dsdn_lines){.fd = -1, .also = hear};
     options = (struct coordinator_options){.host = {.data = dir.text, .fallback = layers}};
-    c = (struct coordinator){.options = &options, .da = &primary, .lines = &lines, .health.begun_ms = START};
+    c = (struct coordinator){.options = &options, .da = &primary, .lines = &lines, .host.health.begun_ms = START};
     c.genesis.event.chain_profile = DSDN_PROFILE_DEVNET; /* 5 s, 30 s, 180 s, a look a second */
     assert_int_equal(outage_open(&c, &error), 0);
 }
@@ -215,7 +200,7 @@ static void pass(uint32_t seconds)
 {
     for (uint32_t i = 0; i < seconds; i++) {
         world.now_ms += SECOND;
-        if (world.up) world.height++, c.health.head_ms = world.now_ms;
+        if (world.up) world.height++, c.host.health.head_ms = world.now_ms;
         world.offered = 0;
         assert_int_equal(outage_turn(&c, &error), 0);
         assert_int_equal(outage_offer(&c, &error), 0);
@@ -254,8 +239,8 @@ static void play(const struct row *rows, size_t cnt)
         if (world.offered != r->offered) fail_msg("%s: offered to '%c'", r->what, world.offered);
         if (outage_publishes(&c) != r->publishes) fail_msg("%s: publishes %d", r->what, !r->publishes);
         if (outage_saves(&c) != r->saves) fail_msg("%s: saves %d", r->what, !r->saves);
-        if (world.asked != (outage_routes(&c.outage) || outage_pending(&c) || r->late))
-            fail_msg("%s: members are asked %d", r->what, world.asked);
+        if (c.host.follower.prefer_fallback != (outage_routes(&c.outage) || outage_pending(&c) || r->late))
+            fail_msg("%s: members are asked %d", r->what, c.host.follower.prefer_fallback);
         if (r->said ? !strstr(world.said, r->said) : world.said[0] != 0)
             fail_msg("%s: %s", r->what, world.said);
         uint32_t brings = outage_post(&c, blobs, &error);
@@ -383,6 +368,7 @@ static void submissions(void **state)
 static int open_anew(void)
 {
     outage_close(&c.outage);
+    memset(&c.host.follower, 0, sizeof c.host.follower);
     return outage_open(&c, &error);
 }
 
@@ -441,25 +427,25 @@ static void silence(void **state)
     (void)state;
     open_with("quorum:a:1");
     world.up = false;
-    c.health.begun_ms = 0;
+    c.host.health.begun_ms = 0;
     pass(100);
-    c.health.begun_ms = world.now_ms;
+    c.host.health.begun_ms = world.now_ms;
     pass(4);
     assert_int_equal(*status, H);
     pass(1);
     assert_int_equal(*status, W);
     world.up = true;
     pass(1);
-    c.reading.on = true;
-    c.reading.since_ms = world.now_ms;
+    c.host.reading.on = true;
+    c.host.reading.since_ms = world.now_ms;
     pass(4);
     assert_int_equal(*status, H);
     pass(1);
     assert_int_equal(*status, W);
-    world.up = c.reading.on = false;
+    world.up = c.host.reading.on = false;
     pass(5);
-    c.reading.on = true; /* that makes it no shorter */
-    c.reading.since_ms = world.now_ms;
+    c.host.reading.on = true; /* that makes it no shorter */
+    c.host.reading.since_ms = world.now_ms;
     pass(1);
     assert_int_equal(*status, W);
 }
@@ -471,10 +457,8 @@ static void failures(void **state)
     (void)state;
     open_with("quorum:a:1");
     pass(1);
-    for (unsigned at = 1; at <= 3; at++) {
-        fail_call(at, DSDN_E_IO);
-        assert_int_equal(outage_turn(&c, &error), DSDN_E_IO);
-    }
+    fail_call(1, DSDN_E_IO);
+    assert_int_equal(outage_turn(&c, &error), DSDN_E_IO);
     world.late = true;
     fail_call(1, DSDN_E_IO);
     assert_int_equal(outage_offer(&c, &error), DSDN_E_IO);

@@ -1,4 +1,4 @@
-/* link: --wrap=dsdn_pool_sync */
+/* link: --wrap=dsdn_pool_sync --wrap=clock_ticks --wrap=clock_time */
 /* How the coordinator has the log told of an outage: whom it asks and when, that what was signed is durable,
  * and that nothing is asked for twice.  Log and pool are real; the quorum does what the test says. */
 #include "tests/support/fail_call.h"
@@ -18,12 +18,14 @@ static struct dsdn_ev_fallback_activated proposed;
 
 FAILS(dsdn_pool_sync, (struct dsdn_pool * a, ERROR), ((syncs++, a), why))
 
-uint64_t coordinator_ticks(void)
+uint64_t __wrap_clock_ticks(void);
+uint64_t __wrap_clock_ticks(void)
 {
     return now_ms;
 }
 
-uint64_t coordinator_now(void)
+uint64_t __wrap_clock_time(void);
+uint64_t __wrap_clock_time(void)
 {
     return 1800000000000 + now_ms;
 }
@@ -56,7 +58,7 @@ int agreement_ask(struct agreement *a, struct fallback *f, uint32_t event, void 
     assert_int_equal(event, dsdn_EVENT_fallback_activated);
     proposed = *(struct dsdn_ev_fallback_activated *)fields;
     if (rc) return rc;
-    need(dsdn_petition_begin(&a->petition, net.genesis.hash, event, fields, 1, coordinator_now() + 100000,
+    need(dsdn_petition_begin(&a->petition, net.genesis.hash, event, fields, 1, clock_time() + 100000,
                              key->public_key, 1, &error));
     const uint8_t *at = a->petition.bundle.bytes;
     need(dsdn_bundle_next(at, &at, at + a->petition.bundle.len, &bundle, &error));
@@ -93,7 +95,7 @@ static int begin(void **state)
     fol_read(&fol, START + 3);
     file = sub(&fol.dir, "pool");
     c = (struct coordinator){.lines = &lines, .follow = fol.f, .genesis = net.genesis, .key = net.authority};
-    c.caught_up = true;
+    c.host.phase = HOST_LIVE;
     need(dsdn_pool_open(&(struct dsdn_pool_options){.io = &dsdn_io_system,
                                                     .path = file.text,
                                                     .catalogue = &dsdn_catalogue,
@@ -137,7 +139,7 @@ static void asked_once(void **state)
     assert_int_equal(asked_after(0), 0);
     drill = false;
     assert_true(asked_after(0) == 1 && proposed.layer == 1 && proposed.celestia_last_height == START + 3);
-    assert_int_equal(proposed.activated_at, coordinator_now());
+    assert_int_equal(proposed.activated_at, clock_time());
     assert_true(asked_after(5000) == 1 && c.markers.agreement.asking && !pooled());
     outcome = AGREEMENT_FAILED;
     assert_true(asked_after(0) == 1 && c.markers.trouble.code && !pooled());
@@ -198,7 +200,7 @@ static void while_catching_up(void **state)
     dsdn_fallback_edit_indexed(s, dsdn_fallback_insert(s, net.genesis.hash))->state = 3;
     dsdn_state_settle(s);
     c.outage.rules.monitor.status = DSDN_PRIMARY_HEALTHY;
-    c.caught_up = false;
+    c.host.phase = HOST_CATCHING_UP;
     pending = 0;
     assert_int_equal(asked_after(2000), 0);
 }

@@ -1,6 +1,6 @@
 /* link: --wrap=dsdn_follow_status --wrap=dsdn_follow_sequencer --wrap=dsdn_sequencer_root
  * --wrap=dsdn_sequencer_facts --wrap=dsdn_follow_origin --wrap=dsdn_follow_sync --wrap=dsdn_follow_store
- * --wrap=dsdn_store_read */
+ * --wrap=dsdn_store_read --wrap=clock_ticks */
 /* Which batches and heights the coordinator puts into the proof of an outage, and when it has the file made.
  * The log is a story, and whoever makes the file does what the test says. */
 #include "services/coordinator/coordinator.h"
@@ -27,7 +27,8 @@ static uint64_t height_of(uint64_t sequence)
     return 100 + 10 * sequence;
 }
 
-uint64_t coordinator_ticks(void)
+uint64_t __wrap_clock_ticks(void);
+uint64_t __wrap_clock_ticks(void)
 {
     return now_ms;
 }

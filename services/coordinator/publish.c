@@ -1,0 +1,137 @@
+/* publish.c: from the pool to Celestia: drives the publisher and the submitter. */
+#include "services/coordinator/coordinator.h"
+
+enum { WORD_BYTES = 4096 /* more than a message of a key ceremony has */ };
+
+static void tell_posting(struct coordinator *c)
+{
+    const struct dsdn_submitter_trouble *t = dsdn_submitter_trouble(c->submitter);
+    char text[512];
+    if (!t->cnt) {
+        dsdn_trouble_off(c->lines, &c->posting, "posting");
+    } else if (t->cnt != c->posting.times || !c->posting.on) {
+        snprintf(text, sizeof text, "%s (%s)", t->error.message,
+                 dsdn_submit_outcome_name(t->meaning.outcome));
+        dsdn_trouble_on(c->lines, &c->posting, "posting", text, t->meaning.advice);
+    }
+}
+
+/* ---- what was read ---- */
+
+static void note_origin_lag(struct coordinator *c)
+{
+    c->origin_lag = (uint64_t)DSDN_SETTING(host_state(&c->host), origin_lag_max);
+}
+
+/* Heights come from the cache before the node has reported its head, and a node can be behind the cache. */
+static void note_first_head(struct coordinator *c)
+{
+    uint64_t head = dsdn_da_head(c->da).height;
+    if (!c->first_head && head >= c->saw_height) c->first_head = head;
+}
+
+void publish_saw(struct coordinator *c, const struct dsdn_da_height *height)
+{
+    for (uint32_t i = 0; i < height->blob_cnt; i++)
+        if (height->blobs[i].bytes)
+            dsdn_signer_saw(c->signer, c->follow, height->blobs[i].bytes, height->blobs[i].len, height->height,
+                            height->time_ms, c->origin_lag);
+    note_origin_lag(c);
+    if (height->height <= c->saw_height) return; /* a height that is read again is no news to the submitters */
+    c->saw_height = height->height;
+    note_first_head(c);
+    dsdn_submitter_saw(c->submitter, height);
+    backfill_saw(&c->backfill, height);
+}
+
+/* ---- publishing ---- */
+
+static struct dsdn_publisher_view view_of(const struct coordinator *c)
+{
+    struct dsdn_publisher_view view =
+        dsdn_publisher_look(c->follow, dsdn_da_head(c->da).height, clock_time(), outage_routes(&c->outage));
+    view.leads = committee_leads(c->committee);
+    view.saves = outage_saves(c);
+    return view;
+}
+
+/* What a member of the next committee has to say goes along. */
+static uint32_t post_word(struct coordinator *c, struct dsdn_view *blob)
+{
+    struct dsdn_follow_status log;
+    dsdn_follow_status(c->follow, &log);
+    *blob = committee_word(c->committee, log.newest.height);
+    if (blob->len) committee_said(c->committee, log.newest.height);
+    return blob->len != 0;
+}
+
+static int post(struct coordinator *c, struct dsdn_error *error)
+{
+    struct dsdn_view blobs[DSDN_SUBMIT_BLOBS_MAX];
+    const struct dsdn_submit *submit = dsdn_submitter_state(c->submitter);
+    struct dsdn_publisher_status status;
+    struct dsdn_publisher_view view = view_of(c);
+    dsdn_publisher_status(c->publisher, &status);
+    if (c->outage.rules.posting && (submit->phase == DSDN_SUBMIT_DONE || submit->phase == DSDN_SUBMIT_FAILED)) {
+        outage_posted(c, submit->phase == DSDN_SUBMIT_DONE ? submit->height : 0);
+    } else if (status.posting && submit->phase == DSDN_SUBMIT_DONE) {
+        dsdn_publisher_posted(c->publisher, submit->height);
+        dsdn_line(c->lines, DSDN_DEBUG, "posting", "included %u batches in height %llu", submit->blob_cnt,
+                  (unsigned long long)submit->height);
+    } else if (status.posting && submit->phase == DSDN_SUBMIT_FAILED) {
+        dsdn_publisher_posted(c->publisher, 0); /* what still counts is posted again, by and by */
+    }
+    int rc = DSDN_OK;
+    if (dsdn_submitter_free_to_post(c->submitter)) {
+        uint32_t cnt = committee_brings(c->committee) && !backfill_busy(&c->backfill) ? outage_post(c, blobs, error) : 0;
+        uint32_t certified = cnt;
+        if (!cnt && outage_publishes(c)) {
+            cnt = dsdn_publisher_post(c->publisher, &view, blobs, DSDN_SUBMIT_BLOBS_MAX - 1, DSDN_SUBMIT_BYTES_MAX - WORD_BYTES);
+            cnt += post_word(c, &blobs[cnt]);
+        }
+        if (cnt) rc = dsdn_submitter_post(c->submitter, blobs, cnt, error);
+        if (!rc && certified) rc = backfill_post(c, certified, error);
+    }
+    if (!rc) rc = dsdn_submitter_run(c->submitter, view.head_height, 0, error);
+    if (!rc) rc = backfill_run(c, view.head_height, error);
+    tell_posting(c);
+    return rc;
+}
+
+/* A running publisher may be a few heights behind, but not after a restart: those heights may include the batches of its
+ * journal, which it would post again. */
+static int step_publisher(struct coordinator *c, struct dsdn_error *error)
+{
+    struct dsdn_publisher_view view = view_of(c);
+    if (!view.certified && (!c->first_head || c->saw_height < c->first_head)) view.head_height = UINT64_MAX;
+    return dsdn_publisher_follow(c->publisher, c->follow, &c->once, view, error);
+}
+
+int publish_turn(struct coordinator *c, struct dsdn_error *error)
+{
+    note_first_head(c);
+    if (c->host.follower.fallback.resuming) return DSDN_OK;
+    committee_look(c);
+    int rc = step_publisher(c, error);
+    if (rc) return rc;
+    drills_turn(c);
+    rc = outage_offer(c, error);
+    note_origin_lag(c);
+    return rc ? rc : post(c, error);
+}
+
+bool publish_lags(const struct coordinator *c)
+{
+    struct dsdn_publisher_status status;
+    dsdn_publisher_status(c->publisher, &status);
+    return c->host.follower.fallback.resuming || status.state == DSDN_PUBLISHER_CATCHING_UP;
+}
+
+bool publish_done(const struct coordinator *c)
+{
+    struct dsdn_publisher_status status;
+    struct dsdn_pool_stats pool;
+    dsdn_publisher_status(c->publisher, &status);
+    dsdn_pool_stats(c->pool, &pool);
+    return c->host.has_state && !pool.waiting && !status.flight && !status.posting;
+}
