@@ -17,6 +17,11 @@ int dsdn_da_seek(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *
     return da->ops->seek(da, height, trusted, error);
 }
 
+void dsdn_da_release(struct dsdn_da *da, uint64_t height)
+{
+    if (da->ops->release) da->ops->release(da, height);
+}
+
 uint64_t dsdn_da_wanted(const struct dsdn_da *da)
 {
     return da->ops->wanted(da);

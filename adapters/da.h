@@ -130,6 +130,9 @@ struct dsdn_da_ops {
     /* Makes `height` the wanted one.  trusted: a header that replaces older trusted ones, after which the head is
      * unknown again; NULL: none.  After a failure the layer is as it was. */
     int (*seek)(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *trusted, struct dsdn_error *error);
+    /* Heights below this one will not be read or named as trusted again, even after a restart, so what the layer stores
+     * about them may be deleted.  NULL: it stores nothing. */
+    void (*release)(struct dsdn_da *da, uint64_t height);
     uint64_t (*wanted)(const struct dsdn_da *da);
     struct dsdn_da_head (*head)(const struct dsdn_da *da);
     struct dsdn_da_health (*health)(const struct dsdn_da *da);
@@ -147,6 +150,7 @@ int dsdn_da_next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *he
                  enum dsdn_da_answer *answer, struct dsdn_error *error);
 int dsdn_da_seek(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *trusted,
                  struct dsdn_error *error);
+void dsdn_da_release(struct dsdn_da *da, uint64_t height);
 uint64_t dsdn_da_wanted(const struct dsdn_da *da);
 struct dsdn_da_head dsdn_da_head(const struct dsdn_da *da);
 struct dsdn_da_health dsdn_da_health(const struct dsdn_da *da);

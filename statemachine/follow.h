@@ -99,8 +99,9 @@ int dsdn_follow_open(const struct dsdn_follow_options *options, struct dsdn_foll
                      struct dsdn_follow_report *report, struct dsdn_error *error);
 
 /* dsdn_follow_switch continues from a checkpoint that is ahead of the log; the caller vouches for its root.  The
- * new log is built in DIR.new and then renamed to DIR; the old one is kept as DIR.before-SEQUENCE unless it is
- * empty.  After a crash dsdn_follow_open finds one of the two, complete.  The follower keeps its address, its
+ * new log is built in DIR.new and then renamed to DIR; the old one is kept as DIR.before-SEQUENCE, in place of
+ * earlier ones, unless it is empty.
+ * After a crash dsdn_follow_open finds one of the two, complete.  The follower keeps its address, its
  * parts are new, and the switch counts as a rollback.  Errors of `trusted` leave it unchanged, and so does USAGE:
  * the checkpoint is not ahead. */
 int dsdn_follow_switch(struct dsdn_follow *f, const char *checkpoint, const uint8_t root[32], struct dsdn_error *error);

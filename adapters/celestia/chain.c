@@ -199,6 +199,53 @@ int dsdn_chain_learn(struct dsdn_chain *chain, uint64_t height, const uint8_t ha
     return rc || !fresh ? rc : write_record(chain, height, hash, error);
 }
 
+/* The contents of a file with the hashes from `low` on; `check` becomes that of its last record. */
+static size_t encode_from(const struct dsdn_chain *c, uint64_t low, uint8_t *bytes, uint8_t check[CHECK_LEN])
+{
+    size_t len = FILE_FIXED;
+    memcpy(bytes, magic, 8);
+    memcpy(bytes + 8, c->chain_id, strlen(c->chain_id));
+    for (uint64_t height = low; height < c->high; height++) {
+        const uint8_t *hash = hash_at(c, height);
+        uint8_t *record = bytes + len;
+        if (!hash) continue;
+        dsdn_store64(record, height);
+        memcpy(record + 8, hash, 32);
+        make_check(check, record, record + 40);
+        memcpy(check, record + 40, CHECK_LEN);
+        len += RECORD_LEN;
+    }
+    return len;
+}
+
+static int rewrite_from(struct dsdn_chain *c, uint64_t low, struct dsdn_error *error)
+{
+    uint8_t check[CHECK_LEN] = {0}, *bytes = calloc(1, FILE_FIXED + (size_t)(c->high - low) * RECORD_LEN);
+    int fd = -1;
+    if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory to rewrite %.300s", c->path);
+    size_t len = encode_from(c, low, bytes, check);
+    int rc = dsdn_io_write_file(&dsdn_io_system, c->path, bytes, len, error);
+    free(bytes);
+    if (!rc) rc = dsdn_io_open(&dsdn_io_system, c->path, O_RDWR, 0, &fd, error);
+    if (rc) return rc;
+    (void)dsdn_io_system.close(dsdn_io_system.self, c->fd);
+    c->fd = fd;
+    c->offset = len;
+    memcpy(c->check, check, CHECK_LEN);
+    return DSDN_OK;
+}
+
+int dsdn_chain_release(struct dsdn_chain *c, uint64_t height, struct dsdn_error *error)
+{
+    if (c->high == c->low) return DSDN_OK;
+    if (height >= c->high) height = c->high - 1;
+    uint64_t low = height > c->low + DSDN_CHAIN_MARGIN ? height - DSDN_CHAIN_MARGIN : c->low;
+    c->at += (size_t)(low - c->low);
+    c->low = low;
+    uint64_t records = c->offset > FILE_FIXED ? (c->offset - FILE_FIXED) / RECORD_LEN : 0, kept = c->high - low;
+    return c->fd >= 0 && records >= kept + DSDN_CHAIN_MARGIN && records >= 2 * kept ? rewrite_from(c, low, error) : DSDN_OK;
+}
+
 uint64_t dsdn_chain_last_read(const char *state_dir)
 {
     char path[4096];

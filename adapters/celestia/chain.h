@@ -18,6 +18,7 @@
 #include "adapters/celestia/reader.h"
 
 #define DSDN_CHAIN_HASHES_MAX (1u << 22) /* remembered; the oldest half goes first */
+#define DSDN_CHAIN_MARGIN     16384u     /* heights that dsdn_chain_release keeps */
 
 struct dsdn_chain;
 
@@ -71,6 +72,10 @@ uint64_t dsdn_chain_above(const struct dsdn_chain *chain, uint64_t height);
 /* dsdn_chain_learn remembers a trusted header.  CHAIN when another one is remembered; NO_MEMORY; IO. */
 int dsdn_chain_learn(struct dsdn_chain *chain, uint64_t height, const uint8_t hash[32],
                      struct dsdn_error *error);
+
+/* dsdn_chain_release forgets the hashes that are more than DSDN_CHAIN_MARGIN below `height`, but never the newest one.
+ * It rewrites the file atomically, and only when that at least halves it.  After a failure the next call tries again. */
+int dsdn_chain_release(struct dsdn_chain *chain, uint64_t height, struct dsdn_error *error);
 
 /* Steps collected since the last call of dsdn_chain_drop_steps: for dsdn_celestia_proof_make. */
 struct dsdn_view dsdn_chain_steps(const struct dsdn_chain *chain, uint32_t *step_cnt);

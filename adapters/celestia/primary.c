@@ -105,6 +105,12 @@ static int seek(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *t
     return DSDN_OK;
 }
 
+static void release(struct dsdn_da *da, uint64_t height)
+{
+    struct primary *p = (struct primary *)da;
+    if (p->reader) (void)dsdn_reader_release(p->reader, height, NULL); /* a file that stays longer does no harm */
+}
+
 static uint64_t wanted(const struct dsdn_da *da)
 {
     const struct primary *p = (const struct primary *)da;
@@ -174,6 +180,7 @@ static void close_primary(struct dsdn_da *da)
 
 static const struct dsdn_da_ops ops = {.next = next,
                                        .seek = seek,
+                                       .release = release,
                                        .wanted = wanted,
                                        .head = head,
                                        .health = health,

@@ -113,6 +113,11 @@ int dsdn_reader_seek(struct dsdn_reader *r, uint64_t height, struct dsdn_error *
     return DSDN_OK;
 }
 
+int dsdn_reader_release(struct dsdn_reader *r, uint64_t height, struct dsdn_error *error)
+{
+    return dsdn_chain_release(r->chain, height < r->next ? height : r->next, error);
+}
+
 /* ---- delivery ----------------------------------------------------------------------------------- */
 
 /* One round of asking and taking, without waiting. */

@@ -73,6 +73,9 @@ int dsdn_reader_next(struct dsdn_reader *reader, uint32_t timeout_ms, struct dsd
 /* dsdn_reader_seek makes `height` (at least 1) the next one. */
 int dsdn_reader_seek(struct dsdn_reader *reader, uint64_t height, struct dsdn_error *error);
 
+/* dsdn_reader_release: as dsdn_chain_release, for heights up to the wanted one. */
+int dsdn_reader_release(struct dsdn_reader *reader, uint64_t height, struct dsdn_error *error);
+
 /* dsdn_reader_wanted is the height to be delivered next. */
 uint64_t dsdn_reader_wanted(const struct dsdn_reader *reader);
 

@@ -184,8 +184,10 @@ static void prune_cache(struct follower *f)
     dsdn_follow_status(f->follow, &log);
     f->pruned_at = log.want;
     if (log.settled > log.first && !dsdn_store_read(dsdn_follow_store(f->follow), log.settled - 1, &buffer, &record, NULL) &&
-        !dsdn_header_decode(record.batch, record.len, &header, NULL))
+        !dsdn_header_decode(record.batch, record.len, &header, NULL)) {
         height_cache_prune(f->cache, header.cursor.height);
+        dsdn_da_release(f->da, header.cursor.height);
+    }
     dsdn_buffer_free(&buffer);
 }
 

@@ -4,6 +4,7 @@
  * if DIR is missing or empty, and otherwise a leftover that the next switch removes. */
 #include "statemachine/follow/follow_internal.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <ftw.h>
 #include <stdio.h>
@@ -21,6 +22,24 @@ static int remove_tree(const char *path, struct dsdn_error *error)
 {
     if (nftw(path, remove_entry, WALK_FILES, FTW_DEPTH | FTW_PHYS) == 0 || errno == ENOENT) return DSDN_OK;
     return dsdn_fail_errno(error, errno, "cannot remove %.200s", path);
+}
+
+/* Removes every DIR.before-SEQUENCE that is older than `kept`, which is one of them.  A failure only costs disk space. */
+static void remove_older(const char *kept)
+{
+    char parent[SIBLING_PATH], path[2 * SIBLING_PATH];
+    const char *slash = strrchr(kept, '/'), *name = slash ? slash + 1 : kept;
+    size_t prefix = (size_t)(strrchr(name, '-') + 1 - name), len = strlen(name);
+    snprintf(parent, sizeof parent, "%.*s.", (int)(name - kept), kept);
+    DIR *dir = opendir(parent);
+    if (!dir) return;
+    for (const struct dirent *e = readdir(dir); e; e = readdir(dir)) {
+        if (strlen(e->d_name) != len || strncmp(e->d_name, name, prefix) != 0) continue;
+        if (strspn(e->d_name + prefix, "0123456789") != len - prefix || strcmp(e->d_name, name) >= 0) continue;
+        snprintf(path, sizeof path, "%s/%s", parent, e->d_name);
+        (void)remove_tree(path, NULL);
+    }
+    closedir(dir);
 }
 
 static int rename_durably(const struct dsdn_io *io, const char *from, const char *to, struct dsdn_error *error)
@@ -104,6 +123,8 @@ int dsdn_follow_switch(struct dsdn_follow *f, const char *checkpoint, const uint
         if (error) *error = failure;
     } else if (log.next_sequence == log.first_sequence) {
         (void)remove_tree(kept, NULL);
+    } else {
+        remove_older(kept);
     }
     return rc;
 }

@@ -101,6 +101,26 @@ static void test_only_forward(void **state)
     scene_close(&s);
 }
 
+static void test_keeps_one_old_log(void **state)
+{
+    static const char *const others[] = {"log.before-mine", "log.before-000000000002.saved", "logs.before-00000000002"};
+    struct scene s;
+    (void)state;
+    scene_open(&s);
+    struct path older = sub(&s.home, "log.before-000000000002"), kept = sub(&s.home, "log.before-000000000019");
+    assert_int_equal(mkdir(older.text, 0700), 0);
+    spew(sub(&older, "follow").text, NULL, 0);
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) assert_int_equal(mkdir(sub(&s.home, others[i]).text, 0700), 0);
+    fol_start(&s.f);
+    assert_int_equal(dsdn_follow_switch(s.f.f, s.late.text, s.early_root, &error), DSDN_E_ROOT);
+    assert_int_equal(access(older.text, F_OK), 0);
+    need(dsdn_follow_switch(s.f.f, s.late.text, s.late_root, &error));
+    assert_int_not_equal(access(older.text, F_OK), 0);
+    assert_int_equal(log_in(&kept).next_sequence, s.batches);
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) assert_int_equal(access(sub(&s.home, others[i]).text, F_OK), 0);
+    scene_close(&s);
+}
+
 static void test_killed_at_every_call(void **state)
 {
     uint64_t at = 1;
@@ -174,7 +194,8 @@ static void test_does_not_repeat_a_root(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_only_forward), cmocka_unit_test(test_killed_at_every_call),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_only_forward),
+                                       cmocka_unit_test(test_keeps_one_old_log), cmocka_unit_test(test_killed_at_every_call),
                                        cmocka_unit_test(test_declares_settled_roots_only),
                                        cmocka_unit_test(test_does_not_repeat_a_root)};
     net_open(&net, true, (const struct net_parameter[]){{"attest_every", EVERY}, {NULL, 0}});

@@ -1,4 +1,5 @@
-/* link: --wrap=dsdn_reader_next --wrap=dsdn_reader_seek --wrap=dsdn_reader_wanted --wrap=dsdn_reader_head */
+/* link: --wrap=dsdn_reader_next --wrap=dsdn_reader_seek --wrap=dsdn_reader_wanted --wrap=dsdn_reader_head
+   --wrap=dsdn_reader_release */
 /* A follower that restarts from its height cache makes the same choices as one that downloads every height: with rival
  * batches, direct bundles and rollbacks.  Only the DA node is the test's own. */
 #include "tests/support/follow_one.h"
@@ -8,7 +9,7 @@
 
 static struct follower follower;
 static struct path dir;
-static uint64_t wanted, downloads, rollbacks;
+static uint64_t wanted, downloads, rollbacks, released;
 static enum dsdn_da_answer trouble; /* what the node gives instead of a height; DSDN_DA_FUTURE: nothing */
 
 __typeof__(dsdn_reader_next) __wrap_dsdn_reader_next;
@@ -47,6 +48,14 @@ struct dsdn_reader_head __wrap_dsdn_reader_head(const struct dsdn_reader *reader
     return (struct dsdn_reader_head){net.now, net.now * BLOCK_MS};
 }
 
+__typeof__(dsdn_reader_release) __wrap_dsdn_reader_release;
+int __wrap_dsdn_reader_release(struct dsdn_reader *reader, uint64_t height, struct dsdn_error *why)
+{
+    (void)reader, (void)why;
+    released = height;
+    return DSDN_OK;
+}
+
 static void on_event(void *self, const struct dsdn_follow_event *event)
 {
     (void)self;
@@ -70,7 +79,7 @@ static int open_network(void **unused)
     need(dsdn_genesis_write(&net.genesis, &text, &error));
     need(dsdn_io_write_file(&dsdn_io_system, sub(&dir, "genesis.json").text, text.bytes, text.len, &error));
     dsdn_text_free(&text);
-    downloads = 0;
+    downloads = released = 0;
     trouble = DSDN_DA_FUTURE;
     return 0;
 }
@@ -99,6 +108,7 @@ static void run_to(int tip)
 {
     struct dsdn_roots got, expected;
     start();
+    assert_true(dsdn_follow_want(follower.follow) >= released); /* no restart needs a released header */
     need(follower_catch_up(&follower, UINT32_MAX, &error));
     assert_memory_equal(dsdn_head(follower_state(&follower))->batch_hash, net.nodes[tip].hash, 32);
     need(dsdn_engine_root(dsdn_follow_engine(follower.follow), 1, &got, &error));
@@ -177,6 +187,7 @@ static void a_restart_at_every_height(void **unused)
         net_direct(&net, (int)(height % USERS), height, 1);
         run_to(tip);
     }
+    assert_true(released >= HEIGHT_CACHE_SPAN - 10);
     expect_each_height_downloaded_once();
 }
 
