@@ -17,7 +17,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
-#include <time.h>
 
 #define HEAD_OLD_S    120      /* of a chain that makes a block every few seconds */
 #define CLOCK_AHEAD_S 10       /* a header may be ahead of this clock: the light client's rule */
@@ -208,7 +207,7 @@ static bool read_heading(struct dsdn_view result, struct heading *h)
 
 static void check_clock(struct doctor *d, int64_t seconds)
 {
-    int64_t age = (int64_t)time(NULL) - seconds;
+    int64_t age = (int64_t)(clock_time() / 1000) - seconds;
     if (age < -CLOCK_AHEAD_S)
         say(d, "clock", DOCTOR_WARNING, "the head is %lld s in the future: one of the two clocks is wrong",
             (long long)-age);
@@ -329,7 +328,7 @@ static void check_trust(struct doctor *d)
     snprintf(params, sizeof params, "[%llu]", (unsigned long long)d->node.pin_height);
     const struct dsdn_rpc_end *end = ask(d, &d->endpoint, DSDN_CELESTIA_HEADER, params, &call);
     bool there = present(end) && read_heading(end->result, &h);
-    int64_t age = there ? (int64_t)time(NULL) - h.seconds : 0;
+    int64_t age = there ? (int64_t)(clock_time() / 1000) - h.seconds : 0;
     if (!there)
         say(d, "trust", DOCTOR_WARNING, "height %llu: %s", (unsigned long long)d->node.pin_height, why(end));
     else if (!dsdn_equal32(h.hash, d->node.pin_hash))

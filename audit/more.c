@@ -1,9 +1,9 @@
 /* more.c: --follow: a source that grows. */
 #include "audit/celestia.h"
 #include "audit/session.h"
+#include "net/clock.h"
 
 #include <stdlib.h>
-#include <time.h>
 
 #define LOG_MS     200u  /* between looks at a log directory */
 #define PRIMARY_MS 1000u /* and at a primary */
@@ -11,8 +11,7 @@
 /* A signal ends the wait. */
 static void pause_ms(const struct audit_options *options, unsigned ms)
 {
-    struct timespec left = {.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000};
-    if (!options_stopped(options)) nanosleep(&left, NULL);
+    if (!options_stopped(options)) clock_sleep(ms);
 }
 
 int input_grows(const struct input *in, const struct audit_options *options, struct dsdn_error *error)

@@ -6,8 +6,6 @@
 #include "log/typed.h"
 #include "statemachine/replay.h"
 
-#include <time.h>
-
 enum {
     ASK_MS = 15000,
     PAUSE_MS = 5,
@@ -51,7 +49,7 @@ static int ask(struct reading *r, uint32_t member, struct dsdn_answered *a, stru
     int rc = layer_ask(r->layer, member, (struct dsdn_view){head, sizeof head}, (struct dsdn_view){NULL, 0}, ASK_MS, error);
     while (!rc && !layer_next(r->layer, &from, &frame, &why)) {
         if (options_stopped(r->options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted while reading a fallback layer");
-        nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000}, NULL);
+        clock_sleep(PAUSE_MS);
     }
     if (!rc && why) rc = dsdn_fail(error, DSDN_E_IO, "%s", why);
     if (!rc) rc = dsdn_answered_decode(frame.bytes, frame.len, a, error);
@@ -150,7 +148,7 @@ static int read_all(struct reading *r, bool quiet, struct dsdn_error *error)
             open = open || r->members[i].state == ASKED;
         }
         busy = r->next > before ? 0 : busy + 1;
-        if (open && busy) nanosleep(&(struct timespec){.tv_nsec = BUSY_MS * 1000000}, NULL);
+        if (open && busy) clock_sleep(BUSY_MS);
     }
     for (uint32_t i = 0; i < cnt; i++) heard += r->members[i].state != LEFT_OUT;
     for (uint32_t i = 0; i < cnt; i++) {

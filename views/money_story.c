@@ -108,7 +108,7 @@ static const struct {
                        "%s token kembali ke %s: otoritas tidak menandatangani kuitansi ini tepat waktu"},
     [BACK_LOST] = {"back", "%s tokens were refunded to %s: the node lost data of that owner before a block was sampled",
                    "%s token kembali ke %s: node kehilangan sesuatu milik pemilik itu sebelum pengundian"},
-    [BACK_UNCLAIMED] = {"back", "%s tokens were refunded to %s: nobody claimed them in time",
+    [BACK_UNCLAIMED] = {"back", "%s tokens were refunded to %s: they were not claimed in time",
                         "%s token kembali ke %s: tidak ada yang mengklaimnya tepat waktu"},
     [BACK_REFUSED] = {"back", "%s tokens were refunded to %s: any claim would have been rejected",
                       "%s token kembali ke %s: tidak ada klaim yang akan diterima"},

@@ -149,3 +149,15 @@ clean_up() {
     for p; do kill -9 "$p" && wait "$p"; done 2>/dev/null
     [ -n "${KEEP:-}" ] || rm -rf "${work:?}"
 }
+
+# bench_file N: prints a neutral bench file with 30 nodes, one rejected event and N stake updates.
+bench_file() {
+    python3 - "$1" <<'END'
+import struct, sys
+def node(n): return bytes([n]) * 32
+def stake(n): return 6, node(n) + struct.pack('<q', 1) + node(0)
+events = [(1, node(n) + struct.pack('<QIH', 1, 1, 0)) for n in range(30, 0, -1)] + [stake(99)] + [stake(1)] * int(sys.argv[1])
+body = b''.join(struct.pack('<IBBHQQ', 20 + len(b), kind, 1, 0, i, 1000 + i) + b for i, (kind, b) in enumerate(events))
+sys.stdout.buffer.write(struct.pack('<8sIIQQQQ16x', b'DSDNBEV1', 1, 64, len(events), 7, len(body), 1) + body)
+END
+}

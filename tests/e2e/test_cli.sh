@@ -483,6 +483,11 @@ run 0 --verify bench.dsdn --digest
 says digest: out
 run 4 bench.bin
 says import err
+bench_file 1 >nodes.bin
+run 0 import nodes.bin -o nodes.dsdn
+run 0 prove nodes.dsdn --table node --key "$(printf '01%.0s' {1..32})" -o neutral.proof
+run 0 prove --check neutral.proof --root "$(text root out)" # the table's id selects the catalogue
+says '"stake":"1"' out
 
 # ---- help
 run 0 --version

@@ -97,14 +97,7 @@ get 200 /catalogue
 jq -e '. == {name: "dsdn", time_unit: null, pages: ["storage", "money", "computing", "log"]}' out >/dev/null || fail "pages: $(cat out)"
 
 # ---- another catalogue: 30 nodes, one rejected event, and then more batches than one request searches
-python3 - >bench.bin <<'END'
-import struct, sys
-def node(n): return bytes([n]) * 32
-def stake(n): return 6, node(n) + struct.pack('<q', 1) + node(0)
-events = [(1, node(n) + struct.pack('<QIH', 1, 1, 0)) for n in range(30, 0, -1)] + [stake(99)] + [stake(1)] * 16000
-body = b''.join(struct.pack('<IBBHQQ', 20 + len(b), kind, 1, 0, i, 1000 + i) + b for i, (kind, b) in enumerate(events))
-sys.stdout.buffer.write(struct.pack('<8sIIQQQQ16x', b'DSDNBEV1', 1, 64, len(events), 7, len(body), 1) + body)
-END
+bench_file 16000 >bench.bin
 succeeds "$bin/dsdn-replay" import bench.bin --events-per-batch 1 -o neutral.dsdn
 serve dsdn-replay serve neutral.dsdn --listen 127.0.0.1:0
 get 200 '/tables?at=16030'

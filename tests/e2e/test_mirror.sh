@@ -71,6 +71,11 @@ done
 succeeds dsdn-replay generate --seed 2 --events 100 -o other.dsdn
 refuses 3 "holds the network of genesis" dsdn-mirror --log other.dsdn --once --listen 127.0.0.1:0
 succeeds dsdn-mirror --log other.dsdn --once --listen 127.0.0.1:0 --schema 'o"ther'
+# Another catalogue.
+bench_file 10 >bench.bin
+succeeds dsdn-replay import bench.bin -o neutral.dsdn
+succeeds dsdn-mirror --log neutral.dsdn --once --listen 127.0.0.1:0 --schema neutral
+[ "$(sql "SELECT count(*), sum(stake) FROM neutral.node")" = "30|10" ] || fail "a neutral log: $(sql "SELECT count(*), sum(stake) FROM neutral.node")"
 # A user who may not.
 sql "CREATE ROLE nobody LOGIN"
 refuses 2 "To do: give the user the right to it" env PGUSER=nobody dsdn-mirror --log log.dsdn --once --schema mine --listen 127.0.0.1:0

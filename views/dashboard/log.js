@@ -66,7 +66,7 @@ export const showLog = (s, live, reload) => {
   find('log-figures', HTMLElement).replaceChildren(
     figure('Batches', leads(count(s.sequence + 1), all(`Events of batch ${count(s.sequence)}`, `seq == ${s.sequence}`)),
       open === null ? 'finality unknown' : open > 0 ? `${count(open)} not final yet` : 'all final'),
-    figure('Events', leads(count(s.events), all('Latest events', 'seq >= 0')), `${count(s.events - s.refused.count)} applied`),
+    figure('Events', leads(count(s.events), all('Latest events', 'seq >= 0')), 'since genesis'),
     figure('Rejected events', leads(count(s.refused.count), all('Rejected events', 'outcome != OK')), last ? `latest: ${last.code || last.outcome}` : 'none'));
   tables(s);
   rows(s, reload);

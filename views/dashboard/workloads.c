@@ -92,6 +92,7 @@ static void take_costs(struct scene *c)
 
 static bool wanted_state(enum work_state state, const char *find)
 {
+    if (state == WORK_ASSIGNED && strcasecmp(find, "running") == 0) return true; /* as the page calls it */
     return strcasecmp(states[state][0], find) == 0 ||
            (states[state][1] && strcasecmp(states[state][1], find) == 0);
 }
