@@ -220,6 +220,7 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
         if (!rc) rc = tell_events(f, error);
         if (rc) return rc;
     }
+    height_cache_flush(f->cache);
     if (!f->unsynced) return DSDN_OK;
     rc = dsdn_follow_sync(f->follow, error);
     f->unsynced = rc != 0;

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { RECORD_FIXED = 60, BLOB_FIXED = 40, PATH_LEN = 4096 };
+enum { RECORD_FIXED = 60, BLOB_FIXED = 40, PATH_LEN = 4096, PENDING_MAX = 64 << 10 };
 #define UNREADABLE UINT32_MAX
 
 struct height_cache {
@@ -27,6 +27,7 @@ struct height_cache {
         uint32_t len; /* 0: the file does not have this height */
     } records[HEIGHT_CACHE_SPAN];
     struct dsdn_buffer record, blobs;
+    struct dsdn_buffer pending; /* the last bytes before `end`, not written yet */
 };
 
 struct height_cache *height_cache_open(const char *dir, const uint8_t genesis[32], uint64_t max_bytes)
@@ -43,8 +44,21 @@ struct height_cache *height_cache_open(const char *dir, const uint8_t genesis[32
     return c;
 }
 
+void height_cache_flush(struct height_cache *c)
+{
+    size_t len = c ? c->pending.len : 0;
+    if (!len) return;
+    c->pending.len = 0;
+    if (!dsdn_io_write_at(&dsdn_io_system, c->fd, c->pending.bytes, len, c->end - len, c->dir, NULL)) return;
+    c->end -= len;
+    c->bytes -= len;
+    for (size_t at = 0; at < HEIGHT_CACHE_SPAN; at++)
+        if (c->records[at].offset >= c->end) c->records[at].len = 0;
+}
+
 static void close_file(struct height_cache *c)
 {
+    height_cache_flush(c);
     if (c->fd >= 0) close(c->fd);
     c->fd = -1;
 }
@@ -55,6 +69,7 @@ void height_cache_close(struct height_cache *c)
     close_file(c);
     dsdn_buffer_free(&c->record);
     dsdn_buffer_free(&c->blobs);
+    dsdn_buffer_free(&c->pending);
     free(c);
 }
 
@@ -114,6 +129,7 @@ void height_cache_prune(struct height_cache *c, uint64_t keep)
     uint64_t first;
     struct stat st;
     if (!dir) return;
+    height_cache_flush(c);
     if (c->first + HEIGHT_CACHE_SPAN <= keep) close_file(c);
     c->bytes = 0;
     for (const char *name; (name = next_file(dir, &first));)
@@ -126,14 +142,14 @@ void height_cache_prune(struct height_cache *c, uint64_t keep)
 
 /* ---- records ---- */
 
-static uint32_t checksum(const struct height_cache *c, size_t len)
+static uint32_t checksum(const struct height_cache *c, const uint8_t *record, size_t len)
 {
-    return dsdn_crc32c(c->crc_seed, c->record.bytes + 8, len - 8);
+    return dsdn_crc32c(c->crc_seed, record + 8, len - 8);
 }
 
 static void encode(struct height_cache *c, const struct dsdn_da_height *h, size_t len)
 {
-    uint8_t *record = c->record.bytes, *at = record + RECORD_FIXED;
+    uint8_t *record = c->pending.bytes + c->pending.len, *at = record + RECORD_FIXED;
     dsdn_store32(record, (uint32_t)len);
     dsdn_store64(record + 8, h->height);
     dsdn_store64(record + 16, h->time_ms);
@@ -147,7 +163,7 @@ static void encode(struct height_cache *c, const struct dsdn_da_height *h, size_
         if (blob->bytes) memcpy(at + BLOB_FIXED, blob->bytes, blob->len);
         at += BLOB_FIXED + (blob->bytes ? blob->len : 0);
     }
-    dsdn_store32(record + 4, checksum(c, len));
+    dsdn_store32(record + 4, checksum(c, record, len));
 }
 
 void height_cache_put(struct height_cache *c, const struct dsdn_da_height *height)
@@ -155,13 +171,15 @@ void height_cache_put(struct height_cache *c, const struct dsdn_da_height *heigh
     size_t len = RECORD_FIXED, at = (size_t)(height->height % HEIGHT_CACHE_SPAN);
     for (uint32_t i = 0; i < height->blob_cnt; i++) len += BLOB_FIXED + (height->blobs[i].bytes ? height->blobs[i].len : 0);
     if (!c || len > UINT32_MAX || (height->blob_cnt && c->bytes + len > c->max_bytes)) return;
-    if (!open_file(c, height->height, true) || c->records[at].len || dsdn_buffer_reserve(&c->record, len, NULL)) return;
+    if (!open_file(c, height->height, true) || c->records[at].len) return;
+    if (dsdn_buffer_reserve(&c->pending, c->pending.len + len, NULL)) return;
     encode(c, height, len);
-    if (dsdn_io_write_at(&dsdn_io_system, c->fd, c->record.bytes, len, c->end, c->dir, NULL)) return;
+    c->pending.len += len;
     c->records[at].offset = c->end;
     c->records[at].len = (uint32_t)len;
     c->end += len;
     c->bytes += len;
+    if (c->pending.len >= PENDING_MAX) height_cache_flush(c);
 }
 
 static bool decode(struct height_cache *c, size_t len, struct dsdn_da_height *out)
@@ -169,7 +187,7 @@ static bool decode(struct height_cache *c, size_t len, struct dsdn_da_height *ou
     const uint8_t *record = c->record.bytes;
     uint32_t cnt = dsdn_load32(record + 56);
     size_t at = RECORD_FIXED;
-    if (dsdn_load32(record + 4) != checksum(c, len) || cnt > len / BLOB_FIXED ||
+    if (dsdn_load32(record + 4) != checksum(c, record, len) || cnt > len / BLOB_FIXED ||
         dsdn_buffer_reserve(&c->blobs, (cnt + (size_t)1) * sizeof *out->blobs, NULL))
         return false;
     struct dsdn_da_blob *blobs = (void *)c->blobs.bytes;
@@ -194,6 +212,7 @@ static bool decode(struct height_cache *c, size_t len, struct dsdn_da_height *ou
 bool height_cache_get(struct height_cache *c, uint64_t height, struct dsdn_da_height *out)
 {
     size_t at = (size_t)(height % HEIGHT_CACHE_SPAN);
+    height_cache_flush(c);
     uint32_t len = c && open_file(c, height, false) ? c->records[at].len : 0;
     if (!len) return false;
     if (!dsdn_buffer_reserve(&c->record, len, NULL) && read_at(c, c->record.bytes, len, c->records[at].offset) &&

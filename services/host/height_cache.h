@@ -24,7 +24,9 @@ struct height_cache;
 struct height_cache *height_cache_open(const char *dir, const uint8_t genesis[32], uint64_t max_bytes);
 void height_cache_close(struct height_cache *c);
 
+/* height_cache_put collects heights, so that a run of them takes one write.  Every other function writes them first. */
 void height_cache_put(struct height_cache *c, const struct dsdn_da_height *height);
+void height_cache_flush(struct height_cache *c);
 /* height_cache_get: *out lives until the next call with c, and has no proof. */
 bool height_cache_get(struct height_cache *c, uint64_t height, struct dsdn_da_height *out);
 /* height_cache_prune deletes the files that hold only heights below `keep`. */
