@@ -111,6 +111,6 @@ add_custom_target(threaded)
 add_dependencies(threaded ${threaded})
 set_tests_properties(${threaded} PROPERTIES LABELS threads)
 
-foreach(folder checks e2e simulate tools twin)
+foreach(folder checks e2e simulate simulator tools twin)
   add_subdirectory(${folder})
 endforeach()

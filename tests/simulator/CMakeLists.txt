@@ -1,0 +1,29 @@
+# The real services in one thread under virtual time (docs/contributing/simulator.md).
+file(GLOB platform_sources CONFIGURE_DEPENDS platform/*.c)
+add_library(dsdn_simulator OBJECT ${platform_sources})
+target_link_libraries(dsdn_simulator PUBLIC dsdn_service_coordinator dsdn_service_validator dsdn_service_node dsdn_service_gateway
+                                            dsdn_client PkgConfig::SODIUM PkgConfig::ZSTD PkgConfig::LMDB)
+# The platform names each function that it replaces in a line WRAP(type, name, ...
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${platform_sources})
+foreach(source ${platform_sources})
+  file(STRINGS ${source} wraps REGEX "^WRAP\\(")
+  foreach(wrap ${wraps})
+    string(REGEX REPLACE "^WRAP\\([^,]+, ([A-Za-z0-9_]+),.*" "\\1" name "${wrap}")
+    target_link_options(dsdn_simulator INTERFACE LINKER:--wrap=${name})
+  endforeach()
+endforeach()
+
+file(GLOB scenario_sources CONFIGURE_DEPENDS *.c scenarios/*.c year/*.c)
+add_executable(dsdn-simulator ${scenario_sources})
+target_link_libraries(dsdn-simulator PRIVATE dsdn_simulator)
+
+# Each line SCENARIO(name, seeds) is a test.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${scenario_sources})
+foreach(source ${scenario_sources})
+  file(STRINGS ${source} scenarios REGEX "^SCENARIO\\(.*, [1-9]")
+  foreach(scenario ${scenarios})
+    string(REGEX REPLACE "^SCENARIO\\(([a-z0-9_]+),.*" "\\1" name "${scenario}")
+    add_test(NAME simulator_${name} COMMAND dsdn-simulator ${name})
+    set_tests_properties(simulator_${name} PROPERTIES TIMEOUT 900)
+  endforeach()
+endforeach()

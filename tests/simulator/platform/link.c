@@ -1,0 +1,202 @@
+/* link.c: a request and its response between two machines, as TCP carries them: in order, late rather than lost while
+ * the link is cut, and refused where nothing listens. */
+#include "tests/simulator/platform/private.h"
+
+enum { BYTES_PER_MS = 12500 /* 100 Mbit/s */, FIRST_FREE_PORT = 50000 };
+
+static struct {
+    uint64_t arrival_ms; /* of the last message */
+    bool cut;
+} links[MACHINES_MAX][MACHINES_MAX];
+static struct listener *listeners[MACHINES_MAX];
+
+void machine_cut(const struct machine *a, const struct machine *b, bool cut)
+{
+    links[a->index][b->index].cut = links[b->index][a->index].cut = cut;
+}
+
+/* Calls that are still in flight have no client any more, and end when they arrive. */
+void links_reset(void)
+{
+    timers_run(sim.now_ms + DAY);
+    memset(links, 0, sizeof links);
+}
+
+uint64_t link_latency(const struct machine *m)
+{
+    return m->latency_ms + sim_random(m->latency_ms / 2 + 1);
+}
+
+static bool connected(const struct machine *a, const struct machine *b)
+{
+    return a == b || (!a->isolated && !b->isolated && !links[a->index][b->index].cut);
+}
+
+static uint64_t arrival(const struct machine *from, const struct machine *to, size_t len)
+{
+    uint64_t *last = &links[from->index][to->index].arrival_ms, at = sim.now_ms + link_latency(from) + to->latency_ms;
+    return *last = (at > *last ? at : *last) + len / BYTES_PER_MS;
+}
+
+static bool breaks(const struct call *c)
+{
+    return sim_chance((c->from->loss_percent + c->to->loss_percent + 1) / 2);
+}
+
+static struct machine *machine_at(const struct call *c)
+{
+    size_t len = strcspn(c->address, ":/");
+    if (strncmp(c->address, "127.0.0.1:", len + 1) == 0) return c->from;
+    for (uint32_t i = 0; i < sim.machine_cnt; i++)
+        if (!sim.machines[i]->ip[len < 15 ? len : 15] && strncmp(sim.machines[i]->ip, c->address, len) == 0) return sim.machines[i];
+    return NULL;
+}
+
+static struct listener *listener_at(const struct machine *m, unsigned long port)
+{
+    struct listener *l = listeners[m->index];
+    while (l && l->port != port) l = l->next;
+    return l;
+}
+
+static void call_free(struct call *c)
+{
+    timer_cancel(&c->timer);
+    free(c->address);
+    free(c->request);
+    free(c->header);
+    free(c->response);
+    free(c);
+}
+
+static void retry(struct call *c)
+{
+    if (c->client)
+        timer_set(&c->timer, sim.now_ms + (250u << (c->retries < 7 ? c->retries++ : 7)));
+    else
+        call_free(c);
+}
+
+static void response_arrives(struct timer *t)
+{
+    struct call *c = CONTAINER(t, struct call, timer);
+    if (!c->client || !connected(c->from, c->to) || (c->to->off && c->end != CALL_ANSWERED))
+        retry(c);
+    else
+        c->ended(c);
+}
+
+static void send_back(struct call *c, enum call_end end)
+{
+    c->end = end;
+    c->retries = 0;
+    c->timer.fire = response_arrives;
+    timer_set(&c->timer, arrival(c->to, c->from, c->response_len));
+}
+
+static void request_arrives(struct timer *t)
+{
+    struct call *c = CONTAINER(t, struct call, timer);
+    const char *port = strchr(c->address, ':');
+    if (c->retries) c->to = machine_at(c);
+    bool reached = c->to && !c->to->off && connected(c->from, c->to) && (c->client || !c->retries);
+    struct listener *l = reached && port ? listener_at(c->to, strtoul(port + 1, NULL, 10)) : NULL;
+    if (!reached || (!l && c->persistent)) {
+        retry(c);
+        return;
+    }
+    c->delivered = l != NULL;
+    if (!l || breaks(c)) {
+        send_back(c, l ? CALL_BROKEN : CALL_REFUSED);
+        return;
+    }
+    struct call **link = &l->calls;
+    while (*link) link = &(*link)->next;
+    *link = c;
+    c->server = l;
+    l->waiting++;
+    l->changed(l);
+}
+
+/* ---- the client ---- */
+
+struct call *call_start(const struct call *call)
+{
+    struct call *c = sim_duplicate(call, sizeof *call);
+    c->from = current->machine;
+    c->to = machine_at(c);
+    c->timer = (struct timer){.fire = request_arrives};
+    timer_set(&c->timer, c->to ? arrival(c->from, c->to, c->request_len) : sim.now_ms);
+    return c;
+}
+
+void call_release(struct call *c)
+{
+    c->client = NULL;
+    if (c->server)
+        c->server->changed(c->server);
+    else if (!c->timer.slot || c->retries)
+        call_free(c);
+}
+
+/* ---- the server ---- */
+
+bool listener_open(struct listener *l, uint16_t port, void (*changed)(struct listener *l))
+{
+    struct machine *m = current->machine;
+    if (port && listener_at(m, port)) return false;
+    if (!port)
+        for (port = FIRST_FREE_PORT; listener_at(m, port);) port++;
+    *l = (struct listener){.next = listeners[m->index], .process = current, .port = port, .changed = changed};
+    listeners[m->index] = l;
+    return true;
+}
+
+void listener_close(struct listener *l)
+{
+    if (!l->process) return;
+    while (l->calls) call_break(l->calls);
+    struct listener **link = &listeners[l->process->machine->index];
+    while (*link != l) link = &(*link)->next;
+    *link = l->next;
+    l->process = NULL;
+}
+
+struct call *call_accept(struct listener *l)
+{
+    if (!l->waiting) return NULL;
+    struct call *c = l->calls;
+    while (c->taken) c = c->next;
+    c->taken = true;
+    l->waiting--;
+    return c;
+}
+
+static void leave_server(struct call *c)
+{
+    struct call **link = &c->server->calls;
+    while (*link != c) link = &(*link)->next;
+    *link = c->next;
+    c->server->waiting -= !c->taken;
+    c->server = NULL;
+}
+
+void call_respond(struct call *c, const void *bytes, size_t len)
+{
+    leave_server(c);
+    c->response = sim_duplicate(bytes, len);
+    c->response_len = len;
+    send_back(c, breaks(c) ? CALL_BROKEN : CALL_ANSWERED);
+}
+
+void call_break(struct call *c)
+{
+    leave_server(c);
+    send_back(c, CALL_BROKEN);
+}
+
+void call_ignore(struct call *c)
+{
+    leave_server(c);
+    if (!c->client) call_free(c);
+}

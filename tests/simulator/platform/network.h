@@ -1,0 +1,140 @@
+/* network.h: a DSDN network in the simulator: its genesis, daemons and users, set up as the manual describes. */
+#ifndef DSDN_TESTS_SIMULATOR_PLATFORM_NETWORK_H
+#define DSDN_TESTS_SIMULATOR_PLATFORM_NETWORK_H
+
+#include "client/dsdn.h"
+#include "services/coordinator/service.h"
+#include "services/gateway/gateway.h"
+#include "services/host/host.h"
+#include "services/node/node.h"
+#include "services/validator/validator.h"
+#include "tests/simulator/platform/simulator.h"
+
+#define TOKEN        UINT64_C(100000000)
+#define NODE_STAKE   (600 * TOKEN) /* the minimum is 500 */
+#define GENESIS_FILE "genesis.json"
+
+enum { VALIDATORS_MAX = 8, USERS_MAX = 32, NODES_MAX = 160, DAEMONS_MAX = 200 };
+
+enum daemon_kind { DAEMON_COORDINATOR, DAEMON_VALIDATOR, DAEMON_NODE, DAEMON_GATEWAY };
+
+/* One program on a machine of its own. */
+struct daemon {
+    enum daemon_kind kind;
+    struct machine *machine;
+    struct process *process; /* the newest; NULL before the first start */
+    /* The defaults of the program; they may be changed while it does not run. */
+    union {
+        struct host_options host;
+        struct coordinator_options coordinator;
+        struct validator_options validator;
+        struct node_options node;
+        struct gateway_options gateway;
+    } options;
+    struct dsdn_sign_key key; /* all but gateways */
+    char id[65];              /* the public key in hex */
+    char data[40], key_file[48];
+    char address[24]; /* of its RPC port */
+    char url[32];     /* of its HTTP port */
+    char zone[16];
+};
+
+/* Somebody who runs `dsdn` on a machine of their own, whose directory is the home. */
+struct user {
+    struct machine *machine;
+    struct dsdn_sign_key key;
+    struct dsdn_options options;
+};
+
+struct network_plan {
+    uint32_t validators; /* members of the quorum */
+    bool emergency;      /* one more validator is the emergency store */
+    uint32_t users;      /* each has a million tokens */
+    uint32_t nodes;      /* for network_start */
+    bool gateway;
+    const char *parameters; /* "name=value name=value"; NULL: those of mainnet */
+};
+
+struct network {
+    struct network_plan plan;
+    uint8_t genesis[32], ns[DSDN_NAMESPACE_LEN];
+    struct daemon *coordinator, *gateway, *emergency;
+    struct daemon *validators[VALIDATORS_MAX], *nodes[NODES_MAX];
+    struct daemon *daemons[DAEMONS_MAX]; /* all of them */
+    uint32_t node_cnt, daemon_cnt;
+    struct user *users[USERS_MAX];
+    struct user *operator; /* of all nodes */
+    char fallback[400];    /* the fallback layers, as --fallback takes them */
+};
+extern struct network network;
+
+/* network_create calls sim_begin and writes keys and the genesis; nothing runs yet.  network_start starts all daemons, adds
+ * the nodes and waits until every daemon is live.  network_end checks the roots and calls sim_end. */
+void network_create(uint64_t seed, struct network_plan plan);
+void network_start(void);
+void network_end(void);
+
+/* Runs until all running daemons have applied the same batch, checks that their state roots are equal, and returns the
+ * number of batches.  `root` may be NULL. */
+uint64_t network_check_roots(uint8_t root[32]);
+
+/* ---- daemons ---- */
+
+/* A further daemon with a new key, which is not started.  A node gets its store. */
+struct daemon *daemon_new(enum daemon_kind kind, const char *name);
+void daemon_start(struct daemon *d);
+void daemon_kill(struct daemon *d);
+/* Sends SIGTERM, waits, and checks that it returns 0 and has freed its memory. */
+void daemon_stop(struct daemon *d);
+/* Gives its machine a new IP address, and updates `address` and `url`. */
+void daemon_renumber(struct daemon *d);
+
+bool daemon_running(const struct daemon *d);
+bool daemon_live(const struct daemon *d);
+/* These are NULL or 0 unless it runs and has opened its log.  Pointers are valid until time passes. */
+struct host *daemon_host(const struct daemon *d);
+const struct dsdn_state *daemon_state(const struct daemon *d);
+struct dsdn_follow_status daemon_log(const struct daemon *d);
+
+/* ---- users ---- */
+
+typedef int user_action(struct dsdn *client, void *argument, struct dsdn_error *error);
+
+/* Each starts a process that opens the client library, calls the action and closes it.  user_run waits for its end. */
+struct process *user_start(struct user *u, user_action *action, void *argument);
+int user_run(struct user *u, user_action *action, void *argument, struct dsdn_error *error);
+
+/* The content of a file is a function of `seed`. */
+struct test_file {
+    char name[32];
+    uint64_t seed, size;
+    bool is_public;
+    uint32_t copies, days; /* 0: the default */
+    uint8_t object[32];    /* set by action_put */
+};
+bool test_file_matches(const struct test_file *f, uint64_t offset, const uint8_t *bytes, size_t len);
+
+/* The argument is a struct test_file.  action_get fails the run if it receives other bytes. */
+user_action action_put, action_get, action_delete;
+/* The argument is the struct daemon of a node.  action_register also deposits the stake; action_update submits its present
+ * address and zone. */
+user_action action_register, action_update, action_retire;
+
+/* Creates a node in one of six zones and starts it; it is not registered. */
+struct daemon *node_new(void);
+/* node_new, and action_register by the operator. */
+struct daemon *node_add(void);
+
+/* ---- HTTP ---- */
+
+struct response {
+    long status;      /* 0: none arrived */
+    const char *body; /* with a zero byte after it; valid until the next request */
+    size_t len;
+};
+
+/* Both wait for the response, for a minute at most. */
+struct response http_get(struct machine *from, const struct daemon *to, const char *target);
+struct response http_post(struct machine *from, const struct daemon *to, const char *target, struct dsdn_view body);
+
+#endif

@@ -1,0 +1,202 @@
+/* private.h: what the parts of the simulator share. */
+#ifndef DSDN_TESTS_SIMULATOR_PLATFORM_PRIVATE_H
+#define DSDN_TESTS_SIMULATOR_PLATFORM_PRIVATE_H
+
+#include "tests/simulator/platform/simulator.h"
+
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define NEVER UINT64_MAX
+
+#define CONTAINER(pointer, type, member) ((type *)(void *)((char *)(pointer) - offsetof(type, member)))
+
+/* Defines the function that the product calls in place of `name`.  CMakeLists.txt finds these lines and passes the names
+ * to the linker.  REAL(name) is the original. */
+#define WRAP(type, name, parameters) \
+    type __real_##name parameters;   \
+    type __wrap_##name parameters;   \
+    type __wrap_##name parameters
+#define REAL(name) __real_##name
+
+/* ---- timers.c ---- */
+
+struct timer {
+    void (*fire)(struct timer *t);
+    uint32_t slot; /* in the queue, from 1; 0: not set */
+};
+
+/* Timers with the same time fire in the order in which they were set. */
+void timer_set(struct timer *t, uint64_t at_ms);
+void timer_cancel(struct timer *t);
+void timers_run(uint64_t until_ms);
+
+/* ---- fiber.c ---- */
+
+struct fiber;
+struct fiber *fiber_new(void (*entry)(void *argument), void *argument);
+/* Runs it until it yields or its entry returns. */
+void fiber_resume(struct fiber *f);
+void fiber_yield(struct fiber *f);
+void fiber_free(struct fiber *f);
+
+/* ---- process.c ---- */
+
+struct thread {
+    struct thread *next;
+    struct process *process;
+    struct fiber *fiber;
+    struct timer timer;
+    const void *waits_for; /* what thread_wake must name; its process: input */
+    void *(*entry)(void *argument);
+    void *argument, *result;
+    bool ended, overdue; /* overdue: it became runnable while the process was frozen */
+};
+
+struct resource {
+    void *object;
+    void (*release)(void *object);
+};
+
+struct mapping {
+    uint8_t *start;
+    size_t len;
+};
+
+struct process {
+    struct process_status status;
+    struct process *next;
+    struct machine *machine;
+    uint32_t id;
+    process_main *main;
+    void *argument;
+    struct thread *threads;
+    bool frozen;
+    uint32_t spins;        /* polls since it last waited */
+    uint32_t lock_waiters; /* threads that wait for a mutex */
+
+    bool has_input;    /* since its last tick */
+    uint64_t alert_ms; /* when it last had a reason to expect work */
+    bool terminated;   /* SIGTERM is pending */
+    struct watcher *watchers;
+    struct dsdn_carry *carriers;
+
+    uint64_t heap_bytes;
+    struct resource *resources;
+    uint32_t resource_cnt, resource_cap;
+    struct mapping *mappings;
+    uint32_t mapping_cnt, mapping_cap;
+};
+
+extern struct thread *current_thread; /* NULL outside processes */
+extern struct process *current;
+
+struct thread *thread_new(struct process *p, void *(*entry)(void *), void *argument);
+void thread_free(struct thread *t);
+/* Waits until the time has come or thread_wake names `what`. */
+void thread_wait(const void *what, uint64_t until_ms);
+/* Wakes the threads of p that wait for `what`, or only the first. */
+void thread_wake(struct process *p, const void *what, bool all, uint64_t delay_ms);
+
+/* Waits for input.  A wait of 0 returns at once, unless the process has been polling in a loop. */
+void process_wait(uint64_t ms);
+/* Input has arrived: its waits end, and its next tick is on time. */
+void process_notify(struct process *p);
+/* The same, and more work is likely to follow: it ticks often for some seconds. */
+void process_alert(struct process *p);
+void processes_kill(const struct machine *m); /* NULL: on all machines */
+void processes_free(void);
+
+/* ---- memory.c ---- */
+
+/* Zeroed memory that belongs to no process; released with free. */
+void *sim_alloc(size_t len);
+void *sim_realloc(void *old, size_t len);
+void *sim_duplicate(const void *bytes, size_t len);
+
+/* When the current process ends, what it still holds is released in reverse order, before its heap. */
+void resource_add(void *object, void (*release)(void *object));
+void resource_remove(void *object);
+void memory_reclaim(struct process *p);
+
+/* ---- disk.c ---- */
+
+void disk_close_all(const struct process *p);
+void disk_lose_writes(struct machine *m);
+void disk_forget_writes(struct machine *m);
+void disk_remove_tree(const char *path);
+
+/* ---- output.c ---- */
+
+void output_add(struct machine *m, const char *text, size_t len);
+void output_reset(void);
+
+/* ---- random.c ---- */
+
+void random_seed(uint64_t seed);
+uint64_t random_mix(uint64_t value);
+
+/* ---- loop.c, carrier.c, celestia.c ---- */
+
+bool carrier_is_fd(int fd);
+bool carrier_readable(int fd);
+void celestia_begin(void);
+void celestia_end(void);
+
+/* ---- link.c: a request and its response between two machines ---- */
+
+enum call_end { CALL_ANSWERED, CALL_REFUSED, CALL_BROKEN };
+
+struct call {
+    /* Set by the client. */
+    char *address;   /* IP:PORT; what follows the port is the target of an HTTP request */
+    uint8_t *request;
+    size_t request_len;
+    char *header;    /* HTTP: one header line, or NULL */
+    bool get;        /* HTTP */
+    bool persistent; /* connect again after a refusal */
+    void (*ended)(struct call *call); /* called outside the process; the client then calls call_release */
+    void *client;
+
+    /* The outcome. */
+    enum call_end end;
+    bool delivered;
+    unsigned status; /* HTTP */
+    uint8_t *response;
+    size_t response_len;
+
+    struct timer timer;
+    struct machine *from, *to;
+    struct listener *server; /* that holds it */
+    struct call *next;       /* of that listener */
+    bool taken;              /* by call_accept */
+    uint32_t retries;
+};
+
+struct listener {
+    struct listener *next;
+    struct process *process;
+    uint16_t port;
+    struct call *calls; /* oldest first */
+    uint32_t waiting;   /* of them, not accepted yet */
+    void (*changed)(struct listener *l); /* a call has arrived or lost its client; called outside the process */
+};
+
+/* The strings and buffers of *call are from sim_alloc and now belong to the result. */
+struct call *call_start(const struct call *call);
+void call_release(struct call *call);
+
+/* False: the port is in use.  Port 0 selects a free one. */
+bool listener_open(struct listener *l, uint16_t port, void (*changed)(struct listener *l));
+void listener_close(struct listener *l);
+struct call *call_accept(struct listener *l);
+/* Each of these ends the server's use of the call. */
+void call_respond(struct call *call, const void *bytes, size_t len);
+void call_break(struct call *call);
+void call_ignore(struct call *call);
+
+uint64_t link_latency(const struct machine *m);
+void links_reset(void);
+
+#endif
