@@ -7,7 +7,7 @@
 
 #include "adapters/devnet/rpc.h"
 
-#include <signal.h>
+#include <stdatomic.h>
 
 struct dsdn_devnet_server;
 
@@ -15,7 +15,7 @@ struct dsdn_devnet_server_options {
     const char *host;                  /* an address of this machine: "127.0.0.1" */
     uint16_t port;                     /* 0: a free one */
     uint64_t block_every_ms;           /* 0: blocks on demand only */
-    const volatile sig_atomic_t *stop; /* the server ends when it becomes nonzero */
+    const atomic_int *stop; /* the server ends when a signal handler or another thread sets it */
 };
 
 /* dsdn_devnet_server_new listens.  The node stays the caller's.  IO when the port cannot be had;

@@ -5,13 +5,14 @@
 #include "net/service.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <time.h>
 
 enum { STEP_MS = 2600, DAY = 86400 };
 
-static volatile sig_atomic_t stopped;
+static atomic_int stopped;
 static struct dsdn_devnet_server *server;
 
 static void on_signal(int signal_number)

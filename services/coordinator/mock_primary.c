@@ -12,7 +12,7 @@ struct mock_primary {
     struct workers *pool;
     struct dsdn_devnet_node *node;
     struct dsdn_devnet_server *server;
-    volatile sig_atomic_t stop;
+    atomic_int stop;
     char url[64];
     uint64_t height;
     uint8_t hash[32];

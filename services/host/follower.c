@@ -284,7 +284,7 @@ int follower_catch_up(struct follower *f, uint32_t patience_ms, struct dsdn_erro
     uint64_t moved = clock_ticks(), at = dsdn_follow_want(f->follow);
     while (follower_behind(f)) {
         struct dsdn_error why = DSDN_ERROR_INIT;
-        if (f->options.stopped && *f->options.stopped)
+        if (f->options.stopped && __atomic_load_n(f->options.stopped, __ATOMIC_RELAXED))
             return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped while the log was being read");
         int rc = follower_turn(f, LOOK_MS, &why);
         if ((!rc || rc == DSDN_E_AGAIN) && f->options.catching_up && f->options.catching_up(f->options.self)) return DSDN_OK;

@@ -16,6 +16,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
@@ -48,7 +49,7 @@ struct devnet {
     struct devnet_options options;
 };
 
-static volatile sig_atomic_t devnet_stopped;
+static atomic_int devnet_stopped;
 static struct dsdn_devnet_server *devnet_server;
 
 static inline void devnet_on_signal(int number_of_signal)
