@@ -23,4 +23,9 @@ if(DSDN_SANITIZE)
   target_compile_definitions(ed25519_checked PRIVATE DSDN_ED25519_CALLS)
   set_property(SOURCE ${backends} APPEND PROPERTY COMPILE_OPTIONS $<$<C_COMPILER_ID:GNU>:-fno-var-tracking>
                                                   $<$<STREQUAL:$<TARGET_PROPERTY:NAME>,dsdn_log>:-O2;-fno-sanitize=undefined>)
+  # The same for SHA-256 and test_hash.  Optimised, the checked kernels would take half a minute to compile.
+  add_library(sha256_checked OBJECT hash/hash_shani.c)
+  target_link_libraries(sha256_checked PRIVATE dsdn_build)
+  target_compile_options(sha256_checked PRIVATE -O0)
+  set_property(SOURCE hash/hash_shani.c PROPERTY COMPILE_OPTIONS $<$<STREQUAL:$<TARGET_PROPERTY:NAME>,dsdn_log>:-O2;-fno-sanitize=undefined>)
 endif()

@@ -49,6 +49,7 @@ find_library(NNG_LIBRARY nng REQUIRED)
 target_link_libraries(test_carrier_nng PRIVATE ${NNG_LIBRARY}) # what the carrier speaks with
 if(DSDN_SANITIZE)
   target_sources(test_ed25519 PRIVATE $<TARGET_OBJECTS:ed25519_checked>)
+  target_sources(test_hash PRIVATE $<TARGET_OBJECTS:sha256_checked>)
 endif()
 target_link_libraries(test_cli_table PRIVATE dsdn_cli)
 target_link_libraries(test_language PRIVATE dsdn_views)
