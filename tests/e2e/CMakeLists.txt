@@ -7,9 +7,9 @@ endif()
 if(NOT DSDN_SANITIZE STREQUAL "thread")
   list(FILTER scripts EXCLUDE REGEX "test_threads")
 endif()
-foreach(script ${scripts})
+foreach(script ${scripts}) # some send signals, which nohup or a background job would have them ignore
   get_filename_component(name ${script} NAME_WE)
-  add_test(NAME ${name} COMMAND bash ${script} $<TARGET_FILE_DIR:dsdn-replay>)
+  add_test(NAME ${name} COMMAND env --default-signal bash ${script} $<TARGET_FILE_DIR:dsdn-replay>)
   set_tests_properties(${name} PROPERTIES LABELS e2e TIMEOUT 1200 COST 100) # they mostly wait, so they start first
 endforeach()
 if(DSDN_SANITIZE STREQUAL "thread")

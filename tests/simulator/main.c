@@ -1,5 +1,6 @@
 /* main.c: dsdn-simulator: plays scenarios (docs/contributing/simulator.md). */
 #include "tests/simulator/scenario.h"
+#include "tests/support/scale.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -49,7 +50,7 @@ int main(int argc, char **argv)
     for (const struct scenario *s = scenarios; s; s = s->next) {
         if (strcmp(argv[1], s->name) != 0 && (strcmp(argv[1], "all") != 0 || !s->seeds)) continue;
         found = true;
-        play(s, first, argc > 2 || !s->seeds ? cnt : s->seeds);
+        play(s, first, argc > 2 || !s->seeds ? cnt : (s->seeds - 1) / test_stride() + 1);
     }
     return found ? 0 : usage();
 }
