@@ -23,14 +23,14 @@ int dsdn_submit_resume(struct dsdn_submit *s, const uint8_t *record, size_t len,
     uint32_t cnt = len >= RECORD_FIXED ? dsdn_load32(record + 4) : 0;
     if (len < RECORD_FIXED || memcmp(record, record_magic, 4) != 0 || !cnt || cnt > DSDN_SUBMIT_BLOBS_MAX ||
         len != RECORD_FIXED + (size_t)cnt * 32 + RECORD_END)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "%zu bytes are no record of a submission", len);
+        return dsdn_fail(error, DSDN_E_MALFORMED, "a submission record of %zu bytes is malformed", len);
     if (dsdn_load32(record + len - RECORD_END) != dsdn_crc32c(0, record, len - RECORD_END))
-        return dsdn_fail(error, DSDN_E_CHECKSUM, "the record of a submission is damaged");
+        return dsdn_fail(error, DSDN_E_CHECKSUM, "the submission record is damaged");
     *s = (struct dsdn_submit){.phase = DSDN_SUBMIT_LOOKING,
                               .blob_cnt = cnt,
                               .window = DSDN_SUBMIT_WINDOW,
-                              .meaning = {DSDN_OUTCOME_UNKNOWN, "nothing; it is found out"}};
-    dsdn_fail(&s->error, DSDN_E_AGAIN, "the program ended while blobs were being posted");
+                              .meaning = {DSDN_OUTCOME_UNKNOWN, "no action needed; the outcome is being determined"}};
+    dsdn_fail(&s->error, DSDN_E_AGAIN, "the program stopped while blobs were being posted");
     s->head0 = s->read_to = dsdn_load64(record + 8);
     if (next && s->read_to < next - 1) s->read_to = next - 1;
     memcpy(s->commitments, record + RECORD_FIXED, (size_t)cnt * 32);
@@ -55,9 +55,9 @@ int dsdn_submit_begin(struct dsdn_submit *s, const uint8_t (*commitments)[32], u
                       struct dsdn_error *error)
 {
     if (s->phase != DSDN_SUBMIT_IDLE && s->phase != DSDN_SUBMIT_DONE && s->phase != DSDN_SUBMIT_FAILED)
-        return dsdn_fail(error, DSDN_E_USAGE, "a submission is open");
+        return dsdn_fail(error, DSDN_E_USAGE, "a submission is already in progress");
     if (!blob_cnt || blob_cnt > DSDN_SUBMIT_BLOBS_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "a submission has 1 to %u blobs, not %u", DSDN_SUBMIT_BLOBS_MAX,
+        return dsdn_fail(error, DSDN_E_USAGE, "a submission must have 1 to %u blobs, not %u", DSDN_SUBMIT_BLOBS_MAX,
                          blob_cnt);
     for (uint32_t i = 0; i < blob_cnt; i++)
         for (uint32_t j = 0; j < i; j++)
@@ -81,8 +81,8 @@ static void conclude(struct dsdn_submit *s)
     if (s->phase != DSDN_SUBMIT_LOOKING || !s->ended || s->read_to < s->ended + s->window) return;
     s->phase = DSDN_SUBMIT_FAILED;
     if (!s->returned) return;
-    s->meaning = (struct dsdn_submit_meaning){DSDN_OUTCOME_UNKNOWN, "see whether the node is to be trusted"};
-    dsdn_fail(&s->error, DSDN_E_AGAIN, "the node named height %llu, and the blobs are in none up to %llu",
+    s->meaning = (struct dsdn_submit_meaning){DSDN_OUTCOME_UNKNOWN, "check that the Celestia node is trustworthy"};
+    dsdn_fail(&s->error, DSDN_E_AGAIN, "the node returned height %llu, but the blobs are in no block up to %llu",
               (unsigned long long)s->returned, (unsigned long long)s->read_to);
 }
 

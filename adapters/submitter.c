@@ -64,11 +64,11 @@ static int check_sizes(const struct dsdn_view *blobs, uint32_t blob_cnt, struct 
 {
     size_t total = 0;
     if (!blob_cnt || blob_cnt > DSDN_SUBMIT_BLOBS_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "a submission has 1 to %u blobs, not %u", DSDN_SUBMIT_BLOBS_MAX,
+        return dsdn_fail(error, DSDN_E_USAGE, "a submission must have 1 to %u blobs, not %u", DSDN_SUBMIT_BLOBS_MAX,
                          blob_cnt);
     for (uint32_t i = 0; i < blob_cnt; i++) {
         if (blobs[i].len > DSDN_SUBMIT_BYTES_MAX - total)
-            return dsdn_fail(error, DSDN_E_USAGE, "the blobs of a submission have at most %u bytes together",
+            return dsdn_fail(error, DSDN_E_USAGE, "the blobs of a submission must not exceed %u bytes in total",
                              DSDN_SUBMIT_BYTES_MAX);
         total += blobs[i].len;
     }
@@ -86,7 +86,7 @@ int dsdn_submitter_post(struct dsdn_submitter *s, const struct dsdn_view *blobs,
                         struct dsdn_error *error)
 {
     uint8_t commitments[DSDN_SUBMIT_BLOBS_MAX][32];
-    if (is_open(s)) return dsdn_fail(error, DSDN_E_USAGE, "a submission is open");
+    if (is_open(s)) return dsdn_fail(error, DSDN_E_USAGE, "a submission is already in progress");
     int rc = check_sizes(blobs, blob_cnt, error);
     if (!rc) rc = s->post->ops->prepare(s->post, blobs, blob_cnt, commitments, error);
     if (!rc) rc = dsdn_submit_begin(&s->state, (const uint8_t(*)[32])commitments, blob_cnt, error);
@@ -110,7 +110,7 @@ int dsdn_submitter_resume(struct dsdn_submitter *s, const uint8_t *record, size_
                           struct dsdn_error *error)
 {
     struct dsdn_submit resumed;
-    if (is_open(s)) return dsdn_fail(error, DSDN_E_USAGE, "a submission is open");
+    if (is_open(s)) return dsdn_fail(error, DSDN_E_USAGE, "a submission is already in progress");
     int rc = dsdn_submit_resume(&resumed, record, len, next, error);
     if (rc) return rc;
     s->post->ops->cancel(s->post);

@@ -114,14 +114,13 @@ int dsdn_http_check(const char *text, struct dsdn_error *error)
     CURLU *url = curl_url();
     if (!url) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a URL");
     if (curl_url_set(url, CURLUPART_URL, text, CURLU_NON_SUPPORT_SCHEME) || !has_part(url, CURLUPART_HOST))
-        what = "this is no URL of a node; one looks like http://localhost:26658";
+        what = "invalid URL; use the form http://localhost:26658";
     else if (curl_url_get(url, CURLUPART_SCHEME, &scheme, 0) ||
              (strcmp(scheme, "http") != 0 && strcmp(scheme, "https") != 0))
-        what = "a node is spoken to by http or https";
+        what = "the URL must start with http:// or https://";
     else if (has_part(url, CURLUPART_USER) || has_part(url, CURLUPART_PASSWORD) ||
              has_part(url, CURLUPART_QUERY) || has_part(url, CURLUPART_FRAGMENT))
-        what = "no user, password or query belongs in the URL of a node: the token comes from a file or "
-               "the environment";
+        what = "the URL must not contain a user, password or query; pass a token in a file or the environment";
     curl_free(scheme);
     curl_url_cleanup(url);
     return what ? dsdn_fail(error, DSDN_E_USAGE, "%s", what) : DSDN_OK; /* the text may hold a secret */

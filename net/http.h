@@ -18,13 +18,13 @@
 /* How a transfer ended.  number, name, text */
 #define DSDN_HTTP_END_LIST(X)                                                                                \
     X(0, ANSWERED, "answered")                                                                               \
-    X(1, RESOLVE, "the host name has no address")                                                            \
+    X(1, RESOLVE, "the host name cannot be resolved")                                                            \
     X(2, CONNECT, "no connection")                                                                           \
     X(3, TLS, "the certificate or the encryption is not acceptable")                                         \
-    X(4, TIMEOUT, "no answer in time")                                                                       \
-    X(5, DROPPED, "the connection broke, or the answer is shorter than announced")                           \
-    X(6, TOO_LARGE, "the answer is larger than its bound")                                                   \
-    X(7, PROTOCOL, "the answer is not HTTP")                                                                 \
+    X(4, TIMEOUT, "the request timed out")                                                                       \
+    X(5, DROPPED, "the connection closed before the response was complete")                           \
+    X(6, TOO_LARGE, "the response exceeds the size limit")                                                   \
+    X(7, PROTOCOL, "the response is not HTTP")                                                                 \
     X(8, NO_MEMORY, "an allocation failed")
 
 enum dsdn_http_end {

@@ -25,7 +25,7 @@ int dsdn_celestia_audit_new(const struct dsdn_audit_options *options, struct dsd
 {
     *audit = NULL;
     if (options->chain_id && strlen(options->chain_id) > DSDN_CELESTIA_CHAIN_ID_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "a chain id has at most %u characters",
+        return dsdn_fail(error, DSDN_E_USAGE, "a chain id can have at most %u characters",
                          DSDN_CELESTIA_CHAIN_ID_MAX);
     int rc = dsdn_sign_self_test(error);
     if (rc) return rc;
@@ -60,7 +60,7 @@ static int check_chain_id(struct dsdn_celestia_audit *a, const struct dsdn_celes
     if (strlen(a->chain_id) == h->chain_id.len &&
         memcmp(a->chain_id, h->chain_id.bytes, h->chain_id.len) == 0)
         return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "height %lld: the header is not of chain %s",
+    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "height %lld: the header does not belong to chain %s",
                      (long long)h->height, a->chain_id);
 }
 
@@ -85,7 +85,7 @@ static int repeated_step(struct dsdn_celestia_audit *a, const struct dsdn_celest
     const uint8_t *known =
         b->header.height == a->trusted.height ? a->trusted.hash : hash_of(a, (uint64_t)b->header.height);
     if (known && dsdn_equal32(known, hash)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_CHAIN, "height %lld: a step that is not in the chain of the headers",
+    return dsdn_fail(error, DSDN_E_CHAIN, "height %lld: a verification step is not in the header chain",
                      (long long)b->header.height);
 }
 
@@ -105,7 +105,7 @@ static int take_step(struct dsdn_celestia_audit *a, struct dsdn_view *steps, str
     else /* its own time as now: what counts is how old the trusted header was then */
         verdict = dsdn_light_upward(&a->light, &a->trusted, b, b->header.time, &check, &own);
     if (verdict == DSDN_LIGHT_BISECT)
-        return dsdn_fail(error, DSDN_E_PROOF, "%s: a step between is missing", own.message);
+        return dsdn_fail(error, DSDN_E_PROOF, "%s: an intermediate step is missing", own.message);
     if (verdict != DSDN_LIGHT_VERIFIED) return dsdn_fail(error, own.code, "%s", own.message);
     if (!a->options.pin_height && !a->result.anchor_height) {
         a->result.anchor_height = (uint64_t)b->header.height;
@@ -125,7 +125,7 @@ static int remember(struct dsdn_celestia_audit *a, const struct dsdn_celestia_he
         return dsdn_fail(error, DSDN_E_CHAIN, "the proof of height %lld follows that of height %llu",
                          (long long)h->height, (unsigned long long)a->result.end - 1);
     } else if (!h->last_block_id.hash.len || !dsdn_equal32(h->last_block_id.hash.bytes, a->hashes[cnt - 1])) {
-        return dsdn_fail(error, DSDN_E_CHAIN, "height %lld: the header does not name that of height %llu",
+        return dsdn_fail(error, DSDN_E_CHAIN, "height %lld: the header does not link to the header of height %llu",
                          (long long)h->height, (unsigned long long)a->result.end - 1);
     }
     if (cnt == a->cap) {
@@ -150,7 +150,7 @@ int dsdn_celestia_audit_scan(struct dsdn_celestia_audit *a, struct dsdn_view pro
     if (!rc) rc = check_chain_id(a, &header, error);
     for (uint32_t i = 0; !rc && i < parts.step_cnt; i++) rc = take_step(a, &parts.steps, error);
     if (!rc && parts.steps.len)
-        rc = dsdn_fail(error, DSDN_E_MALFORMED, "a proof of a height with bytes behind its steps");
+        rc = dsdn_fail(error, DSDN_E_MALFORMED, "a block proof has extra bytes after its steps");
     if (rc) return rc;
     dsdn_celestia_header_hash(&header, hash);
     rc = remember(a, &header, hash, error);

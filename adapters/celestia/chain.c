@@ -73,8 +73,7 @@ static int extend(struct dsdn_chain *c, bool below, const uint8_t hash[32], stru
     if (c->high - c->low >= DSDN_CHAIN_HASHES_MAX) {
         if (below)
             return dsdn_fail(error, DSDN_E_TOO_LARGE,
-                             "height %llu is more than %u below what is trusted: a lower trusted header is "
-                             "needed",
+                             "height %llu is more than %u blocks below the trusted header; use a lower one",
                              (unsigned long long)c->low - 1, DSDN_CHAIN_HASHES_MAX);
         c->low += DSDN_CHAIN_HASHES_MAX / 2;
         c->at += DSDN_CHAIN_HASHES_MAX / 2;
@@ -101,7 +100,7 @@ static int remember(struct dsdn_chain *c, uint64_t height, const uint8_t hash[32
     *fresh = !known;
     if (known) {
         if (dsdn_equal32(known, hash)) return DSDN_OK;
-        return dsdn_fail(error, DSDN_E_CHAIN, "height %llu: another header was verified before",
+        return dsdn_fail(error, DSDN_E_CHAIN, "height %llu: a different header was verified before",
                          (unsigned long long)height);
     }
     if (height >= c->low && height < c->high) {
@@ -143,10 +142,10 @@ static int load(struct dsdn_chain *c, struct dsdn_error *error)
     }
     memcpy(fixed + 8, bytes + 8, FILE_FIXED - 8);
     if (memcmp(bytes, fixed, FILE_FIXED) != 0 || bytes[8 + DSDN_CELESTIA_CHAIN_ID_MAX])
-        rc = dsdn_fail_at(error, DSDN_E_FORMAT, c->path, 0, "this is no file of header hashes");
+        rc = dsdn_fail_at(error, DSDN_E_FORMAT, c->path, 0, "not a file of header hashes");
     else if (*c->chain_id && strncmp(c->chain_id, (const char *)bytes + 8, sizeof c->chain_id) != 0)
         rc =
-            dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, c->path, 8, "these header hashes are of another chain");
+            dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, c->path, 8, "these header hashes belong to another chain");
     else
         memcpy(c->chain_id, bytes + 8, sizeof c->chain_id);
     c->offset = FILE_FIXED;
@@ -277,7 +276,7 @@ static int choose_anchor(struct dsdn_chain *c, const struct dsdn_chain_options *
     const uint8_t *known = o->pin_height ? hash_at(c, o->pin_height) : NULL;
     if (known && !dsdn_equal32(known, o->pin_hash))
         return dsdn_fail_at(error, DSDN_E_CHAIN, c->path, DSDN_NO_OFFSET,
-                            "height %llu: an earlier run verified another header than the trusted one given",
+                            "height %llu: the given trusted header differs from the one that an earlier run verified",
                             (unsigned long long)o->pin_height);
     if (o->pin_height && !known) {
         c->low = c->high = 0;
@@ -292,10 +291,10 @@ int dsdn_chain_open(const struct dsdn_chain_options *o, struct dsdn_chain **chai
 {
     *chain = NULL;
     if (o->chain_id && strlen(o->chain_id) > DSDN_CELESTIA_CHAIN_ID_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "a chain id has at most %u characters",
+        return dsdn_fail(error, DSDN_E_USAGE, "a chain id can have at most %u characters",
                          DSDN_CELESTIA_CHAIN_ID_MAX);
     if (o->pin_height > INT64_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "no header has this height: %llu",
+        return dsdn_fail(error, DSDN_E_USAGE, "invalid header height: %llu",
                          (unsigned long long)o->pin_height);
     int rc = dsdn_sign_self_test(error);
     if (rc) return rc;
@@ -350,7 +349,7 @@ int dsdn_chain_check_id(const struct dsdn_chain *chain, const struct dsdn_celest
     size_t len = strlen(chain->chain_id);
     if (!len || (header->chain_id.len == len && memcmp(header->chain_id.bytes, chain->chain_id, len) == 0))
         return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "height %lld: the header is not of chain %s",
+    return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "height %lld: the header does not belong to chain %s",
                      (long long)header->height, chain->chain_id);
 }
 

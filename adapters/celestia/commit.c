@@ -5,19 +5,19 @@
 
 static const char *const check_texts[] = {
     [DSDN_CELESTIA_OK] = "nothing is wrong",
-    [DSDN_CELESTIA_BAD_SHAPE] = "a field has an impossible length or value",
-    [DSDN_CELESTIA_BAD_DAH] = "the row and column roots are not those of data_hash",
-    [DSDN_CELESTIA_BAD_HASH] = "the commit is about another header",
-    [DSDN_CELESTIA_BAD_VALIDATORS] = "the validator set is not that of validators_hash",
+    [DSDN_CELESTIA_BAD_SHAPE] = "a field has an invalid length or value",
+    [DSDN_CELESTIA_BAD_DAH] = "the row and column roots do not match data_hash",
+    [DSDN_CELESTIA_BAD_HASH] = "the commit is for another header",
+    [DSDN_CELESTIA_BAD_VALIDATORS] = "the validator set does not match validators_hash",
     [DSDN_CELESTIA_BAD_SIGNATURE] = "a signature of the commit does not verify",
-    [DSDN_CELESTIA_BAD_POWER] = "two thirds of the power, or less, signed",
-    [DSDN_CELESTIA_BAD_CHAIN_ID] = "the header is of another chain",
-    [DSDN_CELESTIA_BAD_HEIGHT] = "the header is of another height",
-    [DSDN_CELESTIA_BAD_TIME] = "time does not rise with height",
+    [DSDN_CELESTIA_BAD_POWER] = "no more than two thirds of the voting power signed",
+    [DSDN_CELESTIA_BAD_CHAIN_ID] = "the header belongs to another chain",
+    [DSDN_CELESTIA_BAD_HEIGHT] = "the header has the wrong height",
+    [DSDN_CELESTIA_BAD_TIME] = "the time does not increase with the height",
     [DSDN_CELESTIA_BAD_FUTURE] = "the header is from the future",
     [DSDN_CELESTIA_BAD_ANCHOR] = "the header is not the one that is trusted",
-    [DSDN_CELESTIA_BAD_NEXT_VALIDATORS] = "the validators are not those that the header before announced",
-    [DSDN_CELESTIA_BAD_LAST_BLOCK] = "last_block_id does not name the header before",
+    [DSDN_CELESTIA_BAD_NEXT_VALIDATORS] = "the validators differ from those that the previous header announced",
+    [DSDN_CELESTIA_BAD_LAST_BLOCK] = "last_block_id does not match the previous header",
     [DSDN_CELESTIA_BAD_OVERLAP] = "a validator is in the set twice",
 };
 
@@ -121,8 +121,8 @@ int dsdn_celestia_verify_votes(const struct dsdn_celestia_block *b, struct dsdn_
     return verdict(
         check, DSDN_CELESTIA_BAD_SIGNATURE,
         dsdn_fail(error, DSDN_E_SIGNATURE,
-                  "height %lld: the vote of validator %u does not verify, and two thirds of the power "
-                  "need it",
+                  "height %lld: the vote of validator %u does not verify, and is needed for "
+                  "two thirds of the voting power",
                   (long long)b->header.height, first_bad));
 }
 

@@ -41,7 +41,7 @@ static int blob_leaves(const struct dsdn_share_run *run, uint32_t at, uint32_t c
         dsdn_nmt_leaves(run->shares + (size_t)at * DSDN_SHARE_LEN, DSDN_SHARE_LEN, here, NULL, out);
         for (uint32_t i = 0; i < here; i++)
             if (dsdn_namespace_compare(dsdn_nmt_min(&out[i]), dsdn_nmt_min(first)) != 0)
-                return dsdn_fail(error, DSDN_E_MALFORMED, "the shares of a blob are of several namespaces");
+                return dsdn_fail(error, DSDN_E_MALFORMED, "the shares of a blob have different namespaces");
         out += here, cnt -= here;
     }
     return DSDN_OK;

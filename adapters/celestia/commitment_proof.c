@@ -58,16 +58,16 @@ static int check_rows(const struct dsdn_commitment_proof *p, const uint8_t *data
     if (p->end_row < p->start_row) return bad(error, "the last row is before the first");
     if (rows != (uint64_t)p->end_row - p->start_row + 1 || p->row_proof_cnt != rows ||
         p->subtree_root_proof_cnt != rows)
-        return bad(error, "row roots, row proofs and range proofs are not one for each row");
+        return bad(error, "each row needs one row root, one row proof and one range proof");
     uint64_t total = p->row_proofs[0].total;
     if (total > TOTAL_MAX || (total & (total - 1)))
         return bad(error, "no square has that many rows and columns");
     *k = (uint32_t)(total / 4); /* 0 for what is too small */
-    if (p->end_row >= *k) return bad(error, "the rows are not those of data");
+    if (p->end_row >= *k) return bad(error, "the rows are not data rows");
     for (size_t i = 0; i < rows; i++) {
         struct dsdn_error inner = DSDN_ERROR_INIT;
         if (p->row_proofs[i].total != total || p->row_proofs[i].index != p->start_row + i)
-            return bad_row(error, p->start_row + i, "its proof is about another row");
+            return bad_row(error, p->start_row + i, "its proof is for another row");
         if (dsdn_merkle_verify(&p->row_proofs[i], p->row_roots[i].bytes, p->row_roots[i].len, data_root,
                                &inner))
             return bad_row(error, p->start_row + i, inner.message);
@@ -113,13 +113,13 @@ int dsdn_commitment_proof_verify(const struct dsdn_commitment_proof *proof, cons
         c.node = range->nodes;
         c.node_end = range->node_cnt ? range->nodes + range->node_cnt : range->nodes;
         if (!climb(&c, 0, 2 * k, &got) || c.node != c.node_end)
-            return bad_row(error, proof->start_row + i, "subtree roots and nodes do not make a tree");
+            return bad_row(error, proof->start_row + i, "subtree roots and nodes do not form a tree");
         if (!node_get(proof->row_roots[i], &expected) || memcmp(&got, &expected, sizeof got) != 0)
             return bad_row(error, proof->start_row + i, "subtree roots lead to another row root");
     }
     dsdn_merkle_root(proof->subtree_roots, proof->subtree_root_cnt, root);
     if (!dsdn_equal32(root, commitment))
-        return bad(error, "the subtree roots are those of another commitment");
+        return bad(error, "the subtree roots belong to another commitment");
     if (share_cnt) *share_cnt = shares;
     return DSDN_OK;
 }

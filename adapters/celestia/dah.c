@@ -47,7 +47,7 @@ int dsdn_dah_check(const struct dsdn_dah *dah, struct dsdn_error *error)
 {
     if (dah->row_cnt != dah->column_cnt || !rows_ok(dah->row_cnt))
         return dsdn_fail(error, DSDN_E_MALFORMED,
-                         "a DAH with %u row roots and %u column roots is of no square", dah->row_cnt,
+                         "a DAH with %u row roots and %u column roots does not describe a square", dah->row_cnt,
                          dah->column_cnt);
     for (uint32_t i = 0; i < dah->row_cnt; i++) {
         const struct dsdn_nmt_node *row = dah->row_roots + i;
@@ -57,7 +57,7 @@ int dsdn_dah_check(const struct dsdn_dah *dah, struct dsdn_error *error)
         if (i && !in_order(row - 1, row))
             return dsdn_fail(error, DSDN_E_MALFORMED, "row root %u begins before the row above it ends", i);
         if (i >= dah->row_cnt / 2 && dsdn_namespace_compare(dsdn_nmt_min(row), dsdn_namespace_parity) != 0)
-            return dsdn_fail(error, DSDN_E_MALFORMED, "row root %u is in the parity half and not parity", i);
+            return dsdn_fail(error, DSDN_E_MALFORMED, "row root %u is in the parity half but does not have the parity namespace", i);
     }
     return DSDN_OK;
 }
@@ -174,7 +174,7 @@ int dsdn_row_set_verify(const uint8_t *bytes, size_t len, const uint8_t ns[DSDN_
     size_t need =
         DSDN_ROW_SET_FIXED_LEN + roots_len + (size_t)32 * sibling_cnt(start, start + cnt, 2 * row_cnt);
     if (len != need)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a row set of %zu bytes where it needs %zu", len, need);
+        return dsdn_fail(error, DSDN_E_MALFORMED, "a row set has %zu bytes instead of %zu", len, need);
     const struct dsdn_nmt_node *roots = (const void *)(bytes + DSDN_ROW_SET_FIXED_LEN);
     dsdn_merkle_leaves_fixed(flat(roots), DSDN_NMT_NODE_LEN, cnt, nodes + 1);
     climb(nodes, start, start + cnt, 2 * row_cnt, flat(roots) + roots_len, root);
@@ -195,7 +195,7 @@ int dsdn_row_set_verify(const uint8_t *bytes, size_t len, const uint8_t ns[DSDN_
     if (!settled)
         return dsdn_fail(
             error, DSDN_E_PROOF,
-            "rows %u to %u of %u do not settle, or not in the one form, where the namespace can be", start,
+            "rows %u to %u of %u are not the canonical set of rows that can contain the namespace", start,
             start + cnt - 1, k);
     *set = (struct dsdn_row_set){row_cnt, start + first, start + end, none ? NULL : roots + first};
     return DSDN_OK;

@@ -31,7 +31,7 @@ static bool block_id_none(const struct dsdn_celestia_block_id *id)
 
 static int bad(struct dsdn_error *error, const char *what)
 {
-    return dsdn_fail(error, DSDN_E_MALFORMED, "a header with an impossible %s", what);
+    return dsdn_fail(error, DSDN_E_MALFORMED, "the header has an invalid %s", what);
 }
 
 int dsdn_celestia_header_shape(const struct dsdn_celestia_header *h, struct dsdn_error *error)
@@ -68,25 +68,25 @@ int dsdn_celestia_shape(const struct dsdn_celestia_block *b, struct dsdn_error *
     int rc = dsdn_celestia_header_shape(&b->header, error);
     if (rc) return rc;
     if (!b->validator_cnt || b->validator_cnt > DSDN_CELESTIA_VALIDATORS_MAX)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a set of %u validators, allowed are 1 to %u",
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the set has %u validators; it must have 1 to %u",
                          b->validator_cnt, DSDN_CELESTIA_VALIDATORS_MAX);
     for (uint32_t i = 0; i < b->validator_cnt; i++) {
         const struct dsdn_celestia_validator *v = b->validators + i;
         /* CometBFT's own bound: no sum or triple of powers overflows 64 bits */
         if (v->address.len != DSDN_CELESTIA_ADDRESS_LEN || v->key.len != DSDN_KEY_LEN || v->power <= 0 ||
             v->power > INT64_MAX / 8 - total)
-            return dsdn_fail(error, DSDN_E_MALFORMED, "validator %u has an impossible address, key or power",
+            return dsdn_fail(error, DSDN_E_MALFORMED, "validator %u has an invalid address, key or voting power",
                              i);
         total += v->power;
     }
     if (b->commit.height <= 0 || b->commit.round < 0 || !block_id_whole(&b->commit.block_id))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a commit with an impossible height, round or block_id");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the commit has an invalid height, round or block_id");
     if (b->commit.vote_cnt != b->validator_cnt)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a commit of %u votes by %u validators", b->commit.vote_cnt,
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the commit has %u votes for %u validators", b->commit.vote_cnt,
                          b->validator_cnt);
     for (uint32_t i = 0; i < b->commit.vote_cnt; i++)
         if (!vote_ok(b->commit.votes + i))
-            return dsdn_fail(error, DSDN_E_MALFORMED, "vote %u has an impossible flag or field", i);
+            return dsdn_fail(error, DSDN_E_MALFORMED, "vote %u has an invalid flag or field", i);
     return DSDN_OK;
 }
 

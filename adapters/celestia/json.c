@@ -109,7 +109,7 @@ static const uint8_t *check_word(const uint8_t *p, const uint8_t *end)
 
 static int wrong(struct dsdn_error *error, const uint8_t *start, const uint8_t *at, const char *what)
 {
-    dsdn_fail(error, DSDN_E_MALFORMED, "the answer is no JSON: %s at byte %zu", what, (size_t)(at - start));
+    dsdn_fail(error, DSDN_E_MALFORMED, "the response is not JSON: %s at byte %zu", what, (size_t)(at - start));
     dsdn_error_at(error, NULL, (uint64_t)(at - start));
     return DSDN_E_MALFORMED;
 }
@@ -143,7 +143,7 @@ int dsdn_span_check(const void *text, size_t len, struct dsdn_view *value, struc
             }
         } else {
             next = *p == '"' ? check_string(p, end) : check_word(p, end);
-            if (!next) return wrong(error, start, p, *p == '"' ? "a broken text" : "no value");
+            if (!next) return wrong(error, start, p, *p == '"' ? "a malformed string" : "no value");
         }
         /* here it ended, or its closing bracket stands: so may all containers around it end */
         for (p = next;; p++, depth--) {
@@ -263,14 +263,14 @@ int dsdn_span_members(struct dsdn_view object, const char *what, const char *con
     struct dsdn_span_walk walk;
     size_t seen_cnt = 0;
     for (size_t i = 0; i < cnt; i++) values[i] = (struct dsdn_view){NULL, 0};
-    if (dsdn_span_kind(object) != '{') return dsdn_fail(error, DSDN_E_MALFORMED, "%s is no object", what);
+    if (dsdn_span_kind(object) != '{') return dsdn_fail(error, DSDN_E_MALFORMED, "%s is not an object", what);
     dsdn_span_walk_start(&walk, object);
     while (dsdn_span_walk_next(&walk, &name, &value)) {
         if (!name.len || memchr(name.bytes, '\\', name.len))
-            return dsdn_fail(error, DSDN_E_MALFORMED, "%s has a member with an impossible name", what);
+            return dsdn_fail(error, DSDN_E_MALFORMED, "%s has a member with a malformed name", what);
         for (size_t i = 0; i < seen_cnt; i++)
             if (same(name, seen[i].bytes, seen[i].len))
-                return dsdn_fail(error, DSDN_E_MALFORMED, "%s has two members of one name", what);
+                return dsdn_fail(error, DSDN_E_MALFORMED, "%s has two members with the same name", what);
         if (seen_cnt == DSDN_SPAN_MEMBERS_MAX)
             return dsdn_fail(error, DSDN_E_MALFORMED, "%s has more than %u members", what,
                              DSDN_SPAN_MEMBERS_MAX);

@@ -7,7 +7,7 @@
 
 static int bad(struct dsdn_error *error, const char *what)
 {
-    return dsdn_fail(error, DSDN_E_MALFORMED, "%s is not what it must be", what);
+    return dsdn_fail(error, DSDN_E_MALFORMED, "%s is invalid", what);
 }
 
 /* ---- blobs --------------------------------------------------------------------------------------- */
@@ -73,7 +73,7 @@ int dsdn_json_read_blobs(struct dsdn_view value, uint32_t most, struct dsdn_blob
     struct json_memory m;
     *answer = (struct dsdn_blobs_answer){.memory = NULL};
     if (!dsdn_span_none(value) && dsdn_span_kind(value) != '[')
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the blobs are no array");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the blobs are not an array");
     uint32_t cnt = dsdn_span_count(value, most);
     if (cnt > most) return dsdn_fail(error, DSDN_E_TOO_LARGE, "more than %u blobs", most);
     int rc = make_room(&m, cnt, value.len, answer, error);

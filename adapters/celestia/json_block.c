@@ -5,7 +5,7 @@
 
 static int bad(struct dsdn_error *error, const char *what)
 {
-    return dsdn_fail(error, DSDN_E_MALFORMED, "%s of the header is not what it must be", what);
+    return dsdn_fail(error, DSDN_E_MALFORMED, "%s of the header is invalid", what);
 }
 
 /* ---- reading ------------------------------------------------------------------------------------- */

@@ -12,7 +12,7 @@ static const char *const proof_names[MEMBERS] = {"start", "end", "nodes", "leaf_
 
 static int bad_proof(struct dsdn_error *error, const char *name)
 {
-    return dsdn_fail(error, DSDN_E_MALFORMED, "%s of a proof is not what it must be", name);
+    return dsdn_fail(error, DSDN_E_MALFORMED, "%s of a proof is invalid", name);
 }
 
 /* Nodes of a proof, bounded: more than any proof can use are refused before memory is asked for. */
@@ -62,7 +62,7 @@ int dsdn_json_read_proofs(struct dsdn_view value, uint32_t most, struct dsdn_pro
     int rc = DSDN_OK;
     *answer = (struct dsdn_proofs_answer){.memory = NULL};
     if (!dsdn_span_none(value) && dsdn_span_kind(value) != '[')
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the proofs are no array");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the proofs are not an array");
     uint32_t cnt = dsdn_span_count(value, most);
     if (cnt > most) return dsdn_fail(error, DSDN_E_TOO_LARGE, "more than %u proofs", most);
     dsdn_span_walk_start(&walk, value);
@@ -127,7 +127,7 @@ static int count_row(struct dsdn_view row, uint32_t k, struct dsdn_view v[2], si
     int rc = dsdn_span_members(row, "a row", NAMES("shares", "proof"), 2, v, error);
     if (rc) return rc;
     if (!dsdn_span_none(v[0]) && dsdn_span_kind(v[0]) != '[')
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the shares of a row are no array");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the shares of a row are not an array");
     if (dsdn_span_count(v[0], k) > k)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "a row has more than %u shares", k);
     return count_nodes(v[1], node_cnt, error);
@@ -160,7 +160,7 @@ int dsdn_json_read_rows(struct dsdn_view value, uint32_t k, struct dsdn_rows_ans
     int rc = DSDN_OK;
     *answer = (struct dsdn_rows_answer){.memory = NULL};
     if (!dsdn_span_none(value) && dsdn_span_kind(value) != '[')
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the namespace data is no array");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the namespace data is not an array");
     uint32_t cnt = dsdn_span_count(value, k);
     if (cnt > k) return dsdn_fail(error, DSDN_E_TOO_LARGE, "more rows than the square has: %u", k);
     dsdn_span_walk_start(&walk, value);
@@ -226,7 +226,7 @@ int dsdn_json_read_row(struct dsdn_view value, uint32_t k, uint8_t *shares, enum
     int rc = dsdn_span_none(value) ? DSDN_OK : dsdn_span_members(value, "a row", NAMES("shares", "side"), 2, v, error);
     if (rc) return rc;
     if (dsdn_span_none(v[0])) return dsdn_fail(error, DSDN_E_PROOF, "the response has no shares");
-    if (dsdn_span_kind(v[0]) != '[') return dsdn_fail(error, DSDN_E_MALFORMED, "the shares of a row are no array");
+    if (dsdn_span_kind(v[0]) != '[') return dsdn_fail(error, DSDN_E_MALFORMED, "the shares of a row are not an array");
     if (!read_side(v[1], side)) return dsdn_fail(error, DSDN_E_MALFORMED, "the side is not LEFT, RIGHT or BOTH");
     uint32_t wanted = *side == DSDN_ROW_BOTH ? 2 * k : k, cnt = 0;
     if (*side == DSDN_ROW_RIGHT) shares += (size_t)k * DSDN_SHARE_LEN;

@@ -22,7 +22,7 @@ static inline int json_memory_get(struct json_memory *m, size_t size, struct dsd
 {
     m->start = m->at = malloc(size ? size : 1);
     m->left = size;
-    if (!m->start) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu bytes of an answer", size);
+    if (!m->start) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu bytes of a response", size);
     return DSDN_OK;
 }
 

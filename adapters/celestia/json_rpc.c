@@ -22,22 +22,22 @@ int dsdn_rpc_read_answer(const void *text, size_t len, uint64_t id, struct dsdn_
     int rc = dsdn_span_check(text, len, &value, error);
     if (!rc) rc = dsdn_span_members(value, "the answer", names, CNT, m, error);
     if (rc) return rc;
-    if (!version_ok(m[VERSION])) return dsdn_fail(error, DSDN_E_MALFORMED, "the answer is not JSON-RPC 2.0");
+    if (!version_ok(m[VERSION])) return dsdn_fail(error, DSDN_E_MALFORMED, "the response is not JSON-RPC 2.0");
     /* a request that could not be read is answered with the id null */
     bool same = dsdn_span_u64(m[ID], UINT64_MAX, &got) && got == id;
     if (!same && !(dsdn_span_none(m[ID]) && m[FAILURE].len))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the answer is to another request");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the response is for another request");
     if (dsdn_span_none(m[FAILURE])) {
         if (m[RESULT].len) answer->result = m[RESULT];
         return DSDN_OK;
     }
     if (!dsdn_span_none(m[RESULT]))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the answer is a result and an error");
-    rc = dsdn_span_members(m[FAILURE], "the error of the answer", parts, 2, failure, error);
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the response has both a result and an error");
+    rc = dsdn_span_members(m[FAILURE], "the error in the response", parts, 2, failure, error);
     if (rc) return rc;
     answer->failed = true;
     if (!dsdn_span_i64(failure[0], INT32_MIN, INT32_MAX, &answer->code) || dsdn_span_kind(failure[1]) != '"')
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the error of the answer has no code or no message");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the error in the response has no code or no message");
     dsdn_span_text(failure[1], answer->message, sizeof answer->message);
     return DSDN_OK;
 }
@@ -67,14 +67,14 @@ int dsdn_rpc_read_request(struct dsdn_view value, struct dsdn_rpc_request *reque
     if (rc) return rc;
     char kind = dsdn_span_kind(m[ID]);
     if (kind && kind != '0' && kind != '"' && kind != 'n')
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the id of the request is no number and no text");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the id of the request is neither a number nor a string");
     request->id = m[ID];
     if (!version_ok(m[VERSION])) return dsdn_fail(error, DSDN_E_MALFORMED, "the request is not JSON-RPC 2.0");
     if (!dsdn_span_plain(m[METHOD], &method) || !method.len || method.len >= DSDN_RPC_METHOD_MAX)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the request names no method");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the request has no method");
     memcpy(request->method, method.bytes, method.len);
     if (!dsdn_span_none(m[PARAMS]) && dsdn_span_kind(m[PARAMS]) != '[')
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the parameters of the request are no array");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the parameters of the request are not an array");
     dsdn_span_walk_start(&walk, m[PARAMS]);
     for (struct dsdn_view param; dsdn_span_walk_next(&walk, &name, &param);) {
         if (request->param_cnt == DSDN_RPC_PARAMS_MAX)

@@ -146,7 +146,7 @@ static int make_plan(struct dsdn_layout_tx *txs, size_t tx_cnt, uint32_t k_max, 
     for (size_t t = 0; t < tx_cnt; t++) {
         struct dsdn_layout_tx *tx = txs + t;
         if (!tx->blob_cnt && plan->blob_cnt)
-            return dsdn_fail(error, DSDN_E_USAGE, "transaction %zu has no blobs and stands behind one with",
+            return dsdn_fail(error, DSDN_E_USAGE, "transaction %zu has no blobs but follows one with blobs",
                              t);
         if (tx->blob_cnt > DSDN_LAYOUT_TX_BLOBS_MAX)
             return dsdn_fail(error, DSDN_E_TOO_LARGE, "transaction %zu has %u blobs", t, tx->blob_cnt);

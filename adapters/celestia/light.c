@@ -52,7 +52,7 @@ static enum dsdn_light_verdict ahead_of_clock(const struct dsdn_celestia_header 
     if (gmtime_r(&at, &tm)) strftime(ours, sizeof ours, "%Y-%m-%dT%H:%M:%SZ", &tm);
     *check = DSDN_CELESTIA_BAD_FUTURE;
     dsdn_fail(error, DSDN_E_INCOMPLETE,
-              "height %lld: the header is of %s and this machine's clock says %s, %llu s less: set the clock",
+              "height %lld: the header's time is %s but this machine's clock shows %s, %llu s earlier: set the clock",
               (long long)h->height, theirs, ours,
               (unsigned long long)h->time.seconds - (unsigned long long)now->seconds);
     return DSDN_LIGHT_FORGED;
@@ -152,7 +152,7 @@ enum dsdn_light_verdict dsdn_light_upward(const struct dsdn_light_options *optio
         if (power < 0) return forged(block, DSDN_CELESTIA_BAD_OVERLAP, check, error);
         if (3 * power <= trusted->power) {
             dsdn_fail(error, DSDN_E_AGAIN,
-                      "height %lld: validators with a third of the power at height %lld, or less, signed",
+                      "height %lld: no more than a third of the voting power of height %lld signed",
                       (long long)h->height, (long long)trusted->height);
             return DSDN_LIGHT_BISECT;
         }

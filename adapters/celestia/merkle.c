@@ -163,7 +163,7 @@ int dsdn_merkle_verify(const struct dsdn_merkle_proof *proof, const void *item, 
                          depth);
     dsdn_merkle_leaves_fixed(item, len, 1, pair);
     if (!dsdn_equal32(pair[0], proof->leaf_hash))
-        return dsdn_fail(error, DSDN_E_PROOF, "Merkle proof is about another item (leaf hash differs)");
+        return dsdn_fail(error, DSDN_E_PROOF, "Merkle proof is for another item (leaf hash differs)");
     for (uint32_t i = 0; i < depth; i++) {
         bool right = rights >> (depth - 1 - i) & 1;
         if (right) memcpy(pair[1], pair[0], 32);

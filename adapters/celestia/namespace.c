@@ -46,11 +46,11 @@ int dsdn_namespace_check(const uint8_t ns[DSDN_NAMESPACE_LEN], const char *chain
 {
     static const char *const why[] = {
         [DSDN_NAMESPACE_PRIMARY] = "ids 0 to 255 are reserved by Celestia",
-        [DSDN_NAMESPACE_PROTOCOL] = "version 255 is the protocol's own; blobs need version 0",
+        [DSDN_NAMESPACE_PROTOCOL] = "version 255 is reserved by Celestia; blobs need version 0",
         [DSDN_NAMESPACE_SECONDARY] = "it is reserved by Celestia",
         [DSDN_NAMESPACE_TAIL] = "it is the padding at the end of a square",
-        [DSDN_NAMESPACE_PARITY] = "it is that of erasure-coded shares",
-        [DSDN_NAMESPACE_BAD_VERSION] = "blobs need version 0, that is first byte 00",
+        [DSDN_NAMESPACE_PARITY] = "it is reserved for erasure-coded shares",
+        [DSDN_NAMESPACE_BAD_VERSION] = "blobs need version 0 (first byte 00)",
         [DSDN_NAMESPACE_BAD_PREFIX] = "version 0 needs 38 zero digits, then 20 free ones",
     };
     enum dsdn_namespace_class class = dsdn_namespace_classify(ns);

@@ -15,7 +15,7 @@ static int check_roots(const struct dsdn_nmt_node *roots, uint32_t cnt, struct d
         bool parity = dsdn_namespace_compare(dsdn_nmt_min(&roots[i]), dsdn_namespace_parity) == 0;
         if (parity != (i >= cnt / 2) ||
             dsdn_namespace_compare(dsdn_nmt_min(&roots[i]), dsdn_nmt_max(&roots[i])) > 0)
-            return dsdn_fail(error, DSDN_E_MALFORMED, "the root of row %u has a range that row cannot have",
+            return dsdn_fail(error, DSDN_E_MALFORMED, "the root of row %u has an invalid namespace range",
                              i);
     }
     return DSDN_OK;
@@ -26,7 +26,7 @@ static int check_row(const uint8_t *ns, const struct dsdn_namespace_row *row,
                      const struct dsdn_nmt_node *root, uint32_t leaf_cnt, bool only, struct dsdn_error *error)
 {
     if (row->shares.len % DSDN_SHARE_LEN)
-        return dsdn_fail(error, DSDN_E_PROOF, "%zu bytes are no whole shares", row->shares.len);
+        return dsdn_fail(error, DSDN_E_PROOF, "%zu bytes are not a whole number of shares", row->shares.len);
     if (!row->shares.len && !only)
         return dsdn_fail(error, DSDN_E_PROOF, "absence is claimed, but other rows contain the namespace too");
     return dsdn_nmt_verify(&row->proof, ns, row->shares.bytes, row->shares.len / DSDN_SHARE_LEN, leaf_cnt,
@@ -41,12 +41,12 @@ int dsdn_namespace_data_verify(const uint8_t ns[DSDN_NAMESPACE_LEN], const struc
     uint32_t due = 0, done = 0;
     *result = (struct dsdn_namespace_result){.verdict = DSDN_NAMESPACE_BAD_PROOF, .bad_row = UINT32_MAX};
     if (dsdn_namespace_compare(ns, dsdn_namespace_tail_padding) >= 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "padding and parity are no namespaces that have data");
+        return dsdn_fail(error, DSDN_E_USAGE, "padding and parity namespaces have no data");
     int rc = check_roots(row_roots, root_cnt, error);
     if (rc) return rc;
     for (uint32_t i = 0; i < root_cnt; i++) due += contains(&row_roots[i], ns);
     if (row_cnt != due)
-        return dsdn_fail(error, DSDN_E_PROOF, "the answer has %zu rows, the namespace is in the range of %u",
+        return dsdn_fail(error, DSDN_E_PROOF, "the response has %zu rows, but the namespace spans %u",
                          row_cnt, due);
     for (uint32_t i = 0; done < due; i++) {
         struct dsdn_error inner = DSDN_ERROR_INIT;

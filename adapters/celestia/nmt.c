@@ -96,7 +96,7 @@ int dsdn_nmt_build(struct dsdn_nmt_node *tree, uint32_t leaf_cnt, struct dsdn_er
                          leaf_cnt, DSDN_NMT_LEAVES_MAX);
     for (uint32_t cnt = leaf_cnt; cnt > 1; cnt /= 2) {
         if (!level(tree, cnt / 2, tree + cnt))
-            return dsdn_fail(error, DSDN_E_MALFORMED, "shares of a row are not in the order of namespaces");
+            return dsdn_fail(error, DSDN_E_MALFORMED, "the shares of a row are not sorted by namespace");
         tree += cnt;
     }
     return DSDN_OK;
@@ -125,7 +125,7 @@ static int check_range(const struct dsdn_nmt_proof *proof, uint32_t leaf_cnt, st
     if (!proof->max_namespace_ignored)
         return bad(error, "the proof is for trees of another kind (flag not set)");
     if (proof->start < 0 || proof->start >= proof->end || proof->end > (int64_t)leaf_cnt)
-        return dsdn_fail(error, DSDN_E_PROOF, "the proof is about shares %lld to %lld of a row of %u",
+        return dsdn_fail(error, DSDN_E_PROOF, "the proof is for shares %lld to %lld of a row of %u",
                          (long long)proof->start, (long long)proof->end, leaf_cnt);
     uint32_t expected = left_cnt(proof->start) + right_cnt(proof->end, leaf_cnt);
     if (proof->node_cnt != expected)
@@ -141,7 +141,7 @@ static int check_nodes(const struct dsdn_nmt_proof *proof, const uint8_t *ns, st
     for (uint32_t i = 0; i < proof->node_cnt; i++) {
         const struct dsdn_nmt_node *node = (const void *)proof->nodes[i].bytes;
         if (proof->nodes[i].len != DSDN_NMT_NODE_LEN || !node_valid(node))
-            return dsdn_fail(error, DSDN_E_PROOF, "node %u of the proof is no tree node", i);
+            return dsdn_fail(error, DSDN_E_PROOF, "node %u of the proof is not a tree node", i);
         if (i < lefts ? dsdn_namespace_compare(dsdn_nmt_max(node), ns) >= 0
                       : dsdn_namespace_compare(dsdn_nmt_min(node), ns) <= 0)
             return dsdn_fail(error, DSDN_E_PROOF,
@@ -155,13 +155,13 @@ static int check_presence(const struct dsdn_nmt_proof *proof, const uint8_t *ns,
                           size_t share_cnt, uint32_t leaf_cnt, struct dsdn_error *error)
 {
     if (proof->leaf_hash.len) return bad(error, "the proof claims presence and absence at once");
-    if (proof->end > leaf_cnt / 2) return bad(error, "the proof calls parity shares data");
+    if (proof->end > leaf_cnt / 2) return bad(error, "the proof presents parity shares as data");
     if (share_cnt != (uint64_t)(proof->end - proof->start))
-        return dsdn_fail(error, DSDN_E_PROOF, "%zu shares came with a proof about %lld", share_cnt,
+        return dsdn_fail(error, DSDN_E_PROOF, "%zu shares came with a proof for %lld", share_cnt,
                          (long long)(proof->end - proof->start));
     for (size_t i = 0; i < share_cnt; i++)
         if (dsdn_namespace_compare(shares + i * DSDN_SHARE_LEN, ns) != 0)
-            return dsdn_fail(error, DSDN_E_PROOF, "share %zu is of another namespace", i);
+            return dsdn_fail(error, DSDN_E_PROOF, "share %zu belongs to another namespace", i);
     return DSDN_OK;
 }
 
@@ -171,10 +171,10 @@ static int check_absence(const struct dsdn_nmt_proof *proof, const uint8_t *ns, 
     if (!proof->leaf_hash.len) return bad(error, "neither shares nor a proof of absence");
     if (proof->leaf_hash.len != DSDN_NMT_NODE_LEN ||
         dsdn_namespace_compare(dsdn_nmt_min(leaf), dsdn_nmt_max(leaf)) != 0)
-        return bad(error, "the leaf of the proof of absence is no leaf");
-    if (proof->end != proof->start + 1) return bad(error, "the proof of absence is not about one leaf");
+        return bad(error, "the leaf of the proof of absence is not a leaf");
+    if (proof->end != proof->start + 1) return bad(error, "the proof of absence does not cover exactly one leaf");
     if (dsdn_namespace_compare(dsdn_nmt_min(leaf), ns) <= 0)
-        return bad(error, "the leaf of the proof of absence is not behind the namespace");
+        return bad(error, "the leaf of the proof of absence does not come after the namespace");
     return DSDN_OK;
 }
 

@@ -79,13 +79,13 @@ static int verify_rows(const struct proof_parts *parts, const uint8_t *ns, const
     struct dsdn_namespace_row row;
     *run_cnt = 0;
     if (parts->row_cnt != set->end - set->first)
-        return dsdn_fail(error, DSDN_E_PROOF, "the proof has %u rows, the namespace is in the range of %u",
+        return dsdn_fail(error, DSDN_E_PROOF, "the proof has %u rows, but the namespace spans %u",
                          parts->row_cnt, set->end - set->first);
     for (uint32_t i = 0; i < parts->row_cnt; i++) {
         struct dsdn_error inner = DSDN_ERROR_INIT;
         uint32_t number = set->first + i;
         if (!read_row(&rest, nodes, &row))
-            return dsdn_fail(error, DSDN_E_MALFORMED, "a proof of a height with a broken row");
+            return dsdn_fail(error, DSDN_E_MALFORMED, "a block proof has an invalid row");
         if (!row.shares.len && parts->row_cnt > 1)
             return dsdn_fail(error, DSDN_E_PROOF,
                              "row %u: absence is claimed, but other rows contain the "
@@ -98,7 +98,7 @@ static int verify_rows(const struct proof_parts *parts, const uint8_t *ns, const
             runs[(*run_cnt)++] = (struct dsdn_share_run){row.shares.bytes, (uint32_t)cnt,
                                                          number * set->row_cnt + (uint32_t)row.proof.start};
     }
-    return rest.len ? dsdn_fail(error, DSDN_E_MALFORMED, "a proof of a height with bytes behind its end")
+    return rest.len ? dsdn_fail(error, DSDN_E_MALFORMED, "a block proof has extra bytes at its end")
                     : DSDN_OK;
 }
 
@@ -119,7 +119,7 @@ int dsdn_celestia_proof_verify(struct dsdn_view proof, const uint8_t ns[DSDN_NAM
     if (rc) return rc;
     dsdn_celestia_header_hash(&header, own);
     if (!dsdn_equal32(own, hash))
-        return dsdn_fail(error, DSDN_E_CHAIN, "height %lld: the header is not the one of the trusted chain",
+        return dsdn_fail(error, DSDN_E_CHAIN, "height %lld: the header is not on the trusted chain",
                          (long long)header.height);
     rc =
         dsdn_row_set_verify(parts.row_set.bytes, parts.row_set.len, ns, header.data_hash.bytes, &set, &inner);

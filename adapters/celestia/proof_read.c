@@ -5,7 +5,7 @@
 
 static int bad(struct dsdn_error *error, const char *what)
 {
-    return dsdn_fail(error, DSDN_E_MALFORMED, "a proof of a height with a broken %s", what);
+    return dsdn_fail(error, DSDN_E_MALFORMED, "a block proof has an invalid %s", what);
 }
 
 /* Cuts len bytes off the front. */
@@ -24,7 +24,7 @@ int proof_split(struct dsdn_view proof, struct proof_parts *parts, struct dsdn_e
     struct dsdn_view rest = proof, fixed;
     if (!cut(&rest, PROOF_FIXED, &fixed)) return bad(error, "length");
     if (p[0] != DSDN_PROOF_VERSION || p[1])
-        return dsdn_fail(error, DSDN_E_FORMAT, "a proof of a height of version %u, known is %u", p[0],
+        return dsdn_fail(error, DSDN_E_FORMAT, "a block proof has version %u; only version %u is supported", p[0],
                          DSDN_PROOF_VERSION);
     parts->step_cnt = dsdn_load16(p + 2);
     parts->row_cnt = dsdn_load16(p + 12);

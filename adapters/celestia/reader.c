@@ -37,14 +37,14 @@ int dsdn_reader_new(const struct dsdn_reader_options *o, struct dsdn_reader **re
     *reader = NULL;
     if (!o->endpoint_cnt || o->endpoint_cnt > DSDN_READER_ENDPOINTS_MAX ||
         o->witness_cnt > DSDN_READER_ENDPOINTS_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "1 to %u nodes and up to %u witnesses",
+        return dsdn_fail(error, DSDN_E_USAGE, "give 1 to %u nodes and at most %u cross-check nodes",
                          DSDN_READER_ENDPOINTS_MAX, DSDN_READER_ENDPOINTS_MAX);
     if (!o->from || o->from > INT64_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "heights begin at 1, not %llu", (unsigned long long)o->from);
     if (o->ahead > DSDN_READER_AHEAD_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "at most %u heights ahead", DSDN_READER_AHEAD_MAX);
+        return dsdn_fail(error, DSDN_E_USAGE, "at most %u heights can be fetched ahead", DSDN_READER_AHEAD_MAX);
     if (dsdn_namespace_compare(o->ns, dsdn_namespace_tail_padding) >= 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "padding and parity are no namespaces that have data");
+        return dsdn_fail(error, DSDN_E_USAGE, "padding and parity namespaces have no data");
     struct dsdn_reader *r = calloc(1, sizeof *r);
     if (!r) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a reader");
     memcpy(r->ns, o->ns, DSDN_NAMESPACE_LEN);
@@ -104,7 +104,7 @@ void dsdn_reader_free(struct dsdn_reader *r)
 int dsdn_reader_seek(struct dsdn_reader *r, uint64_t height, struct dsdn_error *error)
 {
     if (!height || height > INT64_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "no block has this height: %llu", (unsigned long long)height);
+        return dsdn_fail(error, DSDN_E_USAGE, "invalid block height: %llu", (unsigned long long)height);
     reader_forget_trust(r);
     reader_clear(r);
     reader_progress(r);
@@ -229,7 +229,7 @@ static bool waits_for(struct dsdn_reader *r, char *out, size_t cap)
     }
     for (uint32_t i = 0; i < r->witness_cnt; i++) {
         if (!r->witnesses[i].call) continue;
-        snprintf(out, cap, "a header from the witness %.200s", r->endpoints[r->endpoint_cnt + i].name);
+        snprintf(out, cap, "a header from the cross-check node %.200s", r->endpoints[r->endpoint_cnt + i].name);
         return true;
     }
     return false;
@@ -242,7 +242,7 @@ static int not_yet(struct dsdn_reader *r, uint64_t now, enum dsdn_da_answer *ans
     uint64_t limit_ms = (uint64_t)STALL_SILENCES * r->silence_ms;
     if (!r->stalled_ms || !r->head_seen.height) r->stalled_ms = now;
     if (now - r->stalled_ms < limit_ms || !waits_for(r, request, sizeof request))
-        return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no answer yet", (unsigned long long)r->next);
+        return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no response yet", (unsigned long long)r->next);
     *answer = DSDN_DA_TIMEOUT;
     r->too_old = false;
     return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no progress for over %llu s: waiting for %s",

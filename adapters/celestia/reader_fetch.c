@@ -114,9 +114,9 @@ static void tell_pruned(uint64_t height, struct dsdn_error *error)
     if (!first) return;
     dsdn_fail(error, why.code,
               first > height
-                  ? "height %llu: pruned, the first one that the node still has is %llu (%.180s)"
-                  : "height %llu: the node contradicts itself, it says that this is pruned and that "
-                    "it begins at %llu (%.180s)",
+                  ? "height %llu: pruned, the node's oldest block is %llu (%.180s)"
+                  : "height %llu: the node contradicts itself: it reports this height as pruned, "
+                    "but its oldest block as %llu (%.180s)",
               (unsigned long long)height, (unsigned long long)first, why.message);
 }
 
@@ -154,14 +154,14 @@ static int check_header(struct dsdn_reader *r, struct slot *s, struct dsdn_error
     int rc = dsdn_celestia_header_shape(&b->header, error);
     if (rc) return rc;
     if ((uint64_t)b->header.height != s->height)
-        return dsdn_fail(error, DSDN_E_CHAIN, "the answer is about height %lld", (long long)b->header.height);
+        return dsdn_fail(error, DSDN_E_CHAIN, "the response is for height %lld", (long long)b->header.height);
     rc = dsdn_chain_check_id(r->chain, &b->header, error);
     if (!rc) rc = dsdn_dah_check(&b->dah, error);
     if (rc) return rc;
     dsdn_dah_root(&b->dah, root);
     if (!dsdn_equal32(root, b->header.data_hash.bytes))
         return dsdn_fail(error, DSDN_E_PROOF,
-                         "the row and column roots are not those of the header's data root");
+                         "the row and column roots do not match the header's data root");
     dsdn_celestia_header_hash(&b->header, s->hash);
     return DSDN_OK;
 }
@@ -178,7 +178,7 @@ static int read_header(struct dsdn_reader *r, struct slot *s, struct dsdn_view h
     if (!rc && dsdn_chain_hash(r->chain, s->height, known)) {
         s->trusted = dsdn_equal32(known, s->hash);
         if (!s->trusted)
-            rc = dsdn_fail(error, DSDN_E_CHAIN, "the header is not the one of the trusted chain");
+            rc = dsdn_fail(error, DSDN_E_CHAIN, "the header is not on the trusted chain");
     }
     if (rc) {
         drop_header(s);

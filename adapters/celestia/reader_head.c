@@ -48,7 +48,7 @@ static void take_head(struct dsdn_reader *r)
     if (r->head_back >= HEAD_BACK_CNT) {
         dsdn_block_answer_free(&answer);
         dsdn_fail(&why, DSDN_E_INCOMPLETE,
-                  "the head went back from height %llu to %llu: was the chain begun anew? (%s)",
+                  "the head went back from height %llu to %llu: was the chain reset? (%s)",
                   (unsigned long long)r->head_seen.height, (unsigned long long)height,
                   r->endpoints[r->head.endpoint].name);
         fetch_fail(r, &r->head, DSDN_DA_UNAVAILABLE, &why);

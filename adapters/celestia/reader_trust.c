@@ -188,7 +188,7 @@ static void link_down(struct dsdn_reader *r)
             s->trusted = true;
         } else {
             struct dsdn_error why = DSDN_ERROR_INIT;
-            dsdn_fail(&why, DSDN_E_CHAIN, "the header is not the one that the trusted header above it names");
+            dsdn_fail(&why, DSDN_E_CHAIN, "the header is not the one that the next trusted header links to");
             slot_refuse_header(r, s, &why);
             return;
         }
@@ -283,7 +283,7 @@ static int descend(struct dsdn_reader *r, struct dsdn_error *error)
         const struct dsdn_view *link = &s->block.block.header.last_block_id.hash;
         if (!dsdn_equal32(s->hash, r->down_hash) || link->len != 32) {
             struct dsdn_error why = DSDN_ERROR_INIT;
-            dsdn_fail(&why, DSDN_E_CHAIN, "the header is not the one that the trusted header above it names");
+            dsdn_fail(&why, DSDN_E_CHAIN, "the header is not the one that the next trusted header links to");
             slot_refuse_header(r, s, &why);
             return DSDN_OK;
         }

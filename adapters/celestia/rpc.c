@@ -45,7 +45,7 @@ static uint64_t next_random(uint64_t *state)
 int dsdn_rpc_new(const struct dsdn_rpc_options *options, struct dsdn_rpc **rpc, struct dsdn_error *error)
 {
     *rpc = NULL;
-    if (sodium_init() < 0) return dsdn_fail(error, DSDN_E_IO, "libsodium does not start");
+    if (sodium_init() < 0) return dsdn_fail(error, DSDN_E_IO, "cannot initialize libsodium");
     struct dsdn_rpc *r = calloc(1, sizeof *r);
     if (!r) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for calls");
     int rc = dsdn_http_new(options->connections, &r->http, error);
@@ -214,7 +214,7 @@ static void judge(struct dsdn_rpc *rpc, struct dsdn_rpc_call *c, const struct ds
     bool read = http->end == DSDN_HTTP_ANSWERED && http->status != 401 && http->body.len &&
                 dsdn_rpc_read_answer(http->body.bytes, http->body.len, c->id, &answer, &error) == 0;
     if (!http->body.len && http->end == DSDN_HTTP_ANSWERED)
-        dsdn_fail(&error, DSDN_E_MALFORMED, "the answer is empty");
+        dsdn_fail(&error, DSDN_E_MALFORMED, "the response is empty");
     c->end.meaning = dsdn_rpc_meaning(http, read ? &answer : NULL);
     count(c->endpoint, c, http, c->end.meaning.answer);
     if (c->end.meaning.answer == DSDN_DA_PRESENT) {

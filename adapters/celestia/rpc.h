@@ -30,7 +30,7 @@ struct dsdn_rpc_meaning dsdn_rpc_meaning(const struct dsdn_http_answer *http,
                                          const struct dsdn_rpc_answer *answer);
 
 /* In the message of an end: HTTP 503 without the words that a node has for it. */
-#define DSDN_RPC_FOREIGN_BUSY "HTTP status 503, not by the node itself"
+#define DSDN_RPC_FOREIGN_BUSY "HTTP status 503, not from the node itself"
 
 struct dsdn_rpc;
 struct dsdn_rpc_call;

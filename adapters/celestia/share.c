@@ -63,7 +63,7 @@ int dsdn_share_split(const uint8_t ns[DSDN_NAMESPACE_LEN], uint32_t version, con
     const uint8_t *from = data;
     uint32_t cnt = dsdn_share_cnt(version, len);
     if (version > DSDN_SHARE_VERSION_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "share version %u is not known here", version);
+        return dsdn_fail(error, DSDN_E_USAGE, "share version %u is not supported", version);
     if (!cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "a blob has 1 to 2^32 - 1 bytes, not %llu",
                          (unsigned long long)len);
@@ -159,7 +159,7 @@ const char *dsdn_blob_kind_text(enum dsdn_blob_kind kind)
         [DSDN_BLOB_NO_START] = "shares that continue no blob",
         [DSDN_BLOB_WRONG_VERSION] = "shares of different versions in one blob",
         [DSDN_BLOB_WRONG_COUNT] = "more or fewer shares than the length of the blob needs",
-        [DSDN_BLOB_WRONG_FILL] = "nonzero bytes behind the data of the blob",
+        [DSDN_BLOB_WRONG_FILL] = "nonzero bytes after the data of the blob",
     };
     return texts[kind];
 }

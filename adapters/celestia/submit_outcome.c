@@ -13,11 +13,11 @@
 
 #include <stdlib.h>
 
-#define UNSURE "nothing; the blobs are looked for, and posted again if they do not appear"
+#define UNSURE "no action needed; the blobs are posted again if they do not appear in a block"
 #define PRICE  "offer a higher gas price, or none so that the node estimates it"
 #define FUND   "send TIA to the account of the node"
 #define CORE   "the Celestia node cannot reach its --core.ip: check that consensus node; posting resumes by itself"
-#define WAIT   "nothing; it is tried again"
+#define WAIT   "no action needed; it will be retried"
 
 /* cosmos-sdk types/errors, celestia-core mempool, celestia-app x/blob/types/errors.go. */
 enum { GAS }; /* place in the table */
@@ -29,14 +29,15 @@ static const struct {
     {5, 5, {DSDN_OUTCOME_REFUSED, FUND}},
     {13, 13, {DSDN_OUTCOME_LATER, PRICE}},
     {19, 19, {DSDN_OUTCOME_UNKNOWN, UNSURE}}, /* it is in the mempool already */
-    {20, 20, {DSDN_OUTCOME_LATER, "nothing; the mempool is full, it is tried again"}},
+    {20, 20, {DSDN_OUTCOME_LATER, "no action needed; the mempool is full, and it will be retried"}},
     {21, 21, {DSDN_OUTCOME_REFUSED, "post smaller batches"}},
-    {32, 32, {DSDN_OUTCOME_LATER, "let nothing else post from this account; if it stays, restart the node"}},
-    {0, UINT32_MAX, {DSDN_OUTCOME_REFUSED, "see what the code means; the chain will say it again"}},
+    {32, 32, {DSDN_OUTCOME_LATER, "make sure that no other program posts from this account; if the error persists, restart the node"}},
+    {0, UINT32_MAX, {DSDN_OUTCOME_REFUSED, "look up the error code; a retry will fail in the same way"}},
 };
 
 /* Words of the node where there is no code; the first that occurs counts.  What may have left a transaction
- * behind stands before what only sounds final. */
+ * behind stands before what only sounds final.  This client's own messages about a response are matched too, so they
+ * must avoid these words. */
 static const struct {
     const char *words, *more; /* both have to be there, in this order; more NULL: one will do */
     struct dsdn_submit_meaning meaning;
@@ -55,9 +56,9 @@ static const struct {
     {"without state access", NULL, {DSDN_OUTCOME_REFUSED, "start the node with --core.ip"}},
     {"gas price exceeds max",
      NULL,
-     {DSDN_OUTCOME_REFUSED, "the chain is dear now: set a gas price, or wait"}},
+     {DSDN_OUTCOME_REFUSED, "gas prices are high: set a gas price, or wait"}},
     {"queue full", NULL, {DSDN_OUTCOME_LATER, WAIT}},
-    {"sequence mismatch", NULL, {DSDN_OUTCOME_LATER, "let nothing else post from this account"}},
+    {"sequence mismatch", NULL, {DSDN_OUTCOME_LATER, "make sure that no other program posts from this account"}},
     {"insufficient funds", NULL, {DSDN_OUTCOME_REFUSED, FUND}},
     {"not enough gas", NULL, {DSDN_OUTCOME_REFUSED, "let the node estimate the gas"}},
     {"insufficient fee", NULL, {DSDN_OUTCOME_LATER, PRICE}},
@@ -65,17 +66,17 @@ static const struct {
     {"exceeds maximum allowed", NULL, {DSDN_OUTCOME_REFUSED, "post smaller batches"}},
     {"too large", NULL, {DSDN_OUTCOME_REFUSED, "post smaller batches"}},
     {"account", "not found", {DSDN_OUTCOME_REFUSED, FUND}}, /* one that never had anything */
-    {"invalid", NULL, {DSDN_OUTCOME_REFUSED, "mend what the message names"}}, /* namespace, blob, signer */
+    {"invalid", NULL, {DSDN_OUTCOME_REFUSED, "fix the cause given in the message"}}, /* namespace, blob, signer */
     {"missing permission", NULL, {DSDN_OUTCOME_REFUSED, "use a token that allows `write`"}},
     {"HTTP 401", NULL, {DSDN_OUTCOME_REFUSED, "use a token of this node that allows `write`"}},
-    {"HTTP status 413", NULL, {DSDN_OUTCOME_REFUSED, "let the proxy before the node pass 16 MB"}},
-    {"HTTP status 429", NULL, {DSDN_OUTCOME_LATER, "ask less often, or have the limit raised"}},
+    {"HTTP status 413", NULL, {DSDN_OUTCOME_REFUSED, "allow requests of 16 MB in the proxy in front of the node"}},
+    {"HTTP status 429", NULL, {DSDN_OUTCOME_LATER, "send fewer requests, or have the rate limit raised"}},
     {DSDN_RPC_FOREIGN_BUSY,
      NULL,
      {DSDN_OUTCOME_UNKNOWN, UNSURE}}, /* a proxy says so too when the node hangs up */
     {"HTTP status 503", NULL, {DSDN_OUTCOME_LATER, WAIT}},
-    {"HTTP status 3", NULL, {DSDN_OUTCOME_REFUSED, "give the address that the node itself answers at"}},
-    {"HTTP status 4", NULL, {DSDN_OUTCOME_REFUSED, "see whether the address is that of a node"}},
+    {"HTTP status 3", NULL, {DSDN_OUTCOME_REFUSED, "use the node's final URL; redirects are not followed"}},
+    {"HTTP status 4", NULL, {DSDN_OUTCOME_REFUSED, "check that the URL is that of a Celestia node"}},
 };
 
 /* Reads "...code: N" behind each `lead`; false when there is no lead, or one without its code. */
@@ -107,7 +108,7 @@ static struct dsdn_submit_meaning by_words(const struct dsdn_rpc_end *end)
         strstr(message, dsdn_http_end_text(DSDN_HTTP_RESOLVE)) ||
         strstr(message, dsdn_http_end_text(DSDN_HTTP_TLS)))
         return (struct dsdn_submit_meaning){DSDN_OUTCOME_LATER,
-                                            "see whether the node runs"}; /* nothing was sent */
+                                            "check that the Celestia node is running"}; /* nothing was sent */
     if (end->meaning.answer == DSDN_DA_MALFORMED &&
         end->meaning.retry == DSDN_RETRY_NEVER) /* not even decoded */
         return (struct dsdn_submit_meaning){DSDN_OUTCOME_REFUSED, "use a node of a supported version"};

@@ -29,15 +29,15 @@ static const char *copied(const char *text, size_t len)
 {
     static const char header[] = "authorization:", scheme[] = "bearer ";
     if (len >= strlen(header) && strncasecmp(text, header, strlen(header)) == 0)
-        return "this is the header of a request; it has to be the token alone";
+        return "this is an HTTP header; give only the token";
     if (len >= strlen(scheme) && strncasecmp(text, scheme, strlen(scheme)) == 0)
-        return "the word Bearer stands before the token; it has to be the token alone";
+        return "the token is preceded by the word Bearer; give only the token";
     const char *equals = memchr(text, '=', len);
     size_t padded = len, dots = 0;
     while (padded && text[padded - 1] == '=') padded--;
     for (size_t i = 0; i < len; i++) dots += text[i] == '.';
-    if (equals && equals < text + padded) return "this is a line NAME=TOKEN; it has to be the token alone";
-    return dots > 2 && text[len - 1] == '.' ? "a full stop stands behind the token" : NULL;
+    if (equals && equals < text + padded) return "this is a line NAME=TOKEN; give only the token";
+    return dots > 2 && text[len - 1] == '.' ? "the token is followed by a full stop" : NULL;
 }
 
 /* `celestia light auth` prints warnings before the token on some networks.  Narrows a text of several lines to
@@ -72,7 +72,7 @@ static int take(struct dsdn_token *t, const char *text, size_t len, const char *
     find_token_line(&text, &len);
     dsdn_typed_value(&text, &len);
     if (len > DSDN_TOKEN_MAX)
-        return dsdn_fail(error, DSDN_E_TOO_LARGE, "%s: a token has at most %u characters", from,
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "%s: a token can have at most %u characters", from,
                          DSDN_TOKEN_MAX);
     const char *more = len ? copied(text, len) : NULL;
     if (more) return dsdn_fail(error, DSDN_E_USAGE, "%s: %s", from, more);
@@ -80,7 +80,7 @@ static int take(struct dsdn_token *t, const char *text, size_t len, const char *
         if (!token_character(text[i]))
             return dsdn_fail(
                 error, DSDN_E_USAGE,
-                "%s: character %zu is none of a token; it has to be one line with the token alone", from,
+                "%s: character %zu is not valid in a token; give one line with only the token", from,
                 i + 1);
     *changed = len != t->len || (len && memcmp(t->text, text, len) != 0);
     sodium_memzero(t->text, sizeof t->text);
@@ -114,7 +114,7 @@ int dsdn_token_new(const char *path, struct dsdn_token **token, bool *open_file,
 {
     *token = NULL;
     if (open_file) *open_file = false;
-    if (sodium_init() < 0) return dsdn_fail(error, DSDN_E_IO, "libsodium does not start");
+    if (sodium_init() < 0) return dsdn_fail(error, DSDN_E_IO, "cannot initialize libsodium");
     struct dsdn_token *t = sodium_malloc(sizeof *t);
     if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a token");
     memset(t, 0, sizeof *t);

@@ -163,7 +163,7 @@ static bool next_of_quorum(struct layer *l, uint32_t *member, struct dsdn_view *
         l->members[i].asked = false;
         dsdn_carry_cancel(l->carrier, i);
         *member = i;
-        *why = "no answer in time";
+        *why = "the request timed out";
         return true;
     }
     return false;

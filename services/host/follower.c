@@ -35,7 +35,7 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
                                          .applied = f->options.applied,
                                          .self = f->options.self};
     if (trusted && !dsdn_follow_read_trusted(trusted, root, &follow.trusted))
-        return dsdn_fail(error, DSDN_E_USAGE, "a trusted state is ROOT:FILE (64 hex digits), not \"%.100s\"",
+        return dsdn_fail(error, DSDN_E_USAGE, "a trusted state must be given as ROOT:FILE (64 hex digits), not \"%.100s\"",
                          trusted);
     if (getrandom(&follow.hash_seed, sizeof follow.hash_seed, 0) != (ssize_t)sizeof follow.hash_seed)
         return dsdn_fail_errno(error, errno, "random bytes");
@@ -99,7 +99,7 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     int rc = dsdn_genesis_load(&f->genesis, &dsdn_io_system, options->genesis, error);
     if (rc) return rc;
     if (!f->genesis.event.da_chain_id.len)
-        return dsdn_fail(error, DSDN_E_USAGE, "the network of this genesis has no primary to follow");
+        return dsdn_fail(error, DSDN_E_USAGE, "the network of this genesis has no DA layer to follow");
     const struct dsdn_catalogue *catalogue = catalogue_of_genesis(&f->genesis);
     if (!options->any_catalogue && catalogue != catalogue_default())
         return dsdn_fail(error, DSDN_E_USAGE, "this program cannot follow a log of catalogue %s", catalogue->name);
@@ -155,7 +155,7 @@ static void judge(struct follower *f)
     bool behind = follower_behind(f);
     if (dsdn_router_watch_responses(&f->router, behind) && !behind) f->why.code = 0;
     if (!f->why.code && dsdn_router_silence_ms(&f->router) > SILENT_MS)
-        dsdn_fail(&f->why, DSDN_E_AGAIN, "no answer from %s", f->da->name);
+        dsdn_fail(&f->why, DSDN_E_AGAIN, "no response from %s", f->da->name);
 }
 
 /* The reader fetches ahead, so once it is at work it goes on until the follower wants another height than its next. */
@@ -292,7 +292,7 @@ int follower_catch_up(struct follower *f, uint32_t patience_ms, struct dsdn_erro
             at = dsdn_follow_want(f->follow);
             moved = clock_ticks();
         } else if (!rc && clock_ticks() - moved > patience_ms)
-            rc = dsdn_fail(&why, DSDN_E_INCOMPLETE, "the node of the primary does not say how far it is");
+            rc = dsdn_fail(&why, DSDN_E_INCOMPLETE, "the Celestia node does not report its newest block");
         /* Who wants a token, or has the beginning no more, says the same in ten minutes. */
         uint32_t patience = why.code == DSDN_E_INCOMPLETE && patience_ms > REFUSED_MS ? REFUSED_MS : patience_ms;
         if (!rc || (rc == DSDN_E_AGAIN && !f->join.refusal.code && clock_ticks() - moved <= patience)) continue;

@@ -53,7 +53,7 @@ static int check_state(const struct join_need *need, const struct dsdn_state *s,
         return dsdn_fail(error, DSDN_E_CHAIN, "it is the state of another batch or network");
     if ((!dsdn_zero32(need->recorded.root) && dsdn_declared_find(s, &need->recorded) != DSDN_RECORDED_SAME) ||
         (!dsdn_zero32(need->computed.root) && dsdn_declared_find(s, &need->computed) == DSDN_RECORDED_OTHER))
-        return dsdn_fail(error, DSDN_E_CHAIN, "it does not continue the history that is settled here");
+        return dsdn_fail(error, DSDN_E_CHAIN, "it does not continue the history that is final here");
     return DSDN_OK;
 }
 

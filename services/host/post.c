@@ -118,9 +118,9 @@ static void take_result(struct post *p, enum submission_result result, uint64_t 
         dsdn_trouble_off(p->options.lines, &p->away, "coordinator");
         return;
     }
-    snprintf(text, sizeof text, "%s%s", away ? "no coordinator takes bundles: " : "", p->submission.error.message);
+    snprintf(text, sizeof text, "%s%s", away ? "no coordinator accepts transactions: " : "", p->submission.error.message);
     dsdn_trouble_on(p->options.lines, &p->away, "coordinator", text,
-                    away ? "check --coordinator; after a minute bundles are posted to the primary, which needs a write token "
+                    away ? "check --coordinator; after a minute transactions are posted directly to Celestia, which needs a write token "
                            "and costs a fee"
                          : NULL);
 }

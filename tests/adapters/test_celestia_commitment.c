@@ -474,7 +474,7 @@ static void commitment_proofs_of_own_square(void **state)
     expect_proof(&o, &q, "range");
     own_proof_make(&o, &q, 1, 7, honest);
     o.nodes[3][o.ranges[3].node_cnt++] = o.row_roots[0];
-    expect_proof(&o, &q, "make a tree");
+    expect_proof(&o, &q, "form a tree");
     own_proof_make(&o, &q, 1, 7, honest);
     o.proof.subtree_root_cnt--;
     expect_proof(&o, &q, "49 subtree roots, 100 shares have 50");
@@ -484,10 +484,10 @@ static void commitment_proofs_of_own_square(void **state)
     for (uint32_t i = 0; i < 7; i++) o.rows[i].total = 4096;
     expect_proof(&o, &q, "that many rows");
     for (uint32_t i = 0; i < 7; i++) o.rows[i].total = 2;
-    expect_proof(&o, &q, "not those of data");
+    expect_proof(&o, &q, "not data rows");
     own_proof_make(&o, &q, 1, 7, honest);
     o.proof.subtree_root_proof_cnt++;
-    expect_proof(&o, &q, "one for each row");
+    expect_proof(&o, &q, "each row needs one");
     own_proof_make(&o, &q, 1, 7, honest); /* no rows at all, counted with an underflow */
     o.proof.end_row = 0;
     o.proof.subtree_root_proof_cnt = o.proof.row_root_cnt = o.proof.row_proof_cnt = 0;
@@ -499,17 +499,17 @@ static void commitment_proofs_of_own_square(void **state)
     OWN(1, 7, {{15, 16}, {0, 16}, {0, 16}, {0, 16}, {0, 16}, {0, 16}, {0, 8}});
     expect_proof(&o, &q, "starts there"); /* 89 shares from an odd place: no blob of that length does */
     OWN(16, 1, {{4, 16}});
-    expect_proof(&o, &q, "not those of data");
+    expect_proof(&o, &q, "not data rows");
     OWN(1, 1, {{4, 16}});
     expect_proof(&o, &q, NULL);
     for (uint32_t i = 0; i <= K; i++) free(q.trees[i]);
     own_square_make(&q, 21, 120); /* half of the first subtree is of another namespace */
     own_proof_make(&o, &q, 1, 7, honest);
-    expect_proof(&o, &q, "make a tree");
+    expect_proof(&o, &q, "form a tree");
     for (uint32_t i = 0; i <= K; i++) free(q.trees[i]);
     own_square_make(&q, 20, 119); /* half of the last one */
     own_proof_make(&o, &q, 1, 7, honest);
-    expect_proof(&o, &q, "make a tree");
+    expect_proof(&o, &q, "form a tree");
     for (uint32_t i = 0; i <= K; i++) free(q.trees[i]);
 #undef OWN
 }

@@ -193,7 +193,7 @@ static void test_members(void **state)
     assert_int_equal(v[2].len, 0);
     assert_int_equal(dsdn_span_members(checked("{\"a\":1,\"b\":2,\"a\":1}"), "it", names, 3, v, &error),
                      DSDN_E_MALFORMED);
-    assert_string_equal(error.message, "it has two members of one name");
+    assert_string_equal(error.message, "it has two members with the same name");
     assert_int_equal(dsdn_span_members(checked("{\"x\":1,\"x\":2}"), "it", names, 3, v, &error),
                      DSDN_E_MALFORMED);
     assert_int_equal(dsdn_span_members(checked("{\"\\u0061\":1}"), "it", names, 3, v, &error),

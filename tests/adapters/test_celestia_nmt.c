@@ -730,13 +730,13 @@ static void inner_node_is_no_leaf(void **state)
     static struct small s;
     small_make(&s, 3);
     s.proof.leaf_hash = (struct dsdn_view){s.tree[16 + 3].bytes, DSDN_NMT_NODE_LEN}; /* over 6 and 7 */
-    expect_reason(&s, "is no leaf");
+    expect_reason(&s, "is not a leaf");
     user_namespace(s.tree[5].bytes + DSDN_NAMESPACE_LEN, 6); /* from 5 to 6 */
     assert_int_equal(dsdn_nmt_build(s.tree, 16, NULL), 0);
     s.root = s.tree[DSDN_NMT_TREE_LEN(16) - 1];
     dsdn_nmt_prove(s.tree, 16, 5, 6, s.nodes, &s.proof);
     s.proof.leaf_hash = (struct dsdn_view){s.tree[5].bytes, DSDN_NMT_NODE_LEN};
-    expect_reason(&s, "is no leaf");
+    expect_reason(&s, "is not a leaf");
     free(s.tree);
 }
 

@@ -124,7 +124,7 @@ static void test_lie_at_the_top(void **state)
         int rc = DSDN_E_AGAIN, top = (int)o.to;
         snprintf(fault, sizeof fault, "{\"kind\":\"forged_header\",\"text\":\"hash\",\"from\":%d,\"to\":%d}",
                  top, top);
-        snprintf(words, sizeof words, "height %d: the commit is about another header", top);
+        snprintf(words, sizeof words, "height %d: the commit is for another header", top);
         assert_true(devnet_fault(&d, fault) > 0);
         struct dsdn_reader *r = reader_new(&o);
         read_to(r, o.to - 1, &s);
@@ -159,7 +159,7 @@ static void test_pruned(void **state)
         assert_int_equal(answer, DSDN_DA_PRUNED);
         assert_non_null(strstr(error.message,
                                tail == 5 ? "height 5: the node contradicts itself"
-                                         : "height 5: pruned, the first one that the node still has is 6"));
+                                         : "height 5: pruned, the node's oldest block is 6"));
         dsdn_reader_free(r);
         devnet_clear(&d);
     }
@@ -214,7 +214,7 @@ static void test_lies_below(void **state)
     for (rc = DSDN_E_AGAIN; rc == DSDN_E_AGAIN;) rc = trouble(r, &answer, &error);
     assert_int_equal(rc, DSDN_E_CHAIN);
     assert_int_equal(answer, DSDN_DA_BAD_HEADER);
-    assert_non_null(strstr(error.message, "height 9: the header is not the one of the trusted chain"));
+    assert_non_null(strstr(error.message, "height 9: the header is not on the trusted chain"));
     dsdn_reader_free(r);
     devnet_stop(&d);
 }
@@ -355,7 +355,7 @@ static void test_trust(void **state)
     r = reader_new(&o);
     assert_int_equal(dsdn_reader_seek(r, 6, &error), 0);
     assert_int_equal(trouble(r, &answer, &error), DSDN_E_INCOMPLETE);
-    assert_non_null(strstr(error.message, "this machine's clock says"));
+    assert_non_null(strstr(error.message, "this machine's clock shows"));
     dsdn_reader_free(r);
     /* above the head */
     o.clock_ms = NULL;
@@ -478,8 +478,8 @@ static void test_begun_anew(void **state)
     for (uint64_t wanted = HEIGHTS; wanted > 50; wanted -= 40) {
         assert_int_equal(dsdn_reader_seek(r, wanted, NULL), 0);
         error = (struct dsdn_error)DSDN_ERROR_INIT;
-        for (int i = 0; i < 1000 && !strstr(error.message, "begun anew"); i++) trouble(r, &answer, &error);
-        assert_non_null(strstr(error.message, "begun anew"));
+        for (int i = 0; i < 1000 && !strstr(error.message, "was the chain reset"); i++) trouble(r, &answer, &error);
+        assert_non_null(strstr(error.message, "was the chain reset"));
         assert_int_equal(answer, DSDN_DA_UNAVAILABLE);
         assert_int_equal(error.code, DSDN_E_INCOMPLETE);
     }

@@ -212,16 +212,16 @@ static void test_submit_outcomes(void **state)
         {DSDN_OUTCOME_REFUSED, "state: estimated gas price exceeds max gas price in tx config", "gas price"},
         {DSDN_OUTCOME_REFUSED, "missing permission to invoke 'Submit' (need 'write')", "write"},
         {DSDN_OUTCOME_REFUSED, "HTTP 401: the token is missing, expired or not this node's", "token"},
-        {DSDN_OUTCOME_REFUSED, "HTTP status 404", "address"},
+        {DSDN_OUTCOME_REFUSED, "HTTP status 404", "URL"},
         {DSDN_OUTCOME_REFUSED, "HTTP status 413", "proxy"},
         {DSDN_OUTCOME_LATER, "HTTP status 429", "limit"},
         {DSDN_OUTCOME_LATER, "HTTP status 503", ""},
         {DSDN_OUTCOME_UNKNOWN, DSDN_RPC_FOREIGN_BUSY, ""},
         {DSDN_OUTCOME_UNKNOWN, "HTTP status 502", ""},
         {DSDN_OUTCOME_UNKNOWN, "HTTP status 504", ""},
-        {DSDN_OUTCOME_LATER, "no connection", "runs"},
-        {DSDN_OUTCOME_UNKNOWN, "the connection broke, or the answer is shorter than announced", ""},
-        {DSDN_OUTCOME_UNKNOWN, "the answer is no JSON: no value at byte 0", ""},
+        {DSDN_OUTCOME_LATER, "no connection", "running"},
+        {DSDN_OUTCOME_UNKNOWN, "the connection closed before the response was complete", ""},
+        {DSDN_OUTCOME_UNKNOWN, "the response is not JSON: no value at byte 0", ""},
         {DSDN_OUTCOME_UNKNOWN, "something new", ""}};
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -230,6 +230,12 @@ static void test_submit_outcomes(void **state)
         struct dsdn_submit_meaning got = dsdn_submit_meaning(&end);
         if (got.outcome != cases[i].outcome || !strstr(got.advice, cases[i].advice) || !*got.advice)
             fail_msg("%s: %s, %s", cases[i].message, dsdn_submit_outcome_name(got.outcome), got.advice);
+    }
+    /* Once the request may have been sent, no wording of the HTTP client may pass for a refusal. */
+    for (enum dsdn_http_end how = DSDN_HTTP_TIMEOUT; how < DSDN_HTTP_END_CNT; how++) {
+        struct dsdn_rpc_end failed = {.meaning = {DSDN_DA_UNAVAILABLE, DSDN_RETRY_BACKOFF}};
+        dsdn_fail(&failed.error, DSDN_E_AGAIN, "http://localhost:26658: blob.Submit: %s", dsdn_http_end_text(how));
+        assert_int_equal(dsdn_submit_outcome(&failed), DSDN_OUTCOME_UNKNOWN);
     }
     struct dsdn_rpc_end end = {.meaning = {DSDN_DA_MALFORMED, DSDN_RETRY_NEVER}}; /* -32602 */
     assert_int_equal(dsdn_submit_outcome(&end), DSDN_OUTCOME_REFUSED);
@@ -412,7 +418,7 @@ static void test_submission(void **state)
         const char *trouble; /* a part of the advice; NULL: none was had */
     } cases[] = {
         {NULL, DSDN_SUBMIT_DONE, 1, 1, NULL},
-        {"{\"kind\":\"submit_late\",\"value\":5,\"times\":1}", DSDN_SUBMIT_DONE, 1, 1, "looked for"},
+        {"{\"kind\":\"submit_late\",\"value\":5,\"times\":1}", DSDN_SUBMIT_DONE, 1, 1, "posted again"},
         {"{\"kind\":\"submit_taken\",\"times\":1}", DSDN_SUBMIT_DONE, 1, 1, NULL},
         {"{\"kind\":\"submit_restart\",\"value\":150,\"times\":1}", DSDN_SUBMIT_DONE, 1, 1, NULL},
         /* libcurl says a request again when the connection that dies has served before */

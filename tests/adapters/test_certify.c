@@ -183,7 +183,7 @@ static void a_late_approval(void **state)
             assert_int_equal(asks(1), nonce == 1 ? DSDN_ASK_APPROVE : 0);
         }
         if (answer == 0) answers(1, DSDN_ANSWER_WAITS, SEQUENCE, "not yet", 7);
-        if (answer == 1) dsdn_certify_lost(c, 1, "no answer in time", now_ms);
+        if (answer == 1) dsdn_certify_lost(c, 1, "the request timed out", now_ms);
         if (answer == 2) signs(1, 1); /* of something else */
         assert_int_equal(p.refusal.code, 0);
         if (answer != 1) {

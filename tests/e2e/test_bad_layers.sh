@@ -118,11 +118,11 @@ bad() { # NAME HOW TEXT [TEXT IN THE FOLLOWER]
     await said_of "$1" "$3" || fail "nobody says that $1 is $2: $(grep -o '"fallback":.*"node":' status.coordinator)"
     await said_of "$1" "${4:-$3}" d || fail "a follower does not say that $1 is $2: $(grep -o '"others":.*' status.d)"
 }
-bad c silent "no answer in time"
+bad c silent "the request timed out"
 goes_on "a silent member"
 bad c "slow 2500" '"took_ms":[2-9][0-9][0-9][0-9]'
 goes_on "a slow member"
-bad c "cut 3000" "no answer in time"
+bad c "cut 3000" "the request timed out"
 goes_on "a member that stops in the middle of answers"
 bad c false '"false_answers":[1-9]'
 goes_on "a member that lies"
@@ -146,7 +146,7 @@ is c away
 routed() { status && grep -q '"route":"emergency"' status.coordinator; }
 await routed || fail "batches go on to the quorum: $(grep -o '"fallback":.*"node":' status.coordinator)"
 goes_on "the emergency store"
-for how in "refuses:HTTP status 500" "endless:larger than its bound" "silent:no answer in time"; do
+for how in "refuses:HTTP status 500" "endless:exceeds the size limit" "silent:the request timed out"; do
     bad store "${how%%:*}" "${how#*:}"
     is store good
     goes_on "the store after it was bad (${how%%:*})"

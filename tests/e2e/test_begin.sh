@@ -81,7 +81,7 @@ run 0 export mirror --from seq:6 -o tail.dsdn
 node --keep $((head - 10))
 # shellcheck disable=SC2086
 run 6 --verify $source
-says "height 3: pruned, the first one that the node still has is 11" err
+says "height 3: pruned, the node's oldest block is 11" err
 says "requested header (3) is below Tail (11)" err
 says "use an archival node, or start from a recent state with --trusted-state ROOT:FILE" err
 # shellcheck disable=SC2086
@@ -148,7 +148,7 @@ refuses 1 "--trusted-state expects ROOT:FILE" "${root7%?}:7.ckp"
 refuses 2 "gone.ckp" "$root7:gone.ckp"
 refuses 3 "ROOT: the checkpoint's state root is $root7; expected $root1" "$root1:7.ckp"
 refuses 3 "ROOT: the state root after the archive's last batch is $archive_root" "$root1:begin.dsdn"
-refuses 6 "height 3: pruned, the first one that the node still has is 11" "$root1:1.ckp"
+refuses 6 "height 3: pruned, the node's oldest block is 11" "$root1:1.ckp"
 refuses 6 "the archive begins at batch 6" "$root1:tail.dsdn"
 refuses 4 "not a checkpoint" "$root7:genesis.json"
 cp 7.ckp bad.ckp
@@ -171,7 +171,7 @@ run 1 --verify $source --state short --trusted-state "$root7:7.ckp"
 says "this log ends before batch 4, and the trusted state is after batch 7; to start from that state, move this directory away" err
 # A node that says something else each time, and one with another chain.
 call devnet.Fault '[{"kind":"error","method":"header.*","from":1,"to":60,"text":"requested header (7) is below Tail (9)"}]' >/dev/null
-refuses 6 "the node contradicts itself, it says that this is pruned and that it begins at 9" "$root7:7.ckp"
+refuses 6 "the node contradicts itself: it reports this height as pruned, but its oldest block as 9" "$root7:7.ckp"
 call devnet.Clear '[0]' >/dev/null
 call devnet.Fault '[{"kind":"fork","from":12}]' >/dev/null
 refuses 3 "height 12" "$root7:7.ckp"
@@ -195,7 +195,7 @@ run 0 --verify $source --state killed --trusted-state "$root7:7.ckp" --expect-ro
 sample 7 all
 coordinator lost --listen 127.0.0.1:0 >line 2>log &
 pid=$!
-until_says "height 3: pruned, the first one that the node still has is 11" log
+until_says "height 3: pruned, the node's oldest block is 11" log
 says "use an archival node, or continue from a checkpoint with --coordinator URL or --trusted-state ROOT:FILE" log
 kill $pid
 wait $pid

@@ -315,8 +315,8 @@ lies() {
 first=$((start + 1))
 lies 3 "PROOF: height $first: row" '{"kind":"wrong_share","method":"share.GetNamespaceData"}'
 lies 3 "PROOF: height $first: " '{"kind":"missing_share","method":"share.GetNamespaceData"}'
-lies 3 "PROOF: height $first: the answer has" '{"kind":"missing_row","method":"share.GetNamespaceData"}'
-lies 3 "PROOF: height $first: the answer has 0 rows" '{"kind":"hide"}'
+lies 3 "PROOF: height $first: the response has" '{"kind":"missing_row","method":"share.GetNamespaceData"}'
+lies 3 "PROOF: height $first: the response has 0 rows" '{"kind":"hide"}'
 lies 3 "PROOF: height $first: row" '{"kind":"wrong_proof","method":"share.GetNamespaceData"}'
 lies 3 "height $((start + 2)): " "{\"kind\":\"wrong_dah\",\"from\":$((start + 2)),\"to\":$((start + 2))}"
 lies 3 "height $((start + 3)): " "{\"kind\":\"forged_header\",\"from\":$((start + 3)),\"to\":$((start + 3))}"
