@@ -14,7 +14,7 @@ struct dsdn_primary_options {
     bool without_token;
     uint8_t ns[DSDN_NAMESPACE_LEN];
     const char *chain_id; /* that headers must have; NULL: that of the trusted header */
-    uint64_t from;        /* the first height to read; 0: the layer is only posted to */
+    uint64_t from;        /* the first height to read, at least 1 */
     /* The newer of these is trusted; height 0: none.  With neither, the node's head is trusted. */
     struct dsdn_origin pin;     /* from the operator; it must also match the headers that were verified before */
     struct dsdn_origin trusted; /* from the log */

@@ -13,7 +13,7 @@ _Static_assert(DSDN_PRIMARY_PERIOD == DSDN_LIGHT_PERIOD, "one trusting period");
 struct primary {
     struct dsdn_da base;
     struct dsdn_primary_options options; /* its strings are in `strings` */
-    struct dsdn_reader *reader;          /* NULL: the layer is only posted to */
+    struct dsdn_reader *reader;
     struct dsdn_endpoint posting;        /* opened for the first post */
     bool posting_open;
     bool failed;               /* a read found the node unreachable or was refused ... */
@@ -80,8 +80,6 @@ static int next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *hei
                 struct dsdn_error *error)
 {
     struct primary *p = (struct primary *)da;
-    *answer = DSDN_DA_UNAVAILABLE;
-    if (!p->reader) return dsdn_fail(error, DSDN_E_USAGE, "no height to read from was given");
     int rc = dsdn_reader_next(p->reader, wait_ms, height, answer, error);
     if (!rc) {
         p->failed = false;
@@ -96,8 +94,8 @@ static int seek(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *t
 {
     struct primary *p = (struct primary *)da;
     struct dsdn_reader *reader;
-    if (p->reader && !trusted) return dsdn_reader_seek(p->reader, height, error);
-    int rc = open_reader(&p->options, height, trusted ? trusted : &p->options.trusted, &reader, error);
+    if (!trusted) return dsdn_reader_seek(p->reader, height, error);
+    int rc = open_reader(&p->options, height, trusted, &reader, error);
     if (rc) return rc;
     dsdn_reader_free(p->reader);
     p->reader = reader;
@@ -108,26 +106,25 @@ static int seek(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *t
 static void release(struct dsdn_da *da, uint64_t height)
 {
     struct primary *p = (struct primary *)da;
-    if (p->reader) (void)dsdn_reader_release(p->reader, height, NULL); /* a file that stays longer does no harm */
+    (void)dsdn_reader_release(p->reader, height, NULL); /* a file that stays longer does no harm */
 }
 
 static uint64_t wanted(const struct dsdn_da *da)
 {
     const struct primary *p = (const struct primary *)da;
-    return p->reader ? dsdn_reader_wanted(p->reader) : 0;
+    return dsdn_reader_wanted(p->reader);
 }
 
 static struct dsdn_da_head head(const struct dsdn_da *da)
 {
     const struct primary *p = (const struct primary *)da;
-    struct dsdn_reader_head seen = p->reader ? dsdn_reader_head(p->reader) : (struct dsdn_reader_head){0, 0};
+    struct dsdn_reader_head seen = dsdn_reader_head(p->reader);
     return (struct dsdn_da_head){seen.height, seen.time_ms};
 }
 
 static struct dsdn_da_health health(const struct dsdn_da *da)
 {
     const struct primary *p = (const struct primary *)da;
-    if (!p->reader) return (struct dsdn_da_health){.responses = 0};
     uint64_t responses = responses_of(p->reader);
     bool down = p->failed && responses == p->failed_responses;
     /* While the node cannot be read, no inclusion can be confirmed either. */
@@ -148,8 +145,8 @@ static int post_open(struct dsdn_da *da, const struct dsdn_da_post_options *opti
 /* The node with the counters of reads and posts added up. */
 static struct dsdn_endpoint whole_node(const struct primary *p)
 {
-    struct dsdn_endpoint node = p->reader ? *dsdn_reader_endpoint(p->reader, 0) : p->posting;
-    if (p->reader && p->posting_open) dsdn_endpoint_add_metrics(&node.metrics, &p->posting.metrics);
+    struct dsdn_endpoint node = *dsdn_reader_endpoint(p->reader, 0);
+    if (p->posting_open) dsdn_endpoint_add_metrics(&node.metrics, &p->posting.metrics);
     return node;
 }
 
@@ -215,12 +212,12 @@ int dsdn_primary_open(const struct dsdn_primary_options *options, struct dsdn_da
     struct primary *p = primary_new(options);
     *da = NULL;
     if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the Celestia client");
-    int rc = options->from ? seek(&p->base, options->from, NULL, error) : open_posting(p, error);
+    int rc = seek(&p->base, options->from, &options->trusted, error);
     if (rc) {
         close_primary(&p->base);
         return rc;
     }
-    const struct dsdn_endpoint *node = p->reader ? dsdn_reader_endpoint(p->reader, 0) : &p->posting;
+    const struct dsdn_endpoint *node = dsdn_reader_endpoint(p->reader, 0);
     memcpy(p->name, node->name, sizeof p->name);
     p->base = (struct dsdn_da){.ops = &ops,
                                .kind = DSDN_DA_PRIMARY,

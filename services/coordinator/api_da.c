@@ -43,7 +43,7 @@ void api_da_routing(void *self, struct dsdn_request *r)
     struct dsdn_text t;
     api_begin(a, &t);
     bool away = outage_routes(&a->c->outage);
-    api_put_text(&t, "layer", dsdn_batch_route_name(dsdn_monitor_route(&a->c->outage.rules.monitor)));
+    api_put_text(&t, "layer", dsdn_batch_route_name(outage_route(a->c)));
     api_put_text(&t, "reason",
                  !a->c->host.follower.fallback.cnt ? "no fallback layer is configured"
                  : away                     ? "the primary is away, or lacks batches yet"

@@ -22,7 +22,7 @@ static void look(struct coordinator *c)
     struct dsdn_follow_status log;
     dsdn_follow_status(c->follow, &log);
     struct dsdn_marker_facts facts = {.status = o->monitor.status,
-                                      .route = dsdn_monitor_route(&o->monitor),
+                                      .route = outage_route(c),
                                       .time_ms = clock_time(),
                                       .height = log.newest.height < head->origin_height ? head->origin_height
                                                                                         : log.newest.height,

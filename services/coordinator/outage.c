@@ -114,7 +114,7 @@ static void tell(struct coordinator *c)
     enum dsdn_primary_status status = o->rules.monitor.status;
     char text[300];
     if (status == DSDN_PRIMARY_DEGRADED || status == DSDN_PRIMARY_EMERGENCY) {
-        enum dsdn_batch_route route = dsdn_monitor_route(&o->rules.monitor);
+        enum dsdn_batch_route route = outage_route(c);
         snprintf(text, sizeof text, "the primary is away; batches go to the %s%s", dsdn_batch_route_name(route),
                  route == DSDN_ROUTE_EMERGENCY ? " store" : "");
         dsdn_trouble_on(c->lines, &o->trouble, "fallback", text, "nothing is lost; bring the primary's node back");
@@ -140,7 +140,7 @@ int outage_turn(struct coordinator *c, struct dsdn_error *error)
     dsdn_outage_let_go(&o->rules, log.settled, log.durable, o->shelf, c->signer);
     struct dsdn_outage_facts facts = facts_of(c);
     bool changed = dsdn_outage_look(&o->rules, &facts);
-    enum dsdn_batch_route route = dsdn_monitor_route(&o->rules.monitor);
+    enum dsdn_batch_route route = outage_route(c);
     if (route != o->route && o->rules.monitor.status != DSDN_PRIMARY_RECOVERING) changed = true;
     o->route = route;
     if (changed && !drills_on(c)) tell(c);
@@ -151,6 +151,13 @@ int outage_turn(struct coordinator *c, struct dsdn_error *error)
 bool outage_routes(const struct outage *o)
 {
     return dsdn_outage_away(&o->rules);
+}
+
+enum dsdn_batch_route outage_route(const struct coordinator *c)
+{
+    static const enum dsdn_batch_route routes[] = {
+        [DSDN_DA_PRIMARY] = DSDN_ROUTE_PRIMARY, [DSDN_DA_QUORUM] = DSDN_ROUTE_QUORUM, [DSDN_DA_EMERGENCY] = DSDN_ROUTE_EMERGENCY};
+    return routes[dsdn_router_route(&c->host.follower.router, !outage_routes(&c->outage))];
 }
 
 bool outage_saves(const struct coordinator *c)
@@ -174,7 +181,9 @@ int outage_offer(struct coordinator *c, struct dsdn_error *error)
     struct dsdn_view batch = dsdn_publisher_first(c->publisher);
     fallback_recall(&c->host.follower.fallback, batch);
     if (!batch.len || !dsdn_outage_offers(&o->rules, &facts)) return DSDN_OK;
-    return fallback_offer(&c->host.follower.fallback, dsdn_monitor_layer(&o->rules.monitor) == DSDN_ROUTE_QUORUM, batch, error);
+    /* A late batch needs a certificate even while Celestia is usable. */
+    bool quorum = dsdn_router_route(&c->host.follower.router, false) == DSDN_DA_QUORUM;
+    return fallback_offer(&c->host.follower.fallback, quorum, batch, error);
 }
 
 uint32_t outage_post(struct coordinator *c, struct dsdn_view *blobs, struct dsdn_error *error)

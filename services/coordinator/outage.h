@@ -28,6 +28,8 @@ int outage_turn(struct coordinator *c, struct dsdn_error *error);
 
 /* Do batches go to the primary now, or to a fallback layer? */
 bool outage_routes(const struct outage *o);
+/* The layer that batches go to now. */
+enum dsdn_batch_route outage_route(const struct coordinator *c);
 /* Batches of the log that the primary lacks. */
 uint64_t outage_pending(const struct coordinator *c);
 

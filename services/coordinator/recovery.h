@@ -14,6 +14,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define RECOVERY_FILES_MAX 32u /* the proofs of older outages are deleted */
+
 struct coordinator;
 
 struct recovery_span {

@@ -94,7 +94,7 @@ static void status_fallback(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_key(t, "fallback");
     dsdn_text_open(t, '{');
     dsdn_text_member_string(t, "status", dsdn_primary_status_name(m->status));
-    dsdn_text_member_string(t, "route", dsdn_batch_route_name(dsdn_monitor_route(m)));
+    dsdn_text_member_string(t, "route", dsdn_batch_route_name(outage_route(c)));
     dsdn_text_member_u64(t, "pending", outage_pending(c));
     dsdn_text_key(t, "markers");
     markers_write(c, t);

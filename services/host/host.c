@@ -99,10 +99,8 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
     int rc = o->coordinator ? coordinators_parse(&h->post.coordinators, o->coordinator, error) : DSDN_OK;
     if (!rc) rc = follower_open(&h->follower, &follower, error);
     if (rc) return rc;
-    struct post_options post = {
-        .coordinator = o->coordinator, .data = o->data, .da = o->da, .token_file = o->token_file, .lines = &h->lines};
+    struct post_options post = {.coordinator = o->coordinator, .data = o->data, .da = h->follower.da, .lines = &h->lines};
     memcpy(post.genesis, h->follower.genesis.hash, 32);
-    memcpy(post.ns, h->follower.genesis.event.da_namespace, DSDN_NAMESPACE_LEN);
     return post_open(&h->post, &post, error);
 }
 
@@ -264,8 +262,8 @@ int host_begin(const struct service *service, struct host *h, const struct host_
 
 void host_end(struct host *h)
 {
-    follower_close(&h->follower);
     post_close(&h->post);
+    follower_close(&h->follower);
 }
 
 void host_stop(struct host *h)

@@ -17,7 +17,7 @@ enum {
 
 static int new_submitter(struct post *p, struct dsdn_submitter **out, struct dsdn_error *error)
 {
-    return dsdn_submitter_new(p->da, &(struct dsdn_submitter_options){.window = 0}, out, error);
+    return dsdn_submitter_new(p->options.da, &(struct dsdn_submitter_options){.window = 0}, out, error);
 }
 
 int post_open(struct post *p, const struct post_options *options, struct dsdn_error *error)
@@ -28,10 +28,7 @@ int post_open(struct post *p, const struct post_options *options, struct dsdn_er
         if (rc) return rc;
         if (options->data) coordinators_discover(&p->coordinators, options->data, options->genesis);
     }
-    struct dsdn_primary_options primary = {.url = options->da, .token_file = options->token_file};
-    memcpy(primary.ns, options->ns, DSDN_NAMESPACE_LEN);
-    int rc = dsdn_primary_open(&primary, &p->da, error);
-    return rc ? rc : new_submitter(p, &p->submitter, error);
+    return new_submitter(p, &p->submitter, error);
 }
 
 void post_close(struct post *p)
@@ -39,7 +36,6 @@ void post_close(struct post *p)
     submission_end(&p->submission);
     coordinators_close(&p->coordinators);
     dsdn_submitter_free(p->submitter);
-    dsdn_da_close(p->da);
     free(p->bundle);
     *p = (struct post){.bundle = NULL};
 }

@@ -4,7 +4,6 @@
 #ifndef DSDN_SERVICES_HOST_POST_H
 #define DSDN_SERVICES_HOST_POST_H
 
-#include "adapters/primary.h"
 #include "adapters/submit.h"
 #include "services/host/submission.h"
 #include "net/lines.h"
@@ -12,8 +11,8 @@
 struct post_options {
     const char *coordinator; /* URLs, separated by commas; NULL: none */
     const char *data;        /* directory for the list of discovered coordinators; NULL: no discovery */
-    const char *da, *token_file;
-    uint8_t genesis[32], ns[DSDN_NAMESPACE_LEN];
+    struct dsdn_da *da;      /* the primary; must outlive the post */
+    uint8_t genesis[32];
     const struct dsdn_lines *lines;
 };
 
@@ -21,7 +20,6 @@ struct post {
     struct post_options options;
     struct coordinators coordinators;
     struct submission submission;
-    struct dsdn_da *da;
     struct dsdn_submitter *submitter;
     uint64_t seen_height; /* the highest that post_saw got */
     uint8_t newest[32]; /* hash of the bundle that it posted last */

@@ -2,6 +2,7 @@
 #include "services/mirror/private.h"
 
 #include "log/typed.h"
+#include "net/backoff.h"
 #include "views/catalogues.h"
 
 #include <stdio.h>
@@ -167,8 +168,7 @@ static int recover(struct mirror *p, bool worked, struct dsdn_error *error)
         return rc;
     }
     if (p->options->once) return dsdn_fail(error, rc, "%.200s. To do: %s", why.message, dsdn_mirror_advice(p->mirror));
-    p->pause_ms = p->pause_ms ? 2 * p->pause_ms : PAUSE_LEAST_MS;
-    if (p->pause_ms > PAUSE_MOST_MS) p->pause_ms = PAUSE_MOST_MS;
+    p->pause_ms = backoff_next(p->pause_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
     p->retry_ms = clock_ticks() + p->pause_ms;
     dsdn_trouble_on(&p->host.lines, &p->database, "database", why.message, dsdn_mirror_advice(p->mirror));
     return DSDN_OK;

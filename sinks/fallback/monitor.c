@@ -57,7 +57,6 @@ static bool become(struct dsdn_monitor *m, enum dsdn_primary_status status, uint
 
 bool dsdn_monitor_look(struct dsdn_monitor *m, const struct dsdn_monitor_facts *f)
 {
-    m->quorum_works = f->quorum_works;
     if (m->looked_ms && !m->released && f->now_ms - m->looked_ms < m->options.look_ms) return false;
     m->released = false;
     uint64_t down = f->now_ms > f->worked_ms ? f->now_ms - f->worked_ms : 0;
@@ -79,15 +78,8 @@ void dsdn_monitor_force(struct dsdn_monitor *m, int status, uint64_t now_ms)
     if (status >= 0) become(m, (enum dsdn_primary_status)status, now_ms);
 }
 
-enum dsdn_batch_route dsdn_monitor_route(const struct dsdn_monitor *m)
+bool dsdn_monitor_away(const struct dsdn_monitor *m)
 {
     bool works = m->status == DSDN_PRIMARY_HEALTHY || m->status == DSDN_PRIMARY_WARNING;
-    return works ? DSDN_ROUTE_PRIMARY : dsdn_monitor_layer(m);
-}
-
-enum dsdn_batch_route dsdn_monitor_layer(const struct dsdn_monitor *m)
-{
-    const struct dsdn_monitor_options *o = &m->options;
-    if (o->quorum && (m->quorum_works || !o->emergency)) return DSDN_ROUTE_QUORUM;
-    return o->emergency ? DSDN_ROUTE_EMERGENCY : DSDN_ROUTE_PRIMARY;
+    return !works && (m->options.quorum || m->options.emergency);
 }

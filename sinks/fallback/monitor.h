@@ -49,7 +49,6 @@ struct dsdn_monitor {
     uint64_t looked_ms;  /* the newest look */
     uint64_t taken_ms;   /* the newest look at which it did not refuse batches */
     uint32_t good;       /* good looks in a row */
-    bool quorum_works;
     int forced; /* a status that somebody asked for; -1: none */
     bool released; /* that was taken back: a look is due at once, or it would pass for what was seen */
 };
@@ -70,9 +69,8 @@ bool dsdn_monitor_look(struct dsdn_monitor *m, const struct dsdn_monitor_facts *
 /* dsdn_monitor_force: by hand; -1 lets the monitor decide again. */
 void dsdn_monitor_force(struct dsdn_monitor *m, int status, uint64_t now_ms);
 
-enum dsdn_batch_route dsdn_monitor_route(const struct dsdn_monitor *m);
-/* dsdn_monitor_layer: which layer certifies batches, whenever one has to; PRIMARY: there is none. */
-enum dsdn_batch_route dsdn_monitor_layer(const struct dsdn_monitor *m);
+/* True: batches go to a fallback layer.  adapters/router.h chooses which. */
+bool dsdn_monitor_away(const struct dsdn_monitor *m);
 
 const char *dsdn_primary_status_name(enum dsdn_primary_status status); /* "Degraded" */
 const char *dsdn_batch_route_name(enum dsdn_batch_route route);                    /* "quorum" */

@@ -19,7 +19,7 @@ uint64_t dsdn_outage_pending(const struct dsdn_outage_facts *f)
 
 bool dsdn_outage_away(const struct dsdn_outage *o)
 {
-    return dsdn_monitor_route(&o->monitor) != DSDN_ROUTE_PRIMARY;
+    return dsdn_monitor_away(&o->monitor);
 }
 
 bool dsdn_outage_certifies(const struct dsdn_outage *o, const struct dsdn_outage_facts *f)

@@ -62,7 +62,7 @@ void dsdn_outage_init(struct dsdn_outage *o, const struct dsdn_outage_options *o
 /* dsdn_outage_look: true when the monitor's status is another one than before. */
 bool dsdn_outage_look(struct dsdn_outage *o, const struct dsdn_outage_facts *facts);
 
-/* Do batches go to a fallback layer now?  dsdn_monitor_route says to which. */
+/* Do batches go to a fallback layer now? */
 bool dsdn_outage_away(const struct dsdn_outage *o);
 
 /* Batches of the log that the primary lacks. */

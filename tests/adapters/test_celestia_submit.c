@@ -273,7 +273,7 @@ static int save(void *self, const uint8_t *record, size_t len, struct dsdn_error
 
 static struct dsdn_da *posting_to(const char *url, const uint8_t *ns)
 {
-    struct dsdn_primary_options options = {.url = url, .without_token = true, .timeout_ms = PATIENCE_MS};
+    struct dsdn_primary_options options = {.url = url, .without_token = true, .from = 1, .timeout_ms = PATIENCE_MS};
     struct dsdn_da *da;
     memcpy(options.ns, ns, DSDN_NAMESPACE_LEN);
     assert_int_equal(dsdn_primary_open(&options, &da, NULL), 0);

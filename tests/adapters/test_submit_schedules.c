@@ -313,7 +313,8 @@ static struct dsdn_submitter *start_client(struct world *w, uint64_t next)
     struct dsdn_error error = DSDN_ERROR_INIT;
     char url[64];
     snprintf(url, sizeof url, "http://127.0.0.1:%u", w->port);
-    struct dsdn_primary_options primary = {.url = url, .without_token = true, .timeout_ms = 1000, .without_retries = true};
+    struct dsdn_primary_options primary = {
+        .url = url, .without_token = true, .from = 1, .timeout_ms = 1000, .without_retries = true};
     struct dsdn_submitter_options o = {.post.timeout_ms = CALL_MS, .seed = 7, .save = save, .clock_ms = clock_of, .self = w};
     memcpy(primary.ns, ns, sizeof ns);
     if (!w->da) assert_int_equal(dsdn_primary_open(&primary, &w->da, &error), 0);

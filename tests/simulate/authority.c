@@ -169,7 +169,7 @@ void authority_turn(struct station *st)
 {
     struct dsdn_publisher_status publisher;
     if (!keep_up(st) || !take_over(st)) return;
-    enum dsdn_batch_route route = dsdn_monitor_route(&st->outage.monitor);
+    enum dsdn_batch_route route = (enum dsdn_batch_route)dsdn_router_route(&st->router, !dsdn_outage_away(&st->outage));
     struct dsdn_outage_facts facts = facts_of(st);
     struct dsdn_publisher_view view =
         dsdn_publisher_look(st->follow, facts.head, clock_time(), route != DSDN_ROUTE_PRIMARY);
@@ -183,7 +183,7 @@ void authority_turn(struct station *st)
     if (publisher.state == DSDN_PUBLISHER_HALTED) station_upgrade(st);
     if (!alive(st, rc)) return;
     struct dsdn_view first = dsdn_publisher_first(st->publisher);
-    bool quorum = dsdn_monitor_layer(&st->outage.monitor) == DSDN_ROUTE_QUORUM;
+    bool quorum = dsdn_router_route(&st->router, false) == DSDN_DA_QUORUM;
     facts = facts_of(st);
     if (first.len || st->number != HEIR) fallback_recall(&st->fallback, first);
     if (first.len && dsdn_outage_offers(&st->outage, &facts) &&

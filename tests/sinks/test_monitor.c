@@ -49,19 +49,19 @@ static void outage(void **state)
     assert_int_equal(w.changes, 0);
     /* away */
     assert_in_range(pass(&w, 200, false, DSDN_PRIMARY_WARNING), 25, 36);
-    assert_int_equal(dsdn_monitor_route(&w.m), DSDN_ROUTE_PRIMARY);
+    assert_false(dsdn_monitor_away(&w.m));
     assert_in_range(pass(&w, 100, false, DSDN_PRIMARY_DEGRADED), 85, 99); /* within 300 s of the last block */
-    assert_int_equal(dsdn_monitor_route(&w.m), DSDN_ROUTE_QUORUM);
+    assert_true(dsdn_monitor_away(&w.m));
     assert_in_range(pass(&w, 1600, false, DSDN_PRIMARY_EMERGENCY), 1490, 1510);
-    assert_int_equal(dsdn_monitor_route(&w.m), DSDN_ROUTE_QUORUM); /* it works */
+    assert_true(dsdn_monitor_away(&w.m)); /* it works */
     w.f.quorum_works = false;
     pass(&w, 10, false, -1);
-    assert_int_equal(dsdn_monitor_route(&w.m), DSDN_ROUTE_EMERGENCY);
+    assert_true(dsdn_monitor_away(&w.m));
     /* back, with batches that it lacks */
     w.f.quorum_works = true;
     w.f.pending = 5;
     assert_in_range(pass(&w, 60, true, DSDN_PRIMARY_RECOVERING), 12, 30);
-    assert_int_equal(dsdn_monitor_route(&w.m), DSDN_ROUTE_QUORUM);
+    assert_true(dsdn_monitor_away(&w.m));
     w.f.pending = 0;
     pass(&w, 10, true, -1);
     assert_int_equal(w.m.status, DSDN_PRIMARY_HEALTHY);
@@ -96,18 +96,18 @@ static void layers(void **state)
     begin(&w, false, false); /* there is nothing to change to */
     pass(&w, 4000, false, -1);
     assert_int_equal(w.m.status, DSDN_PRIMARY_WARNING);
-    assert_int_equal(dsdn_monitor_route(&w.m), DSDN_ROUTE_PRIMARY);
+    assert_false(dsdn_monitor_away(&w.m));
     begin(&w, false, true);
     pass(&w, 400, false, -1);
-    assert_int_equal(dsdn_monitor_route(&w.m), DSDN_ROUTE_EMERGENCY);
+    assert_true(dsdn_monitor_away(&w.m));
     begin(&w, true, true); /* the quorum fails first */
     w.f.quorum_works = false;
     assert_in_range(pass(&w, 400, false, DSDN_PRIMARY_EMERGENCY), 295, 306);
-    assert_int_equal(dsdn_monitor_route(&w.m), DSDN_ROUTE_EMERGENCY);
+    assert_true(dsdn_monitor_away(&w.m));
     begin(&w, true, false); /* the quorum fails, and there is nothing beside it: batches wait for it */
     w.f.quorum_works = false;
     pass(&w, 400, false, -1);
-    assert_int_equal(dsdn_monitor_route(&w.m), DSDN_ROUTE_QUORUM);
+    assert_true(dsdn_monitor_away(&w.m));
     begin(&w, true, true); /* it answers, but takes nothing */
     w.f.refused = true;
     pass(&w, 30, true, -1);
@@ -115,7 +115,7 @@ static void layers(void **state)
     /* by hand */
     dsdn_monitor_force(&w.m, DSDN_PRIMARY_DEGRADED, w.f.now_ms);
     pass(&w, 100, true, -1);
-    assert_int_equal(dsdn_monitor_route(&w.m), DSDN_ROUTE_QUORUM + !w.f.quorum_works);
+    assert_true(dsdn_monitor_away(&w.m));
     dsdn_monitor_force(&w.m, -1, w.f.now_ms);
     w.f.refused = false;
     pass(&w, 100, true, -1);
@@ -133,7 +133,7 @@ static void taking_nothing(void **state)
     w.f.refused = true;
     w.f.pending = 3;
     assert_in_range(pass(&w, 400, true, DSDN_PRIMARY_DEGRADED), 285, 300);
-    assert_int_equal(dsdn_monitor_route(&w.m), DSDN_ROUTE_QUORUM);
+    assert_true(dsdn_monitor_away(&w.m));
     w.f.refused = false;
     assert_in_range(pass(&w, 100, true, DSDN_PRIMARY_RECOVERING), 10, 30);
     w.f.refused = true;
@@ -245,7 +245,7 @@ static void by_hand(void **state)
     dsdn_monitor_force(&w.m, DSDN_PRIMARY_DEGRADED, w.f.now_ms);
     pass(&w, 100, true, -1);
     assert_int_equal(w.m.status, DSDN_PRIMARY_DEGRADED);
-    assert_int_equal(dsdn_monitor_route(&w.m), DSDN_ROUTE_PRIMARY);
+    assert_false(dsdn_monitor_away(&w.m));
     dsdn_monitor_force(&w.m, DSDN_PRIMARY_HEALTHY, w.f.now_ms);
     assert_int_equal(w.m.status, DSDN_PRIMARY_HEALTHY);
     pass(&w, 100, false, -1);

@@ -122,7 +122,13 @@ WRAPPED(uint32_t, dsdn_outage_blobs, const struct dsdn_shelf *shelf, struct dsdn
 
 /* ---- layers ---- */
 
-static struct dsdn_da quorum, store;
+static struct dsdn_da_health layer_health(const struct dsdn_da *da)
+{
+    return (struct dsdn_da_health){.cannot_post = !(da->kind == DSDN_DA_QUORUM ? world.quorum : world.store)};
+}
+
+static const struct dsdn_da_ops layer_ops = {.health = layer_health};
+static struct dsdn_da quorum = {.ops = &layer_ops, .kind = DSDN_DA_QUORUM}, store = {.ops = &layer_ops, .kind = DSDN_DA_EMERGENCY};
 
 int fallback_open(struct fallback *f, struct dsdn_router *router, const char *layers, const uint8_t *genesis,
                   struct dsdn_follow *follow, struct dsdn_shelf *shelf, struct dsdn_error *error)

@@ -40,6 +40,12 @@ uint64_t outage_pending(const struct coordinator *of)
     return (void)of, pending;
 }
 
+enum dsdn_batch_route outage_route(const struct coordinator *of)
+{
+    if (!dsdn_outage_away(&of->outage.rules)) return DSDN_ROUTE_PRIMARY;
+    return of->outage.rules.monitor.options.emergency ? DSDN_ROUTE_EMERGENCY : DSDN_ROUTE_QUORUM; /* no validator responds */
+}
+
 uint64_t agreement_nonce(const struct dsdn_state *s, const uint8_t author[32])
 {
     return (void)s, (void)author, 1;

@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "adapters/primary.h"
 #include "services/host/post.h"
 
 #include <netinet/in.h>
@@ -16,6 +17,8 @@ static const uint8_t bytes[2][8] = {{1, 1}, {1, 2}};
 static const struct dsdn_view bundles[2] = {{bytes[0], 8}, {bytes[1], 8}};
 static struct post p;
 static int deaf; /* coordinator and primary: it takes connections, and answers nothing */
+
+static struct dsdn_da *primary;
 
 static int begin(void **unused)
 {
@@ -30,14 +33,15 @@ static int begin(void **unused)
         return -1;
     (void)snprintf(url, sizeof url, "http://127.0.0.1:%u", ntohs(at.sin_port));
     dsdn_lines_init(&lines, false, DSDN_WARN);
-    return post_open(&p, &(struct post_options){.coordinator = url, .da = url, .ns[20] = 1, .lines = &lines},
-                     NULL);
+    if (dsdn_primary_open(&(struct dsdn_primary_options){.url = url, .ns[20] = 1, .from = 1}, &primary, NULL)) return -1;
+    return post_open(&p, &(struct post_options){.coordinator = url, .da = primary, .lines = &lines}, NULL);
 }
 
 static int end(void **unused)
 {
     (void)unused;
     post_close(&p);
+    dsdn_da_close(primary);
     return close(deaf);
 }
 
