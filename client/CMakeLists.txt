@@ -19,3 +19,6 @@ target_link_options(dsdn_client_shared PRIVATE ${symbols} LINKER:--version-scrip
                                                $<$<NOT:$<BOOL:${DSDN_SANITIZE}>>:LINKER:--no-undefined>)
 set_target_properties(dsdn_client_shared PROPERTIES OUTPUT_NAME dsdn-client VERSION 1.0.0 SOVERSION 1 EXPORT_NAME client LINK_DEPENDS ${exports}
                                                     LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib)
+
+add_library(dsdn::client ALIAS dsdn_client_shared)
+target_include_directories(dsdn_client_shared INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)

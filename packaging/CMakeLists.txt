@@ -1,5 +1,5 @@
 # What `cmake --install` puts where, and the Debian packages that `cpack` makes of it: dsdn has the programs, dsdn-dev the
-# engine as static libraries.
+# engine as static libraries and the client as a shared one.
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 set(root ${PROJECT_SOURCE_DIR})
@@ -75,6 +75,15 @@ file(RELATIVE_PATH includedir ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INS
 configure_file(dsdn.pc.in dsdn.pc @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/dsdn.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
 
+# The client library: dsdn::client, or dsdn-client for pkg-config.
+if(DSDN_PROGRAMS)
+  install(TARGETS dsdn_client_shared EXPORT dsdn LIBRARY COMPONENT development INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn)
+  install(FILES ${root}/client/dsdn.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/dsdn/client COMPONENT development)
+  configure_file(dsdn-client.pc.in dsdn-client.pc @ONLY)
+  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/dsdn-client.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)
+  set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SHLIBDEPS ON)
+endif()
+
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_CONTACT "The DSDN authors")
 set(CPACK_STRIP_FILES ON)
@@ -89,7 +98,7 @@ set(CPACK_DEBIAN_PROGRAMS_PACKAGE_NAME dsdn)
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm)
-set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION "event-sourced replay engine of a storage network: static libraries")
+set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION "event-sourced replay engine of a storage network: libraries and headers")
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME dsdn-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS

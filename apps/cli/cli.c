@@ -24,10 +24,24 @@ struct parse {
     struct dsdn_error *error;
 };
 
+/* The other name of a command or an option, without dashes; NULL: it has none.  `dashes` is 2 for an option. */
+static const char *alias_of(const struct cli *cli, const char *name, size_t dashes)
+{
+    for (const struct cli_alias *a = cli->aliases; a && a->alias; a++)
+        if (strspn(a->name, "-") == dashes && strcmp(a->name + dashes, name) == 0) return a->alias + dashes;
+    return NULL;
+}
+
+static bool is_named(const struct cli *cli, const char *name, size_t dashes, const char *typed, size_t len)
+{
+    const char *alias = alias_of(cli, name, dashes);
+    return (strlen(name) == len && memcmp(name, typed, len) == 0) || (alias && strlen(alias) == len && memcmp(alias, typed, len) == 0);
+}
+
 static const struct cli_command *command_find(const struct cli *cli, const char *name)
 {
     for (const struct cli_command *c = cli->commands; c->name; c++)
-        if (*c->name && strcmp(c->name, name) == 0) return c;
+        if (*c->name && is_named(cli, c->name, 0, name, strlen(name))) return c;
     return NULL;
 }
 
@@ -58,7 +72,7 @@ static int unknown_option(const struct parse *p, const char *typed, size_t len)
     for (const struct cli_option *o = p->cli->options; o->name; o++) {
         if (o->commands & c->bit)
             dsdn_guess_offer(&guess, o->name);
-        else if (strcmp(o->name, name) == 0)
+        else if (is_named(p->cli, o->name, 2, name, strlen(name)))
             return dsdn_fail(p->error, DSDN_E_USAGE, "--%s is not an option of `%s%s%s`", name, p->cli->program,
                              space_before(c->name), c->name);
     }
@@ -72,7 +86,7 @@ static int unknown_option(const struct parse *p, const char *typed, size_t len)
 static const struct cli_option *option_find(const struct parse *p, const char *name, size_t len)
 {
     for (const struct cli_option *o = p->cli->options; o->name; o++)
-        if (takes(p, o) && strlen(o->name) == len && memcmp(o->name, name, len) == 0) return o;
+        if (takes(p, o) && is_named(p->cli, o->name, 2, name, len)) return o;
     return NULL;
 }
 
@@ -333,7 +347,7 @@ static const char *called(const struct cli *cli, const struct cli_command *comma
 static int answer_help(const struct cli *cli, const char *about, struct dsdn_error *error)
 {
     for (const struct cli_command *c = cli->commands; about && c->name; c++)
-        if (strcmp(called(cli, c), about) == 0) return cli_help(cli, c, stdout), DSDN_OK;
+        if (is_named(cli, called(cli, c), 0, about, strlen(about))) return cli_help(cli, c, stdout), DSDN_OK;
     if (about && strcmp(about, "--man") == 0) return cli_man(cli, stdout), DSDN_OK;
     if (about && !is_help(about)) return unknown_command(cli, about, error);
     cli_overview(cli, stdout);
@@ -429,6 +443,7 @@ static void print_options(const struct cli *cli, uint64_t commands, FILE *out)
         if (o->argument) snprintf(left + len, sizeof left - (size_t)len, " %s", o->argument);
         if (strlen(left) > 27) fprintf(out, "  %s\n", left), *left = 0; /* the text stands below it */
         fprintf(out, "  %-27s %s", left, o->doc);
+        if (alias_of(cli, o->name, 2)) fprintf(out, "; alias: --%s", alias_of(cli, o->name, 2));
         fprintf(out, o->variable ? " [%s]\n" : "\n", o->variable);
     }
     fprintf(out, "  %-27s %s\n", "-h, --help", "show this help");
@@ -439,6 +454,7 @@ void cli_help(const struct cli *cli, const struct cli_command *command, FILE *ou
     print_usage(cli, command, true, out);
     fputc('\n', out);
     print_lines(out, command->doc, "", "");
+    if (alias_of(cli, command->name, 0)) fprintf(out, "Alias: %s %s\n", cli->program, alias_of(cli, command->name, 0));
     fputs("\noptions:\n", out);
     print_options(cli, command->bit, out);
 }
@@ -460,6 +476,9 @@ void cli_overview(const struct cli *cli, FILE *out)
 void cli_man(const struct cli *cli, FILE *out)
 {
     for (const struct cli_command *c = cli->commands; c->name; c++)
-        for (const struct cli_option *o = cli->options; o->name; o++)
+        for (const struct cli_option *o = cli->options; o->name; o++) {
+            const char *alias = alias_of(cli, o->name, 2);
             if (o->commands & c->bit) fprintf(out, "%s %s\n", called(cli, c), o->name);
+            if (o->commands & c->bit && alias) fprintf(out, "%s %s\n", called(cli, c), alias);
+        }
 }

@@ -82,6 +82,11 @@ struct cli_scope {
     const char *not_with;  /* they take none if one of these is present; may be NULL */
 };
 
+/* Another name of a command, or with dashes of an option: {"ls", "list"}, {"--patience", "--timeout"}. */
+struct cli_alias {
+    const char *alias, *name;
+};
+
 struct cli {
     const char *program, *version;
     const char *about;                  /* one or two sentences */
@@ -89,6 +94,7 @@ struct cli {
     const struct cli_command *commands; /* ends with a NULL name */
     const struct cli_option *options;   /* ends with a NULL name */
     const struct cli_scope *scopes;     /* ends with NULL options; may be NULL */
+    const struct cli_alias *aliases;    /* ends with a NULL alias; may be NULL */
     /* Bits of commands that accept each other's options, with a warning that they have no effect. */
     uint64_t alike;
     /* The file with the program's settings, in the form of an environment file; it may not exist.  NULL:

@@ -24,9 +24,9 @@ int options_for_put(const struct options *o, const char *path, uint8_t readers[3
                                      .path = path,
                                      .name = o->name,
                                      .type = o->type,
-                                     .is_public = o->open,
+                                     .is_public = o->is_public,
                                      .readers = readers,
-                                     .reader_cnt = o->open ? 0 : o->readers.cnt,
+                                     .reader_cnt = o->is_public ? 0 : o->readers.cnt,
                                      .copies = (uint32_t)o->copies,
                                      .days = (uint32_t)o->days};
     for (uint32_t i = 0; i < put->reader_cnt && !rc; i++)
@@ -189,7 +189,7 @@ static int list_from_log(const struct session *s, struct dsdn_error *error)
 {
     const struct options *o = s->options;
     struct listing l = {.options = o, .expired = o->long_form && (o->all || client_rent_loss_pending(s->client))};
-    dsdn_set_timeout(s->client, (uint32_t)o->patience);
+    dsdn_set_timeout(s->client, (uint32_t)o->timeout_s);
     int rc = dsdn_list_files(s->client, NULL, print_listed, &l, error);
     if (!rc && !l.cnt) agent_warn(s->client, "%s", spoken("the log has no file of this key"));
     if (!rc && l.hidden) agent_info(s->client, "%s", spoken("`dsdn list --all --long` also shows expired files and objects without a name"));
@@ -211,7 +211,7 @@ int command_list(void *options, const struct cli_arguments *arguments, struct ds
     struct session s;
     (void)arguments;
     int rc = session_open(&s, o, error);
-    if (!rc && !o->all && o->patience > OFFLINE_S) dsdn_set_timeout(s.client, OFFLINE_S);
+    if (!rc && !o->all && o->timeout_s > OFFLINE_S) dsdn_set_timeout(s.client, OFFLINE_S);
     if (!rc) rc = agent_begin(s.client, AGENT_READS, error);
     if (!rc) {
         rc = list_from_log(&s, error);

@@ -96,7 +96,7 @@ static const struct cli_option options[] = {
     {"min-days", 0, CLI_NUMBER, "N", AT(min_days), 1, 3650, STATUS | VERIFY | RENT, NULL, NULL,
      "exit with status 6 if the rent lasts for fewer days, or has run out", NULL},
     {"metrics", 0, CLI_TEXT, "FILE", AT(metrics), 0, 0, RENT, NULL, "FILE", "write the deletion date there, for Prometheus", NULL},
-    {"open", 0, CLI_FLAG, NULL, AT(open), 0, 0, UPLOADS | ESTIMATE, NULL, NULL, "not encrypted: everybody can read it",
+    {"public", 0, CLI_FLAG, NULL, AT(is_public), 0, 0, UPLOADS | ESTIMATE, NULL, NULL, "not encrypted: everybody can read it",
      NULL},
     {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "what it is called (the file's own name)", NULL},
@@ -107,7 +107,7 @@ static const struct cli_option options[] = {
      "whose file, rent, balance or nonce it is (ours)", NULL},
     {"from", 0, CLI_NUMBER, "BYTE", AT(offset), 0, UINT64_MAX - 1, GET, NULL, NULL, "begin here (0)", NULL},
     {"bytes", 0, CLI_NUMBER, "N", AT(len), 1, UINT64_MAX - 1, GET, NULL, NULL, "so many, not all", NULL},
-    {"patience", 0, CLI_NUMBER, "SECONDS", AT(patience), 1, 31536000, ONLINE, NULL, NULL,
+    {"timeout", 0, CLI_NUMBER, "SECONDS", AT(timeout_s), 1, 31536000, ONLINE, NULL, NULL,
      "give up when nothing moves for so long (600)", NULL},
     {"zone", 0, CLI_TEXT, "NAME", AT(zone), 0, 0, NODE, NULL, NULL, "what fails together: a room, a city, a provider",
      NULL},
@@ -132,7 +132,7 @@ static const struct cli_option options[] = {
      "most that it may cost; what is not used comes back (what so many steps cost)", NULL},
     {"nodes", 0, CLI_NUMBER, "N", AT(nodes), 1, 3, RUN | ESTIMATE, NULL, NULL,
      "how many nodes run it, and are paid: they have to agree (1; Linux program: 2)", NULL},
-    {"here", 0, CLI_FLAG, NULL, AT(here), 0, 0, RUN, NULL, NULL, "on this machine only, to the same result", NULL},
+    {"local", 0, CLI_FLAG, NULL, AT(local), 0, 0, RUN, NULL, NULL, "on this machine only, to the same result", NULL},
     {"no-wait", 0, CLI_FLAG, NULL, AT(no_wait), 0, 0, RUN | NODE, NULL, NULL,
      "run: print its number once the log has it, and end; node retire: only start the retirement", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, GET | INIT | NODE, NULL, NULL,
@@ -170,14 +170,14 @@ static const struct cli_command commands[] = {
      "shows with the one that the network's operators publish.  Without --da, Celestia is read from the public endpoint that the\n"
      "coordinator names, or else from a light node on this machine.",
      command_init},
-    {"upload", UPLOAD, 1, 1, "upload FILE [--copies N] [--open]",
+    {"upload", UPLOAD, 1, 1, "upload FILE [--copies N] [--public]",
      "Encrypts a file, spreads it over nodes in different zones, and says \"stored\" once the log has as "
      "many copies as were\n"
      "asked for: only then may the original go.  Called again after it was interrupted it goes on.",
      command_upload},
-    {"put", PUT, 1, 1, "put FILE [--copies N] [--open]",
+    {"put", PUT, 1, 1, "put FILE [--copies N] [--public]",
      "Is `upload`, and prints the SHA-256 of each chunk as the nodes have it.", command_put},
-    {"estimate", ESTIMATE, 1, 1, "estimate FILE [--copies N] [--open]",
+    {"estimate", ESTIMATE, 1, 1, "estimate FILE [--copies N] [--public]",
      "Says what an upload would come to, and sends nothing: bytes, chunks, the fee, and whether nodes have room.  Of a program also\n"
      "what `dsdn run` would cost at most; a module of WebAssembly is tried for that, here, with --input and --store.",
      command_estimate},
@@ -189,7 +189,7 @@ static const struct cli_command commands[] = {
      "Lists every version of this key's files, oldest first: object, size and name.  --long adds date and state before the\n"
      "name.  The state is current, old, unfinished, expired, other (not a file) or unknown.",
      command_list},
-    {"run", RUN, 1, 1, "run PROGRAM [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\nrun PROGRAM --here",
+    {"run", RUN, 1, 1, "run PROGRAM [--input FILE] [--store FILE] [--steps N] [--fee TOKENS] [-o FILE]\nrun PROGRAM --local",
      "Has nodes run a program, waits, and writes its output.  PROGRAM is a module of WebAssembly, a static binary for Linux, or a\n"
      "tar archive with a program /main.  It is uploaded with input and store so that everybody can read them: others check what a\n"
      "node says.  On standard error it says which number the workload has.",
@@ -302,11 +302,14 @@ static const char *settings(const void *o)
 }
 
 static const struct cli_scope scopes[] = {
-    {UPLOADS | ESTIMATE, "--reader", NULL, "--open"},
-    {RUN, "--fee --nodes --no-wait --copies --days", NULL, "--here"},
+    {UPLOADS | ESTIMATE, "--reader", NULL, "--public"},
+    {RUN, "--fee --nodes --no-wait --copies --days", NULL, "--local"},
     {RUN, "--output --store-after", NULL, "--no-wait"},
     {KEYS, "--shares --needed", "share", NULL},
     {.options = NULL}};
+
+static const struct cli_alias aliases[] = {
+    {"ls", "list"}, {"rm", "delete"}, {"--patience", "--timeout"}, {"--open", "--public"}, {"--here", "--local"}, {NULL, NULL}};
 
 int main(int argc, char **argv)
 {
@@ -319,10 +322,11 @@ int main(int argc, char **argv)
                  "what it\nshould be, 5 interrupted, 6 not complete.",
         .commands = commands,
         .scopes = scopes,
+        .aliases = aliases,
         .options = options,
         .settings = settings,
     };
-    static struct options o = {.nonce = 1, .copies = 3, .len = UINT64_MAX, .patience = 600, .shares = 3, .needed = 2};
+    static struct options o = {.nonce = 1, .copies = 3, .len = UINT64_MAX, .timeout_s = 600, .shares = 3, .needed = 2};
     dsdn_memory_tune();
     (void)language_choose(NULL);
     int status = cli_main(&cli, argc, argv, &o);

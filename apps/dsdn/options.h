@@ -12,10 +12,10 @@ struct options {
     struct cli_list with, readers;
     const char *genesis_hash, *trusted_header, *trusted_state;
     const char *public_da; /* what a coordinator advertised: used when there is no `da`, and never sent a token */
-    uint64_t nonce, valid_until, protocol, copies, offset, len, patience, shares, needed, capacity_gb, days;
+    uint64_t nonce, valid_until, protocol, copies, offset, len, timeout_s, shares, needed, capacity_gb, days;
     uint64_t min_days; /* 0: not given, as for days */
     uint64_t steps, nodes, seconds, processes, memory_mb; /* 0: not given */
-    bool open, force, quiet, withdraw, all, long_form, here, no_wait, datacenter;
+    bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };
 
 /* options_home writes the path of a file in the home of this program; "" is the directory.  False: too long.

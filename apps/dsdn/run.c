@@ -167,7 +167,7 @@ int command_run(void *options, const struct cli_arguments *arguments, struct dsd
     struct session s;
     if (o->fee && !cli_tokens(o->fee, &run.max_fee)) return dsdn_fail(error, DSDN_E_USAGE, "--fee is a number of tokens, such as 5 or 0.25");
     int rc = check_outputs(o, error);
-    if (rc || o->here) return rc ? rc : run_locally(o, &run, error);
+    if (rc || o->local) return rc ? rc : run_locally(o, &run, error);
     rc = session_open(&s, o, error);
     return session_close(&s, rc ? rc : run_remotely(&s, &run, error));
 }

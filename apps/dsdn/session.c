@@ -64,7 +64,7 @@ int session_options(struct session *s, const struct options *o, struct dsdn_opti
                                  .trusted_header = o->trusted_header,
                                  .trusted_state = o->trusted_state,
                                  .token_from_environment = true,
-                                 .timeout_s = (uint32_t)o->patience,
+                                 .timeout_s = (uint32_t)o->timeout_s,
                                  .self = s,
                                  .notice = on_notice,
                                  .progress = on_progress,

@@ -4,3 +4,8 @@ project(embed LANGUAGES C)
 find_package(dsdn REQUIRED)
 add_executable(embed embed.c)
 target_link_libraries(embed PRIVATE dsdn::roles)
+
+if(TARGET dsdn::client) # docs/reference/client-library.md
+  add_executable(store store.c)
+  target_link_libraries(store PRIVATE dsdn::client)
+endif()

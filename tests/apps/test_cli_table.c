@@ -45,8 +45,9 @@ static const struct cli_command commands[] = {
     {"serve", SERVE, 0, 0, "serve [options]", "Serves.  Until it is told to stop.", run_serve},
     {"list", LIST, 1, 2, "list WHAT [WHAT]", "Lists.", run_serve},
     {.name = NULL}};
+static const struct cli_alias aliases[] = {{"ls", "list"}, {"--fast", "--quick"}, {"--number", "--port"}, {NULL, NULL}};
 static const struct cli cli = {
-    .program = "some-tool", .version = "1", .about = "A tool.", .commands = commands, .options = options};
+    .program = "some-tool", .version = "1", .about = "A tool.", .commands = commands, .options = options, .aliases = aliases};
 
 static struct options read_as;
 static struct dsdn_error error;
@@ -72,6 +73,18 @@ static void refused(const char *line, const char *why)
 {
     assert_int_equal(read_line(line), DSDN_E_USAGE);
     if (!strstr(error.message, why)) fail_msg("%s: \"%s\" and not \"%s\"", line, error.message, why);
+}
+
+static void aliases_are_read(void **state)
+{
+    (void)state;
+    assert_int_equal(read_line("some-tool --fast ls a"), 0);
+    assert_true(read_as.quick && command == &commands[1]);
+    assert_int_equal(read_line("some-tool --number 9 serve"), 0);
+    assert_int_equal(read_as.port, 9);
+    refused("some-tool list a --number=9", "`some-tool list`");
+    refused("some-tool serve --ls", "--ls");
+    refused("some-tool fast", "fast");
 }
 
 static void options_are_read(void **state)
@@ -194,7 +207,7 @@ static void tells_itself(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(options_are_read),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(options_are_read), cmocka_unit_test(aliases_are_read),
                                        cmocka_unit_test(first_source_counts), cmocka_unit_test(tells_itself)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,6 +7,8 @@ if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
   add_test(NAME check_purity COMMAND ${CMAKE_COMMAND} "-DOBJECTS=$<FILTER:${objects},EXCLUDE,${others}>" -DNM=${CMAKE_NM}
                                      -DALLOWED=${CMAKE_CURRENT_SOURCE_DIR}/pure_symbols.txt
                                      -P ${CMAKE_CURRENT_SOURCE_DIR}/check_purity.cmake)
+  add_test(NAME check_client_symbols COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_client_symbols.sh ${PROJECT_SOURCE_DIR}
+                                             $<TARGET_FILE:dsdn_client_shared> $<TARGET_FILE:dsdn_client>)
 endif()
 
 # The manual: its links and paths exist, its generated pages are current, and its example of embedding works.

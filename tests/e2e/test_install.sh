@@ -40,6 +40,8 @@ cp -r moved/share/doc/dsdn-dev/examples project
 succeeds cmake -S project -B project/build -DCMAKE_PREFIX_PATH="$work/moved"
 succeeds cmake --build project/build
 embeds project/build/embed
+project/build/store "$work" text 2>&1 | grep -q "^store: USAGE: no network" || fail "the example of the client library does not run"
+echo '#include "client/dsdn.h"' | c++ -Wall -Werror -fsyntax-only -Imoved/include/dsdn -x c++ - || fail "client/dsdn.h is not C++"
 export PKG_CONFIG_PATH=$work/moved/lib/pkgconfig
 # shellcheck disable=SC2046
 succeeds cc project/embed.c -o embed $(pkg-config --cflags --libs dsdn)

@@ -1,5 +1,6 @@
 #!/bin/bash
 # A name gives its newest complete version on every machine that has the key, and the owner hears about rent in time.
+# Programs that use the client library work on the same network.
 # usage: test_names.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -27,7 +28,7 @@ machine() { # machine HOME: another one with the same key
     mkdir "$1" && cp -p "$DSDN_HOME"/{key,network,genesis.json} "$1"
 }
 
-DSDN_PARAMETERS="rent_grace_ms=0 rent_look_ms=1000" "$run" start >out 2>err || { cat err; exit 1; }
+DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="rent_grace_ms=0 rent_look_ms=1000" "$run" start >out 2>err || { cat err; exit 1; }
 machine second
 
 # ---- rent: in its last week every command warns, however quiet
@@ -147,6 +148,19 @@ ends 0 dsdn rent dismiss --min-days 1
 lacks "warning" err
 store lost diary --open
 gives lost diary
+
+# ---- the client library: the example, built against an installation, and a program with several clients
+succeeds cmake --install "$bin/.." --component development --prefix "$work/prefix"
+library=$(dirname "$(find "$work/prefix" -name libdsdn-client.so)")
+# shellcheck disable=SC2046
+succeeds cc prefix/share/doc/dsdn-dev/examples/store.c -o example -Wl,-rpath,"$library" \
+    $(PKG_CONFIG_PATH=$library/pkgconfig pkg-config --cflags --libs dsdn-client)
+echo "one two three" >text
+ends 0 ./example "$DSDN_HOME" text
+cmp -s text out || fail "the example read back: $(cat out)"
+gives "one two three" example
+succeeds clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first -o words.wasm "$source/docs/examples/guest/words.c"
+client_calls "$work/network/user" "$work/friend" words.wasm text >out 2>&1 || fail "client_calls: $(cat out)"
 
 [ $failed = 0 ] && echo "all good"
 exit $failed

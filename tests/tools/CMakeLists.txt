@@ -11,6 +11,9 @@ foreach(tool committee_liar sign_again)
   add_executable(${tool} ${tool}.c)
   target_link_libraries(${tool} PRIVATE dsdn_build dsdn_sinks dsdn_roles dsdn_statemachine dsdn_log)
 endforeach()
+# For test_names.sh: a program that uses the shared client library.
+add_executable(client_calls client_calls.c)
+target_link_libraries(client_calls PRIVATE dsdn::client PkgConfig::CMOCKA PkgConfig::JANSSON Threads::Threads)
 # For test_bad_layers.sh: a line to a program that spoils what it answers.
 add_executable(bad_line bad_line.c)
 target_link_libraries(bad_line PRIVATE dsdn_build Threads::Threads)

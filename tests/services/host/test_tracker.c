@@ -1,0 +1,217 @@
+/* link: --wrap=submission_start --wrap=submission_poll --wrap=submission_end */
+/* Every submission ends exactly once, and is recognized by its hash (services/host/tracker.h). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "services/host/tracker.h"
+#include "statemachine/system.h"
+
+enum { EVENTS_LEN = 16, LEN = DSDN_BUNDLE_LEN + EVENTS_LEN, DEADLINE_MS = 100000 };
+
+static const uint8_t author[32] = {7};
+static struct dsdn_state state;
+static struct tracker tracker;
+static struct tracker_result last;
+static enum submission_result response;
+static uint32_t sent_cnt, ended_cnt;
+
+int __wrap_submission_start(struct submission *s, struct coordinators *c, struct dsdn_view bundle, struct dsdn_error *error);
+enum submission_result __wrap_submission_poll(struct submission *s);
+void __wrap_submission_end(struct submission *s);
+
+int __wrap_submission_start(struct submission *s, struct coordinators *c, struct dsdn_view bundle, struct dsdn_error *error)
+{
+    (void)c, (void)bundle, (void)error;
+    s->call = (struct dsdn_http_call *)s;
+    sent_cnt++;
+    return DSDN_OK;
+}
+
+enum submission_result __wrap_submission_poll(struct submission *s)
+{
+    dsdn_fail(&s->error, DSDN_E_AUTHORITY, "the response");
+    return response;
+}
+
+void __wrap_submission_end(struct submission *s)
+{
+    s->call = NULL;
+}
+
+static void on_ended(void *self, const struct tracker_result *result)
+{
+    (void)self;
+    last = *result;
+    ended_cnt++;
+}
+
+static int set_up(void **unused)
+{
+    const struct dsdn_table_desc *descs[DSDN_SYSTEM_TABLES];
+    (void)unused;
+    for (uint32_t i = 0; i < DSDN_SYSTEM_TABLES; i++) descs[i] = &dsdn_sys_tables[i];
+    tracker = (struct tracker){.ended = on_ended};
+    response = SUBMISSION_ACCEPTED;
+    sent_cnt = ended_cnt = 0;
+    return dsdn_state_init(&state, descs, DSDN_SYSTEM_TABLES, 1, 4, NULL);
+}
+
+static int tear_down(void **unused)
+{
+    (void)unused;
+    tracker_clear(&tracker);
+    dsdn_state_free(&state);
+    return 0;
+}
+
+/* Two events. */
+static void make_bundle(uint8_t bytes[LEN], uint8_t kind, uint64_t nonce, uint8_t content)
+{
+    memset(bytes, 0, LEN);
+    bytes[0] = kind;
+    bytes[DSDN_BUNDLE_AT_SCHEME] = DSDN_SCHEME_ED25519;
+    memcpy(bytes + DSDN_BUNDLE_AT_AUTHOR, author, 32);
+    dsdn_store64(bytes + DSDN_BUNDLE_AT_NONCE, nonce);
+    bytes[DSDN_BUNDLE_AT_EVENT_COUNT] = 2;
+    bytes[DSDN_BUNDLE_AT_EVENTS_LEN] = EVENTS_LEN;
+    bytes[LEN - 1] = content;
+}
+
+static int submit(uint64_t nonce, uint8_t content)
+{
+    uint8_t bytes[LEN];
+    make_bundle(bytes, DSDN_BUNDLE_POOL, nonce, content);
+    return tracker_submit(&tracker, (struct dsdn_view){bytes, LEN}, DEADLINE_MS, &last, NULL);
+}
+
+static void apply(uint8_t kind, uint64_t nonce, uint8_t content, dsdn_outcome first, dsdn_outcome second)
+{
+    uint8_t bytes[LEN];
+    const uint8_t *at = bytes;
+    dsdn_outcome outcomes[] = {DSDN_OUTCOME_LIMIT, first, second}; /* the first belongs to another bundle */
+    struct dsdn_prepared_bundle b = {.first_op = 1, .op_cnt = 2};
+    make_bundle(bytes, kind, nonce, content);
+    assert_int_equal(dsdn_bundle_next(bytes, &at, bytes + LEN, &b.bundle, NULL), 0);
+    tracker_applied(&tracker, &(struct dsdn_prepared){.bundles = &b, .bundle_cnt = 1, .outcomes = outcomes, .op_cnt = 3});
+}
+
+static void spend(uint64_t highest, uint64_t window)
+{
+    uint32_t row = dsdn_sys_nonce_find(&state, author);
+    struct dsdn_sys_row_nonce *n = dsdn_sys_nonce_edit(&state, row == DSDN_NO_ROW ? dsdn_sys_nonce_insert(&state, author) : row);
+    n->highest = highest;
+    n->window = window;
+}
+
+static void turn(uint64_t now_ms)
+{
+    assert_int_equal(tracker_turn(&tracker, &state, now_ms, NULL), 0);
+}
+
+/* Nothing that happens later ends it again. */
+static void has_ended_as(enum tracker_end end)
+{
+    assert_int_equal(ended_cnt, 1);
+    apply(DSDN_BUNDLE_POOL, 1, 'a', DSDN_OUTCOME_OK, DSDN_OUTCOME_OK);
+    spend(1000, 1);
+    turn(DEADLINE_MS + 1);
+    assert_int_equal(ended_cnt, 1);
+    assert_int_equal(last.end, end);
+    assert_true((last.error.code == 0) == (end == TRACKER_APPLIED));
+}
+
+static void applied_by_either_route_before_any_response(void **unused)
+{
+    (void)unused;
+    assert_int_equal(submit(1, 'a'), 0);
+    apply(DSDN_BUNDLE_DIRECT, 1, 'a', DSDN_OUTCOME_OK, DSDN_OUTCOME_OK);
+    has_ended_as(TRACKER_APPLIED);
+}
+
+static void the_same_nonce_is_not_the_same_transaction(void **unused)
+{
+    (void)unused;
+    assert_int_equal(submit(1, 'a'), 0);
+    apply(DSDN_BUNDLE_POOL, 1, 'b', DSDN_OUTCOME_OK, DSDN_OUTCOME_OK);
+    spend(1, 1);
+    turn(0);
+    has_ended_as(TRACKER_OVERTAKEN);
+}
+
+static void overtaken_within_one_batch(void **unused)
+{
+    (void)unused;
+    assert_int_equal(submit(1, 'a'), 0);
+    apply(DSDN_BUNDLE_POOL, 1, 'a', DSDN_OUTCOME_DUPLICATE, DSDN_OUTCOME_DUPLICATE);
+    has_ended_as(TRACKER_OVERTAKEN);
+}
+
+static void a_higher_nonce_decides_nothing(void **unused)
+{
+    (void)unused;
+    assert_int_equal(submit(1, 'a'), 0);
+    spend(2, 1);
+    turn(0);
+    assert_int_equal(ended_cnt, 0);
+    apply(DSDN_BUNDLE_POOL, 1, 'a', DSDN_OUTCOME_OK, DSDN_OUTCOME_LIMIT);
+    assert_true(last.rejected_cnt == 1 && last.outcome == DSDN_OUTCOME_LIMIT);
+    has_ended_as(TRACKER_REJECTED);
+}
+
+static void refused_by_the_coordinator(void **unused)
+{
+    (void)unused;
+    assert_int_equal(submit(1, 'a'), 0);
+    response = SUBMISSION_REFUSED;
+    turn(0);
+    assert_string_equal(last.error.message, "the response");
+    has_ended_as(TRACKER_REJECTED);
+}
+
+static void sent_again_until_it_times_out(void **unused)
+{
+    static const struct {
+        uint64_t now_ms;
+        enum submission_result response;
+        uint32_t sent_cnt;
+    } steps[] = {{0, SUBMISSION_UNAVAILABLE, 1}, {999, SUBMISSION_PENDING, 1},   {1000, SUBMISSION_PENDING, 2},  {1000, SUBMISSION_ACCEPTED, 2},
+                 {30999, SUBMISSION_PENDING, 2}, {31000, SUBMISSION_PENDING, 3}, {31000, SUBMISSION_REFUSED, 3}, {DEADLINE_MS, SUBMISSION_PENDING, 3}};
+    (void)unused;
+    assert_int_equal(submit(1, 'a'), 0);
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+        response = steps[i].response;
+        turn(steps[i].now_ms);
+        assert_int_equal(sent_cnt, steps[i].sent_cnt);
+        assert_int_equal(ended_cnt, 0); /* the first coordinator may still publish it */
+    }
+    turn(DEADLINE_MS + 1);
+    has_ended_as(TRACKER_TIMED_OUT);
+}
+
+static void only_unconfirmed_ones_are_limited(void **unused)
+{
+    (void)unused;
+    for (uint64_t nonce = 1; nonce <= TRACKER_UNCONFIRMED_MAX; nonce++) assert_int_equal(submit(nonce, 'a'), 0);
+    assert_int_equal(submit(99, 'a'), DSDN_E_AGAIN);
+    turn(0);
+    assert_int_equal(submit(99, 'a'), 0);
+    turn(DEADLINE_MS + 1);
+    assert_int_equal(ended_cnt, TRACKER_UNCONFIRMED_MAX + 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(applied_by_either_route_before_any_response, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_same_nonce_is_not_the_same_transaction, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(overtaken_within_one_batch, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_higher_nonce_decides_nothing, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(refused_by_the_coordinator, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(sent_again_until_it_times_out, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(only_unconfirmed_ones_are_limited, set_up, tear_down),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
