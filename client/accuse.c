@@ -21,7 +21,7 @@ static int keep(void *self, const struct dsdn_accusation *found, struct dsdn_err
     if (c->cnt == ACCUSED) return DSDN_OK; /* the next call finds the others */
     uint8_t *bytes = malloc(found->bytes.len);
     if (!bytes)
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for evidence of %zu bytes", found->bytes.len);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for evidence of %zu bytes", found->bytes.len);
     memcpy(bytes, found->bytes.bytes, found->bytes.len);
     c->list[c->cnt] = *found;
     c->list[c->cnt++].bytes.bytes = bytes;
@@ -34,7 +34,7 @@ int client_accuse(struct dsdn *a, const char *const *journals, uint32_t cnt,
 {
     struct charges c = {.cnt = 0};
     if (!dsdn_committee_judged(follower_state(&a->follower)))
-        return dsdn_fail(error, DSDN_E_USAGE, "this network judges no members of committees: its feature level is below 2");
+        return dsdn_fail(error, DSDN_E_USAGE, "this network does not slash committee members: its feature level is below 2");
     const struct dsdn_accuse_search search = {follower_state(&a->follower), a->follower.genesis.hash, keep, &c};
     int rc = dsdn_accuse_find(&search, journals, cnt, error);
     for (const struct dsdn_accusation *found = c.list; !rc && found < c.list + c.cnt; found++) {

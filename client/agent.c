@@ -54,7 +54,7 @@ void agent_waits(const struct dsdn *a, struct agent_wait *w, const char *why)
 {
     uint64_t now = clock_ticks();
     if (!why) {
-        if (w->told) agent_info(a, TR(a, "%s answers again"), w->whom);
+        if (w->told) agent_info(a, TR(a, "%s is available again"), w->whom);
         w->told = false;
         w->since_ms = 0;
         return;
@@ -95,7 +95,7 @@ static uint64_t peek_counter(const struct dsdn *a)
 
 static int fail_not_started(struct dsdn_error *error)
 {
-    return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; nothing was begun");
+    return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped before anything was done");
 }
 
 /* There is no timeout: the other writer may be in a long upload. */
@@ -107,7 +107,7 @@ static int lock_home(struct dsdn *a, struct dsdn_error *error)
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) return dsdn_fail_errno(error, errno, "opening %s", path);
     for (bool told = false; (rc = dsdn_io_lock(&dsdn_io_system, fd, path, error)) == DSDN_E_LOCKED && !is_cancelled(a); told = true) {
-        if (!told) agent_info(a, TR(a, "waiting for another dsdn command that writes, in %s"), path);
+        if (!told) agent_info(a, TR(a, "waiting for another dsdn command to release %s"), path);
         clock_sleep(BEAT_MS);
     }
     if (rc) {
@@ -201,7 +201,7 @@ static int connect_follower(struct dsdn *a, struct dsdn_error *error)
     a->writes_seen = peek_counter(a);
     for (bool told = false; (rc = open_follower(a, own ? own : genesis, error)) == DSDN_E_LOCKED; told = true) {
         if (is_cancelled(a)) return fail_not_started(error);
-        if (!told) agent_info(a, TR(a, "waiting for one of %d other dsdn commands to end"), LOG_COPIES);
+        if (!told) agent_info(a, TR(a, "waiting for one of %d other dsdn commands to exit"), LOG_COPIES);
         clock_sleep(BEAT_MS);
     }
     if (rc) return rc;
@@ -345,7 +345,7 @@ static int turn_follower(struct dsdn *a, struct dsdn_error *error)
 
 int agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *error)
 {
-    if (is_cancelled(a)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; the same command goes on");
+    if (is_cancelled(a)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped; run the command again to resume");
     wait_ms = turn_transfers(a, wait_ms < BEAT_MS ? wait_ms : BEAT_MS); /* the log and submissions are polled */
     int rc = coordinators_turn(&a->coordinators, 0, clock_ticks(), error);
     if (!rc && (wait_ms || clock_ticks() - a->followed_ms >= BEAT_MS)) rc = turn_follower(a, error);

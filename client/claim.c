@@ -95,7 +95,7 @@ static int make_event(struct dsdn *a, uint32_t row, struct dsdn_draft *draft, st
     uint32_t size = dsdn_receipt_at(s, row)->size, len;
     struct dsdn_ev_claim_submitted e = {.receipt = receipt};
     memcpy(receipt, dsdn_receipt_at(s, row)->receipt, 32);
-    int rc = w ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a block");
+    int rc = w ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a block");
     if (!rc && due.chunk) {
         uint32_t at = due.block * DSDN_TREE_BLOCK % DSDN_LEAF_BYTES;
         rc = fetch(a, row, &due, w, error);
@@ -114,7 +114,7 @@ static int make_event(struct dsdn *a, uint32_t row, struct dsdn_draft *draft, st
     draft->events = calloc(1, sizeof *draft->events);
     if (draft->events) draft->events->payload = malloc(len);
     if (!draft->events || !draft->events->payload)
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an event");
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an event");
     memcpy(draft->events->payload, payload, len);
     draft->events->event = dsdn_EVENT_claim_submitted;
     draft->events->version = version;
@@ -135,8 +135,8 @@ static int check_claimed(const struct dsdn *a, const uint8_t receipt[32], struct
     if (row != DSDN_NO_ROW && dsdn_receipt_at(s, row)->state >= DSDN_RECEIPT_CLAIMED) return DSDN_OK;
     if (!why && a->sent.end == TRACKER_OVERTAKEN)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "the receipt is not claimed, and the key that signed this bundle has moved past its nonce; "
-                         "`dsdn claim RECEIPT -o DRAFT` writes a new draft: hand in each before you write the next");
+                         "the receipt is not claimed, and this transaction's nonce has already been used; write a new draft "
+                         "with `dsdn claim RECEIPT -o DRAFT`, and submit each draft before you write the next");
     /* The log has the claim and did not take it, although nothing else stands in its way. */
     return refused(why ? why : DSDN_UNMET(PROOF_PATH), receipt, error);
 }
@@ -151,8 +151,8 @@ static int choose_author(const struct dsdn *a, uint32_t row, const uint8_t *want
     dsdn_hex_encode(node, 32, hex[0]);
     dsdn_hex_encode(operator_key, 32, hex[1]);
     return dsdn_fail(error, DSDN_E_AUTHORITY,
-                     "only the node %s or its operator %s claims this; `dsdn claim RECEIPT -o DRAFT` writes "
-                     "down what is to be signed",
+                     "only the node %s or its operator %s can claim this; `dsdn claim RECEIPT -o DRAFT` writes a draft for "
+                     "them to sign",
                      hex[0], hex[1]);
 }
 

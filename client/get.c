@@ -94,9 +94,9 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
     uint32_t row = chunk_row(g, want->chunk.index);
     uint32_t cnt =
         row == DSDN_NO_ROW ? 0 : list_nodes(follower_state(&g->agent->follower), row, want->attempt, nodes);
-    if (!cnt) return dsdn_fail(error, DSDN_E_NOT_FOUND, "nobody has chunk %u of the file", want->chunk.index);
+    if (!cnt) return dsdn_fail(error, DSDN_E_NOT_FOUND, "no node has chunk %u of the file", want->chunk.index);
     if (!want->chunk.index && all_away(g, nodes, cnt)) /* later on they are waited for */
-        return dsdn_fail(error, DSDN_E_IO, "none of the nodes that have it runs (%u, by the log): try again later", cnt);
+        return dsdn_fail(error, DSDN_E_IO, "no node that stores it is reachable (the log lists %u); try again later", cnt);
     uint64_t end = (uint64_t)(want->first + want->leaf_cnt) * DSDN_LEAF_BYTES;
     uint32_t offset = want->first * DSDN_LEAF_BYTES;
     struct dsdn_fetch fetch = {.chunk = want->key,

@@ -30,7 +30,7 @@ bool client_job_is_runnable(struct dsdn_view head)
 
 static void tell_unused(const struct job *j, const char *option, bool given, const char *whom)
 {
-    if (given) client_notice(j->client, DSDN_NOTICE_WARNING, TR(j, "%s has no effect: it is for %s"), option, whom);
+    if (given) client_notice(j->client, DSDN_NOTICE_WARNING, TR(j, "%s has no effect: it applies only to %s"), option, whom);
 }
 
 static int load_module(struct job *j, struct dsdn_error *error)
@@ -113,9 +113,8 @@ int client_job_load(struct job *j, const struct dsdn_options *client, const stru
     if (!client_job_is_runnable(j->workload.module))
         return dsdn_fail(
             error, DSDN_E_FORMAT,
-            "%.100s is no PROGRAM: a module of WebAssembly, a static binary for Linux, or a tar "
-            "archive, not compressed, with a program /main.  Compile source first; a script goes "
-            "into an archive with its interpreter",
+            "%.100s is not a WebAssembly module, a static Linux binary, or an uncompressed tar archive with a program /main.  "
+            "Compile source code first; put a script into an archive with its interpreter",
             path);
     rc = dsdn_is_program(j->workload.module) ? load_program(j, error) : load_module(j, error);
     if (rc) dsdn_error_at(error, path, DSDN_NO_OFFSET);
@@ -198,34 +197,32 @@ int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_erro
     if (!t.compute)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
-            "no node of this network computes.  An operator allows it by `dsdn-node run --compute "
-            "N`; `dsdn run --here` needs no node");
+            "no node of this network runs workloads.  Operators enable that with `dsdn-node run --compute N`; `dsdn run "
+            "--local` needs no node");
     if (!t.kind)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
-            "no node of this network runs Linux programs.  An operator allows it by `dsdn-node run "
-            "--compute-linux`; `dsdn run --here` needs no node");
+            "no node of this network runs Linux programs.  Operators enable that with `dsdn-node run --compute-linux`; `dsdn "
+            "run --local` needs no node");
     if (!t.fit && asks->kind == DSDN_WORK_WASM)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
-            "WebAssembly needs %u MiB, and no node gives more than %u.  An operator allows more by "
-            "`dsdn-node run --compute-memory`",
+            "WebAssembly needs %u MiB, and no node offers more than %u.  Operators raise that with `dsdn-node run "
+            "--compute-memory`",
             asks->memory_mb, t.memory_mb);
     if (!t.fit)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
-            "no node takes --memory %u with --processes %u.  Ask for less: the most that one takes "
-            "is --memory %u, and --processes %u",
+            "no node accepts --memory %u with --processes %u.  The highest limits on offer are --memory %u and --processes %u",
             asks->memory_mb, asks->cpu, t.memory_mb, t.cpu);
     if (!t.operators)
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
-            "only nodes that belong with this key would take it, and nobody works for himself.  Use "
-            "another key, or `dsdn run --here`");
+            "only nodes affiliated with this key could run it, which is not allowed.  Use another key, or `dsdn run --local`");
     return dsdn_fail(
         error, DSDN_E_INCOMPLETE,
-        "it needs nodes of %u operators that have nothing to do with each other or with you, and "
-        "there %s only %u.  Say --nodes %u",
+        "it needs nodes of %u operators that are not affiliated with each other or with you, and there %s only %u.  Use "
+        "--nodes %u",
         asks->replicas, t.operators == 1 ? "is" : "are", t.operators, t.operators);
 }
 

@@ -201,5 +201,5 @@ int client_names_find(struct dsdn *a, const uint8_t *owner, const char *text, ui
     *row = dsdn_query_object(follower_state(&a->follower), agent_owner(a, owner), object);
     if (*row != DSDN_NO_ROW) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                     "the log has no such object of this owner; an interrupted upload goes on when it is given again");
+                     "the log has no such object of this owner; to resume an interrupted upload, run it again");
 }

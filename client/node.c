@@ -17,7 +17,7 @@ static int check_stake(const struct dsdn *a, const uint8_t node[32], uint8_t nod
     char id[65], tokens[CLI_TOKENS_LEN];
     if (!dsdn_gate_stake(s, node, a->key.public_key, DSDN_NODE_ROLE_STORAGE, node_class)) return DSDN_OK;
     dsdn_hex_encode(node, 32, id);
-    return dsdn_fail(error, DSDN_E_USAGE, "the node needs %s tokens behind it first: dsdn stake %s TOKENS",
+    return dsdn_fail(error, DSDN_E_USAGE, "the node first needs a stake of %s tokens: dsdn stake %s TOKENS",
                      cli_tokens_text(dsdn_stake_minimum(s, DSDN_NODE_ROLE_STORAGE, node_class), tokens), id);
 }
 
@@ -33,7 +33,7 @@ static const struct dsdn_row_node *known(const struct dsdn *a, const uint8_t nod
 int client_node_register(struct dsdn *a, const struct dsdn_registration *registration, bool *active, struct dsdn_error *error)
 {
     const uint8_t *node = registration->node->public_key;
-    if (known(a, node)) return dsdn_fail(error, DSDN_E_EXISTS, "the log has this node already; `dsdn node update` changes it");
+    if (known(a, node)) return dsdn_fail(error, DSDN_E_EXISTS, "this node is already registered; `dsdn node update` changes it");
     struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = agent_nonce(a)};
     memcpy(draft.genesis, a->follower.genesis.hash, 32);
     memcpy(draft.author, a->key.public_key, 32);

@@ -59,7 +59,7 @@ static int delete_object(struct dsdn *a, const struct dsdn_delete_options *o, co
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     uint32_t row = dsdn_query_object(s, a->key.public_key, object);
-    if (row != DSDN_NO_ROW && dsdn_object_at(s, row)->deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "it was deleted before");
+    if (row != DSDN_NO_ROW && dsdn_object_at(s, row)->deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "it is already deleted");
     int rc = row == DSDN_NO_ROW ? DSDN_OK /* an upload that never reached the log */
                                 : agent_do(a, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = object}, error);
     if (!rc) rc = client_files_put(a->options.home, object, NULL, error);

@@ -135,7 +135,7 @@ static int take_options(struct dsdn *a, const struct dsdn_options *options, stru
     if (!rc) rc = copy_strings(a, settings, error);
     free(settings);
     if (!rc && ((!o->da && !o->public_da) || !o->coordinator))
-        rc = dsdn_fail(error, DSDN_E_USAGE, "no network is known; `dsdn init` remembers one");
+        rc = dsdn_fail(error, DSDN_E_USAGE, "no network is configured; run `dsdn init`");
     return rc;
 }
 
@@ -157,7 +157,7 @@ int dsdn_open(const struct dsdn_options *options, struct dsdn **client, struct d
         return rc;
     }
     a->words = a->options.translate;
-    a->da.whom = TR(a, "the node of the DA layer");
+    a->da.whom = TR(a, "the DA node");
     a->coordinator.whom = TR(a, "the coordinator");
     dsdn_set_timeout(a, a->options.timeout_s);
     agent_open_tracker(a);

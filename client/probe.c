@@ -36,7 +36,7 @@ static int begin(const struct dsdn *a, struct running *r, struct probe *p, struc
         set_unreachable(p, "the log has no address for it");
         return DSDN_OK;
     }
-    if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random) return dsdn_fail_errno(error, errno, "random bytes");
+    if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random) return dsdn_fail_errno(error, errno, "reading random bytes");
     struct dsdn_check_options options = {.genesis = a->follower.genesis.hash,
                                          .key = &a->key,
                                          .random = random,

@@ -36,7 +36,7 @@ static int manifest_len(const struct dsdn_put_options *put, const struct dsdn_fi
     dsdn_file_cipher_free(cipher);
     free(inside);
     free(out);
-    return ready ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a manifest");
+    return ready ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a manifest");
 }
 
 int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error)
@@ -54,8 +54,8 @@ int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error)
     put->size = (uint64_t)st.st_size;
     if (S_ISREG(st.st_mode)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "%s is %s", put->path, /* a pipe has no length, and can be read only once */
-                     S_ISDIR(st.st_mode) ? "a folder: pack it into one file first, with tar or zip"
-                                         : "no file: write what comes from it to one first");
+                     S_ISDIR(st.st_mode) ? "a directory; pack it into one file first, with tar or zip"
+                                         : "not a regular file; save its content to a file first");
 }
 
 int client_quote_cut(const struct dsdn_put_options *put, const uint8_t owner[32], struct quote *q, struct dsdn_error *error)

@@ -50,17 +50,17 @@ int client_rent_ahead(struct dsdn *a, const struct quote *q, bool confirm, struc
     if (all > q->spendable) {
         dsdn_hex_encode(a->key.public_key, 32, key);
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "%s tokens are needed for %llu days, and %s are there: %s are missing.  Nothing of this file was sent.  Have them sent "
-                         "to the account %s, or take fewer --copies or --days",
-                         cli_tokens_text(all, tokens), (unsigned long long)q->days, cli_tokens_text(q->spendable, there),
+                         "%s tokens are needed for %s, and the balance is %s: %s are missing.  Nothing was uploaded.  Send "
+                         "tokens to the account %s, or lower --copies or --days",
+                         cli_tokens_text(all, tokens), COUNTED(q->days, "day", "days"), cli_tokens_text(q->spendable, there),
                          cli_tokens_text(all - q->spendable, lacks), key);
     }
     cli_tokens_text(q->cost, tokens);
     if (q->pay)
-        agent_info(a, TR(a, "%s tokens for %llu days; paying %s now, so that all files last as long"), tokens, (unsigned long long)q->days,
+        agent_info(a, TR(a, "%s tokens for %s; paying %s now, so that all your files last that long"), tokens, TR_COUNTED(a, q->days, "day", "days"),
                    cli_tokens_text(q->pay, there));
     else
-        agent_info(a, TR(a, "%s tokens for %llu days, which are paid already"), tokens, (unsigned long long)q->days);
+        agent_info(a, TR(a, "%s tokens for %s, already paid"), tokens, TR_COUNTED(a, q->days, "day", "days"));
     uint64_t before = funds(a, a->key.public_key);
     int rc = confirm ? agent_confirm(a, &(struct dsdn_price){all, q->spendable, q->days}, error) : DSDN_OK;
     if (rc || !q->pay) return rc;
@@ -96,8 +96,8 @@ static int renew(struct dsdn *a, const uint8_t owner[32], uint64_t days, uint64_
     if (paid) *paid = units;
     if (units == needed) return DSDN_OK;
     dsdn_hex_encode(a->key.public_key, 32, key);
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s more tokens are needed for %llu days; %s%s", cli_tokens_text(needed - units, tokens),
-                     (unsigned long long)days, limited ? "raise the limit given to `rent renew`" : "send them to the account ",
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s more tokens are needed for %s; %s%s", cli_tokens_text(needed - units, tokens),
+                     COUNTED(days, "day", "days"), limited ? "raise the limit given to `rent renew`" : "send them to the account ",
                      limited ? "" : key);
 }
 
@@ -112,11 +112,11 @@ static int withdraw(struct dsdn *a, uint64_t units, struct dsdn_error *error)
 {
     char tokens[CLI_TOKENS_LEN];
     uint64_t most = spare_after(a, TRANSIT_MS);
-    if (!most) return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing can be taken back: the rent is used, or needed while nodes keep our files");
+    if (!most) return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing can be withdrawn: the rent is used, or reserved for files that are still stored");
     if (units > most)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "%s tokens can be taken back within the next ten minutes, or use `dsdn rent withdraw all`; the rest is used, or "
-                         "needed while nodes keep our files",
+                         "%s tokens can be withdrawn within the next ten minutes, or use `dsdn rent withdraw all`; the rest "
+                         "is used, or reserved for files that are still stored",
                          cli_tokens_text(spare_after(a, TYPING_MS + TRANSIT_MS), tokens));
     return agent_do(a, dsdn_EVENT_rent_withdrawn, &(struct dsdn_ev_rent_withdrawn){{0, units ? units : most}}, error);
 }

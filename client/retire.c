@@ -53,12 +53,13 @@ static void describe(const struct dsdn *a, const struct dsdn_retire_progress *p,
     if (p->placeable)
         snprintf(text, cap, "%s", TR(a, "waiting for the node to stop accepting new chunks"));
     else if (force ? p->last_copies : p->chunks)
-        snprintf(text, cap, TR(a, "%u chunks (%llu bytes) left to move; %u have no replica yet on a node that stays"),
-                 p->chunks, (unsigned long long)p->bytes, p->last_copies);
+        snprintf(text, cap, TR(a, "%s (%s) left to move; %u without a replica on a remaining node"),
+                 TR_COUNTED(a, p->chunks, "chunk", "chunks"), TR_COUNTED(a, p->bytes, "byte", "bytes"), p->last_copies);
     else if (p->workloads)
-        snprintf(text, cap, TR(a, "waiting for %u workloads that are running or can still be challenged"), p->workloads);
+        snprintf(text, cap, TR(a, "waiting for %s, running or still open to challenge"),
+                 TR_COUNTED(a, p->workloads, "workload", "workloads"));
     else
-        snprintf(text, cap, TR(a, "waiting for %u rewards to be claimed"), p->rewards);
+        snprintf(text, cap, TR(a, "waiting for %s to be claimed"), TR_COUNTED(a, p->rewards, "reward", "rewards"));
 }
 
 static void report(struct retirement *r, const struct dsdn_retire_progress *p)
@@ -72,9 +73,9 @@ static void report(struct retirement *r, const struct dsdn_retire_progress *p)
 static int fail_stuck(const struct dsdn_retire_progress *p, struct dsdn_error *error)
 {
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                     "no other node can take %u chunks, so the node must keep running. Add a node or capacity and run this "
-                     "command again%s",
-                     p->chunks, p->last_copies ? "" : ", or use --force to leave them with fewer replicas");
+                     "no other node can take %s, so the node must keep running. Add a node or capacity and run this command "
+                     "again%s",
+                     COUNTED(p->chunks, "chunk", "chunks"), p->last_copies ? "" : ", or use --force to leave them with fewer replicas");
 }
 
 static int fail_timeout(const struct retirement *r, const struct dsdn_retire_progress *p, struct dsdn_error *error)
@@ -82,13 +83,13 @@ static int fail_timeout(const struct retirement *r, const struct dsdn_retire_pro
     unsigned long long seconds = r->agent->timeout_ms / 1000;
     if (p->placeable || p->chunks)
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "no progress for %llu s, with %u chunks left to move. Check that the node runs this version and "
-                         "that its /ready reports no error, then run this command again",
-                         seconds, p->chunks);
+                         "no progress for %llu s, with %s left to move. Check that the node runs this version and that its "
+                         "/ready reports no error, then run this command again",
+                         seconds, COUNTED(p->chunks, "chunk", "chunks"));
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                     "all chunks have moved, but %u rewards were not claimed within %llu s (see `dsdn rewards %.16s`). Claim "
-                     "them and run this command again, or use --force to forfeit them",
-                     p->rewards, seconds, r->id);
+                     "all chunks have moved, but %s not claimed within %llu s (see `dsdn rewards %.16s`). Claim them and run "
+                     "this command again, or use --force to forfeit them",
+                     COUNTED(p->rewards, "reward was", "rewards were"), seconds, r->id);
 }
 
 static int await_drained(struct retirement *r, struct dsdn_error *error)

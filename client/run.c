@@ -28,7 +28,7 @@ static int await_workers(const struct job *j, struct dsdn *a, struct dsdn_error 
     if (ms > NEWS_MS) ms = NEWS_MS;
     for (bool told = false; !rc && client_job_taken(j, a, &lacks); told = true) {
         if (clock_ticks() - begun >= ms) return client_job_taken(j, a, error);
-        if (!told) agent_info(a, "%s", TR(a, "too few nodes would take it; waiting a little for one that is just starting"));
+        if (!told) agent_info(a, "%s", TR(a, "too few nodes can run it; waiting briefly in case one is starting"));
         rc = agent_turn(a, 200, error);
     }
     return rc;
@@ -42,14 +42,14 @@ static int check_money(struct running *r, const struct dsdn *a, struct dsdn_erro
     if (rc) return rc;
     if (!r->fee) r->fee = bill.most;
     if (r->fee < bill.least)
-        return dsdn_fail(error, DSDN_E_USAGE, "--fee is at least %s on this network, for all that it may take",
+        return dsdn_fail(error, DSDN_E_USAGE, "--fee must be at least %s for a workload with these limits",
                          cli_tokens_text(bill.least, fee));
     uint64_t needed = r->fee < UINT64_MAX - bill.files ? r->fee + bill.files : UINT64_MAX;
     if (needed <= bill.spendable) return agent_confirm(a, &(struct dsdn_price){needed, bill.spendable, bill.days}, error);
     dsdn_hex_encode(a->key.public_key, 32, key);
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                     "%s tokens are needed, %s of them for the run, and %s are there: %s are missing.  Nothing was paid.  Have them "
-                     "sent to the account %s",
+                     "%s tokens are needed, %s of them for the run, and the balance is %s: %s are missing.  Nothing was "
+                     "paid.  Send tokens to the account %s",
                      cli_tokens_text(needed, all), cli_tokens_text(r->fee, fee), cli_tokens_text(bill.spendable, there),
                      cli_tokens_text(needed - bill.spendable, lacks), key);
 }
@@ -61,7 +61,7 @@ static int check(struct running *r, struct dsdn *a, struct dsdn_error *error)
     if (rc) return rc;
     if (!dsdn_rent_known(follower_state(&a->follower)))
         rc = dsdn_fail(error, DSDN_E_USAGE,
-                       "nobody is paid for computing on this network: it has feature level %u",
+                       "this network does not run workloads: its feature level is %u",
                        dsdn_head(follower_state(&a->follower))->feature_level);
     if (!rc) rc = await_workers(&r->job, a, error);
     if (!rc) rc = check_money(r, a, error);
@@ -102,7 +102,7 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
         if (!dsdn_zero32(r->objects[i])) {
             uint32_t row = dsdn_query_object(s, a->key.public_key, r->objects[i]);
             if (row == DSDN_NO_ROW)
-                return dsdn_fail(error, DSDN_E_NOT_FOUND, "what was uploaded just now is gone");
+                return dsdn_fail(error, DSDN_E_NOT_FOUND, "a file of the workload was deleted after its upload");
             memcpy(rows[i], dsdn_object_at(s, row)->object, 32);
         }
     const struct dsdn_ev_workload_submitted e = {.workload = name,

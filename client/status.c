@@ -69,7 +69,7 @@ static int list_holders(struct asking *a, struct dsdn_error *error)
     for (uint32_t node = 0; a->holders && node < nodes; node++)
         if (holds[node]) memcpy(a->holders[a->holder_cnt++].node, dsdn_node_at(s, node)->id, 32);
     free(holds);
-    if (!a->holders) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the list of holders");
+    if (!a->holders) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of holders");
     qsort(a->holders, a->holder_cnt, sizeof *a->holders, by_id);
     return DSDN_OK;
 }
@@ -176,9 +176,9 @@ static int count_file(struct asking *a, struct dsdn_file_status *status, struct 
     }
     if (o->deleted || a->options.verify) return DSDN_OK;
     if (c.unreadable)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the file cannot be read now: no holder of %u of its %u chunks responds",
-                         c.unreadable, o->chunk_count);
-    return c.missing ? dsdn_fail(error, DSDN_E_INCOMPLETE, "%u of %u chunks have fewer copies than wanted", c.missing, o->chunk_count)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the file cannot be read now: no node responds for %u of %s",
+                         c.unreadable, COUNTED(o->chunk_count, "chunk", "chunks"));
+    return c.missing ? dsdn_fail(error, DSDN_E_INCOMPLETE, "fewer copies than requested for %u of %s", c.missing, COUNTED(o->chunk_count, "chunk", "chunks"))
                      : DSDN_OK;
 }
 
@@ -217,7 +217,7 @@ static int ask_holders(struct asking *a, uint32_t k, struct dsdn_error *error)
                                  .node_cnt = 1,
                                  .user = (void *)(uintptr_t)chunk->index};
         if (getrandom(random, sizeof random, 0) != (ssize_t)sizeof random)
-            return dsdn_fail_errno(error, errno, "random bytes");
+            return dsdn_fail_errno(error, errno, "reading random bytes");
         rc = dsdn_client_challenge(a->agent->transfers.client, &ask, random, clock_ticks(), &id, error);
         a->status.challenged++;
         a->pending += !rc;
@@ -245,7 +245,7 @@ static int verify(struct asking *a, struct dsdn_error *error)
     uint32_t chunks = chunks_of(o);
     if (o->deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "it was deleted");
     a->passed = calloc(chunks + (size_t)1, sizeof *a->passed);
-    if (!a->passed) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %u chunks", chunks);
+    if (!a->passed) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u chunks", chunks);
     a->agent->out = on_answer;
     a->agent->self = a;
     int rc = agent_open_transfers(a->agent, error);

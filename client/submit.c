@@ -58,7 +58,7 @@ int agent_send(struct dsdn *a, const struct dsdn_draft *draft, struct dsdn_error
 {
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     struct dsdn_view bundle;
-    if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
+    if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     int rc = dsdn_draft_seal(draft, &a->key, builder, &bundle, error);
     if (!rc) rc = agent_send_signed(a, bundle, error);
     dsdn_batch_builder_free(builder);
@@ -74,7 +74,7 @@ int agent_do(struct dsdn *a, uint32_t event, const void *fields, struct dsdn_err
     struct dsdn_view batch;
     uint32_t len;
     struct dsdn_batch_builder *b = dsdn_batch_builder_new();
-    if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
+    if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     int rc = dsdn_event_encode(desc, version, fields, payload, sizeof payload, &len, error);
     if (!rc) rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, a->key.public_key, agent_nonce(a), 0, error);
     if (!rc) rc = dsdn_batch_builder_event(b, desc->type, version, payload, len, error);

@@ -69,7 +69,7 @@ static int file_size(void *self, uint64_t *size, struct dsdn_error *error)
     struct stat st;
     *size = s->put.size;
     if (s->fd < 0) return DSDN_OK;
-    if (fstat(s->fd, &st) != 0) return dsdn_fail_errno(error, errno, "the file's length");
+    if (fstat(s->fd, &st) != 0) return dsdn_fail_errno(error, errno, "reading the size of the file");
     *size = (uint64_t)st.st_size;
     return DSDN_OK;
 }
@@ -338,7 +338,7 @@ static int remember(const struct sending *s, const char *journal, struct dsdn_er
     describe(s, &status, &e);
     if (!s->known) return client_files_put(s->agent->options.home, s->noted, &e, error);
     (void)unlink(journal); /* of an upload that need not be */
-    agent_info(s->agent, "%s", TR(s->agent, "it was stored before, and is still there"));
+    agent_info(s->agent, "%s", TR(s->agent, "this file is already stored"));
     e.stored = true;
     return s->put.is_public ? client_files_put(s->agent->options.home, s->noted, &e, error) : DSDN_OK;
 }
@@ -439,7 +439,7 @@ static int run(struct sending *s, struct dsdn_error *error)
             char text[256];
             status_of(s, &now);
             dsdn_upload_say(&now, s->agent->words, text, sizeof text);
-            rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "%s; the same command goes on", text);
+            rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "%s; run the command again to resume", text);
         }
     }
     return rc;
@@ -473,7 +473,7 @@ static int put_file(struct dsdn *a, const struct dsdn_put_options *options, bool
     if (!rc) rc = client_quote_prepare(&s.put, error);
     if (rc) return rc;
     if (dsdn_file_name_check(s.put.name, strlen(s.put.name), &why))
-        return dsdn_fail(error, DSDN_E_USAGE, "%s: %s", why.message, named ? "choose another --name" : "--name gives it another one");
+        return dsdn_fail(error, DSDN_E_USAGE, "%s: %s", why.message, named ? "choose another --name" : "choose another name with --name");
     if (s.put.path && (s.fd = open(s.put.path, O_RDONLY | O_CLOEXEC)) < 0) return dsdn_fail_errno(error, errno, "opening %s", s.put.path);
     rc = agent_begin(a, AGENT_WRITES, error);
     if (!rc) rc = agent_end(a, store(&s, error));

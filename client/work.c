@@ -49,9 +49,9 @@ static int fetch(struct dsdn *a, const uint8_t node[32], const uint8_t key[32], 
     struct dsdn_fetch ask = {.chunk = key, .size = (uint32_t)size, .nodes = node, .node_cnt = 1};
     *bytes = f.bytes;
     if (!f.bytes)
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a result of %" PRIu64 " bytes", size);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a result of %" PRIu64 " bytes", size);
     if (client_probe_refuses(a, node))
-        return dsdn_fail(error, DSDN_E_IO, "the node that has the result does not run now: try again later");
+        return dsdn_fail(error, DSDN_E_IO, "the node that has the result is unreachable; try again later");
     a->out = on_out;
     a->self = &f;
     int rc = agent_open_transfers(a, error);
@@ -87,7 +87,7 @@ static int download(struct dsdn *a, const uint8_t workload[32], bool store, stru
     uint32_t row = dsdn_workload_find(s, workload), done = dsdn_execution_find(s, workload);
     if (row == DSDN_NO_ROW || done == DSDN_NO_ROW)
         return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                         "the log has no result of it; `dsdn status` says how far it is");
+                         "the workload has no result yet; see `dsdn status`");
     const struct dsdn_row_workload w = *dsdn_workload_at(s, row); /* the state moves on below */
     const struct dsdn_row_execution x = *dsdn_execution_at(s, done);
     const uint8_t *nodes[3];
@@ -99,7 +99,7 @@ static int download(struct dsdn *a, const uint8_t workload[32], bool store, stru
         if (!get_from(a, nodes[i], &x, store && w.kind == DSDN_WORK_WASM, r, &why)) return DSDN_OK;
     }
     if (cnt == 1 || why.code == DSDN_E_INTERRUPTED) return client_fail(error, &why);
-    return dsdn_fail(error, why.code, "none of the %u nodes that ran it gives the result; the last: %s", cnt,
+    return dsdn_fail(error, why.code, "none of the %u nodes that ran it returned the result; the last error: %s", cnt,
                      why.message);
 }
 
@@ -114,7 +114,7 @@ void client_work_describe(const struct dsdn_answer *answer, struct dsdn_view sto
     if (answer->status != DSDN_WASM_USED_UP)
         dsdn_fail(&result->failure, DSDN_E_INCOMPLETE, "the program %s", word);
     else
-        dsdn_fail(&result->failure, DSDN_E_INCOMPLETE, "the program %s: it had %s %" PRIu64, word, time ? "--seconds" : "--steps",
+        dsdn_fail(&result->failure, DSDN_E_INCOMPLETE, "the program %s: the limit was %s %" PRIu64, word, time ? "--seconds" : "--steps",
                   time ? steps_max / 1000000000 : steps_max);
 }
 

@@ -31,10 +31,10 @@ int client_workloads_find(const struct dsdn *a, const char *text, uint8_t worklo
         cnt++;
     }
     if (cnt > 1)
-        return dsdn_fail(error, DSDN_E_USAGE, "%u workloads begin with %s: say more digits", cnt, text);
+        return dsdn_fail(error, DSDN_E_USAGE, "%u workloads begin with %s: give more digits", cnt, text);
     if (cnt) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                     "the log has no workload \"%.80s\", or not any more; `dsdn status` lists ours", text);
+                     "workload \"%.80s\" does not exist or has expired; `dsdn status` lists yours", text);
 }
 
 /* ---- how far it is ---- */
@@ -84,13 +84,13 @@ int client_workloads_report_all(const struct dsdn *a, const struct report *r, st
     struct dsdn_walk walk;
     uint32_t cnt = 0;
     int rc = DSDN_OK;
-    if (!ours) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a list of workloads");
+    if (!ours) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of workloads");
     dsdn_work_of_submitter(&walk, s, a->key.public_key);
     for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;)
         ours[cnt++] = (struct dated){report_workload_time(s, dsdn_workload_at(s, row)), dsdn_workload_at(s, row)};
     qsort(ours, cnt, sizeof *ours, earlier);
     for (uint32_t i = 0; i < cnt && !rc; i++) rc = client_workloads_report(a, r, ours[i].row->workload, error);
-    if (!cnt) agent_warn(a, "%s", TR(a, "the log has no workload of ours; `dsdn run` makes one"));
+    if (!cnt) agent_warn(a, "%s", TR(a, "this key has no workloads; `dsdn run` submits one"));
     free(ours);
     return rc;
 }
@@ -103,16 +103,16 @@ int client_workloads_wait(struct dsdn *a, const uint8_t workload[32], struct dsd
         const struct dsdn_state *s = follower_state(&a->follower);
         uint32_t row = dsdn_workload_find(s, workload);
         if (row == DSDN_NO_ROW)
-            return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no such workload, or not any more");
+            return dsdn_fail(error, DSDN_E_NOT_FOUND, "the workload does not exist or has expired");
         const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
         bool queued = w->state == DSDN_WORK_QUEUED;
         if (w->state == DSDN_WORK_DONE) return DSDN_OK;
         if (w->state > DSDN_WORK_DONE) return dsdn_fail(error, DSDN_E_INCOMPLETE, "%s", report_workload_failure(NULL, w));
-        if (told != w->state) agent_info(a, "%s", queued ? TR(a, "waiting for a node") : TR(a, "a node runs it"));
+        if (told != w->state) agent_info(a, "%s", queued ? TR(a, "waiting for a node") : TR(a, "running on a node"));
         told = w->state;
         if (clock_ticks() - begun > a->timeout_ms)
-            return dsdn_fail(error, DSDN_E_INCOMPLETE, "no result yet: %s; `dsdn result` gets it later",
-                             queued ? "it waits for a node" : "a node runs it");
+            return dsdn_fail(error, DSDN_E_INCOMPLETE, "no result yet: %s; fetch it later with `dsdn result`",
+                             queued ? "waiting for a node" : "running on a node");
         int rc = agent_turn(a, 1000, error);
         if (rc) return rc;
     }
@@ -124,13 +124,13 @@ static int check_queued(const struct dsdn *a, const uint8_t workload[32], struct
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     uint32_t row = dsdn_workload_find(s, workload);
-    if (row == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log does not have it any more");
+    if (row == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the workload does not exist or has expired");
     const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
     if (!dsdn_equal32(w->submitter, a->key.public_key))
-        return dsdn_fail(error, DSDN_E_USAGE, "only who submitted a workload cancels it");
+        return dsdn_fail(error, DSDN_E_USAGE, "only its submitter can cancel a workload");
     if (w->state == DSDN_WORK_QUEUED || w->state == DSDN_WORK_CANCELLED) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "only what waits for a node can be cancelled, and %s",
-                     w->state == DSDN_WORK_ASSIGNED ? "a node has this one" : "this one has ended");
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "only a workload that is waiting for a node can be cancelled, and %s",
+                     w->state == DSDN_WORK_ASSIGNED ? "this one is running" : "this one has ended");
 }
 
 static bool cancelled(const struct dsdn *a, const uint8_t workload[32])

@@ -40,7 +40,7 @@ static bool print_stake(const struct report *r, const struct dsdn_row_node *n)
     uint64_t stake = dsdn_stake_of(s, n->id, n->operator, n->role), least = dsdn_stake_minimum(s, n->role, n->node_class);
     dsdn_hex_encode(n->id, 32, id);
     fprintf(r->out, "%-23s  ", TR(r, "now"));
-    report_line(r, TR(r, "it gets no work: its stake is %s of %s tokens; its operator adds the rest by `dsdn stake %s %s`"),
+    report_line(r, TR(r, "it gets no work: its stake is %s of %s tokens; its operator can add the rest with `dsdn stake %s %s`"),
              cli_tokens_text(stake, there), cli_tokens_text(least, needed), id, cli_tokens_text(least - stake, lacks));
     return true;
 }
@@ -81,7 +81,7 @@ bool report_money(const struct report *r, const uint8_t key[32])
     if (!m.cnt) return is_node;
     print_story(r, &m);
     dsdn_hex_encode(key, 32, hex);
-    report_line(r, "%s", TR(r, "the events behind it:"));
+    report_line(r, "%s", TR(r, "to see its events:"));
     fprintf(r->out, "    dsdn-replay why '%s/log' --table %s --key %s\n", r->dir, table, hex);
     return true;
 }
@@ -100,8 +100,8 @@ static void print_sum(const struct report *r, const struct dsdn_row_node *node, 
     char id[65], label[REPORT_NAME_LEN], tokens[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
     dsdn_hex_encode(node->id, 32, id);
     fprintf(r->out, "%s  %s\n", id, report_name(node->label, node->label_len, label));
-    report_line(r, TR(r, "  earned       %s tokens by %llu receipts"), cli_tokens_text(sum->earned, tokens),
-             (unsigned long long)sum->paid_cnt);
+    report_line(r, TR(r, "  earned       %s tokens from %s"), cli_tokens_text(sum->earned, tokens),
+             TR_COUNTED(r, sum->paid_cnt, "receipt", "receipts"));
     if (sum->paid_ms) report_line(r, TR(r, "  last paid    %s"), report_date(r->words, sum->paid_ms, date));
     for (int i = 0; i < DSDN_REWARD_PAID; i++)
         if (sum->stage[i].cnt)
@@ -126,7 +126,7 @@ static void print_each(const struct report *r, const uint8_t node[32])
         receipts += reward.receipt != NULL;
     }
     if (!receipts) return;
-    report_line(r, "%s", TR(r, "the events behind a receipt:"));
+    report_line(r, "%s", TR(r, "to see the events of a receipt:"));
     fprintf(r->out, "    dsdn-replay why '%s/log' --table receipt --key RECEIPT\n", r->dir);
 }
 
@@ -199,7 +199,7 @@ void report_claims(const struct report *r)
                      either(r, reason_of(why).meaning, reason_of(why).meaning_id));
         cnt++;
     }
-    if (!cnt) report_line(r, "%s", TR(r, "no receipt of our nodes waits for a claim"));
+    if (!cnt) report_line(r, "%s", TR(r, "your nodes have no receipts to claim"));
 }
 
 static void print_units(const struct report *r, const char *before, uint64_t units)
@@ -223,7 +223,7 @@ int report_stakes(const struct report *r, struct dsdn_error *error)
         dsdn_hex_encode(row->beneficiary, 32, node);
         fprintf(r->out, "%s ", node);
         print_units(r, "", row->amount);
-        if (row->unbonding) print_units(r, "  on its way back: ", row->unbonding);
+        if (row->unbonding) print_units(r, "  unbonding: ", row->unbonding);
     }
     free(rows);
     return DSDN_OK;

@@ -12,18 +12,18 @@
 #include <time.h>
 
 static const char *const reasons[] = {
-    [DSDN_DUTY_REASON_LIVE] = "holds it, and has shown it",
-    [DSDN_DUTY_REASON_SUSPECT] = "lost it, or did not answer when it was asked: it must show it again",
-    [DSDN_DUTY_REASON_ASSIGNED] = "is to get it: the plan chose this node",
-    [DSDN_DUTY_REASON_HEALING] = "is to copy it from another node, because a copy was missing",
+    [DSDN_DUTY_REASON_LIVE] = "stores it, and has proved that",
+    [DSDN_DUTY_REASON_SUSPECT] = "lost it or failed a challenge, and must prove again that it stores it",
+    [DSDN_DUTY_REASON_ASSIGNED] = "is assigned to receive it",
+    [DSDN_DUTY_REASON_HEALING] = "is assigned to fetch it from another node, to replace a missing copy",
     [DSDN_DUTY_REASON_OBJECT_DELETED] = "drops it: its owner deleted the object",
     [DSDN_DUTY_REASON_CHUNK_DELETED] = "drops it: its owner deleted the chunk",
-    [DSDN_DUTY_REASON_SURPLUS] = "drops it: enough others have it",
+    [DSDN_DUTY_REASON_SURPLUS] = "drops it: enough other nodes store it",
     [DSDN_DUTY_REASON_NODE_LEFT] = "drops it: the node left the network",
     [DSDN_DUTY_REASON_NODE_INACTIVE] = "keeps it, but does not count: the node is not active",
-    [DSDN_DUTY_REASON_OBJECT_RENEWED] = "drops it: the object was declared anew",
-    [DSDN_DUTY_REASON_ASKED] = "holds it, and was asked to show it",
-    [DSDN_DUTY_REASON_RENT_ENDED] = "drops it: what its owner paid is used up",
+    [DSDN_DUTY_REASON_OBJECT_RENEWED] = "drops it: the object was declared again",
+    [DSDN_DUTY_REASON_ASKED] = "stores it, and has been challenged to prove that",
+    [DSDN_DUTY_REASON_RENT_ENDED] = "drops it: its owner's rent ran out",
     [DSDN_DUTY_REASON_MOVING] = "serves it until another node has it: the node is retiring"};
 
 static void print_node(const struct report *r, uint32_t node)
@@ -74,7 +74,7 @@ static int find_copies(const struct dsdn_state *s, uint32_t object, const char *
         if (*cnt == cap) {
             cap = cap ? 2 * cap : 64;
             struct copy *more = realloc(*copies, cap * sizeof *more);
-            if (!more) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %u copies", cap);
+            if (!more) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u copies", cap);
             *copies = more;
         }
         (*copies)[*cnt] = (struct copy){dsdn_chunk_at(s, d.chunk)->index, *cnt, d};
@@ -141,13 +141,13 @@ static void print_missing(const struct report *r, uint32_t chunk)
     for (uint32_t i = 0; i < heal.targets.cnt; i++) {
         fprintf(r->out, "chunk %u  ", index);
         print_node(r, heal.targets.node[i]);
-        fprintf(r->out, "  %s\n", TR(r, "is the next to get it"));
+        fprintf(r->out, "  %s\n", TR(r, "will be assigned next"));
     }
     if (heal.source == DSDN_NO_ROW)
-        fprintf(r->out, "chunk %u  %s\n", index, TR(r, "no node has shown it: only its owner can bring it"));
+        fprintf(r->out, "chunk %u  %s\n", index, TR(r, "no node has a live replica: only its owner can upload it"));
     if (heal.targets.cnt >= want) return;
     fprintf(r->out, "chunk %u  ", index);
-    report_line(r, TR(r, "%u more wanted, and no other node can take it:"), want - heal.targets.cnt);
+    report_line(r, TR(r, "%u more needed, but no other node can take it:"), want - heal.targets.cnt);
     print_refusals(r, chunk, now_ms);
 }
 

@@ -31,15 +31,16 @@ static void tell_done(const struct report *r, const struct dsdn_row_workload *w,
     const struct dsdn_row_execution *result = dsdn_execution_at(s, x);
     unsigned long long steps = result->instructions, bytes = result->output_bytes;
     uint32_t cnt = name_nodes(w, result, nodes);
-    const char *by = cnt > 1 ? TR(r, "nodes") : "node";
+    const char *by = cnt > 1 ? TR(r, "nodes") : TR(r, "node");
     if (w->kind != DSDN_WORK_WASM)
-        report_line(r, TR(r, "%s  done by %s %s: %llu ms of a processor, %llu bytes of output"), id, by, nodes,
-                 steps / 1000000, bytes);
+        report_line(r, TR(r, "%s  done by %s %s: %llu ms of CPU time, %s of output"), id, by, nodes,
+                 steps / 1000000, TR_COUNTED(r, bytes, "byte", "bytes"));
     else if (steps > w->steps_max)
-        report_line(r, TR(r, "%s  used up its %llu steps (--steps) at %s %s, and has no output"), id,
-                 (unsigned long long)w->steps_max, by, nodes);
+        report_line(r, TR(r, "%s  reached its limit of %s (--steps) on %s %s, and has no output"), id,
+                 TR_COUNTED(r, w->steps_max, "step", "steps"), by, nodes);
     else
-        report_line(r, TR(r, "%s  done by %s %s: %llu steps, %llu bytes of output"), id, by, nodes, steps, bytes);
+        report_line(r, TR(r, "%s  done by %s %s: %s, %s of output"), id, by, nodes, TR_COUNTED(r, steps, "step", "steps"),
+                    TR_COUNTED(r, bytes, "byte", "bytes"));
     if (receipt == DSDN_NO_ROW) return;
     const struct dsdn_row_receipt *bill = dsdn_receipt_at(s, receipt);
     report_line(r, TR(r, "  costs %s tokens"),
@@ -51,12 +52,12 @@ const char *report_workload_failure(report_words *words, const struct dsdn_row_w
     const struct report *r = &(struct report){.words = words};
     bool costs = w->kind != DSDN_WORK_WASM && w->tries;
     if (w->state == DSDN_WORK_CANCELLED)
-        return costs ? TR(r, "cancelled; each try cost a third of its price") : TR(r, "cancelled; the money is back");
-    if (w->done_ms) return TR(r, "its result was proven false; the money is back");
-    if (!w->tries) return TR(r, "no node had room for it in time; the money is back");
+        return costs ? TR(r, "cancelled; each attempt cost a third of its price") : TR(r, "cancelled; the fee was refunded");
+    if (w->done_ms) return TR(r, "its result was proven false; the fee was refunded");
+    if (!w->tries) return TR(r, "no node had capacity for it in time; the fee was refunded");
     if (costs && w->replicas > 1)
-        return TR(r, "not enough nodes came to the same result; each try cost a third of its price");
-    return costs ? TR(r, "no node did it; each try cost a third of its price") : TR(r, "no node did it; the money is back");
+        return TR(r, "too few nodes agreed on the result; each attempt cost a third of its price");
+    return costs ? TR(r, "no node completed it; each attempt cost a third of its price") : TR(r, "no node completed it; the fee was refunded");
 }
 
 /* When it was done, or else submitted: its row stays for claim_ms after that. */
@@ -72,11 +73,11 @@ void report_workload(const struct report *r, const struct dsdn_row_workload *w, 
     dsdn_hex_encode(w->workload, 32, id);
     dsdn_hex_encode(w->node, 8, node);
     if (w->state == DSDN_WORK_QUEUED && w->tries)
-        report_line(r, TR(r, "%s  waits for another node, for try %u of %u"), id, w->tries + 1u, DSDN_WORK_TRIES);
+        report_line(r, TR(r, "%s  waiting for another node, attempt %u of %u"), id, w->tries + 1u, DSDN_WORK_TRIES);
     else if (w->state == DSDN_WORK_QUEUED)
         report_line(r, "%s  %s", id, TR(r, "waiting for a node"));
     else if (w->state == DSDN_WORK_ASSIGNED)
-        report_line(r, TR(r, "%s  node %s has it until %s"), id, node, report_date(r->words, w->due_ms, date));
+        report_line(r, TR(r, "%s  running on node %s, deadline %s"), id, node, report_date(r->words, w->due_ms, date));
     else if (w->state == DSDN_WORK_DONE)
         tell_done(r, w, id);
     else

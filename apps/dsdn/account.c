@@ -57,7 +57,7 @@ int command_send(void *options, const struct cli_arguments *arguments, struct ds
     if (!rc) rc = dsdn_typed_read(&dsdn_io_system, path, DSDN_DRAFT_TEXT_MAX, &text, &len, error);
     if (!rc) rc = dsdn_submit_events(s.client, (const char *)text, len, &sent, error);
     if (rc && text && !sent.event_cnt) dsdn_error_at(error, path, DSDN_NO_OFFSET);
-    if (!rc) printf("in the log: %u events, nonce %llu\n", sent.event_cnt, (unsigned long long)sent.nonce);
+    if (!rc) printf("in the log: %s, nonce %llu\n", COUNTED(sent.event_cnt, "event", "events"), (unsigned long long)sent.nonce);
     free(text);
     return session_close(&s, rc);
 }

@@ -11,15 +11,15 @@ static void print_money(const struct quote *q, uint64_t copies)
 {
     char rent[CLI_TOKENS_LEN], pay[CLI_TOKENS_LEN], fee[CLI_TOKENS_LEN], there[CLI_TOKENS_LEN];
     if (q->rented && q->paid != q->stored)
-        say_line(spoken("counted      %llu bytes for rent: each chunk as 256 KiB at least"), (unsigned long long)q->paid * copies);
+        say_line(spoken("counted      %llu bytes for rent: each chunk counts as at least 256 KiB"), (unsigned long long)q->paid * copies);
     if (q->rented && q->pay)
-        say_line(spoken("rent         %s tokens for %llu days; %s are to be paid now"), cli_tokens_text(q->cost, rent),
-                 (unsigned long long)q->days, cli_tokens_text(q->pay, pay));
+        say_line(spoken("rent         %s tokens for %s; %s to pay now"), cli_tokens_text(q->cost, rent),
+                 SPOKEN_COUNTED(q->days, "day", "days"), cli_tokens_text(q->pay, pay));
     else if (q->rented)
-        say_line(spoken("rent         %s tokens for %llu days, which are paid already"), cli_tokens_text(q->cost, rent),
-                 (unsigned long long)q->days);
+        say_line(spoken("rent         %s tokens for %s, already paid"), cli_tokens_text(q->cost, rent),
+                 SPOKEN_COUNTED(q->days, "day", "days"));
     if (q->fee || q->rented)
-        say_line(spoken("fee          %s tokens; %s are there to be spent"), cli_tokens_text(q->fee, fee),
+        say_line(spoken("fee          %s tokens; the balance is %s"), cli_tokens_text(q->fee, fee),
                  cli_tokens_text(q->spendable, there));
     else
         say_line("%s", spoken("fee          none on this network"));
@@ -30,18 +30,18 @@ static int tell_upload(const struct dsdn *a, const struct quote *q, uint32_t cop
     struct quote_placement plan;
     int rc = client_quote_placement(a, copies, &plan, error);
     if (rc) return rc;
-    say_line(spoken("file         %llu bytes"), (unsigned long long)q->size);
-    say_line(spoken("sent         %llu bytes in %u chunks; nodes copy them among themselves"), (unsigned long long)q->stored,
-           q->chunks);
-    say_line(spoken("stored       %llu bytes: %llu copies, in %u zones"), (unsigned long long)q->stored * copies,
-           (unsigned long long)copies, plan.zones);
-    say_line(spoken("room         %llu bytes on %u nodes"), (unsigned long long)plan.free_bytes, plan.nodes);
+    say_line(spoken("file         %s"), SPOKEN_COUNTED(q->size, "byte", "bytes"));
+    say_line(spoken("sent         %llu bytes in %s; the nodes make the other copies"), (unsigned long long)q->stored,
+             SPOKEN_COUNTED(q->chunks, "chunk", "chunks"));
+    say_line(spoken("stored       %llu bytes: %s, in %s"), (unsigned long long)q->stored * copies,
+             SPOKEN_COUNTED(copies, "copy", "copies"), SPOKEN_COUNTED(plan.zones, "zone", "zones"));
+    say_line(spoken("room         %llu bytes free on %s"), (unsigned long long)plan.free_bytes, SPOKEN_COUNTED(plan.nodes, "node", "nodes"));
     print_money(q, copies);
-    if (!plan.copies) return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node can take a copy now: none is active and has room");
+    if (!plan.copies) return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node can take a copy now: none is active and has free space");
     if (plan.copies < copies)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "only %u nodes can take a copy now; --copies %u would be stored",
-                         plan.copies, plan.copies);
-    if (q->stored * copies > plan.free_bytes) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the nodes have no room for it now");
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "only %s can take a copy now; --copies %u would succeed",
+                         COUNTED(plan.copies, "node", "nodes"), plan.copies);
+    if (q->stored * copies > plan.free_bytes) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the nodes do not have enough free space");
     return DSDN_OK;
 }
 
@@ -63,11 +63,11 @@ static int tell_steps(struct job *j, struct dsdn_error *error)
     unsigned long long steps = j->asks.steps_max;
     if (rc) return rc;
     if (j->used_up)
-        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the program does not end within --steps %llu; the most is %llu", allowed,
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the program does not finish within --steps %llu; the maximum is %llu", allowed,
                          DSDN_WASM_STEPS_MAX);
-    say_line(spoken("steps        %llu, tried here"), steps);
+    say_line(spoken("steps        %llu, measured locally"), steps);
     if (steps < allowed && (steps > DSDN_WORK_LIGHT_STEPS || clock_ticks() - begun > JOB_TRY_MS / 2))
-        say_line(spoken("             say --steps %llu: `dsdn run` tries it only briefly, and may ask for %llu"), steps, allowed);
+        say_line(spoken("             pass --steps %llu: `dsdn run` measures only briefly, and may otherwise reserve %llu"), steps, allowed);
     return DSDN_OK;
 }
 
@@ -78,10 +78,9 @@ static int tell_bill(const struct dsdn *a, const struct job *j, struct dsdn_erro
     char one[CLI_TOKENS_LEN], two[CLI_TOKENS_LEN];
     int rc = client_job_bill(j, a, &bill, error);
     if (rc) return rc;
-    if (dsdn_work_heavy(&j->asks)) say_line("%s", spoken("heavy        nodes of class DataCenter get it first"));
-    say_line(spoken("run          at most %s tokens, by %u %s"), cli_tokens_text(bill.most, one), j->asks.replicas,
-             j->asks.replicas > 1 ? spoken("nodes") : "node");
-    say_line(spoken("in all       at most %s tokens, with %s for storing program, input and store"),
+    if (dsdn_work_heavy(&j->asks)) say_line("%s", spoken("heavy        DataCenter nodes are preferred"));
+    say_line(spoken("run          at most %s tokens, on %s"), cli_tokens_text(bill.most, one), SPOKEN_COUNTED(j->asks.replicas, "node", "nodes"));
+    say_line(spoken("in all       at most %s tokens, including %s for storing the program, input and store"),
              cli_tokens_text(bill.most + bill.files, one), cli_tokens_text(bill.files, two));
     if (client_job_taken(j, a, &lacks)) say_line(spoken("not now      %s"), lacks.message);
     return DSDN_OK;

@@ -42,7 +42,7 @@ static int print_hashes(const struct session *s, const uint8_t object[32], struc
     for (uint32_t i = 0; row != DSDN_NO_ROW && i < dsdn_object_at(state, row)->chunk_count; i++) {
         uint32_t chunk = dsdn_query_chunk(state, row, i);
         char hex[65];
-        if (chunk == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_INCOMPLETE, "chunk %u went away meanwhile", i);
+        if (chunk == DSDN_NO_ROW) return dsdn_fail(error, DSDN_E_INCOMPLETE, "chunk %u was deleted in the meantime", i);
         dsdn_hex_encode(dsdn_chunk_content(dsdn_chunk_at(state, chunk)), 32, hex);
         puts(hex);
     }
@@ -90,7 +90,7 @@ static int choose_output(const struct options *o, const char *argument, const ui
     if (!o->output) {
         bool by_object = strlen(argument) == 64 && dsdn_hex_decode(argument, 32, typed) && dsdn_equal32(typed, object);
         if (by_object && o->owner) /* another user does not choose file names on this disk */
-            return dsdn_fail(error, DSDN_E_USAGE, "-o says where the file goes; - is standard output");
+            return dsdn_fail(error, DSDN_E_USAGE, "another owner's object needs -o FILE; - is standard output");
         *path = by_object ? "./" : strcmp(argument, "-") == 0 ? "./-" : argument;
         return DSDN_OK;
     }
@@ -148,7 +148,7 @@ int command_get(void *options, const struct cli_arguments *arguments, struct dsd
     if (!rc) rc = get(&s, arguments->items[0], error);
     if (rc == DSDN_E_EXISTS) {
         const struct dsdn_error why = *error;
-        dsdn_fail(error, rc, "%s; --force replaces it, -o names another", why.message);
+        dsdn_fail(error, rc, "%s; use --force to replace it, or -o to choose another path", why.message);
     }
     return session_close(&s, rc);
 }
@@ -167,7 +167,7 @@ static void print_entry(FILE *out, const struct dsdn_entry *e, bool long_form, b
     fprintf(out, "%s %llu ", object, (unsigned long long)e->size);
     if (long_form) fprintf(out, "%s %s ", date, states[e->state]);
     fprintf(out, "%.*s%s\n", (int)dsdn_shown(shown, strlen(shown)), shown,
-            e->name && unfinished ? spoken("  (not stored yet: upload it again, and it goes on)") : "");
+            e->name && unfinished ? spoken("  (not stored yet: upload it again to resume)") : "");
 }
 
 struct listing {
@@ -191,7 +191,7 @@ static int list_from_log(const struct session *s, struct dsdn_error *error)
     struct listing l = {.options = o, .expired = o->long_form && (o->all || client_rent_loss_pending(s->client))};
     dsdn_set_timeout(s->client, (uint32_t)o->timeout_s);
     int rc = dsdn_list_files(s->client, NULL, print_listed, &l, error);
-    if (!rc && !l.cnt) agent_warn(s->client, "%s", spoken("the log has no file of this key"));
+    if (!rc && !l.cnt) agent_warn(s->client, "%s", spoken("this key has no files"));
     if (!rc && l.hidden) agent_info(s->client, "%s", spoken("`dsdn list --all --long` also shows expired files and objects without a name"));
     return rc;
 }
@@ -235,7 +235,7 @@ static void print_ambiguous(void *self, const struct dsdn_entry *e)
 static void print_deleted(void *self, const uint8_t object[32])
 {
     (void)self, (void)object;
-    puts(spoken("deleted: its nodes purge the bytes"));
+    puts(spoken("deleted; the nodes will remove its data"));
 }
 
 int command_delete(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

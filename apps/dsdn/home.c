@@ -43,7 +43,7 @@ static int write_settings(const struct options *o, const char *path, struct dsdn
     size_t len = 0;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
         if (!is_quotable(lines[i].value))
-            return dsdn_fail(error, DSDN_E_USAGE, "a quotation mark in a value for %s", lines[i].name);
+            return dsdn_fail(error, DSDN_E_USAGE, "the value for %s must not contain a quotation mark or a line break", lines[i].name);
         if (lines[i].value && len < sizeof text)
             len +=
                 (size_t)snprintf(text + len, sizeof text - len, "%s=\"%s\"\n", lines[i].name, lines[i].value);
@@ -57,7 +57,7 @@ int options_make_home(const struct options *o, struct dsdn_error *error)
     char dir[PATH_LEN];
     if (!options_home(o, "", dir, sizeof dir)) return too_long(error);
     if (mkdir(dir, 0700) != 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "making the directory %s", dir);
+        return dsdn_fail_errno(error, errno, "creating the directory %s", dir);
     return DSDN_OK;
 }
 
@@ -156,8 +156,8 @@ static int check_same_network(const struct init *i, struct dsdn_error *error)
     dsdn_genesis_free(&known);
     if (same) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_EXISTS,
-                     "%.120s has the log of another network, and was not changed; use a new --home, and `dsdn keys import` to take "
-                     "the key along",
+                     "%.120s has the log of another network, and was not changed; use a new --home, and `dsdn keys import` to "
+                     "copy the key",
                      home);
 }
 
@@ -219,7 +219,7 @@ static void tell_trust(const struct init *i)
     dsdn_hex_encode(i->genesis.hash, 32, hash);
     tell_line(spoken("genesis hash: %s"), hash);
     if (!o->genesis_hash && (!o->genesis || offer_is_url(o->genesis)))
-        tell_line("%s", spoken("this genesis is taken on the server's word: compare its hash with the one that the network publishes, or pin it with --genesis-hash"));
+        tell_line("%s", spoken("this genesis came from the server and is unverified: compare its hash with the published one, or pin it with --genesis-hash"));
     tell_line("%s", spoken("the log is verified against it; a checkpoint needs the signatures of two thirds of its validators, or of its sequencer if it has none"));
     if (o->public_da) tell_line(spoken("Celestia is read from %s, which the coordinator named; no token is sent there (--da chooses another node)"), o->public_da);
     if (i->local_da) tell_line(spoken("Celestia is read from a light node at %s, with the token of DA_AUTH_TOKEN or --token-file (--da chooses another node)"), o->da);
@@ -268,7 +268,7 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
         return dsdn_fail(error, DSDN_E_USAGE, "init needs the URL of a coordinator: dsdn init https://HOST");
     if (!options_home(o, "", dir, sizeof dir) || !options_home(o, "network", settings, sizeof settings)) return too_long(error);
     if (!o->force && access(settings, F_OK) == 0)
-        return dsdn_fail(error, DSDN_E_EXISTS, "%s knows a network already; --force changes its settings and keeps the key", dir);
+        return dsdn_fail(error, DSDN_E_EXISTS, "%s is already set up for a network; --force changes its settings and keeps the key", dir);
     int rc = check_urls(&i, arguments->cnt > 0, error);
     if (!rc) rc = make_token_path_absolute(&i, error);
     if (!rc) rc = get_genesis(&i, error);

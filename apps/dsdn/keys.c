@@ -33,7 +33,7 @@ static int keep(const struct options *o, const char *path, const struct dsdn_sig
     if (!rc && !o->key) rc = home_retire_unused_key(o, error);
     if (!rc) rc = dsdn_key_file_write(path, key, error);
     if (rc == DSDN_E_EXISTS)
-        return dsdn_fail(error, rc, "%s is there, and may open files: move it away first, or name another by --key", path);
+        return dsdn_fail(error, rc, "%s already exists and may be needed to decrypt files; move it away first, or choose another path with --key", path);
     return rc;
 }
 
@@ -47,7 +47,7 @@ static int show(const struct options *o, const char *path, const char *const *fi
 {
     (void)o, (void)files, (void)cnt;
     int rc = dsdn_key_file_load(path, key, error);
-    return rc == DSDN_E_NOT_FOUND ? dsdn_fail(error, rc, "there is no key in %s; `dsdn keys make` makes one", path) : rc;
+    return rc == DSDN_E_NOT_FOUND ? dsdn_fail(error, rc, "there is no key in %s; create one with `dsdn keys make`", path) : rc;
 }
 
 static int make(const struct options *o, const char *path, const char *const *files, uint32_t cnt,
@@ -89,7 +89,7 @@ static int share(const struct options *o, const char *path, const char *const *f
     uint8_t shares[SHARES_MAX * DSDN_SHARE_LEN];
     uint32_t done = 0;
     (void)files, (void)cnt;
-    if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "share needs -o FILE: the shares go into FILE-1, FILE-2, ...");
+    if (!o->output) return dsdn_fail(error, DSDN_E_USAGE, "share needs -o FILE: the shares are written to FILE-1, FILE-2, ...");
     int rc = show(o, path, files, cnt, key, error);
     if (!rc) rc = dsdn_shares_make(key->secret, (uint32_t)o->needed, (uint32_t)o->shares, shares, error);
     while (!rc && done < o->shares) {
@@ -148,7 +148,7 @@ int command_keys(void *options, const struct cli_arguments *arguments, struct ds
     struct dsdn_sign_key key;
     while (i < sizeof actions / sizeof *actions && strcmp(actions[i].name, name) != 0) i++;
     if (i == sizeof actions / sizeof *actions)
-        return dsdn_fail(error, DSDN_E_USAGE, "keys does not know \"%.40s\"; `dsdn help keys` has what it does", name);
+        return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `keys %.40s`; see `dsdn help keys`", name);
     if (files < actions[i].least || files > actions[i].most)
         return dsdn_fail(error, DSDN_E_USAGE, "keys %s takes %s", name,
                          actions[i].most > 1 ? "the files with the shares" : actions[i].most ? "one file" : "no file");

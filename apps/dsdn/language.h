@@ -3,6 +3,8 @@
 #ifndef DSDN_APPS_DSDN_LANGUAGE_H
 #define DSDN_APPS_DSDN_LANGUAGE_H
 
+#include "log/text/plural.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -14,6 +16,8 @@ bool language_choose(const char *name);
 /* spoken is the text in that language, with the same places to fill in.  Its argument is one literal, which stands in the table
  * of language.c (tests/apps/test_language.c). */
 const char *spoken(const char *english) __attribute__((format_arg(1)));
+
+#define SPOKEN_COUNTED(count, one, many) COUNTED(count, spoken(one), spoken(many))
 
 bool language_is_indonesian(void);
 

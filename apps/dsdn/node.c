@@ -38,7 +38,7 @@ static int check(const struct options *o, const char *what, const char *name, en
     if (name && o->node_key) return dsdn_fail(error, DSDN_E_USAGE, "give either NODE or --node-key, not both");
     if (o->force && o->no_wait) return dsdn_fail(error, DSDN_E_USAGE, "give either --force or --no-wait, not both");
     if (command == REGISTER && (!o->zone || !o->address))
-        return dsdn_fail(error, DSDN_E_USAGE, "`node register` wants --zone and --addr");
+        return dsdn_fail(error, DSDN_E_USAGE, "`node register` needs --zone and --addr");
     if (command == UPDATE && !o->zone && !o->address && !o->capacity_gb)
         return dsdn_fail(error, DSDN_E_USAGE, "`node update` needs --addr, --zone or --capacity-gb");
     if (o->zone && strcmp(o->zone, DSDN_ZONE_RETIRING) == 0)
@@ -64,7 +64,7 @@ static int register_node(struct session *s, const struct dsdn_sign_key *node, co
     int rc = agent_begin(s->client, AGENT_WRITES, error);
     if (!rc) rc = client_node_register(s->client, &r, &active, error);
     if (!rc && active) say_line(spoken("%s is registered and active"), id);
-    if (!rc && !active) say_line(spoken("%s is registered, and gets chunks once the network admits it"), id);
+    if (!rc && !active) say_line(spoken("%s is registered; it will receive chunks once the network admits it"), id);
     return rc;
 }
 
@@ -118,7 +118,7 @@ int command_node(void *options, const struct cli_arguments *arguments, struct ds
     const char *what = arguments->items[0], *name = arguments->cnt > 1 ? arguments->items[1] : NULL;
     enum subcommand command = strcmp(what, "update") == 0 ? UPDATE : strcmp(what, "retire") == 0 ? RETIRE : REGISTER;
     if (command == REGISTER && strcmp(what, "register") != 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "there is no `node %.40s`; `dsdn help node` says what there is", what);
+        return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `node %.40s`; see `dsdn help node`", what);
     int rc = check(options, what, name, command, error);
     if (rc) return rc;
     struct session s;
@@ -131,10 +131,10 @@ int command_node(void *options, const struct cli_arguments *arguments, struct ds
 static int read_stake(const struct cli_arguments *arguments, uint8_t node[32], uint64_t *units, struct dsdn_error *error)
 {
     const char *id = arguments->items[0], *tokens = arguments->items[1];
-    if (arguments->cnt < 2) return dsdn_fail(error, DSDN_E_USAGE, "stake NODE needs a number of tokens behind it");
+    if (arguments->cnt < 2) return dsdn_fail(error, DSDN_E_USAGE, "stake NODE must be followed by a number of tokens");
     int rc = dsdn_typed_hex("a node's id", id, strlen(id), node, 32, error);
     if (rc || cli_tokens(tokens, units)) return rc;
-    return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is no number of tokens, such as 500 or 0.25", tokens);
+    return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is not a number of tokens, such as 500 or 0.25", tokens);
 }
 
 int command_stake(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -158,10 +158,10 @@ int command_rewards(void *options, const struct cli_arguments *arguments, struct
     const char *prefix = arguments->cnt ? arguments->items[0] : NULL;
     int rc = session_begin(&s, options, AGENT_READS, error);
     if (!rc && !dsdn_rent_known(session_state(&s)))
-        rc = dsdn_fail(error, DSDN_E_USAGE, "nobody is paid on this network: it has feature level %u",
+        rc = dsdn_fail(error, DSDN_E_USAGE, "this network has no rewards: its feature level is %u",
                        dsdn_head(session_state(&s))->feature_level);
     if (!rc && !prefix && !report_user_has_nodes(session_report(&s)))
-        agent_info(s.client, "%s", spoken("this key operates no node; these are the nodes of everybody"));
+        agent_info(s.client, "%s", spoken("this key operates no nodes; showing all nodes"));
     return session_close(&s, rc ? rc : report_rewards(session_report(&s), prefix, error));
 }
 
@@ -233,6 +233,6 @@ int command_accuse(void *options, const struct cli_arguments *arguments, struct 
     bool any = false;
     int rc = session_begin(&s, options, AGENT_WRITES, error);
     if (!rc) rc = client_accuse(s.client, arguments->items, arguments->cnt, print_convicted, &any, error);
-    if (!rc && !any) agent_warn(s.client, "this convicts nobody of anything new");
+    if (!rc && !any) agent_warn(s.client, "the journals prove no new misbehavior");
     return session_close(&s, rc);
 }

@@ -17,7 +17,7 @@ void print_rent_warnings(const struct session *s)
         agent_warn(a, spoken("warning: the rent ran out on %s; files deleted: %u.  `dsdn list --long` shows them, `dsdn rent dismiss` ends this notice"),
                    report_date(spoken, outlook.lost_ms, date), outlook.lost_cnt);
     if (outlook.warn)
-        agent_warn(a, spoken("warning: all files are deleted on %s unless rent is paid: `dsdn rent renew`"),
+        agent_warn(a, spoken("warning: all files will be deleted on %s unless rent is paid: `dsdn rent renew`"),
                    report_date(spoken, outlook.deletion_ms, date));
 }
 
@@ -26,7 +26,7 @@ void print_deletion_date(const struct session *s)
     const struct dsdn_rent_outlook outlook = client_rent_outlook(s->client, s->owner);
     char date[REPORT_DATE_LEN];
     if (outlook.deletion_ms == UINT64_MAX || outlook.warn) return; /* the warning has the date */
-    agent_info(s->client, spoken("paid until %s; then all files are deleted.  Rent is renewed only by `dsdn rent renew`, which a timer can run"),
+    agent_info(s->client, spoken("paid until %s; then all files are deleted.  Renewal is not automatic: run `dsdn rent renew` from a timer"),
                report_date(spoken, outlook.deletion_ms, date));
 }
 
@@ -71,12 +71,12 @@ static int print_rent(const struct session *s, struct dsdn_error *error)
     uint64_t balance = 0;
     int rc = dsdn_get_rent(s->client, s->owner, &rent, error);
     if (rc || (rc = dsdn_get_balance(s->client, NULL, &balance, error))) return rc;
-    say_line(spoken("free         %s tokens are there to be spent"), cli_tokens_text(balance, one));
-    say_line(spoken("price        %s tokens for a GiB and 30 days, each copy"), cli_tokens_text(rent.price, one));
-    say_line(spoken("rent         %s tokens are paid, and %s of them not used"), cli_tokens_text(rent.paid, one), cli_tokens_text(rent.unused, two));
-    say_line(spoken("paid for     %llu bytes: all copies, each chunk as 256 KiB at least"), (unsigned long long)rent.bytes);
+    say_line(spoken("free         %s tokens available to spend"), cli_tokens_text(balance, one));
+    say_line(spoken("price        %s tokens per GiB and copy for 30 days"), cli_tokens_text(rent.price, one));
+    say_line(spoken("rent         %s tokens are paid, and %s of them are unused"), cli_tokens_text(rent.paid, one), cli_tokens_text(rent.unused, two));
+    say_line(spoken("paid for     %llu bytes: all copies, with each chunk counted as at least 256 KiB"), (unsigned long long)rent.bytes);
     if (rent.used_up)
-        say_line("%s", spoken("the rent is used up: what was stored before is deleted"));
+        say_line("%s", spoken("the rent ran out, and the files were deleted"));
     else if (rent.bytes)
         say_line(spoken("lasts until  %s"), report_date(spoken, rent.deletion_ms, date));
     return DSDN_OK;
@@ -100,12 +100,12 @@ static int read_action(const struct options *o, const struct cli_arguments *argu
     for (size_t i = 0; i < sizeof actions / sizeof *actions; i++)
         if (strcmp(actions[i].name, name) == 0) *action = &actions[i];
     const struct action *found = *action;
-    if (!found) return dsdn_fail(error, DSDN_E_USAGE, "there is no `rent %.40s`; `dsdn help rent` says what there is", name);
-    if (o->owner && !found->for_others) return dsdn_fail(error, DSDN_E_USAGE, "only the owner can run `rent %s`: no --owner", name);
+    if (!found) return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `rent %.40s`; see `dsdn help rent`", name);
+    if (o->owner && !found->for_others) return dsdn_fail(error, DSDN_E_USAGE, "only the owner can run `rent %s`, so it takes no --owner", name);
     if (found->takes == NO_AMOUNT) return tokens ? dsdn_fail(error, DSDN_E_USAGE, "`rent %s` takes no amount", name) : DSDN_OK;
     if (tokens ? cli_tokens(tokens, units) || (found->takes == AMOUNT_OR_ALL && strcmp(tokens, "all") == 0) : found->takes == AMOUNT_OR_NONE)
         return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "`rent %s` wants a number of tokens, such as 5 or 0.25%s", name,
+    return dsdn_fail(error, DSDN_E_USAGE, "`rent %s` needs a number of tokens, such as 5 or 0.25%s", name,
                      found->takes == AMOUNT_OR_ALL ? ", or `all`" : "");
 }
 
@@ -118,7 +118,7 @@ static int run_action(const struct session *s, const struct action *action, uint
     if (action == &actions[WITHDRAW]) return dsdn_withdraw_rent(s->client, units, error);
     if (action == &actions[DISMISS]) return client_rent_dismiss_loss(s->client, error);
     int rc = dsdn_renew_rent(s->client, s->owner, (uint32_t)s->options->days, units, &paid, error);
-    if (paid) say_line(spoken("renewed      %s tokens were paid now"), cli_tokens_text(paid, tokens));
+    if (paid) say_line(spoken("renewed      %s tokens paid"), cli_tokens_text(paid, tokens));
     return rc;
 }
 

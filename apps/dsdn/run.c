@@ -47,7 +47,7 @@ static int can_write(const char *path, struct dsdn_error *error)
     struct stat st;
     if (dsdn_output_is_stdout(path) || dsdn_io_special(path)) return DSDN_OK;
     if (stat(path, &st) == 0 ? S_ISDIR(st.st_mode) : errno != ENOENT)
-        return dsdn_fail(error, DSDN_E_USAGE, "%s cannot be the name of a file", path);
+        return dsdn_fail(error, DSDN_E_USAGE, "%s is not a valid path for a file", path);
     int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_FOLLOW, error);
     if (!rc) rc = dsdn_output_open(&out, false, error);
     dsdn_output_close(&out);
@@ -133,13 +133,13 @@ static int run_remotely(const struct session *s, const struct dsdn_run_options *
     int rc = dsdn_run_workload(s->client, run, workload, error);
     dsdn_hex_encode(workload, 32, hex);
     if (rc == DSDN_E_INTERRUPTED && !dsdn_zero32(workload))
-        return dsdn_fail(error, rc, "stopped; the workload may be on its way: `dsdn status %s`", hex);
+        return dsdn_fail(error, rc, "stopped; the workload may have been submitted: check with `dsdn status %s`", hex);
     if (!rc && s->options->no_wait) puts(hex);
     if (rc || s->options->no_wait) return rc;
     agent_info(s->client, spoken("workload %s"), hex);
     rc = fetch_result(s, workload, error);
     if (rc != DSDN_E_INTERRUPTED) return rc;
-    return dsdn_fail(error, rc, "stopped; the workload goes on, and `dsdn result %s` gets what it comes to", hex);
+    return dsdn_fail(error, rc, "stopped; the workload continues, and `dsdn result %s` fetches its result", hex);
 }
 
 /* ---- commands ---- */

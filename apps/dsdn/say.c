@@ -23,7 +23,7 @@ static int read_all(const char *path, size_t most, char **text, size_t *len, str
     if (*text) *len = fread(*text, 1, most + 1, f);
     int failed = ferror(f) ? errno : 0, rc;
     if (f != stdin) fclose(f);
-    if (!*text) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %s", path);
+    if (!*text) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %s", path);
     if (failed)
         rc = dsdn_fail_errno(error, failed, "reading %s", path);
     else if (*len > most)
@@ -68,7 +68,7 @@ static int read_draft(const struct options *o, const uint8_t *author, struct dsd
     if (rc) dsdn_error_at(error, o->input, DSDN_NO_OFFSET);
     free(text);
     if (!rc && dsdn_zero32(d->genesis))
-        rc = dsdn_fail(error, DSDN_E_USAGE, "%s holds events and no draft: --genesis is needed", o->input);
+        rc = dsdn_fail(error, DSDN_E_USAGE, "%s contains events, not a draft, so --genesis is needed", o->input);
     return rc;
 }
 
@@ -103,7 +103,7 @@ static int say_approve(const struct options *o, struct dsdn_draft *d, struct dsd
     if (!rc && !dsdn_draft_approve(d, &key)) {
         char hex[65];
         dsdn_hex_encode(key.public_key, 32, hex);
-        rc = dsdn_fail(error, DSDN_E_AUTHORITY, "no event has a place for a signature of %s", hex);
+        rc = dsdn_fail(error, DSDN_E_AUTHORITY, "no event needs a signature of %s", hex);
     }
     dsdn_sign_wipe(&key);
     return rc ? rc : write_draft(o, d, error);
@@ -117,7 +117,7 @@ static int say_sign(const struct options *o, struct dsdn_draft *d, struct dsdn_e
     if (rc) return rc;
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     rc = builder ? read_draft(o, key.public_key, d, error)
-                 : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
+                 : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     for (uint32_t i = 0; i < o->with.cnt && !rc; i++) {
         if ((rc = read_key(o->with.items[i], &other, error))) break;
         dsdn_draft_approve(d, &other);

@@ -13,7 +13,7 @@ static const char *remark(const struct dsdn_file_status *f)
 {
     if (f->copies >= f->wanted) return "";
     if (f->unreachable) return spoken(": the others are on nodes that do not respond");
-    return f->repairing ? spoken(": more are on their way") : spoken(": no further copy is assigned; see `dsdn why`");
+    return f->repairing ? spoken(": more are being made") : spoken(": no further copy is assigned; see `dsdn why`");
 }
 
 static void print_summary(struct printing *p)
@@ -24,7 +24,7 @@ static void print_summary(struct printing *p)
     if (f->deleted)
         puts(spoken("deleted by its owner"));
     else
-        say_line(spoken("%u of %u copies, %u zones%s"), f->copies, f->wanted, f->zones, remark(f));
+        say_line(spoken("%u of %u copies, %s%s"), f->copies, f->wanted, SPOKEN_COUNTED(f->zones, "zone", "zones"), remark(f));
 }
 
 static void print_copy(void *self, const struct dsdn_copy *copy)
@@ -61,7 +61,7 @@ static int find_either(const struct session *s, const char *name, uint8_t id[32]
     rc = client_workloads_find(s->client, name, id, error);
     *workload = !rc;
     if (rc != DSDN_E_NOT_FOUND) return rc;
-    return dsdn_fail(error, rc, "there is no workload and no file \"%.200s\"; `dsdn status` lists our workloads, `dsdn list` our files",
+    return dsdn_fail(error, rc, "there is no workload and no file \"%.200s\"; `dsdn status` lists your workloads, `dsdn list` your files",
                      name);
 }
 
@@ -104,8 +104,8 @@ static int why(struct session *s, const char *what, const char *node, struct dsd
     if (rc != DSDN_E_NOT_FOUND || strlen(what) != 64 || !dsdn_hex_decode(what, 32, id)) return rc;
     if (report_money(session_report(s), id)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                     "the log has no object, receipt, node or owner with this name now; `dsdn-replay why --table receipt` tells of "
-                     "receipts that are gone");
+                     "no object, receipt, node or owner has this ID; for an expired receipt, use `dsdn-replay why --table "
+                     "receipt`");
 }
 
 int command_why(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

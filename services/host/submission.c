@@ -56,7 +56,7 @@ static enum submission_result classify(const char *shown, const struct dsdn_http
         return status == 429 && known != DSDN_POOL_ANSWER_CNT ? SUBMISSION_BUSY : SUBMISSION_UNAVAILABLE;
     }
     if (status < 400 || known == DSDN_POOL_ANSWER_CNT) return foreign(shown, answer, error);
-    dsdn_fail(error, DSDN_E_AUTHORITY, "the coordinator refuses what was signed: %s: %.256s", code, message);
+    dsdn_fail(error, DSDN_E_AUTHORITY, "the coordinator refused the transaction: %s: %.256s", code, message);
     return known == DSDN_POOL_NONCE_USED || known == DSDN_POOL_NONCE_TAKEN ? SUBMISSION_DUPLICATE : SUBMISSION_REFUSED;
 }
 

@@ -69,7 +69,7 @@ static int slot_begin(struct dsdn_download *d, struct slot *s, uint32_t index, u
         free(w->bytes);
         w->bytes = malloc(len);
         s->room = w->bytes ? len : 0;
-        if (!w->bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for chunk %u", index);
+        if (!w->bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for chunk %u", index);
     }
     w->hashes = s->hashes;
     w->attempt = 0;
@@ -89,7 +89,7 @@ static int again(struct dsdn_download *d, struct slot *s, uint32_t wrong, int co
     s->want.wrong = wrong;
     if (++s->want.attempt < d->o.attempts) return fetch(d, s, error);
     give_back(d, s);
-    return dsdn_fail(error, code == DSDN_E_AGAIN ? DSDN_E_IO : code, "no holder gave chunk %u %s",
+    return dsdn_fail(error, code == DSDN_E_AGAIN ? DSDN_E_IO : code, "no node returned chunk %u %s",
                      s->want.chunk.index, code == DSDN_E_PROOF ? "as it was declared" : "at all");
 }
 
@@ -123,7 +123,7 @@ static int manifest_ask(struct dsdn_download *d, struct dsdn_error *error)
     if (!rc) rc = d->world.chunk(d->world.self, 0, c, s->want.key, error);
     if (rc) return rc;
     d->unusable = !c->size || c->size > DSDN_FILE_MANIFEST_MAX;
-    if (d->unusable) return dsdn_fail(error, DSDN_E_FORMAT, "the object is no file: its first chunk is too long");
+    if (d->unusable) return dsdn_fail(error, DSDN_E_FORMAT, "the object is not a file: its first chunk is too long");
     c->index = 0;
     return slot_begin(d, s, 0, 0, c->size, error);
 }
@@ -141,7 +141,7 @@ static int range_begin(struct dsdn_download *d, struct dsdn_error *error)
 {
     const struct dsdn_file *f = &d->file;
     if (d->o.offset > f->size || (d->o.offset && d->o.offset == f->size && d->o.len))
-        return dsdn_fail(error, DSDN_E_USAGE, "the range begins at byte %llu, and the file has %llu",
+        return dsdn_fail(error, DSDN_E_USAGE, "the range begins at byte %llu, but the file's size is %llu",
                          (unsigned long long)d->o.offset, (unsigned long long)f->size);
     d->total = f->size - d->o.offset < d->o.len ? f->size - d->o.offset : d->o.len;
     d->whole = d->total == f->size;
@@ -174,7 +174,7 @@ static int manifest_read(struct dsdn_download *d, struct dsdn_error *error)
         dsdn_file_cipher_free(d->cipher);
         d->cipher = rc ? NULL : dsdn_file_cipher_new((uint8_t)enc, key, d->o.object);
         sodium_memzero(key, sizeof key);
-        if (!rc && !d->cipher) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a cipher");
+        if (!rc && !d->cipher) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a cipher");
     }
     if (!rc && enc > 0) d->reader_cnt = dsdn_file_reader_cnt(s->want.bytes);
     if (!rc)
@@ -215,7 +215,7 @@ static int next_bytes(struct dsdn_download *d, struct slot *s, struct dsdn_error
     uint8_t *bytes = w->bytes + (at - w->first * DSDN_LEAF_BYTES);
     if (!dsdn_file_open(d->cipher, w->chunk.index, segment, at + len == w->chunk.size, bytes, len))
         return dsdn_fail(error, DSDN_E_CHECKSUM,
-                         "segment %u of chunk %u does not open under the key of its file", segment,
+                         "segment %u of chunk %u cannot be decrypted with the file's key", segment,
                          w->chunk.index);
     len -= DSDN_FILE_TAG;
     if (len > s->end - segment * DSDN_FILE_TEXT) len = s->end - segment * DSDN_FILE_TEXT;
@@ -249,7 +249,7 @@ static int finish(struct dsdn_download *d, struct dsdn_error *error)
     struct dsdn_sha256 all = d->hash;
     dsdn_sha256_final(&all, hash);
     if (d->whole && !dsdn_equal32(hash, d->file.hash))
-        return dsdn_fail(error, DSDN_E_CHECKSUM, "the file is not the one whose hash stands in its manifest");
+        return dsdn_fail(error, DSDN_E_CHECKSUM, "the file does not match the hash in its manifest");
     int rc = dsdn_download_path(d) ? dsdn_output_commit(&d->output, error) : DSDN_OK;
     d->done = !rc;
     return rc;
@@ -265,7 +265,7 @@ static int take_next(struct dsdn_download *d, struct slot *s, struct dsdn_error 
     if (rc) return rc;
     s->want.chunk.index = index;
     if (s->want.chunk.size != part.stored)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "chunk %u has %u bytes where the manifest leads to %u",
+        return dsdn_fail(error, DSDN_E_MALFORMED, "chunk %u has size %u, but the manifest implies %u",
                          index, s->want.chunk.size, part.stored);
     uint64_t stop = d->o.offset + d->total,
              begin = part.offset > d->o.offset + d->written ? part.offset : d->o.offset + d->written;
@@ -337,7 +337,7 @@ int dsdn_download_open(const struct dsdn_download_options *o, const struct dsdn_
     size_t len = o->path ? strlen(o->path) : 0;
     *out = NULL;
     struct dsdn_download *d = calloc(1, sizeof *d);
-    if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a download");
+    if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a download");
     d->world = *world;
     d->o = *o;
     d->o.path = NULL;
@@ -347,7 +347,7 @@ int dsdn_download_open(const struct dsdn_download_options *o, const struct dsdn_
     bool folder = len && o->path[len - 1] == '/';
     if (folder) d->folder = strdup(o->path);
     int rc = !d->slot || (folder && !d->folder)
-                 ? dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a download")
+                 ? dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a download")
                  : DSDN_OK;
     if (!rc && len && !folder)
         rc = dsdn_output_prepare(&d->output, o->io, o->path, DSDN_OUTPUT_FOLLOW | (o->replace ? DSDN_OUTPUT_REPLACE : 0), error);

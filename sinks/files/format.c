@@ -90,16 +90,16 @@ int dsdn_file_name_check(const char *name, size_t len, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_MALFORMED, "a file name has 1 to %u bytes, not %zu",
                          DSDN_FILE_NAME_MAX, len);
     if (!dsdn_utf8_valid((const uint8_t *)name, len))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the file name is no UTF-8");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the file name is not valid UTF-8");
     if ((len == 1 && name[0] == '.') || (len == 2 && name[0] == '.' && name[1] == '.'))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the file name is that of a folder");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the file name is the name of a directory");
     for (size_t i = 0; i < len; i++) {
         unsigned character = 0;
         if (name[i] == '/' || name[i] == '\\')
-            return dsdn_fail(error, DSDN_E_MALFORMED, "the file name has a path in it");
+            return dsdn_fail(error, DSDN_E_MALFORMED, "the file name contains a path");
         if (!name[i] || dsdn_acts(name + i, len - i, &character))
             return dsdn_fail(error, DSDN_E_MALFORMED,
-                             "the file name has a %s at byte %zu, which cannot be seen",
+                             "the file name has an invisible %s at byte %zu",
                              character == '\n' ? "line break" : "control character", i);
     }
     return DSDN_OK;
@@ -185,7 +185,7 @@ uint32_t dsdn_file_manifest(const struct dsdn_file *f, const uint8_t *head, uint
 static uint32_t head_read(const uint8_t *chunk, uint32_t len, struct dsdn_error *error)
 {
     if (len < HEAD || memcmp(chunk, MAGIC, sizeof MAGIC) != 0) {
-        dsdn_fail(error, DSDN_E_FORMAT, "the first chunk is no manifest of a file");
+        dsdn_fail(error, DSDN_E_FORMAT, "the first chunk is not a file manifest");
         return 0;
     }
     if (chunk[8] != VERSION || chunk[9] > DSDN_FILE_AES) {
@@ -198,7 +198,7 @@ static uint32_t head_read(const uint8_t *chunk, uint32_t len, struct dsdn_error 
     static const uint8_t zero[5];
     if (memcmp(chunk + 11, zero, sizeof zero) != 0 || (chunk[9] != 0) != (locks != 0) ||
         locks > DSDN_FILE_READERS_MAX || len <= want) {
-        dsdn_fail(error, DSDN_E_MALFORMED, "the head of the manifest is damaged");
+        dsdn_fail(error, DSDN_E_MALFORMED, "the header of the manifest is damaged");
         return 0;
     }
     return want;
@@ -229,7 +229,7 @@ int dsdn_file_unlock(const uint8_t *chunk, uint32_t len, const uint8_t object[32
     commit(key, object, said);
     if (sodium_memcmp(said, chunk + HEAD, 32) == 0) return DSDN_OK;
     sodium_memzero(key, 32);
-    return dsdn_fail(error, DSDN_E_PROOF, "the file key in the manifest is not that of this object");
+    return dsdn_fail(error, DSDN_E_PROOF, "the file key in the manifest does not belong to this object");
 }
 
 /* Decrypts the segments at p, one text behind the other; the length of all, or 0. */
@@ -268,7 +268,7 @@ int dsdn_file_read_manifest(uint8_t *chunk, uint32_t len, uint32_t object_chunks
     uint8_t *p = chunk + head;
     len = f->enc ? open_all(cipher, p, len - head) : len - head;
     if (!len)
-        return dsdn_fail(error, DSDN_E_CHECKSUM, "the manifest does not open under the key of its file");
+        return dsdn_fail(error, DSDN_E_CHECKSUM, "the manifest cannot be decrypted with the file's key");
     if (len < FIELDS || len < (uint32_t)FIELDS + p[12] + p[13] || p[14] || p[15])
         return dsdn_fail(error, DSDN_E_MALFORMED, "the fields of the manifest are damaged");
     const uint8_t *name = p + FIELDS, *type = name + p[12];
@@ -277,12 +277,12 @@ int dsdn_file_read_manifest(uint8_t *chunk, uint32_t len, uint32_t object_chunks
     if (!chunk_bytes_good(&said) || len - front != (said.chunk_bytes ? 0 : said.size) ||
         dsdn_file_chunks(&said) != object_chunks)
         return dsdn_fail(error, DSDN_E_MALFORMED,
-                         "the manifest speaks of %llu bytes in chunks of %u, and the object has %u chunks",
+                         "the manifest gives size %llu and chunk size %u, but the object's chunk count is %u",
                          (unsigned long long)said.size, said.chunk_bytes, object_chunks);
     int rc = dsdn_file_name_check((const char *)name, p[12], error);
     if (rc) return rc;
     if (!type_good(type, p[13]))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the type in the manifest is no media type");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the type in the manifest is not a media type");
     memcpy(said.hash, p + 16, 32);
     memcpy(said.name, name, p[12]);
     memcpy(said.type, type, p[13]);
@@ -291,7 +291,7 @@ int dsdn_file_read_manifest(uint8_t *chunk, uint32_t len, uint32_t object_chunks
         dsdn_sha256(p + front, (size_t)said.size, hash);
         if (!dsdn_equal32(hash, said.hash))
             return dsdn_fail(error, DSDN_E_CHECKSUM,
-                             "the file is not the one whose hash stands in its manifest");
+                             "the file does not match the hash in its manifest");
         *inside = (struct dsdn_view){p + front, (size_t)said.size};
     }
     *f = said;

@@ -51,7 +51,7 @@ int dsdn_make_manifest(const struct dsdn_make *m, bool first, uint8_t *out, uint
     struct dsdn_file *f = &m->r->file;
     size_t size = f->chunk_bytes ? 0 : (size_t)f->size;
     uint8_t *inside = malloc(size + 1);
-    if (!inside) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a file of %zu bytes", size);
+    if (!inside) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a file of %zu bytes", size);
     int rc = size ? m->world->read(m->world->self, 0, inside, size, error) : DSDN_OK;
     if (!rc && first && !f->chunk_bytes) dsdn_sha256(inside, size, f->hash);
     if (!rc) *len = dsdn_file_manifest(f, m->r->head, m->r->head_len, inside, m->cipher, out);

@@ -19,7 +19,7 @@ static int cannot_write(const char *path, struct dsdn_error *error)
 
 static int exists(const char *path, struct dsdn_error *error)
 {
-    return dsdn_fail(error, DSDN_E_EXISTS, "there is a file %.280s already", path);
+    return dsdn_fail(error, DSDN_E_EXISTS, "the file %.280s already exists", path);
 }
 
 /* ---- the destination ---- */

@@ -14,7 +14,7 @@ int dsdn_resume_room(struct dsdn_resume *r, uint32_t cnt, struct dsdn_error *err
 {
     dsdn_resume_free(r);
     r->chunks = calloc(cnt, sizeof *r->chunks + 1);
-    if (!r->chunks) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an upload of %u chunks", cnt);
+    if (!r->chunks) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload of %u chunks", cnt);
     r->chunk_cnt = cnt;
     r->sent = (uint8_t *)(r->chunks + cnt);
     return DSDN_OK;
@@ -82,7 +82,7 @@ int dsdn_resume_write(const struct dsdn_io *io, const char *path, const struct d
     if (snprintf(part, sizeof part, "%s.new", path) >= (int)sizeof part)
         return dsdn_fail(error, DSDN_E_USAGE, "the path of the journal is too long");
     uint8_t *bytes = malloc(len);
-    if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the journal of an upload");
+    if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the journal of an upload");
     encode(r, bytes);
     int fd, rc = dsdn_io_open(io, part, O_WRONLY | O_CREAT | O_TRUNC, 0600, &fd, error);
     if (!rc) rc = dsdn_io_write_at(io, fd, bytes, len, 0, part, error);
@@ -96,7 +96,7 @@ int dsdn_resume_write(const struct dsdn_io *io, const char *path, const struct d
 
 static int damaged(struct dsdn_error *error)
 {
-    return dsdn_fail(error, DSDN_E_CHECKSUM, "the journal of the upload is damaged; without it the upload begins anew");
+    return dsdn_fail(error, DSDN_E_CHECKSUM, "the upload journal is damaged; delete it to restart the upload");
 }
 
 /* Chunks are noted one after the other, each durable before the next: a power loss can only have torn the last, of which no byte
@@ -123,11 +123,11 @@ static int chunks_decode(struct dsdn_resume *r, const uint8_t *p, struct dsdn_er
 static int decode(struct dsdn_resume *r, const uint8_t *p, size_t len, struct dsdn_error *error)
 {
     if (len < FIXED || memcmp(p, MAGIC, 8) != 0)
-        return dsdn_fail(error, DSDN_E_FORMAT, "this is no journal of an upload");
+        return dsdn_fail(error, DSDN_E_FORMAT, "this is not an upload journal");
     uint32_t name = p[158], type = p[159], cnt = dsdn_load32(p + 152);
     r->head_len = dsdn_load32(p + 148);
     if (r->head_len > DSDN_FILE_HEAD_MAX || type > DSDN_FILE_TYPE_MAX || !cnt || cnt > DSDN_FILE_CHUNKS_MAX)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "the journal of the upload is damaged");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "the upload journal is damaged");
     size_t end = FIXED + name + type + r->head_len;
     if (len != end + 4 + (size_t)cnt * (CHUNK + 1) || dsdn_load32(p + end) != dsdn_crc32c(0, p, end)) return damaged(error);
     int rc = dsdn_resume_room(r, cnt, error);

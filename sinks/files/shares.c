@@ -49,7 +49,7 @@ int dsdn_shares_make(const uint8_t secret[32], uint32_t needed, uint32_t cnt, ui
 {
     if (needed < 2 || needed > cnt || cnt > 255)
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "2 to 255 shares can be made, of which 2 or more are needed; not %u of %u", needed,
+                         "a key is split into 2 to 255 shares, of which at least 2 are needed; not %u of %u", needed,
                          cnt);
     uint8_t set[16], above[254][32]; /* coefficients 1 .. needed - 1 of each byte's polynomial */
     randombytes_buf(set, sizeof set);
@@ -72,10 +72,10 @@ int dsdn_shares_make(const uint8_t secret[32], uint32_t needed, uint32_t cnt, ui
 static int share_check(const uint8_t *share, const char *which, struct dsdn_error *error)
 {
     if (dsdn_load32(share + SUM) != dsdn_crc32c(0, share, SUM))
-        return dsdn_fail(error, DSDN_E_CHECKSUM, "%s has a mistake in it: compare it with its original",
+        return dsdn_fail(error, DSDN_E_CHECKSUM, "%s contains a mistake: compare it with its original",
                          which);
     if (share[0] != VERSION || share[1] < 2 || share[1] > share[2] || !share[3] || share[3] > share[2])
-        return dsdn_fail(error, DSDN_E_MALFORMED, "%s is no share that this program knows", which);
+        return dsdn_fail(error, DSDN_E_MALFORMED, "%s is not a share in a format that this program knows", which);
     return DSDN_OK;
 }
 
@@ -93,7 +93,7 @@ int dsdn_shares_join(const uint8_t *shares, uint32_t cnt, uint8_t secret[32], st
         if (memcmp(share + SET, shares + SET, 16) != 0 || memcmp(share + 1, shares + 1, 2) != 0 ||
             memcmp(share + CHECK, shares + CHECK, 16) != 0)
             return dsdn_fail(error, DSDN_E_USAGE,
-                             "%s belongs to another key, or to another cut of it, than share 1", which);
+                             "%s does not belong to the same key, or the same split, as share 1", which);
         uint32_t same = 0;
         while (same < found && use[same][3] != share[3]) same++;
         if (same == found && found < shares[1]) use[found++] = share;
@@ -101,7 +101,7 @@ int dsdn_shares_join(const uint8_t *shares, uint32_t cnt, uint8_t secret[32], st
     if (!found) return dsdn_fail(error, DSDN_E_INCOMPLETE, "no share was given");
     if (found < shares[1])
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "%u different shares are needed and %u were given: %u more", shares[1], found,
+                         "%u different shares are needed; %u given, %u more to go", shares[1], found,
                          shares[1] - found);
     for (uint32_t i = 0; i < found; i++) { /* Lagrange at 0; minus is plus here */
         uint8_t weight = 1, x = use[i][3];
@@ -114,7 +114,7 @@ int dsdn_shares_join(const uint8_t *shares, uint32_t cnt, uint8_t secret[32], st
     if (sodium_memcmp(check, shares + CHECK, 16) == 0) return DSDN_OK;
     sodium_memzero(secret, 32);
     return dsdn_fail(error, DSDN_E_PROOF,
-                     "the shares do not give the key that was cut: one of them was forged");
+                     "the shares do not reconstruct the original key: one of them was forged");
 }
 
 void dsdn_share_write(const uint8_t share[DSDN_SHARE_LEN], char out[DSDN_SHARE_TEXT + 1])

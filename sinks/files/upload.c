@@ -25,7 +25,7 @@ static int room_for(struct slot *s, size_t len, struct dsdn_error *error)
     free(s->bytes);
     s->bytes = malloc(len);
     s->room = s->bytes ? len : 0;
-    return s->bytes ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a chunk of %zu bytes", len);
+    return s->bytes ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a chunk of %zu bytes", len);
 }
 
 /* ---- a file that changed ---- */
@@ -138,9 +138,9 @@ static int look(struct dsdn_upload *u, uint32_t index, struct dsdn_upload_seen *
     int rc = u->world.look(u->world.self, u->r.object, &u->r.chunks[index], seen, error);
     if (rc) return rc;
     if (seen->conflict)
-        return dsdn_fail(error, DSDN_E_EXISTS, "other bytes are declared as chunk %u of this object", index);
+        return dsdn_fail(error, DSDN_E_EXISTS, "different content is already declared as chunk %u of this object", index);
     if (seen->object && seen->rf && seen->rf != u->r.rf)
-        return dsdn_fail(error, DSDN_E_EXISTS, "the file is stored already, with %u copies and not %u",
+        return dsdn_fail(error, DSDN_E_EXISTS, "the file is already stored with --copies %u, not %u",
                          seen->rf, u->r.rf);
     if (seen->deleted && u->object)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "the file was deleted while it was uploaded");
@@ -461,7 +461,7 @@ static int options_check(const struct dsdn_upload_options *o, struct dsdn_error 
     if (o->enc > DSDN_FILE_AES) return dsdn_fail(error, DSDN_E_USAGE, "there is no cipher %u", o->enc);
     if (o->reader_cnt >= DSDN_FILE_READERS_MAX || (o->reader_cnt && !o->enc))
         return dsdn_fail(error, DSDN_E_USAGE,
-                         "a private file has up to %u more readers, a public one needs none",
+                         "a private file has at most %u other readers, and a public file has none",
                          DSDN_FILE_READERS_MAX - 1);
     if (n && (n < DSDN_LEAF_BYTES || n > DSDN_CHUNK_MAX || n & (n - 1)))
         return dsdn_fail(error, DSDN_E_USAGE, "chunks have 256 KiB to 64 MiB, a power of two, not %u bytes",
@@ -471,7 +471,7 @@ static int options_check(const struct dsdn_upload_options *o, struct dsdn_error 
                          DSDN_FILE_TYPE_MAX);
     for (size_t i = 0; i < type; i++)
         if (o->type[i] < 0x20 || o->type[i] > 0x7e)
-            return dsdn_fail(error, DSDN_E_USAGE, "the type of a file is visible ASCII");
+            return dsdn_fail(error, DSDN_E_USAGE, "the type of a file must be printable ASCII");
     return dsdn_file_name_check(o->name, strlen(o->name), error);
 }
 
@@ -507,11 +507,11 @@ static int journal_take(struct dsdn_upload *u, const struct dsdn_upload_options 
         memcpy(head, found.head, found.head_len); /* and one byte, as if a manifest came behind */
         rc = dsdn_file_unlock(head, found.head_len + 1, found.object, o->key, key, error);
         if (!rc && !(u->make.cipher = dsdn_file_cipher_new(o->enc, key, found.object)))
-            rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an upload");
+            rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
         sodium_memzero(key, sizeof key);
     }
     if (!rc && !(u->at = calloc(found.chunk_cnt, sizeof *u->at)))
-        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an upload");
+        rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
     if (rc) return dsdn_resume_free(&found), rc;
     u->r = found;
     u->early = !found.read;
@@ -531,7 +531,7 @@ int dsdn_upload_open(const struct dsdn_upload_options *o, const struct dsdn_uplo
     int rc = options_check(o, error);
     if (rc) return rc;
     struct dsdn_upload *u = calloc(1, sizeof *u);
-    if (!u) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an upload");
+    if (!u) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
     u->world = *world;
     u->io = o->io;
     u->key = o->key;
@@ -548,7 +548,7 @@ int dsdn_upload_open(const struct dsdn_upload_options *o, const struct dsdn_uplo
     u->builder = dsdn_batch_builder_new();
     rc = u->slot && u->journal && u->builder && u->make.text
              ? journal_take(u, o, error)
-             : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an upload");
+             : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
     if (rc) return dsdn_upload_free(u), rc;
     if (!u->resumed) {
         u->r.file.enc = o->enc;

@@ -40,10 +40,10 @@ int upload_read_begin(struct dsdn_upload *u, struct dsdn_error *error)
         u->make.cipher = dsdn_file_cipher_new(r->file.enc, key, r->object);
     }
     if (!u->at || (r->file.enc && !u->make.cipher))
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an upload");
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
     r->head_len = dsdn_file_head(r->file.enc, key, r->object, u->readers, u->reader_cnt, r->head);
     sodium_memzero(key, sizeof key);
-    if (!r->head_len) return dsdn_fail(error, DSDN_E_USAGE, "one of the readers' keys is no Ed25519 key");
+    if (!r->head_len) return dsdn_fail(error, DSDN_E_USAGE, "one of the readers' keys is not an Ed25519 key");
     r->read = false;
     u->early = r->file.enc && r->file.chunk_bytes && !u->read_first;
     if (u->early) rc = dsdn_resume_write(u->io, u->journal, r, error);
@@ -142,7 +142,7 @@ int upload_read_on(struct dsdn_upload *u, struct dsdn_error *error)
 {
     if (u->early && u->look_index < u->r.chunk_cnt) return look_again(u, error);
     uint8_t *bytes = malloc(DSDN_FILE_MANIFEST_MAX);
-    if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for an upload");
+    if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
     int rc = finish(u, bytes, error);
     free(bytes);
     if (rc) {

@@ -26,22 +26,22 @@ void dsdn_upload_say(const struct dsdn_upload_status *s, dsdn_upload_words *in, 
     if (s->phase == DSDN_UPLOAD_STORED)
         snprintf(out, cap, "%s", in("stored"));
     else if (s->away)
-        snprintf(out, cap, in("sent %u of %u chunks; none of the nodes that are to have the others answers"), s->sent, s->chunks);
+        snprintf(out, cap, in("sent %u of %u chunks; no node assigned to the others responds"), s->sent, s->chunks);
     else if (s->full)
-        snprintf(out, cap, in("sent %u of %u chunks; none of the nodes that are to have the others has room for them"), s->sent, s->chunks);
+        snprintf(out, cap, in("sent %u of %u chunks; no node assigned to the others has free space"), s->sent, s->chunks);
     else if (s->phase == DSDN_UPLOAD_READING || !s->asked)
         snprintf(out, cap, in("read %llu of %llu bytes"), (unsigned long long)s->read,
                  (unsigned long long)s->size);
     else if (s->declared < s->chunks && s->phase == DSDN_UPLOAD_WAITING)
-        snprintf(out, cap, in("sent, waiting for the log to take %u of %u chunks"), s->chunks - s->declared,
+        snprintf(out, cap, in("sent; waiting for the log to record %u of %u chunks"), s->chunks - s->declared,
                  s->chunks);
     else if (s->phase == DSDN_UPLOAD_SENDING && s->planned)
         snprintf(out, cap, in("sent %u of %u chunks, next to %s"), s->sent, s->chunks, who(s, in, node));
     else if (s->planned >= s->rf && s->silent && s->lapse_min)
-        snprintf(out, cap, in("stored %u of %u; %s does not answer, and its copy is planned anew in %u minutes, also without this command"),
+        snprintf(out, cap, in("stored %u of %u; %s does not respond, and its copy will be reassigned in %u min, even if this command exits"),
                  s->live, s->rf, who(s, in, node), s->lapse_min);
     else if (s->planned >= s->rf && s->silent)
-        snprintf(out, cap, in("stored %u of %u, waiting for %s, which does not answer"), s->live, s->rf, who(s, in, node));
+        snprintf(out, cap, in("stored %u of %u, waiting for %s, which does not respond"), s->live, s->rf, who(s, in, node));
     else if (s->planned >= s->rf)
         snprintf(out, cap, in("stored %u of %u, waiting for %s to finish its copy"), s->live, s->rf, who(s, in, node));
     else /* each copy in its own zone: the next one wants one more */

@@ -15,7 +15,7 @@ int dsdn_check_begin(struct dsdn_check *c, const struct dsdn_check_options *o, u
     dsdn_transfer_id id;
     *c = (struct dsdn_check){.address = o->address, .wants_block = chunk.size != 0, .error = DSDN_ERROR_INIT};
     c->client = dsdn_client_new(&client);
-    if (!c->client) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to check a node");
+    if (!c->client) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory to check a node");
     if (!c->wants_block) chunk.size = 1; /* this request only starts the handshake and is never sent */
     int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true, .requests = 1, .pipes = 1}, &c->carrier,
                             error);

@@ -76,7 +76,7 @@ static int transfer_new(struct dsdn_client *c, const uint8_t *nodes, uint32_t no
     if (c->transfer_cnt + c->waiting_cnt == c->transfer_cap) { /* room for all, so that beginning cannot fail */
         uint32_t cap = c->transfer_cap ? c->transfer_cap * 2 : 8;
         struct transfer **transfers = realloc(c->transfers, cap * sizeof(struct transfer *));
-        if (!transfers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a transfer");
+        if (!transfers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transfer");
         c->transfers = transfers;
         c->transfer_cap = cap;
     }
@@ -88,9 +88,9 @@ static int transfer_new(struct dsdn_client *c, const uint8_t *nodes, uint32_t no
             t = NULL;
             break;
         }
-        t->holders[t->holder_cnt++] = (struct holder){.peer = (uint32_t)peer, .why = "it was not asked"};
+        t->holders[t->holder_cnt++] = (struct holder){.peer = (uint32_t)peer, .why = "no request was sent"};
     }
-    if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a transfer");
+    if (!t) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transfer");
     t->id = ++c->ids;
     struct peer *p = &c->peers[t->holders[0].peer];
     if (p->first)
@@ -285,7 +285,7 @@ void dsdn_client_answer(struct dsdn_client *c, uint64_t tag, const uint8_t *byte
     struct peer *p = &c->peers[r.peer];
     if (r.transfer && r.transfer->ended) return;
     if (dsdn_reply_decode(bytes, len, &a, NULL)) {
-        in_vain(c, &r, false, DSDN_E_MALFORMED, "what it sent is no answer");
+        in_vain(c, &r, false, DSDN_E_MALFORMED, "its response is malformed");
     } else if (!r.transfer) {
         dsdn_client_greeted(c, &r, &a, bytes);
     } else if (r.epoch != p->epoch) { /* the session was made anew meanwhile */
@@ -295,9 +295,9 @@ void dsdn_client_answer(struct dsdn_client *c, uint64_t tag, const uint8_t *byte
         bool unknown = a.status == DSDN_STATUS_NO_SESSION;
         dsdn_client_forget(c, r.peer);
         in_vain(c, &r, false, unknown ? DSDN_E_AGAIN : DSDN_E_SIGNATURE,
-                a.status ? dsdn_status_text(a.status) : "the mac of its answer is wrong");
+                a.status ? dsdn_status_text(a.status) : "the MAC of its response is wrong");
     } else if (a.kind != r.kind || a.sequence != r.sequence) {
-        in_vain(c, &r, false, DSDN_E_MALFORMED, "it answered another request");
+        in_vain(c, &r, false, DSDN_E_MALFORMED, "it responded to a different request");
     } else if (dsdn_client_judge(c, &r, &a)) {
         r.state = LEAF_CAME;
         r.bytes = a.bytes;
@@ -326,7 +326,7 @@ static void expire(struct dsdn_client *c)
         } else if (c->now_ms >= dsdn_client_patience(c, r)) {
             char what[32], why[WHY];
             request_name(r, what, sizeof what);
-            snprintf(why, sizeof why, "no answer to %s within %u ms", what,
+            snprintf(why, sizeof why, "no response to %s within %u ms", what,
                      (uint32_t)(c->now_ms - r->sent_ms));
             request_over(c, r, CANCELLED);
             /* Nothing at all came for so long: a greeting will soon tell whether it is there. */

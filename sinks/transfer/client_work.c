@@ -192,8 +192,8 @@ void dsdn_client_again(struct dsdn_client *c, const struct request *r)
 /* The end.  In vain: names every node that was asked and what was wrong with it. */
 void dsdn_client_finish(struct dsdn_client *c, struct transfer *t, int code)
 {
-    static const char *const lost[] = {"no holder gave the chunk", "the chunk could not be sent",
-                                       "the node did not show that it has the chunk"};
+    static const char *const lost[] = {"no node returned the chunk", "the chunk could not be sent",
+                                       "the node did not prove that it stores the chunk"};
     char text[sizeof t->error.message];
     size_t at = 0;
     if (t->ended) return;
@@ -224,7 +224,7 @@ static void offered(struct dsdn_client *c, const struct request *r, const struct
 {
     struct transfer *t = r->transfer;
     if (have->place == DSDN_HAVE_ABSENT || have->size != t->size) {
-        dsdn_client_vain(c, r, true, DSDN_E_MALFORMED, "it took the offer and has no room for it");
+        dsdn_client_vain(c, r, true, DSDN_E_MALFORMED, "it accepted the offer but has no free space");
         return;
     }
     t->status.there = t->next_leaf = 0;
@@ -281,7 +281,7 @@ static bool leaf_came(struct dsdn_client *c, const struct request *r, const stru
         }
     }
     char why[WHY];
-    snprintf(why, sizeof why, "leaf %u was not the right one", r->item);
+    snprintf(why, sizeof why, "leaf %u does not match its hash", r->item);
     t->status.wrong++;
     if (!holder_of(r)->out && !t->rootless) accuse(c, r, a); /* once is enough */
     dsdn_client_vain(c, r, true, DSDN_E_PROOF, why);
@@ -304,7 +304,7 @@ static void leaves_came(struct dsdn_client *c, const struct request *r, const st
             return;
         }
     }
-    dsdn_client_vain(c, r, true, DSDN_E_PROOF, "its leaf hashes do not lead to the leaf root");
+    dsdn_client_vain(c, r, true, DSDN_E_PROOF, "its leaf hashes do not match the leaf root");
     dsdn_client_again(c, r);
 }
 
@@ -326,7 +326,7 @@ static void committed(struct dsdn_client *c, const struct request *r, const stru
     uint8_t digest[32];
     dsdn_stored_digest(c->genesis, t->chunk, digest);
     if (!dsdn_verify(NULL, c->peers[r->peer].node, digest, a->signature)) {
-        dsdn_client_vain(c, r, true, DSDN_E_SIGNATURE, "its receipt is not signed by it");
+        dsdn_client_vain(c, r, true, DSDN_E_SIGNATURE, "its receipt has an invalid signature");
         dsdn_client_again(c, r);
         return;
     }
@@ -344,7 +344,7 @@ static void refused(struct dsdn_client *c, const struct request *r, const struct
         dsdn_client_busy(c, r, a->wait_ms);
     } else if (lost || (r->kind == DSDN_ASK_COMMIT &&
                         (a->status == DSDN_STATUS_INCOMPLETE || a->status == DSDN_STATUS_ABSENT))) {
-        offer_again(c, r, "it forgets what it was sent");
+        offer_again(c, r, "it keeps losing the data that it was sent");
     } else {
         bool passing = a->status == DSDN_STATUS_LATE || a->status == DSDN_STATUS_REPLAYED;
         snprintf(why, sizeof why, "%s", dsdn_status_text(a->status));
@@ -370,7 +370,7 @@ bool dsdn_client_judge(struct dsdn_client *c, const struct request *r, const str
     case DSDN_ASK_COMMIT: committed(c, r, a); break;
     default:
         if (!shows_block(c, r, a)) {
-            dsdn_client_vain(c, r, true, DSDN_E_PROOF, "the block that it showed is not the one drawn");
+            dsdn_client_vain(c, r, true, DSDN_E_PROOF, "the block that it returned is not the sampled one");
             dsdn_client_again(c, r);
         } else {
             dsdn_client_finish(c, r->transfer, 0);

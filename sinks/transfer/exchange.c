@@ -8,7 +8,7 @@ static void send_out(struct dsdn_exchange *x, const struct dsdn_client_out *out,
     struct dsdn_error error = DSDN_ERROR_INIT;
     uint64_t tag = out->tag;
     if (!x->address(x->self, out->node, address, sizeof address))
-        dsdn_client_lost(x->client, tag, "the log has no address of it", now_ms);
+        dsdn_client_lost(x->client, tag, "the log has no address for it", now_ms);
     else if (dsdn_carry_ask(x->carrier, address, tag, out->head, out->bytes, &error))
         dsdn_client_lost(x->client, tag, error.message, now_ms);
 }

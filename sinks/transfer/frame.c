@@ -217,14 +217,14 @@ static int head_read(const uint8_t *bytes, size_t len, uint8_t direction, struct
                      struct dsdn_view *leaf, struct dsdn_error *error)
 {
     if (len >= 1 && bytes[0] != DSDN_FRAME_VERSION)
-        return dsdn_fail(error, DSDN_E_FORMAT, "a frame of version %u; this program speaks %u", bytes[0],
+        return dsdn_fail(error, DSDN_E_FORMAT, "a frame of version %u; this program supports version %u", bytes[0],
                          DSDN_FRAME_VERSION);
     if (len < DSDN_FRAME_HEAD)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a frame of %zu bytes has no head", len);
+        return dsdn_fail(error, DSDN_E_MALFORMED, "a frame of length %zu is too short for its header", len);
     size_t body_len = dsdn_load16(bytes + AT_BODY_LEN), leaf_len = dsdn_load32(bytes + AT_LEAF_LEN);
     if ((bytes[1] & ANSWER) != direction || body_len > DSDN_FRAME_BODY_MAX || leaf_len > DSDN_LEAF_BYTES ||
         DSDN_FRAME_HEAD + body_len + leaf_len != len)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a frame of %zu bytes says kind %u, body %zu, leaf %zu",
+        return dsdn_fail(error, DSDN_E_MALFORMED, "a frame of %zu bytes declares kind %u, body %zu, leaf %zu",
                          len, bytes[1], body_len, leaf_len);
     *body = (struct body){bytes + DSDN_FRAME_HEAD, body_len, false};
     *leaf = (struct dsdn_view){bytes + DSDN_FRAME_HEAD + body_len, leaf_len};
@@ -233,7 +233,7 @@ static int head_read(const uint8_t *bytes, size_t len, uint8_t direction, struct
 
 static int misshaped(struct dsdn_error *error, uint8_t kind)
 {
-    return dsdn_fail(error, DSDN_E_MALFORMED, "the body of %s is not as it has to be",
+    return dsdn_fail(error, DSDN_E_MALFORMED, "the body of %s is malformed",
                      dsdn_frame_kind_name(kind));
 }
 
@@ -360,7 +360,7 @@ int dsdn_reply_decode(const uint8_t *bytes, size_t len, struct dsdn_reply *a, st
         break;
     case DSDN_ASK_COMMIT: a->signature = take(&b, 64); break;
     case DSDN_ASK_CHALLENGE: block_take(&b, a); break;
-    default: return dsdn_fail(error, DSDN_E_MALFORMED, "an answer of unknown kind %u", a->kind);
+    default: return dsdn_fail(error, DSDN_E_MALFORMED, "a response of unknown kind %u", a->kind);
     }
     if (b.bad || b.left || (a->kind == DSDN_ASK_GET) != (leaf_len != 0)) return misshaped(error, a->kind);
     return 0;

@@ -50,20 +50,20 @@ const char *dsdn_frame_kind_name(uint8_t kind); /* "GET", also of its answer; "?
 #define DSDN_STATUS_LIST(X)                                                                                  \
     X(0, OK, OK, "done")                                                                                     \
     X(1, BUSY, AGAIN, "it is busy")                                                                          \
-    X(2, ABSENT, NOT_FOUND, "it does not have it")                                                           \
-    X(3, UNWANTED, AUTHORITY, "the log does not give it this chunk")                                         \
+    X(2, ABSENT, NOT_FOUND, "it does not have the chunk")                                                           \
+    X(3, UNWANTED, AUTHORITY, "the log does not assign this chunk to it")                                         \
     X(4, WRONG_LEAF, CHECKSUM, "the leaf that was sent is not the one that was offered")                     \
-    X(5, WRONG_ROOT, PROOF, "the leaf hashes that were offered do not lead to the leaf root")                \
-    X(6, WRONG_CONTENT, MALFORMED, "the leaves are right and the hash of the whole is not")                  \
+    X(5, WRONG_ROOT, PROOF, "the leaf hashes that were offered do not match the leaf root")                \
+    X(6, WRONG_CONTENT, MALFORMED, "the leaves are valid, but the hash of the whole chunk is wrong")                  \
     X(7, INCOMPLETE, INCOMPLETE, "leaves are missing")                                                       \
-    X(8, NO_SPACE, NO_SPACE, "it has no room")                                                               \
+    X(8, NO_SPACE, NO_SPACE, "it has no free space")                                                               \
     X(9, FAILED, IO, "its disk failed")                                                                      \
     X(16, BAD_FRAME, MALFORMED, "it could not read the request")                                             \
-    X(17, BAD_VERSION, UPGRADE_REQUIRED, "it speaks another version of the protocol")                        \
+    X(17, BAD_VERSION, UPGRADE_REQUIRED, "it uses another version of the protocol")                        \
     X(18, OTHER_NETWORK, WRONG_GENESIS, "it belongs to another network")                                     \
-    X(19, OTHER_NODE, AUTHORITY, "another node answers at its address")                                      \
+    X(19, OTHER_NODE, AUTHORITY, "another node responds at its address")                                      \
     X(20, NO_SESSION, AGAIN, "it does not know the session")                                                 \
-    X(21, FORGED, SIGNATURE, "signature or mac of the request are wrong")                                    \
+    X(21, FORGED, SIGNATURE, "the signature or MAC of the request is wrong")                                    \
     X(22, REPLAYED, EXISTS, "it has seen this request before")                                               \
     X(23, LATE, AGAIN, "the request came after its deadline")
 

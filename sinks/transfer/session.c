@@ -111,7 +111,7 @@ uint32_t dsdn_session_prove(struct dsdn_session *s, const struct dsdn_reply *a,
     if (a->status != DSDN_STATUS_OK) return refused(s, a, error), 0;
     if (s->state != DSDN_SESSION_GREETED || a->kind != DSDN_ASK_HELLO) {
         dsdn_session_end(s);
-        return dsdn_fail(error, DSDN_E_MALFORMED, "it answered something else than HELLO"), 0;
+        return dsdn_fail(error, DSDN_E_MALFORMED, "its response is not HELLO"), 0;
     }
     const struct opening o = {s->genesis, s->node, s->ephemeral, a->session, a->ephemeral, a->clock_ms};
     opening_hash(&o, opening);
@@ -119,7 +119,7 @@ uint32_t dsdn_session_prove(struct dsdn_session *s, const struct dsdn_reply *a,
     if (!dsdn_verify(NULL, s->node, digest, a->signature) ||
         !keys_make(s->secret, a->ephemeral, opening, &s->keys)) {
         dsdn_session_end(s);
-        return dsdn_fail(error, DSDN_E_SIGNATURE, "whoever answers at its address has not its key"), 0;
+        return dsdn_fail(error, DSDN_E_SIGNATURE, "the server at its address does not have its key"), 0;
     }
     sodium_memzero(s->secret, sizeof s->secret);
     memcpy(s->id, a->session, 16);
@@ -141,7 +141,7 @@ int dsdn_session_proved(struct dsdn_session *s, const struct dsdn_reply *a, cons
     if (a->status != DSDN_STATUS_OK) return refused(s, a, error);
     if (s->state != DSDN_SESSION_PROVING || a->kind != DSDN_ASK_PROVE || !dsdn_session_answers(s, a, frame)) {
         dsdn_session_end(s);
-        return dsdn_fail(error, DSDN_E_SIGNATURE, "the mac of its answer is wrong");
+        return dsdn_fail(error, DSDN_E_SIGNATURE, "the MAC of its response is wrong");
     }
     s->state = DSDN_SESSION_READY;
     return 0;

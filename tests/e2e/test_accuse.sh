@@ -50,7 +50,7 @@ cat >stake.json <<END
 END
 ends 0 speak 4 send stake.json
 ends 0 speak accuser accuse data.1/members.journal
-says "convicts nobody" err
+says "no new misbehavior" err
 kill "${pid[4]}"
 wait "${pid[4]}" 2>/dev/null
 committee_liar genesis.json 4.key 4.share "$liar" >liar.out 2>liar.err &
@@ -70,16 +70,16 @@ for i in 1 2 3; do grep -q "sent a wrong partial signature" "log.$i" && break; d
 ends 0 speak accuser accuse "data.$i/members.journal"
 says "$(dsdn key 4.key) sent a wrong partial signature, and lost 5.00000000 tokens"
 ends 0 speak accuser accuse "data.$i/members.journal"
-says "convicts nobody" err
+says "no new misbehavior" err
 
 # ---- it signed for two leaders: only both of their journals together show that
 succeeds sign_again genesis.json 4.key "data.$i/members.journal" second.journal
 ends 0 speak accuser accuse second.journal
-says "convicts nobody" err
+says "no new misbehavior" err
 ends 0 speak accuser accuse "data.$i/members.journal" second.journal
 says "$(dsdn key 4.key) signed two batches with the same sequence number, and lost 99.50000000 tokens"
 ends 0 speak accuser accuse data.*/members.journal second.journal
-says "convicts nobody" err
+says "no new misbehavior" err
 ends 0 dsdn-coordinator faults --genesis genesis.json data.[123]/members.journal second.journal
 [ "$(grep -c "$(dsdn key 4.key)" out)" -eq 2 ] && [ "$(wc -l <out)" -eq 2 ] || fail "not the faults of one member: $(cat out)"
 judged() { # the accuser saw the verdicts on the primary, which the member reads by itself

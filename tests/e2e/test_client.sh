@@ -116,7 +116,7 @@ ends 0 dsdn get third -o back -q
 cmp -s third back || fail "get without any DA layer"
 grep -q "using the local log, which is [0-9]* [a-z]* old" err || fail "no age of the log: $(cat err)"
 refuses 6 "the coordinator has later changes" dsdn get second -o - --home stale
-refuses 2 "AGAIN" dsdn delete third --patience 3
+refuses 2 "AGAIN" dsdn rm third --timeout 3
 
 # ---- a copy on a node that accepts connections and says nothing does not count
 devnet

@@ -30,7 +30,7 @@ dsdn run words.wasm --here --input text --store-after total >out 2>err || fail "
 [ "$(cat out)" = "3 words, 3 in all" ] || fail "here: $(cat out)"
 grep -q "^1 counted$" err || fail "what it logs: $(cat err)"
 dsdn run words.wasm --here --steps 100 >out 2>err
-[ $? = 6 ] && grep -q "used up its steps: it had --steps 100$" err && [ ! -s out ] || fail "too few steps: $(cat out err)"
+[ $? = 6 ] && grep -q "used up its steps: the limit was --steps 100$" err && [ ! -s out ] || fail "too few steps: $(cat out err)"
 # With the documented command a stack overflow traps; with the linker's default layout there is a warning.
 cat >deep.c <<'END'
 #include "dsdn.h"
@@ -55,8 +55,8 @@ for data in '' '={1}'; do
         says "warning: the stack of this module is above its static data" err
     done
 done
-refuses 4 "text is no PROGRAM: a module of WebAssembly" dsdn run text --here
-ends 0 dsdn run words.wasm --here --seconds 5
+refuses 4 "text is not a WebAssembly module" dsdn run text --here
+ends 0 dsdn run words.wasm --local --seconds 5
 says "--seconds has no effect" err
 refuses 2 "writing nodir/x" dsdn run words.wasm -o nodir/x # before any network is asked for
 dsdn-replay exec run words.wasm --input text >out || fail "exec run"
@@ -86,15 +86,15 @@ await all_compute || fail "which nodes compute: $("$run" status)"
 until_says "this node is registered to run WebAssembly: 1 at a time" network/node-1.log
 
 # ---- what cannot be done is said before anything is paid
-refuses 6 "does not end within --steps 100" dsdn estimate words.wasm --input text --steps 100
+refuses 6 "does not finish within --steps 100" dsdn estimate words.wasm --input text --steps 100
 head -c 100 words.wasm >cut.wasm
 refuses 4 "the module: " dsdn estimate cut.wasm
 sed 's/input_read/input_reed/' words.wasm >imports.wasm
 refuses 4 "imports dsdn.input_reed" dsdn estimate imports.wasm
 ends 0 dsdn estimate words.wasm --nodes 2
-says "there is only 1.  Say --nodes 1"
+says "there is only 1.  Use --nodes 1"
 dsdn run words.wasm --nodes 2 2>few &
-until_says "too few nodes would take it" few
+until_says "too few nodes can run it" few
 kill $! 2>/dev/null
 wait $!
 # say TYPE PAYLOAD: the user's own event
@@ -109,7 +109,7 @@ ends 0 dsdn rewards --home poor
 says "this key operates no node" err
 
 dsdn estimate words.wasm --input text >out || fail "estimate"
-grep -q "^steps  *$steps, tried here$" out && grep -q "^run  *at most 0.0000.* tokens, by 1 node$" out || fail "estimate: not $steps steps: $(cat out)"
+grep -q "^steps  *$steps, measured locally$" out && grep -q "^run  *at most 0.0000.* tokens, on 1 node$" out || fail "estimate: not $steps steps: $(cat out)"
 dsdn run words.wasm --input text --store total --store-after total-2 -q >out 2>err || fail "run: $(cat err)"
 [ "$(cat out)" = "3 words, 6 in all" ] || fail "run: $(cat out)"
 dsdn run words.wasm --here --input text --store total-2 -q >out
@@ -126,7 +126,7 @@ dsdn status >out
 number=$(sed -n 's/  waiting for a node$//p' out)
 tail -2 out | grep -q "^$number" && grep -q "^  ended 20.* UTC  words.wasm < text$" out || fail "the list of workloads: $(cat out)"
 refuses 2 "there is no workload and no file" dsdn status "${number:1}x"
-refuses 2 "the log has no workload" dsdn result "$hash"
+refuses 2 "does not exist or has expired" dsdn result "$hash"
 refuses 6 "this one has ended" dsdn cancel "$(dsdn status | sed -n 's/  done by .*//p')"
 cp -r "$DSDN_HOME" beside
 waiting=()
@@ -137,7 +137,7 @@ done
 one_waits() { grep -q "waiting for one of 8 other dsdn commands" waits-*; }
 await one_waits || fail "nine at a time: $(cat waits-*)"
 ends 0 dsdn cancel "${number:0:12}" --home beside
-says "$number  cancelled; the money is back"
+says "$number  cancelled; the fee was refunded"
 wait "${waiting[@]}"
 [ "$(cat waits-* | grep -c "INCOMPLETE: cancelled")" = 9 ] || fail "nine at a time: $(cat waits-*)"
 
@@ -161,8 +161,8 @@ dsdn run primes.wasm --here --input many -q >here
 cmp out here || fail "another result than here"
 [ "$(dsdn logs "$number" -q)" = "1 done" ] || fail "its log: $(dsdn logs "$number")"
 await all_compute || fail "a node forgot that it computes: $("$run" status)"
-refuses 6 "used up its steps: it had --steps 1000" dsdn result "$(cat short)"
-dsdn status "$(cat short)" | grep -q "used up its 1000 steps" || fail "too few steps: $(dsdn status)"
+refuses 6 "used up its steps: the limit was --steps 1000" dsdn result "$(cat short)"
+dsdn status "$(cat short)" | grep -q "reached its limit of 1000 steps" || fail "too few steps: $(dsdn status)"
 
 # ---- who computes is paid; everybody can see for what
 billed() { dsdn status "$number" -q | grep -q "costs 0.0000"; }
@@ -174,7 +174,7 @@ await has_receipt || fail "no receipt"
 echo "one zone less" >less
 "$run" kill 2
 dsdn run words.wasm --input less --no-wait --patience "$patience" >away 2>err || fail "without a zone: $(cat err)"
-says "does not answer" err
+says "does not respond" err
 "$run" again 2
 ends 0 dsdn result "$(cat away)" --patience "$patience"
 says "3 words, 3 in all"
@@ -226,7 +226,7 @@ dsdn result "$number" -q --store-after lost >out 2>err
 echo '{"type":"Transfer","payload":{"to":"'"$watcher"'","amount":{"asset":0,"units":"20000000000"},"memo_hash":null,"max_fee":{"asset":0,"units":"0"}}}' >bond.json
 dsdn send bond.json -q >out 2>err || fail "the bond: $(cat err)"
 challenged() { rows game | grep -q "$watcher" || refuted; }
-refuted() { dsdn status "$number" -q | grep -q "the money is back"; }
+refuted() { dsdn status "$number" -q | grep -q "the fee was refunded"; }
 await challenged || fail "nobody doubts it: $(dsdn status)"
 watch
 liar=$(rows workload | grep "$number" | sed 's/.*"node":"\([0-9a-f]*\)".*/\1/')

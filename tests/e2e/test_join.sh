@@ -137,8 +137,8 @@ ends 0 dsdn init "$co" --home laptop
 unused=$(cat out)
 ends 0 dsdn keys import user/key --home laptop
 [ "$(dsdn key "laptop/key.${unused:0:16}")" = "$unused" ] || fail "the key that init made is lost"
-refuses 2 "may open files" dsdn keys import v1.key --home laptop
-refuses 2 "may open files" dsdn keys import v1.key --home user
+refuses 2 "may be needed to decrypt files" dsdn keys import v1.key --home laptop
+refuses 2 "may be needed to decrypt files" dsdn keys import v1.key --home user
 ends 0 timeout "$patience" dsdn list --all --home laptop
 says file
 

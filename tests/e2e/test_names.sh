@@ -44,7 +44,7 @@ ends 0 dsdn rent withdraw "$(awk "BEGIN { printf \"%.8f\", $left / 7 }")" # 6.9 
 for command in "status notes" "get notes -o -" list balance; do
     # shellcheck disable=SC2086
     ends 0 dsdn $command -q
-    says "warning: all files are deleted on" err
+    says "warning: all files will be deleted on" err
 done
 refuses 6 "more tokens are needed" dsdn rent renew 0.00000001
 ends 0 dsdn rent renew --min-days 59 --metrics rent.prom
@@ -63,7 +63,7 @@ store one notes
 current=$object
 gives one notes --home second
 store one notes --home second
-says "stored before" err
+says "already stored" err
 [ "$object" = "$current" ] || fail "the current version is stored again"
 ends 0 dsdn list --home second # the columns that scripts read
 [ "$(cut -d' ' -f3- out | xargs)" = "notes notes notes" ] || fail "list: $(cat out)"
@@ -124,7 +124,7 @@ refuses 6 "at most 2." dsdn transfer "$(dsdn keys)" 2.6 --key friend.key
 refuses 6 "within the next ten minutes" dsdn rent withdraw 1000
 ends 0 dsdn rent withdraw "$(grep -oE '[0-9]+\.[0-9]+' err | head -1)"
 ends 0 dsdn rent withdraw all
-says "warning: all files are deleted on" err
+says "warning: all files will be deleted on" err
 
 # ---- the rent runs out.  `rent withdraw` leaves a minute of it, so the event is written by hand.
 mkdir friend && cp -p "$DSDN_HOME"/{network,genesis.json} friend && cp -p friend.key friend/key
@@ -137,7 +137,7 @@ withdraws() {
     margin=$((margin * 2))
     dsdn send withdraw.json >out 2>err
 }
-expired() { dsdn list -l 2>err | grep -q ' expired diary$'; }
+expired() { dsdn ls -l 2>err | grep -q ' expired diary$'; }
 margin=12 # base units; about three are used each second
 await withdraws && await expired || fail "the file does not expire: $(cat err)"
 ends 0 dsdn rent pay 1 -q
@@ -146,7 +146,7 @@ refuses 2 "because the rent ran out" dsdn status diary
 ends 6 dsdn rent --min-days 1
 ends 0 dsdn rent dismiss --min-days 1
 lacks "warning" err
-store lost diary --open
+store lost diary --public
 gives lost diary
 
 # ---- the client library: the example, built against an installation, and a program with several clients

@@ -50,7 +50,7 @@ grep -q '^3 dari 3 salinan, 3 zona$' out || fail "status in Indonesian: $(cat ou
 
 # ---- what is no file
 dsdn upload network >out 2>err && fail "a folder is stored"
-grep -q 'a folder: pack it' err || fail "upload of a folder: $(cat err)"
+grep -q 'a directory; pack it' err || fail "upload of a folder: $(cat err)"
 dsdn upload <(cat letter) >out 2>err && fail "a pipe is stored: $(cat out)"
 
 # ---- the machine is lost, and its key is not
@@ -85,7 +85,7 @@ dsdn get letter -o back -q 2>err && fail "a file that exists is replaced"
 timeout "$patience" dsdn get film -o none >out 2>err
 got=$?
 [ $got = 2 ] || fail "get without any node ends with $got: $(cat err)"
-grep -q 'none of the nodes that have it runs' err || fail "get without any node: $(cat err)"
+grep -q 'no node that stores it is reachable' err || fail "get without any node: $(cat err)"
 
 for n in 1 2 3 4; do "$run" again $n; done
 "$run" wipe 3 || fail "wipe"
@@ -133,7 +133,7 @@ dsdn list | grep -q " late .*not stored yet" || fail "an upload on its way is no
 until_says "waiting for the coordinator" err
 "$run" again coordinator
 wait $upload || fail "an upload without a coordinator: $(cat err)"
-grep -q "the coordinator answers again" err || fail "what was waited for: $(cat err)"
+grep -q "the coordinator is available again" err || fail "what was waited for: $(cat err)"
 object=$(cat stored)
 [ "$(dsdn upload late -q)" = "$object" ] || fail "the same file is another object"
 cp -r "$DSDN_HOME" elsewhere # the same user on another machine, who does not hear of what follows
@@ -150,7 +150,7 @@ dsdn delete late >out 2>err || fail "delete: $(cat err)"
 "$run" kill devnet
 dsdn status film >out 2>err &
 status=$!
-until_says "waiting for the node of the DA layer" err
+until_says "waiting for the DA node" err
 "$run" again devnet
 wait $status || fail "status after the DA node was away: $(cat err)"
 
@@ -183,7 +183,7 @@ dsdn upload late -q >out 2>err || fail "three copies, after nine were begun: $(c
 dsdn-agent help node | grep -q '^usage: dsdn-agent node register' || fail "help does not know the name that it was called by"
 dsdn-node init --data more --genesis network/genesis.json --zone room-d --address 127.0.0.1:1 --capacity 1 --operator "$(dsdn keys)" >out
 dsdn node register --zone room-d --addr 127.0.0.1:1 --node-key more/key >out 2>err && fail "a node is registered without a stake"
-grep -q "needs 500.00000000 tokens behind it first" err || fail "node register: $(cat err)"
+grep -q "needs a stake of 500.00000000 tokens" err || fail "node register: $(cat err)"
 dsdn stake "$(dsdn key more/key)" 500 >out 2>err || fail "stake: $(cat err)"
 dsdn-agent node register --zone room-d --addr 127.0.0.1:1 --capacity-gb 1 --node-key more/key >out 2>err || fail "node register: $(cat err)"
 grep -q "^$(dsdn key more/key) is registered" out || fail "node register: $(cat out)"

@@ -72,7 +72,7 @@ cp -r "$DSDN_HOME" beside
 dsdn send much.json --home beside --coordinator "http://127.0.0.1:$(free_port)" >late 2>&1 &
 until_says "waiting for the coordinator" late
 dsdn send order.json -q >out 2>err || fail "a workload: $(cat err)"
-! wait $! && grep -q "another bundle of this key came first" late || fail "a bundle that was overtaken: $(cat late)"
+! wait $! && grep -q "another transaction of this key used nonce" late || fail "a bundle that was overtaken: $(cat late)"
 if dsdn send much.json -q >out 2>err || ! grep -q 'refused 1 of 1 events: BALANCE_TOO_LOW' err; then
     fail "a refused event: $(cat out err)"
 fi
@@ -151,7 +151,7 @@ dsdn why "$receipt" --language id | grep -q 'untuk operator' || fail "its story 
 prepare
 jq '.nonce |= (tonumber - 1 | tostring)' draft >early # as if it was written before the claim above was handed in
 ends 0 dsdn sign early --key network/operator/key -o stale
-refuses 6 "has moved past its nonce" dsdn claim stale
+refuses 6 "nonce has already been used" dsdn claim stale
 dsdn claim bundle >story 2>err && grep -q 'went to the operator' story || fail "a bundle is handed in: $(cat story err)"
 dsdn claim "$receipt" --key network/operator/key >out 2>err && fail "a second claim"
 grep -q 'RECEIPT_CLAIMED: the receipt has already been claimed' err || fail "why a second claim is refused: $(cat err)"

@@ -79,8 +79,8 @@ refuses 4 "is not static" dsdn estimate dynamic --input add
 dsdn estimate tool >out || fail "estimate"
 grep -q "^run  *at most 0.* tokens, by 2 nodes$" out && ! grep -q "^heavy" out || fail "estimate: $(cat out)"
 ends 0 dsdn estimate tool --memory 4096
-says "nodes of class DataCenter get it first"
-says "the most that one takes is --memory 512"
+says "DataCenter nodes are preferred"
+says "limits on offer are --memory 512"
 
 # order WORD OPTION...: orders it, and remembers its number.
 order() {
@@ -99,13 +99,13 @@ order loop --seconds 2
 order fork --seconds 2 --processes 4
 ends_so crash "was killed by signal 6"
 ends_so write "was killed by signal 25"
-ends_so loop "used up its time: it had --seconds 2"
+ends_so loop "used up its time: the limit was --seconds 2"
 ends_so fork "used up its time"
 [ "$(dsdn logs "$(cat crash.number)" -q)" = "to crash" ] || fail "logs"
 
 # ---- they are paid for what it took
 await status_says loop "costs 0" || fail "nobody is paid: $(cat status)"
-grep -q "done by nodes [0-9a-f]*, [0-9a-f]*: [0-9]* ms of a processor, 0 bytes of output" status || fail "status: $(cat status)"
+grep -q "done by nodes [0-9a-f]*, [0-9a-f]*: [0-9]* ms of CPU time, 0 bytes of output" status || fail "status: $(cat status)"
 two_paid() { # the coordinator reads the log in its own time
     paid=$(dsdn-replay query network/coordinator/log --table receipt --format ndjson --quiet | grep -c "\"workload\":\"$(cat loop.number)\"")
     [ "$paid" = 2 ]
@@ -122,7 +122,7 @@ done
 "$run" kill "${both[0]}"
 [ "$(dsdn result "$(cat add.number)" -q 2>err)" = 42 ] || fail "without the first node: $(cat err)"
 "$run" kill "${both[1]}"
-refuses 2 "none of the 2 nodes that ran it gives the result" dsdn result "$(cat add.number)" -q
+refuses 2 "none of the 2 nodes that ran it returned the result" dsdn result "$(cat add.number)" -q
 for n in "${both[@]}"; do "$run" again "$n"; done
 
 # ---- who runs it is killed in the middle

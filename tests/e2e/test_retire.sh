@@ -145,7 +145,7 @@ add_node d
 await ready_says d '"ready":true' || fail "node d: $(cat ready)"
 dsdn node retire "${id[b]}" --force --home operator >retire.out 2>retire.err </dev/null &
 pid[retire]=$!
-until_says "1 workloads that are running or can still be challenged" retire.err
+until_says "1 workload, running or still open to challenge" retire.err
 ends 0 operator node retire "${id[b]}" --no-wait
 says "is retiring and must keep running"
 exit $failed

@@ -437,7 +437,7 @@ static void gone_and_back(void **state)
     enum { GREETING_MS = 3000 }; /* what is waited for unless less is asked for */
     int waited_ms = GREETING_MS; /* it tells the time that passed, which a busy machine makes longer */
     for (int tries = 0; waited_ms >= GREETING_MS && tries < 20; tries++) {
-        static const char words[] = "no answer to HELLO within ";
+        static const char words[] = "no response to HELLO within ";
         user_fetch(&impatient);
         wait_for(&loop, &impatient, 1);
         assert_int_equal(impatient.code, DSDN_E_AGAIN);

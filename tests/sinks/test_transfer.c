@@ -240,10 +240,10 @@ static void only_liars(void **state)
         dsdn_hex_encode(w->nodes[i].key.public_key, 4, node + 5);
         assert_non_null(strstr(w->task.error.message, node));
     }
-    assert_non_null(strstr(w->task.error.message, "was not the right one"));
-    assert_non_null(strstr(w->task.error.message, "do not lead to the leaf root"));
-    assert_non_null(strstr(w->task.error.message, "does not have it"));
-    assert_non_null(strstr(w->task.error.message, "no answer to HELLO"));
+    assert_non_null(strstr(w->task.error.message, "does not match its hash"));
+    assert_non_null(strstr(w->task.error.message, "do not match the leaf root"));
+    assert_non_null(strstr(w->task.error.message, "does not have the chunk"));
+    assert_non_null(strstr(w->task.error.message, "no response to HELLO"));
     world_free(w);
 }
 
@@ -389,7 +389,7 @@ static void push_of_a_stranger(void **state)
     push_to(w, 0);
     run(w, 10000);
     assert_int_equal(w->task.code, DSDN_E_AUTHORITY);
-    assert_non_null(strstr(w->task.error.message, "the log does not give it this chunk"));
+    assert_non_null(strstr(w->task.error.message, "the log does not assign this chunk to it"));
     world_free(w);
 }
 

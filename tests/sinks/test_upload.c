@@ -173,13 +173,13 @@ static void nobody_answers(void **unused)
     must(upload_drive(n, u, 12, &next));
     dsdn_upload_status(u, &status);
     dsdn_upload_say(&status, NULL, said, sizeof said);
-    assert_string_equal(said, "sent 0 of 6 chunks; none of the nodes that are to have the others answers");
+    assert_string_equal(said, "sent 0 of 6 chunks; no node assigned to the others responds");
     n->failure = DSDN_E_NO_SPACE;
     must(upload_drive(n, u, 12, &next));
     dsdn_upload_status(u, &status);
     dsdn_upload_say(&status, NULL, said, sizeof said);
     assert_string_equal(
-        said, "sent 0 of 6 chunks; none of the nodes that are to have the others has room for them");
+        said, "sent 0 of 6 chunks; no node assigned to the others has free space");
     n->failures = 0;
     must(upload_drive(n, u, 400, &next));
     assert_int_equal(next, DSDN_UPLOAD_DONE);
