@@ -12,6 +12,7 @@ struct dsdn_primary_options {
     const char *url;        /* of a Celestia node */
     const char *token_file; /* NULL: the environment variable DA_AUTH_TOKEN, unless without_token */
     bool without_token;
+    bool without_tuning; /* ignore DA_TIMEOUT_MS and DA_RETRY_* in the environment */
     uint8_t ns[DSDN_NAMESPACE_LEN];
     const char *chain_id; /* that headers must have; NULL: that of the trusted header */
     uint64_t from;        /* the first height to read, at least 1 */

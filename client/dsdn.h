@@ -53,9 +53,9 @@ struct dsdn_options {
     const char *fallback;       /* fallback DA layers; default: those that the coordinator reports */
     const char *trusted_header; /* HEIGHT:HASH */
 
-    const char *trusted_state;   /* ROOT:FILE, a checkpoint to start from */
-    bool token_from_environment; /* without token_file, send the token in DA_AUTH_TOKEN */
-    uint32_t timeout_s;          /* a call fails after this long without progress; default 600 */
+    const char *trusted_state; /* ROOT:FILE, a checkpoint to start from */
+    bool use_environment;      /* read DA_AUTH_TOKEN (without token_file), DA_TIMEOUT_MS, DA_RETRY_COUNT and DA_RETRY_DELAY_MS */
+    uint32_t timeout_s;        /* a call fails after this long without progress; default 600 */
 
     /* All callbacks are optional. */
     void *self;

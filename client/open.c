@@ -62,7 +62,8 @@ int client_follower_options(const struct dsdn_options *o, struct follower_option
     follower->token_file = o->da ? o->token_file : NULL;
     follower->trusted = o->trusted_state;
     /* public_da comes from a coordinator, which must not be able to choose who gets the token. */
-    follower->without_token = !o->da || (!o->token_file && !o->token_from_environment);
+    follower->without_token = !o->da || (!o->token_file && !o->use_environment);
+    follower->without_tuning = !o->use_environment;
     if (o->trusted_header && !dsdn_primary_read_pin(o->trusted_header, &follower->pin_height, follower->pin_hash))
         return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header is HEIGHT:HASH (64 hex digits), not \"%.100s\"", o->trusted_header);
     return DSDN_OK;

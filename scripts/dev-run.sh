@@ -242,7 +242,7 @@ The dashboard is at $http/; the routes about money, such as /node/ID/rewards, ar
   dsdn get FILE -o again      # the same bytes
   dsdn rent                   # what is paid for it, and until when it lasts
   dsdn rewards                # what the nodes earn by it
-  dsdn upload --open FILE     # for everybody: open $(said listening gateway)/object/HASH, with the HASH that it prints
+  dsdn upload --public FILE   # for everybody: open $(said listening gateway)/object/HASH, with the HASH that it prints
 END
 }
 

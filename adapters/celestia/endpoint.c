@@ -59,7 +59,7 @@ int dsdn_endpoint_open(struct dsdn_endpoint *endpoint, const struct dsdn_endpoin
     endpoint->data_ms = options->data_ms ? options->data_ms : DSDN_ENDPOINT_DATA_MS;
     endpoint->retry_cnt = options->retry_cnt == UINT32_MAX ? 0 : options->retry_cnt ? options->retry_cnt : 3;
     endpoint->retry_delay_ms = options->retry_delay_ms ? options->retry_delay_ms : 1000;
-    rc = dsdn_endpoint_apply_env(endpoint, options, error);
+    rc = options->without_tuning ? DSDN_OK : dsdn_endpoint_apply_env(endpoint, options, error);
     if (rc) dsdn_endpoint_close(endpoint);
     return rc;
 }

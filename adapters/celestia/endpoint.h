@@ -43,6 +43,7 @@ struct dsdn_endpoint_options {
     const char *url;        /* http or https; ws and wss mean the same node; copied */
     const char *token_file; /* NULL: the environment variable DA_AUTH_TOKEN, unless without_token */
     bool without_token;
+    bool without_tuning; /* ignore DA_TIMEOUT_MS and DA_RETRY_* in the environment */
     uint32_t timeout_ms;     /* of a call; 0: 30,000 */
     uint32_t data_ms;        /* of share.GetNamespaceData and share.GetRow; 0: DSDN_ENDPOINT_DATA_MS */
     uint32_t retry_cnt;      /* further attempts; UINT32_MAX: none; 0: three */

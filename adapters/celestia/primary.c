@@ -27,6 +27,7 @@ static struct dsdn_endpoint_options endpoint_options(const struct dsdn_primary_o
     return (struct dsdn_endpoint_options){.url = o->url,
                                           .token_file = o->token_file,
                                           .without_token = o->without_token,
+                                          .without_tuning = o->without_tuning,
                                           .timeout_ms = o->timeout_ms,
                                           .retry_cnt = o->without_retries ? UINT32_MAX : 0};
 }

@@ -63,7 +63,7 @@ int session_options(struct session *s, const struct options *o, struct dsdn_opti
                                  .fallback = o->fallback,
                                  .trusted_header = o->trusted_header,
                                  .trusted_state = o->trusted_state,
-                                 .token_from_environment = true,
+                                 .use_environment = true,
                                  .timeout_s = (uint32_t)o->timeout_s,
                                  .self = s,
                                  .notice = on_notice,

@@ -53,6 +53,7 @@ static int open_primary(struct follower *f, const char *dir, struct dsdn_error *
     struct dsdn_primary_options primary = {.url = o->url,
                                            .token_file = o->token_file,
                                            .without_token = o->without_token,
+                                           .without_tuning = o->without_tuning,
                                            .chain_id = chain_id,
                                            .from = status.want,
                                            .pin.height = o->pin_height,

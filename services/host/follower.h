@@ -24,6 +24,7 @@ struct follower_options {
     const char *url;        /* of the node of the primary; without a namespace: that is the genesis' */
     const char *token_file; /* NULL: from the environment's DA_AUTH_TOKEN */
     bool without_token;     /* send none */
+    bool without_tuning;    /* as in adapters/primary.h */
     uint64_t pin_height;    /* a header to trust; 0: the one that the log begins with */
     uint8_t pin_hash[32];
     const char *trusted; /* "ROOT:FILE": the state to begin behind (statemachine/follow.h); NULL: genesis */

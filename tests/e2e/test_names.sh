@@ -160,7 +160,7 @@ ends 0 ./example "$DSDN_HOME" text
 cmp -s text out || fail "the example read back: $(cat out)"
 gives "one two three" example
 succeeds clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first -o words.wasm "$source/docs/examples/guest/words.c"
-client_calls "$work/network/user" "$work/friend" words.wasm text >out 2>&1 || fail "client_calls: $(cat out)"
+DA_TIMEOUT_MS=ignored client_calls "$work/network/user" "$work/friend" words.wasm text >out 2>&1 || fail "client_calls: $(cat out)"
 
 [ $failed = 0 ] && echo "all good"
 exit $failed
