@@ -66,8 +66,8 @@ void agent_waits(const struct dsdn *a, struct agent_wait *w, const char *why)
 }
 
 /* ---- the lock of writers ----
- * HOME/lock holds a counter that is odd while a writer is at work.  If it has changed, the log may have a nonce of this key
- * that the follower has not read yet. */
+ * HOME/lock holds a counter that is odd while a writer is at work.  If it has changed, the log may have a transaction of this
+ * key that the follower has not read yet, so the follower is reopened. */
 
 static uint64_t read_counter(int fd)
 {
@@ -312,7 +312,7 @@ int agent_begin(struct dsdn *a, enum agent_use use, struct dsdn_error *error)
     a->sent = (struct tracker_result){.end = TRACKER_PENDING};
     a->refused = (struct dsdn_error)DSDN_ERROR_INIT;
     int rc = use == AGENT_WRITES ? lock_home(a, error) : DSDN_OK;
-    if (!rc && clock_ticks() - a->followed_ms > IDLE_MS) agent_disconnect(a);
+    if (!rc && (clock_ticks() - a->followed_ms > IDLE_MS || peek_counter(a) != a->writes_seen)) agent_disconnect(a);
     if (!rc && !a->connected) rc = connect_follower(a, error);
     if (!rc) rc = catch_up(a, error);
     return rc ? agent_end(a, rc) : DSDN_OK;

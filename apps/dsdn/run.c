@@ -142,6 +142,19 @@ static int run_remotely(const struct session *s, const struct dsdn_run_options *
     return dsdn_fail(error, rc, "stopped; the workload continues, and `dsdn result %s` fetches its result", hex);
 }
 
+/* Without a usable network, a program that no node could run is still the more useful error. */
+static int blame_program(const struct options *o, const struct dsdn_run_options *run, int rc, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_options client;
+    struct session s;
+    struct job j;
+    if (session_options(&s, o, &client, NULL)) return rc;
+    int loaded = client_job_load(&j, &client, run, false, &why);
+    client_job_close(&j);
+    return loaded ? client_fail(error, &why) : rc;
+}
+
 /* ---- commands ---- */
 
 struct dsdn_run_options options_for_run(const struct options *o, const char *program)
@@ -169,7 +182,7 @@ int command_run(void *options, const struct cli_arguments *arguments, struct dsd
     int rc = check_outputs(o, error);
     if (rc || o->local) return rc ? rc : run_locally(o, &run, error);
     rc = session_open(&s, o, error);
-    return session_close(&s, rc ? rc : run_remotely(&s, &run, error));
+    return session_close(&s, rc ? blame_program(o, &run, rc, error) : run_remotely(&s, &run, error));
 }
 
 int command_result(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

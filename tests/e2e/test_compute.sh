@@ -104,7 +104,7 @@ cp -r "$DSDN_HOME" poor && rm poor/key && poor=$(dsdn keys make --home poor) || 
 alone=$(in_all words.wasm) all=$(in_all words.wasm --input text --store total)
 say Transfer '{"to":"'"$poor"'","amount":{"asset":0,"units":"'$((10#${alone/./}))'"},"memo_hash":null,"max_fee":{"asset":0,"units":"1000000000"}}'
 refuses 6 "$all tokens are needed" dsdn run words.wasm --input text --store total --home poor
-grep -q "and $alone are there.*account $poor" err && [ ! -e poor/files ] || fail "enough for the module alone: $(cat err)"
+grep -q "the balance is $alone.*account $poor" err && [ ! -e poor/files ] || fail "enough for the module alone: $(cat err)"
 ends 0 dsdn rewards --home poor
 says "this key operates no node" err
 
@@ -114,7 +114,7 @@ dsdn run words.wasm --input text --store total --store-after total-2 -q >out 2>e
 [ "$(cat out)" = "3 words, 6 in all" ] || fail "run: $(cat out)"
 dsdn run words.wasm --here --input text --store total-2 -q >out
 [ "$(cat out)" = "3 words, 9 in all" ] || fail "the store that came back: $(cat out)"
-dsdn estimate words.wasm --input text | grep -q "^in all .* with 0.00000000 for storing" || fail "what is stored is counted again"
+dsdn estimate words.wasm --input text | grep -q "^in all .* including 0.00000000 for storing" || fail "what is stored is counted again"
 
 # ---- more commands than there are copies of the log wait their turn; none of them can end before the workload does
 rows() { dsdn-replay query network/coordinator/log --table "$1" --format ndjson --quiet; }
@@ -247,7 +247,7 @@ await lacks || fail "a node with too little stake: $(cat out)"
 # ---- a node of class DataCenter, whose operator has signed much before, and is elsewhere (docs/reference/node.md)
 coordinator=$(text listening network/coordinator.out)
 install -d -m 700 big && big=$(dsdn key big/key)
-refuses 1 "needs 5000.00000000 tokens" dsdn node register --datacenter --zone hall --addr 127.0.0.1:1 --node-key big/key
+refuses 1 "needs a stake of 5000.00000000 tokens" dsdn node register --datacenter --zone hall --addr 127.0.0.1:1 --node-key big/key
 ends 0 dsdn stake "$big" 5000
 ends 0 dsdn-node init --data big --genesis network/genesis.json --zone hall --address 127.0.0.1:1 --capacity 1 --datacenter \
     --operator "$(dsdn keys)" --nonce "$(dsdn nonce --home poor --owner "$(dsdn keys)")"

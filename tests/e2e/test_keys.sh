@@ -50,6 +50,6 @@ says "$public" out
 chmod 644 lost/key
 refuses 1 "the key file is readable by other users" "$dsdn" keys import lost/key --key third
 refuses 1 "takes one file" "$dsdn" keys import
-refuses 1 'does not know "sell"' "$dsdn" keys sell
+refuses 1 'unknown subcommand `keys sell' "$dsdn" keys sell
 refuses 1 "cara memakainya" "$dsdn" keys sell --language id
 exit $failed

@@ -37,7 +37,7 @@ grep -q '^room .* on 4 nodes' out || fail "estimate: $(cat out)"
 dsdn estimate film --copies 9 >out 2>err && fail "estimate finds nine nodes: $(cat out)"
 grep -q 'only 4 nodes can take a copy' err || fail "estimate: $(cat err)"
 dsdn why film >out 2>err || fail "why: $(cat err)"
-[ "$(grep -c 'zone room-.*holds it' out)" = 6 ] || fail "why: $(cat out)"
+[ "$(grep -c 'zone room-.*stores it' out)" = 6 ] || fail "why: $(cat out)"
 sort -c -k 2,2n out || fail "why: chunks stand in no order: $(cat out)"
 node=$(sed -n '1s/.*node \([0-9a-f]*\) .*/\1/p' out)
 dsdn why film "$node" >out 2>err || fail "why of a node: $(cat err)"

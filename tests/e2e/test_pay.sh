@@ -73,7 +73,7 @@ dsdn send much.json --home beside --coordinator "http://127.0.0.1:$(free_port)" 
 until_says "waiting for the coordinator" late
 dsdn send order.json -q >out 2>err || fail "a workload: $(cat err)"
 ! wait $! && grep -q "another transaction of this key used nonce" late || fail "a bundle that was overtaken: $(cat late)"
-if dsdn send much.json -q >out 2>err || ! grep -q 'refused 1 of 1 events: BALANCE_TOO_LOW' err; then
+if dsdn send much.json -q >out 2>err || ! grep -q 'the log rejected it: BALANCE_TOO_LOW' err; then
     fail "a refused event: $(cat out err)"
 fi
 assigned() { rows workload >work && grep -q '"state":1,' work; }

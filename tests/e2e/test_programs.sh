@@ -77,7 +77,7 @@ ends 0 dsdn estimate dynamic # it may be meant for storing
 says "cannot run   the binary is not static" out
 refuses 4 "is not static" dsdn estimate dynamic --input add
 dsdn estimate tool >out || fail "estimate"
-grep -q "^run  *at most 0.* tokens, by 2 nodes$" out && ! grep -q "^heavy" out || fail "estimate: $(cat out)"
+grep -q "^run  *at most 0.* tokens, on 2 nodes$" out && ! grep -q "^heavy" out || fail "estimate: $(cat out)"
 ends 0 dsdn estimate tool --memory 4096
 says "DataCenter nodes are preferred"
 says "limits on offer are --memory 512"

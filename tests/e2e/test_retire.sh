@@ -129,7 +129,7 @@ for _ in $(seq 20); do
 done
 rm -r b/chunks/index.lmdb
 run_node b --compute 1
-complains() { dsdn-node scrub --now --data b >out 2>&1 && file_has "none of them is removed" b.log; }
+complains() { dsdn-node scrub --now --data b >out 2>&1 && file_has "so none is removed" b.log; }
 await complains || fail "no warning about the orphans: $(tail -3 b.log)"
 [ "$(files_of b)" = $((held + 20)) ] || fail "$(files_of b) files are left of $((held + 20))"
 

@@ -214,7 +214,7 @@ static struct dsdn_submitted pay_by_event(struct dsdn *client, const char *units
     return submitted;
 }
 
-/* Each client must notice the nonce that the other has just used. */
+/* Each client must see what the other has just written. */
 static void clients_of_one_home_take_turns(void **unused)
 {
     struct dsdn *second = open_client(&alice, arguments[1]);
@@ -228,9 +228,9 @@ static void clients_of_one_home_take_turns(void **unused)
         assert_true(!nonce || submitted.nonce == nonce + 1);
         nonce = submitted.nonce;
     }
-    dsdn_close(second);
     OK(alice, dsdn_pay_rent(alice.client, NULL, TOKEN, &alice.error));
-    OK(alice, dsdn_get_rent(alice.client, NULL, &after, &alice.error));
+    OK(alice, dsdn_get_rent(second, NULL, &after, &alice.error));
+    dsdn_close(second);
     assert_in_range(after.unused - before.unused, 5ull * TOKEN - TOKEN / 2, 5ull * TOKEN); /* some was used meanwhile */
     assert_int_equal(pay_by_event(alice.client, "9000000000000000000", DSDN_E_AUTHORITY).outcome, DSDN_SUBMITTED_REJECTED);
 }
