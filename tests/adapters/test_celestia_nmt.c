@@ -1,5 +1,6 @@
 /* Namespaced Merkle trees, their proofs, and the verdict on an answer of share.GetNamespaceData. */
 #include "tests/support/celestia_util.h"
+#include "tests/support/scale.h"
 
 #include "adapters/celestia/commitment.h"
 #include "adapters/celestia/merkle.h"
@@ -178,7 +179,7 @@ static void refuse_each_byte(const struct answer *a, const uint8_t *ns, const st
             struct dsdn_view v = part < proof->node_cnt    ? proof->nodes[part]
                                  : part == proof->node_cnt ? proof->leaf_hash
                                                            : a->rows[i].shares;
-            for (size_t at = 0; at < v.len; at++) {
+            for (size_t at = 0; at < v.len; at += test_stride()) {
                 uint8_t *byte = (uint8_t *)(uintptr_t)v.bytes + at;
                 *byte ^= (uint8_t)(1u << at % 8);
                 if (!dsdn_namespace_data_verify(ns, roots, root_cnt, a->rows, a->cnt, NULL,

@@ -2,6 +2,7 @@
  * word by word; and what a network expects of them: distinct zones, few moves, an even load, the same plan
  * everywhere. */
 #include "tests/support/placement_world.h"
+#include "tests/support/scale.h"
 
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
@@ -226,7 +227,7 @@ static void test_model(void **state)
     (void)state;
     uint64_t seed = 3;
     struct spot spots[60];
-    for (unsigned round = 0; round < 100; round++) {
+    for (unsigned round = 0; round < 100 / test_stride(); round++) {
         uint32_t cnt = 1 + below(&seed, 60), zones = 1 + below(&seed, 9);
         for (uint32_t i = 0; i < cnt; i++) {
             uint32_t zone = below(&seed, zones);

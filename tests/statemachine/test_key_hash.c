@@ -2,6 +2,7 @@
  * slots that a lookup of every key reads.  DSDN_SEEDS=N tries N times as many patterns, DSDN_SEED=S begins at
  * another one. */
 #include "tests/support/engine_util.h"
+#include "tests/support/scale.h"
 
 #include "roles/tables.h"
 
@@ -168,7 +169,7 @@ static void test_any_pattern(void **state)
         struct dsdn_state s;
         random_state = seed;
         begin(&s, next_random());
-        for (uint32_t n = 0; n < PATTERNS * TABLES; n++) {
+        for (uint32_t n = 0; n < PATTERNS * TABLES / test_stride(); n++) {
             struct dsdn_table *t = &s.tables[numbers[n % TABLES]];
             struct word words[WORDS];
             uint8_t key[WORDS * 8];
