@@ -23,6 +23,8 @@ struct dsdn_http_call {
     struct curl_slist *headers;
     uint8_t *bytes; /* of the answer */
     size_t len, cap, max;
+    bool (*stream)(void *self, const uint8_t *bytes, size_t len);
+    void *self;
     enum dsdn_http_end refused; /* why the answer was not taken: TOO_LARGE, NO_MEMORY; else ANSWERED */
     bool done;
     uint64_t moved_ms; /* when it got its connection, or DSDN_HTTP_PROGRESS more bytes; 0: it has no connection yet */
@@ -194,6 +196,13 @@ static size_t take(char *bytes, size_t size, size_t cnt, void *self)
 {
     struct dsdn_http_call *c = self;
     size_t len = size * cnt;
+    long status = 0;
+    if (c->stream && !curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &status) && status == 200) {
+        c->moved_ms = now_ms();
+        if (c->stream(c->self, (const uint8_t *)bytes, len)) return len;
+        c->refused = DSDN_HTTP_DROPPED;
+        return CURL_WRITEFUNC_ERROR;
+    }
     if (len > c->max - c->len) {
         c->refused = DSDN_HTTP_TOO_LARGE;
         return CURL_WRITEFUNC_ERROR;
@@ -271,6 +280,8 @@ int dsdn_http_start(struct dsdn_http *http, const struct dsdn_http_request *requ
     struct dsdn_http_call *c = calloc(1, sizeof *c);
     if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a request");
     c->http = http;
+    c->stream = request->stream;
+    c->self = request->self;
     c->max = request->answer_max ? request->answer_max : DSDN_HTTP_BODY_MAX;
     c->easy = curl_easy_init();
     /* "Expect" empty: no round trip before a body */

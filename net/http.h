@@ -74,6 +74,10 @@ struct dsdn_http_request {
     bool once; /* not to be sent twice: goes over a connection of its own, because libcurl repeats a request
                   by itself when a kept one dies before the first byte of an answer */
     bool get;  /* GET instead of POST; no body is sent */
+    /* Receives the body of a 200 response piece by piece, without a bound, instead of the answer; false ends the call as
+     * DROPPED.  May be NULL. */
+    bool (*stream)(void *self, const uint8_t *bytes, size_t len);
+    void *self;
 };
 
 /* dsdn_http_start begins a request.  NO_MEMORY. */

@@ -42,6 +42,4 @@ command_fn command_estimate;
 /* manage.c */
 command_fn command_node, command_object, command_replica, command_schedule, command_health, command_ready, command_fallback;
 
-int proof_file_fetch(const struct settings *s, struct dsdn_error *error);
-
 #endif

@@ -1,155 +1,46 @@
-/* manage.c: the commands that speak to a running coordinator: clients of its routes (api.h). */
+/* manage.c: the commands that send requests to a running coordinator (services/coordinator/api.h). */
 #include "apps/coordinator/commands.h"
-#include "services/coordinator/words.h"
+#include "apps/coordinator/request.h"
 #include "log/key_file.h"
 #include "log/typed.h"
+#include "net/clock.h"
+#include "services/coordinator/words.h"
 #include "sinks/publish/registration.h"
 
-#include "net/http.h"
+#include <ctype.h>
 
-#include <curl/curl.h>
-#include <errno.h>
-#include <jansson.h>
-#include <stdlib.h>
-#include <time.h>
+enum { PAUSE_MS = 50, PATIENCE_MS = 120000, NONCES_AHEAD = 16 };
 
-enum {
-    ANSWER_MAX = 64 << 20,
-    CALL_MS = 60000,
-    PAUSE_MS = 50,
-    STARTING_MS = 1000,
-    PATIENCE_MS = 120000,
-    NONCES_AHEAD = 16
-};
-
-struct answer {
-    long status;
-    json_t *root;
-    struct dsdn_text text;
-};
-
-static void answer_free(struct answer *a)
+static void print(const struct response *a)
 {
-    json_decref(a->root);
-    dsdn_text_free(&a->text);
-    *a = (struct answer){.status = 0};
-}
-
-static void pause_ms(long ms)
-{
-    nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000}, NULL);
-}
-
-/* ---- one call ---- */
-
-static size_t take(char *bytes, size_t size, size_t cnt, void *self)
-{
-    struct dsdn_text *t = self;
-    dsdn_text_put(t, bytes, size * cnt);
-    return t->failed ? 0 : size * cnt;
-}
-
-/* body NULL: GET.  What comes back is JSON, or the answer is none of a coordinator. */
-static int call(const struct settings *c, const char *path, const struct dsdn_text *body, struct answer *a,
-                struct dsdn_error *error)
-{
-    char url[2048], why[CURL_ERROR_SIZE] = "";
-    size_t len = strlen(c->url);
-    *a = (struct answer){.status = 0};
-    while (len && c->url[len - 1] == '/') len--;
-    if (snprintf(url, sizeof url, "%.*s%s", (int)len, c->url, path) >= (int)sizeof url)
-        return dsdn_fail(error, DSDN_E_USAGE, "the URL is too long");
-    CURL *curl = curl_easy_init();
-    if (!curl || !dsdn_http_configure(curl, url)) {
-        curl_easy_cleanup(curl);
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a request");
-    }
-    struct curl_slist *headers = body ? curl_slist_append(NULL, "Content-Type: application/json") : NULL;
-    dsdn_text_init(&a->text, ANSWER_MAX, 0);
-    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)CALL_MS);
-    curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, why);
-    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take);
-    curl_easy_setopt(curl, CURLOPT_WRITEDATA, &a->text);
-    if (body) {
-        curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
-        curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)body->len);
-        curl_easy_setopt(curl, CURLOPT_POSTFIELDS, body->bytes);
-    }
-    CURLcode code = curl_easy_perform(curl);
-    long system = 0; /* a coordinator that was started a moment ago does not listen yet */
-    for (int waited = 0; code == CURLE_COULDNT_CONNECT && waited < STARTING_MS; waited += PAUSE_MS) {
-        curl_easy_getinfo(curl, CURLINFO_OS_ERRNO, &system);
-        if (system != ECONNREFUSED) break;
-        pause_ms(PAUSE_MS);
-        *why = 0;
-        code = curl_easy_perform(curl);
-    }
-    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &a->status);
-    curl_slist_free_all(headers);
-    curl_easy_cleanup(curl);
-    if (code)
-        return dsdn_fail(error, DSDN_E_IO, "no coordinator answers at %s: %s", c->url,
-                         *why ? why : curl_easy_strerror(code));
-    a->root = json_loadb(a->text.bytes ? a->text.bytes : "", a->text.len, 0, NULL);
-    return a->root ? DSDN_OK
-                   : dsdn_fail(error, DSDN_E_MALFORMED, "what answers at %s is no coordinator", c->url);
-}
-
-static const char *member(const struct answer *a, const char *object, const char *name)
-{
-    return json_string_value(json_object_get(object ? json_object_get(a->root, object) : a->root, name));
-}
-
-/* What a refusal says, in both languages. */
-static int refused(const struct answer *a, struct dsdn_error *error)
-{
-    const char *code = member(a, NULL, "code"), *en = member(a, NULL, "message_en"),
-               *id = member(a, NULL, "message_id"), *detail = member(a, NULL, "detail");
-    if (!en) en = member(a, NULL, "message");
-    char text[512];
-    if (a->status == 404 && !member(a, NULL, "message_en")) /* the server has no such route */
-        return dsdn_fail(error, DSDN_E_NOT_FOUND, "only a coordinator that runs as `dsdn-coordinator serve` answers this");
-    snprintf(text, sizeof text, "%s: %s%s%s%s%s%s", code ? code : "HTTP", en ? en : "refused",
-             detail ? " (" : "", detail ? detail : "", detail ? ")" : "", id ? " / " : "", id ? id : "");
-    dsdn_shown(text, strlen(text));
-    return dsdn_fail(error,
-                     a->status == 400                       ? DSDN_E_USAGE
-                     : a->status == 403 || a->status == 409 ? DSDN_E_AUTHORITY
-                     : a->status == 404                     ? DSDN_E_NOT_FOUND
-                                                            : DSDN_E_IO,
-                     "%s", text);
-}
-
-static void print(const struct answer *a)
-{
-    json_dumpf(a->root, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
+    json_dumpf(a->json.root, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
     putchar('\n');
 }
 
 /* A coordinator that has just started reads its log first. */
 static int call_patiently(const struct settings *c, const char *path, const struct dsdn_text *body,
-                          struct answer *a, struct dsdn_error *error)
+                          struct response *a, struct dsdn_error *error)
 {
     for (long waited = 0;; waited += PAUSE_MS) {
-        int rc = call(c, path, body, a, error);
-        const char *code = rc ? NULL : member(a, NULL, "code");
+        int rc = request_json(c->url, path, body, a, error);
+        const char *code = rc ? NULL : response_text(a, NULL, "code");
         if (rc || a->status != 503 || !code || strcmp(code, "CATCHING_UP") != 0 || waited > PATIENCE_MS)
             return rc;
-        answer_free(a);
-        pause_ms(PAUSE_MS);
+        response_free(a);
+        clock_sleep(PAUSE_MS);
     }
 }
 
 static int show(const struct settings *c, const char *path, const struct dsdn_text *body,
                 struct dsdn_error *error)
 {
-    struct answer a;
+    struct response a;
     int rc = call_patiently(c, path, body, &a, error);
     if (!rc && a.status >= 300)
-        rc = refused(&a, error);
+        rc = response_error(&a, error);
     else if (!rc)
         print(&a);
-    answer_free(&a);
+    response_free(&a);
     return rc;
 }
 
@@ -158,9 +49,11 @@ static int show_one(const struct settings *c, const char *before, const char *ty
                     struct dsdn_error *error)
 {
     char path[1024];
-    char *escaped = curl_easy_escape(NULL, typed, 0);
-    int len = snprintf(path, sizeof path, "%s%s%s", before, escaped ? escaped : "", after);
-    curl_free(escaped);
+    char escaped[sizeof path + 4] = "";
+    size_t at = 0;
+    for (const unsigned char *p = (const unsigned char *)typed; *p && at < sizeof path; p++)
+        at += (size_t)snprintf(escaped + at, 4, isalnum(*p) || strchr("-._~", *p) ? "%c" : "%%%02X", *p);
+    int len = snprintf(path, sizeof path, "%s%s%s", before, escaped, after);
     if (len >= (int)sizeof path) return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s...\" is too long", typed);
     return show(c, path, NULL, error);
 }
@@ -171,27 +64,27 @@ static int show_one(const struct settings *c, const char *before, const char *ty
 static int follow(const struct settings *c, const char *id, struct dsdn_error *error)
 {
     char path[128];
-    struct answer a;
+    struct response a;
     int rc = DSDN_OK;
     snprintf(path, sizeof path, "/event/%.64s", id);
     for (long waited = 0; !rc; waited += PAUSE_MS) {
-        rc = call(c, path, NULL, &a, error);
-        const char *state = rc ? NULL : member(&a, "summary", "state");
-        if (!rc && a.status >= 300) rc = refused(&a, error);
+        rc = request_json(c->url, path, NULL, &a, error);
+        const char *state = rc ? NULL : response_text(&a, "summary", "state");
+        if (!rc && a.status >= 300) rc = response_error(&a, error);
         if (!rc && state && strcmp(state, "pending") != 0) {
             print(&a);
-            const char *reason = member(&a, "summary", "reason");
+            const char *reason = response_text(&a, "summary", "reason");
             if (strcmp(state, "rejected") == 0)
                 rc = dsdn_fail(error, DSDN_E_AUTHORITY, "the network does not count it: %s",
                                reason ? reason : "");
-            answer_free(&a);
+            response_free(&a);
             return rc;
         }
-        answer_free(&a);
+        response_free(&a);
         if (!rc && waited > PATIENCE_MS)
             rc = dsdn_fail(error, DSDN_E_AGAIN, "it is kept and will be published; %s tells when it was",
                            path);
-        if (!rc) pause_ms(PAUSE_MS);
+        if (!rc) clock_sleep(PAUSE_MS);
     }
     return rc;
 }
@@ -199,14 +92,14 @@ static int follow(const struct settings *c, const char *id, struct dsdn_error *e
 static int write_out(const struct settings *c, const char *path, struct dsdn_text *body,
                      struct dsdn_error *error)
 {
-    struct answer a = {.status = 0};
+    struct response a = {.status = 0};
     char id[65] = "";
     int rc = dsdn_text_status(body, error);
     if (!rc) rc = call_patiently(c, path, body, &a, error);
-    if (!rc && a.status >= 300) rc = refused(&a, error);
-    const char *said = rc ? NULL : member(&a, "summary", "event_id");
+    if (!rc && a.status >= 300) rc = response_error(&a, error);
+    const char *said = rc ? NULL : response_text(&a, "summary", "event_id");
     if (said) snprintf(id, sizeof id, "%s", said);
-    answer_free(&a);
+    response_free(&a);
     dsdn_text_free(body);
     return rc ? rc : follow(c, id, error);
 }
@@ -222,7 +115,7 @@ struct signing {
 static int ask_network(const struct settings *c, struct signing *s, struct dsdn_error *error)
 {
     char path[128], key[65] = "";
-    struct answer a;
+    struct response a;
     if (c->key) {
         int rc = dsdn_key_file_load(c->key, &s->key, error);
         if (rc) return rc;
@@ -230,16 +123,16 @@ static int ask_network(const struct settings *c, struct signing *s, struct dsdn_
     }
     snprintf(path, sizeof path, "/system/info%s%s", *key ? "?author=" : "", key);
     int rc = call_patiently(c, path, NULL, &a, error);
-    if (!rc && a.status >= 300) rc = refused(&a, error);
+    if (!rc && a.status >= 300) rc = response_error(&a, error);
     if (!rc) {
-        const char *genesis = member(&a, "details", "genesis"), *protocol = member(&a, "details", "protocol");
-        s->mock = json_is_true(json_object_get(json_object_get(a.root, "summary"), "mock_da"));
+        const char *genesis = response_text(&a, "details", "genesis"), *protocol = response_text(&a, "details", "protocol");
+        s->mock = json_is_true(json_object_get(json_object_get(a.json.root, "summary"), "mock_da"));
         s->author = (struct words_author){.genesis = s->genesis, .key = &s->key, .also = &s->key};
         /* A node that runs may just be saying something with the next one.  Nonces need not follow each
          * other. */
         s->author.nonce =
-            2 + (uint64_t)time(NULL) % NONCES_AHEAD +
-            (uint64_t)json_integer_value(json_object_get(json_object_get(a.root, "details"), "nonce"));
+            2 + clock_time() / 1000 % NONCES_AHEAD +
+            (uint64_t)json_integer_value(json_object_get(json_object_get(a.json.root, "details"), "nonce"));
         if (!genesis || strlen(genesis) != 64 || !dsdn_hex_decode(genesis, 32, s->genesis) || !protocol ||
             !dsdn_typed_protocol(protocol, &s->author.protocol))
             rc = dsdn_fail(error, DSDN_E_MALFORMED, "what answers at %s is no coordinator", c->url);
@@ -248,7 +141,7 @@ static int ask_network(const struct settings *c, struct signing *s, struct dsdn_
                 error, DSDN_E_USAGE,
                 "on this network whoever says something signs it: name a secret key with --key FILE");
     }
-    answer_free(&a);
+    response_free(&a);
     return rc;
 }
 
@@ -389,28 +282,28 @@ static int put_reports(const struct settings *c, struct signing *s, struct dsdn_
                        struct dsdn_error *error)
 {
     char path[128], key[65];
-    struct answer a;
+    struct response a;
     json_t *chunk;
     size_t i, said = 0;
     uint8_t id[32];
     snprintf(path, sizeof path, "/object/%.64s", c->hash);
     int rc = call_patiently(c, path, NULL, &a, error);
-    if (!rc && a.status >= 300) rc = refused(&a, error);
+    if (!rc && a.status >= 300) rc = response_error(&a, error);
     dsdn_hex_encode(s->key.public_key, 32, key);
     dsdn_text_open(events, '[');
-    json_array_foreach(json_object_get(json_object_get(a.root, "details"), "chunks"), i, chunk)
+    json_array_foreach(json_object_get(json_object_get(a.json.root, "details"), "chunks"), i, chunk)
     {
         const char *name = json_string_value(json_object_get(chunk, "chunk"));
         if (rc || !has_replica(chunk, key) || !name || strlen(name) != 64 || !dsdn_hex_decode(name, 32, id))
             continue;
-        words_replica_missing(events, id, s->key.public_key, (uint64_t)time(NULL) * 1000);
+        words_replica_missing(events, id, s->key.public_key, clock_time());
         said++;
     }
     if (!rc && !said)
         rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "the node of this key, %s, has no live replica of the object",
                        key);
     dsdn_text_close(events, ']');
-    answer_free(&a);
+    response_free(&a);
     return rc;
 }
 
@@ -473,17 +366,33 @@ int command_health(void *options, const struct cli_arguments *arguments, struct 
 /* Who supervises wants a status, people a reason: not ready is 1, whatever the reason. */
 int command_ready(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    struct answer a;
+    const struct settings *c = options;
+    struct response a;
     (void)arguments;
-    int rc = call(options, "/ready", NULL, &a, error);
+    int rc = request_json(c->url, "/ready", NULL, &a, error);
     bool ready = !rc && a.status == 200;
     if (rc)
         fprintf(stderr, "dsdn-coordinator: %s\n", error->message);
     else
         print(&a);
-    answer_free(&a);
+    response_free(&a);
     *error = (struct dsdn_error)DSDN_ERROR_INIT;
     return ready ? DSDN_OK : DSDN_E_USAGE;
+}
+
+static int fetch_proof(const struct settings *c, struct dsdn_error *error)
+{
+    struct response a;
+    if (!c->output) return dsdn_fail(error, DSDN_E_USAGE, "`fallback proof` needs -o FILE");
+    int rc = request_file(c->url, "/fallback/proof", c->output, &a, error);
+    const char *code = response_text(&a, NULL, "code");
+    if (code && strcmp(code, "OUTAGE_UNKNOWN") == 0)
+        rc = dsdn_fail(error, DSDN_E_NOT_FOUND,
+                       "there is no proof of an outage yet: it is written soon after Celestia has every batch again");
+    else if (!rc && a.status != 200)
+        rc = response_error(&a, error);
+    response_free(&a);
+    return rc;
 }
 
 int command_fallback(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -497,7 +406,7 @@ int command_fallback(void *options, const struct cli_arguments *arguments, struc
         snprintf(path, sizeof path, "/fallback/%s", what);
         return show(options, path, NULL, error);
     }
-    if (strcmp(what, "proof") == 0) return proof_file_fetch(options, error);
+    if (strcmp(what, "proof") == 0) return fetch_proof(options, error);
     if (strcmp(what, "reconcile") != 0) return unknown("fallback", what, error);
     dsdn_text_init(&nothing, 16, 0);
     dsdn_text_put(&nothing, "{}", 2);

@@ -16,7 +16,7 @@ set(allowed_apps ${allowed_services} services client audit)
 # The job pool, the resolver, libcurl's start-up and the start-up timer; the engine's fork-join; the chunk store and the sandbox.
 set(threads "^(net/(workers|rpc/resolve|http|service)\\.c|log/|statemachine/|sinks/(chunks|exec)/)")
 # Everything else goes through the DA interface.  These make or check Celestia's own proofs, or diagnose a Celestia node.
-set(celestia "^(adapters/|audit/|apps/(devnet|replay)/)")
+set(celestia "^(adapters/|audit/|apps/(devnet|replay)/|apps/coordinator/estimate.c|services/coordinator/mock_)")
 set(apps_lines_max 12000)
 set(private_rooms log statemachine)
 # Features (the lines of roles/modules.def) see each other through queries.h and effects.h only.
