@@ -32,6 +32,7 @@ int dsdn_submit_resume(struct dsdn_submit *s, const uint8_t *record, size_t len,
                               .meaning = {DSDN_OUTCOME_UNKNOWN, "no action needed; the outcome is being determined"}};
     dsdn_fail(&s->error, DSDN_E_AGAIN, "the program stopped while blobs were being posted");
     s->head0 = s->read_to = dsdn_load64(record + 8);
+    if (dsdn_load32(record + 16) > 1) s->fee = dsdn_load32(record + 16);
     if (next && s->read_to < next - 1) s->read_to = next - 1;
     memcpy(s->commitments, record + RECORD_FIXED, (size_t)cnt * 32);
     return DSDN_OK;
@@ -43,7 +44,7 @@ static size_t write_record(const struct dsdn_submit *s, uint8_t record[DSDN_SUBM
     memcpy(record, record_magic, 4);
     dsdn_store32(record + 4, s->blob_cnt);
     dsdn_store64(record + 8, s->head0);
-    dsdn_store32(record + 16, 1);
+    dsdn_store32(record + 16, s->fee ? s->fee : 1);
     memcpy(record + RECORD_FIXED, s->commitments, (size_t)s->blob_cnt * 32);
     dsdn_store32(record + len, dsdn_crc32c(0, record, len));
     return len + RECORD_END;

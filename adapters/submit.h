@@ -44,6 +44,7 @@ struct dsdn_submit {
     uint64_t read_to;                        /* last height seen; 0: none, and no head was known */
     uint64_t ended;                          /* a head from after the end of the call; 0: not asked for yet */
     uint32_t window;                         /* heights above it that have to be read */
+    uint32_t fee;                            /* estimated, in utia; 0: not known */
     uint64_t returned;                       /* height that the node named; 0: none */
     struct dsdn_submit_meaning meaning;      /* of the answer; LOOKING, FAILED */
     struct dsdn_error error;                 /* its words, likewise */
@@ -52,7 +53,7 @@ struct dsdn_submit {
 };
 
 /* The record to be durable before a sending, little-endian:
- *     0 u32 magic "DSUB"   4 u32 blob_cnt   8 u64 head0   16 u32 1   20 blob_cnt * 32 commitments
+ *     0 u32 magic "DSUB"   4 u32 blob_cnt   8 u64 head0   16 u32 fee, 1: not known   20 blob_cnt * 32 commitments
  * and a CRC32C of it all, u32. */
 #define DSDN_SUBMIT_RECORD_MAX (24u + DSDN_SUBMIT_BLOBS_MAX * 32u)
 

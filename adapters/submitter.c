@@ -19,7 +19,6 @@ struct dsdn_submitter {
     bool recorded;           /* a record of the open submission is kept */
     uint64_t not_before_ms;  /* the next submission */
     uint64_t head_ms;        /* the next question for the head */
-    uint64_t fee;            /* of the open submission, estimated; 0: not known */
     uint64_t at_risk;        /* fees of submissions that were given up early and may still land ... */
     uint64_t at_risk_until;  /* ... up to this height */
     struct dsdn_submitter_trouble trouble;
@@ -75,11 +74,12 @@ static int check_sizes(const struct dsdn_view *blobs, uint32_t blob_cnt, struct 
     return DSDN_OK;
 }
 
-static uint64_t fee_of(const struct dsdn_submitter *s, const struct dsdn_view *blobs, uint32_t blob_cnt)
+static uint32_t fee_of(const struct dsdn_submitter *s, const struct dsdn_view *blobs, uint32_t blob_cnt)
 {
     uint64_t lens[DSDN_SUBMIT_BLOBS_MAX];
     for (uint32_t i = 0; i < blob_cnt; i++) lens[i] = blobs[i].len;
-    return s->post->ops->cost(s->post, lens, blob_cnt).utia;
+    uint64_t utia = s->post->ops->cost(s->post, lens, blob_cnt).utia;
+    return utia < UINT32_MAX ? (uint32_t)utia : 0;
 }
 
 int dsdn_submitter_post(struct dsdn_submitter *s, const struct dsdn_view *blobs, uint32_t blob_cnt,
@@ -90,7 +90,7 @@ int dsdn_submitter_post(struct dsdn_submitter *s, const struct dsdn_view *blobs,
     int rc = check_sizes(blobs, blob_cnt, error);
     if (!rc) rc = s->post->ops->prepare(s->post, blobs, blob_cnt, commitments, error);
     if (!rc) rc = dsdn_submit_begin(&s->state, (const uint8_t(*)[32])commitments, blob_cnt, error);
-    if (!rc) s->fee = fee_of(s, blobs, blob_cnt);
+    if (!rc) s->state.fee = fee_of(s, blobs, blob_cnt);
     return rc;
 }
 
@@ -99,9 +99,9 @@ static void shorten(struct dsdn_submitter *s)
     if (s->options.window && s->state.window > s->options.window) s->state.window = s->options.window;
     if (s->state.phase != DSDN_SUBMIT_LOOKING || s->state.window <= DSDN_SUBMIT_WINDOW_SHORT) return;
     if (s->state.read_to > s->at_risk_until) s->at_risk = 0;
-    if (s->state.meaning.outcome != DSDN_OUTCOME_UNKNOWN || !s->fee || s->fee > s->options.repost_fee_max - s->at_risk)
+    if (s->state.meaning.outcome != DSDN_OUTCOME_UNKNOWN || !s->state.fee || s->state.fee > s->options.repost_fee_max - s->at_risk)
         return;
-    s->at_risk += s->fee;
+    s->at_risk += s->state.fee;
     s->at_risk_until = s->state.read_to + DSDN_SUBMIT_WINDOW;
     s->state.window = DSDN_SUBMIT_WINDOW_SHORT;
 }
@@ -115,7 +115,6 @@ int dsdn_submitter_resume(struct dsdn_submitter *s, const uint8_t *record, size_
     if (rc) return rc;
     s->post->ops->cancel(s->post);
     s->state = resumed;
-    s->fee = 0; /* the record has no sizes */
     shorten(s);
     s->recorded = true;
     s->head_ms = 0;

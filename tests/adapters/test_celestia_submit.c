@@ -398,6 +398,30 @@ static void test_small_fees_are_risked(void **state)
     devnet_stop(&d);
 }
 
+/* The record has the fee, so the wait is short after a restart too.  A record without one is waited out. */
+static void test_small_fees_are_risked_after_a_restart(void **state)
+{
+    static const uint8_t name[1][32] = {{1}};
+    const struct {
+        uint32_t fee, window;
+    } cases[] = {{0, DSDN_SUBMIT_WINDOW}, {1000, DSDN_SUBMIT_WINDOW_SHORT}, {1001, DSDN_SUBMIT_WINDOW}};
+    struct dsdn_da *da = posting_to("http://127.0.0.1:1", (const uint8_t[DSDN_NAMESPACE_LEN]){[19] = 't', 'e', 's', 't'});
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        uint8_t record[DSDN_SUBMIT_RECORD_MAX];
+        struct dsdn_submit killed = {.phase = DSDN_SUBMIT_IDLE};
+        struct dsdn_submitter *s;
+        assert_int_equal(dsdn_submit_begin(&killed, name, 1, NULL), 0);
+        killed.fee = cases[i].fee;
+        size_t len = dsdn_submit_send(&killed, 3, record);
+        assert_int_equal(dsdn_submitter_new(da, &(struct dsdn_submitter_options){.repost_fee_max = 1000}, &s, NULL), 0);
+        assert_int_equal(dsdn_submitter_resume(s, record, len, 1, NULL), 0);
+        assert_int_equal(dsdn_submitter_state(s)->window, cases[i].window);
+        dsdn_submitter_free(s);
+    }
+    dsdn_da_close(da);
+}
+
 /* One fault a line. */
 static void make_trouble(struct devnet *d, const char *faults)
 {
@@ -579,6 +603,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_submit_machine), cmocka_unit_test(test_submit_outcomes),
         cmocka_unit_test(test_submission),     cmocka_unit_test(test_submission_window), cmocka_unit_test(test_small_fees_are_risked),
+        cmocka_unit_test(test_small_fees_are_risked_after_a_restart),
         cmocka_unit_test(test_cost),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
