@@ -38,6 +38,17 @@ hash=$(header_hash 203)
 timeout "$patience" "$bin/dsdn-coordinator" $run --bundles bundles --once --trusted-header "203:$hash" >status 2>err ||
     fail "with a trusted header: $(cat err)"
 until_says '"events":10,' status
+
+# ---- after a restart nothing is posted again, however long the block with the last batch takes to read ----
+head=$(call devnet.Info '[]' | jq .result.head)
+rm -r data/heights
+call devnet.Fault "[{\"kind\":\"latency\",\"method\":\"share.*\",\"from\":$head,\"to\":$head,\"value\":1500}]" >/dev/null
+# shellcheck disable=SC2086
+timeout "$patience" "$bin/dsdn-coordinator" $run --bundles bundles --once --trusted-header "203:$hash" >status 2>err ||
+    fail "after a restart: $(cat err)"
+[ "$(call devnet.Faults '[]' | jq '.result[0].fired')" -ge 1 ] || fail "the block was not delayed: $(call devnet.Faults '[]')"
+[ "$(tail -1 status | jq .publisher.resumed)" = 0 ] || fail "an included batch was taken up again: $(cat status)"
+grep -q '"blob.Submit":{"calls":[1-9]' status && fail "an included batch was posted again: $(cat status)"
 kill "$devnet"
 wait "$devnet"
 
