@@ -20,6 +20,7 @@ enum {
     GRACES_PER_OUTAGE = 16, /* one outage is forgiven in this time: two hours */
     OUTAGES_ALLOWED = 12,
     OUTAGES_MAX = 14,
+    GRACES_PER_PROOF = 8, /* a node that has answered is not asked again for an hour, however long its assignments wait */
     SURVEY_MS = 1000,
     SURVEY_CHUNKS_PER_MS = 200 /* a large table is surveyed less often: about 1 % of a core */
 };
@@ -63,6 +64,11 @@ bool dsdn_liveness_recent(const struct dsdn_liveness *l, struct dsdn_node_health
 bool dsdn_liveness_unstable(const struct dsdn_liveness *l, const struct dsdn_node_health *h)
 {
     return h->forgiven_ms > l->now.log_ms + l->grace_ms * GRACES_PER_OUTAGE * OUTAGES_ALLOWED;
+}
+
+bool dsdn_liveness_wants_proof(const struct dsdn_liveness *l, const struct dsdn_node_health *h)
+{
+    return h->assigned && !h->asked && !h->stalled && h->idle_ms >= l->grace_ms / 2;
 }
 
 uint32_t dsdn_node_bad_replicas(const struct dsdn_node_health *h)
@@ -152,6 +158,7 @@ static void survey_node(struct dsdn_liveness *l, const struct dsdn_state *s, con
     h->active = n->status == DSDN_NODE_ACTIVE;
     h->holds = n->replica_cnt != 0;
     h->seen = 0;
+    h->assigned = h->fetchable = h->asked = false;
     for (uint32_t i = h->doubt_cnt; i--;)
         if (!held_live(s, h->doubts[i].chunk, h->id)) doubt_remove(h, i);
     if (dsdn_chunk_find(s, h->sample) == DSDN_NO_ROW) memset(h->sample, 0, 32);
@@ -199,6 +206,50 @@ static void survey_chunk(struct dsdn_liveness *l, const struct dsdn_state *s, ui
     l->totals.lost += !available;
 }
 
+/* ---- nodes that do not follow the log ---- */
+
+static void survey_duties(const struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t row,
+                          struct dsdn_node_health *const *by_row)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
+    for (uint32_t i = 0; i < k->holders_cnt; i++) {
+        struct dsdn_node_health *h = by_row[k->holders[i]];
+        if (!h || (k->live_cnt == k->holders_cnt && h->idle_ms < l->grace_ms / 2) || dsdn_chunk_to_go(s, row)) continue;
+        const struct dsdn_row_replica *r = dsdn_replica_at(s, dsdn_query_replica(s, row, k->holders[i]));
+        bool assigned = r->state == DSDN_REPLICA_ASSIGNED;
+        h->assigned |= assigned;
+        h->fetchable |= assigned && k->live_cnt;
+        h->asked |= !assigned && r->deadline_ms;
+    }
+}
+
+static void survey_progress(const struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t node, uint64_t step_ms,
+                            struct dsdn_node_health *h)
+{
+    uint32_t row = dsdn_sys_nonce_find(s, h->id);
+    uint64_t nonce = row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(s, row)->highest, half_ms = l->grace_ms / 2;
+    if (nonce != h->nonce) {
+        if (h->idle_ms >= half_ms && !h->stalled) h->rest_ms = l->batch_ms + l->grace_ms * GRACES_PER_PROOF;
+        h->nonce = nonce;
+        h->quiet_ms = h->idle_ms = 0;
+    } else {
+        bool waits = h->seen ? h->assigned && (h->idle_ms < half_ms || h->asked) : h->fetchable;
+        if (waits && l->batch_ms >= h->rest_ms) h->idle_ms += step_ms;
+        if (dsdn_node_at(s, node)->last_seen_ms) h->quiet_ms += step_ms;
+    }
+    bool stalled = h->idle_ms >= l->grace_ms || h->quiet_ms >= (uint64_t)DSDN_SETTING(s, liveness_timeout_ms) / 2;
+    h->wanted |= stalled != h->stalled;
+    h->stalled = stalled;
+}
+
+/* The time since the last survey; a jump of the network's clock is no time in which a node could have acted. */
+static uint64_t survey_step(struct dsdn_liveness *l)
+{
+    uint64_t step = l->surveyed_ms && l->batch_ms > l->surveyed_ms ? l->batch_ms - l->surveyed_ms : 0;
+    l->surveyed_ms = l->batch_ms;
+    return step < l->grace_ms / STEPS_PER_GRACE ? step : l->grace_ms / STEPS_PER_GRACE;
+}
+
 int dsdn_liveness_step(struct dsdn_liveness *l, const struct dsdn_state *s, struct dsdn_liveness_clock now,
                        struct dsdn_error *error)
 {
@@ -223,8 +274,14 @@ int dsdn_liveness_step(struct dsdn_liveness *l, const struct dsdn_state *s, stru
         by_row[row] = lookup(l, dsdn_node_at(s, row)->id);
         survey_node(l, s, dsdn_node_at(s, row), by_row[row]);
     }
-    for (uint32_t row = 0; row < chunks->row_end; row++)
-        if (dsdn_table_live(chunks, row)) survey_chunk(l, s, row, by_row);
+    for (uint32_t row = 0; row < chunks->row_end; row++) {
+        if (!dsdn_table_live(chunks, row)) continue;
+        survey_chunk(l, s, row, by_row);
+        survey_duties(l, s, row, by_row);
+    }
+    uint64_t step_ms = survey_step(l);
+    for (uint32_t row = 0; row < rows; row++)
+        if (by_row[row]) survey_progress(l, s, row, step_ms, by_row[row]);
     free((void *)by_row);
     return DSDN_OK;
 }
@@ -348,7 +405,7 @@ void dsdn_liveness_done(struct dsdn_liveness *l, const struct dsdn_probe *probe,
         h->contact_ticks = l->now.ticks_ms;
         h->contact_unix_ms = l->now.unix_ms;
     }
-    if (!reached || dsdn_node_bad_replicas(h) == DSDN_LIVENESS_DOUBTS) {
+    if (!reached || h->stalled || dsdn_node_bad_replicas(h) == DSDN_LIVENESS_DOUBTS) {
         note_strike(l, h);
         soon |= h->strikes <= QUICK_RETRIES;
     } else {

@@ -8,6 +8,13 @@
  *     while (there is room && dsdn_liveness_next(l, state, &probe)) start it;
  *     ... and when one ends:  dsdn_liveness_done(l, &probe, result);
  *
+ * A node can pass its probes and yet have stopped following the log, for example without access to Celestia.  It is *stalled*,
+ * and its probes count as failed, if it submits nothing
+ *   - for half of liveness_timeout_ms, in which four heartbeats are due; or
+ *   - while it has been assigned a replica for a grace period.  That alone may be the fault of the uploader, so after half of
+ *     this time it is asked for a proof through the log, and the second half counts only while that request is open.
+ *     A node without replicas cannot be asked; its time counts while another node has the chunk.
+ *
  * repair.h turns the results into events.  Nothing is persistent: after a restart every node is unknown.
  * Nodes and chunks are kept by key, so the functions may be given different copies of the state. */
 #ifndef DSDN_ROLES_AUTHORITY_LIVENESS_H
@@ -73,6 +80,12 @@ struct dsdn_node_health {
     uint32_t seen;                           /* weight of the replicas that the running survey has met */
     uint64_t forgiven_ms;                    /* network time at which its past outages no longer count */
     uint64_t vouched_ms;                     /* batch time of its last handover that moved nothing (rebalance.h) */
+    uint64_t nonce;                          /* its highest in the log: it rises with everything that the node submits */
+    uint64_t quiet_ms, idle_ms;              /* network time since then: all of it; with an assignment waiting */
+    uint64_t rest_ms;                        /* batch time until which assignments cause no new request for a proof */
+    bool assigned, fetchable;                /* it has an assigned replica; of a chunk that another node has */
+    bool asked;                              /* a request for a proof is open */
+    bool stalled;
     uint32_t doubt_cnt;
     struct dsdn_doubt doubts[DSDN_LIVENESS_DOUBTS];
 };
@@ -92,6 +105,7 @@ struct dsdn_liveness {
     uint32_t cnt, running[DSDN_LANES];
     struct dsdn_liveness_clock now;
     uint64_t grace_ms, batch_ms, survey_ticks;
+    uint64_t surveyed_ms;       /* batch time of the last survey */
     uint32_t up, down, pending; /* Active nodes: healthy; failing and holding replicas; not probed yet */
     uint64_t distrusted_ms;     /* network time at which too many of them last failed */
     struct dsdn_liveness_totals totals;
@@ -140,6 +154,9 @@ static inline bool dsdn_node_unreachable(const struct dsdn_node_health *h)
 /* dsdn_liveness_unstable is true of a node that has had too many outages of late.  Otherwise a node could keep its
  * replicas and their rent by coming up for a moment in every grace period. */
 bool dsdn_liveness_unstable(const struct dsdn_liveness *l, const struct dsdn_node_health *h);
+
+/* dsdn_liveness_wants_proof is true of a node that should be asked whether it still follows the log. */
+bool dsdn_liveness_wants_proof(const struct dsdn_liveness *l, const struct dsdn_node_health *h);
 
 /* dsdn_node_bad_replicas counts the replicas whose failure is confirmed. */
 uint32_t dsdn_node_bad_replicas(const struct dsdn_node_health *h);

@@ -105,6 +105,14 @@ static void question_doubts(struct planning *p, const struct dsdn_node_health *h
     }
 }
 
+/* In protocol version 1 a report is believed without a question. */
+static void question_idle(struct planning *p, const struct dsdn_node_health *h)
+{
+    if (!version_2(p->state) || !dsdn_liveness_wants_proof(p->liveness, h)) return;
+    const struct dsdn_row_replica *r = replica_of(p->state, h->sample, h->id);
+    if (r && !h->doubt_cnt) question(p, r);
+}
+
 /* Asks the node for one replica through the log, which does not depend on the coordinator's route to it.
  * True when the node has let that question expire and has sent no heartbeat since it was asked. */
 static bool silent_in_log(struct planning *p, struct dsdn_node_health *h, const struct dsdn_row_node *n)
@@ -195,6 +203,7 @@ void dsdn_repair_plan(struct dsdn_liveness *l, const struct dsdn_state *s, uint6
         else if (dsdn_repair_quarantined(n) && release_due(&p, h, n))
             set_status(&p, n, DSDN_NODE_ACTIVE);
         if (!h->misses) question_doubts(&p, h);
+        if (!h->strikes && n->status == DSDN_NODE_ACTIVE) question_idle(&p, h);
         h->blocks = false; /* another member may make the assignment; if not, the next plan finds it waiting again */
     }
 }

@@ -3,6 +3,7 @@
  *   a node fails for the grace period,   NodeStatusSet Quarantined: it leaves the ring at once, and its
  *   or an assignment waits for it        replicas become suspect after leave_ms.  No stake is slashed.
  *   it passes its probes again           NodeStatusSet Active
+ *   a node leaves its assignments idle   ReplicaMissingReported for another replica, to see whether it follows the log
  *   a replica fails its spot check       ReplicaMissingReported: the node must prove it within answer_ms
  *
  * When many nodes fail at once, the coordinator's own network may be the cause.  Its probes then decide

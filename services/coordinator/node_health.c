@@ -1,5 +1,7 @@
 #include "services/coordinator/node_health.h"
 
+#include "views/dashboard/answer.h"
+
 enum { LISTED_MAX = 200, ANSWER_MAX = 4096 };
 
 static const struct dsdn_state *state_of(const struct coordinator *c)
@@ -16,6 +18,7 @@ static const char *reason_of(const struct coordinator *c, const struct dsdn_node
                                      : "the node does not answer at its registered address, nor does any other";
     if (!h->contact_ticks) return "the node has not been reached yet";
     if (h->misses) return "the last probe failed and is being repeated";
+    if (h->stalled) return "the node answers, but does not follow the log: check its access to Celestia and its free disk space";
     if (dsdn_node_bad_replicas(h)) return "the node answers, but fails spot checks of its replicas";
     return dsdn_liveness_unstable(&c->prober.liveness, h)
                ? "the node answers, but has had too many outages: a quarantine lasts for up to four hours after the last one"
@@ -94,13 +97,8 @@ static void put_node(const struct coordinator *c, const struct dsdn_node_health 
                      struct dsdn_text *t)
 {
     static const char *const statuses[] = {"Pending", "Active", "Quarantined", "Banned", "Closed"};
-    const uint8_t *zone = dsdn_zone_at(state_of(c), n->zone)->name;
     dsdn_text_open(t, '{');
-    dsdn_text_member_hex(t, "id", n->id, 32);
-    dsdn_text_key(t, "label");
-    dsdn_text_bytes(t, n->label, n->label_len);
-    dsdn_text_key(t, "zone");
-    dsdn_text_bytes(t, zone, strnlen((const char *)zone, 32));
+    node_members(t, state_of(c), n);
     dsdn_text_member_string(t, "status", n->status <= DSDN_NODE_CLOSED ? statuses[n->status] : "unknown");
     dsdn_text_member_u64(t, "replicas", n->replica_cnt);
     put_health(c, h, t);
@@ -113,7 +111,7 @@ static void put_nodes(const struct coordinator *c, bool failing, uint32_t *room,
     const struct dsdn_liveness *l = &c->prober.liveness;
     for (uint32_t i = 0; i < l->cnt && *room; i++) {
         const struct dsdn_node_health *h = &l->nodes[i];
-        if (!h->watched || failing != (dsdn_node_unreachable(h) || dsdn_node_bad_replicas(h))) continue;
+        if (!h->watched || failing != (dsdn_node_unreachable(h) || h->stalled || dsdn_node_bad_replicas(h))) continue;
         uint32_t row = dsdn_node_find(state_of(c), h->id);
         if (row == DSDN_NO_ROW) continue;
         put_node(c, h, dsdn_node_at(state_of(c), row), t);

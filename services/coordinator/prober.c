@@ -52,6 +52,8 @@ static void log_change(const struct coordinator *c, const struct probe_slot *slo
         dsdn_line(c->lines, DSDN_WARN, "repair", "node %s does not answer at its registered address", node);
     else if (dsdn_node_unreachable(before) && !dsdn_node_unreachable(after))
         dsdn_line(c->lines, DSDN_INFO, "repair", "node %s is reachable again", node);
+    if (after->stalled && after->strikes == 1)
+        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s has stopped following the log", node);
     if (dsdn_node_bad_replicas(after) > dsdn_node_bad_replicas(before))
         dsdn_line(c->lines, DSDN_WARN, "repair", "node %s failed the spot check of chunk %s", node, chunk);
 }

@@ -18,7 +18,9 @@ bool dsdn_node_beats(const struct dsdn_node *n, const struct dsdn_node_view *v)
     /* Two programs with one key do not beat at the same moment for ever, though machines of one image begin nearly together. */
     pause += (n->beats.begun_ms * 0x9e3779b97f4a7c15u >> 32) % (pause / 4 + 1);
     if (n->beats.made_ms && v->now_ms < n->beats.made_ms + least) return false; /* our clock may be ahead */
-    return time_ms >= me->last_seen_ms + (n->beats.soon || pause < least ? least : pause);
+    /* A quarantine for not following the log is lifted when the node is heard from. */
+    bool unheard = me->status == DSDN_NODE_QUARANTINED && me->cause == DSDN_CAUSE_DECISION && me->last_seen_ms < me->status_ms;
+    return time_ms >= me->last_seen_ms + (n->beats.soon || unheard || pause < least ? least : pause);
 }
 
 /* A heartbeat names the newest batch that its author knew.  What ran here before cannot have known more than there was when this

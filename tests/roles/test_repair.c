@@ -18,6 +18,7 @@ struct host {
     bool off;               /* it does nothing */
     bool hidden[MEMBERS];   /* it works, but this coordinator cannot connect to it */
     bool lost[CHUNKS];      /* it has not the bytes, and does not report that */
+    bool stalled;           /* it answers probes, but does not follow the log */
     bool refuses;           /* it proves replicas in the log and serves none */
     uint8_t cursor[32];
 };
@@ -179,7 +180,7 @@ static void run(uint64_t ms)
         if (w->time_ms % (5 * SECOND)) continue;
         struct dsdn_authority *a = net.authority[w->time_ms / (5 * SECOND) % (uint64_t)net.members];
         for (int node = 0; node < net.nodes; node++)
-            if (!net.hosts[node].off) do_duties(node);
+            if (!net.hosts[node].off && !net.hosts[node].stalled) do_duties(node);
         must(dsdn_authority_conclude(a, state(w), w->time_ms, w->builder, &error));
         if (w->ahead || w->time_ms % MINUTE == 0) apply_all_accepted();
         must(dsdn_authority_look(a, state(w), w->time_ms, &events, &error));
@@ -228,7 +229,7 @@ static void expect_whole(void)
         for (int node = 0; node < net.nodes; node++) {
             const struct host *h = &net.hosts[node];
             good += replica(i, node) && replica(i, node)->state == DSDN_REPLICA_LIVE && !h->off && !h->lost[i] &&
-                    !h->refuses && !(h->hidden[0] && net.members == 1);
+                    !h->refuses && !h->stalled && !(h->hidden[0] && net.members == 1);
         }
         assert_int_equal(good, net.rf);
     }
@@ -366,6 +367,86 @@ static void uploads_avoid_an_unreachable_node(void **unused)
     run(2 * HOUR);
     assert_int_equal(node_row(net.w, 0)->status, DSDN_NODE_ACTIVE);
     assert_int_equal(net.copies, 0);
+}
+
+static void heartbeat(int node)
+{
+    static const uint8_t root[32] = {1};
+    struct dsdn_ev_node_heartbeat e = {id_of(node), dsdn_head(state(net.w))->sequence - 1, root};
+    expect_result(play(net.w, &net.w->node[node], dsdn_EVENT_node_heartbeat, &e), OK);
+}
+
+static void upload_for_24_minutes(void)
+{
+    for (int i = 0; i < 16; i++) {
+        declare_chunks(1);
+        run(90 * SECOND);
+    }
+}
+
+static void expect_uploaded(void)
+{
+    for (uint32_t i = STORED; i < net.chunks; i++) assert_int_equal(chunk_row(net.w, i)->live_cnt, 3);
+}
+
+static void uploads_avoid_a_stalled_node(void **unused)
+{
+    (void)unused;
+    network(5, 3, 2);
+    run(7 * HOUR); /* its replicas may be asked for again */
+    net.hosts[0].stalled = true;
+    upload_for_24_minutes();
+    assert_true(dsdn_repair_quarantined(node_row(net.w, 0)));
+    assert_int_equal(net.questions, 1);
+    run(2 * HOUR);
+    assert_true(dsdn_repair_quarantined(node_row(net.w, 0))); /* although it passes every probe */
+    expect_uploaded();
+    expect_whole();
+    net.hosts[0].stalled = false;
+    heartbeat(0);
+    run(MINUTE);
+    assert_int_equal(node_row(net.w, 0)->status, DSDN_NODE_ACTIVE);
+}
+
+static void uploads_avoid_a_new_node_that_is_stalled(void **unused)
+{
+    (void)unused;
+    network(4, 3, 1);
+    join(1);
+    net.hosts[4].stalled = true;
+    upload_for_24_minutes();
+    assert_true(dsdn_repair_quarantined(node_row(net.w, 4)));
+    run(5 * MINUTE);
+    expect_uploaded();
+}
+
+static void an_upload_that_never_arrives_condemns_nobody(void **unused)
+{
+    (void)unused;
+    network(5, 3, 1);
+    run(7 * HOUR);
+    join(1); /* it has no replica to prove */
+    for (int node = 0; node < net.nodes; node++)
+        for (uint32_t i = STORED; i < STORED + 16; i++) net.hosts[node].lost[i] = true;
+    declare_chunks(16);
+    run(3 * HOUR);
+    assert_int_equal(net.quarantines, 0);
+    assert_in_range(net.questions, 5, 3 * 5);
+}
+
+static void a_node_whose_heartbeats_stop_is_quarantined(void **unused)
+{
+    (void)unused;
+    network(5, 3, 1);
+    net.hosts[0].stalled = true;
+    for (int round = 0; round < 4; round++) {
+        for (int node = round ? 1 : 0; node < net.nodes; node++) heartbeat(node);
+        run(3 * HOUR - MINUTE);
+    }
+    assert_int_equal(net.quarantines, 0);
+    run(15 * MINUTE);
+    assert_int_equal(net.quarantines, 1);
+    assert_true(dsdn_repair_quarantined(node_row(net.w, 0)));
 }
 
 static void a_changed_address_is_repaired(void **unused)
@@ -713,6 +794,10 @@ int main(void)
         TEST(the_last_replica_is_kept),
         TEST(a_node_out_of_service_is_still_a_source),
         TEST(uploads_avoid_an_unreachable_node),
+        TEST(uploads_avoid_a_stalled_node),
+        TEST(uploads_avoid_a_new_node_that_is_stalled),
+        TEST(an_upload_that_never_arrives_condemns_nobody),
+        TEST(a_node_whose_heartbeats_stop_is_quarantined),
         TEST(a_changed_address_is_repaired),
         TEST(a_partition_condemns_nobody),
         TEST(nodes_that_are_cut_off_entirely_are_kept),

@@ -99,6 +99,20 @@ static void a_clock_that_is_ahead(void **unused)
     chain_close(&chain);
 }
 
+static void a_quarantined_node_beats_once_at_once(void **unused)
+{
+    (void)unused;
+    begin();
+    pass_time(100);
+    struct dsdn_ev_node_status_set e = {.node_id = key_bytes(&chain, NODE_0), .status = DSDN_NODE_QUARANTINED};
+    gives(OK, chain_event(&chain, AUTHORITY, dsdn_EVENT_node_status_set, &e));
+    beats = 0;
+    pass_time(500);
+    assert_int_equal(beats, 1);
+    stop(0);
+    chain_close(&chain);
+}
+
 static void both_notice_soon(void **unused)
 {
     (void)unused;
@@ -136,7 +150,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_is_alone_sees_nobody),
         cmocka_unit_test(a_clock_that_is_ahead), cmocka_unit_test(both_notice_soon),
-        cmocka_unit_test(twins_notice_later),
+        cmocka_unit_test(twins_notice_later), cmocka_unit_test(a_quarantined_node_beats_once_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

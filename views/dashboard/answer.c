@@ -13,20 +13,24 @@ void offer(struct first_few *f, const void *item)
     f->cnt += f->cnt < LIST_MAX;
 }
 
+void node_members(struct dsdn_text *t, const struct dsdn_state *s, const struct dsdn_row_node *n)
+{
+    const uint8_t *zone = dsdn_zone_at(s, n->zone)->name;
+    dsdn_text_member_hex(t, "id", n->id, 32);
+    dsdn_text_key(t, "label");
+    dsdn_text_bytes(t, n->label, n->label_len);
+    dsdn_text_key(t, "zone");
+    dsdn_text_bytes(t, zone, strnlen((const char *)zone, 32));
+}
+
 void node_json(struct dsdn_text *t, const struct dsdn_state *s, uint32_t node)
 {
     if (node == DSDN_NO_ROW) {
         dsdn_text_null(t);
         return;
     }
-    const struct dsdn_row_node *n = dsdn_node_at(s, node);
-    const uint8_t *zone = dsdn_zone_at(s, n->zone)->name;
     dsdn_text_open(t, '{');
-    dsdn_text_member_hex(t, "id", n->id, 32);
-    dsdn_text_key(t, "label");
-    dsdn_text_bytes(t, n->label, n->label_len);
-    dsdn_text_key(t, "zone");
-    dsdn_text_bytes(t, zone, strnlen((const char *)zone, 32));
+    node_members(t, s, dsdn_node_at(s, node));
     dsdn_text_close(t, '}');
 }
 

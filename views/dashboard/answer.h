@@ -22,6 +22,8 @@ static inline int descending(uint64_t a, uint64_t b)
 /* node_json writes a node of the state for people, id, label and zone; null of DSDN_NO_ROW.  member_time
  * writes null of 0. */
 void node_json(struct dsdn_text *t, const struct dsdn_state *s, uint32_t node);
+/* node_members writes the same three members into an open object. */
+void node_members(struct dsdn_text *t, const struct dsdn_state *s, const struct dsdn_row_node *n);
 void member_time(struct dsdn_text *t, const char *key, uint64_t ms);
 
 /* Whom somebody looks for.  A node whose id or operator begins with it, or whose label has it, whatever the
