@@ -19,7 +19,7 @@ static void print_table(uint64_t price)
                  {"100 KB", 100 << 10},
                  {"1 MB", 1 << 20},
                  {"1.5 MB, a full batch", 3 << 19}};
-    printf("at %.9g utia a gas\n%-24s %12s %12s %14s\n", (double)price / 1e9, "blob", "gas, alone",
+    printf("at %.9g utia per gas\n%-24s %12s %12s %14s\n", (double)price / 1e9, "blob", "gas, alone",
            "TIA, alone", "64 in a call");
     for (size_t i = 0; i < sizeof blobs / sizeof *blobs; i++)
         printf("%-24s %12llu %12.5f %14.5f\n", blobs[i].name,

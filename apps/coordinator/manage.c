@@ -75,14 +75,14 @@ static int follow(const struct settings *c, const char *id, struct dsdn_error *e
             print(&a);
             const char *reason = response_text(&a, "summary", "reason");
             if (strcmp(state, "rejected") == 0)
-                rc = dsdn_fail(error, DSDN_E_AUTHORITY, "the network does not count it: %s",
+                rc = dsdn_fail(error, DSDN_E_AUTHORITY, "the network rejected it: %s",
                                reason ? reason : "");
             response_free(&a);
             return rc;
         }
         response_free(&a);
         if (!rc && waited > PATIENCE_MS)
-            rc = dsdn_fail(error, DSDN_E_AGAIN, "it is kept and will be published; %s tells when it was",
+            rc = dsdn_fail(error, DSDN_E_AGAIN, "the transaction was accepted but is not in the log yet; GET %s reports its state",
                            path);
         if (!rc) clock_sleep(PAUSE_MS);
     }
@@ -135,11 +135,11 @@ static int ask_network(const struct settings *c, struct signing *s, struct dsdn_
             (uint64_t)json_integer_value(json_object_get(json_object_get(a.json.root, "details"), "nonce"));
         if (!genesis || strlen(genesis) != 64 || !dsdn_hex_decode(genesis, 32, s->genesis) || !protocol ||
             !dsdn_typed_protocol(protocol, &s->author.protocol))
-            rc = dsdn_fail(error, DSDN_E_MALFORMED, "what answers at %s is no coordinator", c->url);
+            rc = dsdn_fail(error, DSDN_E_MALFORMED, "the server at %s is not a coordinator", c->url);
         else if (!s->mock && !c->key)
             rc = dsdn_fail(
                 error, DSDN_E_USAGE,
-                "on this network whoever says something signs it: name a secret key with --key FILE");
+                "on this network you must sign the transaction: name your secret key with --key FILE");
     }
     response_free(&a);
     return rc;
@@ -151,7 +151,7 @@ static int put_signed(struct signing *s, const struct dsdn_text *events, struct 
 {
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     struct dsdn_view bundle;
-    if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
+    if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a bundle");
     int rc = words_sign(&s->author, events, builder, &bundle, error);
     if (!rc) {
         dsdn_text_key(body, "bundle");
@@ -177,12 +177,12 @@ static void put_number(struct dsdn_text *t, const char *key, uint64_t number)
 
 static int wants(const char *command, const char *option, bool there, struct dsdn_error *error)
 {
-    return there ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "`%s` wants --%s", command, option);
+    return there ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "`%s` needs --%s", command, option);
 }
 
 static int unknown(const char *command, const char *word, struct dsdn_error *error)
 {
-    return dsdn_fail(error, DSDN_E_USAGE, "there is no `%s %.40s`; `dsdn-coordinator help %s` lists them",
+    return dsdn_fail(error, DSDN_E_USAGE, "there is no `%s %.40s`; `dsdn-coordinator help %s` lists the subcommands",
                      command, word, command);
 }
 
@@ -207,7 +207,7 @@ static int node_register(const struct settings *c, struct dsdn_error *error)
     if (!rc) rc = wants("node register", "zone", c->zone, error);
     if (!rc) rc = wants("node register", "addr", c->address, error);
     if (!rc && !dsdn_registration_address(c->address))
-        rc = dsdn_fail(error, DSDN_E_USAGE, "--addr is HOST:PORT, where others reach the node, not \"%.100s\"", c->address);
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--addr must be the node's public HOST:PORT, not \"%.100s\"", c->address);
     if (!rc) rc = ask_network(c, &s, error);
     if (rc) return rc;
     dsdn_text_init(&body, 1 << 20, 0);
@@ -258,7 +258,7 @@ int command_object(void *options, const struct cli_arguments *arguments, struct 
     char query[32];
     if (strcmp(what, "register") == 0) return object_register(c, error);
     if (strcmp(what, "get") != 0 && strcmp(what, "placement") != 0) return unknown("object", what, error);
-    if (!name) return dsdn_fail(error, DSDN_E_USAGE, "`object %s` wants the hash behind it", what);
+    if (!name) return dsdn_fail(error, DSDN_E_USAGE, "`object %s` needs the object's hash", what);
     if (strcmp(what, "get") == 0) return show_one(c, "/object/", name, "", error);
     snprintf(query, sizeof query, "?rf=%llu", (unsigned long long)c->copies);
     return show_one(c, "/placement/", name, query, error);
@@ -320,7 +320,7 @@ int command_replica(void *options, const struct cli_arguments *arguments, struct
     if (!rc) rc = ask_network(c, &s, error);
     if (!rc && !s.mock && healed)
         rc = dsdn_fail(error, DSDN_E_USAGE,
-                       "on this network a node proves by itself that it has its bytes again");
+                       "on this network a node proves its restored replicas automatically");
     if (rc) return rc;
     dsdn_text_init(&body, 1 << 20, 0);
     dsdn_text_init(&events, 1 << 20, 0);

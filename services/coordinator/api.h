@@ -40,28 +40,28 @@ static inline struct api *api_of(void *self)
 /* ---- answers ---- */
 
 #define API_ERROR_LIST(X)                                                                                    \
-    X(MALFORMED, 400, "permintaan tidak dapat dibaca", "the request cannot be read")                         \
+    X(MALFORMED, 400, "permintaan tidak dapat dibaca", "the request is malformed")                         \
     X(BAD_ID, 400, "pengenal harus 64 digit heksadesimal atau label yang terdaftar",                         \
-      "an id is 64 hex digits or a registered label")                                                        \
+      "an ID must be 64 hex digits or a registered label")                                                        \
     X(OUT_OF_RANGE, 400, "nilai di luar batas", "a value is out of range")                                   \
     X(SIGNATURE_NEEDED, 403, "di jaringan ini pemanggil menandatangani sendiri: kirim `bundle`",             \
-      "on this network the caller signs: send `bundle`")                                                     \
-    X(REFUSED, 403, "yang ditandatangani ditolak", "what was signed is refused")                             \
-    X(NOT_MOCK, 403, "hanya di jaringan tiruan", "on a mock network only")                                   \
-    X(NOT_LOCAL, 403, "hanya dari mesin koordinator sendiri", "only from the coordinator's own host")         \
+      "on this network the caller must sign the transaction: send `bundle`")                                                     \
+    X(REFUSED, 403, "yang ditandatangani ditolak", "the signed transaction was rejected")                             \
+    X(NOT_MOCK, 403, "hanya di jaringan tiruan", "available only on a mock network")                                   \
+    X(NOT_LOCAL, 403, "hanya dari mesin koordinator sendiri", "allowed only from the coordinator's own host")         \
     X(NODE_UNKNOWN, 404, "node tidak terdaftar", "no such node is registered")                               \
     X(OBJECT_UNKNOWN, 404, "objek tidak terdaftar", "no such object is registered")                          \
     X(REPLICA_UNKNOWN, 404, "node itu tidak menyimpan replika objek ini",                                    \
       "the node has no replica of the object")                                                               \
-    X(LEASE_UNKNOWN, 404, "belum ada yang membayar sewa untuk pemilik ini", "nobody ever paid rent for this owner")          \
-    X(RECEIPT_UNKNOWN, 404, "kuitansi tidak ada, atau sudah tidak ada", "there is no such receipt, or not any more")         \
-    X(OUTAGE_UNKNOWN, 404, "belum ada gangguan yang selesai dan terbukti", "no outage is over and proved yet")       \
-    X(EVENT_UNKNOWN, 404, "peristiwa tidak dikenal di sini", "no such event was taken here")                 \
-    X(AMBIGUOUS, 409, "lebih dari satu yang bernama demikian", "more than one has this name")                \
-    X(CONFLICT, 409, "bertentangan dengan yang sudah terdaftar", "it contradicts what is registered")        \
+    X(LEASE_UNKNOWN, 404, "belum ada yang membayar sewa untuk pemilik ini", "no rent has been paid for this owner")          \
+    X(RECEIPT_UNKNOWN, 404, "kuitansi tidak ada, atau sudah tidak ada", "the receipt does not exist, or no longer exists")         \
+    X(OUTAGE_UNKNOWN, 404, "belum ada gangguan yang selesai dan terbukti", "there is no proof of an outage yet")       \
+    X(EVENT_UNKNOWN, 404, "peristiwa tidak dikenal di sini", "this coordinator has not accepted such an event")                 \
+    X(AMBIGUOUS, 409, "lebih dari satu yang bernama demikian", "the name is ambiguous")                \
+    X(CONFLICT, 409, "bertentangan dengan yang sudah terdaftar", "the request conflicts with an existing registration")        \
     X(NO_ELIGIBLE_NODE, 409, "tidak ada node yang memenuhi syarat", "no node is eligible")                   \
     X(CATCHING_UP, 503, "log masih dibaca; coba lagi", "the log is being read; try again")                   \
-    X(UNAVAILABLE, 503, "tidak dapat disimpan sekarang; coba lagi", "it cannot be kept now; try again")
+    X(UNAVAILABLE, 503, "tidak dapat disimpan sekarang; coba lagi", "the request cannot be stored now; try again")
 
 enum api_error {
 #define X(name, status, id, en) API_##name,

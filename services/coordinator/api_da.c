@@ -46,8 +46,8 @@ void api_da_routing(void *self, struct dsdn_request *r)
     api_put_text(&t, "layer", dsdn_batch_route_name(outage_route(a->c)));
     api_put_text(&t, "reason",
                  !a->c->host.follower.fallback.cnt ? "no fallback layer is configured"
-                 : away                     ? "the primary is away, or lacks batches yet"
-                                            : "the primary works");
+                 : away                     ? "Celestia is unavailable, or does not have all batches yet"
+                                            : "Celestia is available");
     api_details(&t);
     api_put_text(&t, "primary", a->c->da->name);
     api_put_bool(&t, "healthy", !a->c->host.health.code);
@@ -141,12 +141,12 @@ static void put_why_brought(const struct api *a, struct dsdn_text *t)
 {
     if (!outage_pending(a->c))
         put_looked(t, "semua batch log ini sudah ada di lapisan utama: tidak ada yang perlu dikirim",
-                   "the primary has every batch of this log: there is nothing to bring");
+                   "Celestia has every batch of this log: there is nothing to reconcile");
     else if (outage_routes(&a->c->outage))
         put_looked(t, "lapisan utama tidak bekerja: batch yang tertunda dikirim setelah ia kembali",
-                   "the primary is away: the batches that are pending go to it when it is back");
+                   "Celestia is unavailable: the pending batches will be posted when it returns");
     else
-        put_looked(t, "batch yang tertunda sedang dikirim ke lapisan utama", "the batches that are pending are on their way to the primary");
+        put_looked(t, "batch yang tertunda sedang dikirim ke lapisan utama", "the pending batches are being posted to Celestia");
 }
 
 /* They go to the primary by themselves as soon as it takes them; this ends the pause after a failure. */
@@ -179,7 +179,7 @@ static void put_compared(const struct fallback *f, struct dsdn_text *t)
                    "the newest batch of each member of the fallback layers was compared with this log");
     else if (f->cnt)
         put_looked(t, "belum ada yang dibandingkan: belum ada anggota lapisan cadangan yang mengirim batch",
-                   "nothing was compared yet: no member of a fallback layer has sent a batch that this log has, too");
+                   "nothing was compared yet: no member of a fallback layer has sent a batch that is also in this log");
     else
         put_looked(t, "tidak ada yang dibandingkan: tidak ada lapisan cadangan yang dikonfigurasi",
                    "nothing was compared: no fallback layer is configured");

@@ -188,7 +188,7 @@ void api_placement(void *self, struct dsdn_request *r)
     uint32_t row;
     uint64_t copies = r->values[1].given ? r->values[1].number : 3;
     if (copies < 1 || copies > DSDN_PLACEMENT_MAX) {
-        api_refuse(r, API_OUT_OF_RANGE, "rf is 1 to 16");
+        api_refuse(r, API_OUT_OF_RANGE, "rf must be from 1 to 16");
         return;
     }
     if (!api_object(a, r, r->values[0].text, &row)) return;

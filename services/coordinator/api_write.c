@@ -30,7 +30,7 @@ static bool body_read(struct dsdn_request *r, struct body *b)
         json_is_object(b->document.root))
         return true;
     if (b->document.root) dsdn_json_unload(&b->document);
-    api_refuse(r, API_MALFORMED, why.code ? why.message : "a JSON object is wanted");
+    api_refuse(r, API_MALFORMED, why.code ? why.message : "the body must be a JSON object");
     return false;
 }
 
@@ -118,7 +118,7 @@ static void take_signed(struct api *a, struct dsdn_request *r, struct body *b, c
     uint8_t *bytes = malloc(len + 1);
     const uint8_t *p = bytes, *e;
     if (!bytes) {
-        api_refuse(r, API_UNAVAILABLE, "no memory");
+        api_refuse(r, API_UNAVAILABLE, "out of memory");
         return;
     }
     bool good = len && strlen(hex) == 2 * len && dsdn_hex_decode(hex, len, bytes) &&
@@ -127,7 +127,7 @@ static void take_signed(struct api *a, struct dsdn_request *r, struct body *b, c
     good =
         good && !dsdn_frame_next(bytes, &e, p, &frame, &why) && (frame.type == type || frame.type == other);
     if (!good) {
-        api_refuse(r, API_MALFORMED, why.code ? why.message : "bundle: one that says what the route is for");
+        api_refuse(r, API_MALFORMED, why.code ? why.message : "bundle: it must contain the event that this route submits");
     } else if (b->reporter && !dsdn_equal32(b->reporter, bundle.author)) {
         api_refuse(r, API_REFUSED, "bundle: it must be signed by the node that the path names");
     } else {
@@ -177,11 +177,11 @@ static void register_node(struct api *a, struct dsdn_request *r, struct body *b)
     struct dsdn_text events;
     if (!body_good(r, b)) return;
     if (!dsdn_registration_address(n.address)) {
-        api_refuse(r, API_MALFORMED, "addr: HOST:PORT, where others reach the node");
+        api_refuse(r, API_MALFORMED, "addr: must be the node's public HOST:PORT");
         return;
     }
     if (strlen(n.label) == 64 && dsdn_hex_decode(n.label, 32, key.public_key)) {
-        api_refuse(r, API_SIGNATURE_NEEDED, "a node with a key of its own registers itself");
+        api_refuse(r, API_SIGNATURE_NEEDED, "a node that has its own key must register itself");
         return;
     }
     mock_node_key(n.label, &key);
@@ -308,7 +308,7 @@ static void try_report(struct dsdn_request *r)
     mock_node_key(label, &key);
     if (!dsdn_equal32(key.public_key, n->id)) {
         dsdn_text_free(&events);
-        api_refuse(r, API_SIGNATURE_NEEDED, "the node has a key of its own");
+        api_refuse(r, API_SIGNATURE_NEEDED, "the node has its own key");
     } else if (!said) {
         dsdn_text_free(&events);
         api_refuse(r, cnt ? API_UNAVAILABLE : API_REPLICA_UNKNOWN, NULL);
@@ -324,7 +324,7 @@ static void report_replica(struct api *a, struct dsdn_request *r, struct body *b
         return;
     struct waiting *w = malloc(sizeof *w);
     if (!w) {
-        api_refuse(r, API_UNAVAILABLE, "no memory");
+        api_refuse(r, API_UNAVAILABLE, "out of memory");
         return;
     }
     *w = found;
@@ -365,7 +365,7 @@ static void beat(struct api *a, struct dsdn_request *r, struct body *b, const st
     memcpy(label, n->label, n->label_len);
     mock_node_key(label, &key);
     if (!dsdn_equal32(key.public_key, n->id)) {
-        api_refuse(r, API_SIGNATURE_NEEDED, "the node has a key of its own");
+        api_refuse(r, API_SIGNATURE_NEEDED, "the node has its own key");
         return;
     }
     dsdn_follow_status(a->c->follow, &status);

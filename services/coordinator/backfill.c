@@ -1,5 +1,6 @@
 #include "services/coordinator/backfill.h"
 
+#include "log/text/plural.h"
 #include "services/coordinator/coordinator.h"
 
 int backfill_open(struct coordinator *c, struct dsdn_submitter_options options, struct dsdn_error *error)
@@ -76,12 +77,12 @@ static void finish_lane(struct coordinator *c, struct backfill_lane *lane)
     if (submit->phase == DSDN_SUBMIT_DONE) {
         if (end > c->backfill.landed_end) c->backfill.landed_end = end;
         c->outage.rules.reconciled += lane->cnt;
-        dsdn_line(c->lines, DSDN_INFO, "fallback", "%u batches brought to the primary in parallel, height %llu",
-                  lane->cnt, (unsigned long long)submit->height);
+        dsdn_line(c->lines, DSDN_INFO, "fallback", "posted %s to Celestia in parallel, at height %llu",
+                  COUNTED(lane->cnt, "batch", "batches"), (unsigned long long)submit->height);
         lane->cnt = 0;
     } else if (submit->phase == DSDN_SUBMIT_FAILED) {
-        dsdn_line(c->lines, DSDN_WARN, "fallback", "a parallel submission of %u batches failed and will be repeated: %s",
-                  lane->cnt, submit->error.message);
+        dsdn_line(c->lines, DSDN_WARN, "fallback", "a parallel submission of %s failed and will be repeated: %s",
+                  COUNTED(lane->cnt, "batch", "batches"), submit->error.message);
         lane->cnt = 0;
     }
 }

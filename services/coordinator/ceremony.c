@@ -123,7 +123,7 @@ static int go_round(struct making *m, struct dsdn_error *error)
         loop_turn(&m->loop, true);
     }
     return said != DSDN_E_AGAIN ? said
-                                : dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped before everybody was ready");
+                                : dsdn_fail(error, DSDN_E_INTERRUPTED, "stopped before all members had finished");
 }
 
 static int open_all(struct making *m, const struct dsdn_sign_key *key, uint8_t (*keys)[32],
@@ -135,7 +135,7 @@ static int open_all(struct making *m, const struct dsdn_sign_key *key, uint8_t (
     if (!members->threshold) members->threshold = usual;
     if (members->threshold != usual &&
         (members->cnt != 3 || members->threshold != 2)) /* no genesis takes it */
-        return dsdn_fail(error, DSDN_E_USAGE, "--threshold is %u for %u members%s", usual, members->cnt,
+        return dsdn_fail(error, DSDN_E_USAGE, "--threshold must be %u for %u members%s", usual, members->cnt,
                          members->cnt == 3 ? ", or 2" : "");
     struct dsdn_ceremony_options options = {.key = key,
                                             .members = (const uint8_t(*)[32])keys,

@@ -41,13 +41,13 @@ void committee_unlock(struct committee_lock *lock)
 static int load_share(struct committee *m, const struct coordinator_options *o, struct dsdn_error *error)
 {
     if (!o->committee)
-        return dsdn_fail(error, DSDN_E_USAGE, "--share wants --committee, which says where the others are");
+        return dsdn_fail(error, DSDN_E_USAGE, "--share needs --committee, which lists the other members");
     m->has_share = true;
     struct dsdn_share_lock lock = m->lock.with;
     lock.kept = dsdn_service_credential(o->share);
     int rc = dsdn_share_file_read(o->share, &lock, &m->share, error);
     if (!rc && !roster_address(&m->roster, m->key.public_key))
-        rc = dsdn_fail(error, DSDN_E_USAGE, "--key is none of the members of %s", o->committee);
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--key is not the key of a member in %s", o->committee);
     return rc;
 }
 
@@ -57,7 +57,7 @@ int committee_load(const struct coordinator_options *o, struct dsdn_sign_key *gr
     *out = NULL;
     if (!o->share && !o->seat) return DSDN_OK;
     struct committee *m = calloc(1, sizeof *m);
-    if (!m) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a committee");
+    if (!m) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a committee");
     m->key = *group;
     int rc = committee_lock(o->passphrase, &m->key, &m->lock, error);
     if (!rc && o->committee) rc = roster_read(o->committee, &m->roster, error);
@@ -88,7 +88,7 @@ static void on_lie(void *self, uint16_t id, struct dsdn_view sign, struct dsdn_v
     m->lies++;
     snprintf(text, sizeof text, "member %u sent a wrong partial signature", id);
     dsdn_trouble_on(m->c->lines, &m->lying, "committee", text,
-                    "`dsdn accuse DATA/members.journal` shows it to the log");
+                    "submit the evidence with `dsdn accuse DATA/members.journal`");
 }
 
 /* Its shares of keys that were made in the log, and the one of --share. */
@@ -130,7 +130,7 @@ int committee_open(struct coordinator *c, struct dsdn_error *error)
                                        .self = m};
     m->seats = dsdn_seats_new(&seats);
     m->builder = dsdn_batch_builder_new();
-    if (!m->seats || !m->builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a seat");
+    if (!m->seats || !m->builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     snprintf(path, sizeof path, "%.4000s/keyring.journal", c->options->host.data);
     struct dsdn_keyring_options keyring = {
         .io = &dsdn_io_system, .path = path, .genesis = c->genesis.hash, .lock = &m->lock.with};
@@ -143,7 +143,7 @@ int committee_open(struct coordinator *c, struct dsdn_error *error)
                                                .keyring = m->keyring,
                                                .seats = m->seats};
     m->applicant = dsdn_applicant_new(&applicant);
-    if (!m->applicant) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a key ceremony");
+    if (!m->applicant) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a key ceremony");
     committee_look(c);
     return DSDN_OK;
 }
@@ -224,9 +224,9 @@ static void tell_lack(struct committee *m)
         return;
     }
     dsdn_hex_encode(m->key.public_key, 32, key);
-    snprintf(text, sizeof text, "nobody draws this coordinator: to register, its account %s lacks %s tokens",
+    snprintf(text, sizeof text, "this coordinator cannot be selected for a committee: its account %s needs %s more tokens to register",
              key, cli_tokens_text(lacks, tokens));
-    if (!m->poor.on) dsdn_trouble_on(m->c->lines, &m->poor, "committee", text, "send them");
+    if (!m->poor.on) dsdn_trouble_on(m->c->lines, &m->poor, "committee", text, "transfer the tokens to that account");
 }
 
 struct dsdn_view committee_word(struct committee *m, uint64_t height)
@@ -294,7 +294,7 @@ static int take_signature(struct committee *m, const struct dsdn_lead_end *end, 
     m->sign_ms = end->ms;
     dsdn_line(m->c->lines, DSDN_DEBUG, "committee", "signed %llu %.16s origin %llu: %zu bytes, in %llu ms%s",
               (unsigned long long)batch.header.sequence, hash, (unsigned long long)batch.header.origin.height,
-              batch.len, (unsigned long long)end->ms, end->attempts > 1 ? ", not at once" : "");
+              batch.len, (unsigned long long)end->ms, end->attempts > 1 ? ", after retries" : "");
     return dsdn_publisher_signed(m->c->publisher, &batch, error);
 }
 
@@ -318,7 +318,7 @@ static int sign_on(struct committee *m, uint64_t now, struct dsdn_error *error)
             continue;
         }
         m->failures++;
-        dsdn_line(m->c->lines, DSDN_DEBUG, "committee", "batch %llu is not signed in this turn: %s",
+        dsdn_line(m->c->lines, DSDN_DEBUG, "committee", "batch %llu was not signed in this turn: %s",
                   (unsigned long long)end.work.sequence, end.why.message);
     }
     m->receipts += receipts;

@@ -73,7 +73,7 @@ void committee_name(struct committee *m, uint64_t now)
         if (fails == h->told || now - h->since_ms < HEARD_MS) continue;
         h->told = fails;
         dsdn_line(m->c->lines, fails ? DSDN_WARN : DSDN_INFO, "committee", "member %u %s", member->id,
-                  fails ? "does not sign: it is dead, slow, or wrong. Others do" : "signs again");
+                  fails ? "does not sign: it is down, slow or faulty. The other members sign without it" : "signs again");
     }
 }
 

@@ -34,15 +34,15 @@ void committee_health(const struct committee *m, struct health *h)
     if (!authority(m, &members) || !takes_part(m)) {
         health_because(
             h, "NO_SEAT",
-            "give --key and --share of a member that the log names, or stake with this key and wait",
-            "this coordinator has no seat in the log, and no part in it");
+            "use the --key and --share of a current member, or stake with this key and wait to be selected",
+            "this coordinator is neither a member of the committee nor a candidate");
         return;
     }
     uint32_t cnt = committee_present(m, &members),
              needed = dsdn_stand_needed(&members, dsdn_head(state_of(m))->sequence);
     if (cnt < needed)
-        health_because(h, "MEMBERS_AWAY", "start them, or look at the network between the members",
-                       "%u of %u members are here, and the %s batch takes %u", cnt, members.cnt,
+        health_because(h, "MEMBERS_AWAY", "start the missing members, or check the network between the members",
+                       "%u of %u members are reachable, and the %s batch needs %u", cnt, members.cnt,
                        needed > members.threshold ? "first" : "next", needed);
 }
 
@@ -100,15 +100,15 @@ void committee_metrics(const struct committee *m, struct dsdn_text *t)
         const char *name, *kind, *suffix, *help;
         uint64_t value;
     } all[] = {
-        {"members_present", "gauge", "", "members of the committee that are here",
+        {"members_present", "gauge", "", "committee members that are reachable",
          committee_present(m, &members)},
-        {"members_needed", "gauge", "", "members that a batch takes", members.threshold},
+        {"members_needed", "gauge", "", "members that must sign a batch", members.threshold},
         {"group_signatures", "counter", "_total", "batches that the committee signed for this member",
          m->signatures},
         {"group_receipts", "counter", "_total", "receipts that the committee signed for this member",
          m->receipts},
-        {"group_failures", "counter", "_total", "turns of this member without a signature", m->failures},
-        {"member_lies", "counter", "_total", "wrong partial signatures of others", m->lies}};
+        {"group_failures", "counter", "_total", "turns of this member that ended without a signature", m->failures},
+        {"member_lies", "counter", "_total", "invalid partial signatures from other members", m->lies}};
     for (size_t i = 0; i < sizeof all / sizeof *all; i++)
         dsdn_text_format(t, "# TYPE dsdn_%s %s\n# HELP dsdn_%s %s\ndsdn_%s%s %llu\n", all[i].name,
                          all[i].kind, all[i].name, all[i].help, all[i].name, all[i].suffix,

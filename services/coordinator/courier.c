@@ -13,7 +13,7 @@ static void on_bundles(void *self, struct dsdn_view bundles)
 static int begin(struct coordinator *c, struct dsdn_error *error)
 {
     struct committee *m = calloc(1, sizeof *m);
-    if (!m) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a committee");
+    if (!m) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a committee");
     c->courier = m;
     m->c = c;
     m->key = c->key;
@@ -25,9 +25,9 @@ static int begin(struct coordinator *c, struct dsdn_error *error)
     struct dsdn_carry_options carrier = {.refusals = true, .requests = 1};
     m->seats = dsdn_seats_new(&seats);
     m->builder = dsdn_batch_builder_new();
-    if (!m->seats || !m->builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a committee");
+    if (!m->seats || !m->builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a committee");
     dsdn_line(c->lines, DSDN_INFO, "committee",
-              "a committee is the authority now: it gets what comes in here");
+              "a committee is the sequencer now; transactions are forwarded to it");
     return dsdn_carry_new(&carrier, &m->carrier, error);
 }
 

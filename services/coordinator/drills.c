@@ -46,7 +46,7 @@ static void write_down(struct coordinator *c, uint64_t sequence)
     for (size_t i = 0; i < DRILLS_KEPT; i++) dsdn_store64(bytes + 8 * i, batches[i]);
     path_of(c, path);
     if (dsdn_io_write_file(&dsdn_io_system, path, bytes, sizeof bytes, &why))
-        dsdn_line(c->lines, DSDN_WARN, "fallback", "after a restart a drill may be taken for an outage: %s", why.message);
+        dsdn_line(c->lines, DSDN_WARN, "fallback", "after a restart, a failover test may be mistaken for an outage: %s", why.message);
 }
 
 static struct dsdn_drill_facts facts_of(const struct coordinator *c)
@@ -94,10 +94,10 @@ void drills_turn(struct coordinator *c)
     c->drills.ended_time_ms = clock_time();
     if (d->told.trouble)
         dsdn_line(c->lines, DSDN_WARN, "fallback",
-                  "a drill failed: %s.  To do: see which members answer (GET /status)", d->told.trouble);
+                  "a failover test failed: %s. To do: check which members respond (GET /status)", d->told.trouble);
     else
         dsdn_line(c->lines, DSDN_INFO, "fallback",
-                  "a drill went well: batch %llu was certified in %llu ms, and on the primary after %llu",
+                  "a failover test succeeded: batch %llu was certified in %llu ms, and was on Celestia after %llu ms",
                   (unsigned long long)d->told.sequence, (unsigned long long)d->told.certified_ms,
                   (unsigned long long)d->told.total_ms);
 }

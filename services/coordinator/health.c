@@ -3,7 +3,7 @@
 
 static const char *advice_for(enum dsdn_publisher_state state)
 {
-    return state == DSDN_PUBLISHER_NO_AUTHORITY ? "give --key the key that the genesis, or the log, names"
+    return state == DSDN_PUBLISHER_NO_AUTHORITY ? "set --key to the sequencer's key, which the genesis or the log names"
            : state == DSDN_PUBLISHER_HALTED     ? "install a newer version"
                                                 : "wait";
 }
@@ -16,7 +16,7 @@ static void judge_publishing(struct health *h, const struct coordinator *c, enum
         health_because(h, dsdn_publisher_state_name(state), advice_for(state), "%s",
                        dsdn_publisher_state_text(state));
     else if (posting->cnt > DSDN_OUTAGE_REFUSALS || (posting->cnt && posting->meaning.outcome == DSDN_OUTCOME_REFUSED))
-        health_because(h, "POSTING", posting->meaning.advice, "the node does not take batches: %s",
+        health_because(h, "POSTING", posting->meaning.advice, "the Celestia node does not accept batches: %s",
                        posting->error.message);
 }
 

@@ -23,7 +23,7 @@ static enum dsdn_pool_answer offer(struct coordinator *c, const uint8_t *bytes, 
         dsdn_pool_offer(c->pool, engine_of(c), clock_time(), bytes, len, used, id, why);
     if (answer == DSDN_POOL_UNAVAILABLE)
         dsdn_trouble_on(c->lines, &c->keeping, "pool", why->message,
-                        "make room on the disk, or give it memory");
+                        "free disk space or memory");
     else if (answer == DSDN_POOL_ACCEPTED) {
         dsdn_trouble_off(c->lines, &c->keeping, "pool");
         if (c->api) trail_wrote(c->api->trail, bytes + DSDN_BUNDLE_AT_AUTHOR, dsdn_load64(bytes + DSDN_BUNDLE_AT_NONCE), id);
@@ -129,11 +129,11 @@ void intake_request(struct intake_queue *queue, struct dsdn_request *r)
 {
     struct intake_job *job = r->body_len ? calloc(1, sizeof *job) : NULL;
     if (!r->body_len) {
-        dsdn_answer_error(r, 400, "MALFORMED", "the request holds no bundle");
+        dsdn_answer_error(r, 400, "MALFORMED", "the request contains no transaction");
         return;
     }
     if (!job) {
-        dsdn_answer_error(r, 503, "UNAVAILABLE", "no memory");
+        dsdn_answer_error(r, 503, "UNAVAILABLE", "out of memory");
         return;
     }
     job->queue = queue;
@@ -235,7 +235,7 @@ static int more_bytes(struct intake *in, bool *grew, struct dsdn_error *error)
     if (in->cap - in->len < CHUNK) {
         size_t cap = in->cap + DSDN_BATCH_LIMIT + CHUNK;
         uint8_t *grown = cap <= 4 * (size_t)DSDN_BATCH_LIMIT ? realloc(in->bytes, cap) : NULL;
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the bundles of %s", in->name);
+        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the transactions of %s", in->name);
         in->bytes = grown;
         in->cap = cap;
     }
@@ -260,7 +260,7 @@ static void show(const struct coordinator *c, const struct intake *in, size_t at
                  enum dsdn_pool_answer answer, const struct dsdn_error *why)
 {
     if (in->refused > REFUSED_SHOWN) return;
-    dsdn_line(c->lines, DSDN_WARN, "intake", "the bundle at offset %llu of %s is refused: %s: %s%s",
+    dsdn_line(c->lines, DSDN_WARN, "intake", "the transaction at offset %llu of %s was rejected: %s: %s%s",
               (unsigned long long)(in->offset + at), in->name, dsdn_pool_answer_name(answer), why->message,
               in->refused == REFUSED_SHOWN ? " (more are not shown)" : "");
 }
@@ -290,7 +290,7 @@ int intake_read(struct intake *in, struct coordinator *c, bool *more, struct dsd
                                        : &in->refused) += 1;
         if (answer > DSDN_POOL_KNOWN) show(c, in, at, answer, &why);
         if (!used)
-            rc = dsdn_fail_at(error, DSDN_E_MALFORMED, in->name, in->offset + at, "no bundle begins here: %s",
+            rc = dsdn_fail_at(error, DSDN_E_MALFORMED, in->name, in->offset + at, "no transaction starts here: %s",
                               why.message);
         at += used;
     }

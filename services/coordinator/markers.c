@@ -114,9 +114,9 @@ static int hand_in(struct coordinator *c, struct dsdn_error *error)
                                                    bundle->bytes, bundle->len, &used, id, &why);
     m->again_ms = clock_ticks() + AGAIN_MS;
     if (answer != DSDN_POOL_ACCEPTED && answer != DSDN_POOL_KNOWN)
-        dsdn_fail(&m->trouble, DSDN_E_AUTHORITY, "the pool does not take what was signed: %s", why.message);
+        dsdn_fail(&m->trouble, DSDN_E_AUTHORITY, "the pool rejected the signed transaction: %s", why.message);
     else
-        dsdn_line(c->lines, DSDN_INFO, "fallback", "the log is told: %s",
+        dsdn_line(c->lines, DSDN_INFO, "fallback", "submitted to the log: %s",
                   dsdn_event_table.events[m->event].name);
     return dsdn_pool_sync(c->pool, error);
 }

@@ -24,28 +24,28 @@ static void put_log(const struct coordinator *c, struct dsdn_text *t)
     uint64_t now = clock_ticks();
     dsdn_follow_status(c->follow, &log);
     page_write_metrics(&c->host.health, c->host.service->ready_help, common, host_figures(&c->host, common), t);
-    put(t, GAUGE, "head_height", "newest block of the primary", c->host.health.head);
-    put(t, GAUGE, "head_age_seconds", "since that block was heard of",
+    put(t, GAUGE, "head_height", "height of the newest known Celestia block", c->host.health.head);
+    put(t, GAUGE, "head_age_seconds", "time since that block was first seen",
         c->host.health.head ? (now - c->host.health.head_ms) / 1000 : 0);
-    put(t, GAUGE, "node_silence_seconds", "since the node answered", (now - c->host.health.answered_ms) / 1000);
-    put(t, GAUGE, "log_next_batch", "sequence of the batch that comes next", log.next);
-    put(t, GAUGE, "log_settled_batch", "batches below it cannot be rolled back", log.settled);
-    put(t, GAUGE, "log_events", "events of the log",
+    put(t, GAUGE, "node_silence_seconds", "time since the Celestia node last responded", (now - c->host.health.answered_ms) / 1000);
+    put(t, GAUGE, "log_next_batch", "sequence number of the next batch", log.next);
+    put(t, GAUGE, "log_settled_batch", "batches below this number are final", log.settled);
+    put(t, GAUGE, "log_events", "events in the log",
         dsdn_head(dsdn_engine_state(dsdn_follow_engine(c->follow)))->event_count);
-    put(t, COUNTER, "log_rollbacks", "times that applied batches were taken back", log.rollbacks);
-    put(t, COUNTER, "log_evidence", "proofs that the authority did what it may not", c->evidence);
-    put(t, COUNTER, "log_refused_batches", "batches on the primary that do not count", log.refused);
+    put(t, COUNTER, "log_rollbacks", "rollbacks of applied batches", log.rollbacks);
+    put(t, COUNTER, "log_evidence", "proofs of misbehaviour by the sequencer", c->evidence);
+    put(t, COUNTER, "log_refused_batches", "invalid batches on Celestia", log.refused);
 }
 
 static void put_pool(const struct coordinator *c, struct dsdn_text *t)
 {
     struct dsdn_pool_stats pool;
     dsdn_pool_stats(c->pool, &pool);
-    put(t, GAUGE, "pool_bundles", "bundles that wait for a batch", pool.waiting);
-    put(t, GAUGE, "pool_bytes", "their bytes", pool.waiting_bytes);
-    put(t, COUNTER, "pool_expired_bundles", "bundles whose time passed before they were published",
+    put(t, GAUGE, "pool_bundles", "transactions that wait for a batch", pool.waiting);
+    put(t, GAUGE, "pool_bytes", "size of the waiting transactions", pool.waiting_bytes);
+    put(t, COUNTER, "pool_expired_bundles", "transactions that expired before they were published",
         pool.expired);
-    head(t, COUNTER, "bundles", "bundles handed in, by the answer");
+    head(t, COUNTER, "bundles", "submitted transactions, by result");
     for (uint32_t i = 0; i < DSDN_POOL_ANSWER_CNT; i++)
         dsdn_text_format(t, "dsdn_bundles_total{answer=\"%s\"} %llu\n",
                          dsdn_pool_answer_name((enum dsdn_pool_answer)i),
@@ -57,33 +57,33 @@ static void put_publisher(const struct coordinator *c, struct dsdn_text *t)
     struct dsdn_publisher_status publisher;
     struct dsdn_submitter_spent spent = backfill_total_spent(c);
     dsdn_publisher_status(c->publisher, &publisher);
-    put(t, GAUGE, "batches_in_flight", "batches signed and not in the log yet", publisher.flight);
+    put(t, GAUGE, "batches_in_flight", "signed batches that are not in the log yet", publisher.flight);
     put(t, COUNTER, "batches_made", "batches signed", publisher.made);
     put(t, COUNTER, "batches_included", "batches seen in a block", publisher.included);
-    put(t, COUNTER, "batches_abandoned", "batches signed that cannot count any more", publisher.abandoned);
+    put(t, COUNTER, "batches_abandoned", "signed batches that can no longer be included", publisher.abandoned);
     put(t, COUNTER, "submissions", "submissions that were included", spent.submissions);
-    put(t, COUNTER, "submitted_bytes", "their bytes", spent.bytes);
-    put(t, COUNTER, "fees_utia", "their fees, estimated", spent.utia);
+    put(t, COUNTER, "submitted_bytes", "size of the included submissions", spent.bytes);
+    put(t, COUNTER, "fees_utia", "estimated fees of the included submissions", spent.utia);
 }
 
 static void put_fallback(const struct coordinator *c, struct dsdn_text *t)
 {
     const struct dsdn_drill *d = &c->drills.rules;
     put(t, GAUGE, "fallback_active", "1 while batches go to a fallback layer", outage_routes(&c->outage) && !drills_on(c));
-    put(t, GAUGE, "fallback_pending_batches", "batches that the primary lacks", outage_pending(c));
-    put(t, COUNTER, "fallback_brought_batches", "certified batches that the primary got", c->outage.rules.reconciled);
-    put(t, COUNTER, "drills", "drills that went well", d->told.done);
-    put(t, COUNTER, "drills_failed", "drills that did not", d->told.failed);
-    put(t, GAUGE, "drill_time_seconds", "when the newest one ended; 0: none yet", c->drills.ended_time_ms / 1000);
-    put(t, GAUGE, "drill_good", "1 when it went well", d->told.ended_ms && !d->told.trouble);
-    put(t, GAUGE, "drill_certified_milliseconds", "how long its batch took to be certified", d->told.certified_ms);
+    put(t, GAUGE, "fallback_pending_batches", "certified batches that are not on Celestia yet", outage_pending(c));
+    put(t, COUNTER, "fallback_brought_batches", "certified batches that were posted to Celestia", c->outage.rules.reconciled);
+    put(t, COUNTER, "drills", "successful failover tests", d->told.done);
+    put(t, COUNTER, "drills_failed", "failed failover tests", d->told.failed);
+    put(t, GAUGE, "drill_time_seconds", "Unix time at which the latest failover test ended; 0 if there was none", c->drills.ended_time_ms / 1000);
+    put(t, GAUGE, "drill_good", "1 if the latest failover test succeeded", d->told.ended_ms && !d->told.trouble);
+    put(t, GAUGE, "drill_certified_milliseconds", "time to certify the batch of the latest failover test", d->told.certified_ms);
 }
 
 static const struct {
     const char *name, *help;
-} node_counters[] = {{"node_calls", "calls of a node, by method"},
-                     {"node_failures", "calls without a usable answer"},
-                     {"node_microseconds", "time that calls took"}};
+} node_counters[] = {{"node_calls", "requests to the Celestia node, by method"},
+                     {"node_failures", "requests to the Celestia node without a usable response"},
+                     {"node_microseconds", "total duration of requests to the Celestia node"}};
 
 static void put_node(const struct coordinator *c, struct dsdn_text *t)
 {
@@ -109,7 +109,7 @@ void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t)
     put_node(c, t);
     node_health_metrics(c, t);
     committee_metrics(c->committee, t);
-    put(t, GAUGE, "http_connections", "clients that are connected", http.connections);
-    put(t, COUNTER, "http_requests", "requests answered", http.requests);
+    put(t, GAUGE, "http_connections", "open HTTP connections", http.connections);
+    put(t, COUNTER, "http_requests", "HTTP requests served", http.requests);
     dsdn_text_format(t, "# EOF\n");
 }

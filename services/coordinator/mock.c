@@ -244,7 +244,7 @@ static int meet_nodes(struct mock *m, const struct dsdn_state *s, struct dsdn_er
     uint32_t end = s->tables[dsdn_TABLE_node].row_end;
     if (end == m->player_cnt) return DSDN_OK;
     struct player **grown = realloc(m->players, end * sizeof(struct player *));
-    if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %u nodes", end);
+    if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for %u nodes", end);
     m->players = grown;
     for (; m->player_cnt < end; m->player_cnt++) {
         const struct dsdn_row_node *n = dsdn_node_at(s, m->player_cnt);
@@ -255,7 +255,7 @@ static int meet_nodes(struct mock *m, const struct dsdn_state *s, struct dsdn_er
         mock_node_key(label, &key);
         if (!dsdn_equal32(key.public_key, n->id)) continue;
         struct player *p = calloc(1, sizeof *p);
-        if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a node");
+        if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a node");
         p->key = key;
         dsdn_text_init(&p->events, EVENTS_TEXT, 0);
         m->players[m->player_cnt] = p;
@@ -317,7 +317,7 @@ int mock_turn(struct mock *m, struct dsdn_error *error)
         dsdn_text_close(&p->events, ']');
         struct dsdn_error why = DSDN_ERROR_INIT;
         if (mock_say(m, &p->key, NULL, &p->events, &p->nonce, message, &why))
-            dsdn_line(m->c->lines, DSDN_WARN, "mock", "a node could not speak: %s", why.message);
+            dsdn_line(m->c->lines, DSDN_WARN, "mock", "a mock node could not submit its events: %s", why.message);
         p->event_cnt = 0;
     }
     return rc;

@@ -58,7 +58,7 @@ static void post(struct api *a, struct dsdn_request *r, const uint8_t *bytes, si
     struct dsdn_view blob = {bytes, len};
     struct posting *p = calloc(1, sizeof *p);
     if (!p) {
-        api_refuse(r, API_UNAVAILABLE, "no memory");
+        api_refuse(r, API_UNAVAILABLE, "out of memory");
         return;
     }
     p->a = a;
@@ -83,7 +83,7 @@ void api_da_post(void *self, struct dsdn_request *r)
     struct dsdn_json_document document;
     size_t len = 0;
     if (!a->mock) {
-        api_refuse(r, API_NOT_MOCK, "a blob costs money: post it with a node of your own (blob.Submit)");
+        api_refuse(r, API_NOT_MOCK, "posting a blob costs a fee: use your own Celestia node (blob.Submit)");
         return;
     }
     if (!r->body_len || dsdn_json_load(&document, r->body, r->body_len, NULL)) {

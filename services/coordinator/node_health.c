@@ -79,7 +79,7 @@ void node_health_metrics(const struct coordinator *c, struct dsdn_text *t)
     const struct dsdn_liveness_totals *n = &l->totals;
     if (!c->prober.enabled) return;
     put_gauge(t, "storage_nodes_reachable", "storage nodes that answer probes", n->reachable);
-    put_gauge(t, "storage_nodes_unreachable", "storage nodes that do not", n->unreachable);
+    put_gauge(t, "storage_nodes_unreachable", "storage nodes that do not answer probes", n->unreachable);
     put_gauge(t, "replicas_available", "live replicas that are not known to be unreachable or bad", n->available);
     put_gauge(t, "replicas_unavailable", "replicas that are live in the log, but unreachable or bad", n->unavailable);
     put_gauge(t, "chunks_degraded", "stored chunks with fewer available replicas than wanted", n->degraded);

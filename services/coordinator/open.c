@@ -98,9 +98,9 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
     if (rc) return rc;
     if (kept.cut || locks.cut)
         dsdn_line(c->lines, DSDN_WARN, "publisher",
-                  "a crash cut %llu bytes of a bundle and %llu of a batch, neither of them acknowledged",
+                  "a crash cut %llu bytes of a transaction and %llu bytes of a batch; neither had been acknowledged",
                   (unsigned long long)kept.cut, (unsigned long long)locks.cut);
-    dsdn_line(c->lines, DSDN_DEBUG, "publisher", "%llu bundles kept, %llu batches signed and not settled",
+    dsdn_line(c->lines, DSDN_DEBUG, "publisher", "transactions in the pool: %llu; signed batches that are not final: %llu",
               (unsigned long long)kept.kept, (unsigned long long)locks.locks);
     rc = committee_open(c, error);
     if (rc) return rc;
@@ -109,7 +109,7 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
     rc = prober_open(c, &authority, error);
     if (rc) return rc;
     c->authority = dsdn_authority_new(&authority);
-    if (!c->authority) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for what the authority says");
+    if (!c->authority) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     struct dsdn_publisher_options publisher = {
         .catalogue = &dsdn_catalogue,
         .genesis = {c->genesis.bytes, c->genesis.len},
@@ -171,7 +171,7 @@ static int open_log(struct coordinator *c, struct dsdn_error *error)
                   (unsigned long long)f->report.store.cut_bytes);
     dsdn_follow_status(c->follow, &status);
     if (status.first)
-        dsdn_line(c->lines, DSDN_INFO, "log", "holds from batch %llu on; the state before it is taken on trust",
+        dsdn_line(c->lines, DSDN_INFO, "log", "starts at batch %llu; the state before it is trusted",
                   (unsigned long long)status.first);
     return DSDN_OK;
 }
@@ -181,9 +181,9 @@ static int check_genesis(const struct coordinator *c, struct dsdn_error *error)
     const struct dsdn_ev_genesis_declared *g = &c->genesis.event;
     char chain_id[64] = "";
     if (!g->da_chain_id.len)
-        return dsdn_fail(error, DSDN_E_USAGE, "the network of this genesis has no primary: there is nowhere to publish");
+        return dsdn_fail(error, DSDN_E_USAGE, "this genesis names no Celestia chain, so there is nowhere to publish");
     if (c->options->ns && memcmp(c->options->ns, g->da_namespace, DSDN_NAMESPACE_LEN) != 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "the namespace of --da is not the one that the genesis names");
+        return dsdn_fail(error, DSDN_E_USAGE, "the namespace of --da differs from the one in the genesis");
     memcpy(chain_id, g->da_chain_id.bytes, g->da_chain_id.len < sizeof chain_id ? g->da_chain_id.len : sizeof chain_id - 1);
     return dsdn_namespace_check(g->da_namespace, chain_id, error);
 }

@@ -1,5 +1,6 @@
 #include "services/coordinator/outage.h"
 
+#include "log/text/plural.h"
 #include "services/coordinator/coordinator.h"
 
 #include <stdio.h>
@@ -115,12 +116,12 @@ static void tell(struct coordinator *c)
     char text[300];
     if (status == DSDN_PRIMARY_DEGRADED || status == DSDN_PRIMARY_EMERGENCY) {
         enum dsdn_batch_route route = outage_route(c);
-        snprintf(text, sizeof text, "the primary is away; batches go to the %s%s", dsdn_batch_route_name(route),
+        snprintf(text, sizeof text, "Celestia is unavailable; batches go to the %s%s", dsdn_batch_route_name(route),
                  route == DSDN_ROUTE_EMERGENCY ? " store" : "");
-        dsdn_trouble_on(c->lines, &o->trouble, "fallback", text, "nothing is lost; bring the primary's node back");
+        dsdn_trouble_on(c->lines, &o->trouble, "fallback", text, "restore the Celestia node; no data is lost meanwhile");
     } else if (status == DSDN_PRIMARY_RECOVERING) {
-        dsdn_line(c->lines, DSDN_INFO, "fallback", "the primary is back, and lacks %llu batches",
-                  (unsigned long long)outage_pending(c));
+        dsdn_line(c->lines, DSDN_INFO, "fallback", "Celestia is available again; %s to reconcile",
+                  COUNTED(outage_pending(c), "batch", "batches"));
     } else if (status == DSDN_PRIMARY_HEALTHY) {
         dsdn_trouble_off(c->lines, &o->trouble, "fallback");
     }
@@ -204,8 +205,8 @@ void outage_posted(struct coordinator *c, uint64_t height)
     struct outage *o = &c->outage;
     if (height) {
         o->reconciled_ms = clock_time();
-        dsdn_line(c->lines, DSDN_INFO, "fallback", "%u batches brought to the primary, height %llu", o->rules.posting,
-                  (unsigned long long)height);
+        dsdn_line(c->lines, DSDN_INFO, "fallback", "posted %s to Celestia, at height %llu",
+                  COUNTED(o->rules.posting, "batch", "batches"), (unsigned long long)height);
     }
     dsdn_outage_posted(&o->rules, height, clock_ticks());
     for (uint32_t i = 0; i < DSDN_OUTAGE_BATCHES; i++) dsdn_buffer_free(&o->blobs[i]);

@@ -21,7 +21,7 @@ int peers_set_url(struct coordinator *c, uint16_t port, struct dsdn_error *error
     if (o->public_url) {
         (void)snprintf(c->url, sizeof c->url, "%s", o->public_url);
         return is_url(o->public_url) ? DSDN_OK
-                                     : dsdn_fail(error, DSDN_E_USAGE, "--public-url is one URL, such as https://a.example");
+                                     : dsdn_fail(error, DSDN_E_USAGE, "--public-url must be one URL, such as https://a.example");
     }
     size_t len = (size_t)(strrchr(host, ':') - host);
     if (strspn(host, "0.:[]") >= len) { /* all interfaces: clients find it where the other members do */

@@ -1,6 +1,8 @@
 /* publish.c: from the pool to Celestia: drives the publisher and the submitter. */
 #include "services/coordinator/coordinator.h"
 
+#include "log/text/plural.h"
+
 enum { WORD_BYTES = 4096 /* more than a message of a key ceremony has */ };
 
 static void tell_posting(struct coordinator *c)
@@ -76,7 +78,7 @@ static int post(struct coordinator *c, struct dsdn_error *error)
         outage_posted(c, submit->phase == DSDN_SUBMIT_DONE ? submit->height : 0);
     } else if (status.posting && submit->phase == DSDN_SUBMIT_DONE) {
         dsdn_publisher_posted(c->publisher, submit->height);
-        dsdn_line(c->lines, DSDN_DEBUG, "posting", "included %u batches in height %llu", submit->blob_cnt,
+        dsdn_line(c->lines, DSDN_DEBUG, "posting", "included %s at height %llu", COUNTED(submit->blob_cnt, "batch", "batches"),
                   (unsigned long long)submit->height);
     } else if (status.posting && submit->phase == DSDN_SUBMIT_FAILED) {
         dsdn_publisher_posted(c->publisher, 0); /* what still counts is posted again, by and by */

@@ -114,7 +114,7 @@ int recovery_open(struct coordinator *c, struct dsdn_error *error)
     if (snprintf(r->dir, sizeof r->dir, "%s/outages", c->options->host.data) >= (int)sizeof r->dir)
         return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
     if (mkdir(r->dir, 0700) != 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "making the directory %s", r->dir);
+        return dsdn_fail_errno(error, errno, "creating the directory %s", r->dir);
     dsdn_follow_status(c->follow, &log);
     dsdn_sequencer_root(dsdn_follow_sequencer(c->follow), &root);
     r->looked = log.settled;
@@ -240,7 +240,7 @@ static void made(struct coordinator *c)
     save(c);
     remove_old_files(r);
     file_name(r, &r->made, path, sizeof path);
-    dsdn_line(c->lines, DSDN_INFO, "fallback", "the proof that the primary has all batches of the outage: %s",
+    dsdn_line(c->lines, DSDN_INFO, "fallback", "wrote the proof that Celestia has every batch of the outage: %s",
               path);
 }
 

@@ -84,7 +84,7 @@ static int make(struct recovery_work *w, struct dsdn_error *error)
     dsdn_store_close(w->store);
     dsdn_buffer_free(&w->buffer);
     if (!rc && rename(w->part, w->path) != 0)
-        rc = dsdn_fail(error, DSDN_E_IO, "%s cannot get its name", w->part);
+        rc = dsdn_fail(error, DSDN_E_IO, "cannot rename %s", w->part);
     if (!rc) rc = dsdn_io_sync_parent(&dsdn_io_system, w->path, error);
     if (rc) (void)unlink(w->part);
     return rc;
@@ -108,7 +108,7 @@ int recovery_begin(const struct coordinator *c, const struct recovery_span *span
 {
     struct recovery_work *w = calloc(1, sizeof *w);
     *work = NULL;
-    if (!w) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the proof of an outage");
+    if (!w) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the proof of an outage");
     w->span = *span;
     w->genesis = &c->genesis;
     w->heights = (struct dsdn_primary_span){.url = c->options->host.da,

@@ -29,10 +29,10 @@ static void judge(struct coordinator *c, struct dsdn_view batch)
     dsdn_batch_hash(batch.bytes, hash);
     if (h.origin.height <= c->first_head || signed_here(c, h.sequence, hash)) return;
     c->rival.height = read_up_to(c);
-    snprintf(text, sizeof text, "another program signs with this key: batch %llu is not from here",
+    snprintf(text, sizeof text, "another process signs with this key: batch %llu was not signed here",
              (unsigned long long)h.sequence);
     dsdn_trouble_on(c->lines, &c->rival.trouble, "coordinator", text,
-                    "stop the other coordinator; if there is none of yours, the key is stolen");
+                    "stop the other coordinator; if you run no other, the key has been stolen");
 }
 
 /* What was applied just now can be read when it is durable.  It is rare that somebody else signed it. */

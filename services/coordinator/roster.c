@@ -83,7 +83,7 @@ int roster_read(const char *path, struct roster *r, struct dsdn_error *error)
         !dsdn_json_hex(json_object_get(document.root, "tss_transcript"), r->transcript, 32) || !cnt ||
         cnt > DSDN_FROST_MEMBERS_MAX)
         rc = dsdn_fail_at(error, DSDN_E_MALFORMED, path, DSDN_NO_OFFSET,
-                          "a committee has threshold, group_public, tss_transcript and members");
+                          "a committee file must have threshold, group_public, tss_transcript and members");
     for (uint32_t i = 0; !rc && i < cnt; i++)
         if (!read_member(json_array_get(members, i), r, i))
             rc = dsdn_fail_at(
@@ -101,7 +101,7 @@ int roster_write(const char *path, const struct roster *r, struct dsdn_error *er
     struct dsdn_text t;
     if (access(path, F_OK) == 0)
         return dsdn_fail_at(error, DSDN_E_EXISTS, path, DSDN_NO_OFFSET,
-                            "a committee is made once; remove the file first");
+                            "a committee file is never overwritten; remove the file first");
     dsdn_text_init(&t, TEXT_MAX, 2);
     dsdn_text_open(&t, '{');
     dsdn_text_member_u64(&t, "threshold", m->threshold);

@@ -98,7 +98,7 @@ void serve_node_health(void *self, struct dsdn_request *r)
     if (strlen(name) == 2 * sizeof id && dsdn_hex_decode(name, sizeof id, id))
         node_health_answer(c, id, r);
     else if (!c->api)
-        dsdn_answer_error(r, 400, "PARAMETER", "id has to be 64 hex digits");
+        dsdn_answer_error(r, 400, "PARAMETER", "id must be 64 hex digits");
     else if (!c->host.has_state)
         api_refuse(r, API_CATCHING_UP, NULL);
     else if (api_node(c->api, r, name, &row))

@@ -19,7 +19,7 @@ static int make_dirs(char *path, struct dsdn_error *error)
         if (was && was != '/') continue;
         *at = 0;
         if (mkdir(path, 0700) != 0 && errno != EEXIST)
-            return dsdn_fail_errno(error, errno, "making the directory %s", path);
+            return dsdn_fail_errno(error, errno, "creating the directory %s", path);
         *at = was;
         if (!was) return DSDN_OK;
     }

@@ -49,7 +49,7 @@ static int make_room(struct trail *t, struct dsdn_error *error)
     if (!t->keys) {
         t->keys = old.keys;
         t->key_cap = old.key_cap;
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to remember the events of %u rows", old.key_cnt);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the events of %u rows", old.key_cnt);
     }
     for (uint32_t i = 0; i < old.key_cap; i++)
         if (old.keys[i].first.type) t->keys[place_of(t, old.keys[i].key)] = old.keys[i];
@@ -223,7 +223,7 @@ static int begin_add(struct trail *t, struct dsdn_error *error)
     if (t->begin_cnt == t->begin_cap) {
         size_t cap = t->begin_cap ? 2 * t->begin_cap : 1024;
         uint64_t *grown = realloc(t->begins, cap * sizeof *grown);
-        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for where %zu batches begin", cap);
+        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an index of %zu batches", cap);
         t->begins = grown;
         t->begin_cap = cap;
     }

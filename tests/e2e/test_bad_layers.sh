@@ -82,7 +82,7 @@ status() { # [NAME]: of the coordinator, or of a validator
 next() {
     status "$@" && number next "status.${1:-coordinator}"
 }
-until_says "a drill went well" log.coordinator
+until_says "a failover test succeeded" log.coordinator
 
 # ---- one member signed a batch when the others fell silent, and the primary goes on for longer than a batch may wait for it
 vouched() { status a && [ "$(number signed status.a)" -gt "$1" ]; }

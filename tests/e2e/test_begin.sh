@@ -202,7 +202,7 @@ wait $pid
 coordinator lost --trusted-state "$root7:7.ckp" --bundles all --once -v >status 2>log &
 pid=$!
 until_says "applied 11" log
-says "holds from batch 8 on; the state before it is taken on trust" log
+says "starts at batch 8; the state before it is trusted" log
 # What the lost lock had signed may still be under way: nothing is signed before it cannot count any more.
 sleep 0.5
 grep -q " signed 12 " log && fail "signed at once: a second batch for a sequence is possible"

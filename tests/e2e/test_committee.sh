@@ -35,7 +35,7 @@ for i in $(seq "$members"); do
 done
 for p in "${ceremonies[@]}"; do wait "$p" || fail "a ceremony fails: $(cat ./*.err)"; done
 for i in $(seq 2 "$members"); do cmp -s 1.json "$i.json" || fail "member $i made another committee"; done
-refuses 1 "another key" dsdn-coordinator --genesis 1.json --key 2.key --share 1.share --committee 1.json --data x --da celestia:http://127.0.0.1:1
+refuses 1 "different key" dsdn-coordinator --genesis 1.json --key 2.key --share 1.share --committee 1.json --data x --da celestia:http://127.0.0.1:1
 
 # ---- the network
 dsdn-devnet --listen "127.0.0.1:$(free_port)" --home home --blocks every=100 --first-blocks 3 --token-file token >devnet.out 2>devnet.err &

@@ -54,7 +54,7 @@ chmod 644 key
 # shellcheck disable=SC2086
 refuses 1 "the key file is readable by other users" "$coordinator" $run
 chmod 600 key
-refuses 1 "not the one that the genesis names" "$coordinator" --genesis genesis.json --key key --data d --da "${da%1}2"
+refuses 1 "differs from the one in the genesis" "$coordinator" --genesis genesis.json --key key --data d --da "${da%1}2"
 
 # ---- HTTP ----
 "$coordinator" sample --genesis genesis.json --seed 1 --events $((5 * (cycles + 1))) --per-bundle 5 -o all || fail "sample"

@@ -119,7 +119,7 @@ root=$(text root out)
 devnet
 call devnet.Produce "[70]" >produced
 coordinator
-until_says "batches brought to the primary" log.coordinator
+until_says "batches to Celestia, at height" log.coordinator
 ends 0 dsdn-replay data/log --to "seq:$((certified - 1))" --json
 [ "$(text root out)" = "$root" ] || fail "other batches took the place of certified ones"
 for name in a b c store; do validator $name; done

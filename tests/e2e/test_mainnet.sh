@@ -134,7 +134,7 @@ contradict() {
     publish $((seed + 1)) "$other"
     wait $!
     file_has "EVIDENCE: EQUIVOCATION: one key signed two headers for one sequence" coordinator/run.log &&
-        file_has "another program signs with this key" coordinator/run.log && file_has "another program signs with this key" clone/run.log
+        file_has "another process signs with this key" coordinator/run.log && file_has "another process signs with this key" clone/run.log
 }
 await contradict || fail "two that sign contradict each other, and nobody says so: $(tail -3 coordinator/run.log)"
 succeeds $run --env-file .env.clone stop coordinator

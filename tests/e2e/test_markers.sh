@@ -58,7 +58,7 @@ coordinator() {
 validator a
 coordinator
 # Members whom nobody misses are what drills are for.
-until_says "a drill failed: too few members of the fallback layers are responding" log.coordinator
+until_says "a failover test failed: too few members of the fallback layers are responding" log.coordinator
 for name in b c d; do validator $name; done
 
 status() { fetch "$coordinator/status" >status; }
@@ -106,7 +106,7 @@ settled() { # EVENTS: the log directory has so many that say how an outage went
     [ "$(grep -c '"outcome":"OK"' markers)" -ge "$1" ]
 }
 # To a machine that stands still for seconds the primary is silent: that is an outage more, and told as one, which no drill is.
-outages() { grep -c 'the primary is back' log.coordinator; }
+outages() { grep -c 'Celestia is available again' log.coordinator; }
 outage
 await settled 4 || fail "other markers: $(cat markers)"
 grep -qv '"outcome":"OK"' markers && fail "markers that do not count: $(cat markers)"

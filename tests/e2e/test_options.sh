@@ -95,7 +95,7 @@ for name in two three; do
     others+=($!)
 done
 ! limited 600 "${ceremony[@]}" --share full/share -o full/committee.json || fail "status 0 without a committee file"
-says "where another member has full/committee.json" err
+says "if another member has full/committee.json" err
 [ "$(ls -A full)" = share ] || fail "a failed ceremony left: $(ls -A full)"
 for other in "${others[@]}"; do wait "$other" || fail "another member fails: $(cat two.err three.err)"; done
 
@@ -161,7 +161,7 @@ done
 
 # ---- several submissions are open at once; the first is refused, so later batches land before it ----
 devnet --fault kind=error,method=blob.Submit,times=1
-until_says "brought to the primary in parallel" log.coordinator
+until_says "to Celestia in parallel" log.coordinator
 reconciled() { get /fallback/status && [ "$(number pending answer)" = 0 ]; }
 await reconciled || fail "batches stay pending: $(tail -5 log.coordinator)"
 ends 0 dsdn-replay --verify "celestia:$url" --token-file token.read --genesis genesis.json --json

@@ -143,7 +143,7 @@ run --key stranger --data other
 becomes 503 NO_AUTHORITY
 [ "$(post)" = 503 ] || fail "a bundle for nobody: $(cat answer)"
 until_says NO_AUTHORITY answer
-until_says 'To do: give --key the key' log
+until_says 'To do: set --key to the' log
 url=$(text url devnet.out)
 call devnet.Fault "[{\"kind\":\"latency\",\"method\":\"header.GetByHeight\",\"value\":$((patience * 1000))}]" >/dev/null
 is_behind() { [ "$(get /status)" = 200 ] && grep -q '"state":"CATCHING_UP"' answer; }

@@ -265,7 +265,7 @@ static void both_layers(void **state)
         {"certified, and nowhere to bring", 0, 1, 1, 0, 3, 0, 0, 10, D, 'q', false, true, 0, NULL},
         {"the quorum goes, too", 0, 0, 1, 0, 0, 0, 0, 5, E, 'e', false, true, 0, "go to the emergency store"},
         {"and comes back", 0, 1, 1, 0, 2, 0, 0, 5, E, 'q', false, true, 0, NULL},
-        {"the primary is back", 1, 1, 1, 0, 0, 0, 0, 5, R, 0, false, true, 5, "is back, and lacks 5 batches"},
+        {"the primary is back", 1, 1, 1, 0, 0, 0, 0, 5, R, 0, false, true, 5, "is available again; 5 batches to reconcile"},
         {"it has them", 1, 1, 1, 0, 0, 5, 0, 3, H, 0, true, true, 0, "over"},
     };
     (void)state;
