@@ -38,6 +38,7 @@ struct audit_options {
     bool force_progress;      /* report progress despite `quiet`, and while a list is written to `out` */
 
     struct audit_list arguments; /* positional ones, as many as the command requires */
+    bool all_hashes; /* the text report has every labelled hash, also without `verbose` */
     bool verify, receipts, reexecute, hashes, fingerprint, digest, perturb, json, quiet, verbose, resume, force, follow;
     const char *from, *to, *at, *roles, *genesis, *expect_root, *events_out, *state, *require, *output;
     const char *token_file, *trusted_header, *trusted_state, *trusted_validators;

@@ -514,16 +514,17 @@ static void lines_roots(struct dsdn_text *t, const struct run *run, bool whole)
         line_hex(t, key, run->rooted[i].root);
     }
     if (!run->has_roots) return;
-    for (uint32_t i = 0; (o->verbose || o->roles) && i < run->roots.role_cnt; i++) {
+    bool all_hashes = o->verbose || o->all_hashes;
+    for (uint32_t i = 0; (all_hashes || o->roles) && i < run->roots.role_cnt; i++) {
         char key[80];
         if (!wanted(run, run->roots.roles[i].name)) continue;
         snprintf(key, sizeof key, "%s:", run->roots.roles[i].name);
         line_hex(t, key, run->roots.roles[i].root);
     }
-    if (o->verbose) line_hex(t, "transcript:", dsdn_head(dsdn_engine_state(run->session.engine))->transcript);
+    if (all_hashes) line_hex(t, "transcript:", dsdn_head(dsdn_engine_state(run->session.engine))->transcript);
     if (run->has_digest) line_hex(t, "digest:", run->digest);
     if (run->options->fingerprint && run->batches) line_hex(t, "fingerprint:", run->fingerprint);
-    if (run->checks & DSDN_CHECK_EVENT_IDS && (o->verbose || o->hashes))
+    if (run->checks & DSDN_CHECK_EVENT_IDS && (all_hashes || o->hashes))
         line_hex(t, "event ids:", run->event_id_sum);
     /* Of a run that stopped early nobody may take the root for the result. */
     if (whole) line_hex(t, "root:", run->roots.state);

@@ -103,6 +103,7 @@ int progress_connect(struct options *options, struct dsdn_error *error)
     if (!always && !automatic && strcmp(when, "never") != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "--progress expects auto, always or never, not \"%.40s\"", when);
     options->audit.force_progress = always;
+    options->audit.all_hashes = !isatty(STDOUT_FILENO); /* scripts read these labels */
     if (always || (automatic && isatty(STDERR_FILENO) && !dumb_terminal())) options->audit.progress = on_progress;
     return DSDN_OK;
 }

@@ -28,10 +28,11 @@ run 0 --verify log.dsdn
 verdict 'valid: batches 0 to 119 are intact and signed'
 # The report is short, names what was not proven, and leaves the details to -v.
 says 'not proven:   that the batches are on Celestia'
-[ "$(grep -cE '[0-9a-f]{64}' out)" = 2 ] && [ "$(wc -L <out)" -le 120 ] || fail "the report is not short: $(cat out)"
+for label in system: transcript: 'event ids:' root:; do says "$label"; done # scripts read them
 rejected=$(awk '$1 == "rejected:" { print $2 }' out)
+script -qec "$(printf %q "$bin/dsdn-replay") --verify log.dsdn --progress never" /dev/null >out </dev/null
+[ "$(grep -cE '[0-9a-f]{64}' out)" = 2 ] && [ "$(wc -L <out)" -le 120 ] || fail "the report on a terminal is not short: $(cat out)"
 run 0 --verify log.dsdn -v
-for label in system: transcript: 'event ids:' root:; do says "$label"; done
 [ "$(awk '/^ +[A-Z_:]+ [0-9]+$/ { sum += $2 } END { print sum }' out)" = "$rejected" ] || fail "-v does not list $rejected rejected events: $(cat out)"
 run 0 log.dsdn
 verdict 'replayed: .*signatures were not checked'
