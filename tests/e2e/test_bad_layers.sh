@@ -134,7 +134,7 @@ for how in false "cut 3000" away rude; do
     is a "$how"
     ends 0 dsdn-replay --verify "${spoiled%% *}" --genesis genesis.json --json
     [ "$(number batches out)" -gt 20 ] || fail "$(number batches out) batches from a quorum with a member that is $how"
-    says "skipping ${line[a]}: " err
+    says "skipping 127.0.0.1:${line[a]}: " err
 done
 says ": ?]0;rude?" err # its words do nothing to a terminal
 is a good
