@@ -1,5 +1,6 @@
 # Checks of the tree itself.
 add_test(NAME check_layers COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.cmake)
+add_test(NAME check_mutants COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/check_mutants.sh ${PROJECT_SOURCE_DIR})
 if(NOT DSDN_SANITIZE AND NOT DSDN_COVERAGE)
   # The reducers, and the threshold signatures and the VRF, which they may check.
   set(objects "$<TARGET_OBJECTS:dsdn_roles>;$<FILTER:$<TARGET_OBJECTS:dsdn_log>,INCLUDE,/schnorr/>")

@@ -5,7 +5,7 @@
 #include "adapters/submit.h"
 #include "log/source.h"
 
-enum { POLL_MS = 1000, POST_TIMEOUT_MS = 180000, BROKEN_AFTER_MS = 30000 };
+enum { POLL_MS = 1000, POST_TIMEOUT_MS = 180000, BROKEN_AFTER_MS = 30000, READ_AHEAD = 2048 };
 
 struct reader {
     struct dsdn_da base;
@@ -270,7 +270,8 @@ static int try_next(struct reader *r, struct dsdn_da_height *height, enum dsdn_d
         return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no connection to the Celestia node", wanted);
     }
     r->health.responses++;
-    if (visible_height(m) > r->head.height) r->head = (struct dsdn_da_head){visible_height(m), time_of(visible_height(m))};
+    bool far_behind = r->head.height >= wanted + READ_AHEAD; /* then the real client does not ask for a newer head */
+    if (!far_behind && visible_height(m) > r->head.height) r->head = (struct dsdn_da_head){visible_height(m), time_of(visible_height(m))};
     if (wanted > r->head.height) return DSDN_E_AGAIN;
     r->health.too_old = true;
     if (wanted < celestia.tail) {

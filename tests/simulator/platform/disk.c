@@ -76,12 +76,21 @@ static struct dirty_file **find_dirty(struct machine *m, ino_t inode)
     return link;
 }
 
+static void count_write(void)
+{
+    if (!current || !current->machine->writes_left || --current->machine->writes_left) return;
+    current->machine->stopped = true;
+    process_freeze(current, true);
+    thread_wait(NULL, sim.now_ms);
+}
+
 /* Before a write of len bytes, or with len 0 a truncation, at `offset`.  False: the disk is full. */
 static bool before_change(int fd, off_t offset, size_t len)
 {
     struct machine *m = current ? current->machine : NULL;
     struct stat st;
     char path[32];
+    count_write();
     if (!m || (!m->track_writes && !m->disk_full) || fstat(fd, &st) || !S_ISREG(st.st_mode)) return true;
     if (m->disk_full && offset + (off_t)len > st.st_size) {
         errno = ENOSPC;
@@ -159,6 +168,7 @@ WRAP(int, ftruncate, (int fd, off_t len))
 WRAP(int, fsync, (int fd))
 {
     struct stat st;
+    count_write();
     if (!current || !current->machine->dirty || fstat(fd, &st)) return 0;
     struct dirty_file **link = find_dirty(current->machine, st.st_ino);
     if (*link) drop_file(link);

@@ -2,6 +2,7 @@
 #include "tests/simulator/platform/network.h"
 
 #include "log/key_file.h"
+#include "services/coordinator/ceremony.h"
 #include "services/coordinator/genesis.h"
 #include "tests/simulator/platform/private.h"
 
@@ -214,6 +215,44 @@ static void add_validators(struct genesis_options *genesis)
     (void)sprintf(at, "%semergency:%s/witness", network.plan.validators ? " " : "", network.emergency->url);
 }
 
+static int generate_share(void *daemon, struct dsdn_error *error)
+{
+    const struct daemon *d = daemon;
+    const struct ceremony_options o = {
+        .key = d->key_file, .share = d->share_file, .output = d->committee_file, .threshold = (uint16_t)((2 * network.plan.committee + 2) / 3)};
+    struct roster *roster = calloc(1, sizeof *roster);
+    char member[100];
+    uint32_t index;
+    for (uint32_t i = 0; i < network.plan.committee; i++) {
+        (void)snprintf(member, sizeof member, "%s@%s", network.members[i]->id, network.members[i]->address);
+        SIM_CHECK(roster && roster_add(roster, member), "cannot add %s to the committee", member);
+    }
+    int rc = ceremony_run(&o, roster, &index, error);
+    free(roster);
+    return rc;
+}
+
+static void add_committee(struct genesis_options *genesis)
+{
+    const struct process_status *ceremonies[COMMITTEE_MAX];
+    char name[24];
+    for (uint32_t i = 0; i < network.plan.committee; i++) {
+        (void)snprintf(name, sizeof name, "member-%u", i);
+        struct daemon *d = network.members[i] = i ? daemon_new(DAEMON_COORDINATOR, name) : network.coordinator;
+        (void)snprintf(d->share_file, sizeof d->share_file, "%s/share", d->machine->name);
+        (void)snprintf(d->committee_file, sizeof d->committee_file, "%s/committee.json", d->machine->name);
+        d->options.host.coordinator = NULL;
+        d->options.coordinator.share = d->share_file;
+        d->options.coordinator.committee = genesis->committee = d->committee_file;
+        genesis->key = NULL;
+        ceremonies[i] = process_status(process_start(d->machine, generate_share, d));
+    }
+    for (uint32_t i = 0; i < network.plan.committee; i++) {
+        SIM_AWAIT(!ceremonies[i]->running, 10 * MINUTE);
+        SIM_CHECK(!ceremonies[i]->rc, "the key ceremony failed");
+    }
+}
+
 static void add_parameters(struct genesis_options *genesis)
 {
     char list[1024], *rest = list;
@@ -233,20 +272,21 @@ static int write_genesis(void *options, struct dsdn_error *error)
 void network_create(uint64_t seed, struct network_plan plan)
 {
     sim_begin(seed);
-    SIM_CHECK(plan.validators <= VALIDATORS_MAX && plan.users <= USERS_MAX, "the plan is too large");
+    SIM_CHECK(plan.validators <= VALIDATORS_MAX && plan.users <= USERS_MAX && plan.committee <= COMMITTEE_MAX, "the plan is too large");
     network = (struct network){.plan = plan};
     memcpy(network.ns + DSDN_NAMESPACE_LEN - 10, "dsdn-simul", 10);
     network.coordinator = daemon_new(DAEMON_COORDINATOR, "coordinator");
     struct genesis_options genesis = {.output = GENESIS_FILE,
                                       .network = "simulated",
-                                      .protocol = DSDN_PROTOCOL(2, 0, 0),
-                                      .level = 2,
+                                      .protocol = DSDN_PROTOCOL(plan.version ? plan.version : 2, 0, 0),
+                                      .level = plan.version == 1 ? 1 : 2,
                                       .da = CELESTIA_URL,
                                       .chain_id = "celestia",
                                       .ns = network.ns,
                                       .key = network.coordinator->key_file,
                                       .quorum_threshold = 67};
     add_validators(&genesis);
+    add_committee(&genesis);
     add_parameters(&genesis);
     network.operator= user_new(machine_new("operator"), &genesis);
     for (uint32_t i = 0; i < plan.users; i++) network.users[i] = user_new(machine_new("user-%u", i), &genesis);

@@ -14,7 +14,7 @@
 #define NODE_STAKE   (600 * TOKEN) /* the minimum is 500 */
 #define GENESIS_FILE "genesis.json"
 
-enum { VALIDATORS_MAX = 8, USERS_MAX = 32, NODES_MAX = 160, DAEMONS_MAX = 200 };
+enum { VALIDATORS_MAX = 8, COMMITTEE_MAX = 8, USERS_MAX = 32, NODES_MAX = 160, DAEMONS_MAX = 200 };
 
 enum daemon_kind { DAEMON_COORDINATOR, DAEMON_VALIDATOR, DAEMON_NODE, DAEMON_GATEWAY };
 
@@ -33,7 +33,7 @@ struct daemon {
     } options;
     struct dsdn_sign_key key; /* all but gateways */
     char id[65];              /* the public key in hex */
-    char data[40], key_file[48];
+    char data[40], key_file[48], share_file[48], committee_file[48];
     char address[24]; /* of its RPC port */
     char url[32];     /* of its HTTP port */
     char zone[16];
@@ -52,6 +52,8 @@ struct network_plan {
     uint32_t users;      /* each has a million tokens */
     uint32_t nodes;      /* for network_start */
     bool gateway;
+    uint32_t committee;     /* coordinators that share the sequencer's key; 0: a single sequencer */
+    uint32_t version;       /* major protocol version; 0: the newest */
     const char *parameters; /* "name=value name=value"; NULL: those of mainnet */
 };
 
@@ -60,6 +62,7 @@ struct network {
     uint8_t genesis[32], ns[DSDN_NAMESPACE_LEN];
     struct daemon *coordinator, *gateway, *emergency;
     struct daemon *validators[VALIDATORS_MAX], *nodes[NODES_MAX];
+    struct daemon *members[COMMITTEE_MAX]; /* the first is `coordinator` */
     struct daemon *daemons[DAEMONS_MAX]; /* all of them */
     uint32_t node_cnt, daemon_cnt;
     struct user *users[USERS_MAX];

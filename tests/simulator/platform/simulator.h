@@ -89,6 +89,8 @@ struct machine {
     uint32_t celestia_lag; /* its Celestia node is this many blocks behind */
     uint32_t block_read_ms; /* time to download one block; for slow catching up */
     bool disk_full;         /* writes that extend a file fail */
+    uint32_t writes_left;   /* above 0: the process freezes before that many-th write or sync, and sets `stopped` */
+    bool stopped;
     bool track_writes;      /* initially true; without it machine_lose_power loses nothing, and writes are faster */
 
     /* The simulator's own. */

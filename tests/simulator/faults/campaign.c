@@ -1,0 +1,94 @@
+/* campaign.c: the scenarios that play fault plans: generated ones, the regression cases, and the file in SIM_PLAN. */
+#include "tests/simulator/faults/world.h"
+
+#include "tests/support/scale.h"
+
+#include <glob.h>
+#include <sys/time.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum { SHRINK_RUN_S = 30 /* of CPU time */ };
+
+static const struct plan *playing;
+
+static void print_failed_plan(void)
+{
+    if (!playing) return;
+    puts("# The plan.  To replay or shrink it: SIM_PLAN=FILE dsdn-simulator plan|shrink");
+    plan_write(playing, stdout);
+}
+
+static uint64_t play(const struct plan *p)
+{
+    static bool registered;
+    SIM_CHECK(registered || !atexit(print_failed_plan), "cannot register an exit handler");
+    registered = true;
+    playing = p;
+    world_begin(p, NULL);
+    world_play();
+    uint64_t result = world_end();
+    playing = NULL;
+    return result;
+}
+
+SCENARIO(faults, 40)
+{
+    struct plan p;
+    if ((seed - 1) % test_stride()) return;
+    plan_make(&p, seed);
+    uint64_t result = play(&p);
+    SIM_CHECK(seed != 1 || play(&p) == result, "the same plan led to another state");
+}
+
+SCENARIO(fault_cases, 1)
+{
+    glob_t cases;
+    struct plan p;
+    (void)seed;
+    SIM_CHECK(!glob(DSDN_SOURCE_DIR "/tests/simulator/faults/cases/*.txt", 0, NULL, &cases), "there are no cases");
+    for (size_t i = 0; i < cases.gl_pathc; i += test_stride()) {
+        puts(strrchr(cases.gl_pathv[i], '/') + 1);
+        plan_read(&p, cases.gl_pathv[i]);
+        play(&p);
+    }
+    globfree(&cases);
+}
+
+SCENARIO(plan, 0)
+{
+    struct plan p;
+    (void)seed;
+    plan_read(&p, getenv("SIM_PLAN"));
+    play(&p);
+}
+
+/* A failure ends the process, so each try is a child. */
+static bool fails(const struct plan *p)
+{
+    int status;
+    (void)fflush(stdout);
+    pid_t child = fork();
+    if (!child) {
+        SIM_CHECK(freopen("/dev/null", "w", stdout), "cannot discard the output");
+        (void)setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = SHRINK_RUN_S}, NULL);
+        play(p);
+        exit(0);
+    }
+    SIM_CHECK(child > 0 && waitpid(child, &status, 0) == child, "cannot run a child process");
+    return status != 0;
+}
+
+/* Shrinks the plan in SIM_PLAN, or else that of the seed. */
+SCENARIO(shrink, 0)
+{
+    struct plan p;
+    if (getenv("SIM_PLAN"))
+        plan_read(&p, getenv("SIM_PLAN"));
+    else
+        plan_make(&p, seed);
+    p.expected = 0;
+    SIM_CHECK(fails(&p), "the plan does not fail");
+    plan_shrink(&p, fails);
+    plan_write(&p, stdout);
+}

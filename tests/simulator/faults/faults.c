@@ -1,0 +1,365 @@
+/* faults.c: the faults that a plan can name. */
+#include "tests/simulator/faults/world.h"
+
+#include "tests/simulator/platform/private.h"
+
+enum { WRITES_MAX = 40, CLOCK_MAX_MS = 600000 };
+
+/* One of the daemons that take part; the sequencer is chosen more often. */
+static struct daemon *victim(const struct planned *p)
+{
+    struct daemon *d = network.daemons[p->who / 3 % network.daemon_cnt];
+    return p->who % 3 == 0 || d == world->twin || d == world->successor ? world->sequencer : d;
+}
+
+static struct daemon *validator(const struct planned *p)
+{
+    return network.validators[p->who % MEMBERS];
+}
+
+static uint64_t duration(const struct planned *p)
+{
+    return p->to_ms - p->from_ms;
+}
+
+/* ---- Celestia ---- */
+
+static void outage(const struct planned *p, bool on)
+{
+    (void)p;
+    celestia.halted = on;
+}
+
+/* Blocks are made, but no node responds. */
+static void cut(const struct planned *p, bool on)
+{
+    (void)p;
+    celestia.down = on;
+}
+
+static void alone(const struct planned *p, bool on)
+{
+    victim(p)->machine->celestia_cut = on;
+}
+
+static void late(const struct planned *p, bool on)
+{
+    for (uint32_t i = 0; i < network.daemon_cnt; i++)
+        if (p->who >> i & 1) network.daemons[i]->machine->celestia_lag = on ? 1 + p->who % 7 : 0;
+}
+
+static void withheld(const struct planned *p, bool on)
+{
+    for (uint32_t i = 0; i < network.daemon_cnt; i++)
+        if (p->who >> i & 1) network.daemons[i]->machine->celestia_cut = on;
+}
+
+/* Submissions are included late, are lost, or stay unanswered and are therefore included twice. */
+static void mempool(const struct planned *p, bool on)
+{
+    celestia.late_percent = on ? p->who % 60 : 0;
+    celestia.lost_percent = on ? p->who / 64 % 60 : 0;
+    celestia.unanswered_percent = on ? p->who / 4096 % 80 : 0;
+}
+
+static void junk(const struct planned *p, bool on)
+{
+    world->junk = on ? 5 + p->who % 30 : 1;
+}
+
+/* ---- links ---- */
+
+static void noise(const struct planned *p, bool on)
+{
+    (void)p;
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) {
+        network.daemons[i]->machine->loss_percent = on ? 20 : 0;
+        network.daemons[i]->machine->latency_ms = (uint32_t)sim_between(2, on ? 1000 : 30);
+        network.daemons[i]->machine->job_ms = on ? 2000 : 0;
+    }
+}
+
+/* It still reaches Celestia. */
+static void partition(const struct planned *p, bool on)
+{
+    const struct machine *m = (p->who & 1 << 20 ? victim(p) : validator(p))->machine;
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) machine_cut(m, network.daemons[i]->machine, on);
+}
+
+/* ---- processes ---- */
+
+static void kill_soon(const struct planned *p, bool loses_power)
+{
+    struct daemon *d = victim(p);
+    struct subject *s = subject_of(d->machine);
+    if (!daemon_running(d)) return;
+    s->loses_power = loses_power;
+    s->down_ms = p->who >> 21 & 1 ? duration(p) : 0;
+    d->machine->writes_left = 1 + p->who / 64 % WRITES_MAX;
+}
+
+static void crash(const struct planned *p, bool on)
+{
+    if (on) kill_soon(p, false);
+}
+
+static void power(const struct planned *p, bool on)
+{
+    if (on) kill_soon(p, true);
+}
+
+static void blackout(const struct planned *p, bool on)
+{
+    for (uint32_t i = 0; on && i < network.daemon_cnt; i++) {
+        machine_lose_power(network.daemons[i]->machine);
+        world_kill(network.daemons[i], sim_random(duration(p) + 1));
+    }
+}
+
+static void slow_start(const struct planned *p, bool on)
+{
+    if (on) world_kill(victim(p), 0);
+    if (on) world_slow_start(victim(p), 20 + p->who / 64 % 500);
+}
+
+static void freeze(const struct planned *p, bool on)
+{
+    const struct daemon *d = victim(p);
+    if (daemon_running(d) && !d->machine->stopped) process_freeze(d->process, on);
+}
+
+static void no_quorum(const struct planned *p, bool on)
+{
+    for (uint32_t i = 0; on && i < MEMBERS; i++)
+        if (network.validators[i] != validator(p)) world_kill(network.validators[i], duration(p));
+}
+
+static void lies(const struct planned *p, bool on)
+{
+    subject_of(validator(p)->machine)->lies = on;
+}
+
+static void clock_jump(const struct planned *p, bool on)
+{
+    int64_t ms = p->who / 64 % CLOCK_MAX_MS;
+    victim(p)->machine->clock_offset_ms = !on ? 0 : p->who & 32 ? ms : -ms;
+}
+
+/* ---- disks and keys ---- */
+
+static const struct planned *planned_of(const struct attempt *a)
+{
+    return &world->plan.faults[a - world->attempts];
+}
+
+static bool halfway(const struct attempt *a)
+{
+    return sim.now_ms >= world->begun_ms + planned_of(a)->from_ms + duration(planned_of(a)) / 2;
+}
+
+/* A second coordinator with the same key is started from a backup, while the first one restarts. */
+static bool twin(struct attempt *a)
+{
+    struct subject *s = subject_of(world->twin->machine);
+    if (a->stage == 0 && s->absent && !s->restored && world->sequencer == network.coordinator) {
+        machine_remove(world->twin->machine, "data");
+        sim_copy(network.coordinator->data, world->twin->data);
+        s->settled_on_disk = 0;
+        s->restored = true;
+        a->stage++;
+    } else if (a->stage == 1 && halfway(a)) {
+        world->misused = true;
+        world_kill(network.coordinator, 0);
+        world_enter(world->twin);
+        a->stage++;
+    } else if (a->stage == 2 && sim.now_ms >= world->begun_ms + planned_of(a)->to_ms) {
+        world_leave(world->twin);
+        s->restored = false;
+        return true;
+    }
+    return false;
+}
+
+/* A validator is restored from a backup, and its operator claims that the directory was only moved. */
+static bool restored(struct attempt *a)
+{
+    struct daemon *d = network.validators[0]; /* two that have forgotten their signatures could form a quorum */
+    struct subject *s = subject_of(d->machine);
+    char backup[64];
+    (void)snprintf(backup, sizeof backup, "backup-%u", (unsigned)(a - world->attempts));
+    if (!a->stage++) sim_copy(d->data, backup);
+    if (!halfway(a)) return false;
+    world_kill(d, SECOND);
+    machine_remove(d->machine, "data");
+    sim_copy(backup, d->data);
+    d->options.validator.moved = s->restored = true;
+    s->settled_on_disk = s->shown = s->shown_included = 0;
+    return true;
+}
+
+/* A committee member loses its data directory, but keeps its key share. */
+static void wiped(const struct planned *p, bool on)
+{
+    (void)p;
+    if (on) world_kill(network.members[world->plan.committee - 1], 0);
+    if (on) world_wipe(network.members[world->plan.committee - 1]);
+}
+
+static int agree(void *daemon, struct dsdn_error *error)
+{
+    struct validator_options o = ((struct daemon *)daemon)->options.validator;
+    o.authority = world->successor->id;
+    return validator_agree(&o, error);
+}
+
+/* The operator repeats the command for as long as the log names another sequencer. */
+static int take_over(void *machine, struct dsdn_error *error)
+{
+    struct validator_options o = {.host = network.validators[0]->options.host, .authority = world->successor->id};
+    uint64_t sequence, height;
+    o.host.data = ((struct machine *)machine)->name;
+    for (;; sim_run(world->plan.mainnet ? 30 * MINUTE : 20 * SECOND)) {
+        if (dsdn_equal32(dsdn_head(observer_state())->authority, world->successor->key.public_key)) continue;
+        *error = (struct dsdn_error)DSDN_ERROR_INIT;
+        if (validator_take_over(&o, &sequence, &height, error))
+            sim_note("the takeover failed: %s", error->message);
+        else
+            OCCURRED(takeover);
+    }
+    return DSDN_OK;
+}
+
+/* The coordinator's machine is destroyed, and with it the transactions that it had not published. */
+static void key_lost(const struct planned *p, bool on)
+{
+    (void)p;
+    if (!on || world->takeover) return;
+    world_leave(network.coordinator);
+    world_wipe(network.coordinator);
+    world_enter(world->sequencer = world->successor);
+    for (uint32_t i = 0; i < MEMBERS; i++) process_start(network.validators[i]->machine, agree, network.validators[i]);
+    struct machine *m = machine_new("takeover");
+    world->takeover = process_start(m, take_over, m);
+}
+
+/* The successor runs although it is not the sequencer. */
+static void standby(const struct planned *p, bool on)
+{
+    (void)p;
+    if (on) world_enter(world->successor);
+}
+
+/* ---- the table ---- */
+
+enum {
+    CELESTIA = 1,   /* it can make a daemon believe that Celestia is unavailable */
+    MISUSE = 2,     /* a key signs what its honest owner would not */
+    HONEST = 4,     /* only in plans without MISUSE */
+    SINGLE = 8,     /* only with a single sequencer */
+    COMMITTEE = 16, /* only with a committee */
+    SHORT = 32,     /* only with short windows */
+    VERSION_1 = 64,
+    NODES = 128,
+    FORGERY = MISUSE | SINGLE
+};
+
+static const struct fault {
+    const char *name;
+    uint32_t weight, flags;
+    void (*turn)(const struct planned *p, bool on); /* called at the start and at the end, or ... */
+    attack *attempt;                                /* ... from the start on until it succeeds */
+} faults[] = {
+    {"outage", 1, CELESTIA, outage, NULL},
+    {"cut", 1, CELESTIA, cut, NULL},
+    {"alone", 2, CELESTIA, alone, NULL},
+    {"late", 1, CELESTIA, late, NULL},
+    {"withheld", 1, CELESTIA, withheld, NULL},
+    {"mempool", 3, CELESTIA, mempool, NULL},
+    {"junk", 1, 0, junk, NULL},
+    {"noise", 2, 0, noise, NULL},
+    {"partition", 2, 0, partition, NULL},
+    {"crash", 4, 0, crash, NULL},
+    {"power", 4, 0, power, NULL},
+    {"blackout", 1, 0, blackout, NULL},
+    {"slow_start", 3, 0, slow_start, NULL},
+    {"freeze", 1, CELESTIA, freeze, NULL},
+    {"no_quorum", 1, 0, no_quorum, NULL},
+    {"lies", 1, 0, lies, NULL},
+    {"clock", 1, 0, clock_jump, NULL},
+    {"key_lost", 1, SINGLE, key_lost, NULL},
+    {"standby", 1, SINGLE, standby, NULL},
+    {"wiped", 2, COMMITTEE, wiped, NULL},
+    {"restored", 1, HONEST, NULL, restored},
+    {"twin", 4, FORGERY, NULL, twin},
+    {"rival", 2, FORGERY, NULL, attack_rival},
+    {"censor", 1, FORGERY, NULL, attack_censor},
+    {"frozen", 1, FORGERY | SHORT, NULL, attack_frozen},
+    {"ahead", 1, FORGERY, NULL, attack_ahead},
+    {"back", 1, FORGERY, NULL, attack_back},
+    {"bad_bundle", 1, FORGERY, NULL, attack_bad_bundle},
+    {"far", 1, FORGERY, NULL, attack_far},
+    {"late_certificate", 1, FORGERY | SHORT, NULL, attack_late_certificate},
+    {"loser", 1, FORGERY, NULL, attack_loser},
+    {"two_certificates", 1, FORGERY, NULL, attack_two_certificates},
+    {"hand_off", 1, FORGERY | SHORT, NULL, attack_hand_off},
+    {"signed_twice", 1, SINGLE, NULL, attack_signed_twice},
+    {"upgrade", 8, SINGLE | VERSION_1, NULL, attack_upgrade},
+    {"challenge", 1, SINGLE | SHORT | NODES, NULL, attack_challenge},
+    {"overflow", 0, FORGERY, NULL, attack_overflow}, /* these two are expensive; the cases have them */
+    {"flood", 0, 0, NULL, attack_flood},
+};
+
+uint32_t fault_kinds(void)
+{
+    return sizeof faults / sizeof *faults;
+}
+
+const char *fault_name(uint32_t kind)
+{
+    return faults[kind].name;
+}
+
+static uint32_t unfit(const struct plan *p)
+{
+    return (p->committee ? SINGLE : COMMITTEE) | (p->version == 1 ? 0 : VERSION_1) | (p->nodes ? 0 : NODES);
+}
+
+uint32_t fault_weight(uint32_t kind, const struct plan *p, bool honest)
+{
+    return faults[kind].flags & (unfit(p) | (honest ? MISUSE : HONEST) | (p->mainnet ? SHORT : 0)) ? 0 : faults[kind].weight;
+}
+
+/* After faults_mend, only attempts that have already had an effect continue. */
+void faults_step(void)
+{
+    for (uint32_t i = 0; i < world->plan.fault_cnt; i++) {
+        const struct planned *p = &world->plan.faults[i];
+        const struct fault *f = &faults[p->kind];
+        struct attempt *a = &world->attempts[i];
+        if (a->ended || sim.now_ms < world->begun_ms + p->from_ms || (world->quiet && !a->batch.len && !a->stage)) continue;
+        SIM_CHECK(!(f->flags & unfit(&world->plan) & ~(uint32_t)NODES), "the fault %s does not fit this network", f->name);
+        if (!a->begun) sim_note("fault %s %u begins", f->name, p->who);
+        if (!a->begun && f->turn) f->turn(p, true);
+        a->begun = true;
+        world->celestia_troubled |= f->flags & CELESTIA;
+        a->ended = f->turn ? sim.now_ms >= world->begun_ms + p->to_ms : f->attempt(a);
+        if (a->ended) sim_note("fault %s ends", f->name);
+        if (a->ended && f->turn) f->turn(p, false);
+    }
+}
+
+void faults_mend(void)
+{
+    sim_note("all faults end");
+    celestia.halted = celestia.down = false;
+    world->junk = 0;
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) {
+        const struct daemon *d = network.daemons[i];
+        struct machine *m = d->machine;
+        m->writes_left = m->block_read_ms = 0;
+        m->celestia_cut = false; /* after a takeover, a fault ends for another victim than it began for */
+        m->clock_offset_ms = 0;
+        for (uint32_t k = 0; k < i; k++) machine_cut(m, network.daemons[k]->machine, false);
+        if (daemon_running(d) && !m->stopped) process_freeze(d->process, false);
+    }
+}

@@ -1,0 +1,63 @@
+/* plan.h: a fault plan, which determines a run.  It is generated from a seed or read from a file:
+ *
+ *     seed 17                       for everything that is left to chance
+ *     nodes 3                       storage nodes; three validators, an emergency store and a gateway always run
+ *     committee 3                   coordinators that share the sequencer's key; 0: a single sequencer
+ *     version 2                     major protocol version of the genesis; version 1 has no nodes
+ *     mainnet 1                     0: short windows and timeouts, so that batches become final during the faults
+ *     fault outage 34000 98000 3    from 34 s to 98 s; the last number selects the victim or the severity
+ *     expect rollback               the run fails unless this occurs (OCCURRENCE_LIST)
+ *
+ * Lines that start with # are comments. */
+#ifndef DSDN_TESTS_SIMULATOR_FAULTS_PLAN_H
+#define DSDN_TESTS_SIMULATOR_FAULTS_PLAN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+
+enum { PLAN_FAULTS = 16, PLAN_NODES = 6, PLAN_COMMITTEE = 4 };
+
+#define OCCURRENCE_LIST(X)                                                        \
+    X(rollback)       /* a daemon rolled back */                                  \
+    X(evidence)       /* a daemon found proof of misbehaviour */                  \
+    X(alarm)          /* a daemon saw two certificates for one sequence number */ \
+    X(quorum)         /* a batch was applied on the quorum's certificate */       \
+    X(emergency)      /* a batch was applied on the emergency store's */          \
+    X(takeover)       /* a new sequencer took over */                             \
+    X(forged_applied) /* a daemon applied a forged batch */                       \
+    X(torn_step)      /* a process died between two writes */                     \
+    X(lie)            /* a validator sent a false response */                     \
+    X(upgrade)        /* a daemon stopped for a newer release */                  \
+    X(all_faults)     /* every fault of the plan found its opportunity */
+
+enum occurrence {
+#define X(name) OCCURS_##name,
+    OCCURRENCE_LIST(X)
+#undef X
+        OCCURRENCES
+};
+const char *occurrence_name(enum occurrence o);
+
+struct planned {
+    uint32_t kind; /* index into the table of faults.c */
+    uint64_t from_ms, to_ms;
+    uint32_t who;
+};
+
+struct plan {
+    uint64_t seed;
+    uint32_t nodes, committee, version, mainnet;
+    uint32_t expected; /* one bit for each occurrence */
+    uint32_t fault_cnt;
+    struct planned faults[PLAN_FAULTS];
+};
+
+void plan_make(struct plan *p, uint64_t seed);
+void plan_write(const struct plan *p, FILE *to);
+/* Fails the run if the file is not a plan. */
+void plan_read(struct plan *p, const char *path);
+/* Removes and shortens faults for as long as the plan still fails. */
+void plan_shrink(struct plan *p, bool (*fails)(const struct plan *p));
+
+#endif

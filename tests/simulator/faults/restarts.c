@@ -1,0 +1,167 @@
+/* restarts.c: directed scenarios for a daemon whose state is catching up, restarted or rolled back.  They create the situation;
+ * the checks are in invariants.c and traffic.c. */
+#include "tests/simulator/faults/world.h"
+
+#include "roles/dsdn.h"
+#include "roles/receipts/queries.h"
+#include "sinks/fallback/marker.h"
+
+static bool has_state(const struct daemon *d)
+{
+    return daemon_host(d) && daemon_host(d)->has_state;
+}
+
+/* With block_ms it also loses its cache of Celestia blocks. */
+static void restart(struct daemon *d, uint32_t block_ms)
+{
+    world_kill(d, 0);
+    if (block_ms) world_slow_start(d, block_ms);
+    WORLD_AWAIT(has_state(d), HOUR);
+    d->machine->block_read_ms = 0;
+    world_run(10 * SECOND);
+}
+
+static bool outage_is_open(void)
+{
+    return dsdn_markers_open(daemon_state(network.coordinator)) != DSDN_NO_ROW;
+}
+
+/* No batch is final yet, so each restart passes through the outage again. */
+SCENARIO(restart_after_outage, 1)
+{
+    world_begin(&(struct plan){.seed = seed, .version = 2, .mainnet = 1, .expected = 1u << OCCURS_quorum}, NULL);
+    world_run(2 * MINUTE);
+    world->celestia_troubled = celestia.down = true;
+    WORLD_AWAIT(outage_is_open(), 10 * MINUTE);
+    world_run(5 * MINUTE);
+    restart(network.coordinator, 0);
+    celestia.down = false;
+    WORLD_AWAIT(!outage_is_open(), 10 * MINUTE);
+    world_run(2 * MINUTE);
+    restart(network.coordinator, 0);
+    restart(network.coordinator, 2 * SECOND);
+    const struct dsdn_table *outages = &daemon_state(network.coordinator)->tables[dsdn_TABLE_fallback];
+    SIM_CHECK(outages->live_cnt == 1, "the log records %u outages", outages->live_cnt);
+    world_end();
+}
+
+/* Celestia responds, but the newest batches are only on the fallback layers. */
+SCENARIO(restart_during_halt, 1)
+{
+    world_begin(&(struct plan){.seed = seed, .version = 2, .nodes = 1, .mainnet = 1, .expected = 1u << OCCURS_quorum}, NULL);
+    world->celestia_troubled = celestia.halted = true;
+    world_run(8 * MINUTE);
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) {
+        struct daemon *d = network.daemons[i];
+        uint64_t shown = daemon_log(d).durable;
+        if (!daemon_running(d)) continue;
+        SIM_CHECK(shown > observer_log().next, "%s has no certified batch", d->machine->name);
+        world_kill(d, 0);
+        for (uint64_t end_ms = sim.now_ms + MINUTE; !has_state(d) && sim.now_ms < end_ms;) world_run(1);
+        SIM_CHECK(has_state(d) && daemon_log(d).next >= shown, "%s serves requests from an older state than before its restart", d->machine->name);
+    }
+    world_end();
+}
+
+/* Catching up takes longer than Celestia may be silent. */
+SCENARIO(long_catch_up, 1)
+{
+    world_begin(&(struct plan){.seed = seed, .version = 2, .mainnet = 1}, NULL);
+    world_run(MINUTE);
+    world->quiet = true;
+    world_kill(network.coordinator, 7 * HOUR);
+    network.coordinator->machine->block_read_ms = 300;
+    sim_set_idle(5 * MINUTE);
+    sim_run(7 * HOUR);
+    WORLD_AWAIT(has_state(network.coordinator), HOUR);
+    world_end();
+}
+
+/* Its signer lock is new, so its publisher does not look at the key for two hours. */
+SCENARIO(standby_coordinator, 1)
+{
+    world_begin(&(struct plan){.seed = seed, .version = 2, .mainnet = 1}, NULL);
+    world_enter(world->successor);
+    WORLD_AWAIT(has_state(world->successor), MINUTE);
+    traffic_submit(USER_STRAY, world->successor);
+    world_run(10 * SECOND);
+    world_end();
+}
+
+/* The committee needs the member that has lost its signer lock, and asks it while it is still catching up. */
+SCENARIO(member_loses_lock, 1)
+{
+    world_begin(&(struct plan){.seed = seed, .version = 2, .committee = 3}, NULL);
+    world_run(MINUTE);
+    world_leave(network.members[1]);
+    world_kill(network.members[2], 10 * MINUTE);
+    world_run(10 * MINUTE - SECOND);
+    world_wipe(network.members[2]);
+    network.members[2]->machine->block_read_ms = 500;
+    uint64_t stalled = observer_log().next;
+    WORLD_AWAIT(observer_log().next > stalled, 20 * MINUTE);
+    world_enter(network.members[1]);
+    world_end();
+}
+
+/* ---- a rollback under a claim ---- */
+
+static const struct dsdn_row_receipt *first_receipt(const struct daemon *node, const struct dsdn_state *s)
+{
+    struct dsdn_walk w;
+    dsdn_receipts_by_node(&w, s, node->key.public_key);
+    uint32_t row = dsdn_walk_next(&w);
+    return row == DSDN_NO_ROW ? NULL : dsdn_receipt_at(s, row);
+}
+
+static bool is_drawn(const struct daemon *node)
+{
+    const struct dsdn_row_receipt *r = first_receipt(node, dsdn_engine_state(dsdn_follow_engine(observer_read())));
+    return r && r->state == DSDN_RECEIPT_READY;
+}
+
+/* Posts a certified competitor of the batch that made the draw, which differs only in its da_origin. */
+static void replace_draw(const uint8_t origin_hash[32])
+{
+    struct dsdn_follow *follow = observer_read();
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record record;
+    struct dsdn_batch batch;
+    MUST(dsdn_follow_sync(follow, &failure));
+    MUST(dsdn_store_read(dsdn_follow_store(follow), observer_log().next - 1, &buffer, &record, &failure));
+    MUST(dsdn_batch_decode(record.batch, record.len, &batch, &failure));
+    struct dsdn_header h = batch.header;
+    SIM_CHECK(dsdn_equal32(h.origin.hash, origin_hash), "the newest batch did not make the draw");
+    h.origin.height = h.cursor.height = celestia.height;
+    celestia_header(celestia.height, &h.origin.time_ms, h.origin.hash);
+    if (h.time_ms < h.origin.time_ms) h.time_ms = h.origin.time_ms;
+    dsdn_batch_builder_reset(builder);
+    forge_sign(&h, &world->attempts[0]);
+    celestia_post(network.ns, forge_certified(&world->attempts[0]));
+    dsdn_buffer_free(&buffer);
+}
+
+/* The receipt is the same after the rollback, but another block of the file has to be proved. */
+SCENARIO(claim_after_rollback, 1)
+{
+    struct test_file file = {.name = "rented", .seed = seed, .size = 2000000};
+    uint8_t receipt[32], origin_hash[32];
+    world_begin(&(struct plan){.seed = seed, .version = 2, .nodes = 3, .expected = 1u << OCCURS_rollback}, "receipt_min=1");
+    world->quiet = true;
+    world->junk = 0;
+    struct daemon *node = network.nodes[0];
+    USER_DOES(network.users[USER_FILES], action_put, &file);
+    world_run(10 * MINUTE);
+    world_kill(node, 0);
+    node->options.node.collect_s = 5 * MINUTE / SECOND;
+    WORLD_AWAIT(is_drawn(node), 10 * MINUTE);
+    world_kill(network.coordinator, 2 * CELESTIA_BLOCK_MS);
+    memcpy(receipt, first_receipt(node, observer_state())->receipt, 32);
+    memcpy(origin_hash, first_receipt(node, observer_state())->origin_hash, 32);
+    replace_draw(origin_hash);
+    world_run(2 * CELESTIA_BLOCK_MS);
+    const struct dsdn_row_receipt *r = dsdn_receipt_at(observer_state(), dsdn_receipt_find(observer_state(), receipt));
+    SIM_CHECK(r->state == DSDN_RECEIPT_READY && !dsdn_equal32(r->origin_hash, origin_hash), "the receipt was not drawn again");
+    WORLD_AWAIT(dsdn_receipt_at(observer_state(), dsdn_receipt_find(observer_state(), receipt))->state == DSDN_RECEIPT_PAID, 20 * MINUTE);
+    world_end();
+}

@@ -1,0 +1,198 @@
+/* traffic.c: what users do during the faults, and what they are owed afterwards.
+ *
+ * Each transfer goes to a new account, whose balance therefore shows how often it was applied. */
+#include "tests/simulator/faults/world.h"
+
+#include "net/http.h"
+#include "roles/dsdn.h"
+#include "roles/storage/queries.h"
+#include "tests/simulator/platform/private.h"
+
+enum { AMOUNT = 1000000, REQUEST_MS = 5000, DIRECT_PERCENT = 12, COPIES = 3, BODY_CAP = 400 };
+
+static uint64_t next_ms, direct_height;
+
+/* Returns the status, or 0 without a response.  `text` receives the end of a long body. */
+static long exchange(const struct daemon *to, const char *target, struct dsdn_view body, char *text, size_t cap)
+{
+    char url[100];
+    struct dsdn_http *http;
+    struct dsdn_http_call *call;
+    struct dsdn_http_answer answer;
+    (void)snprintf(url, sizeof url, "%s%s", to->url, target);
+    MUST(dsdn_http_new(1, &http, &failure));
+    MUST(dsdn_http_start(
+        http, &(struct dsdn_http_request){.url = url, .body = body, .binary = true, .get = !body.len, .timeout_ms = REQUEST_MS}, &call, &failure));
+    while (!dsdn_http_done(call, &answer)) MUST(dsdn_http_run(http, REQUEST_MS, &failure));
+    long status = answer.end == DSDN_HTTP_ANSWERED ? answer.status : 0;
+    (void)snprintf(text, cap, "%.*s", status ? (int)answer.body.len : 0, status ? (const char *)answer.body.bytes : "");
+    dsdn_http_end_call(http, call);
+    dsdn_http_free(http);
+    return status;
+}
+
+/* ---- transfers ---- */
+
+static struct transfer *build_transfer(uint32_t user, uint8_t kind)
+{
+    SIM_CHECK(world->transfer_cnt < TRANSFERS_MAX, "too many transfers");
+    struct transfer *t = &world->transfers[world->transfer_cnt++];
+    memset(t->recipient, 0x77, 32);
+    dsdn_store32(t->recipient, world->transfer_cnt);
+    dsdn_batch_builder_reset(builder);
+    forge_transaction(&network.users[user]->key, kind, ++world->nonces[user], dsdn_EVENT_transfer,
+                      &(struct dsdn_ev_transfer){.to = t->recipient, .amount = {0, AMOUNT}, .max_fee = {0, TOKEN}});
+    return t;
+}
+
+struct offer {
+    struct transfer *transfer;
+    size_t len;
+    uint8_t bytes[BODY_CAP];
+};
+
+static int submit(void *offer, struct dsdn_error *error)
+{
+    struct offer s = *(struct offer *)offer;
+    const struct daemon *to = s.transfer->by;
+    char text[8];
+    (void)error;
+    free(offer);
+    uint64_t lock_lost_height = subject_of(to->machine)->lock_lost_height;
+    if (exchange(to, "/bundles", (struct dsdn_view){s.bytes, s.len}, text, sizeof text) != 202) return DSDN_OK;
+    SIM_CHECK(to != world->successor || world->takeover, "a coordinator that is not the sequencer accepted a transaction");
+    s.transfer->acknowledged = lock_lost_height == subject_of(to->machine)->lock_lost_height;
+    return DSDN_OK;
+}
+
+void traffic_submit(uint32_t user, struct daemon *to)
+{
+    struct offer s = {.transfer = build_transfer(user, DSDN_BUNDLE_POOL)};
+    struct dsdn_view body = forge_body();
+    s.transfer->by = to;
+    memcpy(s.bytes, body.bytes, s.len = body.len);
+    process_start(network.users[user]->machine, submit, sim_duplicate(&s, sizeof s));
+}
+
+/* A batch takes only four transactions of one author and height, so there is one for each block. */
+static void post_direct(void)
+{
+    direct_height = celestia.height;
+    build_transfer(USER_DIRECT, DSDN_BUNDLE_DIRECT)->acknowledged = true;
+    forge_post_direct();
+}
+
+/* ---- files ---- */
+
+static bool uploading(void)
+{
+    return world->upload_cnt && process_status(world->uploads[world->upload_cnt - 1].process)->running;
+}
+
+static void upload(void)
+{
+    struct upload *u = &world->uploads[world->upload_cnt++];
+    u->file = (struct test_file){.seed = world->upload_cnt, .size = sim_between(20000, 60000), .copies = COPIES};
+    (void)snprintf(u->file.name, sizeof u->file.name, "file-%u", world->upload_cnt);
+    u->process = user_start(network.users[USER_FILES], action_put, &u->file);
+}
+
+/* A rollback may undo an upload that was reported as done, if a key was misused. */
+static bool is_promised(const struct upload *u)
+{
+    return !process_status(u->process)->rc &&
+           (!world->misused || dsdn_query_object(observer_state(), network.users[USER_FILES]->key.public_key, u->file.object) != DSDN_NO_ROW);
+}
+
+static bool is_replicated(const struct dsdn_state *s, const struct upload *u)
+{
+    uint32_t object = dsdn_query_object(s, network.users[USER_FILES]->key.public_key, u->file.object);
+    for (uint32_t i = 0; object != DSDN_NO_ROW && i < dsdn_object_at(s, object)->chunk_count; i++) {
+        uint32_t chunk = dsdn_query_chunk(s, object, i);
+        if (chunk == DSDN_NO_ROW || dsdn_chunk_at(s, chunk)->live_cnt < COPIES) return false;
+    }
+    return object != DSDN_NO_ROW;
+}
+
+/* ---- reading ---- */
+
+/* No response that depends on the state may come from an older one than the coordinator had shown before the request. */
+static void read_state(const struct daemon *d, const char *target)
+{
+    static char text[8192];
+    const struct subject *s = subject_of(d->machine);
+    uint64_t shown = s->shown;
+    if (exchange(d, target, (struct dsdn_view){NULL, 0}, text, sizeof text) != 200 || strstr(text, "\"pending\":null")) return;
+    const char *next = strstr(text, "\"audit\":{\"next\":");
+    SIM_CHECK(next, "%s has no audit member: %s", target, text);
+    uint64_t batches = strtoull(next + strlen("\"audit\":{\"next\":"), NULL, 10);
+    SIM_CHECK(batches >= shown || batches >= s->shown, "%s answered %s as of batch %llu, after it had shown batch %llu", d->machine->name,
+              target, (unsigned long long)batches, (unsigned long long)shown);
+}
+
+/* Polls most often while the coordinator is starting. */
+static int reader(void *unused, struct dsdn_error *error)
+{
+    (void)unused, (void)error;
+    for (uint64_t read_ms = 0; !world->quiet; sim_run(100)) {
+        const struct host *host = daemon_host(world->sequencer);
+        if (!host || (host->has_state && sim.now_ms < read_ms + 20 * SECOND)) continue;
+        read_ms = sim.now_ms;
+        read_state(world->sequencer, sim_chance(50) ? "/nodes" : "/fallback/status");
+    }
+    return DSDN_OK;
+}
+
+/* ---- the interface ---- */
+
+void traffic_begin(void)
+{
+    next_ms = direct_height = 0;
+    process_start(network.operator->machine, reader, NULL);
+}
+
+void traffic_step(void)
+{
+    if (world->quiet || sim.now_ms < next_ms) return;
+    next_ms = sim.now_ms + sim_between(SECOND / 2, world->plan.mainnet ? 50 * SECOND : 9 * SECOND);
+    if (world->plan.nodes >= COPIES && world->upload_cnt < UPLOADS_MAX && !uploading() && (!world->upload_cnt || sim_chance(5))) upload();
+    if (world->successor && world->successor != world->sequencer && daemon_running(world->successor)) traffic_submit(USER_STRAY, world->successor);
+    if (direct_height != celestia.height && sim_chance(DIRECT_PERCENT)) {
+        post_direct();
+        return;
+    }
+    uint32_t user = (uint32_t)sim_random(POOL_USERS);
+    traffic_submit(USER_POOL + user, world->plan.committee ? network.members[user % world->plan.committee] : world->sequencer);
+}
+
+static uint64_t received(const struct dsdn_state *s, const struct transfer *t)
+{
+    uint32_t row = dsdn_account_find(s, t->recipient);
+    return row == DSDN_NO_ROW ? 0 : dsdn_account_at(s, row)->balance;
+}
+
+const char *traffic_owed(const struct dsdn_state *s)
+{
+    static char text[100];
+    for (const struct transfer *t = world->transfers; t < world->transfers + world->transfer_cnt; t++) {
+        if (!t->acknowledged || received(s, t)) continue;
+        (void)snprintf(text, sizeof text, "transfer %u, accepted by %s, is not applied", dsdn_load32(t->recipient),
+                       t->by ? t->by->machine->name : "Celestia");
+        return text;
+    }
+    if (uploading()) return "an upload neither succeeds nor fails";
+    for (const struct upload *u = world->uploads; u < world->uploads + world->upload_cnt; u++)
+        if (!world->misused && is_promised(u) && !is_replicated(s, u)) return "a file lacks replicas";
+    return NULL;
+}
+
+void traffic_check(void)
+{
+    for (const struct transfer *t = world->transfers; t < world->transfers + world->transfer_cnt; t++) {
+        uint64_t units = received(observer_state(), t);
+        SIM_CHECK(units == AMOUNT || (!units && !t->acknowledged), "transfer %u was applied %llu times", dsdn_load32(t->recipient),
+                  (unsigned long long)(units / AMOUNT));
+    }
+    for (struct upload *u = world->uploads; u < world->uploads + world->upload_cnt; u++)
+        if (is_promised(u) && is_replicated(observer_state(), u)) USER_DOES(network.users[USER_FILES], action_get, &u->file);
+}

@@ -1,0 +1,256 @@
+/* world.c: sets up the network of a plan, restarts its daemons, and checks that it recovers. */
+#include "tests/simulator/faults/world.h"
+
+#include "tests/simulator/platform/private.h"
+
+#define SHORT_WINDOWS "fork_window=6 origin_lag_max=20 authority_timeout_ms=120000 handoff_ms=60000"
+#define SHORT_PROOFS  "answer_ms=180000 proof_rest_ms=0"
+
+enum { STEP_MS = 500, CALM_MS = 30000 };
+
+struct world *world;
+struct dsdn_error failure;
+
+struct subject *subject_of(const struct machine *m)
+{
+    SIM_CHECK(m->index < SUBJECTS_MAX, "too many machines");
+    if (!world->subjects[m->index]) world->subjects[m->index] = sim_alloc(sizeof(struct subject));
+    return world->subjects[m->index];
+}
+
+/* ---- the supervisor ---- */
+
+void world_kill(struct daemon *d, uint64_t down_ms)
+{
+    sim_note("%s is killed", d->machine->name);
+    daemon_kill(d);
+    d->machine->writes_left = 0;
+    d->machine->stopped = false;
+    subject_of(d->machine)->start_ms = sim.now_ms + down_ms;
+}
+
+void world_enter(struct daemon *d)
+{
+    subject_of(d->machine)->absent = false;
+}
+
+void world_leave(struct daemon *d)
+{
+    daemon_kill(d);
+    subject_of(d->machine)->absent = true;
+}
+
+void world_slow_start(struct daemon *d, uint32_t block_ms)
+{
+    machine_remove(d->machine, "data/heights");
+    d->machine->block_read_ms = block_ms;
+}
+
+void world_wipe(struct daemon *d)
+{
+    struct subject *s = subject_of(d->machine);
+    machine_remove(d->machine, "data");
+    s->settled_on_disk = s->shown = s->shown_included = 0;
+    s->lock_lost_height = celestia.height;
+    for (uint32_t i = 0; i < world->transfer_cnt; i++)
+        if (world->transfers[i].by == d) world->transfers[i].acknowledged = false;
+}
+
+static void supervise(struct daemon *d)
+{
+    struct subject *s = subject_of(d->machine);
+    if (d->machine->stopped) {
+        OCCURRED(torn_step);
+        if (s->loses_power) machine_lose_power(d->machine);
+        world_kill(d, s->down_ms);
+    }
+    if (s->absent || daemon_running(d)) return;
+    const struct process_status *status = d->process ? process_status(d->process) : NULL;
+    if (status && status->rc == DSDN_E_UPGRADE_REQUIRED && s->outdated) {
+        OCCURRED(upgrade);
+        s->outdated = false;
+    } else {
+        SIM_CHECK(!status || status->killed, "%s exited: %s", d->machine->name, status->error.message);
+    }
+    if (sim.now_ms >= s->start_ms) daemon_start(d);
+}
+
+static void step(uint64_t ms)
+{
+    uint64_t height = celestia.height;
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) supervise(network.daemons[i]);
+    traffic_step();
+    sim_run(ms);
+    if (celestia.height == height) return;
+    observer_read();
+    for (uint64_t i = sim_random(world->junk + 1); i > 0; i--) attack_junk();
+}
+
+void world_run(uint64_t ms)
+{
+    for (uint64_t end = sim.now_ms + ms; sim.now_ms < end;) step(end - sim.now_ms < STEP_MS ? end - sim.now_ms : STEP_MS);
+}
+
+void world_play(void)
+{
+    uint64_t end = 0;
+    for (uint32_t i = 0; i < world->plan.fault_cnt; i++)
+        if (world->plan.faults[i].to_ms > end) end = world->plan.faults[i].to_ms;
+    while (sim.now_ms < world->begun_ms + end + CALM_MS) {
+        faults_step();
+        step(sim_between(1, STEP_MS));
+    }
+}
+
+/* ---- the start ---- */
+
+static void configure(struct daemon *d)
+{
+    static const struct coordinator_api api = {.reconcile_batch = 10, .reconcile_retries = 3, .reconcile_delay_ms = 1000};
+    struct coordinator_options *o = &d->options.coordinator;
+    subject_of(d->machine)->daemon = d;
+    d->options.host.coordinator = d->kind == DAEMON_COORDINATOR ? NULL : world->coordinators;
+    if (d->kind != DAEMON_COORDINATOR) return;
+    o->api = &api;
+    if (world->plan.mainnet) return;
+    o->idle_ms = 20 * SECOND;
+    o->warning_ms = 15 * SECOND;
+    o->look_ms = 3 * SECOND;
+    o->fallback_s = 30;
+    o->emergency_s = 120;
+}
+
+static void list_coordinators(void)
+{
+    char *at = world->coordinators;
+    for (uint32_t i = 0; i < network.daemon_cnt; i++)
+        if (network.daemons[i]->kind == DAEMON_COORDINATOR && network.daemons[i] != world->twin)
+            at += sprintf(at, "%s%s", i ? "," : "", network.daemons[i]->url);
+    for (uint32_t i = 0; i < USER_CNT; i++) network.users[i]->options.coordinator = world->coordinators;
+}
+
+void world_begin(const struct plan *plan, const char *parameters)
+{
+    char all[300];
+    (void)snprintf(all, sizeof all, "%s %s %s", plan->mainnet ? "" : SHORT_WINDOWS, plan->mainnet || plan->version == 1 ? "" : SHORT_PROOFS,
+                   parameters ? parameters : "");
+    network_create(plan->seed, (struct network_plan){.validators = MEMBERS,
+                                                     .emergency = true,
+                                                     .users = USER_CNT,
+                                                     .nodes = plan->nodes,
+                                                     .gateway = true,
+                                                     .committee = plan->committee,
+                                                     .version = plan->version,
+                                                     .parameters = all});
+    world = sim_alloc(sizeof *world);
+    world->plan = *plan;
+    world->sequencer = network.coordinator;
+    world->observer_subject = sim_alloc(sizeof(struct subject));
+    builder = dsdn_batch_builder_new();
+    if (!plan->committee) {
+        world->twin = daemon_new(DAEMON_COORDINATOR, "twin");
+        world->twin->options.coordinator.key = network.coordinator->key_file;
+        world->successor = daemon_new(DAEMON_COORDINATOR, "successor");
+        world_leave(world->twin);
+        world_leave(world->successor);
+    }
+    list_coordinators();
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) configure(network.daemons[i]);
+    celestia.on_post = invariants_post;
+    observer_open();
+    world->quiet = true;
+    WORLD_AWAIT(daemon_live(network.coordinator), MINUTE);
+    for (uint32_t i = 0; i < plan->nodes; i++) {
+        struct daemon *d = node_new();
+        configure(d); /* it starts when time next passes */
+        USER_DOES(network.operator, action_register, d);
+    }
+    WORLD_AWAIT(observer_log().next, 5 * MINUTE);
+    world->quiet = false;
+    world->junk = 1;
+    world->begun_ms = sim.now_ms;
+    traffic_begin();
+}
+
+/* ---- the end ---- */
+
+/* What keeps the network from being at rest; NULL: nothing.  `awaited`: these batches must be final. */
+static const char *unrest(uint64_t awaited)
+{
+    static char text[200];
+    struct dsdn_follow_status observed = observer_log();
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) {
+        const struct daemon *d = network.daemons[i];
+        struct dsdn_follow_status log = daemon_log(d);
+        if (subject_of(d->machine)->absent || (daemon_live(d) && log.next == observed.next && log.included == log.next)) continue;
+        (void)snprintf(text, sizeof text, "%s is at batch %llu and Celestia at batch %llu", d->machine->name, (unsigned long long)log.next,
+                       (unsigned long long)observed.next);
+        return text;
+    }
+    if (!dsdn_equal32(dsdn_head(observer_state())->authority, world->sequencer->key.public_key) && !world->plan.committee)
+        return "the successor has not taken over";
+    if (observed.next <= awaited) return "no new batch is published";
+    if (!world->plan.mainnet && observed.settled < awaited) return "batches do not become final";
+    return traffic_owed(observer_state());
+}
+
+/* With mainnet's parameters a takeover needs six hours of silence and the new signer lock two more. */
+static void await_recovery(uint64_t awaited)
+{
+    uint64_t begun_ms = sim.now_ms, limit_ms = world->plan.mainnet ? 12 * HOUR : HOUR;
+    for (const char *why; (why = unrest(awaited));) {
+        uint64_t waited_ms = sim.now_ms - begun_ms;
+        SIM_CHECK(waited_ms < limit_ms, "the network does not recover: %s", why);
+        sim_set_idle(waited_ms > 10 * MINUTE ? 10 * SECOND : SECOND);
+        faults_step();
+        step(waited_ms > 10 * MINUTE ? 7 * SECOND : SECOND);
+    }
+    sim_set_idle(SECOND);
+}
+
+static uint64_t check_roots(void)
+{
+    uint8_t root[32];
+    struct dsdn_roots observed;
+    while (network_check_roots(root) != (observer_read(), observer_log().next)) step(SECOND);
+    MUST(dsdn_engine_root(dsdn_follow_engine(observer_read()), 1, &observed, &failure));
+    SIM_CHECK(dsdn_equal32(root, observed.state), "the daemons have another state than a follower that reads only Celestia");
+    return dsdn_load64(root);
+}
+
+static void check_expected(void)
+{
+    bool all = true;
+    for (uint32_t i = 0; i < world->plan.fault_cnt; i++) all = all && world->attempts[i].ended;
+    if (all) OCCURRED(all_faults);
+    for (enum occurrence o = 0; o < OCCURRENCES; o++) {
+        if (world->occurred >> o & 1) sim_note("occurred: %s", occurrence_name(o));
+        SIM_CHECK(!(world->plan.expected & ~world->occurred & 1u << o), "the plan expects %s, which did not occur", occurrence_name(o));
+    }
+}
+
+uint64_t world_end(void)
+{
+    faults_mend();
+    world->quiet = true;
+    await_recovery(observer_log().next);
+    uint32_t last = world->transfer_cnt;
+    for (uint64_t begun_ms = sim.now_ms; last == world->transfer_cnt || !world->transfers[world->transfer_cnt - 1].acknowledged;) {
+        SIM_CHECK(sim.now_ms - begun_ms < 10 * MINUTE, "the network accepts no transactions after the faults");
+        traffic_submit(USER_POOL, world->sequencer);
+        world_run(2 * SECOND);
+    }
+    await_recovery(observer_log().next);
+    traffic_check();
+    uint64_t result = check_roots();
+    check_expected();
+    observer_close();
+    dsdn_batch_builder_free(builder);
+    for (uint32_t i = 0; i < PLAN_FAULTS; i++) dsdn_buffer_free(&world->attempts[i].batch);
+    network_end();
+    for (uint32_t i = 0; i < SUBJECTS_MAX; i++) free(world->subjects[i]);
+    free(world->observer_subject);
+    free(world);
+    world = NULL;
+    return result;
+}
