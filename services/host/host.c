@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-enum { READING_PASSES_MS = 3000 /* a shorter interruption is not logged */ };
+enum { READING_PASSES_MS = 3000 /* a shorter interruption is not logged */, RESTORE_MS = 5000 };
 
 /* ---- the log ---- */
 
@@ -114,12 +114,26 @@ static enum host_phase phase_of(const struct host *h, bool lags)
     return lags && h->service->lags ? HOST_CATCHING_UP : HOST_LIVE;
 }
 
+/* After a restart the log on disk may end in certified batches that Celestia does not have yet.  Requests were answered from
+ * them before, so the host waits until the fallback layers have delivered them again, or stop making progress. */
+static bool is_behind(struct host *h)
+{
+    struct dsdn_follow_status log;
+    struct dsdn_store_info stored;
+    bool behind = follower_behind(&h->follower);
+    if (h->has_state) return behind;
+    dsdn_follow_status(h->follower.follow, &log);
+    dsdn_store_info(dsdn_follow_store(h->follower.follow), &stored);
+    if (behind || log.next > h->log.next || !h->progress_ms) h->progress_ms = clock_ticks();
+    return behind || (log.next < stored.next_sequence && clock_ticks() - h->progress_ms < RESTORE_MS);
+}
+
 static int follow(struct host *h, struct dsdn_error *error)
 {
     int rc = follower_turn(&h->follower, follower_behind(&h->follower) && !h->busy ? LOOP_TICK_MS : 1, error);
     if (rc && rc != DSDN_E_AGAIN) return rc; /* on_waits has logged the reason for AGAIN */
     if (h->reopen) return DSDN_OK;
-    bool lags = h->service->lags ? h->service->lags(h) : follower_behind(&h->follower);
+    bool lags = h->service->lags ? h->service->lags(h) : is_behind(h);
     h->phase = phase_of(h, lags);
     if (!lags) h->has_state = true;
     return h->phase == HOST_LIVE && h->has_state && h->service->duties ? h->service->duties(h, error) : DSDN_OK;
