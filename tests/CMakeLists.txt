@@ -60,7 +60,6 @@ foreach(name follow_status follow_sync follow_store submitter_trouble publisher_
 endforeach()
 target_link_options(test_outage PRIVATE LINKER:--wrap=clock_ticks LINKER:--wrap=clock_time)
 target_link_libraries(test_height_cache PRIVATE dsdn_client)
-target_sources(test_simulate_disk PRIVATE simulate/disk.c)
 
 # What runs WebAssembly, on modules that are text here.
 find_program(WAT2WASM wat2wasm REQUIRED)
@@ -112,6 +111,6 @@ add_custom_target(threaded)
 add_dependencies(threaded ${threaded})
 set_tests_properties(${threaded} PROPERTIES LABELS threads)
 
-foreach(folder checks e2e simulate simulator tools twin)
+foreach(folder checks e2e simulator tools twin)
   add_subdirectory(${folder})
 endforeach()

@@ -35,7 +35,6 @@ static uint64_t play(const struct plan *p)
 SCENARIO(faults, 40)
 {
     struct plan p;
-    if ((seed - 1) % test_stride()) return;
     plan_make(&p, seed);
     uint64_t result = play(&p);
     SIM_CHECK(seed != 1 || play(&p) == result, "the same plan led to another state");
