@@ -194,7 +194,8 @@ static void check_signed(struct subject *s, const struct dsdn_header *h, const u
     bool replaces = !dsdn_zero32(s->signs[h->sequence].hash) && !dsdn_equal32(s->signs[h->sequence].hash, hash);
     SIM_CHECK(!replaces || s->daemon == world->twin || h->origin.height > s->signs[h->sequence].origin + origin_lag_max,
               "%s signs two batches %llu that could both be included", name_of(s), NUMBER(h->sequence));
-    SIM_CHECK(!s->lock_lost_height || celestia.height + HEAD_SLACK >= s->lock_lost_height + origin_lag_max,
+    uint64_t slack = world->celestia_troubled ? HEAD_SLACK : 0; /* its Celestia node may have lagged */
+    SIM_CHECK(!s->lock_lost_height || celestia.height + slack >= s->lock_lost_height + origin_lag_max,
               "%s signs batch %llu while batches of its lost signer lock can still be included", name_of(s), NUMBER(h->sequence));
     memcpy(s->signs[h->sequence].hash, hash, 32);
     s->signs[h->sequence].origin = h->origin.height;

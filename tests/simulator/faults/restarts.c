@@ -4,6 +4,7 @@
 
 #include "roles/dsdn.h"
 #include "roles/receipts/queries.h"
+#include "sinks/fallback/approve.h"
 #include "sinks/fallback/marker.h"
 
 static bool has_state(const struct daemon *d)
@@ -37,7 +38,7 @@ SCENARIO(restart_after_outage, 1)
     restart(network.coordinator, 0);
     celestia.down = false;
     WORLD_AWAIT(!outage_is_open(), 10 * MINUTE);
-    world_run(2 * MINUTE);
+    world_run(DSDN_APPROVAL_MS); /* the transaction that closed the outage expires in the pool */
     restart(network.coordinator, 0);
     restart(network.coordinator, 2 * SECOND);
     const struct dsdn_table *outages = &daemon_state(network.coordinator)->tables[dsdn_TABLE_fallback];
@@ -97,7 +98,7 @@ SCENARIO(member_loses_lock, 1)
     world_kill(network.members[2], 10 * MINUTE);
     world_run(10 * MINUTE - SECOND);
     world_wipe(network.members[2]);
-    network.members[2]->machine->block_read_ms = 500;
+    network.members[2]->machine->block_read_ms = 400;
     uint64_t stalled = observer_log().next;
     WORLD_AWAIT(observer_log().next > stalled, 20 * MINUTE);
     world_enter(network.members[1]);
