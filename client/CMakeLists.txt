@@ -15,8 +15,10 @@ list(TRANSFORM symbols PREPEND "LINKER:--undefined=")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${exports})
 add_library(dsdn_client_shared SHARED shared/wabt_stub.c)
 target_link_libraries(dsdn_client_shared PRIVATE dsdn_client)
-target_link_options(dsdn_client_shared PRIVATE ${symbols} LINKER:--version-script=${exports},--as-needed
-                                               $<$<NOT:$<BOOL:${DSDN_SANITIZE}>>:LINKER:--no-undefined>)
+target_link_options(dsdn_client_shared PRIVATE ${symbols} LINKER:--version-script=${exports},--as-needed)
+if(NOT DSDN_SANITIZE) # a sanitizer's runtime is in the program
+  target_link_options(dsdn_client_shared PRIVATE LINKER:--no-undefined)
+endif()
 set_target_properties(dsdn_client_shared PROPERTIES OUTPUT_NAME dsdn-client VERSION 1.0.0 SOVERSION 1 EXPORT_NAME client LINK_DEPENDS ${exports}
                                                     LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib)
 
