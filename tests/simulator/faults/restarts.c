@@ -40,7 +40,9 @@ SCENARIO(restart_after_outage, 1)
     WORLD_AWAIT(!outage_is_open(), 10 * MINUTE);
     world_run(DSDN_APPROVAL_MS); /* the transaction that closed the outage expires in the pool */
     restart(network.coordinator, 0);
-    restart(network.coordinator, 2 * SECOND);
+    for (uint32_t i = 0; i < MEMBERS; i++) machine_cut(network.coordinator->machine, network.validators[i]->machine, true);
+    machine_cut(network.coordinator->machine, network.emergency->machine, true);
+    restart(network.coordinator, SECOND / 2); /* nobody supplies the newer batches ahead of Celestia */
     const struct dsdn_table *outages = &daemon_state(network.coordinator)->tables[dsdn_TABLE_fallback];
     SIM_CHECK(outages->live_cnt == 1, "the log records %u outages", outages->live_cnt);
     world_end();
