@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 enum { AGAIN_MS = 5000, AGAIN_MOST_MS = 3600000, SPAN_LEN = 64, SEEN_LEN = 4 + 2 * SPAN_LEN + 4 };
 
@@ -78,32 +77,18 @@ static void file_name(const struct recovery *r, const struct recovery_span *s, c
              (unsigned long long)s->end - 1);
 }
 
-/* Finds the files of the oldest and the newest outage, and returns the number of files. */
-static uint32_t list_files(const struct recovery *r, struct recovery_span *oldest, struct recovery_span *newest)
+/* The newest file of an earlier life. */
+static void find_made(struct recovery *r)
 {
     DIR *dir = opendir(r->dir);
     unsigned long long first, last;
-    uint32_t cnt = 0;
     for (const struct dirent *e; dir && (e = readdir(dir));) {
         int len = 0;
-        if (sscanf(e->d_name, "%12llu-%12llu.dsdn%n", &first, &last, &len) != 2 || !len || e->d_name[len]) continue;
-        struct recovery_span span = {.first = first, .end = last + 1};
-        if (!cnt || span.end < oldest->end) *oldest = span;
-        if (!cnt || span.end > newest->end) *newest = span;
-        cnt++;
+        if (sscanf(e->d_name, "%12llu-%12llu.dsdn%n", &first, &last, &len) == 2 && len && !e->d_name[len] &&
+            last >= r->made.end)
+            r->made = (struct recovery_span){.first = first, .end = last + 1};
     }
     if (dir) closedir(dir);
-    return cnt;
-}
-
-static void remove_old_files(const struct recovery *r)
-{
-    struct recovery_span oldest, newest;
-    char path[4200];
-    while (list_files(r, &oldest, &newest) > RECOVERY_FILES_MAX) {
-        file_name(r, &oldest, path, sizeof path);
-        if (unlink(path) != 0) return;
-    }
 }
 
 int recovery_open(struct coordinator *c, struct dsdn_error *error)
@@ -121,7 +106,7 @@ int recovery_open(struct coordinator *c, struct dsdn_error *error)
     r->bare = log.settled ? log.settled - 1 : 0;
     r->height = log.settled ? root.eff : 0;
     load(c);
-    (void)list_files(r, &(struct recovery_span){.end = 0}, &r->made);
+    find_made(r);
     return DSDN_OK;
 }
 
@@ -238,7 +223,6 @@ static void made(struct coordinator *c)
     r->made = r->due;
     r->due.end = 0;
     save(c);
-    remove_old_files(r);
     file_name(r, &r->made, path, sizeof path);
     dsdn_line(c->lines, DSDN_INFO, "fallback", "wrote the proof that Celestia has every batch of the outage: %s",
               path);

@@ -14,8 +14,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define RECOVERY_FILES_MAX 32u /* the proofs of older outages are deleted */
-
 struct coordinator;
 
 struct recovery_span {

@@ -281,32 +281,10 @@ static void files(void **state)
     assert_string_equal(strrchr(path, '/') + 1, names[1]);
 }
 
-static void only_the_newest_files_are_kept(void **state)
-{
-    char name[64];
-    (void)state;
-    begin("bqb");
-    struct path outages = sub(&dir, "outages"), copy = sub(&outages, "saved.dsdn");
-    spew(copy.text, NULL, 0);
-    for (unsigned i = 0; i < RECOVERY_FILES_MAX + 2; i++) {
-        snprintf(name, sizeof name, "%012u-%012u.dsdn", 10 * i, 10 * i + 5);
-        spew(sub(&outages, name).text, NULL, 0);
-    }
-    read_to(3);
-    is_begun_for(0, 2);
-    ends(DSDN_OK);
-    for (unsigned i = 0; i < RECOVERY_FILES_MAX + 2; i++) {
-        snprintf(name, sizeof name, "%012u-%012u.dsdn", 10 * i, 10 * i + 5);
-        assert_int_equal(access(sub(&outages, name).text, F_OK) == 0, i >= 2);
-    }
-    assert_int_equal(access(copy.text, F_OK), 0);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(spans), cmocka_unit_test(one_behind_the_other),
-                                       cmocka_unit_test(tried_again), cmocka_unit_test(files), cmocka_unit_test(read_again),
-                                       cmocka_unit_test(only_the_newest_files_are_kept)};
+                                       cmocka_unit_test(tried_again), cmocka_unit_test(files), cmocka_unit_test(read_again)};
     int rc = cmocka_run_group_tests(tests, NULL, NULL);
     scratch_remove(&dir);
     return rc;
