@@ -186,9 +186,10 @@ bool dsdn_follow_origin(const struct dsdn_follow *f, uint64_t height, struct dsd
     return true;
 }
 
-/* Finality is prefix-closed. */
+/* Finality is prefix-closed, and except in an outage the newest batch is included. */
 static uint64_t included(const struct dsdn_follow *f, uint64_t low, uint64_t high)
 {
+    if (low < high && dsdn_sequencer_finality(f->s, high - 1) >= DSDN_FINALITY_PRIMARY) return high;
     while (low < high) {
         uint64_t middle = low + (high - low) / 2;
         if (dsdn_sequencer_finality(f->s, middle) >= DSDN_FINALITY_PRIMARY)
