@@ -9,7 +9,7 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 
-enum { HEIGHTS_A_TURN = 64, PATH_LEN = 4096, LOOK_MS = 250, SILENT_MS = 2000, REFUSED_MS = 3000 };
+enum { HEIGHTS_A_TURN = 64, HEIGHTS_A_SYNC = 1024, PATH_LEN = 4096, LOOK_MS = 250, SILENT_MS = 2000, REFUSED_MS = 3000 };
 
 static int make_dir(char path[PATH_LEN], const char *dir, const char *name, struct dsdn_error *error)
 {
@@ -195,13 +195,13 @@ static void prune_cache(struct follower *f)
 static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
     struct dsdn_da_height height;
+    struct dsdn_error why = DSDN_ERROR_INIT;
     enum dsdn_da_answer answer = DSDN_DA_FUTURE;
     int rc = DSDN_OK;
     if (!wait_ms) wait_ms = 1; /* without waiting at all the reader sends and hears nothing */
     for (int i = 0; i < HEIGHTS_A_TURN && !rc; i++, wait_ms = 0) {
         uint64_t want = dsdn_follow_want(f->follow);
         if (want == DSDN_HEIGHT_NONE) break;
-        struct dsdn_error why = DSDN_ERROR_INIT;
         rc = next_height(f, want, wait_ms, &height, &answer, &why);
         if (rc) {
             bool failed = answer != DSDN_DA_FUTURE || rc != DSDN_E_AGAIN;
@@ -222,7 +222,11 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
         if (rc) return rc;
     }
     height_cache_flush(f->cache);
-    if (!f->unsynced) return DSDN_OK;
+    bool more = !rc;
+    /* While catching up, a sync after each turn would take longer than the reading. */
+    uint64_t at = dsdn_follow_want(f->follow);
+    if (!f->unsynced || (more && follower_behind(f) && at - f->synced_at < HEIGHTS_A_SYNC)) return DSDN_OK;
+    f->synced_at = at;
     rc = dsdn_follow_sync(f->follow, error);
     f->unsynced = rc != 0;
     if (!rc) prune_cache(f);

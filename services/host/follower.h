@@ -66,6 +66,7 @@ struct follower {
     bool unsynced;
     struct height_cache *cache;
     bool reading;         /* the last height came, or the next one will come, from the reader and not from the cache */
+    uint64_t synced_at;   /* the wanted height at the last sync */
     uint64_t pruned_at;   /* the wanted height when the cache was pruned last */
     bool prefer_fallback; /* set by the owner: use the fallback layers as if the primary were unavailable */
     bool hold_fallback;   /* set by the owner: do not open the fallback layers yet */
