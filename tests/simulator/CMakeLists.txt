@@ -28,3 +28,8 @@ foreach(source ${scenario_sources})
     set_tests_properties(simulator_${name} PROPERTIES TIMEOUT 900)
   endforeach()
 endforeach()
+if(DSDN_SANITIZE) # a minute without sanitizers is too long with them; the other scenarios run the same code
+  set_tests_properties(simulator_fortnight PROPERTIES DISABLED ON)
+else()
+  set_tests_properties(simulator_fortnight PROPERTIES COST 60)
+endif()

@@ -2,6 +2,7 @@
 #include "tests/simulator/platform/chain.h"
 
 #include "adapters/celestia/cost.h"
+#include "adapters/primary_proof.h"
 #include "adapters/submit.h"
 #include "log/source.h"
 
@@ -301,6 +302,10 @@ static int da_next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *
         process_wait(0);
         return rc;
     }
+    if (*answer == DSDN_DA_UNAVAILABLE && sim.idle_ms > SECOND) { /* this timer is late like an idle tick */
+        process_wait(sim.idle_ms);
+        return try_next(r, height, answer, error);
+    }
     for (uint64_t until_ms = sim.now_ms + wait_ms; rc && sim.now_ms < until_ms; rc = try_next(r, height, answer, error)) {
         uint64_t pause = r->busy_until_ms > sim.now_ms ? r->busy_until_ms - sim.now_ms : r->poll_ms;
         process_wait(pause < until_ms - sim.now_ms ? pause : until_ms - sim.now_ms);
@@ -398,4 +403,11 @@ int dsdn_primary_open(const struct dsdn_primary_options *o, struct dsdn_da **da,
     resource_add(r, reader_release);
     *da = &r->base;
     return o->from ? da_seek(*da, o->from, o->pin.height > o->trusted.height ? &o->pin : &o->trusted, error) : DSDN_OK;
+}
+
+WRAP(int, dsdn_primary_prove,
+     (const struct dsdn_primary_span *span, struct dsdn_archive_writer *archive, uint32_t *set, struct dsdn_error *error))
+{
+    (void)span, (void)archive, (void)set;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the simulated Celestia has no proofs");
 }

@@ -2,6 +2,7 @@
 #include "tests/simulator/platform/chain.h"
 
 #include "log/hash.h"
+#include "roles/dsdn.h"
 
 enum { FIRST_BLOCKS = 10 };
 
@@ -32,6 +33,22 @@ static struct block *add_block(uint64_t time_ms)
     return &blocks[celestia.height];
 }
 
+/* A batch that is empty or holds only heartbeats gives no follower anything to do. */
+static bool is_routine(const struct dsdn_da_blob *blob)
+{
+    struct dsdn_batch batch;
+    struct dsdn_bundle bundle;
+    struct dsdn_frame frame;
+    if (dsdn_batch_decode(blob->bytes, blob->len, &batch, NULL)) return false;
+    for (const uint8_t *at = batch.body, *end = at + batch.header.body_len; at < end;) {
+        if (dsdn_bundle_next(batch.body, &at, end, &bundle, NULL) || bundle.event_count != 1) return false;
+        const uint8_t *event = bundle.events;
+        if (dsdn_frame_next(batch.body, &event, at, &frame, NULL)) return false;
+        if (frame.type != dsdn_catalogue.events->events[dsdn_EVENT_node_heartbeat].type) return false;
+    }
+    return true;
+}
+
 static void produce(struct timer *timer)
 {
     bool eventful = false;
@@ -47,7 +64,7 @@ static void produce(struct timer *timer)
         t->next = NULL;
         *end = t;
         end = &t->next;
-        for (uint32_t i = 0; i < t->cnt; i++) eventful |= t->blobs[i].len != DSDN_BATCH_FIXED_LEN;
+        for (uint32_t i = 0; i < t->cnt; i++) eventful |= !is_routine(&t->blobs[i]);
         if (t->included) t->included(t->sender, celestia.height);
     }
     if (eventful) celestia_alert_readers();

@@ -26,7 +26,7 @@ void chain_forget(const void *sender);
 /* Of a height from celestia.tail to celestia.height. */
 const struct transaction *chain_transactions(uint64_t height);
 
-/* Called by the chain for a block that holds more than empty batches. */
+/* Called by the chain for a block that holds more than empty batches and heartbeats. */
 void celestia_alert_readers(void);
 
 #endif

@@ -308,22 +308,21 @@ WRAP(int, closedir, (DIR *dir))
 /* ---- directory trees ---- */
 
 static uint64_t walked_bytes;
-static const char *copy_to;
+static const char *walked_part, *copy_to;
 static size_t copy_from_len;
 
 static int add_size(const char *path, const struct stat *st, int type, struct FTW *walk)
 {
-    (void)path, (void)walk;
-    if (type == FTW_F) walked_bytes += (uint64_t)st->st_size;
+    (void)walk;
+    if (type == FTW_F && strstr(path, walked_part)) walked_bytes += (uint64_t)st->st_size;
     return 0;
 }
 
-uint64_t machine_disk_bytes(const struct machine *m, const char *path)
+uint64_t machine_disk_bytes(const struct machine *m, const char *part)
 {
-    char full[PATH_CAP];
-    (void)snprintf(full, sizeof full, "%s/%s", m->name, path);
+    walked_part = part;
     walked_bytes = 0;
-    (void)nftw(full, add_size, WALK_FDS, FTW_PHYS);
+    (void)nftw(m->name, add_size, WALK_FDS, FTW_PHYS);
     return walked_bytes;
 }
 

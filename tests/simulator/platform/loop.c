@@ -1,13 +1,13 @@
 /* loop.c: the part of libuv that the services use, under virtual time.  A process has one loop.
  *
  * A repeating timer is a daemon's tick.  It is on time after input; for some seconds after an alert its pauses grow
- * fourfold; otherwise it is sim.idle_ms late. */
+ * fourfold; otherwise it is up to sim.idle_ms late. */
 #include "tests/simulator/platform/private.h"
 
 #include <signal.h>
 #include <uv.h>
 
-enum { ALERT_MS = 6000 };
+enum { ALERT_MS = 3000, GATHER_MS = 300 /* between ticks at least, if idle ticks are more than a second late */ };
 
 struct watcher {
     struct watcher *next;
@@ -48,10 +48,15 @@ static struct watcher *watcher_new(uv_loop_t *loop, void *object, uv_handle_type
 
 static uint64_t due_of(const struct watcher *w)
 {
-    if (!w->repeat_ms || current->has_input || w->due_ms < w->repeat_ms) return w->due_ms;
+    if (!w->repeat_ms || w->due_ms < w->repeat_ms) return w->due_ms;
+    uint64_t idle_ms = current->machine->doze_ms ? current->machine->doze_ms : sim.idle_ms;
     uint64_t fired_ms = w->due_ms - w->repeat_ms, alert_for = fired_ms > current->alert_ms ? fired_ms - current->alert_ms : 0;
-    uint64_t pause = alert_for < ALERT_MS && 3 * alert_for < sim.idle_ms ? 3 * alert_for : sim.idle_ms;
-    return pause > w->repeat_ms ? fired_ms + pause : w->due_ms;
+    bool coarse = idle_ms > SECOND;
+    uint64_t soonest_ms = coarse ? fired_ms + GATHER_MS : w->due_ms, due_ms = fired_ms + idle_ms;
+    if (current->has_input) return soonest_ms;
+    if (coarse) due_ms -= due_ms % idle_ms; /* daemons that wake together disturb each other less often */
+    if (alert_for < ALERT_MS && fired_ms + 3 * alert_for < due_ms) due_ms = fired_ms + 3 * alert_for;
+    return due_ms > soonest_ms ? due_ms : soonest_ms;
 }
 
 static uint64_t ready_at(const struct watcher *w)

@@ -101,7 +101,7 @@ void thread_wake(struct process *p, const void *what, bool all, uint64_t delay_m
 
 /* Waits for input.  A wait of 0 returns at once, unless the process has been polling in a loop. */
 void process_wait(uint64_t ms);
-/* Input has arrived: its waits end, and its next tick is on time. */
+/* Input has arrived: its waits end, and its next tick is on time unless it dozes. */
 void process_notify(struct process *p);
 /* The same, and more work is likely to follow: it ticks often for some seconds. */
 void process_alert(struct process *p);

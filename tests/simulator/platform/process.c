@@ -3,7 +3,7 @@
 
 #include "services/host/host.h"
 
-enum { SPINS_MAX = 64 };
+enum { SPINS_MAX = 64, EXPECTANT_MS = 60000 /* after an alert */ };
 
 struct thread *current_thread;
 struct process *current;
@@ -103,7 +103,7 @@ void process_wait(uint64_t ms)
 
 void process_notify(struct process *p)
 {
-    p->has_input = true;
+    if (!p->machine->doze_ms || sim.now_ms - p->alert_ms < EXPECTANT_MS) p->has_input = true;
     thread_wake(p, p, true, 0);
 }
 
@@ -115,8 +115,15 @@ void process_alert(struct process *p)
 
 void sim_set_idle(uint64_t ms)
 {
-    for (struct process *p = running; p && ms < sim.idle_ms; p = p->next) process_notify(p);
+    for (struct process *p = running; p && ms < sim.idle_ms; p = p->next) thread_wake(p, p, true, 0);
     sim.idle_ms = ms;
+}
+
+void machine_set_doze(struct machine *m, uint64_t ms)
+{
+    for (struct process *p = running; p && ms < m->doze_ms; p = p->next)
+        if (p->machine == m) thread_wake(p, p, true, 0);
+    m->doze_ms = ms;
 }
 
 /* ---- life and death ---- */

@@ -48,8 +48,8 @@ void sim_end(void);
 /* Outside a process, runs everything for `ms`.  In a process, sleeps. */
 void sim_run(uint64_t ms);
 
-/* Sets how late the 20 ms tick of an idle daemon is; initially a second.  Requests, responses and blocks that hold events
- * are always handled at once.  A large value makes a run faster. */
+/* Sets how late the 20 ms tick of an idle daemon is; initially a second.  Requests, responses and blocks with events other
+ * than heartbeats are always handled at once.  A large value makes a run faster. */
 void sim_set_idle(uint64_t ms);
 
 /* Runs until the condition holds; fails the run after timeout_ms. */
@@ -95,6 +95,7 @@ struct machine {
 
     /* The simulator's own. */
     bool off;
+    uint64_t doze_ms;
     uint64_t verified_height; /* the newest Celestia header in its state directory */
     struct dirty_file *dirty;
     char *log;
@@ -108,11 +109,14 @@ void machine_renumber(struct machine *m);
  * durable after 30 seconds, and changes to directories and LMDB transactions at once.  The machine is unreachable until
  * a process starts on it. */
 void machine_lose_power(struct machine *m);
+/* Makes its daemons' idle ticks this late, whatever sim_set_idle says.  Input then causes no tick, except in the minute
+ * after a block with events.  0 ends that. */
+void machine_set_doze(struct machine *m, uint64_t ms);
 /* Cuts or restores the link between two machines. */
 void machine_cut(const struct machine *a, const struct machine *b, bool cut);
 
-/* The size of the files in its directory, or in `path` below it. */
-uint64_t machine_disk_bytes(const struct machine *m, const char *path);
+/* The size of its files whose path contains `part`. */
+uint64_t machine_disk_bytes(const struct machine *m, const char *part);
 /* Removes `path` below its directory, recursively; "": everything in it. */
 void machine_remove(const struct machine *m, const char *path);
 /* Copies a file or a directory tree; paths include the machines' names. */

@@ -1,8 +1,10 @@
-/* threads.c: POSIX threads as coroutines.  Locks are the real ones, but nobody blocks on them. */
+/* threads.c: POSIX threads as coroutines. */
 #include "tests/simulator/platform/private.h"
 
 #include <errno.h>
 #include <pthread.h>
+
+enum { EXCLUSIVE = -1 };
 
 WRAP(int, pthread_create, (pthread_t *thread, const pthread_attr_t *attributes, void *(*entry)(void *), void *argument))
 {
@@ -28,52 +30,57 @@ WRAP(int, pthread_detach, (pthread_t thread))
     return 0;
 }
 
-static void await_unlock(const void *lock)
+/* The first word of a lock, which its initializer zeroes, is the number of readers or EXCLUSIVE. */
+static int acquire(void *lock, bool exclusive)
 {
-    current->lock_waiters++;
-    thread_wait(lock, NEVER);
-    current->lock_waiters--;
+    int *holders = lock;
+    while (exclusive ? *holders != 0 : *holders == EXCLUSIVE) {
+        current->lock_waiters++;
+        thread_wait(lock, NEVER);
+        current->lock_waiters--;
+    }
+    *holders = exclusive ? EXCLUSIVE : *holders + 1;
+    return 0;
 }
 
-static int unlocked(const void *lock, int rc)
+static int release(void *lock)
 {
+    int *holders = lock;
+    *holders = *holders == EXCLUSIVE ? 0 : *holders - 1;
     if (current && current->lock_waiters) thread_wake(current, lock, true, 0);
-    return rc;
+    return 0;
 }
 
 WRAP(int, pthread_mutex_lock, (pthread_mutex_t *mutex))
 {
-    while (pthread_mutex_trylock(mutex)) await_unlock(mutex);
-    return 0;
+    return acquire(mutex, true);
 }
 
 WRAP(int, pthread_mutex_unlock, (pthread_mutex_t *mutex))
 {
-    return unlocked(mutex, REAL(pthread_mutex_unlock)(mutex));
+    return release(mutex);
 }
 
 WRAP(int, pthread_rwlock_rdlock, (pthread_rwlock_t *lock))
 {
-    while (pthread_rwlock_tryrdlock(lock)) await_unlock(lock);
-    return 0;
+    return acquire(lock, false);
 }
 
 WRAP(int, pthread_rwlock_wrlock, (pthread_rwlock_t *lock))
 {
-    while (pthread_rwlock_trywrlock(lock)) await_unlock(lock);
-    return 0;
+    return acquire(lock, true);
 }
 
 WRAP(int, pthread_rwlock_unlock, (pthread_rwlock_t *lock))
 {
-    return unlocked(lock, REAL(pthread_rwlock_unlock)(lock));
+    return release(lock);
 }
 
 static void await_signal(pthread_cond_t *condition, pthread_mutex_t *mutex, uint64_t until_ms)
 {
-    pthread_mutex_unlock(mutex);
+    release(mutex);
     thread_wait(condition, until_ms);
-    pthread_mutex_lock(mutex);
+    acquire(mutex, true);
 }
 
 WRAP(int, pthread_cond_wait, (pthread_cond_t *condition, pthread_mutex_t *mutex))

@@ -1,0 +1,110 @@
+/* growth.c: what a daemon keeps in memory and on disk must follow the size of the state, not the length of the history.
+ * The log's segments and index are the history itself and are reported separately; a node's chunks are its users' data. */
+#include "tests/simulator/year/year.h"
+
+#include <stdio.h>
+#include <time.h>
+
+#define KIB UINT64_C(1024)
+#define MIB (1024 * KIB)
+
+/* The state is held several times: by the engine, for rollback, with its hashes, and in checkpoints. */
+enum { SAMPLES = 14, STATE_COPIES = 16, RESERVED_PER_SLOT = 24 };
+
+/* Buffers have reached their size by then; afterwards the first node's memory may grow by MEMORY_SLACK, which holds the
+ * non-final batches of the longest outage.  Besides, each table has hash slots and a hash tree for the largest possible
+ * batch, and those become resident one page at a time. */
+#define WARM_MS      (7 * DAY)
+#define MEMORY_SLACK (2 * MIB)
+
+/* What each kind of daemon may need whatever the state.  The signer's journal is compacted at 8 MiB, others at 1 MiB. */
+static const struct {
+    uint64_t memory, disk;
+} fixed[] = {[DAEMON_COORDINATOR] = {32 * MIB, 12 * MIB},
+             [DAEMON_VALIDATOR] = {16 * MIB, 11 * MIB},
+             [DAEMON_NODE] = {24 * MIB, 2 * MIB},
+             [DAEMON_GATEWAY] = {24 * MIB, 2 * MIB}};
+
+struct sample {
+    uint64_t state, reserved, memory, disk, history;
+};
+
+static uint64_t every_ms, due_ms, largest_state;
+static struct sample warm;
+static char excess[200];
+
+static struct sample measure(const struct daemon *d)
+{
+    const struct dsdn_state *state = daemon_state(d);
+    const struct machine *m = d->machine;
+    struct sample s = {.memory = process_memory_bytes(d->process),
+                       .history = machine_disk_bytes(m, "/segments/") + machine_disk_bytes(m, "/index/")};
+    s.disk = machine_disk_bytes(m, "") - s.history - machine_disk_bytes(m, "/chunks/");
+    for (uint32_t i = 0; i < state->table_cnt; i++) {
+        const struct dsdn_table *t = &state->tables[i];
+        s.state += (uint64_t)t->live_cnt * t->row_size;
+        s.reserved += (t->slot_mask + 1) * RESERVED_PER_SLOT;
+    }
+    return s;
+}
+
+/* The run goes on, so that the whole series is printed. */
+static void limit(const struct daemon *d, const char *what, uint64_t bytes, uint64_t most)
+{
+    if (bytes <= most || *excess) return;
+    (void)snprintf(excess, sizeof excess, "on day %llu %s used %llu KiB of %s; the limit is %llu", (unsigned long long)(sim.now_ms / DAY),
+                   d->machine->name, (unsigned long long)(bytes / KIB), what, (unsigned long long)(most / KIB));
+}
+
+static void print_kib(uint64_t bytes)
+{
+    printf(" %8llu", (unsigned long long)(bytes / KIB));
+}
+
+void growth_begin(uint64_t span_ms)
+{
+    due_ms = every_ms = span_ms / SAMPLES - MINUTE;
+    largest_state = 0;
+    warm = (struct sample){.memory = 0};
+    *excess = 0;
+    printf("%31s %26s %17s\n", "KiB:", "first node", "coordinator");
+    printf("%4s %8s %8s %8s %8s %8s %8s %8s %8s\n", "day", "CPU s", "batches", "state", "memory", "disk", "history", "memory", "disk");
+}
+
+void growth_step(void)
+{
+    const struct daemon *first = network.nodes[0];
+    if (sim.now_ms < due_ms || !daemon_host(network.coordinator)) return;
+    due_ms += every_ms;
+    struct sample node = measure(first), coordinator = measure(network.coordinator);
+    printf("%4.0f %8.1f %8llu", (double)sim.now_ms / (double)DAY, (double)clock() / CLOCKS_PER_SEC, (unsigned long long)daemon_log(first).next);
+    print_kib(node.state);
+    print_kib(node.memory);
+    print_kib(node.disk);
+    print_kib(node.history);
+    print_kib(coordinator.memory);
+    print_kib(coordinator.disk);
+    puts("");
+    if (node.state > largest_state) largest_state = node.state; /* tables do not shrink */
+    if (!warm.memory && sim.now_ms >= WARM_MS) warm = node;
+    if (warm.memory)
+        limit(first, "memory", node.memory, warm.memory + warm.reserved + MEMORY_SLACK + STATE_COPIES * (largest_state - warm.state));
+    for (uint32_t i = 0; i < network.daemon_cnt; i++) {
+        const struct daemon *d = network.daemons[i];
+        if (!daemon_host(d)) continue;
+        struct sample s = measure(d);
+        limit(d, "memory", s.memory, fixed[d->kind].memory + STATE_COPIES * largest_state);
+        limit(d, "disk", s.disk, fixed[d->kind].disk + STATE_COPIES * largest_state);
+    }
+}
+
+void growth_end(void)
+{
+    const struct dsdn_state *state = daemon_state(network.nodes[0]);
+    printf("rows:");
+    for (uint32_t i = 0; i < state->table_cnt; i++)
+        if (state->tables[i].live_cnt >= 10) printf(" %s %u", state->tables[i].desc->name, state->tables[i].live_cnt);
+    puts("");
+    SIM_CHECK(warm.memory, "nothing was measured");
+    SIM_CHECK(!*excess, "%s", excess);
+}
