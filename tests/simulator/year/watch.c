@@ -25,7 +25,7 @@ static void kind_of(const char *line, char out[KIND_CAP])
     while (*line && len + 1 < KIND_CAP) {
         size_t word = strspn(line, "0123456789abcdef.");
         bool number = strcspn(line, "0123456789") < word && (!len || !isalpha((unsigned char)out[len - 1]));
-        out[len++] = number ? '#' : *line;
+        out[len++] = (char)(number ? '#' : *line);
         line += number ? word : 1;
     }
     out[len] = 0;
