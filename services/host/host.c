@@ -114,18 +114,25 @@ static enum host_phase phase_of(const struct host *h, bool lags)
     return lags && h->service->lags ? HOST_CATCHING_UP : HOST_LIVE;
 }
 
-/* After a restart the log on disk may end in certified batches that Celestia does not have yet.  Requests were answered from
- * them before, so the host waits until the fallback layers have delivered them again, or stop making progress. */
+static bool fallback_is_ahead(const struct follower *f, uint64_t batch_cnt)
+{
+    for (enum dsdn_da_kind kind = DSDN_DA_QUORUM; kind <= DSDN_DA_EMERGENCY; kind++)
+        if (f->router.layers[kind] && dsdn_da_head(f->router.layers[kind]).height > batch_cnt) return true;
+    return false;
+}
+
+/* After a restart during an outage, the log on disk may hold batches that have not been applied again.  Requests were answered
+ * from them before, so the host waits for them while a fallback layer has them, and otherwise for RESTORE_MS. */
 static bool is_behind(struct host *h)
 {
     struct dsdn_follow_status log;
     struct dsdn_store_info stored;
-    bool behind = follower_behind(&h->follower);
+    bool behind = h->service->lags ? h->service->lags(h) : follower_behind(&h->follower);
     if (h->has_state) return behind;
     dsdn_follow_status(h->follower.follow, &log);
     dsdn_store_info(dsdn_follow_store(h->follower.follow), &stored);
-    if (behind || log.next > h->log.next || !h->progress_ms) h->progress_ms = clock_ticks();
-    return behind || (log.next < stored.next_sequence && clock_ticks() - h->progress_ms < RESTORE_MS);
+    if (behind || !h->behind_ms || fallback_is_ahead(&h->follower, log.next)) h->behind_ms = clock_ticks();
+    return behind || (log.next < stored.next_sequence && clock_ticks() - h->behind_ms < RESTORE_MS);
 }
 
 static int follow(struct host *h, struct dsdn_error *error)
@@ -133,7 +140,7 @@ static int follow(struct host *h, struct dsdn_error *error)
     int rc = follower_turn(&h->follower, follower_behind(&h->follower) && !h->busy ? LOOP_TICK_MS : 1, error);
     if (rc && rc != DSDN_E_AGAIN) return rc; /* on_waits has logged the reason for AGAIN */
     if (h->reopen) return DSDN_OK;
-    bool lags = h->service->lags ? h->service->lags(h) : is_behind(h);
+    bool lags = is_behind(h);
     h->phase = phase_of(h, lags);
     if (!lags) h->has_state = true;
     return h->phase == HOST_LIVE && h->has_state && h->service->duties ? h->service->duties(h, error) : DSDN_OK;

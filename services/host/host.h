@@ -98,7 +98,7 @@ struct host {
     bool busy;           /* set by the service while it has work at hand: the loop does not sleep */
 
     struct dsdn_trouble reading;
-    uint64_t progress_ms; /* until it has a state: when catching up last made progress */
+    uint64_t behind_ms; /* until it has a state: when a DA layer was last known to have more */
     uint64_t watchdog_ms, watched_ms;
 };
 
