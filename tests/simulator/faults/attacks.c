@@ -6,9 +6,10 @@
 #include "roles/dsdn.h"
 #include "roles/storage/queries.h"
 #include "services/coordinator/coordinator.h"
+#include "statemachine/checkpoint.h"
 #include "tests/simulator/platform/chain.h"
 
-enum { CHAIN = DSDN_SEQUENCER_AHEAD + 8, FLOOD_TRANSACTIONS = 4, FLOOD_HEIGHT_BYTES = 12 << 20, FLOOD_EVENTS = 8, EVIDENCE = 65000 };
+enum { CHAIN = DSDN_SEQUENCER_AHEAD + 8, FLOODERS = 16, FLOOD_EVENTS = 8, EVIDENCE = 65000 };
 
 static const struct forgery valid = {.origin = ORIGIN_NEWEST};
 
@@ -26,7 +27,7 @@ static bool forge_and_post(struct attempt *a, const struct forgery *how)
 
 static const struct coordinator *sequencer(void)
 {
-    return daemon_live(world->sequencer) || daemon_state(world->sequencer) ? (const struct coordinator *)daemon_host(world->sequencer) : NULL;
+    return (const struct coordinator *)daemon_host(world->sequencer);
 }
 
 static bool sequencer_posts(bool posts)
@@ -103,12 +104,12 @@ bool attack_overflow(struct attempt *a)
     struct dsdn_header h;
     if (celestia.halted) return false;
     if (a->batch.len) {
-        if (celestia.height > a->ms) post(a);
-        return celestia.height > a->ms;
+        if (celestia.height > a->height) post(a);
+        return celestia.height > a->height;
     }
     if (!sequencer_posts(false) || !forge_batch(&valid, a)) return false;
     world_kill(world->sequencer, 20 * CELESTIA_BLOCK_MS);
-    a->ms = celestia.height;
+    a->height = celestia.height;
     MUST(dsdn_header_decode(a->batch.bytes, a->batch.len, &h, &failure));
     memcpy(next.hash, a->hash, 32);
     for (uint32_t i = 0; i < CHAIN; i++) {
@@ -188,25 +189,80 @@ bool attack_two_certificates(struct attempt *a)
 
 /* ---- events ---- */
 
-/* Forced-inclusion transactions of half a MiB at one height: enough for a dozen full batches. */
-bool attack_flood(struct attempt *a)
+static void fund(const struct dsdn_sign_key keys[FLOODERS])
+{
+    const struct dsdn_sign_key *payer = &network.users[USER_FORGER]->key;
+    dsdn_batch_builder_reset(builder);
+    MUST(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_DIRECT, payer->public_key, ++world->nonces[USER_FORGER], 0, &failure));
+    for (uint32_t i = 0; i < FLOODERS; i++)
+        forge_event(dsdn_EVENT_transfer,
+                    &(struct dsdn_ev_transfer){.to = keys[i].public_key, .amount = {0, 10 * TOKEN}, .max_fee = {0, TOKEN}});
+    MUST(dsdn_batch_builder_end(builder, network.genesis, payer, &failure));
+    forge_post_direct();
+}
+
+static void post_half_mib(const struct dsdn_sign_key *key, uint64_t nonce)
 {
     static uint8_t evidence[EVIDENCE];
-    (void)a;
-    if (celestia.halted) return false;
-    for (uint32_t i = 0; i < FLOOD_HEIGHT_BYTES / (FLOOD_EVENTS * EVIDENCE); i++) {
-        const struct dsdn_sign_key *key = &network.users[i / FLOOD_TRANSACTIONS % USER_FILES]->key;
-        const struct dsdn_ev_slash_evidence_submitted e = {.target = key->public_key, .kind = 5, .evidence = {evidence, sizeof evidence}};
-        dsdn_batch_builder_reset(builder);
-        MUST(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_DIRECT, key->public_key, ++world->nonces[i / FLOOD_TRANSACTIONS % USER_FILES], 0,
-                                      &failure));
-        for (uint8_t k = 0; k < FLOOD_EVENTS; k++) {
-            evidence[0] = k;
-            forge_event(dsdn_EVENT_slash_evidence_submitted, &e);
-        }
-        MUST(dsdn_batch_builder_end(builder, network.genesis, key, &failure));
-        forge_post_direct();
+    const struct dsdn_ev_slash_evidence_submitted e = {.target = key->public_key, .kind = 5, .evidence = {evidence, sizeof evidence}};
+    dsdn_batch_builder_reset(builder);
+    MUST(dsdn_batch_builder_begin(builder, DSDN_BUNDLE_DIRECT, key->public_key, nonce, 0, &failure));
+    for (evidence[0] = 0; evidence[0] < FLOOD_EVENTS; evidence[0]++) forge_event(dsdn_EVENT_slash_evidence_submitted, &e);
+    MUST(dsdn_batch_builder_end(builder, network.genesis, key, &failure));
+    forge_post_direct();
+}
+
+/* 32 MiB of forced-inclusion transactions at one height.  It ends when the log has taken them all. */
+bool attack_flood(struct attempt *a)
+{
+    struct dsdn_sign_key keys[FLOODERS];
+    const struct dsdn_state *s = observer_state();
+    for (uint8_t i = 0; i < FLOODERS; i++) dsdn_sign_key_from_seed(&keys[i], (uint8_t[32]){i, 0xf1});
+    const uint8_t *last = keys[FLOODERS - 1].public_key;
+    if (a->stage == 0) {
+        fund(keys);
+        a->stage++;
+    } else if (a->stage == 1 && dsdn_account_find(s, last) != DSDN_NO_ROW) {
+        for (uint32_t i = 0; i < FLOODERS * DSDN_DIRECT_PER_HEIGHT; i++) post_half_mib(&keys[i % FLOODERS], 1 + i / FLOODERS);
+        a->stage++;
     }
+    uint32_t row = dsdn_sys_nonce_find(s, last);
+    return row != DSDN_NO_ROW && dsdn_sys_nonce_at(s, row)->highest == DSDN_DIRECT_PER_HEIGHT;
+}
+
+/* Starts a new follower from a checkpoint of the observer's state. */
+static int start_from_checkpoint(const uint8_t root[32])
+{
+    struct dsdn_genesis genesis;
+    struct dsdn_follow *follow = NULL;
+    MUST(dsdn_genesis_load(&genesis, &dsdn_io_system, GENESIS_FILE, &failure));
+    const struct dsdn_follow_options o = {.catalogue = &dsdn_catalogue,
+                                          .dir = "newcomer",
+                                          .genesis = {genesis.bytes, genesis.len},
+                                          .no_index = true,
+                                          .trusted = "checkpoint",
+                                          .trusted_root = root};
+    MUST(dsdn_checkpoint_write(dsdn_follow_engine(observer_read()), o.genesis, 1, &dsdn_io_system, o.trusted, NULL, &failure));
+    int rc = dsdn_follow_open(&o, &follow, NULL, &failure);
+    dsdn_follow_close(follow);
+    dsdn_genesis_free(&genesis);
+    disk_remove_tree(o.dir);
+    disk_remove_tree(o.trusted);
+    return rc;
+}
+
+/* A checkpoint in which the forced-inclusion transactions of one more height count as taken. */
+bool attack_checkpoint(struct attempt *a)
+{
+    struct dsdn_engine *engine = dsdn_follow_engine(observer_read());
+    struct dsdn_roots roots;
+    (void)a;
+    MUST(dsdn_engine_root(engine, 1, &roots, &failure));
+    MUST(start_from_checkpoint(roots.state));
+    dsdn_sys_head_edit(dsdn_engine_state_for_restore(engine), 0)->cursor_height++;
+    int rc = start_from_checkpoint(roots.state);
+    dsdn_sys_head_edit(dsdn_engine_state_for_restore(engine), 0)->cursor_height--;
+    SIM_CHECK(rc == DSDN_E_ROOT, "a checkpoint with another da_cursor passes for the trusted one");
     return true;
 }
 
@@ -253,7 +309,8 @@ bool attack_upgrade(struct attempt *a)
         world_kill(d, 0);
     }
     dsdn_batch_builder_reset(builder);
-    forge_transaction(&network.coordinator->key, DSDN_BUNDLE_DIRECT, 40 + (uint64_t)(a - world->attempts), dsdn_EVENT_upgrade_scheduled, &e);
+    uint64_t nonce = 40 + (uint64_t)(a - world->attempts); /* above those that the coordinator uses itself */
+    forge_transaction(&network.coordinator->key, DSDN_BUNDLE_DIRECT, nonce, dsdn_EVENT_upgrade_scheduled, &e);
     forge_post_direct();
     return true;
 }
@@ -263,7 +320,8 @@ static bool challenge(struct attempt *a)
     const struct dsdn_state *s = observer_state();
     const struct dsdn_sign_key *owner = &network.users[USER_FILES]->key;
     const struct upload *u = &world->uploads[0];
-    uint32_t object = u->process && !process_status(u->process)->running ? dsdn_query_object(s, owner->public_key, u->file.object) : DSDN_NO_ROW;
+    bool uploaded = u->process && !process_status(u->process)->running;
+    uint32_t object = uploaded ? dsdn_query_object(s, owner->public_key, u->file.object) : DSDN_NO_ROW;
     uint32_t row = object == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_query_chunk(s, object, 0);
     if (celestia.halted || row == DSDN_NO_ROW || dsdn_chunk_at(s, row)->live_cnt < 3) return false;
     memcpy(a->hash, dsdn_chunk_at(s, row)->chunk, 32);

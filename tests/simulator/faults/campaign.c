@@ -54,6 +54,17 @@ SCENARIO(fault_cases, 1)
     globfree(&cases);
 }
 
+/* Without faults, batches reach Celestia as fast as they are made. */
+SCENARIO(steady_traffic, 1)
+{
+    world_begin(&(struct plan){.seed = seed, .version = 2}, NULL);
+    world_run(15 * MINUTE);
+    world->quiet = true;
+    world_run(4 * CELESTIA_BLOCK_MS);
+    SIM_CHECK(!traffic_owed(observer_state()), "%s", traffic_owed(observer_state()));
+    world_end();
+}
+
 SCENARIO(plan, 0)
 {
     struct plan p;
@@ -90,4 +101,5 @@ SCENARIO(shrink, 0)
     SIM_CHECK(fails(&p), "the plan does not fail");
     plan_shrink(&p, fails);
     plan_write(&p, stdout);
+    exit(0); /* the output is the plan alone */
 }

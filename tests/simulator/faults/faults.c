@@ -118,8 +118,9 @@ static void blackout(const struct planned *p, bool on)
 
 static void slow_start(const struct planned *p, bool on)
 {
-    if (on) world_kill(victim(p), 0);
-    if (on) world_slow_start(victim(p), 20 + p->who / 64 % 500);
+    if (!on) return;
+    world_kill(victim(p), 0);
+    world_slow_start(victim(p), 20 + p->who / 64 % 500);
 }
 
 static void freeze(const struct planned *p, bool on)
@@ -190,6 +191,7 @@ static bool restored(struct attempt *a)
     if (!a->stage++) sim_copy(d->data, backup);
     if (!halfway(a)) return false;
     world_kill(d, SECOND);
+    disk_forget_writes(d->machine);
     machine_remove(d->machine, "data");
     sim_copy(backup, d->data);
     d->options.validator.moved = s->restored = true;
@@ -200,9 +202,11 @@ static bool restored(struct attempt *a)
 /* A committee member loses its data directory, but keeps its key share. */
 static void wiped(const struct planned *p, bool on)
 {
+    struct daemon *d = network.members[world->plan.committee - 1];
     (void)p;
-    if (on) world_kill(network.members[world->plan.committee - 1], 0);
-    if (on) world_wipe(network.members[world->plan.committee - 1]);
+    if (!on) return;
+    world_kill(d, 0);
+    world_wipe(d);
 }
 
 static int agree(void *daemon, struct dsdn_error *error)
@@ -305,6 +309,7 @@ static const struct fault {
     {"signed_twice", 1, SINGLE, NULL, attack_signed_twice},
     {"upgrade", 8, SINGLE | VERSION_1, NULL, attack_upgrade},
     {"challenge", 1, SINGLE | SHORT | NODES, NULL, attack_challenge},
+    {"checkpoint", 1, 0, NULL, attack_checkpoint},
     {"overflow", 0, FORGERY, NULL, attack_overflow}, /* these two are expensive; the cases have them */
     {"flood", 0, 0, NULL, attack_flood},
 };

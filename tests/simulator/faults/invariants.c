@@ -29,6 +29,13 @@ static struct dsdn_follow_status status_of(const struct dsdn_follow *follow)
     return log;
 }
 
+static void retract(struct subject *s, uint64_t batch_cnt)
+{
+    s->retractions += s->shown > batch_cnt;
+    if (s->shown > batch_cnt) s->shown = batch_cnt;
+    if (s->shown_included > batch_cnt) s->shown_included = batch_cnt;
+}
+
 /* ---- a final batch is the same for everybody, and is never undone ---- */
 
 static void on_applied(struct subject *s, const struct dsdn_follow *follow, const struct dsdn_follow_event *e)
@@ -62,9 +69,8 @@ void invariants_event(struct subject *s, struct dsdn_follow *follow, const struc
     case DSDN_FOLLOW_SETTLED: on_settled(s, e->sequence); return;
     case DSDN_FOLLOW_ROLLED_BACK:
         SIM_CHECK(e->sequence >= s->settled, "%s rolls back the final batch %llu", name_of(s), NUMBER(e->sequence));
-        if (s->shown > e->sequence) s->shown = e->sequence;
+        retract(s, e->sequence);
         s->rollbacks++;
-        if (s->shown_included > e->sequence) s->shown_included = e->sequence;
         if (s->daemon) OCCURRED(rollback);
         return;
     case DSDN_FOLLOW_EVIDENCE:
@@ -114,7 +120,7 @@ WRAP(int, dsdn_follow_open, (const struct dsdn_follow_options *options, struct d
     s->settled = status_of(*follow).settled;
     s->rollbacks = 0;
     SIM_CHECK(s->settled >= s->settled_on_disk, "%s has forgotten that batch %llu is final", name_of(s), NUMBER(s->settled));
-    if (world->misused) s->shown = s->shown_included = 0; /* what it had shown may have lost in the meantime */
+    if (world->misused) retract(s, 0); /* what it had shown may have lost in the meantime */
     return rc;
 }
 
@@ -145,14 +151,23 @@ static void check_validator(const struct subject *s, const struct host *host)
               "%s takes its own data for a backup", name_of(s));
 }
 
+/* No DA layer offers the batches that it has lost, so it carries on without them. */
+static bool cannot_restore(const struct subject *s, const struct host *host, uint64_t batch_cnt)
+{
+    const struct dsdn_da *quorum = host->follower.router.layers[DSDN_DA_QUORUM];
+    return (host->phase == HOST_STALLED || s->daemon->machine->celestia_lag) && (!quorum || dsdn_da_head(quorum).height <= batch_cnt);
+}
+
 /* Only coordinators and validators store certificates, so only they can restore batches that Celestia does not have. */
 static void check_host(struct subject *s, const struct host *host)
 {
     struct dsdn_follow_status log = status_of(host->follower.follow);
-    SIM_CHECK(log.settled <= log.included && log.included <= log.next && log.durable <= log.next, "%s has an impossible status", name_of(s));
+    SIM_CHECK(log.settled <= log.included && log.included <= log.next && log.durable <= log.next, "%s has an impossible status",
+              name_of(s));
     if (s->daemon->kind == DAEMON_COORDINATOR) check_coordinator(s, (const struct coordinator *)host);
     if (s->daemon->kind == DAEMON_VALIDATOR) check_validator(s, host);
     if (!host->has_state || log.rollbacks > s->rollbacks) return; /* the event of a rollback is still queued */
+    if (log.next < s->shown && cannot_restore(s, host, log.next)) retract(s, log.next);
     SIM_CHECK(log.next >= s->shown, "%s serves requests as of batch %llu, after it had shown batch %llu", name_of(s), NUMBER(log.next),
               NUMBER(s->shown));
     uint64_t restorable = host->follower.fallback.shelf ? log.durable : log.included;
@@ -232,7 +247,8 @@ static void check_vouched(struct subject *s, const uint8_t *frame, size_t len)
     if (dsdn_zero32(batch.header.publisher)) return;
     SIM_CHECK(batch.header.sequence < BATCHES_MAX, "too many batches");
     uint8_t *before = s->signs[batch.header.sequence].hash;
-    SIM_CHECK(dsdn_zero32(before) || dsdn_equal32(before, batch.hash), "%s signs two batches %llu", name_of(s), NUMBER(batch.header.sequence));
+    SIM_CHECK(dsdn_zero32(before) || dsdn_equal32(before, batch.hash), "%s signs two batches %llu", name_of(s),
+              NUMBER(batch.header.sequence));
     memcpy(before, batch.hash, 32);
 }
 

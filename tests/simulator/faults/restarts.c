@@ -61,8 +61,32 @@ SCENARIO(restart_during_halt, 1)
         SIM_CHECK(shown > observer_log().next, "%s has no certified batch", d->machine->name);
         world_kill(d, 0);
         for (uint64_t end_ms = sim.now_ms + MINUTE; !has_state(d) && sim.now_ms < end_ms;) world_run(1);
-        SIM_CHECK(has_state(d) && daemon_log(d).next >= shown, "%s serves requests from an older state than before its restart", d->machine->name);
+        SIM_CHECK(has_state(d) && daemon_log(d).next >= shown, "%s serves requests from an older state than before its restart",
+                  d->machine->name);
     }
+    world_end();
+}
+
+/* A power loss takes the end of the cache of Celestia blocks.  A batch with a forced-inclusion transaction cannot be applied again
+ * until it has been certified. */
+SCENARIO(restart_without_cache, 1)
+{
+    world_begin(&(struct plan){.seed = seed, .version = 2, .committee = 3}, NULL);
+    world_run(MINUTE);
+    sim_copy("coordinator/data/heights", "heights");
+    traffic_post_direct();
+    world_run(6 * CELESTIA_BLOCK_MS);
+    uint64_t shown = daemon_log(network.coordinator).durable;
+    world_kill(network.coordinator, 0);
+    machine_remove(network.coordinator->machine, "data/heights");
+    sim_copy("heights", "coordinator/data/heights");
+    world->celestia_troubled = celestia.down = true;
+    world_run(20 * SECOND);
+    SIM_CHECK(daemon_log(network.coordinator).next < shown, "the coordinator did not need the lost blocks");
+    network.coordinator->machine->latency_ms = 1800; /* certification takes longer than a restarted daemon waits unconditionally */
+    WORLD_AWAIT(has_state(network.coordinator), 5 * MINUTE);
+    SIM_CHECK(daemon_log(network.coordinator).next >= shown, "the coordinator serves requests from an older state than before");
+    network.coordinator->machine->latency_ms = 10;
     world_end();
 }
 

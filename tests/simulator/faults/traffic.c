@@ -12,7 +12,7 @@ enum { AMOUNT = 1000000, REQUEST_MS = 5000, DIRECT_PERCENT = 12, COPIES = 3, BOD
 
 static uint64_t next_ms, direct_height;
 
-/* Returns the status, or 0 without a response.  `text` receives the end of a long body. */
+/* Returns the status, or 0 without a response.  `text` receives the body. */
 static long exchange(const struct daemon *to, const char *target, struct dsdn_view body, char *text, size_t cap)
 {
     char url[100];
@@ -21,8 +21,8 @@ static long exchange(const struct daemon *to, const char *target, struct dsdn_vi
     struct dsdn_http_answer answer;
     (void)snprintf(url, sizeof url, "%s%s", to->url, target);
     MUST(dsdn_http_new(1, &http, &failure));
-    MUST(dsdn_http_start(
-        http, &(struct dsdn_http_request){.url = url, .body = body, .binary = true, .get = !body.len, .timeout_ms = REQUEST_MS}, &call, &failure));
+    const struct dsdn_http_request request = {.url = url, .body = body, .binary = true, .get = !body.len, .timeout_ms = REQUEST_MS};
+    MUST(dsdn_http_start(http, &request, &call, &failure));
     while (!dsdn_http_done(call, &answer)) MUST(dsdn_http_run(http, REQUEST_MS, &failure));
     long status = answer.end == DSDN_HTTP_ANSWERED ? answer.status : 0;
     (void)snprintf(text, cap, "%.*s", status ? (int)answer.body.len : 0, status ? (const char *)answer.body.bytes : "");
@@ -75,7 +75,7 @@ void traffic_submit(uint32_t user, struct daemon *to)
 }
 
 /* A batch takes only four transactions of one author and height, so there is one for each block. */
-static void post_direct(void)
+void traffic_post_direct(void)
 {
     direct_height = celestia.height;
     build_transfer(USER_DIRECT, DSDN_BUNDLE_DIRECT)->acknowledged = true;
@@ -100,8 +100,8 @@ static void upload(void)
 /* A rollback may undo an upload that was reported as done, if a key was misused. */
 static bool is_promised(const struct upload *u)
 {
-    return !process_status(u->process)->rc &&
-           (!world->misused || dsdn_query_object(observer_state(), network.users[USER_FILES]->key.public_key, u->file.object) != DSDN_NO_ROW);
+    uint32_t object = dsdn_query_object(observer_state(), network.users[USER_FILES]->key.public_key, u->file.object);
+    return !process_status(u->process)->rc && (!world->misused || object != DSDN_NO_ROW);
 }
 
 static bool is_replicated(const struct dsdn_state *s, const struct upload *u)
@@ -121,13 +121,15 @@ static void read_state(const struct daemon *d, const char *target)
 {
     static char text[8192];
     const struct subject *s = subject_of(d->machine);
-    uint64_t shown = s->shown;
+    uint64_t shown = s->shown, retractions = s->retractions;
     if (exchange(d, target, (struct dsdn_view){NULL, 0}, text, sizeof text) != 200 || strstr(text, "\"pending\":null")) return;
     const char *next = strstr(text, "\"audit\":{\"next\":");
     SIM_CHECK(next, "%s has no audit member: %s", target, text);
     uint64_t batches = strtoull(next + strlen("\"audit\":{\"next\":"), NULL, 10);
-    SIM_CHECK(batches >= shown || batches >= s->shown, "%s answered %s as of batch %llu, after it had shown batch %llu", d->machine->name,
-              target, (unsigned long long)batches, (unsigned long long)shown);
+    if (batches >= shown) return;
+    sim_run(SECOND); /* its next tick may find a valid reason */
+    SIM_CHECK(s->retractions != retractions, "%s answered %s as of batch %llu, after it had shown batch %llu", d->machine->name, target,
+              (unsigned long long)batches, (unsigned long long)shown);
 }
 
 /* Polls most often while the coordinator is starting. */
@@ -156,9 +158,10 @@ void traffic_step(void)
     if (world->quiet || sim.now_ms < next_ms) return;
     next_ms = sim.now_ms + sim_between(SECOND / 2, world->plan.mainnet ? 50 * SECOND : 9 * SECOND);
     if (world->plan.nodes >= COPIES && world->upload_cnt < UPLOADS_MAX && !uploading() && (!world->upload_cnt || sim_chance(5))) upload();
-    if (world->successor && world->successor != world->sequencer && daemon_running(world->successor)) traffic_submit(USER_STRAY, world->successor);
+    if (world->successor && world->successor != world->sequencer && daemon_running(world->successor))
+        traffic_submit(USER_STRAY, world->successor);
     if (direct_height != celestia.height && sim_chance(DIRECT_PERCENT)) {
-        post_direct();
+        traffic_post_direct();
         return;
     }
     uint32_t user = (uint32_t)sim_random(POOL_USERS);

@@ -49,6 +49,7 @@ void world_slow_start(struct daemon *d, uint32_t block_ms)
 void world_wipe(struct daemon *d)
 {
     struct subject *s = subject_of(d->machine);
+    disk_forget_writes(d->machine);
     machine_remove(d->machine, "data");
     s->settled_on_disk = s->shown = s->shown_included = 0;
     s->lock_lost_height = celestia.height;
@@ -109,6 +110,7 @@ static void configure(struct daemon *d)
     static const struct coordinator_api api = {.reconcile_batch = 10, .reconcile_retries = 3, .reconcile_delay_ms = 1000};
     struct coordinator_options *o = &d->options.coordinator;
     subject_of(d->machine)->daemon = d;
+    d->machine->track_names = true;
     d->options.host.coordinator = d->kind == DAEMON_COORDINATOR ? NULL : world->coordinators;
     if (d->kind != DAEMON_COORDINATOR) return;
     o->api = &api;

@@ -31,6 +31,7 @@ struct subject {
     /* What it has done over all its restarts. */
     uint64_t settled, settled_on_disk;
     uint64_t shown, shown_included; /* batches that it had applied while it served requests; of them, those on Celestia */
+    uint64_t retractions;           /* times that `shown` was rightly lowered */
     uint64_t rollbacks;             /* of the running process */
     uint64_t lock_lost_height;      /* Celestia's height when its signer lock was deleted; 0: never */
     uint8_t applied[BATCHES_MAX][32];
@@ -43,7 +44,7 @@ struct subject {
 /* The progress of a fault that waits for an opportunity. */
 struct attempt {
     struct dsdn_buffer batch; /* what it forged */
-    uint64_t sequence, ms;
+    uint64_t sequence, ms, height;
     uint8_t hash[32], node[32];
     uint32_t stage;
     bool invalid; /* nobody may apply the batch */
@@ -131,7 +132,7 @@ void faults_mend(void);
 typedef bool attack(struct attempt *a);
 attack attack_rival, attack_censor, attack_frozen, attack_ahead, attack_back, attack_bad_bundle, attack_far, attack_signed_twice,
     attack_overflow, attack_late_certificate, attack_loser, attack_two_certificates, attack_flood, attack_hand_off, attack_upgrade,
-    attack_challenge;
+    attack_challenge, attack_checkpoint;
 void attack_junk(void);
 
 /* ---- observer.c: a follower outside all processes, which reads only Celestia ---- */
@@ -175,6 +176,8 @@ void traffic_begin(void);
 void traffic_step(void);
 /* Submits a transfer to this coordinator, without waiting. */
 void traffic_submit(uint32_t user, struct daemon *to);
+/* Posts a transfer to Celestia. */
+void traffic_post_direct(void);
 /* What the network still owes its users in this state; NULL: nothing. */
 const char *traffic_owed(const struct dsdn_state *s);
 /* Checks each transfer and reads each file. */

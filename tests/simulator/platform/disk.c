@@ -12,7 +12,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-enum { FDS_MAX = 16384, SECTOR = 512, WRITEBACK_MS = 30000, PATH_CAP = 512, WALK_FDS = 16 };
+enum { FDS_MAX = 16384, SECTOR = 512, PATH_CAP = 512, WALK_FDS = 16 };
 #define DISK_BYTES (UINT64_C(4) << 40)
 
 static struct process *owners[FDS_MAX];
@@ -76,7 +76,7 @@ static struct dirty_file **find_dirty(struct machine *m, ino_t inode)
     return link;
 }
 
-static void count_write(void)
+void disk_count_write(void)
 {
     if (!current || !current->machine->writes_left || --current->machine->writes_left) return;
     current->machine->stopped = true;
@@ -90,7 +90,7 @@ static bool before_change(int fd, off_t offset, size_t len)
     struct machine *m = current ? current->machine : NULL;
     struct stat st;
     char path[32];
-    count_write();
+    disk_count_write();
     if (!m || (!m->track_writes && !m->disk_full) || fstat(fd, &st) || !S_ISREG(st.st_mode)) return true;
     if (m->disk_full && offset + (off_t)len > st.st_size) {
         errno = ENOSPC;
@@ -139,11 +139,13 @@ static void lose_some(struct dirty_file *f)
 void disk_lose_writes(struct machine *m)
 {
     for (; m->dirty; drop_file(&m->dirty)) lose_some(m->dirty);
+    names_lose(m);
 }
 
 void disk_forget_writes(struct machine *m)
 {
     while (m->dirty) drop_file(&m->dirty);
+    names_forget(m);
 }
 
 WRAP(ssize_t, pwrite, (int fd, const void *bytes, size_t len, off_t offset))
@@ -168,7 +170,8 @@ WRAP(int, ftruncate, (int fd, off_t len))
 WRAP(int, fsync, (int fd))
 {
     struct stat st;
-    count_write();
+    disk_count_write();
+    names_synced(fd);
     if (!current || !current->machine->dirty || fstat(fd, &st)) return 0;
     struct dirty_file **link = find_dirty(current->machine, st.st_ino);
     if (*link) drop_file(link);
@@ -243,6 +246,7 @@ WRAP(int, open, (const char *path, int flags, ...))
     va_start(args, flags);
     mode_t mode = mode_of(flags, args);
     va_end(args);
+    names_before_open(path, flags);
     return own(REAL(open)(path, flags, mode));
 }
 

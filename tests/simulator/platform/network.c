@@ -218,8 +218,8 @@ static void add_validators(struct genesis_options *genesis)
 static int generate_share(void *daemon, struct dsdn_error *error)
 {
     const struct daemon *d = daemon;
-    const struct ceremony_options o = {
-        .key = d->key_file, .share = d->share_file, .output = d->committee_file, .threshold = (uint16_t)((2 * network.plan.committee + 2) / 3)};
+    uint16_t threshold = (uint16_t)((2 * network.plan.committee + 2) / 3);
+    const struct ceremony_options o = {.key = d->key_file, .share = d->share_file, .output = d->committee_file, .threshold = threshold};
     struct roster *roster = calloc(1, sizeof *roster);
     char member[100];
     uint32_t index;

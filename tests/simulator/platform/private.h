@@ -122,10 +122,21 @@ void memory_reclaim(struct process *p);
 
 /* ---- disk.c ---- */
 
+enum { WRITEBACK_MS = 30000 /* after which a change is durable without a sync */ };
+
+/* Implements machine->writes_left. */
+void disk_count_write(void);
 void disk_close_all(const struct process *p);
 void disk_lose_writes(struct machine *m);
 void disk_forget_writes(struct machine *m);
 void disk_remove_tree(const char *path);
+
+/* ---- names.c ---- */
+
+void names_before_open(const char *path, int flags);
+void names_synced(int fd);
+void names_lose(struct machine *m);
+void names_forget(struct machine *m);
 
 /* ---- output.c ---- */
 

@@ -91,6 +91,7 @@ struct machine {
     bool disk_full;         /* writes that extend a file fail */
     uint32_t writes_left;   /* above 0: the process freezes before that many-th write or sync, and sets `stopped` */
     bool stopped;
+    bool track_names;       /* machine_lose_power also undoes unsynced creations, renames and removals of files */
     bool track_writes;      /* initially true; without it machine_lose_power loses nothing, and writes are faster */
 
     /* The simulator's own. */
@@ -98,6 +99,7 @@ struct machine {
     uint64_t doze_ms;
     uint64_t verified_height; /* the newest Celestia header in its state directory */
     struct dirty_file *dirty;
+    struct name_change *names;
     char *log;
     size_t log_len;
 };
@@ -106,7 +108,7 @@ struct machine *machine_new(const char *format, ...) __attribute__((format(print
 /* Gives it a new IP address.  Nothing responds at the old one. */
 void machine_renumber(struct machine *m);
 /* Kills its processes and undoes a random number of the last unsynced writes to each file; one may be torn.  Writes are
- * durable after 30 seconds, and changes to directories and LMDB transactions at once.  The machine is unreachable until
+ * durable after 30 seconds, and LMDB transactions at once; for directories see track_names.  The machine is unreachable until
  * a process starts on it. */
 void machine_lose_power(struct machine *m);
 /* Makes its daemons' idle ticks this late, whatever sim_set_idle says.  Input then causes no tick, except in the minute
