@@ -65,7 +65,7 @@ int client_follower_options(const struct dsdn_options *o, struct follower_option
     follower->without_token = !o->da || (!o->token_file && !o->use_environment);
     follower->without_tuning = !o->use_environment;
     if (o->trusted_header && !dsdn_primary_read_pin(o->trusted_header, &follower->pin_height, follower->pin_hash))
-        return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header is HEIGHT:HASH (64 hex digits), not \"%.100s\"", o->trusted_header);
+        return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header must be HEIGHT:HASH (64 hex digits), not \"%.100s\"", o->trusted_header);
     return DSDN_OK;
 }
 

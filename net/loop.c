@@ -26,7 +26,7 @@ static void on_wake(uv_async_t *wake)
 
 int loop_open(struct loop *l, struct dsdn_error *error)
 {
-    if (uv_loop_init(&l->uv) != 0) return dsdn_fail(error, DSDN_E_IO, "no event loop can be had");
+    if (uv_loop_init(&l->uv) != 0) return dsdn_fail(error, DSDN_E_IO, "cannot create an event loop");
     dsdn_memory_tune();
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is an error like a full disk */

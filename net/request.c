@@ -141,7 +141,7 @@ static struct request *request_begin(struct connection *c, const char *path, con
     const char *announced = dsdn_request_header(&r->open, "Content-Length");
     if (r->route && !r->route->cut && announced && r->route->body_max &&
         strtoull(announced, NULL, 10) > r->route->body_max)
-        request_refuse(r, 413, "TOO_LARGE", "a request has at most %zu bytes here", r->route->body_max);
+        request_refuse(r, 413, "TOO_LARGE", "the request exceeds the limit of %zu bytes", r->route->body_max);
     return r;
 }
 
@@ -157,7 +157,7 @@ static void collect(struct request *r, const char *bytes, size_t len)
     struct dsdn_server *s = r->connection->server;
     size_t max = r->route->body_max, room = max - r->open.body_len;
     if (len > room) {
-        if (!r->route->cut) request_refuse(r, 413, "TOO_LARGE", "a request has at most %zu bytes here", max);
+        if (!r->route->cut) request_refuse(r, 413, "TOO_LARGE", "the request exceeds the limit of %zu bytes", max);
         len = room;
     }
     if (r->open.body_len + len > r->body_cap) {
@@ -166,7 +166,7 @@ static void collect(struct request *r, const char *bytes, size_t len)
         if (cap > max) cap = max;
         uint8_t *grown = body_has_room(r, cap - r->body_cap) ? realloc(r->open.body, cap) : NULL;
         if (!grown) {
-            request_refuse(r, 503, "BUSY", "too much is coming in at once; try again");
+            request_refuse(r, 503, "BUSY", "the server is receiving too much data; try again");
             return;
         }
         s->bodies += cap - r->body_cap;
@@ -186,7 +186,7 @@ static bool take_piece(struct request *r, const char *bytes, size_t *len)
     } else if (!r->route->take) {
         collect(r, bytes, taken);
     } else if (taken > r->route->body_max - r->received) {
-        request_refuse(r, 413, "TOO_LARGE", "a request has at most %zu bytes here", r->route->body_max);
+        request_refuse(r, 413, "TOO_LARGE", "the request exceeds the limit of %zu bytes", r->route->body_max);
     } else {
         taken = r->route->take(r->connection->server->options.self, &r->open, (const uint8_t *)bytes, taken);
         if (taken < *len && !r->dropped) suspend(r);

@@ -109,5 +109,5 @@ void route_find(const struct dsdn_route *routes, struct request *r, const char *
     if (*allowed)
         other_method(r, method, allowed, any_origin);
     else
-        request_refuse(r, 404, "NOT_FOUND", "there is nothing at %.100s", r->path);
+        request_refuse(r, 404, "NOT_FOUND", "no such path: %.100s", r->path);
 }

@@ -195,7 +195,7 @@ static int listen_on(const char *host, uint16_t port, int *out, struct dsdn_erro
     snprintf(number, sizeof number, "%u", port);
     int unknown = getaddrinfo(name, number, &hints, &found);
     if (unknown)
-        return dsdn_fail(error, DSDN_E_USAGE, "\"%.60s\" is no address to listen on: %s", host,
+        return dsdn_fail(error, DSDN_E_USAGE, "\"%.60s\" is not a valid listen address: %s", host,
                          gai_strerror(unknown));
     fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd >= 0) setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
@@ -286,7 +286,7 @@ int dsdn_server_new(const struct dsdn_server_options *options, struct dsdn_serve
         else
             close(fd);
         free(s);
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "the server on %s port %u does not start", options->host,
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "cannot start the server on %s port %u", options->host,
                          options->port);
     }
     *out = s;

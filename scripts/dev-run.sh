@@ -69,7 +69,7 @@ launch() {
         running "$name" || break
         sleep 0.1
     done
-    fail "$name does not run" "$name"
+    fail "$name failed to start" "$name"
 }
 
 # said KEY NAME: what a process said about itself in its first line.
@@ -130,7 +130,7 @@ ceremony() { # the members of the committee make their key, each for himself
             --threshold $((members == 3 ? 2 : 2 * members / 3 + 1)) "${named[@]}" >/dev/null 2>>"$dev/ceremony.log" &
         running+=($!)
     done
-    for m in "${running[@]}"; do wait "$m" || fail "the members made no key" ceremony; done
+    for m in "${running[@]}"; do wait "$m" || fail "the distributed key generation failed" ceremony; done
 }
 
 publisher() { # publisher NAME OPTION...: a coordinator, at the port that it had before
@@ -182,7 +182,7 @@ stakes() { # stakes K: operator K answers for his nodes before they are register
 empty_node() { # empty_node N [OPTION...]: a key, unless it has one, and an empty store
     "$bin/dsdn-node" init --data "$dev/node-$1" --genesis "$dev/genesis.json" --zone "${zones[$1 - 1]}" \
         --address "127.0.0.1:$(cat "$dev/node-$1.port")" --capacity "${DSDN_CAPACITY:-10}" --label "node $1" "${@:2}" >>"$dev/node-$1.log" 2>&1 ||
-        fail "node $1 cannot be made" "node-$1"
+        fail "node $1 could not be created" "node-$1"
 }
 
 recall() { # how the nodes compute, unless the environment says it
@@ -233,16 +233,16 @@ start() {
     gateway
     for n in 1 2 3 4; do admitted $n; done
     cat <<END
-A network runs: a DA node at $url, a coordinator at $http, four storage nodes in three zones.
-The dashboard is at $http/; the routes about money, such as /node/ID/rewards, are the gateway's: $(said listening gateway)
+The network is running: a DA node at $url, a coordinator at $http, and four storage nodes in three zones.
+The dashboard is at $http/ and the gateway at $(said listening gateway).
 
   eval "\$(scripts/dev-run.sh env)"
   dsdn upload FILE            # three copies in three zones
   scripts/dev-run.sh kill 1; scripts/dev-run.sh kill 2
-  dsdn get FILE -o again      # the same bytes
-  dsdn rent                   # what is paid for it, and until when it lasts
-  dsdn rewards                # what the nodes earn by it
-  dsdn upload --public FILE   # for everybody: open $(said listening gateway)/object/HASH, with the HASH that it prints
+  dsdn get FILE -o copy       # the same bytes
+  dsdn rent                   # the rent paid, and when it runs out
+  dsdn rewards                # what the nodes have earned
+  dsdn upload --public FILE   # unencrypted: open $(said listening gateway)/object/HASH, with the HASH that it prints
 END
 }
 
@@ -288,7 +288,7 @@ which() { # which WORD: the process that it means
     case ${1:-} in
     [1-4]) echo "node-$1" ;;
     coordinator | coordinator-[2-9] | devnet) echo "$1" ;;
-    *) echo "which one: 1 to 4, coordinator or devnet?" >&2; return 1 ;;
+    *) echo "expected a node (1 to 4), coordinator or devnet" >&2; return 1 ;;
     esac
 }
 
@@ -301,14 +301,14 @@ kill)
     ;;
 again)
     name=$(which "${2:-}")
-    [ -s "$dev/genesis.json" ] || { echo "there is no network yet: scripts/dev-run.sh start" >&2; exit 1; }
+    [ -s "$dev/genesis.json" ] || { echo "there is no network yet; run scripts/dev-run.sh start" >&2; exit 1; }
     devnet
     coordinator
     case $name in node-*) node "$2" ;; esac
     ;;
 wipe)
     name=$(which "${2:-}")
-    [ -d "$dev/$name/chunks" ] || { echo "$name has no disk to be wiped" >&2; exit 1; }
+    [ -d "$dev/$name/chunks" ] || { echo "$name has no data to wipe" >&2; exit 1; }
     halt "$name" KILL
     rm -rf "$dev/$name"/{chunks,log,primary}
     empty_node "$2"

@@ -185,7 +185,7 @@ run() { # run ROLE: becomes the program
     dir=$(data "$1")
     mkdir -p "$dir"
     exec 9>"$dir/run.lock"
-    flock -n 9 || { echo "another $1 runs on $dir: $0 status" >&2; exit 1; }
+    flock -n 9 || { echo "another $1 is running in $dir; see $0 status" >&2; exit 1; }
     echo $$ >"$dir/run.pid"
     case ${LOG_LEVEL:-info} in error) level=(--quiet) ;; debug) level=(--verbose) ;; esac
     if [ "$1" = coordinator ]; then exec dsdn-coordinator serve --env-file "$file" "${level[@]}"; fi
@@ -208,7 +208,7 @@ start() { # start ROLE
     local dir before
     dir=$(data "$1")
     if running "$1"; then
-        echo "$1 runs already"
+        echo "$1 is already running"
         return
     fi
     mkdir -p "$dir"
@@ -217,7 +217,7 @@ start() { # start ROLE
     local pid=$!
     until curl -s -m 5 -o /dev/null "$(url "$1")/health"; do
         if ! kill -0 $pid 2>/dev/null; then
-            echo "$1 does not run:" >&2
+            echo "$1 failed to start:" >&2
             tail -c +$((before + 1)) "$dir/run.log" | tail -3 >&2
             exit 1
         fi

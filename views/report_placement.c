@@ -12,7 +12,7 @@
 #include <time.h>
 
 static const char *const reasons[] = {
-    [DSDN_DUTY_REASON_LIVE] = "stores it, and has proved that",
+    [DSDN_DUTY_REASON_LIVE] = "stores it, and has proved it",
     [DSDN_DUTY_REASON_SUSPECT] = "lost it or failed a challenge, and must prove again that it stores it",
     [DSDN_DUTY_REASON_ASSIGNED] = "is assigned to receive it",
     [DSDN_DUTY_REASON_HEALING] = "is assigned to fetch it from another node, to replace a missing copy",
@@ -22,7 +22,7 @@ static const char *const reasons[] = {
     [DSDN_DUTY_REASON_NODE_LEFT] = "drops it: the node left the network",
     [DSDN_DUTY_REASON_NODE_INACTIVE] = "keeps it, but does not count: the node is not active",
     [DSDN_DUTY_REASON_OBJECT_RENEWED] = "drops it: the object was declared again",
-    [DSDN_DUTY_REASON_ASKED] = "stores it, and has been challenged to prove that",
+    [DSDN_DUTY_REASON_ASKED] = "stores it, and has been challenged to prove it",
     [DSDN_DUTY_REASON_RENT_ENDED] = "drops it: its owner's rent ran out",
     [DSDN_DUTY_REASON_MOVING] = "serves it until another node has it: the node is retiring"};
 

@@ -47,10 +47,10 @@ static int config_check(const struct dsdn_devnet_config *c, struct dsdn_error *e
     if (!printable(c->seed, ' ') || c->seed[0] == ' ')
         return dsdn_fail(error, DSDN_E_USAGE, "a seed is 1 to 64 printable ASCII characters");
     if (!c->validator_cnt || c->validator_cnt > DSDN_DEVNET_VALIDATORS_MAX)
-        return dsdn_fail(error, DSDN_E_USAGE, "%u validators, allowed are 1 to %u", c->validator_cnt,
+        return dsdn_fail(error, DSDN_E_USAGE, "the number of validators is %u; it must be 1 to %u", c->validator_cnt,
                          DSDN_DEVNET_VALIDATORS_MAX);
     if (!c->square_max || c->square_max > DSDN_SQUARE_K_MAX || (c->square_max & (c->square_max - 1)))
-        return dsdn_fail(error, DSDN_E_USAGE, "largest square %u, allowed are powers of two from 1 to %u",
+        return dsdn_fail(error, DSDN_E_USAGE, "the largest square is %u; it must be a power of two from 1 to %u",
                          c->square_max, DSDN_SQUARE_K_MAX);
     if (c->genesis_time.seconds < 0 || c->genesis_time.seconds > UINT32_MAX || c->genesis_time.nanos < 0 ||
         c->genesis_time.nanos >= 1000 * MILLI)
@@ -396,7 +396,7 @@ int dsdn_devnet_record_make(const struct dsdn_devnet_block *b, uint8_t **record,
 
 static int bad_record(struct dsdn_error *error, const char *what)
 {
-    return dsdn_fail(error, DSDN_E_MALFORMED, "the record of a block with an impossible %s", what);
+    return dsdn_fail(error, DSDN_E_MALFORMED, "a block record has an invalid %s", what);
 }
 
 static int restore_txs(struct dsdn_devnet_block *b, uint32_t cnt, const uint8_t *at, const uint8_t *end,

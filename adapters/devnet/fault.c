@@ -75,14 +75,14 @@ int dsdn_devnet_fault_parse(const char *text, struct dsdn_devnet_fault *fault, s
     char copy[512];
     *fault = everywhere;
     if (snprintf(copy, sizeof copy, "%s", text) >= (int)sizeof copy || strncmp(text, "kind=", 5) != 0)
-        return dsdn_fail(error, DSDN_E_USAGE, "a fault is kind=NAME,..., not \"%.100s\"", text);
+        return dsdn_fail(error, DSDN_E_USAGE, "a fault must be kind=NAME,..., not \"%.100s\"", text);
     for (char *at = copy, *next; at; at = next) {
         char *value = strchr(at, '=');
         next = strncmp(at, "text=", 5) == 0 ? NULL : strchr(at, ',');
         if (next) *next++ = 0;
         if (value) *value++ = 0;
         if (!value || !read_member(at, value, fault))
-            return dsdn_fail(error, DSDN_E_USAGE, "a fault with an impossible member \"%.100s\"", at);
+            return dsdn_fail(error, DSDN_E_USAGE, "a fault has an invalid member \"%.100s\"", at);
     }
     if (!fault->every) return dsdn_fail(error, DSDN_E_USAGE, "a fault with every=0");
     return DSDN_OK;
@@ -99,14 +99,14 @@ int dsdn_devnet_fault_read(struct dsdn_view value, struct dsdn_devnet_fault *f, 
     if (rc) return rc;
     dsdn_span_text(members[0], kind, sizeof kind);
     if (!kind_find(kind, &f->kind))
-        return dsdn_fail(error, DSDN_E_MALFORMED, "no fault is called \"%s\"", kind);
+        return dsdn_fail(error, DSDN_E_MALFORMED, "unknown fault \"%s\"", kind);
     dsdn_span_text(members[1], f->method, sizeof f->method);
     dsdn_span_text(members[2], f->text, sizeof f->text);
     for (uint32_t i = 0; i < 5; i++)
         if (!dsdn_span_none(members[3 + i]) && !dsdn_span_u64(members[3 + i], UINT64_MAX, numbers[i]))
-            return dsdn_fail(error, DSDN_E_MALFORMED, "member \"%s\" of a fault is no number", names[3 + i]);
+            return dsdn_fail(error, DSDN_E_MALFORMED, "member \"%s\" of a fault is not a number", names[3 + i]);
     if (!f->every || f->from > f->to)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a fault with an impossible scope");
+        return dsdn_fail(error, DSDN_E_MALFORMED, "a fault has an invalid scope");
     return DSDN_OK;
 }
 

@@ -15,11 +15,11 @@
     X(error, "error object with TEXT")                                                                       \
     X(drop, "close the connection instead of answering")                                                     \
     X(truncate, "close the connection after VALUE bytes of the body")                                        \
-    X(oversize, "VALUE spaces after the body")                                                              \
-    X(drip, "VALUE bytes of the body a second")                                                              \
+    X(oversize, "append VALUE spaces to the body")                                                              \
+    X(drip, "send the body at VALUE bytes per second")                                                              \
     X(body, "TEXT as the body")                                                                               \
-    X(withhold, "blob.GetAll null, share.GetNamespaceData and share.GetRow an error, though there is data")  \
-    X(hide, "data of the height is denied: null, [], not found")                                             \
+    X(withhold, "withhold data: blob.GetAll returns null, share.GetNamespaceData and share.GetRow fail")  \
+    X(hide, "report existing data as absent: null, [] or not found")                                             \
     X(wrong_share, "corrupt one byte of share VALUE of the response")                                     \
     X(missing_share, "omit the last share of the response")                                             \
     X(missing_row, "the last row (blob.GetAll: the last blob; share.GetRow: all of it) is left out")         \
@@ -29,15 +29,15 @@
     X(wrong_dah, "corrupt one byte of row root 0 in the header")                                        \
     X(forged_header, "forged header: TEXT is validators (another set), signature, hash, or time")        \
     X(fork, "headers of another chain from the first height of the scope on: the same validators sign it; "  \
-            "with TEXT forger others do")                                                                    \
+            "with TEXT forger, other validators do")                                                                    \
     X(stale_head, "the head is VALUE heights behind")                                                        \
     X(sync_lag, "the local head is VALUE heights behind the network's: syncing in progress")                 \
-    X(submit_late, "Submit loses track of what it posted, which lands VALUE heights later than it would")    \
-    X(submit_lost, "Submit reports that what it posted was evicted, and nothing lands")                         \
-    X(submit_twice, "what Submit posts lands again VALUE heights later")                                     \
-    X(submit_taken, "what Submit posts lands, but the connection ends without an answer")                    \
-    X(submit_restart, "what Submit posts lands, but the node is gone at once, for VALUE ms")                 \
-    X(refuse, "Submit fails with the chain's code VALUE: 5, 11, 13, 19 (and it lands), 20, 21")              \
+    X(submit_late, "Submit reports the transaction as not found, but it is included VALUE heights late")    \
+    X(submit_lost, "Submit reports that the transaction was evicted, and it is not included")                         \
+    X(submit_twice, "the blobs are included again VALUE heights later")                                     \
+    X(submit_taken, "the transaction is included, but the connection closes without a response")                    \
+    X(submit_restart, "the transaction is included, and the node goes down for VALUE ms")                 \
+    X(refuse, "Submit fails with the chain's code VALUE: 5, 11, 13, 19 (still included), 20, 21")              \
     X(sequence, "Submit fails: account sequence mismatch")
 
 enum dsdn_devnet_fault_kind {

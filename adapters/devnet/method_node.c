@@ -91,7 +91,7 @@ static enum method_outcome new_token(struct dsdn_devnet_call *call, uint64_t exp
                (strlen(dsdn_devnet_permission_name(bit)) != text.len ||
                 memcmp(dsdn_devnet_permission_name(bit), text.bytes, text.len) != 0))
             bit <<= 1;
-        if (bit > DSDN_DEVNET_ADMIN) return call_fail(call, "devnet: a permission of no known name");
+        if (bit > DSDN_DEVNET_ADMIN) return call_fail(call, "devnet: unknown permission");
         set |= bit;
     }
     if (dsdn_devnet_token_make(call->node->token_secret, set, expires_s, token, &error))
@@ -183,7 +183,7 @@ enum method_outcome devnet_produce(struct dsdn_devnet_call *call)
     struct dsdn_error error = DSDN_ERROR_INIT;
     uint64_t cnt;
     if (!dsdn_span_u64(call->request.params[0], DSDN_DEVNET_PRODUCE_MAX, &cnt))
-        return call_fail(call, "devnet: a number of blocks is 0 to %u", DSDN_DEVNET_PRODUCE_MAX);
+        return call_fail(call, "devnet: the number of blocks must be 0 to %u", DSDN_DEVNET_PRODUCE_MAX);
     if (dsdn_devnet_node_produce(call->node, cnt, &error)) return call_fail_error(call, &error);
     struct dsdn_text *t = call_result(call);
     if (t) dsdn_text_u64(t, call->node->chain->head);
@@ -197,7 +197,7 @@ enum method_outcome devnet_fault(struct dsdn_devnet_call *call)
     if (dsdn_devnet_fault_read(call->request.params[0], &fault, &error))
         return call_fail(call, "devnet: %s", error.message);
     uint32_t id = dsdn_devnet_faults_add(&call->node->faults, &fault);
-    if (!id) return call_fail(call, "devnet: %u faults are on already", DSDN_DEVNET_FAULTS_MAX);
+    if (!id) return call_fail(call, "devnet: %u faults are already active", DSDN_DEVNET_FAULTS_MAX);
     struct dsdn_text *t = call_result(call);
     if (t) dsdn_text_u64(t, id);
     return METHOD_DONE;
@@ -229,7 +229,7 @@ enum method_outcome devnet_restart(struct dsdn_devnet_call *call)
 {
     uint64_t down_ms;
     if (!dsdn_span_u64(call->request.params[0], 3600000, &down_ms))
-        return call_fail(call, "devnet: a time is 0 to 3600000 ms");
+        return call_fail(call, "devnet: the time must be 0 to 3600000 ms");
     dsdn_devnet_chain_drop_pool(call->node->chain);
     call->node->restart_wanted = true;
     call->node->restart_down_ms = down_ms;

@@ -366,7 +366,7 @@ enum method_outcome devnet_garbage(struct dsdn_devnet_call *call)
     bool shares = kind.len == 6 && memcmp(kind.bytes, "shares", 6) == 0;
     if (cnt * dsdn_share_cnt(0, len) >
         (uint64_t)call->node->chain->config.square_max * call->node->chain->config.square_max)
-        return call_fail(call, "devnet: more than fits one block");
+        return call_fail(call, "devnet: the data does not fit in one block");
     uint32_t most = cnt < GARBAGE_A_TX ? (uint32_t)cnt : GARBAGE_A_TX;
     struct dsdn_json_blob *blobs = calloc(most, sizeof *blobs);
     uint8_t *bytes = malloc(most * len);

@@ -130,7 +130,7 @@ int dsdn_devnet_server_new(struct dsdn_devnet_node *node, const struct dsdn_devn
     s->known_fault_id = node->faults.last_id;
     if (uv_loop_init(&s->loop) != 0) {
         free(s);
-        return dsdn_fail(error, DSDN_E_IO, "no event loop can be had: too many open files?");
+        return dsdn_fail(error, DSDN_E_IO, "cannot create an event loop; check the limit on open files");
     }
     uv_timer_init(&s->loop, &s->timer);
     uv_async_init(&s->loop, &s->wake, on_wake);

@@ -78,7 +78,7 @@ static int check_magic(struct dsdn_devnet_store *s, struct dsdn_error *error)
     if (rc) return rc;
     s->end = MAGIC_LEN;
     if (memcmp(found, magic, MAGIC_LEN) != 0)
-        return dsdn_fail_at(error, DSDN_E_FORMAT, s->path, 0, "not the blocks of a devnet");
+        return dsdn_fail_at(error, DSDN_E_FORMAT, s->path, 0, "not a devnet block file");
     return DSDN_OK;
 }
 
@@ -92,7 +92,7 @@ static int restore(struct dsdn_devnet_store *s, uint64_t size, const char *confi
     if (rc) return rc;
     if (!record) return create(s, config, error); /* killed while it was created */
     if (strcmp((const char *)record, config) != 0)
-        rc = dsdn_fail_at(error, DSDN_E_USAGE, s->path, DSDN_NO_OFFSET, "made with other options: %.200s",
+        rc = dsdn_fail_at(error, DSDN_E_USAGE, s->path, DSDN_NO_OFFSET, "created with different options: %.200s",
                           (const char *)record);
     free(record);
     s->end += FRAME_LEN + len;
@@ -127,7 +127,7 @@ int dsdn_devnet_store_open(struct dsdn_devnet_store *s, const struct dsdn_io *io
     int rc = path_make(s, io, home, error);
     if (rc) return rc;
     if (io->mkdir(io->self, home, 0700) < 0 && errno != EEXIST)
-        return dsdn_fail_errno(error, errno, "cannot make the directory %s", home);
+        return dsdn_fail_errno(error, errno, "cannot create the directory %s", home);
     dsdn_devnet_config_text(&chain->config, config);
     rc = dsdn_io_open(io, s->path, O_RDWR | O_CREAT, 0600, &s->fd, error);
     if (rc) return rc;

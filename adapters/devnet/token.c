@@ -51,7 +51,7 @@ int dsdn_devnet_token_make(const uint8_t secret[32], uint32_t permissions, uint6
     time_t seconds = (time_t)expires_s;
     size_t at = 0;
     if (expires_s >= UINT64_C(253402300800) || !gmtime_r(&seconds, &tm))
-        return dsdn_fail(error, DSDN_E_USAGE, "a token cannot expire behind the year 9999");
+        return dsdn_fail(error, DSDN_E_USAGE, "a token cannot expire after the year 9999");
     for (uint32_t bit = DSDN_DEVNET_PUBLIC; bit <= DSDN_DEVNET_ADMIN; bit <<= 1)
         if (permissions & bit)
             at += (size_t)snprintf(allow + at, sizeof allow - at, "%s\"%s\"", at ? "," : "",

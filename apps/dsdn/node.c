@@ -44,9 +44,9 @@ static int check(const struct options *o, const char *what, const char *name, en
     if (o->zone && strcmp(o->zone, DSDN_ZONE_RETIRING) == 0)
         return dsdn_fail(error, DSDN_E_USAGE, "the zone \"%s\" is reserved for `dsdn node retire`", o->zone);
     if (command == UPDATE && o->zone && (!*o->zone || strlen(o->zone) > ZONE_MAX))
-        return dsdn_fail(error, DSDN_E_USAGE, "a zone has 1 to %d bytes", ZONE_MAX);
+        return dsdn_fail(error, DSDN_E_USAGE, "a zone name must have 1 to %d bytes", ZONE_MAX);
     if (command == UPDATE && o->address && (strlen(o->address) > ADDRESS_MAX || !dsdn_registration_address(o->address)))
-        return dsdn_fail(error, DSDN_E_USAGE, "an address is HOST:PORT and has at most %d bytes, not \"%.80s\"", ADDRESS_MAX,
+        return dsdn_fail(error, DSDN_E_USAGE, "an address must be HOST:PORT and have at most %d bytes, not \"%.80s\"", ADDRESS_MAX,
                          o->address);
     return DSDN_OK;
 }

@@ -178,7 +178,7 @@ int command_run(void *options, const struct cli_arguments *arguments, struct dsd
     const struct options *o = options;
     struct dsdn_run_options run = options_for_run(o, arguments->items[0]);
     struct session s;
-    if (o->fee && !cli_tokens(o->fee, &run.max_fee)) return dsdn_fail(error, DSDN_E_USAGE, "--fee is a number of tokens, such as 5 or 0.25");
+    if (o->fee && !cli_tokens(o->fee, &run.max_fee)) return dsdn_fail(error, DSDN_E_USAGE, "--fee must be a positive number of tokens, such as 5 or 0.25");
     int rc = check_outputs(o, error);
     if (rc || o->local) return rc ? rc : run_locally(o, &run, error);
     rc = session_open(&s, o, error);

@@ -240,7 +240,7 @@ int dsdn_index_open(const char *dir, const uint8_t genesis[32], bool write, stru
 {
     *out = NULL;
     if (write && mkdir(dir, 0755) < 0 && errno != EEXIST) {
-        int code = dsdn_fail_errno(error, errno, "cannot make the directory of the index");
+        int code = dsdn_fail_errno(error, errno, "cannot create the directory of the index");
         dsdn_error_at(error, dir, DSDN_NO_OFFSET);
         return code;
     }

@@ -119,7 +119,7 @@ void dsdn_store_close(struct dsdn_store *s)
 static int make_dir(const struct dsdn_io *io, const char *path, struct dsdn_error *error)
 {
     if (io->mkdir(io->self, path, 0755) == 0 || errno == EEXIST) return DSDN_OK;
-    int rc = dsdn_fail_errno(error, errno, "cannot make the directory");
+    int rc = dsdn_fail_errno(error, errno, "cannot create the directory");
     dsdn_error_at(error, path, DSDN_NO_OFFSET);
     return rc;
 }

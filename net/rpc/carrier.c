@@ -294,7 +294,7 @@ static int line_open(struct dsdn_carry *c, const char *address, struct line **ou
 {
     char host[256], port[8];
     if (strlen(address) >= ADDRESS || !dsdn_resolve_split(address, host, port))
-        return dsdn_fail(error, DSDN_E_USAGE, "\"%.80s\" is no HOST:PORT", address);
+        return dsdn_fail(error, DSDN_E_USAGE, "\"%.80s\" is not a valid HOST:PORT", address);
     struct line *l = calloc(1, sizeof *l);
     if (!l) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a connection");
     l->watched.ready = line_ready;
@@ -317,7 +317,7 @@ int dsdn_carry_ask(struct dsdn_carry *c, const char *address, uint64_t tag, stru
     uint32_t i = 0;
     while (i < DSDN_CARRY_CONTEXTS && l->calls[i].state != CALL_FREE) i++;
     if (i == DSDN_CARRY_CONTEXTS)
-        return dsdn_fail(error, DSDN_E_AGAIN, "%u requests are under way to %s", DSDN_CARRY_CONTEXTS,
+        return dsdn_fail(error, DSDN_E_AGAIN, "%u requests to %s are already in progress", DSDN_CARRY_CONTEXTS,
                          address);
     uint32_t number = (l->numbers++ * DSDN_CARRY_CONTEXTS + i) | 1u << 31;
     if (!dsdn_wire_say(&l->wire, number, head, bytes))
@@ -537,9 +537,9 @@ int dsdn_carry_listen(struct dsdn_carry *c, const char *address, uint16_t *port,
     union address at = {.v6 = {.sin6_port = 0}};
     socklen_t len = sizeof at;
     char host[256], number[8];
-    if (c->desks) return dsdn_fail(error, DSDN_E_USAGE, "a carrier listens at one address");
+    if (c->desks) return dsdn_fail(error, DSDN_E_USAGE, "the RPC server is already listening");
     if (!dsdn_resolve_split(address, host, number))
-        return dsdn_fail(error, DSDN_E_USAGE, "\"%.80s\" is no HOST:PORT to listen at: a port is a number up to 65535", address);
+        return dsdn_fail(error, DSDN_E_USAGE, "\"%.80s\" is not a valid listen address: expected HOST:PORT with a port up to 65535", address);
     int unknown = getaddrinfo(*host ? host : NULL, number, &hints, &found);
     if (unknown)
         return dsdn_fail(error, DSDN_E_IO, "cannot listen at %s: %s", address, gai_strerror(unknown));

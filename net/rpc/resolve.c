@@ -63,7 +63,7 @@ int dsdn_resolve_new(const char *address, struct dsdn_resolve **out, struct dsdn
     r->fd = -1;
     if (!dsdn_resolve_split(address, r->host, r->port)) {
         dsdn_resolve_free(r);
-        return dsdn_fail(error, DSDN_E_USAGE, "\"%.80s\" is no HOST:PORT with a port up to 65535", address);
+        return dsdn_fail(error, DSDN_E_USAGE, "\"%.80s\" is not a valid HOST:PORT with a port up to 65535", address);
     }
     ask(r, AI_NUMERICHOST);
     r->over = !r->code;
@@ -78,7 +78,7 @@ int dsdn_resolve_new(const char *address, struct dsdn_resolve **out, struct dsdn
     r->owners = 1;
     dsdn_resolve_free(r);
     *out = NULL;
-    return dsdn_fail(error, DSDN_E_NO_MEMORY, "no thread to ask for an address");
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "cannot start a thread to resolve a host name");
 }
 
 bool dsdn_resolve_over(const struct dsdn_resolve *r, const struct addrinfo **found, const char **why)

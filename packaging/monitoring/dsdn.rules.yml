@@ -1,5 +1,5 @@
-# Alarms for coordinators, storage nodes and gateways.  `runbook` is the section of docs/MAINNET_OPERATIONS.md that says what to
-# do.  `page`: somebody has to get up; `ticket`: tomorrow is soon enough.
+# Alerts for coordinators, storage nodes and gateways.  `runbook` is the section of docs/MAINNET_OPERATIONS.md that says what to
+# do.  `page`: needs immediate action; `ticket`: can wait until the next day.
 groups:
   - name: dsdn
     rules:

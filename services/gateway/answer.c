@@ -149,7 +149,7 @@ static void on_root(void *self, struct dsdn_request *r)
 {
     static const char text[] =
         "A gateway to a DSDN network. Its public files are at /object/HASH, where HASH is "
-        "what `dsdn upload --open` prints.\n";
+        "what `dsdn upload --public` prints.\n";
     (void)self;
     dsdn_answer(r, 200, "text/plain; charset=utf-8", text, sizeof text - 1);
 }

@@ -30,7 +30,7 @@ int agreement_ask(struct agreement *a, struct fallback *f, uint32_t event, void 
         return dsdn_fail(error, DSDN_E_AUTHORITY, "the network has no quorum set");
     uint32_t needed = dsdn_quorum_needed(set.count, set.percent);
     if (cnt < needed)
-        return dsdn_fail(error, DSDN_E_AUTHORITY, "%u members of the quorum answer, and %u have to agree",
+        return dsdn_fail(error, DSDN_E_AUTHORITY, "too few quorum members responded: %u, and %u must agree",
                          cnt, needed);
     for (uint32_t i = 0; i < needed; i++) memcpy(signers[i], present[(a->attempts + i) % cnt], 32);
     qsort(signers, needed, 32, compare);
@@ -50,7 +50,7 @@ enum agreement_state agreement_look(const struct agreement *a, struct dsdn_error
     if (a->petition.refusal.code)
         *why = a->petition.refusal;
     else if (clock_ticks() - a->begun_ms > PATIENCE_MS)
-        dsdn_fail(why, DSDN_E_AUTHORITY, "members of the quorum do not answer");
+        dsdn_fail(why, DSDN_E_AUTHORITY, "members of the quorum are not responding");
     else
         return AGREEMENT_OPEN;
     return AGREEMENT_FAILED;

@@ -92,7 +92,7 @@ bool health_reads(struct health *h, const struct health_view *v)
     if (silent > SILENT_MS && silent > polls && !too_old)
         health_because(h, "NODE_SILENT",
                        "check that the Celestia node is running and reachable, and that it accepts the token",
-                       "the Celestia node has not answered for %llu s%s%s", (unsigned long long)(silent / 1000),
+                       "the Celestia node has not responded for %llu s%s%s", (unsigned long long)(silent / 1000),
                        v->reading->on ? ": " : "", v->reading->on ? v->reading->message : "");
     else if (v->reading->on && v->now_ms - v->reading->since_ms > SILENT_MS)
         health_because(h, "READING", v->reading->advice ? v->reading->advice : advice, "%s", v->reading->message);
@@ -101,7 +101,7 @@ bool health_reads(struct health *h, const struct health_view *v)
                        "the newest block of the Celestia node is %llu, but this log has been read up to %llu",
                        (unsigned long long)h->head, (unsigned long long)v->read);
     else if (h->head && near && v->now_ms - h->head_ms > still_after(h))
-        health_because(h, "NO_NEW_BLOCKS", anew, "the Celestia node answers, but has had no block above %llu for %llu s",
+        health_because(h, "NO_NEW_BLOCKS", anew, "the Celestia node responds, but has had no block above %llu for %llu s",
                        (unsigned long long)h->head, (unsigned long long)((v->now_ms - h->head_ms) / 1000));
     else if (!v->caught_up || !near)
         health_because(h, "CATCHING_UP", "wait", "the log is being read: height %llu of %llu",

@@ -62,14 +62,14 @@ int page_server(const char *option, const char *address, struct dsdn_server_opti
     unsigned long port = colon ? strtoul(colon + 1, &end, 10) : 0;
     if (!colon || colon == address || colon[1] < '0' || colon[1] > '9' || *end || port > UINT16_MAX ||
         (size_t)(colon - address) >= sizeof host)
-        return dsdn_fail(error, DSDN_E_USAGE, "%s is HOST:PORT, not %.60s", option, address);
+        return dsdn_fail(error, DSDN_E_USAGE, "%s must be HOST:PORT, not %.60s", option, address);
     memcpy(host, address, (size_t)(colon - address));
     host[colon - address] = 0;
     options->host = host;
     options->port = (uint16_t)port;
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = dsdn_server_new(options, server, &why);
-    if (rc) dsdn_fail(error, rc, "%s; %s names another address", why.message, option);
+    if (rc) dsdn_fail(error, rc, "%s; use %s to choose another address", why.message, option);
     options->host = NULL; /* it was of this call */
     return rc;
 }

@@ -11,7 +11,7 @@ enum { ROOM_MIB = 8 /* a large batch, and what is noted of it */ };
 int service_lines(struct dsdn_lines *lines, const char *format, bool quiet, bool verbose, struct dsdn_error *error)
 {
     bool json = strcmp(format, "json") == 0;
-    if (!json && strcmp(format, "text") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--log-format is text or json");
+    if (!json && strcmp(format, "text") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--log-format must be text or json");
     dsdn_lines_init(lines, json, quiet ? DSDN_ERROR_LINE : verbose ? DSDN_DEBUG : DSDN_INFO);
     return DSDN_OK;
 }
@@ -28,5 +28,5 @@ int service_room(const char *dir, struct dsdn_error *error)
         why = posix_fallocate(fd, 0, (off_t)ROOM_MIB << 20);
         close(fd);
     }
-    return why ? dsdn_fail_errno(error, why, "the data directory %s has no room for %d MiB", dir, ROOM_MIB) : DSDN_OK;
+    return why ? dsdn_fail_errno(error, why, "the data directory %s has less than %d MiB of free space", dir, ROOM_MIB) : DSDN_OK;
 }

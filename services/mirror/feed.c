@@ -99,7 +99,7 @@ int feed_seek(struct feed *f, uint64_t next, struct dsdn_error *error)
     int rc = dsdn_checkpoint_nearest(catalogue, &restore, f->store, f->path, next, &f->engine, &info, path);
     if (rc && f->source->first)
         return dsdn_fail_at(error, DSDN_E_INCOMPLETE, f->path, DSDN_NO_OFFSET,
-                            "the log begins at batch %llu, and the state before it is not here",
+                            "the log begins at batch %llu, and the preceding state is not available",
                             (unsigned long long)f->source->first);
     if (rc) {
         rc = dsdn_engine_new(catalogue, &engine, &f->engine, error);

@@ -83,7 +83,7 @@ static void on_health(void *self, struct health *h, bool reading)
         health_because(h, "CATCHING_UP", "wait", "the tables are at batch %llu of %llu%s", (unsigned long long)s->tables.next,
                        (unsigned long long)p->host.log.next, s->whole ? ": all rows are being written" : "");
     else if (p->host.calling && age_ms > STALE_MS)
-        health_because(h, "CATCHING_UP", "wait; if it lasts, check the disk and the connection to the database",
+        health_because(h, "CATCHING_UP", "wait; if this persists, check the disk and the connection to the database",
                        "the mirror has been busy with one step for %llu s", (unsigned long long)(age_ms / 1000));
 }
 
@@ -251,7 +251,7 @@ static int on_open(void *self, struct dsdn_error *error)
     int rc = dsdn_mirror_new(&tables, &p->mirror, error); /* a usage error comes first */
     if (!rc && unreadable) *error = no_log, rc = unreadable;
     if (!rc && !o->log && !o->host.da)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node; or name a log by --log");
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node; or specify a log with --log");
     if (!rc && !o->log) rc = host_open_log(&p->host, NULL, error);
     if (!rc) rc = host_open_jobs(&p->host, 2, error);
     if (!rc) rc = host_listen(&p->host, "--listen", o->listen, routes, false, error);

@@ -63,7 +63,7 @@ static int begin(struct mirror *p, struct dsdn_error *error)
     } else if (!rc && !anew && !is) {
         rc = fork_of(p, at.next, &next, error);
         dsdn_line(&p->host.lines, DSDN_WARN, "mirror",
-                  "the tables are at batch %llu of another branch: back to batch %llu",
+                  "the tables are at batch %llu of another branch; rolling back to batch %llu",
                   (unsigned long long)at.next, (unsigned long long)next);
     }
     if (!rc) rc = feed_seek(&p->feed, next, error);

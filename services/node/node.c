@@ -113,7 +113,7 @@ static void take_loss(struct work_item *item)
 {
     struct loss *loss = (struct loss *)item;
     struct node_service *p = loss->program;
-    dsdn_line(&p->host.lines, DSDN_WARN, "store", "a chunk is lost here and will be fetched again: %s", loss->why);
+    dsdn_line(&p->host.lines, DSDN_WARN, "store", "a local chunk was lost and will be fetched again: %s", loss->why);
     if (p->node) dsdn_node_lost(p->node, loss->content);
     free(loss);
 }

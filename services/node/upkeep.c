@@ -37,11 +37,11 @@ static void look_run(struct work_item *item)
     struct statvfs about;
     if (node_path(l->program->options, "chunks/store.id", path, &l->error)) return;
     int rc = dsdn_io_read_file(&dsdn_io_system, path, 4096, &id, &len, &l->error);
-    if (rc == DSDN_E_NOT_FOUND) dsdn_fail(&l->error, DSDN_E_IO, "the chunk store is gone: there is no %s", path);
+    if (rc == DSDN_E_NOT_FOUND) dsdn_fail(&l->error, DSDN_E_IO, "the chunk store is missing: %s does not exist", path);
     if (rc) return;
     free(id);
     if (statvfs(path, &about) != 0)
-        dsdn_fail_errno(&l->error, errno, "asking for the file system of %s", path);
+        dsdn_fail_errno(&l->error, errno, "querying the file system of %s", path);
     else if (about.f_flag & ST_RDONLY)
         dsdn_fail(&l->error, DSDN_E_IO, "the file system of %s is read-only", path);
 }
@@ -51,7 +51,7 @@ static bool refused(const struct node_service *p, struct dsdn_error *why)
 {
     struct dsdn_node_trouble t;
     for (uint32_t at = 0; dsdn_node_trouble(p->node, &at, &t);)
-        if (t.code == DSDN_E_NO_SPACE) return dsdn_fail(why, t.code, "no room for a chunk: %s", t.why) != 0;
+        if (t.code == DSDN_E_NO_SPACE) return dsdn_fail(why, t.code, "not enough space for a chunk: %s", t.why) != 0;
     return false;
 }
 

@@ -57,7 +57,7 @@ int members_sort(struct validator_options *o, struct dsdn_error *error)
     qsort(o->members, o->member_cnt, 32, compare);
     for (uint32_t i = 1; i < o->member_cnt; i++)
         if (dsdn_equal32(o->members[i - 1], o->members[i]))
-            return dsdn_fail(error, DSDN_E_USAGE, "a --member is named twice");
+            return dsdn_fail(error, DSDN_E_USAGE, "the same --member is given twice");
     return DSDN_OK;
 }
 

@@ -39,11 +39,11 @@ static int certify(struct validator *p, struct dsdn_view batch, struct dsdn_erro
             struct dsdn_error refusal = DSDN_ERROR_INIT;
             tell_refusals(&p->host.follower.fallback, &refusal);
             dsdn_line(&p->host.lines, DSDN_INFO, "takeover", "retrying for up to a minute: %s",
-                      refusal.code ? refusal.message : "the quorum has not answered yet");
+                      refusal.code ? refusal.message : "the quorum has not responded yet");
             told = true;
         }
         if (clock_ticks() - begun < PATIENCE_MS) continue;
-        dsdn_fail(error, DSDN_E_INCOMPLETE, "the quorum has not answered for a minute");
+        dsdn_fail(error, DSDN_E_INCOMPLETE, "the quorum has not responded for a minute");
         tell_refusals(&p->host.follower.fallback, error);
         return error->code;
     }

@@ -47,7 +47,7 @@ static void on_health(void *self, struct health *h, bool reading)
     if (witness.full)
         health_because(h, "DISK_FULL", p->host.full.advice, "the disk of --data is full");
     else if (witness.past.code)
-        health_because(h, "OLD_DATA", "make sure that nobody else uses this key; signing resumes once the log has advanced", "%s",
+        health_because(h, "OLD_DATA", "make sure that no other process uses this key; signing resumes once the log has advanced", "%s",
                        witness.past.message);
     else if (reading && is_left_out(p))
         health_because(h, "NO_MEMBER", "pass a member's key as --key, or add this key to the set with `dsdn-validator declare`",

@@ -14,7 +14,7 @@
 #include "statemachine/state.h"
 
 /* What stands in the log as the reason of an outage: words that every validator can check. */
-#define DSDN_REASON_SILENT "the primary makes no blocks that can be read"
+#define DSDN_REASON_SILENT "the DA layer produces no readable blocks"
 
 #define DSDN_APPROVAL_MS 600000u /* so long a bundle may be good that a validator signs as its author */
 

@@ -87,7 +87,7 @@ void dsdn_file_span(const struct dsdn_file *f, uint32_t index, uint32_t text_fro
 int dsdn_file_name_check(const char *name, size_t len, struct dsdn_error *error)
 {
     if (!len || len > DSDN_FILE_NAME_MAX)
-        return dsdn_fail(error, DSDN_E_MALFORMED, "a file name has 1 to %u bytes, not %zu",
+        return dsdn_fail(error, DSDN_E_MALFORMED, "a file name must have 1 to %u bytes, not %zu",
                          DSDN_FILE_NAME_MAX, len);
     if (!dsdn_utf8_valid((const uint8_t *)name, len))
         return dsdn_fail(error, DSDN_E_MALFORMED, "the file name is not valid UTF-8");

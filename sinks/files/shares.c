@@ -101,7 +101,7 @@ int dsdn_shares_join(const uint8_t *shares, uint32_t cnt, uint8_t secret[32], st
     if (!found) return dsdn_fail(error, DSDN_E_INCOMPLETE, "no share was given");
     if (found < shares[1])
         return dsdn_fail(error, DSDN_E_INCOMPLETE,
-                         "%u different shares are needed, not %u: %u more to go", shares[1], found,
+                         "%u different shares are needed, not %u: give %u more", shares[1], found,
                          shares[1] - found);
     for (uint32_t i = 0; i < found; i++) { /* Lagrange at 0; minus is plus here */
         uint8_t weight = 1, x = use[i][3];

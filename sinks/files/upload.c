@@ -457,7 +457,7 @@ static int options_check(const struct dsdn_upload_options *o, struct dsdn_error 
     size_t type = o->type ? strlen(o->type) : 0;
     uint32_t n = o->chunk_bytes;
     if (!o->rf || o->rf > DSDN_UPLOAD_NODES)
-        return dsdn_fail(error, DSDN_E_USAGE, "a file has 1 to 16 copies, not %u", o->rf);
+        return dsdn_fail(error, DSDN_E_USAGE, "a file must have 1 to 16 copies, not %u", o->rf);
     if (o->enc > DSDN_FILE_AES) return dsdn_fail(error, DSDN_E_USAGE, "there is no cipher %u", o->enc);
     if (o->reader_cnt >= DSDN_FILE_READERS_MAX || (o->reader_cnt && !o->enc))
         return dsdn_fail(error, DSDN_E_USAGE,

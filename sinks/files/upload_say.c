@@ -33,7 +33,7 @@ void dsdn_upload_say(const struct dsdn_upload_status *s, dsdn_upload_words *in, 
         snprintf(out, cap, in("read %llu of %llu bytes"), (unsigned long long)s->read,
                  (unsigned long long)s->size);
     else if (s->declared < s->chunks && s->phase == DSDN_UPLOAD_WAITING)
-        snprintf(out, cap, in("sent; waiting for the log to record %u of %u chunks"), s->chunks - s->declared,
+        snprintf(out, cap, in("sent; waiting for the log to record the chunks (%u of %u left)"), s->chunks - s->declared,
                  s->chunks);
     else if (s->phase == DSDN_UPLOAD_SENDING && s->planned)
         snprintf(out, cap, in("sent %u of %u chunks, next to %s"), s->sent, s->chunks, who(s, in, node));

@@ -2,11 +2,11 @@
 
 #include <string.h>
 
-static const char unreachable[] = "look whether the server runs and can be reached, and whether --to names it";
+static const char unreachable[] = "check that the server is running and reachable, and that --to is correct";
 static const char password[] = "check the user and the password, which can be in ~/.pgpass or PGPASSFILE";
-static const char rights[] = "give the user the right to it: GRANT CONNECT, CREATE, TEMP ON DATABASE, or the schema to own";
-static const char standby[] = "this server is read-only: name the primary in --to, alone or in a list of hosts";
-static const char disk[] = "make room on the disk of the server, and start it if it ended";
+static const char rights[] = "grant the privileges: GRANT CONNECT, CREATE, TEMP ON DATABASE, or make the user the schema's owner";
+static const char standby[] = "this server is read-only: specify the primary server in --to, alone or in a list of hosts";
+static const char disk[] = "free some disk space on the server, and restart it if it has stopped";
 static const char slots[] = "raise the connection limit of the server or pooler, or close other connections";
 static const char restarting[] = "the server is stopping or starting: wait";
 static const char addition[] =
@@ -48,16 +48,16 @@ static const struct cause by_state[] = {
     {"25006", standby},
     {"28", password},
     {"3D", DSDN_ADVICE_CREATEDB},
-    {"40", "another transaction conflicted with the mirror's; the mirror tries again"},
+    {"40", "another transaction conflicted with the mirror's; the mirror will retry"},
     {"42501", rights},
     {"42710", DSDN_ADVICE_SCHEMA}, /* a type has the name of a table */
     {"53100", disk},
     {"53300", slots},
-    {"53", "the server is short of something: its log says more"},
+    {"53", "the server has insufficient resources; see its log"},
     {"54", addition},
-    {"55P03", "the mirror must alter this table and will not make readers queue behind it: let long transactions "
-              "(reports, pg_dump) end; it tries again"},
-    {"57014", "somebody cancelled the statement; the mirror tries again"},
+    {"55P03", "the mirror must alter this table and does not block readers while it waits: let long transactions "
+              "(reports, pg_dump) finish; it will retry"},
+    {"57014", "the statement was cancelled; the mirror will retry"},
     {"57P", restarting},
     {"P0", addition},
     {NULL, server_log}};

@@ -2,7 +2,7 @@
 #ifndef DSDN_SINKS_MIRROR_ADVICE_H
 #define DSDN_SINKS_MIRROR_ADVICE_H
 
-#define DSDN_ADVICE_CREATEDB "make the database: createdb --encoding UTF8 --template template0 NAME"
+#define DSDN_ADVICE_CREATEDB "create the database: createdb --encoding UTF8 --template template0 NAME"
 #define DSDN_ADVICE_SCHEMA   "give the mirror a schema of its own with --schema"
 #define DSDN_ADVICE_POSITION "delete the row of the table `position`, and the mirror compares all rows again"
 

@@ -21,7 +21,7 @@ int dsdn_mirror_new(const struct dsdn_mirror_options *options, struct dsdn_mirro
     size_t len = strlen(options->schema);
     uint8_t hash[32];
     if (!len || len > 63 || !dsdn_text_valid((const uint8_t *)options->schema, len))
-        return dsdn_fail(error, DSDN_E_USAGE, "the name of a schema has 1 to 63 bytes of UTF-8");
+        return dsdn_fail(error, DSDN_E_USAGE, "a schema name must have 1 to 63 bytes of UTF-8");
     int rc = dsdn_postgres_check(options->to, error);
     if (rc) return rc;
     struct dsdn_mirror *m = calloc(1, sizeof *m);
@@ -97,7 +97,7 @@ static int ask(struct dsdn_mirror *m, const char *before, const char *name, cons
 static int odd(struct dsdn_mirror *m, struct dsdn_error *error)
 {
     m->server.advice = DSDN_ADVICE_POSITION;
-    return dsdn_fail(error, DSDN_E_AGAIN, "the row `position` is not as this program writes it");
+    return dsdn_fail(error, DSDN_E_AGAIN, "the row `position` has an unexpected format");
 }
 
 int mirror_read_position(struct dsdn_mirror *m, struct dsdn_mirror_position *p, struct dsdn_error *error)
@@ -117,7 +117,7 @@ int mirror_read_position(struct dsdn_mirror *m, struct dsdn_mirror_position *p, 
     p->older = strcmp(of + 67, m->made) != 0;
     if (dsdn_equal32(genesis, m->options.genesis)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_WRONG_GENESIS,
-                     "the schema %.63s holds the network of genesis %.16s..: name another one by --schema",
+                     "the schema %.63s holds the network of genesis %.16s..: choose another one with --schema",
                      m->options.schema, of);
 }
 
@@ -143,7 +143,7 @@ static int check_position(struct dsdn_mirror *m, bool may_be_ahead, struct dsdn_
     if (now.next < left->next)
         return dsdn_fail(error, DSDN_E_AGAIN, "the tables went back from batch %llu to %llu, as after a failover",
                          (unsigned long long)left->next, (unsigned long long)now.next);
-    m->server.advice = "let one mirror write into a schema, or name another one by --schema";
+    m->server.advice = "run only one mirror per schema, or choose another one with --schema";
     return dsdn_fail(error, DSDN_E_LOCKED, "another program wrote into the schema %.63s", m->options.schema);
 }
 

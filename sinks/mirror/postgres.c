@@ -98,7 +98,7 @@ int dsdn_postgres_check(const char *to, struct dsdn_error *error)
         if (o->val && (strcmp(o->keyword, "password") == 0 || strcmp(o->keyword, "sslpassword") == 0))
             rc = dsdn_fail(
                 error, DSDN_E_USAGE,
-                "a password in --to can be read by everybody on this machine: put it into ~/.pgpass, or the "
+                "a password in --to is visible to all users of this machine: put it in ~/.pgpass, or the "
                 "file that PGPASSFILE names");
     PQconninfoFree(options);
     return rc;

@@ -20,7 +20,7 @@ int dsdn_result_write(const char *path, struct dsdn_view head, struct dsdn_view 
     size_t size = head.len + body.len;
     uint32_t leaves = dsdn_leaves((uint32_t)size);
     uint8_t *bytes = size && size <= DSDN_CHUNK_MAX ? malloc(4 + 32 * (size_t)leaves + size) : NULL;
-    if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no room for a result of %zu bytes", size);
+    if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "not enough space for a result of %zu bytes", size);
     uint8_t *text = bytes + 4 + 32 * (size_t)leaves;
     dsdn_store32(bytes, (uint32_t)size);
     for (size_t at = 0, len; at < size; at += len) {

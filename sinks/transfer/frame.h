@@ -31,13 +31,13 @@
 #define DSDN_FRAME_KINDS(X)                                                                                  \
     X(1, HELLO, "begin a session with the node")                                                             \
     X(2, PROVE, "show who the peer is")                                                                      \
-    X(3, HAVE, "what the node has of the chunk: the resume")                                                 \
+    X(3, HAVE, "which parts of the chunk the node has")                                                 \
     X(4, LEAVES, "the hashes of its leaves")                                                                 \
     X(5, GET, "one leaf, and the node's signature that it served it")                                        \
     X(6, OFFER, "may the chunk be sent, and which leaves are missing")                                       \
     X(7, PUT, "take one leaf")                                                                               \
     X(8, COMMIT, "store the chunk durably, and sign for it")                                                 \
-    X(9, CHALLENGE, "a block of the chunk that the asker's random number draws, with its path")
+    X(9, CHALLENGE, "a block of the chunk, selected by the requester's random number, with its Merkle path")
 
 enum dsdn_frame_kind {
 #define X(code, name, text) DSDN_ASK_##name = (code),

@@ -98,7 +98,7 @@ static void transport_faults(void **state)
     assert_string_equal(r.text, "<html>");
     done(&r);
     clear();
-    expect_error(ask("devnet.Fault", "[{\"kind\":\"none\"}]"), 200, 1, "no fault is called");
+    expect_error(ask("devnet.Fault", "[{\"kind\":\"none\"}]"), 200, 1, "unknown fault");
 }
 
 /* Asks for a header and says what a light client finds wrong with it. */
@@ -357,7 +357,7 @@ static void garbage(void **state)
     dsdn_devnet_blobs_free(&found);
     expect_error(ask("blob.GetAll", "[2,[\"%s\"]]", ns64), 200, 1, "");
     expect_error(ask("devnet.Garbage", "[\"%s\",70000,\"blobs\",50]", ns64), 200, 1,
-                 "more than fits one block");
+                 "does not fit in one block");
 }
 
 int main(void)

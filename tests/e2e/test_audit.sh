@@ -148,12 +148,12 @@ sed 's/gives=TLS_EXPIRED //' "$source_dir/replay-fixtures/node-status/story.txt"
 echo '# a comment may open a {' | cat - long/story.txt >small/story.txt
 mv small/story.txt long/story.txt
 run 3 fixture record long
-says 'NodeStatusSet gives PRECONDITION/TLS_EXPIRED; the story says OK' err
+says 'NodeStatusSet gives PRECONDITION/TLS_EXPIRED; the story expects OK' err
 run 0 fixture minimize long
 cp out small/story.txt
 [ "$(grep -c '^ *event' small/story.txt)" = 2 ] && ! grep -q '#' small/story.txt || fail "the smallest story: $(cat small/story.txt)"
 run 3 fixture record small
-says 'NodeStatusSet gives PRECONDITION/TLS_EXPIRED; the story says OK' err
+says 'NodeStatusSet gives PRECONDITION/TLS_EXPIRED; the story expects OK' err
 run 2 fixture minimize "$source_dir/replay-fixtures/node-status"
 
 # ---- the first batch where two logs, or two programs, part

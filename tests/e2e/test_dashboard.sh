@@ -134,7 +134,7 @@ says "default-src 'none'; script-src 'self'; style-src 'self'" head
 get 200 /script.js
 get 404 /nothing
 refuses 2 'cannot open' "$bin/dsdn-replay" serve nothing.dsdn
-refuses 1 '--listen is HOST:PORT' "$bin/dsdn-replay" serve log.dsdn --listen somewhere
+refuses 1 '--listen must be HOST:PORT' "$bin/dsdn-replay" serve log.dsdn --listen somewhere
 
 # ---- a coordinator's: live, with texts that strangers wrote
 serve dsdn-coordinator serve --mock-da --port 0

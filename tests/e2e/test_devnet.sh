@@ -51,7 +51,7 @@ refuses 1 'unknown option "--nothing"' "$devnet" --nothing
 refuses 1 'option --blocks cannot be "often"' "$devnet" --blocks often
 refuses 1 'option --seed needs a value' "$devnet" --seed
 refuses 1 'option --fault cannot be' "$devnet" --fault kind=unheard
-refuses 1 'allowed are 1 to 100' "$devnet" --validators 0
+refuses 1 'it must be 1 to 100' "$devnet" --validators 0
 refuses 2 'cannot listen on 203.0.113.1' "$devnet" --listen 203.0.113.1:1
 "$devnet" --version | grep -q '^dsdn-devnet [0-9]' || fail "--version"
 "$devnet" --help >help || fail "--help"
@@ -102,7 +102,7 @@ post 200 '' "$(call blob.GetAll '[3,["AAAAAAAAAAAAAAAAAAAAAAAAAAAADCBNOWAP3dM="]
 cmp -s before answer || fail "another blob after kill -9"
 post 200 'requested header (1) is below Tail (3)' "$(call header.GetByHeight '[1]')" "${read_token[@]}"
 finish TERM 0
-refuses 1 'made with other options' "$devnet" --home home --seed another --listen 127.0.0.1:0
+refuses 1 'created with different options' "$devnet" --home home --seed another --listen 127.0.0.1:0
 
 # ---- faults from the command line
 start --blocks every=20 --skip-auth --fault 'kind=status,method=blob.*,value=429' --fault kind=latency,value=1,method=node.Ready

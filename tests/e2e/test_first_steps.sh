@@ -80,7 +80,7 @@ until_says "stored 1 of 2, waiting for a node" upload.log
 
 # ---- why does not date a quarantine by the replica ----
 ends 0 dsdn why file
-says "has proved that (since"
+says "has proved it (since"
 sed 's/"status": 1/"status": 2/' admit.json >quarantine.json
 kill "${pids[-1]}" # commands that write wait for each other
 ends 0 dsdn send quarantine.json --key key

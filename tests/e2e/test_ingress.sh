@@ -51,7 +51,7 @@ for zone in a b c; do
     pid[$zone]=$!
 done
 refuses 1 "--genesis is missing" env -u DSDN_GENESIS dsdn-ingress
-refuses 1 "--listen is HOST:PORT" dsdn-ingress --data x --listen 8080
+refuses 1 "--listen must be HOST:PORT" dsdn-ingress --data x --listen 8080
 refuses 1 "line 2, is not a file hash" dsdn-ingress --data x --listen 127.0.0.1:0 --denied <(echo "# none"; echo abc)
 : >denied
 dsdn-ingress --data gate --listen 127.0.0.1:0 --zone a --poll 50 --rate 40 --proxy --denied denied >line.gate 2>log.gate </dev/null &

@@ -76,7 +76,7 @@ set -a
 . ./.env.mainnet
 set +a
 succeeds $run start coordinator
-refuses 1 "another coordinator runs on $work/coordinator" $run run coordinator
+refuses 1 "another coordinator is running in $work/coordinator" $run run coordinator
 becomes coordinator ready
 operator=$(dsdn key operator.key)
 succeeds dsdn-node init --data node --genesis genesis.json --zone berlin-1 --address "127.0.0.1:$node_port" --capacity 1 \
@@ -99,7 +99,7 @@ play() {
     timeout "$patience" bash -e commands >out 2>err </dev/null || fail "$1: $(cat commands out err)"
 }
 mv node/chunks lost
-becomes node "DISK: the chunk store is gone"
+becomes node "DISK: the chunk store is missing"
 play "A disk is lost"
 becomes node ready
 

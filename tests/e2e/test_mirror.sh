@@ -43,7 +43,7 @@ refuses 1 "--da is missing" dsdn-mirror
 # ---- an archive ----
 postgres_init || exit 1
 succeeds dsdn-replay generate --seed 1 --events 6000 --events-per-batch 300 -o log.dsdn
-refuses 2 "To do: look whether the server runs" env PGHOST="$work" dsdn-mirror --log log.dsdn --once --listen 127.0.0.1:0
+refuses 2 "To do: check that the server is running" env PGHOST="$work" dsdn-mirror --log log.dsdn --once --listen 127.0.0.1:0
 succeeds dsdn-mirror --log log.dsdn --once --events --listen 127.0.0.1:0
 equal log.dsdn
 succeeds timeout "$patience" dsdn-mirror --log log.dsdn --once --events --listen 127.0.0.1:0 # nothing is left to do
@@ -78,7 +78,7 @@ succeeds dsdn-mirror --log neutral.dsdn --once --listen 127.0.0.1:0 --schema neu
 [ "$(sql "SELECT count(*), sum(stake) FROM neutral.node")" = "30|10" ] || fail "a neutral log: $(sql "SELECT count(*), sum(stake) FROM neutral.node")"
 # A user who may not.
 sql "CREATE ROLE nobody LOGIN"
-refuses 2 "To do: give the user the right to it" env PGUSER=nobody dsdn-mirror --log log.dsdn --once --schema mine --listen 127.0.0.1:0
+refuses 2 "To do: grant the privileges" env PGUSER=nobody dsdn-mirror --log log.dsdn --once --schema mine --listen 127.0.0.1:0
 # Rows that somebody changed, and a column that an older program did not have.
 sql "UPDATE dsdn.position SET made = ''; UPDATE dsdn.node SET label = 'x'; DELETE FROM dsdn.replica WHERE chunk < '\x80'; INSERT INTO dsdn.zone VALUES ('nowhere')
      ; ALTER TABLE dsdn.node DROP COLUMN replica_cnt; CREATE VIEW labels AS SELECT label FROM dsdn.node"
@@ -95,7 +95,7 @@ await reaches 20 || fail "the rest does not come: $(tail -3 said)"
 equal grows
 "$bin/log_fork" grows 12 || fail "log_fork"
 await reaches 19 || fail "the other branch does not come: $(tail -3 said)"
-says "of another branch: back to batch 12" said
+says "of another branch; rolling back to batch 12" said
 [ "$(sql "SELECT count(*), max(sequence), sum(events) FROM dsdn.batch")" = "19|18|$(sql "SELECT event_count FROM dsdn.head")" ] || fail "batches of two branches"
 equal grows
 # Without a server it is not ready, says so once, and goes on when there is one again.

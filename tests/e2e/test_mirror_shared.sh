@@ -101,8 +101,8 @@ release
 sql "CREATE ROLE limited LOGIN CONNECTION LIMIT 0; CREATE ROLE outsider LOGIN; REVOKE CONNECT ON DATABASE postgres FROM PUBLIC"
 refuses 2 "To do: raise the connection limit" "${once[@]}" --to "user=limited"
 refuses 2 "To do: name a user that exists" "${once[@]}" --to "user=absent"
-refuses 2 "To do: give the user the right" "${once[@]}" --to "user=outsider dbname=postgres"
-refuses 2 "To do: make the database" "${once[@]}" --to "dbname=absent"
+refuses 2 "To do: grant the privileges" "${once[@]}" --to "user=outsider dbname=postgres"
+refuses 2 "To do: create the database" "${once[@]}" --to "dbname=absent"
 
 # ---- a lock: reported with its holder, and no obstacle to SIGTERM ----
 sql "SET client_min_messages = warning; DROP SCHEMA dsdn CASCADE"

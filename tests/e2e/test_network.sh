@@ -100,7 +100,7 @@ victim=$(find "network/$name/chunks/objects" -type f -size +1M | head -1)
 chmod u+w "$victim"
 flip "$victim" 1000000
 dsdn-node scrub --now --data "network/$name" >out || fail "scrub: $(cat out)"
-until_says "a chunk is lost here" "network/$name.log"
+until_says "a local chunk was lost" "network/$name.log"
 await whole || fail "verify after a byte was flipped: $(cat out err)"
 
 # ---- a node that stands still holds up nobody who reads, and is named

@@ -149,7 +149,7 @@ until_says "all chunks were scrubbed" "log$owner"
 chmod u+w "$victim"
 flip "$victim" 1000000
 dsdn-node scrub --now --data "node$owner" >out || fail "scrub: $(cat out)"
-until_says "is lost here" "log$owner"
+until_says "a local chunk was lost" "log$owner"
 until_settled 6
 back "after a flipped byte"
 

@@ -166,8 +166,8 @@ wait "$devnet" 2>/dev/null
 becomes 503 NODE_SILENT
 "$coordinator" sample --genesis genesis.json --seed 2 --events 20 --per-bundle 5 -o bundles
 [ "$(post)" = 202 ] || fail "a bundle while the node is away: $(cat answer)"
-until_says 'warn  coordinator: the Celestia node has not answered' log
-[ "$(grep -c 'warn  coordinator: the Celestia node has not answered' log)" = 1 ] || fail "not said once: $(cat log)"
+until_says 'warn  coordinator: the Celestia node has not responded' log
+[ "$(grep -c 'warn  coordinator: the Celestia node has not responded' log)" = 1 ] || fail "not said once: $(cat log)"
 
 # ---- and it comes back with a chain that was begun anew, below the known head
 network --blocks demand --first-blocks 1
@@ -237,7 +237,7 @@ pid=
 until_says 'error coordinator: ' said
 begun=$(prlimit --fsize=1 timeout "$patience" "$coordinator" --genesis genesis.json --key key --data data --da "$da" \
     --token-file token.write 2>&1) # it ends before it says that it runs
-[[ $? = 2 && $begun = *"has no room for"* && $begun != *pid* ]] || fail "begun on a full disk: $begun"
+[[ $? = 2 && $begun = *"MiB of free space"* && $begun != *pid* ]] || fail "begun on a full disk: $begun"
 run
 becomes 200 true
 [ "$(post)" = 202 ] || fail "after there was room again: $(head -c 300 answer)"

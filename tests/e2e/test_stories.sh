@@ -51,5 +51,5 @@ grep -q ' story_node .*Passed' log && grep -q ' mine_chunk .*Passed' log || fail
 # What a story says is held against what happens.
 sed -i 's/gives=NO_EFFECT //' project/own/chunk/story.txt
 ctest --test-dir out -R mine_chunk --output-on-failure >log 2>&1 && fail "a wrong story passes"
-grep -q 'ReplicaAdded gives NO_EFFECT; the story says OK' log || fail "the failure does not say what happened: $(cat log)"
+grep -q 'ReplicaAdded gives NO_EFFECT; the story expects OK' log || fail "the failure does not say what happened: $(cat log)"
 exit $failed

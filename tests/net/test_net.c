@@ -568,7 +568,7 @@ static void heads(void **state)
     say_text(fd, "GET /number/7/of/abc HTTP/1.1\r\nHost: x\r\n\r\n");
     expect(fd, 400, "id must be 64 hex digits");
     say_text(fd, "GET /letters?len=-1 HTTP/1.1\r\nHost: x\r\n\r\n");
-    expect(fd, 400, "len has to be");
+    expect(fd, 400, "len must be a whole number");
     say_text(fd, "GET /echo HTTP/1.1\r\nHost: x\r\n\r\n");
     r = hear(fd, false);
     assert_int_equal(r.status, 405);
@@ -909,7 +909,7 @@ static void forms_of_requests(void **state)
     ask(p, "GET /who HTTP/1.1\r\nX-List: a\r\nHost: x\r\nx-list: b, c\r\nX-List: d\r\n\r\n", 200, "<a, b, c, d>");
     ask(p, "GET http://x:80/who HTTP/1.1\r\nHost: x:80\r\n\r\n", 200, "127.0.0.1");
     ask(p, "GET HTTPS://[::1]/letters?len=3 HTTP/1.1\r\nHost: [::1]\r\n\r\n", 200, "abc");
-    ask(p, "GET http://x HTTP/1.1\r\nHost: x\r\n\r\n", 404, "nothing at /\"");
+    ask(p, "GET http://x HTTP/1.1\r\nHost: x\r\n\r\n", 404, "no such path: /\"");
     stop(p);
 }
 

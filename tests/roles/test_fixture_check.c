@@ -23,7 +23,7 @@ static void check_notices_other_outcomes(void **state)
                                       &error),
                      DSDN_E_TRANSCRIPT);
     assert_non_null(
-        strstr(error.message, "line 8: NodeDeregistered gives PRECONDITION/NODE_UNKNOWN; the story says OK"));
+        strstr(error.message, "line 8: NodeDeregistered gives PRECONDITION/NODE_UNKNOWN; the story expects OK"));
     assert_int_equal(record_and_check(&directory, BEGIN "batch refused=CHAIN\n", &error), DSDN_E_TRANSCRIPT);
     assert_int_equal(record_and_check(&directory, BEGIN "batch\ndamage cut=1\n", &error), DSDN_E_TRANSCRIPT);
     assert_int_equal(record_and_check(&directory, BEGIN "batch refused=FORMAT\ndamage cut=1\n", &error),
