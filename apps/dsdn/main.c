@@ -172,8 +172,8 @@ static const struct cli_command commands[] = {
      "coordinator names, or else from a light node on this machine.",
      command_init},
     {"upload", UPLOAD, 1, 1, "upload FILE [--copies N] [--public]",
-     "Encrypts a file and stores it on nodes in different zones.  Keep the original until this prints \"stored\", which means that\n"
-     "the log records every copy.  To resume an interrupted upload, run the command again.",
+     "Encrypts a file and stores it on nodes in different zones.  Keep the original until this exits with status 0, which means\n"
+     "that the log records every copy.  To resume an interrupted upload, run the command again.",
      command_upload},
     {"put", PUT, 1, 1, "put FILE [--copies N] [--public]",
      "Like `upload`, but prints the SHA-256 of each stored chunk.", command_put},

@@ -104,8 +104,8 @@ static int why(struct session *s, const char *what, const char *node, struct dsd
     if (rc != DSDN_E_NOT_FOUND || strlen(what) != 64 || !dsdn_hex_decode(what, 32, id)) return rc;
     if (report_money(session_report(s), id)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_NOT_FOUND,
-                     "no object, receipt, node or owner has this ID; for an expired receipt, use `dsdn-replay why --table "
-                     "receipt`");
+                     "no object, receipt, node or owner has this ID; for a workload, use `dsdn status`; for an expired receipt, "
+                     "`dsdn-replay why --table receipt`");
 }
 
 int command_why(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
