@@ -155,7 +155,8 @@ static void check_validator(const struct subject *s, const struct host *host)
 static bool cannot_restore(const struct subject *s, const struct host *host, uint64_t batch_cnt)
 {
     const struct dsdn_da *quorum = host->follower.router.layers[DSDN_DA_QUORUM];
-    return (host->phase == HOST_STALLED || s->daemon->machine->celestia_lag) && (!quorum || dsdn_da_head(quorum).height <= batch_cnt);
+    bool without_celestia = follower_away(&host->follower) || s->daemon->machine->celestia_lag;
+    return without_celestia && (!quorum || dsdn_da_head(quorum).height <= batch_cnt);
 }
 
 /* Only coordinators and validators store certificates, so only they can restore batches that Celestia does not have. */
