@@ -70,7 +70,7 @@ void client_copy_out(void *theirs, const void *ours, size_t size);
 /* client_fail copies a failure to *error, which may be NULL, and returns its code. */
 int client_fail(struct dsdn_error *error, const struct dsdn_error *why);
 
-/* client_follower_options fills in where the log is read from and what is trusted. */
+/* client_follower_options fills in where the log is read from, what is trusted, and how long history is kept. */
 int client_follower_options(const struct dsdn_options *o, struct follower_options *follower, struct dsdn_error *error);
 
 /* ---- agent.c ---- */

@@ -3,6 +3,7 @@
 
 #include "adapters/primary.h"
 #include "log/key_file.h"
+#include "services/host/keep_log.h"
 
 #include <stdlib.h>
 
@@ -66,7 +67,7 @@ int client_follower_options(const struct dsdn_options *o, struct follower_option
     follower->without_tuning = !o->use_environment;
     if (o->trusted_header && !dsdn_primary_read_pin(o->trusted_header, &follower->pin_height, follower->pin_hash))
         return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header must be HEIGHT:HASH (64 hex digits), not \"%.100s\"", o->trusted_header);
-    return DSDN_OK;
+    return keep_log_choose(o->home, KEEP_LOG_UNSET, &follower->retention.period_ms, error);
 }
 
 /* ---- options ---- */

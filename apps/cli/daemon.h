@@ -12,7 +12,8 @@ bool daemon_read_trusted_header(void *options, const char *text);
 void daemon_announce(const char *line);
 
 #define HOST_AT(field)     offsetof(struct host_options, field)
-#define DAEMON_DEFAULTS(dir) {.data = (dir), .log_format = "text", .poll_ms = 1000, .announce = daemon_announce}
+#define DAEMON_DEFAULTS(dir) \
+    {.data = (dir), .log_format = "text", .poll_ms = 1000, .keep_log_days = KEEP_LOG_UNSET, .announce = daemon_announce}
 
 /* Rows of an option table: how to reach Celestia and whom to trust; and the log output. */
 #define DAEMON_DA_OPTIONS(commands)                                                                                           \
@@ -25,6 +26,9 @@ void daemon_announce(const char *line);
          "a Celestia header of the last seven days, from a source that you trust", daemon_read_trusted_header},               \
         {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", HOST_AT(trusted), 0, 0, commands, NULL, NULL,                             \
          "start from this checkpoint, which must have this state root", NULL}
+#define DAEMON_KEEP_LOG(commands)                                                                                             \
+    {"keep-log", 0, CLI_NUMBER, "DAYS", HOST_AT(keep_log_days), 0, 36500, commands, NULL, NULL,                               \
+     "days of log history to keep; 0: all (30 in a new data directory, otherwise all)", NULL}
 #define DAEMON_LOG_OPTIONS(commands)                                                                                          \
     {"log-format", 0, CLI_TEXT, "text|json", HOST_AT(log_format), 0, 0, commands, NULL, "text json",                          \
      "format of the log output on standard error (text)", NULL},                                                              \

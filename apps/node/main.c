@@ -49,6 +49,7 @@ static const struct cli_option rows[] = {
      "an empty cgroup (version 2), delegated to this node, to limit and measure Linux programs", NULL},
     {"watch", 0, CLI_NUMBER, "N", AT(watches), 0, 1 << 20, RUN, "DSDN_NODE_WATCH", NULL,
      "re-execute one in N results of other nodes, and challenge a wrong one; 0: none (0)", NULL},
+    DAEMON_KEEP_LOG(RUN),
     DAEMON_LOG_OPTIONS(RUN),
     {"zone", 'z', CLI_TEXT, "NAME", AT(zone), 0, 0, INIT, NULL, NULL, "failure domain, such as a room, a city or a provider", NULL},
     {"address", 'a', CLI_TEXT, "HOST:PORT", AT(address), 0, 0, INIT, NULL, NULL, "public address at which others reach --listen", NULL},

@@ -73,4 +73,7 @@ int dsdn_rows_seek_below(struct dsdn_index *index, MDB_cursor *cursor, enum tabl
 int dsdn_rows_cursor_open(struct dsdn_index *index, MDB_txn *txn, MDB_cursor **cursor,
                           struct dsdn_error *error);
 
+/* dsdn_index_trim removes up to `most` rows of each table that are about batches below `first`, which is above 0. */
+int dsdn_index_trim(struct dsdn_index *index, uint64_t first, uint32_t most, struct dsdn_error *error);
+
 #endif

@@ -282,8 +282,9 @@ int dsdn_index_remove_checkpoint(struct dsdn_index *index, uint64_t sequence, st
     return DSDN_OK;
 }
 
-/* Remove the rows of one table from sequence `next` on, with the hashes that positions name. */
-static int cut_table(struct dsdn_index *index, enum table table, uint64_t next, struct dsdn_error *error)
+/* Remove the rows of one table in [next, end), at most `most`, with the hashes that positions name. */
+static int cut_table(struct dsdn_index *index, enum table table, uint64_t next, uint64_t end, uint64_t most,
+                     struct dsdn_error *error)
 {
     MDB_cursor *cursor;
     int rc = dsdn_rows_cursor_open(index, index->writer, &cursor, error);
@@ -292,6 +293,7 @@ static int cut_table(struct dsdn_index *index, enum table table, uint64_t next, 
     MDB_val k, v;
     while (!(rc = dsdn_rows_seek(index, cursor, &from, 1, MDB_SET_RANGE, table == POSITION ? POSITION_LEN : 0,
                                  &k, &v, error))) {
+        if (!most-- || (k.mv_size >= from.len && dsdn_load64_be((uint8_t *)k.mv_data + 1) >= end)) break;
         struct key hash = hash_key(table == POSITION ? (uint8_t *)v.mv_data + 32 : (const uint8_t[32]){0});
         int deleted = mdb_cursor_del(cursor, 0);
         if (!deleted && table == POSITION) {
@@ -314,6 +316,16 @@ int dsdn_index_cut(struct dsdn_index *index, uint64_t next, struct dsdn_error *e
     static const enum table tables[] = {POSITION, REFERENCE, FINALITY, CHECKPOINT};
     int rc = dsdn_rows_begin_write(index, error);
     for (size_t i = 0; !rc && i < sizeof tables / sizeof *tables; i++)
-        rc = cut_table(index, tables[i], next, error);
+        rc = cut_table(index, tables[i], next, UINT64_MAX, UINT64_MAX, error);
+    return rc;
+}
+
+int dsdn_index_trim(struct dsdn_index *index, uint64_t first, uint32_t most, struct dsdn_error *error)
+{
+    static const enum table tables[] = {POSITION, REFERENCE, FINALITY, CHECKPOINT};
+    int rc = dsdn_rows_begin_write(index, error);
+    /* The checkpoint after batch first - 1 is the one that the log starts from. */
+    for (size_t i = 0; !rc && i < sizeof tables / sizeof *tables; i++)
+        rc = cut_table(index, tables[i], 0, tables[i] == CHECKPOINT ? first - 1 : first, most, error);
     return rc;
 }

@@ -1,6 +1,7 @@
 #include "log/store/store_private.h"
 
 #include "log/batch.h"
+#include "log/store/trim.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -241,6 +242,12 @@ static int roll(struct dsdn_store *s, struct dsdn_error *error)
     if (rc) return poison(s, rc, error);
     dsdn_store_index_commit(s, DSDN_INDEX_COMMIT_EVERY);
     return DSDN_OK;
+}
+
+int dsdn_store_split(struct dsdn_store *s, struct dsdn_error *error)
+{
+    int rc = refuse_write(s, error);
+    return rc || s->tail.next.sequence == s->tail.header.first_sequence ? rc : roll(s, error);
 }
 
 int dsdn_store_append(struct dsdn_store *s, const uint8_t *batch, size_t len, uint64_t sequence,

@@ -51,6 +51,7 @@ int gateway_run(const struct gateway_options *options, struct dsdn_error *error)
     static const struct service service = {.name = "gateway",
                                            .ready_help = "1 when the log has been read to its end",
                                            .disk_advice = "free some disk space; until then new files are not served",
+                                           .prunes = true,
                                            .open = on_open,
                                            .close = on_close,
                                            .tick = on_tick,

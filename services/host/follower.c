@@ -39,7 +39,8 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
                          trusted);
     if (getrandom(&follow.hash_seed, sizeof follow.hash_seed, 0) != (ssize_t)sizeof follow.hash_seed)
         return dsdn_fail_errno(error, errno, "random bytes");
-    return dsdn_follow_open(&follow, &f->follow, &f->report, error);
+    int rc = dsdn_follow_open(&follow, &f->follow, &f->report, error);
+    return rc ? rc : dsdn_follow_retain(f->follow, f->options.retention, error);
 }
 
 static int open_primary(struct follower *f, const char *dir, struct dsdn_error *error)
@@ -192,6 +193,17 @@ static void prune_cache(struct follower *f)
     dsdn_buffer_free(&buffer);
 }
 
+static int trim_log(struct follower *f, struct dsdn_error *error)
+{
+    struct dsdn_store_info before, after;
+    if (!f->options.retention.period_ms) return DSDN_OK;
+    dsdn_store_info(dsdn_follow_store(f->follow), &before);
+    int rc = dsdn_follow_trim(f->follow, error);
+    dsdn_store_info(dsdn_follow_store(f->follow), &after);
+    if (after.first_sequence != before.first_sequence && f->options.trimmed) f->options.trimmed(f->options.self, after.first_sequence);
+    return rc;
+}
+
 static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
     struct dsdn_da_height height;
@@ -228,6 +240,7 @@ static int read_some(struct follower *f, uint32_t wait_ms, struct dsdn_error *er
     if (!f->unsynced || (more && follower_behind(f) && at - f->synced_at < HEIGHTS_A_SYNC)) return DSDN_OK;
     f->synced_at = at;
     rc = dsdn_follow_sync(f->follow, error);
+    if (!rc) rc = trim_log(f, error);
     f->unsynced = rc != 0;
     if (!rc) prune_cache(f);
     return rc ? rc : tell_events(f, error);

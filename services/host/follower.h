@@ -14,7 +14,7 @@
 #include "services/host/height_cache.h"
 #include "services/host/join.h"
 #include "log/genesis.h"
-#include "statemachine/follow.h"
+#include "statemachine/follow/retention.h"
 
 #include <signal.h>
 
@@ -32,6 +32,7 @@ struct follower_options {
      * (join.h); may be NULL. */
     const struct coordinators *coordinators;
     void (*switching)(void *self, const char *notice);
+    struct dsdn_retention retention; /* zero: keep the whole log */
     bool any_catalogue; /* false: the program reads the tables of the default catalogue (views/catalogues.h) */
     struct dsdn_origin header; /* a header that a coordinator supplied before the follower was reopened; height 0: none */
     bool keep_direct;          /* keep forced-inclusion transactions, to put them into batches (statemachine/follow.h) */
@@ -50,6 +51,8 @@ struct follower_options {
     void (*waits)(void *self, const struct dsdn_error *why);
     /* Called behind each batch that is applied (statemachine/follow.h); may be NULL. */
     void (*applied)(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p);
+    /* Called after the history before batch `first` was deleted; may be NULL. */
+    void (*trimmed)(void *self, uint64_t first);
     /* Called after each turn of follower_catch_up; true ends it, with the state as it is.  May be NULL. */
     bool (*catching_up)(void *self);
     void *self;

@@ -64,6 +64,12 @@ static void on_switching(void *self, const char *notice)
     dsdn_line(&h->lines, DSDN_INFO, "log", "%s", notice);
 }
 
+static void on_trimmed(void *self, uint64_t first)
+{
+    struct host *h = self;
+    dsdn_line(&h->lines, DSDN_INFO, "log", "deleted the history before batch %llu (see --keep-log)", (unsigned long long)first);
+}
+
 struct follower_options host_follower_options(struct host *h)
 {
     const struct host_options *o = h->options;
@@ -82,6 +88,7 @@ struct follower_options host_follower_options(struct host *h)
                                         .event = on_event,
                                         .height = on_height,
                                         .waits = on_waits,
+                                        .trimmed = on_trimmed,
                                         .applied = h->service->applied,
                                         .self = h};
     memcpy(follower.pin_hash, o->pin_hash, 32);
@@ -95,8 +102,10 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
     if (!o->genesis) return dsdn_fail(error, DSDN_E_USAGE, "--genesis is missing: the network's genesis file");
     struct follower_options follower = host_follower_options(h);
     follower.shelf = shelf;
+    follower.retention.oldest_needed = h->service->oldest_needed;
     /* A wrong URL is reported before a long log is opened. */
     int rc = o->coordinator ? coordinators_parse(&h->post.coordinators, o->coordinator, error) : DSDN_OK;
+    if (!rc && h->service->prunes) rc = keep_log_choose(o->data, o->keep_log_days, &follower.retention.period_ms, error);
     if (!rc) rc = follower_open(&h->follower, &follower, error);
     if (rc) return rc;
     struct post_options post = {.coordinator = o->coordinator, .data = o->data, .da = h->follower.da, .lines = &h->lines};

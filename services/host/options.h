@@ -2,6 +2,8 @@
 #ifndef DSDN_SERVICES_HOST_OPTIONS_H
 #define DSDN_SERVICES_HOST_OPTIONS_H
 
+#include "services/host/keep_log.h"
+
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -16,6 +18,7 @@ struct host_options {
     uint64_t pin_height;     /* a trusted Celestia header; 0: the one in the genesis */
     uint8_t pin_hash[32];
     uint64_t poll_ms;       /* between requests for Celestia's newest block */
+    uint64_t keep_log_days; /* for a service that prunes; 0: keep everything; KEEP_LOG_UNSET: see keep_log.h */
     const char *log_format; /* "text" or "json" */
     bool verbose, quiet;
     /* Called once the daemon listens, with one line of JSON; may be NULL. */

@@ -246,6 +246,8 @@ int node_run(const struct node_options *options, struct dsdn_error *error)
     static const struct service service = {.name = "node",
                                            .ready_help = "1 when the node can do everything that the log assigns to it",
                                            .disk_advice = "free some disk space; until then stored chunks can only be read",
+                                           .prunes = true,
+                                           .oldest_needed = node_oldest_needed,
                                            .open = on_open,
                                            .close = on_close,
                                            .duties = on_duties,

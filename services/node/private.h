@@ -109,6 +109,8 @@ const char *compute_full(const struct node_service *p); /* why it takes no workl
 
 /* recall.c: dsdn_node_options.recall. */
 bool node_recall(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uint32_t *len);
+/* The oldest event that node_recall may be asked for in this state, or UINT64_MAX. */
+uint64_t node_oldest_needed(const struct dsdn_state *s);
 
 /* pay.c: says once why receipts are not paid, and what to do. */
 void pay_tell(struct node_service *p);

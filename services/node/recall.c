@@ -70,3 +70,15 @@ bool node_recall(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uin
     free(buffer.bytes);
     return found;
 }
+
+uint64_t node_oldest_needed(const struct dsdn_state *s)
+{
+    const struct dsdn_table *games = &s->tables[dsdn_TABLE_game];
+    uint64_t oldest = UINT64_MAX;
+    for (uint32_t row = 0; row < games->row_end; row++) {
+        if (!dsdn_table_live(games, row)) continue;
+        const struct dsdn_row_game *g = dsdn_game_at(s, row);
+        if (!dsdn_zero32(g->list) && g->list_ordinal < oldest) oldest = g->list_ordinal;
+    }
+    return oldest;
+}

@@ -36,6 +36,13 @@ static struct dsdn_follow_event *tell(struct dsdn_follow *f, enum dsdn_follow_ev
     return e;
 }
 
+int dsdn_follow_alarm(struct dsdn_follow *f, const struct dsdn_error *what, struct dsdn_error *error)
+{
+    int rc = event_room(f, error);
+    if (!rc) tell(f, DSDN_FOLLOW_ALARM, dsdn_head(dsdn_engine_state(f->engine))->sequence)->error = *what;
+    return rc;
+}
+
 /* A copy, or nothing when there is no memory for it: the index has the bytes too. */
 static struct dsdn_view copy_of(struct dsdn_view bytes)
 {
@@ -198,9 +205,12 @@ static int apply(struct dsdn_follow *f, const struct dsdn_action *a, struct dsdn
     }
     struct dsdn_error failed = DSDN_ERROR_INIT;
     f->grown_bytes += a->bytes.len;
-    if (checkpoint_due(f, a->sequence + 1) && dsdn_follow_checkpoint(f, &failed)) {
+    bool due = checkpoint_due(f, a->sequence + 1);
+    if (due && dsdn_follow_checkpoint(f, &failed)) {
         dsdn_error_in(&failed, a->sequence); /* it costs time later, not the log: told, and gone on without */
         tell(f, DSDN_FOLLOW_ALARM, a->sequence)->error = failed;
+    } else if (due && (rc = dsdn_follow_retention_note(f, error))) {
+        return rc;
     }
     return f->unsynced_batches >= FOLLOW_SYNC_BATCHES || f->unsynced_bytes >= FOLLOW_SYNC_BYTES
                ? dsdn_follow_sync(f, error)

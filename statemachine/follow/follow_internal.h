@@ -7,6 +7,7 @@
 #include "log/genesis.h"
 #include "statemachine/engine.h"
 #include "statemachine/follow.h"
+#include "statemachine/follow/retention.h"
 
 enum {
     FOLLOW_KEYS = 1 << 14,     /* checked keys that are remembered */
@@ -46,6 +47,10 @@ struct follow_checkpoint {
     uint64_t next; /* batches applied */
     uint8_t hash[32];
     uint8_t root[32]; /* zero: not known */
+    /* For retention.c.  The first two are 0 if they are not known. */
+    uint64_t time_ms;
+    uint64_t needed_from; /* events below this ordinal are not needed in this state or a later one */
+    bool cut_point;       /* a segment starts here, and the file is kept until the log starts later */
 };
 
 /* The batch for which the direct bundles of some heights are read again (follow_queue.c). */
@@ -82,6 +87,7 @@ struct dsdn_follow {
     struct dsdn_buffer buffer;
     bool primary;
     uint64_t first; /* batch that the log begins with */
+    struct dsdn_retention retention;
     bool outdated;  /* while opening: the log ends before the trusted state */
 
     /* What is known of the primary.  headers[i] is of height headers_from + i; everything above read_to is
@@ -144,6 +150,13 @@ int dsdn_follow_state_at(struct dsdn_follow *f, uint64_t next, struct dsdn_engin
 int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error);
 void dsdn_follow_checkpoints_cut(struct dsdn_follow *f, uint64_t next);
 void dsdn_follow_checkpoints_prune(struct dsdn_follow *f);
+void dsdn_follow_checkpoint_forget(struct dsdn_follow *f, size_t at);
+void dsdn_follow_checkpoint_path(const struct dsdn_follow *f, char out[FOLLOW_PATH + 64], uint64_t next);
+/* Record in the index that the checkpoint which the log starts from is verified. */
+void dsdn_follow_vouch_first(struct dsdn_follow *f);
+/* Make an engine from one checkpoint, with every check. */
+int dsdn_follow_restore(struct dsdn_follow *f, const struct follow_checkpoint *c, struct dsdn_engine **engine,
+                        struct dsdn_error *error);
 /* Write DIR/follow if the settled point moved. */
 int dsdn_follow_record(struct dsdn_follow *f, struct dsdn_error *error);
 
@@ -156,6 +169,11 @@ void dsdn_follow_release(struct dsdn_follow *f);
 
 /* Complete a switch that a crash interrupted between its two renames. */
 int dsdn_follow_switch_finish(const struct dsdn_follow *f, struct dsdn_error *error);
+
+/* ---- retention.c ---- */
+
+/* A checkpoint of the applied state has just been written: make it a cut point if one is due. */
+int dsdn_follow_retention_note(struct dsdn_follow *f, struct dsdn_error *error);
 
 /* ---- follow_begin.c ---- */
 
@@ -198,6 +216,8 @@ bool dsdn_follow_queue_ready(struct dsdn_follow *f, const struct dsdn_engine *e,
 
 /* Carry out all that the sequencer asks for. */
 int dsdn_follow_act(struct dsdn_follow *f, struct dsdn_error *error);
+/* Add an ALARM event, outside dsdn_follow_act. */
+int dsdn_follow_alarm(struct dsdn_follow *f, const struct dsdn_error *what, struct dsdn_error *error);
 /* The header that was read at a height, or NULL. */
 const struct follow_header *dsdn_follow_header(const struct dsdn_follow *f, uint64_t height);
 

@@ -28,7 +28,7 @@ static void checkpoint_name(char out[32], uint64_t next)
     snprintf(out, 32, "%012llu.checkpoint", (unsigned long long)(next - 1));
 }
 
-static void checkpoint_path(const struct dsdn_follow *f, char out[FOLLOW_PATH + 64], uint64_t next)
+void dsdn_follow_checkpoint_path(const struct dsdn_follow *f, char out[FOLLOW_PATH + 64], uint64_t next)
 {
     char name[32];
     checkpoint_name(name, next);
@@ -91,12 +91,12 @@ static int record_read(struct dsdn_follow *f, struct dsdn_error *error)
 
 /* ---- checkpoints ---- */
 
-static void checkpoint_forget(struct dsdn_follow *f, size_t at)
+void dsdn_follow_checkpoint_forget(struct dsdn_follow *f, size_t at)
 {
     char path[FOLLOW_PATH + 64];
     uint64_t next = f->checkpoints[at].next;
     struct dsdn_index *index = dsdn_store_index(f->store);
-    checkpoint_path(f, path, next);
+    dsdn_follow_checkpoint_path(f, path, next);
     f->io->unlink(f->io->self, path); /* one that stays costs room, nothing else */
     if (index) dsdn_index_remove_checkpoint(index, next - 1, NULL);
     f->checkpoint_cnt--;
@@ -106,14 +106,21 @@ static void checkpoint_forget(struct dsdn_follow *f, size_t at)
 void dsdn_follow_checkpoints_cut(struct dsdn_follow *f, uint64_t next)
 {
     while (f->checkpoint_cnt && f->checkpoints[f->checkpoint_cnt - 1].next > next)
-        checkpoint_forget(f, f->checkpoint_cnt - 1);
+        dsdn_follow_checkpoint_forget(f, f->checkpoint_cnt - 1);
 }
 
 void dsdn_follow_checkpoints_prune(struct dsdn_follow *f)
 {
     size_t settled = 0, kept = f->first && f->checkpoint_cnt && f->checkpoints[0].next == f->first;
     while (settled < f->checkpoint_cnt && f->checkpoints[settled].next <= f->root.next) settled++;
-    for (; settled > FOLLOW_CHECKPOINTS + kept; settled--) checkpoint_forget(f, kept);
+    while (settled > FOLLOW_CHECKPOINTS + kept) {
+        if (f->checkpoints[kept].cut_point) {
+            kept++;
+        } else {
+            dsdn_follow_checkpoint_forget(f, kept);
+            settled--;
+        }
+    }
 }
 
 /* Without its row in the index a file is not trusted after a restart. */
@@ -136,7 +143,7 @@ int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error)
     path_of(f, path, "checkpoints");
     if (f->io->mkdir(f->io->self, path, 0777) != 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "cannot create %.200s", path);
-    checkpoint_path(f, path, head->sequence);
+    dsdn_follow_checkpoint_path(f, path, head->sequence);
     int rc = dsdn_follow_room(&f->checkpoints, &f->checkpoint_cap, f->checkpoint_cnt, sizeof *f->checkpoints,
                               error);
     if (!rc)
@@ -144,7 +151,7 @@ int dsdn_follow_checkpoint(struct dsdn_follow *f, struct dsdn_error *error)
             dsdn_checkpoint_write(f->engine, genesis, f->options.jobs > 1 ? 2 : 1, f->io, path, &info, error);
     if (rc) return rc;
     struct follow_checkpoint *made = &f->checkpoints[f->checkpoint_cnt++];
-    made->next = head->sequence;
+    *made = (struct follow_checkpoint){.next = head->sequence};
     memcpy(made->hash, head->batch_hash, 32);
     memcpy(made->root, info.roots.state, 32);
     f->checkpoint_bytes = info.bytes;
@@ -181,7 +188,7 @@ static int checkpoint_hash(struct dsdn_follow *f, struct follow_checkpoint *c)
     char path[FOLLOW_PATH + 64];
     int rc;
     if (f->first && c->next == f->first) {
-        checkpoint_path(f, path, c->next);
+        dsdn_follow_checkpoint_path(f, path, c->next);
         rc = dsdn_checkpoint_info(f->io, path, &info, NULL);
         if (!rc) memcpy(c->hash, info.batch_hash, 32);
         return rc;
@@ -193,11 +200,11 @@ static int checkpoint_hash(struct dsdn_follow *f, struct follow_checkpoint *c)
 
 /* The index can be lost, and nobody is there to name the root of an automatic switch again.  The file was verified before
  * the log was made, and every restore checks its rows against its root. */
-static void checkpoint_vouch_first(struct dsdn_follow *f)
+void dsdn_follow_vouch_first(struct dsdn_follow *f)
 {
     struct dsdn_checkpoint_info info;
     char path[FOLLOW_PATH + 64];
-    checkpoint_path(f, path, f->first);
+    dsdn_follow_checkpoint_path(f, path, f->first);
     if (!dsdn_checkpoint_info(f->io, path, &info, NULL) && info.sequence == f->first) checkpoint_vouch(f, &info);
 }
 
@@ -231,15 +238,15 @@ static int checkpoints_find(struct dsdn_follow *f, struct dsdn_error *error)
 
 /* ---- a state of the log ---- */
 
-static int from_checkpoint(struct dsdn_follow *f, const struct follow_checkpoint *c,
-                           struct dsdn_engine **engine, struct dsdn_error *error)
+int dsdn_follow_restore(struct dsdn_follow *f, const struct follow_checkpoint *c,
+                        struct dsdn_engine **engine, struct dsdn_error *error)
 {
     struct dsdn_engine_options options = {.hash_seed = f->options.hash_seed,
                                           .changes = f->options.applied != NULL};
     struct dsdn_checkpoint_options restore = {.engine = &options, .verify = true, .threads = f->options.jobs};
     struct dsdn_checkpoint_info info;
     char path[FOLLOW_PATH + 64];
-    checkpoint_path(f, path, c->next);
+    dsdn_follow_checkpoint_path(f, path, c->next);
     if (restore.threads > 16) restore.threads = 16;
     int rc = dsdn_checkpoint_restore(f->options.catalogue, &restore, f->io, path, engine, &info, error);
     if (rc) return rc;
@@ -296,7 +303,7 @@ int dsdn_follow_state_at(struct dsdn_follow *f, uint64_t next, struct dsdn_engin
     for (size_t i = f->checkpoint_cnt; rc && i-- > 0;) {
         struct dsdn_error bad = DSDN_ERROR_INIT;
         if (f->checkpoints[i].next > next) continue;
-        rc = from_checkpoint(f, &f->checkpoints[i], &e, &bad);
+        rc = dsdn_follow_restore(f, &f->checkpoints[i], &e, &bad);
         if (rc == DSDN_E_NO_MEMORY) return dsdn_fail(error, rc, "%s", bad.message);
         if (rc && report) report->checkpoints_bad++;
     }
@@ -428,7 +435,7 @@ static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struc
     if ((rc = find_root(f, report, error))) return rc;
     if (!(f->keys = dsdn_key_cache_new(FOLLOW_KEYS)))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a cache of checked keys");
-    if (f->first && f->options.advance) checkpoint_vouch_first(f);
+    if (f->first && f->options.advance) dsdn_follow_vouch_first(f);
     rc = checkpoints_find(f, error);
     if (!rc) rc = dsdn_follow_state_at(f, f->root.next, &f->engine, report, error);
     if (rc) return rc;

@@ -85,6 +85,7 @@ static int reopen(struct dsdn_follow *f, struct dsdn_error *error)
     options.dir = old.dir;
     memset(f, 0, sizeof *f);
     int rc = dsdn_follow_init(f, &options, NULL, error);
+    if (!rc) rc = dsdn_follow_retain(f, old.retention, error);
     if (rc) {
         dsdn_follow_release(f);
         *f = old;
