@@ -229,6 +229,9 @@ static int replay(struct refusal *r, const struct event_place *place, const stru
     *s = (struct side){
         .argument = r->options->arguments.items[0], .without = without, .without_cnt = without != NULL};
     int rc = side_open(s, r->options, place->sequence + 1, error);
+    if (!rc && place->sequence < s->session.begin)
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "batch %llu is not in the source, which starts at batch %llu",
+                         (unsigned long long)place->sequence, (unsigned long long)s->session.begin);
     if (!rc && all) watch_genesis(r, dsdn_engine_state(s->session.engine));
     while (!rc) {
         rc = side_next(s, error);

@@ -251,6 +251,8 @@ static int tell(struct why *w, const struct dsdn_prepared *p, const struct chang
     struct dsdn_text *t = records_begin(&w->records);
     if (p)
         tell_what(w, t, p, c, first);
+    else if (w->session.begin)
+        dsdn_text_format(t, "The log starts at batch %llu, and the row already existed:", (unsigned long long)w->session.begin);
     else
         dsdn_text_format(t, "The genesis created the row:");
     int rc = tell_row(w, t, p ? c->present : true, p ? w->values.bytes + c->at : w->value,
@@ -276,7 +278,7 @@ static int show(struct why *w, const struct dsdn_prepared *p, const struct chang
     return rc ? rc : ended;
 }
 
-/* The row as the genesis file makes it. */
+/* The row as it is where the log starts. */
 static int show_genesis(struct why *w, struct dsdn_error *error)
 {
     if (w->people) return tell(w, NULL, NULL, 0, error);
@@ -287,6 +289,7 @@ static int show_genesis(struct why *w, struct dsdn_error *error)
     dsdn_text_key(t, "proof");
     dsdn_text_open(t, '{');
     dsdn_text_member_hex(t, "genesis", w->input.genesis.hash, 32);
+    if (w->session.begin) dsdn_text_member_decimal(t, "first_seq", w->session.begin);
     dsdn_text_close(t, '}');
     dsdn_text_close(t, '}');
     int ended = records_end(&w->records, rc ? NULL : error);
@@ -410,6 +413,9 @@ static int replay(struct why *w, unsigned jobs, uint64_t end, struct dsdn_error 
         rc = dsdn_fail_at(error, DSDN_E_NOT_FOUND, w->input.name, DSDN_NO_OFFSET,
                           "batch %llu is not in the source, which ends before batch %llu",
                           (unsigned long long)(end - 1), (unsigned long long)session_next(&w->session));
+    if (!rc && !w->records.cnt && w->session.begin)
+        rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s has had no row with the key %.200s since batch %llu, where the log starts%s",
+                       w->options->table, w->options->key, (unsigned long long)w->session.begin, session_key_hint(w->options));
     if (!rc && !w->records.cnt)
         rc = dsdn_fail(error, DSDN_E_NOT_FOUND, "table %s never had a row with the key %.200s%s",
                        w->options->table, w->options->key, session_key_hint(w->options));

@@ -3,7 +3,6 @@
 
 #include "audit/audit.h"
 
-static int wrong;
 static void prints(int (*command)(const struct audit_options *, struct dsdn_error *), struct audit_options o, int code,
                    const char *part)
 {
@@ -13,7 +12,7 @@ static void prints(int (*command)(const struct audit_options *, struct dsdn_erro
     int rc = command(&o, &error);
     if (rc) fputs(error.message, o.out);
     fclose(o.out);
-    if (rc != code || !strstr(text, part)) print_error("expected %d and \"%s\", got %d and:\n%s\n", code, part, rc, text), wrong++;
+    if (rc != code || !strstr(text, part)) fail_msg("expected %d and \"%s\", got %d and:\n%s", code, part, rc, text);
     free(text);
 }
 
@@ -21,7 +20,6 @@ static void test_verify_and_why(void **state)
 {
     struct fol f;
     char key[65];
-    uint8_t hash[32];
     (void)state;
     open_with(&f, retention);
     need(turn(&f, LAST));
@@ -29,17 +27,21 @@ static void test_verify_and_why(void **state)
     fol_stop(&f);
     struct audit_options o = {AUDIT_DEFAULTS, .arguments = {{f.dir.text}, 1}}, verify = o;
     verify.verify = true;
-    prints(audit_replay, verify, DSDN_OK, "XXbatch 84");
+    prints(audit_replay, verify, DSDN_OK, "valid: batches 84 to 109");
     o.event = "90.0.0";
-    prints(audit_why, o, DSDN_OK, "XXObjectDeclared");
+    prints(audit_why, o, DSDN_OK, "ObjectDeclared");
     o.event = "10.0.0";
-    prints(audit_why, o, DSDN_E_NOT_FOUND, "XXbatch 84");
+    prints(audit_why, o, DSDN_E_NOT_FOUND, "starts at batch 84");
     o.event = NULL;
-    o.table = "account";
-    (void)hash;
+    o.table = "head";
+    o.key = "0";
+    prints(audit_why, o, DSDN_OK, "\"first_seq\":\"84\"");
+    o.format = "story";
+    prints(audit_why, o, DSDN_OK, "The log starts at batch 84");
+    o.table = "node";
     dsdn_hex_encode(net.user[0].public_key, 32, key);
     o.key = key;
-    prints(audit_why, o, DSDN_OK, "XXbatch 84");
+    prints(audit_why, o, DSDN_E_NOT_FOUND, "since batch 84");
     fol_close(&f);
 }
 
