@@ -6,7 +6,7 @@
 #include <dirent.h>
 #include <stdlib.h>
 
-/* Of each table.  A follower syncs at least every 256 batches, so removal outpaces growth. */
+/* Of each table; it limits the pause, and is far more than a follower adds between two calls once it has caught up. */
 enum { ROWS_AT_ONCE = 512 };
 
 bool dsdn_store_starts_segment(const struct dsdn_store *s, uint64_t sequence)

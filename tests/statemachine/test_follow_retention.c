@@ -206,7 +206,7 @@ static void test_rolls_back_across_a_cut_point(void **state)
 {
     struct fol f;
     (void)state;
-    open_with(&f, retention);
+    open_with(&f, (struct dsdn_retention){.period_ms = 2 * BLOCK_MS * (PERIOD - 2)}); /* their time does not advance */
     need(turn(&f, height_of(41)));
     for (int i = 42, parent = 41; i < 50; i++) {
         parent = net_make(&net, &(struct net_batch){.parent = parent, .origin = height_of(41), .pool = 2});

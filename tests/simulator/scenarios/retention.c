@@ -34,27 +34,33 @@ static uint64_t first_of_home(const struct user *u)
 /* A directory of an earlier version is one without the marker. */
 SCENARIO(retention, 1)
 {
-    struct test_file file = {.name = "file", .seed = seed, .size = 100000, .days = 100};
+    struct test_file file = {.name = "file", .seed = seed, .size = 100000, .days = 100}, old_file = file;
     network_create(seed, (struct network_plan){.validators = 1, .nodes = 4, .users = 2, .gateway = true});
     network_start();
     struct daemon *fresh = network.nodes[0], *upgraded = network.nodes[1], *archive = network.nodes[2], *brief = network.nodes[3];
     struct user *user = network.users[0], *old_user = network.users[1];
     USER_DOES(user, action_put, &file);
-    USER_DOES(old_user, action_put, &(struct test_file){.name = "empty"});
+    USER_DOES(old_user, action_put, &old_file);
     SIM_CHECK(!unlink(marker_in(upgraded->data)) && !unlink(marker_in(old_user->options.home)), "a new directory has no marker");
     restart_with(upgraded, KEEP_LOG_UNSET);
     restart_with(archive, 0);
     restart_with(archive, KEEP_LOG_UNSET); /* the option was forgotten */
     restart_with(brief, 1);
     sim_set_idle(10 * MINUTE);
-    uint64_t week_bytes = 0;
-    for (uint32_t day = 1; day <= 36; day++) {
+    uint64_t early_bytes = 0;
+    for (uint32_t day = 1; day <= 40; day++) {
         sim_run(DAY);
         uint64_t bytes = machine_disk_bytes(brief->machine, "/log/");
-        if (day <= 12 && bytes > week_bytes) week_bytes = bytes;
+        if (day <= 12 && bytes > early_bytes) early_bytes = bytes;
         sim_note("day %u: batch %llu, %llu bytes", day, (unsigned long long)daemon_log(brief).next, (unsigned long long)bytes);
-        SIM_CHECK(bytes <= week_bytes * 3 / 2, "the log grew from %llu to %llu bytes", (unsigned long long)week_bytes, (unsigned long long)bytes);
+        SIM_CHECK(bytes <= early_bytes * 3 / 2, "the log grew from %llu to %llu bytes", (unsigned long long)early_bytes, (unsigned long long)bytes);
         SIM_CHECK(day > 30 || !daemon_log(fresh).first, "history was deleted on day %u", day);
+        if (day % 4 == 0) { /* often enough that neither has to continue from a checkpoint */
+            sim_set_idle(SECOND);
+            USER_DOES(user, action_get, &file);
+            USER_DOES(old_user, action_get, &old_file);
+            sim_set_idle(10 * MINUTE);
+        }
         struct daemon *victim = sim_chance(50) ? brief : fresh;
         machine_lose_power(victim->machine);
         daemon_start(victim);
@@ -62,9 +68,8 @@ SCENARIO(retention, 1)
     sim_set_idle(1000);
     sim_run(HOUR);
     USER_DOES(user, action_get, &file);
-    USER_DOES(user, action_get, &file);
-    USER_DOES(old_user, action_put, &(struct test_file){.name = "second"});
     SIM_CHECK(first_of_home(user) && !first_of_home(old_user), "the wrong home deleted history");
+    SIM_CHECK(!machine_logged(user->machine, "continuing from the checkpoint"), "the client did not read the whole log");
     for (uint32_t i = 0; i < network.daemon_cnt; i++) {
         const struct daemon *d = network.daemons[i];
         bool prunes = d == fresh || d == brief || d == network.gateway;
