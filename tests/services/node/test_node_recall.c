@@ -55,9 +55,31 @@ static void a_log_that_starts_at_a_checkpoint(void **state)
     fol_close(&whole);
 }
 
+/* A game needs its list only while the challenger has to pick from it. */
+static void open_games_hold_history_back(void **state)
+{
+    static const uint64_t listed_at[] = {70, 30, 10, 20};
+    struct fol f;
+    (void)state;
+    fol_open(&f, &net);
+    struct dsdn_state *s = (struct dsdn_state *)(uintptr_t)dsdn_engine_state(dsdn_follow_engine(f.f));
+    assert_int_equal(node_oldest_needed(s), UINT64_MAX);
+    need(dsdn_table_reserve(&s->tables[dsdn_TABLE_game], 4, &error));
+    for (uint8_t i = 0; i < 4; i++) {
+        struct dsdn_row_game *g = dsdn_game_edit_indexed(s, dsdn_game_insert(s, (const uint8_t[32]){i}));
+        g->list[0] = listed_at[i] != 10;
+        g->list_ordinal = listed_at[i];
+    }
+    assert_int_equal(node_oldest_needed(s), 20);
+    dsdn_game_erase(s, dsdn_game_find(s, (const uint8_t[32]){3}));
+    assert_int_equal(node_oldest_needed(s), 30);
+    fol_close(&f);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_log_that_starts_at_a_checkpoint)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_log_that_starts_at_a_checkpoint),
+                                       cmocka_unit_test(open_games_hold_history_back)};
     int tip = GENESIS;
     net_open(&net, true, NULL);
     for (uint64_t height = START + 1; height <= LAST; height++) {

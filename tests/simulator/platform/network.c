@@ -41,7 +41,7 @@ static void set_defaults(struct daemon *d)
                                       .da = CELESTIA_URL,
                                       .coordinator = network.coordinator ? network.coordinator->url : NULL,
                                       .log_format = "text",
-                                      .keep_log_days = KEEP_LOG_UNSET,
+                                      .keep_log_days = network.plan.keep_log_days ? network.plan.keep_log_days : KEEP_LOG_UNSET,
                                       .poll_ms = 1000};
     switch (d->kind) {
     case DAEMON_COORDINATOR:

@@ -54,6 +54,7 @@ struct network_plan {
     bool gateway;
     uint32_t committee;     /* coordinators that share the sequencer's key; 0: a single sequencer */
     uint32_t version;       /* major protocol version; 0: the newest */
+    uint32_t keep_log_days; /* of nodes and the gateway; 0: the default */
     const char *parameters; /* "name=value name=value"; NULL: those of mainnet */
 };
 

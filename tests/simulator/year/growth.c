@@ -1,5 +1,6 @@
 /* growth.c: what a daemon keeps in memory and on disk must follow the size of the state, not the length of the history.
- * The log's segments and index are the history itself and are reported separately; a node's chunks are its users' data. */
+ * The log's segments and index have their own limit, which follows from the retention period; coordinators and validators
+ * keep all history.  A node's chunks are its users' data. */
 #include "tests/simulator/year/year.h"
 
 #include <stdio.h>
@@ -56,6 +57,22 @@ static void limit(const struct daemon *d, const char *what, uint64_t bytes, uint
                    d->machine->name, (unsigned long long)(bytes / KIB), what, (unsigned long long)(most / KIB));
 }
 
+static uint64_t log_bytes(const struct daemon *d)
+{
+    return machine_disk_bytes(d->machine, "/log/segments/") + machine_disk_bytes(d->machine, "/log/index/");
+}
+
+/* Two retention periods and two intervals between checkpoints, at the coordinator's average size and rate of batches, and
+ * half as much again because activity is uneven. */
+static uint64_t history_limit(void)
+{
+    enum { DEFAULT_DAYS = 30, CHECKPOINT_EVERY = 1000 };
+    struct dsdn_follow_status all = daemon_log(network.coordinator);
+    uint64_t period_ms = (network.plan.keep_log_days ? network.plan.keep_log_days : DEFAULT_DAYS) * DAY;
+    uint64_t batches = all.next * 2 * period_ms / sim.now_ms + 2 * CHECKPOINT_EVERY;
+    return log_bytes(network.coordinator) * batches / (all.next - all.first) * 3 / 2;
+}
+
 static void print_kib(uint64_t bytes)
 {
     printf(" %8llu", (unsigned long long)(bytes / KIB));
@@ -95,6 +112,7 @@ void growth_step(void)
         struct sample s = measure(d);
         limit(d, "memory", s.memory, fixed[d->kind].memory + STATE_COPIES * largest_state);
         limit(d, "disk", s.disk, fixed[d->kind].disk + STATE_COPIES * largest_state);
+        if (d->kind == DAEMON_NODE || d->kind == DAEMON_GATEWAY) limit(d, "history", log_bytes(d), history_limit());
     }
 }
 
@@ -104,7 +122,8 @@ void growth_end(void)
     printf("rows:");
     for (uint32_t i = 0; i < state->table_cnt; i++)
         if (state->tables[i].live_cnt >= 10) printf(" %s %u", state->tables[i].desc->name, state->tables[i].live_cnt);
-    puts("");
+    printf("\nhistory in KiB: first node %llu, limit %llu, coordinator %llu\n", (unsigned long long)(log_bytes(network.nodes[0]) / KIB),
+           (unsigned long long)(history_limit() / KIB), (unsigned long long)(log_bytes(network.coordinator) / KIB));
     SIM_CHECK(warm.memory, "nothing was measured");
     SIM_CHECK(!*excess, "%s", excess);
 }

@@ -24,11 +24,12 @@ static void step(void)
     watch_step();
 }
 
-static void live(uint64_t seed, uint64_t span_ms)
+static void live(uint64_t seed, uint64_t span_ms, uint32_t keep_log_days)
 {
     uint8_t root[32];
     char hex[65];
-    network_create(seed, (struct network_plan){.validators = 3, .nodes = YEAR_NODES, .users = YEAR_USERS, .gateway = true});
+    network_create(seed, (struct network_plan){.validators = 3, .nodes = YEAR_NODES, .users = YEAR_USERS, .gateway = true,
+                                               .keep_log_days = keep_log_days});
     for (uint32_t i = 0; i < sim.machine_cnt; i++) sim.machines[i]->clock_offset_ms = (int64_t)sim_random(2000) - 1000;
     watch_begin();
     network_start();
@@ -58,15 +59,15 @@ static void live(uint64_t seed, uint64_t span_ms)
 
 SCENARIO(fortnight, 1)
 {
-    live(seed, 14 * DAY);
+    live(seed, 14 * DAY, 1); /* a short retention, so that history is deleted here too */
 }
 
 SCENARIO(quarter, 0)
 {
-    live(seed, 91 * DAY);
+    live(seed, 91 * DAY, 0);
 }
 
 SCENARIO(year, 0)
 {
-    live(seed, 365 * DAY);
+    live(seed, 365 * DAY, 0);
 }
