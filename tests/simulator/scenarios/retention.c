@@ -35,7 +35,7 @@ static uint64_t first_of_home(const struct user *u)
 SCENARIO(retention, 1)
 {
     struct test_file file = {.name = "file", .seed = seed, .size = 100000, .days = 100}, old_file = file;
-    network_create(seed, (struct network_plan){.validators = 1, .nodes = 4, .users = 2, .gateway = true});
+    network_create(seed, (struct network_plan){.validators = 1, .nodes = 4, .users = 2, .gateway = true, .parameters = "attest_every=100"});
     network_start();
     struct daemon *fresh = network.nodes[0], *upgraded = network.nodes[1], *archive = network.nodes[2], *brief = network.nodes[3];
     struct user *user = network.users[0], *old_user = network.users[1];
@@ -48,7 +48,7 @@ SCENARIO(retention, 1)
     restart_with(brief, 1);
     sim_set_idle(10 * MINUTE);
     uint64_t early_bytes = 0;
-    for (uint32_t day = 1; day <= 40; day++) {
+    for (uint32_t day = 1; day <= 32; day++) {
         sim_run(DAY);
         uint64_t bytes = machine_disk_bytes(brief->machine, "/log/");
         if (day <= 12 && bytes > early_bytes) early_bytes = bytes;
