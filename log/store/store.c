@@ -1,7 +1,7 @@
 #include "log/store/store_private.h"
 
 #include "log/batch.h"
-#include "log/store/trim.h"
+#include "log/trim.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,4 +1,4 @@
-#include "log/store/trim.h"
+#include "log/trim.h"
 
 #include "log/store/index_rows.h"
 #include "log/store/store_private.h"

@@ -14,7 +14,7 @@
 #include "services/host/height_cache.h"
 #include "services/host/join.h"
 #include "log/genesis.h"
-#include "statemachine/follow/retention.h"
+#include "statemachine/retention.h"
 
 #include <signal.h>
 

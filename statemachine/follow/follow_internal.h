@@ -7,7 +7,7 @@
 #include "log/genesis.h"
 #include "statemachine/engine.h"
 #include "statemachine/follow.h"
-#include "statemachine/follow/retention.h"
+#include "statemachine/retention.h"
 
 enum {
     FOLLOW_KEYS = 1 << 14,     /* checked keys that are remembered */

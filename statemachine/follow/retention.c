@@ -1,6 +1,6 @@
-#include "statemachine/follow/retention.h"
+#include "statemachine/retention.h"
 
-#include "log/store/trim.h"
+#include "log/trim.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/follow/follow_internal.h"
 

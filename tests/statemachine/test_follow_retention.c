@@ -3,7 +3,7 @@
 #include "tests/support/io_fault.h"
 
 #include "log/store/durable.h"
-#include "log/store/trim.h"
+#include "log/trim.h"
 
 #include <dirent.h>
 

@@ -3,7 +3,7 @@
 #ifndef DSDN_TESTS_FOLLOW_RETENTION_H
 #define DSDN_TESTS_FOLLOW_RETENTION_H
 
-#include "statemachine/follow/retention.h"
+#include "statemachine/retention.h"
 #include "tests/support/follow_util.h"
 
 enum { BATCHES = 110, PERIOD = 20, FIRST_CUT = 4, LAST = START + 2 * BATCHES };

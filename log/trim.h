@@ -1,7 +1,7 @@
 /* trim.h: deleting the oldest segments of a log directory.  The result is a log that starts after batch 0, like one
  * that was created from a checkpoint.  All functions need a writing handle, and `error` may not be NULL. */
-#ifndef DSDN_LOG_STORE_TRIM_H
-#define DSDN_LOG_STORE_TRIM_H
+#ifndef DSDN_LOG_TRIM_H
+#define DSDN_LOG_TRIM_H
 
 #include "log/store.h"
 

@@ -4,8 +4,8 @@
  * checkpoint that is a whole period newer is final, everything before the cut point is deleted.  So the log holds one to
  * two periods, and always starts at a checkpoint.  Nothing about this is stored: cut points are found again from the
  * names of segments and checkpoints. */
-#ifndef DSDN_STATEMACHINE_FOLLOW_RETENTION_H
-#define DSDN_STATEMACHINE_FOLLOW_RETENTION_H
+#ifndef DSDN_STATEMACHINE_RETENTION_H
+#define DSDN_STATEMACHINE_RETENTION_H
 
 #include "statemachine/follow.h"
 
