@@ -41,6 +41,7 @@ int keep_log_choose(const char *dir, uint64_t days, uint64_t *period_ms, struct 
         (void)mkdir(dir, 0700);
         int fd = open(marker, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
         if (fd >= 0) close(fd);
+        (void)dsdn_io_sync_dir(&dsdn_io_system, dir, NULL);
     }
     if (access(marker, F_OK) == 0) *period_ms = DEFAULT_DAYS * DAY_MS;
     return DSDN_OK;
