@@ -172,7 +172,7 @@ static void survey_node(struct dsdn_liveness *l, const struct dsdn_state *s, con
 static void offer_sample(struct dsdn_liveness *l, struct dsdn_node_health *h, const struct dsdn_row_chunk *k)
 {
     l->random = l->random * 6364136223846793005u + 1442695040888963407u;
-    if (h->misses && !dsdn_zero32(h->sample)) return;
+    if ((h->misses || h->stalled) && !dsdn_zero32(h->sample)) return;
     uint32_t weight = (k->size + DSDN_RENT_LEAST - 1) / DSDN_RENT_LEAST;
     h->seen += weight;
     if ((l->random >> 32) * h->seen >> 32 < weight) memcpy(h->sample, k->chunk, 32);
@@ -223,23 +223,35 @@ static void survey_duties(const struct dsdn_liveness *l, const struct dsdn_state
     }
 }
 
-static void survey_progress(const struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t node, uint64_t step_ms,
+/* Half of the timeout, unless the rules do not allow two heartbeats in that time. */
+static uint64_t quiet_limit(const struct dsdn_state *s)
+{
+    uint64_t limit_ms = (uint64_t)DSDN_SETTING(s, liveness_timeout_ms) / 2;
+    uint64_t least_ms = 2 * ((uint64_t)DSDN_SETTING(s, heartbeat_min_interval_ms) + 1000);
+    return limit_ms > least_ms ? limit_ms : least_ms;
+}
+
+/* While no node at all is heard from, the fault may be with Celestia or the coordinator, and the decisive time does not count. */
+static void survey_progress(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t node, uint64_t step_ms,
                             struct dsdn_node_health *h)
 {
     uint32_t row = dsdn_sys_nonce_find(s, h->id);
+    uint64_t limit_ms = quiet_limit(s);
     uint64_t nonce = row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(s, row)->highest, half_ms = l->grace_ms / 2;
     if (nonce != h->nonce) {
         if (h->idle_ms >= half_ms && !h->stalled) h->rest_ms = l->batch_ms + l->grace_ms * GRACES_PER_PROOF;
         h->nonce = nonce;
-        h->quiet_ms = h->idle_ms = 0;
+        h->quiet_ms = h->idle_ms = l->silent_ms = 0;
     } else {
         bool waits = h->seen ? h->assigned && (h->idle_ms < half_ms || h->asked) : h->fetchable;
-        if (waits && l->batch_ms >= h->rest_ms) h->idle_ms += step_ms;
-        if (dsdn_node_at(s, node)->last_seen_ms) h->quiet_ms += step_ms;
+        bool counts = h->idle_ms < half_ms || l->silent_ms < half_ms;
+        if (waits && counts && l->batch_ms >= h->rest_ms) h->idle_ms += step_ms;
+        if (dsdn_node_at(s, node)->last_seen_ms && l->silent_ms < limit_ms / 2) h->quiet_ms += step_ms;
     }
-    bool stalled = h->idle_ms >= l->grace_ms || h->quiet_ms >= (uint64_t)DSDN_SETTING(s, liveness_timeout_ms) / 2;
+    bool stalled = h->idle_ms >= l->grace_ms || h->quiet_ms >= limit_ms;
     h->wanted |= stalled != h->stalled;
     h->stalled = stalled;
+    l->stalled += stalled && h->holds && !h->misses;
 }
 
 /* The time since the last survey; a jump of the network's clock is no time in which a node could have acted. */
@@ -267,7 +279,7 @@ int dsdn_liveness_step(struct dsdn_liveness *l, const struct dsdn_state *s, stru
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to watch %u nodes", rows);
     }
     l->totals = (struct dsdn_liveness_totals){.reachable = 0};
-    l->up = l->down = l->pending = 0;
+    l->up = l->down = l->pending = l->stalled = 0;
     for (uint32_t i = 0; i < l->cnt; i++) l->nodes[i].watched = false;
     for (uint32_t row = 0; row < rows; row++) {
         if (!worth_watching(s, row)) continue;
@@ -280,6 +292,7 @@ int dsdn_liveness_step(struct dsdn_liveness *l, const struct dsdn_state *s, stru
         survey_duties(l, s, row, by_row);
     }
     uint64_t step_ms = survey_step(l);
+    l->silent_ms += step_ms;
     for (uint32_t row = 0; row < rows; row++)
         if (by_row[row]) survey_progress(l, s, row, step_ms, by_row[row]);
     free((void *)by_row);

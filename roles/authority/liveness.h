@@ -14,6 +14,7 @@
  *   - while it has been assigned a replica for a grace period.  That alone may be the fault of the uploader, so after half of
  *     this time it is asked for a proof through the log, and the second half counts only while that request is open.
  *     A node without replicas cannot be asked; its time counts while another node has the chunk.
+ * Neither happens while no other node submits anything.
  *
  * repair.h turns the results into events.  Nothing is persistent: after a restart every node is unknown.
  * Nodes and chunks are kept by key, so the functions may be given different copies of the state. */
@@ -76,7 +77,7 @@ struct dsdn_node_health {
     uint64_t contact_ticks, contact_unix_ms; /* of the last probe that reached it; 0: none */
     uint64_t failed_ticks, failed_log_ms;    /* of the first of `strikes` */
     uint64_t failing_ms;                     /* network time over which the strikes were observed */
-    uint8_t sample[32];                      /* a random replica; it does not change while the node misses */
+    uint8_t sample[32];                      /* a random replica; it does not change while the node misses or is stalled */
     uint32_t seen;                           /* weight of the replicas that the running survey has met */
     uint64_t forgiven_ms;                    /* network time at which its past outages no longer count */
     uint64_t vouched_ms;                     /* batch time of its last handover that moved nothing (rebalance.h) */
@@ -106,6 +107,8 @@ struct dsdn_liveness {
     struct dsdn_liveness_clock now;
     uint64_t grace_ms, batch_ms, survey_ticks;
     uint64_t surveyed_ms;       /* batch time of the last survey */
+    uint64_t silent_ms;         /* network time since any node submitted something */
+    uint32_t stalled;           /* nodes of any status that answer, have replicas and are stalled */
     uint32_t up, down, pending; /* Active nodes: healthy; failing and holding replicas; not probed yet */
     uint64_t distrusted_ms;     /* network time at which too many of them last failed */
     struct dsdn_liveness_totals totals;

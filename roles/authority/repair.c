@@ -172,8 +172,10 @@ static bool quarantine_due(struct planning *p, struct dsdn_node_health *h, const
                       active_ms >= (backed_off ? l->grace_ms / HOLDOFF_SHARE : l->grace_ms);
     if (h->strikes < DSDN_LIVENESS_STRIKES || (!overdue && !in_the_way)) return false;
     if (!dsdn_liveness_recent(l, h)) return false;
+    /* Nodes stall only as assignments reach them, so those that are quarantined already count towards a mass failure. */
+    bool many_stalled = h->stalled && !h->misses && dsdn_liveness_too_many(l->stalled, l->up);
     /* With fewer than two healthy nodes nothing can be copied, and the coordinator is probably cut off. */
-    if (dsdn_liveness_distrusts(l) && h->holds) return overdue && l->up >= 2 && silent_in_log(p, h, n);
+    if ((dsdn_liveness_distrusts(l) || many_stalled) && h->holds) return overdue && l->up >= 2 && silent_in_log(p, h, n);
     if (dsdn_liveness_distrusts(l) && !in_the_way) return false;
     /* When a partition heals, the nodes do not all come back in the same second. */
     if (h->holds && h->probed_log_ms < l->distrusted_ms + l->grace_ms / SETTLE_SHARE) return false;

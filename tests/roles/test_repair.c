@@ -235,9 +235,9 @@ static void expect_whole(void)
     }
 }
 
-static void network(int nodes, uint8_t rf, int members)
+static void network_with(struct world_options options, int nodes, uint8_t rf, int members)
 {
-    net = (struct net){.w = world_with((struct world_options){.version = 2}), .members = members, .rf = rf};
+    net = (struct net){.w = world_with(options), .members = members, .rf = rf};
     net.w->time_ms = 1000 * MINUTE;
     struct dsdn_ev_object_declared o = object_event(net.w, rf);
     o.chunk_count = CHUNKS;
@@ -249,6 +249,11 @@ static void network(int nodes, uint8_t rf, int members)
     expect_whole();
     net.copies = 0;
     net.least_live = rf;
+}
+
+static void network(int nodes, uint8_t rf, int members)
+{
+    network_with((struct world_options){.version = 2}, nodes, rf, members);
 }
 
 static int end_network(void **unused)
@@ -447,6 +452,52 @@ static void a_node_whose_heartbeats_stop_is_quarantined(void **unused)
     run(15 * MINUTE);
     assert_int_equal(net.quarantines, 1);
     assert_true(dsdn_repair_quarantined(node_row(net.w, 0)));
+}
+
+static void heartbeats_are_not_expected_sooner_than_allowed(void **unused)
+{
+    (void)unused;
+    network_with((struct world_options){.version = 2, .parameter = {"liveness_timeout_ms", 90000}}, 5, 3, 1);
+    for (int round = 0; round < 20 * net.nodes; round++) {
+        heartbeat(round % net.nodes);
+        run(15 * SECOND);
+        for (uint32_t i = 0; i < net.liveness[0].cnt; i++) assert_false(net.liveness[0].nodes[i].stalled);
+    }
+}
+
+/* For example, the Celestia node that they share is down, and the coordinator's is not. */
+static void a_stall_of_all_nodes_condemns_nobody(void **unused)
+{
+    (void)unused;
+    network(NODES, 3, 1);
+    run(7 * HOUR);
+    for (int node = 0; node < net.nodes; node++) net.hosts[node].stalled = true;
+    declare_chunks(1);
+    run(50 * MINUTE);
+    assert_int_equal(net.quarantines, 0);
+    assert_in_range(net.questions, 1, NODES);
+    for (int node = 0; node < net.nodes; node++) {
+        net.hosts[node].stalled = false;
+        run(10 * SECOND);
+    }
+    run(10 * MINUTE);
+    assert_int_equal(net.quarantines, 0);
+    expect_whole();
+}
+
+static void stalled_nodes_are_not_quarantined_one_after_another(void **unused)
+{
+    (void)unused;
+    network(NODES, 3, 1);
+    run(7 * HOUR);
+    for (int node = 4; node < net.nodes; node++) net.hosts[node].stalled = true;
+    for (int round = 0; round < 28; round++) {
+        if (round % 5 == 0) declare_chunks(1);
+        heartbeat(0);
+        run(2 * MINUTE);
+    }
+    assert_in_range(net.quarantines, 0, NODES / 3);
+    assert_in_range(net.questions, 1, 2 * NODES);
 }
 
 static void a_changed_address_is_repaired(void **unused)
@@ -798,6 +849,9 @@ int main(void)
         TEST(uploads_avoid_a_new_node_that_is_stalled),
         TEST(an_upload_that_never_arrives_condemns_nobody),
         TEST(a_node_whose_heartbeats_stop_is_quarantined),
+        TEST(heartbeats_are_not_expected_sooner_than_allowed),
+        TEST(a_stall_of_all_nodes_condemns_nobody),
+        TEST(stalled_nodes_are_not_quarantined_one_after_another),
         TEST(a_changed_address_is_repaired),
         TEST(a_partition_condemns_nobody),
         TEST(nodes_that_are_cut_off_entirely_are_kept),
