@@ -165,6 +165,7 @@ static void check_host(struct subject *s, const struct host *host)
     struct dsdn_follow_status log = status_of(host->follower.follow);
     SIM_CHECK(log.settled <= log.included && log.included <= log.next && log.durable <= log.next, "%s has an impossible status",
               name_of(s));
+    SIM_CHECK(host->generation >= s->rollbacks, "%s keeps its generation after a rollback", name_of(s));
     if (s->daemon->kind == DAEMON_COORDINATOR) check_coordinator(s, (const struct coordinator *)host);
     if (s->daemon->kind == DAEMON_VALIDATOR) check_validator(s, host);
     if (!host->has_state || log.rollbacks > s->rollbacks) return; /* the event of a rollback is still queued */
