@@ -131,9 +131,9 @@ static void step_run(struct work_item *item)
 {
     struct step *s = (struct step *)item;
     struct dsdn_chunks *store = s->program->store;
+    if (s->tidy) dsdn_door_tidy_run(s->program->door); /* first: its list was made from the state just now */
     s->code = dsdn_chunks_scrub(store, s->time_ms, s->budget, &s->scrubbed, &s->error);
     if (!s->code && s->tidy) s->code = dsdn_chunks_expire(store, s->time_ms, NULL, &s->error);
-    if (s->tidy) dsdn_door_tidy_run(s->program->door);
     if (!s->code && s->contents) s->code = drop_orphans(s);
 }
 
