@@ -147,6 +147,7 @@ static bool is_behind(struct host *h)
 static int follow(struct host *h, struct dsdn_error *error)
 {
     int rc = follower_turn(&h->follower, follower_behind(&h->follower) && !h->busy ? LOOP_TICK_MS : 1, error);
+    if (rc == DSDN_E_NO_SPACE && !h->reopen && !is_behind(h)) h->has_state = true; /* it was read, though not saved */
     if (rc && rc != DSDN_E_AGAIN) return rc; /* on_waits has logged the reason for AGAIN */
     if (h->reopen) return DSDN_OK;
     bool lags = is_behind(h);

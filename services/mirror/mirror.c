@@ -188,7 +188,8 @@ static int on_tick(void *self, struct dsdn_error *error)
     uint64_t now = clock_ticks();
     if (p->generation != p->host.generation) mirror_disconnect(p);
     p->generation = p->host.generation;
-    bool worked = p->begun, due = (p->host.has_state || p->options->log) && now >= p->retry_ms;
+    bool complete = p->host.has_state && (p->live || !p->host.full.on); /* a full disk lacks the newest batches */
+    bool worked = p->begun, due = (complete || p->options->log) && now >= p->retry_ms;
     if (due && !p->failed.code && has_work(p, now)) {
         p->polled_ms = now;
         call(p, mirror_advance);

@@ -86,3 +86,24 @@ SCENARIO(repair, 2)
     USER_DOES(network.users[0], action_get, &file);
     network_end();
 }
+
+/* The gateway reads the log to its end, but cannot save its position. */
+SCENARIO(gateway_starts_on_full_disk, 2)
+{
+    struct test_file page = {.name = "page", .seed = seed, .size = 70000, .is_public = true};
+    network_create(seed, (struct network_plan){.nodes = 3, .users = 1, .gateway = true});
+    network_start();
+    USER_DOES(network.users[0], action_put, &page);
+    network_check_roots(NULL);
+    daemon_stop(network.gateway);
+    sim_run(MINUTE);
+    network.gateway->machine->disk_full = true;
+    daemon_start(network.gateway);
+    sim_run(MINUTE);
+    struct response r = http_get(network.users[0]->machine, network.gateway, "/ready");
+    SIM_CHECK(r.status == 503 && strstr(r.body, "\"DISK\""), "/ready responded %ld %.200s", r.status, r.body);
+    read_through_gateway(&page);
+    network.gateway->machine->disk_full = false;
+    SIM_AWAIT(daemon_live(network.gateway), MINUTE);
+    network_end();
+}
