@@ -92,11 +92,12 @@ static int on_duties(void *self, struct dsdn_error *error)
 static int on_tick(void *self, struct dsdn_error *error)
 {
     struct node_service *p = self;
-    (void)error;
     if (p->host.has_state && dsdn_node_find(host_state(&p->host), p->key.public_key) != DSDN_NO_ROW)
         reach_step(&p->reach, &p->host.post.coordinators, p->key.public_key, clock_ticks());
     upkeep_step(p);
-    return DSDN_OK;
+    /* Removing deleted chunks is how a full disk gets space again, and that needs a current state but not a saved one. */
+    bool unsaved = p->host.full.on && p->host.has_state && !follower_behind(&p->host.follower);
+    return unsaved ? on_duties(p, error) : DSDN_OK;
 }
 
 /* ---- opening ---- */

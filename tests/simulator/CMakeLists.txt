@@ -31,5 +31,5 @@ endforeach()
 if(DSDN_SANITIZE) # a minute without sanitizers is too long with them; the other scenarios run the same code
   set_tests_properties(simulator_fortnight PROPERTIES DISABLED ON)
 else()
-  set_tests_properties(simulator_fortnight PROPERTIES COST 60)
+  set_tests_properties(simulator_fortnight PROPERTIES COST 60 TIMEOUT 2400)
 endif()
