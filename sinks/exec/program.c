@@ -27,7 +27,8 @@ int dsdn_program_load(struct dsdn_view image, struct dsdn_view input, struct dsd
 
 int dsdn_program_check_processor(struct dsdn_view image, bool here, struct dsdn_error *error)
 {
-    uint16_t machine = here ? DSDN_VM_THIS_MACHINE : EM_X86_64;
+    uint16_t machine = EM_X86_64;
+    if (here) machine = DSDN_VM_THIS_MACHINE;
     if (dsdn_vm_is_built_for(image, machine)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_FORMAT, "the program is built for another processor: %s only %s programs",
                      here ? "this machine runs" : "nodes run", machine == EM_X86_64 ? "x86-64" : "aarch64");

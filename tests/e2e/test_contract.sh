@@ -11,6 +11,7 @@ if [ "${2:-}" != inside ]; then
 fi
 table=$(realpath "$(dirname "$0")/contract.tsv")
 ip link set lo up && ip addr add 10.0.0.5/32 dev lo || exit 1
+# shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
 work=$(in_memory)
 server= devnet=
