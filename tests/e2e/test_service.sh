@@ -145,7 +145,10 @@ becomes 503 NO_AUTHORITY
 until_says NO_AUTHORITY answer
 until_says 'To do: set --key to the' log
 url=$(text url devnet.out)
-call devnet.Fault "[{\"kind\":\"latency\",\"method\":\"header.GetByHeight\",\"value\":$((patience * 1000))}]" >/dev/null
+for method in header.GetByHeight header.GetRangeByHeight; do
+    call devnet.Fault "[{\"kind\":\"latency\",\"method\":\"$method\",\"value\":$((patience * 1000))}]" >/dev/null
+done
+call devnet.Produce '[3]' >/dev/null # a reader that sees every block as the head needs neither method
 is_behind() { [ "$(get /status)" = 200 ] && grep -q '"state":"CATCHING_UP"' answer; }
 await is_behind || fail "it keeps up without headers: $(cat answer)"
 [ "$(post)" = 503 ] && grep -q NO_AUTHORITY answer || fail "a bundle for nobody, while it is behind: $(cat answer)"

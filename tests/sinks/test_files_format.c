@@ -342,7 +342,7 @@ static void shares(void **state)
             assert_memory_equal(got, secret, 32);
             memcpy(some + (needed - 1) * DSDN_SHARE_LEN, some, DSDN_SHARE_LEN); /* one twice */
             assert_int_equal(dsdn_shares_join(some, needed, got, &error), DSDN_E_INCOMPLETE);
-            assert_non_null(strstr(error.message, ": 1 more"));
+            assert_non_null(strstr(error.message, ": give 1 more"));
         }
         assert_int_equal(dsdn_shares_join(all, cnt, got, &error), 0);
         assert_memory_equal(got, secret, 32);
