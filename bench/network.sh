@@ -59,6 +59,12 @@ start_node() { # start_node NAME ZONE
     ports[$1]=$(free_port)
     new_store "$1" "$2" --post
     run_node "$1"
+    # Uploads are planned on the nodes that have been admitted.
+    for _ in $(seq 300); do
+        if curl -sf -o /dev/null "$(cat "$1/http")/ready"; then return 0; fi
+        sleep 0.05
+    done
+    return 1
 }
 
 median() { sort -g | sed -n "$(((rounds + 1) / 2))p"; }
