@@ -11,19 +11,27 @@
 #include "tests/support/sim/transfer.h"
 
 #include <arpa/inet.h>
+#include <linux/sockios.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <uv.h>
 
-enum { USERS = 24, SIZE = 9 * DSDN_LEAF_BYTES + 77, PATIENCE_MS = 60000 };
+enum { USERS = 24, SIZE = 9 * DSDN_LEAF_BYTES + 77, PATIENCE_MS = 60000, STEP_MS = 20 };
 
 static uint8_t *bytes;
 static struct sim_chunk chunk;
 
+/* Real time, except that it advances by at most STEP_MS between two readings: a process that the machine
+ * pauses misses no deadline. */
 static uint64_t now(void)
 {
-    return uv_hrtime() / 1000000;
+    static uint64_t last_real, clock_ms;
+    uint64_t real = uv_hrtime() / 1000000;
+    clock_ms += real - last_real < STEP_MS ? real - last_real : STEP_MS;
+    last_real = real;
+    return clock_ms;
 }
 
 /* A node: the store of the simulator behind a real listener. */
@@ -31,7 +39,7 @@ struct node {
     struct sim_node sim;
     struct dsdn_carry *carrier;
     struct dsdn_job jobs[DSDN_CARRY_REQUESTS];
-    uv_poll_t poll;
+    uv_poll_t *poll;
     char address[32];
     bool silent; /* takes requests and answers none */
     uint32_t asked;
@@ -42,7 +50,7 @@ struct user {
     struct dsdn_sign_key key;
     struct dsdn_exchange exchange;
     struct node *node;
-    uv_poll_t poll;
+    uv_poll_t *poll;
     uv_timer_t timer;
     uint8_t *got;
     struct dsdn_error error;
@@ -51,11 +59,24 @@ struct user {
 };
 
 /* Watches a carrier; `ready` empties its queue. */
-static void watch(uv_loop_t *loop, uv_poll_t *poll, const struct dsdn_carry *carrier, void *self, uv_poll_cb ready)
+static uv_poll_t *watch(uv_loop_t *loop, const struct dsdn_carry *carrier, void *self, uv_poll_cb ready)
 {
+    uv_poll_t *poll = malloc(sizeof *poll);
     assert_int_equal(uv_poll_init(loop, poll, dsdn_carry_fd(carrier)), 0);
     poll->data = self;
     assert_int_equal(uv_poll_start(poll, UV_READABLE, ready), 0);
+    return poll;
+}
+
+static void free_handle(uv_handle_t *handle)
+{
+    free(handle);
+}
+
+/* The loop owns the handle until its close callback has run, so a handle is never used twice. */
+static void unwatch(uv_poll_t *poll)
+{
+    uv_close((uv_handle_t *)poll, free_handle);
 }
 
 static void node_ready(uv_poll_t *poll, int status, int events)
@@ -88,7 +109,7 @@ static void node_open_for(struct node *n, uv_loop_t *loop, const struct dsdn_car
     sim_node_start(&n->sim, s, 0);
     sim_free(s);
     assert_int_equal(dsdn_carry_new(options, &n->carrier, &error), 0);
-    watch(loop, &n->poll, n->carrier, n, node_ready);
+    n->poll = watch(loop, n->carrier, n, node_ready);
     assert_int_equal(dsdn_carry_listen(n->carrier, "127.0.0.1:0", &port, &error), 0);
     snprintf(n->address, sizeof n->address, "127.0.0.1:%u", port);
 }
@@ -101,7 +122,7 @@ static void node_open(struct node *n, uv_loop_t *loop, uint32_t idle_ms)
 
 static void node_close(struct node *n)
 {
-    uv_close((uv_handle_t *)&n->poll, NULL);
+    unwatch(n->poll);
     dsdn_carry_free(n->carrier);
     dsdn_serve_free(n->sim.serve);
     sim_node_free(&n->sim);
@@ -130,6 +151,7 @@ static void user_timer(uv_timer_t *timer);
 static void user_step(struct user *u)
 {
     uint64_t due = dsdn_exchange_step(&u->exchange, now()), at = now();
+    if (due > at + STEP_MS) due = at + STEP_MS; /* now() keeps pace only while it is read */
     if (u->done)
         uv_stop(u->timer.loop);
     else
@@ -168,7 +190,7 @@ static void user_open(struct user *u, uv_loop_t *loop, struct node *node, uint8_
     u->exchange = (struct dsdn_exchange){
         .client = dsdn_client_new(&options), .address = user_address, .take = user_take, .self = u};
     assert_int_equal(dsdn_carry_new(&carry, &u->exchange.carrier, &error), 0);
-    watch(loop, &u->poll, u->exchange.carrier, u, user_ready);
+    u->poll = watch(loop, u->exchange.carrier, u, user_ready);
 }
 
 static void user_fetch(struct user *u)
@@ -188,7 +210,7 @@ static void user_fetch(struct user *u)
 
 static void user_close(struct user *u)
 {
-    uv_close((uv_handle_t *)&u->poll, NULL);
+    unwatch(u->poll);
     dsdn_carry_free(u->exchange.carrier);
     dsdn_client_free(u->exchange.client);
     uv_close((uv_handle_t *)&u->timer, NULL);
@@ -223,16 +245,32 @@ static void say(int fd, const void *text, size_t len)
     }
 }
 
-static void loop_for(uv_loop_t *loop, uint32_t ms)
+/* One iteration of the loop, for callers that poll a condition. */
+static void turn(uv_loop_t *loop)
 {
-    for (uint64_t end = now() + ms; now() < end; usleep(1000)) uv_run(loop, UV_RUN_NOWAIT);
+    uv_run(loop, UV_RUN_NOWAIT);
+    usleep(1000);
+}
+
+/* Returns when the node has accepted a new connection and read what was sent on it, all in one piece. */
+static void wait_until_read(uv_loop_t *loop, int fd)
+{
+    int unacknowledged;
+    uint64_t end = now() + PATIENCE_MS;
+    do {
+        usleep(1000);
+        assert_int_equal(ioctl(fd, SIOCOUTQ, &unacknowledged), 0);
+        assert_true(now() < end);
+    } while (unacknowledged);
+    for (struct pollfd greeted = {fd, POLLIN, 0}; poll(&greeted, 1, 0) != 1; turn(loop)) assert_true(now() < end);
+    turn(loop); /* the node greets in one iteration and reads in the next */
 }
 
 /* Waits until the other side hangs up; false when it never does. */
 static bool hung_up(uv_loop_t *loop, int fd)
 {
     uint8_t some[4096];
-    for (uint64_t end = now() + PATIENCE_MS; now() < end; loop_for(loop, 5)) {
+    for (uint64_t end = now() + PATIENCE_MS; now() < end; turn(loop)) {
         struct pollfd at = {fd, POLLIN, 0};
         if (poll(&at, 1, 0) == 1 && read(fd, some, sizeof some) <= 0) return true;
     }
@@ -286,7 +324,7 @@ static void many_users_and_strangers(void **state)
         assert_memory_equal(users[i].got, bytes, SIZE);
     }
     struct dsdn_serve_counts counts;
-    for (uint64_t end = now() + PATIENCE_MS; now() < end; loop_for(&loop, 5)) {
+    for (uint64_t end = now() + PATIENCE_MS; now() < end; turn(&loop)) {
         dsdn_serve_counts(n.sim.serve, &counts);
         if (!counts.bytes_in_flight && counts.refused >= 8) break; /* the noise has come, too */
     }
@@ -323,11 +361,12 @@ static void who_never_reads(void **state)
         setsockopt(strangers[i], SOL_SOCKET, SO_RCVBUF, &small, sizeof small);
         say(strangers[i], greeting, 8);
         for (uint32_t k = 0; k < 200; k++) say(strangers[i], request, 12 + 500);
-        loop_for(&loop, 20);
+        turn(&loop);
     }
-    loop_for(&loop, 100);
+    for (uint64_t end = now() + PATIENCE_MS; n.asked < DSDN_CARRY_REQUESTS && now() < end;) turn(&loop);
+    assert_true(n.asked >= DSDN_CARRY_REQUESTS);
+    for (int i = 0; i < 10; i++) turn(&loop); /* they take the slots that the socket buffers freed */
     n.answer_len = 0;
-    assert_true(n.asked > DSDN_CARRY_REQUESTS_PIPE);
     user_open(&u, &loop, &n, 1, 2000);
     user_fetch(&u);
     wait_for(&loop, &u, 1);
@@ -378,13 +417,13 @@ static void halves_have_an_end(void **state)
         say(fd[i], greeting, sizeof greeting);
         say(fd[i], head, sizeof head);
         say(fd[i], bytes, LEN - 1);
-        for (int k = 0; k < 20; k++) loop_for(&loop, 1); /* it has begun before the next one dials */
+        wait_until_read(&loop, fd[i]); /* it has begun before the next one dials */
     }
     assert_true(hung_up(&loop, fd[0]));
     assert_int_equal(n.asked, 0);
     say(fd[1], bytes, 1);
     say(fd[2], bytes, 1);
-    for (uint64_t end = now() + PATIENCE_MS; n.asked < 2 && now() < end;) loop_for(&loop, 5);
+    for (uint64_t end = now() + PATIENCE_MS; n.asked < 2 && now() < end;) turn(&loop);
     assert_int_equal(n.asked, 2);
     for (int i = 0; i < 3; i++) close(fd[i]);
     node_close(&n);
@@ -405,7 +444,7 @@ static void silence_makes_room(void **state)
     for (int i = 0; i < 2; i++) {
         fd[i] = dial(&n);
         say(fd[i], greeting, sizeof greeting);
-        for (int k = 0; k < 20; k++) loop_for(&loop, 1); /* it is taken before the next one dials */
+        wait_until_read(&loop, fd[i]); /* it is taken before the next one dials */
     }
     user_open(&u, &loop, &n, 1, 0);
     user_fetch(&u);
@@ -435,17 +474,13 @@ static void gone_and_back(void **state)
     user_open(&impatient, &loop, &n, 2, 100);
     n.silent = true;
     enum { GREETING_MS = 3000 }; /* what is waited for unless less is asked for */
-    int waited_ms = GREETING_MS; /* it tells the time that passed, which a busy machine makes longer */
-    for (int tries = 0; waited_ms >= GREETING_MS && tries < 20; tries++) {
-        static const char words[] = "no response to HELLO within ";
-        user_fetch(&impatient);
-        wait_for(&loop, &impatient, 1);
-        assert_int_equal(impatient.code, DSDN_E_AGAIN);
-        const char *said = strstr(impatient.error.message, words);
-        assert_non_null(said);
-        waited_ms = atoi(said + strlen(words));
-    }
-    assert_in_range(waited_ms, 100, GREETING_MS - 1);
+    static const char words[] = "no response to HELLO within ";
+    user_fetch(&impatient);
+    wait_for(&loop, &impatient, 1);
+    assert_int_equal(impatient.code, DSDN_E_AGAIN);
+    const char *said = strstr(impatient.error.message, words);
+    assert_non_null(said);
+    assert_in_range(atoi(said + strlen(words)), 100, GREETING_MS - 1);
     n.silent = false;
     for (int tries = 0; impatient.code == DSDN_E_AGAIN && tries < 1000; tries++) { /* 100 ms are not much */
         user_fetch(&impatient);
@@ -462,16 +497,16 @@ static void gone_and_back(void **state)
     char address[32];
     struct dsdn_error error;
     memcpy(address, n.address, sizeof address);
-    uv_close((uv_handle_t *)&n.poll, NULL);
+    unwatch(n.poll);
     dsdn_carry_free(n.carrier);
-    loop_for(&loop, 1);
     struct sim *s = sim_new(2);
     sim_node_stop(&n.sim, s, 0);
     sim_node_start(&n.sim, s, 0);
     sim_free(s);
     assert_int_equal(dsdn_carry_new(&(struct dsdn_carry_options){.idle_ms = 0}, &n.carrier, &error), 0);
-    watch(&loop, &n.poll, n.carrier, &n, node_ready);
+    n.poll = watch(&loop, n.carrier, &n, node_ready);
     assert_int_equal(dsdn_carry_listen(n.carrier, address, NULL, &error), 0);
+    turn(&loop); /* not earlier: the half-closed connection keeps other processes from taking the port */
     memset(u.got, 0, SIZE);
     user_fetch(&u);
     wait_for(&loop, &u, 1);
@@ -499,11 +534,10 @@ static void no_connection(void **state)
     node_open(&n, &loop, 0);
     user_open(&u, &loop, &n, 1, 30000);
     snprintf(n.address, sizeof n.address, "127.0.0.1:%u", ntohs(at.sin_port));
-    uv_close((uv_handle_t *)&u.poll, NULL);
+    unwatch(u.poll);
     dsdn_carry_free(u.exchange.carrier);
-    loop_for(&loop, 1);
     assert_int_equal(dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true}, &u.exchange.carrier, NULL), 0);
-    watch(&loop, &u.poll, u.exchange.carrier, &u, user_ready);
+    u.poll = watch(&loop, u.exchange.carrier, &u, user_ready);
     user_fetch(&u);
     wait_for(&loop, &u, 1);
     assert_int_equal(u.code, DSDN_E_IO);
