@@ -43,8 +43,12 @@ build() {
     cmake --build --preset release --target dsdn dsdn-node dsdn-ingress dsdn-coordinator dsdn-devnet dsdn-replay >/dev/null
 }
 
-# alive PID: it runs.  One that ended can stay for a while, until its parent asks what became of it.
-alive() { grep -qs '^State:[[:space:]]*[^ZX]' "/proc/$1/status"; }
+# alive PID: one of its threads runs.  A zombie whose other threads have ended holds no lock or port, however late it is reaped.
+alive() {
+    local status=
+    { read -rd '' status <"/proc/$1/status"; } 2>/dev/null || true
+    [[ -n $status && $status != *$'\nState:\t'[ZX]*$'\nThreads:\t'[01]$'\n'* ]]
+}
 
 # fail WHAT LOG: says so, with the last words of the log, and ends.
 fail() {
