@@ -1,5 +1,5 @@
 /* jitter.c: what LD_PRELOAD puts before every program of a test (scripts/jitter).  A thread is held up now
- * and then where it waits, sends or syncs, as on a machine that has other work: so what runs side by side
+ * and then where it waits, sends, syncs or reads the clock, as on a machine that has other work: so what runs side by side
  * happens in other orders. */
 #include <dlfcn.h>
 #include <errno.h>
@@ -11,13 +11,24 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { SHORT_US = 4000, LONG_US = 400000, LONG_EVERY = 64 /* of the delays */ };
+enum { SHORT_US = 4000, LONG_US = 400000, LONG_EVERY = 64 /* of the delays */, CLOCK_EVERY_MS = 40 };
+
+static int real_clock(clockid_t clock, struct timespec *now)
+{
+    static void *_Atomic found;
+    if (!found) found = dlsym(RTLD_NEXT, "clock_gettime");
+    union {
+        void *address;
+        int (*call)(clockid_t, struct timespec *);
+    } real = {found};
+    return real.call(clock, now);
+}
 
 /* No two runs are to be alike, so the clock is all the seed that it needs. */
 static uint64_t draw(void)
 {
     struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
+    real_clock(CLOCK_MONOTONIC, &now);
     uint64_t x = (uint64_t)now.tv_nsec * 0x9e3779b97f4a7c15u;
     return (x ^ x >> 32) * 0xd6e8feb86659fd93u >> 16;
 }
@@ -34,6 +45,20 @@ static void stumble(void)
 }
 
 /* NOLINTBEGIN(bugprone-macro-parentheses,readability-inconsistent-declaration-parameter-name) */
+
+/* Time passes between two readings.  Busy loops read the clock very often, so a thread is delayed at most once in CLOCK_EVERY_MS. */
+int clock_gettime(clockid_t clock, struct timespec *now)
+{
+    static _Thread_local uint64_t next_ms;
+    int rc = real_clock(clock, now);
+    if (rc || clock != CLOCK_MONOTONIC) return rc;
+    uint64_t ms = (uint64_t)now->tv_sec * 1000 + (uint64_t)now->tv_nsec / 1000000;
+    if (ms < next_ms || draw() % 4) return 0;
+    next_ms = ms + CLOCK_EVERY_MS;
+    usleep((useconds_t)(draw() % SHORT_US));
+    return 0;
+}
+
 #define HELD_UP(type, name, parameters, arguments)                                                           \
     type name parameters                                                                                     \
     {                                                                                                        \
@@ -53,5 +78,6 @@ HELD_UP(ssize_t, send, (int fd, const void *bytes, size_t len, int flags), (fd, 
 HELD_UP(ssize_t, sendmsg, (int fd, const struct msghdr *message, int flags), (fd, message, flags))
 HELD_UP(ssize_t, writev, (int fd, const struct iovec *parts, int cnt), (fd, parts, cnt))
 HELD_UP(int, listen, (int fd, int backlog), (fd, backlog))
+HELD_UP(int, shutdown, (int fd, int how), (fd, how))
 HELD_UP(int, fdatasync, (int fd), (fd))
 /* NOLINTEND(bugprone-macro-parentheses,readability-inconsistent-declaration-parameter-name) */
