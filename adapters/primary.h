@@ -8,6 +8,9 @@
 #define DSDN_PRIMARY_URL_MAX 511u
 #define DSDN_PRIMARY_PERIOD  604800u /* seconds for which a header is trusted, and for which nodes keep data */
 
+/* No chain reaches this height, so reading only learns the head, and errors name no height. */
+#define DSDN_PRIMARY_HEAD_ONLY ((uint64_t)INT64_MAX)
+
 struct dsdn_primary_options {
     const char *url;        /* of a Celestia node */
     const char *token_file; /* NULL: the environment variable DA_AUTH_TOKEN, unless without_token */
@@ -15,7 +18,7 @@ struct dsdn_primary_options {
     bool without_tuning; /* ignore DA_TIMEOUT_MS and DA_RETRY_* in the environment */
     uint8_t ns[DSDN_NAMESPACE_LEN];
     const char *chain_id; /* that headers must have; NULL: that of the trusted header */
-    uint64_t from;        /* the first height to read, at least 1 */
+    uint64_t from;        /* the first height to read, at least 1; or DSDN_PRIMARY_HEAD_ONLY */
     /* The newer of these is trusted; height 0: none.  With neither, the node's head is trusted. */
     struct dsdn_origin pin;     /* from the operator; it must also match the headers that were verified before */
     struct dsdn_origin trusted; /* from the log */

@@ -209,7 +209,7 @@ static int give_reason(struct dsdn_reader *r, const struct dsdn_error *why, enum
     r->too_old = reason == DSDN_DA_PRUNED || why->code == DSDN_E_UNVERIFIED;
     if (!error) return why->code;
     *error = *why;
-    if (len > 0 && strncmp(why->message, "height ", 7) != 0)
+    if (len > 0 && r->next < INT64_MAX && strncmp(why->message, "height ", 7) != 0) /* INT64_MAX: only the head is wanted */
         dsdn_fail(error, why->code, "%s%.*s", prefix, (int)(sizeof why->message - sizeof prefix),
                   why->message);
     return why->code;

@@ -35,15 +35,6 @@ static int key_of_file(const char *path, uint8_t public_key[32], struct dsdn_err
     return DSDN_OK;
 }
 
-/* An error names the wanted height, but here that is only a placeholder. */
-static void name_no_height(struct dsdn_error *error)
-{
-    char prefix[48];
-    int len = snprintf(prefix, sizeof prefix, "height %llu: ", (unsigned long long)INT64_MAX);
-    if (error && len > 0 && strncmp(error->message, prefix, (size_t)len) == 0)
-        memmove(error->message, error->message + len, strlen(error->message + len) + 1);
-}
-
 /* The node may have been started a moment ago.  What keeps it from answering is told at once. */
 static int await_head(const struct genesis_options *o, struct dsdn_da *da, struct dsdn_da_height *height,
                       struct dsdn_error *error)
@@ -56,7 +47,6 @@ static int await_head(const struct genesis_options *o, struct dsdn_da *da, struc
     for (int i = 0; i < WAIT_MS / 100 && !dsdn_da_head(da).height; i++) {
         int rc = dsdn_da_next(da, 100, height, &answer, &why);
         if (!rc || (rc == DSDN_E_AGAIN && answer == DSDN_DA_FUTURE)) continue;
-        name_no_height(&why);
         if (error) *error = why;
         if (rc != DSDN_E_AGAIN) return rc;
         if (!told) notify(o, false, "waiting for a node: %s", why.message);
@@ -71,7 +61,7 @@ static int newest_header(const struct genesis_options *o, struct dsdn_da_height 
     struct dsdn_primary_options options = {.url = o->da,
                                            .token_file = o->token_file,
                                            .chain_id = o->chain_id,
-                                           .from = INT64_MAX,
+                                           .from = DSDN_PRIMARY_HEAD_ONLY,
                                            .poll_ms = 100,
                                            .timeout_ms = o->timeout_ms,
                                            .without_retries = true};

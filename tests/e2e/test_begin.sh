@@ -51,6 +51,12 @@ init() { # NETWORK GENESIS KEY
         >init.out 2>err || fail "init: $(cat err)"
 }
 
+# Before there is a genesis no height is wanted, so the message names none.
+"$bin/dsdn-coordinator" init --network test --key key --da "celestia:http://127.0.0.1:1?namespace=$ns" --chain-id devnet-1 -o none.json \
+    >/dev/null 2>waiting.err &
+until_says "waiting for a node: http://127.0.0.1:1: " waiting.err
+{ kill -9 $! && wait $!; } 2>/dev/null
+
 # ---- twelve batches at heights 4 to 19, and what was kept of them ----
 node --first-blocks 3 --time-step 100 --genesis-time "$(date -u -d "-60 seconds" +%FT%TZ)"
 init test genesis.json key
