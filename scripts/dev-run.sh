@@ -208,11 +208,16 @@ node() { # node N
         --listen "127.0.0.1:$(cat "$dev/node-$1.port")" --http 127.0.0.1:0
 }
 
-admitted() { # admitted N: waits until the log has decided about the node, a minute at most
+starting() { # starting URL: the log has not yet decided about that node, or does not yet have its offer to run workloads
+    [[ $(curl -s -m 5 "$1/ready") =~ ^$|CATCHING_UP|NOT_REGISTERED|Pending ]] && return
+    [ "${DSDN_NODE_COMPUTE:-0}" != 0 ] && [[ $(curl -s -m 5 "$1/status") =~ ^$|\"slots\":0, ]]
+}
+
+admitted() { # admitted N: waits until the node can be used, a minute at most
     local port
     port=$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' "$dev/node-$1.out")
     for _ in $(seq 600); do
-        running "node-$1" && [[ $(curl -s -m 5 "http://127.0.0.1:$port/ready") =~ ^$|CATCHING_UP|NOT_REGISTERED|Pending ]] || break
+        running "node-$1" && starting "http://127.0.0.1:$port" || break
         sleep 0.1
     done
 }
