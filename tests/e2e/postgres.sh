@@ -1,10 +1,10 @@
 # shellcheck shell=bash
 # postgres.sh: a PostgreSQL server of a test's own, in a folder below $work, on a socket there.  After cli.sh.
 #
-#     postgres_init            makes an empty database `dsdn` and starts the server
-#     postgres_start           after a kill
-#     postgres_stop            before $work goes: its children write until they are told
-#     sql STATEMENTS           prints columns separated by |
+#     postgres_init [OPTION...]  makes an empty database `dsdn` and starts the server, with these options
+#     postgres_start             after a kill
+#     postgres_stop              before $work goes: its children write until they are told
+#     sql STATEMENTS             prints columns separated by |
 #
 # PGHOST, PGUSER and PGDATABASE are set, so that every client finds it.
 
@@ -49,7 +49,7 @@ postgres_init() {
     [ "$(id -u)" != 0 ] || chown postgres: "$postgres_home"
     (cd "$postgres_home" && as_postgres "$postgres_bin/initdb" -D data -A trust -U tester -E UTF8 --locale=C --no-sync) >"$work/initdb" 2>&1 ||
         fail "initdb: $(tail -3 "$work/initdb")"
-    postgres_start && "$postgres_bin/createdb" dsdn
+    postgres_start "$@" && "$postgres_bin/createdb" dsdn
 }
 
 sql() { "$postgres_bin/psql" -XAtq -v ON_ERROR_STOP=1 -c "$*"; }

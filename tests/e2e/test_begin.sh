@@ -158,7 +158,7 @@ refuses 6 "height 3: pruned, the node's oldest block is 11" "$root1:1.ckp"
 refuses 6 "the archive begins at batch 6" "$root1:tail.dsdn"
 refuses 4 "not a checkpoint" "$root7:genesis.json"
 cp 7.ckp bad.ckp
-printf '\377\000' | dd of=bad.ckp bs=1 seek=100000 conv=notrunc 2>/dev/null
+flip bad.ckp 100000
 refuses 4 "CHECKSUM" "$root7:bad.ckp"
 head -c 100000 7.ckp >bad.ckp
 refuses 4 "TRUNCATED" "$root7:bad.ckp"
@@ -205,12 +205,14 @@ until_says "height 3: pruned, the node's oldest block is 11" log
 says "use an archival node, or continue from a checkpoint with --coordinator URL or --trusted-state ROOT:FILE" log
 kill $pid
 wait $pid
-coordinator lost --trusted-state "$root7:7.ckp" --bundles all --once -v >status 2>log &
+coordinator lost --trusted-state "$root7:7.ckp" --bundles all --once -v --listen 127.0.0.1:0 >status 2>log &
 pid=$!
 until_says "applied 11" log
 says "starts at batch 8; the state before it is trusted" log
 # What the lost lock had signed may still be under way: nothing is signed before it cannot count any more.
-sleep 0.5
+# Each new block prunes an old one, so none is made before the coordinator has read them all.
+lock_is_fresh() { fetch "$(text listening status)/status" >answer && file_has '"state":"FRESH_LOCK"' answer; }
+await lock_is_fresh || fail "it does not wait for its lock: $(head -c 1500 answer)"
 grep -q " signed 12 " log && fail "signed at once: a second batch for a sequence is possible"
 ended() { # it counts its blocks from the head that it finds, however late it comes there
     call devnet.Produce '[2]' >/dev/null

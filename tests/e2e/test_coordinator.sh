@@ -65,8 +65,8 @@ split -a 4 -d -b $len all bundle.
 pid=$!
 wait_line line
 http=$(text listening line)
-post() {
-    curl -s -m "$patience" -o answer -w '%{http_code}' --data-binary "@$1" "$http/bundles"
+post() { # a large body is sent only when the server asks for it
+    curl -s -m "$patience" --expect100-timeout "$patience" -o answer -w '%{http_code}' --data-binary "@$1" "$http/bundles"
 }
 answers_not() { # CODE: to the first bundle
     code=$(post bundle.0000)

@@ -174,6 +174,7 @@ ends 4 dsdn-replay outage damaged --genesis genesis.json --trusted-header "$head
 
 # ---- the authority is lost: the quorum puts another one in its place, which goes on
 stop coordinator KILL
+call devnet.Produce '[1]' >produced # a batch that it had just submitted would otherwise overtake the takeover
 mkdir heir
 heir=$(dsdn key heir/key)
 for name in a b c; do succeeds dsdn-validator agree --data $name --authority "$heir"; done

@@ -41,7 +41,7 @@ grep -q MARKER err && fail "what may be a password is printed"
 refuses 1 "--da is missing" dsdn-mirror
 
 # ---- an archive ----
-postgres_init || exit 1
+postgres_init -c autovacuum=off || exit 1 # the mirror's ALTER TABLE waits only briefly for a lock
 succeeds dsdn-replay generate --seed 1 --events 6000 --events-per-batch 300 -o log.dsdn
 refuses 2 "To do: check that the server is running" env PGHOST="$work" dsdn-mirror --log log.dsdn --once --listen 127.0.0.1:0
 succeeds dsdn-mirror --log log.dsdn --once --events --listen 127.0.0.1:0

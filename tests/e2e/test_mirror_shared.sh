@@ -45,7 +45,7 @@ release() {
     unset "pid[holder]"
 }
 
-postgres_init || exit 1
+postgres_init -c autovacuum=off || exit 1 # the mirror's ALTER TABLE waits only briefly for a lock
 succeeds dsdn-replay generate --seed 1 --events 1000 --events-per-batch 50 -o log.dsdn
 
 # ---- names that others have taken: nothing is created or changed ----
