@@ -103,8 +103,8 @@ void connection_end(struct connection *c)
 static void make_room(struct dsdn_server *s, const struct connection *newest)
 {
     struct connection *idle = NULL;
-    for (struct connection *c = s->connections; c; c = c->next)
-        if (c != newest && c->phase == PHASE_HEAD && (!idle || c->since_ms < idle->since_ms)) idle = c;
+    for (struct connection *c = s->connections; c; c = c->next) /* newest first, so the older one loses a tie */
+        if (c != newest && c->phase == PHASE_HEAD && (!idle || c->since_ms <= idle->since_ms)) idle = c;
     if (!idle) return;
     idle->since_ms = UINT64_MAX; /* its turn is over: the next call takes another one */
     connection_end(idle);

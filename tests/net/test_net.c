@@ -860,7 +860,6 @@ static void longest_silent_goes(void **state)
         fds[i] = dial(p);
         say_text(fds[i], "GET /count HTTP/1.1\r\nHost: x\r\n\r\n");
         expect(fds[i], 200, "0");
-        usleep(20000); /* the server's clock counts whole milliseconds */
     }
     for (int i = 1; i < 4; i++) {
         say_text(fds[i], "GET /count HTTP/1.1\r\nHost: x\r\n\r\n");
