@@ -204,11 +204,20 @@ static void test_transfers(void **state)
         if (answer.end != cases[i].end || (cases[i].status && answer.status != cases[i].status))
             fail_msg("case %zu: %s, status %ld", i, dsdn_http_end_name(answer.end), answer.status);
     }
-    assert_int_equal(transfer("http://127.0.0.1:1/", PATIENCE_MS, 0, NULL).end, DSDN_HTTP_CONNECT);
-    assert_int_equal(transfer("http://no-such-host.invalid/", PATIENCE_MS, 0, NULL).end, DSDN_HTTP_RESOLVE);
+    char url[128];
+    struct sockaddr_in closed = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t len = sizeof closed;
+    int fd = socket(AF_INET, SOCK_STREAM, 0); /* holds a port and does not listen */
+    assert_int_equal(bind(fd, (struct sockaddr *)&closed, len), 0);
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&closed, &len), 0);
+    snprintf(url, sizeof url, "http://127.0.0.1:%u/", ntohs(closed.sin_port));
+    assert_int_equal(transfer(url, PATIENCE_MS, 0, NULL).end, DSDN_HTTP_CONNECT);
+    close(fd);
+    /* The label is too long for DNS, so the lookup fails without a name server, which might not respond in time. */
+    snprintf(url, sizeof url, "http://x%064d.invalid/", 0);
+    assert_int_equal(transfer(url, PATIENCE_MS, 0, NULL).end, DSDN_HTTP_RESOLVE);
     struct scripted s; /* speaks no TLS */
     serve_script(&s, &(struct reply){.bytes = "nonsense"}, 1);
-    char url[64];
     snprintf(url, sizeof url, "https://127.0.0.1:%u", s.port);
     enum dsdn_http_end end = transfer(url, 300, 0, NULL).end;
     /* CONNECT: it was waited for in vain, before a request went out */

@@ -156,18 +156,25 @@ static void stop_listening(struct world *w)
     w->listening = -1;
 }
 
-static void listen_again(struct world *w)
+/* A socket on the node's port; the first call chooses the port. */
+static int bind_port(struct world *w)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(w->port)};
     socklen_t len = sizeof address;
     int yes = 1;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    w->listening = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    assert_int_equal(setsockopt(w->listening, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes), 0);
-    assert_int_equal(bind(w->listening, (struct sockaddr *)&address, sizeof address), 0);
-    assert_int_equal(listen(w->listening, 16), 0);
-    assert_int_equal(getsockname(w->listening, (struct sockaddr *)&address, &len), 0);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes), 0);
+    assert_int_equal(bind(fd, (struct sockaddr *)&address, sizeof address), 0);
+    assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &len), 0);
     w->port = ntohs(address.sin_port);
+    return fd;
+}
+
+static void listen_again(struct world *w)
+{
+    w->listening = bind_port(w);
+    assert_int_equal(listen(w->listening, 16), 0);
 }
 
 static void restart(struct world *w)
@@ -349,6 +356,7 @@ static void play(uint64_t seed, uint32_t seen[TROUBLE_CNT], uint32_t *paid)
     w->head = 100;
     w->listening = -1;
     for (int i = 0; i < CONNS; i++) w->conns[i].fd = -1;
+    int reservation = bind_port(w); /* no other process gets the port while the node is down */
     listen_again(w);
     struct dsdn_submitter *s = start_client(w, 0);
     for (uint32_t batch = 0; batch < BATCHES;) {
@@ -376,6 +384,7 @@ static void play(uint64_t seed, uint32_t seen[TROUBLE_CNT], uint32_t *paid)
     dsdn_submitter_free(s);
     dsdn_da_close(w->da);
     stop_listening(w);
+    close(reservation);
     for (uint32_t i = 0; i < w->tx_cnt; i++) *paid += w->txs[i].landed != 0;
     for (int i = 0; i < TROUBLE_CNT; i++) seen[i] += w->seen[i];
     free(w);

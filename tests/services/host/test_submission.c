@@ -84,8 +84,10 @@ static struct server {
     char url[64], response[512];
 } servers[SERVERS];
 
+/* Until this is called, a server holds its port and refuses connections. */
 static void respond_with(int i, int status, const char *headers, const char *body)
 {
+    assert_int_equal(listen(servers[i].fd, 8), 0);
     (void)snprintf(servers[i].response, sizeof servers[i].response, "HTTP/1.1 %d X\r\n%sContent-Length: %zu\r\n\r\n%s", status,
                    headers, strlen(body), body);
 }
@@ -98,8 +100,7 @@ static int start_servers(void **unused)
         struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
         socklen_t len = sizeof at;
         *s = (struct server){.fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), .connection = -1};
-        if (bind(s->fd, (struct sockaddr *)&at, len) || listen(s->fd, 8) || getsockname(s->fd, (struct sockaddr *)&at, &len))
-            return -1;
+        if (bind(s->fd, (struct sockaddr *)&at, len) || getsockname(s->fd, (struct sockaddr *)&at, &len)) return -1;
         (void)snprintf(s->url, sizeof s->url, "http://127.0.0.1:%u", ntohs(at.sin_port));
     }
     (void)snprintf(urls, sizeof urls, "%s,%s,%s", servers[0].url, servers[1].url, servers[2].url);
@@ -150,7 +151,6 @@ static enum submission_result submit(const char *bundle)
 static void fails_over_and_stays_with_the_one_that_works(void **unused)
 {
     (void)unused;
-    assert_int_equal(shutdown(servers[0].fd, SHUT_RDWR), 0); /* refuses connections, and keeps its port */
     respond_with(1, 502, "", "<html></html>");
     respond_with(2, 202, "", ACCEPTED);
     assert_int_equal(submit("one"), SUBMISSION_ACCEPTED);
@@ -200,7 +200,7 @@ static void members_are_discovered_and_remembered(void **unused)
                    servers[1].url, servers[2].url);
     respond_with(0, 200, "", peers);
     reopen(servers[0].url, dir);
-    while (list.cnt == 1) turn();
+    for (; list.cnt == 1; turn()) list.discovery.due_ms = 0; /* the clock stands still, and a request may time out */
     reopen(servers[0].url, dir);
     assert_int_equal(list.cnt, 3);
     assert_string_equal(list.fallback, "quorum:v:1");
