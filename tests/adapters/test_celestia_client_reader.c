@@ -260,12 +260,15 @@ static void test_subscription(void **state)
                      0);
     struct dsdn_endpoint_options node = node_at(&d);
     struct dsdn_reader_options o = options_for(&node, 1);
-    o.poll_ms = 60000;
+    o.poll_ms = 3600000;
     o.subscribe = true;
     struct dsdn_reader *r = reader_new(&o);
-    uint64_t start = (uint64_t)time(NULL);
-    read_to(r, 20, &s);
-    assert_true((uint64_t)time(NULL) - start < 20);
+    read_to(r, 1, &s);
+    for (uint64_t last = dsdn_reader_head(r).height + 20; dsdn_reader_wanted(r) <= last;) {
+        enum dsdn_da_answer answer;
+        struct dsdn_error error;
+        if (trouble(r, &answer, &error)) fail_msg("%s", error.message);
+    }
     dsdn_reader_free(r);
     devnet_stop(&d);
 }

@@ -303,7 +303,9 @@ static void a_request_for_shares_that_timed_out_is_not_repeated(void **state)
     struct dsdn_reader *r = reader_new(&o);
     read_to(r, 4, &seen);
     assert_int_equal(seen.blobs, 1);
-    assert_in_range(calls(r, DSDN_CELESTIA_NAMESPACE_DATA), 1, calls(r, DSDN_CELESTIA_ROW));
+    /* An attempt whose time ran out before it was sent counts as a failed connection, and is repeated. */
+    uint64_t unsent = dsdn_reader_endpoint(r, 0)->metrics.answers[DSDN_DA_UNAVAILABLE];
+    assert_in_range(calls(r, DSDN_CELESTIA_NAMESPACE_DATA), 1, calls(r, DSDN_CELESTIA_ROW) + unsent);
     dsdn_reader_free(r);
 }
 

@@ -70,6 +70,7 @@ static inline struct dsdn_reader_options options_for(const struct dsdn_endpoint_
                                     .from = from,
                                     .ahead = 16,
                                     .poll_ms = 20,
+                                    .silence_ms = 60000, /* a slow machine must not change the requests */
                                     .seed = 1};
     memcpy(o.ns, ns, sizeof ns);
     return o;
