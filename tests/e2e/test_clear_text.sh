@@ -65,9 +65,10 @@ command_warns dsdn balance --home home
 command_warns dsdn-validator takeover "${network[@]}" --da "$remote" --data takeover --others quorum:127.0.0.1:1 --authority "$(printf '%064d' 0)"
 
 ends 0 dsdn-node init --data node --genesis genesis.json --zone a --address 127.0.0.1:45840 --capacity 1
-daemon_warns dsdn-node run --data node --da "$remote" --token-file token.read
-daemon_warns dsdn-ingress "${network[@]}" --da "$remote"
-daemon_warns dsdn-validator "${network[@]}" --da "$remote" --key key
-daemon_warns dsdn-mirror "${network[@]}" --da "$remote" --to "host=$work" # its database is down
+# The default ports are among those that the system gives to connections, so one of them may be taken.
+daemon_warns dsdn-node run --data node --da "$remote" --token-file token.read --listen 127.0.0.1:0 --http 127.0.0.1:0
+daemon_warns dsdn-ingress "${network[@]}" --da "$remote" --listen 127.0.0.1:0
+daemon_warns dsdn-validator "${network[@]}" --da "$remote" --key key --listen 127.0.0.1:0 --http 127.0.0.1:0
+daemon_warns dsdn-mirror "${network[@]}" --da "$remote" --listen 127.0.0.1:0 --to "host=$work" # its database is down
 daemon_warns dsdn-coordinator --genesis genesis.json --key key --data data --token-file token.write --da "celestia:$remote"
 exit $failed

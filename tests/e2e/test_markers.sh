@@ -112,6 +112,8 @@ await settled 4 || fail "other markers: $(cat markers)"
 grep -qv '"outcome":"OK"' markers && fail "markers that do not count: $(cat markers)"
 [ "$(grep -c . markers)" -le $((4 * $(outages))) ] || fail "too many markers: $(cat markers)"
 for type in FallbackActivated ReconciliationStarted ReconciliationCompleted FallbackDeactivated; do says "$type" markers; done
+# Writing the proof needs the primary, and two outages without a proof between them share one.
+await compgen -G 'data/outages/*.dsdn' >/dev/null || fail "no proof of the first outage: $(grep fallback log.coordinator | tail -5)"
 
 # ---- a member is replaced: the others' operators agree, their validators sign, and the log has the new set
 for name in a b; do

@@ -40,6 +40,8 @@ chooses() { # NODE CORES GB
 # ---- the scheduler ----
 serve --mock-da --data mock
 for node in cores memory; do succeeds dsdn-coordinator node register --id $node --zone $node --addr 127.0.0.1:50051; done
+admitted() { get /nodes && [ "$(number active answer)" = 2 ]; } # by a batch after that of the registration
+await admitted || fail "the nodes are not admitted: $(cat answer)"
 ends 0 dsdn-coordinator schedule --id job --cpu 16 --mem 64 --disk 1
 ends 3 dsdn-coordinator schedule --id job --cpu 17 --mem 64 --disk 1
 ends 3 dsdn-coordinator schedule --id job --cpu 16 --mem 65 --disk 1

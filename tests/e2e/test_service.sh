@@ -174,11 +174,12 @@ until_says 'warn  coordinator: the Celestia node has not responded' log
 
 # ---- and it comes back with a chain that was begun anew, below the known head
 network --blocks demand --first-blocks 1
-becomes 503 "was reset"
+reset='chain was reset\|was the chain reset' # the second, if it was waiting for a block of the old chain
+becomes 503 "$reset"
 [ "$before" -gt 60 ] || fail "the old chain was at $before"
 finish TERM 0
 run
-becomes 503 "was reset"
+becomes 503 "$reset"
 finish TERM 0
 
 # anew OPTIONS...: another devnet, and a network that begins there
@@ -240,7 +241,7 @@ pid=
 until_says 'error coordinator: ' said
 begun=$(prlimit --fsize=1 timeout "$patience" "$coordinator" --genesis genesis.json --key key --data data --da "$da" \
     --token-file token.write 2>&1) # it ends before it says that it runs
-[[ $? = 2 && $begun = *"MiB of free space"* && $begun != *pid* ]] || fail "begun on a full disk: $begun"
+[[ $? = 2 && $begun = *"MiB of free space"* && $begun != *'"pid"'* ]] || fail "begun on a full disk: $begun"
 run
 becomes 200 true
 [ "$(post)" = 202 ] || fail "after there was room again: $(head -c 300 answer)"
