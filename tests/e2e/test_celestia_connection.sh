@@ -80,7 +80,7 @@ file_has "clear text" err && fail "a warning about a token that stays on this ma
 
 # ---- wrong ports ----
 wrong() { # wrong TEXT URL
-    refuses 2 "$1" "${verify[@]}" "celestia:$2" --timeout 6
+    DA_RETRY_DELAY_MS=10 refuses 2 "$1" "${verify[@]}" "celestia:$2"
     says "NOT CHECKED"
 }
 wrong "usually 26658" "http://127.0.0.1:$(number consensus fronts.out)"
@@ -90,7 +90,7 @@ wrong "write http://" "${url/http/https}"
 
 # ---- doctor ----
 doctor_says() { # doctor_says STATUS TEXT OPTION...; a slow machine can add a warning about the clock or the node's speed
-    timeout "$patience" "${doctor[@]}" "${@:3}" >out 2>err
+    DA_TIMEOUT_MS=$((patience * 1000)) DA_RETRY_DELAY_MS=10 timeout "$patience" "${doctor[@]}" "${@:3}" >out 2>err
     local got=$?
     [ "$1" = any ] || [ $got = "$1" ] || fail "doctor ${*:3}: exit $got, not $1"
     says "$2"
@@ -102,8 +102,8 @@ for dir in "--data data" "--state state"; do
     doctor_says 6 "next        warning     height $stuck: " --token-file token.read $dir --timeout 1
 done
 call devnet.Fault '[{"kind":"error","method":"state.Balance","text":"node is running without state access"}]' >/dev/null
-doctor_says 6 "account     warning     the node was started without --core.ip" --token-file token.write --timeout 6
-doctor_says any "account     note" --token-file token.read --timeout 6
+doctor_says 6 "account     warning     the node was started without --core.ip" --token-file token.write
+doctor_says any "account     note" --token-file token.read
 
 until_says "height $stuck: no progress for over 15 s: waiting for share." log
 names_it() { fetch "$(text listening line)/ready" >ready && file_has "height $stuck: " ready; }

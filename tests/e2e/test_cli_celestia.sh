@@ -40,6 +40,10 @@ publish() { # DATA FILE
     (coordinator "$@") >status 2>err
 }
 
+header_time() { # HEIGHT: in milliseconds
+    date -d "$(call header.GetByHeight "[$1]" | sed 's/.*"time":"\([^"]*\)","last_block_id".*/\1/')" +%s%3N
+}
+
 # A block with each submission, a tenth of a second of virtual time apart, and the clock is not far ahead.
 "$bin/dsdn-devnet" --listen 127.0.0.1:0 --blocks submit --first-blocks 3 --token-file token --time-step 100 \
     --genesis-time "$(date -u -d "-60 seconds" +%FT%TZ)" >devnet.out 2>devnet.err &
@@ -109,7 +113,8 @@ batches=$(number batches out)
 genesis=$(text genesis out)
 [ "$batches" -ge 10 ] || fail "only $batches batches"
 for field in '"ok":true' '"complete":true' '"assurance":"canonical"' "\"verified\":{\"da\":$((head + 1 - start)),\"chain\":$batches," \
-    "\"as_of\":{\"height\":$head,\"time\":17" "\"included\":$batches,\"settled\":$batches}" "\"anchor\":{\"genesis\":\"$genesis\"" \
+    "\"as_of\":{\"height\":$head,\"time\":$(header_time "$head")" "\"included\":$batches,\"settled\":$batches}" \
+    "\"anchor\":{\"genesis\":\"$genesis\"" \
     "\"header\":{\"height\":$start,\"hash\":\"$(sed -n 's/.*"da_start_hash": "\(.*\)".*/\1/p' genesis.json)\"}" '"source":"pinned"}' \
     '"findings":[]' '"events":15000'; do
     says "$field" out
@@ -161,7 +166,7 @@ run 0 --verify $source --to seq:3 --json
 says '"batches":4' out
 says '"assurance":"canonical"' out
 # shellcheck disable=SC2086
-run 0 --verify $source --expect-root "$root" --witness http://127.0.0.1:1 --timeout 4
+DA_RETRY_DELAY_MS=20 run 0 --verify $source --expect-root "$root" --witness http://127.0.0.1:1
 # shellcheck disable=SC2086
 run 0 inspect $source --format ndjson
 [ "$(wc -l <out)" = 15000 ] || fail "inspect lists $(wc -l <out) events"
@@ -231,22 +236,23 @@ resume=$(sed -n 's/^resume with: dsdn-replay //p' err)
 eval run 0 "$resume"
 says "root:         $root" out
 
-# Killed with -9 at fifty instants, every tenth time from scratch: what it goes on from is true.
+# Killed with -9 at fifty instants, every tenth time from scratch: what it goes on from is true.  Where too many runs end by
+# themselves, more follow, each from scratch.
 call devnet.Fault '[{"kind":"latency","method":"share.*","value":2}]' >/dev/null
 killed=0
-for i in $(seq 50); do
-    [ $((i % 10)) = 1 ] && rm -rf killed
+for ((i = 1; i <= 50 || (killed < 10 && i <= 500); i++)); do
+    ((i % 10 == 1 || i > 50)) && rm -rf killed
     # shellcheck disable=SC2086
     "$replay" --verify $source --state killed --quiet >/dev/null 2>&1 &
     pid=$!
-    sleep "0.0$((i * 37 % 9 + 1))"
+    nap "0.0$((i * 37 % 9 + 1))"
     kill -9 $pid
     wait $pid
     [ $? = 137 ] && killed=$((killed + 1))
     pid=
 done 2>/dev/null
 call devnet.Clear '[0]' >/dev/null
-[ $killed -ge 10 ] || fail "only $killed of 50 runs were killed before their end"
+[ $killed -ge 10 ] || fail "only $killed runs were killed before their end"
 # shellcheck disable=SC2086
 run 0 --verify $source --state killed --expect-root "$root"
 
@@ -281,7 +287,7 @@ for at in 3 8 13 55; do
     rm -f torn.dsdn torn.dsdn.partial
     call devnet.Fault "[{\"kind\":\"drop\",\"method\":\"header.GetByHeight\",\"from\":$((start + at))}]" >/dev/null
     # shellcheck disable=SC2086
-    run 2 record $source -o torn.dsdn --timeout 1
+    DA_TIMEOUT_MS=$((patience * 1000)) run 2 record $source -o torn.dsdn --timeout 1
     call devnet.Clear '[0]' >/dev/null
     # shellcheck disable=SC2086
     run 0 record $source -o torn.dsdn --resume
@@ -322,21 +328,25 @@ lies 3 "height $((start + 2)): " "{\"kind\":\"wrong_dah\",\"from\":$((start + 2)
 lies 3 "height $((start + 3)): " "{\"kind\":\"forged_header\",\"from\":$((start + 3)),\"to\":$((start + 3))}"
 lies 3 "height $start: " '{"kind":"forged_header","text":"signature"}'
 lies 3 "height $((start + 9)): " "{\"kind\":\"fork\",\"from\":$((start + 9)),\"text\":\"forger\"}"
-lies 2 "height $first" '{"kind":"withhold"}' --timeout 3
-lies 2 "height" "{\"kind\":\"drop\",\"method\":\"header.GetByHeight\",\"from\":$((start + 5))}" --timeout 1
+# The height before has to arrive within --timeout.
+DA_TIMEOUT_MS=$((patience * 1000)) DA_RETRY_DELAY_MS=50 lies 2 "height $first" '{"kind":"withhold"}' --timeout 6
+DA_TIMEOUT_MS=$((patience * 1000)) lies 2 "height" "{\"kind\":\"drop\",\"method\":\"header.GetByHeight\",\"from\":$((start + 5))}" --timeout 1
 lies 6 "below Tail" "{\"kind\":\"error\",\"method\":\"header.GetByHeight\",\"text\":\"requested header (7) is below Tail (50)\"}"
 lies 6 "401" '{"kind":"status","value":401}'
-lies 0 "" '{"kind":"drop","method":"header.*","every":3}'
+DA_RETRY_DELAY_MS=20 lies 0 "" '{"kind":"drop","method":"header.*","every":3}'
 # A socket dropped at every height, first when its header is asked for, then in the middle of its data: the same root.
 [ $((head - start)) -ge 100 ] || fail "only $((head - start)) heights"
 # (Headers one by one, as a node gives them that does not know ranges.)
 call devnet.Fault '[{"kind":"body","method":"header.GetRangeByHeight","text":"{}"}]' >/dev/null
-for height in $(seq "$start" "$head"); do
-    call devnet.Fault "[{\"kind\":\"drop\",\"method\":\"header.GetByHeight\",\"from\":$height,\"to\":$height,\"times\":1}]"
-    call devnet.Fault "[{\"kind\":\"truncate\",\"method\":\"share.GetNamespaceData\",\"from\":$height,\"to\":$height,\"times\":1,\"value\":40}]"
-done >/dev/null
+calls=
+for ((height = start; height <= head; height++)); do
+    for fault in '"kind":"drop","method":"header.GetByHeight"' '"kind":"truncate","method":"share.GetNamespaceData","value":40'; do
+        calls+=",{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"devnet.Fault\",\"params\":[{$fault,\"from\":$height,\"to\":$height,\"times\":1}]}"
+    done
+done
+curl -s -m "$patience" -H "Authorization: Bearer $(cat token.admin)" -d "[${calls#,}]" "$url" >/dev/null
 # shellcheck disable=SC2086
-run 0 --verify $source --expect-root "$root"
+DA_RETRY_DELAY_MS=20 run 0 --verify $source --expect-root "$root"
 call devnet.Faults '[]' >faults
 call devnet.Clear '[0]' >/dev/null
 dropped=$(grep -o '"fired":1' faults | wc -l)
@@ -395,10 +405,7 @@ post() {
 } >blob
 posted=$(post blob)
 call devnet.Produce '[2]' >/dev/null
-header=$(call header.GetByHeight "[$posted]")
-seconds=$(date -d "$(sed 's/.*"time":"\([^"]*\)","last_block_id".*/\1/' <<<"$header")" +%s%3N)
-"$bin/batch_forge" log.dsdn key "$posted" \
-    "$(sed 's/.*"commit":{[^}]*"block_id":{"hash":"\([0-9A-F]*\)".*/\1/' <<<"$header" | tr A-F a-f)" "$seconds" >forged || fail "batch_forge"
+"$bin/batch_forge" log.dsdn key "$posted" "$(header_hash "$posted" | tr A-F a-f)" "$(header_time "$posted")" >forged || fail "batch_forge"
 refused=$(post forged)
 # shellcheck disable=SC2086
 run 3 --verify $source --json

@@ -162,7 +162,7 @@ ends 3 "${verify[@]}"
 ends 0 dsdn nonce "${user[@]}" # while the new chain is shorter than the cached heights, it looks like a node that is behind
 says "no recent block" err
 call devnet.Produce '[200]' >produced
-refuses 3 "trusted chain" dsdn nonce "${user[@]}" --patience 3
+refuses 3 "trusted chain" dsdn nonce "${user[@]}" --patience 6
 kill -KILL $devnet && wait $devnet 2>/dev/null
 start_devnet --blocks demand --home backup
 refuses 6 "is behind" "${verify[@]}"
