@@ -12,7 +12,7 @@ fail() {
 # A new process takes longer than what is mostly waited for.  So questions are asked, and time passes, without any.
 exec {never}<> <(:) # a pipe that nobody writes to
 nap() { # SECONDS
-    read -rt "$1" -u "$never"
+    read -rt "$1" -u "$never" || true
 }
 file_has() { # TEXT FILE: the file is there and has the text
     local part LC_ALL=C
@@ -143,10 +143,15 @@ flip() {
     printf '%b' "\\x$(printf %02x $((old ^ 0x41)))" | dd of="$1" bs=1 seek="$2" conv=notrunc 2>/dev/null
 }
 
+# is_ours PID: it is a child of this test, or has inherited its lock.  The id of a process that has ended soon belongs to another.
+is_ours() {
+    file_has $'\nPPid:\t'"$$"$'\n' "/proc/$1/status" || [ "/proc/$1/fd/$port_lock" -ef "/dev/fd/$port_lock" ]
+}
+
 # clean_up PROCESS...: ends what still runs, and removes $work.
 clean_up() {
     local p
-    for p; do kill -9 "$p" && wait "$p"; done 2>/dev/null
+    for p; do is_ours "$p" && kill -9 "$p" && wait "$p"; done 2>/dev/null
     [ -n "${KEEP:-}" ] || rm -rf "${work:?}"
 }
 
