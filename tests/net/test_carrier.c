@@ -8,6 +8,7 @@
 
 #include "roles/storage/chunk.h"
 #include "sinks/transfer/exchange.h"
+#include "tests/support/running_clock.h"
 #include "tests/support/sim/transfer.h"
 
 #include <arpa/inet.h>
@@ -18,21 +19,10 @@
 #include <unistd.h>
 #include <uv.h>
 
-enum { USERS = 24, SIZE = 9 * DSDN_LEAF_BYTES + 77, PATIENCE_MS = 60000, STEP_MS = 20 };
+enum { USERS = 24, SIZE = 9 * DSDN_LEAF_BYTES + 77, PATIENCE_MS = 60000 };
 
 static uint8_t *bytes;
 static struct sim_chunk chunk;
-
-/* Real time, except that it advances by at most STEP_MS between two readings: a process that the machine
- * pauses misses no deadline. */
-static uint64_t now(void)
-{
-    static uint64_t last_real, clock_ms;
-    uint64_t real = uv_hrtime() / 1000000;
-    clock_ms += real - last_real < STEP_MS ? real - last_real : STEP_MS;
-    last_real = real;
-    return clock_ms;
-}
 
 /* A node: the store of the simulator behind a real listener. */
 struct node {
@@ -87,8 +77,8 @@ static void node_ready(uv_poll_t *poll, int status, int events)
     while (dsdn_carry_next(n->carrier, &in)) {
         struct dsdn_job *job = &n->jobs[in.slot];
         uint8_t *room = dsdn_carry_room(n->carrier, in.slot);
-        dsdn_serve_take(n->sim.serve, in.bytes.bytes, in.bytes.len, in.from, now(), job);
-        uint32_t len = n->silent ? 0 : dsdn_serve_run(n->sim.serve, job, now(), room);
+        dsdn_serve_take(n->sim.serve, in.bytes.bytes, in.bytes.len, in.from, running_ms(), job);
+        uint32_t len = n->silent ? 0 : dsdn_serve_run(n->sim.serve, job, running_ms(), room);
         dsdn_serve_done(n->sim.serve, job);
         dsdn_carry_release(n->carrier, &in);
         n->asked++;
@@ -150,8 +140,8 @@ static void user_timer(uv_timer_t *timer);
 
 static void user_step(struct user *u)
 {
-    uint64_t due = dsdn_exchange_step(&u->exchange, now()), at = now();
-    if (due > at + STEP_MS) due = at + STEP_MS; /* now() keeps pace only while it is read */
+    uint64_t due = dsdn_exchange_step(&u->exchange, running_ms()), at = running_ms();
+    if (due > at + RUNNING_STEP_MS) due = at + RUNNING_STEP_MS; /* the clock keeps pace only while it is read */
     if (u->done)
         uv_stop(u->timer.loop);
     else
@@ -169,7 +159,7 @@ static void user_ready(uv_poll_t *poll, int status, int events)
     (void)status, (void)events;
     struct dsdn_carry_in in;
     while (dsdn_carry_next(u->exchange.carrier, &in)) {
-        dsdn_exchange_take(&u->exchange, &in, now());
+        dsdn_exchange_take(&u->exchange, &in, running_ms());
         dsdn_carry_release(u->exchange.carrier, &in);
     }
     user_step(u);
@@ -204,7 +194,7 @@ static void user_fetch(struct user *u)
                                      .node_cnt = 1,
                                      .user = u};
     u->done = false;
-    assert_int_equal(dsdn_client_fetch(u->exchange.client, &fetch, now(), &id, &error), 0);
+    assert_int_equal(dsdn_client_fetch(u->exchange.client, &fetch, running_ms(), &id, &error), 0);
     user_step(u);
 }
 
@@ -256,13 +246,13 @@ static void turn(uv_loop_t *loop)
 static void wait_until_read(uv_loop_t *loop, int fd)
 {
     int unacknowledged;
-    uint64_t end = now() + PATIENCE_MS;
+    uint64_t end = running_ms() + PATIENCE_MS;
     do {
         usleep(1000);
         assert_int_equal(ioctl(fd, SIOCOUTQ, &unacknowledged), 0);
-        assert_true(now() < end);
+        assert_true(running_ms() < end);
     } while (unacknowledged);
-    for (struct pollfd greeted = {fd, POLLIN, 0}; poll(&greeted, 1, 0) != 1; turn(loop)) assert_true(now() < end);
+    for (struct pollfd greeted = {fd, POLLIN, 0}; poll(&greeted, 1, 0) != 1; turn(loop)) assert_true(running_ms() < end);
     turn(loop); /* the node greets in one iteration and reads in the next */
 }
 
@@ -270,7 +260,7 @@ static void wait_until_read(uv_loop_t *loop, int fd)
 static bool hung_up(uv_loop_t *loop, int fd)
 {
     uint8_t some[4096];
-    for (uint64_t end = now() + PATIENCE_MS; now() < end; turn(loop)) {
+    for (uint64_t end = running_ms() + PATIENCE_MS; running_ms() < end; turn(loop)) {
         struct pollfd at = {fd, POLLIN, 0};
         if (poll(&at, 1, 0) == 1 && read(fd, some, sizeof some) <= 0) return true;
     }
@@ -324,7 +314,7 @@ static void many_users_and_strangers(void **state)
         assert_memory_equal(users[i].got, bytes, SIZE);
     }
     struct dsdn_serve_counts counts;
-    for (uint64_t end = now() + PATIENCE_MS; now() < end; turn(&loop)) {
+    for (uint64_t end = running_ms() + PATIENCE_MS; running_ms() < end; turn(&loop)) {
         dsdn_serve_counts(n.sim.serve, &counts);
         if (!counts.bytes_in_flight && counts.refused >= 8) break; /* the noise has come, too */
     }
@@ -363,7 +353,7 @@ static void who_never_reads(void **state)
         for (uint32_t k = 0; k < 200; k++) say(strangers[i], request, 12 + 500);
         turn(&loop);
     }
-    for (uint64_t end = now() + PATIENCE_MS; n.asked < DSDN_CARRY_REQUESTS && now() < end;) turn(&loop);
+    for (uint64_t end = running_ms() + PATIENCE_MS; n.asked < DSDN_CARRY_REQUESTS && running_ms() < end;) turn(&loop);
     assert_true(n.asked >= DSDN_CARRY_REQUESTS);
     for (int i = 0; i < 10; i++) turn(&loop); /* they take the slots that the socket buffers freed */
     n.answer_len = 0;
@@ -423,7 +413,7 @@ static void halves_have_an_end(void **state)
     assert_int_equal(n.asked, 0);
     say(fd[1], bytes, 1);
     say(fd[2], bytes, 1);
-    for (uint64_t end = now() + PATIENCE_MS; n.asked < 2 && now() < end;) turn(&loop);
+    for (uint64_t end = running_ms() + PATIENCE_MS; n.asked < 2 && running_ms() < end;) turn(&loop);
     assert_int_equal(n.asked, 2);
     for (int i = 0; i < 3; i++) close(fd[i]);
     node_close(&n);
@@ -578,7 +568,7 @@ static void push(void **state)
         .offer = {.object = own.object, .content = own.content, .size = SIZE, .hashes = own.hashes[0]},
         .bytes = bytes,
         .user = &u};
-    assert_int_equal(dsdn_client_push(u.exchange.client, &what, now(), &id, &error), 0);
+    assert_int_equal(dsdn_client_push(u.exchange.client, &what, running_ms(), &id, &error), 0);
     user_step(&u);
     wait_for(&loop, &u, 1);
     if (u.code) fail_msg("%s", u.error.message);

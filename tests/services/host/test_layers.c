@@ -1,3 +1,4 @@
+/* link: --wrap=clock_ticks */
 /* Fallback layers over real sockets: a member that lies does not keep the others from certifying, and who was restarted has
  * what was certified without asking anybody. */
 #include "tests/support/witness_util.h"
@@ -5,6 +6,7 @@
 #include "net/clock.h"
 #include "services/host/fallback.h"
 #include "net/rpc/carrier.h"
+#include "tests/support/running_clock.h"
 
 #include <time.h>
 
@@ -18,6 +20,12 @@ static struct fallback fallback;
 static struct dsdn_buffer answer;
 static uint64_t now_ms;
 static struct dsdn_view wrapping; /* the certificate that a liar puts around his batch; empty: none */
+
+uint64_t __wrap_clock_ticks(void);
+uint64_t __wrap_clock_ticks(void)
+{
+    return running_ms();
+}
 
 static int begin(void **state)
 {
