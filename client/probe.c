@@ -11,7 +11,8 @@ enum {
     AT_ONCE = 64, /* three descriptors each */
     POLL_MS = 2,
     REFUSAL_MS = 1000,
-    CONTACT_MS = 1000
+    CONTACT_MS = 1000,
+    NONCE_MS = 5000 /* longer: without an answer, an outdated version of a file may be returned */
 };
 
 struct running {
@@ -69,10 +70,9 @@ static void end(struct running *r)
 int client_probe_nodes(const struct dsdn *a, struct probe *probes, uint32_t cnt, uint32_t timeout_ms, struct dsdn_error *error)
 {
     struct running slots[AT_ONCE] = {{.probe = NULL}};
-    uint64_t begun = clock_ticks();
-    uint32_t next = 0;
+    uint32_t next = 0, slept_ms = 0; /* not the clock: while this process is paused, the probes make no progress */
     int rc = DSDN_OK;
-    for (bool busy = true; busy && !rc && (!timeout_ms || clock_ticks() - begun < timeout_ms);) {
+    for (bool busy = true; busy && !rc && (!timeout_ms || slept_ms < timeout_ms); slept_ms += POLL_MS) {
         busy = false;
         for (struct running *r = slots; r < slots + AT_ONCE && !rc; r++) {
             if (!r->probe && next < cnt) rc = begin(a, r, &probes[next++], error);
@@ -96,13 +96,13 @@ bool client_probe_refuses(const struct dsdn *a, const uint8_t node[32])
 /* ---- what the coordinator knows ---- */
 
 static struct dsdn_http_call *request_about(struct coordinators *c, uint32_t whom, const char *before, const uint8_t key[32],
-                                            const char *after)
+                                            const char *after, uint32_t timeout_ms)
 {
     char url[COORDINATOR_URL_CAP + 96], id[65];
     struct dsdn_http_call *call;
     dsdn_hex_encode(key, 32, id);
     (void)snprintf(url, sizeof url, "%s%s%s%s", c->urls[whom], before, id, after);
-    struct dsdn_http_request request = {.url = url, .get = true, .answer_max = 4096, .timeout_ms = CONTACT_MS};
+    struct dsdn_http_request request = {.url = url, .get = true, .answer_max = 4096, .timeout_ms = timeout_ms};
     return dsdn_http_start(c->http, &request, &call, NULL) ? NULL : call;
 }
 
@@ -125,7 +125,7 @@ uint64_t client_probe_nonce(struct dsdn *a, const uint8_t author[32])
     struct dsdn_http_call *calls[COORDINATORS_MAX];
     uint32_t cnt = c->cnt;
     uint64_t highest = 0;
-    for (uint32_t i = 0; i < cnt; i++) calls[i] = request_about(c, i, "/nonce/", author, "");
+    for (uint32_t i = 0; i < cnt; i++) calls[i] = request_about(c, i, "/nonce/", author, "", NONCE_MS);
     for (uint32_t i = 0; i < cnt; i++) {
         uint64_t nonce = calls[i] ? await_number(c, calls[i], "nonce") : 0;
         if (nonce > highest) highest = nonce;
@@ -140,7 +140,7 @@ void client_probe_last_contacts(struct dsdn *a, struct probe *probes, uint32_t c
     struct probe *asked[DSDN_HTTP_CONNECTIONS];
     uint32_t asked_cnt = 0;
     for (uint32_t i = 0; i < cnt && asked_cnt < DSDN_HTTP_CONNECTIONS; i++) {
-        calls[asked_cnt] = probes[i].result == PROBE_UNREACHABLE ? request_about(c, c->preferred, "/node/", probes[i].node, "/health") : NULL;
+        calls[asked_cnt] = probes[i].result == PROBE_UNREACHABLE ? request_about(c, c->preferred, "/node/", probes[i].node, "/health", CONTACT_MS) : NULL;
         if (calls[asked_cnt]) asked[asked_cnt++] = &probes[i];
     }
     for (uint32_t i = 0; i < asked_cnt; i++) asked[i]->last_contact_ms = await_number(c, calls[i], "last_contact_ms");

@@ -23,7 +23,7 @@ bool client_probe_refuses(const struct dsdn *a, const uint8_t node[32]);
 /* client_probe_last_contacts asks a coordinator when it last reached the unreachable ones, waiting one second at most. */
 void client_probe_last_contacts(struct dsdn *a, struct probe *probes, uint32_t cnt);
 
-/* client_probe_nonce asks all coordinators for the highest nonce that a key has used, waiting one second at most.  0: unknown. */
+/* client_probe_nonce asks all coordinators for the highest nonce that a key has used, waiting five seconds at most.  0: unknown. */
 uint64_t client_probe_nonce(struct dsdn *a, const uint8_t author[32]);
 
 #endif
