@@ -116,13 +116,17 @@ replicas=$(events 'type == ReplicaAdded')
 await metric_is replicas_available "$replicas" || fail "$(metric replicas_available) of $replicas replicas are counted"
 
 # ---- a reboot of five minutes ----
+# Each idle batch moves the clock too, so the time that the checks take counts among the five minutes.
+head_height() { call devnet.Info '[]' >info && number head info; }
 crash a
-for _ in 1 2 3 4; do advance 75; done
+back_at=$(($(head_height) + 300 / 5))
+advance 75
 await health_is a false || fail "a node that is down is reachable: $(cat health)"
 await metric_is replicas_unavailable $((replicas / 3)) || fail "the replicas of a node that is down are counted"
 curl -s -m "$patience" "$coordinator/dashboard/state" >state
 says "\"id\":\"${id[a]}\"" state
 says '"unreachable":1,' state
+while blocks=$((back_at - $(head_height))) && [ $blocks -gt 0 ]; do advance $((blocks < 15 ? blocks * 5 : 75)); done
 run_node a
 await health_is a true || fail "the node is not back: $(cat health)"
 await metric_is replicas_available "$replicas" || fail "its replicas do not count again"
@@ -144,8 +148,28 @@ done
 all_files_read_back
 
 # ---- new nodes take over replicas, and the old ones are dropped only then ----
+# One pair of new nodes in a hundred comes after all holders on the placement ring (docs/formats/reducers.md) and rightly gets nothing.
+displaces() { # displaces KEY HOLDER...: for some chunk, the ring has this key before one of the holders
+    python3 - "$@" <<'END'
+import hashlib, json, struct, sys
+def distance(node, start):
+    hashes = (hashlib.sha256(b'\x0bdsdn/ring/1' + bytes.fromhex(node) + bytes([j])).digest() for j in range(8))
+    return min((place - start) % 2**64 for h in hashes for place in struct.unpack('<4Q', h))
+starts = (int(row.get('place', 0)) or int(row['chunk'][:16], 16) for row in map(json.loads, open('chunks')))
+sys.exit(not any(distance(sys.argv[1], s) < distance(holder, s) for s in starts for holder in sys.argv[2:]))
+END
+}
+dsdn-replay query coordinator-1/log --table chunk --format ndjson --quiet >chunks || fail "the chunks cannot be listed"
+install -d -m 700 g
+draw_key() { rm -f g/key && displaces "$(dsdn key g/key)" "${id[d]}" "${id[e]}" "${id[f]}"; }
+await draw_key || fail "no key comes before a holder on the ring"
+removed=$(events 'type == ReplicaRemoved') # replicas may also have moved while nodes were replaced
 for node in g h; do add_node $node; done
-moved() { call devnet.Produce '[6]' >produced && [ "$(events 'type == ReplicaRemoved')" != 0 ]; }
+moved() {
+    call devnet.Produce '[6]' >produced
+    [ "$(events "type == ReplicaAdded && (author == ${id[g]} || author == ${id[h]})")" != 0 ] &&
+        [ "$(events 'type == ReplicaRemoved')" -gt "$removed" ]
+}
 await moved || fail "the new nodes get nothing"
 [ "$(events 'type == ReplicaMissingReported')" -le "$(events 'type == ReplicaHealed')" ] ||
     fail "a chunk lacked a replica while it moved"
