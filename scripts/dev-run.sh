@@ -21,6 +21,7 @@
 #                     remembered from `start`
 #   DSDN_PORTS        use free ports from this number upwards instead of random ones
 #   DSDN_BLOCK_MS     block time (500)
+#   DSDN_IDLE_MS      time after which an idle coordinator publishes an empty batch (10000)
 set -euo pipefail
 cd "$(dirname "$0")/.."
 dev=$(realpath -m "${DSDN_DEV:-build/dev}")
@@ -139,7 +140,7 @@ ceremony() { # the members of the committee make their key, each for himself
 
 publisher() { # publisher NAME OPTION...: a coordinator, at the port that it had before
     launch "$1" "$bin/dsdn-coordinator" --genesis "$dev/genesis.json" --data "$dev/$1" --da "celestia:$url" --poll $poll_ms --delay $poll_ms \
-        --idle 10000 --listen "127.0.0.1:$(cat "$dev/$1.port" 2>/dev/null || free_port)" "${@:2}"
+        --idle "${DSDN_IDLE_MS:-10000}" --listen "127.0.0.1:$(cat "$dev/$1.port" 2>/dev/null || free_port)" "${@:2}"
     said listening "$1" | sed 's/.*://' >"$dev/$1.port"
 }
 

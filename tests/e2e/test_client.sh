@@ -45,8 +45,8 @@ start validator dsdn-validator --genesis genesis.json --da "$url" --key v.key --
     --http "${http[validator]#*//}"
 for m in 1 2 3; do
     start m$m dsdn-coordinator --genesis genesis.json --key m$m.key --share m$m.share --committee m$m.json --data m$m \
-        --da "celestia:$url" --token-file token.write --poll 50 --delay 50 --idle 1000 --listen 127.0.0.1:0 --fallback "$quorum" \
-        --warning-latency-ms 500 --fallback-trigger-secs 2 --health-check-interval-ms 100
+        --da "celestia:$url" --token-file token.write --poll 50 --delay 50 --idle 1000 --listen "127.0.0.1:$(free_port)" \
+        --fallback "$quorum" --warning-latency-ms 500 --fallback-trigger-secs 2 --health-check-interval-ms 100
     http[m$m]=$(text listening m$m.out)
 done
 knows_all() { fetch "${http[m1]}/peers" >peers && file_has "${http[m2]}" peers && file_has "${http[m3]}" peers; }

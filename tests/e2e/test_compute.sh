@@ -142,6 +142,7 @@ wait "${waiting[@]}"
 [ "$(cat waits-* | grep -c "INCOMPLETE: cancelled")" = 9 ] || fail "nine at a time: $(cat waits-*)"
 
 # ---- its node is killed in the middle of one
+echo 30000000 >many # about a second of work, for each of those who run it
 order() { number=$(dsdn run primes.wasm --input many --no-wait -q 2>err) || fail "a long one: $(cat err)"; }
 order
 node=
@@ -174,7 +175,9 @@ await has_receipt || fail "no receipt"
 echo "one zone less" >less
 "$run" kill 2
 dsdn run words.wasm --input less --no-wait --patience "$patience" >away 2>err || fail "without a zone: $(cat err)"
-says "does not respond" err
+# The coordinator quarantines a node that holds up an assignment for five seconds, and a slow upload then finishes on the others.
+file_has "does not respond" err || dsdn why "$(dsdn key network/node-2/key)" | grep -q "quarantined until it passes" ||
+    fail "the absent node is not reported: $(cat err)"
 "$run" again 2
 ends 0 dsdn result "$(cat away)" --patience "$patience"
 says "3 words, 3 in all"
@@ -222,6 +225,8 @@ dsdn run words.wasm --input text >out 2>err || fail "a false result: $(cat err)"
 number=$(sed -n 's/^workload //p' err)
 dsdn result "$number" -q --store-after lost >out 2>err
 [ $? = 3 ] && [ ! -e lost ] && grep -q "the node's store is not the one" err || fail "a store that is gone: $(cat err)"
+names_liar() { liar=$(rows workload | jq -r --arg id "$number" 'select(.workload == $id and .state == 2) | .node') && [ -n "$liar" ]; }
+await names_liar || fail "the coordinator has no result: $(rows workload)"
 # Only now the watcher gets its bond: what is refuted has no result to ask for.
 echo '{"type":"Transfer","payload":{"to":"'"$watcher"'","amount":{"asset":0,"units":"20000000000"},"memo_hash":null,"max_fee":{"asset":0,"units":"0"}}}' >bond.json
 dsdn send bond.json -q >out 2>err || fail "the bond: $(cat err)"
@@ -229,7 +234,6 @@ challenged() { rows game | grep -q "$watcher" || refuted; }
 refuted() { dsdn status "$number" -q | grep -q "the fee was refunded"; }
 await challenged || fail "nobody doubts it: $(dsdn status)"
 watch
-liar=$(rows workload | grep "$number" | sed 's/.*"node":"\([0-9a-f]*\)".*/\1/')
 for n in 1 2 3; do
     [ "$(dsdn key "network/node-$n/key")" != "$liar" ] && continue
     node=$n

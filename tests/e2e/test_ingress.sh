@@ -40,10 +40,11 @@ DSDN_DA=$(text url devnet.out)
 da="celestia:$DSDN_DA?namespace=$(printf '%038d' 0)6473646e2d676174652d"
 succeeds dsdn-coordinator init --network test --key key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json
 dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 50 \
-    --proxy --listen 127.0.0.1:0 >line 2>log.coordinator </dev/null &
+    --proxy --listen "127.0.0.1:$(free_port)" >line 2>log.coordinator </dev/null &
 pid[coordinator]=$!
 wait_line line
 DSDN_COORDINATOR_URL=$(text listening line)
+until_says "ready at height" log.coordinator # until then it refuses registrations
 for zone in a b c; do
     port=$(free_port)
     succeeds dsdn-node init --data "$zone" --zone "$zone" --address "127.0.0.1:$port" --capacity 1 --post

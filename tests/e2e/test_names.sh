@@ -125,6 +125,7 @@ refuses 6 "within the next ten minutes" dsdn rent withdraw 1000
 ends 0 dsdn rent withdraw "$(grep -oE '[0-9]+\.[0-9]+' err | head -1)"
 ends 0 dsdn rent withdraw all
 says "warning: all files will be deleted on" err
+ends 0 dsdn rent pay 0.01 # for hours: the minute that is left would end at some point of the tests below
 
 # ---- the rent runs out.  `rent withdraw` leaves a minute of it, so the event is written by hand.
 mkdir friend && cp -p "$DSDN_HOME"/{network,genesis.json} friend && cp -p friend.key friend/key

@@ -12,6 +12,7 @@ run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
 work=$(in_memory)
 export LC_ALL=C DSDN_MEMBERS=3 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
 export DSDN_INGRESS_RATE=0 # it is asked again and again, until it has a batch
+export DSDN_IDLE_MS=2000    # a receipt can be claimed only after a later batch
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
@@ -50,6 +51,7 @@ for n in 1 2 3; do "$run" again $n; done
 for n in 1 2 3 4; do dsdn-node collect --data "network/node-$n" >out 2>&1 || fail "collect: $(cat out)"; done
 await paid || fail "three nodes are not paid: $(dsdn rewards)"
 node=$(dsdn rewards -q | awk '/^[^ ]/ { node = $1 } /last paid/ { print node; exit }') # the fourth may have nothing
+earner=$node # its first and its last payment are for storage
 
 # ---- and one computes
 rows() { dsdn-replay query "$log" --table "$1" --format ndjson --quiet; }
@@ -183,7 +185,7 @@ while read -r row; do
     byte_s[$node]=$((${byte_s[$node]-0} + size[$chunk] * (last[$node] / 1000 - since / 1000)))
 done < <(dsdn-replay inspect $log --where 'type == ReplicaAdded && outcome == OK' --format ndjson --quiet)
 # From a payment to its receipt, and from there to what the node keeps.
-dsdn-replay why $log --table earning --key "$node" --format story --quiet >story || fail "why a node earned: $(cat story)"
+dsdn-replay why $log --table earning --key "$earner" --format story --quiet >story || fail "why a node earned: $(cat story)"
 eval "$(sed -n 's/^ *for this receipt: *//p' story | head -1) --format story --quiet" >story || fail "why a receipt was paid: $(cat story)"
 grep -q ReceiptSigned story && grep -q ClaimSubmitted story || fail "why a receipt was paid: $(cat story)"
 eval "$(sed -n 's/^ *earned by these: *//p' story) --quiet" >kept || fail "what a node keeps: $(cat kept)"

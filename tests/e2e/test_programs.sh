@@ -42,7 +42,7 @@ int main(void)
 END
 cc -O1 -static -o tool tool.c || fail "compiling"
 cc -O1 -o dynamic tool.c || fail "compiling"
-for word in "add 20 22" "crash" "loop" "fork" "write" "wait 10"; do echo "$word" >"${word%% *}"; done
+for word in "add 20 22" "crash" "loop" "fork" "write" "wait 4"; do echo "$word" >"${word%% *}"; done
 
 # ---- on this machine
 dsdn run dynamic --here 2>err && fail "a program that is not static"
@@ -126,9 +126,10 @@ refuses 2 "none of the 2 nodes that ran it returned the result" dsdn result "$(c
 for n in "${both[@]}"; do "$run" again "$n"; done
 
 # ---- who runs it is killed in the middle
-order wait --seconds 1800
-number=$(cat wait.number)
+long_one() { order wait --seconds 1800 && number=$(<wait.number); }
+long_one
 run_it() {
+    ! compgen -G "network/node-*/work/$number/said" >/dev/null || long_one # it was done before we looked
     running=
     for n in 1 2 3 4; do
         [ ! -e "network/node-$n/work/$number/order" ] || [ -e "network/node-$n/work/$number/said" ] || running="$running $n"
