@@ -14,6 +14,7 @@ struct slot {
     struct dsdn_buffer buffer;
     struct dsdn_record record;
     struct dsdn_prepared prepared;
+    uint32_t sign_first;           /* the first signature to verify; fixed before portions are handed out */
     uint32_t portions;             /* of its signatures */
     uint32_t sign_next, sign_left; /* next portion to hand out; portions not finished */
     int rc;
@@ -123,16 +124,16 @@ static uint32_t first_signature(const struct ring *r, const struct slot *s)
     return dsdn_zero32(s->prepared.batch.header.publisher) ? 1 : 0;
 }
 
-static uint32_t portions(const struct ring *r, const struct slot *s)
+static uint32_t portions(const struct slot *s)
 {
     if (s->rc) return 0;
-    return (dsdn_prepared_signatures(&s->prepared) - first_signature(r, s) + PORTION - 1) / PORTION;
+    return (dsdn_prepared_signatures(&s->prepared) - s->sign_first + PORTION - 1) / PORTION;
 }
 
 static int verify_portion(const struct ring *r, struct slot *s, uint32_t portion,
                           struct dsdn_key_cache *cache, struct dsdn_error *error)
 {
-    uint32_t from = first_signature(r, s) + portion * PORTION;
+    uint32_t from = s->sign_first + portion * PORTION;
     int rc = dsdn_prepare_verify(&s->prepared, dsdn_engine_catalogue(r->engine), from, from + PORTION, cache,
                                  error);
     if (rc) locate(error, &s->record);
@@ -185,7 +186,8 @@ static bool work(struct ring *r, struct dsdn_key_cache *cache)
     for (uint32_t i = 0; i < cnt; i++) {
         struct slot *s = slot_at(r, first + i);
         s->sign_next = 0;
-        s->portions = s->sign_left = portions(r, s);
+        s->sign_first = first_signature(r, s);
+        s->portions = s->sign_left = portions(s);
         s->state = s->portions ? SIGNING : READY;
     }
     pthread_cond_broadcast(&r->changed);
