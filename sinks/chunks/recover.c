@@ -67,6 +67,8 @@ static int load_map(void *self, const char *name)
         stage->promised = 0;
         dsdn_stage_release(s, stage, !good);
         if (good) l->report->staged_cnt++;
+        /* A commit makes the file read-only before it syncs and renames it, and may have been interrupted. */
+        if (good && !(is.st_mode & S_IWUSR)) (void)chmod(dsdn_chunks_staging(s, chunk, "").text, 0600);
     }
     free(map);
     return DSDN_OK;

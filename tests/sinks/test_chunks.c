@@ -176,6 +176,26 @@ static void test_resume(void **state)
     world_free(&w);
 }
 
+/* A process that dies in a commit leaves a read-only staged file.  The mode is checked too, because root may write anyway. */
+static void test_resume_interrupted_commit(void **state)
+{
+    (void)state;
+    struct world w;
+    struct stat status;
+    struct chunk c = chunk_make(1, BIG);
+    world_make(&w);
+    struct path file = chunk_path(&w, &c, "staging");
+    must(stage(w.s, &c, NOW, test_error()));
+    assert_int_equal(chmod(file.text, 0400), 0);
+    world_reopen(&w);
+    assert_int_equal(stat(file.text, &status), 0);
+    assert_int_equal(status.st_mode & 0777, 0600);
+    must(dsdn_chunks_commit(w.s, c.id, 1, NOW, NULL, test_error()));
+    must(read_back(w.s, &c, test_error()));
+    free(c.bytes);
+    world_free(&w);
+}
+
 /* Folders that somebody took away are made when the store is opened. */
 static void test_folders(void **state)
 {
@@ -661,6 +681,7 @@ int main(void)
         cmocka_unit_test(test_index),    cmocka_unit_test(test_many),
         cmocka_unit_test(test_threads),
         cmocka_unit_test(test_purge_during_commit),
+        cmocka_unit_test(test_resume_interrupted_commit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
