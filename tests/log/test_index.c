@@ -378,6 +378,8 @@ static void test_kill(void **state)
     struct path dir = scratch_make();
     uint64_t seed = 42;
     unsigned long rounds = 30 * test_scale();
+    /* A kill while LMDB writes the first two pages leaves a truncated file, which is the subject of test_truncated_file. */
+    dsdn_index_close(index_open(&dir, true));
     for (unsigned long i = 0; i < rounds; i++) {
         pid_t child = fork();
         assert_true(child >= 0);

@@ -372,7 +372,12 @@ static void test_empty_zones(void **state)
         snprintf(name, sizeof name, "empty-%u", i);
         world_zone(&w.state, name);
     }
-    assert_true(plan_seconds(&w.state) < 30 * few);
+    double many = plan_seconds(&w.state);
+    for (int i = 0; i < 4; i++) { /* the fastest of five, because a virtual machine may count its pauses as CPU time */
+        double seconds = plan_seconds(&w.state);
+        if (seconds < many) many = seconds;
+    }
+    assert_true(many < 30 * few);
     world_end(&w);
 }
 

@@ -479,12 +479,21 @@ static void create_log(const struct whole *w, const struct path *log, const stru
                            w->genesis.hash, NULL, test_error()));
 }
 
-/* Runs one life for at most `pause_us`; true when it was killed.  promised[] is raised by what it told. */
+/* Reads one promise of the child; false at the end of the pipe. */
+static bool read_promise(int in, uint64_t promised[4])
+{
+    uint64_t word;
+    if (read(in, &word, sizeof word) != sizeof word) return false;
+    promised[word >> 56] = word & 0xffffffffffffff;
+    return true;
+}
+
+/* Runs one life for at most `pause_us`; true when it was killed.  promised[] is raised by what it told.  With
+ * `await_promises`, the pause begins only when there is a promise of every kind. */
 static bool run_life(const struct whole *w, const struct path *log, const struct path *archive,
-                     useconds_t pause_us, uint64_t promised[4])
+                     bool await_promises, useconds_t pause_us, uint64_t promised[4])
 {
     int ends[2], status;
-    uint64_t word;
     assert_int_equal(pipe(ends), 0);
     pid_t child = fork();
     assert_true(child >= 0);
@@ -493,13 +502,15 @@ static bool run_life(const struct whole *w, const struct path *log, const struct
         live(w, log->text, archive->text, ends[1]);
     }
     close(ends[1]);
+    while (await_promises && !(promised[CHECKPOINT] && promised[ARCHIVE]) && read_promise(ends[0], promised)) continue;
     usleep(pause_us);
     kill(child, SIGKILL);
-    while (read(ends[0], &word, sizeof word) == sizeof word) promised[word >> 56] = word & 0xffffffffffffff;
+    while (read_promise(ends[0], promised)) continue;
     close(ends[0]);
     assert_int_equal(waitpid(child, &status, 0), child);
     if (WIFEXITED(status) && WEXITSTATUS(status))
         fail_msg("the ingest loop ended with %d", WEXITSTATUS(status));
+    if (WIFSIGNALED(status)) assert_int_equal(WTERMSIG(status), SIGKILL);
     return WIFSIGNALED(status);
 }
 
@@ -521,7 +532,9 @@ static void test_kill(void **state)
     create_log(&w, &log, &archive);
     for (unsigned long life = 0; kills < wanted || finishes < FINISHES; life++) {
         assert_true(life < 20 * wanted + 1000);
-        bool killed = run_life(&w, &log, &archive, (useconds_t)(test_random(&random) % life_us), promised);
+        /* However slow the machine is, about half of the lives or more end with promises to check. */
+        bool too_few = 2 * told[CHECKPOINT] + 1 < life || 2 * told[ARCHIVE] + 1 < life;
+        bool killed = run_life(&w, &log, &archive, too_few, (useconds_t)(test_random(&random) % life_us), promised);
         check_log(&w, &log, promised, life % 4 == 0, &from_checkpoint);
         check_archive(&w, &archive, promised[ARCHIVE]);
         for (int i = LOG; i <= ARCHIVE; i++) told[i] += promised[i] > 0;
