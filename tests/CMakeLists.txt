@@ -11,6 +11,10 @@ endif()
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 
+add_library(test_entropy OBJECT support/entropy.c)
+target_link_libraries(test_entropy PRIVATE dsdn_build PkgConfig::SODIUM)
+target_link_options(test_entropy INTERFACE LINKER:--wrap=getrandom)
+
 # Every test_*.c is one program, named after what it tests, in the folder that mirrors the source's.  A first comment
 # `/* link: --wrap=malloc ... */` asks the linker to put the test's own functions in place of the named ones.
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS test_*.c)
@@ -24,6 +28,9 @@ foreach(source ${unit_tests})
   endif()
   target_link_libraries(${name} PRIVATE $<TARGET_NAME_IF_EXISTS:dsdn_sinks> dsdn_roles dsdn_statemachine $<TARGET_NAME_IF_EXISTS:dsdn_adapters> dsdn_net dsdn_log PkgConfig::CMOCKA PkgConfig::JANSSON
                                         PkgConfig::SODIUM PkgConfig::ZSTD OpenSSL::Crypto PkgConfig::LMDB)
+  if(NOT source MATCHES "/tests/(net|adapters|services/host)/[^/]*$") # these talk to other processes, which must not draw the same numbers
+    target_link_libraries(${name} PRIVATE test_entropy)
+  endif()
   target_compile_definitions(${name} PRIVATE DSDN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   # Optimising what runs once takes most of the time that a build takes; what is tested is optimised.
   target_compile_options(${name} PRIVATE -O0)
