@@ -31,7 +31,8 @@ void reader_clear(struct dsdn_reader *r)
 {
     ranges_clear(r);
     r->planned = 0;
-    for (uint32_t i = 0; i < r->ahead; i++) slot_clear(r, &r->slots[i]);
+    for (uint32_t i = r->used_from; i < r->used_to; i++) slot_clear(r, &r->slots[i]);
+    r->used_from = r->used_to = 0;
 }
 
 bool reader_fresh(struct dsdn_reader *r, uint64_t height)
@@ -42,7 +43,10 @@ bool reader_fresh(struct dsdn_reader *r, uint64_t height)
 
 struct slot *reader_assign(struct dsdn_reader *r, uint64_t height)
 {
-    struct slot *s = &r->slots[height % r->ahead];
+    uint32_t index = (uint32_t)(height % r->ahead);
+    struct slot *s = &r->slots[index];
+    if (!r->used_to || index < r->used_from) r->used_from = index;
+    if (index >= r->used_to) r->used_to = index + 1;
     if (s->height != height) {
         slot_clear(r, s);
         s->height = height;

@@ -86,6 +86,7 @@ struct dsdn_reader {
     void *self;
 
     struct slot *slots; /* `ahead` of them, by height modulo ahead */
+    uint32_t used_from, used_to; /* the other slots are free, and their memory need not be touched */
     struct range ranges[RANGES_MAX];
     uint64_t
         planned;    /* the next height (downwards: the next lower one) to be asked for, alone or in a range */
