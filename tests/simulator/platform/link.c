@@ -183,10 +183,19 @@ static void leave_server(struct call *c)
 
 void call_respond(struct call *c, const void *bytes, size_t len)
 {
+    struct outgoing out = {.body = {bytes, len}, .status = c->status};
+    if (c->to->on_response) c->to->on_response(c->from, &out);
+    if (out.withheld) {
+        call_ignore(c);
+        return;
+    }
     leave_server(c);
-    c->response = sim_duplicate(bytes, len);
-    c->response_len = len;
-    send_back(c, breaks(c) ? CALL_BROKEN : CALL_ANSWERED);
+    c->status = out.status;
+    c->response = sim_duplicate(out.body.bytes, out.body.len);
+    c->response_len = out.body.len;
+    uint64_t *last_ms = &links[c->to->index][c->from->index].arrival_ms;
+    if (*last_ms < sim.now_ms + out.delay_ms) *last_ms = sim.now_ms + out.delay_ms;
+    send_back(c, out.broken || breaks(c) ? CALL_BROKEN : CALL_ANSWERED);
 }
 
 void call_break(struct call *c)

@@ -74,6 +74,15 @@ void sim_sign_again(uint8_t signature[64]);
 
 /* ---- machines ---- */
 
+/* A response to an RPC or HTTP request, before it is sent. */
+struct outgoing {
+    struct dsdn_view body; /* may be replaced; it is copied */
+    unsigned status;       /* HTTP; 0 for RPC */
+    uint32_t delay_ms;     /* later messages to the same machine wait for it */
+    bool withheld;         /* it is never sent, and the connection stays open */
+    bool broken;           /* the connection is closed instead */
+};
+
 struct machine {
     char name[24]; /* also its directory */
     char ip[16];
@@ -93,6 +102,8 @@ struct machine {
     bool stopped;
     bool track_names;       /* machine_lose_power also undoes unsynced creations, renames and removals of files */
     bool track_writes;      /* initially true; without it machine_lose_power loses nothing, and writes are faster */
+    /* Sees every response that the machine sends and may change it. */
+    void (*on_response)(const struct machine *to, struct outgoing *response);
 
     /* The simulator's own. */
     bool off;
