@@ -1,11 +1,12 @@
 #!/bin/bash
 # What scripts/dev-run.sh starts is a whole network, and the user's program lives on it: files are stored on three nodes in three
-# zones, two nodes are killed, the files come back, whole and in part; what is deleted goes from all disks.
+# zones, two nodes are killed, the files come back, whole and in part.  That deleted files leave the disks is tested in
+# tests/simulator/scenarios/disks.c.
 # usage: test_network.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator and dsdn-devnet
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
-patience=300 # nodes purge in their own time
+patience=300 # nodes repair in their own time
 bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
 work=$(in_memory)
@@ -18,8 +19,6 @@ fail() {
     tail -n 3 network/*.log
     exit 1
 }
-
-files() { find network/node-*/ -path '*objects*' -type f | wc -l; }
 
 "$run" start >out 2>err || fail "start: $(cat err)"
 head -c 3000000 /dev/urandom >film
@@ -125,6 +124,7 @@ await tells '"ready":true' || fail "/ready does not say that it is: $(ready)"
 dsdn rent pay 1 -q >out 2>err || fail "rent: $(cat err)" # who paid enough uploads without it
 "$run" kill coordinator
 head -c 70000 /dev/urandom >late
+: >err # an earlier command may have waited too
 timeout "$patience" dsdn upload late >stored 2>err &
 upload=$!
 until_says "waiting for the log" err
@@ -148,6 +148,7 @@ dsdn delete late >out 2>err || fail "delete: $(cat err)"
 
 # A DA node that is away is waited for, and named.
 "$run" kill devnet
+: >err
 dsdn status film >out 2>err &
 status=$!
 until_says "waiting for the DA node" err
@@ -155,23 +156,17 @@ until_says "waiting for the DA node" err
 wait $status || fail "status after the DA node was away: $(cat err)"
 
 dsdn delete film >out 2>err || fail "delete: $(cat err)"
-dsdn delete letter >out 2>err || fail "delete: $(cat err)"
-dsdn delete empty >out 2>err || fail "delete: $(cat err)"
-# A copy that was brought to a node to which the log then did not give it lies there for a day, or until somebody asks.
-gone() {
-    local n
-    for n in 1 2 3 4; do dsdn-node scrub --now --data "network/node-$n" >out 2>&1 || return 1; done
-    [ "$(files)" = 0 ]
-}
-await gone || fail "deleted files are left: $(files)"
 dsdn get film -o back -q --force 2>err && fail "a deleted file is there"
 
 # ---- the other names of the program, and what they have to do with chunks and nodes
-storage-cli put letter -q >hashes 2>err || fail "put: $(cat err)"
-held() { find network/node-*/chunks/objects -type f -exec basename {} \; | sort -u | cmp -s - <(sort -u hashes); }
-await held || fail "nodes hold other chunks than $(cat hashes)"
+chunks() { find network/node-*/chunks/objects -type f -printf '%f\n' | sort -u; }
+chunks >earlier
+printf 'a note' >note
+storage-cli put note -q >hashes 2>err || fail "put: $(cat err)"
+held() { [ -s hashes ] && chunks | comm -13 earlier - | cmp -s - <(sort -u hashes); }
+await held || fail "nodes received other chunks than $(cat hashes)"
 cp hashes first
-storage-cli put letter -q >hashes 2>err || fail "put again: $(cat err)"
+storage-cli put note -q >hashes 2>err || fail "put again: $(cat err)"
 cmp first hashes || fail "the same file has other chunks"
 
 # ---- what cannot be stored in one way can be in another, though it was begun

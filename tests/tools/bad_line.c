@@ -6,7 +6,6 @@
  *     good         all passes
  *     away         nobody is there
  *     silent       questions arrive, answers do not
- *     slow MS      each piece of an answer comes so much later
  *     cut N        of all answers of a connection the first N bytes come, and then nothing more
  *     false        the last byte of each piece is another one
  *     rude         a validator refuses to be read, in words that act on a terminal
@@ -22,7 +21,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 enum { PIECE = 1 << 16, LOOK_MS = 50, GREETING = 8 /* of a connection to a validator */ };
@@ -68,7 +66,12 @@ static bool answer_http(int client, const char *word)
         "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
     static const char head[] = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
     static char chunk[8 + 4096 + 2] = "001000\r\n";
-    if (is(word, "refuses")) return pass(client, refusal, sizeof refusal - 1) && false;
+    if (is(word, "refuses")) {
+        /* The client closes first: a socket that is closed before the whole request has arrived resets the connection. */
+        char rest[256];
+        for (bool open = pass(client, refusal, sizeof refusal - 1); open;) open = recv(client, rest, sizeof rest, 0) > 0;
+        return false;
+    }
     memcpy(chunk + sizeof chunk - 2, "\r\n", 2);
     for (bool open = pass(client, head, sizeof head - 1); open;) open = pass(client, chunk, sizeof chunk);
     return false;
@@ -85,17 +88,17 @@ static void refuse(char *bytes, size_t len)
 }
 
 /* False: the connection is over. */
-static bool pass_answer(int client, char *bytes, size_t len, size_t *passed)
+static bool pass_answer(int client, char *bytes, size_t len, size_t *passed, bool *gap)
 {
     char word[16];
     unsigned number;
     how(word, &number);
-    if (is(word, "silent")) return true;
-    if (is(word, "slow"))
-        nanosleep(&(struct timespec){.tv_sec = number / 1000, .tv_nsec = number % 1000 * 1000000L}, NULL);
+    size_t whole = len;
+    if (is(word, "silent") || *gap) len = 0;
     if (is(word, "false") && len > GREETING) bytes[len - 1] ^= 1;
     if (is(word, "rude")) refuse(bytes, len);
     if (is(word, "cut")) len = *passed >= number ? 0 : len < number - *passed ? len : number - *passed;
+    *gap = len < whole;
     *passed += len;
     return pass(client, bytes, len);
 }
@@ -108,11 +111,12 @@ static void *serve(void *socket_of_client)
     char *bytes = malloc(PIECE), word[16];
     unsigned number;
     size_t passed = 0;
+    bool gap = false; /* bytes were withheld: as in TCP, no later ones can arrive */
     while (open && bytes) {
         struct pollfd both[2] = {{client, POLLIN, 0}, {server, POLLIN, 0}};
         poll(both, 2, LOOK_MS);
         how(word, &number);
-        open = !is(word, "away");
+        open = !is(word, "away") && (!gap || is(word, "silent") || is(word, "cut"));
         if (open && both[0].revents) {
             ssize_t len = recv(client, bytes, PIECE, 0);
             open = len > 0 && (is(word, "refuses") || is(word, "endless") ? answer_http(client, word)
@@ -120,7 +124,7 @@ static void *serve(void *socket_of_client)
         }
         if (open && both[1].revents) {
             ssize_t len = recv(server, bytes, PIECE, 0);
-            open = len > 0 && pass_answer(client, bytes, (size_t)len, &passed);
+            open = len > 0 && pass_answer(client, bytes, (size_t)len, &passed, &gap);
         }
     }
     free(bytes);
