@@ -15,6 +15,22 @@ add_library(test_entropy OBJECT support/entropy.c)
 target_link_libraries(test_entropy PRIVATE dsdn_build PkgConfig::SODIUM)
 target_link_options(test_entropy INTERFACE LINKER:--wrap=getrandom)
 
+# Under clang's AddressSanitizer, every program gets a fast path for short copies.
+if(DSDN_SANITIZE MATCHES "address" AND CMAKE_C_COMPILER_ID MATCHES "Clang" AND CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
+  add_library(asan_copy STATIC support/asan_copy.c)
+  target_include_directories(asan_copy PRIVATE ${PROJECT_SOURCE_DIR})
+  target_compile_options(asan_copy PRIVATE -O2 -fno-sanitize=all -fno-builtin -fno-vectorize -fno-unroll-loops)
+  target_link_libraries(dsdn_build INTERFACE $<BUILD_INTERFACE:asan_copy>)
+  set(in_programs "$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>")
+  target_link_options(asan_copy INTERFACE $<${in_programs}:LINKER:--wrap=__asan_memcpy> $<${in_programs}:LINKER:--wrap=__asan_memset>)
+
+  add_executable(check_asan_copy checks/check_asan_copy.c $<TARGET_OBJECTS:asan_copy>)
+  target_include_directories(check_asan_copy PRIVATE ${PROJECT_SOURCE_DIR})
+  target_compile_options(check_asan_copy PRIVATE -fno-sanitize=all)
+  target_link_libraries(check_asan_copy PRIVATE PkgConfig::CMOCKA)
+  add_test(NAME check_asan_copy COMMAND check_asan_copy)
+endif()
+
 # Every test_*.c is one program, named after what it tests, in the folder that mirrors the source's.  A first comment
 # `/* link: --wrap=malloc ... */` asks the linker to put the test's own functions in place of the named ones.
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS test_*.c)
