@@ -16,14 +16,14 @@ if(DSDN_COVERAGE) # instrumented, their inlined functions would take minutes to 
   set_property(SOURCE ${backends} APPEND PROPERTY COMPILE_OPTIONS -fno-var-tracking)
 endif()
 # Checks of every shift and index make a signature take thirty times as long, and nearly every test has signatures.  So the
-# library has its back ends without UndefinedBehaviorSanitizer, and who tests them (test_ed25519, fuzz-signature) with it.
+# library has its back ends without ASan and UBSan, and their own tests (test_ed25519, fuzz-signature) have them with both.
 if(DSDN_SANITIZE)
   add_library(ed25519_checked OBJECT ${backends})
   target_link_libraries(ed25519_checked PRIVATE dsdn_build)
   target_compile_definitions(ed25519_checked PRIVATE DSDN_ED25519_CALLS)
   set_property(SOURCE ${backends} APPEND PROPERTY COMPILE_OPTIONS $<$<C_COMPILER_ID:GNU>:-fno-var-tracking>
-                                                  $<$<STREQUAL:$<TARGET_PROPERTY:NAME>,dsdn_log>:-O2;-fno-sanitize=undefined>)
-  # The same for SHA-256 and test_hash.  Optimised, the checked kernels would take half a minute to compile.
+                                                  $<$<STREQUAL:$<TARGET_PROPERTY:NAME>,dsdn_log>:-O2;-fno-sanitize=address;-fno-sanitize=undefined>)
+  # SHA-256 has UBSan only in test_hash.  Optimised, the checked kernels would take half a minute to compile.
   add_library(sha256_checked OBJECT hash/hash_shani.c)
   target_link_libraries(sha256_checked PRIVATE dsdn_build)
   target_compile_options(sha256_checked PRIVATE -O0)

@@ -48,6 +48,13 @@ bool dsdn_key_valid(const uint8_t public_key[32])
     return crypto_core_ed25519_is_valid_point(public_key) == 1;
 }
 
+/* AddressSanitizer does not instrument the back ends, so it checks the caller's buffers here. */
+static void touch(const volatile uint8_t *bytes, size_t len)
+{
+    (void)bytes[0];
+    (void)bytes[len - 1];
+}
+
 /* Signatures of valid keys; keys[i] is NULL where the key of items[i] is not. */
 static void verify_by(const struct dsdn_ed25519_key *const *keys, const struct dsdn_signature *items,
                       size_t n, bool *verdicts)
@@ -69,6 +76,8 @@ static void verify_by(const struct dsdn_ed25519_key *const *keys, const struct d
             crypto_hash_sha512_final(&state, hashes[cnt]);
             good[cnt].message = hashes[cnt];
         }
+        touch(good[cnt].signature, 64);
+        touch(good[cnt].message, 32);
         cnt++;
     }
     if (cnt) backend_for(cnt)->verify(good, cnt, results);
