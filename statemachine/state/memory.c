@@ -15,6 +15,14 @@ static bool from_heap(const struct dsdn_pages *p)
     return p->range && p->range < FILL_FROM;
 }
 
+/* Most arrays of a new state hold a few words.  A page for each would be megabytes to clear. */
+static size_t rounded(size_t len)
+{
+    if (len <= 256) return 256;
+    if (len <= 1024) return 1024;
+    return (len + 4095) & ~(size_t)4095;
+}
+
 static void *map(size_t len, int flags)
 {
     void *p = mmap(NULL, len, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | flags, -1, 0);
@@ -58,7 +66,7 @@ static bool make_range(struct dsdn_pages *p, size_t want)
 int dsdn_pages_grow(struct dsdn_pages *p, size_t want, const char *what, struct dsdn_error *error)
 {
     if (want <= p->len) return DSDN_OK;
-    want = (want + 4095) & ~(size_t)4095;
+    want = rounded(want);
     if (want <= p->range) {
         p->len = want;
         return DSDN_OK;
