@@ -124,11 +124,6 @@ void dsdn_leopard_free(struct dsdn_leopard *leopard)
 
 /* ---- butterflies: x and y are len bytes, len a multiple of 64 ---------------------------------- */
 
-static void add(uint8_t *y, const uint8_t *x, size_t len)
-{
-    for (size_t i = 0; i < len; i++) y[i] ^= x[i];
-}
-
 #ifdef __SSSE3__
 
 static inline __m128i load(const uint8_t *p)
@@ -140,26 +135,28 @@ static inline void store(uint8_t *p, __m128i v)
     _mm_storeu_si128((void *)p, v);
 }
 
-/* Two nibbles of y in tables at t and at t + 16. */
-static inline __m128i products(const uint8_t *t, __m128i y)
+static void add(uint8_t *y, const uint8_t *x, size_t len)
+{
+    for (size_t i = 0; i < len; i += 16) store(y + i, _mm_xor_si128(load(y + i), load(x + i)));
+}
+
+/* Two nibbles of y in their tables.  Callers load the tables before their loops; the compiler cannot, because a store
+ * might change them. */
+static inline __m128i products(__m128i of_low, __m128i of_high, __m128i y)
 {
     const __m128i mask = _mm_set1_epi8(15);
     __m128i low = _mm_and_si128(y, mask), high = _mm_and_si128(_mm_srli_epi64(y, 4), mask);
-    return _mm_xor_si128(_mm_shuffle_epi8(load(t), low), _mm_shuffle_epi8(load(t + 16), high));
-}
-
-static inline __m128i products_wide(const uint8_t *t, __m128i low, __m128i high)
-{
-    return _mm_xor_si128(products(t, low), products(t + 32, high));
+    return _mm_xor_si128(_mm_shuffle_epi8(of_low, low), _mm_shuffle_epi8(of_high, high));
 }
 
 /* y += x, then x += c y (inverse), or x += c y, then y += x. */
 static void butterfly_narrow(uint8_t *x, uint8_t *y, const uint8_t *t, bool inverse, size_t len)
 {
+    const __m128i t0 = load(t), t1 = load(t + 16);
     for (size_t i = 0; i < len; i += 16) {
         __m128i a = load(x + i), b = load(y + i);
         if (inverse) b = _mm_xor_si128(b, a);
-        a = _mm_xor_si128(a, products(t, b));
+        a = _mm_xor_si128(a, products(t0, t1, b));
         if (!inverse) b = _mm_xor_si128(b, a);
         store(x + i, a);
         store(y + i, b);
@@ -168,11 +165,13 @@ static void butterfly_narrow(uint8_t *x, uint8_t *y, const uint8_t *t, bool inve
 
 static void butterfly_wide(uint8_t *x, uint8_t *y, const uint8_t *t, bool inverse, size_t len)
 {
+    const __m128i t0 = load(t), t1 = load(t + 16), t2 = load(t + 32), t3 = load(t + 48);
+    const __m128i t4 = load(t + 64), t5 = load(t + 80), t6 = load(t + 96), t7 = load(t + 112);
     for (size_t i = 0; i < len; i += i % 64 == 16 ? 48 : 16) {
         __m128i a0 = load(x + i), a1 = load(x + i + 32), b0 = load(y + i), b1 = load(y + i + 32);
         if (inverse) b0 = _mm_xor_si128(b0, a0), b1 = _mm_xor_si128(b1, a1);
-        a0 = _mm_xor_si128(a0, products_wide(t, b0, b1));
-        a1 = _mm_xor_si128(a1, products_wide(t + 64, b0, b1));
+        a0 = _mm_xor_si128(a0, _mm_xor_si128(products(t0, t1, b0), products(t2, t3, b1)));
+        a1 = _mm_xor_si128(a1, _mm_xor_si128(products(t4, t5, b0), products(t6, t7, b1)));
         if (!inverse) b0 = _mm_xor_si128(b0, a0), b1 = _mm_xor_si128(b1, a1);
         store(x + i, a0);
         store(x + i + 32, a1);
@@ -182,6 +181,11 @@ static void butterfly_wide(uint8_t *x, uint8_t *y, const uint8_t *t, bool invers
 }
 
 #else
+
+static void add(uint8_t *y, const uint8_t *x, size_t len)
+{
+    for (size_t i = 0; i < len; i++) y[i] ^= x[i];
+}
 
 static void butterfly_narrow(uint8_t *x, uint8_t *y, const uint8_t *t, bool inverse, size_t len)
 {
