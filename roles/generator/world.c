@@ -12,17 +12,20 @@ int world_make(struct generator *g)
     return rc ? rc : dsdn_engine_genesis(g->world, g->genesis.bytes, g->genesis.len, g->error);
 }
 
+/* Not inlined: world() is called all the time, and sanitizers prepare a large stack frame on every call. */
+static __attribute__((noinline)) void apply_empty_batch(struct generator *g)
+{
+    struct dsdn_prepared empty = {
+        .batch.header = {.sequence = g->sequence, .committee_epoch = g->authority_epoch, .time_ms = g->time_ms}};
+    memcpy(empty.batch.header.genesis, g->genesis.hash, 32);
+    memcpy(empty.batch.header.publisher, g->authority.public_key, 32);
+    g->rc = dsdn_engine_apply(g->world, &empty, g->error);
+    g->world_known = true;
+}
+
 const struct dsdn_state *world(struct generator *g)
 {
-    if (!g->world_known && !g->rc) {
-        struct dsdn_prepared empty = {.batch.header = {.sequence = g->sequence,
-                                                       .committee_epoch = g->authority_epoch,
-                                                       .time_ms = g->time_ms}};
-        memcpy(empty.batch.header.genesis, g->genesis.hash, 32);
-        memcpy(empty.batch.header.publisher, g->authority.public_key, 32);
-        g->rc = dsdn_engine_apply(g->world, &empty, g->error);
-        g->world_known = true;
-    }
+    if (!g->world_known && !g->rc) apply_empty_batch(g);
     return dsdn_engine_state(g->world);
 }
 

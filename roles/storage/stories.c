@@ -216,12 +216,35 @@ static bool can_be_missed(struct generator *g, const uint8_t *chunk, uint32_t no
     return !r->deadline_ms && r->since_ms + (uint64_t)DSDN_SETTING(world(g), proof_rest_ms) <= g->time_ms;
 }
 
+/* The i-th chunk of an object, or NULL.  Its chunks mostly have consecutive rows, so the next row is tried first. */
+static const struct dsdn_row_chunk *chunk_after(struct generator *g, const struct group *group, uint32_t i,
+                                                uint32_t *previous)
+{
+    const struct dsdn_state *s = world(g);
+    const struct dsdn_table *chunks = &s->tables[dsdn_TABLE_chunk];
+    uint32_t row = *previous + 1;
+    const struct dsdn_row_chunk *k = row < chunks->row_end && dsdn_table_live(chunks, row) ? dsdn_chunk_at(s, row) : NULL;
+    if (!k || k->object != group->row || k->index != i) row = dsdn_query_chunk(s, group->row, i);
+    *previous = row;
+    return row == DSDN_NO_ROW ? NULL : dsdn_chunk_at(s, row);
+}
+
+static bool is_holder(const struct dsdn_row_chunk *k, uint32_t node)
+{
+    for (uint32_t h = 0; h < k->holders_cnt; h++)
+        if (k->holders[h] == node) return true;
+    return false;
+}
+
 /* `by` says that all replicas of a node are missing: the authority (NULL), the owner or the node. */
 static bool report_missing(struct generator *g, const struct group *group, uint32_t node, struct author *by)
 {
+    uint32_t row = DSDN_NO_ROW;
     for (uint32_t i = 0; i < group->chunk_cnt; i++) {
+        const struct dsdn_row_chunk *k = chunk_after(g, group, i, &row);
+        if (!k || !is_holder(k, node)) continue;
         uint8_t id[32];
-        memcpy(id, group_chunk(g, group, i)->chunk, 32);
+        memcpy(id, k->chunk, 32);
         if (!can_be_missed(g, id, node, by)) continue;
         struct dsdn_ev_replica_missing_reported e = {id, node_key(g, node), g->time_ms};
         if (!put(g, by, dsdn_EVENT_replica_missing_reported, &e)) return false;
