@@ -34,8 +34,10 @@ for name in a b c store; do
     key=$(dsdn key "$name.key") || fail "no key"
     [ $name = store ] && members+=(--emergency "$key") || members+=(--validator "$key")
 done
+# The store starts during the outage, and validators do not certify what is final.  So nothing may become final before the outage.
+window=150
 succeeds dsdn-coordinator init --network test --key key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json \
-    "${members[@]}"
+    "${members[@]}" --parameter fork_window=$window
 sed -i '/"authority_timeout_ms"/,/60000/s/"60000"/"2000"/' genesis.json
 grep -A1 '"authority_timeout_ms"' genesis.json | grep -q '"2000"' || fail "another form of parameters: $(grep -A2 authority_timeout genesis.json)"
 declare -A port=()
@@ -174,7 +176,7 @@ ends 4 dsdn-replay outage damaged --genesis genesis.json --trusted-header "$head
 
 # ---- the authority is lost: the quorum puts another one in its place, which goes on
 stop coordinator KILL
-call devnet.Produce '[1]' >produced # a batch that it had just submitted would otherwise overtake the takeover
+call devnet.Produce "[$((window + 1))]" >produced # its last batch, which may still wait for a block, must be final
 mkdir heir
 heir=$(dsdn key heir/key)
 for name in a b c; do succeeds dsdn-validator agree --data $name --authority "$heir"; done
