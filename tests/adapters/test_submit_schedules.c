@@ -23,6 +23,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -33,7 +34,7 @@ enum {
     TXS = 64,
     BATCHES = 3,     /* a schedule */
     HEIGHTS = 20000, /* most of one */
-    CALL_MS = 25,    /* of real time: how long the client waits for an answer */
+    CALL_MS = 25,    /* how long the client waits for an answer */
     BLOCK_MS = 2600
 };
 
@@ -88,6 +89,19 @@ struct world {
 static uint64_t rnd(struct world *w, uint64_t below)
 {
     return (test_random(&w->random) >> 20) % below;
+}
+
+/* ---- time ---- */
+
+static uint64_t elapsed_us = 1000000000;
+
+/* Replaces the C library's function, for libcurl too.  The monotonic clocks advance only between the rounds of a schedule, so a
+ * call times out in the same round in every run. */
+__attribute__((visibility("default"))) int clock_gettime(clockid_t clock, struct timespec *now)
+{
+    if (clock != CLOCK_MONOTONIC && clock != CLOCK_MONOTONIC_RAW) return (int)syscall(SYS_clock_gettime, clock, now);
+    *now = (struct timespec){.tv_sec = (time_t)(elapsed_us / 1000000), .tv_nsec = (long)(elapsed_us % 1000000 * 1000)};
+    return 0;
 }
 
 /* ---- the chain ---- */
@@ -351,7 +365,7 @@ static void play(uint64_t seed, uint32_t seen[TROUBLE_CNT], uint32_t *paid)
 {
     struct world *w = calloc(1, sizeof *w);
     struct dsdn_error error = DSDN_ERROR_INIT;
-    uint64_t read_to = 100;
+    uint64_t read_to = 100, round_us = 10u << seed % 10; /* a call times out after 5 to 2,500 rounds */
     w->random = (seed + 1) * 0x9e3779b97f4a7c15u;
     w->head = 100;
     w->listening = -1;
@@ -373,6 +387,7 @@ static void play(uint64_t seed, uint32_t seen[TROUBLE_CNT], uint32_t *paid)
         if (dsdn_submitter_free_to_post(s)) assert_int_equal(dsdn_submitter_post(s, &blob, 1, &error), 0);
         if (dsdn_submitter_run(s, read_to, 0, &error)) fail_msg("%s", error.message);
         run_node(w);
+        elapsed_us += round_us;
         if (rnd(w, calling(w) ? 6 : 3) == 0) make_block(w);
         while (read_to < w->head && rnd(w, 8)) show(w, ++read_to, s); /* the reader may be behind */
         if (rnd(w, 400) == 0) { /* the program is killed, and goes on from a little lower */
