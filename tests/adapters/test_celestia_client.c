@@ -186,7 +186,7 @@ static void test_transfers(void **state)
          200,
          NULL},
         {{.bytes = OK_HEAD("50") "{", .hang = true}, DSDN_HTTP_TIMEOUT, 200, NULL},
-        {{.bytes = GOOD, .drip_ms = 30}, DSDN_HTTP_TIMEOUT, 0, NULL},
+        {{.bytes = GOOD, .drip_ms = 200}, DSDN_HTTP_TIMEOUT, 0, NULL},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

@@ -438,6 +438,18 @@ static bool memory_counts(void)
 #endif
 }
 
+/* A bound in kilobytes.  ThreadSanitizer adds two bytes of shadow memory to each byte that the program uses. */
+static size_t memory_bound(size_t kilobytes)
+{
+#if defined(__SANITIZE_THREAD__)
+    return 3 * kilobytes;
+#elif defined(__has_feature)
+    return __has_feature(thread_sanitizer) ? 3 * kilobytes : kilobytes;
+#else
+    return kilobytes;
+#endif
+}
+
 /* pin: the hash of header 1; without it trust comes down from the head, through the height of the lie. */
 static struct dsdn_reader *reader_new(const char *url, const uint8_t pin[32], uint32_t timeout_ms)
 {
@@ -553,7 +565,7 @@ static void test_hostile_answers(void **state)
         expect(r, &hostiles[i]);
         size_t most = memory("VmHWM:");
         if (most > before && most - before > worst) worst = most - before;
-        if (memory_counts() && most > before + GROWTH_KB)
+        if (memory_counts() && most > before + memory_bound(GROWTH_KB))
             fail_msg("%s: %zu KB more memory", hostiles[i].name, most - before);
         atomic_store(&between->active, -1);
         read_to(r, HEIGHTS, digest);
@@ -592,7 +604,7 @@ static void test_garbage(void **state)
     for (uint32_t i = 0; i < BLOBS; i++) assert_int_equal(h.blobs[i].index, i);
     size_t most = memory("VmHWM:");
     print_message("60,000 blobs: %zu KB more memory\n", most - before);
-    if (memory_counts()) assert_true(most < before + GROWTH_KB);
+    if (memory_counts()) assert_true(most < before + memory_bound(GROWTH_KB));
     while ((rc = dsdn_reader_next(r, 60000, &h, &answer, &error)) == DSDN_E_AGAIN) {
     }
     if (rc) fail_msg("%s: %s", dsdn_da_answer_name(answer), error.message);
