@@ -28,7 +28,7 @@ static void set_unreachable(struct probe *p, const char *why)
     p->why[dsdn_shown(p->why, strlen(p->why))] = 0;
 }
 
-static int begin(const struct dsdn *a, struct running *r, struct probe *p, struct dsdn_error *error)
+static int begin(const struct dsdn *a, struct running *r, struct probe *p, uint64_t now_ms, struct dsdn_error *error)
 {
     uint8_t random[64];
     static const uint8_t no_chunk[32];
@@ -44,7 +44,7 @@ static int begin(const struct dsdn *a, struct running *r, struct probe *p, struc
                                          .address = r->address,
                                          .chunk = {.chunk = no_chunk, .leaf_root = no_chunk, .nodes = p->node, .node_cnt = 1}};
     r->probe = p;
-    return dsdn_check_begin(&r->check, &options, clock_ticks(), error);
+    return dsdn_check_begin(&r->check, &options, now_ms, error);
 }
 
 /* The transfer client's message begins with its request and the node; the cause follows the node's id. */
@@ -70,13 +70,14 @@ static void end(struct running *r)
 int client_probe_nodes(const struct dsdn *a, struct probe *probes, uint32_t cnt, uint32_t timeout_ms, struct dsdn_error *error)
 {
     struct running slots[AT_ONCE] = {{.probe = NULL}};
+    uint64_t begun = clock_ticks();
     uint32_t next = 0, slept_ms = 0; /* not the clock: while this process is paused, the probes make no progress */
     int rc = DSDN_OK;
     for (bool busy = true; busy && !rc && (!timeout_ms || slept_ms < timeout_ms); slept_ms += POLL_MS) {
         busy = false;
         for (struct running *r = slots; r < slots + AT_ONCE && !rc; r++) {
-            if (!r->probe && next < cnt) rc = begin(a, r, &probes[next++], error);
-            if (!rc && r->probe && dsdn_check_poll(&r->check, clock_ticks())) end(r);
+            if (!r->probe && next < cnt) rc = begin(a, r, &probes[next++], begun + slept_ms, error);
+            if (!rc && r->probe && dsdn_check_poll(&r->check, begun + slept_ms)) end(r);
             busy |= r->probe || next < cnt;
         }
         if (busy) clock_sleep(POLL_MS);
