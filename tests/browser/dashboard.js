@@ -192,6 +192,6 @@ const tabs = async (browser, first) => {
     console.log('ok no error, no other host');
   } finally {
     await browser.close();
-    fs.rmSync(profile, {recursive: true, force: true});
+    await fs.promises.rm(profile, {recursive: true, force: true, maxRetries: 10}); // the browser's child processes may still write there
   }
 })().catch((error) => { console.error(error); process.exitCode = 1; });

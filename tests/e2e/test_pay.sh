@@ -22,7 +22,8 @@ fail() {
     exit 1
 }
 
-"$run" start >out 2>err || fail "start: $(cat err)"
+# Until their first restart the nodes collect nothing: the rent would shrink ten seconds after the first copy is stored.
+DSDN_NODE_COLLECT=0 "$run" start >out 2>err || fail "start: $(cat err)"
 
 # ---- before any byte moves
 head -c 3000000 /dev/urandom >film
@@ -45,8 +46,8 @@ dsdn rent withdraw 1 >out 2>err && fail "rent is taken back that nobody paid: $(
 dsdn upload film -q >stored 2>err || fail "upload: $(cat err)"
 dsdn rent | grep -q "^rent .* $tokens tokens are paid" || fail "rent: $(dsdn rent)"
 paid() { [ "$(dsdn rewards -q | grep -c 'last paid')" -ge 3 ]; }
-for n in 1 2 3; do "$run" kill $n; done
-for n in 1 2 3; do "$run" again $n; done
+for n in 1 2 3 4; do "$run" kill $n; done
+for n in 1 2 3 4; do "$run" again $n; done
 "$run" kill coordinator-3 # two of three sign
 for n in 1 2 3 4; do dsdn-node collect --data "network/node-$n" >out 2>&1 || fail "collect: $(cat out)"; done
 await paid || fail "three nodes are not paid: $(dsdn rewards)"

@@ -90,6 +90,7 @@ metric_above() { [ "$(metric "$1")" -gt "$2" ]; }
 events() { # events EXPRESSION: how many the log has
     dsdn-replay inspect coordinator-1/log --where "$1" --format ndjson 2>inspect.err | grep -c '"type"'
 }
+head_height() { call devnet.Info '[]' >info && number head info; }
 # Moves the clock in steps of at most 90 seconds while a node is down, and has that node probed after each.
 advance() { # advance SECONDS
     local probes height
@@ -111,21 +112,23 @@ for node in a b c; do add_node $node; done
 echo "a short letter" >letter
 head -c 700000 /dev/urandom >film
 for file in letter film; do succeeds dsdn upload $file --quiet; done
+height=$(head_height) # the user may have read of the last replicas before the coordinator
+await metric_above log_height $((height - 1)) || fail "the coordinator does not read height $height"
 await metric_is chunks_degraded 0 && await metric_above replicas_available 5 || fail "the files are not counted"
 replicas=$(events 'type == ReplicaAdded')
 await metric_is replicas_available "$replicas" || fail "$(metric replicas_available) of $replicas replicas are counted"
 
 # ---- a reboot of five minutes ----
 # Each idle batch moves the clock too, so the time that the checks take counts among the five minutes.
-head_height() { call devnet.Info '[]' >info && number head info; }
 crash a
 back_at=$(($(head_height) + 300 / 5))
 advance 75
 await health_is a false || fail "a node that is down is reachable: $(cat health)"
 await metric_is replicas_unavailable $((replicas / 3)) || fail "the replicas of a node that is down are counted"
-curl -s -m "$patience" "$coordinator/dashboard/state" >state
-says "\"id\":\"${id[a]}\"" state
-says '"unreachable":1,' state
+on_dashboard() { # it reads the log only from the first request on
+    fetch "$coordinator/dashboard/state" >state && file_has "\"id\":\"${id[a]}\"" state && file_has '"unreachable":1,' state
+}
+await on_dashboard || fail "the dashboard does not show the node that is down: $(head -c 600 state)"
 while blocks=$((back_at - $(head_height))) && [ $blocks -gt 0 ]; do advance $((blocks < 15 ? blocks * 5 : 75)); done
 run_node a
 await health_is a true || fail "the node is not back: $(cat health)"
