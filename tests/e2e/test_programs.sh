@@ -64,7 +64,9 @@ refuses 4 "built for another processor: this machine runs" dsdn run foreign --he
 refuses 4 "nodes run only x86-64 programs" dsdn run foreign
 if command -v go >/dev/null; then
     printf 'package main\nfunc main() { c := make(chan int); go func() { c <- 42 }(); println(<-c) }\n' >main.go
-    CGO_ENABLED=0 GOCACHE=$work/go-cache go build -gcflags='all=-N -l' -o go-tool main.go || fail "compiling Go"
+    # Compiling the runtime takes 15 s, so it is cached beside the C objects.
+    cache=$(ccache --get-config cache_dir)/dsdn-go && [[ $cache = /* ]] && mkdir -p "$cache" && [ -w "$cache" ] || cache=$work/go-cache
+    CGO_ENABLED=0 GOCACHE=$cache go build -gcflags='all=-N -l' -o go-tool main.go || fail "compiling Go"
     ends 0 dsdn run go-tool --here
     says 42 err
 fi
