@@ -4,8 +4,6 @@
 #include <sys/mman.h>
 
 enum { CAPACITY_MAX = 1 << 20, HUGE_PAGE = 1 << 21 };
-/* Most caches only ever see a few keys.  So many lie on small pages, which saves clearing a huge one. */
-enum { FEW_KEYS = 32 };
 
 /* The keys lie in order of arrival, the newest in place of the oldest; chains lead from a hash to them.
  * Memory that no key has reached was never touched. */
@@ -20,7 +18,7 @@ struct dsdn_key_cache {
         bool valid;
     } * places;
     struct dsdn_ed25519_key *keys;
-    void *mapped; /* they are in it, with a huge page's boundary after the first few */
+    void *mapped; /* they are in it, on a huge page's boundary */
 };
 
 static size_t mapped_len(const struct dsdn_key_cache *cache)
@@ -39,11 +37,10 @@ struct dsdn_key_cache *dsdn_key_cache_new(uint32_t capacity)
     cache->places = calloc(rounded, sizeof *cache->places);
     cache->mapped = mmap(NULL, mapped_len(cache), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (cache->heads && cache->places && cache->mapped != MAP_FAILED) {
-        size_t few = FEW_KEYS * sizeof *cache->keys;
-        uintptr_t boundary = ((uintptr_t)cache->mapped + few + HUGE_PAGE - 1) & -(uintptr_t)HUGE_PAGE;
-        cache->keys = (struct dsdn_ed25519_key *)(boundary - few);
+        uintptr_t at = ((uintptr_t)cache->mapped + HUGE_PAGE - 1) & -(uintptr_t)HUGE_PAGE;
+        cache->keys = (struct dsdn_ed25519_key *)at;
         /* Advice: a key on fresh small pages costs as much time for the page as for its comb. */
-        if (rounded > FEW_KEYS) madvise((void *)boundary, rounded * sizeof *cache->keys - few, MADV_HUGEPAGE);
+        madvise(cache->keys, rounded * sizeof *cache->keys, MADV_HUGEPAGE);
         return cache;
     }
     dsdn_key_cache_free(cache);
