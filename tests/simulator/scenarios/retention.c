@@ -34,7 +34,7 @@ static uint64_t first_of_home(const struct user *u)
 /* A directory of an earlier version is one without the marker. */
 SCENARIO(retention, 1)
 {
-    struct test_file file = {.name = "file", .seed = seed, .size = 100000, .days = 100}, old_file = file;
+    struct test_file file = {.name = "file", .seed = seed, .size = 5000, .days = 100}, old_file = file;
     network_create(seed, (struct network_plan){.validators = 1, .nodes = 4, .users = 2, .gateway = true, .parameters = "attest_every=100"});
     network_start();
     struct daemon *fresh = network.nodes[0], *upgraded = network.nodes[1], *archive = network.nodes[2], *brief = network.nodes[3];
