@@ -3,7 +3,6 @@
 #include "adapters/celestia/leopard.h"
 
 #include <stdlib.h>
-#include <sys/mman.h>
 
 typedef uint8_t digest[32];
 
@@ -84,16 +83,6 @@ static int fill_roots(struct dsdn_square *s, digest *digests, struct dsdn_nmt_no
     return DSDN_OK;
 }
 
-/* Every byte of a square is written at once, and on small pages the faults take longer than the erasure code. */
-static uint8_t *allocate_shares(size_t len)
-{
-    const size_t huge_page = (size_t)2 << 20;
-    uint8_t *shares = malloc(len);
-    size_t skip = -(uintptr_t)shares % huge_page;
-    if (shares && len >= skip + huge_page) madvise(shares + skip, (len - skip) / huge_page * huge_page, MADV_HUGEPAGE);
-    return shares;
-}
-
 int dsdn_square_extend(const uint8_t *shares, uint32_t k, struct dsdn_square *s, struct dsdn_error *error)
 {
     memset(s, 0, sizeof *s);
@@ -104,7 +93,7 @@ int dsdn_square_extend(const uint8_t *shares, uint32_t k, struct dsdn_square *s,
     digest *digests = malloc(width * width * sizeof *digests);
     struct dsdn_nmt_node *tree = malloc(DSDN_NMT_TREE_LEN(width) * sizeof *tree);
     s->k = k;
-    s->shares = allocate_shares(width * width * DSDN_SHARE_LEN);
+    s->shares = malloc(width * width * DSDN_SHARE_LEN);
     s->roots = malloc(2 * width * sizeof *s->roots);
     int rc;
     if (leopard && digests && tree && s->shares && s->roots) {
