@@ -65,10 +65,15 @@ static void take_head(struct dsdn_reader *r)
     r->head_asked_ms = r->head_taken_ms = clock_ticks();
 }
 
+static bool failed_as_future(const struct fetch *f)
+{
+    return f->failed && f->answer == DSDN_DA_FUTURE;
+}
+
 bool reader_to_come(struct dsdn_reader *r)
 {
     const struct slot *s = reader_slot(r, r->descending ? r->down_height : r->next);
-    return s && s->header.failed && s->header.answer == DSDN_DA_FUTURE;
+    return s && (failed_as_future(&s->header) || failed_as_future(&s->data));
 }
 
 /* Whether the poll has ended without showing that the head is the known one. */

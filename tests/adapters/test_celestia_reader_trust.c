@@ -487,6 +487,33 @@ static void test_begun_anew(void **state)
     devnet_stop(&d);
 }
 
+/* The chain is reset after the header of a height has arrived, but before its data has. */
+static void test_reset_before_data(void **state)
+{
+    struct devnet d;
+    struct seen s = {.blobs = 0};
+    enum dsdn_da_answer answer;
+    struct dsdn_error error;
+    (void)state;
+    start_chain(&d, 0);
+    assert_true(devnet_fault(&d, "{\"kind\":\"status\",\"value\":401,\"method\":\"share.*\",\"from\":4}") > 0);
+    struct dsdn_endpoint_options node = node_at(&d);
+    struct dsdn_reader_options o = options_for(&node, 1);
+    o.pin_height = 1;
+    header_hash(&d, 1, o.pin_hash);
+    struct dsdn_reader *r = reader_new(&o);
+    read_to(r, 3, &s);
+    assert_int_not_equal(trouble(r, &answer, &error), 0);
+    assert_int_equal(answer, DSDN_DA_UNAUTHORISED);
+    devnet_stop(&d);
+    d.options.first_blocks = 1;
+    assert_int_equal(devnet_again(&d), 0);
+    for (int i = 0; i < 1000 && !strstr(error.message, "was the chain reset"); i++) trouble(r, &answer, &error);
+    assert_non_null(strstr(error.message, "was the chain reset"));
+    dsdn_reader_free(r);
+    devnet_stop(&d);
+}
+
 int main(int argc, char **argv)
 {
     if (argc > 1) cmocka_set_test_filter(argv[1]);
@@ -496,6 +523,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_trust),          cmocka_unit_test(test_full_disk),
         cmocka_unit_test(test_begun_anew),     cmocka_unit_test(test_state),
         cmocka_unit_test(test_lie_at_the_top), cmocka_unit_test(test_witness_below_a_lie),
+        cmocka_unit_test(test_reset_before_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
