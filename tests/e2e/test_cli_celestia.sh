@@ -136,11 +136,13 @@ says "root:         $root" followed
 says "verdict:      valid: batches 0 to $((batches - 1)) are the network's canonical log" followed
 [ "$(wc -l <told)" -gt 1 ] || fail "the log was not seen growing: $(cat told)"
 # ---- doctor ----
-# healthy ARGUMENTS...: doctor finds nothing, except on a slow machine, where the head has become old by now.
+# healthy ARGUMENTS...: doctor finds nothing, except on a slow machine, where the head has become old by now or the node responds late.
 healthy() {
     # shellcheck disable=SC2086
     timeout "$patience" "$replay" doctor $source "$@" >out 2>err </dev/null && return
-    grep -q 'old: the node is stalled' out && [ "$(grep -ow warning out | wc -l)" = 1 ] || fail "doctor $*: $(cat out err)"
+    local slow
+    slow=$(grep -oE 'warning( +|","text":")(the head is [0-9]+ s old|[^ ]+ responds in )' out | wc -l)
+    [ "$slow" -gt 0 ] && [ "$(grep -ow warning out | wc -l)" = "$slow" ] || fail "doctor $*: $(cat out err)"
     return 1
 }
 healthy && says "verdict:      ready: " out

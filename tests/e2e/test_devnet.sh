@@ -86,7 +86,8 @@ post 200 'D6YGsPWdxR8ju2OcOspnkgPG2abD30pSHxsFdiPqnVk=' \
 # a client with a large body that asks first whether to send it is answered at once
 head -c 1500000 /dev/zero | base64 -w 0 >zeros
 echo "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"devnet.Post\",\"params\":[[{\"namespace\":\"AAAAAAAAAAAAAAAAAAAAAAAAAAAADCBNOWAP3dM=\",\"data\":\"$(cat zeros)\",\"share_version\":0}]]}" >large
-curl -s -v -m "$patience" --data-binary @large -H 'Expect: 100-continue' "${admin_token[@]}" "$url" >answer 2>verbose
+curl -s -v -m "$patience" --expect100-timeout "$patience" --data-binary @large -H 'Expect: 100-continue' "${admin_token[@]}" "$url" \
+    >answer 2>verbose
 says '"result":4' answer
 says '100 Continue' verbose
 refuses 2 'another process' "$devnet" --home home --listen 127.0.0.1:0

@@ -29,14 +29,27 @@ static int agree(void *self, const struct dsdn_member_message *ask, uint64_t tim
     return DSDN_OK;
 }
 
+/* Leaders that compete may ask it to sign different batches for one sequence, which would be a second kind of misbehavior. */
+static bool signs_twice(const struct dsdn_signing *about)
+{
+    static struct dsdn_signing newest;
+    static bool any;
+    if (any && about->sequence <= newest.sequence) return !dsdn_equal32(about->digest, newest.digest);
+    newest = *about;
+    any = true;
+    return false;
+}
+
 static int lie(const struct dsdn_sign_key *key, struct dsdn_buffer *answer, struct dsdn_error *error)
 {
     struct dsdn_member_message m;
     if (answer->len <= DSDN_MEMBER_HEAD_LEN || answer->bytes[5] != DSDN_MEMBER_PARTIAL) return DSDN_OK;
     answer->bytes[DSDN_MEMBER_HEAD_LEN] ^= 1;
     int rc = dsdn_member_read(answer->bytes, answer->len, &m, error);
-    if (!rc) dsdn_member_write(&m, key, answer->bytes);
-    return rc;
+    if (rc) return rc;
+    dsdn_member_write(&m, key, answer->bytes);
+    if (signs_twice(&m.about)) answer->len = 0;
+    return DSDN_OK;
 }
 
 static int listen_to(char **argv, struct dsdn_error *error)
