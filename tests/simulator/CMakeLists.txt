@@ -28,6 +28,7 @@ foreach(source ${scenario_sources})
     set_tests_properties(simulator_${name} PROPERTIES TIMEOUT 900)
   endforeach()
 endforeach()
+set_tests_properties(simulator_retention simulator_faults PROPERTIES COST 30) # long tests start first
 if(DSDN_SANITIZE) # a minute without sanitizers is too long with them; the other scenarios run the same code
   set_tests_properties(simulator_fortnight PROPERTIES DISABLED ON)
 else()
