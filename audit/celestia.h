@@ -137,6 +137,9 @@ uint64_t proofs_hole(const struct proofs *proofs);
  */
 void proofs_result(const struct proofs *proofs, uint64_t *first, uint64_t *end, uint64_t *trusted_end);
 
+/* proofs_last_step is dsdn_celestia_audit_last_step. */
+bool proofs_last_step(const struct proofs *proofs, uint64_t *height, uint8_t hash[32]);
+
 /* ---- celestia_source.c: both as sources ---- */
 
 /* celestia_open follows the primary and makes in->source and in->store the log that came out. */

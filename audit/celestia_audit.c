@@ -156,6 +156,11 @@ void proofs_result(const struct proofs *p, uint64_t *first, uint64_t *end, uint6
     *trusted_end = p->result.trusted_end;
 }
 
+bool proofs_last_step(const struct proofs *p, uint64_t *height, uint8_t hash[32])
+{
+    return dsdn_celestia_audit_last_step(p->audit, height, hash);
+}
+
 /* ---- heights --------------------------------------------------------------------------------- */
 
 int proofs_get(void *self, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error)

@@ -90,6 +90,27 @@ static int feed_again(struct recording *r, uint64_t to, struct dsdn_error *error
     return rc;
 }
 
+/* An audit verifies each step from the one before, so the reader continues from the archive's last step.  That step often lies above the
+ * last recorded height, and a reader that began at the trusted header again could take a step in between. */
+static int continue_steps(struct recording *r, const struct proofs *proofs, struct dsdn_error *error)
+{
+    uint64_t height;
+    uint8_t hash[32];
+    bool trusted = proofs_last_step(proofs, &height, hash);
+    if (!r->node.pin_height || height <= r->node.pin_height) return DSDN_OK;
+    if (height > r->last && height > r->to)
+        return dsdn_fail(error, DSDN_E_USAGE, "%.200s can be verified only if it is continued to height %llu or beyond, not to %llu",
+                         r->out.part, (unsigned long long)height, (unsigned long long)r->to);
+    if (height > r->last && !trusted)
+        return dsdn_fail(error, DSDN_E_USAGE, "%.200s was begun from another trusted header; give that one, or one at height %llu or above",
+                         r->out.part, (unsigned long long)height);
+    if (trusted) {
+        r->node.pin_height = height;
+        memcpy(r->node.pin_hash, hash, 32);
+    }
+    return DSDN_OK;
+}
+
 /* The follower comes to where the unfinished archive ends. */
 static int go_on(struct recording *r, struct dsdn_error *error)
 {
@@ -108,7 +129,8 @@ static int go_on(struct recording *r, struct dsdn_error *error)
         r->feed.get = proofs_get;
         r->feed.self = proofs;
         r->feed.to = end - 1;
-        rc = feed_run(&r->feed, error);
+        rc = continue_steps(r, proofs, error);
+        if (!rc) rc = feed_run(&r->feed, error);
     }
     proofs_close(proofs);
     dsdn_source_close(partial);
@@ -190,7 +212,8 @@ static int work(struct recording *r, struct dsdn_error *error)
     temporary_remove(dir);
     int class = dsdn_error_exit(rc);
     bool keep = (class == 2 || class == 5 || class == 6) && !r->out.spool.target;
-    rc = log_output_close(&r->out, rc, keep, error);
+    bool refused = o->resume && (rc == DSDN_E_USAGE || rc == DSDN_E_WRONG_GENESIS); /* other options can still continue it */
+    rc = log_output_close(&r->out, rc, keep || refused, error);
     if (!rc) {
         remark(r);
     } else if (keep) {

@@ -177,6 +177,13 @@ void dsdn_celestia_audit_result(const struct dsdn_celestia_audit *a, struct dsdn
     result->trusted_end = signed_end > a->pin_end ? signed_end : a->pin_end;
 }
 
+bool dsdn_celestia_audit_last_step(const struct dsdn_celestia_audit *a, uint64_t *height, uint8_t hash[32])
+{
+    *height = (uint64_t)a->trusted.height;
+    memcpy(hash, a->trusted.hash, 32);
+    return a->rooted;
+}
+
 int dsdn_celestia_audit_height(const struct dsdn_celestia_audit *a, struct dsdn_view proof,
                                const uint8_t ns[DSDN_NAMESPACE_LEN], struct dsdn_height_blobs *out,
                                struct dsdn_error *error)

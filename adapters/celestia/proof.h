@@ -86,6 +86,10 @@ struct dsdn_audit_result {
 };
 void dsdn_celestia_audit_result(const struct dsdn_celestia_audit *audit, struct dsdn_audit_result *result);
 
+/* dsdn_celestia_audit_last_step gives the newest header that was verified by signatures, which may lie above all scanned heights.
+ * Later proofs must have no new step below it.  True: it follows from the pin. */
+bool dsdn_celestia_audit_last_step(const struct dsdn_celestia_audit *audit, uint64_t *height, uint8_t hash[32]);
+
 /* dsdn_celestia_audit_height verifies one of the scanned heights: its number is in the proof.  As
  * dsdn_celestia_proof_verify; UNVERIFIED for a height that does not follow from the pin. */
 int dsdn_celestia_audit_height(const struct dsdn_celestia_audit *audit, struct dsdn_view proof,

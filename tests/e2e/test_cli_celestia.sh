@@ -296,6 +296,27 @@ for at in 3 8 13 55; do
     run 0 --verify torn.dsdn --genesis genesis.json --expect-root "$root"
 done
 
+# An unfinished recording has verified a header far above its end.  The run that continues it takes no step below that one, also when
+# headers come so slowly that it would.
+rm -f torn.dsdn torn.dsdn.partial
+call devnet.Fault "[{\"kind\":\"drop\",\"method\":\"header.GetByHeight\",\"from\":$((start + 55))}]" >/dev/null
+# shellcheck disable=SC2086
+DA_TIMEOUT_MS=$((patience * 1000)) run 2 record $source -o torn.dsdn --timeout 1
+call devnet.Clear '[0]' >/dev/null
+cp torn.dsdn.partial short.dsdn.partial
+# shellcheck disable=SC2086
+if "$replay" record $source -o short.dsdn --resume --to height:$((start + 40)) >out 2>err; then # on a slow machine it did not get so far
+    run 0 --verify short.dsdn --genesis genesis.json
+else
+    says "can be verified only if it is continued to height" err
+    [ -e short.dsdn.partial ] || fail "a refused --resume deletes the unfinished archive"
+fi
+call devnet.Fault '[{"kind":"latency","method":"header.GetRangeByHeight","value":600}]' >/dev/null
+# shellcheck disable=SC2086
+run 0 record $source -o torn.dsdn --resume
+call devnet.Clear '[0]' >/dev/null
+run 0 --verify torn.dsdn --genesis genesis.json --expect-root "$root"
+
 # ---- doctor, of a node that lacks something ----
 run 6 doctor "$da" --genesis genesis.json
 says "missing permission" out
