@@ -11,6 +11,8 @@ if [ "${2:-}" != inside ]; then
 fi
 table=$(realpath "$(dirname "$0")/contract.tsv")
 ip link set lo up && ip addr add 10.0.0.5/32 dev lo || exit 1
+# The default port is in the ephemeral range, from which the mock DA layer takes its own port first.
+{ echo 45831 >/proc/sys/net/ipv4/ip_local_reserved_ports; } 2>/dev/null
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
 work=$(in_memory)

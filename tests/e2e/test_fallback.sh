@@ -111,6 +111,8 @@ done
 # ---- where the quorum is away, too, the emergency store vouches
 for name in a b c; do stop $name KILL; done
 publish 5
+on_disk() { dsdn-replay data/log --json >out 2>err && [ "$(number events out)" -ge $events ]; } # /status has a batch a moment earlier
+await on_disk || fail "the coordinator does not store what the emergency store certified: $(cat out err)"
 
 # ---- it is back, and everybody was killed meanwhile: what was certified has its place, though it could not be included bare now
 stop coordinator KILL

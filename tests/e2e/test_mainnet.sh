@@ -138,7 +138,13 @@ contradict() {
 }
 await contradict || fail "two that sign contradict each other, and nobody says so: $(tail -3 coordinator/run.log)"
 succeeds $run --env-file .env.clone stop coordinator
-becomes coordinator ready
+# If it signed a batch on the branch that lost, that sequence stays locked for origin_lag_max blocks.
+recovers() {
+    $run status coordinator >out 2>&1 && return
+    ! file_has "coordinator: LOCKED" out || call devnet.Produce '[1300]' >/dev/null
+    return 1
+}
+await recovers || fail "the coordinator does not become ready after its clone has stopped: $(cat out)"
 
 play "A backup was restored"
 becomes coordinator "FRESH_LOCK: the signer lock is new"
