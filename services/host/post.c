@@ -181,8 +181,14 @@ int post_bundle(const char *coordinator, struct dsdn_view bundle, struct dsdn_er
     struct coordinators coordinators;
     struct submission s = {.call = NULL};
     int rc = coordinators_open(&coordinators, coordinator, error);
-    if (!rc) rc = submission_start(&s, &coordinators, bundle, error);
-    while (!rc && submission_poll(&s) == SUBMISSION_PENDING) rc = coordinators_turn(&coordinators, RUN_MS, clock_ticks(), error);
+    uint64_t end_ms = clock_ticks() + CALL_MS;
+    while (!rc) {
+        rc = submission_start(&s, &coordinators, bundle, error);
+        while (!rc && submission_poll(&s) == SUBMISSION_PENDING) rc = coordinators_turn(&coordinators, RUN_MS, clock_ticks(), error);
+        if (rc || s.answer.status != 503 || clock_ticks() >= end_ms) break;
+        submission_end(&s);
+        clock_sleep(RUN_MS);
+    }
     if (!rc && s.result != SUBMISSION_ACCEPTED) rc = dsdn_fail(error, DSDN_E_IO, "%s", s.error.message);
     submission_end(&s);
     coordinators_close(&coordinators);

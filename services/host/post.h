@@ -43,7 +43,8 @@ void post_step(struct post *p, uint64_t head, uint64_t now_ms);
 /* post_blocked says why bundles can reach the log neither through a coordinator nor directly; NULL: they can. */
 const struct dsdn_trouble *post_blocked(const struct post *p, uint64_t now_ms);
 
-/* post_bundle hands one bundle to a coordinator and waits for its answer. */
+/* post_bundle hands one bundle to a coordinator and waits for its answer.  A coordinator that is starting answers 503, so that
+ * is retried for 15 seconds. */
 int post_bundle(const char *coordinator, struct dsdn_view bundle, struct dsdn_error *error);
 /* post_ask posts nothing to a URL and copies the answer, ended by a zero byte, to *text, to be freed. */
 int post_ask(const char *url, char **text, struct dsdn_error *error);

@@ -35,13 +35,13 @@ succeeds dsdn-coordinator init --network test --key key --da "$da" --chain-id de
 launch coordinator dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 \
     --delay 50 --listen 127.0.0.1:0
 coordinator=$(text listening coordinator.out)
+until_says "ready at height" coordinator.err
 port=$(free_port)
 succeeds dsdn-node init --data node --zone a --address "127.0.0.1:$port" --capacity 1 --coordinator "$coordinator" --post
 launch node dsdn-node run --data node --listen "127.0.0.1:$port" --http 127.0.0.1:0 --poll 50 --coordinator "$coordinator"
 launch gateway dsdn-ingress --data gate --listen 127.0.0.1:0 --poll 50
 node=http://127.0.0.1:$(number http node.out) gateway=$(text listening gateway.out)
 for role in node gateway; do until_says "ready at height" $role.err; done
-until_says "ready at height" coordinator.err
 
 # Names that a page has: families, and what their samples are called.
 for page in "$coordinator" "$node" "$gateway"; do curl -s -m "$patience" "$page/metrics"; done >metrics
