@@ -134,6 +134,15 @@ struct dsdn_code_name {
     const char *name, *doc;
 };
 
+/* Converts rows for a protocol version.  It runs once, before the bundles of the first batch that has this version or a
+ * later one.  A network that starts at the version runs no migration. */
+struct dsdn_migration {
+    uint64_t to;
+    /* Adds to rows[], by table of the state, how many rows `run` may insert.  NULL: none. */
+    void (*rows)(const struct dsdn_state *s, uint32_t *rows);
+    void (*run)(struct dsdn_context *c);
+};
+
 #define DSDN_EVENTS_MAX 512u /* events of a catalogue */
 
 struct dsdn_catalogue {
@@ -173,6 +182,7 @@ struct dsdn_catalogue {
      * at a time; NULL: nobody does. */
     void (*events_ahead)(const struct dsdn_state *s, const struct dsdn_op *ops, uint32_t cnt);
     void (*deadlines_ahead)(const struct dsdn_state *s, const struct dsdn_due *due, uint32_t cnt);
+    const struct dsdn_migration *migrations; /* in the order in which they run, ended by version 0; NULL: none */
 };
 
 /* dsdn_catalogue_version: UPGRADE_REQUIRED when this program does not know a protocol version.  Versions are known by
@@ -204,6 +214,12 @@ const char *dsdn_code_name(const struct dsdn_catalogue *catalogue, uint16_t code
 static inline bool dsdn_v2(const struct dsdn_context *c)
 {
     return c->version >= DSDN_PROTOCOL(2, 0, 0);
+}
+
+/* dsdn_v3: the same for version 3.0.0. */
+static inline bool dsdn_v3(const struct dsdn_context *c)
+{
+    return c->version >= DSDN_PROTOCOL(3, 0, 0);
 }
 
 /* dsdn_parameter returns the value of a governable parameter, or its default (log/parameters.def): in force for this

@@ -3,10 +3,19 @@
 
 #define SUBJECT_LEN 72u
 
+/* The part of the gap before this batch that the fair clock does not count (statemachine/clock.h). */
+static uint64_t outage_before(const struct dsdn_state *s, const struct dsdn_tick *t)
+{
+    const struct dsdn_sys_row_head *head = dsdn_head(s);
+    uint64_t before = t->has_primary && head->sequence ? head->origin_time : head->time_ms;
+    uint64_t gap = t->origin_time > before ? t->origin_time - before : 0, step = (uint64_t)DSDN_SETTING(s, clock_step_ms);
+    return gap > step && dsdn_version_at(s, t) >= DSDN_PROTOCOL(3, 0, 0) ? gap - step : 0;
+}
+
 struct dsdn_tick dsdn_tick_of(const struct dsdn_state *s, const struct dsdn_header *h)
 {
     bool primary = dsdn_head(s)->has_primary;
-    return (struct dsdn_tick){
+    struct dsdn_tick t = {
         .time_ms = h->time_ms,
         .height = primary ? h->origin.height : 0,
         .origin_time = primary ? h->origin.time_ms : h->time_ms,
@@ -15,13 +24,15 @@ struct dsdn_tick dsdn_tick_of(const struct dsdn_state *s, const struct dsdn_head
             !primary || (h->cursor.height == h->origin.height && h->cursor.blob_index == DSDN_CURSOR_END),
         .sequence = h->sequence,
     };
+    t.outage_ms = dsdn_head(s)->outage_ms + outage_before(s, &t);
+    return t;
 }
 
 /* The moment a clock stands at, or false when its deadlines cannot fire in this batch. */
 static bool clock_now(const struct dsdn_tick *t, uint8_t clock, uint64_t *now)
 {
     switch (clock) {
-    case DSDN_CLOCK_OBJECTION: *now = t->origin_time; return t->scanned;
+    case DSDN_CLOCK_OBJECTION: *now = t->origin_time > t->outage_ms ? t->origin_time - t->outage_ms : 0; return t->scanned;
     case DSDN_CLOCK_HEIGHT: *now = t->height; return t->has_primary;
     default: *now = t->time_ms; return true;
     }

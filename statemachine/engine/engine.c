@@ -115,6 +115,11 @@ void dsdn_engine_seen(struct dsdn_engine *e)
 
 /* ---- applying a batch ---- */
 
+static bool migrates(const struct dsdn_migration *m, uint64_t before, uint64_t after)
+{
+    return before < m->to && m->to <= after;
+}
+
 /* Room for everything a batch can add, before anything changes.  One call a table: reserving twice is no
  * sum. */
 static int reserve(struct dsdn_engine *e, const struct dsdn_prepared *p, const struct dsdn_tick *tick,
@@ -133,6 +138,9 @@ static int reserve(struct dsdn_engine *e, const struct dsdn_prepared *p, const s
     rows[dsdn_sys_TABLE_nonce] += p->signed_cnt;
     rows[dsdn_sys_TABLE_parameter] += dsdn_schedules_rows(&e->state);
     rows[dsdn_sys_TABLE_outcome_count] += p->op_cnt; /* at worst each event is the first of its outcome */
+    uint64_t before = dsdn_head(&e->state)->version, after = dsdn_version_at(&e->state, tick);
+    for (const struct dsdn_migration *m = e->catalogue->migrations; m && m->to; m++)
+        if (m->rows && migrates(m, before, after)) m->rows(&e->state, rows);
     dsdn_deadlines_rows(e, tick, budget, rows);
     int rc = DSDN_OK;
     for (uint32_t t = 0; !rc && t < e->table_cnt; t++) {
@@ -357,10 +365,11 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     dsdn_direct_charge(e, p, dsdn_version_at(s, &tick));
     change_epoch(e, h);
     uint64_t silence = (uint64_t)DSDN_SETTING(s, liveness_timeout_ms) / 4;
+    uint64_t version_before = dsdn_head(s)->version;
     dsdn_schedules_run(s, &tick);
+    if (tick.outage_ms != dsdn_head(s)->outage_ms) dsdn_sys_head_edit(s, 0)->outage_ms = tick.outage_ms;
     if (dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0) && h->time_ms - dsdn_head(s)->time_ms >= silence)
         dsdn_sys_head_edit(s, 0)->resumed_ms = h->time_ms; /* nobody could be heard meanwhile */
-    dsdn_engine_tell(e, DSDN_STEP_SCHEDULE, 0, NULL);
     r.context = (struct dsdn_context){
         .state = s,
         .time_ms = h->time_ms,
@@ -373,7 +382,15 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
         .keys = e->keys,
         .good = &e->good,
         .op_end = p->op_cnt ? p->ops + p->op_cnt : NULL,
+        .author = nobody,
+        .bundle_kind = DSDN_BUNDLE_AUTHORITY,
     };
+    for (const struct dsdn_migration *m = e->catalogue->migrations; m && m->to; m++)
+        if (migrates(m, version_before, r.context.version)) {
+            m->run(&r.context);
+            dsdn_state_settle(s);
+        }
+    dsdn_engine_tell(e, DSDN_STEP_SCHEDULE, 0, NULL);
     uint32_t i = 0;
     for (uint32_t k = 0; k < AHEAD_ROWS && k < p->op_cnt; k++) prefetch_slots(s, &p->ops[k]);
     for (uint32_t k = 0; k < AHEAD_ROWS && k < p->op_cnt; k++) prefetch_rows(s, &p->ops[k]);

@@ -48,7 +48,8 @@ uint32_t dsdn_engine_committed(const struct dsdn_engine *e, uint8_t numbers[DSDN
 struct dsdn_tick {
     uint64_t time_ms;
     uint64_t height;      /* origin height; 0 without a primary */
-    uint64_t origin_time; /* what objection deadlines compare with */
+    uint64_t origin_time; /* batch time without a primary */
+    uint64_t outage_ms;   /* the head's, with what this batch adds; objection deadlines are due by origin_time less this */
     bool has_primary;
     bool scanned; /* objection deadlines may fire: the cursor is at the end of the origin's height */
     uint64_t sequence;
