@@ -3,13 +3,23 @@
 
 #define SUBJECT_LEN 72u
 
-/* The part of the gap before this batch that the fair clock does not count (statemachine/clock.h). */
+static uint64_t excess(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+/* The part of the gap before this batch that the fair clock does not count (statemachine/clock.h).  Batches continue on a
+ * fallback layer while the origin stands still, so batch time counts only up to one step past the origin, or as far as the origin
+ * has advanced.  An origin that catches up later gives no time back. */
 static uint64_t outage_before(const struct dsdn_state *s, const struct dsdn_tick *t)
 {
     const struct dsdn_sys_row_head *head = dsdn_head(s);
-    uint64_t before = t->has_primary && head->sequence ? head->origin_time : head->time_ms;
-    uint64_t gap = t->origin_time > before ? t->origin_time - before : 0, step = (uint64_t)DSDN_SETTING(s, clock_step_ms);
-    return gap > step && dsdn_version_at(s, t) >= DSDN_PROTOCOL(3, 0, 0) ? gap - step : 0;
+    if (dsdn_version_at(s, t) < DSDN_PROTOCOL(3, 0, 0)) return 0;
+    uint64_t step = (uint64_t)DSDN_SETTING(s, clock_step_ms);
+    uint64_t counted = excess(step, excess(head->time_ms, t->origin_time));
+    uint64_t progress = t->has_primary && head->sequence ? excess(t->origin_time, head->origin_time) : 0;
+    if (counted < progress) counted = progress < step ? progress : step;
+    return excess(excess(t->time_ms, head->time_ms), counted);
 }
 
 struct dsdn_tick dsdn_tick_of(const struct dsdn_state *s, const struct dsdn_header *h)
@@ -32,7 +42,7 @@ struct dsdn_tick dsdn_tick_of(const struct dsdn_state *s, const struct dsdn_head
 static bool clock_now(const struct dsdn_tick *t, uint8_t clock, uint64_t *now)
 {
     switch (clock) {
-    case DSDN_CLOCK_OBJECTION: *now = t->origin_time > t->outage_ms ? t->origin_time - t->outage_ms : 0; return t->scanned;
+    case DSDN_CLOCK_OBJECTION: *now = excess(t->origin_time, t->outage_ms); return t->scanned;
     case DSDN_CLOCK_HEIGHT: *now = t->height; return t->has_primary;
     default: *now = t->time_ms; return true;
     }

@@ -368,7 +368,8 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     uint64_t version_before = dsdn_head(s)->version;
     dsdn_schedules_run(s, &tick);
     if (tick.outage_ms != dsdn_head(s)->outage_ms) dsdn_sys_head_edit(s, 0)->outage_ms = tick.outage_ms;
-    if (dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0) && h->time_ms - dsdn_head(s)->time_ms >= silence)
+    bool version_2 = dsdn_head(s)->version >= DSDN_PROTOCOL(2, 0, 0) && dsdn_head(s)->version < DSDN_PROTOCOL(3, 0, 0);
+    if (version_2 && h->time_ms - dsdn_head(s)->time_ms >= silence)
         dsdn_sys_head_edit(s, 0)->resumed_ms = h->time_ms; /* nobody could be heard meanwhile */
     r.context = (struct dsdn_context){
         .state = s,

@@ -149,7 +149,7 @@ static void test_later_version(void **state)
     struct dsdn_engine *e = fixture_engine(&dsdn_catalogue, 12, 0);
     struct dsdn_sys_row_head *row = dsdn_sys_head_edit(dsdn_engine_state_for_restore(e), 0);
     row->version = DSDN_PROTOCOL(2, 0, 0);
-    row->resumed_ms = 5;
+    row->outage_ms = 5; /* the last column */
     uint8_t key[DSDN_KEY_MAX];
     fixture_key(&dsdn_sys_tables[dsdn_sys_TABLE_nonce], 4, key);
     struct dsdn_buffer proof = make(e, dsdn_sys_TABLE_nonce, key);
@@ -166,7 +166,7 @@ static void test_later_version(void **state)
     memcpy(later + end + MORE, proof.bytes + end, proof.len - end);
     dsdn_store16(later + AT_HEAD_LEN, (uint16_t)(end - head + MORE));
     assert_int_equal(dsdn_proof_check_of(&dsdn_catalogue, later, len, NULL, &p, &error), DSDN_E_MALFORMED);
-    dsdn_store64(later + head + VERSION, DSDN_PROTOCOL(3, 0, 0));
+    dsdn_store64(later + head + VERSION, dsdn_catalogue.version + DSDN_PROTOCOL(1, 0, 0));
     assert_int_equal(dsdn_proof_check_of(&dsdn_catalogue, later, len, NULL, &p, &error), DSDN_E_UPGRADE_REQUIRED);
     free(later);
     dsdn_buffer_free(&proof);
