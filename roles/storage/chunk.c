@@ -5,6 +5,7 @@
 #include "roles/chain/effects.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "roles/storage/stripe.h"
 
 /* ---- names ---- */
 
@@ -56,6 +57,7 @@ void dsdn_chunk_go(struct dsdn_state *s, uint32_t chunk)
         dsdn_chunk_slot_erase(s, row);
     }
     dsdn_request_drop(s, 1, k->chunk);
+    dsdn_rebuild_failures_clear(s, chunk);
     dsdn_chunk_erase(s, chunk);
 }
 
@@ -161,6 +163,7 @@ static dsdn_outcome declare_place(struct dsdn_context *c, const struct dsdn_ev_c
     }
     dsdn_chunk_key(o->object, o->life, e, key);
     if (dsdn_chunk_find(s, key) != DSDN_NO_ROW) return DSDN_RESULT(CONFLICT);
+    if (dsdn_v3(c) && e->ec.count && (sound = dsdn_stripe_admits(s, object, e, &ec))) return sound;
     dsdn_outcome paid = dsdn_rent_covers(s, c->author, dsdn_rent_size(e->size, 1) * o->rf, c->time_ms);
     if (!paid) paid = dsdn_price(c, 2u + o->rf); /* the chunk, its slot, its replicas */
     if (paid) return paid;

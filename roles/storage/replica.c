@@ -12,6 +12,7 @@
 #include "roles/rent/effects.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/placement.h"
+#include "roles/storage/stripe.h"
 
 /* ---- sets of nodes in a chunk's row ---- */
 
@@ -80,6 +81,7 @@ static void replica_live(struct dsdn_context *c, const struct dsdn_replica_rows 
         suspect_remove(k, rows->node);
         holder_add(k, rows->node);
     }
+    if (r->state == DSDN_REPLICA_ASSIGNED) dsdn_rebuild_failures_clear(c->state, rows->chunk);
     k->live_cnt++;
     k->open_ms = 0;
     replica_move(c, r, DSDN_REPLICA_LIVE);
