@@ -23,6 +23,8 @@
  *                                                           is checked before reducing, beside other batches
  *         VERSION_SINCE(version, protocol)                  from this version of the event on `protocol` is the first
  *                                                           protocol version that enables it, not `since`
+ *         GAS(units)                                        its gas, apart from its bytes; 5,000 without this line
+ *         DUTY(kind)                                        ANSWER, ROUTINE or GOVERNANCE (statemachine/gas.h)
  *     END_EVENT(id)
  *
  * No include guard: one translation unit may declare two catalogues. */
@@ -155,6 +157,8 @@ extern const struct dsdn_event_table DSDN_EVT(_event_, table);
 #define EACH(list)                  one for each of list
 #define INSERTS(table, rows)        "may add " DSDN_STRING(rows) " to `" #table "`; "
 #define SIGNED_BY(field, signer)    "`" #field "` is verified ahead under `" #signer "`; "
+#define GAS(units)                  "costs " #units " gas; "
+#define DUTY(kind)                  "is a duty of kind " #kind "; "
 #define END_EVENT(id)               , DSDN_PASTE(versions_of_, id, _)},
 static const struct dsdn_event_desc DSDN_EVT(_event_, list)[] = {
 #include "log/each_event.h"

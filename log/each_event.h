@@ -33,6 +33,12 @@
 #ifndef SIGNED_BY
 #define SIGNED_BY(field, signer)
 #endif
+#ifndef GAS
+#define GAS(units)
+#endif
+#ifndef DUTY
+#define DUTY(kind)
+#endif
 #ifndef VERSION_SINCE
 #define VERSION_SINCE(version, protocol)
 #endif
@@ -52,5 +58,7 @@
 #undef INSERTS
 #undef EACH
 #undef SIGNED_BY
+#undef GAS
+#undef DUTY
 #undef VERSION_SINCE
 #undef END_EVENT

@@ -3,6 +3,7 @@
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
+#include "roles/gas/effects.h"
 #include "roles/receipts/effects.h"
 #include "roles/reducers.h"
 #include "roles/system/author.h"
@@ -69,6 +70,8 @@ static const struct dsdn_migration migrations[] = {
     {0, NULL, NULL},
 };
 
+static const struct dsdn_fees fees = {dsdn_gas_rows, dsdn_gas_charge, dsdn_gas_account};
+
 const struct dsdn_catalogue dsdn_catalogue = {
     .name = "dsdn",
     .events = &dsdn_event_table,
@@ -91,4 +94,5 @@ const struct dsdn_catalogue dsdn_catalogue = {
     .deadlines_ahead = dsdn_receipts_deadlines_ahead,
     .answers = dsdn_system_answers,
     .migrations = migrations,
+    .fees = &fees,
 };

@@ -74,6 +74,7 @@ struct dsdn_context {
     uint64_t carried[10];
     /* Likewise: what they found out about the next events of a kind, to make the hashes of several side by side. */
     uint64_t looked[DSDN_LOOKED];
+    uint64_t bundle_ordinal; /* ordinal of the first event of this bundle */
 };
 
 /* An embedded signature as a SIGNED_BY line declares it. */
@@ -102,6 +103,16 @@ struct dsdn_insert {
     uint8_t rows;
 };
 
+#define DSDN_GAS_EVENT 5000 /* of an event without a GAS line */
+
+/* The DUTY line of an event.  Duties are sent by keys that often have no balance, and can be exempt from gas. */
+enum dsdn_gas_duty {
+    DSDN_GAS_DUTY_NONE = 0,
+    DSDN_GAS_DUTY_ANSWER,    /* succeeds only once for something that was requested or paid for */
+    DSDN_GAS_DUTY_ROUTINE,   /* its author can repeat it at will */
+    DSDN_GAS_DUTY_GOVERNANCE /* a routine duty that a founder can submit even during a backlog of deadlines */
+};
+
 /* How the engine treats one event; made by statemachine/declare_reducers.h, in the order of the event
  * list. */
 struct dsdn_reducer {
@@ -112,6 +123,8 @@ struct dsdn_reducer {
     dsdn_outcome (*apply)(struct dsdn_context *c, const uint8_t *payload, uint32_t len, uint8_t version);
     /* The SIGNED_BY line; NULL: none.  False: the payload is not canonical. */
     bool (*embedded)(const uint8_t *payload, uint32_t len, uint8_t version, struct dsdn_embedded *out);
+    uint32_t gas; /* the GAS line */
+    uint8_t duty; /* enum dsdn_gas_duty */
 };
 
 /* A kind of deadline: what happens when a row of the deadline table is due. */
@@ -141,6 +154,18 @@ struct dsdn_migration {
     /* Adds to rows[], by table of the state, how many rows `run` may insert.  NULL: none. */
     void (*rows)(const struct dsdn_state *s, uint32_t *rows);
     void (*run)(struct dsdn_context *c);
+};
+
+/* How a catalogue charges for gas, from protocol 3.0.0 on (docs/formats/v3-gas.md). */
+struct dsdn_fees {
+    /* Adds to rows[], by table of the state, how many rows fees may insert in a batch of this size. */
+    void (*rows)(const struct dsdn_state *s, uint32_t bundles, uint32_t events, uint32_t *rows);
+    /* Takes the fee of a pool bundle whose nonce was accepted, or sets *exempt.  A result other than OK is the outcome of all
+     * its events. */
+    dsdn_outcome (*charge)(struct dsdn_context *c, const struct dsdn_bundle *bundle, const struct dsdn_op *ops, bool *exempt);
+    /* Called after the last event of every bundle. */
+    void (*account)(struct dsdn_context *c, const struct dsdn_bundle *bundle, const struct dsdn_op *ops,
+                    const dsdn_outcome *outcomes, bool exempt);
 };
 
 #define DSDN_EVENTS_MAX 512u /* events of a catalogue */
@@ -183,6 +208,7 @@ struct dsdn_catalogue {
     void (*events_ahead)(const struct dsdn_state *s, const struct dsdn_op *ops, uint32_t cnt);
     void (*deadlines_ahead)(const struct dsdn_state *s, const struct dsdn_due *due, uint32_t cnt);
     const struct dsdn_migration *migrations; /* in the order in which they run, ended by version 0; NULL: none */
+    const struct dsdn_fees *fees;            /* NULL: bundles are free */
 };
 
 /* dsdn_catalogue_version: UPGRADE_REQUIRED when this program does not know a protocol version.  Versions are known by

@@ -53,6 +53,19 @@
     _Static_assert(DSDN_PASTE(touches_of_, id, _) <= DSDN_EVENT_KEYS_MAX, "too many TOUCH lines");
 #include "log/each_event.h"
 
+/* The GAS and DUTY lines. */
+#define EVENT(type, ver, id, title, family, author, author_doc, since_v, doc)                                \
+    enum { DSDN_PASTE(gas_of_, id, _) = DSDN_GAS_EVENT
+#define GAS(units)    *0 + (units)
+#define END_EVENT(id) };
+#include "log/each_event.h"
+
+#define EVENT(type, ver, id, title, family, author, author_doc, since_v, doc)                                \
+    enum { DSDN_PASTE(duty_of_, id, _) = DSDN_GAS_DUTY_NONE
+#define DUTY(kind)    +DSDN_GAS_DUTY_##kind
+#define END_EVENT(id) };
+#include "log/each_event.h"
+
 /* Where the signature of a SIGNED_BY line stands.  One line an event. */
 #define EVENT(type, ver, id, title, family, author, author_doc, since_v, doc)                                \
     enum { DSDN_PASTE(signed_of_, id, _) = 0
@@ -79,7 +92,8 @@
 
 #define EVENT(type, ver, id, title, family, author, author_doc, since_v, doc)                                \
     {DSDN_PASTE(prepare_, id, _op), DSDN_PASTE(apply_, id, _op),                                             \
-     DSDN_PASTE(signed_of_, id, _) ? DSDN_PASTE(embedded_, id, _op) : NULL},
+     DSDN_PASTE(signed_of_, id, _) ? DSDN_PASTE(embedded_, id, _op) : NULL,                                  \
+     DSDN_PASTE(gas_of_, id, _), DSDN_PASTE(duty_of_, id, _)},
 static const struct dsdn_reducer DSDN_PASTE(DSDN_EVENTS_PREFIX, _, reducers)[] = {
 #include "log/each_event.h"
 };

@@ -28,8 +28,11 @@ void dsdn_units_free(struct dsdn_state *s, uint64_t *promise, const uint8_t acco
 /* dsdn_units_forfeit moves units of a promise to the treasury. */
 void dsdn_units_forfeit(struct dsdn_state *s, uint64_t *promise, uint64_t units);
 
+/* dsdn_units_share sets units of a promise aside for the validators.  Needs room for 1 deadline. */
+void dsdn_units_share(struct dsdn_context *c, uint64_t *promise, uint64_t units);
+
 /* dsdn_units_reward pays out all of a promise: 70 percent to an account, 20 to the validators with their next epoch, the
- * rest to the treasury.  Returns what the account got.  Needs room for 1 deadline. */
+ * rest to the sequencer (publisher_reward_bps) and the treasury.  Returns what the account got.  Needs room for 1 deadline. */
 uint64_t dsdn_units_reward(struct dsdn_context *c, uint64_t *promise, const uint8_t account[32]);
 
 /* dsdn_stake_slash takes a part of what a validator staked for itself, withdrawals under way included.  Without a stake nothing

@@ -2,6 +2,7 @@
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
+#include "roles/gas/effects.h"
 
 void dsdn_units_hold(struct dsdn_state *s, const uint8_t account[32], uint64_t *promise, uint64_t units)
 {
@@ -27,6 +28,15 @@ void dsdn_units_award(struct dsdn_state *s, const uint8_t account[32], uint64_t 
     if (row != DSDN_NO_ROW) dsdn_units_move(s, dsdn_purse_treasury(), dsdn_purse_account(s, row), units);
 }
 
+void dsdn_units_share(struct dsdn_context *c, uint64_t *promise, uint64_t units)
+{
+    uint32_t supply = dsdn_supply_find(c->state, "\0");
+    if (supply == DSDN_NO_ROW) return;
+    *promise -= units; /* from one promise to another */
+    dsdn_supply_edit(c->state, supply)->shared += units;
+    dsdn_epoch_due(c);
+}
+
 struct dsdn_reward_split dsdn_reward_split(uint64_t reward)
 {
     enum { NODE_BPS = 7000, VALIDATORS_BPS = 2000 };
@@ -39,13 +49,10 @@ uint64_t dsdn_units_reward(struct dsdn_context *c, uint64_t *promise, const uint
 {
     struct dsdn_state *s = c->state;
     struct dsdn_reward_split split = dsdn_reward_split(*promise);
-    uint32_t supply = dsdn_supply_find(s, "\0");
+    uint64_t reward = *promise;
     dsdn_units_free(s, promise, account, split.node);
-    if (supply != DSDN_NO_ROW) { /* from one promise to another */
-        *promise -= split.validators;
-        dsdn_supply_edit(s, supply)->shared += split.validators;
-        dsdn_epoch_due(c);
-    }
+    dsdn_units_share(c, promise, split.validators);
+    dsdn_publisher_reward(c, promise, reward);
     dsdn_units_forfeit(s, promise, *promise);
     return split.node;
 }

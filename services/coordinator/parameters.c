@@ -1,6 +1,7 @@
 #include "services/coordinator/parameters.h"
 
 #include "log/base.h"
+#include "roles/gas/queries.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -26,6 +27,8 @@ enum { LEAVE_MS = 1200000 };
 static int64_t recommended(const struct dsdn_parameter_desc *rule, bool devnet)
 {
     if (devnet) return rule->devnet;
+    if (rule == &dsdn_parameters[DSDN_PARAMETER_gas_price_min]) return DSDN_GAS_PRICE_PUBLIC;
+    if (rule == &dsdn_parameters[DSDN_PARAMETER_publisher_reward_bps]) return DSDN_PUBLISHER_REWARD_BPS_PUBLIC;
     return strcmp(rule->name, "leave_ms") == 0 ? LEAVE_MS : rule->value;
 }
 

@@ -107,6 +107,13 @@ static uint32_t first_due(const struct dsdn_state *s, uint8_t clock, uint64_t no
     return row != DSDN_NO_ROW && dsdn_load64_be(dsdn_sys_deadline_at(s, row)->due) <= now ? row : DSDN_NO_ROW;
 }
 
+uint32_t dsdn_deadline_budget(const struct dsdn_state *s, const struct dsdn_tick *tick)
+{
+    enum { LEAST = 1000 };
+    uint32_t budget = (uint32_t)DSDN_SETTING(s, deadline_budget);
+    return budget < LEAST && dsdn_version_at(s, tick) >= DSDN_PROTOCOL(3, 0, 0) ? LEAST : budget;
+}
+
 uint32_t dsdn_deadlines_due(const struct dsdn_state *s, const struct dsdn_tick *tick, uint32_t limit)
 {
     uint32_t due = 0;

@@ -141,6 +141,7 @@ static int reserve(struct dsdn_engine *e, const struct dsdn_prepared *p, const s
     uint64_t before = dsdn_head(&e->state)->version, after = dsdn_version_at(&e->state, tick);
     for (const struct dsdn_migration *m = e->catalogue->migrations; m && m->to; m++)
         if (m->rows && migrates(m, before, after)) m->rows(&e->state, rows);
+    if (after >= DSDN_PROTOCOL(3, 0, 0) && e->catalogue->fees) e->catalogue->fees->rows(&e->state, p->bundle_cnt, p->op_cnt, rows);
     dsdn_deadlines_rows(e, tick, budget, rows);
     int rc = DSDN_OK;
     for (uint32_t t = 0; !rc && t < e->table_cnt; t++) {
@@ -157,6 +158,7 @@ struct run {
     struct dsdn_context context;
     uint64_t ok;
     uint8_t *transcript;
+    const struct dsdn_fees *fees; /* NULL: the batch's version has none */
     uint32_t ahead; /* first op that the catalogue was not told of yet (events_ahead) */
 };
 
@@ -268,30 +270,39 @@ static dsdn_outcome admit(struct run *r, const struct dsdn_bundle *b)
     return outcome;
 }
 
-static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
+static void run_observed(struct run *r, const struct dsdn_prepared_bundle *b, dsdn_outcome fixed)
 {
-    struct dsdn_context *c = &r->context;
-    prefetch_nonces(r, b);
-    c->bundle_kind = b->bundle.kind;
-    c->nonce = b->bundle.nonce;
-    c->author = nobody;
-    dsdn_outcome fixed = DSDN_OUTCOME_OK;
-    if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY) {
-        c->author = b->bundle.author;
-        fixed = admit(r, &b->bundle);
-    }
-    uint32_t end = b->first_op + b->op_cnt;
-    if (!r->e->observer) {
-        run_ops(r, b, b->first_op, end, fixed);
-        return;
-    }
     dsdn_engine_tell(r->e, DSDN_STEP_NONCE, (uint32_t)(b - r->p->bundles), NULL);
-    for (uint32_t i = b->first_op; i < end; i++) {
+    for (uint32_t i = b->first_op; i < b->first_op + b->op_cnt; i++) {
         run_ops(r, b, i, i + 1, fixed);
         dsdn_state_settle(r->context.state);
         struct dsdn_step step = {DSDN_STEP_EVENT, i, NULL, r->p->outcomes[i]};
         r->e->observer(r->e->observer_self, &r->e->state, &step);
     }
+}
+
+static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
+{
+    struct dsdn_context *c = &r->context;
+    const struct dsdn_op *ops = r->p->ops + b->first_op;
+    prefetch_nonces(r, b);
+    c->bundle_kind = b->bundle.kind;
+    c->bundle_ordinal = c->ordinal;
+    c->nonce = b->bundle.nonce;
+    c->author = nobody;
+    dsdn_outcome fixed = DSDN_OUTCOME_OK;
+    bool exempt = false;
+    if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY) {
+        c->author = b->bundle.author;
+        fixed = admit(r, &b->bundle);
+    }
+    if (r->fees && !fixed && b->bundle.kind == DSDN_BUNDLE_POOL) {
+        fixed = r->fees->charge(c, &b->bundle, ops, &exempt);
+        if (c->state->settling) dsdn_state_settle_event(c->state);
+    }
+    if (r->e->observer) run_observed(r, b, fixed);
+    else run_ops(r, b, b->first_op, b->first_op + b->op_cnt, fixed);
+    if (r->fees) r->fees->account(c, &b->bundle, ops, r->p->outcomes + b->first_op, exempt);
 }
 
 static void count_outcome(struct dsdn_state *s, dsdn_outcome outcome, uint64_t cnt)
@@ -353,7 +364,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     struct dsdn_state *s = &e->state;
     const struct dsdn_header *h = &p->batch.header;
     struct dsdn_tick tick = dsdn_tick_of(s, h);
-    uint32_t budget = (uint32_t)DSDN_SETTING(s, deadline_budget);
+    uint32_t budget = dsdn_deadline_budget(s, &tick);
     int rc = reserve(e, p, &tick, budget, error);
     if (rc) return dsdn_error_in(error, h->sequence), rc;
     if (s->changes) dsdn_changes_forget(s);
@@ -386,6 +397,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
         .author = nobody,
         .bundle_kind = DSDN_BUNDLE_AUTHORITY,
     };
+    if (dsdn_v3(&r.context)) r.fees = e->catalogue->fees;
     for (const struct dsdn_migration *m = e->catalogue->migrations; m && m->to; m++)
         if (migrates(m, version_before, r.context.version)) {
             m->run(&r.context);

@@ -56,6 +56,8 @@ struct dsdn_tick {
 };
 struct dsdn_tick dsdn_tick_of(const struct dsdn_state *s, const struct dsdn_header *h);
 
+/* dsdn_deadline_budget is how many deadlines the batch drains at most: deadline_budget, and from 3.0.0 on at least 1,000. */
+uint32_t dsdn_deadline_budget(const struct dsdn_state *s, const struct dsdn_tick *tick);
 /* dsdn_deadlines_due counts the deadline rows that are due, at most `limit`. */
 uint32_t dsdn_deadlines_due(const struct dsdn_state *s, const struct dsdn_tick *tick, uint32_t limit);
 /* dsdn_deadlines_rows adds to rows, by table, what draining at most `budget` deadlines may insert.

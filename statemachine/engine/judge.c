@@ -2,6 +2,8 @@
  * and bytes alone; no reducer runs. */
 #include "statemachine/engine/engine_internal.h"
 
+#include "statemachine/gas.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -172,12 +174,41 @@ bool dsdn_backlog(const struct dsdn_state *s, const struct dsdn_header *h)
     struct dsdn_header unmoved = *h;
     unmoved.cursor = (struct dsdn_cursor){dsdn_head(s)->cursor_height, dsdn_head(s)->cursor_index};
     struct dsdn_tick tick = dsdn_tick_of(s, &unmoved);
-    uint32_t budget = (uint32_t)DSDN_SETTING(s, deadline_budget);
+    uint32_t budget = dsdn_deadline_budget(s, &tick);
     return dsdn_deadlines_due(s, &tick, budget + 1) > budget;
 }
 
-static int judge_bundles(const struct dsdn_state *s, const struct dsdn_prepared *p, struct dsdn_error *error)
+/* Does the batch hold nothing but founders' pool bundles of governance events? */
+static bool only_governs(const struct dsdn_engine *e, const struct dsdn_prepared *p)
 {
+    for (const struct dsdn_prepared_bundle *b = p->bundles; b < p->bundles + p->bundle_cnt; b++)
+        if (b->bundle.kind != DSDN_BUNDLE_POOL || dsdn_sys_founder_find(&e->state, b->bundle.author) == DSDN_NO_ROW ||
+            !dsdn_weigh(e->catalogue->reducers, &b->bundle, p->ops + b->first_op).governance)
+            return false;
+    return true;
+}
+
+static int judge_gas(const struct dsdn_engine *e, const struct dsdn_prepared *p, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = &e->state;
+    uint64_t bundles = 0, gas = 0;
+    if (!DSDN_SETTING(s, batch_bundles) && !DSDN_SETTING(s, batch_gas)) return DSDN_OK;
+    for (uint32_t i = 0; i < p->bundle_cnt; i++) {
+        const struct dsdn_prepared_bundle *b = &p->bundles[i];
+        if (b->bundle.kind != DSDN_BUNDLE_POOL) continue;
+        bundles++;
+        gas += dsdn_weigh(e->catalogue->reducers, &b->bundle, p->ops + b->first_op).gas;
+    }
+    if (dsdn_batch_holds(s, bundles, gas)) return DSDN_OK;
+    return refuse(error, p->batch.header.sequence, DSDN_E_TOO_LARGE,
+                  "%llu pool bundles with %llu gas; batch_bundles is %lld and batch_gas is %lld", (unsigned long long)bundles,
+                  (unsigned long long)gas, (long long)DSDN_SETTING(s, batch_bundles), (long long)DSDN_SETTING(s, batch_gas));
+}
+
+static int judge_bundles(const struct dsdn_engine *e, const struct dsdn_prepared *p, const struct dsdn_tick *tick,
+                         struct dsdn_error *error)
+{
+    const struct dsdn_state *s = &e->state;
     const struct dsdn_header *h = &p->batch.header;
     const struct dsdn_sys_row_head *head = dsdn_head(s);
     bool others = false;
@@ -196,11 +227,12 @@ static int judge_bundles(const struct dsdn_state *s, const struct dsdn_prepared 
     }
     /* Of a takeover nothing is asked here: only it can end a silence in which deadlines pile up. */
     if (dsdn_zero32(h->publisher) || !dsdn_backlog(s, h)) return DSDN_OK;
-    if (p->bundle_cnt || h->cursor.height != head->cursor_height ||
+    bool v3 = dsdn_version_at(s, tick) >= DSDN_PROTOCOL(3, 0, 0);
+    if ((p->bundle_cnt && !(v3 && only_governs(e, p))) || h->cursor.height != head->cursor_height ||
         h->cursor.blob_index != head->cursor_index)
         return refuse(error, h->sequence, DSDN_E_BACKLOG,
-                      "more than %u deadlines are due, so the batch must be empty and must not change da_cursor",
-                      (uint32_t)DSDN_SETTING(s, deadline_budget));
+                      "more than %u deadlines are due, so the batch must be empty%s and must not change da_cursor",
+                      dsdn_deadline_budget(s, tick), v3 ? ", apart from founders' governance," : "");
     return DSDN_OK;
 }
 
@@ -218,6 +250,7 @@ int dsdn_engine_judge(const struct dsdn_engine *e, const struct dsdn_prepared *p
     rc = judge_types(e, p, dsdn_version_at(s, &tick), error);
     if (!rc) rc = judge_authority(e, p, certificate, error);
     if (!rc) rc = judge_time(dsdn_head(s), h, error);
-    if (!rc) rc = judge_bundles(s, p, error);
+    if (!rc) rc = judge_bundles(e, p, &tick, error);
+    if (!rc) rc = judge_gas(e, p, error);
     return rc;
 }

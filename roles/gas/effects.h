@@ -1,0 +1,21 @@
+/* effects.h: takes gas fees and pays the sequencer. */
+#ifndef DSDN_ROLES_GAS_EFFECTS_H
+#define DSDN_ROLES_GAS_EFFECTS_H
+
+#include "roles/reducers.h"
+
+/* The members of struct dsdn_fees. */
+void dsdn_gas_rows(const struct dsdn_state *s, uint32_t bundles, uint32_t events, uint32_t *rows);
+dsdn_outcome dsdn_gas_charge(struct dsdn_context *c, const struct dsdn_bundle *bundle, const struct dsdn_op *ops, bool *exempt);
+void dsdn_gas_account(struct dsdn_context *c, const struct dsdn_bundle *bundle, const struct dsdn_op *ops,
+                      const dsdn_outcome *outcomes, bool exempt);
+
+/* dsdn_publisher_reward pays the sequencer's share of `reward` out of *promise, which holds at least a tenth of it.  The engine has
+ * reserved the rows. */
+void dsdn_publisher_reward(struct dsdn_context *c, uint64_t *promise, uint64_t reward);
+
+/* dsdn_fee_pay moves a fee from the author's account to the sequencer, the validators and the treasury.  The caller has checked that
+ * the author can spend it. */
+void dsdn_fee_pay(struct dsdn_context *c, uint64_t fee);
+
+#endif

@@ -1,0 +1,70 @@
+/* publisher.c: divides fees, and reimburses whoever pays the DA layer.
+ *
+ * The sequencer gets fixed shares of what others pay.  Nothing depends on the size or number of batches, so padding them earns
+ * nothing. */
+#include "roles/amount.h"
+#include "roles/chain/effects.h"
+#include "roles/gas/effects.h"
+#include "roles/gas/queries.h"
+
+enum { PUBLISHER_BPS = 5000, VALIDATORS_BPS = 4000 }; /* of a fee; the treasury gets the rest */
+
+uint32_t dsdn_publishers(const struct dsdn_state *s, const uint8_t *accounts[DSDN_PUBLISHERS_MAX])
+{
+    uint8_t epoch[8];
+    uint32_t cnt = 0;
+    struct dsdn_walk w;
+    dsdn_store64_be(epoch, dsdn_head(s)->authority_epoch);
+    dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_committee_member], 0, epoch, sizeof epoch);
+    for (uint32_t row; cnt < DSDN_PUBLISHERS_MAX && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
+        accounts[cnt++] = dsdn_sys_committee_member_at(s, row)->coordinator_id;
+    if (!cnt) accounts[cnt++] = dsdn_head(s)->authority;
+    return cnt;
+}
+
+struct dsdn_row_fee_total dsdn_fee_totals(const struct dsdn_state *s)
+{
+    uint32_t row = dsdn_fee_total_find(s, "\0");
+    return row == DSDN_NO_ROW ? (struct dsdn_row_fee_total){.fees = 0} : *dsdn_fee_total_at(s, row);
+}
+
+static struct dsdn_row_fee_total *edit_totals(struct dsdn_state *s)
+{
+    uint32_t row = dsdn_fee_total_find(s, "\0");
+    return dsdn_fee_total_edit(s, row == DSDN_NO_ROW ? dsdn_fee_total_insert(s, "\0") : row);
+}
+
+/* Pays equal parts of `units` out of a promise.  Returns what was paid; the remainder of the division stays in the promise. */
+static uint64_t pay_publishers(struct dsdn_state *s, uint64_t *promise, uint64_t units)
+{
+    const uint8_t *accounts[DSDN_PUBLISHERS_MAX];
+    uint32_t cnt = dsdn_publishers(s, accounts);
+    uint64_t part = units / cnt;
+    for (uint32_t i = 0; part && i < cnt; i++) {
+        if (dsdn_account_find(s, accounts[i]) == DSDN_NO_ROW) dsdn_account_insert(s, accounts[i]);
+        dsdn_units_free(s, promise, accounts[i], part);
+    }
+    return part * cnt;
+}
+
+void dsdn_fee_pay(struct dsdn_context *c, uint64_t fee)
+{
+    struct dsdn_state *s = c->state;
+    uint64_t held = 0;
+    dsdn_units_hold(s, c->author, &held, fee);
+    uint64_t paid = pay_publishers(s, &held, dsdn_bps_of(fee, PUBLISHER_BPS));
+    dsdn_units_share(c, &held, dsdn_bps_of(fee, VALIDATORS_BPS));
+    dsdn_units_forfeit(s, &held, held);
+    struct dsdn_row_fee_total *totals = edit_totals(s);
+    totals->fees = dsdn_capped_add(totals->fees, fee);
+    totals->publisher_fees = dsdn_capped_add(totals->publisher_fees, paid);
+}
+
+void dsdn_publisher_reward(struct dsdn_context *c, uint64_t *promise, uint64_t reward)
+{
+    uint64_t share = dsdn_v3(c) ? dsdn_bps_of(reward, dsdn_whole(DSDN_SETTING(c->state, publisher_reward_bps))) : 0;
+    uint64_t paid = share ? pay_publishers(c->state, promise, share) : 0;
+    if (!paid) return;
+    struct dsdn_row_fee_total *totals = edit_totals(c->state);
+    totals->publisher_rewards = dsdn_capped_add(totals->publisher_rewards, paid);
+}
