@@ -6,7 +6,9 @@
 #include "roles/gas/effects.h"
 #include "roles/receipts/effects.h"
 #include "roles/reducers.h"
+#include "roles/rent/effects.h"
 #include "roles/system/author.h"
+#include "roles/system/notice.h"
 
 /* Numbers of all tables by bare name, for the TOUCH and INSERTS lines: a name in both lists would not
  * compile. */
@@ -67,6 +69,8 @@ static const uint16_t form_1[] = {0x0101, 0x0102, 0x0201, 0x0202, 0x0203, 0x0204
 static const uint64_t versions[] = {DSDN_PROTOCOL(1, 0, 0), DSDN_PROTOCOL(2, 0, 0), DSDN_PROTOCOL(3, 0, 0), 0};
 
 static const struct dsdn_migration migrations[] = {
+    {DSDN_PROTOCOL(3, 0, 0), dsdn_rent_migration_rows, dsdn_rent_migrate}, /* first: it decides which objects are gone */
+    {DSDN_PROTOCOL(3, 0, 0), NULL, dsdn_parameter_migrate},
     {0, NULL, NULL},
 };
 

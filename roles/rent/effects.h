@@ -22,4 +22,15 @@ static inline void dsdn_rent_end(struct dsdn_context *c, const struct dsdn_repli
 /* dsdn_rent_return moves units from another promise into the lease they came from.  Needs room for 1 deadline. */
 void dsdn_rent_return(struct dsdn_context *c, const uint8_t owner[32], uint64_t *promise);
 
+/* From protocol 3.0.0 on a lease counts what its owner has declared (tenancy.c); before that these do nothing.
+ * Call _declare_ after the row is written, with room for 1 lease and 1 deadline, and _release_ before it is deleted or erased. */
+void dsdn_rent_declare_object(struct dsdn_context *c, uint32_t object);
+void dsdn_rent_declare_chunk(struct dsdn_context *c, uint32_t chunk);
+void dsdn_rent_release_object(struct dsdn_state *s, uint32_t object);
+void dsdn_rent_release_chunk(struct dsdn_state *s, uint32_t chunk);
+
+/* The migration to protocol 3.0.0 (migrate.c). */
+void dsdn_rent_migration_rows(const struct dsdn_state *s, uint32_t *rows);
+void dsdn_rent_migrate(struct dsdn_context *c);
+
 #endif

@@ -13,9 +13,9 @@ static uint64_t paid_size(const struct dsdn_state *s, uint32_t chunk)
     return dsdn_rent_size(dsdn_chunk_at(s, chunk)->size, 1);
 }
 
-static bool runs(const struct dsdn_row_lease *lease)
+static bool runs(const struct dsdn_state *s, const struct dsdn_row_lease *lease)
 {
-    return lease->look_ms && !lease->over;
+    return (lease->look_ms || dsdn_state_v3(s)) && !lease->over;
 }
 
 static uint32_t holding_make(struct dsdn_context *c, struct dsdn_row_lease *lease, const uint8_t node[32])
@@ -38,7 +38,7 @@ void dsdn_holding_begin(struct dsdn_context *c, const struct dsdn_replica_rows *
     const struct dsdn_row_node *node = dsdn_node_at(s, rows->node);
     const uint8_t *owner = owner_of(s, rows->chunk);
     uint32_t row = dsdn_equal32(owner, node->operator) ? DSDN_NO_ROW : dsdn_lease_find(s, owner);
-    if (row == DSDN_NO_ROW || !runs(dsdn_lease_at(s, row))) return;
+    if (row == DSDN_NO_ROW || !runs(s, dsdn_lease_at(s, row))) return;
 
     struct dsdn_row_lease *lease = dsdn_lease_edit(s, row);
     dsdn_lease_settle(s, lease, c->time_ms);
@@ -51,6 +51,7 @@ void dsdn_holding_begin(struct dsdn_context *c, const struct dsdn_replica_rows *
     holding->bytes = dsdn_capped_add(holding->bytes, size);
     if (holding->end_ms) dsdn_holding_edit_indexed(s, held)->end_ms = 0;
     dsdn_replica_edit(s, rows->replica)->earns = 1;
+    if (dsdn_v3(c)) dsdn_lease_wake(c, row);
 }
 
 /* What the node earned by a replica, at the present price, since it was last proven or, if that was later, collected. */

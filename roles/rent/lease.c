@@ -10,6 +10,10 @@
 
 void dsdn_lease_wake(struct dsdn_context *c, uint32_t row)
 {
+    if (dsdn_v3(c)) {
+        dsdn_lease_schedule(c, row);
+        return;
+    }
     struct dsdn_row_lease *lease = dsdn_lease_edit(c->state, row);
     if (lease->look_ms) return;
     lease->look_ms = dsdn_time_after(c->time_ms, DSDN_SETTING(c->state, rent_look_ms));
@@ -29,7 +33,7 @@ dsdn_outcome dsdn_reduce_rent_paid(struct dsdn_context *c, const struct dsdn_ev_
     if (row == DSDN_NO_ROW) row = dsdn_lease_insert_hashed(s, e->owner, c->hash[0]);
     struct dsdn_row_lease *lease = dsdn_lease_edit(s, row);
     dsdn_lease_settle(s, lease, c->time_ms);
-    lease->over = 0;
+    if (!dsdn_v3(c)) lease->over = 0;
     dsdn_lease_settle(s, lease, c->time_ms); /* from now on it has a price */
     dsdn_units_hold(s, c->author, &lease->funds, e->amount.units);
     dsdn_lease_wake(c, row);
@@ -45,12 +49,14 @@ dsdn_outcome dsdn_reduce_rent_withdrawn(struct dsdn_context *c, const struct dsd
     if (!e->amount.units) return DSDN_UNMET(AMOUNT_ZERO);
     struct dsdn_row_lease now = *dsdn_lease_at(s, row);
     dsdn_lease_settle(s, &now, c->time_ms);
+    dsdn_lease_reprice(s, &now);
     if (e->amount.units > dsdn_lease_spare(s, &now)) return DSDN_UNMET(RENT_TOO_LOW);
 
     struct dsdn_row_lease *lease = dsdn_lease_edit(s, row);
     *lease = now;
     if (dsdn_account_find(s, c->author) == DSDN_NO_ROW) dsdn_account_insert(s, c->author); /* others paid for him */
     dsdn_units_free(s, &lease->funds, c->author, e->amount.units);
+    if (dsdn_v3(c)) dsdn_lease_schedule(c, row);
     return DSDN_RESULT(OK);
 }
 
@@ -140,7 +146,7 @@ dsdn_outcome dsdn_reduce_rent_collected(struct dsdn_context *c, const struct dsd
 /* ---- looking ---- */
 
 /* What nodes kept nothing for any more, and did not collect in time, is the owner's again. */
-static void holdings_end(struct dsdn_context *c, struct dsdn_row_lease *lease)
+void dsdn_lease_expire_holdings(struct dsdn_context *c, struct dsdn_row_lease *lease)
 {
     enum { ENDS = 32 };
     struct dsdn_state *s = c->state;
@@ -166,7 +172,7 @@ void dsdn_fire_lease_look(struct dsdn_context *c, const uint8_t subject[72])
     if (row == DSDN_NO_ROW) return;
     struct dsdn_row_lease *lease = dsdn_lease_edit(s, row);
     dsdn_lease_settle(s, lease, c->time_ms);
-    holdings_end(c, lease);
+    dsdn_lease_expire_holdings(c, lease);
     /* After a silence of the log nobody could pay in time: he can until the next look. */
     bool heard = dsdn_head(s)->resumed_ms < lease->look_ms;
     if (!lease->over && lease->price && heard && !dsdn_lease_left(lease)) {

@@ -8,13 +8,22 @@ uint64_t dsdn_rent_ended(const struct dsdn_state *s, const uint8_t owner[32])
     return row == DSDN_NO_ROW ? 0 : dsdn_lease_at(s, row)->ended_ms;
 }
 
+bool dsdn_rent_expired(const struct dsdn_state *s, const struct dsdn_row_object *object)
+{
+    uint32_t row = dsdn_lease_find(s, object->owner);
+    if (row == DSDN_NO_ROW) return false;
+    const struct dsdn_row_lease *lease = dsdn_lease_at(s, row);
+    return dsdn_state_v3(s) ? lease->generation != object->generation : lease->ended_ms > object->declared_ms;
+}
+
 dsdn_outcome dsdn_rent_covers(const struct dsdn_state *s, const uint8_t owner[32], uint64_t bytes, uint64_t time_ms)
 {
     if (!dsdn_rent_known(s) || !DSDN_SETTING(s, storage_price)) return DSDN_RESULT(OK);
     uint32_t row = dsdn_lease_find(s, owner);
-    if (row == DSDN_NO_ROW || dsdn_lease_at(s, row)->over) return DSDN_UNMET(RENT_MISSING);
+    if (row == DSDN_NO_ROW || (dsdn_lease_at(s, row)->over && !dsdn_state_v3(s))) return DSDN_UNMET(RENT_MISSING);
     struct dsdn_row_lease lease = *dsdn_lease_at(s, row);
     dsdn_lease_settle(s, &lease, time_ms);
+    lease.price = dsdn_whole(DSDN_SETTING(s, storage_price));
     return dsdn_lease_left(&lease) > dsdn_lease_kept(s, &lease, bytes) ? DSDN_RESULT(OK) : DSDN_UNMET(RENT_MISSING);
 }
 
@@ -36,25 +45,23 @@ uint64_t dsdn_rent_lacks(const struct dsdn_state *s, const uint8_t owner[32], ui
     if (!dsdn_rent_known(s) || !DSDN_SETTING(s, storage_price)) return 0;
     if (row != DSDN_NO_ROW) lease = *dsdn_lease_at(s, row);
     dsdn_lease_settle(s, &lease, time_ms);
-    dsdn_u128 needed = dsdn_rent_used(&lease) + rent_of(s, dsdn_capped_add(lease.bytes, bytes), seconds);
+    if (dsdn_state_v3(s)) seconds = dsdn_capped_add(seconds, dsdn_whole(DSDN_SETTING(s, rent_grace_ms)) / 1000);
+    dsdn_u128 needed = dsdn_rent_used(&lease) + rent_of(s, dsdn_lease_committed(s, &lease, bytes), seconds);
     dsdn_u128 funds = lease.funds * DSDN_RENT_Q;
     return needed > funds ? dsdn_rent_units(needed - funds, true) : 0;
 }
 
-/* a / b, at most 2^64 - 1, bit by bit: b is not 0. */
-static uint64_t quotient(dsdn_u128 a, dsdn_u128 b)
+/* Fills in debt, arrears_ms and deletion_ms of a settled lease whose until_ms is known. */
+static void foresee_arrears(const struct dsdn_state *s, const struct dsdn_row_lease *lease, uint64_t time_ms, struct dsdn_lease_now *out)
 {
-    dsdn_u128 rest = 0, out = 0;
-    for (int bit = 127; bit >= 0; bit--) {
-        bool carry = rest >> 127;
-        rest = rest << 1 | (a >> bit & 1);
-        out <<= 1;
-        if (carry || rest >= b) {
-            rest -= b;
-            out |= 1;
-        }
-    }
-    return out > UINT64_MAX ? UINT64_MAX : (uint64_t)out;
+    out->arrears_ms = out->deletion_ms = out->until_ms;
+    if (!dsdn_state_v3(s)) return;
+    out->debt = dsdn_rent_units(dsdn_lease_debt(s, lease), true);
+    if (!out->debt && out->until_ms == UINT64_MAX) return;
+    uint64_t grace_ms = dsdn_whole(DSDN_SETTING(s, rent_grace_ms)) / 1000 * 1000;
+    out->arrears_ms = out->debt ? time_ms : dsdn_capped_sub(out->until_ms, grace_ms);
+    uint64_t end = out->debt && lease->arrears_end_ms ? lease->arrears_end_ms : dsdn_lease_grace_end(s, lease, dsdn_clock_at(s, out->arrears_ms));
+    if (out->until_ms == UINT64_MAX || dsdn_clock_wall(s, end) > out->until_ms) out->deletion_ms = dsdn_clock_wall(s, end);
 }
 
 bool dsdn_rent_lease(const struct dsdn_state *s, const uint8_t owner[32], uint64_t time_ms, struct dsdn_lease_now *out)
@@ -64,8 +71,9 @@ bool dsdn_rent_lease(const struct dsdn_state *s, const uint8_t owner[32], uint64
     if (row == DSDN_NO_ROW) return false;
     struct dsdn_row_lease lease = *dsdn_lease_at(s, row);
     dsdn_lease_settle(s, &lease, time_ms);
+    dsdn_lease_reprice(s, &lease); /* a rise that the next review applies counts from now on */
     dsdn_u128 rate = (dsdn_u128)lease.bytes * lease.price;
-    uint64_t seconds = rate ? quotient(dsdn_lease_left(&lease), rate) : UINT64_MAX;
+    uint64_t seconds = rate ? dsdn_rent_quotient(dsdn_lease_left(&lease), rate) : UINT64_MAX;
     *out = (struct dsdn_lease_now){
         .over = lease.over,
         .funds = lease.funds,
@@ -75,6 +83,7 @@ bool dsdn_rent_lease(const struct dsdn_state *s, const uint8_t owner[32], uint64
         .price = lease.price,
         .until_ms = dsdn_capped_mul(dsdn_capped_add(lease.since_s, seconds), 1000),
     };
+    foresee_arrears(s, &lease, time_ms, out);
     return true;
 }
 

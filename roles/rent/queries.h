@@ -4,12 +4,18 @@
 #define DSDN_ROLES_RENT_QUERIES_H
 
 #include "roles/tables.h"
-#include "statemachine/catalogue.h"
+#include "statemachine/clock.h"
 
 /* dsdn_rent_known: the network has rent: feature level 2. */
 static inline bool dsdn_rent_known(const struct dsdn_state *s)
 {
     return dsdn_head(s)->feature_level >= 2;
+}
+
+/* dsdn_rent_deposits: the network has rent, and leases have a deposit and arrears (docs/formats/v3-rent.md). */
+static inline bool dsdn_rent_deposits(const struct dsdn_state *s)
+{
+    return dsdn_rent_known(s) && dsdn_state_v3(s);
 }
 
 /* dsdn_rent_size: as how many bytes `size` bytes in so many chunks count wherever rent does, for each copy: every chunk as
@@ -25,6 +31,9 @@ static inline uint64_t dsdn_rent_size(uint64_t size, uint32_t chunks)
 /* dsdn_rent_ended: when the owner's funds were used up last; what he declared before is to go.  0: never. */
 uint64_t dsdn_rent_ended(const struct dsdn_state *s, const uint8_t owner[32]);
 
+/* dsdn_rent_expired: the object's lease has ended since the object was declared. */
+bool dsdn_rent_expired(const struct dsdn_state *s, const struct dsdn_row_object *object);
+
 /* dsdn_rent_covers: may the owner declare `bytes` (dsdn_rent_size) more, each copy counted?  OK, or RENT_MISSING. */
 dsdn_outcome dsdn_rent_covers(const struct dsdn_state *s, const uint8_t owner[32], uint64_t bytes, uint64_t time_ms);
 
@@ -37,6 +46,10 @@ struct dsdn_lease_now {
     uint64_t bytes;    /* that he pays for, each copy counted */
     uint64_t price;    /* for a GiB and 30 days */
     uint64_t until_ms; /* when it is used up at the present rate; UINT64_MAX: never */
+    /* From protocol 3.0.0 on; before that, debt is 0 and both times equal until_ms. */
+    uint64_t debt;        /* what must be paid to leave arrears; 0: the lease is not in arrears */
+    uint64_t arrears_ms;  /* when arrears begin at the present rate; the present if they have begun */
+    uint64_t deletion_ms; /* when the files end at the present rate, unless there is an outage before */
 };
 /* dsdn_rent_lease: false when the owner has none; *out is zero then. */
 bool dsdn_rent_lease(const struct dsdn_state *s, const uint8_t owner[32], uint64_t time_ms, struct dsdn_lease_now *out);
@@ -44,7 +57,8 @@ bool dsdn_rent_lease(const struct dsdn_state *s, const uint8_t owner[32], uint64
 /* dsdn_rent_cost: what `bytes` (dsdn_rent_size), each copy counted, cost for so many seconds at the present price; rounded up. */
 uint64_t dsdn_rent_cost(const struct dsdn_state *s, uint64_t bytes, uint64_t seconds);
 
-/* dsdn_rent_lacks: what has to be paid into the owner's lease now, so that it lasts for so many seconds with `bytes` more. */
+/* dsdn_rent_lacks: what has to be paid into the owner's lease now, so that it lasts for so many seconds with `bytes` more.
+ * From protocol 3.0.0 on: so that it stays out of arrears for that long, with everything that is declared. */
 uint64_t dsdn_rent_lacks(const struct dsdn_state *s, const uint8_t owner[32], uint64_t bytes, uint64_t seconds, uint64_t time_ms);
 
 /* dsdn_rent_due: what `node` would get a receipt for if it collected from an owner now, and why it would be refused.  *reward

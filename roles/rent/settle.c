@@ -20,6 +20,21 @@ uint64_t dsdn_rent_units(dsdn_u128 used, bool up)
     return dsdn_capped_add(digit[1] << 32 | digit[0], up);
 }
 
+uint64_t dsdn_rent_quotient(dsdn_u128 a, dsdn_u128 b)
+{
+    dsdn_u128 rest = 0, out = 0;
+    for (int bit = 127; bit >= 0; bit--) {
+        bool carry = rest >> 127;
+        rest = rest << 1 | (a >> bit & 1);
+        out <<= 1;
+        if (carry || rest >= b) {
+            rest -= b;
+            out |= 1;
+        }
+    }
+    return out > UINT64_MAX ? UINT64_MAX : (uint64_t)out;
+}
+
 void dsdn_lease_settle(const struct dsdn_state *s, struct dsdn_row_lease *lease, uint64_t time_ms)
 {
     uint64_t second = time_ms / 1000, passed = dsdn_capped_sub(second, lease->since_s);
@@ -30,13 +45,38 @@ void dsdn_lease_settle(const struct dsdn_state *s, struct dsdn_row_lease *lease,
         lease->index += lease->price * passed;
         lease->since_s = second;
     }
-    lease->price = lease->over ? 0 : dsdn_whole(DSDN_SETTING(s, storage_price));
+    uint64_t before = lease->price;
+    dsdn_lease_reprice(s, lease);
+    if (lease->price > before && dsdn_state_v3(s)) lease->price = before;
+}
+
+dsdn_u128 dsdn_lease_deposit(const struct dsdn_state *s, const struct dsdn_row_lease *lease, uint64_t bytes)
+{
+    return (dsdn_u128)bytes * lease->price * (dsdn_whole(DSDN_SETTING(s, rent_grace_ms)) / 1000);
+}
+
+dsdn_u128 dsdn_lease_debt(const struct dsdn_state *s, const struct dsdn_row_lease *lease)
+{
+    if (!lease->price) return 0;
+    return dsdn_rent_less(dsdn_rent_used(lease) + dsdn_lease_deposit(s, lease, lease->bytes), lease->funds * DSDN_RENT_Q);
+}
+
+uint64_t dsdn_lease_grace_end(const struct dsdn_state *s, const struct dsdn_row_lease *lease, uint64_t reading)
+{
+    uint64_t end = dsdn_time_after(reading, DSDN_SETTING(s, rent_grace_ms));
+    return end > lease->notice_ms ? end : lease->notice_ms;
+}
+
+uint64_t dsdn_lease_committed(const struct dsdn_state *s, const struct dsdn_row_lease *lease, uint64_t bytes)
+{
+    if (!dsdn_state_v3(s)) return dsdn_capped_add(lease->bytes, bytes);
+    uint64_t declared = dsdn_capped_add(lease->declared, bytes);
+    return declared > lease->bytes ? declared : lease->bytes;
 }
 
 dsdn_u128 dsdn_lease_kept(const struct dsdn_state *s, const struct dsdn_row_lease *lease, uint64_t bytes)
 {
-    uint64_t seconds = dsdn_whole(DSDN_SETTING(s, rent_grace_ms)) / 1000;
-    return (dsdn_u128)dsdn_capped_add(lease->bytes, bytes) * lease->price * seconds;
+    return dsdn_lease_deposit(s, lease, dsdn_lease_committed(s, lease, bytes));
 }
 
 void dsdn_holding_settle(struct dsdn_row_holding *holding, const struct dsdn_row_lease *lease)

@@ -3,6 +3,7 @@
 
 #include "log/hash.h"
 #include "roles/chain/effects.h"
+#include "roles/rent/effects.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/stripe.h"
@@ -50,6 +51,7 @@ void dsdn_chunk_go(struct dsdn_state *s, uint32_t chunk)
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     const struct dsdn_row_object *o = dsdn_object_at(s, k->object);
     uint8_t slot[dsdn_KEY_LEN_chunk_slot];
+    dsdn_rent_release_chunk(s, chunk);
     dsdn_chunk_slot_key(o->object, k->index, slot);
     uint32_t row = dsdn_chunk_slot_find(s, slot);
     if (row != DSDN_NO_ROW && dsdn_chunk_slot_at(s, row)->chunk == chunk) {
@@ -179,6 +181,7 @@ static dsdn_outcome declare_place(struct dsdn_context *c, const struct dsdn_ev_c
     if (at == DSDN_NO_ROW) at = dsdn_chunk_slot_insert(s, slot);
     dsdn_chunk_slot_edit(s, at)->chunk = row;
     dsdn_object_edit(s, object)->declared_cnt++;
+    dsdn_rent_declare_chunk(c, row);
     return DSDN_RESULT(OK);
 }
 

@@ -1,5 +1,6 @@
 /* object.c: objects, and the deletion of objects and chunks (docs/formats/reducers.md, "Objects and chunks"). */
 #include "roles/chain/effects.h"
+#include "roles/rent/effects.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
@@ -57,7 +58,8 @@ static dsdn_outcome declare_own(struct dsdn_context *c, const struct dsdn_ev_obj
     bool again = row != DSDN_NO_ROW;
     if (again && !dsdn_equal32(dsdn_object_at(s, row)->owner, e->owner)) return DSDN_RESULT(CONFLICT);
     dsdn_outcome paid = dsdn_rent_covers(s, e->owner, dsdn_rent_size(e->size, e->chunk_count) * e->rf, c->time_ms);
-    if (!paid) paid = dsdn_price(c, 1);
+    bool new_lease = dsdn_rent_deposits(s) && dsdn_lease_find(s, e->owner) == DSDN_NO_ROW;
+    if (!paid) paid = dsdn_price(c, 1u + new_lease);
     if (paid) return paid;
 
     if (!again) row = dsdn_object_insert(s, key);
@@ -68,6 +70,7 @@ static dsdn_outcome declare_own(struct dsdn_context *c, const struct dsdn_ev_obj
         o->life++;
         dsdn_request_drop(s, 0, key);
     }
+    dsdn_rent_declare_object(c, row);
     return DSDN_RESULT(OK);
 }
 
@@ -106,6 +109,7 @@ void dsdn_request_drop(struct dsdn_state *s, uint8_t kind, const uint8_t target[
 static dsdn_outcome delete_object(struct dsdn_context *c, const struct dsdn_ev_delete_requested *e, uint32_t object)
 {
     if (dsdn_object_at(c->state, object)->deleted) return DSDN_RESULT(NO_EFFECT);
+    dsdn_rent_release_object(c->state, object);
     dsdn_object_edit(c->state, object)->deleted = 1;
     request_put(c, e, dsdn_object_at(c->state, object)->object);
     return DSDN_RESULT(OK);
@@ -121,6 +125,7 @@ static dsdn_outcome delete_chunk(struct dsdn_context *c, const struct dsdn_ev_de
         return DSDN_RESULT(OK);
     }
     if (dsdn_chunk_to_go(s, chunk)) return DSDN_RESULT(NO_EFFECT);
+    dsdn_rent_release_chunk(s, chunk);
     dsdn_chunk_edit(s, chunk)->deleted = 1;
     request_put(c, e, e->target);
     return DSDN_RESULT(OK);

@@ -29,7 +29,7 @@ uint32_t dsdn_query_object(const struct dsdn_state *s, const uint8_t owner[32], 
 /* dsdn_object_gone: its owner deleted the object, or his rent was used up since he declared it. */
 static inline bool dsdn_object_gone(const struct dsdn_state *s, const struct dsdn_row_object *o)
 {
-    return o->deleted || (dsdn_rent_known(s) && dsdn_rent_ended(s, o->owner) > o->declared_ms);
+    return o->deleted || (dsdn_rent_known(s) && dsdn_rent_expired(s, o));
 }
 
 /* dsdn_chunk_to_go says whether the deletion of a chunk was requested, or its object is gone; also when the object was

@@ -251,12 +251,12 @@ void dsdn_schedules_run(struct dsdn_state *s, const struct dsdn_tick *t)
         if (version > dsdn_head(s)->version) dsdn_sys_head_edit(s, 0)->version = version;
         dsdn_sys_upgrade_erase(s, row);
     }
-    while (t->has_primary && s->tables[dsdn_sys_TABLE_pending_param].live_cnt) {
+    while ((t->has_primary || dsdn_head(s)->version >= DSDN_PROTOCOL(3, 0, 0)) && s->tables[dsdn_sys_TABLE_pending_param].live_cnt) {
         struct dsdn_walk w;
         dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_pending_param], 0, NULL, 0);
         uint32_t row = dsdn_walk_next(&w);
         struct dsdn_sys_row_pending_param p = *dsdn_sys_pending_param_at(s, row);
-        if (dsdn_load64_be(p.effective) > t->height) break;
+        if (dsdn_load64_be(p.effective) > (t->has_primary ? t->height : t->sequence)) break;
         dsdn_sys_pending_param_erase(s, row);
         param_set(s, &p);
     }

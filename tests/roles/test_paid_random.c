@@ -316,7 +316,8 @@ static void spoiled_rows_do_no_harm(void **unused)
 static void looking_changes_nothing(void **unused)
 {
     (void)unused;
-    struct dsdn_state s = {.parameters = {0}};
+    struct dsdn_sys_row_head head = {.version = DSDN_PROTOCOL(2, 0, 0)};
+    struct dsdn_state s = {.tables[dsdn_sys_TABLE_head].rows = (uint8_t *)&head};
     uint64_t random = 5;
     for (int i = 0; i < 1000; i++) {
         struct dsdn_row_lease often = {.bytes = test_random(&random) >> (20 + test_random(&random) % 40)}, once;
