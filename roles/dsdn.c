@@ -71,6 +71,7 @@ static const uint64_t versions[] = {DSDN_PROTOCOL(1, 0, 0), DSDN_PROTOCOL(2, 0, 
 static const struct dsdn_migration migrations[] = {
     {DSDN_PROTOCOL(3, 0, 0), dsdn_rent_migration_rows, dsdn_rent_migrate}, /* first: it decides which objects are gone */
     {DSDN_PROTOCOL(3, 0, 0), NULL, dsdn_parameter_migrate},
+    {DSDN_PROTOCOL(3, 0, 0), dsdn_pots_rows, dsdn_pots_migrate},
     {0, NULL, NULL},
 };
 

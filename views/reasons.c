@@ -40,6 +40,7 @@ static const struct {
      "dsdn rewards menampilkan yang ada"},
     {DSDN_UNMET(RECEIPT_UNSIGNED), "claim it once it is signed", "klaim setelah ditandatangani"},
     {DSDN_UNMET(RECEIPT_UNDRAWN), "claim it after the next batch", "klaim setelah batch berikutnya"},
+    {DSDN_UNMET(RECEIPT_UNPROVEN), "keep the node running; it answers by itself", "biarkan node berjalan; node menjawab sendiri"},
     {DSDN_UNMET(RECEIPT_CLAIMED), "no action is needed", "tidak ada lagi yang perlu dilakukan"},
     {DSDN_UNMET(PROOF_PATH), "prove the sampled block; dsdn claim builds the proof",
      "tunjukkan blok yang diundi: dsdn claim menyiapkannya"},

@@ -70,6 +70,8 @@ bool dsdn_units_promised(const struct dsdn_state *s, uint64_t *sum)
     *sum = supply == DSDN_NO_ROW ? 0 : dsdn_supply_at(s, supply)->shared;
     for (uint32_t i = 0; i < leases->row_end; i++)
         if (dsdn_table_live(leases, i) && !add(sum, dsdn_lease_at(s, i)->funds)) return false;
+    for (uint32_t i = 0; i < s->tables[dsdn_TABLE_pot].row_end; i++)
+        if (dsdn_table_live(&s->tables[dsdn_TABLE_pot], i) && !add(sum, dsdn_pot_at(s, i)->funds)) return false;
     for (uint32_t i = 0; i < receipts->row_end; i++)
         if (dsdn_table_live(receipts, i) && !add(sum, dsdn_receipt_at(s, i)->reward)) return false;
     for (uint32_t i = 0; i < workloads->row_end; i++)

@@ -39,7 +39,7 @@ dsdn_outcome dsdn_claim_refusal(const struct dsdn_state *s, uint32_t receipt, ui
 {
     const struct dsdn_row_receipt *r = dsdn_receipt_at(s, receipt);
     if (r->state == DSDN_RECEIPT_OPEN) return DSDN_UNMET(RECEIPT_UNSIGNED);
-    if (r->state == DSDN_RECEIPT_SIGNED) return DSDN_UNMET(RECEIPT_UNDRAWN);
+    if (r->state == DSDN_RECEIPT_SIGNED) return dsdn_receipt_pooled(r) ? DSDN_UNMET(RECEIPT_UNPROVEN) : DSDN_UNMET(RECEIPT_UNDRAWN);
     if (r->state != DSDN_RECEIPT_READY) return DSDN_UNMET(RECEIPT_CLAIMED);
     return dsdn_payee_refusal(s, dsdn_node_find(s, r->node), r->payer, time_ms);
 }

@@ -4,6 +4,7 @@
 
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
+#include "roles/storage/effects.h"
 
 struct dsdn_receipt_made {
     uint8_t kind;
@@ -38,6 +39,24 @@ void dsdn_receipt_accept(struct dsdn_context *c, uint32_t receipt, uint64_t epoc
 
 /* dsdn_receipt_cancel ends one that is not paid yet: who pays has his money again.  Without such a receipt nothing happens. */
 void dsdn_receipt_cancel(struct dsdn_context *c, const uint8_t key[32]);
+
+/* ---- pots (protocol 3.0.0) ---- */
+
+/* A replica of `size` billable bytes begins to earn.  Needs room for 1 pot. */
+void dsdn_pot_begin(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint64_t size);
+
+/* It stops earning.  Unless its chunk is to go, its part of the period's rent is forfeited and a draw of it is missed. */
+void dsdn_pot_end(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint64_t size, bool lost);
+
+/* A live replica has answered its challenge. */
+void dsdn_draw_proven(struct dsdn_context *c, const struct dsdn_replica_rows *rows);
+
+/* Moves units of a promise to a node's pot, or to the treasury if the node is Closed. */
+void dsdn_pot_credit(struct dsdn_state *s, const uint8_t node[32], uint64_t *promise, uint64_t units);
+
+/* The migration to 3.0.0: every node with a holding gets a pot. */
+void dsdn_pots_rows(const struct dsdn_state *s, uint32_t *rows);
+void dsdn_pots_migrate(struct dsdn_context *c);
 
 /* What the catalogue does ahead of events and deadlines (ahead.c). */
 void dsdn_receipts_events_ahead(const struct dsdn_state *s, const struct dsdn_op *ops, uint32_t cnt);

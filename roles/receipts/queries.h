@@ -9,11 +9,17 @@ enum dsdn_receipt_kind { DSDN_RECEIPT_STORAGE = 1, DSDN_RECEIPT_COMPUTE = 2 };
 
 enum dsdn_receipt_state {
     DSDN_RECEIPT_OPEN = 0,
-    DSDN_RECEIPT_SIGNED = 1, /* what to show is not drawn yet */
+    DSDN_RECEIPT_SIGNED = 1, /* what to show is not drawn yet; of a pooled receipt: or not proved yet */
     DSDN_RECEIPT_READY = 2,
     DSDN_RECEIPT_CLAIMED = 3, /* of computing: it can be challenged */
     DSDN_RECEIPT_PAID = 4,
 };
+
+/* A storage receipt of protocol 3.0.0, which covers all of a node's holdings and has no single payer (pot.h). */
+static inline bool dsdn_receipt_pooled(const struct dsdn_row_receipt *r)
+{
+    return r->kind == DSDN_RECEIPT_STORAGE && dsdn_zero32(r->payer);
+}
 
 /* dsdn_claim_refusal says why a claim of a receipt (a row) would be refused at time_ms, whatever it shows; OK: it would not.
  * ClaimSubmitted decides by the same function. */

@@ -49,7 +49,9 @@ void dsdn_receipt_make(struct dsdn_context *c, const struct dsdn_receipt_place *
 void dsdn_receipt_give_back(struct dsdn_context *c, uint32_t receipt)
 {
     struct dsdn_row_receipt *r = dsdn_receipt_edit(c->state, receipt);
-    if (r->kind == DSDN_RECEIPT_STORAGE)
+    if (dsdn_receipt_pooled(r))
+        dsdn_pot_expired(c->state, r);
+    else if (r->kind == DSDN_RECEIPT_STORAGE)
         dsdn_rent_return(c, r->payer, &r->reward);
     else
         dsdn_units_free(c->state, &r->reward, r->payer, r->reward);
@@ -72,7 +74,12 @@ void dsdn_fire_receipt_end(struct dsdn_context *c, const uint8_t subject[72])
 {
     uint32_t row = dsdn_receipt_find(c->state, subject);
     if (row == DSDN_NO_ROW) return;
-    switch (dsdn_receipt_at(c->state, row)->state) {
+    const struct dsdn_row_receipt *r = dsdn_receipt_at(c->state, row);
+    if (dsdn_receipt_pooled(r) && r->state == DSDN_RECEIPT_SIGNED) { /* its draws decide it */
+        end_later(c, dsdn_receipt_edit(c->state, row));
+        return;
+    }
+    switch (r->state) {
     case DSDN_RECEIPT_PAID: dsdn_receipt_erase(c->state, row); return;
     case DSDN_RECEIPT_CLAIMED: end_later(c, dsdn_receipt_edit(c->state, row)); return;
     default: dsdn_receipt_give_back(c, row);
@@ -118,18 +125,21 @@ static dsdn_outcome same(const struct dsdn_row_receipt *r, const struct dsdn_ev_
 void dsdn_receipt_accept(struct dsdn_context *c, uint32_t receipt, uint64_t epoch, struct dsdn_view signers)
 {
     struct dsdn_row_receipt *r = dsdn_receipt_edit_indexed(c->state, receipt);
-    bool draws = r->kind == DSDN_RECEIPT_STORAGE;
+    bool storage = r->kind == DSDN_RECEIPT_STORAGE, draws = storage && !dsdn_receipt_pooled(r);
     struct dsdn_deadline draw;
     /* Not now: what is drawn may not depend on how the events of one moment are cut into batches. */
     if (draws)
         dsdn_deadline_make(c, DSDN_CLOCK_TIME, dsdn_time_after(c->time_ms, 1), DSDN_DEADLINE_receipt_draw,
                            r->receipt, 32, &draw);
-    r->state = draws ? DSDN_RECEIPT_SIGNED : DSDN_RECEIPT_READY;
+    r->state = storage ? DSDN_RECEIPT_SIGNED : DSDN_RECEIPT_READY;
     r->epoch = epoch;
     r->signed_ms = c->time_ms;
     if (signers.len) memcpy(r->signers, signers.bytes, signers.len);
     r->signers_len = (uint8_t)signers.len;
-    if (draws) dsdn_deadline_put(c, &draw);
+    if (draws)
+        dsdn_deadline_put(c, &draw);
+    else if (storage)
+        dsdn_pot_signed(c, r);
 }
 
 dsdn_outcome dsdn_reduce_receipt_signed(struct dsdn_context *c, const struct dsdn_ev_receipt_signed *e)

@@ -6,8 +6,8 @@
 #include "roles/storage/effects.h"
 
 /* dsdn_rent_begin: a replica is live and was proven: from now on its node earns by it, if the owner has a lease that runs and
- * the node is not his own.  Needs room for 1 holding.  dsdn_rent_end: it earns no more.  lost: the node lost it, so what it
- * earned since it was last proven is the owner's.  Both do nothing when it is so already. */
+ * the node is not his own.  Needs room for 1 holding and 1 pot.  dsdn_rent_end: it earns no more.  lost: the node lost it, so what it
+ * earned since it was last proven is the owner's; since 3.0.0 see dsdn_pot_end.  Both do nothing when it is so already. */
 void dsdn_holding_begin(struct dsdn_context *c, const struct dsdn_replica_rows *rows);
 void dsdn_holding_end(struct dsdn_context *c, const struct dsdn_replica_rows *rows, bool lost);
 static inline void dsdn_rent_begin(struct dsdn_context *c, const struct dsdn_replica_rows *rows)
@@ -32,5 +32,8 @@ void dsdn_rent_release_chunk(struct dsdn_state *s, uint32_t chunk);
 /* The migration to protocol 3.0.0 (migrate.c). */
 void dsdn_rent_migration_rows(const struct dsdn_state *s, uint32_t *rows);
 void dsdn_rent_migrate(struct dsdn_context *c);
+
+/* Moves dsdn_rent_gatherable of a holding (a row) from its lease to another promise.  May erase the holding. */
+void dsdn_rent_gather(struct dsdn_context *c, uint32_t holding, uint64_t *promise);
 
 #endif

@@ -1,4 +1,5 @@
 /* holding.c: nodes earn by the live replicas that they keep. */
+#include "roles/receipts/effects.h"
 #include "roles/rent/effects.h"
 #include "roles/rent/rent.h"
 
@@ -52,6 +53,7 @@ void dsdn_holding_begin(struct dsdn_context *c, const struct dsdn_replica_rows *
     if (holding->end_ms) dsdn_holding_edit_indexed(s, held)->end_ms = 0;
     dsdn_replica_edit(s, rows->replica)->earns = 1;
     if (dsdn_v3(c)) dsdn_lease_wake(c, row);
+    if (dsdn_v3(c)) dsdn_pot_begin(c, rows, size);
 }
 
 /* What the node earned by a replica, at the present price, since it was last proven or, if that was later, collected. */
@@ -79,12 +81,14 @@ void dsdn_holding_end(struct dsdn_context *c, const struct dsdn_replica_rows *ro
     uint64_t size = paid_size(s, rows->chunk);
     dsdn_lease_settle(s, lease, c->time_ms);
     dsdn_holding_settle(holding, lease);
-    if (lost) {
+    if (dsdn_v3(c)) {
+        dsdn_pot_end(c, rows, size, lost);
+    } else if (lost) {
         dsdn_u128 back = unproven(c, lease, holding, replica->since_ms, size);
         dsdn_rent_use(holding, dsdn_rent_used(holding) - back);
         dsdn_lease_take(lease, back);
-        holding->lost_ms = c->time_ms;
     }
+    if (lost) holding->lost_ms = c->time_ms;
     lease->bytes = dsdn_capped_sub(lease->bytes, size);
     holding->bytes = dsdn_capped_sub(holding->bytes, size);
     if (!holding->bytes)

@@ -124,6 +124,7 @@ dsdn_outcome dsdn_reduce_rent_collected(struct dsdn_context *c, const struct dsd
     struct dsdn_state *s = c->state;
     struct collected now;
     struct dsdn_receipt_place place;
+    if (dsdn_v3(c)) return DSDN_UNMET(RENT_POOLED);
     dsdn_receipt_place(c, e->owner, c->author, &place);
     dsdn_outcome outcome = collect(s, e->owner, c->author, c->time_ms, &now);
     if (outcome) return outcome;
@@ -159,6 +160,10 @@ void dsdn_lease_expire_holdings(struct dsdn_context *c, struct dsdn_row_lease *l
     for (uint32_t row; cnt < ENDS && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW; rows[cnt++] = row)
         if (dsdn_holding_at(s, row)->end_ms > c->time_ms) break;
     for (uint32_t i = 0; i < cnt; i++) {
+        if (dsdn_v3(c)) {
+            dsdn_holding_expire(c, lease, rows[i]);
+            continue;
+        }
         dsdn_lease_take(lease, dsdn_rent_used(dsdn_holding_at(s, rows[i])));
         lease->holdings -= lease->holdings != 0;
         dsdn_holding_erase(s, rows[i]);

@@ -69,6 +69,9 @@ dsdn_outcome dsdn_rent_due(const struct dsdn_state *s, const uint8_t owner[32], 
 /* dsdn_rent_earned: what a node earned from an owner and did not collect, whether it may now or not. */
 uint64_t dsdn_rent_earned(const struct dsdn_state *s, const uint8_t owner[32], const uint8_t node[32], uint64_t time_ms);
 
+/* What a holding (a row) has earned and its lease can pay now.  Protocol 3.0.0. */
+uint64_t dsdn_rent_gatherable(const struct dsdn_state *s, uint32_t holding, uint64_t time_ms);
+
 /* dsdn_rent_holdings begins a walk (dsdn_walk_next) through the rows `holding` of a node, by owner. */
 void dsdn_rent_holdings(struct dsdn_walk *w, const struct dsdn_state *s, const uint8_t node[32]);
 

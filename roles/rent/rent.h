@@ -88,6 +88,9 @@ uint32_t dsdn_holding_row(const struct dsdn_state *s, const uint8_t owner[32], c
 /* dsdn_lease_expire_holdings removes up to 32 holdings of a settled lease whose end_ms has passed. */
 void dsdn_lease_expire_holdings(struct dsdn_context *c, struct dsdn_row_lease *lease);
 
+/* Erases one such holding under protocol 3.0.0, and credits what it earned to its node (gather.c). */
+void dsdn_holding_expire(struct dsdn_context *c, struct dsdn_row_lease *lease, uint32_t holding);
+
 /* dsdn_lease_wake has a lease looked at after rent_look_ms unless it is anyway.  Needs room for 1 deadline. */
 void dsdn_lease_wake(struct dsdn_context *c, uint32_t lease);
 

@@ -16,4 +16,8 @@ void dsdn_replica_close(struct dsdn_context *c, const struct dsdn_replica_rows *
 /* dsdn_replica_lose makes a live replica suspect, or closes it when its chunk has DSDN_SUSPECT_MAX suspects. */
 void dsdn_replica_lose(struct dsdn_context *c, const struct dsdn_replica_rows *rows);
 
+/* Challenges a live replica free of charge to prove the block that `seed` selects.  Replaces an open challenge.  Needs room for
+ * 1 deadline. */
+void dsdn_replica_draw(struct dsdn_context *c, const struct dsdn_replica_rows *rows, const uint8_t seed[32]);
+
 #endif

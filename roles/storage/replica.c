@@ -7,11 +7,13 @@
 #include "roles/storage/effects.h"
 
 #include "roles/chain/effects.h"
+#include "roles/receipts/effects.h"
 #include "roles/registry/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/effects.h"
 #include "roles/storage/chunk.h"
 #include "roles/storage/placement.h"
+#include "statemachine/clock.h"
 #include "roles/storage/stripe.h"
 
 /* ---- sets of nodes in a chunk's row ---- */
@@ -332,6 +334,7 @@ dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn
     replica->deadline_ms = 0;
     if (live) {
         replica->since_ms = c->time_ms; /* it was live all the time */
+        if (dsdn_v3(c)) dsdn_draw_proven(c, &f);
         dsdn_rent_begin(c, &f);
     } else
         replica_live(c, &f);
@@ -433,6 +436,17 @@ static dsdn_outcome ask(struct dsdn_context *c, const struct dsdn_replica_rows *
     deadline_of(c, r, &end);
     dsdn_deadline_put(c, &end);
     return DSDN_RESULT(OK);
+}
+
+void dsdn_replica_draw(struct dsdn_context *c, const struct dsdn_replica_rows *rows, const uint8_t seed[32])
+{
+    struct dsdn_row_replica *r = dsdn_replica_edit(c->state, rows->replica);
+    struct dsdn_deadline end;
+    deadline_end(c, r);
+    memcpy(r->origin_hash, seed, 32);
+    r->deadline_ms = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, answer_ms));
+    deadline_of(c, r, &end);
+    dsdn_deadline_put(c, &end);
 }
 
 /* From version 2 on: who lost a replica says so and is believed; all others ask. */
