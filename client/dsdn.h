@@ -100,6 +100,9 @@ struct dsdn_put_options {
     uint32_t reader_cnt;
     uint32_t copies; /* 1 to 16; default 3 */
     uint32_t days;   /* rent is paid so that all files of this key last this long; default 30 */
+    /* An erasure code instead of copies, such as 8 and 4: the file survives the loss of any erasure_parity nodes.  The sum is at
+     * most 16, and the network needs that many nodes (INCOMPLETE) and protocol 3.0.0 (USAGE).  Leave `copies` zero. */
+    size_t erasure_data, erasure_parity;
 };
 
 /* dsdn_put_file returns once the log records every replica.  Repeating a call that failed resumes the upload; repeating one
@@ -193,6 +196,9 @@ struct dsdn_file_status {
     bool unreachable;       /* some replicas are on nodes that do not respond */
     bool repairing;         /* further replicas are assigned */
     uint32_t challenged, passed, verified; /* with `verify`: replicas, replicas, and complete copies */
+    /* The code of an erasure-coded file, or zeros.  `wanted`, `copies` and `verified` then count the copies that would survive as
+     * many lost nodes: 8+4 has 5 when it is complete, and 1 when a stripe is down to 8 pieces.  A file of up to 1 MiB has 1 data piece. */
+    uint32_t erasure_data, erasure_parity;
 };
 
 /* dsdn_get_status fills *status also when it fails with INCOMPLETE (too few copies) or PROOF (a challenge failed). */

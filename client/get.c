@@ -7,6 +7,7 @@
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/download.h"
+#include "sinks/transfer/stripe.h"
 
 enum {
     SILENT_S = 5,   /* nodes that send nothing for so long are told */
@@ -87,6 +88,13 @@ static bool all_away(const struct getting *g, uint8_t nodes[][32], uint32_t cnt)
     return true;
 }
 
+static bool stripe_away(const struct getting *g, struct dsdn_stripe_sources *stripe)
+{
+    for (uint32_t row = 0; row < stripe->n; row++)
+        if (!all_away(g, stripe->piece[row].nodes, stripe->piece[row].node_cnt)) return false;
+    return true;
+}
+
 static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_error *error)
 {
     struct getting *g = self;
@@ -94,9 +102,11 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
     uint32_t row = chunk_row(g, want->chunk.index);
     uint32_t cnt =
         row == DSDN_NO_ROW ? 0 : list_nodes(follower_state(&g->agent->follower), row, want->attempt, nodes);
-    if (!cnt) return dsdn_fail(error, DSDN_E_NOT_FOUND, "no node has chunk %u of the file", want->chunk.index);
-    if (!want->chunk.index && all_away(g, nodes, cnt)) /* later on they are waited for */
-        return dsdn_fail(error, DSDN_E_IO, "no node that stores it is reachable (the log lists %u); try again later", cnt);
+    struct dsdn_stripe_sources sources, *stripe = dsdn_stripe_sources(follower_state(&g->agent->follower), row, &sources);
+    if (!cnt && !stripe) return dsdn_fail(error, DSDN_E_NOT_FOUND, "no node has chunk %u of the file", want->chunk.index);
+    if (!want->chunk.index && (stripe ? stripe_away(g, stripe) : all_away(g, nodes, cnt))) /* later on they are waited for */
+        return dsdn_fail(error, DSDN_E_IO, "no node that stores it is reachable (the log lists %u); try again later",
+                         stripe ? stripe->n : cnt);
     uint64_t end = (uint64_t)(want->first + want->leaf_cnt) * DSDN_LEAF_BYTES;
     uint32_t offset = want->first * DSDN_LEAF_BYTES;
     struct dsdn_fetch fetch = {.chunk = want->key,
@@ -106,7 +116,8 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
                                .len = (uint32_t)(end < want->chunk.size ? end : want->chunk.size) - offset,
                                .nodes = nodes[0],
                                .node_cnt = cnt,
-                               .user = (void *)(uintptr_t)want};
+                               .user = (void *)(uintptr_t)want,
+                               .stripe = stripe};
     int rc = dsdn_client_fetch(g->agent->transfers.client, &fetch, clock_ticks(), &g->transfer, error);
     g->fetching += !rc;
     return rc;
@@ -125,7 +136,7 @@ static void on_out(void *self, const struct dsdn_client_out *out)
         memcpy(want->bytes + (out->offset - want->first * DSDN_LEAF_BYTES), out->bytes.bytes, out->bytes.len);
     if (out->what != DSDN_CLIENT_DONE) return;
     g->fetching--;
-    dsdn_download_got(g->download, want->chunk.index, out->code);
+    (out->decoded ? dsdn_download_decoded : dsdn_download_got)(g->download, want->chunk.index, out->code);
 }
 
 static int to_output(void *self, const uint8_t *bytes, size_t len, struct dsdn_error *error)

@@ -6,7 +6,7 @@
 #include "roles/rent/queries.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
-#include "sinks/files/format.h"
+#include "statemachine/clock.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -42,6 +42,12 @@ static int manifest_len(const struct dsdn_put_options *put, const struct dsdn_fi
 int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error)
 {
     struct stat st;
+    if (put->erasure_data || put->erasure_parity) {
+        int rc = dsdn_file_erasure_check(put->erasure_data, put->erasure_parity, error);
+        if (rc) return rc;
+        if (put->copies > 1) return dsdn_fail(error, DSDN_E_USAGE, "a file has either copies or an erasure code");
+        put->copies = 1;
+    }
     if (!put->copies) put->copies = COPIES;
     if (put->copies > COPIES_MAX) return dsdn_fail(error, DSDN_E_USAGE, "a file has at most %d copies", COPIES_MAX);
     if (put->reader_cnt > DSDN_READERS_MAX) return dsdn_fail(error, DSDN_E_USAGE, "a file has at most %u other readers", DSDN_READERS_MAX);
@@ -62,14 +68,15 @@ int client_quote_cut(const struct dsdn_put_options *put, const uint8_t owner[32]
 {
     struct dsdn_file file = {.size = put->size, .enc = put->is_public ? DSDN_FILE_PLAIN : DSDN_FILE_XCHACHA};
     uint32_t len = 0;
+    file.erasure = client_quote_erasure(put);
     snprintf(file.name, sizeof file.name, "%s", put->name);
     snprintf(file.type, sizeof file.type, "%s", put->type ? put->type : "");
     int rc = dsdn_file_cut(&file, error);
     if (!rc) rc = manifest_len(put, &file, owner, &len, error);
     if (rc) return rc;
-    *q = (struct quote){.size = file.size, .stored = len, .paid = dsdn_rent_size(len, 1), .chunks = dsdn_file_chunks(&file)};
-    for (uint32_t i = 1; i < q->chunks; i++) {
-        uint64_t part = dsdn_file_part(&file, i).stored;
+    *q = (struct quote){.size = file.size, .chunks = dsdn_file_chunks(&file)};
+    for (uint32_t i = 0; i < q->chunks; i++) {
+        uint64_t part = i < dsdn_file_manifests(&file) ? len : dsdn_file_part(&file, i).stored;
         q->stored += part;
         q->paid += dsdn_rent_size(part, 1);
     }
@@ -146,4 +153,22 @@ int client_quote_placement(const struct dsdn *a, uint32_t copies, struct quote_p
     p->copies = plan.cnt;
     p->zones = plan_zones(s, &plan);
     return DSDN_OK;
+}
+
+struct dsdn_file_erasure client_quote_erasure(const struct dsdn_put_options *put)
+{
+    return (struct dsdn_file_erasure){(uint8_t)put->erasure_data, (uint8_t)put->erasure_parity};
+}
+
+int client_quote_check_erasure(const struct dsdn *a, const struct dsdn_put_options *put, struct dsdn_error *error)
+{
+    uint32_t pieces = (uint32_t)(put->erasure_data + put->erasure_parity);
+    struct quote_placement plan;
+    if (!pieces) return DSDN_OK;
+    if (!dsdn_state_v3(follower_state(&a->follower)))
+        return dsdn_fail(error, DSDN_E_USAGE, "erasure coding needs protocol 3.0.0, which this network has not activated; use copies");
+    int rc = client_quote_placement(a, pieces, &plan, error);
+    if (rc || plan.copies == pieces) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the erasure code %zu+%zu needs %u nodes, but only %u can store data now; use a smaller code or copies",
+                     put->erasure_data, put->erasure_parity, pieces, plan.copies);
 }

@@ -3,6 +3,7 @@
 #define DSDN_CLIENT_QUOTE_H
 
 #include "client/agent.h"
+#include "sinks/files/format.h"
 
 struct quote {
     uint64_t size;   /* of the file, bytes */
@@ -32,5 +33,9 @@ struct quote_placement {
     uint32_t copies, zones; /* that a chunk would get now */
 };
 int client_quote_placement(const struct dsdn *a, uint32_t copies, struct quote_placement *p, struct dsdn_error *error);
+
+/* client_quote_erasure returns the code of prepared options, and client_quote_check_erasure whether the network can store it now. */
+struct dsdn_file_erasure client_quote_erasure(const struct dsdn_put_options *put);
+int client_quote_check_erasure(const struct dsdn *a, const struct dsdn_put_options *put, struct dsdn_error *error);
 
 #endif

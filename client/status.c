@@ -6,6 +6,7 @@
 #include "roles/dsdn.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "roles/storage/stripe.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -105,12 +106,18 @@ struct copies {
     uint32_t unreadable;   /* chunks whose live replicas are all unreachable */
     bool unreachable;      /* some live replica is */
     bool assigned;         /* a node has been assigned another replica */
+    uint32_t data, parity; /* pieces of the last stripe */
 };
 
-static void count_chunk(const struct asking *a, uint32_t k, struct copies *c)
+struct zones {
+    uint32_t cnt, rows[DSDN_STRIPE_MAX * DSDN_REPLICAS_MAX];
+};
+
+/* Returns the number of reachable replicas, and adds their zones. */
+static uint32_t count_replicas(const struct asking *a, uint32_t k, struct copies *c, struct zones *zones)
 {
     const struct dsdn_state *s = follower_state(&a->agent->follower);
-    uint32_t nodes[DSDN_REPLICAS_MAX], zones[DSDN_REPLICAS_MAX], zone_cnt = 0, live = 0, reachable = 0;
+    uint32_t nodes[DSDN_REPLICAS_MAX], live = 0, reachable = 0;
     uint32_t cnt = k == DSDN_NO_ROW ? 0 : dsdn_query_replicas(s, k, nodes);
     for (uint32_t i = 0; i < cnt; i++) {
         uint8_t state = replica_state(s, k, nodes[i]);
@@ -119,14 +126,47 @@ static void count_chunk(const struct asking *a, uint32_t k, struct copies *c)
         if (state != DSDN_REPLICA_LIVE || is_unreachable(a, nodes[i])) continue;
         reachable++;
         uint32_t zone = dsdn_node_at(s, nodes[i])->zone, at = 0;
-        while (at < zone_cnt && zones[at] != zone) at++;
-        if (at == zone_cnt) zones[zone_cnt++] = zone;
+        while (at < zones->cnt && zones->rows[at] != zone) at++;
+        if (at == zones->cnt) zones->rows[zones->cnt++] = zone;
     }
     c->missing += live < dsdn_object_at(s, a->row)->rf;
-    c->unreadable += live && !reachable;
     c->unreachable |= reachable < live;
-    if (reachable < c->least) c->least = reachable;
-    if (zone_cnt < c->zones) c->zones = zone_cnt;
+    return reachable;
+}
+
+static bool stripe_starts(const struct dsdn_state *s, uint32_t k, struct dsdn_stripe *stripe)
+{
+    return k != DSDN_NO_ROW && !dsdn_chunk_at(s, k)->ec_row && dsdn_stripe_of(s, k, stripe);
+}
+
+/* The number of copies that would survive as many lost nodes as a stripe with so many pieces. */
+static uint32_t as_copies(const struct dsdn_stripe *stripe, uint32_t pieces)
+{
+    return pieces < stripe->k ? 0 : pieces - stripe->k + 1;
+}
+
+/* Counts one chunk, or the stripe that starts with it, and returns the number of slots. */
+static uint32_t count_chunk(const struct asking *a, uint32_t k, struct copies *c)
+{
+    const struct dsdn_state *s = follower_state(&a->agent->follower);
+    struct dsdn_stripe stripe;
+    struct zones zones = {.cnt = 0};
+    uint32_t copies, slots = 1;
+    if (stripe_starts(s, k, &stripe)) {
+        uint32_t pieces = 0;
+        for (uint32_t row = 0; row < stripe.n; row++) pieces += count_replicas(a, stripe.piece[row], c, &zones) != 0;
+        copies = as_copies(&stripe, pieces);
+        slots = stripe.n;
+        if (!copies && !dsdn_chunk_at(s, k)->open_ms) c->unreadable += stripe.n - pieces;
+        c->data = stripe.k;
+        c->parity = (uint32_t)stripe.n - stripe.k;
+    } else {
+        copies = count_replicas(a, k, c, &zones);
+        c->unreadable += !copies && k != DSDN_NO_ROW && dsdn_chunk_at(s, k)->live_cnt;
+    }
+    if (copies < c->least) c->least = copies;
+    if (zones.cnt < c->zones) c->zones = zones.cnt;
+    return slots;
 }
 
 static struct copies count_copies(const struct asking *a)
@@ -135,7 +175,7 @@ static struct copies count_copies(const struct asking *a)
     const struct dsdn_row_object *o = dsdn_object_at(s, a->row);
     struct copies c = {.least = UINT32_MAX, .zones = UINT32_MAX};
     if (!chunks_of(o)) return (struct copies){.missing = o->chunk_count - o->declared_cnt};
-    for (uint32_t i = 0; i < o->chunk_count; i++) count_chunk(a, dsdn_query_chunk(s, a->row, i), &c);
+    for (uint32_t i = 0; i < o->chunk_count;) i += count_chunk(a, dsdn_query_chunk(s, a->row, i), &c);
     return c;
 }
 
@@ -164,7 +204,9 @@ static int count_file(struct asking *a, struct dsdn_file_status *status, struct 
     if (rc) return rc;
     struct copies c = count_copies(a);
     a->status.deleted = o->deleted;
-    a->status.wanted = o->rf;
+    a->status.wanted = o->rf + c.parity;
+    a->status.erasure_data = c.data;
+    a->status.erasure_parity = c.parity;
     a->status.copies = c.least;
     a->status.zones = c.zones;
     a->status.unreachable = c.unreachable;
@@ -178,6 +220,8 @@ static int count_file(struct asking *a, struct dsdn_file_status *status, struct 
     if (c.unreadable)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the file cannot be read now: no node responds for %u of %s",
                          c.unreadable, COUNTED(o->chunk_count, "chunk", "chunks"));
+    if (c.missing && c.data)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "no live replica for %u of %s", c.missing, COUNTED(o->chunk_count, "piece", "pieces"));
     return c.missing ? dsdn_fail(error, DSDN_E_INCOMPLETE, "fewer copies than requested for %u of %s", c.missing, COUNTED(o->chunk_count, "chunk", "chunks"))
                      : DSDN_OK;
 }
@@ -227,9 +271,18 @@ static int ask_holders(struct asking *a, uint32_t k, struct dsdn_error *error)
 
 static int report_verified(struct asking *a, uint32_t chunks, struct dsdn_error *error)
 {
+    const struct dsdn_state *s = follower_state(&a->agent->follower);
     uint32_t least = chunks ? UINT32_MAX : 0;
-    for (uint32_t i = 0; i < chunks; i++)
-        if (a->passed[i] < least) least = a->passed[i];
+    for (uint32_t i = 0; i < chunks;) {
+        struct dsdn_stripe stripe;
+        uint32_t copies = a->passed[i], slots = 1, pieces = 0;
+        if (stripe_starts(s, dsdn_query_chunk(s, a->row, i), &stripe)) {
+            for (slots = 0; slots < stripe.n && i + slots < chunks; slots++) pieces += a->passed[i + slots] != 0;
+            copies = as_copies(&stripe, pieces);
+        }
+        if (copies < least) least = copies;
+        i += slots;
+    }
     a->status.verified = least;
     if (a->status.passed < a->status.challenged)
         return dsdn_fail(error, DSDN_E_PROOF,

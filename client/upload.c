@@ -157,6 +157,13 @@ static void show(struct sending *s, bool end)
 
 /* ---- the list of files ---- */
 
+/* Adds nothing for copies, whose prints and journals keep their names. */
+static void hash_erasure(struct dsdn_sha256 *hash, const struct dsdn_put_options *o)
+{
+    struct dsdn_file_erasure erasure = client_quote_erasure(o);
+    if (erasure.data) dsdn_sha256_update(hash, &erasure, sizeof erasure);
+}
+
 /* hash: of the file's bytes. */
 static void print_of(const struct dsdn_put_options *o, const uint8_t owner[32], const uint8_t hash[32], const char *name, uint8_t out[32])
 {
@@ -166,6 +173,7 @@ static void print_of(const struct dsdn_put_options *o, const uint8_t owner[32], 
     dsdn_sha256_update(&print, hash, 32);
     dsdn_sha256_update(&print, owner, 32);
     dsdn_sha256_update(&print, how, sizeof how);
+    hash_erasure(&print, o);
     if (o->reader_cnt) dsdn_sha256_update(&print, o->readers, 32 * (size_t)o->reader_cnt);
     dsdn_sha256_update(&print, name, strlen(name));
     dsdn_sha256_final(&print, out);
@@ -230,6 +238,7 @@ static int find_current(struct sending *s, uint64_t size, struct dsdn_error *err
         const struct dsdn_state *state = follower_state(&a->follower);
         uint32_t row = dsdn_query_object(state, a->key.public_key, v->object);
         s->alike = dsdn_object_replicated(state, row) && dsdn_object_at(state, row)->rf == s->put.copies &&
+                   m.file.erasure.data == s->put.erasure_data && m.file.erasure.parity == s->put.erasure_parity &&
                    strcmp(m.file.type, s->put.type ? s->put.type : "") == 0 && same_readers(s, v->object, &m);
     }
     if (s->alike) {
@@ -358,6 +367,7 @@ static int journal_path(const struct sending *s, bool by_options, char path[AGEN
         dsdn_sha256_update(&all, s->agent->follower.genesis.hash, 32);
         dsdn_sha256_update(&all, s->agent->key.public_key, 32);
         dsdn_sha256_update(&all, options, sizeof options);
+        hash_erasure(&all, o);
         if (o->reader_cnt) dsdn_sha256_update(&all, o->readers, 32 * (size_t)o->reader_cnt);
         dsdn_sha256_update(&all, o->name, strlen(o->name));
         if (o->type) dsdn_sha256_update(&all, "/", 1);
@@ -383,6 +393,7 @@ static int open_upload(struct sending *s, char journal[AGENT_PATH_LEN], struct d
                                                .type = s->put.type,
                                                .enc = s->put.is_public ? DSDN_FILE_PLAIN : DSDN_FILE_XCHACHA,
                                                .rf = (uint8_t)s->put.copies,
+                                               .erasure = client_quote_erasure(&s->put),
                                                .readers = s->put.readers,
                                                .read_first = s->alike,
                                                .reader_cnt = s->put.reader_cnt};
@@ -449,7 +460,8 @@ static int store(struct sending *s, struct dsdn_error *error)
 {
     struct dsdn *a = s->agent;
     char journal[AGENT_PATH_LEN];
-    int rc = find_alike(s, s->put.size, error);
+    int rc = client_quote_check_erasure(a, &s->put, error);
+    if (!rc) rc = find_alike(s, s->put.size, error);
     if (!rc) rc = agent_open_transfers(a, error);
     a->out = on_out;
     a->self = s;

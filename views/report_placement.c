@@ -6,6 +6,7 @@
 #include "roles/registry/queries.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "roles/storage/stripe.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -143,7 +144,12 @@ static void print_missing(const struct report *r, uint32_t chunk)
         print_node(r, heal.targets.node[i]);
         fprintf(r->out, "  %s\n", TR(r, "will be assigned next"));
     }
-    if (heal.source == DSDN_NO_ROW)
+    const uint32_t *failed;
+    if (heal.source == DSDN_NO_ROW && dsdn_piece_rebuildable(s, chunk))
+        fprintf(r->out, "chunk %u  %s\n", index, TR(r, "it will be decoded from the other pieces of its stripe"));
+    else if (heal.source == DSDN_NO_ROW && dsdn_rebuild_failures(s, chunk, &failed) == DSDN_REBUILD_FAILURES)
+        fprintf(r->out, "chunk %u  %s\n", index, TR(r, "nodes could not decode it from the other pieces: upload the file again"));
+    else if (heal.source == DSDN_NO_ROW)
         fprintf(r->out, "chunk %u  %s\n", index, TR(r, "no node has a live replica: only its owner can upload it"));
     if (heal.targets.cnt >= want) return;
     fprintf(r->out, "chunk %u  ", index);

@@ -25,16 +25,23 @@ static void print_money(const struct quote *q, uint64_t copies)
         say_line("%s", spoken("fee          none on this network"));
 }
 
-static int tell_upload(const struct dsdn *a, const struct quote *q, uint32_t copies, struct dsdn_error *error)
+static int tell_upload(const struct dsdn *a, const struct quote *q, const struct dsdn_put_options *put, struct dsdn_error *error)
 {
     struct quote_placement plan;
-    int rc = client_quote_placement(a, copies, &plan, error);
+    uint32_t copies = put->copies, pieces = (uint32_t)(put->erasure_data + put->erasure_parity);
+    int rc = client_quote_check_erasure(a, put, error);
+    if (!rc) rc = client_quote_placement(a, pieces ? pieces : copies, &plan, error);
     if (rc) return rc;
     say_line(spoken("file         %s"), SPOKEN_COUNTED(q->size, "byte", "bytes"));
-    say_line(spoken("sent         %llu bytes in %s; the nodes make the other copies"), (unsigned long long)q->stored,
-             SPOKEN_COUNTED(q->chunks, "chunk", "chunks"));
-    say_line(spoken("stored       %llu bytes: %s, in %s"), (unsigned long long)q->stored * copies,
-             SPOKEN_COUNTED(copies, "copy", "copies"), SPOKEN_COUNTED(plan.zones, "zone", "zones"));
+    if (pieces) {
+        say_line(spoken("stored       %llu bytes: %u pieces, in %s"), (unsigned long long)q->stored, q->chunks,
+                 SPOKEN_COUNTED(plan.zones, "zone", "zones"));
+    } else {
+        say_line(spoken("sent         %llu bytes in %s; the nodes make the other copies"), (unsigned long long)q->stored,
+                 SPOKEN_COUNTED(q->chunks, "chunk", "chunks"));
+        say_line(spoken("stored       %llu bytes: %s, in %s"), (unsigned long long)q->stored * copies,
+                 SPOKEN_COUNTED(copies, "copy", "copies"), SPOKEN_COUNTED(plan.zones, "zone", "zones"));
+    }
     say_line(spoken("room         %llu bytes free on %s"), (unsigned long long)plan.free_bytes, SPOKEN_COUNTED(plan.nodes, "node", "nodes"));
     print_money(q, copies);
     if (!plan.copies) return dsdn_fail(error, DSDN_E_INCOMPLETE, "no node can take a copy now: none is active and has free space");
@@ -122,6 +129,6 @@ int command_estimate(void *options, const struct cli_arguments *arguments, struc
     if (!rc) rc = client_quote_prepare(&put, error);
     if (!rc) rc = client_quote_cut(&put, dsdn_public_key(s.client), &q, error);
     if (!rc) client_quote_money(s.client, &put, NULL, &q);
-    if (!rc) rc = tell_upload(s.client, &q, put.copies, error);
+    if (!rc) rc = tell_upload(s.client, &q, &put, error);
     return session_close(&s, rc ? rc : tell_run(&s, put.path, error));
 }

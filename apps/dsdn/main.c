@@ -88,6 +88,8 @@ static const struct cli_option options[] = {
      "secret key file: 64 hex digits, readable only by its owner (default: the key in --home)", NULL},
     {"copies", 0, CLI_NUMBER, "N", AT(copies), 1, 16, UPLOADS | ESTIMATE | RUN, NULL, NULL,
      "number of nodes that store the file (3)", NULL},
+    {"erasure", 0, CLI_TEXT, "K+M", AT(erasure), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
+     "store K data and M parity pieces instead of copies, on K+M nodes (at most 16), of which any M may fail; for example 8+4", NULL},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, UPLOADS | ESTIMATE | RUN | RENT, NULL, NULL,
      "prepay rent so that all your files last this long (30; rent renew: 60)", NULL},
     {"min-days", 0, CLI_NUMBER, "N", AT(min_days), 1, 3650, STATUS | VERIFY | RENT, NULL, NULL,
@@ -171,7 +173,7 @@ static const struct cli_command commands[] = {
      "shows with the one that the network's operators publish.  Without --da, Celestia is read from the public endpoint that the\n"
      "coordinator names, or else from a light node on this machine.",
      command_init},
-    {"upload", UPLOAD, 1, 1, "upload FILE [--copies N] [--public]",
+    {"upload", UPLOAD, 1, 1, "upload FILE [--copies N | --erasure K+M] [--public]",
      "Encrypts a file and stores it on nodes in different zones.  Keep the original until this exits with status 0, which means\n"
      "that the log records every copy.  To resume an interrupted upload, run the command again.",
      command_upload},
@@ -299,6 +301,7 @@ static const char *settings(const void *o)
 
 static const struct cli_scope scopes[] = {
     {UPLOADS | ESTIMATE, "--reader", NULL, "--public"},
+    {UPLOADS | ESTIMATE, "--copies", NULL, "--erasure"},
     {RUN, "--fee --nodes --no-wait --copies --days", NULL, "--local"},
     {RUN, "--output --store-after", NULL, "--no-wait"},
     {KEYS, "--shares --needed", "share", NULL},

@@ -16,6 +16,15 @@ static const char *remark(const struct dsdn_file_status *f)
     return f->repairing ? spoken(": more are being made") : spoken(": no further copy is assigned; see `dsdn why`");
 }
 
+static void print_margin(const struct dsdn_file_status *f, uint32_t copies)
+{
+    if (copies)
+        say_line(spoken("erasure code %u+%u, %s: %u more of its nodes can fail"), f->erasure_data, f->erasure_parity,
+                 SPOKEN_COUNTED(f->zones, "zone", "zones"), copies - 1);
+    else
+        say_line(spoken("erasure code %u+%u: too few pieces are available"), f->erasure_data, f->erasure_parity);
+}
+
 static void print_summary(struct printing *p)
 {
     const struct dsdn_file_status *f = &p->status;
@@ -23,6 +32,8 @@ static void print_summary(struct printing *p)
     p->has_summary = true;
     if (f->deleted)
         puts(spoken("deleted by its owner"));
+    else if (f->erasure_data)
+        print_margin(f, f->copies);
     else
         say_line(spoken("%u of %u copies, %s%s"), f->copies, f->wanted, SPOKEN_COUNTED(f->zones, "zone", "zones"), remark(f));
 }
@@ -82,7 +93,11 @@ static int verify(const struct session *s, const char *name, struct dsdn_error *
     const struct dsdn_status_options what = {.struct_size = sizeof what, .file = name, .owner = s->owner, .verify = true};
     struct dsdn_file_status f = {.struct_size = sizeof f};
     int rc = dsdn_get_status(s->client, &what, &f, error);
-    if (f.wanted && (!rc || rc == DSDN_E_PROOF || rc == DSDN_E_INCOMPLETE))
+    bool checked = f.wanted && (!rc || rc == DSDN_E_PROOF || rc == DSDN_E_INCOMPLETE);
+    if (checked && f.erasure_data) {
+        say_line(spoken("%u of %u pieces passed the check"), f.passed, f.challenged);
+        print_margin(&f, f.verified);
+    } else if (checked)
         say_line(spoken("%u of %u chunk replicas passed the check: %u of %u copies of the file are confirmed"), f.passed, f.challenged,
                  f.verified, f.wanted);
     return rc ? rc : check_min_days(s, error);

@@ -113,7 +113,9 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
                 dsdn_equal32(id, p->key.public_key) == (own == 1))
                 memcpy(nodes[found++], id, 32);
         }
-    if (!found)
+    struct dsdn_stripe_sources sources;
+    const struct dsdn_stripe_sources *stripe = dsdn_stripe_sources(s, chunk, &sources);
+    if (!found && !stripe)
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "no node has chunk %u of its %s", want->chunk.index,
                          compute_files[c->part]);
     uint64_t end = (uint64_t)(want->first + want->leaf_cnt) * DSDN_LEAF_BYTES;
@@ -126,7 +128,8 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
                                        (uint32_t)(end < want->chunk.size ? end : want->chunk.size) - offset,
                                    .nodes = nodes[0],
                                    .node_cnt = found,
-                                   .user = c};
+                                   .user = c,
+                                   .stripe = stripe};
     int rc = dsdn_client_fetch(p->exchange.client, &ask, clock_ticks(), &c->transfer, error);
     c->want = want;
     c->fetches = !rc;
@@ -144,7 +147,7 @@ bool compute_take(struct node_service *p, const struct dsdn_client_out *out)
         memcpy(want->bytes + (out->offset - want->first * DSDN_LEAF_BYTES), out->bytes.bytes, out->bytes.len);
     if (out->what != DSDN_CLIENT_DONE) return true;
     c->fetches = false;
-    dsdn_download_got(c->download, want->chunk.index, out->code);
+    (out->decoded ? dsdn_download_decoded : dsdn_download_got)(c->download, want->chunk.index, out->code);
     return true;
 }
 

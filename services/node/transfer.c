@@ -104,6 +104,15 @@ static void fetch_take(void *self, const struct dsdn_client_out *out)
     if (!t || compute_take(p, out) || !t->used) return;
     if (out->what == DSDN_CLIENT_LEAVES) {
         dsdn_node_leaves(p->node, t->chunk, out->bytes.bytes, (uint32_t)out->bytes.len / 32);
+    } else if (out->what == DSDN_CLIENT_LEAF && out->decoded) {
+        dsdn_node_decoded_leaf(p->node, t->chunk, out->leaf, out->bytes.bytes, (uint32_t)out->bytes.len);
+    } else if (out->what == DSDN_CLIENT_DONE && out->decoded) {
+        t->used = false;
+        dsdn_hex_encode(t->chunk, 32, hex);
+        dsdn_line(&p->host.lines, out->code ? DSDN_WARN : DSDN_DEBUG, "transfer", "chunk %.16s: %s", hex,
+                  out->code ? out->error->message : "decoded from other pieces");
+        struct dsdn_node_job *job = dsdn_node_decoded(p->node, t->chunk, out->code, out->code ? out->error : NULL, clock_ticks());
+        if (job) job_add(p, job, NULL);
     } else if (out->what == DSDN_CLIENT_LEAF) {
         struct dsdn_node_job *job =
             dsdn_node_leaf(p->node, t->chunk, out->leaf, out->bytes.bytes, (uint32_t)out->bytes.len);
@@ -128,7 +137,8 @@ static void fetch_begin(struct node_service *p, const struct dsdn_node_out *out)
                                .nodes = out->sources[0],
                                .node_cnt = out->source_cnt,
                                .have = out->have,
-                               .user = t};
+                               .user = t,
+                               .stripe = out->stripe};
     memcpy(t->chunk, out->chunk, 32);
     int rc = dsdn_client_fetch(p->exchange.client, &fetch, clock_ticks(), &t->id, &why);
     t->used = !rc;

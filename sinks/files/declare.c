@@ -49,12 +49,15 @@ int dsdn_declare(struct dsdn_batch_builder *b, const struct dsdn_resume *r, cons
     }
     for (uint32_t i = 0; i < cnt && !rc; i++) {
         const struct dsdn_file_chunk *c = &r->chunks[chunks[i]];
+        const struct dsdn_file_piece piece = dsdn_file_piece(&r->file, c->index);
+        const uint8_t record[] = {piece.k, piece.n, piece.row};
         const struct dsdn_ev_chunk_declared e = {.chunk = c->content,
                                                  .object = r->object,
                                                  .index = c->index,
                                                  .size = c->size,
                                                  .leaf_size = DSDN_LEAF_BYTES,
-                                                 .leaf_root = c->leaf_root};
+                                                 .leaf_root = c->leaf_root,
+                                                 .ec = {record, piece.k != 0, piece.k ? sizeof record : 0}};
         rc = add(b, dsdn_EVENT_chunk_declared, 2, &e, error);
     }
     return rc ? rc : end(b, r, key, bundle, error);

@@ -13,6 +13,7 @@ struct slot {
     enum { FREE, FETCHING, CAME, CHECKED } state;
     struct dsdn_download_want want;
     int code;         /* of the fetch */
+    bool decoded;     /* from other pieces of its stripe */
     uint32_t checked; /* leaves */
     uint32_t from,
         end; /* what is wanted of the bytes that the chunk holds; `from` moves on as they are written */
@@ -99,6 +100,15 @@ static int check(struct dsdn_download *d, struct slot *s, struct dsdn_error *err
     const struct dsdn_download_want *w = &s->want;
     uint32_t leaves = (w->chunk.size + DSDN_LEAF_BYTES - 1) / DSDN_LEAF_BYTES;
     uint8_t hash[32];
+    if (s->decoded && s->code) {
+        give_back(d, s);
+        return dsdn_fail(error, DSDN_E_CHECKSUM, "chunk %u is missing, and the pieces that its owner stored do not decode to it",
+                         w->chunk.index);
+    }
+    if (s->decoded) {
+        s->state = CHECKED;
+        return DSDN_OK;
+    }
     if (s->code) return again(d, s, UINT32_MAX, s->code, error);
     if (!s->checked) {
         dsdn_leaves_root(s->hashes, leaves, hash);
@@ -238,7 +248,7 @@ static int write_some(struct dsdn_download *d, struct slot *s, struct dsdn_error
     }
     if (!rc && s && !d->out.len && s->from == s->end) {
         s->state = FREE;
-        d->turn++;
+        d->turn = dsdn_file_chunk_after(&d->file, d->turn);
     }
     return rc;
 }
@@ -273,7 +283,7 @@ static int take_next(struct dsdn_download *d, struct slot *s, struct dsdn_error 
     s->end = stop - part.offset < part.len ? (uint32_t)(stop - part.offset) : part.len;
     dsdn_file_span(&d->file, index, s->from, s->end, &from, &end);
     if ((rc = slot_begin(d, s, index, from, end, error))) return rc;
-    d->take++;
+    d->take = dsdn_file_chunk_after(&d->file, index);
     return DSDN_OK;
 }
 
@@ -302,7 +312,8 @@ static int step(struct dsdn_download *d, enum dsdn_download_next *next, struct d
         *next = DSDN_DOWNLOAD_WAIT;
         return DSDN_OK;
     }
-    while (d->take <= d->last && taken(d, d->take)) d->take++; /* after one that is fetched anew */
+    while (d->take <= d->last && taken(d, d->take)) /* after one that is fetched anew */
+        d->take = dsdn_file_chunk_after(&d->file, d->take);
     if (unused && d->take <= d->last) return take_next(d, unused, error);
     if (turn || d->out.len) return write_some(d, turn, error);
     if (came) return check(d, came, error);
@@ -369,14 +380,25 @@ void dsdn_download_free(struct dsdn_download *d)
     free(d);
 }
 
-void dsdn_download_got(struct dsdn_download *d, uint32_t index, int code)
+static void fetch_ended(struct dsdn_download *d, uint32_t index, int code, bool decoded)
 {
     for (uint32_t i = 0; i < d->slot_cnt; i++) {
         struct slot *s = &d->slot[i];
         if (s->state != FETCHING || s->want.chunk.index != index) continue;
         s->code = code;
+        s->decoded = decoded;
         s->state = CAME;
     }
+}
+
+void dsdn_download_got(struct dsdn_download *d, uint32_t index, int code)
+{
+    fetch_ended(d, index, code, false);
+}
+
+void dsdn_download_decoded(struct dsdn_download *d, uint32_t index, int code)
+{
+    fetch_ended(d, index, code, true);
 }
 
 const char *dsdn_download_path(const struct dsdn_download *d)

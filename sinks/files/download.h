@@ -78,6 +78,10 @@ int dsdn_download_step(struct dsdn_download *download, enum dsdn_download_next *
 /* dsdn_download_got: the fetch of this chunk came to its end.  code 0: all that was wanted is there. */
 void dsdn_download_got(struct dsdn_download *download, uint32_t index, int code);
 
+/* dsdn_download_decoded takes the place of dsdn_download_got when the fetch decoded the chunk from other pieces of its stripe.  It
+ * has then checked what can be checked, and need not give the hashes.  code is not 0 if the stripe is inconsistent. */
+void dsdn_download_decoded(struct dsdn_download *download, uint32_t index, int code);
+
 /* dsdn_download_file: what the manifest says, or NULL before it was read (a first step or two). */
 const struct dsdn_file *dsdn_download_file(const struct dsdn_download *download);
 

@@ -2,11 +2,13 @@
 
 #include "log/hash.h"
 #include "log/typed.h"
+#include "roles/storage/stripe.h"
 
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { VERSION = 1, HEAD = 16, LOCKS = HEAD + 32, FIELDS = 48, CHUNK_MIN = DSDN_LEAF_BYTES };
+enum { VERSION = 1, VERSION_CODED = 2, HEAD = 16, LOCKS = HEAD + 32, FIELDS = 48, CHUNK_MIN = DSDN_LEAF_BYTES };
+enum { PIECE_MIN = DSDN_FILE_SEGMENT, PIECE_USUAL = 16 << 20 };
 static const char MAGIC[8] = "DSDNFILE";
 
 _Static_assert(DSDN_FILE_SEGMENT == DSDN_FILE_TEXT + DSDN_FILE_TAG, "a segment is a text and its tag");
@@ -23,12 +25,76 @@ static uint32_t texts(uint64_t len)
 /* Bytes of the file in a full chunk. */
 static uint32_t full(const struct dsdn_file *f)
 {
-    return f->enc ? f->chunk_bytes / DSDN_FILE_SEGMENT * DSDN_FILE_TEXT : f->chunk_bytes;
+    uint32_t segments = (f->chunk_bytes + DSDN_FILE_SEGMENT - 1) / DSDN_FILE_SEGMENT;
+    return f->chunk_bytes - (f->enc ? segments * DSDN_FILE_TAG : 0);
 }
 
 static uint64_t data_chunks(const struct dsdn_file *f)
 {
     return f->chunk_bytes ? f->size / full(f) + (f->size % full(f) != 0) : 0;
+}
+
+static uint32_t stripe_len(const struct dsdn_file *f)
+{
+    return (uint32_t)f->erasure.data + f->erasure.parity;
+}
+
+static uint64_t stripes(const struct dsdn_file *f)
+{
+    return (data_chunks(f) + f->erasure.data - 1) / f->erasure.data;
+}
+
+static uint64_t all_chunks(const struct dsdn_file *f)
+{
+    return dsdn_file_manifests(f) + (f->erasure.data ? stripes(f) * stripe_len(f) : data_chunks(f));
+}
+
+/* Takes the fewest stripes that hold the file, and then the smallest pieces that fill them. */
+static void cut_stripes(struct dsdn_file *f)
+{
+    f->chunk_bytes = PIECE_USUAL;
+    while (all_chunks(f) > DSDN_FILE_CHUNKS_MAX && f->chunk_bytes < DSDN_CHUNK_MAX) f->chunk_bytes *= 2;
+    uint64_t pieces = stripes(f) * f->erasure.data;
+    uint32_t len = (uint32_t)(f->size / pieces + (f->size % pieces != 0));
+    f->chunk_bytes = len + (f->enc ? texts(len) * DSDN_FILE_TAG : 0);
+}
+
+static bool erasure_good(uint64_t data, uint64_t parity)
+{
+    return data && parity && data < DSDN_STRIPE_MAX && parity <= DSDN_STRIPE_MAX - data;
+}
+
+int dsdn_file_erasure_check(uint64_t data, uint64_t parity, struct dsdn_error *error)
+{
+    if (erasure_good(data, parity)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "an erasure code has at least 1+1 and at most %u pieces, not %llu+%llu", DSDN_STRIPE_MAX,
+                     (unsigned long long)data, (unsigned long long)parity);
+}
+
+struct dsdn_file_piece dsdn_file_piece(const struct dsdn_file *f, uint32_t index)
+{
+    uint32_t manifests = dsdn_file_manifests(f);
+    if (!f->erasure.data) return (struct dsdn_file_piece){0, 0, 0};
+    if (index < manifests) return (struct dsdn_file_piece){1, (uint8_t)manifests, (uint8_t)index};
+    return (struct dsdn_file_piece){f->erasure.data, (uint8_t)stripe_len(f), (uint8_t)((index - manifests) % stripe_len(f))};
+}
+
+uint32_t dsdn_file_chunk_after(const struct dsdn_file *f, uint32_t index)
+{
+    struct dsdn_file_piece piece = dsdn_file_piece(f, index);
+    return index + 1 + (piece.row + 1 == piece.k ? f->erasure.parity : 0u);
+}
+
+static struct dsdn_file_part piece_part(const struct dsdn_file *f, uint32_t index)
+{
+    struct dsdn_file_piece piece = dsdn_file_piece(f, index);
+    struct dsdn_file_part p = {.stored = f->chunk_bytes};
+    if (piece.row >= piece.k) return p;
+    uint64_t offset = (uint64_t)((index - dsdn_file_manifests(f)) / piece.n * piece.k + piece.row) * full(f);
+    p.offset = offset < f->size ? offset : f->size;
+    p.padded = full(f);
+    p.len = f->size - p.offset < p.padded ? (uint32_t)(f->size - p.offset) : p.padded;
+    return p;
 }
 
 int dsdn_file_cut(struct dsdn_file *f, struct dsdn_error *error)
@@ -37,7 +103,8 @@ int dsdn_file_cut(struct dsdn_file *f, struct dsdn_error *error)
                      : f->size <= 1ull << 30     ? 16u << 20
                      : f->size <= 16ull << 30    ? 32u << 20
                                                  : 64u << 20;
-    if (data_chunks(f) >= DSDN_FILE_CHUNKS_MAX)
+    if (f->chunk_bytes && f->erasure.data) cut_stripes(f);
+    if (all_chunks(f) > DSDN_FILE_CHUNKS_MAX)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "a file of %llu bytes needs more than %u chunks",
                          (unsigned long long)f->size, DSDN_FILE_CHUNKS_MAX);
     return DSDN_OK;
@@ -45,14 +112,15 @@ int dsdn_file_cut(struct dsdn_file *f, struct dsdn_error *error)
 
 uint32_t dsdn_file_chunks(const struct dsdn_file *f)
 {
-    return 1 + (uint32_t)data_chunks(f);
+    return (uint32_t)all_chunks(f);
 }
 
 struct dsdn_file_part dsdn_file_part(const struct dsdn_file *f, uint32_t index)
 {
+    if (f->erasure.data) return piece_part(f, index);
     struct dsdn_file_part p = {.offset = (uint64_t)(index - 1) * full(f)};
     uint64_t rest = f->size - p.offset;
-    p.len = rest < full(f) ? (uint32_t)rest : full(f);
+    p.padded = p.len = rest < full(f) ? (uint32_t)rest : full(f);
     p.stored = p.len + (f->enc ? texts(p.len) * DSDN_FILE_TAG : 0);
     return p;
 }
@@ -62,12 +130,14 @@ uint64_t dsdn_file_stored(const struct dsdn_file *f, uint32_t head_len)
     uint32_t chunks = dsdn_file_chunks(f);
     uint64_t len = FIELDS + strlen(f->name) + strlen(f->type) + (f->chunk_bytes ? 0 : f->size);
     len += head_len + (f->enc ? texts(len) * DSDN_FILE_TAG : 0);
+    if (f->erasure.data) return len * dsdn_file_manifests(f) + (uint64_t)(chunks - dsdn_file_manifests(f)) * f->chunk_bytes;
     return chunks == 1 ? len : len + (uint64_t)(chunks - 2) * f->chunk_bytes + dsdn_file_part(f, chunks - 1).stored;
 }
 
 uint32_t dsdn_file_chunk_at(const struct dsdn_file *f, uint64_t offset)
 {
-    return 1 + (uint32_t)(offset / full(f));
+    uint32_t before = (uint32_t)(offset / full(f));
+    return dsdn_file_manifests(f) + before + (f->erasure.data ? before / f->erasure.data * f->erasure.parity : 0);
 }
 
 void dsdn_file_span(const struct dsdn_file *f, uint32_t index, uint32_t text_from, uint32_t text_end,
@@ -148,6 +218,18 @@ uint32_t dsdn_file_head(uint8_t enc, const uint8_t *key, const uint8_t *object, 
     return LOCKS + cnt * DSDN_FILE_LOCK;
 }
 
+void dsdn_file_head_set_erasure(uint8_t *head, struct dsdn_file_erasure erasure)
+{
+    head[8] = erasure.data ? VERSION_CODED : VERSION;
+    head[11] = erasure.data;
+    head[12] = erasure.parity;
+}
+
+struct dsdn_file_erasure dsdn_file_head_erasure(const uint8_t *head)
+{
+    return (struct dsdn_file_erasure){head[11], head[12]};
+}
+
 uint32_t dsdn_file_manifest(const struct dsdn_file *f, const uint8_t *head, uint32_t head_len,
                             const uint8_t *inside, struct dsdn_file_cipher *cipher, uint8_t *out)
 {
@@ -188,15 +270,16 @@ static uint32_t head_read(const uint8_t *chunk, uint32_t len, struct dsdn_error 
         dsdn_fail(error, DSDN_E_FORMAT, "the first chunk is not a file manifest");
         return 0;
     }
-    if (chunk[8] != VERSION || chunk[9] > DSDN_FILE_AES) {
+    if (chunk[8] < VERSION || chunk[8] > VERSION_CODED || chunk[9] > DSDN_FILE_AES) {
         dsdn_fail(error, DSDN_E_FORMAT,
-                  "the manifest has version %u and cipher %u; this program knows version %u", chunk[8],
-                  chunk[9], VERSION);
+                  "the manifest has version %u and cipher %u; this program knows versions 1 and %u", chunk[8],
+                  chunk[9], VERSION_CODED);
         return 0;
     }
     uint32_t locks = chunk[10], want = chunk[9] ? LOCKS + locks * DSDN_FILE_LOCK : HEAD;
-    static const uint8_t zero[5];
-    if (memcmp(chunk + 11, zero, sizeof zero) != 0 || (chunk[9] != 0) != (locks != 0) ||
+    static const uint8_t zero[3];
+    bool code_good = chunk[8] == VERSION_CODED ? erasure_good(chunk[11], chunk[12]) : !chunk[11] && !chunk[12];
+    if (!code_good || memcmp(chunk + 13, zero, sizeof zero) != 0 || (chunk[9] != 0) != (locks != 0) ||
         locks > DSDN_FILE_READERS_MAX || len <= want) {
         dsdn_fail(error, DSDN_E_MALFORMED, "the header of the manifest is damaged");
         return 0;
@@ -250,6 +333,10 @@ static bool chunk_bytes_good(const struct dsdn_file *f)
 {
     uint32_t n = f->chunk_bytes;
     if (f->size <= DSDN_FILE_INSIDE) return n == 0;
+    if (f->erasure.data) { /* the last segment must have room for text */
+        bool whole = !f->enc || (n - 1) % DSDN_FILE_SEGMENT >= DSDN_FILE_TAG;
+        return n >= PIECE_MIN && n <= DSDN_CHUNK_MAX && whole && all_chunks(f) <= DSDN_FILE_CHUNKS_MAX;
+    }
     return n >= CHUNK_MIN && n <= DSDN_CHUNK_MAX && (n & (n - 1)) == 0 &&
            data_chunks(f) < DSDN_FILE_CHUNKS_MAX;
 }
@@ -274,6 +361,7 @@ int dsdn_file_read_manifest(uint8_t *chunk, uint32_t len, uint32_t object_chunks
     const uint8_t *name = p + FIELDS, *type = name + p[12];
     uint32_t front = (uint32_t)FIELDS + p[12] + p[13];
     struct dsdn_file said = {.size = dsdn_load64(p), .chunk_bytes = dsdn_load32(p + 8), .enc = f->enc};
+    said.erasure = dsdn_file_head_erasure(chunk);
     if (!chunk_bytes_good(&said) || len - front != (said.chunk_bytes ? 0 : said.size) ||
         dsdn_file_chunks(&said) != object_chunks)
         return dsdn_fail(error, DSDN_E_MALFORMED,

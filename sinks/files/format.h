@@ -36,12 +36,18 @@
 /* Field `enc` of ObjectDeclared. */
 enum dsdn_file_enc { DSDN_FILE_PLAIN = 0, DSDN_FILE_XCHACHA = 1, DSDN_FILE_AES = 2 };
 
+/* An erasure code: the pieces of a stripe.  Zeros: the file is stored as copies. */
+struct dsdn_file_erasure {
+    uint8_t data, parity;
+};
+
 /* What a manifest says of its file. */
 struct dsdn_file {
     uint64_t size;        /* bytes of the file */
     uint32_t chunk_bytes; /* of a full chunk as stored: 16, 32 or 64 MiB; 0: the file lies in chunk 0 */
     uint8_t enc;          /* enum dsdn_file_enc */
     uint8_t hash[32];     /* SHA-256 of the file */
+    struct dsdn_file_erasure erasure;
     char name[DSDN_FILE_NAME_MAX + 1];
     char type[DSDN_FILE_TYPE_MAX + 1]; /* "image/png", or "" when nobody said */
 };
@@ -56,8 +62,27 @@ struct dsdn_file_chunk {
 
 /* ---- where a byte lies ---- */
 
-/* dsdn_file_cut sets chunk_bytes from size: up to 1 GiB 16 MiB, up to 16 GiB 32 MiB, else 64.  TOO_LARGE. */
+/* dsdn_file_cut sets chunk_bytes from size: up to 1 GiB 16 MiB, up to 16 GiB 32 MiB, else 64.  A coded file is spread evenly over
+ * whole stripes, in pieces of at most 16 MiB unless that would be too many.  TOO_LARGE. */
 int dsdn_file_cut(struct dsdn_file *file, struct dsdn_error *error);
+
+/* dsdn_file_erasure_check: USAGE unless there is at least one piece of each kind, and at most 16 in all. */
+int dsdn_file_erasure_check(uint64_t data, uint64_t parity, struct dsdn_error *error);
+
+/* dsdn_file_manifests: so many chunks at the start of the object are the manifest.  A coded file has one more than parity pieces. */
+static inline uint32_t dsdn_file_manifests(const struct dsdn_file *file)
+{
+    return 1u + file->erasure.parity;
+}
+
+/* dsdn_file_piece: the erasure record of a chunk; zeros if the file is not coded.  From row k on a piece is parity. */
+struct dsdn_file_piece {
+    uint8_t k, n, row;
+};
+struct dsdn_file_piece dsdn_file_piece(const struct dsdn_file *file, uint32_t index);
+
+/* dsdn_file_chunk_after: the chunk that continues the file after the data chunk `index`. */
+uint32_t dsdn_file_chunk_after(const struct dsdn_file *file, uint32_t index);
 
 /* dsdn_file_chunks: how many chunks the object has, the manifest among them. */
 uint32_t dsdn_file_chunks(const struct dsdn_file *file);
@@ -65,10 +90,11 @@ uint32_t dsdn_file_chunks(const struct dsdn_file *file);
 /* dsdn_file_stored: bytes of all its chunks, the manifest behind a head of head_len among them. */
 uint64_t dsdn_file_stored(const struct dsdn_file *file, uint32_t head_len);
 
-/* What chunk `index`, 1 or above, holds of the file. */
+/* What a chunk after the manifests holds of the file: nothing, if it is parity. */
 struct dsdn_file_part {
     uint64_t offset; /* in the file */
     uint32_t len;    /* bytes of the file */
+    uint32_t padded; /* len, and the zeros that give a data piece its full size */
     uint32_t stored; /* bytes of the chunk */
 };
 struct dsdn_file_part dsdn_file_part(const struct dsdn_file *file, uint32_t index);
@@ -113,6 +139,10 @@ bool dsdn_file_open(struct dsdn_file_cipher *cipher, uint32_t chunk, uint32_t se
  * length; 0: one of the readers is no key. */
 uint32_t dsdn_file_head(uint8_t enc, const uint8_t *key, const uint8_t *object, const uint8_t *readers,
                         uint32_t cnt, uint8_t head[DSDN_FILE_HEAD_MAX]);
+
+/* dsdn_file_head_set_erasure makes a head that of a coded file, and dsdn_file_head_erasure reads the code back. */
+void dsdn_file_head_set_erasure(uint8_t *head, struct dsdn_file_erasure erasure);
+struct dsdn_file_erasure dsdn_file_head_erasure(const uint8_t *head);
 
 /* dsdn_file_manifest writes chunk 0 behind a head.  `inside`: the file itself when chunk_bytes is 0.  out has
  * room for DSDN_FILE_MANIFEST_MAX bytes.  cipher is NULL for public files.  Returns the length. */

@@ -4,44 +4,81 @@
 
 #include <stdlib.h>
 
-enum { SEGMENTS = DSDN_LEAF_BYTES / DSDN_FILE_SEGMENT };
+enum { SEGMENTS = DSDN_LEAF_BYTES / DSDN_FILE_SEGMENT, PREPARE_LEAVES = 4 };
+
+/* Reads the text of one leaf, which is `full` bytes unless it is the last.  *text is the file's part of it, and zeros follow up to
+ * *padded. */
+static int read_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf, uint32_t full, uint8_t *out, struct dsdn_view *text,
+                     uint32_t *padded, struct dsdn_error *error)
+{
+    struct dsdn_file_part part = dsdn_file_part(&m->r->file, index);
+    uint32_t from = leaf * full, left = part.len > from ? part.len - from : 0;
+    *padded = part.padded - from < full ? part.padded - from : full;
+    *text = (struct dsdn_view){out, left < full ? left : full};
+    memset(out + text->len, 0, *padded - text->len);
+    return text->len ? m->world->read(m->world->self, part.offset + from, out, text->len, error) : DSDN_OK;
+}
+
+static bool is_last_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf)
+{
+    return (leaf + 1) * DSDN_LEAF_BYTES >= dsdn_file_part(&m->r->file, index).stored;
+}
 
 int dsdn_make_text(const struct dsdn_make *m, uint32_t index, uint32_t leaf, struct dsdn_view *text, bool *last,
                    struct dsdn_error *error)
 {
-    struct dsdn_file_part part = dsdn_file_part(&m->r->file, index);
-    uint32_t full = SEGMENTS * DSDN_FILE_TEXT, from = leaf * full, cnt = part.len - from < full ? part.len - from : full;
-    *text = (struct dsdn_view){m->text, cnt};
-    *last = from + cnt == part.len;
-    return m->world->read(m->world->self, part.offset + from, m->text, cnt, error);
+    uint32_t padded;
+    *last = is_last_leaf(m, index, leaf);
+    return read_leaf(m, index, leaf, SEGMENTS * DSDN_FILE_TEXT, m->text, text, &padded, error);
 }
 
-/* As it is, to where it is sent from. */
-static int public_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf, uint8_t *out, uint32_t *len,
-                       struct dsdn_error *error)
+static int data_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf, uint8_t *out, uint32_t *len,
+                     struct dsdn_view *text, struct dsdn_error *error)
 {
-    struct dsdn_file_part part = dsdn_file_part(&m->r->file, index);
-    uint32_t from = leaf * DSDN_LEAF_BYTES;
-    *len = part.len - from < DSDN_LEAF_BYTES ? part.len - from : DSDN_LEAF_BYTES;
-    return m->world->read(m->world->self, part.offset + from, out, *len, error);
+    if (m->r->file.enc == DSDN_FILE_PLAIN) return read_leaf(m, index, leaf, DSDN_LEAF_BYTES, out, text, len, error);
+    uint32_t padded;
+    bool last = is_last_leaf(m, index, leaf);
+    int rc = read_leaf(m, index, leaf, SEGMENTS * DSDN_FILE_TEXT, m->text, text, &padded, error);
+    *len = 0;
+    for (uint32_t at = 0, n, segment = leaf * SEGMENTS; !rc && at < padded; at += n, segment++) {
+        n = padded - at < DSDN_FILE_TEXT ? padded - at : DSDN_FILE_TEXT;
+        dsdn_file_seal(m->cipher, index, segment, last && at + n == padded, m->text + at, n, out + *len);
+        *len += n + DSDN_FILE_TAG;
+    }
+    return rc;
 }
 
 int dsdn_make_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf, uint8_t *out, uint32_t *len,
                    struct dsdn_view *text, struct dsdn_error *error)
 {
-    bool last;
-    if (m->r->file.enc == DSDN_FILE_PLAIN) {
-        int rc = public_leaf(m, index, leaf, out, len, error);
-        *text = (struct dsdn_view){out, *len};
-        return rc;
+    struct dsdn_file_piece piece = dsdn_file_piece(&m->r->file, index);
+    if (m->parity && piece.row >= piece.k) {
+        struct dsdn_view bytes = dsdn_parity_leaf(m->parity, index, leaf);
+        memcpy(out, bytes.bytes, bytes.len);
+        *len = (uint32_t)bytes.len;
+        *text = (struct dsdn_view){out, 0};
+        return DSDN_OK;
     }
-    int rc = dsdn_make_text(m, index, leaf, text, &last, error);
-    *len = 0;
-    for (uint32_t at = 0, n, segment = leaf * SEGMENTS; !rc && at < text->len; at += n, segment++) {
-        n = (uint32_t)text->len - at < DSDN_FILE_TEXT ? (uint32_t)text->len - at : DSDN_FILE_TEXT;
-        dsdn_file_seal(m->cipher, index, segment, last && at + n == text->len, text->bytes + at, n, out + *len);
-        *len += n + DSDN_FILE_TAG;
-    }
+    int rc = data_leaf(m, index, leaf, out, len, text, error);
+    if (rc || !m->parity) return rc;
+    if (!piece.row) dsdn_parity_select(m->parity, index);
+    dsdn_parity_add(m->parity, index, leaf, out, *len);
+    return DSDN_OK;
+}
+
+int dsdn_make_prepare(const struct dsdn_make *m, uint32_t index, uint8_t *scratch, bool *ready, struct dsdn_error *error)
+{
+    struct dsdn_file_piece piece = dsdn_file_piece(&m->r->file, index);
+    struct dsdn_parity *p = m->parity;
+    struct dsdn_view text;
+    uint32_t len;
+    int rc = DSDN_OK;
+    *ready = true;
+    if (!p || index < dsdn_file_manifests(&m->r->file) || piece.row < piece.k) return DSDN_OK;
+    dsdn_parity_select(p, index - piece.row);
+    *ready = dsdn_parity_complete(p);
+    for (int i = 0; i < PREPARE_LEAVES && !rc && !dsdn_parity_complete(p); i++)
+        rc = dsdn_make_leaf(m, p->stripe + p->row, p->leaf, scratch, &len, &text, error);
     return rc;
 }
 

@@ -2,6 +2,7 @@
 #ifndef DSDN_SINKS_FILES_MAKE_H
 #define DSDN_SINKS_FILES_MAKE_H
 
+#include "sinks/files/parity.h"
 #include "sinks/files/resume.h"
 #include "sinks/files/upload.h"
 
@@ -10,9 +11,15 @@ struct dsdn_make {
     struct dsdn_resume *r;                 /* file and head */
     struct dsdn_file_cipher *cipher;       /* NULL for a public file */
     uint8_t *text;                         /* room for a leaf */
+    struct dsdn_parity *parity;            /* NULL unless the file has stripes of data */
 };
 
-/* dsdn_make_leaf makes one leaf of chunk 1 or above into out, which has room for DSDN_LEAF_BYTES.  *text is
+/* dsdn_make_prepare does a bounded amount of the work that must precede the first leaf of a chunk, and sets *ready once none is
+ * left.  Only parity needs any, and only if the data pieces of its stripe were not just made in order.  scratch has room for the
+ * chunk's first leaf. */
+int dsdn_make_prepare(const struct dsdn_make *m, uint32_t index, uint8_t *scratch, bool *ready, struct dsdn_error *error);
+
+/* dsdn_make_leaf makes one leaf of a chunk after the manifests into out, which has room for DSDN_LEAF_BYTES.  *text is
  * what it holds of the file, as long as out and until the next call.  The errors of world->read. */
 int dsdn_make_leaf(const struct dsdn_make *m, uint32_t index, uint32_t leaf, uint8_t *out, uint32_t *len,
                    struct dsdn_view *text, struct dsdn_error *error);

@@ -146,6 +146,7 @@ static int look(struct dsdn_upload *u, uint32_t index, struct dsdn_upload_seen *
         return dsdn_fail(error, DSDN_E_NOT_FOUND, "the file was deleted while it was uploaded");
     if (seen->deleted && u->r.file.enc)
         u->changing = true; /* before this process began: the name of a private object is used up */
+    if (u->r.file.erasure.data) seen->node_cnt = seen->assigned;
     u->object = seen->object;
     p->declared = seen->declared;
     p->live = seen->declared ? seen->live : 0;
@@ -225,8 +226,10 @@ static int slot_fill(struct dsdn_upload *u, struct slot *s, struct dsdn_error *e
     struct dsdn_view text;
     uint8_t root[32];
     int rc = DSDN_OK;
-    bool reads = u->phase == DSDN_UPLOAD_READING;
-    if (c->index == 0) {
+    bool reads = u->phase == DSDN_UPLOAD_READING, manifest = c->index < dsdn_file_manifests(&u->r.file), ready = true;
+    if (!s->leaves) rc = dsdn_make_prepare(&u->make, c->index, s->bytes, &ready, error);
+    if (rc || !ready) return rc;
+    if (manifest) {
         rc = dsdn_make_manifest(&u->make, false, s->bytes, &len, error);
         if (!rc) s->leaves = dsdn_make_hashes(s->bytes, len, s->hashes);
     }
@@ -245,7 +248,7 @@ static int slot_fill(struct dsdn_upload *u, struct slot *s, struct dsdn_error *e
         if (rc || u->changing) return rc;
     } else if (!dsdn_equal32(root, c->leaf_root)) {
         return upload_changes(u);
-    } else if (c->index) {
+    } else if (!manifest) {
         u->through += dsdn_file_part(&u->r.file, c->index).len;
     }
     if (reads && (!u->early || u->r.sent[c->index]))
@@ -318,6 +321,7 @@ static int slot_take(struct dsdn_upload *u, struct slot *s, bool *taken, struct 
         if (p->live) continue;
         if (!seen.node_cnt) { /* nobody for this one: most likely for none */
             p->again_ms = u->now_ms + RETRY_MS;
+            if (u->r.file.erasure.data) continue; /* pieces are assigned a few stripes at a time */
             return DSDN_OK;
         }
         return slot_begin(u, s, &u->r.chunks[i], u->r.chunks[i].size, taken, error);
@@ -458,6 +462,11 @@ static int options_check(const struct dsdn_upload_options *o, struct dsdn_error 
     uint32_t n = o->chunk_bytes;
     if (!o->rf || o->rf > DSDN_UPLOAD_NODES)
         return dsdn_fail(error, DSDN_E_USAGE, "a file must have 1 to 16 copies, not %u", o->rf);
+    if (o->erasure.data || o->erasure.parity) {
+        int rc = dsdn_file_erasure_check(o->erasure.data, o->erasure.parity, error);
+        if (rc) return rc;
+        if (o->rf != 1 || n) return dsdn_fail(error, DSDN_E_USAGE, "a coded file has one copy of each piece, and no fixed chunk size");
+    }
     if (o->enc > DSDN_FILE_AES) return dsdn_fail(error, DSDN_E_USAGE, "there is no cipher %u", o->enc);
     if (o->reader_cnt >= DSDN_FILE_READERS_MAX || (o->reader_cnt && !o->enc))
         return dsdn_fail(error, DSDN_E_USAGE,
@@ -484,6 +493,7 @@ static int journal_check(const struct dsdn_upload *u, const struct dsdn_upload_o
                         : strcmp(r->file.name, o->name) != 0          ? "file"
                         : strcmp(r->file.type, o->type ? o->type : "") != 0 ? "type"
                         : r->file.enc != o->enc                       ? "cipher"
+                        : memcmp(&r->file.erasure, &o->erasure, sizeof o->erasure) != 0 ? "erasure code"
                         : r->rf != o->rf                              ? "number of copies"
                         : o->enc && r->head[10] != u->reader_cnt      ? "set of readers"
                                                                       : NULL;
@@ -521,7 +531,7 @@ static int journal_take(struct dsdn_upload *u, const struct dsdn_upload_options 
     dsdn_sha256_init(&u->whole);
     u->resumed = true;
     u->fresh = false;
-    return size == found.file.size ? DSDN_OK : upload_changes(u);
+    return size == found.file.size ? upload_parity_reset(u, error) : upload_changes(u);
 }
 
 int dsdn_upload_open(const struct dsdn_upload_options *o, const struct dsdn_upload_world *world,
@@ -552,6 +562,7 @@ int dsdn_upload_open(const struct dsdn_upload_options *o, const struct dsdn_uplo
     if (rc) return dsdn_upload_free(u), rc;
     if (!u->resumed) {
         u->r.file.enc = o->enc;
+        u->r.file.erasure = o->erasure;
         u->r.rf = o->rf;
         memcpy(u->r.genesis, o->genesis, 32);
         memcpy(u->r.owner, o->key->public_key, 32);
@@ -567,6 +578,7 @@ void dsdn_upload_free(struct dsdn_upload *u)
     if (!u) return;
     for (uint32_t i = 0; u->slot && i < u->slot_cnt; i++) free(u->slot[i].bytes);
     dsdn_file_cipher_free(u->make.cipher);
+    dsdn_parity_free(u->make.parity);
     free(u->make.text);
     dsdn_batch_builder_free(u->builder);
     dsdn_resume_free(&u->r);
@@ -586,6 +598,7 @@ void dsdn_upload_status(const struct dsdn_upload *u, struct dsdn_upload_status *
     const struct progress *least = NULL;
     s.changed = u->changed;
     s.resumed = u->resumed;
+    s.coded = u->r.file.erasure.data;
     s.asked = u->rounds != 0;
     if (u->phase != DSDN_UPLOAD_READING || u->early) memcpy(s.object, u->r.object, 32);
     if (u->rechecks || u->changing) s.phase = DSDN_UPLOAD_READING;

@@ -19,7 +19,10 @@
  * the owner.  Opened again with the same journal the upload goes on, and sends what no node confirmed; the file is read
  * again first, because it may have changed since.
  *
- * Memory: at most `parallel` chunks, and 100 bytes for each chunk of the file. */
+ * Coded files are read to the end before anything is declared, and each piece is sent once the log has assigned it: its node
+ * depends on where the other pieces of its stripe go.
+ *
+ * Memory: at most `parallel` chunks, the parity of one stripe, and 100 bytes for each chunk of the file. */
 #ifndef DSDN_SINKS_FILES_UPLOAD_H
 #define DSDN_SINKS_FILES_UPLOAD_H
 
@@ -85,6 +88,7 @@ struct dsdn_upload_options {
     const char *name, *type;         /* as the manifest shall say; type may be NULL */
     uint8_t enc;                     /* enum dsdn_file_enc; DSDN_FILE_PLAIN: public */
     uint8_t rf;                      /* replicas, 1 to 16 */
+    struct dsdn_file_erasure erasure; /* zeros: none; otherwise rf is 1 and chunk_bytes is 0 */
     const uint8_t *readers;          /* further Ed25519 keys that can read a private file, 32 bytes each */
     uint32_t reader_cnt;             /* up to DSDN_FILE_READERS_MAX - 1 */
     uint32_t parallel;               /* chunks in memory, 1 to 16; 0: 4 */
@@ -149,6 +153,7 @@ struct dsdn_upload_status {
     uint8_t hash[32];        /* SHA-256 of the file; zeros in READING */
     uint32_t changed;        /* how often the file changed while it was read */
     bool resumed;            /* a journal was there */
+    bool coded;              /* the chunks are pieces of stripes */
     bool asked;              /* the state was, about every chunk: before, nothing is known of copies and nodes */
 };
 void dsdn_upload_status(const struct dsdn_upload *upload, struct dsdn_upload_status *status);

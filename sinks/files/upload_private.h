@@ -85,6 +85,9 @@ static inline int upload_changes(struct dsdn_upload *u)
     return DSDN_OK;
 }
 
+/* upload_parity_reset discards the parity that was computed, and makes room for that of the file as it is cut now. */
+int upload_parity_reset(struct dsdn_upload *u, struct dsdn_error *error);
+
 /* upload_read_begin takes a new key, and the file from its beginning; upload_read_anew reads with the key that is there. */
 int upload_read_begin(struct dsdn_upload *u, struct dsdn_error *error);
 void upload_read_anew(struct dsdn_upload *u);

@@ -10,11 +10,19 @@ void upload_read_anew(struct dsdn_upload *u)
 {
     dsdn_sha256_init(&u->whole);
     u->phase = DSDN_UPLOAD_READING;
-    u->index = u->look_index = 1;
+    u->index = u->look_index = dsdn_file_manifests(&u->r.file);
     u->look_leaf = u->survey = u->rounds = u->streak = u->declare = u->next = 0;
     u->through = u->survey_ms = 0;
     u->declare_ms = u->now_ms + UPLOAD_SURVEY_MS;
     u->rechecks = u->changing = u->submitted = u->fresh = u->object = u->in_vain = u->full = false;
+}
+
+int upload_parity_reset(struct dsdn_upload *u, struct dsdn_error *error)
+{
+    bool needed = u->r.file.erasure.data && u->r.file.chunk_bytes;
+    dsdn_parity_free(u->make.parity);
+    u->make.parity = needed ? dsdn_parity_new(&u->r.file) : NULL;
+    return u->make.parity || !needed ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the parity of a stripe");
 }
 
 /* Nothing of a public file can be sent before its end is known: that makes its name. */
@@ -30,6 +38,7 @@ int upload_read_begin(struct dsdn_upload *u, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_TOO_LARGE, "chunks of %u bytes are too small for this file",
                          r->file.chunk_bytes);
     if ((rc = dsdn_resume_room(r, dsdn_file_chunks(&r->file), error))) return rc;
+    if ((rc = upload_parity_reset(u, error))) return rc;
     free(u->at);
     u->at = calloc(r->chunk_cnt, sizeof *u->at);
     dsdn_file_cipher_free(u->make.cipher);
@@ -44,8 +53,9 @@ int upload_read_begin(struct dsdn_upload *u, struct dsdn_error *error)
     r->head_len = dsdn_file_head(r->file.enc, key, r->object, u->readers, u->reader_cnt, r->head);
     sodium_memzero(key, sizeof key);
     if (!r->head_len) return dsdn_fail(error, DSDN_E_USAGE, "one of the readers' keys is not an Ed25519 key");
+    dsdn_file_head_set_erasure(r->head, r->file.erasure);
     r->read = false;
-    u->early = r->file.enc && r->file.chunk_bytes && !u->read_first;
+    u->early = r->file.enc && r->file.chunk_bytes && !u->read_first && !r->file.erasure.data;
     if (u->early) rc = dsdn_resume_write(u->io, u->journal, r, error);
     if (!rc) upload_read_anew(u);
     return rc;
@@ -131,6 +141,10 @@ static int finish(struct dsdn_upload *u, uint8_t *bytes, struct dsdn_error *erro
     if (size != r->file.size) return DSDN_E_TRUNCATED;
     dsdn_sha256(bytes, c->size, c->content);
     dsdn_leaves_root(hashes, dsdn_make_hashes(bytes, c->size, hashes), c->leaf_root);
+    for (uint32_t i = 1; i < dsdn_file_manifests(&r->file); i++) {
+        r->chunks[i] = *c;
+        r->chunks[i].index = i;
+    }
     if (!r->file.enc) memcpy(r->object, c->content, 32); /* the same public file is the same object */
     r->read = true;
     rc = dsdn_resume_write(u->io, u->journal, r, error);

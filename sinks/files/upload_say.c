@@ -35,6 +35,10 @@ void dsdn_upload_say(const struct dsdn_upload_status *s, dsdn_upload_words *in, 
     else if (s->declared < s->chunks && s->phase == DSDN_UPLOAD_WAITING)
         snprintf(out, cap, in("sent; waiting for the log to record the chunks (%u of %u left)"), s->chunks - s->declared,
                  s->chunks);
+    else if (s->coded && s->silent)
+        snprintf(out, cap, in("stored %u of %u pieces, waiting for %s, which does not respond"), s->stored, s->chunks, who(s, in, node));
+    else if (s->coded)
+        snprintf(out, cap, in("stored %u of %u pieces, waiting for %s"), s->stored, s->chunks, who(s, in, node));
     else if (s->phase == DSDN_UPLOAD_SENDING && s->planned)
         snprintf(out, cap, in("sent %u of %u chunks, next to %s"), s->sent, s->chunks, who(s, in, node));
     else if (s->planned >= s->rf && s->silent && s->lapse_min)

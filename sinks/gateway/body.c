@@ -3,6 +3,7 @@
 
 #include "roles/storage/queries.h"
 #include "sinks/files/seen.h"
+#include "sinks/transfer/stripe.h"
 
 #include <stdlib.h>
 
@@ -65,6 +66,7 @@ static bool ask(struct piece *p, uint64_t now_ms)
     const struct dsdn_gateway *g = p->get->g;
     const struct dsdn_state *s = g->o.state(g->o.self);
     struct dsdn_file_chunk chunk;
+    struct dsdn_stripe_sources stripe;
     uint8_t key[32], nodes[DSDN_CLIENT_HOLDERS][32], have[DSDN_LEAVES_MAX / 8] = {0};
     uint32_t object = object_of(p->get, s), leaf = p->first / DSDN_LEAF_BYTES;
     if (object == DSDN_NO_ROW || !dsdn_seen_chunk(s, object, p->index, &chunk, key) ||
@@ -81,8 +83,9 @@ static bool ask(struct piece *p, uint64_t now_ms)
         .nodes = nodes[0],
         .node_cnt = dsdn_find_holders(s, dsdn_query_chunk(s, object, p->index), g->o.zone, nodes),
         .have = p->there ? have : NULL,
-        .user = p};
-    return fetch.node_cnt && !dsdn_client_fetch(g->o.client, &fetch, now_ms, &p->id, NULL);
+        .user = p,
+        .stripe = dsdn_stripe_sources(s, dsdn_query_chunk(s, object, p->index), &stripe)};
+    return (fetch.node_cnt || fetch.stripe) && !dsdn_client_fetch(g->o.client, &fetch, now_ms, &p->id, NULL);
 }
 
 static void piece_add(struct dsdn_get *get, const struct piece *like, uint64_t now_ms)
@@ -168,6 +171,9 @@ void body_take(struct piece *p, const struct dsdn_client_out *out, uint64_t now_
             p->bytes = NULL;
             drop_first(get);
             get_head(get, bytes, len, now_ms);
+        } else if (out->code && out->decoded) { /* the stripe is inconsistent, so what was decoded is wrong */
+            p->there = 0;
+            get_failed(get, REFUSED_NO_FILE, p->index);
         } else if (out->code && (!get->told || (out->code == DSDN_E_PROOF && p == get->pieces))) {
             /* else somebody may have it in a moment */
             get_failed(get, out->code == DSDN_E_AGAIN ? REFUSED_SLOW : REFUSED_HOLDERS, p->index);
@@ -203,7 +209,7 @@ uint32_t body_ready(const struct dsdn_get *get, const uint8_t **bytes)
     uint32_t end = there ? (leaf + there) * DSDN_LEAF_BYTES - p->first : 0;
     if (end > p->len) end = p->len;
     *bytes = p->bytes + took;
-    return end - took;
+    return end > took ? end - took : 0;
 }
 
 void body_took(struct dsdn_get *get, uint32_t len, uint64_t now_ms)

@@ -104,7 +104,8 @@ static bool choose(struct dsdn_get *get)
     get->whole = get->head->file.chunk_bytes && !ask->head && len == size;
     if (get->whole) {
         body_roots(get, get->roots);
-        get->known = get->head->proven && dsdn_equal32(get->roots, get->head->roots);
+        /* The roots do not determine what is decoded, because that depends on the pieces that are chosen. */
+        get->known = get->head->proven && !get->head->file.erasure.data && dsdn_equal32(get->roots, get->head->roots);
     }
     if (range == DSDN_RANGE_PART) {
         snprintf(get->range, sizeof get->range, "bytes %llu-%llu/%llu", (unsigned long long)from,
@@ -184,10 +185,12 @@ static enum refusal look(struct dsdn_get *get)
     if (found == DSDN_FOUND_FILE) {
         const struct dsdn_row_object *o = dsdn_object_at(s, row);
         memcpy(get->object, o->object, 32);
-        memcpy(get->content, dsdn_chunk_content(dsdn_chunk_at(s, dsdn_query_chunk(s, row, 0))), 32);
+        const struct dsdn_row_chunk *first = dsdn_chunk_at(s, dsdn_query_chunk(s, row, 0));
+        memcpy(get->content, dsdn_chunk_content(first), 32);
         get->life = o->life;
         get->chunks = o->chunk_count;
         get->promised = o->size < DSDN_FILE_MANIFEST_MAX ? o->size : DSDN_LEAF_BYTES;
+        if (first->ec_k && o->chunk_count == first->ec_n && first->size <= DSDN_FILE_MANIFEST_MAX) get->promised = first->size;
         no = denied(g, get->content); /* it has more than one name */
     }
     if (no) return no->law ? REFUSED_LAW : REFUSED_DENIED;

@@ -28,7 +28,8 @@
  *
  * No byte goes out that was not checked: each leaf against the tree of its chunk in the log, chunk 0 against
  * the name, a file that is read whole against its hash, before its last bytes go.  What cannot be had any
- * more ends the body short of its length: nothing is filled up. */
+ * more ends the body short of its length: nothing is filled up.  A missing piece of a coded file is decoded from checked leaves of
+ * other pieces (sinks/transfer/client.h). */
 #ifndef DSDN_SINKS_GATEWAY_H
 #define DSDN_SINKS_GATEWAY_H
 

@@ -16,14 +16,24 @@ struct slot *node_slot(struct dsdn_node *n, const uint8_t chunk[32])
     return NULL;
 }
 
+bool node_refute(struct dsdn_node *n, struct task *t, uint64_t now_ms)
+{
+    t->refutes = t->rebuilds && t->aim == AIM_PROVE;
+    if (t->refutes) node_ready(n, t, now_ms);
+    return t->refutes;
+}
+
 /* The end of a fetch, once all its leaves are written or not. */
 void node_slot_end(struct dsdn_node *n, struct slot *slot, uint64_t now_ms)
 {
     if (!slot->ended || slot->jobs) return;
     struct task *t = slot->stopped ? NULL : node_task(n, slot->chunk);
     slot->used = false;
+    free(slot->piece);
+    slot->piece = NULL;
     n->news = true;
     if (!t || !node_lacks(t)) return;
+    if (slot->inconsistent && t->step == STEP_FETCH && node_refute(n, t, now_ms)) return;
     if (slot->code == DSDN_E_NO_SPACE) n->full_ms = now_ms + FULL_MS;
     if (!slot->code) t->have = HAVE_YES; /* to be committed */
     if (t->aim == AIM_REPORT) {          /* the log has not heard yet that it was gone */
@@ -101,6 +111,35 @@ void dsdn_node_fetched(struct dsdn_node *n, const uint8_t chunk[32], int code, c
     node_slot_end(n, slot, now_ms);
 }
 
+void dsdn_node_decoded_leaf(struct dsdn_node *n, const uint8_t chunk[32], uint32_t leaf, const uint8_t *bytes, uint32_t len)
+{
+    struct slot *slot = node_slot(n, chunk);
+    const struct task *t = node_task(n, chunk);
+    if (!slot || slot->ended || slot->code) return;
+    if (!slot->piece && (!t || !(slot->piece = malloc(t->size)))) {
+        node_slot_fail(slot, DSDN_E_NO_MEMORY, NULL);
+        return;
+    }
+    memcpy(slot->piece + (size_t)leaf * DSDN_LEAF_BYTES, bytes, len);
+    slot->decoded[leaf / 8] |= (uint8_t)(1 << leaf % 8);
+}
+
+struct dsdn_node_job *dsdn_node_decoded(struct dsdn_node *n, const uint8_t chunk[32], int code, const struct dsdn_error *error,
+                                        uint64_t now_ms)
+{
+    struct slot *slot = node_slot(n, chunk);
+    const struct task *t = node_task(n, chunk);
+    if (!slot) return NULL;
+    struct dsdn_node_job *job = code || slot->code || !t ? NULL : node_job(WORK_DECODED, t, n->log_ms, 0);
+    if (job) {
+        job->slot = slot;
+        slot->jobs++;
+    }
+    slot->inconsistent = code != 0;
+    dsdn_node_fetched(n, chunk, code || job ? code : DSDN_E_NO_MEMORY, error, now_ms);
+    return job;
+}
+
 /* Whom to ask: the source that the log names, the other live holders; when there is none, whoever had it. */
 static uint32_t sources(const struct dsdn_node *n, const struct dsdn_state *s, const uint8_t chunk[32],
                         uint8_t out[DSDN_NODE_SOURCES][32])
@@ -144,7 +183,9 @@ bool node_slot_begin(struct dsdn_node *n, const struct dsdn_node_view *v, struct
                                       .size = t->size,
                                       .have = slot->have};
         out->source_cnt = sources(n, v->state, slot->chunk, out->sources);
-        if (out->source_cnt) return true;
+        if (t->rebuilds) out->stripe = dsdn_stripe_sources(v->state, dsdn_chunk_find(v->state, slot->chunk), &n->stripe);
+        if (out->stripe) n->stripe.piece[n->stripe.row].doubtful = false; /* a copy costs a k-th of decoding, so it is worth a try */
+        if (out->source_cnt || out->stripe) return true;
         node_slot_fail(slot, DSDN_E_NOT_FOUND, NULL);
         slot->ended = true;
         node_slot_end(n, slot, v->now_ms);
@@ -156,6 +197,7 @@ void node_leaf_done(struct dsdn_node *n, const struct dsdn_node_job *job, uint64
 {
     struct slot *slot = &n->slots[job->slot - n->slots];
     slot->jobs--;
+    slot->inconsistent |= job->work == WORK_DECODED && job->code == DSDN_E_PROOF;
     if (job->code)
         node_slot_fail(slot, job->code, &job->error);
     else

@@ -180,6 +180,7 @@ static void go_on(struct look *l, const struct task *old, struct task *t)
     *t = *old;
     t->live = now.live;
     t->hope = now.hope;
+    t->rebuilds = now.rebuilds;
     t->due = now.due;
     t->confirms = now.confirms;
     t->reason = now.reason;
@@ -217,6 +218,9 @@ static void take(struct look *l, const struct dsdn_duty *d)
         l->held += d->reason == DSDN_DUTY_REASON_LIVE;
         return;
     }
+    t.rebuilds = t.aim <= AIM_RESTORE && dsdn_piece_rebuildable(l->v->state, d->chunk) &&
+                 !dsdn_rebuild_failed_at(l->v->state, d->chunk, d->node);
+    t.hope |= t.rebuilds;
     bool new = !old && (t.aim != AIM_PROVE || !t.due.bytes); /* who was asked has to answer in time */
     /* What only waits for its owner to bring it leaves room for the others: strangers may have declared it. */
     uint32_t most = t.aim == AIM_PROVE && !t.hope ? DSDN_NODE_TASKS / 2 : DSDN_NODE_TASKS;
@@ -288,6 +292,10 @@ static void refused(struct dsdn_node *n, struct task *t, uint64_t now_ms)
     if (t->aim == AIM_REPORT) {
         t->aim = AIM_RESTORE;
         node_rest(n, t);
+        return;
+    }
+    if (t->refutes) { /* a suspect replica outlasts the report */
+        node_fail(n, t, DSDN_E_CHECKSUM, "the other pieces of its stripe do not decode to this piece", now_ms);
         return;
     }
     node_fail(n, t, DSDN_E_AUTHORITY, "this node's event about the chunk was not applied", now_ms);

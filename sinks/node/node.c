@@ -40,6 +40,7 @@ void dsdn_node_free(struct dsdn_node *n)
     for (uint32_t i = 0; i < n->task_cnt; i++) free(n->tasks[i].proof);
     for (uint32_t i = 0; i < n->pay.claim_cnt; i++) free(n->pay.claims[i].task.proof);
     free(n->pay.parked);
+    for (uint32_t i = 0; i < n->options.fetches; i++) free(n->slots[i].piece);
     node_compute_free(n);
     free(n->tasks);
     free(n->before);
@@ -254,6 +255,7 @@ static bool fetch_begin(struct dsdn_node *n, const struct dsdn_node_view *v, str
     slot->hash_cnt = UINT32_MAX; /* room is not reserved yet */
     memcpy(slot->chunk, best->chunk, 32);
     memcpy(slot->content, best->content, 32);
+    best->refutes = false;
     if (best->aim != AIM_REPORT) best->step = STEP_FETCH;
     return true;
 }
@@ -317,6 +319,7 @@ static void absent(struct dsdn_node *n, struct task *t, const struct dsdn_node_j
 
 static void proved(struct dsdn_node *n, struct task *t, struct dsdn_node_job *job, uint64_t now_ms)
 {
+    t->refutes = false;
     switch (job->code) {
     case DSDN_OK:
         if (t->have == HAVE_YES) n->counts.fetched++;
@@ -331,6 +334,7 @@ static void proved(struct dsdn_node *n, struct task *t, struct dsdn_node_job *jo
     case DSDN_E_INCOMPLETE: absent(n, t, job, now_ms); return;
     default: /* the log declares another hash than that of the bytes, or the disk fails */
         t->have = HAVE_NO;
+        if (job->code == DSDN_E_MALFORMED && node_refute(n, t, now_ms)) return;
         node_fail(n, t, job->code, job->error.message, now_ms);
     }
 }
@@ -343,7 +347,7 @@ void dsdn_node_done(struct dsdn_node *n, struct dsdn_node_job *job, uint64_t now
         checked(n, job);
     } else if (job->work == WORK_CLAIM) {
         if (node_pay_shown(n, job, now_ms)) return;
-    } else if (job->work == WORK_LEAF) {
+    } else if (job->work == WORK_LEAF || job->work == WORK_DECODED) {
         node_leaf_done(n, job, now_ms);
     } else {
         n->jobs--;

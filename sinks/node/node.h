@@ -15,6 +15,7 @@
  * again.
  *
  *     assigned      the bytes come from a live holder, or its owner brings them; then ReplicaAdded
+ *     lost piece    decoded from other pieces of its stripe; PieceRebuildFailed if that does not give the declared bytes
  *     asked         ReplicaAdded with the block that was drawn
  *     damaged, gone ReplicaMissingReported about itself, and fetched meanwhile; then as if it were assigned
  *     surplus       ReplicaRemoved first; once the row is gone for ever the file goes to the trash
@@ -43,6 +44,7 @@
 #include "log/sign.h"
 #include "roles/storage/queries.h"
 #include "sinks/chunks/chunks.h"
+#include "sinks/transfer/stripe.h"
 
 #define DSDN_NODE_SOURCES     16u    /* nodes that one fetch names */
 #define DSDN_NODE_TASKS       16384u /* fetches and drops that are begun; the others come by and by */
@@ -120,7 +122,7 @@ void dsdn_node_collect(struct dsdn_node *n);
 struct dsdn_node_job;
 
 enum dsdn_node_what {
-    DSDN_NODE_FETCH, /* chunk, size, leaf_root, have, sources */
+    DSDN_NODE_FETCH, /* chunk, size, leaf_root, have, sources, stripe */
     DSDN_NODE_STOP,  /* chunk: it is not wanted any more; nothing needs to be said about it */
     DSDN_NODE_WORK,  /* job */
     DSDN_NODE_COMPUTE, /* workload: run it, or say what came of it when it ran before */
@@ -142,6 +144,7 @@ struct dsdn_node_out {
     const uint8_t *have;                    /* leaves that are there, as in struct dsdn_chunk_have */
     uint8_t sources[DSDN_NODE_SOURCES][32]; /* node ids, the best first */
     uint32_t source_cnt;
+    const struct dsdn_stripe_sources *stripe; /* of a piece that may be decoded, or NULL */
     struct dsdn_node_job *job;
     const uint8_t *workload; /* 32 bytes: key of its row */
     struct dsdn_node_question question;
@@ -164,6 +167,13 @@ struct dsdn_node_job *dsdn_node_leaf(struct dsdn_node *n, const uint8_t chunk[32
 /* The transfer ended, well (0) or not.  error may be NULL. */
 void dsdn_node_fetched(struct dsdn_node *n, const uint8_t chunk[32], int code, const struct dsdn_error *error,
                        uint64_t now_ms);
+
+/* dsdn_node_decoded_leaf copies a leaf that was decoded.  The store needs all hashes first, so the piece is kept in memory. */
+void dsdn_node_decoded_leaf(struct dsdn_node *n, const uint8_t chunk[32], uint32_t leaf, const uint8_t *bytes, uint32_t len);
+/* dsdn_node_decoded takes the place of dsdn_node_fetched for a transfer that decoded; code is not 0 if the stripe is inconsistent.
+ * Returns the job that checks and writes the leaves, or NULL. */
+struct dsdn_node_job *dsdn_node_decoded(struct dsdn_node *n, const uint8_t chunk[32], int code, const struct dsdn_error *error,
+                                        uint64_t now_ms);
 
 /* ---- workloads ---- */
 

@@ -36,6 +36,8 @@ struct task {
     uint8_t aim, step, have;
     uint8_t live;   /* other live replicas */
     bool hope;      /* somebody may have the bytes */
+    bool rebuilds;  /* it is a piece that this node may decode from others ... */
+    bool refutes;   /* ... and that gave other bytes: the event is PieceRebuildFailed */
     bool shared;    /* another replica of this node has the same content */
     bool confirms;  /* protocol version 1: ReplicaHealed instead of a proof */
     bool unpaid;    /* it goes because the rent ran out, not by its owner's wish: to the trash */
@@ -59,13 +61,16 @@ struct slot {
     uint32_t hash_cnt;
     bool open;     /* room is reserved: FETCH is to be said */
     uint32_t jobs; /* leaves that are being written */
+    uint8_t *piece;                       /* room for the whole chunk, once a leaf was decoded ... */
+    uint8_t decoded[DSDN_LEAVES_MAX / 8]; /* ... and which leaves are in it */
+    bool inconsistent;                    /* they are not the declared ones */
     int code;
     char why[384];
 };
 
 #define DSDN_NODE_EVIDENCE_MAX (132 + DSDN_TREE_PATH * 32)
 
-enum work { WORK_CHECK, WORK_PROVE, WORK_CLAIM, WORK_RESERVE, WORK_LEAF, WORK_PURGE, WORK_TRASH };
+enum work { WORK_CHECK, WORK_PROVE, WORK_CLAIM, WORK_RESERVE, WORK_LEAF, WORK_DECODED, WORK_PURGE, WORK_TRASH };
 
 struct dsdn_node_job {
     enum work work;
@@ -79,7 +84,7 @@ struct dsdn_node_job {
     struct dsdn_chunk_have have;                              /* RESERVE */
     uint8_t path[DSDN_TREE_PATH][32], block[DSDN_TREE_BLOCK]; /* PROVE */
     uint32_t path_cnt, block_len;
-    const struct slot *slot; /* LEAF */
+    const struct slot *slot; /* LEAF, DECODED */
     const uint8_t *put;      /* LEAF: its bytes */
     uint32_t leaf, len;      /* LEAF: bytes; CHECK: contents, and then those that are not there */
     uint8_t bytes[];
@@ -201,6 +206,7 @@ struct handover {
 };
 
 struct dsdn_node {
+    struct dsdn_stripe_sources stripe; /* of the latest FETCH */
     struct dsdn_node_options options;
     uint8_t genesis[32];
     struct task *tasks, *before; /* by chunk */
@@ -271,6 +277,8 @@ void node_slot_fail(struct slot *slot, int code, const struct dsdn_error *error)
 void node_slot_end(struct dsdn_node *n, struct slot *slot, uint64_t now_ms);
 bool node_slot_stop(struct dsdn_node *n, struct dsdn_node_out *out);
 bool node_slot_begin(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out);
+/* node_refute reports that a piece cannot be rebuilt, if the log would accept that from this task. */
+bool node_refute(struct dsdn_node *n, struct task *t, uint64_t now_ms);
 void node_reserved(struct dsdn_node *n, const struct dsdn_node_job *job, uint64_t now_ms);
 void node_leaf_done(struct dsdn_node *n, const struct dsdn_node_job *job, uint64_t now_ms);
 

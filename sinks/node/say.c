@@ -100,6 +100,8 @@ static void put_task(struct saying *s, const struct task *t)
         struct dsdn_ev_replica_missing_reported e = {t->chunk, me, dsdn_head(s->v->state)->time_ms};
         node_put(s, dsdn_EVENT_replica_missing_reported, &e);
         s->n->counts.reports++;
+    } else if (t->aim == AIM_PROVE && t->refutes) {
+        node_put(s, dsdn_EVENT_piece_rebuild_failed, &(struct dsdn_ev_piece_rebuild_failed){t->chunk, me});
     } else if (t->aim == AIM_PROVE) {
         put_proof(s, t);
     } else {

@@ -117,6 +117,31 @@ static int put(struct dsdn_chunks *store, struct dsdn_node_job *job)
     return dsdn_chunks_have(store, job->content, &have, NULL) || have.place != DSDN_CHUNK_STORED ? rc : DSDN_OK;
 }
 
+/* Unless a holder or an earlier attempt gave the leaf hashes, every leaf was decoded.  PROOF: they are not the declared ones. */
+static int put_decoded(struct dsdn_chunks *store, struct dsdn_node_job *job)
+{
+    const struct slot *slot = job->slot;
+    uint8_t hashes[DSDN_LEAVES_MAX][32];
+    struct dsdn_chunk_have have;
+    uint32_t cnt = dsdn_leaves(job->size);
+    int rc = dsdn_chunks_have(store, job->content, &have, &job->error);
+    if (rc || have.place == DSDN_CHUNK_STORED) return rc;
+    bool computed = !have.leaves_known && !slot->hash_cnt;
+    for (uint32_t i = 0; i < cnt && computed; i++) {
+        if (!(slot->decoded[i / 8] >> i % 8 & 1)) return dsdn_fail(&job->error, DSDN_E_NOT_FOUND, "the leaves fetched earlier are gone");
+        dsdn_leaf_hash(slot->piece + (size_t)i * DSDN_LEAF_BYTES, dsdn_leaf_size(job->size, i), hashes[i]);
+    }
+    if (!have.leaves_known) rc = dsdn_chunks_give_leaves(store, job->content, computed ? hashes[0] : slot->hashes[0], cnt, &job->error);
+    for (uint32_t i = 0; i < cnt && !rc; i++) {
+        if (!(slot->decoded[i / 8] >> i % 8 & 1)) continue;
+        rc = dsdn_chunks_put(store, job->content, i, slot->piece + (size_t)i * DSDN_LEAF_BYTES, dsdn_leaf_size(job->size, i),
+                             computed ? hashes[i] : NULL, &job->error);
+        if (rc == DSDN_E_CHECKSUM) return DSDN_E_PROOF;
+        job->len += dsdn_leaf_size(job->size, i);
+    }
+    return rc;
+}
+
 /* Leaves of the list what is not there. */
 static void check(struct dsdn_chunks *store, struct dsdn_node_job *job)
 {
@@ -138,6 +163,7 @@ void dsdn_node_work(struct dsdn_chunks *store, struct dsdn_node_job *job)
     case WORK_CLAIM: job->code = prove(store, job); break;
     case WORK_RESERVE: job->code = reserve(store, job); break;
     case WORK_LEAF: job->code = put(store, job); break;
+    case WORK_DECODED: job->code = put_decoded(store, job); break;
     case WORK_PURGE:
         job->code = dsdn_chunks_drop(store, job->content, DSDN_DROP_PURGE, job->time_ms, &job->error);
         break;

@@ -38,6 +38,8 @@ void dsdn_client_free(struct dsdn_client *c)
         }
     }
     for (uint32_t i = 0; i < c->transfer_cnt; i++) free(c->transfers[i]);
+    dsdn_client_pieces_free(&c->pieces);
+    dsdn_client_pieces_free(&c->pieces_gone);
     free(c->gone);
     free(c->transfers);
     free(c->requests);
@@ -121,12 +123,22 @@ int dsdn_client_fetch(struct dsdn_client *c, const struct dsdn_fetch *f, uint64_
     uint32_t end = f->len ? f->offset + f->len : f->size;
     if (!f->size || f->size > DSDN_CHUNK_MAX || f->offset >= f->size || end > f->size || end <= f->offset)
         return dsdn_fail(error, DSDN_E_USAGE, "bytes %u to %u of a chunk of %u", f->offset, end, f->size);
-    if (!f->node_cnt || f->node_cnt > DSDN_CLIENT_HOLDERS)
+    if ((!f->node_cnt && !f->stripe) || f->node_cnt > DSDN_CLIENT_HOLDERS)
         return dsdn_fail(error, DSDN_E_USAGE, "a fetch from %u nodes; 1 to %u", f->node_cnt,
                          DSDN_CLIENT_HOLDERS);
+    c->now_ms = now_ms;
+    if (f->stripe) return dsdn_client_piece_begin(c, f, id, error);
+    int rc = dsdn_client_fetch_begin(c, f, &t, error);
+    if (!rc) *id = t->id;
+    return rc;
+}
+
+int dsdn_client_fetch_begin(struct dsdn_client *c, const struct dsdn_fetch *f, struct transfer **out, struct dsdn_error *error)
+{
+    struct transfer *t;
+    uint32_t end = f->len ? f->offset + f->len : f->size;
     int rc = transfer_new(c, f->nodes, f->node_cnt, &t, error);
     if (rc) return rc;
-    c->now_ms = now_ms;
     t->what = FETCH;
     t->user = f->user;
     t->rootless = !f->leaf_root;
@@ -147,7 +159,7 @@ int dsdn_client_fetch(struct dsdn_client *c, const struct dsdn_fetch *f, uint64_
         t->tell_leaves = true;
         if (!t->status.leaves) dsdn_client_finish(c, t, 0);
     }
-    *id = t->id;
+    *out = t;
     return 0;
 }
 
@@ -200,7 +212,10 @@ int dsdn_client_challenge(struct dsdn_client *c, const struct dsdn_fetch *f, con
 void dsdn_client_stop(struct dsdn_client *c, dsdn_transfer_id id)
 {
     struct transfer *t = transfer_find(c, id);
-    if (!t) return;
+    if (!t) {
+        dsdn_client_piece_stop(c, id);
+        return;
+    }
     t->ended = t->stopped = true;
     t->tell_leaves = false;
     if (c->evidence_of == t) c->evidence_len = 0;
@@ -348,8 +363,9 @@ static void leaf_out(const struct request *r, struct dsdn_client_out *out)
     out->bytes = (struct dsdn_view){r->bytes.bytes + (first - from), last - first};
 }
 
-static void about(struct dsdn_client_out *out, const struct transfer *t)
+static void about(struct dsdn_client *c, struct dsdn_client_out *out, const struct transfer *t)
 {
+    c->subject = t;
     out->transfer = t ? t->id : 0;
     out->user = t ? t->user : NULL;
 }
@@ -358,7 +374,7 @@ static void about(struct dsdn_client_out *out, const struct transfer *t)
 static bool hand_out(struct dsdn_client *c, struct dsdn_client_out *out)
 {
     if (c->evidence_len) {
-        about(out, c->evidence_of);
+        about(c, out, c->evidence_of);
         out->what = DSDN_CLIENT_EVIDENCE;
         out->node = c->peers[c->evidence_peer].node;
         out->bytes = (struct dsdn_view){c->evidence, c->evidence_len};
@@ -369,7 +385,7 @@ static bool hand_out(struct dsdn_client *c, struct dsdn_client_out *out)
         struct transfer *t = c->transfers[i];
         if (!t->tell_leaves) continue;
         t->tell_leaves = false;
-        about(out, t);
+        about(c, out, t);
         out->what = DSDN_CLIENT_LEAVES;
         out->bytes = (struct dsdn_view){t->hashes[0], (size_t)dsdn_leaves(t->size) * 32};
         return true;
@@ -379,7 +395,7 @@ static bool hand_out(struct dsdn_client *c, struct dsdn_client_out *out)
         struct request r = request_take(c, i--);
         bool stopped = r.transfer && r.transfer->stopped;
         if (r.state == LEAF_CAME && stopped) continue;
-        about(out, r.transfer);
+        about(c, out, r.transfer);
         out->tag = r.tag;
         out->node = c->peers[r.peer].node;
         out->what = DSDN_CLIENT_CANCEL;
@@ -401,7 +417,7 @@ static bool done(struct dsdn_client *c, struct dsdn_client_out *out)
             continue;
         }
         c->gone = t;
-        about(out, t);
+        about(c, out, t);
         out->what = DSDN_CLIENT_DONE;
         out->code = t->code;
         out->error = &t->error;
@@ -418,7 +434,7 @@ static void send_out(struct dsdn_client *c, struct request *r, const uint8_t *he
     r->tag = ++c->tags;
     r->epoch = c->peers[r->peer].epoch;
     request_add(c, r);
-    about(out, r->transfer);
+    about(c, out, r->transfer);
     out->what = DSDN_CLIENT_SEND;
     out->tag = r->tag;
     out->node = c->peers[r->peer].node;
@@ -475,9 +491,8 @@ static bool work(struct dsdn_client *c, struct dsdn_client_out *out)
     return false;
 }
 
-bool dsdn_client_next(struct dsdn_client *c, uint64_t now_ms, struct dsdn_client_out *out)
+static bool next_output(struct dsdn_client *c, struct dsdn_client_out *out)
 {
-    c->now_ms = now_ms;
     free(c->gone);
     c->gone = NULL;
     *out = (struct dsdn_client_out){.what = DSDN_CLIENT_SEND};
@@ -492,6 +507,15 @@ bool dsdn_client_next(struct dsdn_client *c, uint64_t now_ms, struct dsdn_client
         for (uint32_t i = 0; i < c->transfer_cnt; i++) ended |= c->transfers[i]->ended;
         if (!ended) return false; /* else work found that nobody is left to ask */
     }
+}
+
+bool dsdn_client_next(struct dsdn_client *c, uint64_t now_ms, struct dsdn_client_out *out)
+{
+    c->now_ms = now_ms;
+    dsdn_client_pieces_free(&c->pieces_gone);
+    while (next_output(c, out))
+        if (!c->subject || !c->subject->piece || dsdn_client_piece_take(c, c->subject, out)) return true;
+    return false;
 }
 
 static void sooner(const struct dsdn_client *c, uint64_t ms, uint64_t *due)

@@ -15,6 +15,10 @@
  * hedge), for at most 5 % of all requests, and not of one that is slow itself.  A broken fetch goes on with
  * `have`.
  *
+ * Pieces.  A fetch with `stripe` reads the piece from its holders if it can, and otherwise decodes the range from k other pieces,
+ * 2 MiB at a time.  Their leaves are checked as usual.  The result is checked against the piece's own root only if the whole piece
+ * was decoded or a holder gave the leaf hashes.  LEAVES may then come late or not at all.
+ *
  * Push.  An offer tells what the node has already; the missing leaves follow, then the node stores and signs.
  *
  * Window.  4 leaves are under way to one node at first, then 1 to 32 by its round trip; BUSY halves that.
@@ -60,6 +64,8 @@ void dsdn_client_free(struct dsdn_client *client);
 /* Names a transfer; never used again, never 0. */
 typedef uint64_t dsdn_transfer_id;
 
+struct dsdn_stripe_sources; /* stripe.h */
+
 /* A chunk that is wanted, or a range of it.  All of it is copied. */
 struct dsdn_fetch {
     const uint8_t *chunk;     /* 32 bytes: key of its row */
@@ -70,8 +76,9 @@ struct dsdn_fetch {
     uint32_t node_cnt;        /* 1 to DSDN_CLIENT_HOLDERS */
     const uint8_t *have;      /* leaves that are there already, as in struct dsdn_have; NULL: none */
     void *user;               /* comes back in each output */
+    const struct dsdn_stripe_sources *stripe; /* for a piece, which needs no holder of its own; otherwise NULL */
 };
-/* USAGE: an argument makes no sense. */
+/* USAGE: an argument makes no sense.  NOT_FOUND: a piece has no holder, and too few others have one. */
 int dsdn_client_fetch(struct dsdn_client *client, const struct dsdn_fetch *fetch, uint64_t now_ms,
                       dsdn_transfer_id *id, struct dsdn_error *error);
 
@@ -128,6 +135,7 @@ struct dsdn_client_out {
     uint32_t offset;              /* LEAF: place of `bytes` in the chunk; both are cut to the range */
     int code; /* DONE: 0, or a code of log/error.h; AGAIN: some node did not answer in time */
     const struct dsdn_error *error; /* DONE: what, at which nodes */
+    bool decoded; /* LEAF: it was decoded.  DONE: some leaves were; with a code: the stripe is inconsistent */
 };
 
 /* dsdn_client_next writes the next output; false when there is none now. */
@@ -143,7 +151,7 @@ struct dsdn_transfer_status {
     uint32_t under_way;     /* requests that wait for an answer */
     uint32_t hedged, wrong; /* leaves that were asked of a second node; that were not the right ones */
 };
-/* False: no such transfer, or it has ended. */
+/* False: no such transfer, it has ended, or it fetches a piece. */
 bool dsdn_client_status(const struct dsdn_client *client, dsdn_transfer_id id,
                         struct dsdn_transfer_status *status);
 

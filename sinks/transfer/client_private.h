@@ -42,6 +42,7 @@ struct peer {
     struct transfer *first, *last; /* that wait, because begun_cnt has reached its bound */
     uint32_t begun_cnt;            /* transfers that name it first */
     uint32_t greeted_cnt;       /* in vain, in a row */
+    uint64_t probe_ms;          /* piece fetches that avoid it do not greet it before */
     uint32_t round_ms, best_ms; /* of a leaf: smoothed, times 8; the shortest.  0: unknown */
 };
 
@@ -79,6 +80,8 @@ struct transfer {
     struct dsdn_error error;
     uint8_t receipt[64];
     uint32_t receipt_len;
+    struct piece_fetch *piece; /* that this is a part of, or NULL ... */
+    uint32_t row;              /* ... and which piece of the stripe it reads */
 };
 
 struct request {
@@ -110,7 +113,22 @@ struct dsdn_client {
     uint8_t evidence[132 + DSDN_TREE_PATH * 32];
     uint32_t evidence_len, evidence_peer;
     struct transfer *evidence_of;
+    const struct transfer *subject; /* of the latest output */
+    struct piece_fetch *pieces, *pieces_gone;
 };
+
+/* ---- client.c ---- */
+
+/* Starts an ordinary fetch, whose arguments are valid. */
+int dsdn_client_fetch_begin(struct dsdn_client *c, const struct dsdn_fetch *f, struct transfer **out, struct dsdn_error *error);
+
+/* ---- client_piece.c ---- */
+
+int dsdn_client_piece_begin(struct dsdn_client *c, const struct dsdn_fetch *fetch, dsdn_transfer_id *id, struct dsdn_error *error);
+void dsdn_client_piece_stop(struct dsdn_client *c, dsdn_transfer_id id);
+/* Takes an output of a part, and returns true if *out is now one for the caller. */
+bool dsdn_client_piece_take(struct dsdn_client *c, const struct transfer *part, struct dsdn_client_out *out);
+void dsdn_client_pieces_free(struct piece_fetch **list);
 
 /* ---- client_peer.c ---- */
 
