@@ -9,6 +9,7 @@
  * all alike; in processor time of this thread.  Exit 3 when the target is missed. */
 #include "bench/workload.h"
 #include "log/hash.h"
+#include "sinks/erasure/code.h"
 #include "sinks/files/upload.h"
 
 #include <limits.h>
@@ -130,6 +131,37 @@ static double sha256(void)
     return PEER_BYTES / (workload_used() - begin);
 }
 
+/* ---- erasure coding ---- */
+
+/* Bytes of input a second, added leaf by leaf to outputs of 16 MiB, as an upload does it. */
+static double coding(const struct dsdn_erasure *e)
+{
+    enum { PIECE = 16 << 20 };
+    static uint8_t pieces[4][PIECE];
+    uint64_t done = 0;
+    double begin = workload_used();
+    for (; done + DSDN_LEAF_BYTES <= net.len; done += DSDN_LEAF_BYTES) {
+        size_t at = done % PIECE;
+        uint8_t *outputs[] = {pieces[0] + at, pieces[1] + at, pieces[2] + at, pieces[3] + at};
+        dsdn_erasure_add(e, (uint32_t)(done / PIECE % e->input_cnt), net.bytes + done, DSDN_LEAF_BYTES, outputs);
+    }
+    return (double)done / (workload_used() - begin);
+}
+
+static void print_coding(void)
+{
+    struct dsdn_erasure encoder, decoder;
+    struct samples encodes = {.cnt = 0}, decodes = {.cnt = 0};
+    dsdn_erasure_encoder(&encoder, 8, 12);
+    dsdn_erasure_decoder(&decoder, 8, (const uint8_t[]){4, 5, 6, 7, 8, 9, 10, 11}, 0);
+    for (int i = 0; i < ROUNDS; i++) {
+        samples_add(&encodes, coding(&encoder));
+        samples_add(&decodes, coding(&decoder) / 8);
+    }
+    printf("erasure code 8+4: encodes %.2f GB/s of a file, decodes %.2f GB/s of a lost piece\n", samples_median(&encodes) / 1e9,
+           samples_median(&decodes) / 1e9);
+}
+
 int main(int argc, char **argv)
 {
     static const char *const names[] = {"none", "ChaCha20-Poly1305", "AES-256-GCM"};
@@ -170,6 +202,7 @@ int main(int argc, char **argv)
                samples_median(&least) / 1e9, ratio);
     }
     printf("target of the private ones: %.1f%s\n", target, missed ? ", missed" : "");
+    print_coding();
     free(net.bytes);
     workload_remove(dir);
     free(dir);

@@ -11,9 +11,10 @@ static struct dsdn_sign_key reader;
 enum { FIELDS = 48, ROOM = 1 << 17 };
 
 /* How many chunks the fields speak of, so that this is no reason to refuse them. */
-static uint32_t chunks_of(const uint8_t *fields, uint8_t enc)
+static uint32_t chunks_of(const uint8_t *head, const uint8_t *fields, uint8_t enc)
 {
     struct dsdn_file f = {.size = dsdn_load64(fields), .chunk_bytes = dsdn_load32(fields + 8), .enc = enc};
+    f.erasure = dsdn_file_head_erasure(head);
     return f.chunk_bytes && f.chunk_bytes < DSDN_FILE_SEGMENT ? 0 : dsdn_file_chunks(&f);
 }
 
@@ -26,6 +27,11 @@ static void check_file(const struct dsdn_file *f, uint32_t chunks)
           dsdn_utf8_valid((const uint8_t *)f->name, name));
     CHECK(chunks == dsdn_file_chunks(f) && chunks <= DSDN_FILE_CHUNKS_MAX);
     uint64_t end = 0;
+    if (f->erasure.data) {
+        uint32_t last = f->chunk_bytes ? dsdn_file_chunk_at(f, f->size - 1) : 0;
+        CHECK(last < chunks && (!last || dsdn_file_part(f, last).offset + dsdn_file_part(f, last).len == f->size));
+        return;
+    }
     for (uint32_t i = 1; i < chunks; i += i + 200 < chunks ? 1 + chunks / 100 : 1) {
         struct dsdn_file_part p = dsdn_file_part(f, i);
         CHECK(p.len && p.stored <= f->chunk_bytes && p.offset + p.len <= f->size);
@@ -71,7 +77,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!form) {
         uint8_t *chunk = fuzz_copy(in.at, in.left);
         bool fields = in.left >= 16 + FIELDS && chunk[9] == 0;
-        check_chunk(chunk, (uint32_t)in.left, fields ? chunks_of(in.at + 16, 0) : 1, in.at + 16,
+        check_chunk(chunk, (uint32_t)in.left, fields ? chunks_of(in.at, in.at + 16, 0) : 1, in.at + 16,
                     in.left - 16);
         free(chunk);
         return 0;
@@ -89,7 +95,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         dsdn_file_seal(cipher, 0, 0, true, chunk + head_len[form], (uint32_t)in.left, chunk + head_len[form]);
         dsdn_file_cipher_free(cipher);
     }
-    check_chunk(chunk, head_len[form] + (uint32_t)in.left + (enc ? DSDN_FILE_TAG : 0), chunks_of(body, enc),
+    check_chunk(chunk, head_len[form] + (uint32_t)in.left + (enc ? DSDN_FILE_TAG : 0), chunks_of(head[form], body, enc),
                 body, in.left);
     free(chunk);
     free(body);

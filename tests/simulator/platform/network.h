@@ -114,6 +114,7 @@ struct test_file {
     uint64_t seed, size;
     bool is_public;
     uint32_t copies, days; /* 0: the default */
+    uint32_t data, parity; /* an erasure code; 0: none */
     uint8_t object[32];    /* set by action_put */
 };
 bool test_file_matches(const struct test_file *f, uint64_t offset, const uint8_t *bytes, size_t len);
@@ -137,8 +138,9 @@ struct response {
     size_t len;
 };
 
-/* Both wait for the response, for a minute at most. */
+/* These wait for the response, for a minute at most. */
 struct response http_get(struct machine *from, const struct daemon *to, const char *target);
+struct response http_get_with(struct machine *from, const struct daemon *to, const char *target, const char *header_line);
 struct response http_post(struct machine *from, const struct daemon *to, const char *target, struct dsdn_view body);
 
 #endif

@@ -73,7 +73,9 @@ int action_put(struct dsdn *client, void *argument, struct dsdn_error *error)
                                          .name = f->name,
                                          .is_public = f->is_public,
                                          .copies = f->copies,
-                                         .days = f->days};
+                                         .days = f->days,
+                                         .erasure_data = f->data,
+                                         .erasure_parity = f->parity};
     return dsdn_put_file(client, &put, f->object, error);
 }
 
@@ -180,6 +182,11 @@ static struct response exchange(struct machine *from, const struct daemon *to, c
 struct response http_get(struct machine *from, const struct daemon *to, const char *target)
 {
     return exchange(from, to, target, (struct dsdn_http_request){.get = true});
+}
+
+struct response http_get_with(struct machine *from, const struct daemon *to, const char *target, const char *header_line)
+{
+    return exchange(from, to, target, (struct dsdn_http_request){.get = true, .authorization = header_line});
 }
 
 struct response http_post(struct machine *from, const struct daemon *to, const char *target, struct dsdn_view body)
