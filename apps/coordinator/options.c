@@ -179,7 +179,7 @@ static const struct cli_option options[] = {
     {"delay", 0, CLI_SMALL, "MS", AT(run.delay_ms), 1, 3600000, RUN, NULL, NULL,
      "maximum time to wait for more transactions before publishing a batch (1000)", NULL},
     {"idle", 0, CLI_SMALL, "MS", AT(run.idle_ms), 1, 86400000, RUN, NULL, NULL,
-     "publish an empty batch after this long without a batch (60000)", NULL},
+     "publish an empty batch after this long without a batch, at most half of clock_step_ms (60000)", NULL},
     {"poll", 0, CLI_NUMBER, "MS", AT(run.host.poll_ms), 10, 600000, RUN, NULL, NULL,
      "interval between requests for a new block (1000)", NULL},
     {"subscribe", 0, CLI_FLAG, NULL, AT(run.subscribe), 0, 0, RUN, NULL, NULL,

@@ -60,6 +60,15 @@ static int command_takeover(void *options, const struct cli_arguments *arguments
     return rc;
 }
 
+static int command_dismiss(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    uint64_t epoch = 0, height = 0;
+    (void)arguments;
+    int rc = validator_dismiss(options, &epoch, &height, error);
+    if (!rc) printf("{\"epoch\":%llu,\"height\":%llu}\n", (unsigned long long)epoch, (unsigned long long)height);
+    return rc;
+}
+
 static int command_agree(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     (void)arguments;
@@ -81,6 +90,10 @@ static const struct cli_command commands[] = {
      "Replaces a sequencer that has been silent for authority_timeout_ms. The members whose operators approved the new\n"
      "key certify the failover batch, which is then posted to Celestia.",
      command_takeover},
+    {"dismiss", TAKEOVER, 0, 0, "dismiss --genesis FILE --da URL --others quorum:HOST:PORT,... --authority KEY",
+     "Replaces a sequencer that still publishes although its epoch is overdue or one of its seats has been resigned.\n"
+     "The members whose operators approved the new key sign a transaction, which is then posted to Celestia.",
+     command_dismiss},
     {"agree", AGREE, 0, 0, "agree --data DIR [--member KEY --member KEY ...] [--authority KEY]",
      "Approves the members of the next quorum set, or the next sequencer, for the validator that runs in --data.\n"
      "An earlier approval that is not repeated is withdrawn.",

@@ -2,6 +2,7 @@
 
 #include "roles/committee/committee.h"
 #include "roles/committee/rotation.h"
+#include "statemachine/clock.h"
 
 enum { STATE_PENDING = 0, STATE_HANDOFF = 2, METHOD_ROTATION = 2, MEMBER_LEN = 98 };
 /* Without a new header by then the primary stands still: the call lapses, and comes again with its deadline. */
@@ -60,7 +61,7 @@ static bool lapsed(const struct dsdn_state *s, const struct dsdn_row_ceremony *c
 {
     if (!ceremony || ceremony->state != DSDN_CEREMONY_CALLED) return false;
     uint64_t called_ms = ceremony->due_ms - (uint64_t)DSDN_SETTING(s, ceremony_ms);
-    return time_ms <= dsdn_head(s)->time_ms || time_ms - called_ms > CALL_MS;
+    return time_ms <= dsdn_head(s)->time_ms || dsdn_clock_at(s, time_ms) - called_ms > CALL_MS;
 }
 
 bool dsdn_rotation_plan(const struct dsdn_state *s, uint64_t time_ms, struct dsdn_rotation *out)

@@ -46,8 +46,8 @@ uint64_t dsdn_operator_slash(struct dsdn_context *c, const uint8_t node[32], con
 /* dsdn_units_award moves units of the treasury to an account; without such an account nothing happens. */
 void dsdn_units_award(struct dsdn_state *s, const uint8_t account[32], uint64_t units);
 
-/* dsdn_stake_answers: what is withdrawn of a stake from now on is not paid before that time (ms).  Without a stake nothing
- * happens. */
+/* dsdn_stake_answers: what is withdrawn of a stake from now on is not paid before that reading of the fair clock.  Without
+ * a stake nothing happens. */
 void dsdn_stake_answers(struct dsdn_state *s, const uint8_t beneficiary[32], const uint8_t staker[32], uint64_t until_ms);
 
 #endif

@@ -24,7 +24,8 @@ uint64_t dsdn_chain_spendable(const struct dsdn_state *s, const uint8_t account[
 const struct dsdn_row_stake *dsdn_chain_stake(const struct dsdn_state *s, const uint8_t beneficiary[32],
                                               const uint8_t staker[32]);
 
-/* A withdrawal under way: `units` are paid to the staker once the origin's time has reached due_ms. */
+/* A withdrawal under way: `units` are paid to the staker once the origin's time has reached due_ms.  An outage
+ * postpones it. */
 struct dsdn_withdrawal {
     uint64_t due_ms, units;
 };

@@ -10,6 +10,7 @@
 #include "roles/registry/effects.h"
 #include "roles/storage/queries.h"
 #include "roles/registry/queries.h"
+#include "statemachine/clock.h"
 
 enum { LIVENESS = 1, CORRUPTION = 2, REPEATED = 3, DOUBLE_SIGN = 5, KINDS = 6 };
 
@@ -32,19 +33,13 @@ struct claim {
  * costs more. */
 
 /* 1: nobody heard of an Active node for too long, while the log was there to hear. */
-static uint64_t last_heard(const struct dsdn_state *s, const struct dsdn_row_node *node)
-{
-    uint64_t heard = node->last_seen_ms > node->status_ms ? node->last_seen_ms : node->status_ms;
-    return heard > dsdn_head(s)->resumed_ms ? heard : dsdn_head(s)->resumed_ms;
-}
-
 static dsdn_outcome look_liveness(const struct claim *claim, struct fault *fault)
 {
     const struct dsdn_state *s = claim->c->state;
     if (claim->evidence.len) return DSDN_UNMET(EVIDENCE_SHAPE);
     if (claim->node == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
     if (dsdn_node_at(s, claim->node)->status != DSDN_NODE_ACTIVE) return DSDN_UNMET(NODE_STATUS);
-    dsdn_store64(fault->named, last_heard(s, dsdn_node_at(s, claim->node)));
+    dsdn_store64(fault->named, dsdn_node_heard(s, dsdn_node_at(s, claim->node)));
     fault->named_len = 8;
     fault->bps = dsdn_whole(DSDN_SETTING(s, slash_liveness_bps));
     return DSDN_RESULT(OK);
@@ -53,7 +48,7 @@ static dsdn_outcome look_liveness(const struct claim *claim, struct fault *fault
 static dsdn_outcome prove_liveness(const struct claim *claim)
 {
     const struct dsdn_state *s = claim->c->state;
-    uint64_t heard = last_heard(s, dsdn_node_at(s, claim->node)), now = claim->c->time_ms;
+    uint64_t heard = dsdn_node_heard(s, dsdn_node_at(s, claim->node)), now = dsdn_clock(claim->c);
     return heard > now || now - heard < dsdn_whole(DSDN_SETTING(s, liveness_timeout_ms))
                ? DSDN_UNMET(EVIDENCE_NOT_PROVEN)
                : DSDN_RESULT(OK);

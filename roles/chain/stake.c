@@ -6,6 +6,7 @@
 #include "roles/game/queries.h"
 #include "roles/registry/effects.h"
 #include "roles/registry/queries.h"
+#include "statemachine/clock.h"
 
 uint32_t dsdn_stake_row(const struct dsdn_state *s, const uint8_t beneficiary[32], const uint8_t staker[32])
 {
@@ -40,7 +41,7 @@ uint32_t dsdn_chain_withdrawals(const struct dsdn_state *s, const uint8_t benefi
     dsdn_walk_begin(&w, &s->tables[dsdn_TABLE_unbonding], 0, prefix, sizeof prefix);
     for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW; cnt++) {
         const struct dsdn_row_unbonding *entry = dsdn_unbonding_at(s, row);
-        if (cnt < cap) out[cnt] = (struct dsdn_withdrawal){dsdn_load64_be(entry->due), entry->amount};
+        if (cnt < cap) out[cnt] = (struct dsdn_withdrawal){dsdn_clock_wall(s, dsdn_load64_be(entry->due)), entry->amount};
     }
     return cnt;
 }
@@ -98,7 +99,7 @@ dsdn_outcome dsdn_reduce_stake_deposited(struct dsdn_context *c, const struct ds
 /* When a withdrawal made now is paid: not before all that the stake answers for can be judged. */
 static uint64_t unbonding_due(const struct dsdn_context *c, const struct dsdn_row_stake *stake)
 {
-    uint64_t due = dsdn_capped_add(c->time_ms, dsdn_whole(DSDN_SETTING(c->state, unbonding_ms)));
+    uint64_t due = dsdn_capped_add(dsdn_clock(c), dsdn_whole(DSDN_SETTING(c->state, unbonding_ms)));
     return due > stake->answers_ms ? due : stake->answers_ms;
 }
 
@@ -158,10 +159,12 @@ dsdn_outcome dsdn_reduce_stake_withdraw_requested(struct dsdn_context *c,
 }
 
 /* For how long (ms) a withdrawal that is due is not paid yet, because the stake answers for something that is not decided; 0: it is
- * paid.  What a validator staked for itself stays as long as a member's words may cost it. */
+ * paid.  Under protocol 2.0.0, a validator's own stake stays as long as its committee's rows do.  From 3.0.0 on, the withdrawal
+ * resigns the seat instead (roles/committee/dismissal.c). */
 static int64_t held_for(const struct dsdn_state *s, const uint8_t beneficiary[32], const uint8_t staker[32])
 {
-    if (dsdn_equal32(beneficiary, staker) && dsdn_committee_bound(s, staker)) return DSDN_SETTING(s, validator_epoch_ms);
+    if (!dsdn_state_v3(s) && dsdn_equal32(beneficiary, staker) && dsdn_committee_bound(s, staker))
+        return DSDN_SETTING(s, validator_epoch_ms);
     return dsdn_game_against(s, beneficiary, staker) ? DSDN_SETTING(s, turn_ms) : 0;
 }
 
@@ -173,7 +176,7 @@ void dsdn_fire_unbonding_end(struct dsdn_context *c, const uint8_t subject[72])
     const struct dsdn_row_unbonding *u = dsdn_unbonding_at(s, entry);
     int64_t wait_ms = held_for(s, u->beneficiary, u->staker);
     if (wait_ms) {
-        dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, dsdn_time_after(c->time_ms, wait_ms), DSDN_DEADLINE_unbonding_end, subject,
+        dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, dsdn_time_after(dsdn_clock(c), wait_ms), DSDN_DEADLINE_unbonding_end, subject,
                           dsdn_KEY_LEN_unbonding);
         return;
     }

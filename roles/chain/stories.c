@@ -2,6 +2,8 @@
 #include "log/hash.h"
 #include "roles/chain/queries.h"
 #include "roles/generator/model.h"
+#include "roles/registry/queries.h"
+#include "statemachine/clock.h"
 
 static const uint8_t *key_of(const struct author *a)
 {
@@ -223,10 +225,8 @@ static bool put_double_sign(struct generator *g, const struct author *a)
 
 static bool was_silent(struct generator *g, const struct node *n)
 {
-    const struct dsdn_row_node *row = node_row(g, n);
-    uint64_t heard = row->last_seen_ms > row->status_ms ? row->last_seen_ms : row->status_ms;
-    if (heard < dsdn_head(world(g))->resumed_ms) heard = dsdn_head(world(g))->resumed_ms;
-    return g->time_ms - heard >= (uint64_t)DSDN_SETTING(world(g), liveness_timeout_ms);
+    uint64_t heard = dsdn_node_heard(world(g), node_row(g, n));
+    return dsdn_clock_at(world(g), g->time_ms) - heard >= (uint64_t)DSDN_SETTING(world(g), liveness_timeout_ms);
 }
 
 /* A node was silent, or served something else than it stores, once or three times; or somebody signed two

@@ -2,6 +2,8 @@
  * (docs/formats/disputes.md, "Who answers"). */
 #include "roles/committee/committee.h"
 #include "roles/committee/queries.h"
+#include "statemachine/clock.h"
+#include "roles/chain/queries.h"
 
 enum { METHOD_GENESIS = 0, METHOD_ROTATION = 2, METHOD_TAKEOVER = 3, STATE_REPLACED = 3 };
 
@@ -47,6 +49,22 @@ bool dsdn_committee_bound(const struct dsdn_state *s, const uint8_t validator[32
     return false;
 }
 
+uint32_t dsdn_committee_resigned(const struct dsdn_state *s)
+{
+    uint64_t epoch = dsdn_head(s)->authority_epoch, least = (uint64_t)DSDN_SETTING(s, stake_min_validator);
+    uint32_t committee = dsdn_committee_find(s, epoch), cnt = 0;
+    if (!dsdn_state_v3(s) || !dsdn_committee_judged(s) || committee == DSDN_NO_ROW || !backed(s, committee)) return 0;
+    struct dsdn_walk w;
+    uint8_t prefix[8];
+    dsdn_store64_be(prefix, epoch);
+    dsdn_walk_begin(&w, &s->tables[dsdn_sys_TABLE_committee_member], 0, prefix, sizeof prefix);
+    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
+        const uint8_t *validator = dsdn_sys_committee_member_at(s, row)->validator_id;
+        cnt += dsdn_stake_of(s, validator, validator, DSDN_NODE_ROLE_VALIDATOR) < least;
+    }
+    return cnt;
+}
+
 static void end_at(struct dsdn_context *c, uint64_t epoch, uint64_t end_ms)
 {
     struct dsdn_state *s = c->state;
@@ -56,7 +74,7 @@ static void end_at(struct dsdn_context *c, uint64_t epoch, uint64_t end_ms)
     bool answers = dsdn_committee_judged(s) && backed(s, row);
     dsdn_store64_be(subject, epoch);
     dsdn_deadline_set(c, answers ? DSDN_CLOCK_OBJECTION : DSDN_CLOCK_TIME,
-                      answers ? dsdn_time_after(end_ms, DSDN_SETTING(s, unbonding_ms)) : end_ms,
+                      answers ? dsdn_time_after(dsdn_clock_at(s, end_ms), DSDN_SETTING(s, unbonding_ms)) : end_ms,
                       DSDN_DEADLINE_committee_end, subject, sizeof subject);
 }
 

@@ -6,6 +6,7 @@
 #include "roles/committee/committee.h"
 #include "roles/committee/queries.h"
 #include "roles/committee/rotation.h"
+#include "statemachine/clock.h"
 
 enum { NEAR = 8 }; /* heights: among so many headers who makes a batch may choose the one that draws */
 
@@ -150,7 +151,7 @@ void dsdn_committee_until(struct dsdn_context *c, enum dsdn_ceremony_state state
     struct dsdn_row_ceremony *ceremony = edit(c->state);
     deadline_clear(c, ceremony->due_ms);
     ceremony->state = (uint8_t)state;
-    ceremony->due_ms = dsdn_time_after(c->time_ms, ms);
+    ceremony->due_ms = dsdn_time_after(dsdn_clock(c), ms);
     dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, ceremony->due_ms, DSDN_DEADLINE_ceremony_end, "", 0);
 }
 

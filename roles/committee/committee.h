@@ -33,6 +33,10 @@ void dsdn_committee_erase(struct dsdn_state *s, uint64_t epoch);
 void dsdn_committee_retire(struct dsdn_context *c, uint64_t epoch, uint64_t end_ms);
 void dsdn_committee_depose(struct dsdn_context *c, uint64_t epoch);
 
+/* dsdn_authority_replace deposes the sequencer and gives the next epoch to `key`; it returns that epoch.  Needs room for 2
+ * deadlines. */
+uint64_t dsdn_authority_replace(struct dsdn_context *c, const uint8_t key[32]);
+
 /* dsdn_committee_insert makes the row committee of an epoch that has none, and its seats at positions 0, 1,
  * ...  Every column of the row but group_public and threshold is zero: the caller fills in the others.  Needs
  * room for 1 row in committee and members->count rows in committee_member. */

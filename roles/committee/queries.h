@@ -42,8 +42,17 @@ struct dsdn_committee_seat {
 /* dsdn_committee_seat finds it by epoch and share index; false: there is none, or not any more. */
 bool dsdn_committee_seat(const struct dsdn_state *s, uint64_t epoch, uint16_t share_index, struct dsdn_committee_seat *out);
 
-/* dsdn_committee_bound: the validator answers for a seat, so that its stake is not paid back.  Looks at every seat. */
+/* dsdn_committee_bound: the validator answers for a seat.  Under protocol 2.0.0 its stake is not paid back meanwhile.  Looks at
+ * every seat. */
 bool dsdn_committee_bound(const struct dsdn_state *s, const uint8_t validator[32]);
+
+/* dsdn_committee_resigned counts the seats of the current committee whose validators no longer stake the minimum.  It is 0 before
+ * protocol 3.0.0, and for a committee that no stake ever backed. */
+uint32_t dsdn_committee_resigned(const struct dsdn_state *s);
+
+/* dsdn_sequencer_overdue: may the quorum dismiss the sequencer at this batch time?  From protocol 3.0.0 on it may if a seat has
+ * been resigned, or if the epoch of a rotation ended authority_timeout_ms ago. */
+bool dsdn_sequencer_overdue(const struct dsdn_state *s, uint64_t time_ms);
 
 /* dsdn_committee_drawn: the key was drawn for the next committee, whatever became of it in the ceremony (rotation.h). */
 bool dsdn_committee_drawn(const struct dsdn_state *s, const uint8_t coordinator[32]);

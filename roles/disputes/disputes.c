@@ -11,6 +11,7 @@
 #include "roles/disputes/word.h"
 #include "roles/receipts/effects.h"
 #include "roles/reducers.h"
+#include "statemachine/clock.h"
 
 enum { PROVEN = 1, NOT_PROVEN = 2, OPEN = 3 };
 
@@ -189,6 +190,12 @@ struct dsdn_dispute_losses dsdn_dispute_losses(const struct dsdn_state *s, const
 
 /* ---- what nobody signed ---- */
 
+uint64_t dsdn_dispute_waiting_since(const struct dsdn_state *s, const struct dsdn_row_receipt *r)
+{
+    uint64_t since = r->made_ms > dsdn_head(s)->resumed_ms ? r->made_ms : dsdn_head(s)->resumed_ms;
+    return dsdn_capped_sub(since, r->made_outage_ms);
+}
+
 /* The receipt's place in the state, if it still waits for its signature. */
 static dsdn_outcome waiting(const struct dsdn_state *s, const uint8_t receipt[32], uint32_t *row)
 {
@@ -215,8 +222,8 @@ static dsdn_outcome miss(struct dsdn_context *c, const struct dsdn_ev_dispute_op
     const struct fault fault = {DSDN_DISPUTE_MISSING, none, r->receipt, 0, 0};
     key_of(&fault, key);
     if (dsdn_dispute_find(s, key) != DSDN_NO_ROW) return DSDN_RESULT(NO_EFFECT);
-    uint64_t since = r->made_ms > dsdn_head(s)->resumed_ms ? r->made_ms : dsdn_head(s)->resumed_ms;
-    if (dsdn_time_after(since, DSDN_SETTING(s, answer_ms)) > c->time_ms) return DSDN_UNMET(RECEIPT_NOT_DUE);
+    if (dsdn_time_after(dsdn_dispute_waiting_since(s, r), DSDN_SETTING(s, answer_ms)) > dsdn_clock(c))
+        return DSDN_UNMET(RECEIPT_NOT_DUE);
     outcome = dsdn_price(c, 1);
     if (outcome) return outcome;
     insert(c, key, &fault, OPEN);

@@ -24,6 +24,10 @@ struct dsdn_conviction {
 bool dsdn_dispute_proves(const struct dsdn_state *s, const uint8_t genesis[32], enum dsdn_dispute_kind kind,
                          struct dsdn_view evidence, struct dsdn_conviction *out);
 
+/* dsdn_dispute_waiting_since is the reading of the fair clock from which the committee's time to sign a receipt counts. */
+struct dsdn_row_receipt;
+uint64_t dsdn_dispute_waiting_since(const struct dsdn_state *s, const struct dsdn_row_receipt *r);
+
 /* dsdn_dispute_losses: how often a key was convicted, or paid for who was, and the base units that it took.
  * Looks at every row. */
 struct dsdn_dispute_losses {

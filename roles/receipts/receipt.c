@@ -40,6 +40,7 @@ void dsdn_receipt_make(struct dsdn_context *c, const struct dsdn_receipt_place *
     r->since_ms = made->since_ms;
     r->agreed = made->agreed;
     r->made_ms = c->time_ms;
+    r->made_outage_ms = dsdn_head(c->state)->outage_ms;
     r->reward = made->reward;
     *promise -= made->reward;
     r->end_ms = place->end_ms;

@@ -66,6 +66,7 @@ void dsdn_node_move(struct dsdn_context *c, uint32_t row, uint8_t status, uint8_
     n->status = status;
     n->cause = cause;
     n->status_ms = c->time_ms;
+    n->heard_outage_ms = dsdn_head(c->state)->outage_ms;
     if (n->replica_cnt) let_go(c, n, before);
     dsdn_node_ring(c->state, row);
     dsdn_worker_ring(c->state, n);

@@ -96,6 +96,7 @@ static void registration_write(struct dsdn_context *c, struct dsdn_row_node *n,
     n->node_class = dsdn_gate_class_column(e->node_class);
     n->registered_ms = c->time_ms;
     n->status_ms = c->time_ms;
+    n->heard_outage_ms = dsdn_head(c->state)->outage_ms;
     n->binding_expiry = e->binding_expiry;
     n->tls_not_after = e->tls_not_after;
     memcpy(n->operator, e->operator, 32);
@@ -241,6 +242,7 @@ dsdn_outcome dsdn_reduce_node_heartbeat(struct dsdn_context *c, const struct dsd
 
     struct dsdn_row_node *n = dsdn_node_edit(s, row);
     n->last_seen_ms = c->time_ms;
+    n->heard_outage_ms = dsdn_head(s)->outage_ms;
     n->last_seen_height = c->origin.height;
     /* What it says is only recorded, in role system: a batch sequence may not stand here (protocol.md,
      * section 11). */

@@ -14,6 +14,15 @@
 
 #include "roles/reducers.h"
 
+/* dsdn_node_heard is the reading of the fair clock (statemachine/clock.h) from which the node's silence counts: that of its latest
+ * heartbeat or status change, or the end of a long gap in the log under protocol 2.0.0. */
+static inline uint64_t dsdn_node_heard(const struct dsdn_state *s, const struct dsdn_row_node *node)
+{
+    uint64_t heard = node->last_seen_ms > node->status_ms ? node->last_seen_ms : node->status_ms;
+    if (heard < dsdn_head(s)->resumed_ms) heard = dsdn_head(s)->resumed_ms;
+    return heard > node->heard_outage_ms ? heard - node->heard_outage_ms : 0;
+}
+
 /* ---- single rules ---- */
 
 /* dsdn_gate_class: which role goes with which class: role 1 to 4, otherwise NODE_ROLE; class 0 or 1

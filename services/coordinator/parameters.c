@@ -24,11 +24,15 @@ bool parameters_add(struct parameters *p, const char *text)
 /* The protocol's default of an hour would start the repair of a dead node 68 minutes after its death. */
 enum { LEAVE_MS = 1200000 };
 
-static int64_t recommended(const struct dsdn_parameter_desc *rule, bool devnet)
+/* A tenth of the stake draws three of the default four seats about once in ten weeks (docs/explanation/committees.md). */
+enum { PUBLIC_SEATS = 13 };
+
+static int64_t recommended(const struct dsdn_parameter_desc *rule, uint64_t protocol, bool devnet)
 {
     if (devnet) return rule->devnet;
     if (rule == &dsdn_parameters[DSDN_PARAMETER_gas_price_min]) return DSDN_GAS_PRICE_PUBLIC;
     if (rule == &dsdn_parameters[DSDN_PARAMETER_publisher_reward_bps]) return DSDN_PUBLISHER_REWARD_BPS_PUBLIC;
+    if (rule == &dsdn_parameters[DSDN_PARAMETER_committee_seats] && protocol >= DSDN_PROTOCOL(3, 0, 0)) return PUBLIC_SEATS;
     return strcmp(rule->name, "leave_ms") == 0 ? LEAVE_MS : rule->value;
 }
 
@@ -39,7 +43,7 @@ struct dsdn_list parameters_list(struct parameters *p, uint64_t protocol, bool d
     uint32_t cnt = 0;
     for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++) {
         const struct dsdn_parameter_desc *rule = &dsdn_parameters[i];
-        int64_t value = p->chosen[i] ? p->value[i] : recommended(rule, devnet);
+        int64_t value = p->chosen[i] ? p->value[i] : recommended(rule, protocol, devnet);
         if (value == rule->value || (rule->since > protocol && !p->chosen[i])) continue;
         size_t len = strlen(rule->name);
         *at++ = (uint8_t)len;

@@ -3,6 +3,7 @@
 #include "net/clock.h"
 #include "sinks/fallback/approve.h"
 #include "statemachine/system.h"
+#include "roles/events.h"
 
 #include <stdlib.h>
 
@@ -34,8 +35,10 @@ int agreement_ask(struct agreement *a, struct fallback *f, uint32_t event, void 
                          cnt, needed);
     for (uint32_t i = 0; i < needed; i++) memcpy(signers[i], present[(a->attempts + i) % cnt], 32);
     qsort(signers, needed, 32, compare);
-    int rc = dsdn_petition_begin(&a->petition, f->genesis, event, fields, agreement_nonce(s, signers[0]),
-                                 clock_time() + DSDN_APPROVAL_MS / 2, signers[0], needed, error);
+    bool dismissal = event == dsdn_EVENT_sequencer_dismissed;
+    uint64_t nonce = agreement_nonce(s, signers[0]) + (dismissal ? DSDN_DISMISSAL_NONCE_LEAD : 0);
+    int rc = dsdn_petition_begin(&a->petition, f->genesis, event, fields, nonce,
+                                 dismissal ? 0 : clock_time() + DSDN_APPROVAL_MS / 2, signers[0], needed, error);
     if (rc) return rc;
     a->attempts++;
     a->asking = true;

@@ -8,14 +8,9 @@
 
 enum { PATIENCE_MS = 60000, WAIT_MS = 50 };
 
-/* Asks until enough have signed; who refuses may be asked again with others. */
-static int gather(struct validator *p, struct agreement *a, struct dsdn_error *error)
+/* Who refuses may be asked again with others. */
+int validator_gather(struct validator *p, struct agreement *a, uint32_t event, void *fields, struct dsdn_error *error)
 {
-    const struct validator_options *o = p->options;
-    struct dsdn_ev_quorum_validator_set_declared e = {
-        .set_id = dsdn_head(host_state(&p->host))->quorum_set + 1,
-        .members = {.items = o->members[0], .count = o->member_cnt, .len = 32 * o->member_cnt},
-        .threshold_pct = 67};
     uint64_t begun = clock_ticks(), again = 0;
     struct dsdn_error why = DSDN_ERROR_INIT;
     for (;;) {
@@ -24,7 +19,7 @@ static int gather(struct validator *p, struct agreement *a, struct dsdn_error *e
         uint64_t now = clock_ticks();
         if (!a->asking && now >= again) {
             again = now + 1000;
-            rc = agreement_ask(a, &p->host.follower.fallback, dsdn_EVENT_quorum_validator_set_declared, &e, &why);
+            rc = agreement_ask(a, &p->host.follower.fallback, event, fields, &why);
             if (rc && rc != DSDN_E_AUTHORITY) return *error = why, rc;
         }
         enum agreement_state state = a->asking ? agreement_look(a, &why) : AGREEMENT_OPEN;
@@ -33,6 +28,16 @@ static int gather(struct validator *p, struct agreement *a, struct dsdn_error *e
         if (now - begun > PATIENCE_MS)
             return dsdn_fail(error, DSDN_E_INCOMPLETE, "the quorum does not agree: %.400s", why.message);
     }
+}
+
+static int gather(struct validator *p, struct agreement *a, struct dsdn_error *error)
+{
+    const struct validator_options *o = p->options;
+    struct dsdn_ev_quorum_validator_set_declared e = {
+        .set_id = dsdn_head(host_state(&p->host))->quorum_set + 1,
+        .members = {.items = o->members[0], .count = o->member_cnt, .len = 32 * o->member_cnt},
+        .threshold_pct = 67};
+    return validator_gather(p, a, dsdn_EVENT_quorum_validator_set_declared, &e, error);
 }
 
 int validator_declare(struct validator_options *o, struct dsdn_error *error)

@@ -29,6 +29,13 @@ struct validator {
 /* validator_begin reads the log to its end for a one-time command.  *p is zeroed; call host_end afterwards in any case. */
 int validator_begin(struct validator *p, const struct validator_options *options, struct dsdn_error *error);
 
+/* members.c: asks the quorum to sign an event until enough members have, for up to a minute. */
+struct agreement;
+int validator_gather(struct validator *p, struct agreement *a, uint32_t event, void *fields, struct dsdn_error *error);
+
+/* takeover.c: posts what the quorum has signed to the DA layer, and returns the height that includes it. */
+int validator_post(struct validator *p, struct dsdn_view blob, uint64_t *height, struct dsdn_error *error);
+
 /* agreed.c: whether the operator approved exactly these members; and which sequencer, if any.  self: the options. */
 bool members_agreed(void *self, const struct dsdn_list *members);
 bool heir_agreed(void *self, uint8_t key[32]);

@@ -15,7 +15,7 @@ struct validator_options {
     const char *http;         /* HOST:PORT for health, and for requests over HTTP */
     bool proxy;               /* dsdn_server_options.proxy */
     bool moved;               /* the data directory was moved here, not copied */
-    const char *authority;    /* takeover, agree: the next sequencer's public key, in hex */
+    const char *authority;    /* takeover, dismiss, agree: the next sequencer's public key, in hex */
     uint8_t members[VALIDATOR_MEMBERS][32]; /* agree, declare: the next quorum set */
     uint32_t member_cnt;
     const char *output; /* declare: file */
@@ -32,5 +32,9 @@ int validator_declare(struct validator_options *options, struct dsdn_error *erro
 
 /* validator_take_over replaces a silent sequencer.  It returns the batch that does so and its Celestia height. */
 int validator_take_over(const struct validator_options *options, uint64_t *sequence, uint64_t *height, struct dsdn_error *error);
+
+/* validator_dismiss replaces a sequencer that is overdue but still publishes.  It returns the new epoch and the Celestia height of
+ * the transaction. */
+int validator_dismiss(const struct validator_options *options, uint64_t *epoch, uint64_t *height, struct dsdn_error *error);
 
 #endif

@@ -11,6 +11,8 @@
 #include "roles/rent/queries.h"
 #include "roles/tables.h"
 #include "sinks/publish/registration.h"
+#include "roles/disputes/queries.h"
+#include "statemachine/clock.h"
 
 #include <stdlib.h>
 
@@ -142,14 +144,14 @@ static int vouch(struct dsdn_applicant *c, const struct dsdn_state *s, struct ds
     struct dsdn_walk open;
     uint32_t cnt = 0;
     if (!dsdn_rent_known(s) || !dsdn_committee_seated(s, head->authority_epoch, c->options.key->public_key) ||
-        head->resumed_ms + late_ms > head->time_ms ||
         (c->vouched_ms && c->vouched_ms + (uint64_t)DSDN_SETTING(s, direct_free_ms) >= head->time_ms))
         return DSDN_OK;
     int rc = begin_word(c, s, error);
     dsdn_receipts_by_state(&open, s, DSDN_RECEIPT_OPEN);
     for (uint32_t row; !rc && cnt < VOUCHES && (row = dsdn_walk_next(&open)) != DSDN_NO_ROW;) {
         const struct dsdn_row_receipt *r = dsdn_receipt_at(s, row);
-        if (r->vouched_ms || r->made_ms + late_ms > head->time_ms || dsdn_receipt_look(s, row, head->time_ms, &owed))
+        if (r->vouched_ms || dsdn_dispute_waiting_since(s, r) + late_ms > dsdn_clock_latest(s) ||
+            dsdn_receipt_look(s, row, head->time_ms, &owed))
             continue;
         rc = dsdn_batch_builder_event(c->builder, dsdn_event_table.events[dsdn_EVENT_optimistic_receipt_published].type,
                                       1, r->receipt, 32, error); /* the key is all of the payload */

@@ -7,6 +7,7 @@
 #include "sinks/fallback/petition.h"
 #include "statemachine/catalogue.h"
 #include "statemachine/system.h"
+#include "roles/committee/queries.h"
 
 enum { ENTRY_LEN = 32 + 64 };
 enum { NEAR = 30 /* heights that two readers of one chain may be apart */, CLOSED = 0 };
@@ -87,12 +88,25 @@ static enum dsdn_witness_answer judge_set(const struct dsdn_approver *a,
                : refuse(why, "the validator's operator has not agreed to these members (dsdn-validator agree)");
 }
 
+static enum dsdn_witness_answer judge_dismissal(const struct dsdn_approver *a, const struct dsdn_ev_sequencer_dismissed *e,
+                                                struct dsdn_error *why)
+{
+    uint8_t heir[32];
+    if (e->epoch != dsdn_head(a->state)->authority_epoch) return refuse(why, "it is not about the current sequencer");
+    if (!dsdn_sequencer_overdue(a->state, dsdn_head(a->state)->time_ms))
+        return refuse(why, "the sequencer's epoch is not overdue, and none of its seats has been resigned");
+    return a->heir && a->heir(a->self, heir) && dsdn_equal32(heir, e->publisher)
+               ? DSDN_ANSWER_SIGNED
+               : refuse(why, "the validator's operator has not agreed to this sequencer (dsdn-validator agree)");
+}
+
 static enum dsdn_witness_answer judge(const struct dsdn_approver *a, int event, const union dsdn_decoded *e,
                                       struct dsdn_error *why)
 {
     if (event == dsdn_EVENT_fallback_activated) return judge_activated(a, (const void *)e, why);
     if (event == dsdn_EVENT_fallback_deactivated) return judge_deactivated(a, (const void *)e, why);
     if (event == dsdn_EVENT_quorum_validator_set_declared) return judge_set(a, (const void *)e, why);
+    if (event == dsdn_EVENT_sequencer_dismissed) return judge_dismissal(a, (const void *)e, why);
     return refuse(why, "validators do not co-sign this type of event");
 }
 
@@ -134,7 +148,8 @@ enum dsdn_witness_answer dsdn_approve(const struct dsdn_approver *a, struct dsdn
         return refuse(why, "unknown event type");
     enum dsdn_witness_answer said = judge(a, event, &e, why);
     if (said != DSDN_ANSWER_SIGNED) return said;
-    if (!is_next_nonce(a->state, b.author, b.nonce))
+    bool dismissal = event == dsdn_EVENT_sequencer_dismissed;
+    if (!is_next_nonce(a->state, b.author, b.nonce - (dismissal ? DSDN_DISMISSAL_NONCE_LEAD : 0)))
         return refuse(why, "it does not use its author's next nonce");
     if (dsdn_embedded_message(&dsdn_event_table.events[event], f.version, "approvals", a->genesis, b.author,
                               b.nonce, f.payload, f.len, digest, why))
@@ -142,7 +157,7 @@ enum dsdn_witness_answer dsdn_approve(const struct dsdn_approver *a, struct dsdn
     if (dsdn_equal32(b.author, key)) {
         if (!all_signed(a, dsdn_petition_approvals((uint32_t)event, &e), digest))
             return refuse(why, "too few members have signed before its author");
-        if (b.valid_until <= a->time_ms || b.valid_until > a->time_ms + DSDN_APPROVAL_MS)
+        if (!dismissal && (b.valid_until <= a->time_ms || b.valid_until > a->time_ms + DSDN_APPROVAL_MS))
             return refuse(why, "a transaction authored by this validator must expire within minutes");
         dsdn_bundle_message(a->genesis, &b, digest);
     }

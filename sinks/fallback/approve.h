@@ -18,6 +18,11 @@
 
 #define DSDN_APPROVAL_MS 600000u /* so long a bundle may be good that a validator signs as its author */
 
+/* A dismissal is the exception to the rule of the next nonce and of minutes.  The sequencer can delay it for origin_lag_max heights,
+ * so it does not expire, and its nonce is so far ahead that its author's other transactions do not use it up meanwhile.  It is good
+ * for one epoch only. */
+#define DSDN_DISMISSAL_NONCE_LEAD 32u
+
 struct dsdn_approver {
     const uint8_t *genesis; /* hash */
     const struct dsdn_sign_key *key;
@@ -29,6 +34,7 @@ struct dsdn_approver {
     uint64_t next, included; /* of its log: the next batch; the primary has those below */
     /* Did the operator agree to these members (ascending)?  NULL: to none. */
     bool (*agreed)(void *self, const struct dsdn_list *members);
+    bool (*heir)(void *self, uint8_t key[32]); /* the sequencer that the operator agreed to; false, or NULL: none */
     void *self;
 };
 

@@ -280,6 +280,7 @@ static enum dsdn_witness_answer approve(struct dsdn_witness *w, struct dsdn_view
                               .next = log.next,
                               .included = log.included,
                               .agreed = w->options.agreed,
+                              .heir = w->options.heir,
                               .self = w->options.self};
     return dsdn_approve(&a, body, signature, why);
 }

@@ -31,6 +31,7 @@ enum dsdn_batch_reason dsdn_batcher_due(const struct dsdn_batcher_limits *limits
 {
     uint32_t delay = limits->delay_ms ? limits->delay_ms : DELAY_DEFAULT;
     uint32_t idle = limits->idle_ms ? limits->idle_ms : IDLE_DEFAULT;
+    if (facts->step_ms && idle > facts->step_ms / 2) idle = (uint32_t)(facts->step_ms / 2);
     if (facts->backlog) return DSDN_BATCH_BACKLOG;
     if (facts->pool->waiting_bytes >= facts->pool->held_bytes + bytes_of(limits, facts->bytes_limit) ||
         facts->pool->waiting_events >= facts->pool->held_events + events_of(limits))

@@ -2,6 +2,7 @@
 
 #include "sinks/publish/volume.h"
 #include "statemachine/checkpoint.h"
+#include "statemachine/clock.h"
 
 #include <stdlib.h>
 
@@ -319,7 +320,8 @@ int publisher_make(struct dsdn_publisher *p, const struct dsdn_publisher_view *v
                                            (size_t)DSDN_SETTING(s, batch_max) - DSDN_BATCH_FIXED_LEN,
                                        .now_ms = view->now_ms,
                                        .made_ms = p->made_ms,
-                                       .waiting_ms = p->waiting_ms};
+                                       .waiting_ms = p->waiting_ms,
+                                       .step_ms = dsdn_state_v3(s) ? (uint64_t)DSDN_SETTING(s, clock_step_ms) : 0};
     enum dsdn_batch_reason reason = dsdn_batcher_due(&o->limits, &facts);
     if (reason == DSDN_BATCH_NOT_DUE) return DSDN_OK;
     if (!all_kept(&p->selection)) {

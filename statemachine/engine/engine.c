@@ -295,6 +295,8 @@ static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
     if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY) {
         c->author = b->bundle.author;
         fixed = admit(r, &b->bundle);
+    } else if (dsdn_v3(c) && r->p->batch.header.committee_epoch != dsdn_head(c->state)->authority_epoch) {
+        fixed = DSDN_OUTCOME_NOT_AUTHORISED; /* dismissed earlier in this batch: it must not appoint its successor */
     }
     if (r->fees && !fixed && b->bundle.kind == DSDN_BUNDLE_POOL) {
         fixed = r->fees->charge(c, &b->bundle, ops, &exempt);
