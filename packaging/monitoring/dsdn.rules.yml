@@ -94,6 +94,11 @@ groups:
         for: 3m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} cannot submit its proofs", runbook: committee-members-are-unavailable}
+      - alert: DsdnSequencerOverdue
+        expr: dsdn_sequencer_overdue == 1
+        for: 30m
+        labels: {severity: ticket}
+        annotations: {summary: "the sequencer has outstayed its epoch, or lacks stake behind a seat", runbook: the-sequencer-is-overdue}
       - alert: DsdnNotActive
         expr: dsdn_unready{reason=~"NOT_REGISTERED|NOT_ACTIVE"} == 1
         for: 15m

@@ -60,3 +60,17 @@ dsdn_outcome dsdn_reduce_upgrade_cancelled(struct dsdn_context *c, const struct 
     dsdn_sys_upgrade_erase(c->state, row);
     return DSDN_RESULT(OK);
 }
+
+/* Without founders nobody can schedule a version, so the sequencer may.  It cannot name an unknown one and halt the network. */
+dsdn_outcome dsdn_reduce_upgrade_adopted(struct dsdn_context *c, const struct dsdn_ev_upgrade_adopted *e)
+{
+    struct dsdn_state *s = c->state;
+    if (dsdn_head(s)->founder_m) return DSDN_RESULT(NOT_AUTHORISED);
+    if (e->major != 3) return DSDN_UNMET(UPGRADE_UNKNOWN);
+    if (dsdn_v3(c) || s->tables[dsdn_sys_TABLE_upgrade].live_cnt) return DSDN_RESULT(NO_EFFECT);
+
+    uint8_t key[16];
+    upgrade_key(key, (c->has_primary ? c->origin.height : dsdn_head(s)->sequence) + 1, DSDN_PROTOCOL(3, 0, 0));
+    dsdn_sys_upgrade_insert(s, key);
+    return DSDN_RESULT(OK);
+}

@@ -106,6 +106,9 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
     if (rc) return rc;
     struct dsdn_authority_options authority = {
         .admit = is_mock(&c->genesis.event), .also = joining_say, .self = c, .sign = receipts_sign, .signer = c};
+    authority.upgrade = o->upgrade;
+    if (o->upgrade && c->genesis.event.founder_m)
+        return dsdn_fail(error, DSDN_E_USAGE, "--upgrade is for a network without founders; this one needs their UpgradeScheduled");
     rc = prober_open(c, &authority, error);
     if (rc) return rc;
     c->authority = dsdn_authority_new(&authority);

@@ -107,6 +107,19 @@ static int judge_authority(const struct dsdn_engine *e, const struct dsdn_prepar
     return rc ? (dsdn_error_in(error, h->sequence), rc) : DSDN_OK;
 }
 
+/* The first event that `version` does not have, or NULL.  A network without founders has no other way to a later version than
+ * UpgradeAdopted, so there that event is never too early. */
+static const struct dsdn_op *first_too_early(const struct dsdn_engine *e, const struct dsdn_prepared *p, uint64_t version)
+{
+    enum { TYPE_UPGRADE_ADOPTED = 0x0D03 };
+    for (uint32_t i = 0; p->since > version && i < p->op_cnt; i++) {
+        const struct dsdn_event_desc *desc = &e->catalogue->events->events[p->ops[i].event];
+        bool adopts = desc->type == TYPE_UPGRADE_ADOPTED && !dsdn_head(&e->state)->founder_m;
+        if (!adopts && dsdn_event_since(desc, p->ops[i].version) > version) return &p->ops[i];
+    }
+    return NULL;
+}
+
 static int judge_types(const struct dsdn_engine *e, const struct dsdn_prepared *p, uint64_t version,
                        struct dsdn_error *error)
 {
@@ -114,14 +127,13 @@ static int judge_types(const struct dsdn_engine *e, const struct dsdn_prepared *
     int rc = dsdn_catalogue_version(e->catalogue, version, error);
     if (rc) return dsdn_error_in(error, sequence), rc;
     uint32_t bundle = p->unknown_bundle, index = p->unknown_index;
+    const struct dsdn_op *op = p->unknown_type ? NULL : first_too_early(e, p, version);
     if (p->unknown_type)
         rc = refuse(error, sequence, DSDN_E_TYPE_DISABLED,
                     "event type 0x%04x version %u is not known to the protocol", p->unknown_code,
                     p->unknown_version);
-    else if (p->since > version) {
+    else if (op) {
         const struct dsdn_event_desc *events = e->catalogue->events->events;
-        const struct dsdn_op *op = p->ops;
-        while (dsdn_event_since(&events[op->event], op->version) <= version) op++;
         uint64_t since = dsdn_event_since(&events[op->event], op->version);
         dsdn_prepared_position(p, (uint32_t)(op - p->ops), &bundle, &index);
         rc = refuse(error, sequence, DSDN_E_TYPE_DISABLED, "%s v%u requires protocol version %u.%u.%u",
