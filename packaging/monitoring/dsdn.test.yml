@@ -16,6 +16,7 @@ tests:
       - {series: 'dsdn_unready{instance="pending", reason="NOT_ACTIVE"}', values: "1x120"}
       - {series: 'dsdn_unready{instance="cut off", reason="CANNOT_SUBMIT"}', values: "1x120"}
       - {series: 'dsdn_unready{instance="copied", reason="RUNS_TWICE"}', values: "1x120"}
+      - {series: 'dsdn_sequencer_overdue{instance="captured"}', values: "1x120"}
       - {series: 'dsdn_drill_good{instance="drill"}', values: "0x120"}
       - {series: 'dsdn_drill_time_seconds{instance="drill"}', values: "1700000000x120"}
       - {series: 'dsdn_drill_good{instance="no drill yet"}', values: "0x120"}
@@ -50,6 +51,7 @@ tests:
           - {labels: '{alertname="DsdnMembersAway", instance="alone"}', value: 1}
           - {labels: '{alertname="DsdnWaitsForItsLock", instance="waits"}', value: 1}
           - {labels: '{alertname="DsdnDisk", instance="disk"}', value: 1}
+          - {labels: '{alertname="DsdnSequencerOverdue", instance="captured"}', value: 1}
           - {labels: '{alertname="DsdnNotActive", instance="pending"}', value: 1}
           - {labels: '{alertname="DsdnNodeCannotSubmit", instance="cut off"}', value: 1}
           - {labels: '{alertname="DsdnNodeRunsTwice", instance="copied"}', value: 1}

@@ -23,7 +23,9 @@ static void put_log(const struct coordinator *c, struct dsdn_text *t)
     struct figure common[HOST_FIGURES];
     uint64_t now = clock_ticks();
     dsdn_follow_status(c->follow, &log);
-    page_write_metrics(&c->host.health, c->host.service->ready_help, common, host_figures(&c->host, common), t);
+    uint32_t cnt = host_figures(&c->host, common);
+    cnt += host_sequencer_figures(&c->host, common + cnt);
+    page_write_metrics(&c->host.health, c->host.service->ready_help, common, cnt, t);
     put(t, GAUGE, "head_height", "height of the newest known Celestia block", c->host.health.head);
     put(t, GAUGE, "head_age_seconds", "time since that block was first seen",
         c->host.health.head ? (now - c->host.health.head_ms) / 1000 : 0);

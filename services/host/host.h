@@ -149,6 +149,8 @@ void host_check_health(struct host *host);
 /* host_log_figures writes the metrics of the group "log"; host_figures those, the host's and the service's. */
 uint32_t host_log_figures(const struct host *host, struct figure *out);
 uint32_t host_figures(const struct host *host, struct figure out[HOST_FIGURES]);
+/* host_sequencer_figures: whether the sequencer should be replaced, for coordinators and validators. */
+uint32_t host_sequencer_figures(const struct host *h, struct figure out[2]);
 
 /* Route handlers. */
 void host_route_ready(void *self, struct dsdn_request *r);

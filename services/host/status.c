@@ -1,5 +1,6 @@
 /* status.c: health and metrics of a daemon: the host's part, joined with the service's. */
 #include "services/host/host.h"
+#include "roles/committee/queries.h"
 
 void host_check_health(struct host *h)
 {
@@ -38,6 +39,16 @@ uint32_t host_log_figures(const struct host *h, struct figure *out)
                                  {"log", "head", "newest known Celestia height", false, h->health.head}};
     memcpy(out, all, sizeof all);
     return sizeof all / sizeof *all;
+}
+
+uint32_t host_sequencer_figures(const struct host *h, struct figure out[2])
+{
+    const struct dsdn_state *s = host_state(h);
+    out[0] = (struct figure){"sequencer", "overdue", "1 if the quorum may dismiss the sequencer", false,
+                             dsdn_sequencer_overdue(s, dsdn_head(s)->time_ms)};
+    out[1] = (struct figure){"sequencer", "resigned_seats", "committee seats whose validators stake less than the minimum", false,
+                             dsdn_committee_resigned(s)};
+    return 2;
 }
 
 uint32_t host_figures(const struct host *h, struct figure out[HOST_FIGURES])

@@ -2,7 +2,6 @@
 #include "services/host/pages.h"
 #include "services/validator/private.h"
 #include "net/address.h"
-#include "roles/committee/queries.h"
 
 #include <stdlib.h>
 
@@ -21,20 +20,15 @@ struct loan {
 uint32_t validator_figures(const void *self, struct figure *out)
 {
     const struct validator *p = self;
-    const struct dsdn_state *s = host_state(&p->host);
     struct dsdn_witness_stats witness;
     dsdn_witness_stats(p->witness, &witness);
     const struct figure all[] = {{"witness", "signed", "signatures given", true, witness.signed_cnt},
                                  {"witness", "kept", "certified batches stored", true, witness.kept},
                                  {"witness", "waited", "batches that arrived before their predecessors", true, witness.waited},
                                  {"witness", "refused", "batches and requests refused", true, witness.refused},
-                                 {"witness", "read", "responses to readers of the log", true, witness.read},
-                                 {"sequencer", "overdue", "1 if the quorum may dismiss the sequencer", false,
-                                  dsdn_sequencer_overdue(s, dsdn_head(s)->time_ms)},
-                                 {"sequencer", "resigned_seats", "committee seats whose validators stake less than the minimum",
-                                  false, dsdn_committee_resigned(s)}};
+                                 {"witness", "read", "responses to readers of the log", true, witness.read}};
     memcpy(out, all, sizeof all);
-    return sizeof all / sizeof *all;
+    return sizeof all / sizeof *all + host_sequencer_figures(&p->host, out + sizeof all / sizeof *all);
 }
 
 static void on_status(void *self, struct dsdn_request *r)
