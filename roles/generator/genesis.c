@@ -16,11 +16,11 @@ static int compare_keys(const void *a, const void *b)
 }
 
 /* Times short enough for bans, cooldowns, payments and answers to end within a log; sorted by name. */
-enum tells { ALWAYS, PAID, PRICE };
+enum tells { ALWAYS, PAID, PRICE, EVERY };
 static const struct {
     const char *name;
     uint64_t value;
-    enum tells tells; /* PAID: only where work is paid; PRICE: also where time passes as on a real network */
+    enum tells tells; /* PAID: only where work is paid; PRICE: also where time passes as on a real network; EVERY: both */
 } parameters[] = {
     {"affinity_window_ms", 600000, ALWAYS},
     {"answer_ms", 60000, ALWAYS},
@@ -29,6 +29,7 @@ static const struct {
     {"challenge_max_ms", 60000, PAID},
     {"challenge_ms", 30000, PAID},
     {"claim_ms", 300000, PAID},
+    {"clock_step_ms", 315360000000, EVERY}, /* stories skip time, which is not meant as an outage */
     {"fault_window_ms", 3600000, ALWAYS},
     {"handoff_ms", 60000, ALWAYS},
     {"leave_ms", 10000, ALWAYS},
@@ -55,7 +56,7 @@ static struct dsdn_list put_parameters(uint64_t protocol, uint32_t families, uin
         size_t len = strlen(parameters[i].name);
         bool told = families & DSDN_GENERATE_INCOME ? parameters[i].tells == PRICE
                                                     : parameters[i].tells == ALWAYS || families & DSDN_GENERATE_PAID;
-        if (dsdn_parameter_find(parameters[i].name, len)->since > protocol || !told) continue;
+        if (dsdn_parameter_find(parameters[i].name, len)->since > protocol || (!told && parameters[i].tells != EVERY)) continue;
         cnt++;
         *at++ = (uint8_t)len;
         memcpy(at, parameters[i].name, len);
