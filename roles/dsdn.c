@@ -7,6 +7,7 @@
 #include "roles/receipts/effects.h"
 #include "roles/reducers.h"
 #include "roles/rent/effects.h"
+#include "roles/storage/effects.h"
 #include "roles/system/author.h"
 #include "roles/system/notice.h"
 
@@ -72,6 +73,7 @@ static const struct dsdn_migration migrations[] = {
     {DSDN_PROTOCOL(3, 0, 0), dsdn_rent_migration_rows, dsdn_rent_migrate}, /* first: it decides which objects are gone */
     {DSDN_PROTOCOL(3, 0, 0), NULL, dsdn_parameter_migrate},
     {DSDN_PROTOCOL(3, 0, 0), dsdn_pots_rows, dsdn_pots_migrate},
+    {DSDN_PROTOCOL(3, 0, 0), dsdn_storage_migrate_rows, dsdn_storage_migrate}, /* after those of rent and receipts */
     {0, NULL, NULL},
 };
 

@@ -38,6 +38,7 @@
  *         RING(name, column, points)      consistent-hash ring: `points` places on a circle of 2^64 for every row
  *                                         whose u8 column is not 0 (statemachine/ring.h); derived, like indexes;
  *                                         points is a multiple of 4, at most 64; one line a table
+ *         RING_SALT(column)               after RING: a hash column that is mixed into a row's places unless it is zero
  *         MOST(rows)                      the table never has more rows, so no batch reserves room for more, however many
  *                                         of its events say INSERTS; for tables without indexes
  *     END_TABLE(name)
@@ -391,6 +392,8 @@ enum {
 #define RING(ring_name, column, places)                                                                      \
         + (places), .name = #ring_name, .offset = offsetof(self, column)                                     \
         + 0 * sizeof(char[sizeof(((self *)0)->column) == 1 && (places) % 4 == 0 && (places) <= 64 ? 1 : -1])
+#define RING_SALT(column)                                                                                    \
+        , .salt_offset = offsetof(self, column) + 0 * sizeof(char[sizeof(((self *)0)->column) == 32 ? 1 : -1])
 #define END_TABLE(name)                                                                                      \
         };                                                                                                   \
         return &ring;                                                                                        \

@@ -31,6 +31,9 @@
 #ifndef RING
 #define RING(name, column, points)
 #endif
+#ifndef RING_SALT
+#define RING_SALT(column)
+#endif
 #ifndef MOST
 #define MOST(rows)
 #endif
@@ -48,5 +51,6 @@
 #undef INDEX_ASKED
 #undef GROUP
 #undef RING
+#undef RING_SALT
 #undef MOST
 #undef END_TABLE

@@ -4,7 +4,10 @@
  *
  * Places of a row: for j = 0, 1, ... the four u64, little-endian, of H("dsdn/ring/1", key || u8 j).  Declared
  * by a RING line of a table list; derived like the ordered indexes: kept by edit_indexed, insert and erase,
- * rebuilt after a restore, in no root.  The column may change through dsdn_table_edit_indexed only. */
+ * rebuilt after a restore, in no root.  The column may change through dsdn_table_edit_indexed only.
+ *
+ * With a RING_SALT line, a row whose salt is not zero has the places of H("dsdn/ring/1", key || salt || u8 j).
+ * The salt may change only while the row is off the ring. */
 #ifndef DSDN_STATEMACHINE_RING_H
 #define DSDN_STATEMACHINE_RING_H
 

@@ -57,6 +57,7 @@ struct dsdn_ring_desc {
     const char *name;
     uint16_t offset; /* of the u8 column that puts a row on the ring */
     uint16_t points; /* places of a row; 0 = the table has no ring */
+    uint16_t salt_offset; /* of the 32-byte column that is mixed into them; 0 = none */
 };
 
 struct dsdn_group_desc {

@@ -63,7 +63,13 @@ static dsdn_outcome look_corruption(const struct claim *claim, struct fault *fau
     size_t len = claim->evidence.len, hashes = len < AT_PATH ? 0 : (len - AT_PATH) / 32;
     if (!hashes || hashes > PATH_MAX_LEN || len != AT_PATH + hashes * 32) return DSDN_UNMET(EVIDENCE_SHAPE);
     if (claim->node == DSDN_NO_ROW) return DSDN_UNMET(NODE_UNKNOWN);
-    if (dsdn_chunk_find(s, claim->evidence.bytes) == DSDN_NO_ROW) return DSDN_UNMET(CHUNK_UNKNOWN);
+    uint32_t chunk = dsdn_chunk_find(s, claim->evidence.bytes);
+    if (chunk == DSDN_NO_ROW) return DSDN_UNMET(CHUNK_UNKNOWN);
+    if (dsdn_v3(claim->c)) { /* only by a proof has the node agreed that the declared tree is that of its file */
+        uint32_t replica = dsdn_query_replica(s, chunk, claim->node);
+        if (replica == DSDN_NO_ROW) return DSDN_UNMET(REPLICA_UNKNOWN);
+        if (dsdn_replica_at(s, replica)->state == DSDN_REPLICA_ASSIGNED) return DSDN_UNMET(REPLICA_STATE);
+    }
     memcpy(fault->named, claim->evidence.bytes, AT_SERVED);
     fault->named_len = AT_SERVED;
     fault->bps = dsdn_whole(DSDN_SETTING(s, slash_corruption_bps));
@@ -84,9 +90,10 @@ static dsdn_outcome prove_corruption(const struct claim *claim)
     if (!dsdn_signature_valid(claim->c, claim->target, digest, p + AT_SERVED_SIG)) return DSDN_RESULT(BAD_SIGNATURE);
     const struct dsdn_row_chunk *chunk = dsdn_chunk_at(s, dsdn_chunk_find(s, p));
     const struct dsdn_list path = {p + AT_PATH, hashes, hashes * 32};
-    if (dsdn_equal32(path.items, p + AT_SERVED) ||
-        !dsdn_leaf_path_valid(&path, dsdn_load32(p + AT_LEAF), dsdn_leaf_count(chunk->size, chunk->leaf_size),
-                              chunk->leaf_root))
+    /* Nodes serve leaves of DSDN_LEAF_BYTES.  A tree over blocks contains these, whatever leaf size was declared. */
+    uint32_t leaf_size = dsdn_v3(claim->c) ? DSDN_LEAF_BYTES : chunk->leaf_size;
+    if (dsdn_equal32(path.items, p + AT_SERVED) || (dsdn_zero32(chunk->content) && chunk->leaf_size != leaf_size) ||
+        !dsdn_leaf_path_valid(&path, dsdn_load32(p + AT_LEAF), dsdn_leaf_count(chunk->size, leaf_size), chunk->leaf_root))
         return DSDN_UNMET(EVIDENCE_NOT_PROVEN);
     return DSDN_RESULT(OK);
 }

@@ -175,6 +175,7 @@ void dsdn_fire_unbonding_end(struct dsdn_context *c, const uint8_t subject[72])
     if (entry == DSDN_NO_ROW) return;
     const struct dsdn_row_unbonding *u = dsdn_unbonding_at(s, entry);
     int64_t wait_ms = held_for(s, u->beneficiary, u->staker);
+    if (!wait_ms && dsdn_node_holds_stake(c, u->beneficiary, u->staker)) wait_ms = DSDN_SETTING(s, leave_ms);
     if (wait_ms) {
         dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, dsdn_time_after(dsdn_clock(c), wait_ms), DSDN_DEADLINE_unbonding_end, subject,
                           dsdn_KEY_LEN_unbonding);

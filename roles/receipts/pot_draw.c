@@ -166,7 +166,7 @@ static void challenge(struct dsdn_context *c, struct dsdn_row_pot *pot, uint32_t
     const struct dsdn_row_replica *r = rows.replica == DSDN_NO_ROW ? NULL : dsdn_replica_at(s, rows.replica);
     if (r && r->earns && r->state == DSDN_REPLICA_LIVE) {
         dsdn_draw_edit(s, draw)->asked = 1;
-        dsdn_replica_draw(c, &rows, pot->seed);
+        dsdn_replica_challenge(c, &rows, pot->seed);
     } else {
         if (pot->voided < pot->draws) pot->voided++;
         decided(s, pot, draw);

@@ -7,6 +7,7 @@
 #include "roles/registry/queries.h"
 #include "roles/storage/effects.h"
 #include "roles/registry/effects.h"
+#include "roles/registry/tenure.h"
 #include "roles/chain/queries.h"
 #include "roles/work/effects.h"
 #include "statemachine/group.h"
@@ -32,8 +33,8 @@ void dsdn_node_cooldown_clear(struct dsdn_context *c, const struct dsdn_row_node
 void dsdn_node_ring(struct dsdn_state *s, uint32_t row)
 {
     const struct dsdn_row_node *node = dsdn_node_at(s, row);
-    bool on = node->role == DSDN_NODE_ROLE_STORAGE && node->status == DSDN_NODE_ACTIVE &&
-              node->used_bytes + DSDN_CHUNK_MAX <= (uint64_t)node->capacity_gb << 30;
+    bool on = node->role == DSDN_NODE_ROLE_STORAGE && node->status == DSDN_NODE_ACTIVE && !node->retiring &&
+              !node->unplaced && node->used_bytes + DSDN_CHUNK_MAX <= (uint64_t)node->capacity_gb << 30;
     if (on == (node->on_ring != 0)) return;
     struct dsdn_row_zone *zone = dsdn_zone_edit_indexed(s, node->zone);
     if (on)
@@ -67,7 +68,10 @@ void dsdn_node_move(struct dsdn_context *c, uint32_t row, uint8_t status, uint8_
     n->cause = cause;
     n->status_ms = c->time_ms;
     n->heard_outage_ms = dsdn_head(c->state)->outage_ms;
-    if (n->replica_cnt) let_go(c, n, before);
+    if (dsdn_v3(c))
+        dsdn_tenure_move(c, row);
+    else if (n->replica_cnt)
+        let_go(c, n, before);
     dsdn_node_ring(c->state, row);
     dsdn_worker_ring(c->state, n);
 }
@@ -155,6 +159,10 @@ void dsdn_fire_replica_sweep(struct dsdn_context *c, const uint8_t subject[72])
     if (at.node == DSDN_NO_ROW) return;
     const struct dsdn_row_node *node = dsdn_node_at(s, at.node);
     if (node->status == DSDN_NODE_ACTIVE) return; /* it came back at once */
+    if (dsdn_v3(c)) {
+        dsdn_tenure_sweep(c, at.node, subject + 32);
+        return;
+    }
     uint32_t rows[SWEEP + 1], cnt = sweep_find(s, at.node, subject + 32, rows);
     uint8_t next[64];
     memcpy(next, subject, 32);

@@ -4,6 +4,7 @@
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/registry/effects.h"
+#include "roles/registry/tenure.h"
 
 enum { ZONES_MAX = 1024 };
 
@@ -83,11 +84,12 @@ static bool same_registration(const struct dsdn_state *s, const struct dsdn_row_
 static void registration_write(struct dsdn_context *c, struct dsdn_row_node *n,
                                const struct dsdn_ev_node_registered *e)
 {
-    uint64_t faults[3] = {n->fault1_ms, n->fault2_ms, n->fault3_ms};
+    const struct dsdn_row_node old = *n;
     memset((uint8_t *)n + dsdn_KEY_LEN_node, 0, sizeof *n - dsdn_KEY_LEN_node);
-    n->fault1_ms = faults[0];
-    n->fault2_ms = faults[1];
-    n->fault3_ms = faults[2];
+    n->fault1_ms = old.fault1_ms;
+    n->fault2_ms = old.fault2_ms;
+    n->fault3_ms = old.fault3_ms;
+    if (dsdn_v3(c)) dsdn_tenure_inherit(n, &old);
     n->capacity_gb = e->capacity_gb;
     zone_enter(c->state, n, e->zone);
     n->status = DSDN_NODE_PENDING;
@@ -128,7 +130,7 @@ dsdn_outcome dsdn_reduce_node_registered(struct dsdn_context *c, const struct ds
         if (known->status != DSDN_NODE_CLOSED)
             return same_registration(s, known, e) ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
         if (dsdn_v2(c) && dsdn_stake_judged(s) && e->role != known->role) return DSDN_UNMET(NODE_ROLE);
-        if ((gate = dsdn_gate_return(known, c->time_ms))) return gate;
+        if ((gate = dsdn_gate_return(s, known, e->role, c->time_ms))) return gate;
     }
     if ((gate = dsdn_gate_papers(e->tls_not_after, e->binding_expiry, c->time_ms))) return gate;
     if ((gate = dsdn_gate_operator(s, e->operator))) return gate;
@@ -142,6 +144,7 @@ dsdn_outcome dsdn_reduce_node_registered(struct dsdn_context *c, const struct ds
 
     if (row == DSDN_NO_ROW) row = dsdn_node_insert_hashed(s, e->node_id, c->hash[0]);
     registration_write(c, dsdn_node_edit_indexed(s, row), e);
+    if (dsdn_v3(c)) dsdn_tenure_move(c, row);
     dsdn_node_judge(c, row);
     return DSDN_RESULT(OK);
 }

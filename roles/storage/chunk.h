@@ -31,8 +31,9 @@ void dsdn_chunk_go(struct dsdn_state *s, uint32_t chunk);
 /* dsdn_request_drop erases the request to delete an object (kind 0) or chunk (1), if there is one. */
 void dsdn_request_drop(struct dsdn_state *s, uint8_t kind, const uint8_t target[32]);
 
-/* dsdn_possession_shown: the event proves what is due of a replica (possession.c).  OK, PROOF_LEAF or PROOF_PATH. */
+/* dsdn_possession_shown: the event proves what is due of a replica (possession.c).  OK, PROOF_LEAF or PROOF_PATH.
+ * exact: a block must also have the length that the chunk's size gives it. */
 dsdn_outcome dsdn_possession_shown(const struct dsdn_row_chunk *chunk, const struct dsdn_row_replica *replica,
-                                   const struct dsdn_ev_replica_added *e);
+                                   const struct dsdn_ev_replica_added *e, bool exact);
 
 #endif

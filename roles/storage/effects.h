@@ -13,11 +13,19 @@ struct dsdn_replica_rows {
  * docs/formats/reducers.md.  From version 2 on the chunk's row may go with it. */
 void dsdn_replica_close(struct dsdn_context *c, const struct dsdn_replica_rows *rows);
 
-/* dsdn_replica_lose makes a live replica suspect, or closes it when its chunk has DSDN_SUSPECT_MAX suspects. */
+/* dsdn_replica_lose makes a live replica suspect, or closes it when its chunk has DSDN_SUSPECT_MAX suspects.
+ * From version 3 on it is then marked DSDN_LEAVING_LOST instead.  Needs room for 1 deadline. */
 void dsdn_replica_lose(struct dsdn_context *c, const struct dsdn_replica_rows *rows);
 
-/* Challenges a live replica free of charge to prove the block that `seed` selects.  Replaces an open challenge.  Needs room for
- * 1 deadline. */
-void dsdn_replica_draw(struct dsdn_context *c, const struct dsdn_replica_rows *rows, const uint8_t seed[32]);
+/* dsdn_replica_challenge gives a live replica answer_ms to prove the block that `seed` selects.  It replaces an open
+ * challenge, and is free of charge and of limits.  Needs room for 1 deadline. */
+void dsdn_replica_challenge(struct dsdn_context *c, const struct dsdn_replica_rows *rows, const uint8_t seed[32]);
+
+/* dsdn_replica_deadline replaces the deadline that belongs to a replica's state; due 0 only removes it. */
+void dsdn_replica_deadline(struct dsdn_context *c, uint32_t replica, uint64_t due);
+
+/* The migration of nodes and replicas to protocol 3.0.0 (migrate.c). */
+void dsdn_storage_migrate_rows(const struct dsdn_state *s, uint32_t *rows);
+void dsdn_storage_migrate(struct dsdn_context *c);
 
 #endif

@@ -6,6 +6,9 @@
 #include "roles/storage/placement.h"
 
 #include "log/hash.h"
+#include "roles/storage/copies.h"
+#include "roles/storage/spread.h"
+#include "statemachine/clock.h"
 #include "statemachine/ring.h"
 
 #define WALK_AHEAD 4u
@@ -204,6 +207,7 @@ static struct search search_chunk(const struct dsdn_state *s, uint64_t time_ms, 
 uint32_t dsdn_placement_plan(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t want,
                              struct dsdn_placement *out)
 {
+    if (dsdn_state_v3(s)) return dsdn_spread_plan(s, time_ms, chunk, want, NULL, 0, out);
     struct search q = search_chunk(s, time_ms, chunk, want, out);
     return plan(&q);
 }
@@ -219,7 +223,9 @@ static uint32_t replicas(const struct dsdn_state *s, uint32_t chunk)
 static uint32_t missing(const struct dsdn_state *s, uint32_t chunk)
 {
     uint32_t rf = replicas(s, chunk), holders = dsdn_chunk_at(s, chunk)->holders_cnt;
-    return rf > holders ? rf - holders : 0;
+    uint32_t counted = dsdn_copies_counted(s, chunk, NULL), room = DSDN_HOLDER_MAX - holders;
+    if (counted >= rf) return 0;
+    return rf - counted < room ? rf - counted : room;
 }
 
 uint32_t dsdn_placement_want(const struct dsdn_state *s, uint32_t chunk)
@@ -278,6 +284,7 @@ bool dsdn_placement_has(struct dsdn_context *c, uint32_t chunk, uint32_t node)
 uint32_t dsdn_placement_of(const struct dsdn_state *s, uint64_t time_ms, const uint8_t hash[32], uint32_t rf,
                            struct dsdn_placement *out)
 {
+    if (dsdn_state_v3(s)) return dsdn_spread_of(s, time_ms, dsdn_placement_place(hash), rf, out);
     struct search q = {.s = s,
                        .time_ms = time_ms,
                        .place = dsdn_placement_place(hash),
@@ -328,7 +335,7 @@ bool dsdn_heal_plan(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     uint32_t rf = replicas(s, chunk);
-    if (k->live_cnt >= rf || dsdn_chunk_to_go(s, chunk)) return false;
+    if (dsdn_copies_staying(s, chunk) >= rf || dsdn_chunk_to_go(s, chunk)) return false;
     out->chunk = chunk;
     out->source = dsdn_heal_source(s, chunk);
     out->rf = (uint8_t)rf;

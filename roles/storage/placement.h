@@ -7,6 +7,8 @@
  * joins or leaves moves few replicas, and everybody who holds the same state makes the same plan: row
  * numbers, hash seeds and the order in which rows came do not matter.
  *
+ * From protocol 3.0.0 on these functions plan by spread.h, which also separates operators.
+ *
  * Nothing here allocates or writes.  Times are ms since 1970; nodes and chunks are row numbers of the
  * state given. */
 #ifndef DSDN_ROLES_COORDINATOR_PLACEMENT_H
@@ -23,7 +25,8 @@
 enum dsdn_placement_rule {
     DSDN_PLACEMENT_RING = 1, /* the first free node of its zone on the walk */
     DSDN_PLACEMENT_ZONE = 2, /* lowest free node of the first zone, by name, that the walk did not meet */
-    DSDN_PLACEMENT_AGAIN = 3 /* on the walk, in a zone that has the chunk: no other zone has a free node */
+    DSDN_PLACEMENT_AGAIN = 3, /* on the walk, in a zone that has the chunk: no other zone has a free node */
+    DSDN_PLACEMENT_OPERATOR = 4 /* its operator has the chunk: no other operator has a free node */
 };
 
 struct dsdn_placement {
@@ -38,12 +41,12 @@ uint32_t dsdn_placement_plan(const struct dsdn_state *s, uint64_t time_ms, uint3
                              struct dsdn_placement *out);
 
 /* dsdn_placement_want is how many more holders a declared chunk should have: rf of its object (at most 16)
- * less the holders, at least 0; 0 of a chunk that is to go. */
+ * less the holders that are not leaving, at least 0; 0 of a chunk that is to go. */
 uint32_t dsdn_placement_want(const struct dsdn_state *s, uint32_t chunk);
 
 /* dsdn_placement_has says whether `node` may be the next holder: it is one of the plan for rf less the
  * holders, and if a holder is in its zone no node of the plan is in a zone without one.  The check of
- * ReplicaAssigned and HealAssigned, at c->time_ms.  `node` may hold the chunk already: then it is none of
+ * ReplicaAssigned and HealAssigned before 3.0.0, at c->time_ms.  `node` may hold the chunk already: then it is none of
  * the plan's. */
 bool dsdn_placement_has(struct dsdn_context *c, uint32_t chunk, uint32_t node);
 

@@ -63,10 +63,10 @@ bool dsdn_leaf_path_valid(const struct dsdn_list *path, uint32_t leaf, uint32_t 
 }
 
 /* Whoever kept the hashes of a tree can show any path of it.  So once a replica was live its proof shows bytes: of a chunk
- * whose tree is over blocks, that is one declared under version 2. */
+ * whose tree is over blocks, that is one declared under version 2.  From version 3 on the first proof does too. */
 struct dsdn_possession dsdn_possession_due(const struct dsdn_row_chunk *chunk, const struct dsdn_row_replica *replica)
 {
-    bool bytes = replica->state != DSDN_REPLICA_ASSIGNED && !dsdn_zero32(chunk->content);
+    bool bytes = (replica->state != DSDN_REPLICA_ASSIGNED || replica->shows_bytes) && !dsdn_zero32(chunk->content);
     uint32_t leaves = dsdn_leaf_count(chunk->size, bytes ? DSDN_BLOCK : chunk->leaf_size);
     return (struct dsdn_possession){dsdn_leaf_draw(replica->origin_hash, replica->chunk, replica->node, leaves), leaves,
                                     bytes};
@@ -94,10 +94,12 @@ bool dsdn_block_shown(const struct dsdn_view *bytes, const struct dsdn_list *pat
 }
 
 dsdn_outcome dsdn_possession_shown(const struct dsdn_row_chunk *chunk, const struct dsdn_row_replica *replica,
-                                   const struct dsdn_ev_replica_added *e)
+                                   const struct dsdn_ev_replica_added *e, bool exact)
 {
     struct dsdn_possession due = dsdn_possession_due(chunk, replica);
     if (e->proof_leaf != due.leaf) return DSDN_UNMET(PROOF_LEAF);
+    uint32_t rest = chunk->size - due.leaf * DSDN_BLOCK;
+    if (exact && due.bytes && e->block.len != (rest < DSDN_BLOCK ? rest : DSDN_BLOCK)) return DSDN_UNMET(PROOF_PATH);
     bool good = due.bytes
                     ? dsdn_block_shown(&e->block, &e->proof_path, due.leaf, due.leaves, chunk->leaf_root)
                     : dsdn_leaf_path_valid(&e->proof_path, due.leaf, due.leaves, chunk->leaf_root);

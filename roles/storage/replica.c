@@ -6,15 +6,18 @@
  * word makes a live replica suspect, the node's own apart: others ask, and it answers by a proof. */
 #include "roles/storage/effects.h"
 
+#include "roles/amount.h"
 #include "roles/chain/effects.h"
 #include "roles/receipts/effects.h"
 #include "roles/registry/effects.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/effects.h"
 #include "roles/storage/chunk.h"
+#include "roles/storage/copies.h"
 #include "roles/storage/placement.h"
-#include "statemachine/clock.h"
+#include "roles/storage/spread.h"
 #include "roles/storage/stripe.h"
+#include "statemachine/clock.h"
 
 /* ---- sets of nodes in a chunk's row ---- */
 
@@ -50,12 +53,16 @@ static void suspect_remove(struct dsdn_row_chunk *k, uint32_t node)
     set_remove(k->suspects, &k->suspects_cnt, node);
 }
 
-/* The deadline that a replica has while deadline_ms is not 0: an assigned one to become live, a live one to answer. */
+/* The deadline that a replica has while deadline_ms is not 0: an assigned one to become live, a live one to answer, a
+ * suspect one to come back if it was the last. */
 static void deadline_of(struct dsdn_context *c, const struct dsdn_row_replica *r, struct dsdn_deadline *out)
 {
     bool asked = r->state == DSDN_REPLICA_LIVE;
-    dsdn_deadline_make(c, asked ? DSDN_CLOCK_OBJECTION : DSDN_CLOCK_TIME, r->deadline_ms,
-                       asked ? DSDN_DEADLINE_answer_end : DSDN_DEADLINE_assignment_end, r, dsdn_KEY_LEN_replica, out);
+    uint16_t kind = asked                              ? DSDN_DEADLINE_answer_end
+                    : r->state == DSDN_REPLICA_SUSPECT ? DSDN_DEADLINE_abandon_end
+                                                       : DSDN_DEADLINE_assignment_end;
+    dsdn_deadline_make(c, asked || dsdn_v3(c) ? DSDN_CLOCK_OBJECTION : DSDN_CLOCK_TIME, r->deadline_ms, kind, r,
+                       dsdn_KEY_LEN_replica, out);
 }
 
 static void deadline_end(struct dsdn_context *c, struct dsdn_row_replica *r)
@@ -65,6 +72,17 @@ static void deadline_end(struct dsdn_context *c, struct dsdn_row_replica *r)
     deadline_of(c, r, &end);
     dsdn_deadline_drop(c, &end);
     r->deadline_ms = 0;
+}
+
+void dsdn_replica_deadline(struct dsdn_context *c, uint32_t replica, uint64_t due)
+{
+    struct dsdn_row_replica *r = dsdn_replica_edit(c->state, replica);
+    struct dsdn_deadline end;
+    deadline_end(c, r);
+    if (!due) return;
+    r->deadline_ms = due;
+    deadline_of(c, r, &end);
+    dsdn_deadline_put(c, &end);
 }
 
 static void replica_move(struct dsdn_context *c, struct dsdn_row_replica *r, uint8_t state)
@@ -80,6 +98,7 @@ static void replica_live(struct dsdn_context *c, const struct dsdn_replica_rows 
     struct dsdn_row_chunk *k = dsdn_chunk_edit(c->state, rows->chunk);
     struct dsdn_row_replica *r = dsdn_replica_edit(c->state, rows->replica);
     if (r->state == DSDN_REPLICA_SUSPECT) {
+        if (dsdn_v3(c) && dsdn_copies_replaced(c->state, rows)) dsdn_replica_mark(c->state, rows, DSDN_LEAVING_REPLACED);
         suspect_remove(k, rows->node);
         holder_add(k, rows->node);
     }
@@ -87,6 +106,10 @@ static void replica_live(struct dsdn_context *c, const struct dsdn_replica_rows 
     k->live_cnt++;
     k->open_ms = 0;
     replica_move(c, r, DSDN_REPLICA_LIVE);
+    if (dsdn_v3(c)) {
+        dsdn_copies_trim(c, rows->chunk);
+        if (dsdn_query_replica(c->state, rows->chunk, rows->node) == DSDN_NO_ROW) return; /* it was the surplus one */
+    }
     dsdn_rent_begin(c, rows);
 }
 
@@ -116,6 +139,7 @@ void dsdn_replica_close(struct dsdn_context *c, const struct dsdn_replica_rows *
     deadline_end(c, dsdn_replica_edit(s, rows->replica));
     if (state == DSDN_REPLICA_LIVE) k->live_cnt--;
     dsdn_rent_end(c, rows, false);
+    dsdn_replica_mark(s, rows, DSDN_LEAVING_NO);
     if (state == DSDN_REPLICA_SUSPECT)
         suspect_remove(k, rows->node);
     else
@@ -131,19 +155,25 @@ static void replica_suspect(struct dsdn_context *c, const struct dsdn_replica_ro
     struct dsdn_row_chunk *k = dsdn_chunk_edit(c->state, rows->chunk);
     struct dsdn_row_replica *r = dsdn_replica_edit(c->state, rows->replica);
     dsdn_rent_end(c, rows, true);
+    dsdn_replica_mark(c->state, rows, DSDN_LEAVING_NO);
     holder_remove(k, rows->node);
     suspect_add(k, rows->node);
     k->live_cnt--;
     deadline_end(c, r);
     if (dsdn_v2(c)) memcpy(r->origin_hash, c->origin.hash, 32);
     replica_move(c, r, DSDN_REPLICA_SUSPECT);
+    if (dsdn_v3(c)) dsdn_copies_lost(c, rows);
 }
 
 void dsdn_replica_lose(struct dsdn_context *c, const struct dsdn_replica_rows *rows)
 {
     if (dsdn_chunk_at(c->state, rows->chunk)->suspects_cnt < DSDN_SUSPECT_MAX)
         replica_suspect(c, rows);
-    else {
+    else if (dsdn_v3(c)) {
+        dsdn_rent_end(c, rows, true);
+        dsdn_replica_deadline(c, rows->replica, 0);
+        dsdn_replica_mark(c->state, rows, DSDN_LEAVING_LOST);
+    } else {
         dsdn_rent_end(c, rows, true);
         dsdn_replica_close(c, rows);
     }
@@ -170,13 +200,13 @@ static dsdn_outcome assign(struct dsdn_context *c, const struct plan *plan)
     struct dsdn_state *s = c->state;
     const struct dsdn_row_chunk *known = dsdn_chunk_at(s, plan->chunk);
     struct dsdn_deadline end; /* looked for now, needed at the end */
-    dsdn_deadline_make(c, DSDN_CLOCK_TIME, plan->deadline_ms, DSDN_DEADLINE_assignment_end, plan->key,
+    uint64_t due = dsdn_capped_sub(plan->deadline_ms, c->time_ms - dsdn_clock(c)); /* events give batch time */
+    dsdn_deadline_make(c, dsdn_v3(c) ? DSDN_CLOCK_OBJECTION : DSDN_CLOCK_TIME, due, DSDN_DEADLINE_assignment_end, plan->key,
                        dsdn_KEY_LEN_replica, &end);
     uint32_t row = dsdn_replica_find_hashed(s, plan->key, plan->hash);
     if (row != DSDN_NO_ROW) {
         const struct dsdn_row_replica *r = dsdn_replica_at(s, row);
-        bool same = r->state == DSDN_REPLICA_ASSIGNED && r->deadline_ms == plan->deadline_ms &&
-                    r->heal_from == plan->from;
+        bool same = r->state == DSDN_REPLICA_ASSIGNED && r->deadline_ms == due && r->heal_from == plan->from;
         return same ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
     }
     if (dsdn_chunk_to_go(s, plan->chunk)) return DSDN_UNMET(DELETE_REQUESTED);
@@ -184,16 +214,17 @@ static dsdn_outcome assign(struct dsdn_context *c, const struct plan *plan)
     const struct dsdn_row_node *node = dsdn_node_at(s, plan->node);
     dsdn_outcome can = dsdn_gate_store(node, known->size, c->time_ms);
     if (can) return can;
-    uint8_t rf = dsdn_object_at(s, known->object)->rf;
-    if (known->holders_cnt >= (rf < DSDN_HOLDER_MAX ? rf : DSDN_HOLDER_MAX))
-        return DSDN_UNMET(REPLICAS_ENOUGH);
-    if (!dsdn_placement_has(c, plan->chunk, plan->node))
+    if (!dsdn_placement_want(s, plan->chunk)) return DSDN_UNMET(REPLICAS_ENOUGH);
+    if (dsdn_v3(c)) {
+        if ((can = dsdn_spread_check(s, c->time_ms, plan->chunk, plan->node))) return can;
+    } else if (!dsdn_placement_has(c, plan->chunk, plan->node))
         return zone_taken(s, known, node->zone) ? DSDN_UNMET(ZONE_TAKEN) : DSDN_UNMET(NOT_PLANNED);
 
     struct dsdn_row_replica *r = dsdn_replica_edit(s, dsdn_replica_insert_hashed(s, plan->key, plan->hash));
     replica_move(c, r, DSDN_REPLICA_ASSIGNED);
     r->heal_from = plan->from;
-    r->deadline_ms = plan->deadline_ms;
+    r->deadline_ms = due;
+    r->shows_bytes = dsdn_v3(c);
     r->assigned_ordinal = c->ordinal;
     memcpy(r->origin_hash, c->origin.hash, 32);
     struct dsdn_row_chunk *k = dsdn_chunk_edit(s, plan->chunk);
@@ -321,11 +352,12 @@ dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn
     if (!dsdn_equal32(k->leaf_root, e->leaf_root)) return DSDN_RESULT(CONFLICT);
     if (live && !r->deadline_ms) return DSDN_RESULT(NO_EFFECT); /* nobody asked */
     if (suspect && !dsdn_v2(c)) return DSDN_UNMET(REPLICA_STATE);
-    if (!live && dsdn_node_at(s, f.node)->status != DSDN_NODE_ACTIVE) return DSDN_UNMET(NODE_STATUS);
+    bool any_status = live || (suspect && dsdn_v3(c));
+    if (!any_status && dsdn_node_at(s, f.node)->status != DSDN_NODE_ACTIVE) return DSDN_UNMET(NODE_STATUS);
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
     struct dsdn_deadline end; /* looked for now, needed at the end */
     deadline_of(c, r, &end);
-    dsdn_outcome shown = dsdn_possession_shown(k, r, e);
+    dsdn_outcome shown = dsdn_possession_shown(k, r, e, dsdn_v3(c));
     if (shown) return shown;
     if (suspect && k->holders_cnt == DSDN_HOLDER_MAX) return DSDN_RESULT(LIMIT);
 
@@ -335,13 +367,12 @@ dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn
     if (live) {
         replica->since_ms = c->time_ms; /* it was live all the time */
         if (dsdn_v3(c)) dsdn_draw_proven(c, &f);
+        if (replica->leaving) dsdn_replica_mark(s, &f, DSDN_LEAVING_REPLACED);
         dsdn_rent_begin(c, &f);
     } else
         replica_live(c, &f);
     return DSDN_RESULT(OK);
 }
-
-enum { DELETED, SURPLUS, FAILED, LEFT }; /* reasons of a removal */
 
 /* Does the row say what the reason claims?  Nobody drops a replica for a reason of his own. */
 static dsdn_outcome removal_rule(const struct dsdn_state *s, const struct dsdn_replica_rows *f,
@@ -350,12 +381,12 @@ static dsdn_outcome removal_rule(const struct dsdn_state *s, const struct dsdn_r
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, f->chunk);
     uint8_t state = dsdn_replica_at(s, f->replica)->state, rf = dsdn_object_at(s, k->object)->rf;
     switch (reason) {
-    case DELETED: return dsdn_chunk_to_go(s, f->chunk) ? DSDN_RESULT(OK) : DSDN_UNMET(DELETE_NOT_REQUESTED);
-    case SURPLUS:
+    case DSDN_REMOVED_DELETED: return dsdn_chunk_to_go(s, f->chunk) ? DSDN_RESULT(OK) : DSDN_UNMET(DELETE_NOT_REQUESTED);
+    case DSDN_REMOVED_SURPLUS:
         if (state == DSDN_REPLICA_ASSIGNED) return DSDN_UNMET(REPLICA_STATE);
         return k->live_cnt - (state == DSDN_REPLICA_LIVE) >= rf ? DSDN_RESULT(OK)
                                                                 : DSDN_UNMET(REPLICA_NOT_SURPLUS);
-    case FAILED: return state == DSDN_REPLICA_SUSPECT ? DSDN_RESULT(OK) : DSDN_UNMET(REPLICA_NOT_SUSPECT);
+    case DSDN_REMOVED_FAILED: return state == DSDN_REPLICA_SUSPECT ? DSDN_RESULT(OK) : DSDN_UNMET(REPLICA_NOT_SUSPECT);
     default: /* LEFT */
         return dsdn_node_at(s, f->node)->status == DSDN_NODE_CLOSED ? DSDN_RESULT(OK)
                                                                     : DSDN_UNMET(NODE_NOT_CLOSED);
@@ -365,7 +396,7 @@ static dsdn_outcome removal_rule(const struct dsdn_state *s, const struct dsdn_r
 /* Whoever pays for a replica may end it, where the node itself should have. */
 static bool pays(const struct dsdn_context *c, const struct dsdn_ev_replica_removed *e)
 {
-    if (!dsdn_rent_known(c->state) || !dsdn_v2(c) || e->reason > SURPLUS) return false;
+    if (!dsdn_v3(c) && (!dsdn_rent_known(c->state) || !dsdn_v2(c) || e->reason > DSDN_REMOVED_SURPLUS)) return false;
     uint32_t chunk = dsdn_chunk_find_hashed(c->state, e->chunk, c->hash[0]);
     return chunk != DSDN_NO_ROW &&
            dsdn_equal32(c->author, dsdn_object_at(c->state, dsdn_chunk_at(c->state, chunk)->object)->owner);
@@ -377,6 +408,7 @@ dsdn_outcome dsdn_reduce_replica_removed(struct dsdn_context *c, const struct ds
     struct dsdn_replica_rows f;
     dsdn_outcome known = find(c, e->chunk, e->node, &f);
     if (known) return known;
+    if (dsdn_v3(c)) return dsdn_copies_remove(c, &f, e->reason);
     dsdn_outcome rule = removal_rule(c->state, &f, e->reason);
     if (rule) return rule;
     dsdn_replica_close(c, &f);
@@ -418,6 +450,12 @@ static bool may_ask(const struct dsdn_context *c, uint32_t chunk)
            (node->role == DSDN_NODE_ROLE_STORAGE || node->role == DSDN_NODE_ROLE_VALIDATOR);
 }
 
+void dsdn_replica_challenge(struct dsdn_context *c, const struct dsdn_replica_rows *rows, const uint8_t seed[32])
+{
+    memcpy(dsdn_replica_edit(c->state, rows->replica)->origin_hash, seed, 32);
+    dsdn_replica_deadline(c, rows->replica, dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, answer_ms)));
+}
+
 /* The replica stays live and has answer_ms to prove itself, by a leaf drawn now. */
 static dsdn_outcome ask(struct dsdn_context *c, const struct dsdn_replica_rows *f)
 {
@@ -426,27 +464,14 @@ static dsdn_outcome ask(struct dsdn_context *c, const struct dsdn_replica_rows *
     const struct dsdn_row_replica *known = dsdn_replica_at(s, f->replica);
     if (known->deadline_ms) return DSDN_RESULT(NO_EFFECT);
     if (dsdn_time_after(known->since_ms, DSDN_SETTING(s, proof_rest_ms)) > c->time_ms) return DSDN_RESULT(LIMIT);
+    uint64_t busy_until = dsdn_challenge_slot(s, dsdn_node_at(s, f->node), dsdn_clock(c));
+    if (dsdn_v3(c) && !busy_until) return DSDN_RESULT(LIMIT);
     dsdn_outcome paid = dsdn_price(c, PRICE);
     if (paid) return paid;
 
-    struct dsdn_row_replica *r = dsdn_replica_edit(s, f->replica);
-    struct dsdn_deadline end;
-    memcpy(r->origin_hash, c->origin.hash, 32);
-    r->deadline_ms = dsdn_time_after(c->time_ms, DSDN_SETTING(s, answer_ms));
-    deadline_of(c, r, &end);
-    dsdn_deadline_put(c, &end);
+    if (dsdn_v3(c)) dsdn_node_edit(s, f->node)->asked_until = busy_until;
+    dsdn_replica_challenge(c, f, c->origin.hash);
     return DSDN_RESULT(OK);
-}
-
-void dsdn_replica_draw(struct dsdn_context *c, const struct dsdn_replica_rows *rows, const uint8_t seed[32])
-{
-    struct dsdn_row_replica *r = dsdn_replica_edit(c->state, rows->replica);
-    struct dsdn_deadline end;
-    deadline_end(c, r);
-    memcpy(r->origin_hash, seed, 32);
-    r->deadline_ms = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, answer_ms));
-    deadline_of(c, r, &end);
-    dsdn_deadline_put(c, &end);
 }
 
 /* From version 2 on: who lost a replica says so and is believed; all others ask. */
@@ -463,8 +488,11 @@ static dsdn_outcome missing_asked(struct dsdn_context *c, const struct dsdn_ev_r
     if (state != DSDN_REPLICA_LIVE) return DSDN_UNMET(REPLICA_STATE);
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
     if (!itself) return ask(c, &f);
-    if (dsdn_chunk_at(s, f.chunk)->suspects_cnt == DSDN_SUSPECT_MAX) return DSDN_RESULT(LIMIT);
-    replica_suspect(c, &f);
+    if (dsdn_chunk_at(s, f.chunk)->suspects_cnt == DSDN_SUSPECT_MAX) {
+        if (!dsdn_v3(c)) return DSDN_RESULT(LIMIT);
+        if (dsdn_replica_at(s, f.replica)->leaving == DSDN_LEAVING_LOST) return DSDN_RESULT(NO_EFFECT);
+    }
+    dsdn_replica_lose(c, &f);
     return DSDN_RESULT(OK);
 }
 
@@ -485,6 +513,7 @@ dsdn_outcome dsdn_reduce_replica_healed(struct dsdn_context *c, const struct dsd
     if (known) return known;
     uint8_t state = dsdn_replica_at(s, f.replica)->state;
     if (state == DSDN_REPLICA_LIVE) return DSDN_RESULT(NO_EFFECT);
+    if (dsdn_v3(c)) return DSDN_UNMET(PROOF_NEEDED);
     if ((state == DSDN_REPLICA_ASSIGNED || dsdn_v2(c)) && !dsdn_from_authority(c)) return DSDN_UNMET(PROOF_NEEDED);
     if (dsdn_node_at(s, f.node)->status != DSDN_NODE_ACTIVE) return DSDN_UNMET(NODE_STATUS);
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
@@ -493,5 +522,23 @@ dsdn_outcome dsdn_reduce_replica_healed(struct dsdn_context *c, const struct dsd
 
     deadline_end(c, dsdn_replica_edit(s, f.replica));
     replica_live(c, &f);
+    return DSDN_RESULT(OK);
+}
+
+/* ---- handover ---- */
+
+dsdn_outcome dsdn_reduce_replica_released(struct dsdn_context *c, const struct dsdn_ev_replica_released *e)
+{
+    bool authority = dsdn_from_authority(c);
+    if (!authority && !dsdn_equal32(c->author, e->node)) return DSDN_RESULT(NOT_AUTHORISED);
+    struct dsdn_state *s = c->state;
+    struct dsdn_replica_rows f;
+    dsdn_outcome known = find(c, e->chunk, e->node, &f);
+    if (known) return known;
+    if (dsdn_replica_at(s, f.replica)->state != DSDN_REPLICA_LIVE) return DSDN_UNMET(REPLICA_STATE);
+    if (dsdn_replica_leaving(s, f.replica)) return DSDN_RESULT(NO_EFFECT);
+    if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
+    if (authority && !dsdn_spread_crowded(s, c->time_ms, f.chunk, f.node)) return DSDN_UNMET(OPERATORS_SPREAD);
+    dsdn_replica_mark(s, &f, DSDN_LEAVING_REPLACED);
     return DSDN_RESULT(OK);
 }

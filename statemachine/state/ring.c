@@ -31,11 +31,17 @@ static void places(const struct dsdn_table *t, uint32_t row, uint64_t place[POIN
 {
     static const char tag[] = "\x0b"
                               "dsdn/ring/1";
-    uint8_t head[sizeof tag + DSDN_KEY_MAX], number[HASHES_MOST], hash[HASHES_MOST][32];
+    uint8_t head[sizeof tag + DSDN_KEY_MAX + 32], number[HASHES_MOST], hash[HASHES_MOST][32];
     uint32_t key_len = t->desc->key_len, cnt = t->ring_points / PLACES_OF_HASH;
     struct dsdn_sha256_job jobs[HASHES_MOST];
     memcpy(head, tag, sizeof tag - 1);
-    memcpy(head + sizeof tag - 1, dsdn_row_at(t, row, t->row_size), key_len);
+    const uint8_t *bytes = dsdn_row_at(t, row, t->row_size);
+    memcpy(head + sizeof tag - 1, bytes, key_len);
+    uint32_t salt = t->desc->ring()->salt_offset;
+    if (salt && !dsdn_zero32(bytes + salt)) {
+        memcpy(head + sizeof tag - 1 + key_len, bytes + salt, 32);
+        key_len += 32;
+    }
     for (uint32_t j = 0; j < cnt; j++) {
         number[j] = (uint8_t)j;
         jobs[j] = (struct dsdn_sha256_job){head, &number[j], sizeof tag - 1 + key_len, 1, hash[j]};

@@ -1,0 +1,186 @@
+#include "roles/storage/copies.h"
+
+#include "roles/chain/effects.h"
+#include "roles/chain/queries.h"
+#include "roles/storage/queries.h"
+#include "roles/storage/stripe.h"
+#include "statemachine/clock.h"
+
+enum { CHALLENGE_MS = 500 }; /* a node answers about twenty times as fast */
+
+static uint32_t wanted(const struct dsdn_state *s, uint32_t chunk)
+{
+    return dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object)->rf;
+}
+
+/* ---- queries ---- */
+
+bool dsdn_node_leaving(const struct dsdn_state *s, uint32_t node)
+{
+    const struct dsdn_row_node *n = dsdn_node_at(s, node);
+    return n->retiring || (n->status == DSDN_NODE_CLOSED && dsdn_state_v3(s));
+}
+
+bool dsdn_replica_leaving(const struct dsdn_state *s, uint32_t replica)
+{
+    const struct dsdn_row_replica *r = dsdn_replica_at(s, replica);
+    uint32_t node = dsdn_node_find(s, r->node);
+    return r->leaving || (node != DSDN_NO_ROW && dsdn_node_leaving(s, node));
+}
+
+/* The authority asks this of every chunk, so the replica's row is read only if the chunk has a marked one. */
+static bool counts(const struct dsdn_state *s, uint32_t chunk, uint32_t node)
+{
+    if (dsdn_node_leaving(s, node)) return false;
+    uint32_t replica = dsdn_chunk_at(s, chunk)->leaving_cnt ? dsdn_query_replica(s, chunk, node) : DSDN_NO_ROW;
+    return replica == DSDN_NO_ROW || !dsdn_replica_at(s, replica)->leaving;
+}
+
+uint32_t dsdn_copies_counted(const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_HOLDER_MAX])
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    if (!nodes && !dsdn_state_v3(s)) return k->holders_cnt;
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < k->holders_cnt; i++) {
+        if (!counts(s, chunk, k->holders[i])) continue;
+        if (nodes) nodes[cnt] = k->holders[i];
+        cnt++;
+    }
+    return cnt;
+}
+
+uint32_t dsdn_copies_staying(const struct dsdn_state *s, uint32_t chunk)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    uint32_t cnt = k->live_cnt;
+    for (uint32_t i = 0; cnt && i < k->holders_cnt; i++) {
+        uint32_t replica = counts(s, chunk, k->holders[i]) ? DSDN_NO_ROW : dsdn_query_replica(s, chunk, k->holders[i]);
+        cnt -= replica != DSDN_NO_ROW && dsdn_replica_at(s, replica)->state == DSDN_REPLICA_LIVE;
+    }
+    return cnt;
+}
+
+/* With rf 16 the set of holders is full, so a leaving replica has to go before its successor can be assigned. */
+bool dsdn_copies_spare(const struct dsdn_state *s, uint32_t chunk, uint32_t replica)
+{
+    uint8_t state = dsdn_replica_at(s, replica)->state, live = dsdn_chunk_at(s, chunk)->live_cnt;
+    if (state == DSDN_REPLICA_SUSPECT) return dsdn_copies_staying(s, chunk) >= wanted(s, chunk);
+    return state == DSDN_REPLICA_LIVE && live == DSDN_HOLDER_MAX && dsdn_replica_leaving(s, replica);
+}
+
+uint64_t dsdn_challenge_slot(const struct dsdn_state *s, const struct dsdn_row_node *node, uint64_t now)
+{
+    uint64_t until = dsdn_time_after(node->asked_until > now ? node->asked_until : now, CHALLENGE_MS);
+    return until <= dsdn_time_after(now, DSDN_SETTING(s, answer_ms)) ? until : 0;
+}
+
+/* ---- surplus ---- */
+
+void dsdn_replica_mark(struct dsdn_state *s, const struct dsdn_replica_rows *rows, enum dsdn_leaving leaving)
+{
+    uint8_t before = dsdn_replica_at(s, rows->replica)->leaving;
+    if (before == leaving) return;
+    if (!before) dsdn_chunk_edit(s, rows->chunk)->leaving_cnt++;
+    if (!leaving) dsdn_chunk_edit(s, rows->chunk)->leaving_cnt--;
+    dsdn_replica_edit(s, rows->replica)->leaving = (uint8_t)leaving;
+}
+
+bool dsdn_copies_replaced(const struct dsdn_state *s, const struct dsdn_replica_rows *rows)
+{
+    return dsdn_node_at(s, rows->node)->status != DSDN_NODE_ACTIVE ||
+           dsdn_copies_counted(s, rows->chunk, NULL) >= wanted(s, rows->chunk);
+}
+
+/* Finds the live replica that goes first: a lost one, else a leaving one, else any; of these the newest. */
+static bool find_surplus(const struct dsdn_state *s, uint32_t chunk, struct dsdn_replica_rows *out)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    const struct dsdn_row_replica *chosen = NULL;
+    uint32_t chosen_rank = 0;
+    for (uint32_t i = 0; i < k->holders_cnt; i++) {
+        uint32_t replica = dsdn_query_replica(s, chunk, k->holders[i]);
+        const struct dsdn_row_replica *r = replica == DSDN_NO_ROW ? NULL : dsdn_replica_at(s, replica);
+        if (!r || r->state != DSDN_REPLICA_LIVE) continue;
+        uint32_t rank = r->leaving ? r->leaving : dsdn_node_leaving(s, k->holders[i]);
+        if (chosen && (rank < chosen_rank || (rank == chosen_rank && r->state_ordinal < chosen->state_ordinal))) continue;
+        chosen = r;
+        chosen_rank = rank;
+        *out = (struct dsdn_replica_rows){chunk, k->holders[i], replica};
+    }
+    return chosen;
+}
+
+void dsdn_copies_trim(struct dsdn_context *c, uint32_t chunk)
+{
+    struct dsdn_state *s = c->state;
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    struct dsdn_replica_rows at = {.chunk = chunk};
+    while (k->live_cnt > wanted(s, chunk) && find_surplus(s, chunk, &at)) dsdn_replica_close(c, &at);
+    bool repaired = k->suspects_cnt && dsdn_copies_staying(s, chunk) >= wanted(s, chunk);
+    for (uint32_t i = k->suspects_cnt; i--;) {
+        at.node = k->suspects[i];
+        at.replica = dsdn_query_replica(s, chunk, at.node);
+        if (at.replica == DSDN_NO_ROW) continue;
+        if (repaired)
+            dsdn_replica_close(c, &at);
+        else
+            dsdn_replica_deadline(c, at.replica, 0); /* it is no longer the last one */
+    }
+}
+
+dsdn_outcome dsdn_copies_remove(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint8_t reason)
+{
+    const struct dsdn_state *s = c->state;
+    const struct dsdn_row_replica *r = dsdn_replica_at(s, rows->replica);
+    const uint8_t *owner = dsdn_object_at(s, dsdn_chunk_at(s, rows->chunk)->object)->owner;
+    bool assigned = r->state == DSDN_REPLICA_ASSIGNED, allowed = dsdn_copies_spare(s, rows->chunk, rows->replica);
+    switch (reason) {
+    case DSDN_REMOVED_DELETED:
+        if (!dsdn_chunk_to_go(s, rows->chunk)) return DSDN_UNMET(DELETE_NOT_REQUESTED);
+        allowed = true;
+        break;
+    case DSDN_REMOVED_SURPLUS:
+        if (assigned) return DSDN_UNMET(REPLICA_STATE);
+        break;
+    case DSDN_REMOVED_FAILED:
+        if (r->state != DSDN_REPLICA_SUSPECT) return DSDN_UNMET(REPLICA_NOT_SUSPECT);
+        if (dsdn_from_authority(c)) break;
+        if (r->deadline_ms && !dsdn_equal32(c->author, owner)) return DSDN_UNMET(LAST_REPLICA);
+        allowed = true;
+        break;
+    default:
+        if (dsdn_node_at(s, rows->node)->status != DSDN_NODE_CLOSED) return DSDN_UNMET(NODE_NOT_CLOSED);
+        allowed |= assigned;
+    }
+    if (!allowed) return DSDN_UNMET(REPLICA_NOT_SURPLUS);
+    dsdn_replica_close(c, rows);
+    return DSDN_RESULT(OK);
+}
+
+/* ---- the last replica ---- */
+
+static bool unreadable(const struct dsdn_state *s, uint32_t chunk)
+{
+    return !dsdn_chunk_at(s, chunk)->live_cnt && !dsdn_chunk_to_go(s, chunk) && !dsdn_piece_rebuildable(s, chunk);
+}
+
+void dsdn_copies_lost(struct dsdn_context *c, const struct dsdn_replica_rows *rows)
+{
+    if (dsdn_stake_judged(c->state) && unreadable(c->state, rows->chunk))
+        dsdn_replica_deadline(c, rows->replica, dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, abandon_ms)));
+}
+
+void dsdn_fire_abandon_end(struct dsdn_context *c, const uint8_t subject[72])
+{
+    struct dsdn_state *s = c->state;
+    uint32_t replica = dsdn_replica_find(s, subject), chunk = dsdn_chunk_find(s, subject), node = dsdn_node_find(s, subject + 32);
+    if (replica == DSDN_NO_ROW || chunk == DSDN_NO_ROW || node == DSDN_NO_ROW) return;
+    const struct dsdn_row_replica *r = dsdn_replica_at(s, replica);
+    if (r->state != DSDN_REPLICA_SUSPECT) return;
+    dsdn_replica_deadline(c, replica, 0);
+    /* One slash covers everything that the node had lost by then. */
+    if (!unreadable(s, chunk) || r->since_ms <= dsdn_node_at(s, node)->forfeit_ms) return;
+    struct dsdn_row_node *n = dsdn_node_edit(s, node);
+    n->forfeit_ms = c->time_ms;
+    dsdn_operator_slash(c, n->id, n->operator, (uint64_t)DSDN_SETTING(s, slash_abandon_bps));
+}

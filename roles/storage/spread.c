@@ -1,0 +1,194 @@
+/* spread.c: the usual choice costs a few steps on the ring.  Only if those meet no node of rank 0 are all nodes on the ring
+ * ranked once, to learn the lowest rank, at which the walk can stop. */
+#include "roles/storage/spread.h"
+
+#include "roles/reducers.h"
+#include "roles/storage/copies.h"
+#include "statemachine/ring.h"
+
+enum { WALK_SHORT = 32, RANK_ZONE = 1, RANK_OPERATOR = 1 << 8, RANK_NODE = 1 << 16 };
+#define NO_RANK UINT32_MAX
+
+struct search {
+    const struct dsdn_state *s;
+    uint64_t time_ms, place;
+    const struct dsdn_row_chunk *chunk; /* NULL: no node has a replica */
+    bool anew;                          /* its holders are free too */
+    uint32_t group[DSDN_SPREAD_GROUP + 2 * DSDN_PLACEMENT_MAX], group_cnt;
+    struct dsdn_placement *out;
+};
+
+static bool among(const uint32_t *rows, uint32_t cnt, uint32_t row)
+{
+    for (uint32_t i = 0; i < cnt; i++)
+        if (rows[i] == row) return true;
+    return false;
+}
+
+uint32_t dsdn_spread_group(const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_SPREAD_GROUP])
+{
+    return dsdn_copies_counted(s, chunk, nodes);
+}
+
+uint32_t dsdn_spread_rank(const struct dsdn_state *s, const uint32_t *group, uint32_t cnt, uint32_t node)
+{
+    const struct dsdn_row_node *n = dsdn_node_at(s, node);
+    uint32_t rank = 0;
+    for (uint32_t i = 0; i < cnt; i++) {
+        const struct dsdn_row_node *other = dsdn_node_at(s, group[i]);
+        if (other == n) rank += RANK_NODE;
+        if (dsdn_equal32(other->operator, n->operator)) rank += RANK_OPERATOR;
+        if (other->zone == n->zone) rank += RANK_ZONE;
+    }
+    return rank;
+}
+
+static uint8_t operator_count(uint32_t rank)
+{
+    return (uint8_t)(rank / RANK_OPERATOR);
+}
+
+static uint8_t zone_count(uint32_t rank)
+{
+    return (uint8_t)(rank / RANK_ZONE);
+}
+
+/* ---- the search ---- */
+
+static bool is_free(const struct search *q, uint32_t node)
+{
+    const struct dsdn_row_node *n = dsdn_node_at(q->s, node);
+    const struct dsdn_row_chunk *k = q->chunk;
+    if (n->tls_not_after <= q->time_ms || n->binding_expiry <= q->time_ms) return false;
+    if (among(q->out->node, q->out->cnt, node)) return false;
+    return !k || (!among(k->suspects, k->suspects_cnt, node) && (q->anew || !among(k->holders, k->holders_cnt, node)));
+}
+
+static uint32_t rank_of(const struct search *q, uint32_t node)
+{
+    return is_free(q, node) ? dsdn_spread_rank(q->s, q->group, q->group_cnt, node) : NO_RANK;
+}
+
+/* Reads the ring's bitmap, so that nodes without stake, which cost only a fee, add next to nothing. */
+static uint32_t lowest_rank(const struct search *q)
+{
+    const struct dsdn_table *t = &q->s->tables[dsdn_TABLE_node];
+    uint32_t lowest = NO_RANK;
+    for (uint32_t first = 0; first < t->row_end; first += 64)
+        for (uint64_t bits = t->on_ring[first / 64]; bits && lowest; bits &= bits - 1) {
+            uint32_t rank = rank_of(q, first + (uint32_t)__builtin_ctzll(bits));
+            if (rank < lowest) lowest = rank;
+        }
+    return lowest;
+}
+
+static uint32_t first_of_rank(const struct search *q, uint32_t rank, uint32_t places)
+{
+    struct dsdn_ring_walk w;
+    dsdn_ring_begin(&w, &q->s->tables[dsdn_TABLE_node], q->place);
+    for (uint32_t node; places-- && (node = dsdn_ring_next(&w)) != DSDN_NO_ROW;)
+        if (rank_of(q, node) == rank) return node;
+    return DSDN_NO_ROW;
+}
+
+/* Adds one node to the plan; false if none is free. */
+static bool choose(struct search *q)
+{
+    uint32_t rank = 0, node = first_of_rank(q, 0, WALK_SHORT);
+    if (node == DSDN_NO_ROW && (rank = lowest_rank(q)) != NO_RANK) node = first_of_rank(q, rank, UINT32_MAX);
+    if (node == DSDN_NO_ROW) return false;
+    q->out->rule[q->out->cnt] = operator_count(rank) ? DSDN_PLACEMENT_OPERATOR : rank ? DSDN_PLACEMENT_AGAIN : DSDN_PLACEMENT_RING;
+    q->out->node[q->out->cnt++] = node;
+    q->group[q->group_cnt++] = node;
+    return true;
+}
+
+static uint32_t plan(struct search *q, uint32_t want)
+{
+    while (q->out->cnt < want && q->out->cnt < DSDN_PLACEMENT_MAX && choose(q)) continue;
+    return q->out->cnt;
+}
+
+static void begin(struct search *q, const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, struct dsdn_placement *out)
+{
+    q->s = s;
+    q->time_ms = time_ms;
+    q->chunk = dsdn_chunk_at(s, chunk);
+    q->place = dsdn_chunk_place(q->chunk);
+    q->anew = false;
+    q->group_cnt = dsdn_spread_group(s, chunk, q->group);
+    q->out = out;
+    out->cnt = 0;
+}
+
+/* Takes one entry of a node out of the group. */
+static void leave_out(struct search *q, uint32_t node)
+{
+    for (uint32_t i = 0; i < q->group_cnt; i++)
+        if (q->group[i] == node) {
+            q->group[i] = q->group[--q->group_cnt];
+            return;
+        }
+}
+
+/* ---- plans ---- */
+
+uint32_t dsdn_spread_plan(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t want, const uint32_t *extra,
+                          uint32_t extra_cnt, struct dsdn_placement *out)
+{
+    struct search q;
+    begin(&q, s, time_ms, chunk, out);
+    for (uint32_t i = 0; i < extra_cnt && i < DSDN_PLACEMENT_MAX; i++) q.group[q.group_cnt++] = extra[i];
+    return plan(&q, want);
+}
+
+uint32_t dsdn_spread_of(const struct dsdn_state *s, uint64_t time_ms, uint64_t place, uint32_t want, struct dsdn_placement *out)
+{
+    struct search q = {.s = s, .time_ms = time_ms, .place = place, .out = out};
+    out->cnt = 0;
+    return plan(&q, want);
+}
+
+dsdn_outcome dsdn_spread_check(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t node)
+{
+    struct search q;
+    struct dsdn_placement out;
+    begin(&q, s, time_ms, chunk, &out);
+    uint32_t held = q.group_cnt, want = dsdn_placement_want(s, chunk);
+    if (!choose(&q)) return DSDN_UNMET(NOT_PLANNED);
+    uint32_t rank = dsdn_spread_rank(s, q.group, held, node), best = dsdn_spread_rank(s, q.group, held, out.node[0]);
+    if (operator_count(rank) > operator_count(best)) return DSDN_UNMET(OPERATOR_TAKEN);
+    if (rank > best) return zone_count(rank) > zone_count(best) ? DSDN_UNMET(ZONE_TAKEN) : DSDN_UNMET(NOT_PLANNED);
+    while (out.node[out.cnt - 1] != node)
+        if (out.cnt >= want || !choose(&q)) return DSDN_UNMET(NOT_PLANNED);
+    return DSDN_RESULT(OK);
+}
+
+/* ---- replacing a holder ---- */
+
+bool dsdn_spread_crowded(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
+{
+    struct search q;
+    struct dsdn_placement out;
+    if (dsdn_copies_counted(s, chunk, NULL) != dsdn_chunk_at(s, chunk)->holders_cnt) return false;
+    begin(&q, s, time_ms, chunk, &out);
+    leave_out(&q, holder);
+    uint32_t others = q.group_cnt, now = operator_count(dsdn_spread_rank(s, q.group, others, holder));
+    return now && choose(&q) && operator_count(dsdn_spread_rank(s, q.group, others, out.node[0])) < now;
+}
+
+uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
+{
+    struct search q;
+    struct dsdn_placement next, ideal;
+    begin(&q, s, time_ms, chunk, &next);
+    leave_out(&q, holder);
+    uint32_t others = q.group_cnt, now = dsdn_spread_rank(s, q.group, others, holder);
+    if (!choose(&q) || dsdn_spread_rank(s, q.group, others, next.node[0]) > now) return DSDN_NO_ROW;
+
+    begin(&q, s, time_ms, chunk, &ideal);
+    q.anew = true;
+    for (uint32_t i = 0; i < q.chunk->holders_cnt; i++) leave_out(&q, q.chunk->holders[i]);
+    plan(&q, dsdn_object_at(s, q.chunk->object)->rf);
+    return among(ideal.node, ideal.cnt, next.node[0]) && !among(ideal.node, ideal.cnt, holder) ? next.node[0] : DSDN_NO_ROW;
+}

@@ -1,0 +1,39 @@
+/* spread.h: placement from protocol 3.0.0 on, which spreads a chunk over operators and zones (docs/formats/v3-durability.md).
+ *
+ * The *group* of a chunk is the list of nodes whose replicas it should stay away from.  A candidate's *rank* says how many
+ * entries of the group are that node, belong to its operator, and are in its zone, compared in this order.  The plan takes
+ * the first free node of the lowest rank on the chunk's walk around the ring, adds it to the group, and repeats.
+ *
+ * Most callers use placement.h, which works under every version.  Nothing here allocates or writes. */
+#ifndef DSDN_ROLES_STORAGE_SPREAD_H
+#define DSDN_ROLES_STORAGE_SPREAD_H
+
+#include "roles/storage/placement.h"
+
+#define DSDN_SPREAD_GROUP 64u
+
+/* dsdn_spread_group writes the group of a chunk and returns its length. */
+uint32_t dsdn_spread_group(const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_SPREAD_GROUP]);
+
+/* dsdn_spread_rank returns the rank of a node against a group of at most 255 entries; lower is better. */
+uint32_t dsdn_spread_rank(const struct dsdn_state *s, const uint32_t *group, uint32_t cnt, uint32_t node);
+
+/* dsdn_spread_plan chooses up to `want` nodes for a chunk and returns how many.  `extra` (at most 16 nodes) joins the group. */
+uint32_t dsdn_spread_plan(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t want, const uint32_t *extra,
+                          uint32_t extra_cnt, struct dsdn_placement *out);
+
+/* dsdn_spread_of does the same for a place on the ring and an empty group. */
+uint32_t dsdn_spread_of(const struct dsdn_state *s, uint64_t time_ms, uint64_t place, uint32_t want, struct dsdn_placement *out);
+
+/* dsdn_spread_check: may `node` be assigned the chunk next?  OK, OPERATOR_TAKEN, ZONE_TAKEN or NOT_PLANNED. */
+dsdn_outcome dsdn_spread_check(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t node);
+
+/* dsdn_spread_crowded: the operator of `holder`, which is in the chunk's group, has more of the other entries than the operator
+ * of the node that would replace it.  False while the chunk has a leaving replica. */
+bool dsdn_spread_crowded(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);
+
+/* dsdn_spread_successor returns the node that would replace `holder`, if a chunk that was placed now would go to that node and
+ * not to `holder`; otherwise DSDN_NO_ROW. */
+uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);
+
+#endif
