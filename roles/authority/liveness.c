@@ -158,6 +158,7 @@ static void survey_node(struct dsdn_liveness *l, const struct dsdn_state *s, con
     h->active = n->status == DSDN_NODE_ACTIVE;
     h->holds = n->replica_cnt != 0;
     h->seen = 0;
+    dsdn_isolation_survey(&h->isolation, n);
     h->assigned = h->fetchable = h->asked = false;
     for (uint32_t i = h->doubt_cnt; i--;)
         if (!held_live(s, h->doubts[i].chunk, h->id)) doubt_remove(h, i);
@@ -196,10 +197,15 @@ static void survey_chunk(struct dsdn_liveness *l, const struct dsdn_state *s, ui
         struct dsdn_node_health *h = by_row[k->holders[i]];
         if (!h || (k->live_cnt < k->holders_cnt && !held_live(s, k->chunk, h->id))) continue;
         offer_sample(l, h, k);
+        dsdn_isolation_offer(&h->isolation, k, l->random);
         if (serves(h, k->chunk))
             available++;
         else
             l->totals.unavailable++;
+    }
+    for (uint32_t i = 0; i < k->suspects_cnt; i++) {
+        struct dsdn_node_health *h = by_row[k->suspects[i]];
+        if (h && h->isolation.confined) dsdn_isolation_offer(&h->isolation, k, l->random + l->now.ticks_ms);
     }
     l->totals.available += available;
     l->totals.degraded += available < dsdn_object_at(s, k->object)->rf;

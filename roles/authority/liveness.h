@@ -21,7 +21,7 @@
 #ifndef DSDN_ROLES_AUTHORITY_LIVENESS_H
 #define DSDN_ROLES_AUTHORITY_LIVENESS_H
 
-#include "roles/tables.h"
+#include "roles/authority/isolation.h"
 
 #define DSDN_LIVENESS_STRIKES 3u /* failures in a row that confirm a failure of a node or of a replica */
 #define DSDN_LIVENESS_DOUBTS  8u /* failed replicas that are tracked for one node */
@@ -87,6 +87,7 @@ struct dsdn_node_health {
     bool assigned, fetchable;                /* it has an assigned replica; of a chunk that another node has */
     bool asked;                              /* a request for a proof is open */
     bool stalled;
+    struct dsdn_isolation isolation;
     uint32_t doubt_cnt;
     struct dsdn_doubt doubts[DSDN_LIVENESS_DOUBTS];
 };

@@ -133,9 +133,9 @@ static bool silent_in_log(struct planning *p, struct dsdn_node_health *h, const 
 
 /* ---- status ---- */
 
-static void set_status(struct planning *p, const struct dsdn_row_node *n, uint8_t status)
+static void set_status(struct planning *p, const struct dsdn_row_node *n, uint8_t status, uint16_t reason)
 {
-    struct dsdn_ev_node_status_set e = {.node_id = n->id, .status = status, .reason = DSDN_REASON_UNREACHABLE};
+    struct dsdn_ev_node_status_set e = {.node_id = n->id, .status = status, .reason = reason};
     p->emit(p->self, dsdn_EVENT_node_status_set, &e);
 }
 
@@ -200,10 +200,14 @@ void dsdn_repair_plan(struct dsdn_liveness *l, const struct dsdn_state *s, uint6
         uint32_t row = h->watched ? dsdn_node_find(s, h->id) : DSDN_NO_ROW;
         if (row == DSDN_NO_ROW) continue;
         const struct dsdn_row_node *n = dsdn_node_at(s, row);
-        if (n->status == DSDN_NODE_ACTIVE && quarantine_due(&p, h, n))
-            set_status(&p, n, DSDN_NODE_QUARANTINED);
+        if (n->status == DSDN_NODE_ACTIVE && dsdn_isolation_failed(l, &h->isolation))
+            set_status(&p, n, DSDN_NODE_QUARANTINED, DSDN_REASON_NOT_STORED);
+        else if (dsdn_isolation_quarantined(n) && dsdn_isolation_cleared(&h->isolation) && release_due(&p, h, n))
+            set_status(&p, n, DSDN_NODE_ACTIVE, DSDN_REASON_NOT_STORED);
+        else if (n->status == DSDN_NODE_ACTIVE && quarantine_due(&p, h, n))
+            set_status(&p, n, DSDN_NODE_QUARANTINED, DSDN_REASON_UNREACHABLE);
         else if (dsdn_repair_quarantined(n) && release_due(&p, h, n))
-            set_status(&p, n, DSDN_NODE_ACTIVE);
+            set_status(&p, n, DSDN_NODE_ACTIVE, DSDN_REASON_UNREACHABLE);
         if (!h->misses) question_doubts(&p, h);
         if (!h->strikes && n->status == DSDN_NODE_ACTIVE) question_idle(&p, h);
         h->blocks = false; /* another member may make the assignment; if not, the next plan finds it waiting again */

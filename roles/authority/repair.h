@@ -3,6 +3,7 @@
  *   a node fails for the grace period,   NodeStatusSet Quarantined: it leaves the ring at once, and its
  *   or an assignment waits for it        replicas become suspect after leave_ms.  No stake is slashed.
  *   it passes its probes again           NodeStatusSet Active
+ *   a node fails its isolation probes    the same two events, with another reason (isolation.h)
  *   a node leaves its assignments idle   ReplicaMissingReported for another replica, to see whether it follows the log
  *   a replica fails its spot check       ReplicaMissingReported: the node must prove it within answer_ms
  *
@@ -13,7 +14,7 @@
 
 #include "roles/authority/liveness.h"
 
-/* The `reason` of these NodeStatusSet events.  A quarantine with any other reason is never lifted here. */
+/* The `reason` of these NodeStatusSet events.  A quarantine with a reason of somebody else is never lifted here. */
 #define DSDN_REASON_UNREACHABLE 0xFF01u
 
 /* dsdn_repair_quarantined is true of a node that is in quarantine because it failed its probes. */

@@ -197,6 +197,11 @@ void committee_look(struct coordinator *c)
     if (here.members) memcpy(c->key.public_key, here.members->group_key, 32); /* in whose name it publishes */
 }
 
+const struct dsdn_sign_key *committee_member_key(const struct committee *m)
+{
+    return &m->key;
+}
+
 bool committee_leads(const struct committee *m)
 {
     return m && dsdn_seats_view(m->seats).leads;

@@ -49,6 +49,9 @@ int courier_turn(struct coordinator *c, struct dsdn_error *error);
 /* committee_sign has the members sign a receipt, as dsdn_authority_options.sign. */
 bool committee_sign(struct committee *m, struct dsdn_ev_receipt_signed *e);
 
+/* The member's own key, which is not the group's. */
+const struct dsdn_sign_key *committee_member_key(const struct committee *m);
+
 /* All of these take NULL: the authority is one key. */
 
 /* committee_look finds out by the log which committee makes the next batch, and whether this member does: it

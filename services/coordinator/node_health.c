@@ -19,6 +19,7 @@ static const char *reason_of(const struct coordinator *c, const struct dsdn_node
     if (!h->contact_ticks) return "the node has not been reached yet";
     if (h->misses) return "the last probe failed and is being repeated";
     if (h->stalled) return "the node answers, but does not follow the log: check its access to Celestia and its free disk space";
+    if (h->isolation.confined) return "the node answers, but not while the other holders hold a leaf back";
     if (dsdn_node_bad_replicas(h)) return "the node answers, but fails spot checks of its replicas";
     return dsdn_liveness_unstable(&c->prober.liveness, h)
                ? "the node answers, but has had too many outages: a quarantine lasts for up to four hours after the last one"
@@ -89,6 +90,9 @@ void node_health_metrics(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_format(t, "# TYPE dsdn_probes counter\n# HELP dsdn_probes probes of storage nodes, by result\n");
     for (size_t i = 0; i < sizeof results / sizeof *results; i++)
         dsdn_text_format(t, "dsdn_probes_total{result=\"%s\"} %llu\n", results[i], (unsigned long long)l->results[i]);
+    dsdn_text_format(t, "# TYPE dsdn_isolation_probes counter\n# HELP dsdn_isolation_probes probes of a leaf that was held back, by result\n");
+    dsdn_text_format(t, "dsdn_isolation_probes_total{result=\"passed\"} %llu\n", (unsigned long long)c->prober.isolated_passed);
+    dsdn_text_format(t, "dsdn_isolation_probes_total{result=\"failed\"} %llu\n", (unsigned long long)c->prober.isolated_failed);
 }
 
 /* ---- the list ---- */

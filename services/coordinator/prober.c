@@ -8,6 +8,11 @@
 /* Repairs in flight into or out of one node: 32 small chunks, or two of the largest size. */
 enum { HEALS_PER_NODE = 32, HEAL_BYTES = 4 << 20 };
 
+enum {
+    POLL_GAP_MS = 1000,   /* a longer time between two polls is the coordinator's own delay */
+    JITTER_FROM_MS = 5000 /* shorter intervals between probes are not varied */
+};
+
 static int fill_random(void *out, size_t len, struct dsdn_error *error)
 {
     return getrandom(out, len, 0) == (ssize_t)len ? DSDN_OK : dsdn_fail_errno(error, errno, "random bytes");
@@ -36,6 +41,7 @@ void prober_close(struct prober *p)
 {
     for (size_t i = 0; i < PROBES_AT_ONCE; i++)
         if (p->slots[i].running) dsdn_check_end(&p->slots[i].check);
+    trials_close(p->trials);
     dsdn_liveness_free(&p->liveness);
 }
 
@@ -56,42 +62,80 @@ static void log_change(const struct coordinator *c, const struct probe_slot *slo
         dsdn_line(c->lines, DSDN_WARN, "repair", "node %s has stopped following the log", node);
     if (dsdn_node_bad_replicas(after) > dsdn_node_bad_replicas(before))
         dsdn_line(c->lines, DSDN_WARN, "repair", "node %s failed the spot check of chunk %s", node, chunk);
+    if (after->isolation.evidence == DSDN_ISOLATION_EVIDENCE && before->isolation.evidence < DSDN_ISOLATION_EVIDENCE)
+        dsdn_line(c->lines, DSDN_WARN, "repair", "node %s fails its isolation probes: it does not store its replicas", node);
 }
 
-static void finish(struct coordinator *c, struct probe_slot *slot, enum dsdn_probe_result result)
+/* A trial must end while the holds last, even if the coordinator was busy: that affects control trials just as often. */
+static void judge_isolation(struct prober *p, const struct probe_slot *slot, enum dsdn_probe_result result, uint64_t now_ms)
+{
+    bool passed = result == DSDN_PROBE_PASSED && (!slot->trial || now_ms - slot->begun_ms <= PROBE_MAX_MS);
+    if (result != DSDN_PROBE_PASSED && result != DSDN_PROBE_BAD_REPLICA) return;
+    dsdn_isolation_done(&p->liveness, &slot->probe, slot->kind, passed);
+    p->isolated_passed += slot->kind == DSDN_TRIAL_ISOLATED && passed;
+    p->isolated_failed += slot->kind >= DSDN_TRIAL_ISOLATED && !passed;
+}
+
+/* A node that could predict its probes would recognize trials by their delay. */
+static void vary_interval(struct dsdn_liveness *l, struct dsdn_node_health *h, const struct probe_slot *slot)
+{
+    uint64_t interval_ms = h->due_ticks - l->now.ticks_ms;
+    if (interval_ms > JITTER_FROM_MS) h->due_ticks -= interval_ms * slot->random[0] / (3 * 256);
+}
+
+static void finish(struct coordinator *c, struct probe_slot *slot, enum dsdn_probe_result result, uint64_t now_ms)
 {
     struct dsdn_liveness *l = &c->prober.liveness;
-    const struct dsdn_node_health *health = dsdn_liveness_find(l, slot->probe.node);
+    struct dsdn_node_health *health = dsdn_liveness_find(l, slot->probe.node);
     struct dsdn_node_health before = health ? *health : (struct dsdn_node_health){.wanted = false};
+    judge_isolation(&c->prober, slot, result, now_ms);
     dsdn_liveness_done(l, &slot->probe, result);
+    if (health) vary_interval(l, health, slot);
     if (health) log_change(c, slot, &before, health);
     if (before.wanted) dsdn_authority_anew(c->authority);
+    trial_release(slot->trial, now_ms);
     dsdn_check_end(&slot->check);
-    slot->running = false;
+    *slot = (struct probe_slot){.running = false};
 }
 
 static void begin(struct coordinator *c, struct probe_slot *slot, uint64_t now_ms)
 {
+    slot->running = true;
+    if (fill_random(slot->random, sizeof slot->random, NULL))
+        finish(c, slot, DSDN_PROBE_SKIPPED, now_ms);
+    else
+        slot->trial = trial_begin(c, &slot->probe, slot->random + 32, &slot->kind, now_ms);
+}
+
+static void begin_check(struct coordinator *c, struct probe_slot *slot, uint64_t now_ms)
+{
     const struct dsdn_probe *probe = &slot->probe;
-    uint8_t random[64];
     struct dsdn_check_options options = {.genesis = c->genesis.hash,
                                          .key = &c->prober.key,
-                                         .random = random,
+                                         .random = slot->random,
                                          .address = probe->address,
                                          .chunk = {.chunk = probe->chunk,
                                                    .leaf_root = probe->leaf_root,
                                                    .size = probe->size,
                                                    .nodes = probe->node,
                                                    .node_cnt = 1}};
-    slot->running = true;
-    if (fill_random(random, sizeof random, NULL) || dsdn_check_begin(&slot->check, &options, now_ms, NULL))
-        finish(c, slot, DSDN_PROBE_SKIPPED);
+    slot->checking = true;
+    slot->begun_ms = slot->polled_ms = now_ms;
+    if (dsdn_check_begin(&slot->check, &options, now_ms, NULL)) finish(c, slot, DSDN_PROBE_SKIPPED, now_ms);
 }
 
 static enum dsdn_probe_result result_of(const struct dsdn_check *check)
 {
     if (check->passed) return DSDN_PROBE_PASSED;
     return check->reached ? DSDN_PROBE_BAD_REPLICA : DSDN_PROBE_UNREACHABLE;
+}
+
+/* No probe gets more time than a trial, or a node could outwait the holds by always answering late. */
+static void poll_check(struct coordinator *c, struct probe_slot *slot, uint64_t now_ms)
+{
+    slot->waited_ms += now_ms - slot->polled_ms < POLL_GAP_MS ? now_ms - slot->polled_ms : POLL_GAP_MS;
+    slot->polled_ms = now_ms;
+    if (dsdn_check_poll(&slot->check, now_ms) || slot->waited_ms > PROBE_MAX_MS) finish(c, slot, result_of(&slot->check), now_ms);
 }
 
 void prober_turn(struct coordinator *c)
@@ -111,6 +155,9 @@ void prober_turn(struct coordinator *c)
             more = dsdn_liveness_next(&p->liveness, s, &slot->probe);
             if (more) begin(c, slot, now.ticks_ms);
         }
-        if (slot->running && dsdn_check_poll(&slot->check, now.ticks_ms)) finish(c, slot, result_of(&slot->check));
+        if (slot->running && !slot->checking && (!slot->trial || trial_ready(slot->trial, &slot->kind, now.ticks_ms)))
+            begin_check(c, slot, now.ticks_ms);
+        if (slot->checking) poll_check(c, slot, now.ticks_ms);
     }
+    trials_turn(p->trials, now.ticks_ms);
 }

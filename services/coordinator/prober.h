@@ -4,6 +4,7 @@
 
 #include "roles/authority/authority.h"
 #include "roles/authority/liveness.h"
+#include "services/coordinator/trials.h"
 #include "sinks/transfer/check.h"
 
 enum { PROBES_AT_ONCE = 32 }; /* three descriptors each, within what the HTTP server leaves free */
@@ -16,9 +17,16 @@ struct prober {
     struct dsdn_sign_key key; /* made at each start: nodes serve any key */
     struct probe_slot {
         bool running;
+        bool checking; /* false while it waits for the holds of its trial */
+        enum dsdn_trial kind;
+        struct trial *trial;
+        uint8_t random[64];
+        uint64_t begun_ms, polled_ms, waited_ms; /* of the check; waited_ms leaves out time in which the coordinator was busy */
         struct dsdn_probe probe;
         struct dsdn_check check;
     } slots[PROBES_AT_ONCE];
+    struct trial trials[TRIALS_AT_ONCE];
+    uint64_t isolated_passed, isolated_failed;
 };
 
 /* prober_open also sets the authority's options for repair. */

@@ -43,6 +43,9 @@ static void judge_row(struct health *h, const struct node_service *p)
                 "this node is not registered");
     else if (status == DSDN_NODE_QUARANTINED && dsdn_gate_node_stake(s, dsdn_node_at(s, row)))
         lacks_stake(h, s, dsdn_node_at(s, row));
+    else if (dsdn_isolation_quarantined(dsdn_node_at(s, row)))
+        health_because(h, "NOT_ACTIVE", "keep all chunks on this node's own disk, and check its speed; otherwise retire the node",
+                       "this node is Quarantined: it did not return blocks while the other holders held them back");
     else if (unreachable(p, dsdn_node_at(s, row)))
         report_unreachable(h, p, dsdn_node_at(s, row));
     else if (status == DSDN_NODE_CLOSED)

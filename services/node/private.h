@@ -8,6 +8,7 @@
 #include "services/node/node.h"
 #include "services/node/reach.h"
 #include "sinks/node/door.h"
+#include "sinks/node/holdback.h"
 #include "sinks/node/node.h"
 #include "sinks/node/results.h"
 #include "sinks/transfer/exchange.h"
@@ -59,6 +60,7 @@ struct node_service {
     struct dsdn_trouble unpaid, unwatched;
     struct dsdn_chunks *store;
     struct dsdn_door *door;
+    struct dsdn_holdback holdback;
     struct dsdn_node *node;
     struct reach reach;
     struct {

@@ -34,6 +34,7 @@ static void request_take(struct node_service *p, const struct dsdn_carry_in *in)
     bool waits = dsdn_serve_take(p->serve, in->bytes.bytes, in->bytes.len, in->from, clock_ticks(), &r->job);
     if (r->room && waits) {
         dsdn_door_enter(p->door, host_state(&p->host), r->job.peer.id, &r->job.ask, &r->visit);
+        dsdn_holdback_judge(&p->holdback, host_state(&p->host), p->key.public_key, &r->visit, clock_ticks(), &r->job);
         dsdn_results_init(&r->results, compute_dir(p), &r->visit.store);
         r->job.store = &r->results.store;
         workers_add(p->host.jobs, WORK_USER, &r->item);

@@ -209,6 +209,23 @@ int dsdn_client_challenge(struct dsdn_client *c, const struct dsdn_fetch *f, con
     return 0;
 }
 
+int dsdn_client_hold(struct dsdn_client *c, const struct dsdn_hold_request *hold, uint64_t now_ms, dsdn_transfer_id *id,
+                     struct dsdn_error *error)
+{
+    struct transfer *t;
+    int rc = transfer_new(c, hold->node, 1, &t, error);
+    if (rc) return rc;
+    c->now_ms = now_ms;
+    t->what = HOLD;
+    t->user = hold->user;
+    memcpy(t->chunk, hold->chunk, 32);
+    t->held_leaf = hold->leaf;
+    t->hold_ms = hold->hold_ms;
+    t->item[ITEM_HOLD] = ITEM_WANTED;
+    *id = t->id;
+    return 0;
+}
+
 void dsdn_client_stop(struct dsdn_client *c, dsdn_transfer_id id)
 {
     struct transfer *t = transfer_find(c, id);

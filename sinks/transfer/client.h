@@ -1,7 +1,7 @@
 /* client.h: fetches chunks from nodes, brings chunks to nodes, and asks nodes to show that they have them,
  * many at once, as a state machine without sockets, clocks or threads.
  *
- *     begin    dsdn_client_fetch, _push, _challenge
+ *     begin    dsdn_client_fetch, _push, _challenge, _hold
  *     input    dsdn_client_answer, dsdn_client_lost, or time that went by
  *     output   dsdn_client_next, until it returns false; then nothing is to do before dsdn_client_due
  *
@@ -98,6 +98,16 @@ int dsdn_client_push(struct dsdn_client *client, const struct dsdn_push *push, u
  * reads chunk, leaf_root, size, the first node, and user.  Done with code 0: the node has the bytes. */
 int dsdn_client_challenge(struct dsdn_client *client, const struct dsdn_fetch *ask, const uint8_t random[32],
                           uint64_t now_ms, dsdn_transfer_id *id, struct dsdn_error *error);
+
+/* Asks a node to hold back a leaf.  All of it is copied. */
+struct dsdn_hold_request {
+    const uint8_t *node, *chunk; /* 32 bytes each */
+    uint32_t leaf, hold_ms;      /* hold_ms 0 ends the hold */
+    void *user;
+};
+/* Done with code 0: the node has agreed. */
+int dsdn_client_hold(struct dsdn_client *client, const struct dsdn_hold_request *hold, uint64_t now_ms, dsdn_transfer_id *id,
+                     struct dsdn_error *error);
 
 /* dsdn_client_stop ends a transfer; its only further outputs are CANCELs.  One that has ended is fine. */
 void dsdn_client_stop(struct dsdn_client *client, dsdn_transfer_id id);

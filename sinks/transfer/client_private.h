@@ -9,7 +9,7 @@
 #include "sinks/transfer/client.h"
 
 /* What a transfer has to get done: its leaves, and these. */
-enum { ITEM_LEAVES = DSDN_LEAVES_MAX, ITEM_OFFER, ITEM_COMMIT, ITEM_CHALLENGE, ITEM_CNT };
+enum { ITEM_LEAVES = DSDN_LEAVES_MAX, ITEM_OFFER, ITEM_COMMIT, ITEM_CHALLENGE, ITEM_HOLD, ITEM_CNT };
 
 enum item_state { ITEM_UNWANTED, ITEM_WANTED, ITEM_ASKED, ITEM_THERE };
 
@@ -61,10 +61,11 @@ struct transfer {
     dsdn_transfer_id id;
     struct transfer *next; /* behind it in line */
     void *user;
-    enum { FETCH, PUSH, CHALLENGE } what;
+    enum { FETCH, PUSH, CHALLENGE, HOLD } what;
     uint8_t chunk[32], root[32], random[32], object[32], content[32];
     uint32_t size, offset, end; /* the range is [offset, end) */
     uint32_t life, index;
+    uint32_t held_leaf, hold_ms; /* HOLD */
     const uint8_t *bytes; /* PUSH */
     uint8_t hashes[DSDN_LEAVES_MAX][32];
     bool tell_leaves; /* hashes are known and the caller was not told */

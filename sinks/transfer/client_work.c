@@ -96,6 +96,7 @@ static uint8_t kind_of(const struct transfer *t, uint32_t item)
     case ITEM_OFFER: return DSDN_ASK_OFFER;
     case ITEM_COMMIT: return DSDN_ASK_COMMIT;
     case ITEM_CHALLENGE: return DSDN_ASK_CHALLENGE;
+    case ITEM_HOLD: return DSDN_ASK_HOLD;
     default: return t->what == PUSH ? DSDN_ASK_PUT : DSDN_ASK_GET;
     }
 }
@@ -141,6 +142,7 @@ bool dsdn_client_work(struct dsdn_client *c, struct transfer *t, struct request 
     for (uint32_t item = ITEM_LEAVES; item < ITEM_COMMIT; item++) /* leaves only after these */
         if (t->item[item] == ITEM_WANTED) return ask(c, t, item, false, r);
     if (t->item[ITEM_CHALLENGE] == ITEM_WANTED) return ask(c, t, ITEM_CHALLENGE, false, r);
+    if (t->what == HOLD) return t->item[ITEM_HOLD] == ITEM_WANTED && ask(c, t, ITEM_HOLD, false, r);
     if (t->item[ITEM_LEAVES] != ITEM_ASKED && t->item[ITEM_OFFER] != ITEM_ASKED) {
         while (t->next_leaf < DSDN_LEAVES_MAX && t->item[t->next_leaf] != ITEM_WANTED) t->next_leaf++;
         if (t->next_leaf < DSDN_LEAVES_MAX && ask(c, t, t->next_leaf, false, r)) return true;
@@ -154,7 +156,7 @@ uint32_t dsdn_client_write(struct dsdn_client *c, struct request *r, struct dsdn
 {
     const struct transfer *t = r->transfer;
     struct dsdn_session *session = &c->peers[r->peer].session;
-    struct dsdn_ask out = {.kind = r->kind, .chunk = t->chunk, .random = t->random};
+    struct dsdn_ask out = {.kind = r->kind, .chunk = t->chunk, .random = t->random, .leaf = t->held_leaf, .hold_ms = t->hold_ms};
     if (r->item < DSDN_LEAVES_MAX) out.leaf = r->item;
     if (r->kind == DSDN_ASK_PUT)
         out.bytes = (struct dsdn_view){t->bytes + (size_t)r->item * DSDN_LEAF_BYTES,
@@ -193,7 +195,7 @@ void dsdn_client_again(struct dsdn_client *c, const struct request *r)
 void dsdn_client_finish(struct dsdn_client *c, struct transfer *t, int code)
 {
     static const char *const lost[] = {"no node returned the chunk", "the chunk could not be sent",
-                                       "the node did not prove that it stores the chunk"};
+                                       "the node did not prove that it stores the chunk", "the leaf is not held back"};
     char text[sizeof t->error.message];
     size_t at = 0;
     if (t->ended) return;
@@ -368,6 +370,7 @@ bool dsdn_client_judge(struct dsdn_client *c, const struct request *r, const str
         there(c, r->transfer, r->item);
         break;
     case DSDN_ASK_COMMIT: committed(c, r, a); break;
+    case DSDN_ASK_HOLD: dsdn_client_finish(c, r->transfer, 0); break;
     default:
         if (!shows_block(c, r, a)) {
             dsdn_client_vain(c, r, true, DSDN_E_PROOF, "the block that it returned is not the sampled one");

@@ -125,6 +125,7 @@ uint32_t dsdn_ask_encode(const struct dsdn_ask *r, uint8_t *out)
     }
     if (r->kind == DSDN_ASK_GET || r->kind == DSDN_ASK_PUT) p = put32(p, r->leaf);
     if (r->kind == DSDN_ASK_CHALLENGE) p = put(p, r->random, 32);
+    if (r->kind == DSDN_ASK_HOLD) p = put32(put32(p, r->leaf), r->hold_ms);
     if (r->kind == DSDN_ASK_OFFER) {
         p = put(p, r->offer.object, 32);
         p = put(p, r->offer.content, 32);
@@ -283,6 +284,10 @@ int dsdn_ask_decode(const uint8_t *bytes, size_t len, struct dsdn_ask *r, struct
     case DSDN_ASK_PUT: r->leaf = take32(&b); break;
     case DSDN_ASK_OFFER: offer_take(&b, &r->offer); break;
     case DSDN_ASK_CHALLENGE: r->random = take(&b, 32); break;
+    case DSDN_ASK_HOLD:
+        r->leaf = take32(&b);
+        r->hold_ms = take32(&b);
+        break;
     default: return dsdn_fail(error, DSDN_E_MALFORMED, "a request of unknown kind %u", r->kind);
     }
     if (b.bad || b.left || r->leaf >= DSDN_LEAVES_MAX || (r->kind == DSDN_ASK_PUT) != (r->bytes.len != 0))
@@ -347,6 +352,7 @@ int dsdn_reply_decode(const uint8_t *bytes, size_t len, struct dsdn_reply *a, st
         a->signature = take(&b, 64);
         break;
     case DSDN_ASK_PROVE:
+    case DSDN_ASK_HOLD:
     case DSDN_ASK_PUT: break;
     case DSDN_ASK_HAVE:
     case DSDN_ASK_OFFER: have_take(&b, &a->have); break;

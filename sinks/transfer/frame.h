@@ -26,6 +26,7 @@
 #define DSDN_FRAME_HEAD     72u
 #define DSDN_FRAME_BODY_MAX (DSDN_LEAVES_MAX * 32u + 144u) /* OFFER of the largest chunk */
 #define DSDN_FRAME_MAX      (DSDN_FRAME_HEAD + DSDN_FRAME_BODY_MAX + DSDN_LEAF_BYTES)
+#define DSDN_HOLD_MAX_MS    15000u /* the longest HOLD that a node accepts */
 
 /* kind, name, what it asks for */
 #define DSDN_FRAME_KINDS(X)                                                                                  \
@@ -37,7 +38,8 @@
     X(6, OFFER, "may the chunk be sent, and which leaves are missing")                                       \
     X(7, PUT, "take one leaf")                                                                               \
     X(8, COMMIT, "store the chunk durably, and sign for it")                                                 \
-    X(9, CHALLENGE, "a block of the chunk, selected by the requester's random number, with its Merkle path")
+    X(9, CHALLENGE, "a block of the chunk, selected by the requester's random number, with its Merkle path") \
+    X(10, HOLD, "delay requests for one leaf for some seconds")
 
 enum dsdn_frame_kind {
 #define X(code, name, text) DSDN_ASK_##name = (code),
@@ -58,6 +60,7 @@ const char *dsdn_frame_kind_name(uint8_t kind); /* "GET", also of its answer; "?
     X(7, INCOMPLETE, INCOMPLETE, "leaves are missing")                                                       \
     X(8, NO_SPACE, NO_SPACE, "it has no free space")                                                               \
     X(9, FAILED, IO, "its disk failed")                                                                      \
+    X(10, NOT_HELD, AUTHORITY, "it refuses to hold the leaf back")                                           \
     X(16, BAD_FRAME, MALFORMED, "it could not read the request")                                             \
     X(17, BAD_VERSION, UPGRADE_REQUIRED, "it uses another version of the protocol")                        \
     X(18, OTHER_NETWORK, WRONG_GENESIS, "it belongs to another network")                                     \
@@ -118,7 +121,8 @@ struct dsdn_ask {
     uint64_t deadline_ms;
     const uint8_t *mac;       /* 32 bytes of the frame; set by decode */
     const uint8_t *chunk;     /* 32 bytes: all but HELLO and PROVE */
-    uint32_t leaf;            /* GET, PUT: below DSDN_LEAVES_MAX */
+    uint32_t leaf;            /* GET, PUT, HOLD: below DSDN_LEAVES_MAX */
+    uint32_t hold_ms;         /* HOLD: for how long; 0 ends the hold */
     struct dsdn_offer offer;  /* OFFER */
     const uint8_t *random;    /* CHALLENGE: 32 bytes */
     const uint8_t *genesis;   /* HELLO: 32 bytes */

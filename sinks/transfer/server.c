@@ -252,6 +252,8 @@ uint32_t dsdn_serve_run(const struct dsdn_serve *s, const struct dsdn_job *job, 
         w.reply = job->hello;
         w.reply.ephemeral = job->room;
         w.reply.signature = job->room + 32;
+    } else if (status == DSDN_STATUS_OK && job->ask.kind == DSDN_ASK_HOLD) {
+        status = job->held ? DSDN_STATUS_OK : DSDN_STATUS_NOT_HELD;
     } else if (status == DSDN_STATUS_OK) {
         status = now_ms > job->ask.deadline_ms ? DSDN_STATUS_LATE : dsdn_status_from(work(&w));
         have_fill(&w.reply.have);

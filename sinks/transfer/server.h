@@ -61,13 +61,14 @@ struct dsdn_serve_options {
     uint32_t busy_ms;                        /* BUSY names so long a wait; 0: 50 */
 };
 
-/* One request in hand.  The caller's memory, plain; the caller may read `ask` and `peer`, and set `store`. */
+/* One request in hand.  The caller's memory, plain; the caller may read `ask` and `peer`, and set `store`, `status` and `held`. */
 struct dsdn_job {
     const struct dsdn_transfer_store *store; /* for this request; take sets the server's */
     struct dsdn_ask ask;           /* points into the frame, which stays valid until run is over */
     struct dsdn_session_peer peer; /* who asks; its answers are sealed when `sealed` */
     enum dsdn_status status;       /* not OK: refused, and run only writes that */
     bool sealed;
+    bool held;     /* HOLD: the caller has carried it out; otherwise it is refused */
     uint32_t cost; /* bytes that it counts for; 0: not admitted */
     struct dsdn_reply hello;
     uint8_t room[96]; /* what an answer to HELLO points to */

@@ -422,7 +422,7 @@ static void transfers(void)
     static uint8_t bytes[512], frame[DSDN_FRAME_HEAD + DSDN_FRAME_BODY_MAX + 16];
     for (size_t i = 0; i < sizeof bytes; i++) bytes[i] = (uint8_t)i;
     const struct dsdn_list hashes = {bytes, 2, 64};
-    for (uint8_t kind = DSDN_ASK_HELLO; kind <= DSDN_ASK_CHALLENGE; kind++) {
+    for (uint8_t kind = DSDN_ASK_HELLO; kind <= DSDN_ASK_HOLD; kind++) {
         struct dsdn_ask ask = {.kind = kind,
                                .chunk = bytes,
                                .random = bytes,

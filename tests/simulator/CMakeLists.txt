@@ -3,9 +3,9 @@ file(GLOB platform_sources CONFIGURE_DEPENDS platform/*.c)
 add_library(dsdn_simulator OBJECT ${platform_sources})
 target_link_libraries(dsdn_simulator PUBLIC dsdn_service_coordinator dsdn_service_validator dsdn_service_node dsdn_service_gateway
                                             dsdn_client PkgConfig::SODIUM PkgConfig::ZSTD PkgConfig::LMDB)
-# The platform names each function that it replaces in a line WRAP(type, name, ...; so do the invariants each one that they watch.
+# The platform names each function that it replaces in a line WRAP(type, name, ...; so do the invariants and the players.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${platform_sources})
-foreach(source ${platform_sources} faults/invariants.c)
+foreach(source ${platform_sources} faults/invariants.c players/disks.c)
   file(STRINGS ${source} wraps REGEX "^WRAP\\(")
   foreach(wrap ${wraps})
     string(REGEX REPLACE "^WRAP\\([^,]+, ([A-Za-z0-9_]+),.*" "\\1" name "${wrap}")
@@ -13,7 +13,7 @@ foreach(source ${platform_sources} faults/invariants.c)
   endforeach()
 endforeach()
 
-file(GLOB scenario_sources CONFIGURE_DEPENDS *.c scenarios/*.c faults/*.c year/*.c)
+file(GLOB scenario_sources CONFIGURE_DEPENDS *.c scenarios/*.c faults/*.c players/*.c year/*.c)
 add_executable(dsdn-simulator ${scenario_sources})
 target_link_libraries(dsdn-simulator PRIVATE dsdn_simulator)
 set_property(SOURCE faults/campaign.c PROPERTY COMPILE_DEFINITIONS DSDN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -3,6 +3,7 @@
 #include "tests/support/rent_util.h"
 
 #include "tests/support/door_util.h"
+#include "sinks/node/holdback.h"
 #include "sinks/node/results.h"
 
 #define log_open store_log_open /* both helpers have a function of this name */
@@ -404,6 +405,86 @@ static void each_guard_refuses_an_offer(void **unused)
     assert_int_equal(s->offer(s->self, owner, d.key, &good, file.root, &have), DSDN_E_AUTHORITY);
 }
 
+/* ---- holding a leaf back ---- */
+
+static struct dsdn_holdback holdback;
+
+/* The status of a request that goes through the wire format, the door and the holds. */
+static uint32_t status_at(uint64_t now_ms, int peer, struct dsdn_ask ask)
+{
+    static uint8_t request[DSDN_FRAME_MAX], frame[DSDN_FRAME_MAX];
+    struct dsdn_job job = {.store = &results.store};
+    struct dsdn_door_visit visit;
+    struct dsdn_reply reply;
+    must(dsdn_ask_decode(request, dsdn_ask_encode(&ask, request), &job.ask, test_error()));
+    memcpy(job.peer.id, peer == AUTHORITY ? dsdn_head(chain_state(&chain))->authority : key_bytes(&chain, peer), 32);
+    dsdn_door_enter(door.door, chain_state(&chain), job.peer.id, &job.ask, &visit);
+    dsdn_holdback_judge(&holdback, chain_state(&chain), key_bytes(&chain, NODE), &visit, now_ms, &job);
+    must(dsdn_reply_decode(frame, dsdn_serve_run(server, &job, 0, frame), &reply, test_error()));
+    return reply.status;
+}
+
+static bool holds_back(uint64_t now_ms, int peer, const struct declared *d, uint32_t leaf, uint32_t ms)
+{
+    return status_at(now_ms, peer, (struct dsdn_ask){.kind = DSDN_ASK_HOLD, .chunk = d->key, .leaf = leaf, .hold_ms = ms}) == DSDN_STATUS_OK;
+}
+
+static uint32_t get_at(uint64_t now_ms, const struct declared *d, uint32_t leaf)
+{
+    return status_at(now_ms, CAROL, (struct dsdn_ask){.kind = DSDN_ASK_GET, .chunk = d->key, .leaf = leaf});
+}
+
+static void a_held_leaf_is_delayed_under_every_key(void **unused)
+{
+    (void)unused;
+    struct declared d, alias;
+    holdback = (struct dsdn_holdback){.slots[0].leaf = 0};
+    must(store(disk.s, &file, NOW, test_error()));
+    hold(&d, BIG, DSDN_LEAF_BYTES, file.root);
+    describe(&alias, CAROL, BIG, DSDN_LEAF_BYTES, file.root);
+    declare(&alias);
+    assert_true(holds_back(1000, AUTHORITY, &d, 1, 5000));
+    assert_int_equal(get_at(5999, &d, 1), DSDN_STATUS_BUSY);
+    assert_int_equal(get_at(5999, &alias, 1), DSDN_STATUS_BUSY);
+    assert_int_equal(get_at(5999, &d, 0), DSDN_STATUS_OK);
+    for (uint8_t random[32] = {0}; random[0] < 16; random[0]++) {
+        bool in_leaf = dsdn_challenge_draw(random, d.key, key_bytes(&chain, NODE), BIG) / (DSDN_LEAF_BYTES / DSDN_TREE_BLOCK) == 1;
+        assert_int_equal(status_at(2000, CAROL, (struct dsdn_ask){.kind = DSDN_ASK_CHALLENGE, .chunk = d.key, .random = random}),
+                         in_leaf ? DSDN_STATUS_BUSY : DSDN_STATUS_OK);
+    }
+    assert_int_equal(get_at(6000, &d, 1), DSDN_STATUS_OK);
+}
+
+static void holds_are_bounded(void **unused)
+{
+    (void)unused;
+    struct declared d[DSDN_HOLDBACK_SLOTS + 1];
+    holdback = (struct dsdn_holdback){.slots[0].leaf = 0};
+    must(store(disk.s, &file, NOW, test_error()));
+    for (uint32_t i = 0; i <= DSDN_HOLDBACK_SLOTS; i++, file.id[0]++) hold(&d[i], BIG, DSDN_LEAF_BYTES, file.root);
+    assert_false(holds_back(1, BOB, d, 0, 1000)); /* not even the owner */
+    assert_false(holds_back(1, AUTHORITY, d, 0, DSDN_HOLD_MAX_MS + 1));
+    assert_false(holds_back(1, AUTHORITY, d, file.leaf_cnt, 1000));
+
+    assert_true(holds_back(1, AUTHORITY, d, 0, DSDN_HOLD_MAX_MS));
+    assert_false(holds_back(2, AUTHORITY, d, 0, DSDN_HOLD_MAX_MS)); /* no extension */
+    assert_false(holds_back(2, BOB, d, 0, 0));
+    assert_int_equal(get_at(2, d, 0), DSDN_STATUS_BUSY);
+    assert_true(holds_back(3, AUTHORITY, d, 0, 0));
+    assert_int_equal(get_at(3, d, 0), DSDN_STATUS_OK);
+    assert_false(holds_back(2 + DSDN_HOLDBACK_PAUSE_MS, AUTHORITY, d, 1, 1000));
+
+    uint64_t now_ms = 3 + DSDN_HOLDBACK_PAUSE_MS;
+    for (uint32_t i = 0; i < DSDN_HOLDBACK_SLOTS; i++) {
+        if (i && i % DSDN_HOLDBACK_AT_ONCE == 0) {
+            assert_false(holds_back(now_ms, AUTHORITY, &d[i], 0, 1000));
+            now_ms += 1000;
+        }
+        assert_true(holds_back(now_ms, AUTHORITY, &d[i], 0, 1000));
+    }
+    assert_false(holds_back(now_ms + 1000, AUTHORITY, &d[DSDN_HOLDBACK_SLOTS], 0, 1000));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -419,6 +500,8 @@ int main(void)
                                        TEST(an_offer_that_ends_leaves_one_of_many_replicas),
                                        TEST(an_offer_that_ends_leaves_another_offer),
                                        TEST(an_offer_waits_while_its_content_is_being_dropped),
+                                       TEST(a_held_leaf_is_delayed_under_every_key),
+                                       TEST(holds_are_bounded),
                                        TEST(each_guard_refuses_an_offer)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
