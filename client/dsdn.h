@@ -220,6 +220,8 @@ struct dsdn_rent_info {
     bool renew_soon;
     bool used_up;
     uint32_t expired_cnt; /* files that were deleted because the rent ran out */
+    uint64_t arrears_ms;  /* when the grace period before deletion_ms begins; the present if it has begun */
+    uint64_t debt;        /* what must be paid to end the grace period; 0 outside it */
 };
 
 /* The rent functions fail with USAGE on a network where storage is free. */

@@ -83,12 +83,13 @@ int client_quote_cut(const struct dsdn_put_options *put, const uint8_t owner[32]
     return DSDN_OK;
 }
 
-/* Copies that are kept, and paid for, already: of an upload that goes on. */
+/* Copies that the lease counts already, of an upload that goes on: the live ones, and from protocol 3.0.0 on all declared ones. */
 static uint64_t kept(const struct dsdn_state *s, const uint8_t owner[32], const uint8_t *object)
 {
     uint32_t row = !object || dsdn_zero32(object) ? DSDN_NO_ROW : dsdn_query_object(s, owner, object);
     uint64_t bytes = 0;
     if (row != DSDN_NO_ROW && dsdn_object_gone(s, dsdn_object_at(s, row))) return 0;
+    if (row != DSDN_NO_ROW && dsdn_rent_deposits(s)) return dsdn_object_at(s, row)->declared_bytes;
     for (uint32_t i = 0; row != DSDN_NO_ROW && i < dsdn_object_at(s, row)->chunk_count; i++) {
         uint32_t chunk = dsdn_query_chunk(s, row, i);
         if (chunk != DSDN_NO_ROW) bytes += dsdn_rent_size(dsdn_chunk_at(s, chunk)->size, 1) * dsdn_chunk_at(s, chunk)->live_cnt;
@@ -105,14 +106,14 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     /* What runs out within rent_grace_ms takes nothing new, and an upload may last a while. */
     uint64_t seconds = (uint64_t)(put->days ? put->days : UPLOAD_DAYS) * DAY_S;
     uint64_t least = (uint64_t)DSDN_SETTING(s, rent_grace_ms) / 1000 + DAY_S;
-    if (seconds < least) seconds = least;
+    if (seconds < least && !dsdn_rent_deposits(s)) seconds = least; /* a deposit comes on top of the days */
     q->rented = dsdn_rent_known(s) && DSDN_SETTING(s, storage_price) > 0;
     q->days = seconds / DAY_S;
     q->cost = dsdn_rent_cost(s, bytes, seconds);
     const struct dsdn_rent_view view = client_rent_view(a, owner);
     q->pay = dsdn_rent_needed(&view, bytes > there ? bytes - there : 0, seconds);
     /* For rows that stay: the object's, those of each chunk, its place and its copies, and a new lease. */
-    uint64_t rows = 1 + q->chunks * (2 + copies) + (q->pay && !dsdn_rent_lease(s, owner, now_ms, &lease));
+    uint64_t rows = 1 + q->chunks * (2 + copies) + ((q->pay || dsdn_rent_deposits(s)) && !dsdn_rent_lease(s, owner, now_ms, &lease));
     q->fee = dsdn_rows_priced(s) ? rows * (uint64_t)DSDN_SETTING(s, row_fee) : 0;
     q->spendable = dsdn_chain_spendable(s, owner, now_ms);
 }

@@ -177,14 +177,17 @@ int dsdn_get_rent(struct dsdn *client, const uint8_t *owner, struct dsdn_rent_in
     const struct dsdn_state *s = follower_state(&client->follower);
     const struct dsdn_rent_outlook outlook = client_rent_outlook(client, agent_owner(client, owner));
     bool known = dsdn_rent_lease(s, agent_owner(client, owner), agent_now(client), &l), used_up = known && l.over;
+    if (dsdn_rent_deposits(s) && l.left) used_up = false; /* paid again: it runs from the next upload on */
     const struct dsdn_rent_info ours = {.price = (uint64_t)DSDN_SETTING(s, storage_price),
                                         .paid = l.funds,
                                         .unused = l.left,
                                         .bytes = l.bytes,
-                                        .deletion_ms = l.bytes && !used_up && l.until_ms < outlook.deletion_ms ? l.until_ms : outlook.deletion_ms,
+                                        .deletion_ms = l.bytes && !used_up && l.deletion_ms < outlook.deletion_ms ? l.deletion_ms : outlook.deletion_ms,
                                         .renew_soon = outlook.warn,
                                         .used_up = used_up,
-                                        .expired_cnt = outlook.lost_cnt};
+                                        .expired_cnt = outlook.lost_cnt,
+                                        .arrears_ms = outlook.arrears_ms,
+                                        .debt = outlook.debt};
     client_copy_out(info, &ours, sizeof ours);
     return agent_end(client, DSDN_OK);
 }

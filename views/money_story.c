@@ -49,6 +49,9 @@ enum step {
     LASTS,
     LASTS_SHORT,
     BEHIND,
+    ARREARS,
+    ARREARS_BEGAN,
+    ARREARS_PAID,
     OVER,
     WENT_IN,
     WENT_OUT,
@@ -144,6 +147,10 @@ static const struct {
                 "unless it is paid: dsdn rent pay TOKENS",
                 "yang terpakai melebihi yang dibayar, jadi node tidak dapat menagih; pada pemeriksaan "
                 "berikutnya, %s, semuanya dihapus kecuali ada yang membayar: dsdn rent pay TOKEN"},
+    [ARREARS] = {"behind", "the rent is in arrears by %s tokens; all files are deleted on %s unless it is paid: dsdn rent renew",
+                 "sewa menunggak %s token; semua berkas dihapus pada %s jika tidak dibayar: dsdn rent renew"},
+    [ARREARS_BEGAN] = {"behind", "the rent fell into arrears, and the grace period began", "sewa mulai menunggak, dan masa tenggang dimulai"},
+    [ARREARS_PAID] = {"restored", "the rent is no longer in arrears", "sewa tidak menunggak lagi"},
     [OVER] =
         {"over",
          "the rent ran out on %s, so all earlier files are deleted; pay rent and upload them again",
@@ -367,10 +374,12 @@ void money_story_lease(struct money_story *m, const struct dsdn_state *s, const 
     if (l.bytes) tell(m, KEPT, 0, number(&w, 0, l.bytes), units(&w, 0, dsdn_rent_cost(s, l.bytes, 86400)));
     if (l.over)
         tell(m, OVER, 0, date(&w, row->ended_ms));
-    else if (l.bytes && !l.left)
+    else if (l.debt)
+        tell(m, ARREARS, 0, units(&w, 0, l.debt), date(&w, l.deletion_ms));
+    else if (l.bytes && !l.left && !dsdn_rent_deposits(s))
         tell(m, BEHIND, 0, date(&w, row->look_ms));
     else if (l.bytes)
-        tell(m, dsdn_rent_covers(s, owner, 0, time_ms) ? LASTS_SHORT : LASTS, 0, date(&w, l.until_ms));
+        tell(m, dsdn_rent_covers(s, owner, 0, time_ms) ? LASTS_SHORT : LASTS, 0, date(&w, l.deletion_ms));
 }
 
 void money_story_moved(struct money_story *m, const struct dsdn_row_lease *before,
@@ -382,6 +391,8 @@ void money_story_moved(struct money_story *m, const struct dsdn_row_lease *befor
              units(&w, 0,
                    now->funds > before->funds ? now->funds - before->funds : before->funds - now->funds),
              units(&w, 1, now->funds));
+    if (now->arrears_end_ms && !before->arrears_end_ms) tell(m, ARREARS_BEGAN, 0);
+    if (!now->arrears_end_ms && before->arrears_end_ms && !now->over) tell(m, ARREARS_PAID, 0);
     if (now->over && !before->over) tell(m, USED_UP, 0);
 }
 

@@ -110,6 +110,12 @@ bool rewards_write_lease(struct dsdn_text *t, const struct dsdn_state *s, const 
     dsdn_text_member_decimal(t, "bytes", lease.bytes);
     dsdn_text_member_decimal(t, "price", lease.price);
     dsdn_text_member_decimal(t, "until_ms", lease.until_ms);
+    if (dsdn_rent_deposits(s)) {
+        dsdn_text_member_decimal(t, "declared", lease.declared);
+        dsdn_text_member_decimal(t, "debt", lease.debt);
+        dsdn_text_member_decimal(t, "arrears_ms", lease.arrears_ms);
+        dsdn_text_member_decimal(t, "deletion_ms", lease.deletion_ms);
+    }
     dsdn_text_key(t, "over");
     dsdn_text_bool(t, lease.over);
     money_story_lease(&story, s, owner, time_ms);

@@ -234,8 +234,8 @@ static const struct cli_command commands[] = {
      "balance and stakes.",
      command_stake},
     {"rent", RENT, 0, 2, "rent\nrent pay TOKENS [--owner KEY]\nrent renew [LIMIT] [--days N] [--owner KEY]\nrent withdraw TOKENS|all\nrent dismiss",
-     "Shows how long the rent for your files lasts.  When it runs out, all files are deleted, even if the account has tokens.\n"
-     "`renew` tops it up to --days once a quarter of them is used, paying at most LIMIT tokens; run it daily from a timer.\n"
+     "Shows how long the rent for your files lasts.  After that and a grace period all files are deleted, even if the account has tokens.\n"
+     "`renew` pays any arrears and tops it up to --days once a quarter of them is used, paying at most LIMIT tokens; run it daily from a timer.\n"
      "`withdraw` returns unused rent to the account.  `dismiss` turns off the notice that files were deleted.",
      command_rent},
     {"rewards", REWARDS, 0, 1, "rewards [NODE]",

@@ -11,11 +11,13 @@ void print_rent_warnings(const struct session *s)
 {
     const struct dsdn *a = s->client;
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, dsdn_public_key(a));
-    char date[REPORT_DATE_LEN];
+    char date[REPORT_DATE_LEN], tokens[CLI_TOKENS_LEN];
     fflush(stdout); /* the warnings come last */
     if (client_rent_loss_pending(a))
         agent_warn(a, spoken("warning: the rent ran out on %s; files deleted: %u.  `dsdn list --long` shows them, `dsdn rent dismiss` ends this notice"),
                    report_date(spoken, outlook.lost_ms, date), outlook.lost_cnt);
+    if (outlook.debt)
+        agent_warn(a, spoken("warning: the rent is in arrears by %s tokens"), cli_tokens_text(outlook.debt, tokens));
     if (outlook.warn)
         agent_warn(a, spoken("warning: all files will be deleted on %s unless rent is paid: `dsdn rent renew`"),
                    report_date(spoken, outlook.deletion_ms, date));
@@ -24,10 +26,15 @@ void print_rent_warnings(const struct session *s)
 void print_deletion_date(const struct session *s)
 {
     const struct dsdn_rent_outlook outlook = client_rent_outlook(s->client, s->owner);
-    char date[REPORT_DATE_LEN];
+    char date[REPORT_DATE_LEN], paid[REPORT_DATE_LEN];
     if (outlook.deletion_ms == UINT64_MAX || outlook.warn) return; /* the warning has the date */
-    agent_info(s->client, spoken("paid until %s; then all files are deleted.  Renewal is not automatic: run `dsdn rent renew` from a timer"),
-               report_date(spoken, outlook.deletion_ms, date));
+    report_date(spoken, outlook.deletion_ms, date);
+    if (outlook.arrears_ms < outlook.deletion_ms)
+        agent_info(s->client,
+                   spoken("paid until %s, with a grace period until %s; then all files are deleted.  Renewal is not automatic: run `dsdn rent renew` from a timer"),
+                   report_date(spoken, outlook.arrears_ms, paid), date);
+    else
+        agent_info(s->client, spoken("paid until %s; then all files are deleted.  Renewal is not automatic: run `dsdn rent renew` from a timer"), date);
 }
 
 int check_min_days(const struct session *s, struct dsdn_error *error)
@@ -47,7 +54,7 @@ int check_min_days(const struct session *s, struct dsdn_error *error)
 static int write_metrics(const struct dsdn *a, const uint8_t owner[32], const char *path, struct dsdn_error *error)
 {
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, owner);
-    char hex[65], deletion[24] = "+Inf", text[1024];
+    char hex[65], deletion[24] = "+Inf", text[2048];
     bool dismissed = dsdn_equal32(owner, a->key.public_key) && !client_rent_loss_pending(a);
     dsdn_hex_encode(owner, 32, hex);
     if (outlook.deletion_ms != UINT64_MAX) snprintf(deletion, sizeof deletion, "%" PRIu64, outlook.deletion_ms / 1000);
@@ -57,8 +64,11 @@ static int write_metrics(const struct dsdn *a, const uint8_t owner[32], const ch
                        "dsdn_rent_deletion_timestamp_seconds{owner=\"%s\"} %s\n"
                        "# HELP dsdn_rent_expired_files Files that were deleted because the rent ran out.\n"
                        "# TYPE dsdn_rent_expired_files gauge\n"
-                       "dsdn_rent_expired_files{owner=\"%s\"} %u\n",
-                       hex, deletion, hex, dismissed ? 0 : outlook.lost_cnt);
+                       "dsdn_rent_expired_files{owner=\"%s\"} %u\n"
+                       "# HELP dsdn_rent_debt_units Base units that must be paid to end the grace period; 0 outside it.\n"
+                       "# TYPE dsdn_rent_debt_units gauge\n"
+                       "dsdn_rent_debt_units{owner=\"%s\"} %" PRIu64 "\n",
+                       hex, deletion, hex, dismissed ? 0 : outlook.lost_cnt, hex, outlook.debt);
     return dsdn_output_write_file(path, text, (size_t)len, error);
 }
 
@@ -79,6 +89,10 @@ static int print_rent(const struct session *s, struct dsdn_error *error)
         say_line("%s", spoken("the rent ran out, and the files were deleted"));
     else if (rent.bytes)
         say_line(spoken("lasts until  %s"), report_date(spoken, rent.deletion_ms, date));
+    if (rent.debt)
+        say_line(spoken("arrears      %s tokens are owed; uploads need them paid first"), cli_tokens_text(rent.debt, one));
+    else if (rent.arrears_ms < rent.deletion_ms)
+        say_line(spoken("grace from   %s"), report_date(spoken, rent.arrears_ms, date));
     return DSDN_OK;
 }
 

@@ -7,6 +7,10 @@ groups:
         expr: dsdn_rent_deletion_timestamp_seconds - time() < 14 * 86400
         labels: {severity: page}
         annotations: {summary: "all files of {{ $labels.owner }} are deleted within 14 days unless rent is paid"}
+      - alert: DsdnRentInArrears
+        expr: dsdn_rent_debt_units > 0
+        labels: {severity: page}
+        annotations: {summary: "the rent of {{ $labels.owner }} is in arrears, and the grace period is running"}
       - alert: DsdnFilesExpired
         expr: dsdn_rent_expired_files > 0
         labels: {severity: page}

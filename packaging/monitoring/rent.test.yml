@@ -8,9 +8,12 @@ tests:
       - {series: 'dsdn_rent_deletion_timestamp_seconds{owner="paid"}', values: "1300000x10"}
       - {series: 'dsdn_rent_expired_files{owner="lost"}', values: "2x10"}
       - {series: 'dsdn_rent_expired_files{owner="paid"}', values: "0x10"}
+      - {series: 'dsdn_rent_debt_units{owner="late"}', values: "700x10"}
+      - {series: 'dsdn_rent_debt_units{owner="paid"}', values: "0x10"}
     promql_expr_test:
       - expr: 'count by (alertname, owner) (ALERTS{alertstate="firing"})'
         eval_time: 5m
         exp_samples:
           - {labels: '{alertname="DsdnRentRunsOut", owner="soon"}', value: 1}
           - {labels: '{alertname="DsdnFilesExpired", owner="lost"}', value: 1}
+          - {labels: '{alertname="DsdnRentInArrears", owner="late"}', value: 1}

@@ -81,6 +81,7 @@ bool dsdn_rent_lease(const struct dsdn_state *s, const uint8_t owner[32], uint64
         .spare = dsdn_lease_spare(s, &lease),
         .bytes = lease.bytes,
         .price = lease.price,
+        .declared = lease.declared,
         .until_ms = dsdn_capped_mul(dsdn_capped_add(lease.since_s, seconds), 1000),
     };
     foresee_arrears(s, &lease, time_ms, out);

@@ -46,7 +46,8 @@ struct dsdn_lease_now {
     uint64_t bytes;    /* that he pays for, each copy counted */
     uint64_t price;    /* for a GiB and 30 days */
     uint64_t until_ms; /* when it is used up at the present rate; UINT64_MAX: never */
-    /* From protocol 3.0.0 on; before that, debt is 0 and both times equal until_ms. */
+    /* From protocol 3.0.0 on; before that, declared and debt are 0 and both times equal until_ms. */
+    uint64_t declared;    /* bytes of the declared chunks, each copy counted */
     uint64_t debt;        /* what must be paid to leave arrears; 0: the lease is not in arrears */
     uint64_t arrears_ms;  /* when arrears begin at the present rate; the present if they have begun */
     uint64_t deletion_ms; /* when the files end at the present rate, unless there is an outage before */

@@ -27,21 +27,29 @@ static uint64_t surcharge(const struct dsdn_rent_view *view, uint64_t bytes, uin
     return dsdn_rent_units(sum, true);
 }
 
+/* For how long a lease keeps back a deposit. */
+static uint64_t deposit_seconds(const struct dsdn_state *s)
+{
+    return dsdn_rent_deposits(s) ? dsdn_whole(DSDN_SETTING(s, rent_grace_ms)) / 1000 : 0;
+}
+
 uint64_t dsdn_rent_needed(const struct dsdn_rent_view *view, uint64_t bytes, uint64_t seconds)
 {
     struct dsdn_lease_now lease;
     if (!dsdn_rent_known(view->state)) return 0;
     (void)dsdn_rent_lease(view->state, view->owner, view->now_ms, &lease);
-    uint64_t all = dsdn_capped_add(lease.bytes, bytes), extra = surcharge(view, all, seconds);
+    uint64_t all = dsdn_lease_committed(view->state, &(struct dsdn_row_lease){.bytes = lease.bytes, .declared = lease.declared}, bytes);
+    uint64_t funded_s = dsdn_capped_add(seconds, deposit_seconds(view->state)), extra = surcharge(view, all, funded_s);
     uint64_t lacks = dsdn_rent_lacks(view->state, view->owner, bytes, seconds, view->now_ms);
-    uint64_t surplus = lacks ? 0 : dsdn_capped_sub(lease.left, dsdn_rent_cost(view->state, all, seconds));
+    uint64_t surplus = lacks ? 0 : dsdn_capped_sub(lease.left, dsdn_rent_cost(view->state, all, funded_s));
     return dsdn_capped_add(lacks, dsdn_capped_sub(extra, surplus));
 }
 
-static uint64_t deletion_time(const struct dsdn_rent_view *view, const struct dsdn_lease_now *lease)
+/* When the paid time ends, which is before the grace period. */
+static uint64_t arrears_time(const struct dsdn_rent_view *view, const struct dsdn_lease_now *lease)
 {
     uint64_t covered = 0, uncovered = SECONDS_MAX;
-    if (!surcharge(view, lease->bytes, SECONDS_MAX) || !dsdn_rent_needed(view, 0, SECONDS_MAX)) return lease->until_ms;
+    if (!surcharge(view, lease->bytes, SECONDS_MAX) || !dsdn_rent_needed(view, 0, SECONDS_MAX)) return lease->arrears_ms;
     while (covered + 1 < uncovered) {
         uint64_t middle = (covered + uncovered) / 2;
         *(dsdn_rent_needed(view, 0, middle) ? &uncovered : &covered) = middle;
@@ -53,7 +61,7 @@ struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view)
 {
     const struct dsdn_state *s = view->state;
     const struct dsdn_table *objects = &s->tables[dsdn_TABLE_object];
-    struct dsdn_rent_outlook outlook = {.deletion_ms = UINT64_MAX};
+    struct dsdn_rent_outlook outlook = {.deletion_ms = UINT64_MAX, .arrears_ms = UINT64_MAX};
     struct dsdn_lease_now lease;
     uint64_t uploaded_ms = 0;
     if (!dsdn_rent_known(s) || !dsdn_rent_lease(s, view->owner, view->now_ms, &lease)) return outlook;
@@ -68,17 +76,19 @@ struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view)
             uploaded_ms = o->declared_ms;
     }
     if (!uploaded_ms) return outlook;
-    outlook.deletion_ms = deletion_time(view, &lease);
+    outlook.debt = lease.debt;
+    outlook.arrears_ms = arrears_time(view, &lease);
+    outlook.deletion_ms = outlook.arrears_ms == lease.arrears_ms ? lease.deletion_ms : outlook.arrears_ms + deposit_seconds(s) * 1000;
     uint64_t notice_ms = dsdn_capped_sub(outlook.deletion_ms, uploaded_ms) / 2;
     uint64_t grace_ms = dsdn_whole(DSDN_SETTING(s, rent_grace_ms)); /* within it the log accepts no new files */
     if (notice_ms > WARN_DAYS_MAX * DSDN_DAY_MS) notice_ms = WARN_DAYS_MAX * DSDN_DAY_MS;
     if (notice_ms < WARN_DAYS_MIN * DSDN_DAY_MS) notice_ms = WARN_DAYS_MIN * DSDN_DAY_MS;
-    outlook.warn = outlook.deletion_ms < view->now_ms + (notice_ms > grace_ms ? notice_ms : grace_ms);
+    outlook.warn = outlook.debt || outlook.deletion_ms < view->now_ms + (notice_ms > grace_ms ? notice_ms : grace_ms);
     return outlook;
 }
 
 uint64_t dsdn_rent_renewal(const struct dsdn_rent_view *view, uint64_t days)
 {
-    bool due = dsdn_rent_outlook(view).deletion_ms <= view->now_ms + days * DSDN_DAY_MS / 4 * 3;
+    bool due = dsdn_rent_outlook(view).arrears_ms <= view->now_ms + days * DSDN_DAY_MS / 4 * 3;
     return due ? dsdn_rent_needed(view, 0, days * DSDN_DAY_MS / 1000) : 0;
 }

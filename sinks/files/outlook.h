@@ -17,14 +17,16 @@ struct dsdn_rent_view {
 };
 
 struct dsdn_rent_outlook {
-    uint64_t deletion_ms; /* when the rent runs out; UINT64_MAX: never, because nothing is stored or storage is free */
+    uint64_t deletion_ms; /* when the files end; UINT64_MAX: never, because nothing is stored or storage is free */
+    uint64_t arrears_ms;  /* when the grace period before that begins; the present if it has begun */
+    uint64_t debt;        /* what must be paid to leave arrears */
     bool warn;            /* less than half of the time from the last upload to then is left; never below 7 days or above 30 */
     uint64_t lost_ms;     /* when it last ran out ... */
     uint32_t lost_cnt;    /* ... and how many objects were lost that way, and not deleted or declared again since */
 };
 struct dsdn_rent_outlook dsdn_rent_outlook(const struct dsdn_rent_view *view);
 
-/* dsdn_rent_needed: what must be paid now for everything, and `bytes` more, to last for so many seconds. */
+/* dsdn_rent_needed: what must be paid now for everything, and `bytes` more, to stay out of arrears for so many seconds. */
 uint64_t dsdn_rent_needed(const struct dsdn_rent_view *view, uint64_t bytes, uint64_t seconds);
 
 /* dsdn_rent_renewal: what a renewal pays to last for `days`.  0 while more than three quarters of that time are left, so that a

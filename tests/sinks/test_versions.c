@@ -341,6 +341,78 @@ static void a_loss_is_remembered_after_payment(void **unused)
     expect("notes", DSDN_CURRENT_NONE, NULL);
 }
 
+/* ---- arrears ---- */
+
+enum { HOUR_MS = 3600000, GRACE_DAYS = 7 };
+
+/* One file that is paid for `days` and the grace period, on a network that has been upgraded to 3.0.0. */
+static void store_with_deposit(struct file *f, uint64_t days)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    uint8_t key[16] = {0};
+    chain.time_ms -= chain.time_ms % 1000;
+    chain_set(&chain, "rent_grace_ms", GRACE_DAYS * DSDN_DAY_MS);
+    pay((days + GRACE_DAYS) * DAY_S);
+    store_later(f, 1);
+    dsdn_store64_be(key + 8, DSDN_PROTOCOL(3, 0, 0));
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_upgrade], 1, NULL), 0);
+    dsdn_sys_upgrade_insert(s, key);
+    dsdn_state_settle(s);
+    chain_at(&chain, chain.time_ms);
+    assert_true(dsdn_rent_deposits(s));
+    chain_set(&chain, "clock_step_ms", HOUR_MS);
+}
+
+static void pass_hours(uint64_t hours)
+{
+    for (; hours; hours--) chain_at(&chain, chain.time_ms + HOUR_MS);
+}
+
+static void files_end_at_the_announced_time(void **unused)
+{
+    struct file f;
+    (void)unused;
+    store_with_deposit(&f, 2);
+    struct dsdn_rent_outlook outlook = outlook_at(chain.time_ms);
+    assert_int_equal(outlook.arrears_ms, chain.time_ms + 2 * DSDN_DAY_MS);
+    assert_int_equal(outlook.deletion_ms, outlook.arrears_ms + GRACE_DAYS * DSDN_DAY_MS);
+    assert_int_equal(outlook.debt, 0);
+    pass_hours(3 * 24);
+    outlook = outlook_at(chain.time_ms);
+    assert_int_equal(outlook.debt, DAY_S);
+    assert_true(outlook.warn);
+
+    pay(1);
+    pass_hours(1);
+    assert_int_equal(outlook_at(chain.time_ms).deletion_ms, outlook.deletion_ms);
+    chain_at(&chain, chain.time_ms + HOUR_MS + DSDN_DAY_MS); /* an outage of a day */
+    uint64_t deletion_ms = outlook_at(chain.time_ms).deletion_ms;
+    assert_int_equal(deletion_ms, outlook.deletion_ms + DSDN_DAY_MS);
+    pass_hours((deletion_ms - chain.time_ms) / HOUR_MS - 1);
+    assert_false(dsdn_chunk_to_go(chain_state(&chain), f.row));
+    pass_hours(1);
+    assert_true(dsdn_chunk_to_go(chain_state(&chain), f.row));
+    assert_int_equal(outlook_at(chain.time_ms).lost_cnt, 1);
+}
+
+static void renewal_pays_the_debt_and_the_deposit(void **unused)
+{
+    struct file f;
+    (void)unused;
+    store_with_deposit(&f, 1);
+    pass_hours(3 * 24);
+    const struct dsdn_rent_view view = view_at(chain.time_ms);
+    assert_int_equal(dsdn_rent_renewal(&view, 4), (2 + 4) * DAY_S);
+    assert_int_equal(dsdn_rent_needed(&view, DSDN_RENT_LEAST, 4 * DAY_S), (2 + 4 + 4 + GRACE_DAYS) * DAY_S);
+    pay(dsdn_rent_renewal(&view, 4));
+    assert_int_equal(dsdn_rent_outlook(&view).debt, 0);
+    assert_int_equal(dsdn_rent_outlook(&view).arrears_ms, chain.time_ms + 4 * DSDN_DAY_MS);
+    assert_int_equal(dsdn_rent_renewal(&view, 4), 0);
+
+    schedule("storage_price", 2 * PRICE, 9); /* the last two days of the deposit last for one */
+    assert_int_equal(dsdn_rent_outlook(&view).deletion_ms, chain.time_ms + 10 * DSDN_DAY_MS);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -353,6 +425,8 @@ int main(void)
                                        TEST(scheduled_prices_count),
                                        TEST(a_quote_lasts_across_price_changes),
                                        TEST(daily_renewal_keeps_files_without_a_warning),
-                                       TEST(a_loss_is_remembered_after_payment)};
+                                       TEST(a_loss_is_remembered_after_payment),
+                                       TEST(files_end_at_the_announced_time),
+                                       TEST(renewal_pays_the_debt_and_the_deposit)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

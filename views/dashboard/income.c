@@ -174,7 +174,7 @@ static void put_causes(struct dsdn_text *t, const struct cause causes[CAUSES_MAX
 struct owner {
     const struct money_lease *lease;
     uint64_t used, left, until_ms; /* base units; when nothing is left; UINT64_MAX: never */
-    bool behind;                   /* more is used than was paid */
+    bool behind;                   /* it is in arrears, or more is used than was paid */
 };
 
 /* Since something happened to it last it ran on by itself. */
@@ -185,11 +185,12 @@ static struct owner owner_at(const struct money_lease *l, uint64_t time_ms)
     dsdn_u128 rate = (dsdn_u128)l->bytes * l->price, used = dsdn_rent_used(&row) + rate * passed;
     dsdn_rent_use(&row, used);
     double seconds = rate ? (double)dsdn_lease_left(&row) / (double)rate : 1e18;
+    uint64_t empty_ms = seconds < 1e12 ? time_ms + (uint64_t)(seconds * 1000) : UINT64_MAX;
     return (struct owner){.lease = l,
                           .used = dsdn_rent_units(used, false),
                           .left = dsdn_rent_units(dsdn_lease_left(&row), false),
-                          .until_ms = seconds < 1e12 ? time_ms + (uint64_t)(seconds * 1000) : UINT64_MAX,
-                          .behind = l->funds * DSDN_RENT_Q < used};
+                          .until_ms = empty_ms > l->grace_end_ms ? empty_ms : l->grace_end_ms,
+                          .behind = l->grace_end_ms || l->funds * DSDN_RENT_Q < used};
 }
 
 static int sooner(const void *a, const void *b)

@@ -3,6 +3,7 @@
 #include "views/dashboard/history.h"
 
 #include "roles/receipts/queries.h"
+#include "statemachine/clock.h"
 
 void money_init(struct money *m)
 {
@@ -124,7 +125,8 @@ static int look_at_lease(struct money *m, const struct dsdn_state *s, uint32_t r
                                        .used_high = l->used_high,
                                        .used_low = l->used_low,
                                        .price = l->price,
-                                       .since_s = l->since_s};
+                                       .since_s = l->since_s,
+                                       .grace_end_ms = dsdn_clock_wall(s, l->arrears_end_ms)};
     int rc = change(&m->funds, row, l->funds, &m->now.leases, error);
     return rc ? rc : spans_set(&m->leases, point, &record.span, error);
 }

@@ -35,6 +35,7 @@ struct money_lease {
     struct span span; /* of a row */
     uint32_t over;
     uint64_t funds, bytes, used_high, used_low, price, since_s;
+    uint64_t grace_end_ms; /* in arrears: when the grace period ends, by the outages known at the lease's last change; else 0 */
 };
 
 /* The supply behind a batch, in base units. */

@@ -70,6 +70,8 @@ const unpaid = (m) => {
 
 /** @param {Lease} l @param {Money} m */
 const lasts = (l, m) => {
+  if (l.state === 'behind' && l.until_ms !== null && l.until_ms > m.time_ms)
+    return make('span', {class: 'bad', title: 'deleted on ' + time(l.until_ms)}, 'in arrears, ' + span(l.until_ms - m.time_ms));
   if (l.state !== 'runs') return l.state === 'over' ? 'expired' : 'overdue';
   return l.until_ms === null ? 'no expiry' : make('span', {title: 'until ' + time(l.until_ms)}, span(l.until_ms - m.time_ms));
 };
