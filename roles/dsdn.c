@@ -10,6 +10,7 @@
 #include "roles/storage/effects.h"
 #include "roles/system/author.h"
 #include "roles/system/notice.h"
+#include "roles/work/effects.h"
 
 /* Numbers of all tables by bare name, for the TOUCH and INSERTS lines: a name in both lists would not
  * compile. */
@@ -74,6 +75,7 @@ static const struct dsdn_migration migrations[] = {
     {DSDN_PROTOCOL(3, 0, 0), NULL, dsdn_parameter_migrate},
     {DSDN_PROTOCOL(3, 0, 0), dsdn_pots_rows, dsdn_pots_migrate},
     {DSDN_PROTOCOL(3, 0, 0), dsdn_storage_migrate_rows, dsdn_storage_migrate}, /* after those of rent and receipts */
+    {DSDN_PROTOCOL(3, 0, 0), dsdn_work_migrate_rows, dsdn_work_migrate},
     {0, NULL, NULL},
 };
 

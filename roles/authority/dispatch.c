@@ -73,16 +73,48 @@ static const struct dsdn_row_workload *next_in(struct dsdn_dispatch *d, int whic
     return NULL;
 }
 
+/* Gives the workload to a worker and returns how many workloads each of its slots then has. */
+static uint32_t give(struct dsdn_dispatch *d, const struct dsdn_state *s, uint32_t row)
+{
+    const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
+    return 1u + (uint32_t)(worker->busy + d->given[row]++) / worker->slots;
+}
+
+/* The draw ignores load, which anybody could create in order to steer it.  So the assignment waits for room at the drawn nodes,
+ * but for at most half of the workload's time: a node that is always full must not block it. */
+static bool waits_for_room(const struct dsdn_dispatch *d, const struct dsdn_state *s, const struct dsdn_row_workload *w,
+                           uint64_t time_ms, const uint32_t *workers, uint32_t cnt)
+{
+    bool full = false;
+    for (uint32_t i = 0; i < cnt; i++) {
+        const struct dsdn_row_worker *worker = dsdn_worker_at(s, workers[i]);
+        full |= (uint32_t)(worker->busy + d->given[workers[i]]) >= DSDN_WORK_QUEUE * worker->slots;
+    }
+    return full && time_ms < w->submitted_ms + (w->deadline - w->submitted_ms) / 2;
+}
+
+/* Writes the workers (rows) to which the workload is assigned now, and returns their number. */
+static uint32_t plan(const struct dsdn_dispatch *d, const struct dsdn_state *s, const struct dsdn_row_workload *w,
+                     uint64_t time_ms, uint32_t workers[DSDN_WORK_SEATS])
+{
+    if (!dsdn_work_drawn(s, w)) return (workers[0] = dsdn_work_plan(s, w, time_ms, d->given)) != DSDN_NO_ROW;
+    uint32_t cnt = dsdn_work_crew(s, w, time_ms, workers);
+    return waits_for_room(d, s, w, time_ms, workers, cnt) ? 0 : cnt;
+}
+
 bool dsdn_dispatch_next(struct dsdn_dispatch *d, const struct dsdn_state *s, uint64_t time_ms,
                         uint64_t most_ms, struct dsdn_ev_workload_assigned *e)
 {
     for (int line = 0; line < DSDN_DISPATCH_LINES; line++)
         for (const struct dsdn_row_workload *w; (w = next_in(d, line, s, time_ms)); d->lines[line].plans--) {
-            uint32_t planned = dsdn_work_plan(s, w, time_ms, d->given);
-            if (planned == DSDN_NO_ROW) continue;
-            const struct dsdn_row_worker *worker = dsdn_worker_at(s, planned);
-            uint64_t ms =
-                allowed_ms(s, w, 1u + (uint32_t)(worker->busy + d->given[planned]++) / worker->slots);
+            uint32_t workers[DSDN_WORK_SEATS], cnt = plan(d, s, w, time_ms, workers), turns = 0;
+            if (!cnt) continue;
+            for (uint32_t i = 0; i < cnt; i++) {
+                uint32_t of_one = give(d, s, workers[i]);
+                if (of_one > turns) turns = of_one;
+            }
+            const struct dsdn_row_worker *worker = dsdn_worker_at(s, workers[0]);
+            uint64_t ms = allowed_ms(s, w, turns);
             if (ms > most_ms) ms = most_ms;
             if (ms > w->deadline - time_ms) ms = w->deadline - time_ms;
             *e = (struct dsdn_ev_workload_assigned){w->workload, worker->node, time_ms + ms};
@@ -96,7 +128,7 @@ static bool is_orphan(const struct dsdn_state *s, const struct dsdn_row_workload
 {
     if (w->state != DSDN_WORK_ASSIGNED) return w->state == DSDN_WORK_QUEUED && w->deadline <= time_ms;
     uint32_t node = dsdn_node_find(s, w->node);
-    return w->due_ms > time_ms && (node == DSDN_NO_ROW || dsdn_node_at(s, node)->status != DSDN_NODE_ACTIVE);
+    return (dsdn_state_v3(s) || w->due_ms > time_ms) && (node == DSDN_NO_ROW || dsdn_node_at(s, node)->status != DSDN_NODE_ACTIVE);
 }
 
 bool dsdn_dispatch_orphan(const struct dsdn_state *s, uint64_t time_ms, uint32_t *row,

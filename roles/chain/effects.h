@@ -43,6 +43,9 @@ uint64_t dsdn_stake_slash(struct dsdn_context *c, const uint8_t validator[32], u
  * The node is at fault if he still operates it.  Needs room for 3 deadlines. */
 uint64_t dsdn_operator_slash(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps);
 
+/* dsdn_operator_charge is dsdn_operator_slash without recording a fault.  Needs room for 1 deadline. */
+uint64_t dsdn_operator_charge(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps);
+
 /* dsdn_units_award moves units of the treasury to an account; without such an account nothing happens. */
 void dsdn_units_award(struct dsdn_state *s, const uint8_t account[32], uint64_t units);
 

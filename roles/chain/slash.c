@@ -253,14 +253,19 @@ uint64_t dsdn_stake_slash(struct dsdn_context *c, const uint8_t validator[32], u
     return units;
 }
 
+uint64_t dsdn_operator_charge(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps)
+{
+    uint32_t stake = dsdn_stake_row(c->state, node, operator);
+    if (stake == DSDN_NO_ROW) return 0;
+    uint64_t taken = slash_stake(c->state, stake, bps);
+    dsdn_epoch_due_for(c, stake);
+    return taken;
+}
+
 uint64_t dsdn_operator_slash(struct dsdn_context *c, const uint8_t node[32], const uint8_t operator[32], uint64_t bps)
 {
-    uint32_t stake = dsdn_stake_row(c->state, node, operator), row = dsdn_node_find(c->state, node);
-    uint64_t taken = 0;
-    if (stake != DSDN_NO_ROW) {
-        taken = slash_stake(c->state, stake, bps);
-        dsdn_epoch_due_for(c, stake);
-    }
+    uint64_t taken = dsdn_operator_charge(c, node, operator, bps);
+    uint32_t row = dsdn_node_find(c->state, node);
     if (row != DSDN_NO_ROW && dsdn_equal32(dsdn_node_at(c->state, row)->operator, operator)) dsdn_node_fault(c, row);
     return taken;
 }

@@ -9,6 +9,7 @@
 #include "roles/chain/queries.h"
 #include "roles/game/queries.h"
 #include "roles/reducers.h"
+#include "roles/registry/effects.h"
 #include "roles/wasm/judge.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/effects.h"
@@ -22,14 +23,47 @@ static void turn_begins(struct dsdn_context *c, struct dsdn_row_game *g)
 {
     uint64_t ms = dsdn_whole(DSDN_SETTING(c->state, turn_ms)) + g->hi / DSDN_WORK_STEPS_A_MS;
     if (dsdn_zero32(g->list)) ms = dsdn_capped_mul(ms, dsdn_worker_games(c->state, g->node, 0));
-    g->moved_ms = c->time_ms;
-    g->due_ms = dsdn_capped_add(c->time_ms, ms);
+    g->late = 0;
+    g->moved_ms = dsdn_clock(c);
+    g->due_ms = dsdn_capped_add(g->moved_ms, ms);
     dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, g->due_ms, DSDN_DEADLINE_turn_end, g->game, 32);
 }
 
 static void turn_ends(struct dsdn_context *c, const struct dsdn_row_game *g)
 {
     dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, g->due_ms, DSDN_DEADLINE_turn_end, g->game, 32);
+}
+
+/* ---- defenders ---- */
+
+/* Records which nodes must defend next, so that their stake cannot leave meanwhile. */
+static void pending_set(struct dsdn_state *s, struct dsdn_row_game *g, uint8_t pending)
+{
+    uint32_t work = g->pending == pending ? DSDN_NO_ROW : dsdn_workload_find(s, g->workload);
+    for (uint32_t seat = 1; work != DSDN_NO_ROW && seat < DSDN_WORK_SEATS; seat++) {
+        int more = (pending >> seat & 1) - (g->pending >> seat & 1);
+        if (more) dsdn_worker_pledges(s, dsdn_work_seat_node(dsdn_workload_at(s, work), seat), more);
+    }
+    g->pending = pending;
+}
+
+/* Starts the bisection against the first node that is liable for the result.  Both ends of the run follow from the log alone. */
+static void defence_begins(struct dsdn_context *c, struct dsdn_row_game *g, const struct dsdn_row_workload *w,
+                           const struct dsdn_row_execution *x)
+{
+    uint8_t liable = dsdn_work_liable(x);
+    g->seat = liable & 1 ? 0 : liable & 2 ? 1 : 2;
+    memcpy(g->node, dsdn_work_seat_node(w, g->seat), 32);
+    memcpy(g->operator, dsdn_work_seat_operator(w, x, g->seat), 32);
+    pending_set(c->state, g, (uint8_t)(liable & (liable - 1)));
+    g->lo = g->list_ordinal = 0;
+    g->hi = x->instructions;
+    g->moves = 0;
+    memset(g->list, 0, 32);
+    dsdn_wasm_start_hash(w->program, w->steps_max, w->input_hash, w->state_root_before, g->root_lo);
+    dsdn_wasm_end_hash(x->instructions, x->output_bytes, x->output_hash, x->state_root_after, g->root_hi);
+    dsdn_worker_games(c->state, g->node, 1);
+    turn_begins(c, g);
 }
 
 /* ---- verdicts: the row goes, and with it all that it promised ---- */
@@ -39,7 +73,23 @@ static void game_ends(struct dsdn_context *c, uint32_t row)
     struct dsdn_row_game *g = dsdn_game_edit(c->state, row);
     dsdn_units_free(c->state, &g->bond, g->challenger, g->bond);
     dsdn_worker_games(c->state, g->node, -1);
+    pending_set(c->state, g, 0);
     dsdn_game_erase(c->state, row);
+}
+
+/* The defender is out.  The game goes on against the next liable node, or ends. */
+static void defence_ends(struct dsdn_context *c, uint32_t row)
+{
+    struct dsdn_state *s = c->state;
+    const uint8_t *workload = dsdn_game_at(s, row)->workload;
+    uint32_t work = dsdn_workload_find(s, workload), execution = dsdn_execution_find(s, workload);
+    if (work == DSDN_NO_ROW || execution == DSDN_NO_ROW || !dsdn_work_liable(dsdn_execution_at(s, execution))) {
+        game_ends(c, row);
+        return;
+    }
+    struct dsdn_row_game *g = dsdn_game_edit_indexed(s, row);
+    dsdn_worker_games(s, g->node, -1);
+    defence_begins(c, g, dsdn_workload_at(s, work), dsdn_execution_at(s, execution));
 }
 
 /* What the loser owes the winner, whoever it is: a game costs both sides lists. */
@@ -62,8 +112,43 @@ static void defender_loses(struct dsdn_context *c, uint32_t row)
     uint64_t taken =
         dsdn_operator_slash(c, g->node, g->operator, dsdn_whole(DSDN_SETTING(c->state, slash_fraud_bps)));
     dsdn_units_award(c->state, g->challenger, costs < taken ? costs : taken);
-    dsdn_work_refuted(c, g->workload);
-    game_ends(c, row);
+    dsdn_work_lost(c, g->workload, g->seat);
+    defence_ends(c, row);
+}
+
+/* One absence is one fault.  If the node already has a fault since the assignment, which is normally the liveness slash for the
+ * same absence, only the difference is taken. */
+static void slash_for_silence(struct dsdn_context *c, const struct dsdn_row_game *g, uint64_t assigned_ms)
+{
+    const struct dsdn_state *s = c->state;
+    uint64_t bps = dsdn_whole(DSDN_SETTING(s, slash_fraud_bps));
+    uint32_t node = dsdn_node_find(s, g->node);
+    if (!dsdn_worker_silenced(c, g->node, assigned_ms)) return;
+    if (node == DSDN_NO_ROW || dsdn_node_at(s, node)->fault1_ms < assigned_ms) {
+        dsdn_operator_slash(c, g->node, g->operator, bps);
+        return;
+    }
+    dsdn_operator_charge(c, g->node, g->operator, dsdn_capped_sub(bps, dsdn_whole(DSDN_SETTING(s, slash_liveness_bps))));
+    dsdn_node_judge(c, node);
+}
+
+/* The challenger has proven nothing and gets no reward, so it does not pay to challenge nodes that are offline. */
+static void defender_stays_silent(struct dsdn_context *c, uint32_t row)
+{
+    const struct dsdn_row_game *g = dsdn_game_at(c->state, row);
+    uint32_t work = dsdn_workload_find(c->state, g->workload);
+    if (work != DSDN_NO_ROW) slash_for_silence(c, g, dsdn_workload_at(c->state, work)->assigned_ms);
+    dsdn_work_lost(c, g->workload, g->seat);
+    defence_ends(c, row);
+}
+
+/* A missed turn costs neither stake nor bond yet.  The submitter does not have to wait for a defender that is late. */
+static void turn_is_late(struct dsdn_context *c, struct dsdn_row_game *g, enum dsdn_game_stage stage)
+{
+    if (stage != DSDN_GAME_PICK) dsdn_work_void(c, g->workload);
+    g->late = 1;
+    g->due_ms = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, liveness_timeout_ms));
+    dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, g->due_ms, DSDN_DEADLINE_turn_end, g->game, 32);
 }
 
 void dsdn_fire_turn_end(struct dsdn_context *c, const uint8_t subject[72])
@@ -73,25 +158,20 @@ void dsdn_fire_turn_end(struct dsdn_context *c, const uint8_t subject[72])
     const struct dsdn_row_game *g = dsdn_game_at(c->state, row);
     enum dsdn_game_stage stage = dsdn_game_stage(c->state, g);
     if (stage == DSDN_GAME_MOOT)
-        game_ends(c, row);
-    else if (dsdn_head(c->state)->resumed_ms > g->moved_ms) /* the log was not there to hear him */
+        defence_ends(c, row);
+    else if (dsdn_v3(c) && !g->late)
+        turn_is_late(c, dsdn_game_edit(c->state, row), stage);
+    else if (!dsdn_v3(c) && dsdn_head(c->state)->resumed_ms > g->moved_ms) /* the log was not there to hear him */
         turn_begins(c, dsdn_game_edit(c->state, row));
     else if (stage == DSDN_GAME_PICK)
         challenger_loses(c, row);
+    else if (dsdn_v3(c))
+        defender_stays_silent(c, row);
     else
         defender_loses(c, row);
 }
 
 /* ---- opening ---- */
-
-/* Both ends of the run follow from the log alone. */
-static void ends_of_run(struct dsdn_row_game *g, const struct dsdn_row_workload *w,
-                        const struct dsdn_row_execution *x)
-{
-    g->hi = x->instructions;
-    dsdn_wasm_start_hash(w->program, w->steps_max, w->input_hash, w->state_root_before, g->root_lo);
-    dsdn_wasm_end_hash(x->instructions, x->output_bytes, x->output_hash, x->state_root_after, g->root_hi);
-}
 
 dsdn_outcome dsdn_reduce_challenge_opened(struct dsdn_context *c, const struct dsdn_ev_challenge_opened *e)
 {
@@ -110,17 +190,11 @@ dsdn_outcome dsdn_reduce_challenge_opened(struct dsdn_context *c, const struct d
     if (e->bond.units != dsdn_whole(DSDN_SETTING(s, challenge_bond))) return DSDN_UNMET(GAME_BOND);
     if (e->bond.units > dsdn_chain_spendable(s, c->author, c->time_ms)) return DSDN_UNMET(BALANCE_TOO_LOW);
 
-    const struct dsdn_row_workload *w = dsdn_workload_at(s, work);
-    const struct dsdn_row_execution *x = dsdn_execution_at(s, execution);
     struct dsdn_row_game *g = dsdn_game_edit_indexed(s, dsdn_game_insert(s, key));
     memcpy(g->workload, e->workload, 32);
-    memcpy(g->node, w->node, 32);
-    memcpy(g->operator, x->operator, 32);
     memcpy(g->challenger, c->author, 32);
-    ends_of_run(g, w, x);
     dsdn_units_hold(s, c->author, &g->bond, e->bond.units);
-    dsdn_worker_games(s, g->node, 1);
-    turn_begins(c, g);
+    defence_begins(c, g, dsdn_workload_at(s, work), dsdn_execution_at(s, execution));
     return DSDN_RESULT(OK);
 }
 

@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "roles/wasm/machine.h"
+#include "roles/work/queries.h"
 
 enum { BY_WORKLOAD, BY_DEFENDER, BY_CHALLENGER };
 
@@ -15,7 +16,9 @@ void dsdn_game_key(const uint8_t challenger[32], const uint8_t challenge[32], ui
 
 enum dsdn_game_stage dsdn_game_stage(const struct dsdn_state *s, const struct dsdn_row_game *game)
 {
-    if (dsdn_execution_find(s, game->workload) == DSDN_NO_ROW) return DSDN_GAME_MOOT;
+    uint32_t result = dsdn_execution_find(s, game->workload);
+    if (result == DSDN_NO_ROW || !(dsdn_work_liable(dsdn_execution_at(s, result)) >> game->seat % DSDN_WORK_SEATS & 1))
+        return DSDN_GAME_MOOT;
     if (!dsdn_zero32(game->list)) return DSDN_GAME_PICK;
     return game->moves && game->hi - game->lo <= 1 ? DSDN_GAME_STEP : DSDN_GAME_LIST;
 }
@@ -67,6 +70,8 @@ bool dsdn_game_about(const struct dsdn_state *s, const uint8_t workload[32])
 bool dsdn_game_against(const struct dsdn_state *s, const uint8_t node[32], const uint8_t operator[32])
 {
     uint8_t prefix[64];
+    uint32_t worker = dsdn_worker_find(s, node);
+    if (worker != DSDN_NO_ROW && dsdn_worker_at(s, worker)->pledges) return true;
     memcpy(prefix, node, 32);
     memcpy(prefix + 32, operator, 32);
     return any(s, BY_DEFENDER, prefix, sizeof prefix);

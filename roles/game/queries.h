@@ -15,7 +15,7 @@ enum dsdn_game_stage {
     DSDN_GAME_LIST, /* the defender has to list */
     DSDN_GAME_PICK, /* the challenger has to pick */
     DSDN_GAME_STEP, /* somebody has to prove the one step; it is the defender's turn */
-    DSDN_GAME_MOOT, /* the result was refuted in another game: the bond goes back at the end of the turn */
+    DSDN_GAME_MOOT, /* the defender has lost another game about the result: nothing happens until the turn ends */
 };
 enum dsdn_game_stage dsdn_game_stage(const struct dsdn_state *s, const struct dsdn_row_game *game);
 
@@ -33,7 +33,7 @@ bool dsdn_game_committed(const struct dsdn_state *s, const struct dsdn_row_game 
 bool dsdn_game_defends(const struct dsdn_state *s, const struct dsdn_row_game *game, const uint8_t key[32]);
 
 /* Between batches, and in deadlines: is there a game about a workload, or one for which `operator` answers
- * with what he staked behind a node? */
+ * with what he staked behind a node, now or after its present defender has lost? */
 bool dsdn_game_about(const struct dsdn_state *s, const uint8_t workload[32]);
 bool dsdn_game_against(const struct dsdn_state *s, const uint8_t node[32], const uint8_t operator[32]);
 

@@ -7,6 +7,7 @@
 #include "roles/registry/queries.h"
 #include "roles/storage/queries.h"
 #include "roles/work/queries.h"
+#include "statemachine/clock.h"
 
 struct dsdn_claim_due dsdn_claim_due(const struct dsdn_state *s, uint32_t receipt)
 {
@@ -63,6 +64,11 @@ static void pay(struct dsdn_context *c, uint32_t receipt)
     earning->last_ms = c->time_ms;
 }
 
+static bool is_contestable(const struct dsdn_state *s, const uint8_t workload[32])
+{
+    return dsdn_work_until(s, workload) || dsdn_game_about(s, workload);
+}
+
 static void waits_until(struct dsdn_context *c, struct dsdn_row_receipt *r, uint64_t due_ms)
 {
     r->due_ms = due_ms;
@@ -86,11 +92,11 @@ dsdn_outcome dsdn_reduce_claim_submitted(struct dsdn_context *c, const struct ds
     memcpy(r->payee, dsdn_node_owner(dsdn_node_at(s, node)), 32);
     if (dsdn_account_find(s, r->payee) == DSDN_NO_ROW) dsdn_account_insert(s, r->payee);
     earning_row(s, r->node); /* a deadline makes no rows */
-    if (r->kind == DSDN_RECEIPT_STORAGE || r->agreed) {
+    if (r->kind == DSDN_RECEIPT_STORAGE || (r->agreed && !(dsdn_v3(c) && is_contestable(s, r->workload)))) {
         pay(c, row);
         return DSDN_RESULT(OK);
     }
-    uint64_t due = dsdn_time_after(c->time_ms, DSDN_SETTING(s, challenge_ms)), until = dsdn_work_until(s, r->workload);
+    uint64_t due = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(s, challenge_ms)), until = dsdn_work_until(s, r->workload);
     r->state = DSDN_RECEIPT_CLAIMED;
     waits_until(c, r, due > until ? due : until);
     return DSDN_RESULT(OK);
@@ -101,7 +107,7 @@ void dsdn_fire_claim_end(struct dsdn_context *c, const uint8_t subject[72])
     uint32_t row = dsdn_receipt_find(c->state, subject);
     if (row == DSDN_NO_ROW || dsdn_receipt_at(c->state, row)->state != DSDN_RECEIPT_CLAIMED) return;
     if (dsdn_game_about(c->state, dsdn_receipt_at(c->state, row)->workload)) {
-        waits_until(c, dsdn_receipt_edit(c->state, row), dsdn_time_after(c->time_ms, DSDN_SETTING(c->state, turn_ms)));
+        waits_until(c, dsdn_receipt_edit(c->state, row), dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, turn_ms)));
         return;
     }
     /* A checkpoint may have made up a claim without this row, for which there would be no room. */

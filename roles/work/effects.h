@@ -9,10 +9,27 @@
  * money again. */
 void dsdn_work_refuted(struct dsdn_context *c, const uint8_t workload[32]);
 
+/* dsdn_work_void makes a workload fail and refunds its submitter, but keeps the result open to disputes about stake. */
+void dsdn_work_void(struct dsdn_context *c, const uint8_t workload[32]);
+
+/* dsdn_work_lost records that the node in a seat lost a dispute.  The result is void, and is refuted once no node is liable. */
+void dsdn_work_lost(struct dsdn_context *c, const uint8_t workload[32], uint32_t seat);
+
+/* dsdn_work_migrate converts open workloads to protocol 3.0.0; dsdn_work_migrate_rows counts the rows that it may insert. */
+void dsdn_work_migrate(struct dsdn_context *c);
+void dsdn_work_migrate_rows(const struct dsdn_state *s, uint32_t *rows);
+
 /* dsdn_worker_ring puts a node on the ring of workers or takes it off, after its status changed. */
 void dsdn_worker_ring(struct dsdn_state *s, const struct dsdn_row_node *node);
 
 /* dsdn_worker_games notes that there is a game more (1) or less (-1) about results of a node, or as many (0); returns how many. */
 uint32_t dsdn_worker_games(struct dsdn_state *s, const uint8_t node[32], int more);
+
+/* dsdn_worker_pledges changes the number of disputes that a node may have to defend next. */
+void dsdn_worker_pledges(struct dsdn_state *s, const uint8_t node[32], int more);
+
+/* dsdn_worker_silenced records a slash for silence about a workload that was assigned at assigned_ms.  It returns false and
+ * changes nothing if there was one since then: that one covers this workload too. */
+bool dsdn_worker_silenced(struct dsdn_context *c, const uint8_t node[32], uint64_t assigned_ms);
 
 #endif

@@ -22,7 +22,7 @@ static uint64_t challenged_until(const struct dsdn_context *c, const struct dsdn
     uint64_t mb = dsdn_whole(DSDN_SETTING(s, challenge_mb_ms)), most = dsdn_whole(DSDN_SETTING(s, challenge_max_ms));
     uint64_t ms = dsdn_capped_add(dsdn_whole(DSDN_SETTING(s, challenge_ms)), e->instructions / DSDN_WORK_STEPS_A_MS);
     ms = dsdn_capped_add(ms, dsdn_capped_mul(e->output_bytes, mb) >> 20);
-    return dsdn_capped_add(c->time_ms, ms < most ? ms : most);
+    return dsdn_capped_add(dsdn_clock(c), ms < most ? ms : most);
 }
 
 /* It can be challenged from now on, and who operates the node answers for it as long. */
@@ -31,7 +31,9 @@ static void open_to_challenges(struct dsdn_context *c, const struct dsdn_row_wor
 {
     x->until_ms = until_ms;
     dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, until_ms, DSDN_DEADLINE_result_final, w->workload, 32);
-    dsdn_stake_answers(c->state, w->node, x->operator, until_ms);
+    for (uint32_t seat = 0; seat < DSDN_WORK_SEATS; seat++)
+        if (dsdn_work_liable(x) >> seat & 1)
+            dsdn_stake_answers(c->state, dsdn_work_seat_node(w, seat), dsdn_work_seat_operator(w, x, seat), until_ms);
 }
 
 dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struct dsdn_ev_execution_committed *e)
@@ -56,6 +58,12 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
                                           e->output_bytes, e->instructions};
     enum dsdn_work_consent consent = dsdn_work_consent(known, &found);
     bool judged = known->kind == DSDN_WORK_WASM; /* others only by comparing */
+    bool drawn = dsdn_work_drawn(s, known);
+    if (drawn && consent != DSDN_WORK_AGREES) {
+        if (dsdn_work_awaits(known, NULL)) return DSDN_UNMET(RESULTS_MISSING);
+        dsdn_work_again(c, row);
+        return DSDN_RESULT(OK);
+    }
     if (consent == DSDN_WORK_ALONE && !judged) return DSDN_UNMET(RESULTS_MISSING);
     if (consent == DSDN_WORK_DIFFERS && !judged) {
         dsdn_work_differed(dsdn_workload_edit(s, row), &found);
@@ -71,7 +79,8 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
     memcpy(x->trace_root, e->trace_root, 32);
     x->output_bytes = e->output_bytes;
     x->instructions = e->instructions;
-    if (judged && consent != DSDN_WORK_AGREES) open_to_challenges(c, known, x, challenged_until(c, e));
+    if (drawn) x->agreeing = dsdn_work_agreeing(known, &found);
+    if (judged && (drawn || consent != DSDN_WORK_AGREES)) open_to_challenges(c, known, x, challenged_until(c, e));
     struct dsdn_row_workload *w = dsdn_workload_edit(s, row);
     dsdn_work_not_due(c, w);
     w->state = DSDN_WORK_DONE;
@@ -100,10 +109,17 @@ static uint64_t cycles_asked(const struct dsdn_row_workload *w)
     return w->steps_max ? dsdn_capped_mul(w->steps_max, w->kind == DSDN_WORK_WASM ? 1 : w->cpu) : UINT64_MAX;
 }
 
+uint64_t dsdn_work_least(const struct dsdn_state *s)
+{
+    uint64_t receipt = dsdn_whole(DSDN_SETTING(s, receipt_min));
+    uint64_t work = dsdn_state_v3(s) ? dsdn_whole(DSDN_SETTING(s, work_min)) : 0;
+    return work > receipt ? work : receipt;
+}
+
 uint64_t dsdn_work_worth(const struct dsdn_state *s, const struct dsdn_row_workload *w)
 {
     uint64_t worth = priced(cycles_asked(w), DSDN_SETTING(s, cycle_price), 1000000000);
-    uint64_t least = dsdn_whole(DSDN_SETTING(s, receipt_min));
+    uint64_t least = dsdn_work_least(s);
     return dsdn_capped_mul(worth > least ? worth : least, w->replicas > 1 ? w->replicas : 1);
 }
 
@@ -145,10 +161,10 @@ dsdn_outcome dsdn_work_reward(const struct dsdn_state *s, const uint8_t author[3
     for (uint32_t i = 0; i < sizeof lines / sizeof *lines; i++)
         *reward = dsdn_capped_add(*reward, priced(lines[i].used, lines[i].price, lines[i].per));
     uint64_t most = w->replicas > 1 ? w->escrow / w->replicas : w->escrow; /* each node gets as much */
-    uint64_t least = dsdn_whole(DSDN_SETTING(s, receipt_min));             /* however short the run was */
+    uint64_t least = dsdn_work_least(s);                                   /* however short the run was */
     if (*reward < least) *reward = least;
     if (*reward > most) *reward = most;
-    return !*reward || *reward < least ? DSDN_UNMET(REWARD_TOO_SMALL) : DSDN_RESULT(OK);
+    return !*reward || (*reward < least && !dsdn_state_v3(s)) ? DSDN_UNMET(REWARD_TOO_SMALL) : DSDN_RESULT(OK);
 }
 
 dsdn_outcome dsdn_reduce_usage_proof_submitted(struct dsdn_context *c, const struct dsdn_ev_usage_proof_submitted *e)
@@ -174,6 +190,10 @@ dsdn_outcome dsdn_reduce_usage_proof_submitted(struct dsdn_context *c, const str
 
     struct dsdn_row_workload *w = dsdn_workload_edit(s, row);
     memcpy(w->receipt, places[0].key, 32);
+    if (x->agreeing) {
+        struct dsdn_row_execution *billed = dsdn_execution_edit(s, dsdn_execution_find(s, e->workload));
+        for (uint32_t i = 1; i < cnt; i++) memcpy(i == 1 ? billed->receipt2 : billed->receipt3, places[i].key, 32);
+    }
     for (uint32_t i = 0; i < cnt; i++) {
         const struct dsdn_receipt_made made = {
             .kind = DSDN_RECEIPT_COMPUTE,

@@ -46,14 +46,15 @@ uint32_t dsdn_work_finders(const struct dsdn_row_workload *w, const struct dsdn_
     return agreeing(w, &found, nodes);
 }
 
-static uint32_t needed(const struct dsdn_row_workload *w)
+uint8_t dsdn_work_agreeing(const struct dsdn_row_workload *w, const struct dsdn_work_found *found)
 {
-    return w->consensus ? w->replicas : 2;
+    return (uint8_t)(found_too(w->second, w->second_result, w->workload, found) << 1 |
+                     found_too(w->third, w->third_result, w->workload, found) << 2);
 }
 
 bool dsdn_work_alone(const struct dsdn_row_workload *w)
 {
-    return w->replicas > 1 && 1u + !dsdn_zero32(w->second) + !dsdn_zero32(w->third) < needed(w);
+    return w->replicas > 1 && 1u + !dsdn_zero32(w->second) + !dsdn_zero32(w->third) < dsdn_work_needed(w);
 }
 
 enum dsdn_work_consent dsdn_work_consent(const struct dsdn_row_workload *w,
@@ -61,7 +62,7 @@ enum dsdn_work_consent dsdn_work_consent(const struct dsdn_row_workload *w,
 {
     const uint8_t *nodes[3];
     if (w->replicas < 2) return DSDN_WORK_UNASKED;
-    if (agreeing(w, found, nodes) >= needed(w)) return DSDN_WORK_AGREES;
+    if (agreeing(w, found, nodes) >= dsdn_work_needed(w)) return DSDN_WORK_AGREES;
     return dsdn_work_alone(w) ? DSDN_WORK_ALONE : DSDN_WORK_DIFFERS;
 }
 
@@ -91,6 +92,7 @@ dsdn_outcome dsdn_reduce_redundant_result_posted(struct dsdn_context *c,
                    ? DSDN_RESULT(NO_EFFECT)
                    : DSDN_RESULT(CONFLICT);
     if (known->state != DSDN_WORK_ASSIGNED) return DSDN_UNMET(WORKLOAD_STATE);
+    if (dsdn_v3(c)) return dsdn_crew_post(c, row, e->result);
     /* To find them may take a walk past a thousand nodes, and nobody pays for what is refused. */
     uint32_t author = dsdn_node_find(s, c->author);
     if (author == DSDN_NO_ROW || !dsdn_work_could_further(s, row, author, c->time_ms))

@@ -6,6 +6,7 @@
 #include "roles/events.h"
 #include "roles/tables.h"
 #include "statemachine/catalogue.h"
+#include "statemachine/clock.h"
 
 enum dsdn_work_state {
     DSDN_WORK_QUEUED = 0,
@@ -17,6 +18,8 @@ enum dsdn_work_state {
 enum dsdn_work_kind { DSDN_WORK_WASM = 1, DSDN_WORK_VM = 2, DSDN_WORK_GPU = 3 };
 
 #define DSDN_WORK_TRIES       3u            /* nodes that may fail */
+#define DSDN_WORK_QUEUE       4u            /* workloads that a node is given for each of its slots */
+#define DSDN_WORK_PLACES      1024u         /* places of the ring that are examined */
 #define DSDN_WORK_STEPS_A_MS  4000u         /* of WebAssembly in which each step waits for memory */
 #define DSDN_WORK_LIGHT_STEPS (1ull << 32)  /* of WebAssembly that is not heavy */
 
@@ -37,6 +40,41 @@ uint32_t dsdn_work_planned(const struct dsdn_state *s, uint32_t workload, uint64
 /* dsdn_work_plan: its row `worker`, for a workload that need not be in the state, once each of these rows was `given` so many
  * more; NULL: none. */
 uint32_t dsdn_work_plan(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const uint16_t *given);
+
+/* dsdn_work_drawn: are the nodes of this workload selected by a draw?  True of redundant workloads from protocol 3.0.0 on
+ * (docs/formats/v3-compute.md). */
+static inline bool dsdn_work_drawn(const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    return w->replicas > 1 && dsdn_state_v3(s);
+}
+
+/* dsdn_work_crew writes the workers (rows) of the next attempt at such a workload, the assigned node first, and returns their
+ * number.  It returns 0 until the seed is drawn, and if too few are eligible to reach agreement. */
+uint32_t dsdn_work_crew(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, uint32_t workers[3]);
+
+/* dsdn_work_awaits: is this node a selected redundant executor that has yet to post its result?  NULL: is there any? */
+bool dsdn_work_awaits(const struct dsdn_row_workload *w, const uint8_t node[32]);
+
+/* When an assigned workload and its sealed results are due, as readings of the fair clock. */
+uint64_t dsdn_work_due(const struct dsdn_state *s, const struct dsdn_row_workload *w);
+uint64_t dsdn_work_seals_due(const struct dsdn_row_workload *w);
+
+/* The nodes of a result have seats: 0 is column node, 1 second, 2 third.  dsdn_work_liable has bit `seat` set for each node that
+ * is liable for the result and has not lost a dispute about it. */
+#define DSDN_WORK_SEATS 3u
+static inline uint8_t dsdn_work_liable(const struct dsdn_row_execution *x)
+{
+    return (uint8_t)((1 | x->agreeing) & ~x->lost & 7);
+}
+static inline const uint8_t *dsdn_work_seat_node(const struct dsdn_row_workload *w, uint32_t seat)
+{
+    return seat == 0 ? w->node : seat == 1 ? w->second : w->third;
+}
+static inline const uint8_t *dsdn_work_seat_operator(const struct dsdn_row_workload *w, const struct dsdn_row_execution *x,
+                                                     uint32_t seat)
+{
+    return seat == 0 ? x->operator : seat == 1 ? w->second_operator : w->third_operator;
+}
 
 /* dsdn_work_further writes the nodes (rows) that are to compute an assigned workload (a row) too, because its submitter asked for
  * several, and returns how many (docs/formats/games.md, "Several nodes").  Each posts dsdn_work_seal of what it found. */
@@ -65,8 +103,11 @@ bool dsdn_work_alone(const struct dsdn_row_workload *w);
 /* dsdn_work_finders lists the nodes that came to the result of a workload that is done, column node before the others; returns how many. */
 uint32_t dsdn_work_finders(const struct dsdn_row_workload *w, const struct dsdn_row_execution *x, const uint8_t *nodes[3]);
 
-/* dsdn_work_until: until when the result of a workload can be challenged; 0: it cannot, or not any more. */
+/* dsdn_work_until: until when the result of a workload can be challenged, on the fair clock; 0: it cannot, or not any more. */
 uint64_t dsdn_work_until(const struct dsdn_state *s, const uint8_t workload[32]);
+
+/* dsdn_work_least: the minimum reward of one node for a workload, in base units. */
+uint64_t dsdn_work_least(const struct dsdn_state *s);
 
 /* dsdn_work_worth: the price of all cycles that a workload asks for, or the least that is paid, for all its nodes, in base units.
  * Only kind, steps_max, cpu and replicas are looked at. */

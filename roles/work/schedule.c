@@ -15,8 +15,8 @@ void dsdn_work_key(const uint8_t submitter[32], const uint8_t workload[32], uint
 }
 
 enum {
-    PLACES = 1024, /* of the ring that are looked at */
-    QUEUE = 4,     /* workloads that a node is given for each of its slots */
+    PLACES = DSDN_WORK_PLACES,
+    QUEUE = DSDN_WORK_QUEUE,
     LIGHT_MB = 512,
     DATACENTER = 1 /* column node_class */
 };
@@ -65,6 +65,8 @@ uint32_t dsdn_work_plan(const struct dsdn_state *s, const struct dsdn_row_worklo
     uint32_t best = DSDN_NO_ROW, least = NOBODY;
     bool heavy = dsdn_work_heavy(w);
     struct dsdn_ring_walk walk;
+    uint32_t crew[DSDN_WORK_SEATS];
+    if (dsdn_work_drawn(s, w)) return dsdn_work_crew(s, w, time_ms, crew) ? crew[0] : DSDN_NO_ROW;
     ring_from(&walk, s, w, w->tries); /* a node that failed is not asked first again */
     for (uint32_t i = 0, row; least && i < PLACES && (row = dsdn_ring_next(&walk)) != DSDN_NO_ROW; i++) {
         const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
@@ -91,9 +93,19 @@ bool dsdn_work_could_further(const struct dsdn_state *s, uint32_t workload, uint
 {
     const struct dsdn_row_workload *w = dsdn_workload_at(s, workload);
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
+    if (dsdn_work_drawn(s, w)) return dsdn_work_awaits(w, n->id);
     uint32_t worker = dsdn_worker_find(s, n->id);
     return worker != DSDN_NO_ROW && dsdn_worker_fits(dsdn_worker_at(s, worker), w) && suits(s, w, n, time_ms) &&
            apart(s, n, w->node);
+}
+
+static uint32_t awaited_nodes(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint32_t nodes[2])
+{
+    const uint8_t *const awaited[] = {w->awaited1, w->awaited2};
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < 2; i++)
+        if (!dsdn_zero32(awaited[i]) && (nodes[cnt] = dsdn_node_find(s, awaited[i])) != DSDN_NO_ROW) cnt++;
+    return cnt;
 }
 
 /* They are not assigned, so they must stay the same while they compute: how busy they are does not count. */
@@ -104,6 +116,7 @@ uint32_t dsdn_work_further(const struct dsdn_state *s, uint32_t workload, uint64
     uint32_t said = 1u + !dsdn_zero32(w->second) + !dsdn_zero32(w->third), missing = w->replicas > said ? w->replicas - said : 0;
     uint32_t cnt = 0;
     struct dsdn_ring_walk walk;
+    if (dsdn_work_drawn(s, w)) return awaited_nodes(s, w, nodes);
     if (!missing || missing > 2) return 0;
     for (int behind = 0; behind < 2 && cnt < missing; behind++) {
         ring_from(&walk, s, w, (uint8_t)(FURTHER + w->tries));

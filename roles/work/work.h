@@ -10,15 +10,32 @@
 void dsdn_work_ends_later(struct dsdn_context *c, struct dsdn_row_workload *w);
 
 /* dsdn_work_not_due: an assigned workload is not waited for any more, and its node has room for another. */
-void dsdn_work_not_due(struct dsdn_context *c, const struct dsdn_row_workload *w);
+void dsdn_work_not_due(struct dsdn_context *c, struct dsdn_row_workload *w);
 
 /* dsdn_work_again has an assigned workload planned anew, three times at most and as long as there is time. */
 void dsdn_work_again(struct dsdn_context *c, uint32_t row);
 
 /* What a workload means to the row of its node (worker.c): it is given it; it has it no more; it let it become due without a word. */
-void dsdn_worker_begins(struct dsdn_state *s, const struct dsdn_row_workload *w);
-void dsdn_worker_ends(struct dsdn_state *s, const struct dsdn_row_workload *w);
-void dsdn_worker_silent(struct dsdn_context *c, const struct dsdn_row_workload *w);
+void dsdn_worker_begins(struct dsdn_state *s, const uint8_t node[32]);
+void dsdn_worker_ends(struct dsdn_state *s, const uint8_t node[32]);
+void dsdn_worker_silent(struct dsdn_context *c, const struct dsdn_row_workload *w, const uint8_t node[32]);
+
+/* dsdn_work_needed: how many nodes of a redundant workload must agree. */
+static inline uint32_t dsdn_work_needed(const struct dsdn_row_workload *w)
+{
+    return w->consensus ? w->replicas : 2;
+}
+
+/* dsdn_work_agreeing: the redundant executors whose sealed result is `found`, as in column agreeing. */
+uint8_t dsdn_work_agreeing(const struct dsdn_row_workload *w, const struct dsdn_work_found *found);
+
+/* The attempts at a workload for which dsdn_work_drawn is true (crew.c).  _await_seed and _begin need room for 1 deadline. */
+void dsdn_crew_await_seed(struct dsdn_context *c, struct dsdn_row_workload *w);
+void dsdn_crew_begin(struct dsdn_context *c, struct dsdn_row_workload *w, const uint32_t workers[3], uint32_t cnt);
+dsdn_outcome dsdn_crew_post(struct dsdn_context *c, uint32_t row, const uint8_t result[32]);
+void dsdn_crew_decline(struct dsdn_context *c, uint32_t row);
+void dsdn_crew_end(struct dsdn_context *c, struct dsdn_row_workload *w);
+void dsdn_crew_forget_results(struct dsdn_row_workload *w);
 
 /* dsdn_work_differed: the first node found something else than the others, and nobody can tell who is right. */
 void dsdn_work_differed(struct dsdn_row_workload *w, const struct dsdn_work_found *found);

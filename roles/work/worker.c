@@ -36,6 +36,7 @@ dsdn_outcome dsdn_reduce_worker_declared(struct dsdn_context *c, const struct ds
     uint32_t row = dsdn_worker_find_hashed(s, e->node_id, c->hash[1]);
     if (row == DSDN_NO_ROW) row = dsdn_worker_insert_hashed(s, e->node_id, c->hash[1]);
     struct dsdn_row_worker *worker = dsdn_worker_edit(s, row);
+    if (dsdn_v3(c) && !worker->slots && e->slots) worker->joined_ms = c->time_ms;
     worker->slots = e->slots;
     worker->programs = e->programs;
     worker->cpu = e->cpu;
@@ -52,15 +53,15 @@ static struct dsdn_row_worker *worker_of(struct dsdn_state *s, const uint8_t nod
     return row == DSDN_NO_ROW ? NULL : dsdn_worker_edit(s, row);
 }
 
-void dsdn_worker_begins(struct dsdn_state *s, const struct dsdn_row_workload *w)
+void dsdn_worker_begins(struct dsdn_state *s, const uint8_t node[32])
 {
-    struct dsdn_row_worker *worker = worker_of(s, w->node);
+    struct dsdn_row_worker *worker = worker_of(s, node);
     if (worker) worker->busy++;
 }
 
-void dsdn_worker_ends(struct dsdn_state *s, const struct dsdn_row_workload *w)
+void dsdn_worker_ends(struct dsdn_state *s, const uint8_t node[32])
 {
-    struct dsdn_row_worker *worker = worker_of(s, w->node);
+    struct dsdn_row_worker *worker = worker_of(s, node);
     if (worker && worker->busy) worker->busy--;
 }
 
@@ -70,12 +71,26 @@ uint32_t dsdn_worker_games(struct dsdn_state *s, const uint8_t node[32], int mor
     return worker ? worker->games += (uint32_t)more : 1;
 }
 
+void dsdn_worker_pledges(struct dsdn_state *s, const uint8_t node[32], int more)
+{
+    struct dsdn_row_worker *worker = worker_of(s, node);
+    if (worker) worker->pledges += (uint32_t)more;
+}
+
+bool dsdn_worker_silenced(struct dsdn_context *c, const uint8_t node[32], uint64_t assigned_ms)
+{
+    uint32_t row = dsdn_worker_find(c->state, node);
+    if (row == DSDN_NO_ROW || dsdn_worker_at(c->state, row)->silenced_ms >= assigned_ms) return false;
+    dsdn_worker_edit(c->state, row)->silenced_ms = c->time_ms;
+    return true;
+}
+
 /* In two minutes, by default, every node can say that it will not be done; a submitter can leave it less. */
-void dsdn_worker_silent(struct dsdn_context *c, const struct dsdn_row_workload *w)
+void dsdn_worker_silent(struct dsdn_context *c, const struct dsdn_row_workload *w, const uint8_t node[32])
 {
     int64_t answer_ms = DSDN_SETTING(c->state, answer_ms);
     if (w->due_ms - w->assigned_ms < dsdn_whole(answer_ms) / 30) return;
-    if (dsdn_head(c->state)->resumed_ms > w->assigned_ms) return; /* nobody could be heard */
-    struct dsdn_row_worker *worker = worker_of(c->state, w->node);
+    if (!dsdn_v3(c) && dsdn_head(c->state)->resumed_ms > w->assigned_ms) return; /* nobody could be heard */
+    struct dsdn_row_worker *worker = worker_of(c->state, node);
     if (worker) worker->behind_ms = dsdn_time_after(c->time_ms, answer_ms);
 }

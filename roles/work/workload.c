@@ -32,7 +32,7 @@ static dsdn_outcome shape(const struct dsdn_context *c, const struct dsdn_ev_wor
     if (!e->max_fee.units) return DSDN_UNMET(AMOUNT_ZERO);
     /* Less makes no receipt: somebody would work for nothing. */
     uint64_t each = e->replicas > 1 ? e->max_fee.units / e->replicas : e->max_fee.units;
-    return each < dsdn_whole(DSDN_SETTING(s, receipt_min)) ? DSDN_UNMET(REWARD_TOO_SMALL) : DSDN_RESULT(OK);
+    return each < dsdn_work_least(s) ? DSDN_UNMET(REWARD_TOO_SMALL) : DSDN_RESULT(OK);
 }
 
 static void workload_write(struct dsdn_row_workload *w, const struct dsdn_ev_workload_submitted *e)
@@ -71,10 +71,29 @@ dsdn_outcome dsdn_reduce_workload_submitted(struct dsdn_context *c, const struct
     workload_write(w, e);
     dsdn_units_hold(s, c->author, &w->escrow, e->max_fee.units);
     dsdn_work_ends_later(c, w);
+    if (dsdn_work_drawn(s, w)) dsdn_crew_await_seed(c, w);
     return DSDN_RESULT(OK);
 }
 
 /* ---- the node that has it ---- */
+
+uint64_t dsdn_work_due(const struct dsdn_state *s, const struct dsdn_row_workload *w)
+{
+    return dsdn_state_v3(s) ? w->begun_ms + (w->due_ms - w->assigned_ms) : w->due_ms;
+}
+
+static enum dsdn_clock due_clock(const struct dsdn_context *c)
+{
+    return dsdn_v3(c) ? DSDN_CLOCK_OBJECTION : DSDN_CLOCK_TIME;
+}
+
+/* Writes the workers (rows) that an assignment gives the workload to, and returns their number. */
+static uint32_t planned(const struct dsdn_context *c, const struct dsdn_row_workload *w, uint32_t workers[DSDN_WORK_SEATS])
+{
+    if (dsdn_work_drawn(c->state, w)) return dsdn_work_crew(c->state, w, c->time_ms, workers);
+    workers[0] = dsdn_work_plan(c->state, w, c->time_ms, NULL);
+    return workers[0] != DSDN_NO_ROW;
+}
 
 dsdn_outcome dsdn_reduce_workload_assigned(struct dsdn_context *c, const struct dsdn_ev_workload_assigned *e)
 {
@@ -86,16 +105,18 @@ dsdn_outcome dsdn_reduce_workload_assigned(struct dsdn_context *c, const struct 
         return DSDN_RESULT(NO_EFFECT);
     if (known->state != DSDN_WORK_QUEUED) return DSDN_UNMET(WORKLOAD_STATE);
     if (e->deadline <= c->time_ms || e->deadline > known->deadline) return DSDN_UNMET(DEADLINE_PAST);
-    uint32_t node = dsdn_work_planned(s, row, c->time_ms);
-    if (node == DSDN_NO_ROW || !dsdn_equal32(dsdn_node_at(s, node)->id, e->node)) return DSDN_UNMET(NOT_PLANNED);
+    uint32_t workers[DSDN_WORK_SEATS], cnt = planned(c, known, workers);
+    if (!cnt || !dsdn_equal32(dsdn_worker_at(s, workers[0])->node, e->node)) return DSDN_UNMET(NOT_PLANNED);
 
     struct dsdn_row_workload *w = dsdn_workload_edit_indexed(s, row);
     w->state = DSDN_WORK_ASSIGNED;
     memcpy(w->node, e->node, 32);
     w->assigned_ms = c->time_ms;
     w->due_ms = e->deadline;
-    dsdn_worker_begins(s, w);
-    dsdn_deadline_set(c, DSDN_CLOCK_TIME, w->due_ms, DSDN_DEADLINE_work_due, w->workload, 32);
+    if (dsdn_v3(c)) w->begun_ms = dsdn_clock(c);
+    dsdn_worker_begins(s, w->node);
+    dsdn_deadline_set(c, due_clock(c), dsdn_work_due(s, w), DSDN_DEADLINE_work_due, w->workload, 32);
+    if (cnt > 1) dsdn_crew_begin(c, w, workers, cnt);
     return DSDN_RESULT(OK);
 }
 
@@ -114,6 +135,7 @@ void dsdn_work_again(struct dsdn_context *c, uint32_t row)
     struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
     dsdn_work_not_due(c, w);
     w->state = DSDN_WORK_QUEUED;
+    if (dsdn_work_drawn(c->state, w)) dsdn_crew_forget_results(w);
     if (++w->tries >= DSDN_WORK_TRIES || w->deadline <= c->time_ms) in_vain(c->state, w, DSDN_WORK_FAILED);
 }
 
@@ -122,11 +144,14 @@ dsdn_outcome dsdn_reduce_workload_failed(struct dsdn_context *c, const struct ds
     uint32_t row = dsdn_workload_find_hashed(c->state, e->workload, c->hash[0]);
     if (row == DSDN_NO_ROW) return DSDN_UNMET(WORKLOAD_UNKNOWN);
     const struct dsdn_row_workload *known = dsdn_workload_at(c->state, row);
-    if (!dsdn_from_authority(c) && !dsdn_equal32(c->author, known->node)) return DSDN_RESULT(NOT_AUTHORISED);
+    if (!dsdn_from_authority(c) && !dsdn_equal32(c->author, known->node) && !dsdn_work_awaits(known, c->author))
+        return DSDN_RESULT(NOT_AUTHORISED);
     bool late = known->state == DSDN_WORK_QUEUED && known->deadline <= c->time_ms;
     if (known->state != DSDN_WORK_ASSIGNED && !late) return DSDN_UNMET(WORKLOAD_STATE);
     if (late)
         in_vain(c->state, dsdn_workload_edit(c->state, row), DSDN_WORK_FAILED);
+    else if (dsdn_work_drawn(c->state, known) && !dsdn_from_authority(c))
+        dsdn_crew_decline(c, row);
     else
         dsdn_work_again(c, row);
     return DSDN_RESULT(OK);
@@ -151,8 +176,8 @@ void dsdn_fire_work_due(struct dsdn_context *c, const uint8_t subject[72])
     uint32_t row = dsdn_workload_find(c->state, subject);
     if (row == DSDN_NO_ROW) return;
     const struct dsdn_row_workload *w = dsdn_workload_at(c->state, row);
-    if (w->state != DSDN_WORK_ASSIGNED || w->due_ms > c->time_ms) return;
-    dsdn_worker_silent(c, w);
+    if (w->state != DSDN_WORK_ASSIGNED || dsdn_work_due(c->state, w) > dsdn_clock(c)) return;
+    dsdn_worker_silent(c, w, w->node);
     dsdn_work_again(c, row);
 }
 
@@ -168,19 +193,43 @@ void dsdn_fire_result_final(struct dsdn_context *c, const uint8_t subject[72])
     if (row != DSDN_NO_ROW) dsdn_execution_edit(c->state, row)->until_ms = 0;
 }
 
-void dsdn_work_refuted(struct dsdn_context *c, const uint8_t workload[32])
+void dsdn_work_void(struct dsdn_context *c, const uint8_t workload[32])
 {
     struct dsdn_state *s = c->state;
     uint32_t row = dsdn_workload_find(s, workload), execution = dsdn_execution_find(s, workload);
     if (row == DSDN_NO_ROW || execution == DSDN_NO_ROW) return;
     struct dsdn_row_workload *w = dsdn_workload_edit(s, row);
-    uint64_t until = dsdn_execution_at(s, execution)->until_ms;
-    if (until) dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, until, DSDN_DEADLINE_result_final, workload, 32);
-    dsdn_execution_erase(s, execution);
-    dsdn_receipt_cancel(c, w->receipt);
-    memset(w->receipt, 0, 32);
+    struct dsdn_row_execution *x = dsdn_execution_edit(s, execution);
+    uint8_t *const receipts[] = {w->receipt, x->receipt2, x->receipt3};
+    for (uint32_t i = 0; i < DSDN_WORK_SEATS; i++) {
+        dsdn_receipt_cancel(c, receipts[i]);
+        memset(receipts[i], 0, 32);
+    }
     w->state = DSDN_WORK_FAILED;
     dsdn_units_free(s, &w->escrow, w->submitter, w->escrow);
+}
+
+void dsdn_work_refuted(struct dsdn_context *c, const uint8_t workload[32])
+{
+    struct dsdn_state *s = c->state;
+    uint32_t execution = dsdn_execution_find(s, workload);
+    if (dsdn_workload_find(s, workload) == DSDN_NO_ROW || execution == DSDN_NO_ROW) return;
+    uint64_t until = dsdn_execution_at(s, execution)->until_ms;
+    dsdn_work_void(c, workload);
+    if (until) dsdn_deadline_clear(c, DSDN_CLOCK_OBJECTION, until, DSDN_DEADLINE_result_final, workload, 32);
+    dsdn_execution_erase(s, execution);
+}
+
+void dsdn_work_lost(struct dsdn_context *c, const uint8_t workload[32], uint32_t seat)
+{
+    uint32_t execution = dsdn_execution_find(c->state, workload);
+    if (execution == DSDN_NO_ROW) return;
+    struct dsdn_row_execution *x = dsdn_execution_edit(c->state, execution);
+    x->lost |= (uint8_t)(1u << seat % DSDN_WORK_SEATS);
+    if (dsdn_work_liable(x))
+        dsdn_work_void(c, workload);
+    else
+        dsdn_work_refuted(c, workload);
 }
 
 void dsdn_work_ends_later(struct dsdn_context *c, struct dsdn_row_workload *w)
@@ -190,11 +239,12 @@ void dsdn_work_ends_later(struct dsdn_context *c, struct dsdn_row_workload *w)
     dsdn_deadline_set(c, DSDN_CLOCK_TIME, w->end_ms, DSDN_DEADLINE_workload_end, w->workload, 32);
 }
 
-void dsdn_work_not_due(struct dsdn_context *c, const struct dsdn_row_workload *w)
+void dsdn_work_not_due(struct dsdn_context *c, struct dsdn_row_workload *w)
 {
     if (w->state != DSDN_WORK_ASSIGNED) return;
-    dsdn_deadline_clear(c, DSDN_CLOCK_TIME, w->due_ms, DSDN_DEADLINE_work_due, w->workload, 32);
-    dsdn_worker_ends(c->state, w);
+    dsdn_deadline_clear(c, due_clock(c), dsdn_work_due(c->state, w), DSDN_DEADLINE_work_due, w->workload, 32);
+    dsdn_worker_ends(c->state, w->node);
+    if (dsdn_work_drawn(c->state, w)) dsdn_crew_end(c, w);
 }
 
 void dsdn_fire_workload_end(struct dsdn_context *c, const uint8_t subject[72])
