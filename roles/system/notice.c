@@ -10,7 +10,7 @@ static const struct guard {
 } guards[] = {
     {"cycle_price", 1000},      {"direct_fee", 1000000},   {"gas_price_min", 8}, {"gpu_price", 100000},
     {"memory_price", 10000},    {"network_price", 100000}, {"row_fee", 10000},   {"storage_price", 5000000},
-    {"transfer_fee", 10000},    {"price_notice", 0},       {"rent_grace_ms", 0},
+    {"transfer_fee", 10000},    {"work_min", 1000000},     {"price_notice", 0},  {"rent_grace_ms", 0},
 };
 
 static const struct guard *guard_of(const struct dsdn_parameter_desc *parameter)
