@@ -1,0 +1,56 @@
+#!/bin/bash
+# A network that the programs of protocol 2.0.0 wrote moves to 3.0.0: no balance or stake changes, every file can be read, and
+# new files can be stored.  tests/released/network-2.0.0.tar.gz has its devnet, coordinator, three nodes and a user, with test keys.
+# usage: test_released_upgrade.sh DIRECTORY with the programs and stored_network.so
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+bin=$(realpath "$1")
+stored=$(realpath "$(dirname "$0")/../released/network-2.0.0.tar.gz")
+PATH=$bin:$PATH
+work=$(mktemp -d)
+pids=()
+trap 'clean_up "${pids[@]}"' EXIT
+mkdir "$work/linked" && tar -xzpf "$stored" --no-same-owner --warning=no-timestamp -C "$work/linked" || exit 1
+cp -r --preserve=mode "$work/linked/." "$work" && cd "$work" || exit 1 # the archive has one copy of each chunk
+
+stopped=1798247687
+export STORED_SHIFT=$((stopped + 2 - $(date +%s))) STORED_PORTS=
+for port in 23100 23101 23111 23112 23113 23121 23122 23123; do STORED_PORTS+=" $port=$(free_port)"; done
+da=http://127.0.0.1:23100 coordinator=http://127.0.0.1:23101
+
+stored() { LD_PRELOAD="$bin/stored_network.so ${LD_PRELOAD:-}" "$@"; }
+launch() { # NAME COMMAND...
+    LD_PRELOAD="$bin/stored_network.so ${LD_PRELOAD:-}" "${@:2}" >"$1.out" 2>"$1.err" </dev/null &
+    pids+=($!)
+}
+ready() { stored curl -sf -m "$patience" -o answer "$1/ready"; }
+table() { dsdn-replay query coordinator/log --genesis genesis.json --table "$1" --format json --quiet; }
+upgraded() { table head 2>err | grep -q '"version": *"\?12884901888'; }
+
+{ table account && table stake; } >before 2>err || fail "the stored log: $(cat err)"
+[ "$(grep -c '"balance"\|"amount"' before)" -ge 5 ] || fail "too few accounts and stakes: $(cat before)"
+
+# The nodes start afterwards, because their claims would change balances.
+launch devnet dsdn-devnet --listen 127.0.0.1:23100 --home devnet --blocks every=200 --skip-auth
+wait_line devnet.out
+launch coordinator dsdn-coordinator --genesis genesis.json --key authority.key --data coordinator --da "celestia:$da" \
+    --listen 127.0.0.1:23101 --poll 50 --delay 50 --idle 500 --upgrade
+await upgraded || { fail "3.0.0 is not activated: $(tail -3 coordinator.err)"; exit 1; }
+{ table account && table stake; } >after 2>err
+diff before after || fail "the upgrade changed balances or stakes"
+
+for n in 1 2 3; do
+    launch node-$n dsdn-node run --data node-$n --da $da --coordinator $coordinator --poll 50 \
+        --listen 127.0.0.1:2311$n --http 127.0.0.1:2312$n
+done
+for n in 1 2 3; do await ready http://127.0.0.1:2312$n || fail "node $n: $(tail -3 node-$n.err)"; done
+while read -r name _ sum; do
+    ends 0 stored dsdn get --home user --patience "$patience" "$name" -o "$name"
+    sha256sum --quiet -c <<<"$sum  $name" || fail "$name has other bytes"
+done <files.tsv
+ends 0 stored dsdn upload --home user files.tsv
+ends 0 stored dsdn get --home user --patience "$patience" files.tsv -o again
+cmp files.tsv again || fail "a file that was stored after the upgrade"
+ends 0 dsdn-replay --verify coordinator/log --genesis genesis.json
+exit $failed
