@@ -3,6 +3,7 @@
 #include "roles/authority/allowance.h"
 #include "roles/authority/departed.h"
 #include "roles/authority/dispatch.h"
+#include "roles/authority/pieces.h"
 #include "roles/authority/rebalance.h"
 #include "roles/authority/receipts.h"
 #include "roles/authority/repair.h"
@@ -49,6 +50,7 @@ struct dsdn_authority {
     uint32_t nodes;        /* room of these */
     struct dsdn_allowance allowance;
     struct dsdn_dispatch dispatch;
+    struct dsdn_pieces pieces;
     struct dsdn_rotation rotation; /* said before all else */
     uint8_t looked_at[32]; /* batch hash */
     uint64_t looked_ms;
@@ -63,7 +65,8 @@ struct dsdn_authority *dsdn_authority_new(const struct dsdn_authority_options *o
     if (!a->options.heals_node) a->options.heals_node = HEALS_NODE;
     if (!a->options.assignment_ms) a->options.assignment_ms = ASSIGNMENT_MS;
     a->said = calloc(a->options.events_max, sizeof *a->said);
-    bool good = a->said;
+    a->pieces.list = calloc(a->options.events_max, sizeof *a->pieces.list);
+    bool good = a->said && a->pieces.list;
     for (int i = 0; i < NEEDS; i++)
         good &= (a->needy[i] = calloc(a->options.events_max, sizeof(uint32_t))) != NULL;
     if (good) return a;
@@ -79,6 +82,7 @@ void dsdn_authority_free(struct dsdn_authority *a)
     free(a->under_way[0]);
     free(a->under_way[1]);
     free(a->due);
+    free(a->pieces.list);
     free(a->allowance.owners);
     free(a->dispatch.given);
     free(a);
@@ -179,6 +183,11 @@ static void count_due(struct dsdn_authority *a, const struct dsdn_state *s, uint
         if (r->state != DSDN_REPLICA_ASSIGNED) continue;
         a->due[k->holders[i]] += k->size;
         uint32_t from = r->heal_from != DSDN_NO_ROW ? r->heal_from : last_source(a, s, chunk);
+        uint32_t decodes = from == DSDN_NO_ROW ? dsdn_piece_rebuild_bytes(s, chunk) : 0;
+        if (decodes) {
+            a->due[k->holders[i]] += decodes - k->size;
+            count(a, &a->under_way[1][k->holders[i]], decodes);
+        }
         if (from == DSDN_NO_ROW) continue;
         count(a, &a->under_way[0][from], k->size);
         count(a, &a->under_way[1][k->holders[i]], k->size);
@@ -202,8 +211,10 @@ static enum need need_of(const struct dsdn_authority *a, const struct dsdn_state
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     if (!dsdn_placement_want(s, chunk) || everywhere(a, s, chunk)) return NOTHING;
+    if (dsdn_piece_blocked(s, chunk, a->allowance.nodes)) return NOTHING;
     if (k->live_cnt) return k->live_cnt == 1 ? LAST_COPY : FEW_COPIES;
     if (last_source(a, s, chunk) != DSDN_NO_ROW) return LAST_COPY;
+    if (dsdn_piece_rebuild_bytes(s, chunk)) return dsdn_piece_urgent(s, chunk) ? LAST_COPY : FEW_COPIES;
     bool was_there = !dsdn_zero32(k->content) && !k->open_ms;
     if (k->suspects_cnt || was_there) return NOTHING; /* nobody to copy from */
     if (k->open_ms && dsdn_time_after(k->open_ms, DSDN_SETTING(s, bring_ms)) <= time_ms)
@@ -281,7 +292,9 @@ static bool assign(struct dsdn_authority *a, const struct dsdn_state *s, uint32_
                                          .node = node->id,
                                          .zone = {zone, (uint32_t)strnlen((const char *)zone, 32)},
                                          .deadline = deadline};
-    return say(a, dsdn_EVENT_replica_assigned, &e);
+    if (!say(a, dsdn_EVENT_replica_assigned, &e)) return false;
+    dsdn_pieces_note(&a->pieces, s, chunk, row);
+    return true;
 }
 
 static bool place(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk,
@@ -289,11 +302,25 @@ static bool place(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t
 {
     struct dsdn_placement plan;
     dsdn_placement_plan(s, time_ms, chunk, need == OVER ? 1 : dsdn_placement_want(s, chunk), &plan);
+    dsdn_pieces_replan(&a->pieces, s, time_ms, chunk, &plan);
     if (need != OVER) keep_healthy(a, s, chunk, &plan);
     for (uint32_t i = 0; i < plan.cnt; i++)
         if (!assign(a, s, chunk, plan.node[i], need == OVER ? time_ms + LAST_MS : until(a, s, time_ms, chunk, plan.node[i])))
             return false;
     return true;
+}
+
+/* A lost piece has no source: its new holder decodes it from the rest of its stripe. */
+static bool rebuild(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk,
+                    struct dsdn_placement *plan, uint32_t most)
+{
+    uint32_t bytes = dsdn_piece_rebuild_bytes(s, chunk);
+    if (bytes) keep_healthy(a, s, chunk, plan);
+    if (!bytes || !plan->cnt || a->under_way[1][plan->node[0]] >= most) return true;
+    uint32_t to = plan->node[0];
+    count(a, &a->under_way[1][to], bytes);
+    a->due[to] += bytes - dsdn_chunk_at(s, chunk)->size;
+    return assign(a, s, chunk, to, until(a, s, time_ms, chunk, to));
 }
 
 /* HealAssigned needs a live source.  Without one the chunk is assigned like a new one, and its new holder fetches it from
@@ -305,7 +332,8 @@ static bool heal(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t 
     uint32_t most = a->options.heals_node < UINT8_MAX ? a->options.heals_node : UINT8_MAX;
     if (!dsdn_heal_plan(s, time_ms, chunk, &plan)) return true;
     uint32_t source = plan.source != DSDN_NO_ROW ? plan.source : last_source(a, s, chunk);
-    if (source == DSDN_NO_ROW) return true;
+    dsdn_pieces_replan(&a->pieces, s, time_ms, chunk, &plan.targets);
+    if (source == DSDN_NO_ROW) return rebuild(a, s, time_ms, chunk, &plan.targets, most);
     keep_healthy(a, s, chunk, &plan.targets);
     for (uint32_t i = 0; i < plan.targets.cnt; i++) {
         uint32_t to = plan.targets.node[i];
@@ -316,6 +344,7 @@ static bool heal(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t 
                                           .to = dsdn_node_at(s, to)->id,
                                           .deadline = until(a, s, time_ms, chunk, to)};
         if (!(k->live_cnt ? say(a, dsdn_EVENT_heal_assigned, &e) : assign(a, s, chunk, to, e.deadline))) return false;
+        if (k->live_cnt) dsdn_pieces_note(&a->pieces, s, chunk, to);
         count(a, out, k->size);
         count(a, in, k->size);
     }
@@ -400,7 +429,7 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
     if (dsdn_equal32(a->looked_at, head->batch_hash) && time_ms >= a->looked_ms &&
         time_ms - a->looked_ms < LOOK_MS)
         return DSDN_OK;
-    a->said_cnt = 0;
+    a->said_cnt = a->pieces.cnt = 0;
     a->bytes = a->rotation.len ? FRAME_MAX + a->rotation.len : 0;
     memset(a->needy_cnt, 0, sizeof a->needy_cnt);
     int rc = make_room(a, s->tables[dsdn_TABLE_node].row_end, error);

@@ -4,6 +4,7 @@
 
 #include "roles/reducers.h"
 #include "roles/storage/copies.h"
+#include "roles/storage/stripe.h"
 #include "statemachine/ring.h"
 
 enum { WALK_SHORT = 32, RANK_ZONE = 1, RANK_OPERATOR = 1 << 8, RANK_NODE = 1 << 16 };
@@ -15,6 +16,7 @@ struct search {
     const struct dsdn_row_chunk *chunk; /* NULL: no node has a replica */
     bool anew;                          /* its holders are free too */
     uint32_t group[DSDN_SPREAD_GROUP + 2 * DSDN_PLACEMENT_MAX], group_cnt;
+    uint32_t barred[DSDN_STRIPE_NODES + DSDN_PLACEMENT_MAX], barred_cnt; /* by the stripe of a piece */
     struct dsdn_placement *out;
 };
 
@@ -27,7 +29,9 @@ static bool among(const uint32_t *rows, uint32_t cnt, uint32_t row)
 
 uint32_t dsdn_spread_group(const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_SPREAD_GROUP])
 {
-    return dsdn_copies_counted(s, chunk, nodes);
+    struct dsdn_stripe stripe;
+    uint32_t cnt = dsdn_copies_counted(s, chunk, nodes);
+    return dsdn_stripe_of(s, chunk, &stripe) ? cnt + dsdn_stripe_group(s, &stripe, nodes + cnt) : cnt;
 }
 
 uint32_t dsdn_spread_rank(const struct dsdn_state *s, const uint32_t *group, uint32_t cnt, uint32_t node)
@@ -61,6 +65,7 @@ static bool is_free(const struct search *q, uint32_t node)
     const struct dsdn_row_chunk *k = q->chunk;
     if (n->tls_not_after <= q->time_ms || n->binding_expiry <= q->time_ms) return false;
     if (among(q->out->node, q->out->cnt, node)) return false;
+    if (among(q->barred, q->barred_cnt, node) && !(q->anew && among(k->holders, k->holders_cnt, node))) return false;
     return !k || (!among(k->suspects, k->suspects_cnt, node) && (q->anew || !among(k->holders, k->holders_cnt, node)));
 }
 
@@ -117,6 +122,8 @@ static void begin(struct search *q, const struct dsdn_state *s, uint64_t time_ms
     q->place = dsdn_chunk_place(q->chunk);
     q->anew = false;
     q->group_cnt = dsdn_spread_group(s, chunk, q->group);
+    struct dsdn_stripe stripe;
+    q->barred_cnt = dsdn_stripe_of(s, chunk, &stripe) ? dsdn_stripe_nodes(s, &stripe, q->barred) : 0;
     q->out = out;
     out->cnt = 0;
 }
@@ -138,7 +145,7 @@ uint32_t dsdn_spread_plan(const struct dsdn_state *s, uint64_t time_ms, uint32_t
 {
     struct search q;
     begin(&q, s, time_ms, chunk, out);
-    for (uint32_t i = 0; i < extra_cnt && i < DSDN_PLACEMENT_MAX; i++) q.group[q.group_cnt++] = extra[i];
+    for (uint32_t i = 0; i < extra_cnt && i < DSDN_PLACEMENT_MAX; i++) q.group[q.group_cnt++] = q.barred[q.barred_cnt++] = extra[i];
     return plan(&q, want);
 }
 

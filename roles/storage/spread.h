@@ -18,7 +18,8 @@ uint32_t dsdn_spread_group(const struct dsdn_state *s, uint32_t chunk, uint32_t 
 /* dsdn_spread_rank returns the rank of a node against a group of at most 255 entries; lower is better. */
 uint32_t dsdn_spread_rank(const struct dsdn_state *s, const uint32_t *group, uint32_t cnt, uint32_t node);
 
-/* dsdn_spread_plan chooses up to `want` nodes for a chunk and returns how many.  `extra` (at most 16 nodes) joins the group. */
+/* dsdn_spread_plan chooses up to `want` nodes for a chunk and returns how many.  `extra` (at most 16 nodes) joins the group, and
+ * is not chosen. */
 uint32_t dsdn_spread_plan(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t want, const uint32_t *extra,
                           uint32_t extra_cnt, struct dsdn_placement *out);
 

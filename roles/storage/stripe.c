@@ -1,6 +1,6 @@
 #include "roles/storage/stripe.h"
 
-#include "roles/storage/effects.h"
+#include "roles/storage/copies.h"
 #include "roles/storage/queries.h"
 #include "statemachine/clock.h"
 
@@ -64,6 +64,46 @@ dsdn_outcome dsdn_stripe_admits(const struct dsdn_state *s, uint32_t object, con
         if (other != DSDN_NO_ROW && !fits(dsdn_chunk_at(s, other), ec->k, ec->n, row, e->size)) return DSDN_UNMET(STRIPE_MISMATCH);
     }
     return DSDN_RESULT(OK);
+}
+
+/* ---- placement ---- */
+
+static uint32_t add_new(uint32_t *nodes, uint32_t cnt, const uint32_t *more, uint32_t more_cnt)
+{
+    for (uint32_t i = 0; i < more_cnt; i++) {
+        uint32_t at = 0;
+        while (at < cnt && nodes[at] != more[i]) at++;
+        if (at == cnt) nodes[cnt++] = more[i];
+    }
+    return cnt;
+}
+
+uint32_t dsdn_stripe_nodes(const struct dsdn_state *s, const struct dsdn_stripe *stripe, uint32_t nodes[DSDN_STRIPE_NODES])
+{
+    const uint32_t *failed;
+    uint32_t failed_cnt = dsdn_rebuild_failures(s, stripe->piece[stripe->row], &failed), cnt = add_new(nodes, 0, failed, failed_cnt);
+    for (uint32_t row = 0; row < stripe->n; row++) {
+        if (stripe->piece[row] == DSDN_NO_ROW) continue;
+        const struct dsdn_row_chunk *k = dsdn_chunk_at(s, stripe->piece[row]);
+        cnt = add_new(nodes, cnt, k->holders, k->holders_cnt);
+        cnt = add_new(nodes, cnt, k->suspects, k->suspects_cnt);
+    }
+    return cnt;
+}
+
+uint32_t dsdn_stripe_group(const struct dsdn_state *s, const struct dsdn_stripe *stripe, uint32_t *nodes)
+{
+    const uint32_t *failed;
+    uint32_t failed_cnt = dsdn_rebuild_failures(s, stripe->piece[stripe->row], &failed), cnt = add_new(nodes, 0, failed, failed_cnt);
+    for (uint32_t row = 0; row < stripe->n; row++) {
+        uint32_t holders[DSDN_HOLDER_MAX];
+        if (row == stripe->row || stripe->piece[row] == DSDN_NO_ROW) continue;
+        uint32_t holder_cnt = dsdn_copies_counted(s, stripe->piece[row], holders), lowest = 0;
+        for (uint32_t i = 1; i < holder_cnt; i++)
+            if (memcmp(dsdn_node_at(s, holders[i])->id, dsdn_node_at(s, holders[lowest])->id, 32) < 0) lowest = i;
+        if (holder_cnt) nodes[cnt++] = holders[lowest];
+    }
+    return cnt;
 }
 
 /* ---- rebuilding ---- */

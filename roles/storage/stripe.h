@@ -23,6 +23,15 @@ bool dsdn_stripe_of(const struct dsdn_state *s, uint32_t chunk, struct dsdn_stri
 /* dsdn_stripe_live counts the pieces that have a live replica, other than piece[row]. */
 uint32_t dsdn_stripe_live(const struct dsdn_state *s, const struct dsdn_stripe *stripe);
 
+/* dsdn_stripe_nodes lists, once each, the nodes that cannot be given piece[row]: those with a replica of any piece of the stripe,
+ * and those that failed to rebuild this one.  Returns how many. */
+#define DSDN_STRIPE_NODES (DSDN_STRIPE_MAX * (DSDN_HOLDER_MAX + DSDN_SUSPECT_MAX) + DSDN_REBUILD_FAILURES)
+uint32_t dsdn_stripe_nodes(const struct dsdn_state *s, const struct dsdn_stripe *stripe, uint32_t nodes[DSDN_STRIPE_NODES]);
+
+/* dsdn_stripe_group lists what the stripe adds to the placement group of piece[row] (spread.h): a holder of each other piece, and
+ * the nodes that failed to rebuild this one.  Returns how many, at most DSDN_STRIPE_MAX - 1 + DSDN_REBUILD_FAILURES. */
+uint32_t dsdn_stripe_group(const struct dsdn_state *s, const struct dsdn_stripe *stripe, uint32_t *nodes);
+
 /* dsdn_rebuild_failures returns how many nodes have reported that a piece cannot be rebuilt, and points *nodes at them. */
 uint32_t dsdn_rebuild_failures(const struct dsdn_state *s, uint32_t chunk, const uint32_t **nodes);
 bool dsdn_rebuild_failed_at(const struct dsdn_state *s, uint32_t chunk, uint32_t node);
