@@ -27,9 +27,12 @@ bool dsdn_isolation_quarantined(const struct dsdn_row_node *n)
 
 /* ---- choosing ---- */
 
-/* A released node keeps half of the evidence, so that it is found again sooner. */
+/* A released node keeps half of the evidence, so that it is found again sooner.  One that ends its quarantine in another way, such as
+ * by registering again, has all of it. */
 void dsdn_isolation_survey(struct dsdn_isolation *i, const struct dsdn_row_node *n)
 {
+    bool released = n->status == DSDN_NODE_ACTIVE && n->cause == DSDN_CAUSE_DECISION;
+    if (i->confined && !dsdn_isolation_quarantined(n) && !released && n->replica_cnt) i->evidence = DSDN_ISOLATION_EVIDENCE;
     i->confined = dsdn_isolation_quarantined(n);
     i->seen = 0;
     memset(i->spare, 0, 32);

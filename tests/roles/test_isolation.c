@@ -100,12 +100,21 @@ static void only_isolated_passes_in_a_row_end_a_quarantine(void **unused)
     assert_false(dsdn_isolation_failed(&liveness, i) || dsdn_isolation_cleared(i));
 }
 
+static void registering_again_clears_nothing(void **unused)
+{
+    struct dsdn_row_node row = {.status = DSDN_NODE_QUARANTINED, .cause = DSDN_CAUSE_DECISION, .reason = DSDN_REASON_NOT_STORED};
+    (void)unused;
+    dsdn_isolation_survey(&nodes[0].isolation, &row);
+    dsdn_isolation_survey(&nodes[0].isolation, &(struct dsdn_row_node){.status = DSDN_NODE_ACTIVE, .replica_cnt = 1});
+    assert_true(dsdn_isolation_failed(&liveness, &nodes[0].isolation));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, begin)
     const struct CMUnitTest tests[] = {TEST(a_larger_missing_part_is_found_sooner), TEST(failures_of_both_kinds_are_no_evidence),
                                        TEST(failing_on_purpose_does_not_hide_an_empty_disk),
                                        TEST(plain_failures_of_many_nodes_decide_nothing),
-                                       TEST(only_isolated_passes_in_a_row_end_a_quarantine)};
+                                       TEST(only_isolated_passes_in_a_row_end_a_quarantine), TEST(registering_again_clears_nothing)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,7 +6,9 @@
 #include "services/coordinator/genesis.h"
 #include "tests/simulator/platform/private.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 enum { ZONES = 6, CAPACITY_GB = 100, RPC_PORT = 45840, HTTP_PORT = 45841 };
 #define RPC_LISTEN  "0.0.0.0:45840"
@@ -163,6 +165,27 @@ struct daemon *node_new(void)
     struct daemon *d = daemon_new(DAEMON_NODE, name);
     daemon_start(d);
     return network.nodes[network.node_cnt++] = d;
+}
+
+/* node_init keeps a key that it finds. */
+static int replace_key(void *daemon, struct dsdn_error *error)
+{
+    struct daemon *d = daemon;
+    if (mkdir(d->data, 0700) != 0) return dsdn_fail_errno(error, errno, "creating %s", d->data);
+    int rc = dsdn_key_file_write(d->key_file, &d->key, error);
+    return rc ? rc : init_node(d, error);
+}
+
+struct daemon *node_with_key(const struct dsdn_sign_key *key)
+{
+    struct daemon *d = node_new();
+    daemon_kill(d);
+    machine_remove(d->machine, "data");
+    d->key = *key;
+    dsdn_hex_encode(key->public_key, 32, d->id);
+    SIM_CHECK(!process_run(d->machine, replace_key, d, NULL), "cannot give %s its key", d->machine->name);
+    daemon_start(d);
+    return d;
 }
 
 struct daemon *node_add(void)

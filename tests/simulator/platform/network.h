@@ -127,6 +127,8 @@ user_action action_register, action_update, action_retire;
 
 /* Creates a node in one of six zones and starts it; it is not registered. */
 struct daemon *node_new(void);
+/* The same with a chosen key. */
+struct daemon *node_with_key(const struct dsdn_sign_key *key);
 /* node_new, and action_register by the operator. */
 struct daemon *node_add(void);
 

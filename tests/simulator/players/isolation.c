@@ -81,10 +81,10 @@ SCENARIO(isolation_finds_a_fetcher, 1)
 SCENARIO(isolation_releases_a_reformed_node, 1)
 {
     begin(seed, 0);
-    struct disk disk = {.node = network.nodes[0], .dropped_percent = 100, .fetches = true};
+    struct disk disk = {.node = network.nodes[0], .dropped_percent = 100, .fetches = true, .sulks_percent = 20};
     disk_add(&disk);
-    SIM_AWAIT(dsdn_isolation_quarantined(row_of(disk.node)), 5 * HOUR);
-    disk.dropped_percent = 0;
+    SIM_AWAIT(dsdn_isolation_quarantined(row_of(disk.node)), 12 * HOUR);
+    disk.dropped_percent = disk.sulks_percent = 0;
     sim_run(5 * MINUTE);
     SIM_CHECK(dsdn_isolation_quarantined(row_of(disk.node)), "a few probes ended the quarantine");
     SIM_AWAIT(row_of(disk.node)->status == DSDN_NODE_ACTIVE, HOUR);
@@ -101,7 +101,7 @@ SCENARIO(isolation_by_a_committee, 1)
     end();
 }
 
-/* To a client, a node of an earlier release and a node that refuses look the same: HOLD gets an error without a MAC. */
+/* A node of an earlier release answers HOLD with an error that has no MAC. */
 static void refuse_holds(const struct machine *to, struct outgoing *response)
 {
     static uint8_t frame[DSDN_FRAME_HEAD + DSDN_FRAME_BODY_MAX];
