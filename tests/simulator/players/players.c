@@ -1,7 +1,6 @@
 /* players.c: the scenarios with self-interested players. */
 #include "tests/simulator/players/players.h"
 
-#include "roles/chain/queries.h"
 #include "roles/storage/queries.h"
 #include "tests/simulator/players/disks.h"
 

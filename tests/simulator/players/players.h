@@ -2,6 +2,8 @@
 #ifndef DSDN_TESTS_SIMULATOR_PLAYERS_PLAYERS_H
 #define DSDN_TESTS_SIMULATOR_PLAYERS_PLAYERS_H
 
+#include "roles/chain/queries.h"
+#include "roles/tables.h"
 #include "tests/simulator/scenario.h"
 
 enum { OWNERS = 3, OPERATORS = 10 }; /* network.users: the owners, then the operators */
