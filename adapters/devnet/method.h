@@ -94,7 +94,7 @@ enum method_outcome state_account(struct dsdn_devnet_call *call);
 enum method_outcome state_balance(struct dsdn_devnet_call *call);
 enum method_outcome state_balance_for(struct dsdn_devnet_call *call);
 enum method_outcome node_info(struct dsdn_devnet_call *call);
-enum method_outcome node_ready(struct dsdn_devnet_call *call);
+enum method_outcome node_is_ready(struct dsdn_devnet_call *call);
 enum method_outcome node_auth_new(struct dsdn_devnet_call *call);
 enum method_outcome node_auth_new_with_expiry(struct dsdn_devnet_call *call);
 enum method_outcome node_auth_verify(struct dsdn_devnet_call *call);

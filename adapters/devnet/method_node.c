@@ -67,7 +67,7 @@ enum method_outcome node_info(struct dsdn_devnet_call *call)
     return METHOD_DONE;
 }
 
-enum method_outcome node_ready(struct dsdn_devnet_call *call)
+enum method_outcome node_is_ready(struct dsdn_devnet_call *call)
 {
     struct dsdn_text *t = call_result(call);
     if (t) dsdn_text_bool(t, true);

@@ -39,7 +39,7 @@ static const struct method {
     {"node.AuthVerify", 1, DSDN_DEVNET_ADMIN, 0, node_auth_verify},
     {"node.Info", 0, DSDN_DEVNET_ADMIN, 0, node_info},
     {"node.LogLevelSet", 2, DSDN_DEVNET_ADMIN, 0, NULL},
-    {"node.Ready", 0, DSDN_DEVNET_READ, 0, node_ready},
+    {"node.Ready", 0, DSDN_DEVNET_READ, 0, node_is_ready},
     {"p2p.BandwidthForPeer", 1, DSDN_DEVNET_ADMIN, 0, NULL},
     {"p2p.BandwidthForProtocol", 1, DSDN_DEVNET_ADMIN, 0, NULL},
     {"p2p.BandwidthStats", 0, DSDN_DEVNET_ADMIN, 0, NULL},
