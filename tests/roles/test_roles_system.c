@@ -94,6 +94,31 @@ static void test_parameters(void **unused)
     world_free(w);
 }
 
+/* A price that is added without a guard could rise at once by any factor. */
+static void test_every_price_needs_notice(void **unused)
+{
+    (void)unused;
+    struct vote v;
+    struct world *w = world_with((struct world_options){.primary = true, .version = 3});
+    uint32_t prices = 0;
+    for (uint32_t i = 0; i < DSDN_PARAMETER_CNT; i++) {
+        const struct dsdn_parameter_desc *p = &dsdn_parameters[i];
+        if (strncmp(p->unit, "base units", 10) != 0 || !(strstr(p->name, "price") || strstr(p->name, "fee"))) continue;
+        int64_t now = dsdn_parameter(state(w), i);
+        struct dsdn_ev_param_changed e = {
+            .key = text(p->name), .old_value = now, .new_value = p->most, .effective = 1000000, .approvals = vote_of(w, &v)};
+        expect_unmet(vote(w, &v, dsdn_EVENT_param_changed, &e), STEP_TOO_LARGE);
+        e.new_value = now + 1, e.effective = 100000;
+        expect_unmet(vote(w, &v, dsdn_EVENT_param_changed, &e), NOTICE_TOO_SHORT);
+        e.effective = 1000000;
+        expect_result(vote(w, &v, dsdn_EVENT_param_changed, &e), OK);
+        prices++;
+    }
+    assert_true(prices >= 9);
+    assert_int_equal(state(w)->tables[dsdn_sys_TABLE_pending_param].live_cnt, prices);
+    world_free(w);
+}
+
 static void test_authority(void **unused)
 {
     (void)unused;
@@ -280,7 +305,7 @@ int main(void)
     if (dsdn_sign_self_test(&error)) return 1;
     tree_make();
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_checkpoints),     cmocka_unit_test(test_parameters),
+        cmocka_unit_test(test_checkpoints),     cmocka_unit_test(test_parameters), cmocka_unit_test(test_every_price_needs_notice),
         cmocka_unit_test(test_authority),       cmocka_unit_test(test_upgrades), cmocka_unit_test(test_activation),
         cmocka_unit_test(test_bundle_outcomes), cmocka_unit_test(test_unknown_author),
         cmocka_unit_test(test_everything_reached),
