@@ -13,17 +13,25 @@ struct dsdn_weight {
     bool governance; /* every event has the line DUTY(GOVERNANCE) */
 };
 
+/* dsdn_weight_empty is the weight of a bundle's bytes alone; dsdn_weight_add adds one of its events. */
+static inline struct dsdn_weight dsdn_weight_empty(const struct dsdn_bundle *bundle)
+{
+    return (struct dsdn_weight){DSDN_GAS_BUNDLE + DSDN_GAS_BYTE * (DSDN_BUNDLE_LEN + (uint64_t)bundle->events_len), true, true};
+}
+
+static inline void dsdn_weight_add(struct dsdn_weight *w, const struct dsdn_reducer *event)
+{
+    w->gas += event->gas;
+    w->duties &= event->duty != DSDN_GAS_DUTY_NONE;
+    w->governance &= event->duty == DSDN_GAS_DUTY_GOVERNANCE;
+}
+
 /* dsdn_weigh weighs a bundle that dsdn_prepare has accepted; `ops` are its events. */
 static inline struct dsdn_weight dsdn_weigh(const struct dsdn_reducer *reducers, const struct dsdn_bundle *bundle,
                                             const struct dsdn_op *ops)
 {
-    struct dsdn_weight w = {DSDN_GAS_BUNDLE + DSDN_GAS_BYTE * (DSDN_BUNDLE_LEN + (uint64_t)bundle->events_len), true, true};
-    for (uint32_t i = 0; i < bundle->event_count; i++) {
-        const struct dsdn_reducer *r = &reducers[ops[i].event];
-        w.gas += r->gas;
-        w.duties &= r->duty != DSDN_GAS_DUTY_NONE;
-        w.governance &= r->duty == DSDN_GAS_DUTY_GOVERNANCE;
-    }
+    struct dsdn_weight w = dsdn_weight_empty(bundle);
+    for (uint32_t i = 0; i < bundle->event_count; i++) dsdn_weight_add(&w, &reducers[ops[i].event]);
     return w;
 }
 

@@ -53,6 +53,25 @@ void intake_member(struct coordinator *c, struct dsdn_view bundles)
     }
 }
 
+void intake_ended(void *self, const struct dsdn_pool_end *end)
+{
+    struct coordinator *c = self;
+    struct dsdn_text t;
+    if (!c->serve.lines.listeners) return;
+    dsdn_text_init(&t, 1 << 10, 0);
+    dsdn_text_open(&t, '{');
+    dsdn_text_key(&t, "id");
+    dsdn_text_hex(&t, end->id, 32);
+    dsdn_text_key(&t, "author");
+    dsdn_text_hex(&t, end->author, 32);
+    dsdn_text_member_u64(&t, "nonce", end->nonce);
+    if (end->next) dsdn_text_member_u64(&t, "sequence", end->next - 1);
+    if (end->reason) dsdn_text_member_string(&t, "reason", end->reason);
+    dsdn_text_close(&t, '}');
+    if (!t.failed) dsdn_feed_tell(&c->serve.lines, dsdn_pool_end_name(end->kind), t.bytes, t.len);
+    dsdn_text_free(&t);
+}
+
 /* ---- HTTP ---- */
 
 /* The status of a request whose first refusal is this one, when nothing was accepted. */
@@ -64,6 +83,7 @@ static unsigned status_of(enum dsdn_pool_answer answer)
         [DSDN_POOL_NONCE_USED] = 409, [DSDN_POOL_NONCE_FAR] = 422,     [DSDN_POOL_NONCE_TAKEN] = 409,
         [DSDN_POOL_EXPIRED] = 422,    [DSDN_POOL_BAD_SIGNATURE] = 403, [DSDN_POOL_AUTHOR_FULL] = 429,
         [DSDN_POOL_POOL_FULL] = 503,  [DSDN_POOL_UNAVAILABLE] = 503,   [DSDN_POOL_AUTHOR_UNKNOWN] = 403,
+        [DSDN_POOL_FEE_TOO_LOW] = 402, [DSDN_POOL_OUT_OF_GAS] = 422,
     };
     return status[answer];
 }

@@ -5,6 +5,7 @@
 #include "net/server.h"
 
 struct coordinator;
+struct dsdn_pool_end;
 
 /* Requests whose bundles are being judged: some at a turn, those of all requests in turn, so that a large one
  * stops nobody. */
@@ -22,6 +23,9 @@ bool intake_judge(struct intake_queue *queue);
 
 /* intake_member takes bundles that another member of the committee took. */
 void intake_member(struct coordinator *c, struct dsdn_view bundles);
+
+/* intake_ended reports on GET /events how a bundle left the pool; self is the coordinator. */
+void intake_ended(void *self, const struct dsdn_pool_end *end);
 
 /* A file of bundles that is read as fast as the pool has room. */
 struct intake {

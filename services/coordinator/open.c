@@ -88,7 +88,9 @@ static int open_publisher(struct coordinator *c, struct dsdn_error *error)
                                      .path = c->pool_path,
                                      .catalogue = &dsdn_catalogue,
                                      .genesis = c->genesis.hash,
-                                     .author_rate_kib = o->author_rate_kib};
+                                     .author_rate_kib = o->author_rate_kib,
+                                     .ended = intake_ended,
+                                     .self = c};
     struct dsdn_signer_options signer = {
         .io = &dsdn_io_system, .path = c->signer_path, .genesis = c->genesis.hash, .key = &c->key};
     struct dsdn_pool_report kept;

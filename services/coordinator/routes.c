@@ -32,7 +32,7 @@ static const struct page pages[] = {
     {{GET("/ready", serve_ready), ALWAYS},
      "getReady", "Readiness check: 200 if a transaction that is submitted now will be published soon, otherwise 503", ANSWER},
     {{GET("/metrics", serve_metrics), ALWAYS}, "getMetrics", "Metrics for Prometheus", RAW(PAGE_METRICS_TYPE)},
-    {{GET("/events", serve_events), ALWAYS}, "getEvents", "The log output, as server-sent events", RAW("text/event-stream")},
+    {{GET("/events", serve_events), ALWAYS}, "getEvents", "The log output and the end of each transaction, as server-sent events", RAW("text/event-stream")},
     {{GET("/node/{id}/health", serve_node_health), NAME("id"), ALWAYS},
      "getNodeHealth", "Whether this coordinator can reach the node, and when it last did", RAW(JSON)},
     {{GET("/nonce/{id}", serve_nonce), KEY("id"), ALWAYS},

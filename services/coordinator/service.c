@@ -63,6 +63,7 @@ static void on_applied(void *self, const struct dsdn_engine *e, const struct dsd
 {
     struct coordinator *c = self;
     checkpoints_applied(&c->joining.checkpoints, dsdn_engine_state(e), batch);
+    if (c->pool) dsdn_pool_applied(c->pool, e, batch);
     if (!c->committee) return;
     if (c->publisher) dsdn_publisher_applied(c->publisher, e, batch);
     committee_applied(c->committee, dsdn_engine_state(e));

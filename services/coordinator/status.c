@@ -1,6 +1,9 @@
 /* status.c: where a coordinator stands, as JSON. */
 #include "services/coordinator/coordinator.h"
 
+#include "roles/chain/queries.h"
+#include "roles/gas/queries.h"
+
 static void status_follow(const struct coordinator *c, struct dsdn_text *t)
 {
     struct dsdn_follow_status status;
@@ -35,11 +38,37 @@ static void status_pool(const struct coordinator *c, struct dsdn_text *t)
     dsdn_text_member_u64(t, "taken", pool.taken);
     dsdn_text_member_u64(t, "settled", pool.settled);
     dsdn_text_member_u64(t, "expired", pool.expired);
+    for (int i = 0; i < DSDN_POOL_END_CNT; i++) dsdn_text_member_u64(t, dsdn_pool_end_name((enum dsdn_pool_end_kind)i), pool.ends[i]);
     dsdn_text_key(t, "answers");
     dsdn_text_open(t, '{');
     for (uint32_t i = 0; i < DSDN_POOL_ANSWER_CNT; i++)
         dsdn_text_member_u64(t, dsdn_pool_answer_name((enum dsdn_pool_answer)i), pool.answers[i]);
     dsdn_text_close(t, '}');
+    dsdn_text_close(t, '}');
+}
+
+/* What users pay and what the sequencer earns from it, in base units. */
+static void status_fees(const struct coordinator *c, struct dsdn_text *t)
+{
+    const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->follow));
+    const uint8_t *accounts[DSDN_PUBLISHERS_MAX];
+    struct dsdn_row_fee_total totals = dsdn_fee_totals(s);
+    dsdn_text_key(t, "fees");
+    dsdn_text_open(t, '{');
+    dsdn_text_member_u64(t, "gas_price_min", dsdn_gas_price(s));
+    dsdn_text_member_u64(t, "collected", totals.fees);
+    dsdn_text_member_u64(t, "publisher_fees", totals.publisher_fees);
+    dsdn_text_member_u64(t, "publisher_rewards", totals.publisher_rewards);
+    dsdn_text_key(t, "accounts");
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0, cnt = dsdn_publishers(s, accounts); i < cnt; i++) {
+        dsdn_text_open(t, '{');
+        dsdn_text_key(t, "account");
+        dsdn_text_hex(t, accounts[i], 32);
+        dsdn_text_member_u64(t, "balance", dsdn_chain_balance(s, accounts[i]));
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
     dsdn_text_close(t, '}');
 }
 
@@ -119,6 +148,7 @@ void coordinator_status(const struct coordinator *c, struct dsdn_text *t)
     status_follow(c, t);
     status_pool(c, t);
     status_publisher(c, t);
+    status_fees(c, t);
     status_fallback(c, t);
     committee_status(coordinator_members(c), t);
     dsdn_text_key(t, "node");

@@ -74,11 +74,13 @@ int dsdn_batcher_build(const struct dsdn_batcher_limits *limits, struct dsdn_poo
     for (uint32_t i = 0; i < selection->cnt && !rc; i++)
         rc = dsdn_batch_builder_bundle(builder, selection->blobs[i]->bundle,
                                        selection->blobs[i]->len - DSDN_DIRECT_PREFIX, error);
-    if (rc || selection->backlog) return rc;
+    if (rc) return rc;
     size_t most = (size_t)DSDN_SETTING(s, batch_max) - DSDN_BATCH_FIXED_LEN;
+    struct dsdn_pool_batch batch = {time_ms, origin->height, bytes_of(limits, most), events_of(limits), selection, selection->backlog};
+    if (selection->backlog) authority = NULL;
     if (authority && dsdn_batch_builder_size(builder) + dsdn_authority_bytes(authority) <= most)
         rc = dsdn_authority_say(authority, builder, error);
     if (rc) return rc;
-    rc = dsdn_pool_fill(pool, e, time_ms, bytes_of(limits, most), events_of(limits), builder, filled, error);
+    rc = dsdn_pool_fill_batch(pool, e, &batch, builder, filled, error);
     return rc || !authority ? rc : dsdn_authority_conclude(authority, s, time_ms, builder, error);
 }

@@ -1,8 +1,7 @@
-#include "sinks/publish/pool.h"
+#include "sinks/publish/pool_private.h"
 
 #include "log/hash.h"
-#include "sinks/publish/journal.h"
-#include "sinks/publish/pool_entries.h"
+#include "statemachine/clock.h"
 #include "statemachine/prepare.h"
 
 #include <stdlib.h>
@@ -13,18 +12,6 @@
 #define KEY_CACHE_KEYS 4096u
 #define FREE_KIB       64u /* refused, or of a stranger in one batch */
 #define RESTING_BYTES  ((size_t)1 << 20)
-
-struct dsdn_pool {
-    struct dsdn_pool_options options;
-    struct dsdn_journal *journal;
-    struct pool_entries entries;
-    struct dsdn_batch_builder *builder; /* one bundle as a batch, for dsdn_prepare */
-    struct dsdn_prepared prepared;
-    struct dsdn_key_cache *cache;
-    uint64_t answers[DSDN_POOL_ANSWER_CNT], expired, settled;
-    size_t held_bytes;
-    uint32_t held_events;
-};
 
 static const char *const answer_names[] = {
 #define X(name, text) #name,
@@ -55,6 +42,7 @@ static int recall(void *self, const uint8_t *payload, size_t len, struct dsdn_er
     struct dsdn_bundle bundle;
     const uint8_t *p = payload;
     uint8_t id[32];
+    if (pool_recall_end(pool, payload, len)) return DSDN_OK;
     int rc = dsdn_bundle_next(payload, &p, payload + len, &bundle, error);
     if (rc) return rc;
     if (p != payload + len || bundle.kind != DSDN_BUNDLE_POOL)
@@ -63,8 +51,15 @@ static int recall(void *self, const uint8_t *payload, size_t len, struct dsdn_er
     /* Two of one nonce: the first had left the pool before the second was accepted, and the file is not
      * rewritten yet. */
     struct pool_entry *left = pool_entries_find(&pool->entries, bundle.author, bundle.nonce);
-    if (left) pool_entries_drop(&pool->entries, left);
-    return pool_entries_add(&pool->entries, &bundle, id, payload, (uint32_t)len, error);
+    if (left && dsdn_equal32(left->id, id)) {
+        pool_entries_drop(&pool->entries, left);
+    } else if (left) { /* unless a later record ends it, the next settled batch does */
+        left->vacated = true;
+        pool_entries_take(&pool->entries, left, 1);
+    }
+    rc = pool_entries_add(&pool->entries, &bundle, id, payload, (uint32_t)len, error);
+    if (!rc) pool_read_terms(pool->options.catalogue, &bundle, pool->entries.waiting.last);
+    return rc;
 }
 
 int dsdn_pool_open(const struct dsdn_pool_options *options, struct dsdn_pool **out,
@@ -119,7 +114,7 @@ void dsdn_pool_close(struct dsdn_pool *pool)
 /* ---- taking in ---- */
 
 /* Where a nonce stands after a state, valid_until aside (docs/formats/state.md, A bundle). */
-static enum dsdn_pool_answer judge_nonce(const struct dsdn_state *s, const uint8_t author[32], uint64_t nonce)
+enum dsdn_pool_answer pool_judge_nonce(const struct dsdn_state *s, const uint8_t author[32], uint64_t nonce)
 {
     uint32_t row = dsdn_sys_nonce_find(s, author);
     struct dsdn_sys_row_nonce n = {.highest = 0};
@@ -137,11 +132,6 @@ static bool author_unknown(const struct dsdn_pool *pool, const struct dsdn_state
            catalogue->admits(s, author) != DSDN_OUTCOME_OK;
 }
 
-static bool expired(uint64_t valid_until, uint64_t time_ms)
-{
-    return valid_until && time_ms > valid_until;
-}
-
 /* How long the rate limit takes to pay off so many bytes. */
 static uint64_t volume_us(const struct dsdn_pool *pool, size_t bytes)
 {
@@ -156,19 +146,23 @@ static bool rests(const struct dsdn_pool *pool, const struct pool_author *author
            author->volume_us / 1000 > time_ms + volume_us(pool, DSDN_POOL_VOLUME_BURST) / 1000;
 }
 
-static enum dsdn_pool_answer judge_room(const struct dsdn_pool *pool, const uint8_t author[32], size_t len,
-                                        uint64_t now_ms)
+bool pool_full(const struct dsdn_pool *pool, uint32_t bundles, size_t len)
 {
     const struct dsdn_pool_options *o = &pool->options;
     const struct pool_entries *entries = &pool->entries;
-    struct pool_author *a = pool_entries_author(entries, author);
-    if (a && (a->cnt >= o->author_bundles_max || a->bytes + len > o->author_bytes_max))
-        return DSDN_POOL_AUTHOR_FULL;
-    if (a && rests(pool, a, now_ms) && a->bytes + len > RESTING_BYTES) return DSDN_POOL_AUTHOR_FULL;
-    if (!a && len > o->author_bytes_max) return DSDN_POOL_AUTHOR_FULL;
-    bool full = entries->waiting.cnt + entries->taken.cnt >= o->bundles_max ||
-                entries->waiting.bytes + entries->taken.bytes + len > o->bytes_max;
-    return full ? DSDN_POOL_POOL_FULL : DSDN_POOL_ACCEPTED;
+    return entries->waiting.cnt + entries->taken.cnt + bundles > o->bundles_max ||
+           entries->waiting.bytes + entries->taken.bytes + len > o->bytes_max;
+}
+
+/* Is there room for `bundles` more bundles of this author, with `len` more bytes? */
+static bool author_has_room(const struct dsdn_pool *pool, const uint8_t author[32], bool pays, uint32_t bundles, size_t len,
+                            uint64_t now_ms)
+{
+    const struct dsdn_pool_options *o = &pool->options;
+    struct pool_author *a = pool_entries_author(&pool->entries, author);
+    if (!a) return len <= o->author_bytes_max;
+    if (a->cnt + bundles > o->author_bundles_max || a->bytes + len > o->author_bytes_max) return false;
+    return pays || !rests(pool, a, now_ms) || a->bytes + len <= RESTING_BYTES;
 }
 
 /* Frames, payloads and signature, by the same code that judges batches: the bundle as a batch of its own. id:
@@ -198,36 +192,60 @@ static enum dsdn_pool_answer judge_content(struct dsdn_pool *pool, const struct 
     return good ? DSDN_POOL_ACCEPTED : DSDN_POOL_BAD_SIGNATURE;
 }
 
+/* `judged` has the bundle's terms and rank.  `old` is the waiting bundle that it replaces, or NULL. */
+static enum dsdn_pool_answer keep(struct dsdn_pool *pool, const struct dsdn_bundle *bundle, struct dsdn_view record, const uint8_t id[32],
+                                  const struct pool_entry *judged, struct pool_entry *old, struct dsdn_error *error)
+{
+    /* The entry first: a record that is in the file without an entry could not be taken back. */
+    if (pool_entries_add(&pool->entries, bundle, id, record.bytes, (uint32_t)record.len, error)) return DSDN_POOL_UNAVAILABLE;
+    struct pool_entry *entry = pool->entries.waiting.last;
+    if (dsdn_journal_append(pool->journal, &record, 1, error)) {
+        pool_entries_drop(&pool->entries, entry);
+        return DSDN_POOL_UNAVAILABLE;
+    }
+    entry->terms = judged->terms;
+    entry->spends = judged->spends;
+    if (pool->priced) pool_entries_rank(&pool->entries, entry, judged->rank);
+    if (old) pool_drop(pool, old, "REPLACED");
+    return DSDN_POOL_ACCEPTED;
+}
+
 static enum dsdn_pool_answer offer(struct dsdn_pool *pool, const struct dsdn_engine *e, uint64_t now_ms,
                                    const struct dsdn_bundle *bundle, const uint8_t *bytes, size_t len,
                                    const uint8_t id[32], struct dsdn_error *error)
 {
     const struct dsdn_state *s = dsdn_engine_state(e);
     size_t room = (size_t)DSDN_SETTING(s, batch_max) - DSDN_BATCH_FIXED_LEN;
+    bool priced = pool_priced(pool, s);
     if (bundle->kind != DSDN_BUNDLE_POOL) return DSDN_POOL_WRONG_KIND;
     if (len > room) return DSDN_POOL_TOO_LARGE;
     struct pool_entry *same = pool_entries_find(&pool->entries, bundle->author, bundle->nonce);
-    if (same && !same->taken && expired(same->valid_until, now_ms)) { /* nobody looked at it since */
+    bool lapsed = same && !same->taken && pool_expired(same->valid_until, now_ms); /* nobody looked at it since */
+    if (lapsed && !priced) {
         pool->expired++;
         pool_entries_drop(&pool->entries, same);
         same = NULL;
     }
-    if (same) return dsdn_equal32(same->id, id) ? DSDN_POOL_KNOWN : DSDN_POOL_NONCE_TAKEN;
-    if (expired(bundle->valid_until, now_ms)) return DSDN_POOL_EXPIRED;
+    if (same && !lapsed && dsdn_equal32(same->id, id)) return DSDN_POOL_KNOWN;
+    if (same && (same->taken || !priced)) return DSDN_POOL_NONCE_TAKEN;
+    if (pool_expired(bundle->valid_until, now_ms) || (priced && pool_expired(bundle->valid_until, dsdn_head(s)->time_ms)))
+        return DSDN_POOL_EXPIRED;
     if (author_unknown(pool, s, bundle->author)) return DSDN_POOL_AUTHOR_UNKNOWN;
-    enum dsdn_pool_answer answer = judge_nonce(s, bundle->author, bundle->nonce);
-    if (answer == DSDN_POOL_ACCEPTED) answer = judge_room(pool, bundle->author, len, now_ms);
-    if (answer == DSDN_POOL_ACCEPTED) answer = judge_content(pool, e, bytes, len, id, error);
+    enum dsdn_pool_answer answer = pool_judge_nonce(s, bundle->author, bundle->nonce);
     if (answer != DSDN_POOL_ACCEPTED) return answer;
-    /* The entry first: a record that is in the file without an entry could not be taken back. */
-    struct dsdn_view record = {bytes, len};
-    if (pool_entries_add(&pool->entries, bundle, id, bytes, (uint32_t)len, error))
-        return DSDN_POOL_UNAVAILABLE;
-    if (dsdn_journal_append(pool->journal, &record, 1, error)) {
-        pool_entries_drop(&pool->entries, pool_entries_find(&pool->entries, bundle->author, bundle->nonce));
-        return DSDN_POOL_UNAVAILABLE;
-    }
-    return DSDN_POOL_ACCEPTED;
+
+    struct pool_entry judged = {.nonce = bundle->nonce};
+    pool_read_terms(pool->options.catalogue, bundle, &judged);
+    if (priced) answer = pool_judge_fee(pool, s, bundle->author, &judged, lapsed ? NULL : same, error);
+    if (answer != DSDN_POOL_ACCEPTED) return answer;
+    uint32_t more = !same;
+    size_t growth = !same ? len : len > same->len ? len - same->len : 0;
+    if (!author_has_room(pool, bundle->author, pool_pays(pool, &judged), more, growth, now_ms)) return DSDN_POOL_AUTHOR_FULL;
+    if (!priced && pool_full(pool, more, growth)) return DSDN_POOL_POOL_FULL;
+    answer = judge_content(pool, e, bytes, len, id, error);
+    if (answer != DSDN_POOL_ACCEPTED) return answer;
+    if (!pool_evict(pool, bundle->author, &judged.rank, more, growth)) return DSDN_POOL_POOL_FULL;
+    return keep(pool, bundle, (struct dsdn_view){bytes, len}, id, &judged, same, error);
 }
 
 enum dsdn_pool_answer dsdn_pool_offer(struct dsdn_pool *pool, const struct dsdn_engine *e, uint64_t now_ms,
@@ -255,7 +273,7 @@ bool dsdn_pool_find(const struct dsdn_pool *pool, const uint8_t author[32], uint
                     struct dsdn_view *bundle)
 {
     const struct pool_entry *entry = pool_entries_find(&pool->entries, author, nonce);
-    if (!entry || (!entry->taken && expired(entry->valid_until, now_ms))) return false;
+    if (!entry || (!entry->taken && pool_expired(entry->valid_until, now_ms))) return false;
     *bundle = (struct dsdn_view){entry->bytes, entry->len};
     return true;
 }
@@ -271,7 +289,7 @@ int dsdn_pool_sync(struct dsdn_pool *pool, struct dsdn_error *error)
 static void put_aside(struct dsdn_pool *pool, uint64_t time_ms, uint64_t next)
 {
     for (struct pool_entry *entry; (entry = pool_entries_spent(&pool->entries));)
-        if (expired(entry->valid_until, time_ms)) {
+        if (pool_expired(entry->valid_until, time_ms)) {
             pool->expired++;
             pool_entries_drop(&pool->entries, entry);
         } else
@@ -285,28 +303,30 @@ static bool unheard(const struct dsdn_state *s, const struct pool_entry *entry)
            dsdn_sys_nonce_find(s, entry->author->key) == DSDN_NO_ROW;
 }
 
-int dsdn_pool_fill(struct dsdn_pool *pool, const struct dsdn_engine *e, uint64_t time_ms, size_t bytes_max,
-                   uint32_t events_max, struct dsdn_batch_builder *builder, struct dsdn_pool_filled *filled,
-                   struct dsdn_error *error)
+bool pool_throttled(const struct dsdn_pool *pool, const struct dsdn_state *s, const struct pool_entry *entry, uint64_t time_ms)
 {
-    const struct dsdn_state *s = dsdn_engine_state(e);
+    return author_unknown(pool, s, entry->author->key) ||
+           (!pool_pays(pool, entry) && (rests(pool, entry->author, time_ms) || unheard(s, entry)));
+}
+
+/* Before protocol 3.0.0. */
+static int fill_by_arrival(struct dsdn_pool *pool, const struct dsdn_state *s, uint64_t time_ms, size_t bytes_max,
+                           uint32_t events_max, struct dsdn_batch_builder *builder, struct dsdn_pool_filled *filled,
+                           struct dsdn_error *error)
+{
     size_t hard = (size_t)DSDN_SETTING(s, batch_max) - DSDN_BATCH_FIXED_LEN;
     struct pool_entry *at = NULL;
     int rc = DSDN_OK;
-    *filled = (struct dsdn_pool_filled){0, 0};
     if (bytes_max > hard) bytes_max = hard;
-    pool->held_bytes = pool->held_events = 0;
-    pool_entries_begin(&pool->entries, time_ms);
     for (struct pool_entry *entry; !rc && (entry = pool_entries_turn(&pool->entries, &at));) {
-        enum dsdn_pool_answer nonce = judge_nonce(s, entry->author->key, entry->nonce);
-        if (nonce == DSDN_POOL_NONCE_USED || expired(entry->valid_until, time_ms)) {
+        enum dsdn_pool_answer nonce = pool_judge_nonce(s, entry->author->key, entry->nonce);
+        if (nonce == DSDN_POOL_NONCE_USED || pool_expired(entry->valid_until, time_ms)) {
             pool_entries_spend(&pool->entries, entry);
             continue;
         }
         /* Lower nonces of the author leave with this batch, so FAR is judged again for the next one.  He was
          * known when it was accepted: a batch that is rolled back may have made him so, and will again. */
-        if (nonce == DSDN_POOL_NONCE_FAR || author_unknown(pool, s, entry->author->key) ||
-            rests(pool, entry->author, time_ms) || unheard(s, entry)) {
+        if (nonce == DSDN_POOL_NONCE_FAR || pool_throttled(pool, s, entry, time_ms)) {
             pool->held_bytes += entry->len;
             pool->held_events += entry->events;
             continue;
@@ -326,6 +346,27 @@ int dsdn_pool_fill(struct dsdn_pool *pool, const struct dsdn_engine *e, uint64_t
     return rc;
 }
 
+int dsdn_pool_fill_batch(struct dsdn_pool *pool, const struct dsdn_engine *e, const struct dsdn_pool_batch *batch,
+                         struct dsdn_batch_builder *builder, struct dsdn_pool_filled *filled, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    *filled = (struct dsdn_pool_filled){0, 0};
+    pool->held_bytes = pool->held_events = 0;
+    pool_entries_begin(&pool->entries, batch->time_ms);
+    /* A rollback can take the state back to before the upgrade. */
+    if (batch->backlog && !dsdn_state_v3(s)) return DSDN_OK;
+    if (pool_priced(pool, s)) return pool_fill_by_price(pool, s, batch, builder, filled, error);
+    return batch->backlog ? DSDN_OK : fill_by_arrival(pool, s, batch->time_ms, batch->bytes_max, batch->events_max, builder, filled, error);
+}
+
+int dsdn_pool_fill(struct dsdn_pool *pool, const struct dsdn_engine *e, uint64_t time_ms, size_t bytes_max,
+                   uint32_t events_max, struct dsdn_batch_builder *builder, struct dsdn_pool_filled *filled,
+                   struct dsdn_error *error)
+{
+    struct dsdn_pool_batch batch = {time_ms, dsdn_head(dsdn_engine_state(e))->origin_height, bytes_max, events_max, NULL, false};
+    return dsdn_pool_fill_batch(pool, e, &batch, builder, filled, error);
+}
+
 void dsdn_pool_took(struct dsdn_pool *pool, uint64_t next)
 {
     pool_entries_take_picked(&pool->entries, next);
@@ -335,9 +376,9 @@ void dsdn_pool_took(struct dsdn_pool *pool, uint64_t next)
 static void make_way(struct dsdn_pool *pool, struct pool_author *a, uint64_t time_ms)
 {
     struct pool_entries *entries = &pool->entries;
-    while (a->highest && rests(pool, a, time_ms) &&
+    while (a->highest && !pool_pays(pool, a->highest) && rests(pool, a, time_ms) &&
            entries->waiting.bytes + entries->taken.bytes > pool->options.bytes_max / 2)
-        pool_entries_drop(entries, a->highest);
+        pool_drop(pool, a->highest, "EVICTED");
 }
 
 void dsdn_pool_refused(struct dsdn_pool *pool, const struct dsdn_engine *e, const uint8_t author[32],
@@ -361,11 +402,6 @@ void dsdn_pool_charge(struct dsdn_pool *pool, const uint8_t author[32], size_t b
     make_way(pool, a, time_ms);
 }
 
-void dsdn_pool_rolled_back(struct dsdn_pool *pool, uint64_t next)
-{
-    pool_entries_return(&pool->entries, next);
-}
-
 static int write_live(void *self, struct dsdn_journal *to, struct dsdn_error *error)
 {
     struct dsdn_pool *pool = self;
@@ -384,7 +420,7 @@ int dsdn_pool_settled(struct dsdn_pool *pool, uint64_t next, struct dsdn_error *
     struct pool_entries *entries = &pool->entries;
     while (entries->taken.first && entries->taken.first->taken <= next) {
         pool->settled++;
-        pool_entries_drop(entries, entries->taken.first);
+        pool_settle(pool, entries->taken.first);
     }
     uint64_t live = DSDN_JOURNAL_HEADER_LEN + entries->waiting.bytes + entries->taken.bytes +
                     (uint64_t)DSDN_JOURNAL_RECORD_LEN * (entries->waiting.cnt + entries->taken.cnt);
@@ -405,5 +441,6 @@ void dsdn_pool_stats(const struct dsdn_pool *pool, struct dsdn_pool_stats *stats
                                       .expired = pool->expired,
                                       .settled = pool->settled,
                                       .journal_bytes = dsdn_journal_bytes(pool->journal)};
+    memcpy(stats->ends, pool->ends, sizeof stats->ends);
     memcpy(stats->answers, pool->answers, sizeof stats->answers);
 }

@@ -8,7 +8,7 @@
  * Order: the bundles of one author leave by ascending nonce; authors are served in order of arrival.  (A
  * lower nonce that arrives after a higher one has left is still good within the window of 64 nonces.)
  *
- * Bounds: bundles and bytes, of one author and altogether; memory is the bytes of the bundles and about 200
+ * Bounds: bundles and bytes, of one author and altogether; memory is the bytes of the bundles and about 350
  * bytes each.
  *
  * The authority pays for every byte of a batch, also of events that are refused.  So whoever has events
@@ -20,11 +20,15 @@
  * once and author_rate_kib a second after that (volume.h says which bytes count).  An author above
  * the limit waits in the same way.
  *
+ * Under protocol 3.0.0 the order is by price, a bundle that pays for gas is subject to no rate limit, and bundles can be replaced,
+ * evicted and dropped.  docs/reference/fees.md has these rules.
+ *
  * Not thread safe. */
 #ifndef DSDN_SINKS_PUBLISH_POOL_H
 #define DSDN_SINKS_PUBLISH_POOL_H
 
 #include "log/io.h"
+#include "statemachine/direct.h"
 #include "statemachine/engine.h"
 
 #define DSDN_POOL_BUNDLES        262144u
@@ -34,6 +38,8 @@
 #define DSDN_POOL_REFUSED_MS     4000u
 #define DSDN_POOL_VOLUME_KIB     1u
 #define DSDN_POOL_VOLUME_BURST   DSDN_POOL_AUTHOR_BYTES /* what the pool takes from a new author is not delayed */
+#define DSDN_POOL_GAP_MS         2000u    /* a bundle waits this long for a missing lower nonce */
+#define DSDN_POOL_KEEP_MS        3600000u /* of the fair clock, for a bundle without valid_until */
 
 /* What became of a bundle.  name, text */
 #define DSDN_POOL_ANSWER_LIST(X)                                                                             \
@@ -51,7 +57,9 @@
     X(AUTHOR_FULL, "this author has too many pending transactions; try later")                               \
     X(POOL_FULL, "the pool is full; try later")                                                              \
     X(UNAVAILABLE, "it could not be stored: out of memory, or a disk error")                                 \
-    X(AUTHOR_UNKNOWN, "the author has no account and no role in the network, so no batch could include it yet")
+    X(AUTHOR_UNKNOWN, "the author has no account and no role in the network, so no batch could include it yet") \
+    X(FEE_TOO_LOW, "the gas price is below the minimum, or the author cannot pay for all pending transactions") \
+    X(OUT_OF_GAS, "the transaction needs more gas than the limit that it offers")
 
 enum dsdn_pool_answer {
 #define X(name, text) DSDN_POOL_##name,
@@ -64,6 +72,19 @@ enum dsdn_pool_answer {
 const char *dsdn_pool_answer_name(enum dsdn_pool_answer answer);
 const char *dsdn_pool_answer_text(enum dsdn_pool_answer answer);
 
+/* How an accepted bundle left the pool.  CONFIRMED and FAILED are settled; DROPPED promises nothing, because somebody else may
+ * still publish the bundle. */
+enum dsdn_pool_end_kind { DSDN_POOL_CONFIRMED, DSDN_POOL_FAILED, DSDN_POOL_DROPPED, DSDN_POOL_END_CNT };
+struct dsdn_pool_end {
+    enum dsdn_pool_end_kind kind;
+    const uint8_t *id, *author;
+    uint64_t nonce;
+    uint64_t next;      /* the batch before this sequence used its nonce; 0: none did, or it is not known */
+    const char *reason; /* NULL if CONFIRMED */
+};
+/* "tx_confirmed" and so on. */
+const char *dsdn_pool_end_name(enum dsdn_pool_end_kind kind);
+
 struct dsdn_pool;
 
 struct dsdn_pool_options {
@@ -74,6 +95,9 @@ struct dsdn_pool_options {
     uint32_t bundles_max, author_bundles_max; /* 0: the bounds above */
     size_t bytes_max, author_bytes_max;
     uint32_t author_rate_kib; /* a second; 0: DSDN_POOL_VOLUME_KIB */
+    /* Called once for each accepted bundle, under protocol 3.0.0.  It must not call the pool.  May be NULL. */
+    void (*ended)(void *self, const struct dsdn_pool_end *end);
+    void *self;
 };
 
 /* What opening found. */
@@ -116,6 +140,20 @@ int dsdn_pool_fill(struct dsdn_pool *pool, const struct dsdn_engine *e, uint64_t
                    uint32_t events_max, struct dsdn_batch_builder *builder, struct dsdn_pool_filled *filled,
                    struct dsdn_error *error);
 
+/* dsdn_pool_fill_batch is dsdn_pool_fill for a caller who knows the rest of the batch. */
+struct dsdn_pool_batch {
+    uint64_t time_ms, height; /* of the batch and of its origin */
+    size_t bytes_max;
+    uint32_t events_max;
+    const struct dsdn_direct_selection *direct; /* may be NULL */
+    bool backlog;                               /* it may hold only the founders' governance */
+};
+int dsdn_pool_fill_batch(struct dsdn_pool *pool, const struct dsdn_engine *e, const struct dsdn_pool_batch *batch,
+                         struct dsdn_batch_builder *builder, struct dsdn_pool_filled *filled, struct dsdn_error *error);
+
+/* dsdn_pool_applied is told of every batch that the follower applies, whoever made it; e has the state after it. */
+void dsdn_pool_applied(struct dsdn_pool *pool, const struct dsdn_engine *e, const struct dsdn_prepared *batch);
+
 /* dsdn_pool_took: the bundles of the last _fill are in the batch before sequence `next`.  Without this call
  * they go on waiting. */
 void dsdn_pool_took(struct dsdn_pool *pool, uint64_t next);
@@ -145,6 +183,7 @@ struct dsdn_pool_stats {
     uint32_t held_events;
     uint64_t expired, settled; /* dropped since it was opened */
     uint64_t journal_bytes;
+    uint64_t ends[DSDN_POOL_END_CNT];
 };
 void dsdn_pool_stats(const struct dsdn_pool *pool, struct dsdn_pool_stats *stats);
 

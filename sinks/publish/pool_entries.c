@@ -78,8 +78,15 @@ static struct pool_author **author_slot_of(const struct pool_entries *p, const u
 struct pool_entry *pool_entries_find(const struct pool_entries *p, const uint8_t author[32], uint64_t nonce)
 {
     struct pool_entry *entry = *slot_of(p, author, nonce);
-    while (entry && (entry->nonce != nonce || !dsdn_equal32(entry->author->key, author)))
+    while (entry && (entry->vacated || entry->nonce != nonce || !dsdn_equal32(entry->author->key, author)))
         entry = entry->hash_next;
+    return entry;
+}
+
+struct pool_entry *pool_entries_find_id(const struct pool_entries *p, const uint8_t author[32], uint64_t nonce, const uint8_t id[32])
+{
+    struct pool_entry *entry = *slot_of(p, author, nonce);
+    while (entry && !dsdn_equal32(entry->id, id)) entry = entry->hash_next;
     return entry;
 }
 
@@ -160,23 +167,90 @@ static void list_remove(struct pool_list *list, struct pool_entry *entry)
     list->bytes -= entry->len;
 }
 
-/* Into the author's waiting ones; nonces mostly come in ascending order. */
-static void author_insert(struct pool_entry *entry)
+/* ---- orders of the waiting bundles ---- */
+
+static bool by_nonce(const struct pool_node *a, const struct pool_node *b)
 {
-    struct pool_author *a = entry->author;
-    struct pool_entry *lower = a->highest;
-    while (lower && lower->nonce > entry->nonce) lower = lower->lower;
-    entry->lower = lower;
-    entry->higher = lower ? lower->higher : a->lowest;
-    *(lower ? &lower->higher : &a->lowest) = entry;
-    *(entry->higher ? &entry->higher->lower : &a->highest) = entry;
+    const struct pool_entry *x = POOL_ENTRY_OF(a, by_nonce), *y = POOL_ENTRY_OF(b, by_nonce);
+    return x->nonce != y->nonce ? x->nonce < y->nonce : x->arrival < y->arrival;
 }
 
-static void author_remove(struct pool_entry *entry)
+static bool outranks(const struct pool_entry *x, const struct pool_entry *y)
+{
+    if (x->rank.duty != y->rank.duty) return x->rank.duty;
+    return x->rank.price != y->rank.price ? x->rank.price > y->rank.price : x->arrival < y->arrival;
+}
+
+bool pool_by_rank(const struct pool_node *a, const struct pool_node *b)
+{
+    return outranks(POOL_ENTRY_OF(a, by_rank), POOL_ENTRY_OF(b, by_rank));
+}
+
+bool pool_by_cheapness(const struct pool_node *a, const struct pool_node *b)
+{
+    return outranks(POOL_ENTRY_OF(b, by_cheapness), POOL_ENTRY_OF(a, by_cheapness));
+}
+
+bool pool_by_expiry(const struct pool_node *a, const struct pool_node *b)
+{
+    const struct pool_entry *x = POOL_ENTRY_OF(a, by_expiry), *y = POOL_ENTRY_OF(b, by_expiry);
+    uint64_t first = x->valid_until ? x->valid_until : x->rank.drop_at, second = y->valid_until ? y->valid_until : y->rank.drop_at;
+    return first != second ? first < second : x->arrival < y->arrival;
+}
+
+/* Sets the author's lowest and highest waiting bundle, which stand for the author in `heads` and `tails`. */
+static void set_lowest(struct pool_entries *p, struct pool_author *a, struct pool_entry *entry)
+{
+    if (a->lowest) pool_tree_remove(&p->heads[a->lowest->rank.duty], &a->lowest->by_rank, pool_by_rank);
+    if (entry) pool_tree_insert(&p->heads[entry->rank.duty], &entry->by_rank, pool_by_rank);
+    a->lowest = entry;
+}
+
+static void set_highest(struct pool_entries *p, struct pool_author *a, struct pool_entry *entry)
+{
+    if (a->highest) pool_tree_remove(&p->tails, &a->highest->by_cheapness, pool_by_cheapness);
+    if (entry) pool_tree_insert(&p->tails, &entry->by_cheapness, pool_by_cheapness);
+    a->highest = entry;
+}
+
+static void author_insert(struct pool_entries *p, struct pool_entry *entry)
 {
     struct pool_author *a = entry->author;
-    *(entry->lower ? &entry->lower->higher : &a->lowest) = entry->higher;
-    *(entry->higher ? &entry->higher->lower : &a->highest) = entry->lower;
+    struct pool_node *after = pool_tree_after(a->by_nonce, &entry->by_nonce, by_nonce);
+    entry->higher = after ? POOL_ENTRY_OF(after, by_nonce) : NULL;
+    entry->lower = entry->higher ? entry->higher->lower : a->highest;
+    if (entry->lower) entry->lower->higher = entry;
+    else set_lowest(p, a, entry);
+    if (entry->higher) entry->higher->lower = entry;
+    else set_highest(p, a, entry);
+    pool_tree_insert(&a->by_nonce, &entry->by_nonce, by_nonce);
+    pool_tree_insert(&p->expiry[!entry->valid_until], &entry->by_expiry, pool_by_expiry);
+    a->waiting.bytes += entry->len;
+    a->waiting.events += entry->events;
+    a->waiting.fees += entry->rank.fee;
+    if (entry->rank.duty) a->waiting.duty_gas += entry->terms.weight.gas;
+}
+
+static void author_remove(struct pool_entries *p, struct pool_entry *entry)
+{
+    struct pool_author *a = entry->author;
+    if (entry->lower) entry->lower->higher = entry->higher;
+    else set_lowest(p, a, entry->higher);
+    if (entry->higher) entry->higher->lower = entry->lower;
+    else set_highest(p, a, entry->lower);
+    pool_tree_remove(&a->by_nonce, &entry->by_nonce, by_nonce);
+    pool_tree_remove(&p->expiry[!entry->valid_until], &entry->by_expiry, pool_by_expiry);
+    a->waiting.bytes -= entry->len;
+    a->waiting.events -= entry->events;
+    a->waiting.fees -= entry->rank.fee;
+    if (entry->rank.duty) a->waiting.duty_gas -= entry->terms.weight.gas;
+}
+
+void pool_entries_rank(struct pool_entries *p, struct pool_entry *entry, struct pool_rank rank)
+{
+    if (!entry->taken) author_remove(p, entry);
+    entry->rank = rank;
+    if (!entry->taken) author_insert(p, entry);
 }
 
 static void author_release(struct pool_entries *p, struct pool_author *author)
@@ -221,6 +295,8 @@ int pool_entries_add(struct pool_entries *p, const struct dsdn_bundle *bundle, c
                                  .arrival = p->arrivals++,
                                  .events = bundle->event_count,
                                  .len = len};
+    uint64_t priority = mix(p->seed + entry->arrival);
+    entry->by_nonce.priority = entry->by_rank.priority = entry->by_cheapness.priority = entry->by_expiry.priority = priority;
     memcpy(entry->id, id, 32);
     memcpy(entry->bytes, bytes, len);
     struct pool_entry **slot = slot_of(p, bundle->author, bundle->nonce);
@@ -229,7 +305,7 @@ int pool_entries_add(struct pool_entries *p, const struct dsdn_bundle *bundle, c
     author->cnt++;
     author->bytes += len;
     list_insert(&p->waiting, entry, NULL);
-    author_insert(entry);
+    author_insert(p, entry);
     return DSDN_OK;
 }
 
@@ -239,7 +315,7 @@ void pool_entries_drop(struct pool_entries *p, struct pool_entry *entry)
     struct pool_entry **at = slot_of(p, author->key, entry->nonce);
     while (*at != entry) at = &(*at)->hash_next;
     *at = entry->hash_next;
-    if (!entry->taken) author_remove(entry);
+    if (!entry->taken) author_remove(p, entry);
     list_remove(entry->taken ? &p->taken : &p->waiting, entry);
     author->cnt--;
     author->bytes -= entry->len;
@@ -296,9 +372,9 @@ struct pool_entry *pool_entries_spent(struct pool_entries *p)
 
 void pool_entries_take(struct pool_entries *p, struct pool_entry *entry, uint64_t next)
 {
-    author_remove(entry);
+    author_remove(p, entry);
     list_remove(&p->waiting, entry);
-    entry->taken = next;
+    entry->taken = p->taken.last && p->taken.last->taken > next ? p->taken.last->taken : next;
     list_insert(&p->taken, entry, NULL);
 }
 
@@ -330,6 +406,6 @@ void pool_entries_return(struct pool_entries *p, uint64_t next)
         while (before && before->arrival < entry->arrival) before = before->next;
         entry->taken = 0;
         list_insert(&p->waiting, entry, before);
-        author_insert(entry);
+        author_insert(p, entry);
     }
 }

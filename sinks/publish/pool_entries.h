@@ -2,9 +2,17 @@
 #ifndef DSDN_SINKS_PUBLISH_POOL_ENTRIES_H
 #define DSDN_SINKS_PUBLISH_POOL_ENTRIES_H
 
-#include "log/batch.h"
+#include "roles/gas/queries.h"
+#include "sinks/publish/pool_tree.h"
 
 struct pool_author;
+
+/* What places a waiting bundle in the orders of protocol 3.0.0.  Change it with pool_entries_rank. */
+struct pool_rank {
+    bool duty;           /* it is expected to be exempt from gas */
+    uint64_t price, fee; /* the fee of a duty is 0 */
+    uint64_t drop_at;    /* without valid_until: the reading of the fair clock after which it is dropped */
+};
 
 /* A bundle.  It is in `waiting` (taken == 0; also while it is picked) or in `taken`. */
 struct pool_entry {
@@ -15,6 +23,15 @@ struct pool_entry {
     uint64_t nonce, valid_until;
     uint64_t arrival; /* counts up */
     uint64_t taken;   /* the nonce is used in the state with so many batches applied; 0: it waits */
+    struct pool_node by_nonce, by_rank, by_cheapness, by_expiry; /* in the trees of the waiting ones */
+    struct pool_rank rank;
+    struct dsdn_fee_terms terms;
+    uint64_t spends;      /* the most that its events take from the author, apart from row fees */
+    uint64_t gap_ms;      /* when a fill first found a gap before its nonce; 0: never */
+    uint64_t decided;     /* the follower's batch before this sequence used its nonce; 0: none is known */
+    dsdn_outcome outcome; /* there: of its first rejected event, or DUPLICATE if another bundle used the nonce */
+    bool expired;         /* a batch that is not settled yet has passed its valid_until */
+    bool vacated;         /* it has given up its nonce, so pool_entries_find does not see it */
     uint8_t id[32];
     uint32_t events, len;
     uint8_t bytes[];
@@ -30,6 +47,16 @@ struct pool_author {
     size_t bytes;
     uint64_t debt_ms; /* when what was refused of him is forgotten; he is remembered until then */
     uint64_t volume_us; /* when the bytes charged to the author are paid off, in microseconds */
+    struct pool_node *by_nonce;
+    struct pool_sums {
+        size_t bytes;
+        uint32_t events;
+        uint64_t fees, duty_gas;
+    } waiting;
+    struct pool_turn { /* what the fill of turn_number has picked */
+        uint32_t events;
+        uint64_t nonce, spent, duty_gas;
+    } filled;
     uint8_t key[32];
 };
 
@@ -42,6 +69,9 @@ struct pool_list {
 struct pool_entries {
     struct pool_list waiting; /* by arrival */
     struct pool_list taken;   /* by `taken` */
+    struct pool_node *heads[2];  /* by_rank: the lowest nonce of each author; paying bundles, duties */
+    struct pool_node *tails;     /* by_cheapness: the highest nonce of each author */
+    struct pool_node *expiry[2]; /* by_expiry: with valid_until, without */
     struct pool_entry **slots;
     struct pool_author **author_slots;
     uint32_t slot_cnt, author_slot_cnt, author_cnt; /* slots: powers of two */
@@ -58,12 +88,22 @@ int pool_entries_init(struct pool_entries *p, struct dsdn_error *error);
 void pool_entries_free(struct pool_entries *p);
 
 struct pool_entry *pool_entries_find(const struct pool_entries *p, const uint8_t author[32], uint64_t nonce);
+/* The same by id, vacated ones included. */
+struct pool_entry *pool_entries_find_id(const struct pool_entries *p, const uint8_t author[32], uint64_t nonce, const uint8_t id[32]);
 struct pool_author *pool_entries_author(const struct pool_entries *p, const uint8_t author[32]);
 
 /* Adds a bundle that is not there yet, waiting; its bytes are copied. */
 int pool_entries_add(struct pool_entries *p, const struct dsdn_bundle *bundle, const uint8_t id[32],
                      const uint8_t *bytes, uint32_t len, struct dsdn_error *error);
 void pool_entries_drop(struct pool_entries *p, struct pool_entry *entry);
+
+#define POOL_ENTRY_OF(node, member) ((struct pool_entry *)((uintptr_t)(node)-offsetof(struct pool_entry, member)))
+
+pool_before pool_by_rank;      /* the highest price first, then by arrival */
+pool_before pool_by_cheapness; /* the reverse, but duties come last */
+pool_before pool_by_expiry;
+
+void pool_entries_rank(struct pool_entries *p, struct pool_entry *entry, struct pool_rank rank);
 
 /* A walk over the waiting bundles: each arrival, in order, gives its author a turn, and the author sends the
  * lowest nonce that had no turn yet.  *at is NULL at the start; NULL comes back at the end.  While it goes
@@ -75,7 +115,7 @@ void pool_entries_spend(struct pool_entries *p, struct pool_entry *entry); /* of
 /* Takes the spent ones back one by one; NULL: no more. */
 struct pool_entry *pool_entries_spent(struct pool_entries *p);
 
-/* `next` is at least 1 and not below that of an earlier take. */
+/* `next` is at least 1.  If an earlier take had a higher one, that is used. */
 void pool_entries_take(struct pool_entries *p, struct pool_entry *entry, uint64_t next);
 void pool_entries_take_picked(struct pool_entries *p, uint64_t next);
 /* What was taken above `next` waits again, in its old order of arrival. */

@@ -1,0 +1,141 @@
+/* pool_ends.c: how bundles leave the pool, each with one report.
+ *
+ * Under protocol 3.0.0 an end is written to the journal before it is reported, so that a restart neither revives the bundle nor
+ * reports it again.  The record is: 0xFF, author[32], nonce u64, id[32]. */
+#include "sinks/publish/pool_private.h"
+
+#include "statemachine/clock.h"
+
+enum { END_MARK = 0xFF, END_AUTHOR = 1, END_NONCE = 33, END_ID = 41, END_LEN = 73 };
+
+const char *dsdn_pool_end_name(enum dsdn_pool_end_kind kind)
+{
+    static const char *const names[DSDN_POOL_END_CNT] = {"tx_confirmed", "tx_failed", "tx_dropped"};
+    return names[kind];
+}
+
+static void finish(struct dsdn_pool *pool, struct pool_entry *entry, enum dsdn_pool_end_kind kind, const char *reason)
+{
+    if (pool->priced) {
+        uint8_t record[END_LEN] = {END_MARK};
+        struct dsdn_pool_end end = {kind, entry->id, entry->author->key, entry->nonce, entry->decided, reason};
+        memcpy(record + END_AUTHOR, end.author, 32);
+        dsdn_store64(record + END_NONCE, end.nonce);
+        memcpy(record + END_ID, end.id, 32);
+        /* If this fails, a restart finds the bundle again.  Its nonce still keeps it from counting twice. */
+        (void)dsdn_journal_append(pool->journal, &(struct dsdn_view){record, sizeof record}, 1, NULL);
+        pool->ends[kind]++;
+        if (pool->options.ended) pool->options.ended(pool->options.self, &end);
+    }
+    pool_entries_drop(&pool->entries, entry);
+}
+
+bool pool_recall_end(struct dsdn_pool *pool, const uint8_t *record, size_t len)
+{
+    if (len != END_LEN || record[0] != END_MARK) return false;
+    struct pool_entry *entry = pool_entries_find_id(&pool->entries, record + END_AUTHOR, dsdn_load64(record + END_NONCE), record + END_ID);
+    if (entry) pool_entries_drop(&pool->entries, entry);
+    return true;
+}
+
+void pool_drop(struct dsdn_pool *pool, struct pool_entry *entry, const char *reason)
+{
+    entry->decided = 0;
+    finish(pool, entry, DSDN_POOL_DROPPED, reason);
+}
+
+void pool_settle(struct dsdn_pool *pool, struct pool_entry *entry)
+{
+    dsdn_outcome outcome = entry->outcome;
+    if (entry->decided && !outcome)
+        finish(pool, entry, DSDN_POOL_CONFIRMED, NULL);
+    else if (entry->decided)
+        finish(pool, entry, DSDN_POOL_FAILED,
+               DSDN_OUTCOME_CODE(outcome) ? dsdn_code_name(pool->options.catalogue, DSDN_OUTCOME_CODE(outcome))
+                                          : dsdn_outcome_name(DSDN_OUTCOME_NUMBER(outcome)));
+    else if (entry->expired)
+        finish(pool, entry, DSDN_POOL_FAILED, "EXPIRED");
+    else
+        pool_drop(pool, entry, entry->vacated ? "REPLACED" : "NONCE_USED");
+}
+
+static struct pool_entry *first_to_expire(const struct dsdn_pool *pool, bool open_ended)
+{
+    struct pool_node *node = pool_tree_after(pool->entries.expiry[open_ended], NULL, pool_by_expiry);
+    return node ? POOL_ENTRY_OF(node, by_expiry) : NULL;
+}
+
+static bool nonce_used(const struct dsdn_state *s, const struct pool_entry *entry)
+{
+    return pool_judge_nonce(s, entry->author->key, entry->nonce) == DSDN_POOL_NONCE_USED;
+}
+
+void pool_expire(struct dsdn_pool *pool, const struct dsdn_state *s)
+{
+    const struct dsdn_sys_row_head *head = dsdn_head(s);
+    struct pool_entry *entry;
+    if (!head->sequence) return;
+    /* A rollback could still bring it into the log, so it ends when this state is settled.  Its nonce is free at once. */
+    while ((entry = first_to_expire(pool, false)) && pool_expired(entry->valid_until, head->time_ms)) {
+        entry->expired = entry->vacated = !nonce_used(s, entry);
+        pool->expired += entry->expired;
+        pool_entries_take(&pool->entries, entry, head->sequence);
+    }
+    while ((entry = first_to_expire(pool, true)) && entry->rank.drop_at < dsdn_clock_latest(s)) {
+        if (nonce_used(s, entry)) {
+            pool_entries_take(&pool->entries, entry, head->sequence);
+            continue;
+        }
+        pool->expired++;
+        pool_drop(pool, entry, "TIMED_OUT");
+    }
+}
+
+void dsdn_pool_rolled_back(struct dsdn_pool *pool, uint64_t next)
+{
+    for (struct pool_entry *entry = pool->entries.taken.last, *earlier; entry && entry->taken > next; entry = earlier) {
+        earlier = entry->previous;
+        if (entry->vacated && pool_entries_find(&pool->entries, entry->author->key, entry->nonce)) {
+            pool_drop(pool, entry, "REPLACED");
+            continue;
+        }
+        entry->vacated = entry->expired = false;
+    }
+    pool_entries_return(&pool->entries, next);
+}
+
+/* The follower has replaced its batches from `sequence` on. */
+static void forget_outcomes(struct dsdn_pool *pool, uint64_t sequence)
+{
+    dsdn_pool_rolled_back(pool, sequence);
+    for (struct pool_entry *entry = pool->entries.waiting.first; entry; entry = entry->next)
+        if (entry->decided > sequence) entry->decided = 0;
+}
+
+static void note_outcome(struct dsdn_pool *pool, const struct dsdn_state *s, const struct dsdn_prepared *batch,
+                         const struct dsdn_prepared_bundle *b)
+{
+    struct pool_entry *entry = pool_entries_find(&pool->entries, b->bundle.author, b->bundle.nonce);
+    if (!entry || entry->decided || !nonce_used(s, entry)) return;
+    /* Its kind may differ: anybody can post a bundle directly. */
+    size_t len = DSDN_BUNDLE_LEN + (size_t)b->bundle.events_len;
+    bool same = len == entry->len && memcmp(b->bundle.events - DSDN_BUNDLE_LEN + 1, entry->bytes + 1, len - 1) == 0;
+    uint8_t first = DSDN_OUTCOME_NUMBER(batch->outcomes[b->first_op]);
+    if (!same && first == DSDN_OUTCOME_EXPIRED) return; /* that one did not use the nonce */
+    entry->decided = dsdn_head(s)->sequence;
+    entry->outcome = same ? DSDN_OUTCOME_OK : DSDN_OUTCOME_DUPLICATE;
+    for (uint32_t i = 0; i < b->op_cnt && !entry->outcome; i++) entry->outcome = batch->outcomes[b->first_op + i];
+    if (!entry->taken) pool_entries_take(&pool->entries, entry, entry->decided);
+}
+
+void dsdn_pool_applied(struct dsdn_pool *pool, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
+{
+    const struct dsdn_state *s = dsdn_engine_state(e);
+    uint64_t sequence = batch->batch.header.sequence;
+    if (!pool_priced(pool, s)) return;
+    if (sequence < pool->applied) forget_outcomes(pool, sequence);
+    pool->applied = sequence + 1;
+    for (uint32_t i = 0; i < batch->bundle_cnt; i++)
+        if (batch->bundles[i].bundle.kind != DSDN_BUNDLE_AUTHORITY) note_outcome(pool, s, batch, &batch->bundles[i]);
+    pool_expire(pool, s);
+}

@@ -1,0 +1,78 @@
+/* pool_private.h: what the files of the pool share.  pool.c has the interface and the rules of every protocol version; the other
+ * files add those of 3.0.0. */
+#ifndef DSDN_SINKS_PUBLISH_POOL_PRIVATE_H
+#define DSDN_SINKS_PUBLISH_POOL_PRIVATE_H
+
+#include "sinks/publish/journal.h"
+#include "sinks/publish/pool.h"
+#include "sinks/publish/pool_entries.h"
+
+struct dsdn_pool {
+    struct dsdn_pool_options options;
+    struct dsdn_journal *journal;
+    struct pool_entries entries;
+    struct dsdn_batch_builder *builder; /* one bundle as a batch, for dsdn_prepare */
+    struct dsdn_prepared prepared;
+    struct dsdn_key_cache *cache;
+    uint64_t answers[DSDN_POOL_ANSWER_CNT], expired, settled;
+    size_t held_bytes;
+    uint32_t held_events;
+    bool priced;      /* it has seen a state of protocol 3.0.0, and follows those rules from then on */
+    uint64_t least;   /* the minimum gas price by which its bundles are ranked */
+    uint64_t applied; /* the follower's next batch, as dsdn_pool_applied last saw it */
+    uint64_t ends[DSDN_POOL_END_CNT];
+};
+
+static inline bool pool_expired(uint64_t valid_until, uint64_t time_ms)
+{
+    return valid_until && time_ms > valid_until;
+}
+
+/* ---- pool.c ---- */
+
+/* Where a nonce stands after a state: ACCEPTED, NONCE_USED or NONCE_FAR. */
+enum dsdn_pool_answer pool_judge_nonce(const struct dsdn_state *s, const uint8_t author[32], uint64_t nonce);
+/* Must this bundle wait because its author is unknown, new, or over a rate limit? */
+bool pool_throttled(const struct dsdn_pool *pool, const struct dsdn_state *s, const struct pool_entry *entry, uint64_t time_ms);
+/* Has the pool no room for `bundles` more bundles of `bytes` bytes? */
+bool pool_full(const struct dsdn_pool *pool, uint32_t bundles, size_t bytes);
+
+/* ---- pool_fees.c ---- */
+
+/* Reads `terms` and `spends` of an entry from a bundle. */
+void pool_read_terms(const struct dsdn_catalogue *catalogue, const struct dsdn_bundle *bundle, struct pool_entry *entry);
+/* Returns pool->priced after a look at the state.  When it turns true, all bundles are ranked. */
+bool pool_priced(struct dsdn_pool *pool, const struct dsdn_state *s);
+/* Ranks all bundles anew if the minimum price has changed. */
+void pool_reprice(struct dsdn_pool *pool, const struct dsdn_state *s, uint64_t least);
+/* The minimum price in a batch after this state whose origin has this height. */
+uint64_t pool_price_at(const struct dsdn_state *s, uint64_t height);
+/* Does it pay for its bytes, so that no rate limit applies? */
+static inline bool pool_pays(const struct dsdn_pool *pool, const struct pool_entry *entry)
+{
+    return pool->least && entry->rank.fee;
+}
+/* Sets the rank of `offer`, which has its terms and is not in the pool, and checks its fee.  `old` is the waiting bundle with the
+ * same nonce, or NULL. */
+enum dsdn_pool_answer pool_judge_fee(const struct dsdn_pool *pool, const struct dsdn_state *s, const uint8_t author[32],
+                                     struct pool_entry *offer, const struct pool_entry *old, struct dsdn_error *error);
+/* Drops cheaper bundles of other authors until there is room.  False: there are not enough. */
+bool pool_evict(struct dsdn_pool *pool, const uint8_t author[32], const struct pool_rank *rank, uint32_t bundles, size_t bytes);
+
+/* ---- pool_order.c ---- */
+
+int pool_fill_by_price(struct dsdn_pool *pool, const struct dsdn_state *s, const struct dsdn_pool_batch *batch,
+                       struct dsdn_batch_builder *builder, struct dsdn_pool_filled *filled, struct dsdn_error *error);
+
+/* ---- pool_ends.c ---- */
+
+/* Removes a bundle.  Under 3.0.0 that is written to the journal and reported. */
+void pool_drop(struct dsdn_pool *pool, struct pool_entry *entry, const char *reason);
+/* The same for one whose batch is settled. */
+void pool_settle(struct dsdn_pool *pool, struct pool_entry *entry);
+/* Sets aside what has expired by the time of this state, and drops what has waited too long. */
+void pool_expire(struct dsdn_pool *pool, const struct dsdn_state *s);
+/* Replays a record of the journal if it says that a bundle has ended; false: it is another record. */
+bool pool_recall_end(struct dsdn_pool *pool, const uint8_t *record, size_t len);
+
+#endif
