@@ -1,6 +1,8 @@
 /* account.c: balances and token transfers. */
 #include "client/agent.h"
 
+#include "client/fee.h"
+#include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "views/tokens.h"
@@ -26,11 +28,13 @@ static int transfer(struct dsdn *a, const uint8_t to[32], uint64_t units, uint64
     const struct dsdn_state *s = follower_state(&a->follower);
     char amount[CLI_TOKENS_LEN], cost[CLI_TOKENS_LEN];
     uint64_t before = balance_of(a, a->key.public_key), fees = transfer_fees(s, a->key.public_key, to, units);
+    const struct dsdn_ev_transfer e = {.to = to, .amount = {0, units}, .max_fee = {0, fees}};
+    fees = dsdn_capped_add(fees, client_fee_of(a, dsdn_EVENT_transfer, &e));
     if (dsdn_equal32(to, a->key.public_key)) return dsdn_fail(error, DSDN_E_USAGE, "that is this key's own account");
     if (before < fees || units > before - fees)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "at most %s tokens can be sent, after fees of %s; nothing was sent",
                          cli_tokens_text(before > fees ? before - fees : 0, amount), cli_tokens_text(fees, cost));
-    int rc = agent_do(a, dsdn_EVENT_transfer, &(struct dsdn_ev_transfer){.to = to, .amount = {0, units}, .max_fee = {0, fees}}, error);
+    int rc = agent_do(a, dsdn_EVENT_transfer, &e, error);
     if (rc == DSDN_E_INTERRUPTED || a->sent.end == TRACKER_TIMED_OUT)
         return dsdn_fail(error, rc, "the transfer was submitted and is not confirmed yet.  It may still happen: check `dsdn balance` "
                                     "before sending it again");

@@ -113,11 +113,11 @@ void agent_open_tracker(struct dsdn *a);
 uint64_t agent_next(const struct dsdn *a, const uint8_t author[32]);
 uint64_t agent_nonce(struct dsdn *a);
 
-/* agent_submit starts to submit a signed bundle and does not wait.  AGAIN: too many are unconfirmed. */
+/* agent_submit offers a fee for a bundle of our key, starts to submit it and does not wait.  AGAIN: too many are unconfirmed. */
 int agent_submit(struct dsdn *a, const uint8_t *bundle, size_t len, struct dsdn_error *error);
 
 /* These submit a transaction and wait for its end, which is then in a->sent.  They fail unless it was applied.  A draft's nonce is
- * from agent_nonce. */
+ * from agent_nonce.  Only agent_send_signed offers no fee. */
 int agent_send_signed(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error);
 int agent_send(struct dsdn *a, const struct dsdn_draft *draft, struct dsdn_error *error);
 int agent_do(struct dsdn *a, uint32_t event, const void *fields, struct dsdn_error *error);

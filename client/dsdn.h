@@ -67,6 +67,10 @@ struct dsdn_options {
     bool (*cancelled)(void *self);
     /* Like gettext, for notices and progress: the result has the same printf conversions. */
     const char *(*translate)(const char *english);
+
+    /* Base units per gas; default: the network's minimum when a transaction is signed.  A transaction never pays more than its
+     * gas at this price.  A higher price is served first when batches are full. */
+    uint64_t gas_price;
 };
 
 /* dsdn_open copies the options and loads the key.  It does not use the network.  *client is NULL after a failure. */
@@ -280,7 +284,7 @@ struct dsdn_submitted {
     size_t struct_size;
     enum dsdn_outcome_kind outcome;
     uint64_t nonce;
-    uint32_t event_cnt, rejected_cnt;
+    uint32_t event_cnt, rejected_cnt; /* a FeeOffered in front of other events is not counted */
 };
 
 /* dsdn_submit_events signs events (a JSON object or an array of them, docs/reference/events.md) as one transaction, submits it and

@@ -1,5 +1,6 @@
 #include "client/job.h"
 
+#include "client/fee.h"
 #include "client/upload.h"
 
 #include "roles/chain/queries.h"
@@ -258,9 +259,11 @@ int client_job_bill(const struct job *j, const struct dsdn *a, struct job_bill *
     /* That has the row of one object; there are those of the others, and the workload's. */
     uint64_t rows = files ? files : 1, row_fee = dsdn_rows_priced(s) ? (uint64_t)DSDN_SETTING(s, row_fee) : 0;
     uint64_t least = dsdn_work_worth(s, &j->asks), most = most_of_one(s, &j->asks) * j->asks.replicas;
+    /* Each file may need a payment of rent and has an object; then comes the workload.  None of these events has 512 bytes. */
+    uint64_t gas = client_fee_bound(a, dsdn_EVENT_workload_submitted, 512, files ? 2 * files - 1 : 1);
     *bill = (struct job_bill){.least = least,
                               .most = most > least ? most : least,
-                              .files = all.pay + all.fee + rows * row_fee,
+                              .files = all.pay + all.fee + rows * row_fee + gas,
                               .days = all.days,
                               .spendable = dsdn_chain_spendable(s, a->key.public_key, agent_now(a))};
     return DSDN_OK;

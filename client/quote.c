@@ -1,7 +1,10 @@
 /* quote.c: what a file becomes when it is cut, and what that costs. */
 #include "client/rent.h"
 
+#include "client/fee.h"
+#include "roles/amount.h"
 #include "roles/chain/queries.h"
+#include "roles/events.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/storage/placement.h"
@@ -97,6 +100,15 @@ static uint64_t kept(const struct dsdn_state *s, const uint8_t owner[32], const 
     return bytes;
 }
 
+/* The most that gas costs: chunks may be declared one by one, as they are read. */
+static uint64_t gas_fees(const struct dsdn *a, const struct quote *q)
+{
+    enum { PAYLOAD_LEN = 120 }; /* none of these events is longer */
+    uint64_t fees = client_fee_bound(a, dsdn_EVENT_chunk_declared, PAYLOAD_LEN, q->chunks);
+    fees = dsdn_capped_add(fees, client_fee_bound(a, dsdn_EVENT_object_declared, PAYLOAD_LEN, 1));
+    return dsdn_capped_add(fees, client_fee_bound(a, dsdn_EVENT_rent_paid, PAYLOAD_LEN, q->pay != 0));
+}
+
 void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put, const uint8_t *object, struct quote *q)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
@@ -115,6 +127,7 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     /* For rows that stay: the object's, those of each chunk, its place and its copies, and a new lease. */
     uint64_t rows = 1 + q->chunks * (2 + copies) + ((q->pay || dsdn_rent_deposits(s)) && !dsdn_rent_lease(s, owner, now_ms, &lease));
     q->fee = dsdn_rows_priced(s) ? rows * (uint64_t)DSDN_SETTING(s, row_fee) : 0;
+    q->fee = dsdn_capped_add(q->fee, gas_fees(a, q));
     q->spendable = dsdn_chain_spendable(s, owner, now_ms);
 }
 

@@ -1,7 +1,9 @@
 #include "client/rent.h"
 
+#include "client/fee.h"
 #include "views/tokens.h"
 
+#include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/rent/queries.h"
@@ -74,11 +76,18 @@ static uint64_t spendable(const struct dsdn *a)
     return dsdn_chain_spendable(follower_state(&a->follower), a->key.public_key, agent_now(a));
 }
 
+static uint64_t payment_fee(const struct dsdn *a)
+{
+    return client_fee_of(a, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){a->key.public_key, {0, 0}});
+}
+
 static int pay_amount(struct dsdn *a, const uint8_t owner[32], uint64_t units, struct dsdn_error *error)
 {
     char tokens[CLI_TOKENS_LEN];
-    if (units <= spendable(a)) return pay(a, owner, units, error);
-    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the account has only %s tokens; nothing was paid", cli_tokens_text(spendable(a), tokens));
+    uint64_t most = dsdn_capped_sub(spendable(a), payment_fee(a));
+    if (units <= most) return pay(a, owner, units, error);
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the account has only %s tokens%s; nothing was paid", cli_tokens_text(most, tokens),
+                     payment_fee(a) ? " after the fee" : "");
 }
 
 /* Pays as much of what is needed as the account and the limit allow: every day that it buys may save the files. */
@@ -87,10 +96,12 @@ static int renew(struct dsdn *a, const uint8_t owner[32], uint64_t days, uint64_
     const struct dsdn_rent_view view = client_rent_view(a, owner);
     char tokens[CLI_TOKENS_LEN], key[65];
     uint64_t needed = dsdn_rent_renewal(&view, days), units = needed;
-    if (units > spendable(a)) units = spendable(a);
+    /* One more fee stays in the account, so that the owner can still delete a file or withdraw rent. */
+    uint64_t fee = payment_fee(a), most = dsdn_capped_sub(spendable(a), dsdn_capped_mul(fee, 2));
+    if (units > most) units = most;
     bool limited = limit && limit < units;
     if (limited) units = limit;
-    int rc = agent_confirm(a, &(struct dsdn_price){units, spendable(a), days}, error);
+    int rc = agent_confirm(a, &(struct dsdn_price){units ? units + fee : 0, spendable(a), days}, error);
     if (!rc && units) rc = pay(a, owner, units, error);
     if (rc) return rc;
     if (paid) *paid = units;

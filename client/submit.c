@@ -1,6 +1,7 @@
 /* submit.c: signs transactions, submits them and waits for their outcome. */
 #include "client/agent.h"
 
+#include "client/fee.h"
 #include "roles/dsdn.h"
 #include "statemachine/system.h"
 
@@ -36,17 +37,33 @@ uint64_t agent_nonce(struct dsdn *a)
     return a->nonce;
 }
 
+static int track(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error)
+{
+    return tracker_submit(&a->tracker, bundle, clock_ticks() + a->timeout_ms, &a->sent, error);
+}
+
 int agent_submit(struct dsdn *a, const uint8_t *bundle, size_t len, struct dsdn_error *error)
 {
-    return tracker_submit(&a->tracker, (struct dsdn_view){bundle, len}, clock_ticks() + a->timeout_ms, &a->sent, error);
+    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
+    struct dsdn_view offered = {bundle, len};
+    if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
+    int rc = client_fee_offer(a, builder, &offered, error);
+    if (!rc) rc = track(a, offered, error);
+    dsdn_batch_builder_free(builder);
+    return rc;
+}
+
+static int send_and_wait(struct dsdn *a, struct dsdn_view bundle, bool own, struct dsdn_error *error)
+{
+    a->sent = (struct tracker_result){.end = TRACKER_PENDING};
+    int rc = own ? agent_submit(a, bundle.bytes, bundle.len, error) : track(a, bundle, error);
+    while (!rc && a->sent.end == TRACKER_PENDING) rc = agent_turn(a, 1000, error);
+    return rc || a->sent.end == TRACKER_APPLIED ? rc : client_fail(error, &a->sent.error);
 }
 
 int agent_send_signed(struct dsdn *a, struct dsdn_view bundle, struct dsdn_error *error)
 {
-    a->sent = (struct tracker_result){.end = TRACKER_PENDING};
-    int rc = agent_submit(a, bundle.bytes, bundle.len, error);
-    while (!rc && a->sent.end == TRACKER_PENDING) rc = agent_turn(a, 1000, error);
-    return rc || a->sent.end == TRACKER_APPLIED ? rc : client_fail(error, &a->sent.error);
+    return send_and_wait(a, bundle, false, error);
 }
 
 bool agent_decided(const struct dsdn *a)
@@ -60,7 +77,7 @@ int agent_send(struct dsdn *a, const struct dsdn_draft *draft, struct dsdn_error
     struct dsdn_view bundle;
     if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     int rc = dsdn_draft_seal(draft, &a->key, builder, &bundle, error);
-    if (!rc) rc = agent_send_signed(a, bundle, error);
+    if (!rc) rc = send_and_wait(a, bundle, true, error);
     dsdn_batch_builder_free(builder);
     return rc;
 }
@@ -80,7 +97,7 @@ int agent_do(struct dsdn *a, uint32_t event, const void *fields, struct dsdn_err
     if (!rc) rc = dsdn_batch_builder_event(b, desc->type, version, payload, len, error);
     if (!rc) rc = dsdn_batch_builder_end(b, a->follower.genesis.hash, &a->key, error);
     if (!rc) rc = dsdn_batch_builder_finish(b, &header, NULL, &batch, error);
-    if (!rc) rc = agent_send_signed(a, (struct dsdn_view){batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN}, error);
+    if (!rc) rc = send_and_wait(a, (struct dsdn_view){batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN}, true, error);
     dsdn_batch_builder_free(b);
     return rc;
 }

@@ -62,6 +62,9 @@ static const struct {
     {DSDN_UNMET(RENT_TOO_LOW), "withdraw less, or delete files first",
      "ambil lebih sedikit, atau hapus berkas dahulu"},
     {DSDN_UNMET(BALANCE_TOO_LOW), "add tokens to the account", "minta token dikirim ke akun ini"},
+    {DSDN_UNMET(FEE_TOO_LOW), "add tokens to the account, or raise --gas-price", "tambahkan token ke akun ini, atau naikkan --gas-price"},
+    {DSDN_UNMET(OUT_OF_GAS), "raise the limit in FeeOffered, or leave that event out",
+     "naikkan batas dalam FeeOffered, atau hilangkan peristiwa itu"},
     {DSDN_UNMET(FEE_ABOVE_MAX), "allow a higher fee", "izinkan biaya yang lebih tinggi"},
     /* events */
     {DSDN_RESULT(NOT_AUTHORISED), "sign it with a key that is allowed to submit it",

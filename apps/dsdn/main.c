@@ -45,6 +45,7 @@ enum {
 };
 #define UPLOADS (UPLOAD | PUT)
 #define RESULTS (RUN | RESULT)
+#define PAYS_GAS (UPLOADS | RUN | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | TRANSFER)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
      ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER)
@@ -109,6 +110,8 @@ static const struct cli_option options[] = {
     {"bytes", 0, CLI_NUMBER, "N", AT(len), 1, UINT64_MAX - 1, GET, NULL, NULL, "download only this many bytes", NULL},
     {"timeout", 0, CLI_NUMBER, "SECONDS", AT(timeout_s), 1, 31536000, ONLINE, NULL, NULL,
      "fail after this long without progress (600)", NULL},
+    {"gas-price", 0, CLI_NUMBER, "UNITS", AT(gas_price), 1, 1000000000, PAYS_GAS, NULL, NULL,
+     "base units to offer per gas; a higher price is served first (default: the network's minimum)", NULL},
     {"zone", 0, CLI_TEXT, "NAME", AT(zone), 0, 0, NODE, NULL, NULL,
      "the node's failure domain, such as a room, a city or a provider", NULL},
     {"addr", 0, CLI_TEXT, "HOST:PORT", AT(address), 0, 0, NODE, NULL, NULL, "the node's public address", NULL},

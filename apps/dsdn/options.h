@@ -13,7 +13,7 @@ struct options {
     struct cli_list with, readers;
     const char *genesis_hash, *trusted_header, *trusted_state;
     const char *public_da; /* what a coordinator advertised: used when there is no `da`, and never sent a token */
-    uint64_t nonce, valid_until, protocol, copies, offset, len, timeout_s, shares, needed, capacity_gb, days;
+    uint64_t nonce, valid_until, protocol, copies, offset, len, timeout_s, gas_price, shares, needed, capacity_gb, days;
     uint64_t min_days; /* 0: not given, as for days */
     uint64_t steps, nodes, seconds, processes, memory_mb; /* 0: not given */
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;

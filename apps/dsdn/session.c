@@ -69,7 +69,8 @@ int session_options(struct session *s, const struct options *o, struct dsdn_opti
                                  .notice = on_notice,
                                  .progress = on_progress,
                                  .cancelled = is_stopped,
-                                 .translate = spoken};
+                                 .translate = spoken,
+                                 .gas_price = o->gas_price};
     return options_home(o, "", s->home, sizeof s->home) ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
 }
 

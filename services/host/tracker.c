@@ -1,6 +1,7 @@
 #include "services/host/tracker.h"
 
 #include "log/hash.h"
+#include "roles/events.h"
 #include "statemachine/system.h"
 #include "views/reasons.h"
 
@@ -20,6 +21,7 @@ struct tracked {
     struct submission submission; /* call NULL: the next attempt is at again_ms */
     uint64_t again_ms, deadline_ms;
     bool accepted;
+    bool offers; /* it begins with FeeOffered, which is left out of the result */
     size_t len;
     uint8_t bytes[];
 };
@@ -69,7 +71,9 @@ int tracker_submit(struct tracker *t, struct dsdn_view bundle, uint64_t deadline
     }
     hash_of(&s->bundle, s->result.hash);
     s->result.nonce = s->bundle.nonce;
-    s->result.event_cnt = s->bundle.event_count;
+    s->offers = s->bundle.event_count > 1 && s->bundle.events_len >= 2 &&
+                dsdn_load16(s->bundle.events) == dsdn_event_table.events[dsdn_EVENT_fee_offered].type;
+    s->result.event_cnt = s->bundle.event_count - s->offers;
     *result = s->result;
     *last = s;
     return DSDN_OK;
@@ -126,7 +130,7 @@ void tracker_applied(struct tracker *t, const struct dsdn_prepared *batch)
             uint8_t hash[32];
             if (b->bundle.nonce != s->bundle.nonce || !dsdn_equal32(b->bundle.author, s->bundle.author)) continue;
             hash_of(&b->bundle, hash);
-            if (dsdn_equal32(hash, s->result.hash)) take_outcomes(&s->result, batch->outcomes + b->first_op, b->op_cnt);
+            if (dsdn_equal32(hash, s->result.hash)) take_outcomes(&s->result, batch->outcomes + b->first_op + s->offers, b->op_cnt - s->offers);
         }
     report_ended(t);
 }

@@ -118,7 +118,7 @@ enum dsdn_pool_answer pool_judge_fee(const struct dsdn_pool *pool, const struct 
     if (old && judge_replacement(offer, old, error)) return DSDN_POOL_NONCE_TAKEN;
     if (offer->rank.duty || !dsdn_gas_charged(s)) return DSDN_POOL_ACCEPTED;
     if (offer->rank.price < pool->least) {
-        dsdn_fail(error, DSDN_E_USAGE, "the transaction offers a gas price of %llu, but the network's minimum is %llu",
+        dsdn_fail(error, DSDN_E_USAGE, "the transaction offers a gas price of %llu, but the network's minimum is %llu; offer at least that (--gas-price)",
                   (unsigned long long)offer->rank.price, (unsigned long long)pool->least);
         return DSDN_POOL_FEE_TOO_LOW;
     }

@@ -1,0 +1,541 @@
+/* link: --wrap=dsdn_verify --wrap=dsdn_sign */
+/* The pool under protocol 3.0.0, with real engines: order, coverage of fees, replacement, eviction, and one end for each bundle.
+ * Signatures are neither made nor checked.  DSDN_TEST_BUNDLES sets the length of the random run. */
+#include "tests/support/publish_util.h"
+
+#include "roles/chain/queries.h"
+#include "roles/gas/queries.h"
+#include "roles/reducers.h"
+
+__typeof__(dsdn_verify) __wrap_dsdn_verify;
+bool __wrap_dsdn_verify(struct dsdn_key_cache *cache, const uint8_t key[32], const uint8_t message[32], const uint8_t signature[64])
+{
+    return (void)cache, (void)key, (void)message, (void)signature, true;
+}
+
+__typeof__(dsdn_sign) __wrap_dsdn_sign;
+void __wrap_dsdn_sign(const struct dsdn_sign_key *key, const uint8_t message[32], uint8_t signature[64])
+{
+    (void)key, (void)message;
+    memset(signature, 0, 64);
+}
+
+/* Authors below FOUNDERS are founders without an account; POOR can pay for three transfers. */
+enum { FOUNDERS = 2, POOR = 2, ADA = 3, BERT = 4, CORA = 5, AUTHORS = 200, PRICE = 8, GAS = 29120, FLIGHT = 4, SLOTS = 1 << 19 };
+#define RICH UINT64_C(1000000000000)
+
+struct item {
+    uint32_t author;
+    uint64_t nonce, price, until; /* price 0: no offer */
+    uint64_t amount, limit;       /* 0: one unit, and enough gas */
+    bool duty, governs;           /* a heartbeat or a ParamChanged instead of a transfer */
+};
+
+static struct fate {
+    uint8_t id[32];
+    bool used, accepted, included, ok;
+    uint32_t ends;
+    struct dsdn_pool_end end;
+} *fates, *last;
+
+static struct log ahead, follower; /* the publisher's state, and the one that lags by the batches in flight */
+static struct dsdn_buffer flight[FLIGHT];
+static uint32_t flight_cnt;
+static struct dsdn_pool *pool;
+static struct dsdn_pool_options options;
+static struct path dir, file;
+static uint64_t now_ms;
+static char order[256]; /* of the latest batch: "author.nonce ..." */
+
+static const uint8_t *key(uint32_t author)
+{
+    static uint8_t keys[AUTHORS][32];
+    dsdn_store32(keys[author], author + 1);
+    return keys[author];
+}
+
+static struct fate *fate_of(const uint8_t id[32])
+{
+    uint32_t i = dsdn_load32(id) % SLOTS;
+    while (fates[i].used && !dsdn_equal32(fates[i].id, id)) i = (i + 1) % SLOTS;
+    fates[i].used = true;
+    memcpy(fates[i].id, id, 32);
+    return &fates[i];
+}
+
+static void on_ended(void *self, const struct dsdn_pool_end *end)
+{
+    struct fate *f = fate_of(end->id);
+    (void)self;
+    assert_true(f->accepted);
+    assert_int_equal(f->ends++, 0);
+    f->end = *end;
+}
+
+static void restart(void)
+{
+    struct dsdn_pool_report report;
+    dsdn_pool_close(pool);
+    must(dsdn_pool_open(&options, &pool, &report, test_error()));
+}
+
+static struct dsdn_state *room_for(struct log *l, uint32_t table, uint32_t rows)
+{
+    struct dsdn_state *s = dsdn_engine_state_for_restore(l->engine);
+    must(dsdn_table_reserve(&s->tables[table], rows, test_error()));
+    return s;
+}
+
+static void open_log(struct log *l)
+{
+    log_open(l, &(struct log_options){.catalogue = &dsdn_catalogue, .version = 3, .parameters = {{"gas_price_min", PRICE}, {"row_fee", 0}}});
+    room_for(l, dsdn_TABLE_supply, 1);
+    room_for(l, dsdn_TABLE_account, AUTHORS);
+    struct dsdn_state *s = room_for(l, dsdn_sys_TABLE_founder, FOUNDERS);
+    struct dsdn_row_supply *supply = dsdn_supply_edit(s, dsdn_supply_insert(s, "\0"));
+    dsdn_sys_head_edit(s, 0)->feature_level = 1;
+    for (uint32_t i = 0; i < FOUNDERS; i++) dsdn_sys_founder_insert(s, key(i));
+    for (uint32_t i = FOUNDERS; i < AUTHORS; i++)
+        supply->issued = supply->balances += dsdn_account_edit(s, dsdn_account_insert(s, key(i)))->balance = i == POOR ? 3 * (GAS * PRICE + 1) : RICH;
+    dsdn_state_settle(s);
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    open_log(&ahead);
+    open_log(&follower);
+    fates = calloc(SLOTS, sizeof *fates);
+    dir = scratch_make();
+    file = sub(&dir, "pool");
+    options = (struct dsdn_pool_options){
+        .io = &dsdn_io_system, .path = file.text, .catalogue = &dsdn_catalogue, .genesis = ahead.genesis.hash, .ended = on_ended};
+    now_ms = 2000;
+    flight_cnt = 0;
+    restart();
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    dsdn_pool_close(pool);
+    pool = NULL;
+    for (int i = 0; i < FLIGHT; i++) dsdn_buffer_free(&flight[i]);
+    log_close(&ahead);
+    log_close(&follower);
+    free(fates);
+    scratch_remove(&dir);
+    return 0;
+}
+
+/* Adds the bundle to the batch that l is building. */
+static void put_item(struct log *l, struct item item)
+{
+    static const uint8_t zero[32];
+    struct dsdn_sign_key author = {0};
+    memcpy(author.public_key, key(item.author), 32);
+    log_bundle(l, DSDN_BUNDLE_POOL, &author, item.nonce, item.until);
+    if (item.price) log_event(l, dsdn_EVENT_fee_offered, 1, &(struct dsdn_ev_fee_offered){item.limit ? item.limit : 40000, item.price});
+    if (item.governs)
+        log_event(l, dsdn_EVENT_param_changed, 1, &(struct dsdn_ev_param_changed){.key = {(const uint8_t *)"x", 1}});
+    else if (item.duty)
+        log_event(l, dsdn_EVENT_node_heartbeat, 1, &(struct dsdn_ev_node_heartbeat){key(item.author), 0, zero});
+    else
+        log_event(l, dsdn_EVENT_transfer, 1, &(struct dsdn_ev_transfer){.to = key(AUTHORS - 1), .amount = {0, item.amount ? item.amount : 1}});
+    log_end(l);
+}
+
+static enum dsdn_pool_answer offer_item(struct item item)
+{
+    struct dsdn_header header = {.sequence = 0};
+    struct dsdn_view batch;
+    uint8_t id[32];
+    size_t used;
+    log_begin(&follower);
+    put_item(&follower, item);
+    must(dsdn_batch_builder_finish(follower.builder, &header, NULL, &batch, test_error()));
+    enum dsdn_pool_answer answer =
+        dsdn_pool_offer(pool, follower.engine, now_ms, batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN, &used, id, NULL);
+    if (answer != DSDN_POOL_ACCEPTED) return answer;
+    last = fate_of(id);
+    assert_true(!last->accepted || last->ends);
+    last->accepted = true;
+    last->ends = 0;
+    return answer;
+}
+#define OFFER(answer, ...) assert_int_equal(offer_item((struct item){.author = __VA_ARGS__}), DSDN_POOL_##answer)
+
+/* Applies what `ahead` is building, and puts it in flight. */
+static void sign_batch(void)
+{
+    ahead.next.time_ms = now_ms;
+    log_apply(&ahead);
+    const struct dsdn_prepared *p = &ahead.prepared;
+    order[0] = 0;
+    for (const struct dsdn_prepared_bundle *b = p->bundles; b && b < p->bundles + p->bundle_cnt; b++) {
+        uint8_t id[32];
+        dsdn_outcome outcome = p->outcomes[b->first_op + b->op_cnt - 1];
+        assert_true(outcome != DSDN_UNMET(FEE_TOO_LOW) && outcome != DSDN_UNMET(OUT_OF_GAS));
+        assert_true(outcome != DSDN_RESULT(DUPLICATE) && outcome != DSDN_RESULT(EXPIRED) && outcome != DSDN_RESULT(STALE));
+        dsdn_bundle_message(ahead.genesis.hash, &b->bundle, id);
+        fate_of(id)->included = true;
+        fate_of(id)->ok = !outcome;
+        size_t len = strlen(order);
+        (void)snprintf(order + len, sizeof order - len, "%s%u.%u", len ? " " : "", dsdn_load32(b->bundle.author) - 1, (unsigned)b->bundle.nonce);
+    }
+    flight[flight_cnt].len = 0;
+    must(dsdn_buffer_add(&flight[flight_cnt++], ahead.batch, ahead.batch_len, test_error()));
+}
+
+static void follow(void)
+{
+    for (uint32_t i = 0; i < flight_cnt; i++) {
+        must(dsdn_prepare(&follower.prepared, &dsdn_catalogue, dsdn_engine_seed(follower.engine), flight[i].bytes, flight[i].len, test_error()));
+        must(dsdn_engine_apply(follower.engine, &follower.prepared, test_error()));
+        dsdn_pool_applied(pool, follower.engine, &follower.prepared);
+    }
+    flight_cnt = 0;
+}
+
+static void settle(void)
+{
+    follow();
+    must(dsdn_pool_settled(pool, dsdn_head(log_state(&follower))->sequence, test_error()));
+}
+
+static const char *publish_batch(struct dsdn_pool_batch batch)
+{
+    struct dsdn_pool_filled filled;
+    if (flight_cnt == FLIGHT) settle();
+    batch.time_ms = now_ms;
+    batch.height = dsdn_head(log_state(&ahead))->sequence;
+    log_begin(&ahead);
+    must(dsdn_pool_fill_batch(pool, ahead.engine, &batch, ahead.builder, &filled, test_error()));
+    sign_batch();
+    dsdn_pool_took(pool, dsdn_head(log_state(&ahead))->sequence);
+    return order;
+}
+
+static const char *publish(uint32_t events_max)
+{
+    return publish_batch((struct dsdn_pool_batch){.bytes_max = SIZE_MAX, .events_max = events_max});
+}
+
+static void set_parameter(uint32_t index, int64_t value)
+{
+    dsdn_engine_state_for_restore(ahead.engine)->parameters[index] = value;
+    dsdn_engine_state_for_restore(follower.engine)->parameters[index] = value;
+}
+
+static void assert_ended(const struct fate *f, enum dsdn_pool_end_kind kind, const char *reason)
+{
+    assert_int_equal(f->ends, 1);
+    assert_int_equal(f->end.kind, kind);
+    assert_string_equal(f->end.reason ? f->end.reason : "", reason);
+}
+
+/* ---- order ---- */
+
+static void by_price_then_arrival(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1, 0);
+    OFFER(ACCEPTED, ADA, 2, 100); /* it cannot overtake its author's lower nonce */
+    OFFER(ACCEPTED, BERT, 1, PRICE);
+    OFFER(ACCEPTED, CORA, 2, 9);
+    OFFER(ACCEPTED, CORA, 1, 20);
+    assert_string_equal(publish(100), "5.1 5.2 3.1 3.2 4.1");
+}
+
+static void duties_get_a_quarter(void **state)
+{
+    (void)state;
+    set_parameter(DSDN_PARAMETER_batch_bundles, 8);
+    for (uint64_t nonce = 1; nonce <= 7; nonce++) OFFER(ACCEPTED, ADA, nonce, 1000);
+    for (uint64_t nonce = 1; nonce <= 7; nonce++) OFFER(ACCEPTED, 0, nonce, .duty = true);
+    OFFER(ACCEPTED, BERT, 1, .duty = true); /* he has no allowance, so he pays and has no priority */
+    assert_string_equal(publish(100), "0.1 0.2 3.1 3.2 3.3 3.4 3.5 3.6");
+    assert_string_equal(publish(100), "0.3 0.4 3.7 4.1 0.5 0.6 0.7");
+}
+
+static void batch_gas(void **state)
+{
+    (void)state;
+    set_parameter(DSDN_PARAMETER_batch_gas, 2 * GAS);
+    for (uint64_t nonce = 1; nonce <= 4; nonce++) OFFER(ACCEPTED, ADA, nonce, PRICE);
+    assert_string_equal(publish(100), "3.1 3.2");
+    set_parameter(DSDN_PARAMETER_batch_gas, 1);
+    assert_string_equal(publish(100), "3.3");
+}
+
+static void gaps(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 2, 0);
+    OFFER(ACCEPTED, BERT, 2, 0);
+    assert_string_equal(publish(100), "");
+    now_ms += DSDN_POOL_GAP_MS - 1;
+    OFFER(ACCEPTED, BERT, 1, 0);
+    assert_string_equal(publish(100), "4.1 4.2");
+    now_ms++;
+    assert_string_equal(publish(100), "3.2");
+}
+
+static void backlog_admits_only_governance(void **state)
+{
+    (void)state;
+    struct dsdn_state *s = room_for(&ahead, dsdn_sys_TABLE_deadline, 3000);
+    for (uint32_t i = 0; i < 3000; i++)
+        dsdn_deadline_set(&(struct dsdn_context){.state = s}, DSDN_CLOCK_TIME, 1, DSDN_DEADLINE_transfer_link_end, &i, sizeof i);
+    dsdn_state_settle(s);
+    set_parameter(DSDN_PARAMETER_deadline_budget, 1);
+    const struct item refused[] = {{.author = ADA, .nonce = 1, .governs = true}, {.author = 0, .nonce = 1, .duty = true}};
+    for (int i = 0; i < 2; i++) {
+        put_item(&ahead, refused[i]);
+        log_expect(&ahead, DSDN_E_BACKLOG);
+        assert_int_equal(offer_item(refused[i]), DSDN_POOL_ACCEPTED);
+    }
+    OFFER(ACCEPTED, 1, 1, .governs = true);
+    assert_string_equal(publish_batch((struct dsdn_pool_batch){.bytes_max = SIZE_MAX, .events_max = 100, .backlog = true}), "1.1");
+    assert_int_equal(s->tables[dsdn_sys_TABLE_deadline].live_cnt, 2000);
+}
+
+/* ---- fees ---- */
+
+static void offers_that_cannot_pay(void **state)
+{
+    (void)state;
+    OFFER(FEE_TOO_LOW, ADA, 1, PRICE - 1);
+    OFFER(OUT_OF_GAS, ADA, 1, PRICE, .limit = GAS - 1);
+    OFFER(ACCEPTED, ADA, 1, PRICE, .limit = GAS);
+    OFFER(FEE_TOO_LOW, 0, 1, 0); /* a founder's transfer is no duty */
+    for (uint64_t nonce = 1; nonce <= 3; nonce++) OFFER(ACCEPTED, POOR, nonce, PRICE);
+    OFFER(FEE_TOO_LOW, POOR, 4, PRICE);
+}
+
+static void emptied_account(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1, PRICE, .amount = RICH - GAS * PRICE);
+    OFFER(ACCEPTED, ADA, 2, PRICE);
+    assert_string_equal(publish(100), "3.1");
+    assert_int_equal(last->ends, 0);
+    assert_string_equal(publish(100), "");
+    assert_ended(last, DSDN_POOL_DROPPED, "FEE_TOO_LOW");
+}
+
+static void direct_bundle_first(void **state)
+{
+    (void)state;
+    struct dsdn_direct direct = {.nonce = 9};
+    const struct dsdn_direct *blobs[] = {&direct};
+    memcpy(direct.author, key(ADA), 32);
+    OFFER(ACCEPTED, ADA, 1, 0);
+    OFFER(ACCEPTED, BERT, 1, 0);
+    const struct dsdn_direct_selection selection = {.blobs = blobs, .cnt = 1};
+    assert_string_equal(publish_batch((struct dsdn_pool_batch){.bytes_max = SIZE_MAX, .events_max = 100, .direct = &selection}), "4.1");
+    assert_string_equal(publish(100), "3.1");
+}
+
+static void price_rises_in_this_batch(void **state)
+{
+    (void)state;
+    struct dsdn_state *s = room_for(&ahead, dsdn_sys_TABLE_pending_param, 1);
+    struct dsdn_sys_row_pending_param *p = dsdn_sys_pending_param_edit(s, dsdn_sys_pending_param_insert(s, (uint8_t[12]){0}));
+    memcpy(p->name, "gas_price_min", p->name_len = 13);
+    p->value = PRICE + 1;
+    dsdn_state_settle(s);
+    OFFER(ACCEPTED, BERT, 1, 0);
+    OFFER(ACCEPTED, ADA, 1, PRICE);
+    assert_string_equal(publish(100), "4.1");
+    assert_ended(last, DSDN_POOL_DROPPED, "FEE_TOO_LOW");
+}
+
+static void allowance_runs_out(void **state)
+{
+    (void)state;
+    uint64_t nonce = 1;
+    while (offer_item((struct item){.author = 0, .nonce = nonce, .duty = true}) == DSDN_POOL_ACCEPTED) nonce++;
+    assert_int_equal(nonce - 1, 20000000 / 29136 + 1);
+    publish(10000);
+    settle();
+    assert_int_equal(ahead.prepared.bundle_cnt, nonce - 1);
+    OFFER(FEE_TOO_LOW, 0, nonce, .duty = true);
+    now_ms += 120000;
+    publish(100);
+    settle();
+    OFFER(ACCEPTED, 0, nonce, .duty = true);
+}
+
+/* ---- ends ---- */
+
+static void replacement(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1, 101);
+    struct fate *old = last;
+    OFFER(NONCE_TAKEN, ADA, 1, 111);
+    OFFER(ACCEPTED, ADA, 1, 112);
+    assert_ended(old, DSDN_POOL_DROPPED, "REPLACED");
+    restart();
+    assert_string_equal(publish(100), "3.1");
+    OFFER(NONCE_TAKEN, ADA, 1, 1000);
+    follow();
+    assert_int_equal(last->ends, 0);
+    settle();
+    assert_ended(last, DSDN_POOL_CONFIRMED, "");
+    OFFER(ACCEPTED, POOR, 1, 2 * PRICE);
+    OFFER(ACCEPTED, POOR, 1, 3 * PRICE); /* the old fee is not counted as well */
+}
+
+static void eviction(void **state)
+{
+    (void)state;
+    options.bundles_max = 4;
+    restart();
+    OFFER(ACCEPTED, ADA, 1, PRICE);
+    struct fate *first = last;
+    OFFER(ACCEPTED, ADA, 2, 10);
+    struct fate *second = last;
+    OFFER(ACCEPTED, BERT, 1, 11);
+    OFFER(ACCEPTED, 0, 1, .duty = true);
+    OFFER(POOL_FULL, CORA, 1, 10);
+    OFFER(ACCEPTED, CORA, 1, 11);
+    assert_ended(second, DSDN_POOL_DROPPED, "EVICTED");
+    OFFER(POOL_FULL, ADA, 2, 11); /* his own lower nonce is not evicted for it */
+    OFFER(ACCEPTED, 1, 1, .duty = true);
+    assert_ended(first, DSDN_POOL_DROPPED, "EVICTED");
+    assert_string_equal(publish(100), "0.1 1.1 4.1 5.1");
+}
+
+static void expiry(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1, 0, now_ms + 10);
+    struct fate *late = last;
+    now_ms += 11;
+    assert_string_equal(publish(100), "");
+    follow();
+    OFFER(ACCEPTED, ADA, 1, 0, .amount = 2 * RICH); /* the nonce is free before that is settled */
+    assert_int_equal(late->ends, 0);
+    assert_string_equal(publish(100), "3.1");
+    settle();
+    assert_ended(late, DSDN_POOL_FAILED, "EXPIRED");
+    assert_ended(last, DSDN_POOL_FAILED, "BALANCE_TOO_LOW");
+}
+
+/* Batches that somebody else makes do not take it. */
+static void dropped_after_an_hour(void **state)
+{
+    (void)state;
+    publish(100);
+    settle();
+    OFFER(ACCEPTED, ADA, 1, 0);
+    for (int step = 0; step < 7; step++) {
+        assert_int_equal(last->ends, 0);
+        now_ms += step ? 600000 : 86400000; /* an outage counts as ten minutes */
+        sign_batch();
+        settle();
+    }
+    assert_ended(last, DSDN_POOL_DROPPED, "TIMED_OUT");
+}
+
+/* The batch that took it loses to one in which another bundle uses the nonce. */
+static void rollback(void **state)
+{
+    (void)state;
+    OFFER(ACCEPTED, ADA, 1, 0);
+    struct fate *overtaken = last;
+    OFFER(ACCEPTED, BERT, 1, 0);
+    publish(100);
+    follow();
+    log_close(&ahead);
+    log_close(&follower);
+    open_log(&ahead);
+    open_log(&follower);
+    put_item(&ahead, (struct item){.author = ADA, .nonce = 1, .amount = 2});
+    sign_batch();
+    settle();
+    assert_ended(overtaken, DSDN_POOL_FAILED, "DUPLICATE");
+    assert_int_equal(last->ends, 0);
+    assert_string_equal(publish(100), "4.1");
+    settle();
+    assert_ended(last, DSDN_POOL_CONFIRMED, "");
+    assert_int_equal(last->end.next, 2);
+}
+
+/* ---- at random ---- */
+
+static struct item random_item(uint64_t *seed, uint64_t *next)
+{
+#define BELOW(n) (test_random(seed) % (n))
+    struct item item = {.author = (uint32_t)BELOW(AUTHORS - 1), .price = BELOW(3) ? PRICE + BELOW(30) : 0};
+    uint64_t *nonce = &next[item.author];
+    item.nonce = BELOW(5) || *nonce < 3 ? *nonce += 1 + !BELOW(20) : *nonce - BELOW(3);
+    item.until = BELOW(2) ? now_ms + BELOW(8000) : 0;
+    item.amount = BELOW(50) ? 1 + BELOW(1000) : BELOW(200) ? 2 * RICH : RICH - 100000000;
+    item.duty = item.author < FOUNDERS;
+    if (item.duty) item.price = 0;
+    return item;
+}
+
+static void each_ends_once(void **state)
+{
+    const char *wanted = getenv("DSDN_TEST_BUNDLES");
+    uint64_t seed = 0x5eed, next[AUTHORS] = {0}, cnt = wanted ? strtoull(wanted, NULL, 10) : 20000 / test_stride(), restarts = 0;
+    uint64_t kinds[DSDN_POOL_END_CNT] = {0};
+    struct dsdn_pool_stats stats;
+    (void)state;
+    assert_in_range(cnt, 1, SLOTS / 2);
+    options.bundles_max = 600;
+    restart();
+    for (uint64_t accepted = 0; accepted < cnt;) {
+        accepted += offer_item(random_item(&seed, next)) == DSDN_POOL_ACCEPTED;
+        if (test_random(&seed) % 50) continue;
+        now_ms += test_random(&seed) % 1000;
+        publish((uint32_t)(1 + test_random(&seed) % 120));
+        if (test_random(&seed) % 3 == 0) settle();
+        if (test_random(&seed) % 40 == 0) restart(), restarts++;
+    }
+    for (int i = 0; i < 100; i++) {
+        now_ms += DSDN_POOL_GAP_MS;
+        publish(10000);
+    }
+    settle();
+    restart();
+    dsdn_pool_stats(pool, &stats);
+    assert_int_equal(stats.waiting + stats.taken, 0);
+    assert_true(dsdn_supply_sound(log_state(&follower)));
+    for (const struct fate *f = fates; f < fates + SLOTS; f++) {
+        if (!f->accepted) continue;
+        assert_int_equal(f->ends, 1);
+        kinds[f->end.kind]++;
+        if (f->end.kind != DSDN_POOL_DROPPED) assert_int_equal(f->end.kind == DSDN_POOL_CONFIRMED, f->included && f->ok);
+    }
+    print_message("%llu confirmed, %llu failed, %llu dropped, %llu restarts\n", (unsigned long long)kinds[0], (unsigned long long)kinds[1],
+                  (unsigned long long)kinds[2], (unsigned long long)restarts);
+    assert_true(kinds[DSDN_POOL_CONFIRMED] > cnt / 2 && kinds[DSDN_POOL_FAILED] && kinds[DSDN_POOL_DROPPED]);
+}
+
+int main(void)
+{
+#define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
+    const struct CMUnitTest tests[] = {CASE(by_price_then_arrival),
+                                       CASE(duties_get_a_quarter),
+                                       CASE(batch_gas),
+                                       CASE(gaps),
+                                       CASE(backlog_admits_only_governance),
+                                       CASE(offers_that_cannot_pay),
+                                       CASE(emptied_account),
+                                       CASE(direct_bundle_first),
+                                       CASE(price_rises_in_this_batch),
+                                       CASE(allowance_runs_out),
+                                       CASE(replacement),
+                                       CASE(eviction),
+                                       CASE(expiry),
+                                       CASE(dropped_after_an_hour),
+                                       CASE(rollback),
+                                       CASE(each_ends_once)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
