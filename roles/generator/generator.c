@@ -89,6 +89,8 @@ static void tell_chain_story(struct generator *g)
         story_fault(g);
     else if (dice < 6)
         story_affinity(g);
+    else if (dice < 12 && g->options.protocol >= DSDN_PROTOCOL(3, 0, 0))
+        story_fee(g);
     else
         TELL_ONE(g, stories);
 }

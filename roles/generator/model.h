@@ -237,6 +237,7 @@ void story_churn(struct generator *g, struct group *group);
 void story_delete(struct generator *g, struct group *group);
 
 void story_transfers(struct generator *g);
+void story_fee(struct generator *g);
 void story_affinity(struct generator *g);
 void story_stake(struct generator *g);
 void story_candidate(struct generator *g);

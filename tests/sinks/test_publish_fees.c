@@ -472,7 +472,7 @@ static struct item random_item(uint64_t *seed, uint64_t *next)
 #define BELOW(n) (test_random(seed) % (n))
     struct item item = {.author = (uint32_t)BELOW(AUTHORS - 1), .price = BELOW(3) ? PRICE + BELOW(30) : 0};
     uint64_t *nonce = &next[item.author];
-    item.nonce = BELOW(5) || *nonce < 3 ? *nonce += 1 + !BELOW(20) : *nonce - BELOW(3);
+    item.nonce = BELOW(5) || *nonce < 3 ? *nonce += BELOW(20) ? 1u : 2u : *nonce - BELOW(3);
     item.until = BELOW(2) ? now_ms + BELOW(8000) : 0;
     item.amount = BELOW(50) ? 1 + BELOW(1000) : BELOW(200) ? 2 * RICH : RICH - 100000000;
     item.duty = item.author < FOUNDERS;
