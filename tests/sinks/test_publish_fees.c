@@ -358,9 +358,10 @@ static void allowance_runs_out(void **state)
     uint64_t nonce = 1;
     while (offer_item((struct item){.author = 0, .nonce = nonce, .duty = true}) == DSDN_POOL_ACCEPTED) nonce++;
     assert_int_equal(nonce - 1, 20000000 / 29136 + 1);
+    publish(10000); /* a batch takes only 64 KiB from a new author who pays nothing */
     publish(10000);
     settle();
-    assert_int_equal(ahead.prepared.bundle_cnt, nonce - 1);
+    assert_int_equal(dsdn_head(log_state(&follower))->event_count, nonce - 1);
     OFFER(FEE_TOO_LOW, 0, nonce, .duty = true);
     now_ms += 120000;
     publish(100);

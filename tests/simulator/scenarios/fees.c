@@ -43,7 +43,7 @@ static void upload_within_quote(struct user *u)
     u->options.confirm = note_price;
     USER_DOES(u, action_put, &file);
     u->options = usual;
-    network_check_roots(NULL);
+    sim_run(MINUTE); /* the user may have seen the batch before the coordinator */
     uint64_t paid = before - balance(&u->key);
     SIM_CHECK(paid && paid <= quoted, "the upload cost %llu, but the quote was %llu", (unsigned long long)paid, (unsigned long long)quoted);
     USER_DOES(u, action_get, &file);
@@ -59,10 +59,10 @@ static void spend_everything(struct user *u)
     u->options.gas_price = 20;
     USER_DOES(u, action_pay, &p);
     SIM_CHECK(p.fee == 20 * 29120, "the fee of a transfer is %llu", (unsigned long long)p.fee);
-    network_check_roots(NULL);
+    sim_run(MINUTE);
     p.amount = balance(&u->key) - p.fee - (uint64_t)DSDN_SETTING(state(), row_fee); /* a large transfer adds a row */
     USER_DOES(u, action_pay, &p);
-    network_check_roots(NULL);
+    sim_run(MINUTE);
     SIM_CHECK(!balance(&u->key), "%llu units are left", (unsigned long long)balance(&u->key));
 }
 
