@@ -869,11 +869,13 @@ static void a_receipt_is_missed_only_while_the_log_runs(void **unused)
     gives(OK, rent_pay(&chain, BOB, BOB, 100000));
     file_store(&chain, &file, BOB, 1, 3);
     chain_at(&chain, chain.time_ms + 100000);
+    dsdn_sys_head_edit(s, 0)->outage_ms = 7000; /* an outage before the receipt gives the committee no more time */
     gives(OK, rent_collect(&chain, NODE_0, BOB));
     uint32_t row = receipt_of(&chain, NODE_0, DSDN_RECEIPT_OPEN);
     memcpy(receipt, dsdn_receipt_at(s, row)->receipt, 32);
     dsdn_sys_head_edit(s, 0)->resumed_ms = chain.time_ms + 500;
-    chain_at(&chain, chain.time_ms + 60499);
+    dsdn_sys_head_edit(s, 0)->outage_ms += 300; /* one after it does */
+    chain_at(&chain, chain.time_ms + 60799);
     gives(NO(RECEIPT_NOT_DUE), open_by(BOB, MISSING_RECEIPT, receipt, 32));
     chain.time_ms++;
     gives(OK, open_by(BOB, MISSING_RECEIPT, receipt, 32));

@@ -11,6 +11,12 @@ static void test_due(void **state)
     assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_NOT_DUE);
     f.now_ms = 1700;
     assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_IDLE);
+    f.made_ms = 1200;
+    f.step_ms = 1002; /* the fair clock must not take an idle network for an outage */
+    assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_NOT_DUE);
+    f.step_ms = 1000;
+    assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_IDLE);
+    f.step_ms = 0;
     f.made_ms = 5000; /* the clock was set back */
     assert_int_equal(dsdn_batcher_due(&limits, &f), DSDN_BATCH_NOT_DUE);
     pool = (struct dsdn_pool_stats){.waiting = 1, .waiting_bytes = 999, .waiting_events = 9};
