@@ -8,6 +8,7 @@
 enum {
     CONTROL_WEIGHT = 2,
     LAPSE_WEIGHT = 3,
+    BAD_REPLICA_WEIGHT = 6,
     LAPSES_MAX = LAPSE_WEIGHT * DSDN_ISOLATION_EVIDENCE,
     HURRY_TRIALS = 32,
     CALM_TRIALS_OF_24 = 3, /* how many probes are trials */
@@ -65,11 +66,12 @@ static uint32_t testable(const struct dsdn_state *s, const uint8_t chunk[32])
     return dsdn_zero32(k->content) && k->leaf_size != DSDN_BLOCK ? DSDN_NO_ROW : row;
 }
 
-static bool is_repeated(const struct dsdn_node_health *h, const struct dsdn_probe *probe)
+/* How many probes in a row the replica has failed before this one. */
+static uint32_t earlier_failures(const struct dsdn_node_health *h, const struct dsdn_probe *probe)
 {
     for (uint32_t i = 0; i < h->doubt_cnt; i++)
-        if (dsdn_equal32(h->doubts[i].chunk, probe->chunk)) return true;
-    return false;
+        if (dsdn_equal32(h->doubts[i].chunk, probe->chunk)) return h->doubts[i].strikes;
+    return 0;
 }
 
 static enum dsdn_trial plan_confined(const struct dsdn_state *s, const struct dsdn_node_health *h, struct dsdn_probe *probe,
@@ -88,7 +90,7 @@ enum dsdn_trial dsdn_isolation_plan(const struct dsdn_liveness *l, const struct 
                                     uint64_t random, uint32_t *held)
 {
     const struct dsdn_node_health *h = dsdn_liveness_find(l, probe->node);
-    if (!h || dsdn_node_unreachable(h) || is_repeated(h, probe)) return DSDN_TRIAL_NONE;
+    if (!h || dsdn_node_unreachable(h) || earlier_failures(h, probe)) return DSDN_TRIAL_NONE;
     if (h->isolation.confined) return plan_confined(s, h, probe, held);
     if (!probe->size) return DSDN_TRIAL_NONE;
     uint32_t share = h->isolation.hurry ? HURRIED_TRIALS_OF_24 : CALM_TRIALS_OF_24;
@@ -132,8 +134,11 @@ static uint32_t lowered(uint32_t value, uint32_t by)
 void dsdn_isolation_done(struct dsdn_liveness *l, const struct dsdn_probe *probe, enum dsdn_trial kind, bool passed)
 {
     struct dsdn_node_health *h = dsdn_liveness_find(l, probe->node);
-    if (!h || kind == DSDN_TRIAL_NONE) return;
+    if (!h) return;
     struct dsdn_isolation *i = &h->isolation;
+    /* Otherwise a node without data is released whenever its replicas have become suspect, proves them again, and drops them again. */
+    if (!passed && earlier_failures(h, probe) == DSDN_LIVENESS_STRIKES - 1 && i->lapses < LAPSES_MAX) i->lapses += BAD_REPLICA_WEIGHT;
+    if (kind == DSDN_TRIAL_NONE) return;
     if (kind == DSDN_TRIAL_PLAIN) {
         i->lapses = passed ? lowered(i->lapses, 1) : i->lapses + (i->lapses < LAPSES_MAX ? LAPSE_WEIGHT : 0);
         return;

@@ -39,7 +39,7 @@ enum dsdn_trial {
 /* Part of struct dsdn_node_health. */
 struct dsdn_isolation {
     uint32_t evidence; /* up by 1 for a failed isolated trial, down by 2 for a failed control trial */
-    uint32_t lapses;   /* up by 3 for a failed plain probe, down by 1 for a passed one */
+    uint32_t lapses;   /* up by 3 for a failed plain probe and by 6 for a bad replica, down by 1 for a passed plain probe */
     uint32_t hurry;    /* trials that still follow a failure at short intervals */
     uint32_t passes;   /* isolated trials in a row, during a quarantine */
     bool confined;     /* it is in quarantine with DSDN_REASON_NOT_STORED */

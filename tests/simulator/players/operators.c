@@ -64,6 +64,8 @@ void operators_begin(uint64_t span)
         *o = (struct operator){.strategy = cast[i].strategy, .wallet = network.users[OWNERS + i], .node_cnt = 1};
         struct daemon *d = o->nodes[0] = node_new();
         d->machine->track_writes = false;
+        /* By default a node would let such small rewards wait for six periods. */
+        d->options.node.collect_s = (uint64_t)DSDN_SETTING(players_state(), collect_ms) / 1000;
         (void)snprintf(d->zone, sizeof d->zone, "zone-%u", drops_data(o) ? OPERATORS : i);
         USER_DOES(o->wallet, action_register, d);
         o->disk.node = d;
@@ -98,8 +100,8 @@ static void count_due(const uint8_t owner[32], const struct dsdn_row_node *node,
 /* A node that is caught stays up for a third of the run, to collect what it can. */
 static void step_dropper(struct operator *o)
 {
-    if (!o->caught_ms && row_of(o->nodes[0])->status != DSDN_NODE_ACTIVE) o->caught_ms = sim.now_ms - cheating_ms;
-    SIM_CHECK(o->caught_ms || sim.now_ms < cheating_ms + DAY, "%s is still Active after a day", o->nodes[0]->machine->name);
+    if (!o->caught_ms && dsdn_isolation_quarantined(row_of(o->nodes[0]))) o->caught_ms = sim.now_ms - cheating_ms;
+    SIM_CHECK(o->caught_ms || sim.now_ms < cheating_ms + DAY, "%s is not caught after a day", o->nodes[0]->machine->name);
     if (!o->caught_ms) unrest_ms = sim.now_ms;
     if (sim.now_ms > span_ms / 3) daemon_kill(o->nodes[0]);
 }
@@ -192,8 +194,7 @@ static void check(const struct operator *o, const char *name, double honest_inco
         return;
     }
     SIM_CHECK(r.income < honest_income / (drops_data(o) ? 4 : 1), "\"%s\" earned too much", name);
-    if (o->disk.fetches && drops_data(o))
-        SIM_CHECK(dsdn_isolation_quarantined(row_of(o->nodes[0])) && o->disk.fetched, "\"%s\" was not caught by isolation probes", name);
+    SIM_CHECK(!drops_data(o) || !o->disk.fetches || o->disk.held_back, "\"%s\" never met a hold", name);
 }
 
 void operators_report(void)
