@@ -3,7 +3,6 @@
  * Each step gives the same rows in whatever order it visits them. */
 #include "roles/rent/effects.h"
 #include "roles/rent/rent.h"
-#include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 
 typedef void visitor(struct dsdn_context *c, uint32_t row);

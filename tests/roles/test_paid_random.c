@@ -260,6 +260,7 @@ static void the_books_are_always_right(void **unused)
     for (uint32_t i = 0; i < dsdn_event_table.event_cnt; i++) {
         uint16_t type = dsdn_event_table.events[i].type;
         bool elsewhere = type == 0x0606 || type == 0x060A || type >> 8 == 7; /* the last ones: test_game.c */
+        elsewhere |= dsdn_event_table.events[i].since > dsdn_head(state())->version;
         if (dsdn_catalogue.level(type) == 2 && !elsewhere && !run.ok[i])
             fail_msg("%s was never applied", dsdn_event_table.events[i].name);
     }
