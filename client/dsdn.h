@@ -203,6 +203,7 @@ struct dsdn_file_status {
     /* The code of an erasure-coded file, or zeros.  `wanted`, `copies` and `verified` then count the copies that would survive as
      * many lost nodes: 8+4 has 5 when it is complete, and 1 when a stripe is down to 8 pieces.  A file of up to 1 MiB has 1 data piece. */
     uint32_t erasure_data, erasure_parity;
+    uint32_t operators; /* wallets behind the responding nodes, counted like zones */
 };
 
 /* dsdn_get_status fills *status also when it fails with INCOMPLETE (too few copies) or PROOF (a challenge failed). */

@@ -79,11 +79,14 @@ int client_node_update(struct dsdn *a, uint32_t row, const char *zone, const cha
     char old_zone[ZONE_MAX + 1] = "", old_address[ADDRESS_MAX + 1] = "";
     memcpy(old_zone, dsdn_zone_at(s, n.zone)->name, ZONE_MAX);
     memcpy(old_address, n.address, n.address_len);
+    bool resumes = zone && n.retiring; /* naming a zone cancels a retirement under every protocol version */
     if (!zone) zone = old_zone;
     if (!address) address = old_address;
     if (!capacity_gb) capacity_gb = n.capacity_gb;
     if (n.status == DSDN_NODE_CLOSED)
         return dsdn_fail(error, DSDN_E_USAGE, "the node has left the network; `dsdn node register` brings it back");
+    int rc = resumes ? agent_do(a, dsdn_EVENT_node_retiring, &(struct dsdn_ev_node_retiring){n.id, 0}, error) : DSDN_OK;
+    if (rc) return rc;
     if (strcmp(zone, old_zone) == 0 && strcmp(address, old_address) == 0 && capacity_gb == n.capacity_gb) return DSDN_OK;
     const struct dsdn_ev_node_updated e = {.node_id = n.id,
                                            .zone = {(const uint8_t *)zone, (uint32_t)strlen(zone)},

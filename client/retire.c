@@ -6,6 +6,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/duties/retire.h"
+#include "statemachine/clock.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -26,10 +27,10 @@ static const struct dsdn_state *state_of(const struct retirement *r)
     return follower_state(&r->agent->follower);
 }
 
-/* A banned node cannot be updated, and its replicas are repaired without its help. */
+/* Before protocol 3.0.0 a banned node cannot be marked, and its replicas are repaired without its help. */
 static bool drains(const struct dsdn_state *s, uint32_t node)
 {
-    return dsdn_retiring(s, node) || dsdn_node_at(s, node)->status == DSDN_NODE_BANNED;
+    return dsdn_retiring(s, node) || (!dsdn_state_v3(s) && dsdn_node_at(s, node)->status == DSDN_NODE_BANNED);
 }
 
 static int look(const struct retirement *r, struct dsdn_retire_progress *p, struct dsdn_error *error)
@@ -130,6 +131,17 @@ static int check_departed(const struct retirement *r, uint32_t node, struct dsdn
                      r->id, cnt);
 }
 
+/* From protocol 3.0.0 on a deregistered node keeps its replicas until they are rebuilt. */
+static int check_rebuilt(const struct retirement *r, uint32_t node, struct dsdn_error *error)
+{
+    struct dsdn_retire_progress p = dsdn_retire_progress(state_of(r), node);
+    if (!(r->request->force ? p.last_copies : p.chunks)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                     "node %.16s is already deregistered, but %s not been rebuilt yet (%u without another replica). Keep it "
+                     "running and run this command again; losing a last replica costs stake",
+                     r->id, COUNTED(p.chunks, "chunk has", "chunks have"), p.last_copies);
+}
+
 static int mark(struct retirement *r, struct dsdn_error *error)
 {
     uint32_t row;
@@ -140,8 +152,11 @@ static int mark(struct retirement *r, struct dsdn_error *error)
     dsdn_hex_encode(r->node, 32, r->id);
     r->staked = dsdn_stake_of(state_of(r), r->node, r->agent->key.public_key, DSDN_NODE_ROLE_STORAGE);
     r->left = n->status == DSDN_NODE_CLOSED;
-    if (r->left) return check_departed(r, row, error);
-    return drains(state_of(r), row) ? DSDN_OK : client_node_update(r->agent, row, DSDN_ZONE_RETIRING, NULL, 0, error);
+    bool v3 = dsdn_state_v3(state_of(r));
+    if (r->left) return v3 && n->replica_cnt ? check_rebuilt(r, row, error) : check_departed(r, row, error);
+    if (drains(state_of(r), row)) return DSDN_OK;
+    if (!v3) return client_node_update(r->agent, row, DSDN_ZONE_RETIRING, NULL, 0, error);
+    return agent_do(r->agent, dsdn_EVENT_node_retiring, &(struct dsdn_ev_node_retiring){r->node, 1}, error);
 }
 
 static int deregister(struct retirement *r, struct dsdn_error *error)

@@ -102,6 +102,7 @@ static int probe_holders(struct asking *a, struct dsdn_error *error)
 /* A copy counts if it is live in the log and its node responds. */
 struct copies {
     uint32_t least, zones; /* copies of the chunk that has the fewest; the same for zones */
+    uint32_t operators;    /* likewise */
     uint32_t missing;      /* chunks for which the log itself has too few */
     uint32_t unreadable;   /* chunks whose live replicas are all unreachable */
     bool unreachable;      /* some live replica is */
@@ -111,9 +112,18 @@ struct copies {
 
 struct zones {
     uint32_t cnt, rows[DSDN_STRIPE_MAX * DSDN_REPLICAS_MAX];
+    uint32_t operator_cnt;
+    const uint8_t *operators[DSDN_STRIPE_MAX * DSDN_REPLICAS_MAX];
 };
 
-/* Returns the number of reachable replicas, and adds their zones. */
+static void add_operator(struct zones *zones, const uint8_t operator[32])
+{
+    for (uint32_t i = 0; i < zones->operator_cnt; i++)
+        if (dsdn_equal32(zones->operators[i], operator)) return;
+    zones->operators[zones->operator_cnt++] = operator;
+}
+
+/* Returns the number of reachable replicas, and adds their zones and operators. */
 static uint32_t count_replicas(const struct asking *a, uint32_t k, struct copies *c, struct zones *zones)
 {
     const struct dsdn_state *s = follower_state(&a->agent->follower);
@@ -128,6 +138,7 @@ static uint32_t count_replicas(const struct asking *a, uint32_t k, struct copies
         uint32_t zone = dsdn_node_at(s, nodes[i])->zone, at = 0;
         while (at < zones->cnt && zones->rows[at] != zone) at++;
         if (at == zones->cnt) zones->rows[zones->cnt++] = zone;
+        add_operator(zones, dsdn_node_at(s, nodes[i])->operator);
     }
     c->missing += live < dsdn_object_at(s, a->row)->rf;
     c->unreachable |= reachable < live;
@@ -166,6 +177,7 @@ static uint32_t count_chunk(const struct asking *a, uint32_t k, struct copies *c
     }
     if (copies < c->least) c->least = copies;
     if (zones.cnt < c->zones) c->zones = zones.cnt;
+    if (zones.operator_cnt < c->operators) c->operators = zones.operator_cnt;
     return slots;
 }
 
@@ -173,7 +185,7 @@ static struct copies count_copies(const struct asking *a)
 {
     const struct dsdn_state *s = follower_state(&a->agent->follower);
     const struct dsdn_row_object *o = dsdn_object_at(s, a->row);
-    struct copies c = {.least = UINT32_MAX, .zones = UINT32_MAX};
+    struct copies c = {.least = UINT32_MAX, .zones = UINT32_MAX, .operators = UINT32_MAX};
     if (!chunks_of(o)) return (struct copies){.missing = o->chunk_count - o->declared_cnt};
     for (uint32_t i = 0; i < o->chunk_count;) i += count_chunk(a, dsdn_query_chunk(s, a->row, i), &c);
     return c;
@@ -209,6 +221,7 @@ static int count_file(struct asking *a, struct dsdn_file_status *status, struct 
     a->status.erasure_parity = c.parity;
     a->status.copies = c.least;
     a->status.zones = c.zones;
+    a->status.operators = c.operators;
     a->status.unreachable = c.unreachable;
     a->status.repairing = c.assigned;
     client_copy_out(status, &a->status, sizeof a->status);

@@ -53,6 +53,7 @@ static const char *standing(const struct report *r, uint32_t row)
     if (n->status == DSDN_NODE_BANNED) return TR(r, "it gets no work: it is banned");
     if (dsdn_retiring(s, row)) return TR(r, "it gets no work: it is retiring");
     if (n->status == DSDN_NODE_PENDING) return TR(r, "it gets no work: the network's founders have not admitted it");
+    if (n->status == DSDN_NODE_ACTIVE && n->unplaced) return TR(r, "it gets no chunks yet: it is waiting for its ring positions");
     if (dsdn_repair_quarantined(n))
         return TR(r, "it gets no work: it is quarantined until it passes the coordinator's probes at its registered address");
     return n->status == DSDN_NODE_ACTIVE ? TR(r, "it is active") : TR(r, "it gets no work: it is quarantined");

@@ -25,7 +25,7 @@ static const char *const reasons[] = {
     [DSDN_DUTY_REASON_OBJECT_RENEWED] = "drops it: the object was declared again",
     [DSDN_DUTY_REASON_ASKED] = "stores it, and has been challenged to prove it",
     [DSDN_DUTY_REASON_RENT_ENDED] = "drops it: its owner's rent ran out",
-    [DSDN_DUTY_REASON_MOVING] = "serves it until another node has it: the node is retiring"};
+    [DSDN_DUTY_REASON_MOVING] = "serves it until another node has it"};
 
 static void print_node(const struct report *r, uint32_t node)
 {
@@ -127,7 +127,8 @@ static void print_refusals(const struct report *r, uint32_t chunk, uint64_t now_
         if (dsdn_query_replica(s, chunk, node) != DSDN_NO_ROW) continue;
         fprintf(r->out, "    ");
         print_node(r, node);
-        fprintf(r->out, "  %s\n", no ? dsdn_code_name(&dsdn_catalogue, DSDN_OUTCOME_CODE(no)) : "free");
+        const char *state = dsdn_node_at(s, node)->retiring ? "retiring" : dsdn_node_at(s, node)->unplaced ? "joining" : "free";
+        fprintf(r->out, "  %s\n", no ? dsdn_code_name(&dsdn_catalogue, DSDN_OUTCOME_CODE(no)) : state);
     }
 }
 

@@ -11,7 +11,7 @@
 
 static const char *rule_name(uint8_t rule)
 {
-    static const char *const names[] = {"?", "ring", "zone", "again"};
+    static const char *const names[] = {"?", "ring", "zone", "again", "operator"};
     return rule < sizeof names / sizeof names[0] ? names[rule] : "?";
 }
 

@@ -36,6 +36,7 @@ static void print_summary(struct printing *p)
         print_margin(f, f->copies);
     else
         say_line(spoken("%u of %u copies, %s%s"), f->copies, f->wanted, SPOKEN_COUNTED(f->zones, "zone", "zones"), remark(f));
+    if (!f->deleted && f->operators) say_line(spoken("held by %s"), SPOKEN_COUNTED(f->operators, "operator", "operators"));
 }
 
 static void print_copy(void *self, const struct dsdn_copy *copy)

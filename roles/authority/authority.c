@@ -3,6 +3,7 @@
 #include "roles/authority/allowance.h"
 #include "roles/authority/departed.h"
 #include "roles/authority/dispatch.h"
+#include "roles/authority/moves.h"
 #include "roles/authority/pieces.h"
 #include "roles/authority/rebalance.h"
 #include "roles/authority/receipts.h"
@@ -15,6 +16,8 @@
 #include "roles/reducers.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "roles/storage/spread.h"
+#include "statemachine/clock.h"
 
 #include <stdlib.h>
 
@@ -28,10 +31,11 @@
 #define ANSWER_BYTES  1400u /* a block, its path, a signature */
 #define PAYLOAD_MAX   384u /* of an event that is said here */
 #define FRAME_MAX     5u
+#define MOVES_AHEAD   16u /* while so many moves wait, the authority starts no more */
 
 /* What a chunk lacks, most urgent first.  Nobody brought the bytes: of a NEW one not yet, of one that LAPSED
- * not while it was assigned, of one that is OVER not within bring_ms. */
-enum need { NEW, LAST_COPY, FEW_COPIES, LAPSED, OVER, NEEDS, NOTHING = NEEDS };
+ * not while it was assigned, of one that is OVER not within bring_ms.  One that is to MOVE has all its copies. */
+enum need { NEW, LAST_COPY, FEW_COPIES, MOVE, LAPSED, OVER, NEEDS, NOTHING = NEEDS };
 
 struct said {
     uint16_t event; /* dsdn_EVENT_* */
@@ -52,6 +56,7 @@ struct dsdn_authority {
     struct dsdn_dispatch dispatch;
     struct dsdn_pieces pieces;
     struct dsdn_rotation rotation; /* said before all else */
+    uint32_t spread_cursor;
     uint8_t looked_at[32]; /* batch hash */
     uint64_t looked_ms;
 };
@@ -121,6 +126,17 @@ static void emit(void *self, uint16_t event, const void *fields)
     say(self, event, fields);
 }
 
+/* From protocol 3.0.0 on: would the reducer refuse node i of a plan after the first `kept`, because one that is avoided ranks better? */
+static bool outranked(const struct dsdn_state *s, uint32_t chunk, const struct dsdn_placement *plan, uint32_t i, uint32_t kept,
+                      const uint32_t *avoided, uint32_t avoided_cnt)
+{
+    uint32_t group[DSDN_SPREAD_GROUP + DSDN_PLACEMENT_MAX], cnt = avoided_cnt ? dsdn_spread_group(s, chunk, group) : 0;
+    for (uint32_t j = 0; j < kept; j++) group[cnt++] = plan->node[j];
+    for (uint32_t j = 0; j < avoided_cnt; j++)
+        if (dsdn_spread_rank(s, group, cnt, avoided[j]) < dsdn_spread_rank(s, group, cnt, plan->node[i])) return true;
+    return false;
+}
+
 /* Leaves the nodes in a plan that may be given the chunk now.  While one of them is being probed none is left, so that the
  * assignments of a chunk share a batch.  The reducer accepts a second node of a zone only after every other zone has one. */
 static void keep_healthy(struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk, struct dsdn_placement *plan)
@@ -138,7 +154,7 @@ static void keep_healthy(struct dsdn_authority *a, const struct dsdn_state *s, u
             zone_open |= !again;
             continue;
         }
-        if (again && zone_open) continue;
+        if (dsdn_state_v3(s) ? outranked(s, chunk, plan, i, kept, avoided, avoided_cnt) : again && zone_open) continue;
         plan->node[kept++] = plan->node[i];
     }
     for (uint32_t i = 0; i < avoided_cnt; i++) dsdn_repair_blocked(l, s, chunk, avoided[i], kept);
@@ -212,6 +228,7 @@ static enum need need_of(const struct dsdn_authority *a, const struct dsdn_state
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     if (!dsdn_placement_want(s, chunk) || everywhere(a, s, chunk)) return NOTHING;
     if (dsdn_piece_blocked(s, chunk, a->allowance.nodes)) return NOTHING;
+    if (k->live_cnt >= dsdn_object_at(s, k->object)->rf) return dsdn_move_waits(s, chunk) ? NOTHING : MOVE;
     if (k->live_cnt) return k->live_cnt == 1 ? LAST_COPY : FEW_COPIES;
     if (last_source(a, s, chunk) != DSDN_NO_ROW) return LAST_COPY;
     if (dsdn_piece_rebuild_bytes(s, chunk)) return dsdn_piece_urgent(s, chunk) ? LAST_COPY : FEW_COPIES;
@@ -220,6 +237,11 @@ static enum need need_of(const struct dsdn_authority *a, const struct dsdn_state
     if (k->open_ms && dsdn_time_after(k->open_ms, DSDN_SETTING(s, bring_ms)) <= time_ms)
         return k->holders_cnt ? NOTHING : OVER;
     return k->place ? LAPSED : NEW;
+}
+
+static bool is_copied(enum need need)
+{
+    return need == LAST_COPY || need == FEW_COPIES || need == MOVE;
 }
 
 static void list(struct dsdn_authority *a, enum need need, uint32_t chunk)
@@ -255,9 +277,9 @@ static void look_at_chunks(struct dsdn_authority *a, const struct dsdn_state *s,
         const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
         dsdn_allowance_see(&a->allowance, s, row);
         if (k->holders_cnt > k->live_cnt) count_due(a, s, row);
-        if (k->suspects_cnt > DSDN_SUSPECT_MAX / 2) trim_suspects(a, s, row);
+        if (k->suspects_cnt > DSDN_SUSPECT_MAX / 2 && !dsdn_state_v3(s)) trim_suspects(a, s, row);
         enum need what = need_of(a, s, time_ms, row);
-        if (what == LAST_COPY || what == FEW_COPIES)
+        if (is_copied(what))
             list(a, what, row);
         else
             unbrought[what]++;
@@ -451,11 +473,11 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
     bool more = true;
     for (enum need need = NEW; need < NEEDS; need++)
         for (uint32_t i = 0; more && i < a->needy_cnt[need]; i++)
-            more = need == LAST_COPY || need == FEW_COPIES ? heal(a, s, time_ms, a->needy[need][i])
-                                                           : place(a, s, time_ms, a->needy[need][i], need);
+            more = is_copied(need) ? heal(a, s, time_ms, a->needy[need][i]) : place(a, s, time_ms, a->needy[need][i], need);
     uint32_t stranded[DSDN_DEPARTED_CHUNKS];
     for (uint32_t i = dsdn_departed_plan(s, stranded); more && i--;)
         if (last_source(a, s, stranded[i]) == DSDN_NO_ROW) more = place(a, s, time_ms, stranded[i], LAST_COPY);
+    if (dsdn_state_v3(s) && a->needy_cnt[MOVE] < MOVES_AHEAD) dsdn_moves_spread(s, time_ms, &a->spread_cursor, emit, a);
     /* Last, because the assignments above were planned on the ring as it is before these events. */
     if (a->options.liveness) dsdn_repair_plan(a->options.liveness, s, time_ms, emit, a);
     memcpy(a->looked_at, head->batch_hash, 32);
@@ -486,6 +508,7 @@ int dsdn_authority_say(const struct dsdn_authority *a, struct dsdn_batch_builder
 int dsdn_authority_conclude(const struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms,
                             struct dsdn_batch_builder *builder, struct dsdn_error *error)
 {
+    if (dsdn_state_v3(s)) return DSDN_OK; /* a node hands over by ReplicaReleased */
     return a->options.liveness ? dsdn_rebalance_complete(a->options.liveness, s, time_ms, builder, error) : DSDN_OK;
 }
 

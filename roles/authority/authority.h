@@ -8,6 +8,7 @@
  *                                  may not book more room than he is good for (allowance.h)
  *   chunks that lost replicas      fewest live copies first; at most `heals_node` copies under way out of a
  *                                  node and as many into one, so that healing leaves room for users
+ *   replicas that are leaving      after those, at the same pace, once their nodes have had their receipts (moves.h)
  *   chunks that nobody brought     while they were assigned: again, behind all others; within bring_ms: for a
  *                                  last minute, and then the row goes
  *   workloads (feature level 2)    at once, to the planned node, for as long as they should take (dispatch.h)

@@ -1,4 +1,4 @@
-/* rebalance.h: the authority's half of a handover (roles/duties/handover.h). */
+/* rebalance.h: the authority's half of a handover under protocol 2.0.0 (roles/duties/handover.h). */
 #ifndef DSDN_ROLES_AUTHORITY_REBALANCE_H
 #define DSDN_ROLES_AUTHORITY_REBALANCE_H
 

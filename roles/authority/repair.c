@@ -2,7 +2,9 @@
 
 #include "roles/events.h"
 #include "roles/registry/queries.h"
+#include "roles/storage/copies.h"
 #include "roles/storage/queries.h"
+#include "statemachine/clock.h"
 
 enum {
     BLOCKED_MS = 5000,   /* an assignment waits this long for a failing node: a quick restart fits in */
@@ -90,7 +92,8 @@ static void question(struct planning *p, const struct dsdn_row_replica *r)
 {
     uint64_t rest_ms = version_2(p->state) ? (uint64_t)DSDN_SETTING(p->state, proof_rest_ms) : 0;
     if (r->state != DSDN_REPLICA_LIVE || r->deadline_ms || r->since_ms + rest_ms > p->time_ms) return;
-    if (p->questions++ >= QUESTIONS_MAX) return;
+    const struct dsdn_row_node *n = dsdn_node_at(p->state, dsdn_node_find(p->state, r->node));
+    if (!dsdn_challenge_slot(p->state, n, dsdn_clock_at(p->state, p->time_ms)) || p->questions++ >= QUESTIONS_MAX) return;
     struct dsdn_ev_replica_missing_reported e = {.chunk = r->chunk, .node = r->node, .observed = p->time_ms};
     p->emit(p->self, dsdn_EVENT_replica_missing_reported, &e);
 }
@@ -111,6 +114,16 @@ static void question_idle(struct planning *p, const struct dsdn_node_health *h)
     if (!version_2(p->state) || !dsdn_liveness_wants_proof(p->liveness, h)) return;
     const struct dsdn_row_replica *r = replica_of(p->state, h->sample, h->id);
     if (r && !h->doubt_cnt) question(p, r);
+}
+
+/* A deregistered node cannot be quarantined.  If it was switched off early, its replicas should not pass for sources until
+ * retire_end, so they are challenged one after another. */
+static void question_departed(struct planning *p, struct dsdn_node_health *h)
+{
+    if (!dsdn_state_v3(p->state) || !h->misses || h->failing_ms < p->liveness->grace_ms) return;
+    const struct dsdn_row_replica *r = replica_of(p->state, h->sample, h->id);
+    if (r) question(p, r);
+    memset(h->sample, 0, 32); /* the next survey draws another replica */
 }
 
 /* Asks the node for one replica through the log, which does not depend on the coordinator's route to it.
@@ -210,6 +223,7 @@ void dsdn_repair_plan(struct dsdn_liveness *l, const struct dsdn_state *s, uint6
             set_status(&p, n, DSDN_NODE_ACTIVE, DSDN_REASON_UNREACHABLE);
         if (!h->misses) question_doubts(&p, h);
         if (!h->strikes && n->status == DSDN_NODE_ACTIVE) question_idle(&p, h);
+        if (n->status == DSDN_NODE_CLOSED) question_departed(&p, h);
         h->blocks = false; /* another member may make the assignment; if not, the next plan finds it waiting again */
     }
 }

@@ -2,9 +2,11 @@
 
 #include "log/hash.h"
 #include "roles/duties/retire.h"
+#include "roles/storage/copies.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "roles/reducers.h"
+#include "statemachine/clock.h"
 
 #define NODE_PLACES   32u /* on the ring: the RING line of table node */
 #define INDEX_BY_NODE 0u
@@ -228,6 +230,9 @@ static bool dropped(const struct dsdn_state *s, struct dsdn_duty *d, const struc
         give(d, DSDN_DUTY_DROP, DSDN_DUTY_REASON_OBJECT_RENEWED);
     } else if (dsdn_object_gone(s, o)) {
         give(d, DSDN_DUTY_DROP, DSDN_DUTY_REASON_RENT_ENDED);
+    } else if (dsdn_state_v3(s)) { /* the log itself removes every other surplus replica */
+        if (!dsdn_copies_spare(s, d->chunk, d->replica)) return false;
+        give(d, DSDN_DUTY_DROP, DSDN_DUTY_REASON_SURPLUS);
     } else if (status == DSDN_NODE_CLOSED) {
         give(d, DSDN_DUTY_DROP, DSDN_DUTY_REASON_NODE_LEFT);
     } else if (r->state == DSDN_REPLICA_ASSIGNED) {
@@ -264,6 +269,13 @@ static bool is_moving(const struct dsdn_state *s, const struct dsdn_duty *d)
            (k->holders_cnt > k->live_cnt || dsdn_retire_has_target(s, d->chunk));
 }
 
+/* From protocol 3.0.0 on a node in any status can prove a suspect replica.  Out of service, it does so only if no other is live. */
+static bool is_last(const struct dsdn_state *s, const struct dsdn_duty *d)
+{
+    return dsdn_state_v3(s) && dsdn_replica_at(s, d->replica)->state == DSDN_REPLICA_SUSPECT &&
+           !dsdn_chunk_at(s, d->chunk)->live_cnt;
+}
+
 /* Fills the duty of a replica, and the second one if there is one. */
 static void judge(struct dsdn_follower *f, struct dsdn_duty *d)
 {
@@ -273,16 +285,17 @@ static void judge(struct dsdn_follower *f, struct dsdn_duty *d)
     if (dropped(s, d, r)) return;
     if (r->state == DSDN_REPLICA_LIVE) {
         give(d, DSDN_DUTY_HOLD, active ? DSDN_DUTY_REASON_LIVE : DSDN_DUTY_REASON_NODE_INACTIVE);
+        if (dsdn_replica_leaving(s, d->replica)) d->reason = DSDN_DUTY_REASON_MOVING;
         if (!r->deadline_ms) return;
         prove(f, d, true); /* asked: in whatever state the node is */
         f->second.reason = DSDN_DUTY_REASON_ASKED;
-        f->second.deadline_ms = r->deadline_ms;
-    } else if (!active) {
+        f->second.deadline_ms = dsdn_clock_wall(s, r->deadline_ms);
+    } else if (!active && !is_last(s, d)) {
         give(d, DSDN_DUTY_HOLD, DSDN_DUTY_REASON_NODE_INACTIVE);
     } else if (r->state == DSDN_REPLICA_ASSIGNED) {
         bool healing = r->heal_from != DSDN_NO_ROW;
         give(d, DSDN_DUTY_FETCH, healing ? DSDN_DUTY_REASON_HEALING : DSDN_DUTY_REASON_ASSIGNED);
-        d->deadline_ms = r->deadline_ms;
+        d->deadline_ms = dsdn_clock_wall(s, r->deadline_ms);
         prove(f, d, true);
         d->source = source_of(s, d->chunk, r->heal_from);
     } else if (is_moving(s, d)) {
@@ -290,6 +303,7 @@ static void judge(struct dsdn_follower *f, struct dsdn_duty *d)
     } else {
         give(d, DSDN_DUTY_HOLD, DSDN_DUTY_REASON_SUSPECT);
         prove(f, d, version_2(s));
+        f->second.deadline_ms = dsdn_clock_wall(s, r->deadline_ms);
         d->source = source_of(s, d->chunk, DSDN_NO_ROW);
     }
 }

@@ -24,6 +24,11 @@
  * has been live longest comes before all others in this order.  A suspect replica is surplus when rf are kept without
  * it.  A node lets ReplicaRemoved go first and drops the bytes when the row is gone; what no duty names is
  * not the node's to keep.  Replicas on retiring nodes (retire.h) are never among those kept.
+ *
+ * From protocol 3.0.0 on the log removes surplus replicas itself (roles/storage/copies.h), and a Closed node drops nothing.
+ * A live replica that is leaving is held, with the reason moving.  A suspect one of a chunk without a live replica is proved
+ * in any status.
+ *
  * A node has one file for each content: the file stays as long as another of its chunks has it. */
 #ifndef DSDN_ROLES_NODE_FOLLOWER_H
 #define DSDN_ROLES_NODE_FOLLOWER_H
@@ -55,7 +60,7 @@ enum dsdn_duty_number {
     X(10, OBJECT_RENEWED, "object_renewed", "the object was deleted and declared again; this replica belongs to the deleted version") \
     X(11, ASKED, "asked", "challenged: without a proof by deadline_ms it becomes suspect")                  \
     X(12, RENT_ENDED, "rent_ended", "the owner's rent has run out")                                            \
-    X(13, MOVING, "moving", "the node is retiring and released it in event state_ordinal; it serves the data until other nodes have it")
+    X(13, MOVING, "moving", "it is being moved to another node, and is served until that node has it")
 enum dsdn_duty_reason {
 #define X(number, name, text, doc) DSDN_DUTY_REASON_##name = (number),
     DSDN_DUTY_REASON_LIST(X)
@@ -68,7 +73,7 @@ struct dsdn_duty {
     uint32_t node, chunk, replica; /* rows */
     uint8_t duty, reason;          /* enum dsdn_duty_number, dsdn_duty_reason */
     uint32_t source;           /* node to get the bytes from; DSDN_NO_ROW: none is needed, or none has it */
-    uint64_t deadline_ms;      /* of fetch, and of prove unless it is suspect; else 0 */
+    uint64_t deadline_ms;      /* batch time; of fetch, and of prove unless it is suspect and was not the last; else 0 */
     uint32_t leaf, leaves;     /* to prove; 0 of 0 when there is nothing to show */
     bool block;                /* `leaf` counts blocks of 1,024 bytes, and its bytes are shown */
     uint64_t assigned_ordinal; /* event that assigned it */

@@ -1,15 +1,31 @@
 #include "roles/duties/handover.h"
 
 #include "roles/duties/duties.h"
+#include "roles/receipts/pot.h"
 #include "roles/reducers.h"
-#include "roles/storage/placement.h"
+#include "roles/storage/copies.h"
+#include "roles/storage/spread.h"
+#include "statemachine/clock.h"
 
 enum { PERIOD_MAX_MS = 30000, PERIODS_PER_TIMEOUT = 20, EXAMINED = 8, INDEX_BY_NODE = 0 };
+enum { TIMELY_SHARE = 8, TIMELY_LEAST_MS = 60000 };
 
 uint64_t dsdn_handover_period(const struct dsdn_state *s)
 {
     uint64_t period = (uint64_t)DSDN_SETTING(s, liveness_timeout_ms) / PERIODS_PER_TIMEOUT;
     return period < PERIOD_MAX_MS ? period : PERIOD_MAX_MS;
+}
+
+bool dsdn_handover_timely(const struct dsdn_state *s, uint32_t node)
+{
+    uint32_t row = dsdn_pot_find(s, dsdn_node_at(s, node)->id);
+    if (row == DSDN_NO_ROW || !DSDN_SETTING(s, storage_price)) return true;
+    const struct dsdn_row_pot *pot = dsdn_pot_at(s, row);
+    uint64_t time_ms = dsdn_head(s)->time_ms;
+    int64_t window_ms = DSDN_SETTING(s, collect_ms) / TIMELY_SHARE;
+    if (window_ms < TIMELY_LEAST_MS) window_ms = TIMELY_LEAST_MS;
+    return pot->stage == DSDN_POT_IDLE &&
+           (time_ms < dsdn_time_after(pot->collected_ms, window_ms) || time_ms > dsdn_time_after(pot->due_ms, window_ms));
 }
 
 /* Nothing else is happening to the chunk. */
@@ -41,11 +57,14 @@ static bool emptier(const struct dsdn_row_node *a, const struct dsdn_row_node *b
 uint32_t dsdn_handover_target(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
 {
     if (dsdn_head(s)->version < DSDN_PROTOCOL(2, 0, 0) || !at_rest(s, chunk, holder)) return DSDN_NO_ROW;
-    uint32_t target = dsdn_placement_instead(s, time_ms, chunk, holder);
+    bool v3 = dsdn_state_v3(s);
+    if (v3 && dsdn_copies_staying(s, chunk) < dsdn_chunk_at(s, chunk)->live_cnt) return DSDN_NO_ROW;
+    uint32_t target = v3 ? dsdn_spread_successor(s, time_ms, chunk, holder) : dsdn_placement_instead(s, time_ms, chunk, holder);
     if (target == DSDN_NO_ROW) return DSDN_NO_ROW;
     const struct dsdn_row_node *from = dsdn_node_at(s, holder);
     const struct dsdn_row_node *to = dsdn_node_at(s, target);
     if (to->status_ms + dsdn_handover_period(s) > time_ms || !emptier(to, from)) return DSDN_NO_ROW;
+    if (v3) return target;
     if (concentrates(s, dsdn_chunk_at(s, chunk), from, to)) return DSDN_NO_ROW;
     return dsdn_follow_displaced(s, chunk, target) == holder ? target : DSDN_NO_ROW;
 }

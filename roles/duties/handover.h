@@ -1,6 +1,8 @@
 /* handover.h: moving replicas to nodes that joined after a chunk was placed (docs/explanation/placement.md, "Rebalancing").
  *
- * The rules never assign a chunk that has all its holders, and only a node can give up its own replica at once.
+ * From protocol 3.0.0 on the holder submits ReplicaReleased, and the chunk is repaired like any other.
+ *
+ * The rules of 2.0.0 never assign a chunk that has all its holders, and only a node can give up its own replica at once.
  * So a move takes two parties and one batch:
  *
  *     the holder      ReplicaMissingReported, marked with DSDN_HANDOVER_MARK
@@ -18,6 +20,10 @@
 /* dsdn_handover_period is the time between two moves from one node: 30 seconds, or a twentieth of
  * liveness_timeout_ms if that is less. */
 uint64_t dsdn_handover_period(const struct dsdn_state *s);
+
+/* dsdn_handover_timely: under 3.0.0 a replica that left this node now would forfeit little rent, because the node has just had
+ * its receipt, or does not collect any. */
+bool dsdn_handover_timely(const struct dsdn_state *s, uint32_t node);
 
 /* dsdn_handover_target returns the node that should take over the holder's replica of a chunk, or DSDN_NO_ROW.
  * All three are rows. */

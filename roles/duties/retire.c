@@ -3,19 +3,22 @@
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
 #include "roles/rent/queries.h"
+#include "roles/storage/copies.h"
 #include "roles/storage/placement.h"
 #include "roles/work/queries.h"
+#include "statemachine/clock.h"
 
 bool dsdn_retiring(const struct dsdn_state *s, uint32_t node)
 {
     static const uint8_t zone[32] = DSDN_ZONE_RETIRING;
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
-    return n->status != DSDN_NODE_CLOSED && dsdn_equal32(dsdn_zone_at(s, n->zone)->name, zone);
+    if (n->status == DSDN_NODE_CLOSED) return false;
+    return dsdn_state_v3(s) ? n->retiring : dsdn_equal32(dsdn_zone_at(s, n->zone)->name, zone);
 }
 
 bool dsdn_retire_released(const struct dsdn_state *s, uint32_t chunk, uint32_t node)
 {
-    uint32_t row = dsdn_retiring(s, node) ? dsdn_query_replica(s, chunk, node) : DSDN_NO_ROW;
+    uint32_t row = !dsdn_state_v3(s) && dsdn_retiring(s, node) ? dsdn_query_replica(s, chunk, node) : DSDN_NO_ROW;
     return row != DSDN_NO_ROW && dsdn_replica_at(s, row)->state == DSDN_REPLICA_SUSPECT &&
            dsdn_head(s)->time_ms - dsdn_replica_at(s, row)->since_ms < DSDN_RETIRE_MOVE_MS;
 }
@@ -23,6 +26,7 @@ bool dsdn_retire_released(const struct dsdn_state *s, uint32_t chunk, uint32_t n
 bool dsdn_departed(const struct dsdn_state *s, uint32_t node)
 {
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
+    if (dsdn_state_v3(s) && !n->unplaced) return false; /* the migration marks the nodes that left without their rows */
     return n->status == DSDN_NODE_CLOSED && n->role == DSDN_NODE_ROLE_STORAGE &&
            dsdn_head(s)->time_ms - n->status_ms < DSDN_DEPARTED_MS;
 }
@@ -69,7 +73,7 @@ static void count_chunks(const struct dsdn_state *s, const uint8_t id[32], struc
         uint32_t chunk = dsdn_chunk_find(s, dsdn_replica_at(s, row)->chunk);
         if (chunk == DSDN_NO_ROW || dsdn_chunk_to_go(s, chunk)) continue;
         const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-        uint32_t staying = dsdn_retire_live(s, chunk, false);
+        uint32_t staying = dsdn_state_v3(s) ? dsdn_copies_staying(s, chunk) : dsdn_retire_live(s, chunk, false);
         if (staying >= wanted(s, chunk)) continue;
         p->chunks++;
         p->bytes += k->size;
@@ -113,7 +117,7 @@ static uint32_t count_rewards(const struct dsdn_state *s, uint32_t node)
 struct dsdn_retire_progress dsdn_retire_progress(const struct dsdn_state *s, uint32_t node)
 {
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
-    struct dsdn_retire_progress p = {.placeable = n->status == DSDN_NODE_ACTIVE &&
+    struct dsdn_retire_progress p = {.placeable = n->status == DSDN_NODE_ACTIVE && !n->retiring &&
                                                   n->tls_not_after > dsdn_head(s)->time_ms};
     count_chunks(s, n->id, &p);
     if (!dsdn_rent_known(s)) return p;

@@ -1,6 +1,9 @@
 /* retire.h: how replicas move off a node that leaves the network.  Pure functions of the state.
  *
- * The protocol has no state for a node that is leaving, and assigns no replica while a chunk has rf holders.  Retirement
+ * From protocol 3.0.0 on the operator submits NodeRetiring, which makes all the node's replicas leaving (roles/storage/copies.h).
+ * The sequencer repairs their chunks, and each replica goes when its successor is proved.  NodeDeregistered follows.
+ *
+ * Protocol 2.0.0 has no state for a node that is leaving, and assigns no replica while a chunk has rf holders.  Retirement
  * is therefore a convention among the programs, made of ordinary events:
  *
  *     operator     NodeUpdated              moves the node to the zone "retiring"
@@ -23,13 +26,13 @@
 #define DSDN_RETIRE_MOVE_MS ((uint64_t)3600 * 1000)          /* a released replica that has not moved by then is proven again */
 #define DSDN_DEPARTED_MS    ((uint64_t)7 * 24 * 3600 * 1000) /* how long a deregistered node is tried as a source */
 
-/* The node is in the zone DSDN_ZONE_RETIRING and has not been deregistered. */
+/* The node is retiring and has not been deregistered. */
 bool dsdn_retiring(const struct dsdn_state *s, uint32_t node);
 
-/* The node is retiring, and its replica of the chunk became suspect within DSDN_RETIRE_MOVE_MS. */
+/* Before 3.0.0: the node is retiring, and its replica of the chunk became suspect within DSDN_RETIRE_MOVE_MS. */
 bool dsdn_retire_released(const struct dsdn_state *s, uint32_t chunk, uint32_t node);
 
-/* The node was deregistered within DSDN_DEPARTED_MS. */
+/* The node was deregistered within DSDN_DEPARTED_MS, and before 3.0.0. */
 bool dsdn_departed(const struct dsdn_state *s, uint32_t node);
 
 /* The chunk was stored once, is not deleted, and has fewer than rf live replicas.  No node discards its content. */

@@ -3,6 +3,7 @@
 #include "roles/chain/queries.h"
 #include "roles/committee/queries.h"
 #include "roles/reducers.h"
+#include "statemachine/clock.h"
 
 static bool in_set(const struct dsdn_state *s, uint32_t set, const uint8_t author[32])
 {
@@ -35,6 +36,12 @@ static bool has_seat(const struct dsdn_state *s, const uint8_t author[32])
            in_committee(s, author);
 }
 
+/* A node out of service whose stake is held for its replicas needs a way to prove them that the sequencer cannot block. */
+static bool must_prove(const struct dsdn_state *s, const struct dsdn_row_node *node)
+{
+    return node->replica_cnt && node->held_until > dsdn_clock_latest(s);
+}
+
 bool dsdn_system_registered(const struct dsdn_state *s, const uint8_t author[32])
 {
     uint32_t node = dsdn_node_find(s, author);
@@ -46,7 +53,7 @@ bool dsdn_system_answers(const struct dsdn_state *s, const uint8_t author[32])
     uint32_t row = dsdn_node_find(s, author);
     const struct dsdn_row_node *node = row == DSDN_NO_ROW ? NULL : dsdn_node_at(s, row);
     bool staked = node && (node->role == DSDN_NODE_ROLE_STORAGE || node->role == DSDN_NODE_ROLE_VALIDATOR);
-    return (staked && node->status == DSDN_NODE_ACTIVE) || has_seat(s, author);
+    return (staked && (node->status == DSDN_NODE_ACTIVE || must_prove(s, node))) || has_seat(s, author);
 }
 
 dsdn_outcome dsdn_system_admits(const struct dsdn_state *s, const uint8_t author[32])

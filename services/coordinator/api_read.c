@@ -180,7 +180,7 @@ void api_object_one(void *self, struct dsdn_request *r)
  * long as the same nodes take part. */
 void api_placement(void *self, struct dsdn_request *r)
 {
-    static const char *const rules[] = {"", "ring", "zone", "again"};
+    static const char *const rules[] = {"", "ring", "zone", "again", "operator"};
     struct api *a = api_of(self);
     const struct dsdn_state *s = api_state(a);
     struct dsdn_placement plan;

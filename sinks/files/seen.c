@@ -1,8 +1,10 @@
 #include "sinks/files/seen.h"
 
 #include "roles/storage/chunk.h"
+#include "roles/storage/copies.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "statemachine/clock.h"
 
 static void offer(const struct dsdn_state *s, uint32_t node, struct dsdn_upload_seen *seen)
 {
@@ -20,11 +22,11 @@ static void replicas(const struct dsdn_state *s, uint64_t time_ms, uint32_t chun
     for (uint32_t i = 0; i < cnt; i++) {
         const struct dsdn_row_replica *r = dsdn_replica_at(s, dsdn_query_replica(s, chunk, nodes[i]));
         uint32_t zone = dsdn_node_at(s, nodes[i])->zone, same = 0;
-        if (r->state != DSDN_REPLICA_SUSPECT) seen->planned++;
+        if (r->state != DSDN_REPLICA_SUSPECT && !dsdn_replica_leaving(s, dsdn_query_replica(s, chunk, nodes[i]))) seen->planned++;
         if (r->state == DSDN_REPLICA_ASSIGNED) {
             offer(s, nodes[i], seen);
             seen->assigned = seen->node_cnt;
-            uint64_t left = r->deadline_ms > time_ms ? r->deadline_ms - time_ms : 0;
+            uint64_t due = dsdn_clock_wall(s, r->deadline_ms), left = due > time_ms ? due - time_ms : 0;
             if (!seen->lapse_ms || left < seen->lapse_ms) seen->lapse_ms = left;
         }
         if (r->state != DSDN_REPLICA_LIVE) continue;
@@ -37,6 +39,7 @@ static void replicas(const struct dsdn_state *s, uint64_t time_ms, uint32_t chun
     cnt = want ? dsdn_placement_plan(s, time_ms, chunk, want, &plan) : 0;
     for (uint32_t i = 0; i < cnt; i++) offer(s, plan.node[i], seen);
     seen->planned = (uint8_t)(seen->planned + cnt);
+    if (seen->planned < seen->live) seen->planned = seen->live; /* leaving replicas without a successor */
 }
 
 static bool same(const struct dsdn_row_chunk *k, const struct dsdn_file_chunk *chunk)

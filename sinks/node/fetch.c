@@ -2,6 +2,7 @@
 #include "sinks/node/private.h"
 
 #include "roles/duties/duties.h"
+#include "roles/storage/copies.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -162,7 +163,9 @@ static uint32_t sources(const struct dsdn_node *n, const struct dsdn_state *s, c
         }
         memcpy(out[at], dsdn_node_at(s, k->holders[i])->id, 32);
     }
-    for (uint32_t i = 0, live = cnt; i < k->suspects_cnt && !live; i++)
+    /* The live ones may all be on nodes that left and were switched off. */
+    bool doubtful = !cnt || !dsdn_copies_staying(s, row);
+    for (uint32_t i = 0; i < k->suspects_cnt && doubtful && cnt < DSDN_NODE_SOURCES; i++)
         if (k->suspects[i] != me) memcpy(out[cnt++], dsdn_node_at(s, k->suspects[i])->id, 32);
     uint32_t departed[DSDN_NODE_SOURCES], more = dsdn_follow_departed(s, row, departed, DSDN_NODE_SOURCES - cnt);
     for (uint32_t i = 0; i < more; i++) memcpy(out[cnt++], dsdn_node_at(s, departed[i])->id, 32);

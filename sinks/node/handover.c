@@ -5,6 +5,7 @@
 #include "roles/duties/handover.h"
 #include "roles/receipts/queries.h"
 #include "roles/rent/rent.h"
+#include "statemachine/clock.h"
 
 /* The log treats the report as a loss, which voids every receipt of that owner whose proof is not drawn yet. */
 static bool collecting(const struct dsdn_node *n, const struct dsdn_state *s)
@@ -48,8 +49,15 @@ void node_handover_look(struct dsdn_node *n, const struct dsdn_node_view *v)
     uint64_t time_ms = dsdn_head(s)->time_ms;
     h->due = false;
     if (n->options.direct) return; /* each report would cost it a fee */
-    if (me == DSDN_NO_ROW || n->bundle || time_ms < h->next_ms || collecting(n, s)) return;
+    if (me == DSDN_NO_ROW || n->bundle || time_ms < h->next_ms) return;
+    h->releases = dsdn_state_v3(s);
+    if (h->releases ? !dsdn_handover_timely(s, me) : collecting(n, s)) return;
     h->next_ms = time_ms + dsdn_handover_period(s);
+    if (h->releases) {
+        h->asked_ms = 0;
+        h->due = dsdn_handover_next(s, time_ms, me, h->cursor) != DSDN_NO_ROW && !node_task(n, h->cursor);
+        return;
+    }
     uint32_t chunk = candidate(h, s, me);
     bool may_collect = !h->asked_ms && n->options.collect_ms != DSDN_NODE_ASKED;
     h->asked_ms = 0;
@@ -65,7 +73,10 @@ uint32_t node_handover_put(struct dsdn_node *n, struct saying *s)
     struct handover *h = &n->handover;
     if (!h->due) return 0;
     h->due = false;
-    node_put(s, dsdn_EVENT_replica_missing_reported,
-             &(struct dsdn_ev_replica_missing_reported){h->cursor, n->options.key->public_key, DSDN_HANDOVER_MARK});
+    const uint8_t *me = n->options.key->public_key;
+    if (h->releases)
+        node_put(s, dsdn_EVENT_replica_released, &(struct dsdn_ev_replica_released){h->cursor, me});
+    else
+        node_put(s, dsdn_EVENT_replica_missing_reported, &(struct dsdn_ev_replica_missing_reported){h->cursor, me, DSDN_HANDOVER_MARK});
     return 1;
 }

@@ -163,13 +163,18 @@ static bool aim_of(struct look *l, const struct dsdn_duty *d, const struct task 
                                            : REMOVED_LEFT;
         return true;
     }
-    if (d->duty != DSDN_DUTY_HOLD || d->reason != DSDN_DUTY_REASON_LIVE) return false;
+    bool leaving = live && d->reason == DSDN_DUTY_REASON_MOVING;
+    if (d->duty != DSDN_DUTY_HOLD || (d->reason != DSDN_DUTY_REASON_LIVE && !leaving)) return false;
     check(l, t->chunk, t->content);
     bool known = old && (old->aim == AIM_REPORT || old->aim == AIM_RESTORE) && old->step != STEP_OVER;
     t->aim = known ? old->aim : AIM_REPORT;
     bool lost = is_lost(l->n, t->content);
     t->have = lost ? HAVE_NO : HAVE_UNKNOWN;
-    return node_retire_releases(l->n, s, d->chunk) || known || lost;
+    if (node_retire_releases(l->n, s, d->chunk) || known || lost) return true;
+    /* Its successor is on its way, and the row will go without a word from this node. */
+    t->aim = AIM_LEAVE;
+    t->reason = REMOVED_SURPLUS;
+    return leaving && k->holders_cnt > k->live_cnt && !dsdn_replica_at(s, d->replica)->deadline_ms;
 }
 
 /* The task goes on, with what the state says now. */
@@ -221,7 +226,8 @@ static void take(struct look *l, const struct dsdn_duty *d)
     t.rebuilds = t.aim <= AIM_RESTORE && dsdn_piece_rebuildable(l->v->state, d->chunk) &&
                  !dsdn_rebuild_failed_at(l->v->state, d->chunk, d->node);
     t.hope |= t.rebuilds;
-    bool new = !old && (t.aim != AIM_PROVE || !t.due.bytes); /* who was asked has to answer in time */
+    bool first = dsdn_replica_at(l->v->state, d->replica)->state == DSDN_REPLICA_ASSIGNED;
+    bool new = !old && (t.aim != AIM_PROVE || !t.due.bytes || first); /* who was asked has to answer in time */
     /* What only waits for its owner to bring it leaves room for the others: strangers may have declared it. */
     uint32_t most = t.aim == AIM_PROVE && !t.hope ? DSDN_NODE_TASKS / 2 : DSDN_NODE_TASKS;
     if (new && n->task_cnt >= most) return;

@@ -12,7 +12,7 @@ enum aim {
     AIM_RESTORE, /* the log would not hear it: get them back */
     AIM_PURGE,   /* its owner wants it gone */
     AIM_REMOVE,  /* surplus: say so, then AIM_TRASH */
-    AIM_LEAVE,   /* the node is not Active: the log removes the row, then AIM_TRASH */
+    AIM_LEAVE,   /* the log is about to remove the row, then AIM_TRASH */
     AIM_TRASH    /* the row is gone */
 };
 
@@ -198,6 +198,7 @@ struct compute {
 
 /* Moving replicas to newer nodes (handover.c). */
 struct handover {
+    bool releases; /* protocol 3.0.0: by ReplicaReleased */
     uint8_t cursor[32]; /* the chunk that was examined last */
     uint64_t next_ms;   /* by the log's time */
     bool due;           /* that chunk is to be handed over */

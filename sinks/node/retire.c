@@ -5,6 +5,7 @@
 #include "roles/dsdn.h"
 #include "roles/duties/duties.h"
 #include "roles/duties/retire.h"
+#include "statemachine/clock.h"
 
 enum {
     MOVES = 64,         /* replicas that are released at a time: their chunks have one live replica less */
@@ -31,6 +32,10 @@ void node_retire_look(struct dsdn_node *n, const struct dsdn_node_view *v)
     const struct dsdn_row_node *row = dsdn_node_at(s, me);
     uint64_t log_ms = dsdn_head(s)->time_ms, time_ms = v->time_ms > log_ms ? v->time_ms : log_ms;
     uint64_t lead_ms = (uint64_t)EXPIRY_MS << (r->tries < DOUBLINGS ? r->tries : DOUBLINGS), not_after = 0;
+    if (dsdn_state_v3(s) && dsdn_retiring(s, me)) { /* the log moves the replicas; the node only collects its rent */
+        r->since_ms = row->retiring_ms;
+        return;
+    }
     bool expired = row->tls_not_after <= log_ms, retiring = dsdn_retiring(s, me);
     if (retiring && row->tls_not_after > time_ms + lead_ms) not_after = time_ms + lead_ms;
     if (!retiring && expired && row->binding_expiry > time_ms + lead_ms) not_after = row->binding_expiry;

@@ -3,6 +3,7 @@
 
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "statemachine/clock.h"
 
 /* What was seen of a file. */
 struct file {
@@ -72,7 +73,7 @@ static void find_cause(struct lack *l, const struct dsdn_state *s, uint32_t row,
 static uint64_t until(const struct dsdn_state *s, uint32_t row, const struct copies *c)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
-    if (c->last) return c->last->deadline_ms;
+    if (c->last) return dsdn_clock_wall(s, c->last->deadline_ms);
     return k->open_ms ? k->open_ms + (uint64_t)DSDN_SETTING(s, bring_ms) : 0;
 }
 
