@@ -157,18 +157,37 @@ static bool put_evidence(struct generator *g, const uint8_t *target, uint8_t kin
     return put(g, &g->owners[below(g, OWNER_CNT)], dsdn_EVENT_slash_evidence_submitted, &e);
 }
 
+/* From protocol 3.0.0 on evidence needs a replica that the node has proved.  Finds a chunk that was not used against it before. */
+static const struct group *held_chunk(struct generator *g, struct node *n, uint32_t *index)
+{
+    for (int tries = 0; tries < 32; tries++) {
+        const struct group *group = any_group(g);
+        for (*index = 0; group && *index < group->chunk_cnt; ++*index) {
+            uint8_t key[64];
+            memcpy(key, group_chunk(g, group, *index)->chunk, 32);
+            memcpy(key + 32, key_of(&n->author), 32);
+            uint32_t row = group->first_chunk + *index < n->accused ? DSDN_NO_ROW : dsdn_replica_find(world(g), key);
+            if (row == DSDN_NO_ROW || dsdn_replica_at(world(g), row)->state == DSDN_REPLICA_ASSIGNED) continue;
+            n->accused = group->first_chunk + *index + 1;
+            return group;
+        }
+    }
+    return NULL;
+}
+
 /* The node signed for a leaf that is not the chunk's.  Every proof of one chunk and leaf is the same fault.
  */
-static bool put_corruption(struct generator *g, const struct node *n)
+static bool put_corruption(struct generator *g, struct node *n)
 {
     uint8_t evidence[132 + 32 * DSDN_TREE_PATH] = {0}, digest[32];
-    const struct group *group = any_group(g);
+    uint32_t chunk = 0;
+    const struct group *group = speaks_v3(g) ? held_chunk(g, n, &chunk) : any_group(g);
     struct content content;
     struct dsdn_sha256 sum;
     if (!group) return false;
-    uint32_t chunk = below(g, group->chunk_cnt);
+    if (!speaks_v3(g)) chunk = below(g, group->chunk_cnt);
     content_of(g, group->object, group->first_chunk + chunk, &content);
-    uint32_t leaf = below(g, content.leaf_cnt);
+    uint32_t leaf = speaks_v3(g) ? 0 : below(g, content.leaf_cnt);
     memcpy(evidence, group_chunk(g, group, chunk)->chunk, 32);
     if (dsdn_zero32(evidence)) return false; /* it went */
     dsdn_store32(evidence + 32, leaf);
@@ -178,7 +197,8 @@ static bool put_corruption(struct generator *g, const struct node *n)
     dsdn_sha256_update(&sum, evidence, 68);
     dsdn_sha256_final(&sum, digest);
     dsdn_sign(&n->author.key, digest, evidence + 68);
-    uint32_t cnt = content_path(&content, leaf, (uint8_t(*)[32])(evidence + 132));
+    memcpy(evidence + 132, content.leaf_root, 32); /* under 3.0.0 these small chunks are a single leaf */
+    uint32_t cnt = speaks_v3(g) ? 1 : content_path(&content, leaf, (uint8_t(*)[32])(evidence + 132));
     return put_evidence(g, key_of(&n->author), CORRUPTION, evidence, 132 + 32 * cnt);
 }
 

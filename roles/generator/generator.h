@@ -20,7 +20,7 @@
  * shorter than that make smaller bundles.  Events of the authority (somewhat less than a half) are covered by
  * the batch signature whatever P is.  P = 0 means no bundle signatures but those of a prologue (about 3 % of
  * the events) that registers nodes and declares objects in bundles as large as can be; from there on the
- * authority speaks alone.  Signatures inside events (a node's at registration, a founder's approval, of
+ * authority speaks alone, except for proofs under version 3.  Signatures inside events (a node's at registration, a founder's approval, of
  * faults) are made in any case.
  *
  * `protocol` is the version that the network begins with.  Under version 2 chunks are small, because their

@@ -38,6 +38,8 @@ static const struct {
     {"receipt_min", 1, PAID},
     {"rent_grace_ms", 60000, PAID},
     {"rent_look_ms", 60000, PAID},
+    {"retire_ms", 60000, ALWAYS},
+    {"ring_wait_ms", 0, EVERY},
     {"slash_cooldown_ms", 120000, ALWAYS},
     {"storage_price", 10000000000, PRICE},
     {"transfer_fee", 1000, ALWAYS},

@@ -41,6 +41,7 @@ struct node {
     struct author author;
     uint32_t version;  /* of certificate, address and binding: makes each change differ from the last */
     uint16_t operator; /* of `operators` */
+    uint64_t accused;  /* protocol 3.0.0: chunks below this number are not used as evidence against it any more */
 };
 
 /* An object with its chunks, whose numbers are consecutive. */
@@ -107,6 +108,11 @@ struct generator {
 static inline bool speaks_v2(const struct generator *g)
 {
     return g->options.protocol >= DSDN_PROTOCOL(2, 0, 0);
+}
+
+static inline bool speaks_v3(const struct generator *g)
+{
+    return g->options.protocol >= DSDN_PROTOCOL(3, 0, 0);
 }
 
 /* The version of an event that the log is written with. */

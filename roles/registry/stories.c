@@ -241,19 +241,26 @@ void story_incident(struct generator *g)
     }
 }
 
+static bool put_retiring(struct generator *g, struct node *n, bool retiring)
+{
+    struct dsdn_ev_node_retiring e = {n->author.key.public_key, retiring};
+    return put(g, operator_of(g, n), dsdn_EVENT_node_retiring, &e);
+}
+
 /* A node leaves for good, or until its replicas are gone and it comes back. */
 void story_leaving(struct generator *g)
 {
     struct errand *left = &g->left;
     if (left->open) {
         const struct dsdn_row_node *row = node_row(g, &g->nodes[left->node]);
-        if (row->replica_cnt || row->cooldown_until > g->time_ms) return;
+        if ((row->replica_cnt && !speaks_v3(g)) || row->cooldown_until > g->time_ms) return;
         left->open = false;
         put_registration(g, left->node);
         return;
     }
     struct node *n = active_node(g);
     if (!n || g->node_cnt < NODE_START) return;
+    if (speaks_v3(g) && (!put_retiring(g, n, true) || (below(g, 2) && put_retiring(g, n, false)))) return;
     struct dsdn_ev_node_deregistered e = {n->author.key.public_key};
     begin(left, (uint32_t)(n - g->nodes));
     put(g, operator_of(g, n), dsdn_EVENT_node_deregistered, &e);

@@ -1,6 +1,7 @@
 /* stories.c: objects, chunks and their replicas. */
 #include "roles/storage/placement.h"
 #include "roles/generator/model.h"
+#include "roles/storage/copies.h"
 #include "roles/storage/queries.h"
 
 #define HOUR_MS 3600000ull
@@ -127,10 +128,11 @@ static bool put_healed(struct generator *g, const struct group *group, uint32_t 
     return put(g, NULL, dsdn_EVENT_replica_healed, &e);
 }
 
-/* The node proves its replica of one chunk; without bundle signatures the authority confirms it instead. */
+/* The node proves its replica of one chunk; without bundle signatures the authority confirms it instead,
+ * where the protocol allows that. */
 static bool prove(struct generator *g, const struct group *group, uint32_t i, uint32_t node)
 {
-    if (!speaks(g)) return put_healed(g, group, i, node);
+    if (!speaks(g) && !speaks_v3(g)) return put_healed(g, group, i, node);
     const struct dsdn_row_chunk *k = group_chunk(g, group, i);
     struct dsdn_possession due = dsdn_possession_due(k, replica_of(g, k->chunk, node));
     struct content content;
@@ -184,6 +186,7 @@ static bool put_removed(struct generator *g, const uint8_t *chunk, uint32_t node
 static bool let_go(struct generator *g, const struct group *group)
 {
     uint8_t reason = group->deleted ? 0 : 2;
+    if (speaks_v3(g) && !group->deleted) return true; /* the repair removes them */
     for (uint32_t i = 0; i < group->chunk_cnt; i++) {
         for (uint32_t n = group_chunk(g, group, i)->suspects_cnt; n && group_chunk(g, group, i)->suspects_cnt;
              n--)
@@ -212,7 +215,9 @@ static bool can_be_missed(struct generator *g, const uint8_t *chunk, uint32_t no
 {
     const struct dsdn_row_replica *r = replica_of(g, chunk, node);
     if (!r || r->state != DSDN_REPLICA_LIVE) return false;
+    if (r->leaving == DSDN_LEAVING_LOST) return false;
     if (!speaks_v2(g) || by == &g->nodes[node].author) return true;
+    if (speaks_v3(g) && !dsdn_challenge_slot(world(g), dsdn_node_at(world(g), node), g->time_ms)) return false;
     return !r->deadline_ms && r->since_ms + (uint64_t)DSDN_SETTING(world(g), proof_rest_ms) <= g->time_ms;
 }
 
@@ -267,8 +272,22 @@ static bool come_back(struct generator *g, const struct group *group, uint32_t n
         const struct dsdn_row_replica *r = replica_of(g, group_chunk(g, group, i)->chunk, node);
         bool asked = r && r->state == DSDN_REPLICA_LIVE && r->deadline_ms && speaks(g);
         if (!asked && (!r || r->state != DSDN_REPLICA_SUSPECT)) continue;
-        bool proves = asked || (speaks_v2(g) && below(g, 4));
+        bool proves = asked || speaks_v3(g) || (speaks_v2(g) && below(g, 4));
         if (!(proves ? prove(g, group, i, node) : put_healed(g, group, i, node))) return false;
+    }
+    return true;
+}
+
+/* A node hands over its replicas of an object. */
+static bool release(struct generator *g, const struct group *group, uint32_t node)
+{
+    for (uint32_t i = 0; i < group->chunk_cnt; i++) {
+        uint8_t id[32];
+        memcpy(id, group_chunk(g, group, i)->chunk, 32);
+        const struct dsdn_row_replica *r = replica_of(g, id, node);
+        if (!r || r->state != DSDN_REPLICA_LIVE || r->leaving || dsdn_node_leaving(world(g), node)) continue;
+        struct dsdn_ev_replica_released e = {id, node_key(g, node)};
+        if (!put(g, &g->nodes[node].author, dsdn_EVENT_replica_released, &e)) return false;
     }
     return true;
 }
@@ -282,6 +301,10 @@ void story_churn(struct generator *g, struct group *group)
         return;
     }
     uint32_t lost = k->holders[below(g, k->holders_cnt)];
+    if (speaks_v3(g) && speaks(g) && below(g, 4) == 0) {
+        if (release(g, group, lost)) story_place(g, group);
+        return;
+    }
     bool back = below(g, 2) && node_active(g, &g->nodes[lost]);
     if (!report_missing(g, group, lost, reporter(g, group, lost))) return;
     if (back)
