@@ -320,6 +320,15 @@ void network_create(uint64_t seed, struct network_plan plan)
 
 /* ---- the whole network ---- */
 
+/* No node is waiting for its ring positions. */
+static bool all_placed(void)
+{
+    const struct dsdn_state *s = daemon_state(network.coordinator);
+    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_node].row_end; row++)
+        if (dsdn_node_at(s, row)->unplaced) return false;
+    return true;
+}
+
 void network_start(void)
 {
     for (uint32_t i = 0; i < network.daemon_cnt; i++)
@@ -327,6 +336,7 @@ void network_start(void)
     SIM_AWAIT(daemon_live(network.coordinator), MINUTE);
     while (network.node_cnt < network.plan.nodes) node_add();
     for (uint32_t i = 0; i < network.daemon_cnt; i++) SIM_AWAIT(daemon_live(network.daemons[i]), MINUTE);
+    SIM_AWAIT(all_placed(), 5 * MINUTE);
 }
 
 /* A running daemon that is not live, or has applied fewer batches than another. */

@@ -73,7 +73,7 @@ struct network {
 extern struct network network;
 
 /* network_create calls sim_begin and writes keys and the genesis; nothing runs yet.  network_start starts all daemons, adds
- * the nodes and waits until every daemon is live.  network_end checks the roots and calls sim_end. */
+ * the nodes and waits until every daemon is live and every node is on the ring.  network_end checks the roots and calls sim_end. */
 void network_create(uint64_t seed, struct network_plan plan);
 void network_start(void);
 void network_end(void);

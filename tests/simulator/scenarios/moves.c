@@ -1,0 +1,171 @@
+/* moves.c: replicas move between nodes under protocol 3.0.0, and no chunk is ever short of a copy meanwhile. */
+#include "tests/simulator/scenario.h"
+
+#include "roles/chain/queries.h"
+#include "roles/reducers.h"
+#include "roles/storage/copies.h"
+#include "roles/storage/queries.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+static const struct dsdn_state *state(void)
+{
+    return daemon_state(network.coordinator);
+}
+
+static uint32_t node_row(const struct daemon *d)
+{
+    return dsdn_node_find(state(), d->key.public_key);
+}
+
+static const struct dsdn_row_node *node_of(const struct daemon *d)
+{
+    return dsdn_node_at(state(), node_row(d));
+}
+
+static uint32_t first_chunk(const struct test_file *f)
+{
+    return dsdn_query_chunk(state(), dsdn_query_object(state(), network.users[0]->key.public_key, f->object), 0);
+}
+
+static struct daemon *holder_of(const struct test_file *f)
+{
+    for (uint32_t i = 0; i < network.node_cnt; i++)
+        if (dsdn_query_replica(state(), first_chunk(f), node_row(network.nodes[i])) != DSDN_NO_ROW) return network.nodes[i];
+    return NULL;
+}
+
+static bool has_file(const struct daemon *d, const struct test_file *f)
+{
+    char path[200], hex[65];
+    dsdn_hex_encode(dsdn_chunk_content(dsdn_chunk_at(state(), first_chunk(f))), 32, hex);
+    (void)snprintf(path, sizeof path, "%s/chunks/objects/%.2s/%s", d->data, hex, hex);
+    return !access(path, F_OK);
+}
+
+/* Checks that every chunk has exactly rf live replicas, and returns true if none of them is leaving. */
+static bool all_staying(void)
+{
+    const struct dsdn_table *t = &state()->tables[dsdn_TABLE_chunk];
+    bool staying = true;
+    for (uint32_t row = 0; row < t->row_end; row++) {
+        const struct dsdn_row_chunk *k = dsdn_chunk_at(state(), row);
+        SIM_CHECK(k->live_cnt == dsdn_object_at(state(), k->object)->rf, "a chunk has %u live replicas", k->live_cnt);
+        staying &= dsdn_copies_staying(state(), row) == k->live_cnt;
+    }
+    return staying;
+}
+
+static int action_deregister(struct dsdn *client, void *node, struct dsdn_error *error)
+{
+    char json[200];
+    int len = snprintf(json, sizeof json, "[{\"type\": \"NodeDeregistered\", \"payload\": {\"node_id\": \"%s\"}}]",
+                       ((struct daemon *)node)->id);
+    return dsdn_submit_events(client, json, (size_t)len, NULL, error);
+}
+
+struct query {
+    struct dsdn_status_options options;
+    struct dsdn_file_status status;
+};
+
+static int action_status(struct dsdn *client, void *query, struct dsdn_error *error)
+{
+    struct query *q = query;
+    return dsdn_get_status(client, &q->options, &q->status, error);
+}
+
+static uint32_t operators_of(const struct test_file *f)
+{
+    struct query q = {{.struct_size = sizeof q.options, .file = f->name}, {.struct_size = sizeof q.status}};
+    USER_DOES(network.users[0], action_status, &q);
+    return q.status.operators;
+}
+
+static uint32_t chunk_cnt(void)
+{
+    return state()->tables[dsdn_TABLE_chunk].live_cnt;
+}
+
+SCENARIO(moves_leaving, 2)
+{
+    struct test_file single = {.name = "single", .seed = seed, .size = 5000, .copies = 1};
+    struct test_file pair = {.name = "pair", .seed = seed + 1, .size = 300000, .copies = 2};
+    network_create(seed, (struct network_plan){.version = 3, .nodes = 4, .users = 1});
+    network_start();
+    USER_DOES(network.users[0], action_put, &single);
+    USER_DOES(network.users[0], action_put, &pair);
+
+    struct daemon *d = holder_of(&single);
+    USER_DOES(network.operator, action_retire, d);
+    SIM_CHECK(all_staying() && !node_of(d)->replica_cnt && node_of(d)->status == DSDN_NODE_CLOSED, "the node has not left");
+    machine_lose_power(d->machine);
+    USER_DOES(network.users[0], action_get, &single);
+
+    d = holder_of(&single); /* it leaves without retiring, and keeps running */
+    USER_DOES(network.operator, action_deregister, d);
+    SIM_AWAIT(all_staying(), 10 * MINUTE);
+    SIM_CHECK(!node_of(d)->replica_cnt, "the node still has replicas");
+    machine_lose_power(d->machine);
+    USER_DOES(network.users[0], action_get, &single);
+    USER_DOES(network.users[0], action_get, &pair);
+    network_end();
+}
+
+/* The holder of an only copy leaves and is switched off at once.  It is challenged, and comes back before its stake is slashed. */
+SCENARIO(moves_last_copy, 1)
+{
+    struct test_file single = {.name = "single", .seed = seed, .size = 5000, .copies = 1};
+    network_create(seed, (struct network_plan){.version = 3, .nodes = 3, .users = 1,
+                                               .parameters = "answer_ms=120000 proof_rest_ms=60000 abandon_ms=1200000"});
+    network_start();
+    USER_DOES(network.users[0], action_put, &single);
+    struct daemon *d = holder_of(&single);
+    daemon_stop(d);
+    USER_DOES(network.operator, action_deregister, d);
+    SIM_AWAIT(!dsdn_chunk_at(state(), first_chunk(&single))->live_cnt, HOUR);
+    daemon_start(d);
+    SIM_AWAIT(!node_of(d)->replica_cnt, HOUR);
+    sim_set_idle(MINUTE);
+    sim_run(25 * MINUTE);
+    sim_set_idle(SECOND);
+    SIM_CHECK(all_staying(), "a replica is still leaving");
+    SIM_CHECK(dsdn_stake_of(state(), d->key.public_key, network.operator->key.public_key, DSDN_NODE_ROLE_STORAGE) == NODE_STAKE,
+              "the node was slashed");
+    USER_DOES(network.users[0], action_get, &single);
+    network_end();
+}
+
+SCENARIO(moves_second_operator, 1)
+{
+    struct test_file pair = {.name = "pair", .seed = seed, .size = 5000, .copies = 2};
+    network_create(seed, (struct network_plan){.version = 3, .nodes = 2, .users = 2});
+    network_start();
+    USER_DOES(network.users[0], action_put, &pair);
+    SIM_CHECK(operators_of(&pair) == 1, "the status counts another operator");
+    struct daemon *d = node_new();
+    USER_DOES(network.users[1], action_register, d);
+    SIM_AWAIT(all_staying() && node_of(d)->replica_cnt == chunk_cnt(), 10 * MINUTE);
+    SIM_CHECK(operators_of(&pair) == 2, "the status does not count both operators");
+    SIM_AWAIT(has_file(network.nodes[0], &pair) != has_file(network.nodes[1], &pair), 6 * HOUR);
+    USER_DOES(network.users[0], action_get, &pair);
+    network_end();
+}
+
+/* With twelve chunks on one node and three newcomers, some chunk prefers a newcomer. */
+SCENARIO(moves_rebalancing, 1)
+{
+    struct test_file files[12];
+    network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 1});
+    network_start();
+    for (uint32_t i = 0; i < 12; i++) {
+        files[i] = (struct test_file){.seed = seed + i, .size = 1000, .copies = 1};
+        (void)snprintf(files[i].name, sizeof files[i].name, "file-%u", i);
+        USER_DOES(network.users[0], action_put, &files[i]);
+    }
+    for (int i = 0; i < 3; i++) node_add();
+    SIM_AWAIT(all_staying() && node_of(network.nodes[0])->replica_cnt < chunk_cnt(), 20 * MINUTE);
+    for (uint32_t i = 0; i < 12; i++) USER_DOES(network.users[0], action_get, &files[i]);
+    network_end();
+}
