@@ -177,8 +177,8 @@ static const struct cli_command commands[] = {
      "coordinator names, or else from a light node on this machine.",
      command_init},
     {"upload", UPLOAD, 1, 1, "upload FILE [--copies N | --erasure K+M] [--public]",
-     "Encrypts a file and stores it on nodes in different zones.  Keep the original until this exits with status 0, which means\n"
-     "that the log records every copy.  To resume an interrupted upload, run the command again.",
+     "Encrypts a file and stores it on nodes of different operators and zones.  Keep the original until this exits with status 0,\n"
+     "which means that the log records every copy.  To resume an interrupted upload, run the command again.",
      command_upload},
     {"put", PUT, 1, 1, "put FILE [--copies N] [--public]",
      "Like `upload`, but prints the SHA-256 of each stored chunk.", command_put},
@@ -208,8 +208,8 @@ static const struct cli_command commands[] = {
     {"logs", LOGS, 1, 1, "logs WORKLOAD",
      "Prints the log output of a workload.", command_logs},
     {"status", STATUS, 0, 1, "status OBJECT\nstatus [WORKLOAD]",
-     "Shows the copies, zones and nodes of a file, counting only nodes that respond now, or the state of a workload.  Without an\n"
-     "argument it lists your workloads.",
+     "Shows the copies, zones, operators and nodes of a file, counting only nodes that respond now, or the state of a workload.\n"
+     "Without an argument it lists your workloads.",
      command_status},
     {"verify", VERIFY, 1, 1, "verify OBJECT",
      "Challenges each node to prove that it still stores the file.", command_verify},

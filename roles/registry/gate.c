@@ -1,7 +1,6 @@
 /* gate.c: the rules of admission, each once, and the queries that combine them. */
 #include "roles/registry/queries.h"
 #include "roles/chain/queries.h"
-#include "statemachine/clock.h"
 
 uint64_t dsdn_stake_minimum(const struct dsdn_state *s, uint8_t role, uint8_t node_class)
 {
@@ -29,11 +28,11 @@ dsdn_outcome dsdn_gate_papers(uint64_t tls_not_after, uint64_t binding_expiry, u
     return DSDN_RESULT(OK);
 }
 
-dsdn_outcome dsdn_gate_return(const struct dsdn_state *s, const struct dsdn_row_node *node, uint8_t role, uint64_t time_ms)
+dsdn_outcome dsdn_gate_return(const struct dsdn_row_node *node, uint64_t time_ms)
 {
     if (node->banned_until > time_ms) return DSDN_UNMET(NODE_BANNED);
     if (node->cooldown_until > time_ms) return DSDN_UNMET(NODE_COOLDOWN);
-    if (node->replica_cnt && (!dsdn_state_v3(s) || role != node->role)) return DSDN_UNMET(NODE_HOLDS_REPLICAS);
+    if (node->replica_cnt) return DSDN_UNMET(NODE_HOLDS_REPLICAS);
     return DSDN_RESULT(OK);
 }
 
@@ -114,7 +113,7 @@ struct dsdn_gate_answer dsdn_gate_decide(const struct dsdn_state *s, uint64_t ti
         if (node->node_class != class_column) return answer(DSDN_GATE_REFUSED, DSDN_UNMET(NODE_CLASS));
         return decide_registered(s, time_ms, node);
     }
-    reason = node ? dsdn_gate_return(s, node, role, time_ms) : DSDN_RESULT(OK);
+    reason = node ? dsdn_gate_return(node, time_ms) : DSDN_RESULT(OK);
     if (!reason) reason = dsdn_gate_operator(s, operator);
     if (reason) return answer(DSDN_GATE_REFUSED, reason);
     reason = dsdn_gate_stake(s, node_id, operator, role, class_column);

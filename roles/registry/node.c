@@ -130,7 +130,7 @@ dsdn_outcome dsdn_reduce_node_registered(struct dsdn_context *c, const struct ds
         if (known->status != DSDN_NODE_CLOSED)
             return same_registration(s, known, e) ? DSDN_RESULT(NO_EFFECT) : DSDN_RESULT(CONFLICT);
         if (dsdn_v2(c) && dsdn_stake_judged(s) && e->role != known->role) return DSDN_UNMET(NODE_ROLE);
-        if ((gate = dsdn_gate_return(s, known, e->role, c->time_ms))) return gate;
+        if ((gate = dsdn_gate_return(known, c->time_ms))) return gate;
     }
     if ((gate = dsdn_gate_papers(e->tls_not_after, e->binding_expiry, c->time_ms))) return gate;
     if ((gate = dsdn_gate_operator(s, e->operator))) return gate;
@@ -144,7 +144,6 @@ dsdn_outcome dsdn_reduce_node_registered(struct dsdn_context *c, const struct ds
 
     if (row == DSDN_NO_ROW) row = dsdn_node_insert_hashed(s, e->node_id, c->hash[0]);
     registration_write(c, dsdn_node_edit_indexed(s, row), e);
-    if (dsdn_v3(c)) dsdn_tenure_move(c, row);
     dsdn_node_judge(c, row);
     return DSDN_RESULT(OK);
 }

@@ -39,8 +39,8 @@ static inline uint8_t dsdn_gate_class_column(int16_t node_class)
  * BINDING_EXPIRED. */
 dsdn_outcome dsdn_gate_papers(uint64_t tls_not_after, uint64_t binding_expiry, uint64_t time_ms);
 
-/* dsdn_gate_return: may a Closed node register again in this role?  NODE_BANNED, NODE_COOLDOWN or NODE_HOLDS_REPLICAS. */
-dsdn_outcome dsdn_gate_return(const struct dsdn_state *s, const struct dsdn_row_node *node, uint8_t role, uint64_t time_ms);
+/* dsdn_gate_return: may a Closed node register again?  NODE_BANNED, NODE_COOLDOWN or NODE_HOLDS_REPLICAS. */
+dsdn_outcome dsdn_gate_return(const struct dsdn_row_node *node, uint64_t time_ms);
 
 /* dsdn_gate_operator: at pilot level only listed operators, otherwise OPERATOR_NOT_ALLOWED. */
 dsdn_outcome dsdn_gate_operator(const struct dsdn_state *s, const uint8_t operator[32]);

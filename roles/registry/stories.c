@@ -251,16 +251,19 @@ static bool put_retiring(struct generator *g, struct node *n, bool retiring)
 void story_leaving(struct generator *g)
 {
     struct errand *left = &g->left;
+    struct node *retiring = speaks_v3(g) && below(g, 2) ? active_node(g) : NULL;
+    if (retiring && put_retiring(g, retiring, true)) put_retiring(g, retiring, false);
+    if (retiring) return;
     if (left->open) {
         const struct dsdn_row_node *row = node_row(g, &g->nodes[left->node]);
-        if ((row->replica_cnt && !speaks_v3(g)) || row->cooldown_until > g->time_ms) return;
+        if (row->replica_cnt || row->cooldown_until > g->time_ms) return;
         left->open = false;
         put_registration(g, left->node);
         return;
     }
     struct node *n = active_node(g);
     if (!n || g->node_cnt < NODE_START) return;
-    if (speaks_v3(g) && (!put_retiring(g, n, true) || (below(g, 2) && put_retiring(g, n, false)))) return;
+    if (speaks_v3(g) && !put_retiring(g, n, true)) return;
     struct dsdn_ev_node_deregistered e = {n->author.key.public_key};
     begin(left, (uint32_t)(n - g->nodes));
     put(g, operator_of(g, n), dsdn_EVENT_node_deregistered, &e);

@@ -49,10 +49,6 @@ void dsdn_tenure_inherit(struct dsdn_row_node *node, const struct dsdn_row_node 
 {
     node->unplaced = old->role ? old->unplaced : DSDN_UNPLACED_NEW;
     memcpy(node->salt, old->salt, 32);
-    node->replica_cnt = old->replica_cnt;
-    node->used_bytes = old->used_bytes;
-    node->asked_until = old->asked_until;
-    node->forfeit_ms = old->forfeit_ms;
 }
 
 /* ---- out of service ---- */

@@ -2,6 +2,7 @@
 #include "tests/simulator/platform/network.h"
 
 #include "log/key_file.h"
+#include "roles/tables.h"
 #include "services/coordinator/ceremony.h"
 #include "services/coordinator/genesis.h"
 #include "tests/simulator/platform/private.h"
