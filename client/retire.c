@@ -53,6 +53,8 @@ static void describe(const struct dsdn *a, const struct dsdn_retire_progress *p,
 {
     if (p->placeable)
         snprintf(text, cap, "%s", TR(a, "waiting for the node to stop accepting new chunks"));
+    else if (p->collecting)
+        snprintf(text, cap, "%s", TR(a, "waiting for the node to collect its rent"));
     else if (force ? p->last_copies : p->chunks)
         snprintf(text, cap, TR(a, "%s (%s) left to move; %u without a replica on a remaining node"),
                  TR_COUNTED(a, p->chunks, "chunk", "chunks"), TR_COUNTED(a, p->bytes, "byte", "bytes"), p->last_copies);
@@ -105,7 +107,7 @@ static int await_drained(struct retirement *r, struct dsdn_error *error)
             report(r, &p);
             report_ms = now + REPORT_MS;
         }
-        if (left != before || (p.workloads && !chunks)) moved_ms = now; /* workloads end at a deadline of the log */
+        if (left != before || (chunks ? p.collecting : p.workloads != 0)) moved_ms = now; /* these end at a deadline of the log */
         before = left;
         if (chunks && p.stuck == p.chunks) return fail_stuck(&p, error);
         if (now - moved_ms > r->agent->timeout_ms) return fail_timeout(r, &p, error);

@@ -102,6 +102,7 @@ static const struct {
     /* dsdn node */
     {"serves it until another node has it", "melayaninya sampai node lain memilikinya"},
     {"%s has address %s, zone %s, capacity %u GiB", "%s beralamat %s, di zona %s, dengan kapasitas %u GiB"},
+    {"waiting for the node to collect its rent", "menunggu node menagih sewanya"},
     {"waiting for the node to stop accepting new chunks", "menunggu node berhenti menerima bagian baru"},
     {"%s (%s) left to move; %u without a replica on a remaining node",
      "%s (%s) belum dipindahkan; %u belum memiliki replika di node yang tetap tinggal"},

@@ -1,7 +1,8 @@
 #include "roles/authority/moves.h"
 
 #include "roles/duties/handover.h"
-#include "roles/receipts/pot.h"
+#include "roles/duties/retire.h"
+#include "roles/reducers.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/spread.h"
 
@@ -11,8 +12,7 @@ bool dsdn_move_waits(const struct dsdn_state *s, uint32_t chunk)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     for (uint32_t i = 0; i < k->holders_cnt; i++) {
-        const struct dsdn_row_node *n = dsdn_node_at(s, k->holders[i]);
-        if (n->status == DSDN_NODE_CLOSED || !dsdn_pot_settling(s, n->id, n->retiring_ms)) continue;
+        if (!dsdn_retire_collecting(s, k->holders[i])) continue;
         uint32_t replica = dsdn_query_replica(s, chunk, k->holders[i]);
         if (replica != DSDN_NO_ROW && dsdn_replica_leaving(s, replica)) return true;
     }

@@ -1,5 +1,6 @@
 #include "roles/duties/retire.h"
 
+#include "roles/receipts/pot.h"
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
 #include "roles/rent/queries.h"
@@ -62,6 +63,16 @@ bool dsdn_retire_has_target(const struct dsdn_state *s, uint32_t chunk)
     return dsdn_placement_plan(s, dsdn_head(s)->time_ms, chunk, 1, &plan) != 0;
 }
 
+bool dsdn_retire_collecting(const struct dsdn_state *s, uint32_t node)
+{
+    enum { SMALL_NODE = 256 }; /* replicas; adding up the rent of a larger one would cost more than the wait */
+    const struct dsdn_row_node *n = dsdn_node_at(s, node);
+    if (n->status == DSDN_NODE_CLOSED || !dsdn_pot_settling(s, n->id, n->retiring_ms)) return false;
+    if (dsdn_pot_pending(s, n->id) || n->replica_cnt > SMALL_NODE) return true;
+    uint64_t reward = dsdn_collection_of(s, n->id, dsdn_head(s)->time_ms).reward;
+    return reward && reward >= (uint64_t)DSDN_SETTING(s, receipt_min);
+}
+
 /* ---- progress ---- */
 
 static void count_chunks(const struct dsdn_state *s, const uint8_t id[32], struct dsdn_retire_progress *p)
@@ -105,6 +116,7 @@ static uint32_t count_rewards(const struct dsdn_state *s, uint32_t node)
         const struct dsdn_row_receipt *r = dsdn_receipt_at(s, row);
         cnt += r->state < DSDN_RECEIPT_CLAIMED && !dsdn_payee_refusal(s, node, r->payer, time_ms);
     }
+    if (dsdn_state_v3(s)) return cnt + dsdn_retire_collecting(s, node);
     dsdn_rent_holdings(&w, s, n->id);
     for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
         const struct dsdn_row_holding *h = dsdn_holding_at(s, row);
@@ -122,6 +134,7 @@ struct dsdn_retire_progress dsdn_retire_progress(const struct dsdn_state *s, uin
     count_chunks(s, n->id, &p);
     if (!dsdn_rent_known(s)) return p;
     p.workloads = count_workloads(s, n->id);
+    p.collecting = dsdn_retire_collecting(s, node);
     p.rewards = count_rewards(s, node);
     return p;
 }

@@ -44,6 +44,9 @@ uint32_t dsdn_retire_live(const struct dsdn_state *s, uint32_t chunk, bool with_
 /* Placement has a node for one more replica of the chunk. */
 bool dsdn_retire_has_target(const struct dsdn_state *s, uint32_t chunk);
 
+/* From 3.0.0 on: the node's replicas should not move yet, because it is getting a receipt that would lose their rent. */
+bool dsdn_retire_collecting(const struct dsdn_state *s, uint32_t node);
+
 /* What still keeps a node from leaving. */
 struct dsdn_retire_progress {
     uint32_t chunks;      /* that have fewer than rf live replicas on nodes that stay */
@@ -51,6 +54,7 @@ struct dsdn_retire_progress {
     uint32_t last_copies; /* of these: no node that stays has a live replica */
     uint32_t stuck;       /* of these: no replica is being made, and no node can take one */
     bool placeable;       /* it can still be given chunks and workloads */
+    bool collecting;      /* dsdn_retire_collecting */
     uint32_t workloads;   /* that it runs, or whose results can be or are being challenged */
     uint32_t rewards;     /* receipts, and rent earned before it retired, that would be forfeited */
 };
