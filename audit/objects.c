@@ -9,8 +9,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-enum { MODULE_MAX = 4 << 20 };
-
 struct object {
     uint8_t hash[32];
     char *path;
@@ -47,7 +45,7 @@ static int add_file(struct objects *o, const char *path, struct dsdn_error *erro
     if (rc) return rc;
     dsdn_workload_hash((struct dsdn_view){bytes, len}, hash);
     rc = add(o, hash, path, error);
-    if (!rc && len <= MODULE_MAX && !dsdn_wasm_load(bytes, len, &program, NULL)) {
+    if (!rc && len <= DSDN_WASM_MODULE_MAX && !dsdn_wasm_load(bytes, len, &program, NULL)) {
         rc = add(o, dsdn_wasm_program_id(program), path, error);
         dsdn_wasm_unload(program);
     }

@@ -171,6 +171,7 @@ static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_wor
     const struct dsdn_state *s = follower_state(&a->follower);
     const struct dsdn_table *table = &s->tables[dsdn_TABLE_worker];
     const uint8_t *seen[3];
+    uint8_t related = dsdn_work_drawn(s, asks) ? DSDN_AFFINE_SAME_OWNER : UINT8_MAX;
     struct takers t = {.operators = 0};
     for (uint32_t row = 0; row < table->row_end && t.operators < asks->replicas; row++) {
         const struct dsdn_row_worker *w = dsdn_worker_at(s, row);
@@ -183,11 +184,21 @@ static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_wor
         if (!dsdn_worker_fits(w, asks)) continue;
         t.fit = true;
         const uint8_t *who = dsdn_node_at(s, dsdn_node_find(s, w->node))->operator;
-        bool counts = !dsdn_chain_affinity(s, who, a->key.public_key);
-        for (uint8_t i = 0; i < t.operators && counts; i++) counts = !dsdn_chain_affinity(s, who, seen[i]);
+        bool counts = !(dsdn_chain_affinity(s, who, a->key.public_key) & related);
+        for (uint8_t i = 0; i < t.operators && counts; i++) counts = !(dsdn_chain_affinity(s, who, seen[i]) & related);
         if (counts) seen[t.operators++] = who;
     }
     return t;
+}
+
+int client_job_allowed(const struct job *j, const struct dsdn *a, struct dsdn_error *error)
+{
+    if (j->asks.kind != DSDN_WORK_WASM || j->lens[0] <= DSDN_WASM_MODULE_MAX_V2 || dsdn_state_v3(follower_state(&a->follower)))
+        return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_TOO_LARGE,
+                     "the module has %zu bytes, and the limit of this network is %u until it upgrades to protocol 3.0.0.  "
+                     "Strip the module, or use `dsdn run --local`",
+                     j->lens[0], DSDN_WASM_MODULE_MAX_V2);
 }
 
 int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_error *error)

@@ -44,6 +44,9 @@ bool client_job_is_runnable(struct dsdn_view head);
  * took: it takes as many on every machine, and by them the log chooses a node and says how long that has. */
 int client_job_try(struct job *j, uint64_t steps, uint64_t ms, struct dsdn_error *error);
 
+/* client_job_allowed: the network's protocol version permits a program of this size.  Otherwise TOO_LARGE. */
+int client_job_allowed(const struct job *j, const struct dsdn *a, struct dsdn_error *error);
+
 /* client_job_taken: enough nodes would take it.  Otherwise INCOMPLETE, with what lacks and what to do. */
 int client_job_taken(const struct job *j, const struct dsdn *a, struct dsdn_error *error);
 

@@ -24,7 +24,7 @@ static int await_workers(const struct job *j, struct dsdn *a, struct dsdn_error 
 {
     uint64_t begun = clock_ticks(), ms = a->timeout_ms;
     struct dsdn_error lacks = DSDN_ERROR_INIT;
-    int rc = DSDN_OK;
+    int rc = client_job_allowed(j, a, error);
     if (ms > NEWS_MS) ms = NEWS_MS;
     for (bool told = false; !rc && client_job_taken(j, a, &lacks); told = true) {
         if (clock_ticks() - begun >= ms) return client_job_taken(j, a, error);

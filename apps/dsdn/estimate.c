@@ -89,7 +89,7 @@ static int tell_bill(const struct dsdn *a, const struct job *j, struct dsdn_erro
     say_line(spoken("run          at most %s tokens, on %s"), cli_tokens_text(bill.most, one), SPOKEN_COUNTED(j->asks.replicas, "node", "nodes"));
     say_line(spoken("in all       at most %s tokens, including %s for storing the program, input and store"),
              cli_tokens_text(bill.most + bill.files, one), cli_tokens_text(bill.files, two));
-    if (client_job_taken(j, a, &lacks)) say_line(spoken("not now      %s"), lacks.message);
+    if (client_job_allowed(j, a, &lacks) || client_job_taken(j, a, &lacks)) say_line(spoken("not now      %s"), lacks.message);
     return DSDN_OK;
 }
 

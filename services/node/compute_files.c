@@ -1,5 +1,6 @@
 #include "services/node/compute.h"
 
+#include "sinks/exec/wasm.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 #include "sinks/exec/program.h"
@@ -13,7 +14,7 @@ const char *const compute_files[COMPUTE_PARTS] = {"module", "input", "store"};
 
 uint64_t compute_most(uint8_t kind, enum compute_part part)
 {
-    static const uint64_t most[][COMPUTE_PARTS] = {{4 << 20, DSDN_WASM_INPUT_MAX, DSDN_WASM_STORE_MAX},
+    static const uint64_t most[][COMPUTE_PARTS] = {{DSDN_WASM_MODULE_MAX, DSDN_WASM_INPUT_MAX, DSDN_WASM_STORE_MAX},
                                                    {DSDN_PROGRAM_IMAGE_MAX, DSDN_PROGRAM_INPUT_MAX, 0}};
     return most[kind == DSDN_WORK_VM][part];
 }

@@ -9,10 +9,13 @@
 #include "log/error.h"
 #include "roles/wasm/witness.h"
 
+#define DSDN_WASM_MODULE_MAX    (16u << 20) /* bytes */
+#define DSDN_WASM_MODULE_MAX_V2 (4u << 20)  /* what the nodes of a network before protocol 3.0.0 may be limited to */
+
 struct dsdn_wasm_program;
 struct dsdn_wasm_run;
 
-/* dsdn_wasm_load decodes and validates a module (at most 4 MiB) and applies its segments.  Fails with MALFORMED (no module, or an
+/* dsdn_wasm_load decodes and validates a module (at most 16 MiB) and applies its segments.  Fails with MALFORMED (no module, or an
  * invalid one), TOO_LARGE (past a stated limit), FORMAT (an import, an export or a feature that this machine does not have),
  * NO_MEMORY; the message names place and cause.  Nothing of the module runs.  It is the caller's until dsdn_wasm_unload. */
 int dsdn_wasm_load(const uint8_t *module, size_t len, struct dsdn_wasm_program **out, struct dsdn_error *error);

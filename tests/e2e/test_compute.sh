@@ -65,6 +65,18 @@ steps=$(sed -n 's/.* after \([0-9]*\) steps.*/\1/p' out)
 for step in 0 1 $((steps / 2)) $((steps - 1)) "$steps"; do
     dsdn-replay exec step words.wasm "$step" --input text >out 2>err && grep -q "^judge *agrees$" out || fail "exec step $step: $(cat out err)"
 done
+# pad BYTES: words.wasm with a custom section that brings it to that size
+pad() {
+    local rest=$(($1 - $(stat -c %s words.wasm) - 6)) shift
+    cat words.wasm
+    printf '\0'
+    for shift in 0 7 14 21; do printf %b "\\x$(printf %x $((rest >> shift & 127 | 128)))"; done
+    head -c $((rest + 1)) /dev/zero
+}
+pad $((16 << 20)) >largest.wasm
+pad $(((16 << 20) + 1)) >too-large.wasm
+[ "$(dsdn run largest.wasm --here --input text -q)" = "3 words, 3 in all" ] || fail "a module of 16 MiB"
+refuses 4 "the limit is 16777216" dsdn run too-large.wasm --here
 echo "one two thre" >other
 dsdn-replay exec diff words.wasm --input text >out || fail "a run differs from itself: $(cat out)"
 dsdn-replay exec diff words.wasm --input text --input other >out 2>err
@@ -186,6 +198,14 @@ ends 0 dsdn run words.wasm --input less --patience "$patience"
 
 ends 0 dsdn run words.wasm --input <(echo from a pipe too) --patience "$patience"
 says "4 words, 4 in all"
+
+# ---- a module above 4 MiB needs protocol 3.0.0
+if [ "$(rows head | jq -r .version)" -ge $((3 << 32)) ]; then
+    ends 0 dsdn run largest.wasm --input text --copies 1 --patience "$patience"
+    says "3 words, 3 in all"
+else
+    refuses 4 "until it upgrades to protocol 3.0.0" dsdn run largest.wasm --input text
+fi
 
 # ---- who deletes what he had run, and then challenges the result, loses: the node has kept it, also across a restart
 echo "soon gone" >gone

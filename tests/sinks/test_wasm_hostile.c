@@ -8,7 +8,7 @@ struct text {
     uint8_t *bytes;
     size_t len;
 };
-#define ROOM (5u << 20)
+#define ROOM (17u << 20)
 
 static void put(struct text *t, const char *bytes, size_t len)
 {
@@ -70,6 +70,32 @@ static struct text module(const char *before, size_t before_len, uint64_t locals
     "\5\3\1\0\2"                                                                                             \
     "\7\14\1\10dsdn_run\0\0"
 
+/* A module of exactly `size` bytes that returns the last byte of a passive data segment, which is 42. */
+static struct text of_size(size_t size)
+{
+    struct text code = {.bytes = malloc(ROOM)};
+    const size_t data = DSDN_WASM_MODULE_MAX - 4096;
+    assert_non_null(code.bytes);
+    PUT(&code, "\x41\0\x41");
+    number(&code, data - 1);
+    PUT(&code, "\x41\1\xFC\10\0\0\x41\0\x2D\0\0");
+    struct text t = module(L(RUN "\14\1\1"), 0, (const char *)code.bytes, code.len, L(""), 0, L("\13"));
+    free(code.bytes);
+    PUT(&t, "\13");
+    size_t section = t.len;
+    PUT(&t, "\1\1");
+    number(&t, data);
+    memset(t.bytes + t.len, 42, data);
+    t.len += data;
+    close(&t, section);
+    PUT(&t, "\0");
+    section = t.len;
+    memset(t.bytes + t.len, 0, size - 5 - t.len); /* a custom section without a name */
+    t.len = size - 5;
+    close(&t, section);
+    return t;
+}
+
 static void refused(struct text t, int code, const char *what)
 {
     struct dsdn_wasm_program *program;
@@ -96,8 +122,38 @@ static void too_large(void **state)
     refused(module(L("\1\5\1\x60\0\1\x7F\3\2\1\0\4\11\1\x70\0\xFF\xFF\xFF\xFF\xF\7\14\1\10dsdn_run\0\0"), 0,
                    L(""), L(""), 0, L("\0\13")),
             DSDN_E_TOO_LARGE, "entries");
-    struct text t = module(L(RUN), 0, L(""), L("\1"), 4 << 20, L("\0\13"));
-    refused(t, DSDN_E_TOO_LARGE, "bytes");
+    refused(of_size(DSDN_WASM_MODULE_MAX + 1), DSDN_E_TOO_LARGE, "bytes");
+}
+
+/* Unreachable calls of a function with 64 results.  The type checker would keep 512 bytes for each. */
+static void dead_code_has_a_bounded_stack(void **state)
+{
+    (void)state;
+    struct text before = {.bytes = malloc(ROOM)};
+    assert_non_null(before.bytes);
+    PUT(&before, "\1\x48\2\x60\0\1\x7F\x60\0\x40");
+    for (int i = 0; i < 64; i++) PUT(&before, "\x7F");
+    PUT(&before, "\2\7\1\1a\1b\0\1\3\2\1\0");
+    refused(module((const char *)before.bytes, before.len, 0, L("\0"), L("\x10\0"), 2000000, L("\0\13")), DSDN_E_TOO_LARGE,
+            "unreachable code");
+    free(before.bytes);
+}
+
+/* A reference takes one byte of the module and eight of area CONST, which the judge limits. */
+static void segments_fit_the_machine(void **state)
+{
+    (void)state;
+    enum { REFERENCES = (4 << 20) + 1 };
+    struct text before = {.bytes = calloc(1, ROOM)};
+    assert_non_null(before.bytes);
+    PUT(&before, RUN "\11");
+    size_t section = before.len;
+    PUT(&before, "\1\1\0");
+    number(&before, REFERENCES);
+    before.len += REFERENCES;
+    close(&before, section);
+    refused(module((const char *)before.bytes, before.len, 0, L(""), L(""), 0, L("\0\13")), DSDN_E_TOO_LARGE, "segments take");
+    free(before.bytes);
 }
 
 static void malformed(void **state)
@@ -160,6 +216,14 @@ static void runs_on(void **state)
     assert_int_equal(end.code, 4);
 }
 
+static void the_largest_module_runs(void **state)
+{
+    (void)state;
+    struct dsdn_wasm_image end = ends(of_size(DSDN_WASM_MODULE_MAX), 1000, true);
+    assert_int_equal(end.status, DSDN_WASM_RETURNED);
+    assert_int_equal(end.code, 42);
+}
+
 /* All the above, one after the other, in this process. */
 static void memory(void **state)
 {
@@ -175,6 +239,8 @@ static void memory(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(too_large), cmocka_unit_test(malformed),
+                                       cmocka_unit_test(dead_code_has_a_bounded_stack),
+                                       cmocka_unit_test(segments_fit_the_machine), cmocka_unit_test(the_largest_module_runs),
                                        cmocka_unit_test(runs_on), cmocka_unit_test(memory)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -374,6 +374,7 @@ bool wasm_read_body(struct wasm_reader *r, uint32_t function)
         ok = in.form == CONTROL    ? read_control(r, &in)
              : in.form == VARIADIC ? read_variadic(r, &in)
                                    : read_plain(r, &in);
+        ok = ok && wasm_count_operands(r->m, wasm_checker_height(r->checker));
     }
     return ok;
 }

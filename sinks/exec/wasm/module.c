@@ -1,5 +1,7 @@
 #include "sinks/exec/wasm/module.h"
 
+#include "log/hash.h"
+
 #include <stdlib.h>
 
 void *wasm_grow(void **at, uint32_t *cnt, uint32_t *cap, size_t size, uint32_t some)
@@ -62,13 +64,16 @@ bool wasm_add_type(struct wasm_module *m, const uint8_t *values, uint32_t params
         too_many(m, results, WASM_VALUES_MAX, "results of a function") ||
         too_many(m, m->types.cnt + 1ull, WASM_TYPES_MAX, "types"))
         return false;
+    uint8_t digest[32];
+    dsdn_sha256(values, params + results, digest);
     struct wasm_type type = {.same = m->types.cnt,
+                             .digest = dsdn_load64(digest),
                              .params = (uint16_t)params,
                              .results = (uint16_t)results,
                              .values = m->values.cnt};
     for (uint32_t i = 0; i < m->types.cnt; i++) {
         const struct wasm_type *t = &m->types.at[i];
-        if (t->same == i && t->params == params && t->results == results &&
+        if (t->digest == type.digest && t->same == i && t->params == params && t->results == results &&
             wasm_same(m->values.at + t->values, values, params + results)) {
             type.same = i;
             type.values = t->values;
@@ -236,6 +241,11 @@ bool wasm_count_call(struct wasm_module *m, uint32_t type)
 {
     m->taken += m->types.at[type].params;
     return !too_many(m, m->taken, WASM_TAKEN_MAX, "operands for calls");
+}
+
+bool wasm_count_operands(struct wasm_module *m, size_t height)
+{
+    return !too_many(m, height, WASM_UNREACHED_MAX, "operands at a time in unreachable code");
 }
 
 uint32_t wasm_open_blocks(const struct wasm_module *m)

@@ -12,16 +12,18 @@
 #include "log/base.h"
 #include "log/error.h"
 #include "roles/wasm/machine.h"
+#include "sinks/exec/wasm.h"
 #include "sinks/exec/wasm/checker.h"
 
 /* Past these a module is refused. */
-#define WASM_MODULE_MAX    (4u << 20) /* bytes */
+#define WASM_MODULE_MAX    DSDN_WASM_MODULE_MAX
 #define WASM_TYPES_MAX     10000u
 #define WASM_FUNCTIONS_MAX 10000u /* imports included */
 #define WASM_PARAMS_MAX    1000u
 #define WASM_LOCALS_MAX    4096u      /* of a function, parameters not counted */
 #define WASM_VALUES_MAX    64u        /* that a label or a function takes along */
 #define WASM_OPERANDS_MAX  1024u      /* of a function at a time */
+#define WASM_UNREACHED_MAX (1u << 22) /* operands at a time in code that cannot be reached */
 #define WASM_TAKEN_MAX     (1u << 24) /* that all calls together take */
 #define WASM_NESTING_MAX   1024u      /* blocks */
 #define WASM_TARGETS_MAX   65536u     /* of a br_table, without the default */
@@ -72,6 +74,8 @@ bool wasm_add_locals(struct wasm_module *m, uint32_t cnt);
 /* Before a call is type-checked: that work grows with the number of parameters, and dead code can have
  * millions of calls that take a thousand. */
 bool wasm_count_call(struct wasm_module *m, uint32_t type);
+/* After every instruction.  The type checker keeps the operands of unreachable code too, and a call of two bytes can add 64. */
+bool wasm_count_operands(struct wasm_module *m, size_t height);
 /* Blocks that are open, without the function's own. */
 uint32_t wasm_open_blocks(const struct wasm_module *m);
 /* Heights are numbers of operands: those that lie there after the instruction.  What cannot be reached makes
@@ -114,6 +118,7 @@ struct wasm_type {
     uint32_t same; /* number of the first type that is equal */
     uint16_t params, results;
     uint32_t values; /* where both stand in `values` of the module */
+    uint64_t digest; /* of these values, so that unequal types are told apart at once */
 };
 /* A table, a memory or a global, as its type says. */
 struct wasm_thing {

@@ -100,6 +100,14 @@ static uint64_t slots_of(const struct wasm_module *m)
     return slots;
 }
 
+/* The length of area CONST. */
+static uint64_t const_bytes(const struct wasm_module *m)
+{
+    uint64_t bytes = 8ull * m->references.cnt;
+    for (uint32_t i = 0; i < m->data.cnt; i++) bytes += (m->data.at[i].bytes.len + 7) & ~7ull;
+    return bytes;
+}
+
 static int refuse(const struct wasm_module *m, struct dsdn_error *error)
 {
     uint32_t entry = entry_of(m);
@@ -111,6 +119,9 @@ static int refuse(const struct wasm_module *m, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_TOO_LARGE,
                          "globals, segments and tables take %llu slots; the limit is %u",
                          (unsigned long long)slots_of(m), WASM_SLOTS_MAX);
+    if (const_bytes(m) > DSDN_WASM_CONST_MAX)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "data and element segments take %llu bytes; the limit is %llu",
+                         (unsigned long long)const_bytes(m), DSDN_WASM_CONST_MAX);
     return 0;
 }
 
