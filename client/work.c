@@ -80,7 +80,8 @@ static int get_from(struct dsdn *a, const uint8_t node[32], const struct dsdn_ro
     return rc;
 }
 
-static int download(struct dsdn *a, const uint8_t workload[32], bool store, struct work_result *r,
+/* Sets *absent if a node answered that it does not have the result. */
+static int download(struct dsdn *a, const uint8_t workload[32], bool store, struct work_result *r, bool *absent,
                     struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
@@ -97,10 +98,37 @@ static int download(struct dsdn *a, const uint8_t workload[32], bool store, stru
     for (uint32_t i = 0; i < cnt && why.code != DSDN_E_INTERRUPTED; i++) {
         why = (struct dsdn_error)DSDN_ERROR_INIT;
         if (!get_from(a, nodes[i], &x, store && w.kind == DSDN_WORK_WASM, r, &why)) return DSDN_OK;
+        *absent |= why.code == DSDN_E_NOT_FOUND;
     }
     if (cnt == 1 || why.code == DSDN_E_INTERRUPTED) return client_fail(error, &why);
     return dsdn_fail(error, why.code, "none of the %u nodes that ran it returned the result; the last error: %s", cnt,
                      why.message);
+}
+
+/* Nodes serve the result of a redundant workload only once they have seen it accepted, and they may be a little behind us. */
+static bool may_be_withheld(const struct dsdn *a, const uint8_t workload[32])
+{
+    enum { RELEASE_MS = 30000 };
+    const struct dsdn_state *s = follower_state(&a->follower);
+    uint32_t row = dsdn_workload_find(s, workload);
+    const struct dsdn_row_workload *w = row == DSDN_NO_ROW ? NULL : dsdn_workload_at(s, row);
+    return w && dsdn_work_drawn(s, w) && w->state == DSDN_WORK_DONE && agent_now(a) < w->done_ms + RELEASE_MS;
+}
+
+static int download_released(struct dsdn *a, const uint8_t workload[32], bool store, struct work_result *r,
+                             struct dsdn_error *error)
+{
+    enum { PAUSE_MS = 200 };
+    for (uint64_t begun = clock_ticks();;) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        bool absent = false;
+        int rc = download(a, workload, store, r, &absent, &why);
+        if (!rc) return DSDN_OK;
+        if (rc == DSDN_E_INTERRUPTED || !absent || !may_be_withheld(a, workload) || clock_ticks() - begun > a->timeout_ms)
+            return client_fail(error, &why);
+        for (uint64_t end = clock_ticks() + PAUSE_MS; clock_ticks() < end;)
+            if ((rc = agent_turn(a, PAUSE_MS, error))) return rc;
+    }
 }
 
 void client_work_describe(const struct dsdn_answer *answer, struct dsdn_view store, uint64_t steps_max, struct dsdn_result *result)
@@ -126,7 +154,7 @@ int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_s
     int rc = agent_begin(client, AGENT_READS, error);
     if (!rc) {
         rc = client_workloads_wait(client, workload, error);
-        rc = agent_end(client, rc ? rc : download(client, workload, with_store, r, error));
+        rc = agent_end(client, rc ? rc : download_released(client, workload, with_store, r, error));
     }
     if (rc) {
         dsdn_free_result(&r->result);

@@ -1,3 +1,4 @@
+#include "statemachine/clock.h"
 #include "views/money_story.h"
 
 #include "views/tokens.h"
@@ -279,7 +280,7 @@ void money_story_receipt(struct money_story *m, const struct dsdn_state *s, uint
     if (r->signed_ms && !was->signed_ms) tell_signed(m, s, r);
     if (storage && r->state >= DSDN_RECEIPT_READY && was->state < DSDN_RECEIPT_READY) tell_drawn(m, s, row);
     if (r->state == DSDN_RECEIPT_CLAIMED && was->state != DSDN_RECEIPT_CLAIMED)
-        tell(m, CLAIMED, 0, date(&w, r->due_ms));
+        tell(m, CLAIMED, 0, date(&w, dsdn_clock_wall(s, r->due_ms)));
     if (r->paid_ms && !was->paid_ms) {
         struct dsdn_reward_split split = dsdn_reward_split(r->paid);
         tell(m, PAID, r->paid_ms, units(&w, 0, r->paid), units(&w, 1, split.node), key(&w, 0, r->payee),
@@ -308,7 +309,7 @@ void money_story_next(struct money_story *m, const struct dsdn_state *s, uint32_
     if (r->state == DSDN_RECEIPT_CLAIMED && dsdn_game_about(s, r->workload))
         tell(m, NEXT_GAME, 0);
     else if (r->state < sizeof steps / sizeof *steps)
-        tell(m, steps[r->state], 0, date(&w, r->state == DSDN_RECEIPT_CLAIMED ? r->due_ms : r->end_ms),
+        tell(m, steps[r->state], 0, date(&w, r->state == DSDN_RECEIPT_CLAIMED ? dsdn_clock_wall(s, r->due_ms) : r->end_ms),
              receipt);
 }
 

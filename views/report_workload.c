@@ -53,10 +53,12 @@ const char *report_workload_failure(report_words *words, const struct dsdn_row_w
     bool costs = w->kind != DSDN_WORK_WASM && w->tries;
     if (w->state == DSDN_WORK_CANCELLED)
         return costs ? TR(r, "cancelled; each attempt cost a third of its price") : TR(r, "cancelled; the fee was refunded");
+    if (w->done_ms && w->begun_ms) return TR(r, "its result was proven false or was not defended in time; the fee was refunded");
     if (w->done_ms) return TR(r, "its result was proven false; the fee was refunded");
     if (!w->tries) return TR(r, "no node had capacity for it in time; the fee was refunded");
     if (costs && w->replicas > 1)
         return TR(r, "too few nodes agreed on the result; each attempt cost a third of its price");
+    if (!dsdn_zero32(w->seed)) return TR(r, "too few nodes agreed on the result; the fee was refunded");
     return costs ? TR(r, "no node completed it; each attempt cost a third of its price") : TR(r, "no node completed it; the fee was refunded");
 }
 
@@ -77,7 +79,8 @@ void report_workload(const struct report *r, const struct dsdn_row_workload *w, 
     else if (w->state == DSDN_WORK_QUEUED)
         report_line(r, "%s  %s", id, TR(r, "waiting for a node"));
     else if (w->state == DSDN_WORK_ASSIGNED)
-        report_line(r, TR(r, "%s  running on node %s, deadline %s"), id, node, report_date(r->words, w->due_ms, date));
+        report_line(r, TR(r, "%s  running on node %s, deadline %s"), id, node,
+                    report_date(r->words, dsdn_clock_wall(r->state, dsdn_work_due(r->state, w)), date));
     else if (w->state == DSDN_WORK_DONE)
         tell_done(r, w, id);
     else

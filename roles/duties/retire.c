@@ -95,13 +95,12 @@ static void count_chunks(const struct dsdn_state *s, const uint8_t id[32], struc
 
 static uint32_t count_workloads(const struct dsdn_state *s, const uint8_t id[32])
 {
-    struct dsdn_walk w;
+    const struct dsdn_table *workloads = &s->tables[dsdn_TABLE_workload];
     uint32_t worker = dsdn_worker_find(s, id);
     if (worker == DSDN_NO_ROW) return 0;
-    uint32_t cnt = dsdn_worker_at(s, worker)->busy + dsdn_worker_at(s, worker)->games;
-    dsdn_work_of_node(&w, s, id);
-    for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
-        cnt += dsdn_work_until(s, dsdn_workload_at(s, row)->workload) > dsdn_head(s)->time_ms;
+    uint32_t cnt = dsdn_worker_at(s, worker)->busy + dsdn_worker_at(s, worker)->games + dsdn_worker_at(s, worker)->pledges;
+    for (uint32_t row = 0; row < workloads->row_end; row++)
+        cnt += dsdn_table_live(workloads, row) && dsdn_work_depends_on(s, dsdn_workload_at(s, row), id);
     return cnt;
 }
 

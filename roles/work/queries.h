@@ -106,6 +106,9 @@ uint32_t dsdn_work_finders(const struct dsdn_row_workload *w, const struct dsdn_
 /* dsdn_work_until: until when the result of a workload can be challenged, on the fair clock; 0: it cannot, or not any more. */
 uint64_t dsdn_work_until(const struct dsdn_state *s, const uint8_t workload[32]);
 
+/* dsdn_work_depends_on: has this node sealed or committed a result of the workload that it may yet have to defend? */
+bool dsdn_work_depends_on(const struct dsdn_state *s, const struct dsdn_row_workload *w, const uint8_t node[32]);
+
 /* dsdn_work_least: the minimum reward of one node for a workload, in base units. */
 uint64_t dsdn_work_least(const struct dsdn_state *s);
 

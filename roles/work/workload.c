@@ -187,6 +187,17 @@ uint64_t dsdn_work_until(const struct dsdn_state *s, const uint8_t workload[32])
     return row == DSDN_NO_ROW ? 0 : dsdn_execution_at(s, row)->until_ms;
 }
 
+bool dsdn_work_depends_on(const struct dsdn_state *s, const struct dsdn_row_workload *w, const uint8_t node[32])
+{
+    uint32_t seat = 0;
+    while (seat < DSDN_WORK_SEATS && !dsdn_equal32(dsdn_work_seat_node(w, seat), node)) seat++;
+    if (seat == DSDN_WORK_SEATS) return false;
+    if (w->state == DSDN_WORK_ASSIGNED) return seat && dsdn_work_drawn(s, w);
+    uint32_t row = dsdn_execution_find(s, w->workload);
+    const struct dsdn_row_execution *x = row == DSDN_NO_ROW ? NULL : dsdn_execution_at(s, row);
+    return x && x->until_ms > dsdn_clock_latest(s) && dsdn_work_liable(x) >> seat & 1;
+}
+
 void dsdn_fire_result_final(struct dsdn_context *c, const uint8_t subject[72])
 {
     uint32_t row = dsdn_execution_find(c->state, subject);

@@ -32,7 +32,8 @@ struct computing {
     char folder[4096];
     struct compute_order order;
     struct dsdn_node_question question; /* hi 0: it is run as a whole */
-    bool ours;                          /* this node is the one that commits to it */
+    bool ours;                          /* this node commits to it, or was drawn to seal it */
+    bool withheld;                      /* other nodes are to compute it independently */
     bool served;                        /* somebody may ask for what came of it */
     bool at_hand;                       /* its parts are those that were kept */
     uint8_t objects[COMPUTE_PARTS][32]; /* zeros: none */
@@ -362,7 +363,8 @@ static int prepare(struct computing *c, bool suspect, struct dsdn_error *error)
     }
     if (mkdir(c->folder, 0700) != 0 && errno != EEXIST)
         return dsdn_fail_errno(error, errno, "making %s", c->folder);
-    return compute_order_write(c->folder, &c->order, error);
+    int rc = c->withheld ? compute_withhold(c->folder, error) : DSDN_OK;
+    return rc ? rc : compute_order_write(c->folder, &c->order, error);
 }
 
 void compute_begin(struct node_service *p, const struct dsdn_node_out *out)
@@ -387,6 +389,8 @@ void compute_begin(struct node_service *p, const struct dsdn_node_out *out)
                                       .memory_mb = w->memory_mb},
                             .question = out->question,
                             .ours = dsdn_equal32(w->node, p->key.public_key)};
+    c->withheld = dsdn_work_drawn(s, w) && w->state == DSDN_WORK_ASSIGNED;
+    c->ours |= dsdn_work_awaits(w, p->key.public_key);
     c->served = c->ours || w->replicas > 1;
     memcpy(c->workload, workload, 32);
     memcpy(c->order.program, w->program, 32);
@@ -430,7 +434,9 @@ void compute_step(struct node_service *p)
         struct computing *c = &all->list[i];
         if (c->used && !c->runs && !c->fetches) step(c);
     }
-    if (!p->host.has_state || clock_ticks() < all->tidy_ms) return;
+    if (!p->host.has_state) return;
+    compute_keep_release(&all->keep, host_state(&p->host));
+    if (clock_ticks() < all->tidy_ms) return;
     all->tidy_ms = clock_ticks() + TIDY_MS;
     compute_keep_tidy(&all->keep, host_state(&p->host), clock_ticks());
     look_at_room(p);

@@ -60,6 +60,7 @@ struct compute_kept {
     uint64_t parts, results; /* bytes */
     uint64_t idle_ms;        /* since when nobody has a use for it, by our ticks; 0: somebody has */
     bool suspect;            /* a run on its parts failed */
+    bool withheld;           /* its result is not served yet */
 };
 struct compute_keep {
     char dir[4096];
@@ -67,6 +68,7 @@ struct compute_keep {
     struct compute_kept *list;
     uint32_t cnt, cap;
     uint64_t parts, results; /* of all */
+    bool withholds;          /* false: no result in the list is withheld */
 };
 
 /* compute_keep_open finds what is in k->dir; the list is the caller's to free.  Fails with NO_MEMORY. */
@@ -77,6 +79,10 @@ void compute_keep_folder(const struct compute_keep *k, const uint8_t workload[32
  * memory the folder is found at the next start. */
 bool compute_keep_take(struct compute_keep *k, const uint8_t workload[32]);
 void compute_keep_give(struct compute_keep *k, const uint8_t workload[32], bool suspect);
+
+/* compute_withhold keeps the result in a folder from being served.  compute_keep_release serves those of workloads that have ended. */
+int compute_withhold(const char *folder, struct dsdn_error *error);
+void compute_keep_release(struct compute_keep *k, const struct dsdn_state *s);
 
 /* compute_keep_tidy removes what nobody has a use for any more; and while results are more than `most`, the oldest of the submitter who
  * has most of them.  Parts are never removed for room: a node that has too many takes no more work. */

@@ -4,6 +4,7 @@
 #include "roles/dsdn.h"
 #include "roles/game/queries.h"
 #include "roles/work/queries.h"
+#include "sinks/node/results.h"
 
 #include <dirent.h>
 #include <stdlib.h>
@@ -86,6 +87,8 @@ static bool add(struct compute_keep *k, const uint8_t workload[32], bool suspect
     memcpy(one->workload, workload, 32);
     compute_keep_folder(k, workload, folder);
     weigh(k, one, folder);
+    one->withheld = compute_size(folder, DSDN_RESULT_WITHHELD) != 0;
+    k->withholds |= one->withheld;
     return true;
 }
 
@@ -130,6 +133,30 @@ static const struct dsdn_row_workload *row_of(const struct dsdn_state *s, const 
 {
     uint32_t row = dsdn_workload_find(s, one->workload);
     return row == DSDN_NO_ROW ? NULL : dsdn_workload_at(s, row);
+}
+
+int compute_withhold(const char *folder, struct dsdn_error *error)
+{
+    static const char why[] = "The result is served once the workload has ended.\n";
+    char path[4096];
+    compute_path(folder, DSDN_RESULT_WITHHELD, path);
+    return dsdn_io_write_file(&dsdn_io_system, path, why, sizeof why - 1, error);
+}
+
+void compute_keep_release(struct compute_keep *k, const struct dsdn_state *s)
+{
+    char folder[4096];
+    if (!k->withholds) return;
+    k->withholds = false;
+    for (struct compute_kept *one = k->list; one < k->list + k->cnt; one++) {
+        if (!one->withheld) continue;
+        const struct dsdn_row_workload *w = row_of(s, one);
+        one->withheld = !w || w->state == DSDN_WORK_QUEUED || w->state == DSDN_WORK_ASSIGNED;
+        k->withholds |= one->withheld;
+        if (one->withheld) continue;
+        compute_keep_folder(k, one->workload, folder);
+        compute_remove(folder, (const char *const[]){DSDN_RESULT_WITHHELD}, 1);
+    }
 }
 
 /* A result stays as long as its submitter may want it, its parts as long as somebody may doubt it.  False:

@@ -101,7 +101,7 @@ struct errand *node_errand_add(struct dsdn_node *n, enum purpose purpose, const 
 {
     static const uint32_t places[ERRAND_PURPOSES] = {[ERRAND_PLAY] = ERRANDS_PLAY,
                                                      [ERRAND_OWN] = ERRANDS_OWN,
-                                                     [ERRAND_FURTHER] = ERRANDS_OTHERS,
+                                                     [ERRAND_FURTHER] = ERRANDS_FURTHER,
                                                      [ERRAND_WATCH] = ERRANDS_OTHERS};
     struct compute *c = &n->compute;
     uint32_t taken = 0;
@@ -188,12 +188,12 @@ static void begin(const struct dsdn_node *n, struct errand *e, const struct dsdn
 
 /* Who is silent until a workload is due stands behind others afterwards; so a node that will not be done says
  * so in time.  By the log's time and our ticks: the clock of this machine may be wrong. */
-static void mind_the_time(struct errand *e, const struct dsdn_node_view *v, const struct dsdn_row_workload *w)
+void node_errand_mind(struct errand *e, const struct dsdn_node_view *v, uint64_t due_ms, uint64_t allowed_ms)
 {
-    uint64_t third = (w->due_ms - w->assigned_ms) / 3, log_ms = dsdn_head(v->state)->time_ms;
-    uint64_t last_ms = w->due_ms - at_most(third, LAST_WORD_MS);
-    if (w->state == DSDN_WORK_ASSIGNED)
-        e->until_ms = at_most(e->until_ms, v->now_ms + (last_ms > log_ms ? last_ms - log_ms : 0));
+    uint64_t log_ms = dsdn_clock_latest(v->state), last_ms = due_ms - at_most(allowed_ms / 3, LAST_WORD_MS);
+    if (e->outage_ms != dsdn_head(v->state)->outage_ms) e->until_ms = UINT64_MAX; /* the deadline has moved */
+    e->outage_ms = dsdn_head(v->state)->outage_ms;
+    e->until_ms = at_most(e->until_ms, v->now_ms + (last_ms > log_ms ? last_ms - log_ms : 0));
 }
 
 static uint64_t gives_up_at(const struct errand *e)
@@ -221,9 +221,9 @@ void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool
             bool out = e->step == STEP_WORK;
             if (anew && out) e->assigned_ms = w->assigned_ms; /* it goes on: the result is the same */
             if (anew && !out) begin(n, e, s, w);
-            if (anew) e->until_ms = UINT64_MAX, e->gave_up = false;
-            mind_the_time(e, v, w);
-            e->alone = node_further_lacks(w);
+            if (anew) e->until_ms = UINT64_MAX, e->gave_up = false, e->enough_ms = 0;
+            if (w->state == DSDN_WORK_ASSIGNED) node_errand_mind(e, v, dsdn_work_due(s, w), w->due_ms - w->assigned_ms);
+            e->alone = !dsdn_work_drawn(s, w) && node_further_lacks(w);
             e->due = true;
             if (!heard || e->step != STEP_SAID || anew) continue;
             e->step = STEP_READY; /* the log rejected it: once it may have been too early */
@@ -245,6 +245,12 @@ void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool
 
 /* ---- running them ---- */
 
+/* A workload for which the node was drawn is as urgent as one of its own. */
+static int urgency(const struct errand *e)
+{
+    return e->drawn ? ERRAND_OWN : e->purpose;
+}
+
 /* The next one to run, by purpose. */
 static struct errand *pick(struct dsdn_node *n, uint64_t now_ms)
 {
@@ -259,7 +265,7 @@ static struct errand *pick(struct dsdn_node *n, uint64_t now_ms)
         struct errand *first = NULL; /* of games the one that is due first, of others the one that came first */
         for (uint32_t i = 0; i < c->cnt && room; i++) {
             struct errand *e = &c->errands[i];
-            if (e->purpose == purpose && e->due && e->step == STEP_REST && e->next_ms <= now_ms &&
+            if (urgency(e) == purpose && e->due && e->step == STEP_REST && e->next_ms <= now_ms &&
                 (!first || e->due_ms < first->due_ms) && !running(n, e->workload))
                 first = e;
         }

@@ -93,7 +93,11 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v,
     uint8_t game[32];
     if (row == DSDN_NO_ROW || dsdn_equal32(dsdn_workload_at(s, row)->node, me)) return;
     uint64_t mark = node_mark(n, x->commitment, 0); /* so no liar knows who will look */
-    if (mark % n->options.watches || n->compute.passed[row].watched == mark) return;
+    const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
+    uint32_t seat = dsdn_equal32(w->second, me) ? 1 : dsdn_equal32(w->third, me) ? 2 : 0;
+    if (seat && x->agreeing >> seat & 1) return;
+    bool outvoted = seat && x->agreeing; /* it has run the workload, and found something else */
+    if ((mark % n->options.watches && !outvoted) || n->compute.passed[row].watched == mark) return;
     dsdn_game_key(me, x->workload, game);
     if (dsdn_game_find(s, game) != DSDN_NO_ROW) return;
     struct errand *e = node_errand(n, ERRAND_WATCH, x->workload);
@@ -119,7 +123,7 @@ void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool h
     /* Who cannot challenge, or could not go on with the game, has no use for knowing. */
     if (!n->options.watches || n->compute.poor || !n->options.recall) return;
     for (uint32_t row = 0; row < results->row_end; row++)
-        if (dsdn_table_live(results, row) && dsdn_execution_at(s, row)->until_ms > time_ms)
+        if (dsdn_table_live(results, row) && dsdn_execution_at(s, row)->until_ms > dsdn_clock_latest(s))
             look_at_result(n, v, dsdn_execution_at(s, row), heard);
 }
 

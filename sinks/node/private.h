@@ -153,6 +153,8 @@ struct errand {
     uint8_t workload[32];
     uint64_t assigned_ms; /* OWN ... */
     uint64_t until_ms;    /* ... when it is given up, by our ticks; UINT64_MAX: never ... */
+    uint64_t outage_ms;   /* ... the head's when that was computed ... */
+    bool drawn;           /* ... FURTHER too, if the node was drawn for it: then it has a deadline as well ... */
     bool alone;             /* ... its result does not count before further nodes have spoken ... */
     uint64_t enough_ms;     /* ... since when enough of them agree, by our ticks; 0: they do not ... */
     bool gives_up, gave_up; /* ... in the bundle that is being made; in one before */
@@ -175,8 +177,9 @@ enum {
     GAMES_AT_ONCE = 16,                             /* those that are due first; the others come by and by */
     ERRANDS_PLAY = 2 * GAMES_AT_ONCE,               /* while others take their places */
     ERRANDS_OWN = 2 * 4 * DSDN_NODE_COMPUTES_MAX,   /* all that the log gives it, and as many that are done */
-    ERRANDS_OTHERS = 32,                            /* FURTHER, and WATCH */
-    ERRANDS = ERRANDS_PLAY + ERRANDS_OWN + 2 * ERRANDS_OTHERS,
+    ERRANDS_FURTHER = 4 * DSDN_NODE_COMPUTES_MAX,   /* all that the log gives it */
+    ERRANDS_OTHERS = 32,                            /* WATCH */
+    ERRANDS = ERRANDS_PLAY + ERRANDS_OWN + ERRANDS_FURTHER + ERRANDS_OTHERS,
     ERRAND_REFUSED_MS = 20000 /* after the log rejected what was said */
 };
 
@@ -331,6 +334,8 @@ uint32_t node_handover_put(struct dsdn_node *n, struct saying *s);
 bool node_compute_takes(const struct dsdn_node *n, const struct dsdn_state *s, const struct dsdn_row_workload *w);
 
 /* Workloads of several nodes (further.c).  _awaited: others are still to say their results. */
+/* node_errand_mind sets when the errand is given up, shortly before due_ms on the fair clock. */
+void node_errand_mind(struct errand *e, const struct dsdn_node_view *v, uint64_t due_ms, uint64_t allowed_ms);
 void node_further_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard);
 bool node_further_put(const struct dsdn_node *n, const struct errand *e, struct saying *s);
 bool node_further_awaited(struct errand *e, const struct dsdn_node_view *v, uint32_t workload);

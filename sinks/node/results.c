@@ -35,6 +35,13 @@ int dsdn_result_write(const char *path, struct dsdn_view head, struct dsdn_view 
     return rc;
 }
 
+static bool is_withheld(const struct dsdn_results *r, const char *workload)
+{
+    char path[4096 + 80];
+    snprintf(path, sizeof path, "%s/%s/%s", r->dir, workload, DSDN_RESULT_WITHHELD);
+    return access(path, F_OK) == 0;
+}
+
 /* NOT_FOUND: nothing here has this name. */
 static int open_result(const struct dsdn_results *r, const uint8_t name[32], int *fd, uint32_t *size)
 {
@@ -47,7 +54,7 @@ static int open_result(const struct dsdn_results *r, const uint8_t name[32], int
         dsdn_hex_encode(workload, 32, hex);
         snprintf(path, sizeof path, "%s/%s/%s", r->dir, hex, files[i]);
         if (dsdn_io_open(&dsdn_io_system, path, O_RDONLY, 0, fd, NULL)) continue;
-        if (!dsdn_io_read_at(&dsdn_io_system, *fd, head, sizeof head, 0, path, NULL)) {
+        if (!is_withheld(r, hex) && !dsdn_io_read_at(&dsdn_io_system, *fd, head, sizeof head, 0, path, NULL)) {
             *size = dsdn_load32(head);
             if (*size && *size <= DSDN_CHUNK_MAX) return DSDN_OK;
         }

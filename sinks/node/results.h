@@ -3,6 +3,7 @@
  *
  *     DIR/WORKLOAD/answer   sinks/exec/answer.h        named by the workload's key
  *     DIR/WORKLOAD/after    the store afterwards       named by dsdn_answer_store_key
+ *     DIR/WORKLOAD/withheld while it exists, neither is served: the other nodes of a redundant workload could copy them
  *
  * A file begins with its size (u32) and the hashes of its leaves, so that a small question costs no large
  * reading. */
@@ -10,6 +11,8 @@
 #define DSDN_SINKS_NODE_RESULTS_H
 
 #include "sinks/transfer/server.h"
+
+#define DSDN_RESULT_WITHHELD "withheld"
 
 /* dsdn_result_write puts 1 to DSDN_CHUNK_MAX bytes, `head` and `body` one behind the other, into such a file,
  * durably. */

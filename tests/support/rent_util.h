@@ -52,11 +52,14 @@ static inline void rent_see(void *self, const struct dsdn_state *s, const struct
     rent_sound((struct dsdn_state *)s);
 }
 
+static uint8_t rent_version = 2; /* major protocol version, unless the options name one */
+
 /* ALICE, BOB, CAROL and DAVE have 1,000 tokens each. */
 static inline void rent_open(struct chain *c, struct chain_options o)
 {
     struct dsdn_sign_key keys[DAVE + 1];
-    o.level = o.version = 2;
+    o.level = 2;
+    if (!o.version) o.version = rent_version;
     for (int i = ALICE; i <= DAVE; i++) {
         keys[i] = key_of((uint8_t)i);
         o.allocations[i - 1] = (struct dsdn_rec_allocation){.account = keys[i].public_key, .amount = {0, 1000 * TOKEN}};

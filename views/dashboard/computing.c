@@ -86,8 +86,9 @@ static struct work_stage stage_of(const struct dsdn_state *s, const struct dsdn_
                                .state = (uint8_t)state,
                                .tries = row->tries,
                                .until_ms = state == WORK_QUEUED     ? row->deadline
-                                           : state == WORK_ASSIGNED ? row->due_ms
-                                                                    : open_ms};
+                                           : state == WORK_ASSIGNED ? dsdn_clock_wall(s, dsdn_work_due(s, row))
+                                           : state == WORK_OPEN     ? dsdn_clock_wall(s, open_ms)
+                                                                    : 0};
 }
 
 static int set_stage(struct computing *c, struct work_stage *now, const struct work_stage *before,
@@ -162,13 +163,15 @@ static int add_game(struct computing *c, const struct dsdn_state *s, const struc
 }
 
 /* The first one that proves a result wrong ends with it, others later. */
-static int end_game(struct computing *c, uint32_t number, uint32_t batch, uint32_t point,
+static int end_game(struct computing *c, const struct dsdn_state *s, uint32_t number, uint32_t batch, uint32_t point,
                     struct dsdn_error *error)
 {
     struct game_turn now = *(const struct game_turn *)(const void *)spans_now(&c->turns, number);
     const struct work_stage *work = (const void *)spans_now(&c->stages, computing_game(c, number)->work);
     bool refuted = work && work->state == WORK_REFUTED;
     now.end = !refuted ? GAME_UPHELD : work->since == batch ? GAME_REFUTED : GAME_MOOT;
+    if (refuted && now.outlives && now.stage != DSDN_GAME_MOOT)
+        now.end = dsdn_execution_find(s, work_at(c, computing_game(c, number)->work)->key) == DSDN_NO_ROW ? GAME_REFUTED : GAME_UPHELD;
     now.since = batch;
     now.due_ms = 0;
     return spans_set(&c->turns, point, &now.span, error);
@@ -183,7 +186,7 @@ static int look_at_game(struct computing *c, const struct dsdn_state *s, uint32_
     bool live = dsdn_table_live(&s->tables[dsdn_TABLE_game], row);
     int rc = DSDN_OK;
     if (*of && (!live || !dsdn_equal32(computing_game(c, *of - 1)->key, now->game))) {
-        rc = end_game(c, *of - 1, batch, point, error);
+        rc = end_game(c, s, *of - 1, batch, point, error);
         *of = 0;
     }
     if (rc || !live) return rc;
@@ -193,10 +196,11 @@ static int look_at_game(struct computing *c, const struct dsdn_state *s, uint32_
     }
     const struct game_turn turn = {.span.subject = *of - 1,
                                    .since = batch,
-                                   .due_ms = now->due_ms,
+                                   .due_ms = dsdn_clock_wall(s, now->due_ms),
                                    .steps = now->hi - now->lo,
                                    .stage = (uint8_t)dsdn_game_stage(s, now),
-                                   .moves = now->moves};
+                                   .moves = now->moves,
+                                   .outlives = dsdn_state_v3(s)};
     return spans_set(&c->turns, point, &turn.span, error);
 }
 
@@ -273,7 +277,7 @@ static int take_short_games(struct computing *c, const struct dsdn_state *s,
         const struct game_turn turn = {.span.subject = c->game_cnt, .since = order};
         rc = add_game(c, s, &row, order, error);
         if (!rc) rc = spans_set(&c->turns, point, &turn.span, error);
-        if (!rc) rc = end_game(c, turn.span.subject, order, point, error);
+        if (!rc) rc = end_game(c, s, turn.span.subject, order, point, error);
     }
     return rc;
 }

@@ -68,7 +68,9 @@ struct game_turn {
     uint32_t since;
     uint64_t due_ms, steps; /* when the turn is lost; steps that are still argued about */
     uint8_t stage, end;     /* enum dsdn_game_stage, enum game_end */
-    uint8_t moves, unused[5];
+    uint8_t moves;
+    uint8_t outlives;       /* 1: it goes on when its workload has failed, as from protocol 3.0.0 on */
+    uint8_t unused[4];
 };
 
 struct computing {

@@ -278,7 +278,7 @@ static void put_dispute(struct dsdn_text *t, const struct scene *c, const struct
                                         [DSDN_GAME_MOOT] = NULL};
     static const char *const ends[] = {
         [GAME_GOES_ON] = NULL, [GAME_UPHELD] = "upheld", [GAME_REFUTED] = "refuted", [GAME_MOOT] = "moot"};
-    bool moot = d->job->stage->state == WORK_REFUTED; /* nobody has to say anything any more */
+    bool moot = d->job->stage->state == WORK_REFUTED && !d->turn->outlives; /* nobody has to say anything any more */
     dsdn_text_open(t, '{');
     dsdn_text_member_hex(t, "game", d->game->key, 32);
     dsdn_text_member_hex(t, "workload", d->job->work->key, 32);
