@@ -201,7 +201,7 @@ says "4 words, 4 in all"
 
 # ---- a module above 4 MiB needs protocol 3.0.0
 if [ "$(rows head | jq -r .version)" -ge $((3 << 32)) ]; then
-    ends 0 dsdn run largest.wasm --input text --copies 1 --patience "$patience"
+    ends 0 dsdn run largest.wasm --input text --patience "$patience"
     says "3 words, 3 in all"
 else
     refuses 4 "until it upgrades to protocol 3.0.0" dsdn run largest.wasm --input text
