@@ -46,6 +46,7 @@ static const struct {
     {"turn_ms", 60000, PAID},
     {"unbonding_ms", 120000, ALWAYS},
     {"validator_epoch_ms", 60000, ALWAYS},
+    {"work_min", 1, PAID},
 };
 enum { PARAMETER_CNT = sizeof parameters / sizeof *parameters, PARAMETER_MAX = 1 + 48 + 8 };
 

@@ -16,7 +16,7 @@ static void tell_watching(struct node_service *p)
     dsdn_node_counts(p->node, &counts);
     if (counts.poor)
         dsdn_trouble_on(&p->host.lines, &p->unwatched, "watch", "results of other nodes are not checked: this node cannot pay the bond for a challenge",
-                        "send the network's challenge_bond to the node's own account");
+                        "send the network's challenge_bond to the node's own account, and a token more for gas");
     else
         dsdn_trouble_off(&p->host.lines, &p->unwatched, "watch");
 }

@@ -3,10 +3,12 @@
  * run: the caller gets them (DSDN_NODE_REPLAY). */
 #include "sinks/node/private.h"
 
+#include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/duties/game.h"
 #include "roles/game/queries.h"
+#include "roles/gas/queries.h"
 #include "roles/wasm/machine.h"
 #include "roles/work/queries.h"
 
@@ -76,6 +78,9 @@ void node_play_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool he
 
 /* ---- results of others ---- */
 
+/* ChallengeOpened is not a duty, so its whole bundle pays gas, before the bond is taken. */
+enum { CHALLENGE_GAS = 10000000 };
+
 bool dsdn_node_doubts(const struct dsdn_node_computed *r, const struct dsdn_row_execution *x)
 {
     if (r->failed) return false;
@@ -119,7 +124,8 @@ void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool h
     const uint8_t *me = n->options.key->public_key;
     const struct dsdn_table *results = &s->tables[dsdn_TABLE_execution];
     uint64_t time_ms = dsdn_head(s)->time_ms, bond = (uint64_t)DSDN_SETTING(s, challenge_bond);
-    n->compute.poor = n->options.watches && dsdn_chain_spendable(s, me, time_ms) < bond;
+    uint64_t needed = dsdn_capped_add(bond, dsdn_gas_price(s) * CHALLENGE_GAS);
+    n->compute.poor = n->options.watches && dsdn_chain_spendable(s, me, time_ms) < needed;
     /* Who cannot challenge, or could not go on with the game, has no use for knowing. */
     if (!n->options.watches || n->compute.poor || !n->options.recall) return;
     for (uint32_t row = 0; row < results->row_end; row++)
