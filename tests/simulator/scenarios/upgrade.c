@@ -80,12 +80,12 @@ static void pass(uint64_t ms)
 SCENARIO(upgrade_from_version_2, 1)
 {
     struct test_file old = {.name = "old", .seed = seed, .size = 900000}, new = {.name = "new", .seed = seed + 1, .size = 300000};
-    network_create(seed, (struct network_plan){.version = 2, .nodes = 4, .users = 1, .parameters = "receipt_min=1"});
+    network_create(seed, (struct network_plan){.version = 2, .nodes = 4, .users = 1, .parameters = "receipt_min=1 rent_look_ms=3600000"});
     network_start();
     USER_DOES(network.users[0], action_put, &old);
     sim_set_idle(MINUTE);
     for (uint64_t begun_ms = sim.now_ms; !receipts_unclaimed(); sim_run(3 * SECOND))
-        SIM_CHECK(sim.now_ms - begun_ms < 9 * DAY, "no node collects its rent");
+        SIM_CHECK(sim.now_ms - begun_ms < DAY, "no node collects its rent");
     for (uint32_t i = 0; i < network.node_cnt; i++) daemon_kill(network.nodes[i]);
     sim_set_idle(SECOND);
     schedule_version_3(celestia.height + 10);
