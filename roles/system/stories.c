@@ -26,7 +26,7 @@ void story_upgrade(struct generator *g)
         uint32_t number = first + i % cnt;
         struct dsdn_list approvals = approvals_make(&other, 1, bytes, seals);
         content_hash("dsdn/generate/migration/1", g->options.seed, number, migration);
-        struct dsdn_ev_upgrade_scheduled schedule = {.major = speaks_v2(g) ? 3 : 2,
+        struct dsdn_ev_upgrade_scheduled schedule = {.major = (uint16_t)((g->options.protocol >> 32) + 1),
                                                      .minor = (uint16_t)(number >> 16),
                                                      .patch = (uint16_t)number,
                                                      .height = height + i % cnt,
