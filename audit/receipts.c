@@ -6,12 +6,13 @@
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
 #include "log/text/plural.h"
+#include "statemachine/clock.h"
 
 #include <stdlib.h>
 
 enum { FIRST_CAP = 1024, SUBJECT_AT = 11 /* in the key of a deadline: clock, time, kind */ };
 
-enum part { BEFORE, MADE, SIGNED, PAID, BACK, PARTS };
+enum part { BEFORE, MADE, SIGNED, PAID, BACK, DEDUCTED, PARTS };
 struct sum {
     uint64_t cnt, units;
 };
@@ -38,6 +39,8 @@ struct receipts {
     size_t known_cnt, known_cap;
     struct ended *ended;
     size_t ended_cnt, ended_cap;
+    uint8_t (*pending)[32]; /* pooled receipts whose draws are undecided, so that their amounts can still fall */
+    size_t pending_cnt, pending_cap;
     bool refuted; /* a game about a result ended in this batch: it may have taken a receipt along */
     bool no_memory;
     struct sum sums[PARTS];
@@ -87,6 +90,23 @@ static void add(struct receipts *r, enum part part, const uint8_t key[32], uint6
     count(&r->sums[part], units);
 }
 
+static void add_row(struct receipts *r, enum part part, const struct dsdn_row_receipt *row)
+{
+    add(r, part, row->receipt, row->reward);
+    if (!dsdn_receipt_pooled(row) || row->state >= DSDN_RECEIPT_READY) return;
+    if (r->pending_cnt == r->pending_cap) {
+        size_t cap = r->pending_cap ? 2 * r->pending_cap : 64;
+        uint8_t(*grown)[32] = realloc(r->pending, cap * sizeof *grown);
+        if (!grown) {
+            r->no_memory = true;
+            return;
+        }
+        r->pending = grown;
+        r->pending_cap = cap;
+    }
+    memcpy(r->pending[r->pending_cnt++], row->receipt, 32);
+}
+
 /* It is owed no more. */
 static void settle(struct receipts *r, enum part part, const uint8_t key[32])
 {
@@ -130,7 +150,7 @@ struct receipts *receipts_begin(struct dsdn_engine *e)
     r->no_memory = !grow(r);
     for (uint32_t row = 0; row < t->row_end && !r->no_memory; row++)
         if (dsdn_table_live(t, row) && dsdn_receipt_at(s, row)->reward)
-            add(r, BEFORE, dsdn_receipt_at(s, row)->receipt, dsdn_receipt_at(s, row)->reward);
+            add_row(r, BEFORE, dsdn_receipt_at(s, row));
     if (r->no_memory) {
         receipts_free(r);
         return NULL;
@@ -144,6 +164,7 @@ void receipts_free(struct receipts *r)
     if (!r) return;
     free(r->known);
     free(r->ended);
+    free(r->pending);
     free(r);
 }
 
@@ -157,7 +178,7 @@ static void made(struct receipts *r, const struct dsdn_prepared *p, const uint8_
     dsdn_store64(message + 64, p->batch.header.time_ms);
     dsdn_tagged("dsdn/receipt/2", message, sizeof message, key);
     uint32_t row = dsdn_receipt_find(s, key);
-    if (row != DSDN_NO_ROW) add(r, MADE, key, dsdn_receipt_at(s, row)->reward);
+    if (row != DSDN_NO_ROW && !place_of(r, key)->there) add_row(r, MADE, dsdn_receipt_at(s, row));
 }
 
 /* What the author of an event is owed now; of a workload that several nodes computed, they too. */
@@ -171,6 +192,31 @@ static void owed_now(struct receipts *r, const struct dsdn_prepared *p, uint32_t
     if (row == DSDN_NO_ROW || dsdn_workload_at(s, row)->replicas < 2) return;
     made(r, p, about, dsdn_workload_at(s, row)->second);
     made(r, p, about, dsdn_workload_at(s, row)->third);
+}
+
+static bool has_ended(const struct receipts *r, const uint8_t key[32])
+{
+    for (size_t i = 0; i < r->ended_cnt; i++)
+        if (dsdn_equal32(r->ended[i].key, key)) return true;
+    return false;
+}
+
+/* Counts what decided draws took from their receipts.  A receipt counts as deducted only if nothing was left of it. */
+static void settle_pending(struct receipts *r)
+{
+    const struct dsdn_state *s = dsdn_engine_state(r->engine);
+    for (size_t i = r->pending_cnt; i--;) {
+        uint32_t row = dsdn_receipt_find(s, r->pending[i]);
+        struct known *k = place_of(r, r->pending[i]);
+        if (row != DSDN_NO_ROW && dsdn_receipt_at(s, row)->state < DSDN_RECEIPT_READY) continue;
+        if (row != DSDN_NO_ROW) {
+            uint64_t left = dsdn_receipt_at(s, row)->reward + dsdn_receipt_at(s, row)->paid;
+            r->sums[DEDUCTED].units += k->units - left;
+            k->units = left;
+        } else if (!has_ended(r, k->key))
+            settle(r, DEDUCTED, k->key);
+        memmove(r->pending[i], r->pending[--r->pending_cnt], 32);
+    }
 }
 
 /* Results that were refuted took their receipts along. */
@@ -196,11 +242,14 @@ static void check(struct receipts *r, const struct dsdn_op *op, dsdn_outcome out
 int receipts_batch(struct receipts *r, const struct dsdn_prepared *p, struct dsdn_error *error)
 {
     const struct dsdn_state *s = dsdn_engine_state(r->engine);
+    static const uint8_t nobody[32];
+    settle_pending(r);
     for (uint32_t i = 0; i < p->op_cnt; i++) {
         const uint8_t *key = p->ops[i].payload;
         check(r, &p->ops[i], p->outcomes[i]);
         if (p->outcomes[i] != DSDN_RESULT(OK)) continue;
         switch (p->ops[i].event) {
+        case dsdn_EVENT_reward_collected: made(r, p, nobody, key); break;
         case dsdn_EVENT_rent_collected:
         case dsdn_EVENT_usage_proof_submitted: owed_now(r, p, i); break;
         case dsdn_EVENT_bisection_step_proof: r->refuted = true; break;
@@ -228,14 +277,21 @@ static struct sum owed(const struct receipts *r, bool *adds_up)
     struct sum after = {0, 0};
     for (uint32_t row = 0; row < t->row_end; row++)
         if (dsdn_table_live(t, row) && dsdn_receipt_at(s, row)->reward) count(&after, dsdn_receipt_at(s, row)->reward);
-    *adds_up = x[BEFORE].units + x[MADE].units == x[PAID].units + x[BACK].units + after.units &&
-               x[BEFORE].cnt + x[MADE].cnt == x[PAID].cnt + x[BACK].cnt + after.cnt;
+    *adds_up = x[BEFORE].units + x[MADE].units == x[PAID].units + x[BACK].units + x[DEDUCTED].units + after.units &&
+               x[BEFORE].cnt + x[MADE].cnt == x[PAID].cnt + x[BACK].cnt + x[DEDUCTED].cnt + after.cnt;
     return after;
 }
 
-static const char *const names[PARTS] = {[BEFORE] = "owed_before", [MADE] = "made", [SIGNED] = "signed", [PAID] = "paid", [BACK] = "given_back"};
+static const char *const names[PARTS] = {[BEFORE] = "owed_before", [MADE] = "made", [SIGNED] = "signed", [PAID] = "paid", [BACK] = "given_back",
+                                         [DEDUCTED] = "deducted"};
 
 static const char *const check_names[CHECKS] = {[SIGNATURE] = "signatures", [PROOF] = "proofs"};
+
+/* Nothing is deducted before protocol 3.0.0. */
+static int parts(const struct receipts *r)
+{
+    return dsdn_state_v3(dsdn_engine_state(r->engine)) ? PARTS : DEDUCTED;
+}
 
 static void put(struct dsdn_text *t, const char *name, const struct sum *s)
 {
@@ -252,7 +308,7 @@ void receipts_json(const struct receipts *r, struct dsdn_text *t)
     struct sum after = owed(r, &adds_up);
     dsdn_text_key(t, "receipts");
     dsdn_text_open(t, '{');
-    for (int i = 0; i < PARTS; i++) put(t, names[i], &r->sums[i]);
+    for (int i = 0; i < parts(r); i++) put(t, names[i], &r->sums[i]);
     put(t, "owed_after", &after);
     dsdn_text_key(t, "adds_up");
     dsdn_text_bool(t, adds_up);
@@ -275,10 +331,11 @@ static void line(struct dsdn_text *t, const char *name, const struct sum *s)
 void receipts_lines(const struct receipts *r, struct dsdn_text *t)
 {
     static const char *const words[PARTS] = {
-        [BEFORE] = "owed before:", [MADE] = "made:", [SIGNED] = "signed:", [PAID] = "paid:", [BACK] = "given back:"};
+        [BEFORE] = "owed before:", [MADE] = "made:", [SIGNED] = "signed:", [PAID] = "paid:", [BACK] = "given back:",
+        [DEDUCTED] = "deducted:"};
     bool adds_up;
     struct sum after = owed(r, &adds_up);
-    for (int i = 0; i < PARTS; i++) line(t, words[i], &r->sums[i]);
+    for (int i = 0; i < parts(r); i++) line(t, words[i], &r->sums[i]);
     line(t, "owed after:", &after);
     dsdn_text_format(t, "%-13s %s\n", "receipts:", adds_up ? "the sums add up" : "the sums do NOT add up");
     for (int i = 0; i < CHECKS; i++)

@@ -237,7 +237,8 @@ static void tell_source(const struct why *w, struct dsdn_text *t, const struct d
         why_money_receipt(dsdn_engine_state(w->session.engine), receipt, t);
         dsdn_hex_encode(receipt, 32, hex);
         dsdn_text_format(t, "    for this receipt:  dsdn-replay why '%s' --table receipt --key %s\n", o->arguments.items[0], hex);
-    } else if (event && op->event == dsdn_EVENT_rent_collected && w->table == dsdn_TABLE_receipt) {
+    } else if (event && (op->event == dsdn_EVENT_rent_collected || op->event == dsdn_EVENT_reward_collected) &&
+               w->table == dsdn_TABLE_receipt) {
         dsdn_prepared_position(p, c->number, &bundle, &index);
         dsdn_hex_encode(p->bundles[bundle].bundle.author, 32, hex);
         dsdn_text_format(t, "    earned by these:   dsdn-replay inspect '%s' --where 'type == ReplicaAdded && author == %s'\n",

@@ -6,6 +6,7 @@
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/game/queries.h"
+#include "roles/receipts/pot.h"
 #include "roles/receipts/rewards.h"
 #include "roles/reducers.h"
 #include "roles/rent/queries.h"
@@ -56,6 +57,18 @@ enum step {
     OVER,
     WENT_IN,
     WENT_OUT,
+    BEGAN_POOLED,
+    MADE_POOLED,
+    DECIDED,
+    NEXT_SIGNATURE_POOLED,
+    NEXT_DRAWS,
+    NEXT_PROOFS,
+    NEXT_REFUSED_POOLED,
+    BACK_TO_POT,
+    BACK_NOTHING_LEFT,
+    UNCOLLECTED_POOLED,
+    FORFEITED,
+    FINED,
     USED_UP,
     REFUSED
 };
@@ -162,6 +175,34 @@ static const struct {
                   "%s token keluar dari sewa, yang kini berisi %s"},
     [USED_UP] = {"over", "the rent ran out: all earlier files are deleted",
                  "semuanya habis terpakai: semua yang didaftarkan sebelumnya dihapus"},
+    [BEGAN_POOLED] = {"began", "node %s earned rent for storing data since %s", "node %s memperoleh upah dari menyimpan data sejak %s"},
+    [MADE_POOLED] = {"made", "the node collected its rent from all owners; the receipt is worth %s tokens",
+                     "node menagih sewanya dari semua pemilik; kuitansi ini bernilai %s token"},
+    [DECIDED] = {"drawn", "its storage challenges are decided; %s tokens remain after any losses and fines",
+                 "tantangan penyimpanannya sudah diputuskan; tersisa %s token setelah kehilangan dan denda, jika ada"},
+    [NEXT_SIGNATURE_POOLED] = {"next", "the sequencer must sign it by %s, or it is added to the node's next receipt",
+                               "otoritas harus menandatanganinya; jika belum pada %s, uangnya masuk ke kuitansi node berikutnya"},
+    [NEXT_DRAWS] = {"next", "the replicas that the node must prove are drawn with the next DA block",
+                    "replika yang harus dibuktikan node diundi pada blok DA berikutnya"},
+    [NEXT_PROOFS] = {"next", "the node must answer %s of %s storage challenges; it does so automatically",
+                     "node harus menjawab %s dari %s tantangan penyimpanan; node melakukannya sendiri"},
+    [NEXT_REFUSED_POOLED] = {"refused", "a claim would be rejected, and on %s the receipt expires",
+                             "klaim akan ditolak, dan pada %s kuitansi ini kedaluwarsa"},
+    [BACK_TO_POT] = {"back", "it expired: %s tokens are added to the node's next receipt, unless the node is deregistered",
+                     "kuitansi ini kedaluwarsa: %s token masuk ke kuitansi node berikutnya, kecuali node sudah keluar"},
+    [BACK_NOTHING_LEFT] = {"back",
+                           "none of its %s tokens were paid: lost replicas and fines are deducted, and the share of a draw "
+                           "whose chunk was deleted is added to the node's next receipt",
+                           "dari %s token tidak ada yang dibayar: replika yang hilang dan denda dipotong, dan bagian undian "
+                           "yang datanya dihapus masuk ke kuitansi node berikutnya"},
+    [UNCOLLECTED_POOLED] = {"uncollected",
+                            "%s tokens are earned but not collected; the node collects automatically from %s on, or with "
+                            "dsdn-node collect",
+                            "%s token diperoleh dan belum ditagih; node menagihnya sendiri mulai %s, atau dengan dsdn-node collect"},
+    [FORFEITED] = {"forfeited", "%s tokens were deducted for lost replicas and fines",
+                   "%s token dipotong karena replika yang hilang dan denda"},
+    [FINED] = {"fine", "%s tokens are owed for missed storage challenges, and are deducted from later receipts",
+               "%s token terutang karena tantangan penyimpanan yang terlewat, dan dipotong dari kuitansi berikutnya"},
     [REFUSED] = {"refused", "it was rejected", "ini tidak dihitung"},
 };
 
@@ -256,7 +297,10 @@ static void tell_drawn(struct money_story *m, const struct dsdn_state *s, uint32
 {
     struct words w;
     struct dsdn_claim_due due = dsdn_claim_due(s, row);
-    if (due.chunk)
+    const struct dsdn_row_receipt *r = dsdn_receipt_at(s, row);
+    if (dsdn_receipt_pooled(r))
+        tell(m, DECIDED, r->signed_ms, units(&w, 0, r->reward + r->paid));
+    else if (due.chunk)
         tell(m, DRAWN, dsdn_receipt_at(s, row)->signed_ms, number(&w, 0, due.block),
              number(&w, 1, due.blocks), key(&w, 0, due.chunk));
     else
@@ -271,7 +315,10 @@ void money_story_receipt(struct money_story *m, const struct dsdn_state *s, uint
     bool storage = r->kind == DSDN_RECEIPT_STORAGE;
     uint64_t reward = r->reward + r->paid; /* one of them is 0 */
     struct words w;
-    if (!was->made_ms) {
+    if (!was->made_ms && dsdn_receipt_pooled(r)) {
+        tell(m, BEGAN_POOLED, r->since_ms, key(&w, 0, r->node), date(&w, r->since_ms));
+        tell(m, MADE_POOLED, r->made_ms, units(&w, 0, reward));
+    } else if (!was->made_ms) {
         tell(m, storage ? BEGAN_STORAGE : BEGAN_COMPUTING, r->since_ms, key(&w, 0, r->node),
              key(&w, 1, r->payer), date(&w, r->since_ms));
         tell(m, storage ? MADE_STORAGE : MADE_COMPUTING, r->made_ms, units(&w, 0, reward));
@@ -288,6 +335,19 @@ void money_story_receipt(struct money_story *m, const struct dsdn_state *s, uint
     }
 }
 
+static void tell_pending(struct money_story *m, const struct dsdn_state *s, const struct dsdn_row_receipt *r)
+{
+    uint32_t row = dsdn_pot_find(s, r->node);
+    const struct dsdn_row_pot *pot = row == DSDN_NO_ROW ? NULL : dsdn_pot_at(s, row);
+    struct words w;
+    if (r->state == DSDN_RECEIPT_OPEN)
+        tell(m, NEXT_SIGNATURE_POOLED, 0, date(&w, r->end_ms));
+    else if (pot && pot->stage == DSDN_POT_PROVING)
+        tell(m, NEXT_PROOFS, 0, number(&w, 0, pot->open), number(&w, 1, pot->draws));
+    else
+        tell(m, NEXT_DRAWS, 0);
+}
+
 void money_story_next(struct money_story *m, const struct dsdn_state *s, uint32_t row, uint64_t time_ms)
 {
     const struct dsdn_row_receipt *r = dsdn_receipt_at(s, row);
@@ -296,8 +356,12 @@ void money_story_next(struct money_story *m, const struct dsdn_state *s, uint32_
     struct words w;
     char receipt[65];
     dsdn_hex_encode(r->receipt, 32, receipt);
+    if (dsdn_receipt_pooled(r) && r->state < DSDN_RECEIPT_READY) {
+        tell_pending(m, s, r);
+        return;
+    }
     if (refusal) {
-        tell(m, NEXT_REFUSED, 0, date(&w, r->end_ms));
+        tell(m, dsdn_receipt_pooled(r) ? NEXT_REFUSED_POOLED : NEXT_REFUSED, 0, date(&w, r->end_ms));
         tell_why(m, refusal);
         return;
     }
@@ -319,7 +383,9 @@ void money_story_back(struct money_story *m, const struct dsdn_state *s,
     struct words w;
     const char *tokens = units(&w, 0, before->reward), *payer = key(&w, 0, before->payer);
     dsdn_outcome refusal = dsdn_payee_refusal(s, dsdn_node_find(s, before->node), before->payer, time_ms);
-    if (before->state == DSDN_RECEIPT_OPEN && time_ms >= before->end_ms) {
+    if (dsdn_receipt_pooled(before)) {
+        tell(m, before->state == DSDN_RECEIPT_SIGNED ? BACK_NOTHING_LEFT : BACK_TO_POT, time_ms, tokens);
+    } else if (before->state == DSDN_RECEIPT_OPEN && time_ms >= before->end_ms) {
         tell(m, BACK_UNSIGNED, time_ms, tokens, payer);
     } else if (time_ms < before->end_ms) {
         tell(m, before->kind == DSDN_RECEIPT_STORAGE ? BACK_LOST : BACK_REFUTED, time_ms, tokens, payer);
@@ -339,14 +405,16 @@ void money_story_sum(struct money_story *m, const struct dsdn_reward_sum *sum)
         enum step step;
         uint64_t units;
     } stages[] = {
-        {UNCOLLECTED, sum->stage[DSDN_REWARD_UNCOLLECTED].units},
+        {sum->due_ms ? UNCOLLECTED_POOLED : UNCOLLECTED, sum->stage[DSDN_REWARD_UNCOLLECTED].units},
         {UNSIGNED, sum->stage[DSDN_REWARD_UNSIGNED].units + sum->stage[DSDN_REWARD_UNDRAWN].units},
         {UNCLAIMED, sum->stage[DSDN_REWARD_UNCLAIMED].units},
         {UNCHALLENGED, sum->stage[DSDN_REWARD_CLAIMED].units}};
     struct words w;
     tell(m, EARNED, sum->paid_ms, units(&w, 0, sum->earned), number(&w, 0, sum->paid_cnt));
     for (size_t i = 0; i < sizeof stages / sizeof *stages; i++)
-        if (stages[i].units) tell(m, stages[i].step, 0, units(&w, 0, stages[i].units));
+        if (stages[i].units) tell(m, stages[i].step, 0, units(&w, 0, stages[i].units), date(&w, sum->due_ms));
+    if (sum->forfeited) tell(m, FORFEITED, 0, units(&w, 0, sum->forfeited));
+    if (sum->fine) tell(m, FINED, 0, units(&w, 0, sum->fine));
     if (sum->refusal) {
         tell(m, NOT_PAID, 0, units(&w, 0, sum->refused.units));
         tell_why(m, sum->refusal); /* once for all: mostly it is the node */

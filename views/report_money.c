@@ -109,6 +109,9 @@ static void print_sum(const struct report *r, const struct dsdn_row_node *node, 
             fprintf(r->out, "  %-12s %s (%u)\n", reward_stage_name((enum dsdn_reward_stage)i), cli_tokens_text(sum->stage[i].units, tokens),
                    sum->stage[i].cnt);
     if (sum->refused.cnt) fprintf(r->out, "  %-12s %s (%u)\n", "refused", cli_tokens_text(sum->refused.units, tokens), sum->refused.cnt);
+    if (sum->due_ms) report_line(r, TR(r, "  next receipt %s"), report_date(r->words, sum->due_ms, date));
+    if (sum->forfeited) report_line(r, TR(r, "  forfeited    %s tokens for lost replicas and fines"), cli_tokens_text(sum->forfeited, tokens));
+    if (sum->fine) report_line(r, TR(r, "  fine         %s tokens, to be deducted from later receipts"), cli_tokens_text(sum->fine, tokens));
 }
 
 /* Each with its receipt; the events behind one: `dsdn-replay why`. */
@@ -120,9 +123,10 @@ static void print_each(const struct report *r, const uint8_t node[32])
     uint32_t receipts = 0;
     dsdn_rewards(&w, r->state, node, r->now_ms);
     while (dsdn_rewards_next(&w, &reward)) {
-        dsdn_hex_encode(reward.receipt ? reward.receipt : reward.payer, 32, id);
+        bool pot = !reward.receipt && dsdn_zero32(reward.payer);
+        dsdn_hex_encode(reward.receipt ? reward.receipt : pot ? node : reward.payer, 32, id);
         fprintf(r->out, "%-12s %s  %s %s  %s\n", reward_stage_name(reward.stage), cli_tokens_text(reward.units, tokens),
-               reward.receipt ? "receipt" : "owner", id, report_date(r->words, reward.paid_ms ? reward.paid_ms : reward.made_ms ? reward.made_ms : reward.since_ms, date));
+               reward.receipt ? "receipt" : pot ? "pot" : "owner", id, report_date(r->words, reward.paid_ms ? reward.paid_ms : reward.made_ms ? reward.made_ms : reward.since_ms, date));
         if (reward.refusal) print_refusal(r, reward.refusal);
         receipts += reward.receipt != NULL;
     }

@@ -39,6 +39,10 @@ void rewards_write_sum(struct dsdn_text *t, const struct dsdn_reward_sum *sum)
     put_part(t, "refused", &sum->refused);
     dsdn_text_key(t, "partial");
     dsdn_text_bool(t, sum->partial);
+    if (!sum->due_ms) return;
+    dsdn_text_member_decimal(t, "next_receipt_ms", sum->due_ms);
+    dsdn_text_member_decimal(t, "forfeited", sum->forfeited);
+    dsdn_text_member_decimal(t, "fine", sum->fine);
 }
 
 static void write_one(struct dsdn_text *t, const struct dsdn_reward *r)

@@ -36,7 +36,7 @@ static const struct cli_option rows[] = {
      "disk space limit for chunks; the registered capacity also applies", NULL},
     {"threads", 0, CLI_NUMBER, "N", AT(threads), 2, 16, RUN, NULL, NULL, "threads for disk access and hashing (2)", NULL},
     {"collect", 0, CLI_NUMBER, "SECONDS", AT(collect_s), 0, 31536000, RUN, "DSDN_NODE_COLLECT", NULL,
-     "interval between rent collections; 0: only on `dsdn-node collect` (weekly; daily for large amounts)", NULL},
+     "minimum interval between rent collections; 0: only on `dsdn-node collect` (the network's collect_ms)", NULL},
     {"claim-by-hand", 0, CLI_FLAG, NULL, AT(by_hand), 0, 0, RUN, "DSDN_NODE_CLAIM_BY_HAND", NULL,
      "do not claim rewards automatically; the operator runs `dsdn claim`", NULL},
     {"compute", 0, CLI_NUMBER, "N", AT(computes), 0, DSDN_NODE_COMPUTES_MAX, RUN, "DSDN_NODE_COMPUTE", NULL,
@@ -157,7 +157,8 @@ static const struct cli_command commands[] = {
      "Shows the running node's scrub progress. Every chunk is checked once in 30 days; --now checks all of them\n"
      "at once, and removes those that are not assigned to this node.",
      command_scrub},
-    {"collect", COLLECT, 0, 0, "collect", "Makes the running node collect the rent that is due now. It then claims the reward.",
+    {"collect", COLLECT, 0, 0, "collect", "Makes the running node collect its rent now, at most one receipt ahead of schedule. It then proves and\n"
+     "claims the reward.",
      command_collect},
     {"compute", COMPUTE, 1, 4, "compute FOLDER [LO HI PART]",
      "Runs one workload from its folder in the data directory; `run` starts this command with resource limits.\n"

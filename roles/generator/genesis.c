@@ -30,6 +30,7 @@ static const struct {
     {"challenge_ms", 30000, PAID},
     {"claim_ms", 300000, PAID},
     {"clock_step_ms", 315360000000, EVERY}, /* stories skip time, which is not meant as an outage */
+    {"collect_ms", 60000, PRICE},
     {"fault_window_ms", 3600000, ALWAYS},
     {"handoff_ms", 60000, ALWAYS},
     {"leave_ms", 10000, ALWAYS},

@@ -281,6 +281,8 @@ bool put_rent(struct generator *g, struct author *owner, uint64_t bytes);
 /* The account can spend so many units, and pay for so many rows besides. */
 bool can_pay(struct generator *g, const struct author *a, uint64_t units, uint32_t rows);
 struct dsdn_view zone_name(uint32_t zone);
+/* A node (a row) proves what is due of its replica of an object's i-th chunk. */
+bool put_proof(struct generator *g, const struct group *group, uint32_t i, uint32_t node);
 bool put_beat(struct generator *g, struct node *node);
 bool put_rotation(struct generator *g, struct node *node);
 

@@ -84,6 +84,23 @@ static bool put_claim(struct generator *g, uint32_t row, bool *done)
     return true;
 }
 
+/* False when the log is complete.  The draw of an object that is no longer remembered is missed. */
+static bool answer_draw(struct generator *g, const struct dsdn_row_draw *draw)
+{
+    const struct dsdn_state *s = world(g);
+    uint32_t chunk = draw->asked ? dsdn_chunk_find(s, draw->chunk) : DSDN_NO_ROW;
+    const struct group *group = chunk == DSDN_NO_ROW ? NULL : group_of(g, dsdn_chunk_at(s, chunk)->object);
+    if (!group || dsdn_chunk_to_go(s, chunk)) return true;
+    return put_proof(g, group, dsdn_chunk_at(s, chunk)->index, dsdn_node_find(s, draw->node));
+}
+
+static bool answer_draws(struct generator *g)
+{
+    for (uint32_t row = 0; row < world(g)->tables[dsdn_TABLE_draw].row_end; row++)
+        if (dsdn_table_live(&world(g)->tables[dsdn_TABLE_draw], row) && !answer_draw(g, dsdn_draw_at(world(g), row))) return false;
+    return true;
+}
+
 static void claim(struct generator *g)
 {
     struct dsdn_walk w;
@@ -102,6 +119,7 @@ void story_claim_all(struct generator *g)
     for (uint32_t row; (row = first_of(g, DSDN_RECEIPT_OPEN)) != DSDN_NO_ROW;)
         if (!put_signed(g, row)) return;
     time_pass(g, 1000); /* what they have to show is drawn */
+    if (!answer_draws(g)) return;
     dsdn_receipts_by_state(&w, world(g), DSDN_RECEIPT_READY);
     for (uint32_t row; !done && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW; dsdn_receipts_by_state(&w, world(g), DSDN_RECEIPT_READY))
         if (!put_claim(g, row, &done)) return;
@@ -113,5 +131,5 @@ void story_receipts(struct generator *g)
     if (row != DSDN_NO_ROW && !dsdn_receipt_at(world(g), row)->vouched_ms && below(g, 8) == 0 && !put_word(g, row)) return;
     for (uint32_t i = 0; i < 32 && (row = first_of(g, DSDN_RECEIPT_OPEN)) != DSDN_NO_ROW; i++)
         if (!put_signed(g, row)) return;
-    claim(g);
+    if (answer_draws(g)) claim(g);
 }

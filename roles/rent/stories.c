@@ -1,6 +1,8 @@
 /* stories.c: owners pay for storage, and nodes collect it. */
 #include "roles/generator/model.h"
+#include "roles/receipts/pot.h"
 #include "roles/rent/queries.h"
+#include "statemachine/clock.h"
 
 #define RENT 10000000ull /* base units that owners pay at once: enough for some hours */
 #define YEARS 1000000000000000ull /* and where only income is told, for years */
@@ -17,9 +19,22 @@ bool put_rent(struct generator *g, struct author *owner, uint64_t bytes)
     return put_paid(g, owner, owner, g->options.families == DSDN_GENERATE_INCOME ? YEARS : RENT);
 }
 
+static void collect_pooled(struct generator *g, struct node *n)
+{
+    const uint8_t *id = n->author.key.public_key;
+    if (dsdn_collect_refusal(world(g), id, g->time_ms)) return;
+    struct dsdn_collection due = dsdn_collection_of(world(g), id, g->time_ms);
+    for (uint32_t i = 0; due.reward && i < due.events; i++)
+        if (!put(g, &n->author, dsdn_EVENT_reward_collected, &(struct dsdn_ev_reward_collected){id})) return;
+}
+
 /* A node collects from the first owners from whom there is something. */
 static void collect(struct generator *g, struct node *n)
 {
+    if (n && dsdn_state_v3(world(g))) {
+        collect_pooled(g, n);
+        return;
+    }
     for (uint32_t i = 0; n && i < 8; i++) {
         struct dsdn_walk w;
         uint8_t owner[32];

@@ -150,6 +150,11 @@ static bool prove(struct generator *g, const struct group *group, uint32_t i, ui
     return put(g, &g->nodes[node].author, dsdn_EVENT_replica_added, &e);
 }
 
+bool put_proof(struct generator *g, const struct group *group, uint32_t i, uint32_t node)
+{
+    return prove(g, group, i, node);
+}
+
 /* A node proves all it was assigned of the object, from chunk i on, and has one more thing to say while it
  * speaks. */
 static bool prove_all(struct generator *g, const struct group *group, uint32_t i, uint32_t node)

@@ -301,7 +301,7 @@ uint64_t dsdn_node_due(const struct dsdn_node *n)
 static void checked(struct dsdn_node *n, const struct dsdn_node_job *job)
 {
     n->checking = false;
-    n->stale |= n->check_more;
+    n->stale |= n->check_more || n->pay.asked_ms; /* a collection may be waiting for the check */
     for (uint32_t i = 0; i < job->len; i++) dsdn_node_lost(n, job->bytes + 32 * (size_t)i);
 }
 

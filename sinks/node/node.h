@@ -22,7 +22,7 @@
  *     deleted       once the request cannot be rolled back the file is purged; then ReplicaRemoved
  *     rent ended    the same, but the file goes to the trash
  *     retiring      rent is collected, then replicas are released a few at a time (roles/duties/retire.h)
- *     earned        RentCollected, every collect_ms; a receipt is claimed as soon as it can be (ClaimSubmitted)
+ *     earned        RewardCollected, once per period (collect.c); a receipt is claimed as soon as it can be (ClaimSubmitted)
  *
  *     workload      run, if the node computes; ExecutionCommitted, then UsageProofSubmitted.  Otherwise WorkloadFailed, so that
  *                   another node gets it
@@ -60,7 +60,7 @@ struct dsdn_node_options {
     uint32_t gather_ms;              /* how long an event waits for company; 0: 1,000 */
     uint32_t again_ms;               /* a bundle that the state does not show is said again; 0: 20,000 */
     uint32_t check_ms;               /* between looks whether all files are there; 0: an hour */
-    uint64_t collect_ms; /* between collections from an owner; 0: weekly, or daily for a large reward; DSDN_NODE_ASKED: only when asked */
+    uint64_t collect_ms; /* least time between collections; 0: the network's period; DSDN_NODE_ASKED: only when asked */
     bool by_hand;        /* receipts are left to the operator, who claims them himself */
     uint32_t computes;   /* workloads at the same time; 0: none */
     uint32_t compute_mb; /* the most memory that one may ask for */

@@ -7,6 +7,7 @@
 #include "roles/dsdn.h"
 #include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
+#include "statemachine/clock.h"
 
 #include <stdlib.h>
 
@@ -169,8 +170,6 @@ static void look_at_holdings(struct dsdn_node *n, const struct dsdn_node_view *v
     uint64_t large = (uint64_t)DSDN_SETTING(s, direct_fee) * RECEIPT_BYTES * WORTH / FEE_BYTES;
     uint64_t cost = n->options.direct ? DIRECT_FEES * (uint64_t)DSDN_SETTING(s, direct_fee) : 0;
     struct dsdn_walk w;
-    if (p->asked) p->asked_ms = time_ms + 1; /* only now: the node may have been behind when it was asked */
-    p->asked = false;
     p->owner_cnt = 0;
     dsdn_rent_holdings(&w, s, me);
     for (uint32_t row; p->owner_cnt < OWNERS && (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;) {
@@ -183,6 +182,18 @@ static void look_at_holdings(struct dsdn_node *n, const struct dsdn_node_view *v
         sum += reward;
     }
     if (sum < cost) p->owner_cnt = 0; /* it grows */
+}
+
+static void look_at_rent(struct dsdn_node *n, const struct dsdn_node_view *v)
+{
+    struct pay *p = &n->pay;
+    if (p->asked) p->asked_ms = dsdn_head(v->state)->time_ms + 1; /* only now: the node may have been behind when it was asked */
+    p->asked = false;
+    p->pooled = dsdn_state_v3(v->state);
+    if (p->pooled)
+        p->owner_cnt = node_collect_events(n, v);
+    else
+        look_at_holdings(n, v);
     if (!p->owner_cnt)
         p->ready_ms = UINT64_MAX;
     else if (p->ready_ms == UINT64_MAX)
@@ -194,7 +205,7 @@ void node_pay_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool hea
     n->pay.unpaid = (struct dsdn_node_unpaid){.receipts = 0};
     if (!dsdn_rent_known(v->state)) return;
     look_at_receipts(n, v, heard);
-    if (!n->bundle) look_at_holdings(n, v); /* what is under way may be in it */
+    if (!n->bundle) look_at_rent(n, v); /* what is under way may be in it */
     n->pay.unsettled = n->retirement.since_ms && (n->pay.owner_cnt || undrawn_receipt(n, v->state));
     if (!n->pay.owner_cnt || !releasing(n)) return;
     n->pay.owner_cnt = 0;
@@ -269,7 +280,10 @@ uint32_t node_pay_put(struct dsdn_node *n, struct saying *s)
 {
     uint32_t events = n->pay.owner_cnt;
     for (uint32_t i = 0; i < n->pay.owner_cnt; i++)
-        node_put(s, dsdn_EVENT_rent_collected, &(struct dsdn_ev_rent_collected){n->pay.owners[i]});
+        if (n->pay.pooled)
+            node_put(s, dsdn_EVENT_reward_collected, &(struct dsdn_ev_reward_collected){n->options.key->public_key});
+        else
+            node_put(s, dsdn_EVENT_rent_collected, &(struct dsdn_ev_rent_collected){n->pay.owners[i]});
     for (uint32_t i = 0; i < n->pay.claim_cnt; i++) {
         const struct claim *c = &n->pay.claims[i];
         const struct dsdn_node_job *proof = c->task.proof;

@@ -114,6 +114,7 @@ enum { FORFEIT_MS = 3600000 };
 struct pay {
     uint8_t owners[OWNERS][32]; /* to collect from */
     uint32_t owner_cnt, claim_cnt;
+    bool pooled;       /* protocol 3.0.0: owner_cnt is a number of RewardCollected events, and owners is unused */
     uint64_t ready_ms; /* owners wait since then */
     bool asked;        /* to collect, since the last look */
     uint64_t asked_ms; /* who was collected from before this time of the log is due */
@@ -325,6 +326,9 @@ struct errand *node_errand_add(struct dsdn_node *n, enum purpose purpose, const 
 void node_errand_forget(struct errand *e); /* frees what it holds */
 /* node_mark: a number for something that no other node can foresee, the same after a restart. */
 uint64_t node_mark(const struct dsdn_node *n, const uint8_t what[32], uint64_t number);
+
+/* The number of RewardCollected events that the node should send now (collect.c). */
+uint32_t node_collect_events(const struct dsdn_node *n, const struct dsdn_node_view *v);
 
 /* Handovers (handover.c), like heartbeats.  _look comes after node_pay_look. */
 void node_handover_look(struct dsdn_node *n, const struct dsdn_node_view *v);

@@ -26,6 +26,7 @@ static size_t weight_of(uint16_t event)
     case dsdn_EVENT_chunk_declared:
     case dsdn_EVENT_delete_requested:
     case dsdn_EVENT_replica_missing_reported:
+    case dsdn_EVENT_reward_collected:
     case dsdn_EVENT_rent_collected: return REDUCED;
     default: return FULL;
     }

@@ -69,7 +69,8 @@ static uint64_t uncollected(const struct dsdn_state *s, uint32_t node)
 {
     const uint8_t *id = dsdn_node_at(s, node)->id;
     struct dsdn_walk w;
-    uint64_t units = 0;
+    uint32_t pot = dsdn_pot_find(s, id);
+    uint64_t units = pot == DSDN_NO_ROW ? 0 : dsdn_pot_at(s, pot)->funds;
     dsdn_rent_holdings(&w, s, id);
     for (uint32_t row; (row = dsdn_walk_next(&w)) != DSDN_NO_ROW;)
         units += dsdn_rent_earned(s, dsdn_holding_at(s, row)->owner, id, dsdn_head(s)->time_ms);

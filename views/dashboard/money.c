@@ -12,7 +12,7 @@ void money_init(struct money *m)
 
 void money_free(struct money *m)
 {
-    struct dsdn_pages *const pages[] = {&m->receipts, &m->keys, &m->receipt_of, &m->funds, &m->escrow, &m->bonds};
+    struct dsdn_pages *const pages[] = {&m->receipts, &m->keys, &m->receipt_of, &m->funds, &m->escrow, &m->bonds, &m->pots};
     for (size_t i = 0; i < sizeof pages / sizeof *pages; i++) dsdn_pages_free(pages[i]);
     spans_free(&m->leases);
 }
@@ -26,6 +26,8 @@ enum money_stage money_stage(const struct money_receipt *r, uint32_t batch)
 
 const uint8_t *money_payer(const struct dsdn_state *s, const struct money_receipt *r)
 {
+    static const uint8_t nobody[32];
+    if (r->payer == DSDN_NO_ROW) return nobody;
     return r->kind == DSDN_RECEIPT_STORAGE ? dsdn_lease_at(s, r->payer)->owner
                                            : dsdn_account_at(s, r->payer)->account;
 }
@@ -57,8 +59,9 @@ static int add_receipt(struct money *m, const struct computing *c, const struct 
     *r = (struct money_receipt){
         .units = row->reward + row->paid, /* one of them is 0 */
         .node = dsdn_node_find(s, row->node),
-        .payer = row->kind == DSDN_RECEIPT_STORAGE ? dsdn_lease_find(s, row->payer)
-                                                   : dsdn_account_find(s, row->payer),
+        .payer = dsdn_receipt_pooled(row)            ? DSDN_NO_ROW
+                 : row->kind == DSDN_RECEIPT_STORAGE ? dsdn_lease_find(s, row->payer)
+                                                     : dsdn_account_find(s, row->payer),
         .end_s = (uint32_t)(row->end_ms / 1000),
         .work = row->kind == DSDN_RECEIPT_STORAGE ? 0 : computing_number(c, s, row->workload),
         .kind = row->kind};
@@ -91,6 +94,10 @@ static int look_at_receipt(struct money *m, const struct computing *c, const str
         m->now.receipts += now->reward + now->paid;
     }
     r = (struct money_receipt *)m->receipts.start + *of - 1;
+    if (!r->at[MONEY_PAID]) { /* losses and fines may have been deducted */
+        m->now.receipts -= r->units - (now->reward + now->paid);
+        r->units = now->reward + now->paid;
+    }
     const bool got[] = {[MONEY_OPEN] = true,
                         [MONEY_SIGNED] = now->signed_ms > 0,
                         [MONEY_CLAIMED] = now->state >= DSDN_RECEIPT_CLAIMED,
@@ -162,6 +169,10 @@ int money_batch(struct money *m, const struct computing *c, const struct dsdn_st
     for (uint32_t i = 0; !rc && i < games->dirty_cnt; i++) {
         uint32_t row = games->dirty_rows[i];
         rc = change(&m->bonds, row, dsdn_table_live(games, row) ? dsdn_game_at(s, row)->bond : 0, &m->now.workloads, error);
+    }
+    for (uint32_t i = 0; !rc && i < s->tables[dsdn_TABLE_pot].dirty_cnt; i++) {
+        uint32_t row = s->tables[dsdn_TABLE_pot].dirty_rows[i];
+        rc = change(&m->pots, row, dsdn_pot_at(s, row)->funds, &m->now.receipts, error);
     }
     look_at_supply(m, s);
     return rc;

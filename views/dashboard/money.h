@@ -22,7 +22,8 @@ enum money_back {
 /* A receipt.  Batches are counted from the history's first, + 1; 0: that did not happen yet. */
 struct money_receipt {
     uint64_t units;            /* the whole reward */
-    uint32_t node, payer;      /* rows: of a node; of a lease, or of an account where computing was paid */
+    uint32_t node, payer;      /* rows: of a node; of a lease, or of an account where computing was paid; payer is
+                                  DSDN_NO_ROW for a receipt over all holdings */
     uint32_t at[MONEY_STAGES]; /* batch behind which it got to each stage */
     uint32_t end_s;            /* Unix time at which it ends if nobody claims it */
     uint32_t work;             /* of computing: number + 1 of the workload (computing.h) */
@@ -43,13 +44,13 @@ struct money_supply {
     uint64_t issued, balances, staked, unbonding, treasury, shared;
     uint64_t leases, receipts,
         workloads; /* what is promised: counted row by row, not taken from the supply's own row; bonds of games
-                      about results are with the workloads */
+                      about results are with the workloads, and the nodes' pots with the receipts */
 };
 
 struct money {
     struct spans leases;
     struct dsdn_pages receipts, keys, receipt_of, funds,
-        escrow, bonds; /* keys: 32 bytes for each receipt; the others by row */
+        escrow, bonds, pots; /* keys: 32 bytes for each receipt; the others by row */
     uint32_t receipt_cnt;
     struct money_supply now;
 };

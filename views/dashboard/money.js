@@ -25,7 +25,7 @@ const underWay = (s) => ({units: sum(s.unsigned.units, s.signed.units, s.claimed
 
 /** Why a reward went back, or would not be paid. @param {Why} why */
 const reason = (why) => {
-  const causes = {unsigned: 'the committee did not sign it in time', lost: 'the node lost the owner’s data before a block was sampled',
+  const causes = {unsigned: 'the committee did not sign it in time', lost: 'the node lost data, or the sampled data was deleted',
     refuted: 'the result was proven wrong', unclaimed: why.code ? 'it could not be claimed: ' + why.meaning : 'it was not claimed in time'};
   return why.cause ? causes[/** @type {'unsigned' | 'lost' | 'refuted' | 'unclaimed'} */ (why.cause)] : why.meaning || '';
 };
@@ -64,7 +64,7 @@ const nodes = (m) => {
 const unpaid = (m) => {
   const rows = m.causes.map((one) => make('tr', {}, make('th', {scope: 'row'}, reason(one).replace(/^./, (first) => first.toUpperCase()), one.code ? make('small', {}, make('code', {}, one.code)) : null),
     make('td', {class: 'number'}, tokens(one.units), make('small', {}, some(one.count, 'receipt')))));
-  section('unpaid', 'Refunds by cause', 'Rewards that are not paid to a node are refunded to the payer',
+  section('unpaid', 'Refunds by cause', 'Unpaid rewards return to the payer. Since protocol 3.0.0, unpaid rent is forfeited or joins the node’s next receipt.',
     rows.length ? table(['Cause', '#Tokens'], rows, 'Refunds by cause') : make('p', {class: 'empty'}, 'No rewards were refunded.'));
 };
 
@@ -111,7 +111,7 @@ const figures = (m) => {
   const worst = [...m.causes].sort((a, b) => b.count - a.count)[0], late = l.behind + l.over;
   find('money-figures', HTMLElement).replaceChildren(
     figure('Earned by nodes', leads(tokens(m.all.earned), all('Payments', 'type == ClaimSubmitted && outcome == OK')), some(m.all.paid.count, 'receipt') + ' paid'),
-    figure('Pending', leads(tokens(way.units), all('Created and signed receipts', 'type =~ Receipt* || type == RentCollected || type == UsageProofSubmitted')),
+    figure('Pending', leads(tokens(way.units), all('Created and signed receipts', 'type =~ Receipt* || type == RentCollected || type == RewardCollected || type == UsageProofSubmitted')),
       `${count(m.all.unsigned.count)} to be signed, ${count(m.all.signed.count)} to be claimed` + (m.all.claimed.count ? `, ${count(m.all.claimed.count)} open to challenge` : '')),
     figure('Refunded', leads(tokens(m.all.given_back.units), all('Rejected collections and claims', 'family == receipt && outcome != OK'), 100 * Number(m.all.given_back.units) > Number(m.all.paid.units) ? 'bad' : ''),
       worst ? `mostly because ${reason(worst)}` : 'none'),

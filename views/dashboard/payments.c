@@ -27,8 +27,9 @@ bool bills_name(const struct bills *bills, const struct shown *e)
 {
     const struct money *m = &bills->history->money;
     uint32_t batch = history_batch_of(bills->history, e->seen.seq);
+    bool pooled = e->seen.event == dsdn_EVENT_reward_collected;
     bool makes =
-        e->seen.event == dsdn_EVENT_rent_collected || e->seen.event == dsdn_EVENT_usage_proof_submitted;
+        pooled || e->seen.event == dsdn_EVENT_rent_collected || e->seen.event == dsdn_EVENT_usage_proof_submitted;
     if (e->seen.len < 32) return false;
     for (uint32_t i = 0; i < bills->cnt; i++) {
         const struct money_receipt *r = money_receipt(m, bills->receipts[i]);
@@ -37,7 +38,7 @@ bool bills_name(const struct bills *bills, const struct shown *e)
         /* What made it names no receipt, but the owner or the workload. */
         bool storage = r->kind == DSDN_RECEIPT_STORAGE;
         if (dsdn_equal32(e->seen.author, dsdn_node_at(bills->state, r->node)->id) &&
-            (storage ? dsdn_equal32(e->seen.payload, money_payer(bills->state, r))
+            (storage ? pooled || dsdn_equal32(e->seen.payload, money_payer(bills->state, r))
                      : e->seen.event == dsdn_EVENT_usage_proof_submitted))
             return true;
     }

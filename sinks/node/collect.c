@@ -1,0 +1,60 @@
+/* collect.c: when the node turns its rent into a receipt under protocol 3.0.0 (roles/receipts/pot.h).
+ *
+ * A collection is followed by challenges, and a miss is fined.  So the node collects only while it follows the log and knows of
+ * no lost replica.  The challenges are answered like any others, and pay.c claims the receipt. */
+#include "sinks/node/private.h"
+
+#include "roles/amount.h"
+#include "roles/receipts/pot.h"
+#include "roles/receipts/queries.h"
+
+enum {
+    DAY_MS = 86400000,
+    BEHIND_MS = 600000,   /* a node whose latest batch is older might not hear its challenges */
+    RECEIPT_BYTES = 2500, /* that a receipt with one draw adds to the log */
+    FEE_BYTES = 16384,    /* that direct_fee pays for */
+    WORTH = 10,           /* a reward waits until it is so many times the price of these bytes ... */
+    PERIODS = 6,          /* ... but for no more than so many periods */
+    DIRECT_FEES = 5       /* three bundles are posted, and the operator gets 7 tenths of the reward */
+};
+
+static bool healthy(const struct dsdn_node *n, const struct dsdn_node_view *v)
+{
+    if (v->time_ms > dsdn_head(v->state)->time_ms + BEHIND_MS || n->lost_cnt) return false;
+    if (!n->check_ms || n->checking || n->check) return false; /* its files are still being checked */
+    for (uint32_t i = 0; i < n->task_cnt; i++) {
+        const struct task *t = &n->tasks[i];
+        if ((t->aim == AIM_REPORT || t->aim == AIM_RESTORE) && t->step != STEP_OVER && !t->code) return false;
+    }
+    return true;
+}
+
+static bool scheduled(const struct dsdn_node *n, const struct dsdn_row_pot *pot, uint64_t time_ms)
+{
+    return n->options.collect_ms != DSDN_NODE_ASKED && time_ms >= pot->due_ms &&
+           dsdn_capped_sub(time_ms, pot->collected_ms) >= n->options.collect_ms;
+}
+
+/* A network with periods of less than a day, or an operator who chose an interval, keeps that pace. */
+static bool worthwhile(const struct dsdn_node *n, const struct dsdn_state *s, const struct dsdn_row_pot *pot, uint64_t reward)
+{
+    uint64_t period_ms = (uint64_t)DSDN_SETTING(s, collect_ms);
+    return n->options.collect_ms || period_ms < DAY_MS ||
+           dsdn_capped_sub(dsdn_head(s)->time_ms, pot->collected_ms) >= PERIODS * period_ms ||
+           reward >= (uint64_t)DSDN_SETTING(s, direct_fee) * RECEIPT_BYTES * WORTH / FEE_BYTES;
+}
+
+uint32_t node_collect_events(const struct dsdn_node *n, const struct dsdn_node_view *v)
+{
+    const struct dsdn_state *s = v->state;
+    const uint8_t *me = n->options.key->public_key;
+    uint64_t time_ms = dsdn_head(s)->time_ms;
+    if (dsdn_collect_refusal(s, me, time_ms)) return 0;
+    const struct dsdn_row_pot *pot = dsdn_pot_at(s, dsdn_pot_find(s, me));
+    bool requested = pot->collected_ms < n->pay.asked_ms || pot->collected_ms < n->retirement.since_ms;
+    if ((!requested && !scheduled(n, pot, time_ms)) || !healthy(n, v)) return 0;
+    struct dsdn_collection due = dsdn_collection_of(s, me, time_ms);
+    uint64_t cost = n->options.direct ? DIRECT_FEES * (uint64_t)DSDN_SETTING(s, direct_fee) : 1;
+    if (!due.reward || due.reward < cost || (!requested && !worthwhile(n, s, pot, due.reward))) return 0;
+    return due.events < OWNERS ? due.events : OWNERS;
+}

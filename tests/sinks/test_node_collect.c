@@ -1,0 +1,152 @@
+/* When a node collects under protocol 3.0.0, and how many bytes its receipts put into the log.  The node and the reducers are the
+ * real ones; the test stands in for the disk. */
+#include "tests/support/pot_util.h"
+
+#include "sinks/node/private.h"
+
+enum { MIB = 1 << 20 };
+
+static struct chain chain;
+static struct dsdn_node *node;
+static uint64_t log_bytes;  /* of all bundles since the node started */
+static uint64_t behind_ms;  /* how far the node's clock is ahead of the log */
+static bool check_hangs;
+static struct dsdn_node_job *hanging;
+
+static void start(uint64_t collect_ms)
+{
+    node = dsdn_node_new(
+        &(struct dsdn_node_options){.genesis = chain.log.genesis.hash, .key = &chain.keys[NODE_0], .collect_ms = collect_ms});
+    assert_non_null(node);
+    log_bytes = behind_ms = 0;
+}
+
+static void begin(uint32_t owners, uint32_t chunks, uint32_t size)
+{
+    pot_open(&chain, 1);
+    for (uint32_t owner = 1; owner <= owners; owner++) pot_declare(&chain, owner, chunks, size, 400 * TOKEN / owners);
+    assert_int_equal(pot_place(&chain, UINT32_MAX), owners * chunks);
+}
+
+static int end(void **unused)
+{
+    (void)unused;
+    dsdn_node_free(node);
+    chain_close(&chain);
+    return 0;
+}
+
+static void work(struct dsdn_node_job *job)
+{
+    if (job->work == WORK_CHECK && check_hangs) {
+        hanging = job;
+        return;
+    }
+    if (job->work == WORK_CHECK) {
+        job->len = 0; /* no file is missing */
+    } else {
+        assert_int_equal(job->work, WORK_PROVE);
+        job->path_cnt = zero_path(job->size, job->due, job->path);
+        job->block_len = DSDN_BLOCK;
+        memset(job->block, 0, DSDN_BLOCK);
+    }
+    dsdn_node_done(node, job, chain.time_ms);
+}
+
+/* The node does what it can, its bundle enters the log a second later, and the sequencer signs its receipt. */
+static void turn(void)
+{
+    const struct dsdn_node_view view = {
+        .state = chain_state(&chain), .settled = UINT64_MAX, .time_ms = chain.time_ms + behind_ms, .now_ms = chain.time_ms};
+    struct dsdn_node_out out;
+    assert_int_equal(dsdn_node_look(node, &view, NULL), 0);
+    while (dsdn_node_next(node, &view, &out))
+        if (out.what == DSDN_NODE_SAY)
+            assert_int_equal(dsdn_batch_builder_bundle(chain.log.builder, out.bundle.bytes, out.bundle.len, NULL), 0);
+        else
+            work(out.job);
+    pot_pass(&chain, 1000);
+    log_bytes += chain.log.batch_len - DSDN_BATCH_FIXED_LEN;
+    uint32_t row = receipt_of(&chain, NODE_0, DSDN_RECEIPT_OPEN);
+    if (row == DSDN_NO_ROW) return;
+    receipt_sign(&chain, row);
+    log_bytes += chain.log.batch_len - DSDN_BATCH_FIXED_LEN;
+}
+
+/* Time passes, and the node has enough turns to be paid.  Returns the number of its paid receipts. */
+static uint64_t after(uint64_t ms)
+{
+    pot_pass(&chain, ms);
+    for (int i = 0; i < 8; i++) turn();
+    uint32_t row = dsdn_earning_find(chain_state(&chain), key_bytes(&chain, NODE_0));
+    return row == DSDN_NO_ROW ? 0 : dsdn_earning_at(chain_state(&chain), row)->receipts;
+}
+
+/* 1 TB with three replicas is 2,861,023 MiB.  Prints the figures of docs/explanation/economics.md. */
+static void a_terabyte_costs_few_bytes_a_month(void **unused)
+{
+    static const struct {
+        uint32_t nodes, owners, chunks, size; /* chunks: of an owner on one node */
+        uint64_t most;
+    } cases[] = {{100, 1, 447, 64 * MIB, 570000}, {1000, 1, 45, 64 * MIB, 5700000}, {100, 1788, 1, 16 * MIB, 26600000}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        begin(cases[i].owners, cases[i].chunks, cases[i].size);
+        start(0);
+        assert_int_equal(after(27 * POT_DAY_MS), 0);
+        assert_int_equal(after(POT_DAY_MS), 1);
+        assert_int_equal(after(27 * POT_DAY_MS), 1);
+        assert_int_equal(pot_now(&chain)->forfeited, 0);
+        uint64_t month = log_bytes * cases[i].nodes * 30 / 28;
+        print_message("%u nodes, %u owners on each: %llu bytes a receipt, %llu a month\n", cases[i].nodes, cases[i].owners,
+                      (unsigned long long)log_bytes, (unsigned long long)month);
+        assert_in_range(month, 1, cases[i].most);
+        end(unused);
+    }
+}
+
+static void a_small_reward_waits_six_periods(void **unused)
+{
+    (void)unused;
+    begin(1, 1, MIB);
+    start(0);
+    assert_int_equal(after(5 * POT_PERIOD_MS), 0);
+    assert_int_equal(after(POT_PERIOD_MS), 1);
+}
+
+static void a_request_is_met_one_receipt_ahead(void **unused)
+{
+    (void)unused;
+    begin(1, 1, MIB);
+    start(DSDN_NODE_ASKED);
+    assert_int_equal(after(7 * POT_PERIOD_MS), 0);
+    static const uint64_t paid[] = {1, 2, 2};
+    for (size_t i = 0; i < sizeof paid / sizeof *paid; i++) {
+        dsdn_node_collect(node);
+        assert_int_equal(after(POT_DAY_MS), paid[i]);
+    }
+    assert_int_equal(after(POT_PERIOD_MS), 3);
+}
+
+static void a_node_that_might_miss_a_draw_waits(void **unused)
+{
+    (void)unused;
+    begin(1, 16, 64 * MIB);
+    start(0);
+    check_hangs = true;
+    assert_int_equal(after(POT_PERIOD_MS), 0);
+    check_hangs = false;
+    work(hanging);
+    behind_ms = 3600000;
+    assert_int_equal(after(1000), 0);
+    behind_ms = 0;
+    assert_int_equal(after(1000), 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_terabyte_costs_few_bytes_a_month),
+                                       cmocka_unit_test_teardown(a_small_reward_waits_six_periods, end),
+                                       cmocka_unit_test_teardown(a_request_is_met_one_receipt_ahead, end),
+                                       cmocka_unit_test_teardown(a_node_that_might_miss_a_draw_waits, end)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
