@@ -7,6 +7,7 @@
 #include "services/node/compute.h"
 #include "services/node/private.h"
 #include "roles/work/queries.h"
+#include "sinks/node/results.h"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -84,6 +85,40 @@ static void tidy_after(uint64_t ms)
 {
     ticks += ms;
     compute_keep_tidy(&keep, chain_state(&chain), ticks);
+}
+
+static int has_no_chunk(void *self, const uint8_t chunk[32], struct dsdn_have *have)
+{
+    (void)self, (void)chunk;
+    *have = (struct dsdn_have){.place = DSDN_HAVE_ABSENT};
+    return DSDN_OK;
+}
+
+static bool is_served(uint32_t number)
+{
+    static const struct dsdn_transfer_store chunks = {.have = has_no_chunk};
+    struct dsdn_results results;
+    struct dsdn_have have;
+    dsdn_results_init(&results, keep.dir, &chunks);
+    assert_int_equal(results.store.have(&results, key_for(number), &have), 0);
+    return have.place == DSDN_HAVE_STORED;
+}
+
+/* Otherwise the other nodes of a redundant workload could fetch the output instead of computing it. */
+static void a_result_is_withheld_until_its_workload_ends(void **unused)
+{
+    (void)unused;
+    char dir[4096], path[4096];
+    struct dsdn_row_workload *w = work_put(1, BOB, DSDN_WORK_ASSIGNED);
+    compute_keep_folder(&keep, key_for(1), dir);
+    compute_path(dir, "answer", path);
+    assert_int_equal(dsdn_result_write(path, (struct dsdn_view){w->workload, 32}, (struct dsdn_view){NULL, 0}, NULL), 0);
+    assert_int_equal(compute_withhold(dir, NULL), 0);
+    assert_int_equal(compute_keep_open(&keep, NULL), 0); /* as after a restart */
+    for (w->state = DSDN_WORK_QUEUED; w->state <= DSDN_WORK_DONE; w->state++) {
+        compute_keep_release(&keep, chain_state(&chain));
+        assert_int_equal(is_served(1), w->state == DSDN_WORK_DONE);
+    }
 }
 
 static void parts_stay_while_there_can_be_a_game(void **unused)
@@ -215,6 +250,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(parts_stay_while_there_can_be_a_game, begin, end),
+        cmocka_unit_test_setup_teardown(a_result_is_withheld_until_its_workload_ends, begin, end),
         cmocka_unit_test_setup_teardown(what_a_run_uses_is_left_alone, begin, end),
         cmocka_unit_test_setup_teardown(who_has_most_makes_room, begin, end),
         cmocka_unit_test_setup_teardown(who_ran_it_for_another_fetches_its_parts_again, begin, end),
