@@ -280,6 +280,7 @@ SCENARIO(erasure_inconsistent, 1)
     sim_run(5 * MINUTE);
     for (int i = 0; i < 2; i++) USER_DOES(network.users[0], action_put, &files[i]);
     declare_false_stripe(object, files);
+    SIM_AWAIT(object_row(object) != DSDN_NO_ROW, MINUTE);
     SIM_AWAIT(holder_of(object, 0) && holder_of(object, 1), HOUR);
     for (int i = 0; i < 2; i++) USER_DOES(network.users[0], action_delete, &files[i]);
     machine_lose_power(holder_of(object, 1)->machine);
