@@ -51,7 +51,9 @@ static void tell_chunk_story(struct generator *g)
     struct group *group = any_group(g);
     uint32_t dice = below(g, 100);
     if (group && group->deleted) group = NULL;
-    if (group && group_wants(g, group) && (dice < 50 || !speaks(g)))
+    if (dice >= 96 && speaks_v3(g) && speaks(g))
+        story_stripe(g);
+    else if (group && group_wants(g, group) && (dice < 50 || !speaks(g)))
         story_place(g, group);
     else if (group && (dice < 20 || (dice < 80 && !speaks(g))))
         story_churn(g, group);

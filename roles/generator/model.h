@@ -239,6 +239,7 @@ void story_leaving(struct generator *g);
 struct group *story_declare(struct generator *g, uint32_t chunk_cnt); /* NULL: the log is complete */
 /* Whatever its chunks lack: assignments, proofs; then suspects are let go. */
 void story_place(struct generator *g, struct group *group);
+void story_stripe(struct generator *g);
 void story_churn(struct generator *g, struct group *group);
 void story_delete(struct generator *g, struct group *group);
 

@@ -344,3 +344,75 @@ void story_delete(struct generator *g, struct group *group)
     }
     let_go(g, group);
 }
+
+/* ---- stripes ---- */
+
+/* Both pieces of a stripe 1+1 have the same content, so piece i is chunk i of a group that starts i chunks earlier. */
+static struct group piece_view(const struct group *stripe, uint32_t i)
+{
+    struct group view = *stripe;
+    view.first_chunk -= i;
+    return view;
+}
+
+/* The node that a piece is assigned to now, or DSDN_NO_ROW. */
+static uint32_t assign_piece(struct generator *g, const struct group *stripe, uint32_t i)
+{
+    if (!assign(g, stripe, i) || !group_chunk(g, stripe, i)->holders_cnt) return DSDN_NO_ROW;
+    return group_chunk(g, stripe, i)->holders[0];
+}
+
+static uint32_t store_piece(struct generator *g, const struct group *stripe, uint32_t i)
+{
+    const struct group view = piece_view(stripe, i);
+    uint32_t node = assign_piece(g, stripe, i);
+    return node != DSDN_NO_ROW && prove(g, &view, i, node) ? node : DSDN_NO_ROW;
+}
+
+static bool declare_stripe(struct generator *g, struct group *stripe, const uint8_t id[32])
+{
+    struct author *owner = &g->owners[stripe->owner];
+    struct content content;
+    content_of(g, stripe->object, stripe->first_chunk, &content);
+    if (!can_pay(g, owner, 0, 7) || !put_rent(g, owner, 2 * dsdn_rent_size(content.size, 1))) return false;
+    struct dsdn_ev_object_declared object = {
+        .object = id, .owner = owner->key.public_key, .size = 2 * (uint64_t)content.size, .chunk_count = 2, .rf = 1};
+    if (!put(g, owner, dsdn_EVENT_object_declared, &object)) return false;
+    for (uint8_t row = 0; row < 2; row++) {
+        struct dsdn_ev_chunk_declared chunk = {.chunk = content.id,
+                                               .object = id,
+                                               .index = row,
+                                               .size = content.size,
+                                               .leaf_size = content.leaf_size,
+                                               .leaf_root = content.leaf_root,
+                                               .ec = {(const uint8_t[]){1, 2, row}, 1, 3}};
+        if (!put(g, owner, dsdn_EVENT_chunk_declared, &chunk)) return false;
+    }
+    stripe->row = dsdn_query_object(world(g), owner->key.public_key, id);
+    return stripe->row != DSDN_NO_ROW;
+}
+
+static void rebuild_piece(struct generator *g, const struct group *stripe, uint32_t holder)
+{
+    uint8_t id[32];
+    memcpy(id, group_chunk(g, stripe, 1)->chunk, 32);
+    if (!report_missing(g, stripe, holder, &g->nodes[holder].author) || group_chunk(g, stripe, 1)->live_cnt) return;
+    uint32_t node = assign_piece(g, stripe, 1);
+    if (node == DSDN_NO_ROW) return;
+    struct dsdn_ev_piece_rebuild_failed e = {id, node_key(g, node)};
+    if (put(g, &g->nodes[node].author, dsdn_EVENT_piece_rebuild_failed, &e)) store_piece(g, stripe, 1);
+}
+
+/* A piece is lost, one node fails to rebuild it, and the next succeeds.  The object is then deleted, because the other stories
+ * expect every chunk to have a content of its own. */
+void story_stripe(struct generator *g)
+{
+    struct group stripe = {.object = g->object_cnt++, .first_chunk = g->chunk_cnt++, .chunk_cnt = 2, .owner = below(g, OWNER_CNT)};
+    uint8_t id[32];
+    object_id(g, stripe.object, id);
+    if (!declare_stripe(g, &stripe, id)) return;
+    uint32_t holder = store_piece(g, &stripe, 0) == DSDN_NO_ROW ? DSDN_NO_ROW : store_piece(g, &stripe, 1);
+    if (holder != DSDN_NO_ROW) rebuild_piece(g, &stripe, holder);
+    stripe.deleted = put(g, &g->owners[stripe.owner], dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = id});
+    if (stripe.deleted) let_go(g, &stripe);
+}

@@ -132,6 +132,7 @@ void dsdn_client_good(struct dsdn_client *c, const struct request *r)
     p->heard_ms = c->now_ms;
     if (!carries_leaf(r)) return;
     sample(c, ms);
+    c->leaf_peer = r->peer;
     p->best_ms = !p->round_ms || ms < p->best_ms ? ms : p->best_ms;
     p->round_ms = p->round_ms ? p->round_ms - p->round_ms / 8 + ms : ms * 8 + 1;
     uint32_t round = p->round_ms / 8;

@@ -13,6 +13,7 @@ enum {
     WINDOW = 8,       /* leaves */
     ATTEMPTS = 2,     /* for each piece; only the last one waits long for a silent node */
     PROBE_MS = 10000, /* between greetings to a node that is being avoided */
+    SHORT = 65536,    /* bytes of a response that any line delivers about as fast as a greeting */
     UNUSABLE = 255    /* a rank */
 };
 
@@ -106,6 +107,17 @@ static int part_begin(struct dsdn_client *c, struct piece_fetch *f, uint32_t row
     t->others = f->failures[row] + 1 < ATTEMPTS;
     f->parts[row] = t->id;
     return DSDN_OK;
+}
+
+/* Several dead nodes may be discovered one after the other, so each gets little time when our own line cannot be the cause: the
+ * response is short, or another node has delivered a leaf since the request. */
+uint64_t dsdn_client_piece_patience(const struct dsdn_client *c, const struct request *r)
+{
+    const struct peer *p = &c->peers[r->peer], *other = &c->peers[c->leaf_peer];
+    bool is_short = !carries_leaf(r) || r->transfer->size <= SHORT;
+    if (!is_short && (other == p || !other->round_ms || other->heard_ms <= r->sent_ms)) return UINT64_MAX;
+    uint32_t rounds_ms = (p->round_ms > other->round_ms ? p->round_ms : other->round_ms) / 2; /* four round trips */
+    return (p->heard_ms > r->sent_ms ? p->heard_ms : r->sent_ms) + (rounds_ms > GREET_MS ? rounds_ms : GREET_MS);
 }
 
 static void parts_stop(struct dsdn_client *c, struct piece_fetch *f)

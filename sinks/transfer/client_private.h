@@ -102,6 +102,7 @@ struct dsdn_client {
     const struct dsdn_sign_key *key;
     uint32_t answer_ms, commit_ms, busy_ms, tries, spread;
     uint64_t seeds, tags, ids, now_ms;
+    uint32_t leaf_peer; /* that delivered the latest leaf */
     uint32_t turn; /* which transfer is served first */
     struct peer *peers;
     struct transfer **transfers, *gone; /* those that have begun; gone: its error was handed out */
@@ -127,6 +128,8 @@ int dsdn_client_fetch_begin(struct dsdn_client *c, const struct dsdn_fetch *f, s
 
 int dsdn_client_piece_begin(struct dsdn_client *c, const struct dsdn_fetch *fetch, dsdn_transfer_id *id, struct dsdn_error *error);
 void dsdn_client_piece_stop(struct dsdn_client *c, dsdn_transfer_id id);
+/* When a request of a part is given up early, in favour of other pieces; UINT64_MAX: never. */
+uint64_t dsdn_client_piece_patience(const struct dsdn_client *c, const struct request *r);
 /* Takes an output of a part, and returns true if *out is now one for the caller. */
 bool dsdn_client_piece_take(struct dsdn_client *c, const struct transfer *part, struct dsdn_client_out *out);
 void dsdn_client_pieces_free(struct piece_fetch **list);

@@ -84,6 +84,7 @@ uint64_t dsdn_client_patience(const struct dsdn_client *c, const struct request 
         uint64_t stall = heard + (other->round_ms / 2 > STALL_MS ? other->round_ms / 2 : STALL_MS);
         if (stall < until) until = stall;
     }
+    if (t->piece && t->others && dsdn_client_piece_patience(c, r) < until) until = dsdn_client_piece_patience(c, r);
     return until < r->deadline_ms ? until : r->deadline_ms;
 }
 

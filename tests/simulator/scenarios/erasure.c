@@ -197,21 +197,29 @@ SCENARIO(erasure, 2)
     network_end();
 }
 
-/* Pieces that take several windows to decode.  One node loses its disk and rebuilds its own pieces; then another one dies. */
+/* Deletes the file of a chunk from a node's disk, and returns its path. */
+static const char *lose_file(struct daemon *d, const struct dsdn_row_chunk *chunk)
+{
+    static char path[200];
+    char hex[65];
+    dsdn_hex_encode(dsdn_chunk_content(chunk), 32, hex);
+    (void)snprintf(path, sizeof path, "%s/chunks/objects/%.2s/%s", d->data, hex, hex);
+    daemon_stop(d);
+    SIM_CHECK(!remove(path), "cannot remove %s", path);
+    daemon_start(d);
+    return path;
+}
+
+/* Pieces that take several windows to decode.  One node loses a piece and rebuilds it; then another one dies. */
 static void long_pieces(uint64_t seed, uint64_t size)
 {
     struct test_file file = {.name = "file", .seed = seed, .size = size, .data = 2, .parity = 1};
-    char path[200], hex[65];
     network_create(seed, (struct network_plan){.version = 3, .nodes = 3, .users = 1});
     network_start();
     sim_run(5 * MINUTE);
     USER_DOES(network.users[0], action_put, &file);
     struct daemon *first = holder_of(file.object, 2), *second = holder_of(file.object, 3);
-    daemon_stop(first);
-    dsdn_hex_encode(dsdn_chunk_content(chunk_of(file.object, 2)), 32, hex);
-    (void)snprintf(path, sizeof path, "%s/chunks/objects/%.2s/%s", first->data, hex, hex);
-    SIM_CHECK(!remove(path), "cannot remove %s", path);
-    daemon_start(first);
+    const char *path = lose_file(first, chunk_of(file.object, 2));
     SIM_AWAIT(!access(path, F_OK), HOUR);
     SIM_AWAIT(is_whole(&file), HOUR);
     machine_lose_power(second->machine);
@@ -283,11 +291,11 @@ SCENARIO(erasure_inconsistent, 1)
     SIM_AWAIT(object_row(object) != DSDN_NO_ROW, MINUTE);
     SIM_AWAIT(holder_of(object, 0) && holder_of(object, 1), HOUR);
     for (int i = 0; i < 2; i++) USER_DOES(network.users[0], action_delete, &files[i]);
+    lose_file(holder_of(object, 0), chunk_of(object, 1)); /* left over from the deleted file */
     machine_lose_power(holder_of(object, 1)->machine);
     for (int i = 0; i < 4; i++) node_add();
-    sim_set_idle(MINUTE);
-    SIM_AWAIT(failures(object) == DSDN_REBUILD_FAILURES, 6 * HOUR);
-    for (int minute = 0; minute < 20; minute++) { /* a fourth node is free */
+    SIM_AWAIT(failures(object) == DSDN_REBUILD_FAILURES, HOUR);
+    for (int minute = 0; minute < 10; minute++) { /* a fourth node is free */
         SIM_CHECK(!chunk_of(object, 1)->holders_cnt, "the piece was assigned again");
         sim_run(MINUTE);
     }
