@@ -33,4 +33,7 @@ void dsdn_node_repeated(struct dsdn_context *c, uint32_t row);
  * still has (tenure.c). */
 bool dsdn_node_holds_stake(const struct dsdn_context *c, const uint8_t node[32], const uint8_t staker[32]);
 
+/* dsdn_tenure_migrate converts a node to protocol 3.0.0 (tenure.c). */
+void dsdn_tenure_migrate(struct dsdn_context *c, uint32_t row);
+
 #endif

@@ -2,7 +2,7 @@
 
 #include "log/hash.h"
 #include "roles/registry/effects.h"
-#include "roles/storage/copies.h"
+#include "roles/storage/effects.h"
 #include "roles/work/effects.h"
 #include "statemachine/clock.h"
 #include "statemachine/group.h"

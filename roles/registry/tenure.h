@@ -1,5 +1,5 @@
 /* tenure.h: how a node joins the ring and leaves it from protocol 3.0.0 on (docs/formats/v3-durability.md).
- * For the reducers of the registry and the migration. */
+ * For the reducers of the registry. */
 #ifndef DSDN_ROLES_REGISTRY_TENURE_H
 #define DSDN_ROLES_REGISTRY_TENURE_H
 
@@ -16,8 +16,5 @@ void dsdn_tenure_move(struct dsdn_context *c, uint32_t row);
 /* dsdn_tenure_sweep handles the next replicas of a node that has stayed out of service, those after chunk `after` (zero: from
  * the first), and schedules the rest.  Needs room for 2 deadlines. */
 void dsdn_tenure_sweep(struct dsdn_context *c, uint32_t row, const uint8_t after[32]);
-
-/* dsdn_tenure_migrate converts a node of an earlier version. */
-void dsdn_tenure_migrate(struct dsdn_context *c, uint32_t row);
 
 #endif
