@@ -299,6 +299,7 @@ void dsdn_request_after(struct dsdn_request *open, uint64_t ms, void (*then)(str
 
 void dsdn_request_cut(struct dsdn_request *r)
 {
+    if (of(r)->dropped) return;
     of(r)->dropped = true;
     connection_end(of(r)->connection);
 }

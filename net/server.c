@@ -79,6 +79,7 @@ void handle_close(struct dsdn_server *s, uv_handle_t *handle)
 void connection_phase(struct connection *c, enum phase phase)
 {
     c->phase = phase;
+    uv_update_time(c->server->options.loop); /* a slow handler may have run since the loop read the clock */
     c->since_ms = now_of(c->server);
     c->left_ms = 0;
 }
@@ -162,6 +163,7 @@ static void sweep(struct connection *c, uint64_t now)
 static void on_sweep(uv_timer_t *timer)
 {
     struct dsdn_server *s = timer->data;
+    run(s); /* requests that arrived while the loop was busy are not late */
     for (struct connection *c = s->connections, *next; c; c = next) {
         next = c->next;
         sweep(c, now_of(s));
