@@ -9,7 +9,7 @@
 #include "roles/gas/effects.h"
 #include "roles/gas/queries.h"
 #include "roles/registry/queries.h"
-#include "roles/system/author.h"
+#include "roles/system/queries.h"
 
 #define DAY_MS UINT64_C(86400000)
 

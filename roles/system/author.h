@@ -3,6 +3,7 @@
 #ifndef DSDN_ROLES_SYSTEM_AUTHOR_H
 #define DSDN_ROLES_SYSTEM_AUTHOR_H
 
+#include "roles/system/queries.h"
 #include "roles/tables.h"
 #include "statemachine/catalogue.h"
 
@@ -12,10 +13,6 @@
  * operators of nodes among them, pay direct_fee from their account (docs/formats/state.md, "Direct bundles").
  */
 bool dsdn_system_registered(const struct dsdn_state *s, const uint8_t author[32]);
-
-/* dsdn_system_answers: does he answer for what he says?  The same list, but a node only while it is Active and has a role
- * that needs stake.  From protocol version 2 on. */
-bool dsdn_system_answers(const struct dsdn_state *s, const uint8_t author[32]);
 
 /* dsdn_system_admits: OK, or AUTHOR_UNKNOWN where rows have a price and the author has neither nonce nor account nor a part in
  * the network: a stranger's bundle leaves no trace.  From protocol version 2 on. */
