@@ -107,6 +107,7 @@ SCENARIO(upgrade_from_version_2, 1)
     USER_DOES(network.users[0], action_get, &old);
     USER_DOES(network.users[0], action_get, &new);
     check_nodes_unharmed();
+    SIM_CHECK(dsdn_head(state())->event_count < 2000, "a program keeps submitting events that 3.0.0 refuses");
     network_end();
 }
 
