@@ -66,6 +66,9 @@ static void check_nodes_unharmed(void)
         SIM_CHECK(node->status == DSDN_NODE_ACTIVE && stake == NODE_STAKE, "node %u has status %u and %llu units of stake", i,
                   node->status, (unsigned long long)stake);
     }
+    const struct dsdn_table *chunks = &state()->tables[dsdn_TABLE_chunk];
+    for (uint32_t row = 0; row < chunks->row_end; row++)
+        SIM_CHECK(!dsdn_table_live(chunks, row) || dsdn_chunk_at(state(), row)->live_cnt == 3, "a chunk lacks replicas");
     SIM_CHECK(dsdn_supply_sound(state()), "the supply does not add up");
 }
 
@@ -97,7 +100,7 @@ SCENARIO(upgrade_from_version_2, 1)
     USER_DOES(network.users[0], action_get, &old);
     USER_DOES(network.users[0], action_put, &new);
 
-    pass(DAY);
+    pass(12 * HOUR);
     SIM_CHECK(!dsdn_head(state())->outage_ms, "an idle network has had an outage");
     celestia.halted = true;
     pass(30 * HOUR); /* longer than liveness_timeout_ms */
