@@ -2,7 +2,9 @@
 
 #include "views/tokens.h"
 #include "log/hash.h"
+#include "log/source.h"
 #include "roles/dsdn.h"
+#include "roles/receipts/pot.h"
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
 #include "log/text/plural.h"
@@ -17,7 +19,7 @@ struct sum {
     uint64_t cnt, units;
 };
 
-/* What every replay checks: the group's signature below each receipt, and the block that each claim of storage shows. */
+/* What every replay checks: the group's signature below each receipt, and the blocks that are shown for storage. */
 enum check { SIGNATURE, PROOF, CHECKS };
 
 /* A receipt that was there during the span. */
@@ -41,6 +43,8 @@ struct receipts {
     size_t ended_cnt, ended_cap;
     uint8_t (*pending)[32]; /* pooled receipts whose draws are undecided, so that their amounts can still fall */
     size_t pending_cnt, pending_cap;
+    uint32_t draws;            /* rows of table draw after the latest step */
+    struct dsdn_buffer decided; /* numbers (u32) of the events of this batch that decided a draw */
     bool refuted; /* a game about a result ended in this batch: it may have taken a receipt along */
     bool no_memory;
     struct sum sums[PARTS];
@@ -119,6 +123,9 @@ static void settle(struct receipts *r, enum part part, const uint8_t key[32])
 static void stepped(void *self, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     struct receipts *r = self;
+    if (step->kind == DSDN_STEP_EVENT && s->tables[dsdn_TABLE_draw].live_cnt < r->draws)
+        r->no_memory |= dsdn_buffer_add(&r->decided, (const uint8_t *)&step->number, sizeof step->number, NULL) != 0;
+    r->draws = s->tables[dsdn_TABLE_draw].live_cnt;
     r->refuted |= step->kind == DSDN_STEP_DEADLINE && step->number == DSDN_DEADLINE_turn_end;
     if (step->kind != DSDN_STEP_DEADLINE || (step->number != DSDN_DEADLINE_receipt_draw &&
                                              step->number != DSDN_DEADLINE_receipt_end && step->number != DSDN_DEADLINE_claim_end))
@@ -165,6 +172,7 @@ void receipts_free(struct receipts *r)
     free(r->known);
     free(r->ended);
     free(r->pending);
+    dsdn_buffer_free(&r->decided);
     free(r);
 }
 
@@ -234,6 +242,9 @@ static void check(struct receipts *r, const struct dsdn_op *op, dsdn_outcome out
 {
     bool good = outcome == DSDN_RESULT(OK);
     if (op->event == dsdn_EVENT_receipt_signed && (good || outcome == DSDN_RESULT(BAD_SIGNATURE))) r->checks[SIGNATURE][good]++;
+    if (op->event == dsdn_EVENT_replica_added && outcome == DSDN_UNMET(PROOF_PATH) &&
+        dsdn_pot_pending(dsdn_engine_state(r->engine), op->author))
+        r->checks[PROOF][false]++;
     if (op->event != dsdn_EVENT_claim_submitted || (!good && outcome != DSDN_UNMET(PROOF_PATH))) return;
     if (good && op->len <= 34) return; /* receipt, no path, no block: nothing was to be shown */
     r->checks[PROOF][good]++;
@@ -244,6 +255,11 @@ int receipts_batch(struct receipts *r, const struct dsdn_prepared *p, struct dsd
     const struct dsdn_state *s = dsdn_engine_state(r->engine);
     static const uint8_t nobody[32];
     settle_pending(r);
+    for (size_t at = 0; at < r->decided.len; at += sizeof(uint32_t)) {
+        const struct dsdn_op *op = &p->ops[dsdn_load32(r->decided.bytes + at)];
+        r->checks[PROOF][true] += op->event == dsdn_EVENT_replica_added;
+    }
+    r->decided.len = 0;
     for (uint32_t i = 0; i < p->op_cnt; i++) {
         const uint8_t *key = p->ops[i].payload;
         check(r, &p->ops[i], p->outcomes[i]);

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Storage and computing that are paid for, on the network that scripts/dev-run.sh starts: a committee of three signs the receipts, any
 # two of them; who stores pays ahead, nodes earn though they and a member are killed, and every balance is the one that comes out by
-# hand from docs/formats/paid-work.md.
+# hand from docs/formats/paid-work.md and v3-receipts.md.
 # usage: test_pay.sh DIRECTORY with dsdn, dsdn-node, dsdn-coordinator, dsdn-devnet, dsdn-ingress and dsdn-replay
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -22,7 +22,7 @@ fail() {
     exit 1
 }
 
-# Until their first restart the nodes collect nothing: the rent would shrink ten seconds after the first copy is stored.
+# At first the nodes collect only on request: the rent would shrink five seconds after the first copy is stored.
 DSDN_NODE_COLLECT=0 "$run" start >out 2>err || fail "start: $(cat err)"
 
 # ---- before any byte moves
@@ -31,7 +31,7 @@ cp -r "$DSDN_HOME" poor && rm poor/key && dsdn keys make --home poor >key || fai
 counted=$(dsdn estimate film | sed -n 's/^counted *\([0-9]*\) bytes.*/\1/p') # its first chunk is short
 # 100 tokens for a GiB and 30 days: 10^10 / (2^30 * 2592000) base units for a byte and second
 per=78125 of=21743271936
-rent=$(((counted * 2592000 * per + of - 1) / of))
+rent=$(((counted * (2592000 + 60) * per + of - 1) / of)) # and a deposit for rent_grace_ms
 tokens=$(printf '0.%08d' $rent)
 dsdn upload film --home poor >out 2>err
 got=$?
@@ -47,7 +47,7 @@ dsdn upload film -q >stored 2>err || fail "upload: $(cat err)"
 dsdn rent | grep -q "^rent .* $tokens tokens are paid" || fail "rent: $(dsdn rent)"
 paid() { [ "$(dsdn rewards -q | grep -c 'last paid')" -ge 3 ]; }
 for n in 1 2 3 4; do "$run" kill $n; done
-for n in 1 2 3 4; do "$run" again $n; done
+for n in 1 2 3 4; do DSDN_NODE_COLLECT=0 "$run" again $n; done
 "$run" kill coordinator-3 # two of three sign
 for n in 1 2 3 4; do dsdn-node collect --data "network/node-$n" >out 2>&1 || fail "collect: $(cat out)"; done
 await paid || fail "three nodes are not paid: $(dsdn rewards)"
@@ -59,6 +59,8 @@ rows() { dsdn-replay query "$log" --table "$1" --format ndjson --quiet; }
 member() { sed "s/.*\"$1\":\"\{0,1\}\([0-9a-f]*\).*/\1/"; }
 log=network/coordinator-2/log
 zero=$(printf '%064d' 0) hash=$(printf '%064d' 7)
+all_paid() { [ "$(rows pot | wc -l)" = "$(rows earning | wc -l)" ]; } # a node that is down would miss its draw
+await all_paid || fail "a node that stores something is not paid: $(rows pot)"
 for n in 1 2 3 4; do "$run" kill $n; done # we speak for them: none has what it asks for
 echo '{"type":"WorkerDeclared","payload":{"node_id":"'"$(dsdn key network/node-1/key)"'","slots":1,"programs":0,"cpu":1,"memory_mb":64,"gpu":1}}' >worker.json
 declared() { dsdn send worker.json --key network/node-1/key -q >out 2>err; rows worker | grep -q '"gpu":1'; } # until a nonce is ours
@@ -145,7 +147,7 @@ grep -q "or its operator $(dsdn key network/operator/key)" err || fail "who may 
 { head -c 60 bundle; printf '\377\377'; tail -c +63 bundle; } >forged
 [ "$(post forged)" = 403 ] && grep -q BAD_SIGNATURE answer || fail "a forged claim: $(cat answer)"
 [ "$(post draft)" = 400 ] || fail "a draft is no claim: $(cat answer)"
-drawn() { got=$(post bundle) && ! grep -qE 'RECEIPT_UN(SIGNED|DRAWN)' answer; } # the gateway may know the receipt from earlier batches only
+drawn() { got=$(post bundle) && ! grep -qE 'RECEIPT_UN(SIGNED|PROVEN)' answer; } # the gateway may know the receipt from earlier batches only
 await drawn && [ "$got" = 202 ] && grep -q "\"receipt\":\"$receipt\",\"state\":\"pending\"" answer || fail "a claim by HTTP: $(cat answer)"
 await paid || fail "it is not paid: $(cat story)"
 claimed() { [ "$(post bundle)" = 409 ] && grep -q RECEIPT_CLAIMED answer; } # once the gateway has that batch, too
@@ -193,6 +195,7 @@ eval "$(sed -n 's/^ *earned by these: *//p' story) --quiet" >kept || fail "what 
 grep -q ReplicaAdded kept || fail "what a node keeps: $(cat kept)"
 dsdn-replay $log --receipts --quiet >out || fail "replay: $(cat out)"
 grep -q "^paid: .* ${#paid[@]} receipts$" out && grep -q "the sums add up" out || fail "receipts of the log: $(cat out)"
+grep -q '^proofs: *[1-9][0-9]* valid, 0 invalid' out || fail "proofs of the log: $(cat out)"
 [ ${#earned[@]} -ge 3 ] || fail "${#earned[@]} nodes earned"
 for node in "${!earned[@]}"; do
     [ "${earned[$node]}" = $((byte_s[$node] * per / of)) ] ||
@@ -204,4 +207,5 @@ is "balance of the operator" $((100000000000000 - 4 * 50000000000 + operator)) "
 is "balance of the user" $((100000000000000 - rent - bill)) "$(balance user)"
 is "what the validators share" $shared "$(rows supply | member shared)"
 is "the treasury" $treasury "$(rows supply | member treasury)"
+is "what the nodes forfeited" 0 "$(rows pot | member forfeited | sort -u)"
 is "the lease" $((rent + bill - operator - shared - treasury - waiting)) "$(rows lease | member funds)"

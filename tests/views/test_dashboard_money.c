@@ -70,7 +70,7 @@ static struct sum sum_of_point(const struct history *h, uint32_t number)
         sum.made += stage != MONEY_STAGES;
         sum.back += stage == MONEY_BACK;
         assert_int_equal(stage == MONEY_BACK && !r->back, 0);
-        if (stage < MONEY_PAID) sum.owed[stage] += r->units;
+        if (stage < MONEY_PAID) sum.owed[stage] += money_units(r, batch);
         if (stage != MONEY_PAID) continue;
         sum.paid_cnt++;
         sum.earned += dsdn_reward_split(r->units).node;
@@ -187,6 +187,44 @@ static void went_back(const struct history *h, uint32_t number, uint8_t back, ds
     assert_int_equal(money_stage(r, r->at[MONEY_BACK] - 1), r->at[MONEY_SIGNED] ? MONEY_SIGNED : MONEY_OPEN);
 }
 
+/* Under 3.0.0 a receipt has no payer and can shrink, and pots are part of the supply. */
+static void test_pooled(void **unused)
+{
+    (void)unused;
+    struct history *h;
+    struct file other;
+    rent_open(&chain, (struct chain_options){.version = 3, .parameters = {{"claim_ms", 100000}, {"rent_grace_ms", 0}}});
+    chain_set(&chain, "storage_price", PRICE);
+    gives(OK, rent_pay(&chain, BOB, BOB, TOKEN));
+    file_store(&chain, &file, BOB, 1, NODES);
+    file_store(&chain, &other, BOB, 2, NODES);
+    must(history_new(&h, chain.log.engine, &error));
+    chain_at(&chain, chain.time_ms + 500000);
+    look(h);
+    const uint8_t *id = key_bytes(&chain, NODE_0);
+    gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_replica_missing_reported, &(struct dsdn_ev_replica_missing_reported){other.key, id, 0}));
+    look(h);
+    gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_reward_collected, &(struct dsdn_ev_reward_collected){id}));
+    look(h);
+    receipt_sign(&chain, receipt_of(&chain, NODE_0, DSDN_RECEIPT_OPEN));
+    look(h);
+    chain_at(&chain, chain.time_ms + 1000);
+    look(h);
+    gives(OK, file_prove(&chain, &file, NODE_0));
+    look(h);
+    const struct money_receipt *r = money_receipt(&h->money, 0);
+    assert_true(dsdn_zero32(money_payer(chain_state(&chain), r)));
+    assert_int_equal(money_units(r, r->at[MONEY_SIGNED]), 1000);
+    assert_int_equal(money_units(r, history_batch_of(h, h->now.sequence)), 501);
+    assert_int_equal(pots(&h->now.supply), h->now.supply.issued);
+    chain_at(&chain, chain.time_ms + 100000); /* nobody claims it, so it returns to the pot */
+    look(h);
+    assert_int_equal(h->now.supply.receipts, 501);
+    assert_int_equal(pots(&h->now.supply), h->now.supply.issued);
+    history_free(h);
+    chain_close(&chain);
+}
+
 static void test_why_back(void **unused)
 {
     (void)unused;
@@ -223,6 +261,6 @@ static void test_why_back(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_every_batch), cmocka_unit_test(test_bounded),
-                                       cmocka_unit_test(test_why_back)};
+                                       cmocka_unit_test(test_why_back), cmocka_unit_test(test_pooled)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -69,8 +69,30 @@ static void many_receipts(void **unused)
     chain_close(&chain);
 }
 
+static void a_missed_draw(void **unused)
+{
+    (void)unused;
+    struct file f;
+    rent_open(&chain, (struct chain_options){.version = 3, .parameters = {{"answer_ms", 1000}, {"rent_grace_ms", 0}}});
+    chain_set(&chain, "storage_price", PRICE);
+    gives(OK, rent_pay(&chain, BOB, BOB, TOKEN));
+    file_store(&chain, &f, BOB, 1, NODES);
+    chain_at(&chain, chain.time_ms + 500000);
+    assert_true(says("\"uncollected\":{\"units\":\"500\",\"count\":1}"));
+    assert_true(says("collects automatically from 1970-01-29 00:16:40 UTC"));
+    gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_reward_collected, &(struct dsdn_ev_reward_collected){key_bytes(&chain, NODE_0)}));
+    receipt_sign(&chain, receipt_of(&chain, NODE_0, DSDN_RECEIPT_OPEN));
+    chain_at(&chain, chain.time_ms + 1000);
+    assert_true(says("\"undrawn\":{\"units\":\"500\",\"count\":1}"));
+    assert_false(says("\"step\":\"refused\""));
+    chain_at(&chain, chain.time_ms + 1000);
+    assert_true(says("\"forfeited\":\"500\",\"fine\":\"500\""));
+    assert_true(says("\"step\":\"fine\""));
+    chain_close(&chain);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(many_receipts)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(many_receipts), cmocka_unit_test(a_missed_draw)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -94,9 +94,11 @@ static int look_at_receipt(struct money *m, const struct computing *c, const str
         m->now.receipts += now->reward + now->paid;
     }
     r = (struct money_receipt *)m->receipts.start + *of - 1;
-    if (!r->at[MONEY_PAID]) { /* losses and fines may have been deducted */
-        m->now.receipts -= r->units - (now->reward + now->paid);
-        r->units = now->reward + now->paid;
+    if (now->reward + now->paid < r->units) {
+        r->deducted = r->units - (now->reward + now->paid);
+        r->deducted_at = batch;
+        r->units -= r->deducted;
+        m->now.receipts -= r->deducted;
     }
     const bool got[] = {[MONEY_OPEN] = true,
                         [MONEY_SIGNED] = now->signed_ms > 0,

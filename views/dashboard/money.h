@@ -21,7 +21,9 @@ enum money_back {
 
 /* A receipt.  Batches are counted from the history's first, + 1; 0: that did not happen yet. */
 struct money_receipt {
-    uint64_t units;            /* the whole reward */
+    uint64_t units;            /* the whole reward, less */
+    uint64_t deducted;         /* losses and fines, */
+    uint32_t deducted_at;      /* which this batch deducted */
     uint32_t node, payer;      /* rows: of a node; of a lease, or of an account where computing was paid; payer is
                                   DSDN_NO_ROW for a receipt over all holdings */
     uint32_t at[MONEY_STAGES]; /* batch behind which it got to each stage */
@@ -70,6 +72,11 @@ static inline const struct money_receipt *money_receipt(const struct money *m, u
 static inline const uint8_t *money_key(const struct money *m, uint32_t number)
 {
     return (const uint8_t *)m->keys.start + (size_t)32 * number;
+}
+/* money_units: what a receipt was worth behind a batch. */
+static inline uint64_t money_units(const struct money_receipt *r, uint32_t batch)
+{
+    return batch < r->deducted_at ? r->units + r->deducted : r->units;
 }
 /* money_stage: where a receipt stood behind a batch; MONEY_STAGES: it was not made yet. */
 enum money_stage money_stage(const struct money_receipt *r, uint32_t batch);

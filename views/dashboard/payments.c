@@ -56,7 +56,7 @@ static void put_receipt(struct dsdn_text *t, const struct bills *bills, uint32_t
     dsdn_text_key(t, "node");
     node_json(t, bills->state, r->node);
     dsdn_text_member_hex(t, "payer", money_payer(bills->state, r), 32);
-    dsdn_text_member_decimal(t, "units", r->units);
+    dsdn_text_member_decimal(t, "units", money_units(r, batch));
     dsdn_text_member_string(t, "stage", stages[stage]);
     dsdn_text_member_u64(t, "batch", bills->history->first + r->at[stage] - 1);
     dsdn_text_member_u64(t, "time_ms", time_of_batch(bills->history, r->at[stage]));
