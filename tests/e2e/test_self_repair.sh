@@ -53,7 +53,7 @@ if [ "$members" != 1 ]; then
     done
     authority=(--committee committee-1.json)
 fi
-succeeds dsdn-coordinator init --network repair --chain-id celestia --da "$da" --token-file token.read --feature-level 2 \
+succeeds dsdn-coordinator init --network repair --protocol 3.0.0 --chain-id celestia --da "$da" --token-file token.read --feature-level 2 \
     "${authority[@]}" --account "$(dsdn key user/key)=100000" --account "$(dsdn key operator/key)=100000" \
     ${DSDN_LEAVE_MS:+--parameter "leave_ms=$DSDN_LEAVE_MS"} -o genesis.json
 for m in $(seq "$members"); do
@@ -84,6 +84,8 @@ add_node() {
     run_node "$1"
     await health_is "$1" true || fail "node $1 is not reached: $(cat health)"
 }
+node_rows() { dsdn-replay query coordinator-1/log --table node --format ndjson --quiet >nodes; }
+all_placed() { call devnet.Produce '[4]' >produced && node_rows && ! grep -q '"unplaced":[12]' nodes; }
 metric() { fetch "$coordinator/metrics" | sed -n "s/^dsdn_$1 //p"; }
 metric_is() { [ "$(metric "$1")" = "$2" ]; }
 metric_above() { [ "$(metric "$1")" -gt "$2" ]; }
@@ -109,6 +111,7 @@ all_files_read_back() {
 }
 
 for node in a b c; do add_node $node; done
+await all_placed || fail "the nodes get no ring positions"
 echo "a short letter" >letter
 head -c 700000 /dev/urandom >film
 for file in letter film; do succeeds dsdn upload $file --quiet; done
@@ -144,36 +147,38 @@ for pair in a:d b:e c:f; do
     add_node "${pair#*:}"
     for _ in 1 2 3 4 5 6; do advance 90; done
     await quarantined "$dead" || fail "node $dead stays in service"
-    advance $((${DSDN_LEAVE_MS:-1200000} / 1000))
+    # A longer step would count as an outage.
+    for _ in $(seq $((${DSDN_LEAVE_MS:-1200000} / 400000))); do advance 400; done
     await metric_is replicas_unavailable 0 && await metric_is replicas_available "$replicas" ||
         fail "the replicas of node $dead are not rebuilt: $(dsdn status film 2>&1)"
 done
 all_files_read_back
 
 # ---- new nodes take over replicas, and the old ones are dropped only then ----
-# One pair of new nodes in a hundred comes after all holders on the placement ring (docs/formats/reducers.md) and rightly gets nothing.
-displaces() { # displaces KEY HOLDER...: for some chunk, the ring has this key before one of the holders
+# A new node may come after all holders on the placement ring (docs/formats/v3-durability.md) and rightly get nothing.
+displaces() { # displaces NODE HOLDER...: for some chunk, the ring has this node before one of the holders
     python3 - "$@" <<'END'
 import hashlib, json, struct, sys
+salt = {row['id']: row['salt'] for row in map(json.loads, open('nodes'))}
 def distance(node, start):
-    hashes = (hashlib.sha256(b'\x0bdsdn/ring/1' + bytes.fromhex(node) + bytes([j])).digest() for j in range(8))
+    hashes = (hashlib.sha256(b'\x0bdsdn/ring/1' + bytes.fromhex(node + salt[node]) + bytes([j])).digest() for j in range(8))
     return min((place - start) % 2**64 for h in hashes for place in struct.unpack('<4Q', h))
 starts = (int(row.get('place', 0)) or int(row['chunk'][:16], 16) for row in map(json.loads, open('chunks')))
 sys.exit(not any(distance(sys.argv[1], s) < distance(holder, s) for s in starts for holder in sys.argv[2:]))
 END
 }
 dsdn-replay query coordinator-1/log --table chunk --format ndjson --quiet >chunks || fail "the chunks cannot be listed"
-install -d -m 700 g
-draw_key() { rm -f g/key && displaces "$(dsdn key g/key)" "${id[d]}" "${id[e]}" "${id[f]}"; }
-await draw_key || fail "no key comes before a holder on the ring"
-removed=$(events 'type == ReplicaRemoved') # replicas may also have moved while nodes were replaced
-for node in g h; do add_node $node; done
+reported=$(events 'type == ReplicaMissingReported')
+for node in {g..z}; do
+    add_node "$node"
+    await all_placed || fail "node $node gets no ring positions"
+    displaces "${id[$node]}" "${id[d]}" "${id[e]}" "${id[f]}" && break
+done
 moved() {
     call devnet.Produce '[6]' >produced
-    [ "$(events "type == ReplicaAdded && (author == ${id[g]} || author == ${id[h]})")" != 0 ] &&
-        [ "$(events 'type == ReplicaRemoved')" -gt "$removed" ]
+    [ "$(events "type == ReplicaAdded && author == ${id[$node]}")" != 0 ]
 }
-await moved || fail "the new nodes get nothing"
-[ "$(events 'type == ReplicaMissingReported')" -le "$(events 'type == ReplicaHealed')" ] ||
-    fail "a chunk lacked a replica while it moved"
+await moved || fail "the new node gets nothing"
+await metric_is replicas_available "$replicas" || fail "the old replica stays"
+[ "$(events 'type == ReplicaMissingReported')" = "$reported" ] || fail "a chunk lacked a replica while it moved"
 [ "$(events 'author == authority && outcome != OK')" = 0 ] || fail "events of the authority were rejected"
