@@ -3,6 +3,7 @@
 
 #include "roles/authority/isolation.h"
 #include "roles/receipts/pot.h"
+#include "roles/receipts/queries.h"
 #include "roles/reducers.h"
 #include "tests/simulator/players/disks.h"
 
@@ -157,6 +158,18 @@ static void count_live(const uint8_t owner[32], const struct dsdn_row_node *node
     live_cnt += dsdn_equal32(counted->wallet->key.public_key, node->operator);
 }
 
+static uint64_t unclaimed(const uint8_t node[32])
+{
+    const struct dsdn_state *s = players_state();
+    const struct dsdn_table *receipts = &s->tables[dsdn_TABLE_receipt];
+    uint64_t sum = 0;
+    for (uint32_t row = 0; row < receipts->row_end; row++) {
+        const struct dsdn_row_receipt *r = dsdn_receipt_at(s, row);
+        if (dsdn_table_live(receipts, row) && dsdn_equal32(r->node, node) && r->state != DSDN_RECEIPT_PAID) sum += r->reward;
+    }
+    return sum;
+}
+
 static struct result result_of(const struct operator *o)
 {
     const struct dsdn_state *s = players_state();
@@ -165,6 +178,7 @@ static struct result result_of(const struct operator *o)
         const struct dsdn_row_node *n = row_of(o->nodes[i]);
         uint32_t pot = dsdn_pot_find(s, n->id);
         r.slashed += NODE_STAKE - dsdn_stake_of(s, n->id, n->operator, n->role);
+        r.pending += NODE_SHARE * (double)unclaimed(n->id);
         if (pot == DSDN_NO_ROW) continue;
         r.forfeited += dsdn_pot_at(s, pot)->forfeited;
         r.pending += NODE_SHARE * (double)dsdn_collection_of(s, n->id, dsdn_head(s)->time_ms).reward;
@@ -183,7 +197,7 @@ static void check(const struct operator *o, const char *name, double honest_inco
     double total = r.income * o->node_cnt;
     if (o->strategy == HONEST) {
         SIM_CHECK(!r.slashed && !row_of(o->nodes[0])->fault1_ms, "%s lost stake", name);
-        SIM_CHECK(o->earned && total > 0.9 * o->due, "%s was not paid for what it stored", name);
+        SIM_CHECK(o->earned && total > 0.9 * o->due, "%s got %.0f of %.0f", name, total, o->due);
         return;
     }
     SIM_CHECK(!r.live, "the replicas of \"%s\" were not rebuilt", name);

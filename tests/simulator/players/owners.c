@@ -131,6 +131,15 @@ static double price_of(const struct owner *o)
     return (double)(o->paid - o->withdrawn - lease_of(o).left) / o->value;
 }
 
+/* The value is sampled every ten minutes, which limits the precision.  Losing and rebuilding one copy can restart a grace period of
+ * which up to a third is used. */
+static void check_price(const struct owner *o, const char *name)
+{
+    uint64_t grace_s = (uint64_t)DSDN_SETTING(players_state(), rent_grace_ms) / 1000;
+    uint64_t one_copy = o->arrears_ms ? dsdn_rent_cost(players_state(), dsdn_rent_size(FILE_BYTES, o->file_cnt), grace_s) : 0;
+    SIM_CHECK(price_of(o) * o->value + (double)one_copy > 0.98 * o->value, "\"%s\" got storage too far below the list price", name);
+}
+
 static void check_all_copies(void)
 {
     const struct dsdn_state *s = players_state();
@@ -148,8 +157,7 @@ void owners_report(void)
         printf("%-26s %9.0f %11.0f %9u %13.1f %12.1f %10.2f %%\n", names[i], price_of(o) * o->value, o->value, o->payments,
                (double)o->stored_ms / (double)DAY, (double)o->arrears_ms / (double)DAY, 100 * price_of(o));
     }
-    /* The value is sampled every ten minutes, which limits the precision. */
-    for (uint32_t i = 0; i < OWNERS; i++) SIM_CHECK(price_of(&owners[i]) > 0.98, "\"%s\" got storage below the list price", names[i]);
+    for (uint32_t i = 0; i < OWNERS; i++) check_price(&owners[i], names[i]);
     SIM_CHECK(price_of(&owners[PAYS_AHEAD]) < 1.02, "the honest owner paid more than the list price");
     SIM_CHECK(lease_of(&owners[WITHDRAWS]).over && !lease_of(&owners[WITHDRAWS]).bytes, "unpaid files are still stored");
     SIM_CHECK(owners[IN_ARREARS].arrears_ms > owners[IN_ARREARS].stored_ms * 3 / 4, "the late owner was not late");

@@ -57,7 +57,8 @@ static void play(uint64_t seed, uint64_t span_ms, const char *parameters)
     run_until(span_ms + 2 * HOUR);
     owners_read();
 
-    printf("seed %llu: %.1f days; amounts in base units\n", (unsigned long long)seed, (double)sim.now_ms / (double)DAY);
+    printf("seed %llu: %.1f days, of which the fair clock left out %llu minutes; amounts in base units\n", (unsigned long long)seed,
+           (double)sim.now_ms / (double)DAY, (unsigned long long)(dsdn_head(players_state())->outage_ms / MINUTE));
     operators_report();
     owners_report();
     SIM_CHECK(dsdn_supply_sound(players_state()), "the supply does not add up");
