@@ -2,6 +2,7 @@
 #ifndef DSDN_ROLES_RECEIPTS_QUERIES_H
 #define DSDN_ROLES_RECEIPTS_QUERIES_H
 
+#include "roles/receipts/pot.h"
 #include "roles/tables.h"
 #include "statemachine/catalogue.h"
 

@@ -1,6 +1,6 @@
 /* stories.c: owners pay for storage, and nodes collect it. */
 #include "roles/generator/model.h"
-#include "roles/receipts/pot.h"
+#include "roles/receipts/queries.h"
 #include "roles/rent/queries.h"
 #include "statemachine/clock.h"
 
