@@ -17,6 +17,7 @@
 #   DSDN_MEMBERS      3 at the first start: a committee of three coordinators, two of which sign (docs/how-to/run-a-committee.md)
 #   DSDN_OPERATORS    4: one operator per node, as `dsdn run --nodes` requires (1)
 #   DSDN_PARAMETERS   "NAME=VALUE ...": parameters for the genesis
+#   DSDN_PROTOCOL     protocol version for the genesis (as `dsdn-coordinator init`)
 #   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH are
 #                     remembered from `start`
 #   DSDN_PORTS        use free ports from this number upwards instead of random ones
@@ -118,6 +119,7 @@ genesis() { # genesis OPTION...: the network, with its first accounts
     local parameter k
     # The log knows a workload for claim_ms: as long as its node keeps the result.
     [[ ${DSDN_PARAMETERS:-} == *claim_ms=* ]] || set -- "$@" --parameter claim_ms=259200000
+    [ -z "${DSDN_PROTOCOL:-}" ] || set -- "$@" --protocol "$DSDN_PROTOCOL"
     for parameter in ${DSDN_PARAMETERS:-}; do set -- "$@" --parameter "$parameter"; done
     for k in $(seq "$operators"); do set -- "$@" --account "$(account "$(operator "$k")")"; done
     "$bin/dsdn-coordinator" init --network dev --chain-id devnet-1 -o "$dev/genesis.json" --feature-level 2 \

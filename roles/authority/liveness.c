@@ -4,6 +4,7 @@
 #include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/storage/queries.h"
+#include "roles/storage/stripe.h"
 
 #include <stdlib.h>
 
@@ -186,6 +187,24 @@ static bool serves(const struct dsdn_node_health *h, const uint8_t chunk[32])
     return i == h->doubt_cnt || h->doubts[i].strikes < DSDN_LIVENESS_STRIKES;
 }
 
+/* A piece that no node serves can still be read if k others of its stripe are served. */
+static bool decodable(const struct dsdn_state *s, uint32_t chunk, struct dsdn_node_health *const *by_row)
+{
+    struct dsdn_stripe stripe;
+    uint32_t served = 0;
+    if (!dsdn_stripe_of(s, chunk, &stripe)) return false;
+    for (uint32_t row = 0; row < stripe.n; row++) {
+        const struct dsdn_row_chunk *k = stripe.piece[row] == DSDN_NO_ROW ? NULL : dsdn_chunk_at(s, stripe.piece[row]);
+        bool any = false;
+        for (uint32_t i = 0; k && i < k->holders_cnt && !any; i++) {
+            const struct dsdn_node_health *h = by_row[k->holders[i]];
+            any = h && held_live(s, k->chunk, h->id) && serves(h, k->chunk);
+        }
+        served += any;
+    }
+    return served >= stripe.k;
+}
+
 static void survey_chunk(struct dsdn_liveness *l, const struct dsdn_state *s, uint32_t row,
                          struct dsdn_node_health *const *by_row)
 {
@@ -209,7 +228,7 @@ static void survey_chunk(struct dsdn_liveness *l, const struct dsdn_state *s, ui
     }
     l->totals.available += available;
     l->totals.degraded += available < dsdn_object_at(s, k->object)->rf;
-    l->totals.lost += !available;
+    l->totals.lost += !available && !decodable(s, row, by_row);
 }
 
 /* ---- nodes that do not follow the log ---- */

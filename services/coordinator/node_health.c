@@ -84,7 +84,7 @@ void node_health_metrics(const struct coordinator *c, struct dsdn_text *t)
     put_gauge(t, "replicas_available", "live replicas that are not known to be unreachable or bad", n->available);
     put_gauge(t, "replicas_unavailable", "replicas that are live in the log, but unreachable or bad", n->unavailable);
     put_gauge(t, "chunks_degraded", "stored chunks with fewer available replicas than wanted", n->degraded);
-    put_gauge(t, "chunks_unavailable", "stored chunks without an available replica", n->lost);
+    put_gauge(t, "chunks_unavailable", "stored chunks without an available replica, unless they can be decoded", n->lost);
     put_gauge(t, "repair_mass_failure", "1 while too many nodes fail for probes alone to start a repair",
               suspended(l));
     dsdn_text_format(t, "# TYPE dsdn_probes counter\n# HELP dsdn_probes probes of storage nodes, by result\n");

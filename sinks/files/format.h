@@ -4,6 +4,8 @@
  * MiB itself chunk 1..n   the bytes of a larger file, chunk_bytes each as stored, the last one perhaps
  * shorter
  *
+ * An erasure-coded file has several copies of the manifest, and then stripes of data and parity pieces of one size.
+ *
  * Public files are stored as they are.  Private ones are cut into texts of 65,520 bytes, each stored as a
  * segment of 65,536 with its tag, so four make a leaf and every place follows from arithmetic: a range of a
  * file is a range of leaves, and whoever has these can open them.

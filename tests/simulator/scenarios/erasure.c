@@ -185,6 +185,8 @@ SCENARIO(erasure, 2)
     sim_set_idle(SECOND);
     SIM_CHECK(pieces_up(&files[0], 5, 12) == 8 && is_whole(&files[2]), "eight nodes hold other pieces than they should");
     read_back(&files[1]);
+    const char *metrics = http_get(network.users[0]->machine, network.coordinator, "/metrics").body;
+    SIM_CHECK(strstr(metrics, "\ndsdn_chunks_degraded 8\n") && strstr(metrics, "\ndsdn_chunks_unavailable 0\n"), "wrong metrics");
     check_status(&files[0], 1, DSDN_OK);
     check_refused((struct test_file){.name = "late", .size = 10, .data = 8, .parity = 4}, DSDN_E_INCOMPLETE, "needs 12 nodes, but only 8");
 

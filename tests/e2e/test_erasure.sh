@@ -1,0 +1,42 @@
+#!/bin/bash
+# The options and output of `dsdn` for erasure-coded files.  The simulator covers repair.
+# usage: test_erasure.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+bin=$(realpath "$1")
+run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
+work=$(in_memory)
+export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
+trap '"$run" stop; rm -rf "$work"' EXIT
+cd "$work" || exit 1
+DSDN_PROTOCOL=3.0.0 "$run" start >out 2>err || { cat err; exit 1; }
+head -c 1500000 /dev/urandom >film
+
+for code in 8 8+ +4 8+4x; do refuses 1 "such as 8+4" dsdn upload film --erasure $code; done
+for code in 0+4 8+0 12+5 99999999999999999999+1; do refuses 1 "at most 16 pieces" dsdn upload film --erasure $code; done
+refuses 6 "needs 12 nodes, but only 4" dsdn upload film --erasure 8+4
+ends 0 dsdn estimate film --erasure 2+2 --copies 2
+says "--copies has no effect" err
+says "7 pieces"
+
+ends 0 dsdn upload film --erasure 2+2
+ends 0 dsdn upload film --erasure 2+2
+says "already stored" err
+ends 0 dsdn verify film
+says "7 of 7 pieces passed"
+says "2 more of its nodes can fail"
+
+"$run" kill 1
+"$run" kill 2
+ends 0 dsdn get film -o back
+cmp film back || fail "the file came back with other bytes"
+dsdn status film >out 2>err
+says "erasure code 2+2"
+says "0 more of its nodes can fail"
+"$run" kill 3
+refuses 6 "cannot be read now" dsdn status film
+says "too few pieces"
+
+[ $failed = 0 ] && echo "all good"
+exit $failed
