@@ -92,6 +92,7 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_COMPONENTS_ALL development)
 if(DSDN_PROGRAMS)
   list(APPEND CPACK_COMPONENTS_ALL programs)
+  set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SHLIBDEPS ON) # what libdsdn-client.so links, such as ISA-L
 endif()
 set(CPACK_COMPONENT_PROGRAMS_DESCRIPTION "event-sourced replay engine of a storage network: programs")
 set(CPACK_DEBIAN_PROGRAMS_PACKAGE_NAME dsdn)
