@@ -303,7 +303,7 @@ void network_create(uint64_t seed, struct network_plan plan)
     network.coordinator = daemon_new(DAEMON_COORDINATOR, "coordinator");
     struct genesis_options genesis = {.output = GENESIS_FILE,
                                       .network = "simulated",
-                                      .protocol = DSDN_PROTOCOL(plan.version ? plan.version : 2, 0, 0),
+                                      .protocol = DSDN_PROTOCOL(plan.version ? plan.version : 3, 0, 0),
                                       .level = plan.version == 1 ? 1 : 2,
                                       .da = CELESTIA_URL,
                                       .chain_id = "celestia",
