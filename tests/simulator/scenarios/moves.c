@@ -99,14 +99,14 @@ SCENARIO(moves_leaving, 2)
 
     struct daemon *d = holder_of(&single);
     USER_DOES(network.operator, action_retire, d);
-    SIM_CHECK(all_staying() && !node_of(d)->replica_cnt && node_of(d)->status == DSDN_NODE_CLOSED, "the node has not left");
+    SIM_AWAIT(node_of(d)->status == DSDN_NODE_CLOSED, MINUTE); /* the operator may read the log before the coordinator */
+    SIM_CHECK(all_staying() && !node_of(d)->replica_cnt, "the node still has replicas");
     machine_lose_power(d->machine);
     USER_DOES(network.users[0], action_get, &single);
 
     d = holder_of(&single); /* it leaves without retiring, and keeps running */
     USER_DOES(network.operator, action_deregister, d);
-    SIM_AWAIT(all_staying(), 10 * MINUTE);
-    SIM_CHECK(!node_of(d)->replica_cnt, "the node still has replicas");
+    SIM_AWAIT(all_staying() && !node_of(d)->replica_cnt, 10 * MINUTE);
     machine_lose_power(d->machine);
     USER_DOES(network.users[0], action_get, &single);
     USER_DOES(network.users[0], action_get, &pair);
