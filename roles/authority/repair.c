@@ -116,14 +116,22 @@ static void question_idle(struct planning *p, const struct dsdn_node_health *h)
     if (r && !h->doubt_cnt) question(p, r);
 }
 
-/* A deregistered node cannot be quarantined.  If it was switched off early, its replicas should not pass for sources until
- * retire_end, so they are challenged one after another. */
+/* No sweep will find out soon whether the node still has its live replicas.  A deregistered node keeps them until retire_end, and
+ * one that is out of service is swept only once, after which it can prove them again. */
+static bool unswept(const struct planning *p, const struct dsdn_row_node *n)
+{
+    return n->status == DSDN_NODE_CLOSED ||
+           (n->status != DSDN_NODE_ACTIVE && dsdn_time_after(n->status_ms, DSDN_SETTING(p->state, leave_ms)) < p->time_ms);
+}
+
+/* If such a node is switched off, its replicas should not pass for sources, so they are challenged one after another. */
 static void question_departed(struct planning *p, struct dsdn_node_health *h)
 {
     if (!dsdn_state_v3(p->state) || !h->misses || h->failing_ms < p->liveness->grace_ms) return;
     const struct dsdn_row_replica *r = replica_of(p->state, h->sample, h->id);
+    uint32_t asked = p->questions;
     if (r) question(p, r);
-    memset(h->sample, 0, 32); /* the next survey draws another replica */
+    if (p->questions == asked) memset(h->sample, 0, 32); /* the next survey draws another replica */
 }
 
 /* Asks the node for one replica through the log, which does not depend on the coordinator's route to it.
@@ -223,7 +231,7 @@ void dsdn_repair_plan(struct dsdn_liveness *l, const struct dsdn_state *s, uint6
             set_status(&p, n, DSDN_NODE_ACTIVE, DSDN_REASON_UNREACHABLE);
         if (!h->misses) question_doubts(&p, h);
         if (!h->strikes && n->status == DSDN_NODE_ACTIVE) question_idle(&p, h);
-        if (n->status == DSDN_NODE_CLOSED) question_departed(&p, h);
+        if (unswept(&p, n)) question_departed(&p, h);
         h->blocks = false; /* another member may make the assignment; if not, the next plan finds it waiting again */
     }
 }

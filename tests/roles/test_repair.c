@@ -243,6 +243,7 @@ static void network_with(struct world_options options, int nodes, uint8_t rf, in
     o.chunk_count = CHUNKS;
     start_coordinators();
     join(nodes);
+    if (options.version >= 3) run(2 * MINUTE); /* ring_wait_ms */
     expect_result(play(net.w, &net.w->owner[0], dsdn_EVENT_object_declared, &o), OK);
     declare_chunks(STORED);
     run(MINUTE);
@@ -350,6 +351,20 @@ static void a_node_out_of_service_is_still_a_source(void **unused)
     run(62 * MINUTE);
     assert_int_equal(live_on(0), 0);
     expect_whole();
+}
+
+/* Its last replicas must not stay live for ever, or it would get its stake back after abandoning them. */
+static void a_node_that_vanishes_after_its_sweep_is_challenged(void **unused)
+{
+    (void)unused;
+    network_with((struct world_options){.version = 3}, 1, 1, 1);
+    expect_result(status(net.w, 0, DSDN_NODE_QUARANTINED, 0), OK);
+    run(62 * MINUTE);
+    assert_int_equal(live_on(0), STORED);
+    assert_int_equal(net.questions, 0);
+    net.hosts[0].off = true;
+    run(8 * HOUR);
+    assert_int_equal(live_on(0), 0);
 }
 
 static void uploads_avoid_an_unreachable_node(void **unused)
@@ -844,6 +859,7 @@ int main(void)
         TEST(a_node_that_returns_is_released),
         TEST(the_last_replica_is_kept),
         TEST(a_node_out_of_service_is_still_a_source),
+        TEST(a_node_that_vanishes_after_its_sweep_is_challenged),
         TEST(uploads_avoid_an_unreachable_node),
         TEST(uploads_avoid_a_stalled_node),
         TEST(uploads_avoid_a_new_node_that_is_stalled),

@@ -274,7 +274,7 @@ static inline void check_books(struct world *w)
         const struct dsdn_row_node *n = dsdn_node_at(s, row);
         assert_int_equal(n->replica_cnt, node[row].replicas);
         assert_int_equal(n->used_bytes, node[row].bytes);
-        assert_int_equal(n->on_ring, n->status == DSDN_NODE_ACTIVE && n->role == 1 &&
+        assert_int_equal(n->on_ring, n->status == DSDN_NODE_ACTIVE && n->role == 1 && !n->unplaced &&
                                          n->used_bytes + (64 << 20) <= (uint64_t)n->capacity_gb << 30);
         on_ring += n->on_ring;
         if (n->status == DSDN_NODE_CLOSED) continue;
