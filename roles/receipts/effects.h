@@ -48,6 +48,13 @@ void dsdn_pot_begin(struct dsdn_context *c, const struct dsdn_replica_rows *rows
 /* It stops earning.  Unless its chunk is to go, its part of the period's rent is forfeited and a draw of it is missed. */
 void dsdn_pot_end(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint64_t size, bool lost);
 
+/* When the weight of a replica in its node's current period begins, or 0 if it does not earn.  A suspect replica keeps this in
+ * earns_ms. */
+uint64_t dsdn_pot_weight_start(const struct dsdn_state *s, uint32_t replica);
+
+/* A suspect replica is live again.  It gets back the weight from start_ms to lost_ms, as far as that is in the current period. */
+void dsdn_pot_restore(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint64_t start_ms, uint64_t lost_ms);
+
 /* A live replica has answered its challenge. */
 void dsdn_draw_proven(struct dsdn_context *c, const struct dsdn_replica_rows *rows);
 

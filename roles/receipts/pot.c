@@ -78,6 +78,28 @@ void dsdn_pot_end(struct dsdn_context *c, const struct dsdn_replica_rows *rows, 
     r->earns_ms = 0;
 }
 
+uint64_t dsdn_pot_weight_start(const struct dsdn_state *s, uint32_t replica)
+{
+    const struct dsdn_row_replica *r = dsdn_replica_at(s, replica);
+    uint32_t row = r->earns ? dsdn_pot_find(s, r->node) : DSDN_NO_ROW;
+    if (row == DSDN_NO_ROW) return 0;
+    return r->earns_ms > dsdn_pot_at(s, row)->collected_ms ? r->earns_ms : dsdn_pot_at(s, row)->collected_ms;
+}
+
+/* Moving earns_ms back puts the weight into the next draw, so the rent is proved like any other. */
+void dsdn_pot_restore(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint64_t start_ms, uint64_t lost_ms)
+{
+    struct dsdn_row_replica *r = dsdn_replica_edit(c->state, rows->replica);
+    uint32_t row = r->earns ? dsdn_pot_find(c->state, r->node) : DSDN_NO_ROW;
+    r->earns_ms = 0;
+    if (row == DSDN_NO_ROW) return;
+    struct dsdn_row_pot *pot = dsdn_pot_edit(c->state, row);
+    uint64_t seconds = dsdn_capped_sub(lost_ms / 1000, (start_ms > pot->collected_ms ? start_ms : pot->collected_ms) / 1000);
+    uint64_t pages = dsdn_pot_pages(dsdn_rent_size(dsdn_chunk_at(c->state, rows->chunk)->size, 1));
+    pot->lost = dsdn_capped_sub(pot->lost, dsdn_capped_mul(pages, seconds));
+    r->earns_ms = dsdn_capped_sub(c->time_ms, 1000 * seconds);
+}
+
 /* ---- money ---- */
 
 void dsdn_pot_credit(struct dsdn_state *s, const uint8_t node[32], uint64_t *promise, uint64_t units)

@@ -170,6 +170,12 @@ void dsdn_copies_lost(struct dsdn_context *c, const struct dsdn_replica_rows *ro
         dsdn_replica_deadline(c, rows->replica, dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, abandon_ms)));
 }
 
+/* One slash covers everything that the node had lost by then, and what it loses until its status changes again. */
+static bool already_slashed(const struct dsdn_row_node *n, const struct dsdn_row_replica *r)
+{
+    return r->since_ms <= n->forfeit_ms || (n->status != DSDN_NODE_ACTIVE && n->status_ms <= n->forfeit_ms);
+}
+
 void dsdn_fire_abandon_end(struct dsdn_context *c, const uint8_t subject[72])
 {
     struct dsdn_state *s = c->state;
@@ -178,8 +184,7 @@ void dsdn_fire_abandon_end(struct dsdn_context *c, const uint8_t subject[72])
     const struct dsdn_row_replica *r = dsdn_replica_at(s, replica);
     if (r->state != DSDN_REPLICA_SUSPECT) return;
     dsdn_replica_deadline(c, replica, 0);
-    /* One slash covers everything that the node had lost by then. */
-    if (!unreadable(s, chunk) || r->since_ms <= dsdn_node_at(s, node)->forfeit_ms) return;
+    if (!unreadable(s, chunk) || already_slashed(dsdn_node_at(s, node), r)) return;
     struct dsdn_row_node *n = dsdn_node_edit(s, node);
     n->forfeit_ms = c->time_ms;
     dsdn_operator_slash(c, n->id, n->operator, (uint64_t)DSDN_SETTING(s, slash_abandon_bps));

@@ -97,6 +97,7 @@ static void replica_live(struct dsdn_context *c, const struct dsdn_replica_rows 
 {
     struct dsdn_row_chunk *k = dsdn_chunk_edit(c->state, rows->chunk);
     struct dsdn_row_replica *r = dsdn_replica_edit(c->state, rows->replica);
+    uint64_t start_ms = r->earns_ms, lost_ms = r->since_ms;
     if (r->state == DSDN_REPLICA_SUSPECT) {
         if (dsdn_v3(c) && dsdn_copies_replaced(c->state, rows)) dsdn_replica_mark(c->state, rows, DSDN_LEAVING_REPLACED);
         suspect_remove(k, rows->node);
@@ -111,6 +112,7 @@ static void replica_live(struct dsdn_context *c, const struct dsdn_replica_rows 
         if (dsdn_query_replica(c->state, rows->chunk, rows->node) == DSDN_NO_ROW) return; /* it was the surplus one */
     }
     dsdn_rent_begin(c, rows);
+    if (start_ms) dsdn_pot_restore(c, rows, start_ms, lost_ms);
 }
 
 /* What the node holds grew or shrank by one replica of `size` bytes: whether it has room for another decides
@@ -154,7 +156,9 @@ static void replica_suspect(struct dsdn_context *c, const struct dsdn_replica_ro
 {
     struct dsdn_row_chunk *k = dsdn_chunk_edit(c->state, rows->chunk);
     struct dsdn_row_replica *r = dsdn_replica_edit(c->state, rows->replica);
+    uint64_t start_ms = dsdn_v3(c) ? dsdn_pot_weight_start(c->state, rows->replica) : 0;
     dsdn_rent_end(c, rows, true);
+    r->earns_ms = start_ms;
     dsdn_replica_mark(c->state, rows, DSDN_LEAVING_NO);
     holder_remove(k, rows->node);
     suspect_add(k, rows->node);

@@ -142,11 +142,31 @@ static void a_node_that_might_miss_a_draw_waits(void **unused)
     assert_int_equal(after(1000), 1);
 }
 
+static void set_status(uint8_t status)
+{
+    const struct dsdn_ev_node_status_set e = {.node_id = key_bytes(&chain, NODE_0), .status = status};
+    gives(DSDN_RESULT(OK), chain_event(&chain, -1, dsdn_EVENT_node_status_set, &e));
+}
+
+static void a_node_proves_its_replicas_again_before_it_collects(void **unused)
+{
+    (void)unused;
+    begin(1, 16, 64 * MIB);
+    pot_pass(&chain, POT_PERIOD_MS - POT_DAY_MS);
+    set_status(DSDN_NODE_QUARANTINED);
+    pot_pass(&chain, POT_DAY_MS);
+    assert_int_not_equal(pot_now(&chain)->lost, 0);
+    start(0);
+    assert_int_equal(after(1000), 1);
+    assert_int_equal(pot_now(&chain)->forfeited, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_terabyte_costs_few_bytes_a_month),
                                        cmocka_unit_test_teardown(a_small_reward_waits_six_periods, end),
                                        cmocka_unit_test_teardown(a_request_is_met_one_receipt_ahead, end),
-                                       cmocka_unit_test_teardown(a_node_that_might_miss_a_draw_waits, end)};
+                                       cmocka_unit_test_teardown(a_node_that_might_miss_a_draw_waits, end),
+                                       cmocka_unit_test_teardown(a_node_proves_its_replicas_again_before_it_collects, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
