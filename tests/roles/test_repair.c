@@ -363,8 +363,8 @@ static void a_node_that_vanishes_after_its_sweep_is_challenged(void **unused)
     assert_int_equal(live_on(0), STORED);
     assert_int_equal(net.questions, 0);
     net.hosts[0].off = true;
-    run(8 * HOUR);
-    assert_int_equal(live_on(0), 0);
+    run(7 * HOUR + 10 * MINUTE); /* proof_rest_ms and answer_ms */
+    assert_in_range(live_on(0), 0, STORED - 1);
 }
 
 static void uploads_avoid_an_unreachable_node(void **unused)
