@@ -31,9 +31,10 @@ static int get_all(struct dsdn *client, void *unused, struct dsdn_error *error)
     return rc;
 }
 
+/* With so few chunks, holders refuse many holds because of the pause between two.  A longer leave_ms makes up for that. */
 static void begin(uint64_t seed, uint32_t committee)
 {
-    network_create(seed, (struct network_plan){.nodes = 4, .users = 1, .committee = committee});
+    network_create(seed, (struct network_plan){.nodes = 4, .users = 1, .committee = committee, .version = 3, .parameters = "leave_ms=3600000"});
     network_start();
     USER_DOES(network.users[0], put_all, NULL);
     sim_set_idle(10 * SECOND);
@@ -99,6 +100,31 @@ SCENARIO(isolation_by_a_committee, 1)
     SIM_AWAIT(disk.held_back >= 3, 3 * HOUR);
     check_untouched(1);
     end();
+}
+
+static uint32_t agreements;
+
+static void count_agreement(const struct machine *to, struct outgoing *response)
+{
+    struct dsdn_reply reply;
+    (void)to;
+    if (response->status || dsdn_reply_decode(response->body.bytes, response->body.len, &reply, NULL)) return;
+    agreements += reply.kind == DSDN_ASK_HOLD && reply.status == DSDN_STATUS_OK;
+}
+
+/* A piece has no second holder, so every hold is one of another piece. */
+SCENARIO(isolation_of_pieces, 1)
+{
+    struct test_file file = {.name = "coded", .seed = seed, .size = 30000, .data = 2, .parity = 2};
+    network_create(seed, (struct network_plan){.nodes = 4, .users = 1, .version = 3});
+    network_start();
+    USER_DOES(network.users[0], action_put, &file);
+    agreements = 0;
+    for (uint32_t i = 0; i < network.node_cnt; i++) network.nodes[i]->machine->on_response = count_agreement;
+    sim_set_idle(10 * SECOND);
+    SIM_AWAIT(agreements >= 10, 3 * HOUR);
+    check_untouched(0);
+    network_end();
 }
 
 /* A node of an earlier release answers HOLD with an error that has no MAC. */
