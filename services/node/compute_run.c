@@ -218,6 +218,7 @@ static int run_module(const char *folder, const struct compute_order *order, str
                       struct dsdn_error *error)
 {
     int rc;
+    w->disputed = question->hi != 0;
     if (!is_ordered(order, w, error, &rc)) {
         said->failed = DSDN_NODE_ROOT_DIFFERS;
         return rc;

@@ -19,6 +19,9 @@ struct dsdn_wasm_run;
  * invalid one), TOO_LARGE (past a stated limit), FORMAT (an import, an export or a feature that this machine does not have),
  * NO_MEMORY; the message names place and cause.  Nothing of the module runs.  It is the caller's until dsdn_wasm_unload. */
 int dsdn_wasm_load(const uint8_t *module, size_t len, struct dsdn_wasm_program **out, struct dsdn_error *error);
+/* dsdn_wasm_reload is for a module whose result must be defended.  It also accepts everything that earlier releases did, which had
+ * no limit on unreachable code, and may need a GiB for that. */
+int dsdn_wasm_reload(const uint8_t *module, size_t len, struct dsdn_wasm_program **out, struct dsdn_error *error);
 void dsdn_wasm_unload(struct dsdn_wasm_program *program);
 /* The hash that WorkloadSubmitted names. */
 const uint8_t *dsdn_wasm_program_id(const struct dsdn_wasm_program *program);

@@ -139,6 +139,30 @@ static void dead_code_has_a_bounded_stack(void **state)
     free(before.bytes);
 }
 
+/* Earlier releases ran such a module, and a node that upgrades must still be able to defend the result. */
+static void a_disputed_module_loads_as_before(void **state)
+{
+    (void)state;
+    struct dsdn_wasm_program *p;
+    struct text t = {.bytes = malloc(ROOM)};
+    assert_non_null(t.bytes);
+    PUT(&t, "\0asm\1\0\0\0\1\x48\2\x60\0\1\x7F\x60\0\x40");
+    for (int i = 0; i < 64; i++) PUT(&t, "\x7F");
+    PUT(&t, "\3\3\2\0\1\5\3\1\0\2\7\14\1\10dsdn_run\0\0\12");
+    size_t section = t.len;
+    PUT(&t, "\2");
+    size_t body = t.len;
+    PUT(&t, "\0\0");
+    for (int i = 0; i < (1 << 16) + 1; i++) PUT(&t, "\x10\1");
+    PUT(&t, "\0\13");
+    close(&t, body);
+    PUT(&t, "\3\0\0\13");
+    close(&t, section);
+    assert_int_equal(dsdn_wasm_reload(t.bytes, t.len, &p, NULL), 0);
+    dsdn_wasm_unload(p);
+    refused(t, DSDN_E_TOO_LARGE, "unreachable code");
+}
+
 /* A reference takes one byte of the module and eight of area CONST, which the judge limits. */
 static void segments_fit_the_machine(void **state)
 {
@@ -239,7 +263,7 @@ static void memory(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(too_large), cmocka_unit_test(malformed),
-                                       cmocka_unit_test(dead_code_has_a_bounded_stack),
+                                       cmocka_unit_test(dead_code_has_a_bounded_stack), cmocka_unit_test(a_disputed_module_loads_as_before),
                                        cmocka_unit_test(segments_fit_the_machine), cmocka_unit_test(the_largest_module_runs),
                                        cmocka_unit_test(runs_on), cmocka_unit_test(memory)};
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -245,7 +245,7 @@ bool wasm_count_call(struct wasm_module *m, uint32_t type)
 
 bool wasm_count_operands(struct wasm_module *m, size_t height)
 {
-    return !too_many(m, height, WASM_UNREACHED_MAX, "operands at a time in unreachable code");
+    return m->any_unreached || !too_many(m, height, WASM_UNREACHED_MAX, "operands at a time in unreachable code");
 }
 
 uint32_t wasm_open_blocks(const struct wasm_module *m)

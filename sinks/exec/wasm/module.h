@@ -162,6 +162,7 @@ struct wasm_module {
     struct dsdn_error *error;
     int failed; /* the code */
     bool externref;
+    bool any_unreached; /* WASM_UNREACHED_MAX does not apply */
     uint32_t start; /* function, or WASM_NONE */
 
     WASM_LIST(uint8_t) values;

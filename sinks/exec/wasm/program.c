@@ -191,8 +191,7 @@ static int hash(struct dsdn_wasm_program *p, struct dsdn_error *error)
     return 0;
 }
 
-int dsdn_wasm_load(const uint8_t *module, size_t len, struct dsdn_wasm_program **out,
-                   struct dsdn_error *error)
+static int load(const uint8_t *module, size_t len, bool any_unreached, struct dsdn_wasm_program **out, struct dsdn_error *error)
 {
     *out = NULL;
     if (len > WASM_MODULE_MAX)
@@ -203,6 +202,7 @@ int dsdn_wasm_load(const uint8_t *module, size_t len, struct dsdn_wasm_program *
     int rc = m && p ? 0 : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a program");
     if (!rc) {
         wasm_module_init(m, error);
+        m->any_unreached = any_unreached;
         rc = wasm_decode(module, len, m) ? 0 : m->failed;
         if (!rc) rc = refuse(m, error);
         if (!rc) rc = build(p, m, error);
@@ -214,6 +214,16 @@ int dsdn_wasm_load(const uint8_t *module, size_t len, struct dsdn_wasm_program *
     if (rc) dsdn_wasm_unload(p);
     if (!rc) *out = p;
     return rc;
+}
+
+int dsdn_wasm_load(const uint8_t *module, size_t len, struct dsdn_wasm_program **out, struct dsdn_error *error)
+{
+    return load(module, len, false, out, error);
+}
+
+int dsdn_wasm_reload(const uint8_t *module, size_t len, struct dsdn_wasm_program **out, struct dsdn_error *error)
+{
+    return load(module, len, len <= DSDN_WASM_MODULE_MAX_V2, out, error);
 }
 
 void dsdn_wasm_unload(struct dsdn_wasm_program *p)
