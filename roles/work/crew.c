@@ -94,7 +94,7 @@ void dsdn_fire_seals_due(struct dsdn_context *c, const uint8_t subject[72])
     struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
     uint8_t *const awaited[] = {w->awaited1, w->awaited2};
     for (uint32_t i = 0; i < 2; i++) {
-        if (!dsdn_zero32(awaited[i])) dsdn_worker_silent(c, w, awaited[i]);
+        if (!dsdn_zero32(awaited[i])) memcpy(w->declined, awaited[i], 32);
         release(c->state, awaited[i]);
     }
     if (!can_agree(w)) dsdn_work_again(c, row);

@@ -2,7 +2,7 @@
  *
  * Every eligible worker gets a ticket, which is a hash of its key and of a seed that did not exist at the submission.  The lowest
  * tickets win.  Neither the workload's ID nor a node's key gives an advantage, and a worker that withdraws after it has seen the
- * seed does not change the order of the others. */
+ * seed does not change the order of the others.  What a node did with other workloads does not count: anybody can overload it. */
 #include "log/hash.h"
 #include "roles/chain/queries.h"
 #include "roles/registry/queries.h"
@@ -30,7 +30,7 @@ void dsdn_fire_work_draw(struct dsdn_context *c, const uint8_t subject[72])
 struct candidate {
     uint64_t ticket;
     uint32_t worker, node; /* rows */
-    uint8_t rank;          /* compared before the ticket */
+    bool declined;         /* it comes after all others */
 };
 
 /* Only a relation that both wallets have signed counts.  Anybody can create the others, and could exclude honest nodes so. */
@@ -64,15 +64,14 @@ static uint32_t list_candidates(const struct dsdn_state *s, const struct dsdn_ro
         if (node == DSDN_NO_ROW || !is_eligible(s, w, dsdn_node_at(s, node), time_ms)) continue;
         memcpy(message + 32, worker->node, 32);
         dsdn_tagged("dsdn/work-ticket/3", message, sizeof message, ticket);
-        uint8_t rank = worker->behind_ms > time_ms ? 2 : dsdn_equal32(worker->node, w->declined);
-        out[cnt++] = (struct candidate){dsdn_load64_be(ticket), row, node, rank};
+        out[cnt++] = (struct candidate){dsdn_load64_be(ticket), row, node, dsdn_equal32(worker->node, w->declined)};
     }
     return cnt;
 }
 
 static bool precedes(const struct dsdn_state *s, const struct candidate *a, const struct candidate *b)
 {
-    if (a->rank != b->rank) return a->rank < b->rank;
+    if (a->declined != b->declined) return b->declined;
     if (a->ticket != b->ticket) return a->ticket < b->ticket;
     return memcmp(dsdn_node_at(s, a->node)->id, dsdn_node_at(s, b->node)->id, 32) < 0;
 }

@@ -177,7 +177,10 @@ void dsdn_fire_work_due(struct dsdn_context *c, const uint8_t subject[72])
     if (row == DSDN_NO_ROW) return;
     const struct dsdn_row_workload *w = dsdn_workload_at(c->state, row);
     if (w->state != DSDN_WORK_ASSIGNED || dsdn_work_due(c->state, w) > dsdn_clock(c)) return;
-    dsdn_worker_silent(c, w, w->node);
+    if (dsdn_work_drawn(c->state, w))
+        memcpy(dsdn_workload_edit(c->state, row)->declined, w->node, 32);
+    else
+        dsdn_worker_silent(c, w, w->node);
     dsdn_work_again(c, row);
 }
 

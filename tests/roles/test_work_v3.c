@@ -184,7 +184,7 @@ static void an_attempt_lasts_while_it_can_agree(void **unused)
     result_of(&s, &truth, false);
     gives(OK, post_seal(nodes[1], nodes[1], &s));
     chain_at(&chain, work()->assigned_ms + 30 * MINUTE);
-    assert_int_not_equal(worker_of(declined)->behind_ms, 0);
+    assert_false(dsdn_work_awaits(work(), NULL));
     gives(OK, commit(nodes[0], &s));
     assert_int_equal(work()->state, DSDN_WORK_DONE);
 }
