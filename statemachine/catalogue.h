@@ -160,8 +160,8 @@ struct dsdn_migration {
 struct dsdn_fees {
     /* Adds to rows[], by table of the state, how many rows fees may insert in a batch of this size. */
     void (*rows)(const struct dsdn_state *s, uint32_t bundles, uint32_t events, uint32_t *rows);
-    /* Takes the fee of a pool bundle whose nonce was accepted, or sets *exempt.  A result other than OK is the outcome of all
-     * its events. */
+    /* Takes the fee of a pool bundle whose nonce is good, or sets *exempt.  A result other than OK is the outcome of all
+     * its events; then nothing has changed, and the nonce is not used. */
     dsdn_outcome (*charge)(struct dsdn_context *c, const struct dsdn_bundle *bundle, const struct dsdn_op *ops, bool *exempt);
     /* Called after the last event of every bundle. */
     void (*account)(struct dsdn_context *c, const struct dsdn_bundle *bundle, const struct dsdn_op *ops,

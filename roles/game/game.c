@@ -8,6 +8,7 @@
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/game/queries.h"
+#include "roles/gas/effects.h"
 #include "roles/reducers.h"
 #include "roles/registry/effects.h"
 #include "roles/wasm/judge.h"
@@ -98,10 +99,15 @@ static uint64_t costs_of(const struct dsdn_context *c, const struct dsdn_row_gam
     return dsdn_bps_of(g->bond, dsdn_whole(DSDN_SETTING(c->state, slash_accusation_bps)));
 }
 
+/* Moves are free duties, so the costs pay for their gas first.  Otherwise an operator who challenges its own results could fill the
+ * log for nothing. */
 static void challenger_loses(struct dsdn_context *c, uint32_t row)
 {
+    enum { GAME_GAS = 3800000 }; /* of the longest game */
     struct dsdn_row_game *g = dsdn_game_edit(c->state, row);
-    dsdn_units_free(c->state, &g->bond, g->operator, costs_of(c, g));
+    uint64_t costs = costs_of(c, g);
+    costs -= dsdn_fee_deduct(c, &g->bond, GAME_GAS, costs);
+    dsdn_units_free(c->state, &g->bond, g->operator, costs);
     game_ends(c, row);
 }
 

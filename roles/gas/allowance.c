@@ -40,6 +40,11 @@ bool dsdn_gas_exempt(const struct dsdn_state *s, const uint8_t author[32], uint6
     return full_after(s, full_ms, time_ms, pending) - time_ms < DAY_MS && has_allowance(s, author);
 }
 
+bool dsdn_gas_to_spare(const struct dsdn_state *s, const uint8_t author[32])
+{
+    return !dsdn_gas_price(s) || dsdn_gas_exempt(s, author, dsdn_head(s)->time_ms, dsdn_whole(DSDN_SETTING(s, duty_gas)) / 2);
+}
+
 static struct dsdn_row_allowance *edit_allowance(struct dsdn_state *s, const uint8_t author[32])
 {
     uint32_t row = dsdn_allowance_find(s, author);

@@ -18,4 +18,8 @@ void dsdn_publisher_reward(struct dsdn_context *c, uint64_t *promise, uint64_t r
  * the author can spend it. */
 void dsdn_fee_pay(struct dsdn_context *c, uint64_t fee);
 
+/* dsdn_fee_deduct pays for `gas` at the minimum price out of *promise, but no more than `most`, which the promise must hold.  It
+ * returns the fee, and may set one deadline. */
+uint64_t dsdn_fee_deduct(struct dsdn_context *c, uint64_t *promise, uint64_t gas, uint64_t most);
+
 #endif

@@ -38,7 +38,7 @@ dsdn_outcome dsdn_fee_due(const struct dsdn_fee_terms *terms, uint64_t least, ui
 void dsdn_gas_rows(const struct dsdn_state *s, uint32_t bundles, uint32_t events, uint32_t *rows)
 {
     if (dsdn_head(s)->feature_level < 1) return;
-    rows[dsdn_TABLE_account] += DSDN_PUBLISHERS_MAX + 1; /* a failover changes the sequencer within a batch */
+    rows[dsdn_TABLE_account] += DSDN_PUBLISHERS_MAX + events; /* each event may be a failover or dismissal that names a new key */
     rows[dsdn_TABLE_fee_total] += 1;
     if (!bundles) return;
     rows[dsdn_sys_TABLE_deadline] += 1;
@@ -56,13 +56,10 @@ dsdn_outcome dsdn_gas_charge(struct dsdn_context *c, const struct dsdn_bundle *b
     if (*exempt) return DSDN_RESULT(OK);
 
     dsdn_outcome outcome = dsdn_fee_due(&terms, least, &fee);
-    uint64_t spendable = dsdn_chain_spendable(s, c->author, c->time_ms);
-    if (fee > spendable) {
-        fee = spendable;
-        if (!outcome) outcome = DSDN_UNMET(FEE_TOO_LOW);
-    }
+    if (outcome) return outcome;
+    if (fee > dsdn_chain_spendable(s, c->author, c->time_ms)) return DSDN_UNMET(FEE_TOO_LOW);
     if (fee) dsdn_fee_pay(c, fee);
-    return outcome;
+    return DSDN_RESULT(OK);
 }
 
 /* dsdn_gas_charge has acted on the offer already. */

@@ -47,17 +47,34 @@ static uint64_t pay_publishers(struct dsdn_state *s, uint64_t *promise, uint64_t
     return part * cnt;
 }
 
-void dsdn_fee_pay(struct dsdn_context *c, uint64_t fee)
+/* Divides a fee that supply.held already counts. */
+static void divide_fee(struct dsdn_context *c, uint64_t fee)
 {
     struct dsdn_state *s = c->state;
-    uint64_t held = 0;
-    dsdn_units_hold(s, c->author, &held, fee);
+    uint64_t held = fee;
     uint64_t paid = pay_publishers(s, &held, dsdn_bps_of(fee, PUBLISHER_BPS));
     dsdn_units_share(c, &held, dsdn_bps_of(fee, VALIDATORS_BPS));
     dsdn_units_forfeit(s, &held, held);
     struct dsdn_row_fee_total *totals = edit_totals(s);
     totals->fees = dsdn_capped_add(totals->fees, fee);
     totals->publisher_fees = dsdn_capped_add(totals->publisher_fees, paid);
+}
+
+void dsdn_fee_pay(struct dsdn_context *c, uint64_t fee)
+{
+    uint64_t held = 0;
+    dsdn_units_hold(c->state, c->author, &held, fee);
+    divide_fee(c, held);
+}
+
+uint64_t dsdn_fee_deduct(struct dsdn_context *c, uint64_t *promise, uint64_t gas, uint64_t most)
+{
+    uint64_t fee = dsdn_capped_mul(gas, dsdn_gas_price(c->state));
+    if (fee > most) fee = most;
+    if (!fee) return 0;
+    *promise -= fee;
+    divide_fee(c, fee);
+    return fee;
 }
 
 void dsdn_publisher_reward(struct dsdn_context *c, uint64_t *promise, uint64_t reward)

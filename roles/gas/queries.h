@@ -32,6 +32,9 @@ dsdn_outcome dsdn_fee_due(const struct dsdn_fee_terms *terms, uint64_t least, ui
  * the author's allowance? */
 bool dsdn_gas_exempt(const struct dsdn_state *s, const uint8_t author[32], uint64_t time_ms, uint64_t pending);
 
+/* dsdn_gas_to_spare: gas is off, or this author has more than half of its allowance left. */
+bool dsdn_gas_to_spare(const struct dsdn_state *s, const uint8_t author[32]);
+
 #define DSDN_PUBLISHERS_MAX 256u
 /* dsdn_publishers lists the accounts that receive the sequencer's share: the members of the committee, or else the sequencer's
  * key.  Returns how many there are.  The keys are valid until the next event. */

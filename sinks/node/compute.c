@@ -4,6 +4,7 @@
 
 #include "log/hash.h"
 #include "roles/dsdn.h"
+#include "roles/gas/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/wasm/machine.h"
@@ -369,14 +370,25 @@ static bool put(struct errand *e, const struct dsdn_node_view *v, struct saying 
     return true;
 }
 
+/* A submitter can arrange that answers about its workloads come too late, and rejected duties use up the node's allowance.  So the
+ * second half of it is kept for proofs, heartbeats and disputes, where silence costs money. */
+static void withhold_answer(struct errand *e, uint64_t now_ms)
+{
+    if (e->purpose != ERRAND_FURTHER && (e->purpose != ERRAND_OWN || e->state != DSDN_WORK_ASSIGNED)) return;
+    e->gave_up |= gives_up_at(e) <= now_ms;
+    if (e->step == STEP_READY && e->next_ms <= now_ms) e->next_ms = now_ms + ERRAND_REFUSED_MS;
+}
+
 uint32_t node_compute_put(struct dsdn_node *n, const struct dsdn_node_view *v, struct saying *saying)
 {
     uint32_t events = n->compute.other;
     struct errand *move = NULL; /* it can have 66 KB: one for each bundle, that which is due first */
     const struct dsdn_ev_worker_declared offered = offer(n);
+    bool spare = dsdn_gas_to_spare(v->state, n->options.key->public_key);
     if (n->compute.other) node_put(saying, dsdn_EVENT_worker_declared, &offered);
     for (uint32_t i = 0; i < n->compute.cnt; i++) {
         struct errand *e = &n->compute.errands[i];
+        if (!spare) withhold_answer(e, v->now_ms);
         e->gives_up = gives_up_at(e) <= v->now_ms;
         if (e->gives_up)
             node_put(saying, dsdn_EVENT_workload_failed,

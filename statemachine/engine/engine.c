@@ -255,8 +255,11 @@ static void prefetch_nonces(const struct run *r, const struct dsdn_prepared_bund
 
 static const uint8_t nobody[32]; /* the author in bundles of the authority, and of deadlines */
 
-/* What becomes of all events of a signed bundle: OK when its author and nonce are good; then the nonce is used up. */
-static dsdn_outcome admit(struct run *r, const struct dsdn_bundle *b)
+/* What becomes of all events of a signed bundle: OK when its author and nonce are good; then the nonce is used up.
+ *
+ * A bundle that is refused for its fee keeps its nonce.  The kind is not signed, so a sequencer could otherwise cancel a direct
+ * bundle by publishing it as a pool bundle first. */
+static dsdn_outcome admit(struct run *r, const struct dsdn_bundle *b, const struct dsdn_op *ops, bool *exempt)
 {
     const struct dsdn_catalogue *catalogue = r->e->catalogue;
     struct dsdn_context *c = &r->context;
@@ -265,7 +268,11 @@ static dsdn_outcome admit(struct run *r, const struct dsdn_bundle *b)
         dsdn_outcome known = catalogue->admits(c->state, b->author);
         if (known) return known;
     }
-    uint8_t outcome = dsdn_nonce_judge(c->state, b, c->time_ms, &row);
+    dsdn_outcome outcome = dsdn_nonce_judge(c->state, b, c->time_ms, &row);
+    if (r->fees && !outcome && b->kind == DSDN_BUNDLE_POOL) {
+        outcome = r->fees->charge(c, b, ops, exempt);
+        if (c->state->settling) dsdn_state_settle_event(c->state);
+    }
     if (outcome == DSDN_OUTCOME_OK) dsdn_nonce_accept(c->state, b, row);
     return outcome;
 }
@@ -294,13 +301,9 @@ static void run_bundle(struct run *r, const struct dsdn_prepared_bundle *b)
     bool exempt = false;
     if (b->bundle.kind != DSDN_BUNDLE_AUTHORITY) {
         c->author = b->bundle.author;
-        fixed = admit(r, &b->bundle);
+        fixed = admit(r, &b->bundle, ops, &exempt);
     } else if (dsdn_v3(c) && r->p->batch.header.committee_epoch != dsdn_head(c->state)->authority_epoch) {
         fixed = DSDN_OUTCOME_NOT_AUTHORISED; /* dismissed earlier in this batch: it must not appoint its successor */
-    }
-    if (r->fees && !fixed && b->bundle.kind == DSDN_BUNDLE_POOL) {
-        fixed = r->fees->charge(c, &b->bundle, ops, &exempt);
-        if (c->state->settling) dsdn_state_settle_event(c->state);
     }
     if (r->e->observer) run_observed(r, b, fixed);
     else run_ops(r, b, b->first_op, b->first_op + b->op_cnt, fixed);

@@ -97,10 +97,30 @@ static void only_a_slow_node_gives_up(void **unused)
     assert_int_equal(worker_row(slow->person)->behind_ms, 0);
 }
 
+/* Whatever submitters do, they cannot use up the allowance that the node needs for its proofs. */
+static void half_of_the_allowance_is_kept(void **unused)
+{
+    (void)unused;
+    (void)order(key, 2);
+    struct host *h = host_of(work(key)->awaited1);
+    struct dsdn_state *s = chain_state(&chain);
+    chain_set(&chain, "gas_price_min", 8);
+    assert_int_equal(dsdn_table_reserve(&s->tables[dsdn_TABLE_allowance], 1, &error), 0);
+    uint32_t row = dsdn_allowance_insert(s, work(key)->awaited1);
+    dsdn_allowance_edit(s, row)->full_ms = chain.time_ms + 43200000;
+    assert_int_equal(step(h, 0).runs, 1);
+    run_ends(h, key, 0);
+    stays_idle(h, 0);
+    dsdn_allowance_edit(s, row)->full_ms--;
+    speaks(h, 20000);
+    assert_memory_equal(work(key)->second, key_bytes(&chain, h->person), 32);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {TEST(all_three_are_paid_despite_restarts), TEST(the_outvoted_node_convicts_both_liars),
-                                       TEST(a_drawn_node_says_that_it_failed), TEST(only_a_slow_node_gives_up)};
+                                       TEST(a_drawn_node_says_that_it_failed), TEST(only_a_slow_node_gives_up),
+                                       TEST(half_of_the_allowance_is_kept)};
     return cmocka_run_group_tests(tests, read_module, free_module);
 }
