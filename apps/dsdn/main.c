@@ -180,9 +180,9 @@ static const struct cli_command commands[] = {
      "Encrypts a file and stores it on nodes of different operators and zones.  Keep the original until this exits with status 0,\n"
      "which means that the log records every copy.  To resume an interrupted upload, run the command again.",
      command_upload},
-    {"put", PUT, 1, 1, "put FILE [--copies N] [--public]",
+    {"put", PUT, 1, 1, "put FILE [--copies N | --erasure K+M] [--public]",
      "Like `upload`, but prints the SHA-256 of each stored chunk.", command_put},
-    {"estimate", ESTIMATE, 1, 1, "estimate FILE [--copies N] [--public]",
+    {"estimate", ESTIMATE, 1, 1, "estimate FILE [--copies N | --erasure K+M] [--public]",
      "Shows the size and cost of an upload, and whether the nodes have enough free space, without uploading.  For a program it\n"
      "also shows the maximum cost of `dsdn run`; a WebAssembly module is run locally to count its steps.",
      command_estimate},
@@ -233,8 +233,8 @@ static const struct cli_command commands[] = {
      "cancels it.  NODE is the node's ID or a prefix of it; --node-key also selects a node.",
      command_node},
     {"stake", STAKE, 0, 2, "stake\nstake NODE TOKENS [--withdraw]",
-     "Stakes tokens on a node, or withdraws them.  The stake is slashed if the node misbehaves.  Without arguments it shows your\n"
-     "balance and stakes.",
+     "Stakes tokens on a node, or withdraws them.  The stake is slashed if the node misbehaves or loses the last copy of a chunk.\n"
+     "Without arguments it shows your balance and stakes.",
      command_stake},
     {"rent", RENT, 0, 2, "rent\nrent pay TOKENS [--owner KEY]\nrent renew [LIMIT] [--days N] [--owner KEY]\nrent withdraw TOKENS|all\nrent dismiss",
      "Shows how long the rent for your files lasts.  After that and a grace period all files are deleted, even if the account has tokens.\n"
