@@ -95,9 +95,12 @@ enum dsdn_trial dsdn_isolation_plan(const struct dsdn_liveness *l, const struct 
     if (!probe->size) return DSDN_TRIAL_NONE;
     uint32_t share = h->isolation.hurry ? HURRIED_TRIALS_OF_24 : CALM_TRIALS_OF_24;
     if (h->probes < FIRST_PROBES || (random >> 1) % 24 >= share) return DSDN_TRIAL_PLAIN;
+    /* Whether there is a trial must not depend on the coin, or one kind would be more frequent. */
+    uint32_t probed = testable(s, probe->chunk), spare = testable(s, h->isolation.spare);
+    if (probed == DSDN_NO_ROW || spare == DSDN_NO_ROW || dsdn_equal32(dsdn_chunk_at(s, spare)->leaf_root, probe->leaf_root))
+        return DSDN_TRIAL_PLAIN;
     bool control = random & 1;
-    *held = testable(s, control ? h->isolation.spare : probe->chunk);
-    if (*held == DSDN_NO_ROW) return DSDN_TRIAL_NONE;
+    *held = control ? spare : probed;
     return control ? DSDN_TRIAL_CONTROL : DSDN_TRIAL_ISOLATED;
 }
 

@@ -2,7 +2,7 @@
  * (docs/explanation/placement.md, "Isolation probes").
  *
  * Some probes are trials.  In an *isolated* trial the other holders first hold back the leaf that is probed.  In a *control* trial
- * the holders of another, equally random leaf do so.  A coin decides, and neither the node nor the other holders can tell the two
+ * the holders of another, equally random chunk do so.  A coin decides, and neither the node nor the other holders can tell the two
  * apart.  So a node that has its data fails both kinds equally often, whether the cause is its link, the coordinator, or a holder
  * that attacks it during trials.  A node that fetches fails only isolated ones.
  *

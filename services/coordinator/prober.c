@@ -111,7 +111,7 @@ static void begin_check(struct coordinator *c, struct probe_slot *slot, uint64_t
 {
     const struct dsdn_probe *probe = &slot->probe;
     struct dsdn_check_options options = {.genesis = c->genesis.hash,
-                                         .key = &c->prober.key,
+                                         .key = trial_key(c) ? trial_key(c) : &c->prober.key,
                                          .random = slot->random,
                                          .address = probe->address,
                                          .chunk = {.chunk = probe->chunk,

@@ -14,7 +14,7 @@ struct coordinator;
 struct prober {
     bool enabled;
     struct dsdn_liveness liveness;
-    struct dsdn_sign_key key; /* made at each start: nodes serve any key */
+    struct dsdn_sign_key key; /* made at each start, for a coordinator without a trial_key */
     struct probe_slot {
         bool running;
         bool checking; /* false while it waits for the holds of its trial */

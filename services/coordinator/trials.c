@@ -55,26 +55,29 @@ static void drop_absent(struct trial *t, const struct dsdn_liveness *l)
     t->live_cnt = live_cnt;
 }
 
+const struct dsdn_sign_key *trial_key(const struct coordinator *c)
+{
+    const struct dsdn_sign_key *key = c->committee ? committee_member_key(c->committee) : &c->key;
+    return dsdn_isolation_allowed(dsdn_engine_state(dsdn_follow_engine(c->follow)), key->public_key) ? key : NULL;
+}
+
 struct trial *trial_begin(struct coordinator *c, struct dsdn_probe *probe, const uint8_t random[32], enum dsdn_trial *kind,
                           uint64_t now_ms)
 {
     const struct dsdn_state *s = dsdn_engine_state(dsdn_follow_engine(c->follow));
-    const struct dsdn_sign_key *key = c->committee ? committee_member_key(c->committee) : &c->key;
+    const struct dsdn_sign_key *key = trial_key(c);
     struct trial *t = unused_trial(c->prober.trials);
     struct draw draw;
     uint32_t held;
     *kind = DSDN_TRIAL_NONE;
-    if (!dsdn_isolation_allowed(s, key->public_key) || getrandom(&draw, sizeof draw, 0) != (ssize_t)sizeof draw) return NULL;
+    if (!key || getrandom(&draw, sizeof draw, 0) != (ssize_t)sizeof draw) return NULL;
     enum dsdn_trial planned = dsdn_isolation_plan(&c->prober.liveness, s, probe, draw.plan, &held);
     if (planned == DSDN_TRIAL_PLAIN) *kind = planned;
     if (planned <= DSDN_TRIAL_PLAIN || !t) return NULL;
 
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, held);
-    uint32_t probed_leaf = leaf_drawn(random, probe->chunk, probe->node, probe->size);
-    *t = (struct trial){.begun_ms = now_ms, .hold.leaf = probed_leaf};
-    if (planned == DSDN_TRIAL_CONTROL) t->hold.leaf = leaf_drawn(draw.block, k->chunk, probe->node, k->size);
-    if (planned == DSDN_TRIAL_CONTROL && t->hold.leaf == probed_leaf && dsdn_equal32(k->leaf_root, probe->leaf_root))
-        return NULL; /* the control would be isolated */
+    const uint8_t *block = planned == DSDN_TRIAL_CONTROL ? draw.block : random;
+    *t = (struct trial){.begun_ms = now_ms, .hold.leaf = leaf_drawn(block, k->chunk, probe->node, k->size)};
     name_holders(t, s, held, probe->node);
     drop_absent(t, &c->prober.liveness);
     const struct dsdn_client_options client = {

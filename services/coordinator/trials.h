@@ -20,6 +20,10 @@ struct trial {
     struct dsdn_hold hold;
 };
 
+/* trial_key returns the key that may ask for holds and is exempt from them, or NULL if this coordinator has none.  Every probe
+ * uses it, so that trials look like the others. */
+const struct dsdn_sign_key *trial_key(const struct coordinator *c);
+
 /* trial_begin decides what kind a probe is, and returns its trial, or NULL if the probe can start at once.  `random` is what will
  * select the probe's block. */
 struct trial *trial_begin(struct coordinator *c, struct dsdn_probe *probe, const uint8_t random[32], enum dsdn_trial *kind,

@@ -55,5 +55,7 @@ void dsdn_holdback_judge(struct dsdn_holdback *h, const struct dsdn_state *s, co
         job->held = ask->hold_ms ? begin(h, e->content, job, now_ms) : release(h, e->content, job, now_ms);
     if (ask->kind != DSDN_ASK_GET && ask->kind != DSDN_ASK_CHALLENGE) return;
     const struct dsdn_held_leaf *held = find(h, e->content, now_ms);
-    if (held && now_ms < held->end_ms && held->leaf == leaf_asked(ask, node, e->size)) job->status = DSDN_STATUS_BUSY;
+    if (!held || now_ms >= held->end_ms || held->leaf != leaf_asked(ask, node, e->size)) return;
+    /* Probes pass: otherwise the trials of two holders of one leaf would wait for each other, and both fail. */
+    if (!dsdn_isolation_allowed(s, job->peer.id)) job->status = DSDN_STATUS_BUSY;
 }

@@ -1,8 +1,9 @@
 /* holdback.h: leaves that a node holds back for a few seconds, while the sequencer probes another holder of the same bytes
  * (docs/formats/transfer.md, "Holding a leaf back").
  *
- * GET and CHALLENGE for such a leaf are answered with BUSY, so clients wait and ask again.  The limits below keep the sequencer from
- * using this to censor a file.  Chunks are matched by content, because anybody can declare the same content under another key. */
+ * GET and CHALLENGE for such a leaf are answered with BUSY, so clients wait and ask again; only the sequencer is served.  The limits
+ * below keep it from using this to censor a file.
+ * Chunks are matched by content, because anybody can declare the same content under another key. */
 #ifndef DSDN_SINKS_NODE_HOLDBACK_H
 #define DSDN_SINKS_NODE_HOLDBACK_H
 

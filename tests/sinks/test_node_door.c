@@ -447,6 +447,7 @@ static void a_held_leaf_is_delayed_under_every_key(void **unused)
     assert_int_equal(get_at(5999, &d, 1), DSDN_STATUS_BUSY);
     assert_int_equal(get_at(5999, &alias, 1), DSDN_STATUS_BUSY);
     assert_int_equal(get_at(5999, &d, 0), DSDN_STATUS_OK);
+    assert_int_equal(status_at(5999, AUTHORITY, (struct dsdn_ask){.kind = DSDN_ASK_GET, .chunk = d.key, .leaf = 1}), DSDN_STATUS_OK);
     for (uint8_t random[32] = {0}; random[0] < 16; random[0]++) {
         bool in_leaf = dsdn_challenge_draw(random, d.key, key_bytes(&chain, NODE), BIG) / (DSDN_LEAF_BYTES / DSDN_TREE_BLOCK) == 1;
         assert_int_equal(status_at(2000, CAROL, (struct dsdn_ask){.kind = DSDN_ASK_CHALLENGE, .chunk = d.key, .random = random}),

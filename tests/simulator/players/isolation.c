@@ -6,6 +6,7 @@
 #include "tests/simulator/players/disks.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 enum { FILES = 12 };
 
@@ -102,6 +103,30 @@ SCENARIO(isolation_by_a_committee, 1)
     end();
 }
 
+static uint64_t isolated(const char *result)
+{
+    char name[64];
+    (void)snprintf(name, sizeof name, "dsdn_isolation_probes_total{result=\"%s\"} ", result);
+    const char *found = strstr(http_get(network.users[0]->machine, network.coordinator, "/metrics").body, name);
+    SIM_CHECK(found, "the metric is missing");
+    return strtoull(found + strlen(name), NULL, 10);
+}
+
+/* All holders are probed at the same tick and have the same two leaves, so their trials often overlap. */
+SCENARIO(isolation_trials_overlap, 1)
+{
+    network_create(seed, (struct network_plan){.nodes = 3, .users = 1, .version = 3});
+    network_start();
+    for (uint32_t i = 0; i < 2; i++) {
+        struct test_file file = {.name = {(char)('a' + i)}, .seed = i, .size = 2000};
+        USER_DOES(network.users[0], action_put, &file);
+    }
+    sim_set_idle(MINUTE);
+    sim_run(DAY);
+    SIM_CHECK(isolated("passed") > 50 && !isolated("failed"), "honest nodes failed isolation probes");
+    network_end();
+}
+
 static uint32_t agreements;
 
 static void count_agreement(const struct machine *to, struct outgoing *response)
@@ -116,9 +141,11 @@ static void count_agreement(const struct machine *to, struct outgoing *response)
 SCENARIO(isolation_of_pieces, 1)
 {
     struct test_file file = {.name = "coded", .seed = seed, .size = 30000, .data = 2, .parity = 2};
+    struct test_file other = {.name = "also coded", .seed = seed + 1, .size = 30000, .data = 2, .parity = 2};
     network_create(seed, (struct network_plan){.nodes = 4, .users = 1, .version = 3});
     network_start();
     USER_DOES(network.users[0], action_put, &file);
+    USER_DOES(network.users[0], action_put, &other);
     agreements = 0;
     for (uint32_t i = 0; i < network.node_cnt; i++) network.nodes[i]->machine->on_response = count_agreement;
     sim_set_idle(10 * SECOND);
