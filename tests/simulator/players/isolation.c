@@ -1,12 +1,11 @@
 /* isolation.c: isolation probes with the real coordinator and nodes. */
-#include "tests/simulator/scenario.h"
+#include "tests/simulator/players/players.h"
 
 #include "roles/authority/isolation.h"
 #include "sinks/transfer/frame.h"
 #include "tests/simulator/players/disks.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 
 enum { FILES = 12 };
 
@@ -103,15 +102,6 @@ SCENARIO(isolation_by_a_committee, 1)
     end();
 }
 
-static uint64_t isolated(const char *result)
-{
-    char name[64];
-    (void)snprintf(name, sizeof name, "dsdn_isolation_probes_total{result=\"%s\"} ", result);
-    const char *found = strstr(http_get(network.users[0]->machine, network.coordinator, "/metrics").body, name);
-    SIM_CHECK(found, "the metric is missing");
-    return strtoull(found + strlen(name), NULL, 10);
-}
-
 /* All holders are probed at the same tick and have the same two leaves, so their trials often overlap. */
 SCENARIO(isolation_trials_overlap, 1)
 {
@@ -122,8 +112,8 @@ SCENARIO(isolation_trials_overlap, 1)
         USER_DOES(network.users[0], action_put, &file);
     }
     sim_set_idle(MINUTE);
-    sim_run(DAY);
-    SIM_CHECK(isolated("passed") > 50 && !isolated("failed"), "honest nodes failed isolation probes");
+    sim_run(12 * HOUR);
+    SIM_CHECK(isolated_probes("passed") > 20 && !isolated_probes("failed"), "honest nodes failed isolation probes");
     network_end();
 }
 

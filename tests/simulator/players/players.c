@@ -5,6 +5,7 @@
 #include "tests/simulator/players/disks.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 static uint64_t counted_ms;
 
@@ -21,6 +22,15 @@ void players_visit_replicas(uint64_t step_ms, replica_visitor *visit)
         const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
         visit(dsdn_object_at(s, k->object)->owner, dsdn_node_at(s, dsdn_node_find(s, r->node)), byte_price * (double)dsdn_rent_size(k->size, 1));
     }
+}
+
+uint64_t isolated_probes(const char *result)
+{
+    char name[64];
+    (void)snprintf(name, sizeof name, "dsdn_isolation_probes_total{result=\"%s\"} ", result);
+    const char *found = strstr(http_get(network.users[0]->machine, network.coordinator, "/metrics").body, name);
+    SIM_CHECK(found, "the metric is missing");
+    return strtoull(found + strlen(name), NULL, 10);
 }
 
 /* Idle timers are late, which makes the run fast, but not so late that the fair clock falls behind. */
@@ -51,7 +61,10 @@ static void play(uint64_t seed, uint64_t span_ms, const char *parameters)
     owners_begin(span_ms);
     operators_cheat();
     counted_ms = sim.now_ms;
+    run_until(span_ms / 2);
+    uint64_t failures = isolated_probes("failed"); /* the nodes that drop data are gone */
     run_until(span_ms);
+    SIM_CHECK(isolated_probes("failed") == failures, "honest nodes failed isolation probes");
     operators_lose_shared_disk();
     owners_read();
     run_until(span_ms + 2 * HOUR);

@@ -17,6 +17,9 @@ static inline const struct dsdn_state *players_state(void)
 typedef void replica_visitor(const uint8_t owner[32], const struct dsdn_row_node *node, double rent);
 void players_visit_replicas(uint64_t step_ms, replica_visitor *visit);
 
+/* The coordinator's count of isolated probes with this result: "passed" or "failed". */
+uint64_t isolated_probes(const char *result);
+
 /* Each _step is called every few minutes.  Each _report prints a table and then checks it. */
 
 /* ---- operators.c ---- */
