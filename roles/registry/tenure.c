@@ -108,7 +108,8 @@ void dsdn_tenure_sweep(struct dsdn_context *c, uint32_t row, const uint8_t after
     memcpy(key + 32, id, 32);
     bool full = false;
     for (uint32_t i = 0; i < SWEEP && !full; i++) {
-        uint32_t next[2], cnt = dsdn_table_group(&s->tables[dsdn_TABLE_replica], row, dsdn_zero32(key) ? NULL : key, next, 2);
+        bool from_first = i == 0 && dsdn_zero32(after); /* a chunk declared under 1.0.0 can have the key zero */
+        uint32_t next[2], cnt = dsdn_table_group(&s->tables[dsdn_TABLE_replica], row, from_first ? NULL : key, next, 2);
         if (!cnt) return;
         memcpy(key, dsdn_replica_at(s, next[0])->chunk, 32);
         struct dsdn_replica_rows at = {.chunk = dsdn_chunk_find(s, key), .node = row, .replica = next[0]};
