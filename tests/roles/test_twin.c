@@ -1,8 +1,8 @@
 /* test_twin.c: the engine against the naive twin (tests/twin): random logs, the same verdicts and the same
  * rows after every batch, invariants after every event.  docs/contributing/testing.md.
  *
- * DSDN_TWIN_LOGS   how many logs (2,000)
- * DSDN_TWIN_SEED   seed of the first (1)
+ * DSDN_TWIN_LOGS   how many logs under protocols 1.0.0 and 2.0.0 (2,000); a quarter as many reach 3.0.0
+ * DSDN_TWIN_SEED   seed of the first (1); for 3.0.0, 2^32 is added, and from 2^32 on only such logs are played
  * DSDN_TWIN_PRINT  a seed: print that one log instead, event by event */
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,6 +20,7 @@
 
 enum { LOGS = 2000 };
 enum { COVERED_FROM = 2000 }; /* logs from which on everything must have occurred */
+enum { SHARE_V3 = 4 };        /* one log that reaches 3.0.0 for so many others */
 
 static uint64_t setting(const char *name, uint64_t otherwise)
 {
@@ -66,7 +67,7 @@ static bool told(uint16_t number)
 
 static const char *const sights[SIGHTS][2] = {
 #define X(name, doc) {#name, doc},
-    TWIN_SIGHTS(X)
+    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X)
 #undef X
 };
 
@@ -91,8 +92,22 @@ static void print_coverage(const struct coverage *c)
         printf("saw     %-28s %10llu\n", sights[i][0], (unsigned long long)c->sights[i]);
 }
 
-/* Everything the documents name occurred; else says what did not. */
-static bool covered(const struct coverage *c)
+/* Protocol 3.0.0 brought this code or kind of deadline. */
+static bool is_v3(const char *name)
+{
+    static const char *const names[] = {"STEP_TOO_LARGE", "NOTICE_TOO_SHORT", "OPERATOR_TAKEN", "LAST_REPLICA", "OPERATORS_SPREAD",
+                                        "STRIPE_SHAPE", "STRIPE_MISMATCH", "PIECE_NOT_LOST", "RENT_POOLED", "RECEIPT_PENDING",
+                                        "RECEIPT_EARLY", "RECEIPT_UNPROVEN", "OUT_OF_GAS", "FEE_TOO_LOW", "FEE_MISPLACED",
+                                        "ring_salt", "retire_end", "abandon_end", "lease_review", "pot_draw", "pot_challenge",
+                                        "work_draw", "seals_due"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (strcmp(names[i], name) == 0) return true;
+    return false;
+}
+
+/* Everything the documents name occurred; else says what did not.  With `v3`, that is every event and all that is new in
+ * 3.0.0; without, all that is older. */
+static bool covered(const struct coverage *c, bool v3)
 {
     const struct dsdn_event_table *events = dsdn_catalogue.events;
     unsigned missing = 0;
@@ -100,24 +115,26 @@ static bool covered(const struct coverage *c)
         if (!c->outcomes[i])
             missing++, print_error("outcome %s never occurred\n", dsdn_outcome_name((uint8_t)i));
     for (unsigned i = 0; dsdn_catalogue.codes[i].name; i++)
-        if (told(dsdn_catalogue.codes[i].code) && !c->codes[i]) missing++, print_error("code %s never occurred\n", dsdn_catalogue.codes[i].name);
+        if (told(dsdn_catalogue.codes[i].code) && is_v3(dsdn_catalogue.codes[i].name) == v3 && !c->codes[i])
+            missing++, print_error("code %s never occurred\n", dsdn_catalogue.codes[i].name);
     for (unsigned i = 0; i < events->event_cnt; i++)
-        if (told(events->events[i].type) && !c->applied[i] && events->events[i].author != DSDN_AUTHOR_NONE)
+        if (told(events->events[i].type) && !c->applied[i] && events->events[i].author != DSDN_AUTHOR_NONE &&
+            (v3 || events->events[i].since < DSDN_PROTOCOL(3, 0, 0)))
             missing++, print_error("event %s was never applied\n", events->events[i].name);
     for (unsigned i = 0; dsdn_catalogue.deadlines[i].name; i++)
-        if (told(dsdn_catalogue.deadlines[i].kind) && !c->fired[i])
+        if (told(dsdn_catalogue.deadlines[i].kind) && is_v3(dsdn_catalogue.deadlines[i].name) == v3 && !c->fired[i])
             missing++, print_error("deadline %s never fired\n", dsdn_catalogue.deadlines[i].name);
-    for (unsigned i = 0; i < SIGHTS; i++)
+    for (unsigned i = v3 ? FIRST_SIGHT_V3 : 0; i < (v3 ? SIGHTS : FIRST_SIGHT_V3); i++)
         if (!c->sights[i]) missing++, print_error("never seen: %s (%s)\n", sights[i][1], sights[i][0]);
     if (!c->takeovers || !c->next_epochs || !c->invalid)
         missing++, print_error("no takeover, no change of epoch, or no batch that is not valid\n");
     return missing == 0;
 }
 
-static void engine_and_twin_agree(void **state)
+static void play_all(uint64_t first, uint64_t logs)
 {
-    (void)state;
-    uint64_t logs = setting("DSDN_TWIN_LOGS", LOGS), first = setting("DSDN_TWIN_SEED", 1), wrong = 0;
+    bool v3 = first >= first_seed_v3;
+    uint64_t wrong = 0;
     struct coverage sum = {0};
     struct timespec begin, end;
     clock_gettime(CLOCK_MONOTONIC, &begin);
@@ -137,7 +154,20 @@ static void engine_and_twin_agree(void **state)
     printf("%.1f s, %.0f logs a second\n", seconds, (double)sum.logs / seconds);
     fflush(stdout);
     assert_int_equal(wrong, 0);
-    if (sum.logs >= COVERED_FROM) assert_true(covered(&sum));
+    if (sum.logs >= COVERED_FROM / (v3 ? SHARE_V3 : 1)) assert_true(covered(&sum, v3));
+}
+
+static void engine_and_twin_agree(void **state)
+{
+    (void)state;
+    play_all(setting("DSDN_TWIN_SEED", 1), setting("DSDN_TWIN_LOGS", LOGS));
+}
+
+static void they_agree_under_protocol_3(void **state)
+{
+    (void)state;
+    uint64_t first = setting("DSDN_TWIN_SEED", 1), logs = setting("DSDN_TWIN_LOGS", LOGS) / SHARE_V3;
+    if (first < first_seed_v3 && logs) play_all(first_seed_v3 + first, logs);
 }
 
 /* The comparison sees a number, a hash, a set and a row that differ. */
@@ -230,6 +260,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(engine_and_twin_agree),
+        cmocka_unit_test(they_agree_under_protocol_3),
         cmocka_unit_test(differences_are_seen),
         cmocka_unit_test(rows_are_missed),
         cmocka_unit_test(logs_are_shrunk),

@@ -1,7 +1,7 @@
 /* The engine against the naive twin in logs about committees: key ceremonies with members who are silent or
  * lie, committees that follow each other, and disputes (tests/twin/seats.h).  docs/contributing/testing.md.
  *
- * DSDN_TWIN_LOGS   how many logs (250)
+ * DSDN_TWIN_LOGS   how many logs under protocol 2.0.0 (250); a fifth as many reach 3.0.0
  * DSDN_TWIN_SEED   seed of the first (1) */
 #include <stdarg.h>
 #include <stddef.h>
@@ -113,17 +113,15 @@ static bool covered(const struct coverage *c, const struct seen *seen)
     return lacks == 0;
 }
 
-static void engine_and_twin_agree(void **state)
+/* Returns the number of logs in which engine and twin differ. */
+static uint64_t play_all(uint64_t first, uint64_t logs, struct coverage *sum, struct seen *seen)
 {
-    (void)state;
-    uint64_t logs = setting("DSDN_TWIN_LOGS", LOGS), first = setting("DSDN_TWIN_SEED", 1), wrong = 0;
-    struct coverage sum = {0};
-    struct seen seen = {0};
+    uint64_t wrong = 0;
     for (uint64_t seed = first; seed < first + logs && wrong < 5; seed += test_stride()) {
         struct played_log log;
         struct coverage part = {0};
-        bool fine = play(seed, &log, &part, &seen);
-        coverage_add(&sum, &part);
+        bool fine = play(seed, &log, &part, seen);
+        coverage_add(sum, &part);
         if (!fine && !wrong) {
             shrink(&log, played_differs, NULL);
             played_print(&log);
@@ -131,6 +129,17 @@ static void engine_and_twin_agree(void **state)
         wrong += !fine;
         played_log_free(&log);
     }
+    return wrong;
+}
+
+static void engine_and_twin_agree(void **state)
+{
+    (void)state;
+    uint64_t logs = setting("DSDN_TWIN_LOGS", LOGS), first = setting("DSDN_TWIN_SEED", 1);
+    struct coverage sum = {0};
+    struct seen seen = {0};
+    uint64_t wrong = play_all(first, logs, &sum, &seen);
+    wrong += play_all(first_seed_v3 + first, logs / 5, &sum, &seen);
     printf("%llu logs, %llu batches, %llu events, %llu takeovers, %llu changes of epoch\n",
            (unsigned long long)sum.logs, (unsigned long long)sum.batches, (unsigned long long)sum.events,
            (unsigned long long)sum.takeovers, (unsigned long long)sum.next_epochs);

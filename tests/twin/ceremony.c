@@ -1,5 +1,5 @@
 /* ceremony.c: how one committee follows another: docs/formats/epochs.md. */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 #include "log/dkg.h"
 
@@ -97,7 +97,7 @@ static void until(struct twin *t, uint64_t state, const char *time)
 {
     deadline_goes(t);
     set(ceremony(t), "state", state);
-    set(ceremony(t), "due_ms", later(t->now, setting(t, time)));
+    set(ceremony(t), "due_ms", clock_after(t, time));
     deadline_set(t, CLOCK_OBJECTION, get(ceremony(t), "due_ms"), CEREMONY_END, "", 0);
 }
 

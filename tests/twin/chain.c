@@ -1,5 +1,5 @@
 /* chain.c: reducers.md, "Accounts and stake". */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 #include <stdlib.h>
 
@@ -75,7 +75,8 @@ void settle_chain(struct twin *t)
     set(supply(t), "unbonding", column_sum(t, "unbonding", "amount"));
     set(supply(t), "held",
         column_sum(t, "lease", "funds") + column_sum(t, "workload", "escrow") +
-            column_sum(t, "receipt", "reward") + column_sum(t, "game", "bond") + get(supply(t), "shared"));
+            column_sum(t, "receipt", "reward") + column_sum(t, "game", "bond") + column_sum(t, "pot", "funds") +
+            get(supply(t), "shared"));
 }
 
 void genesis_chain(struct twin *t)
@@ -311,7 +312,7 @@ static struct key entry_key(const struct fact *stake, uint64_t due)
 /* When a withdrawal is paid: after all results that the stake answers for. */
 static uint64_t due_of(struct twin *t, const struct fact *stake)
 {
-    uint64_t due = later(t->now, setting(t, "unbonding_ms"));
+    uint64_t due = clock_after(t, "unbonding_ms");
     return due < get(stake, "answers_ms") ? get(stake, "answers_ms") : due;
 }
 
@@ -350,12 +351,20 @@ void unbonding_end(struct twin *t, const uint8_t *subject)
     struct key k = key_of(subject, 72); /* beneficiary, staker, due */
     struct fact *entry = facts_find(&t->facts, "unbonding", &k);
     if (!entry) return;
-    bool seated = same(subject, subject + 32) && validator_answers(t, subject);
-    bool accused = game_against(t, subject, subject + 32);
-    if (accused && !seated) saw(t, STAKE_HELD);
-    if (accused || seated) {
-        deadline_set(t, CLOCK_OBJECTION, later(t->now, setting(t, seated ? "validator_epoch_ms" : "turn_ms")), UNBONDING_END,
-                     subject, 72);
+    const struct fact *node = node_of(t, subject);
+    const char *delay = NULL;
+    if (!v3(t) && same(subject, subject + 32) && validator_answers(t, subject)) {
+        delay = "validator_epoch_ms";
+    } else if (game_against(t, subject, subject + 32) || pledges_of(t, subject)) {
+        saw(t, game_against(t, subject, subject + 32) ? STAKE_HELD : HELD_FOR_PLEDGE);
+        delay = "turn_ms";
+    } else if (node && same(get_bytes(node, "operator"), subject + 32) && get(node, "held_until") > clock_now(t) &&
+               holds_replicas(t, node)) {
+        saw(t, HELD_FOR_REPLICAS);
+        delay = "leave_ms";
+    }
+    if (delay) {
+        deadline_set(t, CLOCK_OBJECTION, clock_after(t, delay), UNBONDING_END, subject, 72);
         return;
     }
     struct fact *account = account_of(t, subject + 32);
@@ -429,7 +438,7 @@ static uint64_t heard_of(struct twin *t, const struct fact *node)
 {
     uint64_t seen = get(node, "last_seen_ms"), since = get(node, "status_ms");
     uint64_t heard = seen > since ? seen : since, resumed = get(head(t), "resumed_ms");
-    return v2(t) && resumed > heard ? resumed : heard;
+    return minus(larger(heard, resumed), get(node, "heard_outage_ms"));
 }
 
 static verdict liveness(struct twin *t, struct accusation *a)
@@ -446,7 +455,7 @@ static verdict liveness(struct twin *t, struct accusation *a)
 static verdict liveness_proven(struct twin *t)
 {
     uint64_t heard = heard_of(t, node_of(t, bytes(t, "target")));
-    return t->now - heard < setting(t, "liveness_timeout_ms") ? unmet("EVIDENCE_NOT_PROVEN") : OK;
+    return minus(clock_now(t), heard) < setting(t, "liveness_timeout_ms") ? unmet("EVIDENCE_NOT_PROVEN") : OK;
 }
 
 enum { SERVED = 32 + 4 + 32 + 64 }; /* chunk, leaf, served, signature; the path is behind them */
@@ -459,6 +468,9 @@ static verdict corruption(struct twin *t, struct accusation *a)
         return unmet("EVIDENCE_SHAPE");
     if (!node_of(t, bytes(t, "target"))) return unmet("NODE_UNKNOWN");
     if (!chunk_of(t, e)) return unmet("CHUNK_UNKNOWN");
+    const struct fact *replica = facts_by_pair(&t->facts, "replica", e, bytes(t, "target"));
+    if (v3(t) && !replica) return unmet("REPLICA_UNKNOWN");
+    if (v3(t) && get(replica, "state") == ASSIGNED) return unmet("REPLICA_STATE");
     name(a, e, 36);
     a->bps = "slash_corruption_bps";
     return OK;
@@ -473,8 +485,10 @@ static verdict corruption_proven(struct twin *t)
     memcpy(text + 32, e, 68);
     dsdn_tagged("dsdn/served/1", text, sizeof text, digest);
     if (!dsdn_verify(t->keys, bytes(t, "target"), digest, e + 68)) return BAD_SIGNATURE;
+    enum { LEAF = 262144 }; /* under 3.0.0 */
+    if (v3(t) && is_zero(get_bytes(chunk, "content")) && get(chunk, "leaf_size") != LEAF) return unmet("EVIDENCE_NOT_PROVEN");
     return path_leads(e + SERVED, (length(t, "evidence") - SERVED) / 32, dsdn_load32(e + 32),
-                      leaves_of(chunk), get_bytes(chunk, "leaf_root")) &&
+                      v3(t) ? (get(chunk, "size") + LEAF - 1) / LEAF : leaves_of(chunk), get_bytes(chunk, "leaf_root")) &&
                    !same(e + SERVED, e + 36)
                ? OK
                : unmet("EVIDENCE_NOT_PROVEN");
@@ -591,11 +605,17 @@ uint64_t slash_validator(struct twin *t, const uint8_t *validator, const char *b
     return sum;
 }
 
+uint64_t stake_slashed(struct twin *t, const uint8_t *id, const uint8_t *operator, uint64_t bps)
+{
+    struct fact *stake = stake_row(t, id, operator);
+    epoch_due_if_validator(t, stake);
+    return stake ? slash(t, stake, bps, false) : 0;
+}
+
 uint64_t operator_slashed(struct twin *t, const uint8_t *id, const uint8_t *operator, uint64_t bps)
 {
-    struct fact *stake = stake_row(t, id, operator), *node = node_of(t, id);
-    uint64_t taken = stake ? slash(t, stake, bps, false) : 0;
-    epoch_due_if_validator(t, stake);
+    struct fact *node = node_of(t, id);
+    uint64_t taken = stake_slashed(t, id, operator, bps);
     if (node && same(get_bytes(node, "operator"), operator)) fault(t, node);
     return taken;
 }
@@ -630,7 +650,8 @@ verdict slash_evidence_submitted(struct twin *t)
         v = kinds[kind].proven(t);
         if (!v) v = pay(t, slashed < setting(t, "row_fee"));
         if (v) return v;
-        if (kind == 1) saw(t, NODE_SILENT);
+        if (kind == 1) saw(t, get(head(t), "outage_ms") ? SILENT_AFTER_OUTAGE : NODE_SILENT);
+        if (kind == 2 && v3(t)) saw(t, CORRUPTION_SLASHED);
     }
     if (a.bps) {
         slash(t, stake, setting(t, a.bps), false);

@@ -1,5 +1,5 @@
 /* chunk.c: reducers.md, "Objects and chunks", possession, and all that follows from the rows of replicas. */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 static const uint8_t nobody[32];
 static const uint64_t chunk_max = 1ull << 26;
@@ -8,7 +8,7 @@ static const uint64_t chunk_max = 1ull << 26;
 
 static bool ring_fits(const struct fact *node)
 {
-    return get(node, "role") == 1 && get(node, "status") == ACTIVE &&
+    return get(node, "role") == 1 && get(node, "status") == ACTIVE && !get(node, "retiring") && !get(node, "unplaced") &&
            get(node, "used_bytes") + chunk_max <= get(node, "capacity_gb") << 30;
 }
 
@@ -23,6 +23,7 @@ void settle(struct twin *t)
         if (get(chunk, "life") == get(object, "life"))
             set(object, "declared_cnt", get(object, "declared_cnt") + 1);
         set(chunk, "live_cnt", 0);
+        set(chunk, "leaving_cnt", 0);
         set_empty(chunk, "holders");
         set_empty(chunk, "suspects");
     }
@@ -36,6 +37,7 @@ void settle(struct twin *t)
         uint64_t state = get(replica, "state");
         set_append(chunk, state == SUSPECT ? "suspects" : "holders", node->key.bytes);
         if (state == LIVE) set(chunk, "live_cnt", get(chunk, "live_cnt") + 1);
+        if (get(replica, "leaving")) more(chunk, "leaving_cnt", 1);
         set(node, "replica_cnt", get(node, "replica_cnt") + 1);
         set(node, "used_bytes", get(node, "used_bytes") + get(chunk, "size"));
     }
@@ -55,6 +57,8 @@ void settle(struct twin *t)
     }
     settle_workers(t);
     settle_rent(t);
+    if (v3(t)) settle_declared(t);
+    if (v3(t)) settle_pots(t);
     settle_chain(t);
 }
 
@@ -144,6 +148,7 @@ void chunk_goes(struct twin *t, struct fact *chunk)
     const struct fact *slot = facts_find(&t->facts, "chunk_slot", &place);
     if (slot && same(get_bytes(slot, "chunk"), chunk->key.bytes)) drop_if_there(t, "chunk_slot", &place);
     drop_if_there(t, "delete_request", &request);
+    reporters_forgotten(t, chunk->key.bytes);
     facts_drop(&t->facts, "chunk", chunk);
     saw(t, CHUNK_GONE);
 }
@@ -183,7 +188,8 @@ verdict object_declared(struct twin *t)
     row = facts_find(&t->facts, "object", &k);
     if (row && !same(get_bytes(row, "owner"), t->author)) return CONFLICT;
     verdict v = rent_lasts(t, size, chunks, rf);
-    if (!v) v = pay(t, 1);
+    bool leased = v3(t) && work_is_paid(t);
+    if (!v) v = pay(t, leased && !lease_of(t, t->author) ? 2 : 1);
     if (v) return v;
     if (row) {
         if (!get(row, "deleted")) saw(t, UNPAID_ANEW);
@@ -203,15 +209,12 @@ verdict object_declared(struct twin *t)
     put_bytes(row, "manifest", bytes(t, "manifest"), 32);
     set(row, "declared_ms", t->now);
     set(row, "deleted", 0);
+    if (leased) set(row, "generation", get(lease_opened(t, t->author), "generation"));
     if (!v2(t)) return OK;
     put_bytes(row, "root", bytes(t, "object"), 32);
     look_for_namesakes(t, row);
     return OK;
 }
-
-struct erasure {
-    uint64_t k, n, row;
-};
 
 static bool chunk_is(struct twin *t, const struct fact *chunk, const struct erasure *ec)
 {
@@ -242,7 +245,8 @@ static verdict place_free_v2(struct twin *t, const struct fact *object, const st
     if (old && !is_to_go(t, old)) return chunk_is(t, old, ec) ? NO_EFFECT : CONFLICT;
     if (old && get(old, "life") == get(object, "life") && is_held(t, old)) return unmet("DELETE_REQUESTED");
     if (facts_find(&t->facts, "chunk", &id)) return CONFLICT;
-    verdict v = rent_lasts(t, number(t, "size"), 1, get(object, "rf"));
+    verdict v = v3(t) && count(t, "ec") ? stripe_check(t, object, ec) : OK;
+    if (!v) v = rent_lasts(t, number(t, "size"), 1, get(object, "rf"));
     if (!v) v = pay(t, 2 + get(object, "rf"));
     if (v) return v;
     if (old && is_held(t, old)) saw(t, OLD_LIFE_HELD);
@@ -294,6 +298,7 @@ verdict chunk_declared(struct twin *t)
     put_bytes(row, "content", bytes(t, "chunk"), 32);
     set(row, "life", get(object, "life"));
     set(row, "open_ms", t->now);
+    if (v3(t) && work_is_paid(t)) lease_opened(t, t->author);
     look_for_equals(t, row);
     if (get_len(object, "root") == 0) saw(t, BOTH_KEYS);
     return OK;
@@ -315,6 +320,7 @@ verdict delete_requested(struct twin *t)
     if (of_chunk ? is_to_go(t, chunk) : get(object, "deleted") != 0) return NO_EFFECT;
     struct fact *target = of_chunk ? chunk : object;
     struct key k = request_key(number(t, "kind"), target->key.bytes);
+    if (!of_chunk && !is_gone(t, object)) set(object, "declared_bytes", 0);
     set(target, "deleted", 1);
     struct fact *row = facts_make(&t->facts, "delete_request", &k);
     set(row, "reason", number(t, "reason"));

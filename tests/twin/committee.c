@@ -1,5 +1,5 @@
 /* committee.c: authority, committees, hand-off, fallback: reducers.md, "System" and "Fallback". */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 static const uint8_t nobody[32];
 
@@ -75,7 +75,7 @@ static void ends(struct twin *t, uint64_t epoch, uint64_t at)
 {
     struct key subject = epoch_key(epoch);
     if (committee_answers(t, epoch))
-        deadline_set(t, CLOCK_OBJECTION, later(at, setting(t, "unbonding_ms")), COMMITTEE_END, subject.bytes, 8);
+        deadline_set(t, CLOCK_OBJECTION, later(reading(t, at), setting(t, "unbonding_ms")), COMMITTEE_END, subject.bytes, 8);
     else
         deadline_set(t, CLOCK_TIME, at, COMMITTEE_END, subject.bytes, 8);
 }
@@ -88,15 +88,9 @@ static void ends_before(struct twin *t, uint64_t epoch, uint64_t at)
     if (committee_of(t, epoch - 1)) ends(t, epoch - 1, at);
 }
 
-verdict authority_replaced(struct twin *t)
+/* n is the size of the event's committee. */
+static void replace_authority(struct twin *t, const uint8_t *key, uint32_t n)
 {
-    uint32_t n = count(t, "committee");
-    bool publisher = given(t, "publisher"), group = given(t, "group_public");
-    if (n ? !group || publisher : group || !publisher) return unmet("AUTHORITY_SHAPE");
-    const uint8_t *key = n ? bytes(t, "group_public") : bytes(t, "publisher");
-    if (same(key, nobody) || !seats_fine(t, "committee")) return unmet("AUTHORITY_SHAPE");
-    if (number(t, "threshold") != (n ? 2 * n / 3 + 1 : 0)) return unmet("AUTHORITY_THRESHOLD");
-    if (same(key, get_bytes(head(t), "authority"))) return NO_EFFECT;
     uint64_t e = get(head(t), "authority_epoch") + 1;
     ends_before(t, e - 1, t->now);
     if (committee_answers(t, e - 1)) {
@@ -119,6 +113,45 @@ verdict authority_replaced(struct twin *t)
     put_bytes(head(t), "authority", key, 32);
     set(head(t), "authority_epoch", e);
     no_next(t);
+}
+
+verdict authority_replaced(struct twin *t)
+{
+    uint32_t n = count(t, "committee");
+    bool publisher = given(t, "publisher"), group = given(t, "group_public");
+    if (n ? !group || publisher : group || !publisher) return unmet("AUTHORITY_SHAPE");
+    const uint8_t *key = n ? bytes(t, "group_public") : bytes(t, "publisher");
+    if (same(key, nobody) || !seats_fine(t, "committee")) return unmet("AUTHORITY_SHAPE");
+    if (number(t, "threshold") != (n ? 2 * n / 3 + 1 : 0)) return unmet("AUTHORITY_THRESHOLD");
+    if (same(key, get_bytes(head(t), "authority"))) return NO_EFFECT;
+    replace_authority(t, key, n);
+    return OK;
+}
+
+static bool is_overdue(struct twin *t)
+{
+    const struct fact_table *seats = facts_table(&t->facts, "committee_member");
+    uint64_t epoch = get(head(t), "authority_epoch");
+    const struct fact *committee = committee_of(t, epoch);
+    for (uint32_t i = 0; i < seats->cnt && committee_answers(t, epoch); i++) {
+        const uint8_t *validator = get_bytes(seats->rows[i], "validator_id");
+        if (dsdn_load64_be(seats->rows[i]->key.bytes) == epoch && stake_of(t, validator, validator, 2) < setting(t, "stake_min_validator"))
+            return true;
+    }
+    uint64_t end = committee ? later(get(committee, "handoff_start"), setting(t, "committee_epoch_ms")) : 0;
+    return setting(t, "rotation") == 1 && t->now >= later(end, setting(t, "authority_timeout_ms"));
+}
+
+verdict sequencer_dismissed(struct twin *t)
+{
+    const uint8_t *key = bytes(t, "publisher");
+    verdict agreed = quorum_agrees(t);
+    if (agreed) return agreed;
+    if (same(key, nobody)) return unmet("AUTHORITY_SHAPE");
+    if (same(key, get_bytes(head(t), "authority"))) return NO_EFFECT;
+    if (number(t, "epoch") != get(head(t), "authority_epoch")) return unmet("COMMITTEE_EPOCH");
+    if (!is_overdue(t)) return unmet("SEQUENCER_NOT_OVERDUE");
+    replace_authority(t, key, 0);
     return OK;
 }
 

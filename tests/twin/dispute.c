@@ -1,5 +1,5 @@
 /* dispute.c: members of committees who break its rules: docs/formats/disputes.md. */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 #include "log/batch.h"
 #include "log/frost.h"
@@ -182,9 +182,8 @@ static verdict receipt_missing(struct twin *t)
         return NOT_AUTHORISED;
     struct key k = row_key(3, nobody, 0, 0, receipt->key.bytes);
     if (facts_find(&t->facts, "dispute", &k)) return NO_EFFECT;
-    if (later(get(receipt, "made_ms"), setting(t, "answer_ms")) > t->now ||
-        later(get(head(t), "resumed_ms"), setting(t, "answer_ms")) > t->now)
-        return unmet("RECEIPT_NOT_DUE");
+    uint64_t since = minus(larger(get(receipt, "made_ms"), get(head(t), "resumed_ms")), get(receipt, "made_outage_ms"));
+    if (later(since, setting(t, "answer_ms")) > clock_now(t)) return unmet("RECEIPT_NOT_DUE");
     verdict v = pay(t, 1);
     if (v) return v;
     put_bytes(opened(t, &k, LEFT), "receipt", receipt->key.bytes, 32);

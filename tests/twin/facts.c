@@ -156,7 +156,7 @@ const struct value *fact_value(const struct fact *row, const char *name)
     for (uint32_t i = 0; i < row->value_cnt; i++)
         if (row->values[i].name == name) return &row->values[i];
     for (uint32_t i = 0; i < row->value_cnt; i++)
-        if (strcmp(row->values[i].name, name) == 0) return &row->values[i];
+        if (row->values[i].name[0] == name[0] && strcmp(row->values[i].name, name) == 0) return &row->values[i];
     return NULL;
 }
 

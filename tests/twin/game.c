@@ -1,5 +1,5 @@
 /* game.c: games.md: results that somebody doubts, and workloads that several nodes compute. */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 #include <stdlib.h>
 
@@ -84,7 +84,8 @@ enum stage { LIST, PICK, STEP, MOOT };
 
 static enum stage stage_of(struct twin *t, const struct fact *game)
 {
-    if (!facts_by_id(&t->facts, "execution", get_bytes(game, "workload"))) return MOOT;
+    const struct fact *execution = facts_by_id(&t->facts, "execution", get_bytes(game, "workload"));
+    if (!execution || !(liable(execution) >> get(game, "seat") & 1)) return MOOT;
     if (!same(get_bytes(game, "list"), nobody)) return PICK;
     return get(game, "moves") && get(game, "hi") - get(game, "lo") == 1 ? STEP : LIST;
 }
@@ -114,10 +115,40 @@ static void turn(struct twin *t, struct fact *game)
 {
     if (get(game, "due_ms"))
         deadline_drop(t, CLOCK_OBJECTION, get(game, "due_ms"), TURN_END, game->key.bytes, 32);
-    set(game, "moved_ms", t->now);
+    set(game, "moved_ms", clock_now(t));
+    set(game, "late", 0);
     uint64_t times = same(get_bytes(game, "list"), nobody) ? games_of(t, get_bytes(game, "node")) : 1;
-    set(game, "due_ms", later(t->now, times * (setting(t, "turn_ms") + get(game, "hi") / 4000)));
+    set(game, "due_ms", later(clock_now(t), times * (setting(t, "turn_ms") + get(game, "hi") / 4000)));
     deadline_set(t, CLOCK_OBJECTION, get(game, "due_ms"), TURN_END, game->key.bytes, 32);
+}
+
+/* The lowest liable seat defends the whole run.  Before 3.0.0 that is always the assigned node. */
+static void defence_begins(struct twin *t, struct fact *game)
+{
+    const struct fact *workload = facts_by_id(&t->facts, "workload", get_bytes(game, "workload"));
+    const struct fact *execution = facts_by_id(&t->facts, "execution", get_bytes(game, "workload"));
+    uint8_t ends[2][32], text[8 + 8 + 32 + 32];
+    unsigned seat = 0;
+    while (!(liable(execution) >> seat & 1)) seat++;
+    start(get_bytes(workload, "program"), get(workload, "steps_max"), get_bytes(workload, "input_hash"),
+          get_bytes(workload, "state_root_before"), ends[0]);
+    dsdn_store64(text, get(execution, "instructions"));
+    dsdn_store64(text + 8, get(execution, "output_bytes"));
+    memcpy(text + 16, get_bytes(execution, "output_hash"), 32);
+    memcpy(text + 48, get_bytes(execution, "state_root_after"), 32);
+    dsdn_tagged("dsdn/wasm/end/1", text, sizeof text, ends[1]);
+    set(game, "seat", seat);
+    set(game, "pending", liable(execution) & ~(1ull << seat));
+    put_bytes(game, "node", seat_node(workload, seat), 32);
+    put_bytes(game, "operator", seat_operator(workload, execution, seat), 32);
+    set(game, "lo", 0);
+    set(game, "hi", get(execution, "instructions"));
+    put_bytes(game, "root_lo", ends[0], 32);
+    put_bytes(game, "root_hi", ends[1], 32);
+    put_zero(game, "list");
+    set(game, "list_ordinal", 0);
+    set(game, "moves", 0);
+    turn(t, game);
 }
 
 static bool defends(struct twin *t, const struct fact *game)
@@ -177,6 +208,57 @@ static void challenger_loses(struct twin *t, struct fact *game)
     over(t, game);
 }
 
+static void defence_ends(struct twin *t, struct fact *game)
+{
+    if (!facts_by_id(&t->facts, "execution", get_bytes(game, "workload"))) {
+        over(t, game);
+        return;
+    }
+    saw(t, NEXT_DEFENDER);
+    defence_begins(t, game);
+}
+
+static void seat_has_lost(struct twin *t, struct fact *game)
+{
+    struct fact *execution = facts_by_id(&t->facts, "execution", get_bytes(game, "workload"));
+    set(execution, "lost", get(execution, "lost") | 1ull << get(game, "seat"));
+    (liable(execution) ? result_void : result_refuted)(t, get_bytes(game, "workload"));
+    defence_ends(t, game);
+}
+
+static void slash_for_silence(struct twin *t, const struct fact *game)
+{
+    const uint8_t *id = get_bytes(game, "node"), *operator= get_bytes(game, "operator");
+    struct fact *worker = facts_by_id(&t->facts, "worker", id), *node = node_of(t, id);
+    uint64_t assigned = get(facts_by_id(&t->facts, "workload", get_bytes(game, "workload")), "assigned_ms");
+    if (get(worker, "silenced_ms") >= assigned) return;
+    set(worker, "silenced_ms", t->now);
+    saw(t, SILENCE_SLASHED);
+    if (get(node, "fault1_ms") < assigned) {
+        operator_slashed(t, id, operator, setting(t, "slash_fraud_bps"));
+        return;
+    }
+    stake_slashed(t, id, operator, minus(setting(t, "slash_fraud_bps"), setting(t, "slash_liveness_bps")));
+    judge(t, node);
+}
+
+/* Under 3.0.0 a party loses only when an overdue turn ends too. */
+static void turn_missed(struct twin *t, struct fact *game, enum stage stage)
+{
+    if (!get(game, "late")) {
+        saw(t, TURN_LATE);
+        if (stage != PICK) result_void(t, get_bytes(game, "workload"));
+        set(game, "late", 1);
+        set(game, "due_ms", clock_after(t, "liveness_timeout_ms"));
+        deadline_set(t, CLOCK_OBJECTION, get(game, "due_ms"), TURN_END, game->key.bytes, 32);
+    } else if (stage == PICK) {
+        challenger_loses(t, game);
+    } else {
+        slash_for_silence(t, game);
+        seat_has_lost(t, game);
+    }
+}
+
 static void defender_loses(struct twin *t, struct fact *game)
 {
     uint64_t owed = costs(t, game);
@@ -188,8 +270,7 @@ static void defender_loses(struct twin *t, struct fact *game)
         less(supply(t), "treasury", owed);
         gets(t, get_bytes(game, "challenger"), owed);
     }
-    result_refuted(t, get_bytes(game, "workload"));
-    over(t, game);
+    seat_has_lost(t, game);
 }
 
 void turn_end(struct twin *t, const uint8_t *subject)
@@ -199,7 +280,9 @@ void turn_end(struct twin *t, const uint8_t *subject)
     enum stage stage = stage_of(t, game);
     if (stage == MOOT) {
         saw(t, GAME_MOOT);
-        over(t, game);
+        defence_ends(t, game);
+    } else if (v3(t)) {
+        turn_missed(t, game, stage);
     } else if (get(head(t), "resumed_ms") > get(game, "moved_ms")) {
         saw(t, TURN_SPARED);
         turn(t, game);
@@ -217,32 +300,18 @@ verdict challenge_opened(struct twin *t)
     dsdn_tagged("dsdn/game/2", name.bytes, name.len, k.bytes);
     struct fact *game = facts_find(&t->facts, "game", &k);
     if (game) return same(get_bytes(game, "workload"), bytes(t, "workload")) ? NO_EFFECT : CONFLICT;
-    const struct fact *workload = facts_by_id(&t->facts, "workload", bytes(t, "workload"));
     const struct fact *execution = facts_by_id(&t->facts, "execution", bytes(t, "workload"));
     uint64_t bond = number(t, "bond");
     if (!execution || get(execution, "until_ms") == 0) return unmet("RESULT_FINAL");
     if (asset(t, "bond") != 0) return unmet("ASSET_UNKNOWN");
     if (bond != setting(t, "challenge_bond")) return unmet("GAME_BOND");
     if (bond > twin_spendable(t, t->now, t->author)) return unmet("BALANCE_TOO_LOW");
-    uint8_t ends[2][32], text[8 + 8 + 32 + 32];
-    start(get_bytes(workload, "program"), get(workload, "steps_max"), get_bytes(workload, "input_hash"),
-          get_bytes(workload, "state_root_before"), ends[0]);
-    dsdn_store64(text, get(execution, "instructions"));
-    dsdn_store64(text + 8, get(execution, "output_bytes"));
-    memcpy(text + 16, get_bytes(execution, "output_hash"), 32);
-    memcpy(text + 48, get_bytes(execution, "state_root_after"), 32);
-    dsdn_tagged("dsdn/wasm/end/1", text, sizeof text, ends[1]);
     game = facts_make(&t->facts, "game", &k);
     put_bytes(game, "workload", bytes(t, "workload"), 32);
-    put_bytes(game, "node", get_bytes(workload, "node"), 32);
-    put_bytes(game, "operator", get_bytes(execution, "operator"), 32);
     put_bytes(game, "challenger", t->author, 32);
-    set(game, "hi", get(execution, "instructions"));
-    put_bytes(game, "root_lo", ends[0], 32);
-    put_bytes(game, "root_hi", ends[1], 32);
     set(game, "bond", bond);
     less(account_of(t, t->author), "balance", bond);
-    turn(t, game);
+    defence_begins(t, game);
     return OK;
 }
 
@@ -366,6 +435,7 @@ uint32_t twin_further(struct twin *t, uint64_t now, const struct fact *workload,
                                     : (uint32_t)replicas - 1 - !same(get_bytes(workload, "second"), nobody) -
                                           !same(get_bytes(workload, "third"), nobody);
     uint8_t text[33], hash[32];
+    if (v3(t)) return awaited(workload, nodes);
     t->now = now;
     memcpy(text, workload->key.bytes, 32);
     text[32] = (uint8_t)(128 + get(workload, "tries"));
@@ -387,6 +457,7 @@ verdict redundant_result_posted(struct twin *t)
 {
     struct fact *workload = facts_by_id(&t->facts, "workload", bytes(t, "workload"));
     uint8_t nodes[2][32];
+    if (v3(t)) return redundant_result_posted_v3(t);
     if (!workload) return unmet("WORKLOAD_UNKNOWN");
     for (int third = 0; third < 2; third++)
         if (same(t->author, get_bytes(workload, third ? "third" : "second")))

@@ -1,20 +1,9 @@
 /* invariants.c: what holds of the engine's state after every event and every deadline, whatever the log says.
  */
 #include "roles/dsdn.h"
-#include "roles/tables.h"
-#include "statemachine/system.h"
-#include "tests/twin/player.h"
-
-#include <stdio.h>
+#include "tests/twin/invariants.h"
 
 enum { ROWS = 4096 };
-
-#define EACH(s, number, row)                                                                                 \
-    uint32_t row = 0;                                                                                        \
-    row < (s)->tables[number].row_end; row++)                                             \
-        if (dsdn_table_live(&(s)->tables[number], row)
-
-#define BROKEN(v, ...) (snprintf((v)->broken, sizeof(v)->broken, __VA_ARGS__), false)
 
 __extension__ typedef unsigned __int128 wide;
 
@@ -26,6 +15,7 @@ static uint64_t held_by_rows(const struct dsdn_state *s, const struct dsdn_row_s
     for (EACH(s, dsdn_TABLE_workload, row)) held += dsdn_workload_at(s, row)->escrow;
     for (EACH(s, dsdn_TABLE_receipt, row)) held += dsdn_receipt_at(s, row)->reward;
     for (EACH(s, dsdn_TABLE_game, row)) held += dsdn_game_at(s, row)->bond;
+    for (EACH(s, dsdn_TABLE_pot, row)) held += dsdn_pot_at(s, row)->funds;
     return held;
 }
 
@@ -93,14 +83,19 @@ static bool unbonding_has_deadlines(struct invariants *v, const struct dsdn_stat
     return deadlines == s->tables[dsdn_TABLE_unbonding].live_cnt || BROKEN(v, "an unbonding entry without a deadline");
 }
 
-static bool deadline_there(const struct dsdn_state *s, uint64_t due, uint16_t kind, const uint8_t subject[32])
+bool has_deadline(const struct dsdn_state *s, uint8_t clock, uint64_t due, uint16_t kind, const uint8_t *subject, uint32_t len)
 {
-    uint8_t key[dsdn_sys_KEY_LEN_deadline] = {2}; /* clock, due, kind, subject */
+    uint8_t key[dsdn_sys_KEY_LEN_deadline] = {clock}; /* clock, due, kind, subject */
     dsdn_store64_be(key + 1, due);
     key[9] = (uint8_t)(kind >> 8);
     key[10] = (uint8_t)kind;
-    memcpy(key + 11, subject, 32);
+    memcpy(key + 11, subject, len);
     return dsdn_sys_deadline_find(s, key) != DSDN_NO_ROW;
+}
+
+static bool deadline_there(const struct dsdn_state *s, uint64_t due, uint16_t kind, const uint8_t subject[32])
+{
+    return has_deadline(s, 2, due, kind, subject, 32);
 }
 
 /* What ends by itself will end. */
@@ -108,7 +103,10 @@ static bool paid_work_has_deadlines(struct invariants *v, const struct dsdn_stat
 {
     for (EACH(s, dsdn_TABLE_lease, row)) {
         const struct dsdn_row_lease *l = dsdn_lease_at(s, row);
-        if (l->look_ms ? !deadline_there(s, l->look_ms, 0x0602, l->owner) : l->funds || l->holdings)
+        if (dsdn_state_v3(s)) {
+            if (l->review_ms ? !has_deadline(s, 0, l->review_ms, 0x0620, l->owner, 32) : l->holdings || l->arrears_end_ms)
+                return BROKEN(v, "a lease will not be reviewed");
+        } else if (l->look_ms ? !deadline_there(s, l->look_ms, 0x0602, l->owner) : l->funds || l->holdings)
             return BROKEN(v, "nobody will look at a lease");
     }
     for (EACH(s, dsdn_TABLE_receipt, row)) {
@@ -117,8 +115,9 @@ static bool paid_work_has_deadlines(struct invariants *v, const struct dsdn_stat
     }
     for (EACH(s, dsdn_TABLE_workload, row)) {
         const struct dsdn_row_workload *w = dsdn_workload_at(s, row);
-        if (!deadline_there(s, w->end_ms, 0x0B01, w->workload) ||
-            (w->state == 1) != deadline_there(s, w->due_ms, 0x0B02, w->workload))
+        bool due = dsdn_state_v3(s) ? has_deadline(s, 0, w->begun_ms + w->due_ms - w->assigned_ms, 0x0B02, w->workload, 32)
+                                    : deadline_there(s, w->due_ms, 0x0B02, w->workload);
+        if (!deadline_there(s, w->end_ms, 0x0B01, w->workload) || (w->state == 1) != due)
             return BROKEN(v, "a workload without its deadlines, or with one that it does not have");
     }
     for (EACH(s, dsdn_TABLE_game, row)) {
@@ -173,14 +172,14 @@ static bool leases_fine(struct invariants *v, const struct dsdn_state *s)
     return holdings == s->tables[dsdn_TABLE_holding].live_cnt || BROKEN(v, "a holding without a lease");
 }
 
-/* A sweep of the node is due: of kind 5, or of kind 0x0101 for its present status. */
+/* A sweep of the node is due: of kind 5, or of kind 0x0101 or 0x0121 for its present status. */
 static bool sweep_pending(const struct dsdn_state *s, const struct dsdn_row_node *node)
 {
     for (EACH(s, dsdn_sys_TABLE_deadline, row)) {
         const struct dsdn_sys_row_deadline *d = dsdn_sys_deadline_at(s, row);
         if (!dsdn_equal32(d->subject, node->id)) continue;
         if (d->kind[0] == 0 && d->kind[1] == 5) return true;
-        if (d->kind[0] == 1 && d->kind[1] == 1 && dsdn_load64_be(d->subject + 32) == node->status_ms)
+        if (d->kind[0] == 1 && (d->kind[1] == 1 || d->kind[1] == 0x21) && dsdn_load64_be(d->subject + 32) == node->status_ms)
             return true;
     }
     return false;
@@ -192,12 +191,12 @@ static bool replicas_have_deadlines(struct invariants *v, const struct dsdn_stat
     uint32_t waiting = 0, deadlines = 0;
     for (EACH(s, dsdn_TABLE_replica, row)) {
         const struct dsdn_row_replica *r = dsdn_replica_at(s, row);
-        uint8_t key[dsdn_sys_KEY_LEN_deadline] = {r->state == 0 ? 2 : 0}; /* clock, due, kind, chunk, node */
+        uint8_t key[dsdn_sys_KEY_LEN_deadline] = {r->state == 0 && !dsdn_state_v3(s) ? 2 : 0}; /* clock, due, kind, chunk, node */
         if (r->deadline_ms == 0) continue;
-        if (r->state == 2) return BROKEN(v, "a suspect replica has a deadline");
+        if (r->state == 2 && !dsdn_state_v3(s)) return BROKEN(v, "a suspect replica has a deadline");
         dsdn_store64_be(key + 1, r->deadline_ms);
         key[9] = r->state == 0 ? 0 : 2;
-        key[10] = r->state == 0 ? 2 : 1;
+        key[10] = r->state == 0 ? 2 : r->state == 1 ? 1 : 0x20;
         memcpy(key + 11, r->chunk, 32);
         memcpy(key + 43, r->node, 32);
         if (dsdn_sys_deadline_find(s, key) == DSDN_NO_ROW) return BROKEN(v, "a replica without its deadline");
@@ -205,7 +204,7 @@ static bool replicas_have_deadlines(struct invariants *v, const struct dsdn_stat
     }
     for (EACH(s, dsdn_sys_TABLE_deadline, row)) {
         const uint8_t *kind = dsdn_sys_deadline_at(s, row)->kind;
-        deadlines += (kind[0] == 0 && kind[1] == 2) || (kind[0] == 2 && kind[1] == 1);
+        deadlines += (kind[0] == 0 && kind[1] == 2) || (kind[0] == 2 && (kind[1] == 1 || kind[1] == 0x20));
     }
     return waiting == deadlines || BROKEN(v, "a deadline of a replica that waits for nothing");
 }
@@ -273,7 +272,7 @@ static bool replicas_fine(struct invariants *v, const struct dsdn_state *s)
         }
         holders[chunk]++;
         if (!has_ref(c->holders, c->holders_cnt, node)) return BROKEN(v, "a holder is not listed");
-        if (n->status != 1 && !sweep_pending(s, n))
+        if (n->status != 1 && !r->leaving && !sweep_pending(s, n))
             return BROKEN(v,
                           "a replica is assigned or live on a node that is not Active, and no sweep is due");
     }
@@ -349,6 +348,11 @@ static bool rows_announced(struct invariants *v, const struct dsdn_state *s, con
         struct dsdn_op op = v->batch->ops[step->number];
         dsdn_catalogue.reducers[op.event].prepare(&op, &s->hash_key, room);
     }
+    if (room_counts && dsdn_state_v3(s)) { /* any step may follow the accounting of a bundle, or pay the sequencer */
+        uint32_t deadlines = room[dsdn_sys_TABLE_deadline];
+        dsdn_catalogue.fees->rows(s, 1, v->batch->op_cnt, room);
+        room[dsdn_sys_TABLE_deadline] = deadlines;
+    }
     for (unsigned i = 0; step->kind == DSDN_STEP_DEADLINE && dsdn_catalogue.deadlines[i].name; i++)
         for (unsigned k = 0; k < 2 && dsdn_catalogue.deadlines[i].kind == step->number; k++)
             room[dsdn_catalogue.deadlines[i].insert[k].table] += dsdn_catalogue.deadlines[i].insert[k].rows;
@@ -367,14 +371,17 @@ void invariants_check(void *self, const struct dsdn_state *s, const struct dsdn_
     for (unsigned i = 0; step->kind == DSDN_STEP_DEADLINE && dsdn_catalogue.deadlines[i].name; i++)
         v->fired[i] += dsdn_catalogue.deadlines[i].kind == step->number;
     bool announced = rows_announced(v, s, step);
-    if (announced && (v->broken[0] || (step->kind != DSDN_STEP_EVENT && step->kind != DSDN_STEP_DEADLINE)))
+    bool migrated = step->kind == DSDN_STEP_SCHEDULE && dsdn_state_v3(s) && !v->was_v3;
+    v->was_v3 |= migrated;
+    if (announced && (v->broken[0] || (step->kind != DSDN_STEP_EVENT && step->kind != DSDN_STEP_DEADLINE && !migrated)))
         return;
     if (announced && supply_conserved(v, s) && unbonding_has_deadlines(v, s) && replicas_fine(v, s) &&
         replicas_have_deadlines(v, s) && chunks_fine(v, s) && zones_fine(v, s) && leases_fine(v, s) &&
         paid_work_has_deadlines(v, s) &&
-        (step->kind != DSDN_STEP_EVENT || spread(v, s, v->first_ordinal + step->number)))
+        (dsdn_state_v3(s) ? invariants_v3(v, s, step)
+                          : step->kind != DSDN_STEP_EVENT || spread(v, s, v->first_ordinal + step->number)))
         return;
     size_t len = strlen(v->broken);
     snprintf(v->broken + len, sizeof v->broken - len, " (after %s %u)",
-             step->kind == DSDN_STEP_EVENT ? "event" : "deadline of kind", step->number);
+             step->kind == DSDN_STEP_EVENT ? "event" : migrated ? "migration" : "deadline of kind", step->number);
 }

@@ -1,5 +1,5 @@
 /* node.c: reducers.md, "Nodes". */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 static const uint8_t nobody[32];
 static const uint64_t without_end = UINT64_MAX;
@@ -22,7 +22,7 @@ uint64_t minimum(struct twin *t, const struct fact *node)
     return minimum_of(t, get(node, "role"), get(node, "node_class"));
 }
 
-static bool holds_replicas(struct twin *t, const struct fact *node)
+bool holds_replicas(struct twin *t, const struct fact *node)
 {
     const struct fact_table *replicas = facts_table(&t->facts, "replica");
     for (uint32_t i = 0; i < replicas->cnt; i++)
@@ -36,7 +36,9 @@ static void move(struct twin *t, struct fact *node, uint64_t status, uint64_t ca
     set(node, "status", status);
     set(node, "cause", cause);
     set(node, "status_ms", t->now);
-    if (!holds_replicas(t, node)) return;
+    set(node, "heard_outage_ms", get(head(t), "outage_ms"));
+    if (v3(t)) status_changed(t, node);
+    if (v3(t) || !holds_replicas(t, node)) return;
     if (status == CLOSED || (was_active && !v2(t)))
         deadline_set(t, CLOCK_TIME, later(t->now, 1), REPLICA_SWEEP, node->key.bytes, 32);
     else if (status != ACTIVE && v2(t)) {
@@ -204,10 +206,15 @@ verdict node_registered(struct twin *t)
     if (!embedded_verifies(t, "node_sig", id, bytes(t, "node_sig"))) return BAD_SIGNATURE;
     v = pay(t, (uint64_t)!node + zone_is_new(t));
     if (v) return v;
-    struct key k = key_of(id, 32);
+    uint64_t unplaced = node ? get(node, "unplaced") : v3(t);
+    struct key k = key_of(id, 32), salt = key_of(node ? get_bytes(node, "salt") : nobody, 32);
     node = facts_make(&t->facts, "node", &k);
     uint64_t faults[3] = {get(node, "fault1_ms"), get(node, "fault2_ms"), get(node, "fault3_ms")};
     fact_clear(node);
+    set(node, "unplaced", unplaced);
+    set(node, "retiring", 0);
+    put_bytes(node, "salt", salt.bytes, 32);
+    set(node, "heard_outage_ms", get(head(t), "outage_ms"));
     set(node, "fault1_ms", faults[0]);
     set(node, "fault2_ms", faults[1]);
     set(node, "fault3_ms", faults[2]);
@@ -295,6 +302,7 @@ verdict node_heartbeat(struct twin *t)
     uint64_t last = get(node, "last_seen_ms");
     if (last != 0 && t->now - last < setting(t, "heartbeat_min_interval_ms")) return LIMIT;
     set(node, "last_seen_ms", t->now);
+    set(node, "heard_outage_ms", get(head(t), "outage_ms"));
     set(node, "last_seen_height", t->origin.height);
     struct key k = key_of(bytes(t, "node_id"), 32);
     struct fact *row = facts_make(&t->facts, "heartbeat", &k);

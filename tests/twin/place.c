@@ -1,5 +1,5 @@
 /* place.c: reducers.md, "Replicas": the ring, plans and sources. */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 #include <stdlib.h>
 
@@ -19,7 +19,7 @@ uint32_t holder_cnt(struct twin *t, const uint8_t *chunk, uint64_t *live, uint32
     return holders;
 }
 
-static bool is_free(struct twin *t, const uint8_t *chunk, const struct fact *node)
+bool is_free(struct twin *t, const uint8_t *chunk, const struct fact *node)
 {
     return get(node, "on_ring") && get(node, "tls_not_after") > t->now &&
            get(node, "binding_expiry") > t->now &&
@@ -80,11 +80,14 @@ static uint32_t ring(struct twin *t, const char *table, struct place *places)
     uint32_t n = 0;
     for (uint32_t i = 0; i < nodes->cnt && n < 32 * NODES; i++) {
         if (!get(nodes->rows[i], "on_ring")) continue;
-        uint8_t text[33], hash[32];
+        const uint8_t *salt = get_bytes(nodes->rows[i], "salt"); /* a worker has none */
+        uint8_t text[65], hash[32];
+        uint32_t len = is_zero(salt) ? 32 : 64;
         memcpy(text, nodes->rows[i]->key.bytes, 32);
+        memcpy(text + 32, salt, 32);
         for (uint8_t j = 0; j < 8; j++) {
-            text[32] = j;
-            dsdn_tagged("dsdn/ring/1", text, sizeof text, hash);
+            text[len] = j;
+            dsdn_tagged("dsdn/ring/1", text, len + 1, hash);
             for (unsigned k = 0; k < 4; k++)
                 places[n++] = (struct place){dsdn_load64(hash + 8 * k), nodes->rows[i]};
         }
@@ -111,6 +114,19 @@ static void walk(struct twin *t, struct choice *c, bool zones_count)
         if (zones_count && is_taken(t, c, get_bytes(node, "zone"))) continue;
         choose(c, node);
     }
+}
+
+uint32_t ring_order(struct twin *t, uint64_t place, const struct fact *nodes[RING_NODES])
+{
+    static struct place places[32 * NODES];
+    uint32_t n = ring(t, "node", places), first = 0, cnt = 0;
+    while (first < n && places[first].at < place) first++;
+    for (uint32_t i = 0; i < n; i++) {
+        uint32_t known = 0;
+        while (known < cnt && nodes[known] != places[(first + i) % n].node) known++;
+        if (known == cnt) nodes[cnt++] = places[(first + i) % n].node;
+    }
+    return cnt;
 }
 
 const struct fact *first_worker(struct twin *t, uint64_t place, suits *will_do, const struct fact *purpose)
@@ -161,7 +177,11 @@ uint32_t twin_planned(struct twin *t, uint64_t now, const uint8_t chunk[32], uin
 {
     const struct fact *row = chunk_of(t, chunk);
     t->now = now;
-    return row ? plan(t, chunk, wanted(t, row), nodes) : 0;
+    if (!row || !v3(t)) return row ? plan(t, chunk, wanted(t, row), nodes) : 0;
+    const struct fact *chosen[HOLDERS];
+    uint32_t cnt = plan_v3(t, row, chosen);
+    for (uint32_t i = 0; i < cnt; i++) memcpy(nodes[i], chosen[i]->key.bytes, 32);
+    return cnt;
 }
 
 bool twin_source(struct twin *t, const uint8_t chunk[32], uint8_t node[32])

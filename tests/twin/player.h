@@ -68,6 +68,9 @@ const struct dsdn_sign_key *person_of(const uint8_t id[32]);
 
 /* ---- playing ---- */
 
+/* The logs of this seed and all higher ones start at protocol 3.0.0 or upgrade to it. */
+static const uint64_t first_seed_v3 = 1ull << 32;
+
 /* How often each thing occurred, over many logs. */
 struct coverage {
     uint64_t logs, batches, invalid, events, deadlines;
@@ -113,6 +116,8 @@ struct invariants {
     const struct dsdn_prepared *batch;    /* being applied */
     uint32_t rows[DSDN_STATE_TABLES_MAX]; /* of each table after the step before */
     bool counted;
+    bool was_v3;    /* the state has been checked at the start of protocol 3.0.0 */
+    uint64_t clock; /* the fair clock's reading at the previous check */
     uint64_t first_ordinal; /* of the batch */
     uint64_t issued;
     uint64_t fired[32]; /* deadlines, by place in the catalogue's list of kinds */

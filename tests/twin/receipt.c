@@ -1,5 +1,5 @@
 /* receipt.c: paid-work.md, "Receipts" and "The validators' part": from what is owed to what is paid. */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 static const uint8_t nobody[32];
 enum { OPEN, SIGNED, CLAIMABLE, CLAIMED, PAID };
@@ -39,6 +39,7 @@ struct fact *receipt_new(struct twin *t, const struct debt *debt)
     set(receipt, "reward", debt->reward);
     set(receipt, "since_ms", debt->since_ms);
     set(receipt, "made_ms", t->now);
+    set(receipt, "made_outage_ms", get(head(t), "outage_ms"));
     lasts_anew(t, receipt);
     return receipt;
 }
@@ -130,7 +131,9 @@ void receipt_is_signed(struct twin *t, struct fact *receipt, uint64_t epoch)
     set(receipt, "epoch", epoch);
     set(receipt, "signed_ms", t->now);
     set(receipt, "state", get(receipt, "kind") == STORAGE ? SIGNED : CLAIMABLE);
-    if (get(receipt, "kind") == STORAGE)
+    if (is_pooled(receipt))
+        pot_signed(t, receipt);
+    else if (get(receipt, "kind") == STORAGE)
         deadline_set(t, CLOCK_TIME, later(t->now, 1), RECEIPT_DRAW, receipt->key.bytes, 32);
 }
 
@@ -240,7 +243,8 @@ static void pay_receipt(struct twin *t, struct fact *receipt)
     struct fact *earning = facts_by_id(&t->facts, "earning", get_bytes(receipt, "node"));
     more(account_of(t, get_bytes(receipt, "payee")), "balance", own);
     more(supply(t), "shared", shared);
-    more(supply(t), "treasury", reward - own - shared);
+    more(supply(t), "treasury", reward - own - shared - sequencer_rewarded(t, reward));
+    if (is_pooled(receipt)) saw(t, POT_PAID);
     set(receipt, "state", PAID);
     set(receipt, "paid", reward);
     set(receipt, "reward", 0);
@@ -265,7 +269,7 @@ verdict claim_submitted(struct twin *t)
     const uint8_t *operator= get_bytes(node, "operator"), *payer = get_bytes(receipt, "payer");
     if (!same(t->author, node->key.bytes) && !same(t->author, operator)) return NOT_AUTHORISED;
     if (get(receipt, "state") == OPEN) return unmet("RECEIPT_UNSIGNED");
-    if (get(receipt, "state") == SIGNED) return unmet("RECEIPT_UNDRAWN");
+    if (get(receipt, "state") == SIGNED) return unmet(is_pooled(receipt) ? "RECEIPT_UNPROVEN" : "RECEIPT_UNDRAWN");
     if (get(receipt, "state") != CLAIMABLE) return unmet("RECEIPT_CLAIMED");
     if (get(node, "status") == CLOSED) return unmet("NODE_CLOSED");
     if (get(node, "status") == BANNED) return unmet("NODE_BANNED");
@@ -279,12 +283,13 @@ verdict claim_submitted(struct twin *t)
     account_of(t, owner_of(node));
     put_bytes(receipt, "payee", owner_of(node), 32);
     if (get(receipt, "kind") == STORAGE) saw(t, same(get_bytes(receipt, "chunk"), nobody) ? NOTHING_DRAWN : BLOCK_SHOWN);
-    if (get(receipt, "kind") == STORAGE || get(receipt, "agreed")) {
+    const struct fact *execution = facts_by_id(&t->facts, "execution", get_bytes(receipt, "workload"));
+    uint64_t due = clock_after(t, "challenge_ms"), until = execution ? get(execution, "until_ms") : 0;
+    bool disputable = v3(t) && (until || game_about(t, get_bytes(receipt, "workload")));
+    if (get(receipt, "kind") == STORAGE || (get(receipt, "agreed") && !disputable)) {
         pay_receipt(t, receipt);
         return OK;
     }
-    const struct fact *execution = facts_by_id(&t->facts, "execution", get_bytes(receipt, "workload"));
-    uint64_t due = later(t->now, setting(t, "challenge_ms")), until = execution ? get(execution, "until_ms") : 0;
     set(receipt, "state", CLAIMED);
     claim_waits(t, receipt, due > until ? due : until);
     return OK;
@@ -296,7 +301,7 @@ void claim_end(struct twin *t, const uint8_t *subject)
     if (!receipt || get(receipt, "state") != CLAIMED) return;
     if (game_about(t, get_bytes(receipt, "workload"))) {
         saw(t, CLAIM_HELD);
-        claim_waits(t, receipt, later(t->now, setting(t, "turn_ms")));
+        claim_waits(t, receipt, clock_after(t, "turn_ms"));
         return;
     }
     pay_receipt(t, receipt);
@@ -315,10 +320,12 @@ void receipt_end(struct twin *t, const uint8_t *subject)
     if (!receipt) return;
     if (get(receipt, "state") == PAID)
         facts_drop(&t->facts, "receipt", receipt);
-    else if (get(receipt, "state") == CLAIMED) {
+    else if (get(receipt, "state") == CLAIMED || (is_pooled(receipt) && get(receipt, "state") == SIGNED)) {
         saw(t, CLAIM_OUTLASTS);
         lasts_anew(t, receipt);
-    } else
+    } else if (is_pooled(receipt))
+        pooled_receipt_expires(t, receipt);
+    else
         give_back(t, receipt);
 }
 

@@ -1,14 +1,10 @@
 /* rent.c: paid-work.md, "Rent": what owners pay for their data, and nodes earn by it. */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
-enum { HOLDINGS_AT_ONCE = 32, CHUNK_LEAST = 262144 };
-
-/* What is used of a lease is counted in parts of a base unit: one GiB for 30 days at a price of 1 is one
- * unit. */
-static const uint64_t parts = (1ull << 30) * 2592000;
+enum { CHUNK_LEAST = 262144 };
 
 /* So many bytes in so many chunks are paid for as if each chunk had 256 KiB at least. */
-static uint64_t paid_bytes(uint64_t size, uint64_t chunks)
+uint64_t paid_bytes(uint64_t size, uint64_t chunks)
 {
     return size < chunks * CHUNK_LEAST ? chunks * CHUNK_LEAST : size;
 }
@@ -25,24 +21,19 @@ struct fact *lease_of(struct twin *t, const uint8_t *owner)
 
 /* ---- up to date ---- */
 
-static wide used_of(const struct fact *row)
+wide used_of(const struct fact *row)
 {
     return (wide)get(row, "used_high") << 64 | get(row, "used_low");
 }
 
-static void set_used(struct fact *row, wide used)
+void set_used(struct fact *row, wide used)
 {
     set(row, "used_high", (uint64_t)(used >> 64));
     set(row, "used_low", (uint64_t)used);
 }
 
 /* What a lease is at this moment.  Who only asks does not write it down. */
-struct lease_now {
-    wide used;
-    uint64_t index, since_s, price;
-};
-
-static struct lease_now lease_now(struct twin *t, const struct fact *lease)
+struct lease_now lease_now(struct twin *t, const struct fact *lease)
 {
     static const uint64_t longest = 1ull << 30;
     uint64_t s = t->now / 1000, d = s - get(lease, "since_s"), price = get(lease, "price");
@@ -51,11 +42,11 @@ static struct lease_now lease_now(struct twin *t, const struct fact *lease)
         .used = used_of(lease) + (wide)d * get(lease, "bytes") * price,
         .index = get(lease, "index") + d * price,
         .since_s = s,
-        .price = get(lease, "over") ? 0 : setting(t, "storage_price"),
+        .price = get(lease, "over") ? 0 : smaller(setting(t, "storage_price"), v3(t) ? price : UINT64_MAX),
     };
 }
 
-static void lease_settled(struct twin *t, struct fact *lease)
+void lease_settled(struct twin *t, struct fact *lease)
 {
     struct lease_now now = lease_now(t, lease);
     set_used(lease, now.used);
@@ -65,18 +56,18 @@ static void lease_settled(struct twin *t, struct fact *lease)
 }
 
 /* What a holding has earned when its lease has come to that index. */
-static wide earned_until(const struct fact *holding, uint64_t index)
+wide earned_until(const struct fact *holding, uint64_t index)
 {
     return used_of(holding) + (wide)get(holding, "bytes") * (index - get(holding, "index"));
 }
 
-static void holding_settled(struct fact *holding, const struct fact *lease)
+void holding_settled(struct fact *holding, const struct fact *lease)
 {
     set_used(holding, earned_until(holding, get(lease, "index")));
     set(holding, "index", get(lease, "index"));
 }
 
-static wide left_of(struct twin *t, const struct fact *lease)
+wide left_of(struct twin *t, const struct fact *lease)
 {
     wide funds = (wide)get(lease, "funds") * parts, used = lease_now(t, lease).used;
     return funds > used ? funds - used : 0;
@@ -91,6 +82,7 @@ static wide kept(struct twin *t, const struct fact *lease, wide size)
 /* Base units that its owner can take back. */
 static uint64_t spare(struct twin *t, const struct fact *lease)
 {
+    if (v3(t)) return spare_v3(t, lease);
     wide left = left_of(t, lease), needed = kept(t, lease, get(lease, "bytes"));
     return left > needed ? (uint64_t)((left - needed) / parts) : 0;
 }
@@ -104,7 +96,8 @@ uint64_t twin_rent_spare(struct twin *t, uint64_t now, const uint8_t owner[32])
 
 void wake(struct twin *t, struct fact *lease)
 {
-    if (get(lease, "look_ms") != 0) return;
+    if (v3(t)) wake_v3(t, lease);
+    if (v3(t) || get(lease, "look_ms") != 0) return;
     uint64_t due = later(t->now, setting(t, "rent_look_ms"));
     set(lease, "look_ms", due);
     deadline_set(t, CLOCK_TIME, due, LEASE_LOOK, lease->key.bytes, 32);
@@ -115,6 +108,7 @@ void wake(struct twin *t, struct fact *lease)
 verdict rent_lasts(struct twin *t, uint64_t size, uint64_t chunks, uint64_t copies)
 {
     if (!work_is_paid(t) || setting(t, "storage_price") == 0) return OK;
+    if (v3(t)) return rent_covers(t, (wide)paid_bytes(size, chunks) * copies);
     const struct fact *lease = lease_of(t, t->author);
     if (!lease || get(lease, "over")) return unmet("RENT_MISSING");
     wide all = (wide)get(lease, "bytes") + (wide)paid_bytes(size, chunks) * copies;
@@ -124,20 +118,19 @@ verdict rent_lasts(struct twin *t, uint64_t size, uint64_t chunks, uint64_t copi
 bool is_gone(struct twin *t, const struct fact *object)
 {
     const struct fact *lease = lease_of(t, get_bytes(object, "owner"));
+    if (v3(t)) return get(object, "deleted") || (lease && get(lease, "generation") != get(object, "generation"));
     return get(object, "deleted") || (lease && get(lease, "ended_ms") > get(object, "declared_ms"));
 }
 
-static const uint8_t *payer_of(struct twin *t, const struct fact *replica)
+const uint8_t *payer_of(struct twin *t, const struct fact *replica)
 {
     return get_bytes(object_of(t, get_bytes(chunk_of(t, replica->key.bytes), "object")), "owner");
 }
 
-void earning_begins(struct twin *t, struct fact *replica)
+void holding_joined(struct twin *t, struct fact *replica)
 {
     const uint8_t *owner = payer_of(t, replica), *node = replica->key.bytes + 32;
     struct fact *lease = lease_of(t, owner);
-    if (get(replica, "earns") || !lease || get(lease, "look_ms") == 0 || get(lease, "over")) return;
-    if (same(owner, get_bytes(node_of(t, node), "operator"))) return;
     lease_settled(t, lease);
     struct fact *holding = facts_by_pair(&t->facts, "holding", owner, node);
     if (!holding) {
@@ -150,6 +143,19 @@ void earning_begins(struct twin *t, struct fact *replica)
     set(replica, "earns", 1);
 }
 
+void earning_begins(struct twin *t, struct fact *replica)
+{
+    const uint8_t *owner = payer_of(t, replica), *node = replica->key.bytes + 32;
+    struct fact *lease = lease_of(t, owner);
+    if (get(replica, "earns") || !lease || (!v3(t) && get(lease, "look_ms") == 0) || get(lease, "over")) return;
+    if (same(owner, get_bytes(node_of(t, node), "operator"))) return;
+    holding_joined(t, replica);
+    if (!v3(t)) return;
+    pot_made(t, node, t->now);
+    set(replica, "earns_ms", t->now);
+    wake(t, lease);
+}
+
 void earning_ends(struct twin *t, struct fact *replica, bool lost)
 {
     if (!get(replica, "earns")) return;
@@ -159,14 +165,15 @@ void earning_ends(struct twin *t, struct fact *replica, bool lost)
     set(replica, "earns", 0);
     lease_settled(t, lease);
     holding_settled(holding, lease);
-    if (!lost) return;
+    if (lost) set(holding, "lost_ms", t->now);
+    if (v3(t)) pot_loses(t, replica, lost);
+    if (v3(t) || !lost) return;
     uint64_t since = get(replica, "since_ms"), paid = get(holding, "paid_ms");
     uint64_t seconds = t->now / 1000 - (since > paid ? since : paid) / 1000;
     wide back = (wide)paid_bytes(get(chunk_of(t, replica->key.bytes), "size"), 1) * get(lease, "price") * seconds;
     if (back > used_of(holding)) back = used_of(holding);
     set_used(lease, used_of(lease) - back);
     set_used(holding, used_of(holding) - back);
-    set(holding, "lost_ms", t->now);
     if (back) saw(t, BYTES_LOST);
 }
 
@@ -214,8 +221,10 @@ verdict rent_paid(struct twin *t)
     pay_fee(t, t->author, price);
     struct fact *lease = facts_make(&t->facts, "lease", &owner);
     lease_settled(t, lease);
-    set(lease, "over", 0);
-    set(lease, "price", setting(t, "storage_price"));
+    if (!v3(t)) {
+        set(lease, "over", 0);
+        reprice(t, lease);
+    }
     less(account_of(t, t->author), "balance", units);
     more(lease, "funds", units);
     wake(t, lease);
@@ -234,6 +243,9 @@ verdict rent_withdrawn(struct twin *t)
     lease_settled(t, lease);
     less(lease, "funds", units);
     more(account_of(t, t->author), "balance", units);
+    if (!v3(t)) return OK;
+    reprice(t, lease);
+    wake(t, lease);
     return OK;
 }
 
@@ -241,6 +253,7 @@ verdict rent_collected(struct twin *t)
 {
     const uint8_t *owner = bytes(t, "owner");
     const struct fact *node = node_of(t, t->author);
+    if (v3(t)) return unmet("RENT_POOLED");
     if (!node) return unmet("NODE_UNKNOWN");
     if (get(node, "status") == CLOSED) return unmet("NODE_CLOSED");
     if (get(node, "status") == BANNED) return unmet("NODE_BANNED");
@@ -277,7 +290,7 @@ verdict rent_collected(struct twin *t)
 
 /* Of the holdings of a lease that are over the one that was so first, and of these the one of the lowest
  * node. */
-static struct fact *first_over(struct twin *t, const struct fact *lease)
+struct fact *first_over(struct twin *t, const struct fact *lease)
 {
     const struct fact_table *holdings = facts_table(&t->facts, "holding");
     struct fact *first = NULL;

@@ -1,8 +1,8 @@
 /* replica.c: reducers.md, "Replicas": their life, and the sweep of a node that is not Active. */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 static const uint8_t nobody[32];
-enum { SUSPECTS = 8, SWEPT = 32, BLOCK = 1024 };
+enum { BLOCK = 1024, ASK_MS = 500 };
 
 static bool is_asked(const struct fact *replica)
 {
@@ -12,7 +12,7 @@ static bool is_asked(const struct fact *replica)
 /* Its proof shows bytes.  (Nobody is asked under version 1, and no suspect one proves itself there.) */
 static bool shows_bytes(const struct fact *replica, const struct fact *chunk)
 {
-    return get(replica, "state") != ASSIGNED && !same(get_bytes(chunk, "content"), nobody);
+    return (get(replica, "state") != ASSIGNED || get(replica, "shows_bytes")) && !same(get_bytes(chunk, "content"), nobody);
 }
 
 static uint64_t leaves_to_draw(const struct fact *replica, const struct fact *chunk)
@@ -29,15 +29,37 @@ uint64_t twin_drawn(const struct fact *replica, const struct fact *chunk)
     return dsdn_load64(hash) % leaves_to_draw(replica, chunk);
 }
 
+static verdict in_plan(struct twin *t, const struct fact *chunk, const struct fact *node)
+{
+    uint64_t live;
+    uint32_t suspects;
+    if (holder_cnt(t, chunk->key.bytes, &live, &suspects) >=
+        get(object_of(t, get_bytes(chunk, "object")), "rf"))
+        return unmet("REPLICAS_ENOUGH");
+    uint8_t chosen[HOLDERS][32];
+    uint32_t cnt = plan(t, chunk->key.bytes, wanted(t, chunk), chosen);
+    bool held = holder_in(t, chunk->key.bytes, get_bytes(node, "zone")), planned = false, elsewhere = false;
+    for (uint32_t i = 0; i < cnt; i++) {
+        planned |= same(chosen[i], node->key.bytes);
+        elsewhere |= !holder_in(t, chunk->key.bytes, get_bytes(node_of(t, chosen[i]), "zone"));
+    }
+    if (!planned || (held && elsewhere)) return unmet(held ? "ZONE_TAKEN" : "NOT_PLANNED");
+    return OK;
+}
+
+static unsigned assignment_clock(struct twin *t)
+{
+    return v3(t) ? CLOCK_OBJECTION : CLOCK_TIME;
+}
+
 static verdict assign(struct twin *t, struct fact *chunk, struct fact *node, const uint8_t *source)
 {
-    uint64_t deadline = number(t, "deadline"), live;
-    uint32_t suspects;
+    uint64_t deadline = number(t, "deadline"), due = reading(t, deadline);
     struct fact *replica = facts_by_pair(&t->facts, "replica", chunk->key.bytes, node->key.bytes);
     if (replica) {
         bool source_same = get_len(replica, "heal_from") == (source ? 32u : 0u) &&
                            (!source || same(get_bytes(replica, "heal_from"), source));
-        return get(replica, "state") == ASSIGNED && get(replica, "deadline_ms") == deadline && source_same
+        return get(replica, "state") == ASSIGNED && get(replica, "deadline_ms") == due && source_same
                    ? NO_EFFECT
                    : CONFLICT;
     }
@@ -50,26 +72,18 @@ static verdict assign(struct twin *t, struct fact *chunk, struct fact *node, con
     if (get(node, "binding_expiry") <= t->now) return unmet("BINDING_EXPIRED");
     if (get(node, "used_bytes") + get(chunk, "size") > get(node, "capacity_gb") << 30)
         return unmet("CAPACITY_FULL");
-    if (holder_cnt(t, chunk->key.bytes, &live, &suspects) >=
-        get(object_of(t, get_bytes(chunk, "object")), "rf"))
-        return unmet("REPLICAS_ENOUGH");
-    uint8_t chosen[HOLDERS][32];
-    uint32_t cnt = plan(t, chunk->key.bytes, wanted(t, chunk), chosen);
-    bool held = holder_in(t, chunk->key.bytes, get_bytes(node, "zone")), planned = false, elsewhere = false;
-    for (uint32_t i = 0; i < cnt; i++) {
-        planned |= same(chosen[i], node->key.bytes);
-        elsewhere |= !holder_in(t, chunk->key.bytes, get_bytes(node_of(t, chosen[i]), "zone"));
-    }
-    if (!planned || (held && elsewhere)) return unmet(held ? "ZONE_TAKEN" : "NOT_PLANNED");
+    verdict v = v3(t) ? placement_check(t, chunk, node) : in_plan(t, chunk, node);
+    if (v) return v;
     struct key k = key_pair(chunk->key.bytes, node->key.bytes);
     replica = facts_make(&t->facts, "replica", &k);
     if (source) put_bytes(replica, "heal_from", source, 32);
     set(replica, "since_ms", t->now);
     set(replica, "assigned_ordinal", t->ordinal);
     set(replica, "state_ordinal", t->ordinal);
-    set(replica, "deadline_ms", deadline);
+    set(replica, "deadline_ms", due);
+    set(replica, "shows_bytes", v3(t));
     put_bytes(replica, "origin_hash", t->origin.hash, 32);
-    deadline_set(t, CLOCK_TIME, deadline, ASSIGNMENT_END, k.bytes, 64);
+    deadline_set(t, assignment_clock(t), due, ASSIGNMENT_END, k.bytes, 64);
     return OK;
 }
 
@@ -97,11 +111,7 @@ verdict heal_assigned(struct twin *t)
     return assign(t, chunk, node, source);
 }
 
-struct found {
-    struct fact *chunk, *node, *replica;
-};
-
-static verdict find(struct twin *t, struct found *f)
+verdict find_replica(struct twin *t, struct found *f)
 {
     f->chunk = chunk_of(t, bytes(t, "chunk"));
     if (!f->chunk) return unmet("CHUNK_UNKNOWN");
@@ -112,16 +122,17 @@ static verdict find(struct twin *t, struct found *f)
 }
 
 /* An assigned or asked one loses its deadline. */
-static void no_deadline(struct twin *t, struct fact *replica)
+void no_deadline(struct twin *t, struct fact *replica)
 {
     uint64_t due = get(replica, "deadline_ms");
     if (get(replica, "state") == ASSIGNED)
-        deadline_drop(t, CLOCK_TIME, due, ASSIGNMENT_END, replica->key.bytes, 64);
+        deadline_drop(t, assignment_clock(t), due, ASSIGNMENT_END, replica->key.bytes, 64);
+    if (get(replica, "state") == SUSPECT) deadline_drop(t, CLOCK_OBJECTION, due, ABANDON_END, replica->key.bytes, 64);
     if (is_asked(replica)) deadline_drop(t, CLOCK_OBJECTION, due, ANSWER_END, replica->key.bytes, 64);
     set(replica, "deadline_ms", 0);
 }
 
-static void close_replica(struct twin *t, struct fact *replica)
+void close_replica(struct twin *t, struct fact *replica)
 {
     struct fact *chunk = chunk_of(t, replica->key.bytes);
     earning_ends(t, replica, false);
@@ -130,7 +141,7 @@ static void close_replica(struct twin *t, struct fact *replica)
     if (v2(t) && is_to_go(t, chunk) && !is_held(t, chunk)) chunk_goes(t, chunk);
 }
 
-static void new_state(struct twin *t, struct fact *replica, uint64_t state)
+void new_state(struct twin *t, struct fact *replica, uint64_t state)
 {
     if (state == SUSPECT) earning_ends(t, replica, true);
     no_deadline(t, replica);
@@ -165,6 +176,7 @@ static verdict proof(struct twin *t, const struct found *f)
     if (shows_bytes(f->replica, f->chunk)) {
         uint8_t text[1 + BLOCK] = {0}, hash[32];
         uint32_t len = length(t, "block");
+        if (v3(t) && len != smaller(BLOCK, get(f->chunk, "size") - BLOCK * leaf)) return unmet("PROOF_PATH");
         if (len) memcpy(text + 1, bytes(t, "block"), len);
         dsdn_sha256(text, 1 + len, hash);
         if (count(t, "proof_path") == 0 || !same(path, hash)) return unmet("PROOF_PATH");
@@ -179,21 +191,23 @@ verdict replica_added(struct twin *t)
 {
     struct found f;
     if (!same(t->author, bytes(t, "node"))) return NOT_AUTHORISED;
-    verdict v = find(t, &f);
+    verdict v = find_replica(t, &f);
     if (v) return v;
     if (!same(bytes(t, "leaf_root"), get_bytes(f.chunk, "leaf_root"))) return CONFLICT;
     uint64_t state = get(f.replica, "state"), live;
     uint32_t suspects;
     if (state == LIVE && !is_asked(f.replica)) return NO_EFFECT;
     if (!v2(t) && state == SUSPECT) return unmet("REPLICA_STATE");
-    if (get(f.node, "status") != ACTIVE && state != LIVE) return unmet("NODE_STATUS");
+    if (get(f.node, "status") != ACTIVE && (v3(t) ? state == ASSIGNED : state != LIVE)) return unmet("NODE_STATUS");
     if (is_to_go(t, f.chunk)) return unmet("DELETE_REQUESTED");
     v = proof(t, &f);
     if (v) return v;
     if (state == SUSPECT && holder_cnt(t, f.chunk->key.bytes, &live, &suspects) >= HOLDERS) return LIMIT;
     if (state != ASSIGNED)
         saw(t, !shows_bytes(f.replica, f.chunk) ? PROVEN_BY_HASHES : state == LIVE ? ANSWERED : FOUND_AGAIN);
-    if (state == LIVE) {
+    if (v3(t)) {
+        replica_proved(t, &f);
+    } else if (state == LIVE) {
         no_deadline(t, f.replica);
         set(f.replica, "since_ms", t->now);
         earning_begins(t, f.replica);
@@ -215,8 +229,9 @@ verdict replica_removed(struct twin *t)
     struct found f;
     uint64_t live;
     uint32_t suspects;
+    if (v3(t)) return replica_removed_v3(t);
     if (!t->from_authority && !same(t->author, bytes(t, "node")) && !by_payer(t)) return NOT_AUTHORISED;
-    verdict v = find(t, &f);
+    verdict v = find_replica(t, &f);
     if (v) return v;
     uint64_t state = get(f.replica, "state");
     switch (number(t, "reason")) {
@@ -240,6 +255,14 @@ verdict replica_removed(struct twin *t)
     return OK;
 }
 
+void challenge(struct twin *t, struct fact *replica, const uint8_t *seed)
+{
+    no_deadline(t, replica);
+    put_bytes(replica, "origin_hash", seed, 32);
+    set(replica, "deadline_ms", clock_after(t, "answer_ms"));
+    deadline_set(t, CLOCK_OBJECTION, get(replica, "deadline_ms"), ANSWER_END, replica->key.bytes, 64);
+}
+
 /* Version 2: the node itself is believed, everybody else asks. */
 static verdict missing_or_asked(struct twin *t)
 {
@@ -247,7 +270,7 @@ static verdict missing_or_asked(struct twin *t)
     uint64_t live;
     uint32_t suspects;
     const struct fact *author = node_of(t, t->author);
-    verdict v = find(t, &f);
+    verdict v = find_replica(t, &f);
     if (v) return v;
     bool itself = !t->from_authority && same(t->author, f.node->key.bytes);
     bool active =
@@ -259,18 +282,22 @@ static verdict missing_or_asked(struct twin *t)
     if (is_to_go(t, f.chunk)) return unmet("DELETE_REQUESTED");
     if (itself) {
         holder_cnt(t, f.chunk->key.bytes, &live, &suspects);
-        if (suspects >= SUSPECTS) return LIMIT;
-        new_state(t, f.replica, SUSPECT);
+        if (suspects >= SUSPECTS && !v3(t)) return LIMIT;
+        if (suspects >= SUSPECTS && get(f.replica, "leaving") == 2) return NO_EFFECT;
+        if (v3(t))
+            lose(t, f.replica);
+        else
+            new_state(t, f.replica, SUSPECT);
         return OK;
     }
     if (is_asked(f.replica)) return NO_EFFECT;
     if (later(get(f.replica, "since_ms"), setting(t, "proof_rest_ms")) > t->now) return LIMIT;
+    uint64_t asked_until = later(larger(get(f.node, "asked_until"), clock_now(t)), ASK_MS);
+    if (v3(t) && asked_until > clock_after(t, "answer_ms")) return LIMIT;
     v = pay(t, 10);
     if (v) return v;
-    uint64_t due = later(t->now, setting(t, "answer_ms"));
-    put_bytes(f.replica, "origin_hash", t->origin.hash, 32);
-    set(f.replica, "deadline_ms", due);
-    deadline_set(t, CLOCK_OBJECTION, due, ANSWER_END, f.replica->key.bytes, 64);
+    if (v3(t)) set(f.node, "asked_until", asked_until);
+    challenge(t, f.replica, t->origin.hash);
     saw(t, ASKED);
     return OK;
 }
@@ -283,7 +310,7 @@ verdict replica_missing_reported(struct twin *t)
     if (v2(t)) return missing_or_asked(t);
     const struct fact *author = node_of(t, t->author);
     if (!t->from_authority && (!author || get(author, "status") != ACTIVE)) return NOT_AUTHORISED;
-    verdict v = find(t, &f);
+    verdict v = find_replica(t, &f);
     if (v) return v;
     if (get(f.replica, "state") == SUSPECT) return NO_EFFECT;
     if (get(f.replica, "state") != LIVE) return unmet("REPLICA_STATE");
@@ -299,11 +326,11 @@ verdict replica_healed(struct twin *t)
     uint64_t live;
     uint32_t suspects;
     if (!t->from_authority && !same(t->author, bytes(t, "node"))) return NOT_AUTHORISED;
-    verdict v = find(t, &f);
+    verdict v = find_replica(t, &f);
     if (v) return v;
     uint64_t state = get(f.replica, "state");
     if (state == LIVE) return NO_EFFECT;
-    if ((state == ASSIGNED || v2(t)) && !t->from_authority) return unmet("PROOF_NEEDED");
+    if (v3(t) || ((state == ASSIGNED || v2(t)) && !t->from_authority)) return unmet("PROOF_NEEDED");
     if (get(f.node, "status") != ACTIVE) return unmet("NODE_STATUS");
     if (is_to_go(t, f.chunk)) return unmet("DELETE_REQUESTED");
     if (state == SUSPECT && holder_cnt(t, f.chunk->key.bytes, &live, &suspects) >= HOLDERS) return LIMIT;
@@ -336,7 +363,7 @@ void assignment_end(struct twin *t, const uint8_t *subject)
 void answer_end(struct twin *t, const uint8_t *subject)
 {
     struct fact *replica = facts_by_pair(&t->facts, "replica", subject, subject + 32);
-    if (replica && is_asked(replica)) doubt(t, replica);
+    if (replica && is_asked(replica)) (v3(t) ? lose : doubt)(t, replica);
 }
 
 void leave_end(struct twin *t, const uint8_t *subject)
@@ -344,8 +371,11 @@ void leave_end(struct twin *t, const uint8_t *subject)
     const struct fact *node = node_of(t, subject);
     struct key first = {.len = 0};
     key_text(&first, subject, 32, 72);
-    if (node && get(node, "status") != CLOSED && get(node, "status_ms") == dsdn_load64_be(subject + 32))
+    if (!node || get(node, "status") == CLOSED || get(node, "status_ms") != dsdn_load64_be(subject + 32)) return;
+    if (!v3(t))
         replica_sweep(t, first.bytes);
+    else if (get(node, "status") != ACTIVE)
+        sweep(t, subject, NULL);
 }
 
 void replica_sweep(struct twin *t, const uint8_t *subject)
@@ -353,6 +383,10 @@ void replica_sweep(struct twin *t, const uint8_t *subject)
     const struct fact *node = node_of(t, subject);
     const uint8_t *after = subject + 32;
     if (!node || get(node, "status") == ACTIVE) return;
+    if (v3(t)) {
+        sweep(t, subject, is_zero(after) ? NULL : after);
+        return;
+    }
     struct key last = key_of(subject, 32);
     uint32_t dealt = 0;
     for (;;) { /* the first replica of the node behind `after`, looked for anew each time */

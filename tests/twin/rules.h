@@ -37,6 +37,7 @@ struct twin {
     struct dsdn_origin origin;
     /* the event */
     uint64_t ordinal, nonce;
+    uint32_t position; /* in its bundle */
     const uint8_t *author; /* zeros: the authority */
     bool from_authority;
     const struct dsdn_event_desc *event;
@@ -117,16 +118,24 @@ enum deadline_kind {
     TRANSFER_LINK_END,
     COMMITTEE_END,
     LEAVE_END = 0x0101,
+    RING_SALT = 0x0120,
+    RETIRE_END,
     ANSWER_END = 0x0201,
+    ABANDON_END = 0x0220,
     CEREMONY_END = 0x0503,
     RECEIPT_DRAW = 0x0601,
     LEASE_LOOK,
     RECEIPT_END,
     CLAIM_END,
+    LEASE_REVIEW = 0x0620,
+    POT_DRAW = 0x0628,
+    POT_CHALLENGE,
     TURN_END = 0x0701,
     WORKLOAD_END = 0x0B01,
     WORK_DUE,
     RESULT_FINAL,
+    WORK_DRAW = 0x0B20,
+    SEALS_DUE,
     DEADLINE_KINDS
 };
 typedef void effect(struct twin *t, const uint8_t *subject);

@@ -87,14 +87,16 @@ static struct dsdn_list list_of(const struct bytes *b)
 }
 
 /* Short times, so that every end is reached; sorted by name. */
-static void put_parameters(struct seats *g, struct bytes *b)
+static void put_parameters(struct seats *g, uint16_t major, struct bytes *b)
 {
     const struct {
         const char *name;
         int64_t value;
     } all[] = {{"answer_ms", 1000},
+               {"authority_timeout_ms", 30000},
                {"ceremony_ms", once_in(g, 2) ? 1000 : 20000},
                {"claim_ms", 60000},
+               {"clock_step_ms", 2000},
                {"committee_epoch_ms", once_in(g, 2) ? 1000 : 10000},
                {"committee_seats", 3 + (int64_t)any(g, 3)},
                {"complaint_ms", once_in(g, 4) ? 20000 : 1000},
@@ -111,9 +113,12 @@ static void put_parameters(struct seats *g, struct bytes *b)
                {"stake_min_validator", 1000},
                {"storage_price", 0},
                {"unbonding_ms", once_in(g, 2) ? 1000 : 40000},
-               {"validator_epoch_ms", 1000}};
-    for (size_t i = 0; i < sizeof all / sizeof *all; i++, b->cnt++) {
+               {"validator_epoch_ms", 1000},
+               {"work_min", 0}};
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
         uint8_t len = (uint8_t)strlen(all[i].name);
+        if (dsdn_parameter_find(all[i].name, len)->since > DSDN_PROTOCOL(major, 0, 0)) continue;
+        b->cnt++;
         put(b, &len, 1);
         put(b, all[i].name, len);
         put_number(b, (uint64_t)all[i].value);
@@ -150,7 +155,9 @@ void seats_begin(struct seats *g, uint64_t seed, struct played_log *log)
     g->target = 60 + (uint32_t)any(g, 40);
     g->last_event = -1;
     for (uint32_t i = 0; i < SEATED_VALIDATORS; i++) g->habits[i] = (uint8_t)(once_in(g, 3) ? any(g, 9) : 0);
-    put_parameters(g, &parameters);
+    if (seed >= first_seed_v3 && seed % 3 == 0) g->upgrade_at = 2 + (uint32_t)any(g, 50);
+    uint16_t major = seed >= first_seed_v3 && !g->upgrade_at ? 3 : 2;
+    put_parameters(g, major, &parameters);
     const uint32_t rich[] = {SEATED_FOUNDER,  SEATED_NODE, SEATED_PAYER,
                              SEATED_STRANGER, SEATED_KEYS, SEATED_KEYS + 1};
     for (uint32_t i = 0; i < sizeof rich / sizeof *rich; i++, allocations.cnt++) {
@@ -172,7 +179,7 @@ void seats_begin(struct seats *g, uint64_t seed, struct played_log *log)
         .network_id = {(const uint8_t *)"seats", 5},
         .da_namespace = zero,
         .da_start_hash = zero,
-        .version_major = 2,
+        .version_major = major,
         .chain_profile = DSDN_PROFILE_DEVNET,
         .feature_level = (uint8_t)g->level,
         .genesis_time = 1000000,
@@ -312,6 +319,20 @@ static void others(struct seats *g)
     }
 }
 
+static void upgrade(struct seats *g)
+{
+    uint64_t height = seats_head(g, "has_primary") ? g->batch->origin.height : seats_head(g, "sequence");
+    struct dsdn_ev_upgrade_scheduled e = {.major = 3, .height = height + 1, .migration = key_of_person(1)};
+    seats_say(g, SEATED_FOUNDER, dsdn_EVENT_upgrade_scheduled, &e, -1);
+}
+
+static void dismiss(struct seats *g)
+{
+    struct dsdn_ev_sequencer_dismissed e = {.epoch = seats_head(g, "authority_epoch") + once_in(g, 8),
+                                            .publisher = key_of_person((uint32_t)any(g, 4))};
+    seats_say(g, SEATED_QUORUM, dsdn_EVENT_sequencer_dismissed, &e, -1);
+}
+
 /* ---- batches ---- */
 
 static uint64_t next_time(struct seats *g)
@@ -319,7 +340,7 @@ static uint64_t next_time(struct seats *g)
     static const uint64_t steps[] = {0, 1, 100, 500, 999, 1000, 1001, 5000};
     uint64_t now = seats_head(g, "time_ms"), at = 0;
     const struct fact *ceremony = seats_row(g, "ceremony"), *deadline = seats_row(g, "deadline");
-    if (ceremony && once_in(g, 4)) at = get(ceremony, "due_ms");
+    if (ceremony && once_in(g, 4)) at = get(ceremony, "due_ms") + seats_head(g, "outage_ms");
     if (deadline && once_in(g, 12)) at = dsdn_load64_be(deadline->key.bytes + 1);
     if (seats_head(g, "next_epoch") && once_in(g, 4)) at = seats_head(g, "next_from");
     at += any(g, 3) - 1;
@@ -384,10 +405,12 @@ bool seats_next(struct seats *g, struct played_batch *b)
         register_node(g, SEATED_NODE, SEATED_FOUNDER, 1);
         return true;
     }
-    if (once_in(g, 90)) {
+    if (g->batches != g->upgrade_at && once_in(g, 90)) {
         takeover(g);
         return true;
     }
+    if (g->batches == g->upgrade_at) upgrade(g);
+    if (seats_head(g, "version") >= DSDN_PROTOCOL(3, 0, 0) && (g->seed % 2 || g->batches > 50) && once_in(g, 16)) dismiss(g);
     for (uint64_t events = any(g, 5); events--;) {
         uint64_t what = any(g, 12);
         if (what < 6)

@@ -25,6 +25,7 @@ struct seats {
     struct dsdn_random random;
     uint64_t seed, now, nonces[PEOPLE];
     uint32_t batches, target, level, rotation;
+    uint32_t upgrade_at; /* the batch that schedules 3.0.0, or 0 */
     uint8_t habits[SEATED_VALIDATORS]; /* of coordinators */
     struct twin *twin;
     struct played_batch *batch; /* being made */

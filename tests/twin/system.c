@@ -1,5 +1,5 @@
 /* system.c: genesis, who agrees, parameters, checkpoints, upgrades: reducers.md, "Founders" and "System". */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 #include "log/genesis.h"
 
@@ -166,6 +166,7 @@ verdict checkpoint_declared(struct twin *t)
 
 verdict param_changed(struct twin *t)
 {
+    if (v3(t)) return param_changed_v3(t);
     verdict agreed = founders_agree(t);
     if (agreed) return agreed;
     if (!get(head(t), "has_primary")) return unmet("NO_PRIMARY");
@@ -248,6 +249,18 @@ verdict upgrade_cancelled(struct twin *t)
     struct fact *row = facts_find(&t->facts, "upgrade", &k);
     if (!row) return unmet("UPGRADE_UNKNOWN");
     facts_drop(&t->facts, "upgrade", row);
+    return OK;
+}
+
+verdict upgrade_adopted(struct twin *t)
+{
+    struct key k = {.len = 0};
+    if (get(head(t), "founder_m") != 0) return NOT_AUTHORISED;
+    if (number(t, "major") != 3) return unmet("UPGRADE_UNKNOWN");
+    if (v3(t) || facts_table(&t->facts, "upgrade")->cnt) return NO_EFFECT;
+    key_number(&k, height_now(t) + 1, 8);
+    key_number(&k, DSDN_PROTOCOL(3, 0, 0), 8);
+    facts_make(&t->facts, "upgrade", &k);
     return OK;
 }
 

@@ -1,5 +1,5 @@
 /* twin.c: what happens to a batch around its events: docs/formats/state.md, "Applying a batch". */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 #include "roles/events.h"
 #include "log/genesis.h"
@@ -71,6 +71,13 @@ static const struct {
     {"ChallengeOpened", challenge_opened},
     {"BisectionMove", bisection_move},
     {"BisectionStepProof", bisection_step_proof},
+    {"UpgradeAdopted", upgrade_adopted},
+    {"SequencerDismissed", sequencer_dismissed},
+    {"FeeOffered", fee_offered},
+    {"NodeRetiring", node_retiring},
+    {"ReplicaReleased", replica_released},
+    {"PieceRebuildFailed", piece_rebuild_failed},
+    {"RewardCollected", reward_collected},
 };
 
 static effect *const effects[DEADLINE_KINDS] = {
@@ -93,9 +100,18 @@ static effect *const effects[DEADLINE_KINDS] = {
     [CEREMONY_END] = ceremony_end,
     [RESULT_FINAL] = result_final,
     [TURN_END] = turn_end,
+    [RING_SALT] = ring_salt,
+    [RETIRE_END] = retire_end,
+    [ABANDON_END] = abandon_end,
+    [LEASE_REVIEW] = lease_review,
+    [POT_DRAW] = pot_draw,
+    [POT_CHALLENGE] = pot_challenge,
+    [WORK_DRAW] = work_draw,
+    [SEALS_DUE] = seals_due,
 };
 
 static const uint64_t version_1 = DSDN_PROTOCOL(1, 0, 0), version_2 = DSDN_PROTOCOL(2, 0, 0);
+static const uint64_t version_3 = DSDN_PROTOCOL(3, 0, 0);
 
 struct fact *head(struct twin *t)
 {
@@ -106,6 +122,11 @@ struct fact *head(struct twin *t)
 bool v2(struct twin *t)
 {
     return get(head(t), "version") >= version_2;
+}
+
+bool v3(struct twin *t)
+{
+    return get(head(t), "version") >= version_3;
 }
 
 int64_t twin_parameter(struct twin *t, const char *name)
@@ -145,14 +166,14 @@ void deadline_drop(struct twin *t, unsigned clock, uint64_t due, enum deadline_k
     if (row) facts_drop(&t->facts, "deadline", row);
 }
 
-static bool deadline_due(struct twin *t, const struct fact *row, const struct dsdn_header *b)
+static bool deadline_due(struct twin *t, const struct fact *row, const struct dsdn_header *b, uint64_t outage_ms)
 {
     bool primary = get(head(t), "has_primary");
     uint64_t due = dsdn_load64_be(row->key.bytes + 1);
     switch (row->key.bytes[0]) {
     case CLOCK_OBJECTION:
-        if (!primary) return due <= b->time_ms;
-        return due <= b->origin.time_ms && b->cursor.height == b->origin.height &&
+        if (!primary) return due <= minus(b->time_ms, outage_ms);
+        return due <= minus(b->origin.time_ms, outage_ms) && b->cursor.height == b->origin.height &&
                b->cursor.blob_index == DSDN_CURSOR_END;
     case CLOCK_HEIGHT: return primary && due <= b->origin.height;
     default: return due <= b->time_ms;
@@ -167,7 +188,7 @@ static void drain(struct twin *t, const struct dsdn_header *b, uint64_t budget)
             struct fact *first = NULL;
             for (uint32_t i = 0; i < deadlines->cnt && !first; i++)
                 if (deadlines->rows[i]->key.bytes[0] == clock) first = deadlines->rows[i];
-            if (!first || !deadline_due(t, first, b)) break;
+            if (!first || !deadline_due(t, first, b, get(head(t), "outage_ms"))) break;
             struct key k = first->key;
             facts_drop(&t->facts, "deadline", first);
             unsigned kind = k.bytes[9] * 256u + k.bytes[10];
@@ -229,6 +250,30 @@ static uint64_t version_for(struct twin *t, const struct dsdn_header *b)
     return version;
 }
 
+/* The sum of all outages, including that of this batch.  It is computed from the state before the batch. */
+static uint64_t outage_with(struct twin *t, const struct dsdn_header *b)
+{
+    const struct fact *h = head(t);
+    if (version_for(t, b) < version_3) return 0;
+    uint64_t step = setting(t, "clock_step_ms"), origin = get(h, "has_primary") ? b->origin.time_ms : b->time_ms;
+    uint64_t progress = get(h, "has_primary") && b->sequence ? minus(origin, get(h, "origin_time")) : 0;
+    uint64_t counted = larger(minus(step, minus(get(h, "time_ms"), origin)), smaller(progress, step));
+    return get(h, "outage_ms") + minus(b->time_ms - get(h, "time_ms"), counted);
+}
+
+static uint64_t budget_for(struct twin *t, const struct dsdn_header *b)
+{
+    return larger(setting(t, "deadline_budget"), version_for(t, b) >= version_3 ? 1000 : 0);
+}
+
+static bool within_limits(struct twin *t, uint64_t pool_bundles, uint64_t gas)
+{
+    uint64_t bundles_most = setting(t, "batch_bundles"), gas_most = setting(t, "batch_gas");
+    if (pool_bundles <= 1 || !((bundles_most && pool_bundles > bundles_most) || (gas_most && gas > gas_most))) return true;
+    saw(t, BATCH_TOO_LARGE);
+    return false;
+}
+
 bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsdn_certificate *certificate)
 {
     const struct dsdn_header *b = &batch->header;
@@ -239,7 +284,7 @@ bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsd
         return false;
     if (batch->len > setting(t, "batch_max")) return false;
     uint64_t version = version_for(t, b);
-    if (version != version_1 && version != version_2) return false;
+    if (version != version_1 && version != version_2 && version != version_3) return false;
     if (same(b->publisher, nobody)) {
         if (!takeover_valid(t, batch, certificate)) return false;
     } else if (!next_epoch(t, b) && (!same(b->publisher, get_bytes(h, "authority")) ||
@@ -261,7 +306,8 @@ bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsd
     }
     if (b->time_ms < get(h, "time_ms") || b->time_ms < b->origin.time_ms) return false;
     const uint8_t *at = batch->body, *end = at + b->body_len;
-    bool others = false;
+    bool others = false, governs = version == version_3;
+    uint64_t pool_bundles = 0, gas = 0;
     while (at < end) {
         struct dsdn_bundle bundle;
         if (dsdn_bundle_next(batch->bytes, &at, end, &bundle, NULL)) return false;
@@ -272,22 +318,26 @@ bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsd
             struct dsdn_frame frame;
             if (dsdn_frame_next(batch->bytes, &event, at, &frame, NULL)) return false;
             int type = dsdn_event_find(&dsdn_event_table, frame.type);
-            if (type < 0 || dsdn_event_since(&dsdn_event_table.events[type], frame.version) > version)
+            bool adopts = frame.type == 0x0D03 && get(h, "founder_m") == 0;
+            if (type < 0 || (dsdn_event_since(&dsdn_event_table.events[type], frame.version) > version && !adopts))
                 return false;
             if (frame.type == 0x0006 && bundle.kind == DSDN_BUNDLE_AUTHORITY && !same(b->publisher, nobody))
                 return false;
         }
+        governs = governs && is_governance(t, &bundle);
+        if (version == version_3 && bundle.kind == DSDN_BUNDLE_POOL) pool_bundles++, gas += gas_of(&bundle);
     }
     if (same(b->publisher, nobody)) return true; /* a takeover ends any silence */
     struct dsdn_header unmoved = *b;
     unmoved.cursor = (struct dsdn_cursor){cursor, (uint32_t)index};
-    uint64_t due = 0;
+    uint64_t due = 0, outage_ms = outage_with(t, b);
     const struct fact_table *deadlines = facts_table(&t->facts, "deadline");
-    for (uint32_t i = 0; i < deadlines->cnt; i++) due += deadline_due(t, deadlines->rows[i], &unmoved);
-    if (due > setting(t, "deadline_budget") &&
-        (b->bundle_count || b->cursor.height != cursor || b->cursor.blob_index != index))
+    for (uint32_t i = 0; i < deadlines->cnt; i++) due += deadline_due(t, deadlines->rows[i], &unmoved, outage_ms);
+    bool backlog = due > budget_for(t, b);
+    if (backlog && ((b->bundle_count && !governs) || b->cursor.height != cursor || b->cursor.blob_index != index))
         return false;
-    return true;
+    if (backlog && b->bundle_count) saw(t, GOVERNED_IN_BACKLOG);
+    return within_limits(t, pool_bundles, gas);
 }
 
 /* ---- who has a part ---- */
@@ -295,13 +345,14 @@ bool twin_valid(struct twin *t, const struct dsdn_batch *batch, const struct dsd
 /* Whoever has a part in the network pays no fee for direct bundles under version 1, and is known under
  * version 2. Who answers for what he says has such a part too, but a node counts only when it is Active, with
  * role 1 or 2. */
-static bool has_part(struct twin *t, const uint8_t *author, bool answering)
+bool has_part(struct twin *t, const uint8_t *author, bool answering)
 {
     const struct fact *node = node_of(t, author), *h = head(t);
     if (node && !answering && get(node, "status") != CLOSED) return true;
     if (node && answering && get(node, "status") == ACTIVE &&
         (get(node, "role") == 1 || get(node, "role") == 2))
         return true;
+    if (node && answering && get(node, "held_until") > reading(t, get(h, "time_ms")) && holds_replicas(t, node)) return true;
     if (facts_by_id(&t->facts, "validator", author) || is_founder(t, author)) return true;
     if (same(author, get_bytes(h, "authority"))) return true;
     if (get(h, "next_epoch") && same(author, get_bytes(h, "next_authority"))) return true;
@@ -368,6 +419,13 @@ static bool bundle_apply(struct twin *t, const struct dsdn_batch *batch, const s
     verdict refused = t->from_authority              ? OK
                       : !is_known(t, bundle->author) ? unmet("AUTHOR_UNKNOWN")
                                                      : nonce(t, bundle);
+    const verdict *first = verdicts + *cnt;
+    bool exempt = false;
+    if (t->from_authority && batch->header.committee_epoch != get(head(t), "authority_epoch")) {
+        refused = NOT_AUTHORISED;
+        saw(t, DISMISSED_IN_BATCH);
+    }
+    if (v3(t) && !refused && bundle->kind == DSDN_BUNDLE_POOL) refused = gas_charge(t, bundle, &exempt);
     for (uint32_t i = 0; i < bundle->event_count; i++, t->ordinal++) {
         struct dsdn_frame frame;
         if (*cnt == cap || dsdn_frame_next(batch->bytes, &at, end, &frame, NULL)) return false;
@@ -375,6 +433,7 @@ static bool bundle_apply(struct twin *t, const struct dsdn_batch *batch, const s
         if (index < 0) return false;
         t->author = bundle->author;
         t->nonce = bundle->nonce;
+        t->position = i;
         t->event = &dsdn_event_table.events[index];
         t->version = frame.version;
         t->payload = frame.payload;
@@ -383,6 +442,7 @@ static bool bundle_apply(struct twin *t, const struct dsdn_batch *batch, const s
         verdicts[*cnt] = refused ? refused : decide(t);
         if (verdicts[(*cnt)++] == OK) settle(t);
     }
+    if (v3(t)) allowance_update(t, bundle, first, exempt);
     return true;
 }
 
@@ -414,9 +474,10 @@ static void schedules(struct twin *t, const struct dsdn_header *b)
         }
         facts_drop(&t->facts, "upgrade", table->rows[0]);
     }
-    if (!get(head(t), "has_primary")) return;
+    if (!get(head(t), "has_primary") && !v3(t)) return;
     while ((table = facts_table(&t->facts, "pending_param"))->cnt &&
-           dsdn_load64_be(table->rows[0]->key.bytes) <= b->origin.height) {
+           dsdn_load64_be(table->rows[0]->key.bytes) <= height_now(t)) {
+        if (!get(head(t), "has_primary")) saw(t, CHANGED_WITHOUT_PRIMARY);
         const struct value *name = fact_value(table->rows[0], "name");
         struct key k = {.len = 0}, least = {.len = 0};
         key_text(&k, name->bytes, name->len, 48);
@@ -497,7 +558,8 @@ static void charge(struct twin *t, const struct dsdn_batch *batch)
 uint32_t twin_apply(struct twin *t, const struct dsdn_batch *batch, verdict *verdicts, uint32_t cap)
 {
     const struct dsdn_header *b = &batch->header;
-    uint64_t budget = setting(t, "deadline_budget"), first = get(head(t), "event_count");
+    uint64_t budget = budget_for(t, b), first = get(head(t), "event_count");
+    uint64_t outage_ms = outage_with(t, b), version = get(head(t), "version");
     uint64_t silence = setting(t, "liveness_timeout_ms") / 4;
     uint32_t cnt = 0;
     t->now = b->time_ms;
@@ -507,7 +569,13 @@ uint32_t twin_apply(struct twin *t, const struct dsdn_batch *batch, verdict *ver
     charge(t, batch);
     if (next_epoch(t, b)) committee_takes_over(t);
     schedules(t, b);
-    if (v2(t) && b->time_ms - get(head(t), "time_ms") >= silence) {
+    if (outage_ms > get(head(t), "outage_ms")) saw(t, OUTAGE);
+    set(head(t), "outage_ms", outage_ms);
+    if (v3(t) && version < version_3) {
+        saw(t, version == version_1 ? FROM_1 : FROM_2);
+        migrate(t);
+    }
+    if (v2(t) && !v3(t) && b->time_ms - get(head(t), "time_ms") >= silence) {
         set(head(t), "resumed_ms", b->time_ms);
         saw(t, LOG_SILENT);
     }

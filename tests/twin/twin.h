@@ -85,11 +85,71 @@ enum {
     X(STAKE_HELD, "a withdrawal waited for a game")                                                          \
     X(NODES_AGREED, "several nodes had the same result")                                                     \
     X(NODES_DIFFERED, "several nodes had different results, and another one was planned")
+/* The same for protocol 3.0.0. */
+#define TWIN_SIGHTS_V3(X)                                                                                    \
+    X(FROM_1, "a network upgraded from 1.0.0 straight to 3.0.0")                                             \
+    X(FROM_2, "a network upgraded from 2.0.0 to 3.0.0")                                                      \
+    X(LEASE_MIGRATED, "a lease that stored data was migrated")                                               \
+    X(REPLICA_ADOPTED, "the migration made an unpaid replica earn")                                          \
+    X(RECEIPT_MIGRATED, "a receipt existed at the upgrade")                                                  \
+    X(GAME_MIGRATED, "a game was open at the upgrade")                                                       \
+    X(WORKLOAD_REQUEUED, "the migration queued an assigned redundant workload again")                        \
+    X(ASSIGNMENT_MIGRATED, "an assignment was open at the upgrade")                                          \
+    X(RETIREMENT_MIGRATED, "the migration retired a node in the zone `retiring`")                            \
+    X(CHANGE_MIGRATED, "a scheduled change of a guarded parameter survived the upgrade")                     \
+    X(CHANGE_ERASED, "the migration erased such a change")                                                   \
+    X(CHANGE_REPLACED, "a scheduled change was replaced")                                                    \
+    X(CHANGE_CANCELLED, "a scheduled change was cancelled")                                                  \
+    X(CHANGED_WITHOUT_PRIMARY, "a parameter changed on a network without a primary")                         \
+    X(OUTAGE, "the fair clock fell behind")                                                                  \
+    X(SILENT_AFTER_OUTAGE, "a node was slashed for liveness after an outage")                                \
+    X(DISMISSED_IN_BATCH, "a bundle of a dismissed sequencer was refused")                                   \
+    X(GOVERNED_IN_BACKLOG, "founders acted during a backlog")                                                \
+    X(BATCH_TOO_LARGE, "a batch had too many pool bundles or too much gas")                                  \
+    X(GAS_PAID, "a gas fee was paid")                                                                        \
+    X(GAS_EXEMPT, "a bundle of duties was exempt")                                                           \
+    X(ALLOWANCE_EXHAUSTED, "an allowance was exhausted")                                                     \
+    X(COMMITTEE_PAID, "the members of a committee were paid")                                                \
+    X(SEQUENCER_REWARDED, "the sequencer got its share of a reward")                                         \
+    X(TRIMMED, "a surplus replica was trimmed")                                                              \
+    X(REBALANCED, "the sequencer released a replica of a crowded chunk")                                     \
+    X(NINTH_LOSS, "a replica was lost while its chunk had 8 suspects")                                       \
+    X(SWEEP_CONTINUED, "a sweep needed another deadline")                                                    \
+    X(ZERO_KEY_SWEPT, "a sweep passed a chunk whose key is zero")                                            \
+    X(ABANDON_SLASHED, "a node was slashed for a lost last replica")                                         \
+    X(HELD_FOR_REPLICAS, "a withdrawal waited for the replicas of a node")                                   \
+    X(CORRUPTION_SLASHED, "corruption was proven in a tree of 256 KiB leaves")                               \
+    X(PIECE_REBUILDABLE, "a lost piece could be rebuilt")                                                    \
+    X(THIRD_REPORT, "three nodes failed to rebuild a piece")                                                 \
+    X(IN_ARREARS, "a lease was in arrears")                                                                  \
+    X(ARREARS_PAID, "a lease left arrears")                                                                  \
+    X(LEASE_ENDED, "a lease ended after its grace period")                                                   \
+    X(LEASE_REOPENED, "a declaration started an ended lease again")                                          \
+    X(HOLDING_EXPIRED, "a holding expired and was credited to its node")                                     \
+    X(UNFUNDED_GATHERED, "a node gathered only the funded part of its rent")                                 \
+    X(INSOLVENT_GATHERED, "a node gathered from an insolvent lease")                                         \
+    X(SEVERAL_DRAWS, "a receipt had more than one draw")                                                     \
+    X(DRAW_ANSWERED, "a drawn replica was proved")                                                           \
+    X(DRAW_VOIDED, "a drawn chunk was deleted before its proof")                                             \
+    X(LOSS_DEDUCTED, "lost replicas were deducted from a receipt")                                           \
+    X(FINED, "a fine was deducted from a receipt")                                                           \
+    X(POT_UNSIGNED, "a pooled receipt expired unsigned")                                                     \
+    X(POT_UNCLAIMED, "a pooled receipt expired unclaimed")                                                   \
+    X(POT_PAID, "a pooled receipt was paid")                                                                 \
+    X(SEAT_DECLINED, "an awaited node declined")                                                             \
+    X(SEAL_MISSED, "an awaited node did not post in time")                                                   \
+    X(CREW_AGREED, "a crew agreed on a result")                                                              \
+    X(CREW_DIFFERED, "a crew did not agree")                                                                 \
+    X(TURN_LATE, "a turn became overdue")                                                                    \
+    X(SILENCE_SLASHED, "a defender was slashed for silence")                                                 \
+    X(NEXT_DEFENDER, "a game went on against the next seat")                                                 \
+    X(HELD_FOR_PLEDGE, "a withdrawal waited for a game that the node may have to defend")
 enum sight {
 #define X(name, doc) name,
-    TWIN_SIGHTS(X)
+    TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X)
 #undef X
-    SIGHTS
+    SIGHTS,
+    FIRST_SIGHT_V3 = FROM_1
 };
 
 struct twin;
@@ -117,6 +177,12 @@ const uint64_t *twin_sights(const struct twin *t);
 /* ---- for generators: questions to the state as it would be for an event at `now` ---- */
 
 int64_t twin_parameter(struct twin *t, const char *name);
+/* A parameter whose changes need notice under 3.0.0.  start is the starting value of a price, and 0 for a period. */
+struct twin_guard {
+    const char *name;
+    uint64_t start;
+};
+const struct twin_guard *twin_guard(const char *name); /* NULL if it is not guarded */
 /* The nodes that placement chooses next for a chunk (at most 16); how many. */
 uint32_t twin_planned(struct twin *t, uint64_t now, const uint8_t chunk[32], uint8_t nodes[16][32]);
 /* The node to copy a chunk from; false when none has it. */

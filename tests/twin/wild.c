@@ -1,5 +1,5 @@
 /* wild.c: batches and bundles of wild logs. */
-#include "tests/twin/wild_pieces.h"
+#include "tests/twin/wild_v3.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -148,7 +148,7 @@ static bool payload_of(const struct draft *d, uint8_t *payload, uint32_t *len)
                              len, NULL) == 0;
 }
 
-static void say(struct wild *w, const struct draft *d)
+void wild_say(struct wild *w, const struct draft *d)
 {
     static uint8_t payload[WILD_PAYLOAD];
     uint32_t len;
@@ -182,6 +182,12 @@ static void say_again(struct wild *w)
 
 /* ---- batches ---- */
 
+/* When a deadline is due, unless there is another outage. */
+static uint64_t time_of(struct wild *w, const struct fact *deadline)
+{
+    return dsdn_load64_be(deadline->key.bytes + 1) + (deadline->key.bytes[0] == 0 ? head_number(w, "outage_ms") : 0);
+}
+
 /* In logs of paid work: exactly when something ends, days later, or once so late that a lease does not count
  * all seconds; 0: at any time. */
 static uint64_t time_of_an_end(struct wild *w, uint64_t now)
@@ -192,23 +198,25 @@ static uint64_t time_of_an_end(struct wild *w, uint64_t now)
     if (one_in(w, 60)) return now + days;
     if (now < decades && one_in(w, 300)) return now + decades + below(w, 3000) - 1000;
     if (!one_in(w, 5)) return 0;
-    if (deadline && deadline->key.bytes[0] != 1) at = dsdn_load64_be(deadline->key.bytes + 1);
+    if (deadline && deadline->key.bytes[0] != 1) at = time_of(w, deadline);
     if (committee && one_in(w, 4)) at = get(committee, "handoff_end");
     return at > now && at - now < 200000 ? at : 0;
 }
 
 /* A time near which something happens, or a little later than the last one. */
-static uint64_t next_time(struct wild *w)
+static uint64_t next_time(struct wild *w, bool prompt)
 {
     static const uint64_t steps[] = {0, 0, 1, 1, 500, 999, 1000, 1001, 5000, 60000};
     uint64_t now = head_number(w, "time_ms"), at = 0;
     const struct fact *row;
+    if (w->sleep_ms) return now + w->sleep_ms;
+    if (prompt) return now + 1000 + below(w, 1000);
     if (w->paid && (at = time_of_an_end(w, now))) return at;
     switch (below(w, 8)) {
     case 0:
     case 1:
     case 2:
-        if ((row = some(w, "deadline")) && row->key.bytes[0] != 1) at = dsdn_load64_be(row->key.bytes + 1);
+        if ((row = some(w, "deadline")) && row->key.bytes[0] != 1) at = time_of(w, row);
         break;
     case 3:
         if ((row = some(w, "node")) && below(w, 2))
@@ -236,12 +244,12 @@ static uint64_t next_time(struct wild *w)
     uint64_t most = w->course == WILD_MOVES && one_in(w, 4) ? 400000000 : 1000000;
     if (w->paid && !one_in(w, 8)) most = 20000; /* receipts and workloads do not last long */
     if (at < now || at - now >= most) at = now + steps[below(w, w->theme == WILD_UNBONDING ? 4 : 10)];
-    if (!w->steady || !at_2(w)) return at;
+    if (!w->steady || !at_2(w) || at_3(w)) return at;
     most = (uint64_t)twin_parameter(w->twin, "liveness_timeout_ms") / 4 - 1;
     return one_in(w, 2) || at - now > most ? now + most + one_in(w, 12) : at;
 }
 
-static void next_origin(struct wild *w, struct played_batch *b)
+static void next_origin(struct wild *w, struct played_batch *b, bool prompt)
 {
     static const uint64_t steps[] = {0, 0, 0, 1, 1, 2, 5};
     const struct fact *row;
@@ -249,18 +257,20 @@ static void next_origin(struct wild *w, struct played_batch *b)
     uint64_t height = get(head, "origin_height"), next = height + steps[below(w, 7)];
     if (one_in(w, 6) && (row = some(w, one_in(w, 2) ? "pending_param" : "upgrade"))) {
         uint64_t there = dsdn_load64_be(row->key.bytes) - below(w, 2);
-        if (there > height && there - height < 1000) next = there;
+        if (there > height && there - height < (at_3(w) ? 500000 : 1000)) next = there;
     }
+    if (prompt && next == height) next++;
     b->origin.height = next;
     if (next == height) {
         b->origin.time_ms = get(head, "sequence") ? get(head, "origin_time") : b->time_ms - below(w, 2);
         memcpy(b->origin.hash, get_bytes(head, "origin_hash"), 32);
     } else {
-        uint64_t age = one_in(w, 3) ? below(w, 1500) : 0;
+        uint64_t age = !prompt && one_in(w, 3) ? below(w, 1500) : 0;
         b->origin.time_ms = b->time_ms - age;
         memcpy(b->origin.hash, thing(w, "header", next), 32);
     }
     b->cursor = (struct dsdn_cursor){next, DSDN_CURSOR_END};
+    if (prompt && !w->quiet) return;
     if (w->quiet || (one_in(w, 4) && get(head, "cursor_height")))
         b->cursor = (struct dsdn_cursor){get(head, "cursor_height"), (uint32_t)get(head, "cursor_index")};
     else if (one_in(w, 8) && next > get(head, "cursor_height"))
@@ -291,7 +301,7 @@ static bool takeover(struct wild *w, struct played_batch *b)
         b->cursor =
             (struct dsdn_cursor){head_number(w, "cursor_height"), (uint32_t)head_number(w, "cursor_index")};
     b->publisher = (enum publisher)(one_in(w, 4) ? BY_TAKEOVER + below(w, 3) : BY_TAKEOVER);
-    say(w, &d);
+    wild_say(w, &d);
     return true;
 }
 
@@ -317,26 +327,27 @@ static void move(struct wild *w)
 {
     const struct fact_table *upgrades = facts_table(twin_facts(w->twin), "upgrade");
     struct draft d;
-    if (w->course != WILD_MOVES || w->event_cnt < w->move_at) return;
+    if (w->reaches_3) wild_govern(w);
+    if (w->reaches_3 || w->course != WILD_MOVES || w->event_cnt < w->move_at) return;
     w->room_used = 0;
     if (!at_2(w)) {
         for (uint32_t i = 0; i < upgrades->cnt; i++)
             if (dsdn_load64_be(upgrades->rows[i]->key.bytes + 8) == DSDN_PROTOCOL(2, 0, 0)) return;
         wild_move(w, &d);
-        say(w, &d);
+        wild_say(w, &d);
         return;
     }
-    if (wild_new_parameter(w, &d)) say(w, &d);
+    if (wild_new_parameter(w, &d)) wild_say(w, &d);
 }
 
 /* Founders change what paid work costs, and how long it lasts. */
 static void change_terms(struct wild *w)
 {
     struct draft d;
-    if (!w->paid || !at_2(w) || !head_number(w, "has_primary") || !one_in(w, 4)) return;
+    if (!w->paid || !at_2(w) || !(head_number(w, "has_primary") || at_3(w)) || !one_in(w, w->reaches_3 ? 8 : 4)) return;
     w->room_used = 0;
     wild_terms(w, &d);
-    say(w, &d);
+    wild_say(w, &d);
 }
 
 /* Two direct bundles of one author: 21 units of 16 KiB, and 11 or 12, for who answers has room for 32. */
@@ -347,8 +358,9 @@ static void say_much(struct wild *w)
     static uint8_t payload[WILD_PAYLOAD];
     int author = one_in(w, 4) ? (int)a_wallet(w) : who(some_node(w));
     if (!at_2(w) || !head_number(w, "has_primary")) return;
+    uint8_t kind = parameter(w, "gas_price_min") ? DSDN_BUNDLE_POOL : DSDN_BUNDLE_DIRECT; /* more than an allowance */
     for (uint32_t i = 0; i < 2; i++) {
-        struct played_bundle *bundle = played_bundle_add(w->batch, DSDN_BUNDLE_DIRECT);
+        struct played_bundle *bundle = played_bundle_add(w->batch, kind);
         memcpy(bundle->author, id_of((uint32_t)author), 32);
         bundle->nonce = nonce_for(w, author);
         for (uint32_t k = 0; k < 5 && lengths[i][k]; k++) {
@@ -371,14 +383,22 @@ bool wild_next(struct wild *w, struct played_batch *b)
     if (w->refused > 8) return false; /* a version that no program knows is in force: the end */
     w->batch = b;
     w->room_used = 0;
-    b->time_ms = w->now = next_time(w);
-    if (head_number(w, "has_primary")) next_origin(w, b);
+    /* The scripts of 3.0.0 need a fair clock that runs: small steps of time, and an origin that keeps up. */
+    bool prompt = w->reaches_3 && w->event_target == UINT32_MAX && !one_in(w, 12);
+    b->time_ms = w->now = next_time(w, prompt);
+    if (head_number(w, "has_primary")) next_origin(w, b, prompt);
+    w->slept_ms = w->sleep_ms;
+    w->sleep_ms = 0;
     b->publisher = BY_AUTHORITY;
     if (head_number(w, "next_epoch") && one_in(w, w->paid ? 4 : 2) &&
         b->time_ms >= head_number(w, "next_from"))
         b->publisher = BY_NEXT;
     if (w->quiet) {
         w->quiet = false;
+        if (at_3(w) && w->refused < 3) { /* founders may act during a backlog */
+            wild_tune(w, &d, "attest_every", 1 + (int64_t)below(w, 3));
+            wild_say(w, &d);
+        }
         return true;
     }
     if (takeover(w, b)) return true;
@@ -390,16 +410,17 @@ bool wild_next(struct wild *w, struct played_batch *b)
         w->room_used = 0;
         scripted = scripted && wild_script(w, &d, i == 0, &apart);
         if (!scripted && w->event_target == UINT32_MAX)
-            w->event_target = w->event_cnt + 40 + (uint32_t)below(w, 70) + (w->paid ? 60 : 0);
+            w->event_target = w->event_cnt + 40 + (uint32_t)below(w, 70) + (w->paid && !w->reaches_3 ? 60 : 0);
         if (scripted && apart && i) break; /* the next batch begins with it */
         if (!scripted && one_in(w, 8)) {
             say_again(w);
             continue;
         }
         if (!scripted) wild_draft(w, &d);
-        say(w, &d);
+        wild_say(w, &d);
         if (scripted) w->phase_at++;
     }
+    if (at_3(w)) wild_offer_fees(w);
     order_bundles(b);
     if (!scripted && one_in(w, 30)) spoil(w, b);
     return true;
@@ -409,5 +430,6 @@ void wild_judged(struct wild *w, enum played played)
 {
     /* Too many deadlines were due, perhaps: then only an empty batch may come. */
     w->quiet = played == INVALID;
+    if (w->quiet && w->slept_ms) w->sleep_ms = w->slept_ms;
     w->refused = played == INVALID ? w->refused + 1 : 0;
 }

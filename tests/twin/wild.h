@@ -36,6 +36,9 @@ enum wild_theme {
     WILD_FULL,
     WILD_RENT,
     WILD_WORK,
+    WILD_LEAVING, /* from here on, only in logs that reach protocol 3.0.0 */
+    WILD_STRIPES,
+    WILD_BACKLOG,
     WILD_THEMES
 };
 
@@ -90,6 +93,14 @@ struct wild {
     bool relives;     /* an object of its script is deleted and declared anew */
     bool paid;        /* it tells of paid work: one log in six, mostly at feature level 2 */
     bool verified;
+    bool reaches_3;         /* the fields down to slept_ms are used only then (wild_v3.h) */
+    uint16_t first_version; /* major version of the genesis */
+    bool by_way_of_2;       /* it upgrades from 1.0.0 in two steps */
+    bool gas;               /* gas_price_min is or becomes more than 0 */
+    uint32_t upgrade_at;    /* number of events after which the upgrade is scheduled */
+    uint32_t tuned_v3;      /* number of new parameters that founders have set since */
+    uint64_t sleep_ms;      /* a script asks for this gap before the next batch */
+    uint64_t slept_ms;      /* the gap before this batch, which is repeated if the batch is refused */
     struct twin *twin; /* of the player; set before the first batch */
     uint32_t event_cnt, event_target;
     uint32_t node_cnt, zone_cnt;

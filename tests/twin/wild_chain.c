@@ -1,5 +1,5 @@
 /* wild_chain.c: events of accounts, stake and faults. */
-#include "tests/twin/wild_pieces.h"
+#include "tests/twin/wild_v3.h"
 
 /* ---- accounts and stake ---- */
 
@@ -89,12 +89,15 @@ void make_stake_withdraw_requested(struct wild *w, struct draft *d)
 static struct dsdn_view corruption_evidence(struct wild *w, const uint8_t *target)
 {
     const struct fact *chunk = some(w, "chunk");
+    for (unsigned i = 0; i < 6 && chunk && at_3(w) && !facts_by_pair(twin_facts(w->twin), "replica", chunk->key.bytes, target); i++)
+        chunk = some(w, "chunk");
     uint8_t *e = room(w, 132 + 32 * 70), message[100], digest[32];
     memset(e, 3, 132);
     if (chunk) memcpy(e, chunk->key.bytes, 32);
     if (one_in(w, 24)) e[5] ^= 1;
     struct wild_chunk c = chunk ? chunk_of_row(chunk) : (struct wild_chunk){.size = 0};
-    uint64_t leaf = chunk ? below(w, leaves_of_row(chunk)) : 0;
+    if (at_3(w) && !one_in(w, 8)) c.leaf_size = 262144;
+    uint64_t leaf = chunk ? below(w, (c.size + c.leaf_size - 1) / c.leaf_size) : 0;
     dsdn_store32(e + 32, (uint32_t)leaf);
     memcpy(e + 36, random_hash(w), 32);
     uint32_t len = chunk ? wild_path(&c, leaf, e + 132) : 1;

@@ -1,5 +1,5 @@
 /* wild_events.c: one event at a time: sensible, and then perhaps bent. */
-#include "tests/twin/wild_pieces.h"
+#include "tests/twin/wild_v3.h"
 
 /* ---- choosing ---- */
 
@@ -98,6 +98,22 @@ static const struct making paid_makings[] = {
 };
 enum { PAID_MAKINGS = sizeof paid_makings / sizeof *paid_makings };
 
+/* Only in logs that reach protocol 3.0.0. */
+static const struct making makings_v3[] = {
+    MAKING(upgrade_adopted, SYSTEM),
+    {dsdn_EVENT_param_changed, make_guarded_change, SYSTEM, NULL, ANY},
+    {dsdn_EVENT_param_changed, make_guarded_change, SYSTEM | CHAIN, NULL, ANY},
+    MAKING(sequencer_dismissed, SEATED),
+    MAKING(fee_offered, CHAIN | FALL),
+    MAKING_ABOUT(node, ANY, node_retiring, NODE),
+    MAKING_ABOUT(replica, ANY, replica_released, STORE),
+    MAKING_ABOUT(replica, ANY, piece_rebuild_failed, STORE),
+    MAKING_ABOUT(pot, ANY, reward_collected, RENT),
+    MAKING_ABOUT(pot, ANY, reward_collected, RENT),
+    {dsdn_EVENT_replica_added, make_answer, STORE | FAULT, "replica", ANY},
+};
+enum { MAKINGS_V3 = sizeof makings_v3 / sizeof *makings_v3 };
+
 static const uint16_t favourites[WILD_THEMES] = {
     [WILD_MIXED] = 0,           [WILD_NODES] = NODE,
     [WILD_STORAGE] = STORE,     [WILD_CHAIN] = CHAIN,
@@ -107,6 +123,7 @@ static const uint16_t favourites[WILD_THEMES] = {
     [WILD_UNBONDING] = CHAIN,   [WILD_CROWD] = STORE,
     [WILD_SWEEP] = NODE,        [WILD_FULL] = STORE,
     [WILD_RENT] = RENT | STORE, [WILD_WORK] = WORK | SEATED,
+    [WILD_LEAVING] = NODE | STORE, [WILD_STRIPES] = STORE, [WILD_BACKLOG] = CHAIN,
 };
 
 void wild_empty(struct wild *w, struct draft *d, int event)
@@ -187,7 +204,8 @@ void wild_draft(struct wild *w, struct draft *d)
 {
     bool paid = w->paid && at_2(w) && !one_in(w, 3);
     const struct making *m;
-    do m = paid ? &paid_makings[below(w, PAID_MAKINGS)] : &makings[below(w, MAKINGS)];
+    bool newest = w->reaches_3 && one_in(w, !at_3(w) ? 200 : w->theme == WILD_WORK ? 16 : 5); /* too early, it spoils its batch */
+    do m = newest ? &makings_v3[below(w, MAKINGS_V3)] : paid ? &paid_makings[below(w, PAID_MAKINGS)] : &makings[below(w, MAKINGS)];
     while ((m->about && !is_there(w, m) && !one_in(w, 64)) ||
            (!(m->family & favourites[w->theme]) && favourites[w->theme] && !one_in(w, 8)) ||
            (m->event == dsdn_EVENT_authority_replaced && !one_in(w, 32))); /* only a takeover may say so */

@@ -1,5 +1,5 @@
 /* wild_genesis.c: what a wild log is about, its genesis, and what founders change of it. */
-#include "tests/twin/wild_pieces.h"
+#include "tests/twin/wild_v3.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -117,12 +117,13 @@ static struct dsdn_list sorted_people(struct wild *w, uint32_t first, uint32_t c
 static void genesis_parameters(struct wild *w, struct dsdn_ev_genesis_declared *g)
 {
     bool limits = w->theme >= WILD_PENDING;
+    struct wild_setting settings[DSDN_PARAMETER_CNT];
+    uint32_t cnt = 0;
     g->params.items = room(w, 8192);
     for (size_t i = 0; i < PARAMETER_CHOICES; i++) {
         const struct parameter_choice *c = &parameter_choices[i];
         if (is_new(c) && w->course != WILD_BEGINS_AT_2) continue;
         if (is_paid(c) && !w->paid) continue;
-        uint8_t len = (uint8_t)strlen(c->name), value[8];
         int64_t chosen = c->values[below(w, 4)];
         if (limits && strcmp(c->name, "gate_pilot") == 0) chosen = 0;
         if (limits && !w->paid && strcmp(c->name, "unbonding_ms") == 0) chosen = 1000000;
@@ -134,9 +135,14 @@ static void genesis_parameters(struct wild *w, struct dsdn_ev_genesis_declared *
         if (one_in(w, 8) && strncmp(c->name, "stake_min", 9) != 0 && strncmp(c->name, "affinity", 8) != 0 &&
             !is_paid(c))
             continue;
+        settings[cnt++] = (struct wild_setting){c->name, chosen};
+    }
+    if (w->reaches_3) cnt = wild_genesis_v3(w, settings, cnt);
+    for (uint32_t i = 0; i < cnt; i++) {
+        uint8_t len = (uint8_t)strlen(settings[i].name), value[8];
         append(&g->params, &len, 1);
-        append(&g->params, c->name, len);
-        dsdn_store64(value, (uint64_t)chosen);
+        append(&g->params, settings[i].name, len);
+        dsdn_store64(value, (uint64_t)settings[i].value);
         append(&g->params, value, 8);
         g->params.count++;
     }
@@ -156,7 +162,7 @@ static void genesis_people(struct wild *w, struct dsdn_ev_genesis_declared *g)
                                vests ? below(w, 200) : 0};
         memcpy(record, id_of(whose), 32);
         record[32] = one_in(w, 12);
-        dsdn_store64(record + 33, rich ? 10000000 : 1000 + below(w, 100000));
+        dsdn_store64(record + 33, w->gas && !one_in(w, 16) ? 10000000000 : rich ? 10000000 : 1000 + below(w, 100000));
         memcpy(record + 41, numbers, 24);
         record[65] = (uint8_t)i;
         append(&g->allocations, record, 66);
@@ -207,6 +213,8 @@ void wild_begin(struct wild *w, uint64_t seed, struct played_log *log)
         w->theme = seed % 30 == 13 ? WILD_CROWD : seed % 2 ? WILD_RENT : WILD_WORK;
         w->course = seed % 8 < 6 ? WILD_BEGINS_AT_2 : WILD_MOVES;
     }
+    w->reaches_3 = seed >= first_seed_v3;
+    if (w->reaches_3) wild_plan_v3(w);
     w->move_at = (uint32_t)below(w, 60);
     w->steady = one_in(w, w->theme == WILD_FAULTS || w->paid ? 2 : 8);
     w->relives = one_in(w, 2);
@@ -220,15 +228,18 @@ void wild_begin(struct wild *w, uint64_t seed, struct played_log *log)
     if (w->theme == WILD_CROWD || w->theme == WILD_SWEEP || w->theme == WILD_FULL) level = below(w, 8) == 0;
     if (w->theme == WILD_CROWD) w->node_cnt = 18, w->zone_cnt = 2 + (uint32_t)below(w, 18);
     if (w->theme == WILD_SWEEP || w->theme == WILD_FULL) w->node_cnt = 2;
+    if (w->theme == WILD_LEAVING || w->theme == WILD_STRIPES || (w->reaches_3 && w->theme == WILD_WORK))
+        w->node_cnt = 6 + (uint32_t)below(w, 5);
+    if (w->theme == WILD_BACKLOG) level = 1;
     uint64_t founders = w->theme >= WILD_PENDING ? 1 : below(w, FOUNDER_CNT + 1);
-    if (w->course == WILD_MOVES && !founders) founders = 1;
+    if (w->course == WILD_MOVES && !founders && !w->reaches_3) founders = 1;
     uint64_t quorum = below(w, 4) ? 1 + below(w, 5) : 0;
     static const uint8_t percents[] = {67, 67, 68, 75, 99, 100};
     struct dsdn_ev_genesis_declared g = {
         .network_id = {(const uint8_t *)"wild", 4},
         .da_namespace = zero,
         .da_start_hash = zero,
-        .version_major = w->course == WILD_BEGINS_AT_2 ? 2 : 1,
+        .version_major = w->reaches_3 ? w->first_version : w->course == WILD_BEGINS_AT_2 ? 2 : 1,
         .quorum_members = sorted_people(w, QUORUM, (uint32_t)quorum),
         .quorum_threshold_pct = quorum ? percents[below(w, 6)] : 0,
         .chain_profile = DSDN_PROFILE_DEVNET,

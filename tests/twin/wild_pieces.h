@@ -7,7 +7,7 @@
 #include "log/hash.h"
 #include "tests/twin/wild.h"
 
-#define EVENT_OF(d, name) ((struct dsdn_ev_##name *)(void *)(d)->d.bytes)
+#define EVENT_OF(draft, name) ((struct dsdn_ev_##name *)(void *)(draft)->d.bytes)
 
 static const uint64_t chunk_max = 1ull << 26;
 static const uint64_t far = 1000000000000;
@@ -45,7 +45,6 @@ uint64_t expiry(struct wild *w);
 /* Approvals, enough of them mostly; *author is who posts. */
 struct dsdn_list founders_say(struct wild *w, int *author);
 struct dsdn_list quorum_says(struct wild *w, int *author);
-uint64_t leaves_of_row(const struct fact *chunk);
 /* What wild_tree and wild_path need of a row. */
 struct wild_chunk chunk_of_row(const struct fact *chunk);
 /* The key of the chunk with content `number` of the pool; when there is none, that content. */
@@ -96,6 +95,15 @@ typedef bool scene(struct wild *w, struct draft *d, uint32_t i);
 scene scene_rent, scene_collect, scene_run_dry, scene_next_committee, scene_sign, scene_claim, scene_link,
     scene_offer, scene_submit, scene_hire, scene_commit, scene_use, scene_fail, scene_post, scene_doubt,
     scene_flee, scene_argue;
+scene scene_fund, scene_register, scene_activate, scene_pass, scene_object, scene_chunk, scene_assign, scene_missing,
+    scene_ask, scene_delete, scene_object_again, scene_chunk_again, scene_let_go, scene_leave;
+
+struct phase {
+    scene *play;
+    uint32_t cnt; /* 0: one for each node; UINT32_MAX: for each chunk; UINT32_MAX - 1: for each replica wanted */
+    bool apart;   /* in a batch of its own; with each_apart every event */
+    bool each_apart;
+};
 
 /* An empty event, by number in the catalogue. */
 void wild_empty(struct wild *w, struct draft *d, int event);

@@ -1,9 +1,9 @@
 /* wild_scripts.c: what the logs of a theme begin with. */
-#include "tests/twin/wild_pieces.h"
+#include "tests/twin/wild_v3.h"
 
 /* ---- scripts: what a theme begins with ---- */
 
-static bool scene_fund(struct wild *w, struct draft *d, uint32_t i)
+bool scene_fund(struct wild *w, struct draft *d, uint32_t i)
 {
     wild_empty(w, d, dsdn_EVENT_stake_deposited);
     struct dsdn_ev_stake_deposited *e = EVENT_OF(d, stake_deposited);
@@ -15,14 +15,14 @@ static bool scene_fund(struct wild *w, struct draft *d, uint32_t i)
     return head_number(w, "feature_level") != 0;
 }
 
-static bool scene_register(struct wild *w, struct draft *d, uint32_t i)
+bool scene_register(struct wild *w, struct draft *d, uint32_t i)
 {
     wild_empty(w, d, dsdn_EVENT_node_registered);
     fill_registration(w, d, NODES + i);
     return true;
 }
 
-static bool scene_activate(struct wild *w, struct draft *d, uint32_t i)
+bool scene_activate(struct wild *w, struct draft *d, uint32_t i)
 {
     wild_empty(w, d, dsdn_EVENT_node_status_set);
     EVENT_OF(d, node_status_set)->node_id = id_of(NODES + i);
@@ -31,7 +31,7 @@ static bool scene_activate(struct wild *w, struct draft *d, uint32_t i)
 }
 
 /* Another wallet stakes behind the first node, which then passes to it. */
-static bool scene_pass(struct wild *w, struct draft *d, uint32_t i)
+bool scene_pass(struct wild *w, struct draft *d, uint32_t i)
 {
     if (!at_2(w) || head_number(w, "feature_level") == 0) return false;
     wild_empty(w, d, i ? dsdn_EVENT_operator_bound : dsdn_EVENT_stake_deposited);
@@ -56,7 +56,7 @@ static uint32_t script_chunks(const struct wild *w)
     return w->theme == WILD_SWEEP ? 40 : w->theme == WILD_FULL ? 17 : w->theme == WILD_CROWD ? 1 : 3;
 }
 
-static bool scene_object(struct wild *w, struct draft *d, uint32_t i)
+bool scene_object(struct wild *w, struct draft *d, uint32_t i)
 {
     wild_empty(w, d, dsdn_EVENT_object_declared);
     struct dsdn_ev_object_declared *e = EVENT_OF(d, object_declared);
@@ -69,11 +69,11 @@ static bool scene_object(struct wild *w, struct draft *d, uint32_t i)
     return true;
 }
 
-static bool scene_chunk(struct wild *w, struct draft *d, uint32_t i)
+bool scene_chunk(struct wild *w, struct draft *d, uint32_t i)
 {
     wild_empty(w, d, dsdn_EVENT_chunk_declared);
     struct dsdn_ev_chunk_declared *e = EVENT_OF(d, chunk_declared);
-    bool large = w->theme == WILD_FULL || w->theme == WILD_RENT; /* a small one costs nothing */
+    bool large = w->theme == WILD_FULL || w->theme == WILD_RENT || w->theme == WILD_LEAVING; /* a small one costs nothing */
     uint64_t leaves = large ? 1 : 1 + below(w, 5);
     uint8_t *root = room(w, 32);
     d->author = WALLETS;
@@ -88,7 +88,7 @@ static bool scene_chunk(struct wild *w, struct draft *d, uint32_t i)
 }
 
 /* Node i % rf of the plan of chunk i / rf. */
-static bool scene_assign(struct wild *w, struct draft *d, uint32_t i)
+bool scene_assign(struct wild *w, struct draft *d, uint32_t i)
 {
     uint32_t rf = w->theme == WILD_CROWD ? 16 : 2;
     uint8_t nodes[16][32];
@@ -109,7 +109,7 @@ static bool scene_heal(struct wild *w, struct draft *d, uint32_t i)
     return true;
 }
 
-static bool scene_missing(struct wild *w, struct draft *d, uint32_t i)
+bool scene_missing(struct wild *w, struct draft *d, uint32_t i)
 {
     const struct fact_table *replicas = facts_table(twin_facts(w->twin), "replica");
     wild_empty(w, d, dsdn_EVENT_replica_missing_reported);
@@ -122,7 +122,7 @@ static bool scene_missing(struct wild *w, struct draft *d, uint32_t i)
 }
 
 /* Version 2: the authority asks for the bytes of replica i. */
-static bool scene_ask(struct wild *w, struct draft *d, uint32_t i)
+bool scene_ask(struct wild *w, struct draft *d, uint32_t i)
 {
     if (!at_2(w) || !scene_missing(w, d, i)) return false;
     d->author = NOBODY;
@@ -141,7 +141,7 @@ static bool scene_answer(struct wild *w, struct draft *d, uint32_t i)
 }
 
 /* The object goes, and comes again while old replicas are there. */
-static bool scene_delete(struct wild *w, struct draft *d, uint32_t i)
+bool scene_delete(struct wild *w, struct draft *d, uint32_t i)
 {
     wild_empty(w, d, dsdn_EVENT_delete_requested);
     EVENT_OF(d, delete_requested)->target = thing(w, "object", i);
@@ -149,17 +149,17 @@ static bool scene_delete(struct wild *w, struct draft *d, uint32_t i)
     return w->relives && at_2(w);
 }
 
-static bool scene_object_again(struct wild *w, struct draft *d, uint32_t i)
+bool scene_object_again(struct wild *w, struct draft *d, uint32_t i)
 {
     return w->relives && at_2(w) && scene_object(w, d, i);
 }
 
-static bool scene_chunk_again(struct wild *w, struct draft *d, uint32_t i)
+bool scene_chunk_again(struct wild *w, struct draft *d, uint32_t i)
 {
     return w->relives && at_2(w) && scene_chunk(w, d, i);
 }
 
-static bool scene_let_go(struct wild *w, struct draft *d, uint32_t i)
+bool scene_let_go(struct wild *w, struct draft *d, uint32_t i)
 {
     const struct fact_table *replicas = facts_table(twin_facts(w->twin), "replica");
     wild_empty(w, d, dsdn_EVENT_replica_removed);
@@ -182,7 +182,7 @@ static bool scene_healed_suspects(struct wild *w, struct draft *d, uint32_t i)
     return false;
 }
 
-static bool scene_leave(struct wild *w, struct draft *d, uint32_t i)
+bool scene_leave(struct wild *w, struct draft *d, uint32_t i)
 {
     wild_empty(w, d, one_in(w, 2) ? dsdn_EVENT_node_deregistered : dsdn_EVENT_node_status_set);
     if (d->event == dsdn_EVENT_node_deregistered) {
@@ -215,7 +215,7 @@ static bool scene_upgrade(struct wild *w, struct draft *d, uint32_t i)
     wild_empty(w, d, dsdn_EVENT_upgrade_scheduled);
     struct dsdn_ev_upgrade_scheduled *e = EVENT_OF(d, upgrade_scheduled);
     d->author = FOUNDERS;
-    e->major = w->course == WILD_STAYS ? 1 : 2;
+    e->major = w->reaches_3 ? 3 : w->course == WILD_STAYS ? 1 : 2;
     e->minor = (uint16_t)(i + 1);
     e->height = 5000 + 3 * i;
     e->migration = thing(w, "migration", 0);
@@ -232,13 +232,6 @@ static bool scene_withdraw(struct wild *w, struct draft *d, uint32_t i)
     return true;
 }
 
-struct phase {
-    scene *play;
-    uint32_t
-        cnt; /* 0: one for each node; UINT32_MAX: for each chunk; UINT32_MAX - 1: for each replica wanted */
-    bool apart; /* in a batch of its own; with each_apart every event */
-    bool each_apart;
-};
 enum { ALL_NODES = 0 };
 static const uint32_t all_chunks = UINT32_MAX, all_replicas = UINT32_MAX - 1;
 
@@ -325,7 +318,7 @@ static const struct phase *const scripts[WILD_THEMES] = {
 bool wild_script(struct wild *w, struct draft *d, bool first, bool *apart)
 {
     for (;;) {
-        const struct phase *phase = scripts[w->theme];
+        const struct phase *phase = w->reaches_3 && wild_scripts_v3[w->theme] ? wild_scripts_v3[w->theme] : scripts[w->theme];
         if (!phase) return false;
         phase += w->phase;
         if (!phase->play) return false;

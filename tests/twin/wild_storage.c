@@ -95,11 +95,6 @@ const uint8_t *object_said(struct wild *w, const struct fact *object)
                   get_len(object, "root") && !one_in(w, 4) ? get_bytes(object, "root") : object->key.bytes);
 }
 
-uint64_t leaves_of_row(const struct fact *chunk)
-{
-    return (get(chunk, "size") + get(chunk, "leaf_size") - 1) / get(chunk, "leaf_size");
-}
-
 void make_object_declared(struct wild *w, struct draft *d)
 {
     struct dsdn_ev_object_declared *e = EVENT_OF(d, object_declared);
@@ -222,7 +217,7 @@ void make_replica_assigned(struct wild *w, struct draft *d)
         e->deadline = get(row, "open_ms") + parameter(w, "bring_ms") + below(w, 3) - 1;
     if (replica && one_in(w, 8)) { /* once more */
         fill_assignment(w, d, row_id(w, replica->key.bytes), row_id(w, replica->key.bytes + 32));
-        e->deadline = get(replica, "deadline_ms") + one_in(w, 3);
+        e->deadline = get(replica, "deadline_ms") + head_number(w, "outage_ms") + one_in(w, 3);
     }
     if (one_in(w, 24)) e->zone = some_zone(w);
 }
@@ -305,7 +300,7 @@ void fill_proof(struct wild *w, struct draft *d, const struct fact *replica)
     struct wild_chunk c = chunk_of_row(chunk);
     e->leaf_root = row_id(w, get_bytes(chunk, "leaf_root"));
     uint64_t leaf = replica ? twin_drawn(replica, chunk) : 0;
-    if (replica && get(replica, "state") && get_len(chunk, "content")) {
+    if (replica && (get(replica, "state") || get(replica, "shows_bytes")) && get_len(chunk, "content")) {
         c.leaf_size = BLOCK;
         e->block = block_shown(w, &c, leaf);
     }

@@ -1,5 +1,5 @@
 /* wild_system.c: events of the system, of fallback and audit. */
-#include "tests/twin/wild_pieces.h"
+#include "tests/twin/wild_v3.h"
 
 /* ---- system ---- */
 
@@ -50,7 +50,7 @@ void make_param_changed(struct wild *w, struct draft *d)
     e->new_value = choices[below(w, 7)];
     if (least == 0 && most == 1 && !one_in(w, 4)) e->new_value = !e->old_value;
     if (one_in(w, 16)) e->old_value++;
-    e->effective = w->batch->origin.height + (one_in(w, 12) ? UINT64_MAX : below(w, 4));
+    e->effective = wild_height(w) + (one_in(w, 12) ? UINT64_MAX : below(w, 4));
 }
 
 static struct dsdn_list members_of_committee(struct wild *w)
@@ -158,7 +158,8 @@ void wild_tune(struct wild *w, struct draft *d, const char *name, int64_t value)
     e->key = text(w, name);
     e->old_value = twin_parameter(w->twin, name);
     e->new_value = value;
-    e->effective = w->batch->origin.height + below(w, 2);
+    e->effective = wild_height(w) + below(w, 2);
+    if (at_3(w)) wild_give_notice(w, e, name);
 }
 
 void make_upgrade_scheduled(struct wild *w, struct draft *d)
@@ -167,10 +168,10 @@ void make_upgrade_scheduled(struct wild *w, struct draft *d)
     uint64_t height = head_number(w, "has_primary") ? w->batch->origin.height : head_number(w, "sequence");
     uint64_t step = below(w, 30);
     e->approvals = founders_say(w, &d->author);
-    e->major = w->course == WILD_STAYS ? 1 : 2;
+    e->major = w->reaches_3 ? 3 : w->course == WILD_STAYS ? 1 : 2;
     e->minor = (uint16_t)(height / 4 + step + !one_in(w, 8));
     e->height = height + (one_in(w, 5) ? 0 : 4 * step + below(w, 4));
-    if (!one_in(w, 16)) e->height += 3000; /* no program knows it: there the log ends */
+    if (!one_in(w, 16)) e->height += w->reaches_3 ? 10000000 : 3000; /* no program knows it: there the log ends */
     e->migration = thing(w, "migration", one_in(w, 8));
 }
 

@@ -1,5 +1,5 @@
 /* work.c: paid-work.md, "Work": what is to be computed, by whom, and what it used. */
-#include "tests/twin/rules.h"
+#include "tests/twin/rules_v3.h"
 
 static const uint8_t nobody[32];
 enum { QUEUED, ASSIGNED_TO_NODE, DONE, FAILED, CANCELLED };
@@ -40,13 +40,18 @@ static void escrow_goes_back(struct twin *t, struct fact *workload)
     set(workload, "escrow", 0);
 }
 
+uint64_t least_reward(struct twin *t)
+{
+    return larger(setting(t, "receipt_min"), v3(t) ? setting(t, "work_min") : 0);
+}
+
 /* It ends without a result. */
 static void in_vain(struct twin *t, struct fact *workload, uint64_t state)
 {
     wide cycles = (wide)get(workload, "steps_max") * get(workload, "cpu");
     if (cycles == 0 || cycles > UINT64_MAX) cycles = UINT64_MAX;
     wide worth = cycles * setting(t, "cycle_price") / 1000000000;
-    if (worth < setting(t, "receipt_min")) worth = setting(t, "receipt_min");
+    if (worth < least_reward(t)) worth = least_reward(t);
     worth *= get(workload, "replicas") > 1 ? get(workload, "replicas") : 1;
     if (worth > get(workload, "escrow")) worth = get(workload, "escrow");
     uint64_t lost = get(workload, "kind") == WEB_ASSEMBLY ? 0 : (uint64_t)(worth * get(workload, "tries") / TRIES);
@@ -80,7 +85,7 @@ verdict workload_submitted(struct twin *t)
         return unmet("WORKLOAD_DEADLINE");
     if (asset(t, "max_fee") != 0) return unmet("ASSET_UNKNOWN");
     if (fee == 0) return unmet("AMOUNT_ZERO");
-    if (fee / (number(t, "replicas") > 1 ? number(t, "replicas") : 1) < setting(t, "receipt_min")) return unmet("REWARD_TOO_SMALL");
+    if (fee / (number(t, "replicas") > 1 ? number(t, "replicas") : 1) < least_reward(t)) return unmet("REWARD_TOO_SMALL");
     uint64_t price = price_of(t, 1);
     if (later(fee, price) > twin_spendable(t, t->now, t->author)) return unmet("BALANCE_TOO_LOW");
     pay_fee(t, t->author, price);
@@ -92,6 +97,7 @@ verdict workload_submitted(struct twin *t)
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
         set(workload, numbers[i], number(t, numbers[i]));
     set(workload, "escrow", fee);
+    if (has_crew(t, workload)) await_seed(t, workload);
     lasts_anew(t, workload);
     return OK;
 }
@@ -129,6 +135,7 @@ verdict worker_declared(struct twin *t)
     if (get(node, "role") != 1) return unmet("NODE_ROLE");
     if (!worker && number(t, "slots") == 0) return NO_EFFECT;
     if (!worker) worker = facts_make(&t->facts, "worker", &node->key);
+    if (v3(t) && get(worker, "slots") == 0 && number(t, "slots")) set(worker, "joined_ms", t->now);
     for (size_t i = 0; i < sizeof said / sizeof *said; i++) {
         news |= get(worker, said[i]) != number(t, said[i]);
         set(worker, said[i], number(t, said[i]));
@@ -144,10 +151,12 @@ void settle_workers(struct twin *t)
         const struct fact *node = node_of(t, worker->key.bytes);
         uint64_t busy = 0;
         for (uint32_t k = 0; k < workloads->cnt; k++)
-            busy += get(workloads->rows[k], "state") == ASSIGNED_TO_NODE && same(get_bytes(workloads->rows[k], "node"), worker->key.bytes);
+            busy += get(workloads->rows[k], "state") == ASSIGNED_TO_NODE &&
+                    (same(get_bytes(workloads->rows[k], "node"), worker->key.bytes) || is_awaited(workloads->rows[k], worker->key.bytes));
+        set(worker, "pledges", pledges_of(t, worker->key.bytes));
         set(worker, "busy", busy);
         set(worker, "games", games_of(t, worker->key.bytes));
-        set(worker, "on_ring", get(worker, "slots") && get(node, "status") == ACTIVE && get(node, "role") == 1);
+        set(worker, "on_ring", get(worker, "slots") && get(node, "status") == ACTIVE && get(node, "role") == 1 && !get(node, "retiring"));
     }
 }
 
@@ -173,8 +182,9 @@ static bool has_rank(struct twin *t, const struct fact *node, const struct fact 
 
 static const struct fact *planned(struct twin *t, const struct fact *workload)
 {
-    const struct fact *node = NULL;
+    const struct fact *node = NULL, *crew[3];
     uint8_t text[33], hash[32];
+    if (has_crew(t, workload)) return crew_of(t, workload, crew) ? crew[0] : NULL;
     memcpy(text, workload->key.bytes, 32);
     text[32] = (uint8_t)get(workload, "tries");
     dsdn_tagged("dsdn/schedule/2", text, sizeof text, hash);
@@ -210,19 +220,30 @@ verdict workload_assigned(struct twin *t)
     put_bytes(workload, "node", node, 32);
     set(workload, "assigned_ms", t->now);
     set(workload, "due_ms", deadline);
-    deadline_set(t, CLOCK_TIME, deadline, WORK_DUE, workload->key.bytes, 32);
+    if (!v3(t)) {
+        deadline_set(t, CLOCK_TIME, deadline, WORK_DUE, workload->key.bytes, 32);
+        return OK;
+    }
+    set(workload, "begun_ms", clock_now(t));
+    deadline_set(t, CLOCK_OBJECTION, attempt_due(workload), WORK_DUE, workload->key.bytes, 32);
+    if (has_crew(t, workload)) crew_assigned(t, workload);
     return OK;
 }
 
-static void not_due(struct twin *t, const struct fact *workload)
+static void not_due(struct twin *t, struct fact *workload)
 {
-    deadline_drop(t, CLOCK_TIME, get(workload, "due_ms"), WORK_DUE, workload->key.bytes, 32);
+    if (has_crew(t, workload)) crew_released(t, workload);
+    if (v3(t))
+        deadline_drop(t, CLOCK_OBJECTION, attempt_due(workload), WORK_DUE, workload->key.bytes, 32);
+    else
+        deadline_drop(t, CLOCK_TIME, get(workload, "due_ms"), WORK_DUE, workload->key.bytes, 32);
 }
 
 /* Its node failed: another one may try, unless it is too late or was tried too often. */
-static void again(struct twin *t, struct fact *workload)
+void try_again(struct twin *t, struct fact *workload)
 {
     not_due(t, workload);
+    if (has_crew(t, workload)) seals_forgotten(workload);
     more(workload, "tries", 1);
     set(workload, "state", QUEUED);
     if (get(workload, "tries") < TRIES && get(workload, "deadline") > t->now) return;
@@ -234,13 +255,17 @@ verdict workload_failed(struct twin *t)
 {
     struct fact *workload = workload_said(t);
     if (!workload) return unmet("WORKLOAD_UNKNOWN");
-    if (!t->from_authority && !same(t->author, get_bytes(workload, "node"))) return NOT_AUTHORISED;
+    if (!t->from_authority && !same(t->author, get_bytes(workload, "node")) && !is_awaited(workload, t->author))
+        return NOT_AUTHORISED;
     if (get(workload, "state") == QUEUED && get(workload, "deadline") <= t->now) {
         in_vain(t, workload, FAILED);
         return OK;
     }
     if (get(workload, "state") != ASSIGNED_TO_NODE) return unmet("WORKLOAD_STATE");
-    again(t, workload);
+    if (has_crew(t, workload) && !t->from_authority)
+        crew_member_declines(t, workload);
+    else
+        try_again(t, workload);
     return OK;
 }
 
@@ -288,12 +313,11 @@ static void open_result(struct twin *t, const struct fact *workload, struct fact
     wide window = (wide)setting(t, "challenge_ms") + get(execution, "instructions") / 4000 +
                   (((wide)get(execution, "output_bytes") * setting(t, "challenge_mb_ms")) >> 20);
     if (window > setting(t, "challenge_max_ms")) window = setting(t, "challenge_max_ms");
-    uint64_t until = later(t->now, (uint64_t)window);
-    struct fact *stake =
-        facts_by_pair(&t->facts, "stake", get_bytes(workload, "node"), get_bytes(execution, "operator"));
+    uint64_t until = later(clock_now(t), (uint64_t)window);
     set(execution, "until_ms", until);
     deadline_set(t, CLOCK_OBJECTION, until, RESULT_FINAL, workload->key.bytes, 32);
-    if (stake && get(stake, "answers_ms") < until) set(stake, "answers_ms", until);
+    for (unsigned seat = 0; seat < 3; seat++)
+        if (liable(execution) >> seat & 1) answers_until(t, seat_node(workload, seat), seat_operator(workload, execution, seat), until);
 }
 
 void result_final(struct twin *t, const uint8_t *subject)
@@ -302,16 +326,29 @@ void result_final(struct twin *t, const uint8_t *subject)
     if (execution) set(execution, "until_ms", 0);
 }
 
-void result_refuted(struct twin *t, const uint8_t *key)
+static void receipt_void(struct twin *t, struct fact *row, const char *column)
+{
+    struct fact *receipt = facts_by_id(&t->facts, "receipt", get_bytes(row, column));
+    if (receipt) receipt_refuted(t, receipt);
+    put_zero(row, column);
+}
+
+void result_void(struct twin *t, const uint8_t *key)
 {
     struct fact *workload = facts_by_id(&t->facts, "workload", key);
     struct fact *execution = facts_by_id(&t->facts, "execution", key);
-    struct fact *receipt = facts_by_id(&t->facts, "receipt", get_bytes(workload, "receipt"));
-    deadline_drop(t, CLOCK_OBJECTION, get(execution, "until_ms"), RESULT_FINAL, key, 32);
-    if (receipt) receipt_refuted(t, receipt);
-    put_bytes(workload, "receipt", nobody, 32);
+    receipt_void(t, workload, "receipt");
+    receipt_void(t, execution, "receipt2");
+    receipt_void(t, execution, "receipt3");
     set(workload, "state", FAILED);
     escrow_goes_back(t, workload);
+}
+
+void result_refuted(struct twin *t, const uint8_t *key)
+{
+    struct fact *execution = facts_by_id(&t->facts, "execution", key);
+    result_void(t, key);
+    deadline_drop(t, CLOCK_OBJECTION, get(execution, "until_ms"), RESULT_FINAL, key, 32);
     facts_drop(&t->facts, "execution", execution);
 }
 
@@ -332,7 +369,14 @@ verdict execution_committed(struct twin *t)
     bool has_judge = get(workload, "kind") == WEB_ASSEMBLY;
     uint8_t seal[32];
     enum consent consent = consent_said(t, workload, seal);
-    if (consent == AGREES) saw(t, NODES_AGREED);
+    if (consent == AGREES) saw(t, v3(t) ? CREW_AGREED : NODES_AGREED);
+    if (has_crew(t, workload) && consent != AGREES) {
+        uint8_t nodes[2][32];
+        if (awaited(workload, nodes)) return unmet("RESULTS_MISSING");
+        saw(t, CREW_DIFFERED);
+        try_again(t, workload);
+        return OK;
+    }
     if (!has_judge && consent == ALONE) return unmet("RESULTS_MISSING");
     if (!has_judge && consent == DIFFERS) {
         bool stays = get(workload, "replicas") == 2 && same(get_bytes(workload, "third"), nobody);
@@ -341,7 +385,7 @@ verdict execution_committed(struct twin *t)
         if (!stays) put_bytes(workload, "second", nobody, 32);
         if (!stays) put_bytes(workload, "second_result", nobody, 32);
         saw(t, NODES_DIFFERED);
-        again(t, workload);
+        try_again(t, workload);
         return OK;
     }
     execution = facts_make(&t->facts, "execution", &workload->key);
@@ -352,7 +396,9 @@ verdict execution_committed(struct twin *t)
     put_bytes(execution, "trace_root", bytes(t, "trace_root"), 32);
     set(execution, "output_bytes", number(t, "output_bytes"));
     set(execution, "instructions", number(t, "instructions"));
-    if (has_judge && consent != AGREES) open_result(t, workload, execution);
+    if (has_crew(t, workload))
+        set(execution, "agreeing", 2u * has_same_result(workload, execution, false) + 4u * has_same_result(workload, execution, true));
+    if (has_judge && (v3(t) || consent != AGREES)) open_result(t, workload, execution);
     set(workload, "state", DONE);
     set(workload, "done_ms", t->now);
     not_due(t, workload);
@@ -379,7 +425,7 @@ verdict usage_proof_submitted(struct twin *t)
     if (!same(get_bytes(workload, "receipt"), nobody)) return unmet("USAGE_KNOWN");
     if (start < get(workload, "assigned_ms") || end <= start || end > get(workload, "done_ms"))
         return unmet("USAGE_PERIOD");
-    const struct fact *execution = facts_by_id(&t->facts, "execution", workload->key.bytes);
+    struct fact *execution = facts_by_id(&t->facts, "execution", workload->key.bytes);
     wide ms = end - start, sum = 0;
     wide ns = ms * 10000000, asked = get(workload, "steps_max"), output = get(execution, "output_bytes");
     const struct use uses[] = {
@@ -397,12 +443,12 @@ verdict usage_proof_submitted(struct twin *t)
         sum += (wide)used * setting(t, uses[i].price) / uses[i].unit;
     }
     uint64_t each = get(workload, "escrow") / (get(workload, "replicas") > 1 ? get(workload, "replicas") : 1);
-    if (sum < setting(t, "receipt_min")) sum = setting(t, "receipt_min");
+    if (sum < least_reward(t)) sum = least_reward(t);
     uint64_t reward = sum > each ? each : (uint64_t)sum;
     bool agrees = consent_to(workload, execution) == AGREES;
     const uint8_t *const nodes[] = {t->author, get_bytes(workload, "second"), get_bytes(workload, "third")};
     struct fact *receipts[3] = {NULL};
-    if (reward == 0 || reward < setting(t, "receipt_min")) return unmet("REWARD_TOO_SMALL");
+    if (reward == 0 || (!v3(t) && reward < setting(t, "receipt_min"))) return unmet("REWARD_TOO_SMALL");
     for (int check = 1; check >= 0; check--)
         for (int i = 0; i < 3; i++) {
             struct debt debt = {.kind = 2,
@@ -420,6 +466,8 @@ verdict usage_proof_submitted(struct twin *t)
             set(receipts[i], "agreed", agrees);
         }
     put_bytes(workload, "receipt", receipts[0]->key.bytes, 32);
+    for (int i = 1; i < 3 && get(execution, "agreeing"); i++)
+        if (receipts[i]) put_bytes(execution, i == 2 && receipts[1] ? "receipt3" : "receipt2", receipts[i]->key.bytes, 32);
     escrow_goes_back(t, workload);
     return OK;
 }
@@ -429,13 +477,16 @@ verdict usage_proof_submitted(struct twin *t)
 void work_due(struct twin *t, const uint8_t *subject)
 {
     struct fact *workload = facts_by_id(&t->facts, "workload", subject);
-    if (!workload || get(workload, "state") != ASSIGNED_TO_NODE || get(workload, "due_ms") > t->now) return;
-    if (get(workload, "due_ms") >= get(workload, "assigned_ms") + setting(t, "answer_ms") / 30 &&
+    if (!workload || get(workload, "state") != ASSIGNED_TO_NODE) return;
+    if ((v3(t) ? attempt_due(workload) : get(workload, "due_ms")) > clock_now(t)) return;
+    if (v3(t)) {
+        mark_silent(t, workload, get_bytes(workload, "node"));
+    } else if (get(workload, "due_ms") >= get(workload, "assigned_ms") + setting(t, "answer_ms") / 30 &&
         get(head(t), "resumed_ms") <= get(workload, "assigned_ms")) {
         set(facts_by_id(&t->facts, "worker", get_bytes(workload, "node")), "behind_ms", later(t->now, setting(t, "answer_ms")));
         saw(t, WORKER_SILENT);
     }
-    again(t, workload);
+    try_again(t, workload);
 }
 
 void workload_end(struct twin *t, const uint8_t *subject)

@@ -1,0 +1,254 @@
+/* crew.c: the nodes of a redundant workload under protocol 3.0.0: their draw, their seals and their seats. */
+#include "tests/twin/rules_v3.h"
+
+enum { ASSIGNED_TO_NODE = 1, WEB_ASSEMBLY = 1, VIRTUAL_MACHINE };
+
+static const char *const awaited_columns[] = {"awaited1", "awaited2"};
+
+bool has_crew(struct twin *t, const struct fact *workload)
+{
+    return v3(t) && get(workload, "replicas") > 1;
+}
+
+static uint64_t needed(const struct fact *workload)
+{
+    return get(workload, "consensus") ? get(workload, "replicas") : 2;
+}
+
+/* ---- the draw ---- */
+
+void await_seed(struct twin *t, struct fact *workload)
+{
+    set(workload, "submitted_ms", t->now);
+    deadline_set(t, CLOCK_OBJECTION, later(clock_now(t), 1), WORK_DRAW, workload->key.bytes, 32);
+}
+
+void work_draw(struct twin *t, const uint8_t *subject)
+{
+    struct fact *workload = facts_by_id(&t->facts, "workload", subject);
+    uint8_t text[32 + 32 + 8], seed[32];
+    if (!workload || !is_zero(get_bytes(workload, "seed"))) return;
+    memcpy(text, subject, 32);
+    memcpy(text + 32, t->origin.hash, 32);
+    dsdn_store64(text + 64, get(head(t), "has_primary") ? 0 : t->now);
+    dsdn_tagged("dsdn/work-seed/3", text, sizeof text, seed);
+    put_bytes(workload, "seed", seed, 32);
+}
+
+static bool have_same_owner(struct twin *t, const uint8_t *a, const uint8_t *b)
+{
+    return same(a, b) || affinity_of(t, a, b) & 1;
+}
+
+static bool is_candidate(struct twin *t, const struct fact *node, const struct fact *workload)
+{
+    const struct fact *worker = facts_by_id(&t->facts, "worker", node->key.bytes);
+    if (larger(get(worker, "joined_ms"), get(node, "status_ms")) > get(workload, "submitted_ms")) return false;
+    if (get(workload, "cpu") > get(worker, "cpu") || get(workload, "memory_mb") > get(worker, "memory_mb") ||
+        get(workload, "gpu") > get(worker, "gpu") || get(workload, "disk_gb") > get(node, "capacity_gb"))
+        return false;
+    if (get(workload, "kind") == VIRTUAL_MACHINE && !get(worker, "programs")) return false;
+    return get(node, "tls_not_after") > t->now && get(node, "binding_expiry") > t->now &&
+           !have_same_owner(t, get_bytes(node, "operator"), get_bytes(workload, "submitter"));
+}
+
+/* The workers that the latest walk met. */
+static const struct fact *met[RING_NODES];
+static uint32_t met_cnt;
+
+static bool meet(struct twin *t, const struct fact *node, const struct fact *workload)
+{
+    (void)t, (void)workload;
+    uint32_t i = 0;
+    while (i < met_cnt && met[i] != node) i++;
+    if (i == met_cnt) met[met_cnt++] = node;
+    return false;
+}
+
+/* Rank, ticket and node ID, so that candidates are in the order of these bytes. */
+static struct key order_of(struct twin *t, const struct fact *node, const struct fact *workload, const uint8_t r[32])
+{
+    struct key text = key_pair(r, node->key.bytes), order = {.len = 0};
+    bool behind = get(facts_by_id(&t->facts, "worker", node->key.bytes), "behind_ms") > t->now;
+    uint8_t ticket[32];
+    dsdn_tagged("dsdn/work-ticket/3", text.bytes, text.len, ticket);
+    key_number(&order, behind ? 2 : same(node->key.bytes, get_bytes(workload, "declined")), 1);
+    key_bytes(&order, ticket, 8);
+    key_bytes(&order, node->key.bytes, 32);
+    return order;
+}
+
+uint32_t crew_of(struct twin *t, const struct fact *workload, const struct fact *crew[3])
+{
+    struct key text = key_of(get_bytes(workload, "seed"), 32);
+    uint8_t r[32];
+    uint32_t n = 0;
+    if (is_zero(text.bytes)) return 0;
+    key_number(&text, get(workload, "tries"), 1);
+    dsdn_tagged("dsdn/work-try/3", text.bytes, text.len, r);
+    met_cnt = 0;
+    first_worker(t, dsdn_load64_be(r), meet, workload);
+    for (; n < get(workload, "replicas"); n++) {
+        struct key first = {.len = 0};
+        for (uint32_t i = 0; i < met_cnt; i++) {
+            bool eligible = is_candidate(t, met[i], workload);
+            for (uint32_t k = 0; k < n; k++)
+                eligible &= !have_same_owner(t, get_bytes(met[i], "operator"), get_bytes(crew[k], "operator"));
+            if (!eligible) continue;
+            struct key order = order_of(t, met[i], workload, r);
+            if (first.len == 0 || memcmp(order.bytes, first.bytes, order.len) < 0) first = order, crew[n] = met[i];
+        }
+        if (first.len == 0) break;
+    }
+    return n < needed(workload) ? 0 : n;
+}
+
+/* ---- an attempt ---- */
+
+static uint64_t length_of(const struct fact *workload)
+{
+    return get(workload, "due_ms") - get(workload, "assigned_ms");
+}
+
+uint64_t attempt_due(const struct fact *workload)
+{
+    return later(get(workload, "begun_ms"), length_of(workload));
+}
+
+static uint64_t seals_due_at(const struct fact *workload)
+{
+    return later(get(workload, "begun_ms"), length_of(workload) - length_of(workload) / 4);
+}
+
+void mark_silent(struct twin *t, const struct fact *workload, const uint8_t *node)
+{
+    if (length_of(workload) >= setting(t, "answer_ms") / 30)
+        set(facts_by_id(&t->facts, "worker", node), "behind_ms", later(t->now, setting(t, "answer_ms")));
+}
+
+void crew_assigned(struct twin *t, struct fact *workload)
+{
+    const struct fact *crew[3];
+    uint32_t n = crew_of(t, workload, crew);
+    for (uint32_t i = 1; i < n; i++) put_bytes(workload, awaited_columns[i - 1], crew[i]->key.bytes, 32);
+    deadline_set(t, CLOCK_OBJECTION, seals_due_at(workload), SEALS_DUE, workload->key.bytes, 32);
+}
+
+uint32_t awaited(const struct fact *workload, uint8_t nodes[2][32])
+{
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < 2; i++)
+        if (!is_zero(get_bytes(workload, awaited_columns[i]))) memcpy(nodes[n++], get_bytes(workload, awaited_columns[i]), 32);
+    return n;
+}
+
+bool is_awaited(const struct fact *workload, const uint8_t *node)
+{
+    return same(node, get_bytes(workload, "awaited1")) || same(node, get_bytes(workload, "awaited2"));
+}
+
+static void release(struct fact *workload, const uint8_t *node)
+{
+    put_zero(workload, same(node, get_bytes(workload, "awaited1")) ? "awaited1" : "awaited2");
+}
+
+void crew_released(struct twin *t, struct fact *workload)
+{
+    deadline_drop(t, CLOCK_OBJECTION, seals_due_at(workload), SEALS_DUE, workload->key.bytes, 32);
+    put_zero(workload, "awaited1");
+    put_zero(workload, "awaited2");
+}
+
+void seals_forgotten(struct fact *workload)
+{
+    static const char *const columns[] = {"second", "second_result", "second_operator", "third", "third_result", "third_operator"};
+    for (size_t i = 0; i < sizeof columns / sizeof *columns; i++) put_zero(workload, columns[i]);
+}
+
+static bool can_agree(const struct fact *workload)
+{
+    uint8_t nodes[2][32];
+    uint64_t sealed_cnt = (uint64_t)!is_zero(get_bytes(workload, "second")) + !is_zero(get_bytes(workload, "third"));
+    return 1 + sealed_cnt + awaited(workload, nodes) >= needed(workload);
+}
+
+void crew_member_declines(struct twin *t, struct fact *workload)
+{
+    bool first = same(t->author, get_bytes(workload, "node"));
+    put_bytes(workload, "declined", t->author, 32);
+    if (!first) release(workload, t->author);
+    if (!first) saw(t, SEAT_DECLINED);
+    if (first || !can_agree(workload)) try_again(t, workload);
+}
+
+void seals_due(struct twin *t, const uint8_t *subject)
+{
+    struct fact *workload = facts_by_id(&t->facts, "workload", subject);
+    uint8_t nodes[2][32];
+    if (!workload || get(workload, "state") != ASSIGNED_TO_NODE) return;
+    for (uint32_t i = awaited(workload, nodes); i--;) {
+        mark_silent(t, workload, nodes[i]);
+        release(workload, nodes[i]);
+        saw(t, SEAL_MISSED);
+    }
+    if (!can_agree(workload)) try_again(t, workload);
+}
+
+verdict redundant_result_posted_v3(struct twin *t)
+{
+    struct fact *workload = facts_by_id(&t->facts, "workload", bytes(t, "workload"));
+    if (!workload) return unmet("WORKLOAD_UNKNOWN");
+    bool third = same(t->author, get_bytes(workload, "third"));
+    if (third || same(t->author, get_bytes(workload, "second")))
+        return same(bytes(t, "result"), get_bytes(workload, third ? "third_result" : "second_result")) ? NO_EFFECT : CONFLICT;
+    if (get(workload, "state") != ASSIGNED_TO_NODE) return unmet("WORKLOAD_STATE");
+    if (!is_awaited(workload, t->author)) return unmet("NOT_PLANNED");
+    const struct fact *node = node_of(t, t->author);
+    const uint8_t *operator= get_bytes(node, "operator");
+    uint64_t stake = stake_of(t, t->author, owner_of(node), get(node, "role"));
+    if (stake < minimum(t, node)) return unmet(stake == 0 ? "STAKE_MISSING" : "STAKE_BELOW_MINIMUM");
+    third = !is_zero(get_bytes(workload, "second"));
+    put_bytes(workload, third ? "third" : "second", t->author, 32);
+    put_bytes(workload, third ? "third_result" : "second_result", bytes(t, "result"), 32);
+    put_bytes(workload, third ? "third_operator" : "second_operator", operator, 32);
+    release(workload, t->author);
+    if (get(workload, "kind") == WEB_ASSEMBLY)
+        answers_until(t, t->author, operator, later(attempt_due(workload), setting(t, "challenge_max_ms")));
+    return OK;
+}
+
+/* ---- seats ---- */
+
+uint64_t liable(const struct fact *execution)
+{
+    return (1 | get(execution, "agreeing")) & ~get(execution, "lost");
+}
+
+const uint8_t *seat_node(const struct fact *workload, unsigned seat)
+{
+    return get_bytes(workload, seat == 0 ? "node" : seat == 1 ? "second" : "third");
+}
+
+const uint8_t *seat_operator(const struct fact *workload, const struct fact *execution, unsigned seat)
+{
+    return seat == 0 ? get_bytes(execution, "operator") : get_bytes(workload, seat == 1 ? "second_operator" : "third_operator");
+}
+
+void answers_until(struct twin *t, const uint8_t *node, const uint8_t *operator, uint64_t until)
+{
+    struct fact *stake = facts_by_pair(&t->facts, "stake", node, operator);
+    if (stake) set(stake, "answers_ms", larger(get(stake, "answers_ms"), until));
+}
+
+uint64_t pledges_of(struct twin *t, const uint8_t *node)
+{
+    const struct fact_table *games = facts_table(&t->facts, "game");
+    uint64_t n = 0;
+    for (uint32_t i = 0; i < games->cnt; i++) {
+        uint64_t pending = get(games->rows[i], "pending");
+        for (unsigned seat = 1; seat < 3; seat++)
+            n += pending >> seat & 1 &&
+                 same(seat_node(facts_by_id(&t->facts, "workload", get_bytes(games->rows[i], "workload")), seat), node);
+    }
+    return n;
+}

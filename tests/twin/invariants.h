@@ -1,0 +1,23 @@
+/* invariants.h: what the checks of the engine's state share. */
+#ifndef DSDN_TESTS_TWIN_INVARIANTS_H
+#define DSDN_TESTS_TWIN_INVARIANTS_H
+
+#include "roles/tables.h"
+#include "statemachine/clock.h"
+#include "tests/twin/player.h"
+
+#include <stdio.h>
+
+#define EACH(s, number, row)                                                                                 \
+    uint32_t row = 0;                                                                                        \
+    row < (s)->tables[number].row_end; row++)                                             \
+        if (dsdn_table_live(&(s)->tables[number], row)
+
+#define BROKEN(v, ...) (snprintf((v)->broken, sizeof(v)->broken, __VA_ARGS__), false)
+
+bool has_deadline(const struct dsdn_state *s, uint8_t clock, uint64_t due, uint16_t kind, const uint8_t *subject, uint32_t len);
+
+/* invariants_v3 checks what holds only under protocol 3.0.0. */
+bool invariants_v3(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
+
+#endif

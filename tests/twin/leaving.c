@@ -1,0 +1,241 @@
+/* leaving.c: nodes that join and leave, and replicas that are handed over or lost, under protocol 3.0.0. */
+#include "tests/twin/rules_v3.h"
+
+enum { STAYS, REPLACED, LOST_BUT_LIVE }; /* replica.leaving */
+
+/* ---- nodes ---- */
+
+static void salt(struct twin *t, struct fact *node)
+{
+    struct key text = key_pair(t->origin.hash, node->key.bytes);
+    uint8_t hash[32];
+    dsdn_tagged("dsdn/salt/1", text.bytes, text.len, hash);
+    put_bytes(node, "salt", hash, 32);
+    set(node, "unplaced", 0);
+}
+
+void ring_salt(struct twin *t, const uint8_t *subject)
+{
+    salt(t, node_of(t, subject));
+}
+
+uint64_t held_until(struct twin *t)
+{
+    return later(clock_after(t, "retire_ms"), 2 * setting(t, "abandon_ms"));
+}
+
+void status_changed(struct twin *t, struct fact *node)
+{
+    bool closed = get(node, "status") == CLOSED;
+    if (get(node, "status") == ACTIVE) {
+        set(node, "held_until", 0);
+        if (get(node, "unplaced") != 1) return;
+        if (setting(t, "ring_wait_ms") == 0) {
+            salt(t, node);
+            return;
+        }
+        set(node, "unplaced", 2);
+        deadline_set(t, CLOCK_OBJECTION, clock_after(t, "ring_wait_ms"), RING_SALT, node->key.bytes, 32);
+    } else if (holds_replicas(t, node)) {
+        struct key k = node->key;
+        key_number(&k, t->now, 8);
+        if (closed || get(node, "held_until") == 0) set(node, "held_until", held_until(t));
+        deadline_set(t, CLOCK_OBJECTION, clock_after(t, closed ? "retire_ms" : "leave_ms"), closed ? RETIRE_END : LEAVE_END,
+                     k.bytes, k.len);
+    }
+}
+
+verdict node_retiring(struct twin *t)
+{
+    struct fact *node = node_of(t, bytes(t, "node_id"));
+    uint64_t retiring = number(t, "retiring");
+    if (!node) return unmet("NODE_UNKNOWN");
+    if (!same(t->author, get_bytes(node, "operator"))) return NOT_AUTHORISED;
+    if (get(node, "status") == CLOSED) return unmet("NODE_CLOSED");
+    if (get(node, "role") != 1) return unmet("NODE_ROLE");
+    if (get(node, "retiring") == retiring) return NO_EFFECT;
+    set(node, "retiring", retiring);
+    set(node, "retiring_ms", retiring ? t->now : 0);
+    return OK;
+}
+
+/* ---- proofs ---- */
+
+/* The live replica of a chunk that is trimmed first. */
+static struct fact *first_surplus(struct twin *t, const struct fact *chunk)
+{
+    const struct fact_table *replicas = facts_table(&t->facts, "replica");
+    struct fact *first = NULL;
+    wide highest = 0;
+    for (uint32_t i = 0; i < replicas->cnt; i++) {
+        struct fact *replica = replicas->rows[i];
+        if (!same(replica->key.bytes, chunk->key.bytes) || get(replica, "state") != LIVE) continue;
+        unsigned priority = get(replica, "leaving") == LOST_BUT_LIVE ? 2 : is_leaving(t, replica);
+        wide order = (wide)priority << 64 | get(replica, "state_ordinal");
+        if (!first || order > highest) first = replica, highest = order;
+    }
+    return first;
+}
+
+void trim(struct twin *t, const struct fact *chunk)
+{
+    const struct fact_table *replicas = facts_table(&t->facts, "replica");
+    while (live_of(t, chunk) > rf_of(t, chunk)) {
+        saw(t, TRIMMED);
+        close_replica(t, first_surplus(t, chunk));
+    }
+    bool complete = staying(t, chunk, false) >= rf_of(t, chunk);
+    for (uint32_t i = replicas->cnt; i--;) {
+        struct fact *replica = replicas->rows[i];
+        if (!same(replica->key.bytes, chunk->key.bytes) || get(replica, "state") != SUSPECT) continue;
+        if (complete)
+            close_replica(t, replica);
+        else
+            no_deadline(t, replica);
+    }
+}
+
+void replica_proved(struct twin *t, const struct found *f)
+{
+    struct key k = f->replica->key;
+    uint64_t state = get(f->replica, "state");
+    bool unwanted = get(f->node, "status") != ACTIVE || staying(t, f->chunk, true) >= rf_of(t, f->chunk);
+    if (get(f->replica, "leaving") == LOST_BUT_LIVE || (state == SUSPECT && unwanted)) set(f->replica, "leaving", REPLACED);
+    no_deadline(t, f->replica);
+    set(f->replica, "since_ms", t->now);
+    if (state == LIVE) {
+        draws_answered(t, f->replica);
+    } else {
+        if (state == ASSIGNED) reporters_forgotten(t, k.bytes);
+        set(f->replica, "state", LIVE);
+        set(f->replica, "state_ordinal", t->ordinal);
+        set(f->chunk, "open_ms", 0);
+        trim(t, f->chunk);
+    }
+    struct fact *replica = facts_find(&t->facts, "replica", &k);
+    if (replica) earning_begins(t, replica);
+}
+
+/* ---- losses ---- */
+
+void lose(struct twin *t, struct fact *replica)
+{
+    uint64_t live;
+    uint32_t suspects;
+    holder_cnt(t, replica->key.bytes, &live, &suspects);
+    if (suspects >= SUSPECTS) {
+        earning_ends(t, replica, true);
+        no_deadline(t, replica);
+        set(replica, "leaving", LOST_BUT_LIVE);
+        saw(t, NINTH_LOSS);
+        return;
+    }
+    new_state(t, replica, SUSPECT);
+    set(replica, "leaving", STAYS);
+    if (!judged(t) || !is_unreadable(t, chunk_of(t, replica->key.bytes))) return;
+    set(replica, "deadline_ms", clock_after(t, "abandon_ms"));
+    deadline_set(t, CLOCK_OBJECTION, get(replica, "deadline_ms"), ABANDON_END, replica->key.bytes, 64);
+}
+
+void abandon_end(struct twin *t, const uint8_t *subject)
+{
+    struct fact *replica = facts_by_pair(&t->facts, "replica", subject, subject + 32), *node = node_of(t, subject + 32);
+    set(replica, "deadline_ms", 0);
+    if (!is_unreadable(t, chunk_of(t, subject)) || get(replica, "since_ms") <= get(node, "forfeit_ms")) return;
+    set(node, "forfeit_ms", t->now);
+    if (operator_slashed(t, node->key.bytes, get_bytes(node, "operator"), setting(t, "slash_abandon_bps")))
+        saw(t, ABANDON_SLASHED);
+}
+
+struct fact *next_replica(struct twin *t, const uint8_t *node, const uint8_t *after)
+{
+    const struct fact_table *replicas = facts_table(&t->facts, "replica");
+    for (uint32_t i = 0; i < replicas->cnt; i++) {
+        const uint8_t *key = replicas->rows[i]->key.bytes;
+        if (same(key + 32, node) && (!after || memcmp(key, after, 32) > 0)) return replicas->rows[i];
+    }
+    return NULL;
+}
+
+void sweep(struct twin *t, const uint8_t *node, const uint8_t *after)
+{
+    struct key last = {.len = 0};
+    struct fact *replica;
+    bool stop = false;
+    for (uint32_t dealt = 0; (replica = next_replica(t, node, after)); dealt++) {
+        if (stop || dealt == SWEPT) {
+            deadline_set(t, CLOCK_TIME, t->now, REPLICA_SWEEP, last.bytes, last.len);
+            saw(t, SWEEP_CONTINUED);
+            return;
+        }
+        last = key_pair(node, replica->key.bytes);
+        after = last.bytes + 32;
+        if (is_zero(after) && get(replica, "state") != ASSIGNED) saw(t, ZERO_KEY_SWEPT);
+        if (get(replica, "state") == ASSIGNED) {
+            close_replica(t, replica);
+        } else if (get(replica, "state") == LIVE) {
+            lose(t, replica);
+            stop = get(replica, "deadline_ms") != 0;
+        }
+    }
+}
+
+void retire_end(struct twin *t, const uint8_t *subject)
+{
+    const struct fact *node = node_of(t, subject);
+    if (get(node, "status") == CLOSED && get(node, "status_ms") == dsdn_load64_be(subject + 32)) sweep(t, subject, NULL);
+}
+
+/* ---- handover and removal ---- */
+
+verdict replica_released(struct twin *t)
+{
+    struct found f;
+    if (!t->from_authority && !same(t->author, bytes(t, "node"))) return NOT_AUTHORISED;
+    verdict v = find_replica(t, &f);
+    if (v) return v;
+    if (get(f.replica, "state") != LIVE) return unmet("REPLICA_STATE");
+    if (is_leaving(t, f.replica)) return NO_EFFECT;
+    if (is_to_go(t, f.chunk)) return unmet("DELETE_REQUESTED");
+    if (t->from_authority && !is_crowded(t, f.chunk, f.node)) return unmet("OPERATORS_SPREAD");
+    if (t->from_authority) saw(t, REBALANCED);
+    set(f.replica, "leaving", REPLACED);
+    return OK;
+}
+
+static bool is_spare(struct twin *t, const struct found *f)
+{
+    uint64_t state = get(f->replica, "state");
+    if (state == SUSPECT) return staying(t, f->chunk, false) >= rf_of(t, f->chunk);
+    return state == LIVE && is_leaving(t, f->replica) && live_of(t, f->chunk) == HOLDERS;
+}
+
+verdict replica_removed_v3(struct twin *t)
+{
+    const struct fact *chunk = chunk_of(t, bytes(t, "chunk"));
+    bool by_owner = chunk && same(t->author, get_bytes(object_of(t, get_bytes(chunk, "object")), "owner"));
+    struct found f;
+    if (!t->from_authority && !same(t->author, bytes(t, "node")) && !by_owner) return NOT_AUTHORISED;
+    verdict v = find_replica(t, &f);
+    if (v) return v;
+    uint64_t state = get(f.replica, "state");
+    switch (number(t, "reason")) {
+    case 0:
+        if (!is_to_go(t, f.chunk)) return unmet("DELETE_NOT_REQUESTED");
+        break;
+    case 1:
+        if (state == ASSIGNED) return unmet("REPLICA_STATE");
+        if (!is_spare(t, &f)) return unmet("REPLICA_NOT_SURPLUS");
+        break;
+    case 2:
+        if (state != SUSPECT) return unmet("REPLICA_NOT_SUSPECT");
+        if (t->from_authority && !is_spare(t, &f)) return unmet("REPLICA_NOT_SURPLUS");
+        if (!t->from_authority && get(f.replica, "deadline_ms") && !by_owner) return unmet("LAST_REPLICA");
+        break;
+    default:
+        if (get(f.node, "status") != CLOSED) return unmet("NODE_NOT_CLOSED");
+        if (state != ASSIGNED && !is_spare(t, &f)) return unmet("REPLICA_NOT_SURPLUS");
+    }
+    close_replica(t, f.replica);
+    return OK;
+}

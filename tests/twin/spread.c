@@ -1,0 +1,282 @@
+/* spread.c: placement by operator and zone under protocol 3.0.0, and stripes. */
+#include "tests/twin/rules_v3.h"
+
+enum { STRIPE_MOST = 16, REPORTERS = 3 };
+
+uint64_t rf_of(struct twin *t, const struct fact *chunk)
+{
+    return get(object_of(t, get_bytes(chunk, "object")), "rf");
+}
+
+uint64_t live_of(struct twin *t, const struct fact *chunk)
+{
+    uint64_t live;
+    uint32_t suspects;
+    holder_cnt(t, chunk->key.bytes, &live, &suspects);
+    return live;
+}
+
+static uint32_t holders_of(struct twin *t, const struct fact *chunk)
+{
+    uint64_t live;
+    uint32_t suspects;
+    return holder_cnt(t, chunk->key.bytes, &live, &suspects);
+}
+
+bool is_leaving(struct twin *t, const struct fact *replica)
+{
+    const struct fact *node = node_of(t, replica->key.bytes + 32);
+    return get(replica, "leaving") || get(node, "retiring") || get(node, "status") == CLOSED;
+}
+
+static bool is_counted(struct twin *t, const struct fact *replica, const struct fact *chunk)
+{
+    return same(replica->key.bytes, chunk->key.bytes) && get(replica, "state") != SUSPECT && !is_leaving(t, replica);
+}
+
+uint32_t staying(struct twin *t, const struct fact *chunk, bool assigned)
+{
+    const struct fact_table *replicas = facts_table(&t->facts, "replica");
+    uint32_t n = 0;
+    for (uint32_t i = 0; i < replicas->cnt; i++)
+        n += is_counted(t, replicas->rows[i], chunk) && (assigned || get(replicas->rows[i], "state") == LIVE);
+    return n;
+}
+
+/* ---- stripes ---- */
+
+static bool is_well_formed(const struct fact *object, uint64_t index, const struct erasure *ec)
+{
+    return get(object, "rf") == 1 && 1 <= ec->k && ec->k < ec->n && ec->n <= STRIPE_MOST && ec->row < ec->n &&
+           ec->row <= index && index - ec->row + ec->n <= get(object, "chunk_count");
+}
+
+static struct erasure record_of(const struct fact *chunk)
+{
+    return (struct erasure){get(chunk, "ec_k"), get(chunk, "ec_n"), get(chunk, "ec_row")};
+}
+
+/* The chunk in a slot, or NULL if there is none or it is to go. */
+static const struct fact *in_slot(struct twin *t, const uint8_t *object, uint64_t index)
+{
+    struct key k = key_of(object, 32);
+    key_number(&k, index, 4);
+    const struct fact *slot = facts_find(&t->facts, "chunk_slot", &k);
+    const struct fact *chunk = slot ? chunk_of(t, get_bytes(slot, "chunk")) : NULL;
+    return chunk && !is_to_go(t, chunk) ? chunk : NULL;
+}
+
+static bool fits(const struct fact *chunk, const struct erasure *ec, uint64_t row, uint64_t size)
+{
+    return get(chunk, "ec_k") == ec->k && get(chunk, "ec_n") == ec->n && get(chunk, "ec_row") == row &&
+           get(chunk, "size") == size && !is_zero(get_bytes(chunk, "content"));
+}
+
+bool is_piece(struct twin *t, const struct fact *chunk)
+{
+    struct erasure ec = record_of(chunk);
+    return !is_zero(get_bytes(chunk, "content")) && !is_to_go(t, chunk) &&
+           is_well_formed(object_of(t, get_bytes(chunk, "object")), get(chunk, "index"), &ec);
+}
+
+/* A chunk that is not a piece has no siblings. */
+static uint32_t siblings_of(struct twin *t, const struct fact *chunk, const struct fact *siblings[STRIPE_MOST])
+{
+    struct erasure ec = record_of(chunk);
+    uint32_t n = 0;
+    if (!is_piece(t, chunk)) return 0;
+    for (uint64_t row = 0; row < ec.n; row++) {
+        const struct fact *other = in_slot(t, get_bytes(chunk, "object"), get(chunk, "index") - ec.row + row);
+        if (row != ec.row && other && fits(other, &ec, row, get(chunk, "size"))) siblings[n++] = other;
+    }
+    return n;
+}
+
+verdict stripe_check(struct twin *t, const struct fact *object, const struct erasure *ec)
+{
+    uint64_t index = number(t, "index");
+    if (!is_well_formed(object, index, ec)) return unmet("STRIPE_SHAPE");
+    for (uint64_t row = 0; row < ec->n; row++) {
+        const struct fact *other = in_slot(t, object->key.bytes, index - ec->row + row);
+        if (other && !fits(other, ec, row, number(t, "size"))) return unmet("STRIPE_MISMATCH");
+    }
+    return OK;
+}
+
+static uint32_t reporters_of(struct twin *t, const uint8_t *chunk, const uint8_t **ids)
+{
+    const struct fact *row = facts_by_id(&t->facts, "failed_rebuild", chunk);
+    *ids = row ? get_bytes(row, "nodes") : NULL;
+    return row ? set_count(row, "nodes") : 0;
+}
+
+static bool is_reporter(struct twin *t, const uint8_t *chunk, const uint8_t *node)
+{
+    const uint8_t *ids;
+    for (uint32_t i = reporters_of(t, chunk, &ids); i--;)
+        if (same(ids + 32 * i, node)) return true;
+    return false;
+}
+
+void reporters_forgotten(struct twin *t, const uint8_t *chunk)
+{
+    struct fact *row = facts_by_id(&t->facts, "failed_rebuild", chunk);
+    if (row) facts_drop(&t->facts, "failed_rebuild", row);
+}
+
+static bool is_rebuildable(struct twin *t, const struct fact *chunk)
+{
+    const struct fact *siblings[STRIPE_MOST];
+    const uint8_t *ids;
+    uint64_t live = 0;
+    for (uint32_t i = siblings_of(t, chunk, siblings); i--;) live += live_of(t, siblings[i]) != 0;
+    return is_piece(t, chunk) && get(chunk, "open_ms") == 0 && live >= get(chunk, "ec_k") &&
+           reporters_of(t, chunk->key.bytes, &ids) < REPORTERS;
+}
+
+bool is_unreadable(struct twin *t, const struct fact *chunk)
+{
+    if (live_of(t, chunk) || is_to_go(t, chunk)) return false;
+    if (!is_rebuildable(t, chunk)) return true;
+    saw(t, PIECE_REBUILDABLE);
+    return false;
+}
+
+verdict piece_rebuild_failed(struct twin *t)
+{
+    struct found f;
+    const uint8_t *ids;
+    if (!same(t->author, bytes(t, "node"))) return NOT_AUTHORISED;
+    if (is_reporter(t, bytes(t, "chunk"), t->author)) return NO_EFFECT; /* so both chunk and node exist */
+    verdict v = find_replica(t, &f);
+    if (v) return v;
+    if (get(f.replica, "state") == LIVE) return unmet("REPLICA_STATE");
+    if (!is_piece(t, f.chunk) || get(f.chunk, "open_ms") || live_of(t, f.chunk)) return unmet("PIECE_NOT_LOST");
+    uint32_t n = reporters_of(t, f.chunk->key.bytes, &ids), at = 0;
+    if (n == REPORTERS) return LIMIT;
+    uint8_t sorted[REPORTERS][32];
+    while (at < n && memcmp(ids + 32 * at, t->author, 32) < 0) at++;
+    for (uint32_t i = 0; i <= n; i++) memcpy(sorted[i], i == at ? t->author : ids + 32 * (i - (i > at)), 32);
+    put_bytes(facts_make(&t->facts, "failed_rebuild", &f.chunk->key), "nodes", sorted, 32 * (n + 1));
+    if (n + 1 == REPORTERS) saw(t, THIRD_REPORT);
+    if (get(f.replica, "state") == ASSIGNED) close_replica(t, f.replica);
+    return OK;
+}
+
+/* ---- groups, ranks and plans ---- */
+
+struct group {
+    const struct fact *nodes[2 * HOLDERS + STRIPE_MOST + REPORTERS];
+    uint32_t cnt;
+};
+
+/* Adds the counted holders of a chunk in the order of their ids, at most `most` of them. */
+static void add_holders(struct twin *t, struct group *g, const struct fact *chunk, uint32_t most)
+{
+    const struct fact_table *replicas = facts_table(&t->facts, "replica");
+    for (uint32_t i = 0; i < replicas->cnt && most; i++)
+        if (is_counted(t, replicas->rows[i], chunk)) {
+            g->nodes[g->cnt++] = node_of(t, replicas->rows[i]->key.bytes + 32);
+            most--;
+        }
+}
+
+static struct group group_of(struct twin *t, const struct fact *chunk)
+{
+    const struct fact *siblings[STRIPE_MOST];
+    const uint8_t *ids;
+    struct group g = {.cnt = 0};
+    add_holders(t, &g, chunk, HOLDERS);
+    if (!is_piece(t, chunk)) return g;
+    for (uint32_t i = siblings_of(t, chunk, siblings); i--;) add_holders(t, &g, siblings[i], 1);
+    for (uint32_t i = reporters_of(t, chunk->key.bytes, &ids); i--;) g.nodes[g.cnt++] = node_of(t, ids + 32 * i);
+    return g;
+}
+
+struct counts {
+    uint32_t own, operator, zone;
+};
+
+static struct counts rank_of(const struct group *g, const struct fact *node)
+{
+    struct counts rank = {0, 0, 0};
+    for (uint32_t i = 0; i < g->cnt; i++) {
+        rank.own += g->nodes[i] == node;
+        rank.operator+= same(get_bytes(g->nodes[i], "operator"), get_bytes(node, "operator"));
+        rank.zone += same(get_bytes(g->nodes[i], "zone"), get_bytes(node, "zone"));
+    }
+    return rank;
+}
+
+static bool is_better(struct counts a, struct counts b)
+{
+    if (a.own != b.own) return a.own < b.own;
+    return a.operator!= b.operator? a.operator<b.operator: a.zone<b.zone;
+}
+
+static bool is_free_of_stripe(struct twin *t, const struct fact *chunk, const struct fact *node)
+{
+    const struct fact *siblings[STRIPE_MOST];
+    for (uint32_t i = siblings_of(t, chunk, siblings); i--;)
+        if (facts_by_pair(&t->facts, "replica", siblings[i]->key.bytes, node->key.bytes)) return false;
+    return !is_piece(t, chunk) || !is_reporter(t, chunk->key.bytes, node->key.bytes);
+}
+
+static uint32_t plan_against(struct twin *t, const struct fact *chunk, struct group g, uint32_t want,
+                             const struct fact *chosen[HOLDERS])
+{
+    const struct fact *nodes[RING_NODES];
+    uint32_t cnt = want ? ring_order(t, place_of_chunk(chunk), nodes) : 0, n = 0;
+    for (uint32_t i = 0; i < cnt; i++)
+        if (!is_free(t, chunk->key.bytes, nodes[i]) || !is_free_of_stripe(t, chunk, nodes[i])) nodes[i] = NULL;
+    for (; n < want; n++) {
+        uint32_t best = cnt;
+        struct counts lowest = {0, 0, 0};
+        for (uint32_t i = 0; i < cnt; i++) {
+            if (!nodes[i]) continue;
+            struct counts rank = rank_of(&g, nodes[i]);
+            if (best == cnt || is_better(rank, lowest)) best = i, lowest = rank;
+        }
+        if (best == cnt) break;
+        chosen[n] = g.nodes[g.cnt++] = nodes[best];
+        nodes[best] = NULL;
+    }
+    return n;
+}
+
+static uint32_t want_of(struct twin *t, const struct fact *chunk)
+{
+    if (is_to_go(t, chunk)) return 0;
+    return (uint32_t)smaller(minus(rf_of(t, chunk), staying(t, chunk, true)), HOLDERS - holders_of(t, chunk));
+}
+
+uint32_t plan_v3(struct twin *t, const struct fact *chunk, const struct fact *chosen[HOLDERS])
+{
+    return plan_against(t, chunk, group_of(t, chunk), want_of(t, chunk), chosen);
+}
+
+verdict placement_check(struct twin *t, const struct fact *chunk, const struct fact *node)
+{
+    const struct fact *chosen[HOLDERS];
+    if (want_of(t, chunk) == 0) return unmet("REPLICAS_ENOUGH");
+    uint32_t n = plan_v3(t, chunk, chosen);
+    if (n == 0) return unmet("NOT_PLANNED");
+    struct group g = group_of(t, chunk);
+    struct counts own = rank_of(&g, node), best = rank_of(&g, chosen[0]);
+    if (own.operator> best.operator) return unmet("OPERATOR_TAKEN");
+    if (is_better(best, own)) return unmet(own.zone > best.zone ? "ZONE_TAKEN" : "NOT_PLANNED");
+    while (n--)
+        if (chosen[n] == node) return OK;
+    return unmet("NOT_PLANNED");
+}
+
+bool is_crowded(struct twin *t, const struct fact *chunk, const struct fact *node)
+{
+    const struct fact *chosen[HOLDERS];
+    struct group g = group_of(t, chunk);
+    uint32_t at = 0;
+    if (staying(t, chunk, true) != holders_of(t, chunk)) return false;
+    while (g.nodes[at] != node) at++;
+    g.nodes[at] = g.nodes[--g.cnt];
+    return plan_against(t, chunk, g, 1, chosen) && rank_of(&g, chosen[0]).operator<rank_of(&g, node).operator;
+}

@@ -1,0 +1,381 @@
+/* wild_scripts_v3.c: the scripts of logs that reach protocol 3.0.0.
+ *
+ * The upgrade may come at any point of a script, so every scene also plays under the earlier versions, or is silent there. */
+#include "tests/twin/wild_v3.h"
+
+enum { ASSIGNED, LIVE, SUSPECT };
+
+static const struct fact *row_at(struct wild *w, const char *table, uint32_t i)
+{
+    const struct fact_table *rows = facts_table(twin_facts(w->twin), table);
+    return i < rows->cnt ? rows->rows[i] : NULL;
+}
+
+/* ---- time ---- */
+
+/* A batch in which deadlines can fire. */
+static bool scene_wait(struct wild *w, struct draft *d, uint32_t i)
+{
+    (void)i;
+    wild_empty(w, d, dsdn_EVENT_node_heartbeat);
+    make_node_heartbeat(w, d);
+    return true;
+}
+
+/* The next batch comes a minute later. */
+static bool scene_sleep(struct wild *w, struct draft *d, uint32_t i)
+{
+    if (at_3(w)) w->sleep_ms = 61000;
+    return scene_wait(w, d, i);
+}
+
+static bool scene_nap(struct wild *w, struct draft *d, uint32_t i)
+{
+    return one_in(w, 3) && scene_sleep(w, d, i);
+}
+
+/* ---- replicas ---- */
+
+static bool scene_prove(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *replica = row_at(w, "replica", i);
+    if (!replica || get(replica, "state") == SUSPECT || !get(replica, "deadline_ms") || one_in(w, 10)) return false;
+    fill_true_proof(w, d, replica);
+    return true;
+}
+
+static bool scene_recover(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *replica = row_at(w, "replica", i);
+    if (!replica || get(replica, "state") != SUSPECT || one_in(w, 2)) return false;
+    fill_true_proof(w, d, replica);
+    return true;
+}
+
+static bool assign_next(struct wild *w, struct draft *d, const uint8_t *chunk)
+{
+    uint8_t nodes[16][32];
+    if (!twin_planned(w->twin, w->now, chunk, nodes)) return false;
+    wild_empty(w, d, dsdn_EVENT_replica_assigned);
+    fill_assignment(w, d, row_id(w, chunk), row_id(w, nodes[0]));
+    return true;
+}
+
+static bool scene_refill(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *chunk = row_at(w, "chunk", i);
+    return chunk && assign_next(w, d, chunk->key.bytes);
+}
+
+static bool scene_lose_some(struct wild *w, struct draft *d, uint32_t i)
+{
+    return one_in(w, 5) && scene_missing(w, d, i);
+}
+
+static bool scene_give_up(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *replica = row_at(w, "replica", i);
+    if (!replica || get(replica, "state") != SUSPECT || one_in(w, 2)) return false;
+    wild_empty(w, d, dsdn_EVENT_replica_removed);
+    struct dsdn_ev_replica_removed *e = EVENT_OF(d, replica_removed);
+    e->chunk = row_id(w, replica->key.bytes);
+    e->node = row_id(w, replica->key.bytes + 32);
+    e->reason = 2;
+    d->author = one_in(w, 4) ? WALLETS : who(e->node);
+    return true;
+}
+
+/* The node of the first replica passes to the operator of the second, after that operator has staked on it. */
+static bool scene_merge(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *first = row_at(w, "replica", 0), *second = row_at(w, "replica", 1);
+    if (!second) return false;
+    const uint8_t *node = row_id(w, first->key.bytes + 32);
+    const uint8_t *wallet = row_id(w, get_bytes(node_row(w, second->key.bytes + 32), "operator"));
+    wild_empty(w, d, i ? dsdn_EVENT_operator_bound : dsdn_EVENT_stake_deposited);
+    d->author = who(wallet);
+    if (i == 0) {
+        *EVENT_OF(d, stake_deposited) =
+            (struct dsdn_ev_stake_deposited){.staker = wallet, .beneficiary = node, .role = 1, .amount = {0, 2000}};
+        return true;
+    }
+    EVENT_OF(d, operator_bound)->node_id = node;
+    EVENT_OF(d, operator_bound)->operator= wallet;
+    EVENT_OF(d, operator_bound)->expiry = far;
+    return true;
+}
+
+static bool scene_release(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *replica = row_at(w, "replica", i);
+    if (!replica || !at_3(w)) return false;
+    wild_empty(w, d, dsdn_EVENT_replica_released);
+    EVENT_OF(d, replica_released)->chunk = row_id(w, replica->key.bytes);
+    EVENT_OF(d, replica_released)->node = row_id(w, replica->key.bytes + 32);
+    if (i > 2) d->author = who(replica->key.bytes + 32);
+    return true;
+}
+
+/* A node with replicas retires, deregisters or withdraws its stake. */
+static bool scene_depart(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *replica = some(w, "replica");
+    if (!replica) return false;
+    const uint8_t *node = row_id(w, replica->key.bytes + 32);
+    if (i == 0 && at_3(w)) {
+        wild_empty(w, d, dsdn_EVENT_node_retiring);
+        *EVENT_OF(d, node_retiring) = (struct dsdn_ev_node_retiring){.node_id = node, .retiring = 1};
+    } else if (i < 2) {
+        wild_empty(w, d, dsdn_EVENT_node_deregistered);
+        EVENT_OF(d, node_deregistered)->node_id = node;
+    } else {
+        wild_empty(w, d, dsdn_EVENT_stake_withdraw_requested);
+        *EVENT_OF(d, stake_withdraw_requested) = (struct dsdn_ev_stake_withdraw_requested){.beneficiary = node, .amount = {0, 1500}};
+    }
+    d->author = operator_now(w, node);
+    return true;
+}
+
+static bool scene_accuse(struct wild *w, struct draft *d, uint32_t i)
+{
+    (void)i;
+    wild_empty(w, d, dsdn_EVENT_slash_evidence_submitted);
+    make_slash_evidence_submitted(w, d);
+    return true;
+}
+
+/* ---- stripes ---- */
+
+enum { PIECES = 6, WIDTH = 3 };
+
+static bool scene_striped_object(struct wild *w, struct draft *d, uint32_t i)
+{
+    scene_object(w, d, i);
+    EVENT_OF(d, object_declared)->chunk_count = PIECES;
+    EVENT_OF(d, object_declared)->rf = 1;
+    return true;
+}
+
+/* Two stripes.  The last piece is declared with a wrong size first. */
+static bool scene_piece(struct wild *w, struct draft *d, uint32_t i)
+{
+    uint32_t index = i < PIECES ? i : PIECES - 1;
+    uint8_t *ec = room(w, 3), *root = room(w, 32);
+    scene_chunk(w, d, index);
+    struct dsdn_ev_chunk_declared *e = EVENT_OF(d, chunk_declared);
+    ec[0] = index < WIDTH ? 2 : 1;
+    ec[1] = WIDTH;
+    ec[2] = (uint8_t)(index % WIDTH);
+    e->ec = (struct dsdn_list){ec, 1, 3};
+    e->size = i == PIECES - 1 ? 2999 : 3000;
+    wild_tree(&(struct wild_chunk){e->chunk, e->size, e->leaf_size}, root);
+    e->leaf_root = root;
+    return true;
+}
+
+/* In turn, the first chunk is assigned, and its node reports that it cannot be rebuilt. */
+static bool scene_rebuild(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *chunk = row_at(w, "chunk", 0), *replica;
+    if (!chunk || !at_3(w)) return false;
+    if (i % 2 == 0) return assign_next(w, d, chunk->key.bytes);
+    for (uint32_t k = 0; (replica = row_at(w, "replica", k)) && same(replica->key.bytes, chunk->key.bytes); k++) {
+        if (get(replica, "state") != ASSIGNED) continue;
+        wild_empty(w, d, dsdn_EVENT_piece_rebuild_failed);
+        EVENT_OF(d, piece_rebuild_failed)->chunk = row_id(w, replica->key.bytes);
+        EVENT_OF(d, piece_rebuild_failed)->node = row_id(w, replica->key.bytes + 32);
+        d->author = who(replica->key.bytes + 32);
+        return !one_in(w, 8);
+    }
+    return false;
+}
+
+/* ---- pay ---- */
+
+static bool scene_reward(struct wild *w, struct draft *d, uint32_t i)
+{
+    if (!at_3(w)) return scene_collect(w, d, i);
+    const struct fact *pot = row_at(w, "pot", i);
+    if (!pot) return false;
+    wild_empty(w, d, dsdn_EVENT_reward_collected);
+    EVENT_OF(d, reward_collected)->node = row_id(w, pot->key.bytes);
+    d->author = who(pot->key.bytes);
+    return true;
+}
+
+/* A low price gives small rewards many draws. */
+static bool scene_cheap(struct wild *w, struct draft *d, uint32_t i)
+{
+    (void)i;
+    if (!at_3(w) || !one_in(w, 3)) return false;
+    wild_tune(w, d, "storage_price", 10 * (int64_t)below(w, 4));
+    return true;
+}
+
+static bool scene_top_up(struct wild *w, struct draft *d, uint32_t i)
+{
+    return one_in(w, 3) && scene_rent(w, d, i);
+}
+
+/* ---- work ---- */
+
+static bool scene_submit_redundant(struct wild *w, struct draft *d, uint32_t i)
+{
+    if (!scene_submit(w, d, i)) return false;
+    struct dsdn_ev_workload_submitted *e = EVENT_OF(d, workload_submitted);
+    if (i % 3 == 2) return true;
+    e->kind = 1;
+    e->program = wild_program(w);
+    e->steps_max = 1000;
+    e->gpu = 0;
+    e->replicas = (uint8_t)(2 + below(w, 2));
+    e->consensus = e->replicas == 3 && one_in(w, 2);
+    e->max_fee.units += 1000;
+    return true;
+}
+
+static bool scene_decline(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *workload = row_at(w, "workload", i);
+    uint8_t nodes[2][32];
+    if (!workload || !at_3(w) || !one_in(w, 6) || !twin_further(w->twin, w->now, workload, nodes)) return false;
+    wild_empty(w, d, dsdn_EVENT_workload_failed);
+    EVENT_OF(d, workload_failed)->workload = row_id(w, workload->key.bytes);
+    d->author = who(nodes[0]);
+    return true;
+}
+
+/* In half of the logs, the parties of some games stay silent. */
+static bool scene_argue_mostly(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *game = row_at(w, "game", i);
+    return game && !(w->relives && game->key.bytes[1] % 2) && scene_argue(w, d, i);
+}
+
+static bool scene_outwait(struct wild *w, struct draft *d, uint32_t i)
+{
+    return row_at(w, "game", 0) && scene_sleep(w, d, i);
+}
+
+/* The second node of a disputed result withdraws stake. */
+static bool scene_second_flees(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *game = row_at(w, "game", i);
+    if (!game || !get(game, "pending")) return false;
+    const struct fact *workload = facts_by_id(twin_facts(w->twin), "workload", get_bytes(game, "workload"));
+    wild_empty(w, d, dsdn_EVENT_stake_withdraw_requested);
+    EVENT_OF(d, stake_withdraw_requested)->beneficiary = row_id(w, get_bytes(workload, "second"));
+    EVENT_OF(d, stake_withdraw_requested)->amount.units = 1;
+    d->author = who(get_bytes(workload, "second_operator"));
+    return true;
+}
+
+/* ---- a backlog ---- */
+
+/* Large transfers, until more links than the smallest deadline budget end at about the same time. */
+static bool scene_flood(struct wild *w, struct draft *d, uint32_t i)
+{
+    enum { PAYERS = WALLET_CNT + VALIDATOR_CNT };
+    if (row_at(w, "transfer_link", 1000)) return false;
+    wild_empty(w, d, dsdn_EVENT_transfer);
+    struct dsdn_ev_transfer *e = EVENT_OF(d, transfer);
+    uint32_t payer = i / 24 % PAYERS;
+    d->author = (int)(payer < WALLET_CNT ? WALLETS + payer : VALIDATORS + payer - WALLET_CNT);
+    e->to = thing(w, "account", i % 24 + i / (24 * PAYERS) * 24);
+    e->amount.units = parameter(w, "affinity_transfer_min");
+    e->max_fee.units = 1000000;
+    return true;
+}
+
+static bool scene_hibernate(struct wild *w, struct draft *d, uint32_t i)
+{
+    w->sleep_ms = 2 * parameter(w, "affinity_window_ms");
+    return scene_wait(w, d, i);
+}
+
+/* ---- scripts ---- */
+
+#define THEN(scene, cnt) {scene, cnt, true, false}  /* begins a batch */
+#define ALSO(scene, cnt) {scene, cnt, false, false} /* goes on in the same batch */
+#define EACH(scene, cnt) {scene, cnt, true, true}   /* one batch for each event */
+
+#define NODES_READY                                                                                          \
+    ALSO(scene_fund, 0), ALSO(scene_register, 0), ALSO(scene_activate, 0), THEN(scene_rent, 3), EACH(scene_wait, 1)
+#define STORED(replicas)                                                                                     \
+    THEN(scene_object, 1), ALSO(scene_chunk, UINT32_MAX), THEN(scene_assign, replicas), THEN(scene_prove, replicas)
+
+#define ROUND THEN(scene_argue_mostly, 6)
+
+static const struct phase nodes_only[] = {NODES_READY, THEN(scene_pass, 2), {0}};
+
+static const struct phase storage[] = {NODES_READY,           STORED(6),
+                                       THEN(scene_ask, 4),    THEN(scene_prove, 6),
+                                       THEN(scene_refill, 3), THEN(scene_delete, 1),
+                                       ALSO(scene_object_again, 1), ALSO(scene_chunk_again, 3),
+                                       THEN(scene_let_go, 3), {0}};
+
+static const struct phase faults[] = {NODES_READY, STORED(6), EACH(scene_sleep, 3), THEN(scene_accuse, 12), {0}};
+
+static const struct phase leaving[] = {NODES_READY,            STORED(6),              THEN(scene_merge, 2),
+                                       THEN(scene_release, 4), ALSO(scene_reward, 3),  THEN(scene_refill, 3),
+                                       ALSO(scene_sign, 3),    THEN(scene_prove, 9),   THEN(scene_depart, 3),
+                                       THEN(scene_refill, 2),  THEN(scene_prove, 9),   ALSO(scene_nap, 1),
+                                       THEN(scene_missing, 3), THEN(scene_give_up, 4), ALSO(scene_recover, 6),
+                                       EACH(scene_sleep, 1),   {0}};
+
+static const struct phase stripes[] = {NODES_READY,
+                                       THEN(scene_striped_object, 1),
+                                       ALSO(scene_piece, PIECES + 1),
+                                       EACH(scene_refill, PIECES),
+                                       THEN(scene_prove, PIECES),
+                                       THEN(scene_missing, 1),
+                                       ALSO(scene_lose_some, PIECES),
+                                       EACH(scene_rebuild, 8),
+                                       THEN(scene_prove, PIECES),
+                                       {0}};
+
+static const struct phase crowd[] = {NODES_READY,           STORED(16),           THEN(scene_missing, 12),
+                                     THEN(scene_missing, 12), EACH(scene_refill, 1), THEN(scene_ask, 17),
+                                     THEN(scene_prove, 18), THEN(scene_recover, 18), {0}};
+
+static const struct phase sweep[] = {NODES_READY, STORED(80), THEN(scene_leave, 2), EACH(scene_sleep, 3), {0}};
+
+static const struct phase full[] = {NODES_READY, THEN(scene_object, 1), ALSO(scene_chunk, UINT32_MAX), THEN(scene_assign, 34), {0}};
+
+static const struct phase rent[] = {
+    NODES_READY,            STORED(6),                EACH(scene_wait, 1),      THEN(scene_reward, 4),
+    THEN(scene_sign, 4),    ALSO(scene_lose_some, 6), EACH(scene_wait, 1),      THEN(scene_prove, 6),
+    ALSO(scene_recover, 6), ALSO(scene_cheap, 1),     THEN(scene_claim, 4),     ALSO(scene_run_dry, 1),
+    ALSO(scene_nap, 1),     THEN(scene_reward, 4),    THEN(scene_sign, 6),      EACH(scene_wait, 1),
+    THEN(scene_top_up, 1),  ALSO(scene_prove, 3),     ALSO(scene_delete, 1),    ALSO(scene_let_go, 6),
+    ALSO(scene_nap, 1),     THEN(scene_claim, 6),     THEN(scene_reward, 4),    EACH(scene_nap, 2),
+    THEN(scene_rent, 1),    ALSO(scene_object, 1),    ALSO(scene_chunk, 3),     {0}};
+
+static const struct phase work[] = {NODES_READY,
+                                    THEN(scene_object, 1),
+                                    THEN(scene_offer, 12),
+                                    THEN(scene_submit_redundant, 6),
+                                    EACH(scene_wait, 1),
+                                    THEN(scene_hire, 6),
+                                    THEN(scene_decline, 6),
+                                    ALSO(scene_post, 12),
+                                    THEN(scene_commit, 6),
+                                    THEN(scene_doubt, 6),
+                                    ALSO(scene_use, 6),
+                                    THEN(scene_second_flees, 3),
+                                    ALSO(scene_sign, 8),
+                                    THEN(scene_claim, 8),
+                                    ALSO(scene_hire, 6),
+                                    ROUND, ROUND, ROUND, ROUND, ROUND, ROUND,
+                                    EACH(scene_outwait, 5),
+                                    {0}};
+
+static const struct phase backlog[] = {ALSO(scene_flood, 2000), EACH(scene_hibernate, 1), {0}};
+
+/* The other themes have the script of the earlier versions. */
+const struct phase *const wild_scripts_v3[WILD_THEMES] = {
+    [WILD_MIXED] = nodes_only, [WILD_NODES] = nodes_only, [WILD_CHAIN] = nodes_only, [WILD_STORAGE] = storage,
+    [WILD_FAULTS] = faults,    [WILD_CROWD] = crowd,      [WILD_SWEEP] = sweep,      [WILD_FULL] = full,
+    [WILD_RENT] = rent,        [WILD_WORK] = work,        [WILD_LEAVING] = leaving,  [WILD_STRIPES] = stripes,
+    [WILD_BACKLOG] = backlog,
+};
