@@ -98,7 +98,7 @@ void trim(struct twin *t, const struct fact *chunk)
 void replica_proved(struct twin *t, const struct found *f)
 {
     struct key k = f->replica->key;
-    uint64_t state = get(f->replica, "state");
+    uint64_t state = get(f->replica, "state"), earned_ms = get(f->replica, "earns_ms"), since_ms = get(f->replica, "since_ms");
     bool unwanted = get(f->node, "status") != ACTIVE || staying(t, f->chunk, true) >= rf_of(t, f->chunk);
     if (get(f->replica, "leaving") == LOST_BUT_LIVE || (state == SUSPECT && unwanted)) set(f->replica, "leaving", REPLACED);
     no_deadline(t, f->replica);
@@ -114,6 +114,7 @@ void replica_proved(struct twin *t, const struct found *f)
     }
     struct fact *replica = facts_find(&t->facts, "replica", &k);
     if (replica) earning_begins(t, replica);
+    if (replica && state == SUSPECT && earned_ms) weight_restored(t, replica, earned_ms, since_ms);
 }
 
 /* ---- losses ---- */
@@ -130,7 +131,10 @@ void lose(struct twin *t, struct fact *replica)
         saw(t, NINTH_LOSS);
         return;
     }
+    const struct fact *pot = facts_by_id(&t->facts, "pot", replica->key.bytes + 32);
+    uint64_t earned_ms = get(replica, "earns") ? larger(get(replica, "earns_ms"), get(pot, "collected_ms")) : 0;
     new_state(t, replica, SUSPECT);
+    set(replica, "earns_ms", earned_ms);
     set(replica, "leaving", STAYS);
     if (!judged(t) || !is_unreadable(t, chunk_of(t, replica->key.bytes))) return;
     set(replica, "deadline_ms", clock_after(t, "abandon_ms"));
@@ -142,6 +146,7 @@ void abandon_end(struct twin *t, const uint8_t *subject)
     struct fact *replica = facts_by_pair(&t->facts, "replica", subject, subject + 32), *node = node_of(t, subject + 32);
     set(replica, "deadline_ms", 0);
     if (!is_unreadable(t, chunk_of(t, subject)) || get(replica, "since_ms") <= get(node, "forfeit_ms")) return;
+    if (get(node, "status") != ACTIVE && get(node, "status_ms") <= get(node, "forfeit_ms")) return;
     set(node, "forfeit_ms", t->now);
     if (operator_slashed(t, node->key.bytes, get_bytes(node, "operator"), setting(t, "slash_abandon_bps")))
         saw(t, ABANDON_SLASHED);

@@ -163,6 +163,17 @@ void pot_loses(struct twin *t, struct fact *replica, bool lost)
     set(replica, "earns_ms", 0);
 }
 
+void weight_restored(struct twin *t, struct fact *replica, uint64_t earned_ms, uint64_t suspect_ms)
+{
+    struct fact *pot = pot_of(t, replica->key.bytes + 32);
+    set(replica, "earns_ms", 0);
+    if (!get(replica, "earns")) return;
+    uint64_t n = minus(suspect_ms / 1000, larger(earned_ms, get(pot, "collected_ms")) / 1000);
+    set(pot, "lost", minus(get(pot, "lost"), pages_of(t, replica) * n));
+    set(replica, "earns_ms", t->now - 1000 * n);
+    if (n) saw(t, WEIGHT_RESTORED);
+}
+
 void draws_answered(struct twin *t, const struct fact *replica)
 {
     struct fact *pot = pot_of(t, replica->key.bytes + 32);

@@ -159,6 +159,8 @@ void settle_declared(struct twin *t);
 struct fact *pot_made(struct twin *t, const uint8_t *node, uint64_t collected_ms);
 void settle_pots(struct twin *t);
 void pot_loses(struct twin *t, struct fact *replica, bool lost);
+/* A suspect replica that earned from `earned_ms` until `suspect_ms` is live again. */
+void weight_restored(struct twin *t, struct fact *replica, uint64_t earned_ms, uint64_t suspect_ms);
 void draws_answered(struct twin *t, const struct fact *replica);
 void holding_expires(struct twin *t, struct fact *holding);
 bool is_pooled(const struct fact *receipt);

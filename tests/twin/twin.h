@@ -132,6 +132,7 @@ enum {
     X(DRAW_ANSWERED, "a drawn replica was proved")                                                           \
     X(DRAW_VOIDED, "a drawn chunk was deleted before its proof")                                             \
     X(LOSS_DEDUCTED, "lost replicas were deducted from a receipt")                                           \
+    X(WEIGHT_RESTORED, "a suspect replica got its weight back")                                              \
     X(FINED, "a fine was deducted from a receipt")                                                           \
     X(POT_UNSIGNED, "a pooled receipt expired unsigned")                                                     \
     X(POT_UNCLAIMED, "a pooled receipt expired unclaimed")                                                   \

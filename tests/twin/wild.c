@@ -405,7 +405,7 @@ bool wild_next(struct wild *w, struct played_batch *b)
     uint64_t events = one_in(w, 12) ? 0 : 2 + below(w, 9);
     move(w);
     change_terms(w);
-    if (one_in(w, 300)) say_much(w);
+    if (one_in(w, parameter(w, "gas_price_min") ? 150 : 300)) say_much(w);
     for (uint32_t i = 0; i < (scripted ? 24 : events); i++) {
         w->room_used = 0;
         scripted = scripted && wild_script(w, &d, i == 0, &apart);

@@ -67,6 +67,29 @@ static bool scene_refill(struct wild *w, struct draft *d, uint32_t i)
     return chunk && assign_next(w, d, chunk->key.bytes);
 }
 
+/* The sequencer tries to give an operator a second replica of a chunk. */
+static bool scene_misplace(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *replica = row_at(w, "replica", i), *node;
+    if (!replica || !at_3(w)) return false;
+    const struct fact *holder = node_row(w, replica->key.bytes + 32);
+    for (uint32_t k = 0; (node = row_at(w, "node", k)); k++) {
+        if (node == holder || !same(get_bytes(node, "operator"), get_bytes(holder, "operator"))) continue;
+        wild_empty(w, d, dsdn_EVENT_replica_assigned);
+        fill_assignment(w, d, row_id(w, replica->key.bytes), row_id(w, node->key.bytes));
+        return true;
+    }
+    return false;
+}
+
+/* Founders shorten the time for which a node that leaves keeps its replicas. */
+static bool scene_hurry(struct wild *w, struct draft *d, uint32_t i)
+{
+    if (!at_3(w)) return false;
+    wild_tune(w, d, i ? "retire_ms" : "leave_ms", 2000);
+    return true;
+}
+
 static bool scene_lose_some(struct wild *w, struct draft *d, uint32_t i)
 {
     return one_in(w, 5) && scene_missing(w, d, i);
@@ -75,7 +98,7 @@ static bool scene_lose_some(struct wild *w, struct draft *d, uint32_t i)
 static bool scene_give_up(struct wild *w, struct draft *d, uint32_t i)
 {
     const struct fact *replica = row_at(w, "replica", i);
-    if (!replica || get(replica, "state") != SUSPECT || one_in(w, 2)) return false;
+    if (!replica || one_in(w, 2)) return false;
     wild_empty(w, d, dsdn_EVENT_replica_removed);
     struct dsdn_ev_replica_removed *e = EVENT_OF(d, replica_removed);
     e->chunk = row_id(w, replica->key.bytes);
@@ -156,7 +179,7 @@ static bool scene_striped_object(struct wild *w, struct draft *d, uint32_t i)
     return true;
 }
 
-/* Two stripes.  The last piece is declared with a wrong size first. */
+/* Two stripes.  The last piece is declared with a wrong size or code first. */
 static bool scene_piece(struct wild *w, struct draft *d, uint32_t i)
 {
     uint32_t index = i < PIECES ? i : PIECES - 1;
@@ -167,7 +190,11 @@ static bool scene_piece(struct wild *w, struct draft *d, uint32_t i)
     ec[1] = WIDTH;
     ec[2] = (uint8_t)(index % WIDTH);
     e->ec = (struct dsdn_list){ec, 1, 3};
-    e->size = i == PIECES - 1 ? 2999 : 3000;
+    e->size = 3000;
+    if (i == PIECES - 1 && one_in(w, 2))
+        e->size--;
+    else if (i == PIECES - 1)
+        ec[0] = WIDTH;
     wild_tree(&(struct wild_chunk){e->chunk, e->size, e->leaf_size}, root);
     e->leaf_root = root;
     return true;
@@ -207,7 +234,7 @@ static bool scene_reward(struct wild *w, struct draft *d, uint32_t i)
 static bool scene_cheap(struct wild *w, struct draft *d, uint32_t i)
 {
     (void)i;
-    if (!at_3(w) || !one_in(w, 3)) return false;
+    if (!at_3(w) || !one_in(w, 4)) return false;
     wild_tune(w, d, "storage_price", 10 * (int64_t)below(w, 4));
     return true;
 }
@@ -316,12 +343,15 @@ static const struct phase storage[] = {NODES_READY,           STORED(6),
 
 static const struct phase faults[] = {NODES_READY, STORED(6), EACH(scene_sleep, 3), THEN(scene_accuse, 12), {0}};
 
-static const struct phase leaving[] = {NODES_READY,            STORED(6),              THEN(scene_merge, 2),
-                                       THEN(scene_release, 4), ALSO(scene_reward, 3),  THEN(scene_refill, 3),
-                                       ALSO(scene_sign, 3),    THEN(scene_prove, 9),   THEN(scene_depart, 3),
-                                       THEN(scene_refill, 2),  THEN(scene_prove, 9),   ALSO(scene_nap, 1),
-                                       THEN(scene_missing, 3), THEN(scene_give_up, 4), ALSO(scene_recover, 6),
-                                       EACH(scene_sleep, 1),   {0}};
+static const struct phase leaving[] = {
+    NODES_READY, STORED(6),
+    /* replicas are handed over */
+    THEN(scene_merge, 2), THEN(scene_release, 4), ALSO(scene_reward, 3), ALSO(scene_misplace, 4), THEN(scene_refill, 3),
+    ALSO(scene_sign, 3), THEN(scene_prove, 9),
+    /* nodes leave */
+    THEN(scene_depart, 3), THEN(scene_refill, 2), THEN(scene_prove, 9), ALSO(scene_nap, 1),
+    /* a chunk loses its last replica */
+    THEN(scene_missing, 3), ALSO(scene_give_up, 3), THEN(scene_recover, 6), EACH(scene_sleep, 1), {0}};
 
 static const struct phase stripes[] = {NODES_READY,
                                        THEN(scene_striped_object, 1),
@@ -338,18 +368,22 @@ static const struct phase crowd[] = {NODES_READY,           STORED(16),         
                                      THEN(scene_missing, 12), EACH(scene_refill, 1), THEN(scene_ask, 17),
                                      THEN(scene_prove, 18), THEN(scene_recover, 18), {0}};
 
-static const struct phase sweep[] = {NODES_READY, STORED(80), THEN(scene_leave, 2), EACH(scene_sleep, 3), {0}};
+static const struct phase sweep[] = {NODES_READY, STORED(80), EACH(scene_hurry, 2), EACH(scene_wait, 1),
+                                     THEN(scene_leave, 2), EACH(scene_sleep, 2), {0}};
 
 static const struct phase full[] = {NODES_READY, THEN(scene_object, 1), ALSO(scene_chunk, UINT32_MAX), THEN(scene_assign, 34), {0}};
 
 static const struct phase rent[] = {
-    NODES_READY,            STORED(6),                EACH(scene_wait, 1),      THEN(scene_reward, 4),
-    THEN(scene_sign, 4),    ALSO(scene_lose_some, 6), EACH(scene_wait, 1),      THEN(scene_prove, 6),
-    ALSO(scene_recover, 6), ALSO(scene_cheap, 1),     THEN(scene_claim, 4),     ALSO(scene_run_dry, 1),
-    ALSO(scene_nap, 1),     THEN(scene_reward, 4),    THEN(scene_sign, 6),      EACH(scene_wait, 1),
-    THEN(scene_top_up, 1),  ALSO(scene_prove, 3),     ALSO(scene_delete, 1),    ALSO(scene_let_go, 6),
-    ALSO(scene_nap, 1),     THEN(scene_claim, 6),     THEN(scene_reward, 4),    EACH(scene_nap, 2),
-    THEN(scene_rent, 1),    ALSO(scene_object, 1),    ALSO(scene_chunk, 3),     {0}};
+    NODES_READY, STORED(6), EACH(scene_wait, 1), ALSO(scene_cheap, 1),
+    /* a receipt whose replicas are proved, or lost */
+    THEN(scene_reward, 4), THEN(scene_sign, 4), ALSO(scene_claim, 1), ALSO(scene_lose_some, 6), EACH(scene_wait, 1),
+    THEN(scene_prove, 6), ALSO(scene_recover, 6), THEN(scene_claim, 4),
+    /* one from a lease that runs dry, whose object may be deleted during the proof */
+    ALSO(scene_run_dry, 1), EACH(scene_nap, 2), THEN(scene_reward, 4), THEN(scene_sign, 6), EACH(scene_wait, 1),
+    THEN(scene_top_up, 1), ALSO(scene_prove, 3), ALSO(scene_delete, 1), ALSO(scene_let_go, 6), ALSO(scene_nap, 1),
+    THEN(scene_claim, 6),
+    /* the rest, and a new start */
+    THEN(scene_reward, 4), EACH(scene_nap, 2), THEN(scene_rent, 1), ALSO(scene_object, 1), ALSO(scene_chunk, 3), {0}};
 
 static const struct phase work[] = {NODES_READY,
                                     THEN(scene_object, 1),

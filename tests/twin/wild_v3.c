@@ -66,6 +66,7 @@ static int64_t chosen_value(struct wild *w, uint32_t i)
     bool scripted = w->theme != WILD_SYSTEM && w->theme != WILD_FALLBACK; /* a refused batch would break a script */
     if (strncmp(choices[i].name, "batch_", 6) == 0 && scripted) return 0;
     if (strcmp(choices[i].name, "gas_price_min") == 0 && !w->gas) return 0;
+    if (strcmp(choices[i].name, "clock_step_ms") == 0 && w->theme == WILD_FAULTS) return 40000; /* a sleep is an outage */
     return choices[i].values[below(w, 4)];
 }
 
@@ -96,7 +97,10 @@ uint32_t wild_genesis_v3(struct wild *w, struct wild_setting *settings, uint32_t
         cnt = put(settings, cnt, "challenge_ms", 10000);
     }
     if (w->theme == WILD_LEAVING) cnt = put(settings, cnt, "unbonding_ms", 1000);
-    if (w->theme == WILD_BACKLOG) cnt = put(settings, cnt, "affinity_window_ms", 1000000000);
+    if (w->theme == WILD_BACKLOG) {
+        cnt = put(settings, cnt, "affinity_window_ms", 1000000000);
+        cnt = put(settings, cnt, "deadline_budget", 1);
+    }
     qsort(settings, cnt, sizeof *settings, by_name);
     return cnt;
 }
