@@ -66,13 +66,12 @@ static bool meet(struct twin *t, const struct fact *node, const struct fact *wor
 }
 
 /* Rank, ticket and node ID, so that candidates are in the order of these bytes. */
-static struct key order_of(struct twin *t, const struct fact *node, const struct fact *workload, const uint8_t r[32])
+static struct key order_of(const struct fact *node, const struct fact *workload, const uint8_t r[32])
 {
     struct key text = key_pair(r, node->key.bytes), order = {.len = 0};
-    bool behind = get(facts_by_id(&t->facts, "worker", node->key.bytes), "behind_ms") > t->now;
     uint8_t ticket[32];
     dsdn_tagged("dsdn/work-ticket/3", text.bytes, text.len, ticket);
-    key_number(&order, behind ? 2 : same(node->key.bytes, get_bytes(workload, "declined")), 1);
+    key_number(&order, same(node->key.bytes, get_bytes(workload, "declined")), 1);
     key_bytes(&order, ticket, 8);
     key_bytes(&order, node->key.bytes, 32);
     return order;
@@ -95,7 +94,7 @@ uint32_t crew_of(struct twin *t, const struct fact *workload, const struct fact 
             for (uint32_t k = 0; k < n; k++)
                 eligible &= !have_same_owner(t, get_bytes(met[i], "operator"), get_bytes(crew[k], "operator"));
             if (!eligible) continue;
-            struct key order = order_of(t, met[i], workload, r);
+            struct key order = order_of(met[i], workload, r);
             if (first.len == 0 || memcmp(order.bytes, first.bytes, order.len) < 0) first = order, crew[n] = met[i];
         }
         if (first.len == 0) break;
@@ -120,9 +119,12 @@ static uint64_t seals_due_at(const struct fact *workload)
     return later(get(workload, "begun_ms"), length_of(workload) - length_of(workload) / 4);
 }
 
-void mark_silent(struct twin *t, const struct fact *workload, const uint8_t *node)
+void mark_silent(struct twin *t, struct fact *workload)
 {
-    if (length_of(workload) >= setting(t, "answer_ms") / 30)
+    const uint8_t *node = get_bytes(workload, "node");
+    if (has_crew(t, workload))
+        put_bytes(workload, "declined", node, 32);
+    else if (length_of(workload) >= setting(t, "answer_ms") / 30)
         set(facts_by_id(&t->facts, "worker", node), "behind_ms", later(t->now, setting(t, "answer_ms")));
 }
 
@@ -186,8 +188,8 @@ void seals_due(struct twin *t, const uint8_t *subject)
     struct fact *workload = facts_by_id(&t->facts, "workload", subject);
     uint8_t nodes[2][32];
     if (!workload || get(workload, "state") != ASSIGNED_TO_NODE) return;
-    for (uint32_t i = awaited(workload, nodes); i--;) {
-        mark_silent(t, workload, nodes[i]);
+    for (uint32_t i = 0, n = awaited(workload, nodes); i < n; i++) {
+        put_bytes(workload, "declined", nodes[i], 32);
         release(workload, nodes[i]);
         saw(t, SEAL_MISSED);
     }

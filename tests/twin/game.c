@@ -5,6 +5,7 @@
 
 static const uint8_t nobody[32];
 enum { WEB_ASSEMBLY = 1 };
+enum { MOVES_GAS = 3800000 }; /* what a challenger who loses pays for under 3.0.0 */
 enum { PAGE = 4096, LEVELS = 20, EXTENT = 8 + 32 };
 
 /* ---- wasm.md, as far as a game needs it ---- */
@@ -203,7 +204,10 @@ static void challenger_loses(struct twin *t, struct fact *game)
 {
     uint64_t owed = costs(t, game);
     saw(t, ACCUSED_WRONGLY);
-    gets(t, get_bytes(game, "operator"), owed);
+    uint64_t fee = smaller(owed, MOVES_GAS * setting(t, "gas_price_min"));
+    if (fee) divide_fee(t, fee);
+    if (fee) saw(t, MOVES_PAID);
+    gets(t, get_bytes(game, "operator"), owed - fee);
     less(game, "bond", owed);
     over(t, game);
 }

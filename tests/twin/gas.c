@@ -130,17 +130,14 @@ static bool is_exempt(struct twin *t, const struct dsdn_bundle *bundle)
     return !exhausted;
 }
 
-static void take_fee(struct twin *t, const uint8_t *author, uint64_t fee)
+void divide_fee(struct twin *t, uint64_t fee)
 {
-    less(account_of(t, author), "balance", fee);
     uint64_t paid = pay_sequencer(t, basis_points(fee, 5000)), shared = basis_points(fee, 4000);
     more(supply(t), "shared", shared);
     more(supply(t), "treasury", fee - paid - shared);
     more(fee_total(t), "fees", fee);
     more(fee_total(t), "publisher_fees", paid);
     epoch_due(t);
-    settle_chain(t);
-    saw(t, GAS_PAID);
 }
 
 verdict gas_charge(struct twin *t, const struct dsdn_bundle *bundle, bool *exempt)
@@ -156,11 +153,16 @@ verdict gas_charge(struct twin *t, const struct dsdn_bundle *bundle, bool *exemp
         limit = said_number(&offer, "limit");
         price = said_number(&offer, "price");
     }
-    uint64_t fee = capped((wide)smaller(gas, limit) * price), spendable = twin_spendable(t, t->now, bundle->author);
-    if (fee && spendable) take_fee(t, bundle->author, smaller(fee, spendable));
+    uint64_t fee = capped((wide)gas * price);
     if (price < least) return unmet("FEE_TOO_LOW");
     if (gas > limit) return unmet("OUT_OF_GAS");
-    return fee > spendable ? unmet("FEE_TOO_LOW") : OK;
+    if (fee > twin_spendable(t, t->now, bundle->author)) return unmet("FEE_TOO_LOW");
+    if (fee == 0) return OK;
+    less(account_of(t, bundle->author), "balance", fee);
+    divide_fee(t, fee);
+    settle_chain(t);
+    saw(t, GAS_PAID);
+    return OK;
 }
 
 /* ---- the allowance ---- */

@@ -73,8 +73,9 @@ void pending_name(const struct fact *row, char name[49]);
 bool has_part(struct twin *t, const uint8_t *author, bool answering);
 bool is_governance(struct twin *t, const struct dsdn_bundle *bundle);
 uint64_t gas_of(const struct dsdn_bundle *bundle);
-/* gas_charge takes the fee of a pool bundle.  Unless it returns OK, that is the outcome of every event. */
+/* gas_charge takes the fee of a pool bundle.  Unless it returns OK, it takes nothing, and that is the outcome of every event. */
 verdict gas_charge(struct twin *t, const struct dsdn_bundle *bundle, bool *exempt);
+void divide_fee(struct twin *t, uint64_t fee);
 void allowance_update(struct twin *t, const struct dsdn_bundle *bundle, const verdict *verdicts, bool exempt);
 /* sequencer_rewarded pays the sequencer's share of a reward and returns it. */
 uint64_t sequencer_rewarded(struct twin *t, uint64_t reward);
@@ -176,7 +177,8 @@ uint64_t least_reward(struct twin *t);
 bool has_crew(struct twin *t, const struct fact *workload);
 /* The reading at which the present attempt is due. */
 uint64_t attempt_due(const struct fact *workload);
-void mark_silent(struct twin *t, const struct fact *workload, const uint8_t *node);
+/* The assigned node has not finished in time. */
+void mark_silent(struct twin *t, struct fact *workload);
 void try_again(struct twin *t, struct fact *workload);
 void await_seed(struct twin *t, struct fact *workload);
 uint32_t crew_of(struct twin *t, const struct fact *workload, const struct fact *crew[3]);

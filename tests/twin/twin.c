@@ -378,7 +378,7 @@ static bool is_known(struct twin *t, const uint8_t *author)
 
 /* ---- bundles ---- */
 
-static verdict nonce(struct twin *t, const struct dsdn_bundle *bundle)
+static verdict nonce(struct twin *t, const struct dsdn_bundle *bundle, bool *exempt)
 {
     struct key k = key_of(bundle->author, 32);
     const struct fact *row = facts_find(&t->facts, "nonce", &k);
@@ -388,6 +388,8 @@ static verdict nonce(struct twin *t, const struct dsdn_bundle *bundle)
     if (n <= highest && highest - n >= 64) return STALE;
     if (n <= highest && window >> (highest - n) & 1) return DUPLICATE;
     if (bundle->valid_until && t->now > bundle->valid_until) return EXPIRED;
+    verdict charged = v3(t) && bundle->kind == DSDN_BUNDLE_POOL ? gas_charge(t, bundle, exempt) : OK;
+    if (charged) return charged;
     if (n > highest) {
         window = n - highest >= 64 ? 0 : window << (n - highest);
         highest = n;
@@ -416,16 +418,15 @@ static bool bundle_apply(struct twin *t, const struct dsdn_batch *batch, const s
 {
     const uint8_t *at = bundle->events, *end = at + bundle->events_len;
     t->from_authority = bundle->kind == DSDN_BUNDLE_AUTHORITY;
+    bool exempt = false;
     verdict refused = t->from_authority              ? OK
                       : !is_known(t, bundle->author) ? unmet("AUTHOR_UNKNOWN")
-                                                     : nonce(t, bundle);
+                                                     : nonce(t, bundle, &exempt);
     const verdict *first = verdicts + *cnt;
-    bool exempt = false;
     if (t->from_authority && batch->header.committee_epoch != get(head(t), "authority_epoch")) {
         refused = NOT_AUTHORISED;
         saw(t, DISMISSED_IN_BATCH);
     }
-    if (v3(t) && !refused && bundle->kind == DSDN_BUNDLE_POOL) refused = gas_charge(t, bundle, &exempt);
     for (uint32_t i = 0; i < bundle->event_count; i++, t->ordinal++) {
         struct dsdn_frame frame;
         if (*cnt == cap || dsdn_frame_next(batch->bytes, &at, end, &frame, NULL)) return false;

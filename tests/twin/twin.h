@@ -143,6 +143,7 @@ enum {
     X(CREW_DIFFERED, "a crew did not agree")                                                                 \
     X(TURN_LATE, "a turn became overdue")                                                                    \
     X(SILENCE_SLASHED, "a defender was slashed for silence")                                                 \
+    X(MOVES_PAID, "a challenger who lost paid for the gas of the moves")                                     \
     X(NEXT_DEFENDER, "a game went on against the next seat")                                                 \
     X(HELD_FOR_PLEDGE, "a withdrawal waited for a game that the node may have to defend")
 enum sight {

@@ -480,7 +480,7 @@ void work_due(struct twin *t, const uint8_t *subject)
     if (!workload || get(workload, "state") != ASSIGNED_TO_NODE) return;
     if ((v3(t) ? attempt_due(workload) : get(workload, "due_ms")) > clock_now(t)) return;
     if (v3(t)) {
-        mark_silent(t, workload, get_bytes(workload, "node"));
+        mark_silent(t, workload);
     } else if (get(workload, "due_ms") >= get(workload, "assigned_ms") + setting(t, "answer_ms") / 30 &&
         get(head(t), "resumed_ms") <= get(workload, "assigned_ms")) {
         set(facts_by_id(&t->facts, "worker", get_bytes(workload, "node")), "behind_ms", later(t->now, setting(t, "answer_ms")));
