@@ -32,8 +32,8 @@ void make_guarded_change(struct wild *w, struct draft *d)
     const struct fact *scheduled = one_in(w, 2) ? some(w, "pending_param") : NULL;
     const char *name = names[below(w, at_3(w) ? 8 : at_2(w) ? 5 : 2)];
     if (scheduled) name = memcpy(memset(room(w, 49), 0, 49), fact_value(scheduled, "name")->bytes, get_len(scheduled, "name"));
-    int64_t old = twin_parameter(w->twin, name), values[] = {old, old / 2, old + 1, old + old / 2 + 9};
-    wild_tune(w, d, name, values[below(w, 4)]);
+    uint64_t old = parameter(w, name), values[] = {old, old / 2, old + 1, old + old / 2 + 9};
+    wild_tune(w, d, name, (int64_t)values[below(w, 4)]);
     if (!at_3(w)) wild_give_notice(w, EVENT_OF(d, param_changed), name);
 }
 
