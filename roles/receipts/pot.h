@@ -1,7 +1,7 @@
 /* pot.h: pay for storage under protocol 3.0.0.  Pure functions of the state; rules: docs/formats/v3-receipts.md.
  *
  * A node gathers the rent of all its holdings into its pot and gets one receipt for it per period.  Once the committee has
- * signed it, up to 16 of the node's replicas are drawn and challenged.  Amounts are base units and times are batch times. */
+ * signed it, up to 7 of the node's replicas are drawn and challenged.  Amounts are base units and times are batch times. */
 #ifndef DSDN_ROLES_RECEIPTS_POT_H
 #define DSDN_ROLES_RECEIPTS_POT_H
 
@@ -9,7 +9,7 @@
 #include "statemachine/catalogue.h"
 
 #define DSDN_GATHER_MAX 256u /* holdings that one RewardCollected gathers */
-#define DSDN_DRAWS_MAX  16u
+#define DSDN_DRAWS_MAX  7u /* each is a row, which even a rejected RewardCollected reserves */
 
 enum dsdn_pot_stage { DSDN_POT_IDLE, DSDN_POT_UNSIGNED, DSDN_POT_DRAWING, DSDN_POT_PROVING };
 

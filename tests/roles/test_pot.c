@@ -138,10 +138,10 @@ static void cheap_chunks_do_not_dilute_the_draw(void **unused)
     gives(OK, collect());
     receipt_sign(&chain, pending());
     pot_pass(&chain, 1000);
-    assert_int_equal(pot_now(&chain)->draws, 16);
+    assert_int_equal(pot_now(&chain)->draws, DSDN_DRAWS_MAX);
     uint32_t hits = 0;
     for (uint32_t i = 0; i < DSDN_DRAWS_MAX; i++) hits += drawn(i) < PAID;
-    assert_true(hits >= 15);
+    assert_true(hits >= DSDN_DRAWS_MAX - 1);
 }
 
 static void the_seed_comes_from_a_later_header(void **unused)

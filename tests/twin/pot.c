@@ -2,7 +2,7 @@
 #include "tests/twin/rules_v3.h"
 
 enum { IDLE, UNSIGNED, DRAWING, PROVING }; /* pot.stage */
-enum { DRAWS = 16, AT_ONCE = 256, PAGE = 4096 };
+enum { DRAWS = 7, AT_ONCE = 256, PAGE = 4096 };
 
 static const uint8_t nobody[32];
 
