@@ -274,7 +274,10 @@ static uint32_t report(const struct waiting *w, struct dsdn_text *events, uint32
         }
         const struct dsdn_row_replica *p = dsdn_replica_at(s, row);
         cnt++;
+        const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
         *wait |= p->state == DSDN_REPLICA_ASSIGNED;
+        /* The proof of a successor would remove this replica before its own proof arrives. */
+        *wait |= w->healed && p->state == DSDN_REPLICA_SUSPECT && k->holders_cnt > k->live_cnt;
         if (w->healed ? p->state != DSDN_REPLICA_SUSPECT && p->state != DSDN_REPLICA_LIVE
                       : p->state == DSDN_REPLICA_ASSIGNED)
             continue;
@@ -285,6 +288,17 @@ static uint32_t report(const struct waiting *w, struct dsdn_text *events, uint32
         ++*said;
     }
     return cnt;
+}
+
+/* From protocol 3.0.0 on, the log removes a missing replica once it is replaced.  The object is healed then, so the request gets the
+ * answer of a node that holds it.  Returns that node, or DSDN_NO_ROW. */
+static uint32_t healed_by(const struct waiting *w)
+{
+    const struct dsdn_state *s = api_state(w->a);
+    uint32_t chunk = dsdn_query_chunk(s, w->object, 0);
+    if (chunk == DSDN_NO_ROW || !mock_missed(w->a->mock, w->node, dsdn_object_at(s, w->object)->root)) return DSDN_NO_ROW;
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    return k->holders_cnt ? k->holders[0] : DSDN_NO_ROW;
 }
 
 static void try_report(struct dsdn_request *r)
@@ -298,6 +312,11 @@ static void try_report(struct dsdn_request *r)
     bool wait;
     begin_events(&events);
     uint32_t cnt = report(w, &events, &said, &wait);
+    uint32_t holder = w->healed && !cnt ? healed_by(w) : DSDN_NO_ROW;
+    if (holder != DSDN_NO_ROW) {
+        w->node = holder;
+        cnt = report(w, &events, &said, &wait);
+    }
     if (wait && w->waits++ < WAITS) {
         dsdn_text_free(&events);
         dsdn_request_after(r, WAIT_MS, try_report);
@@ -312,6 +331,9 @@ static void try_report(struct dsdn_request *r)
     } else if (!said) {
         dsdn_text_free(&events);
         api_refuse(r, cnt ? API_UNAVAILABLE : API_REPLICA_UNKNOWN, NULL);
+    } else if (!w->healed && !mock_misses(a->mock, w->node, dsdn_object_at(api_state(a), w->object)->root)) {
+        dsdn_text_free(&events);
+        api_refuse(r, API_UNAVAILABLE, "out of memory");
     } else
         say(a, r, &key, NULL, &events);
 }

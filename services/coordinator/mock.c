@@ -15,6 +15,8 @@ struct player {
     uint64_t nonce, said_ms; /* of what it said last */
     struct dsdn_text events;
     uint32_t event_cnt;
+    uint8_t (*missed)[32]; /* the objects that it was told to report as missing */
+    uint32_t missed_cnt;
 };
 
 /* A chunk whose bytes repeat 32 bytes that follow from its object. */
@@ -75,7 +77,9 @@ void mock_free(struct mock *m)
 {
     if (!m) return;
     for (uint32_t i = 0; i < m->player_cnt; i++) {
-        if (m->players[i]) dsdn_text_free(&m->players[i]->events);
+        if (!m->players[i]) continue;
+        dsdn_text_free(&m->players[i]->events);
+        free(m->players[i]->missed);
         free(m->players[i]);
     }
     free(m->players);
@@ -237,6 +241,25 @@ void mock_proof(struct mock *m, uint32_t replica, struct dsdn_text *t)
 }
 
 /* ---- playing ---- */
+
+bool mock_missed(const struct mock *m, uint32_t node, const uint8_t object[32])
+{
+    const struct player *p = node < m->player_cnt ? m->players[node] : NULL;
+    for (uint32_t i = 0; p && i < p->missed_cnt; i++)
+        if (dsdn_equal32(p->missed[i], object)) return true;
+    return false;
+}
+
+bool mock_misses(struct mock *m, uint32_t node, const uint8_t object[32])
+{
+    struct player *p = node < m->player_cnt ? m->players[node] : NULL;
+    if (!p || mock_missed(m, node, object)) return true;
+    uint8_t(*grown)[32] = realloc(p->missed, ((size_t)p->missed_cnt + 1) * sizeof *grown);
+    if (!grown) return false;
+    p->missed = grown;
+    memcpy(grown[p->missed_cnt++], object, 32);
+    return true;
+}
 
 /* A node is ours when its key is the one that its label stands for. */
 static int meet_nodes(struct mock *m, const struct dsdn_state *s, struct dsdn_error *error)

@@ -49,4 +49,9 @@ void mock_chunks(struct mock *m, const uint8_t object[32], uint64_t size, struct
 /* mock_proof writes the ReplicaAdded that is due of a replica (a row). */
 void mock_proof(struct mock *m, uint32_t replica, struct dsdn_text *t);
 
+/* mock_misses records, until the coordinator stops, that a node (a row) reports an object as missing; false: out of memory.
+ * mock_missed says whether it has. */
+bool mock_misses(struct mock *m, uint32_t node, const uint8_t object[32]);
+bool mock_missed(const struct mock *m, uint32_t node, const uint8_t object[32]);
+
 #endif
