@@ -11,6 +11,7 @@ bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
 work=$(in_memory)
 export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
+export DSDN_PARAMETERS=answer_ms=3600000 # a killed node must not lose a replica by missing a challenge, however slow this machine is
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
@@ -24,7 +25,8 @@ fail() {
 head -c 3000000 /dev/urandom >film
 printf 'a short letter' >letter
 : >empty
-for f in film letter empty; do dsdn upload $f -q >out 2>err || fail "upload $f: $(cat err)"; done
+for f in film empty; do dsdn upload $f -q >out 2>err || fail "upload $f: $(cat err)"; done
+dsdn upload letter --copies 4 -q >out 2>err || fail "upload letter: $(cat err)"
 dsdn status film >out || fail "status: $(cat out)"
 grep -q '^3 of 3 copies, 3 zones$' out || fail "status: $(cat out)"
 dsdn verify film >out 2>err || fail "verify: $(cat out err)"
@@ -90,9 +92,10 @@ for n in 1 2 3 4; do "$run" again $n; done
 "$run" wipe 3 || fail "wipe"
 
 # ---- a damaged copy is named, and healed
-healed() { dsdn status film >out 2>&1 && [ "$(find network/node-3/chunks/objects -type f | wc -l)" -gt 0 ]; }
-await healed || fail "three copies, after two nodes were killed and one was wiped: $(cat out)"
-whole() { dsdn verify film >out 2>err; }
+# The spare node may take over what node 3 had of the film, but only node 3 can restore the fourth copy of the letter.
+healed() { dsdn status film >out 2>&1 && dsdn verify letter >out 2>&1 && file_has "4 of 4 copies" out; }
+await healed || fail "all copies, after two nodes were killed and one was wiped: $(cat out)"
+whole() { dsdn verify film >out 2>err && dsdn status film >out 2>err; }
 await whole || fail "verify after a disk was wiped: $(cat out err)"
 name="node-2" # alone in its zone: a copy of node 1 may be one too many since the wipe, and go
 victim=$(find "network/$name/chunks/objects" -type f -size +1M | head -1)
@@ -122,6 +125,7 @@ await tells '"ready":true' || fail "/ready does not say that it is: $(ready)"
 
 # A killed coordinator holds up nobody for longer than it is away: what was not handed over is handed over again.
 dsdn rent pay 1 -q >out 2>err || fail "rent: $(cat err)" # who paid enough uploads without it
+await whole || fail "a repair does not end: $(cat out err)" # none can without the coordinator
 "$run" kill coordinator
 head -c 70000 /dev/urandom >late
 : >err # an earlier command may have waited too

@@ -53,10 +53,11 @@ while nap 0.2; do
 done >/dev/null &
 pid[poller]=$!
 
-# ---- nodes: two uploads at a time, then downloads while a node fetches its replicas again
+# ---- nodes: two uploads at a time, then downloads while a node fetches its replicas again.  With four copies no other node
+# can take them over.
 for file in one two; do
     head -c 1500000 /dev/urandom >$file
-    dsdn upload $file --open --patience "$patience" -q >$file.object 2>$file.err &
+    dsdn upload $file --open --copies 4 --patience "$patience" -q >$file.object 2>$file.err &
     pid[$file]=$!
 done
 for file in one two; do
@@ -67,7 +68,7 @@ succeeds "$run" wipe 3
 ends 0 dsdn get one -o back --patience "$patience"
 cmp one back || fail "the download has other bytes"
 await curl -sfm "$patience" -o served "$gateway/object/$(cut -c1-64 two.object)" && cmp two served || fail "the gateway does not serve the file"
-repaired() { [ "$(find network/node-3/chunks/objects -type f | wc -l)" -ge 2 ]; }
+repaired() { [ "$(find network/node-3/chunks/objects -type f | wc -l)" -ge 4 ]; }
 await repaired || fail "node 3 does not fetch its replicas: $(tail -3 network/node-3.log)"
 
 succeeds clang --target=wasm32 -O2 -mbulk-memory -nostdlib -Wl,--no-entry,--stack-first,-z,stack-size=1048576 -o words.wasm \
