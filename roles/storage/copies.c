@@ -6,7 +6,10 @@
 #include "roles/storage/stripe.h"
 #include "statemachine/clock.h"
 
-enum { CHALLENGE_MS = 500 }; /* a node answers about twenty times as fast */
+enum {
+    CHALLENGE_MS = 500, /* a node answers about twenty times as fast */
+    PROOFS_PER_STEP = 4 /* half of what fits into the 16 KiB that a node earns in direct_free_ms */
+};
 
 static uint32_t wanted(const struct dsdn_state *s, uint32_t chunk)
 {
@@ -164,10 +167,17 @@ static bool unreadable(const struct dsdn_state *s, uint32_t chunk)
     return !dsdn_chunk_at(s, chunk)->live_cnt && !dsdn_chunk_to_go(s, chunk) && !dsdn_piece_rebuildable(s, chunk);
 }
 
+/* The sequencer can make all replicas of a node suspect at once and censor the proofs.  The node's deadlines are therefore
+ * spaced so that its free forced-inclusion transactions can meet them all. */
 void dsdn_copies_lost(struct dsdn_context *c, const struct dsdn_replica_rows *rows)
 {
-    if (dsdn_stake_judged(c->state) && unreadable(c->state, rows->chunk))
-        dsdn_replica_deadline(c, rows->replica, dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, abandon_ms)));
+    struct dsdn_state *s = c->state;
+    if (!dsdn_stake_judged(s) || !unreadable(s, rows->chunk)) return;
+    struct dsdn_row_node *n = dsdn_node_edit(s, rows->node);
+    uint64_t earliest = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(s, abandon_ms));
+    uint64_t queued = dsdn_time_after(n->prove_until, DSDN_SETTING(s, direct_free_ms) / PROOFS_PER_STEP);
+    n->prove_until = queued > earliest ? queued : earliest;
+    dsdn_replica_deadline(c, rows->replica, n->prove_until);
 }
 
 /* One slash covers everything that the node had lost by then, and what it loses until its status changes again. */

@@ -36,10 +36,11 @@ static bool has_seat(const struct dsdn_state *s, const uint8_t author[32])
            in_committee(s, author);
 }
 
-/* A node out of service whose stake is held for its replicas needs a way to prove them that the sequencer cannot block. */
+/* A node out of service whose stake is at risk for its replicas needs a way to prove them that the sequencer cannot block. */
 static bool must_prove(const struct dsdn_state *s, const struct dsdn_row_node *node)
 {
-    return node->replica_cnt && node->held_until > dsdn_clock_latest(s);
+    uint64_t now = dsdn_clock_latest(s);
+    return node->replica_cnt && (node->held_until > now || node->prove_until > now);
 }
 
 bool dsdn_system_registered(const struct dsdn_state *s, const uint8_t author[32])
