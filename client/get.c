@@ -4,6 +4,7 @@
 #include "client/names.h"
 #include "client/probe.h"
 #include "client/rent.h"
+#include "roles/duties/former.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/download.h"
@@ -23,6 +24,7 @@ struct getting {
     uint32_t fetching;         /* ... and how many have not ended */
     uint64_t heard_ms; /* when a node sent something, or we began */
     bool told;         /* that none does */
+    bool searches;     /* the listed holders of the manifest were unreachable, so former holders are asked at once */
     char shown[160];   /* the last progress */
 };
 
@@ -95,18 +97,38 @@ static bool stripe_away(const struct getting *g, struct dsdn_stripe_sources *str
     return true;
 }
 
+/* Fills the list with one page of the nodes that may have held the chunk before, and returns its new length. */
+static uint32_t add_former(const struct getting *g, uint32_t chunk, uint32_t page, uint8_t nodes[][32], uint32_t listed)
+{
+    const struct dsdn_state *s = follower_state(&g->agent->follower);
+    uint32_t rows[DSDN_FORMER_MAX], room = DSDN_CLIENT_HOLDERS - listed, cnt = listed;
+    uint32_t end = (page + 1) * room < DSDN_FORMER_MAX ? (page + 1) * room : DSDN_FORMER_MAX;
+    end = dsdn_former_holders(s, chunk, rows, end);
+    for (uint32_t i = page * room; i < end; i++) {
+        const uint8_t *id = dsdn_node_at(s, rows[i])->id;
+        if (listed || !client_probe_refuses(g->agent, id)) memcpy(nodes[cnt++], id, 32);
+    }
+    return cnt;
+}
+
 static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_error *error)
 {
     struct getting *g = self;
     uint8_t nodes[DSDN_CLIENT_HOLDERS][32];
     uint32_t row = chunk_row(g, want->chunk.index);
-    uint32_t cnt =
-        row == DSDN_NO_ROW ? 0 : list_nodes(follower_state(&g->agent->follower), row, want->attempt, nodes);
-    struct dsdn_stripe_sources sources, *stripe = dsdn_stripe_sources(follower_state(&g->agent->follower), row, &sources);
-    if (!cnt && !stripe) return dsdn_fail(error, DSDN_E_NOT_FOUND, "no node has chunk %u of the file", want->chunk.index);
-    if (!want->chunk.index && (stripe ? stripe_away(g, stripe) : all_away(g, nodes, cnt))) /* later on they are waited for */
+    const struct dsdn_state *s = follower_state(&g->agent->follower);
+    uint32_t listed = row == DSDN_NO_ROW ? 0 : list_nodes(s, row, want->attempt, nodes);
+    struct dsdn_stripe_sources sources, *stripe = dsdn_stripe_sources(s, row, &sources);
+    /* Only the holders of the manifest are probed; later on they are waited for. */
+    bool away = !want->chunk.index && (listed || stripe) && (stripe ? stripe_away(g, stripe) : all_away(g, nodes, listed));
+    g->searches |= away;
+    uint32_t cnt = away ? 0 : listed;
+    bool at_once = row != DSDN_NO_ROW && (g->searches || dsdn_chunk_lost(s, row));
+    if (at_once || (row != DSDN_NO_ROW && want->attempt)) cnt = add_former(g, row, want->attempt - !at_once, nodes, cnt);
+    if (!cnt && away)
         return dsdn_fail(error, DSDN_E_IO, "no node that stores it is reachable (the log lists %u); try again later",
-                         stripe ? stripe->n : cnt);
+                         stripe ? stripe->n : listed);
+    if (!cnt && !stripe) return dsdn_fail(error, DSDN_E_NOT_FOUND, "no node has chunk %u of the file", want->chunk.index);
     uint64_t end = (uint64_t)(want->first + want->leaf_cnt) * DSDN_LEAF_BYTES;
     uint32_t offset = want->first * DSDN_LEAF_BYTES;
     struct dsdn_fetch fetch = {.chunk = want->key,
@@ -117,7 +139,7 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
                                .nodes = nodes[0],
                                .node_cnt = cnt,
                                .user = (void *)(uintptr_t)want,
-                               .stripe = stripe};
+                               .stripe = away ? NULL : stripe};
     int rc = dsdn_client_fetch(g->agent->transfers.client, &fetch, clock_ticks(), &g->transfer, error);
     g->fetching += !rc;
     return rc;

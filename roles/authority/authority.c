@@ -475,7 +475,7 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
         for (uint32_t i = 0; more && i < a->needy_cnt[need]; i++)
             more = is_copied(need) ? heal(a, s, time_ms, a->needy[need][i]) : place(a, s, time_ms, a->needy[need][i], need);
     uint32_t stranded[DSDN_DEPARTED_CHUNKS];
-    for (uint32_t i = dsdn_departed_plan(s, stranded); more && i--;)
+    for (uint32_t i = dsdn_departed_plan(s, time_ms, stranded); more && i--;)
         if (last_source(a, s, stranded[i]) == DSDN_NO_ROW) more = place(a, s, time_ms, stranded[i], LAST_COPY);
     if (dsdn_state_v3(s) && a->needy_cnt[MOVE] < MOVES_AHEAD) dsdn_moves_spread(s, time_ms, &a->spread_cursor, emit, a);
     /* Last, because the assignments above were planned on the ring as it is before these events. */

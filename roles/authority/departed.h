@@ -4,7 +4,9 @@
  * again with ReplicaAssigned, and its new holders ask the deregistered nodes for it.
  *
  * The node may be switched off, and each attempt adds events to the log.  So attempts end after DSDN_DEPARTED_MS, only a few
- * chunks are tried at a time, and each search starts at another row, so that lost chunks do not keep the others waiting. */
+ * chunks are tried at a time, and each search starts at another row, so that lost chunks do not keep the others waiting.
+ *
+ * From protocol 3.0.0 on, any former holder may have a lost chunk (roles/duties/former.h), so each is tried once a day. */
 #ifndef DSDN_ROLES_AUTHORITY_DEPARTED_H
 #define DSDN_ROLES_AUTHORITY_DEPARTED_H
 
@@ -13,6 +15,6 @@
 #define DSDN_DEPARTED_CHUNKS 32u /* that are assigned at a time */
 
 /* Writes the rows of the chunks to place now and returns their number. */
-uint32_t dsdn_departed_plan(const struct dsdn_state *s, uint32_t chunks[DSDN_DEPARTED_CHUNKS]);
+uint32_t dsdn_departed_plan(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunks[DSDN_DEPARTED_CHUNKS]);
 
 #endif

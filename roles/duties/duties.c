@@ -1,6 +1,6 @@
 #include "roles/duties/duties.h"
 
-#include "log/hash.h"
+#include "roles/duties/former.h"
 #include "roles/duties/retire.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/placement.h"
@@ -8,26 +8,9 @@
 #include "roles/reducers.h"
 #include "statemachine/clock.h"
 
-#define NODE_PLACES   32u /* on the ring: the RING line of table node */
 #define INDEX_BY_NODE 0u
 
 /* ---- surplus ---- */
-
-/* How far the walk of a chunk goes until it meets a node, were the node on the ring (statemachine/ring.h). */
-static uint64_t distance(uint64_t place, const uint8_t id[32])
-{
-    uint8_t message[33], hash[32];
-    uint64_t nearest = UINT64_MAX;
-    memcpy(message, id, 32);
-    for (message[32] = 0; message[32] < NODE_PLACES / 4; message[32]++) {
-        dsdn_tagged("dsdn/ring/1", message, sizeof message, hash);
-        for (uint32_t i = 0; i < 32; i += 8) {
-            uint64_t far = dsdn_load64(hash + i) - place;
-            if (far < nearest) nearest = far;
-        }
-    }
-    return nearest;
-}
 
 struct holder {
     uint64_t distance;
@@ -79,7 +62,7 @@ static uint32_t live_holders(const struct dsdn_state *s, uint32_t chunk, bool or
     uint32_t cnt = 0;
     for (uint32_t i = 0; i < k->holders_cnt; i++) {
         if (!live_and_active(s, chunk, k->holders[i]) || dsdn_retiring(s, k->holders[i])) continue;
-        struct holder h = {ordered ? distance(place, dsdn_node_at(s, k->holders[i])->id) : 0, k->holders[i]};
+        struct holder h = {ordered ? dsdn_ring_distance(place, dsdn_node_at(s, k->holders[i])) : 0, k->holders[i]};
         uint32_t at = cnt++;
         for (; ordered && at && met_before(s, &h, &out[at - 1]); at--) out[at] = out[at - 1];
         out[at] = h;
@@ -121,7 +104,7 @@ uint32_t dsdn_follow_surplus(const struct dsdn_state *s, uint32_t chunk, uint32_
 uint32_t dsdn_follow_displaced(const struct dsdn_state *s, uint32_t chunk, uint32_t newcomer)
 {
     struct holder h[DSDN_HOLDER_MAX];
-    struct holder added = {distance(dsdn_chunk_place(dsdn_chunk_at(s, chunk)), dsdn_node_at(s, newcomer)->id), newcomer};
+    struct holder added = {dsdn_ring_distance(dsdn_chunk_place(dsdn_chunk_at(s, chunk)), dsdn_node_at(s, newcomer)), newcomer};
     uint32_t nodes[DSDN_HOLDER_MAX], cnt = live_holders(s, chunk, true, h), at = cnt;
     if (cnt != wanted(s, chunk) || cnt == DSDN_HOLDER_MAX) return DSDN_NO_ROW;
     for (; at && met_before(s, &added, &h[at - 1]); at--) h[at] = h[at - 1];
@@ -185,7 +168,7 @@ uint32_t dsdn_follow_departed(const struct dsdn_state *s, uint32_t chunk, uint32
     for (uint32_t row = 0; row < t->row_end; row++) {
         if (!dsdn_table_live(t, row) || !dsdn_departed(s, row)) continue;
         /* From the key: each attempt that lapses moves the chunk's place. */
-        struct holder h = {distance(dsdn_placement_place(k->chunk), dsdn_node_at(s, row)->id), row};
+        struct holder h = {dsdn_ring_distance(dsdn_placement_place(k->chunk), dsdn_node_at(s, row)), row};
         uint32_t at = cnt;
         for (; at && met_before(s, &h, &best[at - 1]); at--) best[at] = best[at - 1];
         best[at] = h;

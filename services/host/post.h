@@ -35,7 +35,7 @@ struct post {
 int post_open(struct post *p, const struct post_options *options, struct dsdn_error *error);
 void post_close(struct post *p);
 /* post_say begins to post a bundle; it takes the place of another one that is under way.  urgent: a turn in a game waits for
- * it; when it is still said after a minute it goes to the primary, whatever the coordinator answers. */
+ * it, or the sequencer let the one before expire; when it is still said after a minute it goes to the primary, whatever the coordinator answers. */
 void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms);
 /* Heights of the primary, as they are read. */
 void post_saw(struct post *p, const struct dsdn_da_height *height);

@@ -137,6 +137,7 @@ static int open_store(struct node_service *p, struct dsdn_error *error)
     struct dsdn_chunks_options store = {.node = p->key.public_key,
                                         .genesis = p->host.follower.genesis.hash,
                                         .quota_bytes = p->options->quota_gb << 30,
+                                        .keeps_trash = true,
                                         .lost = on_lost,
                                         .self = p};
     int rc = node_path(p->options, "chunks", dir, error);

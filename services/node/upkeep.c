@@ -3,6 +3,8 @@
 #include "services/node/private.h"
 
 #include "roles/dsdn.h"
+#include "roles/storage/placement.h"
+#include "roles/storage/queries.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -97,6 +99,8 @@ struct step {
     bool left;         /* the node is deregistered: every file becomes an orphan sooner or later */
     uint8_t *contents; /* what duties name, sorted; NULL: orphans are not looked for */
     uint32_t content_cnt;
+    uint8_t *existing; /* the contents of all chunks that are not to go; NULL: the trash is not emptied */
+    uint32_t existing_cnt;
     int code;
     struct dsdn_error error;
     struct dsdn_chunks_scrubbed scrubbed;
@@ -127,6 +131,28 @@ static int drop_orphans(struct step *s)
     return rc;
 }
 
+/* The trash keeps every chunk that still exists, because the sequencer could have moved all its replicas to nodes of its own. */
+static void list_existing(struct step *s, const struct dsdn_state *state)
+{
+    const struct dsdn_table *t = &state->tables[dsdn_TABLE_chunk];
+    s->existing = malloc(32 * ((size_t)t->live_cnt + 1));
+    for (uint32_t row = 0; s->existing && row < t->row_end; row++)
+        if (dsdn_table_live(t, row) && !dsdn_chunk_to_go(state, row))
+            memcpy(s->existing + 32 * (size_t)s->existing_cnt++, dsdn_chunk_content(dsdn_chunk_at(state, row)), 32);
+}
+
+static bool exists(void *self, const uint8_t content[32])
+{
+    const struct step *s = self;
+    return bsearch(content, s->existing, s->existing_cnt, 32, by_bytes);
+}
+
+static int empty_trash(struct step *s)
+{
+    qsort(s->existing, s->existing_cnt, 32, by_bytes);
+    return dsdn_chunks_empty_trash(s->program->store, s->time_ms, exists, s, &s->error);
+}
+
 static void step_run(struct work_item *item)
 {
     struct step *s = (struct step *)item;
@@ -135,6 +161,7 @@ static void step_run(struct work_item *item)
     s->code = dsdn_chunks_scrub(store, s->time_ms, s->budget, &s->scrubbed, &s->error);
     if (!s->code && s->tidy) s->code = dsdn_chunks_expire(store, s->time_ms, NULL, &s->error);
     if (!s->code && s->contents) s->code = drop_orphans(s);
+    if (!s->code && s->existing) s->code = empty_trash(s);
 }
 
 static void step_done(struct work_item *item)
@@ -165,6 +192,7 @@ static void step_done(struct work_item *item)
         dsdn_trouble_off(lines, &u->orphans, "store");
     }
     free(s->contents);
+    free(s->existing);
     free(s);
 }
 
@@ -197,6 +225,7 @@ void upkeep_step(struct node_service *p)
         uint32_t me = dsdn_node_find(state, p->key.public_key);
         s->left = me != DSDN_NO_ROW && dsdn_node_at(state, me)->status == DSDN_NODE_CLOSED;
         s->contents = dsdn_node_contents(state, p->key.public_key, &s->content_cnt);
+        list_existing(s, state);
         s->orphans_ms = s->time_ms + (u->sweep ? DSDN_CHUNKS_ORPHAN_MS - YOUNG_MS : 0);
         u->orphans_ms = now + ORPHANS_MS;
         u->sweep = false;

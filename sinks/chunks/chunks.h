@@ -61,6 +61,7 @@ struct dsdn_chunks_options {
         quota_bytes; /* most that stored, staged, trash, bad and reserve may take; 0: only the disk's limit */
     uint64_t floor_bytes; /* free space that stays free; 0: the larger of 2 % and 1 GiB.  2 % of inodes too */
     uint64_t reserve_bytes; /* size of the reserve file; 0: DSDN_CHUNKS_RESERVE_BYTES */
+    bool keeps_trash;       /* trash outlasts its time while there is room, until dsdn_chunks_empty_trash removes it */
 
     /* Called when a stored chunk was found damaged (its file is in bad/ by then) or gone: the node reports
      * itself missing and fetches it anew.  `why` names file and reason and lives until it returns.  Runs in
@@ -173,6 +174,12 @@ int dsdn_chunks_leaves(struct dsdn_chunks *store, const uint8_t chunk[32], uint8
 int dsdn_chunks_read(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes,
                      size_t *len, struct dsdn_error *error);
 
+/* The same two for a chunk in the trash, which stays there.  NOT_FOUND also for a damaged one; `lost` is not told. */
+int dsdn_chunks_trash_leaves(struct dsdn_chunks *store, const uint8_t chunk[32], uint8_t hashes[][32], uint32_t *cnt,
+                             uint32_t *size, struct dsdn_error *error);
+int dsdn_chunks_trash_read(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, size_t *len,
+                           struct dsdn_error *error);
+
 struct dsdn_chunk_entry {
     uint8_t chunk[32];
     uint32_t size;
@@ -230,6 +237,11 @@ struct dsdn_chunks_expired {
  * reserve again when there is room.  Call it every minute or so, and after NO_SPACE.  expired may be NULL. */
 int dsdn_chunks_expire(struct dsdn_chunks *store, uint64_t time_ms, struct dsdn_chunks_expired *expired,
                        struct dsdn_error *error);
+
+/* dsdn_chunks_empty_trash removes the trash whose time is over, unless wanted(self, chunk).  It is for a store with
+ * keeps_trash. */
+int dsdn_chunks_empty_trash(struct dsdn_chunks *store, uint64_t time_ms, bool (*wanted)(void *self, const uint8_t chunk[32]),
+                            void *self, struct dsdn_error *error);
 
 struct dsdn_chunks_scrubbed {
     uint64_t cnt, bytes; /* chunks read whole, and found right */

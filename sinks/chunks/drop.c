@@ -84,36 +84,82 @@ static bool short_of_space(struct dsdn_chunks *s)
     return is;
 }
 
+/* Old trash leaves room for what can arrive until the next call: a sixteenth of the space, up to 8 GiB. */
+static bool has_spare_room(struct dsdn_chunks *s)
+{
+    const uint64_t most = (uint64_t)8 << 30;
+    struct dsdn_chunks_usage usage;
+    pthread_mutex_lock(&s->lock);
+    int rc = dsdn_chunks_count(s, &usage, NULL);
+    pthread_mutex_unlock(&s->lock);
+    uint64_t share = (usage.stored_bytes + usage.trash_bytes + usage.room_bytes) / 16;
+    return rc || usage.room_bytes >= (share < most ? share : most);
+}
+
+static bool is_due(uint64_t since_ms, uint64_t time_ms)
+{
+    return since_ms <= time_ms && time_ms - since_ms >= DSDN_CHUNKS_TRASH_MS;
+}
+
+/* Removes one file of the trash or of bad/, and counts it.  `names` is held. */
+static int expire_entry(struct dsdn_chunks *s, enum kept_kind kind, const struct kept_entry *entry, uint64_t *cnt,
+                        uint64_t *bytes, struct dsdn_error *error)
+{
+    struct kept_row row;
+    struct kept_change change = {.op = KEPT_REMOVE, .kind = kind, .chunk = entry->chunk};
+    struct name path = dsdn_chunks_file(s, kind, entry->chunk, entry->time_ms);
+    int rc = DSDN_OK;
+    if (dsdn_kept_get(s->kept, kind, entry->chunk, &row, NULL) || row.time_ms != entry->time_ms) {
+        change.op = KEPT_FORGET;
+        change.time_ms = entry->time_ms;
+    } else {
+        rc = dsdn_chunks_unlink(s, path.text, error);
+        if (!rc) rc = dsdn_io_sync_parent(s->io, path.text, error);
+        ++*cnt;
+        *bytes += row.size;
+    }
+    if (!rc) rc = dsdn_chunks_change(s, &change, 1, error);
+    if (!rc && kind == KEPT_TRASH) { /* the directory of the day, when this was the last one in it */
+        *strrchr(path.text, '/') = 0;
+        rmdir(path.text);
+    }
+    return rc;
+}
+
 /* Remove the oldest of one kind whose time has come, or while space is short. */
 static int expire_kind(struct dsdn_chunks *s, enum kept_kind kind, uint64_t time_ms, uint64_t *cnt,
                        uint64_t *bytes, struct dsdn_error *error)
 {
     struct kept_entry entry;
-    struct kept_row row;
     uint32_t found;
     for (;;) {
         int rc = dsdn_kept_oldest(s->kept, kind, &entry, 1, &found, error);
         if (rc || !found) return rc;
-        bool due = entry.time_ms <= time_ms && time_ms - entry.time_ms >= DSDN_CHUNKS_TRASH_MS;
-        if (!due && !short_of_space(s)) return DSDN_OK;
-        struct kept_change change = {.op = KEPT_REMOVE, .kind = kind, .chunk = entry.chunk};
-        struct name path = dsdn_chunks_file(s, kind, entry.chunk, entry.time_ms);
-        if (dsdn_kept_get(s->kept, kind, entry.chunk, &row, NULL) || row.time_ms != entry.time_ms) {
-            change.op = KEPT_FORGET;
-            change.time_ms = entry.time_ms;
-        } else {
-            rc = dsdn_chunks_unlink(s, path.text, error);
-            if (!rc) rc = dsdn_io_sync_parent(s->io, path.text, error);
-            ++*cnt;
-            *bytes += row.size;
-        }
-        if (!rc) rc = dsdn_chunks_change(s, &change, 1, error);
-        if (rc) return rc;
-        if (kind == KEPT_TRASH) { /* the directory of the day, when this was the last one in it */
-            *strrchr(path.text, '/') = 0;
-            rmdir(path.text);
-        }
+        bool kept = kind == KEPT_TRASH && s->keeps_trash && has_spare_room(s);
+        if ((kept || !is_due(entry.time_ms, time_ms)) && !short_of_space(s)) return DSDN_OK;
+        if ((rc = expire_entry(s, kind, &entry, cnt, bytes, error))) return rc;
     }
+}
+
+int dsdn_chunks_empty_trash(struct dsdn_chunks *s, uint64_t time_ms, bool (*wanted)(void *self, const uint8_t chunk[32]),
+                            void *self, struct dsdn_error *error)
+{
+    struct kept_entry page[PAGE];
+    uint8_t after[32];
+    uint64_t gone = 0, bytes = 0;
+    uint32_t cnt;
+    int rc = dsdn_kept_list(s->kept, KEPT_TRASH, NULL, page, PAGE, &cnt, error);
+    while (!rc && cnt) {
+        for (uint32_t i = 0; i < cnt && !rc; i++) {
+            if (!is_due(page[i].time_ms, time_ms) || wanted(self, page[i].chunk)) continue;
+            pthread_mutex_lock(&s->names);
+            rc = expire_entry(s, KEPT_TRASH, &page[i], &gone, &bytes, error);
+            pthread_mutex_unlock(&s->names);
+        }
+        memcpy(after, page[cnt - 1].chunk, 32);
+        if (!rc) rc = dsdn_kept_list(s->kept, KEPT_TRASH, after, page, PAGE, &cnt, error);
+    }
+    return rc;
 }
 
 static int expire_staged(struct dsdn_chunks *s, uint64_t time_ms, struct dsdn_chunks_expired *expired,

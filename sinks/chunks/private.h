@@ -47,6 +47,7 @@ struct dsdn_chunks {
     uint8_t id[32];
     int lock_fd;
     uint64_t floor_bytes, reserve_size; /* floor 0: by the size of the disk */
+    bool keeps_trash;
     struct kept *kept;
 
     pthread_mutex_t names;

@@ -224,6 +224,54 @@ int dsdn_chunks_read(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t le
     return dsdn_fail(error, DSDN_E_AGAIN, "repeated reads of the chunk return different data");
 }
 
+/* ---- the trash ---- */
+
+static int not_in_trash(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "the trash has no intact copy of the chunk");
+}
+
+/* After a rebuild of the index, the leaf hashes are computed once from the file. */
+static int trash_row(struct dsdn_chunks *s, const uint8_t chunk[32], struct kept_row *row, struct dsdn_error *error)
+{
+    if (dsdn_kept_get(s->kept, KEPT_TRASH, chunk, row, NULL)) return not_in_trash(error);
+    if (row->leaf_cnt) return DSDN_OK;
+    uint8_t *bytes = malloc(DSDN_LEAF_BYTES);
+    if (!bytes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a leaf");
+    struct kept_change change = {.op = KEPT_PUT, .kind = KEPT_TRASH, .chunk = chunk, .row = row};
+    pthread_mutex_lock(&s->names);
+    int rc = dsdn_kept_get(s->kept, KEPT_TRASH, chunk, row, NULL);
+    if (!rc) rc = dsdn_chunks_judge(s, dsdn_chunks_file(s, KEPT_TRASH, chunk, row->time_ms).text, chunk, row, ALL_LEAVES, bytes, NULL);
+    if (!rc) (void)dsdn_kept_change(s->kept, &change, 1, NULL); /* if that fails, they are computed again */
+    pthread_mutex_unlock(&s->names);
+    free(bytes);
+    return rc ? not_in_trash(error) : DSDN_OK;
+}
+
+int dsdn_chunks_trash_leaves(struct dsdn_chunks *s, const uint8_t chunk[32], uint8_t hashes[][32], uint32_t *cnt,
+                             uint32_t *size, struct dsdn_error *error)
+{
+    struct kept_row row;
+    int rc = trash_row(s, chunk, &row, error);
+    if (rc) return rc;
+    *cnt = row.leaf_cnt;
+    *size = row.size;
+    memcpy(hashes, row.leaves, (size_t)32 * row.leaf_cnt);
+    return DSDN_OK;
+}
+
+int dsdn_chunks_trash_read(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, size_t *len,
+                           struct dsdn_error *error)
+{
+    struct kept_row row;
+    int rc = trash_row(s, chunk, &row, error);
+    if (rc) return rc;
+    struct name path = dsdn_chunks_file(s, KEPT_TRASH, chunk, row.time_ms);
+    if (leaf >= row.leaf_cnt || dsdn_chunks_judge(s, path.text, chunk, &row, leaf, bytes, NULL)) return not_in_trash(error);
+    *len = leaf_len(row.size, leaf);
+    return DSDN_OK;
+}
+
 /* ---- scrub ---- */
 
 uint64_t dsdn_chunks_scrub_budget(struct dsdn_chunks *s, uint64_t elapsed_ms)

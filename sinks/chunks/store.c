@@ -390,6 +390,7 @@ int dsdn_chunks_open(const char *dir, const struct dsdn_chunks_options *options,
     s->self = options->self;
     s->quota_bytes = options->quota_bytes;
     s->floor_bytes = options->floor_bytes;
+    s->keeps_trash = options->keeps_trash;
     s->reserve_size = options->reserve_bytes ? options->reserve_bytes : DSDN_CHUNKS_RESERVE_BYTES;
     s->lock_fd = -1;
     s->unseen = FANOUT;

@@ -1,5 +1,6 @@
 #include "sinks/gateway/find.h"
 
+#include "roles/duties/former.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 
@@ -88,6 +89,7 @@ uint32_t dsdn_find_holders(const struct dsdn_state *s, uint32_t chunk, const cha
         rows[at] = row;
     }
     if (cnt > DSDN_CLIENT_HOLDERS) cnt = DSDN_CLIENT_HOLDERS;
+    if (dsdn_chunk_lost(s, chunk)) cnt += dsdn_former_holders(s, chunk, rows + cnt, DSDN_CLIENT_HOLDERS - cnt);
     for (uint32_t i = 0; i < cnt; i++) memcpy(nodes[i], dsdn_node_at(s, rows[i])->id, 32);
     return cnt;
 }

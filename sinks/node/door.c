@@ -76,6 +76,16 @@ static int describe(const struct dsdn_door *g, const struct dsdn_state *s, const
     return p ? DSDN_OK : DSDN_E_NOT_FOUND;
 }
 
+/* While a chunk has a live replica, only its owner gets it from the trash.  Otherwise a holder could drop its file and pass
+ * its isolation probes with blocks from here. */
+static bool serves_trash(const struct dsdn_state *s, const uint8_t peer[32], const uint8_t chunk[32])
+{
+    uint32_t row = dsdn_chunk_find(s, chunk);
+    if (row == DSDN_NO_ROW) return false;
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
+    return !k->live_cnt || (peer && dsdn_equal32(dsdn_object_at(s, k->object)->owner, peer));
+}
+
 /* The store finds a file by its content hash, and anybody can declare that hash with another size or root.  Returns the
  * file's leaf hashes if the file is the declared chunk, and NOT_FOUND if it is not. */
 static int matching_leaves(const struct dsdn_door_visit *v, uint8_t (*hashes)[32], uint32_t *cnt)
@@ -84,10 +94,12 @@ static int matching_leaves(const struct dsdn_door_visit *v, uint8_t (*hashes)[32
     struct dsdn_chunk_have file;
     uint8_t root[32];
     int rc = dsdn_chunks_have(v->chunks, e->content, &file, NULL);
-    if (!rc && file.size != e->size) rc = DSDN_E_NOT_FOUND;
-    if (!rc) rc = dsdn_chunks_leaves(v->chunks, e->content, hashes, cnt, NULL);
+    if (!rc && file.place == DSDN_CHUNK_ABSENT && v->from_trash)
+        rc = dsdn_chunks_trash_leaves(v->chunks, e->content, hashes, cnt, &file.size, NULL);
+    else if (!rc)
+        rc = file.size == e->size ? dsdn_chunks_leaves(v->chunks, e->content, hashes, cnt, NULL) : DSDN_E_NOT_FOUND;
     if (rc) return rc;
-    if (*cnt != dsdn_leaves(e->size)) return DSDN_E_NOT_FOUND; /* replaced between the two calls */
+    if (file.size != e->size || *cnt != dsdn_leaves(e->size)) return DSDN_E_NOT_FOUND;
     dsdn_leaves_root(hashes[0], *cnt, root);
     return dsdn_equal32(root, e->root) ? DSDN_OK : DSDN_E_NOT_FOUND;
 }
@@ -126,6 +138,7 @@ static int door_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t
     int rc = v->refusal;
     (void)chunk;
     if (!rc) rc = dsdn_chunks_read(v->chunks, v->entry.content, leaf, bytes, &got, NULL);
+    if (rc == DSDN_E_NOT_FOUND && v->from_trash) rc = dsdn_chunks_trash_read(v->chunks, v->entry.content, leaf, bytes, &got, NULL);
     if (!rc) rc = matching_leaves(v, hashes, &cnt);
     if (rc) return rc;
     if (leaf >= cnt) return DSDN_E_NOT_FOUND;
@@ -338,6 +351,7 @@ void dsdn_door_enter(struct dsdn_door *g, const struct dsdn_state *s, const uint
     memcpy(v->chunk, ask->chunk, 32);
     if (ask->kind == DSDN_ASK_OFFER) v->refusal = judge_offer(g, s, peer, ask->chunk, &ask->offer);
     if (!v->refusal) v->refusal = describe(g, s, ask->chunk, &v->entry);
+    v->from_trash = !v->refusal && !v->entry.given && serves_trash(s, peer, ask->chunk);
     if (!v->refusal && ask->kind == DSDN_ASK_PUT) v->refusal = promise_fits(g, ask->chunk, (uint32_t)ask->bytes.len);
 }
 

@@ -63,6 +63,7 @@ struct dsdn_door_visit {
     struct dsdn_door_entry entry;
     uint64_t time_ms; /* of the log */
     int refusal;      /* 0, or the error that the request gets */
+    bool from_trash;  /* the peer may read the chunk from the trash */
     /* Written by the worker. */
     uint32_t received; /* bytes */
     bool stored;

@@ -2,6 +2,7 @@
 #include "sinks/node/private.h"
 
 #include "roles/duties/duties.h"
+#include "roles/duties/former.h"
 #include "roles/storage/copies.h"
 
 #include <stdio.h>
@@ -168,6 +169,7 @@ static uint32_t sources(const struct dsdn_node *n, const struct dsdn_state *s, c
     for (uint32_t i = 0; i < k->suspects_cnt && doubtful && cnt < DSDN_NODE_SOURCES; i++)
         if (k->suspects[i] != me) memcpy(out[cnt++], dsdn_node_at(s, k->suspects[i])->id, 32);
     uint32_t departed[DSDN_NODE_SOURCES], more = dsdn_follow_departed(s, row, departed, DSDN_NODE_SOURCES - cnt);
+    if (dsdn_chunk_lost(s, row)) more += dsdn_former_holders(s, row, departed + more, DSDN_NODE_SOURCES - cnt - more);
     for (uint32_t i = 0; i < more; i++) memcpy(out[cnt++], dsdn_node_at(s, departed[i])->id, 32);
     return cnt;
 }

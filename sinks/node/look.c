@@ -3,8 +3,10 @@
 
 #include "roles/dsdn.h"
 #include "roles/duties/duties.h"
+#include "roles/duties/former.h"
 #include "roles/duties/retire.h"
 #include "roles/storage/placement.h"
+#include "statemachine/clock.h"
 
 #include <stdlib.h>
 
@@ -149,6 +151,10 @@ static bool aim_of(struct look *l, const struct dsdn_duty *d, const struct task 
         t->due = (struct dsdn_possession){d->leaf, d->leaves, d->block};
         t->confirms = !d->leaves;
         t->hope = t->hope || dsdn_follow_departed(s, d->chunk, &(uint32_t){0}, 1);
+        const struct dsdn_row_replica *r = dsdn_replica_at(s, d->replica);
+        t->hope |= r->state == DSDN_REPLICA_ASSIGNED && dsdn_chunk_lost(s, d->chunk);
+        t->pressing = r->state == DSDN_REPLICA_SUSPECT && r->deadline_ms &&
+                      r->deadline_ms <= dsdn_time_after(dsdn_clock_latest(s), DSDN_SETTING(s, abandon_ms));
         return true;
     }
     /* The file may be the last copy.  It goes as an orphan, once no chunk needs it (dsdn_node_contents). */
@@ -186,6 +192,7 @@ static void go_on(struct look *l, const struct task *old, struct task *t)
     t->live = now.live;
     t->hope = now.hope;
     t->rebuilds = now.rebuilds;
+    t->pressing = now.pressing;
     t->due = now.due;
     t->confirms = now.confirms;
     t->reason = now.reason;

@@ -219,7 +219,8 @@ static bool move(struct dsdn_node *n, struct task *t, const struct dsdn_node_vie
     if (t->aim == AIM_REPORT) return node_ready(n, t, v->now_ms), false;
     if (t->have == HAVE_NO && !t->hope && t->code == DSDN_E_NO_SPACE)
         node_well(t);                                              /* nobody brings it any more */
-    if (t->have == HAVE_NO || n->ready >= READY_MAX) return false; /* fetch_begin; when a bundle is made */
+    bool waits = n->ready >= (t->pressing ? 2 * READY_MAX : READY_MAX); /* until a bundle is made */
+    if (t->have == HAVE_NO || waits) return false;                      /* fetch_begin gets what is missing */
     return work(n, t, WORK_PROVE, out);
 }
 
@@ -378,6 +379,7 @@ void dsdn_node_done(struct dsdn_node *n, struct dsdn_node_job *job, uint64_t now
 void dsdn_node_counts(const struct dsdn_node *n, struct dsdn_node_counts *counts)
 {
     *counts = n->counts;
+    counts->left_out = n->expired != 0;
     node_compute_counts(n, counts);
     for (uint32_t i = 0; i < n->task_cnt; i++) {
         const struct task *t = &n->tasks[i];

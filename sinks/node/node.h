@@ -237,6 +237,7 @@ struct dsdn_node_counts {
     uint64_t watched;   /* results of others that were right, likewise */
     uint64_t doubted;   /* challenges, likewise */
     uint32_t playing;   /* games in which it is our turn */
+    bool left_out;      /* the sequencer does not include this node's bundles */
     bool poor;          /* there is too little for the bond of a challenge: nothing is watched */
     bool twice;         /* another program with this node's key runs, too: a copy of its folder */
 };

@@ -41,6 +41,7 @@ struct task {
     bool shared;    /* another replica of this node has the same content */
     bool confirms;  /* protocol version 1: ReplicaHealed instead of a proof */
     bool unpaid;    /* it goes because the rent ran out, not by its owner's wish: to the trash */
+    bool pressing;  /* a last replica that must be proved within abandon_ms: its proof goes before all others */
     uint8_t reason; /* enum removal */
     struct dsdn_possession due;
     uint64_t since;    /* batches that were applied when it was to go */
@@ -239,6 +240,8 @@ struct dsdn_node {
     uint8_t *bundle; /* the one under way; NULL: none */
     size_t bundle_len;
     uint64_t nonce, valid_until, said_ms;
+    uint32_t expired; /* bundles that expired since the sequencer last included one from its pool */
+    uint64_t free_ms; /* nonce.free_ms when the bundle was made */
     struct {
         bool begun, due, soon; /* soon: the next one need not wait for its time */
         uint64_t begun_ms, made_ms; /* made: the newest one, by our ticks; 0: none yet */

@@ -7,13 +7,22 @@
 
 enum {
     EVENTS_MAX = 250,   /* of a bundle; 1.8 KB each at most, so that it can be posted directly */
-    VALID_MS = 600000 /* what is not in the log by then is said in another bundle */
+    VALID_MS = 600000,  /* what is not in the log by then is said in another bundle */
+    DOUBLINGS = 4,      /* of that time, so that a sequencer cannot outwait forced inclusion by publishing rarely */
+    FREE_STEPS = 32,    /* of 16 KiB that can be saved up for free direct bundles (docs/formats/state.md) */
+    STEP_EVENTS = 8     /* that fit into one step */
 };
 
 static uint64_t highest(const struct dsdn_state *s, const uint8_t author[32])
 {
     uint32_t row = dsdn_sys_nonce_find(s, author);
     return row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(s, row)->highest;
+}
+
+static uint64_t free_ms(const struct dsdn_state *s, const uint8_t author[32])
+{
+    uint32_t row = dsdn_sys_nonce_find(s, author);
+    return row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(s, row)->free_ms;
 }
 
 enum { DATA_CORRUPTION = 2 }; /* field kind of SlashEvidenceSubmitted */
@@ -38,11 +47,13 @@ bool node_heard(struct dsdn_node *n, const struct dsdn_node_view *v)
     if (!n->bundle) return false;
     if (highest(v->state, n->options.key->public_key) >= n->nonce) {
         forget(n);
+        if (free_ms(v->state, n->options.key->public_key) == n->free_ms) n->expired = 0;
         if (n->evidence.said) n->evidence.there = n->evidence.said = false;
         return true;
     }
     if (dsdn_head(v->state)->time_ms <= n->valid_until) return false;
     forget(n); /* too late for it */
+    n->expired += n->expired < DOUBLINGS;
     n->evidence.said = false;
     for (uint32_t i = 0; i < n->task_cnt; i++)
         if (n->tasks[i].step == STEP_SAID) node_ready(n, &n->tasks[i], v->now_ms);
@@ -126,14 +137,39 @@ static int seal(struct saying *s)
     return DSDN_OK;
 }
 
+/* A node that is left out posts directly, and its key may have no tokens: the bundle has to fit its free allowance. */
+static uint32_t events_max(const struct dsdn_node *n, const struct dsdn_state *s, uint64_t time_ms)
+{
+    if (!n->expired || n->options.direct || !dsdn_state_v3(s) || n->free_ms <= time_ms) return EVENTS_MAX;
+    uint64_t step_ms = (uint64_t)DSDN_SETTING(s, direct_free_ms);
+    uint64_t used = step_ms ? (n->free_ms - time_ms + step_ms - 1) / step_ms : 0;
+    uint32_t events = STEP_EVENTS * (used < FREE_STEPS ? FREE_STEPS - (uint32_t)used : 1);
+    return events < EVENTS_MAX ? events : EVENTS_MAX;
+}
+
+/* Adds up to `most` tasks that are ready, the pressing ones first, and returns their number. */
+static uint32_t put_tasks(struct saying *s, uint32_t most, uint32_t chosen[EVENTS_MAX])
+{
+    uint32_t cnt = 0;
+    for (int pressing = 1; pressing >= 0; pressing--)
+        for (uint32_t i = 0; i < s->n->task_cnt && cnt < most && !s->rc; i++) {
+            const struct task *t = &s->n->tasks[i];
+            if (t->step != STEP_READY || t->pressing != pressing) continue;
+            put_task(s, t);
+            chosen[cnt++] = i;
+        }
+    return cnt;
+}
+
 static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
 {
     struct saying s = {.n = n, .v = v};
     const uint8_t *me = n->options.key->public_key;
-    uint64_t log_ms = dsdn_head(v->state)->time_ms;
+    uint64_t log_ms = dsdn_head(v->state)->time_ms, time_ms = log_ms > v->time_ms ? log_ms : v->time_ms;
     uint32_t events = 0;
     n->nonce = highest(v->state, me) + 1;
-    n->valid_until = (log_ms > v->time_ms ? log_ms : v->time_ms) + VALID_MS;
+    n->free_ms = free_ms(v->state, me);
+    n->valid_until = time_ms + ((uint64_t)VALID_MS << n->expired);
     dsdn_batch_builder_reset(n->builder);
     s.rc = dsdn_batch_builder_begin(n->builder, DSDN_BUNDLE_POOL, me, n->nonce, n->valid_until, NULL);
     events += node_beat_put(n, v, &s);
@@ -147,12 +183,11 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
     events += node_pay_put(n, &s);
     events += node_handover_put(n, &s);
     events += node_compute_put(n, v, &s);
-    uint32_t end = 0;
-    for (; end < n->task_cnt && events < EVENTS_MAX && !s.rc; end++)
-        if (n->tasks[end].step == STEP_READY) put_task(&s, &n->tasks[end]), events++;
-    if (!events || seal(&s)) return false; /* no memory: later */
-    for (uint32_t i = 0; i < end; i++)
-        if (n->tasks[i].step == STEP_READY) n->tasks[i].step = STEP_SAID, n->ready--;
+    uint32_t chosen[EVENTS_MAX], most = events_max(n, v->state, time_ms);
+    uint32_t tasks = put_tasks(&s, most > events ? most - events : 0, chosen);
+    if (!(events + tasks) || seal(&s)) return false; /* no memory: later */
+    for (uint32_t i = 0; i < tasks; i++) n->tasks[chosen[i]].step = STEP_SAID;
+    n->ready -= tasks;
     node_beat_said(n);
     node_pay_said(n);
     node_compute_said(n);

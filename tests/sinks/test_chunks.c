@@ -322,6 +322,46 @@ static void test_trash(void **state)
     world_free(&w);
 }
 
+static bool is_other_than(void *chunk, const uint8_t id[32])
+{
+    return memcmp(chunk, id, 32) != 0;
+}
+
+static void test_kept_trash(void **state)
+{
+    (void)state;
+    struct world w;
+    world_make(&w);
+    dsdn_chunks_close(w.s);
+    w.options.keeps_trash = true;
+    world_open(&w);
+    struct chunk c[3];
+    struct dsdn_chunks_usage usage;
+    uint8_t bytes[DSDN_LEAF_BYTES];
+    size_t len;
+    for (unsigned i = 0; i < 3; i++) {
+        c[i] = chunk_make(i, SMALL);
+        must(store(w.s, &c[i], NOW, test_error()));
+        must(dsdn_chunks_drop(w.s, c[i].id, DSDN_DROP_TRASH, NOW + i * DAY, test_error()));
+    }
+    must(dsdn_chunks_empty_trash(w.s, NOW + 7 * DAY, is_other_than, c[1].id, test_error()));
+    must(dsdn_chunks_expire(w.s, NOW + 100 * DAY, NULL, test_error()));
+    assert_int_equal(count_files(&w, "trash").cnt, 3);
+    must(dsdn_chunks_empty_trash(w.s, NOW + 100 * DAY, is_other_than, c[1].id, test_error()));
+    assert_int_equal(dsdn_chunks_trash_read(w.s, c[1].id, 0, bytes, &len, NULL), DSDN_E_NOT_FOUND);
+
+    must(dsdn_chunks_usage(w.s, &usage, test_error()));
+    dsdn_chunks_set_quota(w.s, usage.reserve_bytes + usage.trash_bytes + 1); /* nearly full: the oldest goes */
+    must(dsdn_chunks_expire(w.s, NOW + 100 * DAY, NULL, test_error()));
+    assert_int_equal(dsdn_chunks_trash_read(w.s, c[0].id, 0, bytes, &len, NULL), DSDN_E_NOT_FOUND);
+    must(dsdn_chunks_trash_read(w.s, c[2].id, 0, bytes, &len, test_error()));
+    assert_int_equal(len, SMALL);
+    assert_memory_equal(bytes, c[2].bytes, SMALL);
+    check_usage(&w);
+    for (unsigned i = 0; i < 3; i++) free(c[i].bytes);
+    world_free(&w);
+}
+
 /* What may never come takes room as it comes; once it is wanted it has all of its room. */
 static void test_expected(void **state)
 {
@@ -676,7 +716,8 @@ int main(void)
         cmocka_unit_test(test_life),     cmocka_unit_test(test_false_root),
         cmocka_unit_test(test_identity), cmocka_unit_test(test_resume),
         cmocka_unit_test(test_folders),  cmocka_unit_test(test_damage),   cmocka_unit_test(test_scrub_pace),
-        cmocka_unit_test(test_trash),    cmocka_unit_test(test_full),
+        cmocka_unit_test(test_trash),
+        cmocka_unit_test(test_kept_trash),    cmocka_unit_test(test_full),
         cmocka_unit_test(test_expected), cmocka_unit_test(test_crumbs),
         cmocka_unit_test(test_index),    cmocka_unit_test(test_many),
         cmocka_unit_test(test_threads),

@@ -149,6 +149,25 @@ int dsdn_chunks_read(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_
     return 0;
 }
 
+int dsdn_chunks_trash_leaves(struct dsdn_chunks *store, const uint8_t chunk[32], uint8_t hashes[][32], uint32_t *cnt,
+                             uint32_t *size, struct dsdn_error *e)
+{
+    const struct file *f = file_of(store, chunk);
+    if (!f || !f->trash) return DSDN_E_NOT_FOUND;
+    *size = f->size;
+    return dsdn_chunks_leaves(store, chunk, hashes, cnt, e);
+}
+
+int dsdn_chunks_trash_read(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t leaf, uint8_t *bytes, size_t *len,
+                           struct dsdn_error *e)
+{
+    const struct file *f = file_of(store, chunk);
+    if (leaf || !f || !f->trash || !file_whole(f)) return dsdn_fail(e, DSDN_E_NOT_FOUND, "no such chunk in the trash");
+    memcpy(bytes, f->bytes, f->size);
+    *len = f->size;
+    return 0;
+}
+
 int dsdn_chunks_drop(struct dsdn_chunks *store, const uint8_t chunk[32], enum dsdn_chunk_drop how,
                      uint64_t time_ms, struct dsdn_error *e)
 {

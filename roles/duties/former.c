@@ -1,0 +1,61 @@
+#include "roles/duties/former.h"
+
+#include "log/hash.h"
+#include "roles/duties/retire.h"
+#include "roles/reducers.h"
+#include "roles/storage/placement.h"
+#include "roles/storage/queries.h"
+#include "roles/storage/stripe.h"
+
+enum { NODE_PLACES = 32 }; /* the RING line of table node */
+
+bool dsdn_chunk_lost(const struct dsdn_state *s, uint32_t chunk)
+{
+    return !dsdn_chunk_at(s, chunk)->live_cnt && dsdn_state_v3(s) && dsdn_chunk_short(s, chunk) &&
+           !dsdn_piece_rebuildable(s, chunk);
+}
+
+uint64_t dsdn_ring_distance(uint64_t place, const struct dsdn_row_node *node)
+{
+    uint8_t message[65], hash[32];
+    size_t len = dsdn_zero32(node->salt) ? 32 : 64;
+    uint64_t nearest = UINT64_MAX;
+    memcpy(message, node->id, 32);
+    memcpy(message + 32, node->salt, 32);
+    for (message[len] = 0; message[len] < NODE_PLACES / 4; message[len]++) {
+        dsdn_tagged("dsdn/ring/1", message, len + 1, hash);
+        for (uint32_t i = 0; i < 32; i += 8) {
+            uint64_t far = dsdn_load64(hash + i) - place;
+            if (far < nearest) nearest = far;
+        }
+    }
+    return nearest;
+}
+
+static bool may_have(const struct dsdn_state *s, uint32_t chunk, uint32_t node)
+{
+    const struct dsdn_row_node *n = dsdn_node_at(s, node);
+    return n->role == DSDN_NODE_ROLE_STORAGE && !n->unplaced && n->status != DSDN_NODE_CLOSED &&
+           dsdn_query_replica(s, chunk, node) == DSDN_NO_ROW;
+}
+
+uint32_t dsdn_former_holders(const struct dsdn_state *s, uint32_t chunk, uint32_t *nodes, uint32_t cap)
+{
+    const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
+    uint64_t place = dsdn_placement_place(dsdn_chunk_at(s, chunk)->chunk), distances[DSDN_FORMER_MAX];
+    uint32_t cnt = 0;
+    if (!cap || !dsdn_state_v3(s)) return 0;
+    for (uint32_t row = 0; row < t->row_end; row++) {
+        if (!dsdn_table_live(t, row) || !may_have(s, chunk, row)) continue;
+        uint64_t distance = dsdn_ring_distance(place, dsdn_node_at(s, row));
+        if (cnt == cap && distance >= distances[cnt - 1]) continue;
+        uint32_t at = cnt < cap ? cnt++ : cnt - 1;
+        for (; at && distance < distances[at - 1]; at--) {
+            distances[at] = distances[at - 1];
+            nodes[at] = nodes[at - 1];
+        }
+        distances[at] = distance;
+        nodes[at] = row;
+    }
+    return cnt;
+}
