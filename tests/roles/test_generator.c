@@ -130,7 +130,7 @@ static void sink_free(struct sink *s)
     free(s);
 }
 
-static const uint64_t version_2 = DSDN_PROTOCOL(2, 0, 0);
+static const uint64_t version_2 = DSDN_PROTOCOL(2, 0, 0), version_3 = DSDN_PROTOCOL(3, 0, 0);
 
 static void test_generator_repeats(void **unused)
 {
@@ -208,7 +208,7 @@ static void test_generated_logs(void **unused)
 }
 
 /* An event that a network without a primary can have, and that did not happen; NULL: there is none. */
-static const char *missing(const uint64_t *happened, uint32_t families)
+static const char *missing(const uint64_t *happened, uint64_t protocol, uint32_t families)
 {
     static const int impossible[] = {
         dsdn_EVENT_genesis_declared,       dsdn_EVENT_checkpoint_declared, /* no roots are given */
@@ -218,11 +218,17 @@ static const char *missing(const uint64_t *happened, uint32_t families)
         dsdn_EVENT_dkg_started,            dsdn_EVENT_dkg_round1_published, /* committees follow by decision */
         dsdn_EVENT_dkg_round2_published,   dsdn_EVENT_dkg_complaint,
         dsdn_EVENT_dispute_opened,         dsdn_EVENT_dispute_resolved}; /* members of committees behave */
+    static const int not_in_3[] = {dsdn_EVENT_rent_collected, dsdn_EVENT_replica_healed,          /* always rejected */
+                                   dsdn_EVENT_upgrade_adopted, dsdn_EVENT_sequencer_dismissed}; /* founders exist, members behave */
     for (uint32_t event = 0; event < dsdn_event_table.event_cnt; event++) {
         const struct dsdn_event_desc *e = &dsdn_event_table.events[event];
         bool possible = families & DSDN_GENERATE_PAID || dsdn_catalogue.level(e->type) < 2;
         for (size_t i = 0; i < sizeof impossible / sizeof *impossible; i++)
             possible = possible && impossible[i] != (int)event;
+        if (protocol < version_3)
+            possible = possible && dsdn_event_since(e, 1) < version_3;
+        else
+            for (size_t i = 0; i < sizeof not_in_3 / sizeof *not_in_3; i++) possible = possible && not_in_3[i] != (int)event;
         if (!possible && happened[event]) fail_msg("%s was OK", e->name);
         if (possible && !happened[event]) return e->name;
     }
@@ -243,14 +249,14 @@ static void everything_happens(uint64_t protocol, uint32_t families)
         if (s) sink_free(s);
         s = generate(o, true, false, hash);
         for (uint32_t event = 0; event < dsdn_event_table.event_cnt; event++) happened[event] += s->by_event[event];
-        name = missing(happened, families);
+        name = missing(happened, protocol, families);
     }
     const struct dsdn_state *st = dsdn_engine_state(s->engine);
     uint32_t status[5] = {0};
     for (uint32_t row = 0; row < st->tables[dsdn_TABLE_node].row_end; row++)
         status[dsdn_node_at(st, row)->status]++;
     assert_true(status[DSDN_NODE_ACTIVE] * 100 > st->tables[dsdn_TABLE_node].live_cnt * 90);
-    assert_true(st->tables[dsdn_TABLE_evidence].live_cnt >= 4);
+    assert_true(st->tables[dsdn_TABLE_evidence].live_cnt >= (protocol < version_3 ? 4u : 2u)); /* 3.0.0 accepts less evidence */
     assert_true(st->tables[dsdn_sys_TABLE_validator].live_cnt > 8);
     assert_true(dsdn_supply_sound(st));
     sink_free(s);
@@ -261,6 +267,7 @@ static void test_everything_happens(void **unused)
     (void)unused;
     everything_happens(0, 0);
     everything_happens(version_2, DSDN_GENERATE_ALL | DSDN_GENERATE_PAID);
+    everything_happens(version_3, DSDN_GENERATE_ALL | DSDN_GENERATE_PAID);
 }
 
 static int root_of(void *self, uint64_t sequence, uint8_t root[32], struct dsdn_error *e)
