@@ -1,6 +1,7 @@
 /* moves.c: replicas move between nodes under protocol 3.0.0, and no chunk is ever short of a copy meanwhile. */
 #include "tests/simulator/scenario.h"
 
+#include "net/server.h"
 #include "roles/chain/queries.h"
 #include "roles/reducers.h"
 #include "roles/storage/copies.h"
@@ -134,6 +135,124 @@ SCENARIO(moves_last_copy, 1)
     SIM_CHECK(dsdn_stake_of(state(), d->key.public_key, network.operator->key.public_key, DSDN_NODE_ROLE_STORAGE) == NODE_STAKE,
               "the node was slashed");
     USER_DOES(network.users[0], action_get, &single);
+    network_end();
+}
+
+static uint32_t lost_chunks(void)
+{
+    const struct dsdn_table *t = &state()->tables[dsdn_TABLE_chunk];
+    uint32_t cnt = 0;
+    for (uint32_t row = 0; row < t->row_end; row++) cnt += dsdn_table_live(t, row) && !dsdn_chunk_at(state(), row)->live_cnt;
+    return cnt;
+}
+
+/* The coordinator quarantines both honest holders, and the file is rebuilt on two other nodes.  These destroy it after the
+ * time of the trash is over.  The owner, a gateway and repair all get it from the former holders. */
+SCENARIO(moves_displaced, 1)
+{
+    struct test_file kept = {.name = "kept", .seed = seed, .size = 300000, .copies = 2, .is_public = true};
+    struct test_file deleted = {.name = "deleted", .seed = seed + 1, .size = 100000, .copies = 2};
+    network_create(seed, (struct network_plan){.version = 3, .nodes = 2, .users = 1, .gateway = true});
+    network_start();
+    USER_DOES(network.users[0], action_put, &kept);
+    USER_DOES(network.users[0], action_put, &deleted);
+    struct daemon *honest[2] = {network.nodes[0], network.nodes[1]}, *accomplices[2] = {node_add(), node_add()};
+    struct daemon *newcomers[2] = {node_new(), node_new()}; /* they follow the log, and register at the end */
+    for (int i = 0; i < 2; i++) {
+        machine_cut(network.coordinator->machine, honest[i]->machine, true);
+        SIM_AWAIT(!node_of(honest[i])->replica_cnt, 3 * HOUR);
+    }
+    for (int i = 0; i < 2; i++) { /* the owner follows the log before Celestia prunes it */
+        sim_set_idle(HOUR);
+        sim_run(4 * DAY);
+        sim_set_idle(SECOND);
+        USER_DOES(network.users[0], action_get, &deleted);
+    }
+    USER_DOES(network.users[0], action_delete, &deleted);
+    for (int i = 0; i < 2; i++) {
+        SIM_AWAIT(machine_disk_bytes(honest[i]->machine, "chunks/trash") < kept.size + deleted.size, 3 * HOUR);
+        SIM_CHECK(machine_disk_bytes(honest[i]->machine, "chunks/trash") >= kept.size, "the former holder dropped the file");
+        SIM_CHECK(!node_of(honest[i])->replica_cnt && !has_file(honest[i], &kept), "it is still a holder");
+    }
+
+    for (int i = 0; i < 2; i++) machine_lose_power(accomplices[i]->machine);
+    USER_DOES(network.users[0], action_get, &kept);
+
+    for (int i = 0; i < 4; i++) machine_cut(newcomers[i / 2]->machine, honest[i % 2]->machine, true); /* no repair yet */
+    for (int i = 0; i < 2; i++) USER_DOES(network.users[0], action_register, newcomers[i]);
+    SIM_AWAIT(lost_chunks() == chunk_cnt(), 6 * HOUR);
+    char target[100] = "/object/";
+    dsdn_hex_encode(kept.object, 32, target + strlen(target));
+    struct response r = http_get(network.users[0]->machine, network.gateway, target);
+    SIM_CHECK(r.status == 200 && r.len == kept.size && test_file_matches(&kept, 0, (const uint8_t *)r.body, r.len),
+              "the gateway answers %ld", r.status);
+
+    sim_set_idle(MINUTE);
+    sim_run(10 * MINUTE);
+    for (int i = 0; i < 4; i++) machine_cut(newcomers[i / 2]->machine, honest[i % 2]->machine, false);
+    for (uint64_t begun_ms = sim.now_ms; lost_chunks();) { /* an assignment needs a fresh probe, and so prompt ticks */
+        SIM_CHECK(sim.now_ms - begun_ms < 26 * HOUR, "the file was not repaired");
+        sim_set_idle(MINUTE);
+        sim_run(7 * MINUTE);
+        sim_set_idle(SECOND);
+        sim_run(2 * MINUTE);
+    }
+    USER_DOES(network.users[0], action_get, &kept);
+    network_end();
+}
+
+enum { CENSOR_PORT = 8000, CENSORED_FILES = 20 };
+
+static void accept_and_drop(void *self, struct dsdn_request *r)
+{
+    (void)self;
+    dsdn_answer(r, 202, "text/plain", "", 0);
+}
+
+static int censor_run(void *argument, struct dsdn_error *error)
+{
+    static const struct dsdn_route routes[] = {{.method = "POST", .path = "/bundles", .answer = accept_and_drop}, {.method = NULL}};
+    uv_loop_t loop;
+    struct dsdn_server *server;
+    (void)argument;
+    SIM_CHECK(!uv_loop_init(&loop), "no loop");
+    int rc = dsdn_server_new(&(struct dsdn_server_options){.loop = &loop, .host = "0.0.0.0", .port = CENSOR_PORT, .routes = routes},
+                             &server, error);
+    while (!rc) {
+        uv_run(&loop, UV_RUN_NOWAIT);
+        sim_run(SECOND);
+    }
+    return rc;
+}
+
+/* The sequencer quarantines the only holder of some files, and accepts its transactions without ever including one.  The
+ * node's key has no tokens.  It proves every replica by free forced inclusion, and is not slashed. */
+SCENARIO(moves_censored, 1)
+{
+    network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 1, .parameters = "abandon_ms=3600000"});
+    network_start();
+    for (uint32_t i = 0; i < CENSORED_FILES; i++) {
+        struct test_file file = {.seed = seed + i, .size = 2000, .copies = 1};
+        (void)snprintf(file.name, sizeof file.name, "file-%u", i);
+        USER_DOES(network.users[0], action_put, &file);
+    }
+    struct daemon *d = network.nodes[0], *censor = daemon_new(DAEMON_GATEWAY, "censor");
+    char url[40];
+    (void)snprintf(url, sizeof url, "%.*s:%d", (int)(strrchr(censor->url, ':') - censor->url), censor->url, CENSOR_PORT);
+    struct process *dropping = process_start(censor->machine, censor_run, NULL);
+    daemon_stop(d);
+    d->options.host.coordinator = url;
+    machine_cut(network.coordinator->machine, d->machine, true);
+    daemon_start(d);
+    for (int i = 0; i < 2; i++) node_add();
+
+    SIM_AWAIT(node_of(d)->prove_until, 3 * HOUR);
+    sim_set_idle(MINUTE);
+    SIM_AWAIT(!node_of(d)->replica_cnt, DAY);
+    sim_set_idle(SECOND);
+    SIM_CHECK(!daemon_host(d)->post.away_ms && daemon_host(d)->post.direct, "the node was not censored");
+    SIM_CHECK(!node_of(d)->forfeit_ms && !lost_chunks() && all_staying(), "the node was slashed, or a chunk is lost");
+    process_kill(dropping);
     network_end();
 }
 
