@@ -20,6 +20,7 @@
 
 enum { LOGS = 2000 };
 enum { COVERED_FROM = 2000 }; /* logs from which on everything must have occurred */
+enum { RARE_FROM = 24000 };   /* the same for the rare situations of 3.0.0 */
 enum { SHARE_V3 = 4 };        /* one log that reaches 3.0.0 for so many others */
 
 static uint64_t setting(const char *name, uint64_t otherwise)
@@ -124,7 +125,8 @@ static bool covered(const struct coverage *c, bool v3)
     for (unsigned i = 0; dsdn_catalogue.deadlines[i].name; i++)
         if (told(dsdn_catalogue.deadlines[i].kind) && is_v3(dsdn_catalogue.deadlines[i].name) == v3 && !c->fired[i])
             missing++, print_error("deadline %s never fired\n", dsdn_catalogue.deadlines[i].name);
-    for (unsigned i = v3 ? FIRST_SIGHT_V3 : 0; i < (v3 ? SIGHTS : FIRST_SIGHT_V3); i++)
+    unsigned end = !v3 ? FIRST_SIGHT_V3 : c->logs < RARE_FROM ? FIRST_RARE_SIGHT : SIGHTS;
+    for (unsigned i = v3 ? FIRST_SIGHT_V3 : 0; i < end; i++)
         if (!c->sights[i]) missing++, print_error("never seen: %s (%s)\n", sights[i][1], sights[i][0]);
     if (!c->takeovers || !c->next_epochs || !c->invalid)
         missing++, print_error("no takeover, no change of epoch, or no batch that is not valid\n");

@@ -277,6 +277,7 @@ verdict reward_collected(struct twin *t)
     if (last && !earned) return unmet("REWARD_TOO_SMALL");
     if (last && receipt_known(t, &debt)) return LIMIT;
 
+    if (resumes) saw(t, GATHER_CONTINUED);
     if (!last) put_bytes(pot, "cursor", piece[n - 1]->key.bytes, 32);
     if (!last && !resumes) set(pot, "gather_ms", t->now);
     for (uint32_t i = 0; i < n; i++) more(pot, "funds", gather(t, piece[i], false));
@@ -347,6 +348,7 @@ void pot_draw(struct twin *t, const uint8_t *subject)
         if (visited == AT_ONCE) {
             struct key k = key_pair(subject, after);
             deadline_set(t, CLOCK_TIME, t->now, POT_DRAW, k.bytes, k.len);
+            saw(t, DRAW_CONTINUED);
             return;
         }
         after = replica->key.bytes;

@@ -145,13 +145,16 @@ enum {
     X(SILENCE_SLASHED, "a defender was slashed for silence")                                                 \
     X(MOVES_PAID, "a challenger who lost paid for the gas of the moves")                                     \
     X(NEXT_DEFENDER, "a game went on against the next seat")                                                 \
-    X(HELD_FOR_PLEDGE, "a withdrawal waited for a game that the node may have to defend")
+    X(HELD_FOR_PLEDGE, "a withdrawal waited for a game that the node may have to defend")   \
+    X(GATHER_CONTINUED, "a collection needed another event")                                                 \
+    X(DRAW_CONTINUED, "a draw needed another deadline")
 enum sight {
 #define X(name, doc) name,
     TWIN_SIGHTS(X) TWIN_SIGHTS_V3(X)
 #undef X
     SIGHTS,
-    FIRST_SIGHT_V3 = FROM_1
+    FIRST_SIGHT_V3 = FROM_1,
+    FIRST_RARE_SIGHT = GATHER_CONTINUED /* only long runs meet these */
 };
 
 struct twin;

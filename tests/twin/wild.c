@@ -153,7 +153,11 @@ void wild_say(struct wild *w, const struct draft *d)
     static uint8_t payload[WILD_PAYLOAD];
     uint32_t len;
     if (!payload_of(d, payload, &len)) return; /* bent out of shape */
-    struct played_bundle *bundle = bundle_for(w, d->author);
+    struct played_bundle *bundle = d->stranger ? played_bundle_add(w->batch, DSDN_BUNDLE_POOL) : bundle_for(w, d->author);
+    if (d->stranger) {
+        memcpy(bundle->author, d->stranger, 32);
+        bundle->nonce = w->event_cnt;
+    }
     sign_payload(w, d, bundle->nonce, payload, len);
     played_event_add(bundle, dsdn_event_table.events[d->event].type, d->version, payload, len);
     remember(w, d, payload, len);
@@ -384,7 +388,7 @@ bool wild_next(struct wild *w, struct played_batch *b)
     w->batch = b;
     w->room_used = 0;
     /* The scripts of 3.0.0 need a fair clock that runs: small steps of time, and an origin that keeps up. */
-    bool prompt = w->reaches_3 && w->event_target == UINT32_MAX && !one_in(w, 12);
+    bool prompt = w->reaches_3 && w->event_target == UINT32_MAX && (w->theme == WILD_TENANTS || !one_in(w, 12));
     b->time_ms = w->now = next_time(w, prompt);
     if (head_number(w, "has_primary")) next_origin(w, b, prompt);
     w->slept_ms = w->sleep_ms;

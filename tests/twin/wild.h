@@ -39,6 +39,7 @@ enum wild_theme {
     WILD_LEAVING, /* from here on, only in logs that reach protocol 3.0.0 */
     WILD_STRIPES,
     WILD_BACKLOG,
+    WILD_TENANTS,
     WILD_THEMES
 };
 
@@ -70,6 +71,7 @@ enum { WILD_ROOM = 1 << 17, WILD_MEMORY = 12, WILD_PAYLOAD = 70000 };
 struct draft {
     int event;  /* number in the catalogue */
     int author; /* a person, or NOBODY */
+    const uint8_t *stranger; /* if not NULL, the author instead: an id without a key */
     uint8_t version;
     union dsdn_decoded d;
 };

@@ -123,7 +123,7 @@ static const uint16_t favourites[WILD_THEMES] = {
     [WILD_UNBONDING] = CHAIN,   [WILD_CROWD] = STORE,
     [WILD_SWEEP] = NODE,        [WILD_FULL] = STORE,
     [WILD_RENT] = RENT | STORE, [WILD_WORK] = WORK | SEATED,
-    [WILD_LEAVING] = NODE | STORE, [WILD_STRIPES] = STORE, [WILD_BACKLOG] = CHAIN,
+    [WILD_LEAVING] = NODE | STORE, [WILD_STRIPES] = STORE, [WILD_BACKLOG] = CHAIN, [WILD_TENANTS] = RENT,
 };
 
 void wild_empty(struct wild *w, struct draft *d, int event)

@@ -218,7 +218,7 @@ void wild_begin(struct wild *w, uint64_t seed, struct played_log *log)
     w->move_at = (uint32_t)below(w, 60);
     w->steady = one_in(w, w->theme == WILD_FAULTS || w->paid ? 2 : 8);
     w->relives = one_in(w, 2);
-    w->verified = below(w, 16) == 0;
+    w->verified = below(w, 16) == 0 && w->theme != WILD_TENANTS;
     w->event_target = UINT32_MAX;
     w->node_cnt = 3 + (uint32_t)below(w, 6);
     w->zone_cnt = 1 + (uint32_t)below(w, 4);
@@ -231,6 +231,7 @@ void wild_begin(struct wild *w, uint64_t seed, struct played_log *log)
     if (w->theme == WILD_LEAVING || w->theme == WILD_STRIPES || (w->reaches_3 && w->theme == WILD_WORK))
         w->node_cnt = 6 + (uint32_t)below(w, 5);
     if (w->theme == WILD_BACKLOG) level = 1;
+    if (w->theme == WILD_TENANTS) w->node_cnt = 1;
     uint64_t founders = w->theme >= WILD_PENDING ? 1 : below(w, FOUNDER_CNT + 1);
     if (w->course == WILD_MOVES && !founders && !w->reaches_3) founders = 1;
     uint64_t quorum = below(w, 4) ? 1 + below(w, 5) : 0;
@@ -243,7 +244,7 @@ void wild_begin(struct wild *w, uint64_t seed, struct played_log *log)
         .quorum_members = sorted_people(w, QUORUM, (uint32_t)quorum),
         .quorum_threshold_pct = quorum ? percents[below(w, 6)] : 0,
         .chain_profile = DSDN_PROFILE_DEVNET,
-        .feature_level = (uint8_t)(w->paid ? 2 - (seed % 15 == 7) : level != 0),
+        .feature_level = (uint8_t)(w->paid ? 2 - (seed % 15 == 7 && w->theme != WILD_TENANTS) : level != 0),
         .genesis_time = 1000000,
         .founder_keys = sorted_people(w, FOUNDERS, (uint32_t)founders),
         .founder_m = founders ? (uint8_t)(1 + below(w, founders < 3 ? founders : 3)) : 0,

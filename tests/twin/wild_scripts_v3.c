@@ -244,6 +244,32 @@ static bool scene_top_up(struct wild *w, struct draft *d, uint32_t i)
     return one_in(w, 3) && scene_rent(w, d, i);
 }
 
+/* More owners than one collection reaches store a chunk each on the same node: rent, object and chunk in turn. */
+enum { TENANTS = 300 };
+
+static bool scene_tenant(struct wild *w, struct draft *d, uint32_t i)
+{
+    const uint8_t *tenant = thing(w, "tenant", 100 + i / 3);
+    if (i % 3 == 0) {
+        uint32_t payer = 0;
+        while (payer + 1 < WALLET_CNT && twin_spendable(w->twin, w->now, id_of(WALLETS + payer)) < 1000000) payer++;
+        scene_rent(w, d, payer);
+        *EVENT_OF(d, rent_paid) = (struct dsdn_ev_rent_paid){.owner = tenant, .amount = {0, 20000}};
+        return true;
+    }
+    (i % 3 == 1 ? scene_object : scene_chunk)(w, d, 0);
+    if (i % 3 == 1) EVENT_OF(d, object_declared)->owner = tenant;
+    if (i % 3 == 1) EVENT_OF(d, object_declared)->size = 100000;
+    d->stranger = tenant;
+    return true;
+}
+
+static bool scene_reward_again(struct wild *w, struct draft *d, uint32_t i)
+{
+    (void)i;
+    return scene_reward(w, d, 0);
+}
+
 /* ---- work ---- */
 
 static bool scene_submit_redundant(struct wild *w, struct draft *d, uint32_t i)
@@ -406,10 +432,23 @@ static const struct phase work[] = {NODES_READY,
 
 static const struct phase backlog[] = {ALSO(scene_flood, 2000), EACH(scene_hibernate, 1), {0}};
 
+static const struct phase tenants[] = {NODES_READY,
+                                       THEN(scene_tenant, 3 * TENANTS),
+                                       THEN(scene_refill, TENANTS),
+                                       THEN(scene_prove, TENANTS),
+                                       THEN(scene_prove, TENANTS),
+                                       THEN(scene_cheap, 1),
+                                       EACH(scene_reward_again, 4),
+                                       EACH(scene_sign, 1),
+                                       EACH(scene_sign, 1),
+                                       EACH(scene_wait, 1),
+                                       THEN(scene_prove, TENANTS),
+                                       {0}};
+
 /* The other themes have the script of the earlier versions. */
 const struct phase *const wild_scripts_v3[WILD_THEMES] = {
     [WILD_MIXED] = nodes_only, [WILD_NODES] = nodes_only, [WILD_CHAIN] = nodes_only, [WILD_STORAGE] = storage,
     [WILD_FAULTS] = faults,    [WILD_CROWD] = crowd,      [WILD_SWEEP] = sweep,      [WILD_FULL] = full,
     [WILD_RENT] = rent,        [WILD_WORK] = work,        [WILD_LEAVING] = leaving,  [WILD_STRIPES] = stripes,
-    [WILD_BACKLOG] = backlog,
+    [WILD_BACKLOG] = backlog,  [WILD_TENANTS] = tenants,
 };

@@ -20,6 +20,7 @@ static enum wild_theme theme_of(uint64_t number)
                                             WILD_WORK,    WILD_FAULTS, WILD_COMMITTEE};
     static const enum wild_theme rare[] = {WILD_MIXED, WILD_NODES,   WILD_CHAIN,     WILD_CROWD,    WILD_FALLBACK, WILD_SWEEP,
                                            WILD_CHAIN, WILD_PENDING, WILD_UNBONDING, WILD_UPGRADES, WILD_CROWD,    WILD_FULL};
+    if (number % 2048 == 527) return WILD_TENANTS; /* takes seconds */
     if (number % 256 == 15) return WILD_BACKLOG;
     return number % 16 < 13 ? usual[number % 16] : rare[(number / 16 * 3 + number % 16 - 13) % 12];
 }
@@ -32,6 +33,7 @@ void wild_plan_v3(struct wild *w)
     w->gas = one_in(w, 2);
     if (w->theme == WILD_SWEEP && !one_in(w, 3)) w->first_version = 1; /* one of its chunks gets the key zero */
     if (w->theme == WILD_BACKLOG) w->first_version = 3, w->gas = w->paid = false;
+    if (w->theme == WILD_TENANTS) w->first_version = 3, w->gas = false, w->paid = true;
     w->course = w->first_version == 1 ? WILD_MOVES : WILD_BEGINS_AT_2;
     w->by_way_of_2 = w->first_version == 1 && w->theme != WILD_SWEEP && one_in(w, 3);
     w->upgrade_at = (w->theme == WILD_SWEEP ? 60 : w->theme == WILD_WORK ? 35 : 20) + (uint32_t)below(w, 50);
@@ -100,6 +102,12 @@ uint32_t wild_genesis_v3(struct wild *w, struct wild_setting *settings, uint32_t
     if (w->theme == WILD_BACKLOG) {
         cnt = put(settings, cnt, "affinity_window_ms", 1000000000);
         cnt = put(settings, cnt, "deadline_budget", 1);
+    }
+    if (w->theme == WILD_TENANTS) {
+        cnt = put(settings, cnt, "row_fee", 0);
+        cnt = put(settings, cnt, "storage_price", 10000000000);
+        cnt = put(settings, cnt, "answer_ms", 5000);
+        cnt = put(settings, cnt, "claim_ms", 1000000);
     }
     qsort(settings, cnt, sizeof *settings, by_name);
     return cnt;
