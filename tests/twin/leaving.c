@@ -137,7 +137,9 @@ void lose(struct twin *t, struct fact *replica)
     set(replica, "earns_ms", earned_ms);
     set(replica, "leaving", STAYS);
     if (!judged(t) || !is_unreadable(t, chunk_of(t, replica->key.bytes))) return;
-    set(replica, "deadline_ms", clock_after(t, "abandon_ms"));
+    struct fact *node = node_of(t, replica->key.bytes + 32);
+    set(node, "prove_until", larger(clock_after(t, "abandon_ms"), later(get(node, "prove_until"), setting(t, "direct_free_ms") / 4)));
+    set(replica, "deadline_ms", get(node, "prove_until"));
     deadline_set(t, CLOCK_OBJECTION, get(replica, "deadline_ms"), ABANDON_END, replica->key.bytes, 64);
 }
 

@@ -352,7 +352,9 @@ bool has_part(struct twin *t, const uint8_t *author, bool answering)
     if (node && answering && get(node, "status") == ACTIVE &&
         (get(node, "role") == 1 || get(node, "role") == 2))
         return true;
-    if (node && answering && get(node, "held_until") > reading(t, get(h, "time_ms")) && holds_replicas(t, node)) return true;
+    if (node && answering && larger(get(node, "held_until"), get(node, "prove_until")) > reading(t, get(h, "time_ms")) &&
+        holds_replicas(t, node))
+        return true;
     if (facts_by_id(&t->facts, "validator", author) || is_founder(t, author)) return true;
     if (same(author, get_bytes(h, "authority"))) return true;
     if (get(h, "next_epoch") && same(author, get_bytes(h, "next_authority"))) return true;
