@@ -27,6 +27,7 @@ enum step {
     DRAWN_NOTHING,
     CLAIMED,
     PAID,
+    PAID_WITH_SEQUENCER,
     NEXT_SIGNATURE,
     NEXT_DRAW,
     NEXT_CLAIM,
@@ -102,6 +103,11 @@ static const struct {
               "(10 %% plus the rounding remainder)",
               "dari %s token, %s untuk operator %s (70 %%), %s untuk validator (20 %%), %s untuk kas (10 %% "
               "dan sisa pembulatan)"},
+    [PAID_WITH_SEQUENCER] = {"paid",
+                             "of %s tokens, %s went to the operator %s (70 %%), %s to the validators (20 %%), %s to the sequencer "
+                             "and the treasury (10 %% plus the rounding remainder)",
+                             "dari %s token, %s untuk operator %s (70 %%), %s untuk validator (20 %%), %s untuk otoritas dan kas "
+                             "(10 %% dan sisa pembulatan)"},
     [NEXT_SIGNATURE] = {"next",
                         "the sequencer must sign it by %s, or it is refunded to the payer",
                         "otoritas harus menandatanganinya; jika belum pada %s, uangnya kembali ke pembayar"},
@@ -330,7 +336,8 @@ void money_story_receipt(struct money_story *m, const struct dsdn_state *s, uint
         tell(m, CLAIMED, 0, date(&w, dsdn_clock_wall(s, r->due_ms)));
     if (r->paid_ms && !was->paid_ms) {
         struct dsdn_reward_split split = dsdn_reward_split(r->paid);
-        tell(m, PAID, r->paid_ms, units(&w, 0, r->paid), units(&w, 1, split.node), key(&w, 0, r->payee),
+        bool shared = dsdn_state_v3(s) && DSDN_SETTING(s, publisher_reward_bps);
+        tell(m, shared ? PAID_WITH_SEQUENCER : PAID, r->paid_ms, units(&w, 0, r->paid), units(&w, 1, split.node), key(&w, 0, r->payee),
              units(&w, 2, split.validators), units(&w, 3, split.treasury));
     }
 }

@@ -118,6 +118,28 @@ static int print_copies(const struct report *r, uint32_t object, const char *pre
     return rc;
 }
 
+static bool among(uint32_t node, const uint32_t *nodes, uint32_t cnt)
+{
+    while (cnt--)
+        if (nodes[cnt] == node) return true;
+    return false;
+}
+
+/* Why a node that may store data is not given this chunk. */
+static const char *obstacle(const struct report *r, uint32_t chunk, uint32_t node)
+{
+    const struct dsdn_state *s = r->state;
+    const uint32_t *failed = NULL;
+    uint32_t nodes[DSDN_STRIPE_NODES];
+    struct dsdn_stripe stripe;
+    if (dsdn_node_at(s, node)->retiring) return "retiring";
+    if (dsdn_node_at(s, node)->unplaced) return "joining";
+    if (!dsdn_stripe_of(s, chunk, &stripe)) return "free";
+    uint32_t failed_cnt = dsdn_rebuild_failures(s, chunk, &failed);
+    if (among(node, failed, failed_cnt)) return TR(r, "could not decode it");
+    return among(node, nodes, dsdn_stripe_nodes(s, &stripe, nodes)) ? TR(r, "has another piece of its stripe") : "free";
+}
+
 static void print_refusals(const struct report *r, uint32_t chunk, uint64_t now_ms)
 {
     const struct dsdn_state *s = r->state;
@@ -127,8 +149,7 @@ static void print_refusals(const struct report *r, uint32_t chunk, uint64_t now_
         if (dsdn_query_replica(s, chunk, node) != DSDN_NO_ROW) continue;
         fprintf(r->out, "    ");
         print_node(r, node);
-        const char *state = dsdn_node_at(s, node)->retiring ? "retiring" : dsdn_node_at(s, node)->unplaced ? "joining" : "free";
-        fprintf(r->out, "  %s\n", no ? dsdn_code_name(&dsdn_catalogue, DSDN_OUTCOME_CODE(no)) : state);
+        fprintf(r->out, "  %s\n", no ? dsdn_code_name(&dsdn_catalogue, DSDN_OUTCOME_CODE(no)) : obstacle(r, chunk, node));
     }
 }
 

@@ -35,7 +35,7 @@ static int tell_upload(const struct dsdn *a, const struct quote *q, const struct
     say_line(spoken("file         %s"), SPOKEN_COUNTED(q->size, "byte", "bytes"));
     if (pieces) {
         say_line(spoken("stored       %llu bytes: %u pieces, in %s"), (unsigned long long)q->stored, q->chunks,
-                 SPOKEN_COUNTED(plan.zones, "zone", "zones"));
+                 SPOKEN_COUNTED(plan.zones < q->chunks ? plan.zones : q->chunks, "zone", "zones"));
     } else {
         say_line(spoken("sent         %llu bytes in %s; the nodes make the other copies"), (unsigned long long)q->stored,
                  SPOKEN_COUNTED(q->chunks, "chunk", "chunks"));

@@ -254,6 +254,8 @@ static const struct {
     {"stores it, and has been challenged to prove it", "menyimpannya, dan diminta menunjukkannya"},
     {"will be assigned next", "berikutnya menerimanya"},
     {"no node has a live replica: only its owner can upload it", "belum ada node yang menunjukkannya: hanya pemiliknya dapat mengirimnya"},
+    {"could not decode it", "tidak dapat mendekodenya"},
+    {"has another piece of its stripe", "sudah menyimpan potongan lain dari stripe-nya"},
     {"%u more needed, but no other node can take it:", "masih kurang %u, dan tidak ada node lain yang dapat menerimanya:"},
 };
 

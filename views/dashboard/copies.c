@@ -3,6 +3,7 @@
 
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "roles/storage/stripe.h"
 #include "statemachine/clock.h"
 
 /* What was seen of a file. */
@@ -117,12 +118,33 @@ static int look_at(struct history *h, const struct dsdn_state *s, uint32_t row, 
         l.coming = (uint8_t)(k->holders_cnt - c.live_cnt);
         l.from = c.last ? c.last->heal_from : DSDN_NO_ROW;
         l.to = c.to;
+        struct dsdn_stripe stripe;
+        l.piece = dsdn_stripe_of(s, row, &stripe);
+        l.decodable = l.piece && dsdn_stripe_live(s, &stripe) >= stripe.k;
         l.until_ms = until(s, row, &c);
         rc = spans_set(&h->lacks, point, &l.span, error);
     }
     h->now.lacking += counts(spans_now(&h->lacks, number));
     remember(h, p, &c);
     return rc;
+}
+
+/* A piece was lost or became live, which decides whether the missing pieces of its stripe can be decoded. */
+static int look_at_stripe(struct history *h, const struct dsdn_state *s, uint32_t row, struct dsdn_error *error)
+{
+    struct dsdn_stripe stripe;
+    if (!dsdn_stripe_of(s, row, &stripe)) return DSDN_OK;
+    for (uint32_t i = 0; i < stripe.n; i++) {
+        uint32_t other = stripe.piece[i];
+        if (i == stripe.row || other == DSDN_NO_ROW) continue;
+        const uint32_t *of = history_room(&h->part_of, other, sizeof *of, error);
+        if (!of) return DSDN_E_NO_MEMORY;
+        if (!*of || !spans_now(&h->lacks, *of - 1)) continue;
+        if (!dsdn_equal32(history_part(h, *of - 1)->key, dsdn_chunk_at(s, other)->chunk)) continue; /* a reused row */
+        int rc = look_at(h, s, other, *of - 1, error);
+        if (rc) return rc;
+    }
+    return DSDN_OK;
 }
 
 /* ---- rows that changed ---- */
@@ -159,7 +181,8 @@ int history_chunk(struct history *h, const struct dsdn_state *s, uint32_t row, s
         if (rc) return rc;
         *of = number + 1;
     }
-    return look_at(h, s, row, *of - 1, error);
+    int rc = look_at(h, s, row, *of - 1, error);
+    return rc ? rc : look_at_stripe(h, s, row, error);
 }
 
 /* What a file wants of all its chunks changed. */

@@ -9,7 +9,7 @@ import {brief, called, count, draw, figure, find, make, section, size, some, spa
  * @typedef {import('./behind.js').Event} Event
  * @typedef {import('./behind.js').Behind} Behind
  * @typedef {{chunk: string, live: number, wanted: number, coming: number, cause: string, lost: Node | null, status: string | null,
- *   since: number, from: Node | null, to: Node | null, until_ms: number | null}} Lack
+ *   piece: boolean, decodable: boolean, since: number, from: Node | null, to: Node | null, until_ms: number | null}} Lack
  * @typedef {Lack & {file: string, owner: string, size: number, chunks: number, short: number}} File
  * @typedef {Lack & {file: string, index: number, size: number}} Copy
  * @typedef {import('./parts.js').Place & {
@@ -28,7 +28,8 @@ const chunk = (l, title) => ({title, note: 'Events about the replicas of this ch
 const copies = (l) => {
   const text = `${l.live} of ${l.wanted}` + (l.coming ? `, ${l.coming} pending` : '');
   const marks = Array.from({length: l.wanted}, (_, i) => make('i', {class: i < l.live ? 'live' : i < l.live + l.coming ? 'coming' : ''}));
-  return make('span', {class: l.live || l.cause === 'new' ? 'copies' : 'copies none', title: text}, make('span', {'aria-hidden': 'true'}, ...marks), ` ${l.live} of ${l.wanted}`);
+  return make('span', {class: l.live || l.decodable || l.cause === 'new' ? 'copies' : 'copies none', title: text}, make('span', {'aria-hidden': 'true'}, ...marks),
+    l.piece ? ' piece missing' : ` ${l.live} of ${l.wanted}`);
 };
 /** @param {Lack} l */
 const cause = (l) => {
@@ -40,6 +41,8 @@ const cause = (l) => {
 /** @param {Lack} l */
 const next = (l) => {
   const since = `since batch ${count(l.since)}; `;
+  if (l.decodable && l.cause !== 'new' && l.cause !== 'filling')
+    return make('small', {}, since + (l.coming && l.to ? `${called(l.to)} rebuilds it` : 'a spare node can rebuild it') + ' from the other pieces');
   if (l.coming && l.to) return make('small', {}, since + (l.from ? `copying from ${called(l.from)} to ` : 'uploading to ') + called(l.to));
   return make('small', {}, since + (l.live || l.cause === 'new' ? 'no new node is assigned yet' : 'only its owner or that node can restore it'));
 };
@@ -64,7 +67,7 @@ const files = (s, health) => {
 const healing = (s) => {
   const h = s.healing, rows = h.list.map((copy) => make('tr', {},
     make('th', {scope: 'row'}, leads(brief(copy.file), chunk(copy, `Chunk ${copy.index} of ${copy.file.slice(0, 10)}`)), make('small', {}, `chunk ${copy.index}, ${size(copy.size)}`)),
-    make('td', {class: 'number'}, until(copy.until_ms, s)), make('td', {class: 'wide'}, (copy.from ? called(copy.from) : 'the owner') + ' → ', nodeLink(copy.to))));
+    make('td', {class: 'number'}, until(copy.until_ms, s)), make('td', {class: 'wide'}, (copy.decodable && copy.lost ? 'the other pieces' : copy.from ? called(copy.from) : 'the owner') + ' → ', nodeLink(copy.to))));
   const pace = h.bytes_per_second ? `${size(h.bytes_per_second)}/s recently` : 'No recent repairs';
   section('healing', 'Repairs in progress', h.copies ? `${some(h.copies, 'replica')}, ${size(h.bytes)}; ${pace}` : pace,
     rows.length ? table(['File', '#Due', 'Source and target'], rows, 'Repairs') : make('p', {class: 'empty'}, 'No repairs are needed.'));

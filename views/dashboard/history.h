@@ -36,7 +36,9 @@ struct lack {
     uint8_t live, wanted, coming, cause;
     uint32_t lost;     /* a node, or DSDN_NO_ROW, as ... */
     uint32_t from, to; /* ... these: of the copy that is under way and due last */
-    uint32_t status;   /* of `lost` */
+    uint16_t status;   /* of `lost` */
+    bool piece;        /* it belongs to an erasure-coded stripe, */
+    bool decodable;    /* whose other live pieces determine it */
     uint64_t until_ms; /* copies under way are due, or the owner's time to bring it is over; 0: no such time */
     uint64_t since;    /* the batch behind which it was lost, or declared */
 };

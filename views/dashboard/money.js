@@ -34,7 +34,7 @@ const reason = (why) => {
 const payment = (r) => ({title: 'Receipt ' + r.receipt.slice(0, 10), note: `${tokens(r.units)} tokens for ${r.kind} by ${called(r.node)}. Latest events first.`,
   ...paid(r.receipt), command: why('receipt', r.receipt)});
 /** @param {Receipt} r */
-const receipt = (r) => make('li', {class: r.stage === 'given_back' ? 'no' : ''}, make('span', {class: 'amount'}, tokens(r.units)), make('span', {}, make('strong', {}, r.stage === 'given_back' ? 'refunded' : r.stage), ' ',
+const receipt = (r) => make('li', {class: r.stage === 'given_back' ? 'no' : ''}, make('span', {class: 'amount'}, tokens(r.units)), make('span', {}, make('strong', {}, r.stage === 'given_back' ? 'not paid' : r.stage), ' ',
   leads(make('span', {}, 'receipt ', brief(r.receipt)), payment(r)), make('small', {}, `${r.kind} by ${called(r.node)} · ${time(r.time_ms)}`), r.cause ? make('small', {}, reason(r)) : null));
 /** The receipts of a node, of who pays, or one of them, and their events. @param {string} key @returns {Pick<Behind, 'key' | 'events' | 'rows'>} */
 const paid = (key) => ({key, events: 'payments', rows: {question: 'receipts?key=' + key,
@@ -53,19 +53,19 @@ const nodes = (m) => {
     return make('tr', {}, make('th', {scope: 'row'}, leads(called(one.node), nodeMoney(one.node)), ' ', mark(one.node), make('small', {}, one.node.zone), one.meaning ? make('small', {class: 'no'}, 'cannot be paid now: ' + one.meaning) : null),
       make('td', {class: 'number'}, make('strong', {}, tokens(one.earned)), make('small', {}, some(one.paid.count, 'receipt'))),
       make('td', {class: 'number', 'data-name': 'pending'}, way.count ? tokens(way.units) : '–', later),
-      make('td', {class: 'number' + (back.count ? ' no' : ''), 'data-name': 'refunded'}, back.count ? tokens(back.units) : '–', back.count ? make('small', {}, some(back.count, 'receipt')) : null));
+      make('td', {class: 'number' + (back.count ? ' no' : ''), 'data-name': 'not paid'}, back.count ? tokens(back.units) : '–', back.count ? make('small', {}, some(back.count, 'receipt')) : null));
   });
   section('earned', 'Node earnings', n.count > rows.length ? `Top ${rows.length} of ${count(n.count)} nodes; ${tokens(n.earned)} tokens in total` :
     `${some(n.count, 'node')}; ${tokens(n.earned)} tokens in total`,
-  rows.length ? table(['Node', '#Earned', '#Pending', '#Refunded'], rows, 'Node earnings') : make('p', {class: 'empty'}, 'No matching node has earned anything.'));
+  rows.length ? table(['Node', '#Earned', '#Pending', '#Not paid'], rows, 'Node earnings') : make('p', {class: 'empty'}, 'No matching node has earned anything.'));
 };
 
 /** @param {Money} m */
 const unpaid = (m) => {
   const rows = m.causes.map((one) => make('tr', {}, make('th', {scope: 'row'}, reason(one).replace(/^./, (first) => first.toUpperCase()), one.code ? make('small', {}, make('code', {}, one.code)) : null),
     make('td', {class: 'number'}, tokens(one.units), make('small', {}, some(one.count, 'receipt')))));
-  section('unpaid', 'Refunds by cause', 'Unpaid rewards return to the payer. Since protocol 3.0.0, unpaid rent is forfeited or joins the node’s next receipt.',
-    rows.length ? table(['Cause', '#Tokens'], rows, 'Refunds by cause') : make('p', {class: 'empty'}, 'No rewards were refunded.'));
+  section('unpaid', 'Unpaid rewards by cause', 'Pay for compute is refunded. Rent is forfeited or joins the node’s next receipt; before protocol 3.0.0 it was refunded.',
+    rows.length ? table(['Cause', '#Tokens'], rows, 'Unpaid rewards by cause') : make('p', {class: 'empty'}, 'No receipt has ended unpaid.'));
 };
 
 /** @param {Lease} l @param {Money} m */
@@ -101,7 +101,7 @@ const supply = (m) => {
     make('td', {class: 'number'}, tokens(String(s[name]))), make('td', {class: 'number soft'}, (100 * Number(s[name]) / issued).toFixed(2) + ' %')));
   const total = make('tr', {class: 'sum'}, make('th', {scope: 'row'}, s.adds_up ? 'Total issued' : 'The total does NOT match the tokens issued'),
     make('td', {class: 'number'}, tokens(s.issued)), make('td', {class: 'number soft'}, '100 %'));
-  section('supply', 'Token supply', `From rewards, validators received ${tokens(m.all.validators)} and the treasury ${tokens(m.all.treasury)}`, bar,
+  section('supply', 'Token supply', `From rewards, validators received ${tokens(m.all.validators)}, and the treasury and the sequencer together ${tokens(m.all.treasury)}`, bar,
     make('table', {'aria-label': 'Token supply'}, make('tbody', {}, ...rows, total)));
 };
 
@@ -113,7 +113,7 @@ const figures = (m) => {
     figure('Earned by nodes', leads(tokens(m.all.earned), all('Payments', 'type == ClaimSubmitted && outcome == OK')), some(m.all.paid.count, 'receipt') + ' paid'),
     figure('Pending', leads(tokens(way.units), all('Created and signed receipts', 'type =~ Receipt* || type == RentCollected || type == RewardCollected || type == UsageProofSubmitted')),
       `${count(m.all.unsigned.count)} to be signed, ${count(m.all.signed.count)} to be claimed` + (m.all.claimed.count ? `, ${count(m.all.claimed.count)} open to challenge` : '')),
-    figure('Refunded', leads(tokens(m.all.given_back.units), all('Rejected collections and claims', 'family == receipt && outcome != OK'), 100 * Number(m.all.given_back.units) > Number(m.all.paid.units) ? 'bad' : ''),
+    figure('Not paid', leads(tokens(m.all.given_back.units), all('Rejected collections and claims', 'family == receipt && outcome != OK'), 100 * Number(m.all.given_back.units) > Number(m.all.paid.units) ? 'bad' : ''),
       worst ? `mostly because ${reason(worst)}` : 'none'),
     figure('Owners out of rent', leads(count(late), all('Rent payments and withdrawals', 'type == RentPaid || type == RentWithdrawn'), late ? 'bad' : ''),
       next && next.until_ms ? `next expiry in ${span(Math.max(0, next.until_ms - m.time_ms))}` : 'no upcoming expiry'),

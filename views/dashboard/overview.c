@@ -27,7 +27,7 @@ struct short_file {
 static unsigned grade(const struct lack *l)
 {
     if (l->cause == LACK_NEW) return 0;
-    return l->cause == LACK_FILLING ? 1 : l->live ? 2 : 3;
+    return l->cause == LACK_FILLING ? 1 : l->live || l->decodable ? 2 : 3;
 }
 
 static int worse(const struct lack *a, const struct lack *b)
@@ -94,6 +94,10 @@ static void put_lack(struct dsdn_text *t, const struct history *h, const struct 
     dsdn_text_member_u64(t, "live", l->live);
     dsdn_text_member_u64(t, "wanted", l->wanted);
     dsdn_text_member_u64(t, "coming", l->coming);
+    dsdn_text_key(t, "piece");
+    dsdn_text_bool(t, l->piece);
+    dsdn_text_key(t, "decodable");
+    dsdn_text_bool(t, l->decodable);
     dsdn_text_member_string(t, "cause", causes[l->cause]);
     member_node(t, "lost", s, l->lost);
     while (c->name && strcmp(c->name, "status") != 0) c++;
