@@ -122,6 +122,10 @@ static void migrate_replicas(struct twin *t)
     }
     for (uint32_t i = 0; i < chunks->cnt; i++)
         if (!is_to_go(t, chunks->rows[i])) trim(t, chunks->rows[i]);
+    for (uint32_t i = 0; i < replicas->cnt; i++) {
+        struct fact *replica = replicas->rows[i];
+        if (get(replica, "state") == LIVE && !is_to_go(t, chunk_of(t, replica->key.bytes))) earning_begins(t, replica);
+    }
 }
 
 /* ---- compute ---- */
