@@ -201,6 +201,27 @@ static void a_seal_needs_stake(void **unused)
     gives(NO(STAKE_BELOW_MINIMUM), post_seal(nodes[1], nodes[1], &s));
 }
 
+/* The withdrawal is requested before the commitment says how long the result can be challenged. */
+static void a_seal_holds_stake_until_challenges_end(void **unused)
+{
+    (void)unused;
+    struct said s;
+    int nodes[3];
+    chain_set(&chain, "unbonding_ms", 1000);
+    submit(&truth, 1, DSDN_WORK_WASM, 2, 0);
+    assign_crew(nodes);
+    result_of(&s, &truth, false);
+    const int sealer = operator_of(nodes[1]);
+    gives(OK, post_seal(nodes[1], nodes[1], &s));
+    gives(OK, chain_withdraw(&chain, sealer, key_bytes(&chain, nodes[1]), STAKE));
+    chain_at(&chain, work()->due_ms - MINUTE);
+    gives(OK, commit(nodes[0], &s));
+    chain_at(&chain, execution()->until_ms - 1);
+    assert_int_equal(chain_balance(&chain, sealer), 0);
+    chain_at(&chain, chain.time_ms + DAY);
+    assert_int_equal(chain_balance(&chain, sealer), STAKE);
+}
+
 static void an_outage_moves_the_deadline(void **unused)
 {
     (void)unused;
@@ -338,6 +359,7 @@ int main(void)
         TEST(a_silent_executor_is_replaced),
         TEST(an_attempt_lasts_while_it_can_agree),
         TEST(a_seal_needs_stake),
+        TEST(a_seal_holds_stake_until_challenges_end),
         TEST(an_outage_moves_the_deadline),
         TEST(every_agreeing_stake_answers),
         TEST(no_node_can_lose_the_stake_of_another),

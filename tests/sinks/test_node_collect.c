@@ -142,6 +142,19 @@ static void a_node_that_might_miss_a_draw_waits(void **unused)
     assert_int_equal(after(1000), 1);
 }
 
+static void a_node_that_just_lost_a_file_waits(void **unused)
+{
+    (void)unused;
+    begin(1, 16, 64 * MIB);
+    start(0);
+    assert_int_equal(after(POT_PERIOD_MS - POT_DAY_MS), 0);
+    uint64_t collected_ms = pot_now(&chain)->collected_ms;
+    pot_pass(&chain, POT_DAY_MS);
+    dsdn_node_lost(node, dsdn_chunk_content(dsdn_chunk_at(chain_state(&chain), 0)));
+    turn();
+    assert_int_equal(pot_now(&chain)->collected_ms, collected_ms);
+}
+
 static void set_status(uint8_t status)
 {
     const struct dsdn_ev_node_status_set e = {.node_id = key_bytes(&chain, NODE_0), .status = status};
@@ -167,6 +180,7 @@ int main(void)
                                        cmocka_unit_test_teardown(a_small_reward_waits_six_periods, end),
                                        cmocka_unit_test_teardown(a_request_is_met_one_receipt_ahead, end),
                                        cmocka_unit_test_teardown(a_node_that_might_miss_a_draw_waits, end),
+                                       cmocka_unit_test_teardown(a_node_that_just_lost_a_file_waits, end),
                                        cmocka_unit_test_teardown(a_node_proves_its_replicas_again_before_it_collects, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
