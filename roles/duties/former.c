@@ -15,6 +15,13 @@ bool dsdn_chunk_lost(const struct dsdn_state *s, uint32_t chunk)
            !dsdn_piece_rebuildable(s, chunk);
 }
 
+const uint8_t *dsdn_former_content(const struct dsdn_state *s, uint32_t row)
+{
+    if (!dsdn_table_live(&s->tables[dsdn_TABLE_chunk], row)) return NULL;
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
+    return k->open_ms || dsdn_chunk_to_go(s, row) ? NULL : dsdn_chunk_content(k);
+}
+
 uint64_t dsdn_ring_distance(uint64_t place, const struct dsdn_row_node *node)
 {
     uint8_t message[65], hash[32];

@@ -13,6 +13,10 @@
  * Always false before protocol 3.0.0. */
 bool dsdn_chunk_lost(const struct dsdn_state *s, uint32_t chunk);
 
+/* dsdn_former_content returns the content hash that former holders keep for a row of table chunk, or NULL if the row is free,
+ * or its chunk was never stored or is to go. */
+const uint8_t *dsdn_former_content(const struct dsdn_state *s, uint32_t row);
+
 /* dsdn_former_holders writes up to cap (at most DSDN_FORMER_MAX) nodes without a replica of the chunk, in the order of its
  * first walk, and returns their number.  Nodes that are off the ring count too, unless they are deregistered.  It costs eight
  * hashes for each node of the network.  There are none before protocol 3.0.0. */

@@ -3,8 +3,7 @@
 #include "services/node/private.h"
 
 #include "roles/dsdn.h"
-#include "roles/storage/placement.h"
-#include "roles/storage/queries.h"
+#include "roles/duties/former.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -99,7 +98,7 @@ struct step {
     bool left;         /* the node is deregistered: every file becomes an orphan sooner or later */
     uint8_t *contents; /* what duties name, sorted; NULL: orphans are not looked for */
     uint32_t content_cnt;
-    uint8_t *existing; /* the contents of all chunks that are not to go; NULL: the trash is not emptied */
+    uint8_t *existing; /* the contents of all chunks that former holders keep; NULL: the trash is not emptied */
     uint32_t existing_cnt;
     int code;
     struct dsdn_error error;
@@ -136,9 +135,10 @@ static void list_existing(struct step *s, const struct dsdn_state *state)
 {
     const struct dsdn_table *t = &state->tables[dsdn_TABLE_chunk];
     s->existing = malloc(32 * ((size_t)t->live_cnt + 1));
-    for (uint32_t row = 0; s->existing && row < t->row_end; row++)
-        if (dsdn_table_live(t, row) && !dsdn_chunk_to_go(state, row))
-            memcpy(s->existing + 32 * (size_t)s->existing_cnt++, dsdn_chunk_content(dsdn_chunk_at(state, row)), 32);
+    for (uint32_t row = 0; s->existing && row < t->row_end; row++) {
+        const uint8_t *content = dsdn_former_content(state, row);
+        if (content) memcpy(s->existing + 32 * (size_t)s->existing_cnt++, content, 32);
+    }
 }
 
 static bool exists(void *self, const uint8_t content[32])

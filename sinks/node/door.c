@@ -1,6 +1,7 @@
 #include "sinks/node/door.h"
 
 #include "roles/dsdn.h"
+#include "roles/duties/former.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "sinks/node/node.h"
@@ -399,6 +400,21 @@ static bool promised(const struct dsdn_door *g, const uint8_t content[32])
     return false;
 }
 
+/* A deleted upload does not erase a file that the trash keeps for another chunk with the same content. */
+static void spare_former(struct dsdn_door *g, const struct dsdn_state *s)
+{
+    bool any = false;
+    for (uint32_t i = 0; i < g->left_cnt; i++) any |= g->left[i].goes;
+    if (!any || !dsdn_state_v3(s)) return;
+    qsort(g->left, g->left_cnt, sizeof *g->left, by_bytes);
+    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_chunk].row_end; row++) {
+        const uint8_t *content = dsdn_former_content(s, row);
+        struct leftover *l = content ? bsearch(content, g->left, g->left_cnt, sizeof *g->left, by_bytes) : NULL;
+        while (l && l > g->left && dsdn_equal32(l[-1].content, content)) l--;
+        for (; l && l < g->left + g->left_cnt && dsdn_equal32(l->content, content); l++) l->goes = false;
+    }
+}
+
 void dsdn_door_tidy_begin(struct dsdn_door *g, const struct dsdn_state *s)
 {
     uint32_t held_cnt = 0, cnt = 0;
@@ -412,6 +428,7 @@ void dsdn_door_tidy_begin(struct dsdn_door *g, const struct dsdn_state *s)
         g->left[cnt++] = g->left[i];
     }
     g->left_cnt = cnt;
+    spare_former(g, s);
     free(held);
 }
 

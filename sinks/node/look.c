@@ -259,6 +259,38 @@ static bool goes(const struct task *t)
     return t->aim >= AIM_PURGE && t->step != STEP_OVER;
 }
 
+/* The first of the tasks, which are sorted by content, whose content is not below this one. */
+static uint32_t first_with(struct task **go, uint32_t cnt, const uint8_t content[32])
+{
+    uint32_t low = 0, high = cnt;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (memcmp(go[middle]->content, content, 32) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+/* Anybody can declare the content of another's chunk and delete it.  That must not erase what a former holder keeps.  All
+ * chunks are searched, so this runs only when there is a new deletion. */
+static void find_elsewhere(const struct dsdn_state *s, struct task **go, uint32_t cnt)
+{
+    bool due = false;
+    for (uint32_t i = 0; i < cnt; i++) {
+        if (go[i]->reason != REMOVED_DELETED || go[i]->searched) continue;
+        due = go[i]->searched = true;
+    }
+    if (!due || !dsdn_state_v3(s)) return;
+    for (uint32_t i = 0; i < cnt; i++) go[i]->elsewhere = false;
+    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_chunk].row_end; row++) {
+        const uint8_t *content = dsdn_former_content(s, row);
+        for (uint32_t i = content ? first_with(go, cnt, content) : cnt; i < cnt && dsdn_equal32(go[i]->content, content); i++)
+            go[i]->elsewhere = true;
+    }
+}
+
 /* Before a file goes: does another replica need it? */
 static void find_shared(struct look *l, uint32_t me)
 {
@@ -284,16 +316,10 @@ static void find_shared(struct look *l, uint32_t me)
         for (dsdn_follow(&f, l->v->state, me); dsdn_follow_next(&f, &d);) {
             if (d.duty == DSDN_DUTY_DROP) continue;
             const uint8_t *content = dsdn_chunk_content(dsdn_chunk_at(l->v->state, d.chunk));
-            uint32_t low = 0, high = cnt;
-            while (low < high) {
-                uint32_t middle = low + (high - low) / 2;
-                if (memcmp(go[middle]->content, content, 32) < 0)
-                    low = middle + 1;
-                else
-                    high = middle;
-            }
-            for (; low < cnt && dsdn_equal32(go[low]->content, content); low++) go[low]->shared = true;
+            for (uint32_t i = first_with(go, cnt, content); i < cnt && dsdn_equal32(go[i]->content, content); i++)
+                go[i]->shared = true;
         }
+    find_elsewhere(l->v->state, go, cnt);
     free(go);
 }
 

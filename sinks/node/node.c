@@ -196,7 +196,7 @@ static bool leave(struct dsdn_node *n, struct task *t, const struct dsdn_node_vi
     if (t->aim == AIM_REMOVE) return node_ready(n, t, v->now_ms), false;
     if (v->settled < t->since || node_pay_needs(n, t->content)) return false;
     if (!t->shared && t->have != HAVE_NO)
-        return work(n, t, t->reason == REMOVED_DELETED && !t->unpaid ? WORK_PURGE : WORK_TRASH, out);
+        return work(n, t, t->reason == REMOVED_DELETED && !t->unpaid && !t->elsewhere ? WORK_PURGE : WORK_TRASH, out);
     if (t->aim == AIM_PURGE)
         node_ready(n, t, v->now_ms);
     else {

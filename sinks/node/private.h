@@ -41,6 +41,8 @@ struct task {
     bool shared;    /* another replica of this node has the same content */
     bool confirms;  /* protocol version 1: ReplicaHealed instead of a proof */
     bool unpaid;    /* it goes because the rent ran out, not by its owner's wish: to the trash */
+    bool searched;  /* it is deleted, and the other chunks were searched for its content ... */
+    bool elsewhere; /* ... and one has it: to the trash */
     bool pressing;  /* a last replica that must be proved within abandon_ms: its proof goes before all others */
     uint8_t reason; /* enum removal */
     struct dsdn_possession due;

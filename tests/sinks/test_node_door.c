@@ -486,6 +486,35 @@ static void holds_are_bounded(void **unused)
     assert_false(holds_back(now_ms + 1000, AUTHORITY, &d[DSDN_HOLDBACK_SLOTS], 0, 1000));
 }
 
+static int read_as(int peer, const struct file *f)
+{
+    static uint8_t bytes[DSDN_LEAF_BYTES];
+    uint8_t hash[32];
+    uint32_t len;
+    struct dsdn_door_visit *v = porter_enter(&door, key_bytes(&chain, peer), (struct dsdn_ask){.kind = DSDN_ASK_GET, .chunk = f->key});
+    return porter_leave(&door, v->store.read(v->store.self, f->key, 0, bytes, &len, hash));
+}
+
+/* A holder could otherwise pass its isolation probes with blocks from the trash of another node. */
+static void only_the_owner_reads_a_live_chunk_from_the_trash(void **unused)
+{
+    (void)unused;
+    struct file f;
+    uint32_t number = 0, me = dsdn_node_find(chain_state(&chain), key_bytes(&chain, NODE));
+    do file_store(&chain, &f, BOB, number++, 1);
+    while (dsdn_query_replica(chain_state(&chain), f.row, me) != DSDN_NO_ROW);
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(chain_state(&chain), f.row);
+    enum dsdn_chunk_place place;
+    must(dsdn_chunks_reserve(disk.s, k->content, k->size, k->leaf_root, NOW, &place, test_error()));
+    must(dsdn_chunks_put(disk.s, k->content, 0, f.block, k->size, NULL, test_error()));
+    must(dsdn_chunks_commit(disk.s, k->content, 1, NOW, NULL, test_error()));
+    must(dsdn_chunks_drop(disk.s, k->content, DSDN_DROP_TRASH, NOW, test_error()));
+    must(read_as(BOB, &f));
+    assert_int_equal(read_as(CAROL, &f), DSDN_E_NOT_FOUND);
+    gives(OK, file_delete(&chain, &f));
+    assert_int_equal(read_as(BOB, &f), DSDN_E_NOT_FOUND);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -503,6 +532,7 @@ int main(void)
                                        TEST(an_offer_waits_while_its_content_is_being_dropped),
                                        TEST(a_held_leaf_is_delayed_under_every_key),
                                        TEST(holds_are_bounded),
+                                       TEST(only_the_owner_reads_a_live_chunk_from_the_trash),
                                        TEST(each_guard_refuses_an_offer)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -201,6 +201,42 @@ SCENARIO(moves_displaced, 1)
     network_end();
 }
 
+/* Somebody uploads the same bytes to a former holder and deletes them. */
+SCENARIO(moves_same_content, 1)
+{
+    struct test_file file = {.name = "file", .seed = seed, .size = 5000, .copies = 1, .is_public = true}, same = file;
+    network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 2});
+    network_start();
+    USER_DOES(network.users[0], action_put, &file);
+    struct daemon *former = network.nodes[0];
+    for (int i = 0; i < 2; i++) node_add();
+    machine_cut(network.coordinator->machine, former->machine, true);
+    SIM_AWAIT(node_of(former)->status == DSDN_NODE_QUARANTINED, HOUR);
+    sim_set_idle(10 * MINUTE);
+    SIM_AWAIT(!has_file(former, &file), 2 * DAY);
+    sim_set_idle(SECOND);
+    struct daemon *holder = holder_of(&file);
+    daemon_stop(holder);
+    holder->options.host.coordinator = NULL; /* so that it does not hand the replica back */
+    daemon_start(holder);
+    machine_cut(network.coordinator->machine, former->machine, false);
+    SIM_AWAIT(node_of(former)->on_ring, HOUR);
+
+    same.copies = 3;
+    USER_DOES(network.users[1], action_put, &same);
+    uint32_t other = dsdn_query_chunk(state(), dsdn_query_object(state(), network.users[1]->key.public_key, same.object), 0);
+    SIM_CHECK(dsdn_equal32(dsdn_chunk_at(state(), other)->content, dsdn_chunk_at(state(), first_chunk(&file))->content),
+              "the two files differ");
+    USER_DOES(network.users[1], action_delete, &same);
+    SIM_AWAIT(chunk_cnt() == 1, HOUR);
+    sim_set_idle(10 * MINUTE);
+    SIM_AWAIT(!has_file(former, &file), DAY); /* until the deletion is final */
+    sim_set_idle(SECOND);
+    SIM_CHECK(!node_of(former)->replica_cnt, "it is a holder again");
+    SIM_CHECK(machine_disk_bytes(former->machine, "chunks/trash") >= file.size, "the file was erased");
+    network_end();
+}
+
 enum { CENSOR_PORT = 8000, CENSORED_FILES = 20 };
 
 static void accept_and_drop(void *self, struct dsdn_request *r)
