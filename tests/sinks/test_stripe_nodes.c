@@ -1,17 +1,18 @@
-/* Which nodes a fetch asks for the pieces of a stripe. */
+/* Which nodes get the pieces of a stripe, and which ones a fetch asks for them. */
 #include "tests/support/pot_util.h"
 
+#include "roles/authority/pieces.h"
 #include "sinks/transfer/stripe.h"
 
 enum { MIB = 1 << 20 };
 
 static struct chain chain;
 
-/* A stripe of two pieces, of which NODE_0 stores the first. */
-static void store_one_piece(void)
+/* Its two pieces are the chunks in rows 0 and 1. */
+static void declare_stripe(uint32_t nodes)
 {
     const uint8_t *root = zero_hash(zero_level(MIB)), *owner = key_bytes(&chain, BOB);
-    pot_open(&chain, 1);
+    pot_open(&chain, nodes);
     pot_bundle(&chain, BOB);
     pot_event(&chain, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){owner, {0, TOKEN}});
     pot_event(&chain, dsdn_EVENT_object_declared,
@@ -26,7 +27,24 @@ static void store_one_piece(void)
                                                    .leaf_root = root,
                                                    .ec = {(const uint8_t[]){1, 2, row}, 1, 3}});
     pot_end(&chain);
-    assert_int_equal(pot_place(&chain, 1), 1);
+}
+
+/* Otherwise the reducer rejects the second assignment, and an upload needs more batches. */
+static void a_plan_avoids_a_sibling_assigned_in_the_same_batch(void **unused)
+{
+    (void)unused;
+    struct dsdn_piece_assignment list[1];
+    struct dsdn_pieces pieces = {list, 0};
+    struct dsdn_placement plan;
+    declare_stripe(2);
+    const struct dsdn_state *s = chain_state(&chain);
+    assert_true(dsdn_placement_plan(s, chain.time_ms, 1, 1, &plan));
+    uint32_t taken = plan.node[0];
+    dsdn_pieces_note(&pieces, s, 0, taken);
+    dsdn_pieces_replan(&pieces, s, chain.time_ms, 1, &plan);
+    assert_int_equal(plan.cnt, 1);
+    assert_int_not_equal(plan.node[0], taken);
+    chain_close(&chain);
 }
 
 static void assert_first_piece_on_node(bool doubtful)
@@ -43,7 +61,8 @@ static void assert_first_piece_on_node(bool doubtful)
 static void a_suspect_replica_is_a_doubtful_source(void **unused)
 {
     (void)unused;
-    store_one_piece();
+    declare_stripe(1);
+    assert_int_equal(pot_place(&chain, 1), 1);
     assert_first_piece_on_node(false);
     const struct dsdn_ev_node_status_set e = {.node_id = key_bytes(&chain, NODE_0), .status = DSDN_NODE_QUARANTINED};
     gives(OK, chain_event(&chain, -1, dsdn_EVENT_node_status_set, &e));
@@ -56,6 +75,7 @@ static void a_suspect_replica_is_a_doubtful_source(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_suspect_replica_is_a_doubtful_source)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_plan_avoids_a_sibling_assigned_in_the_same_batch),
+                                       cmocka_unit_test(a_suspect_replica_is_a_doubtful_source)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
