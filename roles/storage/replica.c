@@ -342,6 +342,23 @@ static dsdn_outcome find(const struct dsdn_context *c, const uint8_t *chunk, con
     return f->replica == DSDN_NO_ROW ? DSDN_UNMET(REPLICA_UNKNOWN) : DSDN_RESULT(OK);
 }
 
+/* Finds the newest assignment of a chunk that has no live replica.  It gives its place to a suspect replica that is proved, or
+ * else the sequencer could fill all places and have the holder slashed. */
+static bool find_displaced(const struct dsdn_state *s, uint32_t chunk, struct dsdn_replica_rows *out)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    const struct dsdn_row_replica *newest = NULL;
+    if (k->live_cnt) return false;
+    for (uint32_t i = 0; i < k->holders_cnt; i++) {
+        uint32_t replica = dsdn_query_replica(s, chunk, k->holders[i]);
+        const struct dsdn_row_replica *r = replica == DSDN_NO_ROW ? NULL : dsdn_replica_at(s, replica);
+        if (!r || r->state != DSDN_REPLICA_ASSIGNED || (newest && r->state_ordinal < newest->state_ordinal)) continue;
+        newest = r;
+        *out = (struct dsdn_replica_rows){chunk, k->holders[i], replica};
+    }
+    return newest;
+}
+
 /* The first proof of an assigned replica; from version 2 on also the answer of one that was asked or is suspect. */
 dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn_ev_replica_added *e)
 {
@@ -363,7 +380,11 @@ dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn
     deadline_of(c, r, &end);
     dsdn_outcome shown = dsdn_possession_shown(k, r, e, dsdn_v3(c));
     if (shown) return shown;
-    if (suspect && k->holders_cnt == DSDN_HOLDER_MAX) return DSDN_RESULT(LIMIT);
+    if (suspect && k->holders_cnt == DSDN_HOLDER_MAX) {
+        struct dsdn_replica_rows displaced;
+        if (!dsdn_v3(c) || !find_displaced(s, f.chunk, &displaced)) return DSDN_RESULT(LIMIT);
+        dsdn_replica_close(c, &displaced);
+    }
 
     struct dsdn_row_replica *replica = dsdn_replica_edit(s, f.replica);
     dsdn_deadline_drop(c, &end);

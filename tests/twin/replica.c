@@ -187,6 +187,18 @@ static verdict proof(struct twin *t, const struct found *f)
                : unmet("PROOF_PATH");
 }
 
+static struct fact *newest_assignment(struct twin *t, const struct fact *chunk)
+{
+    const struct fact_table *replicas = facts_table(&t->facts, "replica");
+    struct fact *newest = NULL;
+    for (uint32_t i = 0; i < replicas->cnt; i++) {
+        struct fact *replica = replicas->rows[i];
+        if (!same(replica->key.bytes, chunk->key.bytes) || get(replica, "state") != ASSIGNED) continue;
+        if (!newest || get(replica, "state_ordinal") > get(newest, "state_ordinal")) newest = replica;
+    }
+    return newest;
+}
+
 verdict replica_added(struct twin *t)
 {
     struct found f;
@@ -202,7 +214,10 @@ verdict replica_added(struct twin *t)
     if (is_to_go(t, f.chunk)) return unmet("DELETE_REQUESTED");
     v = proof(t, &f);
     if (v) return v;
-    if (state == SUSPECT && holder_cnt(t, f.chunk->key.bytes, &live, &suspects) >= HOLDERS) return LIMIT;
+    if (state == SUSPECT && holder_cnt(t, f.chunk->key.bytes, &live, &suspects) >= HOLDERS) {
+        if (!v3(t) || live) return LIMIT;
+        close_replica(t, newest_assignment(t, f.chunk));
+    }
     if (state != ASSIGNED)
         saw(t, !shows_bytes(f.replica, f.chunk) ? PROVEN_BY_HASHES : state == LIVE ? ANSWERED : FOUND_AGAIN);
     if (v3(t)) {
