@@ -11,8 +11,9 @@
 #include "sinks/transfer/stripe.h"
 
 enum {
-    SILENT_S = 5,   /* nodes that send nothing for so long are told */
-    MANIFEST_S = 30 /* ... and a manifest is given up after so long */
+    SILENT_S = 5,    /* nodes that send nothing for so long are told */
+    MANIFEST_S = 30, /* ... and a manifest is given up after so long */
+    STRIPE_PROBE_MS = 250
 };
 
 struct getting {
@@ -26,6 +27,7 @@ struct getting {
     bool told;         /* that none does */
     bool searches;     /* the listed holders of the manifest were unreachable, so former holders are asked at once */
     char shown[160];   /* the last progress */
+    struct probe holders[DSDN_STRIPE_MAX]; /* of the last stripe's pieces that have one holder */
 };
 
 static uint32_t object_row(const struct getting *g)
@@ -97,6 +99,24 @@ static bool stripe_away(const struct getting *g, struct dsdn_stripe_sources *str
     return true;
 }
 
+/* A download waits for a node that refuses connections, because it may be restarting.  A stripe has other pieces, so its
+ * holders are probed once, and the pieces on such nodes are tried last. */
+static void avoid_refusing(struct getting *g, struct dsdn_stripe_sources *stripe)
+{
+    struct dsdn_piece_source *pieces[DSDN_STRIPE_MAX];
+    uint32_t cnt = 0;
+    bool probed = true;
+    for (uint32_t row = 0; row < stripe->n; row++) {
+        if (stripe->piece[row].node_cnt != 1) continue;
+        pieces[cnt] = &stripe->piece[row];
+        probed &= dsdn_equal32(g->holders[cnt].node, pieces[cnt]->nodes[0]);
+        memcpy(g->holders[cnt].node, pieces[cnt]->nodes[0], 32);
+        cnt++;
+    }
+    if (!probed) (void)client_probe_nodes(g->agent, g->holders, cnt, STRIPE_PROBE_MS, NULL); /* it only affects the order */
+    for (uint32_t i = 0; i < cnt; i++) pieces[i]->doubtful |= g->holders[i].result == PROBE_UNREACHABLE;
+}
+
 /* Fills the list with one page of the nodes that may have held the chunk before, and returns its new length. */
 static uint32_t add_former(const struct getting *g, uint32_t chunk, uint32_t page, uint8_t nodes[][32], uint32_t listed)
 {
@@ -122,6 +142,7 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
     /* Only the holders of the manifest are probed; later on they are waited for. */
     bool away = !want->chunk.index && (listed || stripe) && (stripe ? stripe_away(g, stripe) : all_away(g, nodes, listed));
     g->searches |= away;
+    if (stripe && !away) avoid_refusing(g, stripe);
     uint32_t cnt = away ? 0 : listed;
     bool at_once = row != DSDN_NO_ROW && (g->searches || dsdn_chunk_lost(s, row));
     if (at_once || (row != DSDN_NO_ROW && want->attempt)) cnt = add_former(g, row, want->attempt - !at_once, nodes, cnt);
