@@ -1,5 +1,6 @@
 #include "roles/storage/copies.h"
 
+#include "roles/amount.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
 #include "roles/storage/queries.h"
@@ -168,16 +169,22 @@ static bool unreadable(const struct dsdn_state *s, uint32_t chunk)
 }
 
 /* The sequencer can make all replicas of a node suspect at once and censor the proofs.  The node's deadlines are therefore
- * spaced so that its free forced-inclusion transactions can meet them all. */
+ * spaced so that its free forced-inclusion transactions can meet them all.  A long queue would move them beyond the hold on its
+ * stake, so a deadline waits for no more proofs than the node has other replicas, and for none if the node reports the loss. */
 void dsdn_copies_lost(struct dsdn_context *c, const struct dsdn_replica_rows *rows)
 {
     struct dsdn_state *s = c->state;
     if (!dsdn_stake_judged(s) || !unreadable(s, rows->chunk)) return;
     struct dsdn_row_node *n = dsdn_node_edit(s, rows->node);
     uint64_t earliest = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(s, abandon_ms));
-    uint64_t queued = dsdn_time_after(n->prove_until, DSDN_SETTING(s, direct_free_ms) / PROOFS_PER_STEP);
-    n->prove_until = queued > earliest ? queued : earliest;
-    dsdn_replica_deadline(c, rows->replica, n->prove_until);
+    int64_t slot_ms = DSDN_SETTING(s, direct_free_ms) / PROOFS_PER_STEP;
+    uint32_t ahead = dsdn_equal32(c->author, n->id) ? 0 : n->replica_cnt - 1;
+    uint64_t latest = dsdn_capped_add(earliest, dsdn_capped_mul(ahead, dsdn_whole(slot_ms)));
+    uint64_t due = dsdn_time_after(n->prove_until, slot_ms);
+    if (due < earliest) due = earliest;
+    if (due > latest) due = latest;
+    if (due > n->prove_until) n->prove_until = due;
+    dsdn_replica_deadline(c, rows->replica, due);
 }
 
 /* One slash covers everything that the node had lost by then, and what it loses until its status changes again. */

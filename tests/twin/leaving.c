@@ -119,7 +119,7 @@ void replica_proved(struct twin *t, const struct found *f)
 
 /* ---- losses ---- */
 
-void lose(struct twin *t, struct fact *replica)
+void lose(struct twin *t, struct fact *replica, bool own_report)
 {
     uint64_t live;
     uint32_t suspects;
@@ -138,8 +138,12 @@ void lose(struct twin *t, struct fact *replica)
     set(replica, "leaving", STAYS);
     if (!judged(t) || !is_unreadable(t, chunk_of(t, replica->key.bytes))) return;
     struct fact *node = node_of(t, replica->key.bytes + 32);
-    set(node, "prove_until", larger(clock_after(t, "abandon_ms"), later(get(node, "prove_until"), setting(t, "direct_free_ms") / 4)));
-    set(replica, "deadline_ms", get(node, "prove_until"));
+    uint64_t first = clock_after(t, "abandon_ms"), slot = setting(t, "direct_free_ms") / 4, last = first;
+    for (struct fact *other = NULL; !own_report && (other = next_replica(t, node->key.bytes, other ? other->key.bytes : NULL));)
+        if (other != replica) last = later(last, slot);
+    uint64_t queued = larger(first, later(get(node, "prove_until"), slot));
+    set(replica, "deadline_ms", queued < last ? queued : last);
+    set(node, "prove_until", larger(get(node, "prove_until"), get(replica, "deadline_ms")));
     deadline_set(t, CLOCK_OBJECTION, get(replica, "deadline_ms"), ABANDON_END, replica->key.bytes, 64);
 }
 
@@ -181,7 +185,7 @@ void sweep(struct twin *t, const uint8_t *node, const uint8_t *after)
         if (get(replica, "state") == ASSIGNED) {
             close_replica(t, replica);
         } else if (get(replica, "state") == LIVE) {
-            lose(t, replica);
+            lose(t, replica, false);
             stop = get(replica, "deadline_ms") != 0;
         }
     }

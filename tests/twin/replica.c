@@ -300,7 +300,7 @@ static verdict missing_or_asked(struct twin *t)
         if (suspects >= SUSPECTS && !v3(t)) return LIMIT;
         if (suspects >= SUSPECTS && get(f.replica, "leaving") == 2) return NO_EFFECT;
         if (v3(t))
-            lose(t, f.replica);
+            lose(t, f.replica, true);
         else
             new_state(t, f.replica, SUSPECT);
         return OK;
@@ -378,7 +378,11 @@ void assignment_end(struct twin *t, const uint8_t *subject)
 void answer_end(struct twin *t, const uint8_t *subject)
 {
     struct fact *replica = facts_by_pair(&t->facts, "replica", subject, subject + 32);
-    if (replica && is_asked(replica)) (v3(t) ? lose : doubt)(t, replica);
+    if (!replica || !is_asked(replica)) return;
+    if (v3(t))
+        lose(t, replica, false);
+    else
+        doubt(t, replica);
 }
 
 void leave_end(struct twin *t, const uint8_t *subject)

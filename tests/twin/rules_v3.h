@@ -122,7 +122,7 @@ void status_changed(struct twin *t, struct fact *node);
 uint64_t held_until(struct twin *t);
 void replica_proved(struct twin *t, const struct found *f);
 void trim(struct twin *t, const struct fact *chunk);
-void lose(struct twin *t, struct fact *replica);
+void lose(struct twin *t, struct fact *replica, bool own_report);
 void sweep(struct twin *t, const uint8_t *node, const uint8_t *after);
 
 /* ---- leases (rent.c, lease.c) ---- */
