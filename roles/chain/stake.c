@@ -133,6 +133,16 @@ void dsdn_stake_unbond(struct dsdn_context *c, uint32_t row, uint64_t units)
     dsdn_units_move(s, dsdn_purse_stake(s, row), dsdn_purse_unbonding(s, entry, row), units);
 }
 
+/* A node that returns to service proves its replicas without gas, so its operator must not take it out and back at will. */
+static bool suspends_again(const struct dsdn_context *c, const struct dsdn_row_stake *stake, uint32_t node, uint64_t units)
+{
+    if (!dsdn_v3(c) || node == DSDN_NO_ROW || !stake->unbonding_cnt) return false;
+    const struct dsdn_row_node *n = dsdn_node_at(c->state, node);
+    return n->status == DSDN_NODE_ACTIVE && n->replica_cnt && dsdn_equal32(c->author, n->operator) &&
+           dsdn_time_after(n->status_ms, DSDN_SETTING(c->state, unbonding_ms)) > c->time_ms &&
+           stake->amount - units < dsdn_stake_minimum(c->state, n->role, n->node_class);
+}
+
 dsdn_outcome dsdn_reduce_stake_withdraw_requested(struct dsdn_context *c,
                                                   const struct dsdn_ev_stake_withdraw_requested *e)
 {
@@ -151,6 +161,7 @@ dsdn_outcome dsdn_reduce_stake_withdraw_requested(struct dsdn_context *c,
     entry_key(c, stake, key);
     if (stake->unbonding_cnt >= DSDN_UNBONDING_MAX && dsdn_unbonding_find(s, key) == DSDN_NO_ROW)
         return DSDN_RESULT(LIMIT);
+    if (suspends_again(c, stake, node, e->amount.units)) return DSDN_RESULT(LIMIT);
 
     dsdn_stake_unbond(c, row, e->amount.units);
     dsdn_epoch_due_for(c, row);

@@ -118,7 +118,8 @@ static bool tend_stake(struct generator *g, struct node *n, bool withdraw)
     if (!withdraw || row->cooldown_until > g->time_ms || stake->unbonding_cnt >= 15 ||
         stake->amount - least < little)
         return put_deposit(g, operator, id, DSDN_NODE_ROLE_STORAGE, little);
-    if (below(g, 64)) return put_withdrawal(g, operator, id, little);
+    bool must_stay = dsdn_state_v3(world(g)) && row->replica_cnt && stake->unbonding_cnt;
+    if (below(g, 64) || must_stay) return put_withdrawal(g, operator, id, little);
     return put_withdrawal(g, operator, id, stake->amount - least + 1) &&
            put_deposit(g, operator, id, DSDN_NODE_ROLE_STORAGE, least);
 }

@@ -340,6 +340,10 @@ verdict stake_withdraw_requested(struct twin *t)
     struct key k = entry_key(stake, due_of(t, stake));
     if (!facts_find(&t->facts, "unbonding", &k) && get(stake, "unbonding_cnt") >= UNBONDING_ENTRIES)
         return LIMIT;
+    if (v3(t) && node && same(t->author, get_bytes(node, "operator")) && get(node, "status") == ACTIVE && holds_replicas(t, node) &&
+        later(get(node, "status_ms"), setting(t, "unbonding_ms")) > t->now && get(stake, "unbonding_cnt") != 0 &&
+        get(stake, "amount") - units < minimum(t, node))
+        return LIMIT;
     unbond(t, stake, units);
     epoch_due_if_validator(t, stake);
     judge(t, node);
