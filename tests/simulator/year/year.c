@@ -13,7 +13,8 @@ static void set_lateness(void)
     uint64_t doze_ms = calm ? 30 * MINUTE : 5 * MINUTE;
     if (visits_open() && incidents_excuse(NULL, sim.now_ms)) doze_ms = 20 * SECOND; /* certified batches wake nobody */
     for (uint32_t i = 0; i < network.node_cnt; i++) machine_set_doze(network.nodes[i]->machine, doze_ms);
-    sim_set_idle(calm ? 10 * MINUTE : calm_ms >= MINUTE ? MINUTE : 10 * SECOND);
+    /* The retry of a lost submission must not be so late that a waiting user gives up. */
+    sim_set_idle(calm && !visits_open() ? 10 * MINUTE : calm_ms >= MINUTE ? MINUTE : 10 * SECOND);
 }
 
 static void step(void)
