@@ -254,11 +254,11 @@ static int censor_run(void *argument, struct dsdn_error *error)
     SIM_CHECK(!uv_loop_init(&loop), "no loop");
     int rc = dsdn_server_new(&(struct dsdn_server_options){.loop = &loop, .host = "0.0.0.0", .port = CENSOR_PORT, .routes = routes},
                              &server, error);
-    while (!rc) {
+    if (rc) return rc;
+    for (;;) { /* until the scenario kills the process */
         uv_run(&loop, UV_RUN_NOWAIT);
         sim_run(SECOND);
     }
-    return rc;
 }
 
 /* The sequencer quarantines the only holder of some files, and accepts its transactions without ever including one.  The
