@@ -148,7 +148,12 @@ for i in 1 2 3 4; do say node register --id "$label$i" --zone "<b>zone-$i" --add
 say object register --hash abc --size 1000000
 await shows '.state.files.count == 1 and .state.nodes.active == 4 and .state.files.lacking == 0 and .live.settled >= 0' ||
     fail "not what was said: $(head -c 900 out)"
-say object get abc # three of the four nodes hold it, and not the same ones in each run
+stored() {
+    "$bin/dsdn-coordinator" --coordinator-url "$url" object get abc >out 2>&1 &&
+        jq -e '.summary.live_copies == 3 and .details.chunks[0].replicas[0].label != null' out >/dev/null
+}
+# Three of the four nodes get it, and not the same ones in each run.
+await stored || fail "the object is not stored: $(head -c 900 out)"
 say replica mark-missing --hash abc --node-id "$(jq -r '.details.chunks[0].replicas[0].label' out)"
 until_says '"next":' feed
 say object placement abc
