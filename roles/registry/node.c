@@ -258,6 +258,7 @@ dsdn_outcome dsdn_reduce_node_heartbeat(struct dsdn_context *c, const struct dsd
 
 /* Leaving is always possible, also for a banned node or after the binding ended; ban and cooldown outlive it.
  * Its replicas are not touched here (there may be a million): the sweep that the move begins lets go of them.
+ * From protocol 3.0.0 on they stay live until they are replaced, for at most retire_ms (tenure.c).
  */
 dsdn_outcome dsdn_reduce_node_deregistered(struct dsdn_context *c, const struct dsdn_ev_node_deregistered *e)
 {
