@@ -1,9 +1,8 @@
 /* allowance.c: limits the duties that an author gets free.
  *
  * An answer that succeeds is free, because the request was paid for.  Everything else in an exempt bundle counts against an
- * allowance that refills by duty_gas a day.  Storage proofs are special in two ways.  An owner can have one rejected by deleting the
- * chunk, so a requested proof is free whatever its outcome.  And a node can cause one at will by reporting its own replica missing,
- * so such a proof counts although it succeeds. */
+ * allowance that refills by duty_gas a day.  An owner can have a storage proof rejected by deleting the chunk, so a requested proof is
+ * free whatever its outcome. */
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/gas/effects.h"
@@ -40,6 +39,14 @@ bool dsdn_gas_exempt(const struct dsdn_state *s, const uint8_t author[32], uint6
     return full_after(s, full_ms, time_ms, pending) - time_ms < DAY_MS && has_allowance(s, author);
 }
 
+uint64_t dsdn_gas_left(const struct dsdn_state *s, const uint8_t author[32])
+{
+    if (!dsdn_gas_price(s)) return UINT64_MAX;
+    uint32_t row = dsdn_allowance_find(s, author);
+    uint64_t used_ms = row == DSDN_NO_ROW ? 0 : dsdn_capped_sub(dsdn_allowance_at(s, row)->full_ms, dsdn_head(s)->time_ms);
+    return dsdn_capped_sub(DAY_MS, used_ms) / 1000 * dsdn_whole(DSDN_SETTING(s, duty_gas)) / (DAY_MS / 1000);
+}
+
 bool dsdn_gas_to_spare(const struct dsdn_state *s, const uint8_t author[32])
 {
     return !dsdn_gas_price(s) || dsdn_gas_exempt(s, author, dsdn_head(s)->time_ms, dsdn_whole(DSDN_SETTING(s, duty_gas)) / 2);
@@ -70,15 +77,9 @@ static const uint8_t *node_asked(const struct dsdn_op *op)
 static bool proof_is_free(struct dsdn_context *c, bool succeeded)
 {
     uint32_t row = dsdn_allowance_find(c->state, c->author);
-    if (row == DSDN_NO_ROW) return succeeded;
-    const struct dsdn_row_allowance *a = dsdn_allowance_at(c->state, row);
-    if (a->requested) {
-        dsdn_allowance_edit(c->state, row)->requested--;
-        return true;
-    }
-    if (!succeeded || !a->reported) return succeeded;
-    dsdn_allowance_edit(c->state, row)->reported--;
-    return false;
+    if (row == DSDN_NO_ROW || !dsdn_allowance_at(c->state, row)->requested) return succeeded;
+    dsdn_allowance_edit(c->state, row)->requested--;
+    return true;
 }
 
 /* Updates the counts of proofs for one event.  Returns whether the event is free in an exempt bundle. */
@@ -88,10 +89,8 @@ static bool record_event(struct dsdn_context *c, const struct dsdn_op *op, bool 
     if (!succeeded) return false;
     const uint8_t *node = node_asked(op);
     if (!node) return c->reducers[op->event].duty == DSDN_GAS_DUTY_ANSWER;
-    bool own = dsdn_equal32(node, c->author);
-    struct dsdn_row_allowance *a = edit_allowance(c->state, node);
-    *(own ? &a->reported : &a->requested) += 1;
-    return own;
+    edit_allowance(c->state, node)->requested++;
+    return dsdn_equal32(node, c->author); /* its own report has used its quota, or paid (proofs.c) */
 }
 
 void dsdn_gas_account(struct dsdn_context *c, const struct dsdn_bundle *bundle, const struct dsdn_op *ops,

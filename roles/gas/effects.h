@@ -18,6 +18,15 @@ void dsdn_publisher_reward(struct dsdn_context *c, uint64_t *promise, uint64_t r
  * the author can spend it. */
 void dsdn_fee_pay(struct dsdn_context *c, uint64_t fee);
 
+/* dsdn_publisher_pay is the same for a fee that goes to the sequencer alone. */
+void dsdn_publisher_pay(struct dsdn_context *c, uint64_t fee);
+
+/* dsdn_proofs_price is dsdn_price for an event that also causes first proofs.  It must be the last check: BALANCE_TOO_LOW. */
+dsdn_outcome dsdn_proofs_price(struct dsdn_context *c, uint32_t proofs, uint32_t rows);
+
+/* dsdn_quota_use charges the author, which is this node, for giving up a replica.  It must be the last check: BALANCE_TOO_LOW. */
+dsdn_outcome dsdn_quota_use(struct dsdn_context *c, const struct dsdn_row_node *node);
+
 /* dsdn_fee_deduct pays for `gas` at the minimum price out of *promise, but no more than `most`, which the promise must hold.  It
  * returns the fee, and may set one deadline. */
 uint64_t dsdn_fee_deduct(struct dsdn_context *c, uint64_t *promise, uint64_t gas, uint64_t most);

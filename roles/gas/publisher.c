@@ -47,17 +47,30 @@ static uint64_t pay_publishers(struct dsdn_state *s, uint64_t *promise, uint64_t
     return part * cnt;
 }
 
-/* Divides a fee that supply.held already counts. */
-static void divide_fee(struct dsdn_context *c, uint64_t fee)
+/* Gives the treasury what is left of a fee, of which the sequencer got `paid`. */
+static void close_fee(struct dsdn_state *s, uint64_t *held, uint64_t fee, uint64_t paid)
 {
-    struct dsdn_state *s = c->state;
-    uint64_t held = fee;
-    uint64_t paid = pay_publishers(s, &held, dsdn_bps_of(fee, PUBLISHER_BPS));
-    dsdn_units_share(c, &held, dsdn_bps_of(fee, VALIDATORS_BPS));
-    dsdn_units_forfeit(s, &held, held);
+    dsdn_units_forfeit(s, held, *held);
     struct dsdn_row_fee_total *totals = edit_totals(s);
     totals->fees = dsdn_capped_add(totals->fees, fee);
     totals->publisher_fees = dsdn_capped_add(totals->publisher_fees, paid);
+}
+
+/* Divides a fee that supply.held already counts. */
+static void divide_fee(struct dsdn_context *c, uint64_t fee)
+{
+    uint64_t held = fee;
+    uint64_t paid = pay_publishers(c->state, &held, dsdn_bps_of(fee, PUBLISHER_BPS));
+    dsdn_units_share(c, &held, dsdn_bps_of(fee, VALIDATORS_BPS));
+    close_fee(c->state, &held, fee, paid);
+}
+
+void dsdn_publisher_pay(struct dsdn_context *c, uint64_t fee)
+{
+    uint64_t held = 0;
+    dsdn_units_hold(c->state, c->author, &held, fee);
+    uint64_t paid = pay_publishers(c->state, &held, fee);
+    close_fee(c->state, &held, fee, paid);
 }
 
 void dsdn_fee_pay(struct dsdn_context *c, uint64_t fee)

@@ -35,6 +35,15 @@ bool dsdn_gas_exempt(const struct dsdn_state *s, const uint8_t author[32], uint6
 /* dsdn_gas_to_spare: gas is off, or this author has more than half of its allowance left. */
 bool dsdn_gas_to_spare(const struct dsdn_state *s, const uint8_t author[32]);
 
+/* dsdn_gas_left is how much more gas can be counted against this author's allowance, if it has one; UINT64_MAX if gas is off. */
+uint64_t dsdn_gas_left(const struct dsdn_state *s, const uint8_t author[32]);
+
+/* dsdn_proof_fee is the fee for causing one first proof; 0 if gas is off. */
+uint64_t dsdn_proof_fee(const struct dsdn_state *s);
+
+/* dsdn_quota_left is how many replicas a node can release or report missing at time_ms without that fee; UINT64_MAX if gas is off. */
+uint64_t dsdn_quota_left(const struct dsdn_state *s, const struct dsdn_row_node *node, uint64_t time_ms);
+
 #define DSDN_PUBLISHERS_MAX 256u
 /* dsdn_publishers lists the accounts that receive the sequencer's share: the members of the committee, or else the sequencer's
  * key.  Returns how many there are.  The keys are valid until the next event. */

@@ -6,6 +6,7 @@
  * first is due a millisecond later: at the same moment the outcome would depend on how events are cut into batches. */
 #include "roles/registry/queries.h"
 #include "roles/storage/effects.h"
+#include "roles/registry/absence.h"
 #include "roles/registry/effects.h"
 #include "roles/registry/tenure.h"
 #include "roles/chain/queries.h"
@@ -188,6 +189,7 @@ void dsdn_fire_leave_end(struct dsdn_context *c, const uint8_t subject[72])
     const struct dsdn_row_node *n = dsdn_node_at(c->state, row);
     if (n->status == DSDN_NODE_ACTIVE || n->status == DSDN_NODE_CLOSED) return;
     if (n->status_ms != dsdn_load64_be(subject + 32)) return; /* its status changed since: another deadline counts */
+    dsdn_absence_note(c, row);
     memcpy(from_first, subject, 32);
     dsdn_fire_replica_sweep(c, from_first);
 }

@@ -71,6 +71,7 @@ dsdn_outcome dsdn_reduce_node_status_set(struct dsdn_context *c, const struct ds
     dsdn_node_ban_clear(c, n);
     n->reason = e->reason;
     n->banned_until = until;
+    if (e->status == DSDN_NODE_ACTIVE && !dsdn_from_authority(c)) n->forgiven_ms = 0; /* the founders pardon its absences */
     dsdn_node_move(c, row, e->status, DSDN_CAUSE_DECISION);
     if (ban && until != UINT64_MAX)
         dsdn_deadline_set(c, DSDN_CLOCK_TIME, until, DSDN_DEADLINE_ban_end, e->node_id, 32);

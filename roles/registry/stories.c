@@ -1,5 +1,6 @@
 /* stories.c: the life of nodes. */
 #include "roles/generator/model.h"
+#include "roles/registry/absence.h"
 
 #include <stdio.h>
 
@@ -252,6 +253,7 @@ void story_leaving(struct generator *g)
 {
     struct errand *left = &g->left;
     struct node *retiring = speaks_v3(g) && below(g, 2) ? active_node(g) : NULL;
+    if (retiring && dsdn_retirement_final_until(world(g), node_row(g, retiring)) > g->time_ms) return;
     if (retiring && put_retiring(g, retiring, true)) put_retiring(g, retiring, false);
     if (retiring) return;
     if (left->open) {

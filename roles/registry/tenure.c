@@ -1,6 +1,7 @@
 #include "roles/registry/tenure.h"
 
 #include "log/hash.h"
+#include "roles/registry/absence.h"
 #include "roles/registry/effects.h"
 #include "roles/storage/effects.h"
 #include "roles/work/effects.h"
@@ -149,7 +150,11 @@ dsdn_outcome dsdn_reduce_node_retiring(struct dsdn_context *c, const struct dsdn
     if (known->status == DSDN_NODE_CLOSED) return DSDN_UNMET(NODE_CLOSED);
     if (known->role != DSDN_NODE_ROLE_STORAGE) return DSDN_UNMET(NODE_ROLE);
     if (known->retiring == e->retiring) return DSDN_RESULT(NO_EFFECT);
-    retiring_set(c, dsdn_node_edit(s, row), e->retiring);
+    /* Others have copied its chunks meanwhile.  A node can always leave, but it cannot change its mind again and again. */
+    if (!e->retiring && dsdn_retirement_final_until(s, known) > c->time_ms) return DSDN_RESULT(LIMIT);
+    struct dsdn_row_node *n = dsdn_node_edit(s, row);
+    retiring_set(c, n, e->retiring);
+    if (!e->retiring) n->resumed_ms = c->time_ms;
     rings_update(s, row);
     return DSDN_RESULT(OK);
 }

@@ -2,7 +2,7 @@
 #include "roles/storage/chunk.h"
 
 #include "log/hash.h"
-#include "roles/chain/effects.h"
+#include "roles/gas/effects.h"
 #include "roles/rent/effects.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
@@ -167,7 +167,7 @@ static dsdn_outcome declare_place(struct dsdn_context *c, const struct dsdn_ev_c
     if (dsdn_chunk_find(s, key) != DSDN_NO_ROW) return DSDN_RESULT(CONFLICT);
     if (dsdn_v3(c) && e->ec.count && (sound = dsdn_stripe_admits(s, object, e, &ec))) return sound;
     dsdn_outcome paid = dsdn_rent_covers(s, c->author, dsdn_rent_size(e->size, 1) * o->rf, c->time_ms);
-    if (!paid) paid = dsdn_price(c, 2u + o->rf); /* the chunk, its slot, its replicas */
+    if (!paid) paid = dsdn_proofs_price(c, o->rf, 2u + o->rf); /* the chunk, its slot, its replicas */
     if (paid) return paid;
 
     if (old != DSDN_NO_ROW && !held) dsdn_chunk_go(s, old);

@@ -8,6 +8,7 @@
 
 #include "roles/amount.h"
 #include "roles/chain/effects.h"
+#include "roles/gas/effects.h"
 #include "roles/receipts/effects.h"
 #include "roles/registry/effects.h"
 #include "roles/registry/queries.h"
@@ -517,6 +518,8 @@ static dsdn_outcome missing_asked(struct dsdn_context *c, const struct dsdn_ev_r
         if (!dsdn_v3(c)) return DSDN_RESULT(LIMIT);
         if (dsdn_replica_at(s, f.replica)->leaving == DSDN_LEAVING_LOST) return DSDN_RESULT(NO_EFFECT);
     }
+    dsdn_outcome paid = dsdn_quota_use(c, dsdn_node_at(s, f.node));
+    if (paid) return paid;
     dsdn_replica_lose(c, &f);
     return DSDN_RESULT(OK);
 }
@@ -564,6 +567,8 @@ dsdn_outcome dsdn_reduce_replica_released(struct dsdn_context *c, const struct d
     if (dsdn_replica_leaving(s, f.replica)) return DSDN_RESULT(NO_EFFECT);
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
     if (authority && !dsdn_spread_crowded(s, c->time_ms, f.chunk, f.node)) return DSDN_UNMET(OPERATORS_SPREAD);
+    dsdn_outcome paid = authority ? DSDN_RESULT(OK) : dsdn_quota_use(c, dsdn_node_at(s, f.node));
+    if (paid) return paid;
     dsdn_replica_mark(s, &f, DSDN_LEAVING_REPLACED);
     return DSDN_RESULT(OK);
 }

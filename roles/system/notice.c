@@ -25,6 +25,13 @@ bool dsdn_parameter_guarded(const struct dsdn_parameter_desc *parameter)
     return guard_of(parameter) != NULL;
 }
 
+/* It cannot be scheduled before the upgrade to 3.0.0, and with notice the sequencer would publish everything free for weeks. */
+static bool first_gas_price(const struct dsdn_state *s, const struct dsdn_parameter_desc *parameter)
+{
+    static const uint8_t key[48] = "gas_price_min";
+    return parameter == &dsdn_parameters[DSDN_PARAMETER_gas_price_min] && dsdn_sys_parameter_find(s, key) == DSDN_NO_ROW;
+}
+
 dsdn_outcome dsdn_parameter_notice(const struct dsdn_state *s, const struct dsdn_parameter_desc *parameter, int64_t value,
                                    uint64_t wait)
 {
@@ -34,6 +41,7 @@ dsdn_outcome dsdn_parameter_notice(const struct dsdn_state *s, const struct dsdn
     uint64_t loss = guard->first ? dsdn_capped_sub(to, from) : dsdn_capped_sub(from, to);
     if (!loss) return DSDN_RESULT(OK);
     if (loss > (from ? (from + 3) / 4 : guard->first)) return DSDN_UNMET(STEP_TOO_LARGE);
+    if (first_gas_price(s, parameter)) return DSDN_RESULT(OK);
     uint64_t notice = dsdn_whole(DSDN_SETTING(s, price_notice)) * (from ? 1 : FIRST_PRICE_NOTICES);
     return wait < notice ? DSDN_UNMET(NOTICE_TOO_SHORT) : DSDN_RESULT(OK);
 }
