@@ -2,6 +2,7 @@
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
+#include "roles/chain/reserve.h"
 #include "roles/committee/queries.h"
 #include "roles/game/queries.h"
 #include "roles/registry/effects.h"
@@ -186,18 +187,20 @@ void dsdn_fire_unbonding_end(struct dsdn_context *c, const uint8_t subject[72])
     if (entry == DSDN_NO_ROW) return;
     const struct dsdn_row_unbonding *u = dsdn_unbonding_at(s, entry);
     int64_t wait_ms = held_for(s, u->beneficiary, u->staker);
-    if (!wait_ms && dsdn_node_holds_stake(c, u->beneficiary, u->staker)) wait_ms = DSDN_SETTING(s, leave_ms);
+    uint64_t payable = wait_ms ? 0 : dsdn_reserve_payable(s, u->beneficiary, u->staker);
+    if (payable < u->amount && !wait_ms) wait_ms = DSDN_SETTING(s, leave_ms);
+    uint32_t account = dsdn_account_find(s, u->staker);
+    /* An entry has a stake, and its staker an account; in a state nobody verified units go to the treasury
+     * instead. */
+    if (payable)
+        dsdn_units_move(s, dsdn_purse_unbonding(s, entry, row),
+                        account == DSDN_NO_ROW ? dsdn_purse_treasury() : dsdn_purse_account(s, account),
+                        payable < u->amount ? payable : u->amount);
     if (wait_ms) {
         dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, dsdn_time_after(dsdn_clock(c), wait_ms), DSDN_DEADLINE_unbonding_end, subject,
                           dsdn_KEY_LEN_unbonding);
         return;
     }
-    uint32_t account = dsdn_account_find(s, dsdn_unbonding_at(s, entry)->staker);
-    /* An entry has a stake, and its staker an account; in a state nobody verified units go to the treasury
-     * instead. */
-    dsdn_units_move(s, dsdn_purse_unbonding(s, entry, row),
-                    account == DSDN_NO_ROW ? dsdn_purse_treasury() : dsdn_purse_account(s, account),
-                    dsdn_unbonding_at(s, entry)->amount);
     if (row != DSDN_NO_ROW && dsdn_stake_at(s, row)->unbonding_cnt) dsdn_stake_edit(s, row)->unbonding_cnt--;
     dsdn_unbonding_erase(s, entry);
 }

@@ -1,5 +1,6 @@
 #include "roles/duties/duties.h"
 
+#include "roles/chain/reserve.h"
 #include "roles/duties/former.h"
 #include "roles/duties/retire.h"
 #include "roles/storage/copies.h"
@@ -252,11 +253,12 @@ static bool is_moving(const struct dsdn_state *s, const struct dsdn_duty *d)
            (k->holders_cnt > k->live_cnt || dsdn_retire_has_target(s, d->chunk));
 }
 
-/* From protocol 3.0.0 on a node in any status can prove a suspect replica.  Out of service, it does so only if no other is live. */
+/* From protocol 3.0.0 on a node out of service can prove a suspect replica while it has its reserve.  It does so only if no other
+ * is live. */
 static bool is_last(const struct dsdn_state *s, const struct dsdn_duty *d)
 {
-    return dsdn_state_v3(s) && dsdn_replica_at(s, d->replica)->state == DSDN_REPLICA_SUSPECT &&
-           !dsdn_chunk_at(s, d->chunk)->live_cnt;
+    return dsdn_replica_at(s, d->replica)->state == DSDN_REPLICA_SUSPECT && !dsdn_chunk_at(s, d->chunk)->live_cnt &&
+           dsdn_reserve_backs(s, dsdn_node_at(s, d->node));
 }
 
 /* Fills the duty of a replica, and the second one if there is one. */

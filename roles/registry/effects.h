@@ -29,10 +29,6 @@ void dsdn_node_fault(struct dsdn_context *c, uint32_t row);
 /* dsdn_node_repeated bans a node for repeated faults.  Needs room for 2 deadlines. */
 void dsdn_node_repeated(struct dsdn_context *c, uint32_t row);
 
-/* dsdn_node_holds_stake: a withdrawal that is due must wait, because the stake answers for replicas that a node out of service
- * still has (tenure.c). */
-bool dsdn_node_holds_stake(const struct dsdn_context *c, const uint8_t node[32], const uint8_t staker[32]);
-
 /* dsdn_tenure_migrate converts a node to protocol 3.0.0 (tenure.c). */
 void dsdn_tenure_migrate(struct dsdn_context *c, uint32_t row);
 

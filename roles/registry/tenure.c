@@ -54,36 +54,19 @@ void dsdn_tenure_inherit(struct dsdn_row_node *node, const struct dsdn_row_node 
 
 /* ---- out of service ---- */
 
-/* The margin lets a replica that becomes suspect at retire_end reach its own deadline first. */
-static uint64_t hold_end(const struct dsdn_context *c)
-{
-    return dsdn_time_after(dsdn_clock(c), DSDN_SETTING(c->state, retire_ms) + 2 * DSDN_SETTING(c->state, abandon_ms));
-}
-
 void dsdn_tenure_move(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_state *s = c->state;
     struct dsdn_row_node *n = dsdn_node_edit(s, row);
     bool active = n->status == DSDN_NODE_ACTIVE, closed = n->status == DSDN_NODE_CLOSED;
-    if (active) n->held_until = 0;
     if (active && n->unplaced == DSDN_UNPLACED_NEW && !n->on_ring) salt_await(c, n);
     if (active || !n->replica_cnt) return;
-    /* Only the operator can prolong the hold, by deregistering. */
-    if (closed || !n->held_until) n->held_until = hold_end(c);
     uint8_t subject[40];
     memcpy(subject, n->id, 32);
     dsdn_store64_be(subject + 32, c->time_ms);
     uint64_t due = dsdn_time_after(dsdn_clock(c), closed ? DSDN_SETTING(s, retire_ms) : DSDN_SETTING(s, leave_ms));
     dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, due, closed ? DSDN_DEADLINE_retire_end : DSDN_DEADLINE_leave_end, subject,
                       sizeof subject);
-}
-
-bool dsdn_node_holds_stake(const struct dsdn_context *c, const uint8_t node[32], const uint8_t staker[32])
-{
-    uint32_t row = dsdn_node_find(c->state, node);
-    if (row == DSDN_NO_ROW) return false;
-    const struct dsdn_row_node *n = dsdn_node_at(c->state, row);
-    return n->replica_cnt && n->held_until > dsdn_clock(c) && dsdn_equal32(n->operator, staker);
 }
 
 /* Returns true if the replica was the last one and got a deadline. */
@@ -164,7 +147,6 @@ void dsdn_tenure_migrate(struct dsdn_context *c, uint32_t row)
     static const uint8_t retiring[32] = "retiring"; /* the zone that marked a retirement before */
     struct dsdn_state *s = c->state;
     struct dsdn_row_node *n = dsdn_node_edit(s, row);
-    if (n->status != DSDN_NODE_ACTIVE && n->replica_cnt) n->held_until = hold_end(c);
     if (n->status != DSDN_NODE_ACTIVE && !n->replica_cnt) n->unplaced = DSDN_UNPLACED_NEW;
     retiring_set(c, n, n->status != DSDN_NODE_CLOSED && n->role == DSDN_NODE_ROLE_STORAGE &&
                            dsdn_equal32(dsdn_zone_at(s, n->zone)->name, retiring));

@@ -49,7 +49,8 @@ static inline void dsdn_lease_reprice(const struct dsdn_state *s, struct dsdn_ro
 /* dsdn_lease_deposit: the rent of `bytes` for rent_grace_ms at the lease's price. */
 dsdn_u128 dsdn_lease_deposit(const struct dsdn_state *s, const struct dsdn_row_lease *lease, uint64_t bytes);
 
-/* dsdn_lease_debt: what a settled lease lacks to cover the rent so far and the deposit for its live replicas; 0 at price 0. */
+/* dsdn_lease_debt: what a settled lease lacks to cover the rent so far and the deposit for its live replicas, or, once
+ * it is in arrears, for all that are declared; 0 at price 0. */
 dsdn_u128 dsdn_lease_debt(const struct dsdn_state *s, const struct dsdn_row_lease *lease);
 
 /* dsdn_lease_grace_end: the fair clock reading at which the grace period ends if arrears begin at `reading`. */

@@ -3,6 +3,7 @@
 #include "roles/amount.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
+#include "roles/chain/reserve.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/stripe.h"
 #include "statemachine/clock.h"
@@ -169,8 +170,9 @@ static bool unreadable(const struct dsdn_state *s, uint32_t chunk)
 }
 
 /* The sequencer can make all replicas of a node suspect at once and censor the proofs.  The node's deadlines are therefore
- * spaced so that its free forced-inclusion transactions can meet them all.  A long queue would move them beyond the hold on its
- * stake, so a deadline waits for no more proofs than the node has other replicas, and for none if the node reports the loss. */
+ * spaced so that its free forced-inclusion transactions can meet them all.  A node could postpone its slash for ever by
+ * lengthening the queue, so a deadline waits for no more proofs than the node has other replicas, and for none if the node
+ * reports the loss. */
 void dsdn_copies_lost(struct dsdn_context *c, const struct dsdn_replica_rows *rows)
 {
     struct dsdn_state *s = c->state;
@@ -193,6 +195,12 @@ static bool already_slashed(const struct dsdn_row_node *n, const struct dsdn_row
     return r->since_ms <= n->forfeit_ms || (n->status != DSDN_NODE_ACTIVE && n->status_ms <= n->forfeit_ms);
 }
 
+/* A node cannot refuse a chunk whose owner chose no redundancy, so it does not risk its stake for one. */
+static bool redundant(const struct dsdn_state *s, uint32_t chunk)
+{
+    return wanted(s, chunk) > 1 || dsdn_chunk_is_piece(s, chunk);
+}
+
 void dsdn_fire_abandon_end(struct dsdn_context *c, const uint8_t subject[72])
 {
     struct dsdn_state *s = c->state;
@@ -201,8 +209,8 @@ void dsdn_fire_abandon_end(struct dsdn_context *c, const uint8_t subject[72])
     const struct dsdn_row_replica *r = dsdn_replica_at(s, replica);
     if (r->state != DSDN_REPLICA_SUSPECT) return;
     dsdn_replica_deadline(c, replica, 0);
-    if (!unreadable(s, chunk) || already_slashed(dsdn_node_at(s, node), r)) return;
+    if (!unreadable(s, chunk) || !redundant(s, chunk) || already_slashed(dsdn_node_at(s, node), r)) return;
     struct dsdn_row_node *n = dsdn_node_edit(s, node);
     n->forfeit_ms = c->time_ms;
-    dsdn_operator_slash(c, n->id, n->operator, (uint64_t)DSDN_SETTING(s, slash_abandon_bps));
+    dsdn_operator_slash(c, n->id, n->operator, dsdn_reserve_slash_bps(s, n));
 }

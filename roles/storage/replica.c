@@ -8,6 +8,7 @@
 
 #include "roles/amount.h"
 #include "roles/chain/effects.h"
+#include "roles/chain/reserve.h"
 #include "roles/gas/effects.h"
 #include "roles/receipts/effects.h"
 #include "roles/registry/effects.h"
@@ -66,6 +67,12 @@ static void deadline_of(struct dsdn_context *c, const struct dsdn_row_replica *r
                        dsdn_KEY_LEN_replica, out);
 }
 
+/* Counts a replica in (1) or out (-1) of its node's liable_cnt: those that are live, or suspect with a deadline. */
+static void liable_add(struct dsdn_context *c, uint32_t node, int by)
+{
+    if (dsdn_v3(c) && node != DSDN_NO_ROW) dsdn_node_edit(c->state, node)->liable_cnt += (uint32_t)by;
+}
+
 static void deadline_end(struct dsdn_context *c, struct dsdn_row_replica *r)
 {
     struct dsdn_deadline end;
@@ -73,6 +80,7 @@ static void deadline_end(struct dsdn_context *c, struct dsdn_row_replica *r)
     deadline_of(c, r, &end);
     dsdn_deadline_drop(c, &end);
     r->deadline_ms = 0;
+    if (r->state == DSDN_REPLICA_SUSPECT) liable_add(c, dsdn_node_find(c->state, r->node), -1);
 }
 
 void dsdn_replica_deadline(struct dsdn_context *c, uint32_t replica, uint64_t due)
@@ -82,6 +90,7 @@ void dsdn_replica_deadline(struct dsdn_context *c, uint32_t replica, uint64_t du
     deadline_end(c, r);
     if (!due) return;
     r->deadline_ms = due;
+    if (r->state == DSDN_REPLICA_SUSPECT) liable_add(c, dsdn_node_find(c->state, r->node), 1);
     deadline_of(c, r, &end);
     dsdn_deadline_put(c, &end);
 }
@@ -106,6 +115,7 @@ static void replica_live(struct dsdn_context *c, const struct dsdn_replica_rows 
     }
     if (r->state == DSDN_REPLICA_ASSIGNED) dsdn_rebuild_failures_clear(c->state, rows->chunk);
     k->live_cnt++;
+    liable_add(c, rows->node, 1);
     k->open_ms = 0;
     replica_move(c, r, DSDN_REPLICA_LIVE);
     if (dsdn_v3(c)) {
@@ -141,6 +151,7 @@ void dsdn_replica_close(struct dsdn_context *c, const struct dsdn_replica_rows *
     uint8_t state = dsdn_replica_at(s, rows->replica)->state;
     deadline_end(c, dsdn_replica_edit(s, rows->replica));
     if (state == DSDN_REPLICA_LIVE) k->live_cnt--;
+    if (state == DSDN_REPLICA_LIVE) liable_add(c, rows->node, -1);
     dsdn_rent_end(c, rows, false);
     dsdn_replica_mark(s, rows, DSDN_LEAVING_NO);
     if (state == DSDN_REPLICA_SUSPECT)
@@ -164,6 +175,7 @@ static void replica_suspect(struct dsdn_context *c, const struct dsdn_replica_ro
     holder_remove(k, rows->node);
     suspect_add(k, rows->node);
     k->live_cnt--;
+    liable_add(c, rows->node, -1);
     deadline_end(c, r);
     if (dsdn_v2(c)) memcpy(r->origin_hash, c->origin.hash, 32);
     replica_move(c, r, DSDN_REPLICA_SUSPECT);
@@ -374,7 +386,7 @@ dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn
     if (!dsdn_equal32(k->leaf_root, e->leaf_root)) return DSDN_RESULT(CONFLICT);
     if (live && !r->deadline_ms) return DSDN_RESULT(NO_EFFECT); /* nobody asked */
     if (suspect && !dsdn_v2(c)) return DSDN_UNMET(REPLICA_STATE);
-    bool any_status = live || (suspect && dsdn_v3(c));
+    bool any_status = live || (suspect && dsdn_reserve_backs(s, dsdn_node_at(s, f.node)));
     if (!any_status && dsdn_node_at(s, f.node)->status != DSDN_NODE_ACTIVE) return DSDN_UNMET(NODE_STATUS);
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
     struct dsdn_deadline end; /* looked for now, needed at the end */
@@ -389,6 +401,7 @@ dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn
 
     struct dsdn_row_replica *replica = dsdn_replica_edit(s, f.replica);
     dsdn_deadline_drop(c, &end);
+    if (suspect && replica->deadline_ms) liable_add(c, f.node, -1);
     replica->deadline_ms = 0;
     if (live) {
         replica->since_ms = c->time_ms; /* it was live all the time */

@@ -1,9 +1,9 @@
 #include "roles/system/author.h"
 
 #include "roles/chain/queries.h"
+#include "roles/chain/reserve.h"
 #include "roles/committee/queries.h"
 #include "roles/reducers.h"
-#include "statemachine/clock.h"
 
 static bool in_set(const struct dsdn_state *s, uint32_t set, const uint8_t author[32])
 {
@@ -39,8 +39,7 @@ static bool has_seat(const struct dsdn_state *s, const uint8_t author[32])
 /* A node out of service whose stake is at risk for its replicas needs a way to prove them that the sequencer cannot block. */
 static bool must_prove(const struct dsdn_state *s, const struct dsdn_row_node *node)
 {
-    uint64_t now = dsdn_clock_latest(s);
-    return node->replica_cnt && (node->held_until > now || node->prove_until > now);
+    return node->replica_cnt && dsdn_reserve_backs(s, node);
 }
 
 bool dsdn_system_registered(const struct dsdn_state *s, const uint8_t author[32])
