@@ -27,7 +27,7 @@ struct getting {
     bool told;         /* that none does */
     bool searches;     /* the listed holders of the manifest were unreachable, so former holders are asked at once */
     char shown[160];   /* the last progress */
-    struct probe holders[DSDN_STRIPE_MAX]; /* of the last stripe's pieces that have one holder */
+    struct probe holders[DSDN_STRIPE_MAX]; /* the first of each piece of the last stripe */
 };
 
 static uint32_t object_row(const struct getting *g)
@@ -107,7 +107,7 @@ static void avoid_refusing(struct getting *g, struct dsdn_stripe_sources *stripe
     uint32_t cnt = 0;
     bool probed = true;
     for (uint32_t row = 0; row < stripe->n; row++) {
-        if (stripe->piece[row].node_cnt != 1) continue;
+        if (!stripe->piece[row].node_cnt) continue;
         pieces[cnt] = &stripe->piece[row];
         probed &= dsdn_equal32(g->holders[cnt].node, pieces[cnt]->nodes[0]);
         memcpy(g->holders[cnt].node, pieces[cnt]->nodes[0], 32);

@@ -14,6 +14,7 @@
 #include "roles/events.h"
 #include "roles/receipts/queries.h"
 #include "roles/reducers.h"
+#include "roles/storage/copies.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/spread.h"
@@ -266,6 +267,18 @@ static void trim_suspects(struct dsdn_authority *a, const struct dsdn_state *s, 
         say(a, dsdn_EVENT_replica_removed, &(struct dsdn_ev_replica_removed){k->chunk, oldest->node, SURPLUS});
 }
 
+/* A dead node that is retired or deregistered cannot remove its suspect replicas, which are no longer protected. */
+static void remove_spare(struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    for (uint32_t i = 0; i < k->suspects_cnt && a->said_cnt < a->options.events_max / 2; i++) {
+        uint32_t node = k->suspects[i];
+        if (!dsdn_node_leaving(s, node) || dsdn_chunk_to_go(s, chunk)) continue;
+        if (dsdn_copies_spare(s, chunk, dsdn_query_replica(s, chunk, node)))
+            say(a, dsdn_EVENT_replica_removed, &(struct dsdn_ev_replica_removed){k->chunk, dsdn_node_at(s, node)->id, DSDN_REMOVED_SURPLUS});
+    }
+}
+
 /* Sorts the chunks that want holders by urgency, and counts the heals that are under way.  Of those that
  * nobody has only the number is known then: whose turn it is depends on what all owners have. */
 static void look_at_chunks(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t time_ms)
@@ -278,6 +291,7 @@ static void look_at_chunks(struct dsdn_authority *a, const struct dsdn_state *s,
         dsdn_allowance_see(&a->allowance, s, row);
         if (k->holders_cnt > k->live_cnt) count_due(a, s, row);
         if (k->suspects_cnt > DSDN_SUSPECT_MAX / 2 && !dsdn_state_v3(s)) trim_suspects(a, s, row);
+        if (k->suspects_cnt && dsdn_state_v3(s)) remove_spare(a, s, row);
         enum need what = need_of(a, s, time_ms, row);
         if (is_copied(what))
             list(a, what, row);

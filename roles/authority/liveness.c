@@ -157,7 +157,7 @@ static void survey_node(struct dsdn_liveness *l, const struct dsdn_state *s, con
     memcpy(h->address, address, sizeof address);
     h->watched = true;
     h->active = n->status == DSDN_NODE_ACTIVE;
-    h->holds = n->replica_cnt != 0;
+    h->holds = n->replica_cnt && (h->active || !dsdn_state_v3(s)); /* survey_chunk adds the others */
     h->seen = 0;
     dsdn_isolation_survey(&h->isolation, n);
     h->assigned = h->fetchable = h->asked = false;
@@ -214,6 +214,7 @@ static void survey_chunk(struct dsdn_liveness *l, const struct dsdn_state *s, ui
     if (!stored || dsdn_chunk_to_go(s, row)) return;
     for (uint32_t i = 0; i < k->holders_cnt; i++) {
         struct dsdn_node_health *h = by_row[k->holders[i]];
+        if (h) h->holds = true;
         if (!h || (k->live_cnt < k->holders_cnt && !held_live(s, k->chunk, h->id))) continue;
         offer_sample(l, h, k);
         dsdn_isolation_offer(&h->isolation, k, l->random);
@@ -224,6 +225,7 @@ static void survey_chunk(struct dsdn_liveness *l, const struct dsdn_state *s, ui
     }
     for (uint32_t i = 0; i < k->suspects_cnt; i++) {
         struct dsdn_node_health *h = by_row[k->suspects[i]];
+        if (h && k->live_cnt < dsdn_object_at(s, k->object)->rf) h->holds = true;
         if (h && h->isolation.confined) dsdn_isolation_offer(&h->isolation, k, l->random + l->now.ticks_ms);
     }
     l->totals.available += available;

@@ -65,7 +65,7 @@ enum dsdn_probe_lane {
 struct dsdn_node_health {
     uint8_t id[32];
     char address[65];
-    bool watched, active, holds; /* it is probed; it is Active; it has replicas */
+    bool watched, active, holds; /* it is probed; it is Active; it has replicas, not counting those that were rebuilt while it is out of service */
     bool probing, wanted;        /* a probe is running; somebody waits for a recent result */
     bool blocks;                 /* an upload or a repair waits because the plan names this node */
     bool slow;                   /* its last probe missed it, or took more than three seconds */

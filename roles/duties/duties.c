@@ -6,6 +6,7 @@
 #include "roles/storage/copies.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "roles/storage/seniority.h"
 #include "roles/reducers.h"
 #include "statemachine/clock.h"
 
@@ -287,6 +288,7 @@ static void judge(struct dsdn_follower *f, struct dsdn_duty *d)
         give(d, DSDN_DUTY_HOLD, DSDN_DUTY_REASON_MOVING);
     } else {
         give(d, DSDN_DUTY_HOLD, DSDN_DUTY_REASON_SUSPECT);
+        if (dsdn_seniority_return(s, d->chunk, d->node)) return;
         prove(f, d, version_2(s));
         f->second.deadline_ms = dsdn_clock_wall(s, r->deadline_ms);
         d->source = source_of(s, d->chunk, DSDN_NO_ROW);

@@ -27,7 +27,7 @@
  *
  * From protocol 3.0.0 on the log removes surplus replicas itself (roles/storage/copies.h), and a Closed node drops nothing.
  * A live replica that is leaving is held, with the reason moving.  A suspect one of a chunk without a live replica is proved
- * in any status.
+ * in any status.  A protected one (roles/storage/seniority.h) is never surplus.
  *
  * A node has one file for each content: the file stays as long as another of its chunks has it. */
 #ifndef DSDN_ROLES_NODE_FOLLOWER_H

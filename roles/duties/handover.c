@@ -4,7 +4,9 @@
 #include "roles/receipts/pot.h"
 #include "roles/reducers.h"
 #include "roles/storage/copies.h"
+#include "roles/storage/seniority.h"
 #include "roles/storage/spread.h"
+#include "roles/storage/stripe.h"
 #include "statemachine/clock.h"
 
 enum { PERIOD_MAX_MS = 30000, PERIODS_PER_TIMEOUT = 20, EXAMINED = 8, INDEX_BY_NODE = 0 };
@@ -49,6 +51,16 @@ static bool concentrates(const struct dsdn_state *s, const struct dsdn_row_chunk
     return false;
 }
 
+/* A handover gives up a replica's protection, and the sequencer can both provoke it and steer the successor.  So only what the
+ * file can spare moves: the most junior of several copies, whose successor is the most junior again, or a parity piece. */
+static bool movable(const struct dsdn_state *s, uint32_t chunk, uint32_t holder)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    if (dsdn_copies_staying(s, chunk) < k->live_cnt) return false;
+    if (dsdn_chunk_is_piece(s, chunk)) return k->ec_row >= k->ec_k;
+    return k->live_cnt > 1 && dsdn_seniority_last(s, chunk, holder);
+}
+
 static bool emptier(const struct dsdn_row_node *a, const struct dsdn_row_node *b)
 {
     return a->capacity_gb && b->capacity_gb && a->used_bytes / a->capacity_gb < b->used_bytes / b->capacity_gb;
@@ -58,7 +70,7 @@ uint32_t dsdn_handover_target(const struct dsdn_state *s, uint64_t time_ms, uint
 {
     if (dsdn_head(s)->version < DSDN_PROTOCOL(2, 0, 0) || !at_rest(s, chunk, holder)) return DSDN_NO_ROW;
     bool v3 = dsdn_state_v3(s);
-    if (v3 && dsdn_copies_staying(s, chunk) < dsdn_chunk_at(s, chunk)->live_cnt) return DSDN_NO_ROW;
+    if (v3 && !movable(s, chunk, holder)) return DSDN_NO_ROW;
     uint32_t target = v3 ? dsdn_spread_successor(s, time_ms, chunk, holder) : dsdn_placement_instead(s, time_ms, chunk, holder);
     if (target == DSDN_NO_ROW) return DSDN_NO_ROW;
     const struct dsdn_row_node *from = dsdn_node_at(s, holder);

@@ -190,6 +190,7 @@ void dsdn_fire_leave_end(struct dsdn_context *c, const uint8_t subject[72])
     if (n->status == DSDN_NODE_ACTIVE || n->status == DSDN_NODE_CLOSED) return;
     if (n->status_ms != dsdn_load64_be(subject + 32)) return; /* its status changed since: another deadline counts */
     dsdn_absence_note(c, row);
+    if (dsdn_v3(c)) dsdn_tenure_watch(c, n);
     memcpy(from_first, subject, 32);
     dsdn_fire_replica_sweep(c, from_first);
 }

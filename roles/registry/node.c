@@ -237,6 +237,8 @@ dsdn_outcome dsdn_reduce_node_heartbeat(struct dsdn_context *c, const struct dsd
     struct dsdn_state *s = c->state;
     uint32_t row = dsdn_node_find_hashed(s, e->node_id, c->hash[0]);
     dsdn_outcome there = present(s, row);
+    /* A ban must not silence a node, because silence ends the protection of its replicas. */
+    if (there == DSDN_UNMET(NODE_BANNED) && dsdn_v3(c) && dsdn_node_at(s, row)->replica_cnt) there = DSDN_RESULT(OK);
     if (there) return there;
     uint64_t last = dsdn_node_at(s, row)->last_seen_ms;
     if (last && c->time_ms - last < (uint64_t)DSDN_SETTING(s, heartbeat_min_interval_ms))

@@ -3,7 +3,8 @@
 #include "log/hash.h"
 #include "roles/registry/absence.h"
 #include "roles/registry/effects.h"
-#include "roles/storage/effects.h"
+#include "roles/registry/queries.h"
+#include "roles/storage/copies.h"
 #include "roles/work/effects.h"
 #include "statemachine/clock.h"
 #include "statemachine/group.h"
@@ -69,11 +70,18 @@ void dsdn_tenure_move(struct dsdn_context *c, uint32_t row)
                       sizeof subject);
 }
 
+/* The reading of the fair clock at which a node that stays silent loses its protected replicas. */
+static uint64_t absent_from(const struct dsdn_state *s, const struct dsdn_row_node *n)
+{
+    return dsdn_time_after(dsdn_node_heard(s, n), DSDN_SETTING(s, retire_ms));
+}
+
 /* Returns true if the replica was the last one and got a deadline. */
 static bool sweep_replica(struct dsdn_context *c, const struct dsdn_replica_rows *at)
 {
     const struct dsdn_row_replica *r = dsdn_replica_at(c->state, at->replica);
-    if (r->state == DSDN_REPLICA_ASSIGNED) {
+    if (absent_from(c->state, dsdn_node_at(c->state, at->node)) <= dsdn_clock(c)) dsdn_replica_edit(c->state, at->replica)->seniority = 0;
+    if (r->state == DSDN_REPLICA_ASSIGNED || (r->state == DSDN_REPLICA_SUSPECT && dsdn_copies_spare(c->state, at->chunk, at->replica))) {
         dsdn_replica_close(c, at);
         return false;
     }
@@ -113,6 +121,29 @@ void dsdn_fire_retire_end(struct dsdn_context *c, const uint8_t subject[72])
     if (row == DSDN_NO_ROW) return;
     const struct dsdn_row_node *n = dsdn_node_at(c->state, row);
     if (n->status == DSDN_NODE_CLOSED && n->status_ms == dsdn_load64_be(subject + 32)) dsdn_tenure_sweep(c, row, first);
+}
+
+void dsdn_tenure_watch(struct dsdn_context *c, const struct dsdn_row_node *n)
+{
+    uint8_t subject[40];
+    uint64_t due = absent_from(c->state, n);
+    if (due <= dsdn_clock(c) || !n->replica_cnt) return;
+    memcpy(subject, n->id, 32);
+    dsdn_store64_be(subject + 32, n->status_ms);
+    dsdn_deadline_set(c, DSDN_CLOCK_OBJECTION, due, DSDN_DEADLINE_absence_end, subject, sizeof subject);
+}
+
+void dsdn_fire_absence_end(struct dsdn_context *c, const uint8_t subject[72])
+{
+    static const uint8_t first[32];
+    uint32_t row = dsdn_node_find(c->state, subject);
+    if (row == DSDN_NO_ROW) return;
+    const struct dsdn_row_node *n = dsdn_node_at(c->state, row);
+    if (n->status == DSDN_NODE_ACTIVE || n->status == DSDN_NODE_CLOSED || n->status_ms != dsdn_load64_be(subject + 32)) return;
+    if (absent_from(c->state, n) <= dsdn_clock(c))
+        dsdn_tenure_sweep(c, row, first);
+    else
+        dsdn_tenure_watch(c, n);
 }
 
 /* ---- retirement ---- */

@@ -5,6 +5,7 @@
 #include "roles/chain/queries.h"
 #include "roles/chain/reserve.h"
 #include "roles/storage/queries.h"
+#include "roles/storage/seniority.h"
 #include "roles/storage/stripe.h"
 #include "statemachine/clock.h"
 
@@ -68,9 +69,13 @@ uint32_t dsdn_copies_staying(const struct dsdn_state *s, uint32_t chunk)
 /* With rf 16 the set of holders is full, so a leaving replica has to go before its successor can be assigned. */
 bool dsdn_copies_spare(const struct dsdn_state *s, uint32_t chunk, uint32_t replica)
 {
-    uint8_t state = dsdn_replica_at(s, replica)->state, live = dsdn_chunk_at(s, chunk)->live_cnt;
-    if (state == DSDN_REPLICA_SUSPECT) return dsdn_copies_staying(s, chunk) >= wanted(s, chunk);
-    return state == DSDN_REPLICA_LIVE && live == DSDN_HOLDER_MAX && dsdn_replica_leaving(s, replica);
+    const struct dsdn_row_replica *r = dsdn_replica_at(s, replica);
+    bool needless = r->state == DSDN_REPLICA_SUSPECT
+                        ? dsdn_copies_staying(s, chunk) >= wanted(s, chunk)
+                        : r->state == DSDN_REPLICA_LIVE && dsdn_chunk_at(s, chunk)->live_cnt == DSDN_HOLDER_MAX &&
+                              dsdn_replica_leaving(s, replica);
+    uint32_t node = needless ? dsdn_node_find(s, r->node) : DSDN_NO_ROW;
+    return node != DSDN_NO_ROW && !dsdn_replica_protected(s, chunk, node);
 }
 
 uint64_t dsdn_challenge_slot(const struct dsdn_state *s, const struct dsdn_row_node *node, uint64_t now)
@@ -92,45 +97,87 @@ void dsdn_replica_mark(struct dsdn_state *s, const struct dsdn_replica_rows *row
 
 bool dsdn_copies_replaced(const struct dsdn_state *s, const struct dsdn_replica_rows *rows)
 {
-    return dsdn_node_at(s, rows->node)->status != DSDN_NODE_ACTIVE ||
-           dsdn_copies_counted(s, rows->chunk, NULL) >= wanted(s, rows->chunk);
+    if (dsdn_node_at(s, rows->node)->status != DSDN_NODE_ACTIVE) return true;
+    return dsdn_copies_counted(s, rows->chunk, NULL) >= wanted(s, rows->chunk) && !dsdn_replica_protected(s, rows->chunk, rows->node);
 }
 
-/* Finds the live replica that goes first: a lost one, else a leaving one, else any; of these the newest. */
-static bool find_surplus(const struct dsdn_state *s, uint32_t chunk, struct dsdn_replica_rows *out)
+/* Why a holder's replica goes before others; the highest goes first. */
+enum surplus { JUNIOR, DOUBLED, LEAVING, LOST, ASSIGNED };
+
+static enum surplus surplus_of(const struct dsdn_state *s, const struct dsdn_replica_rows *at)
+{
+    const struct dsdn_row_replica *r = dsdn_replica_at(s, at->replica);
+    if (r->state != DSDN_REPLICA_LIVE) return ASSIGNED;
+    if (r->leaving == DSDN_LEAVING_LOST) return LOST;
+    if (r->leaving || dsdn_node_leaving(s, at->node)) return LEAVING;
+    return dsdn_seniority_doubled(s, at->chunk, at->node) ? DOUBLED : JUNIOR;
+}
+
+static bool is_newer(const struct dsdn_row_replica *a, const struct dsdn_row_replica *b)
+{
+    uint64_t rank_a = dsdn_seniority_rank(a), rank_b = dsdn_seniority_rank(b);
+    return rank_a != rank_b ? rank_a > rank_b : a->state_ordinal >= b->state_ordinal;
+}
+
+/* Finds the live replica that goes first.  for_room: the holder that does, live or assigned, of those that are not protected. */
+static bool find_surplus(const struct dsdn_state *s, uint32_t chunk, bool for_room, struct dsdn_replica_rows *out)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     const struct dsdn_row_replica *chosen = NULL;
-    uint32_t chosen_rank = 0;
+    enum surplus most = JUNIOR;
     for (uint32_t i = 0; i < k->holders_cnt; i++) {
-        uint32_t replica = dsdn_query_replica(s, chunk, k->holders[i]);
-        const struct dsdn_row_replica *r = replica == DSDN_NO_ROW ? NULL : dsdn_replica_at(s, replica);
-        if (!r || r->state != DSDN_REPLICA_LIVE) continue;
-        uint32_t rank = r->leaving ? r->leaving : dsdn_node_leaving(s, k->holders[i]);
-        if (chosen && (rank < chosen_rank || (rank == chosen_rank && r->state_ordinal < chosen->state_ordinal))) continue;
+        const struct dsdn_replica_rows at = {chunk, k->holders[i], dsdn_query_replica(s, chunk, k->holders[i])};
+        if (at.replica == DSDN_NO_ROW) continue;
+        const struct dsdn_row_replica *r = dsdn_replica_at(s, at.replica);
+        enum surplus why = surplus_of(s, &at);
+        if (for_room ? dsdn_replica_protected(s, chunk, at.node) : why == ASSIGNED) continue;
+        if (chosen && (why < most || (why == most && !is_newer(r, chosen)))) continue;
         chosen = r;
-        chosen_rank = rank;
-        *out = (struct dsdn_replica_rows){chunk, k->holders[i], replica};
+        most = why;
+        *out = at;
     }
     return chosen;
+}
+
+/* Otherwise the sequencer could fill all places, to keep a protected replica out or to have the holder of a last one slashed. */
+bool dsdn_copies_displaced(const struct dsdn_state *s, const struct dsdn_replica_rows *suspect, struct dsdn_replica_rows *out)
+{
+    if (dsdn_chunk_at(s, suspect->chunk)->live_cnt && !dsdn_replica_protected(s, suspect->chunk, suspect->node)) return false;
+    return find_surplus(s, suspect->chunk, true, out);
+}
+
+/* For a chunk that has a live replica, so that none of its suspects is the last one. */
+static void trim_suspects(struct dsdn_context *c, uint32_t chunk, bool closes)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(c->state, chunk);
+    for (uint32_t i = k->suspects_cnt; i--;) {
+        const struct dsdn_replica_rows at = {chunk, k->suspects[i], dsdn_query_replica(c->state, chunk, k->suspects[i])};
+        if (at.replica == DSDN_NO_ROW) continue;
+        if (closes && !dsdn_replica_protected(c->state, chunk, at.node))
+            dsdn_replica_close(c, &at);
+        else
+            dsdn_replica_deadline(c, at.replica, 0);
+    }
+}
+
+static void drop_surplus(struct dsdn_context *c, const struct dsdn_replica_rows *at)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(c->state, at->chunk);
+    bool kept = dsdn_replica_at(c->state, at->replica)->leaving && dsdn_replica_protected(c->state, at->chunk, at->node);
+    if (kept && k->suspects_cnt == DSDN_SUSPECT_MAX) trim_suspects(c, at->chunk, true);
+    if (kept && k->suspects_cnt < DSDN_SUSPECT_MAX) /* still full only if a checkpoint made up the rows */
+        dsdn_replica_set_aside(c, at);
+    else
+        dsdn_replica_close(c, at);
 }
 
 void dsdn_copies_trim(struct dsdn_context *c, uint32_t chunk)
 {
     struct dsdn_state *s = c->state;
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-    struct dsdn_replica_rows at = {.chunk = chunk};
-    while (k->live_cnt > wanted(s, chunk) && find_surplus(s, chunk, &at)) dsdn_replica_close(c, &at);
-    bool repaired = k->suspects_cnt && dsdn_copies_staying(s, chunk) >= wanted(s, chunk);
-    for (uint32_t i = k->suspects_cnt; i--;) {
-        at.node = k->suspects[i];
-        at.replica = dsdn_query_replica(s, chunk, at.node);
-        if (at.replica == DSDN_NO_ROW) continue;
-        if (repaired)
-            dsdn_replica_close(c, &at);
-        else
-            dsdn_replica_deadline(c, at.replica, 0); /* it is no longer the last one */
-    }
+    struct dsdn_replica_rows at;
+    while (k->live_cnt > wanted(s, chunk) && find_surplus(s, chunk, false, &at)) drop_surplus(c, &at);
+    if (k->suspects_cnt) trim_suspects(c, chunk, dsdn_copies_staying(s, chunk) >= wanted(s, chunk));
 }
 
 dsdn_outcome dsdn_copies_remove(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint8_t reason)

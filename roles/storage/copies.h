@@ -2,7 +2,8 @@
  *
  * A *leaving* replica is live and readable, but does not count towards the replication factor, so the chunk is repaired.
  * A replica is removed at the moment when its successor is proved.  A chunk therefore never has more than rf live replicas,
- * and nobody has to give up a copy before another exists.  Chunks, nodes and replicas are row numbers. */
+ * and nobody has to give up a copy before another exists.  A protected replica (seniority.h) stays as a suspect instead.
+ * Chunks, nodes and replicas are row numbers. */
 #ifndef DSDN_ROLES_STORAGE_COPIES_H
 #define DSDN_ROLES_STORAGE_COPIES_H
 
@@ -24,7 +25,7 @@ uint32_t dsdn_copies_counted(const struct dsdn_state *s, uint32_t chunk, uint32_
 /* dsdn_copies_staying returns the number of live replicas that are not leaving. */
 uint32_t dsdn_copies_staying(const struct dsdn_state *s, uint32_t chunk);
 
-/* dsdn_copies_spare: the replica is live or suspect, and the chunk has enough live replicas without it. */
+/* dsdn_copies_spare: the replica is live or suspect and not protected, and the chunk has enough live replicas without it. */
 bool dsdn_copies_spare(const struct dsdn_state *s, uint32_t chunk, uint32_t replica);
 
 /* dsdn_challenge_slot returns the node's asked_until after one more challenge at fair clock reading `now`, or 0 if the node
@@ -37,6 +38,9 @@ void dsdn_replica_mark(struct dsdn_state *s, const struct dsdn_replica_rows *row
 
 /* dsdn_copies_replaced: a suspect replica that is proved now comes back as a leaving one. */
 bool dsdn_copies_replaced(const struct dsdn_state *s, const struct dsdn_replica_rows *rows);
+
+/* dsdn_copies_displaced finds the holder that makes room for a proved suspect replica in a full set; false if none has to. */
+bool dsdn_copies_displaced(const struct dsdn_state *s, const struct dsdn_replica_rows *suspect, struct dsdn_replica_rows *out);
 
 /* dsdn_copies_trim removes what a chunk with a live replica no longer needs. */
 void dsdn_copies_trim(struct dsdn_context *c, uint32_t chunk);

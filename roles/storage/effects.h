@@ -17,6 +17,10 @@ void dsdn_replica_close(struct dsdn_context *c, const struct dsdn_replica_rows *
  * From version 3 on it is then marked DSDN_LEAVING_LOST instead.  Needs room for 1 deadline. */
 void dsdn_replica_lose(struct dsdn_context *c, const struct dsdn_replica_rows *rows);
 
+/* dsdn_replica_set_aside makes a live replica suspect because the chunk has enough without it, which is no loss.  The chunk must
+ * have room for a suspect. */
+void dsdn_replica_set_aside(struct dsdn_context *c, const struct dsdn_replica_rows *rows);
+
 /* dsdn_replica_challenge gives a live replica answer_ms to prove the block that `seed` selects.  It replaces an open
  * challenge, and is free of charge and of limits.  Needs room for 1 deadline. */
 void dsdn_replica_challenge(struct dsdn_context *c, const struct dsdn_replica_rows *rows, const uint8_t seed[32]);

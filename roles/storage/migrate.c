@@ -24,10 +24,12 @@ void dsdn_storage_migrate(struct dsdn_context *c)
         if (dsdn_table_live(nodes, row)) dsdn_tenure_migrate(c, row);
     for (uint32_t row = 0; row < replicas->row_end; row++) {
         const struct dsdn_row_replica *r = dsdn_replica_at(s, row);
-        if (dsdn_table_live(replicas, row) && r->state == DSDN_REPLICA_ASSIGNED &&
+        if (!dsdn_table_live(replicas, row)) continue;
+        if (r->state == DSDN_REPLICA_LIVE) dsdn_replica_edit(s, row)->seniority = r->state_ordinal;
+        if (r->state == DSDN_REPLICA_ASSIGNED &&
             dsdn_deadline_clear(c, DSDN_CLOCK_TIME, r->deadline_ms, DSDN_DEADLINE_assignment_end, r, dsdn_KEY_LEN_replica))
             dsdn_replica_deadline(c, row, r->deadline_ms);
-        uint32_t node = dsdn_table_live(replicas, row) && r->state == DSDN_REPLICA_LIVE ? dsdn_node_find(s, r->node) : DSDN_NO_ROW;
+        uint32_t node = r->state == DSDN_REPLICA_LIVE ? dsdn_node_find(s, r->node) : DSDN_NO_ROW;
         if (node != DSDN_NO_ROW) dsdn_node_edit(s, node)->liable_cnt++;
     }
     for (uint32_t row = 0; row < chunks->row_end; row++)

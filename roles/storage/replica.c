@@ -17,6 +17,7 @@
 #include "roles/storage/chunk.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/placement.h"
+#include "roles/storage/seniority.h"
 #include "roles/storage/spread.h"
 #include "roles/storage/stripe.h"
 #include "statemachine/clock.h"
@@ -119,6 +120,7 @@ static void replica_live(struct dsdn_context *c, const struct dsdn_replica_rows 
     k->open_ms = 0;
     replica_move(c, r, DSDN_REPLICA_LIVE);
     if (dsdn_v3(c)) {
+        if (!r->seniority && !r->leaving) r->seniority = c->ordinal;
         dsdn_copies_trim(c, rows->chunk);
         if (dsdn_query_replica(c->state, rows->chunk, rows->node) == DSDN_NO_ROW) return; /* it was the surplus one */
     }
@@ -171,6 +173,8 @@ static void replica_suspect(struct dsdn_context *c, const struct dsdn_replica_ro
     uint64_t start_ms = dsdn_v3(c) ? dsdn_pot_weight_start(c->state, rows->replica) : 0;
     dsdn_rent_end(c, rows, true);
     r->earns_ms = start_ms;
+    /* Otherwise it could wait as a suspect for a more senior one to go, and then displace that one's successor. */
+    if (r->seniority && !dsdn_replica_protected(c->state, rows->chunk, rows->node)) r->seniority = 0;
     dsdn_replica_mark(c->state, rows, DSDN_LEAVING_NO);
     holder_remove(k, rows->node);
     suspect_add(k, rows->node);
@@ -180,6 +184,12 @@ static void replica_suspect(struct dsdn_context *c, const struct dsdn_replica_ro
     if (dsdn_v2(c)) memcpy(r->origin_hash, c->origin.hash, 32);
     replica_move(c, r, DSDN_REPLICA_SUSPECT);
     if (dsdn_v3(c)) dsdn_copies_lost(c, rows);
+}
+
+void dsdn_replica_set_aside(struct dsdn_context *c, const struct dsdn_replica_rows *rows)
+{
+    dsdn_rent_end(c, rows, false);
+    replica_suspect(c, rows);
 }
 
 void dsdn_replica_lose(struct dsdn_context *c, const struct dsdn_replica_rows *rows)
@@ -355,23 +365,6 @@ static dsdn_outcome find(const struct dsdn_context *c, const uint8_t *chunk, con
     return f->replica == DSDN_NO_ROW ? DSDN_UNMET(REPLICA_UNKNOWN) : DSDN_RESULT(OK);
 }
 
-/* Finds the newest assignment of a chunk that has no live replica.  It gives its place to a suspect replica that is proved, or
- * else the sequencer could fill all places and have the holder slashed. */
-static bool find_displaced(const struct dsdn_state *s, uint32_t chunk, struct dsdn_replica_rows *out)
-{
-    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-    const struct dsdn_row_replica *newest = NULL;
-    if (k->live_cnt) return false;
-    for (uint32_t i = 0; i < k->holders_cnt; i++) {
-        uint32_t replica = dsdn_query_replica(s, chunk, k->holders[i]);
-        const struct dsdn_row_replica *r = replica == DSDN_NO_ROW ? NULL : dsdn_replica_at(s, replica);
-        if (!r || r->state != DSDN_REPLICA_ASSIGNED || (newest && r->state_ordinal < newest->state_ordinal)) continue;
-        newest = r;
-        *out = (struct dsdn_replica_rows){chunk, k->holders[i], replica};
-    }
-    return newest;
-}
-
 /* The first proof of an assigned replica; from version 2 on also the answer of one that was asked or is suspect. */
 dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn_ev_replica_added *e)
 {
@@ -389,13 +382,14 @@ dsdn_outcome dsdn_reduce_replica_added(struct dsdn_context *c, const struct dsdn
     bool any_status = live || (suspect && dsdn_reserve_backs(s, dsdn_node_at(s, f.node)));
     if (!any_status && dsdn_node_at(s, f.node)->status != DSDN_NODE_ACTIVE) return DSDN_UNMET(NODE_STATUS);
     if (dsdn_chunk_to_go(s, f.chunk)) return DSDN_UNMET(DELETE_REQUESTED);
+    if (suspect && (known = dsdn_seniority_return(s, f.chunk, f.node))) return known;
     struct dsdn_deadline end; /* looked for now, needed at the end */
     deadline_of(c, r, &end);
     dsdn_outcome shown = dsdn_possession_shown(k, r, e, dsdn_v3(c));
     if (shown) return shown;
     if (suspect && k->holders_cnt == DSDN_HOLDER_MAX) {
         struct dsdn_replica_rows displaced;
-        if (!dsdn_v3(c) || !find_displaced(s, f.chunk, &displaced)) return DSDN_RESULT(LIMIT);
+        if (!dsdn_v3(c) || !dsdn_copies_displaced(s, &f, &displaced)) return DSDN_RESULT(LIMIT);
         dsdn_replica_close(c, &displaced);
     }
 
@@ -533,6 +527,7 @@ static dsdn_outcome missing_asked(struct dsdn_context *c, const struct dsdn_ev_r
     }
     dsdn_outcome paid = dsdn_quota_use(c, dsdn_node_at(s, f.node));
     if (paid) return paid;
+    dsdn_replica_edit(s, f.replica)->seniority = 0;
     dsdn_replica_lose(c, &f);
     return DSDN_RESULT(OK);
 }
@@ -583,5 +578,6 @@ dsdn_outcome dsdn_reduce_replica_released(struct dsdn_context *c, const struct d
     dsdn_outcome paid = authority ? DSDN_RESULT(OK) : dsdn_quota_use(c, dsdn_node_at(s, f.node));
     if (paid) return paid;
     dsdn_replica_mark(s, &f, DSDN_LEAVING_REPLACED);
+    dsdn_replica_edit(s, f.replica)->seniority = 0;
     return DSDN_RESULT(OK);
 }

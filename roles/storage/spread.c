@@ -4,6 +4,7 @@
 
 #include "roles/reducers.h"
 #include "roles/storage/copies.h"
+#include "roles/storage/seniority.h"
 #include "roles/storage/stripe.h"
 #include "statemachine/ring.h"
 
@@ -178,6 +179,7 @@ bool dsdn_spread_crowded(const struct dsdn_state *s, uint64_t time_ms, uint32_t 
     struct search q;
     struct dsdn_placement out;
     if (dsdn_copies_counted(s, chunk, NULL) != dsdn_chunk_at(s, chunk)->holders_cnt) return false;
+    if (!dsdn_seniority_doubled(s, chunk, holder)) return false;
     begin(&q, s, time_ms, chunk, &out);
     leave_out(&q, holder);
     uint32_t others = q.group_cnt, now = operator_count(dsdn_spread_rank(s, q.group, others, holder));
@@ -197,5 +199,6 @@ uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uin
     q.anew = true;
     for (uint32_t i = 0; i < q.chunk->holders_cnt; i++) leave_out(&q, q.chunk->holders[i]);
     plan(&q, dsdn_object_at(s, q.chunk->object)->rf);
-    return among(ideal.node, ideal.cnt, next.node[0]) && !among(ideal.node, ideal.cnt, holder) ? next.node[0] : DSDN_NO_ROW;
+    bool newer = dsdn_node_at(s, next.node[0])->registered_ms > dsdn_node_at(s, holder)->registered_ms;
+    return among(ideal.node, ideal.cnt, next.node[0]) && (newer || !among(ideal.node, ideal.cnt, holder)) ? next.node[0] : DSDN_NO_ROW;
 }

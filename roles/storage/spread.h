@@ -30,11 +30,11 @@ uint32_t dsdn_spread_of(const struct dsdn_state *s, uint64_t time_ms, uint64_t p
 dsdn_outcome dsdn_spread_check(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t node);
 
 /* dsdn_spread_crowded: the operator of `holder`, which is in the chunk's group, has more of the other entries than the operator
- * of the node that would replace it.  False while the chunk has a leaving replica. */
+ * of the node that would replace it.  False while the chunk has a leaving replica, and for an operator's most senior one. */
 bool dsdn_spread_crowded(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);
 
-/* dsdn_spread_successor returns the node that would replace `holder`, if a chunk that was placed now would go to that node and
- * not to `holder`; otherwise DSDN_NO_ROW. */
+/* dsdn_spread_successor returns the node that would replace `holder`, if a chunk that was placed now would go to that node, and
+ * either not to `holder` or `holder` is the older node; otherwise DSDN_NO_ROW.  So no replica moves back. */
 uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);
 
 #endif

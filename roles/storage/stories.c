@@ -1,5 +1,6 @@
 /* stories.c: objects, chunks and their replicas. */
 #include "roles/storage/placement.h"
+#include "roles/storage/seniority.h"
 #include "roles/generator/model.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/queries.h"
@@ -191,7 +192,7 @@ static bool put_removed(struct generator *g, const uint8_t *chunk, uint32_t node
 static bool let_go(struct generator *g, const struct group *group)
 {
     uint8_t reason = group->deleted ? 0 : 2;
-    if (speaks_v3(g) && !group->deleted) return true; /* the repair removes them */
+    if (speaks_v3(g) && !group->deleted) return true; /* the repair removes those that are not protected */
     for (uint32_t i = 0; i < group->chunk_cnt; i++) {
         for (uint32_t n = group_chunk(g, group, i)->suspects_cnt; n && group_chunk(g, group, i)->suspects_cnt;
              n--)
@@ -277,6 +278,7 @@ static bool come_back(struct generator *g, const struct group *group, uint32_t n
         const struct dsdn_row_replica *r = replica_of(g, group_chunk(g, group, i)->chunk, node);
         bool asked = r && r->state == DSDN_REPLICA_LIVE && r->deadline_ms && speaks(g);
         if (!asked && (!r || r->state != DSDN_REPLICA_SUSPECT)) continue;
+        if (!asked && dsdn_seniority_return(world(g), dsdn_query_chunk(world(g), group->row, i), node)) continue;
         bool proves = asked || speaks_v3(g) || (speaks_v2(g) && below(g, 4));
         if (!(proves ? prove(g, group, i, node) : put_healed(g, group, i, node))) return false;
     }

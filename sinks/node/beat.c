@@ -2,6 +2,7 @@
 #include "sinks/node/private.h"
 
 #include "roles/dsdn.h"
+#include "statemachine/clock.h"
 
 enum { BEATS_A_TIMEOUT = 8 /* heartbeats in the time after which a node counts as gone */ };
 
@@ -11,10 +12,14 @@ bool dsdn_node_beats(const struct dsdn_node *n, const struct dsdn_node_view *v)
     uint32_t row = dsdn_node_find(s, n->options.key->public_key);
     if (row == DSDN_NO_ROW || !dsdn_head(s)->sequence || n->bundle) return false; /* it may be in there */
     const struct dsdn_row_node *me = dsdn_node_at(s, row);
-    if (me->status == DSDN_NODE_CLOSED || me->status == DSDN_NODE_BANNED) return false;
+    if (me->status == DSDN_NODE_CLOSED) return false;
+    if (me->status == DSDN_NODE_BANNED && !(dsdn_state_v3(s) && me->replica_cnt)) return false;
     uint64_t pause = (uint64_t)DSDN_SETTING(s, liveness_timeout_ms) / BEATS_A_TIMEOUT,
              least = (uint64_t)DSDN_SETTING(s, heartbeat_min_interval_ms) + 1000, log_ms = dsdn_head(s)->time_ms,
              time_ms = v->time_ms > log_ms ? v->time_ms : log_ms;
+    /* Silence for retire_ms would end the protection of its replicas. */
+    uint64_t protection = (uint64_t)DSDN_SETTING(s, retire_ms) / BEATS_A_TIMEOUT;
+    if (dsdn_state_v3(s) && me->status != DSDN_NODE_ACTIVE && protection < pause) pause = protection;
     /* Two programs with one key do not beat at the same moment for ever, though machines of one image begin nearly together. */
     pause += (n->beats.begun_ms * 0x9e3779b97f4a7c15u >> 32) % (pause / 4 + 1);
     if (n->beats.made_ms && v->now_ms < n->beats.made_ms + least) return false; /* our clock may be ahead */

@@ -143,7 +143,7 @@ struct dsdn_node_job *dsdn_node_decoded(struct dsdn_node *n, const uint8_t chunk
 }
 
 /* Whom to ask: the source that the log names, the other live holders; when there is none, whoever had it. */
-static uint32_t sources(const struct dsdn_node *n, const struct dsdn_state *s, const uint8_t chunk[32],
+static uint32_t sources(struct dsdn_node *n, const struct dsdn_state *s, const uint8_t chunk[32],
                         uint8_t out[DSDN_NODE_SOURCES][32])
 {
     uint32_t row = dsdn_chunk_find(s, chunk), cnt = 0, first = DSDN_NO_ROW;
@@ -164,8 +164,9 @@ static uint32_t sources(const struct dsdn_node *n, const struct dsdn_state *s, c
         }
         memcpy(out[at], dsdn_node_at(s, k->holders[i])->id, 32);
     }
-    /* The live ones may all be on nodes that left and were switched off. */
-    bool doubtful = !cnt || !dsdn_copies_staying(s, row);
+    /* The live ones may all be on nodes that left and were switched off, or that withhold the chunk. */
+    const struct task *t = node_task(n, chunk);
+    bool doubtful = !cnt || !dsdn_copies_staying(s, row) || (t && t->tries && dsdn_state_v3(s));
     for (uint32_t i = 0; i < k->suspects_cnt && doubtful && cnt < DSDN_NODE_SOURCES; i++)
         if (k->suspects[i] != me) memcpy(out[cnt++], dsdn_node_at(s, k->suspects[i])->id, 32);
     uint32_t departed[DSDN_NODE_SOURCES], more = dsdn_follow_departed(s, row, departed, DSDN_NODE_SOURCES - cnt);

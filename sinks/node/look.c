@@ -11,7 +11,8 @@
 #include <stdlib.h>
 
 enum {
-    CHECK_MAX = 256 /* contents that one job looks for */
+    CHECK_MAX = 256,  /* contents that one job looks for */
+    RETURNS_MAX = 128 /* proofs under way for replicas that were rebuilt elsewhere: the log and answers to challenges come first */
 };
 
 /* One look: the tasks there were, the duties there are, both in the order of chunks. */
@@ -21,6 +22,7 @@ struct look {
     uint64_t applied;
     uint32_t old;  /* next of the tasks before */
     uint32_t held; /* live, and nothing is to do */
+    uint32_t returns; /* see RETURNS_MAX */
     bool anew;     /* batches were taken back since */
     bool failed;   /* no memory */
 };
@@ -216,6 +218,11 @@ static void go_on(struct look *l, const struct task *old, struct task *t)
     node_well(t);
 }
 
+static bool is_return(const struct dsdn_state *s, const struct dsdn_duty *d)
+{
+    return d->duty == DSDN_DUTY_PROVE && d->reason == DSDN_DUTY_REASON_SUSPECT && dsdn_state_v3(s) && !dsdn_chunk_short(s, d->chunk);
+}
+
 static void take(struct look *l, const struct dsdn_duty *d)
 {
     struct dsdn_node *n = l->n;
@@ -238,6 +245,7 @@ static void take(struct look *l, const struct dsdn_duty *d)
     /* What only waits for its owner to bring it leaves room for the others: strangers may have declared it. */
     uint32_t most = t.aim == AIM_PROVE && !t.hope ? DSDN_NODE_TASKS / 2 : DSDN_NODE_TASKS;
     if (new && n->task_cnt >= most) return;
+    if (is_return(l->v->state, d) && !(old && old->code) && l->returns++ >= RETURNS_MAX && !old) return;
     if (old)
         go_on(l, old, &t);
     else

@@ -20,7 +20,7 @@ static void describe(const struct dsdn_state *s, uint32_t chunk, struct dsdn_pie
         add_node(p, node);
         if (node->status == DSDN_NODE_ACTIVE) p->doubtful = false;
     }
-    for (uint32_t i = 0; i < k->suspects_cnt && p->doubtful; i++) add_node(p, dsdn_node_at(s, k->suspects[i]));
+    for (uint32_t i = 0; i < k->suspects_cnt; i++) add_node(p, dsdn_node_at(s, k->suspects[i]));
 }
 
 struct dsdn_stripe_sources *dsdn_stripe_sources(const struct dsdn_state *s, uint32_t chunk, struct dsdn_stripe_sources *sources)

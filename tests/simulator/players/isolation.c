@@ -74,7 +74,7 @@ SCENARIO(isolation_finds_a_fetcher, 1)
     daemon_start(network.coordinator);
     sim_run(10 * MINUTE);
     SIM_CHECK(dsdn_isolation_quarantined(row_of(disk.node)), "a restart of the coordinator ended the quarantine");
-    SIM_AWAIT(!row_of(disk.node)->replica_cnt || row_of(network.nodes[1])->replica_cnt >= FILES, 2 * HOUR);
+    SIM_AWAIT(row_of(network.nodes[1])->replica_cnt >= FILES, 2 * HOUR);
     check_untouched(1);
     end();
 }

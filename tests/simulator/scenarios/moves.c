@@ -3,6 +3,7 @@
 
 #include "net/server.h"
 #include "roles/chain/queries.h"
+#include "roles/duties/retire.h"
 #include "roles/reducers.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/queries.h"
@@ -146,9 +147,83 @@ static uint32_t lost_chunks(void)
     return cnt;
 }
 
-/* The coordinator quarantines both honest holders, and the file is rebuilt on two other nodes.  These destroy it after the
- * time of the trash is over.  The owner, a gateway and repair all get it from the former holders. */
+static uint32_t live_on(const struct daemon *d)
+{
+    const struct dsdn_table *t = &state()->tables[dsdn_TABLE_replica];
+    uint32_t cnt = 0;
+    for (uint32_t row = 0; row < t->row_end; row++) {
+        const struct dsdn_row_replica *r = dsdn_replica_at(state(), row);
+        cnt += dsdn_table_live(t, row) && r->state == DSDN_REPLICA_LIVE && dsdn_equal32(r->node, d->key.public_key);
+    }
+    return cnt;
+}
+
+/* Every chunk has rf live replicas, and none of them is on this node. */
+static bool rebuilt_without(const struct daemon *d)
+{
+    const struct dsdn_table *t = &state()->tables[dsdn_TABLE_chunk];
+    for (uint32_t row = 0; row < t->row_end; row++)
+        if (dsdn_table_live(t, row) && dsdn_chunk_short(state(), row)) return false;
+    return !live_on(d);
+}
+
+/* The coordinator quarantines both honest holders for three times retire_ms, and the file is rebuilt on two other nodes.  Then
+ * the honest nodes' disks fill, which empties their trash, and the other two destroy the file. */
 SCENARIO(moves_displaced, 1)
+{
+    struct test_file file = {.name = "file", .seed = seed, .size = 30000, .copies = 2};
+    network_create(seed, (struct network_plan){.version = 3, .nodes = 2, .users = 1, .parameters = "retire_ms=43200000"});
+    network_start();
+    USER_DOES(network.users[0], action_put, &file);
+    struct daemon *honest[2] = {network.nodes[0], network.nodes[1]}, *accomplices[2] = {node_add(), node_add()};
+    for (int i = 0; i < 2; i++) {
+        machine_cut(network.coordinator->machine, honest[i]->machine, true);
+        SIM_AWAIT(rebuilt_without(honest[i]), 3 * HOUR);
+    }
+    SIM_CHECK(operators_of(&file) == 1, "the status fails for a file that has all its copies");
+    sim_set_idle(10 * MINUTE);
+    sim_run(36 * HOUR);
+    sim_set_idle(SECOND);
+    for (int i = 0; i < 2; i++) honest[i]->machine->disk_full = true;
+    sim_run(3 * MINUTE);
+    for (int i = 0; i < 2; i++) {
+        honest[i]->machine->disk_full = false;
+        machine_lose_power(accomplices[i]->machine);
+        if (!daemon_running(honest[i])) daemon_start(honest[i]);
+    }
+    USER_DOES(network.users[0], action_get, &file);
+
+    for (int i = 0; i < 2; i++) machine_cut(network.coordinator->machine, honest[i]->machine, false);
+    SIM_AWAIT(live_on(honest[0]) + live_on(honest[1]) == 2 * chunk_cnt(), HOUR);
+    SIM_CHECK(all_staying() && !node_of(accomplices[0])->replica_cnt && !node_of(accomplices[1])->replica_cnt, "a stand-in stays");
+    network_end();
+}
+
+static int action_remove_replicas(struct dsdn *client, void *node, struct dsdn_error *error)
+{
+    const struct daemon *d = node;
+    int rc = DSDN_OK;
+    for (uint32_t row = 0; !rc && row < state()->tables[dsdn_TABLE_chunk].row_end; row++) {
+        char json[300], chunk[65];
+        dsdn_hex_encode(dsdn_chunk_at(state(), row)->chunk, 32, chunk);
+        int len = snprintf(json, sizeof json, "[{\"type\": \"ReplicaRemoved\", \"payload\": {\"chunk\": \"%s\", \"node\": \"%s\", \"reason\": 2}}]",
+                           chunk, d->id);
+        rc = dsdn_submit_events(client, json, (size_t)len, NULL, error);
+    }
+    return rc;
+}
+
+/* A node that holds every chunk is quarantined, and the owner removes its replicas once they are rebuilt. */
+static void make_former_holder(struct daemon *d)
+{
+    machine_cut(network.coordinator->machine, d->machine, true);
+    SIM_AWAIT(rebuilt_without(d), 3 * HOUR);
+    USER_DOES(network.users[0], action_remove_replicas, d);
+}
+
+/* The new holders of a file lose it after the time of the trash is over.  The owner, a gateway and repair all get it from the
+ * former holders. */
+SCENARIO(moves_former_holders, 1)
 {
     struct test_file kept = {.name = "kept", .seed = seed, .size = 300000, .copies = 2, .is_public = true};
     struct test_file deleted = {.name = "deleted", .seed = seed + 1, .size = 100000, .copies = 2};
@@ -158,10 +233,7 @@ SCENARIO(moves_displaced, 1)
     USER_DOES(network.users[0], action_put, &deleted);
     struct daemon *honest[2] = {network.nodes[0], network.nodes[1]}, *accomplices[2] = {node_add(), node_add()};
     struct daemon *newcomers[2] = {node_new(), node_new()}; /* they follow the log, and register at the end */
-    for (int i = 0; i < 2; i++) {
-        machine_cut(network.coordinator->machine, honest[i]->machine, true);
-        SIM_AWAIT(!node_of(honest[i])->replica_cnt, 3 * HOUR);
-    }
+    for (int i = 0; i < 2; i++) make_former_holder(honest[i]);
     for (int i = 0; i < 2; i++) { /* the owner follows the log before Celestia prunes it */
         sim_set_idle(HOUR);
         sim_run(4 * DAY);
@@ -210,15 +282,10 @@ SCENARIO(moves_same_content, 1)
     USER_DOES(network.users[0], action_put, &file);
     struct daemon *former = network.nodes[0];
     for (int i = 0; i < 2; i++) node_add();
-    machine_cut(network.coordinator->machine, former->machine, true);
-    SIM_AWAIT(node_of(former)->status == DSDN_NODE_QUARANTINED, HOUR);
+    make_former_holder(former);
     sim_set_idle(10 * MINUTE);
     SIM_AWAIT(!has_file(former, &file), 2 * DAY);
     sim_set_idle(SECOND);
-    struct daemon *holder = holder_of(&file);
-    daemon_stop(holder);
-    holder->options.host.coordinator = NULL; /* so that it does not hand the replica back */
-    daemon_start(holder);
     machine_cut(network.coordinator->machine, former->machine, false);
     SIM_AWAIT(node_of(former)->on_ring, HOUR);
 
@@ -284,7 +351,7 @@ SCENARIO(moves_censored, 1)
 
     SIM_AWAIT(node_of(d)->prove_until, 3 * HOUR);
     sim_set_idle(MINUTE);
-    SIM_AWAIT(!node_of(d)->replica_cnt, DAY);
+    SIM_AWAIT(rebuilt_without(d), DAY);
     sim_set_idle(SECOND);
     SIM_CHECK(!daemon_host(d)->post.away_ms && daemon_host(d)->post.direct, "the node was not censored");
     SIM_CHECK(!node_of(d)->forfeit_ms && !lost_chunks() && all_staying(), "the node was slashed, or a chunk is lost");
@@ -308,19 +375,25 @@ SCENARIO(moves_second_operator, 1)
     network_end();
 }
 
-/* With twelve chunks on one node and three newcomers, some chunk prefers a newcomer. */
+/* With twelve chunks on two nodes and three newcomers, some chunk prefers a newcomer.  No chunk's first copy moves. */
 SCENARIO(moves_rebalancing, 1)
 {
     struct test_file files[12];
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 1});
+    network_create(seed, (struct network_plan){.version = 3, .nodes = 2, .users = 1});
     network_start();
     for (uint32_t i = 0; i < 12; i++) {
-        files[i] = (struct test_file){.seed = seed + i, .size = 1000, .copies = 1};
+        files[i] = (struct test_file){.seed = seed + i, .size = 1000, .copies = i < 9 ? 2 : 1};
         (void)snprintf(files[i].name, sizeof files[i].name, "file-%u", i);
         USER_DOES(network.users[0], action_put, &files[i]);
     }
+    uint32_t before = live_on(network.nodes[0]) + live_on(network.nodes[1]);
     for (int i = 0; i < 3; i++) node_add();
-    SIM_AWAIT(all_staying() && node_of(network.nodes[0])->replica_cnt < chunk_cnt(), 20 * MINUTE);
-    for (uint32_t i = 0; i < 12; i++) USER_DOES(network.users[0], action_get, &files[i]);
+    SIM_AWAIT(all_staying() && live_on(network.nodes[0]) + live_on(network.nodes[1]) < before, 20 * MINUTE);
+    sim_run(10 * MINUTE);
+    for (uint32_t i = 0; i < 12; i++) {
+        const struct daemon *d = holder_of(&files[i]);
+        SIM_CHECK(d == network.nodes[0] || d == network.nodes[1], "all copies of %s have moved", files[i].name);
+        USER_DOES(network.users[0], action_get, &files[i]);
+    }
     network_end();
 }
