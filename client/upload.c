@@ -315,6 +315,18 @@ static int compare_versions(struct sending *s, const struct dsdn_upload_status *
 /* ---- paying and remembering ---- */
 
 /* Before any byte leaves: at once, or when the file was read and turned out to be another one. */
+/* The upload goes ahead, because more nodes may be about to join. */
+static int warn_of_few_nodes(const struct sending *s, struct dsdn_error *error)
+{
+    struct dsdn *a = s->agent;
+    struct quote_placement plan;
+    int rc = client_quote_placement(a, s->put.copies, &plan, error);
+    if (!rc && plan.copies < s->put.copies)
+        agent_warn(a, TR(a, "only %s can take a copy now, but this upload pays for %s and waits for all of them"),
+                   TR_COUNTED(a, plan.copies, "node", "nodes"), TR_COUNTED(a, s->put.copies, "copy", "copies"));
+    return rc;
+}
+
 static int pay_ahead(struct sending *s, struct dsdn_error *error)
 {
     struct dsdn_upload_status status;
@@ -322,7 +334,8 @@ static int pay_ahead(struct sending *s, struct dsdn_error *error)
     if (s->paid || (s->known && !s->put.days) || (s->alike && status.phase == DSDN_UPLOAD_READING)) return DSDN_OK;
     s->paid = true;
     client_quote_money(s->agent, &s->put, s->known ? s->noted : status.object, &s->quote);
-    return client_rent_ahead(s->agent, &s->quote, !s->for_workload, error);
+    int rc = s->known ? DSDN_OK : warn_of_few_nodes(s, error);
+    return rc ? rc : client_rent_ahead(s->agent, &s->quote, !s->for_workload, error);
 }
 
 /* Once the object has a name it can be found by that of the file.  What a file that changed began anew with takes the place of what

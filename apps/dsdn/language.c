@@ -28,6 +28,8 @@ static const struct {
      "tersimpan %u dari %u; %s tidak menjawab, dan salinannya direncanakan ulang dalam %u menit, juga tanpa perintah ini"},
     {"stored %u of %u, waiting for %s, which does not respond", "tersimpan %u dari %u, menunggu %s, yang tidak menjawab"},
     {"stored %u of %u, waiting for a node in %s zone", "tersimpan %u dari %u, menunggu node di zona %s"},
+    {"only %s can take a copy now, but this upload pays for %s and waits for all of them",
+     "saat ini hanya %s yang dapat menerima salinan, tetapi unggahan ini membayar %s dan menunggu semuanya"},
     {"this file is already stored", "berkas ini sudah pernah disimpan, dan masih ada"},
     /* waiting */
     {"the DA node", "node lapisan DA"},

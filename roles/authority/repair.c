@@ -98,13 +98,14 @@ static void question(struct planning *p, const struct dsdn_row_replica *r)
     p->emit(p->self, dsdn_EVENT_replica_missing_reported, &e);
 }
 
-/* Once for each failed replica, so a node never has more than DSDN_LIVENESS_DOUBTS of these to answer. */
-static void question_doubts(struct planning *p, const struct dsdn_node_health *h)
+/* A node never has more than DSDN_LIVENESS_DOUBTS of these to answer.  It is asked once for each failed replica, or after every
+ * proof_rest_ms if `again` is set: a node out of service could otherwise answer once and then delete the replica unnoticed. */
+static void question_doubts(struct planning *p, const struct dsdn_node_health *h, bool again)
 {
     for (uint32_t i = 0; i < h->doubt_cnt; i++) {
         const struct dsdn_doubt *d = &h->doubts[i];
         const struct dsdn_row_replica *r = replica_of(p->state, d->chunk, h->id);
-        if (r && d->strikes >= DSDN_LIVENESS_STRIKES && r->since_ms <= d->noted_ms) question(p, r);
+        if (r && d->strikes >= DSDN_LIVENESS_STRIKES && (again || r->since_ms <= d->noted_ms)) question(p, r);
     }
 }
 
@@ -229,7 +230,7 @@ void dsdn_repair_plan(struct dsdn_liveness *l, const struct dsdn_state *s, uint6
             set_status(&p, n, DSDN_NODE_QUARANTINED, DSDN_REASON_UNREACHABLE);
         else if (dsdn_repair_quarantined(n) && release_due(&p, h, n))
             set_status(&p, n, DSDN_NODE_ACTIVE, DSDN_REASON_UNREACHABLE);
-        if (!h->misses) question_doubts(&p, h);
+        if (!h->misses) question_doubts(&p, h, dsdn_state_v3(s) && unswept(&p, n));
         if (!h->strikes && n->status == DSDN_NODE_ACTIVE) question_idle(&p, h);
         if (unswept(&p, n)) question_departed(&p, h);
         h->blocks = false; /* another member may make the assignment; if not, the next plan finds it waiting again */

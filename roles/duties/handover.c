@@ -71,11 +71,13 @@ uint32_t dsdn_handover_target(const struct dsdn_state *s, uint64_t time_ms, uint
     if (dsdn_head(s)->version < DSDN_PROTOCOL(2, 0, 0) || !at_rest(s, chunk, holder)) return DSDN_NO_ROW;
     bool v3 = dsdn_state_v3(s);
     if (v3 && !movable(s, chunk, holder)) return DSDN_NO_ROW;
-    uint32_t target = v3 ? dsdn_spread_successor(s, time_ms, chunk, holder) : dsdn_placement_instead(s, time_ms, chunk, holder);
+    uint32_t target = v3 ? dsdn_spread_other_zone(s, time_ms, chunk, holder) : DSDN_NO_ROW;
+    bool spreads = target != DSDN_NO_ROW; /* that is worth a move to a fuller node */
+    if (!spreads) target = v3 ? dsdn_spread_successor(s, time_ms, chunk, holder) : dsdn_placement_instead(s, time_ms, chunk, holder);
     if (target == DSDN_NO_ROW) return DSDN_NO_ROW;
     const struct dsdn_row_node *from = dsdn_node_at(s, holder);
     const struct dsdn_row_node *to = dsdn_node_at(s, target);
-    if (to->status_ms + dsdn_handover_period(s) > time_ms || !emptier(to, from)) return DSDN_NO_ROW;
+    if (to->status_ms + dsdn_handover_period(s) > time_ms || !(spreads || emptier(to, from))) return DSDN_NO_ROW;
     if (v3) return target;
     if (concentrates(s, dsdn_chunk_at(s, chunk), from, to)) return DSDN_NO_ROW;
     return dsdn_follow_displaced(s, chunk, target) == holder ? target : DSDN_NO_ROW;

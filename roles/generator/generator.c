@@ -145,16 +145,21 @@ static void tell_story(struct generator *g)
 /* All nodes, as many chunks, and then days of which each is like the one before. */
 static void tell_income(struct generator *g)
 {
-    enum { CHUNKS = 50, DAY_MS = 86400000 };
+    enum { CHUNKS = 50, DAY_MS = 86400000, IDLE_DAYS_MAX = 365 };
     story_register(g, g->node_max);
     while (!writer_done(g) && g->chunk_cnt < g->node_max) {
         struct group *group = story_declare(g, CHUNKS);
         if (group) story_place(g, group);
     }
-    while (!writer_done(g)) {
+    for (uint32_t idle_days = 0; !writer_done(g);) {
+        uint64_t before = g->written;
         time_pass(g, DAY_MS);
         story_collect_all(g);
         story_claim_all(g);
+        idle_days = g->written == before ? idle_days + 1 : 0;
+        if (idle_days == IDLE_DAYS_MAX && !g->rc)
+            g->rc = dsdn_fail(g->error, DSDN_E_INCOMPLETE, "the family income ends after %llu events: no node has earned anything for a year",
+                              (unsigned long long)g->written);
     }
 }
 

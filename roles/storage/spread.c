@@ -186,6 +186,18 @@ bool dsdn_spread_crowded(const struct dsdn_state *s, uint64_t time_ms, uint32_t 
     return now && choose(&q) && operator_count(dsdn_spread_rank(s, q.group, others, out.node[0])) < now;
 }
 
+uint32_t dsdn_spread_other_zone(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
+{
+    struct search q;
+    struct dsdn_placement next;
+    begin(&q, s, time_ms, chunk, &next);
+    leave_out(&q, holder);
+    uint32_t others = q.group_cnt, now = dsdn_spread_rank(s, q.group, others, holder);
+    if (!zone_count(now) || !choose(&q)) return DSDN_NO_ROW;
+    uint32_t then = dsdn_spread_rank(s, q.group, others, next.node[0]);
+    return then < now && zone_count(then) < zone_count(now) ? next.node[0] : DSDN_NO_ROW;
+}
+
 uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
 {
     struct search q;

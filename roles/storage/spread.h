@@ -33,6 +33,10 @@ dsdn_outcome dsdn_spread_check(const struct dsdn_state *s, uint64_t time_ms, uin
  * of the node that would replace it.  False while the chunk has a leaving replica, and for an operator's most senior one. */
 bool dsdn_spread_crowded(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);
 
+/* dsdn_spread_other_zone returns the node that would replace `holder`, if its zone has fewer of the other entries than that of
+ * `holder` and its operator has no more; otherwise DSDN_NO_ROW. */
+uint32_t dsdn_spread_other_zone(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);
+
 /* dsdn_spread_successor returns the node that would replace `holder`, if a chunk that was placed now would go to that node, and
  * either not to `holder` or `holder` is the older node; otherwise DSDN_NO_ROW.  So no replica moves back. */
 uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);

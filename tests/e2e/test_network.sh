@@ -178,6 +178,7 @@ timeout "$patience" dsdn upload late --copies 9 >out 2>err &
 until_says " of 9, waiting for a node in " err # also where nobody sees a line that changes
 kill $!
 wait $! && fail "nine copies on four nodes"
+grep -q "can take a copy now, but this upload pays for 9 copies" err || fail "no warning of too few nodes: $(cat err)"
 dsdn upload late -q >out 2>err || fail "three copies, after nine were begun: $(cat err)"
 dsdn-agent help node | grep -q '^usage: dsdn-agent node register' || fail "help does not know the name that it was called by"
 dsdn-node init --data more --genesis network/genesis.json --zone room-d --address 127.0.0.1:1 --capacity 1 --operator "$(dsdn keys)" >out

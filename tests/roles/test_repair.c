@@ -163,8 +163,11 @@ static void do_duties(int node)
             ahead(net.w, &net.w->node[node], dsdn_EVENT_replica_removed,
                   &(struct dsdn_ev_replica_removed){chunk, id_of(node), 1});
     }
-    if (net.rebalances && net.w->time_ms % dsdn_handover_period(s) == 0 &&
-        dsdn_handover_next(s, net.w->time_ms, me, h->cursor) != DSDN_NO_ROW)
+    if (!net.rebalances || net.w->time_ms % dsdn_handover_period(s)) return;
+    if (dsdn_handover_next(s, net.w->time_ms, me, h->cursor) == DSDN_NO_ROW) return;
+    if (dsdn_state_v3(s))
+        ahead(net.w, &net.w->node[node], dsdn_EVENT_replica_released, &(struct dsdn_ev_replica_released){h->cursor, id_of(node)});
+    else
         ahead(net.w, &net.w->node[node], dsdn_EVENT_replica_missing_reported,
               &(struct dsdn_ev_replica_missing_reported){h->cursor, id_of(node), DSDN_HANDOVER_MARK});
 }
@@ -353,7 +356,7 @@ static void a_node_out_of_service_is_still_a_source(void **unused)
     expect_whole();
 }
 
-/* Its last replicas must not stay live for ever, or it would get its stake back after abandoning them. */
+/* Its last replicas must not stay live for ever, or it would never be slashed for them. */
 static void a_node_that_vanishes_after_its_sweep_is_challenged(void **unused)
 {
     (void)unused;
@@ -365,6 +368,23 @@ static void a_node_that_vanishes_after_its_sweep_is_challenged(void **unused)
     net.hosts[0].off = true;
     run(7 * HOUR + 10 * MINUTE); /* proof_rest_ms and answer_ms */
     assert_in_range(live_on(0), 0, STORED - 1);
+}
+
+static void a_node_that_answers_once_and_then_deletes_is_challenged_again(void **unused)
+{
+    (void)unused;
+    network_with((struct world_options){.version = 3}, 1, 1, 1);
+    expect_result(status(net.w, 0, DSDN_NODE_QUARANTINED, 0), OK);
+    run(62 * MINUTE);
+    net.hosts[0].refuses = true;
+    net.w->time_ms += 6 * HOUR; /* proof_rest_ms */
+    run(10 * MINUTE);
+    assert_int_equal(net.questions, DSDN_LIVENESS_DOUBTS);
+    assert_int_equal(live_on(0), STORED);
+    memset(net.hosts[0].lost, true, sizeof net.hosts[0].lost);
+    net.w->time_ms += 6 * HOUR;
+    run(70 * MINUTE); /* answer_ms */
+    assert_in_range(live_on(0), 0, STORED - DSDN_LIVENESS_DOUBTS);
 }
 
 static void uploads_avoid_an_unreachable_node(void **unused)
@@ -681,6 +701,21 @@ static void new_nodes_get_a_share(void **unused)
     }
 }
 
+/* The newcomer ends up fuller than the nodes that hand over to it. */
+static void two_copies_in_one_zone_are_moved_apart(void **unused)
+{
+    (void)unused;
+    network_with((struct world_options){.version = 3}, 2, 2, 1);
+    struct dsdn_ev_node_updated e = {.node_id = id_of(1), .zone = text("a"), .address = text("h:1"), .capacity_gb = 1};
+    expect_result(play(net.w, &net.w->operator[0], dsdn_EVENT_node_updated, &e), OK);
+    join(1);
+    net.rebalances = true;
+    run(30 * MINUTE);
+    assert_int_equal(live_on(2), STORED);
+    assert_int_equal(net.least_live, 2);
+    expect_whole();
+}
+
 static void a_move_does_not_gather_replicas_with_one_operator(void **unused)
 {
     (void)unused;
@@ -860,6 +895,7 @@ int main(void)
         TEST(the_last_replica_is_kept),
         TEST(a_node_out_of_service_is_still_a_source),
         TEST(a_node_that_vanishes_after_its_sweep_is_challenged),
+        TEST(a_node_that_answers_once_and_then_deletes_is_challenged_again),
         TEST(uploads_avoid_an_unreachable_node),
         TEST(uploads_avoid_a_stalled_node),
         TEST(uploads_avoid_a_new_node_that_is_stalled),
@@ -879,6 +915,7 @@ int main(void)
         TEST(one_lost_replica_is_found),
         TEST(a_node_that_serves_nothing_is_replaced),
         TEST(new_nodes_get_a_share),
+        TEST(two_copies_in_one_zone_are_moved_apart),
         TEST(a_move_does_not_gather_replicas_with_one_operator),
         TEST(a_handover_is_no_way_around_a_proof),
         TEST(handovers_without_a_move_do_not_keep_questions_away),

@@ -131,13 +131,10 @@ static double price_of(const struct owner *o)
     return (double)(o->paid - o->withdrawn - lease_of(o).left) / o->value;
 }
 
-/* The value is sampled every ten minutes, which limits the precision.  Losing and rebuilding one copy can restart a grace period of
- * which up to a third is used. */
+/* The value is sampled every ten minutes, which limits the precision. */
 static void check_price(const struct owner *o, const char *name)
 {
-    uint64_t grace_s = (uint64_t)DSDN_SETTING(players_state(), rent_grace_ms) / 1000;
-    uint64_t one_copy = o->arrears_ms ? dsdn_rent_cost(players_state(), dsdn_rent_size(FILE_BYTES, o->file_cnt), grace_s) : 0;
-    SIM_CHECK(price_of(o) * o->value + (double)one_copy > 0.98 * o->value, "\"%s\" got storage too far below the list price", name);
+    SIM_CHECK(price_of(o) > 0.98, "\"%s\" got storage too far below the list price", name);
 }
 
 static void check_all_copies(void)
