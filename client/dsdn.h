@@ -262,7 +262,9 @@ int dsdn_cancel_workload(struct dsdn *client, const uint8_t workload[32], struct
 struct dsdn_result {
     const uint8_t *output, *log, *store;
     size_t output_len, log_len, store_len;
-    struct dsdn_error failure; /* code 0: the program exited with status 0; otherwise INCOMPLETE, and how it ended */
+    /* Code 0: the program exited with status 0.  INCOMPLETE: it did not, and how it ended.  PROOF: several nodes agreed on this
+     * result, but the sequencer may have chosen them, so do not rely on it. */
+    struct dsdn_error failure;
 };
 
 /* dsdn_get_result waits for a workload, downloads its result and verifies it against the log.  The store is downloaded only

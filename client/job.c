@@ -183,7 +183,9 @@ static struct takers find_takers(const struct dsdn *a, const struct dsdn_row_wor
         if (w->cpu > t.cpu) t.cpu = w->cpu;
         if (!dsdn_worker_fits(w, asks)) continue;
         t.fit = true;
-        const uint8_t *who = dsdn_node_at(s, dsdn_node_find(s, w->node))->operator;
+        const struct dsdn_row_node *node = dsdn_node_at(s, dsdn_node_find(s, w->node));
+        const uint8_t *who = node->operator;
+        if (dsdn_work_drawn(s, asks) && node->unplaced) continue;
         bool counts = !(dsdn_chain_affinity(s, who, a->key.public_key) & related);
         for (uint8_t i = 0; i < t.operators && counts; i++) counts = !(dsdn_chain_affinity(s, who, seen[i]) & related);
         if (counts) seen[t.operators++] = who;

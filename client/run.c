@@ -1,6 +1,7 @@
 /* run.c: submits a workload: checks that nodes would take it and that it can be paid, and uploads its files. */
 #include "client/job.h"
 
+#include "client/draw.h"
 #include "client/upload.h"
 #include "views/tokens.h"
 
@@ -79,13 +80,16 @@ static int upload(struct running *r, struct dsdn *a, struct dsdn_error *error)
 }
 
 /* A command that is repeated while the bundle of the first is on its way has the same nonce: so it means the same
- * workload. */
+ * workload.  The name selects the nodes of a redundant workload, so the secret key goes into it: nobody else can predict it. */
 static void name_of(const struct running *r, const struct dsdn *a, uint8_t name[32])
 {
     const struct dsdn_row_workload *asks = &r->job.asks;
     const uint64_t numbers[] = {agent_next(a, a->key.public_key), asks->steps_max, asks->cpu, asks->memory_mb, asks->replicas, r->fee};
     struct dsdn_sha256 all;
     dsdn_sha256_init(&all);
+    dsdn_sha256_update(&all, "dsdn/workload-name", 18);
+    dsdn_sha256_update(&all, a->key.secret, sizeof a->key.secret);
+    dsdn_sha256_update(&all, dsdn_head(follower_state(&a->follower))->genesis, 32);
     dsdn_sha256_update(&all, r->objects, sizeof r->objects);
     dsdn_sha256_update(&all, numbers, sizeof numbers);
     dsdn_sha256_final(&all, name);
@@ -120,8 +124,13 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
                                                  .max_fee = {0, r->fee},
                                                  .replicas =
                                                      (uint8_t)(r->job.asks.replicas > 1 ? r->job.asks.replicas : 0)};
-    dsdn_work_key(a->key.public_key, name, key);
-    int rc = agent_do(a, dsdn_EVENT_workload_submitted, &e, error);
+    struct dsdn_row_workload w = r->job.asks;
+    memcpy(w.submitter, a->key.public_key, 32);
+    dsdn_work_key(w.submitter, name, w.workload);
+    int rc = client_draw_record(a->options.home, s, &w, now, error);
+    if (rc) return rc;
+    memcpy(key, w.workload, 32);
+    rc = agent_do(a, dsdn_EVENT_workload_submitted, &e, error);
     if (dsdn_workload_find(follower_state(&a->follower), key) != DSDN_NO_ROW) return DSDN_OK;
     if (agent_decided(a) || a->sent.end == TRACKER_REJECTED) memset(key, 0, 32);
     return rc;

@@ -1,6 +1,7 @@
 /* work.c: results of workloads, which the nodes that ran them keep. */
 #include "client/workloads.h"
 
+#include "client/draw.h"
 #include "client/probe.h"
 #include "roles/dsdn.h"
 #include "roles/wasm/machine.h"
@@ -146,14 +147,30 @@ void client_work_describe(const struct dsdn_answer *answer, struct dsdn_view sto
                   time ? steps_max / 1000000000 : steps_max);
 }
 
+/* A result that is not confirmed is still returned, since it was paid for.  Its failure then says so. */
+static int confirm(const struct dsdn *a, const uint8_t workload[32], struct dsdn_error *doubt, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = client_draw_confirm(a->options.home, follower_state(&a->follower), workload, &why);
+    if (rc == DSDN_E_PROOF)
+        *doubt = why;
+    else if (rc == DSDN_E_NOT_FOUND)
+        agent_warn(a, "%s", TR(a, "warning: only the home that submitted the workload can check that the sequencer did not choose its nodes"));
+    else if (rc)
+        return client_fail(error, &why);
+    return DSDN_OK;
+}
+
 int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_store, struct dsdn_result **result, struct dsdn_error *error)
 {
     struct work_result *r = calloc(1, sizeof *r);
+    struct dsdn_error doubt = DSDN_ERROR_INIT;
     *result = NULL;
     if (!r) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a result");
     int rc = agent_begin(client, AGENT_READS, error);
     if (!rc) {
         rc = client_workloads_wait(client, workload, error);
+        if (!rc) rc = confirm(client, workload, &doubt, error);
         rc = agent_end(client, rc ? rc : download_released(client, workload, with_store, r, error));
     }
     if (rc) {
@@ -161,6 +178,7 @@ int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_s
         return rc;
     }
     client_work_describe(&r->answer, (struct dsdn_view){r->store, r->store ? r->answer.store_len : 0}, r->steps_max, &r->result);
+    if (doubt.code) r->result.failure = doubt;
     *result = &r->result;
     return DSDN_OK;
 }

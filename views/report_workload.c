@@ -58,7 +58,7 @@ const char *report_workload_failure(report_words *words, const struct dsdn_row_w
     if (!w->tries) return TR(r, "no node had capacity for it in time; the fee was refunded");
     if (costs && w->replicas > 1)
         return TR(r, "too few nodes agreed on the result; each attempt cost a third of its price");
-    if (!dsdn_zero32(w->seed)) return TR(r, "too few nodes agreed on the result; the fee was refunded");
+    if (w->submitted_ms) return TR(r, "too few nodes agreed on the result; the fee was refunded");
     return costs ? TR(r, "no node completed it; each attempt cost a third of its price") : TR(r, "no node completed it; the fee was refunded");
 }
 

@@ -201,6 +201,10 @@ static const struct {
     {"this key has no workloads; `dsdn run` submits one", "log tidak memiliki pekerjaan dari kunci ini; `dsdn run` membuatnya"},
     {"waiting for a node", "menunggu node"},
     {"running on a node", "sebuah node menjalankannya"},
+    {"warning: only the home that submitted the workload can check that the sequencer did not choose its nodes",
+     "peringatan: hanya direktori asal pekerjaan ini yang dapat memeriksa bahwa sequencer tidak memilih node-nya"},
+    {"not confirmed: the nodes that agreed were not among the first of the draw",
+     "tidak terkonfirmasi: node yang sepakat tidak termasuk urutan pertama dalam undian"},
     {"workload %s", "pekerjaan %s"},
     /* rent */
     {"indefinitely", "tanpa batas"},

@@ -129,11 +129,18 @@ static void forfeit(struct dsdn_state *s, struct dsdn_row_pot *pot, struct dsdn_
     dsdn_units_forfeit(s, &r->reward, units);
 }
 
+/* A node collects when it is ready for challenges.  If the signature comes much later, the sequencer has chosen their time, perhaps
+ * during an outage of the node.  A miss then costs only its share of the receipt. */
+static uint64_t miss_factor(const struct dsdn_state *s, const struct dsdn_row_pot *pot, const struct dsdn_row_receipt *r)
+{
+    return r->signed_ms > dsdn_time_after(pot->collected_ms, DSDN_SETTING(s, answer_ms)) ? 1 : 2;
+}
+
 static void deduct(struct dsdn_state *s, struct dsdn_row_pot *pot, struct dsdn_row_receipt *r)
 {
     if (pot->dropped) forfeit(s, pot, r, dsdn_part_of(r->reward, pot->dropped, dsdn_capped_add(pot->dropped, pot->kept)));
     uint64_t unmissed = dsdn_capped_sub(pot->draws, pot->missed), voided = pot->voided < unmissed ? pot->voided : unmissed;
-    pot->fine = dsdn_capped_add(pot->fine, dsdn_capped_mul(2, dsdn_part_of(r->reward, pot->missed, pot->draws)));
+    pot->fine = dsdn_capped_add(pot->fine, dsdn_capped_mul(miss_factor(s, pot, r), dsdn_part_of(r->reward, pot->missed, pot->draws)));
     dsdn_pot_credit(s, pot->node, &r->reward, dsdn_part_of(r->reward, voided, pot->draws));
     uint64_t repaid = pot->fine < r->reward ? pot->fine : r->reward;
     pot->fine -= repaid;

@@ -82,9 +82,17 @@ void dsdn_crew_decline(struct dsdn_context *c, uint32_t row)
 {
     struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
     bool assigned = dsdn_equal32(c->author, w->node);
-    memcpy(w->declined, c->author, 32);
+    dsdn_crew_demote(w, c->author);
     if (!assigned) release_author(c, w);
     if (assigned || !can_agree(w)) dsdn_work_again(c, row);
+}
+
+/* Nobody can tell who is wrong, so the next attempt prefers other nodes to all of them. */
+void dsdn_crew_disagree(struct dsdn_context *c, uint32_t row)
+{
+    struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
+    for (uint32_t seat = 0; seat < DSDN_WORK_SEATS; seat++) dsdn_crew_demote(w, dsdn_work_seat_node(w, seat));
+    dsdn_work_again(c, row);
 }
 
 void dsdn_fire_seals_due(struct dsdn_context *c, const uint8_t subject[72])
@@ -94,7 +102,7 @@ void dsdn_fire_seals_due(struct dsdn_context *c, const uint8_t subject[72])
     struct dsdn_row_workload *w = dsdn_workload_edit(c->state, row);
     uint8_t *const awaited[] = {w->awaited1, w->awaited2};
     for (uint32_t i = 0; i < 2; i++) {
-        if (!dsdn_zero32(awaited[i])) memcpy(w->declined, awaited[i], 32);
+        dsdn_crew_demote(w, awaited[i]);
         release(c->state, awaited[i]);
     }
     if (!can_agree(w)) dsdn_work_again(c, row);

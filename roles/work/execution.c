@@ -61,7 +61,7 @@ dsdn_outcome dsdn_reduce_execution_committed(struct dsdn_context *c, const struc
     bool drawn = dsdn_work_drawn(s, known);
     if (drawn && consent != DSDN_WORK_AGREES) {
         if (dsdn_work_awaits(known, NULL)) return DSDN_UNMET(RESULTS_MISSING);
-        dsdn_work_again(c, row);
+        dsdn_crew_disagree(c, row);
         return DSDN_RESULT(OK);
     }
     if (consent == DSDN_WORK_ALONE && !judged) return DSDN_UNMET(RESULTS_MISSING);

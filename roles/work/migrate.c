@@ -19,7 +19,7 @@ static void migrate_redundant(struct dsdn_context *c, struct dsdn_row_workload *
     if (w->state == DSDN_WORK_ASSIGNED) dsdn_worker_ends(c->state, w->node);
     w->state = DSDN_WORK_QUEUED;
     dsdn_crew_forget_results(w);
-    dsdn_crew_await_seed(c, w);
+    w->submitted_ms = c->time_ms;
 }
 
 void dsdn_work_migrate(struct dsdn_context *c)

@@ -49,8 +49,15 @@ static inline bool dsdn_work_drawn(const struct dsdn_state *s, const struct dsdn
 }
 
 /* dsdn_work_crew writes the workers (rows) of the next attempt at such a workload, the assigned node first, and returns their
- * number.  It returns 0 until the seed is drawn, and if too few are eligible to reach agreement. */
+ * number.  It returns 0 if too few are eligible to reach agreement. */
 uint32_t dsdn_work_crew(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, uint32_t workers[3]);
+
+/* The parts of that draw.  It examines DSDN_WORK_PLACES places of the ring of workers from _draw_start on, and the lowest tickets
+ * win.  _eligible covers the conditions on the node, except for its status. */
+uint64_t dsdn_work_draw_start(const struct dsdn_row_workload *w);
+uint64_t dsdn_work_ticket(const struct dsdn_row_workload *w, const struct dsdn_row_node *n);
+bool dsdn_work_eligible(const struct dsdn_state *s, const struct dsdn_row_workload *w, const struct dsdn_row_node *n, uint64_t time_ms);
+bool dsdn_work_same_owner(const struct dsdn_state *s, const uint8_t a[32], const uint8_t b[32]);
 
 /* dsdn_work_awaits: is this node a selected redundant executor that has yet to post its result?  NULL: is there any? */
 bool dsdn_work_awaits(const struct dsdn_row_workload *w, const uint8_t node[32]);

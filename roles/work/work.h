@@ -29,13 +29,16 @@ static inline uint32_t dsdn_work_needed(const struct dsdn_row_workload *w)
 /* dsdn_work_agreeing: the redundant executors whose sealed result is `found`, as in column agreeing. */
 uint8_t dsdn_work_agreeing(const struct dsdn_row_workload *w, const struct dsdn_work_found *found);
 
-/* The attempts at a workload for which dsdn_work_drawn is true (crew.c).  _await_seed and _begin need room for 1 deadline. */
-void dsdn_crew_await_seed(struct dsdn_context *c, struct dsdn_row_workload *w);
+/* The attempts at a workload for which dsdn_work_drawn is true (crew.c).  _begin needs room for 1 deadline. */
 void dsdn_crew_begin(struct dsdn_context *c, struct dsdn_row_workload *w, const uint32_t workers[3], uint32_t cnt);
 dsdn_outcome dsdn_crew_post(struct dsdn_context *c, uint32_t row, const uint8_t result[32]);
 void dsdn_crew_decline(struct dsdn_context *c, uint32_t row);
+void dsdn_crew_disagree(struct dsdn_context *c, uint32_t row);
 void dsdn_crew_end(struct dsdn_context *c, struct dsdn_row_workload *w);
 void dsdn_crew_forget_results(struct dsdn_row_workload *w);
+
+/* dsdn_crew_demote puts a node behind the others in the next draws of this workload (draw.c).  Zeros are ignored. */
+void dsdn_crew_demote(struct dsdn_row_workload *w, const uint8_t node[32]);
 
 /* dsdn_work_differed: the first node found something else than the others, and nobody can tell who is right. */
 void dsdn_work_differed(struct dsdn_row_workload *w, const struct dsdn_work_found *found);

@@ -71,7 +71,7 @@ dsdn_outcome dsdn_reduce_workload_submitted(struct dsdn_context *c, const struct
     workload_write(w, e);
     dsdn_units_hold(s, c->author, &w->escrow, e->max_fee.units);
     dsdn_work_ends_later(c, w);
-    if (dsdn_work_drawn(s, w)) dsdn_crew_await_seed(c, w);
+    if (dsdn_work_drawn(s, w)) w->submitted_ms = c->time_ms;
     return DSDN_RESULT(OK);
 }
 
@@ -178,7 +178,7 @@ void dsdn_fire_work_due(struct dsdn_context *c, const uint8_t subject[72])
     const struct dsdn_row_workload *w = dsdn_workload_at(c->state, row);
     if (w->state != DSDN_WORK_ASSIGNED || dsdn_work_due(c->state, w) > dsdn_clock(c)) return;
     if (dsdn_work_drawn(c->state, w))
-        memcpy(dsdn_workload_edit(c->state, row)->declined, w->node, 32);
+        dsdn_crew_demote(dsdn_workload_edit(c->state, row), w->node);
     else
         dsdn_worker_silent(c, w, w->node);
     dsdn_work_again(c, row);

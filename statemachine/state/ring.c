@@ -241,6 +241,17 @@ uint32_t dsdn_ring_next(struct dsdn_ring_walk *w)
     return r->number[cell] / w->table->ring_points;
 }
 
+bool dsdn_ring_covers(const struct dsdn_ring_walk *w, uint64_t start, uint32_t row)
+{
+    uint64_t place[POINTS_MOST];
+    if (!w->left) return true;
+    uint64_t walked = w->table->ring->place[w->cell - 1] - start;
+    places(w->table, row, place);
+    for (uint32_t i = 0; i < w->table->ring_points; i++)
+        if (place[i] - start <= walked) return true;
+    return false;
+}
+
 uint32_t dsdn_ring_places(const struct dsdn_table *t)
 {
     return t->ring->cnt;

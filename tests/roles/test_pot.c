@@ -200,6 +200,27 @@ static void a_loss_after_the_signature_counts_as_a_miss(void **unused)
     assert_in_range(pot_now(&chain)->fine, reward * 98 / 100, reward);
 }
 
+/* The sequencer signs the receipt when it likes, and the node answers nothing. */
+static void a_late_signature_causes_no_fine(void **unused)
+{
+    for (uint32_t late = 0; late < 2; late++) {
+        pot_open(&chain, 1);
+        pot_declare(&chain, 1, 1, LARGE, 10 * TOKEN);
+        pot_place(&chain, UINT32_MAX);
+        pot_pass(&chain, POT_PERIOD_MS);
+        gives(OK, collect());
+        const uint64_t reward = dsdn_receipt_at(chain_state(&chain), pending())->reward;
+        const uint64_t answer_ms = (uint64_t)DSDN_SETTING(chain_state(&chain), answer_ms);
+        pot_pass(&chain, answer_ms + late);
+        receipt_sign(&chain, pending());
+        pot_pass(&chain, 1000);
+        pot_pass(&chain, answer_ms);
+        assert_int_equal(pot_now(&chain)->forfeited, reward);
+        assert_int_equal(pot_now(&chain)->fine, late ? 0 : reward);
+        if (!late) end(unused);
+    }
+}
+
 /* ---- gathering ---- */
 
 static void store_for_owners(uint32_t cnt)
@@ -269,6 +290,7 @@ int main(int argc, char **argv)
                                        cmocka_unit_test_teardown(the_seed_comes_from_a_later_header, end),
                                        cmocka_unit_test_teardown(dropping_a_quarter_earns_a_half, end),
                                        cmocka_unit_test_teardown(a_loss_after_the_signature_counts_as_a_miss, end),
+                                       cmocka_unit_test_teardown(a_late_signature_causes_no_fine, end),
                                        cmocka_unit_test_teardown(a_collection_covers_all_holdings, end),
                                        cmocka_unit_test_teardown(an_interrupted_collection_starts_again, end),
                                        cmocka_unit_test_teardown(a_short_lease_is_shared_fairly, end)};

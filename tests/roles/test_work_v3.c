@@ -68,15 +68,15 @@ static void nobody_is_busy(void)
 
 /* ---- the draw ---- */
 
-/* One ID gives each of the six ordered pairs equally often, whatever the nodes' places and load. */
-static void the_seed_alone_decides(void **unused)
+/* For one workload, the nodes' salts give each of the six ordered pairs equally often, whatever their keys and load. */
+static void no_node_key_has_an_advantage(void **unused)
 {
     (void)unused;
     uint32_t pairs[NODES][NODES] = {{0}}, workers[3];
     submit(&truth, 1, DSDN_WORK_WASM, 2, 0);
     dsdn_worker_edit(chain_state(&chain), 0)->busy = 1000;
     for (uint32_t i = 0; i < 600; i++) {
-        made_key(i, work()->seed);
+        for (uint32_t node = 0; node < NODES; node++) made_key(NODES * i + node, dsdn_node_edit(chain_state(&chain), node)->salt);
         assert_int_equal(crew_now(workers), 2);
         pairs[workers[0]][workers[1]]++;
     }
@@ -91,12 +91,15 @@ static void a_worker_that_joins_later_is_not_drawn(void **unused)
     struct dsdn_ev_worker_declared off = {.node_id = key_bytes(&chain, NODE_0)}, on = rent_worker(&chain, NODE_0);
     gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_worker_declared, &off));
     submit(&truth, 1, DSDN_WORK_WASM, 3, 1);
+    chain_at(&chain, chain.time_ms + 1);
     gives(OK, chain_event(&chain, NODE_0, dsdn_EVENT_worker_declared, &on));
     assert_int_equal(crew_now(workers), 0);
     work()->consensus = 0;
     assert_int_equal(crew_now(workers), 2);
     submit(&truth, 2, DSDN_WORK_WASM, 3, 1);
     assert_int_equal(crew_now(workers), 3);
+    dsdn_node_edit(chain_state(&chain), 0)->unplaced = 2; /* it has no salt yet */
+    assert_int_equal(crew_now(workers), 0);
 }
 
 /* Otherwise an operator could exclude all honest partners by sending them tokens. */
@@ -178,9 +181,8 @@ static void an_attempt_lasts_while_it_can_agree(void **unused)
     gives(OK, give_up(nodes[2]));
     assert_int_equal(work()->state, DSDN_WORK_QUEUED);
     nobody_is_busy();
-    const int declined = nodes[2];
+    assert_int_equal(work()->demoted_len, 2 * 32);
     assign_crew(nodes);
-    assert_int_equal(nodes[2], declined);
     result_of(&s, &truth, false);
     gives(OK, post_seal(nodes[1], nodes[1], &s));
     chain_at(&chain, work()->assigned_ms + 30 * MINUTE);
@@ -352,7 +354,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
-        TEST(the_seed_alone_decides),
+        TEST(no_node_key_has_an_advantage),
         TEST(a_worker_that_joins_later_is_not_drawn),
         TEST(only_a_signed_relation_excludes),
         TEST(a_copied_seal_agrees_with_nothing),

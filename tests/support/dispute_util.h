@@ -73,7 +73,6 @@ static inline void submit(struct run *r, uint32_t number, uint8_t kind, uint8_t 
                                            .consensus = consensus};
     gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_workload_submitted, &e));
     dsdn_work_key(key_bytes(&chain, CAROL), id, key);
-    if (replicas > 1) chain_at(&chain, chain.time_ms + 1);
 }
 
 static inline int person_of(const uint8_t node[32])

@@ -288,7 +288,6 @@ static inline int order_for(uint8_t key[32], uint8_t replicas, uint64_t fee)
     gives(OK, chain_event(&chain, CAROL, dsdn_EVENT_workload_submitted, &e));
     dsdn_work_key(key_bytes(&chain, CAROL), name, key);
     struct dsdn_state *s = chain_state(&chain);
-    if (replicas > 1 && dsdn_state_v3(s)) chain_at(&chain, chain.time_ms + 1); /* the draw */
     uint32_t node = dsdn_work_planned(s, dsdn_workload_find(s, key), chain.time_ms);
     struct dsdn_ev_workload_assigned a = {key, dsdn_node_at(s, node)->id, chain.time_ms + 5000000};
     gives(OK, chain_event(&chain, AUTHORITY, dsdn_EVENT_workload_assigned, &a));
