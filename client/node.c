@@ -1,6 +1,7 @@
 /* node.c: registers and updates a storage node, and moves its stake. */
 #include "client/operator.h"
 
+#include "roles/registry/absence.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 #include "roles/registry/queries.h"
@@ -85,6 +86,10 @@ int client_node_update(struct dsdn *a, uint32_t row, const char *zone, const cha
     if (!capacity_gb) capacity_gb = n.capacity_gb;
     if (n.status == DSDN_NODE_CLOSED)
         return dsdn_fail(error, DSDN_E_USAGE, "the node has left the network; `dsdn node register` brings it back");
+    uint64_t final_ms = dsdn_retirement_final_until(s, &n), now_ms = dsdn_head(s)->time_ms;
+    if (resumes && final_ms > now_ms)
+        return dsdn_fail(error, DSDN_E_USAGE, "this node has cancelled a retirement recently, and can cancel another only in %llu hours",
+                         (unsigned long long)((final_ms - now_ms - 1) / 3600000 + 1));
     int rc = resumes ? agent_do(a, dsdn_EVENT_node_retiring, &(struct dsdn_ev_node_retiring){n.id, 0}, error) : DSDN_OK;
     if (rc) return rc;
     if (strcmp(zone, old_zone) == 0 && strcmp(address, old_address) == 0 && capacity_gb == n.capacity_gb) return DSDN_OK;

@@ -5,6 +5,7 @@
 #include "roles/amount.h"
 #include "roles/chain/queries.h"
 #include "roles/events.h"
+#include "roles/gas/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/rent/queries.h"
 #include "roles/storage/placement.h"
@@ -128,6 +129,7 @@ void client_quote_money(const struct dsdn *a, const struct dsdn_put_options *put
     uint64_t rows = 1 + q->chunks * (2 + copies) + ((q->pay || dsdn_rent_deposits(s)) && !dsdn_rent_lease(s, owner, now_ms, &lease));
     q->fee = dsdn_rows_priced(s) ? rows * (uint64_t)DSDN_SETTING(s, row_fee) : 0;
     q->fee = dsdn_capped_add(q->fee, gas_fees(a, q));
+    q->fee = dsdn_capped_add(q->fee, dsdn_capped_mul(dsdn_proof_fee(s), q->chunks * copies));
     q->spendable = dsdn_chain_spendable(s, owner, now_ms);
 }
 

@@ -14,7 +14,7 @@ struct quote {
     uint64_t days;      /* --days, or what the network asks for at least */
     uint64_t cost;      /* of all copies for so long */
     uint64_t pay;       /* what our lease lacks until everything of ours lasts so long, this file too */
-    uint64_t fee;       /* for rows, and the most for gas */
+    uint64_t fee;       /* for rows and first proofs, and the most for gas */
     uint64_t spendable; /* what we have */
 };
 

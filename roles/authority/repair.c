@@ -1,6 +1,7 @@
 #include "roles/authority/repair.h"
 
 #include "roles/events.h"
+#include "roles/registry/absence.h"
 #include "roles/registry/queries.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/queries.h"
@@ -12,6 +13,8 @@ enum {
     SETTLE_SHARE = 5,    /* of the grace period: so long after a mass failure probes still decide nothing */
     BACKOFF_MAX_MS = 6 * 3600000,
     PASSES_TO_RETURN = 2,
+    SECOND_ABSENCE = 8,  /* times leave_ms: how long it keeps a node out of service */
+    NODES_NEEDED = 3,    /* with fewer healthy ones, no node is kept out for its absences */
     CHANGES_MAX = 16,    /* nodes considered for quarantine in one batch */
     QUESTIONS_MAX = 64   /* in one batch */
 };
@@ -29,6 +32,15 @@ bool dsdn_repair_quarantined(const struct dsdn_row_node *n)
 {
     return n->status == DSDN_NODE_QUARANTINED && n->cause == DSDN_CAUSE_DECISION &&
            n->reason == DSDN_REASON_UNREACHABLE;
+}
+
+/* A node that comes back after its sweep proves all its replicas again, and the sequencer pays for that. */
+uint64_t dsdn_repair_return_ms(const struct dsdn_state *s, const struct dsdn_row_node *n)
+{
+    uint32_t absences = dsdn_absences(s, n);
+    if (absences < 2 || n->absent_ms <= n->status_ms || (!dsdn_repair_quarantined(n) && !dsdn_isolation_quarantined(n))) return 0;
+    int64_t out_ms = DSDN_SETTING(s, leave_ms) * (SECOND_ABSENCE << (absences - 2)), most_ms = DSDN_SETTING(s, unbonding_ms);
+    return dsdn_time_after(n->status_ms, out_ms < most_ms ? out_ms : most_ms);
 }
 
 static bool healthy(const struct dsdn_node_health *h)
@@ -209,6 +221,7 @@ static bool release_due(const struct planning *p, struct dsdn_node_health *h, co
     if (h->passes < PASSES_TO_RETURN || dsdn_gate_papers(n->tls_not_after, n->binding_expiry, p->time_ms))
         return false;
     if (dsdn_liveness_unstable(p->liveness, h)) return false;
+    if (dsdn_repair_return_ms(p->state, n) > p->time_ms && p->liveness->up + p->liveness->pending >= NODES_NEEDED) return false;
     if (n->cooldown_until > p->time_ms || dsdn_gate_node_stake(p->state, n)) return false;
     return dsdn_liveness_recent(p->liveness, h);
 }

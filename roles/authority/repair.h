@@ -20,6 +20,10 @@
 /* dsdn_repair_quarantined is true of a node that is in quarantine because it failed its probes. */
 bool dsdn_repair_quarantined(const struct dsdn_row_node *n);
 
+/* dsdn_repair_return_ms is the batch time until which a quarantined node stays out of service because its outages are repeated;
+ * 0 if they are not. */
+uint64_t dsdn_repair_return_ms(const struct dsdn_state *s, const struct dsdn_row_node *n);
+
 enum dsdn_target {
     DSDN_TARGET_GOOD,
     DSDN_TARGET_WAIT, /* a probe was requested; ask again when it is done */

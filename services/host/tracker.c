@@ -171,7 +171,7 @@ static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state
         dsdn_fail(&s->result.error, DSDN_E_INCOMPLETE, "%s",
                   s->accepted ? "the coordinator accepted the transaction, but it is not in the log yet"
                               : "no coordinator has confirmed the transaction, and it is not in the log");
-    } else if (!s->submission.call && now_ms >= s->again_ms && (!s->accepted || !s->next)) {
+    } else if (!s->submission.call && now_ms >= s->again_ms && (!s->accepted || !s->next || s == t->pending)) {
         return send_bundle(t, s, error);
     }
     return DSDN_OK;

@@ -4,8 +4,8 @@
  * only shows that it can no longer arrive.
  *
  * The owner passes every applied batch to tracker_applied, and calls tracker_turn after coordinators_turn.  While no coordinator is
- * available a transaction is sent again every second.  The newest one is also sent again if a coordinator accepted it and it has not
- * appeared after 30 seconds.  Nothing blocks; one thread. */
+ * available a transaction is sent again every second.  The oldest and the newest are also sent again if a coordinator accepted them
+ * and they have not appeared after 30 seconds, as after an eviction.  Nothing blocks; one thread. */
 #ifndef DSDN_SERVICES_HOST_TRACKER_H
 #define DSDN_SERVICES_HOST_TRACKER_H
 

@@ -1,9 +1,11 @@
 /* health.c: whether the node can do what the log assigns to it; if not, why, and what to do. */
+#include "views/events.h"
 #include "views/tokens.h"
 #include "services/node/private.h"
 #include "roles/authority/repair.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/registry/absence.h"
 #include "roles/registry/queries.h"
 
 static void lacks_stake(struct health *h, const struct dsdn_state *s, const struct dsdn_row_node *n)
@@ -31,6 +33,15 @@ static void report_unreachable(struct health *h, const struct node_service *p, c
                    p->reach.verdict == REACH_NO ? p->reach.reason : "it is quarantined until it passes a probe");
 }
 
+static void report_absences(struct health *h, const struct dsdn_state *s, const struct dsdn_row_node *n)
+{
+    char until[40];
+    event_time(dsdn_repair_return_ms(s, n), until, sizeof until);
+    health_because(h, "NOT_ACTIVE", "keep the node running and reachable; the network's founders can readmit it sooner",
+                   "this node is Quarantined until %s: it had %u recent outages that led to repairs, and each doubles this time", until,
+                   dsdn_absences(s, n));
+}
+
 /* What the log says about this node. */
 static void judge_row(struct health *h, const struct node_service *p)
 {
@@ -46,6 +57,8 @@ static void judge_row(struct health *h, const struct node_service *p)
     else if (dsdn_isolation_quarantined(dsdn_node_at(s, row)))
         health_because(h, "NOT_ACTIVE", "keep all chunks on this node's own disk, and check its speed; otherwise retire the node",
                        "this node is Quarantined: it did not return blocks while the other holders held them back");
+    else if (p->reach.verdict != REACH_NO && dsdn_repair_return_ms(s, dsdn_node_at(s, row)) > dsdn_head(s)->time_ms)
+        report_absences(h, s, dsdn_node_at(s, row));
     else if (unreachable(p, dsdn_node_at(s, row)))
         report_unreachable(h, p, dsdn_node_at(s, row));
     else if (status == DSDN_NODE_CLOSED)

@@ -3,6 +3,7 @@
 
 #include "roles/dsdn.h"
 #include "roles/duties/handover.h"
+#include "roles/gas/queries.h"
 #include "roles/receipts/queries.h"
 #include "roles/rent/rent.h"
 #include "statemachine/clock.h"
@@ -41,6 +42,13 @@ static uint32_t candidate(struct handover *h, const struct dsdn_state *s, uint32
     return chunk != DSDN_NO_ROW && dsdn_handover_target(s, time_ms, chunk, me) != DSDN_NO_ROW ? chunk : DSDN_NO_ROW;
 }
 
+/* Moves use no part of the quota that the node would need to report half of its replicas lost. */
+static bool quota_to_spare(const struct dsdn_state *s, uint32_t me)
+{
+    const struct dsdn_row_node *node = dsdn_node_at(s, me);
+    return dsdn_quota_left(s, node, dsdn_head(s)->time_ms) > node->replica_cnt / 2 && dsdn_gas_to_spare(s, node->id);
+}
+
 void node_handover_look(struct dsdn_node *n, const struct dsdn_node_view *v)
 {
     const struct dsdn_state *s = v->state;
@@ -51,7 +59,7 @@ void node_handover_look(struct dsdn_node *n, const struct dsdn_node_view *v)
     if (n->options.direct) return; /* each report would cost it a fee */
     if (me == DSDN_NO_ROW || n->bundle || time_ms < h->next_ms) return;
     h->releases = dsdn_state_v3(s);
-    if (h->releases ? !dsdn_handover_timely(s, me) : collecting(n, s)) return;
+    if (h->releases ? !dsdn_handover_timely(s, me) || !quota_to_spare(s, me) : collecting(n, s)) return;
     h->next_ms = time_ms + dsdn_handover_period(s);
     if (h->releases) {
         h->asked_ms = 0;

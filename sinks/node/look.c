@@ -155,6 +155,7 @@ static bool aim_of(struct look *l, const struct dsdn_duty *d, const struct task 
         t->hope = t->hope || dsdn_follow_departed(s, d->chunk, &(uint32_t){0}, 1);
         const struct dsdn_row_replica *r = dsdn_replica_at(s, d->replica);
         t->hope |= r->state == DSDN_REPLICA_ASSIGNED && dsdn_chunk_lost(s, d->chunk);
+        t->unasked = r->state == DSDN_REPLICA_SUSPECT && !r->deadline_ms;
         t->pressing = r->state == DSDN_REPLICA_SUSPECT && r->deadline_ms &&
                       r->deadline_ms <= dsdn_time_after(dsdn_clock_latest(s), DSDN_SETTING(s, abandon_ms));
         return true;
@@ -195,6 +196,7 @@ static void go_on(struct look *l, const struct task *old, struct task *t)
     t->hope = now.hope;
     t->rebuilds = now.rebuilds;
     t->pressing = now.pressing;
+    t->unasked = now.unasked;
     t->due = now.due;
     t->confirms = now.confirms;
     t->reason = now.reason;

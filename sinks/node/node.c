@@ -8,6 +8,7 @@
 
 enum {
     JOBS_MAX = 16,      /* that are out at the same time, leaves aside */
+    AFFORD_MS = 1000,   /* between two looks at a task that the node cannot afford */
     READY_MAX = 512,    /* proofs that wait for a bundle: 3 KB each */
     LOST_MAX = 4096,    /* what is more is found by the next round */
     BROUGHT_MS = 120000 /* whoever brings a chunk comes again sooner */
@@ -213,6 +214,10 @@ static bool move(struct dsdn_node *n, struct task *t, const struct dsdn_node_vie
     if (t->step != STEP_REST) return false;
     if (t->next_ms > v->now_ms) {
         if (t->next_ms < n->pass_due) n->pass_due = t->next_ms;
+        return false;
+    }
+    if (!node_affords(n, t, v->state)) {
+        if (v->now_ms + AFFORD_MS < n->pass_due) n->pass_due = v->now_ms + AFFORD_MS;
         return false;
     }
     if (t->aim >= AIM_PURGE) return leave(n, t, v, out);

@@ -44,6 +44,7 @@ struct task {
     bool searched;  /* it is deleted, and the other chunks were searched for its content ... */
     bool elsewhere; /* ... and one has it: to the trash */
     bool pressing;  /* a last replica that must be proved within abandon_ms: its proof goes before all others */
+    bool unasked;   /* a suspect replica whose proof has no deadline */
     uint8_t reason; /* enum removal */
     struct dsdn_possession due;
     uint64_t since;    /* batches that were applied when it was to go */
@@ -242,6 +243,7 @@ struct dsdn_node {
     uint8_t *bundle; /* the one under way; NULL: none */
     size_t bundle_len;
     uint64_t nonce, valid_until, said_ms;
+    uint32_t bundle_tasks; /* how many tasks it has */
     uint32_t expired; /* bundles that expired since the sequencer last included one from its pool */
     uint64_t free_ms; /* nonce.free_ms when the bundle was made */
     struct {
@@ -363,5 +365,7 @@ bool node_heard(struct dsdn_node *n, const struct dsdn_node_view *v);
 bool node_say(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out);
 /* When node_say has something to do, though nothing came. */
 uint64_t node_say_due(const struct dsdn_node *n);
+/* False while the task must wait for the node's allowance or quota to refill. */
+bool node_affords(const struct dsdn_node *n, const struct task *t, const struct dsdn_state *s);
 
 #endif

@@ -1,7 +1,10 @@
 /* say.c: what the node says to the log: events of what became ready, many in one bundle. */
 #include "sinks/node/private.h"
 
+#include "roles/amount.h"
+#include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "roles/gas/queries.h"
 
 #include <stdlib.h>
 
@@ -9,6 +12,7 @@ enum {
     EVENTS_MAX = 250,   /* of a bundle; 1.8 KB each at most, so that it can be posted directly */
     VALID_MS = 600000,  /* what is not in the log by then is said in another bundle */
     DOUBLINGS = 4,      /* of that time, so that a sequencer cannot outwait forced inclusion by publishing rarely */
+    TASK_GAS = 34000,   /* at most, of the event of one task */
     FREE_STEPS = 32,    /* of 16 KiB that can be saved up for free direct bundles (docs/formats/state.md) */
     STEP_EVENTS = 8     /* that fit into one step */
 };
@@ -60,6 +64,29 @@ bool node_heard(struct dsdn_node *n, const struct dsdn_node_view *v)
     node_pay_again(n, v->now_ms);
     node_compute_again(n, v->now_ms);
     return false;
+}
+
+/* ---- what the node can afford ---- */
+
+/* How many replicas the node can report missing: those of its quota, and those that it can pay for. */
+static uint64_t reports_left(const struct dsdn_state *s, const uint8_t me[32])
+{
+    uint32_t row = dsdn_node_find(s, me);
+    uint64_t time_ms = dsdn_head(s)->time_ms;
+    if (row == DSDN_NO_ROW) return 0;
+    return dsdn_capped_add(dsdn_quota_left(s, dsdn_node_at(s, row), time_ms), dsdn_chain_spendable(s, me, time_ms) / dsdn_proof_fee(s));
+}
+
+/* Others can have an event rejected by acting first, and it then counts against the allowance.  So whatever has no deadline waits
+ * until it could be rejected, with all that is under way, and still leave a quarter of the allowance for the rest. */
+bool node_affords(const struct dsdn_node *n, const struct task *t, const struct dsdn_state *s)
+{
+    const uint8_t *me = n->options.key->public_key;
+    bool optional = t->aim == AIM_PROVE ? t->unasked : t->aim == AIM_REPORT || t->aim == AIM_PURGE || t->aim == AIM_REMOVE;
+    if (!optional || !dsdn_gas_price(s)) return true;
+    uint64_t under_way = (uint64_t)n->ready + n->jobs + (n->bundle ? n->bundle_tasks : 0);
+    if (t->aim == AIM_REPORT && reports_left(s, me) <= under_way) return false;
+    return dsdn_gas_left(s, me) >= dsdn_whole(DSDN_SETTING(s, duty_gas)) / 4 + TASK_GAS * (under_way + 1);
 }
 
 /* ---- events ---- */
@@ -188,6 +215,7 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
     if (!(events + tasks) || seal(&s)) return false; /* no memory: later */
     for (uint32_t i = 0; i < tasks; i++) n->tasks[chosen[i]].step = STEP_SAID;
     n->ready -= tasks;
+    n->bundle_tasks = tasks;
     node_beat_said(n);
     node_pay_said(n);
     node_compute_said(n);

@@ -1,6 +1,7 @@
 #include "sinks/publish/pool_private.h"
 
 #include "log/hash.h"
+#include "roles/chain/queries.h"
 #include "statemachine/clock.h"
 #include "statemachine/prepare.h"
 
@@ -205,6 +206,7 @@ static enum dsdn_pool_answer keep(struct dsdn_pool *pool, const struct dsdn_bund
     }
     entry->terms = judged->terms;
     entry->spends = judged->spends;
+    entry->proofs = judged->proofs;
     if (pool->priced) pool_entries_rank(&pool->entries, entry, judged->rank);
     if (old) pool_drop(pool, old, "REPLACED");
     return DSDN_POOL_ACCEPTED;
@@ -303,9 +305,22 @@ static bool unheard(const struct dsdn_state *s, const struct pool_entry *entry)
            dsdn_sys_nonce_find(s, entry->author->key) == DSDN_NO_ROW;
 }
 
+/* Keys are cheap, so while a network that prices rows has no gas price, the authors without stake or a seat share one more limit. */
+static bool shares_limit(const struct dsdn_pool *pool, const struct dsdn_state *s, const uint8_t author[32])
+{
+    const struct dsdn_catalogue *catalogue = pool->options.catalogue;
+    return pool->priced && !pool->least && dsdn_rows_priced(s) && catalogue->answers && !catalogue->answers(s, author);
+}
+
+static bool over_shared_limit(const struct dsdn_pool *pool, const struct dsdn_state *s, const struct pool_entry *entry, uint64_t time_ms)
+{
+    return pool->shared_us / 1000 > time_ms + volume_us(pool, DSDN_POOL_VOLUME_BURST) / 1000 &&
+           entry->rank.price < DSDN_GAS_PRICE_PUBLIC && !entry->rank.duty && shares_limit(pool, s, entry->author->key);
+}
+
 bool pool_throttled(const struct dsdn_pool *pool, const struct dsdn_state *s, const struct pool_entry *entry, uint64_t time_ms)
 {
-    return author_unknown(pool, s, entry->author->key) ||
+    return author_unknown(pool, s, entry->author->key) || over_shared_limit(pool, s, entry, time_ms) ||
            (!pool_pays(pool, entry) && (rests(pool, entry->author, time_ms) || unheard(s, entry)));
 }
 
@@ -400,6 +415,13 @@ void dsdn_pool_charge(struct dsdn_pool *pool, const uint8_t author[32], size_t b
     if (a->volume_us < 1000 * time_ms) a->volume_us = 1000 * time_ms;
     a->volume_us += volume_us(pool, bytes);
     make_way(pool, a, time_ms);
+}
+
+void dsdn_pool_charge_shared(struct dsdn_pool *pool, const struct dsdn_state *s, const uint8_t author[32], size_t bytes, uint64_t time_ms)
+{
+    if (!shares_limit(pool, s, author)) return;
+    if (pool->shared_us < 1000 * time_ms) pool->shared_us = 1000 * time_ms;
+    pool->shared_us += volume_us(pool, bytes) / DSDN_POOL_SHARED_AUTHORS;
 }
 
 static int write_live(void *self, struct dsdn_journal *to, struct dsdn_error *error)

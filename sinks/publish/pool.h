@@ -38,6 +38,7 @@
 #define DSDN_POOL_REFUSED_MS     4000u
 #define DSDN_POOL_VOLUME_KIB     1u
 #define DSDN_POOL_VOLUME_BURST   DSDN_POOL_AUTHOR_BYTES /* what the pool takes from a new author is not delayed */
+#define DSDN_POOL_SHARED_AUTHORS 8u                     /* the shared limit is that of so many authors */
 #define DSDN_POOL_GAP_MS         2000u    /* a bundle waits this long for a missing lower nonce */
 #define DSDN_POOL_KEEP_MS        3600000u /* of the fair clock, for a bundle without valid_until */
 
@@ -165,6 +166,9 @@ void dsdn_pool_refused(struct dsdn_pool *pool, const struct dsdn_engine *e, cons
 
 /* dsdn_pool_charge counts bytes of a batch of time_ms against the author's rate limit. */
 void dsdn_pool_charge(struct dsdn_pool *pool, const uint8_t author[32], size_t bytes, uint64_t time_ms);
+
+/* dsdn_pool_charge_shared counts them against the limit that authors without stake share while gas is off. */
+void dsdn_pool_charge_shared(struct dsdn_pool *pool, const struct dsdn_state *s, const uint8_t author[32], size_t bytes, uint64_t time_ms);
 
 /* dsdn_pool_rolled_back: batches `next` and above do not count any more: what they used waits again. */
 void dsdn_pool_rolled_back(struct dsdn_pool *pool, uint64_t next);

@@ -26,7 +26,8 @@ struct pool_entry {
     struct pool_node by_nonce, by_rank, by_cheapness, by_expiry; /* in the trees of the waiting ones */
     struct pool_rank rank;
     struct dsdn_fee_terms terms;
-    uint64_t spends;      /* the most that its events take from the author, apart from row fees */
+    uint64_t spends;      /* the most that its events take from the author, apart from row and proof fees */
+    uint64_t proofs;      /* the most proof fees that they pay */
     uint64_t gap_ms;      /* when a fill first found a gap before its nonce; 0: never */
     uint64_t decided;     /* the follower's batch before this sequence used its nonce; 0: none is known */
     dsdn_outcome outcome; /* there: of its first rejected event, or DUPLICATE if another bundle used the nonce */

@@ -6,8 +6,8 @@
 #include "roles/events.h"
 #include "statemachine/clock.h"
 
-/* The most that an event takes from its author's account, apart from row fees.  The common events are listed; any other may take
- * everything. */
+/* The most that an event takes from its author's account, apart from row and proof fees.  The common events are listed; any other
+ * may take everything. */
 static uint64_t spends(int event, const struct dsdn_frame *f)
 {
     const uint8_t *end = f->payload + f->len;
@@ -32,12 +32,13 @@ void pool_read_terms(const struct dsdn_catalogue *catalogue, const struct dsdn_b
     struct dsdn_ev_fee_offered offer;
     struct dsdn_frame frame;
     *terms = (struct dsdn_fee_terms){.weight = dsdn_weight_empty(bundle)};
-    entry->spends = 0;
+    entry->spends = entry->proofs = 0;
     for (uint32_t i = 0; i < bundle->event_count && !dsdn_frame_next(bundle->events, &at, end, &frame, NULL); i++) {
         int event = dsdn_event_find(catalogue->events, frame.type);
         if (event < 0) continue; /* the bundle is refused */
         dsdn_weight_add(&terms->weight, &catalogue->reducers[event]);
         entry->spends = dsdn_capped_add(entry->spends, spends(event, &frame));
+        entry->proofs += event == dsdn_EVENT_chunk_declared ? DSDN_HOLDER_MAX : 0;
         if (i || event != dsdn_EVENT_fee_offered || !dsdn_decode_fee_offered(frame.payload, at, frame.version, &offer)) continue;
         terms->offered = true;
         terms->limit = offer.limit;

@@ -120,9 +120,10 @@ static void pick(struct filling *f, struct pool_entry *entry, uint64_t fee)
     struct pool_turn *turn = &entry->author->filled;
     uint64_t gas = entry->terms.weight.gas;
     uint64_t rows = dsdn_capped_mul(dsdn_whole(DSDN_SETTING(f->s, row_fee)), (uint64_t)ROWS_PER_EVENT * entry->events);
+    uint64_t proofs = dsdn_capped_mul(dsdn_proof_fee(f->s), entry->proofs);
     pool_entries_pick(&f->pool->entries, entry);
     turn->events += entry->events;
-    turn->spent = dsdn_capped_add(dsdn_capped_add(turn->spent, fee), dsdn_capped_add(entry->spends, rows));
+    turn->spent = dsdn_capped_add(dsdn_capped_add(turn->spent, fee), dsdn_capped_add(entry->spends, dsdn_capped_add(rows, proofs)));
     if (entry->terms.weight.duties) turn->duty_gas += gas;
     if (turn->nonce < entry->nonce) turn->nonce = entry->nonce;
     f->size += entry->len;

@@ -215,8 +215,10 @@ void dsdn_publisher_applied(struct dsdn_publisher *p, const struct dsdn_engine *
                 bytes += dsdn_authority_burden(s, batch->ops[op].event);
         if (b->bundle.kind == DSDN_BUNDLE_POOL && bytes)
             dsdn_pool_refused(p->options.pool, e, b->bundle.author, bytes, batch->batch.header.time_ms);
-        if (b->bundle.kind == DSDN_BUNDLE_POOL && p->options.authority)
-            dsdn_pool_charge(p->options.pool, b->bundle.author, dsdn_volume_of(batch, b), batch->batch.header.time_ms);
+        if (b->bundle.kind != DSDN_BUNDLE_POOL || !p->options.authority) continue;
+        size_t volume = dsdn_volume_of(batch, b);
+        dsdn_pool_charge(p->options.pool, b->bundle.author, volume, batch->batch.header.time_ms);
+        dsdn_pool_charge_shared(p->options.pool, s, b->bundle.author, volume, batch->batch.header.time_ms);
     }
 }
 

@@ -330,6 +330,41 @@ static void a_node_that_returns_is_released(void **unused)
     assert_int_equal(net.copies, 0);
 }
 
+/* The node goes silent until its replicas are suspect.  Returns for how many minutes it was out of service. */
+static uint64_t feign_outage(void)
+{
+    net.hosts[0].off = true;
+    while (node_row(net.w, 0)->status == DSDN_NODE_ACTIVE) run(5 * SECOND);
+    uint64_t since_ms = node_row(net.w, 0)->status_ms;
+    run(MINUTE + 5 * SECOND);
+    start_coordinators(); /* they need no memory of it */
+    net.hosts[0].off = false;
+    while (node_row(net.w, 0)->status != DSDN_NODE_ACTIVE) run(5 * SECOND);
+    uint64_t minutes = (node_row(net.w, 0)->status_ms - since_ms) / MINUTE;
+    run(MINUTE);
+    assert_int_equal(live_on(0), STORED);
+    return minutes;
+}
+
+static void repeated_outages_keep_a_node_out_for_longer(void **unused)
+{
+    (void)unused;
+    network_with((struct world_options){.version = 3, .parameter = {"leave_ms", MINUTE}}, 4, 4, 1);
+    assert_int_equal(feign_outage(), 1);
+    assert_int_equal(feign_outage(), 8);
+    assert_int_equal(feign_outage(), 16);
+    net.w->time_ms += 2 * (uint64_t)DSDN_SETTING(state(net.w), unbonding_ms); /* two of the three are forgiven */
+    assert_int_equal(feign_outage(), 8);
+}
+
+static void a_node_that_is_needed_is_not_kept_out(void **unused)
+{
+    (void)unused;
+    network_with((struct world_options){.version = 3, .parameter = {"leave_ms", MINUTE}}, 3, 3, 1);
+    assert_int_equal(feign_outage(), 1);
+    assert_int_equal(feign_outage(), 1);
+}
+
 static void the_last_replica_is_kept(void **unused)
 {
     (void)unused;
@@ -892,6 +927,8 @@ int main(void)
         TEST(a_reboot_costs_nothing),
         TEST(nodes_die_one_after_another),
         TEST(a_node_that_returns_is_released),
+        TEST(repeated_outages_keep_a_node_out_for_longer),
+        TEST(a_node_that_is_needed_is_not_kept_out),
         TEST(the_last_replica_is_kept),
         TEST(a_node_out_of_service_is_still_a_source),
         TEST(a_node_that_vanishes_after_its_sweep_is_challenged),

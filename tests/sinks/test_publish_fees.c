@@ -519,6 +519,21 @@ static void each_ends_once(void **state)
     assert_true(kinds[DSDN_POOL_CONFIRMED] > cnt / 2 && kinds[DSDN_POOL_FAILED] && kinds[DSDN_POOL_DROPPED]);
 }
 
+static void authors_without_stake_share_a_limit_while_gas_is_off(void **state)
+{
+    (void)state;
+    set_parameter(DSDN_PARAMETER_gas_price_min, 0);
+    set_parameter(DSDN_PARAMETER_row_fee, 1);
+    OFFER(ACCEPTED, ADA, 1);
+    OFFER(ACCEPTED, BERT, 1, PRICE);
+    OFFER(ACCEPTED, 0, 1, .duty = true);
+    for (uint32_t i = 0; i < DSDN_POOL_SHARED_AUTHORS; i++)
+        dsdn_pool_charge_shared(pool, log_state(&ahead), key(CORA + i), DSDN_POOL_VOLUME_BURST + 1024, now_ms);
+    assert_string_equal(publish(100), "0.1 4.1");
+    now_ms += 1000;
+    assert_string_equal(publish(100), "3.1");
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
@@ -532,6 +547,7 @@ int main(void)
                                        CASE(direct_bundle_first),
                                        CASE(price_rises_in_this_batch),
                                        CASE(allowance_runs_out),
+                                       CASE(authors_without_stake_share_a_limit_while_gas_is_off),
                                        CASE(replacement),
                                        CASE(eviction),
                                        CASE(expiry),
