@@ -191,6 +191,17 @@ static void sent_again_until_it_times_out(void **unused)
     has_ended_as(TRACKER_TIMED_OUT);
 }
 
+/* A full pool may have evicted all of them. */
+static void the_oldest_and_the_newest_are_sent_again(void **unused)
+{
+    (void)unused;
+    response = SUBMISSION_ACCEPTED;
+    for (uint64_t nonce = 1; nonce <= 3; nonce++) assert_int_equal(submit(nonce, 'a'), 0);
+    turn(0);
+    turn(30000);
+    assert_int_equal(sent_cnt, 3 + 2);
+}
+
 static void only_unconfirmed_ones_are_limited(void **unused)
 {
     (void)unused;
@@ -211,6 +222,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_higher_nonce_decides_nothing, set_up, tear_down),
         cmocka_unit_test_setup_teardown(refused_by_the_coordinator, set_up, tear_down),
         cmocka_unit_test_setup_teardown(sent_again_until_it_times_out, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_oldest_and_the_newest_are_sent_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_unconfirmed_ones_are_limited, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
