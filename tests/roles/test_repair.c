@@ -336,7 +336,8 @@ static uint64_t feign_outage(void)
     net.hosts[0].off = true;
     while (node_row(net.w, 0)->status == DSDN_NODE_ACTIVE) run(5 * SECOND);
     uint64_t since_ms = node_row(net.w, 0)->status_ms;
-    run(MINUTE + 5 * SECOND);
+    run(MINUTE);
+    apply_all_accepted(); /* the sweep */
     start_coordinators(); /* they need no memory of it */
     net.hosts[0].off = false;
     while (node_row(net.w, 0)->status != DSDN_NODE_ACTIVE) run(5 * SECOND);
