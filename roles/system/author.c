@@ -4,6 +4,7 @@
 #include "roles/chain/reserve.h"
 #include "roles/committee/queries.h"
 #include "roles/reducers.h"
+#include "statemachine/clock.h"
 
 static bool in_set(const struct dsdn_state *s, uint32_t set, const uint8_t author[32])
 {
@@ -42,6 +43,13 @@ static bool must_prove(const struct dsdn_state *s, const struct dsdn_row_node *n
     return node->replica_cnt && dsdn_reserve_backs(s, node);
 }
 
+/* So does one that must defend a result in a dispute. */
+static bool must_defend(const struct dsdn_state *s, const struct dsdn_row_node *node)
+{
+    uint32_t worker = dsdn_state_v3(s) ? dsdn_worker_find(s, node->id) : DSDN_NO_ROW;
+    return worker != DSDN_NO_ROW && dsdn_worker_at(s, worker)->games;
+}
+
 bool dsdn_system_registered(const struct dsdn_state *s, const uint8_t author[32])
 {
     uint32_t node = dsdn_node_find(s, author);
@@ -53,7 +61,7 @@ bool dsdn_system_answers(const struct dsdn_state *s, const uint8_t author[32])
     uint32_t row = dsdn_node_find(s, author);
     const struct dsdn_row_node *node = row == DSDN_NO_ROW ? NULL : dsdn_node_at(s, row);
     bool staked = node && (node->role == DSDN_NODE_ROLE_STORAGE || node->role == DSDN_NODE_ROLE_VALIDATOR);
-    return (staked && (node->status == DSDN_NODE_ACTIVE || must_prove(s, node))) || has_seat(s, author);
+    return (staked && (node->status == DSDN_NODE_ACTIVE || must_prove(s, node) || must_defend(s, node))) || has_seat(s, author);
 }
 
 dsdn_outcome dsdn_system_admits(const struct dsdn_state *s, const uint8_t author[32])
