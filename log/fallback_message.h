@@ -23,7 +23,8 @@ enum dsdn_witness_ask {
     DSDN_ASK_KEEP = 2,  /* body: a DSDC blob; keep it and go on from it */
     DSDN_ASK_READ = 3,  /* batches of the log from `from` on */
     DSDN_ASK_APPROVE = 4, /* body: a bundle that wants this member's signature (petition.h) */
-    DSDN_ASK_ASKS = 5
+    DSDN_ASK_RELAY = 5,   /* body: a bundle that the sequencer leaves out; post it for forced inclusion */
+    DSDN_ASK_ASKS = 6
 };
 
 enum dsdn_witness_answer {

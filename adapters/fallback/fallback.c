@@ -14,7 +14,7 @@ enum {
     HEARD_MS = 2 * STANDBY_POLL_MS, /* older responses say nothing about a member */
     POST_MS = 60000,
     MAGIC_LEN = 4,
-    METHOD_CNT = DSDN_ASK_ASKS - 1
+    METHOD_CNT = DSDN_ASK_APPROVE /* the requests that a layer sends */
 };
 
 struct post;

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 
 enum { ADDRESS = 512 };
-#define PORT ":45860" /* where a validator listens if nothing else is said */
 
 struct member {
     char address[ADDRESS], shown[ADDRESS];
@@ -48,7 +47,7 @@ static int add(struct layer *l, const char *address, size_t len, struct dsdn_err
         if (rc) return rc;
     } else {
         const char *colon = strrchr(m->address, ':');
-        if (!colon && len + sizeof PORT <= ADDRESS) memcpy(m->address + len, PORT, sizeof PORT);
+        if (!colon && len + sizeof LAYER_PORT <= ADDRESS) memcpy(m->address + len, LAYER_PORT, sizeof LAYER_PORT);
         if (colon && (colon == m->address || strspn(colon + 1, "0123456789") != strlen(colon + 1) || !colon[1]))
             return dsdn_fail(error, DSDN_E_USAGE, "a validator must be given as HOST:PORT, not \"%.80s\"", m->address);
         memcpy(m->shown, m->address, sizeof m->shown);

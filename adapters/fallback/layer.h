@@ -11,6 +11,7 @@
 #include "log/fallback_message.h"
 
 #define LAYER_MEMBERS 64u
+#define LAYER_PORT    ":45860" /* where a validator listens by default */
 
 struct layer;
 

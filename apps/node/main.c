@@ -25,9 +25,11 @@ static const struct cli_option rows[] = {
     CLI_CA_FILE(INIT | RUN),
     DAEMON_DA_OPTIONS(RUN),
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,
-     "layers to read while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
+     "validators, for outages of Celestia and against censorship: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, INIT | RUN, "DSDN_COORDINATOR_URL", NULL,
      "coordinators to submit to, separated by commas; without one, transactions are posted to Celestia", NULL},
+    {"post-budget", 0, CLI_NUMBER, "UNITS", AT(post_budget), 0, 100000, RUN, "DSDN_NODE_POST_BUDGET", NULL,
+     "daily limit on what is posted to Celestia past the coordinators, in units of 16 KiB (400)", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RUN, "DSDN_NODE_LISTEN", NULL,
      "address to serve chunks on (127.0.0.1:45840)", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(http), 0, 0, RUN, "DSDN_NODE_HTTP", NULL,
@@ -169,6 +171,7 @@ static const struct cli_command commands[] = {
 static const struct cli_scope scopes[] = {{RUN, "--compute-memory", "--compute --watch", NULL},
                                           {RUN, "--compute-linux", "--compute", NULL},
                                           {RUN, "--compute-cgroup", "--compute-linux", NULL},
+                                          {RUN, "--post-budget", "--coordinator", NULL},
                                           {INIT, "--coordinator", "--post", NULL},
                                           {.options = NULL}};
 
@@ -185,6 +188,7 @@ int main(int argc, char **argv)
                                         .listen = "127.0.0.1:45840",
                                         .http = "127.0.0.1:45841",
                                         .threads = 2,
+                                        .post_budget = NODE_POST_BUDGET,
                                         .collect_s = UINT64_MAX,
                                         .compute_mb = 512,
                                         .nonce = 1}};

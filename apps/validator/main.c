@@ -37,6 +37,8 @@ static const struct cli_option rows[] = {
      "--http is behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, FOLLOWS, "DSDN_COORDINATOR_URL", NULL,
      "coordinators, separated by commas; without one, state roots are declared on Celestia for a fee", NULL},
+    {"relay-budget", 0, CLI_NUMBER, "UNITS", AT(relay_budget), 0, 100000, RUN, "DSDN_VALIDATOR_RELAY_BUDGET", NULL,
+     "daily limit on what is posted to Celestia for censored nodes, in units of 16 KiB; 0: nothing (4000)", NULL},
     {"authority", 0, CLI_TEXT, "KEY", AT(authority), 0, 0, TAKEOVER | AGREE, NULL, NULL,
      "public key of the next sequencer, 64 hex digits", NULL},
     {"member", 0, CLI_READ, "KEY", 0, 0, 0, AGREE | DECLARE, NULL, NULL,
@@ -112,6 +114,7 @@ int main(int argc, char **argv)
                                    .after = DAEMON_EXIT_CODES,
                                    .commands = commands,
                                    .options = rows};
-    static struct validator_options o = {.host = DAEMON_DEFAULTS("validator"), .listen = "127.0.0.1:45860", .http = "127.0.0.1:45861"};
+    static struct validator_options o = {
+        .host = DAEMON_DEFAULTS("validator"), .listen = "127.0.0.1:45860", .http = "127.0.0.1:45861", .relay_budget = VALIDATOR_RELAY_BUDGET};
     return cli_main(&cli, argc, argv, &o);
 }

@@ -2,7 +2,8 @@
 
 #include "net/clock.h"
 #include "log/batch.h"
-#include "log/hash.h"
+#include "services/host/follower.h"
+#include "statemachine/direct.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@ enum {
     CALL_MS = 15000,
     AGAIN_MS = 1000, /* after a call that nobody answered */
     AWAY_MS = 60000, /* the coordinator may be so long away before bundles take the other way */
+    STUCK_MS = 30000, /* a few blocks of the primary */
     BLOCKED_MS = 10000, /* a coordinator that restarts does not make its nodes unready */
     RUN_MS = 100     /* of a command that waits */
 };
@@ -36,21 +38,37 @@ void post_close(struct post *p)
     submission_end(&p->submission);
     coordinators_close(&p->coordinators);
     dsdn_submitter_free(p->submitter);
+    budget_free(&p->budget);
     free(p->bundle);
     *p = (struct post){.bundle = NULL};
 }
 
+void post_limit(struct post *p, const struct follower *follower, uint64_t daily)
+{
+    p->follower = follower;
+    p->budget.daily = p->budget.share = daily;
+}
+
+/* A bundle is posted again only after a failure that cost nothing, so it is counted once. */
+static bool charge(struct post *p, uint64_t now_ms)
+{
+    const uint8_t *at = p->bundle;
+    struct dsdn_bundle bundle;
+    if (!p->follower || p->charged) return true;
+    if (dsdn_bundle_next(p->bundle, &at, at + p->len, &bundle, NULL)) return false;
+    struct expense expense = expense_of(follower_state(p->follower), &bundle);
+    return p->charged = budget_spend(&p->budget, &expense, now_ms);
+}
+
 /* The same bundle, as a blob of its author (log/batch.h). */
-static void say_direct(struct post *p)
+static void say_direct(struct post *p, uint64_t now_ms)
 {
     static const char magic[4] = {'D', 'S', 'D', 'D'};
     struct dsdn_error why = DSDN_ERROR_INIT;
-    uint8_t hash[32];
     size_t len = sizeof magic + 32 + p->len;
-    dsdn_sha256(p->bundle, p->len, hash);
-    bool there = dsdn_submitter_state(p->submitter)->phase == DSDN_SUBMIT_DONE;
-    if (there && dsdn_equal32(hash, p->newest)) return; /* once is enough, and costs a fee */
-    uint8_t *blob = dsdn_submitter_free_to_post(p->submitter) ? malloc(len) : NULL;
+    if (!p->forced_ms) p->forced_ms = now_ms;
+    if (p->landed) return; /* once is enough, and costs a fee */
+    uint8_t *blob = dsdn_submitter_free_to_post(p->submitter) && charge(p, now_ms) ? malloc(len) : NULL;
     if (!blob) return;
     memcpy(blob, magic, sizeof magic);
     memcpy(blob + 4, p->options.genesis, 32);
@@ -61,7 +79,6 @@ static void say_direct(struct post *p)
         dsdn_trouble_on(p->options.lines, &p->primary, "posting", why.message, NULL);
     } else {
         p->direct++;
-        memcpy(p->newest, hash, 32);
     }
     free(blob);
 }
@@ -83,11 +100,32 @@ void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now
         p->bundle = copy;
         p->len = bundle.len;
         p->first_ms = now_ms;
+        p->forced_ms = 0;
+        p->charged = p->landed = false;
     }
     bool away = p->away_ms && now_ms - p->away_ms > AWAY_MS, left_out = urgent && now_ms - p->first_ms > AWAY_MS;
     /* Also while a call is out: to a coordinator that is cut off one nearly always is. */
-    if (!p->coordinators.cnt || away || left_out) say_direct(p);
+    if (!p->coordinators.cnt || away || left_out) say_direct(p, now_ms);
     if (p->coordinators.cnt && !p->submission.call) call(p);
+}
+
+bool post_stuck(const struct post *p, uint64_t now_ms)
+{
+    return p->forced_ms && !p->landed && now_ms - p->forced_ms > STUCK_MS;
+}
+
+bool post_is_in(const struct dsdn_da_height *height, const uint8_t genesis[32], struct dsdn_view bundle)
+{
+    struct dsdn_bundle decoded;
+    for (uint32_t i = 0; i < height->blob_cnt; i++) {
+        const struct dsdn_da_blob *b = &height->blobs[i];
+        if (!b->bytes || b->len != DSDN_DIRECT_PREFIX + bundle.len) continue;
+        /* The first byte of a bundle is its kind, which is not signed. */
+        if (memcmp(b->bytes + DSDN_DIRECT_PREFIX + 1, bundle.bytes + 1, bundle.len - 1) == 0 &&
+            !dsdn_direct_decode(b->bytes, b->len, genesis, &decoded, NULL))
+            return true;
+    }
+    return false;
 }
 
 /* After a switch to a checkpoint the heights that would decide an open submission never come. */
@@ -99,6 +137,7 @@ void post_saw(struct post *p, const struct dsdn_da_height *height)
         p->submitter = fresh;
     }
     if (height->height > p->seen_height) p->seen_height = height->height;
+    if (p->bundle) p->landed |= post_is_in(height, p->options.genesis, (struct dsdn_view){p->bundle, p->len});
     dsdn_submitter_saw(p->submitter, height);
 }
 
@@ -125,7 +164,7 @@ const struct dsdn_trouble *post_blocked(const struct post *p, uint64_t now_ms)
 {
     if (!p->coordinators.cnt) return p->primary.on ? &p->primary : NULL;
     if (!p->away_ms || now_ms - p->away_ms < BLOCKED_MS) return NULL;
-    bool direct_works = now_ms - p->away_ms > AWAY_MS && p->direct && !p->primary.on;
+    bool direct_works = now_ms - p->away_ms > AWAY_MS && (p->landed || (p->direct && !p->primary.on));
     return direct_works ? NULL : &p->away;
 }
 

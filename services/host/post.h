@@ -5,8 +5,11 @@
 #define DSDN_SERVICES_HOST_POST_H
 
 #include "adapters/submit.h"
+#include "services/host/budget.h"
 #include "services/host/submission.h"
 #include "net/lines.h"
+
+struct follower;
 
 struct post_options {
     const char *coordinator; /* URLs, separated by commas; NULL: none */
@@ -22,11 +25,15 @@ struct post {
     struct submission submission;
     struct dsdn_submitter *submitter;
     uint64_t seen_height; /* the highest that post_saw got */
-    uint8_t newest[32]; /* hash of the bundle that it posted last */
     uint8_t *bundle;    /* being posted, or to be posted again ... */
     uint64_t again_ms;  /* ... at this time; 0: it is not */
     size_t len;
     uint64_t first_ms; /* when it was said first */
+    uint64_t forced_ms; /* since when it needs forced inclusion; 0: it does not */
+    bool charged;       /* it is counted in the budget */
+    bool landed;        /* it is on the primary, whoever posted it */
+    const struct follower *follower; /* see post_limit; NULL: there is no limit */
+    struct budget budget;
     uint64_t away_ms; /* since when the coordinator takes nothing; 0: it does */
     uint64_t posted, direct;
     struct dsdn_trouble away, primary;
@@ -34,12 +41,18 @@ struct post {
 
 int post_open(struct post *p, const struct post_options *options, struct dsdn_error *error);
 void post_close(struct post *p);
+/* post_limit caps what is posted to the primary at `daily` units (budget.h).  The follower's state tells what protects stake. */
+void post_limit(struct post *p, const struct follower *follower, uint64_t daily);
 /* post_say begins to post a bundle; it takes the place of another one that is under way.  urgent: a turn in a game waits for
  * it, or the sequencer let the one before expire; when it is still said after a minute it goes to the primary, whatever the coordinator answers. */
 void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms);
 /* Heights of the primary, as they are read. */
 void post_saw(struct post *p, const struct dsdn_da_height *height);
 void post_step(struct post *p, uint64_t head, uint64_t now_ms);
+/* post_stuck: the bundle has needed forced inclusion for half a minute, and is not on the primary. */
+bool post_stuck(const struct post *p, uint64_t now_ms);
+/* post_is_in: this height has the bundle as a forced-inclusion transaction of this network. */
+bool post_is_in(const struct dsdn_da_height *height, const uint8_t genesis[32], struct dsdn_view bundle);
 /* post_blocked says why bundles can reach the log neither through a coordinator nor directly; NULL: they can. */
 const struct dsdn_trouble *post_blocked(const struct post *p, uint64_t now_ms);
 

@@ -90,7 +90,7 @@ void node_health(void *self, struct health *h, bool reading)
                        "another process is running with this node's key, and the two report different disks");
     else
         judge_row(h, p);
-    const struct dsdn_trouble *blocked = post_blocked(&p->host.post, clock_ticks());
+    const struct dsdn_trouble *blocked = p->relays.blocked.on ? &p->relays.blocked : post_blocked(&p->host.post, clock_ticks());
     if (blocked && !h->code)
         health_because(h, "CANNOT_SUBMIT", blocked->advice ? blocked->advice : "check the Celestia node and its token",
                        "proofs cannot be submitted: %s", blocked->message);

@@ -94,6 +94,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     struct node_service *p = self;
     if (p->host.has_state && dsdn_node_find(host_state(&p->host), p->key.public_key) != DSDN_NO_ROW)
         reach_step(&p->reach, &p->host.post.coordinators, p->key.public_key, clock_ticks());
+    relays_step(&p->relays, &p->host, clock_ticks());
     upkeep_step(p);
     /* Removing deleted chunks is how a full disk gets space again, and that needs a current state but not a saved one. */
     bool unsaved = p->host.full.on && p->host.has_state && !follower_behind(&p->host.follower);
@@ -190,6 +191,7 @@ static int on_open(void *self, struct dsdn_error *error)
     char id[65];
     int rc = load_key(p->options, &p->key, error);
     if (!rc) rc = host_open_log(&p->host, NULL, error);
+    if (!rc && p->options->host.coordinator) post_limit(&p->host.post, &p->host.follower, p->options->post_budget);
     if (!rc) rc = host_open_jobs(&p->host, (uint32_t)p->options->threads, error);
     if (!rc) rc = open_store(p, error);
     struct dsdn_node_options node = {
@@ -223,6 +225,7 @@ static void on_close(void *self)
     dsdn_node_free(p->node);
     dsdn_chunks_close(p->store);
     reach_close(&p->reach, &p->host.post.coordinators);
+    relays_close(&p->relays);
     dsdn_sign_wipe(&p->key);
 }
 

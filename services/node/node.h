@@ -6,12 +6,15 @@
 #include "log/error.h"
 #include "services/host/options.h"
 
+enum { NODE_POST_BUDGET = 400 }; /* its half for any transaction covers the free allowance of a public network */
+
 struct node_options {
     struct host_options host; /* genesis NULL: DATA/genesis.json; coordinator NULL: transactions go to Celestia */
     const char *listen;       /* HOST:PORT for chunks */
     const char *http;         /* HOST:PORT for health */
     uint64_t quota_gb;        /* 0: the registered capacity */
     uint64_t threads;
+    uint64_t post_budget;          /* units of forced inclusion a day (services/host/budget.h), if there is a coordinator */
     bool by_hand;                  /* the operator claims receipts */
     uint64_t collect_s;            /* between rent collections; 0: on request; UINT64_MAX: the network's default */
     uint64_t computes, compute_mb; /* concurrent workloads, and the memory limit of each */

@@ -7,6 +7,7 @@
 #include "services/host/host.h"
 #include "services/node/node.h"
 #include "services/node/reach.h"
+#include "services/node/relay.h"
 #include "sinks/node/door.h"
 #include "sinks/node/holdback.h"
 #include "sinks/node/node.h"
@@ -63,6 +64,7 @@ struct node_service {
     struct dsdn_holdback holdback;
     struct dsdn_node *node;
     struct reach reach;
+    struct relays relays;
     struct {
         uint64_t next, settled, generation; /* of the log */
         uint64_t ms, took_ms;

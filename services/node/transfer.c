@@ -162,6 +162,7 @@ static void say(struct node_service *p, struct dsdn_view bundle, uint64_t now_ms
     struct dsdn_node_counts counts;
     dsdn_node_counts(p->node, &counts);
     post_say(&p->host.post, bundle, counts.playing || counts.left_out, now_ms);
+    relays_ask(&p->relays, &p->host, now_ms);
 }
 
 int node_transfer_step(void *self, struct dsdn_error *error)

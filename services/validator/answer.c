@@ -26,7 +26,12 @@ uint32_t validator_figures(const void *self, struct figure *out)
                                  {"witness", "kept", "certified batches stored", true, witness.kept},
                                  {"witness", "waited", "batches that arrived before their predecessors", true, witness.waited},
                                  {"witness", "refused", "batches and requests refused", true, witness.refused},
-                                 {"witness", "read", "responses to readers of the log", true, witness.read}};
+                                 {"witness", "read", "responses to readers of the log", true, witness.read},
+                                 {"relay", "taken", "transactions accepted for relaying", true, p->relay.taken},
+                                 {"relay", "refused", "requests to relay that were refused or deferred", true, p->relay.refused},
+                                 {"relay", "posted", "relayed transactions that reached Celestia", true, p->relay.posted},
+                                 {"relay", "budget_used", "units of --relay-budget spent in the last 24 hours", false,
+                                  budget_used(&p->relay.budget, clock_ticks())}};
     memcpy(out, all, sizeof all);
     return sizeof all / sizeof *all + host_sequencer_figures(&p->host, out + sizeof all / sizeof *all);
 }
@@ -90,14 +95,41 @@ static bool lend(struct validator *p, uint64_t from, struct dsdn_request *r)
     return true;
 }
 
+/* A validator that cannot post still takes the transaction and keeps trying, but says so, so that the node warns its operator. */
+static enum dsdn_witness_answer take_for_relay(struct validator *p, struct dsdn_view bundle, struct dsdn_error *why)
+{
+    if (p->host.phase == HOST_STALLED || !p->host.has_state) {
+        dsdn_fail(why, DSDN_E_AGAIN, "this validator is not following the log at the moment");
+        return DSDN_ANSWER_WAITS;
+    }
+    enum dsdn_witness_answer answer = relay_take(&p->relay, host_state(&p->host), bundle, clock_time(), clock_ticks(), why);
+    if (answer != DSDN_ANSWER_KEPT || !p->host.post.primary.on) return answer;
+    dsdn_fail(why, DSDN_E_AGAIN, "this validator's last attempt to post to Celestia failed");
+    return DSDN_ANSWER_WAITS;
+}
+
+int validator_answer(struct validator *p, uint64_t from, struct dsdn_view frame, struct dsdn_error *error)
+{
+    struct dsdn_asked asked;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    uint8_t head[DSDN_WITNESS_ANSWER_LEN];
+    if (dsdn_asked_decode(frame.bytes, frame.len, &asked, NULL) || asked.ask != DSDN_ASK_RELAY || !dsdn_equal32(asked.genesis, p->genesis))
+        return dsdn_witness_answer(p->witness, from, frame.bytes, frame.len, clock_time(), &p->answer, error);
+    struct dsdn_answered a = {.answer = take_for_relay(p, asked.body, &why), .next = p->host.log.next, .height = p->host.log.complete};
+    memcpy(a.witness, p->key.public_key, 32);
+    dsdn_answered_encode(&a, head);
+    p->answer.len = 0;
+    int rc = dsdn_buffer_add(&p->answer, head, sizeof head, error);
+    return rc || a.answer == DSDN_ANSWER_KEPT ? rc : dsdn_buffer_add(&p->answer, (const uint8_t *)why.message, strlen(why.message), error);
+}
+
 static void on_witness(void *self, struct dsdn_request *r)
 {
     struct validator *p = self;
     uint8_t address[16];
     dsdn_request_address(r, address);
     uint64_t from = dsdn_address_network(address);
-    if (p->failed.code ||
-        dsdn_witness_answer(p->witness, from, r->body, r->body_len, clock_time(), &p->answer, &p->failed)) {
+    if (p->failed.code || validator_answer(p, from, (struct dsdn_view){r->body, r->body_len}, &p->failed)) {
         dsdn_answer_error(r, 503, "UNAVAILABLE", "this validator cannot sign at the moment");
         return;
     }

@@ -4,6 +4,7 @@
 
 #include "net/rpc/carrier.h"
 #include "services/host/host.h"
+#include "services/validator/relay.h"
 #include "services/validator/validator.h"
 #include "sinks/fallback/witness.h"
 #include "sinks/join/declare.h"
@@ -17,6 +18,7 @@ struct validator {
     struct dsdn_signer_file *signer;
     struct dsdn_witness *witness;
     struct dsdn_declarer declarer;
+    struct relay relay;
 
     struct dsdn_carry *carrier;
     uint16_t port;
@@ -45,6 +47,8 @@ int members_sort(struct validator_options *o, struct dsdn_error *error);
 /* home.c: INCOMPLETE if the data directory is a copy. */
 int home_check(const struct validator_options *o, struct dsdn_error *error);
 
+/* answer.c: writes the response to a frame into p->answer; fails as dsdn_witness_answer does. */
+int validator_answer(struct validator *p, uint64_t from, struct dsdn_view frame, struct dsdn_error *error);
 /* answer.c: HTTP. */
 int validator_listen(struct validator *p, struct dsdn_error *error);
 uint32_t validator_figures(const void *self, struct figure *out);

@@ -25,7 +25,8 @@ static void on_event(void *self, const struct dsdn_follow_event *e)
 
 static void on_height(void *self, const struct dsdn_da_height *height)
 {
-    const struct validator *p = self;
+    struct validator *p = self;
+    relay_saw(&p->relay, height);
     for (uint32_t i = 0; p->witness && i < height->blob_cnt; i++)
         if (height->blobs[i].bytes) dsdn_witness_saw(p->witness, height->blobs[i].bytes, height->blobs[i].len);
 }
@@ -61,7 +62,7 @@ static int on_io(void *self, struct dsdn_error *error)
     struct dsdn_carry_in in;
     int rc = DSDN_OK;
     while (!rc && dsdn_carry_next(p->carrier, &in)) {
-        rc = dsdn_witness_answer(p->witness, in.from, in.bytes.bytes, in.bytes.len, clock_time(), &p->answer, error);
+        rc = validator_answer(p, in.from, in.bytes, error);
         dsdn_carry_release(p->carrier, &in);
         if (rc)
             dsdn_carry_reply(p->carrier, in.slot, 0);
@@ -73,6 +74,22 @@ static int on_io(void *self, struct dsdn_error *error)
     return error->code;
 }
 
+static void post_relayed(struct validator *p, uint64_t now_ms)
+{
+    struct host *h = &p->host;
+    struct dsdn_view blobs[RELAY_BLOBS_MAX];
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    relay_turn(&p->relay, host_state(h), now_ms);
+    if (follower_away(&h->follower) || !dsdn_submitter_free_to_post(h->post.submitter)) return;
+    uint32_t cnt = relay_due(&p->relay, clock_time(), now_ms, blobs);
+    if (!cnt) return;
+    if (dsdn_submitter_post(h->post.submitter, blobs, cnt, &why))
+        dsdn_trouble_on(&h->lines, &h->post.primary, "posting", why.message, NULL);
+    else if (!h->post.primary.on)
+        dsdn_line(&h->lines, DSDN_INFO, "relay", "posting %u transaction%s that the sequencer left out; %llu of %llu units of --relay-budget are used",
+                  cnt, cnt == 1 ? "" : "s", (unsigned long long)budget_used(&p->relay.budget, now_ms), (unsigned long long)p->relay.budget.daily);
+}
+
 static int on_duties(void *self, struct dsdn_error *error)
 {
     struct validator *p = self;
@@ -81,6 +98,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     dsdn_witness_current(p->witness);
     struct dsdn_view root = dsdn_declarer_next(&p->declarer, p->host.follower.follow, &p->key, now);
     if (root.len) post_say(&p->host.post, root, false, now);
+    post_relayed(p, now);
     return DSDN_OK;
 }
 
@@ -173,6 +191,7 @@ static int on_open(void *self, struct dsdn_error *error)
 {
     struct validator *p = self;
     char id[65];
+    relay_open(&p->relay, p->genesis, &p->host.post.coordinators, p->options->relay_budget);
     int rc = open_key(p, error);
     if (!rc) rc = open_witness(p, error);
     if (!rc) rc = open_sockets(p, error);
@@ -187,6 +206,7 @@ static void on_close(void *self)
     struct validator *p = self;
     loop_watch_end(&p->host.loop);
     dsdn_carry_free(p->carrier);
+    relay_close(&p->relay);
     dsdn_witness_free(p->witness);
     dsdn_signer_close(p->signer);
     dsdn_buffer_free(&p->answer);

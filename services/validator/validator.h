@@ -8,12 +8,15 @@
 
 #define VALIDATOR_MEMBERS 255u /* the largest quorum set */
 
+enum { VALIDATOR_RELAY_BUDGET = 4000 }; /* an author's share of it covers the free allowance of a public network */
+
 struct validator_options {
     struct host_options host; /* fallback: the other members; data also records what the key has signed */
     const char *key;          /* file */
     const char *listen;       /* HOST:PORT for requests over TCP */
     const char *http;         /* HOST:PORT for health, and for requests over HTTP */
     bool proxy;               /* dsdn_server_options.proxy */
+    uint64_t relay_budget;    /* units of forced inclusion a day for others (services/host/budget.h) */
     bool moved;               /* the data directory was moved here, not copied */
     const char *authority;    /* takeover, dismiss, agree: the next sequencer's public key, in hex */
     uint8_t members[VALIDATOR_MEMBERS][32]; /* agree, declare: the next quorum set */

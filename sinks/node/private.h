@@ -244,6 +244,7 @@ struct dsdn_node {
     size_t bundle_len;
     uint64_t nonce, valid_until, said_ms;
     uint32_t bundle_tasks; /* how many tasks it has */
+    bool squeezed;    /* the last bundle expired although it was due for forced inclusion */
     uint32_t expired; /* bundles that expired since the sequencer last included one from its pool */
     uint64_t free_ms; /* nonce.free_ms when the bundle was made */
     struct {

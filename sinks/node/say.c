@@ -51,12 +51,14 @@ bool node_heard(struct dsdn_node *n, const struct dsdn_node_view *v)
     if (!n->bundle) return false;
     if (highest(v->state, n->options.key->public_key) >= n->nonce) {
         forget(n);
+        n->squeezed = false;
         if (free_ms(v->state, n->options.key->public_key) == n->free_ms) n->expired = 0;
         if (n->evidence.said) n->evidence.there = n->evidence.said = false;
         return true;
     }
     if (dsdn_head(v->state)->time_ms <= n->valid_until) return false;
     forget(n); /* too late for it */
+    n->squeezed = n->expired && !n->options.direct && dsdn_state_v3(v->state);
     n->expired += n->expired < DOUBLINGS;
     n->evidence.said = false;
     for (uint32_t i = 0; i < n->task_cnt; i++)
@@ -164,9 +166,19 @@ static int seal(struct saying *s)
     return DSDN_OK;
 }
 
-/* A node that is left out posts directly, and its key may have no tokens: the bundle has to fit its free allowance. */
+static bool has_move(const struct dsdn_node *n)
+{
+    for (uint32_t i = 0; i < n->compute.cnt; i++)
+        if (n->compute.errands[i].purpose == ERRAND_PLAY && n->compute.errands[i].put) return true;
+    return false;
+}
+
+/* A node that is left out posts directly, and its key may have no tokens: the bundle has to fit its free allowance.  If even
+ * that did not get it into the log, the budgets for posting may have only their reserve left, which is for small bundles.
+ * A move goes with few proofs, so that they do not use up what the next moves need. */
 static uint32_t events_max(const struct dsdn_node *n, const struct dsdn_state *s, uint64_t time_ms)
 {
+    if (n->squeezed || has_move(n)) return STEP_EVENTS;
     if (!n->expired || n->options.direct || !dsdn_state_v3(s) || n->free_ms <= time_ms) return EVENTS_MAX;
     uint64_t step_ms = (uint64_t)DSDN_SETTING(s, direct_free_ms);
     uint64_t used = step_ms ? (n->free_ms - time_ms + step_ms - 1) / step_ms : 0;
@@ -207,17 +219,19 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
         node_put(&s, dsdn_EVENT_slash_evidence_submitted, &e);
         events++;
     }
-    events += node_pay_put(n, &s);
+    if (!n->squeezed) events += node_pay_put(n, &s);
     events += node_handover_put(n, &s);
     events += node_compute_put(n, v, &s);
     uint32_t chosen[EVENTS_MAX], most = events_max(n, v->state, time_ms);
     uint32_t tasks = put_tasks(&s, most > events ? most - events : 0, chosen);
+    bool pays = !n->squeezed || !(events + tasks); /* claims must not make a small bundle large */
+    if (n->squeezed && pays) events += node_pay_put(n, &s);
     if (!(events + tasks) || seal(&s)) return false; /* no memory: later */
     for (uint32_t i = 0; i < tasks; i++) n->tasks[chosen[i]].step = STEP_SAID;
     n->ready -= tasks;
     n->bundle_tasks = tasks;
     node_beat_said(n);
-    node_pay_said(n);
+    if (pays) node_pay_said(n);
     node_compute_said(n);
     n->evidence.said = n->evidence.there;
     n->counts.bundles++;

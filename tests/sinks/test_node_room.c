@@ -2,6 +2,7 @@
 #include "tests/support/placement_world.h"
 
 #include "tests/support/sim/chunks.h"
+#include "roles/storage/queries.h"
 #include "sinks/node/node.h"
 
 /* Strangers declared more than a node can hold in mind, and bring nothing.  It still takes part in healing.
@@ -108,9 +109,67 @@ static void brought_in_vain(void **state)
     dsdn_state_free(&s);
 }
 
+static uint32_t events_said(struct dsdn_node *n, struct dsdn_chunks *disk, const struct dsdn_node_view *view)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_node_out out;
+    struct dsdn_bundle b;
+    done(dsdn_node_look(n, view, &error), &error);
+    while (dsdn_node_next(n, view, &out)) {
+        if (out.what == DSDN_NODE_SAY) {
+            const uint8_t *at = out.bundle.bytes;
+            done(dsdn_bundle_next(at, &at, at + out.bundle.len, &b, &error), &error);
+            return b.event_count;
+        }
+        assert_int_equal(out.what, DSDN_NODE_WORK);
+        dsdn_node_work(disk, out.job);
+        dsdn_node_done(n, out.job, view->now_ms);
+    }
+    return 0;
+}
+
+/* Nobody could afford to post the second bundle, so the third fits the reserve of a budget. */
+static void a_bundle_that_is_not_forced_in_is_followed_by_a_small_one(void **state)
+{
+    (void)state;
+    enum { CHUNKS = 40, HOUR_MS = 3600000 };
+    static struct dsdn_chunks disk;
+    struct dsdn_state s;
+    struct dsdn_sign_key key;
+    struct spot mine = spot_of(0, 0);
+    uint8_t seed[32] = {7}, object[32] = {1}, chunk[32];
+    dsdn_sign_key_from_seed(&key, seed);
+    memcpy(mine.id, key.public_key, 32);
+    world_begin(&s, 5);
+    room(&s, dsdn_sys_TABLE_head);
+    dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"))->version = DSDN_PROTOCOL(3, 0, 0);
+    uint32_t me = world_node(&s, &mine);
+    struct dsdn_node *n = dsdn_node_new(&(struct dsdn_node_options){.genesis = seed, .key = &key});
+    assert_non_null(n);
+    for (uint32_t i = 0; i < CHUNKS; i++) {
+        id_of(i, chunk);
+        uint32_t row = world_chunk(&s, object, chunk, 1);
+        world_replica(&s, row, me, DSDN_REPLICA_LIVE);
+        dsdn_node_lost(n, dsdn_chunk_content(dsdn_chunk_at(&s, row))); /* which it has to report */
+    }
+    struct dsdn_node_view view = {.state = &s, .time_ms = NOW, .now_ms = NOW};
+    const uint32_t expected[] = {CHUNKS, CHUNKS, 8, CHUNKS - 8};
+    for (uint32_t i = 0; i < 4; i++) {
+        assert_int_equal(events_said(n, &disk, &view), expected[i]);
+        if (i == 2) { /* it arrives */
+            room(&s, dsdn_sys_TABLE_nonce);
+            dsdn_sys_nonce_edit(&s, dsdn_sys_nonce_insert(&s, key.public_key))->highest = 1;
+        }
+        dsdn_sys_head_edit(&s, 0)->time_ms = view.now_ms = view.time_ms += HOUR_MS;
+    }
+    dsdn_node_free(n);
+    dsdn_state_free(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(waiting_leaves_room),
-                                       cmocka_unit_test(brought_in_vain)};
+                                       cmocka_unit_test(brought_in_vain),
+                                       cmocka_unit_test(a_bundle_that_is_not_forced_in_is_followed_by_a_small_one)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

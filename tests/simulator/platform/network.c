@@ -52,11 +52,13 @@ static void set_defaults(struct daemon *d)
             .host = host, .key = d->key_file, .listen = HTTP_LISTEN, .public_url = d->url, .repost_fee = 10000, .quorum_threshold = 67};
         break;
     case DAEMON_VALIDATOR:
-        d->options.validator = (struct validator_options){.host = host, .key = d->key_file, .listen = RPC_LISTEN, .http = HTTP_LISTEN};
+        d->options.validator = (struct validator_options){
+            .host = host, .key = d->key_file, .listen = RPC_LISTEN, .http = HTTP_LISTEN, .relay_budget = VALIDATOR_RELAY_BUDGET};
         break;
     case DAEMON_NODE:
         d->options.node = (struct node_options){
             .host = host, .listen = RPC_LISTEN, .http = HTTP_LISTEN, .threads = 2, .collect_s = UINT64_MAX, .compute_mb = 512};
+        d->options.node.post_budget = NODE_POST_BUDGET;
         break;
     case DAEMON_GATEWAY: d->options.gateway = (struct gateway_options){.host = host, .listen = HTTP_LISTEN, .rate = 100, .memory_mib = 512};
     }

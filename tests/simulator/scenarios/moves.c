@@ -328,12 +328,10 @@ static int censor_run(void *argument, struct dsdn_error *error)
     }
 }
 
-/* The sequencer quarantines the only holder of some files, and accepts its transactions without ever including one.  The
- * node's key has no tokens.  It proves every replica by free forced inclusion, and is not slashed. */
-SCENARIO(moves_censored, 1)
+/* The sequencer quarantines the only holder of some files, and accepts its transactions without ever including one, also from
+ * validators.  The node's key has no tokens.  It must prove every replica by free forced inclusion, and not be slashed. */
+static void censor_only_holder(uint64_t seed, void (*check)(const struct daemon *node))
 {
-    network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 1, .parameters = "abandon_ms=3600000"});
-    network_start();
     for (uint32_t i = 0; i < CENSORED_FILES; i++) {
         struct test_file file = {.seed = seed + i, .size = 2000, .copies = 1};
         (void)snprintf(file.name, sizeof file.name, "file-%u", i);
@@ -343,10 +341,14 @@ SCENARIO(moves_censored, 1)
     char url[40];
     (void)snprintf(url, sizeof url, "%.*s:%d", (int)(strrchr(censor->url, ':') - censor->url), censor->url, CENSOR_PORT);
     struct process *dropping = process_start(censor->machine, censor_run, NULL);
-    daemon_stop(d);
-    d->options.host.coordinator = url;
     machine_cut(network.coordinator->machine, d->machine, true);
-    daemon_start(d);
+    for (uint32_t i = 0; i <= network.plan.validators; i++) {
+        struct daemon *censored = i ? network.validators[i - 1] : d;
+        daemon_stop(censored);
+        censored->options.host.coordinator = url;
+        censored->options.host.fallback = network.plan.validators ? network.fallback : NULL;
+        daemon_start(censored);
+    }
     for (int i = 0; i < 2; i++) node_add();
 
     SIM_AWAIT(node_of(d)->prove_until, 3 * HOUR);
@@ -355,8 +357,49 @@ SCENARIO(moves_censored, 1)
     sim_set_idle(SECOND);
     SIM_CHECK(!daemon_host(d)->post.away_ms && daemon_host(d)->post.direct, "the node was not censored");
     SIM_CHECK(!node_of(d)->forfeit_ms && !lost_chunks() && all_staying(), "the node was slashed, or a chunk is lost");
+    if (check) check(d);
     process_kill(dropping);
     network_end();
+}
+
+SCENARIO(moves_censored, 1)
+{
+    network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 1, .parameters = "abandon_ms=3600000"});
+    network_start();
+    censor_only_holder(seed, NULL);
+}
+
+static uint32_t withheld, relayed;
+
+/* The node's account is empty.  The first validator accepts requests to relay, and none of its posts ever arrives. */
+static void post_without_funds(struct machine *from, const struct dsdn_view *blobs, uint32_t cnt, struct celestia_fate *fate)
+{
+    bool nodes = false;
+    for (uint32_t i = 0; i < cnt; i++) {
+        struct dsdn_bundle b;
+        nodes |= !dsdn_direct_decode(blobs[i].bytes, blobs[i].len, network.genesis, &b, NULL) &&
+                 dsdn_equal32(b.author, network.nodes[0]->key.public_key);
+    }
+    fate->refused = from == network.nodes[0]->machine;
+    fate->lost = from == network.validators[0]->machine;
+    withheld += nodes && fate->lost;
+    relayed += nodes && !fate->lost && !fate->refused;
+}
+
+static void check_relayed(const struct daemon *node)
+{
+    SIM_CHECK(withheld && relayed, "%u posts were withheld, and %u relayed", withheld, relayed);
+    SIM_CHECK(dsdn_stake_of(state(), node->key.public_key, network.operator->key.public_key, DSDN_NODE_ROLE_STORAGE) == NODE_STAKE,
+              "the node lost stake");
+}
+
+SCENARIO(moves_relayed, 1)
+{
+    network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 1, .validators = 2, .parameters = "abandon_ms=3600000"});
+    network_start();
+    withheld = relayed = 0;
+    celestia.on_post = post_without_funds;
+    censor_only_holder(seed, check_relayed);
 }
 
 SCENARIO(moves_second_operator, 1)

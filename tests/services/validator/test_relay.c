@@ -1,0 +1,174 @@
+/* What a validator posts for others, and when (services/validator/relay.h). */
+#include "tests/support/follow_util.h"
+
+#include "services/validator/relay.h"
+
+enum { NOW = 1000000, DUE = NOW + RELAY_WAIT_MS, VALID = NOW + 600000, DAILY = 4000 };
+enum what { HEARTBEAT, REMOVAL, NO_DUTY };
+
+static struct net net;
+static struct dsdn_state *state;
+static struct coordinators none;
+static struct relay relay;
+static struct dsdn_view blobs[RELAY_BLOBS_MAX];
+
+/* The members of the quorum have free forced inclusion, as Active nodes do. */
+static int begin(void **unused)
+{
+    (void)unused;
+    net_open(&net, true, NULL);
+    state = (struct dsdn_state *)(uintptr_t)dsdn_engine_state(net_state(&net, GENESIS));
+    relay_open(&relay, net.genesis.hash, &none, DAILY);
+    return 0;
+}
+
+static int end(void **unused)
+{
+    (void)unused;
+    relay_close(&relay);
+    net_close(&net);
+    return 0;
+}
+
+static void put(uint32_t event, const void *fields)
+{
+    const struct dsdn_event_desc *desc = &dsdn_event_table.events[event];
+    uint8_t payload[1024];
+    uint32_t len;
+    need(dsdn_event_encode(desc, 1, fields, payload, sizeof payload, &len, &error));
+    need(dsdn_batch_builder_event(net.builder, desc->type, 1, payload, len, &error));
+}
+
+/* Valid until the next call. */
+static struct dsdn_view bundle(const struct dsdn_sign_key *key, uint64_t nonce, uint64_t valid_until, enum what what)
+{
+    struct dsdn_header header = {.sequence = 0};
+    struct dsdn_view batch;
+    const uint8_t *me = key->public_key;
+    dsdn_batch_builder_reset(net.builder);
+    need(dsdn_batch_builder_begin(net.builder, DSDN_BUNDLE_POOL, me, nonce, valid_until, &error));
+    put(dsdn_EVENT_replica_removed, &(struct dsdn_ev_replica_removed){me, me, 0});
+    if (what != REMOVAL) put(dsdn_EVENT_node_heartbeat, &(struct dsdn_ev_node_heartbeat){me, 0, me});
+    if (what == NO_DUTY) net_object(&net, 0, 1);
+    need(dsdn_batch_builder_end(net.builder, net.genesis.hash, key, &error));
+    need(dsdn_batch_builder_finish(net.builder, &header, NULL, &batch, &error));
+    return (struct dsdn_view){batch.bytes + DSDN_BATCH_FIXED_LEN, batch.len - DSDN_BATCH_FIXED_LEN};
+}
+
+static enum dsdn_witness_answer take(struct dsdn_view b)
+{
+    error = (struct dsdn_error)DSDN_ERROR_INIT;
+    return relay_take(&relay, state, b, NOW, NOW, &error);
+}
+
+static void is_not_taken(struct dsdn_view b, enum dsdn_witness_answer answer, const char *reason)
+{
+    assert_int_equal(take(b), answer);
+    if (!strstr(error.message, reason)) fail_msg("%s", error.message);
+}
+
+static struct dsdn_sys_row_nonce *nonce_row(const struct dsdn_sign_key *key)
+{
+    need(dsdn_table_reserve(&state->tables[dsdn_sys_TABLE_nonce], 1, &error));
+    return dsdn_sys_nonce_edit(state, dsdn_sys_nonce_insert(state, key->public_key));
+}
+
+static void lands(struct dsdn_view blob)
+{
+    struct dsdn_da_blob b = {.bytes = blob.bytes, .len = (uint32_t)blob.len};
+    relay_saw(&relay, &(struct dsdn_da_height){.height = 200, .blobs = &b, .blob_cnt = 1});
+}
+
+static void takes_only_what_is_free(void **unused)
+{
+    const struct dsdn_sign_key *key = &net.member[0];
+    uint8_t forged[1024];
+    (void)unused;
+    is_not_taken(bundle(&net.user[0], 1, VALID, HEARTBEAT), DSDN_ANSWER_WAITS, "no free forced inclusion");
+    is_not_taken(bundle(key, 1, VALID, NO_DUTY), DSDN_ANSWER_REFUSED, "only duties");
+    is_not_taken(bundle(key, 2, VALID, HEARTBEAT), DSDN_ANSWER_WAITS, "next nonce is 1");
+    is_not_taken(bundle(key, 1, 0, HEARTBEAT), DSDN_ANSWER_REFUSED, "must expire");
+    is_not_taken(bundle(key, 1, DUE, HEARTBEAT), DSDN_ANSWER_REFUSED, "must expire");
+    is_not_taken(bundle(key, 1, NOW + 5 * 3600000, HEARTBEAT), DSDN_ANSWER_REFUSED, "must expire");
+
+    struct dsdn_view good = bundle(key, 1, VALID, HEARTBEAT);
+    for (size_t len = 0; len < good.len; len++) assert_int_equal(take((struct dsdn_view){good.bytes, len}), DSDN_ANSWER_REFUSED);
+    memcpy(forged, good.bytes, good.len);
+    forged[good.len] = 0;
+    assert_int_equal(take((struct dsdn_view){forged, good.len + 1}), DSDN_ANSWER_REFUSED);
+    forged[good.len - 1] ^= 1;
+    is_not_taken((struct dsdn_view){forged, good.len}, DSDN_ANSWER_REFUSED, "signature");
+
+    struct dsdn_sys_row_nonce *n = nonce_row(key);
+    n->free_ms = NOW + 31 * (uint64_t)DSDN_SETTING(state, direct_free_ms) + 1;
+    is_not_taken(good, DSDN_ANSWER_WAITS, "free allowance");
+    assert_int_equal(relay_due(&relay, DUE, DUE, blobs), 0);
+    n->free_ms--;
+    assert_int_equal(take(good), DSDN_ANSWER_KEPT);
+}
+
+static void posts_after_a_minute_and_pays_once(void **unused)
+{
+    const struct dsdn_sign_key *key = &net.member[0];
+    struct dsdn_bundle decoded;
+    (void)unused;
+    assert_int_equal(take(bundle(key, 1, VALID, HEARTBEAT)), DSDN_ANSWER_KEPT);
+    assert_int_equal(relay_due(&relay, DUE - 1, DUE - 1, blobs), 0);
+    assert_int_equal(relay_due(&relay, DUE, DUE, blobs), 1);
+    assert_int_equal(relay_due(&relay, DUE, DUE, blobs), 1); /* the first submission failed */
+    need(dsdn_direct_decode(blobs[0].bytes, blobs[0].len, net.genesis.hash, &decoded, &error));
+    lands(blobs[0]);
+    is_not_taken(bundle(key, 1, VALID, REMOVAL), DSDN_ANSWER_WAITS, "another transaction");
+    assert_int_equal(take(bundle(key, 1, VALID, HEARTBEAT)), DSDN_ANSWER_KEPT);
+    relay_turn(&relay, state, DUE + RELAY_WAIT_MS);
+    assert_int_equal(relay_due(&relay, DUE + RELAY_WAIT_MS, DUE + RELAY_WAIT_MS, blobs), 0);
+    assert_true(relay.taken == 1 && relay.posted == 1 && budget_used(&relay.budget, DUE) == 1);
+}
+
+static void pays_for_nothing_that_arrived_otherwise(void **unused)
+{
+    uint8_t blob[1024] = "DSDD";
+    (void)unused;
+    assert_int_equal(take(bundle(&net.member[0], 1, VALID, HEARTBEAT)), DSDN_ANSWER_KEPT);
+    nonce_row(&net.member[0])->highest = 1; /* the sequencer included it */
+    relay_turn(&relay, state, NOW);
+    assert_null(relay.queue);
+    is_not_taken(bundle(&net.member[0], 1, VALID, HEARTBEAT), DSDN_ANSWER_REFUSED, "next nonce is 2");
+
+    struct dsdn_view b = bundle(&net.member[1], 1, VALID, HEARTBEAT);
+    assert_int_equal(take(b), DSDN_ANSWER_KEPT);
+    memcpy(blob + 4, net.genesis.hash, 32);
+    memcpy(blob + DSDN_DIRECT_PREFIX, b.bytes, b.len);
+    lands((struct dsdn_view){blob, DSDN_DIRECT_PREFIX + b.len}); /* of the wrong kind, so that nobody has to include it */
+    assert_int_not_equal(relay.bytes, 0);
+    blob[DSDN_DIRECT_PREFIX] = DSDN_BUNDLE_DIRECT;
+    lands((struct dsdn_view){blob, DSDN_DIRECT_PREFIX + b.len});
+    assert_int_equal(relay_due(&relay, DUE, DUE, blobs), 0);
+    assert_true(!relay.posted && !budget_used(&relay.budget, DUE));
+}
+
+static void what_protects_stake_gets_the_last_unit(void **unused)
+{
+    (void)unused;
+    relay.budget.daily = relay.budget.share = 2;
+    assert_int_equal(take(bundle(&net.member[0], 1, VALID, REMOVAL)), DSDN_ANSWER_KEPT);
+    assert_int_equal(take(bundle(&net.member[1], 1, VALID, HEARTBEAT)), DSDN_ANSWER_KEPT);
+    assert_int_equal(relay_due(&relay, DUE, DUE, blobs), 1);
+    struct dsdn_bundle decoded;
+    need(dsdn_direct_decode(blobs[0].bytes, blobs[0].len, net.genesis.hash, &decoded, &error));
+    assert_memory_equal(decoded.author, net.member[1].public_key, 32);
+    is_not_taken(bundle(&net.member[0], 1, VALID, REMOVAL), DSDN_ANSWER_WAITS, "budget");
+    relay.budget.daily = 0;
+    is_not_taken(bundle(&net.member[2], 1, VALID, HEARTBEAT), DSDN_ANSWER_REFUSED, "does not relay");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(takes_only_what_is_free, begin, end),
+        cmocka_unit_test_setup_teardown(posts_after_a_minute_and_pays_once, begin, end),
+        cmocka_unit_test_setup_teardown(pays_for_nothing_that_arrived_otherwise, begin, end),
+        cmocka_unit_test_setup_teardown(what_protects_stake_gets_the_last_unit, begin, end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
