@@ -328,8 +328,18 @@ static int censor_run(void *argument, struct dsdn_error *error)
     }
 }
 
+/* Files with one copy cost no stake, so the deadlines themselves are checked.  Returns true. */
+static bool no_deadline_missed(const struct daemon *d)
+{
+    for (uint32_t row = 0; row < state()->tables[dsdn_TABLE_chunk].row_end; row++) {
+        uint32_t replica = dsdn_chunk_at(state(), row)->live_cnt ? DSDN_NO_ROW : dsdn_query_replica(state(), row, node_row(d));
+        SIM_CHECK(replica == DSDN_NO_ROW || dsdn_replica_at(state(), replica)->deadline_ms, "a last replica was not proved in time");
+    }
+    return true;
+}
+
 /* The sequencer quarantines the only holder of some files, and accepts its transactions without ever including one, also from
- * validators.  The node's key has no tokens.  It must prove every replica by free forced inclusion, and not be slashed. */
+ * validators.  The node's key has no tokens.  It must prove every replica in time by free forced inclusion. */
 static void censor_only_holder(uint64_t seed, void (*check)(const struct daemon *node))
 {
     for (uint32_t i = 0; i < CENSORED_FILES; i++) {
@@ -353,10 +363,10 @@ static void censor_only_holder(uint64_t seed, void (*check)(const struct daemon 
 
     SIM_AWAIT(node_of(d)->prove_until, 3 * HOUR);
     sim_set_idle(MINUTE);
-    SIM_AWAIT(rebuilt_without(d), DAY);
+    SIM_AWAIT(no_deadline_missed(d) && rebuilt_without(d), DAY);
     sim_set_idle(SECOND);
     SIM_CHECK(!daemon_host(d)->post.away_ms && daemon_host(d)->post.direct, "the node was not censored");
-    SIM_CHECK(!node_of(d)->forfeit_ms && !lost_chunks() && all_staying(), "the node was slashed, or a chunk is lost");
+    SIM_CHECK(!lost_chunks() && all_staying(), "a chunk is lost");
     if (check) check(d);
     process_kill(dropping);
     network_end();
