@@ -52,13 +52,14 @@ static bool concentrates(const struct dsdn_state *s, const struct dsdn_row_chunk
 }
 
 /* A handover gives up a replica's protection, and the sequencer can both provoke it and steer the successor.  So only what the
- * file can spare moves: the most junior of several copies, whose successor is the most junior again, or a parity piece. */
+ * file can spare moves: the most junior of several copies, whose successor is the most junior again; an operator's second
+ * copy; or a parity piece. */
 static bool movable(const struct dsdn_state *s, uint32_t chunk, uint32_t holder)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     if (dsdn_copies_staying(s, chunk) < k->live_cnt) return false;
     if (dsdn_chunk_is_piece(s, chunk)) return k->ec_row >= k->ec_k;
-    return k->live_cnt > 1 && dsdn_seniority_last(s, chunk, holder);
+    return k->live_cnt > 1 && (dsdn_seniority_last(s, chunk, holder) || dsdn_seniority_doubled(s, chunk, holder));
 }
 
 static bool emptier(const struct dsdn_row_node *a, const struct dsdn_row_node *b)

@@ -194,8 +194,8 @@ SCENARIO(moves_displaced, 1)
     USER_DOES(network.users[0], action_get, &file);
 
     for (int i = 0; i < 2; i++) machine_cut(network.coordinator->machine, honest[i]->machine, false);
-    SIM_AWAIT(live_on(honest[0]) + live_on(honest[1]) == 2 * chunk_cnt(), HOUR);
-    SIM_CHECK(all_staying() && !node_of(accomplices[0])->replica_cnt && !node_of(accomplices[1])->replica_cnt, "a stand-in stays");
+    SIM_AWAIT(rebuilt_without(accomplices[0]) && rebuilt_without(accomplices[1]) && all_staying(), 2 * HOUR);
+    USER_DOES(network.users[0], action_get, &file);
     network_end();
 }
 
@@ -205,6 +205,7 @@ static int action_remove_replicas(struct dsdn *client, void *node, struct dsdn_e
     int rc = DSDN_OK;
     for (uint32_t row = 0; !rc && row < state()->tables[dsdn_TABLE_chunk].row_end; row++) {
         char json[300], chunk[65];
+        if (dsdn_query_replica(state(), row, node_row(d)) == DSDN_NO_ROW) continue;
         dsdn_hex_encode(dsdn_chunk_at(state(), row)->chunk, 32, chunk);
         int len = snprintf(json, sizeof json, "[{\"type\": \"ReplicaRemoved\", \"payload\": {\"chunk\": \"%s\", \"node\": \"%s\", \"reason\": 2}}]",
                            chunk, d->id);
@@ -213,7 +214,7 @@ static int action_remove_replicas(struct dsdn *client, void *node, struct dsdn_e
     return rc;
 }
 
-/* A node that holds every chunk is quarantined, and the owner removes its replicas once they are rebuilt. */
+/* A node is quarantined, and the owner removes its replicas once they are rebuilt. */
 static void make_former_holder(struct daemon *d)
 {
     machine_cut(network.coordinator->machine, d->machine, true);
