@@ -110,7 +110,8 @@ struct dsdn_put_options {
 };
 
 /* dsdn_put_file returns once the log records every replica.  Repeating a call that failed resumes the upload; repeating one
- * that succeeded stores nothing new.  `object` may be NULL. */
+ * that succeeded stores nothing new.  If the sequencer may have chosen all holders of a chunk, the call also sends spare copies
+ * to other nodes.  If those refuse, it still succeeds, with a warning to `notice`.  `object` may be NULL. */
 int dsdn_put_file(struct dsdn *client, const struct dsdn_put_options *options, uint8_t object[32], struct dsdn_error *error);
 
 struct dsdn_file_info {

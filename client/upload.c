@@ -5,6 +5,7 @@
 #include "client/names.h"
 #include "client/probe.h"
 #include "client/rent.h"
+#include "client/spare.h"
 
 #include "log/hash.h"
 #include "log/typed.h"
@@ -484,6 +485,7 @@ static int store(struct sending *s, struct dsdn_error *error)
     if (!rc) rc = run(s, error);
     if (!rc && serves(s)) show(s, true);
     if (!rc) rc = remember(s, journal, error);
+    if (!rc && !s->for_workload) rc = client_spare_copies(a, s->noted, s->upload, error);
     agent_close_transfers(a);
     dsdn_upload_free(s->upload);
     return rc;

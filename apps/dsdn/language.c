@@ -31,6 +31,12 @@ static const struct {
     {"only %s can take a copy now, but this upload pays for %s and waits for all of them",
      "saat ini hanya %s yang dapat menerima salinan, tetapi unggahan ini membayar %s dan menunggu semuanya"},
     {"this file is already stored", "berkas ini sudah pernah disimpan, dan masih ada"},
+    {"the placement passed over some nodes; sending spare copies to them",
+     "penempatan melewati beberapa node; mengirim salinan cadangan ke node tersebut"},
+    {"warning: the sequencer may have chosen all nodes of %u of the %u chunks, and could destroy the file.  Keep the original",
+     "peringatan: sequencer mungkin memilih semua node untuk %u dari %u bagian, dan dapat memusnahkan berkas ini.  Simpan berkas aslinya"},
+    {"warning: these nodes were passed over and have no spare copy: %s.  Run the command again to retry",
+     "peringatan: node berikut dilewati dan tidak punya salinan cadangan: %s.  Ulangi perintah ini untuk mencoba lagi"},
     /* waiting */
     {"the DA node", "node lapisan DA"},
     {"the coordinator", "koordinator"},

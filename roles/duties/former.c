@@ -7,8 +7,6 @@
 #include "roles/storage/queries.h"
 #include "roles/storage/stripe.h"
 
-enum { NODE_PLACES = 32 }; /* the RING line of table node */
-
 bool dsdn_chunk_lost(const struct dsdn_state *s, uint32_t chunk)
 {
     return !dsdn_chunk_at(s, chunk)->live_cnt && dsdn_state_v3(s) && dsdn_chunk_short(s, chunk) &&
@@ -22,21 +20,23 @@ const uint8_t *dsdn_former_content(const struct dsdn_state *s, uint32_t row)
     return k->open_ms || dsdn_chunk_to_go(s, row) ? NULL : dsdn_chunk_content(k);
 }
 
-uint64_t dsdn_ring_distance(uint64_t place, const struct dsdn_row_node *node)
+void dsdn_node_places(const struct dsdn_row_node *node, uint64_t places[DSDN_NODE_PLACES])
 {
     uint8_t message[65], hash[32];
     size_t len = dsdn_zero32(node->salt) ? 32 : 64;
-    uint64_t nearest = UINT64_MAX;
     memcpy(message, node->id, 32);
     memcpy(message + 32, node->salt, 32);
-    for (message[len] = 0; message[len] < NODE_PLACES / 4; message[len]++) {
+    for (message[len] = 0; message[len] < DSDN_NODE_PLACES / 4; message[len]++) {
         dsdn_tagged("dsdn/ring/1", message, len + 1, hash);
-        for (uint32_t i = 0; i < 32; i += 8) {
-            uint64_t far = dsdn_load64(hash + i) - place;
-            if (far < nearest) nearest = far;
-        }
+        for (uint32_t i = 0; i < 32; i += 8) *places++ = dsdn_load64(hash + i);
     }
-    return nearest;
+}
+
+uint64_t dsdn_ring_distance(uint64_t place, const struct dsdn_row_node *node)
+{
+    uint64_t places[DSDN_NODE_PLACES];
+    dsdn_node_places(node, places);
+    return dsdn_places_distance(place, places);
 }
 
 static bool may_have(const struct dsdn_state *s, uint32_t chunk, uint32_t node)

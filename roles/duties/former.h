@@ -7,7 +7,8 @@
 
 #include "roles/tables.h"
 
-#define DSDN_FORMER_MAX 128u
+#define DSDN_FORMER_MAX  128u
+#define DSDN_NODE_PLACES 32u /* the RING line of table node */
 
 /* dsdn_chunk_lost: the chunk was stored and is still wanted, but has no live replica and cannot be decoded from its stripe.
  * Always false before protocol 3.0.0. */
@@ -24,5 +25,15 @@ uint32_t dsdn_former_holders(const struct dsdn_state *s, uint32_t chunk, uint32_
 
 /* dsdn_ring_distance is how far a walk from `place` goes until it meets the node, if the node were on the ring. */
 uint64_t dsdn_ring_distance(uint64_t place, const struct dsdn_row_node *node);
+
+/* The same in two steps, for a caller that keeps the positions. */
+void dsdn_node_places(const struct dsdn_row_node *node, uint64_t places[DSDN_NODE_PLACES]);
+static inline uint64_t dsdn_places_distance(uint64_t place, const uint64_t places[DSDN_NODE_PLACES])
+{
+    uint64_t nearest = UINT64_MAX;
+    for (uint32_t i = 0; i < DSDN_NODE_PLACES; i++)
+        if (places[i] - place < nearest) nearest = places[i] - place;
+    return nearest;
+}
 
 #endif

@@ -49,13 +49,16 @@ static void tell_worker(struct node_service *p)
     p->told = w;
 }
 
-/* The node's capacity in the log is a promise; --quota may be less. */
+enum { SPARE_SHARE = 10 }; /* spare copies may take a tenth of the capacity */
+
+/* The node's capacity in the log is a promise; --quota may be less.  Spare copies come on top of that promise. */
 static void set_quota(struct node_service *p)
 {
     const struct dsdn_state *s = host_state(&p->host);
     uint32_t row = dsdn_node_find(s, p->key.public_key);
     uint64_t quota = p->options->quota_gb << 30;
     uint64_t capacity = row == DSDN_NO_ROW ? 0 : (uint64_t)dsdn_node_at(s, row)->capacity_gb << 30;
+    dsdn_chunks_set_share(p->store, capacity / SPARE_SHARE, !quota ? UINT64_MAX : quota > capacity ? quota - capacity : 0);
     if (capacity && (!quota || capacity < quota)) quota = capacity;
     dsdn_chunks_set_quota(p->store, quota);
 }

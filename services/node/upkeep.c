@@ -147,10 +147,16 @@ static bool exists(void *self, const uint8_t content[32])
     return bsearch(content, s->existing, s->existing_cnt, 32, by_bytes);
 }
 
+static enum dsdn_pin_use pin_use(void *self, const uint8_t content[32])
+{
+    return is_wanted(self, content) ? DSDN_PIN_REPLICA : exists(self, content) ? DSDN_PIN_SPARE : DSDN_PIN_UNUSED;
+}
+
 static int empty_trash(struct step *s)
 {
     qsort(s->existing, s->existing_cnt, 32, by_bytes);
-    return dsdn_chunks_empty_trash(s->program->store, s->time_ms, exists, s, &s->error);
+    int rc = s->contents ? dsdn_chunks_tidy_pins(s->program->store, s->time_ms, pin_use, s, &s->error) : DSDN_OK;
+    return rc ? rc : dsdn_chunks_empty_trash(s->program->store, s->time_ms, exists, s, &s->error);
 }
 
 static void step_run(struct work_item *item)

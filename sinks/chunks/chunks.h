@@ -197,6 +197,7 @@ struct dsdn_chunks_usage {
     uint64_t staged_cnt, staged_bytes; /* full size of each, written or not; of what is expected, what came */
     uint64_t trash_cnt, trash_bytes;
     uint64_t bad_cnt, bad_bytes;
+    uint64_t pinned_bytes;  /* of the share for pins; their files are counted above too */
     uint64_t reserve_bytes; /* 0 while the reserve is given up */
     uint64_t quota_bytes, floor_bytes;
     uint64_t room_bytes; /* what reserve would grant now; trash counts as taken until it is expired */
@@ -225,6 +226,29 @@ enum dsdn_chunk_drop {
  */
 int dsdn_chunks_drop(struct dsdn_chunks *store, const uint8_t chunk[32], enum dsdn_chunk_drop how,
                      uint64_t time_ms, struct dsdn_error *error);
+
+/* ---- pins ---- */
+
+#define DSDN_PIN_MIN_BYTES ((uint32_t)64 << 10) /* a smaller chunk uses this much of the share */
+
+/* dsdn_chunks_set_share limits the total size of pinned chunks, which is 0 at first.  The quota grows with that size, by up to
+ * beyond_quota_bytes.  A smaller share ends no pin. */
+void dsdn_chunks_set_share(struct dsdn_chunks *store, uint64_t share_bytes, uint64_t beyond_quota_bytes);
+
+/* dsdn_chunks_pin durably marks a chunk, so that it never expires from the trash, even when space is short.  Call it before
+ * dsdn_chunks_reserve.  NO_SPACE: the share is used up. */
+int dsdn_chunks_pin(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t size, struct dsdn_error *error);
+
+enum dsdn_pin_use {
+    DSDN_PIN_REPLICA, /* the file stays where it is */
+    DSDN_PIN_SPARE,   /* it belongs in the trash */
+    DSDN_PIN_UNUSED
+};
+
+/* dsdn_chunks_tidy_pins asks `use`, which must not call the store, about each pin.  A pin that is unused or has no file at two
+ * calls in a row ends, and its file is purged. */
+int dsdn_chunks_tidy_pins(struct dsdn_chunks *store, uint64_t time_ms, enum dsdn_pin_use (*use)(void *self, const uint8_t chunk[32]),
+                          void *self, struct dsdn_error *error);
 
 /* ---- what a node does now and then ---- */
 
@@ -268,7 +292,7 @@ struct dsdn_chunks_orphans {
                       about by crumbs: ask a human before dropping any */
 };
 
-/* dsdn_chunks_orphans asks wanted(self, chunk) for every stored chunk older than DSDN_CHUNKS_ORPHAN_MS, and
+/* dsdn_chunks_orphans asks wanted(self, chunk) for every stored chunk older than DSDN_CHUNKS_ORPHAN_MS and not pinned, and
  * copies up to cap that are not wanted to `entries`.  It removes nothing.  Call it only when state is that of
  * the settled head: a log that is still being read wants nothing yet. */
 int dsdn_chunks_orphans(struct dsdn_chunks *store, uint64_t time_ms,

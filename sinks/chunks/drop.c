@@ -12,7 +12,7 @@ static const enum kept_kind resting[] = {KEPT_TRASH, KEPT_BAD};
 
 /* Unlink first: when a crash comes between, the row is there without a file, and the caller drops it again.
  */
-static int purge(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn_error *error)
+int dsdn_chunks_purge(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn_error *error)
 {
     struct kept_change changes[KEPT_KINDS];
     struct kept_row row;
@@ -30,12 +30,13 @@ static int purge(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn_err
 }
 
 /* The row goes first: between the two the file is one that nobody knows, and such files are looked for. */
-static int trash(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t time_ms, struct dsdn_error *error)
+int dsdn_chunks_trash(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t time_ms, struct dsdn_error *error)
 {
     struct kept_row row, old;
     int rc = dsdn_kept_get(s->kept, KEPT_STORED, chunk, &row, error);
     if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
     if (rc) return rc;
+    if (dsdn_chunks_is_pinned(s, chunk, row.size)) time_ms = PINNED_MS;
     struct name from = dsdn_chunks_file(s, KEPT_STORED, chunk, 0),
                 to = dsdn_chunks_file(s, KEPT_TRASH, chunk, time_ms), day = to;
     if (!dsdn_kept_get(s->kept, KEPT_TRASH, chunk, &old, NULL)) /* an older one, of the same bytes */
@@ -66,7 +67,7 @@ int dsdn_chunks_drop(struct dsdn_chunks *s, const uint8_t chunk[32], enum dsdn_c
         rc = dsdn_io_sync_dir(s->io, dsdn_chunks_sub(s, "staging").text, error);
     if (rc) return rc;
     pthread_mutex_lock(&s->names);
-    rc = how == DSDN_DROP_PURGE ? purge(s, chunk, error) : trash(s, chunk, time_ms, error);
+    rc = how == DSDN_DROP_PURGE ? dsdn_chunks_purge(s, chunk, error) : dsdn_chunks_trash(s, chunk, time_ms, error);
     pthread_mutex_unlock(&s->names);
     return rc;
 }
@@ -134,7 +135,7 @@ static int expire_kind(struct dsdn_chunks *s, enum kept_kind kind, uint64_t time
     uint32_t found;
     for (;;) {
         int rc = dsdn_kept_oldest(s->kept, kind, &entry, 1, &found, error);
-        if (rc || !found) return rc;
+        if (rc || !found || entry.time_ms == PINNED_MS) return rc;
         bool kept = kind == KEPT_TRASH && s->keeps_trash && has_spare_room(s);
         if ((kept || !is_due(entry.time_ms, time_ms)) && !short_of_space(s)) return DSDN_OK;
         if ((rc = expire_entry(s, kind, &entry, cnt, bytes, error))) return rc;
@@ -234,6 +235,14 @@ int dsdn_chunks_next(struct dsdn_chunks *s, const uint8_t after[32], struct dsdn
     return rc;
 }
 
+static bool pinned(struct dsdn_chunks *s, const struct dsdn_chunk_entry *entry)
+{
+    pthread_mutex_lock(&s->names);
+    bool is = dsdn_chunks_is_pinned(s, entry->chunk, entry->size);
+    pthread_mutex_unlock(&s->names);
+    return is;
+}
+
 int dsdn_chunks_orphans(struct dsdn_chunks *s, uint64_t time_ms,
                         bool (*wanted)(void *self, const uint8_t chunk[32]), void *self,
                         struct dsdn_chunk_entry *entries, uint32_t cap, struct dsdn_chunks_orphans *orphans,
@@ -252,7 +261,7 @@ int dsdn_chunks_orphans(struct dsdn_chunks *s, uint64_t time_ms,
             orphans->stored_cnt++;
             stored_bytes += entry->size;
             if (!entry->stored_ms || entry->stored_ms > time_ms ||
-                time_ms - entry->stored_ms < DSDN_CHUNKS_ORPHAN_MS || wanted(self, entry->chunk))
+                time_ms - entry->stored_ms < DSDN_CHUNKS_ORPHAN_MS || wanted(self, entry->chunk) || pinned(s, entry))
                 continue;
             if (orphans->cnt < cap) entries[orphans->cnt] = *entry;
             orphans->cnt++;

@@ -38,6 +38,15 @@ struct stage {
     uint32_t breaks;                  /* how often one of these failed: none behind it has a turn any more */
 };
 
+/* The time of a pinned file in the trash: the start of a day in the year 4707, so that it sorts last and is never due. */
+#define PINNED_MS ((uint64_t)1000000 * 24 * 3600 * 1000)
+
+struct pin {
+    uint8_t chunk[32];
+    uint32_t size;
+    bool unused; /* at the last dsdn_chunks_tidy_pins */
+};
+
 struct dsdn_chunks {
     const struct dsdn_io *io;
     const struct dsdn_chunks_disk *disk;
@@ -54,6 +63,8 @@ struct dsdn_chunks {
     /* Directories of objects/ from this one on may hold files that the index does not know.  Whoever fails
      * between a name and its row sets it to 0. */
     uint32_t unseen;
+    struct pin *pins; /* sorted */
+    uint32_t pin_cnt, pin_cap;
 
     pthread_mutex_t lock;
     pthread_cond_t idle; /* a stage is not busy any more, or has lost its last reference */
@@ -61,6 +72,7 @@ struct dsdn_chunks {
     uint64_t staged_cnt, staged_bytes;
     uint64_t promised_bytes; /* of stages whose room the disk does not count yet */
     uint64_t quota_bytes, reserve_bytes;
+    uint64_t pinned_bytes, share_bytes, beyond_quota_bytes;
     uint64_t wanted_bytes; /* of the last reserve that found no room: the trash makes some */
     uint64_t seen_ms;      /* the latest time that a caller gave */
     uint64_t credit;       /* scrub budget that is left over */
@@ -140,7 +152,20 @@ void dsdn_stage_map_head(const struct stage *stage, uint8_t head[MAP_HEAD]);
 /* Writes the whole map, as the stage stands. */
 int dsdn_stage_map_write(struct dsdn_chunks *s, const struct stage *stage, struct dsdn_error *error);
 
+/* ---- drop.c and pins.c; `names` is held ---- */
+
+/* The two ways of dsdn_chunks_drop, for a chunk that is not staged. */
+int dsdn_chunks_purge(struct dsdn_chunks *s, const uint8_t chunk[32], struct dsdn_error *error);
+int dsdn_chunks_trash(struct dsdn_chunks *s, const uint8_t chunk[32], uint64_t time_ms, struct dsdn_error *error);
+
+bool dsdn_chunks_is_pinned(const struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size);
+int dsdn_chunks_load_pins(struct dsdn_chunks *s, struct dsdn_error *error);
+
 /* ---- recover.c ---- */
+
+/* Calls `each` for every name in a directory of the store, until it fails. */
+int dsdn_chunks_list(const struct dsdn_chunks *s, const char *sub, int (*each)(void *self, const char *name), void *self,
+                     struct dsdn_error *error);
 
 /* Take over what a process before left in staging/. */
 int dsdn_chunks_load_stages(struct dsdn_chunks *s, struct dsdn_chunks_report *report,

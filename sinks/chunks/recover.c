@@ -11,8 +11,8 @@
 #define BATCH  256u /* rows of one transaction */
 
 /* Calls each(self, name) for the entries of a directory of the store; one that is not there has none. */
-static int list(const struct dsdn_chunks *s, const char *sub, int (*each)(void *self, const char *name),
-                void *self, struct dsdn_error *error)
+int dsdn_chunks_list(const struct dsdn_chunks *s, const char *sub, int (*each)(void *self, const char *name),
+                     void *self, struct dsdn_error *error)
 {
     struct name path = dsdn_chunks_sub(s, sub);
     DIR *dir = opendir(path.text);
@@ -93,8 +93,8 @@ int dsdn_chunks_load_stages(struct dsdn_chunks *s, struct dsdn_chunks_report *re
                             struct dsdn_error *error)
 {
     struct loader l = {s, report, error};
-    int rc = list(s, "staging", load_map, &l, error);
-    return rc ? rc : list(s, "staging", remove_stray, &l, error);
+    int rc = dsdn_chunks_list(s, "staging", load_map, &l, error);
+    return rc ? rc : dsdn_chunks_list(s, "staging", remove_stray, &l, error);
 }
 
 /* ---- an index from names and sizes ---- */
@@ -141,7 +141,7 @@ static int add_dir(struct builder *b, enum kept_kind kind, uint64_t time_ms)
 {
     b->kind = kind;
     b->time_ms = time_ms;
-    int rc = list(b->s, b->sub, add_file, b, b->error);
+    int rc = dsdn_chunks_list(b->s, b->sub, add_file, b, b->error);
     return rc ? rc : flush(b);
 }
 
@@ -163,7 +163,7 @@ int dsdn_chunks_rebuild(struct dsdn_chunks *s, struct dsdn_error *error)
         snprintf(b->sub, sizeof b->sub, "objects/%02x", i);
         rc = add_dir(b, KEPT_STORED, 0);
     }
-    if (!rc) rc = list(s, "trash", add_day, b, error);
+    if (!rc) rc = dsdn_chunks_list(s, "trash", add_day, b, error);
     if (!rc) snprintf(b->sub, sizeof b->sub, "bad");
     if (!rc) rc = add_dir(b, KEPT_BAD, 0);
     /* Without any file there is no transaction, and without one the index has no head. */
@@ -229,7 +229,7 @@ int dsdn_chunks_look(struct dsdn_chunks *s, uint64_t *found_cnt, struct dsdn_err
         l.bytes = malloc(DSDN_LEAF_BYTES);
         if (!l.bytes) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a leaf");
         snprintf(sub, sizeof sub, "objects/%02x", s->unseen);
-        if (!rc) rc = list(s, sub, look_at, &l, error);
+        if (!rc) rc = dsdn_chunks_list(s, sub, look_at, &l, error);
         if (!rc && ++s->unseen == FANOUT) /* every row has been read, and did no harm */
             dsdn_chunks_unlink(s, dsdn_chunks_sub(s, "doubt").text, NULL);
         free(l.bytes);

@@ -122,11 +122,13 @@ int dsdn_chunks_count(struct dsdn_chunks *s, struct dsdn_chunks_usage *u, struct
                                     .trash_bytes = totals[KEPT_TRASH].bytes,
                                     .bad_cnt = totals[KEPT_BAD].cnt,
                                     .bad_bytes = totals[KEPT_BAD].bytes,
+                                    .pinned_bytes = s->pinned_bytes,
                                     .reserve_bytes = s->reserve_bytes,
                                     .quota_bytes = s->quota_bytes,
                                     .oldest_check_ms = UINT64_MAX};
     int failed = s->disk->space(s->disk->self, s->dir, &u->disk);
     if (failed) return dsdn_fail_errno(error, failed, "cannot get the free space of %s", s->dir);
+    if (u->quota_bytes) u->quota_bytes += s->pinned_bytes < s->beyond_quota_bytes ? s->pinned_bytes : s->beyond_quota_bytes;
     u->floor_bytes = s->floor_bytes;
     if (!u->floor_bytes)
         u->floor_bytes = u->disk.total_bytes / 50 > (1u << 30) ? u->disk.total_bytes / 50 : 1u << 30;
@@ -369,6 +371,7 @@ static int start(struct dsdn_chunks *s, const struct dsdn_chunks_options *option
     if (!report->unclean) rc = dsdn_chunks_unlink(s, closed.text, error);
     if (!rc && !report->unclean) rc = dsdn_io_sync_dir(s->io, s->dir, error);
     if (stat(reserve.text, &is) == 0) s->reserve_bytes = (uint64_t)is.st_size;
+    if (!rc) rc = dsdn_chunks_load_pins(s, error);
     if (!rc) rc = open_index(s, report, error);
     if (!rc) rc = dsdn_chunks_load_stages(s, report, error);
     if (!rc) dsdn_chunks_fill_reserve(s);
@@ -425,5 +428,6 @@ void dsdn_chunks_close(struct dsdn_chunks *s)
     pthread_cond_destroy(&s->idle);
     pthread_mutex_destroy(&s->lock);
     pthread_mutex_destroy(&s->names);
+    free(s->pins);
     free(s);
 }

@@ -444,6 +444,20 @@ void dsdn_upload_sent(struct dsdn_upload *u, uint32_t index, int code)
     slot_free(u, s);
 }
 
+bool dsdn_upload_make(struct dsdn_upload *u, const struct dsdn_file_chunk *chunk, uint8_t *bytes)
+{
+    const struct dsdn_file_chunk *own = chunk->index < u->r.chunk_cnt ? &u->r.chunks[chunk->index] : NULL;
+    struct dsdn_view text;
+    uint32_t len;
+    int rc = DSDN_OK;
+    if (!u->r.read || !own || own->size != chunk->size || !dsdn_equal32(own->content, chunk->content)) return false;
+    if (chunk->index < dsdn_file_manifests(&u->r.file)) return !dsdn_make_manifest(&u->make, false, bytes, &len, NULL);
+    for (bool ready = false; !rc && !ready;) rc = dsdn_make_prepare(&u->make, chunk->index, bytes, &ready, NULL);
+    for (uint32_t leaf = 0; !rc && leaf * DSDN_LEAF_BYTES < chunk->size; leaf++)
+        rc = dsdn_make_leaf(&u->make, chunk->index, leaf, bytes + (size_t)leaf * DSDN_LEAF_BYTES, &len, &text, NULL);
+    return !rc;
+}
+
 void dsdn_upload_restart(struct dsdn_upload *u)
 {
     u->changing = true;

@@ -124,6 +124,10 @@ int dsdn_upload_step(struct dsdn_upload *upload, uint64_t now_ms, enum dsdn_uplo
  * answer; for a minute no chunk goes there as long as others take it. */
 void dsdn_upload_sent(struct dsdn_upload *upload, uint32_t index, int code);
 
+/* dsdn_upload_make makes a chunk from the file again, into chunk->size bytes, while no parcel is under way.  It returns false if
+ * the upload has no such chunk or the file cannot be read.  The file may have changed, so the caller checks the bytes. */
+bool dsdn_upload_make(struct dsdn_upload *upload, const struct dsdn_file_chunk *chunk, uint8_t *bytes);
+
 /* dsdn_upload_restart abandons what was done, as if the file had changed: a private file gets a new object. */
 void dsdn_upload_restart(struct dsdn_upload *upload);
 

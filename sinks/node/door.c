@@ -4,6 +4,7 @@
 #include "roles/duties/former.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "sinks/files/exposure.h"
 #include "sinks/node/node.h"
 
 #include <stdio.h>
@@ -35,6 +36,7 @@ struct dsdn_door {
     struct leftover *left; /* between dsdn_door_tidy_begin and dsdn_door_tidy_end */
     uint32_t left_cnt;
     uint64_t left_ms; /* time of the log */
+    struct dsdn_natural natural;
 };
 
 /* ---- looking up ---- */
@@ -149,6 +151,16 @@ static int door_read(void *self, const uint8_t chunk[32], uint32_t leaf, uint8_t
     return DSDN_OK;
 }
 
+/* NO_SPACE makes the owner skip this node without a warning.  Reservations, the trash and the share for spare copies cost little
+ * to fill, so they do not count. */
+static int spare_refusal(struct dsdn_chunks *store)
+{
+    struct dsdn_chunks_usage u;
+    if (dsdn_chunks_usage(store, &u, NULL)) return DSDN_E_IO;
+    uint64_t evictable = u.trash_bytes > u.pinned_bytes ? u.trash_bytes - u.pinned_bytes : 0;
+    return u.room_bytes + u.staged_bytes + evictable < DSDN_CHUNK_MAX ? DSDN_E_NO_SPACE : DSDN_E_AUTHORITY;
+}
+
 static int door_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32],
                       const struct dsdn_offer *offer, const uint8_t root[32], struct dsdn_have *have)
 {
@@ -158,8 +170,11 @@ static int door_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32
     bool given = v->entry.given;
     (void)peer;
     if (v->refusal) return v->refusal;
-    int rc = (given ? dsdn_chunks_reserve : dsdn_chunks_expect)(v->chunks, offer->content, offer->size, root, v->time_ms,
-                                                                &place, &why);
+    int rc = v->pins ? dsdn_chunks_pin(v->chunks, offer->content, offer->size, NULL) : DSDN_OK;
+    if (!rc || !v->only_spare)
+        rc = (given || v->only_spare ? dsdn_chunks_reserve : dsdn_chunks_expect)(v->chunks, offer->content, offer->size, root,
+                                                                                 v->time_ms, &place, &why);
+    if (rc == DSDN_E_NO_SPACE && v->only_spare) return spare_refusal(v->chunks);
     if (rc == DSDN_E_NO_SPACE && given) (void)snprintf(v->full, sizeof v->full, "%.255s", why.message);
     /* The log vouches for this one, and for none that was offered before with other leaves. */
     if (rc == DSDN_E_USAGE && given && !dsdn_chunks_abandon(v->chunks, offer->content, NULL))
@@ -224,6 +239,19 @@ static bool awaited(const struct dsdn_door *g, const struct dsdn_state *s, const
     dsdn_placement_of(s, time_ms, chunk,
                       object == DSDN_NO_ROW ? DSDN_PLACEMENT_MAX : dsdn_object_at(s, object)->rf, &plan);
     return planned(&plan, me);
+}
+
+/* Does the chunk's owner offer a spare copy that belongs here?  An assignment makes no difference, because the sequencer can
+ * end it. */
+static bool is_spare(struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const uint8_t chunk[32])
+{
+    uint32_t row = dsdn_chunk_find(s, chunk), me = dsdn_node_find(s, g->node), nodes[DSDN_SPARE_NODES];
+    if (row == DSDN_NO_ROW || !dsdn_state_v3(s) || !dsdn_former_content(s, row)) return false;
+    if (!dsdn_equal32(dsdn_object_at(s, dsdn_chunk_at(s, row)->object)->owner, peer)) return false;
+    if (!dsdn_natural_update(&g->natural, s) || !dsdn_chunk_exposed(&g->natural, s, row, NULL)) return false;
+    for (uint32_t i = dsdn_spare_candidates(&g->natural, s, row, nodes); i--;)
+        if (nodes[i] == me) return true;
+    return false;
 }
 
 static void promise_end(struct dsdn_door *g, struct promise *p)
@@ -302,7 +330,7 @@ static bool being_dropped(const struct dsdn_door *g, const uint8_t content[32])
 }
 
 static int judge_offer(struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const uint8_t chunk[32],
-                       const struct dsdn_offer *offer)
+                       const struct dsdn_offer *offer, struct dsdn_door_visit *v)
 {
     struct dsdn_door_entry e;
     uint8_t root[32];
@@ -311,9 +339,11 @@ static int judge_offer(struct dsdn_door *g, const struct dsdn_state *s, const ui
     find(g, s, chunk, &e);
     bool wanted = !e.goes && (e.given || awaited(g, s, peer, chunk, offer, root));
     bool alike = !e.known || (e.size == offer->size && dsdn_equal32(e.root, root) && dsdn_equal32(e.content, offer->content));
-    int rc = !wanted ? DSDN_E_AUTHORITY : !alike ? DSDN_E_PROOF : DSDN_OK;
+    v->pins = is_spare(g, s, peer, chunk);
+    v->only_spare = v->pins && !wanted;
+    int rc = !wanted && !v->pins ? DSDN_E_AUTHORITY : !alike ? DSDN_E_PROOF : DSDN_OK;
     if (!rc && being_dropped(g, offer->content)) return DSDN_E_AGAIN;
-    if (!rc && !e.given && (rc = promise(g, peer, chunk, offer, root, time_ms)) == DSDN_E_AGAIN) {
+    if (!rc && wanted && !e.given && (rc = promise(g, peer, chunk, offer, root, time_ms)) == DSDN_E_AGAIN) {
         promises_kept(g, s);
         rc = promise(g, peer, chunk, offer, root, time_ms);
     }
@@ -340,6 +370,7 @@ void dsdn_door_free(struct dsdn_door *g)
     if (!g) return;
     free(g->left);
     free(g->promises);
+    dsdn_natural_free(&g->natural);
     free(g);
 }
 
@@ -350,7 +381,7 @@ void dsdn_door_enter(struct dsdn_door *g, const struct dsdn_state *s, const uint
                                   .chunks = g->options.store,
                                   .time_ms = dsdn_head(s)->time_ms};
     memcpy(v->chunk, ask->chunk, 32);
-    if (ask->kind == DSDN_ASK_OFFER) v->refusal = judge_offer(g, s, peer, ask->chunk, &ask->offer);
+    if (ask->kind == DSDN_ASK_OFFER) v->refusal = judge_offer(g, s, peer, ask->chunk, &ask->offer, v);
     if (!v->refusal) v->refusal = describe(g, s, ask->chunk, &v->entry);
     v->from_trash = !v->refusal && !v->entry.given && serves_trash(s, peer, ask->chunk);
     if (!v->refusal && ask->kind == DSDN_ASK_PUT) v->refusal = promise_fits(g, ask->chunk, (uint32_t)ask->bytes.len);

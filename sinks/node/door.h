@@ -3,7 +3,8 @@
  *
  *     the log gives this node the chunk          anybody may bring it: only its true bytes are taken
  *     the log will, by its plan                  its owner may: dsdn_offer_owned, or the row names him
- *     neither                                    UNWANTED
+ *     it is exposed, and this node a candidate   its owner may: a spare copy, which is pinned (sinks/files/exposure.h)
+ *     none of these                              UNWANTED
  *
  * What comes before the log has given it is a promise, so that an upload does not wait for blocks.  It takes
  * room as its leaves come: at most 8 GiB in all.  One owner has an eighth of this, counted as he announced
@@ -64,6 +65,8 @@ struct dsdn_door_visit {
     uint64_t time_ms; /* of the log */
     int refusal;      /* 0, or the error that the request gets */
     bool from_trash;  /* the peer may read the chunk from the trash */
+    bool pins;        /* the offer is that of a spare copy ... */
+    bool only_spare;  /* ... and of nothing that the log gives to this node or plans for it */
     /* Written by the worker. */
     uint32_t received; /* bytes */
     bool stored;

@@ -1,0 +1,193 @@
+/* pins.c: the chunks that the trash never gives up.  A pin is an empty file pins/<hash>.<size>, and an entry of a sorted array. */
+#include "sinks/chunks/private.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static uint64_t weight(uint32_t size)
+{
+    return size > DSDN_PIN_MIN_BYTES ? size : DSDN_PIN_MIN_BYTES;
+}
+
+static struct name pin_path(const struct dsdn_chunks *s, const struct pin *pin)
+{
+    char name[96], hex[65];
+    dsdn_hex_encode(pin->chunk, 32, hex);
+    (void)snprintf(name, sizeof name, "pins/%s.%u", hex, pin->size);
+    return dsdn_chunks_sub(s, name);
+}
+
+static int compare(const void *a, const void *b)
+{
+    const struct pin *x = a, *y = b;
+    int order = memcmp(x->chunk, y->chunk, 32);
+    return order ? order : (x->size > y->size) - (x->size < y->size);
+}
+
+/* The index of the first pin that is not below this one. */
+static uint32_t seek(const struct dsdn_chunks *s, const struct pin *pin)
+{
+    uint32_t low = 0, high = s->pin_cnt;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (compare(&s->pins[middle], pin) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static struct pin pin_of(const uint8_t chunk[32], uint32_t size)
+{
+    struct pin pin = {.size = size};
+    memcpy(pin.chunk, chunk, 32);
+    return pin;
+}
+
+bool dsdn_chunks_is_pinned(const struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size)
+{
+    struct pin pin = pin_of(chunk, size);
+    uint32_t at = seek(s, &pin);
+    return at < s->pin_cnt && compare(&s->pins[at], &pin) == 0;
+}
+
+static int insert(struct dsdn_chunks *s, uint32_t at, const struct pin *pin, struct dsdn_error *error)
+{
+    if (s->pin_cnt == s->pin_cap) {
+        uint32_t cap = s->pin_cap ? 2 * s->pin_cap : 64;
+        struct pin *pins = realloc(s->pins, cap * sizeof *pins);
+        if (!pins) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the list of spare copies");
+        s->pins = pins;
+        s->pin_cap = cap;
+    }
+    memmove(s->pins + at + 1, s->pins + at, (s->pin_cnt++ - at) * sizeof *pin);
+    s->pins[at] = *pin;
+    pthread_mutex_lock(&s->lock);
+    s->pinned_bytes += weight(pin->size);
+    pthread_mutex_unlock(&s->lock);
+    return DSDN_OK;
+}
+
+/* ---- opening ---- */
+
+struct loader {
+    struct dsdn_chunks *s;
+    struct dsdn_error *error;
+};
+
+static int load_pin(void *self, const char *name)
+{
+    const struct loader *l = self;
+    struct pin pin = {.unused = false};
+    if (strlen(name) < 66 || name[64] != '.' || !dsdn_chunks_parse(name, name + 64, pin.chunk)) return DSDN_OK;
+    pin.size = (uint32_t)strtoul(name + 65, NULL, 10);
+    return insert(l->s, l->s->pin_cnt, &pin, l->error);
+}
+
+int dsdn_chunks_load_pins(struct dsdn_chunks *s, struct dsdn_error *error)
+{
+    int rc = dsdn_chunks_list(s, "pins", load_pin, &(struct loader){s, error}, error);
+    if (s->pin_cnt) qsort(s->pins, s->pin_cnt, sizeof *s->pins, compare);
+    return rc;
+}
+
+/* ---- pinning ---- */
+
+void dsdn_chunks_set_share(struct dsdn_chunks *s, uint64_t share_bytes, uint64_t beyond_quota_bytes)
+{
+    pthread_mutex_lock(&s->lock);
+    s->share_bytes = share_bytes;
+    s->beyond_quota_bytes = beyond_quota_bytes;
+    pthread_mutex_unlock(&s->lock);
+}
+
+static int add_pin(struct dsdn_chunks *s, const struct pin *pin, struct dsdn_error *error)
+{
+    struct name dir = dsdn_chunks_sub(s, "pins"), path = pin_path(s, pin);
+    pthread_mutex_lock(&s->lock);
+    uint64_t used = s->pinned_bytes, share = s->share_bytes;
+    pthread_mutex_unlock(&s->lock);
+    if (used + weight(pin->size) > share)
+        return dsdn_fail(error, DSDN_E_NO_SPACE, "%u bytes do not fit the share for spare copies: %llu of %llu are used", pin->size,
+                         (unsigned long long)used, (unsigned long long)share);
+    if (s->io->mkdir(s->io->self, dir.text, 0755) < 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "cannot create %s", dir.text);
+    int fd, rc = s->pin_cnt ? DSDN_OK : dsdn_io_sync_parent(s->io, dir.text, error);
+    if (!rc) rc = dsdn_io_open(s->io, path.text, O_WRONLY | O_CREAT, 0600, &fd, error);
+    if (rc) return rc;
+    s->io->close(s->io->self, fd);
+    rc = dsdn_io_sync_parent(s->io, path.text, error);
+    return rc ? rc : insert(s, seek(s, pin), pin, error);
+}
+
+int dsdn_chunks_pin(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t size, struct dsdn_error *error)
+{
+    struct pin pin = pin_of(chunk, size);
+    pthread_mutex_lock(&s->names);
+    int rc = dsdn_chunks_is_pinned(s, chunk, size) ? DSDN_OK : add_pin(s, &pin, error);
+    pthread_mutex_unlock(&s->names);
+    return rc;
+}
+
+/* ---- tidying ---- */
+
+/* The pin's file, which is absent also if the store has that content with another size. */
+enum pinned_file { FILE_ABSENT, FILE_STAGED, FILE_STORED, FILE_IN_TRASH, FILE_UNREADABLE };
+
+static enum pinned_file file_of(struct dsdn_chunks *s, const struct pin *pin)
+{
+    struct kept_row row;
+    pthread_mutex_lock(&s->lock);
+    const struct stage *stage = dsdn_stage_find(s, pin->chunk);
+    bool staged = stage && stage->size == pin->size;
+    pthread_mutex_unlock(&s->lock);
+    if (staged) return FILE_STAGED;
+    enum pinned_file file = FILE_STORED;
+    int rc = dsdn_kept_get(s->kept, KEPT_STORED, pin->chunk, &row, NULL);
+    if (rc == DSDN_E_NOT_FOUND) {
+        file = FILE_IN_TRASH;
+        rc = dsdn_kept_get(s->kept, KEPT_TRASH, pin->chunk, &row, NULL);
+    }
+    if (rc && rc != DSDN_E_NOT_FOUND) return FILE_UNREADABLE;
+    return rc || row.size != pin->size ? FILE_ABSENT : file;
+}
+
+/* `names` is held.  A pin that was made after the caller looked at the log may belong to a chunk that the caller does not know,
+ * or have no file yet.  So a pin ends only when two calls in a row find no use for it. */
+static int tidy_pin(struct dsdn_chunks *s, uint32_t at, uint64_t time_ms, enum dsdn_pin_use use, struct dsdn_error *error)
+{
+    struct pin *pin = &s->pins[at];
+    enum pinned_file file = file_of(s, pin);
+    bool unused = file == FILE_ABSENT || use == DSDN_PIN_UNUSED, ends = unused && pin->unused;
+    pin->unused = unused;
+    if (!ends) return file == FILE_STORED && use == DSDN_PIN_SPARE ? dsdn_chunks_trash(s, pin->chunk, time_ms, error) : DSDN_OK;
+    int rc = file == FILE_ABSENT ? DSDN_OK : dsdn_chunks_purge(s, pin->chunk, error);
+    if (!rc) rc = dsdn_chunks_unlink(s, pin_path(s, pin).text, error);
+    if (rc) return rc;
+    pthread_mutex_lock(&s->lock);
+    s->pinned_bytes -= weight(pin->size);
+    pthread_mutex_unlock(&s->lock);
+    memmove(pin, pin + 1, (--s->pin_cnt - at) * sizeof *pin);
+    return DSDN_OK;
+}
+
+int dsdn_chunks_tidy_pins(struct dsdn_chunks *s, uint64_t time_ms, enum dsdn_pin_use (*use)(void *self, const uint8_t chunk[32]),
+                          void *self, struct dsdn_error *error)
+{
+    struct pin next = {.size = 0};
+    int rc = DSDN_OK;
+    for (bool more = true; more && !rc; next.size++) {
+        pthread_mutex_lock(&s->names);
+        uint32_t at = seek(s, &next);
+        more = at < s->pin_cnt;
+        if (more) {
+            next = s->pins[at];
+            rc = tidy_pin(s, at, time_ms, use(self, next.chunk), error);
+        }
+        pthread_mutex_unlock(&s->names);
+    }
+    return rc;
+}

@@ -1,0 +1,47 @@
+/* exposure.h: whether the sequencer could have chosen the holders of a chunk, and which nodes keep a spare copy if so
+ * (docs/explanation/placement.md, "Spare copies").
+ *
+ * The *natural order* of a chunk lists the staked storage nodes by their distance on the ring from the chunk's key.  It ignores
+ * all that the sequencer controls: status, reserved space and expired assignments.  A node that registered after the object was declared
+ * is listed only if it holds the chunk.  Chunks and nodes are row numbers. */
+#ifndef DSDN_SINKS_FILES_EXPOSURE_H
+#define DSDN_SINKS_FILES_EXPOSURE_H
+
+#include "roles/duties/former.h"
+
+#define DSDN_SPARE_NODES 16u /* as many as a repair asks */
+
+struct dsdn_natural_node {
+    uint8_t id[32], salt[32];
+    uint64_t places[DSDN_NODE_PLACES];
+    uint64_t distance; /* from the chunk that was last looked at ... */
+    bool listed;       /* ... and whether it is in that chunk's natural order */
+    bool member;       /* a staked storage node that is not leaving */
+    bool excused;      /* set by the caller: it cannot take a copy, so the next node has its place */
+};
+
+/* The nodes by row, with their ring positions, which cost eight hashes each.  Starts zeroed. */
+struct dsdn_natural {
+    struct dsdn_natural_node *nodes;
+    uint32_t cnt, member_cnt;
+};
+
+/* dsdn_natural_update is due whenever the state may have changed.  It returns false without memory. */
+bool dsdn_natural_update(struct dsdn_natural *n, const struct dsdn_state *s);
+void dsdn_natural_free(struct dsdn_natural *n);
+
+/* The nodes that have confirmed a spare copy of one chunk. */
+struct dsdn_spares {
+    uint32_t cnt, node[DSDN_SPARE_NODES];
+};
+
+/* dsdn_chunk_exposed is false if the chunk's live holders are those that the plan names with every node in service, or if rf of
+ * the first 2 rf - 1 nodes of its natural order have a live replica or a spare copy.  It is also false for a chunk that was never
+ * stored or is to go, and before protocol 3.0.0.  With `spares` NULL it judges by the log alone, and excuses no node. */
+bool dsdn_chunk_exposed(struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk, const struct dsdn_spares *spares);
+
+/* dsdn_spare_candidates lists the nodes that accept a spare copy of an exposed chunk, in natural order, and returns their
+ * number.  They are the first ones without a live replica, up to 2 rf + 1 that are in service. */
+uint32_t dsdn_spare_candidates(struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_SPARE_NODES]);
+
+#endif

@@ -1,0 +1,225 @@
+/* Spare copies: which chunks are exposed, which offers a node accepts, and how long its store keeps them. */
+#include "tests/support/rent_util.h"
+
+#include "sinks/files/exposure.h"
+#include "tests/support/door_util.h"
+
+#define log_open store_log_open /* both helpers have a function of this name */
+#include "tests/support/chunks_util.h"
+#undef log_open
+
+static struct chain chain;
+static struct world disk;
+static struct porter door;
+static struct dsdn_natural natural;
+
+static int begin(void **unused)
+{
+    (void)unused;
+    rent_open(&chain, (struct chain_options){.version = 3, .parameters = {{"row_fee", 0}, {"storage_price", 0}}});
+    world_make(&disk);
+    dsdn_chunks_set_share(disk.s, 2 * DSDN_PIN_MIN_BYTES, UINT64_MAX);
+    porter_open(&door, &(struct dsdn_door_options){.node = key_bytes(&chain, NODE_0), .store = disk.s}, chain_state(&chain));
+    return 0;
+}
+
+static int end(void **unused)
+{
+    (void)unused;
+    dsdn_natural_free(&natural);
+    dsdn_door_free(door.door);
+    world_free(&disk);
+    chain_close(&chain);
+    return 0;
+}
+
+/* ---- the door ---- */
+
+static uint32_t own_row(void)
+{
+    return dsdn_node_find(chain_state(&chain), key_bytes(&chain, NODE_0));
+}
+
+static void set_status(uint8_t status)
+{
+    dsdn_node_edit_indexed(chain_state(&chain), own_row())->status = status;
+    dsdn_node_ring(chain_state(&chain), own_row());
+    dsdn_state_settle(chain_state(&chain));
+}
+
+static bool exposed(const struct file *f, const struct dsdn_spares *spares)
+{
+    assert_true(dsdn_natural_update(&natural, chain_state(&chain)));
+    return dsdn_chunk_exposed(&natural, chain_state(&chain), f->row, spares);
+}
+
+/* Declares files of one copy until one is planned for the door's node, or for another one. */
+static void declare_for(struct file *f, bool own)
+{
+    static uint32_t number;
+    struct dsdn_placement plan;
+    do {
+        file_make(f, BOB, number++);
+        gives(OK, file_declare(&chain, f, 1));
+        assert_int_equal(dsdn_placement_plan(chain_state(&chain), chain.time_ms, f->row, 1, &plan), 1);
+    } while ((plan.node[0] == own_row()) != own);
+}
+
+static void steer(struct file *f)
+{
+    declare_for(f, true);
+    set_status(DSDN_NODE_QUARANTINED);
+    assert_int_equal(file_place(&chain, f), 1);
+    set_status(DSDN_NODE_ACTIVE);
+}
+
+static int bring(int person, const struct file *f)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(chain_state(&chain), f->row);
+    const struct dsdn_offer offer = {.object = f->id, .content = k->content, .size = k->size, .hashes = k->leaf_root};
+    const uint8_t *peer = key_bytes(&chain, person);
+    struct dsdn_have have = {.place = DSDN_HAVE_ABSENT};
+    int rc = porter_offer(&door, peer, f->key, &offer, k->leaf_root, &have);
+    if (!rc && have.place != DSDN_HAVE_STORED) rc = porter_put(&door, peer, f->key, 0, f->block, k->size);
+    return rc ? rc : porter_commit(&door, peer, f->key);
+}
+
+static struct dsdn_chunks_usage usage(void)
+{
+    struct dsdn_chunks_usage u;
+    must(dsdn_chunks_usage(disk.s, &u, test_error()));
+    return u;
+}
+
+static void only_the_owner_brings_a_spare_copy_and_only_of_an_exposed_chunk(void **unused)
+{
+    (void)unused;
+    struct file planned, unstored, steered;
+    declare_for(&planned, false);
+    file_place(&chain, &planned);
+    declare_for(&unstored, false);
+    steer(&steered);
+    assert_false(exposed(&planned, NULL));
+    assert_int_equal(bring(BOB, &planned), DSDN_E_AUTHORITY);
+    assert_int_equal(bring(BOB, &unstored), DSDN_E_AUTHORITY);
+    assert_int_equal(bring(CAROL, &steered), DSDN_E_AUTHORITY);
+    assert_int_equal(usage().pinned_bytes, 0);
+    must(bring(BOB, &steered));
+    assert_int_equal(usage().pinned_bytes, DSDN_PIN_MIN_BYTES);
+    gives(OK, file_delete(&chain, &steered));
+    assert_int_equal(bring(BOB, &steered), DSDN_E_AUTHORITY);
+}
+
+static void only_a_copy_or_the_owner_excuses_a_node(void **unused)
+{
+    (void)unused;
+    struct file f;
+    steer(&f);
+    set_status(DSDN_NODE_QUARANTINED);
+    assert_true(exposed(&f, &(struct dsdn_spares){.cnt = 0}));
+    assert_false(exposed(&f, &(struct dsdn_spares){1, {own_row()}}));
+    natural.nodes[own_row()].excused = true;
+    assert_false(exposed(&f, &(struct dsdn_spares){.cnt = 0}));
+    assert_true(exposed(&f, NULL));
+    chain_set(&chain, "stake_min_reguler", 100 * TOKEN); /* it has none */
+    assert_false(exposed(&f, NULL));
+}
+
+static void a_later_node_was_not_passed_over(void **unused)
+{
+    (void)unused;
+    struct file f;
+    steer(&f);
+    dsdn_node_edit(chain_state(&chain), own_row())->registered_ms = chain.time_ms + DAY;
+    assert_int_equal(bring(BOB, &f), DSDN_E_AUTHORITY);
+}
+
+/* The owner skips a node that says NO_SPACE, so a used-up share alone must not cause that response. */
+static void the_share_is_bounded_and_only_a_full_node_says_so(void **unused)
+{
+    (void)unused;
+    struct file f[3];
+    for (int i = 0; i < 3; i++) steer(&f[i]);
+    must(bring(BOB, &f[0]));
+    must(bring(BOB, &f[1]));
+    assert_int_equal(bring(BOB, &f[2]), DSDN_E_AUTHORITY);
+    must(bring(BOB, &f[0]));
+    dsdn_chunks_set_quota(disk.s, 1 << 20);
+    assert_int_equal(bring(BOB, &f[2]), DSDN_E_NO_SPACE);
+}
+
+/* ---- the store ---- */
+
+static enum dsdn_pin_use given_use(void *use, const uint8_t chunk[32])
+{
+    (void)chunk;
+    return *(enum dsdn_pin_use *)use;
+}
+
+static void tidy(enum dsdn_pin_use use)
+{
+    must(dsdn_chunks_tidy_pins(disk.s, NOW, given_use, &use, test_error()));
+}
+
+static bool in_trash(const struct chunk *c)
+{
+    uint8_t hashes[DSDN_LEAVES_MAX][32];
+    uint32_t cnt, size;
+    return !dsdn_chunks_trash_leaves(disk.s, c->id, hashes, &cnt, &size, NULL);
+}
+
+static void a_pinned_file_outlasts_a_full_disk_until_it_is_unused(void **unused)
+{
+    (void)unused;
+    struct chunk spare = chunk_make(1, SMALL), other = chunk_make(2, SMALL);
+    must(dsdn_chunks_pin(disk.s, spare.id, spare.size, test_error()));
+    must(dsdn_chunks_pin(disk.s, other.id, 1, test_error())); /* of another size, and so of no effect */
+    must(store(disk.s, &spare, NOW, test_error()));
+    must(store(disk.s, &other, NOW, test_error()));
+    tidy(DSDN_PIN_REPLICA);
+    assert_int_equal(place_of(disk.s, &spare), DSDN_CHUNK_STORED);
+    tidy(DSDN_PIN_SPARE);
+    assert_int_equal(usage().pinned_bytes, DSDN_PIN_MIN_BYTES);
+
+    world_reopen(&disk);
+    must(store(disk.s, &spare, NOW, test_error())); /* an assignment takes it out of the trash, and ends */
+    must(dsdn_chunks_drop(disk.s, spare.id, DSDN_DROP_TRASH, NOW, test_error()));
+    must(dsdn_chunks_drop(disk.s, other.id, DSDN_DROP_TRASH, NOW + 1, test_error()));
+    dsdn_chunks_set_quota(disk.s, 1);
+    must(dsdn_chunks_expire(disk.s, NOW + 400 * DAY, NULL, test_error()));
+    assert_false(in_trash(&other));
+    tidy(DSDN_PIN_UNUSED);
+    assert_true(in_trash(&spare));
+    tidy(DSDN_PIN_UNUSED);
+    assert_false(in_trash(&spare));
+    world_reopen(&disk);
+    assert_int_equal(usage().pinned_bytes, 0);
+    free(spare.bytes);
+    free(other.bytes);
+}
+
+static void spare_copies_leave_the_capacity_to_replicas(void **unused)
+{
+    (void)unused;
+    struct chunk spare = chunk_make(1, DSDN_PIN_MIN_BYTES);
+    dsdn_chunks_set_quota(disk.s, 1 << 20);
+    uint64_t room = usage().room_bytes;
+    must(dsdn_chunks_pin(disk.s, spare.id, spare.size, test_error()));
+    must(store(disk.s, &spare, NOW, test_error()));
+    assert_int_equal(usage().room_bytes, room);
+    dsdn_chunks_set_share(disk.s, spare.size, 0); /* the operator's quota allows no more */
+    assert_int_equal(usage().room_bytes, room - spare.size);
+    free(spare.bytes);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+    const struct CMUnitTest tests[] = {TEST(only_the_owner_brings_a_spare_copy_and_only_of_an_exposed_chunk),
+                                       TEST(only_a_copy_or_the_owner_excuses_a_node),
+                                       TEST(a_later_node_was_not_passed_over),
+                                       TEST(the_share_is_bounded_and_only_a_full_node_says_so),
+                                       TEST(a_pinned_file_outlasts_a_full_disk_until_it_is_unused),
+                                       TEST(spare_copies_leave_the_capacity_to_replicas)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
