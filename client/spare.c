@@ -123,7 +123,7 @@ static int push(struct sparing *p, uint32_t node, struct dsdn_error *error)
     const struct dsdn_push push = {
         .chunk = p->key,
         .node = p->natural.nodes[node].id,
-        .offer = {.object = p->object, .content = p->chunk.content, .index = p->chunk.index, .size = p->chunk.size, .hashes = p->hashes},
+        .offer = {.object = p->object, .content = p->chunk.content, .index = DSDN_OFFER_SPARE, .size = p->chunk.size, .hashes = p->hashes},
         .bytes = p->bytes,
         .others = true,
         .user = p};

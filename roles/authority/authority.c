@@ -139,13 +139,14 @@ static bool outranked(const struct dsdn_state *s, uint32_t chunk, const struct d
 }
 
 /* Leaves the nodes in a plan that may be given the chunk now.  While one of them is being probed none is left, so that the
- * assignments of a chunk share a batch.  The reducer accepts a second node of a zone only after every other zone has one. */
-static void keep_healthy(struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk, struct dsdn_placement *plan)
+ * assignments of a chunk share a batch.  The reducer accepts a second node of a zone only after every other zone has one.
+ * Returns true while a node is being probed. */
+static bool keep_healthy(struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk, struct dsdn_placement *plan)
 {
     struct dsdn_liveness *l = a->options.liveness;
     uint32_t avoided[DSDN_PLACEMENT_MAX], avoided_cnt = 0, kept = 0;
     bool wait = false, zone_open = false;
-    if (!l) return;
+    if (!l) return false;
     for (uint32_t i = 0; i < plan->cnt; i++) {
         enum dsdn_target target = dsdn_repair_target(l, dsdn_node_at(s, plan->node[i]));
         bool again = plan->rule[i] == DSDN_PLACEMENT_AGAIN;
@@ -160,6 +161,7 @@ static void keep_healthy(struct dsdn_authority *a, const struct dsdn_state *s, u
     }
     for (uint32_t i = 0; i < avoided_cnt; i++) dsdn_repair_blocked(l, s, chunk, avoided[i], kept);
     plan->cnt = wait ? 0 : kept;
+    return wait;
 }
 
 static void admit_nodes(struct dsdn_authority *a, const struct dsdn_state *s)
@@ -310,6 +312,7 @@ static void look_at_chunks(struct dsdn_authority *a, const struct dsdn_state *s,
                                     what != NEW))
                 list(a, what, row);
         }
+    dsdn_pieces_sort(s, a->needy[NEW], a->needy_cnt[NEW]);
 }
 
 /* Until when a node has to have a chunk that it is given now. */
@@ -339,7 +342,8 @@ static bool place(struct dsdn_authority *a, const struct dsdn_state *s, uint64_t
     struct dsdn_placement plan;
     dsdn_placement_plan(s, time_ms, chunk, need == OVER ? 1 : dsdn_placement_want(s, chunk), &plan);
     dsdn_pieces_replan(&a->pieces, s, time_ms, chunk, &plan);
-    if (need != OVER) keep_healthy(a, s, chunk, &plan);
+    bool probed = need != OVER && keep_healthy(a, s, chunk, &plan);
+    if (need == NEW && dsdn_piece_waits(&a->pieces, s, chunk, probed)) return true;
     for (uint32_t i = 0; i < plan.cnt; i++)
         if (!assign(a, s, chunk, plan.node[i], need == OVER ? time_ms + LAST_MS : until(a, s, time_ms, chunk, plan.node[i])))
             return false;
@@ -466,6 +470,7 @@ int dsdn_authority_look(struct dsdn_authority *a, const struct dsdn_state *s, ui
         time_ms - a->looked_ms < LOOK_MS)
         return DSDN_OK;
     a->said_cnt = a->pieces.cnt = 0;
+    a->pieces.waiting = DSDN_NO_ROW;
     a->bytes = a->rotation.len ? FRAME_MAX + a->rotation.len : 0;
     memset(a->needy_cnt, 0, sizeof a->needy_cnt);
     int rc = make_room(a, s->tables[dsdn_TABLE_node].row_end, error);

@@ -3,6 +3,34 @@
 #include "roles/storage/spread.h"
 #include "roles/storage/stripe.h"
 
+void dsdn_pieces_sort(const struct dsdn_state *s, uint32_t *chunks, uint32_t cnt)
+{
+    for (uint32_t done = 0; done < cnt;) {
+        struct dsdn_stripe stripe;
+        if (!dsdn_stripe_of(s, chunks[done], &stripe)) {
+            done++;
+            continue;
+        }
+        for (uint32_t row = 0; row < stripe.n; row++) {
+            uint32_t at = done;
+            while (at < cnt && chunks[at] != stripe.piece[row]) at++;
+            if (at == cnt) continue;
+            memmove(chunks + done + 1, chunks + done, (at - done) * sizeof *chunks);
+            chunks[done++] = stripe.piece[row];
+        }
+    }
+}
+
+bool dsdn_piece_waits(struct dsdn_pieces *p, const struct dsdn_state *s, uint32_t chunk, bool probed)
+{
+    struct dsdn_stripe stripe;
+    if (!dsdn_stripe_of(s, chunk, &stripe)) return false;
+    if (probed) p->waiting = chunk;
+    for (uint32_t row = 0; p->waiting != DSDN_NO_ROW && row <= stripe.row; row++)
+        if (stripe.piece[row] == p->waiting) return true;
+    return false;
+}
+
 void dsdn_pieces_note(struct dsdn_pieces *p, const struct dsdn_state *s, uint32_t chunk, uint32_t node)
 {
     if (dsdn_chunk_is_piece(s, chunk)) p->list[p->cnt++] = (struct dsdn_piece_assignment){chunk, node};

@@ -13,7 +13,15 @@ struct dsdn_pieces {
         uint32_t chunk, node;
     } *list;
     uint32_t cnt;
+    uint32_t waiting; /* the last piece whose node is being probed, or DSDN_NO_ROW */
 };
+
+/* New pieces are assigned in the order of their stripe, because owners compare the result with that plan
+ * (sinks/files/exposure.h).  dsdn_pieces_sort brings the pieces of each stripe in a list together, in that order. */
+void dsdn_pieces_sort(const struct dsdn_state *s, uint32_t *chunks, uint32_t cnt);
+
+/* dsdn_piece_waits: the chunk is a piece that `probed` says must wait, or it follows one in such a list. */
+bool dsdn_piece_waits(struct dsdn_pieces *p, const struct dsdn_state *s, uint32_t chunk, bool probed);
 
 /* dsdn_pieces_note records an assignment, if the chunk is a piece. */
 void dsdn_pieces_note(struct dsdn_pieces *p, const struct dsdn_state *s, uint32_t chunk, uint32_t node);

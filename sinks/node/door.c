@@ -167,14 +167,12 @@ static int door_offer(void *self, const uint8_t peer[32], const uint8_t chunk[32
     struct dsdn_door_visit *v = self;
     struct dsdn_error why = DSDN_ERROR_INIT;
     enum dsdn_chunk_place place;
-    bool given = v->entry.given;
+    bool given = v->entry.given, spare = offer->index == DSDN_OFFER_SPARE;
     (void)peer;
     if (v->refusal) return v->refusal;
-    int rc = v->pins ? dsdn_chunks_pin(v->chunks, offer->content, offer->size, NULL) : DSDN_OK;
-    if (!rc || !v->only_spare)
-        rc = (given || v->only_spare ? dsdn_chunks_reserve : dsdn_chunks_expect)(v->chunks, offer->content, offer->size, root,
-                                                                                 v->time_ms, &place, &why);
-    if (rc == DSDN_E_NO_SPACE && v->only_spare) return spare_refusal(v->chunks);
+    int rc = spare ? dsdn_chunks_pin(v->chunks, offer->content, offer->size, NULL) : DSDN_OK;
+    if (!rc) rc = (given || spare ? dsdn_chunks_reserve : dsdn_chunks_expect)(v->chunks, offer->content, offer->size, root, v->time_ms, &place, &why);
+    if (rc == DSDN_E_NO_SPACE && spare) return spare_refusal(v->chunks);
     if (rc == DSDN_E_NO_SPACE && given) (void)snprintf(v->full, sizeof v->full, "%.255s", why.message);
     /* The log vouches for this one, and for none that was offered before with other leaves. */
     if (rc == DSDN_E_USAGE && given && !dsdn_chunks_abandon(v->chunks, offer->content, NULL))
@@ -246,7 +244,7 @@ static bool awaited(const struct dsdn_door *g, const struct dsdn_state *s, const
 static bool is_spare(struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const uint8_t chunk[32])
 {
     uint32_t row = dsdn_chunk_find(s, chunk), me = dsdn_node_find(s, g->node), nodes[DSDN_SPARE_NODES];
-    if (row == DSDN_NO_ROW || !dsdn_state_v3(s) || !dsdn_former_content(s, row)) return false;
+    if (row == DSDN_NO_ROW) return false;
     if (!dsdn_equal32(dsdn_object_at(s, dsdn_chunk_at(s, row)->object)->owner, peer)) return false;
     if (!dsdn_natural_update(&g->natural, s) || !dsdn_chunk_exposed(&g->natural, s, row, NULL)) return false;
     for (uint32_t i = dsdn_spare_candidates(&g->natural, s, row, nodes); i--;)
@@ -330,20 +328,19 @@ static bool being_dropped(const struct dsdn_door *g, const uint8_t content[32])
 }
 
 static int judge_offer(struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const uint8_t chunk[32],
-                       const struct dsdn_offer *offer, struct dsdn_door_visit *v)
+                       const struct dsdn_offer *offer)
 {
     struct dsdn_door_entry e;
     uint8_t root[32];
     uint64_t time_ms = dsdn_head(s)->time_ms;
     dsdn_leaves_root(offer->hashes, dsdn_leaves(offer->size), root);
     find(g, s, chunk, &e);
-    bool wanted = !e.goes && (e.given || awaited(g, s, peer, chunk, offer, root));
+    bool spare = offer->index == DSDN_OFFER_SPARE;
+    bool wanted = spare ? is_spare(g, s, peer, chunk) : !e.goes && (e.given || awaited(g, s, peer, chunk, offer, root));
     bool alike = !e.known || (e.size == offer->size && dsdn_equal32(e.root, root) && dsdn_equal32(e.content, offer->content));
-    v->pins = is_spare(g, s, peer, chunk);
-    v->only_spare = v->pins && !wanted;
-    int rc = !wanted && !v->pins ? DSDN_E_AUTHORITY : !alike ? DSDN_E_PROOF : DSDN_OK;
+    int rc = !wanted ? DSDN_E_AUTHORITY : !alike ? DSDN_E_PROOF : DSDN_OK;
     if (!rc && being_dropped(g, offer->content)) return DSDN_E_AGAIN;
-    if (!rc && wanted && !e.given && (rc = promise(g, peer, chunk, offer, root, time_ms)) == DSDN_E_AGAIN) {
+    if (!rc && !spare && !e.given && (rc = promise(g, peer, chunk, offer, root, time_ms)) == DSDN_E_AGAIN) {
         promises_kept(g, s);
         rc = promise(g, peer, chunk, offer, root, time_ms);
     }
@@ -381,7 +378,7 @@ void dsdn_door_enter(struct dsdn_door *g, const struct dsdn_state *s, const uint
                                   .chunks = g->options.store,
                                   .time_ms = dsdn_head(s)->time_ms};
     memcpy(v->chunk, ask->chunk, 32);
-    if (ask->kind == DSDN_ASK_OFFER) v->refusal = judge_offer(g, s, peer, ask->chunk, &ask->offer, v);
+    if (ask->kind == DSDN_ASK_OFFER) v->refusal = judge_offer(g, s, peer, ask->chunk, &ask->offer);
     if (!v->refusal) v->refusal = describe(g, s, ask->chunk, &v->entry);
     v->from_trash = !v->refusal && !v->entry.given && serves_trash(s, peer, ask->chunk);
     if (!v->refusal && ask->kind == DSDN_ASK_PUT) v->refusal = promise_fits(g, ask->chunk, (uint32_t)ask->bytes.len);

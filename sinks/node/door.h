@@ -65,8 +65,6 @@ struct dsdn_door_visit {
     uint64_t time_ms; /* of the log */
     int refusal;      /* 0, or the error that the request gets */
     bool from_trash;  /* the peer may read the chunk from the trash */
-    bool pins;        /* the offer is that of a spare copy ... */
-    bool only_spare;  /* ... and of nothing that the log gives to this node or plans for it */
     /* Written by the worker. */
     uint32_t received; /* bytes */
     bool stored;

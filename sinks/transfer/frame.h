@@ -91,6 +91,8 @@ struct dsdn_have {
     uint8_t there[DSDN_LEAVES_MAX / 8]; /* leaf i is there: there[i / 8] >> (i % 8) & 1 */
 };
 
+#define DSDN_OFFER_SPARE UINT32_MAX /* as `index`: the owner offers a spare copy, which the node must pin or refuse */
+
 /* A chunk that somebody wants to send: all that its key is made of, so that a node can check who its owner is
  * before the log has declared it. */
 struct dsdn_offer {

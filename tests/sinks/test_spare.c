@@ -76,7 +76,7 @@ static void steer(struct file *f)
 static int bring(int person, const struct file *f)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(chain_state(&chain), f->row);
-    const struct dsdn_offer offer = {.object = f->id, .content = k->content, .size = k->size, .hashes = k->leaf_root};
+    const struct dsdn_offer offer = {.object = f->id, .content = k->content, .index = DSDN_OFFER_SPARE, .size = k->size, .hashes = k->leaf_root};
     const uint8_t *peer = key_bytes(&chain, person);
     struct dsdn_have have = {.place = DSDN_HAVE_ABSENT};
     int rc = porter_offer(&door, peer, f->key, &offer, k->leaf_root, &have);
@@ -97,7 +97,7 @@ static void only_the_owner_brings_a_spare_copy_and_only_of_an_exposed_chunk(void
     struct file planned, unstored, steered;
     declare_for(&planned, false);
     file_place(&chain, &planned);
-    declare_for(&unstored, false);
+    declare_for(&unstored, true); /* it would be accepted as a replica, but not pinned */
     steer(&steered);
     assert_false(exposed(&planned, NULL));
     assert_int_equal(bring(BOB, &planned), DSDN_E_AUTHORITY);

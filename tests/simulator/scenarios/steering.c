@@ -61,7 +61,7 @@ static bool was_steered(const struct test_file *f, uint32_t index)
 }
 
 /* Like any operator, the sequencer gets some chunks without steering.  So files are uploaded until one has too few of those to
- * ruin it.  Every file here has one manifest and one chunk of data, or one stripe of each. */
+ * ruin it.  Each file here is one chunk, or has copies of its manifest and one stripe. */
 static void put_steered(struct test_file *f)
 {
     for (uint32_t attempt = 0;; attempt++) {
@@ -85,8 +85,8 @@ static void destroy_and_read(struct test_file *f)
         daemon_stop(network.nodes[i]);
         daemon_start(network.nodes[i]);
     }
-    SIM_AWAIT(!honest_bytes("chunks/objects"), 5 * MINUTE);
-    SIM_CHECK(honest_bytes("chunks/trash") >= f->size, "the honest nodes have no spare copies");
+    SIM_AWAIT(honest_bytes("chunks/trash") >= f->size, 5 * MINUTE);
+    sim_run(10 * SECOND);
     for (uint32_t i = accomplice_cnt; i < network.node_cnt; i++) network.nodes[i]->machine->disk_full = true;
     sim_run(2 * MINUTE);
     for (uint32_t i = accomplice_cnt; i < network.node_cnt; i++) network.nodes[i]->machine->disk_full = false;
@@ -106,7 +106,7 @@ SCENARIO(steering_copies, 1)
 
 SCENARIO(steering_stripe, 1)
 {
-    struct test_file file = {.seed = seed, .size = 300000, .data = 2, .parity = 1};
+    struct test_file file = {.seed = seed, .size = 1100000, .data = 2, .parity = 1};
     begin_steering(seed, 3, 4);
     put_steered(&file);
     SIM_CHECK(!warnings(), "the upload ended with a warning");
@@ -136,12 +136,15 @@ SCENARIO(steering_refused, 1)
 /* With every node in service there are no spare copies, and a dead node causes no warning. */
 SCENARIO(steering_honest, 1)
 {
-    struct test_file copied = {.name = "copied", .seed = seed, .size = 300000}, coded = {.name = "coded", .size = 300000, .data = 3, .parity = 2};
+    struct test_file copied = {.name = "copied", .seed = seed, .size = 300000}, coded = {.name = "coded", .size = 1100000, .data = 3, .parity = 2};
     struct test_file later = {.name = "later", .size = 300000, .data = 3, .parity = 2};
     accomplice_cnt = 0;
     network_create(seed, (struct network_plan){.version = 3, .nodes = 7, .users = 1});
     network_start();
     USER_DOES(network.users[0], action_put, &copied);
+    USER_DOES(network.users[0], action_put, &coded);
+    USER_DOES(network.users[0], action_delete, &coded); /* the next pieces reuse its rows, in another order */
+    SIM_AWAIT(state()->tables[dsdn_TABLE_chunk].live_cnt == 1, HOUR);
     USER_DOES(network.users[0], action_put, &coded);
     SIM_CHECK(!machine_logged(network.users[0]->machine, "spare cop"), "a chunk was taken for exposed");
     machine_lose_power(network.nodes[0]->machine);
