@@ -131,6 +131,17 @@ static uint32_t add_former(const struct getting *g, uint32_t chunk, uint32_t pag
     return cnt;
 }
 
+/* The other pieces may be only on such nodes too.  away: the listed holders are left out. */
+static void add_former_pieces(const struct getting *g, uint32_t chunk, uint32_t page, bool away, struct dsdn_stripe_sources *sources)
+{
+    struct dsdn_stripe stripe;
+    if (!dsdn_stripe_of(follower_state(&g->agent->follower), chunk, &stripe)) return;
+    for (uint32_t row = 0; row < stripe.n; row++) {
+        struct dsdn_piece_source *p = &sources->piece[row];
+        if (row != stripe.row && stripe.piece[row] != DSDN_NO_ROW) p->node_cnt = add_former(g, stripe.piece[row], page, p->nodes, away ? 0 : p->node_cnt);
+    }
+}
+
 static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_error *error)
 {
     struct getting *g = self;
@@ -145,7 +156,10 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
     if (stripe && !away) avoid_refusing(g, stripe);
     uint32_t cnt = away ? 0 : listed;
     bool at_once = row != DSDN_NO_ROW && (g->searches || dsdn_chunk_lost(s, row));
-    if (at_once || (row != DSDN_NO_ROW && want->attempt)) cnt = add_former(g, row, want->attempt - !at_once, nodes, cnt);
+    if (at_once || (row != DSDN_NO_ROW && want->attempt)) {
+        cnt = add_former(g, row, want->attempt - !at_once, nodes, cnt);
+        if (stripe) add_former_pieces(g, row, want->attempt - !at_once, away, stripe);
+    }
     if (!cnt && away)
         return dsdn_fail(error, DSDN_E_IO, "no node that stores it is reachable (the log lists %u); try again later",
                          stripe ? stripe->n : listed);
@@ -160,7 +174,7 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
                                .nodes = nodes[0],
                                .node_cnt = cnt,
                                .user = (void *)(uintptr_t)want,
-                               .stripe = away ? NULL : stripe};
+                               .stripe = stripe};
     int rc = dsdn_client_fetch(g->agent->transfers.client, &fetch, clock_ticks(), &g->transfer, error);
     g->fetching += !rc;
     return rc;

@@ -4,7 +4,7 @@
 
 #include "roles/storage/stripe.h"
 
-#define DSDN_PIECE_HOLDERS 4u
+#define DSDN_PIECE_HOLDERS 16u /* DSDN_CLIENT_HOLDERS */
 
 struct dsdn_piece_source {
     uint8_t chunk[32], leaf_root[32];
