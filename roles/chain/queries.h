@@ -74,6 +74,16 @@ uint64_t dsdn_stake_minimum(const struct dsdn_state *s, uint8_t role, uint8_t no
 uint64_t dsdn_stake_of(const struct dsdn_state *s, const uint8_t beneficiary[32], const uint8_t staker[32],
                        uint8_t role);
 
+/* dsdn_reserve_payable returns how much of a stake and its withdrawals may be paid out without touching the reserve of a node
+ * (reserve.c); 2^64 - 1 if nothing is locked. */
+uint64_t dsdn_reserve_payable(const struct dsdn_state *s, const uint8_t beneficiary[32], const uint8_t staker[32]);
+
+/* dsdn_reserve_backs: the node has its reserve, so it may prove suspect replicas although it is not Active. */
+bool dsdn_reserve_backs(const struct dsdn_state *s, const struct dsdn_row_node *node);
+
+/* dsdn_reserve_slash_bps returns the share of the operator's stake and withdrawals that a lost last replica costs. */
+uint64_t dsdn_reserve_slash_bps(const struct dsdn_state *s, const struct dsdn_row_node *node);
+
 /* dsdn_reward_split: what of a reward goes to the node's operator (70 %), to the validators (20 %), and to the treasury: the rest,
  * which both round down for. */
 struct dsdn_reward_split {

@@ -2,7 +2,6 @@
 #include "roles/chain/effects.h"
 #include "roles/chain/ledger.h"
 #include "roles/chain/queries.h"
-#include "roles/chain/reserve.h"
 #include "roles/committee/queries.h"
 #include "roles/game/queries.h"
 #include "roles/registry/effects.h"

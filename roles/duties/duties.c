@@ -1,6 +1,6 @@
 #include "roles/duties/duties.h"
 
-#include "roles/chain/reserve.h"
+#include "roles/chain/queries.h"
 #include "roles/duties/former.h"
 #include "roles/duties/retire.h"
 #include "roles/storage/copies.h"

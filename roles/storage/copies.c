@@ -3,7 +3,6 @@
 #include "roles/amount.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
-#include "roles/chain/reserve.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/seniority.h"
 #include "roles/storage/stripe.h"

@@ -8,7 +8,7 @@
 
 #include "roles/amount.h"
 #include "roles/chain/effects.h"
-#include "roles/chain/reserve.h"
+#include "roles/chain/queries.h"
 #include "roles/gas/effects.h"
 #include "roles/receipts/effects.h"
 #include "roles/registry/effects.h"

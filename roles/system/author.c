@@ -1,7 +1,6 @@
 #include "roles/system/author.h"
 
 #include "roles/chain/queries.h"
-#include "roles/chain/reserve.h"
 #include "roles/committee/queries.h"
 #include "roles/reducers.h"
 #include "statemachine/clock.h"
