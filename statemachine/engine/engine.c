@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "log/sign.h"
+#include "statemachine/state/sparse.h"
 
 #include <stdlib.h>
 
@@ -145,9 +146,10 @@ static int reserve(struct dsdn_engine *e, const struct dsdn_prepared *p, const s
     dsdn_deadlines_rows(e, tick, budget, rows);
     int rc = DSDN_OK;
     for (uint32_t t = 0; !rc && t < e->table_cnt; t++) {
-        uint32_t most = e->state.tables[t].desc->most;
+        struct dsdn_table *table = &e->state.tables[t];
+        uint32_t most = table->desc->most;
         if (most && rows[t] > most) rows[t] = most;
-        if (rows[t]) rc = dsdn_table_reserve(&e->state.tables[t], rows[t], error);
+        if (rows[t]) rc = dsdn_table_make_room(table, rows[t], dsdn_sparse(table->row_end + p->reserve[t], rows[t]), error);
     }
     return rc;
 }

@@ -87,7 +87,8 @@ static int flush_table(const struct dsdn_state *s, struct dsdn_table *t, unsigne
         if (!t->tree)
             return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the tree of table %s", t->desc->name);
     }
-    int rc = dsdn_tree_reserve(t->tree, t->row_cap, error);
+    /* Most of a small table's capacity is reserved for deadlines and stays unused. */
+    int rc = dsdn_tree_reserve(t->tree, t->row_cap / 2 < t->row_end ? t->row_cap : 2 * t->row_end, error);
     if (rc || !t->dirty_cnt) return rc;
     uint32_t most = t->dirty_cnt < PIECE ? t->dirty_cnt : PIECE;
     struct dsdn_pages room = {0};

@@ -1,4 +1,5 @@
 #include "statemachine/memory.h"
+#include "statemachine/state/sparse.h"
 
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -43,7 +44,7 @@ static void populate(uint8_t *start, size_t len)
 
 /* A new range for at least `want` bytes, aligned so that the first huge page can be one.  Advice: failing
  * costs speed. */
-static bool make_range(struct dsdn_pages *p, size_t want)
+static bool make_range(struct dsdn_pages *p, size_t want, bool sparse)
 {
     size_t range = want < RANGE_FROM ? want : want < RANGE / 2 ? RANGE : want * 2;
     uint8_t *start = range == want ? NULL : map(range + HUGE_PAGE, MAP_NORESERVE);
@@ -54,16 +55,18 @@ static bool make_range(struct dsdn_pages *p, size_t want)
         if (skip) munmap(start, skip);
         munmap(start + skip + range, HUGE_PAGE - skip);
         start += skip;
+        /* Where a small page exists before the advice, further faults also take small pages. */
+        for (size_t at = 0; sparse && at < want; at += HUGE_PAGE) ((volatile uint8_t *)start)[at] = 0;
         madvise(start, range, MADV_HUGEPAGE);
     } else {
         range = want;
-        start = map(range, want >= FILL_FROM && want < RANGE_FROM ? MAP_POPULATE : 0);
+        start = map(range, !sparse && want < RANGE_FROM ? MAP_POPULATE : 0);
     }
     *p = (struct dsdn_pages){start, want, range};
     return start != NULL;
 }
 
-int dsdn_pages_grow(struct dsdn_pages *p, size_t want, const char *what, struct dsdn_error *error)
+int dsdn_pages_make_room(struct dsdn_pages *p, size_t want, bool sparse, const char *what, struct dsdn_error *error)
 {
     if (want <= p->len) return DSDN_OK;
     want = rounded(want);
@@ -75,12 +78,12 @@ int dsdn_pages_grow(struct dsdn_pages *p, size_t want, const char *what, struct 
         void *moved = mremap(p->start, p->range, want, MREMAP_MAYMOVE);
         if (moved == MAP_FAILED)
             return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu bytes of %s", want, what);
-        populate((uint8_t *)moved + p->range, want - p->range);
+        if (!sparse) populate((uint8_t *)moved + p->range, want - p->range);
         *p = (struct dsdn_pages){moved, want, want};
         return DSDN_OK;
     }
     struct dsdn_pages grown;
-    if (!make_range(&grown, want))
+    if (!make_range(&grown, want, sparse))
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %zu bytes of %s", want, what);
     /* A copy into one huge page: pages that moved instead would keep the range from having it, and each small
      * page behind them would be a fault of its own. */
@@ -88,6 +91,11 @@ int dsdn_pages_grow(struct dsdn_pages *p, size_t want, const char *what, struct 
     dsdn_pages_free(p);
     *p = grown;
     return DSDN_OK;
+}
+
+int dsdn_pages_grow(struct dsdn_pages *p, size_t want, const char *what, struct dsdn_error *error)
+{
+    return dsdn_pages_make_room(p, want, false, what, error);
 }
 
 void dsdn_pages_free(struct dsdn_pages *p)

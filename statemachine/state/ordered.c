@@ -1,5 +1,6 @@
 #include "statemachine/ordered.h"
 #include "statemachine/memory.h"
+#include "statemachine/state/sparse.h"
 #include "statemachine/table.h"
 
 #include <stdlib.h>
@@ -380,7 +381,7 @@ static uint64_t nodes_of(uint64_t cnt)
     return sum;
 }
 
-int dsdn_ordered_reserve(struct dsdn_ordered *o, uint32_t extra, struct dsdn_error *error)
+int dsdn_ordered_make_room(struct dsdn_ordered *o, uint32_t extra, bool sparse, struct dsdn_error *error)
 {
     uint64_t entries = (uint64_t)o->entry_cnt + extra;
     if (entries >= UINT32_MAX)
@@ -390,11 +391,16 @@ int dsdn_ordered_reserve(struct dsdn_ordered *o, uint32_t extra, struct dsdn_err
     if (need <= o->node_cap) return DSDN_OK;
     uint64_t cap = (uint64_t)o->node_cap + o->node_cap / 4;
     if (cap < need) cap = need;
-    int rc = dsdn_pages_grow(&o->arena, cap * sizeof *o->nodes, "an ordered index", error);
+    int rc = dsdn_pages_make_room(&o->arena, cap * sizeof *o->nodes, sparse, "an ordered index", error);
     if (rc) return rc;
     o->nodes = o->arena.start;
     o->node_cap = (uint32_t)(o->arena.len / sizeof *o->nodes);
     return DSDN_OK;
+}
+
+int dsdn_ordered_reserve(struct dsdn_ordered *o, uint32_t extra, struct dsdn_error *error)
+{
+    return dsdn_ordered_make_room(o, extra, false, error);
 }
 
 struct dsdn_ordered *dsdn_ordered_new(uint32_t key_len, dsdn_ordered_key_fn key, const void *context)

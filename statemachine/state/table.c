@@ -3,6 +3,7 @@
 #include "statemachine/group.h"
 #include "statemachine/ordered.h"
 #include "statemachine/state/ring_internal.h"
+#include "statemachine/state/sparse.h"
 #include "statemachine/state.h"
 #include "statemachine/tree.h"
 
@@ -173,7 +174,7 @@ void dsdn_table_settle(struct dsdn_table *t)
     }
 }
 
-static int grow_rows(struct dsdn_table *t, uint32_t cap, struct dsdn_error *error);
+static int grow_rows(struct dsdn_table *t, uint32_t cap, bool sparse, struct dsdn_error *error);
 
 static int new_indexes(struct dsdn_table *t, struct dsdn_error *error)
 {
@@ -188,7 +189,7 @@ static int new_indexes(struct dsdn_table *t, struct dsdn_error *error)
 static int make_indexes(struct dsdn_table *t)
 {
     int rc = new_indexes(t, NULL);
-    if (!rc) rc = grow_rows(t, t->row_cap, NULL);
+    if (!rc) rc = grow_rows(t, t->row_cap, dsdn_sparse(t->row_end, t->row_cap - t->row_end), NULL);
     if (!rc) rc = dsdn_table_sort_indexes(t, NULL);
     /* A deadline may be the first to ask; its batch reserved no room in them for the rows that it adds yet. */
     for (uint32_t i = 0; !rc && i < DSDN_INDEX_MAX && t->index[i]; i++)
@@ -278,9 +279,9 @@ void dsdn_walk_fetch(const struct dsdn_walk *w, uint32_t cnt)
 
 /* ---- rows ---- */
 
-static int grow(struct dsdn_table *t, int which, size_t want, struct dsdn_error *error)
+static int grow(struct dsdn_table *t, int which, size_t want, bool sparse, struct dsdn_error *error)
 {
-    int rc = dsdn_pages_grow(&t->pages[which], want, t->desc->name, error);
+    int rc = dsdn_pages_make_room(&t->pages[which], want, sparse, t->desc->name, error);
     t->rows = t->pages[DSDN_PAGES_ROWS].start;
     t->live = t->pages[DSDN_PAGES_LIVE].start;
     t->dirty = t->pages[DSDN_PAGES_DIRTY].start;
@@ -294,13 +295,13 @@ static int grow(struct dsdn_table *t, int which, size_t want, struct dsdn_error 
     return rc;
 }
 
-static int grow_slots(struct dsdn_table *t, uint64_t rows, struct dsdn_error *error)
+static int grow_slots(struct dsdn_table *t, uint64_t rows, bool sparse, struct dsdn_error *error)
 {
     uint64_t cnt = t->slots ? t->slot_mask + 1 : 0, want = cnt ? cnt : 64;
     while (want < 2 * rows) want *= 4; /* a quarter of the rehashing of doubling */
     if (want <= cnt) return DSDN_OK;
     struct dsdn_pages fresh = {0};
-    int rc = dsdn_pages_grow(&fresh, want * 8, t->desc->name, error);
+    int rc = dsdn_pages_make_room(&fresh, want * 8, sparse, t->desc->name, error);
     if (rc) return rc;
     uint64_t *slots = fresh.start, mask = want - 1;
     for (uint64_t i = 0; i < cnt; i++) {
@@ -317,46 +318,50 @@ static int grow_slots(struct dsdn_table *t, uint64_t rows, struct dsdn_error *er
     return DSDN_OK;
 }
 
-static int grow_rows(struct dsdn_table *t, uint32_t cap, struct dsdn_error *error)
+static int grow_rows(struct dsdn_table *t, uint32_t cap, bool sparse, struct dsdn_error *error)
 {
     size_t words = (cap + 63) / 64 * 8;
-    int rc = grow(t, DSDN_PAGES_ROWS, (size_t)cap * t->row_size, error);
-    if (!rc) rc = grow(t, DSDN_PAGES_LIVE, words, error);
-    if (!rc && t->track) rc = grow(t, DSDN_PAGES_DIRTY, words, error);
-    if (!rc && t->track) rc = grow(t, DSDN_PAGES_DIRTY_ROWS, (size_t)cap * 4, error);
-    if (!rc && t->state->changes) rc = grow(t, DSDN_PAGES_TOUCHED, words, error);
-    if (!rc && t->indexed) rc = grow(t, DSDN_PAGES_UNSETTLED, (size_t)cap * 4, error);
-    if (!rc && t->indexed) rc = grow(t, DSDN_PAGES_UNSETTLED_BITS, 2 * words, error);
-    if (!rc && t->group) rc = grow(t, DSDN_PAGES_LINKS, (size_t)cap * sizeof *t->links, error);
-    if (!rc && t->owner) rc = grow(t, DSDN_PAGES_HEADS, (size_t)cap * sizeof *t->heads, error);
-    if (!rc && t->ring) rc = grow(t, DSDN_PAGES_ON_RING, words, error);
+    int rc = grow(t, DSDN_PAGES_ROWS, (size_t)cap * t->row_size, sparse, error);
+    if (!rc) rc = grow(t, DSDN_PAGES_LIVE, words, sparse, error);
+    if (!rc && t->track) rc = grow(t, DSDN_PAGES_DIRTY, words, sparse, error);
+    if (!rc && t->track) rc = grow(t, DSDN_PAGES_DIRTY_ROWS, (size_t)cap * 4, sparse, error);
+    if (!rc && t->state->changes) rc = grow(t, DSDN_PAGES_TOUCHED, words, sparse, error);
+    if (!rc && t->indexed) rc = grow(t, DSDN_PAGES_UNSETTLED, (size_t)cap * 4, sparse, error);
+    if (!rc && t->indexed) rc = grow(t, DSDN_PAGES_UNSETTLED_BITS, 2 * words, sparse, error);
+    if (!rc && t->group) rc = grow(t, DSDN_PAGES_LINKS, (size_t)cap * sizeof *t->links, sparse, error);
+    if (!rc && t->owner) rc = grow(t, DSDN_PAGES_HEADS, (size_t)cap * sizeof *t->heads, sparse, error);
+    if (!rc && t->ring) rc = grow(t, DSDN_PAGES_ON_RING, words, sparse, error);
     if (!rc && t->ring) rc = dsdn_ring_reserve(t, cap, error);
-    if (!rc && t->tree) rc = dsdn_tree_reserve(t->tree, cap, error);
     if (!rc && cap > t->row_cap) t->row_cap = cap;
     return rc;
 }
 
-int dsdn_table_reserve(struct dsdn_table *t, uint32_t extra, struct dsdn_error *error)
+int dsdn_table_make_room(struct dsdn_table *t, uint32_t extra, bool sparse, struct dsdn_error *error)
 {
     uint64_t need = (uint64_t)t->row_end + (extra > t->free_cnt ? extra - t->free_cnt : 0);
     if (need > UINT32_MAX / 2)
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "table %s is full: %llu rows", t->desc->name,
                          (unsigned long long)need);
-    int rc = grow_slots(t, (uint64_t)t->live_cnt + extra, error);
+    int rc = grow_slots(t, (uint64_t)t->live_cnt + extra, sparse, error);
     if (!rc && need > t->row_cap) {
         uint64_t cap = (uint64_t)t->row_cap + t->row_cap / 2;
-        rc = grow_rows(t, (uint32_t)(cap < need ? need : cap), error);
+        rc = grow_rows(t, (uint32_t)(cap < need ? need : cap), sparse, error);
     }
     for (uint32_t i = 0; !rc && i < DSDN_INDEX_MAX && t->index[i]; i++)
-        rc = dsdn_ordered_reserve(t->index[i], extra + t->unsettled_cnt + 16, error);
+        rc = dsdn_ordered_make_room(t->index[i], extra + t->unsettled_cnt + 16, sparse, error);
     return rc;
+}
+
+int dsdn_table_reserve(struct dsdn_table *t, uint32_t extra, struct dsdn_error *error)
+{
+    return dsdn_table_make_room(t, extra, false, error);
 }
 
 int dsdn_table_track(struct dsdn_table *t, struct dsdn_error *error)
 {
     if (t->track) return DSDN_OK;
     t->track = true;
-    int rc = grow_rows(t, t->row_cap, error);
+    int rc = grow_rows(t, t->row_cap, dsdn_sparse(t->row_end, t->row_cap - t->row_end), error);
     if (rc) {
         t->track = false;
         return rc;

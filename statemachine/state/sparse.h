@@ -1,0 +1,22 @@
+/* sparse.h: growth of arrays that will probably stay almost empty.
+ *
+ * A batch in which a deadline may fire reserves rows for the whole deadline budget, even in a state of a few rows. */
+#ifndef DSDN_STATEMACHINE_STATE_SPARSE_H
+#define DSDN_STATEMACHINE_STATE_SPARSE_H
+
+#include "statemachine/ordered.h"
+#include "statemachine/table.h"
+
+/* Whether room for `extra` more entries is far out of proportion to the `used` ones. */
+static inline bool dsdn_sparse(uint32_t used, uint32_t extra)
+{
+    return extra >= 8192 && extra / 16 > used;
+}
+
+/* Like dsdn_pages_grow, dsdn_table_reserve and dsdn_ordered_reserve.  If `sparse`, the new room gets memory only where it
+ * is touched, in small pages. */
+int dsdn_pages_make_room(struct dsdn_pages *p, size_t want, bool sparse, const char *what, struct dsdn_error *error);
+int dsdn_table_make_room(struct dsdn_table *t, uint32_t extra, bool sparse, struct dsdn_error *error);
+int dsdn_ordered_make_room(struct dsdn_ordered *o, uint32_t extra, bool sparse, struct dsdn_error *error);
+
+#endif
