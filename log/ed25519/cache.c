@@ -39,8 +39,10 @@ struct dsdn_key_cache *dsdn_key_cache_new(uint32_t capacity)
     if (cache->heads && cache->places && cache->mapped != MAP_FAILED) {
         uintptr_t at = ((uintptr_t)cache->mapped + HUGE_PAGE - 1) & -(uintptr_t)HUGE_PAGE;
         cache->keys = (struct dsdn_ed25519_key *)at;
-        /* Advice: a key on fresh small pages costs as much time for the page as for its comb. */
-        madvise(cache->keys, rounded * sizeof *cache->keys, MADV_HUGEPAGE);
+        /* Advice: a key on fresh small pages costs as much time for the page as for its comb.  Most caches
+         * hold only a few keys, so the first ones stay on small pages. */
+        size_t len = rounded * sizeof *cache->keys;
+        if (len > HUGE_PAGE) madvise((uint8_t *)cache->keys + HUGE_PAGE, len - HUGE_PAGE, MADV_HUGEPAGE);
         return cache;
     }
     dsdn_key_cache_free(cache);
