@@ -247,7 +247,7 @@ static CURLcode set_options(struct dsdn_http_call *c, const struct dsdn_http_req
                    {CURLOPT_TCP_KEEPALIVE, 1},
                    {CURLOPT_FRESH_CONNECT, r->once},
                    {CURLOPT_FORBID_REUSE, r->once},
-                   {CURLOPT_BUFFERSIZE, c->max < 1u << 20 ? 64 << 10 : 256 << 10}};
+                   {CURLOPT_BUFFERSIZE, c->max < 1u << 20 ? 64 << 10 : 120 << 10}}; /* from 128 KiB on, malloc maps pages */
     CURLcode code = dsdn_http_configure(c->easy, r->url) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
     for (size_t i = 0; !code && i < sizeof numbers / sizeof *numbers; i++)
         code = curl_easy_setopt(c->easy, numbers[i].option, numbers[i].value);

@@ -386,7 +386,8 @@ void dsdn_answer_stream(struct dsdn_request *open, unsigned status, const char *
 {
     struct request *r = of(open);
     r->read = read;
-    request_answer(r, status, type, MHD_create_response_from_callback(len, STREAM_PIECE, on_read, r, NULL));
+    size_t piece = len && len < STREAM_PIECE ? (size_t)len : STREAM_PIECE;
+    request_answer(r, status, type, MHD_create_response_from_callback(len, piece, on_read, r, NULL));
 }
 
 static ssize_t read_nothing(void *self, uint64_t at, char *out, size_t cap)
