@@ -28,7 +28,8 @@ foreach(source ${scenario_sources})
     set_tests_properties(simulator_${name} PROPERTIES TIMEOUT 900)
   endforeach()
 endforeach()
-set_tests_properties(simulator_retention simulator_faults PROPERTIES COST 30) # long tests start first
+# Long tests start first.
+set_tests_properties(simulator_retention simulator_faults simulator_players simulator_erasure PROPERTIES COST 30)
 if(DSDN_SANITIZE) # a minute without sanitizers is too long with them; the other scenarios run the same code
   set_tests_properties(simulator_fortnight PROPERTIES DISABLED ON)
 else()

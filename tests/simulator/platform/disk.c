@@ -16,6 +16,7 @@ enum { FDS_MAX = 16384, SECTOR = 512, PATH_CAP = 512, WALK_FDS = 16 };
 #define DISK_BYTES (UINT64_C(4) << 40)
 
 static struct process *owners[FDS_MAX];
+static struct dirty_file *borrowers[FDS_MAX];
 static int highest_fd;
 
 int REAL(open)(const char *path, int flags, ...);
@@ -37,6 +38,7 @@ struct dirty_file {
     struct dirty_file *next;
     ino_t inode;
     int fd;
+    bool borrowed; /* fd is the process's own, because opening another for each write is slow */
     uint64_t swept_ms;
     struct change *newest;
 };
@@ -59,8 +61,22 @@ static void drop_file(struct dirty_file **link)
     struct dirty_file *f = *link;
     *link = f->next;
     free_changes(&f->newest);
-    REAL(close)(f->fd);
+    if (f->borrowed)
+        borrowers[f->fd] = NULL;
+    else
+        REAL(close)(f->fd);
     free(f);
+}
+
+static void stop_borrowing(struct dirty_file *f)
+{
+    char path[32];
+    if (!f || !f->borrowed) return;
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", f->fd); /* a duplicate would keep the file's locks */
+    borrowers[f->fd] = NULL;
+    f->borrowed = false;
+    f->fd = REAL(open)(path, O_RDWR | O_CLOEXEC);
+    SIM_CHECK(f->fd >= 0, "cannot open a file again: %s", strerror(errno));
 }
 
 static struct dirty_file **find_dirty(struct machine *m, ino_t inode)
@@ -89,7 +105,6 @@ static bool before_change(int fd, off_t offset, size_t len)
 {
     struct machine *m = current ? current->machine : NULL;
     struct stat st;
-    char path[32];
     disk_count_write();
     if (!m || (!m->track_writes && !m->disk_full) || fstat(fd, &st) || !S_ISREG(st.st_mode)) return true;
     if (m->disk_full && offset + (off_t)len > st.st_size) {
@@ -99,18 +114,20 @@ static bool before_change(int fd, off_t offset, size_t len)
     if (!m->track_writes) return true;
     struct dirty_file **link = find_dirty(m, st.st_ino), *f = *link;
     if (!f) {
-        (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd); /* a duplicate would keep the file's locks */
-        int own = REAL(open)(path, O_RDWR | O_CLOEXEC);
-        if (own < 0) return true;
-        *link = f = sim_alloc(sizeof *f);
-        *f = (struct dirty_file){.inode = st.st_ino, .fd = own, .swept_ms = sim.now_ms};
+        SIM_CHECK(fd < FDS_MAX, "too many open files");
+        *link = borrowers[fd] = f = sim_alloc(sizeof *f);
+        *f = (struct dirty_file){.inode = st.st_ino, .fd = fd, .borrowed = true, .swept_ms = sim.now_ms};
+        if (!owners[fd]) stop_borrowing(f); /* a library opened it, and may close it unseen */
     }
     if (sim.now_ms - f->swept_ms > WRITEBACK_MS) drop_written_back(f);
     size_t old_len = offset < st.st_size ? (size_t)(st.st_size - offset) : 0;
     if (len && old_len > len) old_len = len;
     struct change *c = sim_alloc(sizeof *c + old_len);
     *c = (struct change){f->newest, sim.now_ms, offset, st.st_size, len, old_len};
-    SIM_CHECK(!old_len || pread(f->fd, c->old, old_len, offset) == (ssize_t)old_len, "cannot read a file: %s", strerror(errno));
+    if (old_len && pread(f->fd, c->old, old_len, offset) != (ssize_t)old_len) {
+        stop_borrowing(f); /* it is open only for writing */
+        SIM_CHECK(pread(f->fd, c->old, old_len, offset) == (ssize_t)old_len, "cannot read a file: %s", strerror(errno));
+    }
     f->newest = c;
     return true;
 }
@@ -127,6 +144,7 @@ static void undo(int fd, const struct change *c, size_t kept)
 static void lose_some(struct dirty_file *f)
 {
     uint64_t cnt = 0;
+    stop_borrowing(f);
     drop_written_back(f);
     for (const struct change *c = f->newest; c; c = c->older) cnt++;
     uint64_t lost = sim_chance(50) ? cnt : sim_between(0, cnt);
@@ -259,9 +277,16 @@ WRAP(int, openat, (int dir, const char *path, int flags, ...))
     return own(REAL(openat)(dir, path, flags, mode));
 }
 
+static void disown(int fd)
+{
+    if (fd < 0 || fd >= FDS_MAX) return;
+    stop_borrowing(borrowers[fd]);
+    owners[fd] = NULL;
+}
+
 WRAP(int, close, (int fd))
 {
-    if (fd >= 0 && fd < FDS_MAX) owners[fd] = NULL;
+    disown(fd);
     return REAL(close)(fd);
 }
 
@@ -285,7 +310,7 @@ WRAP(FILE *, fopen, (const char *path, const char *mode))
 
 WRAP(int, fclose, (FILE *stream))
 {
-    if (fileno(stream) >= 0 && fileno(stream) < FDS_MAX) owners[fileno(stream)] = NULL; /* after fdopen */
+    disown(fileno(stream)); /* after fdopen */
     resource_remove(stream);
     return REAL(fclose)(stream);
 }
@@ -304,7 +329,7 @@ WRAP(DIR *, opendir, (const char *path))
 
 WRAP(int, closedir, (DIR *dir))
 {
-    if (dirfd(dir) < FDS_MAX) owners[dirfd(dir)] = NULL; /* after fdopendir */
+    disown(dirfd(dir)); /* after fdopendir */
     resource_remove(dir);
     return REAL(closedir)(dir);
 }

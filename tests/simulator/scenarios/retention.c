@@ -1,5 +1,6 @@
 /* retention.c: who deletes old history, and who does not. */
 #include "tests/simulator/scenario.h"
+#include "tests/support/scale.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -31,11 +32,15 @@ static uint64_t first_of_home(const struct user *u)
     return log.first_sequence;
 }
 
-/* A directory of an earlier version is one without the marker. */
+/* A directory of an earlier version is one without the marker.  A run with a stride has the same days and about as many
+ * checkpoints, with fewer empty batches between them. */
 SCENARIO(retention, 1)
 {
     struct test_file file = {.name = "file", .seed = seed, .size = 5000, .days = 100}, old_file = file;
-    network_create(seed, (struct network_plan){.validators = 1, .nodes = 4, .users = 2, .gateway = true, .parameters = "attest_every=100"});
+    uint64_t idle_ms = 10 * MINUTE * test_stride();
+    char parameters[32];
+    (void)snprintf(parameters, sizeof parameters, "attest_every=%lu", 99 / test_stride() + 1);
+    network_create(seed, (struct network_plan){.validators = 1, .nodes = 4, .users = 2, .gateway = true, .parameters = parameters});
     network_start();
     struct daemon *fresh = network.nodes[0], *upgraded = network.nodes[1], *archive = network.nodes[2], *brief = network.nodes[3];
     struct user *user = network.users[0], *old_user = network.users[1];
@@ -46,7 +51,7 @@ SCENARIO(retention, 1)
     restart_with(archive, 0);
     restart_with(archive, KEEP_LOG_UNSET); /* the option was forgotten */
     restart_with(brief, 1);
-    sim_set_idle(10 * MINUTE);
+    sim_set_idle(idle_ms);
     uint64_t early_bytes = 0;
     for (uint32_t day = 1; day <= 32; day++) {
         sim_run(DAY);
@@ -59,7 +64,7 @@ SCENARIO(retention, 1)
             sim_set_idle(SECOND);
             USER_DOES(user, action_get, &file);
             USER_DOES(old_user, action_get, &old_file);
-            sim_set_idle(10 * MINUTE);
+            sim_set_idle(idle_ms);
         }
         struct daemon *victim = sim_chance(50) ? brief : fresh;
         machine_lose_power(victim->machine);

@@ -3,6 +3,7 @@
  * keep all history.  A node's chunks are its users' data. */
 #include "tests/simulator/year/year.h"
 
+#include <ftw.h>
 #include <stdio.h>
 #include <time.h>
 
@@ -13,8 +14,8 @@
 enum { SAMPLES = 14, STATE_COPIES = 16, RESERVED_PER_SLOT = 24 };
 
 /* Buffers have reached their size by then; afterwards the first node's memory may grow by MEMORY_SLACK, which holds the
- * non-final batches of the longest outage.  Besides, each table has hash slots and a hash tree for the largest possible
- * batch, and those become resident one page at a time. */
+ * non-final batches of the longest outage.  Besides, each table has room for the largest possible
+ * batch, and parts of it become resident one page at a time. */
 #define WARM_MS      (7 * DAY)
 #define MEMORY_SLACK (2 * MIB)
 
@@ -27,20 +28,40 @@ static const struct {
              [DAEMON_GATEWAY] = {24 * MIB, 2 * MIB}};
 
 struct sample {
-    uint64_t state, reserved, memory, disk, history;
+    uint64_t state, reserved, memory, disk, history, log;
 };
 
 static uint64_t every_ms, due_ms, largest_state;
 static struct sample warm;
 static char excess[200];
 
+static struct sample walked;
+
+static int add_file(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+    uint64_t size = (uint64_t)st->st_size;
+    if (type != FTW_F) return strcmp(path + at->base, "chunks") == 0 ? FTW_SKIP_SUBTREE : FTW_CONTINUE;
+    if (strstr(path, "/segments/") || strstr(path, "/index/"))
+        walked.history += size;
+    else
+        walked.disk += size;
+    if (strstr(path, "/log/segments/") || strstr(path, "/log/index/")) walked.log += size;
+    return FTW_CONTINUE;
+}
+
+static struct sample measure_disk(const struct daemon *d)
+{
+    enum { FDS = 16 };
+    walked = (struct sample){.disk = 0};
+    SIM_CHECK(!nftw(d->machine->name, add_file, FDS, FTW_PHYS | FTW_ACTIONRETVAL), "cannot read the disk of %s", d->machine->name);
+    return walked;
+}
+
 static struct sample measure(const struct daemon *d)
 {
     const struct dsdn_state *state = daemon_state(d);
-    const struct machine *m = d->machine;
-    struct sample s = {.memory = process_memory_bytes(d->process),
-                       .history = machine_disk_bytes(m, "/segments/") + machine_disk_bytes(m, "/index/")};
-    s.disk = machine_disk_bytes(m, "") - s.history - machine_disk_bytes(m, "/chunks/");
+    struct sample s = measure_disk(d);
+    s.memory = process_memory_bytes(d->process);
     for (uint32_t i = 0; i < state->table_cnt; i++) {
         const struct dsdn_table *t = &state->tables[i];
         s.state += (uint64_t)t->live_cnt * t->row_size;
@@ -57,11 +78,6 @@ static void limit(const struct daemon *d, const char *what, uint64_t bytes, uint
                    d->machine->name, (unsigned long long)(bytes / KIB), what, (unsigned long long)(most / KIB));
 }
 
-static uint64_t log_bytes(const struct daemon *d)
-{
-    return machine_disk_bytes(d->machine, "/log/segments/") + machine_disk_bytes(d->machine, "/log/index/");
-}
-
 /* Two retention periods and two intervals between checkpoints, at the coordinator's average size and rate of batches, and
  * half as much again because activity is uneven. */
 static uint64_t history_limit(void)
@@ -70,7 +86,7 @@ static uint64_t history_limit(void)
     struct dsdn_follow_status all = daemon_log(network.coordinator);
     uint64_t period_ms = (network.plan.keep_log_days ? network.plan.keep_log_days : DEFAULT_DAYS) * DAY;
     uint64_t batches = all.next * 2 * period_ms / sim.now_ms + 2 * CHECKPOINT_EVERY;
-    return log_bytes(network.coordinator) * batches / (all.next - all.first) * 3 / 2;
+    return measure_disk(network.coordinator).log * batches / (all.next - all.first) * 3 / 2;
 }
 
 static void print_kib(uint64_t bytes)
@@ -112,7 +128,7 @@ void growth_step(void)
         struct sample s = measure(d);
         limit(d, "memory", s.memory, fixed[d->kind].memory + STATE_COPIES * largest_state);
         limit(d, "disk", s.disk, fixed[d->kind].disk + STATE_COPIES * largest_state);
-        if (d->kind == DAEMON_NODE || d->kind == DAEMON_GATEWAY) limit(d, "history", log_bytes(d), history_limit());
+        if (d->kind == DAEMON_NODE || d->kind == DAEMON_GATEWAY) limit(d, "history", s.log, history_limit());
     }
 }
 
@@ -122,8 +138,8 @@ void growth_end(void)
     printf("rows:");
     for (uint32_t i = 0; i < state->table_cnt; i++)
         if (state->tables[i].live_cnt >= 10) printf(" %s %u", state->tables[i].desc->name, state->tables[i].live_cnt);
-    printf("\nhistory in KiB: first node %llu, limit %llu, coordinator %llu\n", (unsigned long long)(log_bytes(network.nodes[0]) / KIB),
-           (unsigned long long)(history_limit() / KIB), (unsigned long long)(log_bytes(network.coordinator) / KIB));
+    printf("\nhistory in KiB: first node %llu, limit %llu, coordinator %llu\n", (unsigned long long)(measure_disk(network.nodes[0]).log / KIB),
+           (unsigned long long)(history_limit() / KIB), (unsigned long long)(measure_disk(network.coordinator).log / KIB));
     SIM_CHECK(warm.memory, "nothing was measured");
     SIM_CHECK(!*excess, "%s", excess);
 }
