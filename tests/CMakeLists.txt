@@ -1,7 +1,8 @@
 # Hundreds of programs are linked.  lld takes a third of the time of ld; its own threads only compete with the other jobs of the build.
+# With -O0 it does not merge the strings of the debugging information.
 find_program(LLD ld.lld)
 if(LLD)
-  add_link_options(-fuse-ld=lld LINKER:--threads=1)
+  add_link_options(-fuse-ld=lld LINKER:--threads=1,-O0,--build-id=none)
 endif()
 
 if(DSDN_FUZZ) # clang; one sanitized build serves the fuzzers and the tests
@@ -59,6 +60,19 @@ foreach(source ${unit_tests})
   endif()
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT 900) # ends a test that hangs; no test comes near it
+endforeach()
+
+# These spend much of their time in their own loops.
+foreach(name archive checkpoint download failed_sync index placement twin upload)
+  target_compile_options(test_${name} PRIVATE -O1)
+endforeach()
+
+# These sign and verify the same messages many times.
+add_library(test_memo OBJECT support/memo.c)
+target_link_libraries(test_memo PRIVATE dsdn_build)
+target_link_options(test_memo INTERFACE LINKER:--wrap=dsdn_sign_key_from_seed,--wrap=dsdn_sign,--wrap=dsdn_verify,--wrap=dsdn_verify_many)
+foreach(name committee_turns engine_memory engine_properties epochs_simulate follow_damage follow_retention follow_switch node publish_crash repair storage_v2 twin twin_seats upload)
+  target_link_libraries(test_${name} PRIVATE test_memo)
 endforeach()
 
 # What single tests need beyond that.

@@ -187,7 +187,9 @@ static void act_many(int fd, char *honest, const char *argument)
            cnt = 500000;
     char *body = malloc(begin + cnt * (each + 1) + 16), *at = body;
     at += sprintf(at, "%.*s[", (int)begin, honest);
-    for (size_t i = 0; i < cnt; i++) at += sprintf(at, "%s%s", i ? "," : "", argument);
+    size_t done = (size_t)sprintf(at, "%s,", argument), len = cnt * done - 1;
+    for (; done < len; done *= 2) memcpy(at + done, at, done < len - done ? done : len - done);
+    at += len;
     at += sprintf(at, "]}");
     out_answer(fd, body, (size_t)(at - body));
     free(body);

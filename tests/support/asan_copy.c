@@ -24,7 +24,14 @@ static inline bool addressable(const void *start, size_t len)
         __builtin_memcpy(&word, at, 8);
         poison |= word;
     }
-    for (; at < end; at++) poison |= (uint8_t)*at;
+    if (end - at >= 4) {
+        uint32_t first, second;
+        __builtin_memcpy(&first, at, 4);
+        __builtin_memcpy(&second, end - 4, 4);
+        poison |= first | second;
+    } else if (at < end) {
+        poison |= (uint8_t)(at[0] | at[(end - at) / 2] | end[-1]);
+    }
     return !poison && (!*end || (int8_t)(last % 8) < *end);
 }
 
@@ -33,6 +40,12 @@ static inline void copy(uint8_t *to, const uint8_t *from, size_t len)
     if (len >= 16) {
         for (size_t i = 0; i + 16 < len; i += 16) __builtin_memcpy(to + i, from + i, 16);
         __builtin_memcpy(to + len - 16, from + len - 16, 16);
+    } else if (len >= 8) {
+        __builtin_memcpy(to, from, 8);
+        __builtin_memcpy(to + len - 8, from + len - 8, 8);
+    } else if (len >= 4) {
+        __builtin_memcpy(to, from, 4);
+        __builtin_memcpy(to + len - 4, from + len - 4, 4);
     } else {
         for (size_t i = 0; i < len; i++) to[i] = from[i];
     }
@@ -51,8 +64,12 @@ void *__wrap___asan_memset(void *to, int value, size_t len)
 {
     if (!len || len > ASAN_COPY_MAX || !addressable(to, len)) return __real___asan_memset(to, value, len);
     uint64_t word = (uint8_t)value * UINT64_C(0x0101010101010101);
-    size_t i = 0;
-    for (; i + 8 <= len; i += 8) __builtin_memcpy((uint8_t *)to + i, &word, 8);
-    for (; i < len; i++) ((uint8_t *)to)[i] = (uint8_t)value;
+    const uint64_t block[2] = {word, word};
+    if (len <= 16) {
+        copy(to, (const uint8_t *)block, len);
+        return to;
+    }
+    for (size_t i = 0; i + 16 < len; i += 16) __builtin_memcpy((uint8_t *)to + i, block, 16);
+    __builtin_memcpy((uint8_t *)to + len - 16, block, 16);
     return to;
 }
