@@ -114,9 +114,21 @@ two_paid() { # the coordinator reads the log in its own time
 }
 await two_paid || fail "$paid nodes are paid"
 
-# ---- either of the two has the result
+# ---- a result is confirmed by the order of the draw, as recorded before the submission
 order add
 await status_says add "done by nodes" || fail "add has no result: $(dsdn status)"
+record=$DSDN_HOME/draws/$(<add.number)
+mv "$record" order || fail "the draw was not recorded"
+ends 0 dsdn result "$(<add.number)" -q
+says "only the home that submitted" err
+head -c 96 /dev/zero | cat - order >"$record" # three other workers come first
+refuses 3 "not confirmed: the sequencer passed over at least" dsdn result "$(<add.number)" -q
+says 42
+status_says add "not confirmed" || fail "status: $(cat status)"
+mv order "$record"
+ends 0 dsdn result "$(<add.number)" -q
+
+# ---- either of the two has the result
 both=()
 for id in $(sed -n 's/.*done by nodes \([0-9a-f]*\), \([0-9a-f]*\):.*/\1 \2/p' status); do
     for n in 1 2 3 4; do [[ $(dsdn key "network/node-$n/key") != "$id"* ]] || both+=("$n"); done
