@@ -11,6 +11,9 @@ foreach(script ${scripts}) # some send signals, which nohup or a background job 
   get_filename_component(name ${script} NAME_WE)
   add_test(NAME ${name} COMMAND env --default-signal bash ${script} $<TARGET_FILE_DIR:dsdn-replay>)
   set_tests_properties(${name} PROPERTIES LABELS e2e TIMEOUT 1200 COST 100) # they mostly wait, so they start first
+  if(name MATCHES "^test_(cli_celestia|compute|dashboard|install|names|network|pay|programs|self_repair|service)$")
+    set_tests_properties(${name} PROPERTIES COST 200) # the longest start before the others
+  endif()
 endforeach()
 if(DSDN_SANITIZE STREQUAL "thread")
   set_property(TEST test_threads APPEND PROPERTY LABELS threads)

@@ -139,7 +139,7 @@ static void play_all(uint64_t first, uint64_t logs)
     uint64_t wrong = 0;
     struct coverage sum = {0};
     struct timespec begin, end;
-    clock_gettime(CLOCK_MONOTONIC, &begin);
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &begin);
     for (uint64_t seed = first; seed < first + logs; seed += test_stride()) {
         struct played_log log;
         struct coverage part = {0};
@@ -150,7 +150,7 @@ static void play_all(uint64_t first, uint64_t logs)
         played_log_free(&log);
         if (wrong >= 20) break;
     }
-    clock_gettime(CLOCK_MONOTONIC, &end);
+    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &end);
     print_coverage(&sum);
     double seconds = (double)(end.tv_sec - begin.tv_sec) + (double)(end.tv_nsec - begin.tv_nsec) / 1e9;
     printf("%.1f s, %.0f logs a second\n", seconds, (double)sum.logs / seconds);
