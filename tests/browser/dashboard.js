@@ -1,9 +1,9 @@
 // Opens a dashboard as people do, and fails on the first thing that is wrong:
 //
-//     node dashboard.js URL [files|money|computing|log|all [FOLDER FOR PICTURES]]
+//     node dashboard.js URL files|money|computing|log [URL PAGE]...
 //
 // `tabs` in place of a page opens many at once; it registers a node, so URL is that of `dsdn-coordinator serve --mock-da`.
-// CHROMIUM names the browser (default: chromium on PATH).  It says what it saw, one line a check.
+// CHROMIUM names the browser (default: chromium on PATH), and PICTURES a folder for screenshots.  It says what it saw, one line a check.
 'use strict';
 const assert = require('node:assert/strict');
 const fs = require('node:fs');
@@ -13,7 +13,7 @@ const {execFileSync} = require('node:child_process');
 const axe = fs.readFileSync(require.resolve('axe-core'), 'utf8'); // the page's policy lets no other script in by a tag
 const puppeteer = require('puppeteer-core');
 
-const [url, which = 'all', pictures] = process.argv.slice(2);
+const visits = process.argv.slice(2), pictures = process.env.PICTURES;
 const browserPath = process.env.CHROMIUM || execFileSync('sh', ['-c', 'command -v chromium'], {encoding: 'utf8'}).trim();
 
 const patience = 300000; // ms: a crowded machine shows the same page, only later
@@ -28,7 +28,7 @@ const pages = {files: {end: '', figures: '#figures', cnt: 5}, money: {end: '#mon
 const settled = (page, {figures, cnt}) => page.waitForFunction((id, n) => document.querySelectorAll(id + ' dd').length === n, {}, figures, cnt);
 
 /** Colours, names, order, roles: whatever axe-core knows to be wrong, and nothing wider than the window. */
-const looks = async (page, name, scheme, width) => {
+const looks = async (page, url, name, scheme, width) => {
   await page.setViewport({width, height: width < 600 ? 780 : 1080});
   await page.emulateMediaFeatures([{name: 'prefers-color-scheme', value: scheme}]);
   await page.goto('about:blank');
@@ -146,7 +146,7 @@ const tables = async (page) => {
 };
 
 /** More tabs than a browser has connections to one server; and the first of them catches up when it is shown again. */
-const tabs = async (browser, first) => {
+const tabs = async (browser, first, url) => {
   const show = async (tab) => {
     tab.setDefaultTimeout(patience);
     const listens = tab.waitForResponse((answer) => answer.url().endsWith('/live'));
@@ -170,26 +170,33 @@ const tabs = async (browser, first) => {
   console.log('ok the tab in sight follows the log, and a hidden one catches up');
 };
 
+const visit = async (browser, url, name) => {
+  const page = await browser.newPage(), wrong = [];
+  page.setDefaultTimeout(patience);
+  page.on('pageerror', (error) => wrong.push(error.message));
+  page.on('console', (said) => { if (said.type() === 'error') wrong.push(said.text()); });
+  page.on('request', (request) => { if (!request.url().startsWith(new URL(url).origin) && !/^(data|file):/.test(request.url())) wrong.push('asks ' + request.url()); });
+  if (name === 'tabs') {
+    await tabs(browser, page, url);
+  } else {
+    await looks(page, url, name, 'light', 360);
+    await looks(page, url, name, 'dark', 1920);
+    await keyboard(page, name);
+  }
+  if (name === 'money') await payments(page);
+  if (name === 'computing') await workloads(page);
+  if (name === 'log') await tables(page);
+  assert.deepEqual(wrong, []);
+  console.log('ok no error, no other host');
+  await page.close();
+};
+
 (async () => {
+  assert.ok(visits.length > 0 && visits.length % 2 === 0, 'expected pairs of URL and page');
   const profile = fs.mkdtempSync(path.join(os.tmpdir(), 'dsdn-browser-'));
   const browser = await open(profile);
   try {
-    const page = await browser.newPage(), wrong = [];
-    page.setDefaultTimeout(patience);
-    page.on('pageerror', (error) => wrong.push(error.message));
-    page.on('console', (said) => { if (said.type() === 'error') wrong.push(said.text()); });
-    page.on('request', (request) => { if (!request.url().startsWith(new URL(url).origin) && !/^(data|file):/.test(request.url())) wrong.push('asks ' + request.url()); });
-    for (const name of Object.keys(pages).filter((one) => which === 'all' || which === one)) {
-      await looks(page, name, 'light', 360);
-      await looks(page, name, 'dark', 1920);
-      await keyboard(page, name);
-    }
-    if (which === 'all' || which === 'money') await payments(page);
-    if (which === 'all' || which === 'computing') await workloads(page);
-    if (which === 'log') await tables(page);
-    if (which === 'tabs') await tabs(browser, page);
-    assert.deepEqual(wrong, []);
-    console.log('ok no error, no other host');
+    for (let i = 0; i < visits.length; i += 2) await visit(browser, visits[i], visits[i + 1]);
   } finally {
     await browser.close();
     await fs.promises.rm(profile, {recursive: true, force: true, maxRetries: 10}); // the browser's child processes may still write there

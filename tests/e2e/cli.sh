@@ -4,6 +4,11 @@
 failed=0
 patience=${DSDN_PATIENCE:-120} # seconds for what must come: only a test that fails waits for so long, however busy the machine is
 
+# For DSDN_PARAMETERS in tests that kill nodes.  Receipts on a devnet challenge a node every few seconds, and with the default of a minute
+# a slow machine would get the node slashed before it is restarted.
+# shellcheck disable=SC2034
+no_missed_challenges=answer_ms=3600000
+
 fail() {
     echo "FAIL: $*"
     failed=1
@@ -67,11 +72,30 @@ fetch() (
     host=${url%%/*}
     exec 2>/dev/null {socket}<>"/dev/tcp/${host%:*}/${host##*:}" || exit 1
     printf 'GET %s HTTP/1.0\r\nHost: %s\r\n\r\n' "${url#"$host"}" "$host" >&$socket || exit 1
-    read -rt "$patience" -N $((1 << 24)) response <&$socket
+    read -rt "$patience" -N 1 first <&$socket || exit 1 # with a timeout, `read` makes several system calls for each byte
+    read -rN $((1 << 24)) response <&$socket
+    response=$first$response
     head=${response%%$'\r\n\r\n'*}
     [[ $head = HTTP/* && ($1 != -f || $head = HTTP/1.?\ 2*) ]] || exit 1
     printf %s "${response:${#head}+4}"
 )
+
+# expect_json WHAT FILE: the file must hold JSON.  check_json checks all such files in one process, because starting jq is slow.
+json_cnt=0
+expect_json() {
+    { echo "$1" && cat "$2"; } >"$work/json.$((json_cnt += 1))"
+}
+check_json() {
+    python3 - "$work"/json.* <<'END' || fail "not JSON"
+import json, sys
+for path in sys.argv[1:]:
+    what, _, body = open(path, 'rb').read().partition(b'\n')
+    try:
+        json.loads(body)
+    except ValueError as error:
+        sys.exit(f'{what}: {error}: {body[:300]}')
+END
+}
 
 # call METHOD PARAMS: the answer of the devnet at $url to its admin.
 call() {

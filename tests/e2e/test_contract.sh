@@ -135,7 +135,7 @@ while read -r method path envelope; do
     path=${path/'{part}'/style.css}
     [[ $path != /checkpoints/* ]] || continue # this network is too young to have one: test_join.sh
     ask "${method^^}" "${path/'{hash}'/abc123}" "$body"
-    if jq -e '.code' answer >/dev/null 2>&1; then
+    if file_has '"code"' answer && jq -e '.code' answer >/dev/null 2>&1; then
         case "$code $path" in
         "404 /event/"* | "404 /receipt/"* | "404 /lease/"* | "404 /fallback/proof" | "400 /scheduler/config" | "400 /bundles") ;;
         *) fail "$method $path: $code $(cat answer)" ;;
@@ -149,6 +149,7 @@ while read -r method path envelope; do
 done < <(jq -r '.paths | to_entries[] | .key as $path | .value | to_entries[]
                 | [.key, $path, (.value.responses | tojson | contains("schemas/Answer"))] | join(" ")' openapi)
 # Asked wrongly, with text that would like to be more than text: the answer says so, as JSON, and the text stays what it is.
+jq -r '.paths | to_entries[] | .key as $path | .value | keys[] | "\(.) \($path)"' openapi >described
 markup='%3Cimg%20src=x%3E%22%0d%0aX-More:%201'
 while read -r method path; do
     body=
@@ -160,16 +161,18 @@ while read -r method path; do
     esac
     path=${path/'{address}'/$zero}
     ask "${method^^}" "${path/'{'*([a-z])'}'/$markup}" "$body"
-    [[ $code == 40[04] ]] && grep -q '"code":"' answer && jq . answer >/dev/null && grep -qi '^content-type: application/json' head &&
+    [[ $code == 40[04] ]] && grep -q '"code":"' answer && grep -qi '^content-type: application/json' head &&
         ! grep -qi '^x-more:' head || fail "$method $path, asked wrongly: $code $(head -c 300 answer)"
-done < <(jq -r '.paths | to_entries[] | .key as $path | .value | keys[] | "\(.) \($path)"' openapi)
+    expect_json "$method $path, asked wrongly" answer
+done <described
+check_json
 # What the owner's table of endpoints has is described.
 for route in post:/register get:/nodes 'get:/node/{id}' 'get:/node/{id}/stats' 'post:/node/{id}/stats' \
     'get:/placement/{hash}' post:/schedule post:/scheduler/config post:/object/register 'get:/object/{hash}' \
     post:/replica/mark_missing post:/replica/mark_healed post:/da/post get:/da/metrics get:/da/routing \
     get:/fallback/status get:/fallback/pending post:/fallback/reconcile get:/fallback/consistency get:/health get:/ready \
     get:/system/info; do
-    jq -e --arg path "${route#*:}" --arg method "${route%%:*}" '.paths[$path][$method]' openapi >/dev/null || fail "no $route"
+    grep -qxF "${route/:/ }" described || fail "no $route"
 done
 ask POST /register '{"id":"node-1"}'
 [ "$code" = 400 ] && grep -q MALFORMED answer || fail "half a registration: $code $(cat answer)"

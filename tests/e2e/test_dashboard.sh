@@ -6,18 +6,18 @@ set -u
 . "$(dirname "$0")/cli.sh"
 bin=$(realpath "$1") tests=$(realpath "$(dirname "$0")/..")
 work=$(in_memory)
-server='' feed=''
-trap 'clean_up $server $feed' EXIT
+servers=() feed=''
+trap 'clean_up "${servers[@]}" $feed' EXIT
 cd "$work" || exit 1
 export HOME=$work TMPDIR=$work
 unset DSDN_COORDINATOR_URL DSDN_ENV_FILE DSDN_KEY DA_AUTH_TOKEN
 
 # serve PROGRAM ARGUMENTS...: until it has said where it answers.
 serve() {
-    [ -z "$server" ] || { kill "$server" && wait "$server" || fail "the server ended with $?"; }
-    : >line
-    "$bin/$1" "${@:2}" >line 2>err </dev/null &
+    rm -f line
+    "$bin/$1" "${@:2}" >line 2>>servers.log </dev/null &
     server=$!
+    servers+=("$server")
     wait_line line
     url=$(text listening line)
 }
@@ -67,7 +67,8 @@ jq -e ".spans[-1].last == $newest" out >/dev/null || fail "the course does not l
 # ---- money: what `--receipts` says, and from a node to its receipts and their events
 "$bin/dsdn-replay" generate --seed 1 --events 30000 --events-per-batch 100 --families node,chunk,paid --protocol 2.0.0 -o paid.dsdn >/dev/null
 serve dsdn-replay serve paid.dsdn --listen 127.0.0.1:0
-get 200 '/money?at=299'
+paid=$url
+get 200 '/money?at=299' # also makes it read the whole log before the page is opened
 "$bin/dsdn-replay" paid.dsdn --to seq:299 --receipts --json | jq -c '.receipts | [.paid, .given_back, .owed_after.units]' >sums
 jq -c '.state | [(.all.paid, .all.given_back | {count, units}), .supply.receipts]' out | cmp -s - sums || fail "not $(cat sums): $(head -c 900 out)"
 jq -e '.state | .supply.adds_up and .paid_work and (.leases.list | length) > 0 and .all.earned == .nodes.earned' out >/dev/null || fail "money: $(head -c 900 out)"
@@ -100,6 +101,7 @@ jq -e '. == {name: "dsdn", time_unit: null, pages: ["storage", "money", "computi
 bench_file 16000 >bench.bin
 succeeds "$bin/dsdn-replay" import bench.bin --events-per-batch 1 -o neutral.dsdn
 serve dsdn-replay serve neutral.dsdn --listen 127.0.0.1:0
+neutral=$url
 get 200 '/tables?at=16030'
 jq -e '.state | .refused.count == 1 and .table.name == "neutral.node" and .table.count == 30' out >/dev/null || fail "tables: $(head -c 900 out)"
 jq -c '.state.table.list[].row' out >rows
@@ -162,16 +164,9 @@ jq -e . out >/dev/null || fail "the coordinator does not answer"
 # ---- the page
 if [ ! -d "$tests/browser/node_modules" ] || ! command -v "${CHROMIUM:-chromium}" >/dev/null; then
     echo "no browser, or not what it needs (scripts/packages test): the page was not opened"
-    exit $failed
+else
+    succeeds node "$tests/browser/dashboard.js" "$paid/" money "$paid/" computing "$neutral/" log "$url/" files "$url/" tabs
 fi
-succeeds node "$tests/browser/dashboard.js" "$url/" files
-succeeds node "$tests/browser/dashboard.js" "$url/" tabs
-kill $feed
-serve dsdn-replay serve paid.dsdn --listen 127.0.0.1:0
-get 200 '/money?at=299' # or the page may show a part of the log
-succeeds node "$tests/browser/dashboard.js" "$url/" money
-succeeds node "$tests/browser/dashboard.js" "$url/" computing
-serve dsdn-replay serve neutral.dsdn --listen 127.0.0.1:0
-get 200 '/tables?at=16030'
-succeeds node "$tests/browser/dashboard.js" "$url/" log
+kill $feed 2>/dev/null
+for server in "${servers[@]}"; do kill "$server" && wait "$server" || fail "a server ended with $?: $(tail -3 servers.log)"; done
 exit $failed

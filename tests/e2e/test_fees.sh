@@ -58,6 +58,7 @@ until_says ":" stream
 sign third 1 10
 post 202 third
 until_says "tx_dropped" stream
+until_says '"reason":' stream
 [ "$(grep -c '"reason":"REPLACED"' stream)" = 1 ] || fail "one replacement is not one report: $(cat stream)"
 kill -9 $coordinator
 wait $coordinator $listener 2>/dev/null

@@ -28,7 +28,7 @@ machine() { # machine HOME: another one with the same key
     mkdir "$1" && cp -p "$DSDN_HOME"/{key,network,genesis.json} "$1"
 }
 
-DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="rent_grace_ms=0 rent_look_ms=1000" "$run" start >out 2>err || { cat err; exit 1; }
+DSDN_NODE_COMPUTE=1 DSDN_PARAMETERS="$no_missed_challenges rent_grace_ms=0 rent_look_ms=1000" "$run" start >out 2>err || { cat err; exit 1; }
 machine second
 
 # ---- rent: in its last week every command warns, however quiet

@@ -11,7 +11,7 @@ bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
 work=$(in_memory)
 export LC_ALL=C DSDN_PORTS=$port_range DSDN_DEV=$work/network DSDN_BIN=$bin DSDN_HOME=$work/network/user PATH=$bin:$PATH
-export DSDN_PARAMETERS=answer_ms=3600000 # a killed node must not lose a replica by missing a challenge, however slow this machine is
+export DSDN_PARAMETERS=$no_missed_challenges
 trap '"$run" stop; rm -rf "$work"' EXIT
 cd "$work" || exit 1
 

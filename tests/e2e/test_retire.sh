@@ -59,7 +59,7 @@ install -d -m 700 user operator
 install -D "$bin/dsdn-node" installed/dsdn-node
 succeeds dsdn-coordinator init --network test --key key --da "$da" --chain-id devnet-1 --token-file token.read --feature-level 2 \
     --account "$(dsdn key user/key)=100000" --account "$(dsdn key operator/key)=100000" \
-    --parameter challenge_ms=3600000 --parameter challenge_max_ms=3600000 -o genesis.json
+    --parameter challenge_ms=3600000 --parameter challenge_max_ms=3600000 --parameter "$no_missed_challenges" -o genesis.json
 dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 50 --idle 500 \
     --listen 127.0.0.1:0 >line 2>coordinator.log </dev/null &
 pid[coordinator]=$!

@@ -54,7 +54,7 @@ asks() {
     [ "$got" = "$4" ] || fail "$2 $1$3: $got, not $4 ($(head -c 300 answer))"
     says "$5" answer
     type=$(grep -i '^content-type:' head)
-    [[ $type != *json* ]] || jq . answer >/dev/null 2>&1 || fail "$2 $1$3: no JSON: $(head -c 300 answer)"
+    [[ $type != *json* ]] || expect_json "$2 $1$3" answer
     [[ $type != *html* ]] || [ "$got" = 200 ] || fail "$2 $1$3: an error as a page, which could have anybody's text"
     ! grep -qi '^x-more:' head || fail "$2 $1$3: a header that the question wrote"
     asked[$1 $3]=1
@@ -148,4 +148,5 @@ curl "${questions[@]:1}" >statuses
 [ "$(tail -n +61 statuses | grep -cE '^429 [0-9]+$')" = 7 ] || fail "not refused: $(paste -s statuses)"
 asks gateway GET /ready 200 '"ready":true' --interface 127.0.0.2
 asks gateway GET "/lease/$zero" 404 LEASE_UNKNOWN # another address
+check_json
 exit $failed
