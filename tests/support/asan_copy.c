@@ -63,10 +63,10 @@ void *__wrap___asan_memcpy(void *to, const void *from, size_t len)
 void *__wrap___asan_memset(void *to, int value, size_t len)
 {
     if (!len || len > ASAN_COPY_MAX || !addressable(to, len)) return __real___asan_memset(to, value, len);
-    uint64_t word = (uint8_t)value * UINT64_C(0x0101010101010101);
-    const uint64_t block[2] = {word, word};
+    uint8_t block[16];
+    __builtin_memset(block, value, sizeof block);
     if (len <= 16) {
-        copy(to, (const uint8_t *)block, len);
+        copy(to, block, len);
         return to;
     }
     for (size_t i = 0; i + 16 < len; i += 16) __builtin_memcpy((uint8_t *)to + i, block, 16);
