@@ -88,7 +88,7 @@ void node_health(void *self, struct health *h, bool reading)
         health_because(h, "RUNS_TWICE",
                        "stop the process with the older disk, then restart the other; a second node needs its own `init`",
                        "another process is running with this node's key, and the two report different disks");
-    else
+    else if (!p->relays.blocked.on) /* that puts the stake at risk, and a censor can also have caused the status */
         judge_row(h, p);
     const struct dsdn_trouble *blocked = p->relays.blocked.on ? &p->relays.blocked : post_blocked(&p->host.post, clock_ticks());
     if (blocked && !h->code)

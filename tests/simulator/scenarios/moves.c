@@ -341,7 +341,7 @@ static bool no_deadline_missed(const struct daemon *d)
 
 /* The sequencer quarantines the only holder of some files, and accepts its transactions without ever including one, also from
  * validators.  The node's key has no tokens.  It must prove every replica in time by free forced inclusion. */
-static void censor_only_holder(uint64_t seed, void (*check)(const struct daemon *node))
+static void censor_only_holder(uint64_t seed, void (*meanwhile)(const struct daemon *node))
 {
     for (uint32_t i = 0; i < CENSORED_FILES; i++) {
         struct test_file file = {.seed = seed + i, .size = 2000, .copies = 1};
@@ -361,6 +361,7 @@ static void censor_only_holder(uint64_t seed, void (*check)(const struct daemon 
         daemon_start(censored);
     }
     for (int i = 0; i < 2; i++) node_add();
+    if (meanwhile) meanwhile(d);
 
     SIM_AWAIT(node_of(d)->prove_until, 3 * HOUR);
     sim_set_idle(MINUTE);
@@ -368,7 +369,8 @@ static void censor_only_holder(uint64_t seed, void (*check)(const struct daemon 
     sim_set_idle(SECOND);
     SIM_CHECK(!daemon_host(d)->post.away_ms && daemon_host(d)->post.direct, "the node was not censored");
     SIM_CHECK(!lost_chunks() && all_staying(), "a chunk is lost");
-    if (check) check(d);
+    SIM_CHECK(dsdn_stake_of(state(), d->key.public_key, network.operator->key.public_key, DSDN_NODE_ROLE_STORAGE) == NODE_STAKE,
+              "the node lost stake");
     process_kill(dropping);
     network_end();
 }
@@ -380,28 +382,42 @@ SCENARIO(moves_censored, 1)
     censor_only_holder(seed, NULL);
 }
 
-static uint32_t withheld, relayed;
+static uint32_t withheld, relayed, own_posts;
+
+static bool has_node_blob(const struct dsdn_view *blobs, uint32_t cnt)
+{
+    struct dsdn_bundle b;
+    for (uint32_t i = 0; i < cnt; i++)
+        if (!dsdn_direct_decode(blobs[i].bytes, blobs[i].len, network.genesis, &b, NULL) &&
+            dsdn_equal32(b.author, network.nodes[0]->key.public_key))
+            return true;
+    return false;
+}
 
 /* The node's account is empty.  The first validator accepts requests to relay, and none of its posts ever arrives. */
 static void post_without_funds(struct machine *from, const struct dsdn_view *blobs, uint32_t cnt, struct celestia_fate *fate)
 {
-    bool nodes = false;
-    for (uint32_t i = 0; i < cnt; i++) {
-        struct dsdn_bundle b;
-        nodes |= !dsdn_direct_decode(blobs[i].bytes, blobs[i].len, network.genesis, &b, NULL) &&
-                 dsdn_equal32(b.author, network.nodes[0]->key.public_key);
-    }
+    bool nodes = has_node_blob(blobs, cnt);
     fate->refused = from == network.nodes[0]->machine;
     fate->lost = from == network.validators[0]->machine;
     withheld += nodes && fate->lost;
     relayed += nodes && !fate->lost && !fate->refused;
 }
 
-static void check_relayed(const struct daemon *node)
+static bool cannot_submit(const struct daemon *node)
 {
-    SIM_CHECK(withheld && relayed, "%u posts were withheld, and %u relayed", withheld, relayed);
-    SIM_CHECK(dsdn_stake_of(state(), node->key.public_key, network.operator->key.public_key, DSDN_NODE_ROLE_STORAGE) == NODE_STAKE,
-              "the node lost stake");
+    const char *code = daemon_host(node)->health.code;
+    return code && strcmp(code, "CANNOT_SUBMIT") == 0;
+}
+
+/* The honest validator is away at first. */
+static void await_relay(const struct daemon *node)
+{
+    daemon_stop(network.validators[1]);
+    SIM_AWAIT(withheld, HOUR);
+    SIM_AWAIT(cannot_submit(node), 10 * MINUTE);
+    daemon_start(network.validators[1]);
+    SIM_AWAIT(relayed && !cannot_submit(node), 10 * MINUTE);
 }
 
 SCENARIO(moves_relayed, 1)
@@ -410,7 +426,31 @@ SCENARIO(moves_relayed, 1)
     network_start();
     withheld = relayed = 0;
     celestia.on_post = post_without_funds;
-    censor_only_holder(seed, check_relayed);
+    censor_only_holder(seed, await_relay);
+}
+
+static void await_spent_budget(const struct daemon *node)
+{
+    SIM_AWAIT(relayed, HOUR);
+    SIM_CHECK(own_posts == 1 && daemon_host(node)->post.direct == 1, "the node paid for %u posts", own_posts);
+}
+
+static void count_posts(struct machine *from, const struct dsdn_view *blobs, uint32_t cnt, struct celestia_fate *fate)
+{
+    (void)fate;
+    own_posts += from == network.nodes[0]->machine;
+    relayed += from == network.validators[0]->machine && has_node_blob(blobs, cnt);
+}
+
+/* The node has funds, and may spend one unit a day. */
+SCENARIO(moves_over_budget, 1)
+{
+    network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 1, .validators = 1, .parameters = "abandon_ms=3600000"});
+    network_start();
+    network.nodes[0]->options.node.post_budget = 1;
+    own_posts = relayed = 0;
+    celestia.on_post = count_posts;
+    censor_only_holder(seed, await_spent_budget);
 }
 
 SCENARIO(moves_second_operator, 1)
