@@ -4,7 +4,7 @@
 #include "roles/registry/absence.h"
 #include "roles/registry/effects.h"
 #include "roles/registry/queries.h"
-#include "roles/storage/copies.h"
+#include "roles/storage/effects.h"
 #include "roles/work/effects.h"
 #include "statemachine/clock.h"
 #include "statemachine/group.h"
@@ -80,8 +80,9 @@ static uint64_t absent_from(const struct dsdn_state *s, const struct dsdn_row_no
 static bool sweep_replica(struct dsdn_context *c, const struct dsdn_replica_rows *at)
 {
     const struct dsdn_row_replica *r = dsdn_replica_at(c->state, at->replica);
-    if (absent_from(c->state, dsdn_node_at(c->state, at->node)) <= dsdn_clock(c)) dsdn_replica_edit(c->state, at->replica)->seniority = 0;
-    if (r->state == DSDN_REPLICA_ASSIGNED || (r->state == DSDN_REPLICA_SUSPECT && dsdn_copies_spare(c->state, at->chunk, at->replica))) {
+    bool absent = absent_from(c->state, dsdn_node_at(c->state, at->node)) <= dsdn_clock(c);
+    if (dsdn_copies_sweep(c, at, absent)) return false;
+    if (r->state == DSDN_REPLICA_ASSIGNED) {
         dsdn_replica_close(c, at);
         return false;
     }

@@ -179,6 +179,15 @@ void dsdn_copies_trim(struct dsdn_context *c, uint32_t chunk)
     if (k->suspects_cnt) trim_suspects(c, chunk, dsdn_copies_staying(s, chunk) >= wanted(s, chunk));
 }
 
+bool dsdn_copies_sweep(struct dsdn_context *c, const struct dsdn_replica_rows *rows, bool absent)
+{
+    struct dsdn_state *s = c->state;
+    if (absent) dsdn_replica_edit(s, rows->replica)->seniority = 0;
+    if (dsdn_replica_at(s, rows->replica)->state != DSDN_REPLICA_SUSPECT || !dsdn_copies_spare(s, rows->chunk, rows->replica)) return false;
+    dsdn_replica_close(c, rows);
+    return true;
+}
+
 dsdn_outcome dsdn_copies_remove(struct dsdn_context *c, const struct dsdn_replica_rows *rows, uint8_t reason)
 {
     const struct dsdn_state *s = c->state;

@@ -21,6 +21,10 @@ void dsdn_replica_lose(struct dsdn_context *c, const struct dsdn_replica_rows *r
  * have room for a suspect. */
 void dsdn_replica_set_aside(struct dsdn_context *c, const struct dsdn_replica_rows *rows);
 
+/* dsdn_copies_sweep ends the protection of a replica if its node is absent.  It then closes a suspect one that its chunk does not
+ * need, and returns whether it did. */
+bool dsdn_copies_sweep(struct dsdn_context *c, const struct dsdn_replica_rows *rows, bool absent);
+
 /* dsdn_replica_challenge gives a live replica answer_ms to prove the block that `seed` selects.  It replaces an open
  * challenge, and is free of charge and of limits.  Needs room for 1 deadline. */
 void dsdn_replica_challenge(struct dsdn_context *c, const struct dsdn_replica_rows *rows, const uint8_t seed[32]);
