@@ -100,7 +100,7 @@ static bool is_v3(const char *name)
                                         "STRIPE_SHAPE", "STRIPE_MISMATCH", "PIECE_NOT_LOST", "RENT_POOLED", "RECEIPT_PENDING",
                                         "RECEIPT_EARLY", "RECEIPT_UNPROVEN", "OUT_OF_GAS", "FEE_TOO_LOW", "FEE_MISPLACED",
                                         "ring_salt", "retire_end", "abandon_end", "lease_review", "pot_draw", "pot_challenge",
-                                        "work_draw", "seals_due"};
+                                        "absence_end", "seals_due"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         if (strcmp(names[i], name) == 0) return true;
     return false;

@@ -3,7 +3,7 @@
 # Of the network it has only the list of events.
 set(twin ${PROJECT_SOURCE_DIR}/roles/events.c facts.c said.c twin.c system.c committee.c node.c chunk.c
          place.c replica.c chain.c rent.c receipt.c work.c ceremony.c dispute.c game.c
-         notice.c gas.c spread.c leaving.c lease.c pot.c crew.c migrate.c)
+         notice.c gas.c spread.c leaving.c seniority.c lease.c pot.c crew.c migrate.c)
 add_library(twin STATIC ${twin})
 target_link_libraries(twin PUBLIC dsdn_log)
 target_sources(test_twin PRIVATE player.c invariants.c invariants_v3.c shrink.c wild.c wild_events.c

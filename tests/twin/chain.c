@@ -362,18 +362,19 @@ void unbonding_end(struct twin *t, const uint8_t *subject)
     } else if (game_against(t, subject, subject + 32) || pledges_of(t, subject)) {
         saw(t, game_against(t, subject, subject + 32) ? STAKE_HELD : HELD_FOR_PLEDGE);
         delay = "turn_ms";
-    } else if (node && same(get_bytes(node, "operator"), subject + 32) && get(node, "held_until") > clock_now(t) &&
-               holds_replicas(t, node)) {
-        saw(t, HELD_FOR_REPLICAS);
-        delay = "leave_ms";
     }
-    if (delay) {
+    uint64_t paid = delay ? 0 : get(entry, "amount");
+    if (!delay && node && get(node, "liable_cnt") && same(get_bytes(node, "operator"), subject + 32)) {
+        paid = smaller(paid, minus(slashable(t, node), reserve_of(t, node)));
+        if (paid < get(entry, "amount")) delay = "leave_ms";
+        if (delay) saw(t, paid ? PAID_BUT_RESERVE : HELD_FOR_REPLICAS);
+    }
+    if (paid || !delay) more(account_of(t, subject + 32), "balance", paid);
+    less(entry, "amount", paid);
+    if (delay)
         deadline_set(t, CLOCK_OBJECTION, clock_after(t, delay), UNBONDING_END, subject, 72);
-        return;
-    }
-    struct fact *account = account_of(t, subject + 32);
-    set(account, "balance", get(account, "balance") + get(entry, "amount"));
-    facts_drop(&t->facts, "unbonding", entry);
+    else
+        facts_drop(&t->facts, "unbonding", entry);
 }
 
 /* ---- validators ---- */
@@ -438,7 +439,7 @@ static void name_time(struct accusation *a, uint64_t time)
     name(a, le, 8);
 }
 
-static uint64_t heard_of(struct twin *t, const struct fact *node)
+uint64_t heard_of(struct twin *t, const struct fact *node)
 {
     uint64_t seen = get(node, "last_seen_ms"), since = get(node, "status_ms");
     uint64_t heard = seen > since ? seen : since, resumed = get(head(t), "resumed_ms");

@@ -17,6 +17,7 @@ void settle(struct twin *t)
     struct fact_table *objects = facts_table(&t->facts, "object"), *chunks = facts_table(&t->facts, "chunk");
     struct fact_table *nodes = facts_table(&t->facts, "node"), *zones = facts_table(&t->facts, "zone");
     const struct fact_table *replicas = facts_table(&t->facts, "replica");
+    bool liability = v3(t);
     for (uint32_t i = 0; i < objects->cnt; i++) set(objects->rows[i], "declared_cnt", 0);
     for (uint32_t i = 0; i < chunks->cnt; i++) {
         struct fact *chunk = chunks->rows[i], *object = object_of(t, get_bytes(chunk, "object"));
@@ -30,6 +31,7 @@ void settle(struct twin *t)
     for (uint32_t i = 0; i < nodes->cnt; i++) {
         set(nodes->rows[i], "replica_cnt", 0);
         set(nodes->rows[i], "used_bytes", 0);
+        if (liability) set(nodes->rows[i], "liable_cnt", 0);
     }
     for (uint32_t i = 0; i < replicas->cnt; i++) {
         const struct fact *replica = replicas->rows[i];
@@ -38,6 +40,7 @@ void settle(struct twin *t)
         set_append(chunk, state == SUSPECT ? "suspects" : "holders", node->key.bytes);
         if (state == LIVE) set(chunk, "live_cnt", get(chunk, "live_cnt") + 1);
         if (get(replica, "leaving")) more(chunk, "leaving_cnt", 1);
+        if (liability && is_liable(replica)) more(node, "liable_cnt", 1);
         set(node, "replica_cnt", get(node, "replica_cnt") + 1);
         set(node, "used_bytes", get(node, "used_bytes") + get(chunk, "size"));
     }
@@ -247,7 +250,7 @@ static verdict place_free_v2(struct twin *t, const struct fact *object, const st
     if (facts_find(&t->facts, "chunk", &id)) return CONFLICT;
     verdict v = v3(t) && count(t, "ec") ? stripe_check(t, object, ec) : OK;
     if (!v) v = rent_lasts(t, number(t, "size"), 1, get(object, "rf"));
-    if (!v) v = pay(t, 2 + get(object, "rf"));
+    if (!v) v = declaration_paid(t, get(object, "rf"));
     if (v) return v;
     if (old && is_held(t, old)) saw(t, OLD_LIFE_HELD);
     if (old && !is_held(t, old)) chunk_goes(t, old);

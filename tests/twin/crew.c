@@ -2,6 +2,7 @@
 #include "tests/twin/rules_v3.h"
 
 enum { ASSIGNED_TO_NODE = 1, WEB_ASSEMBLY = 1, VIRTUAL_MACHINE };
+enum { DEMOTED_BYTES = 192 };
 
 static const char *const awaited_columns[] = {"awaited1", "awaited2"};
 
@@ -17,22 +18,24 @@ static uint64_t needed(const struct fact *workload)
 
 /* ---- the draw ---- */
 
-void await_seed(struct twin *t, struct fact *workload)
+void demote(struct twin *t, struct fact *workload, const uint8_t *node)
 {
-    set(workload, "submitted_ms", t->now);
-    deadline_set(t, CLOCK_OBJECTION, later(clock_now(t), 1), WORK_DRAW, workload->key.bytes, 32);
+    uint8_t ids[DEMOTED_BYTES];
+    uint32_t len = get_len(workload, "demoted");
+    if (len == DEMOTED_BYTES) {
+        saw(t, DEMOTIONS_FULL);
+        return;
+    }
+    memcpy(ids, get_bytes(workload, "demoted"), len);
+    memcpy(ids + len, node, 32);
+    put_bytes(workload, "demoted", ids, len + 32);
 }
 
-void work_draw(struct twin *t, const uint8_t *subject)
+static uint64_t demotions(const struct fact *workload, const struct fact *node)
 {
-    struct fact *workload = facts_by_id(&t->facts, "workload", subject);
-    uint8_t text[32 + 32 + 8], seed[32];
-    if (!workload || !is_zero(get_bytes(workload, "seed"))) return;
-    memcpy(text, subject, 32);
-    memcpy(text + 32, t->origin.hash, 32);
-    dsdn_store64(text + 64, get(head(t), "has_primary") ? 0 : t->now);
-    dsdn_tagged("dsdn/work-seed/3", text, sizeof text, seed);
-    put_bytes(workload, "seed", seed, 32);
+    uint64_t n = 0;
+    for (uint32_t at = 0; at < get_len(workload, "demoted"); at += 32) n += same(get_bytes(workload, "demoted") + at, node->key.bytes);
+    return n;
 }
 
 static bool have_same_owner(struct twin *t, const uint8_t *a, const uint8_t *b)
@@ -44,6 +47,7 @@ static bool is_candidate(struct twin *t, const struct fact *node, const struct f
 {
     const struct fact *worker = facts_by_id(&t->facts, "worker", node->key.bytes);
     if (larger(get(worker, "joined_ms"), get(node, "status_ms")) > get(workload, "submitted_ms")) return false;
+    if (get(node, "unplaced")) return false;
     if (get(workload, "cpu") > get(worker, "cpu") || get(workload, "memory_mb") > get(worker, "memory_mb") ||
         get(workload, "gpu") > get(worker, "gpu") || get(workload, "disk_gb") > get(node, "capacity_gb"))
         return false;
@@ -66,12 +70,13 @@ static bool meet(struct twin *t, const struct fact *node, const struct fact *wor
 }
 
 /* Rank, ticket and node ID, so that candidates are in the order of these bytes. */
-static struct key order_of(const struct fact *node, const struct fact *workload, const uint8_t r[32])
+static struct key order_of(const struct fact *node, const struct fact *workload)
 {
-    struct key text = key_pair(r, node->key.bytes), order = {.len = 0};
+    struct key text = key_pair(workload->key.bytes, node->key.bytes), order = {.len = 0};
     uint8_t ticket[32];
+    key_bytes(&text, get_bytes(node, "salt"), 32);
     dsdn_tagged("dsdn/work-ticket/3", text.bytes, text.len, ticket);
-    key_number(&order, same(node->key.bytes, get_bytes(workload, "declined")), 1);
+    key_number(&order, demotions(workload, node), 1);
     key_bytes(&order, ticket, 8);
     key_bytes(&order, node->key.bytes, 32);
     return order;
@@ -79,14 +84,9 @@ static struct key order_of(const struct fact *node, const struct fact *workload,
 
 uint32_t crew_of(struct twin *t, const struct fact *workload, const struct fact *crew[3])
 {
-    struct key text = key_of(get_bytes(workload, "seed"), 32);
-    uint8_t r[32];
     uint32_t n = 0;
-    if (is_zero(text.bytes)) return 0;
-    key_number(&text, get(workload, "tries"), 1);
-    dsdn_tagged("dsdn/work-try/3", text.bytes, text.len, r);
     met_cnt = 0;
-    first_worker(t, dsdn_load64_be(r), meet, workload);
+    first_worker(t, dsdn_load64_be(workload->key.bytes), meet, workload);
     for (; n < get(workload, "replicas"); n++) {
         struct key first = {.len = 0};
         for (uint32_t i = 0; i < met_cnt; i++) {
@@ -94,7 +94,7 @@ uint32_t crew_of(struct twin *t, const struct fact *workload, const struct fact 
             for (uint32_t k = 0; k < n; k++)
                 eligible &= !have_same_owner(t, get_bytes(met[i], "operator"), get_bytes(crew[k], "operator"));
             if (!eligible) continue;
-            struct key order = order_of(met[i], workload, r);
+            struct key order = order_of(met[i], workload);
             if (first.len == 0 || memcmp(order.bytes, first.bytes, order.len) < 0) first = order, crew[n] = met[i];
         }
         if (first.len == 0) break;
@@ -123,7 +123,7 @@ void mark_silent(struct twin *t, struct fact *workload)
 {
     const uint8_t *node = get_bytes(workload, "node");
     if (has_crew(t, workload))
-        put_bytes(workload, "declined", node, 32);
+        demote(t, workload, node);
     else if (length_of(workload) >= setting(t, "answer_ms") / 30)
         set(facts_by_id(&t->facts, "worker", node), "behind_ms", later(t->now, setting(t, "answer_ms")));
 }
@@ -133,6 +133,7 @@ void crew_assigned(struct twin *t, struct fact *workload)
     const struct fact *crew[3];
     uint32_t n = crew_of(t, workload, crew);
     for (uint32_t i = 1; i < n; i++) put_bytes(workload, awaited_columns[i - 1], crew[i]->key.bytes, 32);
+    if (get_len(workload, "demoted")) saw(t, demotions(workload, crew[n - 1]) ? DEMOTED_DRAWN : DEMOTED_PASSED_OVER);
     deadline_set(t, CLOCK_OBJECTION, seals_due_at(workload), SEALS_DUE, workload->key.bytes, 32);
 }
 
@@ -177,7 +178,7 @@ static bool can_agree(const struct fact *workload)
 void crew_member_declines(struct twin *t, struct fact *workload)
 {
     bool first = same(t->author, get_bytes(workload, "node"));
-    put_bytes(workload, "declined", t->author, 32);
+    demote(t, workload, t->author);
     if (!first) release(workload, t->author);
     if (!first) saw(t, SEAT_DECLINED);
     if (first || !can_agree(workload)) try_again(t, workload);
@@ -189,7 +190,7 @@ void seals_due(struct twin *t, const uint8_t *subject)
     uint8_t nodes[2][32];
     if (!workload || get(workload, "state") != ASSIGNED_TO_NODE) return;
     for (uint32_t i = 0, n = awaited(workload, nodes); i < n; i++) {
-        put_bytes(workload, "declined", nodes[i], 32);
+        demote(t, workload, nodes[i]);
         release(workload, nodes[i]);
         saw(t, SEAL_MISSED);
     }

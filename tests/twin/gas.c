@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 enum { BUNDLE_GAS = 21000 + 16 * 120, BYTE_GAS = 16, DAY_MS = 86400000 };
+enum { PROOF_GAS = 14000, QUOTA = 288, QUOTA_STEP_MS = 300000 };
 
 static const char *const answers[] = {"CheckpointDeclared", "SlashEvidenceSubmitted", "DkgRound1Published",
                                       "DkgRound2Published", "DkgComplaint", "BisectionMove", "BisectionStepProof",
@@ -46,7 +47,7 @@ static bool next_event(const struct dsdn_bundle *bundle, struct framed *e)
     e->next = start;
     if (dsdn_frame_next(bundle->events, &e->next, end, &e->frame, NULL)) abort();
     e->desc = &dsdn_event_table.events[dsdn_event_find(&dsdn_event_table, e->frame.type)];
-    e->gas = is(e, "FeeOffered") ? 0 : is(e, "ChunkDeclared") ? 25000 : is(e, "ReplicaMissingReported") ? 27000 : 5000;
+    e->gas = is(e, "FeeOffered") ? 0 : is(e, "ReplicaMissingReported") ? 27000 : 5000;
     e->gas += BYTE_GAS * (uint64_t)(e->next - start);
     return true;
 }
@@ -181,16 +182,12 @@ static bool count_event(struct twin *t, const uint8_t *author, const struct fram
         less(row, "requested", 1);
         return true;
     }
-    if (is(e, "ReplicaAdded") && ok && row && get(row, "reported")) {
-        less(row, "reported", 1);
-        return false;
-    }
     if (!ok) return false;
     if (is(e, "ReplicaMissingReported") || is(e, "ReplicaAssigned") || is(e, "HealAssigned")) {
         struct said said = fields_of(e);
         const uint8_t *node = said_bytes(&said, is(e, "HealAssigned") ? "to" : "node");
         bool own = is(e, "ReplicaMissingReported") && same(node, author);
-        more(allowance_of(t, node), own ? "reported" : "requested", 1);
+        more(allowance_of(t, node), "requested", 1);
         return own;
     }
     return is_among(e, answers);
@@ -213,4 +210,53 @@ void allowance_update(struct twin *t, const struct dsdn_bundle *bundle, const ve
     struct fact *row = allowance_of(t, bundle->author);
     uint64_t per_day = setting(t, "duty_gas");
     set(row, "full_ms", later(larger(get(row, "full_ms"), t->now), (gas * DAY_MS + per_day - 1) / per_day));
+}
+
+/* ---- the proof fee ---- */
+
+static uint64_t proof_fee(struct twin *t)
+{
+    return v3(t) && judged(t) ? capped((wide)PROOF_GAS * setting(t, "gas_price_min")) : 0;
+}
+
+static void pay_proof_fee(struct twin *t, uint64_t fee)
+{
+    less(account_of(t, t->author), "balance", fee);
+    uint64_t paid = pay_sequencer(t, fee);
+    more(supply(t), "treasury", fee - paid);
+    more(fee_total(t), "fees", fee);
+    more(fee_total(t), "publisher_fees", paid);
+}
+
+verdict declaration_paid(struct twin *t, uint64_t rf)
+{
+    uint64_t fee = capped((wide)rf * proof_fee(t));
+    if (fee && later(fee, price_of(t, 2 + rf)) > twin_spendable(t, t->now, t->author)) {
+        saw(t, PROOFS_TOO_DEAR);
+        return unmet("BALANCE_TOO_LOW");
+    }
+    verdict v = pay(t, 2 + rf);
+    if (v || fee == 0) return v;
+    pay_proof_fee(t, fee);
+    saw(t, PROOFS_PAID);
+    return OK;
+}
+
+verdict giving_up_paid(struct twin *t, const struct fact *node)
+{
+    const struct fact *row = facts_by_id(&t->facts, "allowance", t->author);
+    uint64_t fee = proof_fee(t), from = larger(row ? get(row, "quota_ms") : 0, t->now);
+    if (fee == 0) return OK;
+    if ((from - t->now + QUOTA_STEP_MS - 1) / QUOTA_STEP_MS < QUOTA + get(node, "replica_cnt")) {
+        set(allowance_of(t, t->author), "quota_ms", later(from, QUOTA_STEP_MS));
+        saw(t, QUOTA_USED);
+        return OK;
+    }
+    if (fee > twin_spendable(t, t->now, t->author)) {
+        saw(t, QUOTA_REFUSED);
+        return unmet("BALANCE_TOO_LOW");
+    }
+    pay_proof_fee(t, fee);
+    saw(t, QUOTA_EXCEEDED);
+    return OK;
 }

@@ -150,8 +150,94 @@ static bool operators_spread(struct invariants *v, const struct dsdn_state *s, u
     return true;
 }
 
+static bool nodes_count_liability(struct invariants *v, const struct dsdn_state *s)
+{
+    for (EACH(s, dsdn_TABLE_node, row)) {
+        const struct dsdn_row_node *n = dsdn_node_at(s, row);
+        uint32_t liable = 0;
+        for (EACH(s, dsdn_TABLE_replica, its)) {
+            const struct dsdn_row_replica *r = dsdn_replica_at(s, its);
+            liable += dsdn_equal32(r->node, n->id) && (r->state == LIVE || (r->state == SUSPECT && r->deadline_ms));
+        }
+        if (liable != n->liable_cnt) return BROKEN(v, "a node does not count the replicas that it is liable for");
+    }
+    return true;
+}
+
+/* ---- protected replicas ---- */
+
+static const struct dsdn_row_node *node_named(const struct dsdn_state *s, const uint8_t *id)
+{
+    uint32_t row = dsdn_node_find(s, id);
+    return row == DSDN_NO_ROW ? NULL : dsdn_node_at(s, row);
+}
+
+/* Whether the step is an event of the replica's owner or of a node of its operator, or a sweep of its absent node. */
+static bool may_end_protection(const struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step,
+                               const struct protected_replica *p)
+{
+    if (step->kind == DSDN_STEP_EVENT) {
+        const uint8_t *author = v->batch->ops[step->number].author;
+        const struct dsdn_row_node *n = node_named(s, author);
+        return dsdn_equal32(author, p->owner) || (n && dsdn_equal32(n->operator, p->operator));
+    }
+    const struct dsdn_row_node *n = node_named(s, p->key + 32);
+    uint64_t heard = n->last_seen_ms > n->status_ms ? n->last_seen_ms : n->status_ms;
+    bool sweeps = step->number == 5 || step->number == 0x0101 || step->number == 0x0128;
+    return sweeps && n->status != 1 && heard + (uint64_t)dsdn_parameter_named(s, "retire_ms") <= v->clock + n->heard_outage_ms;
+}
+
+/* Remembers the protected replicas of a chunk, except those that double a more senior live replica of their operator. */
+static bool remember_protected(struct invariants *v, const struct dsdn_state *s, const struct dsdn_row_chunk *c)
+{
+    const struct dsdn_row_object *o = dsdn_object_at(s, c->object);
+    const struct dsdn_row_replica *ranked[24];
+    const struct dsdn_row_node *nodes[24];
+    uint32_t cnt = 0;
+    for (uint32_t i = 0; i < (uint32_t)c->holders_cnt + c->suspects_cnt; i++) {
+        nodes[cnt] = dsdn_node_at(s, i < c->holders_cnt ? c->holders[i] : c->suspects[i - c->holders_cnt]);
+        ranked[cnt] = replica_of(s, c->chunk, nodes[cnt]->id);
+        cnt += ranked[cnt]->seniority && !nodes[cnt]->retiring && nodes[cnt]->status != 4;
+    }
+    for (uint32_t i = 0; i < cnt; i++) {
+        uint32_t seniors = 0;
+        bool doubled = false;
+        for (uint32_t k = 0; k < cnt; k++) {
+            if (ranked[k]->seniority >= ranked[i]->seniority) continue;
+            seniors++;
+            doubled |= ranked[k]->state == LIVE && !ranked[k]->leaving && dsdn_equal32(nodes[k]->operator, nodes[i]->operator);
+        }
+        if (seniors >= o->rf || seniors >= 8 || doubled) continue;
+        if (v->protected_cnt == PROTECTED_MOST) return BROKEN(v, "too many protected replicas for this check");
+        struct protected_replica *p = &v->protected[v->protected_cnt++];
+        memcpy(p->key, c->chunk, 32);
+        memcpy(p->key + 32, nodes[i]->id, 32);
+        memcpy(p->operator, nodes[i]->operator, 32);
+        memcpy(p->owner, o->owner, 32);
+        p->seniority = ranked[i]->seniority;
+    }
+    return true;
+}
+
+/* Neither the sequencer, nor a stranger, nor any deadline but the sweep of an absent node closes a protected replica or
+ * takes its seniority. */
+static bool protection_holds(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step)
+{
+    for (uint32_t i = 0; i < v->protected_cnt; i++) {
+        const struct protected_replica *p = &v->protected[i];
+        const struct dsdn_row_replica *r = replica_of(s, p->key, p->key + 32);
+        if ((!r || r->seniority != p->seniority) && !may_end_protection(v, s, step, p))
+            return BROKEN(v, "a protected replica was closed or lost its seniority");
+    }
+    v->protected_cnt = 0;
+    for (EACH(s, dsdn_TABLE_chunk, row))
+        if (!is_to_go(s, dsdn_chunk_at(s, row)) && !remember_protected(v, s, dsdn_chunk_at(s, row))) return false;
+    return true;
+}
+
 bool invariants_v3(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     return clock_advances(v, s) && leases_count_declarations(v, s) && chunks_count_replicas(v, s) && pots_fine(v, s) &&
-           workers_count_work(v, s) && (step->kind != DSDN_STEP_EVENT || operators_spread(v, s, v->first_ordinal + step->number));
+           workers_count_work(v, s) && nodes_count_liability(v, s) && protection_holds(v, s, step) &&
+           (step->kind != DSDN_STEP_EVENT || operators_spread(v, s, v->first_ordinal + step->number));
 }

@@ -23,7 +23,8 @@ static wide own_deposit(struct twin *t, const struct fact *lease)
 
 static bool is_behind(struct twin *t, const struct fact *lease)
 {
-    return get(lease, "price") && used_of(lease) + own_deposit(t, lease) > (wide)get(lease, "funds") * parts;
+    uint64_t size = larger(get(lease, "bytes"), get(lease, "arrears_end_ms") ? get(lease, "declared") : 0);
+    return get(lease, "price") && used_of(lease) + deposit(t, size, get(lease, "price")) > (wide)get(lease, "funds") * parts;
 }
 
 /* The reading at which this amount is used up, or that of the next regular review if it is earlier. */

@@ -101,7 +101,6 @@ static void migrate_nodes(struct twin *t)
     const struct fact_table *nodes = facts_table(&t->facts, "node");
     for (uint32_t i = 0; i < nodes->cnt; i++) {
         struct fact *node = nodes->rows[i];
-        if (get(node, "status") != ACTIVE && holds_replicas(t, node)) set(node, "held_until", held_until(t));
         if (get(node, "status") != ACTIVE && !holds_replicas(t, node)) set(node, "unplaced", 1);
         if (get(node, "role") != 1 || get(node, "status") == CLOSED || !same(get_bytes(node, "zone"), retiring)) continue;
         set(node, "retiring", 1);
@@ -114,7 +113,11 @@ static void migrate_replicas(struct twin *t)
 {
     const struct fact_table *replicas = facts_table(&t->facts, "replica"), *chunks = facts_table(&t->facts, "chunk");
     for (uint32_t i = 0; i < replicas->cnt; i++) {
-        const struct fact *replica = replicas->rows[i];
+        struct fact *replica = replicas->rows[i];
+        if (get(replica, "state") == LIVE) {
+            set(replica, "seniority", get(replica, "state_ordinal"));
+            saw(t, SENIORITY_MIGRATED);
+        }
         if (get(replica, "state") != ASSIGNED) continue;
         deadline_drop(t, CLOCK_TIME, get(replica, "deadline_ms"), ASSIGNMENT_END, replica->key.bytes, 64);
         deadline_set(t, CLOCK_OBJECTION, get(replica, "deadline_ms"), ASSIGNMENT_END, replica->key.bytes, 64);
@@ -140,7 +143,7 @@ static void migrate_workloads(struct twin *t)
         if (has_crew(t, workload) && (assigned || get(workload, "state") == QUEUED)) {
             set(workload, "state", QUEUED);
             seals_forgotten(workload);
-            await_seed(t, workload);
+            set(workload, "submitted_ms", t->now);
             if (assigned) saw(t, WORKLOAD_REQUEUED);
         } else if (assigned) {
             set(workload, "begun_ms", get(workload, "assigned_ms"));

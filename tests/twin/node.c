@@ -298,7 +298,9 @@ verdict node_heartbeat(struct twin *t)
     struct fact *node;
     if (!same(t->author, bytes(t, "node_id"))) return NOT_AUTHORISED;
     verdict v = present(t, &node);
-    if (v) return v;
+    bool excused = node && get(node, "status") == BANNED && v3(t) && holds_replicas(t, node);
+    if (v && !excused) return v;
+    if (excused) saw(t, BANNED_HEARD);
     uint64_t last = get(node, "last_seen_ms");
     if (last != 0 && t->now - last < setting(t, "heartbeat_min_interval_ms")) return LIMIT;
     set(node, "last_seen_ms", t->now);
@@ -354,6 +356,10 @@ verdict node_status_set(struct twin *t)
     ban_cleared(t, node);
     set(node, "reason", number(t, "reason"));
     set(node, "banned_until", until);
+    if (status == ACTIVE && !t->from_authority && get(node, "forgiven_ms")) {
+        set(node, "forgiven_ms", 0);
+        saw(t, OUTAGES_FORGIVEN);
+    }
     move(t, node, status, 3);
     if (status == BANNED && until != without_end)
         deadline_set(t, CLOCK_TIME, until, BAN_END, node->key.bytes, 32);

@@ -32,7 +32,11 @@ verdict notice_check(struct twin *t, const char *name, int64_t value, uint64_t e
     uint64_t loss = guard->start ? minus((uint64_t)value, current) : minus(current, (uint64_t)value);
     if (loss == 0) return OK;
     if (loss > (current ? (current + 3) / 4 : guard->start)) return unmet("STEP_TOO_LARGE");
-    if (effective - height_now(t) < (current ? 1 : 4) * setting(t, "price_notice")) return unmet("NOTICE_TOO_SHORT");
+    if (effective - height_now(t) >= (current ? 1 : 4) * setting(t, "price_notice")) return OK;
+    struct key k = {.len = 0};
+    key_text(&k, name, (uint32_t)strlen(name), 48);
+    if (strcmp(name, "gas_price_min") != 0 || facts_find(&t->facts, "parameter", &k)) return unmet("NOTICE_TOO_SHORT");
+    saw(t, NOTICE_WAIVED);
     return OK;
 }
 

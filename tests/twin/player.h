@@ -111,6 +111,13 @@ void played_print(const struct played_log *log);
 
 /* ---- invariants (invariants.c) ---- */
 
+/* A protected replica, as it was after the step before. */
+struct protected_replica {
+    uint8_t key[64], operator[32], owner[32];
+    uint64_t seniority;
+};
+enum { PROTECTED_MOST = 512 };
+
 struct invariants {
     uint64_t now;
     const struct dsdn_prepared *batch;    /* being applied */
@@ -120,6 +127,8 @@ struct invariants {
     uint64_t clock; /* the fair clock's reading at the previous check */
     uint64_t first_ordinal; /* of the batch */
     uint64_t issued;
+    struct protected_replica protected[PROTECTED_MOST];
+    uint32_t protected_cnt;
     uint64_t fired[32]; /* deadlines, by place in the catalogue's list of kinds */
     char broken[512];   /* what does not hold; empty: all does */
 };

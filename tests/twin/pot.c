@@ -109,7 +109,9 @@ static void close_pot(struct twin *t, struct fact *pot)
     uint64_t draws = get(pot, "draws"), missed = get(pot, "missed");
     uint64_t lost = dropped ? part(reward, dropped, later(dropped, get(pot, "kept"))) : 0;
     reward -= lost;
-    add(pot, "fine", capped((wide)2 * part(reward, missed, draws)));
+    bool late = get(receipt, "signed_ms") > later(get(pot, "collected_ms"), setting(t, "answer_ms"));
+    if (late && missed) saw(t, FINE_HALVED);
+    add(pot, "fine", capped((wide)(late ? 1 : 2) * part(reward, missed, draws)));
     uint64_t deferred = part(reward, smaller(get(pot, "voided"), draws - missed), draws);
     reward -= deferred;
     credit(t, pot->key.bytes, deferred);

@@ -143,6 +143,7 @@ void close_replica(struct twin *t, struct fact *replica)
 
 void new_state(struct twin *t, struct fact *replica, uint64_t state)
 {
+    if (state == SUSPECT && !is_protected(t, replica)) set(replica, "seniority", 0);
     if (state == SUSPECT) earning_ends(t, replica, true);
     no_deadline(t, replica);
     set(replica, "state", state);
@@ -187,16 +188,20 @@ static verdict proof(struct twin *t, const struct found *f)
                : unmet("PROOF_PATH");
 }
 
-static struct fact *newest_assignment(struct twin *t, const struct fact *chunk)
+/* The checks for a protected suspect whose proof would displace another replica. */
+static verdict may_displace(struct twin *t, const struct found *f)
 {
     const struct fact_table *replicas = facts_table(&t->facts, "replica");
-    struct fact *newest = NULL;
-    for (uint32_t i = 0; i < replicas->cnt; i++) {
-        struct fact *replica = replicas->rows[i];
-        if (!same(replica->key.bytes, chunk->key.bytes) || get(replica, "state") != ASSIGNED) continue;
-        if (!newest || get(replica, "state_ordinal") > get(newest, "state_ordinal")) newest = replica;
+    if (get(f->node, "status") != ACTIVE) {
+        saw(t, RETURN_TOO_EARLY);
+        return unmet("NODE_STATUS");
     }
-    return newest;
+    for (uint32_t i = 0; i < replicas->cnt; i++)
+        if (same(replicas->rows[i]->key.bytes, f->chunk->key.bytes) && is_asked(replicas->rows[i])) {
+            saw(t, RETURN_POSTPONED);
+            return LIMIT;
+        }
+    return OK;
 }
 
 verdict replica_added(struct twin *t)
@@ -211,12 +216,19 @@ verdict replica_added(struct twin *t)
     if (state == LIVE && !is_asked(f.replica)) return NO_EFFECT;
     if (!v2(t) && state == SUSPECT) return unmet("REPLICA_STATE");
     if (get(f.node, "status") != ACTIVE && (v3(t) ? state == ASSIGNED : state != LIVE)) return unmet("NODE_STATUS");
+    if (v3(t) && state == SUSPECT && !is_backed(t, f.node)) {
+        saw(t, PROOF_UNBACKED);
+        return unmet("NODE_STATUS");
+    }
     if (is_to_go(t, f.chunk)) return unmet("DELETE_REQUESTED");
-    v = proof(t, &f);
+    bool senior = state == SUSPECT && is_protected(t, f.replica);
+    if (senior && live_of(t, f.chunk) >= rf_of(t, f.chunk)) v = may_displace(t, &f);
+    if (!v) v = proof(t, &f);
     if (v) return v;
     if (state == SUSPECT && holder_cnt(t, f.chunk->key.bytes, &live, &suspects) >= HOLDERS) {
-        if (!v3(t) || live) return LIMIT;
-        close_replica(t, newest_assignment(t, f.chunk));
+        if (!v3(t) || (live && !senior)) return LIMIT;
+        if (senior) saw(t, ROOM_MADE);
+        close_replica(t, first_surplus(t, f.chunk, UNPROTECTED_HOLDERS));
     }
     if (state != ASSIGNED)
         saw(t, !shows_bytes(f.replica, f.chunk) ? PROVEN_BY_HASHES : state == LIVE ? ANSWERED : FOUND_AGAIN);
@@ -298,7 +310,9 @@ static verdict missing_or_asked(struct twin *t)
     if (itself) {
         holder_cnt(t, f.chunk->key.bytes, &live, &suspects);
         if (suspects >= SUSPECTS && !v3(t)) return LIMIT;
-        if (suspects >= SUSPECTS && get(f.replica, "leaving") == 2) return NO_EFFECT;
+        if (suspects >= SUSPECTS && get(f.replica, "leaving") == LOST_BUT_LIVE) return NO_EFFECT;
+        v = giving_up_paid(t, f.node);
+        if (v) return v;
         if (v3(t))
             lose(t, f.replica, true);
         else
@@ -387,14 +401,13 @@ void answer_end(struct twin *t, const uint8_t *subject)
 
 void leave_end(struct twin *t, const uint8_t *subject)
 {
-    const struct fact *node = node_of(t, subject);
     struct key first = {.len = 0};
     key_text(&first, subject, 32, 72);
-    if (!node || get(node, "status") == CLOSED || get(node, "status_ms") != dsdn_load64_be(subject + 32)) return;
-    if (!v3(t))
+    if (!is_still_out(t, subject)) return;
+    if (v3(t))
+        outage_outlasted(t, node_of(t, subject));
+    else
         replica_sweep(t, first.bytes);
-    else if (get(node, "status") != ACTIVE)
-        sweep(t, subject, NULL);
 }
 
 void replica_sweep(struct twin *t, const uint8_t *subject)

@@ -120,6 +120,7 @@ enum deadline_kind {
     LEAVE_END = 0x0101,
     RING_SALT = 0x0120,
     RETIRE_END,
+    ABSENCE_END = 0x0128,
     ANSWER_END = 0x0201,
     ABANDON_END = 0x0220,
     CEREMONY_END = 0x0503,
@@ -134,8 +135,7 @@ enum deadline_kind {
     WORKLOAD_END = 0x0B01,
     WORK_DUE,
     RESULT_FINAL,
-    WORK_DRAW = 0x0B20,
-    SEALS_DUE,
+    SEALS_DUE = 0x0B21,
     DEADLINE_KINDS
 };
 typedef void effect(struct twin *t, const uint8_t *subject);

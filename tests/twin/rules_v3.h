@@ -53,7 +53,7 @@ static inline uint64_t clock_after(struct twin *t, const char *parameter)
 
 rule upgrade_adopted, sequencer_dismissed, fee_offered, node_retiring, replica_released, piece_rebuild_failed,
     reward_collected, param_changed_v3, replica_removed_v3, redundant_result_posted_v3;
-effect ring_salt, retire_end, abandon_end, lease_review, pot_draw, pot_challenge, work_draw, seals_due;
+effect ring_salt, retire_end, absence_end, abandon_end, lease_review, pot_draw, pot_challenge, seals_due;
 
 /* migrate runs all migrations to 3.0.0. */
 void migrate(struct twin *t);
@@ -77,6 +77,9 @@ uint64_t gas_of(const struct dsdn_bundle *bundle);
 verdict gas_charge(struct twin *t, const struct dsdn_bundle *bundle, bool *exempt);
 void divide_fee(struct twin *t, uint64_t fee);
 void allowance_update(struct twin *t, const struct dsdn_bundle *bundle, const verdict *verdicts, bool exempt);
+/* The last checks of ChunkDeclared and of giving up a replica.  If they return OK, the fees are paid. */
+verdict declaration_paid(struct twin *t, uint64_t rf);
+verdict giving_up_paid(struct twin *t, const struct fact *node);
 /* sequencer_rewarded pays the sequencer's share of a reward and returns it. */
 uint64_t sequencer_rewarded(struct twin *t, uint64_t reward);
 
@@ -119,11 +122,30 @@ void challenge(struct twin *t, struct fact *replica, const uint8_t *seed);
 /* The first replica of a node whose chunk is above `after`, or the very first if that is NULL. */
 struct fact *next_replica(struct twin *t, const uint8_t *node, const uint8_t *after);
 void status_changed(struct twin *t, struct fact *node);
-uint64_t held_until(struct twin *t);
+/* The reading at which the node was last heard. */
+uint64_t heard_of(struct twin *t, const struct fact *node);
+/* Whether the subject of a leave_end or absence_end names a node that is still out of service. */
+bool is_still_out(struct twin *t, const uint8_t *subject);
+void outage_outlasted(struct twin *t, struct fact *node);
 void replica_proved(struct twin *t, const struct found *f);
 void trim(struct twin *t, const struct fact *chunk);
 void lose(struct twin *t, struct fact *replica, bool own_report);
 void sweep(struct twin *t, const uint8_t *node, const uint8_t *after);
+
+/* ---- seniority (seniority.c) ---- */
+
+enum { STAYS, REPLACED, LOST_BUT_LIVE }; /* replica.leaving */
+bool is_protected(struct twin *t, const struct fact *replica);
+bool is_doubled(struct twin *t, const struct fact *replica);
+enum surplus_of { LIVE_REPLICAS, UNPROTECTED_HOLDERS };
+struct fact *first_surplus(struct twin *t, const struct fact *chunk, enum surplus_of among);
+
+/* ---- the reserve (leaving.c) ---- */
+
+bool is_liable(const struct fact *replica);
+uint64_t reserve_of(struct twin *t, const struct fact *node);
+uint64_t slashable(struct twin *t, const struct fact *node);
+bool is_backed(struct twin *t, const struct fact *node);
 
 /* ---- leases (rent.c, lease.c) ---- */
 
@@ -180,7 +202,7 @@ uint64_t attempt_due(const struct fact *workload);
 /* The assigned node has not finished in time. */
 void mark_silent(struct twin *t, struct fact *workload);
 void try_again(struct twin *t, struct fact *workload);
-void await_seed(struct twin *t, struct fact *workload);
+void demote(struct twin *t, struct fact *workload, const uint8_t *node);
 uint32_t crew_of(struct twin *t, const struct fact *workload, const struct fact *crew[3]);
 void crew_assigned(struct twin *t, struct fact *workload);
 void crew_released(struct twin *t, struct fact *workload);

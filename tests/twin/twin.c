@@ -102,11 +102,11 @@ static effect *const effects[DEADLINE_KINDS] = {
     [TURN_END] = turn_end,
     [RING_SALT] = ring_salt,
     [RETIRE_END] = retire_end,
+    [ABSENCE_END] = absence_end,
     [ABANDON_END] = abandon_end,
     [LEASE_REVIEW] = lease_review,
     [POT_DRAW] = pot_draw,
     [POT_CHALLENGE] = pot_challenge,
-    [WORK_DRAW] = work_draw,
     [SEALS_DUE] = seals_due,
 };
 
@@ -352,9 +352,8 @@ bool has_part(struct twin *t, const uint8_t *author, bool answering)
     if (node && answering && get(node, "status") == ACTIVE &&
         (get(node, "role") == 1 || get(node, "role") == 2))
         return true;
-    if (node && answering && larger(get(node, "held_until"), get(node, "prove_until")) > reading(t, get(h, "time_ms")) &&
-        holds_replicas(t, node))
-        return true;
+    if (node && answering && v3(t) && holds_replicas(t, node) && is_backed(t, node)) return true;
+    if (node && answering && v3(t) && (get(node, "role") == 1 || get(node, "role") == 2) && games_of(t, author)) return true;
     if (facts_by_id(&t->facts, "validator", author) || is_founder(t, author)) return true;
     if (same(author, get_bytes(h, "authority"))) return true;
     if (get(h, "next_epoch") && same(author, get_bytes(h, "next_authority"))) return true;

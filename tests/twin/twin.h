@@ -145,7 +145,37 @@ enum {
     X(SILENCE_SLASHED, "a defender was slashed for silence")                                                 \
     X(MOVES_PAID, "a challenger who lost paid for the gas of the moves")                                     \
     X(NEXT_DEFENDER, "a game went on against the next seat")                                                 \
-    X(HELD_FOR_PLEDGE, "a withdrawal waited for a game that the node may have to defend")   \
+    X(HELD_FOR_PLEDGE, "a withdrawal waited for a game that the node may have to defend")                    \
+    X(SENIORITY_MIGRATED, "the migration gave a live replica its seniority")                                 \
+    X(SUSPECT_PROTECTED, "a protected suspect stayed although its chunk was repaired")                       \
+    X(SENIOR_RETURNED, "a protected suspect was proved and displaced another replica")                       \
+    X(RETURN_TOO_EARLY, "such a proof was refused because its node was not Active")                          \
+    X(RETURN_POSTPONED, "such a proof was refused because another replica was challenged")                   \
+    X(ROOM_MADE, "a protected suspect returned to a chunk with 16 holders")                                  \
+    X(JUNIOR_TRIMMED, "the most junior replica was trimmed")                                                 \
+    X(DOUBLE_TRIMMED, "an operator's second replica was trimmed")                                            \
+    X(TRIMMED_TO_SUSPECT, "a protected replica that was replaced became suspect")                            \
+    X(WATCHED_AGAIN, "a node that was out of service kept its protection by a heartbeat")                    \
+    X(BANNED_HEARD, "a banned node with replicas sent a heartbeat")                                          \
+    X(PROTECTION_EXPIRED, "a sweep ended the protection of an absent node")                                  \
+    X(SPARE_SWEPT, "a sweep closed a spare suspect")                                                         \
+    X(PAID_BUT_RESERVE, "a withdrawal was paid except for the reserve")                                      \
+    X(RESERVE_SLASHED, "a node with less than its minimum stake lost its reserve")                           \
+    X(PROOF_UNBACKED, "a node without a reserve could not prove a suspect replica")                          \
+    X(ONLY_COPY_EXCUSED, "the loss of a chunk with rf 1 was not slashed")                                    \
+    X(PROOFS_PAID, "an owner paid the proof fees of a chunk")                                                \
+    X(PROOFS_TOO_DEAR, "an owner could not pay them")                                                        \
+    X(QUOTA_USED, "a node gave up a replica within its quota")                                               \
+    X(QUOTA_EXCEEDED, "a node paid for giving up a replica")                                                 \
+    X(QUOTA_REFUSED, "a node could not pay for that")                                                        \
+    X(OUTAGE_REPEATED, "a node was swept again before its last outage was forgiven")                         \
+    X(OUTAGES_FORGIVEN, "founders readmitted a node and cleared its outages")                                \
+    X(RESUMED_TOO_OFTEN, "a second cancellation of a retirement came too soon")                              \
+    X(NOTICE_WAIVED, "the first gas price needed no notice")                                                 \
+    X(FINE_HALVED, "a draw was missed for a receipt that was signed late")                                   \
+    X(DEMOTED_PASSED_OVER, "a crew was drawn without the demoted nodes")                                     \
+    X(DEMOTED_DRAWN, "a crew needed a demoted node")                                                         \
+    X(DEMOTIONS_FULL, "a workload had no room for another demotion")                                         \
     X(GATHER_CONTINUED, "a collection needed another event")                                                 \
     X(DRAW_CONTINUED, "a draw needed another deadline")
 enum sight {

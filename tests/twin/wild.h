@@ -37,6 +37,8 @@ enum wild_theme {
     WILD_RENT,
     WILD_WORK,
     WILD_LEAVING, /* from here on, only in logs that reach protocol 3.0.0 */
+    WILD_OUTAGES,
+    WILD_QUOTA,
     WILD_STRIPES,
     WILD_BACKLOG,
     WILD_TENANTS,
@@ -103,6 +105,7 @@ struct wild {
     uint32_t tuned_v3;      /* number of new parameters that founders have set since */
     uint64_t sleep_ms;      /* a script asks for this gap before the next batch */
     uint64_t slept_ms;      /* the gap before this batch, which is repeated if the batch is refused */
+    uint32_t absentee;      /* the person whose node a script takes out of service */
     struct twin *twin; /* of the player; set before the first batch */
     uint32_t event_cnt, event_target;
     uint32_t node_cnt, zone_cnt;

@@ -167,6 +167,122 @@ static bool scene_accuse(struct wild *w, struct draft *d, uint32_t i)
     return true;
 }
 
+/* ---- outages ---- */
+
+/* The node of the first replica is quarantined or banned. */
+static bool scene_suspend(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *replica = row_at(w, "replica", i);
+    if (!replica) return false;
+    if (!w->absentee) w->absentee = (uint32_t)who(replica->key.bytes + 32);
+    bool again = get(node_row(w, id_of(w->absentee)), "absent_ms");
+    wild_empty(w, d, dsdn_EVENT_node_status_set);
+    EVENT_OF(d, node_status_set)->node_id = id_of(w->absentee);
+    EVENT_OF(d, node_status_set)->status = again && one_in(w, 2) ? 3 : 2;
+    return true;
+}
+
+static bool scene_readmit(struct wild *w, struct draft *d, uint32_t i)
+{
+    (void)i;
+    wild_empty(w, d, dsdn_EVENT_node_status_set);
+    EVENT_OF(d, node_status_set)->node_id = id_of(w->absentee);
+    EVENT_OF(d, node_status_set)->status = 1;
+    if (one_in(w, 3)) EVENT_OF(d, node_status_set)->approvals = founders_say(w, &d->author);
+    return true;
+}
+
+static bool scene_absentee_heard(struct wild *w, struct draft *d, uint32_t i)
+{
+    scene_wait(w, d, i);
+    if (!w->absentee || one_in(w, 3)) return true;
+    EVENT_OF(d, node_heartbeat)->node_id = id_of(w->absentee);
+    d->author = (int)w->absentee;
+    return true;
+}
+
+/* Its operator withdraws the whole stake. */
+static bool scene_absentee_cashes_out(struct wild *w, struct draft *d, uint32_t i)
+{
+    (void)i;
+    if (!w->absentee || !w->relives) return false;
+    wild_empty(w, d, dsdn_EVENT_stake_withdraw_requested);
+    *EVENT_OF(d, stake_withdraw_requested) =
+        (struct dsdn_ev_stake_withdraw_requested){.beneficiary = id_of(w->absentee), .amount = {0, 2000}};
+    d->author = operator_now(w, id_of(w->absentee));
+    return true;
+}
+
+static bool scene_return(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *replica = row_at(w, "replica", i);
+    if (!replica || get(replica, "state") != SUSPECT) return false;
+    fill_true_proof(w, d, replica);
+    return true;
+}
+
+/* The sequencer tries to remove a suspect replica. */
+static bool scene_evict(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *replica = row_at(w, "replica", i);
+    if (!replica || get(replica, "state") != SUSPECT || !scene_give_up(w, d, i)) return false;
+    EVENT_OF(d, replica_removed)->reason = (uint8_t)(1 + below(w, 2));
+    d->author = NOBODY;
+    return true;
+}
+
+static bool scene_ask_some(struct wild *w, struct draft *d, uint32_t i)
+{
+    return one_in(w, 5) && scene_ask(w, d, i);
+}
+
+/* In turn, the second node retires and cancels its retirement. */
+static bool scene_waver(struct wild *w, struct draft *d, uint32_t i)
+{
+    if (!at_3(w) || w->relives) return false;
+    wild_empty(w, d, dsdn_EVENT_node_retiring);
+    *EVENT_OF(d, node_retiring) = (struct dsdn_ev_node_retiring){.node_id = id_of(NODES + 1), .retiring = i % 2 == 0};
+    d->author = operator_now(w, id_of(NODES + 1));
+    return true;
+}
+
+/* ---- the quota ---- */
+
+/* With a single block, a proof does not depend on the batch in which it is asked for. */
+static bool scene_tiny_chunk(struct wild *w, struct draft *d, uint32_t i)
+{
+    uint8_t *root = room(w, 32);
+    scene_chunk(w, d, i);
+    struct dsdn_ev_chunk_declared *e = EVENT_OF(d, chunk_declared);
+    e->size = 16;
+    wild_tree(&(struct wild_chunk){e->chunk, e->size, e->leaf_size}, root);
+    e->leaf_root = root;
+    return true;
+}
+
+/* The node of the first replica gets enough for a few proof fees. */
+static bool scene_pocket_money(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *replica = row_at(w, "replica", i);
+    if (!replica) return false;
+    wild_empty(w, d, dsdn_EVENT_transfer);
+    d->author = WALLETS;
+    EVENT_OF(d, transfer)->to = row_id(w, replica->key.bytes + 32);
+    EVENT_OF(d, transfer)->amount.units = 3 * 14000 * parameter(w, "gas_price_min");
+    EVENT_OF(d, transfer)->max_fee.units = 1000000;
+    return true;
+}
+
+/* In turn, that node reports the replica missing and proves it. */
+static bool scene_flap(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *replica = row_at(w, "replica", 0);
+    if (!replica) return false;
+    if (i % 2 == 0) return scene_missing(w, d, 0);
+    fill_true_proof(w, d, replica);
+    return true;
+}
+
 /* ---- stripes ---- */
 
 enum { PIECES = 6, WIDTH = 3 };
@@ -379,6 +495,20 @@ static const struct phase leaving[] = {
     /* a chunk loses its last replica */
     THEN(scene_missing, 3), ALSO(scene_give_up, 3), THEN(scene_recover, 6), EACH(scene_sleep, 1), {0}};
 
+static const struct phase outages[] = {
+    NODES_READY, STORED(6), EACH(scene_wait, 1),
+    /* a node is swept and replaced */
+    THEN(scene_suspend, 1), EACH(scene_wait, 1), THEN(scene_recover, 6), THEN(scene_refill, 3), THEN(scene_prove, 9),
+    /* it returns */
+    THEN(scene_evict, 9), ALSO(scene_recover, 9), ALSO(scene_readmit, 1), ALSO(scene_ask_some, 9), ALSO(scene_return, 9),
+    /* it leaves again, and falls silent */
+    THEN(scene_suspend, 1), ALSO(scene_absentee_cashes_out, 1), ALSO(scene_prove, 9), ALSO(scene_waver, 4),
+    EACH(scene_absentee_heard, 2), THEN(scene_recover, 9), ALSO(scene_refill, 3), THEN(scene_prove, 9), EACH(scene_sleep, 1), {0}};
+
+static const struct phase quota[] = {NODES_READY,          THEN(scene_object, 1), ALSO(scene_tiny_chunk, 1),   THEN(scene_assign, 1),
+                                     THEN(scene_prove, 1), THEN(scene_flap, 560), THEN(scene_pocket_money, 1), THEN(scene_flap, 100),
+                                     THEN(scene_release, 4), {0}};
+
 static const struct phase stripes[] = {NODES_READY,
                                        THEN(scene_striped_object, 1),
                                        ALSO(scene_piece, PIECES + 1),
@@ -390,9 +520,13 @@ static const struct phase stripes[] = {NODES_READY,
                                        THEN(scene_prove, PIECES),
                                        {0}};
 
-static const struct phase crowd[] = {NODES_READY,           STORED(16),           THEN(scene_missing, 12),
-                                     THEN(scene_missing, 12), EACH(scene_refill, 1), THEN(scene_ask, 17),
-                                     THEN(scene_prove, 18), THEN(scene_recover, 18), {0}};
+static const struct phase crowd[] = {
+    NODES_READY, STORED(16),
+    /* the most senior replica is replaced, and returns */
+    THEN(scene_ask, 1), EACH(scene_sleep, 1), EACH(scene_refill, 1), THEN(scene_return, 1),
+    /* more replicas are lost than a chunk can have suspects */
+    THEN(scene_missing, 12), THEN(scene_missing, 12), EACH(scene_refill, 1), THEN(scene_ask, 17), THEN(scene_prove, 18),
+    THEN(scene_recover, 18), {0}};
 
 static const struct phase sweep[] = {NODES_READY, STORED(80), EACH(scene_hurry, 2), EACH(scene_wait, 1),
                                      THEN(scene_leave, 2), EACH(scene_sleep, 2), {0}};
@@ -415,7 +549,6 @@ static const struct phase work[] = {NODES_READY,
                                     THEN(scene_object, 1),
                                     THEN(scene_offer, 12),
                                     THEN(scene_submit_redundant, 6),
-                                    EACH(scene_wait, 1),
                                     THEN(scene_hire, 6),
                                     THEN(scene_decline, 6),
                                     ALSO(scene_post, 12),
@@ -450,5 +583,5 @@ const struct phase *const wild_scripts_v3[WILD_THEMES] = {
     [WILD_MIXED] = nodes_only, [WILD_NODES] = nodes_only, [WILD_CHAIN] = nodes_only, [WILD_STORAGE] = storage,
     [WILD_FAULTS] = faults,    [WILD_CROWD] = crowd,      [WILD_SWEEP] = sweep,      [WILD_FULL] = full,
     [WILD_RENT] = rent,        [WILD_WORK] = work,        [WILD_LEAVING] = leaving,  [WILD_STRIPES] = stripes,
-    [WILD_BACKLOG] = backlog,  [WILD_TENANTS] = tenants,
+    [WILD_BACKLOG] = backlog,  [WILD_TENANTS] = tenants,  [WILD_OUTAGES] = outages,  [WILD_QUOTA] = quota,
 };

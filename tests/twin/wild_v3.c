@@ -16,12 +16,13 @@ uint64_t wild_height(struct wild *w)
 static enum wild_theme theme_of(uint64_t number)
 {
     static const enum wild_theme usual[] = {WILD_RENT,    WILD_WORK,   WILD_LEAVING, WILD_STRIPES, WILD_RENT,
-                                            WILD_WORK,    WILD_SYSTEM, WILD_LEAVING, WILD_STORAGE, WILD_RENT,
+                                            WILD_WORK,    WILD_SYSTEM, WILD_OUTAGES, WILD_STORAGE, WILD_RENT,
                                             WILD_WORK,    WILD_FAULTS, WILD_COMMITTEE};
     static const enum wild_theme rare[] = {WILD_MIXED, WILD_NODES,   WILD_CHAIN,     WILD_CROWD,    WILD_FALLBACK, WILD_SWEEP,
                                            WILD_CHAIN, WILD_PENDING, WILD_UNBONDING, WILD_UPGRADES, WILD_CROWD,    WILD_FULL};
     if (number % 2048 == 527) return WILD_TENANTS; /* takes seconds */
     if (number % 256 == 15) return WILD_BACKLOG;
+    if (number % 256 == 13) return WILD_QUOTA;
     return number % 16 < 13 ? usual[number % 16] : rare[(number / 16 * 3 + number % 16 - 13) % 12];
 }
 
@@ -33,10 +34,13 @@ void wild_plan_v3(struct wild *w)
     w->gas = one_in(w, 2);
     if (w->theme == WILD_SWEEP && !one_in(w, 3)) w->first_version = 1; /* one of its chunks gets the key zero */
     if (w->theme == WILD_BACKLOG) w->first_version = 3, w->gas = w->paid = false;
+    if (w->theme == WILD_QUOTA) w->first_version = 3, w->gas = true, w->paid = false;
+    if (w->theme == WILD_OUTAGES && w->first_version == 1) w->first_version = 3;
     if (w->theme == WILD_TENANTS) w->first_version = 3, w->gas = false, w->paid = true;
     w->course = w->first_version == 1 ? WILD_MOVES : WILD_BEGINS_AT_2;
     w->by_way_of_2 = w->first_version == 1 && w->theme != WILD_SWEEP && one_in(w, 3);
-    w->upgrade_at = (w->theme == WILD_SWEEP ? 60 : w->theme == WILD_WORK ? 35 : 20) + (uint32_t)below(w, 50);
+    w->upgrade_at = (w->theme == WILD_SWEEP ? 60 : w->theme == WILD_WORK ? 35 : 20) +
+                    (uint32_t)below(w, w->theme == WILD_OUTAGES ? 20 : 50);
 }
 
 /* ---- parameters ---- */
@@ -69,6 +73,7 @@ static int64_t chosen_value(struct wild *w, uint32_t i)
     if (strncmp(choices[i].name, "batch_", 6) == 0 && scripted) return 0;
     if (strcmp(choices[i].name, "gas_price_min") == 0 && !w->gas) return 0;
     if (strcmp(choices[i].name, "clock_step_ms") == 0 && w->theme == WILD_FAULTS) return 40000; /* a sleep is an outage */
+    if (strcmp(choices[i].name, "retire_ms") == 0 && w->theme == WILD_OUTAGES && !one_in(w, 4)) return 20000;
     return choices[i].values[below(w, 4)];
 }
 
@@ -99,6 +104,10 @@ uint32_t wild_genesis_v3(struct wild *w, struct wild_setting *settings, uint32_t
         cnt = put(settings, cnt, "challenge_ms", 10000);
     }
     if (w->theme == WILD_LEAVING) cnt = put(settings, cnt, "unbonding_ms", 1000);
+    if (w->theme == WILD_OUTAGES) {
+        cnt = put(settings, cnt, "leave_ms", 1000);
+        cnt = put(settings, cnt, "unbonding_ms", w->relives ? 1000 : 100000);
+    }
     if (w->theme == WILD_BACKLOG) {
         cnt = put(settings, cnt, "affinity_window_ms", 1000000000);
         cnt = put(settings, cnt, "deadline_budget", 1);
@@ -122,6 +131,7 @@ void wild_give_notice(struct wild *w, struct dsdn_ev_param_changed *e, const cha
     if (guard->start && e->new_value > old + step) e->new_value = old + step;
     if (!guard->start && e->new_value < old - step) e->new_value = old - step;
     e->effective = wild_height(w) + (old ? 1 : 4) * parameter(w, "price_notice") + below(w, 8) - 1;
+    if (old == 0 && strcmp(name, "gas_price_min") == 0 && one_in(w, 2)) e->effective = wild_height(w) + 1;
 }
 
 /* ---- the upgrade ---- */
@@ -192,7 +202,7 @@ static uint64_t gas_needed(const struct played_bundle *bundle)
     for (uint32_t i = 0; i < bundle->event_cnt; i++) {
         const struct played_event *e = &bundle->events[i];
         uint8_t varint[8];
-        gas += e->type == 0x080F ? 0 : e->type == 0x0202 ? 25000 : e->type == 0x0207 ? 27000 : 5000;
+        gas += e->type == 0x080F ? 0 : e->type == 0x0207 ? 27000 : 5000;
         gas += 16 * (3 + (uint64_t)(dsdn_varint_put(varint, e->len) - varint) + e->len);
     }
     return gas;

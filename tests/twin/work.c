@@ -97,7 +97,7 @@ verdict workload_submitted(struct twin *t)
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
         set(workload, numbers[i], number(t, numbers[i]));
     set(workload, "escrow", fee);
-    if (has_crew(t, workload)) await_seed(t, workload);
+    if (has_crew(t, workload)) set(workload, "submitted_ms", t->now);
     lasts_anew(t, workload);
     return OK;
 }
@@ -374,6 +374,8 @@ verdict execution_committed(struct twin *t)
         uint8_t nodes[2][32];
         if (awaited(workload, nodes)) return unmet("RESULTS_MISSING");
         saw(t, CREW_DIFFERED);
+        for (unsigned seat = 0; seat < 3; seat++)
+            if (!is_zero(seat_node(workload, seat))) demote(t, workload, seat_node(workload, seat));
         try_again(t, workload);
         return OK;
     }
