@@ -142,7 +142,7 @@ static bool scene_release(struct wild *w, struct draft *d, uint32_t i)
 /* A node with replicas retires, deregisters or withdraws its stake. */
 static bool scene_depart(struct wild *w, struct draft *d, uint32_t i)
 {
-    const struct fact *replica = some(w, "replica");
+    const struct fact *replica = i == 2 ? row_at(w, "replica", 1) : some(w, "replica");
     if (!replica) return false;
     const uint8_t *node = row_id(w, replica->key.bytes + 32);
     if (i == 0 && at_3(w)) {
@@ -165,6 +165,13 @@ static bool scene_accuse(struct wild *w, struct draft *d, uint32_t i)
     wild_empty(w, d, dsdn_EVENT_slash_evidence_submitted);
     make_slash_evidence_submitted(w, d);
     return true;
+}
+
+/* A chunk with rf 1 loses its replica, and the time to prove it passes. */
+static bool scene_lose_only_copy(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *object = row_at(w, "object", 0);
+    return object && get(object, "rf") == 1 && (i ? scene_sleep : scene_missing)(w, d, 0);
 }
 
 /* ---- outages ---- */
@@ -246,7 +253,27 @@ static bool scene_waver(struct wild *w, struct draft *d, uint32_t i)
     return true;
 }
 
-/* ---- the quota ---- */
+/* ---- proof fees ---- */
+
+/* In turn, an account gets enough for gas but not for 16 proofs, and declares an object and a chunk. */
+static bool scene_poor_owner(struct wild *w, struct draft *d, uint32_t i)
+{
+    uint64_t price = parameter(w, "gas_price_min");
+    if (!at_3(w) || price == 0) return false;
+    if (i == 0) {
+        wild_empty(w, d, dsdn_EVENT_transfer);
+        d->author = WALLETS;
+        *EVENT_OF(d, transfer) = (struct dsdn_ev_transfer){.to = id_of(SEATS + SEAT_CNT - 1),
+                                                           .amount = {0, 200000 * price + 18 * parameter(w, "row_fee")},
+                                                           .max_fee = {0, 1000000}};
+        return true;
+    }
+    (i == 1 ? scene_object : scene_chunk)(w, d, 0);
+    d->author = SEATS + SEAT_CNT - 1;
+    if (i == 1) EVENT_OF(d, object_declared)->owner = id_of((uint32_t)d->author);
+    if (i == 1) EVENT_OF(d, object_declared)->rf = 16;
+    return true;
+}
 
 /* With a single block, a proof does not depend on the batch in which it is asked for. */
 static bool scene_tiny_chunk(struct wild *w, struct draft *d, uint32_t i)
@@ -414,6 +441,24 @@ static bool scene_decline(struct wild *w, struct draft *d, uint32_t i)
     return true;
 }
 
+/* In some logs, the crew of the first workload with three replicas never agrees.  In turn, its further nodes post
+ * wrong results, its first node commits, and it is assigned again. */
+static bool scene_quarrel(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *workload;
+    uint8_t nodes[2][32];
+    uint32_t at = 0;
+    while ((workload = row_at(w, "workload", at)) && get(workload, "replicas") != 3) at++;
+    if (!workload || !at_3(w) || w->seed / 16 % 8) return false;
+    if (i % 4 >= 2) return (i % 4 == 2 ? scene_commit : scene_hire)(w, d, at);
+    if (!twin_further(w->twin, w->now, workload, nodes)) return false;
+    wild_empty(w, d, dsdn_EVENT_redundant_result_posted);
+    EVENT_OF(d, redundant_result_posted)->workload = row_id(w, workload->key.bytes);
+    EVENT_OF(d, redundant_result_posted)->result = random_hash(w);
+    d->author = who(nodes[0]);
+    return true;
+}
+
 /* In half of the logs, the parties of some games stay silent. */
 static bool scene_argue_mostly(struct wild *w, struct draft *d, uint32_t i)
 {
@@ -479,9 +524,10 @@ static const struct phase nodes_only[] = {NODES_READY, THEN(scene_pass, 2), {0}}
 
 static const struct phase storage[] = {NODES_READY,           STORED(6),
                                        THEN(scene_ask, 4),    THEN(scene_prove, 6),
+                                       EACH(scene_lose_only_copy, 2),
                                        THEN(scene_refill, 3), THEN(scene_delete, 1),
                                        ALSO(scene_object_again, 1), ALSO(scene_chunk_again, 3),
-                                       THEN(scene_let_go, 3), {0}};
+                                       THEN(scene_let_go, 3), ALSO(scene_poor_owner, 3), {0}};
 
 static const struct phase faults[] = {NODES_READY, STORED(6), EACH(scene_sleep, 3), THEN(scene_accuse, 12), {0}};
 
@@ -550,6 +596,7 @@ static const struct phase work[] = {NODES_READY,
                                     THEN(scene_offer, 12),
                                     THEN(scene_submit_redundant, 6),
                                     THEN(scene_hire, 6),
+                                    EACH(scene_quarrel, 11),
                                     THEN(scene_decline, 6),
                                     ALSO(scene_post, 12),
                                     THEN(scene_commit, 6),
