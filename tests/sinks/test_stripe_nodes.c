@@ -34,7 +34,7 @@ static void a_plan_avoids_a_sibling_assigned_in_the_same_batch(void **unused)
 {
     (void)unused;
     struct dsdn_piece_assignment list[1];
-    struct dsdn_pieces pieces = {list, 0};
+    struct dsdn_pieces pieces = {list, 0, DSDN_NO_ROW};
     struct dsdn_placement plan;
     declare_stripe(2);
     const struct dsdn_state *s = chain_state(&chain);

@@ -89,6 +89,13 @@ int dsdn_chunks_expect(struct dsdn_chunks *store, const uint8_t chunk[32], uint3
     return dsdn_chunks_reserve(store, chunk, size, leaf_root, time_ms, place, e);
 }
 
+/* This store has no share for spare copies; test_spare uses the real one. */
+int dsdn_chunks_pin(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t size, struct dsdn_error *e)
+{
+    (void)store, (void)chunk, (void)size;
+    return dsdn_fail(e, DSDN_E_NO_SPACE, "no share for pins");
+}
+
 int dsdn_chunks_give_leaves(struct dsdn_chunks *store, const uint8_t chunk[32], const uint8_t *hashes,
                             uint32_t cnt, struct dsdn_error *e)
 {
