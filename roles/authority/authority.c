@@ -269,13 +269,13 @@ static void trim_suspects(struct dsdn_authority *a, const struct dsdn_state *s, 
         say(a, dsdn_EVENT_replica_removed, &(struct dsdn_ev_replica_removed){k->chunk, oldest->node, SURPLUS});
 }
 
-/* A dead node that is retired or deregistered cannot remove its suspect replicas, which are no longer protected. */
+/* The suspect replicas of a node that is retired, deregistered or without its reserve are not protected, and it may never remove them. */
 static void remove_spare(struct dsdn_authority *a, const struct dsdn_state *s, uint32_t chunk)
 {
     const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
     for (uint32_t i = 0; i < k->suspects_cnt && a->said_cnt < a->options.events_max / 2; i++) {
         uint32_t node = k->suspects[i];
-        if (!dsdn_node_leaving(s, node) || dsdn_chunk_to_go(s, chunk)) continue;
+        if ((!dsdn_node_leaving(s, node) && dsdn_reserve_pledged(s, dsdn_node_at(s, node))) || dsdn_chunk_to_go(s, chunk)) continue;
         if (dsdn_copies_spare(s, chunk, dsdn_query_replica(s, chunk, node)))
             say(a, dsdn_EVENT_replica_removed, &(struct dsdn_ev_replica_removed){k->chunk, dsdn_node_at(s, node)->id, DSDN_REMOVED_SURPLUS});
     }

@@ -13,7 +13,7 @@ enum {
     SETTLE_SHARE = 5,    /* of the grace period: so long after a mass failure probes still decide nothing */
     BACKOFF_MAX_MS = 6 * 3600000,
     PASSES_TO_RETURN = 2,
-    SECOND_ABSENCE = 8,  /* times leave_ms: how long it keeps a node out of service */
+    SECOND_ABSENCE = 8,  /* times leave_ms: how long it keeps a node out of service; each further one, four times as long */
     NODES_NEEDED = 3,    /* with fewer healthy ones, no node is kept out for its absences */
     CHANGES_MAX = 16,    /* nodes considered for quarantine in one batch */
     QUESTIONS_MAX = 64   /* in one batch */
@@ -39,7 +39,7 @@ uint64_t dsdn_repair_return_ms(const struct dsdn_state *s, const struct dsdn_row
 {
     uint32_t absences = dsdn_absences(s, n);
     if (absences < 2 || n->absent_ms <= n->status_ms || (!dsdn_repair_quarantined(n) && !dsdn_isolation_quarantined(n))) return 0;
-    int64_t out_ms = DSDN_SETTING(s, leave_ms) * (SECOND_ABSENCE << (absences - 2)), most_ms = DSDN_SETTING(s, unbonding_ms);
+    int64_t out_ms = DSDN_SETTING(s, leave_ms) * (SECOND_ABSENCE << 2 * (absences - 2)), most_ms = DSDN_SETTING(s, unbonding_ms);
     return dsdn_time_after(n->status_ms, out_ms < most_ms ? out_ms : most_ms);
 }
 

@@ -81,6 +81,9 @@ uint64_t dsdn_reserve_payable(const struct dsdn_state *s, const uint8_t benefici
 /* dsdn_reserve_backs: the node has its reserve, so it may prove suspect replicas although it is not Active. */
 bool dsdn_reserve_backs(const struct dsdn_state *s, const struct dsdn_row_node *node);
 
+/* dsdn_reserve_pledged: the node is Active, still has its reserve, or has forfeited it.  Always false before protocol 3.0.0. */
+bool dsdn_reserve_pledged(const struct dsdn_state *s, const struct dsdn_row_node *node);
+
 /* dsdn_reserve_slash_bps returns the share of the operator's stake and withdrawals that a lost last replica costs. */
 uint64_t dsdn_reserve_slash_bps(const struct dsdn_state *s, const struct dsdn_row_node *node);
 

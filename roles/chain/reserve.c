@@ -35,6 +35,13 @@ bool dsdn_reserve_backs(const struct dsdn_state *s, const struct dsdn_row_node *
     return dsdn_state_v3(s) && (node->liable_cnt || !dsdn_stake_judged(s) || slashable(s, node) >= reserve_of(s, node));
 }
 
+/* A node that was slashed for a last replica has paid its reserve, so a sequencer cannot end a pledge by having it slashed. */
+bool dsdn_reserve_pledged(const struct dsdn_state *s, const struct dsdn_row_node *node)
+{
+    return dsdn_state_v3(s) &&
+           (node->status == DSDN_NODE_ACTIVE || node->forfeit_ms || !dsdn_stake_judged(s) || slashable(s, node) >= reserve_of(s, node));
+}
+
 uint64_t dsdn_reserve_slash_bps(const struct dsdn_state *s, const struct dsdn_row_node *node)
 {
     uint64_t bps = dsdn_whole(DSDN_SETTING(s, slash_abandon_bps));

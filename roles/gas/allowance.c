@@ -12,7 +12,7 @@
 
 #define DAY_MS UINT64_C(86400000)
 
-/* A key has an allowance only if it is scarce: it has a seat or stake, or was trusted with replicas. */
+/* A key has an allowance only if it is scarce: it has a seat or stake, or replicas and a reserve. */
 static bool has_allowance(const struct dsdn_state *s, const uint8_t author[32])
 {
     if (dsdn_system_answers(s, author)) return true;
@@ -20,8 +20,7 @@ static bool has_allowance(const struct dsdn_state *s, const uint8_t author[32])
     if (row == DSDN_NO_ROW) return false;
     const struct dsdn_row_node *node = dsdn_node_at(s, row);
     if (node->role != DSDN_NODE_ROLE_STORAGE) return false;
-    return node->replica_cnt ||
-           dsdn_stake_of(s, author, node->operator, node->role) >= dsdn_stake_minimum(s, node->role, node->node_class) / 2;
+    return dsdn_stake_of(s, author, node->operator, node->role) >= dsdn_stake_minimum(s, node->role, node->node_class) / 2;
 }
 
 /* When an allowance is full again, after `gas` more is counted at time_ms. */
@@ -56,6 +55,12 @@ static struct dsdn_row_allowance *edit_allowance(struct dsdn_state *s, const uin
 {
     uint32_t row = dsdn_allowance_find(s, author);
     return dsdn_allowance_edit(s, row == DSDN_NO_ROW ? dsdn_allowance_insert(s, author) : row);
+}
+
+void dsdn_gas_proof_requested(struct dsdn_state *s, const uint8_t node[32])
+{
+    uint32_t row = dsdn_gas_price(s) ? dsdn_allowance_find(s, node) : DSDN_NO_ROW;
+    if (row != DSDN_NO_ROW) dsdn_allowance_edit(s, row)->requested++;
 }
 
 /* The node that a successful event asks for a storage proof, or NULL. */

@@ -31,4 +31,8 @@ dsdn_outcome dsdn_quota_use(struct dsdn_context *c, const struct dsdn_row_node *
  * returns the fee, and may set one deadline. */
 uint64_t dsdn_fee_deduct(struct dsdn_context *c, uint64_t *promise, uint64_t gas, uint64_t most);
 
+/* dsdn_gas_proof_requested makes one more proof of the node free, whatever its outcome.  It inserts no row: a node has one from its
+ * first free heartbeat on. */
+void dsdn_gas_proof_requested(struct dsdn_state *s, const uint8_t node[32]);
+
 #endif

@@ -3,6 +3,7 @@
 #include "roles/amount.h"
 #include "roles/chain/effects.h"
 #include "roles/chain/queries.h"
+#include "roles/gas/effects.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/seniority.h"
 #include "roles/storage/stripe.h"
@@ -235,13 +236,15 @@ void dsdn_copies_lost(struct dsdn_context *c, const struct dsdn_replica_rows *ro
     struct dsdn_row_node *n = dsdn_node_edit(s, rows->node);
     uint64_t earliest = dsdn_time_after(dsdn_clock(c), DSDN_SETTING(s, abandon_ms));
     int64_t slot_ms = DSDN_SETTING(s, direct_free_ms) / PROOFS_PER_STEP;
-    uint32_t ahead = dsdn_equal32(c->author, n->id) ? 0 : n->replica_cnt - 1;
+    bool reported = dsdn_equal32(c->author, n->id);
+    uint32_t ahead = reported ? 0 : n->replica_cnt - 1;
     uint64_t latest = dsdn_capped_add(earliest, dsdn_capped_mul(ahead, dsdn_whole(slot_ms)));
     uint64_t due = dsdn_time_after(n->prove_until, slot_ms);
     if (due < earliest) due = earliest;
     if (due > latest) due = latest;
     if (due > n->prove_until) n->prove_until = due;
     dsdn_replica_deadline(c, rows->replica, due);
+    if (!reported) dsdn_gas_proof_requested(s, n->id);
 }
 
 /* One slash covers everything that the node had lost by then, and what it loses until its status changes again. */
@@ -266,6 +269,12 @@ void dsdn_fire_abandon_end(struct dsdn_context *c, const uint8_t subject[72])
     dsdn_replica_deadline(c, replica, 0);
     if (!unreadable(s, chunk) || !redundant(s, chunk) || already_slashed(dsdn_node_at(s, node), r)) return;
     struct dsdn_row_node *n = dsdn_node_edit(s, node);
+    /* The sequencer decides on changes of status, so slashes are also retire_ms apart.  The replica stays liable meanwhile. */
+    uint64_t wait_ms = n->forfeit_ms ? dsdn_capped_sub(dsdn_time_after(n->forfeit_ms, DSDN_SETTING(s, retire_ms)), c->time_ms) : 0;
+    if (wait_ms) {
+        dsdn_replica_deadline(c, replica, dsdn_capped_add(dsdn_clock(c), wait_ms));
+        return;
+    }
     n->forfeit_ms = c->time_ms;
     dsdn_operator_slash(c, n->id, n->operator, dsdn_reserve_slash_bps(s, n));
 }

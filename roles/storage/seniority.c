@@ -1,5 +1,6 @@
 #include "roles/storage/seniority.h"
 
+#include "roles/chain/queries.h"
 #include "roles/storage/copies.h"
 #include "roles/storage/queries.h"
 
@@ -13,7 +14,8 @@ static const struct dsdn_row_replica *replica_of(const struct dsdn_state *s, uin
 
 static uint64_t rank_of(const struct dsdn_state *s, uint32_t chunk, uint32_t node)
 {
-    return dsdn_node_leaving(s, node) ? UINT64_MAX : dsdn_seniority_rank(replica_of(s, chunk, node));
+    if (dsdn_node_leaving(s, node) || !dsdn_reserve_pledged(s, dsdn_node_at(s, node))) return UINT64_MAX;
+    return dsdn_seniority_rank(replica_of(s, chunk, node));
 }
 
 /* No more are protected than the set of suspects can hold, so there is always room for one that has to become suspect. */

@@ -15,7 +15,7 @@ static inline uint64_t dsdn_seniority_rank(const struct dsdn_row_replica *r)
 }
 
 /* dsdn_replica_protected: the node has one of the chunk's rf most senior replicas (8 at most).  Nodes that are retiring or
- * deregistered do not count.  Always false before protocol 3.0.0. */
+ * deregistered, or have withdrawn their reserve, do not count.  Always false before protocol 3.0.0. */
 bool dsdn_replica_protected(const struct dsdn_state *s, uint32_t chunk, uint32_t node);
 
 /* dsdn_seniority_doubled: the node's operator has a more senior replica of the chunk that is live and not leaving. */

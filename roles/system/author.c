@@ -39,7 +39,7 @@ static bool has_seat(const struct dsdn_state *s, const uint8_t author[32])
 /* A node out of service whose stake is at risk for its replicas needs a way to prove them that the sequencer cannot block. */
 static bool must_prove(const struct dsdn_state *s, const struct dsdn_row_node *node)
 {
-    return node->replica_cnt && dsdn_reserve_backs(s, node);
+    return node->replica_cnt && (dsdn_reserve_backs(s, node) || dsdn_reserve_pledged(s, node));
 }
 
 /* So does one that must defend a result in a dispute. */

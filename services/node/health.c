@@ -38,7 +38,7 @@ static void report_absences(struct health *h, const struct dsdn_state *s, const 
     char until[40];
     event_time(dsdn_repair_return_ms(s, n), until, sizeof until);
     health_because(h, "NOT_ACTIVE", "keep the node running and reachable; the network's founders can readmit it sooner",
-                   "this node is Quarantined until %s: it had %u recent outages that led to repairs, and each doubles this time", until,
+                   "this node is Quarantined until %s: it had %u recent outages that led to repairs, and each one extends this time", until,
                    dsdn_absences(s, n));
 }
 

@@ -353,7 +353,7 @@ static void repeated_outages_keep_a_node_out_for_longer(void **unused)
     network_with((struct world_options){.version = 3, .parameter = {"leave_ms", MINUTE}}, 4, 4, 1);
     assert_int_equal(feign_outage(), 1);
     assert_int_equal(feign_outage(), 8);
-    assert_int_equal(feign_outage(), 16);
+    assert_int_equal(feign_outage(), 32);
     net.w->time_ms += 2 * (uint64_t)DSDN_SETTING(state(net.w), unbonding_ms); /* two of the three are forgiven */
     assert_int_equal(feign_outage(), 8);
 }
