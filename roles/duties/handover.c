@@ -6,7 +6,6 @@
 #include "roles/storage/copies.h"
 #include "roles/storage/seniority.h"
 #include "roles/storage/spread.h"
-#include "roles/storage/stripe.h"
 #include "statemachine/clock.h"
 
 enum { PERIOD_MAX_MS = 30000, PERIODS_PER_TIMEOUT = 20, EXAMINED = 8, INDEX_BY_NODE = 0 };
@@ -51,15 +50,11 @@ static bool concentrates(const struct dsdn_state *s, const struct dsdn_row_chunk
     return false;
 }
 
-/* A handover gives up a replica's protection, and the sequencer can both provoke it and steer the successor.  So only what the
- * file can spare moves: the most junior of several copies, whose successor is the most junior again; an operator's second
- * copy; or a parity piece. */
+/* A handover gives up a replica's protection, and the sequencer can both provoke it and steer the successor.  Any copy may be the
+ * chunk's only honest one, so a copy moves only if its operator keeps a more senior one. */
 static bool movable(const struct dsdn_state *s, uint32_t chunk, uint32_t holder)
 {
-    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-    if (dsdn_copies_staying(s, chunk) < k->live_cnt) return false;
-    if (dsdn_chunk_is_piece(s, chunk)) return k->ec_row >= k->ec_k;
-    return k->live_cnt > 1 && (dsdn_seniority_last(s, chunk, holder) || dsdn_seniority_doubled(s, chunk, holder));
+    return dsdn_copies_staying(s, chunk) == dsdn_chunk_at(s, chunk)->live_cnt && dsdn_seniority_doubled(s, chunk, holder);
 }
 
 static bool emptier(const struct dsdn_row_node *a, const struct dsdn_row_node *b)
@@ -72,13 +67,11 @@ uint32_t dsdn_handover_target(const struct dsdn_state *s, uint64_t time_ms, uint
     if (dsdn_head(s)->version < DSDN_PROTOCOL(2, 0, 0) || !at_rest(s, chunk, holder)) return DSDN_NO_ROW;
     bool v3 = dsdn_state_v3(s);
     if (v3 && !movable(s, chunk, holder)) return DSDN_NO_ROW;
-    uint32_t target = v3 ? dsdn_spread_other_zone(s, time_ms, chunk, holder) : DSDN_NO_ROW;
-    bool spreads = target != DSDN_NO_ROW; /* that is worth a move to a fuller node */
-    if (!spreads) target = v3 ? dsdn_spread_successor(s, time_ms, chunk, holder) : dsdn_placement_instead(s, time_ms, chunk, holder);
+    uint32_t target = v3 ? dsdn_spread_successor(s, time_ms, chunk, holder) : dsdn_placement_instead(s, time_ms, chunk, holder);
     if (target == DSDN_NO_ROW) return DSDN_NO_ROW;
     const struct dsdn_row_node *from = dsdn_node_at(s, holder);
     const struct dsdn_row_node *to = dsdn_node_at(s, target);
-    if (to->status_ms + dsdn_handover_period(s) > time_ms || !(spreads || emptier(to, from))) return DSDN_NO_ROW;
+    if (to->status_ms + dsdn_handover_period(s) > time_ms || !emptier(to, from)) return DSDN_NO_ROW;
     if (v3) return target;
     if (concentrates(s, dsdn_chunk_at(s, chunk), from, to)) return DSDN_NO_ROW;
     return dsdn_follow_displaced(s, chunk, target) == holder ? target : DSDN_NO_ROW;

@@ -42,15 +42,6 @@ bool dsdn_seniority_doubled(const struct dsdn_state *s, uint32_t chunk, uint32_t
     return false;
 }
 
-bool dsdn_seniority_last(const struct dsdn_state *s, uint32_t chunk, uint32_t node)
-{
-    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
-    uint64_t rank = rank_of(s, chunk, node);
-    for (uint32_t i = 0; i < k->holders_cnt; i++)
-        if (replica_of(s, chunk, k->holders[i])->state == DSDN_REPLICA_LIVE && rank_of(s, chunk, k->holders[i]) > rank) return false;
-    return true;
-}
-
 /* A replica that is closed while it is drawn for a receipt counts as missed, so a return could be timed to have it fined. */
 dsdn_outcome dsdn_seniority_return(const struct dsdn_state *s, uint32_t chunk, uint32_t node)
 {

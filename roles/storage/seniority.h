@@ -21,9 +21,6 @@ bool dsdn_replica_protected(const struct dsdn_state *s, uint32_t chunk, uint32_t
 /* dsdn_seniority_doubled: the node's operator has a more senior replica of the chunk that is live and not leaving. */
 bool dsdn_seniority_doubled(const struct dsdn_state *s, uint32_t chunk, uint32_t node);
 
-/* dsdn_seniority_last: no live replica of the chunk is more junior than the node's. */
-bool dsdn_seniority_last(const struct dsdn_state *s, uint32_t chunk, uint32_t node);
-
 /* dsdn_seniority_return: may the node's suspect replica be proved now?  OK, unless it is protected and would displace another
  * one: then NODE_STATUS if the node is not Active, and LIMIT while a live replica is challenged. */
 dsdn_outcome dsdn_seniority_return(const struct dsdn_state *s, uint32_t chunk, uint32_t node);

@@ -1,4 +1,4 @@
-/* spread.c: the usual choice costs a few steps on the ring.  Only if those meet no node of rank 0 are all nodes on the ring
+/* spread.c: the usual choice costs a few steps on the ring.  Only if those do not decide it are all nodes on the ring
  * ranked once, to learn the lowest rank, at which the walk can stop. */
 #include "roles/storage/spread.h"
 
@@ -35,17 +35,25 @@ uint32_t dsdn_spread_group(const struct dsdn_state *s, uint32_t chunk, uint32_t 
     return dsdn_stripe_of(s, chunk, &stripe) ? cnt + dsdn_stripe_group(s, &stripe, nodes + cnt) : cnt;
 }
 
-uint32_t dsdn_spread_rank(const struct dsdn_state *s, const uint32_t *group, uint32_t cnt, uint32_t node)
+uint32_t dsdn_spread_rank(const struct dsdn_state *s, const struct dsdn_row_chunk *chunk, const uint32_t *group, uint32_t cnt,
+                          uint32_t node)
 {
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
-    uint32_t rank = 0;
+    uint32_t rank = 0, in_zone = 0;
     for (uint32_t i = 0; i < cnt; i++) {
         const struct dsdn_row_node *other = dsdn_node_at(s, group[i]);
         if (other == n) rank += RANK_NODE;
         if (dsdn_equal32(other->operator, n->operator)) rank += RANK_OPERATOR;
-        if (other->zone == n->zone) rank += RANK_ZONE;
+        in_zone += other->zone == n->zone;
     }
-    return rank;
+    /* A stripe survives the loss of a zone with fewer pieces even after this one, and does not survive it with more anyway. */
+    if (chunk && chunk->ec_k) in_zone = in_zone == (uint32_t)(chunk->ec_n - chunk->ec_k);
+    return rank + in_zone * RANK_ZONE;
+}
+
+bool dsdn_spread_rivals(uint32_t rank, uint32_t other)
+{
+    return rank / RANK_OPERATOR == other / RANK_OPERATOR;
 }
 
 static uint8_t operator_count(uint32_t rank)
@@ -72,7 +80,7 @@ static bool is_free(const struct search *q, uint32_t node)
 
 static uint32_t rank_of(const struct search *q, uint32_t node)
 {
-    return is_free(q, node) ? dsdn_spread_rank(q->s, q->group, q->group_cnt, node) : NO_RANK;
+    return is_free(q, node) ? dsdn_spread_rank(q->s, q->chunk, q->group, q->group_cnt, node) : NO_RANK;
 }
 
 /* Reads the ring's bitmap, so that nodes without stake, which cost only a fee, add next to nothing. */
@@ -88,20 +96,31 @@ static uint32_t lowest_rank(const struct search *q)
     return lowest;
 }
 
-static uint32_t first_of_rank(const struct search *q, uint32_t rank, uint32_t places)
+/* The best of the first rivals of the rank `lowest`, which no free node is below.  DSDN_NO_ROW if `places` steps do not decide it. */
+static uint32_t best_rival(const struct search *q, uint32_t lowest, uint32_t places, uint32_t *best_rank)
 {
     struct dsdn_ring_walk w;
+    uint32_t rivals[DSDN_SPREAD_RIVALS], cnt = 0, best = DSDN_NO_ROW;
+    *best_rank = NO_RANK;
     dsdn_ring_begin(&w, &q->s->tables[dsdn_TABLE_node], q->place);
-    for (uint32_t node; places-- && (node = dsdn_ring_next(&w)) != DSDN_NO_ROW;)
-        if (rank_of(q, node) == rank) return node;
+    for (uint32_t node; places-- && (node = dsdn_ring_next(&w)) != DSDN_NO_ROW;) {
+        uint32_t rank = among(rivals, cnt, node) ? NO_RANK : rank_of(q, node);
+        if (!dsdn_spread_rivals(rank, lowest)) continue;
+        rivals[cnt++] = node;
+        if (rank < *best_rank) {
+            best = node;
+            *best_rank = rank;
+        }
+        if (rank == lowest || cnt == DSDN_SPREAD_RIVALS) return best;
+    }
     return DSDN_NO_ROW;
 }
 
 /* Adds one node to the plan; false if none is free. */
 static bool choose(struct search *q)
 {
-    uint32_t rank = 0, node = first_of_rank(q, 0, WALK_SHORT);
-    if (node == DSDN_NO_ROW && (rank = lowest_rank(q)) != NO_RANK) node = first_of_rank(q, rank, UINT32_MAX);
+    uint32_t rank, lowest, node = best_rival(q, 0, WALK_SHORT, &rank);
+    if (node == DSDN_NO_ROW && (lowest = lowest_rank(q)) != NO_RANK) node = best_rival(q, lowest, UINT32_MAX, &rank);
     if (node == DSDN_NO_ROW) return false;
     q->out->rule[q->out->cnt] = operator_count(rank) ? DSDN_PLACEMENT_OPERATOR : rank ? DSDN_PLACEMENT_AGAIN : DSDN_PLACEMENT_RING;
     q->out->node[q->out->cnt++] = node;
@@ -164,7 +183,8 @@ dsdn_outcome dsdn_spread_check(const struct dsdn_state *s, uint64_t time_ms, uin
     begin(&q, s, time_ms, chunk, &out);
     uint32_t held = q.group_cnt, want = dsdn_placement_want(s, chunk);
     if (!choose(&q)) return DSDN_UNMET(NOT_PLANNED);
-    uint32_t rank = dsdn_spread_rank(s, q.group, held, node), best = dsdn_spread_rank(s, q.group, held, out.node[0]);
+    uint32_t rank = dsdn_spread_rank(s, q.chunk, q.group, held, node);
+    uint32_t best = dsdn_spread_rank(s, q.chunk, q.group, held, out.node[0]);
     if (operator_count(rank) > operator_count(best)) return DSDN_UNMET(OPERATOR_TAKEN);
     if (rank > best) return zone_count(rank) > zone_count(best) ? DSDN_UNMET(ZONE_TAKEN) : DSDN_UNMET(NOT_PLANNED);
     while (out.node[out.cnt - 1] != node)
@@ -182,20 +202,8 @@ bool dsdn_spread_crowded(const struct dsdn_state *s, uint64_t time_ms, uint32_t 
     if (!dsdn_seniority_doubled(s, chunk, holder)) return false;
     begin(&q, s, time_ms, chunk, &out);
     leave_out(&q, holder);
-    uint32_t others = q.group_cnt, now = operator_count(dsdn_spread_rank(s, q.group, others, holder));
-    return now && choose(&q) && operator_count(dsdn_spread_rank(s, q.group, others, out.node[0])) < now;
-}
-
-uint32_t dsdn_spread_other_zone(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
-{
-    struct search q;
-    struct dsdn_placement next;
-    begin(&q, s, time_ms, chunk, &next);
-    leave_out(&q, holder);
-    uint32_t others = q.group_cnt, now = dsdn_spread_rank(s, q.group, others, holder);
-    if (!zone_count(now) || !choose(&q)) return DSDN_NO_ROW;
-    uint32_t then = dsdn_spread_rank(s, q.group, others, next.node[0]);
-    return then < now && zone_count(then) < zone_count(now) ? next.node[0] : DSDN_NO_ROW;
+    uint32_t others = q.group_cnt, now = operator_count(dsdn_spread_rank(s, q.chunk, q.group, others, holder));
+    return now && choose(&q) && operator_count(dsdn_spread_rank(s, q.chunk, q.group, others, out.node[0])) < now;
 }
 
 uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
@@ -204,8 +212,8 @@ uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uin
     struct dsdn_placement next, ideal;
     begin(&q, s, time_ms, chunk, &next);
     leave_out(&q, holder);
-    uint32_t others = q.group_cnt, now = dsdn_spread_rank(s, q.group, others, holder);
-    if (!choose(&q) || dsdn_spread_rank(s, q.group, others, next.node[0]) > now) return DSDN_NO_ROW;
+    uint32_t others = q.group_cnt, now = dsdn_spread_rank(s, q.chunk, q.group, others, holder);
+    if (!choose(&q) || dsdn_spread_rank(s, q.chunk, q.group, others, next.node[0]) > now) return DSDN_NO_ROW;
 
     begin(&q, s, time_ms, chunk, &ideal);
     q.anew = true;

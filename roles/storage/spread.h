@@ -2,7 +2,8 @@
  *
  * The *group* of a chunk is the list of nodes whose replicas it should stay away from.  A candidate's *rank* says how many
  * entries of the group are that node, belong to its operator, and are in its zone, compared in this order.  The plan takes
- * the first free node of the lowest rank on the chunk's walk around the ring, adds it to the group, and repeats.
+ * the first few free nodes on the chunk's walk around the ring that are best by the first two counts, picks the first of them
+ * with the lowest zone count, adds it to the group, and repeats.  Nodes choose their zones, so a zone must not carry a node far.
  *
  * Most callers use placement.h, which works under every version.  Nothing here allocates or writes. */
 #ifndef DSDN_ROLES_STORAGE_SPREAD_H
@@ -10,13 +11,19 @@
 
 #include "roles/storage/placement.h"
 
-#define DSDN_SPREAD_GROUP 64u
+#define DSDN_SPREAD_GROUP  64u
+#define DSDN_SPREAD_RIVALS 8u /* nodes that compete by zone for one replica */
 
 /* dsdn_spread_group writes the group of a chunk and returns its length. */
 uint32_t dsdn_spread_group(const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_SPREAD_GROUP]);
 
-/* dsdn_spread_rank returns the rank of a node against a group of at most 255 entries; lower is better. */
-uint32_t dsdn_spread_rank(const struct dsdn_state *s, const uint32_t *group, uint32_t cnt, uint32_t node);
+/* dsdn_spread_rank returns the rank of a node against a group of at most 255 entries; lower is better.  `chunk` may be NULL.  If it
+ * is a piece, the zone count is 1 for a zone with exactly as many entries as the stripe has parity pieces, and otherwise 0. */
+uint32_t dsdn_spread_rank(const struct dsdn_state *s, const struct dsdn_row_chunk *chunk, const uint32_t *group, uint32_t cnt,
+                          uint32_t node);
+
+/* dsdn_spread_rivals: two ranks differ at most in the zone count. */
+bool dsdn_spread_rivals(uint32_t rank, uint32_t other);
 
 /* dsdn_spread_plan chooses up to `want` nodes for a chunk and returns how many.  `extra` (at most 16 nodes) joins the group, and
  * is not chosen. */
@@ -32,10 +39,6 @@ dsdn_outcome dsdn_spread_check(const struct dsdn_state *s, uint64_t time_ms, uin
 /* dsdn_spread_crowded: the operator of `holder`, which is in the chunk's group, has more of the other entries than the operator
  * of the node that would replace it.  False while the chunk has a leaving replica, and for an operator's most senior one. */
 bool dsdn_spread_crowded(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);
-
-/* dsdn_spread_other_zone returns the node that would replace `holder`, if its zone has fewer of the other entries than that of
- * `holder` and its operator has no more; otherwise DSDN_NO_ROW. */
-uint32_t dsdn_spread_other_zone(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder);
 
 /* dsdn_spread_successor returns the node that would replace `holder`, if a chunk that was placed now would go to that node, and
  * either not to `holder` or `holder` is the older node; otherwise DSDN_NO_ROW.  So no replica moves back. */

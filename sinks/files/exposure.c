@@ -81,15 +81,32 @@ static uint32_t next_node(const struct dsdn_natural *n, uint32_t last, bool excu
     return next;
 }
 
-/* The choice of spread.h: the nearest node of the lowest rank that is not in the group. */
-static uint32_t best_node(const struct dsdn_natural *n, const struct dsdn_state *s, const struct dsdn_placement *group, bool excuses)
+/* The choice of spread.h. */
+static uint32_t best_node(const struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk, const struct dsdn_placement *group,
+                          bool excuses)
 {
-    uint32_t best = DSDN_NO_ROW, lowest = UINT32_MAX;
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    uint32_t lowest = UINT32_MAX, rivals[DSDN_SPREAD_RIVALS], cnt = 0; /* the nearest first */
     for (uint32_t row = 0; row < n->cnt; row++) {
-        if (!counts(n, row, excuses) || (!lowest && n->nodes[row].distance > n->nodes[best].distance)) continue;
-        uint32_t rank = dsdn_spread_rank(s, group->node, group->cnt, row);
-        if (rank > lowest || (rank == lowest && n->nodes[row].distance > n->nodes[best].distance)) continue;
-        best = row;
+        if (!counts(n, row, excuses)) continue;
+        uint32_t rank = dsdn_spread_rank(s, k, group->node, group->cnt, row);
+        if (!dsdn_spread_rivals(rank, lowest)) {
+            if (rank > lowest) continue;
+            lowest = rank;
+            cnt = 0;
+        }
+        uint32_t at = cnt;
+        if (cnt < DSDN_SPREAD_RIVALS) cnt++;
+        for (; at && n->nodes[row].distance < n->nodes[rivals[at - 1]].distance; at--)
+            if (at < cnt) rivals[at] = rivals[at - 1];
+        if (at < cnt) rivals[at] = row;
+    }
+    uint32_t best = DSDN_NO_ROW;
+    lowest = UINT32_MAX;
+    for (uint32_t i = 0; i < cnt; i++) {
+        uint32_t rank = dsdn_spread_rank(s, k, group->node, group->cnt, rivals[i]);
+        if (rank >= lowest) continue;
+        best = rivals[i];
         lowest = rank;
     }
     return best;
@@ -125,12 +142,12 @@ static bool as_planned(struct dsdn_natural *n, const struct dsdn_state *s, uint3
     for (uint32_t row = 0; row < stripe.row; row++) {
         if (stripe.piece[row] == DSDN_NO_ROW) continue;
         measure(n, s, stripe.piece[row]);
-        uint32_t node = best_node(n, s, &group, excuses);
+        uint32_t node = best_node(n, s, chunk, &group, excuses);
         if (node != DSDN_NO_ROW) group.node[group.cnt++] = node;
     }
     measure(n, s, chunk);
     for (uint32_t i = copies(s, chunk); i && group.cnt < DSDN_PLACEMENT_MAX; i--) {
-        uint32_t node = best_node(n, s, &group, excuses);
+        uint32_t node = best_node(n, s, chunk, &group, excuses);
         if (node == DSDN_NO_ROW || !holds(s, chunk, node)) return false;
         group.node[group.cnt++] = node;
     }
