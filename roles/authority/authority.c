@@ -132,10 +132,10 @@ static bool outranked(const struct dsdn_state *s, uint32_t chunk, const struct d
                       const uint32_t *avoided, uint32_t avoided_cnt)
 {
     uint32_t group[DSDN_SPREAD_GROUP + DSDN_PLACEMENT_MAX], cnt = avoided_cnt ? dsdn_spread_group(s, chunk, group) : 0;
-    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    uint32_t parity = dsdn_spread_parity(s, chunk);
     for (uint32_t j = 0; j < kept; j++) group[cnt++] = plan->node[j];
     for (uint32_t j = 0; j < avoided_cnt; j++)
-        if (dsdn_spread_rank(s, k, group, cnt, avoided[j]) < dsdn_spread_rank(s, k, group, cnt, plan->node[i])) return true;
+        if (dsdn_spread_rank(s, parity, group, cnt, avoided[j]) < dsdn_spread_rank(s, parity, group, cnt, plan->node[i])) return true;
     return false;
 }
 

@@ -16,6 +16,7 @@ struct search {
     uint64_t time_ms, place;
     const struct dsdn_row_chunk *chunk; /* NULL: no node has a replica */
     bool anew;                          /* its holders are free too */
+    uint32_t parity;
     uint32_t group[DSDN_SPREAD_GROUP + 2 * DSDN_PLACEMENT_MAX], group_cnt;
     uint32_t barred[DSDN_STRIPE_NODES + DSDN_PLACEMENT_MAX], barred_cnt; /* by the stripe of a piece */
     struct dsdn_placement *out;
@@ -35,8 +36,13 @@ uint32_t dsdn_spread_group(const struct dsdn_state *s, uint32_t chunk, uint32_t 
     return dsdn_stripe_of(s, chunk, &stripe) ? cnt + dsdn_stripe_group(s, &stripe, nodes + cnt) : cnt;
 }
 
-uint32_t dsdn_spread_rank(const struct dsdn_state *s, const struct dsdn_row_chunk *chunk, const uint32_t *group, uint32_t cnt,
-                          uint32_t node)
+uint32_t dsdn_spread_parity(const struct dsdn_state *s, uint32_t chunk)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    return dsdn_chunk_is_piece(s, chunk) ? (uint32_t)(k->ec_n - k->ec_k) : 0;
+}
+
+uint32_t dsdn_spread_rank(const struct dsdn_state *s, uint32_t parity, const uint32_t *group, uint32_t cnt, uint32_t node)
 {
     const struct dsdn_row_node *n = dsdn_node_at(s, node);
     uint32_t rank = 0, in_zone = 0;
@@ -47,7 +53,7 @@ uint32_t dsdn_spread_rank(const struct dsdn_state *s, const struct dsdn_row_chun
         in_zone += other->zone == n->zone;
     }
     /* A stripe survives the loss of a zone with fewer pieces even after this one, and does not survive it with more anyway. */
-    if (chunk && chunk->ec_k) in_zone = in_zone == (uint32_t)(chunk->ec_n - chunk->ec_k);
+    if (parity) in_zone = in_zone == parity;
     return rank + in_zone * RANK_ZONE;
 }
 
@@ -80,7 +86,7 @@ static bool is_free(const struct search *q, uint32_t node)
 
 static uint32_t rank_of(const struct search *q, uint32_t node)
 {
-    return is_free(q, node) ? dsdn_spread_rank(q->s, q->chunk, q->group, q->group_cnt, node) : NO_RANK;
+    return is_free(q, node) ? dsdn_spread_rank(q->s, q->parity, q->group, q->group_cnt, node) : NO_RANK;
 }
 
 /* Reads the ring's bitmap, so that nodes without stake, which cost only a fee, add next to nothing. */
@@ -141,6 +147,7 @@ static void begin(struct search *q, const struct dsdn_state *s, uint64_t time_ms
     q->chunk = dsdn_chunk_at(s, chunk);
     q->place = dsdn_chunk_place(q->chunk);
     q->anew = false;
+    q->parity = dsdn_spread_parity(s, chunk);
     q->group_cnt = dsdn_spread_group(s, chunk, q->group);
     struct dsdn_stripe stripe;
     q->barred_cnt = dsdn_stripe_of(s, chunk, &stripe) ? dsdn_stripe_nodes(s, &stripe, q->barred) : 0;
@@ -183,8 +190,8 @@ dsdn_outcome dsdn_spread_check(const struct dsdn_state *s, uint64_t time_ms, uin
     begin(&q, s, time_ms, chunk, &out);
     uint32_t held = q.group_cnt, want = dsdn_placement_want(s, chunk);
     if (!choose(&q)) return DSDN_UNMET(NOT_PLANNED);
-    uint32_t rank = dsdn_spread_rank(s, q.chunk, q.group, held, node);
-    uint32_t best = dsdn_spread_rank(s, q.chunk, q.group, held, out.node[0]);
+    uint32_t rank = dsdn_spread_rank(s, q.parity, q.group, held, node);
+    uint32_t best = dsdn_spread_rank(s, q.parity, q.group, held, out.node[0]);
     if (operator_count(rank) > operator_count(best)) return DSDN_UNMET(OPERATOR_TAKEN);
     if (rank > best) return zone_count(rank) > zone_count(best) ? DSDN_UNMET(ZONE_TAKEN) : DSDN_UNMET(NOT_PLANNED);
     while (out.node[out.cnt - 1] != node)
@@ -202,8 +209,8 @@ bool dsdn_spread_crowded(const struct dsdn_state *s, uint64_t time_ms, uint32_t 
     if (!dsdn_seniority_doubled(s, chunk, holder)) return false;
     begin(&q, s, time_ms, chunk, &out);
     leave_out(&q, holder);
-    uint32_t others = q.group_cnt, now = operator_count(dsdn_spread_rank(s, q.chunk, q.group, others, holder));
-    return now && choose(&q) && operator_count(dsdn_spread_rank(s, q.chunk, q.group, others, out.node[0])) < now;
+    uint32_t others = q.group_cnt, now = operator_count(dsdn_spread_rank(s, q.parity, q.group, others, holder));
+    return now && choose(&q) && operator_count(dsdn_spread_rank(s, q.parity, q.group, others, out.node[0])) < now;
 }
 
 uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t holder)
@@ -212,8 +219,8 @@ uint32_t dsdn_spread_successor(const struct dsdn_state *s, uint64_t time_ms, uin
     struct dsdn_placement next, ideal;
     begin(&q, s, time_ms, chunk, &next);
     leave_out(&q, holder);
-    uint32_t others = q.group_cnt, now = dsdn_spread_rank(s, q.chunk, q.group, others, holder);
-    if (!choose(&q) || dsdn_spread_rank(s, q.chunk, q.group, others, next.node[0]) > now) return DSDN_NO_ROW;
+    uint32_t others = q.group_cnt, now = dsdn_spread_rank(s, q.parity, q.group, others, holder);
+    if (!choose(&q) || dsdn_spread_rank(s, q.parity, q.group, others, next.node[0]) > now) return DSDN_NO_ROW;
 
     begin(&q, s, time_ms, chunk, &ideal);
     q.anew = true;

@@ -17,10 +17,12 @@
 /* dsdn_spread_group writes the group of a chunk and returns its length. */
 uint32_t dsdn_spread_group(const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_SPREAD_GROUP]);
 
-/* dsdn_spread_rank returns the rank of a node against a group of at most 255 entries; lower is better.  `chunk` may be NULL.  If it
- * is a piece, the zone count is 1 for a zone with exactly as many entries as the stripe has parity pieces, and otherwise 0. */
-uint32_t dsdn_spread_rank(const struct dsdn_state *s, const struct dsdn_row_chunk *chunk, const uint32_t *group, uint32_t cnt,
-                          uint32_t node);
+/* dsdn_spread_parity returns the number of parity pieces in a chunk's stripe, or 0 if the chunk is not a piece. */
+uint32_t dsdn_spread_parity(const struct dsdn_state *s, uint32_t chunk);
+
+/* dsdn_spread_rank returns the rank of a node against a group of at most 255 entries; lower is better.  Unless `parity` is 0, the
+ * zone count is 1 for a zone with exactly that many entries, and otherwise 0. */
+uint32_t dsdn_spread_rank(const struct dsdn_state *s, uint32_t parity, const uint32_t *group, uint32_t cnt, uint32_t node);
 
 /* dsdn_spread_rivals: two ranks differ at most in the zone count. */
 bool dsdn_spread_rivals(uint32_t rank, uint32_t other);

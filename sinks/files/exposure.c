@@ -85,11 +85,11 @@ static uint32_t next_node(const struct dsdn_natural *n, uint32_t last, bool excu
 static uint32_t best_node(const struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk, const struct dsdn_placement *group,
                           bool excuses)
 {
-    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    uint32_t parity = dsdn_spread_parity(s, chunk);
     uint32_t lowest = UINT32_MAX, rivals[DSDN_SPREAD_RIVALS], cnt = 0; /* the nearest first */
     for (uint32_t row = 0; row < n->cnt; row++) {
         if (!counts(n, row, excuses)) continue;
-        uint32_t rank = dsdn_spread_rank(s, k, group->node, group->cnt, row);
+        uint32_t rank = dsdn_spread_rank(s, parity, group->node, group->cnt, row);
         if (!dsdn_spread_rivals(rank, lowest)) {
             if (rank > lowest) continue;
             lowest = rank;
@@ -104,7 +104,7 @@ static uint32_t best_node(const struct dsdn_natural *n, const struct dsdn_state 
     uint32_t best = DSDN_NO_ROW;
     lowest = UINT32_MAX;
     for (uint32_t i = 0; i < cnt; i++) {
-        uint32_t rank = dsdn_spread_rank(s, k, group->node, group->cnt, rivals[i]);
+        uint32_t rank = dsdn_spread_rank(s, parity, group->node, group->cnt, rivals[i]);
         if (rank >= lowest) continue;
         best = rivals[i];
         lowest = rank;
