@@ -2,6 +2,7 @@
 
 #include "client/agent.h"
 #include "log/io.h"
+#include "roles/chain/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/work/queries.h"
 #include "statemachine/ring.h"
@@ -14,7 +15,7 @@
 #include <unistd.h>
 
 enum {
-    RECENT_MS = 7 * 86400000, /* a worker that is out of service and silent for longer is taken to be gone */
+    RECENT_MS = 7 * 86400000, /* a worker that is silent for longer is probed */
     NAME_LEN = sizeof "draws/" + 64
 };
 
@@ -23,6 +24,7 @@ enum {
 struct entry {
     uint64_t ticket;
     const struct dsdn_row_node *node;
+    bool silent, excused;
 };
 
 static int by_ticket(const void *one, const void *other)
@@ -32,51 +34,113 @@ static int by_ticket(const void *one, const void *other)
     return memcmp(a->node->id, b->node->id, 32);
 }
 
-/* Such a worker would be on the ring, but for something that the sequencer can do at will. */
-static bool is_kept_out(const struct dsdn_state *s, const struct dsdn_row_worker *worker, const struct dsdn_row_node *n)
+/* A node without room declares no slots but keeps its limits.  One whose operator has switched compute off declares neither. */
+static bool offers(const struct dsdn_row_worker *worker, const struct dsdn_row_node *n, const struct dsdn_row_workload *w)
 {
-    return worker->slots && !n->retiring && n->cause == DSDN_CAUSE_DECISION &&
-           dsdn_node_heard(s, n) + RECENT_MS > dsdn_clock_latest(s);
+    struct dsdn_row_worker offer = *worker;
+    offer.on_ring = worker->slots || worker->cpu;
+    return dsdn_worker_fits(&offer, w) && w->disk_gb <= n->capacity_gb && !n->retiring && n->status != DSDN_NODE_CLOSED;
 }
 
+/* Censorship can get an honest node slashed.  The state does not say whether the operator has also withdrawn stake, so half of the
+ * minimum must be left. */
+static bool is_staked(const struct dsdn_state *s, const struct dsdn_row_node *n)
+{
+    if (!dsdn_gate_node_stake(s, n)) return true;
+    return n->cooldown_until && dsdn_stake_of(s, n->id, n->operator, n->role) >= dsdn_stake_minimum(s, n->role, n->node_class) / 2;
+}
+
+/* A new node waits for its salt.  Where no stake is required, anybody can register nodes, so they count only after that. */
+static bool is_new(const struct dsdn_state *s, const struct dsdn_row_node *n, uint64_t time_ms)
+{
+    return n->unplaced && (!dsdn_stake_judged(s) || time_ms < n->registered_ms + 2 * (uint64_t)DSDN_SETTING(s, ring_wait_ms));
+}
+
+/* This ignores what others can cause: the status, a lack of room, and a certificate or binding whose renewal was censored. */
 static bool counts(const struct dsdn_state *s, const struct dsdn_row_workload *w, const struct dsdn_row_worker *worker,
                    const struct dsdn_row_node *n, uint64_t time_ms)
 {
-    struct dsdn_row_worker in_service = *worker;
-    in_service.on_ring = worker->on_ring || is_kept_out(s, worker, n);
-    return dsdn_worker_fits(&in_service, w) && dsdn_work_eligible(s, w, n, time_ms) && !dsdn_gate_node_stake(s, n);
+    return offers(worker, n, w) && is_staked(s, n) && !is_new(s, n, time_ms) && !dsdn_work_same_owner(s, n->operator, w->submitter);
 }
 
-static void append(struct draw_order *order, const uint8_t operator[32])
-{
-    uint32_t times = 0;
-    for (uint32_t i = 0; i < order->cnt; i++) times += dsdn_equal32(order->operators[i], operator);
-    if (times <= DRAW_PASSED_MAX) memcpy(order->operators[order->cnt++], operator, 32);
-}
-
-int client_draw_order(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, struct draw_order *order,
-                      struct dsdn_error *error)
+static uint32_t list_entries(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, struct entry *entries)
 {
     const struct dsdn_table *workers = &s->tables[dsdn_TABLE_worker];
     const uint64_t start = dsdn_work_draw_start(w);
-    struct entry *entries = calloc((size_t)workers->live_cnt + 1, sizeof *entries);
     struct dsdn_ring_walk walk;
     uint32_t cnt = 0;
-    if (!entries) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of %u workers", workers->live_cnt);
     dsdn_ring_begin(&walk, workers, start);
     for (uint32_t i = 0; i < DSDN_WORK_PLACES; i++) (void)dsdn_ring_next(&walk);
     for (uint32_t row = 0; row < workers->row_end; row++) {
         const struct dsdn_row_worker *worker = dsdn_worker_at(s, row);
         uint32_t node = dsdn_table_live(workers, row) ? dsdn_node_find(s, worker->node) : DSDN_NO_ROW;
         const struct dsdn_row_node *n = node == DSDN_NO_ROW ? NULL : dsdn_node_at(s, node);
-        if (n && counts(s, w, worker, n, time_ms) && dsdn_ring_covers(&walk, start, row))
-            entries[cnt++] = (struct entry){dsdn_work_ticket(w, n), n};
+        if (!n || !counts(s, w, worker, n, time_ms) || !dsdn_ring_covers(&walk, start, row)) continue;
+        bool drawable = worker->on_ring && dsdn_work_eligible(s, w, n, time_ms);
+        entries[cnt++] = (struct entry){.ticket = dsdn_work_ticket(w, n),
+                                        .node = n,
+                                        .silent = !drawable && dsdn_node_heard(s, n) + RECENT_MS <= dsdn_clock_latest(s)};
     }
     qsort(entries, cnt, sizeof *entries, by_ticket);
+    return cnt;
+}
+
+static uint32_t occurrences(const struct draw_order *order, const uint8_t operator[32])
+{
+    uint32_t times = 0;
+    for (uint32_t i = 0; i < order->cnt; i++) times += dsdn_equal32(order->operators[i], operator);
+    return times;
+}
+
+/* How many entries can affect a verdict, if all silent ones are excused: it is reached within two agreeing operators and
+ * DRAW_PASSED_MAX others. */
+static uint32_t decisive_entries(const struct entry *entries, uint32_t cnt)
+{
+    struct draw_order seen = {.cnt = 0};
+    uint32_t i = 0;
+    for (; i < cnt && seen.cnt < DRAW_PASSED_MAX + 2; i++) {
+        const uint8_t *operator = entries[i].node->operator;
+        if (!entries[i].silent && !occurrences(&seen, operator)) memcpy(seen.operators[seen.cnt++], operator, 32);
+    }
+    return i;
+}
+
+/* The sequencer can make a worker look dead in the log, so only the client's own probe excuses it. */
+static int excuse_dead(struct entry *entries, uint32_t cnt, const struct draw_prober *prober, struct dsdn_error *error)
+{
+    struct probe *probes = calloc((size_t)cnt + 1, sizeof *probes);
+    uint32_t asked = 0;
+    if (!probes) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for probing %u workers", cnt);
+    for (uint32_t i = 0; i < cnt; i++)
+        if (entries[i].silent) memcpy(probes[asked++].node, entries[i].node->id, 32);
+    int rc = asked ? prober->probe(prober->self, probes, asked, error) : DSDN_OK;
+    for (uint32_t i = 0, next = 0; i < cnt; i++)
+        if (entries[i].silent) entries[i].excused = probes[next++].result == PROBE_UNREACHABLE;
+    free(probes);
+    return rc;
+}
+
+/* A worker without its full stake can be passed over, but gives its operator no place. */
+static void append(const struct dsdn_state *s, struct draw_order *order, const struct dsdn_row_node *n)
+{
+    static const uint8_t nobody[32];
+    const uint8_t *operator = dsdn_gate_node_stake(s, n) ? nobody : n->operator;
+    if (occurrences(order, operator) <= DRAW_PASSED_MAX) memcpy(order->operators[order->cnt++], operator, 32);
+}
+
+int client_draw_order(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const struct draw_prober *prober,
+                      struct draw_order *order, struct dsdn_error *error)
+{
+    const uint32_t worker_cnt = s->tables[dsdn_TABLE_worker].live_cnt;
+    struct entry *entries = calloc((size_t)worker_cnt + 1, sizeof *entries);
+    if (!entries) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a list of %u workers", worker_cnt);
+    uint32_t cnt = list_entries(s, w, time_ms, entries);
+    int rc = excuse_dead(entries, decisive_entries(entries, cnt), prober, error);
     order->cnt = 0;
-    for (uint32_t i = 0; i < cnt && order->cnt < DRAW_ORDER_MAX; i++) append(order, entries[i].node->operator);
+    for (uint32_t i = 0; i < cnt && order->cnt < DRAW_ORDER_MAX; i++)
+        if (!entries[i].excused) append(s, order, entries[i].node);
     free(entries);
-    return DSDN_OK;
+    return rc;
 }
 
 /* ---- the verdict ---- */
@@ -86,6 +150,7 @@ static uint32_t seats_of(const struct dsdn_state *s, const struct dsdn_row_workl
                          const uint8_t operator[32])
 {
     uint32_t seats = 0;
+    if (dsdn_zero32(operator)) return 0;
     for (uint32_t seat = 0; seat < DSDN_WORK_SEATS; seat++)
         if (dsdn_work_same_owner(s, operator, dsdn_work_seat_operator(w, x, seat))) seats |= 1u << seat;
     return seats & dsdn_work_liable(x);
@@ -105,7 +170,7 @@ int client_draw_judge(const struct dsdn_state *s, const struct dsdn_row_workload
     if (passed > DRAW_PASSED_MAX)
         return dsdn_fail(error, DSDN_E_PROOF,
                          "the result is not confirmed: the sequencer passed over at least %u workers that the draw put before the "
-                         "nodes that agreed.  They may have been down, or it may have chosen the nodes",
+                         "nodes that agreed.  They may have been down or full, or it may have chosen the nodes",
                          passed);
     if (found_cnt == 2) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_PROOF, "the result is not confirmed: a node that agreed was not in the draw when the workload was sent");
@@ -138,7 +203,7 @@ static void remove_expired(const char *folder, const struct dsdn_state *s)
 }
 
 int client_draw_record(const char *home, const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms,
-                       struct dsdn_error *error)
+                       const struct draw_prober *prober, struct dsdn_error *error)
 {
     char folder[AGENT_PATH_LEN], path[AGENT_PATH_LEN];
     struct draw_order order;
@@ -149,7 +214,7 @@ int client_draw_record(const char *home, const struct dsdn_state *s, const struc
     if (mkdir(folder, 0700) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "creating %.300s", folder);
     remove_expired(folder, s);
     rc = dsdn_io_sync_parent(&dsdn_io_system, folder, error);
-    if (!rc) rc = client_draw_order(s, w, time_ms, &order, error);
+    if (!rc) rc = client_draw_order(s, w, time_ms, prober, &order, error);
     return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, order.operators, order.cnt * sizeof *order.operators, error);
 }
 

@@ -6,6 +6,7 @@
 #ifndef DSDN_CLIENT_DRAW_H
 #define DSDN_CLIENT_DRAW_H
 
+#include "client/probe.h"
 #include "roles/tables.h"
 
 enum {
@@ -19,10 +20,17 @@ struct draw_order {
     uint32_t cnt;
 };
 
-/* client_draw_order needs the workload's key, submitter and limits.  The order includes staked workers that were recently
- * quarantined or banned by a decision. */
-int client_draw_order(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, struct draw_order *order,
-                      struct dsdn_error *error);
+/* Sets the result of each probe, as client_probe_nodes does. */
+struct draw_prober {
+    int (*probe)(void *self, struct probe *probes, uint32_t cnt, struct dsdn_error *error);
+    void *self;
+};
+
+/* client_draw_order needs the workload's key, submitter and limits.  The order includes the staked workers that the log would not
+ * draw now, unless their own operator took them out of service, or they have been silent for a week and the prober cannot reach them.
+ * A worker that a slash has left below the minimum stake is listed with an operator of zeros. */
+int client_draw_order(const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms, const struct draw_prober *prober,
+                      struct draw_order *order, struct dsdn_error *error);
 
 /* client_draw_judge fails with PROOF if the workload's result passed over too many workers of that order. */
 int client_draw_judge(const struct dsdn_state *s, const struct dsdn_row_workload *w, const struct dsdn_row_execution *x,
@@ -31,7 +39,7 @@ int client_draw_judge(const struct dsdn_state *s, const struct dsdn_row_workload
 /* client_draw_record stores the order in the home, and must be called before the key is revealed.  It keeps an earlier record of the
  * same workload, removes those of expired ones, and does nothing for a workload without a draw. */
 int client_draw_record(const char *home, const struct dsdn_state *s, const struct dsdn_row_workload *w, uint64_t time_ms,
-                       struct dsdn_error *error);
+                       const struct draw_prober *prober, struct dsdn_error *error);
 
 /* client_draw_confirm judges the result of a workload by its record.  It succeeds if there is no draw or no result to judge.
  * PROOF: the result is not confirmed.  NOT_FOUND: the home has no record. */

@@ -264,7 +264,7 @@ struct dsdn_result {
     const uint8_t *output, *log, *store;
     size_t output_len, log_len, store_len;
     /* Code 0: the program exited with status 0.  INCOMPLETE: it did not, and how it ended.  PROOF: several nodes agreed on this
-     * result, but the sequencer may have chosen them, so do not rely on it. */
+     * result, but the sequencer may have chosen them, so do not rely on it; if the program failed, the message says that too. */
     struct dsdn_error failure;
 };
 

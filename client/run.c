@@ -95,6 +95,11 @@ static void name_of(const struct running *r, const struct dsdn *a, uint8_t name[
     dsdn_sha256_final(&all, name);
 }
 
+static int probe_workers(void *agent, struct probe *probes, uint32_t cnt, struct dsdn_error *error)
+{
+    return client_probe_nodes(agent, probes, cnt, 0, error);
+}
+
 /* Says it to the log, and looks whether that counted. */
 static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsdn_error *error)
 {
@@ -127,7 +132,7 @@ static int submit(struct running *r, struct dsdn *a, uint8_t key[32], struct dsd
     struct dsdn_row_workload w = r->job.asks;
     memcpy(w.submitter, a->key.public_key, 32);
     dsdn_work_key(w.submitter, name, w.workload);
-    int rc = client_draw_record(a->options.home, s, &w, now, error);
+    int rc = client_draw_record(a->options.home, s, &w, now, &(struct draw_prober){probe_workers, a}, error);
     if (rc) return rc;
     memcpy(key, w.workload, 32);
     rc = agent_do(a, dsdn_EVENT_workload_submitted, &e, error);

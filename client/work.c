@@ -161,6 +161,14 @@ static int confirm(const struct dsdn *a, const uint8_t workload[32], struct dsdn
     return DSDN_OK;
 }
 
+/* The code is that of the doubt, because the program's failure is not confirmed either. */
+static void add_doubt(struct dsdn_error *failure, const struct dsdn_error *doubt)
+{
+    const struct dsdn_error own = *failure;
+    *failure = (struct dsdn_error)DSDN_ERROR_INIT;
+    dsdn_fail(failure, doubt->code, "%s%s%s", own.code ? own.message : "", own.code ? "; " : "", doubt->message);
+}
+
 int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_store, struct dsdn_result **result, struct dsdn_error *error)
 {
     struct work_result *r = calloc(1, sizeof *r);
@@ -178,7 +186,7 @@ int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_s
         return rc;
     }
     client_work_describe(&r->answer, (struct dsdn_view){r->store, r->store ? r->answer.store_len : 0}, r->steps_max, &r->result);
-    if (doubt.code) r->result.failure = doubt;
+    if (doubt.code) add_doubt(&r->result.failure, &doubt);
     *result = &r->result;
     return DSDN_OK;
 }

@@ -5,6 +5,7 @@
 
 #include "client/draw.h"
 #include "roles/registry/queries.h"
+#include "roles/registry/tenure.h"
 
 #include <fcntl.h>
 
@@ -14,6 +15,8 @@ static uint8_t ids[WORKERS_MAX][32];
 static uint32_t worker_cnt;
 static struct path home;
 static struct dsdn_error why;
+static enum probe_result probes_give;
+static uint32_t probed;
 
 static struct dsdn_state *state(void)
 {
@@ -47,7 +50,8 @@ static int setup(void **unused)
     file_make(&f, BOB, 1);
     gives(OK, file_declare(&chain, &f, 3));
     dsdn_object_key(key_bytes(&chain, BOB), f.id, module);
-    worker_cnt = 0;
+    worker_cnt = probed = 0;
+    probes_give = PROBE_REACHABLE;
     home = scratch_make();
     return 0;
 }
@@ -65,6 +69,23 @@ static int teardown(void **unused)
 static uint8_t chosen[32];
 static struct dsdn_row_workload asks;
 
+static int probe(void *self, struct probe *probes, uint32_t cnt, struct dsdn_error *error)
+{
+    (void)self, (void)error;
+    for (uint32_t i = 0; i < cnt; i++) probes[i].result = probes_give;
+    probed += cnt;
+    return DSDN_OK;
+}
+
+static const struct draw_prober prober = {probe, NULL};
+
+static uint32_t order_length(void)
+{
+    struct draw_order order;
+    assert_int_equal(client_draw_order(state(), &asks, chain.time_ms, &prober, &order, NULL), DSDN_OK);
+    return order.cnt;
+}
+
 static void prepare(uint32_t number)
 {
     asks = (struct dsdn_row_workload){.kind = DSDN_WORK_VM, .cpu = 1, .memory_mb = 1, .replicas = 2};
@@ -76,7 +97,7 @@ static void prepare(uint32_t number)
 
 static void record(void)
 {
-    assert_int_equal(client_draw_record(home.text, state(), &asks, chain.time_ms, NULL), DSDN_OK);
+    assert_int_equal(client_draw_record(home.text, state(), &asks, chain.time_ms, &prober, NULL), DSDN_OK);
 }
 
 static void include(void)
@@ -225,22 +246,103 @@ static void two_workers_may_be_down_but_not_three(void **unused)
     assert_non_null(strstr(why.message, "passed over at least 3 workers"));
 }
 
-static void workers_that_are_long_gone_or_unstaked_do_not_count(void **unused)
+enum exclusion { SHORT_BAN, LONG_QUARANTINE, NO_ROOM, CERTIFICATE_EXPIRED, BINDING_EXPIRED, NEVER_ADMITTED, EXCLUSIONS };
+
+static void exclude(uint32_t worker, enum exclusion how)
+{
+    struct dsdn_ev_node_status_set ban = {.node_id = ids[worker], .status = DSDN_NODE_BANNED, .until = chain.time_ms + 1000};
+    struct dsdn_ev_worker_declared full = rent_worker(&chain, NODE_0);
+    full.node_id = ids[worker];
+    full.slots = 0;
+    if (how == SHORT_BAN) gives(OK, chain_event(&chain, AUTHORITY, dsdn_EVENT_node_status_set, &ban));
+    if (how == LONG_QUARANTINE || how == NEVER_ADMITTED) set_status(worker, DSDN_NODE_QUARANTINED);
+    if (how == NO_ROOM) gives(OK, chain_made_event(&chain, ids[worker], dsdn_EVENT_worker_declared, &full));
+    if (how == CERTIFICATE_EXPIRED) node_of(worker)->tls_not_after = chain.time_ms;
+    if (how == BINDING_EXPIRED) node_of(worker)->binding_expiry = chain.time_ms;
+    if (how == NEVER_ADMITTED) node_of(worker)->unplaced = DSDN_UNPLACED_NEW;
+}
+
+/* The accomplices are the only workers that the log can draw. */
+static void others_cannot_remove_a_worker_from_the_order(void **unused)
+{
+    for (enum exclusion how = 0; how < EXCLUSIONS; how++) {
+        uint32_t confirmed = 0;
+        if (how) teardown(unused), setup(unused);
+        add_workers(20);
+        for (uint32_t i = ACCOMPLICES; i < worker_cnt; i++) exclude(i, how);
+        chain_at(&chain, chain.time_ms + (how == SHORT_BAN || how == NO_ROOM ? MINUTE : 8 * DAY));
+        for (uint32_t number = 0; number < 6; number++) {
+            prepare(number);
+            assert_int_equal(order_length(), worker_cnt);
+            record();
+            include();
+            run_attempt(true);
+            assert_int_equal(confirm(), rank_of(0) < 4 && rank_of(1) < 4 ? DSDN_OK : DSDN_E_PROOF);
+            confirmed += !why.code;
+        }
+        assert_in_range(confirmed, 0, 1);
+    }
+}
+
+static void dead_workers_raise_no_alarm_after_a_week(void **unused)
+{
+    (void)unused;
+    add_workers(40);
+    prepare(1);
+    set_others(DSDN_NODE_QUARANTINED);
+    probes_give = PROBE_UNREACHABLE;
+    chain_at(&chain, chain.time_ms + 6 * DAY);
+    assert_int_equal(order_length(), DRAW_ORDER_MAX);
+    assert_int_equal(probed, 0);
+    chain_at(&chain, chain.time_ms + 2 * DAY);
+    assert_int_equal(order_length(), ACCOMPLICES);
+    for (uint32_t i = ACCOMPLICES; i < 20; i++) set_status(i, DSDN_NODE_ACTIVE);
+    probed = 0;
+    for (uint32_t number = 0; number < 10; number++) {
+        prepare(number);
+        record();
+        include();
+        run_attempt(true);
+        assert_int_equal(confirm(), DSDN_OK);
+    }
+    assert_in_range(probed, 1, 80); /* about four of the 20 for each run */
+}
+
+static void an_operator_can_remove_its_worker_from_the_order(void **unused)
+{
+    (void)unused;
+    add_workers(8);
+    prepare(1);
+    gives(OK, chain_made_event(&chain, ids[0], dsdn_EVENT_worker_declared, &(struct dsdn_ev_worker_declared){.node_id = ids[0]}));
+    assert_int_equal(order_length(), 7);
+    gives(OK, chain_made_event(&chain, ids[1], dsdn_EVENT_node_deregistered, &(struct dsdn_ev_node_deregistered){.node_id = ids[1]}));
+    assert_int_equal(order_length(), 6);
+    node_of(2)->retiring = 1;
+    assert_int_equal(order_length(), 5);
+    chain_set(&chain, "stake_min_reguler", 1);
+    assert_int_equal(order_length(), 0);
+}
+
+static void a_slashed_worker_counts_but_gives_its_operator_no_place(void **unused)
 {
     (void)unused;
     struct draw_order order;
-    add_workers(8);
+    uint8_t stake_key[dsdn_KEY_LEN_stake] = {0};
+    add_workers(1);
     prepare(1);
-    set_others(DSDN_NODE_QUARANTINED);
-    chain_at(&chain, chain.time_ms + 6 * DAY);
-    assert_int_equal(client_draw_order(state(), &asks, chain.time_ms, &order, NULL), DSDN_OK);
-    assert_int_equal(order.cnt, 8);
-    chain_at(&chain, chain.time_ms + 2 * DAY);
-    assert_int_equal(client_draw_order(state(), &asks, chain.time_ms, &order, NULL), DSDN_OK);
-    assert_int_equal(order.cnt, ACCOMPLICES);
-    chain_set(&chain, "stake_min_reguler", 1);
-    assert_int_equal(client_draw_order(state(), &asks, chain.time_ms, &order, NULL), DSDN_OK);
-    assert_int_equal(order.cnt, 0);
+    chain_set(&chain, "stake_min_reguler", 100);
+    memcpy(stake_key, ids[0], 32);
+    memcpy(stake_key + 32, ids[0], 32);
+    struct dsdn_row_stake *stake = dsdn_stake_edit(state(), dsdn_stake_insert(state(), stake_key));
+    stake->role = DSDN_NODE_ROLE_STORAGE;
+    stake->amount = 50;
+    assert_int_equal(order_length(), 0);
+    node_of(0)->cooldown_until = chain.time_ms;
+    assert_int_equal(client_draw_order(state(), &asks, chain.time_ms, &prober, &order, NULL), DSDN_OK);
+    assert_int_equal(order.cnt, 1);
+    assert_memory_equal(order.operators[0], zero, 32);
+    stake->amount = 49;
+    assert_int_equal(order_length(), 0);
 }
 
 /* The sequencer holds the transaction back and adds workers, and the user repeats the command. */
@@ -282,12 +384,12 @@ static void the_order_is_that_of_the_log_on_a_large_ring(void **unused)
     for (uint32_t number = 0; number < 40; number++) {
         prepare(number);
         asks.submitted_ms = chain.time_ms;
-        assert_int_equal(client_draw_order(state(), &asks, chain.time_ms, &order, NULL), DSDN_OK);
+        assert_int_equal(client_draw_order(state(), &asks, chain.time_ms, &prober, &order, NULL), DSDN_OK);
         assert_int_equal(dsdn_work_crew(state(), &asks, chain.time_ms, crew), 2);
         for (uint32_t i = 0; i < 2; i++) assert_memory_equal(order.operators[i], dsdn_worker_at(state(), crew[i])->node, 32);
         outside += rank_of(crew[1]) != 1;
         set_status(crew[0], DSDN_NODE_QUARANTINED);
-        assert_int_equal(client_draw_order(state(), &asks, chain.time_ms, &later, NULL), DSDN_OK);
+        assert_int_equal(client_draw_order(state(), &asks, chain.time_ms, &prober, &later, NULL), DSDN_OK);
         assert_memory_equal(later.operators, order.operators, 2 * sizeof *order.operators);
         set_status(crew[0], DSDN_NODE_ACTIVE);
     }
@@ -326,7 +428,10 @@ int main(void)
         TEST(nodes_that_disagreed_are_not_drawn_again),
         TEST(a_quarantine_does_not_move_the_order),
         TEST(two_workers_may_be_down_but_not_three),
-        TEST(workers_that_are_long_gone_or_unstaked_do_not_count),
+        TEST(others_cannot_remove_a_worker_from_the_order),
+        TEST(dead_workers_raise_no_alarm_after_a_week),
+        TEST(an_operator_can_remove_its_worker_from_the_order),
+        TEST(a_slashed_worker_counts_but_gives_its_operator_no_place),
         TEST(workers_added_after_the_key_was_seen_do_not_count),
         TEST(an_operator_with_many_workers_raises_no_alarm),
         TEST(the_order_is_that_of_the_log_on_a_large_ring),

@@ -375,6 +375,8 @@ static void who_has_no_room_takes_nothing(void **unused)
         assert_true(dsdn_node_stale(h.node));
         host_turn(&h, 0), batch(&h, 1);
         assert_int_equal(worker_row(NODE_0)->on_ring, !rests);
+        assert_int_equal(worker_row(NODE_0)->cpu, DSDN_NODE_PROCESSES_MAX);
+        assert_int_equal(worker_row(NODE_0)->memory_mb, h.options.compute_mb);
     }
     host_close(&h);
     end();
