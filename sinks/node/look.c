@@ -6,6 +6,7 @@
 #include "roles/duties/former.h"
 #include "roles/duties/retire.h"
 #include "roles/storage/placement.h"
+#include "roles/storage/seniority.h"
 #include "statemachine/clock.h"
 
 #include <stdlib.h>
@@ -125,7 +126,7 @@ static bool checks(const struct look *l)
     return !l->n->checking && l->v->now_ms >= l->n->check_ms && l->n->before_cnt < DSDN_NODE_TASKS / 2;
 }
 
-/* A live replica: once in a round its file is looked for. */
+/* A live or protected replica: once in a round its file is looked for. */
 static void check(struct look *l, const uint8_t chunk[32], const uint8_t content[32])
 {
     struct dsdn_node *n = l->n;
@@ -173,12 +174,15 @@ static bool aim_of(struct look *l, const struct dsdn_duty *d, const struct task 
         return true;
     }
     bool leaving = live && d->reason == DSDN_DUTY_REASON_MOVING;
-    if (d->duty != DSDN_DUTY_HOLD || (d->reason != DSDN_DUTY_REASON_LIVE && !leaving)) return false;
+    /* A protected replica is no use without its file.  The log has it as suspect already, so there is nothing to report. */
+    bool kept = d->reason == DSDN_DUTY_REASON_NODE_INACTIVE && !live && t->live && dsdn_replica_protected(s, d->chunk, d->node);
+    if (d->duty != DSDN_DUTY_HOLD || (d->reason != DSDN_DUTY_REASON_LIVE && !leaving && !kept)) return false;
     check(l, t->chunk, t->content);
     bool known = old && (old->aim == AIM_REPORT || old->aim == AIM_RESTORE) && old->step != STEP_OVER;
-    t->aim = known ? old->aim : AIM_REPORT;
+    t->aim = kept ? AIM_RESTORE : known ? old->aim : AIM_REPORT;
     bool lost = is_lost(l->n, t->content);
     t->have = lost ? HAVE_NO : HAVE_UNKNOWN;
+    if (kept) return known || lost;
     if (node_retire_releases(l->n, s, d->chunk) || known || lost) return true;
     /* Its successor is on its way, and the row will go without a word from this node. */
     t->aim = AIM_LEAVE;

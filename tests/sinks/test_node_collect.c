@@ -174,6 +174,35 @@ static void a_node_proves_its_replicas_again_before_it_collects(void **unused)
     assert_int_equal(pot_now(&chain)->forfeited, 0);
 }
 
+static struct dsdn_node_job *next_job(void)
+{
+    const struct dsdn_node_view view = {.state = chain_state(&chain), .settled = UINT64_MAX, .time_ms = chain.time_ms, .now_ms = chain.time_ms};
+    struct dsdn_node_out out;
+    assert_int_equal(dsdn_node_look(node, &view, NULL), 0);
+    do assert_true(dsdn_node_next(node, &view, &out));
+    while (out.what != DSDN_NODE_WORK);
+    return out.job;
+}
+
+static void a_node_out_of_service_restores_the_file_of_a_protected_replica(void **unused)
+{
+    (void)unused;
+    begin(1, 1, MIB);
+    set_status(DSDN_NODE_QUARANTINED);
+    pot_pass(&chain, POT_DAY_MS);
+    dsdn_chunk_edit(chain_state(&chain), 0)->live_cnt = 1; /* as if it had been rebuilt elsewhere */
+    start(0);
+    struct dsdn_node_job *job = next_job();
+    assert_int_equal(job->work, WORK_CHECK);
+    assert_int_equal(job->len, 1);
+    dsdn_node_done(node, job, chain.time_ms); /* the file stays in the list, so it is missing */
+    job = next_job();
+    assert_int_equal(job->work, WORK_RESERVE); /* the first step of a fetch */
+    job->code = DSDN_E_NO_SPACE;
+    dsdn_node_done(node, job, chain.time_ms);
+    dsdn_chunk_edit(chain_state(&chain), 0)->live_cnt = 0;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_terabyte_costs_few_bytes_a_month),
@@ -181,6 +210,7 @@ int main(void)
                                        cmocka_unit_test_teardown(a_request_is_met_one_receipt_ahead, end),
                                        cmocka_unit_test_teardown(a_node_that_might_miss_a_draw_waits, end),
                                        cmocka_unit_test_teardown(a_node_that_just_lost_a_file_waits, end),
-                                       cmocka_unit_test_teardown(a_node_proves_its_replicas_again_before_it_collects, end)};
+                                       cmocka_unit_test_teardown(a_node_proves_its_replicas_again_before_it_collects, end),
+                                       cmocka_unit_test_teardown(a_node_out_of_service_restores_the_file_of_a_protected_replica, end)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
