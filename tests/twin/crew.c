@@ -133,7 +133,7 @@ void crew_assigned(struct twin *t, struct fact *workload)
     const struct fact *crew[3];
     uint32_t n = crew_of(t, workload, crew);
     for (uint32_t i = 1; i < n; i++) put_bytes(workload, awaited_columns[i - 1], crew[i]->key.bytes, 32);
-    if (get_len(workload, "demoted")) saw(t, demotions(workload, crew[n - 1]) ? DEMOTED_DRAWN : DEMOTED_PASSED_OVER);
+    if (n && get_len(workload, "demoted")) saw(t, demotions(workload, crew[n - 1]) ? DEMOTED_DRAWN : DEMOTED_PASSED_OVER);
     deadline_set(t, CLOCK_OBJECTION, seals_due_at(workload), SEALS_DUE, workload->key.bytes, 32);
 }
 

@@ -1,7 +1,7 @@
 /* spread.c: placement by operator and zone under protocol 3.0.0, and stripes. */
 #include "tests/twin/rules_v3.h"
 
-enum { STRIPE_MOST = 16, REPORTERS = 3 };
+enum { STRIPE_MOST = 16, REPORTERS = 3, RIVALS = 8 };
 
 uint64_t rf_of(struct twin *t, const struct fact *chunk)
 {
@@ -168,6 +168,7 @@ verdict piece_rebuild_failed(struct twin *t)
 struct group {
     const struct fact *nodes[2 * HOLDERS + STRIPE_MOST + REPORTERS];
     uint32_t cnt;
+    uint64_t parity; /* n - k of a piece, otherwise 0 */
 };
 
 /* Adds the counted holders of a chunk in the order of their ids, at most `most` of them. */
@@ -188,6 +189,7 @@ static struct group group_of(struct twin *t, const struct fact *chunk)
     struct group g = {.cnt = 0};
     add_holders(t, &g, chunk, HOLDERS);
     if (!is_piece(t, chunk)) return g;
+    g.parity = get(chunk, "ec_n") - get(chunk, "ec_k");
     for (uint32_t i = siblings_of(t, chunk, siblings); i--;) add_holders(t, &g, siblings[i], 1);
     for (uint32_t i = reporters_of(t, chunk->key.bytes, &ids); i--;) g.nodes[g.cnt++] = node_of(t, ids + 32 * i);
     return g;
@@ -205,6 +207,7 @@ static struct counts rank_of(const struct group *g, const struct fact *node)
         rank.operator+= same(get_bytes(g->nodes[i], "operator"), get_bytes(node, "operator"));
         rank.zone += same(get_bytes(g->nodes[i], "zone"), get_bytes(node, "zone"));
     }
+    if (g->parity) rank.zone = rank.zone == g->parity;
     return rank;
 }
 
@@ -222,6 +225,25 @@ static bool is_free_of_stripe(struct twin *t, const struct fact *chunk, const st
     return !is_piece(t, chunk) || !is_reporter(t, chunk->key.bytes, node->key.bytes);
 }
 
+/* The place of the next choice among the nodes that are not NULL, or cnt if there is none. */
+static uint32_t best_rival(struct twin *t, const struct group *g, const struct fact *const *nodes, uint32_t cnt)
+{
+    struct counts ranks[RING_NODES];
+    uint32_t lowest = cnt, best = cnt;
+    for (uint32_t i = 0; i < cnt; i++) {
+        if (!nodes[i]) continue;
+        ranks[i] = rank_of(g, nodes[i]);
+        if (lowest == cnt || is_better(ranks[i], ranks[lowest])) lowest = i;
+    }
+    for (uint32_t i = 0, rivals = 0; i < cnt && rivals < RIVALS; i++) {
+        if (!nodes[i] || ranks[i].own != ranks[lowest].own || ranks[i].operator!= ranks[lowest].operator) continue;
+        if (rivals++ && g->parity && ranks[i].zone < ranks[best].zone) saw(t, FATAL_ZONE_AVOIDED);
+        if (best == cnt || ranks[i].zone < ranks[best].zone) best = i;
+    }
+    if (best != lowest) saw(t, NO_RIVAL);
+    return best;
+}
+
 static uint32_t plan_against(struct twin *t, const struct fact *chunk, struct group g, uint32_t want,
                              const struct fact *chosen[HOLDERS])
 {
@@ -230,13 +252,7 @@ static uint32_t plan_against(struct twin *t, const struct fact *chunk, struct gr
     for (uint32_t i = 0; i < cnt; i++)
         if (!is_free(t, chunk->key.bytes, nodes[i]) || !is_free_of_stripe(t, chunk, nodes[i])) nodes[i] = NULL;
     for (; n < want; n++) {
-        uint32_t best = cnt;
-        struct counts lowest = {0, 0, 0};
-        for (uint32_t i = 0; i < cnt; i++) {
-            if (!nodes[i]) continue;
-            struct counts rank = rank_of(&g, nodes[i]);
-            if (best == cnt || is_better(rank, lowest)) best = i, lowest = rank;
-        }
+        uint32_t best = best_rival(t, &g, nodes, cnt);
         if (best == cnt) break;
         chosen[n] = g.nodes[g.cnt++] = nodes[best];
         nodes[best] = NULL;

@@ -176,6 +176,8 @@ enum {
     X(DEMOTED_PASSED_OVER, "a crew was drawn without the demoted nodes")                                     \
     X(DEMOTED_DRAWN, "a crew needed a demoted node")                                                         \
     X(DEMOTIONS_FULL, "a workload had no room for another demotion")                                         \
+    X(NO_RIVAL, "a node in a better zone came too late on the walk")                                         \
+    X(FATAL_ZONE_AVOIDED, "a piece avoided a zone that had n - k others")                                    \
     X(GATHER_CONTINUED, "a collection needed another event")                                                 \
     X(DRAW_CONTINUED, "a draw needed another deadline")
 enum sight {

@@ -7,6 +7,7 @@ void fill_registration(struct wild *w, struct draft *d, uint32_t number)
 {
     struct dsdn_ev_node_registered *e = EVENT_OF(d, node_registered);
     char zone[3] = {'z', (char)('a' + number % w->zone_cnt), 0};
+    if (w->reaches_3 && w->theme == WILD_CROWD && w->relives) zone[1] = number == NODES ? 'b' : 'a'; /* one rare zone */
     d->author = (int)operator_of(number);
     e->node_id = id_of(number);
     e->operator= id_of(operator_of(number));
