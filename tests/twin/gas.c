@@ -117,7 +117,7 @@ static bool has_allowance(struct twin *t, const uint8_t *author)
     const struct fact *node = node_of(t, author);
     if (has_part(t, author, true)) return true;
     if (!node || get(node, "role") != 1) return false;
-    return holds_replicas(t, node) || stake_of(t, author, owner_of(node), 1) >= minimum(t, node) / 2;
+    return stake_of(t, author, owner_of(node), 1) >= minimum(t, node) / 2;
 }
 
 static bool is_exempt(struct twin *t, const struct dsdn_bundle *bundle)

@@ -172,6 +172,16 @@ static const struct dsdn_row_node *node_named(const struct dsdn_state *s, const 
     return row == DSDN_NO_ROW ? NULL : dsdn_node_at(s, row);
 }
 
+static bool is_pledged(const struct dsdn_state *s, const struct dsdn_row_node *n)
+{
+    if (n->status == 1 || n->forfeit_ms || s->tables[dsdn_TABLE_supply].live_cnt == 0) return true; /* level 0 has no supply */
+    struct key k = key_pair(n->id, n->operator);
+    uint32_t row = dsdn_stake_find(s, k.bytes);
+    uint64_t slashable = row == DSDN_NO_ROW ? 0 : dsdn_stake_at(s, row)->amount + dsdn_stake_at(s, row)->unbonding;
+    int64_t minimum = dsdn_parameter_named(s, n->node_class ? "stake_min_datacenter" : "stake_min_reguler");
+    return slashable >= (uint64_t)(minimum * dsdn_parameter_named(s, "slash_abandon_bps") / 10000);
+}
+
 /* Whether the step is an event of the replica's owner or of a node of its operator, or a sweep of its absent node. */
 static bool may_end_protection(const struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step,
                                const struct protected_replica *p)
@@ -197,7 +207,7 @@ static bool remember_protected(struct invariants *v, const struct dsdn_state *s,
     for (uint32_t i = 0; i < (uint32_t)c->holders_cnt + c->suspects_cnt; i++) {
         nodes[cnt] = dsdn_node_at(s, i < c->holders_cnt ? c->holders[i] : c->suspects[i - c->holders_cnt]);
         ranked[cnt] = replica_of(s, c->chunk, nodes[cnt]->id);
-        cnt += ranked[cnt]->seniority && !nodes[cnt]->retiring && nodes[cnt]->status != 4;
+        cnt += ranked[cnt]->seniority && !nodes[cnt]->retiring && nodes[cnt]->status != 4 && is_pledged(s, nodes[cnt]);
     }
     for (uint32_t i = 0; i < cnt; i++) {
         uint32_t seniors = 0;

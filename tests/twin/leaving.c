@@ -78,6 +78,11 @@ bool is_backed(struct twin *t, const struct fact *node)
     return get(node, "liable_cnt") || !judged(t) || slashable(t, node) >= reserve_of(t, node);
 }
 
+bool is_pledged(struct twin *t, const struct fact *node)
+{
+    return get(node, "status") == ACTIVE || get(node, "forfeit_ms") || !judged(t) || slashable(t, node) >= reserve_of(t, node);
+}
+
 /* ---- proofs ---- */
 
 static uint32_t suspects_of(struct twin *t, const uint8_t *chunk)
@@ -180,6 +185,10 @@ void lose(struct twin *t, struct fact *replica, bool own_report)
     set(replica, "deadline_ms", queued < last ? queued : last);
     set(node, "prove_until", larger(get(node, "prove_until"), get(replica, "deadline_ms")));
     deadline_set(t, CLOCK_OBJECTION, get(replica, "deadline_ms"), ABANDON_END, replica->key.bytes, 64);
+    struct fact *allowance = facts_by_id(&t->facts, "allowance", node->key.bytes);
+    if (own_report || !allowance || setting(t, "gas_price_min") == 0) return;
+    more(allowance, "requested", 1);
+    saw(t, LAST_PROOF_REQUESTED);
 }
 
 void abandon_end(struct twin *t, const uint8_t *subject)
@@ -191,6 +200,13 @@ void abandon_end(struct twin *t, const uint8_t *subject)
     if (get(node, "status") != ACTIVE && get(node, "status_ms") <= get(node, "forfeit_ms")) return;
     if (rf_of(t, chunk) == 1 && !is_piece(t, chunk)) {
         saw(t, ONLY_COPY_EXCUSED);
+        return;
+    }
+    uint64_t wait = minus(later(get(node, "forfeit_ms"), setting(t, "retire_ms")), t->now);
+    if (get(node, "forfeit_ms") && wait) {
+        set(replica, "deadline_ms", later(clock_now(t), wait));
+        deadline_set(t, CLOCK_OBJECTION, get(replica, "deadline_ms"), ABANDON_END, replica->key.bytes, 64);
+        saw(t, SLASH_POSTPONED);
         return;
     }
     uint64_t reserve = reserve_of(t, node), stake = slashable(t, node), usual = setting(t, "slash_abandon_bps");

@@ -146,6 +146,7 @@ bool is_liable(const struct fact *replica);
 uint64_t reserve_of(struct twin *t, const struct fact *node);
 uint64_t slashable(struct twin *t, const struct fact *node);
 bool is_backed(struct twin *t, const struct fact *node);
+bool is_pledged(struct twin *t, const struct fact *node);
 
 /* ---- leases (rent.c, lease.c) ---- */
 

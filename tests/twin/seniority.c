@@ -4,7 +4,10 @@
 static bool is_ranked(struct twin *t, const struct fact *replica)
 {
     const struct fact *node = node_of(t, replica->key.bytes + 32);
-    return get(replica, "seniority") && !get(node, "retiring") && get(node, "status") != CLOSED;
+    if (!get(replica, "seniority") || get(node, "retiring") || get(node, "status") == CLOSED) return false;
+    if (is_pledged(t, node)) return true;
+    saw(t, UNPLEDGED);
+    return false;
 }
 
 bool is_protected(struct twin *t, const struct fact *replica)

@@ -352,7 +352,7 @@ bool has_part(struct twin *t, const uint8_t *author, bool answering)
     if (node && answering && get(node, "status") == ACTIVE &&
         (get(node, "role") == 1 || get(node, "role") == 2))
         return true;
-    if (node && answering && v3(t) && holds_replicas(t, node) && is_backed(t, node)) return true;
+    if (node && answering && v3(t) && holds_replicas(t, node) && (is_backed(t, node) || is_pledged(t, node))) return true;
     if (node && answering && v3(t) && (get(node, "role") == 1 || get(node, "role") == 2) && games_of(t, author)) return true;
     if (facts_by_id(&t->facts, "validator", author) || is_founder(t, author)) return true;
     if (same(author, get_bytes(h, "authority"))) return true;

@@ -178,6 +178,9 @@ enum {
     X(DEMOTIONS_FULL, "a workload had no room for another demotion")                                         \
     X(NO_RIVAL, "a node in a better zone came too late on the walk")                                         \
     X(FATAL_ZONE_AVOIDED, "a piece avoided a zone that had n - k others")                                    \
+    X(UNPLEDGED, "a replica was not ranked because its node had no reserve")                                 \
+    X(LAST_PROOF_REQUESTED, "the loss of a last replica earned a free proof")                                \
+    X(SLASH_POSTPONED, "a second slash for a last replica was postponed")                                    \
     X(GATHER_CONTINUED, "a collection needed another event")                                                 \
     X(DRAW_CONTINUED, "a draw needed another deadline")
 enum sight {

@@ -174,6 +174,18 @@ static bool scene_lose_only_copy(struct wild *w, struct draft *d, uint32_t i)
     return object && get(object, "rf") == 1 && (i ? scene_sleep : scene_missing)(w, d, 0);
 }
 
+/* In turn, a node that was slashed for a last replica waits, proves it, loses it again, and waits. */
+static bool scene_relapse(struct wild *w, struct draft *d, uint32_t i)
+{
+    const struct fact *replica;
+    uint32_t at = 0;
+    while ((replica = row_at(w, "replica", at)) && !get(node_row(w, replica->key.bytes + 32), "forfeit_ms")) at++;
+    if (!replica || parameter(w, "retire_ms") < 1000000) return false;
+    if (i != 1) return (i == 2 ? scene_missing : scene_sleep)(w, d, at);
+    fill_true_proof(w, d, replica);
+    return true;
+}
+
 /* ---- outages ---- */
 
 /* The node of the first replica is quarantined or banned. */
@@ -539,7 +551,8 @@ static const struct phase leaving[] = {
     /* nodes leave */
     THEN(scene_depart, 3), THEN(scene_refill, 2), THEN(scene_prove, 9), ALSO(scene_nap, 1),
     /* a chunk loses its last replica */
-    THEN(scene_missing, 3), ALSO(scene_give_up, 3), THEN(scene_recover, 6), EACH(scene_sleep, 1), {0}};
+    THEN(scene_missing, 3), ALSO(scene_give_up, 3), THEN(scene_recover, 6), EACH(scene_sleep, 1),
+    EACH(scene_relapse, 4), {0}};
 
 static const struct phase outages[] = {
     NODES_READY, STORED(6), EACH(scene_wait, 1),
