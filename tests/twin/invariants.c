@@ -373,6 +373,7 @@ void invariants_check(void *self, const struct dsdn_state *s, const struct dsdn_
     bool announced = rows_announced(v, s, step);
     bool migrated = step->kind == DSDN_STEP_SCHEDULE && dsdn_state_v3(s) && !v->was_v3;
     v->was_v3 |= migrated;
+    if (step->kind == DSDN_STEP_SCHEDULE && dsdn_state_v3(s)) protection_holds(v, s, step); /* the reserve may change */
     if (announced && (v->broken[0] || (step->kind != DSDN_STEP_EVENT && step->kind != DSDN_STEP_DEADLINE && !migrated)))
         return;
     if (announced && supply_conserved(v, s) && unbonding_has_deadlines(v, s) && replicas_fine(v, s) &&

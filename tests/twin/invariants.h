@@ -19,5 +19,8 @@ bool has_deadline(const struct dsdn_state *s, uint8_t clock, uint64_t due, uint1
 
 /* invariants_v3 checks what holds only under protocol 3.0.0. */
 bool invariants_v3(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
+/* protection_holds checks that neither the sequencer, nor a stranger, nor any deadline but the sweep of an absent node has
+ * closed a protected replica or taken its seniority, and notes which replicas are protected now. */
+bool protection_holds(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step);
 
 #endif

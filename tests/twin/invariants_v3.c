@@ -178,8 +178,8 @@ static bool is_pledged(const struct dsdn_state *s, const struct dsdn_row_node *n
     struct key k = key_pair(n->id, n->operator);
     uint32_t row = dsdn_stake_find(s, k.bytes);
     uint64_t slashable = row == DSDN_NO_ROW ? 0 : dsdn_stake_at(s, row)->amount + dsdn_stake_at(s, row)->unbonding;
-    int64_t minimum = dsdn_parameter_named(s, n->node_class ? "stake_min_datacenter" : "stake_min_reguler");
-    return slashable >= (uint64_t)(minimum * dsdn_parameter_named(s, "slash_abandon_bps") / 10000);
+    int64_t minimum = n->node_class ? DSDN_SETTING(s, stake_min_datacenter) : DSDN_SETTING(s, stake_min_reguler);
+    return slashable >= (uint64_t)(minimum * DSDN_SETTING(s, slash_abandon_bps) / 10000);
 }
 
 /* Whether the step is an event of the replica's owner or of a node of its operator, or a sweep of its absent node. */
@@ -193,8 +193,8 @@ static bool may_end_protection(const struct invariants *v, const struct dsdn_sta
     }
     const struct dsdn_row_node *n = node_named(s, p->key + 32);
     uint64_t heard = n->last_seen_ms > n->status_ms ? n->last_seen_ms : n->status_ms;
-    bool sweeps = step->number == 5 || step->number == 0x0101 || step->number == 0x0128;
-    return sweeps && n->status != 1 && heard + (uint64_t)dsdn_parameter_named(s, "retire_ms") <= v->clock + n->heard_outage_ms;
+    bool sweeps = step->kind == DSDN_STEP_DEADLINE && (step->number == 5 || step->number == 0x0101 || step->number == 0x0128);
+    return sweeps && n->status != 1 && heard + (uint64_t)DSDN_SETTING(s, retire_ms) <= v->clock + n->heard_outage_ms;
 }
 
 /* Remembers the protected replicas of a chunk, except those that double a more senior live replica of their operator. */
@@ -229,9 +229,7 @@ static bool remember_protected(struct invariants *v, const struct dsdn_state *s,
     return true;
 }
 
-/* Neither the sequencer, nor a stranger, nor any deadline but the sweep of an absent node closes a protected replica or
- * takes its seniority. */
-static bool protection_holds(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step)
+bool protection_holds(struct invariants *v, const struct dsdn_state *s, const struct dsdn_step *step)
 {
     for (uint32_t i = 0; i < v->protected_cnt; i++) {
         const struct protected_replica *p = &v->protected[i];

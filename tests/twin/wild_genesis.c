@@ -231,6 +231,7 @@ void wild_begin(struct wild *w, uint64_t seed, struct played_log *log)
     if (w->theme == WILD_LEAVING || w->theme == WILD_OUTAGES || w->theme == WILD_STRIPES ||
         (w->reaches_3 && w->theme == WILD_WORK))
         w->node_cnt = 6 + (uint32_t)below(w, 5);
+    if (w->theme == WILD_STRIPES && w->relives) w->zone_cnt = 2;
     if (w->theme == WILD_BACKLOG || w->theme == WILD_QUOTA) level = 1;
     if (w->theme == WILD_TENANTS) w->node_cnt = 1;
     uint64_t founders = w->theme >= WILD_PENDING ? 1 : below(w, FOUNDER_CNT + 1);

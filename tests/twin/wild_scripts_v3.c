@@ -179,8 +179,12 @@ static bool scene_relapse(struct wild *w, struct draft *d, uint32_t i)
 {
     const struct fact *replica;
     uint32_t at = 0;
-    while ((replica = row_at(w, "replica", at)) && !get(node_row(w, replica->key.bytes + 32), "forfeit_ms")) at++;
-    if (!replica || parameter(w, "retire_ms") < 1000000) return false;
+    for (; (replica = row_at(w, "replica", at)); at++) {
+        const struct fact *chunk = facts_by_id(twin_facts(w->twin), "chunk", replica->key.bytes);
+        bool last = get(chunk, "live_cnt") == (get(replica, "state") == LIVE);
+        if (last && get(node_row(w, replica->key.bytes + 32), "forfeit_ms")) break;
+    }
+    if (!replica) return false;
     if (i != 1) return (i == 2 ? scene_missing : scene_sleep)(w, d, at);
     fill_true_proof(w, d, replica);
     return true;

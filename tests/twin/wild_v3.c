@@ -73,6 +73,7 @@ static int64_t chosen_value(struct wild *w, uint32_t i)
     if (strncmp(choices[i].name, "batch_", 6) == 0 && scripted) return 0;
     if (strcmp(choices[i].name, "gas_price_min") == 0 && !w->gas) return 0;
     if (strcmp(choices[i].name, "clock_step_ms") == 0 && w->theme == WILD_FAULTS) return 40000; /* a sleep is an outage */
+    if (strcmp(choices[i].name, "retire_ms") == 0 && w->theme == WILD_LEAVING && w->relives) return 1000000;
     if (strcmp(choices[i].name, "retire_ms") == 0 && w->theme == WILD_OUTAGES && !one_in(w, 4)) return 20000;
     return choices[i].values[below(w, 4)];
 }
