@@ -1,19 +1,21 @@
 #include "client/spare.h"
 
 #include "client/probe.h"
+#include "log/io.h"
 #include "roles/storage/queries.h"
-#include "sinks/files/exposure.h"
 #include "sinks/files/make.h"
 #include "sinks/files/seen.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 enum {
     LAG_MS = 5000, /* a node may be this far behind in the log, and refuse a chunk for that reason */
     RETRY_MS = 500,
     EXCUSED_SHARE = 8, /* one node in so many may refuse without a reason, as a stalled one does */
-    NAMED = 8          /* nodes in the warning */
+    NAMED = 8,         /* nodes in the warning */
+    CENSUS_MAX = 1 << 30
 };
 
 /* What this upload has learned about a node. */
@@ -27,6 +29,7 @@ struct sparing {
     const uint8_t *object;
     struct dsdn_upload *upload;
     struct dsdn_natural natural;
+    struct dsdn_natural logged; /* without the census, as the nodes see it */
     struct contact *contacts; /* by row */
     uint32_t contact_cnt, refusal_cnt;
     bool told; /* the user, that copies are sent */
@@ -60,7 +63,7 @@ static int no_memory(struct dsdn_error *error)
 
 static int update_nodes(struct sparing *p, struct dsdn_error *error)
 {
-    if (!dsdn_natural_update(&p->natural, state_of(p))) return no_memory(error);
+    if (!dsdn_natural_update(&p->natural, state_of(p)) || !dsdn_natural_update(&p->logged, state_of(p))) return no_memory(error);
     if (p->natural.cnt <= p->contact_cnt) return DSDN_OK;
     struct contact *contacts = realloc(p->contacts, p->natural.cnt * sizeof *contacts);
     if (!contacts) return no_memory(error);
@@ -68,6 +71,29 @@ static int update_nodes(struct sparing *p, struct dsdn_error *error)
     p->contacts = contacts;
     p->contact_cnt = p->natural.cnt;
     return DSDN_OK;
+}
+
+/* ---- the census ---- */
+
+static int load_census(struct kept_census *kept, struct dsdn_error *error)
+{
+    uint8_t *bytes;
+    size_t len;
+    int rc = dsdn_io_read_file(&dsdn_io_system, kept->path, CENSUS_MAX, &bytes, &len, error);
+    if (rc) return rc;
+    kept->census = (struct dsdn_census){(struct dsdn_census_node *)bytes, (uint32_t)(len / sizeof *kept->census.nodes)};
+    if (len % sizeof *kept->census.nodes == 0) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_TRUNCATED, "%s ends within a node's entry; remove it and run the command again", kept->path);
+}
+
+int client_census_open(struct dsdn *a, struct kept_census *kept, bool resumes, struct dsdn_error *error)
+{
+    const struct dsdn_state *s = follower_state(&a->follower);
+    if (!dsdn_state_v3(s)) return DSDN_OK;
+    if (resumes && access(kept->path, F_OK) == 0) return load_census(kept, error);
+    if (!dsdn_census_take(&kept->census, s)) return no_memory(error);
+    kept->fresh = true;
+    return dsdn_io_write_file(&dsdn_io_system, kept->path, kept->census.nodes, kept->census.cnt * sizeof *kept->census.nodes, error);
 }
 
 /* ---- transfers ---- */
@@ -163,11 +189,14 @@ static int probe_candidates(struct sparing *p, uint32_t chunk_cnt, bool *any, st
 }
 
 /* A node says NO_SPACE only if it is full of stored data.  The sequencer can cause the other refusals, for instance by using up
- * the share for spare copies, so only a few nodes are excused for them. */
+ * the share for spare copies, so only a few nodes are excused for them.  A node that later ones have pushed out of the candidates
+ * is never excused. */
 static void note_refusal(struct sparing *p, uint32_t node)
 {
     bool first = !p->contacts[node].refused;
+    uint32_t chunk = dsdn_chunk_find(state_of(p), p->key);
     p->contacts[node].refused = true;
+    if (chunk == DSDN_NO_ROW || !dsdn_spare_candidate(&p->logged, state_of(p), chunk, node)) return;
     if (p->code == DSDN_E_NO_SPACE || (first && ++p->refusal_cnt <= p->natural.member_cnt / EXCUSED_SHARE)) p->natural.nodes[node].excused = true;
 }
 
@@ -226,7 +255,7 @@ static int protect_chunk(struct sparing *p, uint32_t rf, struct dsdn_error *erro
             unavailable = p->code;
             continue;
         }
-        if ((rc = push(p, node, error))) break;
+        if ((rc = push(p, node, error)) || (rc = update_nodes(p, error))) break;
         asked.node[asked.cnt++] = node;
         if (p->code)
             note_refusal(p, node);
@@ -251,13 +280,16 @@ static void warn(const struct sparing *p, uint32_t chunk_cnt)
     agent_warn(p->agent, TR(p->agent, "warning: these nodes were passed over and have no spare copy: %s.  Run the command again to retry"), names);
 }
 
-int client_spare_copies(struct dsdn *a, const uint8_t object[32], struct dsdn_upload *upload, struct dsdn_error *error)
+int client_spare_copies(struct dsdn *a, const uint8_t object[32], struct dsdn_upload *upload, const struct kept_census *kept, bool known,
+                        struct dsdn_error *error)
 {
     struct sparing p = {.agent = a, .object = object, .upload = upload};
     uint32_t row = object_row(&p);
     bool any = false;
     if (row == DSDN_NO_ROW || !dsdn_state_v3(state_of(&p))) return DSDN_OK;
     uint32_t chunk_cnt = dsdn_object_at(state_of(&p), row)->chunk_count, rf = dsdn_object_at(state_of(&p), row)->rf;
+    /* A census that is younger than the file would only add nodes that were never passed over. */
+    if (kept->census.nodes && !(known && kept->fresh)) p.natural.census = &kept->census;
     a->out = on_out;
     a->self = &p;
     int rc = update_nodes(&p, error);
@@ -265,9 +297,11 @@ int client_spare_copies(struct dsdn *a, const uint8_t object[32], struct dsdn_up
     for (uint32_t index = 0; !rc && any && index < chunk_cnt && (row = object_row(&p)) != DSDN_NO_ROW; index++)
         if (dsdn_seen_chunk(state_of(&p), row, index, &p.chunk, p.key)) rc = protect_chunk(&p, rf, error);
     if (!rc && p.exposed_cnt) warn(&p, chunk_cnt);
+    if (!rc && (!p.exposed_cnt || !p.natural.census)) (void)unlink(kept->path);
     a->out = NULL;
     a->self = NULL;
     dsdn_natural_free(&p.natural);
+    dsdn_natural_free(&p.logged);
     free(p.contacts);
     return rc;
 }

@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -34,6 +35,7 @@ struct sending {
     uint8_t compared[32]; /* the last object that was compared with the other versions of the name */
     bool known;           /* the same upload was stored before, and is the current version */
     struct quote quote;
+    struct kept_census census;
     bool alike;               /* a file of this name and size is stored: it may be this one */
     uint8_t current[32];      /* a private version that differs at most in its content ... */
     uint8_t current_hash[32]; /* ... and the hash of that; zeros: none */
@@ -422,6 +424,17 @@ static int open_upload(struct sending *s, char journal[AGENT_PATH_LEN], struct d
     return dsdn_upload_open(&upload, &world, &s->upload, error);
 }
 
+/* An earlier run may have revealed this upload's keys if it left a journal, or a stored file that may be this one. */
+static int open_census(struct sending *s, const char *journal, struct dsdn_error *error)
+{
+    struct dsdn_upload_status status;
+    char name[48];
+    dsdn_upload_status(s->upload, &status);
+    (void)snprintf(name, sizeof name, "census%.33s", strrchr(journal, '-'));
+    int rc = client_path(s->agent->options.home, name, s->census.path, error);
+    return rc ? rc : client_census_open(s->agent, &s->census, status.resumed || s->alike, error);
+}
+
 static bool moved_on(const struct dsdn_upload_status *a, const struct dsdn_upload_status *b)
 {
     return a->phase != b->phase || a->read != b->read || a->sent != b->sent || a->declared != b->declared ||
@@ -481,11 +494,13 @@ static int store(struct sending *s, struct dsdn_error *error)
     a->self = s;
     if (!rc) rc = client_quote_cut(&s->put, a->key.public_key, &s->quote, error);
     if (!rc) rc = open_upload(s, journal, error);
+    if (!rc && !s->for_workload) rc = open_census(s, journal, error);
     if (!rc) rc = pay_ahead(s, error);
     if (!rc) rc = run(s, error);
     if (!rc && serves(s)) show(s, true);
     if (!rc) rc = remember(s, journal, error);
-    if (!rc && !s->for_workload) rc = client_spare_copies(a, s->noted, s->upload, error);
+    if (!rc && !s->for_workload) rc = client_spare_copies(a, s->noted, s->upload, &s->census, s->known, error);
+    free(s->census.census.nodes);
     agent_close_transfers(a);
     dsdn_upload_free(s->upload);
     return rc;

@@ -128,6 +128,7 @@ int dsdn_chunks_pin(struct dsdn_chunks *s, const uint8_t chunk[32], uint32_t siz
     struct pin pin = pin_of(chunk, size);
     pthread_mutex_lock(&s->names);
     int rc = dsdn_chunks_is_pinned(s, chunk, size) ? DSDN_OK : add_pin(s, &pin, error);
+    if (!rc) s->pins[seek(s, &pin)].unused = false;
     pthread_mutex_unlock(&s->names);
     return rc;
 }

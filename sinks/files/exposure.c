@@ -14,6 +14,42 @@ static bool is_member(const struct dsdn_state *s, const struct dsdn_row_node *no
     return dsdn_stake_of(s, node->id, node->operator, node->role) >= dsdn_stake_minimum(s, node->role, node->node_class) / 8 * 7;
 }
 
+static struct dsdn_census_node census_node(const struct dsdn_state *s, const struct dsdn_row_node *node)
+{
+    struct dsdn_census_node entry;
+    memcpy(entry.id, node->id, 32);
+    memcpy(entry.salt, node->salt, 32);
+    memcpy(entry.operator, node->operator, 32);
+    memcpy(entry.zone, dsdn_zone_at(s, node->zone)->name, 32);
+    return entry;
+}
+
+static int by_id(const void *a, const void *b)
+{
+    return memcmp(a, b, 32);
+}
+
+bool dsdn_census_take(struct dsdn_census *census, const struct dsdn_state *s)
+{
+    const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
+    *census = (struct dsdn_census){.nodes = malloc(((size_t)t->live_cnt + 1) * sizeof *census->nodes)};
+    if (!census->nodes) return false;
+    for (uint32_t row = 0; row < t->row_end; row++)
+        if (dsdn_table_live(t, row) && is_member(s, dsdn_node_at(s, row))) census->nodes[census->cnt++] = census_node(s, dsdn_node_at(s, row));
+    qsort(census->nodes, census->cnt, sizeof *census->nodes, by_id);
+    return true;
+}
+
+/* Only a node itself can retire.  Whatever else happens to it could be the sequencer's doing, and leaves it its place. */
+static bool in_census(struct dsdn_natural *n, const struct dsdn_state *s, const struct dsdn_row_node *node)
+{
+    const struct dsdn_census_node *then = n->census->cnt ? bsearch(node->id, n->census->nodes, n->census->cnt, sizeof *then, by_id) : NULL;
+    if (!then || node->retiring || !dsdn_equal32(then->salt, node->salt)) return false;
+    struct dsdn_census_node now = census_node(s, node);
+    n->altered |= memcmp(then, &now, sizeof now) != 0;
+    return true;
+}
+
 bool dsdn_natural_update(struct dsdn_natural *n, const struct dsdn_state *s)
 {
     const struct dsdn_table *t = &s->tables[dsdn_TABLE_node];
@@ -25,9 +61,10 @@ bool dsdn_natural_update(struct dsdn_natural *n, const struct dsdn_state *s)
     }
     n->cnt = t->row_end;
     n->member_cnt = 0;
+    n->altered = false;
     for (uint32_t row = 0; row < n->cnt; row++) {
         struct dsdn_natural_node *known = &n->nodes[row];
-        known->member = dsdn_table_live(t, row) && is_member(s, dsdn_node_at(s, row));
+        known->member = dsdn_table_live(t, row) && (n->census ? in_census(n, s, dsdn_node_at(s, row)) : is_member(s, dsdn_node_at(s, row)));
         if (!known->member) continue;
         const struct dsdn_row_node *node = dsdn_node_at(s, row);
         n->member_cnt++;
@@ -37,6 +74,7 @@ bool dsdn_natural_update(struct dsdn_natural *n, const struct dsdn_state *s)
         dsdn_node_places(node, known->places);
         known->excused = false;
     }
+    n->altered |= n->census && n->member_cnt != n->census->cnt;
     return true;
 }
 
@@ -60,7 +98,7 @@ static void measure(struct dsdn_natural *n, const struct dsdn_state *s, uint32_t
     uint64_t declared_ms = dsdn_object_at(s, dsdn_chunk_at(s, chunk)->object)->declared_ms;
     for (uint32_t row = 0; row < n->cnt; row++) {
         struct dsdn_natural_node *node = &n->nodes[row];
-        node->listed = node->member && (dsdn_node_at(s, row)->registered_ms <= declared_ms || holds(s, chunk, row));
+        node->listed = node->member && (n->census || dsdn_node_at(s, row)->registered_ms <= declared_ms || holds(s, chunk, row));
         if (node->listed) node->distance = dsdn_places_distance(place, node->places);
     }
 }
@@ -157,7 +195,7 @@ static bool as_planned(struct dsdn_natural *n, const struct dsdn_state *s, uint3
 bool dsdn_chunk_exposed(struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk, const struct dsdn_spares *spares)
 {
     return dsdn_state_v3(s) && dsdn_former_content(s, chunk) && !in_first_places(n, s, chunk, spares) &&
-           !as_planned(n, s, chunk, spares != NULL);
+           (n->altered || !as_planned(n, s, chunk, spares != NULL));
 }
 
 uint32_t dsdn_spare_candidates(struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_SPARE_NODES])
@@ -170,4 +208,12 @@ uint32_t dsdn_spare_candidates(struct dsdn_natural *n, const struct dsdn_state *
         in_service += dsdn_node_at(s, node)->on_ring == 1;
     }
     return cnt;
+}
+
+bool dsdn_spare_candidate(struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk, uint32_t node)
+{
+    uint32_t nodes[DSDN_SPARE_NODES];
+    for (uint32_t i = dsdn_spare_candidates(n, s, chunk, nodes); i--;)
+        if (nodes[i] == node) return true;
+    return false;
 }

@@ -2,14 +2,30 @@
  * (docs/explanation/placement.md, "Spare copies").
  *
  * The *natural order* of a chunk lists the staked storage nodes by their distance on the ring from the chunk's key.  It ignores
- * all that the sequencer controls: status, reserved space and expired assignments.  A node that registered after the object was declared
- * is listed only if it holds the chunk.  Chunks and nodes are row numbers. */
+ * all that the sequencer controls: status, reserved space and expired assignments.  Chunks and nodes are row numbers.
+ *
+ * A sequencer that knows a key can admit nodes next to it, and can date the declaration after that.  So the uploader takes a *census*
+ * before it reveals any key, and lists only those nodes.  Without a census, the order has the nodes that registered before the object
+ * was declared, and the holders.  That order decides which nodes accept a spare copy, but it proves nothing about the holders. */
 #ifndef DSDN_SINKS_FILES_EXPOSURE_H
 #define DSDN_SINKS_FILES_EXPOSURE_H
 
 #include "roles/duties/former.h"
 
 #define DSDN_SPARE_NODES 16u /* as many as a repair asks */
+
+struct dsdn_census_node {
+    uint8_t id[32], salt[32], operator[32], zone[32];
+};
+
+/* The staked storage nodes that are not leaving, sorted by ID.  The caller frees `nodes`. */
+struct dsdn_census {
+    struct dsdn_census_node *nodes;
+    uint32_t cnt;
+};
+
+/* dsdn_census_take returns false without memory. */
+bool dsdn_census_take(struct dsdn_census *census, const struct dsdn_state *s);
 
 struct dsdn_natural_node {
     uint8_t id[32], salt[32];
@@ -24,6 +40,8 @@ struct dsdn_natural_node {
 struct dsdn_natural {
     struct dsdn_natural_node *nodes;
     uint32_t cnt, member_cnt;
+    const struct dsdn_census *census; /* set by the caller, or NULL */
+    bool altered;                     /* a node of the census has left, or has another operator or zone, so its plan is unknown */
 };
 
 /* dsdn_natural_update is due whenever the state may have changed.  It returns false without memory. */
@@ -40,8 +58,11 @@ struct dsdn_spares {
  * stored or is to go, and before protocol 3.0.0.  With `spares` NULL it judges by the log alone, and excuses no node. */
 bool dsdn_chunk_exposed(struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk, const struct dsdn_spares *spares);
 
-/* dsdn_spare_candidates lists the nodes that accept a spare copy of an exposed chunk, in natural order, and returns their
+/* dsdn_spare_candidates lists the nodes that accept a spare copy of a chunk, in natural order, and returns their
  * number.  They are the first ones without a live replica, up to 2 rf + 1 that are in service. */
 uint32_t dsdn_spare_candidates(struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk, uint32_t nodes[DSDN_SPARE_NODES]);
+
+/* dsdn_spare_candidate: `node` is in that list. */
+bool dsdn_spare_candidate(struct dsdn_natural *n, const struct dsdn_state *s, uint32_t chunk, uint32_t node);
 
 #endif

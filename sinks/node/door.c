@@ -240,16 +240,14 @@ static bool awaited(const struct dsdn_door *g, const struct dsdn_state *s, const
 }
 
 /* Does the chunk's owner offer a spare copy that belongs here?  An assignment makes no difference, because the sequencer can
- * end it. */
+ * end it.  Whether the chunk is exposed depends on the owner's census, which the log does not show. */
 static bool is_spare(struct dsdn_door *g, const struct dsdn_state *s, const uint8_t peer[32], const uint8_t chunk[32])
 {
-    uint32_t row = dsdn_chunk_find(s, chunk), me = dsdn_node_find(s, g->node), nodes[DSDN_SPARE_NODES];
+    uint32_t row = dsdn_chunk_find(s, chunk), me = dsdn_node_find(s, g->node);
     if (row == DSDN_NO_ROW) return false;
     if (!dsdn_equal32(dsdn_object_at(s, dsdn_chunk_at(s, row)->object)->owner, peer)) return false;
-    if (!dsdn_natural_update(&g->natural, s) || !dsdn_chunk_exposed(&g->natural, s, row, NULL)) return false;
-    for (uint32_t i = dsdn_spare_candidates(&g->natural, s, row, nodes); i--;)
-        if (nodes[i] == me) return true;
-    return false;
+    if (!dsdn_state_v3(s) || !dsdn_former_content(s, row) || !dsdn_natural_update(&g->natural, s)) return false;
+    return dsdn_spare_candidate(&g->natural, s, row, me);
 }
 
 static void promise_end(struct dsdn_door *g, struct promise *p)

@@ -40,11 +40,16 @@ static uint32_t own_row(void)
     return dsdn_node_find(chain_state(&chain), key_bytes(&chain, NODE_0));
 }
 
+static void set_status_of(uint32_t row, uint8_t status)
+{
+    dsdn_node_edit_indexed(chain_state(&chain), row)->status = status;
+    dsdn_node_ring(chain_state(&chain), row);
+    dsdn_state_settle(chain_state(&chain));
+}
+
 static void set_status(uint8_t status)
 {
-    dsdn_node_edit_indexed(chain_state(&chain), own_row())->status = status;
-    dsdn_node_ring(chain_state(&chain), own_row());
-    dsdn_state_settle(chain_state(&chain));
+    set_status_of(own_row(), status);
 }
 
 static bool exposed(const struct file *f, const struct dsdn_spares *spares)
@@ -91,7 +96,7 @@ static struct dsdn_chunks_usage usage(void)
     return u;
 }
 
-static void only_the_owner_brings_a_spare_copy_and_only_of_an_exposed_chunk(void **unused)
+static void only_the_owner_brings_a_spare_copy_and_only_of_a_stored_chunk(void **unused)
 {
     (void)unused;
     struct file planned, unstored, steered;
@@ -100,7 +105,6 @@ static void only_the_owner_brings_a_spare_copy_and_only_of_an_exposed_chunk(void
     declare_for(&unstored, true); /* it would be accepted as a replica, but not pinned */
     steer(&steered);
     assert_false(exposed(&planned, NULL));
-    assert_int_equal(bring(BOB, &planned), DSDN_E_AUTHORITY);
     assert_int_equal(bring(BOB, &unstored), DSDN_E_AUTHORITY);
     assert_int_equal(bring(CAROL, &steered), DSDN_E_AUTHORITY);
     assert_int_equal(usage().pinned_bytes, 0);
@@ -132,6 +136,70 @@ static void a_later_node_was_not_passed_over(void **unused)
     steer(&f);
     dsdn_node_edit(chain_state(&chain), own_row())->registered_ms = chain.time_ms + DAY;
     assert_int_equal(bring(BOB, &f), DSDN_E_AUTHORITY);
+}
+
+/* Registers a node whose key makes it nearer to the chunk than every node of the census. */
+static void admit_next_to(const struct file *f, uint32_t number, uint32_t honest_cnt)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    uint64_t place = dsdn_placement_place(f->key), nearest = UINT64_MAX;
+    for (uint32_t row = 0; row < honest_cnt; row++) {
+        uint64_t distance = dsdn_ring_distance(place, dsdn_node_at(s, row));
+        if (distance < nearest) nearest = distance;
+    }
+    struct dsdn_row_node trial = {.role = 0};
+    for (uint32_t attempt[2] = {number, 0}; !attempt[1] || dsdn_ring_distance(place, &trial) >= nearest; attempt[1]++)
+        dsdn_tagged("late", attempt, sizeof attempt, trial.id);
+    uint32_t row = chain_node(&chain, trial.id, 1, 0, DSDN_NODE_ACTIVE);
+    memcpy(dsdn_node_edit(s, row)->operator, trial.id, 32);
+}
+
+/* The sequencer learns the key, admits its nodes, and only then lets the declaration into the log. */
+static void nodes_admitted_after_the_census_do_not_hide_steering(void **unused)
+{
+    (void)unused;
+    struct dsdn_state *s = chain_state(&chain);
+    struct dsdn_census census;
+    struct file f;
+    uint32_t honest_cnt = s->tables[dsdn_TABLE_node].row_end, nodes[DSDN_SPARE_NODES];
+    assert_true(dsdn_census_take(&census, s));
+    file_make(&f, BOB, 7);
+    gives(OK, file_declare(&chain, &f, 3));
+    for (uint32_t i = 0; i < 3; i++) admit_next_to(&f, i, honest_cnt);
+    chain_at(&chain, chain.time_ms + 1000);
+    dsdn_object_edit(s, dsdn_chunk_at(s, f.row)->object)->declared_ms = chain.time_ms;
+    for (uint32_t row = 0; row < honest_cnt; row++) set_status_of(row, DSDN_NODE_QUARANTINED);
+    assert_int_equal(file_place(&chain, &f), 3);
+    for (uint32_t row = 0; row < honest_cnt; row++) set_status_of(row, DSDN_NODE_ACTIVE);
+    assert_false(exposed(&f, NULL));
+
+    natural.census = &census;
+    assert_true(exposed(&f, NULL));
+    assert_true(dsdn_spare_candidates(&natural, s, f.row, nodes) >= 3);
+    assert_true(exposed(&f, &(struct dsdn_spares){2, {nodes[0], nodes[1]}}));
+    assert_false(exposed(&f, &(struct dsdn_spares){3, {nodes[0], nodes[1], nodes[2]}}));
+    must(bring(BOB, &f));
+    free(census.nodes);
+}
+
+static void later_changes_do_not_reorder_the_census(void **unused)
+{
+    (void)unused;
+    struct dsdn_state *s = chain_state(&chain);
+    struct dsdn_census census;
+    struct file f;
+    assert_true(dsdn_census_take(&census, s));
+    natural.census = &census;
+    steer(&f);
+    dsdn_node_edit(s, own_row())->registered_ms = chain.time_ms + DAY;
+    set_status(DSDN_NODE_QUARANTINED);
+    chain_set(&chain, "stake_min_reguler", 100 * TOKEN);
+    assert_true(exposed(&f, NULL));
+    assert_false(natural.altered);
+    dsdn_node_edit(s, own_row())->operator[0] ^= 1;
+    assert_true(exposed(&f, NULL));
+    assert_true(natural.altered);
+    free(census.nodes);
 }
 
 /* The owner skips a node that says NO_SPACE, so a used-up share alone must not cause that response. */
@@ -189,6 +257,8 @@ static void a_pinned_file_outlasts_a_full_disk_until_it_is_unused(void **unused)
     must(dsdn_chunks_expire(disk.s, NOW + 400 * DAY, NULL, test_error()));
     assert_false(in_trash(&other));
     tidy(DSDN_PIN_UNUSED);
+    must(dsdn_chunks_pin(disk.s, spare.id, spare.size, test_error())); /* the count starts again */
+    tidy(DSDN_PIN_UNUSED);
     assert_true(in_trash(&spare));
     tidy(DSDN_PIN_UNUSED);
     assert_false(in_trash(&spare));
@@ -215,9 +285,11 @@ static void spare_copies_leave_the_capacity_to_replicas(void **unused)
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
-    const struct CMUnitTest tests[] = {TEST(only_the_owner_brings_a_spare_copy_and_only_of_an_exposed_chunk),
+    const struct CMUnitTest tests[] = {TEST(only_the_owner_brings_a_spare_copy_and_only_of_a_stored_chunk),
                                        TEST(only_a_copy_or_the_owner_excuses_a_node),
                                        TEST(a_later_node_was_not_passed_over),
+                                       TEST(nodes_admitted_after_the_census_do_not_hide_steering),
+                                       TEST(later_changes_do_not_reorder_the_census),
                                        TEST(the_share_is_bounded_and_only_a_full_node_says_so),
                                        TEST(a_pinned_file_outlasts_a_full_disk_until_it_is_unused),
                                        TEST(spare_copies_leave_the_capacity_to_replicas)};

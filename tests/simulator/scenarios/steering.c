@@ -32,6 +32,17 @@ static uint64_t honest_bytes(const char *part)
     return bytes;
 }
 
+/* Of the file's first chunk. */
+static uint32_t honest_replicas(const struct test_file *f)
+{
+    uint32_t chunk = dsdn_query_chunk(state(), object_row(f), 0), cnt = 0;
+    for (uint32_t i = accomplice_cnt; i < network.node_cnt; i++) {
+        uint32_t replica = dsdn_query_replica(state(), chunk, dsdn_node_find(state(), network.nodes[i]->key.public_key));
+        cnt += replica != DSDN_NO_ROW && dsdn_replica_at(state(), replica)->state == DSDN_REPLICA_LIVE;
+    }
+    return cnt;
+}
+
 static uint32_t warnings(void)
 {
     return machine_logged(network.users[0]->machine, "Keep the original");
@@ -101,6 +112,10 @@ SCENARIO(steering_copies, 1)
     put_steered(&file);
     SIM_CHECK(!warnings(), "the upload ended with a warning");
     destroy_and_read(&file);
+
+    /* Once the honest nodes are back in service, repair starts from a spare copy. */
+    for (uint32_t i = accomplice_cnt; i < network.node_cnt; i++) machine_cut(network.coordinator->machine, network.nodes[i]->machine, false);
+    SIM_AWAIT(honest_replicas(&file) == 2, 3 * HOUR);
     network_end();
 }
 
