@@ -138,46 +138,54 @@ static void a_later_node_was_not_passed_over(void **unused)
     assert_int_equal(bring(BOB, &f), DSDN_E_AUTHORITY);
 }
 
-/* Registers a node whose key makes it nearer to the chunk than every node of the census. */
-static void admit_next_to(const struct file *f, uint32_t number, uint32_t honest_cnt)
+enum { LATE = NODES - 1 }; /* the sequencer's nodes, from NODE_0 + 1 */
+
+static uint32_t late_row(int i)
+{
+    return dsdn_node_find(chain_state(&chain), key_bytes(&chain, NODE_0 + 1 + i));
+}
+
+/* Tries salts until the node is nearer to the chunk than every node of the census. */
+static void admit_next_to(const struct file *f, uint32_t row, const struct dsdn_census *census)
 {
     struct dsdn_state *s = chain_state(&chain);
     uint64_t place = dsdn_placement_place(f->key), nearest = UINT64_MAX;
-    for (uint32_t row = 0; row < honest_cnt; row++) {
-        uint64_t distance = dsdn_ring_distance(place, dsdn_node_at(s, row));
+    for (uint32_t i = 0; i < census->cnt; i++) {
+        uint64_t distance = dsdn_ring_distance(place, dsdn_node_at(s, dsdn_node_find(s, census->nodes[i].id)));
         if (distance < nearest) nearest = distance;
     }
-    struct dsdn_row_node trial = {.role = 0};
-    for (uint32_t attempt[2] = {number, 0}; !attempt[1] || dsdn_ring_distance(place, &trial) >= nearest; attempt[1]++)
-        dsdn_tagged("late", attempt, sizeof attempt, trial.id);
-    uint32_t row = chain_node(&chain, trial.id, 1, 0, DSDN_NODE_ACTIVE);
-    memcpy(dsdn_node_edit(s, row)->operator, trial.id, 32);
+    struct dsdn_row_node *node = dsdn_node_edit_indexed(s, row);
+    for (uint32_t attempt = 0; dsdn_ring_distance(place, node) >= nearest; attempt++) dsdn_tagged("salt", &attempt, sizeof attempt, node->salt);
+    memcpy(node->operator, node->id, 32);
+    node->unplaced = 0;
+    set_status_of(row, DSDN_NODE_ACTIVE);
 }
 
-/* The sequencer learns the key, admits its nodes, and only then lets the declaration into the log. */
+/* The sequencer learns the key, and admits nodes next to it that the log dates before the declaration. */
 static void nodes_admitted_after_the_census_do_not_hide_steering(void **unused)
 {
     (void)unused;
     struct dsdn_state *s = chain_state(&chain);
     struct dsdn_census census;
     struct file f;
-    uint32_t honest_cnt = s->tables[dsdn_TABLE_node].row_end, nodes[DSDN_SPARE_NODES];
+    uint32_t nodes[DSDN_SPARE_NODES];
+    for (uint8_t i = 0; i < 2; i++) set_status_of(chain_node(&chain, (uint8_t[32]){1, i}, 1, 0, DSDN_NODE_ACTIVE), DSDN_NODE_ACTIVE);
+    for (int i = 0; i < LATE; i++) {
+        dsdn_node_edit_indexed(s, late_row(i))->unplaced = 1;
+        set_status_of(late_row(i), DSDN_NODE_ACTIVE);
+    }
     assert_true(dsdn_census_take(&census, s));
     file_make(&f, BOB, 7);
-    gives(OK, file_declare(&chain, &f, 3));
-    for (uint32_t i = 0; i < 3; i++) admit_next_to(&f, i, honest_cnt);
-    chain_at(&chain, chain.time_ms + 1000);
-    dsdn_object_edit(s, dsdn_chunk_at(s, f.row)->object)->declared_ms = chain.time_ms;
-    for (uint32_t row = 0; row < honest_cnt; row++) set_status_of(row, DSDN_NODE_QUARANTINED);
-    assert_int_equal(file_place(&chain, &f), 3);
-    for (uint32_t row = 0; row < honest_cnt; row++) set_status_of(row, DSDN_NODE_ACTIVE);
+    gives(OK, file_declare(&chain, &f, LATE));
+    for (int i = 0; i < LATE; i++) admit_next_to(&f, late_row(i), &census);
+    assert_int_equal(file_place(&chain, &f), LATE);
     assert_false(exposed(&f, NULL));
 
     natural.census = &census;
     assert_true(exposed(&f, NULL));
-    assert_true(dsdn_spare_candidates(&natural, s, f.row, nodes) >= 3);
-    assert_true(exposed(&f, &(struct dsdn_spares){2, {nodes[0], nodes[1]}}));
-    assert_false(exposed(&f, &(struct dsdn_spares){3, {nodes[0], nodes[1], nodes[2]}}));
+    assert_int_equal(dsdn_spare_candidates(&natural, s, f.row, nodes), 3);
+    assert_true(exposed(&f, &(struct dsdn_spares){1, {nodes[0]}}));
+    assert_false(exposed(&f, &(struct dsdn_spares){2, {nodes[0], nodes[1]}}));
     must(bring(BOB, &f));
     free(census.nodes);
 }

@@ -115,7 +115,13 @@ SCENARIO(steering_copies, 1)
 
     /* Once the honest nodes are back in service, repair starts from a spare copy. */
     for (uint32_t i = accomplice_cnt; i < network.node_cnt; i++) machine_cut(network.coordinator->machine, network.nodes[i]->machine, false);
-    SIM_AWAIT(honest_replicas(&file) == 2, 3 * HOUR);
+    for (uint64_t begun_ms = sim.now_ms; !honest_replicas(&file);) { /* a lost chunk has one turn a day, and needs prompt ticks */
+        SIM_CHECK(sim.now_ms - begun_ms < 28 * HOUR, "the file was not repaired");
+        sim_set_idle(MINUTE);
+        sim_run(7 * MINUTE);
+        sim_set_idle(SECOND);
+        sim_run(2 * MINUTE);
+    }
     network_end();
 }
 
@@ -139,11 +145,14 @@ SCENARIO(steering_refused, 1)
     char id[17];
     (void)snprintf(id, sizeof id, "%.16s", network.nodes[1]->id);
     SIM_CHECK(warnings() == 1 && machine_logged(network.users[0]->machine, id), "no warning names the node");
+    uint64_t kept = machine_disk_bytes(network.users[0]->machine, "census-");
 
     for (uint32_t i = 1; i < 3; i++) network.nodes[i]->machine->celestia_cut = false;
     sim_run(2 * MINUTE);
     USER_DOES(network.users[0], action_put, &file);
     SIM_CHECK(machine_logged(network.users[0]->machine, "already stored") && warnings() == 1, "it was stored anew, or is still exposed");
+    SIM_CHECK(machine_disk_bytes(network.users[0]->machine, "census-") + 3 * sizeof(struct dsdn_census_node) == kept,
+              "the census was not kept until the second run");
     destroy_and_read(&file);
     network_end();
 }
