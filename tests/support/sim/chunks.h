@@ -89,6 +89,13 @@ int dsdn_chunks_expect(struct dsdn_chunks *store, const uint8_t chunk[32], uint3
     return dsdn_chunks_reserve(store, chunk, size, leaf_root, time_ms, place, e);
 }
 
+int dsdn_chunks_usage(struct dsdn_chunks *store, struct dsdn_chunks_usage *usage, struct dsdn_error *e)
+{
+    (void)e;
+    *usage = (struct dsdn_chunks_usage){.room_bytes = store->full ? 0 : UINT32_MAX};
+    return 0;
+}
+
 /* This store has no share for spare copies; test_spare uses the real one. */
 int dsdn_chunks_pin(struct dsdn_chunks *store, const uint8_t chunk[32], uint32_t size, struct dsdn_error *e)
 {
