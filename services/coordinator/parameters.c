@@ -28,7 +28,7 @@ enum { LEAVE_MS = 1200000 };
 enum { PUBLIC_SEATS = 13 };
 
 /* A sequencer can hold the fair clock back by origin_lag_max heights, one to two hours, and then run it forward at once.  That
- * must not use up the time for challenging a result. */
+ * must not use up the time for challenging a result, or a challenger's turn in the dispute. */
 enum { PUBLIC_CHALLENGE_MS = 3 * 3600000 };
 
 static int64_t recommended(const struct dsdn_parameter_desc *rule, uint64_t protocol, bool devnet)
@@ -37,7 +37,8 @@ static int64_t recommended(const struct dsdn_parameter_desc *rule, uint64_t prot
     if (rule == &dsdn_parameters[DSDN_PARAMETER_gas_price_min]) return DSDN_GAS_PRICE_PUBLIC;
     if (rule == &dsdn_parameters[DSDN_PARAMETER_publisher_reward_bps]) return DSDN_PUBLISHER_REWARD_BPS_PUBLIC;
     if (rule == &dsdn_parameters[DSDN_PARAMETER_committee_seats] && protocol >= DSDN_PROTOCOL(3, 0, 0)) return PUBLIC_SEATS;
-    if (rule == &dsdn_parameters[DSDN_PARAMETER_challenge_ms] && protocol >= DSDN_PROTOCOL(3, 0, 0)) return PUBLIC_CHALLENGE_MS;
+    bool disputes = rule == &dsdn_parameters[DSDN_PARAMETER_challenge_ms] || rule == &dsdn_parameters[DSDN_PARAMETER_turn_ms];
+    if (disputes && protocol >= DSDN_PROTOCOL(3, 0, 0)) return PUBLIC_CHALLENGE_MS;
     return strcmp(rule->name, "leave_ms") == 0 ? LEAVE_MS : rule->value;
 }
 

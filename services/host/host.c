@@ -39,6 +39,7 @@ static void on_height(void *self, const struct dsdn_da_height *height)
 {
     struct host *h = self;
     if (h->post.submitter) post_saw(&h->post, height);
+    if (h->aside.submitter) post_saw(&h->aside, height);
     if (h->service->height) h->service->height(h, height);
 }
 
@@ -177,6 +178,7 @@ static int tick(struct host *h, struct dsdn_error *error)
     if (h->full.on) h->phase = HOST_STALLED;
     uint64_t now = clock_ticks();
     if (h->post.submitter) post_step(&h->post, dsdn_da_head(h->follower.da).height, now);
+    if (h->aside.submitter) post_step(&h->aside, dsdn_da_head(h->follower.da).height, now);
     host_check_health(h);
     notify_watchdog(h, now);
     return DSDN_OK;
@@ -293,6 +295,7 @@ int host_begin(const struct service *service, struct host *h, const struct host_
 
 void host_end(struct host *h)
 {
+    post_close(&h->aside);
     post_close(&h->post);
     follower_close(&h->follower);
 }

@@ -85,6 +85,7 @@ struct host {
     struct loop loop;
     struct follower follower;
     struct post post; /* coordinators, and the transaction that is being submitted */
+    struct post aside; /* a second such transaction; a service that needs it opens it */
     struct workers *jobs; /* the pool for slow work; NULL before host_open_jobs */
     struct dsdn_server *server;
     struct health health;

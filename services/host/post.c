@@ -12,6 +12,7 @@ enum {
     CALL_MS = 15000,
     AGAIN_MS = 1000, /* after a call that nobody answered */
     AWAY_MS = 60000, /* the coordinator may be so long away before bundles take the other way */
+    LEFT_OUT_MS = 300000, /* the same for one that accepts a bundle that is not urgent, and does not include it */
     STUCK_MS = 30000, /* a few blocks of the primary */
     BLOCKED_MS = 10000, /* a coordinator that restarts does not make its nodes unready */
     RUN_MS = 100     /* of a command that waits */
@@ -83,10 +84,15 @@ static void say_direct(struct post *p, uint64_t now_ms)
     free(blob);
 }
 
+static struct coordinators *coordinators_of(struct post *p)
+{
+    return p->options.shared ? p->options.shared : &p->coordinators;
+}
+
 static void call(struct post *p)
 {
     p->again_ms = 0;
-    (void)submission_start(&p->submission, &p->coordinators, (struct dsdn_view){p->bundle, p->len}, NULL);
+    (void)submission_start(&p->submission, coordinators_of(p), (struct dsdn_view){p->bundle, p->len}, NULL);
 }
 
 void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms)
@@ -103,10 +109,10 @@ void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now
         p->forced_ms = 0;
         p->charged = p->landed = false;
     }
-    bool away = p->away_ms && now_ms - p->away_ms > AWAY_MS, left_out = urgent && now_ms - p->first_ms > AWAY_MS;
+    bool away = p->away_ms && now_ms - p->away_ms > AWAY_MS, left_out = now_ms - p->first_ms > (urgent ? AWAY_MS : LEFT_OUT_MS);
     /* Also while a call is out: to a coordinator that is cut off one nearly always is. */
-    if (!p->coordinators.cnt || away || left_out) say_direct(p, now_ms);
-    if (p->coordinators.cnt && !p->submission.call) call(p);
+    if (!coordinators_of(p)->cnt || away || left_out) say_direct(p, now_ms);
+    if (coordinators_of(p)->cnt && !p->submission.call) call(p);
 }
 
 bool post_stuck(const struct post *p, uint64_t now_ms)

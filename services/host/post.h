@@ -13,6 +13,7 @@ struct follower;
 
 struct post_options {
     const char *coordinator; /* URLs, separated by commas; NULL: none */
+    struct coordinators *shared; /* instead of URLs, those of another post, which must outlive this one; or NULL */
     const char *data;        /* directory for the list of discovered coordinators; NULL: no discovery */
     struct dsdn_da *da;      /* the primary; must outlive the post */
     uint8_t genesis[32];
@@ -43,8 +44,8 @@ int post_open(struct post *p, const struct post_options *options, struct dsdn_er
 void post_close(struct post *p);
 /* post_limit caps what is posted to the primary at `daily` units (budget.h).  The follower's state tells what protects stake. */
 void post_limit(struct post *p, const struct follower *follower, uint64_t daily);
-/* post_say begins to post a bundle; it takes the place of another one that is under way.  urgent: a turn in a game waits for
- * it, or the sequencer let the one before expire; when it is still said after a minute it goes to the primary, whatever the coordinator answers. */
+/* post_say begins to post a bundle; it takes the place of another one that is under way.  If it is still said after five minutes
+ * of local time, it goes to the primary, whatever the coordinator answers.  urgent: after one minute. */
 void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now_ms);
 /* Heights of the primary, as they are read. */
 void post_saw(struct post *p, const struct dsdn_da_height *height);

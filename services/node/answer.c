@@ -71,8 +71,8 @@ uint32_t node_figures(const void *self, struct figure *out)
         {"worker", "busy", "workloads assigned to this node", false, worker.busy},
         {"worker", "behind_ms", "time until which other nodes are preferred, after a missed workload", false, worker.behind_ms},
         {"said", "bundles", "transactions created", true, node.bundles},
-        {"said", "accepted", "transactions accepted by a coordinator", true, p->host.post.posted},
-        {"said", "direct", "transactions posted directly to Celestia", true, p->host.post.direct},
+        {"said", "accepted", "transactions accepted by a coordinator", true, p->host.post.posted + p->host.aside.posted},
+        {"said", "direct", "transactions posted directly to Celestia", true, p->host.post.direct + p->host.aside.direct},
         {"said", "budget_used", "units of --post-budget spent in the last 24 hours", false, budget_used(&p->host.post.budget, clock_ticks())},
         {"said", "relayed", "requests to relay a transaction that a validator accepted", true, p->relays.taken}};
     _Static_assert(sizeof all / sizeof *all <= HOST_SERVICE_FIGURES, "room for all");

@@ -165,6 +165,15 @@ static void say(struct node_service *p, struct dsdn_view bundle, uint64_t now_ms
     relays_ask(&p->relays, &p->host, now_ms);
 }
 
+/* --post-budget does not apply, or the sequencer could use it up first.  Only a false result makes the node pay for this. */
+static void say_challenges(struct host *h, struct dsdn_view bundle, uint64_t now_ms)
+{
+    struct post_options options = h->post.options;
+    options.coordinator = NULL;
+    options.shared = &h->post.coordinators;
+    if (h->aside.submitter || !post_open(&h->aside, &options, NULL)) post_say(&h->aside, bundle, true, now_ms);
+}
+
 int node_transfer_step(void *self, struct dsdn_error *error)
 {
     struct node_service *p = self;
@@ -189,7 +198,12 @@ int node_transfer_step(void *self, struct dsdn_error *error)
         case DSDN_NODE_COMPUTE:
         case DSDN_NODE_REPLAY: compute_begin(p, &out); break;
         case DSDN_NODE_CEASE: compute_cease(p, out.workload); break;
-        case DSDN_NODE_SAY: say(p, out.bundle, view.now_ms); break;
+        case DSDN_NODE_SAY:
+            if (out.challenges)
+                say_challenges(&p->host, out.bundle, view.now_ms);
+            else
+                say(p, out.bundle, view.now_ms);
+            break;
         }
     compute_step(p);
     dsdn_exchange_step(&p->exchange, clock_ticks());

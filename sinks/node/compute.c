@@ -234,7 +234,7 @@ void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool
         node_play_look(n, v, heard);
         if ((n->options.computes || n->options.watches) && room_to_pass(c, s)) {
             node_further_look(n, v, heard);
-            node_watch_look(n, v, heard);
+            node_watch_look(n, v);
         }
     }
     for (uint32_t i = 0; i < c->cnt; i++)
@@ -243,6 +243,7 @@ void node_compute_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool
         else
             node_errand_forget(&c->errands[i]);
     c->cnt = kept;
+    node_challenge_look(n, v);
 }
 
 /* ---- running them ---- */
@@ -332,6 +333,7 @@ uint64_t node_compute_since(const struct dsdn_node *n)
     uint64_t first = n->compute.other ? 0 : UINT64_MAX;
     for (uint32_t i = 0; i < n->compute.cnt; i++) {
         const struct errand *e = &n->compute.errands[i];
+        if (e->purpose == ERRAND_WATCH) continue;
         if (e->step == STEP_READY && e->due && !e->gave_up) first = at_most(first, e->next_ms);
         first = at_most(first, gives_up_at(e));
     }
@@ -397,10 +399,7 @@ uint32_t node_compute_put(struct dsdn_node *n, const struct dsdn_node_view *v, s
         bool ready = e->step == STEP_READY && e->due && e->next_ms <= v->now_ms && !e->gives_up && !e->gave_up,
              plays = e->purpose == ERRAND_PLAY;
         if (ready && plays && (!move || e->due_ms < move->due_ms)) move = e;
-        e->put = ready && !plays &&
-                 (e->purpose == ERRAND_OWN       ? put(e, v, saying)
-                  : e->purpose == ERRAND_FURTHER ? node_further_put(n, e, saying)
-                                                 : node_play_put(n, e, v, saying));
+        e->put = ready && (e->purpose == ERRAND_OWN ? put(e, v, saying) : e->purpose == ERRAND_FURTHER && node_further_put(n, e, saying));
         events += e->put || e->gives_up;
     }
     if (move) events += move->put = node_play_put(n, move, v, saying);
@@ -413,9 +412,7 @@ void node_compute_said(struct dsdn_node *n)
     for (uint32_t i = 0; i < n->compute.cnt; i++) {
         struct errand *e = &n->compute.errands[i];
         e->gave_up |= e->gives_up;
-        if (!e->put) continue;
-        e->step = STEP_SAID;
-        n->counts.doubted += e->purpose == ERRAND_WATCH;
+        if (e->put) e->step = STEP_SAID;
     }
 }
 
@@ -423,6 +420,7 @@ void node_compute_again(struct dsdn_node *n, uint64_t now_ms)
 {
     for (uint32_t i = 0; i < n->compute.cnt; i++) {
         struct errand *e = &n->compute.errands[i];
+        if (e->purpose == ERRAND_WATCH) continue;
         e->gave_up = false;
         if (e->step != STEP_SAID) continue;
         e->step = STEP_READY;

@@ -48,6 +48,7 @@ void dsdn_node_free(struct dsdn_node *n)
     free(n->lost);
     free(n->check);
     free(n->bundle);
+    free(n->challenges.bundle);
     dsdn_batch_builder_free(n->builder);
     free(n);
 }

@@ -149,6 +149,7 @@ struct dsdn_node_out {
     const uint8_t *workload; /* 32 bytes: key of its row */
     struct dsdn_node_question question;
     struct dsdn_view bundle;
+    bool challenges; /* the bundle has only challenges; it is pending beside the one with duties, and does not replace it */
 };
 
 /* dsdn_node_next writes the next thing to do; false when there is none now. */

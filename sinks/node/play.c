@@ -89,8 +89,7 @@ bool dsdn_node_doubts(const struct dsdn_node_computed *r, const struct dsdn_row_
            !dsdn_equal32(r->trace_root, x->trace_root);
 }
 
-static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v,
-                           const struct dsdn_row_execution *x, bool heard)
+static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v, const struct dsdn_row_execution *x)
 {
     const struct dsdn_state *s = v->state;
     const uint8_t *me = n->options.key->public_key;
@@ -112,13 +111,10 @@ static void look_at_result(struct dsdn_node *n, const struct dsdn_node_view *v,
         n->compute.passed[row].watched = mark;
         e->due = false;
         n->counts.watched += !e->result.failed;
-    } else if (heard && e->step == STEP_SAID) {
-        e->step = STEP_READY;
-        e->next_ms = v->now_ms + ERRAND_REFUSED_MS;
     }
 }
 
-void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard)
+void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v)
 {
     const struct dsdn_state *s = v->state;
     const uint8_t *me = n->options.key->public_key;
@@ -130,7 +126,7 @@ void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool h
     if (!n->options.watches || n->compute.poor || !n->options.recall) return;
     for (uint32_t row = 0; row < results->row_end; row++)
         if (dsdn_table_live(results, row) && dsdn_execution_at(s, row)->until_ms > dsdn_clock_latest(s))
-            look_at_result(n, v, dsdn_execution_at(s, row), heard);
+            look_at_result(n, v, dsdn_execution_at(s, row));
 }
 
 /* ---- states of a run ---- */

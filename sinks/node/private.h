@@ -214,6 +214,14 @@ struct handover {
     uint64_t asked_ms;  /* ... if it was collected before this time of the log; 0: the chunk does not wait for that */
 };
 
+/* The transaction with this node's challenges (challenge.c). */
+struct challenges {
+    uint8_t *bundle; /* NULL: none is pending */
+    size_t len;
+    uint64_t nonce; /* of the newest one; never reused, because the sequencer may still have that transaction */
+    uint64_t valid_until, made_ms, said_ms;
+};
+
 struct dsdn_node {
     struct dsdn_stripe_sources stripe; /* of the latest FETCH */
     struct dsdn_node_options options;
@@ -243,6 +251,8 @@ struct dsdn_node {
     uint8_t *bundle; /* the one under way; NULL: none */
     size_t bundle_len;
     uint64_t nonce, valid_until, said_ms;
+    uint64_t made_ms; /* of the newest bundle, with duties or challenges */
+    struct challenges challenges;
     uint32_t bundle_tasks; /* how many tasks it has */
     bool squeezed;    /* the last bundle expired although it was due for forced inclusion */
     uint32_t expired; /* bundles that expired since the sequencer last included one from its pool */
@@ -303,7 +313,11 @@ bool node_pay_next(struct dsdn_node *n, const struct dsdn_node_view *v, struct d
 bool node_pay_shown(struct dsdn_node *n, struct dsdn_node_job *job, uint64_t now_ms);
 bool node_pay_needs(const struct dsdn_node *n, const uint8_t content[32]);
 uint64_t node_pay_since(const struct dsdn_node *n);
-struct saying;
+struct saying {
+    struct dsdn_node *n;
+    const struct dsdn_node_view *v;
+    int rc;
+};
 uint32_t node_pay_put(struct dsdn_node *n, struct saying *s);
 void node_pay_said(struct dsdn_node *n);
 void node_pay_again(struct dsdn_node *n, uint64_t now_ms);
@@ -355,13 +369,26 @@ bool node_further_lacks(const struct dsdn_row_workload *w); /* the log would ref
 
 /* Games (play.c).  _put adds the event of an errand; false: there is none. */
 void node_play_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard);
-void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v, bool heard);
+void node_watch_look(struct dsdn_node *n, const struct dsdn_node_view *v);
 bool node_play_put(const struct dsdn_node *n, struct errand *e, const struct dsdn_node_view *v, struct saying *s);
+
+/* challenge.c.  _look comes after node_watch_look.  _pace: no bundle with duties is made before this time. */
+void node_challenge_look(struct dsdn_node *n, const struct dsdn_node_view *v);
+bool node_challenge_say(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out);
+uint64_t node_challenge_due(const struct dsdn_node *n);
+uint64_t node_challenge_pace(const struct dsdn_node *n);
+/* True if the log has accepted this nonce of the node, or never will. */
+bool node_nonce_used(const struct dsdn_node *n, const struct dsdn_state *s, uint64_t nonce);
 
 /* say.c.  node_put adds an event to the bundle that is being made.  node_heard: the bundle that was under way is in the log, so all
  * its events were judged. */
 void node_put(struct saying *s, int event, const void *fields);
 void node_put_bytes(struct saying *s, int event, uint8_t version, const uint8_t *payload, uint32_t len);
+/* node_seal signs the bundle that is being made, and replaces *bundle with it. */
+int node_seal(struct saying *s, uint8_t **bundle, size_t *len);
+uint64_t node_next_nonce(const struct dsdn_node *n, const struct dsdn_state *s);
+/* The later of the log's time and the local time. */
+uint64_t node_time(const struct dsdn_node_view *v);
 bool node_heard(struct dsdn_node *n, const struct dsdn_node_view *v);
 bool node_say(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out);
 /* When node_say has something to do, though nothing came. */

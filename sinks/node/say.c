@@ -23,6 +23,18 @@ static uint64_t highest(const struct dsdn_state *s, const uint8_t author[32])
     return row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(s, row)->highest;
 }
 
+uint64_t node_next_nonce(const struct dsdn_node *n, const struct dsdn_state *s)
+{
+    uint64_t last = highest(s, n->options.key->public_key);
+    return (last > n->challenges.nonce ? last : n->challenges.nonce) + 1;
+}
+
+uint64_t node_time(const struct dsdn_node_view *v)
+{
+    uint64_t log_ms = dsdn_head(v->state)->time_ms;
+    return log_ms > v->time_ms ? log_ms : v->time_ms;
+}
+
 static uint64_t free_ms(const struct dsdn_state *s, const uint8_t author[32])
 {
     uint32_t row = dsdn_sys_nonce_find(s, author);
@@ -49,10 +61,13 @@ static void forget(struct dsdn_node *n)
 bool node_heard(struct dsdn_node *n, const struct dsdn_node_view *v)
 {
     if (!n->bundle) return false;
-    if (highest(v->state, n->options.key->public_key) >= n->nonce) {
+    if (node_nonce_used(n, v->state, n->nonce)) {
         forget(n);
         n->squeezed = false;
-        if (free_ms(v->state, n->options.key->public_key) == n->free_ms) n->expired = 0;
+        if (free_ms(v->state, n->options.key->public_key) == n->free_ms)
+            n->expired = 0;
+        else if (!n->expired && !n->options.direct)
+            n->expired = 1; /* it was forced in before it expired, so the next one must fit the free allowance too */
         if (n->evidence.said) n->evidence.there = n->evidence.said = false;
         return true;
     }
@@ -92,12 +107,6 @@ bool node_affords(const struct dsdn_node *n, const struct task *t, const struct 
 }
 
 /* ---- events ---- */
-
-struct saying {
-    struct dsdn_node *n;
-    const struct dsdn_node_view *v;
-    int rc;
-};
 
 void node_put(struct saying *s, int event, const void *fields)
 {
@@ -151,7 +160,7 @@ static void put_task(struct saying *s, const struct task *t)
 
 /* ---- bundles ---- */
 
-static int seal(struct saying *s)
+int node_seal(struct saying *s, uint8_t **bundle, size_t *len)
 {
     struct dsdn_node *n = s->n;
     struct dsdn_header header = {.sequence = 0};
@@ -159,10 +168,11 @@ static int seal(struct saying *s)
     if (!s->rc) s->rc = dsdn_batch_builder_end(n->builder, n->genesis, n->options.key, NULL);
     if (!s->rc) s->rc = dsdn_batch_builder_finish(n->builder, &header, NULL, &batch, NULL);
     if (s->rc) return s->rc;
-    n->bundle_len = batch.len - DSDN_BATCH_FIXED_LEN;
-    n->bundle = malloc(n->bundle_len);
-    if (!n->bundle) return DSDN_E_NO_MEMORY;
-    memcpy(n->bundle, batch.bytes + DSDN_BATCH_FIXED_LEN, n->bundle_len);
+    uint8_t *bytes = malloc(batch.len - DSDN_BATCH_FIXED_LEN);
+    if (!bytes) return DSDN_E_NO_MEMORY;
+    free(*bundle);
+    *len = batch.len - DSDN_BATCH_FIXED_LEN;
+    *bundle = memcpy(bytes, batch.bytes + DSDN_BATCH_FIXED_LEN, *len);
     return DSDN_OK;
 }
 
@@ -170,6 +180,14 @@ static bool has_move(const struct dsdn_node *n)
 {
     for (uint32_t i = 0; i < n->compute.cnt; i++)
         if (n->compute.errands[i].purpose == ERRAND_PLAY && n->compute.errands[i].put) return true;
+    return false;
+}
+
+/* A turn is too short for a move to expire several times. */
+static bool has_turn(const struct dsdn_node *n)
+{
+    for (uint32_t i = 0; i < n->compute.cnt; i++)
+        if (n->compute.errands[i].purpose == ERRAND_PLAY && n->compute.errands[i].step == STEP_READY) return true;
     return false;
 }
 
@@ -204,11 +222,11 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
 {
     struct saying s = {.n = n, .v = v};
     const uint8_t *me = n->options.key->public_key;
-    uint64_t log_ms = dsdn_head(v->state)->time_ms, time_ms = log_ms > v->time_ms ? log_ms : v->time_ms;
+    uint64_t time_ms = node_time(v);
     uint32_t events = 0;
-    n->nonce = highest(v->state, me) + 1;
+    n->nonce = node_next_nonce(n, v->state);
     n->free_ms = free_ms(v->state, me);
-    n->valid_until = time_ms + ((uint64_t)VALID_MS << n->expired);
+    n->valid_until = time_ms + ((uint64_t)VALID_MS << (has_turn(n) ? DOUBLINGS : n->expired));
     dsdn_batch_builder_reset(n->builder);
     s.rc = dsdn_batch_builder_begin(n->builder, DSDN_BUNDLE_POOL, me, n->nonce, n->valid_until, NULL);
     events += node_beat_put(n, v, &s);
@@ -226,10 +244,11 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
     uint32_t tasks = put_tasks(&s, most > events ? most - events : 0, chosen);
     bool pays = !n->squeezed || !(events + tasks); /* claims must not make a small bundle large */
     if (n->squeezed && pays) events += node_pay_put(n, &s);
-    if (!(events + tasks) || seal(&s)) return false; /* no memory: later */
+    if (!(events + tasks) || node_seal(&s, &n->bundle, &n->bundle_len)) return false; /* no memory: later */
     for (uint32_t i = 0; i < tasks; i++) n->tasks[chosen[i]].step = STEP_SAID;
     n->ready -= tasks;
     n->bundle_tasks = tasks;
+    n->made_ms = v->now_ms;
     node_beat_said(n);
     if (pays) node_pay_said(n);
     node_compute_said(n);
@@ -254,14 +273,23 @@ static uint64_t gathered(const struct dsdn_node *n)
     return first == UINT64_MAX || !more ? first : first + n->options.gather_ms;
 }
 
+static uint64_t duties_due(const struct dsdn_node *n)
+{
+    if (n->bundle) return n->said_ms + n->options.again_ms;
+    uint64_t ready = gathered(n), pace = node_challenge_pace(n);
+    return ready > pace ? ready : pace;
+}
+
 uint64_t node_say_due(const struct dsdn_node *n)
 {
-    return n->bundle ? n->said_ms + n->options.again_ms : gathered(n);
+    uint64_t duties = duties_due(n), challenges = node_challenge_due(n);
+    return duties < challenges ? duties : challenges;
 }
 
 bool node_say(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_node_out *out)
 {
-    if (v->now_ms < node_say_due(n)) return false;
+    if (node_challenge_say(n, v, out)) return true;
+    if (v->now_ms < duties_due(n)) return false;
     if (!n->bundle && !make(n, v)) return false;
     n->said_ms = v->now_ms;
     *out = (struct dsdn_node_out){.what = DSDN_NODE_SAY, .bundle = {n->bundle, n->bundle_len}};

@@ -234,6 +234,52 @@ static void a_watcher_proves_the_false_step(void **unused)
     finish(&liar);
 }
 
+/* The sequencer holds back a transaction with duties, and then omits the challenge for two hours. */
+static void a_challenge_and_duties_do_not_wait_for_each_other(void **unused)
+{
+    enum { PACE_MS = 120000, LAG_MS = 7200000 };
+    struct host liar, w;
+    uint8_t key[32], game[32], held[2][1024];
+    size_t len[2];
+    (void)unused;
+    begin_alone(&liar, 1);
+    liar.lies = true;
+    result_stands(&liar, key);
+    host_open(&w, NODE_0 + 1, 1, false, false, true);
+    const struct dsdn_node_computed r = result_of(&w, key);
+    dsdn_node_evidence(w.node, zero, zero, sizeof zero);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(step(&w, 0).bundles, 1);
+        assert_true(w.len <= sizeof held[i]);
+        memcpy(held[i], w.bundle, len[i] = w.len);
+        if (!i) dsdn_node_computed(w.node, &r, 0);
+    }
+    const uint64_t nonce = w.nonce;
+    assert_int_equal(dsdn_load64(held[0] + DSDN_BUNDLE_AT_NONCE), nonce - 1);
+
+    /* It includes all duties at once, to make the nonce of the challenge stale. */
+    assert_int_equal(dsdn_batch_builder_bundle(chain.log.builder, held[0], len[0], &error), 0);
+    chain_apply(&chain);
+    for (uint64_t now_ms = PACE_MS / 2; now_ms <= LAG_MS; now_ms += PACE_MS / 2) {
+        (void)step(&w, now_ms - 1);
+        dsdn_node_evidence(w.node, zero, zero, sizeof zero);
+        (void)step(&w, now_ms);
+        assert_int_equal(w.nonce, now_ms % PACE_MS ? nonce : nonce + now_ms / PACE_MS);
+        if (w.nonce == nonce) continue;
+        assert_int_equal(dsdn_batch_builder_bundle(chain.log.builder, w.bundle, w.len, &error), 0);
+        chain_apply(&chain);
+        assert_int_equal(said(dsdn_EVENT_challenge_opened, NULL), 0);
+    }
+    chain.time_ms += LAG_MS;
+    assert_int_equal(dsdn_batch_builder_bundle(chain.log.builder, held[1], len[1], &error), 0);
+    chain_apply(&chain);
+    assert_int_equal(chain.log.prepared.op_cnt, 1);
+    dsdn_game_key(key_bytes(&chain, w.person), key, game);
+    assert_non_null(game_row(game));
+    host_close(&w);
+    finish(&liar);
+}
+
 /* The first that differs of output, store and the rest. */
 static void a_challenge_says_what_is_false(void **unused)
 {
@@ -367,6 +413,7 @@ int main(void)
         cmocka_unit_test(a_game_goes_on_during_a_run),
         cmocka_unit_test(a_watcher_proves_the_false_step),
         cmocka_unit_test(a_challenge_says_what_is_false),
+        cmocka_unit_test(a_challenge_and_duties_do_not_wait_for_each_other),
         cmocka_unit_test(a_watcher_runs_only_what_it_could_challenge),
         cmocka_unit_test(who_cannot_recall_challenges_nobody),
         cmocka_unit_test(each_watcher_has_a_sample_of_its_own),

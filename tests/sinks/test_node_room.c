@@ -158,7 +158,8 @@ static void a_bundle_that_is_not_forced_in_is_followed_by_a_small_one(void **sta
         assert_int_equal(events_said(n, &disk, &view), expected[i]);
         if (i == 2) { /* it arrives */
             room(&s, dsdn_sys_TABLE_nonce);
-            dsdn_sys_nonce_edit(&s, dsdn_sys_nonce_insert(&s, key.public_key))->highest = 1;
+            struct dsdn_sys_row_nonce *nonce = dsdn_sys_nonce_edit(&s, dsdn_sys_nonce_insert(&s, key.public_key));
+            nonce->highest = nonce->window = 1;
         }
         dsdn_sys_head_edit(&s, 0)->time_ms = view.now_ms = view.time_ms += HOUR_MS;
     }

@@ -68,7 +68,7 @@ static void nor_a_newer_one(void **unused)
     said_during_a_call(bundles[1]);
 }
 
-/* A coordinator that is not away leaves it out: only a turn in a game is worth the fee. */
+/* A coordinator that is not away leaves it out: a turn in a game is worth the fee after a minute. */
 static void a_move_does_not_wait_for_ever(void **unused)
 {
     (void)unused;
@@ -79,6 +79,30 @@ static void a_move_does_not_wait_for_ever(void **unused)
     assert_int_equal(p.direct, 0);
     post_say(&p, bundles[1], true, 110001);
     assert_int_equal(p.direct, 1);
+}
+
+/* The log's time plays no part, so a sequencer that holds it back gains nothing. */
+static void nothing_waits_for_more_than_five_minutes(void **unused)
+{
+    (void)unused;
+    post_say(&p, bundles[0], false, 1000);
+    post_say(&p, bundles[0], false, 301000);
+    assert_int_equal(p.direct, 0);
+    post_say(&p, bundles[0], false, 301001);
+    assert_int_equal(p.direct, 1);
+}
+
+static void a_second_post_shares_the_coordinators(void **unused)
+{
+    static struct post aside;
+    (void)unused;
+    assert_int_equal(post_open(&aside, &(struct post_options){.shared = &p.coordinators, .da = primary, .lines = p.options.lines}, NULL), 0);
+    post_say(&p, bundles[0], false, 1000);
+    post_say(&aside, bundles[1], true, 1000);
+    assert_true(aside.submission.call && !aside.direct);
+    post_say(&aside, bundles[1], true, 61001);
+    assert_true(aside.direct == 1 && !p.direct && p.submission.call);
+    post_close(&aside);
 }
 
 static void says_when_bundles_cannot_reach_the_log(void **unused)
@@ -101,6 +125,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(nor_a_newer_one, begin, end),
         cmocka_unit_test_setup_teardown(a_move_does_not_wait_for_ever, begin, end),
         cmocka_unit_test_setup_teardown(says_when_bundles_cannot_reach_the_log, begin, end),
+        cmocka_unit_test_setup_teardown(nothing_waits_for_more_than_five_minutes, begin, end),
+        cmocka_unit_test_setup_teardown(a_second_post_shares_the_coordinators, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

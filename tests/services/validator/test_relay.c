@@ -4,7 +4,7 @@
 #include "services/validator/relay.h"
 
 enum { NOW = 1000000, DUE = NOW + RELAY_WAIT_MS, VALID = NOW + 600000, DAILY = 4000 };
-enum what { HEARTBEAT, REMOVAL, NO_DUTY };
+enum what { HEARTBEAT, REMOVAL, NO_DUTY, MOVE };
 
 static struct net net;
 static struct dsdn_state *state;
@@ -48,7 +48,8 @@ static struct dsdn_view bundle(const struct dsdn_sign_key *key, uint64_t nonce, 
     dsdn_batch_builder_reset(net.builder);
     need(dsdn_batch_builder_begin(net.builder, DSDN_BUNDLE_POOL, me, nonce, valid_until, &error));
     put(dsdn_EVENT_replica_removed, &(struct dsdn_ev_replica_removed){me, me, 0});
-    if (what != REMOVAL) put(dsdn_EVENT_node_heartbeat, &(struct dsdn_ev_node_heartbeat){me, 0, me});
+    if (what == MOVE) put(dsdn_EVENT_bisection_move, &(struct dsdn_ev_bisection_move){.game = me});
+    if (what != REMOVAL && what != MOVE) put(dsdn_EVENT_node_heartbeat, &(struct dsdn_ev_node_heartbeat){me, 0, me});
     if (what == NO_DUTY) net_object(&net, 0, 1);
     need(dsdn_batch_builder_end(net.builder, net.genesis.hash, key, &error));
     need(dsdn_batch_builder_finish(net.builder, &header, NULL, &batch, &error));
@@ -86,7 +87,7 @@ static void takes_only_what_is_free(void **unused)
     (void)unused;
     is_not_taken(bundle(&net.user[0], 1, VALID, HEARTBEAT), DSDN_ANSWER_WAITS, "no free forced inclusion");
     is_not_taken(bundle(key, 1, VALID, NO_DUTY), DSDN_ANSWER_REFUSED, "only duties");
-    is_not_taken(bundle(key, 2, VALID, HEARTBEAT), DSDN_ANSWER_WAITS, "next nonce is 1");
+    is_not_taken(bundle(key, 65537, VALID, HEARTBEAT), DSDN_ANSWER_WAITS, "next nonce is 1");
     is_not_taken(bundle(key, 1, 0, HEARTBEAT), DSDN_ANSWER_REFUSED, "must expire");
     is_not_taken(bundle(key, 1, DUE, HEARTBEAT), DSDN_ANSWER_REFUSED, "must expire");
     is_not_taken(bundle(key, 1, NOW + 5 * 3600000, HEARTBEAT), DSDN_ANSWER_REFUSED, "must expire");
@@ -130,7 +131,8 @@ static void pays_for_nothing_that_arrived_otherwise(void **unused)
     uint8_t blob[1024] = "DSDD";
     (void)unused;
     assert_int_equal(take(bundle(&net.member[0], 1, VALID, HEARTBEAT)), DSDN_ANSWER_KEPT);
-    nonce_row(&net.member[0])->highest = 1; /* the sequencer included it */
+    struct dsdn_sys_row_nonce *n = nonce_row(&net.member[0]);
+    n->highest = n->window = 1; /* the sequencer included it */
     relay_turn(&relay, state, NOW);
     assert_null(relay.queue);
     is_not_taken(bundle(&net.member[0], 1, VALID, HEARTBEAT), DSDN_ANSWER_REFUSED, "next nonce is 2");
@@ -162,6 +164,27 @@ static void what_protects_stake_gets_the_last_unit(void **unused)
     is_not_taken(bundle(&net.member[2], 1, VALID, HEARTBEAT), DSDN_ANSWER_REFUSED, "does not relay");
 }
 
+/* Nonce 1 and nonce 3 belong to challenges.  The sequencer omits the first, and includes the second before the move. */
+static void a_move_passes_challenges_and_uses_the_reserve(void **unused)
+{
+    struct dsdn_bundle decoded;
+    (void)unused;
+    dsdn_sys_head_edit(state, 0)->version = DSDN_PROTOCOL(3, 0, 0);
+    relay.budget.share = 0;
+    is_not_taken(bundle(&net.member[0], 2, VALID, REMOVAL), DSDN_ANSWER_WAITS, "budget");
+    assert_int_equal(take(bundle(&net.member[0], 2, VALID, MOVE)), DSDN_ANSWER_KEPT);
+    struct dsdn_sys_row_nonce *n = nonce_row(&net.member[0]);
+    n->highest = 3;
+    n->window = 1;
+    relay_turn(&relay, state, DUE);
+    assert_int_equal(relay_due(&relay, DUE, DUE, blobs), 1);
+    need(dsdn_direct_decode(blobs[0].bytes, blobs[0].len, net.genesis.hash, &decoded, &error));
+    assert_int_equal(decoded.nonce, 2);
+    n->window = 3;
+    relay_turn(&relay, state, DUE);
+    assert_null(relay.queue);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -169,6 +192,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(posts_after_a_minute_and_pays_once, begin, end),
         cmocka_unit_test_setup_teardown(pays_for_nothing_that_arrived_otherwise, begin, end),
         cmocka_unit_test_setup_teardown(what_protects_stake_gets_the_last_unit, begin, end),
+        cmocka_unit_test_setup_teardown(a_move_passes_challenges_and_uses_the_reserve, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
 /* moves.c: replicas move between nodes under protocol 3.0.0, and no chunk is ever short of a copy meanwhile. */
 #include "tests/simulator/scenario.h"
 
+#include "log/hash.h"
 #include "net/server.h"
 #include "roles/chain/queries.h"
 #include "roles/duties/retire.h"
@@ -431,8 +432,18 @@ SCENARIO(moves_relayed, 1)
 
 static void await_spent_budget(const struct daemon *node)
 {
+    const struct daemon *validator = network.validators[0];
     SIM_AWAIT(relayed, HOUR);
+    const struct post *post = &daemon_host(node)->post;
+    uint8_t hash[32];
+    dsdn_sha256(post->bundle, post->len, hash);
+    SIM_CHECK(dsdn_equal32(daemon_host(validator)->post.coordinators.accepted, hash), "the validator did not ask the sequencer first");
     SIM_CHECK(own_posts == 1 && daemon_host(node)->post.direct == 1, "the node paid for %u posts", own_posts);
+    sim_run(30 * SECOND);
+    const char *metrics = http_get(network.users[0]->machine, validator, "/metrics").body;
+    SIM_CHECK(strstr(metrics, "\ndsdn_relay_taken_total 1\n") && strstr(metrics, "\ndsdn_relay_posted_total 1\n") &&
+                  strstr(metrics, "\ndsdn_relay_budget_used 1\n") && strstr(metrics, "\ndsdn_relay_refused_total 0\n"),
+              "wrong metrics: %s", strstr(metrics, "dsdn_relay_"));
 }
 
 static void count_posts(struct machine *from, const struct dsdn_view *blobs, uint32_t cnt, struct celestia_fate *fate)
