@@ -362,7 +362,7 @@ static void censor_only_holder(uint64_t seed, void (*meanwhile)(const struct dae
         daemon_start(censored);
     }
     for (int i = 0; i < 2; i++) node_add();
-    if (meanwhile) meanwhile(d);
+    meanwhile(d);
 
     SIM_AWAIT(node_of(d)->prove_until, 3 * HOUR);
     sim_set_idle(MINUTE);
@@ -376,11 +376,17 @@ static void censor_only_holder(uint64_t seed, void (*meanwhile)(const struct dae
     network_end();
 }
 
+/* Its first heartbeat is posted before it expires in the log's time, which the sequencer could hold back. */
+static void await_first_post(const struct daemon *node)
+{
+    SIM_AWAIT(daemon_host(node) && daemon_host(node)->post.direct, 8 * MINUTE);
+}
+
 SCENARIO(moves_censored, 1)
 {
     network_create(seed, (struct network_plan){.version = 3, .nodes = 1, .users = 1, .parameters = "abandon_ms=3600000"});
     network_start();
-    censor_only_holder(seed, NULL);
+    censor_only_holder(seed, await_first_post);
 }
 
 static uint32_t withheld, relayed, own_posts;
