@@ -168,6 +168,8 @@ int client_quote_placement(const struct dsdn *a, uint32_t copies, struct quote_p
     p->free_bytes = free_bytes(s, dsdn_head(s)->time_ms, &p->nodes);
     p->copies = plan.cnt;
     p->zones = plan_zones(s, &plan);
+    p->operators = 0;
+    for (uint32_t i = 0; i < plan.cnt; i++) p->operators += plan.rule[i] != DSDN_PLACEMENT_OPERATOR;
     return DSDN_OK;
 }
 

@@ -31,6 +31,7 @@ struct quote_placement {
     uint64_t free_bytes;
     uint32_t nodes;         /* that take chunks */
     uint32_t copies, zones; /* that a chunk would get now */
+    uint32_t operators;     /* likewise, from protocol 3.0.0 on */
 };
 int client_quote_placement(const struct dsdn *a, uint32_t copies, struct quote_placement *p, struct dsdn_error *error);
 

@@ -323,7 +323,11 @@ static int warn_of_few_nodes(const struct sending *s, struct dsdn_error *error)
 {
     struct dsdn *a = s->agent;
     struct quote_placement plan;
-    int rc = client_quote_placement(a, s->put.copies, &plan, error);
+    uint32_t pieces = (uint32_t)(s->put.erasure_data + s->put.erasure_parity);
+    int rc = client_quote_placement(a, pieces ? pieces : s->put.copies, &plan, error);
+    if (!rc && plan.operators < pieces)
+        agent_warn(a, TR(a, "warning: %u pieces, but only %s; whoever has several wallets can get enough pieces to destroy the file"),
+                   pieces, TR_COUNTED(a, plan.operators, "operator", "operators"));
     if (!rc && plan.copies < s->put.copies)
         agent_warn(a, TR(a, "only %s can take a copy now, but this upload pays for %s and waits for all of them"),
                    TR_COUNTED(a, plan.copies, "node", "nodes"), TR_COUNTED(a, s->put.copies, "copy", "copies"));

@@ -30,6 +30,8 @@ static const struct {
     {"stored %u of %u, waiting for a node in %s zone", "tersimpan %u dari %u, menunggu node di zona %s"},
     {"only %s can take a copy now, but this upload pays for %s and waits for all of them",
      "saat ini hanya %s yang dapat menerima salinan, tetapi unggahan ini membayar %s dan menunggu semuanya"},
+    {"warning: %u pieces, but only %s; whoever has several wallets can get enough pieces to destroy the file",
+     "peringatan: %u potongan, tetapi hanya %s; pemilik beberapa dompet bisa mendapat cukup potongan untuk memusnahkan berkas"},
     {"this file is already stored", "berkas ini sudah pernah disimpan, dan masih ada"},
     {"the placement passed over some nodes; sending spare copies to them",
      "penempatan melewati beberapa node; mengirim salinan cadangan ke node tersebut"},

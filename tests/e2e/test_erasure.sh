@@ -21,6 +21,7 @@ says "--copies has no effect" err
 says "7 pieces"
 
 ends 0 dsdn upload film --erasure 2+2
+says "4 pieces, but only 1 operator" err
 ends 0 dsdn upload film --erasure 2+2
 says "already stored" err
 ends 0 dsdn verify film

@@ -737,17 +737,31 @@ static void new_nodes_get_a_share(void **unused)
     }
 }
 
-/* The newcomer ends up fuller than the nodes that hand over to it. */
-static void two_copies_in_one_zone_are_moved_apart(void **unused)
+static void join_second_operator(const char *zone)
+{
+    struct world *w = net.w;
+    uint8_t signature[64];
+    struct dsdn_ev_node_registered e = registration(w, net.nodes, zone);
+    e.operator= w->operator[1].key.public_key;
+    e.node_sig = signature;
+    expect_result(play_signed(w, &w->operator[1], dsdn_EVENT_node_registered, &e, signature, "node_sig", &w->node[net.nodes]), OK);
+    expect_result(status(w, net.nodes++, DSDN_NODE_ACTIVE, 0), OK);
+}
+
+/* Each chunk has two operators in one zone.  The newcomer is empty, and in a zone of its own. */
+static void an_operator_never_hands_over_its_only_copy(void **unused)
 {
     (void)unused;
     network_with((struct world_options){.version = 3}, 2, 2, 1);
     struct dsdn_ev_node_updated e = {.node_id = id_of(1), .zone = text("a"), .address = text("h:1"), .capacity_gb = 1};
     expect_result(play(net.w, &net.w->operator[0], dsdn_EVENT_node_updated, &e), OK);
-    join(1);
-    net.rebalances = true;
-    run(30 * MINUTE);
+    join_second_operator("a");
+    run(15 * MINUTE);
     assert_int_equal(live_on(2), STORED);
+    join_second_operator("z");
+    net.rebalances = true;
+    run(15 * MINUTE);
+    assert_int_equal(live_on(3), 0);
     assert_int_equal(net.least_live, 2);
     expect_whole();
 }
@@ -756,17 +770,7 @@ static void a_move_does_not_gather_replicas_with_one_operator(void **unused)
 {
     (void)unused;
     network(4, 3, 1);
-    struct world *w = net.w;
-    for (; net.nodes < NODES; net.nodes++) {
-        uint8_t signature[64];
-        char zone[2] = {(char)('m' + net.nodes), 0};
-        struct dsdn_ev_node_registered e = registration(w, net.nodes, zone);
-        e.operator= w->operator[1].key.public_key;
-        e.node_sig = signature;
-        expect_result(play_signed(w, &w->operator[1], dsdn_EVENT_node_registered, &e, signature, "node_sig",
-                                  &w->node[net.nodes]), OK);
-        expect_result(status(w, net.nodes, DSDN_NODE_ACTIVE, 0), OK);
-    }
+    while (net.nodes < NODES) join_second_operator((char[2]){(char)('m' + net.nodes), 0});
     net.rebalances = true;
     run(HOUR);
     assert_true(net.copies > STORED / 2);
@@ -953,7 +957,7 @@ int main(void)
         TEST(one_lost_replica_is_found),
         TEST(a_node_that_serves_nothing_is_replaced),
         TEST(new_nodes_get_a_share),
-        TEST(two_copies_in_one_zone_are_moved_apart),
+        TEST(an_operator_never_hands_over_its_only_copy),
         TEST(a_move_does_not_gather_replicas_with_one_operator),
         TEST(a_handover_is_no_way_around_a_proof),
         TEST(handovers_without_a_move_do_not_keep_questions_away),
