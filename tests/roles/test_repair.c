@@ -366,6 +366,22 @@ static void a_node_that_is_needed_is_not_kept_out(void **unused)
     assert_int_equal(feign_outage(), 1);
 }
 
+static void suspects_of_a_node_without_stake_are_removed(void **unused)
+{
+    (void)unused;
+    network_with((struct world_options){.version = 3, .parameter = {"leave_ms", MINUTE}}, 3, 3, 1);
+    join(1);
+    net.hosts[0].off = true;
+    run(30 * MINUTE);
+    expect_whole();
+    assert_int_equal(live_on(0), 0);
+    assert_int_equal(node_row(net.w, 0)->replica_cnt, STORED); /* they are protected */
+    dsdn_sys_head_edit(state(net.w), 0)->feature_level = 1;    /* from this level on a stake is needed, and nobody has one */
+    run(2 * MINUTE);
+    assert_int_equal(node_row(net.w, 0)->replica_cnt, 0);
+    expect_whole();
+}
+
 static void the_last_replica_is_kept(void **unused)
 {
     (void)unused;
@@ -934,6 +950,7 @@ int main(void)
         TEST(a_node_that_returns_is_released),
         TEST(repeated_outages_keep_a_node_out_for_longer),
         TEST(a_node_that_is_needed_is_not_kept_out),
+        TEST(suspects_of_a_node_without_stake_are_removed),
         TEST(the_last_replica_is_kept),
         TEST(a_node_out_of_service_is_still_a_source),
         TEST(a_node_that_vanishes_after_its_sweep_is_challenged),

@@ -210,6 +210,56 @@ static void later_changes_do_not_reorder_the_census(void **unused)
     free(census.nodes);
 }
 
+static void add_node(uint8_t number, uint8_t operator, uint8_t zone)
+{
+    struct dsdn_state *s = chain_state(&chain);
+    uint32_t row = chain_node(&chain, (uint8_t[32]){1, number}, 1, 0, DSDN_NODE_ACTIVE);
+    struct dsdn_row_node *node = dsdn_node_edit_indexed(s, row);
+    node->operator[0] ^= operator;
+    if (zone) {
+        struct dsdn_row_zone *from = dsdn_zone_edit(s, node->zone);
+        from->node_cnt--;
+        from->capacity_gb -= node->capacity_gb;
+        node->zone = dsdn_zone_insert(s, (uint8_t[32]){'z', (uint8_t)('0' + zone)});
+        dsdn_zone_edit(s, node->zone)->node_cnt = 1;
+        dsdn_zone_edit(s, node->zone)->capacity_gb = node->capacity_gb;
+    }
+    set_status_of(row, DSDN_NODE_ACTIVE);
+}
+
+static void place_on_any_nodes(const struct file *f, uint32_t rf)
+{
+    struct dsdn_placement plan;
+    assert_int_equal(dsdn_placement_plan(chain_state(&chain), chain.time_ms, f->row, rf, &plan), rf);
+    for (uint32_t i = 0; i < rf; i++) {
+        const struct dsdn_row_node node = *dsdn_node_at(chain_state(&chain), plan.node[i]);
+        const struct dsdn_row_zone zone = *dsdn_zone_at(chain_state(&chain), node.zone);
+        struct dsdn_ev_replica_assigned assigned = {f->key, node.id, {zone.name, strlen((const char *)zone.name)}, chain.time_ms + 1000};
+        struct dsdn_ev_replica_added added = {
+            .chunk = f->key, .node = node.id, .leaf_root = f->hash, .proof_path = {f->hash, 1, 32}, .block = {f->block, FILE_SIZE}};
+        gives(OK, chain_event(&chain, AUTHORITY, dsdn_EVENT_replica_assigned, &assigned));
+        gives(OK, chain_made_event(&chain, node.id, dsdn_EVENT_replica_added, &added));
+    }
+}
+
+/* Of 23 nodes only three are in other zones, so the plan often goes to the last rival, or would go beyond it. */
+static void an_honest_plan_needs_no_spare_copies_on_a_larger_network(void **unused)
+{
+    (void)unused;
+    uint32_t far = 0;
+    for (uint8_t i = 0; i < 20; i++) add_node(i, i % 16, i < 3 ? i + 1 : 0);
+    for (uint32_t number = 0; number < 60; number++) {
+        struct file f;
+        file_make(&f, BOB, number);
+        gives(OK, file_declare(&chain, &f, 3));
+        place_on_any_nodes(&f, 3);
+        assert_false(exposed(&f, NULL));
+        natural.altered = true; /* the plan no longer counts */
+        far += dsdn_chunk_exposed(&natural, chain_state(&chain), f.row, NULL);
+    }
+    assert_in_range(far, 15, 60);
+}
+
 /* The owner skips a node that says NO_SPACE, so a used-up share alone must not cause that response. */
 static void the_share_is_bounded_and_only_a_full_node_says_so(void **unused)
 {
@@ -276,6 +326,19 @@ static void a_pinned_file_outlasts_a_full_disk_until_it_is_unused(void **unused)
     free(other.bytes);
 }
 
+/* A directory lists its files in any order. */
+static void every_pin_is_found_after_a_restart(void **unused)
+{
+    (void)unused;
+    enum { PINS = 16 };
+    dsdn_chunks_set_share(disk.s, PINS * DSDN_PIN_MIN_BYTES, UINT64_MAX);
+    for (int round = 0; round < 2; round++) {
+        for (uint8_t i = 0; i < PINS; i++) must(dsdn_chunks_pin(disk.s, (uint8_t[32]){i * 7 % PINS}, SMALL, test_error()));
+        assert_int_equal(usage().pinned_bytes, PINS * DSDN_PIN_MIN_BYTES);
+        world_reopen(&disk);
+    }
+}
+
 static void spare_copies_leave_the_capacity_to_replicas(void **unused)
 {
     (void)unused;
@@ -298,8 +361,10 @@ int main(void)
                                        TEST(a_later_node_was_not_passed_over),
                                        TEST(nodes_admitted_after_the_census_do_not_hide_steering),
                                        TEST(later_changes_do_not_reorder_the_census),
+                                       TEST(an_honest_plan_needs_no_spare_copies_on_a_larger_network),
                                        TEST(the_share_is_bounded_and_only_a_full_node_says_so),
                                        TEST(a_pinned_file_outlasts_a_full_disk_until_it_is_unused),
+                                       TEST(every_pin_is_found_after_a_restart),
                                        TEST(spare_copies_leave_the_capacity_to_replicas)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -92,6 +92,20 @@ static void nothing_waits_for_more_than_five_minutes(void **unused)
     assert_int_equal(p.direct, 1);
 }
 
+static void each_bundle_is_forced_once(void **unused)
+{
+    (void)unused;
+    post_say(&p, bundles[0], true, 1000);
+    p.landed = true; /* a validator has posted it */
+    post_say(&p, bundles[0], true, 61001);
+    assert_true(!p.direct && !post_stuck(&p, 100000));
+    post_say(&p, bundles[1], true, 100000);
+    assert_false(post_stuck(&p, 160000));
+    post_say(&p, bundles[1], true, 160001);
+    assert_int_equal(p.direct, 1);
+    assert_true(!post_stuck(&p, 190001) && post_stuck(&p, 190002));
+}
+
 static void a_second_post_shares_the_coordinators(void **unused)
 {
     static struct post aside;
@@ -126,6 +140,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_move_does_not_wait_for_ever, begin, end),
         cmocka_unit_test_setup_teardown(says_when_bundles_cannot_reach_the_log, begin, end),
         cmocka_unit_test_setup_teardown(nothing_waits_for_more_than_five_minutes, begin, end),
+        cmocka_unit_test_setup_teardown(each_bundle_is_forced_once, begin, end),
         cmocka_unit_test_setup_teardown(a_second_post_shares_the_coordinators, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
