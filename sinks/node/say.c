@@ -191,13 +191,22 @@ static bool has_turn(const struct dsdn_node *n)
     return false;
 }
 
+/* The proof of a last replica is ready.  It is made as if the node were left out already, because a sequencer could otherwise let the
+ * large bundles expire and include only the small ones. */
+static bool has_last_proof(const struct dsdn_node *n)
+{
+    for (uint32_t i = 0; i < n->task_cnt; i++)
+        if (n->tasks[i].pressing && n->tasks[i].step == STEP_READY) return true;
+    return false;
+}
+
 /* A node that is left out posts directly, and its key may have no tokens: the bundle has to fit its free allowance.  If even
  * that did not get it into the log, the budgets for posting may have only their reserve left, which is for small bundles.
  * A move goes with few proofs, so that they do not use up what the next moves need. */
-static uint32_t events_max(const struct dsdn_node *n, const struct dsdn_state *s, uint64_t time_ms)
+static uint32_t events_max(const struct dsdn_node *n, const struct dsdn_state *s, uint64_t time_ms, bool left_out)
 {
     if (n->squeezed || has_move(n)) return STEP_EVENTS;
-    if (!n->expired || n->options.direct || !dsdn_state_v3(s) || n->free_ms <= time_ms) return EVENTS_MAX;
+    if (!left_out || n->options.direct || !dsdn_state_v3(s) || n->free_ms <= time_ms) return EVENTS_MAX;
     uint64_t step_ms = (uint64_t)DSDN_SETTING(s, direct_free_ms);
     uint64_t used = step_ms ? (n->free_ms - time_ms + step_ms - 1) / step_ms : 0;
     uint32_t events = STEP_EVENTS * (used < FREE_STEPS ? FREE_STEPS - (uint32_t)used : 1);
@@ -224,9 +233,10 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
     const uint8_t *me = n->options.key->public_key;
     uint64_t time_ms = node_time(v);
     uint32_t events = 0;
+    bool last = has_last_proof(n);
     n->nonce = node_next_nonce(n, v->state);
     n->free_ms = free_ms(v->state, me);
-    n->valid_until = time_ms + ((uint64_t)VALID_MS << (has_turn(n) ? DOUBLINGS : n->expired));
+    n->valid_until = time_ms + ((uint64_t)VALID_MS << (last || has_turn(n) ? DOUBLINGS : n->expired));
     dsdn_batch_builder_reset(n->builder);
     s.rc = dsdn_batch_builder_begin(n->builder, DSDN_BUNDLE_POOL, me, n->nonce, n->valid_until, NULL);
     events += node_beat_put(n, v, &s);
@@ -240,7 +250,7 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
     if (!n->squeezed) events += node_pay_put(n, &s);
     events += node_handover_put(n, &s);
     events += node_compute_put(n, v, &s);
-    uint32_t chosen[EVENTS_MAX], most = events_max(n, v->state, time_ms);
+    uint32_t chosen[EVENTS_MAX], most = events_max(n, v->state, time_ms, last || n->expired);
     uint32_t tasks = put_tasks(&s, most > events ? most - events : 0, chosen);
     bool pays = !n->squeezed || !(events + tasks); /* claims must not make a small bundle large */
     if (n->squeezed && pays) events += node_pay_put(n, &s);

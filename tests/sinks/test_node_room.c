@@ -109,7 +109,8 @@ static void brought_in_vain(void **state)
     dsdn_state_free(&s);
 }
 
-static uint32_t events_said(struct dsdn_node *n, struct dsdn_chunks *disk, const struct dsdn_node_view *view)
+/* The node's next bundle; it has no events if there is none. */
+static struct dsdn_bundle said(struct dsdn_node *n, struct dsdn_chunks *disk, const struct dsdn_node_view *view)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
     struct dsdn_node_out out;
@@ -119,13 +120,13 @@ static uint32_t events_said(struct dsdn_node *n, struct dsdn_chunks *disk, const
         if (out.what == DSDN_NODE_SAY) {
             const uint8_t *at = out.bundle.bytes;
             done(dsdn_bundle_next(at, &at, at + out.bundle.len, &b, &error), &error);
-            return b.event_count;
+            return b;
         }
         assert_int_equal(out.what, DSDN_NODE_WORK);
         dsdn_node_work(disk, out.job);
         dsdn_node_done(n, out.job, view->now_ms);
     }
-    return 0;
+    return (struct dsdn_bundle){0};
 }
 
 /* Nobody could afford to post the second bundle, so the third fits the reserve of a budget. */
@@ -155,7 +156,7 @@ static void a_bundle_that_is_not_forced_in_is_followed_by_a_small_one(void **sta
     struct dsdn_node_view view = {.state = &s, .time_ms = NOW, .now_ms = NOW};
     const uint32_t expected[] = {CHUNKS, CHUNKS, 8, CHUNKS - 8};
     for (uint32_t i = 0; i < 4; i++) {
-        assert_int_equal(events_said(n, &disk, &view), expected[i]);
+        assert_int_equal(said(n, &disk, &view).event_count, expected[i]);
         if (i == 2) { /* it arrives */
             room(&s, dsdn_sys_TABLE_nonce);
             struct dsdn_sys_row_nonce *nonce = dsdn_sys_nonce_edit(&s, dsdn_sys_nonce_insert(&s, key.public_key));
@@ -167,10 +168,97 @@ static void a_bundle_that_is_not_forced_in_is_followed_by_a_small_one(void **sta
     dsdn_state_free(&s);
 }
 
+/* Gives a node `cnt` last replicas to prove, which all have the content of the one file on its disk. */
+static void owe_last_proofs(struct dsdn_state *s, uint32_t node, struct dsdn_chunks *disk, uint32_t cnt)
+{
+    static const uint8_t bytes[DSDN_BLOCK] = {1}, object[32] = {1};
+    uint8_t chunk[32], content[32], root[32];
+    enum dsdn_chunk_place place;
+    dsdn_sha256(bytes, sizeof bytes, content);
+    dsdn_leaf_hash(bytes, sizeof bytes, root);
+    assert_int_equal(dsdn_chunks_reserve(disk, content, sizeof bytes, root, NOW, &place, NULL), 0);
+    assert_int_equal(dsdn_chunks_put(disk, content, 0, bytes, sizeof bytes, NULL, NULL), 0);
+    assert_int_equal(dsdn_chunks_commit(disk, content, 1, NOW, NULL, NULL), 0);
+    for (uint32_t i = 0; i < cnt; i++) {
+        id_of(i, chunk);
+        uint32_t row = world_chunk(s, object, chunk, 3);
+        struct dsdn_row_chunk *k = dsdn_chunk_edit(s, row);
+        k->size = sizeof bytes;
+        memcpy(k->content, content, 32);
+        memcpy(k->leaf_root, root, 32);
+        dsdn_replica_edit(s, world_replica(s, row, node, DSDN_REPLICA_SUSPECT))->deadline_ms = NOW;
+    }
+}
+
+static void apply_proofs(struct dsdn_state *s, uint32_t node, const struct dsdn_bundle *b)
+{
+    const uint8_t *at = b->events;
+    struct dsdn_frame proof;
+    for (uint32_t i = 0; i < b->event_count; i++) {
+        assert_int_equal(dsdn_frame_next(b->events, &at, b->events + b->events_len, &proof, NULL), 0);
+        uint32_t row = dsdn_chunk_find(s, proof.payload);
+        struct dsdn_row_replica *r = dsdn_replica_edit(s, dsdn_query_replica(s, row, node));
+        struct dsdn_row_chunk *k = dsdn_chunk_edit(s, row);
+        r->state = DSDN_REPLICA_LIVE;
+        r->deadline_ms = 0;
+        k->suspects_cnt = 0;
+        k->holders[0] = node;
+        k->holders_cnt = k->live_cnt = 1;
+    }
+}
+
+/* The sequencer lags as far as it may, so that short-lived bundles expire on Celestia, and includes only small ones from its pool.
+ * The deadlines of last replicas need 576 proofs a day. */
+static void a_lagging_sequencer_cannot_throttle_last_proofs(void **state)
+{
+    (void)state;
+    enum { LAG_MS = 121 * 60000, STEP_MS = 600000, DAY_MS = 86400000, DAYS = 2, NEEDED = 576 * DAYS };
+    static struct dsdn_chunks disk;
+    struct dsdn_state s;
+    struct dsdn_sign_key key;
+    struct spot mine = spot_of(0, 0);
+    uint8_t seed[32] = {7};
+    dsdn_sign_key_from_seed(&key, seed);
+    memcpy(mine.id, key.public_key, 32);
+    world_begin(&s, 5);
+    room(&s, dsdn_sys_TABLE_head);
+    room(&s, dsdn_sys_TABLE_nonce);
+    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(&s, dsdn_sys_head_insert(&s, "\0"));
+    struct dsdn_sys_row_nonce *nonce = dsdn_sys_nonce_edit(&s, dsdn_sys_nonce_insert(&s, key.public_key));
+    head->version = DSDN_PROTOCOL(3, 0, 0);
+    head->time_ms = NOW;
+    uint32_t me = world_node(&s, &mine), proved = 0;
+    owe_last_proofs(&s, me, &disk, NEEDED);
+    struct dsdn_node *n = dsdn_node_new(&(struct dsdn_node_options){.genesis = seed, .key = &key});
+    assert_non_null(n);
+    while (proved < NEEDED && head->time_ms < NOW + DAYS * DAY_MS) {
+        struct dsdn_bundle b = said(n, &disk, &(struct dsdn_node_view){.state = &s, .time_ms = head->time_ms, .now_ms = head->time_ms});
+        assert_int_not_equal(b.event_count, 0);
+        bool small = b.event_count <= 8;
+        uint64_t due_ms = head->time_ms + LAG_MS;
+        uint64_t free_ms = (nonce->free_ms > due_ms ? nonce->free_ms : due_ms) + (uint64_t)(b.event_count + 7) / 8 * STEP_MS;
+        if (!small && (due_ms > b.valid_until || free_ms - due_ms > (uint64_t)32 * STEP_MS)) {
+            head->time_ms = b.valid_until + 1;
+            continue;
+        }
+        head->time_ms = due_ms < b.valid_until ? due_ms : b.valid_until;
+        if (!small) nonce->free_ms = free_ms;
+        nonce->highest = b.nonce;
+        nonce->window = UINT64_MAX;
+        proved += b.event_count;
+        apply_proofs(&s, me, &b);
+    }
+    assert_int_equal(proved, NEEDED);
+    dsdn_node_free(n);
+    file_remove(&disk.files[0]);
+    dsdn_state_free(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(waiting_leaves_room),
                                        cmocka_unit_test(brought_in_vain),
-                                       cmocka_unit_test(a_bundle_that_is_not_forced_in_is_followed_by_a_small_one)};
+                                       cmocka_unit_test(a_bundle_that_is_not_forced_in_is_followed_by_a_small_one),
+                                       cmocka_unit_test(a_lagging_sequencer_cannot_throttle_last_proofs)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
