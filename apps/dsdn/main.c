@@ -178,7 +178,7 @@ static const struct cli_command commands[] = {
      command_init},
     {"upload", UPLOAD, 1, 1, "upload FILE [--copies N | --erasure K+M] [--public]",
      "Encrypts a file and stores it on nodes of different operators and zones.  Keep the original until this exits with status 0,\n"
-     "which means that the log records every copy.  To resume an interrupted upload, run the command again.",
+     "which means that the log records every copy, and longer if it warns.  To resume an interrupted upload, run the command again.",
      command_upload},
     {"put", PUT, 1, 1, "put FILE [--copies N | --erasure K+M] [--public]",
      "Like `upload`, but prints the SHA-256 of each stored chunk.", command_put},
