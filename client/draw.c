@@ -2,6 +2,7 @@
 
 #include "client/agent.h"
 #include "log/io.h"
+#include "net/clock.h"
 #include "roles/chain/queries.h"
 #include "roles/registry/queries.h"
 #include "roles/work/queries.h"
@@ -189,7 +190,7 @@ static int record_path(const char *home, const uint8_t workload[32], char path[A
 /* A workload that is not in the state may still be on its way, so its record stays for claim_ms too. */
 static void remove_expired(const char *folder, const struct dsdn_state *s)
 {
-    const time_t before = time(NULL) - (time_t)(DSDN_SETTING(s, claim_ms) / 1000);
+    const time_t before = (time_t)(clock_time() / 1000) - (time_t)(DSDN_SETTING(s, claim_ms) / 1000);
     DIR *dir = opendir(folder);
     if (!dir) return;
     for (const struct dirent *e; (e = readdir(dir));) {

@@ -109,8 +109,10 @@ static void test_every_price_needs_notice(void **unused)
             .key = text(p->name), .old_value = now, .new_value = p->most, .effective = 1000000, .approvals = vote_of(w, &v)};
         expect_unmet(vote(w, &v, dsdn_EVENT_param_changed, &e), STEP_TOO_LARGE);
         e.new_value = now + 1, e.effective = 100000;
-        expect_unmet(vote(w, &v, dsdn_EVENT_param_changed, &e), NOTICE_TOO_SHORT);
-        e.effective = 1000000;
+        if (i != DSDN_PARAMETER_gas_price_min) { /* the first gas price needs none */
+            expect_unmet(vote(w, &v, dsdn_EVENT_param_changed, &e), NOTICE_TOO_SHORT);
+            e.effective = 1000000;
+        }
         expect_result(vote(w, &v, dsdn_EVENT_param_changed, &e), OK);
         prices++;
     }
