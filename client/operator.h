@@ -33,6 +33,7 @@ struct retire_result {
     uint8_t node[32];
     bool left;   /* it is deregistered */
     bool staked; /* the user has a stake in it */
+    bool liable; /* it has left with replicas that are not rebuilt yet */
 };
 
 /* client_node_retire moves a node's replicas away and deregisters it.  Calling it again resumes. */

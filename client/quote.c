@@ -10,6 +10,7 @@
 #include "roles/rent/queries.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "roles/storage/spread.h"
 #include "statemachine/clock.h"
 
 #include <errno.h>
@@ -158,13 +159,17 @@ static uint32_t plan_zones(const struct dsdn_state *s, const struct dsdn_placeme
     return zones;
 }
 
-int client_quote_placement(const struct dsdn *a, uint32_t copies, struct quote_placement *p, struct dsdn_error *error)
+int client_quote_placement(const struct dsdn *a, const struct dsdn_put_options *put, struct quote_placement *p, struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     struct dsdn_placement plan;
     uint8_t any[32];
     if (getrandom(any, sizeof any, 0) != (ssize_t)sizeof any) return dsdn_fail_errno(error, errno, "reading random bytes");
-    dsdn_placement_of(s, dsdn_head(s)->time_ms, any, copies, &plan);
+    uint32_t parity = (uint32_t)put->erasure_parity, pieces = (uint32_t)put->erasure_data + parity;
+    if (pieces)
+        dsdn_spread_of(s, dsdn_head(s)->time_ms, dsdn_placement_place(any), pieces, parity, &plan);
+    else
+        dsdn_placement_of(s, dsdn_head(s)->time_ms, any, put->copies, &plan);
     p->free_bytes = free_bytes(s, dsdn_head(s)->time_ms, &p->nodes);
     p->copies = plan.cnt;
     p->zones = plan_zones(s, &plan);
@@ -185,7 +190,7 @@ int client_quote_check_erasure(const struct dsdn *a, const struct dsdn_put_optio
     if (!pieces) return DSDN_OK;
     if (!dsdn_state_v3(follower_state(&a->follower)))
         return dsdn_fail(error, DSDN_E_USAGE, "erasure coding needs protocol 3.0.0, which this network has not activated; use copies");
-    int rc = client_quote_placement(a, pieces, &plan, error);
+    int rc = client_quote_placement(a, put, &plan, error);
     if (rc || plan.copies == pieces) return rc;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the erasure code %zu+%zu needs %u nodes, but only %u can store data now; use a smaller code or copies",
                      put->erasure_data, put->erasure_parity, pieces, plan.copies);

@@ -33,7 +33,7 @@ struct quote_placement {
     uint32_t copies, zones; /* that a chunk would get now */
     uint32_t operators;     /* likewise, from protocol 3.0.0 on */
 };
-int client_quote_placement(const struct dsdn *a, uint32_t copies, struct quote_placement *p, struct dsdn_error *error);
+int client_quote_placement(const struct dsdn *a, const struct dsdn_put_options *put, struct quote_placement *p, struct dsdn_error *error);
 
 /* client_quote_erasure returns the code of prepared options, and client_quote_check_erasure whether the network can store it now. */
 struct dsdn_file_erasure client_quote_erasure(const struct dsdn_put_options *put);

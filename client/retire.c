@@ -19,6 +19,7 @@ struct retirement {
     uint8_t node[32];
     char id[65], reported[256];
     bool left;   /* it is deregistered */
+    bool liable; /* it has left with replicas that are not rebuilt yet */
     bool staked; /* by the user */
 };
 
@@ -134,10 +135,16 @@ static int check_departed(const struct retirement *r, uint32_t node, struct dsdn
 }
 
 /* From protocol 3.0.0 on a deregistered node keeps its replicas until they are rebuilt. */
-static int check_rebuilt(const struct retirement *r, uint32_t node, struct dsdn_error *error)
+static int check_rebuilt(struct retirement *r, uint32_t node, struct dsdn_error *error)
 {
     struct dsdn_retire_progress p = dsdn_retire_progress(state_of(r), node);
+    r->liable = p.chunks != 0;
     if (!(r->request->force ? p.last_copies : p.chunks)) return DSDN_OK;
+    if (!p.last_copies)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "node %.16s is already deregistered, but %s not been rebuilt yet. It has no last copy and may be switched "
+                         "off, but keep its data: its reserve stays locked, and is at risk if the other copies are lost",
+                         r->id, COUNTED(p.chunks, "chunk has", "chunks have"));
     return dsdn_fail(error, DSDN_E_INCOMPLETE,
                      "node %.16s is already deregistered, but %s not been rebuilt yet (%u without another replica). Keep it "
                      "running and run this command again; losing a last replica costs stake",
@@ -168,6 +175,7 @@ static int deregister(struct retirement *r, struct dsdn_error *error)
     if (rc || !finished(r, &p)) return rc; /* the state has changed since the wait ended */
     rc = agent_do(r->agent, dsdn_EVENT_node_deregistered, &(struct dsdn_ev_node_deregistered){r->node}, error);
     r->left = !rc;
+    r->liable = p.chunks && dsdn_state_v3(state_of(r));
     return rc;
 }
 
@@ -185,7 +193,7 @@ int client_node_retire(struct dsdn *a, const struct retire_request *request, str
         rc = in_call(&r, AGENT_READS, await_drained, error);
         if (!rc) rc = in_call(&r, AGENT_WRITES, deregister, error);
     }
-    *result = (struct retire_result){.left = r.left, .staked = r.staked};
+    *result = (struct retire_result){.left = r.left, .staked = r.staked, .liable = r.liable};
     memcpy(result->node, r.node, 32);
     return rc;
 }

@@ -176,6 +176,8 @@ static uint32_t count_chunk(const struct asking *a, uint32_t k, struct copies *c
         c->unreadable += !copies && k != DSDN_NO_ROW && dsdn_chunk_at(s, k)->live_cnt;
     }
     if (copies < c->least) c->least = copies;
+    /* The manifest of a larger file has fewer pieces than its stripes, and would hide how widely those are spread. */
+    if (slots > 1 && !dsdn_chunk_at(s, k)->index && stripe.k == 1 && slots < dsdn_object_at(s, a->row)->chunk_count) return slots;
     if (zones.cnt < c->zones) c->zones = zones.cnt;
     if (zones.operator_cnt < c->operators) c->operators = zones.operator_cnt;
     return slots;

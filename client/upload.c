@@ -324,7 +324,7 @@ static int warn_of_few_nodes(const struct sending *s, struct dsdn_error *error)
     struct dsdn *a = s->agent;
     struct quote_placement plan;
     uint32_t pieces = (uint32_t)(s->put.erasure_data + s->put.erasure_parity);
-    int rc = client_quote_placement(a, pieces ? pieces : s->put.copies, &plan, error);
+    int rc = client_quote_placement(a, &s->put, &plan, error);
     if (!rc && plan.operators < pieces)
         agent_warn(a, TR(a, "warning: %u pieces, but only %s; whoever has several wallets can get enough pieces to destroy the file"),
                    pieces, TR_COUNTED(a, plan.operators, "operator", "operators"));

@@ -48,8 +48,8 @@ static const struct {
      "tidak ada yang memperoleh upah dari dirinya sendiri: uangnya kembali ke pembayar"},
     /* nodes */
     {DSDN_UNMET(NODE_UNKNOWN), "register it: dsdn node register", "daftarkan: dsdn node register"},
-    {DSDN_UNMET(NODE_CLOSED), "register the node again before the receipt expires",
-     "daftarkan lagi node ini sebelum kuitansinya berakhir"},
+    {DSDN_UNMET(NODE_CLOSED), "register the node again before the receipt expires, once it has no replicas",
+     "daftarkan lagi node ini sebelum kuitansinya berakhir, setelah replikanya tidak ada lagi"},
     {DSDN_UNMET(STAKE_MISSING), "stake tokens on the node: dsdn stake NODE TOKENS",
      "kunci token di belakang node: dsdn stake NODE TOKEN"},
     {DSDN_UNMET(STAKE_BELOW_MINIMUM), "stake more tokens on the node: dsdn stake NODE TOKENS",

@@ -49,6 +49,8 @@ static const char *standing(const struct report *r, uint32_t row)
 {
     const struct dsdn_state *s = r->state;
     const struct dsdn_row_node *n = dsdn_node_at(s, row);
+    if (n->status == DSDN_NODE_CLOSED && dsdn_state_v3(s) && n->replica_cnt)
+        return TR(r, "it has left the network, and cannot register again while it has replicas");
     if (n->status == DSDN_NODE_CLOSED) return TR(r, "it has left the network");
     if (n->status == DSDN_NODE_BANNED) return TR(r, "it gets no work: it is banned");
     if (dsdn_retiring(s, row)) return TR(r, "it gets no work: it is retiring");
@@ -213,6 +215,15 @@ static void print_units(const struct report *r, const char *before, uint64_t uni
     fprintf(r->out, "%s%s tokens\n", before, cli_tokens_text(units, text));
 }
 
+static void print_reserve(const struct report *r, const struct dsdn_row_stake *stake)
+{
+    char text[CLI_TOKENS_LEN];
+    uint64_t payable = dsdn_reserve_payable(r->state, stake->beneficiary, stake->staker);
+    if (payable >= stake->unbonding) return;
+    report_line(r, TR(r, "  %s tokens of that are the node's reserve, which stays locked while its replicas can cause a slash"),
+                cli_tokens_text(stake->unbonding - payable, text));
+}
+
 int report_stakes(const struct report *r, struct dsdn_error *error)
 {
     const struct dsdn_state *s = r->state;
@@ -229,6 +240,7 @@ int report_stakes(const struct report *r, struct dsdn_error *error)
         fprintf(r->out, "%s ", node);
         print_units(r, "", row->amount);
         if (row->unbonding) print_units(r, "  unbonding: ", row->unbonding);
+        print_reserve(r, row);
     }
     free(rows);
     return DSDN_OK;

@@ -6,6 +6,7 @@
 #include "roles/registry/queries.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
+#include "roles/storage/seniority.h"
 #include "roles/storage/stripe.h"
 
 #include <stdlib.h>
@@ -110,6 +111,9 @@ static int print_copies(const struct report *r, uint32_t object, const char *pre
         fprintf(r->out, "  %s", report_translate(r->words, reasons[d->reason]));
         if (is_replica_state(d)) fprintf(r->out, " (since %s UTC)", since);
         fputc('\n', r->out);
+        if (d->duty == DSDN_DUTY_HOLD && dsdn_replica_at(s, d->replica)->state == DSDN_REPLICA_SUSPECT &&
+            dsdn_replica_protected(s, d->chunk, d->node))
+            report_line(r, "    %s", TR(r, "it is protected: it stays in the log, and counts again when its node is active and proves it"));
         if (prefix) print_proof(r, d);
     }
     free(copies);

@@ -30,7 +30,7 @@ static int tell_upload(const struct dsdn *a, const struct quote *q, const struct
     struct quote_placement plan;
     uint32_t copies = put->copies, pieces = (uint32_t)(put->erasure_data + put->erasure_parity);
     int rc = client_quote_check_erasure(a, put, error);
-    if (!rc) rc = client_quote_placement(a, pieces ? pieces : copies, &plan, error);
+    if (!rc) rc = client_quote_placement(a, put, &plan, error);
     if (rc) return rc;
     say_line(spoken("file         %s"), SPOKEN_COUNTED(q->size, "byte", "bytes"));
     if (pieces) {

@@ -9,6 +9,7 @@ static const struct {
     const char *english, *indonesian;
 } texts[] = {
     /* an upload (sinks/files/upload_say.c) */
+    {"any", "mana pun"},
     {"another", "lain"},
     {"a second", "kedua"},
     {"a third", "ketiga"},
@@ -62,6 +63,10 @@ static const struct {
     {"warning: the token file %s cannot be read; other commands fail until it can",
      "peringatan: berkas token %s tidak dapat dibaca; perintah lain gagal selama belum terbaca"},
     {"it is active", "node ini aktif"},
+    {"  %s tokens of that are the node's reserve, which stays locked while its replicas can cause a slash",
+     "  %s token di antaranya adalah cadangan node, yang tetap terkunci selama replikanya dapat menyebabkan pemotongan"},
+    {"it has left the network, and cannot register again while it has replicas",
+     "node ini sudah keluar dari jaringan, dan tidak dapat mendaftar lagi selama masih memiliki replika"},
     {"it has left the network", "node ini sudah keluar dari jaringan"},
     {"it gets no work: it is banned", "node ini tidak mendapat pekerjaan: diblokir"},
     {"it gets no work: it is retiring", "node ini tidak mendapat pekerjaan: sedang dipensiunkan"},
@@ -119,6 +124,8 @@ static const struct {
     {"waiting for %s, running or still open to challenge",
      "menunggu %s yang masih berjalan atau masih dapat digugat"},
     {"waiting for %s to be claimed", "menunggu %s diklaim"},
+    {"keep its data until its replicas are rebuilt: its reserve stays locked, and is at risk if the other copies are lost",
+     "simpan datanya sampai replikanya dibangun ulang: cadangannya tetap terkunci, dan terancam jika salinan lain hilang"},
     {"%s has left the network and may be switched off", "%s telah keluar dari jaringan dan boleh dimatikan"},
     {"%s is retiring and must keep running; run this command without --no-wait to finish",
      "%s sedang dipensiunkan dan harus tetap berjalan; jalankan perintah ini tanpa --no-wait untuk menyelesaikannya"},
@@ -268,6 +275,8 @@ static const struct {
     {"stores it, and has been challenged to prove it", "menyimpannya, dan diminta menunjukkannya"},
     {"will be assigned next", "berikutnya menerimanya"},
     {"no node has a live replica: only its owner can upload it", "belum ada node yang menunjukkannya: hanya pemiliknya dapat mengirimnya"},
+    {"it is protected: it stays in the log, and counts again when its node is active and proves it",
+     "replika ini dilindungi: tetap ada di log, dan dihitung lagi setelah node-nya aktif dan membuktikannya"},
     {"could not decode it", "tidak dapat mendekodenya"},
     {"has another piece of its stripe", "sudah menyimpan potongan lain dari stripe-nya"},
     {"%u more needed, but no other node can take it:", "masih kurang %u, dan tidak ada node lain yang dapat menerimanya:"},

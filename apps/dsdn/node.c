@@ -96,6 +96,8 @@ static int retire_node(struct session *s, const char *name, struct dsdn_error *e
         say_line(spoken("%s has left the network and may be switched off"), id);
     else
         say_line(spoken("%s is retiring and must keep running; run this command without --no-wait to finish"), id);
+    if (r.left && r.liable)
+        puts(spoken("keep its data until its replicas are rebuilt: its reserve stays locked, and is at risk if the other copies are lost"));
     if (r.left && r.staked) say_line(spoken("to get its stake back: dsdn stake %s TOKENS --withdraw"), id);
     return DSDN_OK;
 }

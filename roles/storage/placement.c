@@ -284,7 +284,7 @@ bool dsdn_placement_has(struct dsdn_context *c, uint32_t chunk, uint32_t node)
 uint32_t dsdn_placement_of(const struct dsdn_state *s, uint64_t time_ms, const uint8_t hash[32], uint32_t rf,
                            struct dsdn_placement *out)
 {
-    if (dsdn_state_v3(s)) return dsdn_spread_of(s, time_ms, dsdn_placement_place(hash), rf, out);
+    if (dsdn_state_v3(s)) return dsdn_spread_of(s, time_ms, dsdn_placement_place(hash), rf, 0, out);
     struct search q = {.s = s,
                        .time_ms = time_ms,
                        .place = dsdn_placement_place(hash),

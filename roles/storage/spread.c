@@ -176,9 +176,10 @@ uint32_t dsdn_spread_plan(const struct dsdn_state *s, uint64_t time_ms, uint32_t
     return plan(&q, want);
 }
 
-uint32_t dsdn_spread_of(const struct dsdn_state *s, uint64_t time_ms, uint64_t place, uint32_t want, struct dsdn_placement *out)
+uint32_t dsdn_spread_of(const struct dsdn_state *s, uint64_t time_ms, uint64_t place, uint32_t want, uint32_t parity,
+                        struct dsdn_placement *out)
 {
-    struct search q = {.s = s, .time_ms = time_ms, .place = place, .out = out};
+    struct search q = {.s = s, .time_ms = time_ms, .place = place, .parity = parity, .out = out};
     out->cnt = 0;
     return plan(&q, want);
 }

@@ -32,8 +32,9 @@ bool dsdn_spread_rivals(uint32_t rank, uint32_t other);
 uint32_t dsdn_spread_plan(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t want, const uint32_t *extra,
                           uint32_t extra_cnt, struct dsdn_placement *out);
 
-/* dsdn_spread_of does the same for a place on the ring and an empty group. */
-uint32_t dsdn_spread_of(const struct dsdn_state *s, uint64_t time_ms, uint64_t place, uint32_t want, struct dsdn_placement *out);
+/* dsdn_spread_of does the same for a place on the ring and an empty group.  `parity` is 0 for copies. */
+uint32_t dsdn_spread_of(const struct dsdn_state *s, uint64_t time_ms, uint64_t place, uint32_t want, uint32_t parity,
+                        struct dsdn_placement *out);
 
 /* dsdn_spread_check: may `node` be assigned the chunk next?  OK, OPERATOR_TAKEN, ZONE_TAKEN or NOT_PLANNED. */
 dsdn_outcome dsdn_spread_check(const struct dsdn_state *s, uint64_t time_ms, uint32_t chunk, uint32_t node);

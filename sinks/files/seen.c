@@ -34,6 +34,7 @@ static void replicas(const struct dsdn_state *s, uint64_t time_ms, uint32_t chun
         while (same < seen->zones && zones[same] != zone) same++;
         if (same == seen->zones) zones[seen->zones++] = zone;
     }
+    if (dsdn_state_v3(s)) seen->zones = UINT8_MAX;
     if (seen->assigned && !dsdn_placement_plan(s, time_ms, chunk, 1, &plan)) seen->lapse_ms = 0;
     want = dsdn_placement_want(s, chunk);
     cnt = want ? dsdn_placement_plan(s, time_ms, chunk, want, &plan) : 0;

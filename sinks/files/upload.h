@@ -39,7 +39,7 @@ struct dsdn_upload_seen {
     bool conflict;    /* something else stands in its place: this upload cannot go on */
     uint8_t rf;       /* copies that the object asks for, when it is declared; 0: not known */
     uint8_t live;     /* live replicas ... */
-    uint8_t zones;    /* ... in how many zones */
+    uint8_t zones;    /* ... in how many zones; UINT8_MAX from protocol 3.0.0 on, where a new node in any zone will do */
     uint8_t planned;  /* nodes that hold it or are to hold it; below rf: the network has no more for now */
     uint8_t assigned; /* nodes that wait for the bytes ... */
     uint64_t lapse_ms; /* ... and how long until another one gets the copy of the first that is too late; 0: there is no other */

@@ -240,7 +240,8 @@ static void take(struct look *l, const struct dsdn_duty *d)
     struct task *old = l->old < n->before_cnt ? old_of(l, chunk) : NULL;
     if (!aim_of(l, d, old, &t)) {
         if (old) l->old--; /* for the second duty, or to vanish */
-        l->held += d->reason == DSDN_DUTY_REASON_LIVE;
+        bool live = d->duty == DSDN_DUTY_HOLD && dsdn_replica_at(l->v->state, d->replica)->state == DSDN_REPLICA_LIVE;
+        l->held += dsdn_state_v3(l->v->state) ? live : d->reason == DSDN_DUTY_REASON_LIVE;
         return;
     }
     t.rebuilds = t.aim <= AIM_RESTORE && dsdn_piece_rebuildable(l->v->state, d->chunk) &&

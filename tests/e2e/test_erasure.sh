@@ -26,6 +26,7 @@ ends 0 dsdn upload film --erasure 2+2
 says "already stored" err
 ends 0 dsdn verify film
 says "7 of 7 pieces passed"
+says "2+2, 3 zones" # of the stripe; its manifest may be in two
 says "2 more of its nodes can fail"
 
 "$run" kill 1

@@ -175,7 +175,7 @@ cmp first hashes || fail "the same file has other chunks"
 
 # ---- what cannot be stored in one way can be in another, though it was begun
 timeout "$patience" dsdn upload late --copies 9 >out 2>err &
-until_says " of 9, waiting for a node in " err # also where nobody sees a line that changes
+until_says " of 9, waiting for a node in any zone" err # also where nobody sees a line that changes
 kill $!
 wait $! && fail "nine copies on four nodes"
 grep -q "can take a copy now, but this upload pays for 9 copies" err || fail "no warning of too few nodes: $(cat err)"
