@@ -65,7 +65,11 @@ is_settled() {
         moving=$((moving + $(number wanted status) + $(number leaving status)))
         seen+="$(number held status) $(number stored_cnt status) $(number wanted status) $(number leaving status); "
     done
-    [ "$held $stored $moving" = "$1 $1 0" ]
+    [ "$held $moving" = "$1 0" ] || return 1
+    [ "$stored" != "$1" ] || return 0
+    # A node can fetch a lost file again just before another node replaces it.  The search for orphans removes that file.
+    for n in 0 1 2 3; do dsdn-node scrub --now --data "node$n" >out 2>&1; done
+    return 1
 }
 
 files() {
@@ -80,7 +84,7 @@ DSDN_DA=$(text url devnet.out)
 da="celestia:$DSDN_DA?namespace=$ns"
 dsdn-coordinator init --network test --key key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json >out 2>err ||
     fail "init: $(cat err)"
-dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 100 \
+dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 100 --idle 2000 \
     --listen 127.0.0.1:0 >line 2>log </dev/null &
 pid[coordinator]=$!
 wait_line line
@@ -144,8 +148,10 @@ until_settled 6 # a copy that is about to be dropped would be missed by nobody
 # ---- a flipped byte ----
 owner=1 # alone in its zone: node 0 may not have read yet that its copy is one too many
 victim=$(find "node$owner/chunks/objects" -type f -size +100k | head -1)
+scrubs=$(grep -c "all chunks were scrubbed" "log$owner")
+scrubbed() { [ "$(grep -c "all chunks were scrubbed" "log$owner")" -gt "$scrubs" ]; }
 dsdn-node scrub --now --data "node$owner" >out || fail "scrub: $(cat out)" # what was just read is read again, too
-until_says "all chunks were scrubbed" "log$owner"
+await scrubbed || fail "the scrub does not end: $(tail -3 "log$owner")"
 chmod u+w "$victim"
 flip "$victim" 1000000
 dsdn-node scrub --now --data "node$owner" >out || fail "scrub: $(cat out)"

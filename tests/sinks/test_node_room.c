@@ -193,7 +193,7 @@ static void owe_last_proofs(struct dsdn_state *s, uint32_t node, struct dsdn_chu
 static void apply_proofs(struct dsdn_state *s, uint32_t node, const struct dsdn_bundle *b)
 {
     const uint8_t *at = b->events;
-    struct dsdn_frame proof;
+    struct dsdn_frame proof = {0};
     for (uint32_t i = 0; i < b->event_count; i++) {
         assert_int_equal(dsdn_frame_next(b->events, &at, b->events + b->events_len, &proof, NULL), 0);
         uint32_t row = dsdn_chunk_find(s, proof.payload);
