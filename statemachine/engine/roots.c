@@ -1,6 +1,7 @@
 /* roots.c: table roots, role roots, state root; and the row-change hash of a batch (protocol.md, section
  * 11). */
 #include "statemachine/engine/engine_internal.h"
+#include "statemachine/state/sparse.h"
 
 #include "log/hash.h"
 #include "statemachine/tree.h"
@@ -88,7 +89,7 @@ static int flush_table(const struct dsdn_state *s, struct dsdn_table *t, unsigne
             return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the tree of table %s", t->desc->name);
     }
     /* Most of a small table's capacity is reserved for deadlines and stays unused. */
-    int rc = dsdn_tree_reserve(t->tree, t->row_cap / 2 < t->row_end ? t->row_cap : 2 * t->row_end, error);
+    int rc = dsdn_tree_reserve(t->tree, dsdn_sparse(t->row_end, t->row_cap - t->row_end) ? 2 * t->row_end : t->row_cap, error);
     if (rc || !t->dirty_cnt) return rc;
     uint32_t most = t->dirty_cnt < PIECE ? t->dirty_cnt : PIECE;
     struct dsdn_pages room = {0};
