@@ -38,14 +38,14 @@ file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS test_*.c)
 foreach(source ${unit_tests})
   get_filename_component(name ${source} NAME_WE)
   add_executable(${name} ${source})
-  if(source MATCHES "/tests/services/([a-z]+)/[^/]*$")
+  if(source MATCHES "/tests/services/([a-z]+)/")
     target_link_libraries(${name} PRIVATE dsdn_service_${CMAKE_MATCH_1} dsdn_cli)
   elseif(source MATCHES "/tests/(views|client|audit)/[^/]*$")
     target_link_libraries(${name} PRIVATE dsdn_${CMAKE_MATCH_1} dsdn_cli)
   endif()
   target_link_libraries(${name} PRIVATE $<TARGET_NAME_IF_EXISTS:dsdn_sinks> dsdn_roles dsdn_statemachine $<TARGET_NAME_IF_EXISTS:dsdn_adapters> dsdn_net dsdn_log PkgConfig::CMOCKA PkgConfig::JANSSON
                                         PkgConfig::SODIUM PkgConfig::ZSTD OpenSSL::Crypto PkgConfig::LMDB)
-  if(NOT source MATCHES "/tests/(net|adapters|services/host)/[^/]*$") # these talk to other processes, which must not draw the same numbers
+  if(NOT source MATCHES "/tests/(net|adapters|services/host)/") # these talk to other processes, which must not draw the same numbers
     target_link_libraries(${name} PRIVATE test_entropy)
   endif()
   target_compile_definitions(${name} PRIVATE DSDN_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

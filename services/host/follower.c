@@ -2,6 +2,7 @@
 
 #include "net/clock.h"
 #include "roles/tables.h"
+#include "services/host/p2p/p2p.h"
 #include "views/catalogues.h"
 
 #include <errno.h>
@@ -113,11 +114,14 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     if (!rc) f->cache = height_cache_open(dir, f->genesis.hash, HEIGHT_CACHE_BYTES);
     f->fallback.shelf = options->shelf;
     (void)snprintf(f->layers, sizeof f->layers, "%s", options->fallback ? options->fallback : "");
-    return rc ? rc : open_layers(f, options->fallback, error);
+    if (!rc) rc = open_layers(f, options->fallback, error);
+    if (!rc && options->p2p) options->p2p->follower = f;
+    return rc;
 }
 
 void follower_close(struct follower *f)
 {
+    if (f->options.p2p) f->options.p2p->follower = NULL;
     join_reset(&f->join);
     fallback_close(&f->fallback);
     height_cache_close(f->cache);

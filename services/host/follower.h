@@ -18,10 +18,13 @@
 
 #include <signal.h>
 
+struct p2p;
+
 struct follower_options {
     const char *dir;        /* made when it is not there; its parent must be */
     const char *genesis;    /* file */
     const char *url;        /* of the node of the primary; without a namespace: that is the genesis' */
+    struct p2p *p2p;        /* the peer network, which must outlive the follower; NULL: none.  Without a url, the log comes from it */
     const char *token_file; /* NULL: from the environment's DA_AUTH_TOKEN */
     bool without_token;     /* send none */
     bool without_tuning;    /* as in adapters/primary.h */

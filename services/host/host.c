@@ -77,6 +77,7 @@ struct follower_options host_follower_options(struct host *h)
     struct follower_options follower = {.dir = o->data,
                                         .genesis = o->genesis,
                                         .url = o->da,
+                                        .p2p = h->p2p,
                                         .token_file = o->token_file,
                                         .pin_height = o->pin_height,
                                         .trusted = o->trusted,
@@ -96,10 +97,16 @@ struct follower_options host_follower_options(struct host *h)
     return follower;
 }
 
+int host_open_p2p(struct host *h, const struct p2p_options *options, struct dsdn_error *error)
+{
+    int rc = p2p_open(options, &h->lines, &h->p2p, error);
+    return rc ? rc : p2p_watch(h->p2p, &h->loop.uv, error);
+}
+
 int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *error)
 {
     const struct host_options *o = h->options;
-    if (!o->da) return dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node");
+    if (!o->da && !h->p2p) return dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node");
     if (!o->genesis) return dsdn_fail(error, DSDN_E_USAGE, "--genesis is missing: the network's genesis file");
     struct follower_options follower = host_follower_options(h);
     follower.shelf = shelf;
@@ -197,7 +204,8 @@ static int run_loop(struct host *h, struct dsdn_error *error)
         if (h->reopen) break;
         if (h->jobs) workers_done(h->jobs);
         if (!rc && h->service->io) rc = h->service->io(h, error);
-        if (!rc && !h->loop.stopped) loop_turn(&h->loop, !behind && !h->busy);
+        bool unread = h->p2p && p2p_turn(h->p2p, 0);
+        if (!rc && !h->loop.stopped) loop_turn(&h->loop, !behind && !h->busy && !unread);
     }
     return rc;
 }
@@ -233,6 +241,7 @@ void host_call(struct host *h, void (*step)(void *self))
     while (h->calling) {
         loop_turn(&h->loop, true);
         workers_done(h->jobs);
+        if (h->p2p) (void)p2p_turn(h->p2p, 0);
         if (!h->calling || !h->loop.ticked) continue;
         h->loop.ticked = false;
         if (h->service->waiting) h->service->waiting(h);
@@ -298,6 +307,8 @@ void host_end(struct host *h)
     post_close(&h->aside);
     post_close(&h->post);
     follower_close(&h->follower);
+    p2p_close(h->p2p);
+    h->p2p = NULL;
 }
 
 void host_stop(struct host *h)

@@ -19,6 +19,7 @@
 #include "services/host/full.h"
 #include "services/host/health.h"
 #include "services/host/options.h"
+#include "services/host/p2p/p2p.h"
 #include "services/host/pages.h"
 #include "services/host/post.h"
 
@@ -83,6 +84,7 @@ struct host {
     const struct host_options *options;
     struct dsdn_lines lines;
     struct loop loop;
+    struct p2p *p2p; /* NULL: it has not joined a peer network */
     struct follower follower;
     struct post post; /* coordinators, and the transaction that is being submitted */
     struct post aside; /* a second such transaction; a service that needs it opens it */
@@ -109,6 +111,9 @@ struct host {
 int host_run(const struct service *service, struct host *host, const struct host_options *options, struct dsdn_error *error);
 /* host_stop makes host_run return 0 after the current round. */
 void host_stop(struct host *host);
+
+/* host_open_p2p comes before host_open_log and host_listen. */
+int host_open_p2p(struct host *host, const struct p2p_options *options, struct dsdn_error *error);
 
 /* host_open_log opens the log in options->data.  shelf: where certificates of the fallback layers are kept, or NULL. */
 int host_open_log(struct host *host, struct dsdn_shelf *shelf, struct dsdn_error *error);

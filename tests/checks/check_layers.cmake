@@ -48,7 +48,7 @@ foreach(folder log net adapters statemachine roles sinks views services client a
       if(NOT target STREQUAL folder AND NOT target IN_LIST allowed_${folder})
         list(APPEND bad "${source}: includes ${path}, against the arrows")
       elseif(target STREQUAL "services" AND NOT folder STREQUAL "apps" AND NOT target_room STREQUAL room
-             AND NOT target_room STREQUAL "services/host")
+             AND NOT target_room MATCHES "^services/host(/|$)")
         list(APPEND bad "${source}: includes ${path}, which belongs to another service")
       elseif(path MATCHES "^services/.*private.h$" AND NOT target_room STREQUAL room)
         list(APPEND bad "${source}: includes ${path}, which is private to its service")

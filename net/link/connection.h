@@ -1,0 +1,56 @@
+/* connection.h: a byte stream that never blocks: plain TCP, or TLS 1.3 between two identities.
+ *
+ * A connection belongs to no event loop, so a listener can hand it to any.  Its owner watches connection_fd.  After a read
+ * that returned bytes it reads again without waiting for the descriptor, because TLS may hold more.  No call raises SIGPIPE. */
+#ifndef DSDN_NET_LINK_CONNECTION_H
+#define DSDN_NET_LINK_CONNECTION_H
+
+#include "net/link/identity.h"
+#include "net/link/ip.h"
+
+#include <sys/types.h>
+
+enum connection_protocol {
+    CONNECTION_PEER,     /* TLS, ALPN dsdn/1: a peer link */
+    CONNECTION_RPC,      /* TLS, ALPN dsdn-sp/1: the messages of net/rpc/wire.h */
+    CONNECTION_PLAIN_RPC /* the same messages without TLS */
+};
+
+/* The other end.  Without TLS only the address is set. */
+struct connection_remote {
+    struct ip_port address;
+    uint8_t key[32];
+    uint8_t fingerprint[32]; /* SHA-256 of its certificate */
+    uint64_t not_after_ms;
+};
+
+enum connection_state {
+    CONNECTION_OPEN,
+    CONNECTION_WANTS_READ,
+    CONNECTION_WANTS_WRITE,
+    CONNECTION_FAILED,
+};
+
+struct connection;
+
+/* connection_dial starts to connect; connection_open completes it.  identity may be NULL for CONNECTION_PLAIN_RPC.  IO, NO_MEMORY. */
+int connection_dial(const struct ip_port *address, enum connection_protocol protocol, struct identity *identity,
+                    struct connection **connection, struct dsdn_error *error);
+/* connection_open advances connecting and the handshake.  It refuses a certificate that is not a self-signed Ed25519 one.  Which key,
+ * fingerprint and expiry time are acceptable is for the caller to decide. */
+enum connection_state connection_open(struct connection *c);
+/* Nobody may watch the descriptor any more.  NULL is fine. */
+void connection_close(struct connection *c);
+
+int connection_fd(const struct connection *c);
+enum connection_protocol connection_protocol(const struct connection *c);
+const struct connection_remote *connection_remote(const struct connection *c);
+/* connection_failure says why it failed or ended; static text. */
+const char *connection_failure(const struct connection *c);
+
+/* These return the number of bytes; 0 if the call would block; or -1 if the connection has ended.  Bytes that a write did not
+ * take are offered again by the next one, at any address. */
+ssize_t connection_read(struct connection *c, uint8_t *bytes, size_t cap);
+ssize_t connection_write(struct connection *c, const uint8_t *bytes, size_t len);
+
+#endif

@@ -1,0 +1,41 @@
+/* listener.h: one TCP port for several protocols.  The first byte decides: 0x16 is TLS, where ALPN names the protocol; 0x00 is
+ * plain RPC; a capital letter is HTTP.  A connection without a handler is closed.
+ *
+ * Until a connection is handed over, it has LISTENER_HANDSHAKE_MS, and counts against the limits on pending connections and on
+ * the rate of handshakes (docs/reference/peers.md).  One thread. */
+#ifndef DSDN_NET_LINK_LISTENER_H
+#define DSDN_NET_LINK_LISTENER_H
+
+#include "net/link/connection.h"
+
+#include <uv.h>
+
+enum { LISTENER_HANDSHAKE_MS = 5000 };
+
+struct listener;
+
+struct listener_options {
+    uv_loop_t *loop;
+    const char *address;       /* HOST:PORT; the host * means every IPv4 and IPv6 address; port 0: any free one */
+    struct identity *identity; /* must outlive the listener; NULL: TLS is refused */
+    /* Whether a registered participant was seen at this address: those do not share the strangers' handshake rate.  May be NULL. */
+    bool (*is_known)(void *self, const struct ip_port *from);
+    void *self;
+};
+
+int listener_open(const struct listener_options *options, struct listener **listener, struct dsdn_error *error);
+/* The loop must run once more afterwards.  NULL is fine. */
+void listener_close(struct listener *l);
+
+struct ip_port listener_address(const struct listener *l);
+
+/* listener_handle gives the open connections of a protocol to `take`, which owns them from then on.  NULL: to nobody. */
+void listener_handle(struct listener *l, enum connection_protocol protocol, void (*take)(void *self, struct connection *c),
+                     void *self);
+
+/* listener_handle_http does so for HTTP, of which nothing has been read.  Only connections that were made to the IP address of `at`
+ * are given to `take`, or all if that is unspecified.  Any other is answered with 403. */
+void listener_handle_http(struct listener *l, const struct ip_port *at, void (*take)(void *self, int fd, const struct ip_port *from),
+                          void *self);
+
+#endif

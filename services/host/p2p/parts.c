@@ -1,0 +1,19 @@
+/* parts.c: the protocols that every peer runs. */
+#include "services/host/p2p/p2p.h"
+
+/* Opened in this order, and closed in reverse. */
+static const struct p2p_part *const parts[] = {
+    NULL,
+};
+
+int p2p_open_parts(struct p2p *p, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (size_t i = 0; parts[i] && !rc; i++) rc = parts[i]->open(p, error);
+    return rc;
+}
+
+void p2p_close_parts(struct p2p *p)
+{
+    for (size_t i = sizeof parts / sizeof *parts - 1; i > 0; i--) parts[i - 1]->close(p);
+}

@@ -1,0 +1,293 @@
+/* peer_net.h: swarms on a simulated network, under virtual time.  Streams are ordered and take `latency_ms` one way; a host's
+ * uplink is shared by its streams.  A run depends only on the seed.
+ *
+ *     struct peer_net *net = peer_net_new(1);
+ *     struct peer_host *a = peer_net_add(net, "11.1.0.1", NULL), *b = peer_net_add(net, "11.2.0.1", NULL);
+ *     swarm_dial(a->swarm, &b->address, NULL);
+ *     peer_net_run(net, 1000); */
+#ifndef DSDN_TESTS_SUPPORT_PEER_NET_H
+#define DSDN_TESTS_SUPPORT_PEER_NET_H
+
+#include "adapters/p2p/transport.h"
+#include "log/sign.h"
+#include "log/source.h"
+
+#include <stdlib.h>
+
+#define PEER_NET_EPOCH_MS UINT64_C(1798761600000)
+
+enum { PEER_NET_WINDOW = 128 << 10 /* bytes under way on one stream, each way */ };
+
+struct peer_host {
+    struct peer_net *net;
+    struct swarm *swarm; /* NULL while it is down */
+    struct swarm_options options;
+    struct dsdn_sign_key key;
+    struct ip_port address;
+    uint64_t ticked_ms, starts;
+    struct rate uplink;
+    void *user;
+
+    /* Settings. */
+    uint32_t side;        /* hosts on different sides do not reach each other; their streams stay open */
+    uint32_t uplink_mbit; /* 0: unlimited */
+    bool deaf;            /* it reads nothing */
+};
+
+struct peer_packet {
+    struct peer_packet *next;
+    uint64_t due_ms;
+    size_t len;
+    uint8_t bytes[];
+};
+
+/* One end of a stream. */
+struct peer_end {
+    struct peer_end *other;
+    struct peer_host *host;
+    struct swarm_peer *peer; /* NULL: closed, or raw */
+    bool closed, has_output, connecting;
+    uint64_t due_ms; /* of the connection, or of the news that the other end has closed */
+    struct peer_packet *first, **last; /* on the way to this end */
+    size_t in_flight;
+};
+
+struct peer_stream {
+    struct peer_stream *next;
+    struct peer_end ends[2];
+};
+
+struct peer_net {
+    uint64_t seed, now_ms;
+    struct peer_host **hosts;
+    uint32_t host_cnt;
+    struct peer_stream *streams;
+
+    /* Settings. */
+    uint32_t latency_ms, step_ms, tick_ms; /* 10, 10 and 100 */
+    uint64_t epoch_ms;                     /* the Unix time at now_ms 0 */
+};
+
+static inline void peer_net_run(struct peer_net *net, uint64_t ms);
+
+static inline struct peer_net *peer_net_new(uint64_t seed)
+{
+    struct peer_net *net = malloc(sizeof *net);
+    *net = (struct peer_net){.seed = seed, .now_ms = 1000, .latency_ms = 10, .step_ms = 10, .tick_ms = 100, .epoch_ms = PEER_NET_EPOCH_MS};
+    return net;
+}
+
+static inline struct peer_end *peer_net_stream(struct peer_net *net, struct peer_host *from)
+{
+    struct peer_stream *s = calloc(1, sizeof *s);
+    for (int i = 0; i < 2; i++) s->ends[i] = (struct peer_end){.other = &s->ends[!i], .last = &s->ends[i].first};
+    s->ends[0].host = from;
+    s->next = net->streams;
+    net->streams = s;
+    return s->ends;
+}
+
+static inline void *peer_net_dial(void *self, struct swarm_peer *peer, const char **why)
+{
+    struct peer_host *h = self;
+    struct peer_end *e = peer_net_stream(h->net, h);
+    (void)why;
+    e->peer = peer;
+    e->connecting = e->other->closed = true;
+    e->due_ms = h->net->now_ms + 4 * (uint64_t)h->net->latency_ms;
+    return e;
+}
+
+static inline void peer_net_flush(void *self, void *link)
+{
+    (void)self;
+    ((struct peer_end *)link)->has_output = true;
+}
+
+static inline void peer_net_close(void *self, void *link)
+{
+    const struct peer_host *h = self;
+    struct peer_end *e = link;
+    e->peer = NULL;
+    e->closed = true;
+    e->other->due_ms = h->net->now_ms + h->net->latency_ms;
+}
+
+static inline void peer_net_wait(void *self, uint32_t wait_ms)
+{
+    const struct peer_host *h = self;
+    if (wait_ms) peer_net_run(h->net, h->net->step_ms);
+}
+
+/* Starts a host that is down, with a new secret. */
+static inline void peer_host_start(struct peer_host *h)
+{
+    const struct swarm_transport transport = {peer_net_dial, peer_net_flush, peer_net_close, peer_net_wait, h};
+    memcpy(h->options.secret, h->key.public_key, 16);
+    dsdn_store64(h->options.secret, ++h->starts);
+    if (swarm_new(&h->options, &transport, h->net->now_ms, h->net->epoch_ms + h->net->now_ms, &h->swarm, NULL)) abort();
+}
+
+/* As when the process is killed. */
+static inline void peer_host_stop(struct peer_host *h)
+{
+    swarm_free(h->swarm);
+    h->swarm = NULL;
+}
+
+/* options may be NULL.  The key and the port are filled in, and so is a genesis that is zero. */
+static inline struct peer_host *peer_net_add(struct peer_net *net, const char *address, const struct swarm_options *options)
+{
+    struct peer_host *h = calloc(1, sizeof *h);
+    uint8_t seed[32] = {0};
+    h->net = net;
+    if (options) h->options = *options;
+    if (!ip_parse(address, P2P_PORT, &h->address)) abort();
+    dsdn_store64(seed, net->seed);
+    dsdn_store32(seed + 8, net->host_cnt);
+    dsdn_sign_key_from_seed(&h->key, seed);
+    memcpy(h->options.key, h->key.public_key, 32);
+    if (dsdn_zero32(h->options.genesis)) h->options.genesis[0] = 1;
+    h->options.port = h->address.port;
+    h->ticked_ms = net->now_ms - net->host_cnt * 10 % 100;
+    net->hosts = realloc(net->hosts, (net->host_cnt + 1) * sizeof *net->hosts);
+    net->hosts[net->host_cnt++] = h;
+    peer_host_start(h);
+    return h;
+}
+
+static inline void peer_end_accept(struct peer_end *e, struct peer_host *h, const uint8_t key[32], const struct ip_port *from)
+{
+    e->host = h;
+    e->peer = swarm_accept(h->swarm, e, key, from);
+    e->closed = !e->peer;
+}
+
+/* An inbound stream whose other end is the test: it writes with swarm_input(end->other->peer, ...), and what the swarm sends
+ * collects at end->first.  Set end->closed to hang up. */
+static inline struct peer_end *peer_net_raw(struct peer_host *to, const uint8_t key[32], const char *from)
+{
+    struct ip_port address;
+    struct peer_end *e = peer_net_stream(to->net, NULL);
+    if (!ip_parse(from, 40000, &address)) abort();
+    peer_end_accept(e->other, to, key, &address);
+    return e;
+}
+
+static inline void peer_end_connect(struct peer_net *net, struct peer_end *e)
+{
+    struct peer_host *to = NULL;
+    for (uint32_t i = 0; i < net->host_cnt && !to; i++)
+        if (ip_equal(&net->hosts[i]->address, &e->peer->address)) to = net->hosts[i];
+    e->due_ms = UINT64_MAX; /* without a response, the swarm's deadline ends it */
+    if (!to || to->side != e->host->side) return;
+    e->connecting = false;
+    if (!to->swarm) {
+        swarm_closed(e->peer, "Connection refused");
+        return;
+    }
+    struct ip_port from = e->host->address;
+    from.port = 40000;
+    peer_end_accept(e->other, to, e->host->key.public_key, &from);
+    swarm_connected(e->peer, to->key.public_key);
+}
+
+static inline void peer_end_send(struct peer_net *net, struct peer_end *e)
+{
+    static uint8_t buffer[2 * FRAME_MAX];
+    struct peer_end *to = e->other;
+    uint64_t bytes_a_second = (uint64_t)e->host->uplink_mbit * 125000;
+    const struct rate_limit limit = {bytes_a_second, 1000, bytes_a_second * net->step_ms / 1000};
+    while (e->has_output && to->in_flight < PEER_NET_WINDOW) {
+        if (bytes_a_second && rate_wait_ms(&e->host->uplink, limit, 0, net->now_ms)) return;
+        size_t len = swarm_output(e->peer, buffer, sizeof buffer);
+        e->has_output = len;
+        if (!len || to->closed) continue;
+        if (bytes_a_second) rate_charge(&e->host->uplink, limit, len, net->now_ms);
+        struct peer_packet *p = malloc(sizeof *p + len);
+        *p = (struct peer_packet){.due_ms = net->now_ms + net->latency_ms, .len = len};
+        memcpy(p->bytes, buffer, len);
+        *to->last = p;
+        to->last = &p->next;
+        to->in_flight += len;
+    }
+}
+
+static inline void peer_end_pop(struct peer_end *e)
+{
+    struct peer_packet *p = e->first;
+    e->first = p->next;
+    if (!e->first) e->last = &e->first;
+    e->in_flight -= p->len;
+    free(p);
+}
+
+static inline void peer_end_receive(struct peer_net *net, struct peer_end *e)
+{
+    if (e->connecting && net->now_ms >= e->due_ms) peer_end_connect(net, e);
+    if (e->connecting || (!e->first && !e->other->closed)) return;
+    if (e->host->deaf || (e->other->host && e->other->host->side != e->host->side)) return;
+    for (; e->first && net->now_ms >= e->first->due_ms; peer_end_pop(e))
+        swarm_input(e->peer, (struct dsdn_view){e->first->bytes, e->first->len});
+    if (!e->first && e->other->closed && net->now_ms >= e->due_ms) swarm_closed(e->peer, "the peer closed the connection");
+}
+
+static inline void peer_stream_free(struct peer_stream *s)
+{
+    for (int i = 0; i < 2; i++)
+        while (s->ends[i].first) peer_end_pop(&s->ends[i]);
+    free(s);
+}
+
+static inline void peer_net_step(struct peer_net *net)
+{
+    for (uint32_t i = 0; i < net->host_cnt; i++)
+        if (net->hosts[i]->swarm) swarm_set_time(net->hosts[i]->swarm, net->now_ms, net->epoch_ms + net->now_ms);
+    for (struct peer_stream *s = net->streams; s; s = s->next)
+        for (struct peer_end *e = s->ends; e < s->ends + 2; e++)
+            if (e->peer) peer_end_receive(net, e);
+    for (uint32_t i = 0; i < net->host_cnt; i++) {
+        struct peer_host *h = net->hosts[i];
+        if (!h->swarm || net->now_ms - h->ticked_ms < net->tick_ms) continue;
+        h->ticked_ms = net->now_ms;
+        swarm_tick(h->swarm);
+    }
+    for (struct peer_stream **at = &net->streams, *s; (s = *at);) {
+        for (struct peer_end *e = s->ends; e < s->ends + 2; e++)
+            if (e->peer && e->has_output && !e->connecting) peer_end_send(net, e);
+        if (s->ends[0].closed && s->ends[1].closed) {
+            *at = s->next;
+            peer_stream_free(s);
+        } else {
+            at = &s->next;
+        }
+    }
+}
+
+static inline void peer_net_run(struct peer_net *net, uint64_t ms)
+{
+    for (uint64_t end_ms = net->now_ms + ms; net->now_ms < end_ms;) {
+        net->now_ms += net->step_ms;
+        peer_net_step(net);
+    }
+}
+
+/* Links two hosts, and returns b as a sees it; NULL if the link did not come up. */
+static inline struct swarm_peer *peer_net_link(struct peer_host *a, struct peer_host *b)
+{
+    (void)swarm_dial(a->swarm, &b->address, NULL);
+    peer_net_run(a->net, 8 * (uint64_t)(a->net->latency_ms + a->net->step_ms));
+    return swarm_find(a->swarm, b->key.public_key);
+}
+
+/* Protocols that were added to the swarms are removed, so their objects must still exist. */
+static inline void peer_net_free(struct peer_net *net)
+{
+    for (uint32_t i = 0; i < net->host_cnt; i++) peer_host_stop(net->hosts[i]);
+    for (uint32_t i = 0; i < net->host_cnt; i++) free(net->hosts[i]);
+    for (struct peer_stream *s; (s = net->streams); peer_stream_free(s)) net->streams = s->next;
+    free(net->hosts);
+    free(net);
+}
+
+#endif
