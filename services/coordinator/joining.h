@@ -3,7 +3,7 @@
 #ifndef DSDN_SERVICES_COORDINATOR_JOINING_H
 #define DSDN_SERVICES_COORDINATOR_JOINING_H
 
-#include "services/coordinator/checkpoints.h"
+#include "services/host/checkpoints.h"
 #include "services/host/coordinators.h"
 #include "net/server.h"
 #include "roles/dsdn.h"

@@ -35,6 +35,7 @@ struct follower_options {
      * (join.h); may be NULL. */
     const struct coordinators *coordinators;
     void (*switching)(void *self, const char *notice);
+    struct join_start start;         /* with p2p: where an empty log begins */
     struct dsdn_retention retention; /* zero: keep the whole log */
     bool any_catalogue; /* false: the program reads the tables of the default catalogue (views/catalogues.h) */
     struct dsdn_origin header; /* a header that a coordinator supplied before the follower was reopened; height 0: none */

@@ -78,6 +78,7 @@ struct follower_options host_follower_options(struct host *h)
                                         .genesis = o->genesis,
                                         .url = o->da,
                                         .p2p = h->p2p,
+                                        .start = h->start,
                                         .token_file = o->token_file,
                                         .pin_height = o->pin_height,
                                         .trusted = o->trusted,

@@ -15,6 +15,7 @@
 #include "net/clock.h"
 #include "net/loop.h"
 #include "net/workers.h"
+#include "services/host/checkpoints.h"
 #include "services/host/follower.h"
 #include "services/host/full.h"
 #include "services/host/health.h"
@@ -85,6 +86,8 @@ struct host {
     struct dsdn_lines lines;
     struct loop loop;
     struct p2p *p2p; /* NULL: it has not joined a peer network */
+    struct join_start start; /* set before the log is opened */
+    struct checkpoints checkpoints;
     struct follower follower;
     struct post post; /* coordinators, and the transaction that is being submitted */
     struct post aside; /* a second such transaction; a service that needs it opens it */

@@ -6,9 +6,18 @@
 
 #include "adapters/primary.h"
 #include "services/host/coordinators.h"
+#include "sinks/join/signers.h"
 #include "statemachine/follow.h"
 
 struct join_job;
+
+/* Where an empty log of a joined process begins.  Zeroed: at the newest declared checkpoint, or else at the genesis. */
+struct join_start {
+    struct dsdn_declared pinned;     /* trusted without declarations, and preferred; a root of zero: none */
+    const uint8_t (*validators)[32]; /* whose declarations count, in place of those in the genesis; must outlive the follower */
+    uint32_t validator_cnt;
+    bool whole_history; /* at the genesis, unless nobody has its heights any more */
+};
 
 /* Zeroed, with the first four set. */
 struct join {

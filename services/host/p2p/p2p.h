@@ -50,6 +50,7 @@ struct p2p {
     struct follower *follower; /* set by follower_open; NULL: there is no log */
 
     /* The parts (parts.c). */
+    struct p2p_genesis *genesis;
     struct beacons *beacons; /* adapters/p2p/beacons.h */
 
     uv_timer_t timer;

@@ -2,7 +2,7 @@
  * that lies.  Requests are calls into the coordinator's store; test_join.sh has HTTP. */
 #include "tests/support/follow_util.h"
 
-#include "services/coordinator/checkpoints.h"
+#include "services/host/checkpoints.h"
 #include "services/host/join_fetch.h"
 #include "statemachine/checkpoint.h"
 

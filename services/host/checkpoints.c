@@ -1,4 +1,4 @@
-#include "services/coordinator/checkpoints.h"
+#include "services/host/checkpoints.h"
 
 #include "roles/dsdn.h"
 #include "sinks/join/declare.h"
@@ -27,6 +27,14 @@ struct kept_checkpoint *checkpoints_find(struct checkpoints *k, uint64_t sequenc
     for (uint32_t i = 0; i < k->cnt; i++)
         if (k->kept[i].offered.declared.sequence == sequence) return &k->kept[i];
     return NULL;
+}
+
+bool checkpoints_newest(const struct checkpoints *k, struct dsdn_declared *newest)
+{
+    uint32_t end = k->cnt;
+    while (end && !k->kept[end - 1].complete) end--;
+    if (end) *newest = k->kept[end - 1].offered.declared;
+    return end;
 }
 
 /* ---- declarations ---- */

@@ -6,8 +6,8 @@
  *     DATA/checkpoints/SEQUENCE.step           empty: the validators changed, so later checkpoints need this one
  *
  * Kept are the steps, the newest few checkpoints, and the newest two that enough signers have declared. */
-#ifndef DSDN_SERVICES_COORDINATOR_CHECKPOINTS_H
-#define DSDN_SERVICES_COORDINATOR_CHECKPOINTS_H
+#ifndef DSDN_SERVICES_HOST_CHECKPOINTS_H
+#define DSDN_SERVICES_HOST_CHECKPOINTS_H
 
 #include "services/host/offer.h"
 #include "net/lines.h"
@@ -37,6 +37,8 @@ int checkpoints_open(struct checkpoints *k, struct dsdn_error *error);
 /* checkpoints_applied keeps the declarations of a batch.  Failures are logged: they do not stop the log. */
 void checkpoints_applied(struct checkpoints *k, const struct dsdn_state *s, const struct dsdn_prepared *batch);
 
+/* checkpoints_newest finds the newest one that enough signers have declared.  False: there is none. */
+bool checkpoints_newest(const struct checkpoints *k, struct dsdn_declared *newest);
 /* checkpoints_find: NULL if none is kept for that sequence. */
 struct kept_checkpoint *checkpoints_find(struct checkpoints *k, uint64_t sequence);
 /* checkpoints_path: `kind` is what follows the dot. */
