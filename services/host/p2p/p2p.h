@@ -10,6 +10,8 @@
 #include "net/lines.h"
 #include "net/link/listener.h"
 
+struct discovery;
+struct discovery_part;
 struct dsdn_state;
 struct follower;
 struct pipes;
@@ -50,6 +52,8 @@ struct p2p {
     struct follower *follower; /* set by follower_open; NULL: there is no log */
 
     /* The parts (parts.c). */
+    struct discovery *discovery; /* adapters/p2p/discovery.h */
+    struct discovery_part *discovery_part;
     struct p2p_genesis *genesis;
     struct beacons *beacons; /* adapters/p2p/beacons.h */
 
