@@ -1,0 +1,66 @@
+/* heights.h: Celestia heights with their proofs, passed from peer to peer (docs/formats/peers.md, "Heights").
+ *
+ *     Celestia node --> heights_open_node_da  --+--> the follower
+ *     peers ----------> heights_open_peers_da --+--> the store --> announced and served to peers
+ *
+ * Everything from peers is verified from a trusted header, so a peer can only withhold.  Without an open layer the protocol
+ * serves what the store has. */
+#ifndef DSDN_ADAPTERS_P2P_HEIGHTS_H
+#define DSDN_ADAPTERS_P2P_HEIGHTS_H
+
+#include "adapters/p2p/proof_store.h"
+#include "adapters/p2p/swarm.h"
+#include "adapters/primary.h"
+
+enum { HEIGHTS_SPANS_MAX = 8 };
+
+struct heights;
+
+struct heights_options {
+    /* Both must outlive the protocol, and either may be NULL.  `spare` takes the heights that `store` cannot. */
+    struct proof_store *store, *spare;
+    /* Whether a recent signed statement shows that the log is complete.  It is asked when the newest block is old, as on a chain
+     * that has halted or has virtual time.  May be NULL. */
+    bool (*is_log_complete)(void *self);
+    void *self;
+};
+
+int heights_new(struct swarm *s, const struct heights_options *options, struct heights **heights, struct dsdn_error *error);
+/* After its layer is closed.  NULL is fine. */
+void heights_free(struct heights *h);
+
+/* ---- the primary DA layer; one at a time ---- */
+
+/* heights_open_peers_da reads from peers.  Of the options it uses ns, chain_id, from, pin, trusted and state_dir. */
+int heights_open_peers_da(struct heights *h, const struct dsdn_primary_options *options, struct dsdn_da **da,
+                          struct dsdn_error *error);
+/* heights_open_node_da passes on what `node` reads.  That was opened with `options`, in which `proofs` is set; it is closed with
+ * *da, or at once after a failure. */
+int heights_open_node_da(struct heights *h, const struct dsdn_primary_options *options, struct dsdn_da *node, struct dsdn_da **da,
+                         struct dsdn_error *error);
+
+/* heights_accept_expired lets the layer that reads from peers go on from a header that is older than the trusting period.  Each
+ * step is then judged at its own time, and the layer is current only once peers of three address groups have the same head. */
+void heights_accept_expired(struct heights *h);
+
+/* ---- status ---- */
+
+struct heights_status {
+    struct dsdn_origin newest; /* the newest verified header that peers can verify too: for tickets.  Height 0: none */
+    bool from_peers;           /* the open layer reads from peers, and ... */
+    bool current;              /* ... has the newest block, as far as it can verify */
+    bool expired;              /* ... went on from an expired header, so the assurance is only `authorised` */
+    uint32_t span_cnt;
+    struct height_span spans[HEIGHTS_SPANS_MAX]; /* that it serves, the newest first */
+    uint64_t received, served;                   /* heights */
+    uint64_t received_bytes, served_bytes;
+    uint64_t steps_verified;
+    uint64_t withheld, false_responses; /* requests that were moved to another peer; responses that failed verification */
+    uint64_t not_stored;                /* heights that `store` did not take */
+};
+
+void heights_status(const struct heights *h, struct heights_status *out);
+/* The newest height that a peer claims to have; 0: none. */
+uint64_t heights_claimed_by(const struct swarm_peer *peer);
+
+#endif
