@@ -6,4 +6,4 @@ find_library(WSLAY_LIBRARY wslay REQUIRED)
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
 add_library(dsdn_net STATIC ${sources})
 target_link_libraries(dsdn_net PUBLIC dsdn_build dsdn_log PkgConfig::UV
-                               PRIVATE PkgConfig::MICROHTTPD PkgConfig::CURL ${WSLAY_LIBRARY} OpenSSL::SSL)
+                               PRIVATE PkgConfig::MICROHTTPD PkgConfig::CURL ${WSLAY_LIBRARY} OpenSSL::SSL PkgConfig::SODIUM)

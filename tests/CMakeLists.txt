@@ -84,6 +84,7 @@ target_compile_definitions(test_wasm_witness PRIVATE DSDN_WASM_FILES="${CMAKE_CU
 add_dependencies(test_wasm_witness wasm_modules)
 find_library(NNG_LIBRARY nng REQUIRED)
 target_link_libraries(test_carrier_nng PRIVATE ${NNG_LIBRARY}) # what the carrier speaks with
+target_link_libraries(test_link PRIVATE OpenSSL::SSL)
 if(DSDN_SANITIZE)
   target_sources(test_ed25519 PRIVATE $<TARGET_OBJECTS:ed25519_checked>)
   target_sources(test_hash PRIVATE $<TARGET_OBJECTS:sha256_checked>)

@@ -1,7 +1,8 @@
 /* connection.h: a byte stream that never blocks: plain TCP, or TLS 1.3 between two identities.
  *
- * A connection belongs to no event loop, so a listener can hand it to any.  Its owner watches connection_fd.  After a read
- * that returned bytes it reads again without waiting for the descriptor, because TLS may hold more.  No call raises SIGPIPE. */
+ * A connection belongs to no event loop, so a listener can hand it to any.  Its owner watches connection_fd.  When the connection
+ * has opened, and after a read that filled its buffer, the owner reads without waiting for the descriptor, because TLS may hold
+ * more.  No call raises SIGPIPE. */
 #ifndef DSDN_NET_LINK_CONNECTION_H
 #define DSDN_NET_LINK_CONNECTION_H
 
@@ -9,6 +10,7 @@
 #include "net/link/ip.h"
 
 #include <sys/types.h>
+#include <sys/uio.h>
 
 enum connection_protocol {
     CONNECTION_PEER,     /* TLS, ALPN dsdn/1: a peer link */
@@ -36,6 +38,9 @@ struct connection;
 /* connection_dial starts to connect; connection_open completes it.  identity may be NULL for CONNECTION_PLAIN_RPC.  IO, NO_MEMORY. */
 int connection_dial(const struct ip_port *address, enum connection_protocol protocol, struct identity *identity,
                     struct connection **connection, struct dsdn_error *error);
+/* The same for a result of getaddrinfo, which may name an interface.  After a failure errno is set. */
+int connection_dial_socket(const struct sockaddr *to, socklen_t to_len, enum connection_protocol protocol, struct identity *identity,
+                           struct connection **connection, struct dsdn_error *error);
 /* connection_open advances connecting and the handshake.  It refuses a certificate that is not a self-signed Ed25519 one.  Which key,
  * fingerprint and expiry time are acceptable is for the caller to decide. */
 enum connection_state connection_open(struct connection *c);
@@ -47,10 +52,14 @@ enum connection_protocol connection_protocol(const struct connection *c);
 const struct connection_remote *connection_remote(const struct connection *c);
 /* connection_failure says why it failed or ended; static text. */
 const char *connection_failure(const struct connection *c);
+/* connection_met_plain says whether the handshake failed because the other end greeted in plain RPC.  Nothing proves who did. */
+bool connection_met_plain(const struct connection *c);
 
 /* These return the number of bytes; 0 if the call would block; or -1 if the connection has ended.  Bytes that a write did not
  * take are offered again by the next one, at any address. */
 ssize_t connection_read(struct connection *c, uint8_t *bytes, size_t cap);
 ssize_t connection_write(struct connection *c, const uint8_t *bytes, size_t len);
+/* A part of two or more bytes of which nothing was taken need not be offered again. */
+ssize_t connection_write_parts(struct connection *c, const struct iovec *parts, size_t cnt);
 
 #endif

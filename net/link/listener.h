@@ -10,7 +10,16 @@
 
 #include <uv.h>
 
-enum { LISTENER_HANDSHAKE_MS = 5000 };
+enum {
+    LISTENER_HANDSHAKE_MS = 5000,
+    LISTENER_PENDING = 256,        /* connections that are not handed over yet */
+    LISTENER_HOST_PENDING = 64,    /* of one address (ip_host) */
+    LISTENER_HOST_SILENT = 8,      /* of those, without a first byte */
+    LISTENER_LOCAL_PENDING = 1024, /* from loopback, which no other limit counts */
+    LISTENER_HOST_RATE = 8,        /* handshakes a second; more wait for their turn */
+    LISTENER_HOST_BURST = 32,
+    LISTENER_STRANGERS_RATE = 200,
+};
 
 struct listener;
 
@@ -21,6 +30,7 @@ struct listener_options {
     /* Whether a registered participant was seen at this address: those do not share the strangers' handshake rate.  May be NULL. */
     bool (*is_known)(void *self, const struct ip_port *from);
     void *self;
+    bool limit_loopback; /* for tests: loopback addresses count like any other */
 };
 
 int listener_open(const struct listener_options *options, struct listener **listener, struct dsdn_error *error);

@@ -1,4 +1,4 @@
-/* carrier.h: frames over TCP: requests to others, and answers to theirs.
+/* carrier.h: frames over TLS or plain TCP: requests to others, and answers to theirs.
  *
  *     out   dsdn_carry_ask ------> one connection for each address ------> REQUEST
  *     in    ANSWER or LOST   <----------------------------------------------  dsdn_carry_reply
@@ -39,6 +39,8 @@
     (DSDN_CARRY_REQUESTS / 2) /* of one connection: more than an honest one has contexts */
 
 struct dsdn_carry;
+struct identity; /* net/link/identity.h */
+struct listener; /* net/link/listener.h */
 
 struct dsdn_carry_options {
     uint32_t idle_ms;   /* 0: DSDN_CARRY_IDLE_MS */
@@ -48,6 +50,16 @@ struct dsdn_carry_options {
     uint32_t requests;  /* that a listener has in hand at once; 0: DSDN_CARRY_REQUESTS */
     uint32_t pipes;     /* connections that a listener keeps; 0: DSDN_CARRY_PIPES */
     size_t halves_max;  /* bytes of messages that are not whole yet, of all connections; 0: message_max of each */
+
+    struct identity *identity; /* must outlive the carrier; NULL: a random one, made when it is first needed */
+    bool refuse_plain;         /* it takes requests only over TLS */
+};
+
+/* Who must answer at an address.  An expired certificate is refused in any case. */
+struct dsdn_carry_expect {
+    uint8_t key[32];         /* zero: any */
+    uint8_t fingerprint[32]; /* SHA-256 of the certificate; zero: any */
+    bool plain;              /* a listener without TLS will do, although it proves no key; ignored with a fingerprint */
 };
 
 /* 0, or NO_MEMORY, IO. */
@@ -64,15 +76,22 @@ int dsdn_carry_fd(const struct dsdn_carry *carrier);
 void dsdn_carry_wait(struct dsdn_carry *carrier, uint32_t wait_ms);
 
 /* dsdn_carry_listen: address is HOST:PORT, an IP address or a name; port 0: any free one.  *port (may be
- * NULL) becomes the one in use.  Once for each carrier. */
+ * NULL) becomes the one in use.  Once for each carrier.  The port takes TLS and plain connections. */
 int dsdn_carry_listen(struct dsdn_carry *carrier, const char *address, uint16_t *port,
                       struct dsdn_error *error);
+/* dsdn_carry_serve takes the RPC connections of another listener, with that listener's identity, instead of or besides its own.
+ * The listener runs on the carrier's thread, and is closed after the carrier is freed.  Once for each carrier. */
+int dsdn_carry_serve(struct dsdn_carry *carrier, struct listener *listener, struct dsdn_error *error);
 
 /* dsdn_carry_ask sends head and bytes as one message to HOST:PORT; they are not needed afterwards.  Ends in
  * one ANSWER or LOST with this tag, unless it is cancelled.  AGAIN: DSDN_CARRY_CONTEXTS are under way there.
  */
 int dsdn_carry_ask(struct dsdn_carry *carrier, const char *address, uint64_t tag, struct dsdn_view head,
                    struct dsdn_view bytes, struct dsdn_error *error);
+/* dsdn_carry_ask_expecting sends nothing to a listener that does not meet the expectation: the request is LOST at once, and `why`
+ * names the difference.  Different expectations do not share a connection.  NULL is dsdn_carry_ask: anybody, with TLS if it can. */
+int dsdn_carry_ask_expecting(struct dsdn_carry *carrier, const char *address, const struct dsdn_carry_expect *expect, uint64_t tag,
+                             struct dsdn_view head, struct dsdn_view bytes, struct dsdn_error *error);
 /* dsdn_carry_cancel: nothing more is heard of this request.  An unknown tag is fine. */
 void dsdn_carry_cancel(struct dsdn_carry *carrier, uint64_t tag);
 

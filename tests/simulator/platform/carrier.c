@@ -27,7 +27,7 @@ struct dsdn_carry {
     struct process *process;
     struct dsdn_carry_options options;
     int fd;
-    struct listener listener;
+    struct sim_listener listener;
     struct ask *asks; /* oldest first */
     uint32_t ended_cnt;
     struct slot *slots;
@@ -63,7 +63,7 @@ static void drop_ask(struct ask **link)
 static void disconnect(void *carrier)
 {
     struct dsdn_carry *c = carrier;
-    listener_close(&c->listener);
+    sim_listener_close(&c->listener);
     while (c->asks) drop_ask(&c->asks);
 }
 
@@ -132,6 +132,14 @@ int dsdn_carry_ask(struct dsdn_carry *c, const char *address, uint64_t tag, stru
     if (bytes.len) memcpy(call.request + head.len, bytes.bytes, bytes.len);
     *a = (struct ask){.carrier = c, .call = call_start(&call), .tag = tag};
     return DSDN_OK;
+}
+
+/* Simulated links have no TLS, and nobody on them answers at another's address. */
+int dsdn_carry_ask_expecting(struct dsdn_carry *c, const char *address, const struct dsdn_carry_expect *expect, uint64_t tag,
+                             struct dsdn_view head, struct dsdn_view bytes, struct dsdn_error *error)
+{
+    (void)expect;
+    return dsdn_carry_ask(c, address, tag, head, bytes, error);
 }
 
 void dsdn_carry_cancel(struct dsdn_carry *c, uint64_t tag)
@@ -204,7 +212,7 @@ void dsdn_carry_release(struct dsdn_carry *c, struct dsdn_carry_in *in)
 
 /* ---- requests from others ---- */
 
-static void on_changed(struct listener *l)
+static void on_changed(struct sim_listener *l)
 {
     if (l->waiting) process_notify(l->process);
 }
@@ -215,10 +223,16 @@ int dsdn_carry_listen(struct dsdn_carry *c, const char *address, uint16_t *port,
     if (!colon) return dsdn_fail(error, DSDN_E_USAGE, "\"%s\" is not HOST:PORT", address);
     c->slots = calloc(c->options.requests, sizeof *c->slots);
     if (!c->slots) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a listener");
-    if (!listener_open(&c->listener, (uint16_t)strtoul(colon + 1, NULL, 10), on_changed))
+    if (!sim_listener_open(&c->listener, (uint16_t)strtoul(colon + 1, NULL, 10), on_changed))
         return dsdn_fail_errno(error, EADDRINUSE, "cannot listen on %s", address);
     if (port) *port = c->listener.port;
     return DSDN_OK;
+}
+
+int dsdn_carry_serve(struct dsdn_carry *c, struct listener *listener, struct dsdn_error *error)
+{
+    (void)c, (void)listener;
+    return dsdn_fail(error, DSDN_E_USAGE, "the simulator has no peer port");
 }
 
 uint8_t *dsdn_carry_room(struct dsdn_carry *c, uint32_t slot)

@@ -14,7 +14,7 @@ enum { BODIES_MAX = 64 << 20, PIECE = 256 << 10, QUERY_MAX = 16 };
 
 struct server {
     struct dsdn_server base;
-    struct listener listener;
+    struct sim_listener listener;
     uv_timer_t wake;
 };
 
@@ -151,7 +151,7 @@ static void serve(uv_timer_t *wake)
 }
 
 /* A POST usually starts work that takes several ticks. */
-static void on_changed(struct listener *l)
+static void on_changed(struct sim_listener *l)
 {
     bool posted = false;
     for (const struct call *c = l->calls; c; c = c->next) posted |= !c->taken && !c->get;
@@ -166,7 +166,7 @@ static void on_changed(struct listener *l)
 
 static void disconnect(void *server)
 {
-    listener_close(&((struct server *)server)->listener);
+    sim_listener_close(&((struct server *)server)->listener);
 }
 
 int dsdn_server_new(const struct dsdn_server_options *options, struct dsdn_server **server, struct dsdn_error *error)
@@ -174,7 +174,7 @@ int dsdn_server_new(const struct dsdn_server_options *options, struct dsdn_serve
     struct server *s = calloc(1, sizeof *s);
     SIM_CHECK(s, "out of memory");
     *server = NULL;
-    if (!listener_open(&s->listener, options->port, on_changed)) {
+    if (!sim_listener_open(&s->listener, options->port, on_changed)) {
         free(s);
         return dsdn_fail_errno(error, EADDRINUSE, "cannot listen on %s port %u", options->host, options->port);
     }

@@ -8,7 +8,7 @@ static struct {
     uint64_t arrival_ms; /* of the last message */
     bool cut;
 } links[MACHINES_MAX][MACHINES_MAX];
-static struct listener *listeners[MACHINES_MAX];
+static struct sim_listener *listeners[MACHINES_MAX];
 
 void machine_cut(const struct machine *a, const struct machine *b, bool cut)
 {
@@ -52,9 +52,9 @@ static struct machine *machine_at(const struct call *c)
     return NULL;
 }
 
-static struct listener *listener_at(const struct machine *m, unsigned long port)
+static struct sim_listener *listener_at(const struct machine *m, unsigned long port)
 {
-    struct listener *l = listeners[m->index];
+    struct sim_listener *l = listeners[m->index];
     while (l && l->port != port) l = l->next;
     return l;
 }
@@ -100,7 +100,7 @@ static void request_arrives(struct timer *t)
     const char *port = strchr(c->address, ':');
     if (c->retries) c->to = machine_at(c);
     bool reached = c->to && !c->to->off && connected(c->from, c->to) && (c->client || !c->retries);
-    struct listener *l = reached && port ? listener_at(c->to, strtoul(port + 1, NULL, 10)) : NULL;
+    struct sim_listener *l = reached && port ? listener_at(c->to, strtoul(port + 1, NULL, 10)) : NULL;
     if (!reached || (!l && c->persistent)) {
         retry(c);
         return;
@@ -141,28 +141,28 @@ void call_release(struct call *c)
 
 /* ---- the server ---- */
 
-bool listener_open(struct listener *l, uint16_t port, void (*changed)(struct listener *l))
+bool sim_listener_open(struct sim_listener *l, uint16_t port, void (*changed)(struct sim_listener *l))
 {
     struct machine *m = current->machine;
     if (port && listener_at(m, port)) return false;
     if (!port)
         for (port = FIRST_FREE_PORT; listener_at(m, port);) port++;
-    *l = (struct listener){.next = listeners[m->index], .process = current, .port = port, .changed = changed};
+    *l = (struct sim_listener){.next = listeners[m->index], .process = current, .port = port, .changed = changed};
     listeners[m->index] = l;
     return true;
 }
 
-void listener_close(struct listener *l)
+void sim_listener_close(struct sim_listener *l)
 {
     if (!l->process) return;
     while (l->calls) call_break(l->calls);
-    struct listener **link = &listeners[l->process->machine->index];
+    struct sim_listener **link = &listeners[l->process->machine->index];
     while (*link != l) link = &(*link)->next;
     *link = l->next;
     l->process = NULL;
 }
 
-struct call *call_accept(struct listener *l)
+struct call *call_accept(struct sim_listener *l)
 {
     if (!l->waiting) return NULL;
     struct call *c = l->calls;

@@ -179,19 +179,19 @@ struct call {
 
     struct timer timer;
     struct machine *from, *to;
-    struct listener *server; /* that holds it */
+    struct sim_listener *server; /* that holds it */
     struct call *next;       /* of that listener */
     bool taken;              /* by call_accept */
     uint32_t retries;
 };
 
-struct listener {
-    struct listener *next;
+struct sim_listener {
+    struct sim_listener *next;
     struct process *process;
     uint16_t port;
     struct call *calls; /* oldest first */
     uint32_t waiting;   /* of them, not accepted yet */
-    void (*changed)(struct listener *l); /* a call has arrived or lost its client; called outside the process */
+    void (*changed)(struct sim_listener *l); /* a call has arrived or lost its client; called outside the process */
 };
 
 /* The strings and buffers of *call are from sim_alloc and now belong to the result. */
@@ -199,9 +199,9 @@ struct call *call_start(const struct call *call);
 void call_release(struct call *call);
 
 /* False: the port is in use.  Port 0 selects a free one. */
-bool listener_open(struct listener *l, uint16_t port, void (*changed)(struct listener *l));
-void listener_close(struct listener *l);
-struct call *call_accept(struct listener *l);
+bool sim_listener_open(struct sim_listener *l, uint16_t port, void (*changed)(struct sim_listener *l));
+void sim_listener_close(struct sim_listener *l);
+struct call *call_accept(struct sim_listener *l);
 /* Each of these ends the server's use of the call. */
 void call_respond(struct call *call, const void *bytes, size_t len);
 void call_break(struct call *call);

@@ -1,0 +1,98 @@
+#include "net/link/private.h"
+
+#include <openssl/err.h>
+#include <pthread.h>
+#include <sodium.h>
+
+struct identity {
+    struct dsdn_sign_key key;
+    SSL_CTX *context;
+};
+
+/* A library context of our own does not load the providers and properties of the system's openssl.cnf. */
+static OSSL_LIB_CTX *library;
+
+static void open_library(void)
+{
+    library = OSSL_LIB_CTX_new();
+}
+
+/* SSL_CTX_new applies the system's TLS defaults even so.  This replaces all that matter. */
+static bool set_parameters(SSL_CTX *context)
+{
+    SSL_CTX_clear_options(context, UINT64_MAX);
+    SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION | SSL_OP_CIPHER_SERVER_PREFERENCE);
+    SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+    SSL_CTX_set_security_level(context, 2);
+    SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+    SSL_CTX_set_max_cert_list(context, CERTIFICATE_MAX);
+    SSL_CTX_set0_CA_list(context, NULL);
+    return SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) && SSL_CTX_set_max_proto_version(context, TLS1_3_VERSION) &&
+           SSL_CTX_set_ciphersuites(context, "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256") &&
+           SSL_CTX_set1_groups_list(context, "X25519") && SSL_CTX_set1_sigalgs_list(context, "ed25519") &&
+           SSL_CTX_set1_client_sigalgs_list(context, "ed25519") && SSL_CTX_set_num_tickets(context, 0) &&
+           SSL_CTX_set_max_early_data(context, 0) && SSL_CTX_set_recv_max_early_data(context, 0) &&
+           SSL_CTX_set_block_padding(context, 0);
+}
+
+static bool set_certificate(SSL_CTX *context, const struct dsdn_sign_key *key, uint64_t not_after_ms)
+{
+    uint8_t der[CERTIFICATE_LEN];
+    certificate_make(key, not_after_ms, der);
+    EVP_PKEY *secret = EVP_PKEY_new_raw_private_key_ex(library, "ED25519", NULL, key->secret, 32);
+    bool ok = secret && SSL_CTX_use_certificate_ASN1(context, sizeof der, der) && SSL_CTX_use_PrivateKey(context, secret);
+    EVP_PKEY_free(secret);
+    return ok;
+}
+
+int identity_renew(struct identity *identity, uint64_t not_after_ms, struct dsdn_error *error)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    (void)pthread_once(&once, open_library);
+    SSL_CTX *context = library ? SSL_CTX_new_ex(library, NULL, TLS_method()) : NULL;
+    if (!context || !set_parameters(context) || !set_certificate(context, &identity->key, not_after_ms)) {
+        const char *why = ERR_reason_error_string(ERR_peek_last_error());
+        ERR_clear_error();
+        SSL_CTX_free(context);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "cannot set up TLS: %s", why ? why : "out of memory");
+    }
+    connection_configure(context);
+    SSL_CTX_free(identity->context); /* its connections hold references */
+    identity->context = context;
+    return DSDN_OK;
+}
+
+int identity_new(const struct dsdn_sign_key *key, uint64_t not_after_ms, struct identity **identity, struct dsdn_error *error)
+{
+    struct identity *made = calloc(1, sizeof *made);
+    *identity = NULL;
+    if (!made) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a TLS identity");
+    if (key)
+        made->key = *key;
+    else
+        (void)crypto_sign_keypair(made->key.public_key, made->key.secret);
+    int rc = identity_renew(made, not_after_ms, error);
+    if (rc)
+        identity_free(made);
+    else
+        *identity = made;
+    return rc;
+}
+
+void identity_free(struct identity *identity)
+{
+    if (!identity) return;
+    SSL_CTX_free(identity->context);
+    dsdn_sign_wipe(&identity->key);
+    free(identity);
+}
+
+const struct dsdn_sign_key *identity_key(const struct identity *identity)
+{
+    return &identity->key;
+}
+
+SSL_CTX *identity_context(const struct identity *identity)
+{
+    return identity->context;
+}

@@ -1,0 +1,478 @@
+/* Connections and the listener on loopback.  The test sets the clock, so no limit depends on the machine's speed. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "log/hash.h"
+#include "net/clock.h"
+#include "net/link/listener.h"
+#include "net/link/private.h"
+
+#include <fcntl.h>
+#include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <poll.h>
+#include <sodium.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#define UNTIL(condition)                                                                                                            \
+    for (time_t end_ = time(NULL) + 60; !(condition); turn())                                                                       \
+    if (time(NULL) > end_) fail_msg("never: %s", #condition)
+
+static const uint64_t expiry_ms = UINT64_C(1900000000000);
+
+static uint64_t now_ms = 1000000;
+static uv_loop_t loop;
+static struct dsdn_sign_key server_key;
+static struct identity *server, *client;
+static struct listener *listener;
+static struct ip_port address;
+static struct connection *taken; /* the last one */
+static unsigned taken_cnt, http_cnt, seen_cnt;
+
+uint64_t clock_ticks(void)
+{
+    return now_ms;
+}
+
+static void turn(void)
+{
+    if (poll(&(struct pollfd){uv_backend_fd(&loop), POLLIN, 0}, 1, 0) == 0) usleep(100);
+    uv_run(&loop, UV_RUN_NOWAIT);
+}
+
+static void take(void *self, struct connection *c)
+{
+    (void)self;
+    connection_close(taken);
+    taken = c;
+    taken_cnt++;
+}
+
+static void take_http(void *self, int fd, const struct ip_port *from)
+{
+    char method[4];
+    (void)self, (void)from;
+    assert_int_equal(read(fd, method, 4), 4);
+    assert_memory_equal(method, "GET ", 4);
+    close(fd);
+    http_cnt++;
+}
+
+/* 127.1.x.x is known. */
+static bool is_known(void *self, const struct ip_port *from)
+{
+    (void)self;
+    seen_cnt++;
+    return from->ip[13] == 1;
+}
+
+static void listen_on(const char *at, bool limited)
+{
+    const struct listener_options options = {
+        .loop = &loop, .address = at, .identity = server, .is_known = is_known, .limit_loopback = limited};
+    assert_int_equal(listener_open(&options, &listener, NULL), 0);
+    assert_true(ip_parse("127.0.0.1", listener_address(listener).port, &address));
+    for (int i = CONNECTION_PEER; i <= CONNECTION_PLAIN_RPC; i++) listener_handle(listener, i, take, NULL);
+    taken_cnt = http_cnt = seen_cnt = 0;
+}
+
+static int close_listener(void **state)
+{
+    (void)state;
+    connection_close(taken);
+    taken = NULL;
+    listener_close(listener);
+    listener = NULL;
+    return uv_run(&loop, UV_RUN_DEFAULT);
+}
+
+static struct connection *dial(enum connection_protocol protocol, enum connection_state expected)
+{
+    struct connection *c;
+    enum connection_state state;
+    assert_int_equal(connection_dial(&address, protocol, client, &c, NULL), 0);
+    UNTIL((state = connection_open(c)) == CONNECTION_OPEN || state == CONNECTION_FAILED);
+    assert_int_equal(state, expected);
+    return c;
+}
+
+/* Connects from 127.0.0.0 + host. */
+static int dial_from(uint32_t host)
+{
+    struct sockaddr_storage to;
+    const struct sockaddr_in from = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(0x7f000000 + host)};
+    socklen_t len = ip_to_socket(&address, &to);
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(bind(fd, (const struct sockaddr *)&from, sizeof from), 0);
+    assert_int_equal(connect(fd, (struct sockaddr *)&to, len), 0);
+    assert_int_equal(fcntl(fd, F_SETFL, O_NONBLOCK), 0);
+    return fd;
+}
+
+static bool is_closed(int fd)
+{
+    return poll(&(struct pollfd){fd, POLLRDHUP, 0}, 1, 0) == 1;
+}
+
+static unsigned count_closed(const int *fds, unsigned cnt)
+{
+    unsigned closed = 0;
+    for (unsigned i = 0; i < cnt; i++) closed += is_closed(fds[i]);
+    return closed;
+}
+
+static void close_all(const int *fds, unsigned cnt)
+{
+    for (unsigned i = 0; i < cnt; i++) close(fds[i]);
+}
+
+/* ---- certificates ---- */
+
+static const char *check_der(const uint8_t *der, struct connection_remote *remote)
+{
+    X509 *certificate = d2i_X509(NULL, &der, CERTIFICATE_LEN);
+    assert_non_null(certificate);
+    const char *why = certificate_check(certificate, remote);
+    if (!why) assert_int_equal(X509_verify(certificate, X509_get0_pubkey(certificate)), 1);
+    X509_free(certificate);
+    return why;
+}
+
+static void certificates(void **state)
+{
+    (void)state;
+    enum { KEY_AT = 100 };
+    uint8_t der[CERTIFICATE_LEN], fingerprint[32];
+    char hex[65];
+    struct connection_remote remote;
+    certificate_make(&server_key, IDENTITY_NO_EXPIRY, der);
+    assert_null(check_der(der, &remote));
+    assert_int_equal(remote.not_after_ms, IDENTITY_NO_EXPIRY);
+    dsdn_hex_encode(remote.fingerprint, 32, hex);
+    assert_string_equal(hex, "ee7dddf3c2637486c0118a8087cdb8234da4e548fcac2ab3227dd3de39a0fd89"); /* docs/formats/peers.md */
+
+    certificate_make(&server_key, expiry_ms + 999, der);
+    identity_fingerprint(&server_key, expiry_ms, fingerprint);
+    assert_null(check_der(der, &remote));
+    assert_int_equal(remote.not_after_ms, expiry_ms);
+    assert_memory_equal(remote.fingerprint, fingerprint, 32);
+    assert_memory_equal(der + KEY_AT, server_key.public_key, 32);
+
+    memcpy(der + KEY_AT, identity_key(client)->public_key, 32);
+    assert_string_equal(check_der(der, &remote), "its certificate is not self-signed");
+
+    /* With the neutral element as key, R = neutral and S = 0 sign every message. */
+    memset(der + KEY_AT, 0, 32);
+    memset(der + CERTIFICATE_LEN - 64, 0, 64);
+    der[KEY_AT] = der[CERTIFICATE_LEN - 64] = 1;
+    assert_string_equal(check_der(der, &remote), "its certificate has no valid Ed25519 key");
+}
+
+/* ---- connections ---- */
+
+static void both_ends_learn_the_other(void **state)
+{
+    (void)state;
+    uint8_t fingerprint[32];
+    listen_on("*:0", false);
+    for (unsigned protocol = CONNECTION_PEER; protocol <= CONNECTION_RPC; protocol++) {
+        struct connection *c = dial(protocol, CONNECTION_OPEN);
+        UNTIL(taken_cnt == protocol + 1);
+        identity_fingerprint(&server_key, expiry_ms + protocol * 1000, fingerprint);
+        assert_int_equal(connection_protocol(taken), protocol);
+        assert_memory_equal(connection_remote(c)->key, server_key.public_key, 32);
+        assert_memory_equal(connection_remote(c)->fingerprint, fingerprint, 32);
+        assert_memory_equal(connection_remote(taken)->key, identity_key(client)->public_key, 32);
+        assert_memory_equal(connection_remote(taken)->address.ip, address.ip, 16);
+        connection_close(c);
+        assert_int_equal(identity_renew(server, expiry_ms + 1000, NULL), 0);
+    }
+    listener_handle(listener, CONNECTION_RPC, NULL, NULL);
+    struct connection *c = dial(CONNECTION_RPC, CONNECTION_FAILED);
+    assert_non_null(strstr(connection_failure(c), "no application protocol"));
+    assert_false(connection_met_plain(c));
+    connection_close(c);
+}
+
+/* Small socket buffers and odd sizes make writes block at every kind of place. */
+static void bytes_arrive_in_order(void **state)
+{
+    (void)state;
+    enum { LEN = 1500000 };
+    static const size_t sizes[] = {1, 2, 300000, 16384, 1, 98304, 16385, 7};
+    static uint8_t sent[LEN], received[LEN];
+    int small = 70000;
+    size_t sent_len = 0, received_len = 0, blocked_cnt = 0;
+    randombytes_buf_deterministic(sent, LEN, (const uint8_t[32]){1});
+    listen_on("127.0.0.1:0", false);
+    struct connection *c = dial(CONNECTION_RPC, CONNECTION_OPEN);
+    UNTIL(taken);
+    setsockopt(connection_fd(c), SOL_SOCKET, SO_SNDBUF, &small, sizeof small);
+    for (size_t i = 0; received_len < LEN; i++) {
+        size_t size = sizes[i % 8], left = LEN - sent_len;
+        ssize_t len = connection_write(c, sent + sent_len, size < left ? size : left);
+        assert_true(len >= 0);
+        sent_len += (size_t)len;
+        blocked_cnt += !len && left;
+        if (len) continue;
+        len = connection_read(taken, received + received_len, size < LEN - received_len ? size : LEN - received_len);
+        assert_true(len >= 0);
+        received_len += (size_t)len;
+    }
+    assert_true(blocked_cnt > 0);
+    assert_memory_equal(received, sent, LEN);
+
+    /* Last words can be read after writing has failed, and nothing raises SIGPIPE. */
+    assert_int_equal(connection_write(taken, sent, 3), 3);
+    take(NULL, NULL);
+    UNTIL(connection_write(c, sent, 100) < 0);
+    assert_int_equal(connection_write(c, sent, 100), -1);
+    assert_int_equal(connection_read(c, received, LEN), 3);
+    assert_int_equal(connection_read(c, received, LEN), -1);
+    connection_close(c);
+}
+
+enum flaw { FLAW_NONE, FLAW_TLS12, FLAW_P256, FLAW_NO_ALPN, FLAW_OTHER_ALPN, FLAW_NO_CERTIFICATE, FLAW_CHAIN, FLAW_FORGED, FLAW_CNT };
+
+static SSL *foreign_client(enum flaw flaw, int fd)
+{
+    uint8_t der[CERTIFICATE_LEN];
+    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
+    SSL *tls = SSL_new(context);
+    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, identity_key(client)->secret, 32);
+    certificate_make(identity_key(client), expiry_ms, der);
+    der[CERTIFICATE_LEN - 40] ^= flaw == FLAW_FORGED;
+    if (flaw != FLAW_NO_CERTIFICATE) assert_true(SSL_use_certificate_ASN1(tls, der, sizeof der) && SSL_use_PrivateKey(tls, key));
+    if (flaw == FLAW_CHAIN) assert_true(SSL_add1_chain_cert(tls, SSL_get_certificate(tls)));
+    if (flaw == FLAW_TLS12) SSL_set_max_proto_version(tls, TLS1_2_VERSION);
+    SSL_set1_groups_list(tls, flaw == FLAW_P256 ? "P-256" : "X25519");
+    if (flaw != FLAW_NO_ALPN) SSL_set_alpn_protos(tls, (const uint8_t *)(flaw == FLAW_OTHER_ALPN ? "\2h2\6dsdn/2" : "\2h2\6dsdn/1"), 10);
+    SSL_set_fd(tls, fd);
+    SSL_set_connect_state(tls);
+    EVP_PKEY_free(key);
+    SSL_CTX_free(context);
+    return tls;
+}
+
+static void flawed_clients_are_refused(void **state)
+{
+    (void)state;
+    void (*before)(int) = signal(SIGPIPE, SIG_IGN);
+    listen_on("127.0.0.1:0", false);
+    for (enum flaw flaw = FLAW_NONE; flaw < FLAW_CNT; flaw++) {
+        int fd = dial_from(1);
+        SSL *tls = foreign_client(flaw, fd);
+        UNTIL((SSL_do_handshake(tls), flaw ? is_closed(fd) : taken_cnt));
+        assert_int_equal(taken_cnt, 1);
+        if (!flaw) assert_string_equal(SSL_get_cipher_name(tls), "TLS_AES_128_GCM_SHA256");
+        if (!flaw) assert_int_equal(recv(fd, &(char){0}, 1, 0), -1); /* no ticket */
+        SSL_free(tls);
+        close(fd);
+    }
+    signal(SIGPIPE, before);
+}
+
+/* ---- the listener ---- */
+
+static int say_from(uint32_t host, const void *bytes, size_t len)
+{
+    int fd = dial_from(host);
+    assert_int_equal(write(fd, bytes, len), len);
+    return fd;
+}
+
+static void the_first_byte_decides(void **state)
+{
+    (void)state;
+    char text[200] = "";
+    struct ip_port other;
+    listen_on("*:0", false);
+    int fds[5] = {say_from(1, "\0SP", 3), say_from(1, "?", 1), say_from(1, "GET /", 5)};
+    UNTIL(taken && is_closed(fds[1]) && is_closed(fds[2]));
+    assert_int_equal(connection_protocol(taken), CONNECTION_PLAIN_RPC);
+    assert_int_equal(connection_read(taken, (uint8_t *)text, sizeof text), 3);
+
+    listener_handle_http(listener, &address, take_http, NULL);
+    fds[3] = say_from(1, "GET /", 5);
+    UNTIL(http_cnt == 1);
+    assert_true(ip_parse("127.0.0.2", 0, &other));
+    listener_handle_http(listener, &other, take_http, NULL);
+    fds[4] = say_from(2, "GET /", 5);
+    UNTIL(is_closed(fds[4]));
+    assert_true(read(fds[4], text, sizeof text - 1) > 0);
+    assert_memory_equal(text, "HTTP/1.1 403", 12);
+    assert_int_equal(strlen(strstr(text, "\r\n\r\n") + 4), atoi(strstr(text, "Length: ") + 8));
+    assert_int_equal(http_cnt, 1);
+    close_all(fds, 5);
+}
+
+static void on_handle(uv_handle_t *handle, void *unused)
+{
+    int fd, listens = 0, seconds = 0;
+    socklen_t len = sizeof listens;
+    (void)unused;
+    if (uv_fileno(handle, &fd) == 0 && getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &len) == 0 && listens)
+        assert_int_equal(setsockopt(fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &seconds, sizeof seconds), 0);
+}
+
+/* The kernel would hold each silent connection back for a second. */
+static void listen_without_deferring(void)
+{
+    listen_on("127.0.0.1:0", true);
+    uv_walk(&loop, on_handle, NULL);
+}
+
+static int arrive(uint32_t host, const char *text)
+{
+    unsigned before = seen_cnt;
+    int fd = say_from(host, text, strlen(text));
+    UNTIL(seen_cnt > before);
+    return fd;
+}
+
+static void silence_is_limited_by_address_and_time(void **state)
+{
+    (void)state;
+    int fds[LISTENER_HOST_SILENT + 1];
+    listen_without_deferring();
+    for (unsigned i = 0; i < LISTENER_HOST_SILENT; i++) fds[i] = arrive(2, "");
+    assert_int_equal(count_closed(fds, LISTENER_HOST_SILENT), 0);
+    now_ms++;
+    fds[LISTENER_HOST_SILENT] = arrive(2, "");
+    UNTIL(is_closed(fds[0]));
+    assert_int_equal(count_closed(fds, LISTENER_HOST_SILENT + 1), 1);
+    now_ms += LISTENER_HANDSHAKE_MS - 1;
+    UNTIL(count_closed(fds, LISTENER_HOST_SILENT) == LISTENER_HOST_SILENT);
+    assert_false(is_closed(fds[LISTENER_HOST_SILENT]));
+    now_ms++;
+    UNTIL(is_closed(fds[LISTENER_HOST_SILENT]));
+    close_all(fds, LISTENER_HOST_SILENT + 1);
+}
+
+/* A known address and a modest stranger came first, and stay: the stranger with the most connections loses its oldest. */
+static void pending_connections_are_limited(void **state)
+{
+    (void)state;
+    enum { FULL = 2 + LISTENER_HOST_PENDING };
+    int fds[LISTENER_PENDING + 2];
+    uint32_t modest = 3;
+    listen_without_deferring();
+    for (unsigned i = 2; i < FULL; i++) fds[i] = arrive(2, "\x16");
+    fds[0] = arrive(0x10001, "\x16");
+    fds[1] = arrive(modest, "\x16");
+    assert_int_equal(count_closed(fds, FULL), 0);
+    fds[FULL] = arrive(2, "\x16");
+    UNTIL(is_closed(fds[2]));
+    for (unsigned i = FULL + 1; i <= LISTENER_PENDING; i++) fds[i] = arrive(4 + i, "\x16");
+    assert_int_equal(count_closed(fds, LISTENER_PENDING + 1), 1);
+    fds[LISTENER_PENDING + 1] = arrive(1000, "\x16");
+    UNTIL(is_closed(fds[3]));
+    assert_int_equal(count_closed(fds, LISTENER_PENDING + 2), 2);
+    close_all(fds, LISTENER_PENDING + 2);
+}
+
+/* The listener closes the connection as soon as it begins this handshake. */
+static int bad_hello(uint32_t host)
+{
+    return arrive(host, "\x16xxxxxxxx");
+}
+
+static void handshakes_wait_for_their_turn(void **state)
+{
+    (void)state;
+    int fds[LISTENER_STRANGERS_RATE + 2];
+    listen_on("127.0.0.1:0", true);
+    for (unsigned i = 0; i < LISTENER_HOST_BURST + 2; i++) fds[i] = bad_hello(2);
+    UNTIL(count_closed(fds, LISTENER_HOST_BURST + 2) == LISTENER_HOST_BURST);
+    now_ms += 1000 / LISTENER_HOST_RATE;
+    UNTIL(is_closed(fds[LISTENER_HOST_BURST]));
+    assert_false(is_closed(fds[LISTENER_HOST_BURST + 1]));
+    now_ms += 1000 / LISTENER_HOST_RATE;
+    UNTIL(is_closed(fds[LISTENER_HOST_BURST + 1]));
+    close_all(fds, LISTENER_HOST_BURST + 2);
+
+    now_ms += 10000;
+    for (unsigned i = 0; i <= LISTENER_STRANGERS_RATE; i++) fds[i] = bad_hello(2 + i);
+    fds[LISTENER_STRANGERS_RATE + 1] = bad_hello(0x10001);
+    UNTIL(count_closed(fds, LISTENER_STRANGERS_RATE + 2) == LISTENER_STRANGERS_RATE + 1);
+    assert_false(is_closed(fds[LISTENER_STRANGERS_RATE]));
+    now_ms += 1000 / LISTENER_STRANGERS_RATE;
+    UNTIL(is_closed(fds[LISTENER_STRANGERS_RATE]));
+    close_all(fds, LISTENER_STRANGERS_RATE + 2);
+}
+
+static void loopback_is_not_slowed_down(void **state)
+{
+    (void)state;
+    int fds[LISTENER_STRANGERS_RATE + 1];
+    listen_on("127.0.0.1:0", false);
+    for (unsigned i = 0; i <= LISTENER_STRANGERS_RATE; i++, turn()) fds[i] = say_from(1, "\x16xxxxxxxx", 9);
+    UNTIL(count_closed(fds, LISTENER_STRANGERS_RATE + 1) == LISTENER_STRANGERS_RATE + 1);
+    close_all(fds, LISTENER_STRANGERS_RATE + 1);
+}
+
+static void a_burst_of_plain_clients_is_served(void **state)
+{
+    (void)state;
+    int fds[128];
+    listen_on("127.0.0.1:0", true);
+    for (unsigned i = 0; i < 128; i++) fds[i] = say_from(2, "\0", 1);
+    UNTIL(taken_cnt == 128);
+    close_all(fds, 128);
+}
+
+static void it_recovers_from_a_lack_of_descriptors(void **state)
+{
+    (void)state;
+    struct rlimit before;
+    listen_on("127.0.0.1:0", false);
+    turn();
+    int fd = say_from(1, "\0", 1);
+    assert_int_equal(poll(&(struct pollfd){uv_backend_fd(&loop), POLLIN, 0}, 1, 60000), 1);
+    assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){1, before.rlim_max}), 0);
+    uv_run(&loop, UV_RUN_NOWAIT);
+    assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
+    assert_int_equal(taken_cnt, 0);
+    assert_int_equal(poll(&(struct pollfd){uv_backend_fd(&loop), POLLIN, 0}, 1, 0), 0); /* it does not spin */
+    UNTIL(taken);
+    close(fd);
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    dsdn_sign_key_from_seed(&server_key, (const uint8_t[32]){0});
+    return dsdn_sign_self_test(NULL) || uv_loop_init(&loop) || identity_new(&server_key, expiry_ms, &server, NULL) ||
+           identity_new(NULL, IDENTITY_NO_EXPIRY, &client, NULL);
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    identity_free(server);
+    identity_free(client);
+    return uv_loop_close(&loop);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(certificates),
+        cmocka_unit_test_teardown(both_ends_learn_the_other, close_listener),
+        cmocka_unit_test_teardown(bytes_arrive_in_order, close_listener),
+        cmocka_unit_test_teardown(flawed_clients_are_refused, close_listener),
+        cmocka_unit_test_teardown(the_first_byte_decides, close_listener),
+        cmocka_unit_test_teardown(silence_is_limited_by_address_and_time, close_listener),
+        cmocka_unit_test_teardown(pending_connections_are_limited, close_listener),
+        cmocka_unit_test_teardown(handshakes_wait_for_their_turn, close_listener),
+        cmocka_unit_test_teardown(loopback_is_not_slowed_down, close_listener),
+        cmocka_unit_test_teardown(a_burst_of_plain_clients_is_served, close_listener),
+        cmocka_unit_test_teardown(it_recovers_from_a_lack_of_descriptors, close_listener),
+    };
+    return cmocka_run_group_tests(tests, setup, teardown);
+}
