@@ -6,7 +6,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { TICK_MS = 50 };
+enum { TICK_MS = 50, KNOWN_MS = 3600 * 1000 };
 
 /* ---- what the swarm and the listener ask ---- */
 
@@ -15,6 +15,23 @@ static bool standing(void *self, const uint8_t key[32], struct standing *out)
     const struct p2p *p = self;
     if (p->follower) p2p_standing(p2p_state(p), key, out);
     return p2p_is_current(p);
+}
+
+/* The slot follows from the key, so a registered participant cannot vouch for more than one address at a time. */
+static void note_known(struct p2p *p)
+{
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(p->swarm, peer));)
+        if (peer->standing.role != ROLE_NONE)
+            p->known[dsdn_load32(peer->key) % P2P_KNOWN] = (struct p2p_known){ip_host(&peer->address), p->ticked_ms + KNOWN_MS};
+}
+
+static bool is_known(void *self, const struct ip_port *from)
+{
+    const struct p2p *p = self;
+    uint64_t host = ip_host(from);
+    for (size_t i = 0; i < P2P_KNOWN; i++)
+        if (p->known[i].host == host && p->ticked_ms < p->known[i].until_ms) return true;
+    return false;
 }
 
 static void banned(void *self, const struct swarm_peer *peer, const char *why)
@@ -56,6 +73,7 @@ bool p2p_turn(struct p2p *p, uint32_t wait_ms)
     if (swarm_now(p->swarm) - p->ticked_ms < TICK_MS) return more;
     p->ticked_ms = swarm_now(p->swarm);
     swarm_tick(p->swarm);
+    if (p->listener) note_known(p);
     return pipes_move(p->pipes);
 }
 
@@ -85,7 +103,8 @@ int p2p_watch(struct p2p *p, uv_loop_t *loop, struct dsdn_error *error)
 
 static int open_listener(struct p2p *p, struct dsdn_error *error)
 {
-    const struct listener_options options = {.loop = &p->loop, .address = p->options.listen, .identity = p->identity};
+    const struct listener_options options = {
+        .loop = &p->loop, .address = p->options.listen, .identity = p->identity, .is_known = is_known, .self = p};
     int rc = listener_open(&options, &p->listener, error);
     if (!rc) listener_handle(p->listener, CONNECTION_PEER, pipes_accept, p);
     return rc;

@@ -41,6 +41,13 @@ struct p2p_options {
 #define P2P_HISTORY_ALL  UINT32_MAX
 #define P2P_HISTORY_NONE (UINT32_MAX - 1)
 
+enum { P2P_KNOWN = 512 };
+
+/* Where a registered participant was seen lately. */
+struct p2p_known {
+    uint64_t host, until_ms;
+};
+
 struct p2p {
     struct p2p_options options;
     const struct dsdn_lines *lines;
@@ -60,6 +67,7 @@ struct p2p {
     uv_timer_t timer;
     uv_poll_t *watcher; /* on the owner's loop */
     uint64_t ticked_ms;
+    struct p2p_known known[P2P_KNOWN];
 };
 
 /* p2p_open listens, and connects to nobody before the first turn.  Close it after a failure too. */
