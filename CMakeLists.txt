@@ -53,7 +53,7 @@ if(DSDN_COVERAGE)
   add_link_options(--coverage)
 endif()
 
-if(DSDN_PROGRAMS) # for wabt's type checker, and nothing else
+if(DSDN_PROGRAMS) # for wabt's type checker and toml++, and nothing else
   enable_language(CXX)
   set(CMAKE_CXX_STANDARD 17)
   set(CMAKE_CXX_STANDARD_REQUIRED ON)

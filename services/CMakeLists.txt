@@ -2,9 +2,11 @@ if(DSDN_SANITIZE) # what takes time is in the layers below
   add_compile_options(-O0)
 endif()
 
+pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus>=3.3)
+
 # The host, and one library for each daemon that runs on it (docs/explanation/architecture.md).
 foreach(service host coordinator node validator gateway mirror)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${service}/*.c)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${service}/*.c ${service}/*.cpp)
   add_library(dsdn_service_${service} STATIC ${sources})
   if(NOT service STREQUAL "host")
     target_link_libraries(dsdn_service_${service} PUBLIC dsdn_service_host)
@@ -12,5 +14,6 @@ foreach(service host coordinator node validator gateway mirror)
 endforeach()
 target_link_libraries(dsdn_service_host PUBLIC dsdn_build dsdn_views dsdn_adapters dsdn_sinks dsdn_roles dsdn_statemachine dsdn_net dsdn_log
                                                PkgConfig::JANSSON PkgConfig::SODIUM)
+target_link_libraries(dsdn_service_host PRIVATE PkgConfig::TOML)
 target_link_libraries(dsdn_service_node PUBLIC dsdn_exec)
 target_link_libraries(dsdn_service_mirror PUBLIC dsdn_mirror)

@@ -10,6 +10,15 @@ bool daemon_read_trusted_header(void *options, const char *text)
     return dsdn_primary_read_pin(text, &o->pin_height, o->pin_hash);
 }
 
+bool daemon_read_history(void *options, const char *text)
+{
+    struct host_options *o = options;
+    uint64_t days = UINT32_MAX;
+    if (strcmp(text, "all") != 0 && (!cli_number(text, &days) || days < 1 || days > 36500)) return false;
+    o->peering.history_days = (uint32_t)days;
+    return true;
+}
+
 void daemon_announce(const char *line)
 {
     puts(line);

@@ -8,6 +8,7 @@
 #include <stddef.h>
 
 bool daemon_read_trusted_header(void *options, const char *text);
+bool daemon_read_history(void *options, const char *text);
 /* daemon_announce prints the line that scripts wait for. */
 void daemon_announce(const char *line);
 
@@ -26,6 +27,20 @@ void daemon_announce(const char *line);
          "a Celestia header of the last seven days, from a source that you trust", daemon_read_trusted_header},               \
         {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", HOST_AT(trusted), 0, 0, commands, NULL, NULL,                             \
          "start from this checkpoint, which must have this state root", NULL}
+/* The peer network.  `prefix` begins the names of the variables that differ between the programs on one machine. */
+#define DAEMON_PEER_OPTIONS(commands, prefix)                                                                                 \
+    {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", HOST_AT(peering.join), 0, 0, commands, "DSDN_JOIN", NULL,                       \
+     "join a peer network: a ticket, the name of a network, or a peer as HOST[:PORT]; it is saved in dsdn.toml", NULL},       \
+        {"peers", 0, CLI_TEXT, "HOST:PORT", HOST_AT(peering.listen), 0, 0, commands, prefix "_PEERS", NULL,                   \
+         "address to listen on for peers; without --join, open a new peer network (*:45831 once joined)", NULL},              \
+        {"address", 0, CLI_TEXT, "HOST[:PORT]", HOST_AT(peering.address), 0, 0, commands, prefix "_ADDRESS", NULL,            \
+         "public address at which others reach --peers (default: the one that peers see)", NULL},                             \
+        {"history", 0, CLI_READ, "DAYS|all", 0, 0, 0, commands, prefix "_HISTORY", "all",                                     \
+         "days of Celestia proofs to keep for peers (30; coordinators and validators: all)", daemon_read_history},            \
+        {"serve-mbit", 0, CLI_SMALL, "MBIT", HOST_AT(peering.serve_mbit), 1, 1000000, commands, prefix "_SERVE_MBIT", NULL,   \
+         "bandwidth for sending history to unregistered peers, in Mbit/s (50)", NULL},                                        \
+        {"strangers", 0, CLI_SMALL, "KIB", HOST_AT(peering.strangers_kib), 1, 1000000, commands, prefix "_STRANGERS", NULL,   \
+         "KiB per minute of transactions from peers whose authors have no stake, balance or node (16)", NULL}
 #define DAEMON_KEEP_LOG(commands)                                                                                             \
     {"keep-log", 0, CLI_NUMBER, "DAYS", HOST_AT(keep_log_days), 0, 36500, commands, NULL, NULL,                               \
      "days of log history to keep; 0: all (30 in a new data directory, otherwise all)", NULL}

@@ -2,6 +2,7 @@
 #include "apps/cli/daemon.h"
 #include "apps/coordinator/commands.h"
 #include "log/typed.h"
+#include "services/host/p2p/peering.h"
 #include "statemachine/follow.h"
 #include "views/tokens.h"
 
@@ -217,6 +218,7 @@ static const struct cli_option options[] = {
     {"quiet", 'q', CLI_FLAG, NULL, AT(run.host.quiet), 0, 0, SERVE | RUN | INIT | CEREMONY, NULL, NULL, "log errors only", NULL},
     {"log-format", 0, CLI_READ, "text|json", 0, 0, 0, RUN, NULL, "text json",
      "format of the log output on standard error (text)", read_log_format},
+    DAEMON_PEER_OPTIONS(RUN | SERVE, "COORDINATOR"),
     /* a committee */
     {"committee", 0, CLI_TEXT, "FILE", AT(run.committee), 0, 0, RUN | SERVE | INIT, "COORDINATOR_COMMITTEE", "FILE",
      "the committee file that `ceremony` wrote, if the sequencer is a committee", NULL},
@@ -412,7 +414,8 @@ static const char *missing(const struct settings *s, uint64_t command)
         bool said;
         const char *name;
     } needs[] = {{INIT, s->network.network, "--network"},
-                 {RUN | SAMPLE | FAULTS, o->host.genesis, "--genesis"},
+                 {SAMPLE | FAULTS, o->host.genesis, "--genesis"},
+                 {RUN, o->host.genesis || o->host.peering.join || peering_has_settings(o->host.data), "--genesis"},
                  {RUN | CEREMONY, o->key, "--key"},
                  {INIT, o->key || o->committee, "--key"},
                  {CEREMONY, s->members.members.cnt, "--member"},

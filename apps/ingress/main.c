@@ -7,6 +7,7 @@
 static const struct cli_option rows[] = {
     {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, CLI_ALL, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
     DAEMON_DA_OPTIONS(CLI_ALL),
+    DAEMON_PEER_OPTIONS(CLI_ALL, "DSDN_INGRESS"),
     CLI_CA_FILE(CLI_ALL),
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, CLI_ALL, "DSDN_FALLBACK", NULL,
      "layers to read while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
@@ -38,7 +39,7 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
-        {"", 1, 0, 0, "--genesis FILE --da URL [--listen HOST:PORT] [--zone NAME] [options]",
+        {"", 1, 0, 0, "--join TICKET|NAME|HOST [--listen HOST:PORT] [--zone NAME] [options]\n--genesis FILE --da URL [--listen HOST:PORT] [--zone NAME] [options]",
          "Follows a network's log and serves its public files at /object/HASH. It needs no coordinator.\n"
          "Prints one line of JSON once it is listening.",
          command_run},

@@ -15,6 +15,7 @@ static const struct cli_option rows[] = {
     {"once", 0, CLI_FLAG, NULL, AT(once), 0, 0, CLI_ALL, NULL, NULL, "exit when the tables contain the whole log", NULL},
     {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, CLI_ALL, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
     DAEMON_DA_OPTIONS(CLI_ALL),
+    DAEMON_PEER_OPTIONS(CLI_ALL, "DSDN_MIRROR"),
     CLI_CA_FILE(CLI_ALL),
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, CLI_ALL, "DSDN_FALLBACK", NULL,
      "layers to read while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
@@ -29,6 +30,7 @@ static const struct cli_option rows[] = {
 
 static const struct cli_scope scopes[] = {
     {CLI_ALL, "--da --token-file --fallback --data --trusted-header --trusted-state", NULL, "--log"},
+    {CLI_ALL, "--join --peers --address --history --serve-mbit --strangers", NULL, "--log"},
     {.options = NULL}};
 
 static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -40,7 +42,7 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
-        {"", 1, 0, 0, "--to CONNECTION --genesis FILE --da URL [options]\n--to CONNECTION --log DIR|ARCHIVE [options]",
+        {"", 1, 0, 0, "--to CONNECTION --join TICKET|NAME|HOST [options]\n--to CONNECTION --genesis FILE --da URL [options]\n--to CONNECTION --log DIR|ARCHIVE [options]",
          "Keeps the state's tables, and every batch that led to them, in PostgreSQL. Readers always see the state as of\n"
          "a single batch. Prints one line of JSON once it is listening.",
          command_run},

@@ -23,6 +23,11 @@ static const struct cli_option rows[] = {
      "the network's genesis file; init also accepts a coordinator's URL, and keeps a copy", NULL},
     {"genesis-hash", 0, CLI_TEXT, "HASH", AT(genesis_hash), 0, 0, INIT, NULL, NULL, "refuse a genesis with a different hash", NULL},
     CLI_CA_FILE(INIT | RUN),
+    DAEMON_PEER_OPTIONS(RUN, "DSDN_NODE"),
+    {"mode", 0, CLI_TEXT, "ROLE", AT(mode), 0, 0, RUN, "DSDN_NODE_MODE", "storage-compute bootstrap",
+     "storage-compute, or bootstrap: only introduce peers to each other (storage-compute)", NULL},
+    {"network", 0, CLI_TEXT, "NAME", AT(host.peering.network), 0, 0, RUN, "DSDN_NODE_NETWORK", NULL,
+     "with --mode bootstrap: the network to serve", NULL},
     DAEMON_DA_OPTIONS(RUN),
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,
      "validators, for outages of Celestia and against censorship: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
@@ -31,9 +36,9 @@ static const struct cli_option rows[] = {
     {"post-budget", 0, CLI_NUMBER, "UNITS", AT(post_budget), 0, 100000, RUN, "DSDN_NODE_POST_BUDGET", NULL,
      "daily limit on what is posted to Celestia past the coordinators, in units of 16 KiB (400)", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RUN, "DSDN_NODE_LISTEN", NULL,
-     "address to serve chunks on (127.0.0.1:45840)", NULL},
+     "address to serve chunks on (127.0.0.1:45840; once joined, the peer port)", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(http), 0, 0, RUN, "DSDN_NODE_HTTP", NULL,
-     "address for /health, /ready, /status, /metrics and /errors (127.0.0.1:45841)", NULL},
+     "address for /health, /ready, /status, /metrics and /errors (127.0.0.1:45841; once joined, the peer port on loopback)", NULL},
     {"quota", 0, CLI_NUMBER, "GIB", AT(quota_gb), 1, 1 << 24, RUN, "DSDN_NODE_QUOTA", NULL,
      "disk space limit for chunks; the registered capacity also applies", NULL},
     {"threads", 0, CLI_NUMBER, "N", AT(threads), 2, 16, RUN, NULL, NULL, "threads for disk access and hashing (2)", NULL},
@@ -53,12 +58,14 @@ static const struct cli_option rows[] = {
      "re-execute one in N results of other nodes, and challenge a wrong one; 0: none (0)", NULL},
     DAEMON_KEEP_LOG(RUN),
     DAEMON_LOG_OPTIONS(RUN),
-    {"zone", 'z', CLI_TEXT, "NAME", AT(zone), 0, 0, INIT, NULL, NULL, "failure domain, such as a room, a city or a provider", NULL},
+    {"zone", 'z', CLI_TEXT, "NAME", AT(zone), 0, 0, INIT | RUN, NULL, NULL,
+     "failure domain, such as a room, a city or a provider (with --join: named after the address)", NULL},
     {"address", 'a', CLI_TEXT, "HOST:PORT", AT(address), 0, 0, INIT, NULL, NULL, "public address at which others reach --listen", NULL},
-    {"capacity", 'c', CLI_NUMBER, "GIB", AT(capacity_gb), 1, 1 << 24, INIT, NULL, NULL, "storage offered", NULL},
-    {"datacenter", 0, CLI_FLAG, NULL, AT(datacenter), 0, 0, INIT, NULL, NULL,
+    {"capacity", 'c', CLI_NUMBER, "GIB", AT(capacity_gb), 1, 1 << 24, INIT | RUN, NULL, NULL,
+     "storage offered (with --join: half of the free disk space)", NULL},
+    {"datacenter", 0, CLI_FLAG, NULL, AT(datacenter), 0, 0, INIT | RUN, NULL, NULL,
      "register in class DataCenter, which needs more stake and is preferred for heavy workloads", NULL},
-    {"label", 0, CLI_TEXT, "TEXT", AT(label), 0, 0, INIT, NULL, NULL, "display name", NULL},
+    {"label", 0, CLI_TEXT, "TEXT", AT(label), 0, 0, INIT | RUN, NULL, NULL, "display name", NULL},
     {"operator", 0, CLI_TEXT, "KEY", AT(operator_id), 0, 0, INIT, NULL, NULL,
      "public key of the operator, who signs the registration later", NULL},
     {"operator-key", 0, CLI_TEXT, "FILE", AT(operator_key), 0, 0, INIT, NULL, "FILE",
@@ -103,6 +110,13 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
     return node_run(options, error);
 }
 
+static int command_join(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct node_options *o = options;
+    if (o->host.peering.join || o->mode) return command_run(options, arguments, error);
+    return dsdn_fail(error, DSDN_E_USAGE, "a command is missing; `dsdn-node --help` lists them");
+}
+
 static int print_response(const struct options *o, const char *route, struct dsdn_error *error)
 {
     char *response;
@@ -144,12 +158,16 @@ static int command_compute(void *options, const struct cli_arguments *arguments,
 }
 
 static const struct cli_command commands[] = {
+    {"", RUN, 0, 0, "--join TICKET|NAME|HOST [--data DIR] [options]\n--mode bootstrap --listen HOST:PORT --network NAME",
+     "Joins a network and runs the node. The first start creates the key and the chunk store, and writes dsdn.toml;\n"
+     "after that `dsdn-node run` is enough. On a development network the node registers itself.",
+     command_join},
     {"init", INIT, 0, 0, "init --genesis FILE --zone NAME --address HOST:PORT --capacity GIB [--operator KEY]",
      "Creates the node's key, an empty chunk store, and the registration that its operator signs.\n"
      "With --operator it writes a draft for `dsdn sign`; with --operator-key, the signed transaction.\n"
      "On a development network the node can be its own operator, and --post is enough.",
      command_init},
-    {"run", RUN, 0, 0, "run --da URL [--coordinator URL] [--listen HOST:PORT] [--http HOST:PORT]",
+    {"run", RUN, 0, 0, "run [--da URL] [--coordinator URL] [--listen HOST:PORT] [--http HOST:PORT]",
      "Follows the log, and fetches, serves, proves and removes the chunks that it assigns to this node.\n"
      "Prints one line of JSON once it is listening.",
      command_run},
@@ -172,6 +190,7 @@ static const struct cli_scope scopes[] = {{RUN, "--compute-memory", "--compute -
                                           {RUN, "--compute-linux", "--compute", NULL},
                                           {RUN, "--compute-cgroup", "--compute-linux", NULL},
                                           {RUN, "--post-budget", "--coordinator", NULL},
+                                          {RUN, "--network", "--mode", NULL},
                                           {INIT, "--coordinator", "--post", NULL},
                                           {.options = NULL}};
 
@@ -185,12 +204,11 @@ int main(int argc, char **argv)
                                    .scopes = scopes,
                                    .options = rows};
     static struct options o = {.node = {.host = DAEMON_DEFAULTS("node"),
-                                        .listen = "127.0.0.1:45840",
-                                        .http = "127.0.0.1:45841",
                                         .threads = 2,
                                         .post_budget = NODE_POST_BUDGET,
                                         .collect_s = UINT64_MAX,
                                         .compute_mb = 512,
                                         .nonce = 1}};
+    if (argc < 2) return cli_overview(&cli, stderr), dsdn_error_exit(DSDN_E_USAGE);
     return cli_main(&cli, argc, argv, &o);
 }

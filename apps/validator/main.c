@@ -20,6 +20,7 @@ static bool read_member(void *options, const char *text)
 static const struct cli_option rows[] = {
     {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, FOLLOWS, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
     DAEMON_DA_OPTIONS(FOLLOWS),
+    DAEMON_PEER_OPTIONS(RUN, "DSDN_VALIDATOR"),
     CLI_CA_FILE(FOLLOWS),
     {"key", 'k', CLI_TEXT, "FILE", AT(key), 0, 0, RUN, "DSDN_VALIDATOR_KEY", "FILE",
      "secret key of a member of the quorum set or the emergency set", NULL},
@@ -30,9 +31,9 @@ static const struct cli_option rows[] = {
     {"others", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, FOLLOWS, "DSDN_FALLBACK", NULL,
      "addresses of the other members: quorum:HOST:PORT,... emergency:URL", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RUN, "DSDN_VALIDATOR_LISTEN", NULL,
-     "address for requests from coordinators and followers (127.0.0.1:45860)", NULL},
+     "address for requests from coordinators and followers (127.0.0.1:45860; once joined, the peer port)", NULL},
     {"http", 0, CLI_TEXT, "HOST:PORT", AT(http), 0, 0, RUN, "DSDN_VALIDATOR_HTTP", NULL,
-     "address for /health, /ready, /status, /metrics and /witness (127.0.0.1:45861)", NULL},
+     "address for /health, /ready, /status, /metrics and /witness (127.0.0.1:45861; once joined, the peer port on loopback)", NULL},
     {"proxy", 0, CLI_FLAG, NULL, AT(proxy), 0, 0, RUN, "DSDN_VALIDATOR_PROXY", NULL,
      "--http is behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, FOLLOWS, "DSDN_COORDINATOR_URL", NULL,
@@ -84,7 +85,7 @@ static int command_declare(void *options, const struct cli_arguments *arguments,
 }
 
 static const struct cli_command commands[] = {
-    {"", RUN, 0, 0, "--genesis FILE --da URL --key FILE [--listen HOST:PORT] [--http HOST:PORT]",
+    {"", RUN, 0, 0, "--genesis FILE --da URL --key FILE [--listen HOST:PORT] [--http HOST:PORT]\n--join TICKET|NAME|HOST --da URL --key FILE",
      "Follows a network's log and certifies batches while Celestia is unavailable, as a member of the quorum or as the\n"
      "emergency store, depending on the key. Prints one line of JSON once it is listening.",
      command_run},
@@ -115,6 +116,6 @@ int main(int argc, char **argv)
                                    .commands = commands,
                                    .options = rows};
     static struct validator_options o = {
-        .host = DAEMON_DEFAULTS("validator"), .listen = "127.0.0.1:45860", .http = "127.0.0.1:45861", .relay_budget = VALIDATOR_RELAY_BUDGET};
+        .host = DAEMON_DEFAULTS("validator"), .relay_budget = VALIDATOR_RELAY_BUDGET};
     return cli_main(&cli, argc, argv, &o);
 }

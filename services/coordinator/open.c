@@ -200,11 +200,14 @@ int coordinator_open(struct coordinator *c, struct dsdn_error *error)
     c->drills.rules.every_ms = 1000 * o->drill_s;
     int rc = load_key(o->key, &c->key, error);
     if (!rc) rc = committee_load(o, &c->key, &c->committee, error);
-    if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, o->host.genesis, error);
+    if (!rc) rc = host_find_network(&c->host, PEERING_COORDINATOR, error);
+    if (!rc) rc = dsdn_genesis_load(&c->genesis, &dsdn_io_system, host_genesis(&c->host), error);
     if (!rc) rc = check_genesis(c, error);
     if (!rc) rc = make_paths(c, o->host.data, error);
+    if (!rc) rc = host_join(&c->host, &c->key, error);
     if (!rc) rc = joining_open(c, error);
     if (!rc) rc = open_log(c, error);
+    if (!rc) rc = host_save_network(&c->host, error);
     if (!rc) rc = open_publisher(c, error);
     if (!rc) rc = open_submitter(c, error);
     if (!rc) rc = outage_open(c, error);

@@ -1,6 +1,7 @@
 #include "services/coordinator/serving.h"
 
 #include "services/coordinator/mock.h"
+#include "services/host/p2p/peering.h"
 #include "services/host/service.h"
 
 #include <errno.h>
@@ -92,6 +93,7 @@ int serving_open(struct serving *s, const struct coordinator_options *options, c
     if (!rc && options->api->mock) rc = start_mock(s, error);
     if (rc || access(s->options.host.genesis, F_OK) == 0) return rc;
     if (options->host.genesis) return dsdn_fail(error, DSDN_E_NOT_FOUND, "there is no file %s", options->host.genesis);
+    if (options->host.peering.join || peering_has_settings(s->data)) return DSDN_OK; /* the genesis comes from peers */
     return create_network(s, *network, error);
 }
 

@@ -31,7 +31,9 @@ static int on_tick(void *self, struct dsdn_error *error)
 static int on_open(void *self, struct dsdn_error *error)
 {
     struct gateway *p = self;
-    int rc = host_open_log(&p->host, NULL, error);
+    int rc = host_find_network(&p->host, PEERING_FOLLOWER, error);
+    if (!rc) rc = host_join(&p->host, NULL, error);
+    if (!rc) rc = host_open_log(&p->host, NULL, error);
     if (!rc) rc = gateway_fetch_open(p, error);
     if (!rc) rc = read_denied(p, error);
     if (!rc) rc = gateway_listen(p, error);

@@ -78,7 +78,6 @@ struct follower_options host_follower_options(struct host *h)
                                         .genesis = o->genesis,
                                         .url = o->da,
                                         .p2p = h->p2p,
-                                        .start = h->start,
                                         .token_file = o->token_file,
                                         .pin_height = o->pin_height,
                                         .trusted = o->trusted,
@@ -95,6 +94,7 @@ struct follower_options host_follower_options(struct host *h)
                                         .applied = h->service->applied,
                                         .self = h};
     memcpy(follower.pin_hash, o->pin_hash, 32);
+    peering_trust(&h->peering, &follower);
     return follower;
 }
 
@@ -107,8 +107,8 @@ int host_open_p2p(struct host *h, const struct p2p_options *options, struct dsdn
 int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *error)
 {
     const struct host_options *o = h->options;
-    if (!o->da && !h->p2p) return dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node");
-    if (!o->genesis) return dsdn_fail(error, DSDN_E_USAGE, "--genesis is missing: the network's genesis file");
+    if (!o->da && !h->p2p) return dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node; or join the peer network with --join");
+    if (!host_genesis(h)) return dsdn_fail(error, DSDN_E_USAGE, "--genesis is missing: the network's genesis file");
     struct follower_options follower = host_follower_options(h);
     follower.shelf = shelf;
     follower.retention.oldest_needed = h->service->oldest_needed;
@@ -116,6 +116,7 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
     int rc = o->coordinator ? coordinators_parse(&h->post.coordinators, o->coordinator, error) : DSDN_OK;
     if (!rc && h->service->prunes) rc = keep_log_choose(o->data, o->keep_log_days, &follower.retention.period_ms, error);
     if (!rc) rc = follower_open(&h->follower, &follower, error);
+    if (!rc) rc = host_save_network(h, error);
     if (rc) return rc;
     struct post_options post = {.coordinator = o->coordinator, .data = o->data, .da = h->follower.da, .lines = &h->lines};
     memcpy(post.genesis, h->follower.genesis.hash, 32);
@@ -273,12 +274,13 @@ int host_listen(struct host *h, const char *option, const char *address, const s
 /* Until now a signal ends the process at once: opening a long log can be interrupted at any point. */
 void host_announce(struct host *h, const char *members, ...)
 {
-    char inner[512], line[sizeof inner + 32];
+    char inner[512], peers[24] = "", line[sizeof inner + sizeof peers + 32];
     va_list args;
     va_start(args, members);
     (void)vsnprintf(inner, sizeof inner, members, args);
     va_end(args);
-    (void)snprintf(line, sizeof line, "{%s,\"pid\":%d}", inner, (int)getpid());
+    if (h->p2p) (void)snprintf(peers, sizeof peers, ",\"peers\":%u", host_peer_port(h));
+    (void)snprintf(line, sizeof line, "{%s%s,\"pid\":%d}", inner, peers, (int)getpid());
     loop_catch(&h->loop);
     if (h->options->announce) h->options->announce(line);
     dsdn_service_tell("READY=1");
@@ -310,6 +312,7 @@ void host_end(struct host *h)
     follower_close(&h->follower);
     p2p_close(h->p2p);
     h->p2p = NULL;
+    peering_free(&h->peering);
 }
 
 void host_stop(struct host *h)

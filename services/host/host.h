@@ -20,7 +20,7 @@
 #include "services/host/full.h"
 #include "services/host/health.h"
 #include "services/host/options.h"
-#include "services/host/p2p/p2p.h"
+#include "services/host/p2p/peering.h"
 #include "services/host/pages.h"
 #include "services/host/post.h"
 
@@ -86,7 +86,9 @@ struct host {
     struct dsdn_lines lines;
     struct loop loop;
     struct p2p *p2p; /* NULL: it has not joined a peer network */
-    struct join_start start; /* set before the log is opened */
+    struct peering peering;
+    /* Once it has joined, the defaults of --listen and --http: the peer port, and that port on loopback. */
+    char shared_listen[TICKET_ADDRESS_CAP + 8], shared_http[TICKET_ADDRESS_CAP + 8];
     struct checkpoints checkpoints;
     struct follower follower;
     struct post post; /* coordinators, and the transaction that is being submitted */
@@ -149,6 +151,20 @@ static inline const struct dsdn_state *host_state(const struct host *host)
 {
     return follower_state(&host->follower);
 }
+
+/* ---- peers.c ---- */
+
+/* These two come first in `open`, and do nothing unless the options or DATA/dsdn.toml name a peer network.  host_find_network reads
+ * the settings, and waits for the genesis if it has to be fetched.  host_join opens the p2p; key NULL: DATA/peer.key. */
+int host_find_network(struct host *h, enum peering_program program, struct dsdn_error *error);
+int host_join(struct host *h, const struct dsdn_sign_key *key, struct dsdn_error *error);
+/* host_save_network writes dsdn.toml at the first start, once the log is open.  host_open_log calls it. */
+int host_save_network(struct host *h, struct dsdn_error *error);
+
+/* The genesis file; NULL: none was given. */
+const char *host_genesis(const struct host *h);
+/* 0: it has not joined. */
+uint16_t host_peer_port(const struct host *h);
 
 /* ---- status.c ---- */
 

@@ -7,6 +7,17 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* The peer network (p2p/peering.h).  NULL or 0: as in DATA/dsdn.toml, or else the default. */
+struct peering_options {
+    const char *join;      /* a ticket, the name of a network, or a peer */
+    const char *listen;    /* HOST:PORT */
+    const char *address;   /* HOST[:PORT] at which others reach it */
+    const char *network;   /* the name that the network must have */
+    uint32_t history_days; /* UINT32_MAX: all */
+    uint32_t serve_mbit, strangers_kib;
+    bool datacenter; /* a node's class */
+};
+
 struct host_options {
     const char *data;        /* data directory; created if its parent exists */
     const char *genesis;     /* file */
@@ -19,6 +30,7 @@ struct host_options {
     uint8_t pin_hash[32];
     uint64_t poll_ms;       /* between requests for Celestia's newest block */
     uint64_t keep_log_days; /* for a service that prunes; 0: keep everything; KEEP_LOG_UNSET: see keep_log.h */
+    struct peering_options peering;
     const char *log_format; /* "text" or "json" */
     bool verbose, quiet;
     /* Called once the daemon listens, with one line of JSON; may be NULL. */

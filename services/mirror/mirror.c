@@ -214,7 +214,6 @@ static int on_tick(void *self, struct dsdn_error *error)
 /* If the genesis file cannot be read, opening the log reports why. */
 static int find_catalogue(struct mirror *p, const struct dsdn_catalogue **catalogue, struct dsdn_error *error)
 {
-    const char **file = &p->host_options.genesis;
     struct dsdn_genesis genesis;
     *catalogue = catalogue_default();
     if (p->options->log) {
@@ -224,8 +223,9 @@ static int find_catalogue(struct mirror *p, const struct dsdn_catalogue **catalo
         feed_close(&p->feed);
         return rc;
     }
-    int rc = dsdn_typed_keep(file, DSDN_GENESIS_MAX, error); /* it is read twice, and may be a pipe */
-    if (rc || !*file || dsdn_genesis_load(&genesis, &dsdn_io_system, *file, NULL)) return rc;
+    int rc = dsdn_typed_keep(&p->host_options.genesis, DSDN_GENESIS_MAX, error); /* it is read twice, and may be a pipe */
+    if (!rc) rc = host_find_network(&p->host, PEERING_FOLLOWER, error);
+    if (rc || !host_genesis(&p->host) || dsdn_genesis_load(&genesis, &dsdn_io_system, host_genesis(&p->host), NULL)) return rc;
     *catalogue = catalogue_of_genesis(&genesis);
     memcpy(p->genesis, genesis.hash, 32);
     dsdn_genesis_free(&genesis);
@@ -251,8 +251,9 @@ static int on_open(void *self, struct dsdn_error *error)
     int unreadable = find_catalogue(p, &tables.catalogue, &no_log);
     int rc = dsdn_mirror_new(&tables, &p->mirror, error); /* a usage error comes first */
     if (!rc && unreadable) *error = no_log, rc = unreadable;
-    if (!rc && !o->log && !o->host.da)
+    if (!rc && !o->log && !o->host.da && !p->host.peering.joined)
         rc = dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node; or specify a log with --log");
+    if (!rc) rc = host_join(&p->host, NULL, error);
     if (!rc && !o->log) rc = host_open_log(&p->host, NULL, error);
     if (!rc) rc = host_open_jobs(&p->host, 2, error);
     if (!rc) rc = host_listen(&p->host, "--listen", o->listen, routes, false, error);

@@ -70,6 +70,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     struct dsdn_follow_status log;
     struct dsdn_node_view view = node_view(p);
     struct dsdn_roots roots;
+    enrol_step(p);
     dsdn_follow_status(p->host.follower.follow, &log);
     bool changed = dsdn_node_stale(p->node) || log.next != p->looked.next ||
                    log.settled != p->looked.settled || p->host.generation != p->looked.generation;
@@ -192,7 +193,12 @@ static int on_open(void *self, struct dsdn_error *error)
 {
     struct node_service *p = self;
     char id[65];
-    int rc = load_key(p->options, &p->key, error);
+    int rc = host_find_network(&p->host, PEERING_NODE, error);
+    if (!rc) rc = enrol_prepare(p, error);
+    if (!rc) rc = load_key(p->options, &p->key, error);
+    if (!rc) rc = host_join(&p->host, &p->key, error);
+    if (!p->resolved.listen) p->resolved.listen = p->host.p2p ? p->host.shared_listen : "127.0.0.1:45840";
+    if (!p->resolved.http) p->resolved.http = p->host.p2p ? p->host.shared_http : "127.0.0.1:45841";
     if (!rc) rc = host_open_log(&p->host, NULL, error);
     if (!rc && p->options->host.coordinator) post_limit(&p->host.post, &p->host.follower, p->options->post_budget);
     if (!rc) rc = host_open_jobs(&p->host, (uint32_t)p->options->threads, error);
@@ -229,6 +235,7 @@ static void on_close(void *self)
     dsdn_chunks_close(p->store);
     reach_close(&p->reach, &p->host.post.coordinators);
     relays_close(&p->relays);
+    enrol_close(&p->enrol);
     dsdn_sign_wipe(&p->key);
 }
 
@@ -236,8 +243,8 @@ static void on_close(void *self)
 static int resolve_options(struct node_service *p, struct dsdn_error *error)
 {
     static const char scheme[] = "celestia:";
-    struct host_options *o = &p->host_options;
-    *o = p->options->host;
+    struct host_options *o = &p->resolved.host;
+    o->peering.datacenter = p->resolved.datacenter;
     if (o->da) {
         const char *url = strncmp(o->da, scheme, sizeof scheme - 1) == 0 ? o->da + sizeof scheme - 1 : o->da;
         size_t len = strcspn(url, "?");
@@ -263,12 +270,15 @@ int node_run(const struct node_options *options, struct dsdn_error *error)
                                            .io = node_transfer_step,
                                            .health = node_health,
                                            .figures = node_figures};
+    if (options->mode ? strcmp(options->mode, "bootstrap") == 0 : peering_is_bootstrap(options->host.data)) return bootstrap_run(options, error);
+    if (options->mode && strcmp(options->mode, "storage-compute") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--mode must be storage-compute or bootstrap");
     struct node_service *p = calloc(1, sizeof *p);
     if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a node");
-    p->options = options;
+    p->resolved = *options;
+    p->options = &p->resolved;
     p->lacks = (struct dsdn_error)DSDN_ERROR_INIT;
     int rc = resolve_options(p, error);
-    if (!rc) rc = host_run(&service, &p->host, &p->host_options, error);
+    if (!rc) rc = host_run(&service, &p->host, &p->resolved.host, error);
     free(p->computer); /* the loop held on to its processes until it was closed */
     free(p);
     return rc;

@@ -10,8 +10,9 @@ enum { NODE_POST_BUDGET = 400 }; /* its half for any transaction covers the free
 
 struct node_options {
     struct host_options host; /* genesis NULL: DATA/genesis.json; coordinator NULL: transactions go to Celestia */
-    const char *listen;       /* HOST:PORT for chunks */
-    const char *http;         /* HOST:PORT for health */
+    const char *listen;       /* HOST:PORT for chunks; NULL: the peer port, or without one 127.0.0.1:45840 */
+    const char *http;         /* HOST:PORT for health; NULL: the peer port on loopback, or 127.0.0.1:45841 */
+    const char *mode;         /* "storage-compute" or "bootstrap"; NULL: the role in dsdn.toml, or the former */
     uint64_t quota_gb;        /* 0: the registered capacity */
     uint64_t threads;
     uint64_t post_budget;          /* units of forced inclusion a day (services/host/budget.h), if there is a coordinator */
@@ -22,7 +23,7 @@ struct node_options {
     const char *cgroup;            /* parent cgroup for Linux programs; may be NULL */
     uint64_t watches;              /* one in so many results of other nodes is re-executed; 0: none */
 
-    /* node_init */
+    /* node_init; a node that has joined also uses zone, label, capacity_gb and datacenter (enrol.h) */
     const char *genesis_hash; /* the expected hash of the genesis; may be NULL */
     const char *operator_key, *operator_id, *zone, *address, *label, *output;
     uint64_t capacity_gb, nonce;

@@ -5,6 +5,7 @@
 #define DSDN_SERVICES_NODE_PRIVATE_H
 
 #include "services/host/host.h"
+#include "services/node/enrol.h"
 #include "services/node/node.h"
 #include "services/node/reach.h"
 #include "services/node/relay.h"
@@ -54,7 +55,7 @@ struct upkeep {
 struct node_service {
     struct host host;
     const struct node_options *options;
-    struct host_options host_options; /* those of `options`, with the two paths below */
+    struct node_options resolved; /* what `options` points to: with the default addresses, and the two paths below */
     char da[600], genesis[4096];
 
     struct dsdn_sign_key key;
@@ -63,6 +64,7 @@ struct node_service {
     struct dsdn_door *door;
     struct dsdn_holdback holdback;
     struct dsdn_node *node;
+    struct enrol enrol;
     struct reach reach;
     struct relays relays;
     struct {
@@ -89,6 +91,9 @@ struct dsdn_node_view node_view(const struct node_service *p);
 struct dsdn_row_worker node_worker(const struct node_service *p);
 /* node_path writes DATA/name.  USAGE: it is too long. */
 int node_path(const struct node_options *o, const char *name, char out[4096], struct dsdn_error *error);
+
+/* bootstrap.c */
+int bootstrap_run(const struct node_options *o, struct dsdn_error *error);
 
 /* transfer.c: sockets for chunks, and what the node wants done. */
 int node_transfer_open(struct node_service *p, struct dsdn_error *error);

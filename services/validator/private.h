@@ -12,6 +12,7 @@
 struct validator {
     struct host host;
     const struct validator_options *options;
+    struct validator_options resolved; /* what `options` points to in validator_run: with the default addresses */
     struct dsdn_sign_key key;
     uint8_t genesis[32]; /* hash */
     struct dsdn_shelf *shelf;

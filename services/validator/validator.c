@@ -151,8 +151,8 @@ static int open_witness(struct validator *p, struct dsdn_error *error)
 {
     struct dsdn_genesis genesis;
     char path[4096];
-    if (!p->options->host.genesis) return open_log(p, error); /* reports what is missing */
-    int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, p->options->host.genesis, error);
+    if (!host_genesis(&p->host)) return open_log(p, error); /* reports what is missing */
+    int rc = dsdn_genesis_load(&genesis, &dsdn_io_system, host_genesis(&p->host), error);
     if (rc) return rc;
     if (mkdir(p->options->host.data, 0700) != 0 && errno != EEXIST)
         rc = dsdn_fail_errno(error, errno, "making the directory %s", p->options->host.data);
@@ -162,6 +162,7 @@ static int open_witness(struct validator *p, struct dsdn_error *error)
     dsdn_genesis_free(&genesis);
     if (!rc) rc = open_signer(p, error);
     if (!rc) rc = home_check(p->options, error);
+    if (!rc) rc = host_join(&p->host, &p->key, error);
     if (!rc) rc = open_log(p, error);
     struct dsdn_witness_options witness = {.catalogue = &dsdn_catalogue,
                                            .genesis = p->genesis,
@@ -193,7 +194,10 @@ static int on_open(void *self, struct dsdn_error *error)
     char id[65];
     relay_open(&p->relay, p->genesis, &p->host.post.coordinators, p->options->relay_budget);
     int rc = open_key(p, error);
+    if (!rc) rc = host_find_network(&p->host, PEERING_VALIDATOR, error);
     if (!rc) rc = open_witness(p, error);
+    if (!p->resolved.listen) p->resolved.listen = p->host.p2p ? p->host.shared_listen : "127.0.0.1:45860";
+    if (!p->resolved.http) p->resolved.http = p->host.p2p ? p->host.shared_http : "127.0.0.1:45861";
     if (!rc) rc = open_sockets(p, error);
     if (rc) return rc;
     dsdn_hex_encode(p->key.public_key, 32, id);
@@ -232,7 +236,8 @@ int validator_run(const struct validator_options *options, struct dsdn_error *er
 {
     struct validator *p = calloc(1, sizeof *p);
     if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a validator");
-    p->options = options;
+    p->resolved = *options;
+    p->options = &p->resolved;
     int rc = host_run(&service, &p->host, &options->host, error);
     dsdn_shelf_close(p->shelf); /* the log used it until it was closed */
     free(p);

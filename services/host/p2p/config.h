@@ -8,7 +8,7 @@
 
 #include "adapters/p2p/ticket.h"
 
-enum { CONFIG_MAX = 64 << 10, CONFIG_PATH_CAP = 4096 };
+enum { CONFIG_MAX = 64 << 10, CONFIG_PATH_CAP = 4096, CONFIG_DAYS_MAX = 36500, CONFIG_RATE_MAX = 1000000 };
 
 enum config_file { CONFIG_SETTINGS = 1, CONFIG_ADDED = 2, CONFIG_NETWORK = 4 };
 
@@ -44,11 +44,15 @@ int config_load(const char *path, enum config_file file, struct config *c, struc
 int config_save(const char *path, enum config_file file, const struct config *c, struct dsdn_error *error);
 void config_free(struct config *c);
 
+/* config_set replaces one of its strings by a copy, unless `text` is NULL.  False: no memory. */
+bool config_set(char **field, const char *text);
 /* config_list_add copies the item, unless the list has it.  False: no memory. */
 bool config_list_add(struct config_list *list, const char *item);
 /* config_path writes DIR/name.  USAGE: it is too long. */
 int config_path(const char *dir, const char *name, char out[CONFIG_PATH_CAP], struct dsdn_error *error);
 
+/* config_peer_valid accepts [KEY@]HOST[:PORT]. */
+bool config_peer_valid(const char *text);
 /* config_add adds a static peer, [KEY@]HOST[:PORT], or a DNS seed, NAME[:PORT], to DIR/peers.toml, for the next start.  Adding an
  * entry twice is fine, and so are concurrent calls.  USAGE: it is malformed. */
 int config_add(const char *dir, bool is_seed, const char *entry, struct dsdn_error *error);

@@ -1,0 +1,68 @@
+#include "services/host/p2p/toml.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <toml++/toml.h>
+
+namespace {
+
+struct Visitor {
+    bool (*visit)(void *self, const toml_item *item);
+    void *self;
+};
+
+std::string terminated(std::string_view view)
+{
+    std::string text(view);
+    std::replace(text.begin(), text.end(), '\0', '\1');
+    return text;
+}
+
+toml_place place_of(const toml::source_region &source)
+{
+    return {source.begin.line, source.begin.column};
+}
+
+toml_type type_of(const toml::node &node)
+{
+    switch (node.type()) {
+    case toml::node_type::table: return TOML_IS_TABLE;
+    case toml::node_type::array: return TOML_IS_ARRAY;
+    case toml::node_type::string: return TOML_IS_STRING;
+    case toml::node_type::integer: return TOML_IS_INTEGER;
+    default: return TOML_IS_OTHER;
+    }
+}
+
+bool visit_node(const Visitor &v, const char *table, const toml::key &key, const toml::node &node, bool is_element)
+{
+    const std::string name = terminated(key.str()), string = node.is_string() ? terminated(node.as_string()->get()) : "";
+    const int64_t integer = node.is_integer() ? node.as_integer()->get() : 0;
+    const toml_item item = {table, name.c_str(), is_element, type_of(node), string.c_str(), integer, place_of(key.source()), place_of(node.source())};
+    if (!v.visit(v.self, &item)) return false;
+    if (!table && node.is_table())
+        for (const auto &[inner_key, inner] : *node.as_table())
+            if (!visit_node(v, name.c_str(), inner_key, inner, false)) return false;
+    if (table && !is_element && node.is_array())
+        for (const toml::node &element : *node.as_array())
+            if (!visit_node(v, table, key, element, true)) return false;
+    return true;
+}
+
+} // namespace
+
+bool toml_read(const char *text, size_t len, bool (*visit)(void *self, const toml_item *item), void *self, toml_failure *failure)
+{
+    try {
+        const toml::table root = toml::parse(std::string_view(text, len));
+        for (const auto &[key, node] : root)
+            if (!visit_node({visit, self}, nullptr, key, node, false)) break;
+        return true;
+    } catch (const toml::parse_error &error) {
+        failure->place = place_of(error.source());
+        (void)std::snprintf(failure->message, sizeof failure->message, "%s", error.what());
+    } catch (const std::bad_alloc &) {
+        *failure = {};
+    }
+    return false;
+}

@@ -1,0 +1,47 @@
+/* bootstrap.c: the bootstrap role: it introduces peers to each other, and has no log, store or stake. */
+#include "services/node/private.h"
+
+#include <stdlib.h>
+
+struct bootstrap {
+    struct host host;
+    const char *http; /* NULL: the peer port, on loopback */
+};
+
+static int on_open(void *self, struct dsdn_error *error)
+{
+    static const struct dsdn_route routes[] = {HOST_ROUTES, {.method = NULL}};
+    struct bootstrap *b = self;
+    struct host *h = &b->host;
+    char id[65];
+    int rc = host_find_network(h, PEERING_BOOTSTRAP, error);
+    if (!rc) rc = host_join(h, NULL, error);
+    if (!rc) rc = host_listen(h, "--http", b->http ? b->http : h->shared_http, routes, false, error);
+    if (!rc) rc = host_save_network(h, error);
+    if (rc) return rc;
+    if (dsdn_zero32(h->peering.config.genesis))
+        dsdn_line(&h->lines, DSDN_WARN, "bootstrap",
+                  "there is no network file %s.toml, so peers of any network are accepted; pass --genesis or --join to name one",
+                  h->peering.config.network_id);
+    h->has_state = true;
+    dsdn_hex_encode(h->p2p->options.key->public_key, 32, id);
+    host_announce(h, "\"bootstrap\":\"%s\",\"port\":%u,\"http\":%u", id, host_peer_port(h), dsdn_server_port(h->server));
+    return DSDN_OK;
+}
+
+int bootstrap_run(const struct node_options *o, struct dsdn_error *error)
+{
+    static const struct service service = {.name = "bootstrap", .ready_help = "1 when the bootstrap node accepts peers", .open = on_open};
+    struct host_options options = o->host;
+    if (o->listen && options.peering.listen)
+        return dsdn_fail(error, DSDN_E_USAGE, "a bootstrap node has only one port: pass --listen or --peers, not both");
+    if (!options.peering.network && !options.peering.join && !options.genesis && !peering_has_settings(options.data))
+        return dsdn_fail(error, DSDN_E_USAGE, "a bootstrap node needs --network, --join or --genesis");
+    if (o->listen) options.peering.listen = o->listen;
+    struct bootstrap *b = calloc(1, sizeof *b);
+    if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bootstrap node");
+    b->http = o->http;
+    int rc = host_run(&service, &b->host, &options, error);
+    free(b);
+    return rc;
+}

@@ -1,0 +1,253 @@
+#include "services/node/private.h"
+
+#include "log/key_file.h"
+#include "log/typed.h"
+#include "roles/dsdn.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+enum { STEP_MS = 250, AGAIN_MS = 5000, SIGNED_MS = 600000, CAPACITY_MAX_GB = 1 << 24 };
+
+/* ---- the first start ---- */
+
+static bool exists(const struct node_service *p, const char *name)
+{
+    char path[4096];
+    return !node_path(p->options, name, path, NULL) && access(path, F_OK) == 0;
+}
+
+/* Where there is a log, a missing key or store is a lost file or disk, which must not be replaced silently. */
+static int make_key_and_store(struct node_service *p, struct dsdn_error *error)
+{
+    char path[4096];
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (exists(p, "log") || !p->host.peering.is_first) return DSDN_OK;
+    int rc = node_path(p->options, "key", path, error);
+    if (!rc) rc = exists(p, "key") ? dsdn_key_file_load(path, &p->key, error) : dsdn_key_file_make(path, &p->key, error);
+    if (!rc) rc = node_path(p->options, "chunks", path, error);
+    if (rc) return rc;
+    rc = dsdn_chunks_create(path, &(struct dsdn_chunks_options){.node = p->key.public_key, .genesis = p->host.peering.config.genesis}, &why);
+    if (rc == DSDN_E_EXISTS) return DSDN_OK;
+    if (rc && error) *error = why;
+    return rc;
+}
+
+static int half_of_the_disk(const char *dir, uint32_t *capacity_gb, struct dsdn_error *error)
+{
+    struct statvfs disk;
+    if (statvfs(dir, &disk) != 0) return dsdn_fail_errno(error, errno, "reading the free space of %s", dir);
+    uint64_t half_gb = (uint64_t)disk.f_bavail * disk.f_frsize >> 31;
+    *capacity_gb = half_gb < 1 ? 1 : half_gb > CAPACITY_MAX_GB ? CAPACITY_MAX_GB : (uint32_t)half_gb;
+    return DSDN_OK;
+}
+
+int enrol_prepare(struct node_service *p, struct dsdn_error *error)
+{
+    const struct node_options *o = p->options;
+    struct config *c = &p->host.peering.config;
+    const char *unused = o->zone ? "zone" : o->label ? "label" : o->capacity_gb ? "capacity" : o->datacenter ? "datacenter" : NULL;
+    if (!p->host.peering.joined && unused) dsdn_line(&p->host.lines, DSDN_WARN, "node", "--%s has no effect without --join", unused);
+    if (!p->host.peering.joined) return DSDN_OK;
+    if (!config_set(&c->zone, o->zone) || !config_set(&c->label, o->label)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    if (o->capacity_gb) c->capacity_gb = (uint32_t)o->capacity_gb;
+    int rc = c->capacity_gb ? DSDN_OK : half_of_the_disk(o->host.data, &c->capacity_gb, error);
+    p->enrol.capacity_gb = o->quota_gb && o->quota_gb < c->capacity_gb ? o->quota_gb : c->capacity_gb;
+    return rc ? rc : make_key_and_store(p, error);
+}
+
+/* ---- the address and the zone ---- */
+
+void enrol_zone(const struct ip_port *a, char out[32])
+{
+    if (ip_is_v4(a))
+        (void)snprintf(out, 32, "net-%u-%u", a->ip[12], a->ip[13]);
+    else
+        (void)snprintf(out, 32, "net-%x-%x", a->ip[0] << 8 | a->ip[1], a->ip[2] << 8 | a->ip[3]);
+}
+
+/* The IP address that most of the dialled peers see.  Anybody can connect to us, so the others have no say. */
+static bool observed_address(const struct swarm *s, struct ip_port *best)
+{
+    uint32_t best_votes = 0;
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(s, peer));) {
+        uint32_t votes = 0;
+        if (ip_scope(&peer->hello.seen) == IP_INVALID) continue;
+        for (const struct swarm_peer *other = NULL; peer->outbound && (other = swarm_next(s, other));)
+            votes += other->outbound && memcmp(other->hello.seen.ip, peer->hello.seen.ip, 16) == 0;
+        if (votes > best_votes) *best = peer->hello.seen, best_votes = votes;
+    }
+    return best_votes;
+}
+
+/* --address is that of the peer port.  Its port is the chunks' too, unless --listen has another. */
+static void find_address(struct node_service *p)
+{
+    const struct config *c = &p->host.peering.config;
+    struct enrol *e = &p->enrol;
+    struct ip_port ip;
+    char text[IP_TEXT_CAP], zone[32] = "";
+    bool is_literal = c->address && ip_parse(c->address, 0, &ip);
+    bool has_ip = is_literal || observed_address(p->host.p2p->swarm, &ip);
+    bool keeps_port = c->address && p->port == host_peer_port(&p->host) && (is_literal ? ip.port != 0 : strchr(c->address, ':') != NULL);
+    if (has_ip) enrol_zone(&ip, zone);
+    if (c->zone || has_ip) (void)snprintf(e->zone, sizeof e->zone, "%s", c->zone ? c->zone : zone);
+    if (!keeps_port) ip.port = p->port;
+    if (c->address && !is_literal)
+        (void)(keeps_port ? snprintf(e->address, sizeof e->address, "%s", c->address)
+                          : snprintf(e->address, sizeof e->address, "%.*s:%u", (int)strcspn(c->address, ":"), c->address, p->port));
+    else if (has_ip)
+        (void)snprintf(e->address, sizeof e->address, "%s", ip_format(&ip, text));
+}
+
+bool enrol_registration(const struct node_service *p, struct dsdn_registration *out)
+{
+    const struct enrol *e = &p->enrol;
+    *out = (struct dsdn_registration){.node = &p->key,
+                                      .zone = e->zone,
+                                      .address = e->address,
+                                      .label = p->host.peering.config.label,
+                                      .capacity_gb = e->capacity_gb,
+                                      .datacenter = p->host.p2p->options.class_ == CLASS_DATACENTER};
+    return *e->address && *e->zone;
+}
+
+/* ---- registering on a development network ---- */
+
+static bool is_own_operator(const struct node_service *p)
+{
+    return p->host.follower.genesis.event.chain_profile == DSDN_PROFILE_DEVNET;
+}
+
+static int sign_registration(struct node_service *p, const struct dsdn_registration *r, uint64_t nonce, struct dsdn_error *error)
+{
+    struct dsdn_draft draft = {.catalogue = &dsdn_catalogue, .nonce = nonce};
+    struct dsdn_view bundle;
+    struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
+    if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a transaction");
+    memcpy(draft.genesis, p->host.follower.genesis.hash, 32);
+    memcpy(draft.author, p->key.public_key, 32);
+    p->enrol.bundle.len = 0;
+    int rc = dsdn_registration_write(r, dsdn_head(host_state(&p->host))->version, clock_time(), &draft, error);
+    if (!rc) rc = dsdn_draft_seal(&draft, &p->key, builder, &bundle, error);
+    if (!rc) rc = dsdn_buffer_add(&p->enrol.bundle, bundle.bytes, bundle.len, error);
+    dsdn_batch_builder_free(builder);
+    dsdn_draft_free(&draft);
+    return rc;
+}
+
+/* A rejected registration uses up its nonce.  The next one waits, so that a network that refuses this node is not flooded. */
+static void register_itself(struct node_service *p, uint64_t now)
+{
+    struct enrol *e = &p->enrol;
+    struct dsdn_registration r;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    const struct dsdn_state *s = host_state(&p->host);
+    uint32_t row = dsdn_sys_nonce_find(s, p->key.public_key);
+    uint64_t nonce = row == DSDN_NO_ROW ? 1 : dsdn_sys_nonce_at(s, row)->highest + 1;
+    if (!enrol_registration(p, &r)) return;
+    e->due_ms = now + AGAIN_MS;
+    if (e->bundle.len && nonce != e->nonce && now - e->signed_ms < SIGNED_MS) {
+        dsdn_trouble_on(&p->host.lines, &e->trouble, "node", "the network rejected this node's registration; it is repeated every ten minutes",
+                        "`dsdn-replay why` on the log in --data shows the reason");
+        return;
+    }
+    if (!e->bundle.len || nonce != e->nonce) {
+        e->nonce = nonce;
+        e->signed_ms = now;
+        if (sign_registration(p, &r, nonce, &why)) dsdn_trouble_on(&p->host.lines, &e->trouble, "node", why.message, "correct it in dsdn.toml");
+    }
+    if (e->bundle.len) post_say(&p->host.post, (struct dsdn_view){e->bundle.bytes, e->bundle.len}, false, now);
+}
+
+/* ---- the three lines ---- */
+
+static void report_line(const struct node_service *p, const char *subject, char *text)
+{
+    const struct dsdn_lines *lines = &p->host.lines;
+    text[dsdn_shown(text, strlen(text))] = 0;
+    if (lines->json || lines->journal)
+        dsdn_line(lines, DSDN_INFO, subject, "%s", text);
+    else if (lines->most >= DSDN_INFO)
+        (void)dprintf(lines->fd, "%-9s %s\n", subject, text);
+}
+
+static void report_network(const struct node_service *p)
+{
+    char text[512], genesis[9];
+    uint32_t peers = swarm_count(p->host.p2p->swarm);
+    dsdn_hex_encode(p->host.follower.genesis.hash, 4, genesis);
+    (void)snprintf(text, sizeof text, "%s (genesis %s), %u peer%s, address %s", p->host.peering.config.network_id, genesis, peers,
+                   peers == 1 ? "" : "s", *p->enrol.address ? p->enrol.address : "not known yet");
+    report_line(p, "network", text);
+}
+
+static void report_state(const struct node_service *p)
+{
+    struct dsdn_follow_status log;
+    char text[256];
+    dsdn_follow_status(p->host.follower.follow, &log);
+    unsigned long long verified = log.next - log.first;
+    if (log.first)
+        (void)snprintf(text, sizeof text, "checkpoint of batch %llu; %llu batch%s after it verified", (unsigned long long)log.first - 1,
+                       verified, verified == 1 ? "" : "es");
+    else
+        (void)snprintf(text, sizeof text, "%llu batch%s verified from the genesis", verified, verified == 1 ? "" : "es");
+    report_line(p, "state", text);
+}
+
+static void report_node(const struct node_service *p, const struct dsdn_row_node *row)
+{
+    const struct enrol *e = &p->enrol;
+    char text[1024], id[9];
+    dsdn_hex_encode(p->key.public_key, 4, id);
+    if (row)
+        (void)snprintf(text, sizeof text, "%s, %llu GiB; registered at %.*s", id, (unsigned long long)row->capacity_gb, (int)row->address_len,
+                       (const char *)row->address);
+    else
+        (void)snprintf(text, sizeof text, "%s, zone %s, %llu GiB; %s", id, *e->zone ? e->zone : "not known yet", (unsigned long long)e->capacity_gb,
+                       is_own_operator(p) ? "registering itself, because this is a development network"
+                                          : "not registered yet. Its operator registers it with `dsdn node register`");
+    report_line(p, "node", text);
+}
+
+static void warn_of_changes(const struct node_service *p, const struct dsdn_row_node *row)
+{
+    const struct node_options *o = p->options;
+    const struct dsdn_row_zone *zone = dsdn_zone_at(host_state(&p->host), row->zone);
+    bool zone_differs = o->zone && strncmp(o->zone, (const char *)zone->name, sizeof zone->name) != 0;
+    if (zone_differs || (o->capacity_gb && p->enrol.capacity_gb != row->capacity_gb))
+        dsdn_line(&p->host.lines, DSDN_WARN, "node", "--%s differs from this node's registration, which stays as it is (see `dsdn node update`)",
+                  zone_differs ? "zone" : "capacity");
+}
+
+void enrol_step(struct node_service *p)
+{
+    struct enrol *e = &p->enrol;
+    uint64_t now = clock_ticks();
+    if (!p->host.p2p || now < e->due_ms) return;
+    const struct dsdn_state *s = host_state(&p->host);
+    uint32_t at = dsdn_node_find(s, p->key.public_key);
+    const struct dsdn_row_node *row = at == DSDN_NO_ROW ? NULL : dsdn_node_at(s, at);
+    e->due_ms = now + STEP_MS;
+    if (!row || !e->reported) find_address(p);
+    if (!e->reported && (*e->address || swarm_count(p->host.p2p->swarm))) {
+        e->reported = true;
+        report_network(p);
+        report_state(p);
+        report_node(p, row);
+        if (row) warn_of_changes(p, row);
+    }
+    if (!row && is_own_operator(p)) register_itself(p, now);
+    if (!row || !e->bundle.len) return;
+    dsdn_trouble_off(&p->host.lines, &e->trouble, "node");
+    dsdn_buffer_free(&e->bundle);
+    report_node(p, row);
+}
+
+void enrol_close(struct enrol *e)
+{
+    dsdn_buffer_free(&e->bundle);
+}
