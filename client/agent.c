@@ -153,6 +153,7 @@ static bool on_catching_up(void *self)
     if (now - a->progress_ms > STALLED_MS) client_log_copy_caught_up(&a->copy);
     client_log_copy_leave(&a->copy);
     (void)coordinators_turn(&a->coordinators, 0, now, NULL);
+    if (a->peers.p2p) (void)p2p_turn(a->peers.p2p, 0);
     (void)client_log_copy_enter(&a->copy, true);
     client_outage_turn(a);
     return a->use == AGENT_READS && client_outage_may_read(a, now - a->progress_ms);
@@ -184,8 +185,11 @@ static int open_follower(struct dsdn *a, const char *genesis, struct dsdn_error 
     for (int i = 0; i < LOG_COPIES && rc == DSDN_E_LOCKED; i++) {
         rc = client_log_copy_claim(&a->copy, o->home, i, error);
         if (!rc) client_log_copy_refresh(&a->copy, hash, is_cancelled, a);
+        if (!rc) rc = client_peers_open(&a->peers, &follower, error);
         if (!rc) rc = follower_open(&a->follower, &follower, error);
+        if (!rc) rc = peering_save(&a->peers.peering, 0, error);
         if (rc) follower_close(&a->follower);
+        if (rc) client_peers_close(&a->peers);
         if (rc) client_log_copy_release(&a->copy);
     }
     return rc;
@@ -197,6 +201,7 @@ static int connect_follower(struct dsdn *a, struct dsdn_error *error)
     char genesis[AGENT_PATH_LEN];
     const char *own = a->options.genesis_file;
     int rc = client_path(a->options.home, "genesis.json", genesis, error);
+    if (!rc) rc = client_peers_find_genesis(&a->peers, &a->options, error);
     if (rc) return rc;
     a->writes_seen = peek_counter(a);
     for (bool told = false; (rc = open_follower(a, own ? own : genesis, error)) == DSDN_E_LOCKED; told = true) {
@@ -205,7 +210,8 @@ static int connect_follower(struct dsdn *a, struct dsdn_error *error)
         clock_sleep(BEAT_MS);
     }
     if (rc) return rc;
-    if (!a->coordinators.discovery.path[0]) coordinators_discover(&a->coordinators, a->options.home, a->follower.genesis.hash);
+    if (a->coordinators.configured_cnt && !a->coordinators.discovery.path[0])
+        coordinators_discover(&a->coordinators, a->options.home, a->follower.genesis.hash);
     if (a->follower.da->token_exposed) agent_warn(a, "dsdn: warning: " DSDN_DA_TOKEN_EXPOSED, a->follower.da->name);
     client_outage_open(a);
     return DSDN_OK;
@@ -216,6 +222,7 @@ void agent_disconnect(struct dsdn *a)
     if (a->follower.follow) (void)client_log_copy_enter(&a->copy, true);
     client_outage_close(a);
     follower_close(&a->follower);
+    client_peers_close(&a->peers);
     client_log_copy_release(&a->copy);
     a->outage = (struct outage){.certificates = NULL};
     a->progress = 0;
@@ -284,9 +291,10 @@ static uint32_t turn_transfers(struct dsdn *a, uint32_t wait_ms)
 {
     struct dsdn_carry_in in;
     if (!a->transfers.client) {
-        clock_sleep(wait_ms);
+        client_peers_sleep(&a->peers, wait_ms);
         return wait_ms;
     }
+    if (a->peers.p2p && p2p_turn(a->peers.p2p, 0)) wait_ms = 0;
     uint64_t now = clock_ticks(), due = dsdn_client_due(a->transfers.client);
     if (due < now + wait_ms) wait_ms = due > now ? (uint32_t)(due - now) : 0;
     dsdn_carry_wait(a->transfers.carrier, wait_ms);

@@ -6,6 +6,7 @@
 #include "client/dsdn.h"
 #include "client/log_copy.h"
 #include "client/outage.h"
+#include "client/peers.h"
 #include "net/clock.h"
 #include "services/host/follower.h"
 #include "services/host/tracker.h"
@@ -13,7 +14,7 @@
 #include "sinks/transfer/exchange.h"
 #include "views/report.h"
 
-enum { AGENT_PATH_LEN = 4096, AGENT_STRINGS = 10 };
+enum { AGENT_PATH_LEN = 4096, AGENT_STRINGS = 11 };
 
 /* Calls that write wait for each other, also across processes, because each transaction needs the next nonce of one key. */
 enum agent_use { AGENT_READS, AGENT_WRITES };
@@ -31,7 +32,8 @@ struct dsdn {
     report_words *words;
     uint64_t timeout_ms;
     struct dsdn_sign_key key;
-    struct coordinators coordinators;
+    struct coordinators coordinators; /* may be empty in a home that has joined a peer network */
+    struct client_peers peers;
 
     struct follower follower;
     struct log_copy copy; /* the follower's directory */

@@ -71,6 +71,10 @@ struct dsdn_options {
     /* Base units per gas; default: the network's minimum when a transaction is signed.  A transaction never pays more than its
      * gas at this price.  A higher price is served first when batches are full. */
     uint64_t gas_price;
+
+    /* Joins a peer network: a ticket, the name of a network, or a peer as HOST[:PORT].  The client then needs no genesis, coordinator
+     * or Celestia node.  The first call that uses the network saves it in HOME/dsdn.toml, as `dsdn init --join` does. */
+    const char *join;
 };
 
 /* dsdn_open copies the options and loads the key.  It does not use the network.  *client is NULL after a failure. */

@@ -109,6 +109,7 @@ static int copy_strings(struct dsdn *a, const char *settings, struct dsdn_error 
                                 {&o->key_file, NULL},
                                 {&o->genesis_file, NULL},
                                 {&o->trusted_state, NULL},
+                                {&o->join, NULL},
                                 {&o->coordinator, "DSDN_COORDINATOR_URL"},
                                 {&o->da, "DSDN_DA"},
                                 {&o->token_file, "DSDN_TOKEN_FILE"},
@@ -136,7 +137,8 @@ static int take_options(struct dsdn *a, const struct dsdn_options *options, stru
     if (!o->coordinator) rc = read_settings(o->home, &settings, error);
     if (!rc) rc = copy_strings(a, settings, error);
     free(settings);
-    if (!rc && ((!o->da && !o->public_da) || !o->coordinator))
+    if (!rc) rc = client_peers_resolve(&a->peers, o, error);
+    if (!rc && !a->peers.peering.joined && ((!o->da && !o->public_da) || !o->coordinator))
         rc = dsdn_fail(error, DSDN_E_USAGE, "no network is configured; run `dsdn init`");
     return rc;
 }
@@ -159,7 +161,7 @@ int dsdn_open(const struct dsdn_options *options, struct dsdn **client, struct d
         return rc;
     }
     a->words = a->options.translate;
-    a->da.whom = TR(a, "the DA node");
+    a->da.whom = a->options.da || a->options.public_da ? TR(a, "the DA node") : TR(a, "the peer network");
     a->coordinator.whom = TR(a, "the coordinator");
     dsdn_set_timeout(a, a->options.timeout_s);
     agent_open_tracker(a);
@@ -173,6 +175,7 @@ void dsdn_close(struct dsdn *client)
     while (client->depth) (void)agent_end(client, DSDN_OK);
     agent_disconnect(client);
     coordinators_close(&client->coordinators);
+    peering_free(&client->peers.peering);
     dsdn_sign_wipe(&client->key);
     for (int i = 0; i < AGENT_STRINGS; i++) free(client->strings[i]);
     free(client);

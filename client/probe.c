@@ -81,6 +81,7 @@ int client_probe_nodes(const struct dsdn *a, struct probe *probes, uint32_t cnt,
             busy |= r->probe || next < cnt;
         }
         if (busy) clock_sleep(POLL_MS);
+        if (a->peers.p2p) (void)p2p_turn(a->peers.p2p, 0);
     }
     for (struct running *r = slots; r < slots + AT_ONCE; r++)
         if (r->probe) end(r);
@@ -140,7 +141,7 @@ void client_probe_last_contacts(struct dsdn *a, struct probe *probes, uint32_t c
     struct dsdn_http_call *calls[DSDN_HTTP_CONNECTIONS];
     struct probe *asked[DSDN_HTTP_CONNECTIONS];
     uint32_t asked_cnt = 0;
-    for (uint32_t i = 0; i < cnt && asked_cnt < DSDN_HTTP_CONNECTIONS; i++) {
+    for (uint32_t i = 0; c->cnt && i < cnt && asked_cnt < DSDN_HTTP_CONNECTIONS; i++) {
         calls[asked_cnt] = probes[i].result == PROBE_UNREACHABLE ? request_about(c, c->preferred, "/node/", probes[i].node, "/health", CONTACT_MS) : NULL;
         if (calls[asked_cnt]) asked[asked_cnt++] = &probes[i];
     }

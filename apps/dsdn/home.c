@@ -5,6 +5,7 @@
 #include "services/host/follower.h"
 #include "services/host/offer.h"
 #include "log/key_file.h"
+#include "log/typed.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -115,6 +116,7 @@ struct init {
     struct dsdn_buffer genesis_text;
     char token_file[2 * PATH_LEN];
     bool local_da;
+    struct client_peers peers;
 };
 
 /* Later commands run in other directories, also from a timer.  A symbolic link is kept: it may be pointed at a new token. */
@@ -195,10 +197,10 @@ static void choose_da(struct init *i)
 }
 
 /* Checks the options for trust; with --trusted-state the log is made now, so the file is not needed later. */
-static int start_log(const struct options *o, const char *genesis, struct dsdn_error *error)
+static int start_log(const struct options *o, const char *genesis, struct client_peers *peers, struct dsdn_error *error)
 {
     char dir[PATH_LEN];
-    struct follower follower;
+    struct follower follower = {.da = NULL};
     struct follower_options options = {.dir = dir, .genesis = genesis};
     struct dsdn_options client;
     struct session session;
@@ -206,8 +208,10 @@ static int start_log(const struct options *o, const char *genesis, struct dsdn_e
     if (!rc) rc = client_path(client.home, "follow", dir, error);
     if (!rc) rc = client_follower_options(&client, &options, error);
     if (rc || !o->trusted_state) return rc;
-    rc = follower_open(&follower, &options, error);
+    rc = client_peers_open(peers, &options, error);
+    if (!rc) rc = follower_open(&follower, &options, error);
     follower_close(&follower);
+    client_peers_close(peers);
     return rc;
 }
 
@@ -239,22 +243,82 @@ static void discover_peers(struct init *i)
 static int remember(struct init *i, struct dsdn_error *error)
 {
     const struct options *o = &i->o;
-    char settings[PATH_LEN], genesis[PATH_LEN], hex[65];
-    if (!options_home(o, "network", settings, sizeof settings) || !options_home(o, "genesis.json", genesis, sizeof genesis))
+    char settings[PATH_LEN], genesis[PATH_LEN], joined[PATH_LEN], hex[65];
+    if (!options_home(o, "dsdn.toml", joined, sizeof joined) || !options_home(o, "network", settings, sizeof settings) ||
+        !options_home(o, "genesis.json", genesis, sizeof genesis))
         return too_long(error);
     choose_da(i);
     int rc = options_make_home(o, error);
     if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, genesis, i->genesis_text.bytes, i->genesis_text.len, error);
-    if (!rc) rc = start_log(o, genesis, error);
+    if (!rc) rc = start_log(o, genesis, &i->peers, error);
     if (!rc) rc = make_key(o, hex, error);
     if (!rc) rc = write_settings(o, settings, error);
     if (rc) return rc;
+    (void)unlink(joined); /* of an earlier --join */
     discover_peers(i);
     tell_trust(i);
     if (o->token_file && access(o->token_file, R_OK) != 0)
         tell_line(spoken("warning: the token file %s cannot be read; other commands fail until it can"), o->token_file);
     printf("%s\n", hex);
     return DSDN_OK;
+}
+
+static int pin_genesis(const char *hex, uint8_t pinned[32], struct dsdn_error *error)
+{
+    uint8_t hash[32];
+    int rc = dsdn_typed_hex("--genesis-hash", hex, strlen(hex), hash, 32, error);
+    if (!rc && !dsdn_zero32(pinned) && !dsdn_equal32(pinned, hash))
+        rc = dsdn_fail(error, DSDN_E_WRONG_GENESIS, "--genesis-hash is not that of the network to join");
+    if (!rc) memcpy(pinned, hash, 32);
+    return rc;
+}
+
+static int check_join(struct init *i, struct dsdn_error *error)
+{
+    const struct options *o = &i->o;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (o->genesis && offer_is_url(o->genesis)) return dsdn_fail(error, DSDN_E_USAGE, "with --join, --genesis must be a file");
+    if (o->da && dsdn_primary_check_url(o->da, &why)) return dsdn_fail(error, why.code, "--da: %s", why.message);
+    int rc = o->coordinator ? coordinators_parse(&i->coordinators, o->coordinator, error) : DSDN_OK;
+    if (!rc) rc = dsdn_typed_keep(&i->o.genesis, DSDN_GENESIS_MAX, error);
+    return rc ? rc : make_token_path_absolute(i, error);
+}
+
+static void tell_network(const struct peering *g)
+{
+    char hash[65];
+    dsdn_hex_encode(g->config.genesis, 32, hash);
+    tell_line(spoken("network: %s"), g->config.network_id);
+    tell_line(spoken("genesis hash: %s"), hash);
+    if (g->is_unverified)
+        tell_line("%s", spoken("this genesis came from a peer and is unverified: compare its hash with the published one, or pin it with --genesis-hash"));
+}
+
+/* With --force, a newer ticket replaces the trusted header. */
+static int join(struct init *i, const char *settings, struct dsdn_error *error)
+{
+    const struct options *o = &i->o;
+    struct peering *g = &i->peers.peering;
+    struct dsdn_options client;
+    struct session session;
+    char hex[65];
+    int rc = check_join(i, error);
+    if (!rc) rc = session_options(&session, o, &client, error);
+    client.join = o->join;
+    client.genesis_file = o->genesis;
+    if (!rc) rc = client_peers_resolve(&i->peers, &client, error);
+    if (!rc && o->genesis_hash) rc = pin_genesis(o->genesis_hash, g->config.genesis, error);
+    if (!rc) rc = client_peers_find_genesis(&i->peers, &client, error);
+    if (!rc && o->genesis) rc = client_peers_find_genesis(&i->peers, &(struct dsdn_options){.genesis_file = NULL}, error); /* the home's is the same */
+    if (!rc) rc = start_log(o, g->genesis_file, &i->peers, error);
+    if (!rc) rc = make_key(o, hex, error);
+    g->is_first |= !rc;
+    if (!rc) rc = peering_save(g, 0, error);
+    if (!rc) rc = write_settings(o, settings, error);
+    if (!rc) tell_network(g);
+    if (!rc) printf("%s\n", hex);
+    peering_free(g);
+    return rc;
 }
 
 int command_init(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -264,11 +328,12 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     char dir[PATH_LEN], settings[PATH_LEN];
     *o = *(const struct options *)options;
     if (arguments->cnt) o->coordinator = arguments->items[0];
-    if (!o->coordinator)
-        return dsdn_fail(error, DSDN_E_USAGE, "init needs the URL of a coordinator: dsdn init https://HOST");
+    if (!o->coordinator && !o->join)
+        return dsdn_fail(error, DSDN_E_USAGE, "init needs the URL of a coordinator: dsdn init https://HOST; or a ticket: dsdn init --join TICKET");
     if (!options_home(o, "", dir, sizeof dir) || !options_home(o, "network", settings, sizeof settings)) return too_long(error);
     if (!o->force && access(settings, F_OK) == 0)
         return dsdn_fail(error, DSDN_E_EXISTS, "%s is already set up for a network; --force changes its settings and keeps the key", dir);
+    if (o->join) return join(&i, settings, error);
     int rc = check_urls(&i, arguments->cnt > 0, error);
     if (!rc) rc = make_token_path_absolute(&i, error);
     if (!rc) rc = get_genesis(&i, error);

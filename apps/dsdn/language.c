@@ -41,9 +41,13 @@ static const struct {
     {"warning: these nodes were passed over and have no spare copy: %s.  Run the command again to retry",
      "peringatan: node berikut dilewati dan tidak punya salinan cadangan: %s.  Ulangi perintah ini untuk mencoba lagi"},
     /* waiting */
+    {"the peer network", "jaringan peer"},
     {"the DA node", "node lapisan DA"},
     {"the coordinator", "koordinator"},
     {"%s is available again", "%s menjawab lagi"},
+    {"network: %s", "jaringan: %s"},
+    {"this genesis came from a peer and is unverified: compare its hash with the published one, or pin it with --genesis-hash",
+     "genesis ini berasal dari sebuah peer dan belum diverifikasi: bandingkan hash-nya dengan yang diumumkan, atau tetapkan dengan --genesis-hash"},
     {"genesis hash: %s", "hash genesis: %s"},
     {"this genesis came from the server and is unverified: compare its hash with the published one, or pin it with --genesis-hash",
      "genesis ini dipercaya begitu saja dari server: bandingkan hash-nya dengan yang diumumkan jaringan, atau tetapkan dengan --genesis-hash"},

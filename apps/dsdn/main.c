@@ -68,6 +68,8 @@ static const struct cli_option options[] = {
     {"genesis", 0, CLI_TEXT, "FILE", AT(genesis), 0, 0, DRAFT | SIGN, NULL, "FILE", "the network's genesis file", NULL},
     {"genesis", 0, CLI_TEXT, "FILE|URL", AT(genesis), 0, 0, INIT, NULL, "FILE",
      "the network's genesis (default: from the coordinator)", NULL},
+    {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", AT(join), 0, 0, INIT, "DSDN_JOIN", NULL,
+     "join a peer network: a ticket, the name of a network, or a peer as HOST[:PORT]", NULL},
     {"genesis-hash", 0, CLI_TEXT, "HASH", AT(genesis_hash), 0, 0, INIT, NULL, NULL, "refuse a genesis with a different hash", NULL},
     {"public-da", 0, CLI_TEXT, "URL", AT(public_da), 0, 0, ONLINE, "DSDN_PUBLIC_DA", NULL,
      "a Celestia endpoint that is never sent a token; used when there is no --da", NULL},
@@ -171,8 +173,9 @@ static const struct cli_option options[] = {
 #undef AT
 
 static const struct cli_command commands[] = {
-    {"init", INIT, 0, 1, "init URL [--genesis-hash HASH] [--da URL]\ninit --genesis FILE|URL --da URL --coordinator URL",
-     "Joins the network of the coordinator at URL, creates a key and prints its public key.  Compare the genesis hash that it\n"
+    {"init", INIT, 0, 1, "init --join TICKET|NAME|HOST\ninit URL [--genesis-hash HASH] [--da URL]\ninit --genesis FILE|URL --da URL --coordinator URL",
+     "Joins a network, creates a key and prints its public key.  With --join, peers supply the log and take transactions.\n"
+     "Otherwise it joins the network of the coordinator at URL.  Compare the genesis hash that it\n"
      "shows with the one that the network's operators publish.  Without --da, Celestia is read from the public endpoint that the\n"
      "coordinator names, or else from a light node on this machine.",
      command_init},

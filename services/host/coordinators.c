@@ -59,7 +59,8 @@ int coordinators_parse(struct coordinators *c, const char *list, struct dsdn_err
 
 int coordinators_open(struct coordinators *c, const char *list, struct dsdn_error *error)
 {
-    int rc = coordinators_parse(c, list, error);
+    if (!list) memset(c, 0, sizeof *c);
+    int rc = list ? coordinators_parse(c, list, error) : DSDN_OK;
     return rc ? rc : dsdn_http_new(0, &c->http, error);
 }
 

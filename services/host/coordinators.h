@@ -34,7 +34,7 @@ struct coordinators {
 /* coordinators_parse fills urls and cnt, and needs no coordinators_close.  USAGE says which URL is wrong. */
 int coordinators_parse(struct coordinators *c, const char *list, struct dsdn_error *error);
 
-/* coordinators_open parses the list and prepares for requests; it connects to nobody.  Close it after a failure too. */
+/* coordinators_open parses the list, which may be NULL, and prepares for requests; it connects to nobody.  Close it after a failure too. */
 int coordinators_open(struct coordinators *c, const char *list, struct dsdn_error *error);
 void coordinators_close(struct coordinators *c);
 

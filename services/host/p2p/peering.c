@@ -330,6 +330,6 @@ int peering_save(struct peering *g, uint16_t port, struct dsdn_error *error)
     g->config.port = port;
     int rc = config_path(g->dir, "dsdn.toml", path, error);
     if (!rc) rc = config_save(path, CONFIG_SETTINGS, &g->config, error);
-    if (!rc) g->wrote_genesis = false;
+    if (!rc) g->is_first = false;
     return rc;
 }

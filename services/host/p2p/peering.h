@@ -29,7 +29,7 @@ struct peering {
 
     const char *genesis_file;          /* NULL: a bootstrap node that has none */
     char own_genesis[CONFIG_PATH_CAP]; /* DATA/genesis.json */
-    bool wrote_genesis;                /* and peering_save has not confirmed it */
+    bool wrote_genesis;                /* it is removed again unless dsdn.toml gets written */
     uint8_t (*validators)[32];
 };
 
