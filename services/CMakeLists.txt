@@ -6,7 +6,7 @@ pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus>=3.3)
 
 # The host, and one library for each daemon that runs on it (docs/explanation/architecture.md).
 foreach(service host coordinator node validator gateway mirror)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${service}/*.c ${service}/*.cpp)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${service}/*.c ${service}/*.cc)
   add_library(dsdn_service_${service} STATIC ${sources})
   if(NOT service STREQUAL "host")
     target_link_libraries(dsdn_service_${service} PUBLIC dsdn_service_host)
