@@ -63,6 +63,7 @@ struct p2p {
     struct discovery_part *discovery_part;
     struct p2p_genesis *genesis;
     struct beacons *beacons; /* adapters/p2p/beacons.h */
+    struct routing *routing; /* adapters/p2p/routing.h */
 
     uv_timer_t timer;
     uv_poll_t *watcher; /* on the owner's loop */
@@ -96,6 +97,8 @@ struct p2p_part {
     int (*open)(struct p2p *p, struct dsdn_error *error);
     void (*close)(struct p2p *p); /* also if `open` failed or was not called */
 };
+
+extern const struct p2p_part transactions_part;
 
 int p2p_open_parts(struct p2p *p, struct dsdn_error *error);
 void p2p_close_parts(struct p2p *p);

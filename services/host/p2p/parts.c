@@ -5,6 +5,7 @@
 /* Opened in this order, and closed in reverse. */
 static const struct p2p_part *const parts[] = {
     &genesis_part,
+    &transactions_part,
     NULL,
 };
 
