@@ -1,6 +1,6 @@
 # What programs need from the operating system: clock, event loop, job pool, HTTP and the RPC transport.
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd>=0.9.75)
-pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv)
+pkg_check_modules(UV REQUIRED IMPORTED_TARGET libuv>=1.44.2)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.87)
 find_library(WSLAY_LIBRARY wslay REQUIRED)
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)

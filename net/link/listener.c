@@ -305,6 +305,13 @@ static void on_acceptable(uv_poll_t *poll, int status, int events)
     start_ticking(l);
 }
 
+/* If it was our own loop that stalled, the end of the handshake is waiting to be read. */
+static void expire(struct pending *p)
+{
+    if (p->state != PENDING_QUEUED) on_pending(&p->poll, 0, 0);
+    if (!uv_is_closing((uv_handle_t *)&p->poll)) drop(p);
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct listener *l = timer->data;
@@ -312,8 +319,8 @@ static void on_tick(uv_timer_t *timer)
     if (l->paused) (void)uv_poll_start(&l->poll, UV_READABLE, on_acceptable);
     l->paused = false;
     for (struct pending *p = l->first; p && !l->closed; p = p->next) {
-        if (now_ms - p->since_ms >= LISTENER_HANDSHAKE_MS)
-            drop(p);
+        if (now_ms >= p->since_ms + LISTENER_HANDSHAKE_MS)
+            expire(p);
         else if (p->state == PENDING_QUEUED)
             start_handshake(p);
     }

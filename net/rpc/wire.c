@@ -1,12 +1,14 @@
 #include "net/rpc/wire.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <sys/socket.h>
-#include <sys/uio.h>
-#include <unistd.h>
 
-enum { GREETING = 8, TOGETHER = 16 /* messages that go out in one call */ };
+enum {
+    GREETING = 8,
+    TOGETHER = 16,      /* messages that go out in one call */
+    RECORD = 16384,     /* what TLS may have taken from the socket without giving it to us */
+    LONG_READ = 1 << 16 /* after one, more has probably arrived */
+};
 
 struct dsdn_message *dsdn_message_new(size_t len)
 {
@@ -63,26 +65,26 @@ static bool begin(struct dsdn_wire *w)
 /* A long message is told of when it is there, not with each of its packets. */
 static void wait_for(struct dsdn_wire *w, size_t len)
 {
+    len = len > RECORD ? len - RECORD : 0;
     int low = len > DSDN_WIRE_AHEAD ? (int)(len < 1 << 18 ? len : 1 << 18) : 1;
-    if (low != w->low && setsockopt(w->fd, SOL_SOCKET, SO_RCVLOWAT, &low, sizeof low) == 0) w->low = low;
+    if (low != w->low && setsockopt(connection_fd(w->connection), SOL_SOCKET, SO_RCVLOWAT, &low, sizeof low) == 0) w->low = low;
 }
 
-/* Reads the rest of a message, and what comes behind it.  False: the connection is over. */
+/* Reads the rest of a message, or the beginning of the next.  False: the connection is over. */
 static bool fill(struct dsdn_wire *w)
 {
     struct dsdn_message *in = w->in;
     w->ahead_end -= w->ahead_at;
     memmove(w->ahead, w->ahead + w->ahead_at, w->ahead_end);
     w->ahead_at = 0;
-    size_t left = in ? in->len - in->done : 0, room = sizeof w->ahead - w->ahead_end;
-    struct iovec parts[2] = {{w->ahead + w->ahead_end, room}, {w->ahead + w->ahead_end, room}};
-    if (in) parts[0] = (struct iovec){in->bytes + in->done, left};
-    ssize_t got = readv(w->fd, parts, in ? 2 : 1);
-    w->dry = got < (ssize_t)(left + room);
-    if (got <= 0) return got < 0 && (errno == EAGAIN || errno == EINTR);
-    size_t part = (size_t)got < left ? (size_t)got : left;
-    if (in) in->done += part;
-    w->ahead_end += (uint32_t)((size_t)got - part);
+    size_t room = in ? in->len - in->done : sizeof w->ahead - w->ahead_end;
+    ssize_t got = connection_read(w->connection, in ? in->bytes + in->done : w->ahead + w->ahead_end, room);
+    if (got < 0) return false;
+    w->dry = (size_t)got < room && got < LONG_READ;
+    if (in)
+        in->done += (size_t)got;
+    else
+        w->ahead_end += (uint32_t)got;
     return true;
 }
 
@@ -114,10 +116,17 @@ static void told(struct dsdn_wire *w, struct dsdn_message *m)
     if (slot != DSDN_NO_SLOT) w->over(w->self, slot);
 }
 
-static ssize_t send_parts(struct dsdn_wire *w, struct iovec *parts, size_t cnt)
+/* Returns how much of the parts the connection took.  That it is over is told when it is read from. */
+static size_t send_parts(struct dsdn_wire *w, struct iovec *parts, size_t cnt)
 {
-    const struct msghdr all = {.msg_iov = parts, .msg_iovlen = cnt};
-    return sendmsg(w->fd, &all, MSG_NOSIGNAL);
+    size_t total = 0;
+    for (ssize_t len; cnt && (len = connection_write_parts(w->connection, parts, cnt)) > 0;) {
+        size_t left = (size_t)len;
+        total += left;
+        for (; cnt && left >= parts->iov_len; parts++, cnt--) left -= parts->iov_len;
+        if (cnt) *parts = (struct iovec){(uint8_t *)parts->iov_base + left, parts->iov_len - left};
+    }
+    return total;
 }
 
 void dsdn_wire_put(struct dsdn_wire *w, struct dsdn_message *m)
@@ -137,8 +146,7 @@ bool dsdn_wire_say(struct dsdn_wire *w, uint32_t number, struct dsdn_view head, 
     struct iovec parts[] = {{m->prefix, DSDN_WIRE_PREFIX},
                             {(void *)(uintptr_t)head.bytes, head.len},
                             {(void *)(uintptr_t)body.bytes, body.len}};
-    ssize_t sent = w->fd >= 0 && w->greeted_cnt == GREETING && !w->out ? send_parts(w, parts, 3) : 0;
-    m->done = sent > 0 ? (size_t)sent : 0; /* that it is over is told when it is read from */
+    m->done = w->connection && !dsdn_wire_has_output(w) ? send_parts(w, parts, 3) : 0;
     if (m->done == DSDN_WIRE_PREFIX + m->len) {
         free(m);
         return true;
@@ -166,19 +174,24 @@ static void sent(struct dsdn_wire *w, size_t len)
     }
 }
 
+bool dsdn_wire_has_output(const struct dsdn_wire *w)
+{
+    return w->greeted_cnt < GREETING || w->out;
+}
+
 bool dsdn_wire_write(struct dsdn_wire *w)
 {
     uint8_t hello[GREETING];
     greeting(w->side, hello);
-    while (w->greeted_cnt < GREETING || w->out) {
+    while (dsdn_wire_has_output(w)) {
         uint32_t rest = GREETING - w->greeted_cnt;
         struct iovec parts[1 + TOGETHER] = {{hello + w->greeted_cnt, rest}};
         size_t cnt = 1;
         for (struct dsdn_message *m = w->out; m && cnt <= TOGETHER; m = m->next)
             parts[cnt++] = (struct iovec){(uint8_t *)m + offsetof(struct dsdn_message, prefix) + m->done,
                                           DSDN_WIRE_PREFIX + m->len - m->done};
-        ssize_t len = send_parts(w, parts, cnt);
-        if (len < 0) return errno == EAGAIN || errno == EINTR;
+        ssize_t len = connection_write_parts(w->connection, parts, cnt);
+        if (len <= 0) return len == 0;
         if (rest > (size_t)len) rest = (uint32_t)len;
         w->greeted_cnt += rest;
         sent(w, (size_t)len - rest);
@@ -202,13 +215,13 @@ void dsdn_wire_drop(struct dsdn_wire *w, uint32_t number, uint64_t since_ms)
 
 void dsdn_wire_close(struct dsdn_wire *w)
 {
-    if (w->fd >= 0) close(w->fd);
+    connection_close(w->connection);
     free(w->in);
     for (struct dsdn_message *m = w->out, *next; m; m = next) {
         next = m->next;
         free(m);
     }
-    w->fd = -1;
+    w->connection = NULL;
     w->in = w->out = NULL;
     w->greeted = w->dry = false;
     w->greeted_cnt = w->ahead_at = w->ahead_end = 0;

@@ -1,4 +1,4 @@
-/* wire.h: numbered messages over one TCP connection, without waiting: what nng's sockets for requests (REQ)
+/* wire.h: numbered messages over one connection, without waiting: what nng's sockets for requests (REQ)
  * and for answers (REP) say to each other.
  *
  *     00 'S' 'P' 00   protocol u16   00 00                             once, from each side
@@ -8,7 +8,7 @@
 #ifndef DSDN_NET_RPC_WIRE_H
 #define DSDN_NET_RPC_WIRE_H
 
-#include "log/base.h"
+#include "net/link/connection.h"
 
 #define DSDN_WIRE_PREFIX 12u
 #define DSDN_WIRE_AHEAD  4096u
@@ -32,7 +32,7 @@ enum dsdn_wire_side { DSDN_WIRE_ASKS = 0x30, DSDN_WIRE_ANSWERS = 0x31 }; /* prot
 
 /* Set the first group and zero the rest. */
 struct dsdn_wire {
-    int fd;                   /* of a connected socket that does not block; -1: what is sent waits for one */
+    struct connection *connection; /* open; NULL: what is sent waits for one */
     enum dsdn_wire_side side; /* ours */
     size_t message_max;       /* bytes; whoever announces more is cut off before memory is taken for it */
     /* A message has begun to go out, or never will. */
@@ -59,13 +59,14 @@ bool dsdn_wire_say(struct dsdn_wire *w, uint32_t number, struct dsdn_view head, 
 void dsdn_wire_put(struct dsdn_wire *w, struct dsdn_message *message);
 /* dsdn_wire_write sends what waits, as far as the connection takes it.  False: it is over. */
 bool dsdn_wire_write(struct dsdn_wire *w);
+bool dsdn_wire_has_output(const struct dsdn_wire *w);
 
 /* dsdn_wire_drop forgets messages that did not begin to go out: that of this number, or (number 0) those that
  * were put before since_ms. */
 void dsdn_wire_drop(struct dsdn_wire *w, uint32_t number, uint64_t since_ms);
 
-/* dsdn_wire_close closes the socket and forgets all messages, without a word to `over`.  It can have another
- * socket then. */
+/* dsdn_wire_close closes the connection and forgets all messages, without a word to `over`.  It can have another
+ * connection then. */
 void dsdn_wire_close(struct dsdn_wire *w);
 
 #endif
