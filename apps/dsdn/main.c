@@ -175,9 +175,9 @@ static const struct cli_option options[] = {
 static const struct cli_command commands[] = {
     {"init", INIT, 0, 1, "init --join TICKET|NAME|HOST\ninit URL [--genesis-hash HASH] [--da URL]\ninit --genesis FILE|URL --da URL --coordinator URL",
      "Joins a network, creates a key and prints its public key.  With --join, peers supply the log and take transactions.\n"
-     "Otherwise it joins the network of the coordinator at URL.  Compare the genesis hash that it\n"
-     "shows with the one that the network's operators publish.  Without --da, Celestia is read from the public endpoint that the\n"
-     "coordinator names, or else from a light node on this machine.",
+     "Otherwise it joins the network of the coordinator at URL.  Compare the genesis hash that it shows with the one that the\n"
+     "network's operators publish.  Without --join and --da, Celestia is read from the public endpoint that the coordinator names,\n"
+     "or else from a light node on this machine.",
      command_init},
     {"upload", UPLOAD, 1, 1, "upload FILE [--copies N | --erasure K+M] [--public]",
      "Encrypts a file and stores it on nodes of different operators and zones.  Keep the original until this exits with status 0,\n"

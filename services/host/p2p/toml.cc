@@ -6,6 +6,8 @@
 
 namespace {
 
+constexpr size_t DOTS_MAX = 128;
+
 struct Visitor {
     bool (*visit)(void *self, const toml_item *item);
     void *self;
@@ -49,11 +51,40 @@ bool visit_node(const Visitor &v, const char *table, const toml::key &key, const
     return true;
 }
 
+/* Returns the position after the string or comment that begins at `at`. */
+size_t skip_quoted(std::string_view text, size_t at)
+{
+    const char quote = text[at];
+    if (quote == '#') return std::min(text.find('\n', at), text.size());
+    const std::string three(3, quote);
+    const bool is_long = text.substr(at, 3) == three;
+    for (at += is_long ? 3 : 1; at < text.size(); at += quote == '"' && text[at] == '\\' ? 2 : 1) {
+        if (!is_long && text[at] == quote) return at + 1;
+        if (is_long && text.substr(at, 3) == three) return std::min(text.find_first_not_of(quote, at), text.size());
+    }
+    return text.size();
+}
+
+/* toml++ recurses for each part of a dotted key without a limit, and overflows the stack. */
+void limit_dots(std::string_view text)
+{
+    for (size_t at = 0, dots = 0; at < text.size();) {
+        if (text[at] == '.' && ++dots > DOTS_MAX) {
+            const std::string_view before = text.substr(0, at);
+            const auto line = static_cast<uint32_t>(std::count(before.begin(), before.end(), '\n') + 1);
+            const auto column = static_cast<uint32_t>(at - before.rfind('\n'));
+            throw toml::parse_error("too many dotted keys", toml::source_position{line, column});
+        }
+        at = text[at] == '#' || text[at] == '"' || text[at] == '\'' ? skip_quoted(text, at) : at + 1;
+    }
+}
+
 } // namespace
 
 bool toml_read(const char *text, size_t len, bool (*visit)(void *self, const toml_item *item), void *self, toml_failure *failure)
 {
     try {
+        limit_dots({text, len});
         const toml::table root = toml::parse(std::string_view(text, len));
         for (const auto &[key, node] : root)
             if (!visit_node({visit, self}, nullptr, key, node, false)) break;

@@ -172,6 +172,10 @@ static void limits_size_and_depth(void **unused)
     for (size_t i = 0; i < CONFIG_MAX; i++) text[i] = i % 2 ? '.' : 'a';
     text[CONFIG_MAX - 3] = '=', text[CONFIG_MAX - 2] = '1';
     assert_int_equal(parse(text, CONFIG_MAX - 1), DSDN_E_USAGE);
+    expect_words("f:1:258: too many dotted keys");
+    char *at = stpcpy(text, "[bootstrap] # it's\nstatic_peers = ['''a'''', \"\\\"\", ");
+    for (int i = 0; i < 2000; i++) at += sprintf(at, "'10.0.%d.%d', ", i / 256, i % 256);
+    assert_int_equal(parse(text, (size_t)(stpcpy(at, "]") - text)), 0);
 }
 
 static void remembers_the_first_start(void **unused)
