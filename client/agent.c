@@ -256,6 +256,11 @@ static bool find_address(void *self, const uint8_t node[32], char *out, size_t c
     return follower_address(&((struct dsdn *)self)->follower, node, out, cap);
 }
 
+static struct pin find_pin(void *self, const uint8_t node[32])
+{
+    return pin_of(follower_state(&((struct dsdn *)self)->follower), node);
+}
+
 static void take_transfer(void *self, const struct dsdn_client_out *out)
 {
     struct dsdn *a = self;
@@ -272,7 +277,7 @@ int agent_open_transfers(struct dsdn *a, struct dsdn_error *error)
     int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = a->use == AGENT_WRITES}, &carrier, error);
     if (rc) return rc;
     struct dsdn_client_options client = {.genesis = a->follower.genesis.hash, .key = &a->key, .seed = seed};
-    a->transfers = (struct dsdn_exchange){dsdn_client_new(&client), carrier, find_address, take_transfer, a};
+    a->transfers = (struct dsdn_exchange){dsdn_client_new(&client), carrier, find_address, take_transfer, a, find_pin};
     if (a->transfers.client) return DSDN_OK;
     agent_close_transfers(a);
     return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for transfers");

@@ -42,6 +42,7 @@ static int begin(const struct dsdn *a, struct running *r, struct probe *p, uint6
                                          .key = &a->key,
                                          .random = random,
                                          .address = r->address,
+                                         .pin = pin_of(follower_state(&a->follower), p->node),
                                          .chunk = {.chunk = no_chunk, .leaf_root = no_chunk, .nodes = p->node, .node_cnt = 1}};
     r->probe = p;
     return dsdn_check_begin(&r->check, &options, now_ms, error);

@@ -2,6 +2,7 @@
 #ifndef DSDN_NET_PRIVATE_H
 #define DSDN_NET_PRIVATE_H
 
+#include "net/certificate.h"
 #include "net/server.h"
 
 #include <microhttpd.h>
@@ -22,6 +23,7 @@ struct connection {
     struct MHD_Connection *mhd;
     struct connection *next, *previous;
     struct request *request;
+    struct certificate *certificate; /* NULL: no TLS */
     enum phase phase;
     uint64_t since_ms; /* of this phase, on the loop's clock */
     uint64_t left_ms;  /* its client had closed its side by then; 0: not seen */
@@ -67,6 +69,8 @@ struct dsdn_server {
     uv_timer_t *deadline, *sweep;
     uint32_t handles; /* of the loop, not closed yet */
     uint16_t port;
+    uint8_t address[16]; /* at which it listens */
+    struct certificate_files tls;
     struct connection *connections;
     uint32_t connection_cnt, connection_max;
     uint64_t requests;

@@ -1,6 +1,7 @@
 /* request.c: a request from its head to the end of its answer. */
 #include "net/address.h"
 #include "net/forwarded.h"
+#include "net/networks.h"
 #include "net/private.h"
 #include "net/socket_private.h"
 
@@ -88,6 +89,26 @@ static void find_client(struct request *r)
     r->from = dsdn_address_network(r->address);
 }
 
+/* A proxy or a browser on this host acts for somebody else.  What such headers say proves nothing: the sender chose it. */
+static bool is_on_behalf(const struct dsdn_request *r)
+{
+    static const char *const headers[] = {"X-Forwarded-For", "Forwarded", "X-Real-IP", "Via", "Origin"};
+    for (size_t i = 0; i < sizeof headers / sizeof *headers; i++)
+        if (dsdn_request_header(r, headers[i])) return true;
+    return false;
+}
+
+bool dsdn_request_is_admin(const struct dsdn_request *r)
+{
+    const char *others = r->server->options.admin_from;
+    const uint8_t *client = of(r)->address;
+    if (others && strcmp(others, "any") == 0) return true;
+    if (is_on_behalf(r)) return false;
+    /* A server at one address of this host cannot be reached over loopback: its own host connects from that address. */
+    bool own = memcmp(client, r->server->address, 16) == 0 && !networks_contain("::", client);
+    return own || networks_contain("127.0.0.0/8,::1", client) || (others && networks_contain(others, client));
+}
+
 /* A target may be a whole URL, as sent to a proxy (RFC 9112, 3.2.2). */
 static const char *path_of(const char *target)
 {
@@ -138,6 +159,8 @@ static struct request *request_begin(struct connection *c, const char *path, con
     find_client(r);
     connection_phase(c, PHASE_BODY);
     route_find(c->server->options.routes, r, method);
+    if (r->route && r->route->admin && !dsdn_request_is_admin(&r->open))
+        request_refuse(r, 403, "NOT_LOCAL", "this route answers only direct requests from the server's own host; see --admin-from");
     const char *announced = dsdn_request_header(&r->open, "Content-Length");
     if (r->route && !r->route->cut && announced && r->route->body_max &&
         strtoull(announced, NULL, 10) > r->route->body_max)

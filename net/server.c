@@ -1,4 +1,5 @@
 /* server.c: the listening socket, connections and their limits, libmicrohttpd on the loop. */
+#include "net/address.h"
 #include "net/private.h"
 #include "net/socket_private.h"
 
@@ -120,6 +121,9 @@ static void on_connection(void *self, struct MHD_Connection *mhd, void **context
         *context = c = calloc(1, sizeof *c);
         if (!c) return; /* its first request ends it */
         *c = (struct connection){.server = s, .mhd = mhd, .next = s->connections};
+        if (s->tls.current)
+            c->certificate =
+                certificate_attach(s->tls.current, MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session);
         connection_phase(c, PHASE_HEAD);
         if (s->connections) s->connections->previous = c;
         s->connections = c;
@@ -128,6 +132,7 @@ static void on_connection(void *self, struct MHD_Connection *mhd, void **context
         *(c->previous ? &c->previous->next : &s->connections) = c->next;
         if (c->next) c->next->previous = c->previous;
         if (s->connection_cnt-- == s->connection_max) server_again(s); /* it listens again */
+        certificate_release(c->certificate);
         free(c);
     }
 }
@@ -160,9 +165,18 @@ static void sweep(struct connection *c, uint64_t now)
     }
 }
 
+static void renew_certificate(struct dsdn_server *s)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (!s->tls.current || !certificate_changed(&s->tls)) return;
+    int rc = certificate_load(&s->tls, &why);
+    if (s->options.renewed) s->options.renewed(s->options.self, rc ? &why : NULL);
+}
+
 static void on_sweep(uv_timer_t *timer)
 {
     struct dsdn_server *s = timer->data;
+    renew_certificate(s);
     run(s); /* requests that arrived while the loop was busy are not late */
     for (struct connection *c = s->connections, *next; c; c = next) {
         next = c->next;
@@ -176,6 +190,12 @@ static enum MHD_Result on_accept(void *self, const struct sockaddr *address, soc
     (void)address;
     (void)len;
     return uv_hrtime() / 1000000 < s->away_until_ms ? MHD_NO : MHD_YES;
+}
+
+void dsdn_server_adopt(struct dsdn_server *s, int fd, const struct sockaddr *from, socklen_t len)
+{
+    (void)MHD_add_connection(s->daemon, fd, from, len);
+    server_again(s);
 }
 
 void dsdn_server_away(struct dsdn_server *s, uint64_t ms)
@@ -210,7 +230,7 @@ static int listen_on(const char *host, uint16_t port, int *out, struct dsdn_erro
     return rc;
 }
 
-static uint16_t port_of(int fd)
+static void find_address(struct dsdn_server *s, int fd)
 {
     union {
         struct sockaddr any;
@@ -218,8 +238,9 @@ static uint16_t port_of(int fd)
         struct sockaddr_in6 v6;
     } address = {0};
     socklen_t len = sizeof address;
-    if (getsockname(fd, &address.any, &len) != 0) return 0;
-    return ntohs(address.any.sa_family == AF_INET6 ? address.v6.sin6_port : address.v4.sin_port);
+    if (getsockname(fd, &address.any, &len) != 0) return;
+    dsdn_address_of(&address.any, s->address);
+    s->port = ntohs(address.any.sa_family == AF_INET6 ? address.v6.sin6_port : address.v4.sin_port);
 }
 
 /* Clients must not take the last files from logs and journals. */
@@ -259,37 +280,63 @@ static bool watch(struct dsdn_server *s)
     return true;
 }
 
+/* libmicrohttpd does not start without a source of certificates.  This one is never asked: on_connection sets the current one. */
+static int no_certificate(void)
+{
+    return -1;
+}
+
+static struct MHD_Daemon *start_daemon(struct dsdn_server *s, int fd)
+{
+    struct MHD_OptionItem tls[] = {{MHD_OPTION_HTTPS_CERT_CALLBACK, 0, __extension__(void *) no_certificate},
+                                   {MHD_OPTION_HTTPS_PRIORITIES, 0, (void *)"NORMAL:-VERS-TLS1.0:-VERS-TLS1.1"},
+                                   {MHD_OPTION_END, 0, NULL}};
+    struct MHD_OptionItem listens[] = {{fd < 0 ? MHD_OPTION_END : MHD_OPTION_LISTEN_SOCKET, fd, NULL}, {MHD_OPTION_END, 0, NULL}};
+    unsigned flags = MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_ALLOW_UPGRADE;
+    if (s->tls.current) flags |= MHD_USE_TLS;
+    if (fd < 0) flags |= MHD_USE_NO_LISTEN_SOCKET;
+    return MHD_start_daemon(flags, 0, on_accept, s, request_step, s, MHD_OPTION_ARRAY, listens, MHD_OPTION_CONNECTION_LIMIT,
+                            (unsigned)s->connection_max, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)SEND_SECONDS,
+                            MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)POOL, MHD_OPTION_NOTIFY_COMPLETED, request_over, s,
+                            MHD_OPTION_NOTIFY_CONNECTION, on_connection, s, MHD_OPTION_ARRAY, s->tls.current ? tls : tls + 2,
+                            MHD_OPTION_END);
+}
+
+static int start(struct dsdn_server *s, struct dsdn_error *error)
+{
+    const struct dsdn_server_options *o = &s->options;
+    int fd = -1, rc = o->adopts_at ? DSDN_OK : listen_on(o->host, o->port, &fd, error);
+    if (rc) return rc;
+    s->port = o->port;
+    if (o->adopts_at)
+        memcpy(s->address, o->adopts_at, 16);
+    else
+        find_address(s, fd);
+    s->connection_max = connections_that_fit(o->connections_max ? o->connections_max : DSDN_SERVER_CONNECTIONS);
+    s->daemon = start_daemon(s, fd);
+    if (s->daemon && watch(s)) return DSDN_OK;
+    if (s->daemon)
+        MHD_stop_daemon(s->daemon);
+    else if (fd >= 0)
+        close(fd);
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "cannot start the server on %s port %u", o->host, o->port);
+}
+
 int dsdn_server_new(const struct dsdn_server_options *options, struct dsdn_server **out,
                     struct dsdn_error *error)
 {
     struct dsdn_server *s = calloc(1, sizeof *s);
-    int fd;
     *out = NULL;
     if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a server");
-    int rc = listen_on(options->host, options->port, &fd, error);
-    if (rc) {
-        free(s);
-        return rc;
-    }
     s->options = *options;
     if (!s->options.bodies_max) s->options.bodies_max = BODIES_MAX;
-    s->port = port_of(fd);
-    s->connection_max =
-        connections_that_fit(options->connections_max ? options->connections_max : DSDN_SERVER_CONNECTIONS);
-    s->daemon =
-        MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_ALLOW_UPGRADE, 0, on_accept, s,
-                         request_step, s, MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT,
-                         (unsigned)s->connection_max, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)SEND_SECONDS,
-                         MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)POOL, MHD_OPTION_NOTIFY_COMPLETED,
-                         request_over, s, MHD_OPTION_NOTIFY_CONNECTION, on_connection, s, MHD_OPTION_END);
-    if (!s->daemon || !watch(s)) {
-        if (s->daemon)
-            MHD_stop_daemon(s->daemon);
-        else
-            close(fd);
+    s->tls = (struct certificate_files){.chain = options->tls_cert, .key = options->tls_key};
+    int rc = options->tls_cert ? certificate_load(&s->tls, error) : DSDN_OK;
+    if (!rc) rc = start(s, error);
+    if (rc) {
+        certificate_release(s->tls.current);
         free(s);
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "cannot start the server on %s port %u", options->host,
-                         options->port);
+        return rc;
     }
     *out = s;
     return DSDN_OK;
@@ -305,6 +352,7 @@ void dsdn_server_free(struct dsdn_server *s)
     handle_close(s, (uv_handle_t *)s->sweep);
     MHD_stop_daemon(s->daemon);
     while (s->handles) uv_run(s->options.loop, UV_RUN_ONCE);
+    certificate_release(s->tls.current);
     free(s);
 }
 

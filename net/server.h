@@ -66,6 +66,7 @@ struct dsdn_route {
     size_t body_max; /* 0: the request has none, whatever comes is dropped */
     bool any_origin; /* web pages of any origin may call it (CORS); the server answers their preflight requests */
     bool any_phase;  /* dsdn_server_options.admit is not asked */
+    bool admin;      /* it acts on the caller's word alone: 403 NOT_LOCAL unless dsdn_request_is_admin */
     bool cut;        /* a longer body is no error: the handler gets its beginning */
     /* For bodies that are not to be held in memory: each piece is handed over as it comes, and `answer` is
      * called behind the last one.  Returns how many bytes were taken; what is left comes again after
@@ -98,15 +99,26 @@ struct dsdn_server_options {
     bool proxy;               /* every request comes through a reverse proxy that appends to X-Forwarded-For */
     /* Called before the handler of a route without `any_phase`; false: it has answered instead.  May be NULL. */
     bool (*admit)(void *self, struct dsdn_request *r);
+    /* Who may use `admin` routes besides this host: a list for net/networks.h, or "any".  NULL: nobody. */
+    const char *admin_from;
+    /* PEM files with a certificate chain and its key: the server speaks HTTPS only.  They are read again when they change. */
+    const char *tls_cert, *tls_key;
+    /* Called after that, with the reason if the previous certificate stays in use.  May be NULL. */
+    void (*renewed)(void *self, const struct dsdn_error *why);
+    /* Not NULL: somebody else listens at this IP address (16 bytes) and `port`, and calls dsdn_server_adopt. */
+    const uint8_t *adopts_at;
 };
 
 /* dsdn_server_new listens, and raises the process' soft limit of open files to the hard one.  USAGE for a
- * host that is none, IO when the port cannot be had. */
+ * host that is none, IO when the port cannot be had, MALFORMED for TLS files that cannot be used. */
 int dsdn_server_new(const struct dsdn_server_options *options, struct dsdn_server **server,
                     struct dsdn_error *error);
 /* dsdn_server_free ends every connection, calling `gone`, and runs the loop until its handles are closed. */
 void dsdn_server_free(struct dsdn_server *server);
 uint16_t dsdn_server_port(const struct dsdn_server *server);
+
+/* dsdn_server_adopt takes over an accepted socket of which nothing has been read, and closes it if there is no room. */
+void dsdn_server_adopt(struct dsdn_server *server, int fd, const struct sockaddr *from, socklen_t len);
 
 /* dsdn_server_away closes every connection and lets nobody in for so long: what a restart looks like. */
 void dsdn_server_away(struct dsdn_server *server, uint64_t ms);
@@ -129,6 +141,10 @@ const char *dsdn_request_query(const struct dsdn_request *r, const char *name);
 /* dsdn_request_address writes who asks: an IPv6 address, or ::ffff:a.b.c.d for IPv4.  With
  * options.proxy it is the address that the proxy reports, or the proxy's own if it reports none. */
 void dsdn_request_address(const struct dsdn_request *r, uint8_t out[16]);
+
+/* dsdn_request_is_admin: the request comes from this host or from options.admin_from, and neither through a proxy nor from a
+ * web page. */
+bool dsdn_request_is_admin(const struct dsdn_request *r);
 
 /* dsdn_request_after calls `then` once after so many ms, unless the request is gone by then.  One at a time:
  * another call replaces it. */

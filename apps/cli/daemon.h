@@ -9,6 +9,7 @@
 
 bool daemon_read_trusted_header(void *options, const char *text);
 bool daemon_read_history(void *options, const char *text);
+bool daemon_read_plain(void *options, const char *text);
 /* daemon_announce prints the line that scripts wait for. */
 void daemon_announce(const char *line);
 
@@ -44,6 +45,17 @@ void daemon_announce(const char *line);
 #define DAEMON_KEEP_LOG(commands)                                                                                             \
     {"keep-log", 0, CLI_NUMBER, "DAYS", HOST_AT(keep_log_days), 0, 36500, commands, NULL, NULL,                               \
      "days of log history to keep; 0: all (30 in a new data directory, otherwise all)", NULL}
+#define DAEMON_HTTPS_OPTIONS(commands)                                                                                        \
+    {"tls-cert", 0, CLI_TEXT, "FILE", HOST_AT(tls_cert), 0, 0, commands, "DSDN_TLS_CERT", "FILE",                             \
+     "serve HTTPS instead of HTTP, with this certificate chain (PEM); reloaded when it changes", NULL},                       \
+        {"tls-key", 0, CLI_TEXT, "FILE", HOST_AT(tls_key), 0, 0, commands, "DSDN_TLS_KEY", "FILE",                            \
+         "private key of --tls-cert (PEM)", NULL}
+#define DAEMON_ADMIN_FROM(commands)                                                                                           \
+    {"admin-from", 0, CLI_TEXT, "NETWORKS", HOST_AT(admin_from), 0, 0, commands, "DSDN_ADMIN_FROM", NULL,                     \
+     "who may use the administrative routes besides this host: ADDRESS[/BITS],... or any", NULL}
+#define DAEMON_PLAIN(commands)                                                                                                \
+    {"plain", 0, CLI_READ, "on|off", 0, 0, 0, commands, "DSDN_PLAIN", "on off",                                               \
+     "off: refuse RPC connections without TLS, which older programs make (on)", daemon_read_plain}
 #define DAEMON_LOG_OPTIONS(commands)                                                                                          \
     {"log-format", 0, CLI_TEXT, "text|json", HOST_AT(log_format), 0, 0, commands, NULL, "text json",                          \
      "format of the log output on standard error (text)", NULL},                                                              \

@@ -26,6 +26,7 @@ static const struct cli_option rows[] = {
     {"memory", 0, CLI_NUMBER, "MIB", AT(memory_mib), 8, 1 << 20, CLI_ALL, NULL, NULL, "memory for downloads in progress (512)", NULL},
     {"denied", 0, CLI_TEXT, "FILE", AT(denied), 0, 0, CLI_ALL, "DSDN_INGRESS_DENIED", "FILE",
      "deny list: one file hash per line, followed by the word law for status 451", NULL},
+    DAEMON_HTTPS_OPTIONS(CLI_ALL),
     DAEMON_KEEP_LOG(CLI_ALL),
     DAEMON_LOG_OPTIONS(CLI_ALL),
     {.name = NULL}};

@@ -25,6 +25,7 @@ static const struct cli_option rows[] = {
      "address for /health, /ready, /status and /metrics (127.0.0.1:45855)", NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, CLI_ALL, "DSDN_COORDINATOR_URL", NULL,
      "coordinators, separated by commas, to get a checkpoint from when Celestia has pruned", NULL},
+    DAEMON_HTTPS_OPTIONS(CLI_ALL),
     DAEMON_LOG_OPTIONS(CLI_ALL),
     {.name = NULL}};
 

@@ -3,11 +3,12 @@
 #include "log/key_file.h"
 #include "net/clock.h"
 #include "net/lines.h"
+#include "net/link/identity.h"
 #include "net/loop.h"
-#include "net/rpc/carrier.h"
 #include "services/coordinator/committee.h"
 #include "sinks/committee/ceremony.h"
 #include "sinks/committee/message.h"
+#include "sinks/transfer/pin.h"
 
 #include <stdlib.h>
 
@@ -24,6 +25,7 @@ struct making {
     struct dsdn_lines lines;
     struct dsdn_trouble waiting, differing;
     struct loop loop;
+    struct identity *identity;
     struct dsdn_carry *carrier;
     struct dsdn_ceremony *ceremony;
     struct committee_lock lock;
@@ -55,9 +57,8 @@ static int ask_all(struct making *m, uint64_t now, struct dsdn_error *error)
         if (rc) return rc;
         m->others[i].asked = true;
         m->others[i].again_ms = now + LATE_MS;
-        if (dsdn_carry_ask(m->carrier, m->roster.addresses[i], i,
-                           (struct dsdn_view){m->message.bytes, m->message.len}, (struct dsdn_view){NULL, 0},
-                           NULL))
+        if (pin_ask(m->carrier, m->roster.addresses[i], m->keys[i], NULL, i, (struct dsdn_view){m->message.bytes, m->message.len},
+                    (struct dsdn_view){NULL, 0}, NULL))
             m->others[i].again_ms = now + ASK_MS;
     }
     return DSDN_OK;
@@ -146,7 +147,9 @@ static int open_all(struct making *m, const struct dsdn_sign_key *key, uint8_t (
     int rc = dsdn_ceremony_new(&options, &m->ceremony, error);
     while (!rc && !dsdn_equal32(keys[m->self], key->public_key)) m->self++;
     struct dsdn_carry_options carrier = {
-        .message_max = DSDN_MEMBER_MESSAGE_MAX, .requests = COMMITTEE_REQUESTS, .refusals = true};
+        .message_max = DSDN_MEMBER_MESSAGE_MAX, .requests = COMMITTEE_REQUESTS, .refusals = true, .refuse_plain = m->o->tls_only};
+    if (!rc) rc = identity_new(key, IDENTITY_NO_EXPIRY, &m->identity, error);
+    carrier.identity = m->identity;
     if (!rc) rc = dsdn_carry_new(&carrier, &m->carrier, error);
     if (!rc) rc = loop_watch(&m->loop, dsdn_carry_fd(m->carrier), error);
     const char *listen = m->o->seat ? m->o->seat : m->roster.addresses[m->self];
@@ -170,6 +173,7 @@ static int generate(struct making *m, const struct dsdn_sign_key *key, struct ds
                   o->output, o->share);
     loop_watch_end(&m->loop);
     dsdn_carry_free(m->carrier);
+    identity_free(m->identity);
     dsdn_ceremony_free(m->ceremony);
     dsdn_buffer_free(&m->message);
     loop_close(&m->loop);

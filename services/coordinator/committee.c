@@ -148,18 +148,17 @@ int committee_open(struct coordinator *c, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-int committee_listen(struct coordinator *c, struct loop *loop, struct dsdn_error *error)
+int committee_listen(struct coordinator *c, struct dsdn_error *error)
 {
     struct committee *m = c->committee;
+    if (!m && c->options->host.tls_only)
+        dsdn_line(c->lines, DSDN_WARN, "committee", "--plain has no effect without --share or --seat");
     if (!m) return DSDN_OK;
     struct dsdn_carry_options carrier = {.message_max = DSDN_MEMBER_MESSAGE_MAX,
                                          .requests = COMMITTEE_REQUESTS,
                                          .halves_max = COMMITTEE_HALVES,
                                          .refusals = true};
-    int rc = dsdn_carry_new(&carrier, &m->carrier, error);
-    if (rc) return rc;
-    rc = loop_watch(loop, dsdn_carry_fd(m->carrier), error);
-    return rc ? rc : dsdn_carry_listen(m->carrier, c->options->seat ? c->options->seat : m->address, NULL, error);
+    return host_listen_rpc(&c->host, &m->key, c->options->seat ? c->options->seat : m->address, carrier, &m->carrier, NULL, error);
 }
 
 void committee_close(struct committee *m)

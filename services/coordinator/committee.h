@@ -37,7 +37,7 @@ int committee_load(const struct coordinator_options *o, struct dsdn_sign_key *gr
 /* committee_open takes the seats that it has, once the coordinator's log and lock are open; committee_listen
  * hears the others. */
 int committee_open(struct coordinator *c, struct dsdn_error *error);
-int committee_listen(struct coordinator *c, struct loop *loop, struct dsdn_error *error);
+int committee_listen(struct coordinator *c, struct dsdn_error *error);
 void committee_close(struct committee *m);
 
 /* committee_turn hears the others, and has signed what is due; to be called whenever the loop goes round. */

@@ -1,7 +1,9 @@
 /* committee_talk.c: a coordinator and the members of the committee speak with each other. */
 #include "services/coordinator/committee_private.h"
+
 #include "services/coordinator/intake.h"
 #include "roles/tables.h"
+#include "sinks/transfer/pin.h"
 
 enum {
     LATE_MS = 5000,         /* for an answer */
@@ -87,7 +89,7 @@ bool committee_ask(struct committee *m, const uint8_t key[32], uint64_t tag, str
     struct ask *ask = m->asks;
     while (ask < m->asks + COMMITTEE_ASKS && ask->late_ms) ask++;
     if (!address || ask == m->asks + COMMITTEE_ASKS ||
-        dsdn_carry_ask(m->carrier, address, tag, head, body, NULL))
+        pin_ask(m->carrier, address, key, NULL, tag, head, body, NULL))
         return false;
     *ask = (struct ask){tag, clock_ticks() + LATE_MS, {0}};
     memcpy(ask->key, key, 32);

@@ -31,7 +31,8 @@ int peers_set_url(struct coordinator *c, uint16_t port, struct dsdn_error *error
     }
     bool bracket = *host != '[' && memchr(host, ':', len);
     if (len && strspn(host, "0.:[]") < len)
-        (void)snprintf(c->url, sizeof c->url, "http://%s%.*s%s:%u", bracket ? "[" : "", (int)len, host, bracket ? "]" : "", port);
+        (void)snprintf(c->url, sizeof c->url, "%s://%s%.*s%s:%u", host_scheme(&c->host), bracket ? "[" : "", (int)len, host,
+                       bracket ? "]" : "", port);
     return DSDN_OK;
 }
 

@@ -114,6 +114,7 @@ static void begin_check(struct coordinator *c, struct probe_slot *slot, uint64_t
                                          .key = trial_key(c) ? trial_key(c) : &c->prober.key,
                                          .random = slot->random,
                                          .address = probe->address,
+                                         .pin = pin_of(host_state(&c->host), probe->node),
                                          .chunk = {.chunk = probe->chunk,
                                                    .leaf_root = probe->leaf_root,
                                                    .size = probe->size,

@@ -10,6 +10,7 @@ static serve_handler on_openapi;
 #define GET(where, handler)  .method = "GET", .path = (where), .answer = (handler)
 #define POST(where, handler) .method = "POST", .path = (where), .answer = (handler), .body_max = API_BODY_MAX
 #define ALWAYS               .any_phase = true /* also answered while the log is being read */
+#define ADMIN                .admin = true     /* only for the coordinator's own host, but see needs_signature */
 #define NAME(name)           .params = {{name, DSDN_PARAM_TEXT}}
 #define KEY(name)            .params = {{name, DSDN_PARAM_ID}}
 
@@ -52,14 +53,14 @@ static const struct page pages[] = {
      .inputs = dashboard_inputs},
 
     {{GET("/openapi.json", on_openapi), ALWAYS}, "getOpenApi", "This description", RAW(JSON)},
-    {{POST("/register", api_register)},
+    {{POST("/register", api_register), ADMIN},
      "registerNode", "Registers a storage node, or changes its registration",
      WRITE("id:string zone:string addr:string capacity_gb:integer?")},
     {{GET("/nodes", api_nodes)}, "getNodes", "All registered nodes", ANSWER},
     {{GET("/node/{id}", api_node_one), NAME("id")}, "getNode", "One node, by its key or label", ANSWER},
     {{GET("/node/{id}/stats", api_node_stats), NAME("id")},
      "getNodeStats", "What a node stores, its last report and its last heartbeat", ANSWER},
-    {{POST("/node/{id}/stats", api_node_stats_post), NAME("id")},
+    {{POST("/node/{id}/stats", api_node_stats_post), NAME("id"), ADMIN},
      "reportNodeStats", "Reports a node's runtime statistics, with a heartbeat",
      WRITE("cpu_free:number? ram_free_mb:number? gpu_free:number? latency_ms:number? io_pressure:number?")},
     {{GET("/node/{id}/rewards", api_rewards), NAME("id")},
@@ -72,22 +73,23 @@ static const struct page pages[] = {
      "getPlacement", "The nodes that should store an object", ANSWER},
     {{POST("/schedule", api_schedule)},
      "schedule", "The best node for a workload", ANSWER, .body = "id:string cpu:integer mem:integer disk:integer"},
-    {{POST("/scheduler/config", api_scheduler)},
+    {{POST("/scheduler/config", api_scheduler)}, /* anybody may read the weights; the handler guards a change */
      "configureScheduler", "Changes the scheduler's weights, and returns all of them", ANSWER,
      .body = "w_cpu:number? w_ram:number? w_gpu:number? w_latency:number? w_io:number?"},
-    {{POST("/object/register", api_object_register)}, "registerObject", "Registers an object", WRITE("hash:string size:integer")},
+    {{POST("/object/register", api_object_register), ADMIN},
+     "registerObject", "Registers an object", WRITE("hash:string size:integer")},
     {{GET("/object/{hash}", api_object_one), NAME("hash")}, "getObject", "An object and its replicas", ANSWER},
-    {{POST("/replica/mark_missing", api_missing)},
+    {{POST("/replica/mark_missing", api_missing), ADMIN},
      "markMissing", "Reports that a node has lost an object", WRITE("hash:string node_id:string")},
-    {{POST("/replica/mark_healed", api_healed)},
+    {{POST("/replica/mark_healed", api_healed), ADMIN},
      "markHealed", "Proves that a node stores an object again", WRITE("hash:string node_id:string")},
-    {{.method = "POST", .path = "/da/post", .answer = api_da_post, .body_max = 2 << 20, ALWAYS},
+    {{.method = "POST", .path = "/da/post", .answer = api_da_post, .body_max = 2 << 20, ALWAYS, ADMIN},
      "postBlob", "Posts a blob to the DA layer of a mock network", ANSWER, .body = "data:string"},
     {{GET("/da/metrics", api_da_metrics), ALWAYS}, "getDaMetrics", "Requests to the Celestia node, and the fees paid", ANSWER},
     {{GET("/da/routing", api_da_routing), ALWAYS}, "getDaRouting", "The DA layer that batches are sent to, and why", ANSWER},
     {{GET("/fallback/status", api_fallback_status), ALWAYS}, "getFallbackStatus", "The state of the fallback layers", ANSWER},
     {{GET("/fallback/pending", api_fallback_pending)}, "getFallbackPending", "Batches that wait for reconciliation", ANSWER},
-    {{.method = "POST", .path = "/fallback/reconcile", .answer = api_fallback_reconcile},
+    {{.method = "POST", .path = "/fallback/reconcile", .answer = api_fallback_reconcile, ADMIN},
      "reconcile", "Retries posting the pending batches to Celestia now", ANSWER},
     {{GET("/fallback/consistency", api_fallback_consistency)},
      "getFallbackConsistency", "Whether the fallback layers agree with this log", ANSWER},
@@ -116,10 +118,19 @@ static void on_openapi(void *self, struct dsdn_request *r)
     openapi_answer(&(struct openapi){"dsdn-coordinator", pages, schemas}, r);
 }
 
-void serve_routes(struct dsdn_route routes[SERVE_ROUTES_MAX], bool api)
+/* On a real network such a route submits only what its caller has signed, so anybody may call it. */
+static bool needs_signature(const struct page *page)
+{
+    return page->body && strstr(page->body, " bundle:");
+}
+
+void serve_routes(struct dsdn_route routes[SERVE_ROUTES_MAX], bool api, bool mock)
 {
     _Static_assert(sizeof pages / sizeof *pages <= SERVE_ROUTES_MAX, "every route fits");
     size_t i = 0;
-    for (; pages[i].route.method && (api || pages[i].route.answer != on_openapi); i++) routes[i] = pages[i].route;
+    for (; pages[i].route.method && (api || pages[i].route.answer != on_openapi); i++) {
+        routes[i] = pages[i].route;
+        if (!mock && needs_signature(&pages[i])) routes[i].admin = false;
+    }
     routes[i] = (struct dsdn_route){.method = NULL};
 }

@@ -154,16 +154,6 @@ static void read_weights(struct api *a, double *weights)
     read_values(load(a, WEIGHTS), weight_names, weights);
 }
 
-/* A proxy on this machine forwards other people's requests. */
-static bool is_local(const struct dsdn_request *r)
-{
-    static const uint8_t v6[16] = {[15] = 1}, v4[13] = {[10] = 0xff, 0xff, 127};
-    uint8_t address[16];
-    dsdn_request_address(r, address);
-    return (memcmp(address, v6, sizeof v6) == 0 || memcmp(address, v4, sizeof v4) == 0) &&
-           !dsdn_request_header(r, "X-Forwarded-For") && !dsdn_request_header(r, "Forwarded");
-}
-
 static bool check_weights(struct dsdn_request *r, json_t *body)
 {
     char detail[200];
@@ -188,8 +178,8 @@ void scheduler_configure(struct api *a, struct dsdn_request *r, json_t *body)
     read_weights(a, weights);
     read_values(body, weight_names, weights);
     if (json_object_size(body)) {
-        if (!a->mock && !is_local(r)) {
-            api_refuse(r, API_NOT_LOCAL, "change the weights from the coordinator's own host, over loopback");
+        if (!dsdn_request_is_admin(r)) {
+            api_refuse(r, API_NOT_LOCAL, "change the weights from the coordinator's own host, or see --admin-from");
             return;
         }
         json_t *document = json_object();

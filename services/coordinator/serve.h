@@ -32,6 +32,6 @@ serve_handler serve_bundles, serve_health, serve_ready, serve_metrics, serve_sta
     serve_events, serve_dashboard;
 
 /* routes.c: copies the basic routes, and with `api` those of api.h too. */
-void serve_routes(struct dsdn_route routes[SERVE_ROUTES_MAX], bool api);
+void serve_routes(struct dsdn_route routes[SERVE_ROUTES_MAX], bool api, bool mock);
 
 #endif

@@ -11,9 +11,11 @@ static int on_open(void *self, struct dsdn_error *error)
     const struct coordinator_options *o = c->options;
     int rc = coordinator_open(c, error);
     if (!rc) rc = host_open_jobs(&c->host, THREADS, error);
-    if (!rc) rc = committee_listen(c, &c->host.loop, error);
+    if (!rc) rc = committee_listen(c, error);
     if (!rc && o->bundles) rc = intake_open(&c->file, o->bundles, error);
     if (!rc && o->api) rc = api_open(c, error);
+    if (!rc && !o->listen && (o->host.tls_cert || o->host.tls_key))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--tls-cert and --tls-key need --listen");
     if (!rc && o->listen) rc = serve_open(c, error);
     if (rc) return rc;
     if (o->listen)

@@ -37,6 +37,7 @@ static void name_holders(struct trial *t, const struct dsdn_state *s, uint32_t c
         memcpy(to->id, n->id, 32);
         memcpy(to->chunk, dsdn_chunk_at(s, holders[i].chunk)->chunk, 32);
         memcpy(to->address, n->address, n->address_len < sizeof n->address ? n->address_len : sizeof n->address);
+        to->pin = pin_of(s, n->id);
         t->live_cnt += holders[i].live;
     }
 }

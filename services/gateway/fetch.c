@@ -3,6 +3,12 @@
 
 #include <sys/random.h>
 
+static struct pin find_pin(void *self, const uint8_t node[32])
+{
+    const struct gateway *p = self;
+    return pin_of(host_state(&p->host), node);
+}
+
 static bool address_of(void *self, const uint8_t node[32], char *out, size_t cap)
 {
     const struct gateway *p = self;
@@ -41,6 +47,7 @@ int gateway_fetch_open(struct gateway *p, struct dsdn_error *error)
         .genesis = p->host.follower.genesis.hash, .key = &p->key, .seed = seeds[1], .tries = 2};
     p->exchange.client = dsdn_client_new(&client);
     p->exchange.address = address_of;
+    p->exchange.pin = find_pin;
     p->exchange.take = on_out;
     p->exchange.self = p;
     struct dsdn_gateway_options gateway = {.client = p->exchange.client,

@@ -252,24 +252,7 @@ void host_call(struct host *h, void (*step)(void *self))
     }
 }
 
-/* ---- listening ---- */
-
-static bool admit(void *self, struct dsdn_request *r)
-{
-    const struct host *h = self;
-    if (h->has_state && !h->calling) return true;
-    dsdn_answer_header(r, "Retry-After", "5");
-    if (!h->service->refuse || !h->service->refuse(r))
-        dsdn_answer_error(r, 503, "CATCHING_UP", "the network's log is still being read");
-    return false;
-}
-
-int host_listen(struct host *h, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
-                struct dsdn_error *error)
-{
-    struct dsdn_server_options options = {.loop = &h->loop.uv, .routes = routes, .self = h, .proxy = proxy, .admit = admit};
-    return page_server(option, address, &options, &h->server, error);
-}
+/* ---- announcing ---- */
 
 /* Until now a signal ends the process at once: opening a long log can be interrupted at any point. */
 void host_announce(struct host *h, const char *members, ...)
@@ -290,7 +273,7 @@ void host_announce_url(struct host *h, const char *address)
 {
     const char *colon = strrchr(address, ':');
     bool brackets = strchr(address, ':') != colon && *address != '['; /* an IPv6 address in a URL */
-    host_announce(h, "\"listening\":\"http://%s%.*s%s:%u\"", brackets ? "[" : "", (int)(colon - address), address,
+    host_announce(h, "\"listening\":\"%s://%s%.*s%s:%u\"", host_scheme(h), brackets ? "[" : "", (int)(colon - address), address,
                   brackets ? "]" : "", dsdn_server_port(h->server));
 }
 
@@ -312,6 +295,8 @@ void host_end(struct host *h)
     follower_close(&h->follower);
     p2p_close(h->p2p);
     h->p2p = NULL;
+    identity_free(h->identity);
+    h->identity = NULL;
     peering_free(&h->peering);
 }
 

@@ -14,6 +14,7 @@
 
 #include "net/clock.h"
 #include "net/loop.h"
+#include "net/rpc/carrier.h"
 #include "net/workers.h"
 #include "services/host/checkpoints.h"
 #include "services/host/follower.h"
@@ -95,6 +96,8 @@ struct host {
     struct post aside; /* a second such transaction; a service that needs it opens it */
     struct workers *jobs; /* the pool for slow work; NULL before host_open_jobs */
     struct dsdn_server *server;
+    struct identity *identity; /* of its RPC listener, unless that is the peer network's; otherwise NULL */
+    struct ip_port http_at; /* the address of `server` if it shares the port of the peer network */
     struct health health;
     struct full full;
 
@@ -134,9 +137,20 @@ int host_open_jobs(struct host *host, uint32_t threads, struct dsdn_error *error
 void host_call(struct host *host, void (*step)(void *self));
 
 /* host_listen starts the HTTP server.  option: the flag that gave `address`, for messages.  Until the host has a state, it
- * answers 503 CATCHING_UP for every route that is not marked `any_phase`. */
+ * answers 503 CATCHING_UP for every route that is not marked `any_phase`.  If the peer network listens at that address
+ * already, the server shares its port, and answers only the connections that were made to `address`. */
 int host_listen(struct host *host, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
                 struct dsdn_error *error);
+
+/* host_listen_rpc makes a carrier that takes requests at `address` with the certificate of `key`, and that the loop watches.  If
+ * the peer network listens there already, it shares that port.  The service's `close` frees it.  port may be NULL. */
+int host_listen_rpc(struct host *host, const struct dsdn_sign_key *key, const char *address, struct dsdn_carry_options options,
+                    struct dsdn_carry **carrier, uint16_t *port, struct dsdn_error *error);
+
+static inline const char *host_scheme(const struct host *host)
+{
+    return host->options->tls_cert ? "https" : "http";
+}
 
 /* host_announce reports that the daemon listens: one JSON object with these members and "pid". */
 void host_announce(struct host *host, const char *members, ...) __attribute__((format(printf, 2, 3)));

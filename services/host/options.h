@@ -31,6 +31,9 @@ struct host_options {
     uint64_t poll_ms;       /* between requests for Celestia's newest block */
     uint64_t keep_log_days; /* for a service that prunes; 0: keep everything; KEEP_LOG_UNSET: see keep_log.h */
     struct peering_options peering;
+    const char *tls_cert, *tls_key; /* PEM files for HTTPS; NULL: plain HTTP */
+    const char *admin_from;         /* dsdn_server_options.admin_from */
+    bool tls_only;                  /* the RPC listener refuses plain TCP */
     const char *log_format; /* "text" or "json" */
     bool verbose, quiet;
     /* Called once the daemon listens, with one line of JSON; may be NULL. */

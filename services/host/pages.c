@@ -69,7 +69,10 @@ int page_server(const char *option, const char *address, struct dsdn_server_opti
     options->port = (uint16_t)port;
     struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = dsdn_server_new(options, server, &why);
-    if (rc) dsdn_fail(error, rc, "%s; use %s to choose another address", why.message, option);
+    if (rc == DSDN_E_MALFORMED)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "%s; check --tls-cert and --tls-key", why.message);
+    else if (rc)
+        dsdn_fail(error, rc, "%s; use %s to choose another address", why.message, option);
     options->host = NULL; /* it was of this call */
     return rc;
 }

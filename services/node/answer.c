@@ -143,17 +143,22 @@ static void on_collect(void *self, struct dsdn_request *r)
 
 /* What changes something is a POST; the rest answers to any method, for `dsdn-node errors` too. */
 #define ROUTE(verb, where, handler) {.method = (verb), .path = (where), .answer = (handler), .any_phase = true}
+#define ADMIN(where, handler) {.method = "POST", .path = (where), .answer = (handler), .any_phase = true, .admin = true}
 static const struct dsdn_route routes[] = {HOST_ROUTES,
                                            ROUTE("*", "/status", on_status),
                                            ROUTE("*", "/errors", on_errors),
-                                           ROUTE("POST", "/errors/retry", on_retry),
-                                           ROUTE("POST", "/scrub", on_scrub),
-                                           ROUTE("POST", "/collect", on_collect),
+                                           ADMIN("/errors/retry", on_retry),
+                                           ADMIN("/scrub", on_scrub),
+                                           ADMIN("/collect", on_collect),
                                            {.method = NULL}};
 
 int node_listen(struct node_service *p, struct dsdn_error *error)
 {
-    return host_listen(&p->host, "--http", p->options->http, routes, false, error);
+    int rc = host_listen(&p->host, "--http", p->options->http, routes, false, error);
+    if (rc || !p->options->host.tls_cert) return rc;
+    /* The certificate is for a public name, so the node's own commands could not verify it. */
+    const struct dsdn_server_options local = {.loop = &p->host.loop.uv, .host = "127.0.0.1", .routes = routes, .self = p};
+    return dsdn_server_new(&local, &p->local, error);
 }
 
 /* ---- commands that ask a running node ---- */

@@ -49,6 +49,16 @@ static void tell_worker(struct node_service *p)
     p->told = w;
 }
 
+static void tell_pin(struct node_service *p)
+{
+    bool pinned = pin_of(host_state(&p->host), p->key.public_key).set;
+    if (dsdn_node_find(host_state(&p->host), p->key.public_key) == DSDN_NO_ROW) return;
+    if (pinned == p->told_unpinned)
+        dsdn_line(&p->host.lines, DSDN_INFO, "transfer", "the certificate is %s",
+                  pinned ? "pinned in the log: current clients require TLS" : "not pinned in the log: clients accept plain TCP");
+    p->told_unpinned = !pinned;
+}
+
 enum { SPARE_SHARE = 10 }; /* spare copies may take a tenth of the capacity */
 
 /* The node's capacity in the log is a promise; --quota may be less.  Spare copies come on top of that promise. */
@@ -88,6 +98,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     if (dsdn_node_look(p->node, &view, NULL)) p->looked.next = 0; /* no memory: again */
     pay_tell(p);
     tell_worker(p);
+    tell_pin(p);
     p->looked.ms = clock_ticks();
     p->looked.took_ms = p->looked.ms - view.now_ms;
     return DSDN_OK;
@@ -173,9 +184,9 @@ static int write_address(const struct node_service *p, struct dsdn_error *error)
 {
     char path[4096], url[300];
     int rc = node_path(p->options, "http", path, error);
-    const char *colon = strrchr(p->options->http, ':');
-    int len = snprintf(url, sizeof url, "http://%.*s:%u", (int)(colon - p->options->http), p->options->http,
-                       dsdn_server_port(p->host.server));
+    const char *address = p->local ? "127.0.0.1:" : p->options->http;
+    int len = snprintf(url, sizeof url, "http://%.*s:%u", (int)(strrchr(address, ':') - address), address,
+                       dsdn_server_port(p->local ? p->local : p->host.server));
     return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, url, (size_t)len, error);
 }
 
@@ -215,6 +226,7 @@ static int on_open(void *self, struct dsdn_error *error)
         .recall = node_recall,
         .self = p,
         .direct = !p->options->host.coordinator,
+        .pin = p->options->unpinned ? DSDN_NODE_PIN_OFF : DSDN_NODE_PIN_ON,
     };
     if (!rc && !(p->node = dsdn_node_new(&node)))
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a node");
@@ -230,6 +242,7 @@ static int on_open(void *self, struct dsdn_error *error)
 static void on_close(void *self)
 {
     struct node_service *p = self;
+    dsdn_server_free(p->local);
     node_transfer_close(p);
     dsdn_node_free(p->node);
     dsdn_chunks_close(p->store);

@@ -16,6 +16,7 @@ struct node_options {
     uint64_t quota_gb;        /* 0: the registered capacity */
     uint64_t threads;
     uint64_t post_budget;          /* units of forced inclusion a day (services/host/budget.h), if there is a coordinator */
+    bool unpinned; /* withdraw the pin of the certificate from the log */
     bool by_hand;                  /* the operator claims receipts */
     uint64_t collect_s;            /* between rent collections; 0: on request; UINT64_MAX: the network's default */
     uint64_t computes, compute_mb; /* concurrent workloads, and the memory limit of each */

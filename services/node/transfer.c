@@ -84,6 +84,12 @@ static void job_add(struct node_service *p, struct dsdn_node_job *job, struct ds
 
 /* ---- fetches ---- */
 
+static struct pin find_pin(void *self, const uint8_t node[32])
+{
+    const struct node_service *p = self;
+    return pin_of(host_state(&p->host), node);
+}
+
 static bool address_of(void *self, const uint8_t node[32], char *out, size_t cap)
 {
     const struct node_service *p = self;
@@ -241,14 +247,12 @@ int node_transfer_open(struct node_service *p, struct dsdn_error *error)
         .genesis = p->host.follower.genesis.hash, .key = &p->key, .seed = seeds[1]};
     p->serve = dsdn_serve_new(&serve);
     p->exchange = (struct dsdn_exchange){
-        .client = dsdn_client_new(&client), .address = address_of, .take = fetch_take, .self = p};
+        .client = dsdn_client_new(&client), .address = address_of, .take = fetch_take, .self = p, .pin = find_pin};
     if (!p->serve || !p->exchange.client)
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for transfers");
-    rc = dsdn_carry_new(&(struct dsdn_carry_options){.idle_ms = 0}, &p->carrier, error);
-    if (!rc) rc = loop_watch(&p->host.loop, dsdn_carry_fd(p->carrier), error);
-    if (rc) return rc;
+    rc = host_listen_rpc(&p->host, &p->key, p->options->listen, (struct dsdn_carry_options){.idle_ms = 0}, &p->carrier, &p->port, error);
     p->exchange.carrier = p->carrier;
-    return dsdn_carry_listen(p->carrier, p->options->listen, &p->port, error);
+    return rc;
 }
 
 void node_transfer_close(struct node_service *p)

@@ -182,9 +182,7 @@ static int open_sockets(struct validator *p, struct dsdn_error *error)
 {
     struct dsdn_carry_options carrier = {
         .message_max = DSDN_WITNESS_FRAME_MAX, .requests = REQUESTS, .halves_max = HALVES};
-    int rc = dsdn_carry_new(&carrier, &p->carrier, error);
-    if (!rc) rc = loop_watch(&p->host.loop, dsdn_carry_fd(p->carrier), error);
-    if (!rc) rc = dsdn_carry_listen(p->carrier, p->options->listen, &p->port, error);
+    int rc = host_listen_rpc(&p->host, &p->key, p->options->listen, carrier, &p->carrier, &p->port, error);
     return rc ? rc : validator_listen(p, error);
 }
 

@@ -52,6 +52,9 @@
 #define DSDN_NODE_COMPUTES_MAX 16u
 #define DSDN_NODE_PROCESSES_MAX 64u /* that a Linux program may ask for */
 
+/* What the node does about its pin in the log (sinks/transfer/pin.h). */
+enum dsdn_node_pin { DSDN_NODE_PIN_LEAVE, DSDN_NODE_PIN_ON, DSDN_NODE_PIN_OFF };
+
 struct dsdn_node_options {
     const uint8_t *genesis;          /* 32 bytes, copied */
     const struct dsdn_sign_key *key; /* the node's; outlives the node */
@@ -70,6 +73,7 @@ struct dsdn_node_options {
     bool (*recall)(void *self, uint64_t ordinal, uint8_t *payload, size_t cap, uint32_t *len);
     void *self;
     bool direct;         /* bundles are posted to the primary, for direct_fee: nothing is collected for less */
+    enum dsdn_node_pin pin;
 };
 
 #define DSDN_NODE_ASKED UINT64_MAX

@@ -137,6 +137,14 @@ struct retirement {
     uint32_t releases;  /* replicas that this look may still release */
 };
 
+/* What the newest look found about the node's pin (certificate.c). */
+struct node_certificate {
+    uint8_t fingerprint[32]; /* of the certificate that it presents; zero: not computed yet */
+    bool due;
+    uint32_t tries;
+    uint64_t next_ms;
+};
+
 /* States of a run that a game asks for. */
 struct states {
     uint32_t root_cnt, witness_len;
@@ -270,6 +278,7 @@ struct dsdn_node {
     } evidence;
     struct pay pay;
     struct retirement retirement;
+    struct node_certificate certificate;
     struct compute compute;
     struct handover handover;
 
@@ -394,6 +403,15 @@ bool node_say(struct dsdn_node *n, const struct dsdn_node_view *v, struct dsdn_n
 /* When node_say has something to do, though nothing came. */
 uint64_t node_say_due(const struct dsdn_node *n);
 /* False while the task must wait for the node's allowance or quota to refill. */
+bool node_has_spare_gas(const struct dsdn_node *n, const struct dsdn_state *s);
 bool node_affords(const struct dsdn_node *n, const struct task *t, const struct dsdn_state *s);
+
+/* ---- certificate.c ---- */
+
+/* After node_retire_look. */
+void node_certificate_look(struct dsdn_node *n, const struct dsdn_node_view *v);
+/* Whether its event is worth a bundle of its own. */
+bool node_certificate_presses(const struct dsdn_node *n);
+uint32_t node_certificate_put(struct dsdn_node *n, const struct dsdn_node_view *v, struct saying *s);
 
 #endif

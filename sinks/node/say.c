@@ -94,16 +94,26 @@ static uint64_t reports_left(const struct dsdn_state *s, const uint8_t me[32])
     return dsdn_capped_add(dsdn_quota_left(s, dsdn_node_at(s, row), time_ms), dsdn_chain_spendable(s, me, time_ms) / dsdn_proof_fee(s));
 }
 
+static uint64_t under_way(const struct dsdn_node *n)
+{
+    return (uint64_t)n->ready + n->jobs + (n->bundle ? n->bundle_tasks : 0);
+}
+
 /* Others can have an event rejected by acting first, and it then counts against the allowance.  So whatever has no deadline waits
  * until it could be rejected, with all that is under way, and still leave a quarter of the allowance for the rest. */
+bool node_has_spare_gas(const struct dsdn_node *n, const struct dsdn_state *s)
+{
+    uint64_t reserve = dsdn_gas_price(s) ? dsdn_whole(DSDN_SETTING(s, duty_gas)) / 4 + TASK_GAS * (under_way(n) + 1) : 0;
+    return !reserve || dsdn_gas_left(s, n->options.key->public_key) >= reserve;
+}
+
 bool node_affords(const struct dsdn_node *n, const struct task *t, const struct dsdn_state *s)
 {
     const uint8_t *me = n->options.key->public_key;
     bool optional = t->aim == AIM_PROVE ? t->unasked : t->aim == AIM_REPORT || t->aim == AIM_PURGE || t->aim == AIM_REMOVE;
     if (!optional || !dsdn_gas_price(s)) return true;
-    uint64_t under_way = (uint64_t)n->ready + n->jobs + (n->bundle ? n->bundle_tasks : 0);
-    if (t->aim == AIM_REPORT && reports_left(s, me) <= under_way) return false;
-    return dsdn_gas_left(s, me) >= dsdn_whole(DSDN_SETTING(s, duty_gas)) / 4 + TASK_GAS * (under_way + 1);
+    if (t->aim == AIM_REPORT && reports_left(s, me) <= under_way(n)) return false;
+    return node_has_spare_gas(n, s);
 }
 
 /* ---- events ---- */
@@ -241,6 +251,7 @@ static bool make(struct dsdn_node *n, const struct dsdn_node_view *v)
     s.rc = dsdn_batch_builder_begin(n->builder, DSDN_BUNDLE_POOL, me, n->nonce, n->valid_until, NULL);
     events += node_beat_put(n, v, &s);
     events += node_retire_put(n, v, &s);
+    events += node_certificate_put(n, v, &s);
     if (n->evidence.there) {
         struct dsdn_ev_slash_evidence_submitted e = {n->evidence.target, DATA_CORRUPTION,
                                                      {n->evidence.bytes, n->evidence.len}};
@@ -272,7 +283,7 @@ static uint64_t gathered(const struct dsdn_node *n)
 {
     uint64_t first = node_pay_since(n), computed = node_compute_since(n);
     if (computed < first) first = computed;
-    if (n->handover.due) return 0;
+    if (n->handover.due || node_certificate_presses(n)) return 0;
     bool more = false;
     if (n->beats.due || n->evidence.there || n->retirement.not_after || n->ready >= EVENTS_MAX) return 0;
     for (uint32_t i = 0; i < n->task_cnt && n->ready; i++) {

@@ -1,7 +1,7 @@
 #include "sinks/publish/registration.h"
 
-#include "log/hash.h"
 #include "roles/dsdn.h"
+#include "sinks/transfer/pin.h"
 
 #include <stdlib.h>
 
@@ -42,9 +42,11 @@ int dsdn_registration_write(const struct dsdn_registration *r, uint64_t protocol
     uint32_t len;
     int rc = check(r, error);
     if (rc) return rc;
-    /* Transfers prove who speaks by the node's own key, so the certificate that the log wants to know is a
-     * name for that key. */
-    dsdn_sha256(r->node->public_key, 32, fingerprint);
+    uint64_t not_after = now_ms + YEARS_MS;
+    if (r->coordinator) /* nothing would renew or withdraw its pin */
+        pin_none(r->node->public_key, fingerprint);
+    else
+        not_after = pin_make(r->node, not_after, fingerprint);
     struct dsdn_ev_node_registered e = {.node_id = r->node->public_key,
                                         .operator= d->author,
                                         .role = r->coordinator ? COORDINATOR : STORAGE,
@@ -53,7 +55,7 @@ int dsdn_registration_write(const struct dsdn_registration *r, uint64_t protocol
                                         .address = view(r->address),
                                         .capacity_gb = (uint32_t)r->capacity_gb,
                                         .tls_fingerprint = fingerprint,
-                                        .tls_not_after = now_ms + YEARS_MS,
+                                        .tls_not_after = not_after,
                                         .binding_expiry = now_ms + YEARS_MS,
                                         .label = view(r->label ? r->label : r->zone),
                                         .node_sig = signature};

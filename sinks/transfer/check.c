@@ -13,7 +13,7 @@ int dsdn_check_begin(struct dsdn_check *c, const struct dsdn_check_options *o, u
                                          .tries = 1};
     struct dsdn_fetch chunk = o->chunk;
     dsdn_transfer_id id;
-    *c = (struct dsdn_check){.address = o->address, .wants_block = chunk.size != 0, .error = DSDN_ERROR_INIT};
+    *c = (struct dsdn_check){.address = o->address, .pin = o->pin, .wants_block = chunk.size != 0, .error = DSDN_ERROR_INIT};
     c->client = dsdn_client_new(&client);
     if (!c->client) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory to check a node");
     if (!c->wants_block) chunk.size = 1; /* this request only starts the handshake and is never sent */
@@ -38,7 +38,7 @@ static void send_request(struct dsdn_check *c, const struct dsdn_client_out *out
     c->reached |= out->transfer != 0 || (!c->wants_block && is_prove(out));
     if (c->reached && !c->wants_block)
         c->over = c->passed = true;
-    else if (dsdn_carry_ask(c->carrier, c->address, tag, out->head, out->bytes, &error))
+    else if (pin_ask(c->carrier, c->address, out->node, &c->pin, tag, out->head, out->bytes, &error))
         dsdn_client_lost(c->client, tag, error.message, now_ms);
 }
 

@@ -3,14 +3,15 @@
 #ifndef DSDN_SINKS_TRANSFER_CHECK_H
 #define DSDN_SINKS_TRANSFER_CHECK_H
 
-#include "net/rpc/carrier.h"
 #include "sinks/transfer/client.h"
+#include "sinks/transfer/pin.h"
 
 struct dsdn_check_options {
     const uint8_t *genesis;          /* 32 bytes */
     const struct dsdn_sign_key *key; /* outlives the check */
     const uint8_t *random;           /* 64 fresh random bytes */
     const char *address;             /* HOST:PORT; outlives the check */
+    struct pin pin;
     struct dsdn_fetch chunk;         /* as for dsdn_client_challenge; size 0: only authenticate the node */
 };
 
@@ -18,6 +19,7 @@ struct dsdn_check {
     struct dsdn_client *client;
     struct dsdn_carry *carrier;
     const char *address;
+    struct pin pin;
     bool wants_block;
     bool over;
     bool reached; /* the node has proved its identity */

@@ -7,9 +7,10 @@ static void send_out(struct dsdn_exchange *x, const struct dsdn_client_out *out,
     char address[272];
     struct dsdn_error error = DSDN_ERROR_INIT;
     uint64_t tag = out->tag;
+    struct pin pin = x->pin ? x->pin(x->self, out->node) : (struct pin){.set = false};
     if (!x->address(x->self, out->node, address, sizeof address))
         dsdn_client_lost(x->client, tag, "the log has no address for it", now_ms);
-    else if (dsdn_carry_ask(x->carrier, address, tag, out->head, out->bytes, &error))
+    else if (pin_ask(x->carrier, address, out->node, &pin, tag, out->head, out->bytes, &error))
         dsdn_client_lost(x->client, tag, error.message, now_ms);
 }
 

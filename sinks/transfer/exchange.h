@@ -12,8 +12,8 @@
 #ifndef DSDN_SINKS_TRANSFER_EXCHANGE_H
 #define DSDN_SINKS_TRANSFER_EXCHANGE_H
 
-#include "net/rpc/carrier.h"
 #include "sinks/transfer/client.h"
+#include "sinks/transfer/pin.h"
 
 /* The caller's memory; plain. */
 struct dsdn_exchange {
@@ -24,6 +24,8 @@ struct dsdn_exchange {
     /* Takes LEAVES, LEAF, EVIDENCE and DONE.  May begin and stop transfers once it has used *out. */
     void (*take)(void *self, const struct dsdn_client_out *out);
     void *self;
+    /* NULL: no node is pinned. */
+    struct pin (*pin)(void *self, const uint8_t node[32]);
 };
 
 /* dsdn_exchange_take gives an ANSWER or LOST to the client, and hands out what comes of it: the bytes of *in

@@ -10,6 +10,14 @@ static bool address_of(void *self, const uint8_t node[32], char *out, size_t cap
     return false;
 }
 
+static struct pin find_pin(void *self, const uint8_t node[32])
+{
+    const struct dsdn_hold *h = self;
+    for (uint32_t i = 0; i < h->cnt; i++)
+        if (dsdn_equal32(h->nodes[i].id, node)) return h->nodes[i].pin;
+    return (struct pin){.set = false};
+}
+
 static void take(void *self, const struct dsdn_client_out *out)
 {
     struct dsdn_hold_node *n = out->user;
@@ -27,7 +35,7 @@ static int ask(struct dsdn_hold *h, struct dsdn_hold_node *n, uint32_t hold_ms, 
 
 int dsdn_hold_begin(struct dsdn_hold *h, const struct dsdn_client_options *client, uint64_t now_ms, struct dsdn_error *error)
 {
-    h->exchange = (struct dsdn_exchange){.client = dsdn_client_new(client), .address = address_of, .take = take, .self = h};
+    h->exchange = (struct dsdn_exchange){.client = dsdn_client_new(client), .address = address_of, .take = take, .self = h, .pin = find_pin};
     if (!h->exchange.client) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory to ask for a hold");
     int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true, .requests = 1, .pipes = 1}, &h->exchange.carrier, error);
     for (uint32_t i = 0; !rc && i < h->cnt; i++) rc = ask(h, &h->nodes[i], DSDN_HOLD_MAX_MS, now_ms, error);

@@ -10,6 +10,7 @@
 struct dsdn_hold_node {
     uint8_t id[32], chunk[32];
     char address[65];
+    struct pin pin;
     bool agreed; /* it holds the leaf back */
     dsdn_transfer_id transfer; /* of the request that is under way; 0: none */
 };

@@ -45,7 +45,7 @@ static struct transfer *build_transfer(uint32_t user, uint8_t kind)
     return t;
 }
 
-struct offer {
+struct offering {
     struct transfer *transfer;
     size_t len;
     uint8_t bytes[BODY_CAP];
@@ -53,7 +53,7 @@ struct offer {
 
 static int submit(void *offer, struct dsdn_error *error)
 {
-    struct offer s = *(struct offer *)offer;
+    struct offering s = *(struct offering *)offer;
     const struct daemon *to = s.transfer->by;
     char text[8];
     (void)error;
@@ -67,7 +67,7 @@ static int submit(void *offer, struct dsdn_error *error)
 
 void traffic_submit(uint32_t user, struct daemon *to)
 {
-    struct offer s = {.transfer = build_transfer(user, DSDN_BUNDLE_POOL)};
+    struct offering s = {.transfer = build_transfer(user, DSDN_BUNDLE_POOL)};
     struct dsdn_view body = forge_body();
     s.transfer->by = to;
     memcpy(s.bytes, body.bytes, s.len = body.len);

@@ -215,6 +215,12 @@ void dsdn_server_away(struct dsdn_server *s, uint64_t ms)
     sim_fail(__FILE__, __LINE__, "only the devnet pauses its server, and the simulator does not run it");
 }
 
+void dsdn_server_adopt(struct dsdn_server *s, int fd, const struct sockaddr *from, socklen_t len)
+{
+    (void)s, (void)fd, (void)from, (void)len;
+    sim_fail(__FILE__, __LINE__, "the simulator opens no peer network whose port a server could share");
+}
+
 void server_again(struct dsdn_server *s)
 {
     if (!s->ending) uv_timer_start(&server_of(s)->wake, serve, 0, 0);

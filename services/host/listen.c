@@ -1,0 +1,97 @@
+/* listen.c: a daemon's HTTP server and RPC listener, each on its own port or on that of the peer network. */
+#include "services/host/host.h"
+
+#include "net/link/covers.h"
+#include "net/networks.h"
+
+#include <unistd.h>
+
+static bool is_shared(const struct host *h, const char *address, struct ip_port *at)
+{
+    return h->p2p && h->p2p->listener && listener_covers(h->p2p->listener, address, at);
+}
+
+/* ---- HTTP ---- */
+
+static bool admit(void *self, struct dsdn_request *r)
+{
+    const struct host *h = self;
+    if (h->has_state && !h->calling) return true;
+    dsdn_answer_header(r, "Retry-After", "5");
+    if (!h->service->refuse || !h->service->refuse(r))
+        dsdn_answer_error(r, 503, "CATCHING_UP", "the network's log is still being read");
+    return false;
+}
+
+static void on_renewed(void *self, const struct dsdn_error *why)
+{
+    const struct host *h = self;
+    if (why)
+        dsdn_line(&h->lines, DSDN_WARN, "http", "%s; the previous certificate stays in use", why->message);
+    else
+        dsdn_line(&h->lines, DSDN_INFO, "http", "loaded a new certificate from %s", h->options->tls_cert);
+}
+
+static void take_http(void *self, int fd, const struct ip_port *from)
+{
+    struct host *h = self;
+    struct sockaddr_storage address;
+    socklen_t len = ip_to_socket(from, &address);
+    if (h->server && listener_reached_at(fd, &h->http_at))
+        dsdn_server_adopt(h->server, fd, (const struct sockaddr *)&address, len);
+    else
+        close(fd);
+}
+
+int host_listen(struct host *h, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
+                struct dsdn_error *error)
+{
+    const struct host_options *o = h->options;
+    struct dsdn_server_options options = {.loop = &h->loop.uv,
+                                          .routes = routes,
+                                          .self = h,
+                                          .proxy = proxy,
+                                          .admit = admit,
+                                          .admin_from = o->admin_from,
+                                          .tls_cert = o->tls_cert,
+                                          .tls_key = o->tls_key,
+                                          .renewed = on_renewed};
+    if (!o->tls_cert != !o->tls_key) return dsdn_fail(error, DSDN_E_USAGE, "--tls-cert and --tls-key must be given together");
+    if (o->admin_from && strcmp(o->admin_from, "any") != 0 && !networks_valid(o->admin_from))
+        return dsdn_fail(error, DSDN_E_USAGE, "--admin-from must be `any` or a list such as 10.0.0.0/8,192.0.2.7, not %.80s", o->admin_from);
+    if (is_shared(h, address, &h->http_at)) options.adopts_at = h->http_at.ip;
+    if (options.adopts_at && o->tls_cert)
+        return dsdn_fail(error, DSDN_E_USAGE, "HTTPS cannot share port %u with the peer network; use %s to choose another port",
+                         h->http_at.port, option);
+    int rc = page_server(option, address, &options, &h->server, error);
+    if (!rc && options.adopts_at) listener_handle_http(h->p2p->listener, &h->http_at, take_http, h);
+    return rc;
+}
+
+/* ---- RPC ---- */
+
+static int own_identity(struct host *h, const struct dsdn_sign_key *key, struct identity **identity, struct dsdn_error *error)
+{
+    if (h->p2p) {
+        *identity = h->p2p->identity;
+        if (dsdn_equal32(identity_key(*identity)->public_key, key->public_key)) return DSDN_OK;
+        return dsdn_fail(error, DSDN_E_USAGE, "the %s joined the peer network with another key than its own", h->service->name);
+    }
+    int rc = h->identity ? DSDN_OK : identity_new(key, IDENTITY_NO_EXPIRY, &h->identity, error);
+    *identity = h->identity;
+    return rc;
+}
+
+int host_listen_rpc(struct host *h, const struct dsdn_sign_key *key, const char *address, struct dsdn_carry_options options,
+                    struct dsdn_carry **carrier, uint16_t *port, struct dsdn_error *error)
+{
+    struct ip_port at;
+    options.refuse_plain = h->options->tls_only;
+    int rc = own_identity(h, key, &options.identity, error);
+    if (!rc) rc = dsdn_carry_new(&options, carrier, error);
+    if (!rc) rc = loop_watch(&h->loop, dsdn_carry_fd(*carrier), error);
+    if (rc) return rc;
+    if (!is_shared(h, address, &at)) return dsdn_carry_listen(*carrier, address, port, error);
+    if (port) *port = at.port;
+    return dsdn_carry_serve(*carrier, h->p2p->listener, error);
+}

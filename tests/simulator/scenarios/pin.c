@@ -1,0 +1,55 @@
+/* pin.c: a node's certificate in the log, from its registration to its retirement. */
+#include "tests/simulator/scenario.h"
+
+#include "roles/registry/queries.h"
+#include "sinks/transfer/pin.h"
+
+static bool is_pinned(const struct daemon *node)
+{
+    return pin_of(daemon_state(network.coordinator), node->key.public_key).set;
+}
+
+static uint64_t not_after(const struct daemon *node)
+{
+    const struct dsdn_state *s = daemon_state(network.coordinator);
+    return dsdn_node_at(s, dsdn_node_find(s, node->key.public_key))->tls_not_after;
+}
+
+static void restart(struct daemon *node, bool unpinned)
+{
+    daemon_stop(node);
+    node->options.node.unpinned = unpinned;
+    daemon_start(node);
+}
+
+/* An unpinned row is that of a node of an older release. */
+static void rotate(uint64_t seed, uint32_t version)
+{
+    struct test_file file = {.name = "file", .seed = seed, .size = 100000};
+    network_create(seed, (struct network_plan){.nodes = 4, .users = 1, .version = version});
+    network_start();
+    struct daemon *node = network.nodes[0], *other = network.nodes[1];
+    uint64_t registered = not_after(other);
+    SIM_CHECK(is_pinned(node) && is_pinned(other), "a new node is not pinned");
+    USER_DOES(network.users[0], action_put, &file);
+
+    restart(node, true);
+    SIM_AWAIT(!is_pinned(node), 5 * MINUTE);
+    USER_DOES(network.users[0], action_get, &file);
+    restart(node, false);
+    SIM_AWAIT(is_pinned(node), 5 * MINUTE);
+    uint64_t pinned = not_after(node);
+    restart(node, false);
+    sim_run(15 * MINUTE);
+    SIM_CHECK(not_after(node) == pinned && not_after(other) == registered, "a node that is pinned rotated its certificate");
+
+    USER_DOES(network.operator, action_retire, node); /* under version 2, with an expired certificate */
+    USER_DOES(network.users[0], action_get, &file);
+    network_end();
+}
+
+SCENARIO(certificate_rotation, 1)
+{
+    rotate(seed, 0);
+    rotate(seed, 2);
+}
