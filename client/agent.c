@@ -210,6 +210,7 @@ static int connect_follower(struct dsdn *a, struct dsdn_error *error)
         clock_sleep(BEAT_MS);
     }
     if (rc) return rc;
+    a->coordinators.peers = a->peers.p2p ? a->peers.p2p->routing : NULL;
     if (a->coordinators.configured_cnt && !a->coordinators.discovery.path[0])
         coordinators_discover(&a->coordinators, a->options.home, a->follower.genesis.hash);
     if (a->follower.da->token_exposed) agent_warn(a, "dsdn: warning: " DSDN_DA_TOKEN_EXPOSED, a->follower.da->name);
@@ -222,6 +223,7 @@ void agent_disconnect(struct dsdn *a)
     if (a->follower.follow) (void)client_log_copy_enter(&a->copy, true);
     client_outage_close(a);
     follower_close(&a->follower);
+    a->coordinators.peers = NULL;
     client_peers_close(&a->peers);
     client_log_copy_release(&a->copy);
     a->outage = (struct outage){.certificates = NULL};

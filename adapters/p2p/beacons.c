@@ -446,6 +446,7 @@ static void on_tick(void *self)
     sign_if_due(b, ROLE_COORDINATOR);
     sign_if_due(b, ROLE_VALIDATOR);
     b->overdue |= age_of(b, b->newest) >= OVERDUE_MS;
+    if (b->log.heard && !b->overdue) b->log.heard(b->log.self, BEACON_FRESH_MS - OVERDUE_MS);
     relieve_full_neighbour(b);
     update_links(b, false);
 }

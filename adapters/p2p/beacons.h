@@ -39,6 +39,8 @@ struct beacon_log {
     uint32_t (*signers)(void *self, struct beacon_signer *out);
     /* The key with which this process works in that role at the moment; NULL: it does not. */
     const struct dsdn_sign_key *(*key)(void *self, enum peer_role role);
+    /* A coordinator has been heard, which counts for that long.  May be NULL. */
+    void (*heard)(void *self, uint32_t for_ms);
     void *self;
 };
 

@@ -1,10 +1,13 @@
 #include "services/coordinator/intake.h"
 
+#include "adapters/p2p/routing.h"
 #include "services/coordinator/api.h"
+#include "services/coordinator/committee_private.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -73,20 +76,6 @@ void intake_ended(void *self, const struct dsdn_pool_end *end)
 }
 
 /* ---- HTTP ---- */
-
-/* The status of a request whose first refusal is this one, when nothing was accepted. */
-static unsigned status_of(enum dsdn_pool_answer answer)
-{
-    static const unsigned status[DSDN_POOL_ANSWER_CNT] = {
-        [DSDN_POOL_ACCEPTED] = 202,   [DSDN_POOL_KNOWN] = 202,         [DSDN_POOL_MALFORMED] = 400,
-        [DSDN_POOL_WRONG_KIND] = 400, [DSDN_POOL_TOO_LARGE] = 413,     [DSDN_POOL_TYPE_DISABLED] = 422,
-        [DSDN_POOL_NONCE_USED] = 409, [DSDN_POOL_NONCE_FAR] = 422,     [DSDN_POOL_NONCE_TAKEN] = 409,
-        [DSDN_POOL_EXPIRED] = 422,    [DSDN_POOL_BAD_SIGNATURE] = 403, [DSDN_POOL_AUTHOR_FULL] = 429,
-        [DSDN_POOL_POOL_FULL] = 503,  [DSDN_POOL_UNAVAILABLE] = 503,   [DSDN_POOL_AUTHOR_UNKNOWN] = 403,
-        [DSDN_POOL_FEE_TOO_LOW] = 402, [DSDN_POOL_OUT_OF_GAS] = 422,
-    };
-    return status[answer];
-}
 
 static void write_refusal(struct dsdn_text *t, uint64_t index, const uint8_t id[32],
                           enum dsdn_pool_answer answer, const struct dsdn_error *why)
@@ -180,7 +169,7 @@ static bool judge_one(struct intake_job *job)
         job->any = true;
         dsdn_text_hex(&job->accepted, id, 32);
     } else {
-        if (!job->status) job->status = status_of(answer);
+        if (!job->status) job->status = submission_status_of(answer);
         write_refusal(&job->refused, job->index, id, answer, &why);
     }
     job->index++;
@@ -227,6 +216,38 @@ bool intake_judge(struct intake_queue *queue)
     if (done_cnt) dsdn_pool_sync(queue->coordinator->pool, &why); /* once for all of them */
     for (size_t i = 0; i < done_cnt; i++) answer_job(done[i], &why);
     return queue->first != NULL;
+}
+
+/* ---- peers ---- */
+
+static const struct dsdn_sign_key *key_for_peers(void *self)
+{
+    const struct coordinator *c = self;
+    if (!c->host.has_state || !serve_takes_bundles(c)) return NULL;
+    const struct dsdn_sign_key *key = c->committee ? &c->committee->key : &c->key;
+    return beacons_is_coordinator(c->host.p2p->beacons, key->public_key) ? key : NULL;
+}
+
+static void offer_from_peer(void *self, struct dsdn_view bundle, struct pool_answer *out)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    uint8_t id[32];
+    size_t used;
+    enum dsdn_pool_answer answer = offer_and_share(self, bundle.bytes, bundle.len, &used, id, &why);
+    out->code = (uint8_t)answer;
+    /* A disk error names local paths. */
+    (void)snprintf(out->text, sizeof out->text, "%.255s", answer == DSDN_POOL_UNAVAILABLE ? dsdn_pool_answer_text(answer) : why.message);
+}
+
+static bool sync_for_peers(void *self)
+{
+    return !dsdn_pool_sync(((struct coordinator *)self)->pool, NULL);
+}
+
+void intake_from_peers(struct coordinator *c, bool on)
+{
+    const struct routing_pool pool = {key_for_peers, offer_from_peer, sync_for_peers, c};
+    if (c->host.p2p && c->host.p2p->routing) routing_set_pool(c->host.p2p->routing, on ? &pool : NULL);
 }
 
 /* ---- files ---- */

@@ -1,4 +1,4 @@
-/* intake.h: bundles that come in, from a file or over HTTP, one behind the other (docs/explanation/publishing.md). */
+/* intake.h: bundles that come in, from a file, from peers or over HTTP, one behind the other (docs/explanation/publishing.md). */
 #ifndef DSDN_SERVICES_COORDINATOR_INTAKE_H
 #define DSDN_SERVICES_COORDINATOR_INTAKE_H
 
@@ -23,6 +23,9 @@ bool intake_judge(struct intake_queue *queue);
 
 /* intake_member takes bundles that another member of the committee took. */
 void intake_member(struct coordinator *c, struct dsdn_view bundles);
+
+/* intake_from_peers makes the pool the end of the peers' routes, and has beacons signed while it takes bundles. */
+void intake_from_peers(struct coordinator *c, bool on);
 
 /* intake_ended reports on GET /events how a bundle left the pool; self is the coordinator. */
 void intake_ended(void *self, const struct dsdn_pool_end *end);

@@ -15,11 +15,17 @@ static enum dsdn_publisher_state publisher_state(const struct coordinator *c)
 }
 
 /* Transactions are accepted while Celestia is unavailable, and published later; but not if nobody will publish them. */
+bool serve_takes_bundles(const struct coordinator *c)
+{
+    enum dsdn_publisher_state state = publisher_state(c);
+    return state == DSDN_PUBLISHER_NO_AUTHORITY ? committee_forwards(coordinator_members(c)) : state != DSDN_PUBLISHER_HALTED;
+}
+
 void serve_bundles(void *self, struct dsdn_request *r)
 {
     struct coordinator *c = self;
     enum dsdn_publisher_state state = publisher_state(c);
-    if ((state == DSDN_PUBLISHER_NO_AUTHORITY && !committee_forwards(coordinator_members(c))) || state == DSDN_PUBLISHER_HALTED)
+    if (!serve_takes_bundles(c))
         dsdn_answer_error(r, 503, dsdn_publisher_state_name(state), dsdn_publisher_state_text(state));
     else
         intake_request(&c->serve.queue, r);

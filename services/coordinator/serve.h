@@ -23,6 +23,8 @@ int serve_open(struct coordinator *c, struct dsdn_error *error);
 /* After the host has closed the server. */
 void serve_close(struct coordinator *c);
 
+bool serve_takes_bundles(const struct coordinator *c);
+
 /* serve_refuse is service.refuse (services/host/host.h). */
 bool serve_refuse(struct dsdn_request *r);
 

@@ -18,6 +18,7 @@ static int on_open(void *self, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_USAGE, "--tls-cert and --tls-key need --listen");
     if (!rc && o->listen) rc = serve_open(c, error);
     if (rc) return rc;
+    intake_from_peers(c, true);
     if (o->listen)
         host_announce_url(&c->host, o->listen);
     else
@@ -35,6 +36,7 @@ static void on_close(void *self)
 {
     struct coordinator *c = self;
     c->joining.header = c->host.follower.join.header;
+    intake_from_peers(c, false);
     serve_close(c);
     api_close(c);
     intake_close(&c->file);

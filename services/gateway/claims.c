@@ -166,9 +166,9 @@ void claims_answer(void *self, struct dsdn_request *r)
     struct gateway *p = self;
     struct dsdn_error error = DSDN_ERROR_INIT;
     if (!gateway_admit(p, r)) return;
-    if (!p->options->host.coordinator) {
+    if (!coordinators_have_route(&p->host.post.coordinators)) {
         dsdn_answer_error(r, 501, "NO_COORDINATOR",
-                          "this gateway does not accept transactions: it was started without --coordinator");
+                          "this gateway does not accept transactions: it was started without --coordinator or --join");
         return;
     }
     struct handing *h = calloc(1, sizeof *h);

@@ -15,10 +15,14 @@ enum {
     COORDINATORS_FALLBACK_CAP = 4096
 };
 
+struct routing;
+
 struct coordinators {
     char urls[COORDINATORS_MAX][COORDINATOR_URL_CAP]; /* without a slash at the end */
     uint32_t cnt, configured_cnt;                     /* the configured ones come first */
     uint32_t preferred;                               /* the one to try first (submission.h) */
+    struct routing *peers;                            /* one more route, set by the owner (adapters/p2p/routing.h); NULL: none */
+    bool prefers_peers;                               /* they are tried before the URLs */
     uint8_t accepted[32];                             /* hash of the bundle that was accepted last */
     char fallback[COORDINATORS_FALLBACK_CAP];         /* discovered layers, as in layer.h; "": none */
     struct dsdn_http *http;                           /* NULL after coordinators_parse alone */
@@ -30,6 +34,11 @@ struct coordinators {
         uint64_t due_ms, interval_ms;
     } discovery;
 };
+
+static inline bool coordinators_have_route(const struct coordinators *c)
+{
+    return c->cnt || c->peers;
+}
 
 /* coordinators_parse fills urls and cnt, and needs no coordinators_close.  USAGE says which URL is wrong. */
 int coordinators_parse(struct coordinators *c, const char *list, struct dsdn_error *error);

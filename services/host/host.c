@@ -119,6 +119,8 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
     if (!rc) rc = host_save_network(h, error);
     if (rc) return rc;
     struct post_options post = {.coordinator = o->coordinator, .data = o->data, .da = h->follower.da, .lines = &h->lines};
+    post.peers = h->p2p ? h->p2p->routing : NULL;
+    post.read_only = !o->da;
     memcpy(post.genesis, h->follower.genesis.hash, 32);
     return post_open(&h->post, &post, error);
 }

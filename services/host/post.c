@@ -26,10 +26,11 @@ static int new_submitter(struct post *p, struct dsdn_submitter **out, struct dsd
 int post_open(struct post *p, const struct post_options *options, struct dsdn_error *error)
 {
     *p = (struct post){.options = *options, .away.passing_ms = 3000};
-    if (options->coordinator) {
+    if (options->coordinator || options->peers) {
         int rc = coordinators_open(&p->coordinators, options->coordinator, error);
         if (rc) return rc;
-        if (options->data) coordinators_discover(&p->coordinators, options->data, options->genesis);
+        p->coordinators.peers = options->peers;
+        if (options->coordinator && options->data) coordinators_discover(&p->coordinators, options->data, options->genesis);
     }
     return new_submitter(p, &p->submitter, error);
 }
@@ -69,6 +70,10 @@ static void say_direct(struct post *p, uint64_t now_ms)
     size_t len = sizeof magic + 32 + p->len;
     if (!p->forced_ms) p->forced_ms = now_ms;
     if (p->landed) return; /* once is enough, and costs a fee */
+    if (p->options.read_only) {
+        dsdn_trouble_on(p->options.lines, &p->primary, "posting", "there is no Celestia node to post a transaction through", "set --da");
+        return;
+    }
     uint8_t *blob = dsdn_submitter_free_to_post(p->submitter) && charge(p, now_ms) ? malloc(len) : NULL;
     if (!blob) return;
     memcpy(blob, magic, sizeof magic);
@@ -111,8 +116,8 @@ void post_say(struct post *p, struct dsdn_view bundle, bool urgent, uint64_t now
     }
     bool away = p->away_ms && now_ms - p->away_ms > AWAY_MS, left_out = now_ms - p->first_ms > (urgent ? AWAY_MS : LEFT_OUT_MS);
     /* Also while a call is out: to a coordinator that is cut off one nearly always is. */
-    if (!coordinators_of(p)->cnt || away || left_out) say_direct(p, now_ms);
-    if (coordinators_of(p)->cnt && !p->submission.call) call(p);
+    if (!coordinators_have_route(coordinators_of(p)) || away || left_out) say_direct(p, now_ms);
+    if (coordinators_have_route(coordinators_of(p)) && !submission_is_open(&p->submission)) call(p);
 }
 
 bool post_stuck(const struct post *p, uint64_t now_ms)
@@ -147,6 +152,15 @@ void post_saw(struct post *p, const struct dsdn_da_height *height)
     dsdn_submitter_saw(p->submitter, height);
 }
 
+static const char *advice_while_away(struct post *p)
+{
+    if (p->options.read_only) return "check `dsdn peers list`; without --da only a validator can post transactions to Celestia instead";
+    return coordinators_of(p)->cnt ? "check --coordinator; after a minute transactions are posted directly to Celestia, which needs a write token "
+                                     "and costs a fee"
+                                   : "check `dsdn peers list`; after a minute transactions are posted directly to Celestia, which needs a write "
+                                     "token and costs a fee";
+}
+
 static void take_result(struct post *p, enum submission_result result, uint64_t now_ms)
 {
     char text[sizeof p->submission.error.message + 64];
@@ -160,15 +174,12 @@ static void take_result(struct post *p, enum submission_result result, uint64_t 
         return;
     }
     snprintf(text, sizeof text, "%s%s", away ? "no coordinator accepts transactions: " : "", p->submission.error.message);
-    dsdn_trouble_on(p->options.lines, &p->away, "coordinator", text,
-                    away ? "check --coordinator; after a minute transactions are posted directly to Celestia, which needs a write token "
-                           "and costs a fee"
-                         : NULL);
+    dsdn_trouble_on(p->options.lines, &p->away, "coordinator", text, away ? advice_while_away(p) : NULL);
 }
 
 const struct dsdn_trouble *post_blocked(const struct post *p, uint64_t now_ms)
 {
-    if (!p->coordinators.cnt) return p->primary.on ? &p->primary : NULL;
+    if (!coordinators_have_route(&p->coordinators)) return p->primary.on ? &p->primary : NULL;
     if (!p->away_ms || now_ms - p->away_ms < BLOCKED_MS) return NULL;
     bool direct_works = now_ms - p->away_ms > AWAY_MS && (p->landed || (p->direct && !p->primary.on));
     return direct_works ? NULL : &p->away;
@@ -178,8 +189,12 @@ void post_step(struct post *p, uint64_t head, uint64_t now_ms)
 {
     if (p->again_ms && now_ms >= p->again_ms) call(p);
     if (p->coordinators.cnt) (void)coordinators_turn(&p->coordinators, 0, now_ms, NULL);
-    enum submission_result result = p->submission.call ? submission_poll(&p->submission) : SUBMISSION_PENDING;
+    enum submission_result result = submission_is_open(&p->submission) ? submission_poll(&p->submission) : SUBMISSION_PENDING;
     if (result != SUBMISSION_PENDING) take_result(p, result, now_ms);
+    if (p->options.read_only) {
+        if (!p->forced_ms || p->landed) dsdn_trouble_off(p->options.lines, &p->primary, "posting");
+        return;
+    }
     struct dsdn_error why = DSDN_ERROR_INIT;
     const struct dsdn_submitter_trouble *t = dsdn_submitter_trouble(p->submitter);
     if (dsdn_submitter_run(p->submitter, head, 0, &why))

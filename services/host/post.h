@@ -13,9 +13,11 @@ struct follower;
 
 struct post_options {
     const char *coordinator; /* URLs, separated by commas; NULL: none */
+    struct routing *peers;   /* one more route; NULL: none */
     struct coordinators *shared; /* instead of URLs, those of another post, which must outlive this one; or NULL */
     const char *data;        /* directory for the list of discovered coordinators; NULL: no discovery */
     struct dsdn_da *da;      /* the primary; must outlive the post */
+    bool read_only;          /* there is no Celestia node to post through */
     uint8_t genesis[32];
     const struct dsdn_lines *lines;
 };

@@ -1,11 +1,13 @@
 #include "services/host/submission.h"
 
+#include "adapters/p2p/routing.h"
 #include "log/hash.h"
 #include "log/json_value.h"
 #include "log/typed.h"
 #include "sinks/publish/pool.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 enum {
     RESPONSE_MAX = 1 << 20,
@@ -15,6 +17,19 @@ enum {
 };
 
 /* ---- responses ---- */
+
+unsigned submission_status_of(unsigned answer)
+{
+    static const unsigned status[DSDN_POOL_ANSWER_CNT] = {
+        [DSDN_POOL_ACCEPTED] = 202,   [DSDN_POOL_KNOWN] = 202,         [DSDN_POOL_MALFORMED] = 400,
+        [DSDN_POOL_WRONG_KIND] = 400, [DSDN_POOL_TOO_LARGE] = 413,     [DSDN_POOL_TYPE_DISABLED] = 422,
+        [DSDN_POOL_NONCE_USED] = 409, [DSDN_POOL_NONCE_FAR] = 422,     [DSDN_POOL_NONCE_TAKEN] = 409,
+        [DSDN_POOL_EXPIRED] = 422,    [DSDN_POOL_BAD_SIGNATURE] = 403, [DSDN_POOL_AUTHOR_FULL] = 429,
+        [DSDN_POOL_POOL_FULL] = 503,  [DSDN_POOL_UNAVAILABLE] = 503,   [DSDN_POOL_AUTHOR_UNKNOWN] = 403,
+        [DSDN_POOL_FEE_TOO_LOW] = 402, [DSDN_POOL_OUT_OF_GAS] = 422,
+    };
+    return status[answer];
+}
 
 /* DSDN_POOL_ANSWER_CNT: not a code of the coordinator. */
 static enum dsdn_pool_answer pool_code(const char *code)
@@ -77,7 +92,55 @@ enum submission_result submission_classify(const char *url, const struct dsdn_ht
     return result;
 }
 
+/* ---- the peers ---- */
+
+_Static_assert((int)DSDN_POOL_KNOWN == ANSWER_KNOWN && DSDN_POOL_OUT_OF_GAS == 16, "the peer protocol carries these numbers");
+
+/* What the pool would say of a bundle that our own state refuses. */
+static enum dsdn_pool_answer code_of(enum gate_refusal refusal)
+{
+    return refusal == REFUSAL_NONCE_USED      ? DSDN_POOL_NONCE_USED
+           : refusal == REFUSAL_EXPIRED       ? DSDN_POOL_EXPIRED
+           : refusal == REFUSAL_TOO_LARGE     ? DSDN_POOL_TOO_LARGE
+           : refusal == REFUSAL_BAD_SIGNATURE ? DSDN_POOL_BAD_SIGNATURE
+                                              : DSDN_POOL_MALFORMED;
+}
+
+static char *body_of(const struct delivery_result *d, enum dsdn_pool_answer code)
+{
+    char id[65];
+    dsdn_hex_encode(d->id, 32, id);
+    json_t *root = code <= DSDN_POOL_KNOWN
+                       ? json_pack("{s:[s], s:[]}", "accepted", id, "refused")
+                       : json_pack("{s:[], s:[{s:i, s:s?, s:s, s:s}]}", "accepted", "refused", "index", 0, "id", dsdn_zero32(d->id) ? NULL : id,
+                                   "code", dsdn_pool_answer_name(code), "message", d->refusal ? gate_refusal_text(d->refusal) : d->answer.text);
+    char *text = json_dumps(root, JSON_COMPACT);
+    json_decref(root);
+    return text;
+}
+
+/* Puts the answer into the form of an HTTP response, so that callers treat both routes alike. */
+static enum submission_result classify_delivery(struct submission *s, const struct delivery_result *d, struct dsdn_error *error)
+{
+    unsigned code = d->end == DELIVERY_ANSWERED ? d->answer.code : d->end == DELIVERY_INVALID ? code_of(d->refusal) : DSDN_POOL_ANSWER_CNT;
+    s->answer = (struct dsdn_http_answer){.end = DSDN_HTTP_ANSWERED, .status = 503, .detail = ""};
+    s->body = code < DSDN_POOL_ANSWER_CNT ? body_of(d, (enum dsdn_pool_answer)code) : NULL;
+    if (!s->body) {
+        *error = (struct dsdn_error)DSDN_ERROR_INIT;
+        dsdn_fail(error, DSDN_E_AGAIN, "through the peers: %s", d->refusal ? gate_refusal_text(d->refusal) : "the answer cannot be read");
+        return SUBMISSION_UNAVAILABLE;
+    }
+    s->answer.status = submission_status_of(code);
+    s->answer.body = (struct dsdn_view){(const uint8_t *)s->body, strlen(s->body)};
+    return submission_classify("the coordinator, through the peers", &s->answer, error);
+}
+
 /* ---- failover ---- */
+
+static bool has_route_left(const struct submission *s)
+{
+    return s->tried < s->coordinators->cnt || (s->coordinators->peers && !s->tried_peers);
+}
 
 static int send_request(struct submission *s, struct dsdn_error *error)
 {
@@ -90,25 +153,53 @@ static int send_request(struct submission *s, struct dsdn_error *error)
         .body = s->bundle,
         .binary = true,
         .answer_max = RESPONSE_MAX,
-        .timeout_ms = (s->tried < c->cnt ? FAILOVER_MS : LAST_MS) + (uint32_t)(s->bundle.len / SLOW_BYTES_PER_MS),
+        .timeout_ms = (has_route_left(s) ? FAILOVER_MS : LAST_MS) + (uint32_t)(s->bundle.len / SLOW_BYTES_PER_MS),
         .once = true};
     return dsdn_http_start(c->http, &request, &s->call, error);
+}
+
+static int try_next_route(struct submission *s, struct dsdn_error *error)
+{
+    const struct coordinators *c = s->coordinators;
+    if (!has_route_left(s)) return dsdn_fail(error, DSDN_E_USAGE, "no coordinator is known: use --coordinator or --join");
+    if (!c->peers || s->tried_peers || (!c->prefers_peers && s->tried < c->cnt)) return send_request(s, error);
+    s->tried_peers = true;
+    s->delivery = delivery_start(c->peers, s->bundle);
+    return s->delivery ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
+}
+
+/* The peers come after the last URL. */
+static void prefer_next_route(struct coordinators *c)
+{
+    if (c->cnt && !c->prefers_peers) c->preferred = (c->preferred + 1) % c->cnt;
+    c->prefers_peers = c->peers && !c->prefers_peers && !c->preferred;
 }
 
 int submission_start(struct submission *s, struct coordinators *c, struct dsdn_view bundle, struct dsdn_error *error)
 {
     uint8_t hash[32];
     dsdn_sha256(bundle.bytes, bundle.len, hash);
-    if (dsdn_equal32(hash, c->accepted)) c->preferred = (c->preferred + 1) % c->cnt;
+    if (dsdn_equal32(hash, c->accepted)) prefer_next_route(c);
     *s = (struct submission){.coordinators = c, .bundle = bundle, .at = c->preferred, .error = DSDN_ERROR_INIT};
-    return send_request(s, error);
+    return try_next_route(s, error);
 }
 
-enum submission_result submission_poll(struct submission *s)
+static enum submission_result poll_peers(struct submission *s)
+{
+    const struct delivery_result *d = delivery_result(s->delivery);
+    struct dsdn_error why;
+    if (!d->end) return SUBMISSION_PENDING;
+    enum submission_result result = classify_delivery(s, d, &why);
+    if (result != SUBMISSION_UNAVAILABLE || !s->error.code) s->error = why;
+    if (d->end != DELIVERY_INVALID) s->coordinators->prefers_peers = result == SUBMISSION_ACCEPTED;
+    return result;
+}
+
+static enum submission_result poll_url(struct submission *s)
 {
     struct coordinators *c = s->coordinators;
     struct dsdn_error why;
-    if (s->result || !dsdn_http_done(s->call, &s->answer)) return s->result;
+    if (!dsdn_http_done(s->call, &s->answer)) return SUBMISSION_PENDING;
     enum submission_result result = submission_classify(c->urls[s->at], &s->answer, &why);
     bool configured = s->at < c->configured_cnt;
     if (result == SUBMISSION_FOREIGN && !configured) { /* not the user's mistake, and not the user's to correct */
@@ -116,14 +207,21 @@ enum submission_result submission_poll(struct submission *s)
         why.code = DSDN_E_AGAIN;
     }
     if (result != SUBMISSION_UNAVAILABLE || configured || !s->error.code) s->error = why;
-    if (result == SUBMISSION_ACCEPTED) dsdn_sha256(s->bundle.bytes, s->bundle.len, c->accepted);
     if (result == SUBMISSION_UNAVAILABLE || result == SUBMISSION_FOREIGN) s->at = (s->at + 1) % c->cnt;
     /* A discovered member that refuses everything must not keep the client from the others. */
     bool refused = result != SUBMISSION_ACCEPTED && result != SUBMISSION_UNAVAILABLE;
     c->preferred = refused && !configured ? (s->at + 1) % c->cnt : s->at;
-    if (result == SUBMISSION_UNAVAILABLE && s->tried < c->cnt) {
+    return result;
+}
+
+enum submission_result submission_poll(struct submission *s)
+{
+    if (s->result) return s->result;
+    enum submission_result result = s->delivery ? poll_peers(s) : poll_url(s);
+    if (result == SUBMISSION_ACCEPTED) dsdn_sha256(s->bundle.bytes, s->bundle.len, s->coordinators->accepted);
+    if (result == SUBMISSION_UNAVAILABLE && has_route_left(s)) {
         submission_end(s);
-        if (!send_request(s, &s->error)) return SUBMISSION_PENDING;
+        if (!try_next_route(s, &s->error)) return SUBMISSION_PENDING;
     }
     return s->result = result;
 }
@@ -131,5 +229,9 @@ enum submission_result submission_poll(struct submission *s)
 void submission_end(struct submission *s)
 {
     if (s->call) dsdn_http_end_call(s->coordinators->http, s->call);
+    delivery_end(s->delivery);
+    free(s->body);
     s->call = NULL;
+    s->delivery = NULL;
+    s->body = NULL;
 }

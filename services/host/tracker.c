@@ -18,7 +18,7 @@ struct tracked {
     struct tracked *next;
     struct tracker_result result;
     struct dsdn_bundle bundle;    /* points into `bytes` */
-    struct submission submission; /* call NULL: the next attempt is at again_ms */
+    struct submission submission; /* not open: the next attempt is at again_ms */
     uint64_t again_ms, deadline_ms;
     bool accepted;
     bool offers; /* it begins with FeeOffered, which is left out of the result */
@@ -161,7 +161,7 @@ static void take_response(struct tracker *t, struct tracked *s, enum submission_
 
 static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state *state, uint64_t now_ms, struct dsdn_error *error)
 {
-    enum submission_result response = s->submission.call ? submission_poll(&s->submission) : SUBMISSION_PENDING;
+    enum submission_result response = submission_is_open(&s->submission) ? submission_poll(&s->submission) : SUBMISSION_PENDING;
     if (response != SUBMISSION_PENDING) take_response(t, s, response, now_ms);
     if (s->result.end) return DSDN_OK;
     if (nonce_spent(state, &s->bundle)) {
@@ -171,7 +171,7 @@ static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state
         dsdn_fail(&s->result.error, DSDN_E_INCOMPLETE, "%s",
                   s->accepted ? "the coordinator accepted the transaction, but it is not in the log yet"
                               : "no coordinator has confirmed the transaction, and it is not in the log");
-    } else if (!s->submission.call && now_ms >= s->again_ms && (!s->accepted || !s->next || s == t->pending)) {
+    } else if (!submission_is_open(&s->submission) && now_ms >= s->again_ms && (!s->accepted || !s->next || s == t->pending)) {
         return send_bundle(t, s, error);
     }
     return DSDN_OK;

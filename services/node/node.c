@@ -211,7 +211,8 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!p->resolved.listen) p->resolved.listen = p->host.p2p ? p->host.shared_listen : "127.0.0.1:45840";
     if (!p->resolved.http) p->resolved.http = p->host.p2p ? p->host.shared_http : "127.0.0.1:45841";
     if (!rc) rc = host_open_log(&p->host, NULL, error);
-    if (!rc && p->options->host.coordinator) post_limit(&p->host.post, &p->host.follower, p->options->post_budget);
+    bool has_route = coordinators_have_route(&p->host.post.coordinators);
+    if (!rc && has_route) post_limit(&p->host.post, &p->host.follower, p->options->post_budget);
     if (!rc) rc = host_open_jobs(&p->host, (uint32_t)p->options->threads, error);
     if (!rc) rc = open_store(p, error);
     struct dsdn_node_options node = {
@@ -225,7 +226,7 @@ static int on_open(void *self, struct dsdn_error *error)
         .watches = p->options->watches,
         .recall = node_recall,
         .self = p,
-        .direct = !p->options->host.coordinator,
+        .direct = !has_route,
         .pin = p->options->unpinned ? DSDN_NODE_PIN_OFF : DSDN_NODE_PIN_ON,
     };
     if (!rc && !(p->node = dsdn_node_new(&node)))

@@ -49,8 +49,26 @@ static void list_add_layers(struct list *l, const char *layers)
     }
 }
 
-/* The registered port is that of the validator's coordinator, so dsdn-validator is expected at its default port on that host. */
-static void list_add_registered(struct list *l, const struct dsdn_state *s)
+static void list_add_peer(struct list *l, const struct dsdn_state *s, const uint8_t key[32], const struct ip_port *address)
+{
+    struct standing standing;
+    char text[IP_TEXT_CAP];
+    p2p_standing(s, key, &standing);
+    if (standing.roles >> ROLE_VALIDATOR & 1 && address->port) list_add(l, text, strlen(ip_format(address, text)));
+}
+
+/* A validator that has joined takes requests at its peer port. */
+static void list_add_peers(struct list *l, const struct dsdn_state *s, const struct p2p *p2p)
+{
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(p2p->swarm, peer));) {
+        struct ip_port address = peer->address;
+        if (!peer->outbound) address.port = peer->hello.port;
+        list_add_peer(l, s, peer->key, &address);
+    }
+}
+
+/* The registered port is that of the validator's coordinator, so dsdn-validator is expected at a default port on that host. */
+static void list_add_registered(struct list *l, const struct dsdn_state *s, const char *port)
 {
     const struct dsdn_sys_row_validator *validators[LAYER_MEMBERS];
     for (uint32_t i = 0, cnt = dsdn_chain_validators(s, validators, LAYER_MEMBERS); i < cnt; i++) {
@@ -60,16 +78,20 @@ static void list_add_registered(struct list *l, const struct dsdn_state *s)
         char address[sizeof n->address + sizeof LAYER_PORT];
         int host_len = n->address_len;
         while (host_len && n->address[--host_len] != ':') {}
-        list_add(l, address, (size_t)snprintf(address, sizeof address, "%.*s" LAYER_PORT, host_len, (const char *)n->address));
+        list_add(l, address, (size_t)snprintf(address, sizeof address, "%.*s%s", host_len, (const char *)n->address, port));
     }
 }
 
-void relays_list(const struct dsdn_state *s, const char *configured, const char *reported, char out[RELAYS_CAP])
+void relays_list(const struct dsdn_state *s, const struct p2p *p2p, const char *configured, const char *reported, char out[RELAYS_CAP])
 {
     struct list l = {out, 0};
+    char peer_port[sizeof LAYER_PORT];
+    (void)snprintf(peer_port, sizeof peer_port, ":%d", P2P_PORT);
     out[0] = 0;
     list_add_layers(&l, configured);
-    list_add_registered(&l, s);
+    if (p2p) list_add_peers(&l, s, p2p);
+    list_add_registered(&l, s, LAYER_PORT);
+    if (p2p) list_add_registered(&l, s, peer_port);
     list_add_layers(&l, reported);
 }
 
@@ -77,7 +99,7 @@ void relays_list(const struct dsdn_state *s, const char *configured, const char 
 static void update_layer(struct relays *r, const struct host *h)
 {
     char addresses[RELAYS_CAP];
-    relays_list(host_state(h), h->options->fallback, h->post.coordinators.fallback, addresses);
+    relays_list(host_state(h), h->p2p, h->options->fallback, h->post.coordinators.fallback, addresses);
     if (r->layer && strcmp(addresses, r->addresses) == 0) return;
     relays_close(r);
     memcpy(r->addresses, addresses, strlen(addresses) + 1);
@@ -100,7 +122,9 @@ static void report_blocked(struct relays *r, const struct host *h, const char *w
     (void)snprintf(text, sizeof text, "the sequencer does not include this node's transaction, the node cannot post it (%.80s), and no "
                                       "validator relays it (%.160s)", own_failure(&h->post), why);
     dsdn_trouble_on(&h->lines, &r->blocked, "relay", text,
-                    "name validators with --fallback, or fund the Celestia account and use a write token; otherwise the node can be slashed");
+                    h->post.options.read_only
+                        ? "name validators with --fallback, or set --da to a Celestia node with a write token; otherwise the node can be slashed"
+                        : "name validators with --fallback, or fund the Celestia account and use a write token; otherwise the node can be slashed");
 }
 
 static void report_taken(struct relays *r, const struct host *h, uint64_t now_ms)

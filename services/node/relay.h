@@ -24,8 +24,9 @@ struct relays {
 };
 
 /* relays_list writes the validators' addresses as a quorum layer (layer.h), or "": first those of `configured`, then the hosts that
- * active validators have registered in the log, and last those of `reported`, which the sequencer controls. */
-void relays_list(const struct dsdn_state *s, const char *configured, const char *reported, char out[RELAYS_CAP]);
+ * the peer network knows as validators, those that active validators have registered in the log, and last those of `reported`, which the
+ * sequencer controls.  p2p may be NULL. */
+void relays_list(const struct dsdn_state *s, const struct p2p *p2p, const char *configured, const char *reported, char out[RELAYS_CAP]);
 
 /* relays_ask is called after each post_say, and relays_step at each tick. */
 void relays_ask(struct relays *r, const struct host *h, uint64_t now_ms);

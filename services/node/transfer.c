@@ -176,6 +176,7 @@ static void say_challenges(struct host *h, struct dsdn_view bundle, uint64_t now
 {
     struct post_options options = h->post.options;
     options.coordinator = NULL;
+    options.peers = NULL;
     options.shared = &h->post.coordinators;
     if (h->aside.submitter || !post_open(&h->aside, &options, NULL)) post_say(&h->aside, bundle, true, now_ms);
 }

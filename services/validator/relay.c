@@ -173,8 +173,8 @@ void relay_saw(struct relay *r, const struct dsdn_da_height *height)
 /* The response does not matter: only the log shows whether the sequencer includes it. */
 static void offer(struct relay *r, struct relayed *t, uint64_t now_ms)
 {
-    if (t->submission.call && submission_poll(&t->submission) != SUBMISSION_PENDING) submission_end(&t->submission);
-    if (t->submission.call || now_ms < t->offer_ms || !r->coordinators->cnt) return;
+    if (submission_is_open(&t->submission) && submission_poll(&t->submission) != SUBMISSION_PENDING) submission_end(&t->submission);
+    if (submission_is_open(&t->submission) || now_ms < t->offer_ms || !coordinators_have_route(r->coordinators)) return;
     if (!t->offer_ms) t->due_ms = now_ms + RELAY_WAIT_MS;
     t->offer_ms = now_ms + OFFER_AGAIN_MS;
     (void)submission_start(&t->submission, r->coordinators, bundle_of(t), NULL);

@@ -23,7 +23,7 @@ static void the_sequencer_cannot_hide_validators(void **unused)
     (void)unused;
     net_open(&net, true, NULL);
     struct dsdn_state *s = (struct dsdn_state *)(uintptr_t)dsdn_engine_state(net_state(&net, GENESIS));
-    relays_list(s, NULL, "emergency:http://e.invalid/witness", list);
+    relays_list(s, NULL, NULL, "emergency:http://e.invalid/witness", list);
     assert_string_equal(list, "");
 
     add_validator(s, 1, DSDN_VALIDATOR_ACTIVE, "staked.invalid:45832");
@@ -31,11 +31,11 @@ static void the_sequencer_cannot_hide_validators(void **unused)
     add_validator(s, 3, DSDN_VALIDATOR_ACTIVE, "x,y:1");
     add_validator(s, 4, DSDN_VALIDATOR_ACTIVE, "");
     add_validator(s, 5, 0, "candidate.invalid:45832");
-    relays_list(s, "quorum:a.invalid:1,b.invalid emergency:http://e.invalid/witness", "quorum:bad:port,a.invalid:1,c.invalid:3", list);
+    relays_list(s, NULL, "quorum:a.invalid:1,b.invalid emergency:http://e.invalid/witness", "quorum:bad:port,a.invalid:1,c.invalid:3", list);
     assert_string_equal(list, "quorum:a.invalid:1,b.invalid,staked.invalid:45860,[::1]:45860,c.invalid:3");
 
     for (uint32_t i = 0; i < LAYER_MEMBERS; i++) (void)snprintf(reported + strlen(reported), 32, ",junk-%u.invalid:1", i);
-    relays_list(s, NULL, reported, list);
+    relays_list(s, NULL, NULL, reported, list);
     need(layer_open(list, &layer, &error));
     assert_int_equal(layer_members(layer), LAYER_MEMBERS);
     assert_string_equal(layer_member(layer, 0), "staked.invalid:45860");
