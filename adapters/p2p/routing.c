@@ -173,8 +173,10 @@ static enum gate_refusal take_request(struct routing *r, struct swarm_peer *peer
 static void on_message(void *self, struct swarm_peer *peer, const struct swarm_message *m)
 {
     enum gate_refusal refusal = m->request ? take_request(self, peer, m) : REFUSAL_NONE;
-    if (refusal) routing_refuse(peer, m->request, refusal);
-    if (refusal == REFUSAL_BAD_SIGNATURE) swarm_ban(peer, "it sent a transaction with a false signature");
+    if (refusal == REFUSAL_BAD_SIGNATURE)
+        swarm_ban(peer, "it sent a transaction with a false signature");
+    else if (refusal)
+        routing_refuse(peer, m->request, refusal);
 }
 
 static void on_down(void *self, struct swarm_peer *peer)
