@@ -24,6 +24,8 @@ struct connection {
     struct connection *next, *previous;
     struct request *request;
     struct certificate *certificate; /* NULL: no TLS */
+    uv_poll_t *waiting;              /* for the client's next step of the handshake; NULL: not suspended for that */
+    bool in_handshake;
     enum phase phase;
     uint64_t since_ms; /* of this phase, on the loop's clock */
     uint64_t left_ms;  /* its client had closed its side by then; 0: not seen */
@@ -76,6 +78,7 @@ struct dsdn_server {
     uint64_t requests;
     size_t bodies;
     uint64_t away_until_ms;
+    bool handshakes_moved; /* a connection is in its handshake and not suspended */
     bool again, ending;
 };
 
@@ -109,6 +112,11 @@ void handle_close(struct dsdn_server *s, uv_handle_t *handle);
 void connection_phase(struct connection *c, enum phase phase);
 /* connection_end closes it soon, from anywhere. */
 void connection_end(struct connection *c);
+
+/* handshake.c.  handshakes_suspend follows each MHD_run; handshake_resume does nothing to a connection that it did not suspend. */
+void handshake_begin(struct connection *c);
+void handshakes_suspend(struct dsdn_server *s);
+void handshake_resume(struct connection *c);
 
 /* route_find finds the row for method and path and reads its parameters into r->open.values, cutting r->path;
  * or says in r->refused why there is none. */

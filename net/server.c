@@ -38,6 +38,7 @@ static void run(struct dsdn_server *s)
     if (s->ending) return;
     s->again = false;
     MHD_run(s->daemon);
+    handshakes_suspend(s);
     if (s->again || MHD_get_timeout(s->daemon, &ms) == MHD_YES)
         uv_timer_start(s->deadline, on_deadline, s->again ? 0 : ms, 0);
     else
@@ -92,6 +93,7 @@ static int fd_of(const struct connection *c)
 
 void connection_end(struct connection *c)
 {
+    handshake_resume(c);
     if (c->phase == PHASE_SOCKET)
         socket_end(c->request->socket);
     else if (c->request && c->request->suspended) {
@@ -121,9 +123,7 @@ static void on_connection(void *self, struct MHD_Connection *mhd, void **context
         *context = c = calloc(1, sizeof *c);
         if (!c) return; /* its first request ends it */
         *c = (struct connection){.server = s, .mhd = mhd, .next = s->connections};
-        if (s->tls.current)
-            c->certificate =
-                certificate_attach(s->tls.current, MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session);
+        if (s->tls.current) handshake_begin(c);
         connection_phase(c, PHASE_HEAD);
         if (s->connections) s->connections->previous = c;
         s->connections = c;

@@ -57,6 +57,13 @@ start coordinator "${serve[@]}" --host 0.0.0.0 --port 8443 --tls-cert tls.crt --
 says '"listening":"https://' coordinator.line
 await dsdn-coordinator node list --coordinator-url https://127.0.0.1:8443 --ca-file old.crt >out 2>err || fail "no HTTPS: $(cat err)"
 answers 000 http://127.0.0.1:8443/health
+# A client that stops in the middle of the handshake costs no processor time, and does not keep the server from stopping.
+ticks() { awk '{print $14 + $15}' "/proc/${pid[coordinator]}/stat"; }
+exec {stalled}<>/dev/tcp/127.0.0.1/8443
+printf '\x16\x03\x01\x02\x00\x01' >&$stalled
+before=$(ticks)
+nap 1
+[ $(($(ticks) - before)) -lt $(($(getconf CLK_TCK) / 2)) ] || fail "a stalled handshake keeps the server busy"
 cp new.crt tls.crt
 until_says "the previous certificate stays in use" coordinator.log
 answers 200 --cacert old.crt https://127.0.0.1:8443/health
