@@ -2,6 +2,7 @@
 #include "tests/simulator/platform/private.h"
 
 #include "net/address.h"
+#include "net/link/identity.h"
 #include "net/rpc/carrier.h"
 
 #include <arpa/inet.h>
@@ -226,6 +227,14 @@ int dsdn_carry_listen(struct dsdn_carry *c, const char *address, uint16_t *port,
     if (!sim_listener_open(&c->listener, (uint16_t)strtoul(colon + 1, NULL, 10), on_changed))
         return dsdn_fail_errno(error, EADDRINUSE, "cannot listen on %s", address);
     if (port) *port = c->listener.port;
+    return DSDN_OK;
+}
+
+/* OpenSSL's memory would outlive a process that is killed. */
+WRAP(int, identity_new, (const struct dsdn_sign_key *key, uint64_t not_after_ms, struct identity **identity, struct dsdn_error *error))
+{
+    (void)key, (void)not_after_ms, (void)error;
+    *identity = NULL;
     return DSDN_OK;
 }
 
