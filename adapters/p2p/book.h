@@ -15,7 +15,7 @@ enum {
     BOOK_MAX = BOOK_BUCKETS * BOOK_BUCKET_LEN,
     BOOK_ANCHORS = 2,
     BOOK_SUSPICIOUS = 10, /* failures in a row */
-    BOOK_FILE_MAX = 8 << 20,
+    BOOK_FILE_MAX = 32 << 20,
     HOUR_S = 3600,
     DAY_S = 24 * HOUR_S,
 };
@@ -34,7 +34,8 @@ struct book_entry {
     bool tried;
     uint8_t failures_in_row;
     uint32_t successes, failures;
-    uint32_t added_s, seen_s;
+    uint32_t added_s;
+    uint32_t seen_s;      /* by us; by others only until it has answered */
     uint32_t connected_s; /* when `address` last answered with this key; 0: never */
     uint64_t source_group;
     uint8_t *record; /* NULL: none */
@@ -61,6 +62,18 @@ struct book {
     struct book_entry *buckets[BOOK_BUCKETS];
 };
 
+/* The clock may have been set back. */
+static inline uint32_t book_age(uint32_t then_s, uint32_t now_s)
+{
+    return now_s > then_s ? now_s - then_s : 0;
+}
+
+/* When we last had a link with it; if it has never answered, when it was added. */
+static inline uint32_t book_alive(const struct book_entry *e)
+{
+    return e->connected_s ? e->seen_s : e->added_s;
+}
+
 /* A zeroed book with a random secret is an empty one.  book_clear frees the entries and keeps genesis, secret and counter. */
 void book_clear(struct book *b);
 
@@ -69,6 +82,8 @@ struct book_entry *book_find(const struct book *b, const uint8_t key[32]);
 /* book_add copies an entry, without its record, for a key that is not in the book.  NULL: no room. */
 struct book_entry *book_add(struct book *b, const struct book_entry *entry, uint32_t now_s);
 void book_remove(struct book *b, struct book_entry *e);
+/* book_move gives an entry another address, which has not answered yet.  False: no room, and it is as it was. */
+bool book_move(struct book *b, struct book_entry *e, const struct ip_port *address, uint32_t now_s);
 /* book_set_record copies the bytes.  False: no memory. */
 bool book_set_record(struct book *b, struct book_entry *e, struct dsdn_view record);
 /* False: it has none. */
@@ -83,8 +98,10 @@ void book_collect(struct book *b, uint32_t now_s);
 
 /* ---- book_file.c: the bytes of peers.dat ---- */
 
+/* book_restore adds an entry that was read, with its record.  MALFORMED, NO_MEMORY. */
+int book_restore(struct book *b, const struct book_entry *entry, struct dsdn_view record, struct dsdn_error *error);
 int book_encode(const struct book *b, struct dsdn_buffer *out, struct dsdn_error *error);
-/* These two overwrite *b, which is zeroed after a failure.  MALFORMED, CHECKSUM, VERSION, NO_MEMORY. */
+/* These two overwrite *b, which is zeroed after a failure.  FORMAT, CHECKSUM, MALFORMED, NO_MEMORY. */
 int book_decode(struct dsdn_view bytes, struct book *b, struct dsdn_error *error);
 
 /* ---- book_json.c ---- */

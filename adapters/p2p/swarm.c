@@ -83,7 +83,7 @@ static void stop(struct link *l, enum link_state state, enum bye_reason reason, 
         memcpy(l->end.key, l->peer.key, 32);
         peer_text((struct dsdn_view){(const uint8_t *)text, text ? strlen(text) : 0}, l->end.text, sizeof l->end.text);
         if (l->state == LINK_UP) s->counters.disconnects[reason]++, s->up_cnt--;
-        if (l->state == LINK_GREETING) s->counters.handshake_failures[reason]++;
+        if (l->state == LINK_GREETING && reason != BYE_PEX_COMPLETED) s->counters.handshake_failures[reason]++;
         l->deadline_ms = s->now_ms + LINGER_MS;
     }
     if (state > l->state) l->state = state;
@@ -183,17 +183,28 @@ static void greet(struct link *l)
         send_hello(l);
 }
 
-bool swarm_dial(struct swarm *s, const struct ip_port *address, const uint8_t *key)
+static bool dial(struct swarm *s, const struct ip_port *address, const uint8_t *key, bool probe)
 {
     const char *why = "the connection failed";
     struct link *l = add_link(s, address, key);
     if (!l) return false;
     l->peer.outbound = true;
+    l->probe = probe;
     l->deadline_ms = s->now_ms + s->options.connect_ms;
     s->counters.dials++;
     l->transport = s->transport.dial(s->transport.self, &l->peer, &why);
     if (!l->transport) swarm_closed(&l->peer, why);
     return true;
+}
+
+bool swarm_dial(struct swarm *s, const struct ip_port *address, const uint8_t *key)
+{
+    return dial(s, address, key, false);
+}
+
+bool swarm_probe(struct swarm *s, const struct ip_port *address, const uint8_t key[32])
+{
+    return dial(s, address, key, true);
 }
 
 void swarm_connected(struct swarm_peer *peer, const uint8_t key[32])
@@ -205,6 +216,11 @@ void swarm_connected(struct swarm_peer *peer, const uint8_t key[32])
         l->swarm->counters.handshakes++;
         l->state = LINK_GREETING;
         link_end(l, BYE_INVALID_HANDSHAKE, "another key answers at this address");
+        return;
+    }
+    if (l->probe) {
+        l->state = LINK_GREETING;
+        link_end(l, BYE_PEX_COMPLETED, "the address was checked");
         return;
     }
     memcpy(peer->key, key, 32);

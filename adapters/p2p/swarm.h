@@ -152,6 +152,9 @@ struct swarm_peer *swarm_find_id(const struct swarm *s, uint64_t id);
 
 /* swarm_dial ends in `up` or `ended`.  key: the one that must answer; NULL: any.  False: no memory, and neither is called. */
 bool swarm_dial(struct swarm *s, const struct ip_port *address, const uint8_t *key);
+/* swarm_probe only checks that the key answers there, and leaves a link with it alone.  It ends in `ended`, with BYE_PEX_COMPLETED
+ * if the key answered. */
+bool swarm_probe(struct swarm *s, const struct ip_port *address, const uint8_t key[32]);
 /* swarm_disconnect sends what is queued and then BYE.  The peer is no longer up; `down` follows with the next tick. */
 void swarm_disconnect(struct swarm_peer *peer, enum bye_reason reason, const char *text);
 /* swarm_ban is for what is false whatever our state is.  The key is refused for 24 hours, and so are strangers at its address if
