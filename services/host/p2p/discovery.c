@@ -157,7 +157,8 @@ int p2p_save_book(struct p2p *p, struct dsdn_error *error)
 static void save(struct p2p *p)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
-    if (p2p_save_book(p, &error))
+    int rc = p2p_save_book(p, &error);
+    if (rc && rc != DSDN_E_LOCKED) /* several commands may share a directory */
         dsdn_trouble_on(p->lines, &p->discovery_part->unsaved, "peers", error.message,
                         "make the address book writable, or the next start will not know these peers");
     else

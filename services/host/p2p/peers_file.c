@@ -2,7 +2,11 @@
 
 #include "log/io.h"
 
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 int peers_file_load(const char *path, struct book *b, struct dsdn_error *error)
 {
@@ -20,8 +24,15 @@ int peers_file_load(const char *path, struct book *b, struct dsdn_error *error)
 int peers_file_save(const char *path, const struct book *b, struct dsdn_error *error)
 {
     struct dsdn_buffer bytes = {NULL, 0, 0};
-    int rc = book_encode(b, &bytes, error);
+    char lock_path[PATH_MAX + 8];
+    int lock;
+    (void)snprintf(lock_path, sizeof lock_path, "%s.lock", path);
+    int rc = dsdn_io_open(&dsdn_io_system, lock_path, O_RDWR | O_CREAT, 0644, &lock, error);
+    if (rc) return rc;
+    rc = dsdn_io_lock(&dsdn_io_system, lock, lock_path, error);
+    if (!rc) rc = book_encode(b, &bytes, error);
     if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, bytes.bytes, bytes.len, error);
     dsdn_buffer_free(&bytes);
+    (void)close(lock);
     return rc;
 }
