@@ -6,6 +6,8 @@
 enum {
     ROUTES = 3, /* best neighbours, which are tried in order */
     LINK_FORWARDS = 24,
+    SHARED_FORWARDS = 16, /* the other places are for neighbours, and ourselves, with fewer than FEW_FORWARDS */
+    FEW_FORWARDS = 2,
     AUTHOR_FORWARDS = 8, /* on one link */
     OVERDUE_MS = SUBMIT_RETRY_MS * 3 / 4,
     TIMEOUT_MS = 6000,
@@ -109,17 +111,19 @@ static struct swarm_peer *choose_route(const struct routing *r, uint64_t author,
 
 /* ---- requests ---- */
 
-static bool has_room(const struct routing *r, uint64_t link, uint64_t author, size_t len)
+static bool has_room(const struct routing *r, uint64_t link, const struct forward *plan, size_t len)
 {
-    uint32_t all = 0, own = 0;
+    uint32_t all = 0, of_author = 0, of_sender = 0;
     bool is_long = len > SUBMIT_PIECE_MAX;
     for (const struct forward *f = r->forwards; f; f = f->next) {
         if (f->link != link) continue;
         if (is_long && f->bytes) return false;
         all++;
-        own += f->author == author;
+        of_author += f->author == plan->author;
+        of_sender += f->from_link == plan->from_link;
     }
-    return all < LINK_FORWARDS && own < AUTHOR_FORWARDS && (!is_long || r->sending + len <= HELD_MAX);
+    return all < (of_sender < FEW_FORWARDS ? LINK_FORWARDS : SHARED_FORWARDS) && of_author < AUTHOR_FORWARDS &&
+           (!is_long || r->sending + len <= HELD_MAX);
 }
 
 static bool send_piece(struct swarm_peer *peer, struct forward *f, const uint8_t *bundle)
@@ -154,7 +158,7 @@ enum gate_refusal forward_start(struct routing *r, const struct forward *plan, s
     beacons_status(r->beacons, &beacon);
     struct swarm_peer *peer = beacon.coordinator_age_ms <= BEACON_FRESH_MS ? choose_route(r, plan->author, plan->from_link) : NULL;
     if (!peer) return REFUSAL_NO_ROUTE;
-    struct forward *f = has_room(r, peer->id, plan->author, bundle.len) ? malloc(sizeof *f) : NULL;
+    struct forward *f = has_room(r, peer->id, plan, bundle.len) ? malloc(sizeof *f) : NULL;
     if (!f) return REFUSAL_BUSY;
     *f = *plan;
     f->next = r->forwards;

@@ -282,6 +282,26 @@ static void an_attempt_passes_a_relay_once(void **unused)
     free_bundle(r.bytes);
 }
 
+static void one_neighbour_cannot_take_a_whole_link(void **unused)
+{
+    static const uint32_t gets[] = {16, 2, 2, 2, 2, 0};
+    struct station *relay = world_attach(make_rogue(world_attach(c))), *senders[6];
+    uint8_t author = FUNDED;
+    (void)unused;
+    for (int i = 0; i < 6; i++) senders[i] = make_rogue(world_attach(relay));
+    run(2000);
+    for (int i = 0; i < 6; i++) {
+        for (uint32_t k = 0; k <= gets[i]; k++) {
+            struct request r = {.bytes = make_bundle(author++, 1, SMALL, NULL)};
+            post(senders[i], relay, &r);
+            free_bundle(r.bytes);
+        }
+        run(300);
+        assert_int_equal(rogue.outcomes[REFUSAL_BUSY], i + 1);
+    }
+    assert_int_equal(rogue.requests, 24);
+}
+
 static void another_member_gets_what_one_has_swallowed(void **unused)
 {
     struct station *other = world_add(ROLE_COORDINATOR), *user = world_attach(c);
@@ -444,6 +464,7 @@ int main(void)
                                        TEST(a_relay_cannot_answer_for_the_coordinator),
                                        TEST(an_old_answer_does_not_count),
                                        TEST(an_attempt_passes_a_relay_once),
+                                       TEST(one_neighbour_cannot_take_a_whole_link),
                                        TEST(another_member_gets_what_one_has_swallowed),
                                        TEST(work_has_20_bits),
                                        TEST(work_missing_used_or_stale_is_refused_at_the_first_hop),
