@@ -1,5 +1,6 @@
 #include "services/node/relay.h"
 
+#include "adapters/p2p/discovery.h"
 #include "log/typed.h"
 #include "roles/chain/queries.h"
 
@@ -60,10 +61,15 @@ static void list_add_peer(struct list *l, const struct dsdn_state *s, const uint
 /* A validator that has joined takes requests at its peer port. */
 static void list_add_peers(struct list *l, const struct dsdn_state *s, const struct p2p *p2p)
 {
+    const struct dsdn_sys_row_validator *validators[LAYER_MEMBERS];
     for (const struct swarm_peer *peer = NULL; (peer = swarm_next(p2p->swarm, peer));) {
         struct ip_port address = peer->address;
         if (!peer->outbound) address.port = peer->hello.port;
         list_add_peer(l, s, peer->key, &address);
+    }
+    for (uint32_t i = 0, cnt = p2p->discovery ? dsdn_chain_validators(s, validators, LAYER_MEMBERS) : 0; i < cnt; i++) {
+        const struct book_entry *e = book_find(discovery_book(p2p->discovery), validators[i]->id);
+        if (e) list_add_peer(l, s, e->key, &e->address);
     }
 }
 

@@ -1,4 +1,5 @@
 /* transactions.c: what beacons and the routing of transactions need from the state. */
+#include "adapters/p2p/discovery.h"
 #include "adapters/p2p/routing.h"
 #include "roles/chain/queries.h"
 #include "roles/system/author.h"
@@ -65,6 +66,13 @@ static const struct dsdn_sign_key *own_key(void *self, enum peer_role role)
     return p->options.role == ROLE_VALIDATOR && p->follower ? p->options.key : NULL;
 }
 
+/* The coordinator has no place for a link from every peer. */
+static void heard(void *self, uint32_t for_ms)
+{
+    const struct p2p *p = self;
+    if (p->discovery) discovery_satisfy(p->discovery, ROLE_COORDINATOR, for_ms);
+}
+
 /* ---- gates ---- */
 
 /* An account or a node has cost a fee or is backed by tokens.  Where rows are free, as on a network without tokens, nothing tells
@@ -98,7 +106,7 @@ static bool facts(void *self, const struct dsdn_bundle *bundle, struct gate_fact
 
 static int open_part(struct p2p *p, struct dsdn_error *error)
 {
-    const struct beacon_log log = {.head = head, .signers = signers, .key = own_key, .self = p};
+    const struct beacon_log log = {.head = head, .signers = signers, .key = own_key, .heard = heard, .self = p};
     const struct gate_options gates = {.facts = facts, .self = p, .strangers_kib = p->options.strangers_kib};
     int rc = beacons_new(p->swarm, &log, &p->beacons, error);
     return rc ? rc : routing_new(p->swarm, p->beacons, &gates, &p->routing, error);
