@@ -3,9 +3,9 @@
  *     bench-transfer [--mib N] [--rounds N]
  *
  * A server process holds a chunk of 64 MiB and checks each leaf when it reads it, as a store does; a client
- * process fetches it again and again, through handshake, TCP on 127.0.0.1, mac and leaf hashes.  Beside
+ * process fetches it again and again, through handshake, TLS on 127.0.0.1, mac and leaf hashes.  Beside
  * it run, in turn and on the same cores, what bounds it: iperf3 with one stream (I) and openssl speed for
- * SHA-256 (S).  The target is 0.7 of 1 / (1/I + 2/S).
+ * SHA-256 (S) and AES-128-GCM (G).  The target is 0.7 of 1 / (1/I + 2/S + 2/G).
  *
  * Each figure is given by the clock and by the processor: bytes for each second that the busier of the two
  * processes was running.  The second one hardly changes when the machine has other work.  Medians of all
@@ -185,10 +185,13 @@ static struct speed iperf(void)
 }
 
 /* openssl counts the processor's time. */
-static struct speed openssl(void)
+static struct speed openssl(const char *algorithm, int len)
 {
-    return measure("taskset -c 1 openssl speed -seconds 1 -evp sha256 -bytes 262144 2>/dev/null | "
-                   "awk 'tolower($1) == \"sha256\" {print $2 * 1000, $2 * 1000}'");
+    char command[256];
+    snprintf(command, sizeof command,
+             "taskset -c 1 openssl speed -seconds 1 -evp %s -bytes %d 2>/dev/null | awk 'tolower($1) == \"%s\" {print $2 * 1000, $2 * 1000}'",
+             algorithm, len, algorithm);
+    return measure(command);
 }
 
 /* Seconds that a process has used. */
@@ -222,7 +225,7 @@ static void row(const char *name, struct speed speed)
 
 int main(int argc, char **argv)
 {
-    static struct speeds ours, streams, sums;
+    static struct speeds ours, streams, sums, ciphers;
     uint32_t chunks = 1024 / 64;
     dsdn_memory_tune();
     int rounds = 5, ports[2];
@@ -275,24 +278,26 @@ int main(int argc, char **argv)
         speed.processor = (double)chunks * SIZE / (mine > theirs ? mine : theirs);
         speeds_add(&ours, speed);
         speeds_add(&streams, iperf());
-        speeds_add(&sums, openssl());
+        speeds_add(&sums, openssl("sha256", DSDN_LEAF_BYTES));
+        speeds_add(&ciphers, openssl("aes-128-gcm", 16384));
     }
     dsdn_carry_free(f.x.carrier);
     dsdn_client_free(f.x.client);
     kill(server, SIGTERM);
     waitpid(server, NULL, 0);
-    struct speed we = median(&ours), i = median(&streams), s = median(&sums);
-    if (i.clock <= 0 || i.processor <= 0 || s.clock <= 0) {
+    struct speed we = median(&ours), i = median(&streams), s = median(&sums), g = median(&ciphers);
+    if (i.clock <= 0 || i.processor <= 0 || s.clock <= 0 || g.clock <= 0) {
         fprintf(stderr, "bench-transfer: needs iperf3, openssl, awk and taskset\n");
         return 2;
     }
-    struct speed bound = {1 / (1 / i.clock + 2 / s.clock), 1 / (1 / i.processor + 2 / s.processor)};
+    struct speed bound = {1 / (1 / i.clock + 2 / s.clock + 2 / g.clock), 1 / (1 / i.processor + 2 / s.processor + 2 / g.processor)};
     struct speed ratio = {we.clock / bound.clock, we.processor / bound.processor};
     printf("%-24s %8s %8s\n", "", "clock", "processor");
     row("node to node", we);
     row("iperf3 -P1", i);
     row("openssl sha256", s);
-    row("1/(1/I + 2/S)", bound);
+    row("openssl aes-128-gcm", g);
+    row("1/(1/I + 2/S + 2/G)", bound);
     printf("%-24s %8.2f %8.2f  target 0.70\n", "ratio", ratio.clock, ratio.processor);
     return ratio.clock < 0.7 || ratio.processor < 0.7 ? 3 : 0;
 }
