@@ -45,20 +45,17 @@ static bool set_certificate(SSL_CTX *context, const struct dsdn_sign_key *key, u
     return ok;
 }
 
-int identity_renew(struct identity *identity, uint64_t not_after_ms, struct dsdn_error *error)
+static int open_context(struct identity *identity, uint64_t not_after_ms, struct dsdn_error *error)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     (void)pthread_once(&once, open_library);
-    SSL_CTX *context = library ? SSL_CTX_new_ex(library, NULL, TLS_method()) : NULL;
+    SSL_CTX *context = identity->context = library ? SSL_CTX_new_ex(library, NULL, TLS_method()) : NULL;
     if (!context || !set_parameters(context) || !set_certificate(context, &identity->key, not_after_ms)) {
         const char *why = ERR_reason_error_string(ERR_peek_last_error());
         ERR_clear_error();
-        SSL_CTX_free(context);
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "cannot set up TLS: %s", why ? why : "out of memory");
     }
     connection_configure(context);
-    SSL_CTX_free(identity->context); /* its connections hold references */
-    identity->context = context;
     return DSDN_OK;
 }
 
@@ -71,7 +68,7 @@ int identity_new(const struct dsdn_sign_key *key, uint64_t not_after_ms, struct 
         made->key = *key;
     else
         (void)crypto_sign_keypair(made->key.public_key, made->key.secret);
-    int rc = identity_renew(made, not_after_ms, error);
+    int rc = open_context(made, not_after_ms, error);
     if (rc)
         identity_free(made);
     else
@@ -82,7 +79,7 @@ int identity_new(const struct dsdn_sign_key *key, uint64_t not_after_ms, struct 
 void identity_free(struct identity *identity)
 {
     if (!identity) return;
-    SSL_CTX_free(identity->context);
+    SSL_CTX_free(identity->context); /* its connections hold references */
     dsdn_sign_wipe(&identity->key);
     free(identity);
 }

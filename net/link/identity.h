@@ -14,8 +14,6 @@ struct identity;
 int identity_new(const struct dsdn_sign_key *key, uint64_t not_after_ms, struct identity **identity, struct dsdn_error *error);
 /* Connections may outlive their identity.  NULL is fine. */
 void identity_free(struct identity *identity);
-/* identity_renew replaces the certificate for new connections. */
-int identity_renew(struct identity *identity, uint64_t not_after_ms, struct dsdn_error *error);
 
 const struct dsdn_sign_key *identity_key(const struct identity *identity);
 

@@ -7,19 +7,19 @@
 
 #include <errno.h>
 #include <netinet/tcp.h>
-#include <sodium.h>
 #include <unistd.h>
 
 enum {
     TICK_MS = 25,
     ACCEPTS = 32, /* before other work has its turn */
-    HOSTS = 1024, /* addresses share a record if a secret hash says so */
+    HOSTS = 1024, /* more than can be pending */
 };
 
 static const struct rate_limit host_rate = {LISTENER_HOST_RATE, 1000, LISTENER_HOST_BURST};
 static const struct rate_limit strangers_rate = {LISTENER_STRANGERS_RATE, 1000, LISTENER_STRANGERS_RATE};
 
 struct host {
+    uint64_t id; /* ip_host */
     struct rate handshakes;
     uint16_t pending_cnt, silent_cnt;
 };
@@ -61,7 +61,7 @@ struct listener {
     struct pending *first; /* the oldest */
     uint32_t remote_cnt;
     struct rate strangers;
-    uint8_t secret[crypto_shorthash_KEYBYTES];
+    uint32_t host_cnt;
     struct host local, hosts[HOSTS];
 };
 
@@ -256,12 +256,19 @@ static enum origin origin_of(const struct listener *l, const struct ip_port *fro
     return l->options.is_known && l->options.is_known(l->options.self, from) ? ORIGIN_KNOWN : ORIGIN_STRANGER;
 }
 
+/* A new address takes the record of one that has no connection and has regained its burst, or else has regained the most. */
 static struct host *host_of(struct listener *l, const struct ip_port *from)
 {
-    uint64_t host = ip_host(from);
-    uint8_t hash[crypto_shorthash_BYTES];
-    (void)crypto_shorthash(hash, (const uint8_t *)&host, sizeof host, l->secret);
-    return &l->hosts[dsdn_load64(hash) % HOSTS];
+    uint64_t id = ip_host(from);
+    struct host *spare = NULL;
+    for (struct host *h = l->hosts; h < l->hosts + l->host_cnt; h++) {
+        if (h->id == id) return h;
+        if (!h->pending_cnt && (!spare || h->handshakes.full_us < spare->handshakes.full_us)) spare = h;
+    }
+    if (!spare || (l->host_cnt < HOSTS && rate_wait_ms(&spare->handshakes, host_rate, host_rate.burst, clock_ticks())))
+        spare = &l->hosts[l->host_cnt++];
+    *spare = (struct host){.id = id};
+    return spare;
 }
 
 static void admit(struct listener *l, int fd, const struct ip_port *from)
@@ -385,7 +392,6 @@ int listener_open(const struct listener_options *options, struct listener **list
     l->options = *options;
     l->fd = fd;
     l->address = local_address(fd);
-    randombytes_buf(l->secret, sizeof l->secret);
     (void)uv_timer_init(options->loop, &l->timer);
     l->poll.data = l->timer.data = l;
     l->handle_cnt = 2;

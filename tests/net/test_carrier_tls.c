@@ -167,9 +167,6 @@ static void nothing_is_sent_to_the_wrong_listener(void **state)
     served_cnt = 0;
     assert_string_equal(ask(&right), "its TLS certificate has expired");
     assert_int_equal(served_cnt, 0);
-
-    assert_int_equal(identity_renew(identity, expiry_ms + 1000, NULL), 0);
-    assert_string_equal(ask(&other_certificate), "answered");
 }
 
 static void no_downgrade_unless_allowed(void **state)

@@ -15,6 +15,7 @@
 #include <openssl/err.h>
 #include <poll.h>
 #include <sodium.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -182,14 +183,13 @@ static void both_ends_learn_the_other(void **state)
     for (unsigned protocol = CONNECTION_PEER; protocol <= CONNECTION_RPC; protocol++) {
         struct connection *c = dial(protocol, CONNECTION_OPEN);
         UNTIL(taken_cnt == protocol + 1);
-        identity_fingerprint(&server_key, expiry_ms + protocol * 1000, fingerprint);
+        identity_fingerprint(&server_key, expiry_ms, fingerprint);
         assert_int_equal(connection_protocol(taken), protocol);
         assert_memory_equal(connection_remote(c)->key, server_key.public_key, 32);
         assert_memory_equal(connection_remote(c)->fingerprint, fingerprint, 32);
         assert_memory_equal(connection_remote(taken)->key, identity_key(client)->public_key, 32);
         assert_memory_equal(connection_remote(taken)->address.ip, address.ip, 16);
         connection_close(c);
-        assert_int_equal(identity_renew(server, expiry_ms + 1000, NULL), 0);
     }
     listener_handle(listener, CONNECTION_RPC, NULL, NULL);
     struct connection *c = dial(CONNECTION_RPC, CONNECTION_FAILED);
@@ -405,6 +405,21 @@ static void handshakes_wait_for_their_turn(void **state)
     close_all(fds, LISTENER_STRANGERS_RATE + 2);
 }
 
+/* The deadline passes while the listener's own loop does not run. */
+static void a_stalled_listener_completes_handshakes(void **state)
+{
+    (void)state;
+    listen_on("127.0.0.1:0", false);
+    struct connection *c;
+    assert_int_equal(connection_dial(&address, CONNECTION_RPC, client, &c, NULL), 0);
+    UNTIL(connection_open(c) == CONNECTION_OPEN);
+    for (int unacknowledged = 1; unacknowledged; usleep(1000)) assert_int_equal(ioctl(connection_fd(c), TIOCOUTQ, &unacknowledged), 0);
+    now_ms += LISTENER_HANDSHAKE_MS;
+    usleep(30000); /* its timer is due, and timers run before input */
+    UNTIL(taken);
+    connection_close(c);
+}
+
 static void loopback_is_not_slowed_down(void **state)
 {
     (void)state;
@@ -470,6 +485,7 @@ int main(void)
         cmocka_unit_test_teardown(silence_is_limited_by_address_and_time, close_listener),
         cmocka_unit_test_teardown(pending_connections_are_limited, close_listener),
         cmocka_unit_test_teardown(handshakes_wait_for_their_turn, close_listener),
+        cmocka_unit_test_teardown(a_stalled_listener_completes_handshakes, close_listener),
         cmocka_unit_test_teardown(loopback_is_not_slowed_down, close_listener),
         cmocka_unit_test_teardown(a_burst_of_plain_clients_is_served, close_listener),
         cmocka_unit_test_teardown(it_recovers_from_a_lack_of_descriptors, close_listener),
