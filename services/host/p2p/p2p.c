@@ -62,6 +62,12 @@ static void run_loop(struct p2p *p, uint32_t wait_ms)
     (void)uv_timer_stop(&p->timer);
 }
 
+/* libuv tells the kernel of a changed watch only when it runs again.  Until then, that socket would not wake the owner's loop. */
+static bool has_new_watch(const struct p2p *p)
+{
+    return uv_loop_alive(&p->loop) && uv_backend_timeout(&p->loop) == 0;
+}
+
 bool p2p_turn(struct p2p *p, uint32_t wait_ms)
 {
     uint64_t received = swarm_counters(p->swarm)->received;
@@ -70,11 +76,11 @@ bool p2p_turn(struct p2p *p, uint32_t wait_ms)
     run_loop(p, more || swarm_counters(p->swarm)->received != received ? 0 : wait_ms);
     swarm_set_time(p->swarm, clock_ticks(), clock_time());
     more = pipes_move(p->pipes);
-    if (swarm_now(p->swarm) - p->ticked_ms < TICK_MS) return more;
+    if (swarm_now(p->swarm) - p->ticked_ms < TICK_MS) return more || has_new_watch(p);
     p->ticked_ms = swarm_now(p->swarm);
     swarm_tick(p->swarm);
     if (p->listener) note_known(p);
-    return pipes_move(p->pipes);
+    return pipes_move(p->pipes) || has_new_watch(p);
 }
 
 static void on_input(uv_poll_t *watcher, int status, int events)
