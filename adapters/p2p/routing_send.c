@@ -16,7 +16,7 @@ enum {
 };
 
 /* How a neighbour last served an author.  Marks are kept by author, so that a relay cannot hide that it drops one author's transactions
- * by passing on those of others, and nobody can spoil the routes of others. */
+ * by passing on those of others, and one author's failures do not change the routes of another. */
 struct mark {
     uint64_t author, link, time_ms;
     bool failed;

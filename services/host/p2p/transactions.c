@@ -75,11 +75,11 @@ static void heard(void *self, uint32_t for_ms)
 
 /* ---- gates ---- */
 
-/* An account or a node has cost a fee or is backed by tokens.  Where rows are free, as on a network without tokens, nothing tells
- * users from strangers, so work is needed only until an author's first transaction is in the log. */
+/* An account counts whatever its balance, which its owner may have staked.  On a network without tokens nothing tells users from
+ * strangers, so work is needed only until an author's first transaction is in the log. */
 static bool is_established(const struct dsdn_state *s, const uint8_t author[32])
 {
-    return dsdn_account_find(s, author) != DSDN_NO_ROW || (!dsdn_rows_priced(s) && dsdn_sys_nonce_find(s, author) != DSDN_NO_ROW) ||
+    return dsdn_account_find(s, author) != DSDN_NO_ROW || (!dsdn_stake_judged(s) && dsdn_sys_nonce_find(s, author) != DSDN_NO_ROW) ||
            dsdn_system_registered(s, author);
 }
 

@@ -159,10 +159,61 @@ static void the_state_names_signers_and_used_nonces(void **unused)
     net_close(&net);
 }
 
+static void take_refusal(void *self, struct swarm_peer *peer, const struct swarm_response *r)
+{
+    (void)peer;
+    if (r->status == SWARM_REFUSED) *(uint8_t *)self = r->body.bytes[0];
+}
+
+static enum gate_refusal refusal_without_work(struct p2p *p, struct peer_host *from, uint8_t author)
+{
+    static const struct swarm_kind kinds[] = {{KIND_SUBMIT, LANE_BULK, 1000, 1000, false}, {0, LANE_CONTROL, 0, 0, false}};
+    static const struct swarm_protocol protocol = {.kinds = kinds, .response = take_refusal};
+    struct dsdn_view bundle = make_bundle(author, 1, 200, NULL);
+    uint8_t request[SUBMIT_HEAD_LEN + 200] = {SUBMIT_HOPS, [9] = 200}, refusal = REFUSAL_NONE;
+    memcpy(request + SUBMIT_HEAD_LEN, bundle.bytes, bundle.len);
+    free_bundle(bundle);
+    need(swarm_add(from->swarm, &protocol, &refusal, &error));
+    assert_true(swarm_request(swarm_find(from->swarm, swarm_options(p->swarm)->key), KIND_SUBMIT, (struct dsdn_view){request, sizeof request}, 1000, 0));
+    run(500);
+    swarm_remove(from->swarm, &protocol);
+    return refusal;
+}
+
+/* What passes the gates finds no route here. */
+static void the_state_says_who_needs_work(void **unused)
+{
+    static struct net net;
+    struct dsdn_sign_key key;
+    struct peer_host *relay = peer_net_add(world.net, "12.0.0.1", NULL), *from = peer_net_add(world.net, "12.1.0.1", NULL);
+    struct p2p p = {.swarm = relay->swarm};
+    (void)unused;
+    net_open(&net, true, NULL);
+    state = (struct dsdn_state *)(uintptr_t)dsdn_engine_state(net_state(&net, GENESIS));
+    memcpy(world.head.genesis, dsdn_head(state)->genesis, 32);
+    need(transactions_part.open(&p, &error));
+    assert_non_null(peer_net_link(from, relay));
+    need(dsdn_table_reserve(&state->tables[dsdn_sys_TABLE_nonce], 1, &error));
+    need(dsdn_table_reserve(&state->tables[dsdn_TABLE_account], 1, &error));
+    author_key(1, &key);
+    (void)dsdn_sys_nonce_insert(state, key.public_key);
+    author_key(2, &key);
+    (void)dsdn_account_insert(state, key.public_key);
+    for (uint8_t level = 0; level < 2; level++) {
+        dsdn_sys_head_edit(state, 0)->feature_level = level;
+        assert_int_equal(refusal_without_work(&p, from, 1), level ? REFUSAL_WORK_NEEDED : REFUSAL_NO_ROUTE);
+        assert_int_equal(refusal_without_work(&p, from, 2), REFUSAL_NO_ROUTE);
+        assert_int_equal(refusal_without_work(&p, from, 3), REFUSAL_WORK_NEEDED);
+    }
+    transactions_part.close(&p);
+    net_close(&net);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {TEST(answers_are_those_of_http), TEST(the_peers_follow_the_urls),
-                                       TEST(without_a_celestia_node_nothing_is_posted), TEST(the_state_names_signers_and_used_nonces)};
+                                       TEST(without_a_celestia_node_nothing_is_posted), TEST(the_state_names_signers_and_used_nonces),
+                                       TEST(the_state_says_who_needs_work)};
     return dsdn_sign_self_test(NULL) ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
 }
