@@ -27,6 +27,7 @@ struct dsdn_primary_options {
     uint32_t timeout_ms;        /* of a request; 0: 30,000 */
     bool without_retries;
     bool subscribe; /* also listen for new heads on a WebSocket */
+    bool proofs;    /* each height comes with its proof and its step, for peers; the step's signatures may be unchecked */
 };
 
 /* Copies the options and does not connect yet.  This is the only symbol of its object file, so that a simulator can

@@ -43,6 +43,7 @@ struct dsdn_da_height {
     const struct dsdn_da_blob *blobs;
     uint32_t blob_cnt;
     struct dsdn_view proof; /* what an archive keeps: header, rows and proofs (docs/formats/celestia.md) */
+    struct dsdn_view step;  /* for peers: its header with commit and validators; may be empty */
 };
 
 const char *dsdn_da_answer_name(enum dsdn_da_answer answer);

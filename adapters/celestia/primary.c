@@ -43,7 +43,9 @@ static int reader_at(const struct dsdn_primary_options *o, uint64_t from, const 
                                           .pin_height = trusted->height,
                                           .state_dir = o->state_dir,
                                           .poll_ms = o->poll_ms,
-                                          .subscribe = o->subscribe};
+                                          .subscribe = o->subscribe,
+                                          .proofs = o->proofs,
+                                          .own_steps = o->proofs};
     memcpy(options.ns, o->ns, DSDN_NAMESPACE_LEN);
     memcpy(options.pin_hash, trusted->hash, 32);
     return dsdn_reader_new(&options, reader, error);

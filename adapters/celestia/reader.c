@@ -56,13 +56,14 @@ int dsdn_reader_new(const struct dsdn_reader_options *o, struct dsdn_reader **re
     r->silence_ms = o->silence_ms ? o->silence_ms : 5000;
     r->data_calls_max = 2 * (o->connections ? o->connections : DSDN_HTTP_CONNECTIONS);
     r->proofs = o->proofs;
+    r->own_steps = o->own_steps;
     r->clock_ms = o->clock_ms;
     r->self = o->self;
     const struct dsdn_chain_options chain = {.chain_id = o->chain_id,
                                              .pin_height = o->pin_height,
                                              .period = o->period,
                                              .state_dir = o->state_dir,
-                                             .keep_steps = o->proofs};
+                                             .keep_steps = o->proofs && !o->own_steps};
     struct dsdn_chain_options pinned = chain;
     memcpy(pinned.pin_hash, o->pin_hash, 32);
     const struct dsdn_rpc_options rpc = {.connections = o->connections, .seed = o->seed};
@@ -96,6 +97,7 @@ void dsdn_reader_free(struct dsdn_reader *r)
     for (uint32_t i = 0; i < 2 * DSDN_READER_ENDPOINTS_MAX; i++) dsdn_endpoint_close(&r->endpoints[i]);
     dsdn_height_blobs_free(&r->delivered);
     dsdn_buffer_free(&r->proof);
+    dsdn_buffer_free(&r->step);
     dsdn_row_free(&r->row);
     free(r->slots);
     free(r);
@@ -164,6 +166,9 @@ static int deliver(struct dsdn_reader *r, struct dsdn_da_height *height, enum ds
         rc = dsdn_celestia_proof_make(r->ns, steps, step_cnt, b, s->rows, s->row_cnt, &r->proof, error);
         r->delivered.height.proof = (struct dsdn_view){r->proof.bytes, r->proof.len};
     }
+    r->step.len = 0;
+    if (r->own_steps && !dsdn_light_block_encode(b, &r->step, NULL))
+        r->delivered.height.step = (struct dsdn_view){r->step.bytes, r->step.len};
     if (!rc) rc = dsdn_chain_learn(r->chain, s->height, s->hash, error);
     if (rc) return rc;
     dsdn_chain_drop_steps(r->chain);

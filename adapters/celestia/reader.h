@@ -43,6 +43,7 @@ struct dsdn_reader_options {
     uint32_t connections;             /* to one host; 0: DSDN_HTTP_CONNECTIONS */
     bool subscribe;                   /* listen on a WebSocket for new heads: asks sooner, proves nothing */
     bool proofs;                      /* make the bytes an archive keeps */
+    bool own_steps;                   /* proofs have no steps, and each height comes with its own (step.h), unchecked */
     uint64_t seed;                    /* of the pauses before retries; 0: from the system */
     uint64_t (*clock_ms)(void *self); /* Unix time in ms; NULL: the system's */
     void *self;

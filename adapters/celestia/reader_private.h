@@ -81,7 +81,7 @@ struct dsdn_reader {
     uint32_t reach;  /* of `ahead`, as many as their headers leave memory for */
     uint32_t handed; /* heights delivered without a look at the connections */
     size_t ahead_bytes, held;
-    bool proofs;
+    bool proofs, own_steps;
     uint64_t (*clock_ms)(void *self);
     void *self;
 
@@ -120,7 +120,7 @@ struct dsdn_reader {
     struct dsdn_error stuck;
 
     struct dsdn_height_blobs delivered;
-    struct dsdn_buffer proof;
+    struct dsdn_buffer proof, step;
 };
 
 /* Monotonic. */

@@ -1,5 +1,6 @@
 #include "services/host/follower.h"
 
+#include "adapters/p2p/heights.h"
 #include "net/clock.h"
 #include "roles/tables.h"
 #include "services/host/p2p/p2p.h"
@@ -63,10 +64,12 @@ static int open_primary(struct follower *f, const char *dir, struct dsdn_error *
                                            .state_dir = dir,
                                            .poll_ms = o->poll_ms,
                                            .timeout_ms = o->timeout_ms,
-                                           .subscribe = o->subscribe};
+                                           .subscribe = o->subscribe,
+                                           .proofs = o->p2p != NULL};
     memcpy(primary.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
     memcpy(primary.pin.hash, o->pin_hash, 32);
-    int rc = dsdn_primary_open(&primary, &f->da, error);
+    int rc = o->p2p && !o->url ? heights_open_peers_da(o->p2p->heights, &primary, &f->da, error) : dsdn_primary_open(&primary, &f->da, error);
+    if (!rc && o->p2p && o->url) rc = heights_open_node_da(o->p2p->heights, &primary, f->da, &f->da, error);
     f->router.layers[DSDN_DA_PRIMARY] = f->da;
     return rc;
 }
@@ -314,7 +317,8 @@ int follower_catch_up(struct follower *f, uint32_t patience_ms, struct dsdn_erro
             at = dsdn_follow_want(f->follow);
             moved = clock_ticks();
         } else if (!rc && clock_ticks() - moved > patience_ms)
-            rc = dsdn_fail(&why, DSDN_E_INCOMPLETE, "the Celestia node does not report its newest block");
+            rc = dsdn_fail(&why, DSDN_E_INCOMPLETE, "%s",
+                           f->da->from_peers ? "the peers do not deliver the newest block" : "the Celestia node does not report its newest block");
         /* Who wants a token, or has the beginning no more, says the same in ten minutes. */
         uint32_t patience = why.code == DSDN_E_INCOMPLETE && patience_ms > REFUSED_MS ? REFUSED_MS : patience_ms;
         if (!rc || (rc == DSDN_E_AGAIN && !f->join.refusal.code && clock_ticks() - moved <= patience)) continue;

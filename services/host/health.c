@@ -21,6 +21,11 @@ static void look_at_node(struct health *h, const struct health_view *v)
     uint64_t answers = dsdn_da_health(v->da).responses, head = dsdn_da_head(v->da).height;
     if (answers != h->answers) h->answered_ms = v->now_ms;
     h->answers = answers;
+    /* Until the reader is current, its head is a peer's claim, which may be withdrawn. */
+    if (v->da->from_peers && (head < h->head || !dsdn_da_head(v->da).time_ms)) {
+        if (head != h->head) h->head_ms = v->now_ms;
+        h->head = head;
+    }
     if (head <= h->head) return;
     if (h->head) {
         uint64_t each = (v->now_ms - h->head_ms) / (head - h->head);
@@ -37,7 +42,7 @@ static void look_at_clock(struct health *h, const struct health_view *v)
     struct dsdn_da_head head = dsdn_da_head(v->da);
     int64_t ahead = (int64_t)(v->time_ms - head.time_ms) / 1000;
     char text[200];
-    if (!head.height || head.height == h->clock_head || !h->interval_ms) return;
+    if (!head.time_ms || head.height == h->clock_head || !h->interval_ms) return;
     bool before = h->clock_off; /* one block may be the last before the primary stood still */
     h->clock_head = head.height;
     h->clock_off = ahead > CLOCK_SECONDS || ahead < -CLOCK_SECONDS;
@@ -80,28 +85,45 @@ void health_begin(struct health *h, const struct health_view *v)
     *h->message = 0;
 }
 
+struct source_texts {
+    const char *silent, *silent_advice, *too_old_advice, *failing_advice, *behind, *still, *still_advice;
+};
+
+static const struct source_texts of_node = {
+    "the Celestia node has not responded",
+    "check that the Celestia node is running and reachable, and that it accepts the token",
+    "name a coordinator that has a newer checkpoint, or use an archival Celestia node",
+    "`dsdn-replay doctor` tests the Celestia node and reports what is wrong",
+    "the newest block of the Celestia node is",
+    "the Celestia node responds, but has had",
+    "check that the Celestia node is in sync; if its chain was reset, this log belongs to the old chain"};
+
+static const struct source_texts of_peers = {
+    "no peer has delivered a recent block",
+    "`dsdn peers list` shows the connected peers; check the network connection and the system clock",
+    "join with a new ticket, or add a peer that keeps more history",
+    "`dsdn peers list` shows the connected peers; add one that is current with `dsdn peers add`",
+    "the newest block from peers is",
+    "the peers have had",
+    "check whether Celestia makes blocks, and whether the coordinator's Celestia node is in sync"};
+
 bool health_reads(struct health *h, const struct health_view *v)
 {
-    static const char anew[] =
-        "check that the Celestia node is in sync; if its chain was reset, this log belongs to the old chain";
+    const struct source_texts *t = v->da->from_peers ? &of_peers : &of_node;
     uint64_t silent = v->now_ms - h->answered_ms, polls = (uint64_t)SILENT_POLLS * v->poll_ms;
     bool near = v->read + BEHIND_MAX >= h->head; /* further away nobody asks for a newer head */
     bool too_old = dsdn_da_health(v->da).too_old; /* the node answers, but with errors, or is not asked at all */
-    const char *advice = too_old ? "name a coordinator that has a newer checkpoint, or use an archival Celestia node"
-                                 : "`dsdn-replay doctor` tests the Celestia node and reports what is wrong";
+    const char *advice = too_old ? t->too_old_advice : t->failing_advice;
     if (silent > SILENT_MS && silent > polls && !too_old)
-        health_because(h, "NODE_SILENT",
-                       "check that the Celestia node is running and reachable, and that it accepts the token",
-                       "the Celestia node has not responded for %llu s%s%s", (unsigned long long)(silent / 1000),
+        health_because(h, "NODE_SILENT", t->silent_advice, "%s for %llu s%s%s", t->silent, (unsigned long long)(silent / 1000),
                        v->reading->on ? ": " : "", v->reading->on ? v->reading->message : "");
     else if (v->reading->on && v->now_ms - v->reading->since_ms > SILENT_MS)
         health_because(h, "READING", v->reading->advice ? v->reading->advice : advice, "%s", v->reading->message);
     else if (h->head && h->head < v->read)
-        health_because(h, "NODE_BEHIND", anew,
-                       "the newest block of the Celestia node is %llu, but this log has been read up to %llu",
+        health_because(h, "NODE_BEHIND", t->still_advice, "%s %llu, but this log has been read up to %llu", t->behind,
                        (unsigned long long)h->head, (unsigned long long)v->read);
     else if (h->head && near && v->now_ms - h->head_ms > still_after(h))
-        health_because(h, "NO_NEW_BLOCKS", anew, "the Celestia node responds, but has had no block above %llu for %llu s",
+        health_because(h, "NO_NEW_BLOCKS", t->still_advice, "%s no block above %llu for %llu s", t->still,
                        (unsigned long long)h->head, (unsigned long long)((v->now_ms - h->head_ms) / 1000));
     else if (!v->caught_up || !near)
         health_because(h, "CATCHING_UP", "wait", "the log is being read: height %llu of %llu",

@@ -62,6 +62,8 @@ struct p2p {
     struct discovery *discovery; /* adapters/p2p/discovery.h */
     struct discovery_part *discovery_part;
     struct p2p_genesis *genesis;
+    struct heights *heights; /* adapters/p2p/heights.h, and its stores */
+    struct proof_store *proofs, *recent_proofs;
     struct beacons *beacons; /* adapters/p2p/beacons.h */
     struct routing *routing; /* adapters/p2p/routing.h */
 
@@ -98,6 +100,7 @@ struct p2p_part {
     void (*close)(struct p2p *p); /* also if `open` failed or was not called */
 };
 
+extern const struct p2p_part heights_part;
 extern const struct p2p_part transactions_part;
 
 int p2p_open_parts(struct p2p *p, struct dsdn_error *error);

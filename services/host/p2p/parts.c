@@ -7,6 +7,7 @@
 static const struct p2p_part *const parts[] = {
     &discovery_part,
     &genesis_part,
+    &heights_part,
     &transactions_part,
     NULL,
 };

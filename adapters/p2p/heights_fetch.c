@@ -1,0 +1,368 @@
+/* heights_fetch.c: requests to peers.  A peer has at most one open.  One that is late stays open, and the same is asked of
+ * another peer. */
+#include "adapters/celestia/keep.h"
+#include "adapters/p2p/heights_private.h"
+
+enum {
+    PARALLEL = 4,            /* requests for proofs that are not late */
+    HELD_MAX = 16 << 20,     /* bytes ahead of the wanted height */
+    PIECES_MAX = 192 << 20,  /* bytes of unfinished proofs, from all peers */
+    COUNT_MAX = 512,         /* heights in one request */
+    BEYOND_CLAIM = 16,       /* heights that a peer may have added since its announcement */
+    PATIENCE_MS = 200,       /* at least, without progress */
+    PROGRESS_BYTES = 16 << 10,
+    TRANSFER_MS = 2000,      /* with progress */
+    TIMEOUT_MS = 60000,
+    RETRY_MAX_MS = 5000,
+    FAILURES_MAX = 64,
+    LINK_REACH = 512,        /* a known hash that is further above is followed down by headers alone */
+};
+
+#define FOR_EACH_PEER(r, peer) \
+    for (struct swarm_peer *peer = swarm_next((r)->heights->swarm, NULL); peer; peer = swarm_next((r)->heights->swarm, peer))
+
+static uint64_t now_of(const struct peer_reader *r)
+{
+    return swarm_now(r->heights->swarm);
+}
+
+static uint64_t lower(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* ---- one request ---- */
+
+void fetch_end(struct heights_peer *p)
+{
+    dsdn_buffer_free(&p->transfer.pieces);
+    p->transfer = (struct pull){.purpose = FOR_NOTHING};
+}
+
+static void distrust(struct peer_reader *r, struct heights_peer *p)
+{
+    r->heights->status.withheld++;
+    p->retry_ms = now_of(r) + lower((uint64_t)PATIENCE_MS << lower(p->failures, 8), RETRY_MAX_MS);
+    p->failures += p->failures < FAILURES_MAX;
+}
+
+void fetch_distrust(struct peer_reader *r, uint64_t peer)
+{
+    const struct swarm_peer *found = swarm_find_id(r->heights->swarm, peer);
+    if (found) distrust(r, heights_peer_of(found));
+}
+
+static void send_request(struct peer_reader *r, struct swarm_peer *peer)
+{
+    struct heights_peer *p = heights_peer_of(peer);
+    struct pull *t = &p->transfer;
+    uint8_t body[REQUEST_LEN];
+    dsdn_store64(body, t->from);
+    dsdn_store64(body + 8, t->to);
+    if (t->purpose == FOR_PROOFS) {
+        dsdn_store32(body + 8, (uint32_t)t->pieces.len);
+        dsdn_store32(body + 12, t->count);
+    }
+    t->moved_ms = 0;
+    if (swarm_request(peer, t->kind, (struct dsdn_view){body, sizeof body}, TIMEOUT_MS, now_of(r))) return;
+    fetch_end(p);
+    p->retry_ms = now_of(r) + PATIENCE_MS;
+}
+
+static void begin(struct peer_reader *r, struct swarm_peer *peer, struct pull t)
+{
+    heights_peer_of(peer)->transfer = t;
+    send_request(r, peer);
+}
+
+/* ---- whom to ask ---- */
+
+static bool is_idle(const struct peer_reader *r, const struct heights_peer *p)
+{
+    return !p->transfer.purpose && now_of(r) >= p->retry_ms;
+}
+
+/* Lower is better.  Anybody can connect and announce, so peers that have delivered, and then those that we chose, come first. */
+static uint64_t rank(const struct swarm_peer *peer)
+{
+    const struct heights_peer *p = heights_peer_of(peer);
+    return (uint64_t)p->failures << 34 | (uint64_t)!p->has_delivered << 33 | (uint64_t)!peer->outbound << 32 | peer->rtt_ms;
+}
+
+/* The best idle peer that claims a height between `low` and `high`, one of its newest span unless it has `high`.  A peer that has
+ * failed is not asked while one that has not is merely busy. */
+static struct swarm_peer *choose(const struct peer_reader *r, uint64_t low, uint64_t high)
+{
+    struct swarm_peer *best = NULL;
+    bool better_is_busy = false;
+    FOR_EACH_PEER (r, peer) {
+        const struct heights_peer *p = heights_peer_of(peer);
+        if (!claimed_span(p, high) && (claimed_last(p) < low || claimed_last(p) > high)) continue;
+        if (p->transfer.purpose && !p->failures && p->has_delivered) better_is_busy = true;
+        if (is_idle(r, p) && (!best || rank(peer) < rank(best))) best = peer;
+    }
+    return best && better_is_busy && heights_peer_of(best)->failures > 1 ? NULL : best;
+}
+
+/* ---- headers and steps ---- */
+
+static uint64_t reach_down(uint64_t height)
+{
+    return height >= STEP_REACH ? height - STEP_REACH + 1 : 1;
+}
+
+static struct pull descent(const struct peer_reader *r, uint64_t to)
+{
+    return (struct pull){.purpose = FOR_HEADERS, .kind = KIND_HEADERS, .from = verify_known_above(r, to), .to = to + 1};
+}
+
+/* The request that extends the known hashes, where the proofs that arrive do not. */
+static struct pull trust_needed(const struct peer_reader *r)
+{
+    uint64_t start = lower(r->top, r->next), light = (uint64_t)r->light.height;
+    if (r->anchor.height) return descent(r, r->anchor.height);
+    if (!light) return (struct pull){.purpose = FOR_ANCHOR, .kind = KIND_STEP, .from = start, .to = reach_down(start)};
+    if (verify_knows(r, r->next)) return (struct pull){.purpose = FOR_NOTHING};
+    bool waited = r->unknown_ms && now_of(r) - r->unknown_ms >= PATIENCE_MS;
+    if (r->next < r->top && (waited || verify_known_above(r, r->next) - r->next > LINK_REACH)) return descent(r, r->next);
+    /* After a seek far upward no slot can be linked either. */
+    if (r->next > r->top && (waited || r->next - r->top > LINK_REACH) && !verify_is_expired(r))
+        return (struct pull){.purpose = FOR_NEXT_STEP, .kind = KIND_STEP, .from = light + 1, .to = light + STEP_REACH};
+    return (struct pull){.purpose = FOR_NOTHING};
+}
+
+uint64_t fetch_needed(const struct peer_reader *r)
+{
+    struct pull t = trust_needed(r);
+    return t.purpose ? t.from : r->next;
+}
+
+static void ask_for_trust(struct peer_reader *r, struct pull t)
+{
+    FOR_EACH_PEER (r, peer) {
+        const struct pull *open = &heights_peer_of(peer)->transfer;
+        if (open->purpose == t.purpose && !open->late) return;
+    }
+    struct swarm_peer *peer = choose(r, t.purpose == FOR_ANCHOR ? t.to : t.from, t.from);
+    if (!peer) return;
+    if (t.purpose == FOR_HEADERS) {
+        uint64_t first = claimed_span(heights_peer_of(peer), t.from)->first;
+        if (t.to < first) t.to = first;
+        if (t.from - t.to >= HEADERS_MAX) t.to = t.from - HEADERS_MAX + 1;
+    }
+    begin(r, peer, t);
+}
+
+/* After an expired header, peers are asked for their newest step, to see whether they are on the same chain. */
+static void ask_for_agreement(struct peer_reader *r)
+{
+    FOR_EACH_PEER (r, peer) {
+        const struct heights_peer *p = heights_peer_of(peer);
+        uint64_t last = lower(claimed_last(p), r->top);
+        if (!p->agrees && is_idle(r, p) && last && r->top - last < RECENT_HEIGHTS)
+            begin(r, peer, (struct pull){.purpose = FOR_AGREEMENT, .kind = KIND_STEP, .from = last, .to = reach_down(last)});
+    }
+}
+
+/* ---- proofs ---- */
+
+struct coverage {
+    uint32_t cnt;
+    struct height_span ranges[PARALLEL];
+};
+
+static bool is_missing(const struct peer_reader *r, const struct coverage *c, uint64_t height)
+{
+    if (slot_at(r, height)) return false;
+    for (uint32_t i = 0; i < c->cnt; i++)
+        if (height >= c->ranges[i].first && height <= c->ranges[i].last) return false;
+    return true;
+}
+
+static struct height_span ask_for_range(struct peer_reader *r, struct swarm_peer *peer, const struct coverage *c, uint64_t from)
+{
+    const struct heights_peer *p = heights_peer_of(peer);
+    uint64_t most = lower(RESPONSE_FULL / (r->average + 1), COUNT_MAX), to = from, last = claimed_last(p);
+    uint64_t limit = lower(claimed_span(p, from)->last, r->next + WINDOW - 1);
+    bool recent = from >= p->recent_from && last - from < RECENT_HEIGHTS;
+    while (to < limit && (recent || to - from + 1 < most) && is_missing(r, c, to + 1)) to++;
+    /* Only its newest step is sure to be there. */
+    uint32_t count = (uint32_t)(to - from + 1) + (to == last ? BEYOND_CLAIM : 0);
+    begin(r, peer, (struct pull){.purpose = FOR_PROOFS, .kind = recent ? KIND_RECENT : KIND_PROOFS, .from = from, .to = to, .count = count});
+    return (struct height_span){from, to};
+}
+
+static void ask_for_proofs(struct peer_reader *r)
+{
+    struct coverage c = {.cnt = 0};
+    size_t expected = r->held;
+    uint64_t end = 0;
+    FOR_EACH_PEER (r, peer) {
+        const struct heights_peer *p = heights_peer_of(peer);
+        const struct pull *t = &p->transfer;
+        if (is_idle(r, p) && claimed_last(p) >= end) end = claimed_last(p) + 1;
+        if (t->purpose != FOR_PROOFS || t->late || t->to < r->next || c.cnt == PARALLEL) continue;
+        c.ranges[c.cnt++] = (struct height_span){t->from, t->to};
+        expected += t->total > RESPONSE_MAX ? t->total : RESPONSE_MAX;
+    }
+    end = lower(end, r->next + WINDOW);
+    for (uint64_t from = r->next; from < end && c.cnt < PARALLEL; from++) {
+        if (!is_missing(r, &c, from)) continue;
+        /* A window that is nearly full would be refilled in many small requests. */
+        if (from > r->next && (expected >= HELD_MAX || from - r->next > WINDOW - COUNT_MAX)) return;
+        struct swarm_peer *peer = choose(r, from, from);
+        if (!peer) return;
+        struct height_span range = ask_for_range(r, peer, &c, from);
+        c.ranges[c.cnt++] = range;
+        expected += RESPONSE_MAX;
+    }
+}
+
+void fetch_run(struct peer_reader *r)
+{
+    struct pull t = trust_needed(r);
+    if (t.purpose) ask_for_trust(r, t);
+    if (r->light.height && (r->next <= r->top || !verify_is_expired(r))) ask_for_proofs(r);
+    if (r->expired && !r->agreed && r->next > r->top) ask_for_agreement(r);
+}
+
+/* ---- responses ---- */
+
+struct entry {
+    uint32_t total;
+    struct dsdn_view piece, step;
+};
+
+static bool cut_entry(struct dsdn_view *rest, const struct pull *t, struct entry *e)
+{
+    if (rest->len < ENTRY_FIXED) return false;
+    e->total = dsdn_load32(rest->bytes);
+    e->piece = (struct dsdn_view){rest->bytes + ENTRY_FIXED, dsdn_load32(rest->bytes + 4)};
+    size_t step_len = dsdn_load32(rest->bytes + 8), len = ENTRY_FIXED + e->piece.len + step_len;
+    if (len > rest->len || !e->piece.len || e->total > DSDN_HEIGHT_PROOF_MAX || t->pieces.len + e->piece.len > e->total) return false;
+    e->step = (struct dsdn_view){e->piece.bytes + e->piece.len, step_len};
+    *rest = (struct dsdn_view){rest->bytes + len, rest->len - len};
+    bool complete = t->pieces.len + e->piece.len == e->total;
+    return (!t->pieces.len || e->total == t->total) && (complete || (!step_len && !rest->len));
+}
+
+/* Returns whether the response had all that the peer announced, or as much as fits. */
+static bool take_proofs(struct peer_reader *r, const struct swarm_peer *peer, struct pull *t, struct dsdn_view body)
+{
+    uint64_t first = t->from;
+    size_t bytes = t->pieces.len + body.len;
+    for (struct dsdn_view rest = body; rest.len; t->from++) {
+        struct entry e;
+        if (t->from - first >= t->count || !cut_entry(&rest, t, &e)) {
+            verify_refuse(r, peer->id, t->from, "its response is malformed");
+            return false;
+        }
+        t->total = e.total;
+        if (e.piece.len < e.total) {
+            if (dsdn_buffer_add(&t->pieces, e.piece.bytes, e.piece.len, NULL)) return false;
+            if (t->pieces.len < e.total) break;
+            e.piece = (struct dsdn_view){t->pieces.bytes, t->pieces.len};
+        }
+        if (!verify_take_proof(r, peer->id, t->from, e.piece, e.step)) return false;
+        dsdn_buffer_free(&t->pieces);
+    }
+    if (t->from > first) r->average = (r->average + bytes / (t->from - first)) / 2;
+    if (t->pieces.len) return body.len >= RESPONSE_FULL;
+    return t->from > t->to || body.len >= RESPONSE_FULL || (t->from > first && bytes > body.len);
+}
+
+/* The largest unfinished proof gives way, so that false lengths cannot use up memory.  True: it is this peer's. */
+static bool limit_pieces(struct peer_reader *r, const struct heights_peer *own)
+{
+    struct swarm_peer *largest = NULL;
+    size_t all = 0, most = 0;
+    FOR_EACH_PEER (r, peer) {
+        size_t len = heights_peer_of(peer)->transfer.pieces.len;
+        all += len;
+        if (len > most) largest = peer, most = len;
+    }
+    if (all <= PIECES_MAX) return false;
+    if (heights_peer_of(largest) == own) return true;
+    dsdn_buffer_free(&heights_peer_of(largest)->transfer.pieces);
+    swarm_disconnect(largest, BYE_TIMEOUT, "unfinished proofs take too much memory");
+    return false;
+}
+
+/* Asks for the next piece of a proof, if it is still wanted and there is room. */
+static bool go_on(struct peer_reader *r, struct swarm_peer *peer)
+{
+    struct heights_peer *p = heights_peer_of(peer);
+    struct pull *t = &p->transfer;
+    if (!t->pieces.len || t->from < r->next || t->from - r->next >= WINDOW || slot_at(r, t->from)) return false;
+    if ((t->from > r->next && r->held + t->total > HELD_LIMIT) || limit_pieces(r, p)) return false;
+    t->to = t->from;
+    t->count = 1;
+    send_request(r, peer);
+    return true;
+}
+
+static bool take(struct peer_reader *r, struct swarm_peer *peer, struct pull *t, struct dsdn_view body)
+{
+    r->heights->status.received_bytes += body.len;
+    if (t->purpose == FOR_PROOFS) return take_proofs(r, peer, t, body);
+    return t->purpose == FOR_HEADERS ? verify_take_headers(r, peer->id, t, body) : verify_take_step(r, peer, t, body);
+}
+
+void fetch_response(struct peer_reader *r, struct swarm_peer *peer, const struct swarm_response *response)
+{
+    struct heights_peer *p = heights_peer_of(peer);
+    struct pull *t = &p->transfer;
+    struct dsdn_da_counter *counter = &r->counters[response->kind - KIND_RECENT];
+    if (!t->purpose) return;
+    bool good = response->status == SWARM_OK && take(r, peer, t, response->body);
+    counter->calls++;
+    counter->failures += !good;
+    counter->microseconds += 1000 * (now_of(r) - response->tag);
+    r->responses += good;
+    if (response->status == SWARM_REFUSED && t->kind == KIND_RECENT) {
+        p->recent_from = claimed_last(p) + 1;
+        t->kind = KIND_PROOFS;
+        send_request(r, peer);
+        return;
+    }
+    if (good && go_on(r, peer)) return;
+    if (good && !t->late) p->failures /= 2;
+    if (good) p->retry_ms = 0;
+    if (!good) distrust(r, p);
+    if (response->status == SWARM_BUSY) p->retry_ms = now_of(r) + lower(response->retry_ms, RETRY_MAX_MS) + 1;
+    fetch_end(p);
+}
+
+/* ---- time ---- */
+
+/* slow: transfers that are late though bytes arrive.  Our own link may be the reason, so each of them doubles the patience. */
+static bool is_late(struct peer_reader *r, const struct swarm_peer *peer, struct pull *t, uint32_t slow)
+{
+    uint64_t now = now_of(r), patience = peer->rtt_ms > PATIENCE_MS / 3 ? 3 * (uint64_t)peer->rtt_ms : PATIENCE_MS;
+    bool moved = t->moved_ms && peer->received - t->received >= PROGRESS_BYTES;
+    if (!t->begun_ms) t->begun_ms = now;
+    if (moved || !t->moved_ms) {
+        t->moved_ms = now;
+        t->received = peer->received;
+    }
+    t->moving |= moved;
+    r->responses += moved;
+    slow = (uint32_t)lower(slow, 4);
+    /* A peer can make its round trip look as long as it likes. */
+    return now - t->moved_ms >= lower(patience << slow, TRANSFER_MS) || now - t->begun_ms >= (uint64_t)TRANSFER_MS << slow;
+}
+
+void fetch_tick(struct peer_reader *r)
+{
+    uint32_t slow = 0;
+    FOR_EACH_PEER (r, peer) slow += heights_peer_of(peer)->transfer.late && heights_peer_of(peer)->transfer.moving;
+    FOR_EACH_PEER (r, peer) {
+        struct heights_peer *p = heights_peer_of(peer);
+        struct pull *t = &p->transfer;
+        if (!t->purpose || !is_late(r, peer, t, slow) || t->late) continue;
+        /* Nothing waits for a range that lies behind another open one. */
+        if (t->purpose == FOR_PROOFS && t->from > r->next && (!r->unknown_ms || !slot_at(r, t->from - 1))) continue;
+        t->late = true;
+        distrust(r, p);
+    }
+}

@@ -1,0 +1,225 @@
+/* heights_private.h: shared by the files of the heights protocol.
+ *
+ *     heights.c          the protocol, and announcements
+ *     heights_keep.c     which heights and steps are stored and announced
+ *     heights_serve.c    responses to peers
+ *     heights_fetch.c    requests to peers: what to ask, whom, and when to ask another
+ *     heights_verify.c   which of the headers and proofs that arrived are Celestia's
+ *     heights_reader.c   delivery in order; whether the reader is current, and why it has nothing
+ *     heights_da.c       the DA interface over the reader or a Celestia node */
+#ifndef DSDN_ADAPTERS_P2P_HEIGHTS_PRIVATE_H
+#define DSDN_ADAPTERS_P2P_HEIGHTS_PRIVATE_H
+
+#include "adapters/celestia/step.h"
+#include "adapters/p2p/heights.h"
+
+enum { KIND_SPANS = 0x20, KIND_RECENT, KIND_PROOFS, KIND_HEADERS, KIND_STEP, REQUEST_KINDS = KIND_STEP - KIND_SPANS };
+
+enum {
+    REQUEST_LEN = 16,
+    RESPONSE_MAX = BULK_MAX - 1,
+    ENTRY_FIXED = 12,
+    RESPONSE_FULL = RESPONSE_MAX - DSDN_STEP_MAX - 4096, /* a response that has so many bytes may end */
+    PROOFS_MAX = 1024,   /* in one response */
+    HEADERS_MAX = 896,   /* in one response */
+    STEP_REACH = 1024,   /* heights that one request for a step covers */
+    RECENT_HEIGHTS = 64, /* below a peer's newest one, for KIND_RECENT */
+    WINDOW = 4096,       /* heights that are fetched ahead */
+    HELD_LIMIT = 32 << 20, /* bytes of them, and one more height */
+};
+
+extern const struct swarm_protocol heights_protocol;
+
+enum purpose { FOR_NOTHING, FOR_PROOFS, FOR_HEADERS, FOR_ANCHOR, FOR_NEXT_STEP, FOR_AGREEMENT };
+
+/* What we ask one peer.  A proof that comes in pieces takes several requests. */
+struct pull {
+    enum purpose purpose;
+    uint8_t kind;
+    uint64_t from, to; /* the heights that it is expected to cover; `to` is the lower one when going down */
+    uint32_t count;    /* that was asked for */
+    uint64_t begun_ms; /* set by the first tick */
+    uint64_t moved_ms, received; /* when the link last made progress, and its bytes then */
+    bool moving;                 /* it has made progress */
+    bool late;                   /* another peer may be asked for the same */
+    uint32_t total;              /* of the proof of `from`, whose beginning is in `pieces` */
+    struct dsdn_buffer pieces;
+};
+
+struct heights_peer {
+    /* What it claims. */
+    bool has_told;
+    uint32_t span_cnt;
+    struct height_span spans[HEIGHTS_SPANS_MAX];
+
+    /* Serving it. */
+    bool owes_spans, owes_last;
+    uint64_t free_height; /* KIND_RECENT gets only what lies behind this position */
+    uint32_t free_offset;
+
+    /* Asking it. */
+    struct pull transfer;
+    uint64_t recent_from; /* the lowest height that it should serve by KIND_RECENT */
+    uint64_t retry_ms;
+    uint32_t failures;
+    bool has_delivered, agrees;
+};
+
+struct step {
+    uint64_t height, time_ms; /* height 0: none */
+    uint8_t hash[32];
+    struct dsdn_buffer bytes;
+};
+
+struct heights {
+    struct swarm *swarm;
+    struct heights_options options;
+    struct heights_status status; /* spans and counters */
+    uint64_t announced_ms;
+    bool owes; /* an announcement to some peer */
+
+    uint64_t end, end_time_ms; /* of the newest height that is stored; 0: none */
+    struct step stored;        /* the newest stored step */
+    struct step announced;     /* the newest verified one: heights up to it are served */
+    struct step candidate;     /* the newest one that was read, unless it is `announced`; a Celestia node's is not verified yet */
+    bool candidate_verified, due;
+    uint64_t candidate_ms;
+    size_t unsigned_bytes; /* of the proofs above `stored` */
+
+    struct peer_reader *reader; /* NULL: none is open */
+    bool accepts_expired;
+};
+
+/* A height that has arrived and is not verified yet. */
+struct arrival {
+    uint64_t peer;
+    struct dsdn_header_link link;
+    uint32_t len, step_len;
+    bool step_verified;
+    uint8_t bytes[]; /* the proof, then the step */
+};
+
+struct peer_reader {
+    struct heights *heights;
+    uint8_t ns[DSDN_NAMESPACE_LEN];
+    char chain_id[DSDN_CELESTIA_CHAIN_ID_MAX + 1];
+    uint64_t next;
+    bool active; /* a height was asked for since the last seek */
+
+    /* Trust. */
+    struct dsdn_chain *chain;   /* the hashes that are known */
+    struct dsdn_origin trusted; /* where it began; in the chain only once a peer has shown that header */
+    bool confirmed;             /* a peer has shown a header with a known hash */
+    uint64_t top;               /* the highest height with a known hash */
+    struct step anchor;         /* waits until its hash is known, to become `light` */
+    uint64_t anchor_peer, anchor_ms;
+    bool expired, agreed;
+
+    /* What has arrived. */
+    struct arrival *slots[WINDOW]; /* from `next` on, by height modulo WINDOW */
+    size_t held, average;       /* bytes of all slots, and of a typical one */
+    uint64_t unknown_ms;        /* since when the slot of `next` has waited for its hash; 0: it does not */
+    struct arrival *delivered;
+    struct dsdn_height_blobs blobs;
+
+    /* What the caller is told. */
+    bool current, was_current;
+    uint64_t progress_ms, fresh_ms, pruned_ms;
+    uint64_t responses;
+    struct dsdn_error refusal; /* the last false response since there was progress */
+    enum dsdn_da_answer refusal_answer;
+    struct dsdn_error stuck; /* a local failure */
+    struct dsdn_da_counter counters[REQUEST_KINDS];
+
+    struct dsdn_light_trusted light; /* the newest verified step; height 0: none */
+};
+
+static inline struct heights_peer *heights_peer_of(const struct swarm_peer *peer)
+{
+    return swarm_state(peer, &heights_protocol);
+}
+
+static inline uint64_t claimed_last(const struct heights_peer *p)
+{
+    return p->span_cnt ? p->spans[0].last : 0;
+}
+
+static inline struct dsdn_view step_view(const struct step *s)
+{
+    return (struct dsdn_view){s->bytes.bytes, s->bytes.len};
+}
+
+/* ---- heights.c ---- */
+
+/* Takes the spans from the stores, and tells peers what has changed. */
+void heights_announce(struct heights *h);
+/* The span of the peer that contains a height, or NULL. */
+const struct height_span *claimed_span(const struct heights_peer *p, uint64_t height);
+
+/* ---- heights_keep.c ---- */
+
+bool step_set(struct step *s, struct dsdn_view bytes);
+void keep_open(struct heights *h);
+/* A verified height.  Its step, if it has one, was verified too, or comes from a Celestia node. */
+void keep_height(struct heights *h, const struct dsdn_da_height *height, bool step_verified);
+/* Announces the newest step if one is due.  For when the source has no more heights at hand. */
+void keep_flush(struct heights *h);
+void keep_tick(struct heights *h);
+
+/* ---- heights_serve.c ---- */
+
+void heights_serve(struct heights *h, struct swarm_peer *peer, const struct swarm_message *m);
+
+/* ---- heights_fetch.c ---- */
+
+/* Sends the requests that can be sent. */
+void fetch_run(struct peer_reader *r);
+void fetch_response(struct peer_reader *r, struct swarm_peer *peer, const struct swarm_response *response);
+void fetch_tick(struct peer_reader *r);
+void fetch_end(struct heights_peer *p);
+/* The peer has not delivered what it announced: it is asked last.  It may have gone. */
+void fetch_distrust(struct peer_reader *r, uint64_t peer);
+/* The height without which the reader cannot go on. */
+uint64_t fetch_needed(const struct peer_reader *r);
+
+/* ---- heights_verify.c ---- */
+
+static inline struct arrival *slot_at(const struct peer_reader *r, uint64_t height)
+{
+    return height >= r->next && height - r->next < WINDOW ? r->slots[height % WINDOW] : NULL;
+}
+
+void slot_drop(struct peer_reader *r, uint64_t height);
+void slots_clear(struct peer_reader *r);
+bool verify_knows(const struct peer_reader *r, uint64_t height);
+/* The lowest height above this one whose hash is known; 0: none. */
+uint64_t verify_known_above(const struct peer_reader *r, uint64_t height);
+/* The newest step is too old to verify later ones. */
+bool verify_is_expired(const struct peer_reader *r);
+/* The peer has sent what is false whatever we trust. */
+void verify_refuse(struct peer_reader *r, uint64_t peer, uint64_t height, const char *what);
+
+/* These take what a peer has sent.  False: it was of no use. */
+bool verify_take_proof(struct peer_reader *r, uint64_t peer, uint64_t height, struct dsdn_view proof, struct dsdn_view step);
+bool verify_take_headers(struct peer_reader *r, uint64_t peer, const struct pull *t, struct dsdn_view body);
+bool verify_take_step(struct peer_reader *r, struct swarm_peer *peer, const struct pull *t, struct dsdn_view step);
+
+/* Extends the known hashes with what has arrived. */
+void verify_advance(struct peer_reader *r);
+/* Verifies the height `next` into r->blobs, and moves on.  False: it is not here, or it was false. */
+bool verify_next(struct peer_reader *r);
+
+/* ---- heights_reader.c ---- */
+
+int peer_reader_new(struct heights *h, const struct dsdn_primary_options *options, struct peer_reader **reader,
+                    struct dsdn_error *error);
+void peer_reader_free(struct peer_reader *r);
+void peer_reader_seek(struct peer_reader *r, uint64_t height);
+/* Verifies, asks and judges, after anything has happened. */
+void peer_reader_run(struct peer_reader *r);
+void peer_reader_progress(struct peer_reader *r);
+int peer_reader_next(struct peer_reader *r, uint32_t wait_ms, struct dsdn_da_height *height, enum dsdn_da_answer *answer,
+                     struct dsdn_error *error);
+struct dsdn_da_head peer_reader_head(const struct peer_reader *r);
+
+#endif

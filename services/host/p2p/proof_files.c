@@ -1,0 +1,418 @@
+#include "services/host/p2p/proof_files.h"
+
+#include "adapters/celestia/step.h"
+#include "log/hash.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+enum {
+    FILE_HEIGHTS = 1536,
+    FULL_HEIGHTS = 1024, /* from here on, or from FULL_BYTES, the next height with a step begins a new file */
+    FULL_BYTES = 64 << 20,
+    INDEX_AT = 8, /* behind the time of the newest height */
+    DIR_CAP = 4096,
+    PATH_CAP = DIR_CAP + 48,
+    LOOK_BYTES = 256 << 10, /* written between two looks at the free space */
+};
+
+/* An entry of the index.  The first DSDN_PROOF_PREFIX bytes have their own checksum, so that headers can be read alone. */
+enum { PROOF_AT = 0, PROOF_LEN = 8, PREFIX_CRC = 12, REST_CRC = 16, STEP_AT = 20, STEP_LEN = 28, STEP_CRC = 32, ENTRY_LEN = 36 };
+enum { DATA_AT = INDEX_AT + FILE_HEIGHTS * ENTRY_LEN };
+
+struct file {
+    struct height_span heights;
+    bool complete; /* its name has both heights */
+};
+
+struct open_file {
+    int fd; /* -1: none */
+    uint64_t first, size;
+    uint8_t index[FILE_HEIGHTS][ENTRY_LEN];
+};
+
+struct files {
+    struct proof_store base;
+    struct proof_files_options options;
+    char dir[DIR_CAP];
+    struct file *list; /* lowest first */
+    size_t cnt, cap;
+    struct open_file newest, older;
+    uint64_t time_ms; /* of the height that was added last */
+    uint64_t unlooked; /* bytes */
+    bool failing;
+};
+
+/* ---- files ---- */
+
+static const char *path_of(const struct files *s, const struct file *f, char out[PATH_CAP])
+{
+    int len = snprintf(out, PATH_CAP, "%s/%012" PRIu64, s->dir, f->heights.first);
+    if (f->complete) (void)snprintf(out + len, (size_t)(PATH_CAP - len), "-%012" PRIu64, f->heights.last);
+    return out;
+}
+
+static void close_file(const struct files *s, struct open_file *o)
+{
+    if (o->fd >= 0) (void)s->options.io->close(s->options.io->self, o->fd);
+    o->fd = -1;
+}
+
+static bool read_at(const struct files *s, const struct open_file *o, void *out, size_t len, uint64_t offset)
+{
+    return !dsdn_io_read_at(s->options.io, o->fd, out, len, offset, s->dir, NULL);
+}
+
+static int write_at(const struct files *s, const struct open_file *o, const void *bytes, size_t len, uint64_t offset, struct dsdn_error *error)
+{
+    return dsdn_io_write_at(s->options.io, o->fd, bytes, len, offset, s->dir, error);
+}
+
+static struct open_file *open_file(struct files *s, const struct file *f)
+{
+    char path[PATH_CAP];
+    struct open_file *o = f == &s->list[s->cnt - 1] ? &s->newest : &s->older;
+    if (o->fd >= 0 && o->first == f->heights.first) return o;
+    close_file(s, o);
+    o->first = f->heights.first;
+    if (dsdn_io_open(s->options.io, path_of(s, f, path), O_RDWR, 0, &o->fd, NULL)) o->fd = -1;
+    if (o->fd >= 0 && (dsdn_io_size(s->options.io, o->fd, &o->size, path, NULL) || !read_at(s, o, o->index, sizeof o->index, INDEX_AT)))
+        close_file(s, o);
+    return o->fd >= 0 ? o : NULL;
+}
+
+/* The index entry of a height, and the file that has it; NULL: none. */
+static uint8_t *find_entry(struct files *s, uint64_t height, struct open_file **o)
+{
+    size_t low = 0, high = s->cnt;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (s->list[middle].heights.last < height)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    if (low == s->cnt || height < s->list[low].heights.first) return NULL;
+    *o = open_file(s, &s->list[low]);
+    return *o ? (*o)->index[height - (*o)->first] : NULL;
+}
+
+static bool append_to_list(struct files *s, struct file f)
+{
+    if (s->cnt == s->cap) {
+        struct file *grown = realloc(s->list, (2 * s->cap + 16) * sizeof *grown);
+        if (!grown) return false;
+        s->list = grown;
+        s->cap = 2 * s->cap + 16;
+    }
+    s->list[s->cnt++] = f;
+    return true;
+}
+
+static void delete_file(struct files *s, size_t at)
+{
+    char path[PATH_CAP];
+    close_file(s, at == s->cnt - 1 ? &s->newest : &s->older);
+    (void)unlink(path_of(s, &s->list[at], path));
+    memmove(s->list + at, s->list + at + 1, (--s->cnt - at) * sizeof *s->list);
+}
+
+/* ---- reading ---- */
+
+static uint32_t checksum(uint64_t height, const uint8_t *bytes, size_t len)
+{
+    return dsdn_crc32c((uint32_t)height, bytes, len);
+}
+
+static size_t prefix_len(size_t len)
+{
+    return len < DSDN_PROOF_PREFIX ? len : DSDN_PROOF_PREFIX;
+}
+
+/* Reads into the room behind out->len, which it does not change. */
+static const uint8_t *read_behind(const struct files *s, const struct open_file *o, uint64_t at, size_t len, struct dsdn_buffer *out)
+{
+    size_t needed = out->len + len;
+    if (at > o->size || len > o->size - at) return NULL;
+    if (needed > out->cap && dsdn_buffer_reserve(out, needed > 2 * out->cap ? needed : 2 * out->cap, NULL)) return NULL;
+    return read_at(s, o, out->bytes + out->len, len, at) ? out->bytes + out->len : NULL;
+}
+
+/* The whole proof is checked with its first piece: a peer would ban us for a damaged one. */
+static uint32_t read_proof(struct proof_store *store, uint64_t height, uint32_t offset, uint32_t max, struct dsdn_buffer *out)
+{
+    struct files *s = (struct files *)store;
+    struct open_file *o;
+    const uint8_t *e = find_entry(s, height, &o);
+    uint32_t total = e ? dsdn_load32(e + PROOF_LEN) : 0;
+    if (offset >= total) return 0;
+    size_t piece = total - offset < max ? total - offset : max, prefix = prefix_len(total);
+    size_t len = offset ? piece : piece <= prefix ? prefix : total;
+    const uint8_t *bytes = read_behind(s, o, dsdn_load64(e + PROOF_AT) + offset, len, out);
+    if (!bytes || (!offset && checksum(height, bytes, prefix) != dsdn_load32(e + PREFIX_CRC))) return 0;
+    if (!offset && len > prefix && checksum(height, bytes + prefix, len - prefix) != dsdn_load32(e + REST_CRC)) return 0;
+    out->len += piece;
+    return total;
+}
+
+static bool read_step(struct proof_store *store, uint64_t height, struct dsdn_buffer *out)
+{
+    struct files *s = (struct files *)store;
+    struct open_file *o;
+    const uint8_t *e = find_entry(s, height, &o);
+    uint32_t len = e ? dsdn_load32(e + STEP_LEN) : 0;
+    const uint8_t *bytes = len && len <= DSDN_STEP_MAX ? read_behind(s, o, dsdn_load64(e + STEP_AT), len, out) : NULL;
+    if (!bytes || checksum(height, bytes, len) != dsdn_load32(e + STEP_CRC)) return false;
+    out->len += len;
+    return true;
+}
+
+static uint64_t find_step(struct proof_store *store, uint64_t from, uint64_t to)
+{
+    for (uint64_t height = from;; height = to < from ? height - 1 : height + 1) {
+        struct open_file *o;
+        const uint8_t *e = find_entry((struct files *)store, height, &o);
+        if (e && dsdn_load32(e + STEP_LEN)) return height;
+        if (height == to) return 0;
+    }
+}
+
+static uint32_t spans(const struct proof_store *store, struct height_span *out, uint32_t cap)
+{
+    const struct files *s = (const struct files *)store;
+    uint32_t cnt = 0;
+    for (size_t i = s->cnt; i--;) {
+        const struct height_span *heights = &s->list[i].heights;
+        if (cnt && heights->last + 1 == out[cnt - 1].first)
+            out[cnt - 1].first = heights->first;
+        else if (cnt < cap)
+            out[cnt++] = *heights;
+        else
+            break;
+    }
+    return cnt;
+}
+
+/* ---- writing ---- */
+
+static void prune(struct files *s)
+{
+    uint8_t time[8];
+    while (s->options.keep_ms && s->cnt > 1) {
+        const struct open_file *o = open_file(s, &s->list[0]);
+        if (!o || !read_at(s, o, time, sizeof time, 0) || dsdn_load64(time) + s->options.keep_ms >= s->time_ms) return;
+        delete_file(s, 0);
+    }
+}
+
+static int complete_newest(struct files *s, struct dsdn_error *error)
+{
+    char from[PATH_CAP], to[PATH_CAP];
+    struct file *f = &s->list[s->cnt - 1];
+    const struct open_file *o = open_file(s, f);
+    uint8_t time[8];
+    if (f->complete) return DSDN_OK;
+    dsdn_store64(time, s->time_ms);
+    int rc = o ? write_at(s, o, time, sizeof time, 0, error) : DSDN_OK;
+    if (!rc && o) rc = dsdn_io_sync(s->options.io, o->fd, s->dir, error);
+    if (rc) return rc;
+    if (rename(path_of(s, f, from), path_of(s, &(struct file){f->heights, true}, to)) != 0 && errno != ENOENT)
+        return dsdn_fail_errno(error, errno, "renaming %s", from);
+    f->complete = true;
+    return DSDN_OK;
+}
+
+/* The new file is empty: its last height is below its first. */
+static int begin_file(struct files *s, uint64_t height, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    const struct file f = {{height, height - 1}, false};
+    struct open_file *o = &s->newest;
+    int rc = s->cnt ? complete_newest(s, error) : DSDN_OK;
+    if (rc) return rc;
+    close_file(s, o);
+    (void)mkdir(s->dir, 0700);
+    if (!append_to_list(s, f)) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a file of proofs");
+    memset(o->index, 0, sizeof o->index);
+    o->first = height;
+    o->size = DATA_AT;
+    rc = dsdn_io_open(s->options.io, path_of(s, &f, path), O_RDWR | O_CREAT | O_TRUNC, 0600, &o->fd, error);
+    if (rc) o->fd = -1;
+    return rc;
+}
+
+static bool needs_new_file(struct files *s, uint64_t height, bool has_step)
+{
+    const struct file *f = s->cnt ? &s->list[s->cnt - 1] : NULL;
+    if (!f || f->complete || height != f->heights.last + 1 || !open_file(s, f)) return true;
+    uint64_t cnt = height - f->heights.first;
+    return cnt == FILE_HEIGHTS || (has_step && (cnt >= FULL_HEIGHTS || s->newest.size >= FULL_BYTES));
+}
+
+static int check_room(struct files *s, size_t len, struct dsdn_error *error)
+{
+    struct statvfs disk;
+    s->unlooked += len;
+    if (s->unlooked < LOOK_BYTES || !s->options.reserve || statvfs(s->dir, &disk) != 0) return DSDN_OK;
+    if ((uint64_t)disk.f_bavail * disk.f_frsize < s->options.reserve + len)
+        return dsdn_fail(error, DSDN_E_NO_SPACE, "less than %" PRIu64 " MiB are free for %.300s", s->options.reserve >> 20, s->dir);
+    s->unlooked = 0;
+    return DSDN_OK;
+}
+
+/* Appends the bytes that are not empty, and then writes the entry that points to them. */
+static int write_entry(struct files *s, struct open_file *o, uint64_t height, struct dsdn_view proof, struct dsdn_view step,
+                       struct dsdn_error *error)
+{
+    uint8_t *stored = o->index[height - o->first], e[ENTRY_LEN] = {0};
+    size_t prefix = prefix_len(proof.len);
+    if (proof.len) {
+        dsdn_store64(e + PROOF_AT, o->size);
+        dsdn_store32(e + PROOF_LEN, (uint32_t)proof.len);
+        dsdn_store32(e + PREFIX_CRC, checksum(height, proof.bytes, prefix));
+        dsdn_store32(e + REST_CRC, checksum(height, proof.bytes + prefix, proof.len - prefix));
+    } else {
+        memcpy(e, stored, ENTRY_LEN);
+    }
+    if (step.len) {
+        dsdn_store64(e + STEP_AT, o->size + proof.len);
+        dsdn_store32(e + STEP_LEN, (uint32_t)step.len);
+        dsdn_store32(e + STEP_CRC, checksum(height, step.bytes, step.len));
+    }
+    int rc = proof.len ? write_at(s, o, proof.bytes, proof.len, o->size, error) : DSDN_OK;
+    if (!rc && step.len) rc = write_at(s, o, step.bytes, step.len, o->size + proof.len, error);
+    if (!rc) rc = write_at(s, o, e, ENTRY_LEN, INDEX_AT + (height - o->first) * ENTRY_LEN, error);
+    if (rc) {
+        (void)dsdn_io_truncate(s->options.io, o->fd, o->size, s->dir, NULL);
+        return rc;
+    }
+    memcpy(stored, e, ENTRY_LEN);
+    o->size += proof.len + step.len;
+    return DSDN_OK;
+}
+
+static void report(struct files *s, const struct dsdn_error *why)
+{
+    if (s->options.lines && why->code && !s->failing)
+        dsdn_line(s->options.lines, DSDN_WARN, "peers", "history is not being stored for peers: %s", why->message);
+    if (s->options.lines && !why->code && s->failing) dsdn_line(s->options.lines, DSDN_INFO, "peers", "history is being stored again");
+    s->failing = why->code != DSDN_OK;
+}
+
+static bool add(struct proof_store *store, uint64_t height, uint64_t time_ms, struct dsdn_view proof, struct dsdn_view step)
+{
+    struct files *s = (struct files *)store;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    bool begins = needs_new_file(s, height, step.len != 0);
+    if (s->failing && !step.len) return false; /* a span begins with a step */
+    if (!s->time_ms) s->time_ms = time_ms;
+    int rc = check_room(s, proof.len + step.len, &why);
+    if (!rc && begins) rc = begin_file(s, height, &why);
+    if (!rc) rc = write_entry(s, &s->newest, height, proof, step, &why);
+    if (!rc) s->list[s->cnt - 1].heights.last = height;
+    if (rc && s->cnt && s->list[s->cnt - 1].heights.first == height) delete_file(s, s->cnt - 1);
+    s->time_ms = time_ms;
+    if (step.len) prune(s);
+    report(s, &why);
+    return !rc;
+}
+
+static bool add_step(struct proof_store *store, uint64_t height, struct dsdn_view step)
+{
+    struct files *s = (struct files *)store;
+    struct open_file *o;
+    return find_entry(s, height, &o) && !write_entry(s, o, height, (struct dsdn_view){NULL, 0}, step, NULL);
+}
+
+/* ---- opening ---- */
+
+static int by_first_height(const void *a, const void *b)
+{
+    uint64_t x = ((const struct file *)a)->heights.first, y = ((const struct file *)b)->heights.first;
+    return (x > y) - (x < y);
+}
+
+static bool read_name(const char *name, struct file *f)
+{
+    char *end;
+    if (*name < '0' || *name > '9') return false;
+    f->heights.first = strtoull(name, &end, 10);
+    f->complete = *end == '-';
+    f->heights.last = f->complete ? strtoull(end + 1, &end, 10) : f->heights.first;
+    return !*end && f->heights.first && f->heights.last < INT64_MAX && f->heights.last - f->heights.first < FILE_HEIGHTS;
+}
+
+/* Finds where the intact heights of a file end, and forgets the others.  False: it has none. */
+static bool recover(struct files *s, struct file *f)
+{
+    struct dsdn_buffer bytes = {NULL, 0, 0};
+    struct open_file *o = open_file(s, f);
+    uint64_t cnt = 0, first = f->heights.first;
+    f->heights.last = first + FILE_HEIGHTS - 1;
+    for (; o && cnt < FILE_HEIGHTS; cnt++, bytes.len = 0)
+        if (!read_proof(&s->base, first + cnt, 0, UINT32_MAX, &bytes) ||
+            (dsdn_load32(o->index[cnt] + STEP_LEN) && !read_step(&s->base, first + cnt, &bytes)))
+            break;
+    dsdn_buffer_free(&bytes);
+    f->heights.last = first + cnt - 1;
+    if (!cnt || cnt == FILE_HEIGHTS) return cnt != 0;
+    memset(o->index[cnt], 0, (FILE_HEIGHTS - cnt) * ENTRY_LEN);
+    return true;
+}
+
+/* The list is built one file at a time, because only its newest file can be recovered. */
+static void take_files(struct files *s, size_t found)
+{
+    s->cnt = 0;
+    for (size_t i = 0; i < found; i++) {
+        if (s->cnt && s->list[i].heights.first <= s->list[s->cnt - 1].heights.last) continue;
+        struct file *f = &s->list[s->cnt++];
+        *f = s->list[i];
+        if (!f->complete && !recover(s, f)) delete_file(s, s->cnt - 1);
+    }
+}
+
+static void close_files(struct proof_store *store)
+{
+    struct files *s = (struct files *)store;
+    close_file(s, &s->newest);
+    close_file(s, &s->older);
+    free(s->list);
+    free(s);
+}
+
+int proof_files_open(const struct proof_files_options *options, struct proof_store **store, struct dsdn_error *error)
+{
+    static const struct proof_store_ops ops = {add, add_step, read_proof, read_step, find_step, spans, close_files};
+    *store = NULL;
+    if (strlen(options->dir) >= DIR_CAP) return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
+    struct files *s = calloc(1, sizeof *s);
+    if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the store of proofs");
+    s->base.ops = &ops;
+    s->options = *options;
+    if (!s->options.io) s->options.io = &dsdn_io_system;
+    strcpy(s->dir, options->dir);
+    s->newest.fd = s->older.fd = -1;
+    s->unlooked = LOOK_BYTES;
+    DIR *dir = opendir(s->dir);
+    bool listed = true;
+    struct file f;
+    for (const struct dirent *entry; dir && listed && (entry = readdir(dir));)
+        if (read_name(entry->d_name, &f)) listed = append_to_list(s, f);
+    if (dir) closedir(dir);
+    if (!listed) {
+        close_files(&s->base);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the store of proofs");
+    }
+    if (s->cnt) qsort(s->list, s->cnt, sizeof *s->list, by_first_height);
+    take_files(s, s->cnt);
+    *store = &s->base;
+    return DSDN_OK;
+}

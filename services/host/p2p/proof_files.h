@@ -1,0 +1,22 @@
+/* proof_files.h: a store of proofs on disk (docs/formats/peers.md, "The store of proofs").
+ *
+ * Only a completed file is synced.  What a crash has damaged at the end is dropped when the store is opened, and read again. */
+#ifndef DSDN_SERVICES_HOST_P2P_PROOF_FILES_H
+#define DSDN_SERVICES_HOST_P2P_PROOF_FILES_H
+
+#include "adapters/p2p/proof_store.h"
+#include "log/io.h"
+#include "net/lines.h"
+
+struct proof_files_options {
+    const char *dir;   /* of the store; it is made for the first height */
+    uint64_t keep_ms;  /* by the times of the headers; 0: all */
+    uint64_t reserve;  /* bytes that it leaves free on the disk */
+    const struct dsdn_io *io;       /* NULL: the system's */
+    const struct dsdn_lines *lines; /* told when storing stops and resumes; may be NULL */
+};
+
+/* NO_MEMORY, USAGE.  A directory that cannot be read counts as empty. */
+int proof_files_open(const struct proof_files_options *options, struct proof_store **store, struct dsdn_error *error);
+
+#endif
