@@ -4,5 +4,5 @@ if(sources)
   pkg_check_modules(WEBSOCKETS REQUIRED IMPORTED_TARGET libwebsockets>=4.1)
   add_library(dsdn_adapters STATIC ${sources})
   target_link_libraries(dsdn_adapters PUBLIC dsdn_build dsdn_net dsdn_log PRIVATE OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::JANSSON
-                                             PkgConfig::CURL PkgConfig::WEBSOCKETS)
+                                             PkgConfig::CURL PkgConfig::WEBSOCKETS PkgConfig::ZSTD)
 endif()

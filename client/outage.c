@@ -93,7 +93,8 @@ bool client_outage_may_read(const struct dsdn *a, uint64_t stalled_ms)
 bool client_outage_pending(const struct dsdn *a)
 {
     const struct fallback *layers = &a->follower.fallback;
-    if (layers->resuming) return true;
+    if (layers->resuming || layers->peers_ahead) return true;
+    if (layers->peers_current) return false;
     if (!layers->cnt) return a->coordinators.discovery.call && needs_fallback(&a->follower);
     return !fallback_current(layers) && clock_ticks() - a->outage.fallback_ms < FALLBACK_MS;
 }

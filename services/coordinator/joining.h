@@ -3,7 +3,6 @@
 #ifndef DSDN_SERVICES_COORDINATOR_JOINING_H
 #define DSDN_SERVICES_COORDINATOR_JOINING_H
 
-#include "services/host/checkpoints.h"
 #include "services/host/coordinators.h"
 #include "net/server.h"
 #include "roles/dsdn.h"
@@ -12,7 +11,6 @@
 struct coordinator;
 
 struct joining {
-    struct checkpoints checkpoints;
     struct dsdn_text genesis; /* as GET /genesis sends it */
     struct dsdn_declared due; /* what `event` points into */
     struct dsdn_ev_checkpoint_declared event;
@@ -39,5 +37,7 @@ void joining_genesis(void *self, struct dsdn_request *r);
 void joining_network(void *self, struct dsdn_request *r);
 void joining_checkpoint(void *self, struct dsdn_request *r);
 void joining_declarations(void *self, struct dsdn_request *r);
+void joining_snapshots(void *self, struct dsdn_request *r);
+void joining_snapshot(void *self, struct dsdn_request *r);
 
 #endif

@@ -1,5 +1,5 @@
-/* joining_routes.c: GET /genesis, /network and /checkpoints/...  A download holds no file and no memory of its own
- * beyond the server's buffer, so the limit on connections bounds the cost. */
+/* joining_routes.c: GET /genesis, /network, /snapshots and /checkpoints/...  A download holds no file and no memory of
+ * its own beyond the server's buffer, so the limit on connections bounds the cost. */
 #include "services/coordinator/coordinator.h"
 
 #include <fcntl.h>
@@ -33,9 +33,8 @@ void joining_genesis(void *self, struct dsdn_request *r)
 
 /* ---- /network ---- */
 
-static void write_checkpoint(struct dsdn_text *t, const struct kept_checkpoint *c)
+static void write_members(struct dsdn_text *t, const struct kept_checkpoint *c)
 {
-    dsdn_text_open(t, '{');
     dsdn_text_member_decimal(t, "sequence", c->offered.declared.sequence);
     dsdn_text_member_hex(t, "root", c->offered.declared.root, 32);
     dsdn_text_member_decimal(t, "bytes", c->offered.bytes);
@@ -43,7 +42,26 @@ static void write_checkpoint(struct dsdn_text *t, const struct kept_checkpoint *
     dsdn_text_member_decimal(t, "time_ms", c->offered.time_ms);
     dsdn_text_key(t, "complete");
     dsdn_text_bool(t, c->complete);
+}
+
+static void write_list(struct dsdn_text *t, const char *key, const struct checkpoints *k)
+{
+    dsdn_text_key(t, key);
+    dsdn_text_open(t, '[');
+    for (uint32_t i = k->cnt; i-- > 0;) {
+        dsdn_text_open(t, '{');
+        write_members(t, &k->kept[i]);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+}
+
+static void answer_object(struct dsdn_request *r, struct dsdn_text *t)
+{
     dsdn_text_close(t, '}');
+    dsdn_text_line(t);
+    dsdn_answer_header(r, "Cache-Control", "no-cache");
+    dsdn_answer_text(r, 200, "application/json", t);
 }
 
 static void write_header(struct dsdn_text *t, const struct checkpoints *k)
@@ -60,21 +78,64 @@ static void write_header(struct dsdn_text *t, const struct checkpoints *k)
 void joining_network(void *self, struct dsdn_request *r)
 {
     const struct coordinator *c = self;
-    const struct checkpoints *k = &c->joining.checkpoints;
+    const struct checkpoints *k = &c->host.checkpoints;
     struct dsdn_text t;
     dsdn_text_init(&t, INDEX_MAX, 0);
     dsdn_text_open(&t, '{');
     dsdn_text_member_hex(&t, "genesis", c->genesis.hash, 32);
     if (c->options->public_da) dsdn_text_member_string(&t, "public_da", c->options->public_da);
     write_header(&t, k);
-    dsdn_text_key(&t, "checkpoints");
-    dsdn_text_open(&t, '[');
-    for (uint32_t i = k->cnt; i-- > 0;) write_checkpoint(&t, &k->kept[i]);
-    dsdn_text_close(&t, ']');
-    dsdn_text_close(&t, '}');
-    dsdn_text_line(&t);
-    dsdn_answer_header(r, "Cache-Control", "no-cache");
-    dsdn_answer_text(r, 200, "application/json", &t);
+    write_list(&t, "checkpoints", k);
+    answer_object(r, &t);
+}
+
+/* ---- /snapshots ---- */
+
+void joining_snapshots(void *self, struct dsdn_request *r)
+{
+    const struct host *h = self;
+    struct dsdn_text t;
+    dsdn_text_init(&t, INDEX_MAX, 0);
+    dsdn_text_open(&t, '{');
+    write_list(&t, "snapshots", &h->checkpoints);
+    answer_object(r, &t);
+}
+
+static void write_declarations(struct dsdn_text *t, const struct dsdn_state *s, uint64_t sequence)
+{
+    struct dsdn_walk walk;
+    uint8_t prefix[8];
+    dsdn_store64_be(prefix, sequence);
+    dsdn_walk_begin(&walk, &s->tables[dsdn_sys_TABLE_attestation], 0, prefix, sizeof prefix);
+    dsdn_text_key(t, "declarations");
+    dsdn_text_open(t, '[');
+    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;) {
+        const struct dsdn_sys_row_attestation *declared = dsdn_sys_attestation_at(s, row);
+        dsdn_text_open(t, '{');
+        if (dsdn_zero32(declared->signer))
+            dsdn_text_member_string(t, "signer", "sequencer");
+        else
+            dsdn_text_member_hex(t, "signer", declared->signer, 32);
+        dsdn_text_member_hex(t, "root", declared->root, 32);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+}
+
+void joining_snapshot(void *self, struct dsdn_request *r)
+{
+    struct host *h = self;
+    const struct kept_checkpoint *c = checkpoints_find(&h->checkpoints, r->values[SEQUENCE].number);
+    struct dsdn_text t;
+    if (!c) {
+        dsdn_answer_error(r, 404, "NOT_FOUND", "no snapshot is kept for this batch; /snapshots lists those that are");
+        return;
+    }
+    dsdn_text_init(&t, INDEX_MAX, 0);
+    dsdn_text_open(&t, '{');
+    write_members(&t, c);
+    write_declarations(&t, host_state(h), c->offered.declared.sequence);
+    answer_object(r, &t);
 }
 
 /* ---- files ---- */
@@ -122,10 +183,10 @@ static void answer_file(struct checkpoints *k, struct dsdn_request *r)
 
 void joining_checkpoint(void *self, struct dsdn_request *r)
 {
-    answer_file(&joining_of(self)->checkpoints, r);
+    answer_file(&((struct host *)self)->checkpoints, r);
 }
 
 void joining_declarations(void *self, struct dsdn_request *r)
 {
-    answer_file(&joining_of(self)->checkpoints, r);
+    answer_file(&((struct host *)self)->checkpoints, r);
 }

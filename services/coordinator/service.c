@@ -66,7 +66,6 @@ static void on_event(void *self, const struct dsdn_follow_event *e)
 static void on_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
 {
     struct coordinator *c = self;
-    checkpoints_applied(&c->joining.checkpoints, dsdn_engine_state(e), batch);
     if (c->pool) dsdn_pool_applied(c->pool, e, batch);
     if (!c->committee) return;
     if (c->publisher) dsdn_publisher_applied(c->publisher, e, batch);

@@ -14,6 +14,7 @@
 enum {
     NEWEST_KEPT = 3,   /* validators may be late */
     COMPLETE_KEPT = 2, /* a download may be running when the next one is complete */
+    MODEST_STEP_BYTES = 64 << 20,
     BUNDLE_MAX = 4096  /* a validator cannot make every newcomer download more */
 };
 
@@ -118,15 +119,22 @@ static bool is_needed(const struct checkpoints *k, uint32_t at)
     return needed;
 }
 
+static bool has_room_for_step(const struct checkpoints *k, uint32_t at)
+{
+    uint64_t bytes = k->kept[at].offered.bytes;
+    for (uint32_t i = 0; i < at; i++) bytes += k->kept[i].step ? k->kept[i].offered.bytes : 0;
+    return !k->modest || bytes <= MODEST_STEP_BYTES;
+}
+
 static void prune(struct checkpoints *k)
 {
     uint32_t complete_left = 0;
     for (uint32_t i = 0; i < k->cnt; i++) complete_left += k->kept[i].complete;
-    for (uint32_t i = 0; i + NEWEST_KEPT < k->cnt; i++) {
+    for (uint32_t i = 0; i + NEWEST_KEPT - k->modest < k->cnt; i++) {
         struct kept_checkpoint *c = &k->kept[i];
         complete_left -= c->complete;
-        if (c->step || (c->complete && complete_left < COMPLETE_KEPT)) continue;
-        if (!c->complete || !is_needed(k, i)) {
+        if (c->step || (c->complete && complete_left + k->modest < COMPLETE_KEPT)) continue;
+        if (!c->complete || !has_room_for_step(k, i) || !is_needed(k, i)) {
             drop(k, i--);
             continue;
         }
@@ -190,7 +198,7 @@ static int keep(struct checkpoints *k, const struct dsdn_ev_checkpoint_declared 
     else if (describe(from, &own, NULL))
         return DSDN_OK;
     if (!dsdn_equal32(own.declared.root, event->root))
-        return dsdn_fail(error, DSDN_E_ROOT, "its root is not the one that this coordinator computed");
+        return dsdn_fail(error, DSDN_E_ROOT, "its root is not the one that this program computed");
     if (*c) return DSDN_OK;
     checkpoints_path(k, event->sequence, "checkpoint", to);
     (void)unlink(to);

@@ -1,11 +1,13 @@
-/* checkpoints.h: the declared checkpoints that a coordinator keeps for followers that join (docs/explanation/checkpoints.md).
+/* checkpoints.h: the declared checkpoints that coordinators and joined daemons keep for followers that join
+ * (docs/explanation/checkpoints.md).
  *
  *     DATA/checkpoints/SEQUENCE.checkpoint     a hard link to the log's checkpoint after that batch
  *     DATA/checkpoints/SEQUENCE.declarations   the signed declarations of its root (sinks/join/signers.h)
  *     DATA/checkpoints/SEQUENCE.complete       empty: enough signers have declared it
  *     DATA/checkpoints/SEQUENCE.step           empty: the validators changed, so later checkpoints need this one
  *
- * Kept are the steps, the newest few checkpoints, and the newest two that enough signers have declared. */
+ * Kept are the steps, the newest few checkpoints, and the newest two that enough signers have declared.  A modest store
+ * keeps one less of each, and steps only up to 64 MiB in all. */
 #ifndef DSDN_SERVICES_HOST_CHECKPOINTS_H
 #define DSDN_SERVICES_HOST_CHECKPOINTS_H
 
@@ -25,6 +27,7 @@ struct checkpoints {
     const char *data;
     const struct dsdn_genesis *genesis;
     const struct dsdn_lines *lines;
+    bool modest;
     struct kept_checkpoint kept[OFFER_CHECKPOINTS_MAX]; /* oldest first */
     uint32_t cnt;
     uint8_t batch[DSDN_BATCH_FIXED_LEN]; /* header and signature of the newest batch, if has_batch */

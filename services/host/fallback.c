@@ -3,6 +3,7 @@
 #include "net/clock.h"
 #include "sinks/fallback/admit.h"
 #include "sinks/fallback/petition.h"
+#include "sinks/publish/genuine.h"
 #include "statemachine/system.h"
 
 enum { RESUME_MS = 500 /* of one turn, for the own batches */ };
@@ -160,6 +161,76 @@ int fallback_turn(struct fallback *f, bool away, struct dsdn_error *error)
     return rc ? rc : turn(f, DSDN_DA_EMERGENCY, error);
 }
 
+/* ---- peers ---- */
+
+/* Zero if that batch is not applied, or no longer stored. */
+static int hash_of(struct fallback *f, uint64_t sequence, uint8_t hash[32], struct dsdn_error *error)
+{
+    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(dsdn_follow_engine(f->follow)));
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record record;
+    memset(hash, 0, 32);
+    if (sequence + 1 == head->sequence) memcpy(hash, head->batch_hash, 32);
+    if (sequence + 1 >= head->sequence) return DSDN_OK;
+    int rc = dsdn_store_sync(store_of(f), error);
+    if (!rc && !dsdn_store_read(store_of(f), sequence, &buffer, &record, NULL)) dsdn_batch_hash(record.batch, hash);
+    dsdn_buffer_free(&buffer);
+    return rc;
+}
+
+/* The follower does not check a copy of a batch that it knows, and its verdicts also depend on its state, so neither is a basis for
+ * passing a certificate on or for a ban.  The parent determines the signers. */
+int fallback_take_relayed(struct fallback *f, uint64_t sequence, struct dsdn_view blob, enum certified_verdict *verdict, const char **why,
+                          struct dsdn_error *error)
+{
+    struct dsdn_certificate certificate;
+    struct dsdn_batch batch;
+    struct dsdn_follow_status log;
+    struct dsdn_error said = DSDN_ERROR_INIT;
+    uint8_t parent[32], before[32], after[32];
+    *verdict = CERTIFIED_FALSE;
+    *why = "its certified batch is malformed, forged, or not the one that was asked for";
+    if (dsdn_certified_decode(blob.bytes, blob.len, &certificate, &batch, NULL) || batch.header.sequence != sequence ||
+        !dsdn_equal32(batch.header.genesis, f->genesis) || dsdn_genuine_batch(&batch, NULL))
+        return DSDN_OK;
+    *verdict = CERTIFIED_SPARE;
+    dsdn_follow_status(f->follow, &log);
+    if (sequence < log.settled) return DSDN_OK;
+    memcpy(parent, f->genesis, 32);
+    int rc = sequence ? hash_of(f, sequence - 1, parent, error) : DSDN_OK;
+    if (!rc) rc = hash_of(f, sequence, before, error);
+    if (rc) return rc;
+    bool fits = !dsdn_zero32(parent) && dsdn_equal32(parent, batch.header.prev);
+    *why = "the certificate of its batch is not valid";
+    if (fits && !dsdn_genuine_certificate(f->follow, &certificate, &batch)) *verdict = CERTIFIED_FALSE;
+    if (*verdict == CERTIFIED_FALSE) return DSDN_OK;
+    struct dsdn_place place = {.source = certificate.set_id == DSDN_EMERGENCY_SET ? DSDN_FOLLOW_EMERGENCY : DSDN_FOLLOW_QUORUM,
+                               .height = sequence};
+    rc = dsdn_follow_blob(f->follow, &place, blob.bytes, blob.len, NULL, &said);
+    if (rc && error) *error = said;
+    if (!rc) rc = hash_of(f, sequence, after, error);
+    if (!fits) *verdict = CERTIFIED_UNFIT;
+    if (rc || !fits || !dsdn_equal32(after, batch.hash)) return rc;
+    if (!dsdn_equal32(before, after) || (f->shelf && !dsdn_shelf_find(f->shelf, sequence, after).len)) *verdict = CERTIFIED_NEW;
+    f->read += *verdict == CERTIFIED_NEW;
+    return f->shelf ? dsdn_shelf_put(f->shelf, sequence, after, (struct dsdn_view){blob.bytes + 4, certificate.len}, error) : DSDN_OK;
+}
+
+int fallback_describe(struct fallback *f, struct certified_log *log, struct dsdn_error *error)
+{
+    struct dsdn_follow_status status;
+    dsdn_follow_status(f->follow, &status);
+    uint64_t lacks = uncertified(f, &status);
+    struct certified_run run = {.next = f->shelf ? status.next : 0};
+    while (run.next > status.included && !dsdn_shelf_any(f->shelf, run.next - 1)) run.next--;
+    if (run.next <= status.included) run.next = 0;
+    for (run.from = run.next; run.from > status.settled && dsdn_shelf_any(f->shelf, run.from - 1);) run.from--;
+    int rc = run.next ? hash_of(f, run.next - 1, run.hash, error) : DSDN_OK;
+    if (!rc && run.next && !dsdn_equal32(run.hash, log->run.hash)) rc = dsdn_store_sync(store_of(f), error); /* so that it can be read */
+    *log = (struct certified_log){run, status.settled, status.next, lacks == UINT64_MAX ? status.next : lacks};
+    return rc;
+}
+
 /* ---- the log, as the layers see it ---- */
 
 /* The log's threshold is a minimum: a certificate with more signatures is valid for every follower. */
@@ -248,7 +319,7 @@ bool fallback_works(const struct fallback *f, bool quorum)
 bool fallback_current(const struct fallback *f)
 {
     struct dsdn_follow_status log;
-    if (!f->cnt) return false;
+    if (!f->cnt || f->peers_current) return f->peers_current;
     dsdn_follow_status(f->follow, &log);
     return dsdn_router_is_current(f->router, log.next);
 }

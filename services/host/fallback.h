@@ -7,6 +7,7 @@
 #ifndef DSDN_SERVICES_HOST_FALLBACK_H
 #define DSDN_SERVICES_HOST_FALLBACK_H
 
+#include "adapters/p2p/certified.h"
 #include "adapters/router.h"
 #include "sinks/fallback/shelf.h"
 #include "statemachine/follow.h"
@@ -26,6 +27,8 @@ struct fallback {
     uint64_t differ_at;        /* ... the lowest sequence of these */
     bool resuming;    /* fallback_resume is not through */
     uint64_t blocked; /* sequence + 1 of a batch that it could not apply; 0: none */
+    bool peers_current; /* peers have supplied the newest batch (p2p/certified.h) */
+    bool peers_ahead;   /* batches from peers are arriving */
 };
 
 /* fallback_open adds `layers` to the router, as dsdn_router_open_fallback does; fallback_close removes them again. */
@@ -39,6 +42,12 @@ int fallback_resume(struct fallback *f, struct dsdn_error *error);
 
 /* fallback_turn moves everything on.  away: the primary is.  Events of the follower may wait afterwards. */
 int fallback_turn(struct fallback *f, bool away, struct dsdn_error *error);
+
+/* fallback_take_relayed checks a blob that a peer sent as batch `sequence`, and gives it to the follower.  An error is a local one. */
+int fallback_take_relayed(struct fallback *f, uint64_t sequence, struct dsdn_view blob, enum certified_verdict *verdict, const char **why,
+                          struct dsdn_error *error);
+/* fallback_describe updates *log with what peers can be offered, and what is wanted from them. */
+int fallback_describe(struct fallback *f, struct certified_log *log, struct dsdn_error *error);
 
 /* fallback_offer has a batch certified by a layer, which is applied then; called until it is. */
 int fallback_offer(struct fallback *f, bool quorum, struct dsdn_view batch, struct dsdn_error *error);
@@ -62,7 +71,7 @@ uint8_t fallback_quorum_percent(const struct fallback *f);
 /* Do enough members of that layer answer? */
 bool fallback_works(const struct fallback *f, bool quorum);
 
-/* Has the follower all that the members which answer have? */
+/* Has the follower all that the members which answer have, or the newest batch from peers? */
 bool fallback_current(const struct fallback *f);
 
 /* fallback_write writes an array of the layers and their members. */

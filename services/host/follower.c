@@ -3,7 +3,7 @@
 #include "adapters/p2p/heights.h"
 #include "net/clock.h"
 #include "roles/tables.h"
-#include "services/host/p2p/p2p.h"
+#include "services/host/p2p/certified.h"
 #include "views/catalogues.h"
 
 #include <errno.h>
@@ -102,6 +102,8 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     f->join = (struct join){
         .dir = options->dir, .coordinators = options->coordinators, .switching = options->switching, .self = options->self};
     f->join.header = options->header;
+    f->join.p2p = options->p2p;
+    f->join.start = options->start;
     int rc = dsdn_genesis_load(&f->genesis, &dsdn_io_system, options->genesis, error);
     if (rc) return rc;
     if (!f->genesis.event.da_chain_id.len)
@@ -115,6 +117,7 @@ int follower_open(struct follower *f, const struct follower_options *options, st
     if (!rc) rc = open_log(f, log, error);
     if (!rc) rc = open_primary(f, primary, error);
     if (!rc) f->cache = height_cache_open(dir, f->genesis.hash, HEIGHT_CACHE_BYTES);
+    if (!rc) join_begin(&f->join, f->follow, options->url);
     f->fallback.shelf = options->shelf;
     (void)snprintf(f->layers, sizeof f->layers, "%s", options->fallback ? options->fallback : "");
     if (!rc) rc = open_layers(f, options->fallback, error);
@@ -125,7 +128,7 @@ int follower_open(struct follower *f, const struct follower_options *options, st
 void follower_close(struct follower *f)
 {
     if (f->options.p2p) f->options.p2p->follower = NULL;
-    join_reset(&f->join);
+    join_close(&f->join);
     fallback_close(&f->fallback);
     height_cache_close(f->cache);
     dsdn_router_close(&f->router);
@@ -266,6 +269,7 @@ static int read_fallback(struct follower *f, struct dsdn_error *error)
     int rc = fallback_resume(&f->fallback, error);
     bool away = f->prefer_fallback || (!f->options.routes && follower_away(f));
     if (!rc && f->fallback.cnt) rc = fallback_turn(&f->fallback, away, error);
+    if (!rc && f->options.p2p && !f->join.starting) rc = p2p_certified_turn(f->options.p2p, &f->fallback, error);
     return rc ? rc : tell_events(f, error);
 }
 
@@ -285,7 +289,8 @@ static int rejoin(struct follower *f, struct dsdn_error *error)
 
 int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
-    int rc = read_some(f, wait_ms, error);
+    wait_ms = join_wait(&f->join, wait_ms);
+    int rc = f->join.starting ? DSDN_OK : read_some(f, wait_ms, error);
     if (!rc) rc = rejoin(f, error);
     if (!rc) rc = read_fallback(f, error);
     if (rc) return rc;
@@ -300,7 +305,7 @@ bool follower_behind(const struct follower *f)
 {
     uint64_t head = dsdn_da_head(f->da).height, want = dsdn_follow_want(f->follow);
     if (f->join.blocked && !f->join.refusal.code) return true;
-    if (f->fallback.cnt && f->why.code && fallback_current(&f->fallback)) return false;
+    if (f->why.code && fallback_current(&f->fallback)) return false;
     return !head || (want != DSDN_HEIGHT_NONE && want <= head);
 }
 

@@ -18,6 +18,7 @@
 
 #include <signal.h>
 
+struct checkpoints;
 struct p2p;
 
 struct follower_options {
@@ -36,6 +37,7 @@ struct follower_options {
     const struct coordinators *coordinators;
     void (*switching)(void *self, const char *notice);
     struct join_start start;         /* with p2p: where an empty log begins */
+    struct checkpoints *kept;        /* served to peers; may be NULL */
     struct dsdn_retention retention; /* zero: keep the whole log */
     bool any_catalogue; /* false: the program reads the tables of the default catalogue (views/catalogues.h) */
     struct dsdn_origin header; /* a header that a coordinator supplied before the follower was reopened; height 0: none */
@@ -71,6 +73,7 @@ struct follower {
     struct dsdn_follow *follow;
     struct dsdn_follow_report report; /* of opening the log */
     bool unsynced;
+    bool lent; /* a job is using the log, so it is not read for peers */
     struct height_cache *cache;
     bool reading;         /* the last height came, or the next one will come, from the reader and not from the cache */
     uint64_t synced_at;   /* the wanted height at the last sync */

@@ -2,6 +2,7 @@
 #include "services/host/host.h"
 
 #include "net/service.h"
+#include "roles/dsdn.h"
 #include "services/host/service.h"
 
 #include <stdarg.h>
@@ -31,6 +32,7 @@ static void on_event(void *self, const struct dsdn_follow_event *e)
 {
     struct host *h = self;
     if (e->kind == DSDN_FOLLOW_ROLLED_BACK) h->generation++;
+    if (e->kind == DSDN_FOLLOW_SETTLED && h->shelf) (void)dsdn_shelf_settled(h->shelf, e->sequence, NULL);
     if (h->service->event) h->service->event(h, e);
     log_event(&h->lines, e);
 }
@@ -71,6 +73,13 @@ static void on_trimmed(void *self, uint64_t first)
     dsdn_line(&h->lines, DSDN_INFO, "log", "deleted the history before batch %llu (see --keep-log)", (unsigned long long)first);
 }
 
+static void on_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *batch)
+{
+    struct host *h = self;
+    if (h->checkpoints.data) checkpoints_applied(&h->checkpoints, dsdn_engine_state(e), batch);
+    if (h->service->applied) h->service->applied(h, e, batch);
+}
+
 struct follower_options host_follower_options(struct host *h)
 {
     const struct host_options *o = h->options;
@@ -91,7 +100,8 @@ struct follower_options host_follower_options(struct host *h)
                                         .height = on_height,
                                         .waits = on_waits,
                                         .trimmed = on_trimmed,
-                                        .applied = h->service->applied,
+                                        .applied = h->service->applied || h->p2p ? on_applied : NULL,
+                                        .kept = &h->checkpoints,
                                         .self = h};
     memcpy(follower.pin_hash, o->pin_hash, 32);
     peering_trust(&h->peering, &follower);
@@ -102,6 +112,22 @@ int host_open_p2p(struct host *h, const struct p2p_options *options, struct dsdn
 {
     int rc = p2p_open(options, &h->lines, &h->p2p, error);
     return rc ? rc : p2p_watch(h->p2p, &h->loop.uv, error);
+}
+
+/* What a joined daemon keeps for its peers.  Peers have the certificates too, so a damaged file of them is replaced. */
+static int open_for_peers(struct host *h, struct dsdn_error *error)
+{
+    struct follower *f = &h->follower;
+    char path[CHECKPOINTS_PATH_CAP];
+    (void)snprintf(path, sizeof path, "%s/certificates.relayed", h->options->data);
+    if (!f->fallback.shelf && dsdn_shelf_open(&dsdn_io_system, path, f->genesis.hash, &h->shelf, NULL)) {
+        (void)unlink(path);
+        (void)dsdn_shelf_open(&dsdn_io_system, path, f->genesis.hash, &h->shelf, NULL); /* on a full disk it passes nothing on */
+    }
+    if (h->shelf) f->fallback.shelf = h->shelf;
+    if (dsdn_engine_catalogue(dsdn_follow_engine(f->follow)) != &dsdn_catalogue) return DSDN_OK;
+    h->checkpoints = (struct checkpoints){.data = h->options->data, .genesis = &f->genesis, .lines = &h->lines, .modest = !h->service->attests};
+    return checkpoints_open(&h->checkpoints, error);
 }
 
 int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *error)
@@ -117,6 +143,7 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
     if (!rc && h->service->prunes) rc = keep_log_choose(o->data, o->keep_log_days, &follower.retention.period_ms, error);
     if (!rc) rc = follower_open(&h->follower, &follower, error);
     if (!rc) rc = host_save_network(h, error);
+    if (!rc && h->p2p) rc = open_for_peers(h, error);
     if (rc) return rc;
     struct post_options post = {.coordinator = o->coordinator, .data = o->data, .da = h->follower.da, .lines = &h->lines};
     post.peers = h->p2p ? h->p2p->routing : NULL;
@@ -131,7 +158,7 @@ static enum host_phase phase_of(const struct host *h, bool lags)
 {
     const struct follower *f = &h->follower;
     if (!follower_away(f)) return lags ? HOST_CATCHING_UP : HOST_LIVE;
-    if (!f->fallback.cnt || !fallback_current(&f->fallback)) return HOST_STALLED;
+    if (!fallback_current(&f->fallback)) return HOST_STALLED;
     return lags && h->service->lags ? HOST_CATCHING_UP : HOST_LIVE;
 }
 
@@ -234,13 +261,13 @@ static void call_run(struct work_item *item)
 static void call_done(struct work_item *item)
 {
     const struct call *c = (struct call *)item;
-    c->host->calling = false;
+    c->host->calling = c->host->follower.lent = false;
 }
 
 void host_call(struct host *h, void (*step)(void *self))
 {
     struct call call = {{.run = call_run, .done = call_done}, h, step};
-    h->calling = true;
+    h->calling = h->follower.lent = true;
     workers_add(h->jobs, WORK_USER, &call.item);
     while (h->calling) {
         loop_turn(&h->loop, true);
@@ -295,6 +322,8 @@ void host_end(struct host *h)
     post_close(&h->aside);
     post_close(&h->post);
     follower_close(&h->follower);
+    dsdn_shelf_close(h->shelf);
+    h->shelf = NULL;
     p2p_close(h->p2p);
     h->p2p = NULL;
     identity_free(h->identity);

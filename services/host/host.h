@@ -90,7 +90,8 @@ struct host {
     struct peering peering;
     /* Once it has joined, the defaults of --listen and --http: the peer port, and that port on loopback. */
     char shared_listen[TICKET_ADDRESS_CAP + 8], shared_http[TICKET_ADDRESS_CAP + 8];
-    struct checkpoints checkpoints;
+    struct checkpoints checkpoints; /* kept by coordinators and by joined daemons; data is NULL otherwise */
+    struct dsdn_shelf *shelf;       /* of a joined daemon whose service has none */
     struct follower follower;
     struct post post; /* coordinators, and the transaction that is being submitted */
     struct post aside; /* a second such transaction; a service that needs it opens it */

@@ -3,13 +3,22 @@
 #include "net/backoff.h"
 #include "net/clock.h"
 #include "net/workers.h"
-#include "services/host/join_fetch.h"
+#include "roles/dsdn.h"
+#include "services/host/p2p/p2p.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { PAUSE_LEAST_MS = 1000, PAUSE_MOST_MS = 120000, SHOWN_CAP = 64, PATH_CAP = 4200, NOTICE_CAP = 512 };
+enum { PAUSE_LEAST_MS = 1000, PAUSE_MOST_MS = 120000, PATH_CAP = 4200, NOTICE_CAP = 512 };
+enum {
+    POLL_MS = 2,
+    WAIT_MS = 20,
+    LISTS_MS = 20000,       /* for a peer that knows whether there are checkpoints */
+    OWN_NODE_MS = 3000,     /* the same, for a follower that can do without peers */
+    STARTING_ROUNDS = 16,   /* unfinished ones, before it reads from the genesis after all; */
+    STARTING_DOUBLINGS = 7, /* or so many that ran out of time */
+};
 
 struct join_job {
     struct work_item item;
@@ -18,22 +27,25 @@ struct join_job {
     bool done;
     char urls[COORDINATORS_MAX][COORDINATOR_URL_CAP];
     uint32_t cnt;
-    char path[PATH_CAP];
+    char path[PATH_CAP], partial[PATH_CAP];
     struct join_need need;
+    struct join_round round; /* run is NULL: no peer is asked */
+    /* Set by the job, and cleared by the follower's thread when the task is done.  In between only that thread uses the task. */
+    struct checkpoint_task *_Atomic task;
+    bool task_started;
     /* Written by the job, and read once it is done. */
     struct join_found found;
     struct dsdn_error refusal;
-    char shown[SHOWN_CAP]; /* the coordinator that `found` is from */
+    char shown[JOIN_SHOWN_CAP]; /* the coordinator or peer that `found` is from */
 };
 
 /* ---- the job ---- */
 
 /* What a coordinator offered wrongly is more use to the reader of a message than that another one is down. */
-static void ask_coordinators(struct work_item *item)
+static void ask_coordinators(struct join_job *job)
 {
-    struct join_job *job = (struct join_job *)item;
     for (uint32_t i = 0; i < job->cnt && !job->cancelled; i++) {
-        struct offer_source source = {.url = job->urls[i], .cancelled = &job->cancelled};
+        struct offer_source source = {.url = job->urls[i], .cancelled = &job->cancelled, .requests = &offer_over_http};
         struct dsdn_error why = DSDN_ERROR_INIT;
         dsdn_http_shown(source.url, job->shown, sizeof job->shown);
         int rc = join_fetch(&source, &job->need, job->path, &job->found, &why);
@@ -41,9 +53,27 @@ static void ask_coordinators(struct work_item *item)
             job->refusal.code = DSDN_OK;
             break;
         }
-        if (!job->refusal.code || job->refusal.code == DSDN_E_IO)
+        if (!job->refusal.code || job->refusal.code == DSDN_E_IO || (!i && job->refusal.code == DSDN_E_INCOMPLETE))
             dsdn_fail(&job->refusal, rc, "coordinator %s: %.300s", job->shown, why.message);
     }
+}
+
+static bool run_task(void *self, struct checkpoint_task *task)
+{
+    struct join_job *job = self;
+    job->task = task;
+    while (job->task && !job->cancelled) clock_sleep(POLL_MS);
+    return !job->cancelled;
+}
+
+static void ask(struct work_item *item)
+{
+    struct join_job *job = (struct join_job *)item;
+    (void)unlink(job->path); /* after a crash it is a link to the partial file */
+    if (job->round.run && !join_ask_peers(&job->round, &job->need, job->path, &job->found, &job->refusal))
+        memcpy(job->shown, job->round.shown, sizeof job->shown);
+    else
+        ask_coordinators(job);
 }
 
 static void on_done(struct work_item *item)
@@ -70,13 +100,18 @@ static int start_job(struct join *j, struct dsdn_follow *follow, struct dsdn_err
 {
     struct join_job *job = j->job = calloc(1, sizeof *job);
     if (!job) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to fetch a checkpoint");
-    job->cnt = j->coordinators->cnt;
-    memcpy(job->urls, j->coordinators->urls, sizeof job->urls);
+    job->cnt = j->coordinators ? j->coordinators->cnt : 0;
+    if (job->cnt) memcpy(job->urls, j->coordinators->urls, sizeof job->urls);
+    snprintf(job->partial, sizeof job->partial, "%s/" JOIN_PARTIAL, j->dir);
+    if (j->p2p) job->round = (struct join_round){.run = run_task, .self = job, .partial = job->partial, .patience = j->patience};
     snprintf(job->path, sizeof job->path, "%s/checkpoint.download", j->dir);
     int rc = join_need_of(follow, &job->need, error);
+    if (!job->need.log_end) job->need.pinned = job->need.computed = j->start.pinned;
+    if (!rc && !job->need.log_end && j->start.validator_cnt)
+        rc = join_need_validators(&job->need, j->start.validators, j->start.validator_cnt, error);
     job->need.pruned = j->pruned;
     job->need.now_ms = clock_time();
-    job->item = (struct work_item){.run = ask_coordinators, .done = on_done};
+    job->item = (struct work_item){.run = ask, .done = on_done};
     if (!rc) rc = workers_new(2, on_wake, NULL, &job->workers, error);
     if (rc)
         free_job(j);
@@ -91,7 +126,7 @@ bool join_failed(struct join *j, enum dsdn_da_answer answer, struct dsdn_error *
 {
     bool pruned = answer == DSDN_DA_PRUNED;
     if (!pruned && why->code != DSDN_E_UNVERIFIED) return false;
-    if (!j->coordinators || !j->coordinators->cnt) {
+    if (!j->p2p && (!j->coordinators || !j->coordinators->cnt)) {
         size_t len = strlen(why->message);
         snprintf(why->message + len, sizeof why->message - len, "; %s",
                  pruned ? "use an archival node, or continue from a checkpoint with --coordinator URL or --trusted-state ROOT:FILE"
@@ -109,21 +144,65 @@ bool join_failed(struct join *j, enum dsdn_da_answer answer, struct dsdn_error *
     return true;
 }
 
-void join_reset(struct join *j)
+void join_begin(struct join *j, struct dsdn_follow *follow, bool own_node)
 {
-    j->blocked = false;
-    j->refusal.code = DSDN_OK;
-    j->pause_ms = 0;
+    struct dsdn_store_info log;
+    dsdn_store_info(dsdn_follow_store(follow), &log);
+    if (!j->p2p || j->start.whole_history || log.next_sequence || dsdn_engine_catalogue(dsdn_follow_engine(follow)) != &dsdn_catalogue) return;
+    j->starting = j->blocked = j->pruned = true;
+    j->starting_ms = own_node ? clock_ticks() + OWN_NODE_MS : 0;
+    snprintf(j->cause, sizeof j->cause, "the log is empty");
+}
+
+static void serve_task(struct join *j)
+{
+    struct checkpoint_task *task = j->job->task;
+    if (!task) return;
+    if (!j->job->task_started) checkpoint_start(j->p2p->checkpoints, task);
+    j->job->task_started = !task->done;
+    if (task->done) j->job->task = NULL;
+}
+
+uint32_t join_wait(struct join *j, uint32_t wait_ms)
+{
+    if (!j->p2p || (!j->job && !j->starting)) return wait_ms;
+    if (j->job) serve_task(j);
+    (void)p2p_turn(j->p2p, j->job && !j->job->task ? POLL_MS : wait_ms < WAIT_MS ? wait_ms : WAIT_MS);
+    if (j->job) serve_task(j);
+    return 0;
+}
+
+void join_close(struct join *j)
+{
     if (!j->job) return;
+    if (j->p2p) checkpoint_start(j->p2p->checkpoints, NULL);
     j->job->cancelled = true;
     free_job(j);
+}
+
+static void unblock(struct join *j)
+{
+    char partial[PATH_CAP];
+    snprintf(partial, sizeof partial, "%s/" JOIN_PARTIAL, j->dir);
+    if (j->p2p) (void)unlink(partial);
+    j->blocked = j->starting = false;
+    j->patience = (struct join_patience){.rounds = 0};
+}
+
+void join_reset(struct join *j)
+{
+    join_close(j);
+    if (j->blocked) unblock(j);
+    j->refusal.code = DSDN_OK;
+    j->pause_ms = 0;
 }
 
 static void announce(const struct join *j, const struct join_job *job)
 {
     const struct join_found *found = &job->found;
-    char notice[NOTICE_CAP], who[SHOWN_CAP] = "the sequencer alone (no validators are known)", root[65];
+    char notice[NOTICE_CAP], who[JOIN_SHOWN_CAP] = "the sequencer alone (no validators are known)", root[65];
     if (found->validator_cnt) snprintf(who, sizeof who, "%u of %u validators", found->signed_cnt, found->validator_cnt);
+    if (found->pinned) snprintf(who, sizeof who, "the ticket");
     dsdn_hex_encode(found->declared.root, 32, root);
     if (found->checkpoint)
         snprintf(notice, sizeof notice, "continuing from the checkpoint after batch %llu from %s: root %s, declared by %s",
@@ -132,6 +211,13 @@ static void announce(const struct join *j, const struct join_job *job)
         snprintf(notice, sizeof notice, "trusting the Celestia header of height %llu from %s, signed by the sequencer",
                  (unsigned long long)found->header.height, job->shown);
     if (j->switching) j->switching(j->self, notice);
+}
+
+/* A new follower keeps asking while a download is under way, or no peer has said whether there is a checkpoint. */
+static bool keeps_starting(const struct join *j, const struct join_round *round)
+{
+    if (round->unfinished) return j->patience.rounds < STARTING_ROUNDS && j->patience.time_doublings < STARTING_DOUBLINGS;
+    return !round->answered && (!j->starting_ms || clock_ticks() < j->starting_ms);
 }
 
 static int finish_job(struct join *j, struct dsdn_follow *follow, bool *moved, struct dsdn_error *error)
@@ -148,9 +234,13 @@ static int finish_job(struct join *j, struct dsdn_follow *follow, bool *moved, s
         if (job->found.checkpoint) rc = dsdn_follow_switch(follow, job->path, job->found.declared.root, error);
         if (!rc) j->header = job->found.header;
         *moved = !rc;
-        j->blocked = !*moved;
     }
-    j->pause_ms = backoff_next(j->pause_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
+    j->patience = job->round.patience;
+    *moved |= !rc && j->starting && !keeps_starting(j, &job->round);
+    bool soon = j->starting || job->round.unfinished;
+    if (soon) j->refusal.code = DSDN_OK;
+    j->pause_ms = soon && !rc ? PAUSE_LEAST_MS : backoff_next(j->pause_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
+    if (*moved) unblock(j);
     j->retry_ms = *moved ? 0 : clock_ticks() + j->pause_ms;
     free_job(j);
     return rc;
@@ -161,6 +251,9 @@ int join_turn(struct join *j, struct dsdn_follow *follow, bool *moved, struct ds
     *moved = false;
     if (j->job) workers_done(j->job->workers);
     if (j->job) return j->job->done ? finish_job(j, follow, moved, error) : DSDN_OK;
+    bool alone = j->p2p && !swarm_count(j->p2p->swarm);
+    if (j->starting && !alone && !j->starting_ms) j->starting_ms = clock_ticks() + LISTS_MS;
+    if (alone && (j->starting ? !j->starting_ms || clock_ticks() < j->starting_ms : !j->coordinators || !j->coordinators->cnt)) return DSDN_OK;
     return j->blocked && clock_ticks() >= j->retry_ms ? start_job(j, follow, error) : DSDN_OK;
 }
 
@@ -168,6 +261,8 @@ void join_explain(const struct join *j, struct dsdn_error *why)
 {
     if (j->refusal.code)
         dsdn_fail(why, j->refusal.code, "%s; %.250s", j->cause, j->refusal.message);
+    else if (j->p2p)
+        dsdn_fail(why, DSDN_E_AGAIN, "%s; %s", j->cause, swarm_count(j->p2p->swarm) ? "asking peers for a checkpoint" : "no peer is connected");
     else
         dsdn_fail(why, DSDN_E_INCOMPLETE, "%s; asking a coordinator", j->cause);
 }

@@ -4,7 +4,9 @@
 #include "sinks/join/declare.h"
 #include "statemachine/checkpoint.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 /* The way from the follower's state to the newest checkpoint.  When the validators have changed too much for one
  * step, an older checkpoint names those who sign the next. */
@@ -27,6 +29,29 @@ int join_need_of(struct dsdn_follow *follow, struct join_need *need, struct dsdn
     (void)dsdn_declared_newest(s, &need->recorded);
     (void)dsdn_follow_attestable(follow, &need->computed.sequence, need->computed.root);
     return dsdn_signers_of(s, &need->signers, error);
+}
+
+static int by_key(const void *a, const void *b)
+{
+    return memcmp(a, b, 32);
+}
+
+int join_need_validators(struct join_need *need, const uint8_t (*keys)[32], uint32_t cnt, struct dsdn_error *error)
+{
+    struct dsdn_signers *signers = &need->signers;
+    struct dsdn_weighted_key *validators = calloc((size_t)cnt + 1, sizeof *validators);
+    if (!validators) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %u signers", cnt);
+    for (uint32_t i = 0; i < cnt; i++) memcpy(validators[i].key, keys[i], 32);
+    qsort(validators, cnt, sizeof *validators, by_key);
+    free(signers->validators);
+    signers->validators = validators;
+    signers->cnt = 0;
+    for (uint32_t i = 0; i < cnt; i++) {
+        if (signers->cnt && dsdn_equal32(validators[signers->cnt - 1].key, validators[i].key)) continue;
+        validators[signers->cnt] = validators[i];
+        validators[signers->cnt++].weight = 1;
+    }
+    return DSDN_OK;
 }
 
 static bool is_expired(const struct join_need *need, uint64_t time_ms)
@@ -57,16 +82,34 @@ static int check_state(const struct join_need *need, const struct dsdn_state *s,
     return DSDN_OK;
 }
 
+static bool is_forgery(int code)
+{
+    return code == DSDN_E_SIGNATURE || code == DSDN_E_ROOT || code == DSDN_E_CHECKSUM || code == DSDN_E_TRUNCATED || code == DSDN_E_MALFORMED;
+}
+
+/* A format that this program does not know may be a later one. */
+static bool has_magic(const char *path)
+{
+    char magic[7];
+    int fd;
+    if (dsdn_io_open(&dsdn_io_system, path, O_RDONLY, 0, &fd, NULL)) return true;
+    bool found = !dsdn_io_read_at(&dsdn_io_system, fd, magic, sizeof magic, 0, path, NULL) && memcmp(magic, "DSDNCKP", sizeof magic) == 0;
+    close(fd);
+    return found;
+}
+
 /* Downloads a checkpoint whose root is trusted, and trusts its signers from then on. */
 static int step_to(struct climb *c, const struct offered_checkpoint *offered, struct dsdn_error *error)
 {
     struct dsdn_checkpoint_options options = {.expect_root = offered->declared.root, .verify = true};
     struct dsdn_engine *engine = NULL;
-    int rc = offer_download(c->source, offered, c->path, error);
+    int rc = c->source->requests->download(c->source, offered, c->path, error);
     /* The file of the previous step is overwritten by now, so this one cannot just be skipped. */
     if (rc == DSDN_E_NOT_FOUND && c->found->checkpoint)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "it was listed, but is no longer served");
-    if (!rc) rc = dsdn_checkpoint_restore(c->need->catalogue, &options, &dsdn_io_system, c->path, &engine, NULL, error);
+    if (rc) return rc;
+    rc = dsdn_checkpoint_restore(c->need->catalogue, &options, &dsdn_io_system, c->path, &engine, NULL, error);
+    c->found->forged = is_forgery(rc) || (rc == DSDN_E_FORMAT && !has_magic(c->path));
     if (rc) return rc;
     const struct dsdn_state *s = dsdn_engine_state(engine);
     const struct dsdn_sys_row_head *head = dsdn_head(s);
@@ -88,12 +131,15 @@ static int try_checkpoint(struct climb *c, const struct offered_checkpoint *offe
     struct dsdn_buffer declarations = {NULL, 0, 0};
     struct dsdn_error why = DSDN_ERROR_INIT;
     uint32_t signed_cnt = 0;
-    int rc = offer_declarations(c->source, offered->declared.sequence, &declarations, &why);
-    if (!rc)
+    int rc = c->source->requests->declarations(c->source, offered->declared.sequence, &declarations, &why);
+    if (!rc) {
         rc = dsdn_signers_check(signers, &offered->declared, (struct dsdn_view){declarations.bytes, declarations.len},
                                 &signed_cnt, &why);
+        c->found->forged = is_forgery(rc);
+    }
     dsdn_buffer_free(&declarations);
     if (!rc) {
+        c->found->pinned = false;
         c->found->signed_cnt = signed_cnt;
         c->found->validator_cnt = signers->cnt;
         rc = step_to(c, offered, &why);
@@ -127,12 +173,32 @@ static int stale(const struct join_need *need, uint64_t sequence, uint64_t time_
                                                : "it ends before the height that is needed");
 }
 
+/* The place of the pinned checkpoint among the first `end` of the offer, or `end`. */
+static uint32_t find_pinned(const struct dsdn_declared *pinned, const struct offer *offer, uint32_t end)
+{
+    for (uint32_t i = 0; i < end && !dsdn_zero32(pinned->root); i++) {
+        const struct dsdn_declared *listed = &offer->checkpoints[i].declared;
+        if (listed->sequence == pinned->sequence && dsdn_equal32(listed->root, pinned->root)) return i;
+    }
+    return end;
+}
+
+/* A pinned checkpoint that is too old to start from still names the signers of later ones. */
+static int climb_from_pinned(struct climb *c, const struct offer *offer, uint32_t at, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    c->found->pinned = true;
+    if (step_to(c, &offer->checkpoints[at], &why)) return refuse(error, &c->need->pinned, &why);
+    return is_useful(c->need, c->found->header.height, c->found->header.time_ms) ? DSDN_OK : climb(c, offer, at, error);
+}
+
 static int fetch_checkpoint(struct climb *c, const struct offer *offer, struct dsdn_error *error)
 {
     const struct join_found *found = c->found;
     uint32_t ahead = 0;
     while (ahead < offer->cnt && offer->checkpoints[ahead].declared.sequence >= c->need->log_end) ahead++;
-    int rc = climb(c, offer, ahead, error);
+    uint32_t pinned = find_pinned(&c->need->pinned, offer, ahead);
+    int rc = pinned < ahead ? climb_from_pinned(c, offer, pinned, error) : climb(c, offer, ahead, error);
     dsdn_signers_free(&c->reached);
     if (rc || (found->checkpoint && is_useful(c->need, found->header.height, found->header.time_ms))) return rc;
     if (!c->unverified.code) return stale(c->need, found->declared.sequence, found->header.time_ms, error);
@@ -175,7 +241,7 @@ int join_fetch(const struct offer_source *source, const struct join_need *need, 
     struct offer *offer = malloc(sizeof *offer);
     *found = (struct join_found){.checkpoint = false};
     if (!offer) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a list of checkpoints");
-    int rc = offer_read(source, offer, error);
+    int rc = source->requests->read(source, offer, error);
     if (!rc) rc = choose(&c, offer, error);
     free(offer);
     return rc;

@@ -1,5 +1,5 @@
-/* join_fetch.h: one attempt to get a verified checkpoint, or a recent Celestia header, from a coordinator.  It works on
- * a copy of what the follower trusts, so it can run in another thread. */
+/* join_fetch.h: one attempt to get a verified checkpoint, or a recent Celestia header, from a coordinator or a peer.  It
+ * works on a copy of what the follower trusts, so it can run in another thread. */
 #ifndef DSDN_SERVICES_HOST_JOIN_FETCH_H
 #define DSDN_SERVICES_HOST_JOIN_FETCH_H
 
@@ -15,6 +15,7 @@ struct join_need {
     bool pruned;      /* false: the heights may exist, but the trusted header is too old */
     /* A later state of this history records the first root, and no other one than the second.  Zero roots: none. */
     struct dsdn_declared recorded, computed;
+    struct dsdn_declared pinned; /* the user trusts it; a zero root: none */
 };
 
 struct join_found {
@@ -22,10 +23,15 @@ struct join_found {
     struct dsdn_declared declared;
     uint32_t signed_cnt, validator_cnt;
     struct dsdn_origin header;
+    bool pinned; /* it is need->pinned, and no declarations were counted */
+    bool forged; /* after an error: no honest source would have sent that */
 };
 
 /* join_need_of describes a follower.  The caller frees need->signers. */
 int join_need_of(struct dsdn_follow *follow, struct join_need *need, struct dsdn_error *error);
+
+/* join_need_validators replaces the validators with these keys, which all weigh the same. */
+int join_need_validators(struct join_need *need, const uint8_t (*keys)[32], uint32_t cnt, struct dsdn_error *error);
 
 /* join_fetch leaves the checkpoint in `path`.  INCOMPLETE: nothing newer is offered; UNVERIFIED: it is stale or too
  * few declared it; CHAIN: it is of another history; others: it is forged or damaged, or the request failed. */

@@ -7,6 +7,7 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -128,8 +129,8 @@ int offer_read(const struct offer_source *source, struct offer *offer, struct ds
 
 /* ---- /checkpoints ---- */
 
-int offer_declarations(const struct offer_source *source, uint64_t sequence, struct dsdn_buffer *declarations,
-                       struct dsdn_error *error)
+static int get_declarations(const struct offer_source *source, uint64_t sequence, struct dsdn_buffer *declarations,
+                            struct dsdn_error *error)
 {
     char path[PATH_CAP];
     struct dsdn_http_request request = {.answer_max = DSDN_DECLARATIONS_MAX, .timeout_ms = PIECE_MS};
@@ -153,22 +154,25 @@ static int get_piece(struct dsdn_http *http, const struct offer_source *source,
     return rc;
 }
 
-static int check_space(int fd, uint64_t bytes, struct dsdn_error *error)
+int offer_check_space(int fd, uint64_t bytes, struct dsdn_error *error)
 {
     struct statvfs disk;
-    if (fstatvfs(fd, &disk) != 0 || bytes <= (uint64_t)disk.f_bavail * disk.f_frsize / DISK_SHARE) return DSDN_OK;
+    struct stat file;
+    if (fstatvfs(fd, &disk) != 0 || fstat(fd, &file) != 0 ||
+        bytes <= ((uint64_t)disk.f_bavail * disk.f_frsize + (uint64_t)file.st_blocks * 512) / DISK_SHARE)
+        return DSDN_OK;
     return dsdn_fail(error, DSDN_E_NO_SPACE, "its %llu bytes need %d times as much free disk space",
                      (unsigned long long)bytes, DISK_SHARE);
 }
 
-int offer_download(const struct offer_source *source, const struct offered_checkpoint *checkpoint, const char *path,
-                   struct dsdn_error *error)
+static int download(const struct offer_source *source, const struct offered_checkpoint *checkpoint, const char *path,
+                    struct dsdn_error *error)
 {
     struct dsdn_buffer piece = {NULL, 0, 0};
     struct dsdn_http *http = NULL;
     int fd, rc = dsdn_io_open(&dsdn_io_system, path, O_WRONLY | O_CREAT | O_TRUNC, 0600, &fd, error);
     if (rc) return rc;
-    rc = check_space(fd, checkpoint->bytes, error);
+    rc = offer_check_space(fd, checkpoint->bytes, error);
     if (!rc) rc = dsdn_http_new(1, &http, error);
     for (uint64_t at = 0; !rc && at < checkpoint->bytes; at += piece.len) {
         rc = get_piece(http, source, checkpoint, at, &piece, error);
@@ -179,6 +183,8 @@ int offer_download(const struct offer_source *source, const struct offered_check
     close(fd);
     return rc;
 }
+
+const struct offer_requests offer_over_http = {offer_read, get_declarations, download};
 
 /* ---- the genesis ---- */
 

@@ -11,9 +11,13 @@
 
 enum { OFFER_CHECKPOINTS_MAX = 256, OFFER_URL_CAP = 1024 };
 
+struct offer_requests;
+
 struct offer_source {
     const char *url;              /* of the coordinator, without a slash at the end */
     const atomic_bool *cancelled; /* once it is set, calls end with INTERRUPTED; may be NULL */
+    const struct offer_requests *requests; /* for join_fetch */
+    void *self;                            /* theirs */
 };
 
 struct offered_checkpoint {
@@ -32,12 +36,20 @@ struct offer {
 
 /* Errors: IO when there is no answer or an HTTP error, NOT_FOUND for 404, MALFORMED.  They do not name the URL. */
 int offer_read(const struct offer_source *source, struct offer *offer, struct dsdn_error *error);
-int offer_declarations(const struct offer_source *source, uint64_t sequence, struct dsdn_buffer *declarations,
-                       struct dsdn_error *error);
-/* offer_download writes the checkpoint to `path`, in pieces.  NO_SPACE if it would take more than a third of the
- * free space. */
-int offer_download(const struct offer_source *source, const struct offered_checkpoint *checkpoint, const char *path,
-                   struct dsdn_error *error);
+
+/* How a source is asked: over HTTP, or through the peer network (join_peers.c). */
+struct offer_requests {
+    int (*read)(const struct offer_source *source, struct offer *offer, struct dsdn_error *error);
+    int (*declarations)(const struct offer_source *source, uint64_t sequence, struct dsdn_buffer *declarations, struct dsdn_error *error);
+    /* Writes the checkpoint to `path`, in pieces. */
+    int (*download)(const struct offer_source *source, const struct offered_checkpoint *checkpoint, const char *path,
+                    struct dsdn_error *error);
+};
+
+extern const struct offer_requests offer_over_http;
+
+/* offer_check_space: NO_SPACE if a download of that size into this file would take more than a third of the free space. */
+int offer_check_space(int fd, uint64_t bytes, struct dsdn_error *error);
 
 /* offer_is_url: the text starts with http:// or https://. */
 bool offer_is_url(const char *text);

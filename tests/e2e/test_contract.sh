@@ -133,7 +133,7 @@ while read -r method path envelope; do
     esac
     path=${path/'{id}'/node-1}
     path=${path/'{part}'/style.css}
-    [[ $path != /checkpoints/* ]] || continue # this network is too young to have one: test_join.sh
+    [[ $path != /checkpoints/* && $path != /snapshots/* ]] || continue # this network is too young to have one: test_join.sh
     ask "${method^^}" "${path/'{hash}'/abc123}" "$body"
     if file_has '"code"' answer && jq -e '.code' answer >/dev/null 2>&1; then
         case "$code $path" in

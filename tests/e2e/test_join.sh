@@ -106,6 +106,14 @@ becomes_ready node
 head -c 50000 /dev/urandom >file
 ends 0 timeout "$patience" dsdn upload file --copies 1 --home user
 until_says "serving the declared checkpoint" co.log
+snapshot_agrees() { # with its file and with the log; it may be replaced meanwhile
+    local sequence
+    sequence=$(fetch -f "$co/snapshots" | jq -r 'first(.snapshots[] | select(.complete)).sequence') &&
+        fetch -f "$co/snapshots/$sequence" | jq -e --arg bytes "$(stat -c %s "co/checkpoints/$(printf %012d "$sequence").checkpoint")" \
+            '.bytes == $bytes and ([.declarations[].root] | unique) == [.root] and any(.declarations[]; .signer == "sequencer")' >/dev/null
+}
+await snapshot_agrees || fail "/snapshots does not describe the checkpoint: $(fetch "$co/snapshots")"
+! fetch -f "$co/snapshots/1" >/dev/null 2>&1 || fail "there is a snapshot after batch 1"
 
 # ---- Celestia prunes what a user, a node and a validator would have to read next ----
 stop node

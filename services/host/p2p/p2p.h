@@ -64,6 +64,8 @@ struct p2p {
     struct p2p_genesis *genesis;
     struct heights *heights; /* adapters/p2p/heights.h, and its stores */
     struct proof_store *proofs, *recent_proofs;
+    struct checkpoint_exchange *checkpoints;
+    struct p2p_certified *certified;
     struct beacons *beacons; /* adapters/p2p/beacons.h */
     struct routing *routing; /* adapters/p2p/routing.h */
 

@@ -1,13 +1,17 @@
 /* parts.c: the protocols that every peer runs. */
+#include "services/host/p2p/certified.h"
 #include "services/host/p2p/discovery.h"
 #include "services/host/p2p/genesis.h"
 #include "services/host/p2p/p2p.h"
+#include "services/host/p2p/snapshots.h"
 
 /* Opened in this order, and closed in reverse. */
 static const struct p2p_part *const parts[] = {
     &discovery_part,
     &genesis_part,
     &heights_part,
+    &snapshots_part,
+    &certified_part,
     &transactions_part,
     NULL,
 };

@@ -11,7 +11,7 @@ const struct dsdn_state *p2p_state(const struct p2p *p)
 
 bool p2p_is_current(const struct p2p *p)
 {
-    return p->follower && !follower_behind(p->follower) && !follower_away(p->follower);
+    return p->follower && (follower_away(p->follower) ? fallback_current(&p->follower->fallback) : !follower_behind(p->follower));
 }
 
 static bool is_coordinator(const struct dsdn_state *s, const uint8_t key[32])

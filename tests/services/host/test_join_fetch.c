@@ -1,22 +1,7 @@
 /* What a coordinator keeps, and what a follower accepts of it: over months of changing validators, and from a coordinator
  * that lies.  Requests are calls into the coordinator's store; test_join.sh has HTTP. */
-#include "tests/support/follow_util.h"
+#include "tests/support/declared_days.h"
 
-#include "services/host/checkpoints.h"
-#include "services/host/join_fetch.h"
-#include "statemachine/checkpoint.h"
-
-#include <sys/stat.h>
-
-enum { KEYS = 8, EVERY = 1000, NO_SEQUENCER = 1 << KEYS };
-#define DAY_MS 86400000ull
-
-static struct net net;
-static struct dsdn_sign_key keys[KEYS]; /* the first three are the quorum of the genesis */
-static struct path data, download;
-static struct dsdn_lines lines = {.fd = -1};
-static struct checkpoints server;
-static struct join_need follower;
 static struct join_found found;
 static void (*lie_in_offer)(struct offer *offer);
 static size_t flipped_declaration, flipped_file; /* from the end; 0: none */
@@ -25,7 +10,7 @@ static struct dsdn_buffer forged; /* served instead of the declarations, unless 
 
 /* ---- the requests ---- */
 
-int offer_read(const struct offer_source *source, struct offer *offer, struct dsdn_error *why)
+static int read_offer(const struct offer_source *source, struct offer *offer, struct dsdn_error *why)
 {
     (void)source, (void)why;
     *offer = (struct offer){.cnt = server.cnt, .has_batch = server.has_batch};
@@ -45,16 +30,16 @@ static int served(uint64_t sequence, const char *kind, size_t flipped, struct ds
     return rc;
 }
 
-int offer_declarations(const struct offer_source *source, uint64_t sequence, struct dsdn_buffer *declarations,
-                       struct dsdn_error *why)
+static int read_declarations(const struct offer_source *source, uint64_t sequence, struct dsdn_buffer *declarations,
+                             struct dsdn_error *why)
 {
     (void)source;
     if (forged.len) return dsdn_buffer_add(declarations, forged.bytes, forged.len, why);
     return served(sequence, "declarations", flipped_declaration, declarations, why);
 }
 
-int offer_download(const struct offer_source *source, const struct offered_checkpoint *checkpoint, const char *path,
-                   struct dsdn_error *why)
+static int read_file(const struct offer_source *source, const struct offered_checkpoint *checkpoint, const char *path,
+                     struct dsdn_error *why)
 {
     struct dsdn_buffer file = {NULL, 0, 0};
     (void)source;
@@ -65,87 +50,10 @@ int offer_download(const struct offer_source *source, const struct offered_check
     return rc;
 }
 
-/* ---- the network: one checkpoint a day ---- */
-
-/* validators: bits of `keys`; stakes: NULL for none. */
-static struct dsdn_engine *state_of_day(uint64_t day, unsigned validators, const uint64_t *stakes)
-{
-    struct dsdn_engine *e;
-    need(dsdn_engine_new(&dsdn_catalogue, NULL, &e, &error));
-    need(dsdn_engine_genesis(e, net.genesis.bytes, net.genesis.len, &error));
-    struct dsdn_state *s = dsdn_engine_state_for_restore(e);
-    struct dsdn_sys_row_head *head = dsdn_sys_head_edit(s, 0);
-    head->sequence = day * EVERY + 1;
-    head->origin_height = START + day * EVERY;
-    head->time_ms = head->origin_time = day * DAY_MS;
-    need(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_validator], KEYS, &error));
-    for (int i = 0; i < KEYS; i++) {
-        if (!(validators >> i & 1)) continue;
-        struct dsdn_sys_row_validator *v = dsdn_sys_validator_edit(s, dsdn_sys_validator_insert(s, keys[i].public_key));
-        v->status = 1;
-        v->stake = stakes ? stakes[i] : 0;
-    }
-    uint8_t first[40] = {0};
-    dsdn_store64_be(first, EVERY);
-    need(dsdn_table_reserve(&s->tables[dsdn_sys_TABLE_attestation], 1, &error));
-    if (day > 1) memset(dsdn_sys_attestation_edit(s, dsdn_sys_attestation_insert(s, first))->root, 7, 32);
-    dsdn_state_settle(s);
-    return e;
-}
-
-static void add_declaration(const struct dsdn_sign_key *key, uint64_t sequence, const uint8_t root[32])
-{
-    uint8_t payload[40];
-    dsdn_store64(payload, sequence);
-    memcpy(payload + 8, root, 32);
-    need(dsdn_batch_builder_begin(net.builder, key ? DSDN_BUNDLE_POOL : DSDN_BUNDLE_AUTHORITY, key ? key->public_key : NULL,
-                                  key ? sequence : 0, 0, &error));
-    need(dsdn_batch_builder_event(net.builder, 0x0003, 1, payload, sizeof payload, &error));
-    need(dsdn_batch_builder_end(net.builder, net.genesis.hash, key, &error));
-}
-
-/* The coordinator writes that day's checkpoint and applies a batch with declarations by `signers` and the sequencer. */
-static void pass_day(uint64_t day, unsigned validators, unsigned signers)
-{
-    struct dsdn_engine *e = state_of_day(day, validators, NULL);
-    struct dsdn_checkpoint_info info;
-    struct dsdn_view batch;
-    struct dsdn_header header = {.sequence = day * EVERY + 9, .origin = {START + day * EVERY + 9, day * DAY_MS, {1}}};
-    char name[64];
-    snprintf(name, sizeof name, "log/checkpoints/%012llu.checkpoint", (unsigned long long)day * EVERY);
-    need(dsdn_checkpoint_write(e, (struct dsdn_view){net.genesis.bytes, net.genesis.len}, 1, &dsdn_io_system,
-                               sub(&data, name).text, &info, &error));
-    dsdn_batch_builder_reset(net.builder);
-    if (!(signers & NO_SEQUENCER)) add_declaration(NULL, day * EVERY, info.roots.state);
-    for (int i = 0; i < KEYS; i++)
-        if (signers >> i & 1) add_declaration(&keys[i], day * EVERY, info.roots.state);
-    memcpy(header.genesis, net.genesis.hash, 32);
-    memcpy(header.publisher, net.authority.public_key, 32);
-    need(dsdn_batch_builder_finish(net.builder, &header, &net.authority, &batch, &error));
-    need(dsdn_prepare(&net.prepared, &dsdn_catalogue, dsdn_engine_seed(e), batch.bytes, batch.len, &error));
-    checkpoints_applied(&server, dsdn_engine_state(e), &net.prepared);
-    dsdn_engine_free(e);
-    follower.now_ms = day * DAY_MS + 1;
-}
-
-static void start_server(void)
-{
-    server = (struct checkpoints){.data = data.text, .genesis = &net.genesis, .lines = &lines};
-    need(checkpoints_open(&server, &error));
-}
-
 static int set_up(void **state)
 {
     (void)state;
-    net_open(&net, true, NULL);
-    for (int i = 0; i < KEYS; i++) key_make(&keys[i], (uint8_t)(40 + i));
-    memcpy(keys, net.member, sizeof net.member);
-    data = scratch_make();
-    download = sub(&data, "download");
-    assert_int_equal(mkdir(sub(&data, "log").text, 0700) | mkdir(sub(&data, "log/checkpoints").text, 0700), 0);
-    start_server();
-    follower = (struct join_need){.catalogue = &dsdn_catalogue, .height = START, .pruned = true};
-    need(dsdn_signers_of(dsdn_engine_state(net_state(&net, GENESIS)), &follower.signers, &error));
+    days_open();
     lie_in_offer = NULL;
     flipped_declaration = flipped_file = downloads = 0;
     return 0;
@@ -154,16 +62,15 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
-    dsdn_signers_free(&follower.signers);
     dsdn_buffer_free(&forged);
-    scratch_remove(&data);
-    net_close(&net);
+    days_close();
     return 0;
 }
 
 static int fetch(void)
 {
-    return join_fetch(&(struct offer_source){.url = ""}, &follower, download.text, &found, &error);
+    static const struct offer_requests requests = {read_offer, read_declarations, read_file};
+    return join_fetch(&(struct offer_source){.requests = &requests}, &follower, download.text, &found, &error);
 }
 
 static void gets_day(uint64_t day)
@@ -346,6 +253,57 @@ static void test_header_alone(void **state)
     is_refused(DSDN_E_UNVERIFIED, "is stale");
 }
 
+/* The validators of the genesis have all left, and no step leads from them to the present ones. */
+static void test_pinned_root_and_named_validators(void **state)
+{
+    uint8_t named[4][32];
+    (void)state;
+    pass_day(1, 0x38, 0x38);
+    pass_day(2, 0x38, 0x38);
+    is_refused(DSDN_E_UNVERIFIED, "only 0 of the 3");
+    follower.pinned = server.kept[0].offered.declared;
+    gets_day(1);
+    assert_true(found.pinned);
+    pass_day(8, 0x38, 0x38);
+    gets_day(8); /* the pinned one has expired, but names the signers */
+    assert_false(found.pinned);
+    follower.pinned.root[0] ^= 1;
+    is_refused(DSDN_E_UNVERIFIED, "only 0 of the 3");
+    for (int i = 0; i < 4; i++) memcpy(named[i], keys[3 + i % 3].public_key, 32);
+    need(join_need_validators(&follower, (const uint8_t(*)[32])named, 4, &error));
+    gets_day(8);
+    assert_int_equal(found.validator_cnt, 3);
+}
+
+static void test_modest_store(void **state)
+{
+    struct dsdn_declared newest;
+    (void)state;
+    server.modest = true;
+    assert_false(checkpoints_newest(&server, &newest));
+    for (uint64_t day = 1; day < 7; day++) pass_day(day, 7, day < 4 ? 7 : 1);
+    assert_int_equal(server.cnt, 3);
+    assert_true(checkpoints_newest(&server, &newest) && newest.sequence == 3 * EVERY);
+    pass_day(7, 0x38, 0x3f);
+    for (uint64_t day = 8; day < 11; day++) pass_day(day, 0x38, 0x38);
+    assert_int_equal(server.cnt, 3);
+    gets_day(10);
+}
+
+/* A step that exceeds a modest store's room is not kept. */
+static void test_modest_steps(void **state)
+{
+    (void)state;
+    for (uint64_t beyond = 0; beyond < 2; beyond++) {
+        assert_int_equal(tear_down(NULL) | set_up(NULL), 0);
+        server.modest = true;
+        pass_day(1, 0x38, 0x3f);
+        server.kept[0].offered.bytes = (64 << 20) + beyond;
+        for (uint64_t day = 2; day < 4; day++) pass_day(day, 0x38, 0x38);
+        assert_int_equal(checkpoints_find(&server, EVERY) == NULL, beyond);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -357,6 +315,9 @@ int main(void)
                                        TEST(test_checkpoint_removed_between_two_steps),
                                        TEST(test_lies),
                                        TEST(test_neither_back_nor_away),
-                                       TEST(test_header_alone)};
+                                       TEST(test_header_alone),
+                                       TEST(test_pinned_root_and_named_validators),
+                                       TEST(test_modest_store),
+                                       TEST(test_modest_steps)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

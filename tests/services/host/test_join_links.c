@@ -1,0 +1,133 @@
+/* link: --wrap=follower_behind */
+/* A newcomer on real links over loopback: the genesis, and then a checkpoint through join.c's job. */
+#include "tests/support/declared_days.h"
+
+#include "net/clock.h"
+#include "services/host/follower.h"
+#include "services/host/p2p/genesis.h"
+
+static struct p2p *seed, *newcomer;
+static struct follower seed_follower;
+static struct fol seed_log, new_log;
+static struct path home;
+static char notice[512];
+static uv_timer_t seed_timer;
+
+/* The seed has a log and no DA layer. */
+__typeof__(follower_behind) __wrap_follower_behind;
+bool __wrap_follower_behind(const struct follower *f)
+{
+    (void)f;
+    return true;
+}
+
+static void turn_seed(uv_timer_t *timer)
+{
+    (void)timer;
+    (void)p2p_turn(seed, 0);
+}
+
+static void on_switching(void *self, const char *text)
+{
+    (void)self;
+    (void)snprintf(notice, sizeof notice, "%s", text);
+}
+
+static void dial(void)
+{
+    struct ip_port address = listener_address(seed->listener);
+    assert_true(swarm_dial(newcomer->swarm, &address, NULL));
+}
+
+/* The seed runs inside the newcomer's loop, because the newcomer blocks. */
+static int set_up(void **state)
+{
+    (void)state;
+    days_open();
+    home = scratch_make();
+    struct p2p_options options = {.dir = data.text, .listen = "127.0.0.1:0"};
+    memcpy(options.genesis, net.genesis.hash, 32);
+    need(p2p_open(&options, &lines, &seed, &error));
+    need(p2p_open(&(struct p2p_options){.dir = home.text}, &lines, &newcomer, &error));
+    assert_int_equal(uv_timer_init(&newcomer->loop, &seed_timer) | uv_timer_start(&seed_timer, turn_seed, 1, 1), 0);
+    fol_open(&seed_log, &net);
+    fol_open(&new_log, &net);
+    notice[0] = 0;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    uv_close((uv_handle_t *)&seed_timer, NULL);
+    p2p_close(newcomer);
+    p2p_close(seed);
+    fol_close(&seed_log);
+    fol_close(&new_log);
+    scratch_remove(&home);
+    days_close();
+    return 0;
+}
+
+static void test_genesis(void **state)
+{
+    struct dsdn_genesis genesis;
+    struct dsdn_text text;
+    (void)state;
+    assert_int_equal(p2p_fetch_genesis(newcomer, 0, NULL, &genesis, &error), DSDN_E_IO);
+    assert_non_null(strstr(error.message, "no peer's address is known"));
+    struct ip_port closed = listener_address(seed->listener);
+    closed.port = 1;
+    assert_true(swarm_dial(newcomer->swarm, &closed, NULL));
+    while (!swarm_ended(newcomer->swarm, 0)) (void)p2p_turn(newcomer, 10);
+    assert_int_equal(p2p_fetch_genesis(newcomer, 0, NULL, &genesis, &error), DSDN_E_IO);
+    assert_non_null(strstr(error.message, "; 127.0.0.1:1: "));
+
+    dsdn_text_init(&text, 1 << 20, 0);
+    need(dsdn_genesis_write(&net.genesis, &text, &error));
+    spew(sub(&data, "genesis.json").text, (const uint8_t *)text.bytes, text.len);
+    dsdn_text_free(&text);
+    dial();
+    need(p2p_fetch_genesis(newcomer, UINT32_MAX, NULL, &genesis, &error));
+    assert_memory_equal(genesis.hash, net.genesis.hash, 32);
+    dsdn_genesis_free(&genesis);
+}
+
+static void test_an_empty_log_starts_from_a_checkpoint(void **state)
+{
+    struct join join = {.dir = home.text, .switching = on_switching, .p2p = newcomer, .start.whole_history = true};
+    struct dsdn_follow_status log;
+    uint64_t today = clock_time() / DAY_MS;
+    bool moved = false;
+    (void)state;
+    pass_day(today, 7, 7);
+    seed_follower = (struct follower){.options.kept = &server, .follow = seed_log.f, .join.blocked = true};
+    seed->follower = &seed_follower;
+    join_begin(&join, new_log.f, false);
+    assert_false(join.starting);
+    join.start.whole_history = false;
+    join_begin(&join, new_log.f, false);
+    dial();
+    while (!join.job) {
+        (void)join_wait(&join, 10);
+        need(join_turn(&join, new_log.f, &moved, &error));
+    }
+    (void)join_wait(&join, 10);
+    join_close(&join); /* in the middle of an attempt */
+    while (!moved) {
+        (void)join_wait(&join, 10);
+        need(join_turn(&join, new_log.f, &moved, &error));
+    }
+    dsdn_follow_status(new_log.f, &log);
+    assert_int_equal(log.first, today * EVERY + 1);
+    assert_true(strstr(notice, "from peer ") && strstr(notice, "3 of 3 validators") && !join.starting && !join.blocked);
+    assert_int_not_equal(access(sub(&home, JOIN_PARTIAL).text, F_OK), 0);
+    seed->follower = NULL;
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(test_genesis, set_up, tear_down),
+                                       cmocka_unit_test_setup_teardown(test_an_empty_log_starts_from_a_checkpoint, set_up, tear_down)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
