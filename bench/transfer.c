@@ -11,6 +11,7 @@
  * processes was running.  The second one hardly changes when the machine has other work.  Medians of all
  * rounds; exit 3 when either ratio misses the target, 2 when a peer program is not there. */
 #include "bench/workload.h"
+#include "net/link/identity.h"
 #include "net/memory.h"
 #include "sinks/transfer/exchange.h"
 #include "sinks/transfer/server.h"
@@ -90,7 +91,9 @@ static void serve(int port_fd)
     dsdn_sign_key_from_seed(&key, node_seed);
     struct dsdn_serve *server = dsdn_serve_new(
         &(struct dsdn_serve_options){.genesis = genesis, .key = &key, .seed = node_seed, .store = &store});
-    must(dsdn_carry_new(&(struct dsdn_carry_options){.idle_ms = 0}, &carrier, &error), &error);
+    struct identity *identity;
+    must(identity_new(&key, IDENTITY_NO_EXPIRY, &identity, &error), &error);
+    must(dsdn_carry_new(&(struct dsdn_carry_options){.identity = identity}, &carrier, &error), &error);
     must(dsdn_carry_listen(carrier, "127.0.0.1:0", &port, &error), &error);
     if (write(port_fd, &port, sizeof port) != sizeof port) exit(1);
     for (;;) {

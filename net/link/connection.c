@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
-#include <pthread.h>
 #include <unistd.h>
 
 enum {
@@ -148,7 +147,7 @@ static long bio_control(BIO *bio, int command, long number, void *pointer)
 
 static BIO_METHOD *bio_method;
 
-static void make_bio_method(void)
+void connection_start_up(void)
 {
     bio_method = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "connection");
     if (!bio_method) return;
@@ -273,8 +272,6 @@ enum connection_state connection_open(struct connection *c)
 
 static bool add_tls(struct connection *c, struct identity *identity)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    (void)pthread_once(&once, make_bio_method);
     c->tls = SSL_new(identity_context(identity));
     BIO *bio = c->tls && bio_method ? BIO_new(bio_method) : NULL;
     if (!bio) return false;

@@ -12,9 +12,10 @@ struct identity {
 /* A library context of our own does not load the providers and properties of the system's openssl.cnf. */
 static OSSL_LIB_CTX *library;
 
-static void open_library(void)
+static void start_up(void)
 {
     library = OSSL_LIB_CTX_new();
+    connection_start_up();
 }
 
 /* SSL_CTX_new applies the system's TLS defaults even so.  This replaces all that matter. */
@@ -48,7 +49,7 @@ static bool set_certificate(SSL_CTX *context, const struct dsdn_sign_key *key, u
 static int open_context(struct identity *identity, uint64_t not_after_ms, struct dsdn_error *error)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
-    (void)pthread_once(&once, open_library);
+    (void)pthread_once(&once, start_up);
     SSL_CTX *context = identity->context = library ? SSL_CTX_new_ex(library, NULL, TLS_method()) : NULL;
     if (!context || !set_parameters(context) || !set_certificate(context, &identity->key, not_after_ms)) {
         const char *why = ERR_reason_error_string(ERR_peek_last_error());

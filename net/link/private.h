@@ -14,6 +14,8 @@ const char *certificate_check(X509 *certificate, struct connection_remote *remot
 
 SSL_CTX *identity_context(const struct identity *identity);
 
+/* connection_start_up is called once in a process, before its first identity is made. */
+void connection_start_up(void);
 /* connection_configure installs the checks of the handshake. */
 void connection_configure(SSL_CTX *context);
 

@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "net/link/identity.h"
 #include "roles/storage/chunk.h"
 #include "sinks/transfer/exchange.h"
 #include "tests/support/running_clock.h"
@@ -27,6 +28,7 @@ static struct sim_chunk chunk;
 /* A node: the store of the simulator behind a real listener. */
 struct node {
     struct sim_node sim;
+    struct identity *identity;
     struct dsdn_carry *carrier;
     struct dsdn_job jobs[DSDN_CARRY_REQUESTS];
     uv_poll_t *poll;
@@ -98,7 +100,10 @@ static void node_open_for(struct node *n, uv_loop_t *loop, const struct dsdn_car
     n->sim.peers_max = 64;
     sim_node_start(&n->sim, s, 0);
     sim_free(s);
-    assert_int_equal(dsdn_carry_new(options, &n->carrier, &error), 0);
+    assert_int_equal(identity_new(&n->sim.key, IDENTITY_NO_EXPIRY, &n->identity, &error), 0);
+    struct dsdn_carry_options own = *options;
+    own.identity = n->identity;
+    assert_int_equal(dsdn_carry_new(&own, &n->carrier, &error), 0);
     n->poll = watch(loop, n->carrier, n, node_ready);
     assert_int_equal(dsdn_carry_listen(n->carrier, "127.0.0.1:0", &port, &error), 0);
     snprintf(n->address, sizeof n->address, "127.0.0.1:%u", port);
@@ -114,6 +119,7 @@ static void node_close(struct node *n)
 {
     unwatch(n->poll);
     dsdn_carry_free(n->carrier);
+    identity_free(n->identity);
     dsdn_serve_free(n->sim.serve);
     sim_node_free(&n->sim);
 }
@@ -493,7 +499,7 @@ static void gone_and_back(void **state)
     sim_node_stop(&n.sim, s, 0);
     sim_node_start(&n.sim, s, 0);
     sim_free(s);
-    assert_int_equal(dsdn_carry_new(&(struct dsdn_carry_options){.idle_ms = 0}, &n.carrier, &error), 0);
+    assert_int_equal(dsdn_carry_new(&(struct dsdn_carry_options){.identity = n.identity}, &n.carrier, &error), 0);
     n.poll = watch(&loop, n.carrier, &n, node_ready);
     assert_int_equal(dsdn_carry_listen(n.carrier, address, NULL, &error), 0);
     turn(&loop); /* not earlier: the half-closed connection keeps other processes from taking the port */

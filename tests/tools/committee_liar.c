@@ -6,6 +6,7 @@
 #include "sinks/committee/seat.h"
 #include "sinks/committee/share.h"
 #include "sinks/committee/stand.h"
+#include "net/link/identity.h"
 #include "net/rpc/carrier.h"
 #include "statemachine/engine.h"
 
@@ -74,6 +75,7 @@ static int listen_to(char **argv, struct dsdn_error *error)
         .genesis = genesis.hash, .key = &key, .share = &share, .subjects = &subject, .subject_cnt = 1};
     struct dsdn_seat *seat = dsdn_seat_new(&options);
     struct dsdn_carry_options carry = {.message_max = DSDN_MEMBER_MESSAGE_MAX, .requests = 16};
+    if (!rc) rc = identity_new(&key, IDENTITY_NO_EXPIRY, &carry.identity, error);
     if (!rc) rc = dsdn_carry_new(&carry, &carrier, error);
     if (!rc) rc = dsdn_carry_listen(carrier, argv[4], NULL, error);
     if (!rc) printf("{\"listening\":\"%s\"}\n", argv[4]);
