@@ -82,7 +82,6 @@ target_link_libraries(test_wasm_run PRIVATE m)
 target_link_libraries(test_wasm_witness PRIVATE dsdn_exec)
 target_compile_definitions(test_wasm_witness PRIVATE DSDN_WASM_FILES="${CMAKE_CURRENT_BINARY_DIR}/wasm")
 add_dependencies(test_wasm_witness wasm_modules)
-find_library(NNG_LIBRARY nng REQUIRED)
 target_link_libraries(test_carrier_nng PRIVATE ${NNG_LIBRARY}) # what the carrier speaks with
 target_link_libraries(test_link PRIVATE OpenSSL::SSL)
 if(DSDN_SANITIZE)

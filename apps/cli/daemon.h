@@ -3,6 +3,7 @@
 #define DSDN_APPS_CLI_DAEMON_H
 
 #include "apps/cli/cli.h"
+#include "services/host/control/control.h"
 #include "services/host/options.h"
 
 #include <stddef.h>
@@ -15,7 +16,8 @@ void daemon_announce(const char *line);
 
 #define HOST_AT(field)     offsetof(struct host_options, field)
 #define DAEMON_DEFAULTS(dir) \
-    {.data = (dir), .log_format = "text", .poll_ms = 1000, .keep_log_days = KEEP_LOG_UNSET, .announce = daemon_announce}
+    {.data = (dir), .log_format = "text", .poll_ms = 1000, .keep_log_days = KEEP_LOG_UNSET, .control = &control_sockets, \
+     .announce = daemon_announce}
 
 /* Rows of an option table: how to reach Celestia and whom to trust; and the log output. */
 #define DAEMON_DA_OPTIONS(commands)                                                                                           \
@@ -56,9 +58,13 @@ void daemon_announce(const char *line);
 #define DAEMON_PLAIN(commands)                                                                                                \
     {"plain", 0, CLI_READ, "on|off", 0, 0, 0, commands, "DSDN_PLAIN", "on off",                                               \
      "off: refuse RPC connections without TLS, which older programs make (on)", daemon_read_plain}
+#define DAEMON_FEED(commands)                                                                                                 \
+    {"feed", 0, CLI_TEXT, "URL", HOST_AT(feed), 0, 0, commands, NULL, NULL,                                                   \
+     "also publish the event feed at tcp://HOST:PORT or ws://HOST:PORT, without authentication", NULL}
 #define DAEMON_LOG_OPTIONS(commands)                                                                                          \
-    {"log-format", 0, CLI_TEXT, "text|json", HOST_AT(log_format), 0, 0, commands, NULL, "text json",                          \
-     "format of the log output on standard error (text)", NULL},                                                              \
+    DAEMON_FEED(commands),                                                                                                    \
+        {"log-format", 0, CLI_TEXT, "text|json", HOST_AT(log_format), 0, 0, commands, NULL, "text json",                      \
+         "format of the log output on standard error (text)", NULL},                                                          \
         {"verbose", 'v', CLI_FLAG, NULL, HOST_AT(verbose), 0, 0, commands, NULL, NULL, "log every batch", NULL},              \
         {"quiet", 'q', CLI_FLAG, NULL, HOST_AT(quiet), 0, 0, commands, NULL, NULL, "log errors only", NULL}
 

@@ -41,14 +41,16 @@ enum {
     CANCEL = 33554432,
     NONCE = 67108864,
     BALANCE = 134217728,
-    TRANSFER = 268435456
+    TRANSFER = 268435456,
+    WATCH = 536870912,
+    PEERS = 1073741824
 };
 #define UPLOADS (UPLOAD | PUT)
 #define RESULTS (RUN | RESULT)
 #define PAYS_GAS (UPLOADS | RUN | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | TRANSFER)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
-     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER)
+     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER | WATCH)
 
 static bool read_protocol(void *options, const char *text)
 {
@@ -166,6 +168,12 @@ static const struct cli_option options[] = {
      "encode events for this protocol version (default: that of the genesis)", read_protocol},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, KEY | KEYS | DRAFT | APPROVE | SIGN | GET | CLAIM | RESULTS, NULL, "FILE",
      "output file (get: the file's own name; keys share: FILE-1, FILE-2, ...; others: standard output)", NULL},
+    {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, PEERS | WATCH, NULL, "DIR",
+     "a daemon's data directory (default: the usual ones, unless --home is set; then the home)", NULL},
+    {"json", 0, CLI_FLAG, NULL, AT(json), 0, 0, PEERS | WATCH, NULL, NULL, "print JSON, one object per line", NULL},
+    {"from", 0, CLI_NUMBER, "NUMBER", AT(offset), 1, INT64_MAX, WATCH, NULL, NULL,
+     "start at this message of a daemon's feed (default: the next new one)", NULL},
+    {"count", 0, CLI_NUMBER, "N", AT(count), 1, INT64_MAX, WATCH, NULL, NULL, "exit after this many messages", NULL},
     {"language", 0, CLI_READ, "en|id", 0, 0, 0, CLI_ALL, "DSDN_LANGUAGE", "en id",
      "English or Indonesian (default: from the locale)", read_language},
     {"env-file", 0, CLI_TEXT, "FILE", AT(env_file), 0, 0, CLI_ALL, NULL, "FILE", "read environment variables from this file", NULL},
@@ -265,6 +273,10 @@ static const struct cli_command commands[] = {
      "creates a key and `import` copies one.  `share` splits the key into shares, one file each, and `recover` rebuilds it from\n"
      "enough of them.  An existing key is never overwritten.",
      command_keys},
+    {"watch", WATCH, 0, 0, "watch [--data DIR] [--from NUMBER] [--count N] [--json]",
+     "Prints a daemon's feed: batches that are applied, rolled back and settled, its number of peers, and partitions.  Without a\n"
+     "daemon it follows the log itself.",
+     command_watch},
     {"key", KEY, 1, 1, "key FILE",
      "Prints the public key of a secret key file, and creates the file if it does not exist.", command_key},
     {"nonce", NONCE, 0, 0, "nonce [--owner KEY]",

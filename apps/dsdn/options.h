@@ -17,12 +17,19 @@ struct options {
     uint64_t nonce, valid_until, protocol, copies, offset, len, timeout_s, gas_price, shares, needed, capacity_gb, days;
     uint64_t min_days; /* 0: not given, as for days */
     uint64_t steps, nodes, seconds, processes, memory_mb; /* 0: not given */
+    const char *data;                                     /* of a daemon; NULL: see options_daemon_dir */
+    const char *role, *node_class;
+    uint64_t count; /* 0: no limit */
+    bool json;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };
 
 /* options_home writes the path of a file in the home of this program; "" is the directory.  False: too long.
  */
 bool options_home(const struct options *o, const char *name, char *out, size_t cap);
+
+/* options_daemon_dir is --data, or else a usual data directory that has a control socket or an address book.  NULL: the home. */
+const char *options_daemon_dir(const struct options *o);
 
 /* options_make_home makes that directory, for its owner only, when it is not there. */
 int options_make_home(const struct options *o, struct dsdn_error *error);
@@ -44,6 +51,8 @@ command_fn command_estimate;                                                    
 command_fn command_rent;                                                              /* rent.c */
 command_fn command_balance, command_transfer, command_nonce, command_send;            /* account.c */
 command_fn command_run, command_result, command_logs, command_cancel;                 /* run.c */
+command_fn command_peers;                                                             /* peers.c */
+command_fn command_watch;                                                             /* watch.c */
 command_fn command_node, command_stake, command_rewards, command_claim, command_accuse; /* node.c */
 
 #endif

@@ -3,6 +3,8 @@
 
 #include "net/service.h"
 #include "roles/dsdn.h"
+#include "services/host/control/control.h"
+#include "services/host/control/feed.h"
 #include "services/host/service.h"
 
 #include <stdarg.h>
@@ -34,6 +36,7 @@ static void on_event(void *self, const struct dsdn_follow_event *e)
     if (e->kind == DSDN_FOLLOW_ROLLED_BACK) h->generation++;
     if (e->kind == DSDN_FOLLOW_SETTLED && h->shelf) (void)dsdn_shelf_settled(h->shelf, e->sequence, NULL);
     if (h->service->event) h->service->event(h, e);
+    feed_add_event(h->feed, e);
     log_event(&h->lines, e);
 }
 
@@ -64,6 +67,7 @@ static void on_switching(void *self, const char *notice)
     h->has_state = false;
     h->reopen = h->service->reopens;
     h->phase = HOST_CATCHING_UP;
+    feed_add_switch(h->feed);
     dsdn_line(&h->lines, DSDN_INFO, "log", "%s", notice);
 }
 
@@ -203,6 +207,11 @@ static void notify_watchdog(struct host *h, uint64_t now)
     dsdn_service_tell("WATCHDOG=1");
 }
 
+static void tick_control(struct host *h)
+{
+    if (h->control) h->options->control->tick(h);
+}
+
 static int tick(struct host *h, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
@@ -218,6 +227,7 @@ static int tick(struct host *h, struct dsdn_error *error)
     if (h->post.submitter) post_step(&h->post, dsdn_da_head(h->follower.da).height, now);
     if (h->aside.submitter) post_step(&h->aside, dsdn_da_head(h->follower.da).height, now);
     host_check_health(h);
+    tick_control(h);
     notify_watchdog(h, now);
     return DSDN_OK;
 }
@@ -277,6 +287,7 @@ void host_call(struct host *h, void (*step)(void *self))
         h->loop.ticked = false;
         if (h->service->waiting) h->service->waiting(h);
         host_check_health(h);
+        tick_control(h);
         notify_watchdog(h, clock_ticks());
     }
 }
@@ -294,6 +305,7 @@ void host_announce(struct host *h, const char *members, ...)
     if (h->p2p) (void)snprintf(peers, sizeof peers, ",\"peers\":%u", host_peer_port(h));
     (void)snprintf(line, sizeof line, "{%s%s,\"pid\":%d}", inner, peers, (int)getpid());
     loop_catch(&h->loop);
+    tick_control(h); /* whoever waits for the line finds the sockets */
     if (h->options->announce) h->options->announce(line);
     dsdn_service_tell("READY=1");
 }
@@ -344,16 +356,19 @@ int host_run(const struct service *service, struct host *h, const struct host_op
     h->health.code = "CATCHING_UP"; /* until the first check */
     h->watchdog_ms = dsdn_service_watchdog_ms();
     dsdn_service_starting(DSDN_SERVICE_EXTEND_MS);
-    rc = service->open(h, error);
+    rc = options->control ? options->control->open(h, error) : DSDN_OK;
+    bool opened = !rc;
+    if (opened) rc = service->open(h, error);
     if (!rc) rc = run_loop(h, error);
     h->reopen = h->reopen && !rc && !h->loop.stopped;
     if (!h->reopen) dsdn_service_tell("STOPPING=1");
     if (h->server) dsdn_server_free(h->server);
     h->server = NULL;
-    if (service->cancel) service->cancel(h);
+    if (options->control) options->control->close(h);
+    if (opened && service->cancel) service->cancel(h);
     workers_free(h->jobs);
     h->jobs = NULL;
-    if (service->close) service->close(h);
+    if (opened && service->close) service->close(h);
     host_end(h);
     loop_close(&h->loop);
     if (!rc && !h->reopen) dsdn_line(&h->lines, DSDN_INFO, service->name, "stopped");

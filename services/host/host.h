@@ -99,6 +99,8 @@ struct host {
     struct dsdn_server *server;
     struct identity *identity; /* of its RPC listener, unless that is the peer network's; otherwise NULL */
     struct ip_port http_at; /* the address of `server` if it shares the port of the peer network */
+    struct control *control; /* control/control.h; NULL, as is the next: the program has none */
+    struct feed *feed;
     struct health health;
     struct full full;
 

@@ -17,6 +17,7 @@ struct peering_options {
     uint32_t serve_mbit, strangers_kib;
     bool datacenter; /* a node's class */
 };
+struct control_calls;
 
 struct host_options {
     const char *data;        /* data directory; created if its parent exists */
@@ -36,6 +37,8 @@ struct host_options {
     bool tls_only;                  /* the RPC listener refuses plain TCP */
     const char *log_format; /* "text" or "json" */
     bool verbose, quiet;
+    const struct control_calls *control; /* control/control.h; NULL: no control socket and no feed */
+    const char *feed;                    /* URL at which the feed is also published; NULL: none */
     /* Called once the daemon listens, with one line of JSON; may be NULL. */
     void (*announce)(const char *line);
 };
