@@ -11,16 +11,6 @@ static uint64_t lesser(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-static uint8_t required_roles(const struct partition_view *v)
-{
-    uint8_t roles = BIT(ROLE_COORDINATOR);
-    if (v->role == ROLE_STORAGE || v->role == ROLE_COORDINATOR) roles |= BIT(ROLE_STORAGE);
-    if (v->role == ROLE_VALIDATOR || v->role == ROLE_COORDINATOR) roles |= BIT(ROLE_VALIDATOR);
-    for (unsigned role = 0; role < ROLE_CNT; role++)
-        if (!v->has_state || !v->registered[role]) roles &= (uint8_t)~BIT(role);
-    return roles;
-}
-
 static bool reaches_sequencer(const struct partition_view *v, bool beacon_is_fresh)
 {
     return v->connected[ROLE_COORDINATOR] || beacon_is_fresh || v->has_coordinator_url;
@@ -29,12 +19,9 @@ static bool reaches_sequencer(const struct partition_view *v, bool beacon_is_fre
 /* A third of the registered peers, but no more than it has ever had. */
 static bool has_few_peers(struct partition *p, const struct partition_view *v, uint64_t passed_ms)
 {
-    uint32_t registered = 0;
+    uint32_t registered = v->has_state ? v->registered : 0;
     p->peers = 0;
-    for (unsigned role = 0; role < ROLE_CNT; role++) {
-        p->peers += v->connected[role];
-        registered += v->has_state ? v->registered[role] : 0;
-    }
+    for (unsigned role = 0; role < ROLE_CNT; role++) p->peers += v->connected[role];
     if (p->peers > p->peers_most) p->peers_most = p->peers;
     p->peers_needed = (uint32_t)lesser((lesser(registered, PARTITION_PEERS_COUNTED) + 2) / 3, p->peers_most);
     if (!p->peers_needed && v->role != ROLE_COORDINATOR) p->peers_needed = 1;
@@ -45,7 +32,7 @@ static bool has_few_peers(struct partition *p, const struct partition_view *v, u
 /* A coordinator cannot have a link to everybody, so for the others its beacon stands in for one. */
 static bool misses_role(struct partition *p, const struct partition_view *v, uint64_t passed_ms, bool beacon_is_fresh)
 {
-    uint8_t required = required_roles(v);
+    uint8_t required = v->has_state ? v->required : 0;
     bool lasted = false;
     p->missing = 0;
     for (unsigned role = 0; role < ROLE_CNT; role++) {
@@ -60,7 +47,6 @@ static bool misses_role(struct partition *p, const struct partition_view *v, uin
         else
             lasted |= p->found & BIT(role) && p->missing_ms[role] >= PARTITION_GRACE_MS;
     }
-    if (p->found && !p->first_required_ms) p->first_required_ms = p->age_ms ? p->age_ms : 1;
     return lasted;
 }
 
@@ -102,10 +88,9 @@ static bool retry_is_due(struct partition *p, uint64_t now_ms)
 
 bool partition_step(struct partition *p, const struct partition_view *v, uint64_t now_ms)
 {
-    if (!partition_is_due(p, now_ms)) return false;
+    if (p->stepped_ms && now_ms - p->stepped_ms < PARTITION_STEP_MS) return false;
     uint64_t passed_ms = p->stepped_ms ? lesser(now_ms - p->stepped_ms, STEP_MAX_MS) : 0;
     p->stepped_ms = now_ms;
-    p->age_ms += passed_ms;
     /* A beacon cannot be verified without a state. */
     p->no_beacon_ms = v->has_state ? lesser(p->no_beacon_ms + passed_ms, v->beacons.coordinator_age_ms) : 0;
     bool beacon_is_fresh = v->beacons.coordinator_age_ms != BEACON_NEVER && v->has_state && p->no_beacon_ms < PARTITION_GRACE_MS;

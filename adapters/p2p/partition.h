@@ -29,34 +29,29 @@ struct partition_view {
     enum peer_role role; /* ours */
     bool has_state;      /* false: the log is still being read, so only the number of links says anything */
     uint32_t connected[ROLE_CNT];
-    uint32_t registered[ROLE_CNT]; /* other holders of each role in the state; counting may stop at PARTITION_PEERS_COUNTED */
-    uint64_t height;               /* up to which Celestia has been read and verified */
+    uint8_t required;    /* a bit for each role that we need, and that another key holds */
+    uint32_t registered; /* other keys with a role; counting may stop at PARTITION_PEERS_COUNTED */
+    uint64_t height;     /* up to which Celestia has been read and verified */
     struct beacon_status beacons;
     bool has_coordinator_url; /* and it is not known to fail */
     bool has_celestia;        /* a Celestia node of its own, which responds */
 };
 
-/* Zeroed at the start.  The first six members are results. */
+/* Zeroed at the start.  The first five members are results. */
 struct partition {
     enum partition_state state;
     uint8_t signs;   /* a bit for each partition_sign that has lasted */
     uint8_t missing; /* a bit for each required role that is absent now */
     uint32_t peers, peers_needed;
-    uint64_t first_required_ms; /* from the first step until a peer of a required role was found; 0: not yet */
 
-    uint64_t stepped_ms, age_ms, height, retry_at_ms;
+    uint64_t stepped_ms, height, retry_at_ms;
     uint64_t few_ms, missing_ms[ROLE_CNT], no_beacon_ms, no_height_ms, no_quorum_ms; /* for how long */
     uint32_t peers_most, retry_ms;
     uint8_t found; /* roles */
     bool had_quorum;
 };
 
-static inline bool partition_is_due(const struct partition *p, uint64_t now_ms)
-{
-    return !p->stepped_ms || now_ms - p->stepped_ms >= PARTITION_STEP_MS;
-}
-
-/* partition_step does nothing unless it is due.  True: try every source of addresses again now. */
+/* partition_step does nothing within PARTITION_STEP_MS of the last step.  True: try every source of addresses again now. */
 bool partition_step(struct partition *p, const struct partition_view *v, uint64_t now_ms);
 
 const char *partition_state_name(enum partition_state state); /* starting, connected, alarm, partitioned */

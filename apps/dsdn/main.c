@@ -170,6 +170,10 @@ static const struct cli_option options[] = {
      "output file (get: the file's own name; keys share: FILE-1, FILE-2, ...; others: standard output)", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, PEERS | WATCH, NULL, "DIR",
      "a daemon's data directory (default: the usual ones, unless --home is set; then the home)", NULL},
+    {"role", 0, CLI_TEXT, "ROLE", AT(role), 0, 0, PEERS, NULL, "storage-compute validator coordinator bootstrap none",
+     "list only peers of this role: storage-compute, validator, coordinator, bootstrap or none", NULL},
+    {"class", 0, CLI_TEXT, "CLASS", AT(node_class), 0, 0, PEERS, NULL, "reguler datacenter",
+     "list only nodes of this class: reguler or datacenter", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(json), 0, 0, PEERS | WATCH, NULL, NULL, "print JSON, one object per line", NULL},
     {"from", 0, CLI_NUMBER, "NUMBER", AT(offset), 1, INT64_MAX, WATCH, NULL, NULL,
      "start at this message of a daemon's feed (default: the next new one)", NULL},
@@ -273,6 +277,13 @@ static const struct cli_command commands[] = {
      "creates a key and `import` copies one.  `share` splits the key into shares, one file each, and `recover` rebuilds it from\n"
      "enough of them.  An existing key is never overwritten.",
      command_keys},
+    {"peers", PEERS, 1, 2,
+     "peers list [--role ROLE] [--class CLASS]\npeers stats|roles|invite|check|dump|reset\npeers add [KEY@]HOST[:PORT]\n"
+     "peers add-seed NAME[:PORT]\npeers why [KEY|IP]",
+     "Shows and changes the peers of a daemon, or of the home.  `invite` prints a ticket for --join.  `check` connects to each seed\n"
+     "and static peer, and to the daemon's own port.  `why` shows why links and attempts ended.  `dump` prints the address book as\n"
+     "JSON, and `reset` empties it.  Where no daemon runs, the files peers.dat and peers.toml are used.",
+     command_peers},
     {"watch", WATCH, 0, 0, "watch [--data DIR] [--from NUMBER] [--count N] [--json]",
      "Prints a daemon's feed: batches that are applied, rolled back and settled, its number of peers, and partitions.  Without a\n"
      "daemon it follows the log itself.",
@@ -322,6 +333,7 @@ static const struct cli_scope scopes[] = {
     {UPLOADS | ESTIMATE, "--copies", NULL, "--erasure"},
     {RUN, "--fee --nodes --no-wait --copies --days", NULL, "--local"},
     {RUN, "--output --store-after", NULL, "--no-wait"},
+    {PEERS, "--role --class", "list", NULL},
     {KEYS, "--shares --needed", "share", NULL},
     {.options = NULL}};
 

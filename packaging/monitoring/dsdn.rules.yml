@@ -119,6 +119,16 @@ groups:
         for: 10m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} reaches no replica of some chunks, or too few nodes", runbook: replicas-are-unavailable}
+      - alert: DsdnPartitioned
+        expr: dsdn_unready{reason="PARTITIONED"} == 1
+        for: 2m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} is cut off from the sequencer", runbook: the-network-is-partitioned}
+      - alert: DsdnPeersMissing
+        expr: dsdn_partition_alarm == 1 unless on (instance) dsdn_unready{reason="PARTITIONED"}
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has lost part of the peer network", runbook: the-network-is-partitioned}
       - alert: DsdnGatewayFlooded
         expr: rate(dsdn_files_refused_total[5m]) > 10
         for: 5m

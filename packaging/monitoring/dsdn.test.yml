@@ -7,6 +7,9 @@ tests:
     input_series:
       - {series: 'up{job="dsdn", instance="down"}', values: "0x120"}
       - {series: 'dsdn_unready{instance="silent", reason="NODE_SILENT"}', values: "1x120"}
+      - {series: 'dsdn_unready{instance="island", reason="PARTITIONED"}', values: "1x120"}
+      - {series: 'dsdn_partition_alarm{instance="island"}', values: "1x120"}
+      - {series: 'dsdn_partition_alarm{instance="lonely"}', values: "1x120"}
       - {series: 'dsdn_unready{instance="anew", reason="NODE_BEHIND"}', values: "1x120"}
       - {series: 'dsdn_unready{instance="poor", reason="POSTING"}', values: "1x120"}
       - {series: 'dsdn_unready{instance="old", reason="HALTED"}', values: "1x120"}
@@ -69,6 +72,8 @@ tests:
           - {labels: '{alertname="DsdnRepairStalls", instance="no spare"}', value: 1}
           - {labels: '{alertname="DsdnDataUnavailable", instance="last replica"}', value: 1}
           - {labels: '{alertname="DsdnDataUnavailable", instance="cut off"}', value: 1}
+          - {labels: '{alertname="DsdnPartitioned", instance="island"}', value: 1}
+          - {labels: '{alertname="DsdnPeersMissing", instance="lonely"}', value: 1}
           - {labels: '{alertname="DsdnGatewayFlooded", instance="flood"}', value: 1}
           - {labels: '{alertname="DsdnGatewayBreaksOff", instance="flood"}', value: 1}
   - name: health, with a restart and a busy hour
@@ -79,6 +84,7 @@ tests:
       - {series: 'dsdn_unready{instance="a", reason="NODE_SILENT"}', values: "_x30 1 stale"}
       - {series: 'dsdn_log_head{instance="a"}', values: "1000+20x120"}
       - {series: 'dsdn_log_height{instance="a"}', values: "990+20x120"}
+      - {series: 'dsdn_partition_alarm{instance="a"}', values: "0x20 1x5 0x95"}
       - {series: 'dsdn_clock_differs{instance="a"}', values: "0x120"}
       - {series: 'dsdn_log_rollbacks_total{instance="a"}', values: "3x120"}
       - {series: 'dsdn_log_refused_batches_total{instance="a"}', values: "0x60 1x60"}

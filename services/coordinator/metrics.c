@@ -113,5 +113,6 @@ void coordinator_metrics(const struct coordinator *c, struct dsdn_text *t)
     committee_metrics(c->committee, t);
     put(t, GAUGE, "http_connections", "open HTTP connections", http.connections);
     put(t, COUNTER, "http_requests", "HTTP requests served", http.requests);
+    host_write_peer_metrics(&c->host, t);
     dsdn_text_format(t, "# EOF\n");
 }

@@ -131,6 +131,7 @@ static void on_status(void *self, struct dsdn_request *r)
     dsdn_text_open(&t, '{');
     health_write(&p->host.health, clock_ticks(), &t);
     dsdn_text_close(&t, '}');
+    host_write_peers(&p->host, &t);
     dsdn_text_key(&t, "details");
     dsdn_text_open(&t, '{');
     page_figures(f, gateway_figures(p, f), &t);

@@ -171,6 +171,11 @@ void claims_answer(void *self, struct dsdn_request *r)
                           "this gateway does not accept transactions: it was started without --coordinator or --join");
         return;
     }
+    if (host_is_partitioned(&p->host)) {
+        dsdn_answer_header(r, "Retry-After", "60");
+        dsdn_answer_error(r, 503, "PARTITIONED", "this gateway is cut off from the network; try another one, or try again later");
+        return;
+    }
     struct handing *h = calloc(1, sizeof *h);
     if (!h) {
         dsdn_answer_error(r, 503, "BUSY", "no memory for another claim");

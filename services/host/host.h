@@ -12,6 +12,7 @@
 #ifndef DSDN_SERVICES_HOST_HOST_H
 #define DSDN_SERVICES_HOST_HOST_H
 
+#include "adapters/p2p/partition.h"
 #include "net/clock.h"
 #include "net/loop.h"
 #include "net/rpc/carrier.h"
@@ -21,6 +22,7 @@
 #include "services/host/full.h"
 #include "services/host/health.h"
 #include "services/host/options.h"
+#include "services/host/p2p/census.h"
 #include "services/host/p2p/peering.h"
 #include "services/host/pages.h"
 #include "services/host/post.h"
@@ -80,6 +82,14 @@ struct service {
 
 enum { HOST_SERVICE_FIGURES = 56, HOST_FIGURES = HOST_SERVICE_FIGURES + 8 };
 
+/* Its place in the peer network, checked once a second. */
+struct connectivity {
+    struct partition partition;
+    struct dsdn_trouble alarm;
+    uint64_t checked_ms;
+    uint64_t dns_cnt, dns_ms, pex_cnt, pex_ms; /* counters of discovery, and when they last rose; 0: never */
+};
+
 /* A service may read all of this. */
 struct host {
     const struct service *service;
@@ -101,6 +111,7 @@ struct host {
     struct ip_port http_at; /* the address of `server` if it shares the port of the peer network */
     struct control *control; /* control/control.h; NULL, as is the next: the program has none */
     struct feed *feed;
+    struct connectivity connectivity;
     struct health health;
     struct full full;
 
@@ -182,6 +193,21 @@ int host_save_network(struct host *h, struct dsdn_error *error);
 const char *host_genesis(const struct host *h);
 /* 0: it has not joined. */
 uint16_t host_peer_port(const struct host *h);
+
+/* ---- connectivity.c ---- */
+
+/* host_check_connectivity runs the partition detector, and host_connectivity_health reports its verdict to host->health. */
+void host_check_connectivity(struct host *host);
+void host_connectivity_health(struct host *host);
+/* It has no way to the sequencer, so a write would fail. */
+bool host_is_partitioned(const struct host *host);
+
+/* ---- peer_status.c ---- */
+
+/* host_write_peers writes the member "peers" of /status if it has joined; host_write_peer_members what that object holds. */
+void host_write_peers(const struct host *host, struct dsdn_text *t);
+void host_write_peer_members(const struct host *host, struct dsdn_text *t);
+void host_write_peer_metrics(const struct host *host, struct dsdn_text *t);
 
 /* ---- status.c ---- */
 

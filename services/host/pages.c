@@ -44,16 +44,6 @@ void page_write_metrics(const struct health *h, const char *ready, const struct 
                          f[i].group, f[i].name, f[i].counter ? "_total" : "", (unsigned long long)f[i].value);
 }
 
-void page_metrics(const struct health *h, const char *ready, const struct figure *f, uint32_t cnt,
-                  struct dsdn_request *r)
-{
-    struct dsdn_text t;
-    dsdn_text_init(&t, 1 << 20, 0);
-    page_write_metrics(h, ready, f, cnt, &t);
-    dsdn_text_format(&t, "# EOF\n");
-    dsdn_answer_text(r, 200, PAGE_METRICS_TYPE, &t);
-}
-
 int page_server(const char *option, const char *address, struct dsdn_server_options *options,
                 struct dsdn_server **server, struct dsdn_error *error)
 {

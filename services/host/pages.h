@@ -21,10 +21,7 @@ void page_health(void *self, struct dsdn_request *r);
 void page_ready(const struct health *h, struct dsdn_request *r);
 /* page_figures writes an object for each group into an open object. */
 void page_figures(const struct figure *figures, uint32_t cnt, struct dsdn_text *t);
-/* page_metrics: the same for Prometheus; `ready` says what it means that dsdn_ready is 1. */
-void page_metrics(const struct health *h, const char *ready, const struct figure *figures, uint32_t cnt,
-                  struct dsdn_request *r);
-/* page_write_metrics writes the same without the end mark, for a service that adds metrics with labels. */
+/* page_write_metrics writes the same for Prometheus, without the end mark; `ready` says what it means that dsdn_ready is 1. */
 void page_write_metrics(const struct health *h, const char *ready, const struct figure *f, uint32_t cnt, struct dsdn_text *t);
 
 /* page_server opens a server at HOST:PORT, which the user gave as `option`; fills in host and port of `options`.

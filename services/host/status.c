@@ -8,6 +8,7 @@ void host_check_health(struct host *h)
     bool follows = h->follower.follow && !h->calling;
     if (follows) dsdn_follow_status(h->follower.follow, &h->log);
     if (h->log.complete == DSDN_HEIGHT_NONE) h->log.complete = 0;
+    if (!h->calling) host_check_connectivity(h);
     struct health_view v = {.lines = &h->lines,
                             .component = s->name,
                             .da = follows ? h->follower.da : NULL,
@@ -25,6 +26,7 @@ void host_check_health(struct host *h)
     } else {
         bool reading = !follows || health_reads(&h->health, &v);
         if (s->health) s->health(h, &h->health, reading);
+        host_connectivity_health(h);
     }
     health_end(&h->health, &v);
 }
@@ -69,5 +71,10 @@ void host_route_metrics(void *self, struct dsdn_request *r)
 {
     const struct host *h = self;
     struct figure figures[HOST_FIGURES];
-    page_metrics(&h->health, h->service->ready_help, figures, host_figures(h, figures), r);
+    struct dsdn_text t;
+    dsdn_text_init(&t, 1 << 20, 0);
+    page_write_metrics(&h->health, h->service->ready_help, figures, host_figures(h, figures), &t);
+    host_write_peer_metrics(h, &t);
+    dsdn_text_format(&t, "# EOF\n");
+    dsdn_answer_text(r, 200, PAGE_METRICS_TYPE, &t);
 }

@@ -111,6 +111,7 @@ static void on_status(void *self, struct dsdn_request *r)
     dsdn_text_member_hex(&t, "genesis", p->genesis, 32);
     dsdn_text_member_string(&t, "schema", p->options->schema);
     health_write(&p->host.health, clock_ticks(), &t);
+    host_write_peers(&p->host, &t);
     page_figures(f, host_figures(&p->host, f), &t);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);

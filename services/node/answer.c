@@ -91,6 +91,7 @@ static void on_status(void *self, struct dsdn_request *r)
     put_id(&t, "node", p->key.public_key);
     put_id(&t, "genesis", p->host.follower.genesis.hash);
     health_write(&p->host.health, clock_ticks(), &t);
+    host_write_peers(&p->host, &t);
     page_figures(f, cnt, &t);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);

@@ -54,6 +54,7 @@ static void on_status(void *self, struct dsdn_request *r)
     else
         dsdn_text_null(&t);
     health_write(&p->host.health, clock_ticks(), &t);
+    host_write_peers(&p->host, &t);
     page_figures(f, host_figures(&p->host, f), &t);
     dsdn_text_key(&t, "refusal");
     if (witness.refusal.code)

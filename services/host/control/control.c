@@ -1,7 +1,9 @@
 #include "services/host/control/control.h"
 
 #include "net/channel.h"
-#include "services/host/control/requests.h"
+#include "services/host/control/feed.h"
+#include "services/host/control/reply.h"
+#include "services/host/host.h"
 
 #include <errno.h>
 #include <fcntl.h>

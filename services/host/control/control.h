@@ -1,6 +1,6 @@
 /* control.h: a daemon's local interface (docs/reference/peers.md).
  *
- *     DATA/control.sock    replies to requests (requests.h)
+ *     DATA/control.sock    replies to requests (reply.h)
  *     DATA/feed.sock       publishes the feed (feed.h), and so does --feed
  *
  * The host reaches it only through host_options.control, so that programs without it do not link nng. */

@@ -156,7 +156,7 @@ int p2p_open(const struct p2p_options *options, const struct dsdn_lines *lines, 
     if (!rc) p->options.key = identity_key(p->identity);
     if (!rc && options->listen) rc = open_listener(p, error);
     if (!rc) rc = open_swarm(p, error);
-    return rc ? rc : p2p_open_parts(p, error);
+    return rc || options->without_parts ? rc : p2p_open_parts(p, error);
 }
 
 static void say_goodbye(struct p2p *p)
@@ -172,7 +172,7 @@ void p2p_close(struct p2p *p)
     listener_close(p->listener);
     p->listener = NULL;
     if (p->swarm) {
-        p2p_close_parts(p);
+        if (!p->options.without_parts) p2p_close_parts(p);
         say_goodbye(p);
     }
     swarm_free(p->swarm);

@@ -33,6 +33,8 @@ struct p2p_options {
     uint32_t outbound_max, inbound_max;
     uint32_t dns_ms, connect_ms;
 
+    bool without_parts; /* only the swarm, for a tool that adds its own protocol */
+
     uint32_t serve_mbit;
     uint32_t history_days;  /* of proofs that are kept for peers; P2P_HISTORY_ALL; P2P_HISTORY_NONE */
     uint32_t strangers_kib; /* a minute, for transactions whose authors have nothing at stake */

@@ -1,0 +1,108 @@
+/* invite.c: a ticket from what a running daemon has verified. */
+#include "services/host/control/peer_requests.h"
+
+#include "adapters/p2p/discovery.h"
+#include "adapters/p2p/heights.h"
+
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <stdio.h>
+
+/* The address of the widest scope that an interface has; IPv4 if there is a choice. */
+static struct ip_port interface_address(void)
+{
+    struct ip_port best = {.port = 0};
+    struct ifaddrs *all;
+    if (getifaddrs(&all) != 0) return best;
+    for (const struct ifaddrs *i = all; i; i = i->ifa_next) {
+        if (!i->ifa_addr || !(i->ifa_flags & IFF_UP) || (i->ifa_addr->sa_family != AF_INET && i->ifa_addr->sa_family != AF_INET6)) continue;
+        struct ip_port a = ip_from_socket(i->ifa_addr);
+        if (2 * ip_scope(&a) + ip_is_v4(&a) > 2 * ip_scope(&best) + ip_is_v4(&best)) best = a;
+    }
+    freeifaddrs(all);
+    return best;
+}
+
+bool peers_own_address(const struct host *h, char out[TICKET_ADDRESS_CAP])
+{
+    const struct p2p *p = h->p2p;
+    const struct peer_record *record = discovery_record(p->discovery);
+    const char *given = p->options.address;
+    struct ip_port address;
+    if (!p->listener) return false;
+    if (given && !ip_parse(given, host_peer_port(h), &address)) {
+        int len = strchr(given, ':') ? snprintf(out, TICKET_ADDRESS_CAP, "%s", given) : snprintf(out, TICKET_ADDRESS_CAP, "%s:%u", given, host_peer_port(h));
+        return len < TICKET_ADDRESS_CAP;
+    }
+    if (!given) address = record && record->address_cnt ? record->addresses[0] : listener_address(p->listener);
+    if (ip_scope(&address) == IP_INVALID) {
+        address = interface_address();
+        address.port = host_peer_port(h);
+    }
+    (void)ip_format(&address, out);
+    return ip_scope(&address) != IP_INVALID;
+}
+
+static bool has_peer(const struct ticket *ticket, const uint8_t key[32])
+{
+    for (uint32_t i = 0; i < ticket->peer_cnt; i++)
+        if (dsdn_equal32(ticket->peers[i].key, key)) return true;
+    return false;
+}
+
+/* Only addresses that we have dialled are known to work.  Registered peers come first, because they stay. */
+static void add_other_peers(const struct swarm *swarm, struct ticket *ticket)
+{
+    struct ip_port own;
+    enum ip_scope least = !ticket->peer_cnt ? IP_LOOPBACK : ip_parse(ticket->peers[0].address, P2P_PORT, &own) ? ip_scope(&own) : IP_PUBLIC;
+    for (int strangers = 0; strangers < 2; strangers++)
+        for (const struct swarm_peer *peer = NULL; ticket->peer_cnt < TICKET_PEERS && (peer = swarm_next(swarm, peer));) {
+            if (!peer->outbound || ip_scope(&peer->address) < least || has_peer(ticket, peer->key)) continue;
+            if (!strangers && peer->standing.role == ROLE_NONE) continue;
+            struct ticket_peer *added = &ticket->peers[ticket->peer_cnt++];
+            memcpy(added->key, peer->key, 32);
+            (void)ip_format(&peer->address, added->address);
+        }
+}
+
+/* A header that descends from an expired one is only the word of peers, and a ticket would pass it off as trusted. */
+static void add_trust(const struct host *h, struct ticket *ticket)
+{
+    struct heights_status heights;
+    struct dsdn_declared declared;
+    if (!h->p2p->follower) return;
+    heights_status(h->p2p->heights, &heights);
+    if (heights.expired) return;
+    ticket->header.height = heights.newest.height;
+    ticket->header.time_ms = heights.newest.time_ms;
+    memcpy(ticket->header.hash, heights.newest.hash, 32);
+    if (!checkpoints_newest(&h->checkpoints, &declared)) return;
+    ticket->checkpoint.sequence = declared.sequence;
+    memcpy(ticket->checkpoint.root, declared.root, 32);
+}
+
+int peers_write_invitation(const struct host *h, struct dsdn_text *t, struct dsdn_error *error)
+{
+    const struct p2p_options *o = &h->p2p->options;
+    struct ticket ticket = {.peer_cnt = 0};
+    char text[TICKET_TEXT_CAP];
+    if (!h->has_state) return dsdn_fail(error, DSDN_E_AGAIN, "the log is still being read, so a ticket would be out of date");
+    memcpy(ticket.genesis, o->genesis, 32);
+    (void)snprintf(ticket.name, sizeof ticket.name, "%s", o->name ? o->name : "");
+    memcpy(ticket.peers[0].key, o->key->public_key, 32);
+    ticket.peer_cnt = peers_own_address(h, ticket.peers[0].address);
+    add_other_peers(h->p2p->swarm, &ticket);
+    add_trust(h, &ticket);
+    int rc = ticket_format(&ticket, text, error);
+    if (rc) return rc;
+    dsdn_text_member_string(t, "ticket", text);
+    dsdn_text_member_hex(t, "genesis", ticket.genesis, 32);
+    dsdn_text_member_u64(t, "header_height", ticket.header.height);
+    dsdn_text_member_u64(t, "header_time_ms", ticket.header.time_ms);
+    if (!dsdn_zero32(ticket.checkpoint.root)) dsdn_text_member_u64(t, "checkpoint", ticket.checkpoint.sequence);
+    dsdn_text_key(t, "addresses");
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0; i < ticket.peer_cnt; i++) dsdn_text_string(t, ticket.peers[i].address);
+    dsdn_text_close(t, ']');
+    return DSDN_OK;
+}

@@ -1,0 +1,152 @@
+/* peer_status.c: the peer network in /status and /metrics (docs/reference/metrics.md). */
+#include "services/host/host.h"
+
+#include "adapters/p2p/discovery.h"
+#include "adapters/p2p/heights.h"
+#include "services/host/control/feed.h"
+
+void host_write_peer_members(const struct host *h, struct dsdn_text *t)
+{
+    const struct p2p *p = h->p2p;
+    const struct partition *partition = &h->connectivity.partition;
+    const struct swarm_counters *counters = swarm_counters(p->swarm);
+    struct peer_census known = census_of_book(discovery_book(p->discovery)), connected = census_of_links(p->swarm);
+    dsdn_text_member_hex(t, "node_id", p->options.key->public_key, 32);
+    dsdn_text_member_u64(t, "port", host_peer_port(h));
+    dsdn_text_member_string(t, "state", partition_state_name(partition->state));
+    feed_write_signs(partition->signs, t);
+    dsdn_text_key(t, "operational");
+    dsdn_text_bool(t, h->has_state && partition->state != PARTITION_STARTING && !partition->missing);
+    census_write_roles("missing_roles", partition->missing, t);
+    census_write("connected", &connected, t);
+    census_write("known", &known, t);
+    dsdn_text_member_u64(t, "received_bytes", counters->received);
+    dsdn_text_member_u64(t, "sent_bytes", counters->sent);
+}
+
+void host_write_peers(const struct host *h, struct dsdn_text *t)
+{
+    if (!h->p2p) return;
+    dsdn_text_key(t, "peers");
+    dsdn_text_open(t, '{');
+    host_write_peer_members(h, t);
+    dsdn_text_close(t, '}');
+}
+
+/* OpenMetrics allows the type counter only for names that end in _total, so the other counts are declared as gauges. */
+static void describe(struct dsdn_text *t, const char *name, const char *help)
+{
+    size_t len = strlen(name);
+    bool counter = len > 6 && strcmp(name + len - 6, "_total") == 0;
+    int family = (int)(counter ? len - 6 : len);
+    dsdn_text_format(t, "# TYPE %.*s %s\n# HELP %.*s %s\n", family, name, counter ? "counter" : "gauge", family, name, help);
+}
+
+static void put(struct dsdn_text *t, const char *name, const char *help, uint64_t value)
+{
+    describe(t, name, help);
+    dsdn_text_format(t, "%s %llu\n", name, (unsigned long long)value);
+}
+
+struct label {
+    const char *name;
+    unsigned cnt;
+    const char *(*value)(unsigned index);
+};
+
+static const char *role_label(unsigned index)
+{
+    return peer_role_name((enum peer_role)index);
+}
+
+static const char *reason_label(unsigned index)
+{
+    return bye_reason_name((enum bye_reason)index);
+}
+
+static const char *from_label(unsigned index)
+{
+    static const char *const names[FROM_CNT] = {"peers_dat", "static_ip", "dns_seed"};
+    return names[index];
+}
+
+static const char *sign_label(unsigned index)
+{
+    return partition_sign_name((enum partition_sign)index);
+}
+
+static const struct label by_role = {"role", ROLE_CNT, role_label}, by_class = {"class", CENSUS_CLASSES, census_class_name},
+                          by_reason = {"reason", BYE_REASON_CNT, reason_label}, by_source = {"from", FROM_CNT, from_label},
+                          by_sign = {"sign", SIGN_CNT, sign_label};
+
+static void put_each(struct dsdn_text *t, const char *name, const char *help, const struct label *label, const uint64_t *values)
+{
+    describe(t, name, help);
+    for (unsigned i = 0; i < label->cnt; i++)
+        dsdn_text_format(t, "%s{%s=\"%s\"} %llu\n", name, label->name, label->value(i), (unsigned long long)values[i]);
+}
+
+static void put_bits(struct dsdn_text *t, const char *name, const char *help, const struct label *label, uint8_t bits)
+{
+    uint64_t values[8];
+    for (unsigned i = 0; i < 8; i++) values[i] = bits >> i & 1;
+    put_each(t, name, help, label, values);
+}
+
+static void put_census(struct dsdn_text *t, const char *const names[3], const char *help, struct peer_census c)
+{
+    uint64_t roles[ROLE_CNT], classes[CENSUS_CLASSES];
+    for (unsigned i = 0; i < ROLE_CNT; i++) roles[i] = c.roles[i];
+    for (unsigned i = 0; i < CENSUS_CLASSES; i++) classes[i] = c.classes[i];
+    put(t, names[0], help, c.total);
+    put_each(t, names[1], help, &by_role, roles);
+    put_each(t, names[2], help, &by_class, classes);
+}
+
+static void put_links(const struct swarm *s, struct dsdn_text *t)
+{
+    static const char *const active[] = {"bootstrap_active_peers", "bootstrap_active_peers_by_role", "bootstrap_active_peers_by_class"};
+    const struct swarm_counters *c = swarm_counters(s);
+    put(t, "bootstrap_peer_connect_total", "peers dialled", c->dials);
+    put(t, "bootstrap_peer_connect_success", "dials that led to a TLS connection", c->dials_connected);
+    put(t, "bootstrap_handshake_total", "handshakes begun", c->handshakes);
+    put(t, "bootstrap_handshake_success", "handshakes that succeeded", c->handshakes_succeeded);
+    put_each(t, "bootstrap_handshake_failure", "handshakes that failed", &by_reason, c->handshake_failures);
+    put_each(t, "bootstrap_handshake_role_discovered", "roles claimed in handshakes", &by_role, c->roles_seen);
+    put_each(t, "bootstrap_handshake_class_discovered", "classes claimed in handshakes", &by_class, c->classes_seen);
+    put_each(t, "bootstrap_peer_disconnect", "links that have ended", &by_reason, c->disconnects);
+    put_census(t, active, "connected peers", census_of_links(s));
+    put(t, "dsdn_peers_received_bytes_total", "bytes received on peer links, without TLS overhead", c->received);
+    put(t, "dsdn_peers_sent_bytes_total", "bytes sent on peer links, without TLS overhead", c->sent);
+    put(t, "dsdn_peers_bans_total", "peers banned", c->bans);
+}
+
+static void put_discovery(const struct discovery *d, struct dsdn_text *t)
+{
+    static const char *const known[] = {"bootstrap_peers_dat_size", "bootstrap_peers_dat_by_role", "bootstrap_peers_dat_by_class"};
+    const struct discovery_counters *c = discovery_counters(d);
+    put(t, "bootstrap_dns_resolve_total", "lookups of DNS seeds", c->dns_resolves);
+    put(t, "bootstrap_dns_resolve_success", "lookups that returned an address", c->dns_successes);
+    put(t, "bootstrap_dns_resolve_latency_ms", "duration of the last lookup", c->dns_latency_ms);
+    put_census(t, known, "entries in the address book", census_of_book(discovery_book(d)));
+    put(t, "bootstrap_pex_requests_total", "requests for peers, sent and served", c->pex_requests);
+    put(t, "bootstrap_pex_role_filter_used", "requests for peers that named roles", c->pex_role_filter_used);
+    put(t, "bootstrap_pex_via_bootstrap_node", "lists of peers received from bootstrap nodes", c->pex_via_bootstrap);
+    put_each(t, "bootstrap_fallback_triggered", "times that a source of addresses gave too few links", &by_source, c->fallbacks);
+    put(t, "bootstrap_time_to_first_required_peer_ms", "time until the first link with a required role; 0: none yet", c->first_required_ms);
+}
+
+void host_write_peer_metrics(const struct host *h, struct dsdn_text *t)
+{
+    const struct partition *partition = &h->connectivity.partition;
+    uint64_t sources = 0;
+    put(t, "dsdn_partition_alarm", "1 while there is a sign of a network partition", partition->signs != 0);
+    if (!h->p2p) return;
+    put_bits(t, "dsdn_partition_sign", "1 for each sign of a partition", &by_sign, partition->signs);
+    put_links(h->p2p->swarm, t);
+    put_discovery(h->p2p->discovery, t);
+    put_bits(t, "bootstrap_required_role_missing", "1 for each required role without a peer", &by_role, partition->missing);
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(h->p2p->swarm, peer));) sources += heights_claimed_by(peer) != 0;
+    put(t, "bootstrap_blockchain_sync_started", "1 once a Celestia height has been read", h->log.complete != 0);
+    put(t, "bootstrap_blockchain_peer_count", "connected peers that offer the log", sources);
+}
