@@ -7,15 +7,24 @@
 #include <nng/protocol/pubsub0/sub.h>
 #include <nng/protocol/reqrep0/rep.h>
 #include <nng/protocol/reqrep0/req.h>
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
 
-enum { PROBE_CHECKS = 2 /* that may find the probe still open */, SEND_MS = 1000, REDIAL_MS = 100 };
+enum {
+    PROBE_CHECKS = 2,  /* that may find the probe still open */
+    QUICK_STARTS = 10, /* failures to listen, after which ... */
+    SLOW_CHECKS = 60,  /* ... only one in so many checks tries again */
+    CLOSE_S = 1,
+    SEND_MS = 1000,
+    REDIAL_MS = 100,
+};
 
 struct channel {
     enum channel_kind kind;
@@ -24,7 +33,7 @@ struct channel {
     bool listening;
     atomic_int pipes;
     int probe; /* -1: none */
-    uint32_t probe_checks;
+    uint32_t probe_checks, silent_checks;
     char url[];
 };
 
@@ -129,12 +138,33 @@ static void close_probe(struct channel *c)
     c->probe = -1;
 }
 
+static void *close_socket(void *self)
+{
+    struct channel *c = self;
+    (void)nng_close(c->socket);
+    free(c);
+    return NULL;
+}
+
+/* nng_close never returns if it interrupts a connection in the middle of a message (nanomsg/nng#1813), so it gets a thread that
+ * can be left behind. */
 void channel_close(struct channel *c)
 {
+    char path[CHANNEL_URL_CAP] = "";
+    struct timespec deadline;
+    pthread_t thread;
     if (!c) return;
-    (void)nng_close(c->socket);
     close_probe(c);
-    free(c);
+    if (c->listening && is_ipc(c->url)) (void)snprintf(path, sizeof path, "%s", c->url + 6);
+    if (pthread_create(&thread, NULL, close_socket, c) != 0) {
+        (void)close_socket(c);
+        return;
+    }
+    (void)clock_gettime(CLOCK_REALTIME, &deadline);
+    deadline.tv_sec += CLOSE_S;
+    if (pthread_timedjoin_np(thread, NULL, &deadline) == 0) return;
+    (void)pthread_detach(thread);
+    if (*path) (void)unlink(path);
 }
 
 /* ---- a listener that stops accepting ----
@@ -201,7 +231,8 @@ void channel_check(struct channel *c)
     if (c->listening) (void)nng_listener_close(c->listener);
     c->listening = false;
     close_probe(c);
-    (void)start_listener(c); /* the next check tries again */
+    c->silent_checks++;
+    if ((c->silent_checks <= QUICK_STARTS || c->silent_checks % SLOW_CHECKS == 0) && !start_listener(c)) c->silent_checks = 0;
 }
 
 /* ---- messages ---- */

@@ -1,7 +1,7 @@
 /* channel.h: an nng socket with one listener or dialer: request and reply, or publish and subscribe.
  *
- * nng has threads of its own, but they call nothing of ours, so a channel is used from one thread and is polled.  Only
- * channel_dial, and channel_receive with a time, wait. */
+ * nng has threads of its own, but they call nothing of ours, so a channel is used from one thread and is polled.  A
+ * channel that listens never waits to send or receive. */
 #ifndef DSDN_NET_CHANNEL_H
 #define DSDN_NET_CHANNEL_H
 
@@ -27,7 +27,7 @@ void channel_url(const char *dir, int dir_fd, const char *name, char out[CHANNEL
 int channel_listen(enum channel_kind kind, const char *url, struct channel **channel, struct dsdn_error *error);
 /* channel_dial fails with AGAIN if nobody listens.  A connection that ends later is made again. */
 int channel_dial(enum channel_kind kind, const char *url, struct channel **channel, struct dsdn_error *error);
-/* NULL is fine. */
+/* channel_close waits for a second at most.  NULL is fine. */
 void channel_close(struct channel *c);
 
 /* channel_check is due once a second.  It replaces a listener that has stopped accepting, or whose file was removed; its
