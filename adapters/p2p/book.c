@@ -73,21 +73,26 @@ static bool is_hopeless(const struct book_entry *e, uint32_t now_s)
            book_age(book_alive(e), now_s) > KEPT_S;
 }
 
-static uint32_t share_of(const struct book_entry *first, uint64_t source_group)
+static uint64_t owner_of(const struct book_entry *e)
+{
+    return e->tried ? ip_group(&e->address) : e->source_group;
+}
+
+static uint32_t share_of(const struct book_entry *first, uint64_t owner)
 {
     uint32_t cnt = 0;
-    for (const struct book_entry *e = first; e; e = e->next) cnt += e->source_group == source_group;
+    for (const struct book_entry *e = first; e; e = e->next) cnt += owner_of(e) == owner;
     return cnt;
 }
 
-/* Sources that share a bucket get equal parts of it, whoever came first. */
+/* Groups that share a bucket get equal parts of it, whoever came first. */
 static struct book_entry *beyond_its_share(struct book_entry *first, uint64_t newcomer)
 {
     struct book_entry *victim = NULL;
     uint32_t largest = share_of(first, newcomer) + 1;
     if (largest >= BOOK_BUCKET_LEN / 2) return NULL;
     for (struct book_entry *e = first; e; e = e->next) {
-        uint32_t share = share_of(first, e->source_group);
+        uint32_t share = share_of(first, owner_of(e));
         if (share > largest || (victim && share == largest && e->connected_s < victim->connected_s)) victim = e, largest = share;
     }
     return victim;
@@ -117,7 +122,7 @@ static bool make_room(struct book *b, const struct book_entry *wanted, uint32_t 
     if (cnt < BOOK_BUCKET_LEN && of_host < PER_HOST) return true;
     struct book_entry *victim = hopeless_of_host;
     if (!victim && of_host < PER_HOST) {
-        victim = hopeless || wanted->tried ? hopeless : beyond_its_share(first, wanted->source_group);
+        victim = hopeless ? hopeless : beyond_its_share(first, owner_of(wanted));
         if (!victim && wanted->tried) challenge(b, oldest, wanted, now_s);
     }
     if (victim) book_remove(b, victim);

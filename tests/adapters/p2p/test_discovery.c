@@ -1,0 +1,400 @@
+/* How peers find each other: the sources and their order, roles, the outbound places, and rotation. */
+#include "tests/support/discovery_net.h"
+
+enum { MINUTE = 60000 };
+
+static struct member *in_group(uint32_t group, enum peer_role role)
+{
+    char address[32];
+    (void)snprintf(address, sizeof address, "11.%u.0.%u", group, world.cnt + 1);
+    return member_new(address, role);
+}
+
+static void assert_all_linked(struct member **nodes, uint32_t cnt, uint32_t least)
+{
+    for (uint32_t i = 0; i < cnt; i++) {
+        uint32_t links = 0;
+        for (uint32_t j = 0; j < cnt; j++) links += linked(nodes[i], nodes[j]) != NULL;
+        assert_in_range(links, least, cnt - 1);
+    }
+}
+
+static void ten_nodes_meet_through_a_bootstrap_node(void **state)
+{
+    struct member *bootstrap = member_add("12.0.0.1", ROLE_BOOTSTRAP, NULL), *nodes[10];
+    (void)state;
+    for (uint32_t i = 0; i < 10; i++) {
+        nodes[i] = member_start(in_group(i, ROLE_STORAGE), "12.0.0.1");
+        run(400);
+    }
+    run(1000);
+    assert_all_linked(nodes, 10, 8);
+    assert_int_equal(bootstrap->book.cnt, 10);
+    assert_int_equal(entry_of(bootstrap, nodes[3])->source, SOURCE_INBOUND);
+    assert_int_equal(entry_of(nodes[9], nodes[3])->source, SOURCE_EXCHANGE);
+    assert_int_equal(entry_of(nodes[9], bootstrap)->role, ROLE_BOOTSTRAP);
+    assert_int_equal(discovery_counters(nodes[9]->discovery)->pex_via_bootstrap, 1);
+    assert_int_equal(swarm_counters(nodes[9]->host->swarm)->disconnects[BYE_PEX_COMPLETED], 1);
+    assert_null(linked(nodes[9], bootstrap));
+}
+
+static void nodes_that_start_at_once_meet(void **state)
+{
+    for (enum peer_role hub = ROLE_COORDINATOR; hub <= ROLE_BOOTSTRAP; hub++) {
+        struct member *nodes[10];
+        (void)member_add("127.0.0.1:1", hub, NULL);
+        for (uint32_t i = 0; i < 10; i++) {
+            char address[32];
+            (void)snprintf(address, sizeof address, "127.0.0.1:%u", i + 2);
+            nodes[i] = member_add(address, ROLE_STORAGE, "127.0.0.1:1");
+        }
+        run(5000);
+        assert_all_linked(nodes, 10, 4);
+        world_close(state);
+        world_open(state);
+    }
+}
+
+static void a_bootstrap_node_gives_a_newcomer_15_seconds(void **state)
+{
+    struct member *bootstrap = member_add("12.0.0.1", ROLE_BOOTSTRAP, NULL), *node = member_add("11.1.0.1", ROLE_STORAGE, "12.0.0.1");
+    (void)state;
+    node->lacks_log = true;
+    run(15000);
+    assert_int_equal(linked(node, bootstrap)->id, 1); /* the probe did not replace it */
+    assert_int_not_equal(entry_of(bootstrap, node)->connected_s, 0);
+    run(1500);
+    assert_int_equal(swarm_counters(bootstrap->host->swarm)->disconnects[BYE_PEX_COMPLETED], 1);
+}
+
+/* Each source is empty (0), dead (1) or alive (2). */
+static void check_fallback(uint32_t book, uint32_t static_peer, uint32_t seed)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *peers[3];
+    const uint32_t states[3] = {book, static_peer, seed};
+    for (uint32_t i = 0; i < 3; i++) {
+        peers[i] = member_start(in_group(i + 1, ROLE_STORAGE), NULL);
+        if (states[i] != 2) member_stop(peers[i]);
+    }
+    world.names[0] = (struct dns_name){"seed.example", {"11.3.0.4"}, 0};
+    node->options.outbound_max = 2;
+    if (book) tell(node, peers[0]);
+    member_start(node, static_peer ? "11.2.0.3" : NULL);
+    if (seed) assert_int_equal(discovery_add_seed(node->discovery, "seed.example", NULL), 0);
+    run(900);
+    const uint64_t *fallbacks = discovery_counters(node->discovery)->fallbacks;
+    bool needs_dns = book != 2 && static_peer != 2;
+    assert_int_equal(linked(node, peers[0]) != NULL, book == 2);
+    assert_int_equal(linked(node, peers[1]) != NULL, static_peer == 2);
+    assert_int_equal(linked(node, peers[2]) != NULL, needs_dns && seed == 2);
+    assert_int_equal(world.names[0].asked, needs_dns && seed);
+    if (book != 1 || static_peer != 2) assert_int_equal(fallbacks[FROM_PEERS_DAT], book != 2);
+    assert_int_equal(fallbacks[FROM_STATIC_IP], needs_dns);
+    assert_int_equal(fallbacks[FROM_DNS_SEED], needs_dns && seed == 1);
+    assert_int_equal(node->isolated[0] != 0, needs_dns && seed != 2 && book + static_peer + seed);
+}
+
+static void sources_are_tried_in_order(void **state)
+{
+    for (uint32_t i = 0; i < 27; i++) {
+        check_fallback(i % 3, i / 3 % 3, i / 9);
+        world_close(state);
+        world_open(state);
+    }
+}
+
+static void a_lone_peer_says_why_and_keeps_trying(void **state)
+{
+    struct member *node = member_add("11.0.0.1", ROLE_STORAGE, "hub.example"), *hub = member_new("11.1.0.1", ROLE_NONE);
+    (void)state;
+    world.has_state = true;
+    world.names[0] = (struct dns_name){"hub.example", {"11.1.0.1"}, 0};
+    world.names[1] = (struct dns_name){"seed.example", {NULL}, 0};
+    assert_int_equal(discovery_add_seed(node->discovery, "seed.example", NULL), 0);
+    member_stop(hub);
+    run_coarsely(60 * MINUTE);
+    assert_string_equal(node->isolated, "no peer can be reached: the address book has 0 entries; static peer hub.example: Connection refused; "
+                                        "DNS seed seed.example: the name does not exist");
+    assert_in_range(world.names[1].asked, 110, 130);
+    world.names[0].addresses[0] = NULL; /* the last addresses still serve */
+    member_start(hub, NULL);
+    run_coarsely(33000);
+    assert_non_null(linked(node, hub));
+    assert_string_equal(node->isolated, "");
+
+    member_start(hub, NULL);
+    run_coarsely(33000);
+    assert_non_null(linked(node, hub));
+}
+
+static void seeds_are_shuffled_and_give_two_links_each(void **state)
+{
+    static const char *const addresses[] = {"11.1.0.1", "11.2.0.1", "11.3.0.1", "[2001:db8::1]", "[2001:db9::1]", "11.6.0.1"};
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *peers[6];
+    uint32_t chosen = 0;
+    (void)state;
+    world.names[0].name = "seed.example";
+    for (uint32_t i = 0; i < 6; i++) peers[i] = member_new(world.names[0].addresses[i] = addresses[i], ROLE_STORAGE);
+    world.names[0].addresses[6] = "224.0.0.1";
+    for (uint32_t round = 0; round < 16; round++) {
+        book_clear(&node->book);
+        member_start(node, NULL);
+        assert_int_equal(discovery_add_seed(node->discovery, "gone.example", NULL), 0);
+        assert_int_equal(discovery_add_seed(node->discovery, "seed.example", NULL), 0);
+        run(600);
+        assert_int_equal(swarm_counters(node->host->swarm)->dials, 2);
+        assert_int_equal(discovery_counters(node->discovery)->dns_resolves, 2);
+        assert_int_equal(discovery_counters(node->discovery)->dns_successes, 1);
+        for (uint32_t i = 0; i < 6; i++) chosen |= (uint32_t)(linked(node, peers[i]) != NULL) << i;
+    }
+    assert_int_equal(chosen, 63);
+    assert_int_equal(node->book.entries[0]->source, SOURCE_DNS_SEED);
+}
+
+static void a_static_peer_with_another_key_is_refused(void **state)
+{
+    char text[100];
+    (void)state;
+    (void)snprintf(text, sizeof text, "%064d@11.1.0.1", 1);
+    struct member *other = member_add("11.1.0.1", ROLE_STORAGE, NULL), *node = member_add("11.0.0.1", ROLE_STORAGE, text);
+    assert_int_equal(discovery_add_static(node->discovery, "11.0.0.1", NULL), 0); /* itself */
+    run(5000);
+    assert_null(linked(node, other));
+    assert_string_equal(discovery_source(node->discovery, 0)->failure, "another key answers at this address");
+    assert_int_equal(swarm_counters(node->host->swarm)->handshake_failures[BYE_DUPLICATE], 2); /* both ends, once */
+}
+
+static void a_required_role_that_arrives_later_is_found(void **state)
+{
+    (void)state;
+    world.has_state = true;
+    (void)member_add("12.0.0.1", ROLE_BOOTSTRAP, NULL);
+    struct member *first = member_add("11.1.0.1", ROLE_STORAGE, "12.0.0.1");
+    run(3000);
+    assert_int_equal(discovery_required(first->discovery), 0); /* nobody else holds a role */
+    struct member *second = member_add("11.2.0.1", ROLE_STORAGE, "12.0.0.1"), *coordinator = member_new("11.3.0.1", ROLE_COORDINATOR);
+    run_coarsely(5 * MINUTE);
+    assert_int_equal(discovery_missing(first->discovery), 1 << ROLE_COORDINATOR);
+    discovery_satisfy(first->discovery, ROLE_COORDINATOR, 1000);
+    assert_int_equal(discovery_missing(first->discovery), 0);
+
+    /* It dials only `second`, which tells `first`. */
+    coordinator->options.outbound_max = 1;
+    member_start(coordinator, NULL);
+    tell(coordinator, second);
+    run(3000);
+    assert_true(linked(first, coordinator)->outbound);
+    assert_int_equal(discovery_missing(first->discovery), 0);
+    assert_in_range(discovery_counters(first->discovery)->first_required_ms, 3000, 7000);
+}
+
+static void a_required_role_is_found_through_the_bootstrap_node(void **state)
+{
+    (void)state;
+    world.has_state = true;
+    struct member *bootstrap = member_add("12.0.0.1", ROLE_BOOTSTRAP, NULL), *validator = member_new("11.3.0.1", ROLE_VALIDATOR);
+    struct member *node = member_add("11.1.0.1", ROLE_VALIDATOR, "12.0.0.1"), *storage = member_add("11.2.0.1", ROLE_STORAGE, "12.0.0.1");
+    run_coarsely(5 * MINUTE);
+    assert_non_null(linked(node, storage));
+    assert_int_equal(discovery_missing(node->discovery), 1 << ROLE_VALIDATOR);
+    member_start(validator, NULL);
+    tell(bootstrap, validator);
+    run_coarsely(40000);
+    assert_true(linked(node, validator)->outbound);
+}
+
+static void a_required_role_displaces_an_optional_one(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE);
+    (void)state;
+    world.has_state = true;
+    for (uint32_t i = 1; i <= 8; i++) tell(node, in_group(i, ROLE_VALIDATOR));
+    member_start(node, NULL);
+    run(1000);
+    assert_int_equal(outbound_cnt(node), 8);
+    struct member *coordinator = in_group(1, ROLE_COORDINATOR);
+    tell(node, coordinator);
+    run(4000);
+    assert_non_null(linked(node, coordinator));
+    assert_int_equal(outbound_cnt(node), 8);
+    assert_int_equal(swarm_counters(node->host->swarm)->disconnects[BYE_ROLE_NOT_NEEDED], 1);
+    assert_int_equal(node->book.cnt, 9);
+}
+
+static void strangers_get_half_the_places_until_there_are_others(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_NONE), *peers[16];
+    (void)state;
+    world.has_state = true;
+    for (uint32_t i = 0; i < 16; i++) {
+        peers[i] = in_group(i + 1, ROLE_STORAGE);
+        peers[i]->registered = ROLE_NONE;
+        tell(node, peers[i]);
+    }
+    member_start(node, NULL);
+    run(5000);
+    assert_int_equal(outbound_cnt(node), 4);
+    for (uint32_t i = 0; i < 16; i++) peers[i]->registered = linked(node, peers[i]) ? ROLE_NONE : ROLE_STORAGE;
+    run(6000);
+    assert_int_equal(outbound_cnt(node), 8);
+    for (uint32_t i = 0; i < 16; i++) assert_true(peers[i]->registered || !linked(node, peers[i]));
+}
+
+static void one_group_gets_one_place_and_a_data_center_has_more(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE);
+    (void)state;
+    for (uint32_t i = 0; i < 20; i++) tell(node, in_group(1, ROLE_STORAGE));
+    member_start(node, NULL);
+    run(10000);
+    assert_int_equal(outbound_cnt(node), 1);
+    for (uint32_t i = 2; i < 20; i++) tell(node, in_group(i, ROLE_STORAGE));
+    run(4000);
+    assert_int_equal(outbound_cnt(node), 8);
+    node->host->options.class_ = CLASS_DATACENTER;
+    member_start(node, NULL);
+    run(1000);
+    assert_int_equal(outbound_cnt(node), 16);
+    struct member *other = member_add("11.99.0.1", ROLE_STORAGE, "11.0.0.1");
+    run(500);
+    assert_int_equal(entry_of(other, node)->class_, CLASS_DATACENTER);
+}
+
+static void a_warm_start_dials_anchors_and_required_roles_at_once(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *coordinator = in_group(50, ROLE_COORDINATOR);
+    uint8_t anchors[BOOK_ANCHORS][32];
+    (void)state;
+    world.has_state = true;
+    for (uint32_t i = 1; i <= 40; i++) tell(node, in_group(i, ROLE_STORAGE));
+    member_start(node, NULL);
+    run(1000);
+    tell(node, coordinator);
+    memcpy(anchors, node->book.anchors, sizeof anchors);
+    for (uint32_t i = 0; i < 5; i++) {
+        member_start(node, NULL);
+        run(200); /* a tick, and the round trips of TCP, TLS and HELLO */
+        assert_int_equal(outbound_cnt(node), 8);
+        assert_non_null(linked(node, coordinator));
+        for (uint32_t j = 0; j < BOOK_ANCHORS; j++) assert_non_null(swarm_find(node->host->swarm, anchors[j]));
+    }
+}
+
+static void suspicious_entries_come_last(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *good = in_group(99, ROLE_STORAGE);
+    (void)state;
+    for (uint32_t i = 1; i <= 20; i++) tell(node, in_group(i, ROLE_STORAGE))->failures_in_row = BOOK_SUSPICIOUS;
+    tell(node, good)->failures_in_row = BOOK_SUSPICIOUS - 1;
+    node->options.outbound_max = 1;
+    member_start(node, NULL);
+    run(300);
+    assert_non_null(linked(node, good));
+    member_stop(good);
+    run(1000);
+    assert_int_equal(outbound_cnt(node), 1);
+}
+
+static void links_rotate(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE);
+    (void)state;
+    world.names[0] = (struct dns_name){"seed.example", {"11.200.0.1"}, 0};
+    struct member *seeded = member_new("11.200.0.1", ROLE_STORAGE);
+    for (uint32_t i = 1; i <= 12; i++) tell(node, in_group(i, ROLE_STORAGE));
+    member_start(node, NULL);
+    assert_int_equal(discovery_add_seed(node->discovery, "seed.example", NULL), 0);
+    const struct discovery_counters *counters = discovery_counters(node->discovery);
+    run(1000);
+    run_coarsely(15 * MINUTE);
+    assert_int_equal(counters->pex_requests, 8);
+    run_coarsely(MINUTE);
+    assert_int_equal(counters->pex_requests, 9);
+    run_coarsely(13 * MINUTE);
+    assert_int_equal(world.names[0].asked, 0);
+    run_coarsely(2 * MINUTE);
+    assert_int_equal(world.names[0].asked, 1);
+    assert_non_null(linked(node, seeded));
+    run_coarsely(28 * MINUTE);
+    assert_int_equal(swarm_counters(node->host->swarm)->dials, 9);
+    run_coarsely(2 * MINUTE);
+    assert_int_equal(swarm_counters(node->host->swarm)->dials, 11);
+    assert_int_equal(outbound_cnt(node), 8);
+}
+
+static void the_log_names_a_node_when_nothing_else_does(void **state)
+{
+    struct member *node = member_add("11.0.0.1", ROLE_STORAGE, NULL), *near = member_add("10.0.0.1", ROLE_STORAGE, NULL);
+    (void)state;
+    world.hinted = near;
+    run(2000);
+    assert_int_equal(swarm_counters(node->host->swarm)->dials, 0);
+    world.hinted = member_add("11.1.0.1", ROLE_STORAGE, NULL);
+    run(3000);
+    assert_non_null(linked(node, world.hinted));
+    assert_int_equal(entry_of(node, world.hinted)->source, SOURCE_LOG);
+}
+
+static void retry_and_reset_act_at_once(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *known = in_group(1, ROLE_STORAGE), *hub = member_new("11.2.0.1", ROLE_STORAGE);
+    (void)state;
+    world.names[0] = (struct dns_name){"seed.example", {NULL}, 0};
+    tell(node, known);
+    member_start(node, "11.2.0.1");
+    assert_int_equal(discovery_add_seed(node->discovery, "seed.example", NULL), 0);
+    run(1000);
+    member_stop(known);
+    member_stop(hub);
+    run_coarsely(10 * MINUTE);
+    peer_host_start(known->host);
+    peer_host_start(hub->host);
+    uint32_t asked = world.names[0].asked;
+    discovery_retry(node->discovery);
+    discovery_retry(node->discovery);
+    run(200);
+    assert_true(linked(node, known) && linked(node, hub));
+    assert_int_equal(world.names[0].asked, asked + 1);
+    discovery_reset(node->discovery);
+    assert_int_equal(node->book.cnt, 0);
+    assert_int_equal(world.names[0].asked, asked + 2);
+}
+
+static void a_node_that_moves_is_found_again(void **state)
+{
+    struct member *hub = member_add("12.0.0.1", ROLE_STORAGE, NULL), *node = member_add("11.1.0.1", ROLE_STORAGE, "12.0.0.1");
+    (void)state;
+    run(1000);
+    uint64_t counter = discovery_record(node->discovery)->counter;
+    node->host->address = address_of("11.2.0.1");
+    world.net->epoch_ms -= 3600000; /* the clock was set back */
+    member_start(node, NULL);
+    run(1000);
+    assert_int_equal(discovery_record(node->discovery)->counter, counter + 1);
+    assert_true(ip_equal(&entry_of(hub, node)->address, &node->host->address));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        WORLD_TEST(ten_nodes_meet_through_a_bootstrap_node),
+        WORLD_TEST(nodes_that_start_at_once_meet),
+        WORLD_TEST(a_bootstrap_node_gives_a_newcomer_15_seconds),
+        WORLD_TEST(sources_are_tried_in_order),
+        WORLD_TEST(a_lone_peer_says_why_and_keeps_trying),
+        WORLD_TEST(seeds_are_shuffled_and_give_two_links_each),
+        WORLD_TEST(a_static_peer_with_another_key_is_refused),
+        WORLD_TEST(a_required_role_that_arrives_later_is_found),
+        WORLD_TEST(a_required_role_is_found_through_the_bootstrap_node),
+        WORLD_TEST(a_required_role_displaces_an_optional_one),
+        WORLD_TEST(strangers_get_half_the_places_until_there_are_others),
+        WORLD_TEST(one_group_gets_one_place_and_a_data_center_has_more),
+        WORLD_TEST(a_warm_start_dials_anchors_and_required_roles_at_once),
+        WORLD_TEST(suspicious_entries_come_last),
+        WORLD_TEST(links_rotate),
+        WORLD_TEST(the_log_names_a_node_when_nothing_else_does),
+        WORLD_TEST(retry_and_reset_act_at_once),
+        WORLD_TEST(a_node_that_moves_is_found_again),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
