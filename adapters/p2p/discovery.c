@@ -129,6 +129,7 @@ static void on_down(void *self, struct swarm_peer *peer)
 static void on_ended(void *self, const struct swarm_end *end)
 {
     if (end->outbound && !end->was_up) dials_ended(self, end);
+    if (end->outbound && end->by_peer && end->reason == BYE_TOO_MANY_PEERS) sources_full(self, end);
 }
 
 static void on_message(void *self, struct swarm_peer *peer, const struct swarm_message *m)

@@ -203,6 +203,8 @@ bool source_is_busy(const struct source *s);
 void source_up(struct discovery *d, struct source *s, const struct swarm_peer *peer);
 void source_failed(struct discovery *d, struct source *s, const struct swarm_end *end);
 void sources_down(struct discovery *d, const struct swarm_peer *peer);
+/* sources_full: a peer has no place for us. */
+void sources_full(struct discovery *d, const struct swarm_end *end);
 /* The nth seed, counting round and round; NULL: there is none. */
 struct source *sources_seed(const struct discovery *d, uint32_t nth, uint32_t *seed_cnt);
 

@@ -162,6 +162,7 @@ void discovery_retry(struct discovery *d)
     if (d->retried_ms && swarm_now(d->swarm) - d->retried_ms < RETRY_MS) return;
     d->retried_ms = swarm_now(d->swarm);
     d->search_backoff_ms = 1000;
+    enter(d, STAGE_IDLE);
     forget_backoff(d);
     if (d->options.hint) take_hints(d);
     exchange_ask_any(d, true);

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { ADDRESSES_MAX = 32, FIRST_RETRY_MS = 250, RENEW_MS = 30 * MINUTE_MS };
+enum { ADDRESSES_MAX = 32, FIRST_RETRY_MS = 250, RENEW_MS = 30 * MINUTE_MS, FULL_MS = 30 * MINUTE_MS };
 
 /* ---- names ---- */
 
@@ -266,7 +266,7 @@ void source_failed(struct discovery *d, struct source *s, const struct swarm_end
 {
     set_failure(s, end->text[0] ? end->text : bye_reason_name(end->reason));
     if (s->shown.is_seed) return;
-    if (end->reason == BYE_DUPLICATE) memcpy(s->key, end->key, 32);
+    if (end->reason == BYE_DUPLICATE || end->reason == BYE_TOO_MANY_PEERS) memcpy(s->key, end->key, 32);
     if (s->next < s->address_cnt) return;
     back_off(d, s);
     if (dsdn_equal32(s->key, d->own.key) && s->name.numeric) s->due_ms = UINT64_MAX;
@@ -279,5 +279,15 @@ void sources_down(struct discovery *d, const struct swarm_peer *peer)
         if (!dsdn_equal32(s->key, peer->key)) continue;
         if (swarm_now(d->swarm) - peer->since_ms >= RETRY_MAX_MS) s->backoff_ms = 0;
         back_off(d, s);
+    }
+}
+
+/* A whole network may have joined through one peer, and would push each other out of its places for ever.  A search, which runs
+ * while links are lacking, does not wait for this. */
+void sources_full(struct discovery *d, const struct swarm_end *end)
+{
+    for (uint32_t i = 0; i < d->source_cnt; i++) {
+        struct source *s = d->sources[i];
+        if (dsdn_equal32(s->key, end->key) && s->due_ms != UINT64_MAX) s->due_ms = swarm_now(d->swarm) + FULL_MS;
     }
 }

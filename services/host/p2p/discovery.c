@@ -1,6 +1,7 @@
 #include "services/host/p2p/discovery.h"
 
 #include "net/link/dns.h"
+#include "roles/committee/queries.h"
 #include "roles/tables.h"
 #include "services/host/p2p/peers_file.h"
 
@@ -35,55 +36,66 @@ static bool has_log(void *self)
     return p2p_state(self) != NULL;
 }
 
-static bool holds(const struct p2p *p, const uint8_t key[32], enum peer_role role)
+static bool is_other(const struct p2p *p, const uint8_t key[32])
 {
-    struct standing standing;
-    if (dsdn_zero32(key) || dsdn_equal32(key, p->options.key->public_key)) return false;
-    p2p_standing(p2p_state(p), key, &standing);
-    return standing.roles >> role & 1;
+    return !dsdn_zero32(key) && !dsdn_equal32(key, p->options.key->public_key);
 }
 
-/* Whether the key at that offset of any row holds the role.  The newest rows are the likeliest. */
-static uint32_t held_in(const struct p2p *p, uint32_t table, size_t offset, enum peer_role role)
+static bool is_active_node(const struct dsdn_state *s, uint32_t row)
 {
-    const struct dsdn_table *t = &p2p_state(p)->tables[table];
-    for (uint32_t row = t->row_end; row-- > 0;)
-        if (dsdn_table_live(t, row) && holds(p, dsdn_row_at(t, row, t->row_size) + offset, role)) return 1u << role;
-    return 0;
+    return dsdn_table_live(&s->tables[dsdn_TABLE_node], row) && dsdn_node_at(s, row)->status == DSDN_NODE_ACTIVE &&
+           dsdn_node_at(s, row)->role == ROLE_STORAGE;
 }
 
-static bool is_active(const struct dsdn_state *s, uint32_t row)
+static bool has_other_node(const struct p2p *p, const struct dsdn_state *s)
 {
-    return dsdn_table_live(&s->tables[dsdn_TABLE_node], row) && dsdn_node_at(s, row)->status == DSDN_NODE_ACTIVE;
+    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_node].row_end; row++)
+        if (is_active_node(s, row) && is_other(p, dsdn_node_at(s, row)->id)) return true;
+    return false;
+}
+
+static bool has_other_validator(const struct p2p *p, const struct dsdn_state *s)
+{
+    const struct dsdn_table *validators = &s->tables[dsdn_sys_TABLE_validator];
+    struct dsdn_walk walk;
+    uint8_t set[4];
+    dsdn_store32_be(set, dsdn_head(s)->quorum_set);
+    dsdn_walk_begin(&walk, &s->tables[dsdn_sys_TABLE_quorum_member], 0, set, sizeof set);
+    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW;)
+        if (is_other(p, dsdn_sys_quorum_member_at(s, row)->member)) return true;
+    for (uint32_t row = 0; row < validators->row_end; row++) {
+        const struct dsdn_sys_row_validator *v = dsdn_sys_validator_at(s, row);
+        if (dsdn_table_live(validators, row) && v->status == DSDN_VALIDATOR_ACTIVE && is_other(p, v->id)) return true;
+    }
+    return false;
+}
+
+/* A committee's authority is the group's key, which no process has. */
+static bool has_other_coordinator(const struct p2p *p, const struct dsdn_state *s)
+{
+    struct dsdn_walk walk;
+    uint8_t epoch[8];
+    bool has_committee = false;
+    dsdn_store64_be(epoch, dsdn_head(s)->authority_epoch);
+    dsdn_walk_begin(&walk, &s->tables[dsdn_sys_TABLE_committee_member], 0, epoch, sizeof epoch);
+    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW; has_committee = true)
+        if (is_other(p, dsdn_sys_committee_member_at(s, row)->coordinator_id)) return true;
+    return !has_committee && is_other(p, dsdn_head(s)->authority);
 }
 
 static uint32_t holders(void *self)
 {
-    const struct p2p *p = self;
-    const struct dsdn_state *s = p2p_state(p);
-    uint32_t roles = 0;
+    const struct dsdn_state *s = p2p_state(self);
     if (!s) return 0;
-    for (uint32_t row = 0; row < s->tables[dsdn_TABLE_node].row_end && !roles; row++)
-        if (is_active(s, row) && holds(p, dsdn_node_at(s, row)->id, ROLE_STORAGE)) roles = 1u << ROLE_STORAGE;
-    roles |= held_in(p, dsdn_sys_TABLE_validator, offsetof(struct dsdn_sys_row_validator, id), ROLE_VALIDATOR);
-    roles |= held_in(p, dsdn_sys_TABLE_quorum_member, offsetof(struct dsdn_sys_row_quorum_member, member), ROLE_VALIDATOR);
-    /* A committee's authority is the group's key, which no process has. */
-    const struct dsdn_sys_row_head *head = dsdn_head(s);
-    struct dsdn_walk walk;
-    uint8_t epoch[8];
-    uint32_t seats = 0;
-    dsdn_store64_be(epoch, head->authority_epoch);
-    dsdn_walk_begin(&walk, &s->tables[dsdn_sys_TABLE_committee_member], 0, epoch, sizeof epoch);
-    for (uint32_t row; (row = dsdn_walk_next(&walk)) != DSDN_NO_ROW; seats++)
-        if (!dsdn_equal32(dsdn_sys_committee_member_at(s, row)->coordinator_id, p->options.key->public_key)) roles |= 1u << ROLE_COORDINATOR;
-    return !seats && holds(p, head->authority, ROLE_COORDINATOR) ? roles | 1u << ROLE_COORDINATOR : roles;
+    return (uint32_t)has_other_node(self, s) << ROLE_STORAGE | (uint32_t)has_other_validator(self, s) << ROLE_VALIDATOR |
+           (uint32_t)has_other_coordinator(self, s) << ROLE_COORDINATOR;
 }
 
 static bool hint(void *self, uint64_t random, uint8_t key[32], struct ip_port *address)
 {
     const struct dsdn_state *s = p2p_state(self);
     uint32_t rows = s ? s->tables[dsdn_TABLE_node].row_end : 0;
-    if (!rows || !is_active(s, (uint32_t)(random % rows))) return false;
+    if (!rows || !is_active_node(s, (uint32_t)(random % rows))) return false;
     const struct dsdn_row_node *node = dsdn_node_at(s, (uint32_t)(random % rows));
     char text[sizeof node->address + 1] = "";
     memcpy(text, node->address, node->address_len);

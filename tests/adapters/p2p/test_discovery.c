@@ -164,6 +164,38 @@ static void a_static_peer_with_another_key_is_refused(void **state)
     assert_int_equal(swarm_counters(node->host->swarm)->handshake_failures[BYE_DUPLICATE], 2); /* both ends, once */
 }
 
+static void a_full_static_peer_is_left_alone_while_there_are_others(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *hub = member_new("12.0.0.1", ROLE_STORAGE);
+    (void)state;
+    for (uint32_t i = 1; i <= 4; i++) tell(node, in_group(i, ROLE_STORAGE));
+    node->options.outbound_max = 4;
+    member_start(node, "12.0.0.1");
+    run(1000);
+    swarm_disconnect(linked(hub, node), BYE_TOO_MANY_PEERS, "full");
+    run_coarsely(29 * MINUTE);
+    assert_null(linked(node, hub));
+    run_coarsely(2 * MINUTE);
+    assert_non_null(linked(node, hub));
+}
+
+static void a_challenged_entry_is_dialled(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *old = member_new("11.1.0.1", ROLE_BOOTSTRAP);
+    (void)state;
+    tell(node, in_group(2, ROLE_STORAGE));
+    node->options.outbound_max = 1;
+    member_start(node, NULL);
+    run(1000);
+    memcpy(node->book.challenged, tell(node, old)->key, 32);
+    run(2000);
+    assert_int_equal(entry_of(node, old)->successes, 1);
+    member_stop(old);
+    memcpy(node->book.challenged, entry_of(node, old)->key, 32);
+    run_coarsely(MINUTE + 5000);
+    assert_null(entry_of(node, old));
+}
+
 static void a_required_role_that_arrives_later_is_found(void **state)
 {
     (void)state;
@@ -192,13 +224,18 @@ static void a_required_role_is_found_through_the_bootstrap_node(void **state)
 {
     (void)state;
     world.has_state = true;
-    struct member *bootstrap = member_add("12.0.0.1", ROLE_BOOTSTRAP, NULL), *validator = member_new("11.3.0.1", ROLE_VALIDATOR);
+    (void)member_add("12.0.0.1", ROLE_BOOTSTRAP, NULL);
+    struct member *validator = member_new("11.3.0.1", ROLE_VALIDATOR);
     struct member *node = member_add("11.1.0.1", ROLE_VALIDATOR, "12.0.0.1"), *storage = member_add("11.2.0.1", ROLE_STORAGE, "12.0.0.1");
     run_coarsely(5 * MINUTE);
     assert_non_null(linked(node, storage));
     assert_int_equal(discovery_missing(node->discovery), 1 << ROLE_VALIDATOR);
-    member_start(validator, NULL);
-    tell(bootstrap, validator);
+    node->host->side = storage->host->side = 1; /* the validator reaches only the bootstrap node, and then stops dialling */
+    member_start(validator, "12.0.0.1");
+    run(1000);
+    discovery_close(validator->discovery);
+    validator->discovery = NULL;
+    node->host->side = storage->host->side = 0;
     run_coarsely(40000);
     assert_true(linked(node, validator)->outbound);
 }
@@ -384,6 +421,8 @@ int main(void)
         WORLD_TEST(a_lone_peer_says_why_and_keeps_trying),
         WORLD_TEST(seeds_are_shuffled_and_give_two_links_each),
         WORLD_TEST(a_static_peer_with_another_key_is_refused),
+        WORLD_TEST(a_full_static_peer_is_left_alone_while_there_are_others),
+        WORLD_TEST(a_challenged_entry_is_dialled),
         WORLD_TEST(a_required_role_that_arrives_later_is_found),
         WORLD_TEST(a_required_role_is_found_through_the_bootstrap_node),
         WORLD_TEST(a_required_role_displaces_an_optional_one),

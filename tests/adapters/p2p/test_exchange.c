@@ -94,10 +94,11 @@ static void only_confirmed_recent_and_near_peers_are_passed_on(void **state)
     assert_false(entry_of(node, banned)->tried);
     swarm_ban(linked(node, banned), "test");
     member_stop(banned);
+    run_coarsely(15 * 60000); /* until the next sample */
     near.address = address_of("192.168.0.1");
     known(node, near, 0);
-    const struct book_entry *good = known(node, made_up(1, 1, 1), DAY_S - 10);
-    known(node, made_up(2, 1, 2), DAY_S + 1);
+    const struct book_entry *good = known(node, made_up(1, 1, 1), DAY_S - 910);
+    known(node, made_up(2, 1, 2), DAY_S - 890);
     known(node, made_up(3, 1, 3), 0)->connected_s = 0;
     known(node, made_up(4, 1, 4), 0)->address.port++; /* it has not signed this one */
     assert_int_equal(ask(peer_net_link(actor_at("11.1.0.1")->host, node->host), 0, 100), 1);
@@ -110,7 +111,8 @@ static void a_link_may_ask_every_15_minutes(void **state)
     struct member *node = member_add("11.0.0.1", ROLE_STORAGE, NULL);
     struct swarm_peer *peer = peer_net_link(actor_at("11.1.0.1")->host, node->host);
     (void)state;
-    known(node, made_up(1, 1, 1), 0);
+    (void)member_add("11.2.0.1", ROLE_STORAGE, "11.0.0.1");
+    run(500);
     assert_int_equal(ask(peer, 0, 100), 1);
     run_coarsely(15 * 60000 - 1000);
     assert_int_equal(ask(peer, 0, 100), 0);
