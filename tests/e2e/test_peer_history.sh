@@ -29,7 +29,7 @@ stop() {
     unset "pids[$1]"
 }
 node() { # NAME PEER
-    start "$1" dsdn-node --join "127.0.0.1:${peers[$2]}" --data "$1" --da "$url" --poll 50 --peers "127.0.0.1:${peers[$1]}" \
+    start "$1" dsdn-node --join "127.0.0.1:${peers[$2]}" --data "$1" --peers "127.0.0.1:${peers[$1]}" \
         --listen 127.0.0.1:0 --http "127.0.0.1:${http[$1]}"
 }
 figure() { fetch "http://127.0.0.1:${http[$1]}/metrics" | awk -v name="dsdn_$2" '$1 == name { print $2 }'; }
@@ -53,6 +53,9 @@ until_says "serving the declared checkpoint" first.log
 node second first
 until_says "continuing from the checkpoint after batch" second.log
 goes_on second
+ends 0 dsdn init --join "127.0.0.1:${peers[first]}" --home user
+ends 0 timeout "$patience" dsdn list --all --home user
+says "continuing from the checkpoint after batch" err
 
 stop da
 until_says "batches go to the quorum" co.log
@@ -61,5 +64,9 @@ goes_on second
 stop second
 node second first
 goes_on second
+next=$(figure first log_next)
+ends 0 timeout "$patience" dsdn list --all --home user
+ends 0 dsdn-replay query user/follow/log --table head --format ndjson
+[ "$(jq -r '.. | .sequence? // empty' out | head -1)" -ge "$next" ] || fail "the client lacks batches below $next: $(cat out)"
 ! grep banned ./*.log || fail "an honest peer was banned"
 exit $failed
