@@ -101,10 +101,11 @@ bool dials_entry(struct discovery *d, struct book_entry *e, enum purpose purpose
     return true;
 }
 
-/* Probes have their own budget, so that inbound peers cannot use up the dialer's. */
+/* Probes have their own budget, so that inbound peers cannot use up the dialer's.  They go only to the host that has just called, and
+ * may repeat within a minute: it may have restarted. */
 void dials_probe(struct discovery *d, const uint8_t key[32], const struct ip_port *address)
 {
-    if (!is_recent(d, address) && rate_take(&d->probe_budget, probe_rate, 1, swarm_now(d->swarm)) && remember(d, address))
+    if (!is_dialled(d, address, NULL) && rate_take(&d->probe_budget, probe_rate, 1, swarm_now(d->swarm)))
         (void)dials_start(d, address, key, PURPOSE_PROBE);
 }
 

@@ -19,7 +19,7 @@ enum {
     RETRY_MAX_MS = 30000,
     EXCHANGE_MS = 15 * MINUTE_MS,
     OFFER_HEAD_LEN = PEER_ADDRESS_LEN + 6,
-    RECENT_DIALS = 320,
+    RECENT_DIALS = 160,
     OWN_KINDS = 4, /* public IPv4, public IPv6, private, loopback */
 };
 

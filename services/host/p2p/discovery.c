@@ -157,24 +157,18 @@ static void resolve(void *self, const char *name, uint32_t number)
 
 /* ---- the file ---- */
 
-int p2p_save_book(struct p2p *p, struct dsdn_error *error)
-{
-    struct discovery_part *part = p->discovery_part;
-    if (!part->path[0] || part->saved_changes == part->book.changes) return DSDN_OK;
-    int rc = peers_file_save(part->path, &part->book, error);
-    if (!rc) part->saved_changes = part->book.changes;
-    return rc;
-}
-
 static void save(struct p2p *p)
 {
+    struct discovery_part *part = p->discovery_part;
     struct dsdn_error error = DSDN_ERROR_INIT;
-    int rc = p2p_save_book(p, &error);
+    if (!part->path[0] || part->saved_changes == part->book.changes) return;
+    int rc = peers_file_save(part->path, &part->book, &error);
+    if (!rc) part->saved_changes = part->book.changes;
     if (rc && rc != DSDN_E_LOCKED) /* several commands may share a directory */
-        dsdn_trouble_on(p->lines, &p->discovery_part->unsaved, "peers", error.message,
+        dsdn_trouble_on(p->lines, &part->unsaved, "peers", error.message,
                         "make the address book writable, or the next start will not know these peers");
     else
-        dsdn_trouble_off(p->lines, &p->discovery_part->unsaved, "peers");
+        dsdn_trouble_off(p->lines, &part->unsaved, "peers");
 }
 
 /* Most is learned soon after the start, so the pauses begin short. */

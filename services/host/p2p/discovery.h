@@ -7,7 +7,4 @@
 
 extern const struct p2p_part discovery_part;
 
-/* p2p_save_book writes peers.dat now, if it has changed. */
-int p2p_save_book(struct p2p *p, struct dsdn_error *error);
-
 #endif

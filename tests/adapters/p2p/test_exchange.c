@@ -247,6 +247,42 @@ static void an_inbound_peer_is_probed_only_at_its_own_address(void **state)
     assert_int_equal(ask(peer_net_link(actor_at("11.2.0.1")->host, node->host), 0, 100), 0);
 }
 
+static void own_records_and_probes_are_limited(void **state)
+{
+    struct member *node = member_add("11.0.0.1", ROLE_STORAGE, NULL), *actor = NULL;
+    struct peer_record r = {.role = ROLE_STORAGE, .address_cnt = 1};
+    uint8_t bytes[PEER_RECORD_MAX];
+    (void)state;
+    for (uint32_t i = 0; i < 33; i++) {
+        (void)snprintf((char *)bytes, sizeof bytes, "12.%u.0.1", i);
+        assert_true(swarm_dial(actor_at((char *)bytes)->host->swarm, &node->host->address, NULL));
+    }
+    run(200);
+    for (uint32_t i = 1; i <= 33; i++) {
+        actor = world.members[i];
+        r.addresses[0] = actor->host->address;
+        for (r.counter = 1; r.counter <= (i == 33 ? 5 : 1); r.counter++)
+            assert_true(swarm_send(linked(actor, node), KIND_RECORD, (struct dsdn_view){bytes, peer_record_sign(&r, &actor->host->key, bytes)}));
+    }
+    run(200);
+    assert_int_equal(swarm_counters(node->host->swarm)->dials, 32);
+    assert_true(book_record(entry_of(node, actor), &r));
+    assert_int_equal(r.counter, 4);
+}
+
+static void a_peer_that_restarts_during_its_probe_is_probed_again(void **state)
+{
+    struct member *hub = member_add("12.0.0.1", ROLE_BOOTSTRAP, NULL), *node = member_add("11.1.0.1", ROLE_STORAGE, "12.0.0.1");
+    (void)state;
+    while (!swarm_counters(hub->host->swarm)->dials) run(10);
+    member_stop(node);
+    run(500);
+    assert_int_equal(entry_of(hub, node)->connected_s, 0);
+    member_start(node, "12.0.0.1");
+    run(500);
+    assert_int_not_equal(entry_of(hub, node)->connected_s, 0);
+}
+
 /* An inbound peer that says where it sees the node. */
 static void report(struct member *node, const char *from, const char *seen)
 {
@@ -303,6 +339,8 @@ int main(void)
         WORLD_TEST(an_address_is_dialled_once_a_minute),
         WORLD_TEST(the_higher_counter_wins_and_a_forger_is_banned),
         WORLD_TEST(an_inbound_peer_is_probed_only_at_its_own_address),
+        WORLD_TEST(own_records_and_probes_are_limited),
+        WORLD_TEST(a_peer_that_restarts_during_its_probe_is_probed_again),
         WORLD_TEST(the_own_address_is_what_most_groups_see),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
