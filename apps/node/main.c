@@ -196,6 +196,7 @@ static const struct cli_scope scopes[] = {{RUN, "--compute-memory", "--compute -
                                           {RUN, "--compute-cgroup", "--compute-linux", NULL},
                                           {RUN, "--post-budget", "--coordinator", NULL},
                                           {RUN, "--network", "--mode", NULL},
+                                          {RUN, "--da --coordinator --fallback --quota --compute --watch --zone --capacity --label", NULL, "--network"},
                                           {INIT, "--coordinator", "--post", NULL},
                                           {.options = NULL}};
 

@@ -2,6 +2,7 @@
 #include "services/node/private.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 struct bootstrap {
     struct host host;
@@ -33,10 +34,15 @@ int bootstrap_run(const struct node_options *o, struct dsdn_error *error)
 {
     static const struct service service = {.name = "bootstrap", .ready_help = "1 when the bootstrap node accepts peers", .open = on_open};
     struct host_options options = o->host;
+    char store[4096];
+    if (options.peering.history_days || options.peering.strangers_kib || o->datacenter)
+        return dsdn_fail(error, DSDN_E_USAGE, "--history, --strangers and --datacenter do not apply to a bootstrap node");
     if (o->listen && options.peering.listen)
         return dsdn_fail(error, DSDN_E_USAGE, "a bootstrap node has only one port: pass --listen or --peers, not both");
     if (!options.peering.network && !options.peering.join && !options.genesis && !peering_has_settings(options.data))
         return dsdn_fail(error, DSDN_E_USAGE, "a bootstrap node needs --network, --join or --genesis");
+    if (!node_path(o, "chunks", store, NULL) && access(store, F_OK) == 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "%.200s belongs to a storage node; give the bootstrap node another --data", options.data);
     if (o->listen) options.peering.listen = o->listen;
     struct bootstrap *b = calloc(1, sizeof *b);
     if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bootstrap node");

@@ -116,9 +116,10 @@ bool enrol_registration(const struct node_service *p, struct dsdn_registration *
 
 /* ---- registering on a development network ---- */
 
+/* A registration that `dsdn-node init` wrote is on its way, and may name another operator. */
 static bool is_own_operator(const struct node_service *p)
 {
-    return p->host.follower.genesis.event.chain_profile == DSDN_PROFILE_DEVNET;
+    return p->host.follower.genesis.event.chain_profile == DSDN_PROFILE_DEVNET && !exists(p, "registration");
 }
 
 static int sign_registration(struct node_service *p, const struct dsdn_registration *r, uint64_t nonce, struct dsdn_error *error)

@@ -259,6 +259,7 @@ static int resolve_options(struct node_service *p, struct dsdn_error *error)
     static const char scheme[] = "celestia:";
     struct host_options *o = &p->resolved.host;
     o->peering.datacenter = p->resolved.datacenter;
+    o->peering.network = NULL; /* an option of bootstrap nodes */
     if (o->da) {
         const char *url = strncmp(o->da, scheme, sizeof scheme - 1) == 0 ? o->da + sizeof scheme - 1 : o->da;
         size_t len = strcspn(url, "?");

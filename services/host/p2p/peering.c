@@ -128,14 +128,32 @@ static int take_listen(struct peering *g, const char *listen, struct dsdn_error 
     return DSDN_OK;
 }
 
+/* The first key of dsdn.toml that would have no effect in this program; NULL: none. */
+static const char *foreign_key(const struct peering *g)
+{
+    const struct config *c = &g->config;
+    bool is_node = g->program == PEERING_NODE, listens = g->program != PEERING_CLIENT;
+    bool follows = listens && g->program != PEERING_BOOTSTRAP;
+    const struct {
+        const char *name;
+        bool is_set, is_used;
+    } keys[] = {{"node_class", c->node_class, is_node},     {"zone", c->zone, is_node},
+                {"label", c->label, is_node},               {"capacity_gib", c->capacity_gb, is_node},
+                {"port", c->port, listens},                 {"host", c->host, listens},
+                {"address", c->address, listens},           {"max_inbound_connections", c->inbound_max, listens},
+                {"history", c->history_days, follows},      {"strangers", c->strangers_kib, follows}};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        if (keys[i].is_set && !keys[i].is_used) return keys[i].name;
+    return NULL;
+}
+
 static int take_role(struct peering *g, struct dsdn_error *error)
 {
     struct config *c = &g->config;
-    const char *role = peer_role_name(programs[g->program].role);
+    const char *role = peer_role_name(programs[g->program].role), *key = foreign_key(g);
     if (c->role && strcmp(c->role, role) != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "%.200s/dsdn.toml has role = \"%s\", but this program's role is \"%s\"", g->dir, c->role, role);
-    if (c->node_class && g->program != PEERING_NODE)
-        return dsdn_fail(error, DSDN_E_USAGE, "%.200s/dsdn.toml has a node_class, which only the role \"%s\" has", g->dir, peer_role_name(ROLE_STORAGE));
+    if (key) return dsdn_fail(error, DSDN_E_USAGE, "%.200s/dsdn.toml sets %s, which does not apply to this program (role \"%s\")", g->dir, key, role);
     return config_set(&c->role, role) ? DSDN_OK : no_memory(error);
 }
 
@@ -195,7 +213,6 @@ struct p2p_options peering_p2p_options(const struct peering *g, const struct dsd
 {
     const struct config *c = &g->config;
     bool datacenter = c->node_class && strcmp(c->node_class, peer_class_name(CLASS_DATACENTER)) == 0;
-    uint32_t history_days = programs[g->program].history_days;
     struct p2p_options o = {.dir = g->dir,
                             .listen = *g->listen ? g->listen : NULL,
                             .address = c->address,
@@ -211,7 +228,7 @@ struct p2p_options peering_p2p_options(const struct peering *g, const struct dsd
                             .dns_ms = 1000 * c->dns_s,
                             .connect_ms = 1000 * c->connect_s,
                             .serve_mbit = c->serve_mbit,
-                            .history_days = c->history_days && history_days != P2P_HISTORY_NONE ? c->history_days : history_days,
+                            .history_days = c->history_days ? c->history_days : programs[g->program].history_days,
                             .strangers_kib = c->strangers_kib};
     memcpy(o.genesis, c->genesis, 32);
     return o;
