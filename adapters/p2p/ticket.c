@@ -1,5 +1,7 @@
 #include "adapters/p2p/ticket.h"
 
+#include "adapters/p2p/discovery.h"
+
 #include <sodium.h>
 
 enum {
@@ -26,21 +28,10 @@ static char lower(char c)
     return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
 }
 
-static bool is_port(const char *text)
-{
-    uint32_t port = 0;
-    for (; *text >= '0' && *text <= '9' && port <= UINT16_MAX; text++) port = port * 10 + (uint32_t)(*text - '0');
-    return !*text && port && port <= UINT16_MAX;
-}
-
 bool ticket_address_valid(const char *text)
 {
-    struct ip_port address;
-    if (strnlen(text, TICKET_ADDRESS_CAP) == TICKET_ADDRESS_CAP) return false;
-    if (ip_parse(text, P2P_PORT, &address)) return address.port && ip_scope(&address) != IP_INVALID;
-    size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_");
-    if (strspn(text, "0123456789.") == len || *text == '.' || *text == '-') return false;
-    return !text[len] || (text[len] == ':' && is_port(text + len + 1));
+    struct peer_name name;
+    return strnlen(text, TICKET_ADDRESS_CAP) < TICKET_ADDRESS_CAP && !strchr(text, '@') && !peer_name_parse(text, &name, NULL);
 }
 
 static bool has_prefix(const char *text)

@@ -1,5 +1,6 @@
 #include "services/node/private.h"
 
+#include "adapters/p2p/discovery.h"
 #include "log/key_file.h"
 #include "log/typed.h"
 #include "roles/dsdn.h"
@@ -60,46 +61,34 @@ int enrol_prepare(struct node_service *p, struct dsdn_error *error)
 
 /* ---- the address and the zone ---- */
 
-void enrol_zone(const struct ip_port *a, char out[32])
+static void name_zone(const struct ip_port *a, char *out, size_t cap)
 {
     if (ip_is_v4(a))
-        (void)snprintf(out, 32, "net-%u-%u", a->ip[12], a->ip[13]);
+        (void)snprintf(out, cap, "net-%u-%u", a->ip[12], a->ip[13]);
     else
-        (void)snprintf(out, 32, "net-%x-%x", a->ip[0] << 8 | a->ip[1], a->ip[2] << 8 | a->ip[3]);
+        (void)snprintf(out, cap, "net-%x-%x", (unsigned)(a->ip[0] << 8 | a->ip[1]), (unsigned)(a->ip[2] << 8 | a->ip[3]));
 }
 
-/* The IP address that most of the dialled peers see.  Anybody can connect to us, so the others have no say. */
-static bool observed_address(const struct swarm *s, struct ip_port *best)
-{
-    uint32_t best_votes = 0;
-    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(s, peer));) {
-        uint32_t votes = 0;
-        if (ip_scope(&peer->hello.seen) == IP_INVALID) continue;
-        for (const struct swarm_peer *other = NULL; peer->outbound && (other = swarm_next(s, other));)
-            votes += other->outbound && memcmp(other->hello.seen.ip, peer->hello.seen.ip, 16) == 0;
-        if (votes > best_votes) *best = peer->hello.seen, best_votes = votes;
-    }
-    return best_votes;
-}
-
-/* --address is that of the peer port.  Its port is the chunks' too, unless --listen has another. */
+/* The record has the addresses of the peer port, which is also that of the chunks unless --listen names another.  A host name is
+ * registered as it is, so that it can be pointed elsewhere. */
 static void find_address(struct node_service *p)
 {
     const struct config *c = &p->host.peering.config;
+    const struct peer_record *own = discovery_record(p->host.p2p->discovery);
     struct enrol *e = &p->enrol;
-    struct ip_port ip;
-    char text[IP_TEXT_CAP], zone[32] = "";
-    bool is_literal = c->address && ip_parse(c->address, 0, &ip);
-    bool has_ip = is_literal || observed_address(p->host.p2p->swarm, &ip);
-    bool keeps_port = c->address && p->port == host_peer_port(&p->host) && (is_literal ? ip.port != 0 : strchr(c->address, ':') != NULL);
-    if (has_ip) enrol_zone(&ip, zone);
-    if (c->zone || has_ip) (void)snprintf(e->zone, sizeof e->zone, "%s", c->zone ? c->zone : zone);
-    if (!keeps_port) ip.port = p->port;
-    if (c->address && !is_literal)
-        (void)(keeps_port ? snprintf(e->address, sizeof e->address, "%s", c->address)
-                          : snprintf(e->address, sizeof e->address, "%.*s:%u", (int)strcspn(c->address, ":"), c->address, p->port));
-    else if (has_ip)
+    struct peer_name name;
+    struct ip_port ip = own->addresses[0];
+    char text[IP_TEXT_CAP];
+    if (!own->address_cnt) return;
+    if (p->port != host_peer_port(&p->host)) ip.port = p->port;
+    if (c->address && !peer_name_parse(c->address, &name, NULL) && !name.numeric)
+        (void)snprintf(e->address, sizeof e->address, "%s:%u", name.host, ip.port);
+    else
         (void)snprintf(e->address, sizeof e->address, "%s", ip_format(&ip, text));
+    if (c->zone)
+        (void)snprintf(e->zone, sizeof e->zone, "%s", c->zone);
+    else
+        name_zone(&ip, e->zone, sizeof e->zone);
 }
 
 bool enrol_registration(const struct node_service *p, struct dsdn_registration *out)
@@ -111,7 +100,7 @@ bool enrol_registration(const struct node_service *p, struct dsdn_registration *
                                       .label = p->host.peering.config.label,
                                       .capacity_gb = e->capacity_gb,
                                       .datacenter = p->host.p2p->options.class_ == CLASS_DATACENTER};
-    return *e->address && *e->zone;
+    return *e->address;
 }
 
 /* ---- registering on a development network ---- */

@@ -28,7 +28,4 @@ void enrol_close(struct enrol *e);
 /* enrol_registration is what this node wants registered, pointing into *p.  False: its address is not known yet. */
 bool enrol_registration(const struct node_service *p, struct dsdn_registration *out);
 
-/* enrol_zone names the address group: net-203-0, or net-2001-db8. */
-void enrol_zone(const struct ip_port *address, char out[32]);
-
 #endif

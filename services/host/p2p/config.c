@@ -1,5 +1,6 @@
 #include "services/host/p2p/config.h"
 
+#include "adapters/p2p/discovery.h"
 #include "adapters/primary.h"
 #include "log/io.h"
 #include "log/suggest.h"
@@ -336,13 +337,6 @@ int config_save(const char *path, enum config_file file, const struct config *c,
 
 /* ---- peers.toml ---- */
 
-bool config_peer_valid(const char *text)
-{
-    uint8_t key[32];
-    const char *at = strchr(text, '@');
-    return (!at || (at - text == 64 && dsdn_hex_decode(text, 32, key))) && ticket_address_valid(at ? at + 1 : text);
-}
-
 static int add_entry(const char *path, bool is_seed, const char *entry, struct dsdn_error *error)
 {
     struct config c = {.role = NULL};
@@ -356,9 +350,10 @@ static int add_entry(const char *path, bool is_seed, const char *entry, struct d
 int config_add(const char *dir, bool is_seed, const char *entry, struct dsdn_error *error)
 {
     char path[CONFIG_PATH_CAP], lock[CONFIG_PATH_CAP];
-    if (is_seed ? !ticket_address_valid(entry) : !config_peer_valid(entry))
-        return dsdn_fail(error, DSDN_E_USAGE, "\"%.100s\" is not %s", entry, is_seed ? "a DNS seed: NAME[:PORT]" : "a peer: [KEY@]HOST[:PORT]");
-    int rc = config_path(dir, "peers.toml", path, error), fd = -1;
+    struct peer_name name;
+    int rc = peer_name_parse(entry, &name, error), fd = -1;
+    if (!rc && is_seed && strchr(entry, '@')) rc = dsdn_fail(error, DSDN_E_USAGE, "%.200s: a DNS seed has no key", entry);
+    if (!rc) rc = config_path(dir, "peers.toml", path, error);
     if (!rc) rc = config_path(dir, "peers.lock", lock, error);
     if (!rc) rc = dsdn_io_open(&dsdn_io_system, lock, O_RDWR | O_CREAT, 0600, &fd, error);
     if (rc) return rc;

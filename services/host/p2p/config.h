@@ -51,8 +51,6 @@ bool config_list_add(struct config_list *list, const char *item);
 /* config_path writes DIR/name.  USAGE: it is too long. */
 int config_path(const char *dir, const char *name, char out[CONFIG_PATH_CAP], struct dsdn_error *error);
 
-/* config_peer_valid accepts [KEY@]HOST[:PORT]. */
-bool config_peer_valid(const char *text);
 /* config_add adds a static peer, [KEY@]HOST[:PORT], or a DNS seed, NAME[:PORT], to DIR/peers.toml, for the next start.  Adding an
  * entry twice is fine, and so are concurrent calls.  USAGE: it is malformed. */
 int config_add(const char *dir, bool is_seed, const char *entry, struct dsdn_error *error);

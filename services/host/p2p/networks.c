@@ -1,5 +1,7 @@
 #include "services/host/p2p/networks.h"
 
+#include "adapters/p2p/discovery.h"
+
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,9 +88,10 @@ static int read_ticket(const char *text, struct config *network, struct dsdn_err
 
 int networks_read_join(const char *text, struct config *network, struct dsdn_error *error)
 {
+    struct peer_name peer;
     if (ticket_is_meant(text)) return read_ticket(text, network, error);
     if (is_name(text, strlen(text)) && strcmp(text, "localhost") != 0) return read_name(text, network, error);
-    if (!config_peer_valid(text))
+    if (peer_name_parse(text, &peer, NULL))
         return dsdn_fail(error, DSDN_E_USAGE, "--join expects a ticket, the name of a network, or a peer as HOST[:PORT], not \"%.100s\"", text);
     return config_list_add(&network->static_peers, text) ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
 }

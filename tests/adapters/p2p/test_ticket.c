@@ -59,7 +59,10 @@ static void carries_the_smallest_and_the_largest(void **unused)
     struct ticket t = example();
     (void)unused;
     memset(t.name, 'n', sizeof t.name - 1);
-    for (t.peer_cnt = 0; t.peer_cnt < TICKET_PEERS; t.peer_cnt++) memset(t.peers[t.peer_cnt].address, 'h', TICKET_ADDRESS_CAP - 1);
+    for (t.peer_cnt = 0; t.peer_cnt < TICKET_PEERS; t.peer_cnt++) {
+        memset(t.peers[t.peer_cnt].address, 'h', TICKET_ADDRESS_CAP - 3);
+        memcpy(t.peers[t.peer_cnt].address + TICKET_ADDRESS_CAP - 3, ":1", 3);
+    }
     expect_round_trip(&t);
     t.peer_cnt++;
     assert_int_equal(ticket_format(&t, text, NULL), DSDN_E_USAGE);
