@@ -168,8 +168,14 @@ const struct swarm_protocol discovery_protocol = {.kinds = kinds,
 static int name_own_address(struct discovery *d, const char *text, struct dsdn_error *error)
 {
     int rc = source_new(text, &d->own_name, error);
-    if (!rc) d->own_name->lookup = UINT32_MAX;
-    return rc;
+    if (rc) return rc;
+    struct peer_name *name = &d->own_name->name;
+    struct ip_port given;
+    uint16_t own_port = swarm_options(d->swarm)->port;
+    bool has_port = ip_parse(text, 0, &given) ? given.port != 0 : strchr(text, ':') != NULL;
+    if (!has_port && own_port) name->address.port = own_port;
+    d->own_name->lookup = UINT32_MAX;
+    return DSDN_OK;
 }
 
 int discovery_open(struct swarm *s, const struct discovery_options *options, struct discovery **discovery, struct dsdn_error *error)
