@@ -295,7 +295,7 @@ static int pin_genesis(struct peering *g, const struct dsdn_genesis *genesis, st
     struct config *c = &g->config;
     const struct dsdn_view id = {genesis->event.network_id.bytes, genesis->event.network_id.len};
     char name[NETWORK_NAME_CAP] = "";
-    for (size_t i = 0; i < id.len && i < sizeof name - 1; i++) name[i] = id.bytes[i] >= ' ' && id.bytes[i] <= '~' ? (char)id.bytes[i] : '?';
+    for (size_t i = 0; i < id.len && i < sizeof name - 1; i++) name[i] = (char)(id.bytes[i] >= ' ' && id.bytes[i] <= '~' ? id.bytes[i] : '?');
     if (!dsdn_zero32(c->genesis) && !dsdn_equal32(c->genesis, genesis->hash)) return refuse_network(g, g->genesis_file, genesis->hash, error);
     if (c->network_id && strcmp(c->network_id, name) != 0)
         return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "the network is called \"%s\" in its genesis, not \"%s\"", name, c->network_id);
