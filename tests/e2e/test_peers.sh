@@ -50,7 +50,7 @@ ready seed
 start b dsdn-node --join lab --peers 127.0.0.1:0 --zone b --capacity 3
 ready a
 ends 0 dsdn peers invite --data a
-ticket=$(grep -o 'dsdnticket[a-z2-7]*' out)
+ticket=$(grep -o 'dsdnticket[a-z2-7]*' out) || exit 1
 start c dsdn-node --join "$ticket" --peers 127.0.0.1:0 --zone c
 start gateway dsdn-ingress --join "$ticket" --peers 127.0.0.1:0 --listen 127.0.0.1:0
 ready b
