@@ -217,6 +217,11 @@ void heights_accept_expired(struct heights *h)
     h->accepts_expired = true;
 }
 
+void heights_recall_expired(struct heights *h, uint64_t expired_to)
+{
+    h->status.expired_to = expired_to;
+}
+
 void heights_status(const struct heights *h, struct heights_status *out)
 {
     const struct peer_reader *r = h->reader;
@@ -226,7 +231,7 @@ void heights_status(const struct heights *h, struct heights_status *out)
     if (!r) return;
     out->from_peers = true;
     out->current = r->current && r->next > r->top;
-    out->expired = r->expired;
+    out->expired = had_expired(r);
     if ((uint64_t)r->light.height <= out->newest.height) return;
     out->newest = (struct dsdn_origin){.height = (uint64_t)r->light.height, .time_ms = dsdn_celestia_time_ms(r->light.time)};
     memcpy(out->newest.hash, r->light.hash, 32);

@@ -42,6 +42,8 @@ int heights_open_node_da(struct heights *h, const struct dsdn_primary_options *o
 /* heights_accept_expired lets the layer that reads from peers go on from a header that is older than the trusting period.  Each
  * step is then judged at its own time, and the layer is current only once peers of three address groups have the same head. */
 void heights_accept_expired(struct heights *h);
+/* heights_recall_expired restores heights_status.expired_to from an earlier run. */
+void heights_recall_expired(struct heights *h, uint64_t expired_to);
 
 /* ---- status ---- */
 
@@ -50,6 +52,7 @@ struct heights_status {
     bool from_peers;           /* the open layer reads from peers, and ... */
     bool current;              /* ... has the newest block, as far as it can verify */
     bool expired;              /* ... went on from an expired header, so the assurance is only `authorised` */
+    uint64_t expired_to;       /* the last step that was verified from an expired one; 0: none */
     uint32_t span_cnt;
     struct height_span spans[HEIGHTS_SPANS_MAX]; /* that it serves, the newest first */
     uint64_t received, served;                   /* heights */

@@ -15,6 +15,7 @@ enum {
     TIMEOUT_MS = 60000,
     RETRY_MAX_MS = 5000,
     FAILURES_MAX = 64,
+    FAILURES_AHEAD = 1,      /* a peer with more is asked only for what is needed now, unless no other is better */
     LINK_REACH = 512,        /* a known hash that is further above is followed down by headers alone */
 };
 
@@ -89,19 +90,16 @@ static uint64_t rank(const struct swarm_peer *peer)
     return (uint64_t)p->failures << 34 | (uint64_t)!p->has_delivered << 33 | (uint64_t)!peer->outbound << 32 | peer->rtt_ms;
 }
 
-/* The best idle peer that claims a height between `low` and `high`, one of its newest span unless it has `high`.  A peer that has
- * failed is not asked while one that has not is merely busy. */
+/* The best idle peer that claims `high`, or whose newest height lies between `low` and `high`. */
 static struct swarm_peer *choose(const struct peer_reader *r, uint64_t low, uint64_t high)
 {
     struct swarm_peer *best = NULL;
-    bool better_is_busy = false;
     FOR_EACH_PEER (r, peer) {
         const struct heights_peer *p = heights_peer_of(peer);
         if (!claimed_span(p, high) && (claimed_last(p) < low || claimed_last(p) > high)) continue;
-        if (p->transfer.purpose && !p->failures && p->has_delivered) better_is_busy = true;
         if (is_idle(r, p) && (!best || rank(peer) < rank(best))) best = peer;
     }
-    return best && better_is_busy && heights_peer_of(best)->failures > 1 ? NULL : best;
+    return best;
 }
 
 /* ---- headers and steps ---- */
@@ -168,7 +166,7 @@ static void ask_for_agreement(struct peer_reader *r)
 
 struct coverage {
     uint32_t cnt;
-    struct height_span ranges[PARALLEL];
+    struct height_span ranges[PARALLEL + 1]; /* the wanted height is always asked for */
 };
 
 static bool is_missing(const struct peer_reader *r, const struct coverage *c, uint64_t height)
@@ -192,6 +190,14 @@ static struct height_span ask_for_range(struct peer_reader *r, struct swarm_peer
     return (struct height_span){from, to};
 }
 
+/* No peer that claims the height is better, not even a busy one. */
+static bool is_alone(const struct peer_reader *r, const struct swarm_peer *best, uint64_t height)
+{
+    FOR_EACH_PEER (r, peer)
+        if (claimed_span(heights_peer_of(peer), height) && heights_peer_of(peer)->failures < heights_peer_of(best)->failures) return false;
+    return true;
+}
+
 static void ask_for_proofs(struct peer_reader *r)
 {
     struct coverage c = {.cnt = 0};
@@ -201,17 +207,19 @@ static void ask_for_proofs(struct peer_reader *r)
         const struct heights_peer *p = heights_peer_of(peer);
         const struct pull *t = &p->transfer;
         if (is_idle(r, p) && claimed_last(p) >= end) end = claimed_last(p) + 1;
-        if (t->purpose != FOR_PROOFS || t->late || t->to < r->next || c.cnt == PARALLEL) continue;
+        if (t->purpose != FOR_PROOFS || t->late || t->to < r->next) continue;
+        if (c.cnt == PARALLEL && t->from > r->next) continue;
+        if (c.cnt == PARALLEL) return;
         c.ranges[c.cnt++] = (struct height_span){t->from, t->to};
         expected += t->total > RESPONSE_MAX ? t->total : RESPONSE_MAX;
     }
     end = lower(end, r->next + WINDOW);
-    for (uint64_t from = r->next; from < end && c.cnt < PARALLEL; from++) {
+    for (uint64_t from = r->next; from < end && (c.cnt < PARALLEL || from == r->next); from++) {
         if (!is_missing(r, &c, from)) continue;
         /* A window that is nearly full would be refilled in many small requests. */
         if (from > r->next && (expected >= HELD_MAX || from - r->next > WINDOW - COUNT_MAX)) return;
         struct swarm_peer *peer = choose(r, from, from);
-        if (!peer) return;
+        if (!peer || (from > r->next && heights_peer_of(peer)->failures > FAILURES_AHEAD && !is_alone(r, peer, from))) return;
         struct height_span range = ask_for_range(r, peer, &c, from);
         c.ranges[c.cnt++] = range;
         expected += RESPONSE_MAX;
@@ -223,7 +231,7 @@ void fetch_run(struct peer_reader *r)
     struct pull t = trust_needed(r);
     if (t.purpose) ask_for_trust(r, t);
     if (r->light.height && (r->next <= r->top || !verify_is_expired(r))) ask_for_proofs(r);
-    if (r->expired && !r->agreed && r->next > r->top) ask_for_agreement(r);
+    if (had_expired(r) && !r->agreed && r->next > r->top) ask_for_agreement(r);
 }
 
 /* ---- responses ---- */
@@ -313,7 +321,7 @@ void fetch_response(struct peer_reader *r, struct swarm_peer *peer, const struct
     struct heights_peer *p = heights_peer_of(peer);
     struct pull *t = &p->transfer;
     struct dsdn_da_counter *counter = &r->counters[response->kind - KIND_RECENT];
-    if (!t->purpose) return;
+    if (!t->purpose || t->kind != response->kind) return;
     bool good = response->status == SWARM_OK && take(r, peer, t, response->body);
     counter->calls++;
     counter->failures += !good;

@@ -87,14 +87,14 @@ struct heights {
     size_t unsigned_bytes; /* of the proofs above `stored` */
 
     struct peer_reader *reader; /* NULL: none is open */
-    bool accepts_expired;
+    bool accepts_expired; /* until the steps are recent again */
 };
 
 /* A height that has arrived and is not verified yet. */
 struct arrival {
     uint64_t peer;
     struct dsdn_header_link link;
-    uint32_t len, step_len;
+    uint32_t len, step_len, size; /* step_len becomes 0 if the step is of no use */
     bool step_verified;
     uint8_t bytes[]; /* the proof, then the step */
 };
@@ -113,7 +113,7 @@ struct peer_reader {
     uint64_t top;               /* the highest height with a known hash */
     struct step anchor;         /* waits until its hash is known, to become `light` */
     uint64_t anchor_peer, anchor_ms;
-    bool expired, agreed;
+    bool agreed; /* after an expired header: enough peers are on this chain */
 
     /* What has arrived. */
     struct arrival *slots[WINDOW]; /* from `next` on, by height modulo WINDOW */
@@ -142,6 +142,11 @@ static inline struct heights_peer *heights_peer_of(const struct swarm_peer *peer
 static inline uint64_t claimed_last(const struct heights_peer *p)
 {
     return p->span_cnt ? p->spans[0].last : 0;
+}
+
+static inline bool had_expired(const struct peer_reader *r)
+{
+    return r->heights->status.expired_to != 0;
 }
 
 static inline struct dsdn_view step_view(const struct step *s)

@@ -128,8 +128,8 @@ static bool is_fresh(struct peer_reader *r)
 {
     const struct heights *h = r->heights;
     if (!r->light.height || verify_is_expired(r)) return false;
-    if (r->expired && !r->agreed) r->agreed = peers_agree(r);
-    if (r->expired && !r->agreed) return false;
+    if (had_expired(r) && !r->agreed) r->agreed = peers_agree(r);
+    if (had_expired(r) && !r->agreed) return false;
     return dsdn_celestia_time_ms(r->light.time) + FRESH_MS > swarm_time(h->swarm) ||
            (h->options.is_log_complete && h->options.is_log_complete(h->options.self));
 }
@@ -204,7 +204,7 @@ static int explain_stall(const struct peer_reader *r, struct census c, uint64_t 
         *answer = stalled_s >= STALL_MS / 1000 ? DSDN_DA_TIMEOUT : DSDN_DA_FUTURE;
         return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: the peers that announce it have not delivered it for %llu s", height, stalled_s);
     }
-    if (r->expired && !r->agreed)
+    if (had_expired(r) && !r->agreed)
         return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: the trusted header had expired, and too few peers confirm this chain", height);
     if (r->light.height && r->next > r->top)
         return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: the newest block that the peers have is %llu s old", height,

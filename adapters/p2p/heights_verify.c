@@ -19,7 +19,7 @@ static struct dsdn_view slot_step(const struct arrival *s)
 void slot_drop(struct peer_reader *r, uint64_t height)
 {
     struct arrival **at = &r->slots[height % WINDOW];
-    if (*at) r->held -= (*at)->len;
+    if (*at) r->held -= (*at)->size;
     free(*at);
     *at = NULL;
 }
@@ -89,7 +89,7 @@ static void refuse_header(struct peer_reader *r, uint64_t peer, uint64_t height)
     char text[160];
     (void)snprintf(text, sizeof text, "height %llu: %s", (unsigned long long)height,
                    r->confirmed ? "the header is not on the trusted chain" : "the header is not the trusted one; check the trusted header");
-    note_refusal(r, peer, DSDN_DA_BAD_HEADER, text, r->confirmed && !r->expired);
+    note_refusal(r, peer, DSDN_DA_BAD_HEADER, text, r->confirmed && !had_expired(r));
 }
 
 /* Compares a header with the hash that is known for its height. */
@@ -154,11 +154,13 @@ static bool climb(struct peer_reader *r, uint64_t peer, struct dsdn_view step, c
     if (verdict == DSDN_LIGHT_VERIFIED) {
         if (!learn(r, link->height, link->hash)) return false;
         r->light = light;
-        r->expired |= too_old;
+        if (too_old) r->heights->status.expired_to = link->height;
+        if (too_old) r->agreed = false;
+        r->heights->accepts_expired = is_too_old(r) && r->heights->accepts_expired;
         return true;
     }
     if (verdict == DSDN_LIGHT_FORGED && why.code != DSDN_E_INCOMPLETE) {
-        note_refusal(r, peer, DSDN_DA_BAD_HEADER, why.message, !r->expired);
+        note_refusal(r, peer, DSDN_DA_BAD_HEADER, why.message, !had_expired(r));
     } else { /* too few known validators, or a time that is ahead of our clock: neither proves that it is false */
         dsdn_fail(&r->refusal, why.code == DSDN_E_INCOMPLETE ? why.code : DSDN_E_PROOF, "%.400s", why.message);
         r->refusal_answer = DSDN_DA_BAD_HEADER;
@@ -247,7 +249,8 @@ bool verify_take_proof(struct peer_reader *r, uint64_t peer, uint64_t height, st
     if (step.len) memcpy(s->bytes + proof.len, step.bytes, step.len);
     slot_drop(r, height);
     r->slots[height % WINDOW] = s;
-    r->held += proof.len;
+    s->size = s->len + s->step_len;
+    r->held += s->size;
     return true;
 }
 
@@ -315,7 +318,7 @@ bool verify_next(struct peer_reader *r)
     }
     free(r->delivered);
     r->delivered = s;
-    r->held -= s->len;
+    r->held -= s->size;
     r->slots[r->next++ % WINDOW] = NULL;
     r->heights->status.received++;
     peer_reader_progress(r);

@@ -1,9 +1,9 @@
 #include "services/host/follower.h"
 
-#include "adapters/p2p/heights.h"
 #include "net/clock.h"
 #include "roles/tables.h"
 #include "services/host/p2p/certified.h"
+#include "services/host/p2p/heights.h"
 #include "views/catalogues.h"
 
 #include <errno.h>
@@ -64,12 +64,10 @@ static int open_primary(struct follower *f, const char *dir, struct dsdn_error *
                                            .state_dir = dir,
                                            .poll_ms = o->poll_ms,
                                            .timeout_ms = o->timeout_ms,
-                                           .subscribe = o->subscribe,
-                                           .proofs = o->p2p != NULL};
+                                           .subscribe = o->subscribe};
     memcpy(primary.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
     memcpy(primary.pin.hash, o->pin_hash, 32);
-    int rc = o->p2p && !o->url ? heights_open_peers_da(o->p2p->heights, &primary, &f->da, error) : dsdn_primary_open(&primary, &f->da, error);
-    if (!rc && o->p2p && o->url) rc = heights_open_node_da(o->p2p->heights, &primary, f->da, &f->da, error);
+    int rc = o->p2p ? p2p_open_primary(o->p2p, &primary, &f->da, error) : dsdn_primary_open(&primary, &f->da, error);
     f->router.layers[DSDN_DA_PRIMARY] = f->da;
     return rc;
 }
@@ -287,11 +285,26 @@ static int rejoin(struct follower *f, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* A reader of peers goes on from an expired header when nobody has offered a newer one. */
+static int pass_expiry(struct follower *f, struct dsdn_error *error)
+{
+    char dir[PATH_LEN];
+    bool refused = f->join.blocked && !f->join.pruned && f->join.refusal.code;
+    if (!f->da->from_peers || (!refused && !f->options.p2p->expired_open)) return DSDN_OK;
+    (void)snprintf(dir, sizeof dir, "%s/primary", f->options.dir);
+    p2p_record_expired(f->options.p2p, dir);
+    if (!refused) return DSDN_OK;
+    join_reset(&f->join);
+    f->why.code = 0;
+    return p2p_accept_expired(f->options.p2p, dir, error);
+}
+
 int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
     wait_ms = join_wait(&f->join, wait_ms);
     int rc = f->join.starting ? DSDN_OK : read_some(f, wait_ms, error);
     if (!rc) rc = rejoin(f, error);
+    if (!rc) rc = pass_expiry(f, error);
     if (!rc) rc = read_fallback(f, error);
     if (rc) return rc;
     judge(f);

@@ -1,11 +1,14 @@
-/* heights.c: connects the exchange of heights to the disk and the log. */
-#include "adapters/p2p/heights.h"
+#include "services/host/p2p/heights.h"
+
+#include "adapters/celestia/chain.h"
 #include "adapters/p2p/beacons.h"
+#include "adapters/p2p/heights.h"
 #include "services/host/follower.h"
-#include "services/host/p2p/p2p.h"
 #include "services/host/p2p/proof_files.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 enum {
     DEFAULT_DAYS = 30,
@@ -14,7 +17,10 @@ enum {
     MEMORY_HEIGHTS = 1024,
     MEMORY_BYTES = 12 << 20,
     BEACON_AGE_MS = 30000,
+    PATH_CAP = 4200,
 };
+
+/* ---- the part ---- */
 
 static bool is_log_complete(void *self)
 {
@@ -35,7 +41,7 @@ static uint32_t history_days(const struct p2p_options *o)
 
 static int open_files(struct p2p *p, struct dsdn_error *error)
 {
-    char dir[4200];
+    char dir[PATH_CAP];
     uint32_t days = history_days(&p->options);
     if (days == P2P_HISTORY_NONE) return DSDN_OK;
     (void)snprintf(dir, sizeof dir, "%s/proofs", p->options.dir);
@@ -64,3 +70,67 @@ static void close_heights(struct p2p *p)
 }
 
 const struct p2p_part heights_part = {open_heights, close_heights};
+
+/* ---- the record of an expired header: the last height that rests on it, as u64 ---- */
+
+static const char *record_path(const char *state_dir, char out[PATH_CAP])
+{
+    (void)snprintf(out, PATH_CAP, "%s/expired", state_dir);
+    return out;
+}
+
+static int write_record(struct p2p *p, const char *state_dir, uint64_t height, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    uint8_t bytes[8];
+    dsdn_store64(bytes, height);
+    p->expired_open = height == UINT64_MAX;
+    return dsdn_io_write_file(&dsdn_io_system, record_path(state_dir, path), bytes, sizeof bytes, error);
+}
+
+/* A record that was left open, or is damaged, covers every header that was read. */
+static uint64_t read_record(const struct dsdn_primary_options *o)
+{
+    char path[PATH_CAP];
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    if (dsdn_io_read_file(&dsdn_io_system, record_path(o->state_dir, path), 8, &bytes, &len, NULL) == DSDN_E_NOT_FOUND) return 0;
+    uint64_t height = bytes && len == 8 ? dsdn_load64(bytes) : UINT64_MAX;
+    free(bytes);
+    if (height == UINT64_MAX) height = dsdn_chain_last_read(o->state_dir) + 1;
+    if (o->pin.height < height) return height;
+    (void)unlink(path);
+    return 0;
+}
+
+int p2p_accept_expired(struct p2p *p, const char *state_dir, struct dsdn_error *error)
+{
+    int rc = write_record(p, state_dir, UINT64_MAX, error);
+    if (rc) return rc;
+    heights_accept_expired(p->heights);
+    dsdn_line(p->lines, DSDN_WARN, "peers",
+              "the trusted Celestia header has expired, and nobody offers a newer one; going on from it, which former Celestia "
+              "validators could mislead. To do: restart with a new ticket or --trusted-header");
+    return DSDN_OK;
+}
+
+void p2p_record_expired(struct p2p *p, const char *state_dir)
+{
+    struct heights_status status;
+    if (!p->expired_open) return;
+    heights_status(p->heights, &status);
+    if (status.current) (void)write_record(p, state_dir, status.expired_to, NULL);
+}
+
+/* ---- the layer ---- */
+
+int p2p_open_primary(struct p2p *p, const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error)
+{
+    struct dsdn_primary_options with_proofs = *options;
+    with_proofs.proofs = true;
+    int rc = options->url ? dsdn_primary_open(&with_proofs, da, error) : heights_open_peers_da(p->heights, options, da, error);
+    if (rc) return rc;
+    if (options->url) return heights_open_node_da(p->heights, &with_proofs, *da, da, error);
+    heights_recall_expired(p->heights, read_record(options));
+    return DSDN_OK;
+}

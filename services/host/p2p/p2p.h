@@ -66,6 +66,7 @@ struct p2p {
     struct p2p_genesis *genesis;
     struct heights *heights; /* adapters/p2p/heights.h, and its stores */
     struct proof_store *proofs, *recent_proofs;
+    bool expired_open; /* the record of an expired header has no end yet */
     struct checkpoint_exchange *checkpoints;
     struct p2p_certified *certified;
     struct beacons *beacons; /* adapters/p2p/beacons.h */
@@ -104,7 +105,6 @@ struct p2p_part {
     void (*close)(struct p2p *p); /* also if `open` failed or was not called */
 };
 
-extern const struct p2p_part heights_part;
 extern const struct p2p_part transactions_part;
 
 int p2p_open_parts(struct p2p *p, struct dsdn_error *error);

@@ -2,6 +2,7 @@
 #include "services/host/p2p/certified.h"
 #include "services/host/p2p/discovery.h"
 #include "services/host/p2p/genesis.h"
+#include "services/host/p2p/heights.h"
 #include "services/host/p2p/p2p.h"
 #include "services/host/p2p/snapshots.h"
 

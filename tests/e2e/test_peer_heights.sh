@@ -1,0 +1,75 @@
+#!/bin/bash
+# A node and a client read Celestia from their peers alone: on a chain with changing validators, after everybody was killed, and from a
+# node whose coordinator has gone.
+# usage: test_peer_heights.sh DIRECTORY with dsdn, dsdn-coordinator, dsdn-devnet and dsdn-node
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+PATH=$(realpath "$1"):$PATH
+work=$(in_memory)
+declare -A pid=()
+trap 'clean_up "${pid[@]}"' EXIT
+cd "$work" || exit 1
+export HOME=$work
+
+start() { # NAME COMMAND...
+    rm -f "$1.out"
+    "${@:2}" >"$1.out" 2>>"$1.log" </dev/null &
+    pid[$1]=$!
+    wait_line "$1.out"
+}
+stop() {
+    kill -KILL "${pid[$1]}"
+    wait "${pid[$1]}" 2>/dev/null
+    unset "pid[$1]"
+}
+start devnet dsdn-devnet --listen 127.0.0.1:0 --home home --blocks every=100 --first-blocks 3 --rotate-every 7 --token-file token
+da="celestia:$(text url devnet.out)?namespace=$(printf '%038d' 0)6473646e2d7065657273"
+succeeds dsdn-coordinator init --network test --key co.key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json \
+    --feature-level 1 --account "$(dsdn key user.key)=1000"
+first=127.0.0.1:$(free_port) second=127.0.0.1:$(free_port) http=127.0.0.1:$(free_port)
+coordinator() { # OPTION...
+    start co dsdn-coordinator --genesis genesis.json --key co.key --data co --da "$da" --token-file token.write --poll 50 --delay 50 \
+        --idle 1000 --peers "$first" "$@"
+}
+node() { start node dsdn-node --join "$first" --data node --peers "$second" --http "$http"; }
+has_read() { fetch "http://$http/ready" | grep -q NOT_REGISTERED; } # it has no stake
+echo "{\"type\":\"Transfer\",\"payload\":{\"to\":\"$(printf '%064d' 5)\",\"amount\":{\"asset\":0,\"units\":\"1\"},\"max_fee\":{\"asset\":0,\"units\":\"0\"}}}" >gift.json
+
+coordinator
+node
+await has_read || fail "the node has not read the log: $(tail -3 node.log)"
+ends 0 dsdn init --join "$second"
+ends 0 dsdn send gift.json --key user.key --timeout "$patience"
+
+stop co
+stop node
+coordinator
+node
+await has_read || fail "the node has not read the log again: $(tail -3 node.log)"
+ends 0 dsdn send gift.json --key user.key --timeout "$patience"
+
+# The node's store has no gap, so a new client reads the whole log from it.
+stop co
+ends 0 dsdn init --join "$second" --home later
+ends 0 dsdn list --all --home later
+stop node
+stop devnet
+
+# Virtual time, a week behind: the header in the genesis expires, and only the beacon shows that the log is complete.
+rm -r co node home genesis.json
+start devnet dsdn-devnet --listen 127.0.0.1:0 --home home --blocks submit --first-blocks 3 --time-step 3000 --skip-auth --token-file token \
+    --genesis-time "$(date -u -d '-168 hours -1 minute' +%FT%TZ)"
+url=$(text url devnet.out)
+da="celestia:$url?namespace=$(printf '%038d' 0)6473646e2d7065657273"
+succeeds dsdn-coordinator init --network test --key co.key --da "$da" --chain-id devnet-1 -o genesis.json \
+    --feature-level 1 --account "$(dsdn key user.key)=1000"
+call devnet.Produce '[420]' >/dev/null
+coordinator --trusted-header "423:$(header_hash 423)"
+node
+await has_read || fail "the node has not read an old log: $(tail -3 node.log)"
+ends 0 dsdn init --join "$second" --home old
+ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home old
+cat node.log; ls node/primary
+grep -h banned ./*.log && fail "an honest peer was banned"
+exit $failed

@@ -1,0 +1,226 @@
+/* The store of proofs on disk: what it reads back, crashes, damage, a full disk and pruning.  The one in memory: its limits. */
+#include "services/host/p2p/proof_files.h"
+#include "tests/support/scratch.h"
+
+#include <errno.h>
+
+enum { STEP_EVERY = 100, BLOCK_MS = 6000, STEP_LEN = 300 };
+
+static struct path top, dir;
+static struct proof_store *store;
+static struct dsdn_io io;
+static long writes_left; /* until the disk is full; negative: never */
+static uint8_t pattern[8192];
+
+static ssize_t limited_write(void *self, int fd, const void *bytes, size_t len, uint64_t offset)
+{
+    if (!writes_left) {
+        (void)dsdn_io_system.pwrite(self, fd, bytes, len / 2, offset);
+        errno = ENOSPC;
+        return -1;
+    }
+    writes_left--;
+    return dsdn_io_system.pwrite(self, fd, bytes, len, offset);
+}
+
+static void reopen(uint64_t keep_ms, uint64_t reserve)
+{
+    proof_store_close(store);
+    assert_int_equal(proof_files_open(&(struct proof_files_options){.dir = dir.text, .keep_ms = keep_ms, .reserve = reserve, .io = &io}, &store, NULL), 0);
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < sizeof pattern; i++) pattern[i] = (uint8_t)(1 + (i * 31 + i / 256) % 255);
+    top = scratch_make();
+    dir = sub(&top, "proofs");
+    io = dsdn_io_system;
+    io.pwrite = limited_write;
+    writes_left = -1;
+    store = NULL;
+    reopen(0, 0);
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    proof_store_close(store);
+    scratch_remove(&top);
+    return 0;
+}
+
+static struct dsdn_view proof_of(uint64_t height)
+{
+    return (struct dsdn_view){pattern + height % 1000, height % 7 ? 600 : 3000};
+}
+
+static struct dsdn_view step_of(uint64_t height)
+{
+    return (struct dsdn_view){pattern + 4000 + height % 1000, STEP_LEN};
+}
+
+static bool add(uint64_t height)
+{
+    return store->ops->add(store, height, height * BLOCK_MS, proof_of(height), height % STEP_EVERY == 1 ? step_of(height) : (struct dsdn_view){NULL, 0});
+}
+
+static void add_all(uint64_t first, uint64_t last)
+{
+    for (uint64_t height = first; height <= last; height++) assert_true(add(height));
+}
+
+static bool has(uint64_t height)
+{
+    struct dsdn_buffer out = {NULL, 0, 0};
+    struct dsdn_view proof = proof_of(height);
+    uint32_t total = store->ops->read(store, height, 0, 2000, &out);
+    if (total > 2000) assert_int_equal(store->ops->read(store, height, 2000, 5000, &out), total);
+    assert_int_equal(out.len, total ? proof.len : 0);
+    if (total) assert_memory_equal(out.bytes, proof.bytes, proof.len);
+    out.len = 0;
+    if (store->ops->read_step(store, height, &out)) assert_memory_equal(out.bytes, step_of(height).bytes, STEP_LEN);
+    dsdn_buffer_free(&out);
+    return total;
+}
+
+/* The newest of cnt spans. */
+static void expect_span(uint32_t cnt, uint64_t first, uint64_t last)
+{
+    struct height_span spans[4];
+    assert_int_equal(store->ops->spans(store, spans, 4), cnt);
+    assert_int_equal(spans[0].first, first);
+    assert_int_equal(spans[0].last, last);
+    for (uint64_t height = first; height <= last; height++) assert_true(has(height));
+    assert_false(has(first - 1) || has(last + 1));
+}
+
+static void flip_from_end(const char *name, size_t back)
+{
+    size_t len;
+    struct path file = sub(&dir, name);
+    uint8_t *bytes = slurp(file.text, &len);
+    bytes[len - back] ^= 1;
+    spew(file.text, bytes, len);
+    free(bytes);
+}
+
+static void heights_and_late_steps_survive_a_restart(void **state)
+{
+    (void)state;
+    add_all(1, 2300);
+    assert_true(store->ops->add_step(store, 1100, step_of(1100)));
+    assert_true(store->ops->add_step(store, 2300, step_of(2300)));
+    assert_false(store->ops->add_step(store, 2301, step_of(2301)));
+    reopen(0, 0);
+    assert_int_equal(scratch_count(dir.text), 3);
+    expect_span(1, 1, 2300);
+    assert_int_equal(store->ops->find_step(store, 1002, 2000), 1100);
+    assert_int_equal(store->ops->find_step(store, 1099, 1), 1001);
+    assert_int_equal(store->ops->find_step(store, 2400, 2000), 2300);
+    assert_int_equal(store->ops->find_step(store, 2, 100), 0);
+    add_all(2301, 2310);
+    add_all(5001, 5010);
+    reopen(0, 0);
+    expect_span(2, 5001, 5010);
+    assert_true(has(2310));
+}
+
+static void a_file_without_steps_ends_too(void **state)
+{
+    (void)state;
+    for (uint64_t height = 2; height <= 1600; height++)
+        assert_true(store->ops->add(store, height, 1, proof_of(height), (struct dsdn_view){NULL, 0}));
+    reopen(0, 0);
+    expect_span(1, 2, 1600);
+}
+
+/* Each write in turn is the last, and is torn. */
+static void a_crash_loses_only_the_end(void **state)
+{
+    (void)state;
+    for (long writes = 0; writes < 12; writes++) {
+        uint64_t next = 1;
+        end(state);
+        begin(state);
+        for (writes_left = writes; add(next);) next++;
+        writes_left = -1;
+        reopen(0, 0);
+        if (next > 1) expect_span(1, 1, next - 1);
+        add_all(next, 10);
+        reopen(0, 0);
+        expect_span(1, 1, 10);
+    }
+}
+
+static void damage_is_never_served(void **state)
+{
+    (void)state;
+    add_all(1, 1110);
+    flip_from_end("000000000001-000000001100", 2);
+    flip_from_end("000000001101", 2 * 600 + 1);
+    reopen(0, 0);
+    assert_true(has(1099) && has(1107));
+    assert_false(has(1100) || has(1108) || has(1109));
+    add_all(1108, 1108);
+    reopen(0, 0);
+    assert_true(has(1108));
+}
+
+static void a_full_disk_ends_a_span(void **state)
+{
+    (void)state;
+    add_all(1, 50);
+    writes_left = 0;
+    assert_false(add(51));
+    assert_false(add(101));
+    expect_span(1, 1, 50);
+    writes_left = -1;
+    assert_false(add(200));
+    add_all(201, 210);
+    expect_span(2, 201, 210);
+    reopen(0, UINT64_MAX / 2);
+    assert_false(add(211));
+}
+
+static void old_files_are_deleted(void **state)
+{
+    (void)state;
+    reopen(1000 * BLOCK_MS, 0);
+    add_all(1, 2100);
+    expect_span(1, 1, 2100);
+    add_all(2101, 2101);
+    expect_span(1, 1101, 2101);
+    assert_int_equal(scratch_count(dir.text), 1);
+}
+
+static void memory_is_bounded_and_begins_with_a_step(void **state)
+{
+    (void)state;
+    proof_store_close(store);
+    store = proof_memory_new(250, 1 << 20);
+    add_all(1, 250);
+    expect_span(1, 1, 250);
+    add_all(251, 251);
+    expect_span(1, 101, 251);
+    add_all(401, 402);
+    expect_span(1, 401, 402);
+    proof_store_close(store);
+    store = proof_memory_new(1000, 150000);
+    add_all(1, 330);
+    expect_span(1, 201, 330);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+    const struct CMUnitTest tests[] = {TEST(heights_and_late_steps_survive_a_restart),
+                                       TEST(a_file_without_steps_ends_too),
+                                       TEST(a_crash_loses_only_the_end),
+                                       TEST(damage_is_never_served),
+                                       TEST(a_full_disk_ends_a_span),
+                                       TEST(old_files_are_deleted),
+                                       TEST(memory_is_bounded_and_begins_with_a_step)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
