@@ -70,6 +70,5 @@ node
 await has_read || fail "the node has not read an old log: $(tail -3 node.log)"
 ends 0 dsdn init --join "$second" --home old
 ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home old
-cat node.log; ls node/primary
 grep -h banned ./*.log && fail "an honest peer was banned"
 exit $failed
