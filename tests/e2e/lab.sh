@@ -1,0 +1,86 @@
+# shellcheck shell=bash
+# lab.sh: set-up for tests that run on hosts of scripts/lab.  Source it first, in place of cli.sh.  It restarts the test inside a lab,
+# or skips it where there can be none.  $1 is the directory with the programs.
+#
+# The test runs on the router, in $work, and reaches every host.  A daemon is named after its host: it has the data directory NAME,
+# writes NAME.out and NAME.log, listens for peers on port 45831, and serves HTTP on port 8080.
+
+tests=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")
+lab=$tests/../scripts/lab
+if [ -z "${DSDN_LAB:-}" ]; then
+    if ! why=$("$lab" run true 2>&1); then
+        echo "cannot open a lab (${why%%$'\n'*}): skipped"
+        exit 0
+    fi
+    exec "$lab" run bash "$0" "$(realpath "$1")" "${@:2}"
+fi
+# shellcheck source=tests/e2e/cli.sh
+. "$tests/e2e/cli.sh"
+work=$(in_memory)
+declare -A pids ip
+trap 'clean_up "${pids[@]}"' EXIT
+cd "$work" || exit 1
+export PATH=$1:$PATH HOME=$work
+unset DA_AUTH_TOKEN
+
+fail() { # each step needs those before it
+    echo "FAIL: $*"
+    exit 1
+}
+
+# hosts NAME...: adds the hosts `da`, `co` and these.  Only `co` reaches `da`; `"$lab" heal da NAME` lets another one.
+hosts() {
+    local name IFS=,
+    "$lab" host da co "$@" && "$lab" cut da "$*" || fail "cannot add the hosts"
+    for name in da co "$@"; do ip[$name]=$(<"$DSDN_LAB/$name.address"); done
+    url=http://${ip[da]}:26658
+}
+
+on() { "$lab" on "$@"; } # HOST COMMAND...
+
+start() { # HOST COMMAND...: in the background; `wait_line HOST.out` waits until it listens
+    : >"$1.out"
+    "$lab" on "$@" >"$1.out" 2>>"$1.log" </dev/null &
+    pids[$1]=$!
+}
+
+stop() { # HOST...: with kill -9
+    local name
+    for name; do
+        kill -9 "${pids[$name]}" && wait "${pids[$name]}"
+        unset "pids[$name]"
+    done 2>/dev/null
+}
+
+start_devnet() { # OPTION...: --blocks, for example
+    start da dsdn-devnet --listen "${ip[da]}:26658" --home chain --skip-auth --token-file token --first-blocks 3 "$@"
+    wait_line da.out
+}
+
+make_genesis() { # OPTION...: writes genesis.json and co.key, and sets $genesis to the hash
+    ends 0 dsdn-coordinator init --network lab --key co.key --chain-id devnet-1 -o genesis.json \
+        --da "celestia:$url?namespace=$(printf '%038d' 0)6473646e2d6c61623031" "$@"
+    # shellcheck disable=SC2034
+    genesis=$(text genesis out)
+}
+
+start_coordinator() { # OPTION...
+    start co dsdn-coordinator --genesis genesis.json --key co.key --data co --da "celestia:$url" --poll 50 --delay 20 \
+        --listen "${ip[co]}:8080" --peers "*:45831" "$@"
+    wait_line co.out
+}
+
+start_node() { # HOST OPTION...: does not wait
+    start "$1" dsdn-node --data "$1" --http "${ip[$1]}:8080" "${@:2}"
+}
+
+get() { fetch "http://${ip[$1]}:8080$2"; } # HOST PATH
+is_ready() { fetch -f "http://${ip[$1]}:8080/ready" >/dev/null; }
+becomes_ready() { # HOST...
+    local name
+    for name; do await is_ready "$name" || fail "$name is not ready: $(get "$name" /ready) $(tail -5 "$name.log")"; done
+}
+
+metric() { # HOST NAME: the value of dsdn_NAME, which includes any labels; false if there is none
+    [[ $(get "$1" /metrics) =~ $'\n'"dsdn_$2 "([^$'\n']*) ]] && echo "${BASH_REMATCH[1]}"
+}
