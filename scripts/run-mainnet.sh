@@ -80,6 +80,14 @@ declare -A given=() kind=(
     [DSDN_NODE_COLLECT]=0-31536000 [DSDN_NODE_POST_BUDGET]=0-100000 [DSDN_COORDINATOR_URL]=urls [DSDN_FALLBACK]=text
     [DSDN_INGRESS_DATA]=directory [DSDN_INGRESS_LISTEN]=address [DSDN_INGRESS_ZONE]=text [DSDN_INGRESS_RATE]=0-4294967295
     [DSDN_INGRESS_PROXY]=flag [DSDN_INGRESS_DENIED]=file
+    [DSDN_JOIN]=text [DSDN_NETWORKS]=text [DSDN_NODE_MODE]="storage-compute bootstrap" [DSDN_NODE_NETWORK]=text
+    [COORDINATOR_PEERS]=address [COORDINATOR_ADDRESS]=text [COORDINATOR_HISTORY]=days
+    [COORDINATOR_SERVE_MBIT]=1-1000000 [COORDINATOR_STRANGERS]=1-1000000
+    [DSDN_NODE_PEERS]=address [DSDN_NODE_ADDRESS]=text [DSDN_NODE_HISTORY]=days
+    [DSDN_NODE_SERVE_MBIT]=1-1000000 [DSDN_NODE_STRANGERS]=1-1000000
+    [DSDN_INGRESS_PEERS]=address [DSDN_INGRESS_ADDRESS]=text [DSDN_INGRESS_HISTORY]=days
+    [DSDN_INGRESS_SERVE_MBIT]=1-1000000 [DSDN_INGRESS_STRANGERS]=1-1000000
+    [DSDN_ADMIN_FROM]=text [DSDN_NODE_UNPIN]=flag [DSDN_PLAIN]="on off" [DSDN_TLS_CERT]=file [DSDN_TLS_KEY]=secret
     [LOG_LEVEL]="error info debug" [LOG_JSON]=flag)
 
 # check_value NAME: what it says is of its kind.
@@ -96,6 +104,7 @@ check_value() {
         fi
         ;;
     address) [[ $value =~ ^[^[:blank:]]+:[0-9]+$ ]] || say "$name is not HOST:PORT" ;;
+    days) [[ $value =~ ^(all|[1-9][0-9]{0,4})$ ]] || say "$name is not a number of days, or all" ;;
     directory) [[ $value = /* ]] || say "$name is not an absolute path" ;;
     flag) [[ $value =~ ^(0|1|true|false|yes|no|)$ ]] || say "$name is not true or false" ;;
     file) [ -r "$value" ] || say "$name: $value cannot be read" ;;
@@ -149,6 +158,22 @@ data_of() { # data_of ROLE: the variable with its data directory
     esac
 }
 
+node_joins() {
+    [ -n "${DSDN_JOIN:-}${DSDN_NODE_PEERS:-}" ] || [ "${DSDN_NODE_MODE:-}" = bootstrap ] || [ -e "${DSDN_NODE_DATA:-}/dsdn.toml" ]
+}
+
+# A node writes its HTTP address to its data directory.  A bootstrap node serves HTTP on its one port.
+node_url() {
+    local port=${DSDN_NODE_PEERS:-${DSDN_NODE_LISTEN:-45831}}
+    if [ -n "${DSDN_NODE_HTTP:-}" ] || ! node_joins; then
+        echo "http://${DSDN_NODE_HTTP:-127.0.0.1:45841}"
+    elif [ -r "$DSDN_NODE_DATA/http" ]; then
+        cat "$DSDN_NODE_DATA/http"
+    else
+        echo "http://127.0.0.1:${port##*:}"
+    fi
+}
+
 check() { # check ROLE...: ends the script when anything is wrong
     local name role text
     for name in $(printf '%s\n' "${!given[@]}" | sort); do [ -z "${!name+x}" ] || [ -z "${kind[$name]:-}" ] || check_value "$name"; done
@@ -163,8 +188,8 @@ check() { # check ROLE...: ends the script when anything is wrong
         case $role in
         coordinator) needs DA_NAMESPACE COORDINATOR_KEY ;;
         node)
-            needs DSDN_NODE_LISTEN
-            [ -z "${DSDN_NODE_DATA:-}" ] || [ -e "$DSDN_NODE_DATA/key" ] || say "DSDN_NODE_DATA: $DSDN_NODE_DATA has no node yet: dsdn-node init"
+            node_joins || needs DSDN_NODE_LISTEN
+            node_joins || [ -z "${DSDN_NODE_DATA:-}" ] || [ -e "$DSDN_NODE_DATA/key" ] || say "DSDN_NODE_DATA: $DSDN_NODE_DATA has no node yet: dsdn-node init"
             [ ! -e "${DSDN_NODE_DATA:-}/key" ] || check_secret DSDN_NODE_DATA "$DSDN_NODE_DATA/key"
             ;;
         esac
@@ -199,7 +224,7 @@ run() { # run ROLE: becomes the program
 url() { # url ROLE: where it tells how it is
     case $1 in
     coordinator) echo "http://${COORDINATOR_HOST:-127.0.0.1}:${COORDINATOR_PORT:-45831}" ;;
-    node) echo "http://${DSDN_NODE_HTTP:-127.0.0.1:45841}" ;;
+    node) node_url ;;
     gateway) echo "http://${DSDN_INGRESS_LISTEN:-127.0.0.1:45850}" ;;
     esac | sed 's|//0\.0\.0\.0:|//127.0.0.1:|'
 }
