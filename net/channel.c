@@ -225,12 +225,15 @@ static bool accepts(struct channel *c)
     return start_probe(c);
 }
 
+/* After the deadlock that channel_close describes, nng frees no connection any more, and each would keep a descriptor. */
 void channel_check(struct channel *c)
 {
-    if (c->listening && accepts(c)) return;
+    bool clogged = atomic_load(&c->pipes) > 2 * CHANNEL_CLIENTS_MAX;
+    if (c->listening && !clogged && accepts(c)) return;
     if (c->listening) (void)nng_listener_close(c->listener);
     c->listening = false;
     close_probe(c);
+    if (clogged) return;
     c->silent_checks++;
     if ((c->silent_checks <= QUICK_STARTS || c->silent_checks % SLOW_CHECKS == 0) && !start_listener(c)) c->silent_checks = 0;
 }

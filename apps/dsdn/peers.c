@@ -187,9 +187,8 @@ static void print_check(const json_t *reply)
     const json_t *results = member(reply, "results");
     for (size_t i = 0; i < json_array_size(results); i++) {
         const json_t *r = json_array_get(results, i);
-        bool differs = member(r, "address") && !json_equal(member(r, "address"), member(r, "name"));
-        const char *key = member(r, "address") ? "address" : "name";
-        printf("%s %s%s%s: ", TEXT(r, "kind"), differs ? TEXT(r, "name") : "", differs ? " at " : "", TEXT(r, key));
+        bool differs = !strstr(TEXT(r, "name"), TEXT(r, "address"));
+        printf("%s %s%s%s: ", TEXT(r, "kind"), TEXT(r, "name"), differs ? " at " : "", differs ? TEXT(r, "address") : "");
         if (!is_true(r, "ok"))
             printf("FAILED: %s\n", TEXT(r, "failure"));
         else
