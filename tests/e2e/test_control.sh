@@ -141,13 +141,45 @@ ends 0 dsdn peers dump
 mv out dumped && cp dumped ingress/peers.dat
 ends 0 dsdn peers dump
 cmp -s out dumped || fail "a dump that is loaded again differs"
+python3 - dumped >ingress/peers.dat <<'END'
+import json, sys
+book = json.load(open(sys.argv[1]))
+peers = [("10.1.0.1:45831", "storage-compute", "reguler"), ("[fd00::2]:7", "storage-compute", "datacenter"),
+         ("10.3.0.1:45831", "validator", "none"), ("10.4.0.1:45831", "bootstrap", "none")]
+book["peers"] = [{**book["peers"][0], "node_id": f"{i + 1:02}" * 32, "address": address, "role": role, "class": kind, "tried": False, "record": ""}
+                 for i, (address, role, kind) in enumerate(peers)]
+json.dump(book, sys.stdout)
+END
+lists() { # ROWS OPTION...: the score, which depends on the time, is left out
+    ends 0 dsdn peers list "${@:2}"
+    sed -n "1p;${1}p" table | cmp -s - <(sed -E 's/  +-?[0-9]+$//' out) || fail "list ${*:2}: $(cat out)"
+}
+cat >table <<'END'
+IP               PORT   ROLE             CLASS       NODE_ID           CONNECTED  SCORE
+10.1.0.1         45831  storage-compute  reguler     0101010101010101  no
+fd00::2          7      storage-compute  datacenter  0202020202020202  no
+10.3.0.1         45831  validator        none        0303030303030303  no
+10.4.0.1         45831  bootstrap        none        0404040404040404  no
+END
+lists 2,5
+lists 2,3 --role storage-compute
+lists 2 --class reguler
+lists 3 --role storage-compute --class datacenter
+lists 4 --role validator
+lists 5 --role bootstrap
+lists 9 --role validator --class datacenter
+refuses 1 "the role must be" dsdn peers list --role miner
+ends 0 dsdn peers stats
+says "StorageCompute: 2 (Reguler=1, DataCenter=1)"
 refuses 2 "needs a running daemon" dsdn peers invite
 ends 0 dsdn peers reset
 ends 0 dsdn peers stats
 says "Total peers in cache: 0"
 
 # ---- a home follows the log itself ----
-succeeds dsdn init --home home --genesis genesis.json --da "$url" --token-file token.read --coordinator "$(text listening coordinator.out)"
+succeeds dsdn init --home home --join "$ticket"
 ends 0 timeout "$patience" dsdn watch --home home --count 2 --json
 says '"number":2'
+ends 0 dsdn peers check --home home
+says "role Coordinator"
 exit $failed

@@ -339,9 +339,9 @@ int peers_answer(struct host *h, const struct request *r, struct dsdn_text *t, s
 
 static int read_settings(const char *dir, struct peering *g, struct dsdn_error *error)
 {
-    static const enum peering_program programs[ROLE_CNT] = {PEERING_CLIENT, PEERING_NODE, PEERING_VALIDATOR, PEERING_COORDINATOR, PEERING_BOOTSTRAP};
+    static const enum peering_program programs[ROLE_CNT] = {PEERING_FOLLOWER, PEERING_NODE, PEERING_VALIDATOR, PEERING_COORDINATOR, PEERING_BOOTSTRAP};
     static const struct peering_options none;
-    enum peering_program program = PEERING_CLIENT;
+    enum peering_program program = PEERING_FOLLOWER; /* which also accepts the settings of a home */
     struct config config = {.role = NULL};
     char path[CONFIG_PATH_CAP];
     if (!peering_has_settings(dir))
