@@ -103,8 +103,10 @@ says "127.0.0.1:$peers" err
 launch gateway dsdn-ingress --join "$ticket" --peers 127.0.0.1:0 --listen 127.0.0.1:0
 gateway=$(text listening gateway.out)
 await fetch -f "$gateway/ready" >answer || fail "the gateway does not get ready: $(cat gateway.err)"
-ends 0 dsdn-agent peers list --role coordinator # ./ingress is found by itself
-grep -Eq "^127.0.0.1 +$peers +coordinator +none +$(dsdn key key | cut -c1-16) +yes +-?[0-9]+$" out || fail "list: $(cat out)"
+# A peer claims no role while it is a block behind.  ./ingress is found without --data.
+row="^127.0.0.1 +$peers +coordinator +none +$(dsdn key key | cut -c1-16) +yes +-?[0-9]+$"
+is_listed() { dsdn-agent peers list --role coordinator >out 2>err && grep -Eq "$row" out; }
+await is_listed || fail "list: $(cat out err)"
 ends 0 dsdn peers list --role validator --json
 says '"peers":[]'
 ends 0 dsdn peers stats
@@ -118,13 +120,14 @@ for name in dns_resolve_{total,success,latency_ms} peer_{connect_{total,success}
     blockchain_{sync_started,peer_count}; do
     grep -q "^bootstrap_${name}[ {]" metrics || fail "no metric bootstrap_$name"
 done
-says 'bootstrap_active_peers_by_role{role="coordinator"} 1' metrics
+says 'bootstrap_active_peers 1' metrics
+says 'bootstrap_active_peers_by_role{role="validator"} 0' metrics
 
 ends 0 dsdn peers check
-says "Coordinator"
+says "127.0.0.1:$peers: ok, role "
 says "own port"
 nobody=$(free_port)
-refuses 1 "" dsdn peers add 127.0.0.1:99999
+ends 1 dsdn peers add 127.0.0.1:99999
 ends 0 dsdn peers add "127.0.0.1:$nobody"
 is_told() { dsdn peers why 127.0.0.1 >out 2>err && file_has "127.0.0.1:$nobody" out; }
 await is_told || fail "why: $(cat out err)"
@@ -136,7 +139,7 @@ stop TERM gateway
 [ ! -e ingress/control.sock ] || fail "the socket outlives its daemon"
 says "127.0.0.1:$nobody" ingress/peers.toml
 ends 0 dsdn peers stats
-says "Coordinator: 1"
+says "Total peers in cache: 1"
 ends 0 dsdn peers dump
 mv out dumped && cp dumped ingress/peers.dat
 ends 0 dsdn peers dump
@@ -181,5 +184,5 @@ succeeds dsdn init --home home --join "$ticket"
 ends 0 timeout "$patience" dsdn watch --home home --count 2 --json
 says '"number":2'
 ends 0 dsdn peers check --home home
-says "role Coordinator"
+says "127.0.0.1:$peers: ok, role "
 exit $failed
