@@ -3,6 +3,7 @@
 #ifndef DSDN_CLIENT_OPERATOR_H
 #define DSDN_CLIENT_OPERATOR_H
 
+#include "adapters/p2p/adoption.h"
 #include "client/agent.h"
 #include "sinks/committee/accuse.h"
 #include "sinks/publish/registration.h"
@@ -20,6 +21,33 @@ int client_node_update(struct dsdn *a, uint32_t row, const char *zone, const cha
 
 /* client_stake locks tokens for a node, or requests them back. */
 int client_stake(struct dsdn *a, const uint8_t node[32], uint64_t units, bool withdraw, struct dsdn_error *error);
+
+/* ---- adopt.c ---- */
+
+#define ADOPT_VALID_MS ((uint64_t)365 * 24 * 3600 * 1000) /* the least for which certificate and binding must be valid */
+
+/* The caller sets `code`, and zeroes the rest. */
+struct adopt_node {
+    struct adoption_code code;
+    char name[9];    /* the first digits of its ID */
+    bool registered; /* by this operator; if so before the plan, the next two are not set */
+    struct adoption_terms terms;
+    uint64_t stake; /* that is still needed */
+};
+
+/* What the operator wants in place of the nodes' own terms.  NULL and 0 keep those; texts must fit. */
+struct adopt_changes {
+    const char *zone, *address, *label;
+    uint64_t capacity_gb;
+};
+
+/* client_adopt_plan asks each node for its terms, and checks that the account can pay.  It does not use up a code. */
+int client_adopt_plan(struct dsdn *a, const struct adopt_changes *changes, struct adopt_node *nodes, uint32_t cnt, struct dsdn_price *price,
+                      struct dsdn_error *error);
+/* client_adopt has the nodes of a plan sign, and then stakes for them and registers them. */
+int client_adopt(struct dsdn *a, struct adopt_node *nodes, uint32_t cnt, struct dsdn_error *error);
+/* client_adopt_matches: a response to ADOPT registers this node on the planned terms.  The signature is not checked. */
+bool client_adopt_matches(struct dsdn_view response, const struct adopt_node *n, const uint8_t operator[32], uint64_t protocol, uint64_t now_ms);
 
 /* ---- retire.c ---- */
 

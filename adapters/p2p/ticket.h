@@ -4,8 +4,9 @@
 #define DSDN_ADAPTERS_P2P_TICKET_H
 
 #include "adapters/p2p/frame.h"
+#include "adapters/p2p/word.h"
 
-enum { TICKET_PEERS = 4, TICKET_ADDRESS_CAP = 256, TICKET_TEXT_CAP = 2200 };
+enum { TICKET_PEERS = 4, TICKET_ADDRESS_CAP = 256, TICKET_TEXT_CAP = WORD_TEXT_CAP };
 
 struct ticket_header {
     uint64_t height; /* 0: none */

@@ -146,7 +146,7 @@ static const struct cli_option options[] = {
     {"no-wait", 0, CLI_FLAG, NULL, AT(no_wait), 0, 0, RUN | NODE, NULL, NULL,
      "run: print the workload ID once it is in the log, and exit; node retire: only start the retirement", NULL},
     {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, GET | INIT | NODE, NULL, NULL,
-     "overwrite existing files or settings; node retire: wait only for last copies and workloads", NULL},
+     "overwrite existing files or settings; node adopt: do not ask; node retire: wait only for last copies and workloads", NULL},
     {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, ONLINE, NULL, NULL, "print no progress, only errors and warnings", NULL},
     {"long", 'l', CLI_FLAG, NULL, AT(long_form), 0, 0, LIST, NULL, NULL, "also show the date and state of each version", NULL},
     {"all", 0, CLI_FLAG, NULL, AT(all), 0, 0, LIST | DELETE, NULL, NULL,
@@ -239,13 +239,15 @@ static const struct cli_command commands[] = {
      "Prints how many tokens the account can spend.", command_balance},
     {"transfer", TRANSFER, 2, 2, "transfer KEY TOKENS",
      "Sends tokens to the account of a public key.  This cannot be undone.", command_transfer},
-    {"node", NODE, 1, 2,
+    {"node", NODE, 1, 1 + ADOPT_CODES_MAX,
+     "node adopt CODE... [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB] [--force]\n"
      "node register --zone NAME --addr HOST:PORT [--capacity-gb GB] [--datacenter] [--node-key FILE]\n"
      "node update [NODE] [--addr HOST:PORT] [--zone NAME] [--capacity-gb GB]\n"
      "node retire [NODE] [--force | --no-wait]",
      "Registers a storage node with you as its operator, changes its registration, or retires it.  `retire` moves the node's\n"
      "replicas to other nodes, deregisters it, and prints when it may be switched off.  Run it again to resume; `update --zone`\n"
-     "cancels it.  NODE is the node's ID or a prefix of it; --node-key also selects a node.",
+     "cancels it.  NODE is the node's ID or a prefix of it; --node-key also selects a node.\n"
+     "`adopt` takes the code that `dsdn-node --join` prints, connects to that node, stakes for it and registers it.",
      command_node},
     {"stake", STAKE, 0, 2, "stake\nstake NODE TOKENS [--withdraw]",
      "Stakes tokens on a node, or withdraws them.  The stake is slashed if the node misbehaves or loses the last copy of a chunk.\n"

@@ -14,8 +14,8 @@
 
 /* ---- node ---- */
 
-enum subcommand { REGISTER = 1, UPDATE = 2, RETIRE = 4 };
-enum { CAPACITY_GB = 100, ZONE_MAX = 32, ADDRESS_MAX = 64, BUNDLE_MAX = 1 << 20 };
+enum subcommand { REGISTER = 1, UPDATE = 2, RETIRE = 4, ADOPT = 8 };
+enum { CAPACITY_GB = 100, ZONE_MAX = 32, ADDRESS_MAX = 64, LABEL_MAX = 64, BUNDLE_MAX = 1 << 20 };
 
 static int check(const struct options *o, const char *what, const char *name, enum subcommand command,
                  struct dsdn_error *error)
@@ -24,14 +24,15 @@ static int check(const struct options *o, const char *what, const char *name, en
         const char *name;
         bool given;
         unsigned commands;
-    } uses[] = {{"--zone", o->zone != NULL, REGISTER | UPDATE},
-                {"--addr", o->address != NULL, REGISTER | UPDATE},
-                {"--capacity-gb", o->capacity_gb != 0, REGISTER | UPDATE},
+    } uses[] = {{"--zone", o->zone != NULL, REGISTER | UPDATE | ADOPT},
+                {"--addr", o->address != NULL, REGISTER | UPDATE | ADOPT},
+                {"--capacity-gb", o->capacity_gb != 0, REGISTER | UPDATE | ADOPT},
                 {"--datacenter", o->datacenter, REGISTER},
-                {"--id", o->id != NULL, REGISTER},
-                {"--force", o->force, RETIRE},
+                {"--id", o->id != NULL, REGISTER | ADOPT},
+                {"--node-key", o->node_key != NULL, REGISTER | UPDATE | RETIRE},
+                {"--force", o->force, RETIRE | ADOPT},
                 {"--no-wait", o->no_wait, RETIRE},
-                {"NODE argument", name != NULL, UPDATE | RETIRE}};
+                {"NODE argument", name != NULL, UPDATE | RETIRE | ADOPT}};
     for (size_t i = 0; i < sizeof uses / sizeof *uses; i++)
         if (uses[i].given && !(uses[i].commands & command))
             return dsdn_fail(error, DSDN_E_USAGE, "`node %s` takes no %s", what, uses[i].name);
@@ -43,11 +44,12 @@ static int check(const struct options *o, const char *what, const char *name, en
         return dsdn_fail(error, DSDN_E_USAGE, "`node update` needs --addr, --zone or --capacity-gb");
     if (o->zone && strcmp(o->zone, DSDN_ZONE_RETIRING) == 0)
         return dsdn_fail(error, DSDN_E_USAGE, "the zone \"%s\" is reserved for `dsdn node retire`", o->zone);
-    if (command == UPDATE && o->zone && (!*o->zone || strlen(o->zone) > ZONE_MAX))
+    if (command != REGISTER && o->zone && (!*o->zone || strlen(o->zone) > ZONE_MAX))
         return dsdn_fail(error, DSDN_E_USAGE, "a zone name must have 1 to %d bytes", ZONE_MAX);
-    if (command == UPDATE && o->address && (strlen(o->address) > ADDRESS_MAX || !dsdn_registration_address(o->address)))
+    if (command != REGISTER && o->address && (strlen(o->address) > ADDRESS_MAX || !dsdn_registration_address(o->address)))
         return dsdn_fail(error, DSDN_E_USAGE, "an address must be HOST:PORT and have at most %d bytes, not \"%.80s\"", ADDRESS_MAX,
                          o->address);
+    if (command == ADOPT && o->id && strlen(o->id) > LABEL_MAX) return dsdn_fail(error, DSDN_E_USAGE, "--id is limited to %d bytes", LABEL_MAX);
     return DSDN_OK;
 }
 
@@ -118,11 +120,13 @@ static int change_node(struct session *s, enum subcommand command, const char *n
 int command_node(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const char *what = arguments->items[0], *name = arguments->cnt > 1 ? arguments->items[1] : NULL;
-    enum subcommand command = strcmp(what, "update") == 0 ? UPDATE : strcmp(what, "retire") == 0 ? RETIRE : REGISTER;
+    enum subcommand command = strcmp(what, "update") == 0 ? UPDATE : strcmp(what, "retire") == 0 ? RETIRE : strcmp(what, "adopt") == 0 ? ADOPT : REGISTER;
     if (command == REGISTER && strcmp(what, "register") != 0)
         return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `node %.40s`; see `dsdn help node`", what);
     int rc = check(options, what, name, command, error);
     if (rc) return rc;
+    if (command == ADOPT) return adopt_nodes(options, arguments->items + 1, arguments->cnt - 1, error);
+    if (arguments->cnt > 2) return dsdn_fail(error, DSDN_E_USAGE, "`node %s` takes only one NODE", what);
     struct session s;
     rc = session_open(&s, options, error);
     return session_close(&s, rc ? rc : change_node(&s, command, name, error));

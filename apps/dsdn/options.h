@@ -41,6 +41,10 @@ int home_retire_unused_key(const struct options *o, struct dsdn_error *error);
 struct dsdn_draft;
 int write_draft(const struct options *o, const struct dsdn_draft *d, struct dsdn_error *error);
 
+/* adopt.c: `node adopt`, with at most ADOPT_CODES_MAX codes. */
+enum { ADOPT_CODES_MAX = 16 };
+int adopt_nodes(const struct options *o, const char *const *codes, uint32_t cnt, struct dsdn_error *error);
+
 typedef int command_fn(void *options, const struct cli_arguments *arguments, struct dsdn_error *error);
 command_fn command_init;                                                              /* home.c */
 command_fn command_keys;                                                              /* keys.c */

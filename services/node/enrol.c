@@ -3,6 +3,7 @@
 #include "adapters/p2p/discovery.h"
 #include "log/key_file.h"
 #include "log/typed.h"
+#include "roles/chain/queries.h"
 #include "roles/dsdn.h"
 
 #include <errno.h>
@@ -105,10 +106,11 @@ bool enrol_registration(const struct node_service *p, struct dsdn_registration *
 
 /* ---- registering on a development network ---- */
 
-/* A registration that `dsdn-node init` wrote is on its way, and may name another operator. */
+/* A new node has no stake.  A registration that `dsdn-node init` wrote is on its way, and may name another operator. */
 static bool is_own_operator(const struct node_service *p)
 {
-    return p->host.follower.genesis.event.chain_profile == DSDN_PROFILE_DEVNET && !exists(p, "registration");
+    return p->host.follower.genesis.event.chain_profile == DSDN_PROFILE_DEVNET && !dsdn_stake_judged(host_state(&p->host)) &&
+           !exists(p, "registration");
 }
 
 static int sign_registration(struct node_service *p, const struct dsdn_registration *r, uint64_t nonce, struct dsdn_error *error)
@@ -191,15 +193,18 @@ static void report_state(const struct node_service *p)
 static void report_node(const struct node_service *p, const struct dsdn_row_node *row)
 {
     const struct enrol *e = &p->enrol;
-    char text[1024], id[9];
+    char text[512 + WORD_TEXT_CAP], id[9];
+    bool has_code = p->adoption.adoptee.open;
     dsdn_hex_encode(p->key.public_key, 4, id);
     if (row)
         (void)snprintf(text, sizeof text, "%s, %llu GiB; registered at %.*s", id, (unsigned long long)row->capacity_gb, (int)row->address_len,
                        (const char *)row->address);
     else
-        (void)snprintf(text, sizeof text, "%s, zone %s, %llu GiB; %s", id, *e->zone ? e->zone : "not known yet", (unsigned long long)e->capacity_gb,
+        (void)snprintf(text, sizeof text, "%s, zone %s, %llu GiB; %s%s", id, *e->zone ? e->zone : "not known yet", (unsigned long long)e->capacity_gb,
                        is_own_operator(p) ? "registering itself, because this is a development network"
-                                          : "not registered yet. Its operator registers it with `dsdn node register`");
+                       : has_code         ? "not registered yet. Where your wallet is, run: dsdn node adopt "
+                                          : "not registered yet",
+                       has_code ? p->adoption.code : "");
     report_line(p, "node", text);
 }
 
@@ -213,6 +218,59 @@ static void warn_of_changes(const struct node_service *p, const struct dsdn_row_
                   zone_differs ? "zone" : "capacity");
 }
 
+/* ---- waiting for an operator, and afterwards ---- */
+
+/* True: there is a new code, because it is the first or the address has changed. */
+static bool offer_code(struct node_service *p, uint64_t now)
+{
+    struct enrol *e = &p->enrol;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    char address[sizeof e->address + 8];
+    const char *colon = strrchr(e->address, ':');
+    if (!colon || (p->adoption.adoptee.open && strcmp(e->offered, e->address) == 0)) return false;
+    (void)snprintf(address, sizeof address, "%.*s:%u", (int)(colon - e->address), e->address, host_peer_port(&p->host));
+    e->due_ms = now + AGAIN_MS;
+    if (adoption_offer(p, p->port == host_peer_port(&p->host) ? e->address : address, &why)) {
+        dsdn_trouble_on(&p->host.lines, &e->trouble, "node", why.message, "the node cannot be adopted until this is corrected");
+        return false;
+    }
+    dsdn_trouble_off(&p->host.lines, &e->trouble, "node");
+    memcpy(e->offered, e->address, sizeof e->offered);
+    e->due_ms = now + STEP_MS;
+    return true;
+}
+
+/* Our address that corresponds to a registered one: the same if we have it, else the first of its family and scope. */
+static struct ip_port corresponding_address(const struct peer_record *own, const struct ip_port *registered)
+{
+    struct ip_port found = *registered;
+    for (uint32_t i = own->address_cnt; i-- > 0;) {
+        const struct ip_port *a = &own->addresses[i];
+        if (memcmp(a->ip, registered->ip, 16) == 0) return *registered;
+        if (ip_is_v4(a) == ip_is_v4(registered) && ip_scope(a) == ip_scope(registered)) memcpy(found.ip, a->ip, 16);
+    }
+    return found;
+}
+
+/* Only the operator can change the registration.  A node with --address or a host name is left alone. */
+static void warn_of_move(struct node_service *p, const struct dsdn_row_node *row)
+{
+    struct ip_port registered;
+    char old[sizeof row->address + 1] = "", now[IP_TEXT_CAP], id[9], message[320];
+    memcpy(old, row->address, row->address_len);
+    bool is_literal = !p->host.peering.config.address && ip_parse(old, 0, &registered);
+    struct ip_port seen = is_literal ? corresponding_address(discovery_record(p->host.p2p->discovery), &registered) : (struct ip_port){.port = 0};
+    if (!is_literal || ip_equal(&seen, &registered)) {
+        dsdn_trouble_off(&p->host.lines, &p->enrol.moved, "node");
+        return;
+    }
+    dsdn_hex_encode(row->id, 4, id);
+    (void)ip_format(&seen, now);
+    (void)snprintf(message, sizeof message, "this node is registered at %s, but its peers see it at %s (dsdn node update %s --addr %s)", old, now, id, now);
+    dsdn_trouble_on(&p->host.lines, &p->enrol.moved, "node", message,
+                    "if it has moved, run that command where your wallet is; if not, start the node with --address");
+}
+
 void enrol_step(struct node_service *p)
 {
     struct enrol *e = &p->enrol;
@@ -223,6 +281,9 @@ void enrol_step(struct node_service *p)
     const struct dsdn_row_node *row = at == DSDN_NO_ROW ? NULL : dsdn_node_at(s, at);
     e->due_ms = now + STEP_MS;
     if (!row || !e->reported) find_address(p);
+    bool was_unregistered = e->bundle.len || p->adoption.adoptee.open;
+    if (row) adoption_withdraw(p);
+    if (!row && !is_own_operator(p) && offer_code(p, now) && e->reported) report_node(p, NULL);
     if (!e->reported && (*e->address || swarm_count(p->host.p2p->swarm))) {
         e->reported = true;
         report_network(p);
@@ -231,7 +292,8 @@ void enrol_step(struct node_service *p)
         if (row) warn_of_changes(p, row);
     }
     if (!row && is_own_operator(p)) register_itself(p, now);
-    if (!row || !e->bundle.len) return;
+    if (row && row->status != DSDN_NODE_CLOSED) warn_of_move(p, row);
+    if (!row || !was_unregistered) return;
     dsdn_trouble_off(&p->host.lines, &e->trouble, "node");
     dsdn_buffer_free(&e->bundle);
     report_node(p, row);

@@ -233,6 +233,7 @@ static int on_open(void *self, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a node");
     if (!rc) rc = node_transfer_open(p, error);
     if (!rc) rc = node_listen(p, error);
+    if (!rc) rc = adoption_open(p, error);
     if (!rc) rc = write_address(p, error);
     if (rc) return rc;
     dsdn_hex_encode(p->key.public_key, 32, id);
@@ -249,6 +250,7 @@ static void on_close(void *self)
     dsdn_chunks_close(p->store);
     reach_close(&p->reach, &p->host.post.coordinators);
     relays_close(&p->relays);
+    adoption_close(p);
     enrol_close(&p->enrol);
     dsdn_sign_wipe(&p->key);
 }

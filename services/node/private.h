@@ -5,6 +5,7 @@
 #define DSDN_SERVICES_NODE_PRIVATE_H
 
 #include "services/host/host.h"
+#include "services/node/adoption.h"
 #include "services/node/enrol.h"
 #include "services/node/node.h"
 #include "services/node/reach.h"
@@ -65,6 +66,7 @@ struct node_service {
     struct dsdn_holdback holdback;
     struct dsdn_node *node;
     struct enrol enrol;
+    struct adoption adoption;
     struct reach reach;
     struct relays relays;
     struct {

@@ -1,0 +1,28 @@
+/* adoption.h: an unregistered node's code, and its signature for the operator who presents it (adapters/p2p/adoption.h).
+ *
+ *     DATA/adoption.code        the code, for the owner only
+ *     DATA/adoption.operator    the key that the node has signed for */
+#ifndef DSDN_SERVICES_NODE_ADOPTION_H
+#define DSDN_SERVICES_NODE_ADOPTION_H
+
+#include "adapters/p2p/adoption.h"
+
+struct node_service;
+
+/* Zeroed before the first use. */
+struct adoption {
+    struct adoptee adoptee;
+    char code[WORD_TEXT_CAP]; /* while adoptee.open */
+    bool withdrawn;           /* the files are gone */
+};
+
+/* These two do nothing without a peer network. */
+int adoption_open(struct node_service *p, struct dsdn_error *error);
+void adoption_close(struct node_service *p);
+
+/* adoption_offer makes a code with this address of the peer port, and saves it.  The secret of a saved code is kept. */
+int adoption_offer(struct node_service *p, const char *address, struct dsdn_error *error);
+/* adoption_withdraw voids the code, because the node is registered. */
+void adoption_withdraw(struct node_service *p);
+
+#endif

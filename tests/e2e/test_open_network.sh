@@ -1,0 +1,132 @@
+#!/bin/bash
+# Follows docs/how-to/open-a-network.md on five hosts of scripts/lab: each line "HOST$ COMMAND" of the page runs on that host.  Only
+# the coordinator reaches Celestia.  Then it tries the other ways in which an adoption can go.  Skipped without namespaces.
+# usage: test_open_network.sh DIRECTORY with the programs
+set -u
+root=$(realpath "$(dirname "$0")/../..")
+lab=$root/scripts/lab
+if [ "${2:-}" != inside ]; then
+    if ! "$lab" run true 2>/dev/null; then
+        echo "cannot create a lab of network namespaces: skipped"
+        exit 0
+    fi
+    exec "$lab" run bash "$0" "$(realpath "$1")" inside
+fi
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+work=$(in_memory)
+trap clean_up EXIT # the processes end with the lab
+cd "$work" || exit 1
+hosts=(coordinator node1 node2 node3 laptop node4)
+"$lab" host "${hosts[@]}" && mkdir bin "${hosts[@]}" || exit 1
+unset DA_AUTH_TOKEN
+
+# The only difference from the page: new nodes do not wait a minute for chunks.
+cat >bin/dsdn-coordinator <<END
+#!/bin/bash
+[ "\$1" != init ] || set -- "\$@" --parameter ring_wait_ms=0
+exec "$1/dsdn-coordinator" "\$@"
+END
+chmod +x bin/dsdn-coordinator
+export PATH=$work/bin:$1:$PATH LANG=C DA KEY TICKET CODE1 CODE2 CODE3
+DA="celestia:http://127.0.0.1:26658?namespace=$(printf '%038d' 0)6473646e2d64656d6f31"
+
+on() { # HOST COMMAND...
+    env -C "$work/$1" HOME="$work/$1" "$lab" on "$@"
+}
+code_of() { # HOST: the newest that it has printed
+    sed -n 's/.*Where your wallet is, run: dsdn node adopt //p' "$1.log" | tail -1
+}
+must() {
+    [ $failed = 0 ] && return
+    tail -n 8 ./*.log
+    exit 1
+}
+
+on coordinator dsdn-devnet --chain-id mocha-4 --blocks every=200 --first-blocks 3 --token-file token >devnet.log 2>&1 &
+wait_line devnet.log
+head -c 300000 /dev/urandom >laptop/notes.txt
+
+# ---- the page ----
+
+mapfile -t steps < <(grep -E '^[a-z0-9]+\$ ' "$root/docs/how-to/open-a-network.md")
+((${#steps[@]} >= 1 && ${#steps[@]} <= 10)) || fail "the page has ${#steps[@]} commands"
+for step in "${steps[@]}"; do
+    host=${step%%\$*} command=${step#*\$ }
+    if [[ $command = *"node adopt"* ]]; then
+        for n in 1 2 3; do until_says 'dsdn node adopt' node$n.log; done
+        # shellcheck disable=SC2034 # the page's command reads them
+        CODE1=$(code_of node1) CODE2=$(code_of node2) CODE3=$(code_of node3)
+    fi
+    case $command in
+    *' &') on "$host" bash -c "exec ${command% &}" >"$host.log" 2>&1 </dev/null & ;;
+    *invite*) await on "$host" bash -c "$command" >out 2>err || fail "$step: $(<err)" ;;
+    *) ends 0 on "$host" timeout "$patience" bash -c "$command" ;;
+    esac
+    case $command in
+    *"keys make"*) KEY=$(<out) ;;
+    *invite*)
+        TICKET=$(<out)
+        on node4 dsdn-node --join "$TICKET" --address 11.99.0.1 >node4.log 2>&1 &
+        ;;
+    *"node adopt"*)
+        for n in 1 2 3; do says "zone net-11-$((n + 1)), address $("$lab" address node$n):45831" out; done
+        [ "$(grep -c 'stake 500 tokens' out) $(grep -c 'is registered and active' out)" = "3 3" ] || fail "adopt printed: $(<out)"
+        ;;
+    esac
+    must
+done
+ends 0 on laptop dsdn get notes.txt -o back
+cmp laptop/notes.txt laptop/back || fail "the file came back changed"
+for n in 1 2 3; do
+    until_says 'registered at' node$n.log
+    [ ! -e node$n/node/adoption.code ] || fail "node$n keeps its code"
+done
+
+# ---- a node that names a wrong address, and a second user without tokens ----
+
+until_says 'dsdn node adopt' node4.log
+code=$(code_of node4) address=$("$lab" address node4):45831
+[ "$(<node4/node/adoption.code) $(stat -c %a node4/node/adoption.code)" = "$code 600" ] || fail "the code's file is wrong"
+for route in status ready metrics; do
+    ends 0 on node4 curl -s "http://127.0.0.1:45831/$route"
+    ! file_has dsdnnode out || fail "/$route shows the code"
+done
+ends 1 on laptop dsdn node adopt "${code%?????}"
+says 'the code is incomplete' err
+ends 2 on laptop dsdn node adopt "$code"
+says 'cannot be reached (11.99.0.1:45831: ' err
+
+# This home reads Celestia itself and has not joined the peers.
+by_url=(on coordinator dsdn --home by-url)
+ends 0 "${by_url[@]}" init --genesis genesis.json --da http://127.0.0.1:26658 --token-file token.read --coordinator http://127.0.0.1:1
+ends 6 "${by_url[@]}" node adopt "$code" --addr "$address"
+says 'the account can spend 0; nothing was done' err
+ends 1 "${by_url[@]}" node adopt "$CODE1"
+says 'has another operator' err
+
+# On a terminal it asks first.
+echo n | on laptop script -qec "dsdn node adopt $code --addr $address" /dev/null >out
+says 'Continue?' out
+says 'nothing was done' out
+[ ! -e node4/node/adoption.operator ] || fail "the code was used up without a transaction"
+
+# The code survives a restart.
+kill -9 "$(ip netns pids node4)"
+has_ended() { [ -z "$(ip netns pids node4)" ]; }
+await has_ended
+on node4 dsdn-node run >node4.log 2>&1 &
+until_says 'dsdn node adopt' node4.log
+ends 0 on laptop dsdn node adopt "$code" --addr "$address" --zone attic --capacity-gb 7
+says "zone attic, address $address, capacity 7 GiB, stake 500 tokens" out
+until_says "7 GiB; registered at $address" node4.log
+
+# Repeating it stakes nothing more.
+ends 0 on laptop dsdn node adopt "$code" "$CODE1"
+[ "$(grep -c 'is registered and active' out) $(wc -l <out)" = "2 2" ] || fail "a repeated adoption printed: $(<out)"
+
+# A node notices that it is registered at another address than it has.
+node1=$(text node node1.log)
+ends 0 on laptop dsdn node update "$node1" --addr 11.98.0.1:45831
+until_says "dsdn node update ${node1:0:8} --addr $("$lab" address node1):45831" node1.log
+must
