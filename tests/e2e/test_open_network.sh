@@ -34,6 +34,16 @@ DA="celestia:http://127.0.0.1:26658?namespace=$(printf '%038d' 0)6473646e2d64656
 on() { # HOST COMMAND...
     env -C "$work/$1" HOME="$work/$1" "$lab" on "$@"
 }
+declare -A pids
+start() { # HOST COMMAND...: replaces the host's daemon
+    if [ -n "${pids[$1]:-}" ]; then
+        kill -9 "${pids[$1]}"
+        wait "${pids[$1]}" 2>/dev/null
+    fi
+    : >"$1.log"
+    env -C "$work/$1" HOME="$work/$1" "$lab" on "$@" >>"$1.log" 2>&1 </dev/null &
+    pids[$1]=$!
+}
 code_of() { # HOST: the newest that it has printed
     sed -n 's/.*Where your wallet is, run: dsdn node adopt //p' "$1.log" | tail -1
 }
@@ -59,7 +69,7 @@ for step in "${steps[@]}"; do
         CODE1=$(code_of node1) CODE2=$(code_of node2) CODE3=$(code_of node3)
     fi
     case $command in
-    *' &') on "$host" bash -c "exec ${command% &}" >"$host.log" 2>&1 </dev/null & ;;
+    *' &') start "$host" bash -c "exec ${command% &}" ;;
     *invite*) await on "$host" bash -c "$command" >out 2>err || fail "$step: $(<err)" ;;
     *) ends 0 on "$host" timeout "$patience" bash -c "$command" ;;
     esac
@@ -67,7 +77,7 @@ for step in "${steps[@]}"; do
     *"keys make"*) KEY=$(<out) ;;
     *invite*)
         TICKET=$(<out)
-        on node4 dsdn-node --join "$TICKET" --address 11.99.0.1 >node4.log 2>&1 &
+        start node4 dsdn-node --join "$TICKET" --address 11.99.0.1
         ;;
     *"node adopt"*)
         for n in 1 2 3; do says "zone net-11-$((n + 1)), address $("$lab" address node$n):45831" out; done
@@ -83,7 +93,7 @@ for n in 1 2 3; do
     [ ! -e node$n/node/adoption.code ] || fail "node$n keeps its code"
 done
 
-# ---- a node that names a wrong address, and a second user without tokens ----
+# ---- a node that names a wrong address, and a second operator ----
 
 until_says 'dsdn node adopt' node4.log
 code=$(code_of node4) address=$("$lab" address node4):45831
@@ -97,32 +107,40 @@ says 'the code is incomplete' err
 ends 2 on laptop dsdn node adopt "$code"
 says 'cannot be reached (11.99.0.1:45831: ' err
 
-# This home reads Celestia itself and has not joined the peers.
-by_url=(on coordinator dsdn --home by-url)
-ends 0 "${by_url[@]}" init --genesis genesis.json --da http://127.0.0.1:26658 --token-file token.read --coordinator http://127.0.0.1:1
-ends 6 "${by_url[@]}" node adopt "$code" --addr "$address"
-says 'the account can spend 0; nothing was done' err
-ends 1 "${by_url[@]}" node adopt "$CODE1"
-says 'has another operator' err
-
 # On a terminal it asks first.
 echo n | on laptop script -qec "dsdn node adopt $code --addr $address" /dev/null >out
 says 'Continue?' out
 says 'nothing was done' out
-[ ! -e node4/node/adoption.operator ] || fail "the code was used up without a transaction"
 
-# The code survives a restart.
-kill -9 "$(ip netns pids node4)"
-has_ended() { [ -z "$(ip netns pids node4)" ]; }
-await has_ended
-on node4 dsdn-node run >node4.log 2>&1 &
-until_says 'dsdn node adopt' node4.log
-ends 0 on laptop dsdn node adopt "$code" --addr "$address" --zone attic --capacity-gb 7
+# This home has not joined the peers, and its coordinator does not listen yet.
+by_url=(on coordinator dsdn --home by-url)
+ends 0 "${by_url[@]}" init --genesis genesis.json --da http://127.0.0.1:26658 --token-file token.read --coordinator http://127.0.0.1:26700
+ends 0 "${by_url[@]}" keys
+second=$(<out)
+ends 6 "${by_url[@]}" node adopt "$code" --addr "$address"
+says 'the account can spend 0.00000000; nothing was done' err
+ends 2 "${by_url[@]}" node adopt "$CODE1"
+says 'has another operator' err
+[ ! -e node4/node/adoption.operator ] || fail "the code was used up without a transaction"
+ends 0 on laptop dsdn transfer "$second" 600
+
+# The node signs, but the transaction gets nowhere.  The code stays this operator's, also after a restart.
+env -C coordinator "$lab" on coordinator dsdn --home by-url node adopt "$code" --addr "$address" >out 2>err </dev/null &
+until_says "signed a registration for the operator $second" node4.log
+kill -9 $!
+wait $! 2>/dev/null
+start node4 dsdn-node run
+until_says "dsdn node adopt $code" node4.log
+ends 3 on laptop dsdn node adopt "$code" --addr "$address"
+says "its code was used by $second" err
+start coordinator dsdn-coordinator --genesis genesis.json --key key --data data --da "$DA" --token-file token.write --listen 127.0.0.1:26700
+ends 0 "${by_url[@]}" node adopt "$code" --addr "$address" --zone attic --capacity-gb 7
 says "zone attic, address $address, capacity 7 GiB, stake 500 tokens" out
+says 'is registered and active' out
 until_says "7 GiB; registered at $address" node4.log
 
 # Repeating it stakes nothing more.
-ends 0 on laptop dsdn node adopt "$code" "$CODE1"
+ends 0 on laptop dsdn node adopt "$CODE1" "$CODE2"
 [ "$(grep -c 'is registered and active' out) $(wc -l <out)" = "2 2" ] || fail "a repeated adoption printed: $(<out)"
 
 # A node notices that it is registered at another address than it has.
