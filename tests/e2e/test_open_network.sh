@@ -81,7 +81,7 @@ for step in "${steps[@]}"; do
         ;;
     *"node adopt"*)
         for n in 1 2 3; do says "zone net-11-$((n + 1)), address $("$lab" address node$n):45831" out; done
-        [ "$(grep -c 'stake 500 tokens' out) $(grep -c 'is registered and active' out)" = "3 3" ] || fail "adopt printed: $(<out)"
+        [ "$(grep -c 'stake 500.00000000 tokens' out) $(grep -c 'is registered and active' out)" = "3 3" ] || fail "adopt printed: $(<out)"
         ;;
     esac
     must
@@ -135,7 +135,7 @@ ends 3 on laptop dsdn node adopt "$code" --addr "$address"
 says "its code was used by $second" err
 start coordinator dsdn-coordinator --genesis genesis.json --key key --data data --da "$DA" --token-file token.write --listen 127.0.0.1:26700
 ends 0 "${by_url[@]}" node adopt "$code" --addr "$address" --zone attic --capacity-gb 7
-says "zone attic, address $address, capacity 7 GiB, stake 500 tokens" out
+says "zone attic, address $address, capacity 7 GiB, stake 500.00000000 tokens" out
 says 'is registered and active' out
 until_says "7 GiB; registered at $address" node4.log
 
