@@ -45,9 +45,7 @@ static bool is_ipc(const char *url)
 void channel_url(const char *dir, int dir_fd, const char *name, char out[CHANNEL_URL_CAP])
 {
     struct sockaddr_un address;
-    if (strlen(dir) + 1 + strlen(name) < sizeof address.sun_path)
-        (void)snprintf(out, CHANNEL_URL_CAP, "ipc://%s/%s", dir, name);
-    else
+    if ((size_t)snprintf(out, CHANNEL_URL_CAP, "ipc://%s/%s", dir, name) >= strlen("ipc://") + sizeof address.sun_path)
         (void)snprintf(out, CHANNEL_URL_CAP, "ipc:///proc/self/fd/%d/%s", dir_fd, name);
 }
 
