@@ -14,6 +14,7 @@ enum {
     LINGER_MS = 2000,
     REFRESH_MS = 1000,
     FALSE_ROLE_MS = 60000, /* two current states can differ for a while */
+    CLAIM_MS = 15000,
     PAUSED_MS = 2000,      /* a longer gap between two ticks is our own delay */
 };
 
@@ -36,18 +37,17 @@ bool swarm_standing(const struct swarm *s, const uint8_t key[32], struct standin
     return s->options.standing && s->options.standing(s->options.self, key, out);
 }
 
-static void refresh_role(struct link *l)
+/* A false claim counts only for the time during which our state is current. */
+static void refresh_role(struct link *l, uint64_t elapsed_ms)
 {
     struct swarm_peer *p = &l->peer;
     bool current = swarm_standing(l->swarm, p->key, &p->standing), confirmed = p->standing.roles >> p->hello.role & 1;
     bool claimed = p->standing.role == ROLE_NONE && (!current || p->hello.role == ROLE_BOOTSTRAP);
     p->role = claimed || confirmed ? p->hello.role : p->standing.role;
     p->class_ = claimed ? p->hello.class_ : p->role == ROLE_STORAGE ? p->standing.class_ : CLASS_NONE;
-    if (!current || confirmed || !needs_proof(p->hello.role))
+    if (confirmed || !needs_proof(p->hello.role))
         l->false_role_ms = 0;
-    else if (!l->false_role_ms)
-        l->false_role_ms = l->swarm->now_ms;
-    else if (l->swarm->now_ms - l->false_role_ms >= FALSE_ROLE_MS)
+    else if (current && (l->false_role_ms += elapsed_ms) >= FALSE_ROLE_MS)
         swarm_ban(p, p->hello.role == ROLE_VALIDATOR ? "it claims to be a validator, and the log has no such validator"
                                                      : "it claims to be a coordinator, and the log has no such coordinator");
 }
@@ -63,12 +63,14 @@ static void send_hello(struct link *l)
     (void)swarm_send(&l->peer, KIND_HELLO, (struct dsdn_view){bytes, hello_encode(&h, bytes)});
 }
 
-/* A role that peers check against the log is claimed only while a current state confirms it. */
+/* A role that peers check against the log is claimed only while a current state confirms it, or did so a moment ago. */
 static void refresh_claim(struct swarm *s)
 {
     struct standing own;
     enum peer_role role = s->options.role, before = s->claim;
-    s->claim = !needs_proof(role) || (swarm_standing(s, s->options.key, &own) && own.roles >> role & 1) ? role : ROLE_NONE;
+    if (!needs_proof(role)) return;
+    if (swarm_standing(s, s->options.key, &own) && own.roles >> role & 1) s->claim_until_ms = s->now_ms + CLAIM_MS;
+    s->claim = s->now_ms < s->claim_until_ms ? role : ROLE_NONE;
     for (struct link *l = s->links; l && s->claim != before; l = l->next) send_hello(l);
 }
 
@@ -257,7 +259,7 @@ static void come_up(struct link *l)
     s->counters.handshakes_succeeded++;
     s->counters.roles_seen[l->peer.hello.role]++;
     s->counters.classes_seen[l->peer.hello.class_ == CLASS_NONE ? 2 : l->peer.hello.class_]++;
-    refresh_role(l);
+    refresh_role(l, 0);
     for (uint32_t i = 0; i < PROTOCOLS_MAX; i++)
         if (s->protocols[i].protocol && s->protocols[i].protocol->up) s->protocols[i].protocol->up(s->protocols[i].self, &l->peer);
 }
@@ -281,7 +283,7 @@ static void take_hello(struct link *l, struct dsdn_view body)
     } else if (l->state == LINK_UP) {
         l->peer.hello.role = h.role;
         l->peer.hello.class_ = h.class_;
-        refresh_role(l);
+        refresh_role(l, 0);
     } else {
         l->peer.hello = h;
         if (link_admit(l)) come_up(l);
@@ -317,7 +319,6 @@ static void extend_deadlines(struct swarm *s, uint64_t ms)
     for (struct link *l = s->links; l; l = l->next) {
         l->deadline_ms += ms;
         l->drained_ms += ms;
-        if (l->false_role_ms) l->false_role_ms += ms;
         for (uint32_t i = 0; i < SWARM_REQUESTS_MAX; i++) l->requests[i].deadline_ms += ms;
         l->heard_ms += ms;
     }
@@ -338,7 +339,7 @@ static void watch_up(struct link *l, bool refresh)
     if (now_ms - l->heard_ms >= SILENT_MS) link_end(l, BYE_TIMEOUT, "nothing was received for a minute");
     if (l->queued && now_ms - l->drained_ms >= STALLED_MS) link_end(l, BYE_TIMEOUT, "nothing was read for 30 seconds");
     if (now_ms >= l->ping_ms && swarm_request(&l->peer, KIND_PING, nothing, PING_MS, now_ms)) l->ping_ms = now_ms + PING_MS;
-    if (refresh && l->state == LINK_UP) refresh_role(l);
+    if (refresh && l->state == LINK_UP) refresh_role(l, REFRESH_MS);
 }
 
 static void watch(struct link *l, bool refresh)

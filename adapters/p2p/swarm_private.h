@@ -80,7 +80,7 @@ struct swarm {
     struct swarm_options options;
     char name[NETWORK_NAME_CAP];
     struct swarm_transport transport;
-    uint64_t now_ms, time_ms, refreshed_ms, draws, last_id, turns;
+    uint64_t now_ms, time_ms, refreshed_ms, claim_until_ms, draws, last_id, turns;
     enum peer_role claim;
     struct link *links;
     uint32_t up_cnt, waiting_cnt; /* waiting_cnt: history requests */

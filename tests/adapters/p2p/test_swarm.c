@@ -438,10 +438,14 @@ static void the_log_overrides_claims(void **state)
     memcpy(told_key, small->key.public_key, 32);
     told = (struct standing){ROLE_STORAGE, CLASS_REGULAR, 1 << ROLE_STORAGE};
     current = true;
-    peer_net_run(net, 59000);
+    peer_net_run(net, 58000);
     assert_int_equal(p->role, ROLE_NONE);
     assert_int_equal(q->class_, CLASS_REGULAR);
     assert_int_equal(swarm_count(a->swarm), 3);
+    current = false; /* a moment behind the log pauses the count */
+    peer_net_run(net, 5000);
+    assert_int_equal(swarm_count(a->swarm), 3);
+    current = true;
     peer_net_run(net, 3000);
     expect_end(a, BYE_BANNED, "no such validator");
     assert_int_equal(swarm_count(a->swarm), 2);
