@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-enum { REFILL_MAX = 4096, REFILL_AT_ONCE = 256 };
+enum { REFILL_MAX = 4096, REFILL_AT_ONCE = 256, TRUSTED_REACH = 16 };
 
 struct heights_da {
     struct dsdn_da base;
@@ -47,13 +47,14 @@ static int move_source(struct heights_da *d, uint64_t height, struct dsdn_error 
     return DSDN_OK;
 }
 
-/* The last stored height is read again, for its step.  A new span includes the trusted header, which others will start from. */
+/* The last stored height is read again, for its step.  A new span includes a trusted header just below it,
+ * which others who begin at the same checkpoint need. */
 static uint64_t start_of_reading(const struct heights_da *d)
 {
     const struct heights *h = d->heights;
     if (!h->options.store || d->wanted <= h->end) return d->wanted;
     if (h->end && !d->has_gap && d->wanted - h->end <= REFILL_MAX) return h->end > h->announced.height ? h->end : h->end + 1;
-    return d->node && d->trusted && d->trusted < d->wanted && d->wanted - d->trusted <= REFILL_MAX ? d->trusted : d->wanted;
+    return d->node && d->trusted && d->trusted < d->wanted && d->wanted - d->trusted <= TRUSTED_REACH ? d->trusted : d->wanted;
 }
 
 static int read_source(struct heights_da *d, uint32_t wait_ms, struct dsdn_da_height *height, enum dsdn_da_answer *answer,

@@ -157,7 +157,7 @@ static void ask_for_agreement(struct peer_reader *r)
     FOR_EACH_PEER (r, peer) {
         const struct heights_peer *p = heights_peer_of(peer);
         uint64_t last = lower(claimed_last(p), r->top);
-        if (!p->agrees && is_idle(r, p) && last && r->top - last < RECENT_HEIGHTS)
+        if (!peer_agrees(r, p) && is_idle(r, p) && last >= r->heights->status.expired_to)
             begin(r, peer, (struct pull){.purpose = FOR_AGREEMENT, .kind = KIND_STEP, .from = last, .to = reach_down(last)});
     }
 }

@@ -62,7 +62,8 @@ struct heights_peer {
     uint64_t recent_from; /* the lowest height that it should serve by KIND_RECENT */
     uint64_t retry_ms;
     uint32_t failures;
-    bool has_delivered, agrees;
+    bool has_delivered;
+    uint64_t agrees_to; /* it has shown our header of this height */
 };
 
 struct step {
@@ -118,6 +119,7 @@ struct peer_reader {
     /* What has arrived. */
     struct arrival *slots[WINDOW]; /* from `next` on, by height modulo WINDOW */
     size_t held, average;       /* bytes of all slots, and of a typical one */
+    size_t freed;               /* since requests were last planned */
     uint64_t unknown_ms;        /* since when the slot of `next` has waited for its hash; 0: it does not */
     struct arrival *delivered;
     struct dsdn_height_blobs blobs;
@@ -147,6 +149,12 @@ static inline uint64_t claimed_last(const struct heights_peer *p)
 static inline bool had_expired(const struct peer_reader *r)
 {
     return r->heights->status.expired_to != 0;
+}
+
+/* The peer is on our chain above everything that rests on an expired header. */
+static inline bool peer_agrees(const struct peer_reader *r, const struct heights_peer *p)
+{
+    return p->agrees_to >= r->heights->status.expired_to;
 }
 
 static inline struct dsdn_view step_view(const struct step *s)

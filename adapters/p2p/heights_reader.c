@@ -16,7 +16,7 @@ enum {
     ENOUGH_PEERS = 3,
     PRUNED_MS = 1000,     /* for which enough peers must lack a height */
     PRUNED_FEW_MS = 5000, /* fewer peers */
-    RUN_EVERY = 64,       /* heights that are delivered between requests for more */
+    RUN_BYTES = 128 << 10, /* that are delivered between requests for more */
     FIRST_AVERAGE = 4096,
 };
 
@@ -114,7 +114,7 @@ static bool peers_agree(const struct peer_reader *r)
         for (const struct swarm_peer *peer = swarm_next(s, NULL); peer; peer = swarm_next(s, peer)) {
             const struct heights_peer *p = heights_peer_of(peer);
             uint32_t i = 0;
-            if (!p->span_cnt || p->agrees != agreeing) continue;
+            if (!p->span_cnt || peer_agrees(r, p) != agreeing) continue;
             groups[cnt] = ip_group(&peer->address);
             while (groups[i] != groups[cnt]) i++;
             if (i < cnt) continue;
@@ -148,6 +148,7 @@ static void judge(struct peer_reader *r)
 void peer_reader_run(struct peer_reader *r)
 {
     if (!r->active || r->stuck.code) return;
+    r->freed = 0;
     verify_advance(r);
     fetch_run(r);
     judge(r);
@@ -168,19 +169,17 @@ struct census {
     uint32_t holding, above, below; /* peers that claim the height, only later ones, or only earlier ones */
 };
 
+/* Anybody can connect, so the peers that we chose decide whether the height has been passed, if there are several. */
 static struct census count_peers(const struct swarm *s, uint64_t height)
 {
-    struct census c = {0, 0, 0};
+    struct census all = {0, 0, 0}, chosen = {0, 0, 0};
     for (const struct swarm_peer *peer = swarm_next(s, NULL); peer; peer = swarm_next(s, peer)) {
         const struct heights_peer *p = heights_peer_of(peer);
-        if (claimed_span(p, height))
-            c.holding++;
-        else if (claimed_last(p) > height)
-            c.above++;
-        else if (p->span_cnt)
-            c.below++;
+        bool holding = claimed_span(p, height), above = !holding && claimed_last(p) > height, below = !holding && !above && p->span_cnt;
+        all = (struct census){all.holding + holding, all.above + above, all.below + below};
+        if (peer->outbound) chosen = (struct census){chosen.holding + holding, chosen.above + above, chosen.below + below};
     }
-    return c;
+    return chosen.holding + chosen.above + chosen.below > 1 ? (struct census){all.holding, chosen.above, chosen.below} : all;
 }
 
 /* More peers have passed the height than have yet to reach it, and nobody delivers it. */
@@ -247,7 +246,8 @@ static bool deliver(struct peer_reader *r, struct dsdn_da_height *height, enum d
     *height = r->blobs.height;
     *answer = height->blob_cnt ? DSDN_DA_PRESENT : DSDN_DA_ABSENT;
     keep_height(r->heights, height, true);
-    if (height->blob_cnt || r->next % RUN_EVERY == 0 || r->next > r->top) peer_reader_run(r);
+    r->freed += height->proof.len;
+    if (r->freed >= RUN_BYTES || r->next > r->top) peer_reader_run(r);
     return true;
 }
 

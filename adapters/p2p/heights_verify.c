@@ -201,7 +201,10 @@ bool verify_take_step(struct peer_reader *r, struct swarm_peer *peer, const stru
         verify_refuse(r, peer->id, t->from, "its response is not the step that was asked for");
         return false;
     }
-    if (t->purpose == FOR_AGREEMENT) return heights_peer_of(peer)->agrees = matches(r, peer->id, link.height, link.hash);
+    if (t->purpose == FOR_AGREEMENT) {
+        if (matches(r, peer->id, link.height, link.hash)) heights_peer_of(peer)->agrees_to = link.height;
+        return peer_agrees(r, heights_peer_of(peer));
+    }
     if (t->purpose == FOR_NEXT_STEP) return !r->light.height || link.height <= (uint64_t)r->light.height || climb(r, peer->id, step, &link);
     if (r->light.height || r->anchor.height || link.height > r->top || !step_set(&r->anchor, step)) return true;
     r->anchor_peer = peer->id;

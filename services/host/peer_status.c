@@ -5,6 +5,28 @@
 #include "adapters/p2p/heights.h"
 #include "services/host/control/feed.h"
 
+static void write_heights(const struct heights *heights, struct dsdn_text *t)
+{
+    struct heights_status status;
+    heights_status(heights, &status);
+    dsdn_text_member_string(t, "source", status.from_peers ? "peers" : "celestia");
+    dsdn_text_member_string(t, "assurance", status.expired ? "authorised" : "canonical");
+    dsdn_text_key(t, "spans");
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0; i < status.span_cnt; i++) {
+        dsdn_text_open(t, '{');
+        dsdn_text_member_u64(t, "first", status.spans[i].first);
+        dsdn_text_member_u64(t, "last", status.spans[i].last);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+    dsdn_text_member_u64(t, "received", status.received);
+    dsdn_text_member_u64(t, "served", status.served);
+    dsdn_text_member_u64(t, "withheld", status.withheld);
+    dsdn_text_member_u64(t, "false_responses", status.false_responses);
+    dsdn_text_member_u64(t, "not_stored", status.not_stored);
+}
+
 void host_write_peer_members(const struct host *h, struct dsdn_text *t)
 {
     const struct p2p *p = h->p2p;
@@ -22,6 +44,11 @@ void host_write_peer_members(const struct host *h, struct dsdn_text *t)
     census_write("known", &known, t);
     dsdn_text_member_u64(t, "received_bytes", counters->received);
     dsdn_text_member_u64(t, "sent_bytes", counters->sent);
+    if (!p->follower) return;
+    dsdn_text_key(t, "heights");
+    dsdn_text_open(t, '{');
+    write_heights(p->heights, t);
+    dsdn_text_close(t, '}');
 }
 
 void host_write_peers(const struct host *h, struct dsdn_text *t)

@@ -32,13 +32,17 @@ coordinator() { # OPTION...
     start co dsdn-coordinator --genesis genesis.json --key co.key --data co --da "$da" --token-file token.write --poll 50 --delay 50 \
         --idle 1000 --peers "$first" "$@"
 }
-node() { start node dsdn-node --join "$first" --data node --peers "$second" --http "$http"; }
+node() { start node dsdn-node --join "$first" --data node --peers "$second" --http "$http" "$@"; }
 has_read() { fetch "http://$http/ready" | grep -q NOT_REGISTERED; } # it has no stake
+has_assurance() {
+    [ "$(fetch "http://$http/status" | jq -r .peers.heights.assurance)" = "$1" ] || fail "the assurance is not $1"
+}
 echo "{\"type\":\"Transfer\",\"payload\":{\"to\":\"$(printf '%064d' 5)\",\"amount\":{\"asset\":0,\"units\":\"1\"},\"max_fee\":{\"asset\":0,\"units\":\"0\"}}}" >gift.json
 
 coordinator
 node
 await has_read || fail "the node has not read the log: $(tail -3 node.log)"
+has_assurance canonical
 ends 0 dsdn init --join "$second"
 ends 0 dsdn send gift.json --key user.key --timeout "$patience"
 
@@ -70,5 +74,13 @@ node
 await has_read || fail "the node has not read an old log: $(tail -3 node.log)"
 ends 0 dsdn init --join "$second" --home old
 ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home old
+stop node
+node
+await has_read || fail "the node has not read an old log again: $(tail -3 node.log)"
+has_assurance authorised
+stop node
+node --trusted-header "423:$(header_hash 423)"
+await has_read || fail "the node has not read an old log with a new header: $(tail -3 node.log)"
+has_assurance canonical
 grep -h banned ./*.log && fail "an honest peer was banned"
 exit $failed

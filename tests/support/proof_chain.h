@@ -32,6 +32,7 @@ struct proof_chain {
     struct dsdn_devnet_shelf shelf;
     uint8_t ns[DSDN_NAMESPACE_LEN];
     struct proved_height *heights; /* of height i + 1 */
+    struct dsdn_celestia_time now; /* of the next block, if chain->config.step_ms is 0 */
 };
 
 /* Four validators and blocks of 6 s. */
@@ -98,7 +99,7 @@ static inline void proof_chain_produce(struct proof_chain *c)
     static struct dsdn_devnet_described described;
     const struct dsdn_devnet_data *data;
     struct dsdn_devnet_rows rows;
-    PROOF_CHAIN_MUST(!dsdn_devnet_chain_produce(c->chain, (struct dsdn_celestia_time){0, 0}, NULL));
+    PROOF_CHAIN_MUST(!dsdn_devnet_chain_produce(c->chain, c->now, NULL));
     uint64_t height = c->chain->head;
     if (!(height & (height - 1))) c->heights = realloc(c->heights, 2 * height * sizeof *c->heights);
     struct proved_height *h = memset(&c->heights[height - 1], 0, sizeof *h);

@@ -475,6 +475,38 @@ static void a_stale_peer_does_not_make_a_reader_current(void **state)
     assert_false(status_of(joined).current);
 }
 
+/* A peer that sends proofs of endless length, in full pieces. */
+static void send_piece(void *self, struct swarm_peer *peer, const struct swarm_message *m)
+{
+    static uint8_t body[RESPONSE_FULL];
+    dsdn_store32(body, *(const uint32_t *)self);
+    dsdn_store32(body + 4, sizeof body - ENTRY_FIXED);
+    swarm_respond(peer, m->kind, m->request, SWARM_OK, (struct dsdn_view){body, sizeof body});
+}
+
+static void an_endless_proof_is_overtaken_and_a_longer_one_banned(void **state)
+{
+    (void)state;
+    static struct swarm_protocol endless = {.message = send_piece};
+    static uint32_t total;
+    endless.kinds = heights_protocol.kinds;
+    for (total = 160 << 20; total <= (160 << 20) + 1; total++) {
+        struct chain_peer *honest = maker_of(shared, 1280, 1290), *joined = reader_of(shared, 1280, 1280);
+        struct chain_peer liar = {.host = peer_net_add(net, total % 2 ? "12.0.0.1" : "13.0.0.1", NULL)};
+        assert_int_equal(swarm_add(liar.host->swarm, &endless, &total, NULL), DSDN_OK);
+        dial(joined, honest);
+        read_to(joined, 1290, 1000);
+        assert_non_null(peer_net_link(liar.host, joined->host));
+        claim(&liar, joined, 1, PAST);
+        run(300);
+        honest->node->last = 0;
+        assert_in_range(read_to(joined, PAST, 5000), 1, 2100);
+        run(500);
+        assert_int_equal(has_banned(joined, &liar), total % 2);
+        assert_in_range(status_of(joined).received_bytes, 1, 32 << 20);
+    }
+}
+
 /* ---- failures ---- */
 
 static void without_peers_it_is_unavailable_and_it_cannot_post(void **state)
@@ -517,6 +549,26 @@ static void pruned_needs_most_peers_to_have_passed_the_height(void **state)
     assert_int_equal(status_of(joined).span_cnt, 1);
 }
 
+static void peers_that_connect_to_us_do_not_decide_on_pruned(void **state)
+{
+    (void)state;
+    struct chain_peer *a = maker_of(shared, 1200, 1250), *b = maker_of(shared, 1200, 1250);
+    struct chain_peer *pruned = reader_of(shared, 100, 100), *waiting = reader_of(shared, 1200, 1200);
+    for (uint32_t i = 2; i < 4; i++) {
+        dial(peers[i], a);
+        dial(peers[i], b);
+    }
+    for (int i = 0; i < 3; i++) {
+        struct chain_peer *liar = add_peer(NULL);
+        assert_true(peer_net_link(liar->host, pruned->host) && peer_net_link(liar->host, waiting->host));
+        claim(liar, pruned, 1, 2);
+        claim(liar, waiting, 5000, 6000);
+    }
+    run(20000);
+    assert_int_equal(pruned->answer, DSDN_DA_PRUNED);
+    assert_int_equal(waiting->answer, DSDN_DA_UNAVAILABLE);
+}
+
 static void a_false_claim_to_hold_a_height_only_delays_pruned(void **state)
 {
     (void)state;
@@ -537,7 +589,7 @@ static void an_expired_header_is_reported_and_may_be_accepted(void **state)
     chain = proof_chain_new(net, &config, 200);
     proof_chain_grow(chain, 200, 0, 0);
     struct chain_peer *maker = maker_of(chain, 1, 0), *fresh = reader_of(chain, 1, 33), *old = reader_of(chain, 30, 32);
-    struct chain_peer *stale = maker_of(chain, 1, 100);
+    struct chain_peer *stale = maker_of(chain, 1, 32);
     dial(fresh, maker);
     dial(old, maker);
     dial(old, stale);
@@ -555,6 +607,34 @@ static void an_expired_header_is_reported_and_may_be_accepted(void **state)
     stale->node->last = 0;
     run(1000);
     assert_true(status_of(old).expired && status_of(old).current);
+}
+
+/* Former validators sign a recent block on top of an expired one.  The honest peer shares everything below it. */
+static void a_long_range_fork_does_not_become_current(void **state)
+{
+    (void)state;
+    struct dsdn_devnet_config config = proof_chain_config();
+    config.step_ms = 3600000;
+    chain = proof_chain_new(net, &config, 200);
+    proof_chain_grow(chain, 200, 0, 0);
+    other = proof_chain_new(net, &config, 200);
+    proof_chain_grow(other, 10, 0, 0);
+    other->chain->config.step_ms = 0;
+    other->now = dsdn_celestia_time_of(net->epoch_ms - UINT64_C(100) * 3600000);
+    proof_chain_produce(other);
+    other->now = dsdn_celestia_time_of(net->epoch_ms + net->now_ms);
+    proof_chain_produce(other);
+    struct chain_peer *honest = maker_of(chain, 1, 0), *former = maker_of(other, 1, 0), *misled = reader_of(other, 5, 5);
+    assert_non_null(peer_net_link(misled->host, former->host));
+    assert_non_null(peer_net_link(honest->host, misled->host));
+    honest->host->deaf = true;
+    heights_accept_expired(misled->heights);
+    read_to(misled, 12, 3000);
+    honest->host->deaf = false;
+    run(20000);
+    assert_true(is_behind(misled));
+    assert_int_equal(misled->answer, DSDN_DA_BAD_HEADER);
+    assert_false(has_banned(misled, honest));
 }
 
 /* ---- the store ---- */
@@ -785,11 +865,14 @@ int main(void)
                                        TEST(steps_that_are_left_out_come_from_another_peer),
                                        TEST(a_silent_peer_costs_one_wait_and_is_asked_last),
                                        TEST(a_huge_claim_does_not_keep_a_reader_behind),
+                                       TEST(an_endless_proof_is_overtaken_and_a_longer_one_banned),
                                        TEST(a_stale_peer_does_not_make_a_reader_current),
                                        TEST(without_peers_it_is_unavailable_and_it_cannot_post),
                                        TEST(pruned_needs_most_peers_to_have_passed_the_height),
+                                       TEST(peers_that_connect_to_us_do_not_decide_on_pruned),
                                        TEST(a_false_claim_to_hold_a_height_only_delays_pruned),
                                        TEST(an_expired_header_is_reported_and_may_be_accepted),
+                                       TEST(a_long_range_fork_does_not_become_current),
                                        TEST(a_restart_leaves_no_gap),
                                        TEST(a_full_store_does_not_stop_relaying),
                                        TEST(new_heights_are_free_once),
