@@ -217,9 +217,11 @@ void heights_accept_expired(struct heights *h)
     h->accepts_expired = true;
 }
 
-void heights_recall_expired(struct heights *h, uint64_t expired_to)
+bool heights_recall_expired(struct heights *h, uint64_t expired_to, uint64_t pin_height)
 {
-    h->status.expired_to = expired_to;
+    if (expired_to > h->reader->top) expired_to = h->reader->top;
+    h->status.expired_to = pin_height < expired_to ? expired_to : 0;
+    return h->status.expired_to != 0;
 }
 
 void heights_status(const struct heights *h, struct heights_status *out)

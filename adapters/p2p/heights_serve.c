@@ -1,6 +1,7 @@
 /* heights_serve.c: responses to requests for proofs, headers and steps. */
 #include "adapters/p2p/heights_private.h"
 
+_Static_assert((int)PROOF_STORE_PREFIX == (int)DSDN_PROOF_PREFIX, "a store checks the header alone");
 _Static_assert(HEADERS_MAX * (2 + DSDN_PROOF_PREFIX) <= RESPONSE_MAX, "the headers of one request must fit");
 
 struct position {

@@ -8,6 +8,8 @@
 
 #include "log/source.h"
 
+enum { PROOF_STORE_PREFIX = 1040 /* bytes of a proof that contain its header, and are often read alone */ };
+
 struct height_span {
     uint64_t first, last;
 };

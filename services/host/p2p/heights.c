@@ -1,6 +1,5 @@
 #include "services/host/p2p/heights.h"
 
-#include "adapters/celestia/chain.h"
 #include "adapters/p2p/beacons.h"
 #include "adapters/p2p/heights.h"
 #include "services/host/follower.h"
@@ -89,18 +88,17 @@ static int write_record(struct p2p *p, const char *state_dir, uint64_t height, s
 }
 
 /* A record that was left open, or is damaged, covers every header that was read. */
-static uint64_t read_record(const struct dsdn_primary_options *o)
+static void read_record(struct p2p *p, const struct dsdn_primary_options *o)
 {
     char path[PATH_CAP];
     uint8_t *bytes = NULL;
     size_t len = 0;
-    if (dsdn_io_read_file(&dsdn_io_system, record_path(o->state_dir, path), 8, &bytes, &len, NULL) == DSDN_E_NOT_FOUND) return 0;
+    if (dsdn_io_read_file(&dsdn_io_system, record_path(o->state_dir, path), 8, &bytes, &len, NULL) == DSDN_E_NOT_FOUND) return;
     uint64_t height = bytes && len == 8 ? dsdn_load64(bytes) : UINT64_MAX;
     free(bytes);
-    if (height == UINT64_MAX) height = dsdn_chain_last_read(o->state_dir) + 1;
-    if (o->pin.height < height) return height;
-    (void)unlink(path);
-    return 0;
+    bool holds = heights_recall_expired(p->heights, height, o->pin.height);
+    p->expired_open = holds && height == UINT64_MAX;
+    if (!holds) (void)unlink(path);
 }
 
 int p2p_accept_expired(struct p2p *p, const char *state_dir, struct dsdn_error *error)
@@ -131,6 +129,6 @@ int p2p_open_primary(struct p2p *p, const struct dsdn_primary_options *options, 
     int rc = options->url ? dsdn_primary_open(&with_proofs, da, error) : heights_open_peers_da(p->heights, options, da, error);
     if (rc) return rc;
     if (options->url) return heights_open_node_da(p->heights, &with_proofs, *da, da, error);
-    heights_recall_expired(p->heights, read_record(options));
+    read_record(p, options);
     return DSDN_OK;
 }

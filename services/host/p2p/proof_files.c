@@ -1,6 +1,5 @@
 #include "services/host/p2p/proof_files.h"
 
-#include "adapters/celestia/step.h"
 #include "log/hash.h"
 
 #include <dirent.h>
@@ -23,7 +22,7 @@ enum {
     LOOK_BYTES = 256 << 10, /* written between two looks at the free space */
 };
 
-/* An entry of the index.  The first DSDN_PROOF_PREFIX bytes have their own checksum, so that headers can be read alone. */
+/* An entry of the index.  The first PROOF_STORE_PREFIX bytes have their own checksum, so that headers can be read alone. */
 enum { PROOF_AT = 0, PROOF_LEN = 8, PREFIX_CRC = 12, REST_CRC = 16, STEP_AT = 20, STEP_LEN = 28, STEP_CRC = 32, ENTRY_LEN = 36 };
 enum { DATA_AT = INDEX_AT + FILE_HEIGHTS * ENTRY_LEN };
 
@@ -133,7 +132,7 @@ static uint32_t checksum(uint64_t height, const uint8_t *bytes, size_t len)
 
 static size_t prefix_len(size_t len)
 {
-    return len < DSDN_PROOF_PREFIX ? len : DSDN_PROOF_PREFIX;
+    return len < PROOF_STORE_PREFIX ? len : PROOF_STORE_PREFIX;
 }
 
 /* Reads into the room behind out->len, which it does not change. */
@@ -168,7 +167,7 @@ static bool read_step(struct proof_store *store, uint64_t height, struct dsdn_bu
     struct open_file *o;
     const uint8_t *e = find_entry(s, height, &o);
     uint32_t len = e ? dsdn_load32(e + STEP_LEN) : 0;
-    const uint8_t *bytes = len && len <= DSDN_STEP_MAX ? read_behind(s, o, dsdn_load64(e + STEP_AT), len, out) : NULL;
+    const uint8_t *bytes = len ? read_behind(s, o, dsdn_load64(e + STEP_AT), len, out) : NULL;
     if (!bytes || checksum(height, bytes, len) != dsdn_load32(e + STEP_CRC)) return false;
     out->len += len;
     return true;
