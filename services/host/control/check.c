@@ -34,7 +34,7 @@ struct checker {
 
 static void fail(struct checker *c, const char *reason, const char *text)
 {
-    if (!*c->greeting.failure) (void)snprintf(c->greeting.failure, sizeof c->greeting.failure, "%s: %s", reason, text);
+    if (!*c->greeting.failure) (void)snprintf(c->greeting.failure, sizeof c->greeting.failure, "%.40s: %.140s", reason, text);
 }
 
 static void on_up(void *self, struct swarm_peer *peer)
