@@ -203,7 +203,8 @@ static void report_node(const struct node_service *p, const struct dsdn_row_node
         (void)snprintf(text, sizeof text, "%s, zone %s, %llu GiB; %s%s", id, *e->zone ? e->zone : "not known yet", (unsigned long long)e->capacity_gb,
                        is_own_operator(p) ? "registering itself, because this is a development network"
                        : has_code         ? "not registered yet. Where your wallet is, run: dsdn node adopt "
-                                          : "not registered yet",
+                       : *e->address      ? "not registered yet"
+                                          : "not registered yet. If its address stays unknown, restart it with --address",
                        has_code ? p->adoption.code : "");
     report_line(p, "node", text);
 }
