@@ -7,6 +7,8 @@ enum {
     IDLE_MS = 10 * MINUTE_MS,
     SEED_MS = 30 * MINUTE_MS,
     VISIT_MS = 60 * MINUTE_MS,
+    MIX_MS = 30000, /* over which the peers of a healed split spread their dials */
+    BRIDGE_MS = 5000, /* a younger link may be the one that healed it */
     UPKEEP_MS = 10 * MINUTE_MS,
     RECHECK_S = 12 * HOUR_S,
 };
@@ -184,7 +186,7 @@ static uint32_t spareness(const struct discovery *d, const struct swarm_peer *p,
     if (need == NEED_SKIP) return taken > half_of_places(d) ? 4 : 0;
     if (taken <= d->options.outbound_max || is_only_link_of_a_role(d, p)) return 0;
     if (older < BOOK_ANCHORS) return 1;
-    return swarm_now(d->swarm) - active_ms >= IDLE_MS ? 3 : 2;
+    return swarm_now(d->swarm) - active_ms >= IDLE_MS || active_ms < d->stale_ms ? 3 : 2;
 }
 
 /* Of equally spare links the youngest goes, once it has named its peers. */
@@ -209,6 +211,13 @@ static bool is_due(const struct discovery *d, uint64_t *last_ms, uint64_t period
     if (swarm_now(d->swarm) - *last_ms < period_ms) return false;
     *last_ms = swarm_now(d->swarm);
     return true;
+}
+
+void dialer_mix(struct discovery *d)
+{
+    uint64_t now_ms = swarm_now(d->swarm);
+    d->stale_ms = now_ms - BRIDGE_MS;
+    d->visit_ms = now_ms + swarm_random(d->swarm, MIX_MS) - VISIT_MS;
 }
 
 static void rotate(struct discovery *d)

@@ -109,12 +109,14 @@ struct discovery {
     bool anchored;
     uint64_t draw_ms; /* no entry was worth dialling, and none is looked for until then */
     uint64_t seed_ms, exchange_ms, visit_ms, upkeep_ms;
+    uint64_t stale_ms; /* a link that has delivered nothing since then counts as idle */
 
     struct source **sources;
     uint32_t source_cnt;
 
     enum { STAGE_IDLE, STAGE_BOOK, STAGE_STATIC, STAGE_DNS } stage;
     uint64_t stage_ms, search_backoff_ms, retried_ms;
+    uint64_t urgency_ms; /* when the urgency last changed */
     uint32_t urgency, first_seed, seeds_tried;
     struct source *seed; /* that is being tried */
     bool isolated;
@@ -189,6 +191,8 @@ void dialer_step(struct discovery *d);
 bool dialer_group_is_taken(const struct discovery *d, const struct ip_port *address);
 /* dialer_visit dials one more entry, for its peers: a bootstrap node if the book has one. */
 void dialer_visit(struct discovery *d);
+/* Replaces a few of the links that it has now, soon. */
+void dialer_mix(struct discovery *d);
 
 /* ---- sources.c ---- */
 

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-enum { STAGE_MS = 2000, HINTS = 16, SEED_LINKS = 2, RETRY_MS = 5000 };
+enum { STAGE_MS = 2000, HINTS = 16, SEED_LINKS = 2, RETRY_MS = 5000, SPLIT_MS = 10000 };
 enum { CONTENT, THIN, LACKING_ROLE, ALONE };
 
 /* Inbound links do not count: anybody can open them. */
@@ -140,11 +140,23 @@ static bool advance(struct discovery *d)
     return true;
 }
 
+/* A role that returns after a while may mean that a split has healed.  The first link across ends everybody's search, so without
+ * new dials the two sides would hang together by that link. */
+static void change_urgency(struct discovery *d, uint32_t before)
+{
+    if (before == LACKING_ROLE && d->urgency < before && swarm_now(d->swarm) - d->urgency_ms >= SPLIT_MS) {
+        forget_backoff(d);
+        dialer_mix(d);
+    }
+    if (d->urgency > before && d->search_backoff_ms > RETRY_MS) d->search_backoff_ms = RETRY_MS;
+    d->urgency_ms = swarm_now(d->swarm);
+}
+
 void search_step(struct discovery *d)
 {
     uint32_t before = d->urgency;
     d->urgency = urgency(d);
-    if (d->urgency > before && d->search_backoff_ms > RETRY_MS) d->search_backoff_ms = RETRY_MS;
+    if (d->urgency != before) change_urgency(d, before);
     for (const struct swarm_peer *p = swarm_next(d->swarm, NULL); p && d->isolated; p = swarm_next(d->swarm, p)) {
         d->isolated = p->role == ROLE_BOOTSTRAP;
         if (!d->isolated) d->options.isolated(d->options.self, NULL);
