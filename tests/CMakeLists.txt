@@ -63,7 +63,7 @@ foreach(source ${unit_tests})
 endforeach()
 
 # These spend much of their time in their own loops.
-foreach(name archive checkpoint download failed_sync index placement twin upload)
+foreach(name archive checkpoint download failed_sync index placement thousand twin upload)
   target_compile_options(test_${name} PRIVATE -O1)
 endforeach()
 
@@ -71,12 +71,13 @@ endforeach()
 add_library(test_memo OBJECT support/memo.c)
 target_link_libraries(test_memo PRIVATE dsdn_build)
 target_link_options(test_memo INTERFACE LINKER:--wrap=dsdn_sign_key_from_seed,--wrap=dsdn_sign,--wrap=dsdn_verify,--wrap=dsdn_verify_many)
-foreach(name beacons committee_turns engine_memory engine_properties epochs_simulate follow_damage follow_retention follow_switch node publish_crash repair storage_v2 twin twin_seats upload)
+foreach(name beacons committee_turns engine_memory engine_properties epochs_simulate follow_damage follow_retention follow_switch node publish_crash repair storage_v2 thousand twin twin_seats upload)
   target_link_libraries(test_${name} PRIVATE test_memo)
 endforeach()
 
 # What single tests need beyond that.
 target_link_libraries(test_ed25519 PRIVATE m) # fesetround
+target_compile_definitions(test_thousand PRIVATE SANITIZED=$<BOOL:${DSDN_SANITIZE}>)
 target_link_libraries(test_wasm_real PRIVATE m)
 target_link_libraries(test_wasm_run PRIVATE m)
 target_link_libraries(test_wasm_witness PRIVATE dsdn_exec)

@@ -9,7 +9,8 @@ enum { HEIGHTS = 12, STEPS_MAX = 64 };
 /* Changes a byte of the next packet that is on the way to a host. */
 static void damage(struct peer_net *net, const struct peer_host *to, size_t offset, uint8_t mask)
 {
-    for (struct peer_stream *s = net->streams; s; s = s->next)
+    uint32_t at = net->stream_cnt;
+    for (struct peer_stream *s; (s = peer_net_next_busy(net, &at));)
         for (struct peer_end *e = s->ends; e < s->ends + 2; e++)
             if (e->host == to && e->first) e->first->bytes[offset % e->first->len] ^= mask;
 }

@@ -1,12 +1,13 @@
 /* memo.c: remembers the results of signing and verifying, for tests that play the same log many times or on many followers.
  *
  * The real code computes each result the first time.  The linker puts these functions in front of it (tests/CMakeLists.txt). */
+#include "log/hash.h"
 #include "log/sign.h"
 
 #include <string.h>
 
 enum { ENTRIES = 1 << 13, GROUP = 64 };
-enum function { KEY_FROM_SEED = 1, SIGN, VERIFY };
+enum function { KEY_FROM_SEED = 1, SIGN, VERIFY, VERIFY_MESSAGE };
 
 struct call {
     uint64_t function;
@@ -75,10 +76,13 @@ WRAP(void, dsdn_sign, (const struct dsdn_sign_key *key, const uint8_t digest[32]
 
 static struct call verification(const struct dsdn_signature *item)
 {
-    struct call call = {.function = VERIFY};
+    struct call call = {.function = item->len == 32 ? VERIFY : VERIFY_MESSAGE};
     memcpy(call.in, item->signature, 64);
     memcpy(call.in + 64, item->public_key, 32);
-    memcpy(call.in + 96, item->message, 32);
+    if (item->len == 32)
+        memcpy(call.in + 96, item->message, 32);
+    else
+        dsdn_sha256(item->message, item->len, call.in + 96);
     return call;
 }
 
@@ -91,17 +95,14 @@ WRAP(size_t, dsdn_verify_many, (struct dsdn_key_cache *cache, const struct dsdn_
         bool known[GROUP], good[GROUP], results[GROUP];
         const struct dsdn_signature *group = items + from;
         for (size_t i = 0; i < cnt; i++) {
-            known[i] = false;
-            if (group[i].len == 32) {
-                struct call call = verification(&group[i]);
-                known[i] = recall(&call, &good[i], sizeof *good);
-            }
+            struct call call = verification(&group[i]);
+            known[i] = recall(&call, &good[i], sizeof *good);
             if (!known[i]) unknown[unknown_cnt++] = group[i];
         }
         if (unknown_cnt) (void)__real_dsdn_verify_many(cache, unknown, unknown_cnt, results);
         for (size_t i = 0, next = 0; i < cnt; i++) {
-            if (!known[i]) good[i] = results[next++];
-            if (!known[i] && group[i].len == 32) {
+            if (!known[i]) {
+                good[i] = results[next++];
                 struct call call = verification(&group[i]);
                 remember(&call, &good[i], sizeof *good);
             }

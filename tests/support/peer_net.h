@@ -26,6 +26,7 @@ struct peer_host {
     struct ip_port address;
     uint64_t ticked_ms, starts;
     struct rate uplink;
+    bool stirred; /* it has had input or a tick since the test cleared this */
     void *user;
 
     /* Settings. */
@@ -44,6 +45,7 @@ struct peer_packet {
 /* One end of a stream. */
 struct peer_end {
     struct peer_end *other;
+    struct peer_stream *stream;
     struct peer_host *host;
     struct swarm_peer *peer; /* NULL: closed, or raw */
     bool closed, has_output, connecting;
@@ -53,7 +55,7 @@ struct peer_end {
 };
 
 struct peer_stream {
-    struct peer_stream *next;
+    uint32_t index;
     struct peer_end ends[2];
 };
 
@@ -61,7 +63,9 @@ struct peer_net {
     uint64_t seed, now_ms;
     struct peer_host **hosts;
     uint32_t host_cnt;
-    struct peer_stream *streams;
+    struct peer_stream **streams; /* oldest first; NULL: it has ended */
+    bool *busy;                   /* for each stream; a step skips the others */
+    uint32_t stream_cnt, stream_cap, ended_cnt;
 
     /* Settings. */
     uint32_t latency_ms, step_ms, tick_ms; /* 10, 10 and 100 */
@@ -80,10 +84,16 @@ static inline struct peer_net *peer_net_new(uint64_t seed)
 static inline struct peer_end *peer_net_stream(struct peer_net *net, struct peer_host *from)
 {
     struct peer_stream *s = calloc(1, sizeof *s);
-    for (int i = 0; i < 2; i++) s->ends[i] = (struct peer_end){.other = &s->ends[!i], .last = &s->ends[i].first};
+    for (int i = 0; i < 2; i++) s->ends[i] = (struct peer_end){.other = &s->ends[!i], .stream = s, .last = &s->ends[i].first};
     s->ends[0].host = from;
-    s->next = net->streams;
-    net->streams = s;
+    if (net->stream_cnt == net->stream_cap) {
+        net->stream_cap = 2 * net->stream_cap + 16;
+        net->streams = realloc(net->streams, net->stream_cap * sizeof(struct peer_stream *));
+        net->busy = realloc(net->busy, net->stream_cap * sizeof *net->busy);
+    }
+    s->index = net->stream_cnt++;
+    net->streams[s->index] = s;
+    net->busy[s->index] = true;
     return s->ends;
 }
 
@@ -100,8 +110,9 @@ static inline void *peer_net_dial(void *self, struct swarm_peer *peer, const cha
 
 static inline void peer_net_flush(void *self, void *link)
 {
-    (void)self;
-    ((struct peer_end *)link)->has_output = true;
+    const struct peer_host *h = self;
+    struct peer_end *e = link;
+    e->has_output = h->net->busy[e->stream->index] = true;
 }
 
 static inline void peer_net_close(void *self, void *link)
@@ -109,7 +120,7 @@ static inline void peer_net_close(void *self, void *link)
     const struct peer_host *h = self;
     struct peer_end *e = link;
     e->peer = NULL;
-    e->closed = true;
+    e->closed = h->net->busy[e->stream->index] = true;
     e->other->due_ms = h->net->now_ms + h->net->latency_ms;
 }
 
@@ -227,8 +238,10 @@ static inline void peer_end_receive(struct peer_net *net, struct peer_end *e)
     if (e->connecting && net->now_ms >= e->due_ms) peer_end_connect(net, e);
     if (e->connecting || (!e->first && !e->other->closed)) return;
     if (e->host->deaf || (e->other->host && e->other->host->side != e->host->side)) return;
-    for (; e->first && net->now_ms >= e->first->due_ms; peer_end_pop(e))
+    for (; e->first && net->now_ms >= e->first->due_ms; peer_end_pop(e)) {
+        e->host->stirred = true;
         swarm_input(e->peer, (struct dsdn_view){e->first->bytes, e->first->len});
+    }
     if (!e->first && e->other->closed && net->now_ms >= e->due_ms) swarm_closed(e->peer, "the peer closed the connection");
 }
 
@@ -239,29 +252,59 @@ static inline void peer_stream_free(struct peer_stream *s)
     free(s);
 }
 
+/* An end without a host is a test's, which changes it without notice. */
+static inline bool peer_end_is_busy(const struct peer_end *e)
+{
+    return !e->host || e->closed || e->connecting || e->has_output || e->first;
+}
+
+static inline void peer_net_compact(struct peer_net *net)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < net->stream_cnt; i++) {
+        if (!net->streams[i]) continue;
+        net->busy[kept] = net->busy[i];
+        net->streams[kept] = net->streams[i];
+        net->streams[kept]->index = kept;
+        kept++;
+    }
+    net->stream_cnt = kept;
+    net->ended_cnt = 0;
+}
+
+/* The newest busy stream before *at, which is moved there; NULL: none. */
+static inline struct peer_stream *peer_net_next_busy(const struct peer_net *net, uint32_t *at)
+{
+    const bool *found = *at ? memrchr(net->busy, true, *at) : NULL;
+    return found ? net->streams[*at = (uint32_t)(found - net->busy)] : NULL;
+}
+
 static inline void peer_net_step(struct peer_net *net)
 {
+    struct peer_stream *s;
     for (uint32_t i = 0; i < net->host_cnt; i++)
         if (net->hosts[i]->swarm) swarm_set_time(net->hosts[i]->swarm, net->now_ms, net->epoch_ms + net->now_ms);
-    for (struct peer_stream *s = net->streams; s; s = s->next)
+    for (uint32_t at = net->stream_cnt; (s = peer_net_next_busy(net, &at));)
         for (struct peer_end *e = s->ends; e < s->ends + 2; e++)
             if (e->peer) peer_end_receive(net, e);
     for (uint32_t i = 0; i < net->host_cnt; i++) {
         struct peer_host *h = net->hosts[i];
         if (!h->swarm || net->now_ms - h->ticked_ms < net->tick_ms) continue;
         h->ticked_ms = net->now_ms;
+        h->stirred = true;
         swarm_tick(h->swarm);
     }
-    for (struct peer_stream **at = &net->streams, *s; (s = *at);) {
+    for (uint32_t at = net->stream_cnt; (s = peer_net_next_busy(net, &at));) {
         for (struct peer_end *e = s->ends; e < s->ends + 2; e++)
             if (e->peer && e->has_output && !e->connecting) peer_end_send(net, e);
-        if (s->ends[0].closed && s->ends[1].closed) {
-            *at = s->next;
-            peer_stream_free(s);
-        } else {
-            at = &s->next;
-        }
+        bool ended = s->ends[0].closed && s->ends[1].closed;
+        net->busy[at] = !ended && (peer_end_is_busy(&s->ends[0]) || peer_end_is_busy(&s->ends[1]));
+        if (!ended) continue;
+        peer_stream_free(s);
+        net->streams[at] = NULL;
+        net->ended_cnt++;
     }
+    if (net->ended_cnt > net->stream_cnt / 2) peer_net_compact(net);
 }
 
 static inline void peer_net_run(struct peer_net *net, uint64_t ms)
@@ -285,7 +328,10 @@ static inline void peer_net_free(struct peer_net *net)
 {
     for (uint32_t i = 0; i < net->host_cnt; i++) peer_host_stop(net->hosts[i]);
     for (uint32_t i = 0; i < net->host_cnt; i++) free(net->hosts[i]);
-    for (struct peer_stream *s; (s = net->streams); peer_stream_free(s)) net->streams = s->next;
+    for (uint32_t i = 0; i < net->stream_cnt; i++)
+        if (net->streams[i]) peer_stream_free(net->streams[i]);
+    free(net->streams);
+    free(net->busy);
     free(net->hosts);
     free(net);
 }
