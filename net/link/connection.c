@@ -11,6 +11,8 @@ enum {
     RECORD_LEN = 16384,
     BURST_LEN = 6 * RECORD_LEN,     /* plaintext of one write */
     BUFFER_LEN = BURST_LEN + 1024,  /* the same as records */
+    LATE_MESSAGES = 16,             /* key updates and session tickets, and one more for ... */
+    LATE_MESSAGE_BYTES = 1 << 20,   /* ... so much plaintext */
     PEER_UNSENT_MAX = 2 * RECORD_LEN /* in the kernel, where priorities no longer apply */
 };
 
@@ -30,6 +32,7 @@ struct connection {
     bool heard;       /* any byte */
     bool met_plain;
     bool holds_byte; /* see write_tls */
+    uint64_t received, late_cnt;
     const char *failure;
     struct connection_remote remote;
 };
@@ -119,7 +122,10 @@ static int bio_read(BIO *bio, char *bytes, size_t cap, size_t *len)
 {
     struct connection *c = BIO_get_data(bio);
     struct buffer *in = &c->in;
-    if (!in->bytes && c->may_receive) refill(c);
+    if (c->stage == STAGE_FAILED)
+        buffer_clear(in);
+    else if (!in->bytes && c->may_receive)
+        refill(c);
     *len = in->end - in->at < cap ? in->end - in->at : cap;
     if (*len) memcpy(bytes, in->bytes + in->at, *len);
     in->at += *len;
@@ -212,8 +218,19 @@ static int on_alpn(SSL *tls, const uint8_t **name, uint8_t *name_len, const uint
     return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
+/* OpenSSL takes any number of handshake messages after the handshake.  They are costly, and no limit above this layer sees them. */
+static void on_message(int written, int version, int type, const void *bytes, size_t len, SSL *tls, void *unused)
+{
+    struct connection *c = SSL_get_app_data(tls);
+    (void)version, (void)bytes, (void)len, (void)unused;
+    if (written || type != SSL3_RT_HANDSHAKE || c->stage != STAGE_OPEN || ++c->late_cnt <= LATE_MESSAGES + c->received / LATE_MESSAGE_BYTES) return;
+    fail(c, "it sent too many key updates or session tickets");
+    (void)shutdown(c->fd, SHUT_RD);
+}
+
 void connection_configure(SSL_CTX *context)
 {
+    SSL_CTX_set_msg_callback(context, on_message);
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     SSL_CTX_set_cert_verify_callback(context, on_certificate, NULL);
     SSL_CTX_set_client_hello_cb(context, on_client_hello, NULL);
@@ -397,6 +414,7 @@ ssize_t connection_read(struct connection *c, uint8_t *bytes, size_t cap)
     c->may_receive = true;
     while (total < cap && SSL_read_ex(c->tls, bytes + total, cap - total, &len)) total += len;
     if (total < cap) check_tls(c, 0);
+    c->received += total;
     return total || c->stage == STAGE_OPEN ? (ssize_t)total : -1;
 }
 

@@ -276,6 +276,26 @@ static void flawed_clients_are_refused(void **state)
     signal(SIGPIPE, before);
 }
 
+/* Each one costs several hashes, and no layer above would see it. */
+static void key_updates_are_limited(void **state)
+{
+    (void)state;
+    uint8_t byte = 0;
+    ssize_t len;
+    listen_on("127.0.0.1:0", false);
+    int fd = dial_from(1);
+    SSL *tls = foreign_client(FLAW_NONE, fd);
+    UNTIL((SSL_do_handshake(tls), taken));
+    for (int i = 1; i <= 17; i++) {
+        assert_true(SSL_key_update(tls, SSL_KEY_UPDATE_NOT_REQUESTED) && SSL_write(tls, &byte, 1) == 1);
+        UNTIL((len = connection_read(taken, &byte, 1)));
+        assert_int_equal(len, i <= 16 ? 1 : -1);
+    }
+    assert_string_equal(connection_failure(taken), "it sent too many key updates or session tickets");
+    SSL_free(tls);
+    close(fd);
+}
+
 /* ---- the listener ---- */
 
 static int say_from(uint32_t host, const void *bytes, size_t len)
@@ -481,6 +501,7 @@ int main(void)
         cmocka_unit_test_teardown(both_ends_learn_the_other, close_listener),
         cmocka_unit_test_teardown(bytes_arrive_in_order, close_listener),
         cmocka_unit_test_teardown(flawed_clients_are_refused, close_listener),
+        cmocka_unit_test_teardown(key_updates_are_limited, close_listener),
         cmocka_unit_test_teardown(the_first_byte_decides, close_listener),
         cmocka_unit_test_teardown(silence_is_limited_by_address_and_time, close_listener),
         cmocka_unit_test_teardown(pending_connections_are_limited, close_listener),
