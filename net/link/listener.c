@@ -16,12 +16,19 @@ enum {
 };
 
 static const struct rate_limit host_rate = {LISTENER_HOST_RATE, 1000, LISTENER_HOST_BURST};
+static const struct rate_limit group_rate = {LISTENER_GROUP_RATE, 1000, LISTENER_GROUP_RATE};
 static const struct rate_limit strangers_rate = {LISTENER_STRANGERS_RATE, 1000, LISTENER_STRANGERS_RATE};
 
+/* An address or a group. */
 struct host {
-    uint64_t id; /* ip_host */
+    uint64_t id; /* ip_host, ip_group */
     struct rate handshakes;
     uint16_t pending_cnt, silent_cnt;
+};
+
+struct hosts {
+    uint32_t cnt;
+    struct host all[HOSTS];
 };
 
 enum origin { ORIGIN_STRANGER, ORIGIN_KNOWN, ORIGIN_LOCAL };
@@ -31,7 +38,7 @@ struct pending {
     uv_poll_t poll;
     struct pending *next;
     struct listener *listener;
-    struct host *host;
+    struct host *host, *group; /* group: NULL unless it is a stranger's */
     enum origin origin;
     enum { PENDING_SILENT, PENDING_QUEUED /* for its turn to shake hands */, PENDING_HANDSHAKE } state;
     int fd;
@@ -61,8 +68,8 @@ struct listener {
     struct pending *first; /* the oldest */
     uint32_t remote_cnt;
     struct rate strangers;
-    uint32_t host_cnt;
-    struct host local, hosts[HOSTS];
+    struct host local;
+    struct hosts hosts, groups;
 };
 
 static void on_pending(uv_poll_t *poll, int status, int events);
@@ -89,6 +96,7 @@ static void forget(struct pending *p)
     *at = p->next;
     l->remote_cnt -= p->origin != ORIGIN_LOCAL;
     p->host->pending_cnt--;
+    if (p->group) p->group->pending_cnt--;
     if (p->state == PENDING_SILENT) p->host->silent_cnt--;
     uv_close((uv_handle_t *)&p->poll, on_forgotten);
 }
@@ -172,7 +180,11 @@ static bool take_turn(struct pending *p)
     uint64_t now_ms = clock_ticks();
     if (p->origin == ORIGIN_LOCAL) return true;
     if (rate_wait_ms(&p->host->handshakes, host_rate, 1, now_ms)) return false;
-    if (p->origin == ORIGIN_STRANGER && !rate_take(&p->listener->strangers, strangers_rate, 1, now_ms)) return false;
+    if (p->group) {
+        if (ip_scope(&p->from) != IP_PRIVATE && rate_wait_ms(&p->group->handshakes, group_rate, 1, now_ms)) return false;
+        if (!rate_take(&p->listener->strangers, strangers_rate, 1, now_ms)) return false;
+        rate_charge(&p->group->handshakes, group_rate, 1, now_ms);
+    }
     rate_charge(&p->host->handshakes, host_rate, 1, now_ms);
     return true;
 }
@@ -227,10 +239,10 @@ static void on_pending(uv_poll_t *poll, int status, int events)
 
 /* ---- accepting ---- */
 
-/* Strangers go before known addresses, and an address with many connections before one with few. */
+/* Strangers go before known addresses, and a group or an address with many connections before one with few. */
 static uint32_t burden(const struct pending *p)
 {
-    return p->origin == ORIGIN_LOCAL ? 0 : p->host->pending_cnt + (p->origin == ORIGIN_STRANGER ? LISTENER_HOST_PENDING : 0u);
+    return p->origin == ORIGIN_LOCAL ? 0 : (p->group ? (uint32_t)p->group->pending_cnt << 16 : 0) | p->host->pending_cnt;
 }
 
 /* Closes the oldest connection that is over a limit after one more has come from `host`. */
@@ -257,16 +269,14 @@ static enum origin origin_of(const struct listener *l, const struct ip_port *fro
 }
 
 /* A new address takes the record of one that has no connection and has regained its burst, or else has regained the most. */
-static struct host *host_of(struct listener *l, const struct ip_port *from)
+static struct host *host_of(struct hosts *hosts, uint64_t id)
 {
-    uint64_t id = ip_host(from);
     struct host *spare = NULL;
-    for (struct host *h = l->hosts; h < l->hosts + l->host_cnt; h++) {
+    for (struct host *h = hosts->all; h < hosts->all + hosts->cnt; h++) {
         if (h->id == id) return h;
         if (!h->pending_cnt && (!spare || h->handshakes.full_us < spare->handshakes.full_us)) spare = h;
     }
-    if (!spare || (l->host_cnt < HOSTS && rate_wait_ms(&spare->handshakes, host_rate, host_rate.burst, clock_ticks())))
-        spare = &l->hosts[l->host_cnt++];
+    if (!spare || (hosts->cnt < HOSTS && spare->handshakes.full_us > clock_ticks() * 1000)) spare = &hosts->all[hosts->cnt++];
     *spare = (struct host){.id = id};
     return spare;
 }
@@ -280,7 +290,8 @@ static void admit(struct listener *l, int fd, const struct ip_port *from)
         (void)close(fd);
         return;
     }
-    struct host *host = p->host = p->origin == ORIGIN_LOCAL ? &l->local : host_of(l, from);
+    struct host *host = p->host = p->origin == ORIGIN_LOCAL ? &l->local : host_of(&l->hosts, ip_host(from));
+    if (p->origin == ORIGIN_STRANGER) (p->group = host_of(&l->groups, ip_group(from)))->pending_cnt++;
     while (*last) last = &(*last)->next;
     *last = p;
     l->remote_cnt += p->origin != ORIGIN_LOCAL;

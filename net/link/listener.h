@@ -18,6 +18,7 @@ enum {
     LISTENER_LOCAL_PENDING = 1024, /* from loopback, which no other limit counts */
     LISTENER_HOST_RATE = 8,        /* handshakes a second; more wait for their turn */
     LISTENER_HOST_BURST = 32,
+    LISTENER_GROUP_RATE = 50, /* for the strangers of one group (ip_group), unless it is private */
     LISTENER_STRANGERS_RATE = 200,
 };
 

@@ -23,6 +23,8 @@
     for (time_t end_ = time(NULL) + 60; !(condition); turn())                                                                       \
     if (time(NULL) > end_) fail_msg("never: %s", #condition)
 
+enum { GROUP = 1 << 16 };
+
 static const uint64_t expiry_ms = UINT64_C(1900000000000);
 
 static uint64_t now_ms = 1000000;
@@ -416,13 +418,39 @@ static void handshakes_wait_for_their_turn(void **state)
     close_all(fds, LISTENER_HOST_BURST + 2);
 
     now_ms += 10000;
-    for (unsigned i = 0; i <= LISTENER_STRANGERS_RATE; i++) fds[i] = bad_hello(2 + i);
+    for (unsigned i = 0; i <= LISTENER_STRANGERS_RATE; i++) fds[i] = bad_hello(GROUP * (2 + i) + 1);
     fds[LISTENER_STRANGERS_RATE + 1] = bad_hello(0x10001);
     UNTIL(count_closed(fds, LISTENER_STRANGERS_RATE + 2) == LISTENER_STRANGERS_RATE + 1);
     assert_false(is_closed(fds[LISTENER_STRANGERS_RATE]));
     now_ms += 1000 / LISTENER_STRANGERS_RATE;
     UNTIL(is_closed(fds[LISTENER_STRANGERS_RATE]));
     close_all(fds, LISTENER_STRANGERS_RATE + 2);
+}
+
+static void one_group_has_a_share_of_the_handshakes(void **state)
+{
+    (void)state;
+    enum { RATE = LISTENER_GROUP_RATE };
+    int fds[RATE + 2];
+    listen_on("127.0.0.1:0", true);
+    for (unsigned i = 0; i <= RATE; i++) fds[i] = bad_hello(2 + i);
+    fds[RATE + 1] = bad_hello(2 * GROUP + 1);
+    UNTIL(is_closed(fds[RATE + 1]) && count_closed(fds, RATE) == RATE);
+    assert_false(is_closed(fds[RATE]));
+    now_ms += 1000 / RATE;
+    UNTIL(is_closed(fds[RATE]));
+    close_all(fds, RATE + 2);
+}
+
+static void many_addresses_of_one_group_displace_only_each_other(void **state)
+{
+    (void)state;
+    int fds[LISTENER_PENDING + 1];
+    listen_on("127.0.0.1:0", true);
+    for (unsigned i = 0; i <= LISTENER_PENDING; i++) fds[i] = arrive(i ? 1 + i : 2 * GROUP + 1, "\x16");
+    UNTIL(count_closed(fds, LISTENER_PENDING + 1) == 1);
+    assert_true(is_closed(fds[1]));
+    close_all(fds, LISTENER_PENDING + 1);
 }
 
 /* The deadline passes while the listener's own loop does not run. */
@@ -506,6 +534,8 @@ int main(void)
         cmocka_unit_test_teardown(silence_is_limited_by_address_and_time, close_listener),
         cmocka_unit_test_teardown(pending_connections_are_limited, close_listener),
         cmocka_unit_test_teardown(handshakes_wait_for_their_turn, close_listener),
+        cmocka_unit_test_teardown(one_group_has_a_share_of_the_handshakes, close_listener),
+        cmocka_unit_test_teardown(many_addresses_of_one_group_displace_only_each_other, close_listener),
         cmocka_unit_test_teardown(a_stalled_listener_completes_handshakes, close_listener),
         cmocka_unit_test_teardown(loopback_is_not_slowed_down, close_listener),
         cmocka_unit_test_teardown(a_burst_of_plain_clients_is_served, close_listener),
