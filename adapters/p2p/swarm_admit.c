@@ -59,12 +59,18 @@ static bool is_essential(const struct link *l)
     return l->peer.standing.role == ROLE_VALIDATOR || l->peer.standing.role == ROLE_COORDINATOR;
 }
 
+static bool is_stranger(const struct link *l)
+{
+    return l->peer.standing.role == ROLE_NONE;
+}
+
+/* Anybody can rent addresses next to a registered node, so strangers do not count against it. */
 bool link_may_greet(const struct link *l)
 {
     const struct ip_port *from = &l->peer.address;
     uint32_t of_host = 0, of_group = 0, of_key = 0;
     for (const struct link *other = l->swarm->links; other; other = other->next) {
-        if (other == l || !is_inbound(other)) continue;
+        if (other == l || !is_inbound(other) || (is_stranger(other) && !is_stranger(l))) continue;
         bool same_key = dsdn_equal32(other->peer.key, l->peer.key);
         of_key += same_key;
         if (same_key && other->state == LINK_UP) continue; /* it is about to be replaced */
@@ -108,7 +114,7 @@ static uint64_t rank_useful(const struct link *l)
 /* Registered nodes first, and then by age. */
 static uint64_t rank_established(const struct link *l)
 {
-    return (uint64_t)(l->peer.standing.role == ROLE_NONE) << 63 | l->peer.id;
+    return (uint64_t)is_stranger(l) << 63 | l->peer.id;
 }
 
 /* Removes the candidates that rank first, but never more than half of them. */
@@ -139,10 +145,12 @@ static struct link *youngest_of_largest_group(struct candidate *c, uint32_t cnt)
 static bool evict_one(struct swarm *s, uint32_t inbound)
 {
     struct candidate *c = malloc(inbound * sizeof *c);
-    uint32_t cnt = 0;
+    uint32_t cnt = 0, strangers = 0;
     if (!c) return false;
+    for (const struct link *l = s->links; l; l = l->next) strangers += is_inbound(l) && l->state == LINK_UP && is_stranger(l);
+    bool only_strangers = 4 * strangers > inbound;
     for (struct link *l = s->links; l; l = l->next)
-        if (is_inbound(l) && l->state == LINK_UP && !is_essential(l)) c[cnt++].link = l;
+        if (is_inbound(l) && l->state == LINK_UP && (only_strangers ? is_stranger(l) : !is_essential(l))) c[cnt++].link = l;
     cnt = spare(c, cnt, SPARED_GROUPS, rank_group);
     cnt = spare(c, cnt, SPARED_FASTEST, rank_fast);
     cnt = spare(c, cnt, SPARED_USEFUL, rank_useful);

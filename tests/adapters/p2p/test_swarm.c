@@ -23,6 +23,7 @@ static struct talker talkers[8];
 static struct standing told; /* what every state says of told_key */
 static uint8_t told_key[32];
 static bool current;
+static uint32_t first_registered; /* the number of a made-up key from which on all are those of nodes */
 
 static void on_up(void *self, struct swarm_peer *peer)
 {
@@ -64,6 +65,7 @@ static bool standing(void *self, const uint8_t key[32], struct standing *out)
 {
     (void)self;
     if (dsdn_equal32(key, told_key)) *out = told;
+    if (key[0] == 0xee && dsdn_load32(key + 1) >= first_registered) *out = (struct standing){ROLE_STORAGE, CLASS_REGULAR, 1 << ROLE_STORAGE};
     return current;
 }
 
@@ -138,6 +140,7 @@ static int begin(void **state)
     memset(talkers, 0, sizeof talkers);
     memset(told_key, 0, 32);
     current = false;
+    first_registered = UINT32_MAX;
     return 0;
 }
 
@@ -292,6 +295,30 @@ static void addresses_and_groups_have_a_share(void **state)
         (void)stranger(a, 200 + i, from);
     }
     assert_int_equal(swarm_count(a->swarm), 41);
+}
+
+static void strangers_do_not_use_up_the_share_of_registered_neighbours(void **state)
+{
+    struct peer_host *a = host("11.1.0.1");
+    (void)state;
+    first_registered = 100;
+    for (uint32_t i = 0; i < 17; i++) (void)stranger_at(a, i, 7);
+    assert_int_equal(swarm_count(a->swarm), 16);
+    for (uint32_t i = 0; i < 17; i++) (void)stranger_at(a, 100 + i, 7);
+    assert_int_equal(swarm_count(a->swarm), 32);
+}
+
+static void strangers_displace_registered_peers_from_a_quarter_of_the_places(void **state)
+{
+    struct peer_host *a = host("11.1.0.1");
+    uint32_t registered = 0;
+    (void)state;
+    first_registered = 1000;
+    for (uint32_t i = 0; i < SWARM_INBOUND; i++) (void)stranger_at(a, 1000 + i, i / 10);
+    for (uint32_t i = 0; i < 200; i++) (void)stranger_at(a, i, 100 + i);
+    for (const struct swarm_peer *p = NULL; (p = swarm_next(a->swarm, p));) registered += p->role == ROLE_STORAGE;
+    assert_int_equal(swarm_count(a->swarm), SWARM_INBOUND);
+    assert_int_equal(registered, SWARM_INBOUND - 32);
 }
 
 static void a_flood_evicts_only_its_own(void **state)
@@ -461,6 +488,8 @@ int main(void)
                                        TEST(malformed_frames_end_the_link),
                                        TEST(unfinished_messages_share_32_mib),
                                        TEST(addresses_and_groups_have_a_share),
+                                       TEST(strangers_do_not_use_up_the_share_of_registered_neighbours),
+                                       TEST(strangers_displace_registered_peers_from_a_quarter_of_the_places),
                                        TEST(a_flood_evicts_only_its_own),
                                        TEST(a_peer_that_does_not_read_is_dropped),
                                        TEST(silence_ends_a_link_unless_we_were_stopped),
