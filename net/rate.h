@@ -33,6 +33,12 @@ static inline void rate_charge(struct rate *r, struct rate_limit limit, uint64_t
     r->full_us = (r->full_us > now_ms * 1000 ? r->full_us : now_ms * 1000) + rate_cost_us(limit, tokens);
 }
 
+/* rate_merge leaves the emptier of the two in r. */
+static inline void rate_merge(struct rate *r, struct rate other)
+{
+    if (other.full_us > r->full_us) *r = other;
+}
+
 static inline bool rate_take(struct rate *r, struct rate_limit limit, uint64_t tokens, uint64_t now_ms)
 {
     if (rate_wait_ms(r, limit, tokens, now_ms)) return false;

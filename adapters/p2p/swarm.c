@@ -84,6 +84,7 @@ static void stop(struct link *l, enum link_state state, enum bye_reason reason, 
             .address = l->peer.address, .outbound = l->peer.outbound, .was_up = l->state == LINK_UP, .reason = reason, .time_ms = s->time_ms};
         memcpy(l->end.key, l->peer.key, 32);
         peer_text((struct dsdn_view){(const uint8_t *)text, text ? strlen(text) : 0}, l->end.text, sizeof l->end.text);
+        if (l->state == LINK_UP) link_leave_rates(l);
         if (l->state == LINK_UP) s->counters.disconnects[reason]++, s->up_cnt--;
         if (l->state == LINK_GREETING && reason != BYE_PEX_COMPLETED) s->counters.handshake_failures[reason]++;
         l->deadline_ms = s->now_ms + LINGER_MS;
@@ -252,6 +253,7 @@ static void come_up(struct link *l)
         link_end(l, BYE_SHUTDOWN, "out of memory");
         return;
     }
+    link_inherit_rates(l);
     l->state = LINK_UP;
     l->announced = true;
     l->peer.since_ms = l->ping_ms = s->now_ms;

@@ -12,6 +12,7 @@ enum {
     QUEUE_MAX = 2 << 20,        /* what responses can add to a congested link before it is closed */
     UNFINISHED_MAX = 32 << 20,  /* of messages that nobody asked for, on all links */
     HISTORY_REQUEST_MAX = 128,
+    DEPARTED = 64,
 };
 
 enum link_state {
@@ -44,6 +45,11 @@ struct open_request {
     uint64_t tag, deadline_ms;
 };
 
+/* What a peer has sent. */
+struct input_rates {
+    struct rate messages, bytes, ignored;
+};
+
 struct link {
     struct swarm_peer peer;
     struct swarm *swarm;
@@ -67,7 +73,7 @@ struct link {
     uint32_t head_len, left; /* of the current frame: bytes of its head so far, and of its body to come */
     struct frame frame;
     struct incoming_message in[LANE_CNT];
-    struct rate messages, bytes;
+    struct input_rates rates;
 
     struct {
         uint32_t request, len; /* request 0: none is waiting */
@@ -92,6 +98,10 @@ struct swarm {
     uint8_t owners[256]; /* the protocol of each kind; PROTOCOLS_MAX: the swarm itself */
     size_t unfinished;
     struct rate served[2]; /* to strangers, and to registered peers */
+    struct departed {
+        uint64_t sender;
+        struct input_rates rates;
+    } departed[DEPARTED];
     struct bans bans;
     struct swarm_counters counters;
     struct swarm_end *ends;
@@ -126,6 +136,9 @@ bool link_may_greet(const struct link *l);
 /* ---- swarm_receive.c ---- */
 
 void link_drop_input(struct link *l);
+/* An inbound link starts with the rates at which the sender's last one ended, so that reconnecting gains nothing. */
+void link_leave_rates(const struct link *l);
+void link_inherit_rates(struct link *l);
 void swarm_serve_history(struct swarm *s);
 
 /* ---- swarm_send.c ---- */

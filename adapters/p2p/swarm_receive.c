@@ -3,10 +3,12 @@
 
 #include <stdio.h>
 
-enum { BUSY_MS = 1000, STATUS_BODY_MAX = 4 };
+enum { BUSY_MS = 1000, STATUS_BODY_MAX = 4, MESSAGE_COST = 1024 /* counts as so many ignored bytes */ };
 
 /* Of one link.  Responses to our own requests are not counted. */
 static const struct rate_limit message_rate = {200, 1000, 1000}, byte_rate = {2 << 20, 1000, 4 << 20};
+/* The burst has room for late responses to all open requests. */
+static const struct rate_limit ignored_rate = {2 << 20, 1000, 32 << 20};
 static const struct dsdn_view nothing = {NULL, 0};
 
 static void release(struct link *l, struct incoming_message *m)
@@ -21,6 +23,41 @@ void link_drop_input(struct link *l)
     for (enum lane lane = LANE_CONTROL; lane < LANE_CNT; lane++) release(l, &l->in[lane]);
     if (l->history.request) l->swarm->waiting_cnt--;
     l->history.request = 0;
+}
+
+/* ---- rates ---- */
+
+/* A stranger can change its key at will.  0: the link is exempt. */
+static uint64_t sender_of(const struct link *l)
+{
+    uint64_t host = ip_host(&l->peer.address);
+    if (l->peer.outbound || ip_scope(&l->peer.address) == IP_LOOPBACK) return 0;
+    return l->peer.standing.role == ROLE_NONE ? swarm_hash(l->swarm, &host, sizeof host) : swarm_hash(l->swarm, l->peer.key, 32);
+}
+
+void link_leave_rates(const struct link *l)
+{
+    uint64_t sender = sender_of(l);
+    struct departed *d = &l->swarm->departed[sender % DEPARTED];
+    if (!sender) return;
+    if (d->sender != sender) *d = (struct departed){.sender = sender};
+    rate_merge(&d->rates.messages, l->rates.messages);
+    rate_merge(&d->rates.bytes, l->rates.bytes);
+    rate_merge(&d->rates.ignored, l->rates.ignored);
+}
+
+void link_inherit_rates(struct link *l)
+{
+    uint64_t sender = sender_of(l);
+    const struct departed *d = &l->swarm->departed[sender % DEPARTED];
+    if (d->sender == sender) l->rates = d->rates;
+}
+
+/* Reading what is then thrown away costs time too. */
+static void ignore(struct link *l, const struct incoming_message *in)
+{
+    if (!rate_take(&l->rates.ignored, ignored_rate, MESSAGE_COST + in->len, l->swarm->now_ms))
+        link_end(l, BYE_MALFORMED, "it sends far more than the limits allow");
 }
 
 /* ---- delivering ---- */
@@ -92,10 +129,14 @@ static void deliver(struct link *l, const struct incoming_message *in, struct ds
     const struct swarm_kind *k = s->kinds[in->first.kind];
     const struct swarm_message m = {in->first.kind, in->first.request, body};
     if (in->first.response) {
-        if (!in->discarded) deliver_response(l, &in->first, body);
+        if (in->discarded)
+            ignore(l, in);
+        else
+            deliver_response(l, &in->first, body);
     } else if (m.kind == KIND_BYE || (m.kind == KIND_HELLO && l->state == LINK_GREETING)) {
         link_message(l, &m);
-    } else if (!rate_take(&l->messages, message_rate, 1, s->now_ms) || !rate_take(&l->bytes, byte_rate, in->len, s->now_ms)) {
+    } else if (!rate_take(&l->rates.messages, message_rate, 1, s->now_ms) || !rate_take(&l->rates.bytes, byte_rate, in->len, s->now_ms)) {
+        ignore(l, in);
         swarm_respond_busy(&l->peer, m.kind, m.request, BUSY_MS);
     } else if (in->discarded) {
         swarm_respond(&l->peer, m.kind, m.request, SWARM_UNSUPPORTED, nothing);

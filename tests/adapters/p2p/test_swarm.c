@@ -380,6 +380,33 @@ static void messages_have_a_rate(void **state)
     assert_int_equal(talkers[0].news, 1200);
 }
 
+static void a_flood_of_ignored_messages_ends_the_link(void **state)
+{
+    struct peer_host *a = host("11.1.0.1");
+    const struct frame floods[] = {{.kind = ECHO, .response = true, .request = 99}, {.kind = NEWS}};
+    (void)state;
+    for (uint32_t i = 0; i < 2; i++) {
+        struct peer_end *e = stranger_at(a, i, i);
+        for (uint32_t sent = 0; sent < 32000; sent++) write_frame(e, floods[i], filler);
+        assert_int_equal(swarm_count(a->swarm), 1);
+        for (uint32_t sent = 0; sent < 2000; sent++) write_frame(e, floods[i], filler);
+        assert_int_equal(swarm_count(a->swarm), 0);
+        expect_end(a, BYE_MALFORMED, "far more than");
+    }
+}
+
+static void a_new_link_does_not_renew_the_rate(void **state)
+{
+    struct peer_host *a = host("11.1.0.1");
+    (void)state;
+    for (uint32_t link = 0; link < 3; link++) {
+        struct peer_end *e = stranger(a, link, link < 2 ? "12.1.0.1" : "12.1.0.2");
+        for (int i = 0; i < 600; i++) write_frame(e, (struct frame){.kind = NEWS, .lane = LANE_GOSSIP}, filler);
+        write_frame(e, (struct frame){.kind = KIND_BYE}, filler);
+    }
+    assert_int_equal(talkers[0].news, 1000 + 600);
+}
+
 static void strangers_share_the_history_budget_in_turns(void **state)
 {
     struct peer_host *a = host_with("11.1.0.1", (struct swarm_options){.serve_mbit = 8});
@@ -494,6 +521,8 @@ int main(void)
                                        TEST(a_peer_that_does_not_read_is_dropped),
                                        TEST(silence_ends_a_link_unless_we_were_stopped),
                                        TEST(messages_have_a_rate),
+                                       TEST(a_flood_of_ignored_messages_ends_the_link),
+                                       TEST(a_new_link_does_not_renew_the_rate),
                                        TEST(strangers_share_the_history_budget_in_turns),
                                        TEST(both_ends_keep_the_same_link),
                                        TEST(bans_cover_key_and_address_for_a_day),
