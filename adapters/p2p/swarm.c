@@ -15,6 +15,7 @@ enum {
     REFRESH_MS = 1000,
     FALSE_ROLE_MS = 60000, /* two current states can differ for a while */
     CLAIM_MS = 15000,
+    UNLINKED_MAX = 128,
     PAUSED_MS = 2000,      /* a longer gap between two ticks is our own delay */
 };
 
@@ -230,12 +231,24 @@ void swarm_connected(struct swarm_peer *peer, const uint8_t key[32])
     greet(l);
 }
 
+/* Connections that wait for HELLO or for their end take no inbound place.  An honest peer needs one round trip for either. */
+static void limit_unlinked(struct swarm *s)
+{
+    struct link *oldest = NULL;
+    uint32_t cnt = 0;
+    for (struct link *l = s->links; l; l = l->next)
+        if (!l->peer.outbound && l->peer.standing.role == ROLE_NONE && (l->state == LINK_GREETING || l->state == LINK_CLOSING) && !cnt++)
+            oldest = l;
+    if (cnt > UNLINKED_MAX) stop(oldest, LINK_CLOSED, BYE_TOO_MANY_PEERS, "too many connections wait for HELLO");
+}
+
 struct swarm_peer *swarm_accept(struct swarm *s, void *link, const uint8_t key[32], const struct ip_port *from)
 {
     struct link *l = add_link(s, from, key);
     if (!l) return NULL;
     l->transport = link;
     greet(l);
+    limit_unlinked(s);
     return &l->peer;
 }
 

@@ -321,6 +321,21 @@ static void strangers_displace_registered_peers_from_a_quarter_of_the_places(voi
     assert_int_equal(registered, SWARM_INBOUND - 32);
 }
 
+static void strangers_without_a_link_hold_at_most_128_connections(void **state)
+{
+    struct peer_host *a = host("11.1.0.1");
+    struct peer_end *e[130];
+    char from[32];
+    (void)state;
+    first_registered = 1000;
+    for (uint32_t i = 0; i < 130; i++) {
+        (void)snprintf(from, sizeof from, "20.%u.0.1", i % 2 ? 255 : i); /* half of them are refused, and linger */
+        e[i] = silent_stranger(a, i ? i : first_registered, from);
+    }
+    peer_net_run(net, 200);
+    for (uint32_t i = 0; i < 130; i++) assert_int_equal(e[i]->other->peer == NULL, i == 1);
+}
+
 static void a_flood_evicts_only_its_own(void **state)
 {
     struct peer_host *a = host("11.1.0.1");
@@ -517,6 +532,7 @@ int main(void)
                                        TEST(addresses_and_groups_have_a_share),
                                        TEST(strangers_do_not_use_up_the_share_of_registered_neighbours),
                                        TEST(strangers_displace_registered_peers_from_a_quarter_of_the_places),
+                                       TEST(strangers_without_a_link_hold_at_most_128_connections),
                                        TEST(a_flood_evicts_only_its_own),
                                        TEST(a_peer_that_does_not_read_is_dropped),
                                        TEST(silence_ends_a_link_unless_we_were_stopped),
