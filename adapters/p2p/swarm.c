@@ -9,6 +9,7 @@ enum {
     CONNECT_MS = 5000,
     HELLO_MS = 5000,
     PING_MS = 15000,
+    MEASURE_MS = 300000, /* between two pings on a busy link */
     SILENT_MS = 4 * PING_MS,
     STALLED_MS = 30000,
     LINGER_MS = 2000,
@@ -269,7 +270,7 @@ static void come_up(struct link *l)
     link_inherit_rates(l);
     l->state = LINK_UP;
     l->announced = true;
-    l->peer.since_ms = l->ping_ms = s->now_ms;
+    l->peer.since_ms = s->now_ms;
     s->up_cnt++;
     s->counters.handshakes_succeeded++;
     s->counters.roles_seen[l->peer.hello.role]++;
@@ -353,7 +354,8 @@ static void watch_up(struct link *l, bool refresh)
         if (l->requests[i].number && now_ms >= l->requests[i].deadline_ms) link_finish_request(l, &l->requests[i], SWARM_TIMEOUT, nothing);
     if (now_ms - l->heard_ms >= SILENT_MS) link_end(l, BYE_TIMEOUT, "nothing was received for a minute");
     if (l->queued && now_ms - l->drained_ms >= STALLED_MS) link_end(l, BYE_TIMEOUT, "nothing was read for 30 seconds");
-    if (now_ms >= l->ping_ms && swarm_request(&l->peer, KIND_PING, nothing, PING_MS, now_ms)) l->ping_ms = now_ms + PING_MS;
+    uint64_t pause_ms = l->peer.rtt_ms && now_ms - l->heard_ms < PING_MS ? MEASURE_MS : PING_MS;
+    if ((!l->ping_ms || now_ms - l->ping_ms >= pause_ms) && swarm_request(&l->peer, KIND_PING, nothing, PING_MS, now_ms)) l->ping_ms = now_ms;
     if (refresh && l->state == LINK_UP) refresh_role(l, REFRESH_MS);
 }
 

@@ -383,6 +383,20 @@ static void silence_ends_a_link_unless_we_were_stopped(void **state)
     expect_end(a, BYE_TIMEOUT, "a minute");
 }
 
+static void only_idle_links_are_pinged(void **state)
+{
+    struct peer_host *a = host("11.1.0.1"), *b = host("11.2.0.1");
+    struct swarm_peer *p = peer_net_link(a, b), *q = swarm_next(b->swarm, NULL);
+    (void)state;
+    peer_net_run(net, 1000);
+    uint64_t before = p->sent;
+    for (int i = 0; i < 49; i++, peer_net_run(net, 6000)) assert_true(swarm_send(p, NEWS, bytes(0)) && swarm_send(q, NEWS, bytes(0)));
+    assert_int_equal(p->sent - before, 49 * FRAME_HEAD_LEN);
+    net->latency_ms = 50;
+    peer_net_run(net, 6000);
+    assert_int_equal(p->rtt_ms, 100);
+}
+
 static void messages_have_a_rate(void **state)
 {
     struct peer_host *a = host("11.1.0.1");
@@ -536,6 +550,7 @@ int main(void)
                                        TEST(a_flood_evicts_only_its_own),
                                        TEST(a_peer_that_does_not_read_is_dropped),
                                        TEST(silence_ends_a_link_unless_we_were_stopped),
+                                       TEST(only_idle_links_are_pinged),
                                        TEST(messages_have_a_rate),
                                        TEST(a_flood_of_ignored_messages_ends_the_link),
                                        TEST(a_new_link_does_not_renew_the_rate),
