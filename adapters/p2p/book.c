@@ -240,7 +240,7 @@ struct book_entry *book_connected(struct book *b, const struct book_entry *entry
         added.tried = false;
         if (!e && (!chosen || !(e = book_add(b, &added, now_s)))) return NULL;
     }
-    e->successes++;
+    e->successes += chosen || !e->successes; /* an inbound peer decides how often it is probed */
     e->failures_in_row = 0;
     e->connected_s = e->seen_s = now_s;
     return e;

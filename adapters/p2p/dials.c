@@ -6,7 +6,7 @@
 
 enum { DIALS_MAX = 48, LASTING_MS = MINUTE_MS };
 
-static const struct rate_limit dial_rate = {2, 1000, 32}, probe_rate = {2, 1000, 32};
+static const struct rate_limit dial_rate = {2, 1000, 32}, probe_rate = {2, 1000, 32}, group_probe_rate = {1, 2000, 16};
 
 /* ---- addresses that have not answered yet ---- */
 
@@ -103,10 +103,15 @@ bool dials_entry(struct discovery *d, struct book_entry *e, enum purpose purpose
 
 /* Probes have their own budget, so that inbound peers cannot use up the dialer's.  They go only to the host that has just called, and
  * may repeat within a minute: it may have restarted. */
-void dials_probe(struct discovery *d, const uint8_t key[32], const struct ip_port *address)
+void dials_probe(struct discovery *d, const struct swarm_peer *peer, const struct ip_port *address)
 {
-    if (!is_dialled(d, address, NULL) && rate_take(&d->probe_budget, probe_rate, 1, swarm_now(d->swarm)))
-        (void)dials_start(d, address, key, PURPOSE_PROBE);
+    uint64_t now_ms = swarm_now(d->swarm), group = ip_group(address);
+    struct probe_budget *budget = &d->probe_budgets[peer->standing.role != ROLE_NONE];
+    struct rate *share = &budget->groups[swarm_hash(d->swarm, &group, sizeof group) % PROBE_GROUPS];
+    if (is_dialled(d, address, NULL) || rate_wait_ms(&budget->all, probe_rate, 1, now_ms)) return;
+    if (ip_scope(address) == IP_PUBLIC && !rate_take(share, group_probe_rate, 1, now_ms)) return;
+    rate_charge(&budget->all, probe_rate, 1, now_ms);
+    (void)dials_start(d, address, peer->key, PURPOSE_PROBE);
 }
 
 /* ---- results ---- */

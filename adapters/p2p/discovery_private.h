@@ -20,6 +20,7 @@ enum {
     EXCHANGE_MS = 15 * MINUTE_MS,
     OFFER_HEAD_LEN = PEER_ADDRESS_LEN + 6,
     RECENT_DIALS = 160,
+    PROBE_GROUPS = 32,
     OWN_KINDS = 4, /* public IPv4, public IPv6, private, loopback */
 };
 
@@ -100,7 +101,10 @@ struct discovery {
 
     struct dial *dials;
     uint32_t dial_cnt;
-    struct rate dial_budget, probe_budget;
+    struct rate dial_budget;
+    struct probe_budget {
+        struct rate all, groups[PROBE_GROUPS]; /* by hash */
+    } probe_budgets[2];                        /* of strangers, and of registered peers */
     struct recent_dial {
         uint32_t hash, second;
     } *recent; /* a ring of RECENT_DIALS */
@@ -175,7 +179,7 @@ struct dial *dials_start(struct discovery *d, const struct ip_port *address, con
 bool dials_address(const struct discovery *d, const struct book_entry *e, struct ip_port *out);
 bool dials_allowed(const struct discovery *d);
 bool dials_entry(struct discovery *d, struct book_entry *e, enum purpose purpose);
-void dials_probe(struct discovery *d, const uint8_t key[32], const struct ip_port *address);
+void dials_probe(struct discovery *d, const struct swarm_peer *peer, const struct ip_port *address);
 void dials_up(struct discovery *d, struct swarm_peer *peer);
 void dials_down(struct discovery *d, const struct swarm_peer *peer);
 void dials_ended(struct discovery *d, const struct swarm_end *end);

@@ -108,7 +108,7 @@ void exchange_take_record(struct discovery *d, struct swarm_peer *peer, struct d
     if (!e) return;
     e->seen_s = discovery_seconds(d);
     bool confirmed = ip_equal(&e->address, address) && !e->failures_in_row && book_age(e->connected_s, e->seen_s) < HOUR_S;
-    if (!peer->outbound && arrived && !confirmed && swarm_options(d->swarm)->port) dials_probe(d, e->key, address);
+    if (!peer->outbound && arrived && !confirmed && swarm_options(d->swarm)->port) dials_probe(d, peer, address);
     offers_add(d, e);
 }
 

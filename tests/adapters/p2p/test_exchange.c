@@ -270,6 +270,33 @@ static void own_records_and_probes_are_limited(void **state)
     assert_int_equal(r.counter, 4);
 }
 
+static void one_group_cannot_use_up_the_probes(void **state)
+{
+    struct member *hub = member_add("11.0.0.1", ROLE_BOOTSTRAP, NULL), *actor = actor_at("12.0.0.1");
+    struct peer_record r = {.role = ROLE_STORAGE, .address_cnt = 1, .addresses = {actor->host->address}};
+    uint8_t bytes[PEER_RECORD_MAX];
+    (void)state;
+    for (uint32_t link = 0; link < 10; link++) {
+        struct swarm_peer *p = peer_net_link(actor->host, hub->host);
+        for (int i = 0; i < 4; i++, r.addresses[0].port++)
+            assert_true(swarm_send(p, KIND_RECORD, (struct dsdn_view){bytes, peer_record_sign(&r, &actor->host->key, bytes)}));
+        run(20);
+    }
+    assert_in_range(swarm_counters(hub->host->swarm)->dials, 16, 18);
+    struct member *node = member_add("13.0.0.1", ROLE_STORAGE, "11.0.0.1");
+    run(500);
+    assert_int_not_equal(entry_of(hub, node)->connected_s, 0);
+}
+
+static void probes_do_not_add_to_the_score(void **state)
+{
+    struct member *node = member_add("11.0.0.1", ROLE_STORAGE, NULL);
+    const struct book_entry e = made_up(1, 1, 1);
+    (void)state;
+    for (int i = 0; i < 3; i++) assert_int_equal(book_connected(&node->book, &e, false, NOW_S)->successes, 1);
+    assert_int_equal(book_connected(&node->book, &e, true, NOW_S)->successes, 2);
+}
+
 static void a_peer_that_restarts_during_its_probe_is_probed_again(void **state)
 {
     struct member *hub = member_add("12.0.0.1", ROLE_BOOTSTRAP, NULL), *node = member_add("11.1.0.1", ROLE_STORAGE, "12.0.0.1");
@@ -340,6 +367,8 @@ int main(void)
         WORLD_TEST(the_higher_counter_wins_and_a_forger_is_banned),
         WORLD_TEST(an_inbound_peer_is_probed_only_at_its_own_address),
         WORLD_TEST(own_records_and_probes_are_limited),
+        WORLD_TEST(one_group_cannot_use_up_the_probes),
+        WORLD_TEST(probes_do_not_add_to_the_score),
         WORLD_TEST(a_peer_that_restarts_during_its_probe_is_probed_again),
         WORLD_TEST(the_own_address_is_what_most_groups_see),
     };
