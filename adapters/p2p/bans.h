@@ -8,13 +8,14 @@ enum { BANS_MAX = 10000, BAN_MS = 24 * 3600 * 1000 };
 
 /* Keys and addresses are given as keyed hashes; 0: none. */
 struct ban {
-    uint64_t key, host, until_ms;
+    uint64_t hash[2], until_ms; /* of the key, and of the address */
+    uint16_t first[2], next[2]; /* the chains of two hash tables over the ring: an index plus one */
 };
 
 /* Zeroed: empty. */
 struct bans {
     struct ban *ring;
-    uint32_t cnt, cap, oldest;
+    uint64_t cnt; /* that were ever added */
 };
 
 void bans_add(struct bans *b, uint64_t key, uint64_t host, uint64_t now_ms);

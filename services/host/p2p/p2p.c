@@ -36,8 +36,11 @@ static bool is_known(void *self, const struct ip_port *from)
 
 static void banned(void *self, const struct swarm_peer *peer, const char *why)
 {
-    const struct p2p *p = self;
+    static const struct rate_limit line_rate = {1, 60000, 20};
+    struct p2p *p = self;
     char key[65], address[IP_TEXT_CAP];
+    /* A stranger can have any number of keys banned. */
+    if (peer->standing.role == ROLE_NONE && !rate_take(&p->ban_lines, line_rate, 1, swarm_now(p->swarm))) return;
     dsdn_hex_encode(peer->key, 32, key);
     dsdn_line(p->lines, DSDN_WARN, "peers", "banned %s at %s for 24 hours: %s", key, ip_format(&peer->address, address), why);
 }

@@ -496,6 +496,11 @@ static void bans_cover_key_and_address_for_a_day(void **state)
     bans_add(&bans, BANS_MAX + 1, 0, 0);
     assert_false(bans_has(&bans, 1, 0, 1));
     assert_true(bans_has(&bans, 2, 0, 1) && bans_has(&bans, BANS_MAX + 1, 0, 1));
+    for (uint64_t n = 1; n <= 2 * BANS_MAX; n++) bans_add(&bans, 2 * n, 2 * n + 1, 0);
+    for (uint64_t n = 1; n <= 2 * BANS_MAX; n++) {
+        assert_int_equal(bans_has(&bans, 2 * n, 0, 1), n > BANS_MAX);
+        assert_int_equal(bans_has(&bans, 0, 2 * n + 1, 1), n > BANS_MAX);
+    }
     bans_clear(&bans);
 }
 
