@@ -13,6 +13,9 @@ enum {
     RECHECK_S = 12 * HOUR_S,
 };
 
+/* Entries of the book.  Any peer can give a reason to search it, many times a second. */
+static const struct rate_limit search_rate = {BOOK_MAX, 1000, UINT64_C(2) * BOOK_MAX};
+
 /* ---- places ---- */
 
 static bool has_place(const struct discovery *d, const struct swarm_peer *p)
@@ -150,7 +153,7 @@ static bool fill_one(struct discovery *d, uint32_t taken)
 static void fill(struct discovery *d)
 {
     if (!d->anchored) dial_anchors(d);
-    if (swarm_now(d->swarm) < d->draw_ms) return;
+    if (swarm_now(d->swarm) < d->draw_ms || !rate_take(&d->search_budget, search_rate, d->book->cnt, swarm_now(d->swarm))) return;
     dial_missing_roles(d);
     for (uint32_t taken; (taken = places_taken(d, PURPOSE_NONE)) < d->options.outbound_max && dials_allowed(d);) {
         if (fill_one(d, taken)) continue;

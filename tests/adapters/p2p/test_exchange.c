@@ -288,6 +288,37 @@ static void one_group_cannot_use_up_the_probes(void **state)
     assert_int_not_equal(entry_of(hub, node)->connected_s, 0);
 }
 
+static uint32_t lookups;
+
+static bool counted_standing(void *self, const uint8_t key[32], struct standing *out)
+{
+    lookups++;
+    return world_standing(self, key, out);
+}
+
+/* Each new record starts a search for somebody to dial, and in a small network the search finds nobody. */
+static void records_cannot_keep_the_dialer_searching_a_large_book(void **state)
+{
+    struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *actor = actor_at("12.0.0.1");
+    (void)state;
+    world.has_state = true;
+    node->host->options.standing = counted_standing;
+    member_start(node, NULL);
+    for (uint32_t i = 0; i < 5000; i++) {
+        struct book_entry e = made_up(i, 1, i);
+        e.role = ROLE_BOOTSTRAP;
+        e.class_ = CLASS_NONE;
+        (void)book_add(&node->book, &e, NOW_S);
+    }
+    world.net->tick_ms = 10;
+    for (uint32_t i = 0; i < 40; i++) {
+        if (i == 20) lookups = 0;
+        assert_true(swarm_send(peer_net_link(actor->host, node->host), KIND_PEER, offer(i, 1, made_up(9000 + i, 1, 0).address)));
+        run(20);
+    }
+    assert_in_range(lookups, 1, 50 * node->book.cnt); /* two searches a second, of five or six passes */
+}
+
 static void probes_do_not_add_to_the_score(void **state)
 {
     struct member *node = member_add("11.0.0.1", ROLE_STORAGE, NULL);
@@ -368,6 +399,7 @@ int main(void)
         WORLD_TEST(an_inbound_peer_is_probed_only_at_its_own_address),
         WORLD_TEST(own_records_and_probes_are_limited),
         WORLD_TEST(one_group_cannot_use_up_the_probes),
+        WORLD_TEST(records_cannot_keep_the_dialer_searching_a_large_book),
         WORLD_TEST(probes_do_not_add_to_the_score),
         WORLD_TEST(a_peer_that_restarts_during_its_probe_is_probed_again),
         WORLD_TEST(the_own_address_is_what_most_groups_see),
