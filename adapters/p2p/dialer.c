@@ -13,7 +13,7 @@ enum {
     RECHECK_S = 12 * HOUR_S,
 };
 
-/* Entries of the book.  Any peer can give a reason to search it, many times a second. */
+/* Entries that are searched in vain.  Any peer can give a reason to search, many times a second. */
 static const struct rate_limit search_rate = {BOOK_MAX, 1000, UINT64_C(2) * BOOK_MAX};
 
 /* ---- places ---- */
@@ -153,13 +153,15 @@ static bool fill_one(struct discovery *d, uint32_t taken)
 static void fill(struct discovery *d)
 {
     if (!d->anchored) dial_anchors(d);
-    if (swarm_now(d->swarm) < d->draw_ms || !rate_take(&d->search_budget, search_rate, d->book->cnt, swarm_now(d->swarm))) return;
+    if (swarm_now(d->swarm) < d->draw_ms || rate_wait_ms(&d->search_budget, search_rate, d->book->cnt, swarm_now(d->swarm))) return;
+    uint32_t dial_cnt = d->dial_cnt;
     dial_missing_roles(d);
     for (uint32_t taken; (taken = places_taken(d, PURPOSE_NONE)) < d->options.outbound_max && dials_allowed(d);) {
         if (fill_one(d, taken)) continue;
         d->draw_ms = swarm_now(d->swarm) + NOTHING_MS;
         break;
     }
+    if (d->dial_cnt == dial_cnt) rate_charge(&d->search_budget, search_rate, d->book->cnt, swarm_now(d->swarm));
 }
 
 /* ---- leaving links ---- */

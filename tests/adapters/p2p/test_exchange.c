@@ -313,7 +313,7 @@ static void records_cannot_keep_the_dialer_searching_a_large_book(void **state)
     world.net->tick_ms = 10;
     for (uint32_t i = 0; i < 40; i++) {
         if (i == 20) lookups = 0;
-        assert_true(swarm_send(peer_net_link(actor->host, node->host), KIND_PEER, offer(i, 1, made_up(9000 + i, 1, 0).address)));
+        assert_true(swarm_send(peer_net_link(actor->host, node->host), KIND_PEER, offer(0, 1 + i, made_up(9000 + i, 1, 0).address)));
         run(20);
     }
     assert_in_range(lookups, 1, 50 * node->book.cnt); /* two searches a second, of five or six passes */
