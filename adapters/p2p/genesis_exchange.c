@@ -130,7 +130,7 @@ void genesis_want(struct genesis_exchange *g, const uint8_t hash[32])
 {
     g->wanted = true;
     g->failure.code = DSDN_OK;
-    memcpy(g->hash, hash, 32);
+    if (!dsdn_zero32(hash)) memcpy(g->hash, hash, 32);
 }
 
 static const struct swarm_kind kinds[] = {{KIND_GENESIS, LANE_BULK, 4, 4 + GENESIS_PIECE, true}, {0, LANE_CONTROL, 0, 0, false}};

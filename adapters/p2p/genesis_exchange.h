@@ -23,7 +23,8 @@ struct genesis_exchange {
 
 extern const struct swarm_protocol genesis_protocol;
 
-/* genesis_want asks peers until `found` is set.  A hash of zero stands for the one that the first dialled peer claims. */
+/* genesis_want asks peers until `found` is set.  A hash of zero stands for the one that the first dialled peer claims, which
+ * later calls keep. */
 void genesis_want(struct genesis_exchange *g, const uint8_t hash[32]);
 
 #endif

@@ -115,9 +115,25 @@ static void test_without_a_hash_the_first_dialled_peer_counts(void **state)
     dsdn_genesis_free(&other);
 }
 
+/* A caller that waits in short steps asks again and again. */
+static void test_asking_again_keeps_the_first_hash(void **state)
+{
+    (void)state;
+    net_open(&net, true, NULL);
+    links->latency_ms = 130;
+    const struct peer *honest = dial(net.genesis.hash, (struct dsdn_view){net.genesis.bytes, net.genesis.len});
+    for (int i = 0; i < 100 && !newcomer->exchange.found.bytes; i++) {
+        genesis_want(&newcomer->exchange, unknown);
+        peer_net_run(links, 10);
+    }
+    assert_false(is_banned(honest));
+    assert_non_null(newcomer->exchange.found.bytes);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(test_the_largest_among_liars, set_up, tear_down),
+                                       cmocka_unit_test_setup_teardown(test_asking_again_keeps_the_first_hash, set_up, tear_down),
                                        cmocka_unit_test_setup_teardown(test_without_a_hash_the_first_dialled_peer_counts, set_up, tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
