@@ -17,6 +17,7 @@ enum {
     QUORUM_SPACING_MS = 7500, /* between any two beacons of a large quorum */
     TURN_MS = 500,            /* by which each committee member waits for the one before it */
     TURNS_MAX = 8,
+    CORRECTIONS = 5, /* of a signer's age that are passed on in one period */
     KNOWN_MS = 10000,
     CHECK_MS = 250,
     HEADS = 128,
@@ -24,8 +25,9 @@ enum {
 
 struct signer {
     struct beacon_signer who;
-    bool heard;
+    bool heard, signed_here;
     int64_t signed_ms;   /* on our monotonic clock, by the ages that neighbours stated */
+    int64_t spread_ms;   /* signed_ms, as the mesh was last told */
     uint64_t arrived_ms; /* which no later statement can move signed_ms beyond */
     uint8_t beacon[COORDINATOR_LEN];
 };
@@ -130,6 +132,7 @@ static void keep(struct beacons *b, struct signer *s, const uint8_t *beacon, int
 {
     memcpy(s->beacon, beacon, length_of(s->who.role));
     if (!s->heard || signed_ms > s->signed_ms) s->signed_ms = signed_ms;
+    s->spread_ms = s->signed_ms;
     s->heard = true;
     s->arrived_ms = swarm_now(b->swarm);
     if (s->who.role != ROLE_COORDINATOR) return;
@@ -283,12 +286,17 @@ static bool is_news(const struct beacons *b, const struct signer *s, uint64_t ti
     return !s->heard || time_ms >= dsdn_load64(s->beacon + AT_TIME) + period_of(b, s) / 2;
 }
 
-/* The age is not signed.  A copy can correct one that was too high, but cannot make a beacon younger than its first arrival. */
-static void take_copy(struct beacons *b, struct signer *s, int64_t signed_ms)
+/* The age is not signed.  A copy can correct one that was too high, but cannot make a beacon younger than its first arrival.
+ * The correction is passed on, or whoever delivers first could make every beacon look old. */
+static void take_copy(struct beacons *b, struct signer *s, int64_t signed_ms, struct message *news)
 {
     if (signed_ms > (int64_t)s->arrived_ms) signed_ms = (int64_t)s->arrived_ms;
     if (signed_ms > s->signed_ms) s->signed_ms = signed_ms;
-    if (s->who.role == ROLE_COORDINATOR && age_of(b, s) < age_of(b, b->newest)) set_newest(b, s);
+    bool corrected = s->signed_ms - s->spread_ms >= (int64_t)(period_of(b, s) / CORRECTIONS) && is_recent(b, s);
+    if (s->who.role == ROLE_COORDINATOR && (s == b->newest ? corrected : age_of(b, s) < age_of(b, b->newest))) set_newest(b, s);
+    if (!corrected) return;
+    s->spread_ms = s->signed_ms;
+    append(b, news, s);
 }
 
 /* False: its signature is false. */
@@ -301,7 +309,7 @@ static bool take(struct beacons *b, struct swarm_peer *peer, const uint8_t *beac
     uint8_t digest[32];
     if (!s) return true;
     if (s->heard && memcmp(s->beacon + AT_ROLE, beacon + AT_ROLE, len - AT_ROLE) == 0) {
-        take_copy(b, s, signed_ms);
+        take_copy(b, s, signed_ms, news);
     } else if (is_news(b, s, dsdn_load64(beacon + AT_TIME))) {
         digest_of(b, beacon, digest);
         if (!dsdn_verify(NULL, s->who.key, digest, beacon + len - DSDN_SIGNATURE_LEN)) return false;
@@ -356,7 +364,8 @@ static void on_message(void *self, struct swarm_peer *peer, const struct swarm_m
 static bool is_due(const struct beacons *b, const struct signer *own)
 {
     uint64_t others = 0, before = 0;
-    if (own->who.role == ROLE_VALIDATOR || !own->heard) return age_of(b, own) >= period_of(b, own);
+    if (!own->signed_here) return true; /* anybody can replay the beacons of an earlier run */
+    if (own->who.role == ROLE_VALIDATOR) return age_of(b, own) >= period_of(b, own);
     for (const struct signer *s = b->signers; s < b->signers + b->signer_cnt; s++) {
         if (s == own || s->who.role != ROLE_COORDINATOR || !is_recent(b, s)) continue;
         others++;
@@ -385,6 +394,7 @@ static void sign_if_due(struct beacons *b, enum peer_role role)
     digest_of(b, beacon, digest);
     dsdn_sign(key, digest, beacon + length_of(role) - DSDN_SIGNATURE_LEN);
     keep(b, own, beacon, (int64_t)swarm_now(b->swarm));
+    own->signed_here = true;
     begin(&m);
     append(b, &m, own);
     spread(b, &m, NULL, role == ROLE_COORDINATOR);

@@ -134,6 +134,37 @@ static void false_beacons_do_no_harm(void **unused)
     assert_true(has_banned(p, liar) && status_of(p).sequence == 9 && status_of(behind).sequence == 9);
 }
 
+static void a_false_age_is_corrected_everywhere(void **unused)
+{
+    struct station *c = world_add(ROLE_COORDINATOR), *near = world_add(ROLE_NONE), *far = world_attach(world_attach(world_attach(near)));
+    struct station *liar = world_attach(far), *honest = world_attach(near);
+    (void)unused;
+    liar->stateless = honest->stateless = true;
+    run(1000);
+    for (uint64_t sequence = 1; sequence < 4; sequence++) {
+        uint64_t time_ms = unix_ms();
+        send_beacon(liar, far, c, time_ms, sequence, 500, false);
+        run(500);
+        send_beacon(honest, near, c, time_ms, sequence, 0, false);
+        run(500);
+        assert_true(status_of(far).coordinator_age_ms < 2000);
+        run(BEACON_MS);
+    }
+}
+
+static void its_own_old_beacons_do_not_silence_a_signer(void **unused)
+{
+    struct station *c = world_add(ROLE_COORDINATOR), *p = world_attach(c), *liar = world_attach(c);
+    (void)unused;
+    c->takes = false; /* it has just started */
+    liar->stateless = true;
+    run(1000);
+    send_beacon(liar, c, c, unix_ms() - 500000, 777, 0, false);
+    c->takes = true;
+    run(1000);
+    assert_int_equal(status_of(p).sequence, world.head.sequence);
+}
+
 static void a_clock_that_is_set_back_does_not_silence_a_signer(void **unused)
 {
     struct station *p = world_attach(world_add(ROLE_COORDINATOR));
@@ -213,6 +244,8 @@ int main(void)
     const struct CMUnitTest tests[] = {TEST(beacons_cross_hops_and_reach_new_links_at_once),
                                        TEST(a_peer_hears_everything_once_it_has_a_state),
                                        TEST(false_beacons_do_no_harm),
+                                       TEST(a_false_age_is_corrected_everywhere),
+                                       TEST(its_own_old_beacons_do_not_silence_a_signer),
                                        TEST(a_clock_that_is_set_back_does_not_silence_a_signer),
                                        TEST(the_only_link_to_the_coordinator_is_found),
                                        TEST(committee_members_take_turns),
