@@ -112,7 +112,7 @@ static void add_sources(struct swarm *s, struct checkpoint_survey *survey, bool 
         uint32_t at = first + (uint32_t)swarm_random(s, ++seen);
         if (survey->cnt < end) survey->sources[survey->cnt++] = survey->sources[at];
         if (at >= end) continue;
-        survey->sources[at] = (struct checkpoint_source){.id = peer->id, .address = peer->address};
+        survey->sources[at] = (struct checkpoint_source){.id = peer->id, .address = peer->address, .outbound = outbound};
         memcpy(survey->sources[at].key, peer->key, 32);
     }
 }

@@ -36,7 +36,7 @@ struct checkpoint_source {
     uint64_t id; /* of the peer */
     uint8_t key[32];
     struct ip_port address;
-    bool answered;
+    bool outbound, answered;
     struct checkpoint_list list;
 };
 

@@ -159,6 +159,12 @@ static bool lists_pinned(const struct checkpoint_list *list, const struct dsdn_d
     return false;
 }
 
+/* Anybody can dial us, and a pinned checkpoint shows that the network has some. */
+static bool is_believed(const struct attempt *a)
+{
+    return a->source->outbound && (a->source->list.cnt || dsdn_zero32(a->need->pinned.root));
+}
+
 /* That somebody lied or was slow says more than that another peer has nothing. */
 static int ask_each(struct attempt *a, const char *path, struct join_found *found, struct dsdn_error *refusal)
 {
@@ -173,6 +179,7 @@ static int ask_each(struct attempt *a, const char *path, struct join_found *foun
         a->used_partial = false;
         int rc = join_fetch(&(struct offer_source){.requests = &peer_requests, .self = a}, a->need, path, found, &why);
         if (!rc) return DSDN_OK;
+        r->answered |= !found->forged && is_believed(a);
         if (found->forged) (void)run(a, &(struct checkpoint_task){.why = why.message}, NULL);
         if (a->used_partial && (found->forged || rc == DSDN_E_NO_SPACE)) (void)unlink(r->partial);
         (void)unlink(path);
@@ -189,7 +196,6 @@ int join_ask_peers(struct join_round *r, const struct join_need *need, const cha
     r->answered = r->unfinished = false;
     if (!a.survey) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to fetch a checkpoint");
     (void)run(&a, &(struct checkpoint_task){.kind = KIND_CHECKPOINTS}, NULL);
-    for (uint32_t i = 0; i < a.survey->cnt; i++) r->answered |= a.survey->sources[i].answered;
     int rc = dsdn_fail(&refusal, DSDN_E_INCOMPLETE, "%s", a.survey->cnt ? "no peer has sent a list of checkpoints" : "no peer is connected");
     a.pinned_only = true;
     if (!dsdn_zero32(need->pinned.root)) rc = ask_each(&a, path, found, &refusal);

@@ -28,7 +28,7 @@ struct join_round {
     const char *partial; /* the path of JOIN_PARTIAL */
     struct join_patience patience;
 
-    bool answered;   /* a peer sent its list */
+    bool answered;   /* a peer that is believed has sent its list, and has nothing to start from */
     bool unfinished; /* the download of a trusted root did not end, and the next round may do better */
     char shown[JOIN_SHOWN_CAP]; /* the source that succeeded */
 };

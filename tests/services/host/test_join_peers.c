@@ -180,6 +180,21 @@ static void test_a_liar_is_named(void **state)
     assert_true(strstr(error.message, key) && strstr(error.message, "11.2.0.1") && asking.answered && !asking.unfinished);
 }
 
+/* `answered` sends a newcomer to the genesis at once. */
+static void test_not_everybody_can_deny_that_there_are_checkpoints(void **state)
+{
+    (void)state;
+    pass_day(1, 7, 7);
+    add_peer(EMPTY, false);
+    assert_true(ask() && !asking.answered);
+    add_peer(FALSE_DECLARATION, true);
+    assert_true(ask() && !asking.answered);
+    add_peer(EMPTY, true);
+    assert_true(ask() && asking.answered);
+    follower.pinned = server.kept[0].offered.declared;
+    assert_true(ask() && !asking.answered);
+}
+
 static void test_limits_double_only_when_they_stop_everybody(void **state)
 {
     (void)state;
@@ -233,6 +248,7 @@ int main(void)
     const struct CMUnitTest tests[] = {TEST(test_parts_from_several_and_after_a_kill),
                                        TEST(test_one_honest_peer_is_enough),
                                        TEST(test_a_liar_is_named),
+                                       TEST(test_not_everybody_can_deny_that_there_are_checkpoints),
                                        TEST(test_limits_double_only_when_they_stop_everybody),
                                        TEST(test_steps_and_pin),
                                        TEST(test_strangers_do_not_crowd_out_dialled_peers)};
