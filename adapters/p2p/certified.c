@@ -171,16 +171,11 @@ static void search_fork(struct certified *c, struct swarm_peer *peer, uint64_t s
     start(c, peer, larger(larger(p->run.from, c->log.settled), sequence > back ? sequence - back : 0), true);
 }
 
-static bool is_unproven(const struct swarm_peer *peer)
-{
-    return !peer->outbound && peer->standing.role == ROLE_NONE;
-}
-
 static bool is_better(const struct swarm_peer *a, const struct swarm_peer *b)
 {
     uint32_t a_failures = state_of(a)->failures, b_failures = state_of(b)->failures;
     if (a_failures != b_failures) return a_failures < b_failures;
-    return a->useful_ms != b->useful_ms ? a->useful_ms > b->useful_ms : is_unproven(b) && !is_unproven(a);
+    return a->useful_ms != b->useful_ms ? a->useful_ms > b->useful_ms : swarm_is_unproven(b) && !swarm_is_unproven(a);
 }
 
 static void choose(struct certified *c)
@@ -194,11 +189,11 @@ static void choose(struct certified *c)
         struct certified_peer *p = state_of(peer);
         if (p->owed) announce(c, peer);
         ask(peer, p);
-        unproven += p->downloading && is_unproven(peer);
+        unproven += p->downloading && swarm_is_unproven(peer);
         if (!p->downloading && wanted_of(c, p) == NOTHING && !has_rival(c, p)) continue;
         c->lacking = true;
         if (p->downloading || p->asked || now_ms < p->retry_ms) continue;
-        for (int i = is_unproven(peer); i < 2; i++)
+        for (int i = swarm_is_unproven(peer); i < 2; i++)
             if (!best[i] || is_better(peer, best[i])) best[i] = peer;
     }
     struct swarm_peer *peer = best[unproven < CERTIFIED_DOWNLOADS / 2];

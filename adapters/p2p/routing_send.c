@@ -72,40 +72,44 @@ static struct swarm_peer *proven_route(const struct routing *r, uint64_t author,
     return peer;
 }
 
-static struct swarm_peer *random_route(const struct routing *r, uint64_t except)
+static struct swarm_peer *random_route(const struct routing *r, uint64_t except, bool unproven_too)
 {
     struct swarm_peer *choice = NULL;
     uint64_t cnt = 0;
     for (struct swarm_peer *p = swarm_next(r->swarm, NULL); p; p = swarm_next(r->swarm, p))
-        if (p->id != except && p->role != ROLE_BOOTSTRAP && !swarm_random(r->swarm, ++cnt)) choice = p;
+        if (p->id != except && p->role != ROLE_BOOTSTRAP && (unproven_too || !swarm_is_unproven(p)) && !swarm_random(r->swarm, ++cnt))
+            choice = p;
     return choice;
 }
 
 /* The best neighbour with a rank below *rank, which is then lowered to its own. */
-static struct swarm_peer *next_best(const struct routing *r, uint64_t *rank, uint64_t except)
+static struct swarm_peer *next_best(const struct routing *r, uint64_t *rank, uint64_t except, bool unproven_too)
 {
     struct swarm_peer *best = NULL;
     uint64_t below = *rank;
     *rank = 0;
     for (struct swarm_peer *p = swarm_next(r->swarm, NULL); p; p = swarm_next(r->swarm, p)) {
         uint64_t own = beacons_rank(r->beacons, p);
-        if (p->id != except && own < below && own > *rank) best = p, *rank = own;
+        if (p->id != except && own < below && own > *rank && (unproven_too || !swarm_is_unproven(p))) best = p, *rank = own;
     }
     return best;
 }
 
-/* When the best have all failed, they may have had a passing fault or may all be one attacker's, so either is tried. */
+/* When the best have all failed, they may have had a passing fault or may all be one attacker's, so either is tried.  However
+ * many strangers have dialled us, they get one place among the best, and half of the random choices. */
 static struct swarm_peer *choose_route(const struct routing *r, uint64_t author, uint64_t except)
 {
     struct swarm_peer *peer, *oldest = NULL;
     uint64_t rank = UINT64_MAX, oldest_ms = UINT64_MAX;
-    for (int i = 0; i < ROUTES && (peer = next_best(r, &rank, except)); i++) {
+    bool unproven_too = true;
+    for (int i = 0; i < ROUTES && (peer = next_best(r, &rank, except, unproven_too)); i++) {
         uint64_t failed_ms = failed_at(r, author, peer->id);
         if (!failed_ms) return peer;
         if (failed_ms < oldest_ms) oldest = peer, oldest_ms = failed_ms;
+        unproven_too &= !swarm_is_unproven(peer);
     }
     if ((peer = proven_route(r, author, except))) return peer;
-    peer = random_route(r, except);
+    if (!(peer = random_route(r, except, swarm_random(r->swarm, 2)))) peer = random_route(r, except, true);
     return !oldest || (peer && (!failed_at(r, author, peer->id) || swarm_random(r->swarm, 2)) && swarm_random(r->swarm, 3)) ? peer : oldest;
 }
 

@@ -46,6 +46,12 @@ struct swarm_peer {
     uint64_t received, sent;      /* bytes */
 };
 
+/* A stranger that dialled us: anybody can have many such links. */
+static inline bool swarm_is_unproven(const struct swarm_peer *peer)
+{
+    return !peer->outbound && peer->standing.role == ROLE_NONE;
+}
+
 /* A link or an attempt that has ended. */
 struct swarm_end {
     uint8_t key[32]; /* zero: none was expected or proved */

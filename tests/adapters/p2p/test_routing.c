@@ -241,6 +241,19 @@ static void many_dropping_relays_are_avoided(void **unused)
     assert_true(accepted(submit(user, ALICE, SMALL)) && took_ms < 1000);
 }
 
+static void strangers_that_dial_in_cost_one_attempt(void **unused)
+{
+    struct station *user = chain(c, 3);
+    (void)unused;
+    for (int i = 0; i < 40; i++) world_dial(make_rogue(world_attach(c)), user);
+    run(25000);
+    for (uint8_t author = ALICE; author < ALICE + 3; author++) {
+        rogue.requests = 0;
+        assert_true(accepted(submit(user, author, SMALL)));
+        assert_int_equal(rogue.requests, 1);
+    }
+}
+
 static void a_relay_cannot_answer_for_the_coordinator(void **unused)
 {
     struct station *bad, *user = detour(&bad);
@@ -461,6 +474,7 @@ int main(void)
                                        TEST(unfinished_transactions_are_bounded),
                                        TEST(a_dropping_relay_is_avoided),
                                        TEST(many_dropping_relays_are_avoided),
+                                       TEST(strangers_that_dial_in_cost_one_attempt),
                                        TEST(a_relay_cannot_answer_for_the_coordinator),
                                        TEST(an_old_answer_does_not_count),
                                        TEST(an_attempt_passes_a_relay_once),
