@@ -8,6 +8,7 @@ enum {
     PAUSE_MS = 100,      /* after a refusal, times the number of attempts */
     NO_ROUTE_MS = 5000,  /* for links and a beacon to arrive */
     DELIVERY_MS = 20000, /* apart from the work and the size */
+    OBSTRUCTED_MS = 300000,
     WORK_MS = 60000,
     WORK_SLICE = 1 << 16, /* hashes in one tick */
     WORKS_MAX = 2,        /* so that a relay cannot make us work for ever */
@@ -58,10 +59,15 @@ static enum gate_refusal send_attempt(struct delivery *d)
     d->attempt.number = swarm_random(r->swarm, UINT64_MAX);
     enum gate_refusal refusal = forward_start(r, &(struct forward){.attempt = d->attempt, .author = d->author, .delivery = d}, d->bundle);
     if (refusal) return refusal;
-    d->attempts++;
+    if (++d->attempts >= ATTEMPTS / 2) r->obstructed_until_ms = swarm_now(r->swarm) + OBSTRUCTED_MS;
     d->open++;
     d->due_ms = swarm_now(r->swarm) + SUBMIT_RETRY_MS + d->bundle.len / SLOW_BYTES_PER_MS;
     return REFUSAL_NONE;
+}
+
+bool routing_is_obstructed(const struct routing *r)
+{
+    return swarm_now(r->swarm) < r->obstructed_until_ms;
 }
 
 static void advance(struct delivery *d, bool *may_work)

@@ -177,7 +177,7 @@ static void leave_bootstrap_link(struct discovery *d, struct swarm_peer *p)
 
 static bool is_only_link_of_a_role(const struct discovery *d, const struct swarm_peer *peer)
 {
-    uint32_t roles = discovery_roles_of_link(peer) & d->required;
+    uint32_t roles = discovery_roles_of_link(peer) & (d->required | discovery_insisted(d));
     for (const struct swarm_peer *p = swarm_next(d->swarm, NULL); p && roles; p = swarm_next(d->swarm, p))
         if (p != peer) roles &= ~discovery_roles_of_link(p);
     return roles != 0;

@@ -50,17 +50,30 @@ uint32_t discovery_required(const struct discovery *d)
     return d->required;
 }
 
+uint32_t discovery_insisted(const struct discovery *d)
+{
+    uint32_t roles = 0;
+    for (enum peer_role role = ROLE_NONE; role < ROLE_CNT; role++) roles |= (uint32_t)(swarm_now(d->swarm) < d->insisted_ms[role]) << role;
+    return roles;
+}
+
 uint32_t discovery_missing(const struct discovery *d)
 {
     uint32_t missing = d->required;
     for (enum peer_role role = ROLE_NONE; role < ROLE_CNT; role++)
         if (swarm_now(d->swarm) < d->satisfied_ms[role]) missing &= ~(1u << role);
+    missing |= discovery_insisted(d);
     return missing ? missing & ~linked_roles(d) : 0;
 }
 
 void discovery_satisfy(struct discovery *d, enum peer_role role, uint32_t for_ms)
 {
     d->satisfied_ms[role] = swarm_now(d->swarm) + for_ms;
+}
+
+void discovery_insist(struct discovery *d, enum peer_role role, uint32_t for_ms)
+{
+    d->insisted_ms[role] = swarm_now(d->swarm) + for_ms;
 }
 
 int64_t discovery_score(const struct discovery *d, const struct book_entry *e)

@@ -92,6 +92,8 @@ uint32_t discovery_missing(const struct discovery *d);
 /* discovery_satisfy counts a role as linked for that long, as a fresh beacon does for the coordinator.  The dialer then stops
  * searching for it. */
 void discovery_satisfy(struct discovery *d, enum peer_role role, uint32_t for_ms);
+/* discovery_insist is the opposite: for that long the role is missing unless it has a link, whatever our own role is. */
+void discovery_insist(struct discovery *d, enum peer_role role, uint32_t for_ms);
 
 const struct book *discovery_book(const struct discovery *d);
 int64_t discovery_score(const struct discovery *d, const struct book_entry *e);

@@ -89,7 +89,7 @@ struct discovery {
     bool stepping, closing;
 
     uint32_t required;
-    uint64_t required_ms, satisfied_ms[ROLE_CNT];
+    uint64_t required_ms, satisfied_ms[ROLE_CNT], insisted_ms[ROLE_CNT];
 
     struct peer_record own;
     struct ip_port observed[OWN_KINDS];
@@ -147,6 +147,8 @@ void discovery_step(struct discovery *d);
 /* As the log has it; the claim while there is no current state.  roles (may be NULL): all that the key has. */
 enum peer_role discovery_role_of(const struct discovery *d, const struct book_entry *e, uint32_t *roles);
 uint32_t discovery_roles_of_link(const struct swarm_peer *peer);
+/* A bit for each role of discovery_insist. */
+uint32_t discovery_insisted(const struct discovery *d);
 /* The matrix, but a role without another holder is OPTIONAL. */
 enum peer_need discovery_need(const struct discovery *d, enum peer_role role);
 

@@ -45,6 +45,10 @@ const struct dsdn_sign_key *routing_pool_key(const struct routing *r);
 
 /* ---- submitting ---- */
 
+/* routing_is_obstructed: in the last five minutes, a delivery has needed half of its attempts.  Relays can drop a transaction, or use
+ * copies of it to exhaust the limits on the way, and only a link to a coordinator avoids them all. */
+bool routing_is_obstructed(const struct routing *r);
+
 struct delivery_result {
     enum { DELIVERY_PENDING, DELIVERY_ANSWERED, DELIVERY_INVALID, DELIVERY_FAILED } end;
     struct pool_answer answer; /* ANSWERED: signed by a coordinator; the text is printable */

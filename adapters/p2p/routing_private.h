@@ -42,7 +42,7 @@ struct routing {
     struct delivery *deliveries; /* oldest first */
     struct mark *marks;          /* allocated for the first failure */
     uint32_t mark_cnt;
-    uint64_t last_tag, accepted_link;
+    uint64_t last_tag, accepted_link, obstructed_until_ms;
     uint8_t accepted[32]; /* our own transaction that was accepted last, over accepted_link */
     size_t receiving, sending;
 };

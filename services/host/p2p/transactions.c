@@ -66,11 +66,13 @@ static const struct dsdn_sign_key *own_key(void *self, enum peer_role role)
     return p->options.role == ROLE_VALIDATOR && p->follower ? p->options.key : NULL;
 }
 
-/* The coordinator has no place for a link from every peer. */
+/* The coordinator has no place for a link from every peer, so only those whom the relays fail ask for one. */
 static void heard(void *self, uint32_t for_ms)
 {
     const struct p2p *p = self;
-    if (p->discovery) discovery_satisfy(p->discovery, ROLE_COORDINATOR, for_ms);
+    if (!p->discovery) return;
+    discovery_satisfy(p->discovery, ROLE_COORDINATOR, for_ms);
+    if (routing_is_obstructed(p->routing)) discovery_insist(p->discovery, ROLE_COORDINATOR, for_ms);
 }
 
 /* ---- gates ---- */

@@ -220,6 +220,28 @@ static void a_required_role_that_arrives_later_is_found(void **state)
     assert_in_range(discovery_counters(first->discovery)->first_required_ms, 3000, 7000);
 }
 
+static void a_role_is_found_for_whoever_insists(void **state)
+{
+    (void)state;
+    world.has_state = true;
+    struct member *node = member_add("11.1.0.1", ROLE_STORAGE, NULL), *gateway = member_new("11.2.0.1", ROLE_NONE);
+    gateway->options.outbound_max = 1;
+    member_start(gateway, NULL);
+    tell(gateway, node);
+    run(3000);
+    struct member *coordinator = member_add("11.3.0.1", ROLE_COORDINATOR, NULL);
+    discovery_close(coordinator->discovery); /* it dials nobody */
+    coordinator->discovery = NULL;
+    tell(gateway, coordinator);
+    run_coarsely(MINUTE);
+    assert_null(linked(gateway, coordinator));
+    discovery_satisfy(gateway->discovery, ROLE_COORDINATOR, MINUTE);
+    discovery_insist(gateway->discovery, ROLE_COORDINATOR, MINUTE);
+    run(10000);
+    assert_non_null(linked(gateway, coordinator));
+    assert_int_equal(discovery_missing(gateway->discovery), 0);
+}
+
 static void a_required_role_is_found_through_the_bootstrap_node(void **state)
 {
     (void)state;
@@ -424,6 +446,7 @@ int main(void)
         WORLD_TEST(a_full_static_peer_is_left_alone_while_there_are_others),
         WORLD_TEST(a_challenged_entry_is_dialled),
         WORLD_TEST(a_required_role_that_arrives_later_is_found),
+        WORLD_TEST(a_role_is_found_for_whoever_insists),
         WORLD_TEST(a_required_role_is_found_through_the_bootstrap_node),
         WORLD_TEST(a_required_role_displaces_an_optional_one),
         WORLD_TEST(strangers_get_half_the_places_until_there_are_others),

@@ -254,6 +254,20 @@ static void strangers_that_dial_in_cost_one_attempt(void **unused)
     }
 }
 
+static void an_obstructed_submitter_wants_a_link_of_its_own(void **unused)
+{
+    struct station *user = world_attach(make_rogue(world_attach(c))), *other = world_attach(c);
+    (void)unused;
+    assert_true(accepted(submit(other, BOB, SMALL)) && !routing_is_obstructed(other->routing));
+    assert_true(submit(user, ALICE, SMALL).end == DELIVERY_FAILED && routing_is_obstructed(user->routing));
+    world_dial(user, c);
+    run(500);
+    assert_true(accepted(submit(user, ALICE, SMALL)) && took_ms < 1000);
+    world.net->step_ms = 1000;
+    run(300000);
+    assert_false(routing_is_obstructed(user->routing));
+}
+
 static void a_relay_cannot_answer_for_the_coordinator(void **unused)
 {
     struct station *bad, *user = detour(&bad);
@@ -475,6 +489,7 @@ int main(void)
                                        TEST(a_dropping_relay_is_avoided),
                                        TEST(many_dropping_relays_are_avoided),
                                        TEST(strangers_that_dial_in_cost_one_attempt),
+                                       TEST(an_obstructed_submitter_wants_a_link_of_its_own),
                                        TEST(a_relay_cannot_answer_for_the_coordinator),
                                        TEST(an_old_answer_does_not_count),
                                        TEST(an_attempt_passes_a_relay_once),
