@@ -94,14 +94,15 @@ static void serve(const struct certified *c, struct swarm_peer *peer, const stru
 
 /* ---- fetching ---- */
 
-static void pop(struct certified_peer *p)
+static struct dsdn_buffer pop(struct certified_peer *p)
 {
     struct arrived *a = p->first;
+    const struct dsdn_buffer blob = a->blob;
     p->first = a->next;
     p->queued_cnt--;
     p->queued_bytes -= a->blob.len;
-    dsdn_buffer_free(&a->blob);
     free(a);
+    return blob;
 }
 
 /* A request that is open stays so, and the peer is not asked again until it has ended. */
@@ -111,7 +112,10 @@ static void end_download(struct certified *c, struct certified_peer *p)
     p->downloading = p->forked = false;
     p->abandoned = p->asked;
     dsdn_buffer_free(&p->blob);
-    while (p->first) pop(p);
+    while (p->first) {
+        struct dsdn_buffer blob = pop(p);
+        dsdn_buffer_free(&blob);
+    }
 }
 
 static void fail(struct certified *c, struct certified_peer *p)
@@ -251,20 +255,23 @@ static void on_response(void *self, struct swarm_peer *peer, const struct swarm_
     }
 }
 
-static void take_from(struct certified *c, struct swarm_peer *peer, certified_judge *judge, void *self)
+/* False: the link has ended meanwhile, and `peer` may be freed. */
+static bool take_from(struct certified *c, struct swarm_peer *peer, certified_judge *judge, void *self)
 {
     struct certified_peer *p = state_of(peer);
     enum certified_verdict verdict = CERTIFIED_NEW;
     while (p->first) {
         const char *why = "";
-        uint64_t sequence = p->first->sequence;
-        verdict = judge(self, sequence, (struct dsdn_view){p->first->blob.bytes, p->first->blob.len}, &why);
-        pop(p);
+        uint64_t sequence = p->first->sequence, link = peer->id;
+        struct dsdn_buffer blob = pop(p);
+        verdict = judge(self, sequence, (struct dsdn_view){blob.bytes, blob.len}, &why);
+        dsdn_buffer_free(&blob);
+        if (verdict == CERTIFIED_NEW) c->taken_ms = swarm_now(c->swarm);
+        if (!swarm_find_id(c->swarm, link)) return false;
         p->tried = sequence + 1;
         if (verdict == CERTIFIED_NEW) {
             p->failures = 0;
             p->forked = false;
-            c->taken_ms = swarm_now(c->swarm);
             swarm_useful(peer);
             hold_hedge(c, peer);
         } else if (verdict == CERTIFIED_UNFIT && !p->forked) {
@@ -274,17 +281,18 @@ static void take_from(struct certified *c, struct swarm_peer *peer, certified_ju
             fail(c, p);
         }
     }
-    if (!p->downloading || p->sequence < p->run.next) return;
+    if (!p->downloading || p->sequence < p->run.next) return true;
     if (verdict == CERTIFIED_NEW)
         end_download(c, p);
     else
         fail(c, p);
+    return true;
 }
 
 void certified_take(struct certified *c, certified_judge *judge, void *self)
 {
     for (struct swarm_peer *peer = NULL; c->downloads && (peer = swarm_next(c->swarm, peer));)
-        if (state_of(peer)->downloading) take_from(c, peer, judge, self);
+        if (state_of(peer)->downloading && !take_from(c, peer, judge, self)) return;
 }
 
 void certified_update(struct certified *c, const struct certified_log *log)

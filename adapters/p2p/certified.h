@@ -57,7 +57,8 @@ extern const struct swarm_protocol certified_protocol;
 /* certified_update says where the log stands; NULL: there is none. */
 void certified_update(struct certified *c, const struct certified_log *log);
 
-/* certified_take passes the blobs that have arrived to `judge`, which sets *why for CERTIFIED_FALSE.  Update the log afterwards. */
+/* certified_take passes the blobs that have arrived to `judge`, which sets *why for CERTIFIED_FALSE and may run the swarm.
+ * Update the log afterwards. */
 typedef enum certified_verdict certified_judge(void *self, uint64_t sequence, struct dsdn_view blob, const char **why);
 void certified_take(struct certified *c, certified_judge *judge, void *self);
 

@@ -68,15 +68,16 @@ int p2p_certified_turn(struct p2p *p, struct fallback *f, struct dsdn_error *err
 {
     struct p2p_certified *c = p->certified;
     struct certified *protocol = &c->protocol;
-    uint64_t now_ms = swarm_now(p->swarm);
+    uint64_t begun_ms = swarm_now(p->swarm);
     bool asking = protocol->downloads;
     c->fallback = f;
     c->failure.code = DSDN_OK;
     certified_take(protocol, judge, c);
+    uint64_t now_ms = swarm_now(p->swarm); /* a mirror runs the swarm while it applies a batch */
     if (c->failure.code && error) *error = c->failure;
     if (c->failure.code) return c->failure.code;
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(dsdn_follow_engine(f->follow)));
-    int rc = describe(c, head->batch_hash, asking && protocol->taken_ms == now_ms, error);
+    int rc = describe(c, head->batch_hash, asking && protocol->taken_ms >= begun_ms, error);
     if (protocol->downloads && !c->asking_ms) c->asking_ms = now_ms;
     if (!protocol->lacking) c->asking_ms = 0;
     /* An announcement counts only while it is new or leads to batches, and cannot make a current follower stale. */

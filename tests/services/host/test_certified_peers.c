@@ -302,11 +302,35 @@ static void test_the_largest_blob(void **state)
     }
 }
 
+/* A mirror serves its links while it applies a batch. */
+static enum certified_verdict hang_up_and_compare(void *self, uint64_t sequence, struct dsdn_view blob, const char **why)
+{
+    struct fake *from = self;
+    swarm_disconnect(swarm_next(from->host->swarm, NULL), BYE_SHUTDOWN, "");
+    peer_net_run(links, 10000);
+    return compare(self, sequence, blob, why);
+}
+
+static void test_a_link_may_end_while_its_batch_is_judged(void **state)
+{
+    struct fake *to = &fakes[fake_cnt++];
+    (void)state;
+    *to = (struct fake){.host = add_host()};
+    to->protocol = (struct certified){.swarm = to->host->swarm, .known = knows_all};
+    need(swarm_add(to->host->swarm, &certified_protocol, to, &error));
+    certified_update(&to->protocol, &(struct certified_log){.next = 0});
+    struct fake *from = add_fake(&(struct peer){.host = to->host}, 0, blob_of(make(GENESIS, 0), 0, 5));
+    peer_net_run(links, 2000);
+    certified_take(&to->protocol, hang_up_and_compare, from);
+    assert_true(to->protocol.taken_ms && !to->protocol.downloads && !swarm_count(to->host->swarm));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {TEST(test_they_spread_and_latecomers_catch_up), TEST(test_cut_off_is_not_current),
                                        TEST(test_a_rival_with_a_quorum_wins),          TEST(test_only_false_batches_get_a_ban),
-                                       TEST(test_silent_strangers_do_not_hold_it_up),  TEST(test_the_largest_blob)};
+                                       TEST(test_silent_strangers_do_not_hold_it_up),  TEST(test_the_largest_blob),
+                                       TEST(test_a_link_may_end_while_its_batch_is_judged)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
