@@ -1,5 +1,6 @@
 /* main.c: dsdn-node: its commands and options. */
 #include "apps/cli/daemon.h"
+#include "services/host/p2p/peering.h"
 #include "services/node/node.h"
 #include "sinks/files/output.h"
 #include "sinks/node/node.h"
@@ -118,7 +119,7 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
 static int command_join(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
     const struct node_options *o = options;
-    if (o->host.peering.join || o->mode) return command_run(options, arguments, error);
+    if (o->host.peering.join || o->mode || peering_has_settings(o->host.data)) return command_run(options, arguments, error);
     return dsdn_fail(error, DSDN_E_USAGE, "a command is missing; `dsdn-node --help` lists them");
 }
 

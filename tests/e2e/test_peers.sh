@@ -82,7 +82,7 @@ refuses 1 "the known ones are lab, other" dsdn-node --data new --join nowhere
 refuses 1 "ticket is incomplete" dsdn-node --data new --join "${ticket:0:80}"
 refuses 1 "needs its own Celestia node" dsdn-validator --data new --join lab --key key
 [ ! -e new ] || fail "a refused start left a data directory"
-start a dsdn-node run
+start a dsdn-node
 [ "$(text node a.line)" = "$node" ] || fail "the node has a new key"
 ready a
 exit $failed
