@@ -184,7 +184,7 @@ static void probed(struct discovery *d, const struct swarm_end *end)
 {
     const struct book_entry added = entry_at(end->key, &end->address, SOURCE_INBOUND);
     const struct book_entry *e = book_connected(d->book, &added, d->role == ROLE_BOOTSTRAP, discovery_seconds(d));
-    if (e) offers_add(d, e);
+    if (e) offers_probed(d, e);
 }
 
 void dials_ended(struct discovery *d, const struct swarm_end *end)

@@ -173,6 +173,7 @@ void exchange_take_response(struct discovery *d, struct swarm_peer *peer, const 
 void offers_serve(struct discovery *d, struct swarm_peer *peer, const struct swarm_message *m);
 void offers_add(struct discovery *d, const struct book_entry *e);
 void offers_announce(struct discovery *d, struct swarm_peer *subject);
+void offers_probed(struct discovery *d, const struct book_entry *e);
 
 /* ---- dials.c ---- */
 

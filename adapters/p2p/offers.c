@@ -138,10 +138,17 @@ void offers_serve(struct discovery *d, struct swarm_peer *peer, const struct swa
 
 /* ---- PEER ---- */
 
+static void tell_links(struct discovery *d, const struct book_entry *e, struct rate_limit limit)
+{
+    uint8_t bytes[OFFER_HEAD_LEN + PEER_RECORD_MAX];
+    const struct dsdn_view body = {bytes, encode(e, e->seen_s, bytes)};
+    for (struct swarm_peer *p = swarm_next(d->swarm, NULL); p; p = swarm_next(d->swarm, p))
+        if (may_pass(d, e, p) && rate_take(&contact_of(p)->peers_out, limit, 1, swarm_now(d->swarm))) (void)swarm_send(p, KIND_PEER, body);
+}
+
 /* Peers ask only every 15 minutes.  That is too slow in a young network, and for one that waits for a scarce role. */
 void offers_announce(struct discovery *d, struct swarm_peer *subject)
 {
-    uint8_t bytes[OFFER_HEAD_LEN + PEER_RECORD_MAX];
     struct contact *c = contact_of(subject);
     bool scarce = is_scarce(subject->standing.role);
     if (c->announced || subject->role == ROLE_BOOTSTRAP || (!scarce && d->book->cnt > YOUNG_BOOK)) return;
@@ -149,8 +156,15 @@ void offers_announce(struct discovery *d, struct swarm_peer *subject)
     if (!e || !is_confirmed(d, e)) return;
     c->announced = true;
     offers_add(d, e);
-    const struct rate_limit limit = subject->standing.role == ROLE_COORDINATOR ? coordinator_rate : news_rate;
-    const struct dsdn_view body = {bytes, encode(e, e->seen_s, bytes)};
-    for (struct swarm_peer *p = swarm_next(d->swarm, NULL); p; p = swarm_next(d->swarm, p))
-        if (may_pass(d, e, p) && rate_take(&contact_of(p)->peers_out, limit, 1, swarm_now(d->swarm))) (void)swarm_send(p, KIND_PEER, body);
+    tell_links(d, e, subject->standing.role == ROLE_COORDINATOR ? coordinator_rate : news_rate);
+}
+
+/* A peer leaves a bootstrap node before the probe ends, while newcomers that came a moment earlier still wait there for the genesis. */
+void offers_probed(struct discovery *d, const struct book_entry *e)
+{
+    offers_add(d, e);
+    if (d->role != ROLE_BOOTSTRAP || d->book->cnt > YOUNG_BOOK || !is_confirmed(d, e)) return;
+    struct swarm_peer *subject = swarm_find(d->swarm, e->key);
+    if (subject) contact_of(subject)->announced = true;
+    tell_links(d, e, news_rate);
 }

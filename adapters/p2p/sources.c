@@ -251,12 +251,12 @@ void sources_retry_static(struct discovery *d)
 void source_up(struct discovery *d, struct source *s, const struct swarm_peer *peer)
 {
     s->shown.failure[0] = 0;
+    s->is_bootstrap = peer->role == ROLE_BOOTSTRAP;
     if (s->shown.is_seed) {
         s->wanted -= s->wanted != 0;
         return;
     }
     memcpy(s->key, peer->key, 32);
-    s->is_bootstrap = peer->role == ROLE_BOOTSTRAP;
     s->next = s->address_cnt;
     if (s->is_bootstrap || d->role == ROLE_BOOTSTRAP) s->due_ms = UINT64_MAX;
 }

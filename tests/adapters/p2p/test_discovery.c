@@ -67,6 +67,20 @@ static void a_bootstrap_node_gives_a_newcomer_15_seconds(void **state)
     assert_int_equal(swarm_counters(bootstrap->host->swarm)->disconnects[BYE_PEX_COMPLETED], 1);
 }
 
+static void a_bootstrap_node_tells_a_waiting_newcomer_of_a_later_peer(void **state)
+{
+    struct member *node = member_new("11.1.0.1", ROLE_NONE);
+    (void)state;
+    (void)member_add("12.0.0.1", ROLE_BOOTSTRAP, NULL);
+    node->host->options.port = 0; /* nobody can dial it */
+    node->lacks_log = true;
+    member_start(node, "12.0.0.1");
+    run(1000);
+    struct member *later = member_add("11.2.0.1", ROLE_COORDINATOR, "12.0.0.1");
+    run(2000);
+    assert_non_null(linked(node, later));
+}
+
 /* Each source is empty (0), dead (1) or alive (2). */
 static void check_fallback(uint32_t book, uint32_t static_peer, uint32_t seed)
 {
@@ -439,6 +453,7 @@ int main(void)
         WORLD_TEST(ten_nodes_meet_through_a_bootstrap_node),
         WORLD_TEST(nodes_that_start_at_once_meet),
         WORLD_TEST(a_bootstrap_node_gives_a_newcomer_15_seconds),
+        WORLD_TEST(a_bootstrap_node_tells_a_waiting_newcomer_of_a_later_peer),
         WORLD_TEST(sources_are_tried_in_order),
         WORLD_TEST(a_lone_peer_says_why_and_keeps_trying),
         WORLD_TEST(seeds_are_shuffled_and_give_two_links_each),
