@@ -28,6 +28,7 @@ struct getting {
     bool searches;     /* the listed holders of the manifest were unreachable, so former holders are asked at once */
     char shown[160];   /* the last progress */
     struct probe holders[DSDN_STRIPE_MAX]; /* the first of each piece of the last stripe */
+    struct probe refusal;                  /* of the last holder that all_away tried */
 };
 
 static uint32_t object_row(const struct getting *g)
@@ -85,14 +86,14 @@ static uint32_t list_nodes(const struct dsdn_state *s, uint32_t chunk, uint32_t 
 }
 
 /* No holder takes connections.  Transfers would wait for their return, for minutes. */
-static bool all_away(const struct getting *g, uint8_t nodes[][32], uint32_t cnt)
+static bool all_away(struct getting *g, uint8_t nodes[][32], uint32_t cnt)
 {
     for (uint32_t i = 0; i < cnt; i++)
-        if (!client_probe_refuses(g->agent, nodes[i])) return false;
+        if (!client_probe_refusal(g->agent, nodes[i], &g->refusal)) return false;
     return true;
 }
 
-static bool stripe_away(const struct getting *g, struct dsdn_stripe_sources *stripe)
+static bool stripe_away(struct getting *g, struct dsdn_stripe_sources *stripe)
 {
     for (uint32_t row = 0; row < stripe->n; row++)
         if (!all_away(g, stripe->piece[row].nodes, stripe->piece[row].node_cnt)) return false;
@@ -142,6 +143,14 @@ static void add_former_pieces(const struct getting *g, uint32_t chunk, uint32_t 
     }
 }
 
+static int fail_unreachable(const struct getting *g, uint32_t listed, struct dsdn_error *error)
+{
+    char node[9], example[sizeof g->refusal.why + 32] = "";
+    dsdn_hex_encode(g->refusal.node, 4, node);
+    if (g->refusal.result == PROBE_UNREACHABLE) (void)snprintf(example, sizeof example, " (node %s: %s)", node, g->refusal.why);
+    return dsdn_fail(error, DSDN_E_IO, "no node that stores it is reachable (the log lists %u); try again later%s", listed, example);
+}
+
 static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_error *error)
 {
     struct getting *g = self;
@@ -160,9 +169,7 @@ static int fetch(void *self, const struct dsdn_download_want *want, struct dsdn_
         cnt = add_former(g, row, want->attempt - !at_once, nodes, cnt);
         if (stripe) add_former_pieces(g, row, want->attempt - !at_once, away, stripe);
     }
-    if (!cnt && away)
-        return dsdn_fail(error, DSDN_E_IO, "no node that stores it is reachable (the log lists %u); try again later",
-                         stripe ? stripe->n : listed);
+    if (!cnt && away) return fail_unreachable(g, stripe ? stripe->n : listed, error);
     if (!cnt && !stripe) return dsdn_fail(error, DSDN_E_NOT_FOUND, "no node has chunk %u of the file", want->chunk.index);
     uint64_t end = (uint64_t)(want->first + want->leaf_cnt) * DSDN_LEAF_BYTES;
     uint32_t offset = want->first * DSDN_LEAF_BYTES;

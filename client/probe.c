@@ -89,11 +89,17 @@ int client_probe_nodes(const struct dsdn *a, struct probe *probes, uint32_t cnt,
     return rc;
 }
 
+bool client_probe_refusal(const struct dsdn *a, const uint8_t node[32], struct probe *p)
+{
+    *p = (struct probe){.result = PROBE_UNKNOWN};
+    memcpy(p->node, node, 32);
+    return !client_probe_nodes(a, p, 1, REFUSAL_MS, NULL) && p->result == PROBE_UNREACHABLE;
+}
+
 bool client_probe_refuses(const struct dsdn *a, const uint8_t node[32])
 {
-    struct probe p = {.result = PROBE_UNKNOWN};
-    memcpy(p.node, node, 32);
-    return !client_probe_nodes(a, &p, 1, REFUSAL_MS, NULL) && p.result == PROBE_UNREACHABLE;
+    struct probe p;
+    return client_probe_refusal(a, node, &p);
 }
 
 /* ---- what the coordinator knows ---- */

@@ -19,6 +19,8 @@ int client_probe_nodes(const struct dsdn *a, struct probe *probes, uint32_t cnt,
 
 /* client_probe_refuses: a probe of the node fails within a second, so it need not be waited for. */
 bool client_probe_refuses(const struct dsdn *a, const uint8_t node[32]);
+/* client_probe_refusal is the same, and leaves the reason in *p. */
+bool client_probe_refusal(const struct dsdn *a, const uint8_t node[32], struct probe *p);
 
 /* client_probe_last_contacts asks a coordinator when it last reached the unreachable ones, waiting one second at most. */
 void client_probe_last_contacts(struct dsdn *a, struct probe *probes, uint32_t cnt);
