@@ -3,6 +3,7 @@ file(GLOB scripts CONFIGURE_DEPENDS test_*.sh)
 # Sanitized libraries are not installed.  The other scripts named here start many processes whose parts have sanitized unit tests.
 if(CMAKE_BUILD_TYPE STREQUAL "Debug")
   list(FILTER scripts EXCLUDE REGEX "test_(fees|install|join|peer_history|names|client|compute|programs|stories|network|self_repair|member_returns|nodes|retire|committee|first_committee|peer_heights|peer_submit|handoff|ingress|routes|contract|audit|begin|upgrade|released_upgrade|mainnet|monitoring|mirror|big_files|erasure|dashboard|bad_layers|open_network|tutorials)")
+  list(FILTER scripts EXCLUDE REGEX "test_lab_(bootstrap|partition|pins|pruned)")
 endif()
 if(NOT DSDN_SANITIZE STREQUAL "thread")
   list(FILTER scripts EXCLUDE REGEX "test_threads")
@@ -13,6 +14,8 @@ foreach(script ${scripts}) # some send signals, which nohup or a background job 
   set_tests_properties(${name} PROPERTIES LABELS e2e TIMEOUT 1200 COST 100) # they mostly wait, so they start first
   if(name MATCHES "^test_(cli_celestia|compute|dashboard|install|names|network|pay|programs|self_repair|service)$")
     set_tests_properties(${name} PROPERTIES COST 200) # the longest start before the others
+  elseif(name MATCHES "^test_lab_(bootstrap|partition)$")
+    set_tests_properties(${name} PROPERTIES COST 300) # they wait for timers of a minute
   endif()
 endforeach()
 if(DSDN_SANITIZE STREQUAL "thread")

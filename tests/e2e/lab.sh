@@ -3,7 +3,7 @@
 # or skips it where there can be none.  $1 is the directory with the programs.
 #
 # The test runs on the router, in $work, and reaches every host.  A daemon is named after its host: it has the data directory NAME,
-# writes NAME.out and NAME.log, listens for peers on port 45831, and serves HTTP on port 8080.
+# writes NAME.out and NAME.log, listens for peers on port 45831, and serves HTTP on $http_port.
 
 tests=$(realpath "$(dirname "${BASH_SOURCE[0]}")/..")
 lab=$tests/../scripts/lab
@@ -18,6 +18,7 @@ fi
 . "$tests/e2e/cli.sh"
 work=$(in_memory)
 declare -A pids ip
+network=lab http_port=8080 # a test may change these
 trap 'clean_up "${pids[@]}"' EXIT
 cd "$work" || exit 1
 export PATH=$1:$PATH HOME=$work
@@ -58,7 +59,7 @@ start_devnet() { # OPTION...: --blocks, for example
 }
 
 make_genesis() { # OPTION...: writes genesis.json and co.key, and sets $genesis to the hash
-    ends 0 dsdn-coordinator init --network lab --key co.key --chain-id devnet-1 -o genesis.json \
+    ends 0 dsdn-coordinator init --network "$network" --key co.key --chain-id devnet-1 -o genesis.json \
         --da "celestia:$url?namespace=$(printf '%038d' 0)6473646e2d6c61623031" "$@"
     # shellcheck disable=SC2034
     genesis=$(text genesis out)
@@ -66,16 +67,16 @@ make_genesis() { # OPTION...: writes genesis.json and co.key, and sets $genesis 
 
 start_coordinator() { # OPTION...
     start co dsdn-coordinator --genesis genesis.json --key co.key --data co --da "celestia:$url" --poll 50 --delay 20 \
-        --listen "${ip[co]}:8080" --peers "*:45831" "$@"
+        --listen "${ip[co]}:$http_port" --peers "*:45831" "$@"
     wait_line co.out
 }
 
 start_node() { # HOST OPTION...: does not wait
-    start "$1" dsdn-node --data "$1" --http "${ip[$1]}:8080" "${@:2}"
+    start "$1" dsdn-node --data "$1" --http "${ip[$1]}:$http_port" "${@:2}"
 }
 
-get() { fetch "http://${ip[$1]}:8080$2"; } # HOST PATH
-is_ready() { fetch -f "http://${ip[$1]}:8080/ready" >/dev/null; }
+get() { fetch "http://${ip[$1]}:$http_port$2"; } # HOST PATH
+is_ready() { fetch -f "http://${ip[$1]}:$http_port/ready" >/dev/null; }
 becomes_ready() { # HOST...
     local name
     for name; do await is_ready "$name" || fail "$name is not ready: $(get "$name" /ready) $(tail -5 "$name.log")"; done
@@ -83,4 +84,43 @@ becomes_ready() { # HOST...
 
 metric() { # HOST NAME: the value of dsdn_NAME, which includes any labels; false if there is none
     [[ $(get "$1" /metrics) =~ $'\n'"dsdn_$2 "([^$'\n']*) ]] && echo "${BASH_REMATCH[1]}"
+}
+
+start_validator() { # HOST OPTION...: with the key HOST.key; does not wait
+    "$lab" heal da "$1"
+    start "$1" dsdn-validator --data "$1" --key "$1.key" --da "$url" --poll 200 --http "${ip[$1]}:$http_port" "${@:2}"
+}
+
+start_gateway() { # HOST OPTION...: does not wait
+    start "$1" dsdn-ingress --data "$1" --listen "${ip[$1]}:$http_port" "${@:2}"
+}
+
+# network_file DIRECTORY SEED [STATIC_PEER]: describes the network for DSDN_NETWORKS=DIRECTORY.  SEED may be empty.
+network_file() {
+    mkdir -p "$1"
+    printf '[bootstrap]\ndns_seeds = [%s]\nstatic_peers = [%s]\n[network]\ngenesis = "%s"\n' "${2:+\"$2\"}" "${3:+\"$3\"}" "$genesis" \
+        >"$1/$network.toml"
+}
+
+# same_root DIRECTORY...: the logs in these data directories reach the newest batch in the first one, and have the same state root there.
+same_root() {
+    local data last root
+    await replays "$1" || fail "cannot replay the log of $1: $(cat err)"
+    last=$(($(number batches out) - 1)) root=$(text root out)
+    [ ${#root} = 64 ] || fail "no root in $(cat out)"
+    for data in "${@:2}"; do
+        await replays "$data" --to "seq:$last" || fail "$data does not reach batch $last: $(cat err) $(tail -3 "${data%%/*}.log")"
+        [ "$(text root out)" = "$root" ] || fail "$data has another root than $1 after batch $last"
+    done
+}
+replays() { dsdn-replay "$1/log" --json "${@:2}" >out 2>err; }
+
+no_bans() { ! grep banned ./*.log || fail "an honest peer was banned"; }
+
+# passed NAME: prints how long it took since the previous call.
+passed_us=${EPOCHREALTIME//[.,]/}
+passed() {
+    local now=${EPOCHREALTIME//[.,]/}
+    printf '%6d ms  %s\n' $(((now - passed_us) / 1000)) "$1"
+    passed_us=$now
 }
