@@ -180,7 +180,7 @@ kill $!
 wait $! && fail "nine copies on four nodes"
 grep -q "can take a copy now, but this upload pays for 9 copies" err || fail "no warning of too few nodes: $(cat err)"
 dsdn upload late -q >out 2>err || fail "three copies, after nine were begun: $(cat err)"
-dsdn-agent help node | grep -q '^usage: dsdn-agent node register' || fail "help does not know the name that it was called by"
+dsdn-agent help node | grep -q '^usage: dsdn-agent node ' || fail "help does not know the name that it was called by"
 dsdn-node init --data more --genesis network/genesis.json --zone room-d --address 127.0.0.1:1 --capacity 1 --operator "$(dsdn keys)" >out
 dsdn node register --zone room-d --addr 127.0.0.1:1 --node-key more/key >out 2>err && fail "a node is registered without a stake"
 grep -q "needs a stake of 500.00000000 tokens" err || fail "node register: $(cat err)"

@@ -10,7 +10,9 @@
  *     false        the last byte of each piece is another one
  *     rude         a validator refuses to be read, in words that act on a terminal
  *     refuses      HTTP: status 500
- *     endless      HTTP: a body without end */
+ *     endless      HTTP: a body without end
+ *
+ * It answers a TLS handshake as a listener without TLS does, so that it can read and change what follows. */
 #include <arpa/inet.h>
 #include <poll.h>
 #include <pthread.h>
@@ -103,11 +105,20 @@ static bool pass_answer(int client, char *bytes, size_t len, size_t *passed, boo
     return pass(client, bytes, len);
 }
 
+static bool declines_tls(int client)
+{
+    static const char greeting[GREETING] = {0, 'S', 'P', 0, 0, 0x31, 0, 0};
+    char bytes[512];
+    if (recv(client, bytes, 1, MSG_PEEK) != 1 || bytes[0] != 0x16) return false;
+    for (bool open = pass(client, greeting, sizeof greeting); open;) open = recv(client, bytes, sizeof bytes, 0) > 0;
+    return true;
+}
+
 static void *serve(void *socket_of_client)
 {
     int client = (int)(intptr_t)socket_of_client, server = socket(AF_INET, SOCK_STREAM, 0);
     struct sockaddr_in at = here(target);
-    bool open = connect(server, (struct sockaddr *)&at, sizeof at) == 0;
+    bool open = !declines_tls(client) && connect(server, (struct sockaddr *)&at, sizeof at) == 0;
     char *bytes = malloc(PIECE), word[16];
     unsigned number;
     size_t passed = 0;
