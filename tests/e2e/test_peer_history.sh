@@ -1,5 +1,6 @@
 #!/bin/bash
 # Joined nodes get the genesis and a checkpoint from peers and serve them in turn, and follow certified batches while Celestia is away.
+# The validator's declarations reach the coordinator through the peers.
 # usage: test_peer_history.sh DIRECTORY with the programs
 set -u
 # shellcheck source=tests/e2e/cli.sh
@@ -12,7 +13,7 @@ cd "$work" || exit 1
 export PATH=$bin:$PATH HOME=$work
 unset DA_AUTH_TOKEN
 for name in da co v first second; do http[$name]=$(free_port) peers[$name]=$(free_port); done
-url=http://127.0.0.1:${http[da]} co=http://127.0.0.1:${http[co]}
+url=http://127.0.0.1:${http[da]}
 
 fail() { # each step needs those before it
     echo "FAIL: $*"
@@ -39,8 +40,8 @@ goes_on() { await is_live_beyond "$1" $(($(figure co log_next) + 3)) || fail "$1
 start da dsdn-devnet --listen "127.0.0.1:${http[da]}" --home chain --skip-auth --token-file token --blocks every=50 --first-blocks 3
 ends 0 dsdn-coordinator init --network test --key key --chain-id devnet-1 --validator "$(dsdn key v.key)" -o genesis.json \
     --da "celestia:$url?namespace=$(printf '%038d' 0)6473646e2d7465737435" --parameter attest_every=10
-start v dsdn-validator --genesis genesis.json --da "$url" --key v.key --data v --poll 50 --listen "127.0.0.1:${peers[v]}" \
-    --http "127.0.0.1:${http[v]}" --coordinator "$co"
+start v dsdn-validator --genesis genesis.json --da "$url" --key v.key --data v --poll 50 --peers "127.0.0.1:${peers[v]}" \
+    --http "127.0.0.1:${http[v]}" --join "127.0.0.1:${peers[co]}"
 start co dsdn-coordinator --genesis genesis.json --key key --data co --da "celestia:$url" --poll 50 --delay 20 --idle 200 \
     --listen "127.0.0.1:${http[co]}" --peers "127.0.0.1:${peers[co]}" --fallback "quorum:127.0.0.1:${peers[v]}" \
     --warning-latency-ms 500 --fallback-trigger-secs 2 --health-check-interval-ms 100
