@@ -2,7 +2,8 @@
 
 #include <stdlib.h>
 
-enum { ANNOUNCE_GAP_MS = 50, SPAN_LEN = 16 };
+enum { ANNOUNCE_GAP_MS = 50, SPAN_LEN = 16, LARGE_BYTES = 64 << 10, UNTOLD_MAX = 2 << 20, TURN_MS = 500, DEBT_MS = 2000 };
+enum { INVITED_PER_TAKER = 8 }; /* most neighbours that are told of a height are already fetching it elsewhere */
 
 /* ---- announcing ---- */
 
@@ -20,10 +21,47 @@ static void tell(struct heights *h, struct swarm_peer *peer)
         dsdn_store64(body, h->status.spans[0].last);
         len = 8;
     }
+    p->untold_bytes = 0;
+    p->told_ms = swarm_now(h->swarm);
     if (swarm_send(peer, KIND_SPANS, (struct dsdn_view){body, len}))
         p->owes_spans = p->owes_last = false;
     else
         h->owes = true;
+}
+
+static struct rate_limit relay_limit(const struct heights *h)
+{
+    uint32_t mbit = swarm_options(h->swarm)->serve_mbit;
+    uint64_t bytes = (uint64_t)(mbit > SWARM_SERVE_MBIT ? mbit : SWARM_SERVE_MBIT) * 125000;
+    return (struct rate_limit){bytes, 1000, bytes / 10};
+}
+
+void heights_charge_relay(struct heights *h, size_t bytes)
+{
+    uint64_t now_ms = swarm_now(h->swarm);
+    if (rate_wait_ms(&h->relayed, relay_limit(h), 0, now_ms) < DEBT_MS) rate_charge(&h->relayed, relay_limit(h), bytes, now_ms);
+}
+
+static struct swarm_peer *longest_untold(const struct heights *h)
+{
+    struct swarm_peer *next = NULL;
+    for (struct swarm_peer *peer = swarm_next(h->swarm, NULL); peer; peer = swarm_next(h->swarm, peer))
+        if (heights_peer_of(peer)->untold_bytes && (!next || heights_peer_of(peer)->told_ms < heights_peer_of(next)->told_ms)) next = peer;
+    return next;
+}
+
+/* If all neighbours fetched a large height at once, none would have it before the last.  So inbound peers are told in turn, and
+ * meanwhile the first ones pass it on.  Peers that use up the rate cannot stop the turns. */
+static void invite(struct heights *h)
+{
+    uint64_t now_ms = swarm_now(h->swarm);
+    struct swarm_peer *peer;
+    while ((peer = longest_untold(h)) && (now_ms - h->invited_ms >= TURN_MS || !rate_wait_ms(&h->relayed, relay_limit(h), 0, now_ms))) {
+        heights_charge_relay(h, heights_peer_of(peer)->untold_bytes / INVITED_PER_TAKER);
+        h->invited_ms = now_ms;
+        tell(h, peer);
+    }
+    h->owes |= peer != NULL;
 }
 
 static void tell_all(struct heights *h)
@@ -31,7 +69,16 @@ static void tell_all(struct heights *h)
     if (!h->owes || swarm_now(h->swarm) - h->announced_ms < ANNOUNCE_GAP_MS) return;
     h->owes = false;
     h->announced_ms = swarm_now(h->swarm);
-    for (struct swarm_peer *peer = swarm_next(h->swarm, NULL); peer; peer = swarm_next(h->swarm, peer)) tell(h, peer);
+    for (struct swarm_peer *peer = swarm_next(h->swarm, NULL); peer; peer = swarm_next(h->swarm, peer)) {
+        const struct heights_peer *p = heights_peer_of(peer);
+        if (claimed_last(p) >= h->status.spans[0].last || p->untold_bytes < LARGE_BYTES) {
+            tell(h, peer);
+        } else if (peer->outbound) {
+            heights_charge_relay(h, p->untold_bytes / INVITED_PER_TAKER);
+            tell(h, peer);
+        }
+    }
+    invite(h);
 }
 
 /* The spans of both stores, joined where they touch, up to the announced step. */
@@ -69,9 +116,12 @@ void heights_announce(struct heights *h)
     memcpy(s->spans, spans, sizeof spans);
     s->span_cnt = cnt;
     for (struct swarm_peer *peer = swarm_next(h->swarm, NULL); peer; peer = swarm_next(h->swarm, peer)) {
-        heights_peer_of(peer)->owes_spans |= changed;
-        heights_peer_of(peer)->owes_last = true;
+        struct heights_peer *p = heights_peer_of(peer);
+        p->owes_spans |= changed;
+        p->owes_last = true;
+        p->untold_bytes = (uint32_t)(p->untold_bytes + h->new_bytes < UNTOLD_MAX ? p->untold_bytes + h->new_bytes : UNTOLD_MAX);
     }
+    h->new_bytes = 0;
     h->owes = true;
     tell_all(h);
 }

@@ -90,6 +90,7 @@ static void store_height(struct heights *h, const struct dsdn_da_height *height,
     }
     h->end = height->height;
     h->unsigned_bytes += height->proof.len;
+    h->new_bytes += height->proof.len;
     if (with_step) note_stored(h, &h->candidate);
 }
 

@@ -54,6 +54,8 @@ struct heights_peer {
 
     /* Serving it. */
     bool owes_spans, owes_last;
+    uint32_t untold_bytes; /* of the proofs that it would fetch if it were told */
+    uint64_t told_ms;
     uint64_t free_height; /* KIND_RECENT gets only what lies behind this position */
     uint32_t free_offset;
 
@@ -76,8 +78,10 @@ struct heights {
     struct swarm *swarm;
     struct heights_options options;
     struct heights_status status; /* spans and counters */
-    uint64_t announced_ms;
-    bool owes; /* an announcement to some peer */
+    uint64_t announced_ms, invited_ms;
+    bool owes;           /* an announcement to some peer */
+    size_t new_bytes;    /* of the proofs that were stored since the last announcement */
+    struct rate relayed; /* paces the announcements of large heights */
 
     uint64_t end, end_time_ms; /* of the newest height that is stored; 0: none */
     struct step stored;        /* the newest stored step */
@@ -166,6 +170,8 @@ static inline struct dsdn_view step_view(const struct step *s)
 
 /* Takes the spans from the stores, and tells peers what has changed. */
 void heights_announce(struct heights *h);
+/* Counts bytes of new heights that go to a peer. */
+void heights_charge_relay(struct heights *h, size_t bytes);
 /* The span of the peer that contains a height, or NULL. */
 const struct height_span *claimed_span(const struct heights_peer *p, uint64_t height);
 

@@ -65,6 +65,7 @@ static enum swarm_status put_proofs(struct heights *h, struct heights_peer *p, c
     if (m->kind == KIND_RECENT && out->len) {
         p->free_height = at.height;
         p->free_offset = at.offset;
+        heights_charge_relay(h, out->len);
     }
     return SWARM_OK;
 }

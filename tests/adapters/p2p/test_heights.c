@@ -147,6 +147,24 @@ static void history_comes_from_several_peers_and_is_passed_on(void **state)
     assert_int_equal(status_of(later).spans[0].last, PAST);
 }
 
+static void a_large_height_is_announced_in_turn(void **state)
+{
+    (void)state;
+    enum { LEAVES = 10 };
+    const struct dsdn_devnet_config config = proof_chain_config();
+    uint64_t first_ms = UINT64_MAX, last_ms = 0;
+    chain = proof_chain_new(net, &config, 2);
+    proof_chain_grow(chain, 3, 3, 1 << 20);
+    struct chain_peer *hub = maker_of(chain, 1, 0);
+    for (int i = 0; i < LEAVES; i++) dial(reader_of(chain, 1, 1), hub);
+    for (int i = 1; i <= LEAVES; i++) {
+        read_to(peers[i], 3, 10000);
+        if (peers[i]->read_ms < first_ms) first_ms = peers[i]->read_ms;
+        if (peers[i]->read_ms > last_ms) last_ms = peers[i]->read_ms;
+    }
+    assert_in_range(last_ms - first_ms, 500, 2000); /* ten copies take 1.7 s at 50 Mbit/s */
+}
+
 static void any_trusted_header_will_do(void **state)
 {
     (void)state;
@@ -852,6 +870,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {TEST(history_comes_from_several_peers_and_is_passed_on),
+                                       TEST(a_large_height_is_announced_in_turn),
                                        TEST(any_trusted_header_will_do),
                                        TEST(a_batch_crosses_three_hops_within_a_second),
                                        TEST(a_height_of_8_mib_comes_in_pieces),
