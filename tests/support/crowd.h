@@ -323,6 +323,7 @@ static inline void fellow_new(struct fellow *f, uint32_t number)
     peer_host_stop(f->host);
     if (!f->is_reachable) f->host->address.port = 0;
     f->host->uplink_mbit = 50;
+    f->host->fair = true;
     memcpy(f->book.secret, f->host->key.public_key + 16, 16);
     memcpy(f->head.genesis, crowd.genesis.hash, 32);
     *crowd_slot(f->host->key.public_key) = f;
@@ -333,15 +334,21 @@ static inline void fellow_new(struct fellow *f, uint32_t number)
     f->store->ops = &crowd.lying_ops;
 }
 
-static inline int crowd_publish(void *self, const struct dsdn_generated_batch *batch, struct dsdn_error *error)
+/* Adds so many blocks, of which the last has the batch, and returns its height. */
+static inline uint64_t crowd_post(struct dsdn_view batch, uint64_t blocks)
 {
-    uint64_t height = crowd.chain->chain->head + *(const uint64_t *)self;
-    (void)error;
+    uint64_t height = crowd.chain->chain->head + blocks;
     proof_chain_grow(crowd.chain, height - 1, 0, 0);
-    proof_chain_submit(crowd.chain, (struct dsdn_view){batch->bytes, batch->len});
+    proof_chain_submit(crowd.chain, batch);
     proof_chain_produce(crowd.chain);
     crowd.batch_heights = realloc(crowd.batch_heights, (crowd.batch_cnt + 1) * sizeof *crowd.batch_heights);
-    crowd.batch_heights[crowd.batch_cnt++] = height;
+    return crowd.batch_heights[crowd.batch_cnt++] = height;
+}
+
+static inline int crowd_publish(void *self, const struct dsdn_generated_batch *batch, struct dsdn_error *error)
+{
+    (void)error;
+    (void)crowd_post((struct dsdn_view){batch->bytes, batch->len}, *(const uint64_t *)self);
     return DSDN_OK;
 }
 

@@ -26,12 +26,14 @@ struct peer_host {
     struct ip_port address;
     uint64_t ticked_ms, starts;
     struct rate uplink;
+    uint32_t senders; /* its streams that have output in this step */
     bool stirred; /* it has had input or a tick since the test cleared this */
     void *user;
 
     /* Settings. */
     uint32_t side;        /* hosts on different sides do not reach each other; their streams stay open */
     uint32_t uplink_mbit; /* 0: unlimited */
+    bool fair;            /* its streams get equal shares of the uplink, as with TCP; otherwise the newest goes first */
     bool deaf;            /* it reads nothing */
 };
 
@@ -52,6 +54,7 @@ struct peer_end {
     uint64_t due_ms; /* of the connection, or of the news that the other end has closed */
     struct peer_packet *first, **last; /* on the way to this end */
     size_t in_flight;
+    int64_t credit; /* bytes that it may send, if its host is fair */
 };
 
 struct peer_stream {
@@ -209,11 +212,14 @@ static inline void peer_end_send(struct peer_net *net, struct peer_end *e)
     struct peer_end *to = e->other;
     uint64_t bytes_a_second = (uint64_t)e->host->uplink_mbit * 125000;
     const struct rate_limit limit = {bytes_a_second, 1000, bytes_a_second * net->step_ms / 1000};
+    bool fair = bytes_a_second && e->host->fair;
+    if (fair) e->credit = (e->credit < 0 ? e->credit : 0) + (int64_t)(bytes_a_second * net->step_ms / 1000 / e->host->senders);
     while (e->has_output && to->in_flight < PEER_NET_WINDOW) {
-        if (bytes_a_second && rate_wait_ms(&e->host->uplink, limit, 0, net->now_ms)) return;
+        if (fair ? e->credit <= 0 : bytes_a_second && rate_wait_ms(&e->host->uplink, limit, 0, net->now_ms)) return;
         size_t len = swarm_output(e->peer, buffer, sizeof buffer);
         e->has_output = len;
         if (!len || to->closed) continue;
+        e->credit -= (int64_t)len;
         if (bytes_a_second) rate_charge(&e->host->uplink, limit, len, net->now_ms);
         struct peer_packet *p = malloc(sizeof *p + len);
         *p = (struct peer_packet){.due_ms = net->now_ms + net->latency_ms, .len = len};
@@ -294,6 +300,10 @@ static inline void peer_net_step(struct peer_net *net)
         h->stirred = true;
         swarm_tick(h->swarm);
     }
+    for (uint32_t i = 0; i < net->host_cnt; i++) net->hosts[i]->senders = 0;
+    for (uint32_t at = net->stream_cnt; (s = peer_net_next_busy(net, &at));)
+        for (struct peer_end *e = s->ends; e < s->ends + 2; e++)
+            if (e->peer && e->has_output) e->host->senders++;
     for (uint32_t at = net->stream_cnt; (s = peer_net_next_busy(net, &at));) {
         for (struct peer_end *e = s->ends; e < s->ends + 2; e++)
             if (e->peer && e->has_output && !e->connecting) peer_end_send(net, e);

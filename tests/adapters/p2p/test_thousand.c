@@ -197,9 +197,8 @@ static void check_roots(void)
 
 /* ---- the story ---- */
 
-static void join(void)
+static void join_all(void)
 {
-    size_t heap = mallinfo2().uordblks;
     announce("the peers join, one after another");
     EACH (f) {
         uint64_t due_ms = 1000 + (uint64_t)(f - crowd.fellows) * JOINING_MS / crowd.cnt;
@@ -208,6 +207,12 @@ static void join(void)
     }
     await_batches(crowd_published(), 2 * MINUTE);
     sample.cnt = 0;
+}
+
+static void join(void)
+{
+    size_t heap = mallinfo2().uordblks;
+    join_all();
     check_service();
     check_traffic();
     EACH (f)
@@ -296,15 +301,45 @@ static void play(void **state)
     crowd_close();
 }
 
+/* The source has a link on every place, and all of them want the same blob at once. */
+static void play_full_block(void **state)
+{
+    enum { FULL = 1500000, BATCHES = 8 };
+    const struct plan *plan = *state;
+    crowd_open(plan->seed, plan->peers, BATCHES * 3, 3);
+    uint8_t *blob = calloc(1, FULL); /* peers keep it like a batch, and nobody applies it */
+    uint64_t height = crowd_post((struct dsdn_view){blob, FULL}, 3);
+    free(blob);
+    join_all();
+    while (proof_chain_head(crowd.chain) < height - 1) crowd_step();
+    crowd.net->tick_ms = 100;
+    while (proof_chain_head(crowd.chain) < height) crowd_step();
+    uint64_t *before = calloc(crowd.cnt, sizeof *before), sent = swarm_counters(crowd.fellows[CROWD_COORDINATOR].host->swarm)->sent;
+    EACH (f)
+        if (counts(f)) before[f - crowd.fellows] = swarm_counters(f->host->swarm)->received;
+    await_batches(crowd.batch_cnt, MINUTE);
+    assert_in_range(report("ms from a block to its 1.5 MB").median, 0, CROWD_BLOCK_MS);
+    pass(10000);
+    EACH (f)
+        if (counts(f)) note((swarm_counters(f->host->swarm)->received - before[f - crowd.fellows]) * 100 / FULL);
+    assert_in_range(report("bytes received, in percent of the blob").median, 100, 115);
+    print_message("  the source has %u links and sent %llu copies\n", swarm_count(crowd.fellows[CROWD_COORDINATOR].host->swarm),
+                  (unsigned long long)(swarm_counters(crowd.fellows[CROWD_COORDINATOR].host->swarm)->sent - sent) / FULL);
+    announce("the end");
+    free(before);
+    crowd_close();
+}
+
 int main(int argc, char **argv)
 {
     bool small = SANITIZED || test_stride() > 1;
-    struct plan large = {1, small ? 60 : 1000, 30}, lasting = {2, small ? 30 : 80, 1000};
+    struct plan large = {1, small ? 60 : 1000, 30}, lasting = {2, small ? 30 : 80, 1000}, full = {3, small ? 30 : 150, 0};
     if (argc > 1) large.seed = strtoull(argv[1], NULL, 10);
     if (argc > 2) large.peers = (uint32_t)strtoul(argv[2], NULL, 10);
     if (argc > 3) large.split_blocks = (uint32_t)strtoul(argv[3], NULL, 10);
     const struct CMUnitTest tests[] = {{"many_peers_reach_the_same_root", play, NULL, NULL, &large},
-                                       {"a_split_of_1000_blocks_heals", play, NULL, NULL, &lasting}};
+                                       {"a_split_of_1000_blocks_heals", play, NULL, NULL, &lasting},
+                                       {"a_full_block_does_not_wait_for_the_source", play_full_block, NULL, NULL, &full}};
     if (argc > 1) cmocka_set_test_filter(tests[0].name);
     return dsdn_sign_self_test(NULL) || cmocka_run_group_tests(tests, NULL, NULL);
 }
