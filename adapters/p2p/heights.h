@@ -22,6 +22,8 @@ struct heights_options {
     /* Whether a recent signed statement shows that the log is complete.  It is asked when the newest block is old, as on a chain
      * that has halted or has virtual time.  May be NULL. */
     bool (*is_log_complete)(void *self);
+    /* This peer keeps failing to deliver what it announces.  Called once for a link; may be NULL. */
+    void (*withholds)(void *self, const struct swarm_peer *peer);
     void *self;
 };
 

@@ -16,6 +16,8 @@ enum {
     RETRY_MAX_MS = 5000,
     FAILURES_MAX = 64,
     FAILURES_AHEAD = 1,      /* a peer with more is asked only for what is needed now, unless no other is better */
+    REPORTED_FAILURES = 5,   /* so many failures, or so long without progress, and the operator is told */
+    REPORTED_MS = 5000,
     LINK_REACH = 512,        /* a known hash that is further above is followed down by headers alone */
 };
 
@@ -360,6 +362,16 @@ static bool is_late(struct peer_reader *r, const struct swarm_peer *peer, struct
     return now - t->moved_ms >= lower(patience << slow, TRANSFER_MS) || now - t->begun_ms >= (uint64_t)TRANSFER_MS << slow;
 }
 
+static void report_withholding(const struct peer_reader *r, const struct swarm_peer *peer)
+{
+    const struct heights_options *o = &r->heights->options;
+    struct heights_peer *p = heights_peer_of(peer);
+    bool silent = p->transfer.moved_ms && now_of(r) - p->transfer.moved_ms >= REPORTED_MS;
+    if (p->was_reported || (!silent && p->failures < REPORTED_FAILURES)) return;
+    p->was_reported = true;
+    if (o->withholds) o->withholds(o->self, peer);
+}
+
 void fetch_tick(struct peer_reader *r)
 {
     uint32_t slow = 0;
@@ -367,7 +379,9 @@ void fetch_tick(struct peer_reader *r)
     FOR_EACH_PEER (r, peer) {
         struct heights_peer *p = heights_peer_of(peer);
         struct pull *t = &p->transfer;
-        if (!t->purpose || !is_late(r, peer, t, slow) || t->late) continue;
+        bool is_overdue = t->purpose && is_late(r, peer, t, slow);
+        report_withholding(r, peer);
+        if (!is_overdue || t->late) continue;
         /* Nothing waits for a range that lies behind another open one. */
         if (t->purpose == FOR_PROOFS && t->from > r->next && (!r->unknown_ms || !slot_at(r, t->from - 1))) continue;
         t->late = true;

@@ -64,7 +64,7 @@ struct heights_peer {
     uint64_t recent_from; /* the lowest height that it should serve by KIND_RECENT */
     uint64_t retry_ms;
     uint32_t failures;
-    bool has_delivered;
+    bool has_delivered, was_reported;
     uint64_t agrees_to; /* it has shown our header of this height */
 };
 

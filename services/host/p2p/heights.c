@@ -30,6 +30,17 @@ static bool is_log_complete(void *self)
     return beacon.coordinator_age_ms <= BEACON_AGE_MS && dsdn_head(p2p_state(p))->sequence >= beacon.sequence;
 }
 
+static void withholds(void *self, const struct swarm_peer *peer)
+{
+    static const struct rate_limit line_rate = {1, 60000, 20};
+    struct p2p *p = self;
+    char key[65], address[IP_TEXT_CAP];
+    if (!rate_take(&p->withholding_lines, line_rate, 1, swarm_now(p->swarm))) return;
+    dsdn_hex_encode(peer->key, 32, key);
+    dsdn_line(p->lines, DSDN_WARN, "peers", "%s at %s does not deliver the heights that it announces; other peers are asked first", key,
+              ip_format(&peer->address, address));
+}
+
 static uint32_t history_days(const struct p2p_options *o)
 {
     if (!o->dir) return P2P_HISTORY_NONE;
@@ -55,7 +66,8 @@ static int open_heights(struct p2p *p, struct dsdn_error *error)
     if (rc) return rc;
     p->recent_proofs = proof_memory_new(MEMORY_HEIGHTS, MEMORY_BYTES);
     if (!p->recent_proofs) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the store of proofs");
-    const struct heights_options options = {.store = p->proofs, .spare = p->recent_proofs, .is_log_complete = is_log_complete, .self = p};
+    const struct heights_options options = {
+        .store = p->proofs, .spare = p->recent_proofs, .is_log_complete = is_log_complete, .withholds = withholds, .self = p};
     return heights_new(p->swarm, &options, &p->heights, error);
 }
 

@@ -75,7 +75,7 @@ struct p2p {
     uv_timer_t timer;
     uv_poll_t *watcher; /* on the owner's loop */
     uint64_t ticked_ms;
-    struct rate ban_lines;
+    struct rate ban_lines, withholding_lines;
     struct p2p_known known[P2P_KNOWN];
 };
 
