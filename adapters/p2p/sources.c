@@ -187,11 +187,24 @@ static uint32_t dials_of(const struct discovery *d, const struct source *s, bool
     return cnt;
 }
 
+/* The book may have dialled the address before the source knew its key, and a second link would replace the first. */
+static bool takes_over_link(struct discovery *d, struct source *s)
+{
+    for (const struct swarm_peer *p = swarm_next(d->swarm, NULL); p; p = swarm_next(d->swarm, p)) {
+        if (!p->outbound || !ip_equal(&p->address, &s->addresses[s->next])) continue;
+        if (!dsdn_zero32(s->name.key) && !dsdn_equal32(s->name.key, p->key)) continue;
+        contact_of(p)->purpose = PURPOSE_STATIC;
+        source_up(d, s, p);
+        return true;
+    }
+    return false;
+}
+
 static void dial_static(struct discovery *d, struct source *s)
 {
     if (swarm_now(d->swarm) < s->due_ms || s->resolving || swarm_find(d->swarm, s->key) || dials_of(d, s, true)) return;
     if (s->next == s->address_cnt && !dials_of(d, s, false)) look_up(d, s);
-    if (s->resolving || s->next == s->address_cnt) return;
+    if (s->resolving || s->next == s->address_cnt || takes_over_link(d, s)) return;
     struct dial *dial = dials_start(d, &s->addresses[s->next], dsdn_zero32(s->name.key) ? NULL : s->name.key, PURPOSE_STATIC);
     if (!dial) return;
     dial->source = s;

@@ -178,6 +178,21 @@ static void a_static_peer_with_another_key_is_refused(void **state)
     assert_int_equal(swarm_counters(node->host->swarm)->handshake_failures[BYE_DUPLICATE], 2); /* both ends, once */
 }
 
+static void a_static_peer_that_the_book_has_reached_keeps_its_link(void **state)
+{
+    struct member *hub = member_add("12.0.0.1", ROLE_STORAGE, NULL), *node = member_new("11.0.0.1", ROLE_STORAGE);
+    (void)state;
+    tell(node, hub);
+    member_start(node, NULL);
+    run(1000);
+    assert_non_null(linked(node, hub));
+    uint64_t link = linked(node, hub)->id;
+    assert_int_equal(discovery_add_static(node->discovery, "12.0.0.1", NULL), 0);
+    run(5000);
+    assert_int_equal(linked(node, hub)->id, link);
+    assert_int_equal(swarm_counters(node->host->swarm)->disconnects[BYE_DUPLICATE], 0);
+}
+
 static void a_full_static_peer_is_left_alone_while_there_are_others(void **state)
 {
     struct member *node = member_new("11.0.0.1", ROLE_STORAGE), *hub = member_new("12.0.0.1", ROLE_STORAGE);
@@ -458,6 +473,7 @@ int main(void)
         WORLD_TEST(a_lone_peer_says_why_and_keeps_trying),
         WORLD_TEST(seeds_are_shuffled_and_give_two_links_each),
         WORLD_TEST(a_static_peer_with_another_key_is_refused),
+        WORLD_TEST(a_static_peer_that_the_book_has_reached_keeps_its_link),
         WORLD_TEST(a_full_static_peer_is_left_alone_while_there_are_others),
         WORLD_TEST(a_challenged_entry_is_dialled),
         WORLD_TEST(a_required_role_that_arrives_later_is_found),
