@@ -179,7 +179,8 @@ static int ask_each(struct attempt *a, const char *path, struct join_found *foun
         a->used_partial = false;
         int rc = join_fetch(&(struct offer_source){.requests = &peer_requests, .self = a}, a->need, path, found, &why);
         if (!rc) return DSDN_OK;
-        r->answered |= !found->forged && is_believed(a);
+        bool undelivered = rc == DSDN_E_IO || rc == DSDN_E_AGAIN || rc == DSDN_E_NOT_FOUND;
+        r->answered |= !found->forged && !undelivered && is_believed(a);
         if (found->forged) (void)run(a, &(struct checkpoint_task){.why = why.message}, NULL);
         if (a->used_partial && (found->forged || rc == DSDN_E_NO_SPACE)) (void)unlink(r->partial);
         (void)unlink(path);

@@ -8,7 +8,7 @@
 
 #include <zstd.h>
 
-enum lie { HONEST, FALSE_PART, BOMB, FALSE_FILE, NO_MAGIC, FALSE_DECLARATION, FALSE_LIST, LONG_DECLARATIONS, HUGE, SILENT, STALLS, EMPTY };
+enum lie { HONEST, FALSE_PART, BOMB, FALSE_FILE, NO_MAGIC, FALSE_DECLARATION, FALSE_LIST, LONG_DECLARATIONS, HUGE, SILENT, STALLS, LEAVES, EMPTY };
 enum { PARTS = 4, PART_ROWS = CHECKPOINT_PART / 72 };
 
 struct peer {
@@ -54,7 +54,9 @@ static void serve(void *self, struct swarm_peer *peer, const struct swarm_messag
     p->manifests += m->kind == KIND_MANIFEST;
     dsdn_store32(zeros, DSDN_DECLARATIONS_MAX + 1);
     if (p->lie == SILENT || (p->lie == STALLS && m->kind == KIND_PART)) return;
-    if (m->kind == KIND_PART && (p->lie == FALSE_PART || p->lie == BOMB))
+    if (m->kind == KIND_DECLARATIONS && p->lie == LEAVES)
+        swarm_disconnect(peer, BYE_SHUTDOWN, "");
+    else if (m->kind == KIND_PART && (p->lie == FALSE_PART || p->lie == BOMB))
         swarm_respond(peer, m->kind, m->request, SWARM_OK,
                       (struct dsdn_view){packed, ZSTD_compress(packed, sizeof packed, zeros, CHECKPOINT_PART + (p->lie == BOMB), 1)});
     else if (m->kind == KIND_DECLARATIONS && p->lie == LONG_DECLARATIONS)
@@ -188,6 +190,8 @@ static void test_not_everybody_can_deny_that_there_are_checkpoints(void **state)
     add_peer(EMPTY, false);
     assert_true(ask() && !asking.answered);
     add_peer(FALSE_DECLARATION, true);
+    assert_true(ask() && !asking.answered);
+    add_peer(LEAVES, true);
     assert_true(ask() && !asking.answered);
     add_peer(EMPTY, true);
     assert_true(ask() && asking.answered);
