@@ -73,10 +73,10 @@ export async function trustedStep(link, { height, hash }) {
 
 // Waits for a new height, pulls its proof and step, and verifies both.
 export async function awaitAnnouncement(link, trusted) {
-    let spans;
-    do spans = await link.next(SPANS);
-    while (spans.length !== 8);
-    const height = spans.readBigUInt64LE();
+    const lastOf = (spans) => (spans.length ? spans.readBigUInt64LE(spans.length === 8 ? 0 : 8) : 0n);
+    const before = lastOf(await link.next(SPANS));
+    let height = before;
+    while (height <= before) height = lastOf(await link.next(SPANS));
     let [proof, step] = [zeros(0)];
     for (let length = 1; proof.length < length; ) {
         const entry = await link.ask(RECENT, u64(height), u32(proof.length), u32(1));
