@@ -78,7 +78,10 @@ static int read_declarations(const struct offer_source *source, uint64_t sequenc
 {
     struct checkpoint_task task = {
         .kind = KIND_DECLARATIONS, .checkpoint.sequence = sequence, .bytes = declarations, .bytes_max = DSDN_DECLARATIONS_MAX};
-    return run(source->self, &task, error);
+    struct attempt *a = source->self;
+    int rc = run(a, &task, error);
+    a->round->unfinished |= rc == DSDN_E_AGAIN || rc == DSDN_E_IO;
+    return rc;
 }
 
 static int write_part(void *self, uint64_t offset, struct dsdn_view part, struct dsdn_error *error)
