@@ -4,7 +4,7 @@
 set -u
 # shellcheck source=tests/e2e/lab.sh
 . "$(dirname "$0")/lab.sh"
-hosts v whole direct slow
+hosts v whole slow
 part=524288
 
 devnet() { call "devnet.$1" "$2" >answer; }
@@ -50,28 +50,27 @@ becomes_ready whole
 same_root co whole
 passed "from the genesis"
 
-start_node direct --join whole.lab
-until_says "continuing from the checkpoint after batch" direct.log
-in_one_go=$(metric direct peers_received_bytes_total)
-passed "from a checkpoint"
-
+# With one source, the parts arrive in order.
+until_says "serving the declared checkpoint" whole.log
+"$lab" cut slow co
 "$lab" limit slow 1
 start_node slow --join whole.lab
-has_a_part() { [ "$(stat -c %b slow/checkpoint.partial 2>/dev/null)" -ge $((part / 512)) ] 2>/dev/null; }
-await has_a_part || fail "no part arrives: $(tail -3 slow.log)"
+complete=(whole/checkpoints/*.complete)
+served=${complete[-1]%.complete}.checkpoint
+await cmp -s -n $part slow/checkpoint.partial "$served" || fail "no part arrives: $(tail -3 slow.log)"
 stop slow
-! file_has "continuing from the checkpoint" slow.log || fail "the download was over before the crash"
+! cmp -s slow/checkpoint.partial "$served" && ! file_has "continuing from" slow.log || fail "the download was over before the crash"
 passed "killed in the download"
 
+# The source cannot send the first part again, so only a download that resumes can finish.
+flip "$served" $((part / 2))
 "$lab" limit slow 1000
 start_node slow
 until_says "continuing from the checkpoint after batch" slow.log
-resumed=$(metric slow peers_received_bytes_total)
-echo "received $resumed bytes after the crash, and $in_one_go without one"
-[ "$resumed" -lt $((in_one_go - part / 8)) ] || fail "the download began again"
-for name in direct slow; do until_says "registered at" $name.log; done
-becomes_ready direct slow
+flip "$served" $((part / 2))
+until_says "registered at" slow.log
+becomes_ready slow
 [ ! -e slow/checkpoint.partial ] || fail "the partial file is left"
-same_root co whole direct slow
+same_root co whole slow
 no_bans
 passed "resumed"
