@@ -118,6 +118,7 @@ struct peer_reader {
     uint64_t top;               /* the highest height with a known hash */
     struct step anchor;         /* waits until its hash is known, to become `light` */
     uint64_t anchor_peer, anchor_ms;
+    struct step separate; /* the last verified step that came without its proof; it is delivered with its height */
     bool agreed; /* after an expired header: enough peers are on this chain */
 
     /* What has arrived. */

@@ -71,6 +71,7 @@ void peer_reader_free(struct peer_reader *r)
     free(r->delivered);
     dsdn_height_blobs_free(&r->blobs);
     dsdn_buffer_free(&r->anchor.bytes);
+    dsdn_buffer_free(&r->separate.bytes);
     dsdn_chain_close(r->chain);
     free(r);
 }

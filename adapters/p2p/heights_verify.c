@@ -9,7 +9,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { ANCHOR_MS = 3000 /* for which an anchor waits for the next headers above it */ };
+enum {
+    ANCHOR_MS = 3000, /* for which an anchor waits for the next headers above it */
+    STEP_STRIDE = 64, /* heights that a step which was asked for should advance */
+};
 
 static struct dsdn_view slot_step(const struct arrival *s)
 {
@@ -185,6 +188,7 @@ static void settle_anchor(struct peer_reader *r)
         fetch_distrust(r, r->anchor_peer);
     } else if (matches(r, r->anchor_peer, a->height, a->hash) && check_step(r, r->anchor_peer, step_view(a), a->height, a->hash)) {
         peer_reader_progress(r);
+        (void)step_set(&r->separate, step_view(a));
         begin_span_at(r, a->height);
     }
     dsdn_buffer_free(&a->bytes);
@@ -192,6 +196,16 @@ static void settle_anchor(struct peer_reader *r)
 }
 
 /* ---- what peers send ---- */
+
+static bool take_next_step(struct peer_reader *r, uint64_t peer, struct dsdn_view step, const struct dsdn_header_link *link)
+{
+    uint64_t light = (uint64_t)r->light.height;
+    if (!light || link->height <= light) return true;
+    if (!climb(r, peer, step, link)) return false;
+    (void)step_set(&r->separate, step);
+    /* Each such request follows a wait, so a peer that hands out steps one by one must not be asked first again. */
+    return link->height - light >= STEP_STRIDE || !slot_at(r, link->height + 1);
+}
 
 bool verify_take_step(struct peer_reader *r, struct swarm_peer *peer, const struct pull *t, struct dsdn_view step)
 {
@@ -205,7 +219,7 @@ bool verify_take_step(struct peer_reader *r, struct swarm_peer *peer, const stru
         if (matches(r, peer->id, link.height, link.hash)) heights_peer_of(peer)->agrees_to = link.height;
         return peer_agrees(r, heights_peer_of(peer));
     }
-    if (t->purpose == FOR_NEXT_STEP) return !r->light.height || link.height <= (uint64_t)r->light.height || climb(r, peer->id, step, &link);
+    if (t->purpose == FOR_NEXT_STEP) return take_next_step(r, peer->id, step, &link);
     if (r->light.height || r->anchor.height || link.height > r->top || !step_set(&r->anchor, step)) return true;
     r->anchor_peer = peer->id;
     r->anchor_ms = swarm_now(r->heights->swarm);
@@ -313,7 +327,7 @@ bool verify_next(struct peer_reader *r)
     else if (rc)
         verify_refuse(r, s->peer, r->next, why.message);
     if (rc) return false;
-    r->blobs.height.step = slot_step(s);
+    r->blobs.height.step = r->separate.height == r->next ? step_view(&r->separate) : slot_step(s);
     struct swarm_peer *peer = s->step_len ? swarm_find_id(r->heights->swarm, s->peer) : NULL;
     if (peer) {
         heights_peer_of(peer)->has_delivered = true;

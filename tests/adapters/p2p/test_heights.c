@@ -525,6 +525,74 @@ static void an_endless_proof_is_overtaken_and_a_longer_one_banned(void **state)
     }
 }
 
+/* A peer that has every height of the shared chain and tells the truth, as sparingly as it can: its proofs have no steps. */
+struct miser {
+    struct chain_peer peer;
+    uint64_t step_at;     /* the step that it gives; 0: the first that is asked for */
+    uint64_t pause_ms;    /* other than 0: it gives one proof in that time */
+    bool without_headers;
+    uint64_t served_ms;
+};
+
+static void serve_sparingly(void *self, struct swarm_peer *peer, const struct swarm_message *m)
+{
+    struct miser *l = self;
+    struct dsdn_buffer out = {NULL, 0, 0};
+    struct dsdn_view header;
+    if (!m->request) return;
+    uint64_t from = dsdn_load64(m->body.bytes), to = dsdn_load64(m->body.bytes + 8);
+    uint32_t count = l->pause_ms ? net->now_ms - l->served_ms >= l->pause_ms : dsdn_load32(m->body.bytes + 12);
+    if (m->kind == KIND_STEP) {
+        struct dsdn_view step = proof_chain_at(shared, l->step_at ? l->step_at : from)->step;
+        assert_int_equal(dsdn_buffer_add(&out, step.bytes, step.len, NULL), 0);
+    }
+    for (; m->kind == KIND_HEADERS && !l->without_headers && from >= to; from--) {
+        assert_true(dsdn_proof_header_of(proof_chain_at(shared, from)->proof, &header));
+        assert_int_equal(dsdn_buffer_add(&out, header.bytes - 2, header.len + 2, NULL), 0);
+    }
+    for (; m->kind <= KIND_PROOFS && count && from <= PAST; from++, count--) {
+        struct dsdn_view proof = proof_chain_at(shared, from)->proof;
+        uint8_t fixed[ENTRY_FIXED] = {0};
+        dsdn_store32(fixed, (uint32_t)proof.len);
+        dsdn_store32(fixed + 4, (uint32_t)proof.len);
+        assert_false(dsdn_buffer_add(&out, fixed, sizeof fixed, NULL) || dsdn_buffer_add(&out, proof.bytes, proof.len, NULL));
+        l->served_ms = net->now_ms;
+    }
+    swarm_respond(peer, m->kind, m->request, out.len ? SWARM_OK : SWARM_NOT_FOUND, (struct dsdn_view){out.bytes, out.len});
+    dsdn_buffer_free(&out);
+}
+
+static void link_miser(struct miser *l, const struct chain_peer *victim, uint64_t first, uint64_t last)
+{
+    static struct swarm_protocol protocol = {.message = serve_sparingly};
+    protocol.kinds = heights_protocol.kinds;
+    l->peer.host = peer_net_add(net, "12.0.0.1", NULL);
+    assert_int_equal(swarm_add(l->peer.host->swarm, &protocol, l, NULL), DSDN_OK);
+    assert_non_null(peer_net_link(victim->host, l->peer.host));
+    claim(&l->peer, victim, first, last);
+}
+
+static void a_step_that_comes_separately_is_passed_on(void **state)
+{
+    (void)state;
+    static struct miser l;
+    struct chain_peer *relay = reader_of(shared, PAST - 3, PAST - 3), *behind = reader_of(shared, PAST - 3, PAST - 3);
+    link_miser(&l, relay, PAST - 3, PAST);
+    dial(behind, relay);
+    read_to(behind, PAST, 5000);
+}
+
+static void steps_one_by_one_do_not_slow_a_reader(void **state)
+{
+    (void)state;
+    static struct miser l;
+    struct chain_peer *honest = maker_of(shared, 1, 0), *joined = reader_of(shared, 1, 1);
+    link_miser(&l, joined, 1, PAST);
+    run(500);
+    assert_non_null(peer_net_link(honest->host, joined->host));
+    read_to(joined, PAST, 5000);
+}
+
 /* ---- failures ---- */
 
 static void without_peers_it_is_unavailable_and_it_cannot_post(void **state)
@@ -896,6 +964,8 @@ int main(void)
                                        TEST(a_full_store_does_not_stop_relaying),
                                        TEST(new_heights_are_free_once),
                                        TEST(the_head_does_not_wait_behind_history),
+                                       TEST(a_step_that_comes_separately_is_passed_on),
+                                       TEST(steps_one_by_one_do_not_slow_a_reader),
                                        TEST(it_reads_as_every_layer_must)};
     if (dsdn_sign_self_test(NULL)) return 1;
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
