@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-enum { REFILL_MAX = 4096, REFILL_AT_ONCE = 256, TRUSTED_REACH = 16 };
+enum { REFILL_MAX = 4096, REFILL_AT_ONCE = 256, REFILL_MS = 30000, TRUSTED_REACH = 16 };
 
 struct heights_da {
     struct dsdn_da base;
@@ -16,6 +16,7 @@ struct heights_da {
     struct dsdn_primary_options options;
     char *chain_id, *state_dir;
     uint64_t wanted, trusted;
+    uint64_t refill_ms; /* when the first height below `wanted` came; 0: none has */
     bool placed;  /* the source was set for `wanted` */
     bool has_gap; /* the heights behind the store were pruned */
     bool too_old, unreachable;
@@ -65,6 +66,12 @@ static int read_source(struct heights_da *d, uint32_t wait_ms, struct dsdn_da_he
     if (!rc) keep_height(d->heights, height, false);
     if (rc || height->height >= dsdn_da_head(d->node).height) keep_flush(d->heights);
     return rc;
+}
+
+/* A peer that alone has the heights below the wanted one could hand them out for hours. */
+static bool is_refill_overdue(const struct heights_da *d)
+{
+    return !d->node && d->refill_ms && swarm_now(d->heights->swarm) - d->refill_ms >= REFILL_MS;
 }
 
 /* ---- posting, which peers refuse ---- */
@@ -134,14 +141,16 @@ static int next(struct dsdn_da *da, uint32_t wait_ms, struct dsdn_da_height *hei
     for (int i = 0; i < REFILL_AT_ONCE; i++, wait_ms = 0) {
         rc = read_source(d, wait_ms, height, answer, error);
         if (!rc || *answer == DSDN_DA_PRUNED) d->has_gap = rc;
-        if (rc && *answer == DSDN_DA_PRUNED && position(d) < d->wanted) {
+        if (rc && (*answer == DSDN_DA_PRUNED || is_refill_overdue(d)) && position(d) < d->wanted) {
             rc = move_source(d, d->wanted, error);
             if (!rc) continue;
         }
         d->too_old = rc && (*answer == DSDN_DA_PRUNED || rc == DSDN_E_UNVERIFIED);
         d->unreachable = rc && (*answer == DSDN_DA_UNAVAILABLE || *answer == DSDN_DA_TIMEOUT);
         if (rc) return rc;
+        if (!d->refill_ms) d->refill_ms = swarm_now(d->heights->swarm);
         if (height->height < d->wanted) continue;
+        d->refill_ms = 0;
         d->wanted++;
         return DSDN_OK;
     }
@@ -170,6 +179,7 @@ static int seek(struct dsdn_da *da, uint64_t height, const struct dsdn_origin *t
     if (rc) return rc;
     if (trusted) d->trusted = trusted->height;
     d->wanted = height;
+    d->refill_ms = 0;
     d->placed = d->too_old = false;
     return DSDN_OK;
 }

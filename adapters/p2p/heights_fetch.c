@@ -134,6 +134,9 @@ static struct pull trust_needed(const struct peer_reader *r)
 uint64_t fetch_needed(const struct peer_reader *r)
 {
     struct pull t = trust_needed(r);
+    uint64_t start = lower(r->top, r->next);
+    /* One peer chose the anchor, so it says nothing if the others lack the headers that lead down to it. */
+    if (r->anchor.height && t.from < start) return start;
     return t.purpose ? t.from : r->next;
 }
 

@@ -593,6 +593,32 @@ static void steps_one_by_one_do_not_slow_a_reader(void **state)
     read_to(joined, PAST, 5000);
 }
 
+static void an_anchor_below_every_span_is_not_pruned(void **state)
+{
+    (void)state;
+    static struct miser l = {.step_at = 1000, .without_headers = true};
+    struct chain_peer *joined = reader_of(shared, 1280, 1280);
+    link_miser(&l, joined, 1280, PAST);
+    run(50);
+    for (int i = 0; i < 3; i++) dial(joined, maker_of(shared, 1280, 0));
+    for (int i = 0; i < 500; i++) {
+        run(1);
+        assert_int_not_equal(joined->answer, DSDN_DA_PRUNED);
+    }
+    read_to(joined, PAST, 5000);
+}
+
+static void heights_for_the_store_do_not_hold_up_the_reader(void **state)
+{
+    (void)state;
+    static struct miser l = {.step_at = 1000, .pause_ms = 4000};
+    struct chain_peer *joined = reader_of(shared, 1280, 1280);
+    link_miser(&l, joined, 1000, PAST);
+    run(500);
+    dial(joined, maker_of(shared, 1280, 0));
+    assert_in_range(read_to(joined, PAST, 45000), 30000, 45000);
+}
+
 /* ---- failures ---- */
 
 static void without_peers_it_is_unavailable_and_it_cannot_post(void **state)
@@ -966,6 +992,8 @@ int main(void)
                                        TEST(the_head_does_not_wait_behind_history),
                                        TEST(a_step_that_comes_separately_is_passed_on),
                                        TEST(steps_one_by_one_do_not_slow_a_reader),
+                                       TEST(an_anchor_below_every_span_is_not_pruned),
+                                       TEST(heights_for_the_store_do_not_hold_up_the_reader),
                                        TEST(it_reads_as_every_layer_must)};
     if (dsdn_sign_self_test(NULL)) return 1;
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
