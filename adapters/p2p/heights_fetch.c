@@ -34,6 +34,12 @@ static uint64_t lower(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
+/* Anybody can be one, in any number. */
+static bool is_stranger(const struct swarm_peer *peer)
+{
+    return !peer->outbound && peer->standing.role == ROLE_NONE;
+}
+
 /* ---- one request ---- */
 
 void fetch_end(struct heights_peer *p)
@@ -270,6 +276,7 @@ static bool take_proofs(struct peer_reader *r, const struct swarm_peer *peer, st
             verify_refuse(r, peer->id, t->from, "its response is malformed");
             return false;
         }
+        if (e.total > HELD_LIMIT && is_stranger(peer)) return false;
         t->total = e.total;
         if (e.piece.len < e.total) {
             if (dsdn_buffer_add(&t->pieces, e.piece.bytes, e.piece.len, NULL)) return false;
@@ -285,16 +292,16 @@ static bool take_proofs(struct peer_reader *r, const struct swarm_peer *peer, st
 }
 
 /* The largest unfinished proof gives way, so that false lengths cannot use up memory.  True: it is this peer's. */
-static bool limit_pieces(struct peer_reader *r, const struct heights_peer *own)
+static bool limit_pieces(struct peer_reader *r, const struct heights_peer *own, bool of_strangers)
 {
     struct swarm_peer *largest = NULL;
     size_t all = 0, most = 0;
     FOR_EACH_PEER (r, peer) {
-        size_t len = heights_peer_of(peer)->transfer.pieces.len;
+        size_t len = of_strangers && !is_stranger(peer) ? 0 : heights_peer_of(peer)->transfer.pieces.len;
         all += len;
         if (len > most) largest = peer, most = len;
     }
-    if (all <= PIECES_MAX) return false;
+    if (all <= (of_strangers ? (size_t)HELD_LIMIT : (size_t)PIECES_MAX)) return false;
     if (heights_peer_of(largest) == own) return true;
     dsdn_buffer_free(&heights_peer_of(largest)->transfer.pieces);
     swarm_disconnect(largest, BYE_TIMEOUT, "unfinished proofs take too much memory");
@@ -307,7 +314,7 @@ static bool go_on(struct peer_reader *r, struct swarm_peer *peer)
     struct heights_peer *p = heights_peer_of(peer);
     struct pull *t = &p->transfer;
     if (!t->pieces.len || t->from < r->next || t->from - r->next >= WINDOW || slot_at(r, t->from)) return false;
-    if ((t->from > r->next && r->held + t->total > HELD_LIMIT) || limit_pieces(r, p)) return false;
+    if ((t->from > r->next && r->held + t->total > HELD_LIMIT) || limit_pieces(r, p, true) || limit_pieces(r, p, false)) return false;
     t->to = t->from;
     t->count = 1;
     send_request(r, peer);
@@ -339,8 +346,9 @@ void fetch_response(struct peer_reader *r, struct swarm_peer *peer, const struct
         return;
     }
     if (good && go_on(r, peer)) return;
-    if (good && !t->late) p->failures /= 2;
-    if (good) p->retry_ms = 0;
+    /* A proof that was abandoned shows nothing, and would be asked for again at once. */
+    if (good && !t->late && !t->pieces.len) p->failures /= 2;
+    if (good) p->retry_ms = t->pieces.len ? now_of(r) + PATIENCE_MS : 0;
     if (!good) distrust(r, p);
     if (response->status == SWARM_BUSY) p->retry_ms = now_of(r) + lower(response->retry_ms, RETRY_MAX_MS) + 1;
     fetch_end(p);
@@ -348,7 +356,8 @@ void fetch_response(struct peer_reader *r, struct swarm_peer *peer, const struct
 
 /* ---- time ---- */
 
-/* slow: transfers that are late though bytes arrive.  Our own link may be the reason, so each of them doubles the patience. */
+/* slow: transfers that are late though bytes arrive.  Our own link may be the reason, so each of them doubles the patience.
+ * Strangers neither count nor get more, or a few of them could reserve each new height for half a minute. */
 static bool is_late(struct peer_reader *r, const struct swarm_peer *peer, struct pull *t, uint32_t slow)
 {
     uint64_t now = now_of(r), patience = peer->rtt_ms > PATIENCE_MS / 3 ? 3 * (uint64_t)peer->rtt_ms : PATIENCE_MS;
@@ -360,7 +369,7 @@ static bool is_late(struct peer_reader *r, const struct swarm_peer *peer, struct
     }
     t->moving |= moved;
     r->responses += moved;
-    slow = (uint32_t)lower(slow, 4);
+    slow = is_stranger(peer) ? 0 : (uint32_t)lower(slow, 4);
     /* A peer can make its round trip look as long as it likes. */
     return now - t->moved_ms >= lower(patience << slow, TRANSFER_MS) || now - t->begun_ms >= (uint64_t)TRANSFER_MS << slow;
 }
@@ -378,7 +387,7 @@ static void report_withholding(const struct peer_reader *r, const struct swarm_p
 void fetch_tick(struct peer_reader *r)
 {
     uint32_t slow = 0;
-    FOR_EACH_PEER (r, peer) slow += heights_peer_of(peer)->transfer.late && heights_peer_of(peer)->transfer.moving;
+    FOR_EACH_PEER (r, peer) slow += !is_stranger(peer) && heights_peer_of(peer)->transfer.late && heights_peer_of(peer)->transfer.moving;
     FOR_EACH_PEER (r, peer) {
         struct heights_peer *p = heights_peer_of(peer);
         struct pull *t = &p->transfer;

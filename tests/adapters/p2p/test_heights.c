@@ -514,7 +514,7 @@ static void an_endless_proof_is_overtaken_and_a_longer_one_banned(void **state)
         assert_int_equal(swarm_add(liar.host->swarm, &endless, &total, NULL), DSDN_OK);
         dial(joined, honest);
         read_to(joined, 1290, 1000);
-        assert_non_null(peer_net_link(liar.host, joined->host));
+        assert_non_null(peer_net_link(joined->host, liar.host));
         claim(&liar, joined, 1, PAST);
         run(300);
         honest->node->last = 0;
@@ -617,6 +617,100 @@ static void heights_for_the_store_do_not_hold_up_the_reader(void **state)
     run(500);
     dial(joined, maker_of(shared, 1280, 0));
     assert_in_range(read_to(joined, PAST, 45000), 30000, 45000);
+}
+
+static size_t bytes_in_pieces(const struct chain_peer *p)
+{
+    size_t all = 0;
+    for (const struct swarm_peer *peer = NULL; (peer = swarm_next(p->host->swarm, peer));) all += heights_peer_of(peer)->transfer.pieces.len;
+    return all;
+}
+
+/* Returns the most that the reader has held of two proofs of that length, which begin a moment apart. */
+static size_t most_in_pieces(uint32_t total, bool outbound)
+{
+    static struct swarm_protocol endless = {.message = send_piece};
+    static uint32_t claimed;
+    struct chain_peer *joined = reader_of(shared, 1290, 1290), liars[2];
+    size_t most = 0;
+    endless.kinds = heights_protocol.kinds;
+    claimed = total;
+    dial(joined, maker_of(shared, 1290, 1290));
+    read_to(joined, 1290, 1000);
+    for (uint32_t i = 0; i < 2; i++) {
+        char address[32];
+        snprintf(address, sizeof address, "12.%u.%u.1", peer_cnt, i);
+        liars[i].host = peer_net_add(net, address, NULL);
+        assert_int_equal(swarm_add(liars[i].host->swarm, &endless, &claimed, NULL), DSDN_OK);
+        assert_non_null(outbound ? peer_net_link(joined->host, liars[i].host) : peer_net_link(liars[i].host, joined->host));
+    }
+    for (uint32_t i = 0; i < 2; i++) claim(&liars[i], joined, 1291, 1291);
+    for (int i = 0; i < 3000 && swarm_count(joined->host->swarm) == 3 && bytes_in_pieces(joined) + 4 * BULK_MAX > most; i++) {
+        run(1);
+        if (bytes_in_pieces(joined) > most) most = bytes_in_pieces(joined);
+    }
+    for (uint32_t i = 0; i < 2; i++) peer_host_stop(liars[i].host);
+    return most;
+}
+
+static void unfinished_proofs_are_bounded(void **state)
+{
+    (void)state;
+    assert_in_range(most_in_pieces(160 << 20, true), 190 << 20, 192 << 20);
+    assert_in_range(most_in_pieces(32 << 20, false), 30 << 20, 32 << 20);
+    assert_int_equal(most_in_pieces((32 << 20) + 1, false), 0);
+}
+
+static void the_window_holds_32_mib_and_the_wanted_height(void **state)
+{
+    (void)state;
+    struct peer_reader *r = reader_of(shared, 1, 1)->heights->reader;
+    static const struct {
+        uint64_t height;
+        size_t len;
+        bool held;
+    } arrivals[] = {{2, HELD_LIMIT - 2001, true}, {3, 2000, true}, {4, 2000, true}, {5, 2000, false}, {1, 2000, true}};
+    uint8_t *padded = calloc(1, HELD_LIMIT);
+    for (size_t i = 0; i < sizeof arrivals / sizeof *arrivals; i++) {
+        struct dsdn_view proof = proof_chain_at(shared, arrivals[i].height)->proof;
+        memcpy(padded, proof.bytes, proof.len);
+        assert_true(verify_take_proof(r, 1, arrivals[i].height, (struct dsdn_view){padded, arrivals[i].len}, (struct dsdn_view){NULL, 0}));
+        assert_int_equal(slot_at(r, arrivals[i].height) != NULL, arrivals[i].held);
+    }
+    free(padded);
+}
+
+static void ignore(void *self, struct swarm_peer *peer, const struct swarm_message *m)
+{
+    (void)self, (void)peer, (void)m;
+}
+
+/* Each is asked for the next height in turn, never responds, and keeps its link busy. */
+static void strangers_cannot_reserve_a_height(void **state)
+{
+    (void)state;
+    static const struct swarm_kind noise[] = {{0x7f, LANE_BULK, 20000, 0, false}, {0, LANE_CONTROL, 0, 0, false}};
+    static const struct swarm_protocol noisy = {.kinds = noise};
+    static struct swarm_protocol mute;
+    static const uint8_t bytes[20000];
+    struct chain_peer *honest = maker_of(shared, 1290, 1290), *joined = reader_of(shared, 1290, 1290), liars[5];
+    mute = (struct swarm_protocol){.kinds = heights_protocol.kinds, .message = ignore};
+    dial(joined, honest);
+    read_to(joined, 1290, 1000);
+    for (uint32_t cnt = 0, i = 0; i < 90; i++) {
+        if (i % 21 == 0) {
+            char address[32];
+            snprintf(address, sizeof address, "12.%u.0.1", cnt);
+            liars[cnt].host = peer_net_add(net, address, NULL);
+            assert_false(swarm_add(liars[cnt].host->swarm, &mute, NULL, NULL) || swarm_add(liars[cnt].host->swarm, &noisy, NULL, NULL));
+            assert_non_null(peer_net_link(liars[cnt].host, joined->host));
+            claim(&liars[cnt++], joined, 1291, 1291);
+        }
+        for (uint32_t j = 0; j < cnt; j++) (void)swarm_send(swarm_next(liars[j].host->swarm, NULL), 0x7f, (struct dsdn_view){bytes, sizeof bytes});
+        if (i == 60) honest->node->last = 0;
+        run(100);
+    }
+    assert_true(dsdn_da_wanted(joined->da) > PAST);
 }
 
 /* ---- failures ---- */
@@ -994,6 +1088,9 @@ int main(void)
                                        TEST(steps_one_by_one_do_not_slow_a_reader),
                                        TEST(an_anchor_below_every_span_is_not_pruned),
                                        TEST(heights_for_the_store_do_not_hold_up_the_reader),
+                                       TEST(unfinished_proofs_are_bounded),
+                                       TEST(the_window_holds_32_mib_and_the_wanted_height),
+                                       TEST(strangers_cannot_reserve_a_height),
                                        TEST(it_reads_as_every_layer_must)};
     if (dsdn_sign_self_test(NULL)) return 1;
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
