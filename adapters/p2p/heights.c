@@ -81,7 +81,7 @@ static void tell_all(struct heights *h)
     invite(h);
 }
 
-/* The spans of both stores, joined where they touch, up to the announced step. */
+/* The spans of both stores, joined where they touch or overlap, up to the announced step. */
 static uint32_t collect_spans(const struct heights *h, struct height_span out[HEIGHTS_SPANS_MAX])
 {
     struct height_span all[2 * HEIGHTS_SPANS_MAX];
@@ -96,8 +96,8 @@ static uint32_t collect_spans(const struct heights *h, struct height_span out[HE
         all[newest] = all[--cnt];
         if (span.last > h->announced.height) span.last = h->announced.height;
         if (span.first > span.last) continue;
-        if (kept && span.last + 1 == out[kept - 1].first)
-            out[kept - 1].first = span.first;
+        if (kept && span.last + 1 >= out[kept - 1].first)
+            out[kept - 1].first = span.first < out[kept - 1].first ? span.first : out[kept - 1].first;
         else if (kept < HEIGHTS_SPANS_MAX)
             out[kept++] = span;
     }

@@ -80,11 +80,29 @@ static void store_step(struct heights *h, const struct step *s)
         note_stored(h, s);
 }
 
+/* Moves on to the store what the spare took while it failed.  False: it still fails. */
+static bool close_gap(const struct heights *h, const struct dsdn_da_height *height)
+{
+    struct proof_store *store = h->options.store, *spare = h->options.spare;
+    struct dsdn_buffer proof = {NULL, 0, 0}, step = {NULL, 0, 0};
+    struct height_span span;
+    bool stored = true;
+    if (!spare || !store->ops->spans(store, &span, 1)) return true;
+    for (uint64_t at = span.last + 1; stored && at < height->height && spare->ops->read(spare, at, 0, UINT32_MAX, &proof); at++) {
+        (void)spare->ops->read_step(spare, at, &step);
+        stored = store->ops->add(store, at, height->time_ms, (struct dsdn_view){proof.bytes, proof.len}, (struct dsdn_view){step.bytes, step.len});
+        proof.len = step.len = 0;
+    }
+    dsdn_buffer_free(&proof);
+    dsdn_buffer_free(&step);
+    return stored;
+}
+
 static void store_height(struct heights *h, const struct dsdn_da_height *height, bool with_step)
 {
     struct proof_store *store = h->options.store, *spare = h->options.spare;
     struct dsdn_view step = with_step ? height->step : nothing;
-    if (!store || !store->ops->add(store, height->height, height->time_ms, height->proof, step)) {
+    if (!store || !close_gap(h, height) || !store->ops->add(store, height->height, height->time_ms, height->proof, step)) {
         h->status.not_stored += store != NULL;
         if (!spare || !spare->ops->add(spare, height->height, height->time_ms, height->proof, step)) return;
     }

@@ -310,7 +310,8 @@ static bool add(struct proof_store *store, uint64_t height, uint64_t time_ms, st
     struct files *s = (struct files *)store;
     struct dsdn_error why = DSDN_ERROR_INIT;
     bool begins = needs_new_file(s, height, step.len != 0);
-    if (s->failing && !step.len) return false; /* a span begins with a step */
+    bool continues = s->cnt && height == s->list[s->cnt - 1].heights.last + 1;
+    if (s->failing && !step.len && !continues) return false; /* a span begins with a step */
     if (!s->time_ms) s->time_ms = time_ms;
     int rc = check_room(s, proof.len + step.len, &why);
     if (!rc && begins) rc = begin_file(s, height, &why);

@@ -891,12 +891,20 @@ static void a_full_store_does_not_stop_relaying(void **state)
     (void)state;
     struct chain_peer *maker = maker_of(shared, 1290, 0), *joined = reader_of(shared, 1290, 1290);
     static struct proof_store_ops full;
-    full = *maker->own_store->ops;
+    const struct proof_store_ops *working = maker->own_store->ops;
+    struct height_span span;
+    full = *working;
     full.add = refuse_height;
     maker->own_store->ops = &full;
     dial(joined, maker);
     read_to(joined, PAST + 10, 70000);
     assert_int_equal(status_of(maker).not_stored, 10);
+    assert_int_equal(status_of(maker).span_cnt, 1);
+
+    maker->own_store->ops = working;
+    read_to(joined, PAST + 20, 70000);
+    assert_int_equal(working->spans(maker->own_store, &span, 1), 1);
+    assert_true(span.first == 1290 && span.last >= PAST + 20);
     assert_int_equal(status_of(maker).span_cnt, 1);
 }
 

@@ -177,6 +177,11 @@ static void a_full_disk_ends_a_span(void **state)
     assert_false(add(101));
     expect_span(1, 1, 50);
     writes_left = -1;
+    add_all(51, 52);
+    expect_span(1, 1, 52);
+    writes_left = 0;
+    assert_false(add(53));
+    writes_left = -1;
     assert_false(add(200));
     add_all(201, 210);
     expect_span(2, 201, 210);
