@@ -19,11 +19,13 @@ enum {
     INDEX_AT = 8, /* behind the time of the newest height */
     DIR_CAP = 4096,
     PATH_CAP = DIR_CAP + 48,
+    BLOCK = 64 << 10,
     LOOK_BYTES = 256 << 10, /* written between two looks at the free space */
 };
 
-/* An entry of the index.  The first PROOF_STORE_PREFIX bytes have their own checksum, so that headers can be read alone. */
-enum { PROOF_AT = 0, PROOF_LEN = 8, PREFIX_CRC = 12, REST_CRC = 16, STEP_AT = 20, STEP_LEN = 28, STEP_CRC = 32, ENTRY_LEN = 36 };
+/* An entry of the index.  A proof is checked in blocks, so that a request costs about as much as its response.  The first block is
+ * its PROOF_STORE_PREFIX, and the others end at multiples of BLOCK.  The checksums of all but two follow the proof. */
+enum { PROOF_AT = 0, PROOF_LEN = 8, FIRST_CRCS = 12, STEP_AT = 20, STEP_LEN = 28, STEP_CRC = 32, ENTRY_LEN = 36 };
 enum { DATA_AT = INDEX_AT + FILE_HEIGHTS * ENTRY_LEN };
 
 struct file {
@@ -130,9 +132,21 @@ static uint32_t checksum(uint64_t height, const uint8_t *bytes, size_t len)
     return dsdn_crc32c((uint32_t)height, bytes, len);
 }
 
-static size_t prefix_len(size_t len)
+static size_t block_of(size_t offset)
 {
-    return len < PROOF_STORE_PREFIX ? len : PROOF_STORE_PREFIX;
+    return offset < PROOF_STORE_PREFIX ? 0 : 1 + offset / BLOCK;
+}
+
+/* Where a block begins, or the proof ends. */
+static size_t block_start(size_t block, size_t total)
+{
+    size_t start = block < 2 ? block * PROOF_STORE_PREFIX : (block - 1) * BLOCK;
+    return start < total ? start : total;
+}
+
+static uint32_t block_checksum(uint64_t height, const uint8_t *bytes, size_t block, size_t total)
+{
+    return checksum(height, bytes, block_start(block + 1, total) - block_start(block, total));
 }
 
 /* Reads into the room behind out->len, which it does not change. */
@@ -144,19 +158,31 @@ static const uint8_t *read_behind(const struct files *s, const struct open_file 
     return read_at(s, o, out->bytes + out->len, len, at) ? out->bytes + out->len : NULL;
 }
 
-/* The whole proof is checked with its first piece: a peer would ban us for a damaged one. */
+static bool is_intact(const struct files *s, const struct open_file *o, uint64_t height, size_t block, const uint8_t *bytes)
+{
+    const uint8_t *e = o->index[height - o->first];
+    uint32_t total = dsdn_load32(e + PROOF_LEN);
+    uint8_t crc[4];
+    if (block < 2) return block_checksum(height, bytes, block, total) == dsdn_load32(e + FIRST_CRCS + 4 * block);
+    return read_at(s, o, crc, sizeof crc, dsdn_load64(e + PROOF_AT) + total + 4 * (block - 2)) &&
+           block_checksum(height, bytes, block, total) == dsdn_load32(crc);
+}
+
+/* Every piece is checked: a peer would ban us for a damaged one. */
 static uint32_t read_proof(struct proof_store *store, uint64_t height, uint32_t offset, uint32_t max, struct dsdn_buffer *out)
 {
     struct files *s = (struct files *)store;
     struct open_file *o;
     const uint8_t *e = find_entry(s, height, &o);
     uint32_t total = e ? dsdn_load32(e + PROOF_LEN) : 0;
-    if (offset >= total) return 0;
-    size_t piece = total - offset < max ? total - offset : max, prefix = prefix_len(total);
-    size_t len = offset ? piece : piece <= prefix ? prefix : total;
-    const uint8_t *bytes = read_behind(s, o, dsdn_load64(e + PROOF_AT) + offset, len, out);
-    if (!bytes || (!offset && checksum(height, bytes, prefix) != dsdn_load32(e + PREFIX_CRC))) return 0;
-    if (!offset && len > prefix && checksum(height, bytes + prefix, len - prefix) != dsdn_load32(e + REST_CRC)) return 0;
+    if (offset >= total || !max) return 0;
+    size_t piece = total - offset < max ? total - offset : max;
+    size_t first = block_of(offset), end = block_of(offset + piece - 1) + 1, start = block_start(first, total);
+    const uint8_t *bytes = read_behind(s, o, dsdn_load64(e + PROOF_AT) + start, block_start(end, total) - start, out);
+    if (!bytes) return 0;
+    for (size_t block = first; block < end; block++)
+        if (!is_intact(s, o, height, block, bytes + (block_start(block, total) - start))) return 0;
+    if (offset > start) memmove(out->bytes + out->len, bytes + (offset - start), piece);
     out->len += piece;
     return total;
 }
@@ -266,34 +292,45 @@ static int check_room(struct files *s, size_t len, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* Appends a proof and the checksums that do not fit its entry.  *end moves behind them. */
+static int write_proof(const struct files *s, const struct open_file *o, uint64_t height, struct dsdn_view proof, uint8_t *entry,
+                       uint64_t *end, struct dsdn_error *error)
+{
+    dsdn_store64(entry + PROOF_AT, *end);
+    dsdn_store32(entry + PROOF_LEN, (uint32_t)proof.len);
+    int rc = write_at(s, o, proof.bytes, proof.len, *end, error);
+    *end += proof.len;
+    for (size_t block = 0; !rc && block <= block_of(proof.len - 1); block++) {
+        uint8_t later[4], *crc = block < 2 ? entry + FIRST_CRCS + 4 * block : later;
+        dsdn_store32(crc, block_checksum(height, proof.bytes + block_start(block, proof.len), block, proof.len));
+        if (block < 2) continue;
+        rc = write_at(s, o, later, sizeof later, *end, error);
+        *end += sizeof later;
+    }
+    return rc;
+}
+
 /* Appends the bytes that are not empty, and then writes the entry that points to them. */
 static int write_entry(struct files *s, struct open_file *o, uint64_t height, struct dsdn_view proof, struct dsdn_view step,
                        struct dsdn_error *error)
 {
     uint8_t *stored = o->index[height - o->first], e[ENTRY_LEN] = {0};
-    size_t prefix = prefix_len(proof.len);
-    if (proof.len) {
-        dsdn_store64(e + PROOF_AT, o->size);
-        dsdn_store32(e + PROOF_LEN, (uint32_t)proof.len);
-        dsdn_store32(e + PREFIX_CRC, checksum(height, proof.bytes, prefix));
-        dsdn_store32(e + REST_CRC, checksum(height, proof.bytes + prefix, proof.len - prefix));
-    } else {
-        memcpy(e, stored, ENTRY_LEN);
-    }
+    uint64_t end = o->size;
+    int rc = proof.len ? write_proof(s, o, height, proof, e, &end, error) : DSDN_OK;
+    if (!proof.len) memcpy(e, stored, ENTRY_LEN);
     if (step.len) {
-        dsdn_store64(e + STEP_AT, o->size + proof.len);
+        dsdn_store64(e + STEP_AT, end);
         dsdn_store32(e + STEP_LEN, (uint32_t)step.len);
         dsdn_store32(e + STEP_CRC, checksum(height, step.bytes, step.len));
     }
-    int rc = proof.len ? write_at(s, o, proof.bytes, proof.len, o->size, error) : DSDN_OK;
-    if (!rc && step.len) rc = write_at(s, o, step.bytes, step.len, o->size + proof.len, error);
+    if (!rc && step.len) rc = write_at(s, o, step.bytes, step.len, end, error);
     if (!rc) rc = write_at(s, o, e, ENTRY_LEN, INDEX_AT + (height - o->first) * ENTRY_LEN, error);
     if (rc) {
         (void)dsdn_io_truncate(s->options.io, o->fd, o->size, s->dir, NULL);
         return rc;
     }
     memcpy(stored, e, ENTRY_LEN);
-    o->size += proof.len + step.len;
+    o->size = end + step.len;
     return DSDN_OK;
 }
 

@@ -10,6 +10,7 @@ static struct path top, dir;
 static struct proof_store *store;
 static struct dsdn_io io;
 static long writes_left; /* until the disk is full; negative: never */
+static size_t bytes_read;
 static uint8_t pattern[8192];
 
 static ssize_t limited_write(void *self, int fd, const void *bytes, size_t len, uint64_t offset)
@@ -21,6 +22,12 @@ static ssize_t limited_write(void *self, int fd, const void *bytes, size_t len, 
     }
     writes_left--;
     return dsdn_io_system.pwrite(self, fd, bytes, len, offset);
+}
+
+static ssize_t counted_read(void *self, int fd, void *bytes, size_t len, uint64_t offset)
+{
+    bytes_read += len;
+    return dsdn_io_system.pread(self, fd, bytes, len, offset);
 }
 
 static void reopen(uint64_t keep_ms, uint64_t reserve)
@@ -37,6 +44,7 @@ static int begin(void **state)
     dir = sub(&top, "proofs");
     io = dsdn_io_system;
     io.pwrite = limited_write;
+    io.pread = counted_read;
     writes_left = -1;
     store = NULL;
     reopen(0, 0);
@@ -168,6 +176,28 @@ static void damage_is_never_served(void **state)
     assert_true(has(1108));
 }
 
+static void a_piece_costs_only_its_own_blocks(void **state)
+{
+    (void)state;
+    enum { BLOCK = 64 << 10, LEN = 20 * BLOCK + 1, PIECE = 70000 };
+    static const uint32_t offsets[] = {0, 1039, 1040, BLOCK - 1, BLOCK, 3 * BLOCK - PIECE, LEN - PIECE, LEN - 1};
+    static uint8_t large[LEN];
+    struct dsdn_buffer out = {NULL, 0, 0};
+    for (size_t i = 0; i < LEN; i++) large[i] = (uint8_t)(i + i / 251);
+    assert_true(store->ops->add(store, 1, 1, (struct dsdn_view){large, LEN}, step_of(1)));
+    reopen(0, 0);
+    for (size_t i = 0; i < sizeof offsets / sizeof *offsets; i++) {
+        bytes_read = out.len = 0;
+        assert_int_equal(store->ops->read(store, 1, offsets[i], PIECE, &out), LEN);
+        assert_int_equal(out.len, offsets[i] == LEN - 1 ? 1 : PIECE);
+        assert_memory_equal(out.bytes, large + offsets[i], out.len);
+        assert_in_range(bytes_read, out.len, PIECE + 2 * BLOCK);
+    }
+    flip_from_end("000000000001", STEP_LEN + BLOCK / 2);
+    assert_int_equal(store->ops->read(store, 1, LEN - PIECE, PIECE, &out), 0);
+    dsdn_buffer_free(&out);
+}
+
 static void a_full_disk_ends_a_span(void **state)
 {
     (void)state;
@@ -224,6 +254,7 @@ int main(void)
                                        TEST(a_file_without_steps_ends_too),
                                        TEST(a_crash_loses_only_the_end),
                                        TEST(damage_is_never_served),
+                                       TEST(a_piece_costs_only_its_own_blocks),
                                        TEST(a_full_disk_ends_a_span),
                                        TEST(old_files_are_deleted),
                                        TEST(memory_is_bounded_and_begins_with_a_step)};
