@@ -225,6 +225,19 @@ void dialer_mix(struct discovery *d)
     d->visit_ms = now_ms + swarm_random(d->swarm, MIX_MS) - VISIT_MS;
 }
 
+void discovery_look_further(struct discovery *d)
+{
+    struct swarm_peer *youngest = NULL;
+    uint32_t older = 0;
+    if (!is_due(d, &d->further_ms, NOTHING_MS)) return;
+    bool full = places_taken(d, PURPOSE_NONE) >= d->options.outbound_max;
+    enum peer_role role = swarm_random(d->swarm, 2) ? ROLE_COORDINATOR : ROLE_VALIDATOR;
+    if ((!dial_one(d, (struct wish){.role = role}) && !draw(d, WANTED | 1 << NEED_SKIP)) || !full) return;
+    for (struct swarm_peer *p = swarm_next(d->swarm, NULL); p; p = swarm_next(d->swarm, p))
+        if (has_place(d, p) && older++ >= BOOK_ANCHORS && !is_only_link_of_a_role(d, p)) youngest = p;
+    if (youngest) swarm_disconnect(youngest, BYE_ROLE_NOT_NEEDED, "a peer with older history is needed");
+}
+
 static void rotate(struct discovery *d)
 {
     uint32_t seed_cnt;

@@ -83,6 +83,9 @@ void discovery_resolved(struct discovery *d, uint32_t lookup, const struct ip_po
 /* discovery_retry tries the book, the static peers and all seeds at once, whatever their backoff.  Calls within 5 seconds of the
  * last one do nothing. */
 void discovery_retry(struct discovery *d);
+/* discovery_look_further exchanges the youngest outbound link for another peer, by preference one that keeps all history.  It is for
+ * when no connected peer has what is needed.  Calls within 3 seconds of the last one do nothing. */
+void discovery_look_further(struct discovery *d);
 /* discovery_reset empties the book and starts again.  Links and bans stay. */
 void discovery_reset(struct discovery *d);
 

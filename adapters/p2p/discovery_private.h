@@ -113,7 +113,7 @@ struct discovery {
     bool anchored;
     struct rate search_budget;
     uint64_t draw_ms; /* no entry was worth dialling, and none is looked for until then */
-    uint64_t seed_ms, exchange_ms, visit_ms, upkeep_ms;
+    uint64_t seed_ms, exchange_ms, visit_ms, upkeep_ms, further_ms;
     uint64_t stale_ms; /* a link that has delivered nothing since then counts as idle */
 
     struct source **sources;

@@ -24,6 +24,8 @@ struct heights_options {
     bool (*is_log_complete)(void *self);
     /* This peer keeps failing to deliver what it announces.  Called once for a link; may be NULL. */
     void (*withholds)(void *self, const struct swarm_peer *peer);
+    /* No connected peer delivers the height that is needed, so others should be dialled.  Called often.  May be NULL. */
+    void (*look_further)(void *self);
     void *self;
 };
 

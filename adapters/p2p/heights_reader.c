@@ -231,6 +231,8 @@ static int explain(struct peer_reader *r, enum dsdn_da_answer *answer, struct ds
     }
     struct census c = count_peers(s, needed);
     if (is_pruned(r, c)) {
+        const struct heights_options *o = &r->heights->options;
+        if (o->look_further) o->look_further(o->self);
         *answer = DSDN_DA_PRUNED;
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "height %llu: the peers no longer have it (%u have only later heights)",
                          (unsigned long long)needed, c.above);

@@ -1,6 +1,7 @@
 #include "services/host/p2p/heights.h"
 
 #include "adapters/p2p/beacons.h"
+#include "adapters/p2p/discovery.h"
 #include "adapters/p2p/heights.h"
 #include "services/host/follower.h"
 #include "services/host/p2p/proof_files.h"
@@ -41,6 +42,12 @@ static void withholds(void *self, const struct swarm_peer *peer)
               ip_format(&peer->address, address));
 }
 
+static void look_further(void *self)
+{
+    const struct p2p *p = self;
+    if (p->discovery) discovery_look_further(p->discovery);
+}
+
 static uint32_t history_days(const struct p2p_options *o)
 {
     if (!o->dir) return P2P_HISTORY_NONE;
@@ -67,7 +74,8 @@ static int open_heights(struct p2p *p, struct dsdn_error *error)
     p->recent_proofs = proof_memory_new(MEMORY_HEIGHTS, MEMORY_BYTES);
     if (!p->recent_proofs) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the store of proofs");
     const struct heights_options options = {
-        .store = p->proofs, .spare = p->recent_proofs, .is_log_complete = is_log_complete, .withholds = withholds, .self = p};
+        .store = p->proofs, .spare = p->recent_proofs, .is_log_complete = is_log_complete, .withholds = withholds,
+        .look_further = look_further, .self = p};
     return heights_new(p->swarm, &options, &p->heights, error);
 }
 

@@ -462,6 +462,26 @@ static void a_node_that_moves_is_found_again(void **state)
     assert_true(ip_equal(&entry_of(hub, node)->address, &node->host->address));
 }
 
+static void looking_further_reaches_every_peer_and_keeps_the_anchors(void **state)
+{
+    struct member *node = in_group(0, ROLE_STORAGE), *others[12];
+    uint32_t met = 0;
+    (void)state;
+    for (uint32_t i = 0; i < 12; i++) assert_non_null(tell(node, others[i] = in_group(i + 1, ROLE_STORAGE)));
+    member_start(node, NULL);
+    run(5000);
+    uint64_t oldest = swarm_next(node->host->swarm, NULL)->id;
+    for (int second = 0; second < 120; second++) {
+        discovery_look_further(node->discovery);
+        run(1000);
+        for (uint32_t i = 0; i < 12; i++) met |= (uint32_t)(linked(node, others[i]) != NULL) << i;
+        assert_int_equal(outbound_cnt(node), DISCOVERY_OUTBOUND);
+    }
+    assert_int_equal(met, 0xfff);
+    assert_int_equal(swarm_next(node->host->swarm, NULL)->id, oldest);
+    assert_in_range(swarm_counters(node->host->swarm)->dials, 12, DISCOVERY_OUTBOUND + 40);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -485,6 +505,7 @@ int main(void)
         WORLD_TEST(a_warm_start_dials_anchors_and_required_roles_at_once),
         WORLD_TEST(suspicious_entries_come_last),
         WORLD_TEST(links_rotate),
+        WORLD_TEST(looking_further_reaches_every_peer_and_keeps_the_anchors),
         WORLD_TEST(the_log_names_a_node_when_nothing_else_does),
         WORLD_TEST(retry_and_reset_act_at_once),
         WORLD_TEST(a_node_that_moves_is_found_again),

@@ -730,6 +730,14 @@ static void without_peers_it_is_unavailable_and_it_cannot_post(void **state)
     dsdn_submitter_free(submitter);
 }
 
+static uint32_t looks;
+
+static void count_look(void *self)
+{
+    (void)self;
+    looks++;
+}
+
 static void pruned_needs_most_peers_to_have_passed_the_height(void **state)
 {
     (void)state;
@@ -737,7 +745,9 @@ static void pruned_needs_most_peers_to_have_passed_the_height(void **state)
     assert_non_null(peer_net_link(joined->host, behind->host));
     assert_non_null(peer_net_link(joined->host, liar->host));
     claim(liar, joined, 5000, 6000);
+    joined->heights->options.look_further = count_look;
     run(20000);
+    assert_int_equal(looks, 0);
     assert_int_equal(joined->answer, DSDN_DA_UNAVAILABLE);
 
     dial(joined, maker_of(shared, 1200, 0));
@@ -745,6 +755,7 @@ static void pruned_needs_most_peers_to_have_passed_the_height(void **state)
     assert_int_equal(joined->answer, DSDN_DA_UNAVAILABLE);
     run(400);
     expect_failure(joined, DSDN_E_INCOMPLETE, DSDN_DA_PRUNED, "height 101: the peers no longer have it");
+    assert_int_not_equal(looks, 0);
     assert_true(dsdn_da_health(joined->da).too_old);
 
     /* As after a switch to a checkpoint. */
