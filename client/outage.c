@@ -108,7 +108,10 @@ void client_outage_report(struct dsdn *a)
     if (reported || !a->outage.reported) return;
     if (fallback_current(&f->fallback))
         agent_info(a, "%s", TR(a, "the DA layer is unavailable; following its fallback layers"));
-    else /* the result may be out of date */
+    else if (f->da->from_peers) /* the result may be out of date */
+        agent_warn(a, TR(a, "warning: no peer has a recent block; using the local log, which is %s old and lacks any later changes"),
+                   report_duration(a->words, log_age(f), age));
+    else
         agent_warn(a,
                    f->why.code ? TR(a, "warning: the DA node is unavailable; using the local log, which is %s old and lacks any later changes")
                                : TR(a, "warning: the DA node has no recent block; the log is %s old and lacks any later changes"),

@@ -93,6 +93,8 @@ static const struct {
     {"the DA layer is unavailable; following its fallback layers", "lapisan DA tidak tersedia; mengikuti lapisan cadangannya"},
     {"warning: the DA node is unavailable; using the local log, which is %s old and lacks any later changes",
      "peringatan: node DA tidak tersedia; memakai log lokal, yang berumur %s dan tidak memuat perubahan sesudahnya"},
+    {"warning: no peer has a recent block; using the local log, which is %s old and lacks any later changes",
+     "peringatan: tidak ada peer yang memiliki blok baru; memakai log lokal, yang berumur %s dan tidak memuat perubahan sesudahnya"},
     {"warning: the DA node has no recent block; the log is %s old and lacks any later changes",
      "peringatan: node DA tidak memiliki blok baru; log berumur %s dan tidak memuat perubahan sesudahnya"},
     /* nouns that are counted */

@@ -58,6 +58,8 @@ stop co
 ends 0 dsdn init --join "$second" --home later
 ends 0 dsdn list --all --home later
 stop node
+ends 0 dsdn list --all --home later --timeout 1
+grep -q "no peer has a recent block" err || fail "the client does not blame its peers: $(cat err)"
 stop devnet
 
 # Virtual time, a week behind: the header in the genesis expires, and only the beacon shows that the log is complete.
@@ -78,6 +80,7 @@ stop node
 node
 await has_read || fail "the node has not read an old log again: $(tail -3 node.log)"
 has_assurance authorised
+grep -q "rest on an expired one" node.log || fail "a restart hides the expired header"
 stop node
 node --trusted-header "423:$(header_hash 423)"
 await has_read || fail "the node has not read an old log with a new header: $(tail -3 node.log)"

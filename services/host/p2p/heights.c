@@ -118,7 +118,12 @@ static void read_record(struct p2p *p, const struct dsdn_primary_options *o)
     free(bytes);
     bool holds = heights_recall_expired(p->heights, height, o->pin.height);
     p->expired_open = holds && height == UINT64_MAX;
-    if (!holds) (void)unlink(path);
+    if (holds)
+        dsdn_line(p->lines, DSDN_WARN, "peers",
+                  "the Celestia headers rest on an expired one, so former Celestia validators could have forged them. "
+                  "To do: restart with a new ticket or --trusted-header");
+    else
+        (void)unlink(path);
 }
 
 int p2p_accept_expired(struct p2p *p, const char *state_dir, struct dsdn_error *error)
