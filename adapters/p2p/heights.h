@@ -50,6 +50,22 @@ void heights_accept_expired(struct heights *h);
  * is at least as high as that, or as every header that is known, so nothing rests on the expired header any more. */
 bool heights_recall_expired(struct heights *h, uint64_t expired_to, uint64_t pin_height);
 
+/* ---- heights that the store lacks ---- */
+
+struct heights_gap;
+
+/* The heights directly below the store's newest span: at most `most`, and none below `start`.  They begin at *first and end below
+ * *above, which is a stored header.  False: none are missing. */
+bool heights_find_gap(struct heights *h, uint64_t start, uint32_t most, uint64_t *first, struct dsdn_origin *above);
+/* heights_gap_new keeps such heights, with the steps that peers need, in an empty store.  NULL: no memory. */
+struct heights_gap *heights_gap_new(const struct heights *h, struct proof_store *into, uint64_t last);
+/* Takes the next height from a Celestia node.  False: it was not stored. */
+bool heights_gap_add(struct heights_gap *g, const struct dsdn_da_height *height);
+/* NULL is fine. */
+void heights_gap_free(struct heights_gap *g);
+/* heights_announce takes the spans from the stores, and tells peers what has changed. */
+void heights_announce(struct heights *h);
+
 /* ---- status ---- */
 
 struct heights_status {

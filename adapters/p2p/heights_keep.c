@@ -6,6 +6,8 @@
  * the next stored step from any earlier header, whoever gave it that one. */
 #include "adapters/p2p/heights_private.h"
 
+#include <stdlib.h>
+
 enum {
     /* A step is stored at least so often. */
     STORE_HEIGHTS = 256,
@@ -148,4 +150,55 @@ void keep_flush(struct heights *h)
 void keep_tick(struct heights *h)
 {
     if (h->candidate.height && swarm_now(h->swarm) - h->candidate_ms >= QUIET_MS) announce_candidate(h);
+}
+
+/* ---- heights that the store lacks ---- */
+
+struct heights_gap {
+    struct heights kept; /* for its choice of steps; it never announces */
+    uint64_t last;
+};
+
+bool heights_find_gap(struct heights *h, uint64_t start, uint32_t most, uint64_t *first, struct dsdn_origin *above)
+{
+    struct proof_store *store = h->options.store;
+    struct height_span spans[2];
+    struct dsdn_buffer prefix = {NULL, 0, 0};
+    struct dsdn_view header;
+    struct dsdn_header_link link;
+    uint32_t cnt = store ? store->ops->spans(store, spans, 2) : 0;
+    if (cnt == 2 && start <= spans[1].last) start = spans[1].last + 1;
+    bool found = cnt && start < spans[0].first && store->ops->read(store, spans[0].first, 0, DSDN_PROOF_PREFIX, &prefix) &&
+                 dsdn_proof_header_of((struct dsdn_view){prefix.bytes, prefix.len}, &header) && dsdn_header_link_read(header, &link);
+    dsdn_buffer_free(&prefix);
+    if (!found) return false;
+    *first = link.height - start > most ? link.height - most : start;
+    *above = (struct dsdn_origin){.height = link.height, .time_ms = link.time_ms};
+    memcpy(above->hash, link.hash, 32);
+    return true;
+}
+
+struct heights_gap *heights_gap_new(const struct heights *h, struct proof_store *into, uint64_t last)
+{
+    struct heights_gap *g = malloc(sizeof *g);
+    if (g) *g = (struct heights_gap){.kept = {.swarm = h->swarm, .options.store = into}, .last = last};
+    return g;
+}
+
+/* The last height has its step too, so the first one of the span above verifies as its direct successor. */
+bool heights_gap_add(struct heights_gap *g, const struct dsdn_da_height *height)
+{
+    struct heights *h = &g->kept;
+    if (!height->proof.len || !height->step.len) return false;
+    bool stores_step = take_step(h, height, false) || (height->height == g->last && verify_candidate(h));
+    if (stores_step || height->height == h->end + 1) store_height(h, height, stores_step);
+    return h->end == height->height;
+}
+
+void heights_gap_free(struct heights_gap *g)
+{
+    if (!g) return;
+    dsdn_buffer_free(&g->kept.stored.bytes);
+    dsdn_buffer_free(&g->kept.candidate.bytes);
+    free(g);
 }

@@ -169,8 +169,6 @@ static inline struct dsdn_view step_view(const struct step *s)
 
 /* ---- heights.c ---- */
 
-/* Takes the spans from the stores, and tells peers what has changed. */
-void heights_announce(struct heights *h);
 /* Counts bytes of new heights that go to a peer. */
 void heights_charge_relay(struct heights *h, size_t bytes);
 /* The span of the peer that contains a height, or NULL. */

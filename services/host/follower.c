@@ -4,6 +4,7 @@
 #include "roles/tables.h"
 #include "services/host/p2p/certified.h"
 #include "services/host/p2p/heights.h"
+#include "services/host/p2p/proof_gaps.h"
 #include "views/catalogues.h"
 
 #include <errno.h>
@@ -45,27 +46,36 @@ static int open_log(struct follower *f, const char *dir, struct dsdn_error *erro
     return rc ? rc : dsdn_follow_retain(f->follow, f->options.retention, error);
 }
 
-static int open_primary(struct follower *f, const char *dir, struct dsdn_error *error)
+/* How to reach the Celestia node; the result points to chain_id. */
+static struct dsdn_primary_options node_options(const struct follower *f, char chain_id[64])
 {
     const struct follower_options *o = &f->options;
     const struct dsdn_ev_genesis_declared *g = &f->genesis.event;
-    char chain_id[64] = "";
+    memset(chain_id, 0, 64);
     memcpy(chain_id, g->da_chain_id.bytes, g->da_chain_id.len < 63 ? g->da_chain_id.len : 63);
-    struct dsdn_follow_status status;
-    dsdn_follow_status(f->follow, &status);
     struct dsdn_primary_options primary = {.url = o->url,
                                            .token_file = o->token_file,
                                            .without_token = o->without_token,
                                            .without_tuning = o->without_tuning,
                                            .chain_id = chain_id,
-                                           .from = status.want,
-                                           .pin.height = o->pin_height,
-                                           .trusted = join_trusted(&f->join, f->follow),
-                                           .state_dir = dir,
                                            .poll_ms = o->poll_ms,
                                            .timeout_ms = o->timeout_ms,
                                            .subscribe = o->subscribe};
     memcpy(primary.ns, g->da_namespace, DSDN_NAMESPACE_LEN);
+    return primary;
+}
+
+static int open_primary(struct follower *f, const char *dir, struct dsdn_error *error)
+{
+    const struct follower_options *o = &f->options;
+    char chain_id[64];
+    struct dsdn_primary_options primary = node_options(f, chain_id);
+    struct dsdn_follow_status status;
+    dsdn_follow_status(f->follow, &status);
+    primary.from = status.want;
+    primary.trusted = join_trusted(&f->join, f->follow);
+    primary.state_dir = dir;
+    primary.pin.height = o->pin_height;
     memcpy(primary.pin.hash, o->pin_hash, 32);
     int rc = o->p2p ? p2p_open_primary(o->p2p, &primary, &f->da, error) : dsdn_primary_open(&primary, &f->da, error);
     f->router.layers[DSDN_DA_PRIMARY] = f->da;
@@ -299,6 +309,16 @@ static int pass_expiry(struct follower *f, struct dsdn_error *error)
     return p2p_accept_expired(f->options.p2p, dir, error);
 }
 
+/* The log comes first: only a follower that has nothing to read does this. */
+static void read_for_peers(const struct follower *f)
+{
+    char chain_id[64];
+    struct p2p *p = f->options.p2p;
+    if (!p || !f->options.url || !p2p_keeps_all_history(p) || f->why.code || follower_behind(f)) return;
+    const struct dsdn_primary_options node = node_options(f, chain_id);
+    proof_gaps_turn(p, &node, f->genesis.event.da_start);
+}
+
 int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
     wait_ms = join_wait(&f->join, wait_ms);
@@ -308,6 +328,7 @@ int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error
     if (!rc) rc = read_fallback(f, error);
     if (rc) return rc;
     judge(f);
+    read_for_peers(f);
     if (f->options.waits) f->options.waits(f->options.self, f->why.code ? &f->why : NULL);
     if (!f->why.code) return DSDN_OK;
     if (error) *error = f->why;

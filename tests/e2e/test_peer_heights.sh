@@ -60,6 +60,21 @@ ends 0 dsdn list --all --home later
 stop node
 ends 0 dsdn list --all --home later --timeout 1
 grep -q "no peer has a recent block" err || fail "the client does not blame its peers: $(cat err)"
+
+# A coordinator that gets its peers late reads the earlier heights again, and serves a newcomer.
+call devnet.Produce '[1100]' >/dev/null
+rm -r co/proofs
+start co dsdn-coordinator --genesis genesis.json --key co.key --data co --da "$da" --token-file token.write --poll 50 --delay 50 --idle 1000 \
+    --listen "$http"
+ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home direct --genesis genesis.json --da "$da" --token-file token.read \
+    --coordinator "http://$http"
+kill "${pid[co]}"
+wait "${pid[co]}"
+coordinator
+await grep -q "history for peers is complete" co.log || fail "the coordinator has not read its history again: $(tail -3 co.log)"
+ends 0 dsdn init --join "$first" --home newcomer
+ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home newcomer
+stop co
 stop devnet
 
 # Virtual time, a week behind: the header in the genesis expires, and only the beacon shows that the log is complete.

@@ -5,6 +5,7 @@
 #include "adapters/p2p/heights.h"
 #include "services/host/follower.h"
 #include "services/host/p2p/proof_files.h"
+#include "services/host/p2p/proof_gaps.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -81,6 +82,7 @@ static int open_heights(struct p2p *p, struct dsdn_error *error)
 
 static void close_heights(struct p2p *p)
 {
+    proof_gaps_close(p);
     heights_free(p->heights);
     proof_store_close(p->proofs);
     proof_store_close(p->recent_proofs);
@@ -146,6 +148,11 @@ void p2p_record_expired(struct p2p *p, const char *state_dir)
 }
 
 /* ---- the layer ---- */
+
+bool p2p_keeps_all_history(const struct p2p *p)
+{
+    return history_days(&p->options) == P2P_HISTORY_ALL;
+}
 
 int p2p_open_primary(struct p2p *p, const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error)
 {

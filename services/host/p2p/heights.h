@@ -7,6 +7,8 @@
 
 extern const struct p2p_part heights_part;
 
+bool p2p_keeps_all_history(const struct p2p *p);
+
 /* As dsdn_primary_open, but what is read is also served to peers.  Without a url it is read from them. */
 int p2p_open_primary(struct p2p *p, const struct dsdn_primary_options *options, struct dsdn_da **da, struct dsdn_error *error);
 

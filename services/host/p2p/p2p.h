@@ -66,6 +66,7 @@ struct p2p {
     struct p2p_genesis *genesis;
     struct heights *heights; /* adapters/p2p/heights.h, and its stores */
     struct proof_store *proofs, *recent_proofs;
+    struct proof_gaps *proof_gaps;
     bool expired_open; /* the record of an expired header has no end yet */
     struct checkpoint_exchange *checkpoints;
     struct p2p_certified *certified;

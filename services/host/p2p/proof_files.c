@@ -425,19 +425,26 @@ static void close_files(struct proof_store *store)
     free(s);
 }
 
-int proof_files_open(const struct proof_files_options *options, struct proof_store **store, struct dsdn_error *error)
+static struct files *files_new(const struct proof_files_options *options)
 {
     static const struct proof_store_ops ops = {add, add_step, read_proof, read_step, find_step, spans, close_files};
-    *store = NULL;
-    if (strlen(options->dir) >= DIR_CAP) return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
     struct files *s = calloc(1, sizeof *s);
-    if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the store of proofs");
+    if (!s) return NULL;
     s->base.ops = &ops;
     s->options = *options;
     if (!s->options.io) s->options.io = &dsdn_io_system;
     strcpy(s->dir, options->dir);
     s->newest.fd = s->older.fd = -1;
     s->unlooked = LOOK_BYTES;
+    return s;
+}
+
+int proof_files_open(const struct proof_files_options *options, struct proof_store **store, struct dsdn_error *error)
+{
+    *store = NULL;
+    if (strlen(options->dir) >= DIR_CAP) return dsdn_fail(error, DSDN_E_USAGE, "the path of the data directory is too long");
+    struct files *s = files_new(options);
+    if (!s) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the store of proofs");
     DIR *dir = opendir(s->dir);
     bool listed = true;
     struct file f;
@@ -452,4 +459,22 @@ int proof_files_open(const struct proof_files_options *options, struct proof_sto
     take_files(s, s->cnt);
     *store = &s->base;
     return DSDN_OK;
+}
+
+/* ---- gaps ---- */
+
+struct proof_store *proof_files_open_gap(const struct proof_store *store)
+{
+    const struct files *s = (const struct files *)store;
+    struct files *gap = files_new(&(struct proof_files_options){.dir = s->dir, .reserve = s->options.reserve, .io = s->options.io});
+    return gap ? &gap->base : NULL;
+}
+
+void proof_files_merge(struct proof_store *store, struct proof_store *gap)
+{
+    struct files *s = (struct files *)store, *g = (struct files *)gap;
+    if (g->cnt) (void)complete_newest(g, NULL);
+    for (size_t i = 0; i < g->cnt; i++) (void)append_to_list(s, g->list[i]);
+    if (g->cnt) qsort(s->list, s->cnt, sizeof *s->list, by_first_height);
+    close_files(gap);
 }

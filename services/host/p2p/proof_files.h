@@ -19,4 +19,9 @@ struct proof_files_options {
 /* NO_MEMORY, USAGE.  A directory that cannot be read counts as empty. */
 int proof_files_open(const struct proof_files_options *options, struct proof_store **store, struct dsdn_error *error);
 
+/* proof_files_open_gap returns an empty store in the same directory, for heights that `store` lacks below its newest span.  NULL: no
+ * memory.  They join `store` with proof_files_merge, which closes the gap's store, or else when it is opened again. */
+struct proof_store *proof_files_open_gap(const struct proof_store *store);
+void proof_files_merge(struct proof_store *store, struct proof_store *gap);
+
 #endif

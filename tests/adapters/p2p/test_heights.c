@@ -919,6 +919,34 @@ static void a_full_store_does_not_stop_relaying(void **state)
     assert_int_equal(status_of(maker).span_cnt, 1);
 }
 
+/* Each range goes to a store of its own, which a peer of its own serves. */
+static void a_gap_is_filled_downward_while_validators_change(void **state)
+{
+    (void)state;
+    struct dsdn_devnet_config config = proof_chain_config();
+    struct dsdn_origin above;
+    uint64_t first;
+    config.replace_at = 25;
+    chain = proof_chain_new(net, &config, 40);
+    proof_chain_grow(chain, 40, 0, 0);
+    struct chain_peer *upper = maker_of(chain, 25, 0), *joined = reader_of(chain, 3, 3);
+    struct proof_store *stores[2];
+    dial(joined, upper);
+    for (int i = 0; i < 2; i++) {
+        assert_true(heights_find_gap(upper->heights, 3, 21, &first, &above));
+        assert_int_equal(first, i ? 3 : 4);
+        assert_memory_equal(above.hash, proof_chain_at(chain, i ? 4 : 25)->hash, 32);
+        struct heights_gap *gap = heights_gap_new(upper->heights, stores[i] = proof_memory_new(64, 1 << 20), above.height - 1);
+        for (uint64_t height = first; height < above.height; height++) assert_true(heights_gap_add(gap, proof_chain_at(chain, height)));
+        heights_gap_free(gap);
+        dial(joined, upper = add_peer(stores[i]));
+    }
+    assert_false(heights_find_gap(upper->heights, 3, 21, &first, &above));
+    read_to(joined, 40, 5000);
+    while (peer_cnt) chain_peer_free(peers[--peer_cnt]);
+    for (int i = 0; i < 2; i++) proof_store_close(stores[i]);
+}
+
 /* ---- what a stranger can draw ---- */
 
 static struct swarm_response last_response;
@@ -1110,6 +1138,7 @@ int main(void)
                                        TEST(unfinished_proofs_are_bounded),
                                        TEST(the_window_holds_32_mib_and_the_wanted_height),
                                        TEST(strangers_cannot_reserve_a_height),
+                                       TEST(a_gap_is_filled_downward_while_validators_change),
                                        TEST(it_reads_as_every_layer_must)};
     if (dsdn_sign_self_test(NULL)) return 1;
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -219,6 +219,27 @@ static void a_full_disk_ends_a_span(void **state)
     assert_false(add(211));
 }
 
+static void a_gap_is_filled_also_after_a_crash(void **state)
+{
+    (void)state;
+    struct proof_store *whole = store;
+    add_all(1, 50);
+    add_all(301, 310);
+    store = proof_files_open_gap(whole);
+    add_all(51, 100);
+    proof_store_close(whole);
+    reopen(0, 0);
+    expect_span(2, 301, 310);
+    store = proof_files_open_gap(whole = store);
+    add_all(101, 300);
+    proof_files_merge(whole, store);
+    store = whole;
+    add_all(311, 320);
+    expect_span(1, 1, 320);
+    reopen(0, 0);
+    expect_span(1, 1, 320);
+}
+
 static void old_files_are_deleted(void **state)
 {
     (void)state;
@@ -256,6 +277,7 @@ int main(void)
                                        TEST(damage_is_never_served),
                                        TEST(a_piece_costs_only_its_own_blocks),
                                        TEST(a_full_disk_ends_a_span),
+                                       TEST(a_gap_is_filled_also_after_a_crash),
                                        TEST(old_files_are_deleted),
                                        TEST(memory_is_bounded_and_begins_with_a_step)};
     return cmocka_run_group_tests(tests, NULL, NULL);
