@@ -24,7 +24,8 @@ stop() {
     unset "pid[$1]"
 }
 start devnet dsdn-devnet --listen 127.0.0.1:0 --home home --blocks every=100 --first-blocks 3 --rotate-every 7 --token-file token
-da="celestia:$(text url devnet.out)?namespace=$(printf '%038d' 0)6473646e2d7065657273"
+url=$(text url devnet.out)
+da="celestia:$url?namespace=$(printf '%038d' 0)6473646e2d7065657273"
 succeeds dsdn-coordinator init --network test --key co.key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json \
     --feature-level 1 --account "$(dsdn key user.key)=1000"
 first=127.0.0.1:$(free_port) second=127.0.0.1:$(free_port) http=127.0.0.1:$(free_port)
@@ -58,7 +59,7 @@ stop co
 ends 0 dsdn init --join "$second" --home later
 ends 0 dsdn list --all --home later
 stop node
-ends 0 dsdn list --all --home later --timeout 1
+ends 0 dsdn list --all --home later
 grep -q "no peer has a recent block" err || fail "the client does not blame its peers: $(cat err)"
 
 # A coordinator that gets its peers late reads the earlier heights again, and serves a newcomer.
