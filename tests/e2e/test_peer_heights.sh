@@ -67,12 +67,13 @@ call devnet.Produce '[1100]' >/dev/null
 rm -r co/proofs
 start co dsdn-coordinator --genesis genesis.json --key co.key --data co --da "$da" --token-file token.write --poll 50 --delay 50 --idle 1000 \
     --listen "$http"
-ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home direct --genesis genesis.json --da "$da" --token-file token.read \
-    --coordinator "http://$http"
+ends 0 dsdn init --home direct --genesis genesis.json --da "$url" --token-file token.read --coordinator "http://$http"
+ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home direct
 kill "${pid[co]}"
 wait "${pid[co]}"
 coordinator
 await grep -q "history for peers is complete" co.log || fail "the coordinator has not read its history again: $(tail -3 co.log)"
+grep -q "reading Celestia heights up to [0-9]\{4\} again" co.log || fail "the gap had only one range: $(grep again co.log)"
 ends 0 dsdn init --join "$first" --home newcomer
 ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home newcomer
 stop co
