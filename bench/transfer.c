@@ -5,11 +5,13 @@
  * A server process holds a chunk of 64 MiB and checks each leaf when it reads it, as a store does; a client
  * process fetches it again and again, through handshake, TLS on 127.0.0.1, mac and leaf hashes.  Beside
  * it run, in turn and on the same cores, what bounds it: iperf3 with one stream (I) and openssl speed for
- * SHA-256 (S) and AES-128-GCM (G).  The target is 0.7 of 1 / (1/I + 2/S + 2/G).
+ * SHA-256 (S) and AES-128-GCM (G).  The target is 0.7 of the limit.
  *
- * Each figure is given by the clock and by the processor: bytes for each second that the busier of the two
- * processes was running.  The second one hardly changes when the machine has other work.  Medians of all
- * rounds; exit 3 when either ratio misses the target, 2 when a peer program is not there. */
+ * Each figure is given by the clock and by the processor: bytes for each second that the two processes ran
+ * together, which hardly changes when the machine has other work.  Each end hashes and encrypts once.  So by
+ * the processor the limit is 1 / (1/I + 2/S + 2/G), and by the clock, where the ends work at the same time,
+ * 1 / (1/I + 1/S + 1/G).  Medians of all rounds; exit 3 when either ratio misses the target, 2 when a peer
+ * program is not there. */
 #include "bench/workload.h"
 #include "net/link/identity.h"
 #include "net/memory.h"
@@ -184,7 +186,7 @@ static struct speed iperf(void)
         "p=$((20000 + $$ % 20000)); taskset -c 0 iperf3 -s -1 -B 127.0.0.1 -p $p >/dev/null & sleep 0.3; "
         "taskset -c 1 iperf3 -c 127.0.0.1 -p $p -P1 -t 2 -l 256K -J | tr -d ',' | "
         "awk '/\"sum_received\"/ {r = 1} r && /bits_per_second/ {b = $2 / 8; r = 0}"
-        " /\"(host|remote)_total\"/ {if ($2 > c) c = $2} END {print b, c ? b * 100 / c : 0}'");
+        " /\"(host|remote)_total\"/ {c += $2} END {print b, c ? b * 100 / c : 0}'");
 }
 
 /* openssl counts the processor's time. */
@@ -278,7 +280,7 @@ int main(int argc, char **argv)
         struct speed speed = {.clock = fetch_all(&f, chunks)};
         mine = used(getpid()) - mine;
         theirs = used(server) - theirs;
-        speed.processor = (double)chunks * SIZE / (mine > theirs ? mine : theirs);
+        speed.processor = (double)chunks * SIZE / (mine + theirs);
         speeds_add(&ours, speed);
         speeds_add(&streams, iperf());
         speeds_add(&sums, openssl("sha256", DSDN_LEAF_BYTES));
@@ -293,14 +295,14 @@ int main(int argc, char **argv)
         fprintf(stderr, "bench-transfer: needs iperf3, openssl, awk and taskset\n");
         return 2;
     }
-    struct speed bound = {1 / (1 / i.clock + 2 / s.clock + 2 / g.clock), 1 / (1 / i.processor + 2 / s.processor + 2 / g.processor)};
+    struct speed bound = {1 / (1 / i.clock + 1 / s.clock + 1 / g.clock), 1 / (1 / i.processor + 2 / s.processor + 2 / g.processor)};
     struct speed ratio = {we.clock / bound.clock, we.processor / bound.processor};
     printf("%-24s %8s %8s\n", "", "clock", "processor");
     row("node to node", we);
     row("iperf3 -P1", i);
     row("openssl sha256", s);
     row("openssl aes-128-gcm", g);
-    row("1/(1/I + 2/S + 2/G)", bound);
+    row("limit", bound);
     printf("%-24s %8.2f %8.2f  target 0.70\n", "ratio", ratio.clock, ratio.processor);
     return ratio.clock < 0.7 || ratio.processor < 0.7 ? 3 : 0;
 }
