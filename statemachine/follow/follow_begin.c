@@ -100,7 +100,7 @@ static int from_archive(struct dsdn_follow *f, const struct dsdn_engine_options 
 
 static int trusted_state(struct dsdn_follow *f, struct dsdn_engine **engine, struct dsdn_error *error)
 {
-    struct dsdn_engine_options options = {.hash_seed = f->options.hash_seed};
+    struct dsdn_engine_options options = {.hash_seed = f->options.hash_seed, .changes = f->options.applied != NULL};
     struct dsdn_checkpoint_options restore = {.engine = &options,
                                               .expect_root = f->options.trusted_root,
                                               .verify = true,
@@ -149,7 +149,7 @@ int dsdn_follow_begin(struct dsdn_follow *f, const struct dsdn_store_options *op
                            f->genesis.hash, &begin, error);
     if (!rc) rc = dsdn_store_open(f->dir, options, &f->store, report, error);
     if (!rc) rc = adopt(f, engine, error);
-    dsdn_engine_free(engine);
+    f->engine = engine;
     return rc;
 }
 

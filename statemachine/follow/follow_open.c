@@ -423,6 +423,18 @@ static void begin_reading(struct dsdn_follow *f)
     f->read_to = start ? start - 1 : DSDN_HEIGHT_NONE;
 }
 
+/* A log that was just begun at a checkpoint has that state in f->engine.  A restore takes seconds, so it is not repeated. */
+static int load_state(struct dsdn_follow *f, struct dsdn_follow_report *report, struct dsdn_error *error)
+{
+    if (f->engine && f->checkpoint_cnt) {
+        report->checkpoint = f->root.next;
+        return DSDN_OK;
+    }
+    dsdn_engine_free(f->engine);
+    f->engine = NULL;
+    return dsdn_follow_state_at(f, f->root.next, &f->engine, report, error);
+}
+
 static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struct dsdn_error *error)
 {
     int rc = f->options.advance ? dsdn_follow_switch_finish(f, error) : DSDN_OK;
@@ -437,7 +449,7 @@ static int start(struct dsdn_follow *f, struct dsdn_follow_report *report, struc
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a cache of checked keys");
     if (f->first && f->options.advance) dsdn_follow_vouch_first(f);
     rc = checkpoints_find(f, error);
-    if (!rc) rc = dsdn_follow_state_at(f, f->root.next, &f->engine, report, error);
+    if (!rc) rc = load_state(f, report, error);
     if (rc) return rc;
     bool unrecorded = f->first && f->primary && !f->recorded.next;
     if (unrecorded) begin_at_state(f);

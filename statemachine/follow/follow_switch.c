@@ -58,9 +58,15 @@ int dsdn_follow_switch_finish(const struct dsdn_follow *f, struct dsdn_error *er
     return errno == ENOTEMPTY || errno == EEXIST ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot rename %.200s", fresh);
 }
 
-/* Makes a closed log in `dir` that starts after the checkpoint; *first is its first batch. */
+/* What the new log starts from. */
+struct beginning {
+    uint64_t first, checkpoint_bytes;
+    struct dsdn_engine *engine;
+};
+
+/* Makes a closed log in `dir` that starts after the checkpoint. */
 static int build(const struct dsdn_follow *f, const char *dir, const char *checkpoint, const uint8_t root[32],
-                 uint64_t *first, struct dsdn_error *error)
+                 struct beginning *b, struct dsdn_error *error)
 {
     struct dsdn_follow_options options = f->options;
     struct dsdn_follow *fresh = NULL;
@@ -72,18 +78,24 @@ static int build(const struct dsdn_follow *f, const char *dir, const char *check
     int rc = remove_tree(dir, error);
     if (!rc) rc = dsdn_follow_open(&options, &fresh, NULL, error);
     if (!rc) rc = dsdn_follow_sync(fresh, error);
-    if (!rc) *first = fresh->first;
+    if (!rc) {
+        *b = (struct beginning){fresh->first, fresh->checkpoint_bytes, fresh->engine};
+        fresh->engine = NULL;
+    }
     dsdn_follow_close(fresh);
     return rc;
 }
 
-/* The parts of a follower point back at it, so the new one is opened at the same address. */
-static int reopen(struct dsdn_follow *f, struct dsdn_error *error)
+/* The parts of a follower point back at it, so the new one is opened at the same address.  It takes b->engine. */
+static int reopen(struct dsdn_follow *f, struct beginning *b, struct dsdn_error *error)
 {
     struct dsdn_follow old = *f;
     struct dsdn_follow_options options = old.options;
     options.dir = old.dir;
     memset(f, 0, sizeof *f);
+    f->engine = b->engine;
+    f->checkpoint_bytes = b->checkpoint_bytes;
+    b->engine = NULL;
     int rc = dsdn_follow_init(f, &options, NULL, error);
     if (!rc) rc = dsdn_follow_retain(f, old.retention, error);
     if (rc) {
@@ -102,23 +114,25 @@ int dsdn_follow_switch(struct dsdn_follow *f, const char *checkpoint, const uint
 {
     char fresh[SIBLING_PATH], kept[SIBLING_PATH];
     struct dsdn_store_info log;
-    uint64_t first = 0;
+    struct beginning b = {.engine = NULL};
     dsdn_store_info(f->store, &log);
     snprintf(fresh, sizeof fresh, "%s.new", f->dir);
     int rc = dsdn_follow_sync(f, error);
-    if (!rc) rc = build(f, fresh, checkpoint, root, &first, error);
-    if (!rc && first <= log.next_sequence)
+    if (!rc) rc = build(f, fresh, checkpoint, root, &b, error);
+    if (!rc && b.first <= log.next_sequence)
         rc = dsdn_fail(error, DSDN_E_USAGE, "the checkpoint after batch %llu is not ahead of this log",
-                       (unsigned long long)(first - 1));
+                       (unsigned long long)(b.first - 1));
     if (rc) {
+        dsdn_engine_free(b.engine);
         (void)remove_tree(fresh, NULL);
         return rc;
     }
-    snprintf(kept, sizeof kept, "%s.before-%012llu", f->dir, (unsigned long long)first);
+    snprintf(kept, sizeof kept, "%s.before-%012llu", f->dir, (unsigned long long)b.first);
     struct dsdn_error failure = DSDN_ERROR_INIT;
     rc = rename_durably(f->io, f->dir, kept, &failure);
     if (!rc) rc = rename_durably(f->io, fresh, f->dir, &failure);
-    if (!rc) rc = reopen(f, &failure);
+    if (!rc) rc = reopen(f, &b, &failure);
+    dsdn_engine_free(b.engine);
     if (rc) { /* the open files may no longer be those of DIR */
         f->fatal = failure;
         if (error) *error = failure;
