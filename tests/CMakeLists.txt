@@ -77,7 +77,8 @@ endforeach()
 
 # What single tests need beyond that.
 target_link_libraries(test_ed25519 PRIVATE m) # fesetround
-target_compile_definitions(test_thousand PRIVATE SANITIZED=$<BOOL:${DSDN_SANITIZE}>)
+string(COMPARE NOTEQUAL "${DSDN_SANITIZE}" "" sanitized)
+target_compile_definitions(test_thousand PRIVATE SANITIZED=${sanitized})
 target_link_libraries(test_wasm_real PRIVATE m)
 target_link_libraries(test_wasm_run PRIVATE m)
 target_link_libraries(test_wasm_witness PRIVATE dsdn_exec)
