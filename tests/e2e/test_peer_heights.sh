@@ -77,6 +77,15 @@ grep -q "reading Celestia heights up to [0-9]\{4\} again" co.log || fail "the ga
 ends 0 dsdn init --join "$first" --home newcomer
 ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home newcomer
 stop co
+
+# A gap of more than one range: only the newest file is left.
+rm co/proofs/*-* co.log
+coordinator
+await grep -q "history for peers is complete" co.log || fail "the coordinator has not filled a long gap: $(tail -3 co.log)"
+grep -q "reading Celestia heights up to [0-9]\{4\} again" co.log || fail "the gap had only one range: $(grep again co.log)"
+ends 0 dsdn init --join "$first" --home last
+ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home last
+stop co
 stop devnet
 
 # Virtual time, a week behind: the header in the genesis expires, and only the beacon shows that the log is complete.
