@@ -64,7 +64,8 @@ void offers_add(struct discovery *d, const struct book_entry *e)
     struct offer o = {.group = ip_group(&e->address), .seen_s = e->seen_s, .role = (uint8_t)discovery_role_of(d, e, NULL), .first = true};
     uint32_t of_role = 0;
     memcpy(o.key, e->key, 32);
-    for (struct offer *other = d->offers; other != d->offers + d->offer_cnt; other++) {
+    for (uint32_t i = 0; i < d->offer_cnt; i++) {
+        struct offer *other = &d->offers[i];
         if (other->group == o.group && dsdn_equal32(other->key, o.key)) {
             other->role = o.role;
             return;
