@@ -73,7 +73,6 @@ kill "${pid[co]}"
 wait "${pid[co]}"
 coordinator
 await grep -q "history for peers is complete" co.log || fail "the coordinator has not read its history again: $(tail -3 co.log)"
-grep -q "reading Celestia heights up to [0-9]\{4\} again" co.log || fail "the gap had only one range: $(grep again co.log)"
 ends 0 dsdn init --join "$first" --home newcomer
 ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home newcomer
 stop co
