@@ -1,0 +1,37 @@
+/* names.h: the keys and object names by which buckets appear in the log (docs/formats/bucket.md).  Pure functions.
+ *
+ *     head        "DSDNHEAD" ‖ 24 bytes of a keyed hash of the bucket's name.  No chunks; its manifest is the root.
+ *     container   "DSDNPACK" ‖ its number u64 ‖ bytes 8 to 23 of the head's name.  1,024 slots for packs. */
+#ifndef DSDN_SINKS_BUCKETS_NAMES_H
+#define DSDN_SINKS_BUCKETS_NAMES_H
+
+#include "log/sign.h"
+
+enum { BUCKET_NAME_MAX = 63, BUCKET_SLOTS = 1024 };
+
+/* Names a bucket to everyone. */
+struct bucket_id {
+    uint8_t owner[32]; /* the public key of its space */
+    uint8_t head[32];  /* the name of its head */
+};
+
+/* bucket_space_key derives the key of a space.  It does not reveal the master key. */
+void bucket_space_key(const struct dsdn_sign_key *master, uint32_t number, struct dsdn_sign_key *space);
+
+/* bucket_name_check applies S3's rules for the names of buckets.  USAGE. */
+int bucket_name_check(const char *name, struct dsdn_error *error);
+
+void bucket_id_of(const struct dsdn_sign_key *space, const char *name, struct bucket_id *id);
+void bucket_container_name(const struct bucket_id *id, uint64_t pack, uint8_t name[32]);
+
+static inline bool bucket_is_head(const uint8_t name[32])
+{
+    return !memcmp(name, "DSDNHEAD", 8);
+}
+
+static inline bool bucket_is_container(const uint8_t name[32])
+{
+    return !memcmp(name, "DSDNPACK", 8);
+}
+
+#endif
