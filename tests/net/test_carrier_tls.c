@@ -204,7 +204,8 @@ static void a_plain_listener_is_remembered_for_a_minute(void **state)
     assert_true(old.tls_cnt == 2 && old.plain_cnt == 3);
 }
 
-static bool greets_plain_client(void)
+/* Returns -1 if the server does not greet. */
+static int connect_plain_client(void)
 {
     struct ip_port to;
     struct sockaddr_storage storage;
@@ -215,9 +216,43 @@ static bool greets_plain_client(void)
     assert_int_equal(connect(fd, (struct sockaddr *)&storage, len), 0);
     assert_int_equal(write(fd, "\0SP\0\0\x30\0\0", 8), 8);
     serve_until(fd, POLLIN);
-    bool greeted = read(fd, greeting, 8) == 8;
+    if (read(fd, greeting, 8) == 8) return fd;
     close(fd);
-    return greeted;
+    return -1;
+}
+
+static bool greets_plain_client(void)
+{
+    int fd = connect_plain_client();
+    if (fd >= 0) close(fd);
+    return fd >= 0;
+}
+
+static void assert_echoes(int fd)
+{
+    static const uint8_t request[13] = {[7] = 5, 0x80, 0, 0, 1, 'x'};
+    uint8_t reply[sizeof request];
+    assert_int_equal(send(fd, request, sizeof request, MSG_NOSIGNAL), sizeof request);
+    serve_until(fd, POLLIN);
+    assert_int_equal(read(fd, reply, sizeof reply), sizeof reply);
+    assert_memory_equal(reply, request, sizeof request);
+}
+
+static void a_request_restarts_the_idle_timeout(void **state)
+{
+    (void)state;
+    uint8_t byte;
+    start_server(false);
+    int busy = connect_plain_client(), silent = connect_plain_client();
+    assert_true(busy >= 0 && silent >= 0);
+    skipped_ms += DSDN_CARRY_IDLE_MS / 2;
+    assert_echoes(busy);
+    skipped_ms += DSDN_CARRY_IDLE_MS / 2;
+    serve_until(silent, POLLIN);
+    assert_int_equal(read(silent, &byte, 1), 0);
+    assert_echoes(busy);
+    close(busy);
+    close(silent);
 }
 
 static void plain_can_be_refused(void **state)
@@ -290,6 +325,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(nothing_is_sent_to_the_wrong_listener, setup, teardown),
         cmocka_unit_test_setup_teardown(no_downgrade_unless_allowed, setup, teardown),
         cmocka_unit_test_setup_teardown(a_plain_listener_is_remembered_for_a_minute, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_request_restarts_the_idle_timeout, setup, teardown),
         cmocka_unit_test_setup_teardown(plain_can_be_refused, setup, teardown),
         cmocka_unit_test_setup_teardown(a_shared_port, setup, teardown),
         cmocka_unit_test_setup_teardown(without_standard_input, setup, teardown),

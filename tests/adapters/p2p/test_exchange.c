@@ -223,6 +223,7 @@ static void the_higher_counter_wins_and_a_forger_is_banned(void **state)
     assert_true(swarm_send(peer, KIND_PEER, offer(1, 5, address_of("11.5.0.1"))));
     assert_true(swarm_send(peer, KIND_PEER, offer(1, 6, newer)));
     assert_true(swarm_send(peer, KIND_PEER, offer(1, 6, address_of("11.7.0.1"))));
+    assert_true(swarm_send(peer, KIND_PEER, offer(1, 5, address_of("11.5.0.1")))); /* a replay */
     memcpy(forged, offer(1, 7, address_of("11.8.0.1")).bytes, sizeof forged);
     forged[15] = 2; /* an address that it has not signed */
     assert_true(swarm_send(peer, KIND_PEER, (struct dsdn_view){forged, sizeof forged}));

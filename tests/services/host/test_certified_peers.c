@@ -2,6 +2,7 @@
 #include "tests/support/follow_util.h"
 #include "tests/support/peer_net.h"
 
+#include "adapters/p2p/beacons.h"
 #include "services/host/follower.h"
 #include "services/host/p2p/certified.h"
 
@@ -166,6 +167,7 @@ static int tear_down(void **state)
 {
     (void)state;
     for (uint32_t i = 0; i < peer_cnt; i++) {
+        beacons_free(peers[i]->p2p.beacons);
         close_peer(peers[i]);
         fol_close(&peers[i]->log);
         free(peers[i]);
@@ -218,6 +220,60 @@ static void test_cut_off_is_not_current(void **state)
     assert_true(is_current(b));
     run(400);
     assert_false(is_current(b)); /* its peer has nothing newer either */
+}
+
+static struct beacon_head announced;
+static bool coordinator_runs;
+
+static bool beacon_head(void *self, struct beacon_head *out)
+{
+    (void)self;
+    *out = announced;
+    return true;
+}
+
+/* The first peer is the coordinator. */
+static uint32_t beacon_signers(void *self, struct beacon_signer *out)
+{
+    (void)self;
+    memcpy(out->key, peers[0]->host->key.public_key, 32);
+    out->role = ROLE_COORDINATOR;
+    return 1;
+}
+
+static const struct dsdn_sign_key *beacon_key(void *self, enum peer_role role)
+{
+    return self == peers[0] && role == ROLE_COORDINATOR && coordinator_runs ? &peers[0]->host->key : NULL;
+}
+
+static void test_a_beacon_of_its_head_makes_it_current_for_20_seconds(void **state)
+{
+    (void)state;
+    struct peer *coordinator = add_peer(NULL), *p = add_peer(NULL);
+    const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(dsdn_follow_engine(p->log.f)));
+    struct beacon_status heard;
+    announced = (struct beacon_head){.sequence = head->sequence};
+    memcpy(announced.hash, head->batch_hash, 32);
+    announced.hash[0] ^= 1;
+    coordinator_runs = true;
+    for (uint32_t i = 0; i < peer_cnt; i++) {
+        const struct beacon_log log = {.head = beacon_head, .signers = beacon_signers, .key = beacon_key, .self = peers[i]};
+        need(beacons_new(peers[i]->host->swarm, &log, &peers[i]->p2p.beacons, &error));
+    }
+    assert_non_null(peer_net_link(p->host, coordinator->host));
+    run(BEACON_MS / 2);
+    beacons_status(p->p2p.beacons, &heard);
+    assert_true(heard.coordinator_age_ms < BEACON_MS && !is_current(p)); /* the head of another chain */
+
+    announced.hash[0] ^= 1;
+    run(BEACON_MS);
+    coordinator_runs = false;
+    beacons_status(p->p2p.beacons, &heard);
+    assert_in_range(heard.coordinator_age_ms, 0, BEACON_MS);
+    run(19800 - heard.coordinator_age_ms);
+    assert_true(is_current(p));
+    run(400);
+    assert_false(is_current(p));
 }
 
 static void test_a_rival_with_a_quorum_wins(void **state)
@@ -331,6 +387,7 @@ int main(void)
     const struct CMUnitTest tests[] = {TEST(test_they_spread_and_latecomers_catch_up), TEST(test_cut_off_is_not_current),
                                        TEST(test_a_rival_with_a_quorum_wins),          TEST(test_only_false_batches_get_a_ban),
                                        TEST(test_silent_strangers_do_not_hold_it_up),  TEST(test_the_largest_blob),
-                                       TEST(test_a_link_may_end_while_its_batch_is_judged)};
+                                       TEST(test_a_link_may_end_while_its_batch_is_judged),
+                                       TEST(test_a_beacon_of_its_head_makes_it_current_for_20_seconds)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,7 @@
-/* Real peers on loopback and their peers.dat. */
+/* Real peers on loopback, their peers.dat, and `dsdn peers reset`. */
 #include "log/io.h"
 #include "net/clock.h"
+#include "services/host/control/peer_requests.h"
 #include "services/host/p2p/discovery.h"
 #include "services/host/p2p/peers_file.h"
 
@@ -15,11 +16,13 @@
 
 static char dir[] = "/tmp/dsdn-peers-XXXXXX", said[4096], hub_address[IP_TEXT_CAP];
 static struct p2p *hub;
+static bool warned_of_unsaved_book;
 
 static void on_line(void *self, const char *line, size_t len)
 {
     (void)self;
     (void)snprintf(said + strlen(said), sizeof said - strlen(said), "%.*s", (int)len, line);
+    if (strstr(said, "make the address book writable")) warned_of_unsaved_book = true;
 }
 
 static const struct dsdn_lines lines = {.fd = 2, .most = DSDN_ERROR_LINE, .also = on_line};
@@ -40,12 +43,17 @@ static struct p2p *open_client(uint8_t network, const char *const *static_peers)
     return p;
 }
 
-static void link_and_close(struct p2p *p)
+static void link_to_hub(struct p2p *p)
 {
     for (uint64_t end_ms = clock_ticks() + 60000; !swarm_count(p->swarm); (void)p2p_turn(hub, 1)) {
         assert_true(clock_ticks() < end_ms);
         (void)p2p_turn(p, 1);
     }
+}
+
+static void link_and_close(struct p2p *p)
+{
+    link_to_hub(p);
     p2p_close(p);
 }
 
@@ -83,6 +91,29 @@ static void the_book_is_saved_at_exit_and_survives_damage(void **state)
     p2p_close(p);
 }
 
+static void a_reset_empties_the_book_and_lifts_bans(void **state)
+{
+    static struct host host;
+    const char *const static_peers[] = {hub_address, NULL};
+    const uint8_t *key = hub->options.key->public_key;
+    struct p2p *p = host.p2p = open_client(1, static_peers);
+    struct dsdn_text reply;
+    (void)state;
+    link_to_hub(p);
+    swarm_ban(swarm_find(p->swarm, key), "test");
+    assert_true(swarm_is_banned(p->swarm, key, NULL));
+    assert_int_equal(discovery_book(p->discovery)->cnt, 1);
+
+    dsdn_text_init(&reply, 4096, 0);
+    dsdn_text_open(&reply, '{');
+    assert_int_equal(peers_answer(&host, &(struct request){.name = "reset"}, &reply, NULL), 0);
+    assert_false(swarm_is_banned(p->swarm, key, NULL));
+    assert_int_equal(discovery_book(p->discovery)->cnt, 0);
+    dsdn_text_free(&reply);
+    p2p_close(p);
+    assert_int_equal(unlink(path_of("")), 0);
+}
+
 static int set_up(void **state)
 {
     static char hub_dir[sizeof dir + 8];
@@ -103,11 +134,12 @@ static int tear_down(void **state)
     (void)unlink(path_of(".bad"));
     (void)unlink(path_of(".lock"));
     (void)rmdir(dir);
-    return !strstr(said, "make the address book writable");
+    return !warned_of_unsaved_book;
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_book_is_saved_at_exit_and_survives_damage)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_reset_empties_the_book_and_lifts_bans),
+                                       cmocka_unit_test(the_book_is_saved_at_exit_and_survives_damage)};
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }
