@@ -81,6 +81,19 @@ static void a_false_step_is_banned(void **state)
     expect_liar(liar_with(&l, honest), honest, 258, "height 513: ");
 }
 
+/* The reader does not need this step, but it would store it and be banned for passing it on. */
+static void a_false_step_below_the_trusted_header_is_banned(void **state)
+{
+    (void)state;
+    static struct lying_store l = {.step_at = 257};
+    struct chain_peer *liar = liar_with(&l, maker_of(shared, 1, 0)), *joined = reader_of(shared, 1, 300);
+    dial(joined, liar);
+    run(2500);
+    assert_true(has_banned(joined, liar));
+    assert_non_null(strstr(ban_text, "height 257: "));
+    assert_int_equal(dsdn_da_wanted(joined->da), 257);
+}
+
 static struct chain_peer *forger(uint64_t fork_at, uint64_t last)
 {
     struct dsdn_devnet_config config = proof_chain_config();
@@ -295,6 +308,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_false_proof_is_banned),
         TEST(a_false_step_is_banned),
+        TEST(a_false_step_below_the_trusted_header_is_banned),
         TEST(a_fork_of_other_validators_is_banned),
         TEST(another_chain_is_refused_without_a_ban),
         TEST(steps_that_are_left_out_come_from_another_peer),
