@@ -12,45 +12,53 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    KEY = 1,
-    DRAFT = 2,
-    APPROVE = 4,
-    SIGN = 8,
-    INIT = 16,
-    UPLOAD = 32,
-    GET = 64,
-    LIST = 128,
-    STATUS = 256,
-    VERIFY = 512,
-    DELETE = 1024,
-    SEND = 2048,
-    KEYS = 4096,
-    ESTIMATE = 8192,
-    WHY = 16384,
-    STAKE = 32768,
-    PUT = 65536,
-    NODE = 131072,
-    RENT = 262144,
-    REWARDS = 524288,
-    ACCUSE = 1048576,
-    CLAIM = 2097152,
-    RUN = 4194304,
-    RESULT = 8388608,
-    LOGS = 16777216,
-    CANCEL = 33554432,
-    NONCE = 67108864,
-    BALANCE = 134217728,
-    TRANSFER = 268435456,
-    WATCH = 536870912,
-    PEERS = 1073741824
-};
+/* One bit for each command.  An enum has room for only 31. */
+#define KEY      (1ull << 0)
+#define DRAFT    (1ull << 1)
+#define APPROVE  (1ull << 2)
+#define SIGN     (1ull << 3)
+#define INIT     (1ull << 4)
+#define UPLOAD   (1ull << 5)
+#define GET      (1ull << 6)
+#define LIST     (1ull << 7)
+#define STATUS   (1ull << 8)
+#define VERIFY   (1ull << 9)
+#define DELETE   (1ull << 10)
+#define SEND     (1ull << 11)
+#define KEYS     (1ull << 12)
+#define ESTIMATE (1ull << 13)
+#define WHY      (1ull << 14)
+#define STAKE    (1ull << 15)
+#define PUT      (1ull << 16)
+#define NODE     (1ull << 17)
+#define RENT     (1ull << 18)
+#define REWARDS  (1ull << 19)
+#define ACCUSE   (1ull << 20)
+#define CLAIM    (1ull << 21)
+#define RUN      (1ull << 22)
+#define RESULT   (1ull << 23)
+#define LOGS     (1ull << 24)
+#define CANCEL   (1ull << 25)
+#define NONCE    (1ull << 26)
+#define BALANCE  (1ull << 27)
+#define TRANSFER (1ull << 28)
+#define WATCH    (1ull << 29)
+#define PEERS    (1ull << 30)
+#define BUCKET   (1ull << 31)
+#define S3       (1ull << 32)
+#define SYNC     (1ull << 33)
+#define MOVE     (1ull << 34)
+#define SHARE    (1ull << 35)
+#define CAR      (1ull << 36)
+
 #define UPLOADS (UPLOAD | PUT)
 #define RESULTS (RUN | RESULT)
-#define PAYS_GAS (UPLOADS | RUN | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | TRANSFER)
+#define SPACE_WRITES (BUCKET | S3 | SYNC | MOVE | CAR)
+#define SPACES (SPACE_WRITES | SHARE) /* commands that take --space */
+#define PAYS_GAS (UPLOADS | RUN | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | TRANSFER | SPACE_WRITES)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
-     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER | WATCH)
+     ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER | WATCH | SPACE_WRITES | SHARE)
 
 static bool read_protocol(void *options, const char *text)
 {
@@ -110,6 +118,8 @@ static const struct cli_option options[] = {
      "public key of another user who may read the file; repeatable", NULL},
     {"owner", 0, CLI_TEXT, "KEY", AT(owner), 0, 0, GET | STATUS | VERIFY | WHY | RENT | NONCE | BALANCE, NULL, NULL,
      "use this owner's files, rent, balance or nonce (default: your own)", NULL},
+    {"space", 0, CLI_SMALL, "N", AT(space), 0, 65535, SPACES, "DSDN_SPACE", NULL,
+     "the space that has the buckets; each has its own key, balance and rent (0)", NULL},
     {"from", 0, CLI_NUMBER, "BYTE", AT(offset), 0, UINT64_MAX - 1, GET, NULL, NULL, "start at this offset (0)", NULL},
     {"bytes", 0, CLI_NUMBER, "N", AT(len), 1, UINT64_MAX - 1, GET, NULL, NULL, "download only this many bytes", NULL},
     {"timeout", 0, CLI_NUMBER, "SECONDS", AT(timeout_s), 1, 31536000, ONLINE, NULL, NULL,

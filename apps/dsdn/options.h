@@ -20,6 +20,7 @@ struct options {
     const char *data;                                     /* of a daemon; NULL: see options_daemon_dir */
     const char *role, *node_class;
     uint64_t count; /* 0: no limit */
+    uint32_t space;
     bool json;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };

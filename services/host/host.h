@@ -27,6 +27,8 @@
 #include "services/host/pages.h"
 #include "services/host/post.h"
 
+struct request;
+
 enum host_phase {
     HOST_CATCHING_UP, /* blocks that are known to exist have not been read yet */
     HOST_LIVE,        /* the state is the newest one, from Celestia or from a fallback layer */
@@ -72,6 +74,9 @@ struct service {
 
     /* At every tick of a host_call, in place of all the above. */
     void (*waiting)(void *self);
+
+    /* Answers a request at the control socket with members of an open object.  NOT_FOUND: it is not one of the service's. */
+    int (*request)(void *self, const struct request *r, struct dsdn_text *t, struct dsdn_error *error);
 
     /* Reports the service's own reasons for not being ready with health_because.  `reading` is false if the host has
      * already found a problem with reading the log; a later reason replaces an earlier one. */

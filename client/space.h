@@ -1,0 +1,80 @@
+/* space.h: a space (sinks/buckets/space.h) for one command.  The client's key is the master key.
+ *
+ *     client_space_open(a, &(struct client_space_options){.writes = true}, &s, error);
+ *     client_space_fund(s, &(struct space_need){bytes, files, copies}, error);
+ *     while ((rc = bucket_write(b, ..., error)) == DSDN_E_AGAIN && !(rc = client_space_wait(s, error))) continue;
+ *     client_space_flush(s, error);
+ *     client_space_close(s);
+ *
+ * HOME/writer names this machine, HOME/buckets/N is the directory of space N, and HOME/s3 is the data directory of its gateway. */
+#ifndef DSDN_CLIENT_SPACE_H
+#define DSDN_CLIENT_SPACE_H
+
+#include "client/agent.h"
+#include "services/host/bucket_remote.h"
+#include "sinks/buckets/space.h"
+
+enum { CLIENT_SPACE_GAP = 20 /* unknown spaces in a row that end a search */ };
+
+struct client_space_options {
+    uint32_t number;
+    bool writes;   /* it waits for other writing commands of this space, and for a running gateway to flush */
+    uint32_t days; /* of rent that is kept paid; 0: 30 */
+};
+
+/* Callers may read the first group. */
+struct client_space {
+    struct dsdn *client;
+    struct space *space;
+    struct remote *remote;
+    struct workers *jobs; /* client_space_wait runs the `done` of its jobs */
+    struct dsdn_sign_key key;
+    struct bucket_writer writer;
+    struct client_space_options options;
+
+    char dir[AGENT_PATH_LEN], gateway[AGENT_PATH_LEN]; /* gateway "": this home has none for this space */
+    bool begun;
+    uint64_t mark, progress_ms; /* a sum of counters, and when it last changed */
+    uint64_t waiting_ms;        /* since when it has waited for `waiting` */
+    char waiting[sizeof((struct dsdn_error *)0)->message];
+    bool told;
+};
+
+/* client_space_open begins a call that only reads (agent_begin), which lasts until client_space_close: the home's lock of writers is
+ * not taken.  A client has one space open at a time.  *space is NULL after a failure. */
+int client_space_open(struct dsdn *a, const struct client_space_options *options, struct client_space **space, struct dsdn_error *error);
+/* What is not published stays in the spool for the next writing command.  Accepts NULL. */
+void client_space_close(struct client_space *s);
+
+/* client_space_wait turns the loop and steps the space until an AGAIN may be over, or for 100 ms.  On entry *error is that AGAIN, which
+ * becomes a notice if it lasts.  INTERRUPTED: cancelled.  After the client's timeout without progress it fails with IO and that message. */
+int client_space_wait(struct client_space *s, struct dsdn_error *error);
+/* client_space_turn does one turn without waiting, for a caller that has work at hand, which counts as progress. */
+int client_space_turn(struct client_space *s, struct dsdn_error *error);
+
+/* Repeats a call of sinks/buckets/space.h while it returns AGAIN. */
+#define CLIENT_SPACE_AWAIT(rc, s, error, call) \
+    do (rc) = (call);                          \
+    while ((rc) == DSDN_E_AGAIN && !((rc) = client_space_wait((s), (error))))
+
+/* client_space_flush returns once all writes are in the log with all their copies, and a running gateway has read that batch.  If the
+ * space cannot pay, it is funded first. */
+int client_space_flush(struct client_space *s, struct dsdn_error *error);
+
+/* ---- space_funds.c ---- */
+
+struct space_need {
+    uint64_t bytes, files; /* that will be written; both may be 0 */
+    uint8_t copies;
+};
+
+/* client_space_fund transfers from the master key what the space lacks for these writes, for what its spool holds, and for the rent of
+ * all its data.  It says so and asks first (dsdn_options.confirm).  INCOMPLETE, before anything is paid: the master key has too little. */
+int client_space_fund(struct client_space *s, const struct space_need *need, struct dsdn_error *error);
+
+/* ---- spaces.c: no space has to be open ---- */
+
+/* client_spaces_each reports the spaces of the client's key that the log knows.  Within a call. */
+void client_spaces_each(const struct dsdn *a, void (*each)(void *self, uint32_t number, const uint8_t key[32]), void *self);
+
+#endif

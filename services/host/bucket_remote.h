@@ -1,0 +1,59 @@
+/* bucket_remote.h: sinks/buckets/remote.h on a real network: the state of a follower, transfers to nodes, and transactions through
+ * coordinators or peers.  The space pays its rent from its own balance, and renews its lease before it runs short.  One thread. */
+#ifndef DSDN_SERVICES_HOST_BUCKET_REMOTE_H
+#define DSDN_SERVICES_HOST_BUCKET_REMOTE_H
+
+#include "services/host/follower.h"
+#include "sinks/buckets/remote.h"
+#include "sinks/transfer/client.h"
+
+struct coordinators;
+struct host;
+
+/* What the options point to outlives the remote. */
+struct remote_options {
+    const struct follower *follower;
+    struct dsdn_client *transfers; /* the owner drives it, and passes its outputs to remote_take */
+    bool (*live)(void *self);      /* the follower's state is the newest one; NULL: always */
+    void *self;
+
+    /* Only for a remote that writes. */
+    const struct dsdn_sign_key *key;   /* of the space */
+    struct coordinators *coordinators; /* the owner calls coordinators_turn */
+    uint64_t gas_price;                /* 0: the network's minimum */
+    uint32_t days;                     /* the lease is kept paid for this long; 0: 30 */
+};
+
+struct remote;
+
+int remote_open(const struct remote_options *options, struct remote **remote, struct dsdn_error *error);
+/* For a service that has no transfer client, after host_open_log.  It takes the follower, the coordinators and the phase from the host,
+ * and reads only key, gas_price and days of the options.  The remote has its own connections, which wake the host's loop. */
+int remote_open_on_host(struct host *host, const struct remote_options *options, struct remote **remote, struct dsdn_error *error);
+/* After space_close.  Accepts NULL. */
+void remote_close(struct remote *remote);
+
+/* For struct space_options. */
+const struct bucket_remote *remote_calls(const struct remote *remote);
+
+/* remote_take returns false if an output of the transfer client is not for this remote. */
+bool remote_take(struct remote *remote, const struct dsdn_client_out *out);
+/* A remote that writes sees every batch that the follower applies. */
+void remote_applied(struct remote *remote, const struct dsdn_prepared *batch);
+/* Call remote_turn whenever the loop wakes and at every tick, before space_step.  It returns true if a fetch, a push or a transaction
+ * has ended since the last call.  Call it again after the step, so that new transfers start at once. */
+bool remote_turn(struct remote *remote, uint64_t now_ms);
+
+struct remote_status {
+    uint64_t balance;     /* spendable, in base units */
+    uint64_t paid_bytes;  /* that rent is charged for, over all copies */
+    uint64_t lease_ms;    /* when the prepaid rent runs out; UINT64_MAX: never */
+    uint64_t deletion_ms; /* when everything is deleted if nobody pays; likewise */
+    uint64_t funded_ms;   /* when the rent runs out if all of the balance goes into it; likewise */
+    uint64_t transactions, fetched_bytes, pushed_bytes; /* since the start */
+    struct dsdn_error trouble;                          /* why the lease cannot be renewed; code 0: it can */
+};
+/* Of a remote that has a key. */
+void remote_status(const struct remote *remote, struct remote_status *status);
+
+#endif

@@ -1,0 +1,30 @@
+/* space_requests.h: what commands ask a running gateway through its control socket.  Each is answered at once; the caller polls.
+ *
+ *     space              its key, the newest batch that its space has seen, and what is not published
+ *     space BUCKET       the same, with the figures of one bucket
+ *     flush              makes all writes so far due; the reply has their `serial`
+ *     flush SERIAL       `flushed` is true once the writes up to that one are in the log */
+#ifndef DSDN_SERVICES_HOST_CONTROL_SPACE_REQUESTS_H
+#define DSDN_SERVICES_HOST_CONTROL_SPACE_REQUESTS_H
+
+#include "log/json.h"
+#include "services/host/control/request.h"
+#include "sinks/buckets/space.h"
+
+/* For the `request` callback of a service.  key: the space's public key.  sequence: of the newest batch as of the last space_step.
+ * It writes members into an open object.  NOT_FOUND: it is not one of these requests. */
+int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t sequence, const struct request *r, struct dsdn_text *t,
+                          struct dsdn_error *error);
+
+struct space_reply {
+    uint8_t key[32];
+    uint64_t sequence, serial;
+    bool flushed;
+    uint64_t unpublished_cnt, unpublished_age_ms, unstored_bytes;
+    char waits[256]; /* what keeps it from publishing; "": nothing */
+};
+
+/* space_requests_ask sends one to the gateway in `dir`.  NOT_FOUND: none runs there. */
+int space_requests_ask(const char *dir, const char *request, struct space_reply *reply, struct dsdn_error *error);
+
+#endif
