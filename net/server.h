@@ -28,6 +28,7 @@
 #define DSDN_NET_SERVER_H
 
 #include "log/json.h"
+#include "net/head.h"
 
 #include <sys/types.h>
 #include <uv.h>
@@ -72,6 +73,10 @@ struct dsdn_route {
      * called behind the last one.  Returns how many bytes were taken; what is left comes again after
      * dsdn_request_more.  It may answer early: the rest of the body is dropped then. */
     size_t (*take)(void *self, struct dsdn_request *r, const uint8_t *bytes, size_t len);
+    /* Called when the head is there, before `100 Continue` and before `take`; `admit` is asked first.  It may answer, and neither `take`
+     * nor `answer` is called then.  If it returns false without an answer, the request waits for dsdn_request_more or an answer.  An
+     * answer goes out at once to a client that waits for `100 Continue`, and otherwise after the body has been read and dropped. */
+    bool (*begin)(void *self, struct dsdn_request *r);
 };
 
 struct dsdn_request {
@@ -107,6 +112,8 @@ struct dsdn_server_options {
     void (*renewed)(void *self, const struct dsdn_error *why);
     /* Not NULL: somebody else listens at this IP address (16 bytes) and `port`, and calls dsdn_server_adopt. */
     const uint8_t *adopts_at;
+    /* For large bodies: a connection has 256 KiB instead of 32 for heads and pieces of bodies, so that it needs fewer system calls. */
+    bool bulk;
 };
 
 /* dsdn_server_new listens, and raises the process' soft limit of open files to the hard one.  USAGE for a
@@ -135,6 +142,8 @@ struct dsdn_server_stats dsdn_server_stats(const struct dsdn_server *server);
 /* dsdn_request_header finds a header whatever its case; NULL: not there.  Several lines of one name are joined
  * with commas (RFC 9110, 5.3).  Lives as long as the request. */
 const char *dsdn_request_header(const struct dsdn_request *r, const char *name);
+/* dsdn_request_head gives method, target and header lines as they were sent.  Lives as long as the request.  NULL: no memory. */
+const struct dsdn_head *dsdn_request_head(const struct dsdn_request *r);
 /* dsdn_request_query finds a parameter of the query that the route does not list. */
 const char *dsdn_request_query(const struct dsdn_request *r, const char *name);
 
@@ -155,7 +164,8 @@ void dsdn_request_cut(struct dsdn_request *r);
 
 /* ---- the answer: one a request ---- */
 
-/* dsdn_answer_header adds a header to the answer that comes next. */
+/* dsdn_answer_header adds a header to the answer that comes next, and copies both strings.  The value may be empty.  Control characters
+ * in it become spaces; a header whose name is no token, or is Content-Length or Transfer-Encoding, is left out. */
 void dsdn_answer_header(struct dsdn_request *r, const char *name, const char *value);
 
 /* dsdn_answer copies the bytes.  type NULL: no Content-Type. */
@@ -179,7 +189,7 @@ void dsdn_answer_stream(struct dsdn_request *r, unsigned status, const char *typ
                         dsdn_stream_read *read);
 /* dsdn_answer_not_modified answers 304.  len: of the body that a 200 would have, or DSDN_STREAM_OPEN. */
 void dsdn_answer_not_modified(struct dsdn_request *r, uint64_t len);
-/* dsdn_request_more goes on with a stream that had nothing, or a body that was not taken. */
+/* dsdn_request_more goes on with a stream that had nothing, a body that was not taken, or a request that `begin` held. */
 void dsdn_request_more(struct dsdn_request *r);
 
 #endif
