@@ -3,8 +3,10 @@
 
 #include "log/key_file.h"
 #include "log/typed.h"
+#include "net/service.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 static int load_peer_key(const char *dir, struct dsdn_sign_key *key, struct dsdn_error *error)
 {
@@ -22,12 +24,27 @@ static void warn_of_unused_options(const struct host *h)
     if (name) dsdn_line(&h->lines, DSDN_WARN, "peers", "--%s has no effect without --join or --peers", name);
 }
 
+/* A systemd unit cannot leave an option out, so it passes the word "none" for a credential whose file is missing. */
+static bool is_placeholder(const char *path)
+{
+    static const char word[] = "none";
+    uint8_t *bytes;
+    size_t len;
+    if (!path || !dsdn_service_credential(path) || dsdn_io_read_file(&dsdn_io_system, path, sizeof word, &bytes, &len, NULL)) return false;
+    bool is_word = len == sizeof word - 1 && memcmp(bytes, word, len) == 0;
+    free(bytes);
+    return is_word;
+}
+
 int host_find_network(struct host *h, enum peering_program program, struct dsdn_error *error)
 {
     struct peering *g = &h->peering;
-    const char *file = h->options->genesis;
+    bool is_missing = is_placeholder(h->options->genesis);
+    const char *file = is_missing ? NULL : h->options->genesis;
     char hash[65];
     int rc = peering_resolve(g, &h->options->peering, program, h->options->data, error);
+    if (!rc && !g->joined && is_missing)
+        return dsdn_fail(error, DSDN_E_USAGE, "the service has no genesis: install /etc/dsdn/genesis.json, or set DSDN_JOIN in its environment file");
     if (!rc && !g->joined) warn_of_unused_options(h);
     if (rc || !g->joined) return rc;
     if ((program == PEERING_VALIDATOR || program == PEERING_COORDINATOR) && !h->options->da)

@@ -21,6 +21,18 @@ for unit in "$units"/*.service; do
         { "$bin/$program" --help; "$bin/$program" "$command" --help 2>/dev/null; } | grep -q -- "^  .*$option " || { echo "FAIL: $name has no $option"; failed=1; }
     done
 done
+# Without /etc/dsdn/genesis.json a unit passes a placeholder.  The program then looks for the genesis among its peers.
+export CREDENTIALS_DIRECTORY=$work/credentials
+mkdir "$work/credentials" && "$bin/dsdn" key "$work/credentials/key" >/dev/null
+for name in ingress mirror validator coordinator; do
+    sed -n 's/^SetCredential=genesis://p' "$units/dsdn-$name.service" | tr -d '\n' >"$work/credentials/genesis"
+    run=("$bin/dsdn-$name" --genesis "$work/credentials/genesis" --data "$work/$name")
+    [ $name != validator ] || run+=(--key "$work/credentials/key" --da http://127.0.0.1:1)
+    [ $name != coordinator ] || run+=(--key "$work/credentials/key" --da celestia:http://127.0.0.1:1)
+    said=$(timeout 20 "${run[@]}" 2>&1; timeout 20 "${run[@]}" --peers 127.0.0.1:0 2>&1)
+    [[ $said == *"set DSDN_JOIN"*"no peer to fetch it from"* ]] || { echo "FAIL: $name without a genesis: $said"; failed=1; }
+    grep -q '^RestrictAddressFamilies=.*AF_NETLINK' "$units/dsdn-$name.service" || { echo "FAIL: $name cannot find its address"; failed=1; }
+done
 # The drop-in for Linux programs is valid with its unit, and lifts what a program would inherit.
 mkdir "$work/dsdn-node.service.d" && cp "$units/../compute-linux/dsdn-node.conf" "$work/dsdn-node.service.d"
 said=$(systemd-analyze verify --man=no "$work/dsdn-node.service" 2>&1) && [ -z "$said" ] || { echo "FAIL: the drop-in: $said"; failed=1; }
