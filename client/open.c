@@ -139,11 +139,18 @@ static int take_options(struct dsdn *a, const struct dsdn_options *options, stru
     free(settings);
     if (!rc) rc = client_peers_resolve(&a->peers, o, error);
     if (!rc && !a->peers.peering.joined && ((!o->da && !o->public_da) || !o->coordinator))
-        rc = dsdn_fail(error, DSDN_E_USAGE, "no network is configured; run `dsdn init`");
+        rc = dsdn_fail(error, DSDN_E_USAGE, "no network is configured; run `dsdn init --join TICKET` or `dsdn init URL`");
     return rc;
 }
 
 /* ---- the client ---- */
+
+static int load_key(struct dsdn *a, const char *in_home, struct dsdn_error *error)
+{
+    if (a->options.key_file) return dsdn_key_file_load(a->options.key_file, &a->key, error);
+    int rc = dsdn_key_file_load(in_home, &a->key, error);
+    return rc == DSDN_E_NOT_FOUND ? dsdn_fail(error, rc, "there is no key %.200s; run `dsdn init`, or `dsdn keys import FILE`", in_home) : rc;
+}
 
 int dsdn_open(const struct dsdn_options *options, struct dsdn **client, struct dsdn_error *error)
 {
@@ -154,7 +161,7 @@ int dsdn_open(const struct dsdn_options *options, struct dsdn **client, struct d
     a->lock = a->copy.locks = -1;
     int rc = take_options(a, options, error);
     if (!rc) rc = client_path(a->options.home, "key", key, error);
-    if (!rc) rc = dsdn_key_file_load(a->options.key_file ? a->options.key_file : key, &a->key, error);
+    if (!rc) rc = load_key(a, key, error);
     if (!rc) rc = coordinators_open(&a->coordinators, a->options.coordinator, error);
     if (rc) {
         dsdn_close(a);

@@ -328,7 +328,9 @@ static int warn_of_few_nodes(const struct sending *s, struct dsdn_error *error)
     if (!rc && plan.operators < pieces)
         agent_warn(a, TR(a, "warning: %u pieces, but only %s; whoever has several wallets can get enough pieces to destroy the file"),
                    pieces, TR_COUNTED(a, plan.operators, "operator", "operators"));
-    if (!rc && plan.copies < s->put.copies)
+    if (!rc && !plan.copies)
+        agent_warn(a, "%s", TR(a, "no node can take a copy now, so this upload waits; a new node gets chunks a minute after its registration"));
+    else if (!rc && plan.copies < s->put.copies)
         agent_warn(a, TR(a, "only %s can take a copy now, but this upload pays for %s and waits for all of them"),
                    TR_COUNTED(a, plan.copies, "node", "nodes"), TR_COUNTED(a, s->put.copies, "copy", "copies"));
     return rc;

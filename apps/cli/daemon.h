@@ -33,7 +33,7 @@ void daemon_announce(const char *line);
 /* The peer network.  `prefix` begins the names of the variables that differ between the programs on one machine. */
 #define DAEMON_PEER_OPTIONS(commands, prefix)                                                                                 \
     {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", HOST_AT(peering.join), 0, 0, commands, "DSDN_JOIN", NULL,                       \
-     "join a peer network: a ticket, the name of a network, or a peer as HOST[:PORT]; it is saved in dsdn.toml", NULL},       \
+     "join a peer network: a ticket, the name of a network, or a peer as HOST[:PORT]; saved if there is no dsdn.toml", NULL},       \
         {"peers", 0, CLI_TEXT, "HOST:PORT", HOST_AT(peering.listen), 0, 0, commands, prefix "_PEERS", NULL,                   \
          "address to listen on for peers; without --join, open a new peer network (*:45831 once joined)", NULL},              \
         {"address", 0, CLI_TEXT, "HOST[:PORT]", HOST_AT(peering.address), 0, 0, commands, prefix "_ADDRESS", NULL,            \

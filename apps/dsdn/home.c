@@ -139,6 +139,7 @@ static int check_urls(struct init *i, bool as_argument, struct dsdn_error *error
     if (o->da && dsdn_primary_check_url(o->da, &why)) return dsdn_fail(error, why.code, "--da: %s", why.message);
     /* With everything given no coordinator is needed, and its URL is checked when it is used. */
     if (o->genesis && o->da) return DSDN_OK;
+    if (as_argument && ticket_is_meant(o->coordinator)) return dsdn_fail(error, DSDN_E_USAGE, "a ticket goes after --join: dsdn init --join TICKET");
     if (as_argument && !strstr(o->coordinator, "://"))
         return dsdn_fail(error, DSDN_E_USAGE,
                          "init takes a coordinator's URL, which starts with http:// or https://; a genesis file goes after --genesis");
@@ -294,7 +295,7 @@ static void tell_network(const struct peering *g)
         tell_line("%s", spoken("this genesis came from a peer and is unverified: compare its hash with the published one, or pin it with --genesis-hash"));
 }
 
-/* With --force, a newer ticket replaces the trusted header. */
+/* With --force, a newer ticket replaces the trusted header.  Without --join, the home's dsdn.toml names the network. */
 static int join(struct init *i, const char *settings, struct dsdn_error *error)
 {
     const struct options *o = &i->o;
@@ -312,7 +313,7 @@ static int join(struct init *i, const char *settings, struct dsdn_error *error)
     if (!rc && o->genesis) rc = client_peers_find_genesis(&i->peers, &(struct dsdn_options){.genesis_file = NULL}, error); /* the home's is the same */
     if (!rc) rc = start_log(o, g->genesis_file, &i->peers, error);
     if (!rc) rc = make_key(o, hex, error);
-    g->is_first |= !rc;
+    g->is_first |= !rc && o->join;
     if (!rc) rc = peering_save(g, 0, error);
     if (!rc) rc = write_settings(o, settings, error);
     if (!rc) tell_network(g);
@@ -328,12 +329,12 @@ int command_init(void *options, const struct cli_arguments *arguments, struct ds
     char dir[PATH_LEN], settings[PATH_LEN];
     *o = *(const struct options *)options;
     if (arguments->cnt) o->coordinator = arguments->items[0];
-    if (!o->coordinator && !o->join)
-        return dsdn_fail(error, DSDN_E_USAGE, "init needs the URL of a coordinator: dsdn init https://HOST; or a ticket: dsdn init --join TICKET");
     if (!options_home(o, "", dir, sizeof dir) || !options_home(o, "network", settings, sizeof settings)) return too_long(error);
+    if (!o->coordinator && !o->join && !peering_has_settings(dir))
+        return dsdn_fail(error, DSDN_E_USAGE, "init needs the URL of a coordinator: dsdn init https://HOST; or a ticket: dsdn init --join TICKET");
     if (!o->force && access(settings, F_OK) == 0)
         return dsdn_fail(error, DSDN_E_EXISTS, "%s is already set up for a network; --force changes its settings and keeps the key", dir);
-    if (o->join) return join(&i, settings, error);
+    if (o->join || !o->coordinator) return join(&i, settings, error);
     int rc = check_urls(&i, arguments->cnt > 0, error);
     if (!rc) rc = make_token_path_absolute(&i, error);
     if (!rc) rc = get_genesis(&i, error);

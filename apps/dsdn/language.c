@@ -29,6 +29,8 @@ static const struct {
      "tersimpan %u dari %u; %s tidak menjawab, dan salinannya direncanakan ulang dalam %u menit, juga tanpa perintah ini"},
     {"stored %u of %u, waiting for %s, which does not respond", "tersimpan %u dari %u, menunggu %s, yang tidak menjawab"},
     {"stored %u of %u, waiting for a node in %s zone", "tersimpan %u dari %u, menunggu node di zona %s"},
+    {"no node can take a copy now, so this upload waits; a new node gets chunks a minute after its registration",
+     "saat ini tidak ada node yang dapat menerima salinan, jadi unggahan ini menunggu; node baru menerima bagian satu menit setelah terdaftar"},
     {"only %s can take a copy now, but this upload pays for %s and waits for all of them",
      "saat ini hanya %s yang dapat menerima salinan, tetapi unggahan ini membayar %s dan menunggu semuanya"},
     {"warning: %u pieces, but only %s; whoever has several wallets can get enough pieces to destroy the file",

@@ -33,7 +33,7 @@ static const struct cli_option rows[] = {
     {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, RUN, "DSDN_FALLBACK", NULL,
      "validators, for outages of Celestia and against censorship: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
     {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, INIT | RUN, "DSDN_COORDINATOR_URL", NULL,
-     "coordinators to submit to, separated by commas; without one, transactions are posted to Celestia", NULL},
+     "coordinators to submit to, separated by commas; without one, transactions go through peers or to Celestia", NULL},
     {"post-budget", 0, CLI_NUMBER, "UNITS", AT(post_budget), 0, 100000, RUN, "DSDN_NODE_POST_BUDGET", NULL,
      "daily limit on what is posted to Celestia past the coordinators, in units of 16 KiB (400)", NULL},
     {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, RUN, "DSDN_NODE_LISTEN", NULL,
@@ -79,7 +79,8 @@ static const struct cli_option rows[] = {
     {"nonce", 0, CLI_NUMBER, "N", AT(nonce), 1, INT64_MAX, INIT, NULL, NULL,
      "nonce of the operator's transaction; `dsdn nonce` prints an unused one (1)", NULL},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, INIT, NULL, "FILE", "file for the registration (DATA/registration)", NULL},
-    {"post", 0, CLI_FLAG, NULL, AT(post), 0, 0, INIT, NULL, NULL, "submit the signed registration to --coordinator", NULL},
+    {"post", 0, CLI_FLAG, NULL, AT(post), 0, 0, INIT, NULL, NULL,
+     "submit the signed registration to --coordinator; without one, a joined node submits it when it runs", NULL},
     {"retry", 0, CLI_FLAG, NULL, offsetof(struct options, retry), 0, 0, ERRORS, NULL, NULL, "retry all of them now", NULL},
     {"now", 0, CLI_FLAG, NULL, offsetof(struct options, now), 0, 0, SCRUB, NULL, NULL,
      "scrub all chunks now, as fast as the disk allows", NULL},
@@ -100,7 +101,11 @@ static int command_init(void *options, const struct cli_arguments *arguments, st
     dsdn_text_key(&t, "signed");
     dsdn_text_bool(&t, r.is_signed);
     dsdn_text_key(&t, "posted");
-    dsdn_text_bool(&t, o->post);
+    dsdn_text_bool(&t, o->post && !r.is_queued);
+    if (r.is_queued) {
+        dsdn_text_key(&t, "queued");
+        dsdn_text_bool(&t, true);
+    }
     dsdn_text_member_hex(&t, "genesis", r.genesis, 32);
     dsdn_text_close(&t, '}');
     dsdn_text_line(&t);
@@ -166,12 +171,13 @@ static int command_compute(void *options, const struct cli_arguments *arguments,
 static const struct cli_command commands[] = {
     {"", RUN, 0, 0, "--join TICKET|NAME|HOST [--data DIR] [options]\n--mode bootstrap --listen HOST:PORT --network NAME",
      "Joins a network and runs the node. The first start creates the key and the chunk store, and writes dsdn.toml;\n"
-     "after that `dsdn-node run` is enough. On a development network the node registers itself.",
+     "after that `dsdn-node run` is enough. On a development network without tokens the node registers itself.",
      command_join},
     {"init", INIT, 0, 0, "init --genesis FILE --zone NAME --address HOST:PORT --capacity GIB [--operator KEY]",
      "Creates the node's key, an empty chunk store, and the registration that its operator signs.\n"
      "With --operator it writes a draft for `dsdn sign`; with --operator-key, the signed transaction.\n"
-     "On a development network the node can be its own operator, and --post is enough.",
+     "On a development network the node can be its own operator, and --post is enough.\n"
+     "A node that has joined needs neither --genesis nor --coordinator.",
      command_init},
     {"run", RUN, 0, 0, "run [--da URL] [--coordinator URL] [--listen HOST:PORT] [--http HOST:PORT]",
      "Follows the log, and fetches, serves, proves and removes the chunks that it assigns to this node.\n"
@@ -195,7 +201,6 @@ static const struct cli_command commands[] = {
 static const struct cli_scope scopes[] = {{RUN, "--compute-memory", "--compute --watch", NULL},
                                           {RUN, "--compute-linux", "--compute", NULL},
                                           {RUN, "--compute-cgroup", "--compute-linux", NULL},
-                                          {RUN, "--post-budget", "--coordinator", NULL},
                                           {RUN, "--network", "--mode", NULL},
                                           {RUN, "--da --coordinator --fallback --quota --compute --watch --zone --capacity --label", NULL, "--network"},
                                           {INIT, "--coordinator", "--post", NULL},

@@ -135,7 +135,7 @@ void tracker_applied(struct tracker *t, const struct dsdn_prepared *batch)
     report_ended(t);
 }
 
-static bool nonce_spent(const struct dsdn_state *state, const struct dsdn_bundle *b)
+bool tracker_nonce_spent(const struct dsdn_state *state, const struct dsdn_bundle *b)
 {
     uint32_t row = dsdn_sys_nonce_find(state, b->author);
     if (row == DSDN_NO_ROW) return false;
@@ -164,7 +164,7 @@ static int advance(struct tracker *t, struct tracked *s, const struct dsdn_state
     enum submission_result response = submission_is_open(&s->submission) ? submission_poll(&s->submission) : SUBMISSION_PENDING;
     if (response != SUBMISSION_PENDING) take_response(t, s, response, now_ms);
     if (s->result.end) return DSDN_OK;
-    if (nonce_spent(state, &s->bundle)) {
+    if (tracker_nonce_spent(state, &s->bundle)) {
         set_overtaken(&s->result);
     } else if (now_ms > s->deadline_ms) {
         s->result.end = TRACKER_TIMED_OUT;

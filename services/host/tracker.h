@@ -46,6 +46,9 @@ void tracker_applied(struct tracker *t, const struct dsdn_prepared *batch);
 /* tracker_turn: `state` includes every batch that tracker_applied has seen, and no other since the oldest submission. */
 int tracker_turn(struct tracker *t, const struct dsdn_state *state, uint64_t now_ms, struct dsdn_error *error);
 
+/* tracker_nonce_spent: the log has used the bundle's nonce, for this bundle or another. */
+bool tracker_nonce_spent(const struct dsdn_state *state, const struct dsdn_bundle *b);
+
 /* tracker_clear abandons all pending submissions without reporting them. */
 void tracker_clear(struct tracker *t);
 

@@ -5,13 +5,15 @@
 #include "log/typed.h"
 #include "roles/chain/queries.h"
 #include "roles/dsdn.h"
+#include "services/host/tracker.h"
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-enum { STEP_MS = 250, AGAIN_MS = 5000, SIGNED_MS = 600000, CAPACITY_MAX_GB = 1 << 24 };
+enum { STEP_MS = 250, AGAIN_MS = 5000, SIGNED_MS = 600000, CAPACITY_MAX_GB = 1 << 24, QUEUED_MAX = 1 << 16 };
 
 /* ---- the first start ---- */
 
@@ -21,12 +23,13 @@ static bool exists(const struct node_service *p, const char *name)
     return !node_path(p->options, name, path, NULL) && access(path, F_OK) == 0;
 }
 
-/* Where there is a log, a missing key or store is a lost file or disk, which must not be replaced silently. */
+/* Where a node has run, a missing key or store is a lost file or disk, which must not be replaced silently.  A dsdn.toml alone may
+ * have been written by hand, but only a running node writes the file "http". */
 static int make_key_and_store(struct node_service *p, struct dsdn_error *error)
 {
     char path[4096];
     struct dsdn_error why = DSDN_ERROR_INIT;
-    if (exists(p, "log") || !p->host.peering.is_first) return DSDN_OK;
+    if (exists(p, "log") || (!p->host.peering.is_first && exists(p, "http"))) return DSDN_OK;
     int rc = node_path(p->options, "key", path, error);
     if (!rc) rc = exists(p, "key") ? dsdn_key_file_load(path, &p->key, error) : dsdn_key_file_make(path, &p->key, error);
     if (!rc) rc = node_path(p->options, "chunks", path, error);
@@ -110,7 +113,7 @@ bool enrol_registration(const struct node_service *p, struct dsdn_registration *
 static bool is_own_operator(const struct node_service *p)
 {
     return p->host.follower.genesis.event.chain_profile == DSDN_PROFILE_DEVNET && !dsdn_stake_judged(host_state(&p->host)) &&
-           !exists(p, "registration");
+           !exists(p, "registration") && !p->enrol.queued;
 }
 
 static int sign_registration(struct node_service *p, const struct dsdn_registration *r, uint64_t nonce, struct dsdn_error *error)
@@ -152,6 +155,54 @@ static void register_itself(struct node_service *p, uint64_t now)
         if (sign_registration(p, &r, nonce, &why)) dsdn_trouble_on(&p->host.lines, &e->trouble, "node", why.message, "correct it in dsdn.toml");
     }
     if (e->bundle.len) post_say(&p->host.post, (struct dsdn_view){e->bundle.bytes, e->bundle.len}, false, now);
+}
+
+/* ---- a registration from `dsdn-node init --post` ---- */
+
+/* It is repeated until the log has registered the node or used its nonce.  Then its file is removed. */
+static void submit_queued(struct node_service *p, const struct dsdn_row_node *row, uint64_t now)
+{
+    struct enrol *e = &p->enrol;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct dsdn_bundle bundle;
+    char path[4096];
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    bool was_queued = e->queued;
+    e->queued = false;
+    if (node_path(p->options, ENROL_QUEUED, path, NULL) || access(path, F_OK) != 0) return;
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, QUEUED_MAX, &bytes, &len, &why);
+    const uint8_t *at = bytes;
+    if (!rc) rc = len ? dsdn_bundle_next(bytes, &at, bytes + len, &bundle, &why) : dsdn_fail(&why, DSDN_E_MALFORMED, "it is empty");
+    const char *problem = NULL;
+    if (rc) {
+        problem = why.message;
+    } else if (row) {
+        if (!was_queued) problem = "this node is in the registry already (see `dsdn node update`)";
+    } else if (tracker_nonce_spent(host_state(&p->host), &bundle)) {
+        problem = "the log rejected it, or its nonce was used before. Check the node's stake, and repeat `dsdn-node init` with the "
+                  "--nonce that `dsdn nonce` prints";
+    } else {
+        e->queued = true;
+        if (!was_queued || now >= e->resubmit_ms) {
+            e->resubmit_ms = now + AGAIN_MS;
+            post_say(&p->host.post, (struct dsdn_view){bytes, len}, false, now);
+        }
+    }
+    if (problem) dsdn_line(&p->host.lines, DSDN_WARN, "node", "%s is dropped: %s", ENROL_QUEUED, problem);
+    if (!e->queued) (void)unlink(path);
+    free(bytes);
+}
+
+const char *enrol_advice(const struct node_service *p)
+{
+    if (!p->host.p2p || (exists(p, "registration") && !p->enrol.queued && !p->adoption.adoptee.open))
+        return "run `dsdn node register`, or sign and submit the draft from `dsdn-node init`";
+    if (p->enrol.queued) return "wait: it is submitting the registration from `dsdn-node init --post`";
+    if (p->adoption.adoptee.open) return "run `dsdn node adopt` with the code in the node's file adoption.code";
+    if (!*p->enrol.address) return "wait until a peer reports this node's address, or restart it with --address";
+    return is_own_operator(p) ? "wait: it registers itself, because this is a development network"
+                              : "correct the problem that keeps it from making an adoption code";
 }
 
 /* ---- the three lines ---- */
@@ -282,7 +333,8 @@ void enrol_step(struct node_service *p)
     const struct dsdn_row_node *row = at == DSDN_NO_ROW ? NULL : dsdn_node_at(s, at);
     e->due_ms = now + STEP_MS;
     if (!row || !e->reported) find_address(p);
-    bool was_unregistered = e->bundle.len || p->adoption.adoptee.open;
+    bool was_unregistered = e->bundle.len || e->queued || p->adoption.adoptee.open;
+    submit_queued(p, row, now);
     if (row) adoption_withdraw(p);
     if (!row && !is_own_operator(p) && offer_code(p, now) && e->reported) report_node(p, NULL);
     if (!e->reported && (*e->address || swarm_count(p->host.p2p->swarm))) {

@@ -50,10 +50,7 @@ static void judge_row(struct health *h, const struct node_service *p)
     uint32_t row = dsdn_node_find(s, p->key.public_key);
     uint8_t status = row == DSDN_NO_ROW ? 0 : dsdn_node_at(s, row)->status;
     if (row == DSDN_NO_ROW)
-        health_because(h, "NOT_REGISTERED",
-                       p->adoption.adoptee.open ? "run `dsdn node adopt` with the code in the node's file adoption.code"
-                                                : "run `dsdn node register`, or sign and submit the draft from `dsdn-node init`",
-                       "this node is not registered");
+        health_because(h, "NOT_REGISTERED", enrol_advice(p), "this node is not registered");
     else if (status == DSDN_NODE_QUARANTINED && dsdn_gate_node_stake(s, dsdn_node_at(s, row)))
         lacks_stake(h, s, dsdn_node_at(s, row));
     else if (dsdn_isolation_quarantined(dsdn_node_at(s, row)))
@@ -88,7 +85,7 @@ void node_health(void *self, struct health *h, bool reading)
         health_because(h, "DISK", p->upkeep.disk.advice, "%s", p->upkeep.disk.message);
     else if (node.twice)
         health_because(h, "RUNS_TWICE",
-                       "stop the process with the older disk, then restart the other; a second node needs its own `init`",
+                       "stop the process with the older disk, then restart the other; a second node needs its own key, in a new data directory",
                        "another process is running with this node's key, and the two report different disks");
     else if (!p->relays.blocked.on) /* that puts the stake at risk, and a censor can also have caused the status */
         judge_row(h, p);

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 struct init {
     const struct node_options *o;
@@ -23,11 +24,12 @@ struct init {
     uint8_t operator_id[32];
 };
 
-static int check(const struct node_options *o, struct dsdn_error *error)
+static int check(const struct node_options *o, const char *genesis, struct dsdn_error *error)
 {
-    if (!o->host.genesis || !o->zone || !o->address || !o->capacity_gb)
+    if (!genesis || !o->zone || !o->address || !o->capacity_gb)
         return dsdn_fail(error, DSDN_E_USAGE, "init needs --genesis, --zone, --address and --capacity");
-    if (o->post && !o->host.coordinator) return dsdn_fail(error, DSDN_E_USAGE, "--post needs --coordinator");
+    if (o->post && !o->host.coordinator && !peering_has_settings(o->host.data))
+        return dsdn_fail(error, DSDN_E_USAGE, "--post needs --coordinator, or a node that has joined a peer network");
     return DSDN_OK;
 }
 
@@ -101,6 +103,16 @@ static int write_output(const struct init *i, const void *bytes, size_t len, str
     return rc ? rc : dsdn_output_write_file(i->o->output ? i->o->output : out->path, bytes, len, error);
 }
 
+/* Only the node has the log and the peers, so without a coordinator's URL it submits the transaction. */
+static int post_or_queue(const struct init *i, struct dsdn_view bundle, struct dsdn_error *error)
+{
+    char path[4096];
+    if (i->o->host.coordinator) return post_bundle(i->o->host.coordinator, bundle, error);
+    i->out->is_queued = true;
+    int rc = node_path(i->o, ENROL_QUEUED, path, error);
+    return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, bundle.bytes, bundle.len, error);
+}
+
 static int say(const struct init *i, const struct dsdn_draft *d, struct dsdn_error *error)
 {
     if (!i->signs) {
@@ -118,7 +130,7 @@ static int say(const struct init *i, const struct dsdn_draft *d, struct dsdn_err
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a bundle");
     int rc = dsdn_draft_seal(d, &i->operator, builder, &bundle, error);
-    if (!rc && i->o->post) rc = post_bundle(i->o->host.coordinator, bundle, error);
+    if (!rc && i->o->post) rc = post_or_queue(i, bundle, error);
     if (!rc) rc = write_output(i, bundle.bytes, bundle.len, error);
     dsdn_batch_builder_free(builder);
     return rc;
@@ -128,8 +140,12 @@ int node_init(const struct node_options *options, struct node_registration *out,
 {
     struct init i = {.o = options, .out = out};
     struct dsdn_draft draft = {.event_cnt = 0};
-    int rc = check(i.o, error);
-    if (!rc) rc = offer_genesis(i.o->host.genesis, i.o->genesis_hash, &i.genesis_text, &i.genesis, error);
+    char own[4096];
+    const char *genesis = options->host.genesis;
+    out->is_queued = false;
+    if (!genesis && peering_has_settings(options->host.data) && !node_path(options, "genesis.json", own, NULL) && access(own, F_OK) == 0) genesis = own;
+    int rc = check(i.o, genesis, error);
+    if (!rc) rc = offer_genesis(genesis, i.o->genesis_hash, &i.genesis_text, &i.genesis, error);
     if (rc) return rc;
     rc = make_directory(&i, error);
     dsdn_buffer_free(&i.genesis_text);

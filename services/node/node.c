@@ -175,7 +175,7 @@ static int load_key(const struct node_options *o, struct dsdn_sign_key *key, str
     if (rc) return rc;
     rc = dsdn_key_file_load(path, key, error);
     if (rc == DSDN_E_NOT_FOUND)
-        return dsdn_fail(error, rc, "there is no node in %s: `dsdn-node init` creates one", o->host.data);
+        return dsdn_fail(error, rc, "there is no node in %s: `dsdn-node --join TICKET` or `dsdn-node init` creates one", o->host.data);
     return rc;
 }
 
@@ -213,6 +213,8 @@ static int on_open(void *self, struct dsdn_error *error)
     if (!rc) rc = host_open_log(&p->host, NULL, error);
     bool has_route = coordinators_have_route(&p->host.post.coordinators);
     if (!rc && has_route) post_limit(&p->host.post, &p->host.follower, p->options->post_budget);
+    if (!rc && !has_route && p->options->post_budget != NODE_POST_BUDGET)
+        dsdn_line(&p->host.lines, DSDN_WARN, "node", "--post-budget has no effect without --coordinator or --join");
     if (!rc) rc = host_open_jobs(&p->host, (uint32_t)p->options->threads, error);
     if (!rc) rc = open_store(p, error);
     struct dsdn_node_options node = {

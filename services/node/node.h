@@ -38,6 +38,7 @@ struct node_registration {
     uint8_t node[32], genesis[32];
     char path[4096]; /* where the registration was written */
     bool is_signed;
+    bool is_queued; /* the node submits it, because there is no coordinator's URL */
 };
 
 /* node_init creates the key and an empty chunk store, and writes the registration; with options->post it submits it too. */

@@ -75,6 +75,23 @@ coordinator
 await grep -q "history for peers is complete" co.log || fail "the coordinator has not read its history again: $(tail -3 co.log)"
 ends 0 dsdn init --join "$first" --home newcomer
 ends 0 dsdn send gift.json --key user.key --timeout "$patience" --home newcomer
+
+# A node and a home whose dsdn.toml was written by hand.  The node submits what `init --post` signs.
+mkdir written written-home
+echo "bootstrap.static_peers = ['$first']" | tee written/dsdn.toml >written-home/dsdn.toml
+ends 0 dsdn init --home written-home
+cmp written/dsdn.toml written-home/dsdn.toml || fail "init has changed dsdn.toml"
+start written dsdn-node run --data written --peers 127.0.0.1:0
+register=(dsdn-node init --data written --zone a --address "127.0.0.1:$(jq .port written.out)" --capacity 1 --post)
+ends 0 dsdn stake "$(text node written.out)" 500 --key user.key --home newcomer
+ends 0 "${register[@]}" --operator-key user.key --nonce "$(($(dsdn nonce --key user.key --home newcomer) - 1))"
+says '"posted":false,"queued":true' out
+await grep -q "its nonce was used before" written.log || fail "no warning of a used nonce: $(tail -3 written.log)"
+ends 0 "${register[@]}" --operator-key user.key --nonce "$(dsdn nonce --key user.key --home newcomer)"
+await grep -q "registered at" written.log || fail "the node has not submitted its registration: $(tail -3 written.log)"
+stop written
+rm -r written/log written/key
+refuses 2 "there is no node" dsdn-node run --data written --peers 127.0.0.1:0
 stop co
 
 # A gap of more than one range: only the newest file is left.

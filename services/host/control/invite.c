@@ -92,6 +92,8 @@ int peers_write_invitation(const struct host *h, struct dsdn_text *t, struct dsd
     memcpy(ticket.peers[0].key, o->key->public_key, 32);
     ticket.peer_cnt = peers_own_address(h, ticket.peers[0].address);
     add_other_peers(h->p2p->swarm, &ticket);
+    if (!ticket.peer_cnt)
+        return dsdn_fail(error, DSDN_E_USAGE, "this %s knows no address to put into a ticket: restart it with --address HOST", h->service->name);
     add_trust(h, &ticket);
     int rc = ticket_format(&ticket, text, error);
     if (rc) return rc;

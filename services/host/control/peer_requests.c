@@ -294,7 +294,9 @@ static int answer_dump(const struct subject *s, const struct request *r, struct 
 static int answer_invite(const struct subject *s, const struct request *r, struct dsdn_error *error)
 {
     (void)r;
-    if (!s->host) return dsdn_fail(error, DSDN_E_NOT_FOUND, "a ticket needs a running daemon, and there is none in %.200s; pass --data", s->dir);
+    if (!s->host)
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "a ticket needs a running daemon, and none answers in %.200s; wait until it has started, "
+                                                  "or name its directory with --data", s->dir);
     return peers_write_invitation(s->host, s->t, error);
 }
 

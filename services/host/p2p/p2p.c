@@ -3,7 +3,9 @@
 #include "net/clock.h"
 #include "services/host/p2p/pipes.h"
 
+#include <errno.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { TICK_MS = 50, KNOWN_MS = 3600 * 1000 };
@@ -115,6 +117,10 @@ static int open_listener(struct p2p *p, struct dsdn_error *error)
     const struct listener_options options = {
         .loop = &p->loop, .address = p->options.listen, .identity = p->identity, .is_known = is_known, .self = p};
     int rc = listener_open(&options, &p->listener, error);
+    if (rc == DSDN_E_IO && error && strstr(error->message, strerrordesc_np(EADDRINUSE))) {
+        size_t len = strlen(error->message);
+        (void)snprintf(error->message + len, sizeof error->message - len, "; each service on a machine needs its own port, which --peers sets");
+    }
     if (!rc) listener_handle(p->listener, CONNECTION_PEER, pipes_accept, p);
     return rc;
 }
