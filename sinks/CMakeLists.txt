@@ -4,7 +4,7 @@ pkg_check_modules(UTF8PROC REQUIRED libutf8proc)
 pkg_check_modules(ISAL REQUIRED libisal)
 add_library(dsdn_sinks STATIC ${sources})
 target_link_libraries(dsdn_sinks PUBLIC dsdn_build dsdn_roles dsdn_statemachine dsdn_net dsdn_log
-                                 PRIVATE OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::LMDB ${UTF8PROC_LINK_LIBRARIES}
+                                 PRIVATE OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::ZSTD PkgConfig::LMDB ${UTF8PROC_LINK_LIBRARIES}
                                          ${ISAL_LINK_LIBRARIES})
 set_source_files_properties(files/unicode.c PROPERTIES INCLUDE_DIRECTORIES "${UTF8PROC_INCLUDE_DIRS}")
 set_source_files_properties(erasure/code.c PROPERTIES INCLUDE_DIRECTORIES "${ISAL_INCLUDE_DIRS}")

@@ -19,7 +19,8 @@ struct bucket_run {
 
 /* ---- reading ---- */
 
-/* Keeps decoded blocks by their hash, for any number of buckets.  NULL: no memory. */
+/* Keeps decoded blocks by their hash and key, for any number of buckets.  However small bytes_max is, it may keep the blocks of one
+ * lookup: 256 of 32 KiB, and one large entry.  A cursor holds as much again at most.  NULL: no memory. */
 struct run_cache;
 struct run_cache *run_cache_new(size_t bytes_max);
 void run_cache_free(struct run_cache *cache);
@@ -48,7 +49,8 @@ int run_cursor_peek(struct run_cursor *cursor, struct dsdn_view *key, struct dsd
 /* run_cursor_skip passes the entry that was peeked. */
 void run_cursor_skip(struct run_cursor *cursor);
 
-/* run_blocks calls `each` with the place of every block of a run, and reads no leaf block for that.  After AGAIN it starts again. */
+/* run_blocks calls `each` with the place of every block of a run, and reads no leaf block but a root.  After AGAIN it starts again, and
+ * repeats the calls; it finishes once the cache and the source together have all blocks above the leaves. */
 int run_blocks(const struct run_source *source, const struct bucket_run *run, void (*each)(void *self, struct bucket_span span), void *self,
                struct dsdn_error *error);
 
@@ -63,7 +65,7 @@ struct run_sink {
 struct run_writer;
 struct run_writer *run_writer_new(const struct run_sink *sink, uint8_t enc);
 void run_writer_free(struct run_writer *writer);
-/* Keys must rise. */
+/* Keys must rise: USAGE.  After any other error the writer can only be freed. */
 int run_writer_add(struct run_writer *writer, struct dsdn_view key, struct dsdn_view value, struct dsdn_error *error);
 /* With run->entry_cnt 0 there is no run, and nothing was appended. */
 int run_writer_finish(struct run_writer *writer, struct bucket_run *run, struct dsdn_error *error);
