@@ -1,0 +1,121 @@
+/* The records of a bucket.  Input: form u8, then an entry's value (0), a commit (1), the body of a private commit, which is sealed
+ * here (2), or blocks of a public run, each behind its length u16 (3).  Hashes are made to match.  What decodes must encode to the
+ * same bytes, and a cursor and a lookup must agree. */
+#include "tests/fuzz/fuzz.h"
+
+#include "sinks/buckets/commit.h"
+#include "sinks/files/format.h"
+#include "tests/support/run_store.h"
+
+enum { BODY_MAX = 16384 };
+
+static void entry(struct dsdn_view value)
+{
+    struct bucket_entry *decoded;
+    size_t len;
+    if (bucket_entry_decode(bucket_key_of("key"), value, &decoded, NULL)) return;
+    CHECK(!bucket_entry_len(decoded, &len, NULL) && len == value.len);
+    uint8_t *again = fuzz_alloc(len);
+    bucket_entry_encode(decoded, again);
+    CHECK(!memcmp(again, value.bytes, len));
+    free(again);
+    free(decoded);
+}
+
+static void commit(struct dsdn_view input, bool seal)
+{
+    static struct dsdn_sign_key space;
+    static struct bucket_id id;
+    static struct bucket_commit opened;
+    static uint8_t record[BUCKET_COMMIT_MAX], again[BUCKET_COMMIT_MAX], head[DSDN_FILE_HEAD_MAX], digest[32];
+    static const uint8_t key[32] = {1};
+    static uint32_t head_len;
+    if (!head_len) {
+        dsdn_sign_key_from_seed(&space, key);
+        bucket_id_of(&space, "photos", &id);
+        dsdn_sha256(&id, sizeof id, digest);
+        head_len = dsdn_file_head(DSDN_FILE_AES, key, digest, id.owner, 1, head);
+    }
+    if (!input.len || input.len > BODY_MAX) return;
+    uint8_t *out = record, root[32];
+    bytes_put(&out, "DSDNBCKT\1", 9);
+    bytes_put(&out, digest, 32);
+    if (seal) {
+        struct dsdn_file_cipher *cipher = dsdn_file_cipher_new(DSDN_FILE_AES, key, digest);
+        bytes_put(&out, head, head_len);
+        dsdn_file_seal(cipher, 0, 0, true, input.bytes, (uint32_t)input.len, out);
+        out += input.len + DSDN_FILE_TAG;
+        dsdn_file_cipher_free(cipher);
+    } else {
+        bytes_put(&out, input.bytes, input.len);
+    }
+    uint32_t len = (uint32_t)(out - record) + 4, again_len;
+    dsdn_store32(out, len);
+    uint8_t *copy = fuzz_copy(record, len);
+    bucket_root_of(1, (struct dsdn_view){copy, len}, root);
+    if (!bucket_commit_open((struct dsdn_view){copy, len}, root, &id, &space, &opened, NULL) && !opened.settings.enc) {
+        CHECK(!bucket_commit_seal(&opened, &id, again, &again_len, NULL));
+        CHECK(again_len == len && !memcmp(again, copy, len));
+    }
+    free(copy);
+}
+
+/* Gives each link of an uncompressed block the length and hash of the earlier block that its pack names. */
+static void mend_links(const struct run_store *store, uint8_t *bytes, size_t len)
+{
+    if (len < 2 || bytes[0] != RUN_RAW || !bytes[1]) return;
+    for (size_t at = 2; at + 2 <= len && (at += 2u + bytes[at] + RUN_LINK_BYTES) <= len;) {
+        uint8_t *link = bytes + at - RUN_LINK_BYTES;
+        if (dsdn_load64(link) >= store->cnt) continue;
+        const struct stored_block *child = &store->blocks[dsdn_load64(link)];
+        dsdn_store32(link + 12, child->len);
+        dsdn_sha256(child->bytes, child->len, link + BUCKET_SPAN_BYTES);
+    }
+}
+
+static void check_span(void *self, struct bucket_span span)
+{
+    (void)self;
+    CHECK(bucket_span_valid(span));
+}
+
+static void run(struct input in)
+{
+    static struct run_cache *cache;
+    if (!cache) cache = run_cache_new(0);
+    struct run_store store = {0};
+    struct run_source source = {cache, run_store_read, &store};
+    struct bucket_run root = {0};
+    while (in.left) {
+        size_t len = take16(&in);
+        if (len > in.left) len = in.left;
+        uint8_t *bytes = fuzz_copy(in.at, len);
+        mend_links(&store, bytes, len);
+        root = run_store_forge(&store, bytes, len);
+        free(bytes);
+        in = (struct input){in.at + len, in.left - len};
+    }
+    struct run_cursor *cursor = run_cursor_new(&source, &root, 1);
+    struct dsdn_view key, value, found;
+    uint8_t last[BUCKET_RAW_KEY_MAX];
+    size_t last_len = 0;
+    int rc;
+    for (; !(rc = run_cursor_peek(cursor, &key, &value, NULL)); run_cursor_skip(cursor)) {
+        CHECK(key.len <= sizeof last && value.len >= BUCKET_VALUE_MIN && bucket_key_compare((struct dsdn_view){last, last_len}, key) < 0);
+        CHECK(!run_find(&source, &root, 1, key, &found, NULL) && !bucket_key_compare(found, value));
+        memcpy(last, key.bytes, last_len = key.len);
+    }
+    CHECK(!run_blocks(&source, &root, check_span, NULL, NULL) || rc != DSDN_E_NOT_FOUND);
+    run_cursor_free(cursor);
+    run_store_free(&store);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct input in = {data, size};
+    uint8_t form = take8(&in) % 4;
+    if (form == 0) entry((struct dsdn_view){in.at, in.left});
+    else if (form == 3) run(in);
+    else commit((struct dsdn_view){in.at, in.left}, form == 2);
+    return 0;
+}
