@@ -105,6 +105,7 @@ struct bucket_change {
 enum bucket_flag {
     BUCKET_NO_RESCUE = 1,    /* if it loses against another writer, its entries are not kept under BUCKET_CONFLICTS */
     BUCKET_KEEP_VERSION = 2, /* entries keep the version that they have: only the place of their bytes changes */
+    BUCKET_MERGE_ALL = 4,    /* its commit writes the whole index again, as one run.  It may have no changes */
 };
 
 /* bucket_write makes all changes, to different keys, as one transaction.  *serial (which may be NULL) is for space_reached.

@@ -1,0 +1,360 @@
+/* build.c: makes a commit from the head and all unpublished transactions.
+ *
+ * It judges each transaction against what other writers have done meanwhile, sorts the changes that hold, merges them with the newest
+ * runs into one, and appends the record. */
+#include "sinks/buckets/private.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { STEP_ENTRIES = 4096, STEP_BYTES = 2 << 20, OWN_PACK_BYTES = 1 << 20 };
+
+struct item {
+    struct dsdn_view key, value;
+    size_t order;
+    void *memory; /* that it owns */
+};
+
+struct builder {
+    struct transaction *next; /* to judge; NULL: all have been */
+    uint64_t cleared;         /* the serial of the last deletion of the bucket that holds */
+    bool merge_all;
+    struct pack_set packs; /* of one change */
+
+    struct item *items;
+    size_t cnt, cap, merged;
+    uint64_t bytes;
+
+    struct run_writer *writer;
+    struct run_cursor *older;
+    struct packs_lane own_lane, *lane;
+    uint8_t *value;
+    size_t value_cap;
+};
+
+static int fail_memory(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a commit");
+}
+
+static void free_builder(struct bucket *b)
+{
+    struct builder *u = b->attempt->builder;
+    if (!u) return;
+    if (u->writer) run_writer_free(u->writer);
+    if (u->older) run_cursor_free(u->older);
+    if (u->lane) packs_release(b->space->packs, &b->id, u->lane);
+    for (size_t i = 0; i < u->cnt; i++) free(u->items[i].memory);
+    free(u->items);
+    free(u->packs.ids);
+    free(u->value);
+    free(u);
+    b->attempt->builder = NULL;
+}
+
+void attempt_end(struct bucket *b)
+{
+    if (!b->attempt) return;
+    free_builder(b);
+    free(b->attempt->needs.ids);
+    free(b->attempt);
+    b->attempt = NULL;
+}
+
+/* It takes `memory`, even if it fails. */
+static int add_item(struct builder *u, struct dsdn_view key, struct dsdn_view value, void *memory, struct dsdn_error *error)
+{
+    if (u->cnt == u->cap) {
+        size_t cap = u->cap ? 2 * u->cap : 64;
+        struct item *items = realloc(u->items, cap * sizeof *items);
+        if (!items) return free(memory), fail_memory(error);
+        u->items = items;
+        u->cap = cap;
+    }
+    u->items[u->cnt] = (struct item){key, value, u->cnt, memory};
+    u->cnt++;
+    u->bytes += key.len + value.len;
+    return DSDN_OK;
+}
+
+static int add_history(struct bucket *b, struct dsdn_error *error)
+{
+    enum { KEY_LEN = 10 };
+    char root[65];
+    size_t len;
+    uint8_t key[KEY_LEN] = {BUCKET_INTERNAL, BUCKET_HISTORY};
+    dsdn_store64_be(key + 2, b->moved_ms);
+    dsdn_hex_encode(b->root, 32, root);
+    const struct bucket_entry e = {.key = {key, KEY_LEN},
+                                   .kind = BUCKET_OBJECT,
+                                   .version = {b->space->origins[0], b->attempt->serial, 0},
+                                   .time_ms = b->attempt->commit.time_ms,
+                                   .attribute_cnt = 1,
+                                   .attributes = &(struct bucket_attribute){":root", root}};
+    int rc = bucket_entry_len(&e, &len, error);
+    if (rc) return rc;
+    uint8_t *memory = malloc(KEY_LEN + len);
+    if (!memory) return fail_memory(error);
+    memcpy(memory, key, KEY_LEN);
+    bucket_entry_encode(&e, memory + KEY_LEN);
+    return add_item(b->attempt->builder, (struct dsdn_view){memory, KEY_LEN}, (struct dsdn_view){memory + KEY_LEN, len}, memory, error);
+}
+
+int attempt_begin(struct bucket *b, struct dsdn_error *error)
+{
+    struct attempt *a = b->attempt = calloc(1, sizeof *a);
+    if (!a || !(a->builder = calloc(1, sizeof *a->builder))) return fail_memory(error);
+    a->commit = b->commit;
+    a->commit.generation++;
+    a->commit.time_ms = b->space->time_ms;
+    memcpy(a->commit.previous, b->root, 32);
+    a->serial = b->last->header.serial;
+    a->begun_ms = b->space->now_ms;
+    a->builder->next = b->unpublished;
+    return b->commit.settings.deleted ? DSDN_OK : add_history(b, error);
+}
+
+/* ---- judging ---- */
+
+static bool others_wrote_since(const struct bucket *b, uint64_t generation)
+{
+    const struct bucket_commit *c = &b->commit;
+    for (uint32_t i = 0; i < c->progress_cnt && c->progress[i].generation > generation; i++)
+        if (i == BUCKET_PROGRESS_MAX - 1 || !space_has_origin(b->space, c->progress[i].origin)) return true;
+    return false;
+}
+
+static bool is_expected(const struct change *c, struct dsdn_view current)
+{
+    struct bucket_version v = {0};
+    if (current.len && current.bytes[0] != BUCKET_DELETED) v = bucket_value_version(current.bytes);
+    return v.origin == c->expected_origin && v.serial == c->expected_serial;
+}
+
+/* Whether the key is as the writer saw it, apart from what we have written ourselves. */
+static int judge_key(struct bucket *b, const struct change *c, bool contested, bool *holds, struct dsdn_error *error)
+{
+    const struct attempt *a = b->attempt;
+    uint64_t from = b->published > a->builder->cleared ? b->published : a->builder->cleared;
+    struct dsdn_view current = {NULL, 0};
+    const struct change *before = c->older;
+    while (before && before->transaction->header.serial > from && before->outcome != OUTCOME_APPLIED) before = before->older;
+    if (before && before->transaction->header.serial > from) {
+        *holds = !c->conditional || is_expected(c, before->value);
+        return DSDN_OK;
+    }
+    if (c->conditional || contested) {
+        const struct run_source source = bucket_source(b);
+        int rc = run_find(&source, a->commit.runs, a->commit.run_cnt, c->key, &current, error);
+        if (rc && rc != DSDN_E_NOT_FOUND) return rc;
+        if (rc) current.len = 0;
+    }
+    *holds = true;
+    if (c->conditional) {
+        *holds = is_expected(c, current);
+    } else if (current.len) {
+        struct bucket_version v = bucket_value_version(current.bytes);
+        *holds = v.generation <= c->transaction->header.base || space_has_origin(b->space, v.origin);
+    }
+    return DSDN_OK;
+}
+
+/* Compaction by another writer may have deleted a pack that a copied entry names. */
+static int judge_packs(struct bucket *b, const struct change *c, bool *there, struct dsdn_error *error)
+{
+    struct attempt *a = b->attempt;
+    struct pack_set *packs = &a->builder->packs;
+    packs->cnt = 0;
+    int rc = pack_set_add_value(packs, c->key, c->value, error);
+    *there = true;
+    for (size_t i = 0; !rc && *there && i < packs->cnt; i++) {
+        if (pack_set_has(&a->needs, packs->ids[i])) continue;
+        *there = packs_stored(b->space->packs, &b->id, packs->ids[i], NULL) != DSDN_E_INCOMPLETE;
+        if (*there && !pack_set_add(&a->needs, packs->ids[i])) rc = fail_memory(error);
+    }
+    return rc;
+}
+
+static int rescue(struct builder *u, const struct change *c, uint32_t index, struct dsdn_error *error)
+{
+    const struct transaction_header *h = &c->transaction->header;
+    char *key = malloc(BUCKET_KEY_MAX);
+    if (!key) return fail_memory(error);
+    size_t at = (size_t)snprintf(key, BUCKET_KEY_MAX, BUCKET_CONFLICTS "%016" PRIx64 "-%" PRIu64, h->origin, h->serial), len = c->key.len;
+    if (at + 1 + len > BUCKET_KEY_MAX) { /* it is cut between two characters, and stays unique */
+        at += (size_t)snprintf(key + at, BUCKET_KEY_MAX - at, "-%" PRIu32, index);
+        for (len = BUCKET_KEY_MAX - at - 1; (c->key.bytes[len] & 0xc0) == 0x80 && len;) len--;
+    }
+    key[at++] = '/';
+    memcpy(key + at, c->key.bytes, len);
+    return add_item(u, (struct dsdn_view){(uint8_t *)key, at + len}, c->value, key, error);
+}
+
+static void note_progress(struct bucket_commit *c, const struct transaction_header *h)
+{
+    uint32_t i = 0;
+    while (i < c->progress_cnt && i < BUCKET_PROGRESS_MAX - 1 && c->progress[i].origin != h->origin) i++;
+    if (i == c->progress_cnt) c->progress_cnt++;
+    memmove(c->progress + 1, c->progress, i * sizeof *c->progress);
+    c->progress[0] = (struct bucket_progress){h->origin, h->serial, c->generation};
+}
+
+static void clear(struct attempt *a, const struct transaction *t)
+{
+    struct builder *u = a->builder;
+    while (u->cnt) free(u->items[--u->cnt].memory);
+    u->bytes = 0;
+    u->cleared = t->header.serial;
+    a->commit.run_cnt = 0;
+    a->needs.cnt = 0;
+}
+
+/* After AGAIN it is called again for the same transaction. */
+static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *error)
+{
+    struct attempt *a = b->attempt;
+    bool contested = others_wrote_since(b, t->header.base), deletes = t->header.which & BUCKET_SET_DELETED;
+    t->loses = deletes && contested && !a->commit.settings.deleted;
+    for (uint32_t i = 0; i < t->cnt; i++) {
+        struct change *c = &t->changes[i];
+        bool holds, there;
+        int rc = judge_key(b, c, contested, &holds, error);
+        if (!rc) rc = judge_packs(b, c, &there, error);
+        if (rc) return rc;
+        c->outcome = !there ? OUTCOME_DROPPED : holds ? OUTCOME_APPLIED : OUTCOME_RESCUED;
+        t->loses |= !there || (!holds && c->conditional);
+    }
+    bool rescues = !(t->header.flags & BUCKET_KEEP_VERSION) && (t->was_published || !(t->header.flags & BUCKET_NO_RESCUE));
+    bool upkeep = t->header.flags & (BUCKET_KEEP_VERSION | BUCKET_MERGE_ALL);
+    if (upkeep && a->commit.settings.deleted) t->loses = true;
+    if ((!t->loses || (rescues && !deletes && !upkeep)) && !transaction_apply(t, &a->commit.settings))
+        return dsdn_fail(error, DSDN_E_EXISTS, "another writer has made bucket %s %s; the writes in the spool wait until that bucket is deleted",
+                         a->commit.settings.name, a->commit.settings.enc ? "private" : "public");
+    if (deletes && !t->loses) clear(a, t);
+    a->builder->merge_all |= (t->header.flags & BUCKET_MERGE_ALL) != 0;
+    note_progress(&a->commit, &t->header);
+    for (uint32_t i = 0; i < t->cnt; i++) {
+        struct change *c = &t->changes[i];
+        bool by_user = c->key.bytes[0] != BUCKET_INTERNAL;
+        if (c->outcome == OUTCOME_APPLIED && t->loses) c->outcome = OUTCOME_RESCUED;
+        if (c->outcome == OUTCOME_RESCUED && !(rescues && by_user && c->value.bytes[0] != BUCKET_DELETED)) c->outcome = OUTCOME_DROPPED;
+        a->conflicts += c->outcome != OUTCOME_APPLIED && rescues && by_user;
+        int rc = c->outcome == OUTCOME_APPLIED   ? add_item(a->builder, c->key, c->value, NULL, error)
+                 : c->outcome == OUTCOME_RESCUED ? rescue(a->builder, c, i, error)
+                                                 : DSDN_OK;
+        if (rc) return rc;
+    }
+    return DSDN_OK;
+}
+
+/* ---- merging ---- */
+
+static int compare_items(const void *left, const void *right)
+{
+    const struct item *a = left, *b = right;
+    int order = bucket_key_compare(a->key, b->key);
+    return order ? order : (a->order > b->order) - (a->order < b->order);
+}
+
+static int append(struct bucket *b, struct dsdn_view bytes, enum packs_how how, struct bucket_span *span, struct dsdn_error *error)
+{
+    int rc = packs_append(b->space->packs, &b->id, b->attempt->builder->lane, bytes, how, span, error);
+    return rc || pack_set_add(&b->attempt->needs, span->pack) ? rc : fail_memory(error);
+}
+
+static int append_block(void *self, struct dsdn_view block, struct bucket_span *span, struct dsdn_error *error)
+{
+    return append(self, block, PACKS_WHOLE, span, error);
+}
+
+/* A run is merged with the one before it while it has at least a quarter of that one's size.  The commit keeps the others. */
+static int begin_merge(struct bucket *b, struct dsdn_error *error)
+{
+    struct bucket_commit *c = &b->attempt->commit;
+    struct builder *u = b->attempt->builder;
+    uint32_t kept = c->run_cnt;
+    uint64_t bytes = u->bytes;
+    if (u->cnt) qsort(u->items, u->cnt, sizeof *u->items, compare_items);
+    while (kept && (u->merge_all || kept == BUCKET_RUNS_MAX || bytes >= c->runs[kept - 1].bytes / 4)) bytes += c->runs[--kept].bytes;
+    if (bytes > OWN_PACK_BYTES) u->lane = &u->own_lane;
+    const struct run_source source = bucket_source(b);
+    u->older = run_cursor_new(&source, c->runs + kept, c->run_cnt - kept);
+    u->writer = run_writer_new(&(struct run_sink){append_block, b}, c->settings.enc);
+    c->run_cnt = kept;
+    return u->older && u->writer ? DSDN_OK : fail_memory(error);
+}
+
+static int set_generation(struct builder *u, struct dsdn_view *value, uint64_t generation, struct dsdn_error *error)
+{
+    if (bucket_value_version(value->bytes).generation) return DSDN_OK;
+    if (value->len > u->value_cap) {
+        free(u->value);
+        u->value_cap = 0;
+        if (!(u->value = malloc(2 * value->len))) return fail_memory(error);
+        u->value_cap = 2 * value->len;
+    }
+    value->bytes = memcpy(u->value, value->bytes, value->len);
+    dsdn_store64(u->value + BUCKET_VALUE_GENERATION_AT, generation);
+    return DSDN_OK;
+}
+
+/* The oldest run has nothing to hide.  It keeps tombstones only as long as another writer is likely to need them for judging. */
+static bool is_spent(const struct attempt *a, struct dsdn_view value)
+{
+    enum { GENERATIONS = 8 };
+    if (value.bytes[0] != BUCKET_DELETED || a->commit.run_cnt) return false;
+    return a->builder->merge_all || bucket_value_version(value.bytes).generation + GENERATIONS < a->commit.generation;
+}
+
+/* NOT_FOUND: all entries are merged. */
+static int merge_one(struct attempt *a, size_t *bytes, struct dsdn_error *error)
+{
+    struct builder *u = a->builder;
+    struct dsdn_view key, value;
+    int rc = run_cursor_peek(u->older, &key, &value, error);
+    if (rc && (rc != DSDN_E_NOT_FOUND || u->merged == u->cnt)) return rc;
+    int order = rc ? -1 : u->merged == u->cnt ? 1 : bucket_key_compare(u->items[u->merged].key, key);
+    if (order <= 0) {
+        key = u->items[u->merged].key;
+        while (u->merged < u->cnt && !bucket_key_compare(u->items[u->merged].key, key)) value = u->items[u->merged++].value;
+        if ((rc = set_generation(u, &value, a->commit.generation, error))) return rc;
+    }
+    *bytes += key.len + value.len;
+    if (!is_spent(a, value) && (rc = run_writer_add(u->writer, key, value, error))) return rc;
+    if (order >= 0) run_cursor_skip(u->older);
+    return DSDN_OK;
+}
+
+static int finish(struct bucket *b, struct dsdn_error *error)
+{
+    struct attempt *a = b->attempt;
+    struct bucket_span span;
+    uint8_t record[BUCKET_COMMIT_MAX];
+    uint32_t len;
+    int rc = run_writer_finish(a->builder->writer, &a->commit.runs[a->commit.run_cnt], error);
+    if (rc) return rc;
+    if (a->commit.runs[a->commit.run_cnt].entry_cnt) a->commit.run_cnt++;
+    rc = bucket_commit_seal(&a->commit, &b->id, record, &len, error);
+    if (!rc) rc = append(b, (struct dsdn_view){record, len}, PACKS_LAST, &span, error);
+    if (rc) return rc;
+    bucket_root_of(span.pack, (struct dsdn_view){record, len}, a->root);
+    for (size_t i = 0; i < a->needs.cnt; i++) packs_seal(b->space->packs, &b->id, a->needs.ids[i]);
+    free_builder(b);
+    return DSDN_OK;
+}
+
+int attempt_build(struct bucket *b, struct dsdn_error *error)
+{
+    struct attempt *a = b->attempt;
+    struct builder *u = a->builder;
+    size_t entries = 0, bytes = 0;
+    int rc = DSDN_OK;
+    for (struct transaction *t; (t = u->next); entries += 1 + t->cnt) {
+        if (entries >= STEP_ENTRIES || (rc = judge(b, t, error))) return rc;
+        u->next = t->header.serial == a->serial ? NULL : t->next;
+    }
+    if (!u->writer) rc = begin_merge(b, error);
+    while (!rc && entries++ < STEP_ENTRIES && bytes < STEP_BYTES) rc = merge_one(a, &bytes, error);
+    return rc == DSDN_E_NOT_FOUND ? finish(b, error) : rc;
+}

@@ -1,0 +1,167 @@
+/* head.c: follows the head of a bucket, and keeps its transactions in step with it. */
+#include "sinks/buckets/private.h"
+
+#include "sinks/publish/journal.h"
+
+#include <stdlib.h>
+
+enum { READ_AHEAD = 1 << 20 };
+
+static int read_block(void *self, struct bucket_span span, bool ahead, uint8_t *out, struct dsdn_error *error)
+{
+    struct bucket *b = self;
+    return packs_read(b->space->packs, &b->id, span, ahead ? READ_AHEAD : 0, out, error);
+}
+
+struct run_source bucket_source(struct bucket *b)
+{
+    return (struct run_source){b->space->blocks, read_block, b};
+}
+
+/* ---- transactions ---- */
+
+bool bucket_add(struct bucket *b, struct transaction *t)
+{
+    for (uint32_t i = 0; i < t->cnt; i++) {
+        if (pending_add(&b->pending, &t->changes[i])) continue;
+        while (i) pending_remove(&b->pending, &t->changes[--i]);
+        return false;
+    }
+    *(b->last ? &b->last->next : &b->first) = t;
+    b->last = t;
+    b->space->pending_memory += t->memory;
+    b->space->journal.live_bytes += DSDN_JOURNAL_RECORD_LEN + t->record.len;
+    return true;
+}
+
+void bucket_count_in(struct bucket *b, struct transaction *t)
+{
+    if (!b->unpublished) b->unpublished = t;
+    b->unpublished_cnt += t->cnt ? t->cnt : 1;
+    (void)transaction_apply(t, &b->settings);
+    if (!(t->header.which & BUCKET_SET_DELETED)) return;
+    b->cleared = t->header.serial;
+    b->view++;
+}
+
+void bucket_forget(struct bucket *b, uint64_t settled)
+{
+    struct transaction *t;
+    while ((t = b->first) && (settled == UINT64_MAX || (t != b->unpublished && t->published_in <= settled))) {
+        for (uint32_t i = 0; i < t->cnt; i++) pending_remove(&b->pending, &t->changes[i]);
+        b->first = t->next;
+        if (!b->first) b->last = NULL;
+        b->space->pending_memory -= t->memory;
+        b->space->journal.live_bytes -= DSDN_JOURNAL_RECORD_LEN + t->record.len;
+        b->space->changed = true;
+        free(t);
+    }
+}
+
+/* A commit remembers only the latest origins.  If ours may have been pushed out since we saw it there, the journal is believed. */
+static struct bucket_progress find_published(const struct bucket *b)
+{
+    const struct bucket_commit *c = &b->commit;
+    struct bucket_progress found = {0};
+    if (c->progress_cnt == BUCKET_PROGRESS_MAX && c->progress[BUCKET_PROGRESS_MAX - 1].generation >= b->noted.generation) found = b->noted;
+    const struct bucket_progress *p = NULL;
+    for (const struct transaction *t = b->first; t; t = t->next) {
+        if (!p || p->origin != t->header.origin) {
+            p = NULL;
+            for (uint32_t i = 0; i < c->progress_cnt; i++)
+                if (c->progress[i].origin == t->header.origin) p = &c->progress[i];
+        }
+        if (p && p->serial >= t->header.serial && t->header.serial > found.serial)
+            found = (struct bucket_progress){p->origin, t->header.serial, p->generation};
+    }
+    return found;
+}
+
+static void sort_transactions(struct bucket *b, uint64_t sequence)
+{
+    struct space *s = b->space;
+    const struct bucket_progress found = find_published(b);
+    uint64_t before = b->published;
+    uint8_t copies = b->settings.copies;
+    b->published = found.serial;
+    b->unpublished = NULL;
+    b->unpublished_cnt = b->cleared = 0;
+    b->settings = b->commit.settings;
+    for (struct transaction *t = b->first; t; t = t->next) {
+        if (t->header.serial > b->published) {
+            bucket_count_in(b, t);
+            continue;
+        }
+        if (t->header.serial <= before) continue;
+        t->published_in = sequence;
+        t->was_published = true;
+        if (t->lost) s->lost[s->lost_cnt++ % SPACE_LOST_MAX] = t->header.serial;
+    }
+    if (b->first && found.serial != b->noted.serial) {
+        b->noted = found;
+        journal_note_published(s, b);
+    }
+    if (b->ours && space_writes(s) && copies && copies != b->settings.copies) packs_new_container(s->packs, &b->id);
+}
+
+/* ---- the head ---- */
+
+static int load_commit(struct bucket *b, const uint8_t root[32], struct bucket_commit *commit, struct dsdn_error *error)
+{
+    const struct space_options *o = &b->space->options;
+    uint8_t tail[BUCKET_COMMIT_MAX];
+    uint32_t size;
+    if (!packs_size(b->space->packs, &b->id, bucket_root_pack(root), &size))
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log does not have the pack of this commit%s", b->pinned ? " any more" : "");
+    uint32_t len = size < sizeof tail ? size : sizeof tail;
+    int rc = packs_read(b->space->packs, &b->id, (struct bucket_span){bucket_root_pack(root), size - len, len}, 0, tail, error);
+    const struct dsdn_sign_key *reader = o->key && dsdn_equal32(o->key->public_key, b->id.owner) ? o->key : o->reader;
+    return rc ? rc : bucket_commit_open((struct dsdn_view){tail, len}, root, &b->id, reader, commit, error);
+}
+
+static int move_head(struct bucket *b, const struct remote_head *head, uint64_t sequence, struct dsdn_error *error)
+{
+    struct space *s = b->space;
+    struct attempt *a = b->attempt;
+    struct bucket_commit commit = {.settings.deleted = true};
+    if (a && !a->builder && dsdn_equal32(a->root, head->root)) {
+        commit = a->commit;
+    } else if (!dsdn_zero32(head->root)) {
+        int rc = load_commit(b, head->root, &commit, error);
+        if (rc) return rc;
+    }
+    b->commit = commit;
+    memcpy(b->root, head->root, 32);
+    b->view++;
+    sort_transactions(b, sequence);
+    if (a && b->published >= a->serial) {
+        s->commits++;
+        s->conflicts += a->conflicts;
+        b->oldest_ms = a->begun_ms;
+    } else if (a && b->wanted < a->serial) {
+        b->wanted = a->serial; /* it was due, and still is */
+    }
+    attempt_end(b);
+    s->changed = true;
+    return DSDN_OK;
+}
+
+int bucket_follow(struct bucket *b, struct dsdn_error *error)
+{
+    const struct bucket_remote *remote = b->space->options.remote;
+    const struct remote_log log = space_log(b->space);
+    struct remote_head head = {0};
+    if (b->known && (b->pinned || b->stamp == log.stamp)) return DSDN_OK;
+    if (b->pinned)
+        memcpy(head.root, b->root, 32);
+    else if (!remote->head(remote->self, &b->id, &head))
+        head = (struct remote_head){0};
+    if (!b->known || !dsdn_equal32(head.root, b->root)) {
+        int rc = move_head(b, &head, log.sequence, error);
+        if (rc) return rc;
+    }
+    b->moved_ms = head.moved_ms;
+    b->known = true;
+    b->stamp = log.stamp;
+    return DSDN_OK;
+}

@@ -1,0 +1,236 @@
+#include "sinks/buckets/private.h"
+
+#include "sinks/publish/journal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { SPACE_LEN = 1 + 32 + 8, PUBLISHED_LEN = 1 + 32 + 3 * 8, RETRY_MS = 1000, REWRITE_RETRY_MS = 60000, SLACK = 1 << 20, PATH_CAP = 4096 };
+
+/* ---- records ---- */
+
+static bool put(struct dsdn_text *to, const void *record, size_t len)
+{
+    uint8_t prefix[4];
+    size_t before = to->len;
+    dsdn_store32(prefix, (uint32_t)len);
+    dsdn_text_put(to, prefix, sizeof prefix);
+    dsdn_text_put(to, record, len);
+    if (!to->failed) return true;
+    to->failed = 0;
+    to->len = before;
+    return false;
+}
+
+static bool put_space(struct dsdn_text *to, const struct space *s)
+{
+    uint8_t record[SPACE_LEN + sizeof s->origins] = {JOURNAL_SPACE};
+    memcpy(record + 1, s->options.key->public_key, 32);
+    dsdn_store64(record + 33, s->serial);
+    memcpy(record + SPACE_LEN, s->origins, 8 * (size_t)s->origin_cnt);
+    return put(to, record, SPACE_LEN + 8 * (size_t)s->origin_cnt);
+}
+
+static bool put_published(struct dsdn_text *to, const struct bucket *b)
+{
+    uint8_t record[PUBLISHED_LEN] = {JOURNAL_PUBLISHED};
+    memcpy(record + 1, b->id.head, 32);
+    dsdn_store64(record + 33, b->noted.origin);
+    dsdn_store64(record + 41, b->noted.serial);
+    dsdn_store64(record + 49, b->noted.generation);
+    return put(to, record, sizeof record);
+}
+
+bool journal_add(struct space *s, const struct transaction *t)
+{
+    struct journal *j = &s->journal;
+    if (!j->introduced) j->introduced = put_space(&j->queue, s);
+    return j->introduced && put(&j->queue, t->record.bytes, t->record.len);
+}
+
+void journal_note_published(struct space *s, const struct bucket *b)
+{
+    if (space_writes(s)) (void)put_published(&s->journal.queue, b);
+}
+
+/* ---- reading ---- */
+
+static int fail_memory(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the journal of the spool");
+}
+
+static int read_space(struct space *s, const uint8_t *record, size_t len, struct dsdn_error *error)
+{
+    if (!dsdn_equal32(record + 1, s->options.key->public_key))
+        return dsdn_fail(error, DSDN_E_USAGE, "the spool in %s belongs to another key", s->options.dir);
+    if (dsdn_load64(record + 33) > s->serial) s->serial = dsdn_load64(record + 33);
+    size_t cnt = (len - SPACE_LEN) / 8;
+    if (cnt > SPACE_ORIGINS_MAX - 1) cnt = SPACE_ORIGINS_MAX - 1;
+    memcpy(s->origins + 1, record + SPACE_LEN, 8 * cnt);
+    s->origin_cnt = 1 + (uint32_t)cnt;
+    return DSDN_OK;
+}
+
+static int read_record(void *self, const uint8_t *record, size_t len, struct dsdn_error *error)
+{
+    struct space *s = self;
+    if (record[0] == JOURNAL_SPACE && len >= SPACE_LEN) return read_space(s, record, len, error);
+    if (record[0] == JOURNAL_PUBLISHED && len == PUBLISHED_LEN) {
+        struct bucket *b = space_own_bucket(s, record + 1);
+        if (!b) return fail_memory(error);
+        b->noted = (struct bucket_progress){dsdn_load64(record + 33), dsdn_load64(record + 41), dsdn_load64(record + 49)};
+        return DSDN_OK;
+    }
+    if (record[0] != JOURNAL_TRANSACTION) return dsdn_fail(error, DSDN_E_FORMAT, "the journal of the spool has a record of an unknown kind");
+    struct transaction *t;
+    int rc = transaction_read((struct dsdn_view){record, len}, &t, error);
+    if (rc) return rc;
+    if (t->header.serial > s->serial) s->serial = t->header.serial;
+    struct bucket *b = space_own_bucket(s, t->header.head);
+    if (b && bucket_add(b, t)) return DSDN_OK;
+    free(t);
+    return fail_memory(error);
+}
+
+int journal_open(struct space *s, struct dsdn_error *error)
+{
+    const struct space_options *o = &s->options;
+    struct journal *j = &s->journal;
+    char path[PATH_CAP];
+    uint64_t cut;
+    bool created;
+    dsdn_text_init(&j->queue, SIZE_MAX / 2, 0);
+    j->batch = j->rewrite = j->queue;
+    if (!o->dir || !o->key) return DSDN_OK;
+    if (snprintf(path, sizeof path, "%s/journal", o->dir) >= (int)sizeof path) return dsdn_fail(error, DSDN_E_USAGE, "the path of the spool is too long");
+    const struct dsdn_journal_options file = {o->io, path, DSDN_JOURNAL_BUCKETS, o->genesis, TRANSACTION_MAX, read_record, s};
+    int rc = o->read_only ? dsdn_journal_read(&file, &cut, error) : dsdn_journal_open(&file, &j->file, &created, &cut, error);
+    j->durable = s->serial;
+    return o->read_only && rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+}
+
+/* ---- the job ---- */
+
+static int append(struct dsdn_journal *to, const struct dsdn_text *records, size_t *at, struct dsdn_error *error)
+{
+    while (*at < records->len) {
+        const uint8_t *p = (const uint8_t *)records->bytes + *at;
+        const struct dsdn_view record = {p + 4, dsdn_load32(p)};
+        int rc = dsdn_journal_append(to, &record, 1, error);
+        if (rc) return rc;
+        *at += 4 + record.len;
+    }
+    return DSDN_OK;
+}
+
+static int append_live(void *self, struct dsdn_journal *to, struct dsdn_error *error)
+{
+    size_t at = 0;
+    return append(to, self, &at, error);
+}
+
+static struct space *space_of(struct work_item *job)
+{
+    return (struct space *)(void *)((char *)job - offsetof(struct space, journal.job));
+}
+
+/* The packs come first, so that no record on the disk names bytes that are not. */
+static void run_job(struct work_item *job)
+{
+    struct journal *j = &space_of(job)->journal;
+    j->result = (struct dsdn_error)DSDN_ERROR_INIT;
+    int rc = packs_sync_run(j->packs, &j->result);
+    if (!rc) rc = append(j->file, &j->batch, &j->written, &j->result);
+    if (!rc && j->batch.len) rc = dsdn_journal_sync(j->file, &j->result);
+    j->rewrite_failed = !rc && j->rewrite.len && dsdn_journal_rewrite(j->file, append_live, &j->rewrite, NULL);
+}
+
+static void empty(struct dsdn_text *t)
+{
+    if (t->cap > SLACK) dsdn_text_free(t);
+    if (t->bytes)
+        dsdn_text_clear(t);
+    else
+        dsdn_text_init(t, SIZE_MAX / 2, 0);
+}
+
+static void end_job(struct work_item *job)
+{
+    struct space *s = space_of(job);
+    struct journal *j = &s->journal;
+    packs_sync_end(s->packs, j->packs);
+    empty(&j->rewrite);
+    j->busy = false;
+    j->failure = j->result;
+    s->changed = true;
+    if (j->rewrite_failed) j->rewrite_ms = s->now_ms + REWRITE_RETRY_MS;
+    if (j->failure.code) {
+        j->retry_ms = s->now_ms + RETRY_MS;
+        return;
+    }
+    j->durable = j->batch_serial;
+    j->written = 0;
+    empty(&j->batch);
+}
+
+/* The file holds the names and keys of objects, so it is emptied as soon as nothing in it is needed. */
+static bool is_mostly_settled(const struct space *s)
+{
+    const struct journal *j = &s->journal;
+    uint64_t idle = DSDN_JOURNAL_HEADER_LEN + DSDN_JOURNAL_RECORD_LEN + SPACE_LEN + 8 * (uint64_t)s->origin_cnt;
+    return s->now_ms >= j->rewrite_ms && dsdn_journal_bytes(j->file) > (j->live_bytes ? 2 * j->live_bytes + SLACK : idle);
+}
+
+static bool copy_live(const struct space *s, struct dsdn_text *to)
+{
+    bool done = put_space(to, s);
+    for (const struct bucket *b = s->buckets; done && b; b = b->next) {
+        if (b->first && b->noted.serial) done = put_published(to, b);
+        for (const struct transaction *t = b->first; done && t; t = t->next) done = put(to, t->record.bytes, t->record.len);
+    }
+    return done;
+}
+
+static void start_job(struct space *s, struct workers *jobs)
+{
+    struct journal *j = &s->journal;
+    if (!j->batch.len) {
+        bool rewrite = is_mostly_settled(s);
+        if (!j->queue.len && !rewrite) return;
+        struct dsdn_text spare = j->batch;
+        j->batch = j->queue;
+        j->queue = spare;
+        j->batch_serial = s->serial;
+        if (rewrite && !copy_live(s, &j->rewrite)) empty(&j->rewrite);
+    }
+    if (packs_sync_begin(s->packs, &j->packs, &j->failure)) {
+        empty(&j->rewrite);
+        j->retry_ms = s->now_ms + RETRY_MS;
+        s->changed = true;
+        return;
+    }
+    j->busy = true;
+    j->job = (struct work_item){.run = run_job, .done = end_job};
+    if (jobs) {
+        workers_add(jobs, WORK_USER, &j->job);
+        return;
+    }
+    run_job(&j->job);
+    end_job(&j->job);
+}
+
+void journal_step(struct space *s)
+{
+    if (space_writes(s) && !s->journal.busy && s->now_ms >= s->journal.retry_ms) start_job(s, s->options.jobs);
+}
+
+void journal_close(struct space *s)
+{
+    struct journal *j = &s->journal;
+    if (j->file && s->packs && !j->failure.code) start_job(s, NULL);
+    if (j->file) dsdn_journal_close(j->file);
+    dsdn_text_free(&j->queue);
+    dsdn_text_free(&j->batch);
+    dsdn_text_free(&j->rewrite);
+}

@@ -1,0 +1,43 @@
+/* journal.h: makes the transactions of a space durable, many with one sync, and reads them at the start (docs/formats/spool.md). */
+#ifndef DSDN_SINKS_BUCKETS_JOURNAL_H
+#define DSDN_SINKS_BUCKETS_JOURNAL_H
+
+#include "log/json.h"
+#include "sinks/buckets/space.h"
+
+enum journal_record { JOURNAL_SPACE = 1, JOURNAL_TRANSACTION, JOURNAL_PUBLISHED };
+
+struct journal {
+    struct dsdn_journal *file; /* NULL: the space is only read */
+    struct dsdn_text queue;    /* records that wait for the next job, each behind its length */
+    bool introduced;           /* the origin of this run has been queued */
+    uint64_t durable;          /* the serial of the last transaction that is synced */
+    uint64_t live_bytes;       /* of the transactions that are not settled */
+    struct dsdn_error failure; /* of the last job */
+    uint64_t retry_ms, rewrite_ms;
+
+    /* While `busy`, the job owns `file` and these. */
+    bool busy;
+    struct work_item job;
+    struct packs_sync *packs;
+    struct dsdn_text batch, rewrite;
+    size_t written; /* of the batch, which is kept after a failure */
+    uint64_t batch_serial;
+    bool rewrite_failed;
+    struct dsdn_error result;
+};
+
+struct transaction;
+
+/* journal_open reads the transactions into the space. */
+int journal_open(struct space *s, struct dsdn_error *error);
+/* journal_close first writes what is queued. */
+void journal_close(struct space *s);
+void journal_step(struct space *s);
+
+/* False: no memory, and nothing was queued. */
+bool journal_add(struct space *s, const struct transaction *t);
+/* journal_note_published records how far a bucket has been published. */
+void journal_note_published(struct space *s, const struct bucket *b);
+
+#endif

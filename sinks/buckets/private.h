@@ -1,0 +1,143 @@
+/* private.h: the inside of a space.
+ *
+ *     space.c     opening, stepping, the list of buckets       head.c      follows a head, and finds what it has published
+ *     write.c     adds transactions                            build.c     makes a commit from transactions
+ *     read.c      looks up and lists                           publish.c   decides when, and submits packs and heads
+ *
+ * A transaction is unpublished, then published, and is freed once that is settled.  A rollback makes it unpublished again.  Which it is
+ * follows from the head alone: each commit says how far it has the transactions of each origin. */
+#ifndef DSDN_SINKS_BUCKETS_PRIVATE_H
+#define DSDN_SINKS_BUCKETS_PRIVATE_H
+
+#include "sinks/buckets/journal.h"
+#include "sinks/buckets/pending.h"
+
+enum {
+    SPACE_ORIGINS_MAX = BUCKET_PROGRESS_MAX,
+    SPACE_LOST_MAX = 4096,          /* as many as requests can wait at once */
+    SPACE_PENDING_MAX = 96 << 20,   /* bytes of memory for transactions */
+};
+
+/* A set of packs. */
+struct pack_set {
+    uint64_t *ids; /* ascending */
+    size_t cnt, cap;
+};
+/* False: no memory. */
+bool pack_set_add(struct pack_set *set, uint64_t id);
+bool pack_set_has(const struct pack_set *set, uint64_t id);
+int pack_set_add_value(struct pack_set *set, struct dsdn_view key, struct dsdn_view value, struct dsdn_error *error);
+
+/* A commit on its way to the log.  It is abandoned when the head moves. */
+struct attempt {
+    struct bucket_commit commit;
+    uint64_t serial; /* of its last transaction */
+    uint64_t begun_ms;
+    struct pack_set needs;
+    struct builder *builder; /* NULL once the record is written */
+    uint8_t root[32];
+    uint64_t conflicts;
+};
+
+struct bucket {
+    struct space *space;
+    struct bucket *next;
+    struct bucket_id id;
+    uint32_t users;
+    bool ours;   /* it is in our space, and follows its head */
+    bool pinned; /* it stays at `root` */
+
+    bool known;     /* the following is so as of `stamp` */
+    uint64_t stamp; /* of the log */
+    uint8_t root[32];
+    uint64_t moved_ms;
+    struct bucket_commit commit; /* without a head: generation 0, and deleted */
+    uint64_t view;               /* rises when other runs become visible */
+
+    struct transaction *first, *last;
+    struct transaction *unpublished; /* the first, or NULL */
+    struct pending pending;
+    uint64_t published;              /* the serial up to which the head has our transactions */
+    struct bucket_progress noted;    /* the same, as the journal has it */
+    uint64_t cleared;                /* the serial of the last unpublished deletion of the bucket, or 0 */
+    struct bucket_settings settings; /* with the unpublished transactions */
+    uint64_t unpublished_cnt;
+    struct pack_set leftovers; /* were in the spool at the start */
+
+    struct attempt *attempt;
+    uint64_t wanted; /* somebody waits for this serial to be published */
+    uint64_t oldest_ms, written_ms; /* when the first and the last unpublished transaction came */
+    uint64_t credit_ms;             /* see is_due */
+    uint64_t retry_ms;
+    struct dsdn_error waits; /* why it is not published yet: AGAIN, or a failure */
+};
+
+struct space {
+    struct space_options options;
+    struct packs *packs;
+    struct run_cache *blocks;
+    struct journal journal;
+    struct bucket *buckets; /* the most recently used first */
+    bool listed;            /* every head of ours is among them, as of `listed_stamp` */
+    uint64_t listed_stamp;
+
+    uint64_t now_ms, time_ms;
+    uint64_t stamp; /* of the log at the last step */
+    bool changed;   /* what space_step returns */
+
+    uint64_t origins[SPACE_ORIGINS_MAX]; /* of this run and of earlier ones in this directory, newest first */
+    uint32_t origin_cnt;
+    uint64_t serial;
+    size_t pending_memory;
+    bool starved; /* a writer has found the spool full */
+    uint64_t lost[SPACE_LOST_MAX], lost_cnt; /* a ring of serials */
+    uint64_t commits, conflicts;
+
+    bool submitting;
+    uint64_t submit_ms, backoff_ms; /* when to look for something to submit; after a failure */
+    struct dsdn_error trouble;      /* of the last submission: AGAIN while it is under way */
+};
+
+static inline struct remote_log space_log(const struct space *s)
+{
+    struct remote_log log;
+    s->options.remote->log(s->options.remote->self, &log);
+    return log;
+}
+
+static inline bool space_writes(const struct space *s)
+{
+    return s->journal.file != NULL;
+}
+
+/* ---- space.c ---- */
+
+/* space_bucket finds or adds a bucket, without a use.  NULL: no memory. */
+struct bucket *space_bucket(struct space *s, const struct bucket_id *id, const uint8_t *root);
+struct bucket *space_own_bucket(struct space *s, const uint8_t head[32]);
+bool space_has_origin(const struct space *s, uint64_t origin);
+
+/* ---- head.c ---- */
+
+/* bucket_follow brings the bucket up to the state of the log. */
+int bucket_follow(struct bucket *b, struct dsdn_error *error);
+/* bucket_add takes a transaction.  False: no memory, and the caller keeps it. */
+bool bucket_add(struct bucket *b, struct transaction *t);
+/* bucket_count_in makes an unpublished transaction visible. */
+void bucket_count_in(struct bucket *b, struct transaction *t);
+/* bucket_forget frees the transactions that were published by this batch; with UINT64_MAX, all. */
+void bucket_forget(struct bucket *b, uint64_t settled);
+struct run_source bucket_source(struct bucket *b);
+
+/* ---- build.c ---- */
+
+int attempt_begin(struct bucket *b, struct dsdn_error *error);
+/* attempt_build does a bounded amount of work.  It is done when b->attempt->builder is NULL. */
+int attempt_build(struct bucket *b, struct dsdn_error *error);
+void attempt_end(struct bucket *b);
+
+/* ---- publish.c ---- */
+
+void space_publish(struct space *s, const struct remote_log *log);
+
+#endif

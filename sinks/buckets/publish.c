@@ -1,0 +1,194 @@
+/* publish.c: decides when a bucket gets a commit, and submits packs and heads.
+ *
+ * Everything follows from the state of the log: a transaction that is lost, overtaken or rolled back is simply made again. */
+#include "sinks/buckets/private.h"
+
+#include <stdlib.h>
+
+enum {
+    QUIET_MS = 1000,
+    QUIET_COMMITS = 5, /* that a quiet second may cause in a row */
+    GATHER_MS = 300,   /* that a declaration waits for the other packs of its commit to be hashed */
+    LOOK_MS = 100,
+    RETRY_MS = 1000,
+    BUILD_RETRY_MS = 5000,
+    BACKOFF_MAX_MS = 60000,
+};
+
+/* ---- commits ---- */
+
+/* A commit costs fees, so one that nobody waits for uses up credit, which returns with time.  credit_ms is when all of it is back. */
+static bool is_due(struct bucket *b, bool crowded)
+{
+    const struct space *s = b->space;
+    uint64_t every = s->options.commit_every_ms, now = s->now_ms;
+    if (crowded || b->wanted >= b->unpublished->header.serial || now - b->oldest_ms >= every) return true;
+    if (now - b->written_ms < QUIET_MS || b->credit_ms > now + (QUIET_COMMITS - 1) * every) return false;
+    b->credit_ms = (b->credit_ms > now ? b->credit_ms : now) + every;
+    return true;
+}
+
+/* Packs of an earlier run that no write needs and the log lacks are not worth their rent. */
+static int discard_leftovers(struct bucket *b, struct dsdn_error *error)
+{
+    const struct bucket_remote *remote = b->space->options.remote;
+    struct pack_set needed = {0};
+    struct remote_pack pack;
+    int rc = DSDN_OK;
+    for (const struct transaction *t = b->unpublished; t && !rc; t = t->next)
+        for (uint32_t i = 0; i < t->cnt && !rc; i++) rc = pack_set_add_value(&needed, t->changes[i].key, t->changes[i].value, error);
+    for (size_t i = 0; !rc && i < b->leftovers.cnt; i++) {
+        uint64_t id = b->leftovers.ids[i];
+        if (!pack_set_has(&needed, id) && !remote->pack(remote->self, &b->id, id, &pack)) packs_discard(b->space->packs, &b->id, id);
+    }
+    free(needed.ids);
+    if (rc) return rc;
+    free(b->leftovers.ids);
+    b->leftovers = (struct pack_set){0};
+    return DSDN_OK;
+}
+
+static int advance(struct bucket *b, const struct remote_log *log, bool crowded, struct dsdn_error *error)
+{
+    int rc = bucket_follow(b, error);
+    if (rc) return rc;
+    bucket_forget(b, log->settled);
+    if (b->leftovers.cnt && (rc = discard_leftovers(b, error))) return rc;
+    if (!b->attempt && b->unpublished && is_due(b, crowded) && (rc = attempt_begin(b, error))) return rc;
+    if (!b->attempt || !b->attempt->builder) return DSDN_OK;
+    if ((rc = attempt_build(b, error))) return rc;
+    b->space->changed = true;
+    return DSDN_OK;
+}
+
+static void step_bucket(struct bucket *b, const struct remote_log *log, bool crowded)
+{
+    struct space *s = b->space;
+    struct dsdn_error error;
+    if ((!b->first && !b->leftovers.cnt) || s->now_ms < b->retry_ms) return;
+    int rc = advance(b, log, crowded, &error);
+    if (rc)
+        b->waits = error;
+    else if (!b->attempt || b->waits.code != DSDN_E_AGAIN)
+        b->waits.code = DSDN_OK;
+    if (!rc || rc == DSDN_E_AGAIN) return;
+    if (b->attempt && dsdn_zero32(b->attempt->root)) attempt_end(b);
+    b->retry_ms = s->now_ms + BUILD_RETRY_MS;
+}
+
+/* ---- submissions ---- */
+
+struct proposal {
+    struct remote_change changes[REMOTE_CHANGES_MAX];
+    uint32_t cnt;
+    bool early; /* more is about to be ready */
+};
+
+static bool is_stored(struct bucket *b)
+{
+    const struct attempt *a = b->attempt;
+    for (size_t i = 0; i < a->needs.cnt; i++) {
+        int rc = packs_stored(b->space->packs, &b->id, a->needs.ids[i], &b->waits);
+        if (rc == DSDN_E_INCOMPLETE) attempt_end(b);
+        if (rc) return false;
+    }
+    b->waits.code = DSDN_OK;
+    return true;
+}
+
+/* The head is checked in the state that the transaction is signed on, so no other writer's commit is ever overwritten. */
+static void propose_head(struct bucket *b, struct proposal *p)
+{
+    if (!b->attempt || bucket_follow(b, NULL)) return;
+    const struct attempt *a = b->attempt;
+    if (!a || a->builder || a->serial > b->space->journal.durable || !is_stored(b)) return;
+    struct remote_change *c = &p->changes[p->cnt++];
+    *c = (struct remote_change){.action = REMOTE_MOVE, .bucket = b->id, .enc = a->commit.settings.enc};
+    memcpy(c->root, a->root, 32);
+    for (struct transaction *t = b->unpublished; t && t->header.serial <= a->serial; t = t->next) t->lost = t->loses;
+}
+
+static bool is_still_hashing(const struct bucket *b, const struct remote_change *changes, uint32_t cnt)
+{
+    const struct bucket_remote *remote = b->space->options.remote;
+    const struct attempt *a = b->attempt;
+    struct remote_pack pack;
+    if (!a || b->space->now_ms - a->begun_ms >= GATHER_MS) return false;
+    size_t ready = 0;
+    for (size_t i = 0; i < a->needs.cnt; i++) ready += remote->pack(remote->self, &b->id, a->needs.ids[i], &pack);
+    for (uint32_t i = 0; i < cnt; i++) ready += pack_set_has(&a->needs, changes[i].pack);
+    return a->builder || ready < a->needs.cnt;
+}
+
+static void propose_packs(struct bucket *b, struct proposal *p)
+{
+    struct remote_change *changes = p->changes + p->cnt;
+    if (!b->ours || !b->known || b->leftovers.cnt) return;
+    uint32_t cnt = packs_undeclared(b->space->packs, &b->id, changes, REMOTE_CHANGES_MAX - p->cnt);
+    if (!b->settings.copies) { /* there is no such bucket any more, and no write for it */
+        for (uint32_t i = 0; i < cnt; i++) packs_discard(b->space->packs, &b->id, changes[i].pack);
+        return;
+    }
+    for (uint32_t i = 0; i < cnt; i++) {
+        changes[i].copies = b->settings.copies;
+        changes[i].enc = b->settings.enc;
+    }
+    p->cnt += cnt;
+    p->early |= cnt && is_still_hashing(b, changes, cnt);
+}
+
+/* A transaction that the log rejects has cost a fee. */
+static void back_off(struct space *s, bool costly)
+{
+    s->backoff_ms = !costly || !s->backoff_ms ? RETRY_MS : 2 * s->backoff_ms < BACKOFF_MAX_MS ? 2 * s->backoff_ms : BACKOFF_MAX_MS;
+    s->submit_ms = s->now_ms + s->backoff_ms;
+    s->changed = true;
+}
+
+static void submit(struct space *s, bool news)
+{
+    const struct bucket_remote *remote = s->options.remote;
+    if (s->submitting) {
+        int rc = remote->submitted(remote->self, &s->trouble);
+        if (rc == DSDN_E_AGAIN) return;
+        s->submitting = false;
+        s->trouble.code = rc;
+        s->submit_ms = 0;
+        if (rc)
+            back_off(s, true);
+        else
+            s->backoff_ms = 0;
+    }
+    if (s->now_ms < s->submit_ms && (s->backoff_ms || !news)) return;
+    s->submit_ms = s->now_ms + LOOK_MS;
+
+    struct proposal p = {.cnt = 0};
+    struct packs_status packs;
+    packs_status(s->packs, NULL, &packs);
+    for (struct bucket *b = s->buckets; b && p.cnt < REMOTE_CHANGES_MAX; b = b->next) propose_head(b, &p);
+    for (struct bucket *b = s->buckets; b && p.cnt < REMOTE_CHANGES_MAX && packs.undeclared_bytes; b = b->next) propose_packs(b, &p);
+    if (p.early && p.cnt < REMOTE_CHANGES_MAX) return;
+    s->trouble.code = p.cnt ? remote->submit(remote->self, p.changes, p.cnt, &s->trouble) : DSDN_OK;
+    s->submitting = p.cnt && !s->trouble.code;
+    if (!p.cnt) s->backoff_ms = 0;
+    if (s->trouble.code && s->trouble.code != DSDN_E_AGAIN) back_off(s, false);
+}
+
+static void seal_open(void *self, const struct bucket_id *bucket, uint64_t id, bool open)
+{
+    if (open) packs_seal(self, bucket, id);
+}
+
+void space_publish(struct space *s, const struct remote_log *log)
+{
+    struct packs_status packs;
+    if (!log->live) {
+        if (!s->trouble.code) dsdn_fail(&s->trouble, DSDN_E_AGAIN, "the newest state of the log is not available");
+        return;
+    }
+    packs_status(s->packs, NULL, &packs);
+    if (s->starved && packs.spool_bytes >= s->options.spool_max) packs_each_spooled(s->packs, seal_open, s->packs);
+    s->starved = false;
+    for (struct bucket *b = s->buckets; b; b = b->next) step_bucket(b, log, s->pending_memory > SPACE_PENDING_MAX / 4);
+    submit(s, s->changed);
+}

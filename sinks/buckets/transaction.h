@@ -1,0 +1,64 @@
+/* transaction.h: one call of bucket_write or bucket_configure, as the journal records it (docs/formats/spool.md). */
+#ifndef DSDN_SINKS_BUCKETS_TRANSACTION_H
+#define DSDN_SINKS_BUCKETS_TRANSACTION_H
+
+#include "sinks/buckets/space.h"
+
+enum { TRANSACTION_MAX = 32 << 20 };
+
+/* More bits beside enum bucket_setting. */
+enum {
+    TRANSACTION_CREATES = 256,
+    TRANSACTION_CLAIMS = 512, /* sets the writer if there is none */
+};
+
+enum outcome {
+    OUTCOME_APPLIED,
+    OUTCOME_DROPPED,
+    OUTCOME_RESCUED, /* kept under BUCKET_CONFLICTS */
+};
+
+struct change {
+    struct transaction *transaction;
+    struct change *older, *newer; /* of the same key (pending.h) */
+    struct dsdn_view key, value;
+    uint64_t expected_origin, expected_serial;
+    bool conditional;
+    uint8_t outcome; /* in the commit that was built last */
+};
+
+struct transaction_header {
+    uint8_t head[32];
+    uint64_t origin, serial;
+    uint64_t base; /* the generation of the head that the writer saw */
+    uint64_t time_ms;
+    uint16_t flags; /* enum bucket_flag */
+    uint16_t which; /* the settings that it changes */
+};
+
+/* One block of memory, for free(). */
+struct transaction {
+    struct transaction_header header;
+    struct dsdn_view record, settings;
+    struct transaction *next; /* of its bucket */
+    size_t memory;
+    uint64_t published_in; /* the log's sequence number when it was seen under the head */
+    bool was_published;    /* even if that has been rolled back */
+    bool loses;            /* in the commit that was built last */
+    bool lost;             /* in the commit that was submitted last */
+    uint32_t cnt;
+    struct change changes[];
+};
+
+/* transaction_new gives the entries their version and time.  Of `settings` it always keeps name, enc and copies, which suffice to create
+ * the bucket again.  USAGE, TOO_LARGE. */
+int transaction_new(const struct transaction_header *header, const struct bucket_settings *settings, const struct bucket_change *changes,
+                    uint32_t cnt, struct transaction **transaction, struct dsdn_error *error);
+/* transaction_read copies the record.  MALFORMED. */
+int transaction_read(struct dsdn_view record, struct transaction **transaction, struct dsdn_error *error);
+
+/* transaction_apply changes the settings of a bucket, which are `deleted` if there is none.  Any transaction but a deletion creates the
+ * bucket.  False: the transaction was made for a bucket of the other visibility, and nothing has changed. */
+bool transaction_apply(const struct transaction *transaction, struct bucket_settings *settings);
+
+#endif

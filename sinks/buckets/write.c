@@ -1,0 +1,203 @@
+/* write.c: adds transactions to the spool, and tells how durable they are. */
+#include "sinks/buckets/private.h"
+
+#include "sinks/files/format.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+static int pass_on(const struct dsdn_error *why, struct dsdn_error *error)
+{
+    if (error) *error = *why;
+    return why->code;
+}
+
+static bool has_writer(const struct bucket *b)
+{
+    static const uint8_t none[sizeof b->settings.writer.id];
+    return memcmp(b->settings.writer.id, none, sizeof none) != 0;
+}
+
+static int check_spool(struct bucket *b, struct dsdn_error *error)
+{
+    struct space *s = b->space;
+    if (!b->ours || !space_writes(s)) return dsdn_fail(error, DSDN_E_LOCKED, "the bucket is only open for reading");
+    if (s->journal.failure.code) return pass_on(&s->journal.failure, error);
+    int rc = bucket_follow(b, error);
+    if (rc || s->pending_memory < SPACE_PENDING_MAX) return rc;
+    s->starved = true;
+    return dsdn_fail(error, DSDN_E_AGAIN, "the spool is full: too many writes are waiting for the log");
+}
+
+static int check_bucket(struct bucket *b, bool as_writer, struct dsdn_error *error)
+{
+    const struct bucket_writer *writer = &b->settings.writer;
+    int rc = check_spool(b, error);
+    if (rc) return rc;
+    if (b->settings.deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket has been deleted");
+    if (!as_writer || !has_writer(b) || !memcmp(writer->id, b->space->options.writer.id, sizeof writer->id)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_LOCKED, "only the gateway on %s writes to bucket %s; write through it, or take the bucket over", writer->name,
+                     b->settings.name);
+}
+
+static int check_room(struct bucket *b, uint64_t bytes, uint8_t copies, struct dsdn_error *error)
+{
+    struct space *s = b->space;
+    struct packs_status packs;
+    packs_status(s->packs, NULL, &packs);
+    int rc = s->options.remote->afford(s->options.remote->self, packs.undeclared_bytes + bytes, copies, error);
+    if (rc || !bytes || packs.spool_bytes < s->options.spool_max) return rc;
+    s->starved = true;
+    return dsdn_fail(error, DSDN_E_AGAIN, "the spool is full: %" PRIu64 " MiB are waiting for the network", packs.spool_bytes >> 20);
+}
+
+int bucket_writable(struct bucket *b, uint64_t bytes, struct dsdn_error *error)
+{
+    int rc = check_bucket(b, true, error);
+    return rc ? rc : check_room(b, bytes, b->settings.copies, error);
+}
+
+static int add(struct bucket *b, unsigned which, const struct bucket_settings *settings, const struct bucket_change *changes, uint32_t cnt,
+               unsigned flags, uint64_t *serial, struct dsdn_error *error)
+{
+    struct space *s = b->space;
+    struct transaction *t;
+    struct transaction_header header = {.origin = s->origins[0],
+                                        .serial = s->serial + 1,
+                                        .base = b->commit.generation,
+                                        .time_ms = s->time_ms ? s->time_ms : space_log(s).time_ms,
+                                        .flags = (uint16_t)flags,
+                                        .which = (uint16_t)which};
+    memcpy(header.head, b->id.head, 32);
+    int rc = transaction_new(&header, settings, changes, cnt, &t, error);
+    if (rc) return rc;
+    size_t queued = s->journal.queue.len;
+    bool introduced = s->journal.introduced;
+    if (!journal_add(s, t) || !bucket_add(b, t)) {
+        s->journal.queue.len = queued;
+        s->journal.introduced = introduced;
+        free(t);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a write to a bucket");
+    }
+    if (!b->unpublished) b->oldest_ms = s->now_ms;
+    b->written_ms = s->now_ms;
+    bucket_count_in(b, t);
+    s->serial++;
+    if (serial) *serial = s->serial;
+    return DSDN_OK;
+}
+
+static int claim(struct bucket *b, struct dsdn_error *error)
+{
+    if (!b->space->options.claims || has_writer(b)) return DSDN_OK;
+    struct bucket_settings settings = b->settings;
+    settings.writer = b->space->options.writer;
+    return add(b, TRANSACTION_CLAIMS, &settings, NULL, 0, 0, NULL, error);
+}
+
+int bucket_write(struct bucket *b, const struct bucket_change *changes, uint32_t cnt, unsigned flags, uint64_t *serial, struct dsdn_error *error)
+{
+    bool adds = false, upkeep = flags & (BUCKET_KEEP_VERSION | BUCKET_MERGE_ALL);
+    for (uint32_t i = 0; i < cnt; i++) adds |= changes[i].entry->kind != BUCKET_DELETED;
+    int rc = adds ? bucket_writable(b, 0, error) : check_bucket(b, true, error);
+    if (!rc && !upkeep) rc = claim(b, error);
+    return rc ? rc : add(b, 0, &b->settings, changes, cnt, flags, serial, error);
+}
+
+/* ---- settings ---- */
+
+static int check_readers(const struct bucket *b, const struct bucket_settings *given, struct dsdn_error *error)
+{
+    if (b->settings.enc == DSDN_FILE_PLAIN) return dsdn_fail(error, DSDN_E_USAGE, "bucket %s is public: anyone can read it", b->settings.name);
+    uint32_t cnt = b->settings.reader_cnt;
+    for (uint32_t i = 0; i < given->reader_cnt; i++) {
+        if (!dsdn_key_valid(given->readers[i])) return dsdn_fail(error, DSDN_E_USAGE, "the reader's key is not a valid public key");
+        cnt++;
+        for (uint32_t j = 0; j < b->settings.reader_cnt; j++) cnt -= dsdn_equal32(given->readers[i], b->settings.readers[j]);
+    }
+    return cnt > BUCKET_READERS_MAX ? dsdn_fail(error, DSDN_E_TOO_LARGE, "a bucket can have at most %d readers", BUCKET_READERS_MAX) : DSDN_OK;
+}
+
+int bucket_configure(struct bucket *b, unsigned which, const struct bucket_settings *given, uint64_t *serial, struct dsdn_error *error)
+{
+    int rc = check_bucket(b, which != BUCKET_SET_WRITER, error);
+    if (rc) return rc;
+    struct bucket_settings settings = b->settings;
+    settings.reader_cnt = 0;
+    if (which & BUCKET_SET_ENC) {
+        if ((given->enc == DSDN_FILE_PLAIN) != (settings.enc == DSDN_FILE_PLAIN))
+            return dsdn_fail(error, DSDN_E_USAGE, "whether a bucket is public cannot be changed; copy its objects to a new one");
+        settings.enc = given->enc;
+    }
+    if (which & BUCKET_SET_COPIES) settings.copies = given->copies;
+    if (which & BUCKET_SET_KEEP) settings.keep_ms = given->keep_ms;
+    if (which & BUCKET_SET_WRITER) settings.writer = given->writer;
+    if (which & (BUCKET_ADD_READERS | BUCKET_REMOVE_READERS)) {
+        if (given->reader_cnt > BUCKET_READERS_MAX) return dsdn_fail(error, DSDN_E_TOO_LARGE, "a bucket can have at most %d readers", BUCKET_READERS_MAX);
+        if (which & BUCKET_ADD_READERS && (rc = check_readers(b, given, error))) return rc;
+        settings.reader_cnt = given->reader_cnt;
+        memcpy(settings.readers, given->readers, sizeof settings.readers);
+    }
+    uint8_t copies = b->settings.copies;
+    rc = add(b, which, &settings, NULL, 0, 0, serial, error);
+    if (!rc && copies != b->settings.copies) packs_new_container(b->space->packs, &b->id);
+    return rc;
+}
+
+int space_create(struct space *s, const struct bucket_settings *given, struct bucket **bucket, uint64_t *serial, struct dsdn_error *error)
+{
+    struct bucket_id id;
+    if (!space_writes(s)) return dsdn_fail(error, DSDN_E_LOCKED, "the buckets are only open for reading");
+    int rc = bucket_name_check(given->name, error);
+    if (rc) return rc;
+    bucket_id_of(s->options.key, given->name, &id);
+    struct bucket *b = space_bucket(s, &id, NULL);
+    if (!b) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a bucket");
+    if ((rc = check_spool(b, error))) return rc;
+    if (!b->settings.deleted) return dsdn_fail(error, DSDN_E_EXISTS, "bucket %s exists already", given->name);
+    if ((rc = check_room(b, 0, given->copies, error))) return rc;
+
+    struct bucket_settings settings = {.enc = given->enc, .copies = given->copies, .keep_ms = given->keep_ms, .writer = s->options.writer};
+    settings.created_ms = s->time_ms ? s->time_ms : space_log(s).time_ms;
+    memcpy(settings.name, given->name, sizeof settings.name);
+    if ((rc = add(b, TRANSACTION_CREATES | (s->options.claims ? TRANSACTION_CLAIMS : 0), &settings, NULL, 0, 0, serial, error))) return rc;
+    packs_new_container(s->packs, &id);
+    if (!bucket) return DSDN_OK;
+    b->users++;
+    *bucket = b;
+    return DSDN_OK;
+}
+
+/* ---- durability ---- */
+
+static int check_published(struct bucket *b, uint64_t serial, struct dsdn_error *error)
+{
+    const struct space *s = b->space;
+    if (!b->first || b->first->header.serial > serial) return DSDN_OK;
+    if (b->wanted < serial) b->wanted = serial;
+    int rc = bucket_follow(b, error);
+    if (rc || !b->unpublished || b->unpublished->header.serial > serial) return rc;
+    if (s->trouble.code == DSDN_E_INCOMPLETE) return pass_on(&s->trouble, error);
+    const struct dsdn_error *why = s->trouble.code ? &s->trouble : &b->waits;
+    return dsdn_fail(error, DSDN_E_AGAIN, "%s", why->code ? why->message : "the commit is being written");
+}
+
+int space_reached(struct space *s, struct bucket *bucket, uint64_t serial, enum bucket_level level, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    if (serial > s->journal.durable && s->journal.failure.code) return pass_on(&s->journal.failure, error);
+    for (struct bucket *b = bucket ? bucket : s->buckets; level == BUCKET_LOG && b; b = bucket ? NULL : b->next) {
+        int found = check_published(b, serial, rc ? NULL : error); /* all of them become due */
+        if (!rc) rc = found;
+    }
+    if (rc) return rc;
+    if (serial > s->journal.durable) return dsdn_fail(error, DSDN_E_AGAIN, "the spool is being synced");
+    for (uint64_t i = 0; level == BUCKET_LOG && i < s->lost_cnt && i < SPACE_LOST_MAX; i++)
+        if (s->lost[i] == serial) return dsdn_fail(error, DSDN_E_EXISTS, "another writer changed the bucket first");
+    return DSDN_OK;
+}
+
+uint64_t space_serial(const struct space *s)
+{
+    return s->serial;
+}
