@@ -66,13 +66,16 @@ int packs_append(struct packs *packs, const struct bucket_id *bucket, struct pac
                  struct bucket_span *span, struct dsdn_error *error);
 /* packs_seal ends a pack if it is still open. */
 void packs_seal(struct packs *packs, const struct bucket_id *bucket, uint64_t id);
+/* packs_make_room is for a caller that waits because the spool is full.  If only open packs are there, it seals the largest. */
+void packs_make_room(struct packs *packs);
 /* packs_new_container makes the bucket's next packs begin a container, because its number of copies has changed. */
 void packs_new_container(struct packs *packs, const struct bucket_id *bucket);
 /* True if packs may still be added to the container of this one. */
 bool packs_container_in_use(const struct packs *packs, const struct bucket_id *bucket, uint64_t id);
 
 /* Makes everything durable that was appended before packs_sync_begin.  One at a time.  packs_sync_run may be called on any thread.
- * After it has failed, so does every append and sync: what the disk holds is not known. */
+ * After it has failed, so does every append and sync: what the disk holds is not known.  The exception is a file that could
+ * not be opened: the next sync covers it. */
 struct packs_sync;
 int packs_sync_begin(struct packs *packs, struct packs_sync **sync, struct dsdn_error *error);
 int packs_sync_run(struct packs_sync *sync, struct dsdn_error *error);
@@ -97,7 +100,7 @@ struct packs_status {
     uint64_t cache_bytes;
     uint64_t fetched_bytes, stored_bytes; /* since the start */
 };
-/* bucket NULL: of all; that takes constant time. */
+/* bucket NULL: of all.  cache_bytes and fetched_bytes are always of all.  It takes constant time. */
 void packs_status(const struct packs *packs, const struct bucket_id *bucket, struct packs_status *status);
 
 #endif
