@@ -86,6 +86,8 @@ void discovery_retry(struct discovery *d);
 /* discovery_look_further exchanges the youngest outbound link for another peer, by preference one that keeps all history.  It is for
  * when no connected peer has what is needed.  Calls within 3 seconds of the last one do nothing. */
 void discovery_look_further(struct discovery *d);
+/* discovery_expects_links is true while a lookup, a peer exchange or a dial of the last second may soon add an outbound link. */
+bool discovery_expects_links(const struct discovery *d);
 /* discovery_reset empties the book and starts again.  Links and bans stay. */
 void discovery_reset(struct discovery *d);
 

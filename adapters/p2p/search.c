@@ -169,6 +169,17 @@ void search_step(struct discovery *d)
     while (advance(d)) continue;
 }
 
+bool discovery_expects_links(const struct discovery *d)
+{
+    for (const struct dial *dial = d->dials; dial; dial = dial->next)
+        if (dial->purpose >= PURPOSE_STATIC && dial_is_fresh(d, dial)) return true;
+    for (const struct swarm_peer *p = swarm_next(d->swarm, NULL); p; p = swarm_next(d->swarm, p))
+        if (contact_of(p)->asking) return true;
+    for (uint32_t i = 0; i < d->source_cnt; i++)
+        if (d->sources[i]->resolving) return true;
+    return !d->step_ms; /* the next step dials what has just been learned */
+}
+
 void discovery_retry(struct discovery *d)
 {
     if (d->retried_ms && swarm_now(d->swarm) - d->retried_ms < RETRY_MS) return;

@@ -1,5 +1,6 @@
 #include "services/host/join.h"
 
+#include "adapters/p2p/discovery.h"
 #include "net/backoff.h"
 #include "net/clock.h"
 #include "net/workers.h"
@@ -16,6 +17,7 @@ enum {
     WAIT_MS = 20,
     LISTS_MS = 20000,       /* for a peer that knows whether there are checkpoints */
     OWN_NODE_MS = 3000,     /* the same, for a follower that can do without peers */
+    LINKS_MS = 3000,        /* for further links, if the first peers have no checkpoint */
     STARTING_ROUNDS = 16,   /* unfinished ones, before it reads from the genesis after all; */
     STARTING_DOUBLINGS = 7, /* or so many that ran out of time */
 };
@@ -25,6 +27,7 @@ struct join_job {
     struct workers *workers; /* attempts are rare, so each has its own pool */
     atomic_bool cancelled;
     bool done;
+    bool early; /* further links were expected when it began */
     char urls[COORDINATORS_MAX][COORDINATOR_URL_CAP];
     uint32_t cnt;
     char path[PATH_CAP], partial[PATH_CAP];
@@ -96,6 +99,12 @@ static void free_job(struct join *j)
     j->job = NULL;
 }
 
+/* Without this wait, the fastest peer alone would decide that the log is read from the genesis. */
+static bool awaits_links(const struct join *j)
+{
+    return j->starting && clock_ticks() < j->links_ms && clock_ticks() < j->starting_ms && discovery_expects_links(j->p2p->discovery);
+}
+
 static int start_job(struct join *j, struct dsdn_follow *follow, struct dsdn_error *error)
 {
     struct join_job *job = j->job = calloc(1, sizeof *job);
@@ -109,6 +118,7 @@ static int start_job(struct join *j, struct dsdn_follow *follow, struct dsdn_err
     if (!job->need.log_end) job->need.pinned = job->need.computed = j->start.pinned;
     if (!rc && !job->need.log_end && j->start.validator_cnt)
         rc = join_need_validators(&job->need, j->start.validators, j->start.validator_cnt, error);
+    job->early = awaits_links(j);
     job->need.pruned = j->pruned;
     job->need.now_ms = clock_time();
     job->item = (struct work_item){.run = ask, .done = on_done};
@@ -217,7 +227,7 @@ static void announce(const struct join *j, const struct join_job *job)
 static bool keeps_starting(const struct join *j, const struct join_round *round)
 {
     if (round->unfinished) return j->patience.rounds < STARTING_ROUNDS && j->patience.time_doublings < STARTING_DOUBLINGS;
-    return !round->answered && (!j->starting_ms || clock_ticks() < j->starting_ms);
+    return j->doubted || (!round->answered && (!j->starting_ms || clock_ticks() < j->starting_ms));
 }
 
 static int finish_job(struct join *j, struct dsdn_follow *follow, bool *moved, struct dsdn_error *error)
@@ -236,12 +246,13 @@ static int finish_job(struct join *j, struct dsdn_follow *follow, bool *moved, s
         *moved = !rc;
     }
     j->patience = job->round.patience;
+    j->doubted = job->early && job->round.answered && !job->round.unfinished && !rc;
     *moved |= !rc && j->starting && !keeps_starting(j, &job->round);
     bool soon = j->starting || job->round.unfinished;
     if (soon) j->refusal.code = DSDN_OK;
     j->pause_ms = soon && !rc ? PAUSE_LEAST_MS : backoff_next(j->pause_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
     if (*moved) unblock(j);
-    j->retry_ms = *moved ? 0 : clock_ticks() + j->pause_ms;
+    j->retry_ms = *moved || j->doubted ? 0 : clock_ticks() + j->pause_ms;
     free_job(j);
     return rc;
 }
@@ -253,6 +264,8 @@ int join_turn(struct join *j, struct dsdn_follow *follow, bool *moved, struct ds
     if (j->job) return j->job->done ? finish_job(j, follow, moved, error) : DSDN_OK;
     bool alone = j->p2p && !swarm_count(j->p2p->swarm);
     if (j->starting && !alone && !j->starting_ms) j->starting_ms = clock_ticks() + LISTS_MS;
+    if (j->starting && !alone && !j->links_ms) j->links_ms = clock_ticks() + LINKS_MS;
+    if (j->doubted && awaits_links(j)) return DSDN_OK;
     if (alone && (j->starting ? !j->starting_ms || clock_ticks() < j->starting_ms : !j->coordinators || !j->coordinators->cnt)) return DSDN_OK;
     return j->blocked && clock_ticks() >= j->retry_ms ? start_job(j, follow, error) : DSDN_OK;
 }

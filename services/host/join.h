@@ -33,6 +33,8 @@ struct join {
 
     bool starting;        /* nothing is read until it is known whether there is a checkpoint to begin with */
     uint64_t starting_ms; /* when it stops waiting for a peer's list; 0: no peer has been connected yet */
+    uint64_t links_ms;    /* when it stops waiting for further links; 0: likewise */
+    bool doubted;         /* the first peers had no checkpoint, and others were still being dialled */
     struct join_patience patience;
     bool blocked, pruned;
     char cause[128];

@@ -482,6 +482,20 @@ static void looking_further_reaches_every_peer_and_keeps_the_anchors(void **stat
     assert_in_range(swarm_counters(node->host->swarm)->dials, 12, DISCOVERY_OUTBOUND + 40);
 }
 
+static void links_are_expected_until_dials_end_or_are_slow(void **state)
+{
+    struct member *first = member_add("11.1.0.1", ROLE_STORAGE, NULL), *named = member_add("11.2.0.1", ROLE_STORAGE, "11.1.0.1");
+    struct member *gone = member_add("11.3.0.1", ROLE_STORAGE, "11.1.0.1");
+    uint32_t ms = 0;
+    (void)state;
+    run(2000);
+    member_stop(gone);
+    struct member *newcomer = member_add("11.4.0.1", ROLE_STORAGE, "11.1.0.1");
+    for (; ms < 3000 && discovery_expects_links(newcomer->discovery); ms += 5) run(5);
+    assert_in_range(ms, 5, 1500);
+    assert_true(linked(newcomer, first) && linked(newcomer, named));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -509,6 +523,7 @@ int main(void)
         WORLD_TEST(the_log_names_a_node_when_nothing_else_does),
         WORLD_TEST(retry_and_reset_act_at_once),
         WORLD_TEST(a_node_that_moves_is_found_again),
+        WORLD_TEST(links_are_expected_until_dials_end_or_are_slow),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,7 +1,8 @@
-/* link: --wrap=follower_behind */
+/* link: --wrap=follower_behind --wrap=discovery_expects_links */
 /* A newcomer on real links over loopback: the genesis, and then a checkpoint through join.c's job. */
 #include "tests/support/declared_days.h"
 
+#include "adapters/p2p/discovery.h"
 #include "net/clock.h"
 #include "services/host/follower.h"
 #include "services/host/p2p/genesis.h"
@@ -12,13 +13,21 @@ static struct fol seed_log, new_log;
 static struct path home;
 static char notice[512];
 static uv_timer_t seed_timer;
+static bool seed_is_current, is_dialling;
 
 /* The seed has a log and no DA layer. */
 __typeof__(follower_behind) __wrap_follower_behind;
 bool __wrap_follower_behind(const struct follower *f)
 {
     (void)f;
-    return true;
+    return !seed_is_current;
+}
+
+__typeof__(discovery_expects_links) __wrap_discovery_expects_links;
+bool __wrap_discovery_expects_links(const struct discovery *d)
+{
+    (void)d;
+    return is_dialling;
 }
 
 static void turn_seed(uv_timer_t *timer)
@@ -53,6 +62,7 @@ static int set_up(void **state)
     fol_open(&seed_log, &net);
     fol_open(&new_log, &net);
     notice[0] = 0;
+    seed_is_current = is_dialling = false;
     return 0;
 }
 
@@ -125,9 +135,55 @@ static void test_an_empty_log_starts_from_a_checkpoint(void **state)
     seed->follower = NULL;
 }
 
+static bool turn(struct join *join)
+{
+    bool moved;
+    (void)join_wait(join, 10);
+    need(join_turn(join, new_log.f, &moved, &error));
+    return moved;
+}
+
+/* The seed has no checkpoint, and says so while other peers are being dialled. */
+static struct join hear_an_early_denial(void)
+{
+    struct join join = {.dir = home.text, .switching = on_switching, .p2p = newcomer};
+    seed_follower = (struct follower){.options.kept = &server, .follow = seed_log.f};
+    seed->follower = &seed_follower;
+    seed_is_current = is_dialling = true;
+    join_begin(&join, new_log.f, false);
+    join.starting_ms = join.links_ms = UINT64_MAX;
+    dial();
+    while (!join.doubted) assert_false(turn(&join));
+    assert_false(turn(&join) || join.job);
+    return join;
+}
+
+static void test_peers_are_asked_again_after_an_early_denial(void **state)
+{
+    struct join join = hear_an_early_denial();
+    (void)state;
+    pass_day(clock_time() / DAY_MS, 7, 7);
+    is_dialling = false;
+    while (!turn(&join)) continue;
+    assert_non_null(strstr(notice, "continuing from the checkpoint"));
+    seed->follower = NULL;
+}
+
+static void test_the_wait_for_links_ends(void **state)
+{
+    struct join join = hear_an_early_denial();
+    (void)state;
+    join.links_ms = clock_ticks();
+    while (!turn(&join)) continue;
+    assert_false(notice[0] || join.starting);
+    seed->follower = NULL;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(test_genesis, set_up, tear_down),
-                                       cmocka_unit_test_setup_teardown(test_an_empty_log_starts_from_a_checkpoint, set_up, tear_down)};
+                                       cmocka_unit_test_setup_teardown(test_an_empty_log_starts_from_a_checkpoint, set_up, tear_down),
+                                       cmocka_unit_test_setup_teardown(test_peers_are_asked_again_after_an_early_denial, set_up, tear_down),
+                                       cmocka_unit_test_setup_teardown(test_the_wait_for_links_ends, set_up, tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
