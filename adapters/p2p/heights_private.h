@@ -132,6 +132,7 @@ struct peer_reader {
     /* What the caller is told. */
     bool current, was_current;
     uint64_t progress_ms, fresh_ms, pruned_ms;
+    uint64_t unannounced_ms; /* when a stall was last reported in which no peer claimed the height */
     uint64_t responses;
     struct dsdn_error refusal; /* the last false response since there was progress */
     enum dsdn_da_answer refusal_answer;

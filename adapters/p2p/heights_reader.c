@@ -191,22 +191,26 @@ static bool is_pruned(struct peer_reader *r, struct census c)
     return r->pruned_ms && now - r->pruned_ms >= (c.holding ? STALL_MS : c.above >= ENOUGH_PEERS ? PRUNED_MS : PRUNED_FEW_MS);
 }
 
-static int explain_stall(const struct peer_reader *r, struct census c, uint64_t needed, enum dsdn_da_answer *answer,
+static int explain_stall(struct peer_reader *r, struct census c, uint64_t needed, enum dsdn_da_answer *answer,
                          struct dsdn_error *error)
 {
     const struct swarm *s = r->heights->swarm;
-    unsigned long long height = needed, stalled_s = (swarm_now(s) - r->progress_ms) / 1000;
+    unsigned long long height = needed, stalled_ms = swarm_now(s) - r->progress_ms;
+    bool at_head = r->light.height && r->next > r->top;
+    if (!c.holding) r->unannounced_ms = swarm_now(s);
+    unsigned long long announced_ms = r->unannounced_ms > r->progress_ms ? swarm_now(s) - r->unannounced_ms : stalled_ms;
     uint64_t time_ms = dsdn_celestia_time_ms(r->light.time), now = swarm_time(s);
     *answer = r->refusal.code ? r->refusal_answer : DSDN_DA_UNAVAILABLE;
     if (r->refusal.code) return dsdn_fail(error, r->refusal.code, "%s", r->refusal.message);
     if (!swarm_count(s)) return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no peers are connected", height);
-    if (c.holding) {
-        *answer = stalled_s >= STALL_MS / 1000 ? DSDN_DA_TIMEOUT : DSDN_DA_FUTURE;
-        return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: the peers that announce it have not delivered it for %llu s", height, stalled_s);
+    /* The peer that ends an outage is not to blame for it.  Its claim alone does not end the failure. */
+    if (c.holding && (!at_head || announced_ms >= GRACE_MS)) {
+        *answer = stalled_ms >= STALL_MS ? DSDN_DA_TIMEOUT : DSDN_DA_FUTURE;
+        return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: the peers that announce it have not delivered it for %llu s", height, announced_ms / 1000);
     }
     if (had_expired(r) && !r->agreed)
         return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: the trusted header had expired, and too few peers confirm this chain", height);
-    if (r->light.height && r->next > r->top)
+    if (at_head)
         return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: the newest block that the peers have is %llu s old", height,
                          (unsigned long long)(now > time_ms ? (now - time_ms) / 1000 : 0));
     return dsdn_fail(error, DSDN_E_AGAIN, "height %llu: no connected peer has it", height);

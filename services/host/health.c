@@ -105,7 +105,7 @@ static const struct source_texts of_peers = {
     "`dsdn peers list` shows the connected peers; add one that is current with `dsdn peers add`",
     "the newest block from peers is",
     "the peers have had",
-    "check whether Celestia makes blocks, and whether the coordinator's Celestia node is in sync"};
+    "check this host's network connection, whether Celestia makes blocks, and whether the coordinator's Celestia node is in sync"};
 
 bool health_reads(struct health *h, const struct health_view *v)
 {

@@ -161,11 +161,13 @@ static void save(struct p2p *p)
 {
     struct discovery_part *part = p->discovery_part;
     struct dsdn_error error = DSDN_ERROR_INIT;
+    char message[384];
     if (!part->path[0] || part->saved_changes == part->book.changes) return;
     int rc = peers_file_save(part->path, &part->book, &error);
     if (!rc) part->saved_changes = part->book.changes;
+    (void)snprintf(message, sizeof message, "%.200s cannot be saved: %.160s", part->path, error.message);
     if (rc && rc != DSDN_E_LOCKED) /* several commands may share a directory */
-        dsdn_trouble_on(p->lines, &part->unsaved, "peers", error.message,
+        dsdn_trouble_on(p->lines, &part->unsaved, "peers", message,
                         "make the address book writable, or the next start will not know these peers");
     else
         dsdn_trouble_off(p->lines, &part->unsaved, "peers");

@@ -209,6 +209,19 @@ static void a_stale_peer_does_not_make_a_reader_current(void **state)
     assert_false(status_of(joined).current);
 }
 
+static void an_outage_is_not_blamed_on_the_peer_that_ends_it(void **state)
+{
+    (void)state;
+    struct chain_peer *stale = maker_of(shared, PAST - 12, PAST - 11), *joined = reader_of(shared, PAST - 12, PAST - 12);
+    dial(joined, stale);
+    run(80000);
+    claim(stale, joined, PAST - 12, PAST);
+    run(1000);
+    expect_failure(joined, DSDN_E_AGAIN, DSDN_DA_UNAVAILABLE, "the newest block that the peers have is");
+    run(1500);
+    expect_failure(joined, DSDN_E_AGAIN, DSDN_DA_TIMEOUT, "have not delivered it for 2 s");
+}
+
 /* A peer that has every height of the shared chain and tells the truth, as sparingly as it can: its proofs have no steps. */
 struct miser {
     struct chain_peer peer;
@@ -315,6 +328,7 @@ int main(void)
         TEST(a_silent_peer_costs_one_wait_and_is_asked_last),
         TEST(a_huge_claim_does_not_keep_a_reader_behind),
         TEST(a_stale_peer_does_not_make_a_reader_current),
+        TEST(an_outage_is_not_blamed_on_the_peer_that_ends_it),
         TEST(a_step_that_comes_separately_is_passed_on),
         TEST(steps_one_by_one_do_not_slow_a_reader),
         TEST(an_anchor_below_every_span_is_not_pruned),
