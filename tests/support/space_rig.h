@@ -1,0 +1,199 @@
+/* space_rig.h: spaces of one key on a fake network, with a virtual clock.  Static functions only. */
+#ifndef DSDN_TESTS_SPACE_RIG_H
+#define DSDN_TESTS_SPACE_RIG_H
+
+#include "sinks/buckets/stream.h"
+#include "sinks/files/format.h"
+#include "tests/support/fake_remote.h"
+#include "tests/support/scratch.h"
+
+#include <stdio.h>
+
+enum { RIG_SIDES = 4 };
+
+/* One machine. */
+struct side {
+    struct space_options options;
+    struct fake_writer *writer;
+    struct space *space; /* NULL: it is not running */
+    struct bucket *bucket;
+    struct path dir;
+};
+
+static struct {
+    struct fake_net *net;
+    struct dsdn_sign_key key;
+    struct path dir;
+    struct side sides[RIG_SIDES];
+    uint64_t now_ms;
+    struct dsdn_error error;
+} rig;
+
+static inline void rig_step(void)
+{
+    for (bool more = true; more;) {
+        more = fake_serve(rig.net);
+        for (int i = 0; i < RIG_SIDES; i++)
+            if (rig.sides[i].space) more |= space_step(rig.sides[i].space, rig.now_ms, rig.net->time_ms);
+    }
+}
+
+/* One batch of the log. */
+static inline void rig_turn(void)
+{
+    rig_step();
+    rig.now_ms += rig.net->turn_ms;
+    fake_turn(rig.net);
+    rig_step();
+}
+
+static inline void rig_turns(int cnt)
+{
+    while (cnt--) rig_turn();
+}
+
+/* Repeats a call while it returns AGAIN: first without a batch, then with one each time. */
+#define RIG_AWAIT(rc, call)                                                 \
+    for (int tries_ = 0; ((rc) = (call)) == DSDN_E_AGAIN; tries_++) {       \
+        if (tries_ > 200) fail_msg("still waiting: %s", rig.error.message); \
+        tries_ < 8 ? rig_step() : rig_turn();                               \
+    }
+
+#define RIG_OK(call)                                        \
+    do {                                                    \
+        int rc_;                                            \
+        RIG_AWAIT(rc_, call);                               \
+        if (rc_) fail_msg("%d: %s", rc_, rig.error.message); \
+    } while (0)
+
+static inline void side_stop(struct side *s)
+{
+    bucket_release(s->bucket);
+    space_close(s->space);
+    s->bucket = NULL;
+    s->space = NULL;
+}
+
+/* A transaction of the previous run may still be on its way. */
+static inline int side_try_start(struct side *s)
+{
+    s->writer = fake_join(rig.net, s->options.key ? s->options.key->public_key : NULL);
+    s->options.remote = &s->writer->remote;
+    int rc = space_open(&s->options, &s->space, &rig.error);
+    if (!rc) (void)space_step(s->space, rig.now_ms, rig.net->time_ms);
+    return rc;
+}
+
+/* Starts a machine, and opens the bucket "test", which is created if need be. */
+static inline struct side *side_start(int number)
+{
+    struct side *s = &rig.sides[number];
+    const struct bucket_settings settings = {.name = "test", .enc = DSDN_FILE_XCHACHA, .copies = 3, .keep_ms = 86400000};
+    int rc;
+    RIG_OK(side_try_start(s));
+    RIG_AWAIT(rc, space_find(s->space, "test", &s->bucket, &rig.error));
+    if (rc == DSDN_E_NOT_FOUND) rc = space_create(s->space, &settings, &s->bucket, NULL, &rig.error);
+    if (rc) fail_msg("%s", rig.error.message);
+    return s;
+}
+
+static inline int rig_setup(void **state)
+{
+    static const uint8_t genesis[32] = {1}, seed[32] = {2};
+    (void)state;
+    memset(&rig, 0, sizeof rig);
+    rig.net = fake_new();
+    rig.dir = scratch_make();
+    rig.now_ms = 1000000;
+    dsdn_sign_key_from_seed(&rig.key, seed);
+    for (int i = 0; i < RIG_SIDES; i++) {
+        struct side *s = &rig.sides[i];
+        const char name[] = {(char)('a' + i), 0};
+        s->dir = sub(&rig.dir, name);
+        s->options = (struct space_options){.io = &dsdn_io_system, .genesis = genesis, .key = &rig.key, .dir = s->dir.text};
+        s->options.writer = (struct bucket_writer){{(uint8_t)(i + 1)}, {'h', 'o', 's', 't', '-', name[0]}};
+    }
+    return 0;
+}
+
+static inline int rig_teardown(void **state)
+{
+    (void)state;
+    for (int i = 0; i < RIG_SIDES; i++) side_stop(&rig.sides[i]);
+    fake_free(rig.net);
+    scratch_remove(&rig.dir);
+    return 0;
+}
+
+#define RIG_TEST(name) cmocka_unit_test_setup_teardown(name, rig_setup, rig_teardown)
+
+/* `change` gives the condition. */
+static inline int rig_try_put(struct bucket *b, const char *key, struct dsdn_view bytes, struct bucket_change change, unsigned flags, uint64_t *serial)
+{
+    struct bucket_upload *u;
+    struct bucket_entry e;
+    int rc;
+    RIG_AWAIT(rc, bucket_upload_new(b, bytes.len, &u, &rig.error));
+    if (rc) return rc;
+    for (size_t at = 0; !rc && at < bytes.len; at += BUCKET_FEED_MAX) {
+        bucket_upload_feed(u, (struct dsdn_view){bytes.bytes + at, bytes.len - at < BUCKET_FEED_MAX ? bytes.len - at : BUCKET_FEED_MAX});
+        RIG_AWAIT(rc, bucket_upload_drain(u, &rig.error));
+    }
+    if (!rc) RIG_AWAIT(rc, bucket_upload_finish(u, &e, &rig.error));
+    e.key = bucket_key_of(key);
+    change.entry = &e;
+    if (!rc) RIG_AWAIT(rc, bucket_write(b, &change, 1, flags, serial, &rig.error));
+    bucket_upload_free(u);
+    return rc;
+}
+
+static inline uint64_t rig_put(struct bucket *b, const char *key, const char *text)
+{
+    uint64_t serial = 0;
+    RIG_OK(rig_try_put(b, key, bucket_key_of(text), (struct bucket_change){0}, 0, &serial));
+    return serial;
+}
+
+static inline void rig_delete(struct bucket *b, const char *key)
+{
+    const struct bucket_entry gone = {.key = bucket_key_of(key), .kind = BUCKET_DELETED};
+    RIG_OK(bucket_write(b, &(struct bucket_change){.entry = &gone}, 1, 0, NULL, &rig.error));
+}
+
+static inline void side_flush(struct side *s)
+{
+    RIG_OK(space_reached(s->space, NULL, space_serial(s->space), BUCKET_LOG, &rig.error));
+}
+
+/* The content of a small object, until the next call; NULL: there is none. */
+static inline const char *rig_get(struct bucket *b, const char *key)
+{
+    static char text[4096];
+    struct bucket_entry *e;
+    struct bucket_download *d;
+    struct dsdn_view bytes;
+    size_t len = 0;
+    int rc;
+    RIG_AWAIT(rc, bucket_get(b, bucket_key_of(key), &e, &rig.error));
+    if (rc == DSDN_E_NOT_FOUND) return NULL;
+    RIG_OK(rc);
+    assert_true(e->size < sizeof text);
+    RIG_OK(bucket_download_new(b, e, 0, e->size, &d, &rig.error));
+    do {
+        RIG_OK(bucket_download_read(d, &bytes, &rig.error));
+        if (bytes.len) memcpy(text + len, bytes.bytes, bytes.len);
+        len += bytes.len;
+    } while (bytes.len);
+    text[len] = 0;
+    bucket_download_free(d);
+    free(e);
+    return text;
+}
+
+static inline void rig_expect(struct bucket *b, const char *key, const char *text)
+{
+    const char *found = rig_get(b, key);
+    if (!found != !text || (text && strcmp(found, text) != 0)) fail_msg("%s is %s, not %s", key, found ? found : "missing", text ? text : "missing");
+}
+
+#endif
