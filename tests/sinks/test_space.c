@@ -39,7 +39,7 @@ static const char *the_conflict(struct bucket *b, const char *key)
 /* ---- one writer ---- */
 
 enum { KEYS = 48 };
-static char names[KEYS][16], model[KEYS][16];
+static char names[KEYS][16], model[KEYS][24];
 
 static int compare_names(const void *a, const void *b)
 {
