@@ -226,6 +226,7 @@ void packs_close(struct packs *p)
 {
     if (!p) return;
     pack_read_close(p);
+    pack_ship_close(p);
     while (!TAILQ_EMPTY(&p->all)) spooled_free(p, TAILQ_FIRST(&p->all));
     for (size_t i = 0; i < PACK_CHAINS; i++)
         while (!LIST_EMPTY(&p->chains[i])) pack_piece_free(p, LIST_FIRST(&LIST_FIRST(&p->chains[i])->pieces));

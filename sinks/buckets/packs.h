@@ -66,7 +66,8 @@ int packs_append(struct packs *packs, const struct bucket_id *bucket, struct pac
                  struct bucket_span *span, struct dsdn_error *error);
 /* packs_seal ends a pack if it is still open. */
 void packs_seal(struct packs *packs, const struct bucket_id *bucket, uint64_t id);
-/* packs_make_room is for a caller that waits because the spool is full.  If only open packs are there, it seals the largest. */
+/* packs_make_room is for a caller that waits because the spool is full.  It seals the largest open pack, unless others are on their
+ * way out: sealing early makes small packs, and each costs fees. */
 void packs_make_room(struct packs *packs);
 /* packs_new_container makes the bucket's next packs begin a container, because its number of copies has changed. */
 void packs_new_container(struct packs *packs, const struct bucket_id *bucket);

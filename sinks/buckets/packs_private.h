@@ -118,6 +118,7 @@ struct packs {
     struct pack_shelf *shelves[PACK_SHELF_CHAINS];
     struct spooled_queue all, dirty, open; /* open: the one with the oldest append first */
     uint32_t all_cnt, open_cnt, held_cnt;
+    uint64_t room_ms; /* when a pack last left the spool, or was sealed to make room */
     uint64_t next_sync;
     pthread_mutex_t sync_lock; /* only one fsync reports a lost write, so the others must see `broken` before they answer */
     atomic_bool broken;
@@ -181,6 +182,7 @@ void spooled_step(struct packs *p);
 void pack_ship_sealed(struct packs *p, struct spooled *s);
 void pack_ship_cancel(struct spooled *s);
 void pack_ship_step(struct packs *p);
+void pack_ship_close(struct packs *p);
 
 /* ---- packs_cache.c ---- */
 

@@ -342,6 +342,12 @@ void pack_ship_step(struct packs *p)
     push_step(p);
 }
 
+/* A job that was added while the workers were ending has never run. */
+void pack_ship_close(struct packs *p)
+{
+    if (p->hashing) job_free(p->hashing);
+}
+
 /* ---- for the publisher ---- */
 
 uint32_t packs_undeclared(struct packs *p, const struct bucket_id *bucket, struct remote_change *changes, uint32_t cap)

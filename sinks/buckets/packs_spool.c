@@ -13,6 +13,7 @@ enum {
     HELD_MAX = 64,            /* further lanes use the shared pack */
     HELD_IDLE_MS = 60000,     /* without an append, until a lane's pack is sealed */
     SHARED_IDLE_MS = 3600000, /* the publisher seals those that hold a write, so this is for abandoned bytes */
+    ROOM_WAIT_MS = 30000,     /* for a sealed pack to leave a full spool, until an open one is sealed too */
     WRITEBACK_BYTES = 1 << 20,
     DESCRIPTOR_TRIES = 100, /* of a sync, 20 ms apart */
 };
@@ -129,6 +130,7 @@ void spooled_free(struct packs *p, struct spooled *s)
     spooled_clean(p, s);
     spooled_set(p, s, SPOOLED_SEALED, 0);
     p->all_cnt--;
+    p->room_ms = p->now_ms;
     TAILQ_REMOVE(&p->all, s, of_all);
     TAILQ_REMOVE(&s->shelf->all, s, of_shelf);
     s->pack->spooled = NULL;
@@ -177,7 +179,8 @@ void packs_release(struct packs *p, const struct bucket_id *bucket, struct packs
 void packs_make_room(struct packs *p)
 {
     struct spooled *largest = TAILQ_FIRST(&p->open);
-    if (!largest || p->all_cnt > p->open_cnt) return;
+    if (!largest || (p->all_cnt > p->open_cnt && p->now_ms - p->room_ms < ROOM_WAIT_MS)) return;
+    p->room_ms = p->now_ms;
     for (struct spooled *s = largest; s; s = TAILQ_NEXT(s, of_queue))
         if (s->size > largest->size) largest = s;
     seal(p, largest);

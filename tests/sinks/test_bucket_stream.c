@@ -1,0 +1,194 @@
+/* The bytes of objects, through a space with a network in memory. */
+#include "sinks/buckets/stream.h"
+
+#include "sinks/files/format.h"
+#include "tests/support/fake_remote.h"
+#include "tests/support/store_util.h"
+
+#include <openssl/evp.h>
+
+enum { MIB = 1 << 20, TEXT = DSDN_FILE_TEXT };
+
+static uint8_t *data;
+static size_t large = 18 * MIB;
+
+static struct {
+    struct path dir;
+    struct dsdn_sign_key key;
+    struct fake_net *net;
+    struct space *space;
+    struct bucket *bucket;
+    uint64_t now_ms, waits;
+} w;
+
+static void turn(void)
+{
+    assert_in_range(++w.waits, 0, 2000);
+    fake_turn(w.net);
+    space_step(w.space, w.now_ms += 100, w.net->time_ms);
+}
+
+#define AWAIT(call)                                                                                          \
+    do {                                                                                                     \
+        int awaited;                                                                                         \
+        while ((awaited = (call)) == DSDN_E_AGAIN) turn();                                                   \
+        must_(awaited, #call, __FILE__, __LINE__);                                                           \
+    } while (0)
+
+static void begin(uint8_t enc, uint64_t spool_max, uint64_t cache_max)
+{
+    static const uint8_t seed[32] = {7};
+    w.dir = scratch_make();
+    w.waits = 0;
+    dsdn_sign_key_from_seed(&w.key, seed);
+    struct bucket_id id;
+    bucket_id_of(&w.key, "stream", &id);
+    w.net = fake_new();
+    struct space_options options = {.io = &dsdn_io_system, .remote = &fake_join(w.net, id.owner)->remote, .genesis = test_genesis_hash,
+                                    .key = &w.key, .dir = w.dir.text, .spool_max = spool_max, .cache_max = cache_max};
+    must(space_open(&options, &w.space, test_error()));
+    struct bucket_settings settings = {.name = "stream", .enc = enc, .copies = 1};
+    AWAIT(space_create(w.space, &settings, &w.bucket, NULL, test_error()));
+}
+
+static void end(void)
+{
+    bucket_release(w.bucket);
+    space_close(w.space);
+    fake_free(w.net);
+    scratch_remove(&w.dir);
+}
+
+static void feed(struct bucket_upload *u, size_t from, size_t len, size_t piece)
+{
+    for (size_t at = 0; at < len; at += piece) {
+        bucket_upload_feed(u, (struct dsdn_view){data + from + at, len - at < piece ? len - at : piece});
+        AWAIT(bucket_upload_drain(u, test_error()));
+    }
+}
+
+static struct bucket_upload *put(size_t from, size_t len, size_t piece, uint64_t expected, struct bucket_entry *entry)
+{
+    struct bucket_upload *u;
+    AWAIT(bucket_upload_new(w.bucket, expected, &u, test_error()));
+    feed(u, from, len, piece);
+    AWAIT(bucket_upload_finish(u, entry, test_error()));
+    assert_int_equal(entry->size, len);
+    return u;
+}
+
+static void expect(const struct bucket_entry *entry, size_t from, size_t len)
+{
+    struct bucket_download *d;
+    must(bucket_download_new(w.bucket, entry, from, len, &d, test_error()));
+    struct dsdn_view bytes;
+    size_t at = from;
+    do {
+        AWAIT(bucket_download_read(d, &bytes, test_error()));
+        assert_true(!memcmp(bytes.bytes, data + at, bytes.len));
+        at += bytes.len;
+    } while (bytes.len);
+    assert_int_equal(at, from + len);
+    bucket_download_free(d);
+}
+
+static void objects_and_ranges_come_back(void **state)
+{
+    (void)state;
+    static const size_t sizes[] = {0, 1, TEXT - 1, TEXT, TEXT + 1, 3 * TEXT, MIB + 1}, pieces[] = {1000, TEXT, BUCKET_FEED_MAX};
+    uint64_t seed = 3;
+    for (uint8_t enc = DSDN_FILE_PLAIN; enc <= DSDN_FILE_AES; enc++) {
+        begin(enc, 0, 0);
+        for (size_t i = 0; i < 21; i++) {
+            size_t len = sizes[i / 3], from = test_random(&seed) % (len + 1), encoded;
+            const uint64_t expected[] = {len, BUCKET_SIZE_UNKNOWN, 5};
+            struct bucket_entry entry;
+            struct bucket_upload *u = put(0, len, pieces[i % 3], expected[(i + enc) % 3], &entry);
+            uint8_t md5[16];
+            assert_int_equal(EVP_Digest(data, len, md5, NULL, EVP_md5(), NULL), 1);
+            assert_memory_equal(entry.md5, md5, 16);
+            assert_int_equal(entry.extents[0].span_cnt, len != 0);
+            entry.key = bucket_key_of("a");
+            must(bucket_entry_len(&entry, &encoded, test_error()));
+            expect(&entry, 0, len);
+            expect(&entry, from, test_random(&seed) % (len - from + 1));
+            struct bucket_download *d;
+            assert_int_equal(bucket_download_new(w.bucket, &entry, from, len - from + 1, &d, NULL), DSDN_E_USAGE);
+            bucket_upload_free(u);
+        }
+        end();
+    }
+}
+
+static void segments_follow_the_format_and_are_checked(void **state)
+{
+    (void)state;
+    static uint8_t segment[DSDN_FILE_SEGMENT];
+    static const uint8_t zeros[32];
+    begin(DSDN_FILE_XCHACHA, 0, 0);
+    struct bucket_entry entry;
+    struct bucket_upload *u = put(0, TEXT + 10, MIB, TEXT + 10, &entry);
+    struct bucket_extent extent = entry.extents[0];
+    struct bucket_span span = {extent.spans[0].pack, extent.spans[0].offset + DSDN_FILE_SEGMENT, 26};
+    must(packs_read(bucket_packs(w.bucket), bucket_id(w.bucket), span, 0, segment, test_error()));
+    struct dsdn_file_cipher *cipher = dsdn_file_cipher_new(extent.enc, extent.key, zeros);
+    assert_true(dsdn_file_open(cipher, 0, 1, false, segment, 26));
+    assert_memory_equal(segment, data + TEXT, 10);
+    dsdn_file_cipher_free(cipher);
+
+    extent.key[0] ^= 1;
+    entry.extents = &extent;
+    struct bucket_download *d;
+    struct dsdn_view bytes;
+    must(bucket_download_new(w.bucket, &entry, 0, 1, &d, test_error()));
+    for (int i = 0; i < 2; i++) assert_true(bucket_download_read(d, &bytes, NULL) == DSDN_E_CHECKSUM && !bytes.len);
+    bucket_download_free(d);
+    bucket_upload_free(u);
+    end();
+}
+
+static void parts_pass_a_small_spool_and_are_fetched_once(void **state)
+{
+    (void)state;
+    begin(DSDN_FILE_AES, 17 * MIB, 1);
+    struct bucket_upload *stalled, *parts[3];
+    AWAIT(bucket_upload_new(w.bucket, large, &stalled, test_error()));
+    feed(stalled, 0, 3 * MIB, MIB);
+    const size_t starts[] = {0, 70000, 70000, large};
+    struct bucket_entry entry;
+    struct bucket_extent extents[3];
+    for (int i = 0; i < 3; i++) {
+        parts[i] = put(starts[i], starts[i + 1] - starts[i], MIB, starts[i + 1] - starts[i], &entry);
+        extents[i] = entry.extents[0];
+    }
+    assert_in_range(extents[2].span_cnt, 2, 2 + large / (8 * MIB));
+    entry.size = large;
+    entry.extents = extents;
+    entry.extent_cnt = 3;
+    for (int i = 0; i < 5; i++) turn();
+    uint64_t waits = w.waits;
+    expect(&entry, 0, large);
+    assert_in_range(w.net->count.fetched_bytes, large / 2, large + large / 64 + MIB);
+    assert_in_range(w.waits - waits, 1, 2 + large / (4 * MIB));
+    expect(&entry, 69990, 20);
+    for (int i = 0; i < 3; i++) bucket_upload_free(parts[i]);
+    bucket_upload_free(stalled);
+    end();
+}
+
+int main(void)
+{
+    const char *mib = getenv("DSDN_STREAM_MIB");
+    if (mib) large = strtoul(mib, NULL, 10) * MIB;
+    if (!(data = malloc(large))) return 1;
+    uint64_t seed = 1;
+    for (size_t i = 0; i < large; i += 8) dsdn_store64(data + i, test_random(&seed));
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(objects_and_ranges_come_back),
+        cmocka_unit_test(segments_follow_the_format_and_are_checked),
+        cmocka_unit_test(parts_pass_a_small_spool_and_are_fetched_once),
+    };
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    free(data);
+    return failed;
+}

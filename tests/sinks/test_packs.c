@@ -1,0 +1,503 @@
+/* Packs in the spool, on nodes and in the cache. */
+#include "sinks/buckets/packs.h"
+
+#include "tests/support/fake_remote.h"
+#include "tests/support/io_fault.h"
+
+enum { KIB = 1024, MIB = 1024 * KIB, LEAF = DSDN_LEAF_BYTES };
+
+static const struct bucket_id bucket = {{1}, {2}};
+static uint8_t data[BUCKET_PACK_MAX + MIB], got[BUCKET_PACK_MAX];
+
+static struct {
+    struct path dir;
+    struct fake_net *net;
+    struct fake_writer *writer;
+    struct packs_options options;
+    struct packs *packs;
+    uint64_t now_ms;
+} w;
+
+static int fill_data(void **state)
+{
+    (void)state;
+    uint64_t seed = 1;
+    for (size_t i = 0; i < sizeof data; i += 8) dsdn_store64(data + i, test_random(&seed));
+    return 0;
+}
+
+static void reopen(void)
+{
+    packs_close(w.packs);
+    must(packs_open(&w.options, &w.packs, test_error()));
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    w.dir = scratch_make();
+    w.net = fake_new();
+    w.writer = fake_join(w.net, bucket.owner);
+    w.options = (struct packs_options){.io = &dsdn_io_system, .dir = w.dir.text, .owner = bucket.owner, .remote = &w.writer->remote,
+                                       .cache_max = 64 * MIB, .memory_max = 8 * MIB};
+    w.packs = NULL;
+    reopen();
+    return 0;
+}
+
+static int end(void **state)
+{
+    (void)state;
+    packs_close(w.packs);
+    fake_free(w.net);
+    scratch_remove(&w.dir);
+    return 0;
+}
+
+static bool step(uint64_t ms)
+{
+    return packs_step(w.packs, w.now_ms += ms);
+}
+
+static struct bucket_span append(struct packs_lane *lane, size_t from, size_t len, enum packs_how how)
+{
+    struct bucket_span span;
+    must(packs_append(w.packs, &bucket, lane, (struct dsdn_view){data + from, len}, how, &span, test_error()));
+    return span;
+}
+
+static int sync_all(void)
+{
+    struct packs_sync *sync;
+    int rc = packs_sync_begin(w.packs, &sync, test_error());
+    if (rc) return rc;
+    rc = packs_sync_run(sync, test_error());
+    packs_sync_end(w.packs, sync);
+    return rc;
+}
+
+static void turn(void)
+{
+    struct remote_change changes[REMOTE_CHANGES_MAX];
+    step(1000);
+    uint32_t cnt = packs_undeclared(w.packs, &bucket, changes, REMOTE_CHANGES_MAX);
+    for (uint32_t i = 0; i < cnt; i++) changes[i].copies = 3;
+    if (cnt) must(fake_submit(w.writer, changes, cnt, test_error()));
+    fake_turn(w.net);
+    step(0);
+}
+
+static void turns(int cnt)
+{
+    while (cnt--) turn();
+}
+
+static int stored(struct bucket_span span)
+{
+    return packs_stored(w.packs, &bucket, span.pack, test_error());
+}
+
+static struct packs_status status(void)
+{
+    struct packs_status s;
+    packs_status(w.packs, NULL, &s);
+    return s;
+}
+
+static int files_in(const char *name)
+{
+    return scratch_count(sub(&w.dir, name).text);
+}
+
+static int try_read(struct bucket_span span, uint32_t ahead)
+{
+    return packs_read(w.packs, &bucket, span, ahead, got, test_error());
+}
+
+/* The span holds the data from `from` on.  Returns how many fetches that took. */
+static uint64_t expect(struct bucket_span span, size_t from)
+{
+    uint64_t before = w.net->count.fetches;
+    if (try_read(span, 0) == DSDN_E_AGAIN) {
+        assert_true(fake_serve(w.net));
+        assert_true(step(0));
+    }
+    must(try_read(span, 0));
+    assert_true(!memcmp(got, data + from, span.len));
+    return w.net->count.fetches - before;
+}
+
+/* A pack with the first bytes of the data, which only the nodes have. */
+static uint64_t far_pack(size_t len)
+{
+    struct bucket_span span = append(NULL, 0, len, PACKS_LAST);
+    turns(2);
+    must(stored(span));
+    packs_discard(w.packs, &bucket, span.pack);
+    return span.pack;
+}
+
+static void a_pack_goes_from_the_spool_to_the_nodes_and_the_cache(void **state)
+{
+    (void)state;
+    w.net->settle_lag = 2;
+    w.net->live_max = 2;
+    struct bucket_span a = append(NULL, 0, 1000, PACKS_WHOLE), b = append(NULL, 1000, LEAF, PACKS_WHOLE);
+    assert_true(a.pack == b.pack && b.offset == 1000);
+    turns(2);
+    assert_int_equal(w.net->count.declares, 0);
+    packs_seal(w.packs, &bucket, a.pack);
+    step(0);
+    struct remote_change change;
+    uint8_t content[32];
+    assert_int_equal(packs_undeclared(w.packs, &bucket, &change, 1), 1);
+    dsdn_sha256(data, 1000 + LEAF, content);
+    assert_memory_equal(change.content, content, 32);
+    turns(4);
+    assert_int_equal(stored(a), DSDN_E_AGAIN);
+    assert_non_null(strstr(test_error()->message, "2 of 3 copies"));
+    assert_true(status().undeclared_bytes == 0 && status().unstored_bytes == 1000 + LEAF);
+    w.net->live_max = 0;
+    turns(2);
+    must(stored(a));
+    assert_true(files_in("spool") == 1 && status().unstored_bytes == 0);
+    turn();
+    assert_true(files_in("spool") == 0 && status().spool_bytes == 0 && status().cache_bytes == 1000 + LEAF);
+    assert_true(w.net->count.pushes == 1 && status().stored_bytes == 1000 + LEAF);
+    assert_int_equal(expect(b, 1000), 0);
+    reopen();
+    assert_int_equal(expect(b, 1000), 0);
+    assert_int_equal(try_read((struct bucket_span){a.pack, LEAF, 1001}, 0), DSDN_E_TRUNCATED);
+    assert_int_equal(try_read((struct bucket_span){a.pack, UINT32_MAX, 2}, 0), DSDN_E_TRUNCATED);
+    assert_int_equal(try_read((struct bucket_span){a.pack + 1, 0, 1}, 0), DSDN_E_INCOMPLETE);
+    assert_int_equal(packs_stored(w.packs, &bucket, a.pack + 1, NULL), DSDN_E_INCOMPLETE);
+}
+
+static void a_pack_is_pushed_until_it_stays(void **state)
+{
+    (void)state;
+    w.net->settle_lag = 3;
+    w.net->nodes_away = true;
+    struct bucket_span a = append(NULL, 0, 100, PACKS_LAST);
+    turns(20);
+    assert_in_range(w.net->count.pushes, 3, 6);
+    assert_int_equal(stored(a), DSDN_E_AGAIN);
+    assert_non_null(strstr(test_error()->message, "no node takes the pack"));
+    w.net->nodes_away = false;
+    w.net->nodes_forget = true;
+    turns(20);
+    w.net->nodes_forget = false;
+    for (int i = 0; i < 32 && stored(a); i++) turn();
+    must(stored(a));
+    assert_int_equal(fake_rollback(w.net, 1), 1);
+    assert_int_equal(stored(a), DSDN_E_AGAIN);
+    turns(2);
+    must(stored(a));
+
+    struct bucket_span b = append(NULL, 100, 100, PACKS_LAST);
+    turns(2);
+    must(stored(b));
+    assert_int_equal(fake_rollback(w.net, 2), 2);
+    assert_int_equal(stored(b), DSDN_E_AGAIN);
+    turns(6);
+    assert_true(w.net->count.declares == 3 && files_in("spool") == 0);
+    packs_discard(w.packs, &bucket, b.pack);
+    assert_int_equal(expect(b, 100), 1);
+}
+
+static void lanes_keep_streams_apart(void **state)
+{
+    (void)state;
+    struct packs_lane one = {0}, two = {0};
+    struct bucket_span a = append(&one, 0, 10, PACKS_SPLIT), b = append(&two, 0, 20, PACKS_SPLIT), c = append(NULL, 0, 5, PACKS_WHOLE);
+    assert_true(a.pack != b.pack && b.pack != c.pack && a.pack != c.pack);
+    struct bucket_span full = append(&one, 10, BUCKET_PACK_MAX, PACKS_SPLIT);
+    assert_true(full.pack == a.pack && full.len == BUCKET_PACK_MAX - 10);
+    packs_discard(w.packs, &bucket, a.pack);
+    packs_release(w.packs, &bucket, &two);
+    assert_int_equal(append(&one, 20, 1, PACKS_SPLIT).pack, b.pack);
+    step(0);
+    step(60000); /* the stream has stalled */
+    turns(2);
+    must(stored(b));
+    assert_int_equal(stored(c), DSDN_E_AGAIN);
+    packs_make_room(w.packs);
+    turns(2);
+    must(stored(c));
+    assert_true(packs_container_in_use(w.packs, &bucket, c.pack));
+    packs_new_container(w.packs, &bucket);
+    assert_false(packs_container_in_use(w.packs, &bucket, c.pack));
+    assert_int_not_equal(append(&one, 0, 1, PACKS_SPLIT).pack / BUCKET_SLOTS, c.pack / BUCKET_SLOTS);
+}
+
+static void descriptors_pushes_and_slots_are_bounded(void **state)
+{
+    (void)state;
+    int before = scratch_count("/proc/self/fd");
+    static struct packs_lane lanes[200];
+    for (size_t i = 0; i < 400; i++) expect(append(&lanes[i % 200], i, 10, PACKS_SPLIT), i);
+    assert_in_range(files_in("spool"), 64, 65);
+    assert_in_range(scratch_count("/proc/self/fd"), before, before + 32);
+    struct bucket_span first = append(NULL, 0, 1, PACKS_LAST), last = first;
+    for (int i = 0; i < BUCKET_SLOTS; i++) last = append(NULL, 0, 1, PACKS_LAST);
+    assert_int_not_equal(first.pack / BUCKET_SLOTS, last.pack / BUCKET_SLOTS);
+    w.net->nodes_slow = true;
+    turns(18);
+    assert_true(w.net->count.declares == BUCKET_SLOTS + 1 && w.net->count.pushes == 8);
+    assert_false(step(100));
+}
+
+static void a_copy_of_the_directory_cannot_pass_for_it(void **state)
+{
+    (void)state;
+    struct path copy = scratch_make();
+    struct bucket_span a = append(NULL, 0, 100, PACKS_WHOLE);
+    copy_dir(&w.dir, &copy);
+    append(NULL, 100, 100, PACKS_WHOLE);
+    w.options.dir = copy.text;
+    reopen();
+    turns(2);
+    must(stored(a));
+    w.options.dir = w.dir.text;
+    reopen();
+    turns(2);
+    assert_int_equal(stored(a), DSDN_E_INCOMPLETE);
+    scratch_remove(&copy);
+}
+
+static void the_cache_evicts_the_least_recently_used(void **state)
+{
+    (void)state;
+    w.options.cache_max = 3000;
+    reopen();
+    struct bucket_span spans[4];
+    for (size_t i = 0; i < 4; i++) {
+        spans[i] = append(NULL, i, 1000, PACKS_LAST);
+        turns(2);
+        assert_int_equal(expect(spans[0], 0), 0);
+    }
+    assert_true(files_in("cache") == 3 && status().cache_bytes == 3000);
+    assert_int_equal(expect(spans[2], 2), 0);
+    assert_int_equal(expect(spans[1], 1), 1);
+    reopen();
+    assert_int_equal(expect(spans[1], 1), 0);
+    assert_int_equal(files_in("cache"), 3);
+}
+
+static void readers_share_fetches_and_failures(void **state)
+{
+    (void)state;
+    uint64_t id = far_pack(5 * LEAF + 7);
+    struct bucket_span a = {id, 10, 10}, b = {id, 5000, 10};
+    w.net->nodes_away = true;
+    assert_true(try_read(a, 0) == DSDN_E_AGAIN && try_read(b, 0) == DSDN_E_AGAIN && w.net->count.fetches == 1);
+    fake_serve(w.net);
+    assert_true(step(0));
+    w.net->nodes_away = false;
+    assert_true(try_read(a, 0) == DSDN_E_IO && try_read(b, 0) == DSDN_E_IO);
+    step(1000);
+    assert_int_equal(expect(a, 10), 1);
+    assert_int_equal(expect((struct bucket_span){id, 2 * LEAF, 1}, 2 * LEAF), 1);
+    must(try_read(b, UINT32_MAX));
+    fake_serve(w.net);
+    step(0);
+    assert_int_equal(expect((struct bucket_span){id, 0, 5 * LEAF + 7}, 0), 0);
+    assert_int_equal(status().fetched_bytes, 5 * LEAF + 7);
+}
+
+static void hundreds_of_readers_progress_in_little_memory(void **state)
+{
+    (void)state;
+    enum { READERS = 200, READS = 2, LEAVES = 16 };
+    uint64_t id = far_pack(LEAVES * LEAF);
+    w.options.dir = NULL;
+    w.options.memory_max = 4 * LEAF;
+    reopen();
+    uint32_t done[READERS] = {0}, left = READERS * READS;
+    for (int round = 0; left; round++) {
+        assert_in_range(round, 0, READERS * READS);
+        uint64_t before = w.net->count.fetched_bytes;
+        for (uint32_t i = 0; i < READERS; i++) { /* each read lies across two leaves */
+            struct bucket_span span = {id, (1 + (i * 7 + done[i] * 3) % (LEAVES - 1)) * LEAF - 1 - i, 400};
+            int rc = done[i] < READS ? try_read(span, MIB) : DSDN_E_AGAIN;
+            if (rc == DSDN_E_AGAIN) continue;
+            must(rc);
+            assert_true(!memcmp(got, data + span.offset, span.len));
+            done[i]++;
+            left--;
+        }
+        assert_in_range(w.net->count.fetched_bytes - before, 0, 4 * LEAF);
+        fake_serve(w.net);
+        step(100);
+    }
+    step(20000);
+    assert_int_not_equal(expect((struct bucket_span){id, 0, LEAVES * LEAF}, 0), 0); /* more than the memory */
+}
+
+static void a_reader_follows_the_files_of_another_process(void **state)
+{
+    (void)state;
+    struct bucket_span a = append(NULL, 0, 100, PACKS_WHOLE);
+    struct packs *writer = w.packs, *reader;
+    struct packs_options options = w.options;
+    options.read_only = true;
+    must(packs_open(&options, &reader, test_error()));
+    w.packs = reader;
+    assert_true(expect(a, 0) == 0 && status().spool_bytes == 100);
+    assert_int_equal(packs_append(reader, &bucket, NULL, (struct dsdn_view){data, 1}, PACKS_WHOLE, &a, NULL), DSDN_E_LOCKED);
+    w.packs = writer;
+    struct bucket_span b = append(NULL, 100, 100, PACKS_LAST), c = append(NULL, 200, 100, PACKS_LAST), d = append(NULL, 300, 100, PACKS_LAST);
+    turns(2);
+    w.packs = reader;
+    assert_true(expect(b, 100) == 0 && expect(c, 200) == 0);
+    packs_close(reader);
+    must(packs_open(&options, &w.packs, test_error()));
+    packs_discard(writer, &bucket, d.pack);
+    assert_int_equal(expect(d, 300), 1);
+    assert_int_equal(files_in("cache"), 2);
+    packs_close(writer);
+}
+
+static void wake(void *self)
+{
+    assert_int_equal(write(*(int *)self, "", 1), 1);
+}
+
+static void await_job(int fd)
+{
+    char byte;
+    assert_int_equal(read(fd, &byte, 1), 1);
+    workers_done(w.options.jobs);
+}
+
+static void workers_do_the_slow_work(void **state)
+{
+    (void)state;
+    int fds[2];
+    assert_int_equal(pipe(fds), 0);
+    must(workers_new(2, wake, &fds[1], &w.options.jobs, test_error()));
+    reopen();
+    struct bucket_span gone = append(NULL, 0, LEAF, PACKS_LAST), a = append(NULL, 0, LEAF + 1, PACKS_LAST);
+    packs_discard(w.packs, &bucket, gone.pack);
+    await_job(fds[0]);
+    step(0);
+    await_job(fds[0]); /* hashed */
+    turn();
+    await_job(fds[0]); /* read for the push */
+    turn();
+    must(stored(a));
+    packs_discard(w.packs, &bucket, a.pack);
+    assert_int_equal(expect(a, 0), 1);
+    packs_discard(w.packs, &bucket, a.pack); /* while its leaves are written to the cache */
+    workers_free(w.options.jobs);
+    assert_true(files_in("spool") == 0 && files_in("cache") == 0 && w.net->count.declares == 1);
+    close(fds[0]);
+    close(fds[1]);
+}
+
+/* Writes, ships and reads until the disk fails.  Returns how many of the spans were synced. */
+static size_t work(struct bucket_span *spans, size_t cnt, uint64_t far)
+{
+    size_t synced = 0;
+    packs_close(w.packs);
+    if (packs_open(&w.options, &w.packs, NULL)) return 0;
+    try_read((struct bucket_span){far, 0, 2000}, 0);
+    for (size_t i = 0; i < cnt; i++) {
+        if (packs_append(w.packs, &bucket, NULL, (struct dsdn_view){data + i, 1500}, i % 2 ? PACKS_LAST : PACKS_WHOLE, &spans[i], NULL)) break;
+        turn();
+        if (sync_all()) break;
+        synced = i + 1;
+    }
+    turn();
+    return synced;
+}
+
+static bool survives(uint64_t call, enum fault_kind kind, enum fault_loss loss)
+{
+    struct bucket_span spans[5];
+    uint64_t far = far_pack(2000), seed = call * 8 + loss;
+    struct fault *f = fault_new();
+    f->kind = kind;
+    f->fail_at = call;
+    f->error = call % 2 ? ENOSPC : EIO;
+    w.options.io = &f->io;
+    size_t synced = work(spans, 5, far);
+    packs_close(w.packs);
+    w.packs = NULL;
+    bool hit = f->hit;
+    if (loss == LOSE_NOTHING) { /* it is started again and declares what it finds, before the power fails */
+        fault_restart(f);
+        reopen();
+        turn();
+        packs_close(w.packs);
+        w.packs = NULL;
+    }
+    fault_power_loss(f, loss == LOSE_NOTHING ? LOSE_ALL : loss, &seed);
+    fault_free(f);
+    w.options.io = &dsdn_io_system;
+    reopen();
+    turns(3);
+    assert_int_equal(files_in("spool"), 0);
+    for (size_t i = 0; i < synced; i++) {
+        must(stored(spans[i]));
+        expect(spans[i], i);
+    }
+    expect((struct bucket_span){far, 0, 2000}, 0);
+    return hit;
+}
+
+static void nothing_synced_or_declared_is_lost_when_the_disk_fails(void **state)
+{
+    bool hit = true;
+    uint64_t call = 1;
+    for (; hit; call++) {
+        hit = false;
+        for (int i = 0; i < 2 * FAULT_LOSSES; i++) {
+            hit |= survives(call, i % 2 ? FAULT_CRASH : FAULT_ERRNO, (enum fault_loss)(i / 2));
+            end(state);
+            begin(state);
+        }
+    }
+    assert_in_range(call, 40, 200);
+}
+
+static void a_failed_sync_stops_all_writing(void **state)
+{
+    (void)state;
+    struct fault *f = fault_new();
+    w.options.io = &f->io;
+    reopen();
+    struct bucket_span a = append(NULL, 0, 100, PACKS_WHOLE);
+    f->kind = FAULT_ERRNO;
+    f->error = EIO;
+    f->fail_at = f->calls + 2;
+    assert_int_equal(sync_all(), DSDN_E_IO);
+    assert_int_equal(sync_all(), DSDN_E_IO);
+    assert_int_equal(packs_append(w.packs, &bucket, NULL, (struct dsdn_view){data, 1}, PACKS_WHOLE, &a, NULL), DSDN_E_IO);
+    packs_seal(w.packs, &bucket, a.pack);
+    turns(3);
+    assert_int_equal(w.net->count.declares, 0);
+    w.options.io = &dsdn_io_system;
+    reopen();
+    fault_free(f);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+    const struct CMUnitTest tests[] = {
+        TEST(a_pack_goes_from_the_spool_to_the_nodes_and_the_cache),
+        TEST(a_pack_is_pushed_until_it_stays),
+        TEST(lanes_keep_streams_apart),
+        TEST(descriptors_pushes_and_slots_are_bounded),
+        TEST(a_copy_of_the_directory_cannot_pass_for_it),
+        TEST(the_cache_evicts_the_least_recently_used),
+        TEST(readers_share_fetches_and_failures),
+        TEST(hundreds_of_readers_progress_in_little_memory),
+        TEST(a_reader_follows_the_files_of_another_process),
+        TEST(workers_do_the_slow_work),
+        TEST(nothing_synced_or_declared_is_lost_when_the_disk_fails),
+        TEST(a_failed_sync_stops_all_writing),
+    };
+    return cmocka_run_group_tests(tests, fill_data, NULL);
+}
