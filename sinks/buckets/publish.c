@@ -174,11 +174,6 @@ static void submit(struct space *s, bool news)
     if (s->trouble.code && s->trouble.code != DSDN_E_AGAIN) back_off(s, false);
 }
 
-static void seal_open(void *self, const struct bucket_id *bucket, uint64_t id, bool open)
-{
-    if (open) packs_seal(self, bucket, id);
-}
-
 void space_publish(struct space *s, const struct remote_log *log)
 {
     struct packs_status packs;
@@ -187,7 +182,7 @@ void space_publish(struct space *s, const struct remote_log *log)
         return;
     }
     packs_status(s->packs, NULL, &packs);
-    if (s->starved && packs.spool_bytes >= s->options.spool_max) packs_each_spooled(s->packs, seal_open, s->packs);
+    if (s->starved && packs.spool_bytes >= s->options.spool_max) packs_make_room(s->packs);
     s->starved = false;
     for (struct bucket *b = s->buckets; b; b = b->next) step_bucket(b, log, s->pending_memory > SPACE_PENDING_MAX / 4);
     submit(s, s->changed);
