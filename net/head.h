@@ -8,7 +8,7 @@ struct dsdn_pair {
     const char *name, *value; /* the value may be "" */
 };
 
-struct dsdn_head {
+struct dsdn_http_head {
     const char *method;
     const char *target;              /* path and query, neither decoded nor normalised */
     const struct dsdn_pair *fields; /* one for each header line, in their order */

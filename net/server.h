@@ -143,7 +143,7 @@ struct dsdn_server_stats dsdn_server_stats(const struct dsdn_server *server);
  * with commas (RFC 9110, 5.3).  Lives as long as the request. */
 const char *dsdn_request_header(const struct dsdn_request *r, const char *name);
 /* dsdn_request_head gives method, target and header lines as they were sent.  Lives as long as the request.  NULL: no memory. */
-const struct dsdn_head *dsdn_request_head(const struct dsdn_request *r);
+const struct dsdn_http_head *dsdn_request_head(const struct dsdn_request *r);
 /* dsdn_request_query finds a parameter of the query that the route does not list. */
 const char *dsdn_request_query(const struct dsdn_request *r, const char *name);
 

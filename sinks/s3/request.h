@@ -26,7 +26,7 @@ struct s3_request {
 
 /* s3_request_parse makes one block of memory, for free(), that does not point into `head`.  `domains` is NULL or a comma-separated
  * list: a Host of the form BUCKET.DOMAIN names the bucket. */
-int s3_request_parse(const struct dsdn_head *head, const char *domains, struct s3_request **request, struct s3_failure *failure);
+int s3_request_parse(const struct dsdn_http_head *head, const char *domains, struct s3_request **request, struct s3_failure *failure);
 
 /* Both return NULL if there is none.  s3_header searches `fields`, and takes a lower-case name. */
 const char *s3_param(const struct s3_request *request, const char *name);
