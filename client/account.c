@@ -12,22 +12,11 @@ static uint64_t balance_of(const struct dsdn *a, const uint8_t account[32])
     return dsdn_chain_spendable(follower_state(&a->follower), account, agent_now(a));
 }
 
-/* The flat fee, and the price of the rows that a transfer adds: the recipient's account, and the link between the two. */
-static uint64_t transfer_fees(const struct dsdn_state *s, const uint8_t from[32], const uint8_t to[32], uint64_t units)
+int client_transfer(struct dsdn *a, const uint8_t to[32], uint64_t units, uint64_t *fee, struct dsdn_error *error)
 {
-    uint8_t link[64];
-    memcpy(link, from, 32);
-    memcpy(link + 32, to, 32);
-    uint64_t rows = dsdn_account_find(s, to) == DSDN_NO_ROW;
-    rows += units >= (uint64_t)DSDN_SETTING(s, affinity_transfer_min) && dsdn_transfer_link_find(s, link) == DSDN_NO_ROW;
-    return (uint64_t)DSDN_SETTING(s, transfer_fee) + (dsdn_rows_priced(s) ? rows * (uint64_t)DSDN_SETTING(s, row_fee) : 0);
-}
-
-static int transfer(struct dsdn *a, const uint8_t to[32], uint64_t units, uint64_t *fee, struct dsdn_error *error)
-{
-    const struct dsdn_state *s = follower_state(&a->follower);
+    const struct payer payer = client_payer(a);
     char amount[CLI_TOKENS_LEN], cost[CLI_TOKENS_LEN];
-    uint64_t before = balance_of(a, a->key.public_key), fees = transfer_fees(s, a->key.public_key, to, units);
+    uint64_t before = balance_of(a, a->key.public_key), fees = payer_transfer_fees(&payer, to, units);
     const struct dsdn_ev_transfer e = {.to = to, .amount = {0, units}, .max_fee = {0, fees}};
     fees = dsdn_capped_add(fees, client_fee_of(a, dsdn_EVENT_transfer, &e));
     if (dsdn_equal32(to, a->key.public_key)) return dsdn_fail(error, DSDN_E_USAGE, "that is this key's own account");
@@ -53,5 +42,5 @@ int dsdn_get_balance(struct dsdn *client, const uint8_t *owner, uint64_t *spenda
 int dsdn_transfer_tokens(struct dsdn *client, const uint8_t to[32], uint64_t amount, uint64_t *fee, struct dsdn_error *error)
 {
     int rc = agent_begin(client, AGENT_WRITES, error);
-    return rc ? rc : agent_end(client, transfer(client, to, amount, fee, error));
+    return rc ? rc : agent_end(client, client_transfer(client, to, amount, fee, error));
 }

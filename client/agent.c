@@ -2,6 +2,7 @@
 
 #include "log/typed.h"
 #include "roles/dsdn.h"
+#include "services/host/payer.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -99,10 +100,10 @@ static int fail_not_started(struct dsdn_error *error)
 }
 
 /* There is no timeout: the other writer may be in a long upload. */
-static int lock_home(struct dsdn *a, struct dsdn_error *error)
+int agent_lock_file(struct dsdn *a, const char *name, int *locked, struct dsdn_error *error)
 {
     char path[AGENT_PATH_LEN];
-    int rc = client_path(a->options.home, "lock", path, error);
+    int rc = client_path(a->options.home, name, path, error);
     if (rc) return rc;
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) return dsdn_fail_errno(error, errno, "opening %s", path);
@@ -114,11 +115,27 @@ static int lock_home(struct dsdn *a, struct dsdn_error *error)
         close(fd);
         return rc == DSDN_E_LOCKED ? fail_not_started(error) : rc;
     }
-    a->lock = fd;
-    uint64_t counter = read_counter(fd);
-    if (counter != a->writes_seen || counter % 2) agent_disconnect(a);
+    *locked = fd;
+    return DSDN_OK;
+}
+
+int agent_lock_home(struct dsdn *a, struct dsdn_error *error)
+{
+    int rc = agent_lock_file(a, "lock", &a->lock, error);
+    if (rc) return rc;
+    uint64_t counter = read_counter(a->lock);
+    a->missed_writes |= counter != a->writes_seen || counter % 2;
+    a->nonce = 0;
     write_counter(a, (counter + 2) | 1);
     return DSDN_OK;
+}
+
+void agent_unlock_home(struct dsdn *a)
+{
+    if (a->lock < 0) return;
+    write_counter(a, read_counter(a->lock) + 1);
+    close(a->lock);
+    a->lock = -1;
 }
 
 /* ---- the follower ---- */
@@ -139,8 +156,10 @@ static void on_switching(void *self, const char *notice)
 
 static void on_applied(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p)
 {
+    struct dsdn *a = self;
     (void)e;
-    tracker_applied(&((struct dsdn *)self)->tracker, p);
+    tracker_applied(&a->tracker, p);
+    if (a->applied) a->applied(a->self, p);
 }
 
 static bool on_catching_up(void *self)
@@ -228,7 +247,7 @@ void agent_disconnect(struct dsdn *a)
     client_log_copy_release(&a->copy);
     a->outage = (struct outage){.certificates = NULL};
     a->progress = 0;
-    a->connected = false;
+    a->connected = a->missed_writes = false;
 }
 
 static int catch_up(struct dsdn *a, struct dsdn_error *error)
@@ -247,8 +266,7 @@ static int catch_up(struct dsdn *a, struct dsdn_error *error)
 
 uint64_t agent_now(const struct dsdn *a)
 {
-    uint64_t log_ms = dsdn_head(follower_state(&a->follower))->time_ms, now_ms = clock_time();
-    return now_ms > log_ms ? now_ms : log_ms;
+    return payer_now(&a->follower);
 }
 
 /* ---- transfers ---- */
@@ -269,20 +287,25 @@ static void take_transfer(void *self, const struct dsdn_client_out *out)
     if (a->out) a->out(a->self, out);
 }
 
-/* An upload has other nodes or retries, so it does not wait for a node that refuses connections. */
-int agent_open_transfers(struct dsdn *a, struct dsdn_error *error)
+int agent_open_transfers_as(struct dsdn *a, const struct dsdn_sign_key *key, bool refusals, struct dsdn_error *error)
 {
     struct dsdn_carry *carrier;
     uint8_t seed[32];
     if (a->transfers.client) return DSDN_OK;
     if (getrandom(seed, sizeof seed, 0) != (ssize_t)sizeof seed) return dsdn_fail_errno(error, errno, "reading random bytes");
-    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = a->use == AGENT_WRITES}, &carrier, error);
+    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = refusals}, &carrier, error);
     if (rc) return rc;
-    struct dsdn_client_options client = {.genesis = a->follower.genesis.hash, .key = &a->key, .seed = seed};
+    struct dsdn_client_options client = {.genesis = a->follower.genesis.hash, .key = key, .seed = seed};
     a->transfers = (struct dsdn_exchange){dsdn_client_new(&client), carrier, find_address, take_transfer, a, find_pin};
     if (a->transfers.client) return DSDN_OK;
     agent_close_transfers(a);
     return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for transfers");
+}
+
+/* An upload has other nodes or retries, so it does not wait for a node that refuses connections. */
+int agent_open_transfers(struct dsdn *a, struct dsdn_error *error)
+{
+    return agent_open_transfers_as(a, &a->key, a->use == AGENT_WRITES, error);
 }
 
 void agent_close_transfers(struct dsdn *a)
@@ -326,8 +349,8 @@ int agent_begin(struct dsdn *a, enum agent_use use, struct dsdn_error *error)
     a->nonce = 0;
     a->sent = (struct tracker_result){.end = TRACKER_PENDING};
     a->refused = (struct dsdn_error)DSDN_ERROR_INIT;
-    int rc = use == AGENT_WRITES ? lock_home(a, error) : DSDN_OK;
-    if (!rc && (clock_ticks() - a->followed_ms > IDLE_MS || peek_counter(a) != a->writes_seen)) agent_disconnect(a);
+    int rc = use == AGENT_WRITES ? agent_lock_home(a, error) : DSDN_OK;
+    if (!rc && (a->missed_writes || clock_ticks() - a->followed_ms > IDLE_MS || peek_counter(a) != a->writes_seen)) agent_disconnect(a);
     if (!rc && !a->connected) rc = connect_follower(a, error);
     if (!rc) rc = catch_up(a, error);
     return rc ? agent_end(a, rc) : DSDN_OK;
@@ -339,10 +362,7 @@ int agent_end(struct dsdn *a, int rc)
     agent_close_transfers(a);
     tracker_clear(&a->tracker);
     if (!a->connected) agent_disconnect(a);
-    if (a->lock < 0) return rc;
-    write_counter(a, read_counter(a->lock) + 1);
-    close(a->lock);
-    a->lock = -1;
+    agent_unlock_home(a);
     return rc;
 }
 

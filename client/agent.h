@@ -41,6 +41,7 @@ struct dsdn {
     bool connected;                 /* the follower is open, and has caught up */
     uint64_t followed_ms;           /* when the log was last read */
     uint64_t writes_seen;           /* the counter in the lock file, as of the follower's state */
+    bool missed_writes;             /* it had changed when the lock was taken */
     uint64_t progress, progress_ms; /* while catching up: heights and batches so far, and when they last grew */
     struct agent_wait da, coordinator;
 
@@ -51,6 +52,7 @@ struct dsdn {
     volatile sig_atomic_t stopped;
     struct dsdn_exchange transfers;
     void (*out)(void *self, const struct dsdn_client_out *out); /* receives what transfers produce */
+    void (*applied)(void *self, const struct dsdn_prepared *batch); /* may be NULL */
     void *self;
     struct tracker tracker;
     uint64_t nonce;             /* the highest that was handed out */
@@ -89,6 +91,14 @@ int agent_turn(struct dsdn *a, uint32_t wait_ms, struct dsdn_error *error);
 /* agent_open_transfers is due before a transfer starts.  agent_close_transfers ends all of them, so that their buffers can be freed. */
 int agent_open_transfers(struct dsdn *a, struct dsdn_error *error);
 void agent_close_transfers(struct dsdn *a);
+/* key: who asks the nodes.  refusals: as in struct dsdn_carry_options. */
+int agent_open_transfers_as(struct dsdn *a, const struct dsdn_sign_key *key, bool refusals, struct dsdn_error *error);
+
+/* agent_lock_file waits until it has the lock of a file in the home, which lasts until *locked is closed. */
+int agent_lock_file(struct dsdn *a, const char *name, int *locked, struct dsdn_error *error);
+/* Between these two, a call that only reads may submit transactions.  The follower is not reopened, so one may end as overtaken. */
+int agent_lock_home(struct dsdn *a, struct dsdn_error *error);
+void agent_unlock_home(struct dsdn *a);
 
 void client_notice(const struct dsdn_options *o, enum dsdn_notice_level level, const char *format, ...) __attribute__((format(printf, 3, 4)));
 #define agent_info(a, ...) client_notice(&(a)->options, DSDN_NOTICE_INFO, __VA_ARGS__)
@@ -106,6 +116,11 @@ static inline const uint8_t *agent_owner(const struct dsdn *a, const uint8_t *ow
 {
     return owner ? owner : a->key.public_key;
 }
+
+/* ---- account.c ---- */
+
+/* client_transfer is dsdn_transfer_tokens for a caller that has the lock of writers. */
+int client_transfer(struct dsdn *a, const uint8_t to[32], uint64_t units, uint64_t *fee, struct dsdn_error *error);
 
 /* ---- submit.c ---- */
 

@@ -20,14 +20,7 @@ enum {
 
 struct dsdn_rent_view client_rent_view(const struct dsdn *a, const uint8_t owner[32])
 {
-    const struct dsdn_state *s = follower_state(&a->follower);
-    const struct dsdn_ev_genesis_declared *genesis = &a->follower.genesis.event;
-    uint64_t height = dsdn_head(s)->origin_height, time_ms = dsdn_head(s)->origin_time;
-    bool measured = height > genesis->da_start && time_ms > genesis->genesis_time;
-    return (struct dsdn_rent_view){.state = s,
-                                   .owner = owner,
-                                   .now_ms = agent_now(a),
-                                   .block_ms = measured ? (time_ms - genesis->genesis_time) / (height - genesis->da_start) : 0};
+    return payer_rent_view(&a->follower, owner);
 }
 
 /* ---- paying ---- */

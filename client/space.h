@@ -22,7 +22,7 @@ struct client_space_options {
     uint32_t days; /* of rent that is kept paid; 0: 30 */
 };
 
-/* Callers may read the first group. */
+/* Callers only read it. */
 struct client_space {
     struct dsdn *client;
     struct space *space;
@@ -31,13 +31,8 @@ struct client_space {
     struct dsdn_sign_key key;
     struct bucket_writer writer;
     struct client_space_options options;
-
     char dir[AGENT_PATH_LEN], gateway[AGENT_PATH_LEN]; /* gateway "": this home has none for this space */
-    bool begun;
-    uint64_t mark, progress_ms; /* a sum of counters, and when it last changed */
-    uint64_t waiting_ms;        /* since when it has waited for `waiting` */
-    char waiting[sizeof((struct dsdn_error *)0)->message];
-    bool told;
+    struct client_space_loop *loop;
 };
 
 /* client_space_open begins a call that only reads (agent_begin), which lasts until client_space_close: the home's lock of writers is
@@ -52,6 +47,9 @@ int client_space_wait(struct client_space *s, struct dsdn_error *error);
 /* client_space_turn does one turn without waiting, for a caller that has work at hand, which counts as progress. */
 int client_space_turn(struct client_space *s, struct dsdn_error *error);
 
+/* client_space_progress restarts the timeout, for a caller that sees progress which the space does not. */
+void client_space_progress(struct client_space *s);
+
 /* Repeats a call of sinks/buckets/space.h while it returns AGAIN. */
 #define CLIENT_SPACE_AWAIT(rc, s, error, call) \
     do (rc) = (call);                          \
@@ -61,16 +59,27 @@ int client_space_turn(struct client_space *s, struct dsdn_error *error);
  * space cannot pay, it is funded first. */
 int client_space_flush(struct client_space *s, struct dsdn_error *error);
 
+/* ---- space_gateway.c ---- */
+
+/* These two do nothing unless the home's gateway runs.  The first returns once it has published all that it has acknowledged, and we
+ * have read that.  The second returns once it has read our newest batch; if it does not, that is only a warning. */
+int client_space_flush_gateway(struct client_space *s, struct dsdn_error *error);
+int client_space_await_gateway(struct client_space *s, struct dsdn_error *error);
+
 /* ---- space_funds.c ---- */
 
 struct space_need {
     uint64_t bytes, files; /* that will be written; both may be 0 */
-    uint8_t copies;
+    uint8_t copies;        /* 0: the most that a bucket of the space has */
 };
 
 /* client_space_fund transfers from the master key what the space lacks for these writes, for what its spool holds, and for the rent of
  * all its data.  It says so and asks first (dsdn_options.confirm).  INCOMPLETE, before anything is paid: the master key has too little. */
 int client_space_fund(struct client_space *s, const struct space_need *need, struct dsdn_error *error);
+
+/* client_space_deposit transfers an amount from the master key, and client_space_withdraw back to it (remote_withdraw). */
+int client_space_deposit(struct client_space *s, uint64_t units, struct dsdn_error *error);
+int client_space_withdraw(struct client_space *s, uint64_t *units, struct dsdn_error *error);
 
 /* ---- spaces.c: no space has to be open ---- */
 

@@ -47,7 +47,8 @@ int agent_submit(struct dsdn *a, const uint8_t *bundle, size_t len, struct dsdn_
     struct dsdn_batch_builder *builder = dsdn_batch_builder_new();
     struct dsdn_view offered = {bundle, len};
     if (!builder) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
-    int rc = client_fee_offer(a, builder, &offered, error);
+    const struct payer payer = client_payer(a);
+    int rc = payer_offer(&payer, builder, &offered, error);
     if (!rc) rc = track(a, offered, error);
     dsdn_batch_builder_free(builder);
     return rc;

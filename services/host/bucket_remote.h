@@ -17,9 +17,8 @@ struct remote_options {
     bool (*live)(void *self);      /* the follower's state is the newest one; NULL: always */
     void *self;
 
-    /* Only for a remote that writes. */
-    const struct dsdn_sign_key *key;   /* of the space */
-    struct coordinators *coordinators; /* the owner calls coordinators_turn */
+    const struct dsdn_sign_key *key;   /* of the space, and of `transfers` if it writes; NULL: it has no buckets of its own */
+    struct coordinators *coordinators; /* the owner calls coordinators_turn; NULL: it only reads */
     uint64_t gas_price;                /* 0: the network's minimum */
     uint32_t days;                     /* the lease is kept paid for this long; 0: 30 */
 };
@@ -50,10 +49,24 @@ struct remote_status {
     uint64_t lease_ms;    /* when the prepaid rent runs out; UINT64_MAX: never */
     uint64_t deletion_ms; /* when everything is deleted if nobody pays; likewise */
     uint64_t funded_ms;   /* when the rent runs out if all of the balance goes into it; likewise */
-    uint64_t transactions, fetched_bytes, pushed_bytes; /* since the start */
+    uint64_t transactions, fetched_bytes, pushed_bytes; /* since the start; transactions that were applied */
     struct dsdn_error trouble;                          /* why the lease cannot be renewed; code 0: it can */
 };
 /* Of a remote that has a key. */
 void remote_status(const struct remote *remote, struct remote_status *status);
+
+/* What writing costs, by the state as it is. */
+struct remote_quote {
+    uint64_t rent;  /* that the lease lacks for all its data and the new bytes */
+    uint64_t fees;  /* the most for the packs and their commits */
+    uint64_t spare; /* the fees of some more commits */
+    uint64_t days;
+};
+/* Of a remote that has a key.  `bytes` are those of one copy. */
+struct remote_quote remote_quote(const struct remote *remote, uint64_t bytes, uint8_t copies);
+
+/* remote_withdraw submits a transfer from the space's balance, whose end `submitted` reports (sinks/buckets/remote.h).  *units 0 becomes
+ * all of it, with the rent that is paid beyond `days`.  INCOMPLETE: there is not so much. */
+int remote_withdraw(struct remote *remote, const uint8_t to[32], uint64_t *units, struct dsdn_error *error);
 
 #endif

@@ -15,7 +15,6 @@ enum {
     RESUME_MS = 30000,  /* ... or by then, when an earlier process sent it to who knows whom */
     RETRY_MS = 1000,    /* doubled each time that all nodes of a chunk failed ... */
     RETRY_STEPS = 6,    /* ... this often */
-    AWAY_MS = 60000,    /* a node that does not answer gets nothing as long as others answer */
     CHANGES = 5         /* so often in a row a file may change before the caller hears of it */
 };
 
@@ -74,30 +73,13 @@ static int begin_anew(struct dsdn_upload *u, enum dsdn_upload_next *next, struct
 
 /* ---- who gets a chunk ---- */
 
-/* Its place among those that did not answer; UPLOAD_AWAY: it is none of them. */
-static uint32_t away_find(const struct dsdn_upload *u, uint64_t node)
-{
-    uint32_t i = 0;
-    while (i < UPLOAD_AWAY && (u->away[i].node != node || !u->away[i].until_ms)) i++;
-    return i;
-}
-
-static void away_note(struct dsdn_upload *u, uint64_t node, bool gone)
-{
-    uint32_t at = away_find(u, node);
-    if (at == UPLOAD_AWAY && !gone) return;
-    if (at == UPLOAD_AWAY) at = u->away_cnt++ % UPLOAD_AWAY;
-    u->away[at] = (struct away){node, gone ? u->now_ms + AWAY_MS : 0};
-}
-
 /* The next of those who may get a chunk, and one that answers if there is any.  Returns its place. */
 static uint32_t choose(const struct dsdn_upload *u, const struct progress *p,
                        const struct dsdn_upload_seen *seen, bool *answers)
 {
     for (uint32_t i = 0; i < seen->node_cnt; i++) {
         uint32_t at = (p->tries + i) % seen->node_cnt;
-        uint32_t gone = away_find(u, dsdn_load64(seen->node[at]));
-        *answers = gone == UPLOAD_AWAY || u->away[gone].until_ms <= u->now_ms;
+        *answers = !away_avoided(&u->away, dsdn_load64(seen->node[at]), u->now_ms);
         if (*answers) return at;
     }
     return p->tries % seen->node_cnt;
@@ -113,7 +95,7 @@ static uint32_t choose_another(const struct dsdn_upload *u, const struct slot *s
         uint64_t node = dsdn_load64(seen->node[at]);
         uint32_t i = 0;
         while (i < s->took_cnt && s->took[i] != node) i++;
-        if (i == s->took_cnt && away_find(u, node) == UPLOAD_AWAY) return at;
+        if (i == s->took_cnt && !away_listed(&u->away, node)) return at;
     }
     return seen->node_cnt;
 }
@@ -415,8 +397,7 @@ void dsdn_upload_sent(struct dsdn_upload *u, uint32_t index, int code)
     while (s < u->slot + u->slot_cnt && !(s->state == SENDING && s->parcel.chunk.index == index)) s++;
     if (s == u->slot + u->slot_cnt) return;
     struct progress *p = &u->at[index];
-    if (!code || code == DSDN_E_AGAIN || code == DSDN_E_IO)
-        away_note(u, dsdn_load64(s->parcel.node), code != 0);
+    away_note(&u->away, dsdn_load64(s->parcel.node), code, u->now_ms);
     if (!code && !s->took_cnt) {
         u->in_vain = u->full = false;
         u->r.sent[index] = 1;
@@ -629,7 +610,7 @@ void dsdn_upload_status(const struct dsdn_upload *u, struct dsdn_upload_status *
         s.zones = least->zones;
         s.planned = least->planned;
         s.awaits = least->awaits != 0;
-        s.silent = s.awaits && away_find(u, least->awaits) < UPLOAD_AWAY;
+        s.silent = s.awaits && away_listed(&u->away, least->awaits);
         s.lapse_min = least->lapse_min;
         dsdn_store64(s.node, least->awaits);
     }

@@ -6,8 +6,8 @@
 #include "log/batch.h"
 #include "log/hash.h"
 #include "sinks/files/make.h"
+#include "sinks/transfer/away.h"
 
-#define UPLOAD_AWAY      16u   /* nodes that do not answer: so many are remembered */
 #define UPLOAD_SURVEY_MS 1000u /* between two rounds of questions to the state, and two bundles, while there is other work */
 
 /* How far a chunk is, beside what the journal has of it. */
@@ -65,11 +65,7 @@ struct dsdn_upload {
     uint32_t declare, next; /* next chunk to declare; to send */
     bool object;
 
-    struct away {
-        uint64_t node; /* first bytes of its id */
-        uint64_t until_ms;
-    } away[UPLOAD_AWAY]; /* the oldest is replaced */
-    uint32_t away_cnt;
+    struct away_list away;
     bool in_vain; /* none of those that were to have a chunk answered, and nobody took one since ... */
     bool full;    /* ... or one of them has no room */
 

@@ -12,6 +12,13 @@ static int answer_feed(const struct host *h, const struct request *r, struct dsd
     return DSDN_OK;
 }
 
+static int answer(struct host *h, const struct request *r, struct dsdn_text *t, struct dsdn_error *error)
+{
+    if (strcmp(r->name, "feed") == 0) return answer_feed(h, r, t, error);
+    int rc = h->service->request ? h->service->request(h, r, t, error) : DSDN_E_NOT_FOUND;
+    return rc == DSDN_E_NOT_FOUND ? peers_answer(h, r, t, error) : rc;
+}
+
 static void write_reply(struct host *h, const char *dir, struct dsdn_view text, struct dsdn_text *reply)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
@@ -20,7 +27,7 @@ static void write_reply(struct host *h, const char *dir, struct dsdn_view text, 
     dsdn_text_open(reply, '{');
     int rc = request_parse(text, &r, &error);
     if (!rc && !h) rc = peers_answer_from_files(dir, &r, reply, &error);
-    if (!rc && h) rc = strcmp(r.name, "feed") == 0 ? answer_feed(h, &r, reply, &error) : peers_answer(h, &r, reply, &error);
+    if (!rc && h) rc = answer(h, &r, reply, &error);
     if (!rc) rc = dsdn_text_status(reply, &error);
     if (rc) {
         dsdn_text_clear(reply);

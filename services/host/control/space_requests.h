@@ -12,16 +12,16 @@
 #include "sinks/buckets/space.h"
 
 /* For the `request` callback of a service.  key: the space's public key.  sequence: of the newest batch as of the last space_step.
- * It writes members into an open object.  NOT_FOUND: it is not one of these requests. */
+ * space NULL: it is starting.  It writes members into an open object.  NOT_FOUND: it is not one of these requests. */
 int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t sequence, const struct request *r, struct dsdn_text *t,
                           struct dsdn_error *error);
 
 struct space_reply {
     uint8_t key[32];
     uint64_t sequence, serial;
-    bool flushed;
+    bool flushed, lacks_funds, failed; /* of `flush`; with none of them it is still under way */
     uint64_t unpublished_cnt, unpublished_age_ms, unstored_bytes;
-    char waits[256]; /* what keeps it from publishing; "": nothing */
+    char waits[384]; /* what keeps it from publishing; "": nothing */
 };
 
 /* space_requests_ask sends one to the gateway in `dir`.  NOT_FOUND: none runs there. */

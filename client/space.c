@@ -1,0 +1,275 @@
+/* space.c: opens a space for a command, and turns its loop. */
+#include "client/space.h"
+
+#include "log/key_file.h"
+#include "services/host/bucket_writer.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum {
+    THREADS = 2,
+    WAIT_MS = 100,
+    NAP_MS = 20,      /* the log and submissions are polled */
+    NOTICE_MS = 3000, /* without progress: the user is told what it waits for */
+    BREAK_MS = 1000,  /* between two waits: the caller was at work meanwhile */
+};
+
+struct client_space_loop {
+    int lock, wake; /* descriptors; -1: none */
+    bool begun;
+    uint64_t mark, progress_ms; /* a sum of counters, and when it last changed */
+    uint64_t waited_ms;         /* when the last wait ended */
+    char told[sizeof((struct dsdn_error *)0)->message];
+};
+
+/* ---- callbacks ---- */
+
+static void on_out(void *self, const struct dsdn_client_out *out)
+{
+    (void)remote_take(((struct client_space *)self)->remote, out);
+}
+
+static void on_applied(void *self, const struct dsdn_prepared *batch)
+{
+    remote_applied(((struct client_space *)self)->remote, batch);
+}
+
+static bool is_live(void *self)
+{
+    const struct follower *f = self;
+    return follower_away(f) ? fallback_current(&f->fallback) : !follower_behind(f);
+}
+
+static void on_job_ended(void *self)
+{
+    (void)eventfd_write(((struct client_space_loop *)self)->wake, 1);
+}
+
+/* ---- directories ---- */
+
+static int make_dir(const char *path, struct dsdn_error *error)
+{
+    if (mkdir(path, 0700) == 0) return dsdn_io_sync_parent(&dsdn_io_system, path, error);
+    return errno == EEXIST ? DSDN_OK : dsdn_fail_errno(error, errno, "creating %s", path);
+}
+
+/* HOME/s3 is this space's gateway if it has this space's key. */
+static int find_gateway(struct client_space *s, struct dsdn_error *error)
+{
+    const char *home = s->client->options.home;
+    char path[AGENT_PATH_LEN];
+    struct dsdn_sign_key key;
+    int rc = client_path(home, "s3/space.key", path, error);
+    if (rc || access(path, F_OK) != 0 || (rc = dsdn_key_file_load(path, &key, error))) return rc;
+    if (dsdn_equal32(key.public_key, s->key.public_key)) rc = client_path(home, "s3", s->gateway, error);
+    dsdn_sign_wipe(&key);
+    return rc;
+}
+
+/* A spool belongs to one key, so a key other than the home's has directories of its own.  The lock is taken before the log is read, so
+ * that the state has the commits of the command that had it before. */
+static int choose_dir(struct client_space *s, struct dsdn_error *error)
+{
+    struct dsdn *a = s->client;
+    char parent[AGENT_PATH_LEN], name[64], key[17] = "";
+    if (a->options.key_file) dsdn_hex_encode(a->key.public_key, 8, key);
+    int len = snprintf(name, sizeof name, "buckets/%s%s%u", key, *key ? "-" : "", s->options.number);
+    int rc = client_path(a->options.home, name, s->dir, error);
+    if (rc) return rc;
+    if (!s->options.writes) {
+        if (*s->gateway && !client_path(s->gateway, "buckets", parent, NULL) && access(parent, F_OK) == 0) memcpy(s->dir, parent, sizeof parent);
+        if (access(s->dir, F_OK) != 0) s->dir[0] = 0;
+        return DSDN_OK;
+    }
+    (void)snprintf(name + len, sizeof name - (size_t)len, ".lock");
+    rc = client_path(a->options.home, "buckets", parent, error);
+    if (!rc) rc = make_dir(parent, error);
+    if (!rc) rc = make_dir(s->dir, error);
+    if (!rc) rc = bucket_writer_load(a->options.home, &s->writer, error);
+    return rc ? rc : agent_lock_file(a, name, &s->loop->lock, error);
+}
+
+/* ---- opening ---- */
+
+static int open_remote(struct client_space *s, struct dsdn_error *error)
+{
+    struct dsdn *a = s->client;
+    int rc = agent_begin(a, AGENT_READS, error);
+    if (rc) return rc;
+    s->loop->begun = true;
+    agent_close_transfers(a); /* an outer call's have another key */
+    if ((rc = agent_open_transfers_as(a, &s->key, true, error))) return rc;
+    const struct remote_options options = {.follower = &a->follower,
+                                           .transfers = a->transfers.client,
+                                           .live = is_live,
+                                           .self = &a->follower,
+                                           .key = &s->key,
+                                           .coordinators = s->options.writes ? &a->coordinators : NULL,
+                                           .gas_price = a->options.gas_price,
+                                           .days = s->options.days};
+    if ((rc = remote_open(&options, &s->remote, error))) return rc;
+    a->out = on_out;
+    a->applied = on_applied;
+    a->self = s;
+    return DSDN_OK;
+}
+
+static int open_space(struct client_space *s, struct dsdn_error *error)
+{
+    if ((s->loop->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0) return dsdn_fail_errno(error, errno, "creating an event descriptor");
+    int rc = workers_new(THREADS, on_job_ended, s->loop, &s->jobs, error);
+    if (rc) return rc;
+    const struct space_options options = {.io = &dsdn_io_system,
+                                          .remote = remote_calls(s->remote),
+                                          .jobs = s->jobs,
+                                          .genesis = s->client->follower.genesis.hash,
+                                          .key = &s->key,
+                                          .reader = &s->client->key,
+                                          .dir = *s->dir ? s->dir : NULL,
+                                          .read_only = !s->options.writes,
+                                          .writer = s->writer};
+    return space_open(&options, &s->space, error);
+}
+
+int client_space_open(struct dsdn *a, const struct client_space_options *options, struct client_space **space, struct dsdn_error *error)
+{
+    struct client_space *s = calloc(1, sizeof *s);
+    struct client_space_loop *loop = calloc(1, sizeof *loop);
+    *space = NULL;
+    if (!s || !loop) {
+        free(s);
+        free(loop);
+        return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a space");
+    }
+    loop->lock = loop->wake = -1;
+    s->client = a;
+    s->options = *options;
+    s->loop = loop;
+    bucket_space_key(&a->key, options->number, &s->key);
+    int rc = find_gateway(s, error);
+    if (!rc) rc = choose_dir(s, error);
+    if (!rc) rc = open_remote(s, error);
+    if (!rc) rc = open_space(s, error);
+    if (!rc) rc = client_space_turn(s, error);
+    if (!rc && options->writes) rc = client_space_flush_gateway(s, error);
+    if (rc)
+        client_space_close(s);
+    else
+        *space = s;
+    return rc;
+}
+
+void client_space_close(struct client_space *s)
+{
+    if (!s) return;
+    struct dsdn *a = s->client;
+    if (s->jobs) workers_free(s->jobs);
+    if (s->space) space_close(s->space);
+    remote_close(s->remote);
+    if (s->loop->begun) {
+        agent_close_transfers(a);
+        a->applied = NULL;
+        a->self = NULL;
+        (void)agent_end(a, DSDN_OK);
+    }
+    if (s->loop->wake >= 0) close(s->loop->wake);
+    if (s->loop->lock >= 0) close(s->loop->lock);
+    dsdn_sign_wipe(&s->key);
+    free(s->loop);
+    free(s);
+}
+
+/* ---- the loop ---- */
+
+/* Until a node answers, a job ends or a transfer is due.  False: nothing of that has happened. */
+static bool nap(const struct client_space *s)
+{
+    const struct dsdn_exchange *transfers = &s->client->transfers;
+    struct pollfd fds[] = {{s->loop->wake, POLLIN, 0}, {dsdn_carry_fd(transfers->carrier), POLLIN, 0}};
+    uint64_t now = clock_ticks(), due = dsdn_client_due(transfers->client);
+    eventfd_t count;
+    if (due <= now) return true;
+    if (poll(fds, 2, due - now < NAP_MS ? (int)(due - now) : NAP_MS) <= 0) return false;
+    if (fds[0].revents) (void)eventfd_read(s->loop->wake, &count);
+    return true;
+}
+
+/* An idle turn reads the log at once; a busy one leaves that to agent_turn's own beat. */
+static int turn(struct client_space *s, bool idle, bool *changed, struct dsdn_error *error)
+{
+    int rc = agent_turn(s->client, idle, error);
+    if (rc) return rc;
+    workers_done(s->jobs);
+    *changed = remote_turn(s->remote, clock_ticks());
+    *changed |= space_step(s->space, clock_ticks(), clock_time());
+    return DSDN_OK;
+}
+
+void client_space_progress(struct client_space *s)
+{
+    s->loop->progress_ms = s->loop->waited_ms = clock_ticks();
+}
+
+int client_space_turn(struct client_space *s, struct dsdn_error *error)
+{
+    bool changed;
+    client_space_progress(s);
+    return turn(s, false, &changed, error);
+}
+
+static uint64_t progress_mark(const struct client_space *s)
+{
+    struct remote_status remote;
+    struct space_status space;
+    remote_status(s->remote, &remote);
+    space_status(s->space, NULL, &space);
+    return remote.transactions + remote.fetched_bytes + remote.pushed_bytes + space.commits + space.packs.stored_bytes + space_serial(s->space);
+}
+
+static int check_progress(struct client_space *s, const struct dsdn_error *waits, struct dsdn_error *error)
+{
+    struct client_space_loop *loop = s->loop;
+    uint64_t mark = progress_mark(s), now = loop->waited_ms = clock_ticks();
+    if (mark != loop->mark) loop->progress_ms = now;
+    loop->mark = mark;
+    if (now - loop->progress_ms > s->client->timeout_ms)
+        return dsdn_fail(error, DSDN_E_IO, "no progress for %llu seconds: %s%s", (unsigned long long)(s->client->timeout_ms / 1000), waits->message,
+                         s->options.writes ? "; `dsdn bucket flush` resumes" : "");
+    if (now - loop->progress_ms < NOTICE_MS || !*waits->message || strcmp(loop->told, waits->message) == 0) return DSDN_OK;
+    memcpy(loop->told, waits->message, sizeof loop->told);
+    agent_info(s->client, "%s", waits->message);
+    return DSDN_OK;
+}
+
+int client_space_wait(struct client_space *s, struct dsdn_error *error)
+{
+    struct dsdn_error waits = DSDN_ERROR_INIT;
+    uint64_t begun_ms = clock_ticks();
+    bool changed = false;
+    if (error) {
+        waits = *error;
+        *error = (struct dsdn_error)DSDN_ERROR_INIT;
+    }
+    if (begun_ms - s->loop->waited_ms > BREAK_MS) s->loop->progress_ms = begun_ms;
+    int rc = turn(s, false, &changed, error);
+    while (!rc && !changed && clock_ticks() - begun_ms < WAIT_MS) rc = turn(s, !nap(s), &changed, error);
+    return rc ? rc : check_progress(s, &waits, error);
+}
+
+int client_space_flush(struct client_space *s, struct dsdn_error *error)
+{
+    uint64_t serial = space_serial(s->space);
+    int rc;
+    while ((rc = space_reached(s->space, NULL, serial, BUCKET_LOG, error))) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        if (rc == DSDN_E_INCOMPLETE && (rc = client_space_fund(s, &(struct space_need){0}, &why))) return client_fail(error, &why);
+        if (rc && rc != DSDN_E_AGAIN) return rc;
+        if ((rc = client_space_wait(s, error))) return rc;
+    }
+    return client_space_await_gateway(s, error);
+}

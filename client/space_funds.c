@@ -1,0 +1,155 @@
+/* space_funds.c: moves tokens between the master key and a space. */
+#include "client/space.h"
+
+#include "client/fee.h"
+#include "roles/amount.h"
+#include "roles/chain/queries.h"
+#include "roles/dsdn.h"
+#include "views/tokens.h"
+
+enum {
+    ENTRY_BYTES = 1024, /* of a file in the index, with the runs that are merged and kept */
+    CIPHER_SHARE = 100, /* tags add less than one byte in so many */
+    USUAL_COPIES = 3,
+    TRIES = 3, /* of a transfer whose nonce another command has used */
+};
+
+static uint64_t balance_of(const struct dsdn *a, const uint8_t key[32])
+{
+    return dsdn_chain_spendable(follower_state(&a->follower), key, agent_now(a));
+}
+
+static void note_number(void *self, uint32_t number, const uint8_t key[32])
+{
+    (void)key;
+    *(uint32_t *)self = number + 1;
+}
+
+/* Tokens must not go to a space that a search from the key alone would miss. */
+static int check_findable(const struct client_space *s, struct dsdn_error *error)
+{
+    uint32_t end = 0;
+    client_spaces_each(s->client, note_number, &end);
+    if (s->options.number < end + CLIENT_SPACE_GAP) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "space %u could not be found from the key alone; use a --space below %u", s->options.number,
+                     end + CLIENT_SPACE_GAP);
+}
+
+/* ---- quotes ---- */
+
+static void note_copies(void *self, struct bucket *bucket)
+{
+    uint8_t *most = self;
+    if (bucket_settings(bucket)->copies > *most) *most = bucket_settings(bucket)->copies;
+}
+
+static int most_copies(struct client_space *s, uint8_t *copies, struct dsdn_error *error)
+{
+    int rc;
+    *copies = 0;
+    CLIENT_SPACE_AWAIT(rc, s, error, space_list(s->space, note_copies, copies, error));
+    if (!*copies) *copies = USUAL_COPIES;
+    return rc;
+}
+
+/* What the space lacks for so many bytes. */
+static uint64_t shortfall(const struct client_space *s, uint64_t bytes, uint8_t copies, struct remote_quote *quote)
+{
+    *quote = remote_quote(s->remote, bytes, copies);
+    return dsdn_capped_sub(dsdn_capped_add(quote->rent, quote->fees), balance_of(s->client, s->key.public_key));
+}
+
+static uint64_t fees_of_transfer(const struct client_space *s, uint64_t units)
+{
+    const struct payer payer = client_payer(s->client);
+    const struct dsdn_ev_transfer e = {.to = s->key.public_key, .amount = {0, units}};
+    return payer_transfer_fees(&payer, e.to, units) + client_fee_of(s->client, dsdn_EVENT_transfer, &e);
+}
+
+/* The spare fees save the next commands a transfer, which takes a turn of the log.  They are left out if the account is short. */
+static int fund(struct client_space *s, uint64_t bytes, uint8_t copies, struct dsdn_error *error)
+{
+    struct dsdn *a = s->client;
+    struct remote_quote quote;
+    char tokens[3][CLI_TOKENS_LEN], key[65];
+    uint64_t lacks = shortfall(s, bytes, copies, &quote), balance = balance_of(a, a->key.public_key);
+    uint64_t units = dsdn_capped_add(lacks, quote.spare), fees = fees_of_transfer(s, units);
+    a->sent.end = TRACKER_PENDING;
+    if (!lacks) return DSDN_OK;
+    if (dsdn_capped_add(units, fees) > balance) units = lacks;
+    uint64_t all = dsdn_capped_add(units, fees);
+    if (all > balance) {
+        dsdn_hex_encode(a->key.public_key, 32, key);
+        return dsdn_fail(error, DSDN_E_INCOMPLETE,
+                         "%s tokens are needed for %s, and the balance is %s: %s are missing.  Send tokens to the account %s, or lower "
+                         "--copies or --days",
+                         cli_tokens_text(all, tokens[0]), COUNTED(quote.days, "day", "days"), cli_tokens_text(balance, tokens[1]),
+                         cli_tokens_text(all - balance, tokens[2]), key);
+    }
+    agent_info(a, TR(a, "moving %s tokens to space %u, for fees and the rent of %s"), cli_tokens_text(units, tokens[0]), s->options.number,
+               TR_COUNTED(a, quote.days, "day", "days"));
+    int rc = agent_confirm(a, &(struct dsdn_price){all, balance, quote.days}, error);
+    return rc ? rc : client_transfer(a, s->key.public_key, units, NULL, error);
+}
+
+/* ---- transfers ---- */
+
+/* The wait for the lock may have been long, so the log is read again. */
+static int begin_transfer(struct client_space *s, struct dsdn_error *error)
+{
+    int rc = check_findable(s, error);
+    if (!rc) rc = agent_lock_home(s->client, error);
+    if (!rc) rc = agent_turn(s->client, 1, error);
+    return rc;
+}
+
+static int end_transfer(struct client_space *s, int rc, struct dsdn_error *error)
+{
+    agent_unlock_home(s->client);
+    return rc ? rc : client_space_turn(s, error);
+}
+
+static bool was_overtaken(const struct client_space *s, int rc, uint32_t tries)
+{
+    return rc == DSDN_E_INCOMPLETE && s->client->sent.end == TRACKER_OVERTAKEN && tries < TRIES;
+}
+
+int client_space_fund(struct client_space *s, const struct space_need *need, struct dsdn_error *error)
+{
+    struct space_status status;
+    struct remote_quote quote;
+    uint8_t copies = need->copies;
+    uint32_t tries = 0;
+    int rc = copies ? DSDN_OK : most_copies(s, &copies, error);
+    if (rc) return rc;
+    space_status(s->space, NULL, &status);
+    uint64_t bytes = dsdn_capped_add(need->bytes, need->bytes / CIPHER_SHARE + status.packs.unstored_bytes);
+    bytes = dsdn_capped_add(bytes, dsdn_capped_mul(dsdn_capped_add(need->files, status.unpublished_cnt), ENTRY_BYTES));
+    if (!shortfall(s, bytes, copies, &quote)) return DSDN_OK;
+    if ((rc = begin_transfer(s, error))) return end_transfer(s, rc, error);
+    do rc = fund(s, bytes, copies, error);
+    while (was_overtaken(s, rc, ++tries));
+    return end_transfer(s, rc, error);
+}
+
+int client_space_deposit(struct client_space *s, uint64_t units, struct dsdn_error *error)
+{
+    int rc = begin_transfer(s, error);
+    return end_transfer(s, rc ? rc : client_transfer(s->client, s->key.public_key, units, NULL, error), error);
+}
+
+int client_space_withdraw(struct client_space *s, uint64_t *units, struct dsdn_error *error)
+{
+    const struct bucket_remote *remote = remote_calls(s->remote);
+    struct remote_status before, after;
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, error, remote_withdraw(s->remote, s->client->key.public_key, units, error));
+    if (rc) return rc;
+    remote_status(s->remote, &before);
+    /* The space is not stepped meanwhile, so that the next transaction to end is this one. */
+    while ((rc = remote->submitted(remote->self, error)) == DSDN_E_AGAIN && !(rc = agent_turn(s->client, 100, error)))
+        (void)remote_turn(s->remote, clock_ticks());
+    remote_status(s->remote, &after);
+    if (rc || after.transactions > before.transactions) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "another transaction of the space came first; nothing was withdrawn, so run the command again");
+}

@@ -1,0 +1,71 @@
+/* space_gateway.c: keeps a writing command and the gateway of its home in step. */
+#include "client/space.h"
+
+#include "services/host/control/space_requests.h"
+
+#include <inttypes.h>
+
+enum { ASK_EVERY_MS = 100 };
+
+static uint64_t own_sequence(const struct client_space *s)
+{
+    const struct bucket_remote *remote = remote_calls(s->remote);
+    struct remote_log log;
+    remote->log(remote->self, &log);
+    return log.sequence;
+}
+
+/* NOT_FOUND: no gateway of this space runs. */
+static int ask(const struct client_space *s, const char *request, struct space_reply *reply, struct dsdn_error *error)
+{
+    int rc = *s->gateway ? space_requests_ask(s->gateway, request, reply, error) : DSDN_E_NOT_FOUND;
+    return !rc && !dsdn_equal32(reply->key, s->key.public_key) ? DSDN_E_NOT_FOUND : rc;
+}
+
+static int pause_for(struct client_space *s, const char *what, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (uint64_t until = clock_ticks() + ASK_EVERY_MS; !rc && clock_ticks() < until;) {
+        dsdn_fail(error, DSDN_E_AGAIN, "waiting for the S3 gateway: %s", what);
+        rc = client_space_wait(s, error);
+    }
+    return rc;
+}
+
+int client_space_flush_gateway(struct client_space *s, struct dsdn_error *error)
+{
+    struct space_reply reply = {.flushed = false};
+    char request[32] = "flush";
+    for (uint64_t unstored = 0; !reply.flushed; unstored = reply.unstored_bytes) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        int rc = ask(s, request, &reply, &why);
+        if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
+        if (rc && rc != DSDN_E_AGAIN) return client_fail(error, &why);
+        if (reply.failed) return dsdn_fail(error, DSDN_E_IO, "the S3 gateway cannot publish its writes: %s", reply.waits);
+        if (!rc) (void)snprintf(request, sizeof request, "flush %" PRIu64, reply.serial);
+        if (reply.unstored_bytes < unstored) client_space_progress(s);
+        const char *waits = rc ? why.message : reply.waits;
+        rc = reply.lacks_funds ? client_space_fund(s, &(struct space_need){.bytes = reply.unstored_bytes}, error) : DSDN_OK;
+        if (!rc && !reply.flushed) rc = pause_for(s, waits, error);
+        if (rc) return rc;
+    }
+    while (own_sequence(s) < reply.sequence) {
+        dsdn_fail(error, DSDN_E_AGAIN, "waiting for batch %" PRIu64 ", which the S3 gateway has read", reply.sequence);
+        int rc = client_space_wait(s, error);
+        if (rc) return rc;
+    }
+    return DSDN_OK;
+}
+
+int client_space_await_gateway(struct client_space *s, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct space_reply reply;
+    uint64_t sequence = own_sequence(s);
+    int rc;
+    while (!(rc = ask(s, "space", &reply, &why)) && reply.sequence < sequence)
+        if ((rc = pause_for(s, "it has not read the commit yet", &why))) break;
+    if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+    if (rc && rc != DSDN_E_NOT_FOUND) agent_warn(s->client, TR(s->client, "warning: the S3 gateway may not show the changes yet: %s"), why.message);
+    return DSDN_OK;
+}

@@ -1,0 +1,21 @@
+/* spaces.c: finds the spaces of a master key in the log. */
+#include "client/space.h"
+
+#include "statemachine/system.h"
+
+static bool is_known(const struct dsdn_state *s, const uint8_t key[32])
+{
+    return dsdn_account_find(s, key) != DSDN_NO_ROW || dsdn_lease_find(s, key) != DSDN_NO_ROW || dsdn_sys_nonce_find(s, key) != DSDN_NO_ROW;
+}
+
+void client_spaces_each(const struct dsdn *a, void (*each)(void *self, uint32_t number, const uint8_t key[32]), void *self)
+{
+    struct dsdn_sign_key key;
+    for (uint32_t number = 0, end = CLIENT_SPACE_GAP; number < end; number++) {
+        bucket_space_key(&a->key, number, &key);
+        if (!is_known(follower_state(&a->follower), key.public_key)) continue;
+        end = number + 1 + CLIENT_SPACE_GAP;
+        each(self, number, key.public_key);
+    }
+    dsdn_sign_wipe(&key);
+}

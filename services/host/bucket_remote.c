@@ -1,0 +1,225 @@
+/* bucket_remote.c: the life of a remote, and its answers from the state. */
+#include "services/host/bucket_remote_private.h"
+
+#include "roles/storage/queries.h"
+#include "services/host/host.h"
+#include "statemachine/system.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/random.h>
+
+/* ---- the state ---- */
+
+uint64_t remote_nonce(const struct remote *r)
+{
+    const struct dsdn_state *s = remote_state(r);
+    uint32_t row = r->options.key ? dsdn_sys_nonce_find(s, r->options.key->public_key) : DSDN_NO_ROW;
+    return row == DSDN_NO_ROW ? 0 : dsdn_sys_nonce_at(s, row)->highest;
+}
+
+static void read_log(void *self, struct remote_log *log)
+{
+    const struct remote *r = self;
+    const struct dsdn_sys_row_head *head = dsdn_head(remote_state(r));
+    struct dsdn_follow_status status;
+    dsdn_follow_status(r->options.follower->follow, &status);
+    *log = (struct remote_log){.live = remote_is_live(r),
+                               .sequence = head->sequence ? head->sequence - 1 : 0,
+                               .settled = status.settled ? status.settled - 1 : 0,
+                               .time_ms = head->time_ms,
+                               .nonce = remote_nonce(r)};
+    log->stamp = dsdn_load64(head->batch_hash) + 2 * (status.settled + r->submissions_ended) + log->live;
+}
+
+/* A transaction is not atomic: a head whose deletion was not followed by its declaration keeps its root. */
+static bool head_stands(const struct dsdn_state *s, const struct dsdn_row_object *o)
+{
+    return o->has_manifest && !dsdn_rent_expired(s, o);
+}
+
+static bool read_head(void *self, const struct bucket_id *bucket, struct remote_head *head)
+{
+    const struct dsdn_state *s = remote_state(self);
+    uint32_t row = dsdn_query_object(s, bucket->owner, bucket->head);
+    if (row == DSDN_NO_ROW || !head_stands(s, dsdn_object_at(s, row))) return false;
+    memcpy(head->root, dsdn_object_at(s, row)->manifest, 32);
+    head->moved_ms = dsdn_object_at(s, row)->declared_ms;
+    return true;
+}
+
+static void list_heads(void *self, const uint8_t owner[32], void (*each)(void *user, const struct bucket_id *bucket), void *user)
+{
+    const struct dsdn_state *s = remote_state(self);
+    const struct dsdn_table *objects = &s->tables[dsdn_TABLE_object];
+    struct bucket_id id;
+    memcpy(id.owner, owner, 32);
+    for (uint32_t row = 0; row < objects->row_end; row++) {
+        if (!dsdn_table_live(objects, row)) continue;
+        const struct dsdn_row_object *o = dsdn_object_at(s, row);
+        if (!bucket_is_head(o->root) || !dsdn_equal32(o->owner, id.owner) || !head_stands(s, o)) continue;
+        memcpy(id.head, o->root, 32);
+        each(user, &id);
+    }
+}
+
+uint32_t remote_chunk_row(const struct dsdn_state *s, const struct bucket_id *bucket, uint64_t pack)
+{
+    uint8_t name[32];
+    bucket_container_name(bucket, pack, name);
+    uint32_t container = dsdn_query_object(s, bucket->owner, name);
+    return container == DSDN_NO_ROW ? DSDN_NO_ROW : dsdn_query_chunk(s, container, (uint32_t)(pack % BUCKET_SLOTS));
+}
+
+/* The log does not keep the time of a chunk once it has a live copy.  The earliest of its replicas' times is never before that. */
+static uint64_t declared_time(const struct dsdn_state *s, uint32_t chunk)
+{
+    uint32_t nodes[DSDN_REPLICAS_MAX];
+    uint64_t time_ms = dsdn_chunk_at(s, chunk)->open_ms;
+    if (time_ms) return time_ms;
+    time_ms = dsdn_head(s)->time_ms;
+    for (uint32_t i = dsdn_query_replicas(s, chunk, nodes); i--;) {
+        uint32_t replica = dsdn_query_replica(s, chunk, nodes[i]);
+        if (replica != DSDN_NO_ROW && dsdn_replica_at(s, replica)->since_ms < time_ms) time_ms = dsdn_replica_at(s, replica)->since_ms;
+    }
+    return time_ms;
+}
+
+static void describe_pack(const struct dsdn_state *s, uint32_t chunk, uint64_t id, struct remote_pack *pack)
+{
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    *pack = (struct remote_pack){.id = id,
+                                 .size = k->size,
+                                 .copies = dsdn_object_at(s, k->object)->rf,
+                                 .live = k->live_cnt,
+                                 .held = (uint8_t)(k->holders_cnt + k->suspects_cnt),
+                                 .deleted = dsdn_chunk_to_go(s, chunk),
+                                 .declared_ms = declared_time(s, chunk)};
+    memcpy(pack->leaf_root, k->leaf_root, 32);
+}
+
+static bool read_pack(void *self, const struct bucket_id *bucket, uint64_t id, struct remote_pack *pack)
+{
+    const struct dsdn_state *s = remote_state(self);
+    uint32_t chunk = remote_chunk_row(s, bucket, id);
+    if (chunk != DSDN_NO_ROW) describe_pack(s, chunk, id, pack);
+    return chunk != DSDN_NO_ROW;
+}
+
+static void list_packs(void *self, const struct bucket_id *bucket, void (*each)(void *user, const struct remote_pack *pack), void *user)
+{
+    const struct dsdn_state *s = remote_state(self);
+    const struct dsdn_table *chunks = &s->tables[dsdn_TABLE_chunk];
+    struct remote_pack pack;
+    for (uint32_t row = 0; row < chunks->row_end; row++) {
+        if (!dsdn_table_live(chunks, row)) continue;
+        const struct dsdn_row_chunk *k = dsdn_chunk_at(s, row);
+        const struct dsdn_row_object *o = dsdn_object_at(s, k->object);
+        if (!bucket_is_container(o->root) || memcmp(o->root + 16, bucket->head + 8, 16) != 0 || !dsdn_equal32(o->owner, bucket->owner)) continue;
+        uint64_t id = dsdn_load64(o->root + 8) * BUCKET_SLOTS + k->index;
+        if (remote_chunk_row(s, bucket, id) != row) continue; /* it has lost its slot, or no pack has that id */
+        describe_pack(s, row, id, &pack);
+        each(user, &pack);
+    }
+}
+
+/* ---- the remote ---- */
+
+int remote_open(const struct remote_options *options, struct remote **remote, struct dsdn_error *error)
+{
+    struct remote *r = *remote = calloc(1, sizeof *r);
+    if (!r) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for buckets");
+    r->options = *options;
+    r->payer = (struct payer){options->follower, options->key, options->gas_price};
+    r->calls = (struct bucket_remote){.self = r, .log = read_log, .head = read_head, .pack = read_pack, .heads = list_heads, .packs = list_packs};
+    remote_transfers_open(r);
+    remote_submit_open(r);
+    remote_rent_open(r);
+    return DSDN_OK;
+}
+
+void remote_close(struct remote *r)
+{
+    if (!r) return;
+    remote_transfers_close(r);
+    tracker_clear(&r->tracker);
+    if (r->exchange.carrier) loop_watch_end(&r->host->loop);
+    dsdn_client_free(r->exchange.client);
+    dsdn_carry_free(r->exchange.carrier);
+    free(r);
+}
+
+const struct bucket_remote *remote_calls(const struct remote *r)
+{
+    return &r->calls;
+}
+
+bool remote_turn(struct remote *r, uint64_t now_ms)
+{
+    struct dsdn_carry_in in;
+    while (r->host && dsdn_carry_next(r->exchange.carrier, &in)) {
+        dsdn_exchange_take(&r->exchange, &in, now_ms);
+        dsdn_carry_release(r->exchange.carrier, &in);
+    }
+    remote_transfers_turn(r, now_ms);
+    if (r->host) (void)dsdn_exchange_step(&r->exchange, now_ms);
+    remote_submit_turn(r, now_ms);
+    bool ended = r->ended;
+    r->ended = false;
+    return ended;
+}
+
+/* ---- on a host ---- */
+
+static bool host_is_live(void *self)
+{
+    const struct host *h = self;
+    return h->phase == HOST_LIVE && h->has_state;
+}
+
+static bool find_address(void *self, const uint8_t node[32], char *out, size_t cap)
+{
+    return follower_address(((struct remote *)self)->options.follower, node, out, cap);
+}
+
+static struct pin find_pin(void *self, const uint8_t node[32])
+{
+    return pin_of(remote_state(self), node);
+}
+
+static void take_output(void *self, const struct dsdn_client_out *out)
+{
+    (void)remote_take(self, out);
+}
+
+static int open_exchange(struct remote *r, struct dsdn_error *error)
+{
+    uint8_t seeds[2][32];
+    if (getrandom(seeds, sizeof seeds, 0) != (ssize_t)sizeof seeds) return dsdn_fail_errno(error, errno, "reading random bytes");
+    dsdn_sign_key_from_seed(&r->anonymous, seeds[0]);
+    const struct dsdn_client_options client = {
+        .genesis = r->options.follower->genesis.hash, .key = r->options.key ? r->options.key : &r->anonymous, .seed = seeds[1]};
+    r->exchange = (struct dsdn_exchange){dsdn_client_new(&client), NULL, find_address, take_output, r, find_pin};
+    r->options.transfers = r->exchange.client;
+    if (!r->exchange.client) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for transfers");
+    int rc = dsdn_carry_new(&(struct dsdn_carry_options){.refusals = true}, &r->exchange.carrier, error);
+    return rc ? rc : loop_watch(&r->host->loop, dsdn_carry_fd(r->exchange.carrier), error);
+}
+
+int remote_open_on_host(struct host *host, const struct remote_options *options, struct remote **remote, struct dsdn_error *error)
+{
+    const struct remote_options own = {.follower = &host->follower,
+                                       .live = host_is_live,
+                                       .self = host,
+                                       .key = options->key,
+                                       .coordinators = options->key ? &host->post.coordinators : NULL,
+                                       .gas_price = options->gas_price,
+                                       .days = options->days};
+    int rc = remote_open(&own, remote, error);
+    if (rc) return rc;
+    (*remote)->host = host;
+    if (!(rc = open_exchange(*remote, error))) return DSDN_OK;
+    remote_close(*remote);
+    *remote = NULL;
+    return rc;
+}

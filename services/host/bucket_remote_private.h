@@ -1,0 +1,86 @@
+/* bucket_remote_private.h: what the files of bucket_remote.h share. */
+#ifndef DSDN_SERVICES_HOST_BUCKET_REMOTE_PRIVATE_H
+#define DSDN_SERVICES_HOST_BUCKET_REMOTE_PRIVATE_H
+
+#include "services/host/bucket_remote.h"
+#include "services/host/payer.h"
+#include "services/host/tracker.h"
+#include "sinks/transfer/away.h"
+#include "sinks/transfer/exchange.h"
+
+struct remote {
+    struct remote_options options;
+    struct bucket_remote calls;
+    struct payer payer;
+    bool ended; /* something has, since the last turn */
+    uint64_t transactions, fetched_bytes, pushed_bytes;
+
+    struct fetching *fetches;
+    struct pushing *pushes;
+    struct away_list away;
+
+    struct tracker tracker;
+    bool renews;              /* the last transaction only pays rent, so the space does not know of it */
+    struct dsdn_error result; /* of the space's last one */
+    uint64_t submissions_ended;
+    char unavailable[256]; /* why no coordinator takes it; "": one does */
+    uint64_t renew_ms;     /* when the lease is checked next */
+    struct dsdn_error trouble;
+
+    /* After remote_open_on_host. */
+    struct host *host;
+    struct dsdn_exchange exchange;
+    struct dsdn_sign_key anonymous; /* asks the nodes if there is no key */
+};
+
+static inline const struct dsdn_state *remote_state(const struct remote *r)
+{
+    return follower_state(r->options.follower);
+}
+
+static inline bool remote_is_live(const struct remote *r)
+{
+    return !r->options.live || r->options.live(r->options.self);
+}
+
+/* ---- bucket_remote.c ---- */
+
+/* The row of a pack's chunk, even one that is to go; or DSDN_NO_ROW. */
+uint32_t remote_chunk_row(const struct dsdn_state *s, const struct bucket_id *bucket, uint64_t pack);
+/* The highest that the log has of the space's key. */
+uint64_t remote_nonce(const struct remote *r);
+
+/* ---- bucket_transfers.c ---- */
+
+void remote_transfers_open(struct remote *r);
+void remote_transfers_turn(struct remote *r, uint64_t now_ms);
+void remote_transfers_close(struct remote *r);
+
+/* ---- bucket_submit.c ---- */
+
+void remote_submit_open(struct remote *r);
+void remote_submit_turn(struct remote *r, uint64_t now_ms);
+
+/* ---- bucket_rent.c ---- */
+
+/* What a transaction adds. */
+struct remote_cost {
+    uint64_t bytes;           /* that rent is charged for, over all copies */
+    uint8_t container_copies; /* the most of a new container; 0: there is none */
+    bool declares;            /* anything: the log then asks for rent */
+    uint64_t fees;            /* for rows and proofs */
+    uint64_t gas;             /* of its events */
+};
+
+void remote_rent_open(struct remote *r);
+void remote_cost_pack(const struct remote *r, uint32_t size, uint8_t copies, struct remote_cost *cost);
+void remote_cost_object(const struct remote *r, struct remote_cost *cost);
+/* remote_rent_due sets *units to the rent that this transaction pays.  INCOMPLETE: the balance is too low for it. */
+int remote_rent_due(const struct remote *r, const struct remote_cost *cost, uint64_t *units, struct dsdn_error *error);
+/* remote_rent_renewal sets *units to what a renewal pays now.  INCOMPLETE: that is less than the lease needs. */
+int remote_rent_renewal(const struct remote *r, uint64_t *units, struct dsdn_error *error);
+/* The rent that is paid beyond the remote's days, and that the log would give back. */
+uint64_t remote_rent_surplus(const struct remote *r);
+uint64_t remote_balance(const struct remote *r);
+
+#endif

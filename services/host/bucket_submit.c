@@ -1,0 +1,298 @@
+/* bucket_submit.c: the transactions of a space.
+ *
+ * Each has the nonce that follows the highest in the state that it was made from, so of all that are made from one state at most one
+ * takes effect, whichever process signed it.  That is the compare-and-swap of heads.  The log would also accept a nonce behind a gap,
+ * so there is never a second transaction under way: a new one replaces a renewal, with the same nonce. */
+#include "services/host/bucket_remote_private.h"
+
+#include "log/chunk_tree.h"
+#include "net/clock.h"
+#include "roles/amount.h"
+#include "roles/codes.h"
+#include "roles/dsdn.h"
+#include "roles/storage/queries.h"
+#include "sinks/files/format.h"
+#include "views/tokens.h"
+
+#include <stdio.h>
+
+enum {
+    VALID_MS = 300000,
+    LATE_MS = 60000, /* an idle log does not show that a transaction has expired, so the clock decides this much later */
+    FIRST_RENEWAL_MS = 2000, /* a command pays with its own transactions, which would lose their nonce to a renewal */
+    RENEW_EVERY_MS = 60000,
+    RENEW_RETRY_MS = 3600000, /* after a renewal that the log rejected, which has cost a fee */
+    PAYLOAD_MAX = 160,
+};
+
+struct event {
+    uint32_t event, len;
+    uint8_t version, payload[PAYLOAD_MAX];
+};
+
+struct transaction {
+    const struct remote *remote;
+    struct remote_cost cost;
+    uint32_t cnt;
+    struct event events[2 * REMOTE_CHANGES_MAX];
+};
+
+/* ---- events ---- */
+
+static int encode(struct event *e, uint32_t event, const void *fields, struct dsdn_error *error)
+{
+    *e = (struct event){.event = event, .version = event == dsdn_EVENT_chunk_declared ? 2 : 1};
+    return dsdn_event_encode(&dsdn_event_table.events[event], e->version, fields, e->payload, sizeof e->payload, &e->len, error);
+}
+
+static int add(struct transaction *t, uint32_t event, const void *fields, struct dsdn_error *error)
+{
+    struct event *e = &t->events[t->cnt++];
+    int rc = encode(e, event, fields, error);
+    t->cost.gas += payer_event_gas(event, e->len);
+    return rc;
+}
+
+/* NULL: the log has none, or it is gone. */
+static const struct dsdn_row_object *find_object(const struct transaction *t, const uint8_t name[32])
+{
+    const struct dsdn_state *s = remote_state(t->remote);
+    uint32_t row = dsdn_query_object(s, t->remote->options.key->public_key, name);
+    return row == DSDN_NO_ROW || dsdn_object_gone(s, dsdn_object_at(s, row)) ? NULL : dsdn_object_at(s, row);
+}
+
+static int declare_object(struct transaction *t, struct dsdn_ev_object_declared e, uint8_t enc, struct dsdn_error *error)
+{
+    e.owner = t->remote->options.key->public_key;
+    e.visibility = enc == DSDN_FILE_PLAIN;
+    e.enc = enc;
+    remote_cost_object(t->remote, &t->cost);
+    return add(t, dsdn_EVENT_object_declared, &e, error);
+}
+
+static int delete_object(struct transaction *t, const uint8_t name[32], struct dsdn_error *error)
+{
+    return add(t, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = name}, error);
+}
+
+static bool same_container(const struct remote_change *a, const struct remote_change *b)
+{
+    return a->pack / BUCKET_SLOTS == b->pack / BUCKET_SLOTS && dsdn_equal32(a->bucket.head, b->bucket.head);
+}
+
+static int declare_pack(struct transaction *t, const struct remote_change *changes, const struct remote_change *c, struct dsdn_error *error)
+{
+    const struct remote_change *first = changes;
+    uint8_t name[32];
+    int rc = DSDN_OK;
+    bucket_container_name(&c->bucket, c->pack, name);
+    while (first->action != REMOTE_DECLARE || !same_container(first, c)) first++;
+    const struct dsdn_row_object *container = find_object(t, name);
+    if (!container && first == c) {
+        /* The log wants a size, which means nothing here. */
+        rc = declare_object(t, (struct dsdn_ev_object_declared){.object = name, .size = 1, .chunk_count = BUCKET_SLOTS, .rf = c->copies}, c->enc, error);
+        if (c->copies > t->cost.container_copies) t->cost.container_copies = c->copies;
+    }
+    remote_cost_pack(t->remote, c->size, container ? container->rf : first->copies, &t->cost);
+    const struct dsdn_ev_chunk_declared e = {.chunk = c->content,
+                                             .object = name,
+                                             .index = (uint32_t)(c->pack % BUCKET_SLOTS),
+                                             .size = c->size,
+                                             .leaf_size = DSDN_LEAF_BYTES,
+                                             .leaf_root = c->leaf_root};
+    return rc ? rc : add(t, dsdn_EVENT_chunk_declared, &e, error);
+}
+
+static int move_head(struct transaction *t, const struct remote_change *c, struct dsdn_error *error)
+{
+    int rc = find_object(t, c->bucket.head) ? delete_object(t, c->bucket.head, error) : DSDN_OK;
+    return rc ? rc : declare_object(t, (struct dsdn_ev_object_declared){.object = c->bucket.head, .rf = 1, .manifest = c->root}, c->enc, error);
+}
+
+/* `c` is the last of the changes to its container, and they leave it without a pack. */
+static bool empties_container(const struct dsdn_state *s, const struct remote_change *changes, uint32_t cnt, const struct remote_change *c,
+                              uint32_t container)
+{
+    bool deleted[BUCKET_SLOTS] = {false};
+    for (const struct remote_change *other = changes; other < changes + cnt; other++) {
+        if (other->action == REMOTE_MOVE || !same_container(other, c)) continue;
+        if (other > c || other->action == REMOTE_DECLARE || other->keep_container) return false;
+        deleted[other->pack % BUCKET_SLOTS] = true;
+    }
+    for (uint32_t slot = 0; slot < BUCKET_SLOTS; slot++) {
+        uint32_t chunk = deleted[slot] ? DSDN_NO_ROW : dsdn_query_chunk(s, container, slot);
+        if (chunk != DSDN_NO_ROW && !dsdn_chunk_to_go(s, chunk)) return false;
+    }
+    return true;
+}
+
+static int delete_pack(struct transaction *t, const struct remote_change *changes, uint32_t cnt, const struct remote_change *c,
+                       struct dsdn_error *error)
+{
+    const struct dsdn_state *s = remote_state(t->remote);
+    uint32_t chunk = remote_chunk_row(s, &c->bucket, c->pack);
+    if (chunk == DSDN_NO_ROW || dsdn_chunk_to_go(s, chunk)) return DSDN_OK;
+    const struct dsdn_row_chunk *k = dsdn_chunk_at(s, chunk);
+    int rc = add(t, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = k->chunk, .kind = 1}, error);
+    if (rc || !empties_container(s, changes, cnt, c, k->object)) return rc;
+    return delete_object(t, dsdn_object_at(s, k->object)->root, error);
+}
+
+/* ---- signing ---- */
+
+static int put_event(struct dsdn_batch_builder *b, const struct event *e, struct dsdn_error *error)
+{
+    return dsdn_batch_builder_event(b, dsdn_event_table.events[e->event].type, e->version, e->payload, e->len, error);
+}
+
+/* The rent comes first, because the declarations need it. */
+static int sign(const struct remote *r, const struct transaction *t, uint64_t rent, uint64_t valid_until, struct dsdn_batch_builder *b,
+                struct dsdn_view *bundle, struct dsdn_error *error)
+{
+    const struct dsdn_sign_key *key = r->options.key;
+    struct dsdn_header header = {.sequence = 0};
+    struct event payment;
+    int rc = dsdn_batch_builder_begin(b, DSDN_BUNDLE_POOL, key->public_key, remote_nonce(r) + 1, valid_until, error);
+    if (!rc && rent) rc = encode(&payment, dsdn_EVENT_rent_paid, &(struct dsdn_ev_rent_paid){key->public_key, {0, rent}}, error);
+    if (!rc && rent) rc = put_event(b, &payment, error);
+    for (uint32_t i = 0; !rc && i < t->cnt; i++) rc = put_event(b, &t->events[i], error);
+    if (!rc) rc = dsdn_batch_builder_end(b, r->options.follower->genesis.hash, key, error);
+    if (!rc) rc = dsdn_batch_builder_finish(b, &header, NULL, bundle, error);
+    if (!rc) *bundle = (struct dsdn_view){bundle->bytes + DSDN_BATCH_FIXED_LEN, bundle->len - DSDN_BATCH_FIXED_LEN};
+    return rc;
+}
+
+static int send_transaction(struct remote *r, const struct transaction *t, uint64_t rent, struct dsdn_error *error)
+{
+    struct dsdn_batch_builder *plain = dsdn_batch_builder_new(), *offered = dsdn_batch_builder_new();
+    struct dsdn_view bundle = {NULL, 0};
+    struct tracker_result started;
+    uint64_t valid_until = payer_now(r->options.follower) + VALID_MS;
+    int rc = plain && offered ? sign(r, t, rent, valid_until, plain, &bundle, error)
+                              : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
+    if (!rc) rc = payer_offer(&r->payer, offered, &bundle, error);
+    if (!rc) {
+        tracker_clear(&r->tracker);
+        r->renews = !t->cnt;
+        r->unavailable[0] = 0;
+        rc = tracker_submit(&r->tracker, bundle, clock_ticks() + VALID_MS + LATE_MS, &started, error);
+    }
+    dsdn_batch_builder_free(plain);
+    dsdn_batch_builder_free(offered);
+    return rc;
+}
+
+static int check_may_submit(const struct remote *r, struct dsdn_error *error)
+{
+    if (!r->options.coordinators) return dsdn_fail(error, DSDN_E_LOCKED, "the space is open for reading only");
+    if (r->tracker.pending && !r->renews) return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the log to record the previous transaction");
+    if (dsdn_head(remote_state(r))->version < DSDN_PROTOCOL(2, 0, 0)) return dsdn_fail(error, DSDN_E_USAGE, "buckets need protocol 2.0.0 or later");
+    if (coordinators_have_route(r->options.coordinators)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "there is no way to submit transactions; use --coordinator or --join");
+}
+
+static int submit(void *self, const struct remote_change *changes, uint32_t cnt, struct dsdn_error *error)
+{
+    struct remote *r = self;
+    struct transaction t = {.remote = r};
+    uint64_t rent = 0;
+    int rc = check_may_submit(r, error);
+    if (!rc && cnt > REMOTE_CHANGES_MAX) rc = dsdn_fail(error, DSDN_E_USAGE, "a transaction has at most %d changes", REMOTE_CHANGES_MAX);
+    for (const struct remote_change *c = changes; !rc && c < changes + cnt; c++)
+        if (!dsdn_equal32(c->bucket.owner, r->options.key->public_key))
+            rc = dsdn_fail(error, DSDN_E_USAGE, "the bucket belongs to another space");
+        else if (c->action == REMOTE_DECLARE)
+            rc = declare_pack(&t, changes, c, error);
+        else
+            rc = c->action == REMOTE_MOVE ? move_head(&t, c, error) : delete_pack(&t, changes, cnt, c, error);
+    if (rc) return rc;
+    r->result = (struct dsdn_error)DSDN_ERROR_INIT;
+    if (!t.cnt) return DSDN_OK; /* all of it was deleted already */
+    rc = remote_rent_due(r, &t.cost, &rent, error);
+    return rc ? rc : send_transaction(r, &t, rent, error);
+}
+
+int remote_withdraw(struct remote *r, const uint8_t to[32], uint64_t *units, struct dsdn_error *error)
+{
+    struct transaction t = {.remote = r};
+    char tokens[CLI_TOKENS_LEN];
+    int rc = check_may_submit(r, error);
+    if (rc) return rc;
+    uint64_t balance = remote_balance(r), rent = *units ? 0 : remote_rent_surplus(r), fees = payer_transfer_fees(&r->payer, to, balance + rent);
+    uint64_t gas_fee = payer_fee(&r->payer, (1u + !!rent) * payer_event_gas(dsdn_EVENT_transfer, PAYLOAD_MAX));
+    uint64_t most = balance < gas_fee ? 0 : dsdn_capped_sub(balance - gas_fee + rent, fees);
+    if (!most || *units > most) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the space has %s tokens to spare, after fees", cli_tokens_text(most, tokens));
+    if (!*units) *units = most;
+    if (rent) rc = add(&t, dsdn_EVENT_rent_withdrawn, &(struct dsdn_ev_rent_withdrawn){{0, rent}}, error);
+    if (!rc) rc = add(&t, dsdn_EVENT_transfer, &(struct dsdn_ev_transfer){.to = to, .amount = {0, *units}, .max_fee = {0, fees}}, error);
+    return rc ? rc : send_transaction(r, &t, 0, error);
+}
+
+/* ---- the end of a transaction ---- */
+
+static bool lacks_funds(dsdn_outcome outcome)
+{
+    return outcome == DSDN_PRECONDITION(DSDN_CODE_BALANCE_TOO_LOW) || outcome == DSDN_PRECONDITION(DSDN_CODE_RENT_MISSING);
+}
+
+static void on_ended(void *self, const struct tracker_result *result)
+{
+    struct remote *r = self;
+    struct dsdn_error *why = r->renews ? &r->trouble : &r->result;
+    r->ended = true;
+    r->submissions_ended++;
+    r->transactions += result->end == TRACKER_APPLIED;
+    if (result->end == TRACKER_APPLIED || result->end == TRACKER_OVERTAKEN) {
+        if (!r->renews) why->code = DSDN_OK;
+        return;
+    }
+    dsdn_fail(why, result->rejected_cnt && lacks_funds(result->outcome) ? DSDN_E_INCOMPLETE : DSDN_E_IO, "%s", result->error.message);
+    if (r->renews && result->rejected_cnt) r->renew_ms = clock_ticks() + RENEW_RETRY_MS;
+}
+
+static void on_waits(void *self, const char *why)
+{
+    struct remote *r = self;
+    (void)snprintf(r->unavailable, sizeof r->unavailable, "%s", why ? why : "");
+}
+
+static int submitted(void *self, struct dsdn_error *error)
+{
+    const struct remote *r = self;
+    if (r->tracker.pending && !r->renews)
+        return *r->unavailable ? dsdn_fail(error, DSDN_E_AGAIN, "waiting for the coordinator: %s", r->unavailable)
+                               : dsdn_fail(error, DSDN_E_AGAIN, "waiting for the log to record a transaction");
+    if (r->result.code && error) *error = r->result;
+    return r->result.code;
+}
+
+void remote_applied(struct remote *r, const struct dsdn_prepared *batch)
+{
+    if (r) tracker_applied(&r->tracker, batch);
+}
+
+static void renew(struct remote *r)
+{
+    const struct transaction none = {.remote = r};
+    uint64_t units;
+    r->trouble = (struct dsdn_error)DSDN_ERROR_INIT;
+    (void)remote_rent_renewal(r, &units, &r->trouble);
+    if (units && !check_may_submit(r, &r->trouble)) (void)send_transaction(r, &none, units, &r->trouble);
+}
+
+void remote_submit_turn(struct remote *r, uint64_t now_ms)
+{
+    if (!r->options.coordinators) return;
+    (void)tracker_turn(&r->tracker, remote_state(r), now_ms, NULL); /* without memory it is sent again at the next turn */
+    if (r->tracker.pending || now_ms < r->renew_ms || !remote_is_live(r)) return;
+    r->renew_ms = now_ms + RENEW_EVERY_MS;
+    renew(r);
+}
+
+void remote_submit_open(struct remote *r)
+{
+    r->tracker = (struct tracker){.coordinators = r->options.coordinators, .ended = on_ended, .waits = on_waits, .self = r};
+    r->renew_ms = clock_ticks() + FIRST_RENEWAL_MS;
+    r->calls.submit = submit;
+    r->calls.submitted = submitted;
+}

@@ -1,0 +1,99 @@
+#include "services/host/control/space_requests.h"
+
+#include "log/text/number.h"
+#include "services/host/control/client.h"
+
+#include <stdio.h>
+
+/* ---- the gateway ---- */
+
+static void put_bool(struct dsdn_text *t, const char *key, bool value)
+{
+    dsdn_text_key(t, key);
+    dsdn_text_bool(t, value);
+}
+
+static int write_status(struct space *space, const char *name, struct dsdn_text *t, struct dsdn_error *error)
+{
+    struct bucket *bucket = NULL;
+    struct space_status status;
+    int rc = name ? space_find(space, name, &bucket, error) : DSDN_OK;
+    if (rc) return rc == DSDN_E_NOT_FOUND ? dsdn_fail(error, DSDN_E_USAGE, "there is no bucket \"%s\"", name) : rc;
+    space_status(space, bucket, &status);
+    if (bucket) bucket_release(bucket);
+    dsdn_text_member_u64(t, "unpublished", status.unpublished_cnt);
+    dsdn_text_member_u64(t, "unpublished_age_ms", status.unpublished_age_ms);
+    dsdn_text_member_u64(t, "unstored_bytes", status.packs.unstored_bytes);
+    return DSDN_OK;
+}
+
+static void write_flush(struct space *space, uint64_t serial, struct dsdn_text *t)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = space_reached(space, NULL, serial, BUCKET_LOG, &why);
+    bool flushed = !rc || rc == DSDN_E_EXISTS; /* a condition that has failed is its writer's concern */
+    put_bool(t, "flushed", flushed);
+    put_bool(t, "lacks_funds", rc == DSDN_E_INCOMPLETE);
+    put_bool(t, "failed", !flushed && rc != DSDN_E_AGAIN && rc != DSDN_E_INCOMPLETE);
+    dsdn_text_member_string(t, "waits", flushed ? "" : why.message);
+}
+
+int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t sequence, const struct request *r, struct dsdn_text *t,
+                          struct dsdn_error *error)
+{
+    bool flushes = strcmp(r->name, "flush") == 0;
+    struct space_status status;
+    if (!flushes && strcmp(r->name, "space") != 0) return DSDN_E_NOT_FOUND;
+    if (!space) return dsdn_fail(error, DSDN_E_AGAIN, "the gateway is starting");
+    uint64_t serial = space_serial(space), asked = serial;
+    if (r->cnt > 1 || (flushes && r->cnt && !text_number(r->arguments[0], &asked)))
+        return dsdn_fail(error, DSDN_E_USAGE, "usage: space [BUCKET] | flush [SERIAL]");
+    if (asked < serial) serial = asked;
+    dsdn_text_member_hex(t, "key", key, 32);
+    dsdn_text_member_u64(t, "sequence", sequence);
+    dsdn_text_member_u64(t, "serial", serial);
+    space_status(space, NULL, &status);
+    if (flushes)
+        write_flush(space, serial, t);
+    else
+        dsdn_text_member_string(t, "waits", status.trouble.code ? status.trouble.message : "");
+    return write_status(space, !flushes && r->cnt ? r->arguments[0] : NULL, t, error);
+}
+
+/* ---- commands ---- */
+
+static uint64_t number_of(const json_t *object, const char *key)
+{
+    return (uint64_t)json_integer_value(json_object_get(object, key));
+}
+
+static int read_reply(const json_t *root, const char *dir, struct space_reply *reply, struct dsdn_error *error)
+{
+    const char *key = json_string_value(json_object_get(root, "key")), *waits = json_string_value(json_object_get(root, "waits"));
+    *reply = (struct space_reply){.sequence = number_of(root, "sequence"),
+                                  .serial = number_of(root, "serial"),
+                                  .flushed = json_is_true(json_object_get(root, "flushed")),
+                                  .lacks_funds = json_is_true(json_object_get(root, "lacks_funds")),
+                                  .failed = json_is_true(json_object_get(root, "failed")),
+                                  .unpublished_cnt = number_of(root, "unpublished"),
+                                  .unpublished_age_ms = number_of(root, "unpublished_age_ms"),
+                                  .unstored_bytes = number_of(root, "unstored_bytes")};
+    (void)snprintf(reply->waits, sizeof reply->waits, "%s", waits ? waits : "");
+    if (key && strlen(key) == 64 && dsdn_hex_decode(key, 32, reply->key)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_MALFORMED, "the daemon in %s is not an S3 gateway", dir);
+}
+
+int space_requests_ask(const char *dir, const char *request, struct space_reply *reply, struct dsdn_error *error)
+{
+    struct dsdn_json_document document = {NULL, NULL};
+    struct dsdn_text text;
+    dsdn_text_init(&text, 1 << 16, 0);
+    int rc = control_ask(dir, request, &text, error);
+    if (!rc) rc = control_read_reply(&text, &document, error);
+    if (!rc) {
+        rc = read_reply(document.root, dir, reply, error);
+        dsdn_json_unload(&document);
+    }
+    dsdn_text_free(&text);
+    return rc;
+}
