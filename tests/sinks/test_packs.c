@@ -4,6 +4,8 @@
 #include "tests/support/fake_remote.h"
 #include "tests/support/io_fault.h"
 
+#include <glob.h>
+
 enum { KIB = 1024, MIB = 1024 * KIB, LEAF = DSDN_LEAF_BYTES };
 
 static const struct bucket_id bucket = {{1}, {2}};
@@ -461,6 +463,44 @@ static void nothing_synced_or_declared_is_lost_when_the_disk_fails(void **state)
     assert_in_range(call, 40, 200);
 }
 
+static void a_pack_is_durable_before_it_is_declared(void **state)
+{
+    (void)state;
+    uint64_t seed = 1;
+    struct fault *f = fault_new();
+    w.options.io = &f->io;
+    reopen();
+    struct bucket_span a = append(NULL, 0, 100, PACKS_LAST);
+    turn();
+    assert_int_equal(w.net->count.declares, 1);
+    packs_close(w.packs);
+    w.packs = NULL;
+    fault_power_loss(f, LOSE_ALL, &seed);
+    fault_free(f);
+    w.options.io = &dsdn_io_system;
+    reopen();
+    turns(2);
+    must(stored(a));
+    assert_int_equal(expect(a, 0), 0);
+}
+
+static void torn_leaves_in_the_cache_are_fetched_again(void **state)
+{
+    (void)state;
+    struct bucket_span span = {far_pack(2000), 0, 2000};
+    assert_int_equal(expect(span, 0), 1);
+    for (size_t cut = 0; cut < 2; cut++) { /* a sector is missing, or the end */
+        glob_t found;
+        assert_int_equal(glob(sub(&w.dir, "cache/*").text, 0, NULL, &found), 0);
+        memcpy(got, data, 2000);
+        if (!cut) memset(got + 512, 0, 512);
+        spew(found.gl_pathv[0], got, cut ? 1024 : 2000);
+        globfree(&found);
+        reopen();
+        assert_int_equal(expect(span, 0), 1);
+    }
+}
+
 static void a_failed_sync_stops_all_writing(void **state)
 {
     (void)state;
@@ -497,6 +537,8 @@ int main(void)
         TEST(a_reader_follows_the_files_of_another_process),
         TEST(workers_do_the_slow_work),
         TEST(nothing_synced_or_declared_is_lost_when_the_disk_fails),
+        TEST(a_pack_is_durable_before_it_is_declared),
+        TEST(torn_leaves_in_the_cache_are_fetched_again),
         TEST(a_failed_sync_stops_all_writing),
     };
     return cmocka_run_group_tests(tests, fill_data, NULL);
