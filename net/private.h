@@ -7,8 +7,6 @@
 
 #include <microhttpd.h>
 
-enum { HEADERS_MAX = 16 };
-
 struct dsdn_socket;
 
 enum phase {
@@ -23,6 +21,7 @@ struct connection {
     struct MHD_Connection *mhd;
     struct connection *next, *previous;
     struct request *request;
+    char *target;                    /* of its latest request, as sent; NULL: no memory */
     struct certificate *certificate; /* NULL: no TLS */
     uv_poll_t *waiting;              /* for the client's next step of the handshake; NULL: not suspended for that */
     bool in_handshake;
@@ -48,16 +47,17 @@ struct request {
     size_t body_cap;
     uint64_t received;    /* bytes of the body */
     uint64_t dropped_len; /* those of them that nobody wants */
-    struct {
-        const char *name;
-        char *value;
-    } headers[HEADERS_MAX];
+    const char *method;
+    struct dsdn_http_head *head;   /* made on demand */
+    struct dsdn_text headers; /* of the answer: name and value in turn, each with its zero byte */
     struct MHD_Response *response;
     unsigned status;
     dsdn_stream_read *read;
     struct dsdn_socket *socket; /* the answer makes it a WebSocket */
     uv_timer_t *timer;
     void (*then)(struct dsdn_request *r);
+    bool beginning; /* route->begin was called, and the body is not read yet */
+    bool held;      /* by route->begin */
     bool asked;     /* the handler was called */
     bool suspended; /* libmicrohttpd looks at it again after request_resume */
     bool dropped;

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { BODY_STEP = 16 << 10, DROPPED_MAX = 64 << 20, STREAM_PIECE = 256 << 10 };
+enum { BODY_STEP = 16 << 10, DROPPED_MAX = 64 << 20, STREAM_PIECE = 256 << 10, ANSWER_HEADERS_MAX = 256 << 10 };
 
 static struct request *of(const struct dsdn_request *r)
 {
@@ -117,6 +117,29 @@ static const char *path_of(const char *target)
     return path ? path : "/";
 }
 
+static enum MHD_Result add_field(void *self, enum MHD_ValueKind kind, const char *name, const char *value)
+{
+    struct dsdn_http_head *head = self;
+    struct dsdn_pair *fields = (struct dsdn_pair *)(head + 1);
+    (void)kind;
+    if (head->fields) fields[head->field_cnt] = (struct dsdn_pair){name, value ? value : ""};
+    head->field_cnt++;
+    return MHD_YES;
+}
+
+const struct dsdn_http_head *dsdn_request_head(const struct dsdn_request *open)
+{
+    struct request *r = of(open);
+    struct dsdn_http_head counted = {0};
+    if (r->head || !r->connection->target) return r->head;
+    MHD_get_connection_values(r->connection->mhd, MHD_HEADER_KIND, add_field, &counted);
+    r->head = malloc(sizeof *r->head + counted.field_cnt * sizeof *counted.fields);
+    if (!r->head) return NULL;
+    *r->head = (struct dsdn_http_head){r->method, path_of(r->connection->target), (struct dsdn_pair *)(r->head + 1), 0};
+    MHD_get_connection_values(r->connection->mhd, MHD_HEADER_KIND, add_field, r->head);
+    return r->head;
+}
+
 static enum MHD_Result count_length(void *count, enum MHD_ValueKind kind, const char *name, const char *value)
 {
     (void)kind;
@@ -153,6 +176,8 @@ static struct request *request_begin(struct connection *c, const char *path, con
     if (!r) return NULL;
     memcpy(r->path, path, len);
     r->connection = c;
+    r->method = method;
+    dsdn_text_init(&r->headers, ANSWER_HEADERS_MAX, 0);
     r->open.server = c->server;
     r->open.head = strcmp(method, "HEAD") == 0;
     c->request = r;
@@ -212,6 +237,7 @@ static bool take_piece(struct request *r, const char *bytes, size_t *len)
         request_refuse(r, 413, "TOO_LARGE", "the request exceeds the limit of %zu bytes", r->route->body_max);
     } else {
         taken = r->route->take(r->connection->server->options.self, &r->open, (const uint8_t *)bytes, taken);
+        if (r->response) taken = *len;
         if (taken < *len && !r->dropped) suspend(r);
     }
     r->received += taken;
@@ -229,6 +255,44 @@ void request_resume(struct request *r)
     server_again(r->connection->server);
 }
 
+static bool admitted(struct request *r)
+{
+    const struct dsdn_server_options *o = &r->connection->server->options;
+    return r->route->any_phase || !o->admit || o->admit(o->self, &r->open);
+}
+
+static void begin(struct request *r)
+{
+    if (r->refused.status || r->preflight || !r->route->begin) return;
+    r->beginning = r->held = true;
+    connection_phase(r->connection, PHASE_ANSWER);
+    if (admitted(r) && r->route->begin(r->connection->server->options.self, &r->open)) r->held = false;
+}
+
+/* The body of a request that is answered already is not worth waiting for: the client has not sent it, or it is too long to drop. */
+static bool skips_body(struct request *r)
+{
+    const char *announced = dsdn_request_header(&r->open, "Content-Length");
+    uint64_t len = announced ? strtoull(announced, NULL, 10) : 0;
+    bool has_body = len || dsdn_request_header(&r->open, "Transfer-Encoding");
+    return len > DROPPED_MAX || (has_body && dsdn_request_header(&r->open, "Expect"));
+}
+
+/* libmicrohttpd repeats its first call for a request that was suspended in it, and sends 100 Continue only after that. */
+static enum MHD_Result leave_head(struct request *r)
+{
+    if (r->dropped) return MHD_NO;
+    if (!r->beginning) return MHD_YES;
+    if (r->held && !r->response) {
+        suspend(r);
+        return MHD_YES;
+    }
+    r->beginning = false;
+    if (r->response && skips_body(r)) return MHD_queue_response(r->connection->mhd, r->status, r->response);
+    connection_phase(r->connection, PHASE_BODY);
+    return MHD_YES;
+}
+
 static void ask(struct request *r)
 {
     const struct dsdn_server_options *o = &r->connection->server->options;
@@ -239,7 +303,7 @@ static void ask(struct request *r)
         dsdn_answer_error(&r->open, r->refused.status, r->refused.code, r->refused.message);
     else if (r->preflight)
         dsdn_answer(&r->open, 204, NULL, "", 0);
-    else if (r->route->any_phase || !o->admit || o->admit(o->self, &r->open))
+    else if (r->route->begin || admitted(r))
         r->route->answer(o->self, &r->open);
 }
 
@@ -256,8 +320,12 @@ enum MHD_Result request_step(void *self, struct MHD_Connection *mhd, const char 
         if (!r) return MHD_NO;
         /* An answer at this place closes the connection.  That is right for a client that asks whether to
          * send its body, and for one whose next request might begin anywhere. */
-        if (!framed_twice(r) && !(r->refused.status && dsdn_request_header(&r->open, "Expect")))
-            return MHD_YES;
+        if (!framed_twice(r) && !(r->refused.status && dsdn_request_header(&r->open, "Expect"))) {
+            begin(r);
+            return leave_head(r);
+        }
+    } else if (r->beginning) {
+        return leave_head(r);
     } else if (*upload_len) {
         return take_piece(r, upload, upload_len) ? MHD_YES : MHD_NO;
     }
@@ -280,7 +348,8 @@ void request_over(void *self, struct MHD_Connection *mhd, void **context, enum M
     if (r->socket) socket_over(r->socket);
     if (r->timer) handle_close(s, (uv_handle_t *)r->timer);
     if (r->response) MHD_destroy_response(r->response);
-    for (uint32_t i = 0; i < HEADERS_MAX; i++) free(r->headers[i].value);
+    dsdn_text_free(&r->headers);
+    free(r->head);
     for (struct joined *next; r->joined; r->joined = next) {
         next = r->joined->next;
         free(r->joined);
@@ -331,15 +400,16 @@ void dsdn_request_cut(struct dsdn_request *r)
 
 void dsdn_answer_header(struct dsdn_request *open, const char *name, const char *value)
 {
-    struct request *r = of(open);
-    for (uint32_t i = 0; i < HEADERS_MAX; i++)
-        if (!r->headers[i].value) {
-            r->headers[i].name = name;
-            r->headers[i].value = strdup(value);
-            if (!r->headers[i].value) dsdn_request_cut(open);
-            return;
-        }
-    assert(false);
+    static const char token[] = "abcdefghijklmnopqrstuvwxyz-ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789!#$%&'*+.^_`|~";
+    struct dsdn_text *t = &of(open)->headers;
+    if (!*name || name[strspn(name, token)] || !strcasecmp(name, "Content-Length") || !strcasecmp(name, "Transfer-Encoding")) return;
+    if (!*value) value = " "; /* libmicrohttpd refuses an empty one; clients trim this */
+    dsdn_text_put(t, name, strlen(name) + 1);
+    size_t at = t->len;
+    dsdn_text_put(t, value, strlen(value) + 1);
+    for (; at + 1 < t->len; at++)
+        if ((uint8_t)t->bytes[at] < ' ' || t->bytes[at] == 0x7f) t->bytes[at] = ' ';
+    if (t->failed) dsdn_request_cut(open);
 }
 
 void request_answer(struct request *r, unsigned status, const char *type, struct MHD_Response *response)
@@ -349,9 +419,12 @@ void request_answer(struct request *r, unsigned status, const char *type, struct
         dsdn_request_cut(&r->open);
         return;
     }
-    if (type) MHD_add_response_header(response, "Content-Type", type);
-    for (uint32_t i = 0; i < HEADERS_MAX && r->headers[i].value; i++)
-        MHD_add_response_header(response, r->headers[i].name, r->headers[i].value);
+    if (type) dsdn_answer_header(&r->open, "Content-Type", type);
+    for (size_t at = 0; !r->headers.failed && at < r->headers.len;) {
+        const char *name = r->headers.bytes + at, *value = name + strlen(name) + 1;
+        MHD_add_response_header(response, name, value);
+        at += strlen(name) + strlen(value) + 2;
+    }
     r->status = status;
     r->response = response;
     request_resume(r);
@@ -431,5 +504,6 @@ void dsdn_answer_not_modified(struct dsdn_request *r, uint64_t len)
 
 void dsdn_request_more(struct dsdn_request *r)
 {
+    of(r)->held = false;
     request_resume(of(r));
 }

@@ -19,6 +19,7 @@ enum {
     LEFT_MS = 5000,  /* a client may close its side and still wait for the answer */
     SEND_SECONDS = 60,
     POOL = 32 << 10, /* memory of a connection for heads and pieces of bodies */
+    BULK_POOL = 256 << 10,
     BACKLOG = 1024,
     BODIES_MAX = 64 << 20,
 };
@@ -133,8 +134,20 @@ static void on_connection(void *self, struct MHD_Connection *mhd, void **context
         if (c->next) c->next->previous = c->previous;
         if (s->connection_cnt-- == s->connection_max) server_again(s); /* it listens again */
         certificate_release(c->certificate);
+        free(c->target);
         free(c);
     }
+}
+
+/* The only place at which libmicrohttpd shows a target before it decodes it. */
+static void *on_target(void *self, const char *target, struct MHD_Connection *mhd)
+{
+    struct connection *c = MHD_get_connection_info(mhd, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+    (void)self;
+    if (!c) return NULL;
+    free(c->target);
+    c->target = target ? strdup(target) : NULL;
+    return NULL;
 }
 
 static bool client_left(const struct connection *c)
@@ -297,7 +310,8 @@ static struct MHD_Daemon *start_daemon(struct dsdn_server *s, int fd)
     if (fd < 0) flags |= MHD_USE_NO_LISTEN_SOCKET;
     return MHD_start_daemon(flags, 0, on_accept, s, request_step, s, MHD_OPTION_ARRAY, listens, MHD_OPTION_CONNECTION_LIMIT,
                             (unsigned)s->connection_max, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)SEND_SECONDS,
-                            MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)POOL, MHD_OPTION_NOTIFY_COMPLETED, request_over, s,
+                            MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)(s->options.bulk ? BULK_POOL : POOL),
+                            MHD_OPTION_URI_LOG_CALLBACK, on_target, s, MHD_OPTION_NOTIFY_COMPLETED, request_over, s,
                             MHD_OPTION_NOTIFY_CONNECTION, on_connection, s, MHD_OPTION_ARRAY, s->tls.current ? tls : tls + 2,
                             MHD_OPTION_END);
 }

@@ -75,7 +75,7 @@ struct dsdn_route {
     size_t (*take)(void *self, struct dsdn_request *r, const uint8_t *bytes, size_t len);
     /* Called when the head is there, before `100 Continue` and before `take`; `admit` is asked first.  It may answer, and neither `take`
      * nor `answer` is called then.  If it returns false without an answer, the request waits for dsdn_request_more or an answer.  An
-     * answer goes out at once to a client that waits for `100 Continue`, and otherwise after the body has been read and dropped. */
+     * answer goes out at once if the client waits for `100 Continue` or announces over 64 MiB, and otherwise after the body is dropped. */
     bool (*begin)(void *self, struct dsdn_request *r);
 };
 
@@ -112,7 +112,8 @@ struct dsdn_server_options {
     void (*renewed)(void *self, const struct dsdn_error *why);
     /* Not NULL: somebody else listens at this IP address (16 bytes) and `port`, and calls dsdn_server_adopt. */
     const uint8_t *adopts_at;
-    /* For large bodies: a connection has 256 KiB instead of 32 for heads and pieces of bodies, so that it needs fewer system calls. */
+    /* For large bodies: a connection has 256 KiB instead of 32 for heads and pieces of bodies, so that it needs fewer system calls.
+     * The socket's own buffers are left to the kernel, which grows them further than SO_RCVBUF may. */
     bool bulk;
 };
 

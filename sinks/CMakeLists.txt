@@ -2,12 +2,14 @@ file(GLOB sources CONFIGURE_DEPENDS */*.c)
 list(FILTER sources EXCLUDE REGEX "/(mirror|exec)/[^/]*$")
 pkg_check_modules(UTF8PROC REQUIRED libutf8proc)
 pkg_check_modules(ISAL REQUIRED libisal)
+pkg_check_modules(EXPAT REQUIRED expat)
 add_library(dsdn_sinks STATIC ${sources})
 target_link_libraries(dsdn_sinks PUBLIC dsdn_build dsdn_roles dsdn_statemachine dsdn_net dsdn_log
                                  PRIVATE OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::ZSTD PkgConfig::LMDB ${UTF8PROC_LINK_LIBRARIES}
-                                         ${ISAL_LINK_LIBRARIES})
+                                         ${ISAL_LINK_LIBRARIES} ${EXPAT_LINK_LIBRARIES})
 set_source_files_properties(files/unicode.c PROPERTIES INCLUDE_DIRECTORIES "${UTF8PROC_INCLUDE_DIRS}")
-set_source_files_properties(erasure/code.c PROPERTIES INCLUDE_DIRECTORIES "${ISAL_INCLUDE_DIRS}")
+set_source_files_properties(erasure/code.c s3/checksum.c PROPERTIES INCLUDE_DIRECTORIES "${ISAL_INCLUDE_DIRS}")
+set_source_files_properties(s3/xml_read.c PROPERTIES INCLUDE_DIRECTORIES "${EXPAT_INCLUDE_DIRS}")
 
 # Runs WebAssembly.  A library of its own: only programs that run workloads need wabt and C++.
 find_package(wabt CONFIG REQUIRED) # its version file matches exact versions only

@@ -27,13 +27,13 @@ struct s3_body {
     bool has_md5;                /* the request has Content-MD5 */
 
     /* private */
-    bool chunked, signed_chunks, has_trailer, has_sha256, wants_checksum, has_checksum, checksum_in_trailer;
+    bool chunked, signed_chunks, has_trailer, has_sha256, has_checksum, checksum_in_trailer, trailer_signed;
     uint8_t state, md5[16], sha256[32];
     struct s3_checksum claimed;
     struct s3_hasher hasher;
     struct dsdn_sha256 sha; /* of the payload, the chunk or the trailer */
     struct s3_chain chain;
-    uint64_t chunk_left, framing;
+    uint64_t chunk_left, trailer_len;
     size_t line_len;
     char line[160], signature[65];
     struct s3_failure failure;

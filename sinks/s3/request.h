@@ -28,9 +28,10 @@ struct s3_request {
  * list: a Host of the form BUCKET.DOMAIN names the bucket. */
 int s3_request_parse(const struct dsdn_http_head *head, const char *domains, struct s3_request **request, struct s3_failure *failure);
 
-/* Both return NULL if there is none.  s3_header searches `fields`, and takes a lower-case name. */
+/* These return NULL if there is none.  s3_header searches `fields`, and takes a lower-case name. */
 const char *s3_param(const struct s3_request *request, const char *name);
 const char *s3_header(const struct s3_request *request, const char *name);
+const char *s3_pair_find(const struct dsdn_pair *sorted, size_t cnt, const char *name);
 
 /* The value of x-amz-copy-source. */
 struct s3_source {

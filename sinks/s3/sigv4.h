@@ -4,6 +4,9 @@
 
 #include "sinks/s3/access.h"
 
+#define S3_UNSIGNED_PAYLOAD "UNSIGNED-PAYLOAD"
+#define S3_EMPTY_SHA256     "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+
 enum { S3_SKEW_SECONDS = 900, S3_PRESIGNED_SECONDS = 7 * 86400, S3_SCOPE_CAP = 96 };
 
 /* What the signatures of a body's chunks continue from. */

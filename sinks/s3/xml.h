@@ -26,7 +26,8 @@ const char *s3_xml_child_text(const struct s3_xml *parent, const char *name);
 
 /* ---- writing: failures stick in the text ---- */
 
-#define S3_XML_TYPE "application/xml"
+#define S3_XML_TYPE        "application/xml"
+#define S3_XML_DECLARATION "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
 
 /* s3_xml_begin writes the declaration and opens the root in S3's namespace.  s3_xml_close ends it. */
 void s3_xml_begin(struct dsdn_text *out, const char *root);

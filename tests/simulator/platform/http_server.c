@@ -78,7 +78,7 @@ static void connection_open(struct dsdn_server *s, struct call *call)
     SIM_CHECK(c, "out of memory");
     memcpy(c->target, target, strlen(target));
     parse_target(c);
-    c->base = (struct connection){.server = s, .mhd = c};
+    c->base = (struct connection){.server = s, .mhd = c, .target = strdup(target)};
     c->call = call;
     c->client.sin_family = AF_INET;
     inet_pton(AF_INET, call->from == call->to ? "127.0.0.1" : call->from->ip, &c->client.sin_addr);
@@ -96,6 +96,7 @@ static void connection_close(struct connection **link)
     *link = c->base.next;
     s->connection_cnt--;
     dsdn_buffer_free(&c->streamed);
+    free(c->base.target);
     free(c);
 }
 
