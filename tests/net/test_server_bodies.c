@@ -149,12 +149,69 @@ static void shares_of_bodies(void **state)
     for (int i = 0; i < 5; i++) free(requests[i]);
 }
 
+static struct program start_catch_all(void)
+{
+    catch_all = true;
+    struct program p = start(0);
+    catch_all = false;
+    return p;
+}
+
+static void a_decision_precedes_the_body(void **state)
+{
+    (void)state;
+    struct program p = start_catch_all();
+    int fd = dial(p);
+    say_text(fd, "PUT /b//../%2F%00+?a=%20+&b HTTP/1.1\r\nHost: x\r\nA: 1\r\nEmpty:\r\na: 2\r\n\r\n");
+    expect(fd, 200, "PUT /b//../%2F%00+?a=%20+&b Host=x A=1 Empty= a=2 (0)");
+    say_text(fd, "PUT /k HTTP/1.1\r\nHost: x\r\nX-Begin: hold\r\nExpect: 100-continue\r\nContent-Length: 5\r\n\r\n");
+    assert_int_equal(hear(fd, false).status, 100);
+    say_text(fd, "hello");
+    expect(fd, 200, "(5)");
+    say_text(fd, "PUT /k HTTP/1.1\r\nHost: x\r\nX-Begin: hold\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n0\r\n\r\n");
+    expect(fd, 200, "(3)");
+    say_text(fd, "PUT /k HTTP/1.1\r\nHost: x\r\nX-Begin: later\r\nContent-Length: 5\r\n\r\nhello");
+    expect(fd, 403, "refused later");
+    say_text(fd, "GET /k HTTP/1.1\r\nHost: x\r\nX-Begin: refuse\r\n\r\n");
+    expect(fd, 403, "refused at once");
+    say_text(fd, "PUT /k HTTP/1.1\r\nHost: x\r\nX-Begin: later\r\nExpect: 100-continue\r\nContent-Length: 5\r\n\r\n");
+    expect(fd, 403, "refused later");
+    expect_end(fd);
+    ask(p, "PUT /k HTTP/1.1\r\nHost: x\r\nX-Begin: refuse\r\nContent-Length: 5000000000\r\n\r\n", 403, "refused at once");
+    stop(p);
+}
+
+static void headers_cannot_be_injected(void **state)
+{
+    static const struct {
+        const char *query, *has, *lacks;
+    } cases[] = {{"name=X&value=a%0d%0aEvil:%201", "\nX: a  Evil: 1\r", "\nEvil"},
+                 {"name=X%0d%0aEvil&value=1", "", "Evil"},
+                 {"name=Evil:%20X&value=1", "", "Evil"},
+                 {"name=transfer-encoding&value=chunked", "", "chunked"},
+                 {"name=Content-Length&value=77777", "", "77777"},
+                 {"name=Empty&value=", "\nEmpty: ", "Evil"}};
+    (void)state;
+    struct program p = start_catch_all();
+    int fd = dial(p);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        dprintf(fd, "GET /?%s HTTP/1.1\r\nHost: x\r\n\r\n", cases[i].query);
+        struct reply r = hear(fd, false);
+        assert_true(r.whole && strstr(r.head, cases[i].has) && !strstr(r.head, cases[i].lacks));
+        free(r.body);
+    }
+    close(fd);
+    stop(p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bodies),
         cmocka_unit_test(bodies_together),
         cmocka_unit_test(pieces),
+        cmocka_unit_test(a_decision_precedes_the_body),
+        cmocka_unit_test(headers_cannot_be_injected),
         cmocka_unit_test(slow_bodies),
         cmocka_unit_test(shares_of_bodies),
     };

@@ -199,6 +199,44 @@ static inline void on_stop(uv_signal_t *signal, int number)
     uv_stop(signal->loop);
 }
 
+static inline void refuse_later(struct dsdn_request *r)
+{
+    dsdn_answer_error(r, 403, "REFUSED", "refused later");
+}
+
+/* X-Begin says what to do with the head. */
+static inline bool begin_any(void *self, struct dsdn_request *r)
+{
+    const char *what = dsdn_request_header(r, "X-Begin");
+    (void)self;
+    r->state = calloc(2, sizeof(uint64_t));
+    r->gone = free_state;
+    if (!what) return true;
+    if (strcmp(what, "refuse") == 0)
+        dsdn_answer_error(r, 403, "REFUSED", "refused at once");
+    else
+        dsdn_request_after(r, 0, strcmp(what, "hold") == 0 ? dsdn_request_more : refuse_later);
+    return false;
+}
+
+/* Answers with the head and the length of the body, and with each parameter "name" and "value" as a header. */
+static inline void on_any(void *self, struct dsdn_request *r)
+{
+    const struct dsdn_http_head *head = dsdn_request_head(r);
+    const char *name = dsdn_request_query(r, "name"), *value = dsdn_request_query(r, "value");
+    struct dsdn_text t;
+    (void)self;
+    for (int i = 0; name && value && i < 20; i++) dsdn_answer_header(r, name, value);
+    dsdn_text_init(&t, 4096, 0);
+    dsdn_text_format(&t, "%s %s", head->method, head->target);
+    for (size_t i = 0; i < head->field_cnt; i++) dsdn_text_format(&t, " %s=%s", head->fields[i].name, head->fields[i].value);
+    dsdn_text_format(&t, " (%llu)", (unsigned long long)((const uint64_t *)r->state)[1]);
+    dsdn_answer_text(r, 200, "text/plain", &t);
+}
+
+static const struct dsdn_route any_routes[] = {
+    {.method = "*", .path = "*", .begin = begin_any, .take = take_some, .answer = on_any, .body_max = SIZE_MAX}, {.method = NULL}};
+
 static const struct dsdn_route routes[] = {
     {.method = "POST", .path = "/echo", .answer = on_echo, .body_max = 1000000},
     {.method = "POST", .path = "/front", .answer = on_echo, .body_max = 10, .cut = true},
@@ -229,7 +267,7 @@ struct program {
     uint16_t port;
 };
 
-static bool behind_proxy; /* for the next start */
+static bool behind_proxy, catch_all; /* for the next start */
 
 static inline void serve(uint32_t connections_max, int out)
 {
@@ -244,7 +282,8 @@ static inline void serve(uint32_t connections_max, int out)
     uv_signal_start(&stop, on_stop, SIGTERM);
     struct dsdn_server_options options = {.loop = &loop,
                                           .host = "127.0.0.1",
-                                          .routes = routes,
+                                          .routes = catch_all ? any_routes : routes,
+                                          .bulk = catch_all,
                                           .connections_max = connections_max,
                                           .proxy = behind_proxy,
                                           .bodies_max = 1500000};
