@@ -10,11 +10,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 struct writer {
     const struct dsdn_state *state;
+    unsigned threads;
     struct ckp_header header;
     uint32_t *sorted[DSDN_STATE_TABLES_MAX]; /* row numbers in key order */
     uint32_t *ranks[DSDN_STATE_TABLES_MAX];  /* rank by row number */
@@ -27,18 +29,47 @@ struct writer {
     struct dsdn_sha256 sum;
 };
 
-static int sort_tables(struct writer *w, struct dsdn_error *error)
+enum { SPLIT_ROWS = 1 << 14 }; /* a second thread pays from about so many rows */
+
+/* One thread's share of a pass over the tables. */
+struct share {
+    struct writer *writer;
+    int (*each)(struct writer *w, uint32_t number, struct dsdn_error *error);
+    uint32_t cnt, *next; /* `next` is atomic */
+    int rc;
+    struct dsdn_error error;
+};
+
+static void *take_tables(void *argument)
 {
-    for (uint32_t i = 0; i < w->state->table_cnt; i++) {
-        const struct dsdn_table *t = &w->state->tables[i];
-        int rc = dsdn_table_sorted(t, &w->sorted[i], error);
-        if (rc) return rc;
-        w->ranks[i] = malloc((size_t)t->row_end * 4 + 4);
-        if (!w->ranks[i])
-            return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to rank %u rows of %s", t->row_end,
-                             t->desc->name);
-        for (uint32_t rank = 0; rank < t->live_cnt; rank++) w->ranks[i][w->sorted[i][rank]] = rank;
-    }
+    struct share *s = argument;
+    for (uint32_t i; !s->rc && (i = __atomic_fetch_add(s->next, 1, __ATOMIC_RELAXED)) < s->cnt;) s->rc = s->each(s->writer, i, &s->error);
+    return NULL;
+}
+
+/* Calls `each` for the numbers below cnt, in any order. */
+static int for_tables(struct writer *w, uint32_t cnt, int (*each)(struct writer *, uint32_t, struct dsdn_error *), struct dsdn_error *error)
+{
+    uint32_t next = 0;
+    uint64_t rows = 0;
+    struct share own = {w, each, cnt, &next, DSDN_OK, DSDN_ERROR_INIT}, other = own;
+    pthread_t thread;
+    for (uint32_t i = 0; i < w->state->table_cnt; i++) rows += w->state->tables[i].live_cnt;
+    bool split = w->threads > 1 && rows >= SPLIT_ROWS && pthread_create(&thread, NULL, take_tables, &other) == 0;
+    take_tables(&own);
+    if (split) pthread_join(thread, NULL);
+    if (error && (own.rc || other.rc)) *error = own.rc ? own.error : other.error;
+    return own.rc ? own.rc : other.rc;
+}
+
+static int sort_table(struct writer *w, uint32_t i, struct dsdn_error *error)
+{
+    const struct dsdn_table *t = &w->state->tables[i];
+    int rc = dsdn_table_sorted(t, &w->sorted[i], error);
+    if (rc) return rc;
+    w->ranks[i] = malloc((size_t)t->row_end * 4 + 4);
+    if (!w->ranks[i]) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to rank %u rows of %s", t->row_end, t->desc->name);
+    for (uint32_t rank = 0; rank < t->live_cnt; rank++) w->ranks[i][w->sorted[i][rank]] = rank;
     return DSDN_OK;
 }
 
@@ -214,7 +245,7 @@ int dsdn_checkpoint_write(struct dsdn_engine *engine, struct dsdn_view genesis, 
                           const struct dsdn_io *io, const char *path, struct dsdn_checkpoint_info *info,
                           struct dsdn_error *error)
 {
-    struct writer w = {.state = dsdn_engine_state(engine), .io = io, .fd = -1};
+    struct writer w = {.state = dsdn_engine_state(engine), .threads = threads, .io = io, .fd = -1};
     struct dsdn_roots roots;
     uint8_t hash[32];
     if (w.state->tables[dsdn_sys_TABLE_head].live_cnt != 1)
@@ -225,7 +256,7 @@ int dsdn_checkpoint_write(struct dsdn_engine *engine, struct dsdn_view genesis, 
                          "the genesis given for a checkpoint does not belong to its log");
 
     int rc = dsdn_engine_root(engine, threads, &roots, error);
-    if (!rc) rc = sort_tables(&w, error);
+    if (!rc) rc = for_tables(&w, w.state->table_cnt, sort_table, error);
     if (!rc) rc = plan(&w, engine, genesis, &roots, error);
     if (!rc && !(w.block = malloc(CKP_BLOCK_MAX + DSDN_VALUE_MAX)))
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a block of a checkpoint");
