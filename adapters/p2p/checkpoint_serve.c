@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <zstd.h>
 
-enum { PARTS_A_TICK = 8, HASHING_MS = 250, BUSY_MS = 1000 };
+enum { PARTS_A_TICK = 32, HASHING_MS = 100, BUSY_MS = 1000 };
 
 struct manifest {
     struct manifest *next;
