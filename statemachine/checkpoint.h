@@ -71,6 +71,9 @@ int dsdn_checkpoint_write(struct dsdn_engine *engine, struct dsdn_view genesis, 
 int dsdn_checkpoint_info(const struct dsdn_io *io, const char *path, struct dsdn_checkpoint_info *info,
                          struct dsdn_error *error);
 
+/* dsdn_checkpoint_claimed_sequence reads `sequence` from a file that may be incomplete, and checks nothing.  0: it has none. */
+uint64_t dsdn_checkpoint_claimed_sequence(const struct dsdn_io *io, const char *path);
+
 /* dsdn_checkpoint_genesis is dsdn_checkpoint_info that also hands out the canonical genesis (malloc, the
  * caller frees). */
 int dsdn_checkpoint_genesis(const struct dsdn_io *io, const char *path, struct dsdn_checkpoint_info *info,

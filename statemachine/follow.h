@@ -66,11 +66,12 @@ struct dsdn_follow_options {
      * genesis */
     const char *trusted;
     const uint8_t *trusted_root;
-    /* Called behind each batch that is applied, with the state as it is there and the batch's outcomes, for whoever
-     * keeps a copy of the rows: the engine keeps changes then (engine.h).  It only reads.  Batches that are taken back
-     * are told by ROLLED_BACK, later than those that come in their place are here.  NULL: nobody is called. */
+    /* Called behind each batch that is applied, with the state as it is there and the batch's outcomes.  It only
+     * reads.  Batches that are taken back are told by ROLLED_BACK, later than those that come in their place are here.
+     * NULL: nobody is called. */
     void (*applied)(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p);
     void *self;
+    bool changes; /* `applied` calls dsdn_engine_changes; recording them makes applying much slower */
     /* A log that ends before `trusted` is replaced as by dsdn_follow_switch, and none goes back to an older state. */
     bool advance;
     /* Checkpoints are written after the batches whose roots are declared (multiples of attest_every), and after
@@ -105,6 +106,12 @@ int dsdn_follow_open(const struct dsdn_follow_options *options, struct dsdn_foll
  * parts are new, and the switch counts as a rollback.  Errors of `trusted` leave it unchanged, and so does USAGE:
  * the checkpoint is not ahead. */
 int dsdn_follow_switch(struct dsdn_follow *f, const char *checkpoint, const uint8_t root[32], struct dsdn_error *error);
+
+/* dsdn_follow_switch_restored does the same for a caller that has restored the checkpoint already, with `verify` and
+ * dsdn_follow_engine_options.  It takes the engine, also when it fails, and may move the file into the log. */
+int dsdn_follow_switch_restored(struct dsdn_follow *f, const char *checkpoint, const uint8_t root[32], struct dsdn_engine *engine,
+                                struct dsdn_error *error);
+struct dsdn_engine_options dsdn_follow_engine_options(const struct dsdn_follow *f);
 
 /* dsdn_follow_close releases everything.  What was not synced may be lost, and is read again. */
 void dsdn_follow_close(struct dsdn_follow *f);

@@ -57,6 +57,7 @@ struct follower_options {
     void (*waits)(void *self, const struct dsdn_error *why);
     /* Called behind each batch that is applied (statemachine/follow.h); may be NULL. */
     void (*applied)(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p);
+    bool changes; /* `applied` calls dsdn_engine_changes */
     /* Called after the history before batch `first` was deleted; may be NULL. */
     void (*trimmed)(void *self, uint64_t first);
     /* Called after each turn of follower_catch_up; true ends it, with the state as it is.  May be NULL. */

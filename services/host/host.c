@@ -105,6 +105,7 @@ struct follower_options host_follower_options(struct host *h)
                                         .waits = on_waits,
                                         .trimmed = on_trimmed,
                                         .applied = h->service->applied || h->p2p ? on_applied : NULL,
+                                        .changes = h->service->changes,
                                         .kept = &h->checkpoints,
                                         .self = h};
     memcpy(follower.pin_hash, o->pin_hash, 32);

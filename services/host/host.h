@@ -59,6 +59,7 @@ struct service {
     void (*height)(void *self, const struct dsdn_da_height *height);
     void (*event)(void *self, const struct dsdn_follow_event *event);
     void (*applied)(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch);
+    bool changes; /* `applied` calls dsdn_engine_changes */
 
     /* Whether the state is still catching up, for a service whose own rules decide that.  NULL: follower_behind. */
     bool (*lags)(const void *self);

@@ -7,6 +7,7 @@
 #include "roles/dsdn.h"
 #include "services/host/p2p/p2p.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -38,6 +39,7 @@ struct join_job {
     bool task_started;
     /* Written by the job, and read once it is done. */
     struct join_found found;
+    struct dsdn_engine *restored;
     struct dsdn_error refusal;
     char shown[JOIN_SHOWN_CAP]; /* the coordinator or peer that `found` is from */
 };
@@ -95,6 +97,7 @@ static void free_job(struct join *j)
     workers_free(j->job->workers);
     (void)unlink(j->job->path);
     dsdn_signers_free(&j->job->need.signers);
+    dsdn_engine_free(j->job->restored);
     free(j->job);
     j->job = NULL;
 }
@@ -119,6 +122,7 @@ static int start_job(struct join *j, struct dsdn_follow *follow, struct dsdn_err
     if (!rc && !job->need.log_end && j->start.validator_cnt)
         rc = join_need_validators(&job->need, j->start.validators, j->start.validator_cnt, error);
     job->early = awaits_links(j);
+    job->need.restored = &job->restored;
     job->need.pruned = j->pruned;
     job->need.now_ms = clock_time();
     job->item = (struct work_item){.run = ask, .done = on_done};
@@ -230,6 +234,15 @@ static bool keeps_starting(const struct join *j, const struct join_round *round)
     return j->doubted || (!round->answered && (!j->starting_ms || clock_ticks() < j->starting_ms));
 }
 
+/* The file becomes part of the log, so no link may remain through which a later download would overwrite it. */
+static int switch_log(struct join_job *job, struct dsdn_follow *follow, struct dsdn_error *error)
+{
+    struct dsdn_engine *engine = job->restored;
+    if (unlink(job->partial) != 0 && errno != ENOENT) return dsdn_fail_errno(error, errno, "cannot remove %.200s", job->partial);
+    job->restored = NULL;
+    return dsdn_follow_switch_restored(follow, job->path, job->found.declared.root, engine, error);
+}
+
 static int finish_job(struct join *j, struct dsdn_follow *follow, bool *moved, struct dsdn_error *error)
 {
     struct join_job *job = j->job;
@@ -241,7 +254,7 @@ static int finish_job(struct join *j, struct dsdn_follow *follow, bool *moved, s
     bool overtaken = job->found.checkpoint && job->found.declared.sequence < log.next_sequence;
     if (!job->refusal.code && !overtaken) {
         announce(j, job);
-        if (job->found.checkpoint) rc = dsdn_follow_switch(follow, job->path, job->found.declared.root, error);
+        if (job->found.checkpoint) rc = switch_log(job, follow, error);
         if (!rc) j->header = job->found.header;
         *moved = !rc;
     }
@@ -252,7 +265,7 @@ static int finish_job(struct join *j, struct dsdn_follow *follow, bool *moved, s
     if (soon) j->refusal.code = DSDN_OK;
     j->pause_ms = soon && !rc ? PAUSE_LEAST_MS : backoff_next(j->pause_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
     if (*moved) unblock(j);
-    j->retry_ms = *moved || j->doubted ? 0 : clock_ticks() + j->pause_ms;
+    j->retry_ms = *moved || j->doubted || job->round.at_once ? 0 : clock_ticks() + j->pause_ms;
     free_job(j);
     return rc;
 }

@@ -25,7 +25,8 @@ int join_need_of(struct dsdn_follow *follow, struct join_need *need, struct dsdn
     struct dsdn_store_info log;
     dsdn_store_info(dsdn_follow_store(follow), &log);
     *need = (struct join_need){.catalogue = dsdn_engine_catalogue(dsdn_follow_engine(follow)),
-                               .log_end = log.next_sequence, .height = dsdn_follow_want(follow)};
+                               .log_end = log.next_sequence, .height = dsdn_follow_want(follow),
+                               .engine = dsdn_follow_engine_options(follow)};
     (void)dsdn_declared_newest(s, &need->recorded);
     (void)dsdn_follow_attestable(follow, &need->computed.sequence, need->computed.root);
     return dsdn_signers_of(s, &need->signers, error);
@@ -59,7 +60,7 @@ static bool is_expired(const struct join_need *need, uint64_t time_ms)
     return time_ms < need->now_ms && need->now_ms - time_ms >= (uint64_t)DSDN_PRIMARY_PERIOD * 1000;
 }
 
-static bool is_useful(const struct join_need *need, uint64_t height, uint64_t time_ms)
+bool join_is_useful(const struct join_need *need, uint64_t height, uint64_t time_ms)
 {
     return height >= need->height && !is_expired(need, time_ms);
 }
@@ -98,16 +99,23 @@ static bool has_magic(const char *path)
     return found;
 }
 
+static void keep_state(const struct join_need *need, struct dsdn_engine *engine)
+{
+    dsdn_engine_free(need->restored ? *need->restored : engine);
+    if (need->restored) *need->restored = engine;
+}
+
 /* Downloads a checkpoint whose root is trusted, and trusts its signers from then on. */
 static int step_to(struct climb *c, const struct offered_checkpoint *offered, struct dsdn_error *error)
 {
-    struct dsdn_checkpoint_options options = {.expect_root = offered->declared.root, .verify = true};
+    struct dsdn_checkpoint_options options = {.engine = &c->need->engine, .expect_root = offered->declared.root, .verify = true, .threads = 2};
     struct dsdn_engine *engine = NULL;
     int rc = c->source->requests->download(c->source, offered, c->path, error);
     /* The file of the previous step is overwritten by now, so this one cannot just be skipped. */
     if (rc == DSDN_E_NOT_FOUND && c->found->checkpoint)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "it was listed, but is no longer served");
     if (rc) return rc;
+    keep_state(c->need, NULL);
     rc = dsdn_checkpoint_restore(c->need->catalogue, &options, &dsdn_io_system, c->path, &engine, NULL, error);
     c->found->forged = is_forgery(rc) || (rc == DSDN_E_FORMAT && !has_magic(c->path));
     if (rc) return rc;
@@ -120,7 +128,7 @@ static int step_to(struct climb *c, const struct offered_checkpoint *offered, st
     c->found->declared = offered->declared;
     c->found->header = (struct dsdn_origin){.height = head->origin_height, .time_ms = head->origin_time};
     memcpy(c->found->header.hash, head->origin_hash, 32);
-    dsdn_engine_free(engine);
+    keep_state(c->need, engine);
     return rc;
 }
 
@@ -189,7 +197,7 @@ static int climb_from_pinned(struct climb *c, const struct offer *offer, uint32_
     struct dsdn_error why = DSDN_ERROR_INIT;
     c->found->pinned = true;
     if (step_to(c, &offer->checkpoints[at], &why)) return refuse(error, &c->need->pinned, &why);
-    return is_useful(c->need, c->found->header.height, c->found->header.time_ms) ? DSDN_OK : climb(c, offer, at, error);
+    return join_is_useful(c->need, c->found->header.height, c->found->header.time_ms) ? DSDN_OK : climb(c, offer, at, error);
 }
 
 static int fetch_checkpoint(struct climb *c, const struct offer *offer, struct dsdn_error *error)
@@ -200,7 +208,7 @@ static int fetch_checkpoint(struct climb *c, const struct offer *offer, struct d
     uint32_t pinned = find_pinned(&c->need->pinned, offer, ahead);
     int rc = pinned < ahead ? climb_from_pinned(c, offer, pinned, error) : climb(c, offer, ahead, error);
     dsdn_signers_free(&c->reached);
-    if (rc || (found->checkpoint && is_useful(c->need, found->header.height, found->header.time_ms))) return rc;
+    if (rc || (found->checkpoint && join_is_useful(c->need, found->header.height, found->header.time_ms))) return rc;
     if (!c->unverified.code) return stale(c->need, found->declared.sequence, found->header.time_ms, error);
     *error = c->unverified;
     return error->code;
@@ -213,7 +221,7 @@ static int take_header(const struct join_need *need, const struct offer *offer, 
     struct dsdn_header header;
     if (!dsdn_signers_signed(&need->signers, offer->batch, &header))
         return dsdn_fail(error, DSDN_E_SIGNATURE, "its Celestia header is refused: the known sequencer key did not sign it");
-    if (header.sequence < need->log_end || !is_useful(need, header.origin.height, header.origin.time_ms))
+    if (header.sequence < need->log_end || !join_is_useful(need, header.origin.height, header.origin.time_ms))
         return dsdn_fail(error, DSDN_E_UNVERIFIED,
                          "its Celestia header of height %llu is stale: it is older than this log, or than seven days",
                          (unsigned long long)header.origin.height);
@@ -228,7 +236,7 @@ static int choose(struct climb *c, const struct offer *offer, struct dsdn_error 
     bool ahead = offer->cnt && newest->declared.sequence >= need->log_end;
     if (!dsdn_equal32(offer->genesis, need->signers.genesis))
         return dsdn_fail(error, DSDN_E_WRONG_GENESIS, "it serves another network");
-    if (ahead && is_useful(need, newest->height, newest->time_ms)) return fetch_checkpoint(c, offer, error);
+    if (ahead && join_is_useful(need, newest->height, newest->time_ms)) return fetch_checkpoint(c, offer, error);
     if (!need->pruned && offer->has_batch) return take_header(need, offer, c->found, error);
     if (ahead) return stale(need, newest->declared.sequence, newest->time_ms, error);
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "it has no checkpoint that is newer than this log");

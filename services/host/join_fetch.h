@@ -16,6 +16,9 @@ struct join_need {
     /* A later state of this history records the first root, and no other one than the second.  Zero roots: none. */
     struct dsdn_declared recorded, computed;
     struct dsdn_declared pinned; /* the user trusts it; a zero root: none */
+    /* NULL, or where the state of the last checkpoint that was restored is left.  The caller frees it, also after an error. */
+    struct dsdn_engine **restored;
+    struct dsdn_engine_options engine;
 };
 
 struct join_found {
@@ -32,6 +35,9 @@ int join_need_of(struct dsdn_follow *follow, struct join_need *need, struct dsdn
 
 /* join_need_validators replaces the validators with these keys, which all weigh the same. */
 int join_need_validators(struct join_need *need, const uint8_t (*keys)[32], uint32_t cnt, struct dsdn_error *error);
+
+/* join_is_useful: can the follower continue from a state whose Celestia origin is this? */
+bool join_is_useful(const struct join_need *need, uint64_t height, uint64_t time_ms);
 
 /* join_fetch leaves the checkpoint in `path`.  INCOMPLETE: nothing newer is offered; UNVERIFIED: it is stale or too
  * few declared it; CHAIN: it is of another history; others: it is forged or damaged, or the request failed. */

@@ -2,6 +2,7 @@
 
 #include "log/hash.h"
 #include "net/clock.h"
+#include "statemachine/checkpoint.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,6 +14,7 @@ enum {
     SURVEY_MS = 3000,
     TIME_DOUBLINGS = 9,  /* about three hours; a download that needs more goes on where it stopped */
     SIZE_DOUBLINGS = 14, /* 1 TiB */
+    QUICK_DOUBLINGS = 4, /* 1 GiB; a pause before each further one lets more peers connect and offer less */
     PINNED_ROUNDS = 4,   /* unfinished ones, before declared checkpoints are tried in place of the pinned one */
 };
 
@@ -24,6 +26,7 @@ struct attempt {
     const struct join_need *need;
     bool pinned_only;
     uint64_t deadline_ms;
+    uint32_t first; /* the item of its list that is wanted, unless a pinned one is */
     bool used_partial;
     /* Of the whole round. */
     bool too_slow, too_large, cancelled;
@@ -61,11 +64,11 @@ static int read_offer(const struct offer_source *source, struct offer *offer, st
     const struct attempt *a = source->self;
     const struct checkpoint_list *list = &a->source->list;
     (void)error;
-    *offer = (struct offer){.cnt = list->cnt, .has_batch = list->has_batch};
+    *offer = (struct offer){.cnt = list->cnt - a->first, .has_batch = list->has_batch};
     memcpy(offer->genesis, a->need->signers.genesis, 32); /* the handshake compared it */
     memcpy(offer->batch, list->batch, sizeof offer->batch);
-    for (uint32_t i = 0; i < list->cnt; i++) {
-        const struct listed_checkpoint *c = &list->items[i];
+    for (uint32_t i = 0; i < offer->cnt; i++) {
+        const struct listed_checkpoint *c = &list->items[a->first + i];
         offer->checkpoints[i] =
             (struct offered_checkpoint){.declared.sequence = c->sequence, .bytes = c->bytes, .height = c->height, .time_ms = c->time_ms};
         memcpy(offer->checkpoints[i].declared.root, c->root, 32);
@@ -135,7 +138,7 @@ static int fetch_file(struct attempt *a, const struct offered_checkpoint *checkp
     return rc;
 }
 
-/* Steps on the way to the newest checkpoint must not overwrite what has arrived of it. */
+/* Steps on the way to the wanted checkpoint must not overwrite what has arrived of it. */
 static int download(const struct offer_source *source, const struct offered_checkpoint *checkpoint, const char *path,
                     struct dsdn_error *error)
 {
@@ -146,7 +149,7 @@ static int download(const struct offer_source *source, const struct offered_chec
         return dsdn_fail(error, DSDN_E_AGAIN, "it has %llu bytes, and smaller ones are tried first", (unsigned long long)checkpoint->bytes);
     }
     (void)unlink(path);
-    a->used_partial = a->pinned_only || checkpoint->declared.sequence == a->source->list.items[0].sequence;
+    a->used_partial = a->pinned_only || checkpoint->declared.sequence == a->source->list.items[a->first].sequence;
     int rc = fetch_file(a, checkpoint, a->used_partial ? partial : path, error);
     return rc || !a->used_partial || link(partial, path) == 0 ? rc : dsdn_fail_errno(error, errno, "cannot link %.200s", path);
 }
@@ -160,6 +163,18 @@ static bool lists_pinned(const struct checkpoint_list *list, const struct dsdn_d
     for (const struct listed_checkpoint *c = list->items; c < list->items + list->cnt; c++)
         if (c->sequence == pinned->sequence && dsdn_equal32(c->root, pinned->root)) return true;
     return false;
+}
+
+/* The checkpoint whose download is under way, if the follower can still start from it; otherwise the newest. */
+static uint32_t wanted_item(const struct attempt *a)
+{
+    const struct checkpoint_list *list = &a->source->list;
+    uint64_t next = a->pinned_only ? 0 : dsdn_checkpoint_claimed_sequence(&dsdn_io_system, a->round->partial);
+    for (uint32_t i = 0; i < list->cnt && next > a->need->log_end; i++) {
+        const struct listed_checkpoint *c = &list->items[i];
+        if (c->sequence == next - 1 && join_is_useful(a->need, c->height, c->time_ms)) return i;
+    }
+    return 0;
 }
 
 /* Anybody can dial us, and a pinned checkpoint shows that the network has some. */
@@ -180,12 +195,16 @@ static int ask_each(struct attempt *a, const char *path, struct join_found *foun
         (void)snprintf(r->shown, sizeof r->shown, "peer %s at %s", key, ip_format(&a->source->address, address));
         a->deadline_ms = clock_ticks() + ((uint64_t)JOIN_FIRST_MS << r->patience.time_doublings);
         a->used_partial = false;
+        a->first = wanted_item(a);
         int rc = join_fetch(&(struct offer_source){.requests = &peer_requests, .self = a}, a->need, path, found, &why);
         if (!rc) return DSDN_OK;
         bool undelivered = rc == DSDN_E_IO || rc == DSDN_E_AGAIN || rc == DSDN_E_NOT_FOUND;
-        r->answered |= !found->forged && !undelivered && is_believed(a);
+        /* An older checkpoint that is refused must not hide the newest one from the next round. */
+        bool abandoned = a->first && !undelivered && !found->forged && !a->cancelled;
+        r->unfinished |= abandoned;
+        r->answered |= !found->forged && !undelivered && !abandoned && is_believed(a);
         if (found->forged) (void)run(a, &(struct checkpoint_task){.why = why.message}, NULL);
-        if (a->used_partial && (found->forged || rc == DSDN_E_NO_SPACE)) (void)unlink(r->partial);
+        if (abandoned || (a->used_partial && (found->forged || rc == DSDN_E_NO_SPACE))) (void)unlink(r->partial);
         (void)unlink(path);
         if (refusal->code == DSDN_E_INCOMPLETE || found->forged) dsdn_fail(refusal, rc, "%s: %.280s", r->shown, why.message);
     }
@@ -197,7 +216,7 @@ int join_ask_peers(struct join_round *r, const struct join_need *need, const cha
     struct attempt a = {.round = r, .survey = calloc(1, sizeof *a.survey), .need = need, .deadline_ms = clock_ticks() + SURVEY_MS};
     struct dsdn_error refusal = DSDN_ERROR_INIT;
     struct join_patience *patience = &r->patience;
-    r->answered = r->unfinished = false;
+    r->answered = r->unfinished = r->at_once = false;
     if (!a.survey) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to fetch a checkpoint");
     (void)run(&a, &(struct checkpoint_task){.kind = KIND_CHECKPOINTS}, NULL);
     int rc = dsdn_fail(&refusal, DSDN_E_INCOMPLETE, "%s", a.survey->cnt ? "no peer has sent a list of checkpoints" : "no peer is connected");
@@ -207,7 +226,8 @@ int join_ask_peers(struct join_round *r, const struct join_need *need, const cha
     if (rc && (!r->unfinished || patience->rounds >= PINNED_ROUNDS)) rc = ask_each(&a, path, found, &refusal);
     free(a.survey);
     r->unfinished &= rc && !a.cancelled;
-    patience->rounds += r->unfinished;
+    r->at_once = r->unfinished && a.too_large && !a.too_slow && patience->size_doublings < QUICK_DOUBLINGS;
+    patience->rounds += r->unfinished && !r->at_once;
     patience->time_doublings += rc && a.too_slow && patience->time_doublings < TIME_DOUBLINGS;
     patience->size_doublings += r->unfinished && a.too_large && patience->size_doublings < SIZE_DOUBLINGS;
     if (rc && error) *error = refusal;

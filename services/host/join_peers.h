@@ -11,7 +11,7 @@
 #include "services/host/join_fetch.h"
 
 #define JOIN_FIRST_BYTES ((uint64_t)64 << 20)
-#define JOIN_PARTIAL     "checkpoint.partial" /* in the data directory: the newest checkpoint, as far as it has arrived */
+#define JOIN_PARTIAL     "checkpoint.partial" /* in the data directory: the checkpoint to start from, as far as it has arrived */
 
 enum { JOIN_FIRST_MS = 20000, JOIN_SHOWN_CAP = 80 };
 
@@ -30,6 +30,7 @@ struct join_round {
 
     bool answered;   /* a peer that is believed has sent its list, and has nothing to start from */
     bool unfinished; /* the download of a trusted root did not end, and the next round may do better */
+    bool at_once;    /* unfinished only because of a size limit that is still small: the next round need not wait */
     char shown[JOIN_SHOWN_CAP]; /* the source that succeeded */
 };
 

@@ -278,6 +278,7 @@ int mirror_run(const struct mirror_options *options, struct dsdn_error *error)
                                            .open = on_open,
                                            .close = on_close,
                                            .applied = on_applied,
+                                           .changes = true,
                                            .tick = on_tick,
                                            .waiting = on_waiting,
                                            .health = on_health,

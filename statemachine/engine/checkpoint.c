@@ -332,3 +332,13 @@ int dsdn_checkpoint_info(const struct dsdn_io *io, const char *path, struct dsdn
     if (!rc) free(genesis);
     return rc;
 }
+
+uint64_t dsdn_checkpoint_claimed_sequence(const struct dsdn_io *io, const char *path)
+{
+    uint8_t head[CKP_HEAD];
+    int fd;
+    if (dsdn_io_open(io, path, O_RDONLY, 0, &fd, NULL)) return 0;
+    int rc = dsdn_io_read_at(io, fd, head, sizeof head, 0, path, NULL);
+    io->close(io->self, fd);
+    return rc ? 0 : dsdn_load64(head + 24);
+}

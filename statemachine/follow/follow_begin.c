@@ -100,7 +100,7 @@ static int from_archive(struct dsdn_follow *f, const struct dsdn_engine_options 
 
 static int trusted_state(struct dsdn_follow *f, struct dsdn_engine **engine, struct dsdn_error *error)
 {
-    struct dsdn_engine_options options = {.hash_seed = f->options.hash_seed, .changes = f->options.applied != NULL};
+    struct dsdn_engine_options options = dsdn_follow_engine_options(f);
     struct dsdn_checkpoint_options restore = {.engine = &options,
                                               .expect_root = f->options.trusted_root,
                                               .verify = true,
@@ -136,11 +136,44 @@ static int adopt(struct dsdn_follow *f, struct dsdn_engine *engine, struct dsdn_
     return rc || !index ? rc : dsdn_index_sync(index, error);
 }
 
+/* The trusted state that the caller has restored.  Its roots are known, so comparing them costs nothing. */
+static int restored_state(struct dsdn_follow *f, struct dsdn_error *error)
+{
+    struct dsdn_checkpoint_info info;
+    struct dsdn_roots roots;
+    int rc = dsdn_checkpoint_info(f->io, f->options.trusted, &info, error);
+    if (!rc && !dsdn_equal32(info.genesis, f->genesis.hash)) rc = wrong_network(f, error);
+    if (!rc) rc = dsdn_engine_root(f->engine, 1, &roots, error);
+    if (!rc) f->checkpoint_bytes = info.bytes;
+    if (rc || (dsdn_equal32(roots.state, f->options.trusted_root) && dsdn_equal32(roots.state, info.roots.state))) return rc;
+    return dsdn_fail_at(error, DSDN_E_ROOT, f->options.trusted, DSDN_NO_OFFSET, "the restored state does not have the trusted root");
+}
+
+/* Checkpoints are canonical, so the file that was restored is the one that `adopt` would write.  False: it is still where it was,
+ * for example on another file system, or may not be durable. */
+static bool move_in(struct dsdn_follow *f, uint64_t next)
+{
+    char directory[FOLLOW_PATH + 64], path[FOLLOW_PATH + 64];
+    const char *from = f->options.trusted;
+    int fd;
+    snprintf(directory, sizeof directory, "%s/checkpoints", f->dir);
+    dsdn_follow_checkpoint_path(f, path, next);
+    if (f->io->mkdir(f->io->self, directory, 0777) != 0 && errno != EEXIST) return false;
+    if (dsdn_io_open(f->io, from, O_RDONLY, 0, &fd, NULL)) return false;
+    int rc = dsdn_io_sync(f->io, fd, from, NULL);
+    f->io->close(f->io->self, fd);
+    if (rc || f->io->rename(f->io->self, from, path) != 0 || dsdn_io_sync_parent(f->io, path, NULL)) return false;
+    f->first = next;
+    dsdn_follow_vouch_first(f);
+    return true;
+}
+
 int dsdn_follow_begin(struct dsdn_follow *f, const struct dsdn_store_options *options,
                       struct dsdn_store_report *report, struct dsdn_error *error)
 {
-    struct dsdn_engine *engine;
-    int rc = trusted_state(f, &engine, error);
+    struct dsdn_engine *engine = f->engine;
+    bool restored = engine != NULL;
+    int rc = restored ? restored_state(f, error) : trusted_state(f, &engine, error);
     if (rc) return rc;
     const struct dsdn_sys_row_head *head = dsdn_head(dsdn_engine_state(engine));
     struct dsdn_store_start begin = {.sequence = head->sequence, .event = head->event_count};
@@ -148,7 +181,7 @@ int dsdn_follow_begin(struct dsdn_follow *f, const struct dsdn_store_options *op
     rc = dsdn_store_create(f->dir, options, (struct dsdn_view){f->genesis.bytes, f->genesis.len},
                            f->genesis.hash, &begin, error);
     if (!rc) rc = dsdn_store_open(f->dir, options, &f->store, report, error);
-    if (!rc) rc = adopt(f, engine, error);
+    if (!rc && !(restored && move_in(f, head->sequence))) rc = adopt(f, engine, error);
     f->engine = engine;
     return rc;
 }

@@ -177,7 +177,7 @@ int dsdn_follow_retention_note(struct dsdn_follow *f, struct dsdn_error *error);
 
 /* ---- follow_begin.c ---- */
 
-/* Make and open a log that begins behind the trusted state. */
+/* Make and open a log that begins behind the trusted state.  f->engine is NULL, or that state. */
 int dsdn_follow_begin(struct dsdn_follow *f, const struct dsdn_store_options *options,
                       struct dsdn_store_report *report, struct dsdn_error *error);
 /* There is a log, and a trusted state is named: does the one go with the other?  *anew: there was no batch in

@@ -238,11 +238,15 @@ static int checkpoints_find(struct dsdn_follow *f, struct dsdn_error *error)
 
 /* ---- a state of the log ---- */
 
+struct dsdn_engine_options dsdn_follow_engine_options(const struct dsdn_follow *f)
+{
+    return (struct dsdn_engine_options){.hash_seed = f->options.hash_seed, .changes = f->options.changes};
+}
+
 int dsdn_follow_restore(struct dsdn_follow *f, const struct follow_checkpoint *c,
                         struct dsdn_engine **engine, struct dsdn_error *error)
 {
-    struct dsdn_engine_options options = {.hash_seed = f->options.hash_seed,
-                                          .changes = f->options.applied != NULL};
+    struct dsdn_engine_options options = dsdn_follow_engine_options(f);
     struct dsdn_checkpoint_options restore = {.engine = &options, .verify = true, .threads = f->options.jobs};
     struct dsdn_checkpoint_info info;
     char path[FOLLOW_PATH + 64];
@@ -262,8 +266,7 @@ int dsdn_follow_restore(struct dsdn_follow *f, const struct follow_checkpoint *c
 
 static int from_genesis(struct dsdn_follow *f, struct dsdn_engine **engine, struct dsdn_error *error)
 {
-    struct dsdn_engine_options options = {.hash_seed = f->options.hash_seed,
-                                          .changes = f->options.applied != NULL};
+    struct dsdn_engine_options options = dsdn_follow_engine_options(f);
     if (f->first)
         return dsdn_fail_at(
             error, DSDN_E_INCOMPLETE, f->dir, DSDN_NO_OFFSET,

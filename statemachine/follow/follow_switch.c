@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <ftw.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 enum { SIBLING_PATH = FOLLOW_PATH + 64, WALK_FILES = 8 };
@@ -64,19 +65,22 @@ struct beginning {
     struct dsdn_engine *engine;
 };
 
-/* Makes a closed log in `dir` that starts after the checkpoint. */
+/* Makes a closed log in `dir` that starts after the checkpoint.  b->engine is NULL, or has its state already. */
 static int build(const struct dsdn_follow *f, const char *dir, const char *checkpoint, const uint8_t root[32],
                  struct beginning *b, struct dsdn_error *error)
 {
     struct dsdn_follow_options options = f->options;
-    struct dsdn_follow *fresh = NULL;
+    struct dsdn_follow *fresh = calloc(1, sizeof *fresh);
+    if (!fresh) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a follower");
+    fresh->engine = b->engine;
+    b->engine = NULL;
     options.dir = dir;
     options.genesis = (struct dsdn_view){f->genesis.bytes, f->genesis.len};
     options.trusted = checkpoint;
     options.trusted_root = root;
     options.advance = false;
     int rc = remove_tree(dir, error);
-    if (!rc) rc = dsdn_follow_open(&options, &fresh, NULL, error);
+    if (!rc) rc = dsdn_follow_init(fresh, &options, NULL, error);
     if (!rc) rc = dsdn_follow_sync(fresh, error);
     if (!rc) {
         *b = (struct beginning){fresh->first, fresh->checkpoint_bytes, fresh->engine};
@@ -112,9 +116,15 @@ static int reopen(struct dsdn_follow *f, struct beginning *b, struct dsdn_error 
 int dsdn_follow_switch(struct dsdn_follow *f, const char *checkpoint, const uint8_t root[32],
                        struct dsdn_error *error)
 {
+    return dsdn_follow_switch_restored(f, checkpoint, root, NULL, error);
+}
+
+int dsdn_follow_switch_restored(struct dsdn_follow *f, const char *checkpoint, const uint8_t root[32], struct dsdn_engine *engine,
+                                struct dsdn_error *error)
+{
     char fresh[SIBLING_PATH], kept[SIBLING_PATH];
     struct dsdn_store_info log;
-    struct beginning b = {.engine = NULL};
+    struct beginning b = {.engine = engine};
     dsdn_store_info(f->store, &log);
     snprintf(fresh, sizeof fresh, "%s.new", f->dir);
     int rc = dsdn_follow_sync(f, error);

@@ -397,6 +397,7 @@ static void test_applied(void **state)
     uint64_t calls = 0;
     watched(NULL);
     fol.options.applied = on_applied;
+    fol.options.changes = true;
     fol.options.self = &calls;
     fol_restart(&fol);
     int root = chain_of(GENESIS, 101, 105);

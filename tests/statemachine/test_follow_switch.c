@@ -101,6 +101,33 @@ static void test_only_forward(void **state)
     scene_close(&s);
 }
 
+static int switch_restored(struct scene *s, const struct path *restored, const uint8_t root[32])
+{
+    struct dsdn_engine_options options = dsdn_follow_engine_options(s->f.f);
+    struct dsdn_engine *engine;
+    need(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.engine = &options, .verify = true}, &dsdn_io_system,
+                                 restored->text, &engine, NULL, &error));
+    return dsdn_follow_switch_restored(s->f.f, s->late.text, root, engine, &error);
+}
+
+static void test_takes_a_restored_state_and_its_file(void **state)
+{
+    struct scene s;
+    (void)state;
+    scene_open(&s);
+    fol_start(&s.f);
+    assert_int_equal(switch_restored(&s, &s.late, s.early_root), DSDN_E_ROOT);
+    assert_int_equal(switch_restored(&s, &s.early, s.early_root), DSDN_E_ROOT);
+    need(switch_restored(&s, &s.late, s.late_root));
+    assert_int_not_equal(access(s.late.text, F_OK), 0);
+    fol_stop(&s.f);
+    s.f.settled = 0;
+    fol_start(&s.f);
+    assert_int_equal(s.f.next, LATE + 1);
+    reaches_the_tip(&s.f);
+    scene_close(&s);
+}
+
 static void test_keeps_one_old_log(void **state)
 {
     static const char *const others[] = {"log.before-mine", "log.before-000000000002.saved", "logs.before-00000000002"};
@@ -194,7 +221,7 @@ static void test_does_not_repeat_a_root(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_only_forward),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_only_forward), cmocka_unit_test(test_takes_a_restored_state_and_its_file),
                                        cmocka_unit_test(test_keeps_one_old_log), cmocka_unit_test(test_killed_at_every_call),
                                        cmocka_unit_test(test_declares_settled_roots_only),
                                        cmocka_unit_test(test_does_not_repeat_a_root)};

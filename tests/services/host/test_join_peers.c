@@ -149,6 +149,23 @@ static void test_parts_from_several_and_after_a_kill(void **state)
     assert_true(a->parts == 1 && b->parts == 1);
 }
 
+static void test_a_newer_checkpoint_does_not_restart_a_download(void **state)
+{
+    (void)state;
+    pass_large_day();
+    struct peer *a = add_peer(HONEST, true);
+    killed_after = 2;
+    assert_int_equal(ask(), DSDN_E_INTERRUPTED);
+    killed_after = filler_rows = 0;
+    pass_day(2, 7, 7);
+    peer_net_run(links, 100);
+    a->parts = 0;
+    gets_day(1);
+    assert_int_equal(a->parts, PARTS - 2);
+    follower.height = server.kept[0].offered.height + 1; /* now it is of no use */
+    gets_day(2);
+}
+
 /* Dialled peers are tried first, so each liar has had its turn. */
 static void test_one_honest_peer_is_enough(void **state)
 {
@@ -207,11 +224,11 @@ static void test_limits_double_only_when_they_stop_everybody(void **state)
     uint64_t begun_ms = links->now_ms;
     assert_int_equal(ask(), DSDN_E_AGAIN);
     assert_in_range(links->now_ms - begun_ms, JOIN_FIRST_MS / 2, JOIN_FIRST_MS + 1000);
-    assert_true(asking.unfinished && asking.patience.time_doublings == 1 && asking.patience.size_doublings == 0);
+    assert_true(asking.unfinished && asking.patience.time_doublings == 1 && asking.patience.size_doublings == 0 && !asking.at_once);
     p->lie = HUGE;
     p->manifests = 0;
     assert_int_equal(ask(), DSDN_E_AGAIN);
-    assert_true(!p->manifests && asking.patience.time_doublings == 1 && asking.patience.size_doublings == 1);
+    assert_true(!p->manifests && asking.patience.time_doublings == 1 && asking.patience.size_doublings == 1 && asking.at_once);
     assert_int_equal(ask(), DSDN_E_MALFORMED); /* its manifest is too short for that size */
     assert_true(is_banned(p));
 }
@@ -225,6 +242,7 @@ static void test_steps_and_pin(void **state)
     gets_day(5);
     follower.pinned = checkpoints_find(&server, 4 * EVERY)->offered.declared;
     gets_day(4);
+    assert_int_equal(unlink(partial.text), 0); /* as the switch to a checkpoint does */
     follower.pinned.sequence = 2 * EVERY; /* nobody has it any more */
     gets_day(5);
 }
@@ -250,6 +268,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {TEST(test_parts_from_several_and_after_a_kill),
+                                       TEST(test_a_newer_checkpoint_does_not_restart_a_download),
                                        TEST(test_one_honest_peer_is_enough),
                                        TEST(test_a_liar_is_named),
                                        TEST(test_not_everybody_can_deny_that_there_are_checkpoints),
