@@ -8,6 +8,7 @@
 #define S3_ERROR_LIST(X)                                                                                                             \
     X(ACCESS_DENIED, AccessDenied, 403, "Access Denied")                                                                             \
     X(ACCESS_FORBIDDEN, AccessForbidden, 403, "This CORS request is not allowed.")                                                   \
+    X(ACCOUNT_PROBLEM, AccountProblem, 403, "The balance does not cover the write.")                                                 \
     X(ACL_NOT_SUPPORTED, AccessControlListNotSupported, 400, "The bucket does not allow ACLs.")                                      \
     X(AUTHORIZATION_HEADER_MALFORMED, AuthorizationHeaderMalformed, 400, "The Authorization header is malformed.")                   \
     X(AUTHORIZATION_QUERY_MALFORMED, AuthorizationQueryParametersError, 400, "The signature parameters of the query are malformed.") \

@@ -1,0 +1,231 @@
+/* call.c: the errors, lookups and answers that all operations share. */
+#include "services/s3/call.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* ---- errors ---- */
+
+int call_refuse(struct call *c, enum s3_code code)
+{
+    s3_fail(&c->failure, code);
+    return TASK_REFUSED;
+}
+
+int call_no_memory(struct call *c)
+{
+    dsdn_fail(&c->task.error, DSDN_E_NO_MEMORY, "out of memory for a request");
+    return DSDN_E_NO_MEMORY;
+}
+
+static enum s3_code code_of(const struct call *c, int code)
+{
+    bool writes = c->operation && strcmp(c->operation->method, "GET") != 0 && strcmp(c->operation->method, "HEAD") != 0;
+    switch (code) {
+    case DSDN_E_AGAIN: return S3_SLOW_DOWN;
+    case DSDN_E_LOCKED: return S3_ACCESS_DENIED;
+    case DSDN_E_EXISTS: return c->task.write == TASK_CONDITIONAL ? S3_PRECONDITION_FAILED : S3_OPERATION_ABORTED;
+    case DSDN_E_INCOMPLETE: return writes && !c->task.written ? S3_ACCOUNT_PROBLEM : S3_SERVICE_UNAVAILABLE;
+    case DSDN_E_NOT_FOUND: return c->bucket && bucket_settings(c->bucket)->deleted ? S3_NO_SUCH_BUCKET : S3_INTERNAL_ERROR;
+    case DSDN_E_TOO_LARGE: return S3_MESSAGE_TOO_LONG;
+    case DSDN_E_USAGE: return S3_INVALID_ARGUMENT;
+    case DSDN_E_IO:
+    case DSDN_E_NO_SPACE:
+    case DSDN_E_NO_MEMORY: return S3_SERVICE_UNAVAILABLE;
+    default: return S3_INTERNAL_ERROR;
+    }
+}
+
+static void fail(struct task *t, int code)
+{
+    struct call *c = call_of(t);
+    const struct s3_api_options *o = &t->tasks->options;
+    bool stays = t->written && code != DSDN_E_EXISTS;
+    if (code != TASK_REFUSED && !c->authenticated)
+        s3_fail(&c->failure, code_of(c, code));
+    else if (code != TASK_REFUSED)
+        s3_fail_with(&c->failure, code_of(c, code), "%s%s", stays ? "the write is not confirmed, but may still take effect: " : "", t->error.message);
+    unsigned status = s3_code_status(c->failure.code);
+    if (code != TASK_REFUSED && status >= 500 && o->failed) o->failed(o->self, t->name, t->error.message);
+    t->tasks->stats.slowed += c->failure.code == S3_SLOW_DOWN;
+    dsdn_text_clear(&c->out);
+    s3_failure_xml(&c->out, &c->failure, c->request ? c->request->raw_path : NULL, c->id);
+    task_answer(t, status, S3_XML_TYPE, c->out.bytes, c->out.failed ? 0 : c->out.len);
+}
+
+static void release(struct task *t)
+{
+    struct call *c = call_of(t);
+    if (c->cursor) bucket_cursor_free(c->cursor);
+    if (c->bucket) bucket_release(c->bucket);
+    if (c->source) bucket_release(c->source);
+    dsdn_text_free(&c->out);
+    dsdn_text_free(&c->tags);
+    dsdn_text_free(&c->prefixes);
+    free(c->request);
+    free(c->entry);
+    free(c->upload);
+    free(c->original);
+    free(c->document);
+    free(c->memory);
+    free(c->attributes.items);
+    free(c->encoding);
+    free(c);
+}
+
+const struct task_protocol s3_protocol = {fail, release};
+
+/* ---- buckets and entries ---- */
+
+int call_open(struct call *c, const char *name, struct bucket **bucket)
+{
+    int rc = *bucket ? DSDN_OK : space_find(c->task.tasks->options.space, name, bucket, &c->task.error);
+    return rc == DSDN_E_NOT_FOUND ? call_refuse(c, S3_NO_SUCH_BUCKET) : rc;
+}
+
+static int found(struct call *c, struct bucket *bucket, int rc)
+{
+    if (rc != DSDN_E_NOT_FOUND) return rc;
+    return bucket_settings(bucket)->deleted ? call_refuse(c, S3_NO_SUCH_BUCKET) : DSDN_OK;
+}
+
+int call_find(struct call *c, struct bucket *bucket, struct dsdn_view key, struct bucket_entry **entry)
+{
+    free(*entry);
+    *entry = NULL;
+    return found(c, bucket, bucket_get(bucket, key, entry, &c->task.error));
+}
+
+int call_find_object(struct call *c)
+{
+    int rc = call_find(c, c->bucket, bucket_key_of(c->request->key), &c->entry);
+    return rc || c->entry ? rc : call_refuse(c, S3_NO_SUCH_KEY);
+}
+
+int call_seek(struct call *c, struct dsdn_view key)
+{
+    if (!c->cursor && !(c->cursor = bucket_cursor_new(c->bucket))) return call_no_memory(c);
+    bucket_cursor_seek(c->cursor, key);
+    return DSDN_OK;
+}
+
+int call_next(struct call *c, struct dsdn_view prefix)
+{
+    struct bucket_entry *entry = NULL;
+    int rc = found(c, c->bucket, bucket_cursor_next(c->cursor, &entry, &c->task.error));
+    free(c->entry);
+    c->entry = entry && key_begins(entry->key, prefix) ? entry : NULL;
+    if (!c->entry) free(entry);
+    return rc;
+}
+
+int call_write(struct call *c, const struct bucket_change *changes, uint32_t cnt, task_step *then)
+{
+    if (c->attributes.failed) return call_no_memory(c);
+    /* Bytes that were stored for a public bucket must not appear in a private one of the same name. */
+    if (bucket_settings(c->bucket)->created_ms != c->created_ms)
+        return CALL_REFUSE(c, S3_OPERATION_ABORTED, "The bucket was deleted during the request.");
+    return task_write(&c->task, c->bucket, changes, cnt, then);
+}
+
+static struct raw_key setting_key(const char *name)
+{
+    struct raw_key key = {2, {BUCKET_INTERNAL, BUCKET_CONFIGURATION}};
+    raw_key_add(&key, name, strlen(name));
+    return key;
+}
+
+int call_get_setting(struct call *c, const char *name, const char **value)
+{
+    const struct raw_key key = setting_key(name);
+    int rc = call_find(c, c->bucket, raw_key_view(&key), &c->entry);
+    *value = c->entry ? bucket_entry_attribute(c->entry, ":value") : NULL;
+    return rc;
+}
+
+int call_put_setting(struct call *c, const char *name, const char *value, task_step *then)
+{
+    const struct raw_key key = setting_key(name);
+    const struct bucket_attribute attribute = {":value", value};
+    const struct bucket_entry entry = {.key = raw_key_view(&key), .kind = value ? BUCKET_OBJECT : BUCKET_DELETED,
+                                       .attribute_cnt = value != NULL, .attributes = &attribute};
+    return call_write(c, &(struct bucket_change){.entry = &entry}, 1, then);
+}
+
+void raw_key_add(struct raw_key *key, const void *bytes, size_t len)
+{
+    if (len > sizeof key->bytes - key->len) len = sizeof key->bytes - key->len;
+    if (len) memcpy(key->bytes + key->len, bytes, len);
+    key->len += len;
+}
+
+/* ---- the request ---- */
+
+int call_parse(struct call *c, const char *root)
+{
+    if (c->document) return DSDN_OK;
+    return s3_xml_parse(c->task.body.bytes, c->task.body.len, root, &c->document, &c->failure) ? TASK_REFUSED : DSDN_OK;
+}
+
+bool parse_number(const char *text, uint64_t *number)
+{
+    size_t len = text ? strspn(text, "0123456789") : 0;
+    if (!len || len > 18 || text[len]) return false;
+    *number = strtoull(text, NULL, 10);
+    return true;
+}
+
+int call_number(struct call *c, const char *name, const char *text, uint64_t *number)
+{
+    if (!text || parse_number(text, number)) return DSDN_OK;
+    return CALL_REFUSE(c, S3_INVALID_ARGUMENT, "%s must be an integer that is not negative.", name);
+}
+
+/* ---- the answer ---- */
+
+void call_header(struct call *c, const char *name, const char *value)
+{
+    dsdn_answer_header(c->task.request, name, value);
+}
+
+void call_header_number(struct call *c, const char *name, uint64_t value)
+{
+    char text[24];
+    snprintf(text, sizeof text, "%" PRIu64, value);
+    call_header(c, name, text);
+}
+
+void call_header_etag(struct call *c, const char *etag)
+{
+    char text[BUCKET_ETAG_CAP + 2];
+    snprintf(text, sizeof text, "\"%s\"", etag);
+    call_header(c, "ETag", text);
+}
+
+void call_xml_owner(struct call *c, struct dsdn_text *out, const char *element)
+{
+    s3_xml_open(out, element);
+    s3_xml_string(out, "ID", c->task.tasks->options.owner);
+    s3_xml_string(out, "DisplayName", OWNER_NAME);
+    s3_xml_close(out, element);
+}
+
+int call_send_xml(struct call *c, const char *root)
+{
+    s3_xml_close(&c->out, root);
+    if (c->out.failed) return call_no_memory(c);
+    c->task.status = 200;
+    dsdn_answer_text(c->task.request, 200, S3_XML_TYPE, &c->out);
+    return DSDN_OK;
+}
+
+int answer_200(struct task *t)
+{
+    return task_answer(t, 200, NULL, NULL, 0);
+}
+
+int answer_204(struct task *t)
+{
+    return task_answer(t, 204, NULL, NULL, 0);
+}

@@ -1,0 +1,246 @@
+/* call.h: one S3 request, and what its operations share.  Private to this folder. */
+#ifndef DSDN_SERVICES_S3_CALL_H
+#define DSDN_SERVICES_S3_CALL_H
+
+#include "services/s3/task.h"
+#include "sinks/s3/body.h"
+#include "sinks/s3/dates.h"
+#include "sinks/s3/xml.h"
+
+#define OWNER_NAME     "dsdn"
+#define OBJECT_PUT_MAX (UINT64_C(5) << 30) /* of one PUT or part */
+enum { PAGE_MAX = 1000, PARTS_MAX = 10000, PART_MIN = 5 << 20, UPLOAD_ID_LEN = 32, OPERATIONS_MAX = 64 };
+
+/* Attributes that are not HTTP headers. */
+#define ATTRIBUTE_ALGORITHM ":checksum-algorithm" /* "CRC32" */
+#define ATTRIBUTE_CHECKSUM  ":checksum"           /* as in the header */
+#define ATTRIBUTE_TYPE      ":checksum-type"      /* of a multipart upload: "COMPOSITE" or "FULL_OBJECT" */
+#define ATTRIBUTE_TAGS      ":tags"               /* as in x-amz-tagging */
+#define ATTRIBUTE_UPLOAD    ":upload"             /* the ID of the multipart upload that made the object */
+
+/* The internal keys of multipart uploads begin with these (docs/formats/s3-entries.md). */
+#define UPLOAD_KEYS "\377uk"
+#define PART_KEYS   "\377up"
+enum { PART_KEY_LEN = 3 + UPLOAD_ID_LEN + 2 };
+
+enum target { ON_SERVICE, ON_BUCKET, ON_OBJECT };
+
+enum body_use {
+    BODY_NONE,
+    BODY_XML,      /* up to 64 KiB; `start` finds it decoded and checked in task.body */
+    BODY_LIST,     /* likewise, up to S3_XML_MAX */
+    BODY_COMPLETE, /* a list; the request's checksum is that of the object */
+    BODY_OBJECT,   /* `start` runs before it is received */
+};
+
+struct operation {
+    const char *name, *method;
+    enum target target;
+    const char *subresource; /* the parameter that selects it, or NULL */
+    enum s3_action action;
+    task_step *start;
+    enum body_use body;
+    const char *params;  /* the other parameters that it knows, with a space before and after each */
+    bool copies;         /* x-amz-copy-source selects it */
+    bool without_bucket; /* `start` runs without c->bucket */
+    enum s3_code absent; /* for op_absent */
+};
+
+struct s3_api {
+    struct tasks tasks;
+    struct s3_key_cache key_cache;
+    uint64_t next_id, counts[OPERATIONS_MAX];
+};
+
+/* Attributes of a new entry.  The strings belong to others. */
+struct attributes {
+    struct bucket_attribute *items;
+    uint32_t cnt, cap;
+    bool failed;
+};
+
+/* Everything here is freed with the call. */
+struct call {
+    struct task task;
+    struct s3_api *api;
+    struct s3_request *request;
+    const struct operation *operation;
+    struct s3_caller caller;
+    bool authenticated;
+    struct s3_body body;
+    struct s3_failure failure;
+    char id[17];
+
+    struct bucket *bucket, *source;
+    uint64_t created_ms; /* of the bucket when it was opened */
+    struct bucket_entry *entry, *upload, *original;
+    struct bucket_cursor *cursor;
+    struct s3_xml *document;
+    struct dsdn_text out, tags, prefixes;
+    void *memory; /* the operation's own */
+
+    /* of a read or a copy */
+    uint64_t offset, len;
+    const struct bucket_extent *extent; /* that partNumber selects */
+    bool partial;
+
+    /* of the entry that is written */
+    task_step *received;
+    struct attributes attributes;
+    char *encoding;
+    struct s3_hasher hasher;
+    struct s3_checksum checksum;
+    char checksum_text[S3_CHECKSUM_TEXT_CAP], etag[BUCKET_ETAG_CAP], upload_id[UPLOAD_ID_LEN + 1];
+    bool composite;
+    uint16_t part;
+    uint64_t time_ms;
+};
+
+static inline struct call *call_of(struct task *task)
+{
+    return (struct call *)task;
+}
+
+/* A key that is put together. */
+struct raw_key {
+    size_t len;
+    uint8_t bytes[BUCKET_RAW_KEY_MAX];
+};
+
+static inline struct dsdn_view raw_key_view(const struct raw_key *key)
+{
+    return (struct dsdn_view){key->bytes, key->len};
+}
+
+static inline bool key_begins(struct dsdn_view key, struct dsdn_view prefix)
+{
+    return key.len >= prefix.len && (!prefix.len || !memcmp(key.bytes, prefix.bytes, prefix.len));
+}
+
+/* Functions that return an int return what a step returns, unless they say otherwise. */
+
+/* ---- route.c ---- */
+
+extern const struct operation s3_operations[]; /* a NULL name ends it */
+int call_route(struct call *c);
+/* call_check_headers refuses a request that asks for a feature that is missing. */
+int call_check_headers(struct call *c);
+
+/* ---- call.c ---- */
+
+extern const struct task_protocol s3_protocol;
+int call_refuse(struct call *c, enum s3_code code);
+#define CALL_REFUSE(c, ...) (s3_fail_with(&(c)->failure, __VA_ARGS__), TASK_REFUSED)
+int call_no_memory(struct call *c);
+
+int call_open(struct call *c, const char *name, struct bucket **bucket);
+/* call_find replaces *entry, with NULL if the bucket has no such key. */
+int call_find(struct call *c, struct bucket *bucket, struct dsdn_view key, struct bucket_entry **entry);
+/* call_find_object sets c->entry to the request's object, which must exist. */
+int call_find_object(struct call *c);
+/* call_seek and call_next list c->bucket into c->entry, which is NULL after the last key that begins with `prefix`. */
+int call_seek(struct call *c, struct dsdn_view key);
+int call_next(struct call *c, struct dsdn_view prefix);
+/* call_write is task_write on c->bucket. */
+int call_write(struct call *c, const struct bucket_change *changes, uint32_t cnt, task_step *then);
+/* A setting is a text that the bucket keeps under a name.  *value is NULL if there is none, and otherwise points into c->entry. */
+int call_get_setting(struct call *c, const char *name, const char **value);
+/* `value` NULL deletes it. */
+int call_put_setting(struct call *c, const char *name, const char *value, task_step *then);
+
+/* call_parse sets c->document from the body. */
+int call_parse(struct call *c, const char *root);
+bool parse_number(const char *text, uint64_t *number);
+/* call_number reads `text`, the value of the parameter or header `name`.  NULL leaves *number as it is. */
+int call_number(struct call *c, const char *name, const char *text, uint64_t *number);
+/* raw_key_add cuts what does not fit. */
+void raw_key_add(struct raw_key *key, const void *bytes, size_t len);
+
+void call_header(struct call *c, const char *name, const char *value);
+void call_header_number(struct call *c, const char *name, uint64_t value);
+void call_header_etag(struct call *c, const char *etag);
+/* call_xml_owner writes an element with the owner's ID and name. */
+void call_xml_owner(struct call *c, struct dsdn_text *out, const char *element);
+/* call_send_xml closes the root of c->out and answers with it. */
+int call_send_xml(struct call *c, const char *root);
+task_step answer_200, answer_204;
+
+/* ---- attributes.c ---- */
+
+/* attributes_set replaces or adds one; `value` NULL removes it. */
+void attributes_set(struct attributes *a, const char *name, const char *value);
+void attributes_copy(struct attributes *a, const struct bucket_entry *entry);
+/* call_take_headers adds the request's headers that an object keeps to c->attributes. */
+int call_take_headers(struct call *c);
+/* call_give_headers adds an object's to the answer.  `all` false: only those of a 304. */
+void call_give_headers(struct call *c, const struct bucket_entry *entry, bool all);
+/* call_set_checksum puts c->checksum into c->attributes and c->checksum_text.  `parts` is 0 unless it is composite. */
+void call_set_checksum(struct call *c, unsigned parts);
+/* call_algorithm reads x-amz-checksum-algorithm, if it is there. */
+int call_algorithm(struct call *c, enum s3_algorithm *algorithm);
+
+enum s3_algorithm entry_algorithm(const struct bucket_entry *entry);
+/* entry_checksum gives S3_NO_CHECKSUM if there is no valid one, and returns `parts`. */
+unsigned entry_checksum(const struct bucket_entry *entry, struct s3_checksum *checksum);
+static inline const char *checksum_type(bool composite)
+{
+    return composite ? "COMPOSITE" : "FULL_OBJECT";
+}
+/* Both do nothing for S3_NO_CHECKSUM. */
+void xml_checksum(struct dsdn_text *out, const struct s3_checksum *checksum, unsigned parts);
+void call_header_checksum(struct call *c, const struct s3_checksum *checksum, unsigned parts);
+
+/* The note of a part's extent. */
+struct dsdn_view note_write(const uint8_t md5[16], const struct s3_checksum *checksum, uint8_t out[BUCKET_NOTE_MAX]);
+/* False: it has none, and the checksum is S3_NO_CHECKSUM.  `md5` may be NULL. */
+bool note_read(const struct bucket_extent *extent, uint8_t md5[16], struct s3_checksum *checksum);
+
+/* ---- conditions.c ---- */
+
+/* etag_listed: `list` is "*" or has the entry's ETag, with or without quotes. */
+bool etag_listed(const char *list, const struct bucket_entry *entry, bool weak);
+/* Judges the four If-* headers whose names follow `prefix`, and returns 200, 304 or 412. */
+unsigned call_read_conditions(const struct call *c, const char *prefix, const struct bucket_entry *entry);
+/* Judges If-Match and If-None-Match against the request's object as it is now, and sets the condition of `change`. */
+int call_write_conditions(struct call *c, struct bucket_change *change);
+
+/* ---- put.c ---- */
+
+/* call_receive stores the body, and checks it before `then`, which finds its checksum in c->checksum. */
+int call_receive(struct call *c, task_step *then);
+/* call_write_object writes the request's object with the bytes of `content` and c->attributes, under the request's conditions.
+ * `changes` has room for it at [0], and `cnt` includes it. */
+int call_write_object(struct call *c, const struct bucket_entry *content, struct bucket_change *changes, uint32_t cnt, task_step *then);
+
+/* ---- multipart.c ---- */
+
+/* call_find_upload sets c->upload and c->upload_id from the request. */
+int call_find_upload(struct call *c);
+/* call_start_part does that, and sets c->part. */
+int call_start_part(struct call *c);
+/* call_write_part writes part c->part with this extent and c->checksum, if the upload is still there. */
+int call_write_part(struct call *c, const struct bucket_extent *extent, const uint8_t md5[16], task_step *then);
+/* call_part_keys gives what the keys of the upload's parts begin with. */
+void call_part_keys(const struct call *c, struct raw_key *prefix);
+/* call_xml_upload writes the owner, class and checksum algorithm of an upload. */
+void call_xml_upload(struct call *c, const struct bucket_entry *upload);
+/* part_number: 0 if the entry is no valid part. */
+uint16_t part_number(const struct bucket_entry *entry);
+
+/* ---- tags.c, cors.c ---- */
+
+/* call_take_tags puts x-amz-tagging, or its absence, into c->attributes. */
+int call_take_tags(struct call *c);
+unsigned entry_tag_count(const struct bucket_entry *entry);
+/* call_allow_origin adds the CORS headers that the bucket's rules give to the request. */
+int call_allow_origin(struct call *c, bool *allowed);
+
+/* ---- the operations ---- */
+
+task_step op_list_buckets, op_create_bucket, op_delete_bucket, op_get_location, op_get_versioning, op_absent, op_get_acl, op_put_acl;
+task_step op_list_objects, op_list_versions, op_list_uploads;
+task_step op_put_object, op_get_object, op_get_attributes, op_copy_object, op_copy_part, op_delete_object, op_delete_objects;
+task_step op_create_upload, op_upload_part, op_list_parts, op_complete_upload, op_abort_upload;
+task_step op_get_tags, op_put_tags, op_delete_tags, op_get_cors, op_put_cors, op_delete_cors, op_preflight;
+
+#endif

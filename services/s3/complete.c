@@ -1,0 +1,212 @@
+/* complete.c: ends a multipart upload.  One transaction writes the object from the extents of the parts, and deletes upload and parts. */
+#include "services/s3/call.h"
+
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <strings.h>
+
+/* All parts of an upload, in the order of their numbers.  They are read again after a wait, so that the transaction sees one state. */
+struct parts {
+    uint32_t cnt;
+    struct bucket_entry **entries;
+    struct bucket_entry *tombstones;
+    struct bucket_change *changes; /* [0] is for the object, [1] deletes the upload */
+    struct bucket_extent *extents;
+    uint8_t (*md5s)[16];
+};
+
+static void parts_free(struct parts *p)
+{
+    for (uint32_t i = 0; i < p->cnt; i++) free(p->entries[i]);
+    free((void *)p->entries);
+    free(p->tombstones);
+    free(p->changes);
+    free(p->extents);
+    free(p->md5s);
+}
+
+static int parts_read(struct call *c, struct parts *p)
+{
+    struct raw_key prefix;
+    call_part_keys(c, &prefix);
+    if (!(p->entries = calloc(PARTS_MAX, sizeof(struct bucket_entry *)))) return call_no_memory(c);
+    int rc = call_seek(c, raw_key_view(&prefix));
+    while (!rc && !(rc = call_next(c, raw_key_view(&prefix))) && c->entry) {
+        if (!part_number(c->entry)) continue;
+        p->entries[p->cnt++] = c->entry;
+        c->entry = NULL;
+    }
+    if (rc) return rc;
+    p->tombstones = calloc(p->cnt + 1, sizeof *p->tombstones);
+    p->changes = calloc(p->cnt + 2, sizeof *p->changes);
+    p->extents = calloc(p->cnt + 1, sizeof *p->extents);
+    p->md5s = calloc(p->cnt + 1, sizeof *p->md5s);
+    if (!p->tombstones || !p->changes || !p->extents || !p->md5s) return call_no_memory(c);
+    for (uint32_t i = 0; i <= p->cnt; i++) {
+        p->tombstones[i] = (struct bucket_entry){.key = i ? p->entries[i - 1]->key : c->upload->key, .kind = BUCKET_DELETED};
+        p->changes[i + 1].entry = &p->tombstones[i];
+    }
+    return DSDN_OK;
+}
+
+int op_abort_upload(struct task *t)
+{
+    struct call *c = call_of(t);
+    struct parts p = {0};
+    int rc = call_find_upload(c);
+    if (!rc) rc = parts_read(c, &p);
+    if (!rc) rc = call_write(c, p.changes + 1, p.cnt + 1, answer_204);
+    parts_free(&p);
+    return rc;
+}
+
+/* ---- the client's list ---- */
+
+static int check_list(struct call *c)
+{
+    const struct s3_xml *first = s3_xml_child(c->document, "Part");
+    uint64_t number, previous = 0;
+    if (!first) return call_refuse(c, S3_MALFORMED_XML);
+    for (const struct s3_xml *x = first; x; x = s3_xml_next(x), previous = number) {
+        if (!parse_number(s3_xml_child_text(x, "PartNumber"), &number) || !s3_xml_child_text(x, "ETag")) return call_refuse(c, S3_MALFORMED_XML);
+        if (x != first && number <= previous) return call_refuse(c, S3_INVALID_PART_ORDER);
+    }
+    return DSDN_OK;
+}
+
+static bool part_matches(const struct s3_xml *listed, const struct bucket_entry *part)
+{
+    const char *etag = s3_xml_child_text(listed, "ETag");
+    struct s3_checksum stored, claimed;
+    if (strchr(etag, '*') || !etag_listed(etag, part, false)) return false;
+    note_read(part->extents, NULL, &stored);
+    const char *text = stored.algorithm ? s3_xml_child_text(listed, s3_algorithms[stored.algorithm].element) : NULL;
+    return !text || !*text || (s3_checksum_parse(stored.algorithm, text, &claimed, NULL) && s3_checksum_equal(&stored, &claimed));
+}
+
+static int assemble(struct call *c, struct parts *p, struct bucket_entry *object)
+{
+    uint32_t at = 0, cnt = 0;
+    for (const struct s3_xml *x = s3_xml_child(c->document, "Part"); x; x = s3_xml_next(x), at++, cnt++) {
+        uint64_t number = 0;
+        parse_number(s3_xml_child_text(x, "PartNumber"), &number);
+        while (at < p->cnt && part_number(p->entries[at]) < number) at++;
+        if (at == p->cnt || part_number(p->entries[at]) != number || !part_matches(x, p->entries[at])) return call_refuse(c, S3_INVALID_PART);
+        p->extents[cnt] = p->entries[at]->extents[0];
+        memcpy(p->md5s[cnt], p->entries[at]->md5, 16);
+        object->size += p->extents[cnt].size;
+    }
+    for (uint32_t i = 0; i + 1 < cnt; i++)
+        if (p->extents[i].size < PART_MIN) return CALL_REFUSE(c, S3_ENTITY_TOO_SMALL, "Every part but the last must have at least 5 MiB.");
+    object->extents = p->extents;
+    object->extent_cnt = cnt;
+    object->parts = (uint16_t)cnt;
+    return EVP_Digest(p->md5s, 16 * (size_t)cnt, object->md5, NULL, EVP_md5(), NULL) ? DSDN_OK : call_no_memory(c);
+}
+
+/* ---- the object's checksum ---- */
+
+static int choose_checksum(struct call *c, enum s3_algorithm *algorithm, const char **claim)
+{
+    const char *stored = bucket_entry_attribute(c->upload, ATTRIBUTE_TYPE), *type = s3_header(c->request, "x-amz-checksum-type");
+    *algorithm = entry_algorithm(c->upload);
+    for (enum s3_algorithm a = S3_CRC32; a < S3_ALGORITHMS; a++) {
+        const char *text = s3_header(c->request, s3_algorithms[a].header);
+        if (!text) continue;
+        if (*algorithm && *algorithm != a) return CALL_REFUSE(c, S3_INVALID_REQUEST, "The upload has the checksum %s.", s3_algorithms[*algorithm].name);
+        *algorithm = a;
+        *claim = text;
+    }
+    if (stored && type && strcasecmp(stored, type) != 0) return CALL_REFUSE(c, S3_BAD_DIGEST, "The upload has another checksum type.");
+    c->composite = stored ? !strcmp(stored, checksum_type(true)) : *claim && strchr(*claim, '-');
+    c->composite |= !s3_algorithms[*algorithm].full_object;
+    return DSDN_OK;
+}
+
+static int sum_parts(struct call *c, const struct bucket_entry *object)
+{
+    enum s3_algorithm algorithm;
+    struct s3_checksum checksum;
+    const char *claim = NULL;
+    unsigned parts = 0;
+    int rc = choose_checksum(c, &algorithm, &claim);
+    if (rc || !algorithm) return rc;
+    s3_hasher_init(&c->hasher, algorithm);
+    for (const struct bucket_extent *x = object->extents; x < object->extents + object->extent_cnt; x++) {
+        note_read(x, NULL, &checksum);
+        if (checksum.algorithm != algorithm)
+            return CALL_REFUSE(c, S3_INVALID_REQUEST, "Part %u has no checksum %s.", x->part, s3_algorithms[algorithm].name);
+        if (c->composite)
+            s3_hasher_add_composite(&c->hasher, &checksum);
+        else
+            s3_hasher_add_full(&c->hasher, &checksum, x->size);
+    }
+    s3_hasher_final(&c->hasher, &c->checksum);
+    if (!claim) return DSDN_OK;
+    bool same = s3_checksum_parse(algorithm, claim, &checksum, &parts) && s3_checksum_equal(&checksum, &c->checksum);
+    return same && (!parts || parts == object->parts) ? DSDN_OK : call_refuse(c, S3_BAD_DIGEST);
+}
+
+/* ---- CompleteMultipartUpload ---- */
+
+static int answer(struct task *t)
+{
+    struct call *c = call_of(t);
+    s3_xml_begin(&c->out, "CompleteMultipartUploadResult");
+    s3_xml_open(&c->out, "Location"); /* relative: behind a proxy, the scheme is not known */
+    s3_url_encode(&c->out, c->request->path, strlen(c->request->path), true);
+    s3_xml_close(&c->out, "Location");
+    s3_xml_string(&c->out, "Bucket", c->request->bucket);
+    s3_xml_string(&c->out, "Key", c->request->key);
+    s3_xml_etag(&c->out, c->etag);
+    if (c->checksum.algorithm) {
+        s3_xml_string(&c->out, s3_algorithms[c->checksum.algorithm].element, c->checksum_text);
+        s3_xml_string(&c->out, "ChecksumType", checksum_type(c->composite));
+    }
+    return call_send_xml(c, "CompleteMultipartUploadResult");
+}
+
+static int complete(struct call *c, struct parts *p)
+{
+    struct bucket_entry object = {0};
+    const char *size = s3_header(c->request, "x-amz-mp-object-size");
+    int rc = check_list(c);
+    if (rc || (rc = parts_read(c, p)) || (rc = assemble(c, p, &object)) || (rc = sum_parts(c, &object))) return rc;
+    uint64_t expected = object.size;
+    if ((rc = call_number(c, "x-amz-mp-object-size", size, &expected))) return rc;
+    if (expected != object.size) return CALL_REFUSE(c, S3_INVALID_REQUEST, "x-amz-mp-object-size is not the size of the parts.");
+    attributes_copy(&c->attributes, c->upload);
+    attributes_set(&c->attributes, ATTRIBUTE_TYPE, NULL);
+    attributes_set(&c->attributes, ATTRIBUTE_UPLOAD, c->upload_id);
+    call_set_checksum(c, c->composite ? object.parts : 0);
+    return call_write_object(c, &object, p->changes, p->cnt + 2, answer);
+}
+
+/* A client that missed the answer asks again, and gets the same one as long as the object has not been replaced. */
+static int repeat(struct task *t)
+{
+    struct call *c = call_of(t);
+    int rc = call_find(c, c->bucket, bucket_key_of(c->request->key), &c->entry);
+    if (rc) return rc;
+    const char *id = c->entry ? bucket_entry_attribute(c->entry, ATTRIBUTE_UPLOAD) : NULL;
+    if (!id || !*id || strcmp(id, c->upload_id) != 0) return call_refuse(c, S3_NO_SUCH_UPLOAD);
+    unsigned parts = entry_checksum(c->entry, &c->checksum);
+    c->composite = parts;
+    call_set_checksum(c, parts);
+    bucket_entry_etag(c->entry, c->etag);
+    bool conditional = s3_header(c->request, "if-match") || s3_header(c->request, "if-none-match");
+    uint64_t serial = c->entry->version.generation ? 0 : c->entry->version.serial;
+    return task_settle(t, c->bucket, serial, conditional ? TASK_CONDITIONAL : TASK_PLAIN, answer);
+}
+
+int op_complete_upload(struct task *t)
+{
+    struct call *c = call_of(t);
+    struct parts p = {0};
+    int rc = call_find_upload(c);
+    if (rc == TASK_REFUSED && c->failure.code == S3_NO_SUCH_UPLOAD) return task_then(t, repeat);
+    if (!rc) rc = call_parse(c, "CompleteMultipartUpload");
+    if (!rc) rc = complete(c, &p);
+    parts_free(&p);
+    return rc;
+}

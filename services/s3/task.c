@@ -1,0 +1,197 @@
+/* task.c: runs the steps of requests, and keeps those that wait. */
+#include "services/s3/task.h"
+
+#include "net/clock.h"
+
+#include <stdlib.h>
+
+static void stop_waiting(struct task *t)
+{
+    if (!t->waiting) return;
+    t->waiting = false;
+    t->tasks->stats.waiting--;
+    TAILQ_REMOVE(&t->tasks->waiting, t, link);
+}
+
+static void free_if_over(struct task *t)
+{
+    if (t->request || t->busy || t->running) return;
+    stop_waiting(t);
+    if (t->upload) bucket_upload_free(t->upload);
+    if (t->download) bucket_download_free(t->download);
+    free(t->body.bytes);
+    free(t->working.bytes);
+    t->tasks->stats.active--;
+    t->protocol->free(t);
+}
+
+static void on_gone(struct dsdn_request *r)
+{
+    struct task *t = r->state;
+    t->tasks->stats.answers[t->status / 100]++;
+    t->request = NULL;
+    free_if_over(t);
+}
+
+static void on_deadline(struct dsdn_request *r)
+{
+    struct task *t = r->gone == on_gone ? r->state : NULL;
+    if (!t || !t->waiting) return;
+    t->deadline_ms = 1; /* the loop's clock may be a little ahead */
+    task_run(t);
+}
+
+/* False: the deadline has passed. */
+static bool start_waiting(struct task *t)
+{
+    const struct s3_api_options *o = &t->tasks->options;
+    uint64_t now = clock_ticks();
+    if (t->deadline_ms && now >= t->deadline_ms) return false;
+    t->waiting = true;
+    t->tasks->stats.waiting++;
+    TAILQ_INSERT_TAIL(&t->tasks->waiting, t, link);
+    if (t->deadline_ms) return true;
+    uint64_t ms = t->level == BUCKET_LOG ? o->wait_log_ms : o->wait_ms;
+    t->deadline_ms = now + ms;
+    dsdn_request_after(t->request, ms, on_deadline);
+    if (o->wrote) o->wrote(o->self);
+    return true;
+}
+
+static void fail(struct task *t, int code)
+{
+    const struct s3_api_options *o = &t->tasks->options;
+    if (!t->status) {
+        t->protocol->fail(t, code);
+        return;
+    }
+    if (o->failed) o->failed(o->self, t->name, t->error.message);
+    dsdn_request_cut(t->request);
+}
+
+void task_run(struct task *t)
+{
+    if (t->running) return;
+    stop_waiting(t);
+    t->running = true;
+    int rc = TASK_NEXT;
+    while (rc == TASK_NEXT && t->request && t->step) rc = t->step(t);
+    bool goes_on = !t->request || rc == TASK_PAUSED || rc == TASK_NEXT || (rc == DSDN_E_AGAIN && start_waiting(t));
+    if (!goes_on) {
+        t->step = NULL;
+        t->wants_body = false;
+        if (rc) fail(t, rc);
+    }
+    t->running = false;
+    free_if_over(t);
+}
+
+bool task_begin(struct task *t, struct tasks *tasks, const struct task_protocol *protocol, struct dsdn_request *r, task_step *first)
+{
+    t->tasks = tasks;
+    t->protocol = protocol;
+    t->request = r;
+    t->step = first;
+    r->state = t;
+    r->gone = on_gone;
+    tasks->stats.active++;
+    task_run(t);
+    if (r->gone != on_gone) return true;
+    t->held = !t->wants_body && !t->status;
+    return !t->held;
+}
+
+void tasks_wake(struct tasks *tasks)
+{
+    for (uint32_t cnt = tasks->stats.waiting; cnt && !TAILQ_EMPTY(&tasks->waiting); cnt--) {
+        struct task *t = TAILQ_FIRST(&tasks->waiting);
+        stop_waiting(t);
+        task_run(t);
+    }
+}
+
+void task_progress(struct task *t)
+{
+    t->deadline_ms = 0;
+}
+
+int task_then(struct task *t, task_step *then)
+{
+    task_progress(t);
+    t->step = then;
+    return TASK_NEXT;
+}
+
+struct dsdn_request *task_detach(struct task *t)
+{
+    struct dsdn_request *r = t->request;
+    r->state = NULL;
+    r->gone = NULL;
+    t->request = NULL;
+    return r;
+}
+
+/* ---- writes ---- */
+
+static enum bucket_level level_of(const struct task *t, enum task_write write)
+{
+    enum s3_ack ack = t->tasks->options.ack;
+    return ack == S3_ACK_LOG || (ack == S3_ACK_AUTO && write == TASK_CONDITIONAL) ? BUCKET_LOG : BUCKET_SPOOL;
+}
+
+static int settle(struct task *t)
+{
+    int rc = space_reached(t->tasks->options.space, t->target, t->serial, t->level, &t->error);
+    if (rc && !(rc == DSDN_E_EXISTS && t->write == TASK_UNCHANGED)) return rc;
+    dsdn_answer_header(t->request, "x-dsdn-durability", t->level == BUCKET_LOG ? "log" : "spool");
+    return task_then(t, t->then);
+}
+
+int task_settle(struct task *t, struct bucket *bucket, uint64_t serial, enum task_write write, task_step *then)
+{
+    t->written = write != TASK_UNCHANGED;
+    t->target = bucket;
+    t->serial = serial;
+    t->write = write;
+    t->level = level_of(t, write);
+    t->then = then;
+    return task_then(t, settle);
+}
+
+int task_write(struct task *t, struct bucket *bucket, const struct bucket_change *changes, uint32_t cnt, task_step *then)
+{
+    uint64_t serial = space_serial(t->tasks->options.space);
+    enum task_write write = cnt ? TASK_PLAIN : TASK_UNCHANGED;
+    for (uint32_t i = 0; i < cnt; i++)
+        if (changes[i].conditional) write = TASK_CONDITIONAL;
+    /* A client that learns that its write has lost does not need it kept among the conflicts. */
+    unsigned flags = write == TASK_CONDITIONAL && level_of(t, write) == BUCKET_LOG ? BUCKET_NO_RESCUE : 0;
+    int rc = cnt ? bucket_write(bucket, changes, cnt, flags, &serial, &t->error) : DSDN_OK;
+    return rc ? rc : task_settle(t, bucket, serial, write, then);
+}
+
+/* ---- answers ---- */
+
+int task_answer(struct task *t, unsigned status, const char *type, const void *bytes, size_t len)
+{
+    t->status = status;
+    dsdn_answer(t->request, status, type, len ? bytes : "", len);
+    return DSDN_OK;
+}
+
+static ssize_t read_nothing(struct dsdn_request *r, uint64_t at, char *out, size_t cap)
+{
+    (void)r, (void)at, (void)out, (void)cap;
+    return DSDN_STREAM_BREAK;
+}
+
+int task_answer_head(struct task *t, unsigned status, uint64_t len)
+{
+    if (!len && status != 304) return task_answer(t, status, NULL, NULL, 0);
+    t->status = status;
+    if (status == 304)
+        dsdn_answer_not_modified(t->request, len);
+    else
+        dsdn_answer_stream(t->request, status, NULL, len, read_nothing);
+    return DSDN_OK;
+}
