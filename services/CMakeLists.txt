@@ -5,7 +5,7 @@ endif()
 pkg_check_modules(TOML REQUIRED IMPORTED_TARGET tomlplusplus>=3.3)
 
 # The host, and one library for each daemon that runs on it (docs/explanation/architecture.md).
-foreach(service host coordinator node validator gateway mirror)
+foreach(service host coordinator node validator gateway mirror s3)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${service}/*.c ${service}/*.cc)
   add_library(dsdn_service_${service} STATIC ${sources})
   if(NOT service STREQUAL "host")
@@ -17,3 +17,4 @@ target_link_libraries(dsdn_service_host PUBLIC dsdn_build dsdn_views dsdn_adapte
 target_link_libraries(dsdn_service_host PRIVATE PkgConfig::TOML)
 target_link_libraries(dsdn_service_node PUBLIC dsdn_exec)
 target_link_libraries(dsdn_service_mirror PUBLIC dsdn_mirror)
+target_link_libraries(dsdn_service_s3 PRIVATE OpenSSL::Crypto)
