@@ -1,6 +1,7 @@
 #include "client/rent.h"
 
 #include "client/fee.h"
+#include "client/space.h"
 #include "views/tokens.h"
 
 #include "roles/amount.h"
@@ -105,6 +106,12 @@ static int renew(struct dsdn *a, const uint8_t owner[32], uint64_t days, uint64_
                      limited ? "" : key);
 }
 
+bool client_rent_is_due(const struct dsdn *a, const uint8_t owner[32], uint64_t days)
+{
+    const struct dsdn_rent_view view = client_rent_view(a, owner);
+    return dsdn_rent_renewal(&view, days ? days : RENEW_DAYS) != 0;
+}
+
 static uint64_t spare_after(const struct dsdn *a, uint64_t delay_ms)
 {
     struct dsdn_lease_now l;
@@ -135,24 +142,50 @@ struct dsdn_rent_outlook client_rent_outlook(const struct dsdn *a, const uint8_t
     return dsdn_rent_outlook(&view);
 }
 
-bool client_rent_loss_pending(const struct dsdn *a)
+static int dismissed_path(const struct dsdn *a, const uint8_t owner[32], char path[AGENT_PATH_LEN], struct dsdn_error *error)
 {
-    const struct dsdn_rent_outlook outlook = client_rent_outlook(a, a->key.public_key);
+    char name[48], space[17] = "";
+    if (!dsdn_equal32(owner, a->key.public_key)) dsdn_hex_encode(owner, 8, space);
+    (void)snprintf(name, sizeof name, "%s%s%s", DISMISSED, *space ? "-" : "", space);
+    return client_path(a->options.home, name, path, error);
+}
+
+bool client_rent_loss_pending(const struct dsdn *a, const uint8_t owner[32])
+{
+    const struct dsdn_rent_outlook outlook = client_rent_outlook(a, owner);
     char path[AGENT_PATH_LEN], line[32] = "";
-    FILE *f = outlook.lost_cnt && !client_path(a->options.home, DISMISSED, path, NULL) ? fopen(path, "re") : NULL;
+    FILE *f = outlook.lost_cnt && !dismissed_path(a, owner, path, NULL) ? fopen(path, "re") : NULL;
     bool dismissed = f && fgets(line, sizeof line, f) && strtoull(line, NULL, 10) == outlook.lost_ms;
     if (f) fclose(f);
     return outlook.lost_cnt && !dismissed;
 }
 
+struct dismissal {
+    const struct dsdn *agent;
+    struct dsdn_error *error;
+    int rc;
+    bool any;
+};
+
+static void dismiss_loss_of(void *self, uint32_t space, const uint8_t owner[32])
+{
+    struct dismissal *d = self;
+    const struct dsdn_rent_outlook outlook = client_rent_outlook(d->agent, owner);
+    char path[AGENT_PATH_LEN], line[32];
+    (void)space;
+    if (d->rc || !outlook.lost_cnt) return;
+    int len = snprintf(line, sizeof line, "%" PRIu64 "\n", outlook.lost_ms);
+    d->any = true;
+    d->rc = dismissed_path(d->agent, owner, path, d->error);
+    if (!d->rc) d->rc = dsdn_io_write_file(&dsdn_io_system, path, line, (size_t)len, d->error);
+}
+
 int client_rent_dismiss_loss(const struct dsdn *a, struct dsdn_error *error)
 {
-    const struct dsdn_rent_outlook outlook = client_rent_outlook(a, a->key.public_key);
-    char path[AGENT_PATH_LEN], line[32];
-    if (!outlook.lost_cnt) return dsdn_fail(error, DSDN_E_NOT_FOUND, "no file was lost, so there is no notice to dismiss");
-    int len = snprintf(line, sizeof line, "%" PRIu64 "\n", outlook.lost_ms);
-    int rc = client_path(a->options.home, DISMISSED, path, error);
-    return rc ? rc : dsdn_io_write_file(&dsdn_io_system, path, line, (size_t)len, error);
+    struct dismissal d = {.agent = a, .error = error};
+    dismiss_loss_of(&d, 0, a->key.public_key);
+    client_spaces_each(a, dismiss_loss_of, &d);
+    return d.any ? d.rc : dsdn_fail(error, DSDN_E_NOT_FOUND, "no file was lost, so there is no notice to dismiss");
 }
 
 int client_rent_check_object(const struct dsdn *a, uint32_t row, struct dsdn_error *error)

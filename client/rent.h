@@ -14,8 +14,12 @@ struct dsdn_rent_view client_rent_view(const struct dsdn *a, const uint8_t owner
 
 struct dsdn_rent_outlook client_rent_outlook(const struct dsdn *a, const uint8_t owner[32]);
 
-/* client_rent_loss_pending: files of ours were deleted for lack of rent, and client_rent_dismiss_loss has not been called since. */
-bool client_rent_loss_pending(const struct dsdn *a);
+/* client_rent_is_due: dsdn_renew_rent would pay something. */
+bool client_rent_is_due(const struct dsdn *a, const uint8_t owner[32], uint64_t days);
+
+/* client_rent_loss_pending: data of our key, or of a space of ours, was deleted for lack of rent, and client_rent_dismiss_loss has not
+ * been called since. */
+bool client_rent_loss_pending(const struct dsdn *a, const uint8_t owner[32]);
 int client_rent_dismiss_loss(const struct dsdn *a, struct dsdn_error *error);
 
 /* client_rent_check_object fails with NOT_FOUND if the object (a row, or DSDN_NO_ROW) was deleted for lack of rent. */

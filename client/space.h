@@ -65,6 +65,8 @@ int client_space_flush(struct client_space *s, struct dsdn_error *error);
  * have read that.  The second returns once it has read our newest batch; if it does not, that is only a warning. */
 int client_space_flush_gateway(struct client_space *s, struct dsdn_error *error);
 int client_space_await_gateway(struct client_space *s, struct dsdn_error *error);
+/* client_space_gateway_backlog counts the unpublished changes in the spool of a gateway that does not run; 0 if it runs. */
+int client_space_gateway_backlog(struct client_space *s, uint64_t *changes, struct dsdn_error *error);
 
 /* ---- space_funds.c ---- */
 

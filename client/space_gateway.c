@@ -4,6 +4,7 @@
 #include "services/host/control/space_requests.h"
 
 #include <inttypes.h>
+#include <unistd.h>
 
 enum { ASK_EVERY_MS = 100 };
 
@@ -68,4 +69,36 @@ int client_space_await_gateway(struct client_space *s, struct dsdn_error *error)
     if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
     if (rc && rc != DSDN_E_NOT_FOUND) agent_warn(s->client, TR(s->client, "warning: the S3 gateway may not show the changes yet: %s"), why.message);
     return DSDN_OK;
+}
+
+static void ignore_bucket(void *self, struct bucket *bucket)
+{
+    (void)self;
+    (void)bucket;
+}
+
+int client_space_gateway_backlog(struct client_space *s, uint64_t *changes, struct dsdn_error *error)
+{
+    char dir[AGENT_PATH_LEN];
+    struct space_reply reply;
+    struct space_status status;
+    struct space *theirs;
+    *changes = 0;
+    if (!*s->gateway || ask(s, "space", &reply, NULL) != DSDN_E_NOT_FOUND) return DSDN_OK;
+    int rc = client_path(s->gateway, "buckets", dir, error);
+    if (rc || access(dir, F_OK) != 0) return rc;
+    const struct space_options options = {.io = &dsdn_io_system,
+                                          .remote = remote_calls(s->remote),
+                                          .genesis = s->client->follower.genesis.hash,
+                                          .key = &s->key,
+                                          .dir = dir,
+                                          .read_only = true};
+    if ((rc = space_open(&options, &theirs, error))) return rc;
+    /* A listing reads the heads, which tell what of the journal is published. */
+    do (void)space_step(theirs, clock_ticks(), clock_time());
+    while ((rc = space_list(theirs, ignore_bucket, NULL, error)) == DSDN_E_AGAIN && !(rc = client_space_wait(s, error)));
+    space_status(theirs, NULL, &status);
+    *changes = status.unpublished_cnt;
+    space_close(theirs);
+    return rc;
 }

@@ -3,6 +3,7 @@
 
 #include "client/probe.h"
 #include "client/rent.h"
+#include "log/bucket_objects.h"
 #include "roles/dsdn.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
@@ -336,6 +337,8 @@ int dsdn_get_status(struct dsdn *client, const struct dsdn_status_options *optio
     rc = client_copy_in(&a.options, sizeof a.options, options, error);
     if (rc || (rc = agent_begin(client, AGENT_READS, error))) return rc;
     rc = client_names_find(client, a.options.owner, a.options.file, a.status.object, &a.row, error);
+    if (!rc && bucket_is_object(dsdn_object_at(follower_state(&client->follower), a.row)->root))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "this object is a part of a bucket, not a file; see `dsdn bucket status`");
     if (!rc) rc = client_rent_check_object(client, a.row, error);
     if (!rc) rc = count_file(&a, status, error);
     if (!rc && a.options.verify) rc = verify(&a, error);

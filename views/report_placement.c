@@ -1,6 +1,7 @@
 /* report_placement.c: why the replicas of an object are where they are, and why some are missing. */
 #include "views/report.h"
 
+#include "log/bucket_objects.h"
 #include "roles/dsdn.h"
 #include "roles/duties/duties.h"
 #include "roles/registry/queries.h"
@@ -187,6 +188,7 @@ int report_placement(const struct report *r, uint32_t object, const char *prefix
 {
     const struct dsdn_row_object *o = dsdn_object_at(r->state, object);
     int rc = print_copies(r, object, prefix, error);
+    if (!rc && bucket_is_head(o->root)) report_line(r, "%s", TR(r, "this is the head of a bucket, which has no chunks; see `dsdn bucket status`"));
     for (uint32_t i = 0, found = 0; !rc && !prefix && found < o->declared_cnt && i < o->chunk_count; i++) {
         uint32_t chunk = dsdn_query_chunk(r->state, object, i);
         if (chunk == DSDN_NO_ROW) continue;

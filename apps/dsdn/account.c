@@ -1,10 +1,20 @@
 /* account.c: `balance`, `transfer`, `nonce` and `send`. */
 #include "apps/dsdn/session.h"
 
+#include "client/space.h"
 #include "log/typed.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>
+
+static void tell_space_balance(void *self, uint32_t number, const uint8_t key[32])
+{
+    struct dsdn *a = self;
+    char tokens[CLI_TOKENS_LEN];
+    uint64_t units;
+    fflush(stdout);
+    if (!dsdn_get_balance(a, key, &units, NULL)) agent_info(a, spoken("space %u has %s tokens"), number, cli_tokens_text(units, tokens));
+}
 
 int command_balance(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
@@ -12,9 +22,10 @@ int command_balance(void *options, const struct cli_arguments *arguments, struct
     char tokens[CLI_TOKENS_LEN];
     uint64_t units = 0;
     (void)arguments;
-    int rc = session_open(&s, options, error);
+    int rc = session_begin(&s, options, AGENT_READS, error);
     if (!rc) rc = dsdn_get_balance(s.client, s.owner, &units, error);
     if (!rc) puts(cli_tokens_text(units, tokens));
+    if (!rc && dsdn_equal32(s.owner, dsdn_public_key(s.client))) client_spaces_each(s.client, tell_space_balance, s.client);
     return session_close(&s, rc);
 }
 

@@ -201,7 +201,7 @@ static void print_listed(void *self, const struct dsdn_entry *e)
 static int list_from_log(const struct session *s, struct dsdn_error *error)
 {
     const struct options *o = s->options;
-    struct listing l = {.options = o, .expired = o->long_form && (o->all || client_rent_loss_pending(s->client))};
+    struct listing l = {.options = o, .expired = o->long_form && (o->all || client_rent_loss_pending(s->client, dsdn_public_key(s->client)))};
     dsdn_set_timeout(s->client, (uint32_t)o->timeout_s);
     int rc = dsdn_list_files(s->client, NULL, print_listed, &l, error);
     if (!rc && !l.cnt) agent_warn(s->client, "%s", spoken("this key has no files"));

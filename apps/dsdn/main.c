@@ -101,6 +101,16 @@ static const struct cli_option options[] = {
      "secret key file: 64 hex digits, readable only by its owner (default: the key in --home)", NULL},
     {"copies", 0, CLI_NUMBER, "N", AT(copies), 1, 16, UPLOADS | ESTIMATE | RUN, NULL, NULL,
      "number of nodes that store the file (3)", NULL},
+    {"copies", 0, CLI_NUMBER, "N", AT(bucket_copies), 1, 16, BUCKET, NULL, NULL, "number of nodes that store the bucket's data (3)", NULL},
+    {"cipher", 0, CLI_TEXT, "xchacha|aes", AT(cipher), 0, 0, BUCKET, NULL, "xchacha aes",
+     "encrypt a bucket with XChaCha20-Poly1305 or AES-256-GCM (xchacha)", NULL},
+    {"keep", 0, CLI_TEXT, "TIME", AT(keep), 0, 0, BUCKET, NULL, NULL,
+     "how long earlier states of a bucket are kept, such as 0, 30m or 7d (24h)", NULL},
+    {"public", 0, CLI_FLAG, NULL, AT(is_public), 0, 0, BUCKET, NULL, NULL, "do not encrypt: anyone can read the bucket", NULL},
+    {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, BUCKET, NULL, NULL,
+     "delete a bucket that has files; release one that another machine writes to", NULL},
+    {"json", 0, CLI_FLAG, NULL, AT(json), 0, 0, BUCKET, NULL, NULL, "print JSON, one object per line", NULL},
+    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, BUCKET, NULL, NULL, "keep the rent of the space paid for this long (30)", NULL},
     {"erasure", 0, CLI_TEXT, "K+M", AT(erasure), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "store K data and M parity pieces instead of copies, on K+M nodes (at most 16), of which any M may fail; for example 8+4", NULL},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, UPLOADS | ESTIMATE | RUN | RENT, NULL, NULL,
@@ -245,8 +255,18 @@ static const struct cli_command commands[] = {
      command_why},
     {"delete", DELETE, 1, 1, "delete OBJECT [--all]",
      "Deletes a file from all nodes.  A name that has several versions needs --all.", command_delete},
+    {"bucket", BUCKET, 1, 3,
+     "bucket create NAME [--copies N] [--cipher xchacha|aes | --public] [--keep TIME]\n"
+     "bucket list [--json]\nbucket status [NAME] [--json]\nbucket flush\nbucket set NAME [--copies N] [--cipher xchacha|aes] [--keep TIME]\n"
+     "bucket share|unshare NAME KEY\nbucket take-over|release|delete NAME [--force]\nbucket fund TOKENS\nbucket withdraw TOKENS|all",
+     "Manages buckets, which hold folders and S3 objects.  `flush` returns when all writes of this home and of its S3 gateway are in\n"
+     "the log.  `share` lets the owner of a public key read a bucket, at the address that it prints.  `take-over` makes this machine\n"
+     "the only writer of a bucket, and `release` lets any machine with the key write.\n"
+     "Buckets belong to a space, which has its own balance and rent.  Commands move the tokens that it needs; `fund` gives it more,\n"
+     "for a gateway, and `withdraw` takes them back.",
+     command_bucket},
     {"balance", BALANCE, 0, 0, "balance [--owner KEY]",
-     "Prints how many tokens the account can spend.", command_balance},
+     "Prints how many tokens the account can spend.  The balances of your spaces follow on standard error.", command_balance},
     {"transfer", TRANSFER, 2, 2, "transfer KEY TOKENS",
      "Sends tokens to the account of a public key.  This cannot be undone.", command_transfer},
     {"node", NODE, 1, 1 + ADOPT_CODES_MAX,
@@ -266,6 +286,7 @@ static const struct cli_command commands[] = {
     {"rent", RENT, 0, 2, "rent\nrent pay TOKENS [--owner KEY]\nrent renew [LIMIT] [--days N] [--owner KEY]\nrent withdraw TOKENS|all\nrent dismiss",
      "Shows how long the rent for your files lasts.  After that and a grace period all files are deleted, even if the account has tokens.\n"
      "`renew` pays any arrears and tops it up to --days once a quarter of them is used, paying at most LIMIT tokens; run it daily from a timer.\n"
+     "It also renews the rent of your buckets.\n"
      "`withdraw` returns unused rent to the account.  `dismiss` turns off the notice that files were deleted.",
      command_rent},
     {"rewards", REWARDS, 0, 1, "rewards [NODE]",
@@ -346,6 +367,11 @@ static const struct cli_scope scopes[] = {
     {RUN, "--fee --nodes --no-wait --copies --days", NULL, "--local"},
     {RUN, "--output --store-after", NULL, "--no-wait"},
     {PEERS, "--role --class", "list", NULL},
+    {BUCKET, "--copies --cipher --keep --public", "create set", NULL},
+    {BUCKET, "--force", "delete release", NULL},
+    {BUCKET, "--json", "list status", NULL},
+    {BUCKET, "--days --gas-price", NULL, "list status"},
+    {BUCKET, "--days", NULL, "fund"},
     {KEYS, "--shares --needed", "share", NULL},
     {.options = NULL}};
 

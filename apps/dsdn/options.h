@@ -21,6 +21,8 @@ struct options {
     const char *role, *node_class;
     uint64_t count; /* 0: no limit */
     uint32_t space;
+    uint64_t bucket_copies; /* --copies of `bucket`; 0: not given */
+    const char *cipher, *keep;
     bool json;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };
@@ -53,6 +55,7 @@ command_fn command_key, command_draft, command_approve, command_sign;           
 command_fn command_upload, command_put, command_get, command_list, command_delete;    /* files.c */
 command_fn command_status, command_verify, command_why;                               /* status.c */
 command_fn command_estimate;                                                          /* estimate.c */
+command_fn command_bucket;                                                            /* bucket.c */
 command_fn command_rent;                                                              /* rent.c */
 command_fn command_balance, command_transfer, command_nonce, command_send;            /* account.c */
 command_fn command_run, command_result, command_logs, command_cancel;                 /* run.c */

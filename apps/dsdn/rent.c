@@ -2,10 +2,24 @@
 #include "apps/dsdn/session.h"
 
 #include "client/rent.h"
+#include "client/space.h"
 #include "sinks/files/output.h"
 #include "views/tokens.h"
 
 /* ---- notices ---- */
+
+static void warn_of_space(void *self, uint32_t number, const uint8_t key[32])
+{
+    const struct dsdn *a = self;
+    const struct dsdn_rent_outlook outlook = client_rent_outlook(a, key);
+    char date[REPORT_DATE_LEN];
+    if (outlook.lost_cnt && client_rent_loss_pending(a, key))
+        agent_warn(a, spoken("warning: the rent of space %u ran out on %s, and its buckets were deleted.  `dsdn rent dismiss` ends this notice"),
+                   number, report_date(spoken, outlook.lost_ms, date));
+    if (outlook.warn)
+        agent_warn(a, spoken("warning: the buckets of space %u will be deleted on %s unless rent is paid: `dsdn rent renew`"), number,
+                   report_date(spoken, outlook.deletion_ms, date));
+}
 
 void print_rent_warnings(const struct session *s)
 {
@@ -13,7 +27,7 @@ void print_rent_warnings(const struct session *s)
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, dsdn_public_key(a));
     char date[REPORT_DATE_LEN], tokens[CLI_TOKENS_LEN];
     fflush(stdout); /* the warnings come last */
-    if (client_rent_loss_pending(a))
+    if (client_rent_loss_pending(a, dsdn_public_key(a)))
         agent_warn(a, spoken("warning: the rent ran out on %s; files deleted: %u.  `dsdn list --long` shows them, `dsdn rent dismiss` ends this notice"),
                    report_date(spoken, outlook.lost_ms, date), outlook.lost_cnt);
     if (outlook.debt)
@@ -21,6 +35,7 @@ void print_rent_warnings(const struct session *s)
     if (outlook.warn)
         agent_warn(a, spoken("warning: all files will be deleted on %s unless rent is paid: `dsdn rent renew`"),
                    report_date(spoken, outlook.deletion_ms, date));
+    client_spaces_each(a, warn_of_space, s->client);
 }
 
 void print_deletion_date(const struct session *s)
@@ -44,32 +59,121 @@ int check_min_days(const struct session *s, struct dsdn_error *error)
     uint64_t days = s->options->min_days;
     if (!days) return DSDN_OK;
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, s->owner);
-    if (dsdn_equal32(s->owner, dsdn_public_key(a)) && client_rent_loss_pending(a))
+    if (dsdn_equal32(s->owner, dsdn_public_key(a)) && client_rent_loss_pending(a, s->owner))
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the rent ran out on %s, and files were deleted", report_date(NULL, outlook.lost_ms, date));
     if (outlook.deletion_ms >= agent_now(a) + days * DSDN_DAY_MS) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the rent runs out on %s, which is less than --min-days %" PRIu64 " from now",
                      report_date(NULL, outlook.deletion_ms, date), days);
 }
 
-static int write_metrics(const struct dsdn *a, const uint8_t owner[32], const char *path, struct dsdn_error *error)
+/* ---- spaces ---- */
+
+/* A step that is taken for each space of the user.  The first failure counts, and does not keep it from the others. */
+struct visit {
+    const struct session *session;
+    struct dsdn_error *error;
+    int rc;
+    uint64_t limit, paid; /* of a renewal; limit 0: none */
+    struct dsdn_text *metrics;
+    int metric;
+};
+
+static struct dsdn_error *error_of(const struct visit *v)
 {
+    return v->rc ? NULL : v->error;
+}
+
+static int visit_spaces(struct visit *v, void (*step)(void *self, uint32_t number, const uint8_t key[32]))
+{
+    const struct dsdn *a = v->session->client;
+    if (dsdn_equal32(v->session->owner, dsdn_public_key(a))) client_spaces_each(a, step, v);
+    return v->rc;
+}
+
+static void print_space_rent(void *self, uint32_t number, const uint8_t key[32])
+{
+    struct dsdn *a = ((struct visit *)self)->session->client;
+    struct dsdn_rent_info rent = {.struct_size = sizeof rent};
+    char spendable[CLI_TOKENS_LEN], unused[CLI_TOKENS_LEN], date[REPORT_DATE_LEN];
+    uint64_t balance;
+    if (dsdn_get_rent(a, key, &rent, NULL) || dsdn_get_balance(a, key, &balance, NULL)) return;
+    printf(spoken("space %-6u %s tokens available, %s of unused rent"), number, cli_tokens_text(balance, spendable), cli_tokens_text(rent.unused, unused));
+    if (rent.bytes && !rent.used_up) printf(spoken("; %llu bytes last until %s"), (unsigned long long)rent.bytes, report_date(spoken, rent.deletion_ms, date));
+    putchar('\n');
+}
+
+static void renew_owner(void *self, uint32_t number, const uint8_t key[32])
+{
+    struct visit *v = self;
+    const struct session *s = v->session;
+    uint64_t paid = 0, days = s->options->days;
+    int rc = DSDN_OK;
+    if (v->rc == DSDN_E_INTERRUPTED) return;
+    if (!v->limit || v->paid < v->limit)
+        rc = dsdn_renew_rent(s->client, key, (uint32_t)days, v->limit ? v->limit - v->paid : 0, &paid, error_of(v));
+    else if (client_rent_is_due(s->client, key, days))
+        rc = dsdn_fail(error_of(v), DSDN_E_INCOMPLETE, "space %u was not renewed; raise the limit given to `rent renew`", number);
+    v->paid += paid;
+    if (!v->rc) v->rc = rc;
+}
+
+static void check_space_days(void *self, uint32_t number, const uint8_t key[32])
+{
+    struct visit *v = self;
+    const struct dsdn *a = v->session->client;
+    const struct dsdn_rent_outlook outlook = client_rent_outlook(a, key);
+    uint64_t days = v->session->options->min_days;
+    char date[REPORT_DATE_LEN];
+    if (v->rc || !days) return;
+    if (client_rent_loss_pending(a, key))
+        v->rc = dsdn_fail(v->error, DSDN_E_INCOMPLETE, "the rent of space %u ran out on %s, and its buckets were deleted", number,
+                          report_date(NULL, outlook.lost_ms, date));
+    else if (outlook.deletion_ms < agent_now(a) + days * DSDN_DAY_MS)
+        v->rc = dsdn_fail(v->error, DSDN_E_INCOMPLETE, "the rent of space %u runs out on %s, which is less than --min-days %" PRIu64 " from now",
+                          number, report_date(NULL, outlook.deletion_ms, date), days);
+}
+
+/* ---- metrics ---- */
+
+enum { DELETION, EXPIRED, DEBT, METRICS };
+
+static const struct {
+    const char *name, *help;
+} metrics[METRICS] = {[DELETION] = {"dsdn_rent_deletion_timestamp_seconds", "When the rent runs out and all files are deleted."},
+                      [EXPIRED] = {"dsdn_rent_expired_files", "Files that were deleted because the rent ran out."},
+                      [DEBT] = {"dsdn_rent_debt_units", "Base units that must be paid to end the grace period; 0 outside it."}};
+
+static void put_metric(void *self, uint32_t number, const uint8_t owner[32])
+{
+    const struct visit *v = self;
+    const struct dsdn *a = v->session->client;
     const struct dsdn_rent_outlook outlook = client_rent_outlook(a, owner);
-    char hex[65], deletion[24] = "+Inf", text[2048];
-    bool dismissed = dsdn_equal32(owner, a->key.public_key) && !client_rent_loss_pending(a);
+    bool dismissed = dsdn_equal32(v->session->owner, a->key.public_key) && !client_rent_loss_pending(a, owner);
+    const uint64_t values[METRICS] = {outlook.deletion_ms / 1000, dismissed ? 0 : outlook.lost_cnt, outlook.debt};
+    char hex[65];
+    (void)number;
     dsdn_hex_encode(owner, 32, hex);
-    if (outlook.deletion_ms != UINT64_MAX) snprintf(deletion, sizeof deletion, "%" PRIu64, outlook.deletion_ms / 1000);
-    int len = snprintf(text, sizeof text,
-                       "# HELP dsdn_rent_deletion_timestamp_seconds When the rent runs out and all files are deleted.\n"
-                       "# TYPE dsdn_rent_deletion_timestamp_seconds gauge\n"
-                       "dsdn_rent_deletion_timestamp_seconds{owner=\"%s\"} %s\n"
-                       "# HELP dsdn_rent_expired_files Files that were deleted because the rent ran out.\n"
-                       "# TYPE dsdn_rent_expired_files gauge\n"
-                       "dsdn_rent_expired_files{owner=\"%s\"} %u\n"
-                       "# HELP dsdn_rent_debt_units Base units that must be paid to end the grace period; 0 outside it.\n"
-                       "# TYPE dsdn_rent_debt_units gauge\n"
-                       "dsdn_rent_debt_units{owner=\"%s\"} %" PRIu64 "\n",
-                       hex, deletion, hex, dismissed ? 0 : outlook.lost_cnt, hex, outlook.debt);
-    return dsdn_output_write_file(path, text, (size_t)len, error);
+    if (v->metric == DELETION && outlook.deletion_ms == UINT64_MAX)
+        dsdn_text_format(v->metrics, "%s{owner=\"%s\"} +Inf\n", metrics[v->metric].name, hex);
+    else
+        dsdn_text_format(v->metrics, "%s{owner=\"%s\"} %" PRIu64 "\n", metrics[v->metric].name, hex, values[v->metric]);
+}
+
+static int write_metrics(const struct session *s, const char *path, struct dsdn_error *error)
+{
+    struct dsdn_text text;
+    struct visit v = {.session = s, .metrics = &text};
+    dsdn_text_init(&text, 1 << 26, 0);
+    for (; v.metric < METRICS; v.metric++) {
+        const char *name = metrics[v.metric].name;
+        dsdn_text_format(&text, "# HELP %s %s\n# TYPE %s gauge\n", name, metrics[v.metric].help, name);
+        put_metric(&v, 0, s->owner);
+        (void)visit_spaces(&v, put_metric);
+    }
+    int rc = dsdn_text_status(&text, error);
+    if (!rc) rc = dsdn_output_write_file(path, text.bytes, text.len, error);
+    dsdn_text_free(&text);
+    return rc;
 }
 
 /* ---- the command ---- */
@@ -93,7 +197,7 @@ static int print_rent(const struct session *s, struct dsdn_error *error)
         say_line(spoken("arrears      %s tokens are owed; uploads need them paid first"), cli_tokens_text(rent.debt, one));
     else if (rent.arrears_ms < rent.deletion_ms)
         say_line(spoken("grace from   %s"), report_date(spoken, rent.arrears_ms, date));
-    return DSDN_OK;
+    return visit_spaces(&(struct visit){.session = s}, print_space_rent);
 }
 
 enum { PAY, RENEW, WITHDRAW, DISMISS };
@@ -127,12 +231,13 @@ static int read_action(const struct options *o, const struct cli_arguments *argu
 static int run_action(const struct session *s, const struct action *action, uint64_t units, struct dsdn_error *error)
 {
     char tokens[CLI_TOKENS_LEN];
-    uint64_t paid;
+    struct visit v = {.session = s, .error = error, .limit = units};
     if (action == &actions[PAY]) return dsdn_pay_rent(s->client, s->owner, units, error);
     if (action == &actions[WITHDRAW]) return dsdn_withdraw_rent(s->client, units, error);
     if (action == &actions[DISMISS]) return client_rent_dismiss_loss(s->client, error);
-    int rc = dsdn_renew_rent(s->client, s->owner, (uint32_t)s->options->days, units, &paid, error);
-    if (paid) say_line(spoken("renewed      %s tokens paid"), cli_tokens_text(paid, tokens));
+    renew_owner(&v, 0, s->owner);
+    int rc = visit_spaces(&v, renew_owner);
+    if (v.paid) say_line(spoken("renewed      %s tokens paid"), cli_tokens_text(v.paid, tokens));
     return rc;
 }
 
@@ -151,7 +256,8 @@ int command_rent(void *options, const struct cli_arguments *arguments, struct ds
     if (rc) return session_close(&s, rc);
     if (action) rc = run_action(&s, action, units, error);
     if (!rc && !(renews && o->quiet)) rc = print_rent(&s, error);
-    int unwritten = o->metrics ? write_metrics(s.client, s.owner, o->metrics, rc ? NULL : error) : DSDN_OK;
+    int unwritten = o->metrics ? write_metrics(&s, o->metrics, rc ? NULL : error) : DSDN_OK;
     if (!rc) rc = unwritten ? unwritten : check_min_days(&s, error);
+    if (!rc) rc = visit_spaces(&(struct visit){.session = &s, .error = error}, check_space_days);
     return session_close(&s, rc);
 }

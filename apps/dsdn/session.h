@@ -34,6 +34,10 @@ int options_for_put(const struct options *o, const char *path, uint8_t readers[3
                     struct dsdn_error *error);
 struct dsdn_run_options options_for_run(const struct options *o, const char *program);
 
+/* bucket.c: the settings of a new bucket, from --copies, --cipher, --keep and --public. */
+struct bucket_settings;
+int options_for_bucket(const struct options *o, const char *name, struct bucket_settings *settings, struct dsdn_error *error);
+
 /* rent.c */
 void print_rent_warnings(const struct session *s);
 void print_deletion_date(const struct session *s);

@@ -2,6 +2,7 @@
 #include "services/coordinator/api.h"
 
 #include "services/coordinator/scheduler.h"
+#include "log/bucket_objects.h"
 #include "roles/registry/queries.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
@@ -140,9 +141,10 @@ void api_object_one(void *self, struct dsdn_request *r)
     if (!api_object(a, r, r->values[0].text, &row)) return;
     const struct dsdn_row_object *o = dsdn_object_at(s, row);
     /* Anybody can promise four billion chunks; they cost him only once they are declared. */
-    bool whole = o->declared_cnt >= o->chunk_count;
+    bool sparse = bucket_is_container(o->root) && o->chunk_count == BUCKET_SLOTS, whole = sparse || o->declared_cnt >= o->chunk_count;
     for (uint32_t i = 0; whole && i < o->chunk_count; i++) {
         uint32_t chunk = dsdn_query_chunk(s, row, i);
+        if (sparse && (chunk == DSDN_NO_ROW || dsdn_chunk_to_go(s, chunk))) continue;
         uint32_t has = chunk == DSDN_NO_ROW ? 0 : dsdn_chunk_at(s, chunk)->live_cnt;
         if (has < live) live = has;
         if (chunk != DSDN_NO_ROW && (has < o->rf || !dsdn_state_v3(s))) missing += dsdn_chunk_at(s, chunk)->suspects_cnt;

@@ -5,9 +5,10 @@
 #ifndef DSDN_SINKS_BUCKETS_NAMES_H
 #define DSDN_SINKS_BUCKETS_NAMES_H
 
+#include "log/bucket_objects.h"
 #include "log/sign.h"
 
-enum { BUCKET_NAME_MAX = 63, BUCKET_SLOTS = 1024 };
+enum { BUCKET_NAME_MAX = 63 };
 
 /* Names a bucket to everyone. */
 struct bucket_id {
@@ -23,15 +24,5 @@ int bucket_name_check(const char *name, struct dsdn_error *error);
 
 void bucket_id_of(const struct dsdn_sign_key *space, const char *name, struct bucket_id *id);
 void bucket_container_name(const struct bucket_id *id, uint64_t pack, uint8_t name[32]);
-
-static inline bool bucket_is_head(const uint8_t name[32])
-{
-    return !memcmp(name, "DSDNHEAD", 8);
-}
-
-static inline bool bucket_is_container(const uint8_t name[32])
-{
-    return !memcmp(name, "DSDNPACK", 8);
-}
 
 #endif

@@ -1,5 +1,6 @@
 #include "sinks/files/versions.h"
 
+#include "log/bucket_objects.h"
 #include "roles/storage/queries.h"
 #include "sinks/files/unicode.h"
 
@@ -50,7 +51,7 @@ static int newest_first(const void *left, const void *right)
 static bool listed(const struct dsdn_state *s, uint32_t row, const uint8_t owner[32])
 {
     return dsdn_table_live(&s->tables[dsdn_TABLE_object], row) && !dsdn_object_at(s, row)->deleted &&
-           dsdn_equal32(dsdn_object_at(s, row)->owner, owner);
+           dsdn_equal32(dsdn_object_at(s, row)->owner, owner) && !bucket_is_object(dsdn_object_at(s, row)->root);
 }
 
 static struct dsdn_version identify(const struct dsdn_row_object *o)

@@ -1,5 +1,6 @@
 #include "sinks/gateway/find.h"
 
+#include "log/bucket_objects.h"
 #include "roles/duties/former.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
@@ -15,6 +16,7 @@ enum { BY_ROOT = 0, ALIKE = 8, NAMESAKES = 64 };
 static enum dsdn_found judge(const struct dsdn_state *s, uint32_t object, const uint8_t *name)
 {
     const struct dsdn_row_object *o = dsdn_object_at(s, object);
+    if (bucket_is_object(o->root)) return DSDN_FOUND_NOTHING;
     if (o->deleted) return DSDN_FOUND_DELETED;
     if (o->visibility != 1 || o->enc) return DSDN_FOUND_PRIVATE;
     uint32_t first = dsdn_query_chunk(s, object, 0);

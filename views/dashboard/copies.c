@@ -1,6 +1,7 @@
 /* copies.c: which chunks lack copies, since when and why. */
 #include "views/dashboard/history.h"
 
+#include "log/bucket_objects.h"
 #include "roles/storage/placement.h"
 #include "roles/storage/queries.h"
 #include "roles/storage/stripe.h"
@@ -202,6 +203,7 @@ int history_file(struct history *h, const struct dsdn_state *s, uint32_t row, st
     struct file *f = history_room(&h->files, row, sizeof *f, error);
     if (!f) return DSDN_E_NO_MEMORY;
     const struct dsdn_row_object *o = dsdn_object_at(s, row);
+    if (bucket_is_head(o->root)) return DSDN_OK; /* it has no chunks, and is no file */
     bool same = f->seen && f->life == o->life && f->rf == o->rf && f->deleted == o->deleted;
     if (same) return DSDN_OK;
     h->now.files += !o->deleted;

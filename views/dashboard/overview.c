@@ -1,6 +1,7 @@
 /* overview.c: the figures behind one batch, as JSON (docs/reference/dashboard.md). */
 #include "views/dashboard/answer.h"
 
+#include "log/bucket_objects.h"
 #include "log/choice.h"
 #include "log/chunk_tree.h"
 
@@ -134,7 +135,7 @@ static void put_files(struct dsdn_text *t, const struct history *h, const struct
         dsdn_text_member_hex(t, "file", o->object, 32);
         dsdn_text_member_hex(t, "owner", o->owner, 32);
         dsdn_text_member_u64(t, "size", o->size);
-        dsdn_text_member_u64(t, "chunks", o->chunk_count);
+        dsdn_text_member_u64(t, "chunks", bucket_is_container(o->root) ? o->declared_cnt : o->chunk_count);
         dsdn_text_member_u64(t, "short", f->chunks);
         member_time(t, "until_ms", f->until_ms);
         put_lack(t, h, s, f->worst);

@@ -1,0 +1,263 @@
+/* bucket.c: the command `bucket`. */
+#include "apps/dsdn/session.h"
+
+#include "client/bucket_report.h"
+#include "log/typed.h"
+#include "sinks/files/format.h"
+#include "views/tokens.h"
+
+#include <stdlib.h>
+
+enum { KEEP_MS = 86400000, KEEP_DAYS_MAX = 36500 };
+
+struct call {
+    const struct options *options;
+    struct session session;
+    struct client_space *space;
+    struct bucket *bucket; /* NULL: the action names none, or creates it */
+    struct bucket_settings settings;
+    uint64_t units;
+};
+
+/* ---- options ---- */
+
+static int read_keep(const char *text, uint64_t *ms, struct dsdn_error *error)
+{
+    static const char units[] = "smhd";
+    static const uint64_t unit_ms[] = {1000, 60000, 3600000, 86400000};
+    char digits[12] = "";
+    uint64_t count;
+    size_t len = strspn(text, "0123456789");
+    const char *unit = !strcmp(text, "0") ? units : text[len] && !text[len + 1] ? strchr(units, text[len]) : NULL;
+    if (len < sizeof digits) memcpy(digits, text, len);
+    if (!unit || !*digits || !cli_number(digits, &count) || (*ms = count * unit_ms[unit - units]) > KEEP_DAYS_MAX * unit_ms[3])
+        return dsdn_fail(error, DSDN_E_USAGE, "--keep needs a time of at most %dd, such as 0, 30m, 24h or 7d", KEEP_DAYS_MAX);
+    return DSDN_OK;
+}
+
+int options_for_bucket(const struct options *o, const char *name, struct bucket_settings *settings, struct dsdn_error *error)
+{
+    bool aes = o->cipher && !strcmp(o->cipher, "aes");
+    *settings = (struct bucket_settings){.enc = o->is_public ? DSDN_FILE_PLAIN : aes ? DSDN_FILE_AES : DSDN_FILE_XCHACHA,
+                                         .copies = (uint8_t)(o->bucket_copies ? o->bucket_copies : o->copies),
+                                         .keep_ms = KEEP_MS};
+    if (o->cipher && !aes && strcmp(o->cipher, "xchacha") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--cipher is xchacha or aes");
+    if (o->cipher && o->is_public) return dsdn_fail(error, DSDN_E_USAGE, "a public bucket is not encrypted, so it takes no --cipher");
+    int rc = bucket_name_check(name, error);
+    if (rc) return rc;
+    (void)snprintf(settings->name, sizeof settings->name, "%s", name);
+    return o->keep ? read_keep(o->keep, &settings->keep_ms, error) : DSDN_OK;
+}
+
+static unsigned settings_given(const struct options *o)
+{
+    return (o->bucket_copies ? BUCKET_SET_COPIES : 0u) | (o->cipher ? BUCKET_SET_ENC : 0u) | (o->keep ? BUCKET_SET_KEEP : 0u);
+}
+
+/* ---- changes ---- */
+
+static int configure(struct call *c, unsigned which, struct dsdn_error *error)
+{
+    uint8_t copies = which & BUCKET_SET_COPIES ? c->settings.copies : bucket_settings(c->bucket)->copies;
+    int rc;
+    /* Nothing is paid for a bucket that cannot be written to. */
+    CLIENT_SPACE_AWAIT(rc, c->space, error, bucket_writable(c->bucket, 0, error));
+    if (rc && rc != DSDN_E_INCOMPLETE && !(rc == DSDN_E_LOCKED && which == BUCKET_SET_WRITER)) return rc;
+    if ((rc = client_space_fund(c->space, &(struct space_need){.copies = copies}, error))) return rc;
+    CLIENT_SPACE_AWAIT(rc, c->space, error, bucket_configure(c->bucket, which, &c->settings, NULL, error));
+    return rc ? rc : client_space_flush(c->space, error);
+}
+
+static int create(struct call *c, struct dsdn_error *error)
+{
+    struct client_space *s = c->space;
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, error, space_find(s->space, c->settings.name, &c->bucket, error));
+    if (!rc) return dsdn_fail(error, DSDN_E_EXISTS, "bucket %s exists already", c->settings.name);
+    if (rc != DSDN_E_NOT_FOUND || (rc = client_space_fund(s, &(struct space_need){.copies = c->settings.copies}, error))) return rc;
+    CLIENT_SPACE_AWAIT(rc, s, error, space_create(s->space, &c->settings, NULL, NULL, error));
+    if (!rc) rc = client_space_flush(s, error);
+    if (!rc) printf("dsdn://%s\n", c->settings.name);
+    return rc;
+}
+
+static int set(struct call *c, struct dsdn_error *error)
+{
+    int rc = configure(c, settings_given(c->options), error);
+    if (!rc && settings_given(c->options) != BUCKET_SET_KEEP)
+        agent_info(c->session.client, "%s", spoken("what is already stored keeps its cipher and its number of copies"));
+    return rc;
+}
+
+static bool has_reader(const struct call *c)
+{
+    const struct bucket_settings *now = bucket_settings(c->bucket);
+    for (uint32_t i = 0; i < now->reader_cnt; i++)
+        if (dsdn_equal32(now->readers[i], c->settings.readers[0])) return true;
+    return false;
+}
+
+static int add_reader(struct call *c, struct dsdn_error *error)
+{
+    char address[BUCKET_ADDRESS_CAP];
+    int rc = has_reader(c) ? client_space_flush(c->space, error) : configure(c, BUCKET_ADD_READERS, error);
+    if (!rc) puts(client_bucket_address(bucket_id(c->bucket), address));
+    return rc;
+}
+
+static int remove_reader(struct call *c, struct dsdn_error *error)
+{
+    if (!has_reader(c)) return dsdn_fail(error, DSDN_E_NOT_FOUND, "bucket %s is not shared with that key", c->settings.name);
+    int rc = configure(c, BUCKET_REMOVE_READERS, error);
+    if (!rc) agent_info(c->session.client, "%s", spoken("that key cannot read later changes; it can still read what was there before"));
+    return rc;
+}
+
+static int take_over(struct call *c, struct dsdn_error *error)
+{
+    c->settings.writer = c->space->writer;
+    return configure(c, BUCKET_SET_WRITER, error);
+}
+
+static int release(struct call *c, struct dsdn_error *error)
+{
+    const struct bucket_writer *writer = &bucket_settings(c->bucket)->writer;
+    if (!memcmp(writer->id, c->settings.writer.id, sizeof writer->id)) return client_space_flush(c->space, error);
+    if (memcmp(writer->id, c->space->writer.id, sizeof writer->id) != 0 && !c->options->force)
+        return dsdn_fail(error, DSDN_E_LOCKED, "the gateway on %s writes to bucket %s; release it there, or use --force", writer->name, c->settings.name);
+    return configure(c, BUCKET_SET_WRITER, error);
+}
+
+static int check_empty(struct call *c, struct dsdn_error *error)
+{
+    struct bucket_cursor *cursor = bucket_cursor_new(c->bucket);
+    struct bucket_entry *entry = NULL;
+    int rc;
+    if (!cursor) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a listing");
+    CLIENT_SPACE_AWAIT(rc, c->space, error, bucket_cursor_next(cursor, &entry, error));
+    bool has_files = !rc && entry->key.bytes[0] != BUCKET_INTERNAL;
+    if (!rc) free(entry);
+    bucket_cursor_free(cursor);
+    if (has_files) return dsdn_fail(error, DSDN_E_USAGE, "bucket %s is not empty; --force deletes it with all its files", c->settings.name);
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+}
+
+static int delete(struct call *c, struct dsdn_error *error)
+{
+    int rc = c->options->force ? DSDN_OK : check_empty(c, error);
+    return rc ? rc : configure(c, BUCKET_SET_DELETED, error);
+}
+
+/* A gateway that runs has flushed when the space was opened.  One that does not may have left writes in its spool. */
+static int flush(struct call *c, struct dsdn_error *error)
+{
+    uint64_t left = 0;
+    int rc = client_space_flush(c->space, error);
+    if (!rc) rc = client_space_gateway_backlog(c->space, &left, error);
+    if (rc || !left) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "the S3 gateway is not running, and its spool has %s; start dsdn-s3, and run this again",
+                     COUNTED(left, "unpublished change", "unpublished changes"));
+}
+
+/* ---- tokens and reports ---- */
+
+static int print_balance(const struct call *c, int rc)
+{
+    struct remote_status status;
+    char tokens[CLI_TOKENS_LEN];
+    remote_status(c->space->remote, &status);
+    if (!rc) say_line(spoken("space %u has %s tokens"), c->options->space, cli_tokens_text(status.balance, tokens));
+    return rc;
+}
+
+static int fund(struct call *c, struct dsdn_error *error)
+{
+    return print_balance(c, client_space_deposit(c->space, c->units, error));
+}
+
+static int withdraw(struct call *c, struct dsdn_error *error)
+{
+    char tokens[CLI_TOKENS_LEN];
+    int rc = client_space_withdraw(c->space, &c->units, error);
+    if (!rc) say_line(spoken("moved %s tokens back to your account"), cli_tokens_text(c->units, tokens));
+    return print_balance(c, rc);
+}
+
+static int list(struct call *c, struct dsdn_error *error)
+{
+    return client_buckets_report(c->space, stdout, c->options->json, error);
+}
+
+static int status(struct call *c, struct dsdn_error *error)
+{
+    bool json = c->options->json;
+    return c->bucket ? client_bucket_report(c->space, c->bucket, stdout, json, error) : client_space_report(c->space, stdout, json, error);
+}
+
+/* ---- the command ---- */
+
+static const struct action {
+    const char *name, *arguments;
+    enum { NOTHING, MAYBE_NAME, NAME, NAME_AND_KEY, TOKENS, TOKENS_OR_ALL } takes;
+    bool writes;
+    int (*run)(struct call *c, struct dsdn_error *error);
+} actions[] = {{"create", " NAME", NAME, true, create},
+               {"list", "", NOTHING, false, list},
+               {"status", " [NAME]", MAYBE_NAME, false, status},
+               {"flush", " [NAME]", MAYBE_NAME, true, flush},
+               {"set", " NAME [--copies N] [--cipher NAME] [--keep TIME]", NAME, true, set},
+               {"share", " NAME KEY", NAME_AND_KEY, true, add_reader},
+               {"unshare", " NAME KEY", NAME_AND_KEY, true, remove_reader},
+               {"take-over", " NAME", NAME, true, take_over},
+               {"release", " NAME [--force]", NAME, true, release},
+               {"delete", " NAME [--force]", NAME, true, delete},
+               {"fund", " TOKENS", TOKENS, false, fund},
+               {"withdraw", " TOKENS|all", TOKENS_OR_ALL, true, withdraw},
+               {.name = NULL}};
+
+/* A bucket is NAME or dsdn://NAME. */
+static int read_name(struct call *c, const char *text, struct dsdn_error *error)
+{
+    char name[2 * BUCKET_NAME_MAX];
+    int len = snprintf(name, sizeof name, "%s", text + (strncmp(text, "dsdn://", 7) ? 0 : 7));
+    if (len > 0 && (size_t)len < sizeof name && name[len - 1] == '/') name[len - 1] = 0;
+    return options_for_bucket(c->options, name, &c->settings, error);
+}
+
+static int read_arguments(struct call *c, const struct action *action, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    uint32_t cnt = arguments->cnt - 1, wanted = action->takes == NOTHING ? 0 : action->takes == NAME_AND_KEY ? 2 : 1;
+    const char *first = arguments->items[1], *key = arguments->items[2];
+    if ((cnt != wanted && !(action->takes == MAYBE_NAME && !cnt)) || (action->run == set && !settings_given(c->options)))
+        return dsdn_fail(error, DSDN_E_USAGE, "usage: dsdn bucket %s%s", action->name, action->arguments);
+    if (action->run == set && c->options->is_public)
+        return dsdn_fail(error, DSDN_E_USAGE, "whether a bucket is public cannot be changed; copy its files to a new one");
+    if (!cnt) return DSDN_OK;
+    if (action->takes == TOKENS || action->takes == TOKENS_OR_ALL) {
+        if (cli_tokens(first, &c->units) || (action->takes == TOKENS_OR_ALL && !strcmp(first, "all"))) return DSDN_OK;
+        return dsdn_fail(error, DSDN_E_USAGE, "\"%.40s\" is not a number of tokens, such as 5 or 0.25", first);
+    }
+    int rc = read_name(c, first, error);
+    if (rc || action->takes != NAME_AND_KEY) return rc;
+    c->settings.reader_cnt = 1;
+    return dsdn_typed_hex("the reader, a public key,", key, strlen(key), c->settings.readers[0], 32, error);
+}
+
+int command_bucket(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct call c = {.options = options};
+    const struct action *action = actions;
+    while (action->name && strcmp(action->name, arguments->items[0]) != 0) action++;
+    if (!action->name) return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `bucket %.40s`; see `dsdn help bucket`", arguments->items[0]);
+    int rc = read_arguments(&c, action, arguments, error);
+    if (rc) return rc;
+    const struct client_space_options how = {.number = c.options->space, .writes = action->writes, .days = (uint32_t)c.options->days};
+    rc = session_open(&c.session, c.options, error);
+    if (!rc) rc = client_space_open(c.session.client, &how, &c.space, error);
+    if (!rc && *c.settings.name && action->run != create)
+        CLIENT_SPACE_AWAIT(rc, c.space, error, space_find(c.space->space, c.settings.name, &c.bucket, error));
+    if (!rc) rc = action->run(&c, error);
+    if (c.bucket) bucket_release(c.bucket);
+    client_space_close(c.space);
+    return session_close(&c.session, rc);
+}
