@@ -21,6 +21,7 @@ program(dsdn-ingress ingress dsdn_service_gateway)
 program(dsdn-mirror mirror dsdn_service_mirror)
 program(dsdn-node node dsdn_service_node)
 program(dsdn-replay replay dsdn_audit)
+program(dsdn-s3 s3 dsdn_service_s3)
 program(dsdn-validator validator dsdn_service_validator)
 
 # The user's program has two more names.

@@ -1,11 +1,11 @@
 #!/bin/bash
-# Runs a whole network on this machine: a devnet in place of Celestia, a coordinator, four storage nodes in three zones and a
-# gateway, with a funded user and a node operator.
+# Runs a whole network on this machine: a devnet in place of Celestia, a coordinator, four storage nodes in three zones, a
+# gateway and an S3 gateway, with a funded user and a node operator.
 #
 #   scripts/dev-run.sh start      builds, starts everything, and prints commands to try
 #   eval "$(scripts/dev-run.sh env)"   points `dsdn` at the network in this shell; `env operator`: as the nodes' operator
 #   scripts/dev-run.sh status     shows what is running, and each node's chunks and workload support
-#   scripts/dev-run.sh kill N     kills storage node N with SIGKILL; also `kill coordinator`, `kill coordinator-2`, `kill devnet`
+#   scripts/dev-run.sh kill N     kills storage node N with SIGKILL; also `kill coordinator`, `kill coordinator-2`, `kill devnet`, `kill s3`
 #   scripts/dev-run.sh again N    restarts it, and the devnet and the coordinator if they are not running
 #   scripts/dev-run.sh wipe N     kills storage node N and restarts it with an empty disk, which it then refills
 #   scripts/dev-run.sh stop       stops everything and keeps the data
@@ -20,6 +20,7 @@
 #   DSDN_PROTOCOL     protocol version for the genesis (as `dsdn-coordinator init`)
 #   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH are
 #                     remembered from `start`
+#   DSDN_S3           0: no S3 gateway.  Otherwise s3.port has its port, and s3.env the AWS_* variables for it
 #   DSDN_PORTS        use free ports from this number upwards instead of random ones
 #   DSDN_BLOCK_MS     block time (500)
 #   DSDN_IDLE_MS      time after which an idle coordinator publishes an empty batch (10000)
@@ -42,7 +43,7 @@ build() {
     scripts/packages build
     echo "building"
     cmake --preset release >/dev/null
-    cmake --build --preset release --target dsdn dsdn-node dsdn-ingress dsdn-coordinator dsdn-devnet dsdn-replay >/dev/null
+    cmake --build --preset release --target dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-coordinator dsdn-devnet dsdn-replay >/dev/null
 }
 
 # alive PID: one of its threads runs.  A zombie whose other threads have ended holds no lock or port, however late it is reaped.
@@ -231,6 +232,17 @@ gateway() {
     said listening gateway | sed 's/.*://' >"$dev/gateway.port"
 }
 
+s3() { # the user's S3 gateway, whose space gets 10,000 tokens
+    local space
+    [ -s "$dev/s3.port" ] || free_port >"$dev/s3.port"
+    if [ ! -s "$dev/s3.env" ]; then
+        space=$("$bin/dsdn" s3 init --home "$dev/user" --no-fund --quiet)
+        "$bin/dsdn" transfer --home "$dev/user" --quiet "$space" 10000 >/dev/null
+        (umask 077; "$bin/dsdn" s3 key add dev --home "$dev/user" --endpoint "http://127.0.0.1:$(cat "$dev/s3.port")" | grep '^export AWS_' >"$dev/s3.env")
+    fi
+    launch s3 "$bin/dsdn-s3" --data "$dev/user/s3" --poll $poll_ms --listen "127.0.0.1:$(cat "$dev/s3.port")"
+}
+
 start() {
     build
     mkdir -p "$dev"
@@ -243,6 +255,7 @@ start() {
     env | sed -n '/^DSDN_NODE_\(COMPUTE[A-Z_]*\|WATCH\)=/p' >"$dev/computing"
     for n in 1 2 3 4; do node $n; done
     gateway
+    [ "${DSDN_S3:-1}" = 0 ] || [ ! -x "$bin/dsdn-s3" ] || s3
     for n in 1 2 3 4; do admitted $n; done
     cat <<END
 The network is running: a DA node at $url, a coordinator at $http, and four storage nodes in three zones.
@@ -255,6 +268,14 @@ The dashboard is at $http/ and the gateway at $(said listening gateway).
   dsdn rent                   # the rent paid, and when it runs out
   dsdn rewards                # what the nodes have earned
   dsdn upload --public FILE   # unencrypted: open $(said listening gateway)/object/HASH, with the HASH that it prints
+END
+    running s3 || return 0
+    cat <<END
+
+The S3 gateway is at $(said listening s3).
+
+  . $dev/s3.env
+  aws s3 mb s3://photos; aws s3 sync DIR s3://photos
 END
 }
 
@@ -278,7 +299,7 @@ does() { # does NODE: how many chunks it has, and what the log has that it compu
 
 status() {
     local name
-    for name in devnet $(coordinators) node-1 node-2 node-3 node-4 gateway; do
+    for name in devnet $(coordinators) node-1 node-2 node-3 node-4 gateway $([ ! -e "$dev/s3.port" ] || echo s3); do
         if running "$name"; then
             case $name in node-*)
                 printf '%-12s runs   %s\n' "$name" "$(does "$name")"
@@ -293,14 +314,14 @@ status() {
 
 stop() {
     local name
-    for name in gateway node-4 node-3 node-2 node-1 $(coordinators) devnet; do halt "$name"; done
+    for name in s3 gateway node-4 node-3 node-2 node-1 $(coordinators) devnet; do halt "$name"; done
 }
 
 which() { # which WORD: the process that it means
     case ${1:-} in
     [1-4]) echo "node-$1" ;;
-    coordinator | coordinator-[2-9] | devnet) echo "$1" ;;
-    *) echo "expected a node (1 to 4), coordinator or devnet" >&2; return 1 ;;
+    coordinator | coordinator-[2-9] | devnet | s3) echo "$1" ;;
+    *) echo "expected a node (1 to 4), coordinator, devnet or s3" >&2; return 1 ;;
     esac
 }
 
@@ -316,7 +337,7 @@ again)
     [ -s "$dev/genesis.json" ] || { echo "there is no network yet; run scripts/dev-run.sh start" >&2; exit 1; }
     devnet
     coordinator
-    case $name in node-*) node "$2" ;; esac
+    case $name in node-*) node "$2" ;; s3) s3 ;; esac
     ;;
 wipe)
     name=$(which "${2:-}")
@@ -329,6 +350,7 @@ wipe)
     node "$2"
     ;;
 clean)
+    halt s3 KILL # it need not publish what is about to be removed
     stop
     # A thread of a process that has ended may still finish a write.
     rm -rf "$dev" 2>/dev/null || { sleep 1; rm -rf "$dev"; }

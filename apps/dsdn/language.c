@@ -88,6 +88,14 @@ static const struct {
      "peringatan: sequencer mungkin memilih semua node untuk %u dari %u bagian, dan dapat memusnahkan berkas ini.  Simpan berkas aslinya"},
     {"warning: these nodes were passed over and have no spare copy: %s.  Run the command again to retry",
      "peringatan: node berikut dilewati dan tidak punya salinan cadangan: %s.  Ulangi perintah ini untuk mencoba lagi"},
+    /* dsdn s3 */
+    {"warning: the space was not funded: %s", "peringatan: ruang belum didanai: %s"},
+    {"start the gateway with `dsdn-s3 --data %s`", "jalankan gateway dengan `dsdn-s3 --data %s`"},
+    {"start the gateway with `dsdn-s3`; its data is in %s", "jalankan gateway dengan `dsdn-s3`; datanya ada di %s"},
+    {"it pays rent and fees from the balance of its space; `dsdn bucket fund TOKENS` adds to that",
+     "sewa dan biaya dibayar dari saldo ruangnya; `dsdn bucket fund TOKENS` menambah saldo itu"},
+    {"for aws, restic and the SDKs", "untuk aws, restic, dan SDK"},
+    {"for rclone, with the variables above", "untuk rclone, dengan variabel di atas"},
     /* waiting */
     {"the peer network", "jaringan peer"},
     {"the DA node", "node lapisan DA"},

@@ -190,11 +190,22 @@ static const struct cli_option options[] = {
      "output file (get: the file's own name; keys share: FILE-1, FILE-2, ...; others: standard output)", NULL},
     {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, PEERS | WATCH, NULL, "DIR",
      "a daemon's data directory (default: the usual ones, unless --home is set; then the home)", NULL},
+    {"data", 'd', CLI_TEXT, "DIR", AT(data), 0, 0, S3, "DSDN_S3_DATA", "DIR", "the data directory of dsdn-s3 (s3 in --home)", NULL},
+    {"bucket", 0, CLI_LIST, "NAME", AT(s3.buckets), 0, 0, S3, NULL, NULL, "limit the access key to this bucket; repeatable (default: all)", NULL},
+    {"prefix", 0, CLI_TEXT, "PREFIX", AT(s3.prefix), 0, 0, S3, NULL, NULL, "limit the access key to objects whose names begin with this", NULL},
+    {"read-only", 0, CLI_FLAG, NULL, AT(s3.read_only), 0, 0, S3, NULL, NULL, "the access key cannot write or delete", NULL},
+    {"no-fund", 0, CLI_FLAG, NULL, AT(s3.no_fund), 0, 0, S3, NULL, NULL, "transfer no tokens to the space of a new data directory", NULL},
+    {"endpoint", 0, CLI_TEXT, "URL", AT(s3.endpoint), 0, 0, S3, "DSDN_S3_ENDPOINT", NULL,
+     "the URL at which clients reach the gateway (http://127.0.0.1:45875)", NULL},
+    {"access-key", 0, CLI_TEXT, "NAME", AT(s3.access_key), 0, 0, S3, NULL, NULL,
+     "the access key that signs the URL (default: the first one that allows it)", NULL},
+    {"expires", 0, CLI_SMALL, "SECONDS", AT(s3.expires_s), 1, 604800, S3, NULL, NULL, "how long the URL is valid (3600)", NULL},
+    {"put", 0, CLI_FLAG, NULL, AT(s3.put), 0, 0, S3, NULL, NULL, "the URL is for an upload instead of a download", NULL},
     {"role", 0, CLI_TEXT, "ROLE", AT(role), 0, 0, PEERS, NULL, "storage-compute validator coordinator bootstrap none",
      "list only peers of this role: storage-compute, validator, coordinator, bootstrap or none", NULL},
     {"class", 0, CLI_TEXT, "CLASS", AT(node_class), 0, 0, PEERS, NULL, "reguler datacenter",
      "list only nodes of this class: reguler or datacenter", NULL},
-    {"json", 0, CLI_FLAG, NULL, AT(json), 0, 0, PEERS | WATCH, NULL, NULL, "print JSON, one object per line", NULL},
+    {"json", 0, CLI_FLAG, NULL, AT(json), 0, 0, S3 | PEERS | WATCH, NULL, NULL, "print JSON, one object per line", NULL},
     {"from", 0, CLI_NUMBER, "NUMBER", AT(offset), 1, INT64_MAX, WATCH, NULL, NULL,
      "start at this message of a daemon's feed (default: the next new one)", NULL},
     {"count", 0, CLI_NUMBER, "N", AT(count), 1, INT64_MAX, WATCH, NULL, NULL, "exit after this many messages", NULL},
@@ -310,6 +321,13 @@ static const struct cli_command commands[] = {
      "creates a key and `import` copies one.  `share` splits the key into shares, one file each, and `recover` rebuilds it from\n"
      "enough of them.  An existing key is never overwritten.",
      command_keys},
+    {"s3", S3, 1, 3,
+     "s3 key add NAME [--bucket NAME]... [--prefix PREFIX] [--read-only] [--json]\ns3 key list [--json]\ns3 key remove NAME\n"
+     "s3 presign BUCKET/KEY [--put] [--expires SECONDS] [--access-key NAME]\ns3 init [--data DIR]",
+     "Manages the S3 gateway, dsdn-s3.  `key add` creates an access key and prints the settings for aws, rclone and restic; a running\n"
+     "gateway uses changes at once.  `presign` prints a URL that needs no credentials.  `init`, which `key add` runs if needed, writes\n"
+     "the gateway's data directory and funds its space.  That directory can move to another machine; your own key is not in it.",
+     command_s3},
     {"peers", PEERS, 1, 2,
      "peers list [--role ROLE] [--class CLASS]\npeers stats|roles|invite|check|dump|reset\npeers add [KEY@]HOST[:PORT]\n"
      "peers add-seed NAME[:PORT]\npeers why [KEY|IP]",
@@ -372,6 +390,10 @@ static const struct cli_scope scopes[] = {
     {BUCKET, "--json", "list status", NULL},
     {BUCKET, "--days --gas-price", NULL, "list status"},
     {BUCKET, "--days", NULL, "fund"},
+    {S3, "--bucket --prefix --read-only --json", "key", NULL},
+    {S3, "--access-key --expires --put", "presign", NULL},
+    {S3, "--endpoint", NULL, "init"},
+    {S3, "--no-fund --space", NULL, "presign"},
     {KEYS, "--shares --needed", "share", NULL},
     {.options = NULL}};
 

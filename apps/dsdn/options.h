@@ -23,6 +23,12 @@ struct options {
     uint32_t space;
     uint64_t bucket_copies; /* --copies of `bucket`; 0: not given */
     const char *cipher, *keep;
+    struct {
+        struct cli_list buckets;
+        const char *prefix, *endpoint, *access_key;
+        uint32_t expires_s; /* 0: not given */
+        bool read_only, no_fund, put;
+    } s3;
     bool json;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };
@@ -60,6 +66,7 @@ command_fn command_rent;                                                        
 command_fn command_balance, command_transfer, command_nonce, command_send;            /* account.c */
 command_fn command_run, command_result, command_logs, command_cancel;                 /* run.c */
 command_fn command_peers;                                                             /* peers.c */
+command_fn command_s3;                                                                /* s3.c */
 command_fn command_watch;                                                             /* watch.c */
 command_fn command_node, command_stake, command_rewards, command_claim, command_accuse; /* node.c */
 

@@ -92,6 +92,7 @@ struct follower_options host_follower_options(struct host *h)
                                         .url = o->da,
                                         .p2p = h->p2p,
                                         .token_file = o->token_file,
+                                        .without_token = o->without_token,
                                         .pin_height = o->pin_height,
                                         .trusted = o->trusted,
                                         .coordinators = &h->post.coordinators,
@@ -237,7 +238,7 @@ static int tick(struct host *h, struct dsdn_error *error)
 static int run_loop(struct host *h, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    while (!rc && !h->loop.stopped) {
+    while (!rc && (!h->loop.stopped || (h->service->draining && h->service->draining(h)))) {
         bool behind = h->follower.follow && !h->full.on && follower_behind(&h->follower);
         if (h->loop.ticked || behind) {
             h->loop.ticked = false;
@@ -247,7 +248,7 @@ static int run_loop(struct host *h, struct dsdn_error *error)
         if (h->jobs) workers_done(h->jobs);
         if (!rc && h->service->io) rc = h->service->io(h, error);
         bool unread = h->p2p && p2p_turn(h->p2p, 0);
-        if (!rc && !h->loop.stopped) loop_turn(&h->loop, !behind && !h->busy && !unread);
+        if (!rc && (!h->loop.stopped || h->service->draining)) loop_turn(&h->loop, !behind && !h->busy && !unread);
     }
     return rc;
 }
@@ -303,7 +304,7 @@ void host_announce(struct host *h, const char *members, ...)
     va_start(args, members);
     (void)vsnprintf(inner, sizeof inner, members, args);
     va_end(args);
-    if (h->p2p) (void)snprintf(peers, sizeof peers, ",\"peers\":%u", host_peer_port(h));
+    if (host_peer_port(h)) (void)snprintf(peers, sizeof peers, ",\"peers\":%u", host_peer_port(h));
     (void)snprintf(line, sizeof line, "{%s%s,\"pid\":%d}", inner, peers, (int)getpid());
     loop_catch(&h->loop);
     tick_control(h); /* whoever waits for the line finds the sockets */

@@ -46,6 +46,7 @@ struct service {
     bool needs_disk;         /* a full disk stops it instead of stalling it */
     bool reopens;            /* after a switch to a checkpoint host_run returns with `reopen` set, and is called again */
     bool attests;            /* it declares state roots (statemachine/follow.h) */
+    bool bulk;               /* its HTTP requests have large bodies (dsdn_server_options.bulk) */
     bool prunes;             /* it deletes old history (keep_log.h), except what `oldest_needed` protects */
     uint64_t (*oldest_needed)(const struct dsdn_state *state); /* statemachine/retention.h */
 
@@ -73,6 +74,9 @@ struct service {
     /* Whenever the loop wakes: sockets and finished jobs. */
     int (*io)(void *self, struct dsdn_error *error);
 
+    /* Once the daemon has been told to stop, the loop keeps turning for as long as this returns true. */
+    bool (*draining)(void *self);
+
     /* At every tick of a host_call, in place of all the above. */
     void (*waiting)(void *self);
 
@@ -84,6 +88,8 @@ struct service {
     void (*health)(void *self, struct health *health, bool reading);
     /* Writes the service's metrics, at most HOST_SERVICE_FIGURES, and returns their number. */
     uint32_t (*figures)(const void *self, struct figure *out);
+    /* Writes metrics that have labels or fractions, as OpenMetrics text. */
+    void (*metrics)(const void *self, struct dsdn_text *t);
 };
 
 enum { HOST_SERVICE_FIGURES = 56, HOST_FIGURES = HOST_SERVICE_FIGURES + 8 };

@@ -51,6 +51,7 @@ int host_listen(struct host *h, const char *option, const char *address, const s
                                           .routes = routes,
                                           .self = h,
                                           .proxy = proxy,
+                                          .bulk = h->service->bulk,
                                           .admit = admit,
                                           .admin_from = o->admin_from,
                                           .tls_cert = o->tls_cert,

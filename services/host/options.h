@@ -24,6 +24,7 @@ struct host_options {
     const char *genesis;     /* file */
     const char *da;          /* URL of a Celestia node */
     const char *token_file;  /* NULL: the token is in DA_AUTH_TOKEN */
+    bool without_token;      /* `da` is a public endpoint, which is sent none */
     const char *fallback;    /* fallback layers; NULL: those that a coordinator reports */
     const char *coordinator; /* URLs, separated by commas; NULL: none */
     const char *trusted;     /* ROOT:FILE: a checkpoint to start from; NULL: the genesis */

@@ -67,7 +67,7 @@ int host_join(struct host *h, const struct dsdn_sign_key *key, struct dsdn_error
     struct p2p_options options = peering_p2p_options(&h->peering, key ? key : &own);
     if (!rc) rc = host_open_p2p(h, &options, error);
     dsdn_sign_wipe(&own);
-    if (rc) return rc;
+    if (rc || !h->p2p->listener) return rc;
     (void)snprintf(h->shared_listen, sizeof h->shared_listen, "%s:%u", h->peering.config.host ? h->peering.config.host : "*", host_peer_port(h));
     struct ip_port bound = listener_address(h->p2p->listener);
     bool takes_loopback = ip_scope(&bound) == IP_INVALID;

@@ -74,6 +74,7 @@ void host_route_metrics(void *self, struct dsdn_request *r)
     struct dsdn_text t;
     dsdn_text_init(&t, 1 << 20, 0);
     page_write_metrics(&h->health, h->service->ready_help, figures, host_figures(h, figures), &t);
+    if (h->service->metrics) h->service->metrics(h, &t);
     host_write_peer_metrics(h, &t);
     dsdn_text_format(&t, "# EOF\n");
     dsdn_answer_text(r, 200, PAGE_METRICS_TYPE, &t);

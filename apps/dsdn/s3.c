@@ -1,0 +1,278 @@
+/* s3.c: `dsdn s3`: the data directory and the access keys of the S3 gateway. */
+#include "apps/dsdn/session.h"
+
+#include "client/space.h"
+#include "log/key_file.h"
+#include "net/clock.h"
+#include "net/http.h"
+#include "services/host/s3_directory.h"
+#include "sinks/s3/sigv4.h"
+
+#include <stdlib.h>
+
+enum { FUND_TIMEOUT_S = 90, EXPIRES_S = 3600, URL_CAP = 512, TEXT_MAX = 65536 };
+#define REGION "us-east-1"
+
+struct command {
+    const struct options *o;
+    const char *dir, *argument;
+    char home[AGENT_PATH_LEN], usual_dir[AGENT_PATH_LEN];
+    char endpoint[URL_CAP]; /* without a final slash */
+    const char *host;       /* within it */
+};
+
+static int print_text(struct dsdn_text *t, struct dsdn_error *error)
+{
+    int rc = dsdn_text_status(t, error);
+    if (!rc && t->len) fputs(t->bytes, stdout);
+    dsdn_text_free(t);
+    return rc;
+}
+
+static void tell(const struct command *c, const char *format, const char *text)
+{
+    if (c->o->quiet) return;
+    fprintf(stderr, format, text);
+    fputc('\n', stderr);
+}
+
+/* ---- init ---- */
+
+static int derive_key(const struct command *c, struct dsdn_sign_key *space, struct dsdn_error *error)
+{
+    char path[AGENT_PATH_LEN];
+    struct dsdn_sign_key master;
+    int rc = client_path(c->home, "key", path, error);
+    if (!rc) rc = dsdn_key_file_load(c->o->key ? c->o->key : path, &master, error);
+    if (rc == DSDN_E_NOT_FOUND && !c->o->key) return dsdn_fail(error, DSDN_E_USAGE, "%.200s has no key yet; run `dsdn init` first", c->home);
+    if (!rc) bucket_space_key(&master, c->o->space, space);
+    dsdn_sign_wipe(&master);
+    return rc;
+}
+
+/* A failure is a warning: the gateway serves reads without tokens, and the space can be funded later. */
+static void fund(const struct command *c)
+{
+    struct options o = *c->o;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct client_space *space = NULL;
+    struct session s;
+    if (o.timeout_s > FUND_TIMEOUT_S) o.timeout_s = FUND_TIMEOUT_S;
+    int rc = session_open(&s, &o, &why);
+    if (!rc) rc = client_space_open(s.client, &(struct client_space_options){.number = o.space}, &space, &why);
+    if (!rc) rc = client_space_fund(space, &(struct space_need){.bytes = UINT64_C(10) << 30, .files = 10000, .copies = 3}, &why);
+    client_space_close(space);
+    if (!session_close(&s, rc)) return;
+    fprintf(stderr, spoken("warning: the space was not funded: %s"), why.message);
+    fputc('\n', stderr);
+}
+
+static int prepare(const struct command *c, char space_hex[65], struct dsdn_error *error)
+{
+    const struct options *o = c->o;
+    struct dsdn_sign_key space;
+    const struct s3_setup setup = {.home = c->home,
+                                   .dir = c->dir,
+                                   .space = &space,
+                                   .da = o->da,
+                                   .public_da = o->public_da,
+                                   .coordinator = o->coordinator,
+                                   .fallback = o->fallback,
+                                   .trusted_header = o->trusted_header,
+                                   .token_file = o->token_file,
+                                   .ca_file = cli_ca_file()};
+    bool is_new = !s3_directory_is_ready(c->dir);
+    int rc = derive_key(c, &space, error);
+    if (!rc) rc = s3_directory_prepare(&setup, error);
+    if (!rc) dsdn_hex_encode(space.public_key, 32, space_hex);
+    dsdn_sign_wipe(&space);
+    if (rc) return rc;
+    if (is_new && !o->s3.no_fund) fund(c);
+    if (o->data)
+        tell(c, spoken("start the gateway with `dsdn-s3 --data %s`"), c->dir);
+    else
+        tell(c, spoken("start the gateway with `dsdn-s3`; its data is in %s"), c->dir);
+    tell(c, "%s", spoken("it pays rent and fees from the balance of its space; `dsdn bucket fund TOKENS` adds to that"));
+    return DSDN_OK;
+}
+
+static int init(const struct command *c, struct dsdn_error *error)
+{
+    char space[65];
+    int rc = prepare(c, space, error);
+    if (!rc) puts(space);
+    return rc;
+}
+
+/* ---- access keys ---- */
+
+static int read_scope(const struct options *o, struct s3_scope *scope, struct dsdn_error *error)
+{
+    *scope = (struct s3_scope){.buckets = "*", .write = !o->s3.read_only};
+    for (size_t i = 0, len = 0; i < o->s3.buckets.cnt; i++) {
+        int rc = bucket_name_check(o->s3.buckets.items[i], error);
+        if (rc) return rc;
+        len += (size_t)snprintf(scope->buckets + len, sizeof scope->buckets - len, "%s%s", i ? "," : "", o->s3.buckets.items[i]);
+    }
+    if (o->s3.prefix && snprintf(scope->prefix, sizeof scope->prefix, "%s", o->s3.prefix) > S3_KEY_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "--prefix is longer than %d bytes", S3_KEY_MAX);
+    return DSDN_OK;
+}
+
+static void write_key(struct dsdn_text *t, const struct s3_key *key)
+{
+    dsdn_text_member_string(t, "name", key->name);
+    dsdn_text_member_string(t, "access_key_id", key->id);
+    dsdn_text_member_string(t, "buckets", key->scope.buckets);
+    dsdn_text_member_string(t, "prefix", key->scope.prefix);
+    dsdn_text_key(t, "write");
+    dsdn_text_bool(t, key->scope.write);
+}
+
+static void write_settings(const struct command *c, const struct s3_key *key, struct dsdn_text *t)
+{
+    const char *bucket = c->o->s3.buckets.cnt ? c->o->s3.buckets.items[0] : "BUCKET";
+    dsdn_text_format(t, "# %s\n", spoken("for aws, restic and the SDKs"));
+    dsdn_text_format(t, "export AWS_ACCESS_KEY_ID=%s\nexport AWS_SECRET_ACCESS_KEY=%s\n", key->id, key->secret);
+    dsdn_text_format(t, "export AWS_ENDPOINT_URL='%s'\nexport AWS_REGION=" REGION "\nexport AWS_DEFAULT_REGION=" REGION "\n", c->endpoint);
+    dsdn_text_format(t, "#   aws s3 ls\n#   restic -r s3:%s/%s%s%s init\n", c->endpoint, bucket, *key->scope.prefix ? "/" : "", key->scope.prefix);
+    dsdn_text_format(t, "# %s\n", spoken("for rclone, with the variables above"));
+    dsdn_text_format(t, "#   rclone config create dsdn s3 provider=Other env_auth=true endpoint=%s\n#   rclone lsd dsdn:\n", c->endpoint);
+}
+
+static int add_key(const struct command *c, struct dsdn_error *error)
+{
+    struct s3_key key = {.expires = 0};
+    struct s3_keys trial = {.cnt = 0};
+    struct dsdn_text t;
+    char space[65];
+    if (snprintf(key.name, sizeof key.name, "%s", c->argument) >= (int)sizeof key.name)
+        return dsdn_fail(error, DSDN_E_USAGE, "the name of an access key has at most %zu bytes", sizeof key.name - 1);
+    s3_key_generate(&key);
+    int rc = read_scope(c->o, &key.scope, error);
+    if (!rc) rc = s3_keys_add(&trial, &key, error); /* a key that is not valid is refused before anything is written or paid */
+    s3_keys_free(&trial);
+    if (!rc && !s3_directory_is_ready(c->dir)) rc = prepare(c, space, error);
+    if (!rc) rc = s3_directory_change_keys(c->dir, &key, NULL, error);
+    if (rc) return rc;
+    dsdn_text_init(&t, TEXT_MAX, 0);
+    if (c->o->json) {
+        dsdn_text_open(&t, '{');
+        write_key(&t, &key);
+        dsdn_text_member_string(&t, "secret_access_key", key.secret);
+        dsdn_text_member_string(&t, "endpoint", c->endpoint);
+        dsdn_text_close(&t, '}');
+        dsdn_text_line(&t);
+    } else {
+        write_settings(c, &key, &t);
+    }
+    return print_text(&t, error);
+}
+
+static int list_keys(const struct command *c, struct dsdn_error *error)
+{
+    struct s3_keys keys = {.cnt = 0};
+    struct dsdn_text t;
+    int rc = s3_directory_load_keys(c->dir, &keys, error);
+    if (rc) return rc;
+    dsdn_text_init(&t, 64 << 20, 0);
+    for (const struct s3_key *key = keys.keys; keys.cnt && key < keys.keys + keys.cnt; key++) {
+        if (c->o->json) {
+            dsdn_text_open(&t, '{');
+            write_key(&t, key);
+            dsdn_text_close(&t, '}');
+            dsdn_text_line(&t);
+        } else {
+            dsdn_text_format(&t, "%s  %-16s %-10s %s%s%s\n", key->id, key->name, key->scope.write ? "read-write" : "read-only", key->scope.buckets,
+                             *key->scope.prefix ? "  " : "", key->scope.prefix);
+        }
+    }
+    s3_keys_free(&keys);
+    return print_text(&t, error);
+}
+
+static int remove_key(const struct command *c, struct dsdn_error *error)
+{
+    return s3_directory_change_keys(c->dir, NULL, c->argument, error);
+}
+
+/* ---- presign ---- */
+
+static int choose_key(const struct options *o, const struct s3_keys *keys, const char *bucket, const char *object, const struct s3_key **chosen,
+                      struct dsdn_error *error)
+{
+    const char *name = o->s3.access_key, *verb = o->s3.put ? "write" : "read";
+    for (size_t i = 0; i < keys->cnt; i++) {
+        *chosen = &keys->keys[i];
+        if (name && strcmp(name, keys->keys[i].name) != 0 && strcmp(name, keys->keys[i].id) != 0) continue;
+        if (s3_scope_allows(&keys->keys[i].scope, o->s3.put ? S3_MAY_WRITE : S3_MAY_READ, bucket, object)) return DSDN_OK;
+    }
+    if (name) return dsdn_fail(error, DSDN_E_USAGE, "no access key named %.130s may %s this object; see `dsdn s3 key list`", name, verb);
+    return dsdn_fail(error, DSDN_E_USAGE, "no access key may %s this object; create one with `dsdn s3 key add NAME`", verb);
+}
+
+static int presign(const struct command *c, struct dsdn_error *error)
+{
+    const char *name = c->argument + (!strncmp(c->argument, "s3://", 5) ? 5 : !strncmp(c->argument, "dsdn://", 7) ? 7 : 0);
+    const char *slash = strchr(name, '/');
+    char bucket[BUCKET_NAME_MAX + 1], path[sizeof bucket + S3_KEY_MAX + 2];
+    struct s3_keys keys = {.cnt = 0};
+    const struct s3_key *key = NULL;
+    struct dsdn_text t;
+    if (!slash || !slash[1] || slash - name > BUCKET_NAME_MAX || strlen(slash + 1) > S3_KEY_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "presign takes BUCKET/KEY, not \"%.100s\"", c->argument);
+    (void)snprintf(bucket, sizeof bucket, "%.*s", (int)(slash - name), name);
+    (void)snprintf(path, sizeof path, "/%s", name);
+    int rc = bucket_name_check(bucket, error);
+    if (!rc) rc = s3_directory_load_keys(c->dir, &keys, error);
+    if (!rc) rc = choose_key(c->o, &keys, bucket, slash + 1, &key, error);
+    if (!rc) {
+        dsdn_text_init(&t, TEXT_MAX, 0);
+        dsdn_text_format(&t, "%s", c->endpoint);
+        s3_presign(&t, key, c->o->s3.put ? "PUT" : "GET", c->host, path, clock_time() / 1000, c->o->s3.expires_s ? c->o->s3.expires_s : EXPIRES_S);
+        dsdn_text_put(&t, "\n", 1);
+        rc = print_text(&t, error);
+    }
+    s3_keys_free(&keys);
+    return rc;
+}
+
+/* ---- the command ---- */
+
+/* Clients leave the scheme's usual port out of the Host header, which is signed. */
+static int read_endpoint(struct command *c, struct dsdn_error *error)
+{
+    const char *url = c->o->s3.endpoint ? c->o->s3.endpoint : "http://" S3_DEFAULT_LISTEN;
+    size_t scheme = !strncmp(url, "https://", 8) ? 8 : !strncmp(url, "http://", 7) ? 7 : 0;
+    size_t len = scheme + strspn(url + scheme, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_:[]");
+    if (!scheme || len >= sizeof c->endpoint || url[len + (url[len] == '/')] || dsdn_http_check(url, NULL))
+        return dsdn_fail(error, DSDN_E_USAGE, "--endpoint must be http://HOST[:PORT] or https://HOST[:PORT], not \"%.100s\"", url);
+    memcpy(c->endpoint, url, len);
+    c->host = c->endpoint + scheme;
+    char *port = strrchr(c->endpoint, ':');
+    if (!strcmp(port, scheme == 8 ? ":443" : ":80")) *port = 0;
+    return DSDN_OK;
+}
+
+int command_s3(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    static const struct {
+        const char *first, *second;
+        uint32_t cnt;
+        int (*run)(const struct command *c, struct dsdn_error *error);
+    } actions[] = {{"init", NULL, 1, init},
+                   {"key", "add", 3, add_key},
+                   {"key", "list", 2, list_keys},
+                   {"key", "remove", 3, remove_key},
+                   {"presign", NULL, 2, presign}};
+    struct command c = {.o = options, .argument = arguments->items[arguments->cnt - 1]};
+    if (!options_home(c.o, "", c.home, sizeof c.home) || !options_home(c.o, "s3", c.usual_dir, sizeof c.usual_dir))
+        return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
+    c.dir = c.o->data ? c.o->data : c.usual_dir;
+    int rc = read_endpoint(&c, error);
+    for (size_t i = 0; !rc && i < sizeof actions / sizeof *actions; i++)
+        if (arguments->cnt == actions[i].cnt && !strcmp(arguments->items[0], actions[i].first) &&
+            (!actions[i].second || !strcmp(arguments->items[1], actions[i].second)))
+            return actions[i].run(&c, error);
+    return rc ? rc : dsdn_fail(error, DSDN_E_USAGE, "s3 takes `key add NAME`, `key list`, `key remove NAME`, `presign BUCKET/KEY` or `init`");
+}

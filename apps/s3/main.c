@@ -1,0 +1,141 @@
+/* main.c: dsdn-s3: its options. */
+#include "apps/cli/daemon.h"
+#include "services/host/s3_directory.h"
+#include "services/s3/daemon.h"
+#include "sinks/files/format.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+enum { PATH_CAP = 4096, HOUR_MS = 3600000 };
+
+static bool read_ack(void *options, const char *text)
+{
+    struct s3_daemon_options *o = options;
+    o->ack = !strcmp(text, "spool") ? S3_ACK_SPOOL : !strcmp(text, "log") ? S3_ACK_LOG : S3_ACK_AUTO;
+    return o->ack != S3_ACK_AUTO || !strcmp(text, "auto");
+}
+
+static bool read_cipher(void *options, const char *text)
+{
+    struct s3_daemon_options *o = options;
+    o->defaults.enc = !strcmp(text, "aes") ? DSDN_FILE_AES : DSDN_FILE_XCHACHA;
+    return o->defaults.enc == DSDN_FILE_AES || !strcmp(text, "xchacha");
+}
+
+static bool read_keep(void *options, const char *text)
+{
+    uint64_t hours;
+    if (!cli_number(text, &hours) || hours > 36500 * 24) return false;
+    ((struct s3_daemon_options *)options)->defaults.keep_ms = hours * HOUR_MS;
+    return true;
+}
+
+#define AT(field) offsetof(struct s3_daemon_options, field)
+static const struct cli_option rows[] = {
+    {"data", 'd', CLI_TEXT, "DIR", AT(host.data), 0, 0, CLI_ALL, "DSDN_S3_DATA", "DIR",
+     "the directory that `dsdn s3` has prepared (s3 in DSDN_HOME, or ~/.dsdn/s3)", NULL},
+    {"listen", 'l', CLI_TEXT, "HOST:PORT", AT(listen), 0, 0, CLI_ALL, "DSDN_S3_LISTEN", NULL,
+     "address to serve S3 on; any but loopback needs TLS or --proxy (" S3_DEFAULT_LISTEN ")", NULL},
+    DAEMON_HTTPS_OPTIONS(CLI_ALL),
+    {"proxy", 0, CLI_FLAG, NULL, AT(proxy), 0, 0, CLI_ALL, "DSDN_S3_PROXY", NULL,
+     "behind a reverse proxy that provides TLS and appends to X-Forwarded-For", NULL},
+    {"domain", 0, CLI_TEXT, "NAMES", AT(domains), 0, 0, CLI_ALL, "DSDN_S3_DOMAIN", NULL,
+     "also serve each bucket at BUCKET.NAME; several names are separated by commas", NULL},
+    {"admin-from", 0, CLI_TEXT, "NETWORKS", AT(host.admin_from), 0, 0, CLI_ALL, "DSDN_ADMIN_FROM", NULL,
+     "who may read /metrics besides this host: ADDRESS[/BITS],... or any", NULL},
+    {"ack", 0, CLI_READ, "auto|spool|log", 0, 0, 0, CLI_ALL, "DSDN_S3_ACK", "auto spool log",
+     "answer a write once it is on this disk (spool) or in the log; auto: log only for conditional writes (auto)", read_ack},
+    {"spool", 0, CLI_NUMBER, "MIB", AT(spool_mib), 64, 1 << 30, CLI_ALL, "DSDN_S3_SPOOL", NULL,
+     "disk space for writes that the network does not have yet (8192)", NULL},
+    {"cache", 0, CLI_NUMBER, "MIB", AT(cache_mib), 1, 1 << 30, CLI_ALL, "DSDN_S3_CACHE", NULL, "disk space for data read from nodes (1024)", NULL},
+    {"commit-every", 0, CLI_NUMBER, "SECONDS", AT(commit_every_s), 1, 86400, CLI_ALL, "DSDN_S3_COMMIT_EVERY", NULL,
+     "usual time between two commits of a bucket; each costs fees (60)", NULL},
+    {"flush-timeout", 0, CLI_NUMBER, "SECONDS", AT(flush_timeout_s), 0, 86400, CLI_ALL, "DSDN_S3_FLUSH_TIMEOUT", NULL,
+     "how long to keep committing after SIGTERM (60)", NULL},
+    {"copies", 0, CLI_SMALL, "N", AT(copies), 1, 16, CLI_ALL, "DSDN_S3_COPIES", NULL, "new buckets: number of nodes that store the data (3)", NULL},
+    {"cipher", 0, CLI_READ, "xchacha|aes", 0, 0, 0, CLI_ALL, "DSDN_S3_CIPHER", "xchacha aes",
+     "new buckets: XChaCha20-Poly1305 or AES-256-GCM (xchacha)", read_cipher},
+    {"keep", 0, CLI_READ, "HOURS", 0, 0, 0, CLI_ALL, "DSDN_S3_KEEP", NULL, "new buckets: how long replaced commits are kept (24)", read_keep},
+    {"take-over", 0, CLI_FLAG, NULL, AT(take_over), 0, 0, CLI_ALL, NULL, NULL,
+     "become the writer of the buckets that another gateway writes to, which then only reads", NULL},
+    {"gas-price", 0, CLI_NUMBER, "UNITS", AT(gas_price), 1, 1000000000, CLI_ALL, "DSDN_S3_GAS_PRICE", NULL,
+     "base units to offer per gas (default: the network's minimum)", NULL},
+    {"join", 0, CLI_TEXT, "TICKET|NAME|HOST", AT(host.peering.join), 0, 0, CLI_ALL, "DSDN_JOIN", NULL,
+     "follow the log through a peer network, with outgoing connections only", NULL},
+    {"da", 0, CLI_TEXT, "URL", AT(host.da), 0, 0, CLI_ALL, "DSDN_DA", NULL, "URL of a Celestia node", NULL},
+    {"public-da", 0, CLI_TEXT, "URL", AT(public_da), 0, 0, CLI_ALL, "DSDN_PUBLIC_DA", NULL,
+     "a Celestia endpoint that is never sent a token; used when there is no --da", NULL},
+    {"token-file", 0, CLI_TEXT, "FILE", AT(host.token_file), 0, 0, CLI_ALL, "DSDN_TOKEN_FILE", "FILE",
+     "file with the Celestia node's token (default: token in --data, or DA_AUTH_TOKEN)", NULL},
+    {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, CLI_ALL, "DSDN_COORDINATOR_URL", NULL,
+     "coordinators to submit to, separated by commas", NULL},
+    {"fallback", 0, CLI_TEXT, "LAYERS", AT(host.fallback), 0, 0, CLI_ALL, "DSDN_FALLBACK", NULL,
+     "layers to read while Celestia is unavailable: quorum:HOST:PORT,... emergency:URL (default: ask the coordinator)", NULL},
+    {"poll", 0, CLI_NUMBER, "MS", AT(host.poll_ms), 10, 600000, CLI_ALL, NULL, NULL, "interval between requests for a new block (1000)", NULL},
+    {"trusted-header", 0, CLI_READ, "HEIGHT:HASH", 0, 0, 0, CLI_ALL, "DSDN_TRUSTED_HEADER", NULL,
+     "a Celestia header of the last seven days, from a source that you trust", daemon_read_trusted_header},
+    {"trusted-state", 0, CLI_TEXT, "ROOT:FILE", AT(host.trusted), 0, 0, CLI_ALL, NULL, NULL,
+     "start from this checkpoint, which must have this state root", NULL},
+    CLI_CA_FILE(CLI_ALL),
+    DAEMON_KEEP_LOG(CLI_ALL),
+    DAEMON_LOG_OPTIONS(CLI_ALL),
+    {.name = NULL}};
+
+static const char *data_file(const struct s3_daemon_options *o, const char *name, char path[PATH_CAP])
+{
+    return snprintf(path, PATH_CAP, "%s/%s", o->host.data, name) < PATH_CAP ? path : NULL;
+}
+
+static const char *settings(const void *options)
+{
+    static char path[PATH_CAP];
+    return data_file(options, S3_FILE_SETTINGS, path);
+}
+
+static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    char path[PATH_CAP];
+    (void)arguments;
+    if (!cli_ca_file() && data_file(options, S3_FILE_CA, path) && access(path, F_OK) == 0 && !cli_read_ca_file(options, path))
+        return dsdn_fail(error, DSDN_E_USAGE, "%.300s cannot be read", path);
+    return s3_daemon_run(options, error);
+}
+
+static const char *usual_directory(void)
+{
+    static char path[PATH_CAP];
+    const char *home = getenv("DSDN_HOME"), *user = getenv("HOME");
+    if (home && *home)
+        (void)snprintf(path, sizeof path, "%s/s3", home);
+    else
+        (void)snprintf(path, sizeof path, "%s/.dsdn/s3", user ? user : ".");
+    return path;
+}
+
+int main(int argc, char **argv)
+{
+    static const struct cli_command commands[] = {
+        {"", 1, 0, 0, "[--data DIR] [--listen HOST:PORT] [--ack auto|spool|log] [options]",
+         "Serves the buckets of one space to S3 clients.  `dsdn s3 key add NAME` prepares its data directory, which has the network's\n"
+         "settings.  Prints one line of JSON once it is listening.",
+         command_run},
+        {.name = NULL}};
+    static const struct cli cli = {.program = "dsdn-s3",
+                                   .version = DSDN_VERSION,
+                                   .about = "An S3 gateway to a DSDN network.  It encrypts objects before they leave this machine.",
+                                   .after = DAEMON_EXIT_CODES "\n6: it was stopped while some writes were only in the spool.",
+                                   .commands = commands,
+                                   .options = rows,
+                                   .settings = settings};
+    static struct s3_daemon_options o = {.host = DAEMON_DEFAULTS(NULL),
+                                         .listen = S3_DEFAULT_LISTEN,
+                                         .defaults = {.enc = DSDN_FILE_XCHACHA, .keep_ms = 24 * HOUR_MS},
+                                         .copies = 3,
+                                         .spool_mib = 8192,
+                                         .cache_mib = 1024,
+                                         .commit_every_s = 60,
+                                         .flush_timeout_s = 60};
+    o.host.data = usual_directory();
+    return cli_main(&cli, argc, argv, &o);
+}

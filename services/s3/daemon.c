@@ -1,0 +1,295 @@
+/* daemon.c: the life of the S3 gateway: opening, stepping the space, taking buckets over, and flushing at the end. */
+#include "services/s3/daemon_private.h"
+
+#include "net/service.h"
+#include "services/host/bucket_writer.h"
+#include "services/host/control/space_requests.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+enum {
+    THREADS_MIN = 3,
+    THREADS_MAX = 16,
+    FUNDS_MS = 1000,
+    OUTAGE_MS = 2000,          /* without the DA layer, after which the gateway stops counting on it */
+    TAKE_OVER_HOLD_MS = 30000, /* for which requests wait for a takeover */
+    REQUESTS_GRACE_MS = 5000,  /* for requests under way when the gateway stops */
+};
+#define CURRENT_MARK "caught-up"
+#define ON_DISK      "a 200 means that the write is synced to this machine's disk, and survives the loss of that disk only after the next commit"
+
+static const struct {
+    const char *name, *meaning;
+} acks[] = {
+    [S3_ACK_AUTO] = {"auto", ON_DISK "; a conditional write is answered once it is in the log"},
+    [S3_ACK_SPOOL] = {"spool", ON_DISK "; this applies to conditional writes too"},
+    [S3_ACK_LOG] = {"log", "a 200 means that the write is in the network's log, and that nodes store all its copies"},
+};
+
+/* ---- running ---- */
+
+static bool is_outage(const struct s3_daemon *d)
+{
+    return d->host.phase == HOST_STALLED && clock_ticks() - d->answered_ms >= OUTAGE_MS;
+}
+
+/* After a restart during an outage, the state on disk is used.  A state that has never been current is not: it would show buckets as
+ * empty, and a client that mirrors them would delete its files. */
+bool s3_daemon_serves(const struct s3_daemon *d)
+{
+    if (d->taking_over && clock_ticks() - d->opened_ms < TAKE_OVER_HOLD_MS) return false;
+    return d->host.has_state || (d->was_current && is_outage(d));
+}
+
+static void mark_current(struct s3_daemon *d)
+{
+    char path[CONFIG_PATH_CAP];
+    d->was_current = d->host.has_state;
+    if (config_path(d->options->host.data, CURRENT_MARK, path, NULL)) return;
+    if (d->was_current)
+        (void)dsdn_io_write_file(&dsdn_io_system, path, "", 0, NULL); /* without it, the next start waits for the log */
+    else
+        (void)unlink(path);
+}
+
+struct foreign {
+    const struct bucket_writer *us;
+    struct bucket_settings settings; /* of the first bucket with another writer; name "": none */
+};
+
+static void find_foreign(void *self, struct bucket *bucket)
+{
+    static const struct bucket_writer nobody;
+    struct foreign *f = self;
+    const struct bucket_settings *s = bucket_settings(bucket);
+    if (!*f->settings.name && memcmp(s->writer.id, f->us->id, sizeof nobody.id) != 0 && memcmp(s->writer.id, nobody.id, sizeof nobody.id) != 0)
+        f->settings = *s;
+}
+
+/* One bucket at each tick. */
+static int take_over(struct s3_daemon *d, struct dsdn_error *error)
+{
+    struct foreign f = {.us = &d->writer};
+    struct bucket *bucket = NULL;
+    int rc = space_list(d->space, find_foreign, &f, error);
+    if (rc) return rc;
+    d->taking_over = *f.settings.name;
+    if (!d->taking_over) return DSDN_OK;
+    const struct bucket_writer former = f.settings.writer;
+    uint64_t serial = 0;
+    f.settings.writer = d->writer;
+    if ((rc = space_find(d->space, f.settings.name, &bucket, error))) return rc;
+    rc = bucket_configure(bucket, BUCKET_SET_WRITER, &f.settings, &serial, error);
+    if (!rc) (void)space_reached(d->space, bucket, serial, BUCKET_LOG, NULL); /* commit at once: the former writer stops when it reads this */
+    if (!rc) dsdn_line(&d->host.lines, DSDN_INFO, "s3", "taking over the bucket %s from %s", f.settings.name, former.name);
+    bucket_release(bucket);
+    return rc;
+}
+
+static int on_duties(void *self, struct dsdn_error *error)
+{
+    struct s3_daemon *d = self;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = d->taking_over ? take_over(d, &why) : DSDN_OK;
+    return !rc || rc == DSDN_E_AGAIN ? DSDN_OK : dsdn_fail(error, rc, "--take-over: %s", why.message);
+}
+
+static int on_tick(void *self, struct dsdn_error *error)
+{
+    struct s3_daemon *d = self;
+    uint64_t now = clock_ticks();
+    (void)error;
+    if (d->host.phase != HOST_STALLED) d->answered_ms = now;
+    /* A switch to a checkpoint replaces the state on disk. */
+    if (d->host.has_state ? !d->was_current : d->was_current && d->host.generation) mark_current(d);
+    if (d->funds_ms && now - d->funds_ms < FUNDS_MS) return DSDN_OK;
+    d->funds_ms = now;
+    remote_status(d->remote, &d->funds);
+    (void)s3_daemon_keys(d);
+    return DSDN_OK;
+}
+
+static int on_io(void *self, struct dsdn_error *error)
+{
+    struct s3_daemon *d = self;
+    const struct bucket_remote *remote = remote_calls(d->remote);
+    struct remote_log log;
+    uint64_t now = clock_ticks();
+    (void)error;
+    bool changed = remote_turn(d->remote, now);
+    remote->log(remote->self, &log);
+    changed |= space_step(d->space, now, clock_time());
+    d->sequence = log.sequence;
+    if (changed) s3_api_wake(d->api);
+    d->host.busy = remote_turn(d->remote, now) || changed;
+    return DSDN_OK;
+}
+
+static void on_applied(void *self, const struct dsdn_engine *engine, const struct dsdn_prepared *batch)
+{
+    struct s3_daemon *d = self;
+    (void)engine;
+    if (d->remote) remote_applied(d->remote, batch);
+}
+
+static int on_request(void *self, const struct request *r, struct dsdn_text *t, struct dsdn_error *error)
+{
+    struct s3_daemon *d = self;
+    return space_requests_answer(d->space, d->key.public_key, d->sequence, r, t, error);
+}
+
+/* ---- stopping ---- */
+
+static void note_what_is_left(struct s3_daemon *d, const char *why)
+{
+    struct space_status s;
+    space_status(d->space, NULL, &s);
+    dsdn_fail(&d->left, DSDN_E_INCOMPLETE, "%llu changes and %llu bytes are only in %.100s/buckets, and are committed after the next start: %.170s",
+              (unsigned long long)s.unpublished_cnt, (unsigned long long)s.packs.unstored_bytes, d->options->host.data, why);
+}
+
+static bool on_draining(void *self)
+{
+    struct s3_daemon *d = self;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct space_status s;
+    uint64_t now = clock_ticks();
+    int rc = space_reached(d->space, NULL, space_serial(d->space), BUCKET_LOG, &why);
+    space_status(d->space, NULL, &s);
+    if (!d->stopping_ms) {
+        d->stopping_ms = now;
+        dsdn_service_tell("STOPPING=1\nEXTEND_TIMEOUT_USEC=%llu", (unsigned long long)(d->options->flush_timeout_s + 30) * 1000000);
+        if (rc == DSDN_E_AGAIN)
+            dsdn_line(&d->host.lines, DSDN_INFO, "s3", "committing %llu changes, for at most %llu s; a second signal leaves them in the spool",
+                      (unsigned long long)s.unpublished_cnt, (unsigned long long)d->options->flush_timeout_s);
+    }
+    uint64_t waited_ms = now - d->stopping_ms;
+    bool has_requests = s3_api_stats(d->api).active && waited_ms < REQUESTS_GRACE_MS;
+    bool may_arrive = rc == DSDN_E_AGAIN && !is_outage(d);
+    if ((has_requests || may_arrive) && waited_ms < d->options->flush_timeout_s * 1000) return true;
+    if (rc && s.unpublished_cnt) note_what_is_left(d, why.message);
+    return false;
+}
+
+static void on_close(void *self)
+{
+    struct s3_daemon *d = self;
+    if (d->api) s3_api_free(d->api);
+    if (d->space) space_close(d->space);
+    remote_close(d->remote);
+    d->remote = NULL;
+    s3_keys_free(&d->keys);
+    dsdn_sign_wipe(&d->key);
+}
+
+/* ---- starting ---- */
+
+static int open_space(struct s3_daemon *d, struct dsdn_error *error)
+{
+    const struct s3_daemon_options *o = d->options;
+    long cores = sysconf(_SC_NPROCESSORS_ONLN);
+    int rc = host_open_jobs(&d->host, cores < THREADS_MIN ? THREADS_MIN : cores > THREADS_MAX ? THREADS_MAX : (uint32_t)cores, error);
+    if (!rc) rc = remote_open_on_host(&d->host, &(struct remote_options){.key = &d->key, .gas_price = o->gas_price}, &d->remote, error);
+    if (!rc) rc = bucket_writer_load(o->host.data, &d->writer, error);
+    if (!rc) rc = config_path(o->host.data, "buckets", d->space_dir, error);
+    if (rc) return rc;
+    const struct space_options space = {.io = &dsdn_io_system,
+                                        .remote = remote_calls(d->remote),
+                                        .jobs = d->host.jobs,
+                                        .genesis = d->host.follower.genesis.hash,
+                                        .key = &d->key,
+                                        .dir = d->space_dir,
+                                        .writer = d->writer,
+                                        .claims = true,
+                                        .spool_max = o->spool_mib << 20,
+                                        .cache_max = o->cache_mib << 20,
+                                        .commit_every_ms = o->commit_every_s * 1000};
+    return space_open(&space, &d->space, error);
+}
+
+static int open_log(struct s3_daemon *d, struct dsdn_error *error)
+{
+    char mark[CONFIG_PATH_CAP];
+    int rc = config_path(d->options->host.data, CURRENT_MARK, mark, error);
+    if (!rc) rc = host_find_network(&d->host, PEERING_CLIENT, error);
+    if (!rc) rc = host_join(&d->host, NULL, error);
+    if (!rc && !d->host.p2p && !d->options->host.coordinator)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "--coordinator is missing: the URL that takes transactions; or join the peer network with --join");
+    if (!rc) rc = host_open_log(&d->host, NULL, error);
+    if (rc) return rc;
+    struct dsdn_follow_status log;
+    dsdn_follow_status(d->host.follower.follow, &log);
+    d->was_current = access(mark, F_OK) == 0;
+    if (d->was_current && !log.next) mark_current(d); /* the log has been removed */
+    return DSDN_OK;
+}
+
+static void announce(struct s3_daemon *d)
+{
+    const char *address = d->options->listen, *colon = strrchr(address, ':');
+    bool brackets = strchr(address, ':') != colon && *address != '[';
+    host_announce(&d->host, "\"listening\":\"%s://%s%.*s%s:%u\",\"ack\":\"%s\",\"space\":\"%s\"", host_scheme(&d->host), brackets ? "[" : "",
+                  (int)(colon - address), address, brackets ? "]" : "", dsdn_server_port(d->host.server), acks[d->options->ack].name, d->owner);
+}
+
+static int on_open(void *self, struct dsdn_error *error)
+{
+    struct s3_daemon *d = self;
+    const struct s3_daemon_options *o = d->options;
+    int rc = s3_daemon_check_address(o, error);
+    if (!rc) rc = s3_directory_load_space_key(o->host.data, &d->key, error);
+    if (rc) return rc;
+    dsdn_hex_encode(d->key.public_key, 32, d->owner);
+    dsdn_line(&d->host.lines, DSDN_INFO, "s3", "%s (--ack %s)", acks[o->ack].meaning, acks[o->ack].name);
+    rc = open_log(d, error);
+    if (!rc) rc = open_space(d, error);
+    if (!rc) rc = s3_daemon_listen(d, error);
+    if (rc) return rc;
+    d->taking_over = o->take_over;
+    d->opened_ms = d->answered_ms = clock_ticks();
+    announce(d);
+    return DSDN_OK;
+}
+
+/* What no option names is taken from the data directory, if it is there. */
+static void default_to_file(const char **option, const char *dir, const char *name, char path[CONFIG_PATH_CAP])
+{
+    if (!*option && !config_path(dir, name, path, NULL) && access(path, F_OK) == 0) *option = path;
+}
+
+int s3_daemon_run(const struct s3_daemon_options *options, struct dsdn_error *error)
+{
+    static const struct service service = {.name = "s3",
+                                           .ready_help = "1 when the log has been read to its end and writes can be committed",
+                                           .disk_advice = "free some disk space, or lower --cache; until then writes are not committed",
+                                           .prunes = true,
+                                           .bulk = true,
+                                           .open = on_open,
+                                           .close = on_close,
+                                           .applied = on_applied,
+                                           .duties = on_duties,
+                                           .tick = on_tick,
+                                           .io = on_io,
+                                           .draining = on_draining,
+                                           .request = on_request,
+                                           .health = s3_daemon_health,
+                                           .figures = s3_daemon_figures,
+                                           .metrics = s3_daemon_metrics};
+    char genesis[CONFIG_PATH_CAP], token[CONFIG_PATH_CAP];
+    struct s3_daemon_options o = *options;
+    default_to_file(&o.host.genesis, o.host.data, S3_FILE_GENESIS, genesis);
+    default_to_file(&o.host.token_file, o.host.data, S3_FILE_TOKEN, token);
+    if (!o.host.da && o.public_da) {
+        o.host.da = o.public_da;
+        o.host.token_file = NULL;
+        o.host.without_token = true;
+    }
+    struct s3_daemon *d = calloc(1, sizeof *d);
+    if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a gateway");
+    d->options = &o;
+    int rc = host_run(&service, &d->host, &o.host, error);
+    if (!rc && d->left.code) rc = dsdn_fail(error, d->left.code, "%s", d->left.message);
+    free(d);
+    return rc;
+}

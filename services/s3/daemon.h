@@ -1,0 +1,26 @@
+/* daemon.h: the S3 gateway (dsdn-s3): the operations of api.h on the buckets of one space (docs/how-to/run-an-s3-gateway.md). */
+#ifndef DSDN_SERVICES_S3_DAEMON_H
+#define DSDN_SERVICES_S3_DAEMON_H
+
+#include "services/host/options.h"
+#include "services/s3/api.h"
+
+struct s3_daemon_options {
+    struct host_options host;
+    const char *public_da; /* used without host.da, and never sent a token */
+    const char *listen;    /* HOST:PORT */
+    const char *domains;   /* as in s3_api_options */
+    enum s3_ack ack;
+    struct bucket_settings defaults; /* enc and keep_ms of new buckets */
+    uint32_t copies;                 /* of new buckets */
+    uint64_t spool_mib, cache_mib, commit_every_s, gas_price;
+    uint64_t flush_timeout_s; /* how long it keeps publishing after a signal */
+    bool proxy, take_over;
+    const char *oidc;       /* the issuer's URL; NULL: no AssumeRoleWithWebIdentity */
+    const char *oidc_roles; /* file; NULL: DATA/roles.json */
+};
+
+/* s3_daemon_run returns when the gateway is stopped or fails.  INCOMPLETE: it was stopped, and some writes are only in the spool. */
+int s3_daemon_run(const struct s3_daemon_options *options, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,183 @@
+/* daemon_http.c: the gateway's listener, its access keys, and what happens to a request before the API sees it. */
+#include "services/s3/daemon_private.h"
+
+#include "net/link/ip.h"
+
+#include <stdio.h>
+
+enum {
+    RETRY_READ_MS = 1000,
+    HOLD_STEP_MS = 50,
+    HOLD_MS = 20000, /* for which a request waits for the log at the start */
+    FAILED_QUIET_MS = 1000,
+};
+
+/* ---- files that change ---- */
+
+static bool same_time(struct timespec a, struct timespec b)
+{
+    return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec;
+}
+
+bool watched_changed(struct watched_file *f)
+{
+    struct stat now;
+    if (stat(f->path, &now) != 0) memset(&now, 0, sizeof now);
+    bool same = now.st_ino == f->seen.st_ino && now.st_size == f->seen.st_size && same_time(now.st_ctim, f->seen.st_ctim);
+    if (same && !(f->trouble.on && clock_ticks() - f->tried_ms >= RETRY_READ_MS)) return false;
+    f->seen = now;
+    f->tried_ms = clock_ticks();
+    return true;
+}
+
+void watched_report(struct s3_daemon *d, struct watched_file *f, const struct dsdn_error *why, const char *advice)
+{
+    char text[sizeof why->message + sizeof why->file + 128];
+    if (!why->code) {
+        dsdn_trouble_off(&d->host.lines, &f->trouble, "s3");
+        return;
+    }
+    dsdn_error_format(why, text, sizeof text);
+    dsdn_trouble_on(&d->host.lines, &f->trouble, "s3", text, advice);
+}
+
+/* It is called for each request, so a removed key is refused at once. */
+const struct s3_keys *s3_daemon_keys(void *self)
+{
+    struct s3_daemon *d = self;
+    if (!watched_changed(&d->keys_file)) return &d->keys;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct s3_keys keys = {.cnt = 0};
+    why.code = s3_keys_load(d->keys_file.path, &keys, &why);
+    watched_report(d, &d->keys_file, &why, "repair " S3_FILE_KEYS "; until then the previous access keys stay in force");
+    if (why.code) return &d->keys;
+    s3_keys_free(&d->keys);
+    d->keys = keys;
+    dsdn_line(&d->host.lines, DSDN_INFO, "s3", "the access keys have changed: there are %zu now", keys.cnt);
+    return &d->keys;
+}
+
+static int open_keys(struct s3_daemon *d, struct dsdn_error *error)
+{
+    int rc = config_path(d->options->host.data, S3_FILE_KEYS, d->keys_file.path, error);
+    if (rc) return rc;
+    (void)watched_changed(&d->keys_file);
+    rc = s3_keys_load(d->keys_file.path, &d->keys, error);
+    if (!rc && !d->keys.cnt && !d->options->oidc)
+        dsdn_line(&d->host.lines, DSDN_WARN, "s3", "there is no access key yet; create one with `dsdn s3 key add NAME`");
+    return rc;
+}
+
+/* ---- requests ---- */
+
+static void answer_unavailable(struct dsdn_request *r, const char *why)
+{
+    struct s3_failure failure;
+    struct dsdn_text t;
+    dsdn_text_init(&t, 4096, 0);
+    s3_fail_with(&failure, S3_SERVICE_UNAVAILABLE, "%s", why);
+    s3_failure_xml(&t, &failure, NULL, NULL);
+    dsdn_answer_header(r, "Retry-After", "5");
+    dsdn_answer_text(r, 503, "application/xml", &t);
+}
+
+static bool pass_on(struct s3_daemon *d, struct dsdn_request *r);
+
+static void on_held(struct dsdn_request *r)
+{
+    struct s3_daemon *d = r->state;
+    r->state = NULL;
+    if (pass_on(d, r)) dsdn_request_more(r);
+}
+
+/* A client that starts together with the gateway waits, instead of using up its retries. */
+static bool pass_on(struct s3_daemon *d, struct dsdn_request *r)
+{
+    if (d->host.loop.stopped) {
+        answer_unavailable(r, "The gateway is stopping.");
+    } else if (s3_daemon_serves(d)) {
+        return s3_api_routes[0].begin(d->api, r);
+    } else if (clock_ticks() - d->opened_ms < HOLD_MS) {
+        r->state = d;
+        dsdn_request_after(r, HOLD_STEP_MS, on_held);
+    } else {
+        answer_unavailable(r, "The gateway is still reading the network's log.");
+    }
+    return false;
+}
+
+static bool on_begin(void *self, struct dsdn_request *r)
+{
+    return !s3_daemon_monitor(self, r) && pass_on(self, r);
+}
+
+static size_t on_take(void *self, struct dsdn_request *r, const uint8_t *bytes, size_t len)
+{
+    return s3_api_routes[0].take(((struct s3_daemon *)self)->api, r, bytes, len);
+}
+
+static void on_answer(void *self, struct dsdn_request *r)
+{
+    s3_api_routes[0].answer(((struct s3_daemon *)self)->api, r);
+}
+
+/* At most one line a second. */
+static void on_failed(void *self, const char *operation, const char *message)
+{
+    struct s3_daemon *d = self;
+    char more[64] = "";
+    uint64_t now = clock_ticks();
+    if (d->failed_ms && now - d->failed_ms < FAILED_QUIET_MS) {
+        d->failed_cnt++;
+        return;
+    }
+    if (d->failed_cnt) (void)snprintf(more, sizeof more, " (%llu earlier failures were not logged)", (unsigned long long)d->failed_cnt);
+    dsdn_line(&d->host.lines, DSDN_WARN, "s3", "%s failed: %s%s", operation, message, more);
+    d->failed_ms = now;
+    d->failed_cnt = 0;
+}
+
+/* ---- listening ---- */
+
+static bool is_loopback(const char *address)
+{
+    char host[TICKET_ADDRESS_CAP];
+    const char *colon = strrchr(address, ':');
+    size_t len = colon ? (size_t)(colon - address) : strlen(address), bracket = *address == '[' && len >= 2;
+    struct ip_port at;
+    (void)snprintf(host, sizeof host, "%.*s", (int)(len - 2 * bracket), address + bracket);
+    return !strcmp(host, "localhost") || (ip_parse(host, 1, &at) && ip_scope(&at) == IP_LOOPBACK);
+}
+
+int s3_daemon_check_address(const struct s3_daemon_options *o, struct dsdn_error *error)
+{
+    if (!strchr(o->listen, ':')) return dsdn_fail(error, DSDN_E_USAGE, "--listen must be HOST:PORT, not %.60s", o->listen);
+    if (o->host.tls_cert || o->proxy || is_loopback(o->listen)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "--listen %.100s is not a loopback address, and objects would travel unencrypted; pass --tls-cert and --tls-key, or "
+                     "--proxy if a reverse proxy provides TLS",
+                     o->listen);
+}
+
+int s3_daemon_listen(struct s3_daemon *d, struct dsdn_error *error)
+{
+    const struct s3_daemon_options *o = d->options;
+    struct s3_api_options api = {.space = d->space,
+                                 .jobs = d->host.jobs,
+                                 .ack = o->ack,
+                                 .domains = o->domains,
+                                 .owner = d->owner,
+                                 .defaults = o->defaults,
+                                 .self = d,
+                                 .keys = s3_daemon_keys,
+                                 .failed = on_failed};
+    api.defaults.copies = (uint8_t)o->copies;
+    d->routes[0] = s3_api_routes[0];
+    d->routes[0].any_phase = true;
+    d->routes[0].begin = on_begin;
+    d->routes[0].take = on_take;
+    d->routes[0].answer = on_answer;
+    int rc = open_keys(d, error);
+    if (!rc) rc = s3_api_new(&api, &d->api, error);
+    return rc ? rc : host_listen(&d->host, "--listen", o->listen, d->routes, o->proxy, error);
+}

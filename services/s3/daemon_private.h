@@ -1,0 +1,73 @@
+/* daemon_private.h: what the files of the daemon share. */
+#ifndef DSDN_SERVICES_S3_DAEMON_PRIVATE_H
+#define DSDN_SERVICES_S3_DAEMON_PRIVATE_H
+
+#include "services/host/bucket_remote.h"
+#include "services/host/host.h"
+#include "services/host/s3_directory.h"
+#include "services/s3/daemon.h"
+
+#include <sys/stat.h>
+
+/* A file that is read again when it changes. */
+struct watched_file {
+    char path[CONFIG_PATH_CAP];
+    struct stat seen;  /* zeros: it was missing */
+    uint64_t tried_ms; /* of the last read */
+    struct dsdn_trouble trouble;
+};
+
+struct s3_daemon {
+    struct host host;
+    const struct s3_daemon_options *options;
+    struct dsdn_sign_key key; /* of the space */
+    char owner[65];
+    struct bucket_writer writer;
+    struct remote *remote;
+    struct space *space;
+    char space_dir[CONFIG_PATH_CAP];
+    struct s3_api *api;
+    struct dsdn_route routes[2];
+    struct s3_keys keys;
+    struct watched_file keys_file;
+    struct sts *sts; /* NULL: there is no issuer */
+
+    uint64_t opened_ms;
+    uint64_t sequence;       /* of the newest batch at the last step */
+    bool was_current;        /* this directory has had the newest state, in this run or an earlier one */
+    uint64_t answered_ms;    /* when the host was last not stalled */
+    bool taking_over;        /* --take-over is not done yet */
+    uint64_t stopping_ms;    /* when the signal came; 0: none has */
+    struct dsdn_error left;  /* what only the spool had at the end; code 0: nothing */
+    uint64_t failed_ms, failed_cnt; /* when a failed request was last logged, and how many were not since */
+
+    struct remote_status funds; /* at most a second old */
+    uint64_t funds_ms;
+};
+
+/* ---- daemon.c ---- */
+
+/* The state is good enough to answer requests. */
+bool s3_daemon_serves(const struct s3_daemon *d);
+
+/* ---- daemon_http.c ---- */
+
+int s3_daemon_check_address(const struct s3_daemon_options *o, struct dsdn_error *error);
+/* Opens the access keys, the API and the server. */
+int s3_daemon_listen(struct s3_daemon *d, struct dsdn_error *error);
+
+/* watched_changed: the file should be read now.  watched_report takes the result of that; after a failure it is due again in a second. */
+bool watched_changed(struct watched_file *f);
+void watched_report(struct s3_daemon *d, struct watched_file *f, const struct dsdn_error *why, const char *advice);
+/* Reloads the access keys if their file has changed. */
+const struct s3_keys *s3_daemon_keys(void *self);
+
+/* ---- daemon_status.c ---- */
+
+void s3_daemon_health(void *self, struct health *health, bool reading);
+uint32_t s3_daemon_figures(const void *self, struct figure *out);
+void s3_daemon_metrics(const void *self, struct dsdn_text *t);
+/* Answers /health, /ready or /metrics.  False: the request is for S3. */
+bool s3_daemon_monitor(struct s3_daemon *d, struct dsdn_request *r);
+
+#endif

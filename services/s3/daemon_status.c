@@ -1,0 +1,121 @@
+/* daemon_status.c: health and metrics of the S3 gateway (docs/reference/metrics.md). */
+#include "services/s3/daemon_private.h"
+
+#include <stdlib.h>
+
+#define DAY_MS UINT64_C(86400000)
+
+void s3_daemon_health(void *self, struct health *health, bool reading)
+{
+    const struct s3_daemon *d = self;
+    struct space_status s;
+    if (!reading || !d->space) return;
+    space_status(d->space, NULL, &s);
+    if (d->funds.trouble.code)
+        health_because(health, "FUNDS", "run `dsdn bucket fund TOKENS` with the key that owns the space", "%s", d->funds.trouble.message);
+    if (s.trouble.code == DSDN_E_INCOMPLETE)
+        health_because(health, "FUNDS", "run `dsdn bucket fund TOKENS` with the key that owns the space", "%s", s.trouble.message);
+    else if (s.trouble.code)
+        health_because(health, "SPOOL", "keep the data directory: it has writes that the network lacks", "%s", s.trouble.message);
+}
+
+static uint64_t days_until(uint64_t time_ms)
+{
+    enum { DAYS_MAX = 36500 };
+    uint64_t now = clock_time(), days = time_ms > now ? (time_ms - now) / DAY_MS : 0;
+    return days < DAYS_MAX ? days : DAYS_MAX;
+}
+
+uint32_t s3_daemon_figures(const void *self, struct figure *out)
+{
+    const struct s3_daemon *d = self;
+    const struct s3_api_stats api = s3_api_stats(d->api);
+    struct space_status s;
+    space_status(d->space, NULL, &s);
+    const struct figure all[] = {
+        {"s3", "serving", "1 if requests are answered, which they also are while the log cannot be read", false, s3_daemon_serves(d)},
+        {"s3", "unpublished_changes", "changes that only the spool has", false, s.unpublished_cnt},
+        {"s3", "unpublished_bytes", "bytes that only the spool has", false, s.packs.unstored_bytes},
+        {"s3", "unpublished_age_seconds", "age of the oldest change that only the spool has", false, s.unpublished_age_ms / 1000},
+        {"s3", "spool_bytes", "bytes in the spool, including those that nodes store already", false, s.packs.spool_bytes},
+        {"s3", "spool_limit_bytes", "the limit of --spool", false, d->options->spool_mib << 20},
+        {"s3", "cache_bytes", "bytes in the cache on disk", false, s.packs.cache_bytes},
+        {"s3", "commits", "commits that reached the log", true, s.commits},
+        {"s3", "conflicts", "writes that lost against another writer", true, s.conflicts},
+        {"s3", "transactions", "transactions submitted", true, d->funds.transactions},
+        {"s3", "active_requests", "requests in progress", false, api.active},
+        {"s3", "waiting_requests", "requests that wait for the disk, for nodes or for the log", false, api.waiting},
+        {"s3", "slowed_requests", "requests answered with SlowDown", true, api.slowed},
+        {"s3", "received_bytes", "bytes of objects from clients", true, api.received_bytes},
+        {"s3", "sent_bytes", "bytes of objects to clients", true, api.sent_bytes},
+        {"s3", "pushed_bytes", "bytes sent to nodes", true, d->funds.pushed_bytes},
+        {"s3", "fetched_bytes", "bytes read from nodes", true, d->funds.fetched_bytes},
+        {"s3", "access_keys", "access keys in force", false, d->keys.cnt},
+        {"s3", "access_keys_stale", "1 if the file of access keys cannot be read, so that the previous keys stay in force", false, d->keys_file.trouble.on},
+        {"s3", "balance_units", "spendable balance of the space, in base units", false, d->funds.balance},
+        {"s3", "paid_bytes", "bytes that rent is charged for, over all copies", false, d->funds.paid_bytes},
+        {"s3", "lease_days", "days until the prepaid rent runs out; at most 36500", false, days_until(d->funds.lease_ms)},
+        {"s3", "funded_days", "days until the rent runs out if all of the balance goes into it; at most 36500", false, days_until(d->funds.funded_ms)}};
+    memcpy(out, all, sizeof all);
+    return sizeof all / sizeof *all;
+}
+
+static void write_operation(void *self, const char *name, uint64_t cnt)
+{
+    dsdn_text_format(self, "dsdn_s3_requests_total{operation=\"%s\"} %llu\n", name, (unsigned long long)cnt);
+}
+
+void s3_daemon_metrics(const void *self, struct dsdn_text *t)
+{
+    static const char *const classes[] = {"none", NULL, "2xx", "3xx", "4xx", "5xx"};
+    const struct s3_daemon *d = self;
+    const struct s3_api_stats api = s3_api_stats(d->api);
+    dsdn_text_format(t, "# TYPE dsdn_s3_requests counter\n# HELP dsdn_s3_requests requests by operation\n");
+    s3_api_operations(d->api, write_operation, t);
+    dsdn_text_format(t, "# TYPE dsdn_s3_responses counter\n# HELP dsdn_s3_responses responses by status; none: the client left first\n");
+    for (size_t i = 0; i < sizeof classes / sizeof *classes; i++)
+        if (classes[i]) dsdn_text_format(t, "dsdn_s3_responses_total{status=\"%s\"} %llu\n", classes[i], (unsigned long long)api.answers[i]);
+}
+
+/* ---- routes ---- */
+
+static bool names_virtual_host(const struct s3_daemon *d, const struct dsdn_http_head *head)
+{
+    struct s3_request *request;
+    struct s3_failure failure;
+    if (!d->options->domains || s3_request_parse(head, d->options->domains, &request, &failure)) return false;
+    bool is_virtual = request->virtual_host;
+    free(request);
+    return is_virtual;
+}
+
+/* The reason has balances and addresses, so strangers get only the status. */
+static void answer_ready(struct s3_daemon *d, struct dsdn_request *r)
+{
+    const char *body = d->host.health.code ? "{\"ready\":false}\n" : "{\"ready\":true}\n";
+    if (dsdn_request_is_admin(r))
+        host_route_ready(d, r);
+    else
+        dsdn_answer(r, d->host.health.code ? 503 : 200, "application/json", body, strlen(body));
+}
+
+static void answer_metrics(struct s3_daemon *d, struct dsdn_request *r)
+{
+    if (dsdn_request_is_admin(r))
+        host_route_metrics(d, r);
+    else
+        dsdn_answer_error(r, 403, "NOT_LOCAL", "metrics are only for this host and the networks of --admin-from");
+}
+
+/* An S3 client signs its requests, in a header or in the query, so buckets with these names stay reachable. */
+bool s3_daemon_monitor(struct s3_daemon *d, struct dsdn_request *r)
+{
+    const struct dsdn_http_head *head = dsdn_request_header(r, "Authorization") ? NULL : dsdn_request_head(r);
+    if (!head || (strcmp(head->method, "GET") != 0 && strcmp(head->method, "HEAD") != 0)) return false;
+    bool health = !strcmp(head->target, "/health"), ready = !strcmp(head->target, "/ready"), metrics = !strcmp(head->target, "/metrics");
+    if (!(health || ready || metrics) || names_virtual_host(d, head)) return false;
+    if (health) page_health(d, r);
+    if (ready) answer_ready(d, r);
+    if (metrics) answer_metrics(d, r);
+    return true;
+}
