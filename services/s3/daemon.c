@@ -107,6 +107,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     d->funds_ms = now;
     remote_status(d->remote, &d->funds);
     (void)s3_daemon_keys(d);
+    s3_sts_tick(d);
     return DSDN_OK;
 }
 
@@ -179,6 +180,7 @@ static void on_close(void *self)
     if (d->space) space_close(d->space);
     remote_close(d->remote);
     d->remote = NULL;
+    s3_sts_close(d);
     s3_keys_free(&d->keys);
     dsdn_sign_wipe(&d->key);
 }
@@ -244,6 +246,7 @@ static int on_open(void *self, struct dsdn_error *error)
     dsdn_line(&d->host.lines, DSDN_INFO, "s3", "%s (--ack %s)", acks[o->ack].meaning, acks[o->ack].name);
     rc = open_log(d, error);
     if (!rc) rc = open_space(d, error);
+    if (!rc) rc = s3_sts_open(d, error);
     if (!rc) rc = s3_daemon_listen(d, error);
     if (rc) return rc;
     d->taking_over = o->take_over;
@@ -267,6 +270,7 @@ int s3_daemon_run(const struct s3_daemon_options *options, struct dsdn_error *er
                                            .bulk = true,
                                            .open = on_open,
                                            .close = on_close,
+                                           .cancel = s3_sts_cancel,
                                            .applied = on_applied,
                                            .duties = on_duties,
                                            .tick = on_tick,

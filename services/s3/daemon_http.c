@@ -170,6 +170,7 @@ int s3_daemon_listen(struct s3_daemon *d, struct dsdn_error *error)
                                  .defaults = o->defaults,
                                  .self = d,
                                  .keys = s3_daemon_keys,
+                                 .sts = d->sts ? s3_sts_answer : NULL,
                                  .failed = on_failed};
     api.defaults.copies = (uint8_t)o->copies;
     d->routes[0] = s3_api_routes[0];

@@ -62,6 +62,15 @@ void watched_report(struct s3_daemon *d, struct watched_file *f, const struct ds
 /* Reloads the access keys if their file has changed. */
 const struct s3_keys *s3_daemon_keys(void *self);
 
+/* ---- daemon_sts.c: all but s3_sts_answer do nothing without an issuer ---- */
+
+int s3_sts_open(struct s3_daemon *d, struct dsdn_error *error);
+void s3_sts_answer(void *self, struct dsdn_request *r, const struct dsdn_pair *params, size_t cnt);
+void s3_sts_tick(struct s3_daemon *d);
+void s3_sts_cancel(void *self);
+void s3_sts_close(struct s3_daemon *d);
+uint32_t s3_sts_figures(const struct s3_daemon *d, struct figure *out);
+
 /* ---- daemon_status.c ---- */
 
 void s3_daemon_health(void *self, struct health *health, bool reading);

@@ -57,7 +57,7 @@ uint32_t s3_daemon_figures(const void *self, struct figure *out)
         {"s3", "lease_days", "days until the prepaid rent runs out; at most 36500", false, days_until(d->funds.lease_ms)},
         {"s3", "funded_days", "days until the rent runs out if all of the balance goes into it; at most 36500", false, days_until(d->funds.funded_ms)}};
     memcpy(out, all, sizeof all);
-    return sizeof all / sizeof *all;
+    return sizeof all / sizeof *all + s3_sts_figures(d, out + sizeof all / sizeof *all);
 }
 
 static void write_operation(void *self, const char *name, uint64_t cnt)
