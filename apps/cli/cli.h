@@ -16,6 +16,7 @@
 #define CLI_ARGUMENTS_MAX 1024u  /* positional arguments */
 #define CLI_ARGUMENT_MAX  65536u /* bytes of one argument */
 #define CLI_LIST_MAX      8u     /* times an option that may be repeated */
+#define CLI_DAYS_MAX      36500u /* of a duration */
 #define CLI_ALL           UINT64_MAX
 
 enum cli_kind {
@@ -123,6 +124,8 @@ int cli_parse(const struct cli *cli, int argc, char **argv, void *options, const
 
 /* cli_number reads decimal digits and nothing else. */
 bool cli_number(const char *text, uint64_t *number);
+/* cli_duration reads 0, or a number with s, m, h or d. */
+bool cli_duration(const char *text, uint64_t *ms);
 
 /* cli_suggest is the command nearest to what was typed; NULL: none is near. */
 const char *cli_suggest(const struct cli *cli, const char *typed);

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-enum { KEEP_MS = 86400000, KEEP_DAYS_MAX = 36500 };
+enum { KEEP_MS = 86400000 };
 
 struct call {
     const struct options *options;
@@ -23,15 +23,8 @@ struct call {
 
 static int read_keep(const char *text, uint64_t *ms, struct dsdn_error *error)
 {
-    static const char units[] = "smhd";
-    static const uint64_t unit_ms[] = {1000, 60000, 3600000, 86400000};
-    char digits[12] = "";
-    uint64_t count;
-    size_t len = strspn(text, "0123456789");
-    const char *unit = !strcmp(text, "0") ? units : text[len] && !text[len + 1] ? strchr(units, text[len]) : NULL;
-    if (len < sizeof digits) memcpy(digits, text, len);
-    if (!unit || !*digits || !cli_number(digits, &count) || (*ms = count * unit_ms[unit - units]) > KEEP_DAYS_MAX * unit_ms[3])
-        return dsdn_fail(error, DSDN_E_USAGE, "--keep needs a time of at most %dd, such as 0, 30m, 24h or 7d", KEEP_DAYS_MAX);
+    if (!cli_duration(text, ms))
+        return dsdn_fail(error, DSDN_E_USAGE, "--keep needs a time of at most %ud, such as 0, 30m, 24h or 7d", CLI_DAYS_MAX);
     return DSDN_OK;
 }
 

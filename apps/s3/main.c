@@ -25,10 +25,7 @@ static bool read_cipher(void *options, const char *text)
 
 static bool read_keep(void *options, const char *text)
 {
-    uint64_t hours;
-    if (!cli_number(text, &hours) || hours > 36500 * 24) return false;
-    ((struct s3_daemon_options *)options)->defaults.keep_ms = hours * HOUR_MS;
-    return true;
+    return cli_duration(text, &((struct s3_daemon_options *)options)->defaults.keep_ms);
 }
 
 #define AT(field) offsetof(struct s3_daemon_options, field)
@@ -56,7 +53,8 @@ static const struct cli_option rows[] = {
     {"copies", 0, CLI_SMALL, "N", AT(copies), 1, 16, CLI_ALL, "DSDN_S3_COPIES", NULL, "new buckets: number of nodes that store the data (3)", NULL},
     {"cipher", 0, CLI_READ, "xchacha|aes", 0, 0, 0, CLI_ALL, "DSDN_S3_CIPHER", "xchacha aes",
      "new buckets: XChaCha20-Poly1305 or AES-256-GCM (xchacha)", read_cipher},
-    {"keep", 0, CLI_READ, "HOURS", 0, 0, 0, CLI_ALL, "DSDN_S3_KEEP", NULL, "new buckets: how long replaced commits are kept (24)", read_keep},
+    {"keep", 0, CLI_READ, "TIME", 0, 0, 0, CLI_ALL, "DSDN_S3_KEEP", NULL,
+     "new buckets: how long earlier states are kept, such as 0, 30m or 7d (24h)", read_keep},
     {"take-over", 0, CLI_FLAG, NULL, AT(take_over), 0, 0, CLI_ALL, NULL, NULL,
      "become the writer of the buckets that another gateway writes to, which then only reads", NULL},
     {"oidc", 0, CLI_TEXT, "ISSUER", AT(oidc), 0, 0, CLI_ALL, "DSDN_S3_OIDC", NULL,
