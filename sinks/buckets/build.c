@@ -19,7 +19,7 @@ struct item {
 struct builder {
     struct transaction *next; /* to judge; NULL: all have been */
     uint64_t cleared;         /* the serial of the last deletion of the bucket that holds */
-    bool merge_all;
+    bool merge_all, forgets;
     struct pack_set packs; /* of one change */
 
     struct item *items;
@@ -31,6 +31,10 @@ struct builder {
     struct packs_lane own_lane, *lane;
     uint8_t *value;
     size_t value_cap;
+
+    uint64_t horizon_ms; /* commits that were replaced by then have expired */
+    uint8_t oldest[HISTORY_KEY_LEN + 256]; /* see write_entry */
+    size_t oldest_len;
 };
 
 static int fail_memory(struct dsdn_error *error)
@@ -78,27 +82,32 @@ static int add_item(struct builder *u, struct dsdn_view key, struct dsdn_view va
     return DSDN_OK;
 }
 
+/* `entry` has key, version and time. */
+static int add_head_entry(struct bucket *b, struct bucket_entry entry, struct dsdn_error *error)
+{
+    uint8_t *memory;
+    size_t len;
+    int rc = history_describe_head(b, entry, &memory, &len, error);
+    if (rc) return rc;
+    return add_item(b->attempt->builder, (struct dsdn_view){memory, entry.key.len}, (struct dsdn_view){memory + entry.key.len, len}, memory, error);
+}
+
 static int add_history(struct bucket *b, struct dsdn_error *error)
 {
-    enum { KEY_LEN = 10 };
-    char root[65];
-    size_t len;
-    uint8_t key[KEY_LEN] = {BUCKET_INTERNAL, BUCKET_HISTORY};
+    uint8_t key[HISTORY_KEY_LEN] = {BUCKET_INTERNAL, BUCKET_HISTORY};
+    uint64_t now_ms = space_log(b->space).time_ms, keep_ms = b->commit.settings.keep_ms;
     dsdn_store64_be(key + 2, b->moved_ms);
-    dsdn_hex_encode(b->root, 32, root);
-    const struct bucket_entry e = {.key = {key, KEY_LEN},
-                                   .kind = BUCKET_OBJECT,
-                                   .version = {b->space->origins[0], b->attempt->serial, 0},
-                                   .time_ms = b->attempt->commit.time_ms,
-                                   .attribute_cnt = 1,
-                                   .attributes = &(struct bucket_attribute){":root", root}};
-    int rc = bucket_entry_len(&e, &len, error);
-    if (rc) return rc;
-    uint8_t *memory = malloc(KEY_LEN + len);
-    if (!memory) return fail_memory(error);
-    memcpy(memory, key, KEY_LEN);
-    bucket_entry_encode(&e, memory + KEY_LEN);
-    return add_item(b->attempt->builder, (struct dsdn_view){memory, KEY_LEN}, (struct dsdn_view){memory + KEY_LEN, len}, memory, error);
+    dsdn_store64_be(key + 10, b->commit.generation);
+    b->attempt->builder->horizon_ms = now_ms > keep_ms ? now_ms - keep_ms : 0;
+    const struct bucket_version version = {b->space->origins[0], b->attempt->serial, 0};
+    return add_head_entry(b, (struct bucket_entry){.key = {key, sizeof key}, .version = version, .time_ms = b->attempt->commit.time_ms}, error);
+}
+
+/* A snapshot names the commit before its own, so it has to be the first transaction of a commit. */
+static uint64_t last_to_include(const struct transaction *t)
+{
+    while (t->next && !(t->next->header.flags & BUCKET_SNAPSHOT)) t = t->next;
+    return t->header.serial;
 }
 
 int attempt_begin(struct bucket *b, struct dsdn_error *error)
@@ -109,7 +118,7 @@ int attempt_begin(struct bucket *b, struct dsdn_error *error)
     a->commit.generation++;
     a->commit.time_ms = b->space->time_ms;
     memcpy(a->commit.previous, b->root, 32);
-    a->serial = b->last->header.serial;
+    a->serial = last_to_include(b->unpublished);
     a->begun_ms = b->space->now_ms;
     a->builder->next = b->unpublished;
     return b->commit.settings.deleted ? DSDN_OK : add_history(b, error);
@@ -210,6 +219,13 @@ static void clear(struct attempt *a, const struct transaction *t)
     a->needs.cnt = 0;
 }
 
+static int add_change(struct bucket *b, const struct change *c, struct dsdn_error *error)
+{
+    const struct transaction_header *h = &c->transaction->header;
+    if (!(h->flags & BUCKET_SNAPSHOT)) return add_item(b->attempt->builder, c->key, c->value, NULL, error);
+    return add_head_entry(b, (struct bucket_entry){.key = c->key, .version = {h->origin, h->serial, 0}, .time_ms = h->time_ms}, error);
+}
+
 /* After AGAIN it is called again for the same transaction. */
 static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *error)
 {
@@ -226,13 +242,14 @@ static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *err
         t->loses |= !there || (!holds && c->conditional);
     }
     bool rescues = !(t->header.flags & BUCKET_KEEP_VERSION) && (t->was_published || !(t->header.flags & BUCKET_NO_RESCUE));
-    bool upkeep = t->header.flags & (BUCKET_KEEP_VERSION | BUCKET_MERGE_ALL);
+    bool upkeep = t->header.flags & TRANSACTION_UPKEEP;
     if (upkeep && a->commit.settings.deleted) t->loses = true;
-    if ((!t->loses || (rescues && !deletes && !upkeep)) && !transaction_apply(t, &a->commit.settings))
+    if (!upkeep && (!t->loses || (rescues && !deletes)) && !transaction_apply(t, &a->commit.settings))
         return dsdn_fail(error, DSDN_E_EXISTS, "another writer has made bucket %s %s; the writes in the spool wait until that bucket is deleted",
                          a->commit.settings.name, a->commit.settings.enc ? "private" : "public");
     if (deletes && !t->loses) clear(a, t);
     a->builder->merge_all |= (t->header.flags & BUCKET_MERGE_ALL) != 0;
+    a->builder->forgets |= (t->header.flags & BUCKET_FORGET) != 0;
     note_progress(&a->commit, &t->header);
     for (uint32_t i = 0; i < t->cnt; i++) {
         struct change *c = &t->changes[i];
@@ -240,7 +257,7 @@ static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *err
         if (c->outcome == OUTCOME_APPLIED && t->loses) c->outcome = OUTCOME_RESCUED;
         if (c->outcome == OUTCOME_RESCUED && !(rescues && by_user && c->value.bytes[0] != BUCKET_DELETED)) c->outcome = OUTCOME_DROPPED;
         a->conflicts += c->outcome != OUTCOME_APPLIED && rescues && by_user;
-        int rc = c->outcome == OUTCOME_APPLIED   ? add_item(a->builder, c->key, c->value, NULL, error)
+        int rc = c->outcome == OUTCOME_APPLIED   ? add_change(b, c, error)
                  : c->outcome == OUTCOME_RESCUED ? rescue(a->builder, c, i, error)
                                                  : DSDN_OK;
         if (rc) return rc;
@@ -277,7 +294,8 @@ static int begin_merge(struct bucket *b, struct dsdn_error *error)
     uint64_t bytes = u->bytes;
     if (u->cnt) qsort(u->items, u->cnt, sizeof *u->items, compare_items);
     while (kept && (u->merge_all || kept == BUCKET_RUNS_MAX || bytes >= c->runs[kept - 1].bytes / 4)) bytes += c->runs[--kept].bytes;
-    if (bytes > OWN_PACK_BYTES) u->lane = &u->own_lane;
+    u->own_lane.fresh = u->forgets || c->settings.deleted; /* it must not keep a pack with deleted objects alive */
+    if (bytes > OWN_PACK_BYTES || u->own_lane.fresh) u->lane = &u->own_lane;
     const struct run_source source = bucket_source(b);
     u->older = run_cursor_new(&source, c->runs + kept, c->run_cnt - kept);
     u->writer = run_writer_new(&(struct run_sink){append_block, b}, c->settings.enc);
@@ -307,6 +325,28 @@ static bool is_spent(const struct attempt *a, struct dsdn_view value)
     return a->builder->merge_all || bucket_value_version(value.bytes).generation + GENERATIONS < a->commit.generation;
 }
 
+static int write_oldest(struct builder *u, struct dsdn_error *error)
+{
+    size_t len = u->oldest_len;
+    u->oldest_len = 0;
+    if (!len) return DSDN_OK;
+    return run_writer_add(u->writer, (struct dsdn_view){u->oldest, HISTORY_KEY_LEN}, (struct dsdn_view){u->oldest + HISTORY_KEY_LEN, len}, error);
+}
+
+/* Of the commits that became the head before the horizon, only the last can still be kept.  So each is held back until the next entry
+ * is known.  The others need no tombstones, because a gap ends the history. */
+static int write_entry(struct builder *u, struct dsdn_view key, struct dsdn_view value, struct dsdn_error *error)
+{
+    if (history_is_key(key) && u->forgets) return DSDN_OK;
+    if (history_is_key(key) && dsdn_load64_be(key.bytes + 2) <= u->horizon_ms && value.len <= sizeof u->oldest - key.len) {
+        memcpy(mempcpy(u->oldest, key.bytes, key.len), value.bytes, value.len);
+        u->oldest_len = value.len;
+        return DSDN_OK;
+    }
+    int rc = write_oldest(u, error);
+    return rc ? rc : run_writer_add(u->writer, key, value, error);
+}
+
 /* NOT_FOUND: all entries are merged. */
 static int merge_one(struct attempt *a, size_t *bytes, struct dsdn_error *error)
 {
@@ -321,7 +361,7 @@ static int merge_one(struct attempt *a, size_t *bytes, struct dsdn_error *error)
         if ((rc = set_generation(u, &value, a->commit.generation, error))) return rc;
     }
     *bytes += key.len + value.len;
-    if (!is_spent(a, value) && (rc = run_writer_add(u->writer, key, value, error))) return rc;
+    if (!is_spent(a, value) && (rc = write_entry(u, key, value, error))) return rc;
     if (order >= 0) run_cursor_skip(u->older);
     return DSDN_OK;
 }
@@ -332,7 +372,8 @@ static int finish(struct bucket *b, struct dsdn_error *error)
     struct bucket_span span;
     uint8_t record[BUCKET_COMMIT_MAX];
     uint32_t len;
-    int rc = run_writer_finish(a->builder->writer, &a->commit.runs[a->commit.run_cnt], error);
+    int rc = write_oldest(a->builder, error);
+    if (!rc) rc = run_writer_finish(a->builder->writer, &a->commit.runs[a->commit.run_cnt], error);
     if (rc) return rc;
     if (a->commit.runs[a->commit.run_cnt].entry_cnt) a->commit.run_cnt++;
     rc = bucket_commit_seal(&a->commit, &b->id, record, &len, error);

@@ -5,7 +5,8 @@
  * the first 24 bytes of the record's SHA-256.
  *
  * Each commit adds an entry about its predecessor to the index: the key is BUCKET_INTERNAL ‖ BUCKET_HISTORY ‖ the log's time when that
- * became the head, u64 big-endian; the attribute ":root" is its root in hex; time_ms is the time of the commit that replaced it. */
+ * became the head ‖ its generation, both u64 big-endian; the attributes ":root" and ":keep" are its root in hex and its keep_ms; time_ms
+ * is the time of the commit that replaced it. */
 #ifndef DSDN_SINKS_BUCKETS_COMMIT_H
 #define DSDN_SINKS_BUCKETS_COMMIT_H
 

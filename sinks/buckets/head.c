@@ -95,7 +95,7 @@ static void sort_transactions(struct bucket *b, uint64_t sequence)
         if (t->header.serial <= before) continue;
         t->published_in = sequence;
         t->was_published = true;
-        if (t->lost) s->lost[s->lost_cnt++ % SPACE_LOST_MAX] = t->header.serial;
+        if (t->lost && !(t->header.flags & BUCKET_KEEP_VERSION)) s->lost[s->lost_cnt++ % SPACE_LOST_MAX] = t->header.serial;
     }
     if (b->first && found.serial != b->noted.serial) {
         b->noted = found;
@@ -106,7 +106,7 @@ static void sort_transactions(struct bucket *b, uint64_t sequence)
 
 /* ---- the head ---- */
 
-static int load_commit(struct bucket *b, const uint8_t root[32], struct bucket_commit *commit, struct dsdn_error *error)
+int bucket_load_commit(struct bucket *b, const uint8_t root[32], struct bucket_commit *commit, struct dsdn_error *error)
 {
     const struct space_options *o = &b->space->options;
     uint8_t tail[BUCKET_COMMIT_MAX];
@@ -127,7 +127,7 @@ static int move_head(struct bucket *b, const struct remote_head *head, uint64_t 
     if (a && !a->builder && dsdn_equal32(a->root, head->root)) {
         commit = a->commit;
     } else if (!dsdn_zero32(head->root)) {
-        int rc = load_commit(b, head->root, &commit, error);
+        int rc = bucket_load_commit(b, head->root, &commit, error);
         if (rc) return rc;
     }
     b->commit = commit;
@@ -159,6 +159,10 @@ int bucket_follow(struct bucket *b, struct dsdn_error *error)
     if (!b->known || !dsdn_equal32(head.root, b->root)) {
         int rc = move_head(b, &head, log.sequence, error);
         if (rc) return rc;
+    }
+    if (b->attempt && b->moved_ms != head.moved_ms) { /* after a rollback; its history has the old time */
+        if (b->wanted < b->attempt->serial) b->wanted = b->attempt->serial;
+        attempt_end(b);
     }
     b->moved_ms = head.moved_ms;
     b->known = true;

@@ -261,6 +261,43 @@ void packs_discard(struct packs *p, const struct bucket_id *bucket, uint64_t id)
     p->changed = true;
 }
 
+void packs_discard_deleted(struct packs *p, const struct bucket_id *bucket)
+{
+    struct remote_pack row;
+    for (size_t i = 0; i < PACK_CHAINS; i++)
+        for (struct pack *pack = LIST_FIRST(&p->chains[i]), *next; pack; pack = next) {
+            next = LIST_NEXT(pack, chain);
+            if (pack->spooled || memcmp(&pack->bucket, bucket, sizeof *bucket) != 0) continue;
+            if (!p->options.remote->pack(p->options.remote->self, bucket, pack->id, &row) || row.deleted) packs_discard(p, bucket, pack->id);
+        }
+}
+
+enum packs_place packs_place(const struct packs *p, const struct bucket_id *bucket, uint64_t id)
+{
+    const struct pack *pack = pack_find(p, bucket, id);
+    if (pack && pack->spooled) return PACKS_IN_SPOOL;
+    for (const struct pack_piece *piece = pack ? LIST_FIRST(&pack->pieces) : NULL; piece; piece = LIST_NEXT(piece, of_pack))
+        if (piece->file == PACK_SETTLED) return PACKS_FROM_SPOOL;
+    return PACKS_ELSEWHERE;
+}
+
+void packs_hold(struct packs *p, struct packs_hold *hold)
+{
+    LIST_INSERT_HEAD(&p->holds, hold, link);
+}
+
+void packs_unhold(struct packs_hold *hold)
+{
+    LIST_REMOVE(hold, link);
+}
+
+void packs_each_held(const struct packs *p, const struct bucket_id *bucket, void (*each)(void *self, uint64_t id), void *self)
+{
+    for (const struct packs_hold *h = LIST_FIRST(&p->holds); h; h = LIST_NEXT(h, link))
+        for (uint32_t i = 0; i < h->extent_cnt && !memcmp(h->bucket, bucket, sizeof *bucket); i++)
+            for (uint32_t j = 0; j < h->extents[i].span_cnt; j++) each(self, h->extents[i].spans[j].pack);
+}
+
 void packs_status(const struct packs *p, const struct bucket_id *bucket, struct packs_status *status)
 {
     const struct pack_shelf *shelf = bucket ? spooled_shelf(p, bucket) : NULL;

@@ -17,6 +17,8 @@
 #include "sinks/buckets/entry.h"
 #include "sinks/buckets/remote.h"
 
+#include <sys/queue.h>
+
 struct packs_options {
     const struct dsdn_io *io;
     const char *dir;      /* copied; NULL: no disk, only reads, and a cache in memory */
@@ -53,6 +55,7 @@ bool packs_size(struct packs *packs, const struct bucket_id *bucket, uint64_t id
  * zeroed, holds no memory, and may be sealed between two appends.  A NULL lane is the pack that a bucket's small writes share. */
 struct packs_lane {
     uint64_t pack;
+    bool fresh; /* it continues no pack that others have begun */
 };
 void packs_release(struct packs *packs, const struct bucket_id *bucket, struct packs_lane *lane);
 
@@ -93,6 +96,28 @@ int packs_stored(struct packs *packs, const struct bucket_id *bucket, uint64_t i
 void packs_discard(struct packs *packs, const struct bucket_id *bucket, uint64_t id);
 /* packs_each_spooled lists the packs in DIR/spool.  `each` may call packs_discard for the pack that it is given. */
 void packs_each_spooled(struct packs *packs, void (*each)(void *self, const struct bucket_id *bucket, uint64_t id, bool open), void *self);
+
+/* ---- upkeep ---- */
+
+/* Tells upkeep that a transfer uses the packs of these extents.  Its owner keeps it in place, and the extents valid, until packs_unhold. */
+struct packs_hold {
+    const struct bucket_id *bucket;
+    const struct bucket_extent *extents;
+    uint32_t extent_cnt;
+    LIST_ENTRY(packs_hold) link;
+};
+void packs_hold(struct packs *packs, struct packs_hold *hold);
+void packs_unhold(struct packs_hold *hold);
+void packs_each_held(const struct packs *packs, const struct bucket_id *bucket, void (*each)(void *self, uint64_t id), void *self);
+
+enum packs_place {
+    PACKS_ELSEWHERE,
+    PACKS_IN_SPOOL,
+    PACKS_FROM_SPOOL, /* it was written here, and is in the cache */
+};
+enum packs_place packs_place(const struct packs *packs, const struct bucket_id *bucket, uint64_t id);
+/* packs_discard_deleted removes from the cache and from memory what the log no longer has of a bucket. */
+void packs_discard_deleted(struct packs *packs, const struct bucket_id *bucket);
 
 struct packs_status {
     uint64_t spool_bytes;    /* in DIR/spool */

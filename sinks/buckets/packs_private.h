@@ -114,6 +114,7 @@ struct packs {
     uint64_t start_ms, now_ms; /* now_ms counts from the first step */
     struct packs_status status;
     LIST_HEAD(, pack) chains[PACK_CHAINS];
+    LIST_HEAD(, packs_hold) holds;
 
     struct pack_shelf *shelves[PACK_SHELF_CHAINS];
     struct spooled_queue all, dirty, open; /* open: the one with the oldest append first */

@@ -239,7 +239,7 @@ static struct spooled *choose(struct packs *p, struct pack_shelf *shelf, struct 
     struct spooled *s = lane ? find_open(p, &shelf->bucket, lane->pack) : NULL, *next;
     if (s && room <= BUCKET_PACK_MAX - s->size) return s;
     if (s) seal(p, s);
-    for (s = TAILQ_FIRST(&shelf->open); s; s = next) {
+    for (s = lane && lane->fresh ? NULL : TAILQ_FIRST(&shelf->open); s; s = next) {
         next = TAILQ_NEXT(s, of_open);
         if (s->held) continue;
         if (room <= BUCKET_PACK_MAX - s->size) break;
@@ -247,7 +247,7 @@ static struct spooled *choose(struct packs *p, struct pack_shelf *shelf, struct 
     }
     if (!s) s = begin_pack(p, shelf);
     if (s && lane) {
-        hold(p, s, p->held_cnt < HELD_MAX);
+        hold(p, s, p->held_cnt < HELD_MAX || lane->fresh);
         lane->pack = s->held ? s->pack->id : 0;
     }
     return s;

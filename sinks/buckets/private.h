@@ -3,6 +3,7 @@
  *     space.c     opening, stepping, the list of buckets       head.c      follows a head, and finds what it has published
  *     write.c     adds transactions                            build.c     makes a commit from transactions
  *     read.c      looks up and lists                           publish.c   decides when, and submits packs and heads
+ *     history.c   earlier commits and snapshots                upkeep_private.h lists the files of upkeep
  *
  * A transaction is unpublished, then published, and is freed once that is settled.  A rollback makes it unpublished again.  Which it is
  * follows from the head alone: each commit says how far it has the transactions of each origin. */
@@ -11,6 +12,7 @@
 
 #include "sinks/buckets/journal.h"
 #include "sinks/buckets/pending.h"
+#include "sinks/buckets/upkeep.h"
 
 enum {
     SPACE_ORIGINS_MAX = BUCKET_PROGRESS_MAX,
@@ -70,6 +72,25 @@ struct bucket {
     uint64_t credit_ms;             /* see is_due */
     uint64_t retry_ms;
     struct dsdn_error waits; /* why it is not published yet: AGAIN, or a failure */
+
+    uint64_t upkeep_ms;      /* when its last round ended; 0: it has had none */
+    uint64_t upkeep_request; /* rounds.request at that time */
+    uint64_t upkeep_idle_at; /* the generation at which that round left nothing to do, or 0 */
+    struct dsdn_error upkeep_failure;
+};
+
+struct rounds {
+    struct upkeep *current;
+    struct dsdn_error waits;
+    bool started;
+    uint64_t look_ms, progress_ms;
+
+    bool asked; /* a caller waits for the following */
+    uint64_t request, asked_ms;
+    char name[BUCKET_NAME_MAX + 1]; /* "": all */
+    enum upkeep_mode mode;
+    struct upkeep_report report;
+    struct dsdn_error failure;
 };
 
 struct space {
@@ -96,6 +117,9 @@ struct space {
     bool submitting;
     uint64_t submit_ms, backoff_ms; /* when to look for something to submit; after a failure */
     struct dsdn_error trouble;      /* of the last submission: AGAIN while it is under way */
+
+    struct rounds rounds;
+    uint64_t upkeep_work;
 };
 
 static inline struct remote_log space_log(const struct space *s)
@@ -108,6 +132,15 @@ static inline struct remote_log space_log(const struct space *s)
 static inline bool space_writes(const struct space *s)
 {
     return s->journal.file != NULL;
+}
+
+/* For work that has used up its share of a step. */
+static inline int space_yield(struct space *s, const char *doing, struct dsdn_error *error)
+{
+    s->changed = true;
+    s->upkeep_work++;
+    dsdn_fail(error, DSDN_E_AGAIN, "%s", doing);
+    return DSDN_E_AGAIN;
 }
 
 /* ---- space.c ---- */
@@ -128,6 +161,34 @@ void bucket_count_in(struct bucket *b, struct transaction *t);
 /* bucket_forget frees the transactions that were published by this batch; with UINT64_MAX, all. */
 void bucket_forget(struct bucket *b, uint64_t settled);
 struct run_source bucket_source(struct bucket *b);
+int bucket_load_commit(struct bucket *b, const uint8_t root[32], struct bucket_commit *commit, struct dsdn_error *error);
+
+/* ---- write.c ---- */
+
+/* LOCKED: the bucket names another writer. */
+int bucket_check_writer(const struct bucket *b, struct dsdn_error *error);
+
+/* ---- history.c ---- */
+
+enum { HISTORY_KEY_LEN = 18 };
+
+static inline bool history_is_key(struct dsdn_view key)
+{
+    return key.len == HISTORY_KEY_LEN && key.bytes[0] == BUCKET_INTERNAL && key.bytes[1] == BUCKET_HISTORY;
+}
+
+struct bucket_history;
+/* history_begin fixes the head that bucket_history_read will read. */
+int history_begin(struct bucket *b, struct bucket_history *h, struct dsdn_error *error);
+/* history_describe_head completes an entry that has key, version and time.  *memory, for free(), holds the key and *len bytes of value. */
+int history_describe_head(const struct bucket *b, struct bucket_entry entry, uint8_t **memory, size_t *len, struct dsdn_error *error);
+
+/* ---- upkeep.c and rounds.c; `u` may be NULL ---- */
+
+void rounds_step(struct space *s);
+void upkeep_note_write(struct upkeep *u, const struct bucket *b, const struct transaction *t);
+/* upkeep_propose lists the deletions that are safe in the current state of the log, and returns how many. */
+uint32_t upkeep_propose(struct upkeep *u, struct remote_change *changes, uint32_t cap);
 
 /* ---- build.c ---- */
 

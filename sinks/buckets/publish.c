@@ -39,7 +39,7 @@ static int discard_leftovers(struct bucket *b, struct dsdn_error *error)
         for (uint32_t i = 0; i < t->cnt && !rc; i++) rc = pack_set_add_value(&needed, t->changes[i].key, t->changes[i].value, error);
     for (size_t i = 0; !rc && i < b->leftovers.cnt; i++) {
         uint64_t id = b->leftovers.ids[i];
-        if (!pack_set_has(&needed, id) && !remote->pack(remote->self, &b->id, id, &pack)) packs_discard(b->space->packs, &b->id, id);
+        if (!pack_set_has(&needed, id) && (!remote->pack(remote->self, &b->id, id, &pack) || pack.deleted)) packs_discard(b->space->packs, &b->id, id);
     }
     free(needed.ids);
     if (rc) return rc;
@@ -168,6 +168,7 @@ static void submit(struct space *s, bool news)
     for (struct bucket *b = s->buckets; b && p.cnt < REMOTE_CHANGES_MAX; b = b->next) propose_head(b, &p);
     for (struct bucket *b = s->buckets; b && p.cnt < REMOTE_CHANGES_MAX && packs.undeclared_bytes; b = b->next) propose_packs(b, &p);
     if (p.early && p.cnt < REMOTE_CHANGES_MAX) return;
+    p.cnt += upkeep_propose(s->rounds.current, p.changes + p.cnt, REMOTE_CHANGES_MAX - p.cnt);
     s->trouble.code = p.cnt ? remote->submit(remote->self, p.changes, p.cnt, &s->trouble) : DSDN_OK;
     s->submitting = p.cnt && !s->trouble.code;
     if (!p.cnt) s->backoff_ms = 0;

@@ -9,10 +9,12 @@ static int ready(struct bucket *b, struct dsdn_error *error)
     return !rc && b->settings.deleted ? dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket has been deleted") : rc;
 }
 
-static bool is_visible(const struct bucket *b, const struct change *c)
+/* NULL: the runs decide.  A change by compaction is passed over, because it may be older than what it would hide. */
+static const struct change *visible_change(const struct bucket *b, const struct pending_key *node)
 {
-    uint64_t serial = c->transaction->header.serial;
-    return serial > b->published && serial > b->cleared;
+    const struct change *c = node->latest;
+    while (c && c->transaction->header.flags & BUCKET_KEEP_VERSION) c = c->older;
+    return c && c->transaction->header.serial > b->published && c->transaction->header.serial > b->cleared ? c : NULL;
 }
 
 static uint32_t visible_runs(const struct bucket *b)
@@ -26,8 +28,8 @@ int bucket_get(struct bucket *b, struct dsdn_view key, struct bucket_entry **ent
     int rc = ready(b, error);
     if (rc) return rc;
     const struct pending_key *node = pending_from(&b->pending, key);
-    if (node && is_visible(b, node->latest) && !bucket_key_compare(node->latest->key, key)) {
-        value = node->latest->value;
+    if (node && visible_change(b, node) && !bucket_key_compare(node->latest->key, key)) {
+        value = visible_change(b, node)->value;
     } else {
         const struct run_source source = bucket_source(b);
         rc = run_find(&source, b->commit.runs, visible_runs(b), key, &value, error);
@@ -94,12 +96,12 @@ int bucket_cursor_next(struct bucket_cursor *c, struct bucket_entry **entry, str
         rc = run_cursor_peek(c->runs, &key, &value, error);
         if (rc && rc != DSDN_E_NOT_FOUND) return rc;
         int order = 1; /* of the spool's key beside the runs' */
-        for (; node && (order = rc ? -1 : bucket_key_compare(node->latest->key, key)) <= 0 && !is_visible(b, node->latest); order = 1)
+        for (; node && (order = rc ? -1 : bucket_key_compare(node->latest->key, key)) <= 0 && !visible_change(b, node); order = 1)
             node = node->next[0];
         if (order > 0 && rc) return rc;
         if (order <= 0) {
             key = node->latest->key;
-            value = node->latest->value;
+            value = visible_change(b, node)->value;
             node = node->next[0];
         }
         bool found = value.bytes[0] != BUCKET_DELETED;

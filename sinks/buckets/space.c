@@ -223,6 +223,7 @@ int space_open(const struct space_options *options, struct space **space, struct
 void space_close(struct space *s)
 {
     if (!s) return;
+    space_upkeep_cancel(s);
     journal_close(s);
     while (s->buckets) {
         struct bucket *b = s->buckets;
@@ -244,6 +245,7 @@ bool space_step(struct space *s, uint64_t now_ms, uint64_t time_ms)
     s->changed |= packs_step(s->packs, now_ms) || log.stamp != s->stamp;
     s->stamp = log.stamp;
     journal_step(s);
+    if (space_writes(s)) rounds_step(s);
     if (space_writes(s)) space_publish(s, &log);
     bool changed = s->changed;
     s->changed = false;
@@ -257,10 +259,11 @@ static bool is_failure(const struct dsdn_error *e)
 
 void space_status(const struct space *s, const struct bucket *bucket, struct space_status *status)
 {
-    *status = (struct space_status){.commits = s->commits, .conflicts = s->conflicts, .trouble = DSDN_ERROR_INIT};
+    *status = (struct space_status){.commits = s->commits, .conflicts = s->conflicts, .upkeep_work = s->upkeep_work};
     packs_status(s->packs, bucket ? &bucket->id : NULL, &status->packs);
     for (const struct bucket *b = bucket ? bucket : s->buckets; b; b = bucket ? NULL : b->next) {
         const struct transaction *oldest = b->known ? b->unpublished : b->first;
+        if (b->upkeep_failure.code) status->upkeep = b->upkeep_failure;
         if (!oldest) continue;
         status->unpublished_cnt += b->known ? b->unpublished_cnt : 1;
         if (s->time_ms > oldest->header.time_ms + status->unpublished_age_ms) status->unpublished_age_ms = s->time_ms - oldest->header.time_ms;

@@ -30,6 +30,7 @@ struct space_options {
     uint64_t cache_max;                 /* bytes on disk; 0: 1 GiB */
     size_t memory_max;                  /* bytes for cached leaves and blocks; 0: 64 MiB */
     uint64_t commit_every_ms;           /* the usual time between two commits of a bucket that nobody waits for; 0: a minute */
+    uint64_t upkeep_every_ms;           /* it compacts each bucket that it may write so often (upkeep.h); 0: only when asked */
 };
 
 struct space;
@@ -104,8 +105,10 @@ struct bucket_change {
 
 enum bucket_flag {
     BUCKET_NO_RESCUE = 1,    /* if it loses against another writer, its entries are not kept under BUCKET_CONFLICTS */
-    BUCKET_KEEP_VERSION = 2, /* entries keep the version that they have: only the place of their bytes changes */
+    BUCKET_KEEP_VERSION = 2, /* entries keep the version that they have: only the place of their bytes changes, once it is in the log */
     BUCKET_MERGE_ALL = 4,    /* its commit writes the whole index again, as one run.  It may have no changes */
+    BUCKET_FORGET = 8,       /* with BUCKET_MERGE_ALL: no earlier commit is kept, except by snapshots */
+    BUCKET_SNAPSHOT = 16,    /* its entries are made to name the commit before theirs (history.h) */
 };
 
 /* bucket_write makes all changes, to different keys, as one transaction.  *serial (which may be NULL) is for space_reached.
@@ -137,6 +140,8 @@ struct space_status {
     uint64_t unpublished_cnt;    /* changes that only the spool has */
     uint64_t unpublished_age_ms; /* of the oldest */
     uint64_t commits, conflicts; /* since the start */
+    uint64_t upkeep_work;        /* rises while upkeep or a survey makes progress */
+    struct dsdn_error upkeep;    /* why the last round of upkeep failed; code 0: it did not */
     struct dsdn_error trouble;   /* what keeps it from syncing or publishing; code 0: nothing */
     /* Of a bucket: its head, or zeros before the first commit. */
     uint64_t generation, moved_ms;

@@ -16,6 +16,7 @@ enum {
 struct bucket_download {
     struct bucket *bucket;
     const struct bucket_entry *entry;
+    struct packs_hold hold;
     uint32_t extent;
     uint64_t offset;     /* of the next byte, in the plain text of the extent */
     uint64_t left, done; /* of the range */
@@ -53,13 +54,17 @@ int bucket_download_new(struct bucket *bucket, const struct bucket_entry *entry,
     struct bucket_download *d = malloc(sizeof *d + (size_t)min64(cap, DSDN_FILE_SEGMENT));
     if (!d) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a download");
     *d = (struct bucket_download){.bucket = bucket, .entry = entry, .offset = offset, .left = len};
+    d->hold = (struct packs_hold){.bucket = bucket_id(bucket), .extents = entry->extents, .extent_cnt = entry->extent_cnt};
+    packs_hold(bucket_packs(bucket), &d->hold);
     *download = d;
     return DSDN_OK;
 }
 
 void bucket_download_free(struct bucket_download *d)
 {
-    if (d) dsdn_file_cipher_free(d->cipher);
+    if (!d) return;
+    packs_unhold(&d->hold);
+    dsdn_file_cipher_free(d->cipher);
     free(d);
 }
 

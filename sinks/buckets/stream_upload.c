@@ -17,6 +17,7 @@ enum {
 struct bucket_upload {
     struct bucket *bucket;
     struct packs_lane lane;
+    struct packs_hold hold;
     bool large, finished;
     EVP_MD_CTX *md5;
     struct dsdn_file_cipher *cipher;
@@ -46,6 +47,8 @@ int bucket_upload_new(struct bucket *bucket, uint64_t expected, struct bucket_up
     struct bucket_upload *u = calloc(1, sizeof *u);
     if (!u) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
     u->bucket = bucket;
+    u->hold = (struct packs_hold){.bucket = bucket_id(bucket), .extents = &u->extent, .extent_cnt = 1};
+    packs_hold(bucket_packs(bucket), &u->hold);
     u->expected = expected;
     u->large = expected > SMALL_MAX && expected != BUCKET_SIZE_UNKNOWN;
     u->extent.enc = bucket_settings(bucket)->enc;
@@ -68,6 +71,7 @@ int bucket_upload_new(struct bucket *bucket, uint64_t expected, struct bucket_up
 void bucket_upload_free(struct bucket_upload *u)
 {
     if (!u) return;
+    packs_unhold(&u->hold);
     if (u->lane.pack) packs_release(bucket_packs(u->bucket), bucket_id(u->bucket), &u->lane);
     EVP_MD_CTX_free(u->md5);
     dsdn_file_cipher_free(u->cipher);

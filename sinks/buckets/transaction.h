@@ -12,6 +12,9 @@ enum {
     TRANSACTION_CLAIMS = 512, /* sets the writer if there is none */
 };
 
+/* With one of these flags a transaction neither creates nor claims a bucket. */
+enum { TRANSACTION_UPKEEP = BUCKET_KEEP_VERSION | BUCKET_MERGE_ALL | BUCKET_SNAPSHOT };
+
 enum outcome {
     OUTCOME_APPLIED,
     OUTCOME_DROPPED,

@@ -29,15 +29,20 @@ static int check_spool(struct bucket *b, struct dsdn_error *error)
     return dsdn_fail(error, DSDN_E_AGAIN, "the spool is full: too many writes are waiting for the log");
 }
 
-static int check_bucket(struct bucket *b, bool as_writer, struct dsdn_error *error)
+int bucket_check_writer(const struct bucket *b, struct dsdn_error *error)
 {
     const struct bucket_writer *writer = &b->settings.writer;
+    if (!has_writer(b) || !memcmp(writer->id, b->space->options.writer.id, sizeof writer->id)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_LOCKED, "only the gateway on %s writes to bucket %s; write through it, or take the bucket over", writer->name,
+                     b->settings.name);
+}
+
+static int check_bucket(struct bucket *b, bool as_writer, struct dsdn_error *error)
+{
     int rc = check_spool(b, error);
     if (rc) return rc;
     if (b->settings.deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket has been deleted");
-    if (!as_writer || !has_writer(b) || !memcmp(writer->id, b->space->options.writer.id, sizeof writer->id)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_LOCKED, "only the gateway on %s writes to bucket %s; write through it, or take the bucket over", writer->name,
-                     b->settings.name);
+    return as_writer ? bucket_check_writer(b, error) : DSDN_OK;
 }
 
 static int check_room(struct bucket *b, uint64_t bytes, uint8_t copies, struct dsdn_error *error)
@@ -82,6 +87,7 @@ static int add(struct bucket *b, unsigned which, const struct bucket_settings *s
     if (!b->unpublished) b->oldest_ms = s->now_ms;
     b->written_ms = s->now_ms;
     bucket_count_in(b, t);
+    upkeep_note_write(s->rounds.current, b, t);
     s->serial++;
     if (serial) *serial = s->serial;
     return DSDN_OK;
@@ -97,7 +103,7 @@ static int claim(struct bucket *b, struct dsdn_error *error)
 
 int bucket_write(struct bucket *b, const struct bucket_change *changes, uint32_t cnt, unsigned flags, uint64_t *serial, struct dsdn_error *error)
 {
-    bool adds = false, upkeep = flags & (BUCKET_KEEP_VERSION | BUCKET_MERGE_ALL);
+    bool adds = false, upkeep = flags & TRANSACTION_UPKEEP;
     for (uint32_t i = 0; i < cnt; i++) adds |= changes[i].entry->kind != BUCKET_DELETED;
     int rc = adds ? bucket_writable(b, 0, error) : check_bucket(b, true, error);
     if (!rc && !upkeep) rc = claim(b, error);

@@ -1,0 +1,212 @@
+/* compact.c: chooses the packs that are worth rewriting, and copies what the head needs of them to new ones.
+ *
+ * Stored bytes are copied as they are.  Each entry is then written again on the condition that it has not changed, with the version
+ * that it has.  Readers see that only once it is in the log. */
+#include "sinks/buckets/upkeep_private.h"
+
+#include "log/chunk_tree.h"
+
+#include <stdlib.h>
+
+enum {
+    SMALL_PACK = 1 << 20,
+    PAYBACK_DAYS = 30,
+    PIECE = 1 << 20, /* of one read */
+    BACKLOG_MAX = 256 << 20,
+    UPLOAD_DAYS = 7,
+    UPLOAD_ID_LEN = 32,
+};
+
+struct compaction {
+    struct bucket_survey *survey;
+    struct upkeep_report *report;
+    bool purges, moves, merges;
+    struct run_cursor *cursor;
+    struct packs_lane lane;
+
+    struct bucket_entry *entry; /* at the cursor */
+    uint32_t extent, span;      /* the next to look at */
+    bool changed;
+    uint8_t *buffer; /* of that span */
+    uint32_t filled;
+};
+
+/* ---- choosing ---- */
+
+/* Rewriting a pack that a snapshot needs would only store its bytes twice. */
+static bool is_candidate(const struct surveyed_pack *p, bool with_index)
+{
+    uint32_t alive = p->data + p->index;
+    if (!alive || p->marks & (MARK_SNAPSHOT | MARK_BUSY) || (p->index && !with_index)) return false;
+    return alive < p->size / 2 || p->size < SMALL_PACK;
+}
+
+/* What a rewrite saves in PAYBACK_DAYS after all that it costs.  The old packs are paid for until the history lets them go.  With
+ * `with_index` the whole index is written again. */
+static double gain(const struct bucket_survey *v, bool with_index)
+{
+    const struct bucket_remote *remote = v->bucket->space->options.remote;
+    const struct bucket_settings *settings = &v->bucket->settings;
+    uint64_t bytes = BUCKET_COMMIT_MAX, rent, fees;
+    double before = 0, index_kept = 0;
+    for (size_t i = 0; i < v->pack_cnt; i++) {
+        const struct surveyed_pack *p = &v->packs[i];
+        bool chosen = is_candidate(p, with_index);
+        if (!chosen && !(with_index && p->index)) continue;
+        remote->prices(remote->self, p->size, p->copies, &rent, &fees);
+        bytes += p->index + (chosen ? p->data : 0);
+        if (chosen)
+            before += (double)rent;
+        else if (!p->data && !(p->marks & MARK_SNAPSHOT))
+            index_kept += (double)rent;
+    }
+    uint64_t packs = (bytes + BUCKET_PACK_MAX - 1) / BUCKET_PACK_MAX;
+    remote->prices(remote->self, (uint32_t)(bytes / packs), settings->copies, &rent, &fees);
+    double after = (double)packs * (double)rent, overlap = (double)settings->keep_ms / UPKEEP_DAY_MS;
+    return before > 0 ? PAYBACK_DAYS * (before + index_kept - after) - overlap * after - (double)(packs + 1) * (double)fees : 0;
+}
+
+struct compaction *compaction_new(struct bucket_survey *v, enum upkeep_mode mode, struct upkeep_report *report)
+{
+    struct compaction *c = malloc(sizeof *c);
+    if (!c) return NULL;
+    *c = (struct compaction){.survey = v, .report = report, .purges = mode == UPKEEP_PURGE, .lane.fresh = true};
+    survey_mark_busy(v);
+    double plain = c->purges ? 0 : gain(v, false), merged = c->purges ? 0 : gain(v, true);
+    c->merges = c->purges || (merged > 0 && merged > plain);
+    for (size_t i = 0; i < v->pack_cnt; i++) {
+        struct surveyed_pack *p = &v->packs[i];
+        p->rewrite = c->purges ? p->data && p->data < p->size && !(p->marks & MARK_SNAPSHOT) : (c->merges || plain > 0) && is_candidate(p, c->merges);
+        report->rewritten_packs += p->rewrite;
+        c->moves |= p->rewrite && p->data;
+    }
+    return c;
+}
+
+void compaction_free(struct compaction *c)
+{
+    if (!c) return;
+    packs_release(c->survey->bucket->space->packs, &c->survey->bucket->id, &c->lane);
+    if (c->cursor) run_cursor_free(c->cursor);
+    free(c->entry);
+    free(c->buffer);
+    free(c);
+}
+
+/* ---- moving ---- */
+
+/* Most of the spool is left to the bucket's users. */
+static int check_room(struct bucket *b, uint32_t bytes, struct dsdn_error *error)
+{
+    struct space *s = b->space;
+    struct packs_status packs;
+    packs_status(s->packs, NULL, &packs);
+    if (s->pending_memory < SPACE_PENDING_MAX / 2 && packs.spool_bytes <= s->options.spool_max / 2 && packs.unstored_bytes < BACKLOG_MAX)
+        return bucket_writable(b, bytes, error);
+    if (packs.spool_bytes > s->options.spool_max / 2) packs_make_room(s->packs);
+    return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the nodes to store what is in the spool");
+}
+
+static int move_span(struct compaction *c, struct bucket_span *span, size_t *work, struct dsdn_error *error)
+{
+    struct bucket *b = c->survey->bucket;
+    struct shared_span *shared = survey_shared(c->survey, *span);
+    int rc;
+    if (shared && shared->moved.len) {
+        *span = shared->moved;
+        return DSDN_OK;
+    }
+    if (!c->buffer && !(c->buffer = malloc(span->len))) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for compaction");
+    while (c->filled < span->len) {
+        uint32_t rest = span->len - c->filled, len = rest < PIECE ? rest : PIECE;
+        if (*work >= UPKEEP_STEP_BYTES) return space_yield(b->space, "rewriting packs", error);
+        const struct bucket_span piece = {span->pack, span->offset + c->filled, len};
+        if ((rc = packs_read(b->space->packs, &b->id, piece, rest - len + DSDN_LEAF_BYTES, c->buffer + c->filled, error))) return rc;
+        c->filled += len;
+        *work += len;
+    }
+    if ((rc = check_room(b, span->len, error))) return rc;
+    if ((rc = packs_append(b->space->packs, &b->id, &c->lane, (struct dsdn_view){c->buffer, span->len}, PACKS_WHOLE, span, error))) return rc;
+    if (shared) shared->moved = *span;
+    c->report->moved_bytes += span->len;
+    b->space->upkeep_work++;
+    free(c->buffer);
+    c->buffer = NULL;
+    c->filled = 0;
+    return DSDN_OK;
+}
+
+static int replace(struct compaction *c, const struct bucket_entry *e, struct dsdn_error *error)
+{
+    const struct bucket_change change = {.entry = e, .conditional = true, .expected = c->entry->version};
+    int rc = e->kind == BUCKET_DELETED ? DSDN_OK : check_room(c->survey->bucket, 0, error);
+    return rc ? rc : bucket_write(c->survey->bucket, &change, 1, BUCKET_KEEP_VERSION, NULL, error);
+}
+
+static int move_entry(struct compaction *c, size_t *work, struct dsdn_error *error)
+{
+    for (; c->extent < c->entry->extent_cnt; c->extent++, c->span = 0) {
+        const struct bucket_extent *x = &c->entry->extents[c->extent];
+        for (; c->span < x->span_cnt; c->span++) {
+            const struct surveyed_pack *p = survey_pack(c->survey, x->spans[c->span].pack);
+            if (!p || !p->rewrite) continue;
+            int rc = move_span(c, (struct bucket_span *)&x->spans[c->span], work, error); /* the entry is our own copy */
+            if (rc) return rc;
+            c->changed = true;
+        }
+    }
+    return c->changed ? replace(c, c->entry, error) : DSDN_OK;
+}
+
+/* The id of a multipart upload begins with its start.  It ends the upload's own key, and follows the prefix of a part's. */
+static bool is_expired_upload(struct dsdn_view key, uint64_t now_ms)
+{
+    uint8_t start[8] = {0};
+    if (key.len < 3 + UPLOAD_ID_LEN || key.bytes[0] != BUCKET_INTERNAL || key.bytes[1] != BUCKET_UPLOADS) return false;
+    if (key.bytes[2] != 'k' && key.bytes[2] != 'p') return false;
+    const uint8_t *id = key.bytes + (key.bytes[2] == 'p' ? 3 : key.len - UPLOAD_ID_LEN);
+    return dsdn_hex_decode((const char *)id, 6, start + 2) && dsdn_load64_be(start) + (uint64_t)UPLOAD_DAYS * UPKEEP_DAY_MS < now_ms;
+}
+
+/* *end: there are no more entries. */
+static int next_entry(struct compaction *c, size_t *work, bool *end, struct dsdn_error *error)
+{
+    struct dsdn_view key, value;
+    int rc = run_cursor_peek(c->cursor, &key, &value, error);
+    *end = rc == DSDN_E_NOT_FOUND;
+    if (rc) return *end ? DSDN_OK : rc;
+    *work += UPKEEP_STEP_BYTES / UPKEEP_STEP_ENTRIES + value.len;
+    if (!c->entry && (rc = bucket_entry_decode(key, value, &c->entry, error))) return rc;
+    if (c->entry->kind != BUCKET_DELETED && is_expired_upload(c->entry->key, c->survey->log.time_ms)) {
+        if ((rc = replace(c, &(struct bucket_entry){.key = c->entry->key, .kind = BUCKET_DELETED}, error))) return rc;
+        c->report->expired_uploads += c->entry->key.bytes[2] == 'k';
+    } else if ((rc = move_entry(c, work, error))) {
+        return rc;
+    }
+    run_cursor_skip(c->cursor);
+    free(c->entry);
+    c->entry = NULL;
+    c->extent = c->span = 0;
+    c->changed = false;
+    return DSDN_OK;
+}
+
+int compaction_step(struct compaction *c, struct dsdn_error *error)
+{
+    static const uint8_t uploads[] = {BUCKET_INTERNAL, BUCKET_UPLOADS};
+    struct bucket *b = c->survey->bucket;
+    bool end = !c->moves && !c->survey->upload_entries;
+    int rc = bucket_follow(b, error);
+    if (rc || b->settings.deleted) return rc;
+    if (!end && !c->cursor) {
+        const struct run_source source = bucket_source(b);
+        if (!(c->cursor = run_cursor_new(&source, b->commit.runs, b->commit.run_cnt))) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for compaction");
+        if (!c->moves) run_cursor_seek(c->cursor, (struct dsdn_view){uploads, sizeof uploads});
+    }
+    for (size_t work = 0; !end;) {
+        if (work >= UPKEEP_STEP_BYTES) return space_yield(b->space, "rewriting packs", error);
+        if ((rc = next_entry(c, &work, &end, error))) return rc;
+    }
+    if (c->purges) packs_seal(b->space->packs, &b->id, c->lane.pack); /* or an index that the purge drops could follow in it */
+    return c->merges ? bucket_write(b, NULL, 0, BUCKET_MERGE_ALL | (c->purges ? BUCKET_FORGET : 0), NULL, error) : DSDN_OK;
+}

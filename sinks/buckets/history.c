@@ -1,0 +1,226 @@
+/* history.c: the entries about earlier commits and snapshots, and which of those commits are kept. */
+#include "sinks/buckets/history.h"
+
+#include "sinks/buckets/private.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+enum { STEP_ENTRIES = 4096, TIME_CAP = 32 };
+
+static int fail_memory(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the history of a bucket");
+}
+
+/* ---- entries ---- */
+
+int history_describe_head(const struct bucket *b, struct bucket_entry entry, uint8_t **memory, size_t *len, struct dsdn_error *error)
+{
+    char root[65], keep[21];
+    dsdn_hex_encode(b->root, 32, root);
+    snprintf(keep, sizeof keep, "%" PRIu64, b->commit.settings.keep_ms);
+    const struct bucket_attribute attributes[] = {{":root", root}, {":keep", keep}};
+    entry.kind = BUCKET_OBJECT;
+    entry.attribute_cnt = 2;
+    entry.attributes = attributes;
+    int rc = bucket_entry_len(&entry, len, error);
+    if (rc) return rc;
+    if (!(*memory = malloc(entry.key.len + *len))) return fail_memory(error);
+    memcpy(*memory, entry.key.bytes, entry.key.len);
+    bucket_entry_encode(&entry, *memory + entry.key.len);
+    return DSDN_OK;
+}
+
+static int read_past(struct dsdn_view key, struct dsdn_view value, struct bucket_past *past, struct dsdn_error *error)
+{
+    struct bucket_entry *e;
+    int rc = bucket_entry_decode(key, value, &e, error);
+    if (rc) return rc;
+    const char *root = bucket_entry_attribute(e, ":root"), *keep = bucket_entry_attribute(e, ":keep");
+    *past = (struct bucket_past){.generation = e->version.generation - 1, .time_ms = e->time_ms, .keep_ms = keep ? strtoull(keep, NULL, 10) : 0};
+    if (!keep || !root || strlen(root) != 64 || !dsdn_hex_decode(root, 32, past->root))
+        rc = dsdn_fail(error, DSDN_E_MALFORMED, "an entry in the history of the bucket names no commit");
+    free(e);
+    return rc;
+}
+
+/* A missing generation ends the history: nothing before it is kept. */
+static int add_commit(struct bucket_history *h, const struct bucket_past *past, struct dsdn_error *error)
+{
+    if (h->commit_cnt && h->commits[h->commit_cnt - 1].generation + 1 != past->generation) h->commit_cnt = 0;
+    if (h->commit_cnt == h->commit_cap) {
+        struct bucket_past *more = realloc(h->commits, (2 * h->commit_cap + 16) * sizeof *more);
+        if (!more) return fail_memory(error);
+        h->commits = more;
+        h->commit_cap = 2 * h->commit_cap + 16;
+    }
+    h->commits[h->commit_cnt++] = *past;
+    return DSDN_OK;
+}
+
+static int add_snapshot(struct bucket_history *h, struct dsdn_view key, const struct bucket_past *past, struct dsdn_error *error)
+{
+    struct bucket_snapshot s = {.commit = *past};
+    if (key.len - 2 <= BUCKET_SNAPSHOT_NAME_MAX) memcpy(s.name, key.bytes + 2, key.len - 2);
+    if (strlen(s.name) != key.len - 2 || bucket_snapshot_name_check(s.name, NULL))
+        return dsdn_fail(error, DSDN_E_MALFORMED, "a snapshot of the bucket has an invalid name");
+    if (h->snapshot_cnt == h->snapshot_cap) {
+        struct bucket_snapshot *more = realloc(h->snapshots, (2 * h->snapshot_cap + 4) * sizeof *more);
+        if (!more) return fail_memory(error);
+        h->snapshots = more;
+        h->snapshot_cap = 2 * h->snapshot_cap + 4;
+    }
+    h->snapshots[h->snapshot_cnt++] = s;
+    return DSDN_OK;
+}
+
+/* NOT_FOUND: there are no more. */
+static int read_entry(struct bucket_history *h, struct dsdn_error *error)
+{
+    struct dsdn_view key, value;
+    struct bucket_past past;
+    int rc = run_cursor_peek(h->cursor, &key, &value, error);
+    if (rc) return rc;
+    if (key.bytes[1] > BUCKET_SNAPSHOTS) return DSDN_E_NOT_FOUND;
+    bool is_snapshot = key.bytes[1] == BUCKET_SNAPSHOTS;
+    if (value.bytes[0] != BUCKET_DELETED && (is_snapshot || history_is_key(key))) {
+        if ((rc = read_past(key, value, &past, error))) return rc;
+        if (!is_snapshot) past.time_ms = dsdn_load64_be(key.bytes + 2);
+        if ((rc = is_snapshot ? add_snapshot(h, key, &past, error) : add_commit(h, &past, error))) return rc;
+    }
+    run_cursor_skip(h->cursor);
+    return DSDN_OK;
+}
+
+/* Each commit's own setting counts for the time in which it was the head, so a longer one brings back nothing that has expired. */
+static void drop_expired(struct bucket_history *h)
+{
+    uint64_t horizon = 0;
+    for (size_t i = 0; i < h->commit_cnt; i++) {
+        uint64_t end = i + 1 < h->commit_cnt ? h->commits[i + 1].time_ms : h->now_ms, keep = h->commits[i].keep_ms;
+        if (end > keep && end - keep > horizon) horizon = end - keep;
+    }
+    size_t first = 0;
+    while (first + 1 < h->commit_cnt && h->commits[first + 1].time_ms <= horizon) first++;
+    h->commit_cnt -= first;
+    memmove(h->commits, h->commits + first, h->commit_cnt * sizeof *h->commits);
+}
+
+int history_begin(struct bucket *b, struct bucket_history *h, struct dsdn_error *error)
+{
+    static const uint8_t first[] = {BUCKET_INTERNAL, BUCKET_HISTORY};
+    int rc = bucket_follow(b, error);
+    if (rc) return rc;
+    if (b->pinned) return dsdn_fail(error, DSDN_E_USAGE, "only the head of a bucket knows which commits are kept");
+    const struct run_source source = bucket_source(b);
+    if (b->commit.generation && !(h->cursor = run_cursor_new(&source, b->commit.runs, b->commit.run_cnt))) return fail_memory(error);
+    if (h->cursor) run_cursor_seek(h->cursor, (struct dsdn_view){first, sizeof first});
+    h->head = (struct bucket_past){.generation = b->commit.generation, .time_ms = b->moved_ms, .keep_ms = b->commit.settings.keep_ms};
+    memcpy(h->head.root, b->root, 32);
+    h->now_ms = space_log(b->space).time_ms;
+    h->created_ms = b->commit.settings.created_ms;
+    h->begun = true;
+    return DSDN_OK;
+}
+
+int bucket_history_read(struct bucket *b, struct bucket_history *h, struct dsdn_error *error)
+{
+    int rc = h->begun ? DSDN_OK : history_begin(b, h, error);
+    if (rc || !h->cursor) return rc;
+    for (int i = 0; !rc && i < STEP_ENTRIES; i++) rc = read_entry(h, error);
+    if (!rc) return space_yield(b->space, "reading the history of the bucket", error);
+    if (rc != DSDN_E_NOT_FOUND || (rc = add_commit(h, &h->head, error))) return rc;
+    run_cursor_free(h->cursor);
+    h->cursor = NULL;
+    drop_expired(h);
+    return DSDN_OK;
+}
+
+void bucket_history_free(struct bucket_history *h)
+{
+    if (h->cursor) run_cursor_free(h->cursor);
+    free(h->commits);
+    free(h->snapshots);
+    *h = (struct bucket_history){0};
+}
+
+/* ---- moments ---- */
+
+static const char *time_text(uint64_t time_ms, char text[TIME_CAP])
+{
+    const time_t seconds = (time_t)(time_ms / 1000 + (time_ms % 1000 != 0));
+    struct tm utc;
+    return gmtime_r(&seconds, &utc) && strftime(text, TIME_CAP, "%Y-%m-%dT%H:%M:%SZ", &utc) ? text : "an unknown time";
+}
+
+int bucket_history_at(const struct bucket_history *h, const struct bucket_moment *m, const struct bucket_past **commit, struct dsdn_error *error)
+{
+    char text[TIME_CAP];
+    for (size_t i = h->commit_cnt; i--;) {
+        bool later = h->commits[i].time_ms > m->time_ms;
+        int rc = h->commits[i].time_ms == m->time_ms && m->is_later ? m->is_later(m->self, h->commits[i].root, &later, error) : DSDN_OK;
+        if (!rc && later) continue;
+        *commit = &h->commits[i];
+        return rc;
+    }
+    if (!h->commit_cnt) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket is not in the log yet");
+    const char *since = time_text(h->commits[0].time_ms, text);
+    if (h->commits[0].generation == 1 || m->time_ms < h->created_ms)
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket did not exist then; its history begins at %s", since);
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "that state of the bucket is no longer kept; its history begins at %s", since);
+}
+
+int bucket_history_named(const struct bucket_history *h, const char *name, const struct bucket_past **commit, struct dsdn_error *error)
+{
+    for (size_t i = 0; i < h->snapshot_cnt; i++) {
+        if (strcmp(h->snapshots[i].name, name) != 0) continue;
+        *commit = &h->snapshots[i].commit;
+        return DSDN_OK;
+    }
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket has no snapshot named %s", name);
+}
+
+/* ---- snapshots ---- */
+
+int bucket_snapshot_name_check(const char *name, struct dsdn_error *error)
+{
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+    size_t len = strlen(name);
+    if (len <= BUCKET_SNAPSHOT_NAME_MAX && strspn(name, LETTERS) && strspn(name, LETTERS "0123456789._-") == len) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "the name of a snapshot begins with a letter, and has at most %d letters, digits, '.', '_' and '-'",
+                     BUCKET_SNAPSHOT_NAME_MAX);
+}
+
+static int change_snapshot(struct bucket *b, const char *name, enum bucket_kind kind, uint64_t *serial, struct dsdn_error *error)
+{
+    uint8_t key[2 + BUCKET_SNAPSHOT_NAME_MAX + 1] = {BUCKET_INTERNAL, BUCKET_SNAPSHOTS};
+    struct bucket_entry *found;
+    int rc = bucket_snapshot_name_check(name, error);
+    if (rc) return rc;
+    memcpy(key + 2, name, strlen(name) + 1);
+    const struct bucket_entry e = {.key = {key, 2 + strlen(name)}, .kind = kind};
+    struct bucket_change change = {.entry = &e, .conditional = true};
+    if (!(rc = bucket_get(b, e.key, &found, error))) {
+        change.expected = found->version;
+        free(found);
+        if (kind == BUCKET_OBJECT) return dsdn_fail(error, DSDN_E_EXISTS, "the bucket already has a snapshot named %s", name);
+    } else if (rc != DSDN_E_NOT_FOUND) {
+        return rc;
+    } else if (kind == BUCKET_DELETED) {
+        return dsdn_fail(error, rc, "the bucket has no snapshot named %s", name);
+    }
+    return bucket_write(b, &change, 1, kind == BUCKET_OBJECT ? BUCKET_SNAPSHOT : 0, serial, error);
+}
+
+int bucket_snapshot_create(struct bucket *b, const char *name, uint64_t *serial, struct dsdn_error *error)
+{
+    return change_snapshot(b, name, BUCKET_OBJECT, serial, error);
+}
+
+int bucket_snapshot_delete(struct bucket *b, const char *name, uint64_t *serial, struct dsdn_error *error)
+{
+    return change_snapshot(b, name, BUCKET_DELETED, serial, error);
+}

@@ -1,0 +1,364 @@
+/* survey.c: marks the packs that the head, the kept commits and the snapshots need.
+ *
+ * All that a commit changes is in its newest run, where nothing is hidden.  So the oldest kept commit is read whole, and of each later
+ * one only that run. */
+#include "sinks/buckets/upkeep_private.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+enum { COMMITS_AHEAD = 8 };
+
+static int fail_memory(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the survey of a bucket");
+}
+
+/* ---- packs ---- */
+
+static void add_pack(void *self, const struct remote_pack *p)
+{
+    struct bucket_survey *v = self;
+    if (v->pack_cnt == v->pack_cap) {
+        struct surveyed_pack *more = realloc(v->packs, (2 * v->pack_cap + 64) * sizeof *more);
+        v->no_memory |= !more;
+        if (!more) return;
+        v->packs = more;
+        v->pack_cap = 2 * v->pack_cap + 64;
+    }
+    v->packs[v->pack_cnt++] = (struct surveyed_pack){
+        .id = p->id, .declared_ms = p->declared_ms, .size = p->size, .copies = p->copies, .live = p->live, .deleted = p->deleted};
+}
+
+static int compare_packs(const void *left, const void *right)
+{
+    const struct surveyed_pack *a = left, *b = right;
+    return (a->id > b->id) - (a->id < b->id);
+}
+
+struct surveyed_pack *survey_pack(const struct bucket_survey *v, uint64_t id)
+{
+    return v->pack_cnt ? bsearch(&(struct surveyed_pack){.id = id}, v->packs, v->pack_cnt, sizeof *v->packs, compare_packs) : NULL;
+}
+
+static void mark_held(void *self, uint64_t id)
+{
+    struct surveyed_pack *p = survey_pack(self, id);
+    if (p) p->marks |= MARK_BUSY;
+}
+
+static void mark_spooled(void *self, const struct bucket_id *bucket, uint64_t id, bool open)
+{
+    const struct bucket_survey *v = self;
+    if (!open && !memcmp(bucket, &v->bucket->id, sizeof *bucket)) mark_held(self, id);
+}
+
+void survey_mark_busy(struct bucket_survey *v)
+{
+    for (size_t i = 0; i < v->pack_cnt; i++) v->packs[i].marks &= (uint8_t)~MARK_BUSY;
+    packs_each_spooled(v->bucket->space->packs, mark_spooled, v);
+    packs_each_held(v->bucket->space->packs, &v->bucket->id, mark_held, v);
+}
+
+/* ---- spans that several entries share ---- */
+
+static int compare_shared(const void *left, const void *right)
+{
+    const struct bucket_span *a = left, *b = right;
+    if (a->pack != b->pack) return a->pack < b->pack ? -1 : 1;
+    return a->offset != b->offset ? (a->offset < b->offset ? -1 : 1) : (a->len > b->len) - (a->len < b->len);
+}
+
+struct shared_span *survey_shared(const struct bucket_survey *v, struct bucket_span span)
+{
+    return v->shared_cnt ? bsearch(&span, v->shared, v->shared_cnt, sizeof *v->shared, compare_shared) : NULL;
+}
+
+/* The low bit of a slot says that the span is in `shared`. */
+static uint64_t *slot_of(uint64_t *slots, size_t cap, uint64_t hash)
+{
+    size_t at = (size_t)(hash >> 2) & (cap - 1);
+    while (slots[at] && (slots[at] | 1) != (hash | 1)) at = (at + 1) & (cap - 1);
+    return &slots[at];
+}
+
+static bool grow_seen(struct bucket_survey *v)
+{
+    size_t cap = v->seen_cap ? 2 * v->seen_cap : 256;
+    uint64_t *slots = calloc(cap, sizeof *slots);
+    if (!slots) return false;
+    for (size_t i = 0; i < v->seen_cap; i++)
+        if (v->seen[i]) *slot_of(slots, cap, v->seen[i]) = v->seen[i];
+    free(v->seen);
+    v->seen = slots;
+    v->seen_cap = cap;
+    return true;
+}
+
+static uint64_t mix(uint64_t x)
+{
+    x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
+    x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
+    return x ^ x >> 31;
+}
+
+/* Two spans with the same hash only make a pack look emptier than it is: nothing is deleted for that. */
+static bool is_first_use(struct bucket_survey *v, struct bucket_span span)
+{
+    if (v->seen_cnt >= v->seen_cap / 4 * 3 && !grow_seen(v)) return v->no_memory = true;
+    uint64_t hash = mix(mix(span.pack ^ v->bucket->space->origins[0]) ^ ((uint64_t)span.offset << 32 | span.len));
+    hash = (hash | 2) & ~UINT64_C(1);
+    uint64_t *slot = slot_of(v->seen, v->seen_cap, hash);
+    if (!*slot) {
+        *slot = hash;
+        v->seen_cnt++;
+        return true;
+    }
+    if (*slot & 1) return false;
+    if (v->shared_cnt == v->shared_cap) {
+        struct shared_span *more = realloc(v->shared, (2 * v->shared_cap + 64) * sizeof *more);
+        if (!more) return v->no_memory = true;
+        v->shared = more;
+        v->shared_cap = 2 * v->shared_cap + 64;
+    }
+    v->shared[v->shared_cnt++] = (struct shared_span){.span = span};
+    *slot |= 1;
+    return false;
+}
+
+/* ---- one commit ---- */
+
+static void mark_span(struct bucket_survey *v, struct bucket_span span, bool is_block)
+{
+    struct surveyed_pack *p = survey_pack(v, span.pack);
+    bool is_there = p && !p->deleted && (uint64_t)span.offset + span.len <= p->size;
+    if (p) p->marks |= v->walk.mark;
+    if (!is_there && v->walk.mark != MARK_LATER) v->no_memory |= !pack_set_add(&v->missing, span.pack);
+    if (!is_there || v->walk.mark != MARK_HEAD || !span.len || !is_first_use(v, span)) return;
+    uint32_t room = p->size - p->data - p->index;
+    *(is_block ? &p->index : &p->data) += span.len < room ? span.len : room;
+}
+
+static void mark_block(void *self, struct bucket_span span)
+{
+    mark_span(self, span, true);
+}
+
+static int mark_entry(struct bucket_survey *v, struct dsdn_view key, struct dsdn_view value, struct dsdn_error *error)
+{
+    struct bucket_entry *e;
+    if (value.bytes[0] == BUCKET_DELETED) return DSDN_OK;
+    int rc = bucket_entry_decode(key, value, &e, error);
+    if (rc) return rc;
+    for (uint32_t i = 0; i < e->extent_cnt; i++)
+        for (uint32_t j = 0; j < e->extents[i].span_cnt; j++) mark_span(v, e->extents[i].spans[j], false);
+    if (v->walk.mark == MARK_HEAD && key.bytes[0] != BUCKET_INTERNAL) {
+        v->objects++;
+        v->object_bytes += e->size;
+    }
+    v->upload_entries += v->walk.mark == MARK_HEAD && key.len > 2 && key.bytes[0] == BUCKET_INTERNAL && key.bytes[1] == BUCKET_UPLOADS;
+    free(e);
+    return DSDN_OK;
+}
+
+static void walk_end(struct bucket_survey *v)
+{
+    if (v->walk.cursor) run_cursor_free(v->walk.cursor);
+    v->walk.cursor = NULL;
+    v->walking = false;
+}
+
+static void walk_begin(struct bucket_survey *v, const uint8_t root[32], uint64_t generation, uint8_t mark, bool whole)
+{
+    struct walk *w = &v->walk;
+    walk_end(v);
+    memmove(w->root, root, 32);
+    w->generation = generation;
+    w->mark = mark;
+    w->whole = whole;
+    w->loaded = false;
+    v->walking = true;
+}
+
+static int walk_load(struct bucket_survey *v, struct dsdn_error *error)
+{
+    struct walk *w = &v->walk;
+    const struct run_source source = bucket_source(v->bucket);
+    int rc = bucket_load_commit(v->bucket, w->root, &w->commit, error);
+    if (rc) return rc;
+    if (w->commit.generation != w->generation) return dsdn_fail(error, DSDN_E_MALFORMED, "it says that it is commit %" PRIu64, w->commit.generation);
+    w->next_run = w->whole || !w->commit.run_cnt ? 0 : w->commit.run_cnt - 1;
+    if (!(w->cursor = run_cursor_new(&source, w->commit.runs + w->next_run, w->commit.run_cnt - w->next_run))) return fail_memory(error);
+    mark_span(v, (struct bucket_span){bucket_root_pack(w->root), 0, 0}, true);
+    w->loaded = true;
+    return DSDN_OK;
+}
+
+/* *work counts the entries of this step. */
+static int walk_on(struct bucket_survey *v, size_t *work, struct dsdn_error *error)
+{
+    struct walk *w = &v->walk;
+    const struct run_source source = bucket_source(v->bucket);
+    struct dsdn_view key, value;
+    int rc = w->loaded ? DSDN_OK : walk_load(v, error);
+    if (rc) return rc;
+    for (; w->next_run < w->commit.run_cnt; w->next_run++)
+        if ((rc = run_blocks(&source, &w->commit.runs[w->next_run], mark_block, v, error)))
+            return rc == DSDN_E_AGAIN ? dsdn_fail(error, rc, "waiting for a node to send the index of the bucket") : rc;
+    for (*work += 64; !(rc = run_cursor_peek(w->cursor, &key, &value, error)); *work += 1 + value.len / 512) {
+        if (*work >= UPKEEP_STEP_ENTRIES) return space_yield(v->bucket->space, "reading the index of the bucket", error);
+        if ((rc = mark_entry(v, key, value, error))) return rc;
+        run_cursor_skip(w->cursor);
+    }
+    if (v->no_memory) return fail_memory(error);
+    if (rc != DSDN_E_NOT_FOUND) return rc;
+    v->bucket->space->upkeep_work++;
+    walk_end(v);
+    return DSDN_OK;
+}
+
+/* ---- all commits ---- */
+
+int survey_new(struct bucket *b, struct bucket_survey **survey, struct dsdn_error *error)
+{
+    const struct bucket_remote *remote = b->space->options.remote;
+    struct bucket_survey *v = calloc(1, sizeof *v);
+    if (!v) return fail_memory(error);
+    v->bucket = b;
+    v->log = space_log(b->space);
+    int rc = history_begin(b, &v->history, error);
+    if (!rc) remote->packs(remote->self, &b->id, add_pack, v);
+    if (!rc && v->no_memory) rc = fail_memory(error);
+    if (rc) {
+        bucket_survey_free(v);
+        return rc;
+    }
+    if (v->pack_cnt) qsort(v->packs, v->pack_cnt, sizeof *v->packs, compare_packs);
+    memcpy(v->root, b->root, 32);
+    v->generation = b->commit.generation;
+    *survey = v;
+    return DSDN_OK;
+}
+
+void bucket_survey_free(struct bucket_survey *v)
+{
+    if (!v) return;
+    walk_end(v);
+    bucket_history_free(&v->history);
+    free(v->packs);
+    free(v->missing.ids);
+    free(v->seen);
+    free(v->shared);
+    explicit_bzero(&v->walk, sizeof v->walk);
+    free(v);
+}
+
+static void prefetch_commit(const struct bucket_survey *v, const struct bucket_past *past)
+{
+    const struct surveyed_pack *p = survey_pack(v, bucket_root_pack(past->root));
+    uint32_t len = !p ? 0 : p->size < BUCKET_COMMIT_MAX ? p->size : BUCKET_COMMIT_MAX;
+    if (len) packs_prefetch(v->bucket->space->packs, &v->bucket->id, (struct bucket_span){p->id, p->size - len, len});
+}
+
+static int mark_commit(struct bucket_survey *v, size_t *work, struct dsdn_error *error)
+{
+    const struct bucket_history *h = &v->history;
+    size_t at = h->commit_cnt - 1 - v->next;
+    if (!v->walking) {
+        walk_begin(v, h->commits[at].root, h->commits[at].generation, v->next ? MARK_HISTORY : MARK_HEAD, !v->next || !at);
+        for (size_t i = 1; i <= COMMITS_AHEAD && i <= at; i++) prefetch_commit(v, &h->commits[at - i]);
+    }
+    int rc = walk_on(v, work, error);
+    if (!rc && at && !dsdn_equal32(v->walk.commit.previous, h->commits[at - 1].root))
+        rc = dsdn_fail(error, DSDN_E_CHECKSUM, "it does not name the commit that the history lists before it");
+    if (rc && rc != DSDN_E_AGAIN && v->next && v->lenient) {
+        walk_end(v);
+        *work += 64;
+        return DSDN_OK;
+    }
+    if (rc || v->next) return rc;
+    free(v->seen);
+    v->seen = NULL;
+    if (v->shared_cnt) qsort(v->shared, v->shared_cnt, sizeof *v->shared, compare_shared);
+    return DSDN_OK;
+}
+
+static int name_failure(int rc, const char *snapshot, uint64_t generation, struct dsdn_error *error)
+{
+    if (!error || rc == DSDN_E_AGAIN) return rc;
+    const struct dsdn_error why = *error;
+    return snapshot ? dsdn_fail(error, rc, "snapshot %s: %s", snapshot, why.message)
+                    : dsdn_fail(error, rc, "commit %" PRIu64 ": %s", generation, why.message);
+}
+
+int survey_step(struct bucket_survey *v, struct dsdn_error *error)
+{
+    const struct bucket_history *h = &v->history;
+    int rc = bucket_history_read(v->bucket, &v->history, error);
+    if (rc) return rc;
+    for (size_t work = 0; v->next < h->commit_cnt + h->snapshot_cnt; v->next++) {
+        const struct bucket_snapshot *s = v->next < h->commit_cnt ? NULL : &h->snapshots[v->next - h->commit_cnt];
+        if (work >= UPKEEP_STEP_ENTRIES) return space_yield(v->bucket->space, "reading the history of the bucket", error);
+        if (s && !v->walking) walk_begin(v, s->commit.root, s->commit.generation, MARK_SNAPSHOT, true);
+        if ((rc = s ? walk_on(v, &work, error) : mark_commit(v, &work, error))) return name_failure(rc, s ? s->name : NULL, v->walk.generation, error);
+    }
+    return DSDN_OK;
+}
+
+int survey_catch_up(struct bucket_survey *v, struct dsdn_error *error)
+{
+    struct bucket *b = v->bucket;
+    const struct walk *w = &v->walk;
+    int rc = bucket_follow(b, error);
+    for (size_t work = 0; !rc && (v->walking || !dsdn_equal32(v->root, b->root));) {
+        if (!v->walking) {
+            if (b->commit.generation <= v->generation) return DSDN_E_EXISTS;
+            memcpy(v->target, b->root, 32);
+            v->target_generation = b->commit.generation;
+            walk_begin(v, b->root, b->commit.generation, MARK_LATER, false);
+        }
+        if (work >= UPKEEP_STEP_ENTRIES) return space_yield(b->space, "reading the latest commits of the bucket", error);
+        if ((rc = walk_on(v, &work, error))) return name_failure(rc, NULL, w->generation, error);
+        if (w->generation - 1 > v->generation) {
+            walk_begin(v, w->commit.previous, w->generation - 1, MARK_LATER, false);
+            continue;
+        }
+        if (!dsdn_equal32(w->commit.previous, v->root)) return DSDN_E_EXISTS;
+        memcpy(v->root, v->target, 32);
+        v->generation = v->target_generation;
+    }
+    return rc;
+}
+
+int bucket_survey_run(struct bucket *b, struct bucket_survey **survey, struct bucket_usage *usage, struct dsdn_error *error)
+{
+    const struct bucket_remote *remote = b->space->options.remote;
+    int rc = *survey ? DSDN_OK : survey_new(b, survey, error);
+    if (rc || (rc = survey_step(*survey, error))) return rc;
+    const struct bucket_survey *v = *survey;
+    *usage = (struct bucket_usage){.generation = v->generation,
+                                   .commits = v->history.commit_cnt,
+                                   .snapshots = v->history.snapshot_cnt,
+                                   .objects = v->objects,
+                                   .object_bytes = v->object_bytes,
+                                   .missing = v->missing.cnt,
+                                   .first_missing = v->missing.cnt ? v->missing.ids[0] : 0};
+    memcpy(usage->root, v->root, 32);
+    for (size_t i = 0; i < v->pack_cnt; i++) {
+        const struct surveyed_pack *p = &v->packs[i];
+        uint64_t rent, fees;
+        if (p->deleted) continue;
+        struct bucket_share *share = p->marks & MARK_HEAD       ? &usage->head
+                                     : p->marks & MARK_SNAPSHOT ? &usage->snapshot
+                                     : p->marks & MARK_HISTORY  ? &usage->history
+                                                                : &usage->unused;
+        remote->prices(remote->self, p->size, p->copies, &rent, &fees);
+        share->packs++;
+        share->bytes += p->size;
+        share->rent_per_day += rent;
+        usage->live_bytes += p->data + p->index;
+        if (p->marks && p->live < p->copies && !usage->weak++) usage->first_weak = p->id;
+    }
+    return DSDN_OK;
+}
