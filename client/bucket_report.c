@@ -1,5 +1,6 @@
 #include "client/bucket_report.h"
 
+#include "client/bucket_history.h"
 #include "log/json.h"
 #include "sinks/files/format.h"
 #include "views/tokens.h"
@@ -129,6 +130,8 @@ struct census {
     const struct bucket_remote *remote;
     uint64_t packs, bytes, rent_per_day;
     uint64_t short_cnt, empty_cnt; /* packs with fewer copies than they should have, and of those with none */
+    bool surveyed;
+    struct bucket_usage usage;
 };
 
 static void count_pack(void *self, const struct remote_pack *pack)
@@ -142,6 +145,27 @@ static void count_pack(void *self, const struct remote_pack *pack)
     c->rent_per_day += rent;
     c->short_cnt += pack->live < pack->copies;
     c->empty_cnt += !pack->live;
+}
+
+static void print_share(const struct report *r, const char *format, const struct bucket_share *share)
+{
+    char tokens[CLI_TOKENS_LEN];
+    if (share->packs) report_line(r, format, (unsigned long long)share->bytes, cli_tokens_text(share->rent_per_day, tokens));
+}
+
+static void put_usage(struct dsdn_text *t, const struct bucket_usage *u)
+{
+    dsdn_text_member_u64(t, "objects", u->objects);
+    dsdn_text_member_u64(t, "object_bytes", u->object_bytes);
+    dsdn_text_member_u64(t, "live_bytes", u->live_bytes);
+    dsdn_text_member_u64(t, "commits", u->commits);
+    dsdn_text_member_u64(t, "history_bytes", u->history.bytes);
+    dsdn_text_member_decimal(t, "history_rent_per_day", u->history.rent_per_day);
+    dsdn_text_member_u64(t, "snapshots", u->snapshots);
+    dsdn_text_member_u64(t, "snapshot_bytes", u->snapshot.bytes);
+    dsdn_text_member_decimal(t, "snapshot_rent_per_day", u->snapshot.rent_per_day);
+    dsdn_text_member_u64(t, "unused_bytes", u->unused.bytes);
+    dsdn_text_member_decimal(t, "unused_rent_per_day", u->unused.rent_per_day);
 }
 
 static void print_bucket(const struct report *r, const struct bucket *bucket, const struct space_status *status, const struct census *c)
@@ -161,6 +185,12 @@ static void print_bucket(const struct report *r, const struct bucket *bucket, co
     if (status->generation) report_line(r, TR(r, "commit:      %llu, on %s"), (unsigned long long)status->generation, report_date(r->words, status->moved_ms, date));
     report_line(r, TR(r, "stored:      %llu bytes in %s, for %s tokens a day"), (unsigned long long)c->bytes, TR_COUNTED(r, c->packs, "pack", "packs"),
                 cli_tokens_text(c->rent_per_day, tokens));
+    if (c->surveyed) {
+        print_share(r, TR(r, "             %llu bytes for the history, for %s tokens a day"), &c->usage.history);
+        print_share(r, TR(r, "             %llu bytes for snapshots, for %s tokens a day"), &c->usage.snapshot);
+        print_share(r, TR(r, "             %llu bytes that no commit needs, for %s tokens a day"), &c->usage.unused);
+        report_line(r, TR(r, "content:     %llu bytes in %s"), (unsigned long long)c->usage.object_bytes, TR_COUNTED(r, c->usage.objects, "file", "files"));
+    }
     if (c->short_cnt)
         report_line(r, TR(r, "incomplete:  %s with too few copies, %llu of them with none"), TR_COUNTED(r, c->short_cnt, "pack", "packs"),
                     (unsigned long long)c->empty_cnt);
@@ -172,6 +202,11 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, FILE *ou
     struct census c = {.remote = remote_calls(s->remote)};
     struct space_status status;
     struct dsdn_text t;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    int rc = client_bucket_survey(s, bucket, &c.usage, &why);
+    if (rc == DSDN_E_INTERRUPTED) return client_fail(error, &why);
+    if (rc) agent_warn(s->client, TR(s->client, "warning: the cost of the history is not known: %s"), why.message);
+    c.surveyed = !rc;
     space_status(s->space, bucket, &status);
     c.remote->packs(c.remote->self, bucket_id(bucket), count_pack, &c);
     if (!json) {
@@ -187,6 +222,7 @@ int client_bucket_report(struct client_space *s, struct bucket *bucket, FILE *ou
     dsdn_text_member_u64(&t, "packs_short_of_copies", c.short_cnt);
     dsdn_text_member_u64(&t, "packs_without_copies", c.empty_cnt);
     dsdn_text_member_decimal(&t, "rent_per_day", c.rent_per_day);
+    if (c.surveyed) put_usage(&t, &c.usage);
     put_spool(&t, &status);
     return print_object(&t, out, error);
 }

@@ -228,7 +228,8 @@ static uint64_t progress_mark(const struct client_space *s)
     struct space_status space;
     remote_status(s->remote, &remote);
     space_status(s->space, NULL, &space);
-    return remote.transactions + remote.fetched_bytes + remote.pushed_bytes + space.commits + space.packs.stored_bytes + space_serial(s->space);
+    return remote.transactions + remote.fetched_bytes + remote.pushed_bytes + space.commits + space.packs.stored_bytes + space.upkeep_work +
+           space_serial(s->space);
 }
 
 static int check_progress(struct client_space *s, const struct dsdn_error *waits, struct dsdn_error *error)

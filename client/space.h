@@ -12,7 +12,7 @@
 
 #include "client/agent.h"
 #include "services/host/bucket_remote.h"
-#include "sinks/buckets/space.h"
+#include "sinks/buckets/upkeep.h"
 
 enum { CLIENT_SPACE_GAP = 20 /* unknown spaces in a row that end a search */ };
 
@@ -65,6 +65,9 @@ int client_space_flush(struct client_space *s, struct dsdn_error *error);
  * have read that.  The second returns once it has read our newest batch; if it does not, that is only a warning. */
 int client_space_flush_gateway(struct client_space *s, struct dsdn_error *error);
 int client_space_await_gateway(struct client_space *s, struct dsdn_error *error);
+/* client_space_gateway_upkeep has the gateway run a round of upkeep.  *ran false: no gateway runs. */
+int client_space_gateway_upkeep(struct client_space *s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, bool *ran,
+                                struct dsdn_error *error);
 /* client_space_gateway_backlog counts the unpublished changes in the spool of a gateway that does not run; 0 if it runs. */
 int client_space_gateway_backlog(struct client_space *s, uint64_t *changes, struct dsdn_error *error);
 

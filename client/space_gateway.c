@@ -71,6 +71,27 @@ int client_space_await_gateway(struct client_space *s, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+int client_space_gateway_upkeep(struct client_space *s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, bool *ran,
+                                struct dsdn_error *error)
+{
+    struct space_reply reply = {.upkeep_work = 0};
+    char request[32 + BUCKET_NAME_MAX];
+    *ran = false;
+    for (uint64_t work = 0;; work = reply.upkeep_work) {
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        (void)snprintf(request, sizeof request, "%s %s%s", mode == UPKEEP_PURGE ? "purge" : "compact", name, *ran ? "" : " start");
+        int rc = ask(s, request, &reply, &why);
+        if (rc == DSDN_E_NOT_FOUND) return *ran ? dsdn_fail(error, DSDN_E_IO, "the S3 gateway has stopped; run the command again") : DSDN_OK;
+        if (rc && rc != DSDN_E_AGAIN) return client_fail(error, &why);
+        *ran |= !rc;
+        if (!rc && reply.upkeep_code != DSDN_E_AGAIN) break;
+        if (reply.upkeep_work != work) client_space_progress(s);
+        if ((rc = pause_for(s, rc ? why.message : reply.waits, error))) return rc;
+    }
+    *report = reply.upkeep;
+    return reply.upkeep_code ? dsdn_fail(error, reply.upkeep_code, "%s", reply.waits) : DSDN_OK;
+}
+
 static void ignore_bucket(void *self, struct bucket *bucket)
 {
     (void)self;

@@ -95,6 +95,15 @@ static int on_duties(void *self, struct dsdn_error *error)
     return !rc || rc == DSDN_E_AGAIN ? DSDN_OK : dsdn_fail(error, rc, "--take-over: %s", why.message);
 }
 
+static void watch_upkeep(struct s3_daemon *d)
+{
+    struct space_status s;
+    space_status(d->space, NULL, &s);
+    if (s.upkeep.code && (!d->upkeep.code || strcmp(s.upkeep.message, d->upkeep.message) != 0))
+        dsdn_line(&d->host.lines, DSDN_WARN, "s3", "%s", s.upkeep.message);
+    d->upkeep = s.upkeep;
+}
+
 static int on_tick(void *self, struct dsdn_error *error)
 {
     struct s3_daemon *d = self;
@@ -107,6 +116,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     d->funds_ms = now;
     remote_status(d->remote, &d->funds);
     (void)s3_daemon_keys(d);
+    watch_upkeep(d);
     s3_sts_tick(d);
     return DSDN_OK;
 }
@@ -206,7 +216,8 @@ static int open_space(struct s3_daemon *d, struct dsdn_error *error)
                                         .claims = true,
                                         .spool_max = o->spool_mib << 20,
                                         .cache_max = o->cache_mib << 20,
-                                        .commit_every_ms = o->commit_every_s * 1000};
+                                        .commit_every_ms = o->commit_every_s * 1000,
+                                        .upkeep_every_ms = UPKEEP_EVERY_MS};
     return space_open(&space, &d->space, error);
 }
 

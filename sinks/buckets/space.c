@@ -163,6 +163,11 @@ const struct bucket_settings *bucket_settings(const struct bucket *b)
     return &b->settings;
 }
 
+struct packs *space_packs(const struct space *s)
+{
+    return s->packs;
+}
+
 struct packs *bucket_packs(const struct bucket *b)
 {
     return b->space->packs;

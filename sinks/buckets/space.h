@@ -150,6 +150,7 @@ struct space_status {
 /* bucket NULL: of all. */
 void space_status(const struct space *space, const struct bucket *bucket, struct space_status *status);
 
+struct packs *space_packs(const struct space *space);
 struct packs *bucket_packs(const struct bucket *bucket);
 
 #endif

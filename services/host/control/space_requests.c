@@ -5,6 +5,13 @@
 
 #include <stdio.h>
 
+#define FIGURE(name) {#name, offsetof(struct upkeep_report, name)}
+static const struct {
+    const char *key;
+    size_t offset;
+} figures[] = {FIGURE(deleted_packs),   FIGURE(deleted_bytes), FIGURE(rewritten_packs), FIGURE(moved_bytes),
+               FIGURE(expired_uploads), FIGURE(spared_packs),  FIGURE(spared_bytes),    FIGURE(snapshot_bytes)};
+
 /* ---- the gateway ---- */
 
 static void put_bool(struct dsdn_text *t, const char *key, bool value)
@@ -38,20 +45,41 @@ static void write_flush(struct space *space, uint64_t serial, struct dsdn_text *
     dsdn_text_member_string(t, "waits", flushed ? "" : why.message);
 }
 
+static int write_upkeep(struct space *space, const struct request *r, struct dsdn_text *t, struct dsdn_error *error)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct upkeep_report report = {0};
+    struct space_status status;
+    if (!r->cnt || (r->cnt == 2 && strcmp(r->arguments[1], "start") != 0)) return dsdn_fail(error, DSDN_E_USAGE, "usage: compact|purge BUCKET [start]");
+    if (r->cnt == 2) space_upkeep_cancel(space);
+    int rc = space_upkeep(space, r->arguments[0], strcmp(r->name, "purge") == 0 ? UPKEEP_PURGE : UPKEEP_COMPACT, &report, &why);
+    space_status(space, NULL, &status);
+    dsdn_text_member_string(t, "waits", rc ? why.message : "");
+    dsdn_text_key(t, "upkeep");
+    dsdn_text_open(t, '{');
+    dsdn_text_member_u64(t, "code", (uint64_t)rc);
+    dsdn_text_member_u64(t, "work", status.upkeep_work + status.commits + status.packs.stored_bytes + status.packs.fetched_bytes);
+    for (size_t i = 0; i < sizeof figures / sizeof *figures; i++)
+        dsdn_text_member_u64(t, figures[i].key, *(const uint64_t *)(const void *)((const char *)&report + figures[i].offset));
+    dsdn_text_close(t, '}');
+    return DSDN_OK;
+}
+
 int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t sequence, const struct request *r, struct dsdn_text *t,
                           struct dsdn_error *error)
 {
-    bool flushes = strcmp(r->name, "flush") == 0;
+    bool flushes = strcmp(r->name, "flush") == 0, tidies = strcmp(r->name, "compact") == 0 || strcmp(r->name, "purge") == 0;
     struct space_status status;
-    if (!flushes && strcmp(r->name, "space") != 0) return DSDN_E_NOT_FOUND;
+    if (!flushes && !tidies && strcmp(r->name, "space") != 0) return DSDN_E_NOT_FOUND;
     if (!space) return dsdn_fail(error, DSDN_E_AGAIN, "the gateway is starting");
     uint64_t serial = space_serial(space), asked = serial;
-    if (r->cnt > 1 || (flushes && r->cnt && !text_number(r->arguments[0], &asked)))
+    if ((r->cnt > 1 && !tidies) || (flushes && r->cnt && !text_number(r->arguments[0], &asked)))
         return dsdn_fail(error, DSDN_E_USAGE, "usage: space [BUCKET] | flush [SERIAL]");
     if (asked < serial) serial = asked;
     dsdn_text_member_hex(t, "key", key, 32);
     dsdn_text_member_u64(t, "sequence", sequence);
     dsdn_text_member_u64(t, "serial", serial);
+    if (tidies) return write_upkeep(space, r, t, error);
     space_status(space, NULL, &status);
     if (flushes)
         write_flush(space, serial, t);
@@ -78,6 +106,11 @@ static int read_reply(const json_t *root, const char *dir, struct space_reply *r
                                   .unpublished_cnt = number_of(root, "unpublished"),
                                   .unpublished_age_ms = number_of(root, "unpublished_age_ms"),
                                   .unstored_bytes = number_of(root, "unstored_bytes")};
+    const json_t *upkeep = json_object_get(root, "upkeep");
+    reply->upkeep_code = (int)number_of(upkeep, "code");
+    reply->upkeep_work = number_of(upkeep, "work");
+    for (size_t i = 0; i < sizeof figures / sizeof *figures; i++)
+        *(uint64_t *)(void *)((char *)&reply->upkeep + figures[i].offset) = number_of(upkeep, figures[i].key);
     (void)snprintf(reply->waits, sizeof reply->waits, "%s", waits ? waits : "");
     if (key && strlen(key) == 64 && dsdn_hex_decode(key, 32, reply->key)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_MALFORMED, "the daemon in %s is not an S3 gateway", dir);

@@ -3,13 +3,15 @@
  *     space              its key, the newest batch that its space has seen, and what is not published
  *     space BUCKET       the same, with the figures of one bucket
  *     flush              makes all writes so far due; the reply has their `serial`
- *     flush SERIAL       `flushed` is true once the writes up to that one are in the log */
+ *     flush SERIAL       `flushed` is true once the writes up to that one are in the log
+ *     compact BUCKET start, purge BUCKET start    begin a round of upkeep, in place of any other
+ *     compact BUCKET, purge BUCKET                `upkeep.code` is AGAIN until that has ended */
 #ifndef DSDN_SERVICES_HOST_CONTROL_SPACE_REQUESTS_H
 #define DSDN_SERVICES_HOST_CONTROL_SPACE_REQUESTS_H
 
 #include "log/json.h"
 #include "services/host/control/request.h"
-#include "sinks/buckets/space.h"
+#include "sinks/buckets/upkeep.h"
 
 /* For the `request` callback of a service.  key: the space's public key.  sequence: of the newest batch as of the last space_step.
  * space NULL: it is starting.  It writes members into an open object.  NOT_FOUND: it is not one of these requests. */
@@ -22,6 +24,10 @@ struct space_reply {
     bool flushed, lacks_funds, failed; /* of `flush`; with none of them it is still under way */
     uint64_t unpublished_cnt, unpublished_age_ms, unstored_bytes;
     char waits[384]; /* what keeps it from publishing; "": nothing */
+
+    int upkeep_code; /* of `compact` and `purge`; `waits` is its message */
+    uint64_t upkeep_work;
+    struct upkeep_report upkeep;
 };
 
 /* space_requests_ask sends one to the gateway in `dir`.  NOT_FOUND: none runs there. */

@@ -1,0 +1,165 @@
+/* bucket_history.c: from a time, a batch or a snapshot to a commit. */
+#include "client/bucket_history.h"
+
+#include "log/text/number.h"
+
+#include <inttypes.h>
+#include <time.h>
+
+/* ---- text ---- */
+
+static bool parse_time(const char *text, uint64_t *time_ms)
+{
+    struct tm tm = {.tm_isdst = -1};
+    uint64_t ms = 0;
+    const char *at = strspn(text, "0123456789") == 4 ? strptime(text, "%Y-%m-%d", &tm) : NULL;
+    if (at && (*at == 'T' || *at == ' ') && (at = strptime(at + 1, "%H:%M", &tm)) && *at == ':' && (at = strptime(at + 1, "%S", &tm)) && *at == '.')
+        for (uint64_t unit = 100; *++at >= '0' && *at <= '9'; unit /= 10) ms += unit * (uint64_t)(*at - '0');
+    bool has_zone = at && *at;
+    if (has_zone) at = strcmp(at, " UTC") == 0 ? at + 4 : strptime(at, "%z", &tm);
+    if (!at || *at) return false;
+    int day = tm.tm_mday;
+    long offset = tm.tm_gmtoff;
+    time_t seconds = has_zone ? timegm(&tm) - offset : mktime(&tm);
+    *time_ms = (uint64_t)seconds * 1000 + ms;
+    return seconds >= 0 && tm.tm_mday == day; /* both take 30 February for 2 March */
+}
+
+int client_moment_parse(const char *text, struct client_moment *m, struct dsdn_error *error)
+{
+    *m = (struct client_moment){.kind = MOMENT_SNAPSHOT, .name = text};
+    if (!bucket_snapshot_name_check(text, NULL)) return DSDN_OK;
+    m->kind = strncmp(text, "seq:", 4) == 0 ? MOMENT_BATCH : MOMENT_TIME;
+    if (m->kind == MOMENT_BATCH ? text_number(text + 4, &m->number) : parse_time(text, &m->number)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "--at needs a time such as 2026-01-31T12:00Z, a batch such as seq:4711, or the name of a snapshot");
+}
+
+/* ---- batches ---- */
+
+/* *has_root may be NULL, and then so may root. */
+static int read_batch(struct dsdn_store *store, uint64_t sequence, const uint8_t *root, uint64_t *time_ms, bool *has_root, struct dsdn_error *error)
+{
+    struct dsdn_buffer buffer = {0};
+    struct dsdn_record record;
+    struct dsdn_header header;
+    int rc = dsdn_store_read(store, sequence, &buffer, &record, error);
+    if (!rc && !(rc = dsdn_header_decode(record.batch, record.len, &header, error))) {
+        *time_ms = header.time_ms;
+        if (has_root) *has_root = memmem(record.batch, record.len, root, 32) != NULL;
+    }
+    dsdn_buffer_free(&buffer);
+    return rc;
+}
+
+static int open_log(struct client_space *s, struct dsdn_store **store, struct dsdn_store_info *info, struct dsdn_error *error)
+{
+    *store = dsdn_follow_store(s->client->follower.follow);
+    dsdn_store_info(*store, info);
+    int rc = info->durable_next < info->next_sequence ? dsdn_follow_sync(s->client->follower.follow, error) : DSDN_OK;
+    dsdn_store_info(*store, info);
+    return rc;
+}
+
+/* The state has only the time at which a head moved.  Of the batches with that time, these are the first and the last that have its
+ * root.  They differ if a transaction lost its nonce and was made again. */
+static int find_batches(struct client_space *s, const uint8_t root[32], uint64_t time_ms, uint64_t *first, uint64_t *last, struct dsdn_error *error)
+{
+    struct dsdn_store *store;
+    struct dsdn_store_info info;
+    uint64_t batch_ms = 0;
+    bool has_root = false, found = false;
+    int rc = open_log(s, &store, &info, error);
+    uint64_t low = info.first_sequence;
+    for (uint64_t high = info.durable_next; !rc && low < high;) {
+        uint64_t middle = low + (high - low) / 2;
+        rc = read_batch(store, middle, NULL, &batch_ms, NULL, error);
+        if (batch_ms < time_ms)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    for (; !rc && low < info.durable_next && !(rc = read_batch(store, low, root, &batch_ms, &has_root, error)) && batch_ms == time_ms; low++) {
+        if (has_root && !found) *first = low;
+        if (has_root) *last = low;
+        found |= has_root;
+    }
+    return rc || found ? rc : dsdn_fail(error, DSDN_E_INCOMPLETE, "this machine's copy of the log does not have the batch of that commit");
+}
+
+int client_commit_batch(struct client_space *s, const struct bucket_past *commit, uint64_t *sequence, struct dsdn_error *error)
+{
+    uint64_t first;
+    return find_batches(s, commit->root, commit->time_ms, &first, sequence, error);
+}
+
+struct batch_moment {
+    struct client_space *space;
+    uint64_t sequence, time_ms;
+};
+
+static int is_later(void *self, const uint8_t root[32], bool *later, struct dsdn_error *error)
+{
+    const struct batch_moment *m = self;
+    uint64_t first = 0, last = 0;
+    int rc = find_batches(m->space, root, m->time_ms, &first, &last, error);
+    *later = first > m->sequence;
+    if (rc || *later || last <= m->sequence) return rc;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "batches %" PRIu64 " and %" PRIu64 " both have a commit of the bucket; choose one outside of them", first, last);
+}
+
+static int time_of_batch(struct client_space *s, uint64_t sequence, uint64_t *time_ms, struct dsdn_error *error)
+{
+    struct dsdn_store *store;
+    struct dsdn_store_info info;
+    int rc = open_log(s, &store, &info, error);
+    if (rc) return rc;
+    if (sequence >= info.durable_next) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the log has no batch %" PRIu64 " yet", sequence);
+    if (sequence < info.first_sequence)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "this machine's copy of the log begins at batch %" PRIu64 "; give a time instead", info.first_sequence);
+    return read_batch(store, sequence, NULL, time_ms, NULL, error);
+}
+
+/* ---- commits ---- */
+
+int client_bucket_history(struct client_space *s, struct bucket *bucket, struct bucket_history *history, struct dsdn_error *error)
+{
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, error, bucket_history_read(bucket, history, error));
+    return rc;
+}
+
+int client_bucket_survey(struct client_space *s, struct bucket *bucket, struct bucket_usage *usage, struct dsdn_error *error)
+{
+    struct bucket_survey *survey = NULL;
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, error, bucket_survey_run(bucket, &survey, usage, error));
+    bucket_survey_free(survey);
+    return rc;
+}
+
+static int open_commit(struct client_space *s, const struct bucket_past *commit, struct bucket **bucket, struct dsdn_error *error)
+{
+    struct bucket *past;
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, error, space_visit(s->space, bucket_id(*bucket), commit->root, &past, error));
+    if (rc == DSDN_E_NOT_FOUND) return dsdn_fail(error, rc, "the bucket was not shared with your key then");
+    if (rc) return rc;
+    bucket_release(*bucket);
+    *bucket = past;
+    return DSDN_OK;
+}
+
+int client_bucket_rewind(struct client_space *s, const struct client_moment *m, struct bucket **bucket, struct dsdn_error *error)
+{
+    struct bucket_history history = {0};
+    struct batch_moment batch = {s, m->number, m->number};
+    const struct bucket_past *commit = NULL;
+    /* The batch comes first: the history must be of a state that has it. */
+    int rc = m->kind == MOMENT_BATCH ? time_of_batch(s, m->number, &batch.time_ms, error) : DSDN_OK;
+    const struct bucket_moment moment = {batch.time_ms, m->kind == MOMENT_BATCH ? is_later : NULL, &batch};
+    if (!rc) rc = client_bucket_history(s, *bucket, &history, error);
+    if (!rc) rc = m->kind == MOMENT_SNAPSHOT ? bucket_history_named(&history, m->name, &commit, error) : bucket_history_at(&history, &moment, &commit, error);
+    if (!rc) rc = open_commit(s, commit, bucket, error);
+    bucket_history_free(&history);
+    return rc;
+}

@@ -1,0 +1,37 @@
+/* bucket_history.h: earlier states of a bucket and its upkeep, for a command.  Calls block, and `error` is never NULL. */
+#ifndef DSDN_CLIENT_BUCKET_HISTORY_H
+#define DSDN_CLIENT_BUCKET_HISTORY_H
+
+#include "client/space.h"
+#include "sinks/buckets/history.h"
+#include "sinks/buckets/upkeep.h"
+
+/* ---- bucket_history.c ---- */
+
+struct client_moment {
+    enum { MOMENT_TIME, MOMENT_BATCH, MOMENT_SNAPSHOT } kind;
+    uint64_t number;  /* milliseconds since 1970, or a sequence number */
+    const char *name; /* points into the text */
+};
+
+/* client_moment_parse reads seq:N, a snapshot's name, or 2026-01-31[T12:00[:00[.000]][Z|+07:00]].  Without a zone the time is local. */
+int client_moment_parse(const char *text, struct client_moment *moment, struct dsdn_error *error);
+/* client_bucket_rewind replaces *bucket, which follows its head, with that state of it.  After a failure it is unchanged. */
+int client_bucket_rewind(struct client_space *s, const struct client_moment *moment, struct bucket **bucket, struct dsdn_error *error);
+
+/* client_commit_batch finds the batch in which a kept commit became the head.  INCOMPLETE: this machine's log does not show it. */
+int client_commit_batch(struct client_space *s, const struct bucket_past *commit, uint64_t *sequence, struct dsdn_error *error);
+
+/* The caller frees *history, which starts zeroed, whatever the result. */
+int client_bucket_history(struct client_space *s, struct bucket *bucket, struct bucket_history *history, struct dsdn_error *error);
+int client_bucket_survey(struct client_space *s, struct bucket *bucket, struct bucket_usage *usage, struct dsdn_error *error);
+
+/* ---- space_upkeep.c; the space is open for writing ---- */
+
+/* client_bucket_upkeep runs a round, and funds it if need be.  The home's gateway runs it for a bucket that it writes to, because only
+ * the gateway knows which packs its uploads use. */
+int client_bucket_upkeep(struct client_space *s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, struct dsdn_error *error);
+/* client_space_tidy compacts the buckets that have no gateway, if this home has not done so for a day.  A failure is a warning. */
+void client_space_tidy(struct client_space *s);
+
+#endif

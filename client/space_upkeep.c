@@ -1,0 +1,100 @@
+/* space_upkeep.c: compaction and purge for a command, by itself or through the gateway of its home. */
+#include "client/bucket_history.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum { TIDY_EVERY_S = 86400 };
+
+/* The packs that those writes need would look abandoned. */
+static int check_gateway_backlog(struct client_space *s, struct dsdn_error *error)
+{
+    uint64_t changes;
+    int rc = client_space_gateway_backlog(s, &changes, error);
+    if (rc || !changes) return rc;
+    return dsdn_fail(error, DSDN_E_LOCKED, "the S3 gateway is not running, and has %" PRIu64 " unpublished changes; start dsdn-s3 first", changes);
+}
+
+static int run_here(struct client_space *s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, struct dsdn_error *error)
+{
+    int rc = check_gateway_backlog(s, error);
+    if (!rc) CLIENT_SPACE_AWAIT(rc, s, error, space_upkeep(s->space, name, mode, report, error));
+    space_upkeep_cancel(s->space);
+    return rc;
+}
+
+static int run(struct client_space *s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, struct dsdn_error *error)
+{
+    static const struct bucket_writer nobody;
+    struct upkeep_report theirs;
+    struct bucket *b = NULL;
+    bool ran = false;
+    int rc;
+    CLIENT_SPACE_AWAIT(rc, s, error, space_find(s->space, name, &b, error));
+    if (rc && rc != DSDN_E_NOT_FOUND) return rc;
+    bool deleted = rc, has_writer = !deleted && memcmp(bucket_settings(b)->writer.id, nobody.id, sizeof nobody.id) != 0;
+    bucket_release(b);
+    rc = has_writer ? client_space_gateway_upkeep(s, name, mode, report, &ran, error) : DSDN_OK;
+    if (rc || ran || (rc = run_here(s, name, mode, report, error)) || mode != UPKEEP_PURGE) return rc;
+
+    /* The gateway may have cached the old packs, and may have written those of a deleted bucket. */
+    if ((rc = client_space_await_gateway(s, error))) return rc;
+    if ((rc = client_space_gateway_upkeep(s, name, deleted ? UPKEEP_PURGE : UPKEEP_COMPACT, &theirs, &ran, error)) || !ran || !deleted) return rc;
+    theirs.deleted_packs += report->deleted_packs;
+    theirs.deleted_bytes += report->deleted_bytes;
+    *report = theirs;
+    return DSDN_OK;
+}
+
+static void add_pack(void *self, const struct remote_pack *pack)
+{
+    struct space_need *need = self;
+    if (pack->deleted) return;
+    need->bytes += pack->size;
+    if (pack->copies > need->copies) need->copies = pack->copies;
+}
+
+int client_bucket_upkeep(struct client_space *s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, struct dsdn_error *error)
+{
+    const struct bucket_remote *remote = remote_calls(s->remote);
+    struct space_need need = {0};
+    struct bucket_id id;
+    bucket_id_of(&s->key, name, &id);
+    int rc = client_space_flush(s, error);
+    if (rc) return rc;
+    if ((rc = run(s, name, mode, report, error)) == DSDN_E_INCOMPLETE) {
+        remote->packs(remote->self, &id, add_pack, &need);
+        if (!need.copies || !remote->afford(remote->self, need.bytes, need.copies, NULL)) return rc; /* tokens are not what is missing */
+        if (!(rc = client_space_fund(s, &need, error))) rc = run(s, name, mode, report, error);
+    }
+    if (!rc) rc = client_space_flush_gateway(s, error); /* so that our state has its deletions */
+    if (!rc) packs_discard_deleted(space_packs(s->space), &id);
+    return rc;
+}
+
+/* The time of DIR/upkeep is that of the last attempt. */
+static bool is_due(const struct client_space *s)
+{
+    char path[AGENT_PATH_LEN];
+    struct stat status;
+    if (client_path(s->dir, "upkeep", path, NULL)) return false;
+    bool exists = stat(path, &status) == 0;
+    time_t age = exists ? (time_t)(clock_time() / 1000) - status.st_mtime : 0;
+    if (exists && age < TIDY_EVERY_S && age > -TIDY_EVERY_S) return false;
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    bool noted = fd >= 0 && futimens(fd, NULL) == 0;
+    if (fd >= 0) close(fd);
+    return exists && noted;
+}
+
+void client_space_tidy(struct client_space *s)
+{
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct upkeep_report report;
+    if (!s->options.writes || !is_due(s)) return;
+    agent_info(s->client, "%s", TR(s->client, "compacting the buckets, as once a day; it is safe to interrupt this"));
+    int rc = run_here(s, NULL, UPKEEP_COMPACT, &report, &why);
+    if (rc && rc != DSDN_E_INTERRUPTED) agent_warn(s->client, TR(s->client, "warning: the buckets were not compacted: %s"), why.message);
+}
