@@ -7,6 +7,11 @@ file(GLOB sources CONFIGURE_DEPENDS *.c)
 add_library(dsdn_client STATIC ${sources})
 target_link_libraries(dsdn_client PUBLIC dsdn_service_host dsdn_exec)
 
+# Folders in buckets, for `dsdn`.
+file(GLOB folder_sources CONFIGURE_DEPENDS folders/*.c)
+add_library(dsdn_folders STATIC ${folder_sources})
+target_link_libraries(dsdn_folders PUBLIC dsdn_build dsdn_sinks PRIVATE OpenSSL::Crypto)
+
 # libdsdn-client.so has what the exported functions need.  The linker takes it from the static libraries.
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/shared/exports.map)
 file(READ ${exports} text)

@@ -89,8 +89,8 @@ void dsdn_set_timeout(struct dsdn *client, uint32_t seconds);
 int dsdn_poll(struct dsdn *client, uint32_t wait_ms, struct dsdn_error *error);
 
 /* ---- files ----
- * A file is identified by its name, which selects the current version, or by its object ID as 64 hex digits.  `owner` is a
- * public key; NULL means the client's own. */
+ * A file is identified by its name, which selects the current version, or by its object ID as 64 hex digits.  If no file has
+ * that name, the first 7 or more digits are enough.  `owner` is a public key; NULL means the client's own. */
 
 #define DSDN_READERS_MAX 8u
 
@@ -111,6 +111,7 @@ struct dsdn_put_options {
     /* An erasure code instead of copies, such as 8 and 4: the file survives the loss of any erasure_parity nodes.  The sum is at
      * most 16, and the network needs that many nodes (INCOMPLETE) and protocol 3.0.0 (USAGE).  Leave `copies` zero. */
     size_t erasure_data, erasure_parity;
+    const char *cipher; /* "xchacha20-poly1305", the default, or "aes-256-gcm" */
 };
 
 /* dsdn_put_file returns once the log records every replica.  Repeating a call that failed resumes the upload; repeating one

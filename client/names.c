@@ -137,12 +137,26 @@ int client_names_is_newest(struct names *n, const char *name, const uint8_t obje
     return DSDN_OK;
 }
 
-int client_names_not_found(const char *text, struct dsdn_error *error)
+static int not_found(const char *text, struct dsdn_error *error)
 {
     char shown[201];
     snprintf(shown, sizeof shown, "%s", text);
     return dsdn_fail(error, DSDN_E_NOT_FOUND, "\"%.*s\" is neither an object nor the name of a stored file%s; `dsdn list` shows them",
                      (int)dsdn_shown(shown, strlen(shown)), shown, strchr(text, '/') ? " (names have no directory part)" : "");
+}
+
+int client_names_by_prefix(const struct names *n, const char *text, uint8_t object[32], struct dsdn_error *error)
+{
+    size_t len = strlen(text), found = 0;
+    for (size_t i = 0; len >= NAMES_PREFIX_MIN && len < 64 && i < n->versions.cnt; i++) {
+        char hex[65];
+        dsdn_hex_encode(n->versions.items[i].object, 32, hex);
+        if (strncasecmp(hex, text, len) != 0) continue;
+        memcpy(object, n->versions.items[i].object, 32);
+        found++;
+    }
+    if (found > 1) return dsdn_fail(error, DSDN_E_USAGE, "%zu objects begin with %s; give more digits", found, text);
+    return found ? DSDN_OK : not_found(text, error);
 }
 
 /* The newest version of the name that is unfinished or expired, and later than `current` if there is one. */
@@ -177,7 +191,7 @@ static int resolve(struct names *n, const char *text, uint8_t object[32], struct
     if (!rc) rc = client_names_current(n, text, &current, error);
     if (rc) return rc;
     const struct dsdn_version *incomplete = newer_incomplete(n, text, current);
-    if (!current && !incomplete) return is_hex ? DSDN_OK : client_names_not_found(text, error);
+    if (!current && !incomplete) return is_hex ? DSDN_OK : client_names_by_prefix(n, text, object, error);
     if (current && incomplete)
         agent_warn(n->agent, "%s", TR(n->agent, "warning: a later upload of this name has not finished; using the last complete version"));
     memcpy(object, (current ? current : incomplete)->object, 32);

@@ -7,6 +7,8 @@
 #include "sinks/files/unicode.h"
 #include "sinks/files/versions.h"
 
+enum { NAMES_PREFIX_MIN = 7 }; /* hex digits of a short object ID */
+
 struct names {
     struct dsdn *agent;
     uint8_t owner[32];
@@ -30,8 +32,9 @@ int client_names_is_newest(struct names *n, const char *name, const uint8_t obje
 /* client_names_read_all reads every missing name of a complete object.  INCOMPLETE when some cannot be read; each of them is reported. */
 int client_names_read_all(struct names *n, struct dsdn_error *error);
 
-/* client_names_not_found fails with NOT_FOUND. */
-int client_names_not_found(const char *text, struct dsdn_error *error);
+/* client_names_by_prefix finds the object that begins with 7 to 63 hex digits.  It is for a text that is no file's name.  NOT_FOUND, also
+ * for any other text; USAGE: several match. */
+int client_names_by_prefix(const struct names *n, const char *text, uint8_t object[32], struct dsdn_error *error);
 
 /* client_names_resolve turns a file name, or an object's 64 hex digits, into an object.  A name gives its current version, or else its
  * newest unfinished or expired one.  It may read manifests from nodes.  NOT_FOUND; INCOMPLETE when the current version cannot be
@@ -40,5 +43,8 @@ int client_names_resolve(struct dsdn *a, const uint8_t *owner, const char *text,
 
 /* client_names_find also finds the object's row, whether it is deleted or not.  NOT_FOUND. */
 int client_names_find(struct dsdn *a, const uint8_t *owner, const char *text, uint8_t object[32], uint32_t *row, struct dsdn_error *error);
+
+/* client_delete_file (objects.c) is dsdn_delete_file.  A dry run only calls the callbacks. */
+int client_delete_file(struct dsdn *client, const struct dsdn_delete_options *options, bool dry_run, struct dsdn_error *error);
 
 #endif

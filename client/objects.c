@@ -55,32 +55,44 @@ int dsdn_list_files(struct dsdn *client, const uint8_t *owner, dsdn_entry_fn *ea
 
 /* ---- deleting ---- */
 
-static int delete_object(struct dsdn *a, const struct dsdn_delete_options *o, const uint8_t object[32], struct dsdn_error *error)
+static int delete_object(struct dsdn *a, const struct dsdn_delete_options *o, bool dry_run, const uint8_t object[32], struct dsdn_error *error)
 {
     const struct dsdn_state *s = follower_state(&a->follower);
     uint32_t row = dsdn_query_object(s, a->key.public_key, object);
     if (row != DSDN_NO_ROW && dsdn_object_at(s, row)->deleted) return dsdn_fail(error, DSDN_E_NOT_FOUND, "it is already deleted");
-    int rc = row == DSDN_NO_ROW ? DSDN_OK /* an upload that never reached the log */
-                                : agent_do(a, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = object}, error);
-    if (!rc) rc = client_files_put(a->options.home, object, NULL, error);
+    int rc = row == DSDN_NO_ROW || dry_run ? DSDN_OK /* without a row, it is an upload that never reached the log */
+                                           : agent_do(a, dsdn_EVENT_delete_requested, &(struct dsdn_ev_delete_requested){.target = object}, error);
+    if (!rc && !dry_run) rc = client_files_put(a->options.home, object, NULL, error);
     if (!rc && o->deleted) o->deleted(o->self, object);
     return rc;
 }
 
-static int delete_by_name(struct names *n, const struct dsdn_delete_options *o, struct dsdn_error *error)
+static int fail_one_object(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_USAGE, "--all deletes every version of a name, and this is one object");
+}
+
+static int delete_by_prefix(struct names *n, const struct dsdn_delete_options *o, bool dry_run, struct dsdn_error *error)
+{
+    uint8_t object[32];
+    int rc = client_names_by_prefix(n, o->file, object, error);
+    return rc ? rc : o->all_versions ? fail_one_object(error) : delete_object(n->agent, o, dry_run, object, error);
+}
+
+static int delete_by_name(struct names *n, const struct dsdn_delete_options *o, bool dry_run, struct dsdn_error *error)
 {
     const char *name = o->file;
     const struct dsdn_versions *all = &n->versions;
     uint8_t key[32];
     size_t cnt = 0, at_stake = 0; /* expired versions have nothing to lose */
-    if (!dsdn_name_key(name, key)) return client_names_not_found(name, error);
+    if (!dsdn_name_key(name, key)) return delete_by_prefix(n, o, dry_run, error);
     int rc = client_names_read_all(n, error);
     for (size_t i = 0; i < all->cnt; i++) {
         bool named = dsdn_version_has_name(&all->items[i], key);
         cnt += named;
         at_stake += named && all->items[i].state != DSDN_VERSION_EXPIRED;
     }
-    if (rc || !cnt) return rc ? rc : client_names_not_found(name, error);
+    if (rc || !cnt) return rc ? rc : delete_by_prefix(n, o, dry_run, error);
     if (at_stake > 1 && !o->all_versions) {
         if (o->ambiguous) rc = report_versions(all, key, o->ambiguous, o->self, error);
         return rc ? rc
@@ -91,11 +103,11 @@ static int delete_by_name(struct names *n, const struct dsdn_delete_options *o, 
     }
     /* Oldest first: an interruption must not make an older version the current one. */
     for (size_t i = all->cnt; i-- && !rc;)
-        if (dsdn_version_has_name(&all->items[i], key)) rc = delete_object(n->agent, o, all->items[i].object, error);
+        if (dsdn_version_has_name(&all->items[i], key)) rc = delete_object(n->agent, o, dry_run, all->items[i].object, error);
     return rc;
 }
 
-int dsdn_delete_file(struct dsdn *client, const struct dsdn_delete_options *options, struct dsdn_error *error)
+int client_delete_file(struct dsdn *client, const struct dsdn_delete_options *options, bool dry_run, struct dsdn_error *error)
 {
     struct dsdn_delete_options o;
     struct names n;
@@ -103,14 +115,19 @@ int dsdn_delete_file(struct dsdn *client, const struct dsdn_delete_options *opti
     int rc = client_copy_in(&o, sizeof o, options, error);
     if (rc) return rc;
     if (!o.file) return dsdn_fail(error, DSDN_E_USAGE, "no file name or object ID was given");
-    if ((rc = agent_begin(client, AGENT_WRITES, error))) return rc;
+    if ((rc = agent_begin(client, dry_run ? AGENT_READS : AGENT_WRITES, error))) return rc;
     rc = client_names_open(&n, client, client->key.public_key, error);
     if (!rc && !client_names_is_object(&n, o.file, object))
-        rc = delete_by_name(&n, &o, error);
+        rc = delete_by_name(&n, &o, dry_run, error);
     else if (!rc && o.all_versions)
-        rc = dsdn_fail(error, DSDN_E_USAGE, "--all deletes every version of a name, and this is one object");
+        rc = fail_one_object(error);
     else if (!rc)
-        rc = delete_object(client, &o, object, error);
+        rc = delete_object(client, &o, dry_run, object, error);
     client_names_close(&n);
     return agent_end(client, rc);
+}
+
+int dsdn_delete_file(struct dsdn *client, const struct dsdn_delete_options *options, struct dsdn_error *error)
+{
+    return client_delete_file(client, options, false, error);
 }

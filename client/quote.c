@@ -44,9 +44,27 @@ static int manifest_len(const struct dsdn_put_options *put, const struct dsdn_fi
     return ready ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a manifest");
 }
 
+int client_cipher(const char *name, bool is_public, uint8_t *enc, struct dsdn_error *error)
+{
+    bool aes = name && (!strcasecmp(name, "aes-256-gcm") || !strcasecmp(name, "aes"));
+    *enc = is_public ? DSDN_FILE_PLAIN : aes ? DSDN_FILE_AES : DSDN_FILE_XCHACHA;
+    if (name && !aes && strcasecmp(name, "xchacha20-poly1305") != 0 && strcasecmp(name, "xchacha") != 0)
+        return dsdn_fail(error, DSDN_E_USAGE, "--cipher is xchacha20-poly1305 or aes-256-gcm");
+    return name && is_public ? dsdn_fail(error, DSDN_E_USAGE, "what is public is not encrypted, so it takes no --cipher") : DSDN_OK;
+}
+
+uint8_t client_quote_enc(const struct dsdn_put_options *put)
+{
+    uint8_t enc;
+    (void)client_cipher(put->cipher, put->is_public, &enc, NULL);
+    return enc;
+}
+
 int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error)
 {
     struct stat st;
+    uint8_t enc;
+    if (client_cipher(put->cipher, put->is_public, &enc, error)) return DSDN_E_USAGE;
     if (put->erasure_data || put->erasure_parity) {
         int rc = dsdn_file_erasure_check(put->erasure_data, put->erasure_parity, error);
         if (rc) return rc;
@@ -65,13 +83,13 @@ int client_quote_prepare(struct dsdn_put_options *put, struct dsdn_error *error)
     put->size = (uint64_t)st.st_size;
     if (S_ISREG(st.st_mode)) return DSDN_OK;
     return dsdn_fail(error, DSDN_E_USAGE, "%s is %s", put->path, /* a pipe has no length, and can be read only once */
-                     S_ISDIR(st.st_mode) ? "a directory; pack it into one file first, with tar or zip"
+                     S_ISDIR(st.st_mode) ? "a directory; `dsdn upload` stores one in a bucket"
                                          : "not a regular file; save its content to a file first");
 }
 
 int client_quote_cut(const struct dsdn_put_options *put, const uint8_t owner[32], struct quote *q, struct dsdn_error *error)
 {
-    struct dsdn_file file = {.size = put->size, .enc = put->is_public ? DSDN_FILE_PLAIN : DSDN_FILE_XCHACHA};
+    struct dsdn_file file = {.size = put->size, .enc = client_quote_enc(put)};
     uint32_t len = 0;
     file.erasure = client_quote_erasure(put);
     snprintf(file.name, sizeof file.name, "%s", put->name);

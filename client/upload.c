@@ -160,11 +160,12 @@ static void show(struct sending *s, bool end)
 
 /* ---- the list of files ---- */
 
-/* Adds nothing for copies, whose prints and journals keep their names. */
-static void hash_erasure(struct dsdn_sha256 *hash, const struct dsdn_put_options *o)
+/* Adds nothing for copies and the default cipher, whose prints and journals keep their names. */
+static void hash_coding(struct dsdn_sha256 *hash, const struct dsdn_put_options *o)
 {
     struct dsdn_file_erasure erasure = client_quote_erasure(o);
     if (erasure.data) dsdn_sha256_update(hash, &erasure, sizeof erasure);
+    if (client_quote_enc(o) == DSDN_FILE_AES) dsdn_sha256_update(hash, "\0aes", 4);
 }
 
 /* hash: of the file's bytes. */
@@ -176,7 +177,7 @@ static void print_of(const struct dsdn_put_options *o, const uint8_t owner[32], 
     dsdn_sha256_update(&print, hash, 32);
     dsdn_sha256_update(&print, owner, 32);
     dsdn_sha256_update(&print, how, sizeof how);
-    hash_erasure(&print, o);
+    hash_coding(&print, o);
     if (o->reader_cnt) dsdn_sha256_update(&print, o->readers, 32 * (size_t)o->reader_cnt);
     dsdn_sha256_update(&print, name, strlen(name));
     dsdn_sha256_final(&print, out);
@@ -242,7 +243,7 @@ static int find_current(struct sending *s, uint64_t size, struct dsdn_error *err
         uint32_t row = dsdn_query_object(state, a->key.public_key, v->object);
         s->alike = dsdn_object_replicated(state, row) && dsdn_object_at(state, row)->rf == s->put.copies &&
                    m.file.erasure.data == s->put.erasure_data && m.file.erasure.parity == s->put.erasure_parity &&
-                   strcmp(m.file.type, s->put.type ? s->put.type : "") == 0 && same_readers(s, v->object, &m);
+                   m.file.enc == client_quote_enc(&s->put) && strcmp(m.file.type, s->put.type ? s->put.type : "") == 0 && same_readers(s, v->object, &m);
     }
     if (s->alike) {
         memcpy(s->current, v->object, 32);
@@ -389,7 +390,7 @@ static int journal_path(const struct sending *s, bool by_options, char path[AGEN
         dsdn_sha256_update(&all, s->agent->follower.genesis.hash, 32);
         dsdn_sha256_update(&all, s->agent->key.public_key, 32);
         dsdn_sha256_update(&all, options, sizeof options);
-        hash_erasure(&all, o);
+        hash_coding(&all, o);
         if (o->reader_cnt) dsdn_sha256_update(&all, o->readers, 32 * (size_t)o->reader_cnt);
         dsdn_sha256_update(&all, o->name, strlen(o->name));
         if (o->type) dsdn_sha256_update(&all, "/", 1);
@@ -413,7 +414,7 @@ static int open_upload(struct sending *s, char journal[AGENT_PATH_LEN], struct d
                                                .key = &s->agent->key,
                                                .name = s->put.name,
                                                .type = s->put.type,
-                                               .enc = s->put.is_public ? DSDN_FILE_PLAIN : DSDN_FILE_XCHACHA,
+                                               .enc = client_quote_enc(&s->put),
                                                .rf = (uint8_t)s->put.copies,
                                                .erasure = client_quote_erasure(&s->put),
                                                .readers = s->put.readers,

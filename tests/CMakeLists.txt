@@ -98,6 +98,7 @@ foreach(name follow_status follow_sync follow_store submitter_trouble publisher_
   target_link_options(test_outage PRIVATE LINKER:--wrap=dsdn_${name})
 endforeach()
 target_link_options(test_outage PRIVATE LINKER:--wrap=clock_ticks LINKER:--wrap=clock_time)
+target_link_libraries(test_folders PRIVATE dsdn_folders)
 target_link_libraries(test_height_cache PRIVATE dsdn_client)
 
 # What runs WebAssembly, on modules that are text here.

@@ -2,13 +2,13 @@
 #include "apps/dsdn/session.h"
 
 #include "client/bucket_report.h"
+#include "client/quote.h"
 #include "log/typed.h"
-#include "sinks/files/format.h"
 #include "views/tokens.h"
 
 #include <stdlib.h>
 
-enum { KEEP_MS = 86400000 };
+enum { COPIES = 3, KEEP_MS = 86400000 };
 
 struct call {
     const struct options *options;
@@ -30,13 +30,9 @@ static int read_keep(const char *text, uint64_t *ms, struct dsdn_error *error)
 
 int options_for_bucket(const struct options *o, const char *name, struct bucket_settings *settings, struct dsdn_error *error)
 {
-    bool aes = o->cipher && !strcmp(o->cipher, "aes");
-    *settings = (struct bucket_settings){.enc = o->is_public ? DSDN_FILE_PLAIN : aes ? DSDN_FILE_AES : DSDN_FILE_XCHACHA,
-                                         .copies = (uint8_t)(o->bucket_copies ? o->bucket_copies : o->copies),
-                                         .keep_ms = KEEP_MS};
-    if (o->cipher && !aes && strcmp(o->cipher, "xchacha") != 0) return dsdn_fail(error, DSDN_E_USAGE, "--cipher is xchacha or aes");
-    if (o->cipher && o->is_public) return dsdn_fail(error, DSDN_E_USAGE, "a public bucket is not encrypted, so it takes no --cipher");
-    int rc = bucket_name_check(name, error);
+    *settings = (struct bucket_settings){.copies = o->copies ? (uint8_t)o->copies : COPIES, .keep_ms = KEEP_MS};
+    int rc = client_cipher(o->cipher, o->is_public, &settings->enc, error);
+    if (!rc) rc = bucket_name_check(name, error);
     if (rc) return rc;
     (void)snprintf(settings->name, sizeof settings->name, "%s", name);
     return o->keep ? read_keep(o->keep, &settings->keep_ms, error) : DSDN_OK;
@@ -44,7 +40,7 @@ int options_for_bucket(const struct options *o, const char *name, struct bucket_
 
 static unsigned settings_given(const struct options *o)
 {
-    return (o->bucket_copies ? BUCKET_SET_COPIES : 0u) | (o->cipher ? BUCKET_SET_ENC : 0u) | (o->keep ? BUCKET_SET_KEEP : 0u);
+    return (o->copies ? BUCKET_SET_COPIES : 0u) | (o->cipher ? BUCKET_SET_ENC : 0u) | (o->keep ? BUCKET_SET_KEEP : 0u);
 }
 
 /* ---- changes ---- */

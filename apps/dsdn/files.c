@@ -1,5 +1,5 @@
 /* files.c: `upload`, `put`, `get`, `list` and `delete`. */
-#include "apps/dsdn/session.h"
+#include "apps/dsdn/places.h"
 
 #include "client/files.h"
 #include "client/names.h"
@@ -9,9 +9,11 @@
 #include "sinks/files/output.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 enum { OFFLINE_S = 15 }; /* if the network does not respond for this long, the cached names are listed */
 
@@ -40,7 +42,8 @@ int options_for_put(const struct options *o, const char *path, uint8_t readers[3
                                      .readers = readers,
                                      .reader_cnt = o->is_public ? 0 : o->readers.cnt,
                                      .copies = (uint32_t)o->copies,
-                                     .days = (uint32_t)o->days};
+                                     .days = (uint32_t)o->days,
+                                     .cipher = o->cipher};
     if (o->erasure) rc = parse_erasure(o->erasure, put, error);
     for (uint32_t i = 0; i < put->reader_cnt && !rc; i++)
         rc = dsdn_typed_hex("--reader, a public key,", o->readers.items[i], strlen(o->readers.items[i]), readers + 32 * (size_t)i, 32, error);
@@ -62,19 +65,56 @@ static int print_hashes(const struct session *s, const uint8_t object[32], struc
     return DSDN_OK;
 }
 
-static int upload(const struct options *o, const char *path, bool hashes, struct dsdn_error *error)
+/* action: as in the events of buckets.  object may be NULL. */
+static void print_action(const struct options *o, const char *action, const uint8_t *object, const char *name, uint64_t size)
 {
-    struct dsdn_put_options put, prepared;
+    struct dsdn_text t;
+    if (!o->json) {
+        printf("%s ", action);
+        print_safe(stdout, name);
+        putchar('\n');
+        return;
+    }
+    json_begin(&t);
+    dsdn_text_member_string(&t, "action", action);
+    dsdn_text_member_string(&t, "name", name);
+    if (size != UINT64_MAX) dsdn_text_member_u64(&t, "size", size);
+    if (object) dsdn_text_member_hex(&t, "id", object, 32);
+    json_member_bool(&t, "dry_run", o->dry_run);
+    print_json(&t);
+}
+
+static int read_kept(void *self, uint64_t offset, void *bytes, size_t len)
+{
+    return dsdn_io_read_at(&dsdn_io_system, fileno(self), bytes, len, offset, "standard input", NULL);
+}
+
+/* A single file is read more than once, so standard input is first copied to a file without a name in the home. */
+static int keep_stdin(const struct options *o, struct dsdn_put_options *put, struct dsdn_error *error)
+{
+    char path[PATH_MAX], piece[1 << 16];
+    if (!options_home(o, "stdin-XXXXXX", path, sizeof path)) return dsdn_fail(error, DSDN_E_USAGE, "the path of --home is too long");
+    int fd = mkostemp(path, O_CLOEXEC);
+    if (fd < 0 || unlink(path) != 0 || !(put->self = fdopen(fd, "w+b"))) return dsdn_fail_errno(error, errno, "creating %s", path);
+    for (size_t len; (len = fread(piece, 1, sizeof piece, stdin)) > 0 && fwrite(piece, 1, len, put->self) == len;) put->size += len;
+    if (ferror(stdin)) return dsdn_fail_errno(error, errno, "reading standard input");
+    return ferror(put->self) || fflush(put->self) != 0 ? dsdn_fail_errno(error, errno, "writing %s", path) : DSDN_OK;
+}
+
+static int store(const struct options *o, const struct dsdn_put_options *put, bool hashes, struct dsdn_error *error)
+{
+    struct dsdn_put_options prepared = *put;
     struct session s;
-    uint8_t readers[32 * CLI_LIST_MAX], object[32];
+    uint8_t object[32];
     char hex[65];
-    int rc = options_for_put(o, path, readers, &put, error);
-    prepared = put;
-    if (rc || (rc = client_quote_prepare(&prepared, error))) return rc;
+    int rc = client_quote_prepare(&prepared, error);
+    if (!rc && o->dry_run) print_action(o, "upload", NULL, prepared.name, prepared.size);
+    if (rc || o->dry_run) return rc;
     rc = session_open(&s, o, error);
-    if (!rc) rc = dsdn_put_file(s.client, &put, object, error);
+    if (!rc) rc = dsdn_put_file(s.client, put, object, error);
     if (!rc && hashes) rc = print_hashes(&s, object, error);
-    if (!rc && !hashes) {
+    if (!rc && o->json) print_action(o, "upload", object, prepared.name, prepared.size);
+    if (!rc && !hashes && !o->json) {
         dsdn_hex_encode(object, 32, hex);
         printf("%s %s\n", hex, prepared.name);
     }
@@ -82,9 +122,63 @@ static int upload(const struct options *o, const char *path, bool hashes, struct
     return session_close(&s, rc);
 }
 
+static int upload(const struct options *o, const char *path, bool hashes, struct dsdn_error *error)
+{
+    struct dsdn_put_options put;
+    uint8_t readers[32 * CLI_LIST_MAX];
+    bool is_stdin = strcmp(path, "-") == 0;
+    int rc = options_for_put(o, is_stdin ? NULL : path, readers, &put, error);
+    if (!rc && is_stdin && !o->name) rc = dsdn_fail(error, DSDN_E_USAGE, "standard input needs --name");
+    if (is_stdin) put.read = read_kept;
+    if (!rc && is_stdin && !o->dry_run) rc = keep_stdin(o, &put, error);
+    if (!rc) rc = store(o, &put, hashes, error);
+    if (put.self) fclose(put.self);
+    return rc;
+}
+
+static bool is_folder(const char *path)
+{
+    struct stat st;
+    return strcmp(path, "-") != 0 && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+static const char *file_name(const char *path)
+{
+    return strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
+}
+
+/* Mistakes are found before the first upload. */
+static int check_sources(const struct options *o, const char *const *paths, uint32_t cnt, bool to_bucket, struct dsdn_error *error)
+{
+    bool has_folder = to_bucket;
+    if (!cnt) return dsdn_fail(error, DSDN_E_USAGE, "name a file or a folder in front of the address");
+    if (cnt > 1 && o->name) return dsdn_fail(error, DSDN_E_USAGE, "--name is for one file or folder; to put several into a bucket, add dsdn://BUCKET");
+    for (uint32_t i = 0; i < cnt; i++) {
+        bool is_stdin = strcmp(paths[i], "-") == 0, folder = is_folder(paths[i]);
+        if (is_stdin && cnt > 1) return dsdn_fail(error, DSDN_E_USAGE, "standard input cannot be uploaded together with files");
+        if (!is_stdin && access(paths[i], F_OK) != 0) return dsdn_fail_errno(error, errno, "opening %s", paths[i]);
+        for (uint32_t j = 0; j < i && !to_bucket && !folder; j++)
+            if (strcmp(file_name(paths[i]), file_name(paths[j])) == 0)
+                return dsdn_fail(error, DSDN_E_USAGE, "%.100s and %.100s would get the same name; upload their folder to keep the paths", paths[j], paths[i]);
+        has_folder |= folder;
+    }
+    return has_folder || !o->excludes.cnt ? DSDN_OK : dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders and buckets");
+}
+
 int command_upload(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    return upload(options, arguments->items[0], false, error);
+    enum { FEW_FILES = 4 };
+    const struct options *o = options;
+    const char *const *paths = arguments->items, *last = paths[arguments->cnt - 1];
+    bool to_bucket = folder_is_address(last);
+    uint32_t cnt = arguments->cnt - to_bucket;
+    int rc = check_sources(o, paths, cnt, to_bucket, error);
+    if (rc || to_bucket) return rc ? rc : upload_to_bucket(o, paths, cnt, last, error);
+    if (cnt > FEW_FILES && !o->quiet)
+        fprintf(stderr, "%s\n", spoken("these are stored one by one; with dsdn://BUCKET as the last argument, all go at once and cost less"));
+    for (uint32_t i = 0; i < cnt && !rc; i++)
+        rc = is_folder(paths[i]) ? upload_to_bucket(o, paths + i, 1, NULL, error) : upload(o, paths[i], false, error);
+    return rc;
 }
 
 int command_put(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -94,22 +188,15 @@ int command_put(void *options, const struct cli_arguments *arguments, struct dsd
 
 /* ---- get ---- */
 
-/* Sets *path to a file, to a folder with a trailing slash, or to "-".  Only -o can select standard output, a device or a pipe. */
-static int choose_output(const struct options *o, const char *argument, const uint8_t object[32], char buffer[PATH_MAX],
-                         const char **path, struct dsdn_error *error)
+/* Only -o can select standard output, a device or a pipe. */
+int choose_output(const struct options *o, const char *name, char buffer[PATH_MAX], const char **path, struct dsdn_error *error)
 {
-    uint8_t typed[32];
     struct stat st;
-    if (!o->output) {
-        bool by_object = strlen(argument) == 64 && dsdn_hex_decode(argument, 32, typed) && dsdn_equal32(typed, object);
-        if (by_object && o->owner) /* another user does not choose file names on this disk */
-            return dsdn_fail(error, DSDN_E_USAGE, "another owner's object needs -o FILE; - is standard output");
-        *path = by_object ? "./" : strcmp(argument, "-") == 0 ? "./-" : argument;
-        return DSDN_OK;
-    }
-    *path = o->output;
+    *path = o->output ? o->output : strcmp(name, "-") == 0 ? "./-" : name;
+    if (!o->output) return DSDN_OK;
     if (!*o->output) return dsdn_fail(error, DSDN_E_USAGE, "-o is empty; - is standard output");
     if (dsdn_output_is_stdout(o->output)) *path = "-";
+    if (o->json && strcmp(*path, "-") == 0) return dsdn_fail(error, DSDN_E_USAGE, "--json and the file cannot both go to standard output");
     if (strcmp(*path, "-") == 0 || stat(o->output, &st) != 0 || S_ISREG(st.st_mode)) return DSDN_OK;
     if (S_ISDIR(st.st_mode)) {
         *path = buffer;
@@ -118,8 +205,9 @@ static int choose_output(const struct options *o, const char *argument, const ui
     }
     if (S_ISBLK(st.st_mode) && !o->force)
         return dsdn_fail(error, DSDN_E_EXISTS, "%.280s is a disk", o->output);
+    if (o->json) return dsdn_fail(error, DSDN_E_USAGE, "with --json, -o must be a regular file or a folder");
     *path = "-";
-    return freopen(o->output, "wb", stdout) ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot write to %s", o->output);
+    return o->dry_run || freopen(o->output, "wb", stdout) ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot write to %s", o->output);
 }
 
 static int write_stdout(void *self, const void *bytes, size_t len)
@@ -136,9 +224,12 @@ static int get(struct session *s, const char *file, struct dsdn_error *error)
     const char *path = "-";
     uint8_t object[32];
     int rc = client_names_resolve(s->client, s->owner, file, object, error);
-    if (!rc) rc = choose_output(o, file, object, buffer, &path, error);
     if (rc) return rc;
     dsdn_hex_encode(object, 32, hex);
+    bool by_object = strlen(file) >= NAMES_PREFIX_MIN && strncasecmp(file, hex, strlen(file)) == 0;
+    if (by_object && o->owner && !o->output) /* another user does not choose file names on this disk */
+        return dsdn_fail(error, DSDN_E_USAGE, "another owner's object needs -o FILE; - is standard output");
+    if ((rc = choose_output(o, by_object ? "./" : file, buffer, &path, error))) return rc;
     bool to_stdout = strcmp(path, "-") == 0;
     const struct dsdn_get_options get = {.struct_size = sizeof get,
                                          .file = hex,
@@ -149,32 +240,82 @@ static int get(struct session *s, const char *file, struct dsdn_error *error)
                                          .self = &output,
                                          .offset = o->offset,
                                          .len = o->len};
-    rc = dsdn_get_file(s->client, &get, &info, error);
+    rc = o->dry_run ? dsdn_stat_file(s->client, hex, s->owner, &info, error) : dsdn_get_file(s->client, &get, &info, error);
+    if (!rc && (o->json || o->dry_run)) print_action(o, "download", object, info.name, info.size);
     if (!rc && path[strlen(path) - 1] == '/') agent_info(s->client, "%s", info.name);
     return output.code ? client_fail(error, &output) : rc;
 }
 
-int command_get(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int get_file(const struct options *o, const char *file, struct dsdn_error *error)
 {
     struct session s;
-    int rc = session_begin(&s, options, AGENT_READS, error);
-    if (!rc) rc = get(&s, arguments->items[0], error);
+    if (o->excludes.cnt) return dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders in buckets");
+    int rc = session_begin(&s, o, AGENT_READS, error);
+    return session_close(&s, rc ? rc : get(&s, file, error));
+}
+
+/* The link of a single file is dsdn://OWNER/OBJECT. */
+static int get_address(const struct options *o, const char *text, struct dsdn_error *error)
+{
+    struct options linked = *o;
+    struct folder_address a;
+    char owner[65], object[65];
+    int rc = folder_address_parse(text, &a, error);
+    if (rc || *a.name || *a.key || bucket_is_head(a.id.head) || o->owner) return rc ? rc : get_from_bucket(o, text, error);
+    dsdn_hex_encode(a.id.owner, 32, owner);
+    dsdn_hex_encode(a.id.head, 32, object);
+    linked.owner = owner;
+    return get_file(&linked, object, error);
+}
+
+int command_get(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const char *what = arguments->items[0];
+    int rc = folder_is_address(what) ? get_address(options, what, error) : get_file(options, what, error);
     if (rc == DSDN_E_EXISTS) {
         const struct dsdn_error why = *error;
         dsdn_fail(error, rc, "%s; use --force to replace it, or -o to choose another path", why.message);
     }
-    return session_close(&s, rc);
+    return rc;
+}
+
+int share_file(const struct options *o, const char *file, struct dsdn_error *error)
+{
+    struct dsdn_file_info info = {.struct_size = sizeof info};
+    struct session s;
+    struct bucket_id id;
+    char link[BUCKET_ADDRESS_CAP];
+    int rc = session_open(&s, o, error);
+    if (rc || (rc = dsdn_stat_file(s.client, file, NULL, &info, error))) return session_close(&s, rc);
+    memcpy(id.owner, s.owner, 32);
+    memcpy(id.head, info.object, 32);
+    if (!info.is_public) agent_warn(s.client, "%s", spoken("the file is private: only the keys that were given to `upload --reader` can use this link"));
+    puts(client_bucket_address(&id, link));
+    return session_close(&s, DSDN_OK);
 }
 
 /* ---- list: OBJECT SIZE NAME, or with --long: OBJECT SIZE DATE STATE NAME ---- */
 
+static const char *const states[] = {"current", "old", "unfinished", "expired", "other", "unknown"}; /* scripts read these */
+
+static void print_entry_json(const struct dsdn_entry *e, bool unfinished)
+{
+    struct dsdn_text t;
+    char date[32];
+    json_begin(&t);
+    dsdn_text_member_string(&t, "type", "file");
+    if (e->name) dsdn_text_member_string(&t, "name", e->name);
+    dsdn_text_member_hex(&t, "id", e->object, 32);
+    dsdn_text_member_u64(&t, "size", e->size);
+    if (e->declared_ms) dsdn_text_member_string(&t, "time", format_date((time_t)(e->declared_ms / 1000), date));
+    dsdn_text_member_string(&t, "state", states[unfinished ? DSDN_ENTRY_UNFINISHED : e->state]);
+    print_json(&t);
+}
+
 static void print_entry(FILE *out, const struct dsdn_entry *e, bool long_form, bool unfinished)
 {
-    static const char *const states[] = {"current", "old", "unfinished", "expired", "other", "unknown"}; /* scripts read these */
-    char object[65], date[32] = "-", shown[512];
-    time_t seconds = (time_t)(e->declared_ms / 1000);
-    struct tm tm;
-    if (e->declared_ms && gmtime_r(&seconds, &tm)) strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%SZ", &tm);
+    char object[65], buffer[32], shown[512];
+    const char *date = e->declared_ms ? format_date((time_t)(e->declared_ms / 1000), buffer) : "-";
     dsdn_hex_encode(e->object, 32, object);
     snprintf(shown, sizeof shown, "%s", e->name ? e->name : FILES_NOT_A_FILE);
     fprintf(out, "%s %llu ", object, (unsigned long long)e->size);
@@ -195,16 +336,33 @@ static void print_listed(void *self, const struct dsdn_entry *e)
     bool shown = (e->name || l->options->all) && (e->state != DSDN_ENTRY_EXPIRED || l->expired);
     l->cnt++;
     l->hidden += !shown;
-    if (shown) print_entry(stdout, e, l->options->long_form, e->state == DSDN_ENTRY_UNFINISHED);
+    if (shown && l->options->json) print_entry_json(e, e->state == DSDN_ENTRY_UNFINISHED);
+    if (shown && !l->options->json) print_entry(stdout, e, l->options->long_form, e->state == DSDN_ENTRY_UNFINISHED);
 }
 
-static int list_from_log(const struct session *s, struct dsdn_error *error)
+static void note_space(void *self, uint32_t number, const uint8_t key[32])
+{
+    (void)number, (void)key;
+    *(bool *)self = true;
+}
+
+static bool has_spaces(const struct session *s)
+{
+    bool found = false;
+    client_spaces_each(s->client, note_space, &found);
+    return found;
+}
+
+static int list_from_log(struct session *s, bool with_buckets, struct dsdn_error *error)
 {
     const struct options *o = s->options;
     struct listing l = {.options = o, .expired = o->long_form && (o->all || client_rent_loss_pending(s->client, dsdn_public_key(s->client)))};
     dsdn_set_timeout(s->client, (uint32_t)o->timeout_s);
+    size_t buckets = 0;
     int rc = dsdn_list_files(s->client, NULL, print_listed, &l, error);
-    if (!rc && !l.cnt) agent_warn(s->client, "%s", spoken("this key has no files"));
+    if (!rc && with_buckets) rc = list_buckets(s, &buckets, error);
+    if (!rc && !l.cnt && !buckets) agent_warn(s->client, "%s", spoken("this key has no files"));
+    if (!rc && !with_buckets && has_spaces(s)) agent_info(s->client, "%s", spoken("`dsdn ls` also shows buckets"));
     if (!rc && l.hidden) agent_info(s->client, "%s", spoken("`dsdn list --all --long` also shows expired files and objects without a name"));
     return rc;
 }
@@ -214,20 +372,25 @@ static bool print_cached(void *self, const struct file_entry *cached)
     const struct options *o = self;
     struct dsdn_entry e = {.name = cached->name, .size = cached->size, .state = DSDN_ENTRY_UNKNOWN};
     memcpy(e.object, cached->object, 32);
-    if (strcmp(e.name, FILES_NOT_A_FILE) != 0) print_entry(stdout, &e, o->long_form, !cached->stored);
+    if (strcmp(e.name, FILES_NOT_A_FILE) == 0) return true;
+    if (o->json)
+        print_entry_json(&e, !cached->stored);
+    else
+        print_entry(stdout, &e, o->long_form, !cached->stored);
     return true;
 }
 
-int command_list(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+static int list(void *options, const struct cli_arguments *arguments, bool with_buckets, struct dsdn_error *error)
 {
     const struct options *o = options;
     struct session s;
-    (void)arguments;
+    if (arguments->cnt) return list_address(o, arguments->items[0], error);
+    if (o->recursive) return dsdn_fail(error, DSDN_E_USAGE, "-r needs an address, such as dsdn://photos");
     int rc = session_open(&s, o, error);
     if (!rc && !o->all && o->timeout_s > OFFLINE_S) dsdn_set_timeout(s.client, OFFLINE_S);
     if (!rc) rc = agent_begin(s.client, AGENT_READS, error);
     if (!rc) {
-        rc = list_from_log(&s, error);
+        rc = list_from_log(&s, with_buckets, error);
     } else if (!o->all && (dsdn_error_exit(rc) <= 2 || rc == DSDN_E_INCOMPLETE)) {
         fprintf(stderr, spoken("warning: listing cached names only, because the log cannot be read: %.*s"),
                 (int)dsdn_shown(error->message, strlen(error->message)), error->message);
@@ -235,6 +398,16 @@ int command_list(void *options, const struct cli_arguments *arguments, struct ds
         rc = client_files_each(s.home, print_cached, options, error);
     }
     return session_close(&s, rc);
+}
+
+int command_list(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    return list(options, arguments, false, error);
+}
+
+int command_ls(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    return list(options, arguments, true, error);
 }
 
 /* ---- delete ---- */
@@ -247,15 +420,23 @@ static void print_ambiguous(void *self, const struct dsdn_entry *e)
 
 static void print_deleted(void *self, const uint8_t object[32])
 {
-    (void)self, (void)object;
-    puts(spoken("deleted; the nodes will remove its data"));
+    const struct options *o = self;
+    char hex[65];
+    dsdn_hex_encode(object, 32, hex);
+    if (o->json || o->dry_run)
+        print_action(o, "delete", object, o->json ? o->input : hex, UINT64_MAX);
+    else
+        puts(spoken("deleted; the nodes will remove its data"));
 }
 
 int command_delete(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
-    const struct options *o = options;
-    const struct dsdn_delete_options what = {sizeof what, arguments->items[0], o->all, print_ambiguous, print_deleted, NULL};
+    struct options *o = options;
+    const struct dsdn_delete_options what = {sizeof what, arguments->items[0], o->all, print_ambiguous, print_deleted, o};
     struct session s;
+    if (folder_is_address(what.file)) return delete_from_bucket(o, what.file, error);
+    if (o->recursive || o->excludes.cnt) return dsdn_fail(error, DSDN_E_USAGE, "-r and --exclude need an address, such as dsdn://photos/2024/");
+    o->input = what.file;
     int rc = session_open(&s, o, error);
-    return session_close(&s, rc ? rc : dsdn_delete_file(s.client, &what, error));
+    return session_close(&s, rc ? rc : client_delete_file(s.client, &what, o->dry_run, error));
 }

@@ -53,9 +53,10 @@
 
 #define UPLOADS (UPLOAD | PUT)
 #define RESULTS (RUN | RESULT)
+#define CHANGES_FILES (UPLOAD | SYNC | GET | MOVE | DELETE)
 #define SPACE_WRITES (BUCKET | S3 | SYNC | MOVE | CAR)
-#define SPACES (SPACE_WRITES | SHARE) /* commands that take --space */
-#define PAYS_GAS (UPLOADS | RUN | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | TRANSFER | SPACE_WRITES)
+#define SPACES (SPACE_WRITES | SHARE | UPLOAD | GET | LIST | DELETE) /* commands that take --space */
+#define PAYS_GAS (UPLOADS | RUN | DELETE | SEND | ESTIMATE | STAKE | NODE | RENT | ACCUSE | CLAIM | CANCEL | TRANSFER | SPACE_WRITES | SHARE)
 #define ONLINE                                                                                                                    \
     (UPLOADS | RESULTS | LOGS | GET | LIST | STATUS | VERIFY | DELETE | SEND | ESTIMATE | WHY | STAKE | NODE | RENT | REWARDS |    \
      ACCUSE | CLAIM | CANCEL | NONCE | BALANCE | TRANSFER | WATCH | SPACE_WRITES | SHARE)
@@ -99,11 +100,10 @@ static const struct cli_option options[] = {
      "the Celestia node's auth token (default: DA_AUTH_TOKEN)", NULL},
     {"key", 0, CLI_TEXT, "FILE", AT(key), 0, 0, APPROVE | SIGN | KEYS | ONLINE, NULL, "FILE",
      "secret key file: 64 hex digits, readable only by its owner (default: the key in --home)", NULL},
-    {"copies", 0, CLI_NUMBER, "N", AT(copies), 1, 16, UPLOADS | ESTIMATE | RUN, NULL, NULL,
-     "number of nodes that store the file (3)", NULL},
-    {"copies", 0, CLI_NUMBER, "N", AT(bucket_copies), 1, 16, BUCKET, NULL, NULL, "number of nodes that store the bucket's data (3)", NULL},
-    {"cipher", 0, CLI_TEXT, "xchacha|aes", AT(cipher), 0, 0, BUCKET, NULL, "xchacha aes",
-     "encrypt a bucket with XChaCha20-Poly1305 or AES-256-GCM (xchacha)", NULL},
+    {"copies", 0, CLI_NUMBER, "N", AT(copies), 1, 16, UPLOADS | ESTIMATE | RUN | BUCKET | SYNC, NULL, NULL,
+     "number of nodes that store the data (3)", NULL},
+    {"cipher", 0, CLI_TEXT, "NAME", AT(cipher), 0, 0, UPLOADS | ESTIMATE | BUCKET | SYNC, NULL, "xchacha20-poly1305 aes-256-gcm",
+     "xchacha20-poly1305 (the default) or aes-256-gcm", NULL},
     {"keep", 0, CLI_TEXT, "TIME", AT(keep), 0, 0, BUCKET, NULL, NULL,
      "how long earlier states of a bucket are kept, such as 0, 30m or 7d (24h)", NULL},
     {"public", 0, CLI_FLAG, NULL, AT(is_public), 0, 0, BUCKET, NULL, NULL, "do not encrypt: anyone can read the bucket", NULL},
@@ -113,16 +113,16 @@ static const struct cli_option options[] = {
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, BUCKET, NULL, NULL, "keep the rent of the space paid for this long (30)", NULL},
     {"erasure", 0, CLI_TEXT, "K+M", AT(erasure), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "store K data and M parity pieces instead of copies, on K+M nodes (at most 16), of which any M may fail; for example 8+4", NULL},
-    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, UPLOADS | ESTIMATE | RUN | RENT, NULL, NULL,
+    {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, UPLOADS | ESTIMATE | RUN | RENT | SYNC, NULL, NULL,
      "prepay rent so that all your files last this long (30; rent renew: 60)", NULL},
     {"min-days", 0, CLI_NUMBER, "N", AT(min_days), 1, 3650, STATUS | VERIFY | RENT, NULL, NULL,
      "exit with status 6 if the rent lasts for fewer days, or has run out", NULL},
     {"metrics", 0, CLI_TEXT, "FILE", AT(metrics), 0, 0, RENT, NULL, "FILE",
      "write the deletion date to this file, for Prometheus", NULL},
-    {"public", 0, CLI_FLAG, NULL, AT(is_public), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
-     "do not encrypt: anyone can read the file", NULL},
+    {"public", 0, CLI_FLAG, NULL, AT(is_public), 0, 0, UPLOADS | ESTIMATE | SYNC, NULL, NULL,
+     "do not encrypt: anyone can read the data", NULL},
     {"name", 0, CLI_TEXT, "NAME", AT(name), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
-     "name to store the file under (default: its own name)", NULL},
+     "name of the file, or of a folder's bucket (default: its own name)", NULL},
     {"type", 0, CLI_TEXT, "TYPE", AT(type), 0, 0, UPLOADS | ESTIMATE, NULL, NULL, "media type, such as image/png", NULL},
     {"reader", 0, CLI_LIST, "KEY", AT(readers), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "public key of another user who may read the file; repeatable", NULL},
@@ -165,10 +165,16 @@ static const struct cli_option options[] = {
     {"local", 0, CLI_FLAG, NULL, AT(local), 0, 0, RUN, NULL, NULL, "run on this machine, with the same result", NULL},
     {"no-wait", 0, CLI_FLAG, NULL, AT(no_wait), 0, 0, RUN | NODE, NULL, NULL,
      "run: print the workload ID once it is in the log, and exit; node retire: only start the retirement", NULL},
-    {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, GET | INIT | NODE, NULL, NULL,
+    {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, GET | MOVE | INIT | NODE, NULL, NULL,
      "overwrite existing files or settings; node adopt: do not ask; node retire: wait only for last copies and workloads", NULL},
     {"quiet", 'q', CLI_FLAG, NULL, AT(quiet), 0, 0, ONLINE, NULL, NULL, "print no progress, only errors and warnings", NULL},
-    {"long", 'l', CLI_FLAG, NULL, AT(long_form), 0, 0, LIST, NULL, NULL, "also show the date and state of each version", NULL},
+    {"long", 'l', CLI_FLAG, NULL, AT(long_form), 0, 0, LIST, NULL, NULL, "also show dates, and states or modes", NULL},
+    {"recursive", 'r', CLI_FLAG, NULL, AT(recursive), 0, 0, LIST | DELETE, NULL, NULL, "all files of a folder and its subfolders", NULL},
+    {"delete", 0, CLI_FLAG, NULL, AT(deletes), 0, 0, SYNC, NULL, NULL, "delete what the source does not have", NULL},
+    {"checksum", 0, CLI_FLAG, NULL, AT(checksum), 0, 0, SYNC, NULL, NULL, "compare files by their MD5, not by their time", NULL},
+    {"exclude", 0, CLI_LIST, "PATTERN", AT(excludes), 0, 0, UPLOAD | SYNC | GET | DELETE, NULL, NULL,
+     "leave out a folder's files that match, such as '*.tmp' or .git/; repeatable", NULL},
+    {"dry-run", 'n', CLI_FLAG, NULL, AT(dry_run), 0, 0, CHANGES_FILES, NULL, NULL, "print what would be done, and change nothing", NULL},
     {"all", 0, CLI_FLAG, NULL, AT(all), 0, 0, LIST | DELETE, NULL, NULL,
      "list: also objects without a name, and with --long expired files; delete: every version of the name", NULL},
     {"withdraw", 0, CLI_FLAG, NULL, AT(withdraw), 0, 0, STAKE, NULL, NULL,
@@ -205,7 +211,7 @@ static const struct cli_option options[] = {
      "list only peers of this role: storage-compute, validator, coordinator, bootstrap or none", NULL},
     {"class", 0, CLI_TEXT, "CLASS", AT(node_class), 0, 0, PEERS, NULL, "reguler datacenter",
      "list only nodes of this class: reguler or datacenter", NULL},
-    {"json", 0, CLI_FLAG, NULL, AT(json), 0, 0, S3 | PEERS | WATCH, NULL, NULL, "print JSON, one object per line", NULL},
+    {"json", 0, CLI_FLAG, NULL, AT(json), 0, 0, CHANGES_FILES | LIST | S3 | PEERS | WATCH, NULL, NULL, "print JSON, one object per line", NULL},
     {"from", 0, CLI_NUMBER, "NUMBER", AT(offset), 1, INT64_MAX, WATCH, NULL, NULL,
      "start at this message of a daemon's feed (default: the next new one)", NULL},
     {"count", 0, CLI_NUMBER, "N", AT(count), 1, INT64_MAX, WATCH, NULL, NULL, "exit after this many messages", NULL},
@@ -222,21 +228,32 @@ static const struct cli_command commands[] = {
      "network's operators publish.  Without --join and --da, Celestia is read from the public endpoint that the coordinator names,\n"
      "or else from a light node on this machine.",
      command_init},
-    {"upload", UPLOAD, 1, 1, "upload FILE [--copies N | --erasure K+M] [--public]",
+    {"upload", UPLOAD, 1, CLI_ARGUMENTS_MAX,
+     "upload FILE... [--copies N | --erasure K+M] [--public]\nupload FOLDER [--name BUCKET] [--public]\nupload - --name NAME\n"
+     "upload FILE|FOLDER|-... dsdn://BUCKET[/KEY]",
      "Encrypts a file and stores it on nodes of different operators and zones.  Keep the original until this exits with status 0,\n"
-     "which means that the log records every copy, and longer if it warns.  To resume an interrupted upload, run the command again.",
+     "which means that the log records every copy, and longer if it warns.  To resume an interrupted upload, run the command again.\n"
+     "A folder goes into a bucket of the same name.  With an address, everything goes there in one commit.  - is standard input.",
      command_upload},
+    {"sync", SYNC, 2, 2, "sync FOLDER dsdn://BUCKET[/PREFIX] [--delete] [--dry-run]\nsync dsdn://BUCKET[/PREFIX] FOLDER [--delete] [--dry-run]",
+     "Copies the files that are new or differ in size or time, with their times and modes.  A missing bucket is created.  After an\n"
+     "upload, status 0 means that the log records every copy.  Run it again to resume.",
+     command_sync},
     {"put", PUT, 1, 1, "put FILE [--copies N | --erasure K+M] [--public]",
      "Like `upload`, but prints the SHA-256 of each stored chunk.", command_put},
     {"estimate", ESTIMATE, 1, 1, "estimate FILE [--copies N | --erasure K+M] [--public]",
      "Shows the size and cost of an upload, and whether the nodes have enough free space, without uploading.  For a program it\n"
      "also shows the maximum cost of `dsdn run`; a WebAssembly module is run locally to count its steps.",
      command_estimate},
-    {"get", GET, 1, 1, "get OBJECT [-o FILE]",
+    {"get", GET, 1, 1, "get OBJECT [-o FILE]\nget dsdn://BUCKET[/KEY] [-o FILE|FOLDER]",
      "Downloads a file and verifies every byte.  OBJECT is the ID that `upload` printed, or a file name, which selects the newest\n"
-     "complete version, whichever machine uploaded it.",
+     "complete version, whichever machine uploaded it.  Seven digits of an ID are enough.  An address gives a file or a folder of a bucket.",
      command_get},
-    {"list", LIST, 0, 0, "list [--long] [--all]",
+    {"ls", LIST, 0, 1, "ls [--long] [--all]\nls dsdn://BUCKET[/PREFIX] [--long] [--recursive]",
+     "Lists your files as `list` does, and then your buckets.  With an address it lists the size and name of each file there, and\n"
+     "with --long its mode, size, time and name.",
+     command_ls},
+    {"list", LIST, 0, 1, "list [--long] [--all]",
      "Lists every version of your files, oldest first: object ID, size and name.  --long adds the date and state before the name.\n"
      "The state is current, old, unfinished, expired, other (not a file) or unknown.",
      command_list},
@@ -264,11 +281,19 @@ static const struct cli_command commands[] = {
      "of its ID, it also prints the command that shows the underlying events with proofs.\n"
      "For a receipt it shows the work, the signatures and the payment; for a node, its earnings; for an owner, the rent.",
      command_why},
-    {"delete", DELETE, 1, 1, "delete OBJECT [--all]",
-     "Deletes a file from all nodes.  A name that has several versions needs --all.", command_delete},
+    {"delete", DELETE, 1, 1, "delete OBJECT [--all]\ndelete dsdn://BUCKET/KEY [--recursive]",
+     "Deletes a file from all nodes.  A name that has several versions needs --all.  With an address it removes a file from a bucket,\n"
+     "or with --recursive a folder; the bytes stay in the bucket's history.",
+     command_delete},
+    {"mv", MOVE, 2, 2, "mv dsdn://BUCKET/FROM dsdn://BUCKET/TO [--force]",
+     "Renames a file or a folder within a bucket, without transferring its bytes.", command_move},
+    {"share", SHARE, 1, 2, "share dsdn://BUCKET [KEY]\nshare OBJECT",
+     "Prints a link for `ls`, `get` and `sync`.  With KEY, it first lets the owner of that public key read the whole bucket.  A public\n"
+     "bucket or file needs no KEY.",
+     command_share},
     {"bucket", BUCKET, 1, 3,
-     "bucket create NAME [--copies N] [--cipher xchacha|aes | --public] [--keep TIME]\n"
-     "bucket list [--json]\nbucket status [NAME] [--json]\nbucket flush\nbucket set NAME [--copies N] [--cipher xchacha|aes] [--keep TIME]\n"
+     "bucket create NAME [--copies N] [--cipher NAME | --public] [--keep TIME]\n"
+     "bucket list [--json]\nbucket status [NAME] [--json]\nbucket flush\nbucket set NAME [--copies N] [--cipher NAME] [--keep TIME]\n"
      "bucket share|unshare NAME KEY\nbucket take-over|release|delete NAME [--force]\nbucket fund TOKENS\nbucket withdraw TOKENS|all",
      "Manages buckets, which hold folders and S3 objects.  `flush` returns when all writes of this home and of its S3 gateway are in\n"
      "the log.  `share` lets the owner of a public key read a bucket, at the address that it prints.  `take-over` makes this machine\n"
@@ -398,7 +423,7 @@ static const struct cli_scope scopes[] = {
     {.options = NULL}};
 
 static const struct cli_alias aliases[] = {
-    {"ls", "list"}, {"rm", "delete"}, {"--patience", "--timeout"}, {"--open", "--public"}, {"--here", "--local"}, {NULL, NULL}};
+    {"rm", "delete"}, {"--patience", "--timeout"}, {"--open", "--public"}, {"--here", "--local"}, {NULL, NULL}};
 
 int main(int argc, char **argv)
 {
@@ -406,7 +431,7 @@ int main(int argc, char **argv)
         .program = called(argv[0]),
         .version = DSDN_VERSION,
         .about = "Stores files and runs programs on a DSDN network.",
-        .after = "`ls` and `rm` are aliases of `list` and `delete`.\n"
+        .after = "`rm` is an alias of `delete`.\n"
                  "Exit status: 0 success, 1 usage, 2 unavailable or I/O error, 3 invalid or missing signature or proof, 4 damaged data,\n"
                  "5 interrupted, 6 incomplete.",
         .commands = commands,
@@ -415,7 +440,7 @@ int main(int argc, char **argv)
         .options = options,
         .settings = settings,
     };
-    static struct options o = {.nonce = 1, .copies = 3, .len = UINT64_MAX, .timeout_s = 600, .shares = 3, .needed = 2};
+    static struct options o = {.nonce = 1, .len = UINT64_MAX, .timeout_s = 600, .shares = 3, .needed = 2};
     dsdn_memory_tune();
     (void)language_choose(NULL);
     int status = cli_main(&cli, argc, argv, &o);

@@ -11,17 +11,16 @@ struct options {
     const char *fallback; /* layers as in adapters/fallback/layer.h; NULL: those that the coordinator reports */
     const char *join;     /* a ticket, the name of a network, or a peer */
     const char *erasure;  /* K+M; NULL: copies */
-    struct cli_list with, readers;
+    struct cli_list with, readers, excludes;
     const char *genesis_hash, *trusted_header, *trusted_state;
     const char *public_da; /* what a coordinator advertised: used when there is no `da`, and never sent a token */
     uint64_t nonce, valid_until, protocol, copies, offset, len, timeout_s, gas_price, shares, needed, capacity_gb, days;
-    uint64_t min_days; /* 0: not given, as for days */
+    uint64_t min_days; /* 0: not given, as for days and copies */
     uint64_t steps, nodes, seconds, processes, memory_mb; /* 0: not given */
     const char *data;                                     /* of a daemon; NULL: see options_daemon_dir */
     const char *role, *node_class;
     uint64_t count; /* 0: no limit */
     uint32_t space;
-    uint64_t bucket_copies; /* --copies of `bucket`; 0: not given */
     const char *cipher, *keep;
     struct {
         struct cli_list buckets;
@@ -29,7 +28,7 @@ struct options {
         uint32_t expires_s; /* 0: not given */
         bool read_only, no_fund, put;
     } s3;
-    bool json;
+    bool json, dry_run, deletes, checksum, recursive;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };
 
@@ -59,6 +58,8 @@ command_fn command_init;                                                        
 command_fn command_keys;                                                              /* keys.c */
 command_fn command_key, command_draft, command_approve, command_sign;                 /* say.c */
 command_fn command_upload, command_put, command_get, command_list, command_delete;    /* files.c */
+command_fn command_ls;                                                                /* files.c */
+command_fn command_sync, command_move, command_share;                                 /* folders.c */
 command_fn command_status, command_verify, command_why;                               /* status.c */
 command_fn command_estimate;                                                          /* estimate.c */
 command_fn command_bucket;                                                            /* bucket.c */

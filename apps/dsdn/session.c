@@ -3,6 +3,7 @@
 #include "log/typed.h"
 
 #include <signal.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 static volatile sig_atomic_t stopped;
@@ -37,14 +38,36 @@ static void on_notice(void *self, enum dsdn_notice_level level, const char *text
     s->line_open = false;
 }
 
+void session_clear_line(struct session *s)
+{
+    if (s->line_open) fputs("\r\033[K", stderr);
+    s->line_open = false;
+}
+
+/* The bar is drawn while bytes are under way, if the line has room for it. */
+static void draw(struct session *s, const struct dsdn_progress *p)
+{
+    enum { DRAW_MS = 100, USUAL_COLUMNS = 80 };
+    char bar[METER_CAP] = "";
+    struct winsize size;
+    uint64_t now = clock_ticks();
+    size_t columns = ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col ? size.ws_col : USUAL_COLUMNS;
+    bool under_way = p->done < p->total && !p->last;
+    if (!p->milestone && !p->last && s->line_open && now - s->drawn_ms < DRAW_MS && (under_way || !p->total)) return;
+    if (under_way) meter_draw(&s->meter, now, p->done, p->total, bar);
+    if (strlen(bar) + strlen(p->text) + 2 > columns) *bar = 0;
+    fprintf(stderr, "\r\033[K%s%s%s%s", bar, *bar ? " " : "", p->text, p->last ? "\n" : "");
+    s->line_open = !p->last;
+    s->drawn_ms = now;
+}
+
 /* A terminal gets one line that changes; a log gets the milestones. */
 static void on_progress(void *self, const struct dsdn_progress *p)
 {
     struct session *s = self;
     if (s->options->quiet) return;
     if (isatty(STDERR_FILENO)) {
-        fprintf(stderr, "\r\033[K%s%s", p->text, p->last ? "\n" : "");
-        s->line_open = !p->last;
+        draw(s, p);
     } else if (p->milestone) {
         fprintf(stderr, "%s\n", p->text);
     }

@@ -5,6 +5,7 @@
 #include "apps/dsdn/language.h"
 #include "apps/dsdn/options.h"
 #include "client/agent.h"
+#include "client/folders/meter.h"
 
 struct session {
     const struct options *options;
@@ -12,6 +13,8 @@ struct session {
     const uint8_t *owner; /* --owner, or the user */
     struct report report;
     bool line_open; /* progress is on the terminal, without a newline */
+    struct meter meter;
+    uint64_t drawn_ms;
     char home[AGENT_PATH_LEN];
     uint8_t owner_key[32];
 };
@@ -24,6 +27,8 @@ int session_options(struct session *s, const struct options *o, struct dsdn_opti
 int session_open(struct session *s, const struct options *o, struct dsdn_error *error);
 int session_begin(struct session *s, const struct options *o, enum agent_use use, struct dsdn_error *error);
 int session_close(struct session *s, int rc);
+/* session_clear_line removes the progress from the terminal. */
+void session_clear_line(struct session *s);
 
 const struct dsdn_state *session_state(const struct session *s);
 /* session_report writes to standard output, and is valid until the client's next turn. */

@@ -19,6 +19,7 @@ enum {
 #define BUCKET_INTERNAL 0xffu
 enum bucket_internal {
     BUCKET_CONFIGURATION = 'c', /* of the S3 gateway, such as CORS rules */
+    BUCKET_FOLDER = 'f',        /* identifies the local folder that the bucket was made for */
     BUCKET_HISTORY = 'h',       /* see commit.h */
     BUCKET_SNAPSHOTS = 's',
     BUCKET_UPLOADS = 'u', /* multipart uploads and their parts */

@@ -141,11 +141,18 @@ static bool has_essence(const char *type, const char *essence)
     return essence_len(type) == len && strncasecmp(type, essence, len) == 0;
 }
 
+const char *dsdn_http_type_of_name(const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    for (size_t i = 0; dot && i < sizeof types / sizeof *types; i++)
+        if (strcasecmp(dot + 1, types[i].end) == 0) return types[i].type;
+    return NULL;
+}
+
 bool dsdn_http_type(const struct dsdn_file *file, char out[DSDN_HTTP_TYPE_MAX])
 {
-    const char *type = "application/octet-stream", *dot = strrchr(file->name, '.');
-    for (size_t i = 0; dot && i < sizeof types / sizeof *types; i++)
-        if (strcasecmp(dot + 1, types[i].end) == 0) type = types[i].type;
+    const char *type = dsdn_http_type_of_name(file->name);
+    if (!type) type = "application/octet-stream";
     /* The parts of multipart/x-mixed-replace bring headers of their own, which the file's owner writes. */
     if (essence_len(file->type) && !has_essence(file->type, "multipart/x-mixed-replace")) type = file->type;
     /* Browsers split the header at commas and use the last type, so parameters with a comma are dropped. */

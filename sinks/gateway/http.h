@@ -16,6 +16,9 @@ enum dsdn_http_range { DSDN_RANGE_WHOLE, DSDN_RANGE_PART, DSDN_RANGE_BEHIND };
  * BEHIND: nothing of it is there.  WHOLE: none was given, or several, or what this is nobody knows. */
 enum dsdn_http_range dsdn_http_range(const char *header, uint64_t size, uint64_t *from, uint64_t *len);
 
+/* dsdn_http_type_of_name is the media type that goes with the end of a name, or NULL. */
+const char *dsdn_http_type_of_name(const char *name);
+
 /* dsdn_http_type writes the media type of a file: what its owner said, if that is one, else by its name.
  * Returns whether browsers may do more with it than show or play it: all files share one origin, so such a
  * page must get one of its own. */

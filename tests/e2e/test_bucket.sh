@@ -27,7 +27,7 @@ refuses 1 "unknown subcommand" dsdn bucket make photos
 refuses 1 "usage: dsdn bucket share NAME KEY" dsdn bucket share photos
 refuses 1 "usage: dsdn bucket set" dsdn bucket set photos
 refuses 1 "takes no --cipher" dsdn bucket create photos --public --cipher aes
-refuses 1 "xchacha or aes" dsdn bucket create photos --cipher des
+refuses 1 "xchacha20-poly1305 or aes-256-gcm" dsdn bucket create photos --cipher des
 for keep in 5 h 1w 99999999999999999999d 36501d; do refuses 1 "such as 0, 30m" dsdn bucket create photos --keep $keep; done
 
 # ---- protocol 2.0.0 ----

@@ -26,4 +26,6 @@ target_sources(fuzz-control_request PRIVATE ../../services/host/control/request.
 target_sources(fuzz-signature PRIVATE $<TARGET_OBJECTS:ed25519_checked>)
 target_link_libraries(fuzz-config PRIVATE dsdn_service_host)
 set_property(SOURCE ../../services/host/p2p/config.c TARGET_DIRECTORY dsdn_service_host APPEND PROPERTY COMPILE_OPTIONS ${feedback})
+target_link_libraries(fuzz-folder PRIVATE dsdn_folders)
+target_compile_options(dsdn_folders PRIVATE ${feedback})
 target_link_libraries(fuzz-link PRIVATE dsdn_net OpenSSL::SSL)

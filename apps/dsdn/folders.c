@@ -1,0 +1,210 @@
+/* folders.c: `sync`, `mv` and `share`, and `upload`, `get` and `delete` for buckets. */
+#include "apps/dsdn/places.h"
+
+#include "log/typed.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static bool is_directory(const char *path)
+{
+    struct stat st;
+    return strcmp(path, "-") != 0 && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+/* The last component of a path or key; "." and ".." give the folder's own name.  The result is for free(); NULL: no memory. */
+static char *base_name(const char *path, bool local)
+{
+    char whole[PATH_MAX];
+    size_t end = strlen(path), start;
+    while (end && path[end - 1] == '/') end--;
+    for (start = end; start && path[start - 1] != '/';) start--;
+    bool dots = end - start <= 2 && strspn(path + start, ".") >= end - start;
+    return local && dots && realpath(path, whole) ? strdup(strrchr(whole, '/') + 1) : strndup(path + start, end - start);
+}
+
+static int no_memory(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a name");
+}
+
+/* ---- upload and sync ---- */
+
+static int send_sources(struct visit *v, const struct folder_source *sources, uint32_t cnt, bool exclusive, struct dsdn_error *error)
+{
+    const struct options *o = v->session.options;
+    struct folder_bucket bucket = {.which = (o->copies ? BUCKET_SET_COPIES : 0u) | (o->cipher ? BUCKET_SET_ENC : 0u), .exclusive = exclusive};
+    bool is_new = !v->place.bucket;
+    int rc = options_for_bucket(o, v->place.name, &bucket.settings, error);
+    if (!rc) rc = folder_send(&v->folders, sources, cnt, &v->place, &bucket, error);
+    if (!rc && is_new) agent_info(v->session.client, o->is_public ? spoken("new public bucket: dsdn://%s") : spoken("new private bucket: dsdn://%s"), v->place.name);
+    return rc;
+}
+
+/* A folder's content goes to the address.  Several sources keep their names, as with cp. */
+static int name_and_send(struct visit *v, const char *const *paths, uint32_t cnt, bool exclusive, struct dsdn_error *error)
+{
+    static struct folder_source sources[CLI_ARGUMENTS_MAX];
+    const char *name = exclusive ? NULL : v->session.options->name;
+    bool is_stream = strcmp(*paths, "-") == 0, keeps_name = cnt > 1 || (v->place.is_folder && !is_directory(*paths));
+    int rc = DSDN_OK;
+    if (name && (cnt > 1 || !keeps_name)) return dsdn_fail(error, DSDN_E_USAGE, "the address already gives the name; leave out --name");
+    if (is_stream && keeps_name && !name) return dsdn_fail(error, DSDN_E_USAGE, "standard input needs a key in the address, or --name");
+    for (uint32_t i = 0; i < cnt; i++) {
+        sources[i] = (struct folder_source){is_stream ? NULL : paths[i], !keeps_name ? strdup("") : name ? strdup(name) : base_name(paths[i], true), STDIN_FILENO};
+        if (!sources[i].name) rc = no_memory(error);
+    }
+    if (!rc) rc = send_sources(v, sources, cnt, exclusive, error);
+    for (uint32_t i = 0; i < cnt; i++) free((void *)sources[i].name);
+    return rc;
+}
+
+static int address_of_folder(const struct options *o, const char *path, char address[BUCKET_ADDRESS_CAP], struct dsdn_error *error)
+{
+    char name[BUCKET_NAME_MAX + 1], *folder = o->name ? strdup(o->name) : base_name(path, true);
+    int rc = folder ? folder_bucket_name(folder, name, error) : no_memory(error);
+    if (!rc && folder && strcmp(name, folder) != 0) {
+        folder[dsdn_shown(folder, strlen(folder))] = 0;
+        (void)fprintf(stderr, spoken("`%s` is not a valid bucket name (3 to 63 of a-z, 0-9, - and .); using %s"), folder, name);
+        (void)fputc('\n', stderr);
+    }
+    if (!rc) (void)snprintf(address, BUCKET_ADDRESS_CAP, FOLDER_SCHEME "%s", name);
+    free(folder);
+    return rc;
+}
+
+static int upload(const struct options *o, const char *const *paths, uint32_t cnt, const char *address, bool names, struct dsdn_error *error)
+{
+    char derived[BUCKET_ADDRESS_CAP];
+    struct visit v;
+    if (o->erasure) return dsdn_fail(error, DSDN_E_USAGE, "buckets have copies; --erasure is for single files");
+    if (o->readers.cnt) return dsdn_fail(error, DSDN_E_USAGE, "--reader is for single files; `dsdn share` adds a reader to a bucket");
+    int rc = address ? DSDN_OK : address_of_folder(o, *paths, derived, error);
+    if (rc) return rc;
+    rc = visit_open(&v, o, true, error);
+    if (!rc) rc = folder_resolve(&v.folders, address ? address : derived, FOLDER_NEW | (cnt > 1 || is_directory(*paths) ? FOLDER_PREFIX : 0), &v.place, error);
+    if (!rc) rc = name_and_send(&v, paths, cnt, !address, error);
+    return visit_close(&v, rc ? rc : visit_finish(&v, names, error));
+}
+
+int upload_to_bucket(const struct options *o, const char *const *paths, uint32_t cnt, const char *address, struct dsdn_error *error)
+{
+    return upload(o, paths, cnt, address, true, error);
+}
+
+int command_sync(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    const char *from = arguments->items[0], *to = arguments->items[1];
+    struct visit v;
+    if (folder_is_address(from) == folder_is_address(to))
+        return dsdn_fail(error, DSDN_E_USAGE, "sync copies between a local folder and an address, such as `dsdn sync photos dsdn://photos`");
+    if (folder_is_address(to) && access(from, F_OK) != 0) return dsdn_fail_errno(error, errno, "opening %s", from);
+    if (folder_is_address(to) && !is_directory(from)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a folder; `dsdn upload` takes files", from);
+    if (folder_is_address(to)) return upload(o, &from, 1, to, o->is_public, error);
+    if (o->is_public || o->copies || o->cipher || o->days)
+        return dsdn_fail(error, DSDN_E_USAGE, "--public, --copies, --cipher and --days are for uploads");
+    int rc = visit_open(&v, o, false, error);
+    v.folders.options.replaces = true;
+    if (!rc) rc = folder_resolve(&v.folders, from, FOLDER_PREFIX, &v.place, error);
+    if (!rc) rc = folder_receive(&v.folders, &v.place, to, error);
+    return visit_close(&v, rc ? rc : visit_finish(&v, false, error));
+}
+
+/* ---- get ---- */
+
+static int get_key(struct visit *v, const char *name, struct dsdn_error *error)
+{
+    const struct options *o = v->session.options;
+    char buffer[PATH_MAX], file[2 * PATH_MAX];
+    const char *path;
+    if (o->excludes.cnt) return dsdn_fail(error, DSDN_E_USAGE, "this is one file; --exclude is for folders");
+    int rc = choose_output(o, name, buffer, &path, error);
+    if (rc) return rc;
+    bool to_stdout = strcmp(path, "-") == 0;
+    (void)snprintf(file, sizeof file, "%s%s", path, path[strlen(path) - 1] == '/' ? name : "");
+    rc = folder_get(&v->folders, &v->place, o->offset, o->len, to_stdout ? NULL : file, STDOUT_FILENO, error);
+    return rc || (to_stdout && !o->dry_run) ? rc : visit_finish(v, false, error);
+}
+
+static int get_folder(struct visit *v, const char *name, struct dsdn_error *error)
+{
+    const struct options *o = v->session.options;
+    if (o->offset || o->len != UINT64_MAX || (o->output && strcmp(o->output, "-") == 0))
+        return dsdn_fail(error, DSDN_E_USAGE, "this is a folder; --from, --bytes and -o - are for one file");
+    if (!o->output && v->place.foreign && !*name) /* another user does not choose file names on this disk */
+        return dsdn_fail(error, DSDN_E_USAGE, "another owner's bucket needs -o DIR");
+    int rc = folder_receive(&v->folders, &v->place, o->output ? o->output : *name ? name : v->place.name, error);
+    return rc ? rc : visit_finish(v, false, error);
+}
+
+int get_from_bucket(const struct options *o, const char *address, struct dsdn_error *error)
+{
+    struct visit v;
+    char *name = NULL;
+    if (o->owner) return dsdn_fail(error, DSDN_E_USAGE, "--owner is for single files; another owner's bucket has a link, dsdn://OWNER/HEAD");
+    int rc = visit_open(&v, o, false, error);
+    if (!rc) rc = folder_resolve(&v.folders, address, 0, &v.place, error);
+    if (!rc) rc = folder_check_exists(&v.place, error);
+    if (!rc && !(name = base_name(v.place.key, false))) rc = no_memory(error);
+    if (name && !o->output && (strcmp(name, ".") == 0 || strcmp(name, "..") == 0))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "\"%s\" cannot be a file's name; choose one with -o", name);
+    if (name && !rc) rc = v.place.is_folder ? get_folder(&v, name, error) : get_key(&v, name, error);
+    free(name);
+    return visit_close(&v, rc);
+}
+
+/* ---- rm, mv and share ---- */
+
+int delete_from_bucket(const struct options *o, const char *address, struct dsdn_error *error)
+{
+    struct visit v;
+    if (o->all) return dsdn_fail(error, DSDN_E_USAGE, "--all is for the versions of a single file; -r deletes a folder");
+    int rc = visit_open(&v, o, true, error);
+    if (!rc) rc = folder_resolve(&v.folders, address, 0, &v.place, error);
+    if (!rc && v.place.is_folder && v.place.exists && !o->recursive)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "%.200s is a folder; -r deletes all its files", address);
+    if (!rc) rc = folder_remove(&v.folders, &v.place, error);
+    return visit_close(&v, rc ? rc : visit_finish(&v, false, error));
+}
+
+int command_move(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    struct folder_place to = {.bucket = NULL};
+    struct visit v;
+    if (!folder_is_address(arguments->items[0]) || !folder_is_address(arguments->items[1]))
+        return dsdn_fail(error, DSDN_E_USAGE, "mv takes two addresses in one bucket, such as dsdn://photos/a.jpg; a file outside buckets keeps its name");
+    int rc = visit_open(&v, options, true, error);
+    if (!rc) rc = folder_resolve(&v.folders, arguments->items[0], 0, &v.place, error);
+    if (!rc) rc = folder_resolve(&v.folders, arguments->items[1], FOLDER_NEW, &to, error);
+    if (!rc) rc = folder_move(&v.folders, &v.place, &to, error);
+    folder_release(&to);
+    return visit_close(&v, rc ? rc : visit_finish(&v, false, error));
+}
+
+int command_share(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const char *what = arguments->items[0], *typed = arguments->cnt > 1 ? arguments->items[1] : NULL;
+    char link[BUCKET_ADDRESS_CAP];
+    uint8_t reader[32];
+    struct visit v;
+    if (!folder_is_address(what) && !typed) return share_file(options, what, error);
+    if (!folder_is_address(what))
+        return dsdn_fail(error, DSDN_E_USAGE, "a bucket is written dsdn://NAME; the readers of a single file are set by `dsdn upload --reader`");
+    int rc = typed ? dsdn_typed_hex("the reader's public key", typed, strlen(typed), reader, 32, error) : DSDN_OK;
+    if (rc) return rc;
+    rc = visit_open(&v, options, typed != NULL, error);
+    if (!rc) rc = folder_resolve(&v.folders, what, 0, &v.place, error);
+    if (!rc) rc = folder_check_exists(&v.place, error);
+    if (!rc && typed) rc = folder_share(&v.folders, &v.place, reader, error);
+    if (!rc && typed) rc = folder_finish(&v.folders, error);
+    if (!rc && !folder_is_public(&v.place) && !bucket_settings(v.place.bucket)->reader_cnt)
+        rc = dsdn_fail(error, DSDN_E_USAGE, "bucket %s is private and has no readers; add the public key that `dsdn keys` shows to the reader", v.place.name);
+    if (rc) return visit_close(&v, rc);
+    printf("%s%s", client_bucket_address(&v.place.id, link), *v.place.key ? "/" : "");
+    print_safe(stdout, v.place.key);
+    putchar('\n');
+    return visit_close(&v, DSDN_OK);
+}

@@ -1,0 +1,199 @@
+#include "apps/dsdn/places.h"
+
+#include "client/folders/meter.h"
+#include "log/typed.h"
+#include "roles/storage/chunk.h"
+#include "sinks/gateway/label.h"
+
+#include <inttypes.h>
+
+enum { JSON_MAX = 1 << 16, SITE_PORT = 45850 };
+
+/* ---- output ---- */
+
+void json_begin(struct dsdn_text *t)
+{
+    dsdn_text_init(t, JSON_MAX, 0);
+    dsdn_text_open(t, '{');
+}
+
+void print_json(struct dsdn_text *t)
+{
+    dsdn_text_close(t, '}');
+    if (!t->failed) puts(t->bytes);
+    dsdn_text_free(t);
+}
+
+void json_member_bool(struct dsdn_text *t, const char *key, bool value)
+{
+    dsdn_text_key(t, key);
+    dsdn_text_bool(t, value);
+}
+
+void print_safe(FILE *out, const char *text)
+{
+    char shown[PATH_MAX];
+    (void)snprintf(shown, sizeof shown, "%s", text);
+    (void)fwrite(shown, 1, dsdn_shown(shown, strlen(shown)), out);
+}
+
+const char *format_date(time_t seconds, char out[32])
+{
+    struct tm tm;
+    return gmtime_r(&seconds, &tm) && strftime(out, 32, "%Y-%m-%dT%H:%M:%SZ", &tm) ? out : "-";
+}
+
+/* ---- the host ---- */
+
+static int on_wait(void *self, struct dsdn_error *error)
+{
+    return client_space_wait(((struct visit *)self)->space, error);
+}
+
+static int on_turn(void *self, struct dsdn_error *error)
+{
+    return client_space_turn(((struct visit *)self)->space, error);
+}
+
+static int on_fund(void *self, uint64_t bytes, uint64_t files, uint8_t copies, struct dsdn_error *error)
+{
+    return client_space_fund(((struct visit *)self)->space, &(struct space_need){bytes, files, copies}, error);
+}
+
+static int on_flush(void *self, struct dsdn_error *error)
+{
+    return client_space_flush(((struct visit *)self)->space, error);
+}
+
+static void on_event(void *self, const struct folder_event *e)
+{
+    static const char *const actions[] = {"upload", "download", "update", "delete", "move", "failed", "warning"}; /* scripts read these */
+    struct visit *v = self;
+    const struct options *o = v->session.options;
+    struct dsdn_text t;
+    if (e->action == FOLDER_FAILED) agent_warn(v->session.client, spoken("failed: %s: %s"), e->name, e->detail);
+    if (e->action == FOLDER_WARNING) agent_warn(v->session.client, spoken("warning: %s: %s"), e->name, e->detail);
+    if (o->json) {
+        json_begin(&t);
+        dsdn_text_member_string(&t, "action", actions[e->action]);
+        dsdn_text_member_string(&t, "name", e->name);
+        if (e->detail) dsdn_text_member_string(&t, e->action == FOLDER_MOVE ? "to" : "reason", e->detail);
+        if (e->action < FOLDER_FAILED) dsdn_text_member_u64(&t, "size", e->size);
+        print_json(&t);
+    } else if (o->dry_run && e->action < FOLDER_FAILED) {
+        printf("%s ", actions[e->action]);
+        print_safe(stdout, e->name);
+        if (e->detail) (void)fputs(" -> ", stdout);
+        print_safe(stdout, e->detail ? e->detail : "");
+        putchar('\n');
+    }
+}
+
+static void on_progress(void *self, uint64_t done, uint64_t total)
+{
+    const struct visit *v = self;
+    char text[128], sizes[2][METER_SIZE_CAP];
+    if (v->session.options->json) return; /* its lines would run into the bar */
+    if (!total)
+        (void)meter_size(done, text);
+    else if (done < total || !v->folders.sending)
+        (void)snprintf(text, sizeof text, spoken("%s of %s"), meter_size(done, sizes[0]), meter_size(total, sizes[1]));
+    else
+        (void)snprintf(text, sizeof text, spoken("sent %s; waiting for the log"), meter_size(total, sizes[0]));
+    agent_progress(v->session.client, &(struct dsdn_progress){.done = done, .total = total, .text = text});
+}
+
+int visit_open(struct visit *v, const struct options *o, bool writes, struct dsdn_error *error)
+{
+    *v = (struct visit){.space = NULL};
+    int rc = session_open(&v->session, o, error);
+    if (!rc) rc = client_space_open(v->session.client, &(struct client_space_options){o->space, writes && !o->dry_run, (uint32_t)o->days}, &v->space, error);
+    if (rc) return rc;
+    v->folders = (struct folders){.space = v->space->space,
+                                  .key = &v->space->key,
+                                  .home = v->session.home,
+                                  .host = {v, on_wait, on_turn, on_fund, on_flush, on_event, on_progress},
+                                  .options = {.dry_run = o->dry_run,
+                                              .deletes = o->deletes,
+                                              .checksum = o->checksum,
+                                              .replaces = o->force,
+                                              .type = o->type,
+                                              .excludes = o->excludes.items,
+                                              .exclude_cnt = o->excludes.cnt}};
+    return DSDN_OK;
+}
+
+int visit_close(struct visit *v, int rc)
+{
+    folder_release(&v->place);
+    client_space_close(v->space);
+    return session_close(&v->session, rc);
+}
+
+/* ---- the summary ---- */
+
+static void print_summary(const struct visit *v)
+{
+    const struct folder_totals *t = &v->folders.totals;
+    const struct {
+        uint64_t cnt;
+        const char *what;
+    } parts[] = {{t->updated, spoken("with a new time or mode")}, {t->moved, spoken("moved")}, {t->deleted, spoken("deleted")},
+                 {t->unchanged, spoken("unchanged")}};
+    char size[METER_SIZE_CAP];
+    struct dsdn_text line;
+    dsdn_text_init(&line, JSON_MAX, 0);
+    if (t->copied) dsdn_text_format(&line, spoken("%s copied (%s)"), SPOKEN_COUNTED(t->copied, "file", "files"), meter_size(t->bytes, size));
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        if (parts[i].cnt) dsdn_text_format(&line, "%s%" PRIu64 " %s", line.len ? ", " : "", parts[i].cnt, parts[i].what);
+    agent_info(v->session.client, "%s%s", line.len ? line.bytes : spoken("no files"), v->folders.options.dry_run ? spoken(" (dry run: nothing was changed)") : "");
+    dsdn_text_free(&line);
+}
+
+static void print_result(const struct visit *v, bool names)
+{
+    const struct folder_totals *totals = &v->folders.totals;
+    char label[SITE_LABEL_LEN + 1], hex[65], url[SITE_LABEL_LEN + 32];
+    uint8_t id[32];
+    struct dsdn_text t;
+    bool is_site = v->place.bucket && folder_is_public(&v->place);
+    dsdn_object_key(v->place.id.owner, v->place.id.head, id);
+    site_label(id, label);
+    dsdn_hex_encode(id, 32, hex);
+    (void)snprintf(url, sizeof url, "http://%s.localhost:%d/", label, SITE_PORT);
+    if (!v->session.options->json) {
+        if (names && !v->folders.options.dry_run) printf("%s %s%s\n", hex, is_site ? "" : FOLDER_SCHEME, is_site ? url : v->place.name);
+        return;
+    }
+    json_begin(&t);
+    dsdn_text_member_string(&t, "action", "summary");
+    dsdn_text_member_string(&t, "bucket", v->place.name);
+    dsdn_text_member_string(&t, "id", hex);
+    if (is_site) dsdn_text_member_string(&t, "url", url);
+    json_member_bool(&t, "dry_run", v->folders.options.dry_run);
+    dsdn_text_member_u64(&t, "copied", totals->copied);
+    dsdn_text_member_u64(&t, "bytes", totals->bytes);
+    dsdn_text_member_u64(&t, "updated", totals->updated);
+    dsdn_text_member_u64(&t, "moved", totals->moved);
+    dsdn_text_member_u64(&t, "deleted", totals->deleted);
+    dsdn_text_member_u64(&t, "unchanged", totals->unchanged);
+    dsdn_text_member_u64(&t, "failed", totals->failed);
+    dsdn_text_member_u64(&t, "conflicts", totals->conflicts);
+    print_json(&t);
+}
+
+int visit_finish(struct visit *v, bool names, struct dsdn_error *error)
+{
+    const struct folder_totals *t = &v->folders.totals;
+    int rc = v->space->options.writes ? folder_finish(&v->folders, error) : DSDN_OK;
+    if (rc) return rc;
+    if (t->conflicts && t->moved)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "another writer changed some of the keys first, and those were not moved; run the command again");
+    if (t->conflicts)
+        agent_warn(v->session.client, spoken("warning: another writer changed %s first, and that change stays; your uploads are in dsdn://%s/%s"),
+                   SPOKEN_COUNTED(t->conflicts, "file", "files"), v->place.name, BUCKET_CONFLICTS);
+    session_clear_line(&v->session);
+    print_summary(v);
+    print_result(v, names);
+    return folder_check_complete(&v->folders, error);
+}

@@ -1,0 +1,45 @@
+/* places.h: a command's use of client/folders/: its space, the address that it works on, and what it prints. */
+#ifndef DSDN_APPS_DSDN_PLACES_H
+#define DSDN_APPS_DSDN_PLACES_H
+
+#include "apps/dsdn/session.h"
+#include "client/bucket_report.h"
+#include "client/folders/folders.h"
+
+#include <limits.h>
+
+struct visit {
+    struct session session;
+    struct client_space *space;
+    struct folders folders;
+    struct folder_place place;
+};
+
+/* visit_open opens the space, for writing unless --dry-run is given.  visit_close is due after a failure too, and returns rc. */
+int visit_open(struct visit *v, const struct options *o, bool writes, struct dsdn_error *error);
+int visit_close(struct visit *v, int rc);
+/* visit_finish waits for the log if the command writes, prints the summary, and fails if a file did.  `names`: also print the bucket. */
+int visit_finish(struct visit *v, bool names, struct dsdn_error *error);
+
+/* print_json prints and frees one line of JSON, which json_begin has opened. */
+void json_begin(struct dsdn_text *t);
+void print_json(struct dsdn_text *t);
+void json_member_bool(struct dsdn_text *t, const char *key, bool value);
+/* print_safe prints text that others may have written. */
+void print_safe(FILE *out, const char *text);
+/* format_date writes 2026-01-31T12:00:00Z, or "-" for a time that cannot be shown. */
+const char *format_date(time_t seconds, char out[32]);
+
+/* The forms of `upload`, `get`, `list` and `delete` for buckets (folders.c, listing.c). */
+int upload_to_bucket(const struct options *o, const char *const *paths, uint32_t cnt, const char *address, struct dsdn_error *error);
+int get_from_bucket(const struct options *o, const char *address, struct dsdn_error *error);
+int delete_from_bucket(const struct options *o, const char *address, struct dsdn_error *error);
+int list_address(const struct options *o, const char *address, struct dsdn_error *error);
+/* list_buckets works within a call of the session's client, and counts them. */
+int list_buckets(struct session *s, size_t *cnt, struct dsdn_error *error);
+
+/* files.c.  choose_output applies -o; `name` is the default.  *path becomes a file, a folder with a slash, or "-". */
+int choose_output(const struct options *o, const char *name, char buffer[PATH_MAX], const char **path, struct dsdn_error *error);
+int share_file(const struct options *o, const char *file, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,121 @@
+/* index.c: a bucket's entries as files. */
+#include "client/folders/private.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+struct folder_file folder_file_of_entry(const struct folder_place *place, const char *name, const struct bucket_entry *entry)
+{
+    struct folder_file file = {.name = name, .size = entry->size};
+    if (!folder_time_parse(bucket_entry_attribute(entry, FOLDER_MTIME), &file.time))
+        file.time = (struct timespec){(time_t)(entry->time_ms / 1000), (long)(entry->time_ms % 1000) * 1000000};
+    file.has_mode = folder_mode_parse(bucket_entry_attribute(entry, FOLDER_MODE), &file.mode);
+    if (place->foreign) file.mode &= ~(uint32_t)(S_IWGRP | S_IWOTH); /* a stranger does not open our files to other users */
+    if (entry->key.bytes[entry->key.len - 1] == '/')
+        file.mode = S_IFDIR | (file.mode & 0777);
+    else if (!S_ISLNK(file.mode))
+        file.mode |= S_IFREG;
+    return file;
+}
+
+int folder_key(const struct folder_place *place, const char *name, char key[FOLDER_KEY_CAP], struct dsdn_error *error)
+{
+    if (snprintf(key, FOLDER_KEY_CAP, "%s%s", place->key, name) <= BUCKET_KEY_MAX) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_TOO_LARGE, "its key would be longer than 1,024 bytes");
+}
+
+int folder_entry(struct folders *f, const struct folder_place *place, const char *name, struct bucket_entry **entry, struct dsdn_error *error)
+{
+    char key[FOLDER_KEY_CAP];
+    *entry = NULL;
+    int rc = folder_key(place, name, key, error);
+    if (!rc) FOLDER_AWAIT(rc, f, error, bucket_get(place->bucket, bucket_key_of(key), entry, error));
+    return rc;
+}
+
+static int list_key(struct folders *f, const struct folder_place *place, folder_list_fn *each, void *self, struct dsdn_error *error)
+{
+    struct bucket_entry *entry;
+    const char *slash = strrchr(place->key, '/');
+    int rc = folder_entry(f, place, "", &entry, error);
+    if (rc) return rc;
+    const struct folder_file file = folder_file_of_entry(place, slash ? slash + 1 : place->key, entry);
+    rc = each(self, &file, entry, error);
+    free(entry);
+    return rc;
+}
+
+/* Reports a subfolder, and moves the cursor past its keys. */
+static int list_subfolder(struct bucket_cursor *cursor, const char *key, size_t prefix_len, folder_list_fn *each, void *self,
+                          struct dsdn_error *error)
+{
+    char folder[FOLDER_KEY_CAP];
+    size_t len = prefix_len + strcspn(key + prefix_len, "/") + 1;
+    memcpy(folder, key, len);
+    folder[len] = 0;
+    int rc = each(self, &(struct folder_file){.name = folder + prefix_len, .mode = S_IFDIR}, NULL, error);
+    folder[len - 1] = '/' + 1;
+    bucket_cursor_seek(cursor, bucket_key_of(folder));
+    return rc;
+}
+
+/* *entry is NULL at the end.  A bucket that disappears meanwhile must not look like a shorter one. */
+static int next_entry(struct folders *f, const struct folder_place *place, struct bucket_cursor *cursor, struct bucket_entry **entry,
+                      struct dsdn_error *error)
+{
+    int rc;
+    *entry = NULL;
+    FOLDER_AWAIT(rc, f, error, bucket_cursor_next(cursor, entry, error));
+    return rc == DSDN_E_NOT_FOUND && !bucket_settings(place->bucket)->deleted ? DSDN_OK : rc;
+}
+
+int folder_list(struct folders *f, const struct folder_place *place, bool recursive, folder_list_fn *each, void *self, struct dsdn_error *error)
+{
+    size_t len = strlen(place->key);
+    int rc = DSDN_OK;
+    if (!place->exists) return DSDN_OK;
+    if (!place->is_folder) return list_key(f, place, each, self, error);
+    struct bucket_cursor *cursor = bucket_cursor_new(place->bucket);
+    if (!cursor) return folder_no_memory(error);
+    bucket_cursor_seek(cursor, bucket_key_of(place->key));
+    for (bool more = true; more && !rc;) {
+        struct bucket_entry *entry;
+        rc = next_entry(f, place, cursor, &entry, error);
+        const char *key = entry ? (const char *)entry->key.bytes : NULL;
+        more = key && (uint8_t)*key != BUCKET_INTERNAL && strncmp(key, place->key, len) == 0;
+        if (more && !recursive && strchr(key + len, '/')) {
+            rc = list_subfolder(cursor, key, len, each, self, error);
+        } else if (more) {
+            const struct folder_file file = folder_file_of_entry(place, key + len, entry);
+            rc = each(self, &file, entry, error);
+        }
+        free(entry);
+        if (!rc) rc = folder_work(f, FOLDER_ITEM_WORK, error);
+    }
+    bucket_cursor_free(cursor);
+    return rc;
+}
+
+struct indexing {
+    const struct folders *f;
+    const struct folder_place *place;
+    bool with_conflicts;
+    struct folder_items *list;
+};
+
+static int add_entry(void *self, const struct folder_file *file, const struct bucket_entry *entry, struct dsdn_error *error)
+{
+    const struct indexing *x = self;
+    struct folder_item item = {.file = *file};
+    bool is_conflict = strncmp((const char *)entry->key.bytes, BUCKET_CONFLICTS, strlen(BUCKET_CONFLICTS)) == 0;
+    if (folder_excluded(x->f, file->name) || (is_conflict && !x->with_conflicts)) return DSDN_OK;
+    if (!x->place->is_folder) item.file.name = "";
+    if (entry->extent_cnt && entry->extents[0].span_cnt) item.first = entry->extents[0].spans[0];
+    return folder_items_add(x->list, item, error);
+}
+
+int folder_index(struct folders *f, const struct folder_place *place, bool with_conflicts, struct folder_items *list, struct dsdn_error *error)
+{
+    struct indexing x = {f, place, with_conflicts || *place->key, list};
+    return folder_list(f, place, true, add_entry, &x, error);
+}

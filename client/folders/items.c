@@ -1,0 +1,80 @@
+/* items.c: lists of files, and the patterns that keep files out of them. */
+#include "client/folders/private.h"
+
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+int folder_items_add(struct folder_items *list, struct folder_item item, struct dsdn_error *error)
+{
+    if (list->cnt == list->cap) {
+        size_t cap = list->cap ? 2 * list->cap : 256;
+        struct folder_item *items = reallocarray(list->items, cap, sizeof *items);
+        if (!items) return folder_no_memory(error);
+        list->items = items;
+        list->cap = cap;
+    }
+    if (!(item.file.name = strdup(item.file.name))) return folder_no_memory(error);
+    list->items[list->cnt++] = item;
+    return DSDN_OK;
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(((const struct folder_item *)a)->file.name, ((const struct folder_item *)b)->file.name);
+}
+
+void folder_items_sort(struct folder_items *list)
+{
+    if (list->cnt) qsort(list->items, list->cnt, sizeof *list->items, compare_names);
+}
+
+void folder_items_free(struct folder_items *list)
+{
+    for (size_t i = 0; i < list->cnt; i++) free((void *)list->items[i].file.name);
+    free(list->items);
+}
+
+struct folder_item *folder_items_from(const struct folder_items *list, const char *name)
+{
+    size_t low = 0, high = list->cnt;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (strcmp(list->items[middle].file.name, name) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low < list->cnt ? &list->items[low] : NULL;
+}
+
+bool folder_items_have_prefix(const struct folder_items *list, const char *prefix)
+{
+    const struct folder_item *item = folder_items_from(list, prefix);
+    return item && strncmp(item->file.name, prefix, strlen(prefix)) == 0;
+}
+
+/* Tries the name and each of the folders that it is in. */
+static bool matches(const char *typed, const char *name)
+{
+    char pattern[FOLDER_KEY_CAP], path[FOLDER_KEY_CAP];
+    (void)snprintf(pattern, sizeof pattern, "%s", typed + (strncmp(typed, "./", 2) == 0));
+    size_t len = strlen(pattern);
+    bool only_folders = len && pattern[len - 1] == '/';
+    if (only_folders) pattern[len - 1] = 0;
+    bool anchored = strchr(pattern, '/') != NULL;
+    for (size_t at = 0; name[at];) {
+        size_t end = at + strcspn(name + at, "/"), from = anchored ? 0 : at;
+        (void)snprintf(path, sizeof path, "%.*s", (int)(end - from), name + from);
+        if ((name[end] || !only_folders) && fnmatch(pattern + (*pattern == '/'), path, FNM_PATHNAME) == 0) return true;
+        at = end + (name[end] == '/');
+    }
+    return false;
+}
+
+bool folder_excluded(const struct folders *f, const char *name)
+{
+    for (uint32_t i = 0; i < f->options.exclude_cnt; i++)
+        if (matches(f->options.excludes[i], name)) return true;
+    return false;
+}

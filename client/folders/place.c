@@ -1,0 +1,186 @@
+/* place.c: finds the bucket and key of an address, and makes a bucket ready for an upload. */
+#include "client/folders/private.h"
+
+#include "log/hash.h"
+#include "sinks/files/format.h"
+#include "sinks/files/unicode.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define ORIGIN_ATTRIBUTE ":origin"
+static const uint8_t ORIGIN_KEY[] = {BUCKET_INTERNAL, BUCKET_FOLDER};
+
+/* ---- addresses ---- */
+
+/* `exact`: the key itself; otherwise any user's key that begins with it. */
+static int has_key(struct folders *f, struct bucket *bucket, const char *key, bool exact, bool *found, struct dsdn_error *error)
+{
+    struct bucket_entry *entry = NULL;
+    struct bucket_cursor *cursor = bucket_cursor_new(bucket);
+    int rc;
+    if (!cursor) return folder_no_memory(error);
+    bucket_cursor_seek(cursor, bucket_key_of(key));
+    FOLDER_AWAIT(rc, f, error, bucket_cursor_next(cursor, &entry, error));
+    *found = !rc && entry->key.bytes[0] != BUCKET_INTERNAL && strncmp((const char *)entry->key.bytes, key, strlen(key) + exact) == 0;
+    free(entry);
+    bucket_cursor_free(cursor);
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+}
+
+static void set_key(struct folder_place *place, const char *key, bool as_folder)
+{
+    bool ends_folder = !*key || key[strlen(key) - 1] == '/';
+    (void)snprintf(place->key, sizeof place->key, "%s%s", key, as_folder && !ends_folder ? "/" : "");
+    place->is_folder = as_folder || ends_folder;
+}
+
+static int try_key(struct folders *f, const char *key, bool as_folder, struct folder_place *place, struct dsdn_error *error)
+{
+    if (strlen(key) > BUCKET_KEY_MAX) return DSDN_OK;
+    set_key(place, key, as_folder);
+    int rc = has_key(f, place->bucket, place->key, !place->is_folder, &place->exists, error);
+    if (rc || place->exists || place->is_folder) return rc;
+    set_key(place, key, true);
+    return has_key(f, place->bucket, place->key, false, &place->exists, error);
+}
+
+static int find_key(struct folders *f, const char *key, bool as_folder, struct folder_place *place, struct dsdn_error *error)
+{
+    static const enum dsdn_name_form forms[] = {DSDN_NAME_NFC, DSDN_NAME_NFD};
+    int rc = try_key(f, key, as_folder, place, error);
+    for (size_t i = 0; i < sizeof forms / sizeof *forms && !rc && !place->exists; i++) {
+        char *other = dsdn_name_form(key, forms[i]);
+        rc = !other ? folder_no_memory(error) : strcmp(other, key) != 0 ? try_key(f, other, as_folder, place, error) : DSDN_OK;
+        free(other);
+    }
+    if (!place->exists) set_key(place, key, as_folder);
+    return rc;
+}
+
+int folder_resolve(struct folders *f, const char *address, unsigned flags, struct folder_place *place, struct dsdn_error *error)
+{
+    struct folder_address a;
+    *place = (struct folder_place){.bucket = NULL};
+    int rc = folder_address_parse(address, &a, error);
+    if (rc) return rc;
+    set_key(place, a.key, flags & FOLDER_PREFIX);
+    if (*a.name) bucket_id_of(f->key, a.name, &a.id);
+    place->id = a.id;
+    place->foreign = !dsdn_equal32(a.id.owner, f->key->public_key);
+    memcpy(place->name, a.name, sizeof place->name);
+
+    FOLDER_AWAIT(rc, f, error, space_visit(f->space, &a.id, NULL, &place->bucket, error));
+    if (rc == DSDN_E_NOT_FOUND && !*a.name) return dsdn_fail(error, rc, "the link leads to no bucket, or to one that is not shared with your key");
+    if (rc == DSDN_E_NOT_FOUND) return flags & FOLDER_NEW ? DSDN_OK : dsdn_fail(error, rc, "there is no bucket named %s; `dsdn ls` shows them", a.name);
+    if (rc) return rc;
+    memcpy(place->name, bucket_settings(place->bucket)->name, sizeof place->name);
+    place->exists = !*a.key;
+    return *a.key ? find_key(f, a.key, flags & FOLDER_PREFIX, place, error) : DSDN_OK;
+}
+
+void folder_release(struct folder_place *place)
+{
+    if (place->bucket) bucket_release(place->bucket);
+    place->bucket = NULL;
+}
+
+int folder_check_exists(const struct folder_place *place, struct dsdn_error *error)
+{
+    if (place->exists) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_NOT_FOUND, "bucket %s has no %s \"%.200s\"", place->name, place->is_folder ? "folder" : "key or folder", place->key);
+}
+
+bool folder_is_public(const struct folder_place *place)
+{
+    return bucket_settings(place->bucket)->enc == DSDN_FILE_PLAIN;
+}
+
+/* ---- the folder that a bucket was made for ---- */
+
+/* The hash is keyed, so the readers of a bucket cannot test guesses of the path. */
+static int origin_of(const struct folders *f, const char *path, char origin[65], struct dsdn_error *error)
+{
+    static const char domain[] = "dsdn/folder/1";
+    char whole[PATH_MAX], host[HOST_NAME_MAX + 1] = "";
+    struct dsdn_sha256 sha;
+    uint8_t hash[32];
+    if (!realpath(path, whole)) return dsdn_fail_errno(error, errno, "resolving %s", path);
+    (void)gethostname(host, HOST_NAME_MAX);
+    dsdn_sha256_init(&sha);
+    dsdn_sha256_update(&sha, domain, sizeof domain);
+    dsdn_sha256_update(&sha, f->key->secret, 32);
+    dsdn_sha256_update(&sha, host, strlen(host) + 1);
+    dsdn_sha256_update(&sha, whole, strlen(whole) + 1);
+    dsdn_sha256_final(&sha, hash);
+    dsdn_hex_encode(hash, 16, origin);
+    return DSDN_OK;
+}
+
+/* *used: the bucket has files.  *ours: it was made for this folder. */
+static int look_at_origin(struct folders *f, const struct folder_place *place, const char *origin, bool *used, bool *ours, struct dsdn_error *error)
+{
+    struct bucket_entry *entry = NULL;
+    int rc = has_key(f, place->bucket, "", false, used, error);
+    if (!rc) FOLDER_AWAIT(rc, f, error, bucket_get(place->bucket, (struct dsdn_view){ORIGIN_KEY, sizeof ORIGIN_KEY}, &entry, error));
+    const char *recorded = rc ? NULL : bucket_entry_attribute(entry, ORIGIN_ATTRIBUTE);
+    *ours = recorded && strcmp(recorded, origin) == 0;
+    free(entry);
+    return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+}
+
+static int record_origin(struct folders *f, const struct folder_place *place, const char *path, struct dsdn_error *error)
+{
+    char origin[65];
+    bool used = false, ours = false;
+    int rc = origin_of(f, path, origin, error);
+    if (!rc) rc = look_at_origin(f, place, origin, &used, &ours, error);
+    if (rc || used || ours) return rc;
+    const struct bucket_attribute attribute = {ORIGIN_ATTRIBUTE, origin};
+    const struct bucket_entry entry = {.key = {ORIGIN_KEY, sizeof ORIGIN_KEY}, .kind = BUCKET_OBJECT, .attribute_cnt = 1, .attributes = &attribute};
+    FOLDER_AWAIT(rc, f, error, bucket_write(place->bucket, &(struct bucket_change){.entry = &entry}, 1, BUCKET_NO_RESCUE, NULL, error));
+    return rc;
+}
+
+/* ---- buckets for uploads ---- */
+
+int folder_check_writable(const struct folders *f, const struct folder_place *place, struct dsdn_error *error)
+{
+    if (place->foreign) return dsdn_fail(error, DSDN_E_LOCKED, "bucket %s belongs to another key or space, and can only be read", place->name);
+    if (!place->bucket || f->options.dry_run) return DSDN_OK;
+    return bucket_writable(place->bucket, 0, error) == DSDN_E_LOCKED ? DSDN_E_LOCKED : DSDN_OK; /* anything else may pass, or be paid for */
+}
+
+int folder_check_bucket(struct folders *f, const struct folder_place *place, const struct folder_bucket *want, const char *path,
+                        struct dsdn_error *error)
+{
+    char origin[65];
+    bool used = false, ours = false, wants_public = want->settings.enc == DSDN_FILE_PLAIN;
+    int rc = folder_check_writable(f, place, error);
+    if (rc || !place->bucket) return rc;
+    if (folder_is_public(place) && !wants_public)
+        return dsdn_fail(error, DSDN_E_USAGE, "bucket %s is public; add --public to publish these files, or choose another bucket", place->name);
+    if (!folder_is_public(place) && wants_public)
+        return dsdn_fail(error, DSDN_E_USAGE, "bucket %s is private, which cannot be changed; choose another bucket for --public", place->name);
+    if (!want->exclusive || !path) return DSDN_OK;
+    if ((rc = origin_of(f, path, origin, error)) || (rc = look_at_origin(f, place, origin, &used, &ours, error)) || !used || ours) return rc;
+    return dsdn_fail(error, DSDN_E_EXISTS, "bucket %s has files from another folder or machine; choose another --name, or add dsdn://%s to merge them",
+                     place->name, place->name);
+}
+
+int folder_prepare_bucket(struct folders *f, struct folder_place *place, const struct folder_bucket *want, const char *path, uint64_t bytes,
+                          uint64_t files, struct dsdn_error *error)
+{
+    struct bucket_settings settings = want->settings;
+    const struct bucket_settings *now = place->bucket ? bucket_settings(place->bucket) : &settings;
+    unsigned which = want->which & ((now->enc != settings.enc ? BUCKET_SET_ENC : 0u) | (now->copies != settings.copies ? BUCKET_SET_COPIES : 0u));
+    if (place->bucket && !which && !files) return DSDN_OK;
+    memcpy(settings.name, place->name, sizeof settings.name);
+    int rc = f->host.fund(f->host.self, bytes, files, which & BUCKET_SET_COPIES ? settings.copies : now->copies, error);
+    if (!rc && !place->bucket) FOLDER_AWAIT(rc, f, error, space_create(f->space, &settings, &place->bucket, NULL, error));
+    if (!rc && which) FOLDER_AWAIT(rc, f, error, bucket_configure(place->bucket, which, &settings, NULL, error));
+    return rc || !path ? rc : record_origin(f, place, path, error);
+}

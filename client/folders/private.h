@@ -1,0 +1,134 @@
+/* private.h: what the files of client/folders/ share. */
+#ifndef DSDN_CLIENT_FOLDERS_PRIVATE_H
+#define DSDN_CLIENT_FOLDERS_PRIVATE_H
+
+#include "client/folders/attributes.h"
+#include "client/folders/folders.h"
+
+#include <sys/stat.h>
+
+#define FOLDER_PART ".dsdn-part-" /* begins the name of a file that is being downloaded */
+
+enum { FOLDER_ITEM_WORK = 1 << 10, FOLDER_FILE_WORK = 32 << 10 }; /* for folder_work: looking at a name, and copying a file */
+
+/* ---- work.c ---- */
+
+int folder_wait(struct folders *f, struct dsdn_error *error);
+#define FOLDER_AWAIT(rc, f, error, call) \
+    do (rc) = (call);                    \
+    while ((rc) == DSDN_E_AGAIN && !((rc) = folder_wait((f), (error))))
+
+/* folder_work gives the host a turn after each MiB of work. */
+int folder_work(struct folders *f, uint64_t amount, struct dsdn_error *error);
+/* folder_report counts an event and passes it on. */
+void folder_report(struct folders *f, enum folder_action action, const char *name, const char *detail, uint64_t size);
+/* folder_excuse reports the failure of one file and returns 0, unless the failure would hit the other files too. */
+int folder_excuse(struct folders *f, const char *name, int rc, struct dsdn_error *error);
+int folder_no_memory(struct dsdn_error *error);
+
+/* ---- tree.c: a local folder or file ---- */
+
+struct folder_tree {
+    const char *path;
+    bool is_file;
+    size_t skip; /* bytes in front of its items' names that are not part of their paths */
+    bool has_home;
+    struct stat home;
+    int fd; /* of `dir`, the last directory that was opened; -1: none */
+    char dir[FOLDER_KEY_CAP];
+};
+
+void folder_tree_init(struct folder_tree *tree, const struct folders *f, const char *path);
+void folder_tree_close(struct folder_tree *tree);
+bool folder_tree_is_home(const struct folder_tree *tree, const struct stat *st);
+/* folder_tree_enter makes tree->fd the directory of a name, which is the folder itself if the name ends with a slash.  It follows no link.
+ * *leaf is the rest of the name. */
+int folder_tree_enter(struct folder_tree *tree, const char *name, bool create, const char **leaf, struct dsdn_error *error);
+/* folder_tree_open opens a regular file for reading. */
+int folder_tree_open(struct folder_tree *tree, const char *name, int *fd, struct stat *st, struct dsdn_error *error);
+
+/* ---- items.c: the files of one side, sorted by name ---- */
+
+enum folder_todo { FOLDER_TODO_NOTHING, FOLDER_TODO_COPY, FOLDER_TODO_UPDATE, FOLDER_TODO_DELETE };
+
+struct folder_item {
+    struct folder_file file; /* owns its name */
+    struct folder_tree *tree; /* NULL: it is in a bucket */
+    struct bucket_span first; /* in a bucket: where its bytes begin */
+    enum folder_todo todo;
+    bool implied;  /* a local folder with files and a usual mode, which needs no entry */
+    bool replaces; /* the destination has this name */
+};
+
+struct folder_items {
+    struct folder_item *items;
+    size_t cnt, cap;
+    bool partial; /* something could not be read */
+};
+
+int folder_items_add(struct folder_items *list, struct folder_item item, struct dsdn_error *error);
+void folder_items_sort(struct folder_items *list);
+void folder_items_free(struct folder_items *list);
+/* folder_items_from is the first item whose name is not less, or NULL. */
+struct folder_item *folder_items_from(const struct folder_items *list, const char *name);
+bool folder_items_have_prefix(const struct folder_items *list, const char *prefix);
+/* name: below the place, as on both sides of a copy. */
+bool folder_excluded(const struct folders *f, const char *name);
+
+/* ---- scan.c ---- */
+
+struct folder_file folder_file_of_stat(const char *name, const struct stat *st);
+/* folder_scan adds the content of a folder, each name behind `prefix`.  With `source` the folder is a destination: only what matters for
+ * those items is read, and the leftovers of an earlier download are removed. */
+int folder_scan(struct folders *f, struct folder_tree *tree, const char *prefix, const struct folder_items *source, struct folder_items *list,
+                struct dsdn_error *error);
+
+/* ---- index.c ---- */
+
+struct folder_file folder_file_of_entry(const struct folder_place *place, const char *name, const struct bucket_entry *entry);
+/* folder_key is the key of a name below the place.  TOO_LARGE. */
+int folder_key(const struct folder_place *place, const char *name, char key[FOLDER_KEY_CAP], struct dsdn_error *error);
+/* *entry is for free(), and NULL after a failure. */
+int folder_entry(struct folders *f, const struct folder_place *place, const char *name, struct bucket_entry **entry, struct dsdn_error *error);
+/* folder_index adds the keys of a place that are not excluded.  A single key has the name "". */
+int folder_index(struct folders *f, const struct folder_place *place, bool with_conflicts, struct folder_items *list, struct dsdn_error *error);
+
+/* ---- screen.c ---- */
+
+/* folder_path_fault says why a name cannot be a path below a folder, or returns NULL. */
+const char *folder_path_fault(const char *name);
+/* folder_screen reports and removes the keys that cannot be downloaded. */
+int folder_screen(struct folders *f, struct folder_items *list, struct dsdn_error *error);
+
+/* ---- plan.c ---- */
+
+/* folder_plan sets `todo` on both sides, of which one is local.  USAGE: it would delete because the source is empty. */
+int folder_plan(struct folders *f, const struct folder_place *place, struct folder_items *from, struct folder_items *to, struct dsdn_error *error);
+
+/* ---- place.c ---- */
+
+/* folder_check_bucket refuses a bucket that is not as wanted or cannot be written.  path: of the folder that it is made for, or NULL. */
+int folder_check_bucket(struct folders *f, const struct folder_place *place, const struct folder_bucket *want, const char *path,
+                        struct dsdn_error *error);
+/* folder_prepare_bucket pays for so much data, and creates or changes the bucket. */
+int folder_prepare_bucket(struct folders *f, struct folder_place *place, const struct folder_bucket *want, const char *path, uint64_t bytes,
+                          uint64_t files, struct dsdn_error *error);
+int folder_check_writable(const struct folders *f, const struct folder_place *place, struct dsdn_error *error);
+
+/* ---- edit.c ---- */
+
+/* folder_delete_keys deletes the keys of the items that are marked so. */
+int folder_delete_keys(struct folders *f, const struct folder_place *place, const struct folder_items *list, struct dsdn_error *error);
+
+/* ---- fetch.c ---- */
+
+/* folder_fetch writes a range of an entry to a descriptor. */
+int folder_fetch(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, uint64_t offset, uint64_t len, int fd,
+                 struct dsdn_error *error);
+/* folder_fetch_link creates a symbolic link from its entry. */
+int folder_fetch_link(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, int dir, const char *name,
+                      struct dsdn_error *error);
+/* folder_restore gives an open file its time and mode. */
+int folder_restore(int fd, const struct folder_file *file, struct dsdn_error *error);
+
+#endif

@@ -1,0 +1,310 @@
+/* receive.c: downloads a folder, in the order of its packs.
+ *
+ * Files are written under temporary names.  One sync makes a whole batch of them durable, and only then do they get their names. */
+#include "client/folders/private.h"
+
+#include "log/chunk_tree.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+enum {
+    BATCH_FILES = 1024,
+    BATCH_BYTES = 64 << 20,
+    AHEAD_BYTES = 8 << 20, /* that are fetched for the next files */
+    RANGE_BYTES = 2 << 20, /* of one fetch */
+    PART_CAP = 40,
+};
+
+struct receiving {
+    struct folders *f;
+    const struct folder_place *place;
+    struct folder_tree tree;
+    struct folder_items remote, local;
+    int lock; /* the folder; -1: not open */
+
+    struct folder_item **order; /* the files to copy */
+    size_t cnt;
+    size_t fetched;     /* those before have been prefetched ... */
+    uint64_t ahead;     /* ... which costs so much for the ones that are not written yet */
+    size_t named;       /* those before have their names, or have failed */
+    uint64_t unnamed;   /* bytes */
+    int volume;         /* a directory of the file system that is written to; -1: none */
+    dev_t device;
+};
+
+/* ---- batches ---- */
+
+static void part_name(size_t at, char name[PART_CAP])
+{
+    (void)snprintf(name, PART_CAP, FOLDER_PART "%x-%zx", (unsigned)getpid(), at);
+}
+
+/* A name that the scan did not find may still be taken: by a folder, or by one that the file system considers equal. */
+static int give_name(int dir, const char *part, const char *leaf, bool replaces, struct dsdn_error *error)
+{
+    struct stat st;
+    int failed = (replaces ? renameat(dir, part, dir, leaf) : renameat2(dir, part, dir, leaf, RENAME_NOREPLACE)) != 0 ? errno : 0;
+    if (failed == EINVAL && !replaces) /* the file system lacks that flag */
+        failed = fstatat(dir, leaf, &st, AT_SYMLINK_NOFOLLOW) == 0 ? EEXIST : renameat(dir, part, dir, leaf) != 0 ? errno : 0;
+    if (failed == EEXIST) return dsdn_fail(error, DSDN_E_EXISTS, "a folder or another file has this name here, perhaps in another case");
+    return failed ? dsdn_fail_errno(error, failed, "renaming it") : DSDN_OK;
+}
+
+static int sync_volume(const struct receiving *r, struct dsdn_error *error)
+{
+    return r->volume < 0 || syncfs(r->volume) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "syncing %s", r->tree.path);
+}
+
+/* Names the files before `end`, or removes them if they cannot be synced.  The next sync makes the names durable. */
+static int end_batch(struct receiving *r, size_t end, struct dsdn_error *error)
+{
+    int rc = r->named < end ? sync_volume(r, error) : DSDN_OK;
+    for (; r->named < end; r->named++) {
+        const struct folder_item *item = r->order[r->named];
+        struct dsdn_error why = DSDN_ERROR_INIT;
+        char part[PART_CAP];
+        const char *leaf;
+        if (!item->todo) continue;
+        part_name(r->named, part);
+        int failed = folder_tree_enter(&r->tree, item->file.name, false, &leaf, &why);
+        if (!failed && (rc || (failed = give_name(r->tree.fd, part, leaf, item->replaces, &why)))) (void)unlinkat(r->tree.fd, part, 0);
+        if (!rc) folder_report(r->f, failed ? FOLDER_FAILED : FOLDER_DOWNLOAD, item->file.name, failed ? why.message : NULL, item->file.size);
+    }
+    r->unnamed = 0;
+    return rc;
+}
+
+/* Enters the directory of a file.  A batch stays on one file system. */
+static int enter(struct receiving *r, size_t at, struct dsdn_error *error)
+{
+    const char *name = r->order[at]->file.name, *leaf;
+    struct stat st;
+    int rc = folder_tree_enter(&r->tree, name, true, &leaf, error);
+    if (!rc && fstat(r->tree.fd, &st) != 0) return dsdn_fail_errno(error, errno, "reading its folder");
+    if (rc || (r->volume >= 0 && st.st_dev == r->device)) return rc;
+    if ((rc = end_batch(r, at, error)) || (rc = sync_volume(r, error))) {
+        r->f->stopped = true;
+        return rc;
+    }
+    if (r->volume >= 0) close(r->volume);
+    r->volume = -1;
+    r->device = st.st_dev;
+    if ((rc = folder_tree_enter(&r->tree, name, true, &leaf, error))) return rc;
+    return (r->volume = fcntl(r->tree.fd, F_DUPFD_CLOEXEC, 0)) >= 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "opening its folder");
+}
+
+/* ---- fetching ahead ---- */
+
+static int compare_places(const void *a, const void *b)
+{
+    const struct folder_item *x = *(struct folder_item *const *)a, *y = *(struct folder_item *const *)b;
+    if (x->first.pack != y->first.pack) return x->first.pack < y->first.pack ? -1 : 1;
+    return x->first.offset != y->first.offset ? (x->first.offset < y->first.offset ? -1 : 1) : (x > y) - (x < y);
+}
+
+/* Of a large file only the beginning counts, because its download fetches ahead by itself. */
+static struct bucket_span span_at(const struct receiving *r, size_t at)
+{
+    struct bucket_span span = r->order[at]->first;
+    if (span.len > RANGE_BYTES) span.len = RANGE_BYTES;
+    return span;
+}
+
+static bool continues(const struct receiving *r, size_t at)
+{
+    if (!at) return false;
+    struct bucket_span before = span_at(r, at - 1), span = span_at(r, at);
+    return span.pack == before.pack && span.offset <= (uint64_t)before.offset + before.len + DSDN_LEAF_BYTES / 16;
+}
+
+static uint64_t cost_at(const struct receiving *r, size_t at)
+{
+    return span_at(r, at).len + (continues(r, at) ? 0 : (uint64_t)DSDN_LEAF_BYTES);
+}
+
+/* Neighbours in a pack are fetched together. */
+static void fetch_ahead(struct receiving *r)
+{
+    while (r->fetched < r->cnt && r->ahead + RANGE_BYTES <= AHEAD_BYTES) {
+        struct bucket_span range = span_at(r, r->fetched);
+        do {
+            struct bucket_span span = span_at(r, r->fetched);
+            if (span.offset - range.offset + span.len > range.len) range.len = span.offset - range.offset + span.len;
+            r->ahead += cost_at(r, r->fetched++);
+        } while (r->fetched < r->cnt && range.len < RANGE_BYTES && continues(r, r->fetched));
+        if (range.len) packs_prefetch(bucket_packs(r->place->bucket), &r->place->id, range);
+    }
+}
+
+/* ---- files ---- */
+
+static int write_file(struct receiving *r, const struct bucket_entry *entry, const struct folder_file *file, const char *part,
+                      struct dsdn_error *error)
+{
+    mode_t mode = !file->has_mode && folder_is_public(r->place) ? 0666 : 0600;
+    int fd = openat(r->tree.fd, part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    if (fd < 0) return dsdn_fail_errno(error, errno, "creating it");
+    int rc = folder_fetch(r->f, r->place, entry, 0, entry->size, fd, error);
+    if (!rc) rc = folder_restore(fd, file, error);
+    if (close(fd) != 0 && !rc) rc = dsdn_fail_errno(error, errno, "writing it");
+    return rc;
+}
+
+static int write_part(struct receiving *r, size_t at, struct dsdn_error *error)
+{
+    struct folder_item *item = r->order[at];
+    struct bucket_entry *entry;
+    char part[PART_CAP];
+    int rc = folder_entry(r->f, r->place, item->file.name, &entry, error);
+    if (!rc && !(rc = enter(r, at, error))) {
+        item->file = folder_file_of_entry(r->place, item->file.name, entry); /* it may be newer than the list */
+        part_name(at, part);
+        rc = S_ISLNK(item->file.mode) ? folder_fetch_link(r->f, r->place, entry, r->tree.fd, part, error) : write_file(r, entry, &item->file, part, error);
+        if (rc) (void)unlinkat(r->tree.fd, part, 0);
+    }
+    free(entry);
+    if (rc) item->todo = FOLDER_TODO_NOTHING;
+    r->unnamed += item->file.size;
+    return folder_excuse(r->f, item->file.name, rc, error);
+}
+
+static int copy_files(struct receiving *r, struct dsdn_error *error)
+{
+    size_t at = 0;
+    int rc = DSDN_OK;
+    if (!(r->order = (struct folder_item **)calloc(r->remote.cnt + 1, sizeof(struct folder_item *)))) return folder_no_memory(error);
+    for (size_t i = 0; i < r->remote.cnt; i++) {
+        struct folder_item *item = &r->remote.items[i];
+        if (item->todo != FOLDER_TODO_COPY || S_ISDIR(item->file.mode)) continue;
+        r->order[r->cnt++] = item;
+        r->f->total += item->file.size;
+    }
+    qsort((void *)r->order, r->cnt, sizeof(struct folder_item *), compare_places);
+    while (at < r->cnt && !rc) {
+        fetch_ahead(r);
+        rc = write_part(r, at, error);
+        r->ahead -= cost_at(r, at++);
+        if (!rc && (at - r->named >= BATCH_FILES || r->unnamed >= BATCH_BYTES)) rc = end_batch(r, at, error);
+        if (!rc) rc = folder_work(r->f, FOLDER_FILE_WORK, error);
+    }
+    int ended = end_batch(r, at, rc ? NULL : error); /* what is complete is kept for the next run */
+    if (!rc && !ended) return sync_volume(r, error);
+    return rc ? rc : ended;
+}
+
+/* ---- folders, attributes and deletions ---- */
+
+static int restore(struct receiving *r, const struct folder_item *item, struct dsdn_error *error)
+{
+    const char *leaf;
+    struct stat st;
+    int fd = -1, rc = S_ISDIR(item->file.mode) ? folder_tree_enter(&r->tree, item->file.name, true, &leaf, error)
+                                               : folder_tree_open(&r->tree, item->file.name, &fd, &st, error);
+    if (!rc) rc = folder_restore(fd < 0 ? r->tree.fd : fd, &item->file, error);
+    if (fd >= 0) close(fd);
+    return rc;
+}
+
+/* Folders get their modes before any file is in them. */
+static int restore_all(struct receiving *r, struct dsdn_error *error)
+{
+    bool dry_run = r->f->options.dry_run;
+    int rc = DSDN_OK;
+    for (size_t i = 0; i < r->remote.cnt && !rc; i++) {
+        const struct folder_item *item = &r->remote.items[i];
+        bool copies = item->todo == FOLDER_TODO_COPY;
+        if (copies ? !dry_run && !S_ISDIR(item->file.mode) : !item->todo || !r->f->options.replaces) continue;
+        if (!dry_run) rc = restore(r, item, error);
+        if (!rc) folder_report(r->f, copies ? FOLDER_DOWNLOAD : FOLDER_UPDATE, item->file.name, NULL, item->file.size);
+        rc = folder_excuse(r->f, item->file.name, rc, error);
+        if (!rc) rc = folder_work(r->f, FOLDER_ITEM_WORK, error);
+    }
+    return rc;
+}
+
+/* A folder stays if it has something that is not in the list, such as an excluded file. */
+static int delete_one(struct receiving *r, const struct folder_item *item, struct dsdn_error *error)
+{
+    char name[FOLDER_KEY_CAP];
+    const char *leaf;
+    bool is_folder = S_ISDIR(item->file.mode);
+    (void)snprintf(name, sizeof name, "%.*s", (int)strlen(item->file.name) - is_folder, item->file.name);
+    int rc = r->f->options.dry_run ? DSDN_OK : folder_tree_enter(&r->tree, name, false, &leaf, error);
+    if (rc) return rc;
+    if (!r->f->options.dry_run && unlinkat(r->tree.fd, leaf, is_folder ? AT_REMOVEDIR : 0) != 0)
+        return errno == ENOTEMPTY || errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "deleting it");
+    folder_report(r->f, FOLDER_DELETE, item->file.name, NULL, item->file.size);
+    return DSDN_OK;
+}
+
+/* This comes first, because a file may have to give way to a folder of the same name. */
+static int delete_all(struct receiving *r, struct dsdn_error *error)
+{
+    int rc = DSDN_OK;
+    for (size_t i = r->local.cnt; i-- && !rc;) {
+        const struct folder_item *item = &r->local.items[i];
+        if (item->todo) rc = folder_excuse(r->f, item->file.name, delete_one(r, item, error), error);
+        if (!rc) rc = folder_work(r->f, FOLDER_ITEM_WORK, error);
+    }
+    return rc;
+}
+
+/* ---- the whole ---- */
+
+static int check_not_replacing(const struct receiving *r, struct dsdn_error *error)
+{
+    const char *first = NULL;
+    uint64_t cnt = 0;
+    for (size_t i = r->remote.cnt; i--;) {
+        const struct folder_item *item = &r->remote.items[i];
+        if (item->todo != FOLDER_TODO_COPY || !item->replaces) continue;
+        first = item->file.name;
+        cnt++;
+    }
+    if (!first || r->f->options.replaces) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_EXISTS, "%" PRIu64 " of the files in %.100s would be replaced, such as %.100s", cnt, r->tree.path, first);
+}
+
+/* The lock keeps a second download from removing the temporary files of the first. */
+static int open_folder(struct receiving *r, struct dsdn_error *error)
+{
+    const char *path = r->tree.path;
+    if (r->f->options.dry_run && access(path, F_OK) != 0) return DSDN_OK;
+    if (!r->f->options.dry_run) {
+        if (mkdir(path, folder_is_public(r->place) ? 0777 : 0700) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "creating %s", path);
+        if ((r->lock = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0) return dsdn_fail_errno(error, errno, "opening the folder %s", path);
+        if (flock(r->lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+            return dsdn_fail(error, DSDN_E_LOCKED, "another command has locked the folder %.200s", path);
+    }
+    int rc = folder_scan(r->f, &r->tree, "", &r->remote, &r->local, error);
+    folder_items_sort(&r->local);
+    return rc;
+}
+
+int folder_receive(struct folders *f, const struct folder_place *place, const char *path, struct dsdn_error *error)
+{
+    struct receiving r = {.f = f, .place = place, .lock = -1, .volume = -1};
+    folder_tree_init(&r.tree, f, path);
+    int rc = folder_check_exists(place, error);
+    if (!rc) rc = folder_index(f, place, false, &r.remote, error);
+    if (!rc) rc = folder_screen(f, &r.remote, error);
+    if (!rc) rc = open_folder(&r, error);
+    if (!rc) rc = folder_plan(f, place, &r.remote, &r.local, error);
+    if (!rc) rc = check_not_replacing(&r, error);
+    if (!rc) rc = delete_all(&r, error);
+    if (!rc) rc = restore_all(&r, error);
+    if (!rc && !f->options.dry_run) rc = copy_files(&r, error);
+    if (r.lock >= 0) close(r.lock);
+    if (r.volume >= 0) close(r.volume);
+    folder_tree_close(&r.tree);
+    folder_items_free(&r.remote);
+    folder_items_free(&r.local);
+    free((void *)r.order);
+    return rc;
+}

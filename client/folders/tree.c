@@ -1,0 +1,87 @@
+/* tree.c: reaches the files of a local folder one directory at a time, so that no link can lead out of it. */
+#include "client/folders/private.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+enum { DIRECTORY = O_RDONLY | O_DIRECTORY | O_CLOEXEC };
+
+void folder_tree_init(struct folder_tree *tree, const struct folders *f, const char *path)
+{
+    *tree = (struct folder_tree){.path = path, .fd = -1};
+    tree->has_home = f->home && stat(f->home, &tree->home) == 0;
+}
+
+void folder_tree_close(struct folder_tree *tree)
+{
+    if (tree->fd >= 0) close(tree->fd);
+    tree->fd = -1;
+}
+
+bool folder_tree_is_home(const struct folder_tree *tree, const struct stat *st)
+{
+    return tree->has_home && st->st_dev == tree->home.st_dev && st->st_ino == tree->home.st_ino;
+}
+
+static int check_not_home(const struct folder_tree *tree, const char *shown, struct dsdn_error *error)
+{
+    struct stat st;
+    if (fstat(tree->fd, &st) != 0) return dsdn_fail_errno(error, errno, "reading %s", shown);
+    return folder_tree_is_home(tree, &st) ? dsdn_fail(error, DSDN_E_USAGE, "%.200s is the home of this program, which has your key", shown) : DSDN_OK;
+}
+
+/* `part` is the last component of tree->dir. */
+static int descend(struct folder_tree *tree, const char *part, bool create, struct dsdn_error *error)
+{
+    int fd = openat(tree->fd, part, DIRECTORY | O_NOFOLLOW);
+    if (fd < 0 && errno == ENOENT && create && (mkdirat(tree->fd, part, 0777) == 0 || errno == EEXIST))
+        fd = openat(tree->fd, part, DIRECTORY | O_NOFOLLOW);
+    if (fd < 0 && (errno == ENOTDIR || errno == ELOOP))
+        return dsdn_fail(error, DSDN_E_EXISTS, "%.200s is a file or a link here, not a folder", tree->dir);
+    if (fd < 0) return dsdn_fail_errno(error, errno, "opening the folder %.200s", tree->dir);
+    close(tree->fd);
+    tree->fd = fd;
+    return check_not_home(tree, tree->dir, error);
+}
+
+int folder_tree_enter(struct folder_tree *tree, const char *name, bool create, const char **leaf, struct dsdn_error *error)
+{
+    name += tree->skip;
+    const char *slash = strrchr(name, '/');
+    size_t len = slash ? (size_t)(slash - name) + 1 : 0, at = strlen(tree->dir);
+    int rc = DSDN_OK;
+    *leaf = name + len;
+    if (tree->fd < 0 || at > len || memcmp(tree->dir, name, at) != 0) {
+        folder_tree_close(tree);
+        tree->dir[at = 0] = 0;
+        tree->fd = open(tree->path, DIRECTORY);
+        rc = tree->fd < 0 ? dsdn_fail_errno(error, errno, "opening the folder %s", tree->path) : check_not_home(tree, tree->path, error);
+    }
+    while (!rc && at < len) {
+        size_t part = strcspn(name + at, "/");
+        memcpy(tree->dir + at, name + at, part);
+        tree->dir[at + part] = 0;
+        rc = descend(tree, tree->dir + at, create, error);
+        memcpy(tree->dir + at + part, "/", 2);
+        at += part + 1;
+    }
+    if (rc) folder_tree_close(tree);
+    return rc;
+}
+
+int folder_tree_open(struct folder_tree *tree, const char *name, int *fd, struct stat *st, struct dsdn_error *error)
+{
+    const int flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY; /* it may have become a pipe */
+    const char *leaf = NULL;
+    int rc = tree->is_file ? DSDN_OK : folder_tree_enter(tree, name, false, &leaf, error);
+    *fd = rc ? -1 : leaf ? openat(tree->fd, leaf, flags | O_NOFOLLOW) : open(tree->path, flags);
+    if (rc) return rc;
+    if (*fd < 0 || fstat(*fd, st) != 0)
+        rc = dsdn_fail_errno(error, errno, "opening it");
+    else if (!S_ISREG(st->st_mode))
+        rc = dsdn_fail(error, DSDN_E_IO, "it is no longer a regular file");
+    if (rc && *fd >= 0) close(*fd);
+    if (rc) *fd = -1;
+    return rc;
+}

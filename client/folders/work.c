@@ -1,0 +1,77 @@
+/* work.c: waiting, progress and events. */
+#include "client/folders/private.h"
+
+#include <inttypes.h>
+
+enum { TURN_WORK = 1 << 20 };
+
+/* Uploaded bytes count once the nodes have them. */
+static void show(const struct folders *f)
+{
+    struct space_status status = {.commits = 0};
+    if (!f->done && !f->total) return;
+    if (f->sending) space_status(f->space, NULL, &status);
+    f->host.progress(f->host.self, f->done > status.packs.unstored_bytes ? f->done - status.packs.unstored_bytes : 0, f->total);
+}
+
+int folder_wait(struct folders *f, struct dsdn_error *error)
+{
+    show(f);
+    int rc = f->host.wait(f->host.self, error);
+    f->stopped |= rc != DSDN_OK;
+    return rc;
+}
+
+int folder_work(struct folders *f, uint64_t amount, struct dsdn_error *error)
+{
+    f->work += amount;
+    if (f->work < TURN_WORK) return DSDN_OK;
+    f->work = 0;
+    show(f);
+    int rc = f->host.turn(f->host.self, error);
+    f->stopped |= rc != DSDN_OK;
+    return rc;
+}
+
+void folder_report(struct folders *f, enum folder_action action, const char *name, const char *detail, uint64_t size)
+{
+    struct folder_totals *t = &f->totals;
+    bool copy = action == FOLDER_UPLOAD || action == FOLDER_DOWNLOAD;
+    t->copied += copy;
+    t->bytes += copy ? size : 0;
+    t->updated += action == FOLDER_UPDATE;
+    t->deleted += action == FOLDER_DELETE;
+    t->moved += action == FOLDER_MOVE;
+    t->failed += action == FOLDER_FAILED;
+    f->host.event(f->host.self, &(struct folder_event){action, name, detail, size});
+}
+
+int folder_excuse(struct folders *f, const char *name, int rc, struct dsdn_error *error)
+{
+    if (!rc || f->stopped || rc == DSDN_E_NO_SPACE || rc == DSDN_E_NO_MEMORY) return rc;
+    folder_report(f, FOLDER_FAILED, name, error->message, 0);
+    return DSDN_OK;
+}
+
+int folder_no_memory(struct dsdn_error *error)
+{
+    return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the list of files");
+}
+
+int folder_finish(struct folders *f, struct dsdn_error *error)
+{
+    struct space_status status;
+    int rc;
+    if (f->options.dry_run) return DSDN_OK;
+    FOLDER_AWAIT(rc, f, error, space_reached(f->space, NULL, space_serial(f->space), BUCKET_LOG, error));
+    if (!f->stopped) rc = f->host.flush(f->host.self, error); /* it pays what is missing, and reports any other failure again */
+    space_status(f->space, NULL, &status);
+    f->totals.conflicts = status.conflicts;
+    return rc;
+}
+
+int folder_check_complete(const struct folders *f, struct dsdn_error *error)
+{
+    if (!f->totals.failed) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "%" PRIu64 " of the files failed, as reported above; the others are done", f->totals.failed);
+}

@@ -1,0 +1,566 @@
+/* link: --wrap=syncfs */
+/* Folders go into buckets and come back, on a network in memory. */
+#include "client/folders/meter.h"
+#include "client/folders/private.h"
+#include "tests/support/space_rig.h"
+
+#include <errno.h>
+#include <openssl/evp.h>
+
+static struct {
+    struct folders f;
+    struct folder_options options;
+    struct folder_bucket bucket;
+    struct side *side;
+    char events[1 << 16], listing[4096];
+    int syncs, turns_left; /* turns_left: until the command is cancelled; 0: never */
+    bool sync_fails;
+    void (*on_fund)(void), (*on_turn)(void);
+} t;
+
+int __wrap_syncfs(int fd); /* NOLINT(bugprone-reserved-identifier) */
+int __wrap_syncfs(int fd)  /* NOLINT(bugprone-reserved-identifier) */
+{
+    (void)fd;
+    t.syncs++;
+    errno = ENOSPC;
+    return t.sync_fails ? -1 : 0;
+}
+
+/* ---- the host ---- */
+
+static int on_wait(void *self, struct dsdn_error *error)
+{
+    (void)self;
+    if (rig.net->state.sequence > 500) fail_msg("still waiting: %s", error->message);
+    bool served = fake_serve(rig.net);
+    if (!space_step(t.f.space, rig.now_ms, rig.net->time_ms) && !served) rig_turn();
+    return DSDN_OK;
+}
+
+static int on_turn(void *self, struct dsdn_error *error)
+{
+    (void)self;
+    if (t.on_turn) t.on_turn();
+    if (t.turns_left && !--t.turns_left) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
+    rig_step();
+    return DSDN_OK;
+}
+
+static int on_fund(void *self, uint64_t bytes, uint64_t files, uint8_t copies, struct dsdn_error *error)
+{
+    (void)self, (void)bytes, (void)files, (void)copies, (void)error;
+    if (t.on_fund) t.on_fund();
+    return DSDN_OK;
+}
+
+static int on_flush(void *self, struct dsdn_error *error)
+{
+    (void)self;
+    return space_reached(t.f.space, NULL, space_serial(t.f.space), BUCKET_LOG, error);
+}
+
+static void on_event(void *self, const struct folder_event *e)
+{
+    size_t len = strlen(t.events);
+    (void)self;
+    (void)snprintf(t.events + len, sizeof t.events - len, "%c:%s ", "UDTXMFW"[e->action], e->name);
+}
+
+static void on_progress(void *self, uint64_t done, uint64_t total)
+{
+    (void)self, (void)done, (void)total;
+}
+
+static void use_side(int number)
+{
+    t.side = &rig.sides[number];
+    if (!t.side->space) RIG_OK(side_try_start(t.side));
+}
+
+static int setup(void **state)
+{
+    rig_setup(state);
+    memset(&t, 0, sizeof t);
+    umask(022);
+    t.bucket.settings = (struct bucket_settings){.enc = DSDN_FILE_XCHACHA, .copies = 3};
+    t.options.replaces = true;
+    assert_int_equal(chdir(rig.dir.text), 0);
+    use_side(0);
+    return 0;
+}
+
+/* ---- commands ---- */
+
+static int begin(const char *address, unsigned flags, struct folder_place *place)
+{
+    t.f = (struct folders){.space = t.side->space,
+                           .key = &rig.key,
+                           .home = "in/home",
+                           .host = {NULL, on_wait, on_turn, on_fund, on_flush, on_event, on_progress},
+                           .options = t.options};
+    *t.events = 0;
+    return folder_resolve(&t.f, address, flags, place, &rig.error);
+}
+
+static int end(struct folder_place *place, int rc)
+{
+    if (!rc) rc = folder_finish(&t.f, &rig.error);
+    folder_release(place);
+    return rc ? rc : folder_check_complete(&t.f, &rig.error);
+}
+
+static int up(const char *path, const char *address)
+{
+    struct folder_place place;
+    int rc = begin(address, FOLDER_PREFIX | FOLDER_NEW, &place);
+    return end(&place, rc ? rc : folder_send(&t.f, &(struct folder_source){path, "", -1}, 1, &place, &t.bucket, &rig.error));
+}
+
+static int down(const char *address, const char *path)
+{
+    struct folder_place place;
+    int rc = begin(address, FOLDER_PREFIX, &place);
+    return end(&place, rc ? rc : folder_receive(&t.f, &place, path, &rig.error));
+}
+
+static int move(const char *from, const char *to)
+{
+    struct folder_place a, b;
+    RIG_OK(begin(to, 0, &b));
+    RIG_OK(begin(from, 0, &a));
+    int rc = folder_move(&t.f, &a, &b, &rig.error);
+    folder_release(&b);
+    return end(&a, rc);
+}
+
+static int add_name(void *self, const struct folder_file *file, const struct bucket_entry *entry, struct dsdn_error *error)
+{
+    size_t len = strlen(t.listing);
+    (void)self, (void)entry, (void)error;
+    (void)snprintf(t.listing + len, sizeof t.listing - len, "%s ", file->name);
+    return DSDN_OK;
+}
+
+static const char *list(const char *address, bool recursive)
+{
+    struct folder_place place;
+    *t.listing = 0;
+    RIG_OK(begin(address, 0, &place));
+    RIG_OK(folder_list(&t.f, &place, recursive, add_name, NULL, &rig.error));
+    folder_release(&place);
+    return t.listing;
+}
+
+/* ---- files ---- */
+
+static void put(const char *path, const char *text)
+{
+    char dir[PATH_MAX];
+    for (const char *slash = path; (slash = strchr(slash, '/')); slash++) {
+        (void)snprintf(dir, sizeof dir, "%.*s", (int)(slash - path), path);
+        assert_true(mkdir(dir, 0755) == 0 || errno == EEXIST);
+    }
+    FILE *file = fopen(path, "w");
+    assert_non_null(file);
+    assert_true(fputs(text, file) >= 0 && fclose(file) == 0);
+}
+
+static void set_time(const char *path, time_t seconds, long ns)
+{
+    assert_int_equal(utimensat(AT_FDCWD, path, (struct timespec[]){{seconds, ns}, {seconds, ns}}, 0), 0);
+}
+
+static const char *content(const char *path)
+{
+    static char text[4096];
+    FILE *file = fopen(path, "r");
+    if (!file) return "(missing)";
+    text[fread(text, 1, sizeof text - 1, file)] = 0;
+    (void)fclose(file);
+    return text;
+}
+
+static struct stat status_of(const char *path)
+{
+    struct stat st = {.st_mode = 0};
+    (void)lstat(path, &st);
+    return st;
+}
+
+static size_t count_entries(const char *path)
+{
+    size_t cnt = 0;
+    DIR *dir = opendir(path);
+    assert_non_null(dir);
+    while (readdir(dir)) cnt++;
+    closedir(dir);
+    return cnt - 2;
+}
+
+static void put_many(int cnt)
+{
+    for (int i = 0; i < cnt; i++) {
+        char path[32];
+        (void)snprintf(path, sizeof path, "in/%04d", i);
+        put(path, path);
+    }
+}
+
+/* Writes a key as another program might. */
+static void plant(const char *key, const char *text, const char *mode)
+{
+    struct bucket_entry *e;
+    struct bucket *b = rig.sides[0].bucket;
+    rig_put(b, key, text);
+    RIG_OK(bucket_get(b, bucket_key_of(key), &e, &rig.error));
+    const struct bucket_attribute attribute = {FOLDER_MODE, mode};
+    e->attributes = &attribute;
+    e->attribute_cnt = mode != NULL;
+    RIG_OK(bucket_write(b, &(struct bucket_change){.entry = e}, 1, 0, NULL, &rig.error));
+    free(e);
+}
+
+static void open_test_bucket(void)
+{
+    side_stop(t.side);
+    side_start(0);
+}
+
+/* ---- tests ---- */
+
+static void many_files_take_one_commit(void **state)
+{
+    (void)state;
+    put_many(1000);
+    uint64_t before = rig.net->state.sequence;
+    RIG_OK(up("in", "dsdn://test"));
+    assert_int_equal(rig.net->state.sequence - before, 3);
+    assert_int_equal(rig.net->count.moves, 1);
+    RIG_OK(up("in", "dsdn://test"));
+    assert_int_equal(t.f.totals.unchanged, 1000);
+    assert_int_equal(rig.net->count.moves, 1);
+
+    use_side(1);
+    RIG_OK(down("dsdn://test", "out"));
+    assert_int_equal(count_entries("out"), 1000);
+    assert_string_equal(content("out/0731"), "in/0731");
+    assert_int_equal(t.syncs, 2);
+    assert_true(rig.net->count.fetches <= 3);
+}
+
+static void attributes_come_back(void **state)
+{
+    char target[16] = "";
+    (void)state;
+    put("in/bin/run", "#!/bin/sh");
+    put("in/secret/empty", "");
+    assert_true(!chmod("in/bin/run", 04751) && !chmod("in/secret", 0700) && !mkdir("in/void", 0755) && !symlink("/etc/passwd", "in/link"));
+    set_time("in/bin/run", -86400, 250);
+    RIG_OK(up("in", "dsdn://test/top"));
+    assert_string_equal(list("dsdn://test", true), "top/bin/run top/link top/secret/ top/secret/empty top/void/ ");
+    assert_string_equal(list("dsdn://test/top", false), "bin/ link secret/ void/ ");
+    RIG_OK(down("dsdn://test/top", "out"));
+    assert_int_equal(status_of("out").st_mode, S_IFDIR | 0700);
+    assert_int_equal(status_of("out/bin/run").st_mode, S_IFREG | 0751);
+    assert_true(status_of("out/bin/run").st_mtim.tv_sec == -86400 && status_of("out/bin/run").st_mtim.tv_nsec == 250);
+    assert_int_equal(status_of("out/secret").st_mode, S_IFDIR | 0700);
+    assert_true(S_ISDIR(status_of("out/void").st_mode) && readlink("out/link", target, sizeof target - 1) > 0);
+    assert_string_equal(target, "/etc/passwd");
+    t.options.deletes = true;
+    RIG_OK(down("dsdn://test/top", "out"));
+    assert_string_equal(t.events, "");
+    RIG_OK(up("out", "dsdn://test/top"));
+    assert_string_equal(t.events, "");
+
+    assert_int_equal(chmod("in/bin/run", 0700), 0);
+    RIG_OK(up("in", "dsdn://test/top"));
+    assert_string_equal(t.events, "T:top/bin/run ");
+    RIG_OK(down("dsdn://test/top", "out"));
+    assert_string_equal(t.events, "T:bin/run ");
+    assert_int_equal(status_of("out/bin/run").st_mode, S_IFREG | 0700);
+}
+
+static void checksums_decide(void **state)
+{
+    (void)state;
+    put("in/a", "one");
+    put("in/b", "two");
+    set_time("in/a", 1000, 0);
+    RIG_OK(up("in", "dsdn://test"));
+    put("in/a", "ONE");
+    set_time("in/a", 1000, 0);
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(t.events, "");
+    set_time("in/b", 2000, 0);
+    t.options.checksum = true;
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(t.events, "U:a T:b ");
+
+    /* "ONE" and "two" as the parts of a multipart upload. */
+    struct bucket_entry *parts[2];
+    struct bucket_extent extents[2];
+    uint8_t sums[32];
+    open_test_bucket();
+    for (int i = 0; i < 2; i++) {
+        RIG_OK(bucket_get(t.side->bucket, bucket_key_of(i ? "b" : "a"), &parts[i], &rig.error));
+        extents[i] = parts[i]->extents[0];
+        extents[i].part = (uint16_t)(i + 1);
+        memcpy(sums + 16 * i, parts[i]->md5, 16);
+    }
+    struct bucket_entry both = {.key = bucket_key_of("c"), .kind = BUCKET_OBJECT, .size = 6, .parts = 2, .extent_cnt = 2, .extents = extents};
+    assert_true(EVP_Digest(sums, sizeof sums, both.md5, NULL, EVP_md5(), NULL));
+    RIG_OK(bucket_write(t.side->bucket, &(struct bucket_change){.entry = &both}, 1, 0, NULL, &rig.error));
+    put("in/c", "ONEtwo");
+    RIG_OK(down("dsdn://test", "in"));
+    assert_string_equal(t.events, "T:c ");
+    free(parts[0]);
+    free(parts[1]);
+}
+
+static void deleting_is_careful(void **state)
+{
+    static const char *const excludes[] = {"*.tmp", "/cache/"};
+    (void)state;
+    put("in/a", "a");
+    put("in/b/c", "c");
+    put("in/keep.tmp", "k");
+    put("in/b/cache/d", "d");
+    RIG_OK(up("in", "dsdn://test"));
+    assert_true(!mkdir("void", 0755) && !unlink("in/a") && !unlink("in/keep.tmp"));
+    put("in/cache/e", "e");
+    t.options = (struct folder_options){.deletes = true, .replaces = true, .dry_run = true, .excludes = excludes, .exclude_cnt = 2};
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(t.events, "X:a ");
+    assert_string_equal(list("dsdn://test", true), "a b/c b/cache/d keep.tmp ");
+    t.options.dry_run = false;
+    assert_int_equal(up("void", "dsdn://test"), DSDN_E_USAGE);
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(list("dsdn://test", true), "b/c b/cache/d keep.tmp ");
+
+    put("out/b", "a file where a folder belongs");
+    put("out/old/gone", "g");
+    put("out/mixed/x.tmp", "x");
+    t.options.dry_run = true;
+    RIG_OK(down("dsdn://test", "out"));
+    assert_int_equal(count_entries("out"), 3);
+    t.options.dry_run = false;
+    assert_int_equal(down("dsdn://test/missing", "out"), DSDN_E_NOT_FOUND);
+    RIG_OK(down("dsdn://test", "out"));
+    assert_string_equal(t.events, "X:old/gone X:old/ X:b D:b/c D:b/cache/d ");
+    assert_string_equal(content("out/mixed/x.tmp"), "x");
+
+    t.options.deletes = false;
+    RIG_OK(up("void", "dsdn://void"));
+    t.options.deletes = true;
+    assert_int_equal(down("dsdn://void", "out"), DSDN_E_USAGE);
+}
+
+static void a_hostile_bucket_stays_inside(void **state)
+{
+    char long_name[300] = "";
+    (void)state;
+    memset(long_name, 'n', 256);
+    const char *const keys[] = {"../escaped", "/absolute", "a//b", "a/./b", "a/../../escaped", "..", "full/", long_name, ".dsdn-part-1-0",
+                                "link/escaped", "local/escaped", "home/key"};
+    open_test_bucket();
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) plant(keys[i], "evil", NULL);
+    plant("link", "../outside", "41471");
+    plant("empty-link", "", "41471");
+    plant("setuid", "x", "106777");
+    plant("victim", "new", NULL);
+    plant("Victim", "other", NULL);
+    put("outside/file", "safe");
+    put("in/home/key", "secret");
+    assert_true(!symlink("../outside", "in/local") && !symlink("../outside/file", "in/victim"));
+    assert_int_equal(down("dsdn://test", "in"), DSDN_E_INCOMPLETE);
+    assert_int_equal(t.f.totals.failed, 13);
+    assert_non_null(strstr(t.events, "W:victim "));
+    assert_string_equal(content("in/victim"), "new");
+    assert_int_equal(status_of("in/victim").st_mode, S_IFREG | 0600);
+    assert_int_equal(status_of("in/setuid").st_mode, S_IFREG | 0777);
+    assert_string_equal(content("outside/file"), "safe");
+    assert_int_equal(count_entries("outside"), 1);
+    assert_string_equal(content("escaped"), "(missing)");
+    t.options.deletes = true;
+    assert_int_equal(down("dsdn://test", "in"), DSDN_E_INCOMPLETE);
+    assert_string_equal(content("in/home/key"), "secret");
+    assert_int_equal(count_entries("outside"), 1);
+}
+
+static void folders_do_not_merge(void **state)
+{
+    (void)state;
+    put("x/photos/a", "a");
+    put("y/photos/b", "b");
+    t.bucket.exclusive = true;
+    RIG_OK(up("x/photos", "dsdn://photos"));
+    RIG_OK(up("y/../x/photos/", "dsdn://photos"));
+    assert_int_equal(up("y/photos", "dsdn://photos"), DSDN_E_EXISTS);
+    t.bucket.exclusive = false;
+    RIG_OK(up("y/photos", "dsdn://photos"));
+    t.bucket.settings.enc = DSDN_FILE_PLAIN;
+    assert_int_equal(up("x/photos", "dsdn://photos"), DSDN_E_USAGE);
+    RIG_OK(up("x/photos", "dsdn://site"));
+    t.bucket.settings.enc = DSDN_FILE_AES;
+    assert_int_equal(up("y/photos", "dsdn://site"), DSDN_E_USAGE);
+    assert_string_equal(list("dsdn://site", true), "a ");
+}
+
+static void rewrite_large(void)
+{
+    static time_t seconds;
+    set_time("in/large", ++seconds, 0);
+}
+
+static void rewrite_large_once(void)
+{
+    put("in/large", "short now");
+    t.on_turn = NULL;
+}
+
+static void odd_files_are_reported(void **state)
+{
+    (void)state;
+    put("in/bad\xff", "x");
+    put("in/home/key", "secret");
+    put("in/large", "");
+    assert_true(!truncate("in/large", BUCKET_FEED_MAX + 1) && !mkfifo("in/pipe", 0600));
+    t.on_turn = rewrite_large;
+    assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
+    assert_true(strstr(t.events, "F:bad\xff ") && strstr(t.events, "W:home/ ") && strstr(t.events, "W:pipe ") && strstr(t.events, "F:large "));
+    assert_string_equal(list("dsdn://test", true), "");
+    assert_int_equal(unlink("in/bad\xff"), 0);
+    t.on_turn = rewrite_large_once;
+    RIG_OK(up("in", "dsdn://test"));
+    RIG_OK(down("dsdn://test", "out"));
+    assert_string_equal(content("out/large"), "short now");
+}
+
+static void interruptions_resume(void **state)
+{
+    (void)state;
+    put_many(100);
+    t.turns_left = 2;
+    assert_int_equal(up("in", "dsdn://test"), DSDN_E_INTERRUPTED);
+    side_stop(t.side);
+    use_side(0);
+    RIG_OK(up("in", "dsdn://test"));
+    assert_true(t.f.totals.unchanged > 10 && t.f.totals.copied > 10 && t.f.totals.unchanged + t.f.totals.copied == 100);
+
+    t.sync_fails = true;
+    assert_int_equal(down("dsdn://test", "out"), DSDN_E_NO_SPACE);
+    assert_int_equal(count_entries("out"), 0);
+    t.sync_fails = false;
+    t.turns_left = 2;
+    assert_int_equal(down("dsdn://test", "out"), DSDN_E_INTERRUPTED);
+    size_t kept = count_entries("out");
+    assert_in_range(kept, 10, 90);
+    put("out/" FOLDER_PART "1-0", "left by kill -9");
+    t.options.replaces = false;
+    RIG_OK(down("dsdn://test", "out"));
+    assert_int_equal(t.f.totals.unchanged, kept);
+    assert_int_equal(count_entries("out"), 100);
+    put("out/0007", "edited here");
+    assert_int_equal(down("dsdn://test", "out"), DSDN_E_EXISTS);
+    assert_string_equal(content("out/0007"), "edited here");
+}
+
+static void keys_move(void **state)
+{
+    (void)state;
+    put("in/a", "a");
+    put("in/d/x", "x");
+    put("in/d/d/x", "y");
+    put("in/caf\xc3\xa9/z", "z");
+    RIG_OK(up("in", "dsdn://test"));
+    t.options.replaces = false;
+    assert_int_equal(move("dsdn://test/a", "dsdn://test/d/x"), DSDN_E_EXISTS);
+    assert_int_equal(move("dsdn://test/d", "dsdn://test/a"), DSDN_E_EXISTS);
+    assert_int_equal(move("dsdn://test/d", "dsdn://test/d/new"), DSDN_E_USAGE);
+    assert_int_equal(move("dsdn://test/a", "dsdn://test"), DSDN_E_USAGE);
+    assert_int_equal(move("dsdn://test/b", "dsdn://test/c"), DSDN_E_NOT_FOUND);
+    RIG_OK(move("dsdn://test/d", "dsdn://test/e"));
+    RIG_OK(move("dsdn://test/a", "dsdn://test/e"));
+    RIG_OK(move("dsdn://test/cafe\xcc\x81", "dsdn://test/e/"));
+    assert_string_equal(list("dsdn://test", true), "e/a e/caf\xc3\xa9/z e/d/x e/x ");
+    t.options.replaces = true;
+    RIG_OK(move("dsdn://test/e/a", "dsdn://test/e/x"));
+    RIG_OK(down("dsdn://test/e", "out"));
+    assert_string_equal(content("out/x"), "a");
+    assert_string_equal(content("out/d/x"), "y");
+}
+
+static void other_writer_comes_first(void)
+{
+    struct side *other = side_start(1);
+    rig_put(other->bucket, "a", "theirs");
+    t.side->writer->held_back = true;
+}
+
+static void release_our_writer(void)
+{
+    side_flush(&rig.sides[1]);
+    t.side->writer->held_back = false;
+}
+
+static void conflicts_are_counted_and_kept(void **state)
+{
+    struct folder_place place;
+    (void)state;
+    put("in/a", "first");
+    RIG_OK(up("in", "dsdn://test"));
+    put("in/a", "ours, later");
+    t.on_fund = other_writer_comes_first;
+    RIG_OK(begin("dsdn://test", 0, &place));
+    RIG_OK(folder_send(&t.f, &(struct folder_source){"in", "", -1}, 1, &place, &t.bucket, &rig.error));
+    release_our_writer();
+    RIG_OK(end(&place, 0));
+    assert_int_equal(t.f.totals.conflicts, 1);
+    t.on_fund = NULL;
+    t.options.deletes = true;
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(list("dsdn://test", false), ".dsdn/ a ");
+    RIG_OK(down("dsdn://test", "out"));
+    assert_int_equal(count_entries("out"), 1);
+}
+
+static void texts(void **state)
+{
+    static const char *const names[][2] = {{"photos.2026", "photos.2026"}, {"My Photos!", "my-photos"}, {"a", "a-files"}, {"1.2.3.4", "1-2-3-4"}};
+    static const struct {
+        const char *text;
+        uint32_t mode;
+    } modes[] = {{"33261", 0755}, {"100644", 0644}, {"640", 0640}, {"40755", 0755}, {"41471", S_IFLNK | 0777}, {"120777", S_IFLNK | 0777}};
+    char name[BUCKET_NAME_MAX + 1], bar[METER_CAP];
+    struct folder_address a;
+    struct meter meter = {.cnt = 0};
+    uint32_t mode;
+    (void)state;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        assert_int_equal(folder_bucket_name(names[i][0], name, NULL), 0);
+        assert_string_equal(name, names[i][1]);
+    }
+    assert_int_equal(folder_bucket_name("\xe5\x86\x99\xe7\x9c\x9f", name, NULL), DSDN_E_USAGE);
+    for (size_t i = 0; i < sizeof modes / sizeof *modes; i++) assert_true(folder_mode_parse(modes[i].text, &mode) && mode == modes[i].mode);
+    assert_false(folder_mode_parse("999", &mode));
+    assert_int_equal(folder_address_parse("dsdn://Photos/a", &a, NULL), DSDN_E_USAGE);
+    assert_true(folder_time_same((struct timespec){5, 123456789}, (struct timespec){5, 123456700}));
+    assert_false(folder_time_same((struct timespec){5, 123456789}, (struct timespec){5, 123456701}));
+    meter_draw(&meter, 5000, 0, 100 << 20, bar);
+    assert_string_equal(bar, "[----------------] 0%");
+    meter_draw(&meter, 15000, 25 << 20, 100 << 20, bar);
+    assert_string_equal(bar, "[####------------] 25% 2.5 MiB/s ETA 0:30");
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, rig_teardown)
+    const struct CMUnitTest tests[] = {
+        TEST(many_files_take_one_commit), TEST(attributes_come_back), TEST(checksums_decide),
+        TEST(deleting_is_careful), TEST(a_hostile_bucket_stays_inside), TEST(folders_do_not_merge),
+        TEST(odd_files_are_reported), TEST(interruptions_resume), TEST(keys_move),
+        TEST(conflicts_are_counted_and_kept), cmocka_unit_test(texts),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
