@@ -6,6 +6,7 @@
 static int ready(struct bucket *b, struct dsdn_error *error)
 {
     int rc = bucket_follow(b, error);
+    if (rc == DSDN_E_NOT_FOUND) return dsdn_fail(error, DSDN_E_IO, "the bucket is no longer shared with this key"); /* not the end of a listing */
     return !rc && b->settings.deleted ? dsdn_fail(error, DSDN_E_NOT_FOUND, "the bucket has been deleted") : rc;
 }
 
