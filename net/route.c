@@ -14,16 +14,19 @@ struct span {
 };
 
 /* Compares a path with "/node/{id}"; spans: where the parameters stand, in their order. */
-static bool path_fits(const char *pattern, char *path, struct span spans[DSDN_PARAMS_MAX])
+static bool path_fits(const struct dsdn_route *row, char *path, struct span spans[DSDN_PARAMS_MAX])
 {
+    const char *pattern = row->path;
     if (strcmp(pattern, "*") == 0) return true;
     for (uint32_t i = 0; *pattern;) {
         if (*pattern != '{') {
             if (*pattern++ != *path++) return false;
             continue;
         }
-        char *end = path + strcspn(path, "/");
-        if (end == path || i == DSDN_PARAMS_MAX) return false;
+        if (i == DSDN_PARAMS_MAX) return false;
+        bool rest = row->params[i].kind == DSDN_PARAM_REST;
+        char *end = path + strcspn(path, rest ? "" : "/");
+        if (end == path && !rest) return false;
         spans[i++] = (struct span){path, end};
         path = end;
         pattern = strchr(pattern, '}') + 1;
@@ -36,7 +39,7 @@ static bool read_value(enum dsdn_param_kind kind, const char *text, struct dsdn_
     char *end;
     *value = (struct dsdn_value){.given = true, .text = text};
     if (kind == DSDN_PARAM_ID) return strlen(text) == 64 && dsdn_hex_decode(text, 32, value->id);
-    if (kind == DSDN_PARAM_TEXT) return true;
+    if (kind == DSDN_PARAM_TEXT || kind == DSDN_PARAM_REST) return true;
     if (*text < '0' || *text > '9' || strlen(text) > 19) return false; /* 19 digits fit */
     value->number = strtoull(text, &end, 10);
     return !*end;
@@ -94,7 +97,8 @@ void route_find(const struct dsdn_route *routes, struct request *r, const char *
     if (strcmp(method, "HEAD") == 0) method = "GET";
     for (const struct dsdn_route *row = routes; row->method; row++) {
         struct span spans[DSDN_PARAMS_MAX] = {{NULL, NULL}};
-        if (!path_fits(row->path, r->path, spans)) continue;
+        if (!path_fits(row, r->path, spans)) continue;
+        if (row->applies && !row->applies(r->open.server->options.self, &r->open)) continue;
         if (strcmp(row->method, "*") != 0 && strcmp(row->method, method) != 0) {
             allow(allowed, strcmp(row->method, "GET") == 0 ? "GET, HEAD" : row->method);
             any_origin |= row->any_origin;

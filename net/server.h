@@ -41,6 +41,7 @@ enum dsdn_param_kind {
     DSDN_PARAM_TEXT,
     DSDN_PARAM_U64, /* decimal */
     DSDN_PARAM_ID,  /* 64 hex digits */
+    DSDN_PARAM_REST, /* text: the rest of the path, which may be empty or have slashes */
 };
 
 /* A parameter: {name} in the path, or else of the query; one of the query may be left out. */
@@ -77,6 +78,8 @@ struct dsdn_route {
      * nor `answer` is called then.  If it returns false without an answer, the request waits for dsdn_request_more or an answer.  An
      * answer goes out at once if the client waits for `100 Continue` or announces over 64 MiB, and otherwise after the body is dropped. */
     bool (*begin)(void *self, struct dsdn_request *r);
+    /* If this returns false, the table is searched as if it lacked the row.  It may read the request's headers.  May be NULL. */
+    bool (*applies)(void *self, const struct dsdn_request *r);
 };
 
 struct dsdn_request {

@@ -20,12 +20,16 @@ static const struct cli_option rows[] = {
     {"zone", 'z', CLI_TEXT, "NAME", AT(zone), 0, 0, CLI_ALL, "DSDN_INGRESS_ZONE", NULL,
      "this gateway's zone; nodes whose zone has the same prefix are preferred", NULL},
     {"rate", 0, CLI_NUMBER, "N", AT(rate), 0, UINT32_MAX, CLI_ALL, "DSDN_INGRESS_RATE", NULL,
-     "limit of file, payment and POST requests per minute and client address; 0: no limit (100)", NULL},
+     "limit of file, payment and POST requests per minute and client address; sites get 20 times as many; 0: no limit (100)", NULL},
     {"proxy", 0, CLI_FLAG, NULL, AT(proxy), 0, 0, CLI_ALL, "DSDN_INGRESS_PROXY", NULL,
      "behind a reverse proxy: take the client's address from the end of X-Forwarded-For", NULL},
-    {"memory", 0, CLI_NUMBER, "MIB", AT(memory_mib), 8, 1 << 20, CLI_ALL, NULL, NULL, "memory for downloads in progress (512)", NULL},
+    {"memory", 0, CLI_NUMBER, "MIB", AT(memory_mib), 8, 1 << 20, CLI_ALL, NULL, NULL, "memory for downloads in progress; sites may use half as much again (512)", NULL},
     {"denied", 0, CLI_TEXT, "FILE", AT(denied), 0, 0, CLI_ALL, "DSDN_INGRESS_DENIED", "FILE",
-     "deny list: one file hash per line, followed by the word law for status 451", NULL},
+     "deny list: one file hash or site label per line, followed by the word law for status 451", NULL},
+    {"site-domain", 0, CLI_TEXT, "DOMAIN", AT(site_domain), 0, 0, CLI_ALL, "DSDN_INGRESS_SITE_DOMAIN", NULL,
+     "serve public buckets as sites at LABEL.DOMAIN (localhost)", NULL},
+    {"sites", 0, CLI_TEXT, "FILE", AT(sites), 0, 0, CLI_ALL, "DSDN_INGRESS_SITES", "FILE",
+     "more host names of sites: a name and a label per line", NULL},
     DAEMON_HTTPS_OPTIONS(CLI_ALL),
     DAEMON_KEEP_LOG(CLI_ALL),
     DAEMON_LOG_OPTIONS(CLI_ALL),
@@ -41,8 +45,8 @@ int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
         {"", 1, 0, 0, "--join TICKET|NAME|HOST [--listen HOST:PORT] [--zone NAME] [options]\n--genesis FILE --da URL [--listen HOST:PORT] [--zone NAME] [options]",
-         "Follows a network's log and serves its public files at /object/HASH. It needs no coordinator.\n"
-         "Prints one line of JSON once it is listening.",
+         "Follows a network's log and serves its public files at /object/HASH, and its public buckets as sites.\n"
+         "It needs no coordinator. Prints one line of JSON once it is listening.",
          command_run},
         {.name = NULL}};
     static const struct cli cli = {.program = "dsdn-ingress",

@@ -2,6 +2,7 @@
 #include "services/host/pages.h"
 #include "services/host/openapi.h"
 #include "services/gateway/private.h"
+#include "sinks/gateway/find.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,8 +11,8 @@
 
 /* A request for a file, in r->state. */
 struct visit {
-    struct gateway *program;
-    struct dsdn_get *get;
+    struct dsdn_get *get; /* NULL: it is for a site */
+    struct site_get *page;
     bool answered;
 };
 
@@ -19,6 +20,7 @@ static void on_gone(struct dsdn_request *r)
 {
     struct visit *v = r->state;
     dsdn_get_free(v->get);
+    site_get_free(v->page);
     free(v);
 }
 
@@ -28,14 +30,14 @@ static ssize_t on_read(struct dsdn_request *r, uint64_t at, char *out, size_t ca
     (void)at;
     _Static_assert(DSDN_GET_WAIT == DSDN_STREAM_WAIT && DSDN_GET_BREAK == DSDN_STREAM_BREAK,
                    "the same words");
-    return dsdn_get_read(v->get, (uint8_t *)out, cap, clock_ticks());
+    return v->get ? dsdn_get_read(v->get, (uint8_t *)out, cap, clock_ticks()) : site_get_read(v->page, (uint8_t *)out, cap, clock_ticks());
 }
 
 void gateway_more(void *self, void *user)
 {
     struct dsdn_request *r = user;
     struct visit *v = r->state;
-    const struct dsdn_gateway_answer *a = dsdn_get_answer(v->get);
+    const struct dsdn_gateway_answer *a = v->get ? dsdn_get_answer(v->get) : site_get_answer(v->page);
     (void)self;
     if (v->answered) {
         dsdn_request_more(r);
@@ -68,44 +70,103 @@ bool gateway_admit(const struct gateway *p, struct dsdn_request *r)
     return false;
 }
 
-static void on_object(void *self, struct dsdn_request *r)
+static struct dsdn_gateway_ask ask_of(struct dsdn_request *r, const uint8_t name[32])
 {
-    struct gateway *p = self;
-    const char *save = dsdn_request_query(r, "download");
-    struct visit *v = calloc(1, sizeof *v);
-    if (!v) {
-        dsdn_answer_header(r, "Retry-After", "5");
-        dsdn_answer_error(r, 503, "BUSY", "no memory for another request");
-        return;
-    }
-    struct dsdn_gateway_ask ask = {.owner = r->values[1].given ? r->values[1].id : NULL,
-                                   .head = r->head,
-                                   .save = save && strcmp(save, "false") != 0,
+    struct dsdn_gateway_ask ask = {.head = r->head,
                                    .if_match = dsdn_request_header(r, "If-Match"),
                                    .if_none_match = dsdn_request_header(r, "If-None-Match"),
                                    .if_range = dsdn_request_header(r, "If-Range"),
                                    .range = dsdn_request_header(r, "Range"),
                                    .user = r};
-    memcpy(ask.name, r->values[0].id, 32);
+    memcpy(ask.name, name, 32);
     dsdn_request_address(r, ask.address);
-    v->program = p;
-    v->get = dsdn_gateway_get(p->gateway, &ask, clock_ticks());
+    return ask;
+}
+
+/* Takes one of the two, or neither if there was no memory. */
+static void begin_visit(struct gateway *p, struct dsdn_request *r, struct dsdn_get *get, struct site_get *page)
+{
+    struct visit *v = get || page ? malloc(sizeof *v) : NULL;
+    if (!v) {
+        dsdn_get_free(get);
+        site_get_free(page);
+        dsdn_answer_header(r, "Retry-After", "5");
+        dsdn_answer_error(r, 503, "BUSY", "no memory for another request");
+        return;
+    }
+    *v = (struct visit){.get = get, .page = page};
     r->state = v;
     r->gone = on_gone;
-    if (v->get)
-        gateway_more(p, r);
-    else
-        dsdn_answer_error(r, 503, "BUSY", "no memory for another request");
+    gateway_more(p, r);
 }
+
+static void visit_site(struct gateway *p, struct dsdn_request *r, const uint8_t key[32], const char *path, bool shared_origin)
+{
+    const struct dsdn_http_head *head = dsdn_request_head(r);
+    const char *query = head ? strchr(head->target, '?') : NULL;
+    const struct site_ask ask = {ask_of(r, key), path, query ? query + 1 : NULL, shared_origin};
+    begin_visit(p, r, NULL, sites_get(p->sites, &ask, clock_ticks()));
+}
+
+static void on_object(void *self, struct dsdn_request *r)
+{
+    struct gateway *p = self;
+    const char *save = dsdn_request_query(r, "download");
+    struct bucket_id bucket;
+    if (!r->values[1].given && dsdn_find_site(host_state(&p->host), r->values[0].id, &bucket)) {
+        visit_site(p, r, r->values[0].id, NULL, true);
+        return;
+    }
+    struct dsdn_gateway_ask ask = ask_of(r, r->values[0].id);
+    ask.owner = r->values[1].given ? r->values[1].id : NULL;
+    ask.save = save && strcmp(save, "false") != 0;
+    begin_visit(p, r, dsdn_gateway_get(p->gateway, &ask, clock_ticks()), NULL);
+}
+
+/* ---- sites ---- */
+
+static void on_object_path(void *self, struct dsdn_request *r)
+{
+    visit_site(self, r, r->values[0].id, r->values[1].text, true);
+}
+
+static bool is_for_site(void *self, const struct dsdn_request *r)
+{
+    uint8_t key[32];
+    return gateway_site_of(self, r, key);
+}
+
+static void on_site(void *self, struct dsdn_request *r)
+{
+    uint8_t key[32];
+    if (gateway_site_of(self, r, key))
+        visit_site(self, r, key, r->values[0].text, false);
+    else /* --sites has changed since the request began */
+        dsdn_answer_error(r, 404, "NOT_FOUND", "the network has no such site");
+}
+
+static void on_site_method(void *self, struct dsdn_request *r)
+{
+    (void)self;
+    dsdn_answer_header(r, "Allow", "GET, HEAD");
+    dsdn_answer_error(r, 405, "METHOD", "a site takes GET, HEAD");
+}
+
+/* These come first and take every request for a site's host, so no other route is in a site's origin. */
+static const struct dsdn_route site_routes[] = {
+    {.method = "GET", .path = "/{path}", .answer = on_site, .params = {{"path", DSDN_PARAM_REST}}, .applies = is_for_site},
+    {.method = "*", .path = "*", .answer = on_site_method, .applies = is_for_site}};
+enum { SITE_ROUTES = sizeof site_routes / sizeof *site_routes };
 
 /* ---- how it is ---- */
 
 uint32_t gateway_figures(const void *self, struct figure *out)
 {
     const struct gateway *p = self;
-    struct dsdn_gateway_counts files;
+    struct dsdn_gateway_counts files, sites;
     struct dsdn_server_stats http = dsdn_server_stats(p->host.server);
     dsdn_gateway_counts(p->gateway, &files);
+    sites_counts(p->sites, &sites);
     const struct figure all[] = {
         {"files", "requests", "requests for files", true, files.requests},
         {"files", "refused", "file requests refused by the rate limit or for lack of memory", true, files.refused},
@@ -113,6 +174,12 @@ uint32_t gateway_figures(const void *self, struct figure *out)
         {"files", "bytes", "bytes of files sent", true, files.bytes},
         {"files", "open", "file requests in progress", false, files.open},
         {"files", "memory", "bytes of files in memory", false, files.memory},
+        {"sites", "requests", "requests for files of sites", true, sites.requests},
+        {"sites", "refused", "site requests refused by the rate limit or for lack of memory", true, sites.refused},
+        {"sites", "broken", "site responses that ended before their announced length", true, sites.broken},
+        {"sites", "bytes", "bytes of sites sent", true, sites.bytes},
+        {"sites", "open", "site requests in progress", false, sites.open},
+        {"sites", "memory", "bytes reserved for site requests in progress", false, sites.memory},
         {"http", "connections", "open connections", false, http.connections},
         {"http", "requests", "requests of any kind", true, http.requests}};
     memcpy(out, all, sizeof all);
@@ -173,8 +240,14 @@ static const struct page pages[] = {
      "getObject",
      "A public file, or a range of it",
      "*/*",
-     "200 206 304 400 403 404 410 412 416 429 451 502 503 504",
+     "200 206 301 304 400 403 404 410 412 416 429 451 502 503 504",
      .inputs = object_inputs},
+    {{PUBLIC("GET", "/object/{hash}/{path}", on_object_path), .params = {{"hash", DSDN_PARAM_ID}, {"path", DSDN_PARAM_REST}}},
+     "getSiteFile",
+     "A file of a public bucket, or a range of it",
+     "*/*",
+     "200 206 301 304 400 404 410 412 416 429 451 502 503 504",
+     .inputs = object_inputs + 1},
     {{PUBLIC("GET", "/node/{id}/rewards", money_rewards), .params = {{"id", DSDN_PARAM_ID}}},
      "getRewards",
      "A node's paid, pending and refused rewards, with the reasons",
@@ -228,7 +301,8 @@ static void on_openapi(void *self, struct dsdn_request *r)
 
 int gateway_listen(struct gateway *p, struct dsdn_error *error)
 {
-    _Static_assert(sizeof pages / sizeof *pages <= GATEWAY_ROUTES, "every route fits");
-    for (size_t i = 0; pages[i].route.method; i++) p->routes[i] = pages[i].route;
+    _Static_assert(SITE_ROUTES + sizeof pages / sizeof *pages <= GATEWAY_ROUTES, "every route fits");
+    memcpy(p->routes, site_routes, sizeof site_routes);
+    for (size_t i = 0; pages[i].route.method; i++) p->routes[SITE_ROUTES + i] = pages[i].route;
     return host_listen(&p->host, "--listen", p->options->listen, p->routes, p->options->proxy, error);
 }

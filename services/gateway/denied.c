@@ -1,11 +1,9 @@
 #include "services/gateway/denied.h"
 
-#include "log/typed.h"
+#include "services/gateway/list_file.h"
+#include "sinks/gateway/label.h"
 
-#include <errno.h>
 #include <stdlib.h>
-
-enum { FILE_MAX = 64 << 20 };
 
 static int by_name(const void *a, const void *b)
 {
@@ -18,7 +16,7 @@ static bool read_line(char *line, struct dsdn_gateway_denied *out, uint32_t *cnt
 {
     char *rest = NULL, *name = strtok_r(line, " \t", &rest), *word = strtok_r(NULL, " \t", &rest);
     if (!name || *name == '#') return true;
-    if (strlen(name) != 64 || !dsdn_hex_decode(name, 32, out->name)) return false;
+    if (!site_key_parse(name, strlen(name), out->name)) return false;
     out->law = word && strcmp(word, "law") == 0;
     ++*cnt;
     return !word || out->law || *word == '#';
@@ -36,7 +34,7 @@ static int read_lines(char *text, const char *path, struct denied *out, struct d
         at++;
         if (!read_line(line, &out->list[out->cnt], &out->cnt))
             return dsdn_fail(error, DSDN_E_USAGE,
-                             "%s, line %u, is not a file hash of 64 hex digits, optionally followed by the word law", path,
+                             "%s, line %u, is not a file hash of 64 hex digits or a site's label, optionally followed by the word law", path,
                              at);
     }
     qsort(out->list, out->cnt, sizeof *out->list, by_name);
@@ -45,24 +43,13 @@ static int read_lines(char *text, const char *path, struct denied *out, struct d
 
 int denied_read(struct denied *d, const char *path, bool *news, struct dsdn_error *error)
 {
-    struct stat now;
-    uint8_t *bytes = NULL;
-    size_t len = 0;
+    struct denied fresh = {.list = NULL};
+    char *text;
     *news = false;
-    if (stat(path, &now)) return dsdn_fail_errno(error, errno, "reading %s", path);
-    /* Emptying a file and writing it can have one time. */
-    if (now.st_mtim.tv_sec == d->read.st_mtim.tv_sec && now.st_mtim.tv_nsec == d->read.st_mtim.tv_nsec &&
-        now.st_size == d->read.st_size && now.st_ino == d->read.st_ino)
-        return DSDN_OK;
-    struct denied fresh = {.read = now};
-    int rc = dsdn_typed_read(&dsdn_io_system, path, FILE_MAX, &bytes, &len, error);
-    char *text = rc ? NULL : realloc(bytes, len + 1);
-    if (!rc && !text) rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for %s", path);
-    if (text) {
-        text[len] = 0;
-        rc = read_lines(text, path, &fresh, error);
-    }
-    free(text ? text : (char *)bytes);
+    int rc = list_file_read(path, &d->read, &fresh.read, &text, error);
+    if (!text) return rc;
+    rc = read_lines(text, path, &fresh, error);
+    free(text);
     if (rc) {
         free(fresh.list);
         return rc;

@@ -23,7 +23,7 @@ static void on_out(void *self, const struct dsdn_client_out *out)
         dsdn_hex_encode(out->node, 32, hex);
         dsdn_line(&p->host.lines, DSDN_WARN, "transfer", "node %.16s sent signed data that does not belong to the chunk", hex);
     }
-    dsdn_gateway_take(p->gateway, out, clock_ticks());
+    if (!remote_take(p->remote, out)) dsdn_gateway_take(p->gateway, out, clock_ticks());
 }
 
 static const struct dsdn_state *state_of(void *self)
@@ -59,7 +59,7 @@ int gateway_fetch_open(struct gateway *p, struct dsdn_error *error)
                                            .more = gateway_more,
                                            .self = p};
     p->gateway = p->exchange.client ? dsdn_gateway_new(&gateway) : NULL;
-    return p->gateway ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for transfers");
+    return p->gateway ? gateway_sites_open(p, dsdn_load64(seeds[2] + 8), error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for transfers");
 }
 
 void gateway_fetch_close(struct gateway *p)
@@ -75,11 +75,16 @@ int gateway_fetch_step(void *self, struct dsdn_error *error)
 {
     struct gateway *p = self;
     struct dsdn_carry_in in;
+    struct dsdn_gateway_counts sites;
     (void)error;
     while (dsdn_carry_next(p->exchange.carrier, &in)) {
         dsdn_exchange_take(&p->exchange, &in, clock_ticks());
         dsdn_carry_release(p->exchange.carrier, &in);
     }
     dsdn_exchange_step(&p->exchange, clock_ticks());
+    sites_counts(p->sites, &sites);
+    if (!sites.open) return DSDN_OK;
+    sites_step(p->sites, clock_ticks());
+    dsdn_exchange_step(&p->exchange, clock_ticks()); /* sends what that step has asked for */
     return DSDN_OK;
 }

@@ -19,19 +19,25 @@ static int on_tick(void *self, struct dsdn_error *error)
     uint64_t now = clock_ticks();
     (void)error;
     dsdn_gateway_step(p->gateway, now);
+    sites_step(p->sites, now);
     if (now - p->denied_ms < DENIED_MS) return DSDN_OK;
     p->denied_ms = now;
     if (read_denied(p, &why)) /* the previous list stays in force */
         dsdn_trouble_on(&p->host.lines, &p->denying, "denied", why.message, NULL);
     else
         dsdn_trouble_off(&p->host.lines, &p->denying, "denied");
+    if (p->options->sites && site_hosts_read(&p->hosts, p->options->sites, &why))
+        dsdn_trouble_on(&p->host.lines, &p->naming, "sites", why.message, NULL);
+    else
+        dsdn_trouble_off(&p->host.lines, &p->naming, "sites");
     return DSDN_OK;
 }
 
 static int on_open(void *self, struct dsdn_error *error)
 {
     struct gateway *p = self;
-    int rc = host_find_network(&p->host, PEERING_FOLLOWER, error);
+    int rc = gateway_sites_check(p, error);
+    if (!rc) rc = host_find_network(&p->host, PEERING_FOLLOWER, error);
     if (!rc) rc = host_join(&p->host, NULL, error);
     if (!rc) rc = host_open_log(&p->host, NULL, error);
     if (!rc) rc = gateway_fetch_open(p, error);
@@ -44,6 +50,7 @@ static int on_open(void *self, struct dsdn_error *error)
 static void on_close(void *self)
 {
     struct gateway *p = self;
+    gateway_sites_close(p);
     gateway_fetch_close(p);
     free(p->denied.list);
 }

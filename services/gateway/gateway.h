@@ -10,6 +10,8 @@ struct gateway_options {
     const char *listen; /* HOST:PORT */
     const char *zone;   /* nodes in similar zones are preferred; may be NULL */
     const char *denied; /* file with the deny list; may be NULL */
+    const char *site_domain; /* sites are at LABEL.DOMAIN; NULL: localhost */
+    const char *sites;  /* file with host names of sites; may be NULL */
     uint64_t rate;      /* requests per minute and client address; 0: unlimited */
     uint64_t memory_mib;
     bool proxy; /* dsdn_server_options.proxy */

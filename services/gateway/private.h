@@ -4,11 +4,14 @@
 
 #include "services/gateway/denied.h"
 #include "services/gateway/gateway.h"
+#include "services/gateway/site_hosts.h"
+#include "services/host/bucket_remote.h"
 #include "services/host/host.h"
-#include "sinks/gateway/gateway.h"
+#include "sinks/gateway/label.h"
+#include "sinks/gateway/site.h"
 #include "sinks/transfer/exchange.h"
 
-enum { GATEWAY_ROUTES = 16 };
+enum { GATEWAY_ROUTES = 20 };
 
 struct gateway {
     struct host host;
@@ -16,9 +19,13 @@ struct gateway {
     struct dsdn_sign_key key; /* new at each start: reading public files needs no identity */
     struct dsdn_exchange exchange;
     struct dsdn_gateway *gateway;
+    struct remote *remote;
+    struct sites *sites;
+    char site_domain[SITE_HOST_CAP];
+    struct site_hosts hosts;
     struct denied denied;
-    uint64_t denied_ms; /* when the deny list was last read */
-    struct dsdn_trouble denying, submitting;
+    uint64_t denied_ms; /* when the deny list and the hosts were last read */
+    struct dsdn_trouble denying, naming, submitting;
     struct dsdn_route routes[GATEWAY_ROUTES];
 };
 
@@ -27,12 +34,19 @@ int gateway_fetch_open(struct gateway *p, struct dsdn_error *error);
 void gateway_fetch_close(struct gateway *p);
 int gateway_fetch_step(void *self, struct dsdn_error *error);
 
+/* sites.c.  gateway_sites_check reads the options, before anything is opened. */
+int gateway_sites_check(struct gateway *p, struct dsdn_error *error);
+int gateway_sites_open(struct gateway *p, uint64_t seed, struct dsdn_error *error);
+void gateway_sites_close(struct gateway *p);
+/* False: the request's Host is not that of a site. */
+bool gateway_site_of(const struct gateway *p, const struct dsdn_request *r, uint8_t key[32]);
+
 /* answer.c: the route table, files and status. */
 int gateway_listen(struct gateway *p, struct dsdn_error *error);
 uint32_t gateway_figures(const void *self, struct figure *out);
 /* gateway_admit counts a request against the rate limit.  False: it has been answered with 429. */
 bool gateway_admit(const struct gateway *p, struct dsdn_request *r);
-/* gateway_more is dsdn_gateway_options.more. */
+/* gateway_more is `more` of dsdn_gateway_options and of sites_options. */
 void gateway_more(void *self, void *user);
 
 /* money.c and claims.c: route handlers. */

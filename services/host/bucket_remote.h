@@ -16,6 +16,7 @@ struct remote_options {
     struct dsdn_client *transfers; /* the owner drives it, and passes its outputs to remote_take */
     bool (*live)(void *self);      /* the follower's state is the newest one; NULL: always */
     void *self;
+    const char *zone; /* nodes in similar zones are asked first; may be NULL */
 
     const struct dsdn_sign_key *key;   /* of the space, and of `transfers` if it writes; NULL: it has no buckets of its own */
     struct coordinators *coordinators; /* the owner calls coordinators_turn; NULL: it only reads */

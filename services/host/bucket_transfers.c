@@ -51,7 +51,7 @@ static int start_fetch(struct remote *r, const struct remote_fetch *fetch, dsdn_
                                       .offset = (uint32_t)offset,
                                       .len = (uint32_t)(len < k->size - offset ? len : k->size - offset),
                                       .nodes = nodes[0],
-                                      .node_cnt = dsdn_find_holders(s, row, NULL, nodes)};
+                                      .node_cnt = dsdn_find_holders(s, row, r->options.zone, nodes)};
     if (!wanted.node_cnt) return dsdn_fail(error, DSDN_E_IO, "no node has pack %" PRIx64, fetch->pack);
     if (!dsdn_client_fetch(r->options.transfers, &wanted, clock_ticks(), id, error)) return DSDN_OK;
     return error->code = DSDN_E_IO;

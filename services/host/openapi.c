@@ -123,9 +123,10 @@ static void put_response(struct dsdn_text *t, const struct page *p, const char *
 {
     open_key(t, status, '{');
     dsdn_text_member_string(t, "description",
-                            *status == '2'   ? p->doc
-                            : *status == '3' ? "The client's copy is current"
-                                             : "The request failed; the body says why");
+                            *status == '2'           ? p->doc
+                            : !strcmp(status, "301") ? "The path names a folder; Location adds the slash"
+                            : *status == '3'         ? "The client's copy is current"
+                                                     : "The request failed; the body says why");
     if (*status == '2')
         put_content(t, p->type, p->schema);
     else if (*status != '3')

@@ -1,6 +1,7 @@
 /* head.c: follows the head of a bucket, and keeps its transactions in step with it. */
 #include "sinks/buckets/private.h"
 
+#include "sinks/buckets/run_block.h"
 #include "sinks/publish/journal.h"
 
 #include <stdlib.h>
@@ -10,7 +11,12 @@ enum { READ_AHEAD = 1 << 20 };
 static int read_block(void *self, struct bucket_span span, bool ahead, uint8_t *out, struct dsdn_error *error)
 {
     struct bucket *b = self;
-    return packs_read(b->space->packs, &b->id, span, ahead ? READ_AHEAD : 0, out, error);
+    struct space *s = b->space;
+    if (s->options.entry_max && span.len > s->options.entry_max)
+        return dsdn_fail(error, DSDN_E_TOO_LARGE, "an entry of %u bytes exceeds the limit of %u", span.len, s->options.entry_max);
+    int rc = packs_read(s->packs, &b->id, span, ahead ? READ_AHEAD : 0, out, error);
+    if (!rc) s->index_bytes += run_is_large(span) ? span.len : RUN_TEXT_MAX; /* a small block may be compressed */
+    return rc;
 }
 
 struct run_source bucket_source(struct bucket *b)

@@ -97,6 +97,7 @@ struct space {
     struct space_options options;
     struct packs *packs;
     struct run_cache *blocks;
+    uint64_t index_bytes;
     struct journal journal;
     struct bucket *buckets; /* the most recently used first */
     bool listed;            /* every head of ours is among them, as of `listed_stamp` */

@@ -183,7 +183,7 @@ static int load(const struct run_source *source, const struct bucket_run *run, c
     int rc = source->read(source->self, link->span, ahead, stored, error);
     if (!rc) {
         rc = decode(source->cache, run, link, stored, made, error);
-    } else if (rc != DSDN_E_AGAIN && rc != DSDN_E_NO_MEMORY) {
+    } else if (rc != DSDN_E_AGAIN && rc != DSDN_E_NO_MEMORY && rc != DSDN_E_TOO_LARGE) {
         rc = DSDN_E_IO; /* a missing block must never look like a missing key */
         if (error) error->code = rc;
     }

@@ -168,6 +168,11 @@ struct packs *space_packs(const struct space *s)
     return s->packs;
 }
 
+uint64_t space_index_bytes(const struct space *s)
+{
+    return s->index_bytes;
+}
+
 struct packs *bucket_packs(const struct bucket *b)
 {
     return b->space->packs;

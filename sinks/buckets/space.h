@@ -29,6 +29,7 @@ struct space_options {
     uint64_t spool_max;                 /* bytes; 0: 8 GiB */
     uint64_t cache_max;                 /* bytes on disk; 0: 1 GiB */
     size_t memory_max;                  /* bytes for cached leaves and blocks; 0: 64 MiB */
+    uint32_t entry_max;                 /* a longer block of an index is not read, and its key fails with TOO_LARGE; 0: no limit */
     uint64_t commit_every_ms;           /* the usual time between two commits of a bucket that nobody waits for; 0: a minute */
     uint64_t upkeep_every_ms;           /* it compacts each bucket that it may write so often (upkeep.h); 0: only when asked */
 };
@@ -151,6 +152,10 @@ struct space_status {
 void space_status(const struct space *space, const struct bucket *bucket, struct space_status *status);
 
 struct packs *space_packs(const struct space *space);
+
+/* The work that reading indexes has cost since the start: bytes of blocks that were not in the cache. */
+uint64_t space_index_bytes(const struct space *space);
+
 struct packs *bucket_packs(const struct bucket *bucket);
 
 #endif

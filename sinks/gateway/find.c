@@ -56,6 +56,16 @@ enum dsdn_found dsdn_find_file(const struct dsdn_state *s, const uint8_t name[32
     return found;
 }
 
+bool dsdn_find_site(const struct dsdn_state *s, const uint8_t key[32], struct bucket_id *bucket)
+{
+    uint32_t row = dsdn_object_find(s, key);
+    const struct dsdn_row_object *o = row == DSDN_NO_ROW ? NULL : dsdn_object_at(s, row);
+    if (!o || !bucket_is_head(o->root) || o->visibility != 1 || o->enc) return false;
+    memcpy(bucket->owner, o->owner, 32);
+    memcpy(bucket->head, o->root, 32);
+    return true;
+}
+
 /* ---- holders ---- */
 
 static const char *zone_of(const struct dsdn_state *s, uint32_t node)

@@ -3,6 +3,7 @@
 #define DSDN_SINKS_GATEWAY_FIND_H
 
 #include "roles/tables.h"
+#include "sinks/buckets/names.h"
 #include "sinks/transfer/client.h"
 
 enum dsdn_found { DSDN_FOUND_NOTHING, DSDN_FOUND_DELETED, DSDN_FOUND_PRIVATE, DSDN_FOUND_FILE };
@@ -13,6 +14,9 @@ enum dsdn_found { DSDN_FOUND_NOTHING, DSDN_FOUND_DELETED, DSDN_FOUND_PRIVATE, DS
  * chunk is.  Also found by the key of its row. */
 enum dsdn_found dsdn_find_file(const struct dsdn_state *s, const uint8_t name[32], const uint8_t *owner,
                                uint32_t *object);
+
+/* dsdn_find_site is true if the row with this key is the head of a public bucket. */
+bool dsdn_find_site(const struct dsdn_state *s, const uint8_t key[32], struct bucket_id *bucket);
 
 /* dsdn_find_holders lists who may have a chunk (a row), live and near ones first, and returns how many.
  * Equally near ones come in another order for each chunk.  `zone` as in struct dsdn_gateway_options. */

@@ -166,7 +166,7 @@ static int by_name(const void *a, const void *b)
     return memcmp(a, ((const struct dsdn_gateway_denied *)b)->name, 32);
 }
 
-static const struct dsdn_gateway_denied *denied(const struct dsdn_gateway *g, const uint8_t name[32])
+const struct dsdn_gateway_denied *dsdn_gateway_denied(const struct dsdn_gateway *g, const uint8_t name[32])
 {
     return g->denied_cnt ? bsearch(name, g->denied, g->denied_cnt, sizeof *g->denied, by_name) : NULL;
 }
@@ -179,7 +179,7 @@ static enum refusal look(struct dsdn_get *get)
                                            [DSDN_FOUND_PRIVATE] = REFUSED_PRIVATE};
     const struct dsdn_gateway *g = get->g;
     const struct dsdn_state *s = g->o.state(g->o.self);
-    const struct dsdn_gateway_denied *no = denied(g, get->ask.name);
+    const struct dsdn_gateway_denied *no = dsdn_gateway_denied(g, get->ask.name);
     uint32_t row = DSDN_NO_ROW;
     enum dsdn_found found = no ? DSDN_FOUND_NOTHING : dsdn_find_file(s, get->ask.name, get->ask.owner, &row);
     if (found == DSDN_FOUND_FILE) {
@@ -191,7 +191,7 @@ static enum refusal look(struct dsdn_get *get)
         get->chunks = o->chunk_count;
         get->promised = o->size < DSDN_FILE_MANIFEST_MAX ? o->size : DSDN_LEAF_BYTES;
         if (first->ec_k && o->chunk_count == first->ec_n && first->size <= DSDN_FILE_MANIFEST_MAX) get->promised = first->size;
-        no = denied(g, get->content); /* it has more than one name */
+        no = dsdn_gateway_denied(g, get->content); /* it has more than one name */
     }
     if (no) return no->law ? REFUSED_LAW : REFUSED_DENIED;
     return found == DSDN_FOUND_FILE ? REFUSAL_CNT : refused[found];

@@ -69,6 +69,8 @@ struct dsdn_gateway_denied {
 /* dsdn_gateway_deny replaces the list, which is sorted by name, and stays the caller's and as it is until it
  * is replaced. */
 void dsdn_gateway_deny(struct dsdn_gateway *g, const struct dsdn_gateway_denied *list, uint32_t cnt);
+/* NULL: the name is not on that list. */
+const struct dsdn_gateway_denied *dsdn_gateway_denied(const struct dsdn_gateway *g, const uint8_t name[32]);
 
 /* dsdn_gateway_admit counts a request for something else than a file against the same `rate`.  False: it is
  * one too many, and *wait_s says when the address may come again. */

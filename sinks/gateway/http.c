@@ -77,6 +77,17 @@ static const struct {
              {"htm", "text/html; charset=utf-8"},
              {"css", "text/css; charset=utf-8"},
              {"js", "text/javascript; charset=utf-8"},
+             {"mjs", "text/javascript; charset=utf-8"},
+             {"vtt", "text/vtt; charset=utf-8"},
+             {"map", "application/json"},
+             {"webmanifest", "application/manifest+json"},
+             {"xhtml", "application/xhtml+xml"},
+             {"atom", "application/atom+xml"},
+             {"rss", "application/rss+xml"},
+             {"otf", "font/otf"},
+             {"ttf", "font/ttf"},
+             {"woff", "font/woff"},
+             {"woff2", "font/woff2"},
              {"json", "application/json"},
              {"xml", "application/xml"},
              {"pdf", "application/pdf"},
@@ -151,10 +162,15 @@ const char *dsdn_http_type_of_name(const char *name)
 
 bool dsdn_http_type(const struct dsdn_file *file, char out[DSDN_HTTP_TYPE_MAX])
 {
-    const char *type = dsdn_http_type_of_name(file->name);
+    return dsdn_http_type_of(file->name, file->type, out);
+}
+
+bool dsdn_http_type_of(const char *name, const char *stated, char out[DSDN_HTTP_TYPE_MAX])
+{
+    const char *type = dsdn_http_type_of_name(name);
     if (!type) type = "application/octet-stream";
     /* The parts of multipart/x-mixed-replace bring headers of their own, which the file's owner writes. */
-    if (essence_len(file->type) && !has_essence(file->type, "multipart/x-mixed-replace")) type = file->type;
+    if (essence_len(stated) && !has_essence(stated, "multipart/x-mixed-replace")) type = stated;
     /* Browsers split the header at commas and use the last type, so parameters with a comma are dropped. */
     size_t len = strchr(type, ',') ? essence_len(type) : strlen(type);
     snprintf(out, DSDN_HTTP_TYPE_MAX, "%.*s", (int)len, type);

@@ -23,6 +23,8 @@ const char *dsdn_http_type_of_name(const char *name);
  * Returns whether browsers may do more with it than show or play it: all files share one origin, so such a
  * page must get one of its own. */
 bool dsdn_http_type(const struct dsdn_file *file, char out[DSDN_HTTP_TYPE_MAX]);
+/* The same for a name, and a stated type that may be "". */
+bool dsdn_http_type_of(const char *name, const char *stated, char out[DSDN_HTTP_TYPE_MAX]);
 
 /* dsdn_http_save writes how the file is called when somebody keeps it; save: he is to keep it. */
 void dsdn_http_save(const char *name, bool save, char out[DSDN_HTTP_SAVE_MAX]);

@@ -1,0 +1,65 @@
+/* sites.c: which requests are for sites, and what the log says about them. */
+#include "services/gateway/private.h"
+
+#include "sinks/gateway/find.h"
+
+static enum site_standing find_site(void *self, const uint8_t key[32], struct bucket_id *bucket)
+{
+    const struct gateway *p = self;
+    const struct dsdn_gateway_denied *denied = dsdn_gateway_denied(p->gateway, key);
+    if (denied) return denied->law ? SITE_UNLAWFUL : SITE_DENIED;
+    return dsdn_find_site(host_state(&p->host), key, bucket) ? SITE_PUBLIC : SITE_UNKNOWN;
+}
+
+static bool is_live(void *self)
+{
+    const struct host *h = self;
+    return h->phase == HOST_LIVE;
+}
+
+int gateway_sites_check(struct gateway *p, struct dsdn_error *error)
+{
+    const char *domain = p->options->site_domain ? p->options->site_domain : "localhost";
+    if (strchr(domain, ':') || !site_host_parse(domain, p->site_domain) || strlen(p->site_domain) + SITE_LABEL_LEN + 1 >= SITE_HOST_CAP)
+        return dsdn_fail(error, DSDN_E_USAGE, "--site-domain must be a domain name without a port, such as example.net, not \"%.80s\"", domain);
+    return p->options->sites ? site_hosts_read(&p->hosts, p->options->sites, error) : DSDN_OK;
+}
+
+int gateway_sites_open(struct gateway *p, uint64_t seed, struct dsdn_error *error)
+{
+    const struct remote_options remote = {
+        .follower = &p->host.follower, .transfers = p->exchange.client, .live = is_live, .self = &p->host, .zone = p->options->zone};
+    int rc = remote_open(&remote, &p->remote, error);
+    if (rc) return rc;
+    const struct sites_options sites = {.remote = remote_calls(p->remote),
+                                        .genesis = p->host.follower.genesis.hash,
+                                        .rate = (uint32_t)p->options->rate,
+                                        .memory_max = (p->options->memory_mib ? (size_t)p->options->memory_mib : 512) << 19,
+                                        .seed = seed,
+                                        .find = find_site,
+                                        .more = gateway_more,
+                                        .self = p};
+    return sites_open(&sites, &p->sites, error);
+}
+
+void gateway_sites_close(struct gateway *p)
+{
+    sites_close(p->sites);
+    remote_close(p->remote);
+    site_hosts_free(&p->hosts);
+}
+
+bool gateway_site_of(const struct gateway *p, const struct dsdn_request *r, uint8_t key[32])
+{
+    const char *header = dsdn_request_header(r, "Host");
+    char name[SITE_HOST_CAP];
+    if (!header || !site_host_parse(header, name)) return false;
+    const struct site_host *listed = site_hosts_find(&p->hosts, name);
+    if (listed) {
+        memcpy(key, listed->key, 32);
+        return true;
+    }
+    if (strcspn(name, ".") != SITE_LABEL_LEN || !name[SITE_LABEL_LEN] || strcmp(name + SITE_LABEL_LEN + 1, p->site_domain) != 0) return false;
+    if (!site_key_parse(name, SITE_LABEL_LEN, key)) memset(key, 0, 32); /* a mistyped label gets 404, not the gateway's routes */
+    return true;
+}

@@ -1,0 +1,194 @@
+#include "sinks/gateway/site_private.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+enum {
+    VALUE_MAX = 256, /* of a header that the owner sets */
+    QUERY_MAX = 2048,
+    SPAN_BYTES = 64 << 10,
+    SPAN_CREDIT = 16,
+};
+
+static void add_header(struct site_answer *a, const char *name, const char *value)
+{
+    uint32_t i = 0;
+    while (a->http.headers[i].name) i++;
+    a->http.headers[i].name = name;
+    a->http.headers[i].value = value;
+}
+
+static void begin_answer(struct site_answer *a, uint16_t status, const char *cache_control)
+{
+    a->http = (struct dsdn_gateway_answer){.status = status};
+    add_header(a, "Cache-Control", cache_control);
+    add_header(a, "X-Content-Type-Options", "nosniff");
+}
+
+/* ---- refusals and redirects ---- */
+
+void site_refuse(struct site_answer *a, enum site_refusal why, uint32_t retry_s)
+{
+    static const struct {
+        uint16_t status, retry_s;
+        const char *code, *message;
+    } refusals[] = {[SITE_NO_SITE] = {404, 0, "NOT_FOUND", "the network has no such site"},
+                    [SITE_NO_FILE] = {404, 0, "NOT_FOUND", "the site has no such file"},
+                    [SITE_IS_DENIED] = {410, 0, "DENIED", "this gateway does not serve the site"},
+                    [SITE_IS_UNLAWFUL] = {451, 0, "UNLAWFUL", "this gateway may not serve the site"},
+                    [SITE_CHANGED] = {412, 0, "CHANGED", "the file does not match If-Match"},
+                    [SITE_RANGE] = {416, 0, "RANGE", "the range starts after the end of the file"},
+                    [SITE_RATE] = {429, 1, "RATE", "too many requests from this address in one minute"},
+                    [SITE_BUSY] = {503, 5, "BUSY", "too many files are being read; try again"},
+                    [SITE_DAMAGED] = {502, 0, "NO_FILE", "the stored data is not a readable bucket"},
+                    [SITE_COSTLY] = {502, 0, "TOO_COSTLY", "the file or the site's index is stored in too many pieces"},
+                    [SITE_NO_HOLDER] = {502, 10, "NO_HOLDER", "no node that stores the site returned it"},
+                    [SITE_SLOW] = {504, 10, "SLOW", "the nodes that store the site did not respond in time"}};
+    begin_answer(a, refusals[why].status, "no-store");
+    a->http.code = refusals[why].code;
+    (void)snprintf(a->http.message, sizeof a->http.message, "%s", refusals[why].message);
+    if (why == SITE_RANGE) add_header(a, "Content-Range", a->range);
+    if (!retry_s && !(retry_s = refusals[why].retry_s)) return;
+    (void)snprintf(a->retry, sizeof a->retry, "%u", retry_s);
+    add_header(a, "Retry-After", a->retry);
+}
+
+static char *put_encoded(char *out, const char *text, const char *kept)
+{
+    for (const unsigned char *c = (const unsigned char *)text; *c; c++) {
+        if (isalnum(*c) || strchr(kept, *c))
+            *out++ = (char)*c;
+        else
+            out += snprintf(out, 4, "%%%02X", *c);
+    }
+    *out = 0;
+    return out;
+}
+
+/* The location is relative, so it cannot name another host, and it is right under a proxy's prefix. */
+void site_redirect(struct site_answer *a, const char *path, const char *query)
+{
+    const char *name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
+    if (!query || strlen(query) > QUERY_MAX) query = "";
+    if (!(a->location = malloc(3 * (strlen(name) + strlen(query)) + sizeof ".//?"))) {
+        site_refuse(a, SITE_BUSY, 0);
+        return;
+    }
+    char *end = put_encoded(stpcpy(a->location, "./"), name, "-._~");
+    put_encoded(stpcpy(end, *query ? "/?" : "/"), query, "-._~!$&'()*+,;=:@/?%[]");
+    begin_answer(a, 301, "no-cache");
+    add_header(a, "Location", a->location);
+}
+
+/* ---- what is served ---- */
+
+bool site_serves_key(const char *key)
+{
+    return !bucket_key_check(bucket_key_of(key), NULL) && strncmp(key, ".dsdn/", 6) != 0;
+}
+
+static bool is_link_mode(const char *text, int base)
+{
+    char *end;
+    unsigned long mode = strtoul(text, &end, base);
+    return !*end && mode <= UINT16_MAX && S_ISLNK(mode);
+}
+
+/* s3fs writes the mode in decimal, and rclone in octal. */
+bool site_serves_entry(const struct bucket_entry *entry)
+{
+    const char *mode = bucket_entry_attribute(entry, "x-amz-meta-mode");
+    return !mode || !(is_link_mode(mode, 10) || is_link_mode(mode, 8));
+}
+
+/* However short a span is, it costs the fetch of a leaf.  No stretch of a file may have more than SPAN_CREDIT spans beyond one for each
+ * SPAN_BYTES, so that what is fetched stays in proportion to what is sent, for any range. */
+static bool is_fragmented(const struct bucket_entry *entry)
+{
+    int64_t most = (int64_t)SPAN_CREDIT * SPAN_BYTES, credit = most;
+    for (const struct bucket_extent *x = entry->extents; x && x < entry->extents + entry->extent_cnt; x++)
+        for (uint32_t i = 0; i < x->span_cnt; i++) {
+            credit += (int64_t)x->spans[i].len - SPAN_BYTES;
+            if (credit < 0) return true;
+            if (credit > most) credit = most;
+        }
+    return false;
+}
+
+/* ---- files ---- */
+
+/* NULL unless the attribute is short and printable ASCII. */
+static const char *header_value(const struct bucket_entry *entry, const char *name, size_t max)
+{
+    const char *value = bucket_entry_attribute(entry, name);
+    for (size_t i = 0; value && value[i]; i++)
+        if (i == max || value[i] < ' ' || value[i] > '~') return NULL;
+    return value && *value ? value : NULL;
+}
+
+/* S3 clients send these two types when they know none. */
+static const char *stated_type(const struct bucket_entry *entry)
+{
+    const char *type = header_value(entry, "content-type", DSDN_HTTP_TYPE_MAX - 1);
+    return type && strcasecmp(type, "application/octet-stream") != 0 && strcasecmp(type, "binary/octet-stream") != 0 ? type : "";
+}
+
+static void describe_content(struct site_answer *a, const struct site_ask *ask, const struct bucket_entry *entry)
+{
+    static const char *const allowed[][2] = {
+        {"content-disposition", "Content-Disposition"}, {"content-encoding", "Content-Encoding"}, {"content-language", "Content-Language"}};
+    bool active = dsdn_http_type_of((const char *)entry->key.bytes, stated_type(entry), a->type);
+    a->http.type = a->type;
+    a->http.len = entry->size;
+    if (active && ask->shared_origin) add_header(a, "Content-Security-Policy", "sandbox");
+    for (size_t i = 0; i < sizeof allowed / sizeof *allowed; i++) {
+        const char *value = header_value(entry, allowed[i][0], VALUE_MAX);
+        if (value) add_header(a, allowed[i][1], value);
+    }
+}
+
+static void choose_range(struct site_answer *a, const struct dsdn_gateway_ask *ask, uint64_t size)
+{
+    bool wanted = !ask->head && (!ask->if_range || !strcmp(ask->if_range, a->tag));
+    enum dsdn_http_range range = dsdn_http_range(wanted ? ask->range : NULL, size, &a->from, &a->http.len);
+    add_header(a, "Accept-Ranges", "bytes");
+    if (range == DSDN_RANGE_BEHIND) {
+        (void)snprintf(a->range, sizeof a->range, "bytes */%" PRIu64, size);
+        site_refuse(a, SITE_RANGE, 0);
+    } else if (range == DSDN_RANGE_PART) {
+        (void)snprintf(a->range, sizeof a->range, "bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64, a->from, a->from + a->http.len - 1, size);
+        a->http.status = 206;
+        add_header(a, "Content-Range", a->range);
+    }
+}
+
+void site_describe(struct site_answer *a, const struct site_ask *ask, const struct bucket_entry *entry, bool missing)
+{
+    const char *cache_control = missing ? NULL : header_value(entry, "cache-control", VALUE_MAX);
+    char tag[BUCKET_ETAG_CAP];
+    if (is_fragmented(entry)) {
+        site_refuse(a, SITE_COSTLY, 0);
+        return;
+    }
+    begin_answer(a, missing ? 404 : 200, cache_control ? cache_control : "no-cache");
+    if (missing) {
+        describe_content(a, ask, entry);
+        return;
+    }
+    bucket_entry_etag(entry, tag);
+    (void)snprintf(a->tag, sizeof a->tag, "\"%s\"", tag);
+    add_header(a, "ETag", a->tag);
+    if (ask->http.if_match && !dsdn_http_has_tag(ask->http.if_match, a->tag, false)) {
+        site_refuse(a, SITE_CHANGED, 0);
+    } else if (ask->http.if_none_match && dsdn_http_has_tag(ask->http.if_none_match, a->tag, true)) {
+        a->http.status = 304;
+        a->http.size = entry->size;
+    } else {
+        describe_content(a, ask, entry);
+        choose_range(a, &ask->http, entry->size);
+    }
+}
