@@ -85,7 +85,7 @@ void rounds_step(struct space *s)
     if (!r->current) begin_due_round(s);
     if (!r->current) return;
     uint64_t work = s->upkeep_work;
-    int rc = upkeep_step(r->current, &r->waits);
+    int rc = upkeep_advance(r->current, &r->waits);
     if (work != s->upkeep_work) r->progress_ms = s->now_ms;
     if (rc == DSDN_E_AGAIN && (r->asked || s->now_ms - r->progress_ms < STUCK_MS)) return;
     end_round(s, rc == DSDN_E_AGAIN ? DSDN_E_IO : rc);

@@ -277,7 +277,7 @@ void upkeep_free(struct upkeep *u)
     free(u);
 }
 
-int upkeep_step(struct upkeep *u, struct dsdn_error *error)
+int upkeep_advance(struct upkeep *u, struct dsdn_error *error)
 {
     static int (*const steps[])(struct upkeep *, struct dsdn_error *) = {
         [UPKEEP_DRAIN] = drain,     [UPKEEP_SURVEY] = survey,   [UPKEEP_SETTLE] = settle,       [UPKEEP_DELETE] = delete_packs,

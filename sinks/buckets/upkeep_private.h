@@ -111,8 +111,8 @@ struct upkeep {
 /* NULL: no memory. */
 struct upkeep *upkeep_new(struct bucket *b, enum upkeep_mode mode);
 void upkeep_free(struct upkeep *u);
-/* upkeep_step returns 0 at the end of the round. */
-int upkeep_step(struct upkeep *u, struct dsdn_error *error);
+/* upkeep_advance returns 0 at the end of the round. */
+int upkeep_advance(struct upkeep *u, struct dsdn_error *error);
 /* True if the next round would find nothing new, unless the head moves. */
 bool upkeep_left_nothing(const struct upkeep *u);
 

@@ -85,7 +85,7 @@ static void on_included(void *post, uint64_t height)
 static struct transaction *copy_of(const struct transaction *t, struct dsdn_view views[DSDN_SUBMIT_BLOBS_MAX])
 {
     for (uint32_t i = 0; i < t->cnt; i++) views[i] = (struct dsdn_view){t->blobs[i].bytes, t->blobs[i].len};
-    return transaction_new(t->ns, views, t->cnt);
+    return chain_transaction_new(t->ns, views, t->cnt);
 }
 
 static int post_send(struct dsdn_da_post *post, struct dsdn_error *error)
@@ -132,7 +132,7 @@ static int post_prepare(struct dsdn_da_post *post, const struct dsdn_view *blobs
     if (cnt > DSDN_SUBMIT_BLOBS_MAX) return dsdn_fail(error, DSDN_E_USAGE, "too many blobs");
     post_cancel(post);
     free(p->prepared);
-    p->prepared = transaction_new(p->ns, blobs, cnt);
+    p->prepared = chain_transaction_new(p->ns, blobs, cnt);
     for (uint32_t i = 0; i < cnt; i++) memcpy(ids[i], p->prepared->blobs[i].commitment, 32);
     return DSDN_OK;
 }

@@ -96,7 +96,7 @@ const struct transaction *chain_transactions(uint64_t height)
     return blocks[height].transactions;
 }
 
-struct transaction *transaction_new(const uint8_t *ns, const struct dsdn_view *blobs, uint32_t cnt)
+struct transaction *chain_transaction_new(const uint8_t *ns, const struct dsdn_view *blobs, uint32_t cnt)
 {
     size_t len = sizeof(struct transaction) + cnt * sizeof(struct dsdn_da_blob);
     for (uint32_t i = 0; i < cnt; i++) len += blobs[i].len;
@@ -131,5 +131,5 @@ void chain_forget(const void *sender)
 
 void celestia_post(const uint8_t *ns, struct dsdn_view blob)
 {
-    chain_submit(transaction_new(ns, &blob, 1), 0);
+    chain_submit(chain_transaction_new(ns, &blob, 1), 0);
 }

@@ -18,7 +18,7 @@ struct transaction {
     struct dsdn_da_blob blobs[]; /* their bytes follow */
 };
 
-struct transaction *transaction_new(const uint8_t *ns, const struct dsdn_view *blobs, uint32_t cnt);
+struct transaction *chain_transaction_new(const uint8_t *ns, const struct dsdn_view *blobs, uint32_t cnt);
 /* The chain takes the transaction and includes it after `delay` other blocks. */
 void chain_submit(struct transaction *t, uint32_t delay);
 /* Stops calling `included` for this sender. */
