@@ -96,6 +96,7 @@ asks gateway GET / 200 'A gateway'
 asks gateway GET /openapi.json 200 '"openapi"'
 cp answer openapi
 asks gateway GET "/object/$zero" 404 '"code"'
+asks gateway GET "/object/$zero/index.html" 404 "no such site"
 asks gateway GET "/node/$node/rewards" 200 "\"id\":\"$node\""
 asks gateway GET "/node/$zero/rewards" 404 NODE_UNKNOWN
 asks gateway GET "/receipt/$zero" 404 RECEIPT_UNKNOWN

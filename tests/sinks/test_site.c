@@ -1,0 +1,320 @@
+/* Sites on the fake network: which file answers a path, with which headers, and what a hostile owner or client can make it cost. */
+#include "sinks/gateway/label.h"
+#include "sinks/gateway/site.h"
+#include "tests/support/space_rig.h"
+
+enum { MEMORY = 16 << 20, RATE = 20, BODY_MAX = 3 << 20 };
+enum site_name { PUBLIC_SITE, PRIVATE_SITE, NO_SITE, DENIED_SITE };
+
+static struct {
+    struct side *side;
+    struct bucket *bucket;
+    struct sites *sites;
+    struct site_get *get;
+    const struct dsdn_gateway_answer *answer;
+    size_t len;
+    char body[BODY_MAX + 1];
+} t;
+
+static enum site_standing find(void *self, const uint8_t key[32], struct bucket_id *id)
+{
+    (void)self;
+    *id = *bucket_id(key[0] == PRIVATE_SITE ? t.side->bucket : t.bucket);
+    return key[0] == NO_SITE ? SITE_UNKNOWN : key[0] == DENIED_SITE ? SITE_UNLAWFUL : SITE_PUBLIC;
+}
+
+static void more(void *self, void *user)
+{
+    (void)self;
+    if (user) ++*(int *)user;
+}
+
+static void put_bytes(const char *key, struct dsdn_view bytes)
+{
+    RIG_OK(rig_try_put(t.bucket, key, bytes, (struct bucket_change){0}, 0, NULL));
+}
+
+/* Writes `key` with the bytes of index.html, or with these spans. */
+static void put_entry(const char *key, const struct bucket_attribute *attributes, uint32_t attribute_cnt, const struct bucket_span *spans,
+                      uint32_t span_cnt)
+{
+    struct bucket_entry *like;
+    RIG_OK(bucket_get(t.bucket, bucket_key_of("index.html"), &like, &rig.error));
+    struct bucket_extent extent = spans ? (struct bucket_extent){.span_cnt = span_cnt, .spans = spans} : like->extents[0];
+    for (uint32_t i = 0; i < span_cnt; i++) extent.size += spans[i].len;
+    const struct bucket_entry e = {bucket_key_of(key), BUCKET_OBJECT,      .size = extent.size, .attribute_cnt = attribute_cnt,
+                                   .extent_cnt = 1,    .attributes = attributes, .extents = &extent};
+    RIG_OK(bucket_write(t.bucket, &(struct bucket_change){.entry = &e}, 1, 0, NULL, &rig.error));
+    free(like);
+}
+
+static int setup(void **state)
+{
+    rig_setup(state);
+    t.side = side_start(0);
+    RIG_OK(space_create(t.side->space, &(struct bucket_settings){.name = "site", .copies = 1, .keep_ms = 86400000}, &t.bucket, NULL, &rig.error));
+    rig_put(t.side->bucket, "index.html", "secret");
+    rig_put(t.bucket, "index.html", "<h1>home</h1>");
+    rig_put(t.bucket, "a b/index.html", "folder");
+    side_flush(t.side);
+    const struct sites_options options = {&fake_join(rig.net, NULL)->remote, t.side->options.genesis, RATE, MEMORY, 0, 0x9e3779b97f4a7c15, find, more, NULL};
+    RIG_OK(sites_open(&options, &t.sites, &rig.error));
+    sites_step(t.sites, rig.now_ms);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    struct dsdn_gateway_counts counts;
+    site_get_free(t.get);
+    t.get = NULL;
+    sites_counts(t.sites, &counts);
+    assert_int_equal(counts.open + counts.memory, 0);
+    sites_close(t.sites);
+    bucket_release(t.bucket);
+    return rig_teardown(state);
+}
+
+static void step(void)
+{
+    (void)fake_serve(rig.net);
+    sites_step(t.sites, rig.now_ms += 100);
+}
+
+static void begin(struct site_ask ask)
+{
+    site_get_free(t.get);
+    t.get = sites_get(t.sites, &ask, rig.now_ms);
+    t.len = 0;
+}
+
+/* Returns the status, or 0 if the body was broken off. */
+static int finish(void)
+{
+    for (int i = 0; !(t.answer = site_get_answer(t.get)); i++, step()) assert_true(i < 500);
+    for (int i = 0; t.len < t.answer->len; i++) {
+        ssize_t got = site_get_read(t.get, (uint8_t *)t.body + t.len, 50000, rig.now_ms);
+        assert_true(i < 1000);
+        if (got == DSDN_GET_BREAK) return 0;
+        if (!got) step();
+        t.len += (size_t)got;
+    }
+    t.body[t.len] = 0;
+    return t.answer->status;
+}
+
+#define ASK(...) (begin((struct site_ask){__VA_ARGS__}), finish())
+
+static const char *header(const char *name)
+{
+    for (int i = 0; t.answer->headers[i].name; i++)
+        if (!strcmp(t.answer->headers[i].name, name)) return t.answer->headers[i].value;
+    return "none";
+}
+
+static void paths_find_files(void **state)
+{
+    static const char *const absent[] = {"nothing", "index.html/", ".dsdn/index.html", ".dsdn/", ".dsdn", "\377c", "octal", "decimal", "a b/../index.html"};
+    char long_path[1100] = "";
+    (void)state;
+    assert_int_equal(ASK(.path = ""), 200);
+    assert_string_equal(t.body, "<h1>home</h1>");
+    assert_string_equal(t.answer->type, "text/html; charset=utf-8");
+    assert_string_equal(header("X-Content-Type-Options"), "nosniff");
+    assert_string_equal(header("Content-Security-Policy"), "none");
+    assert_int_equal(ASK(.path = "a b/", .shared_origin = true), 200);
+    assert_string_equal(header("Content-Security-Policy"), "sandbox");
+    assert_int_equal(ASK(.path = "a b", .query = "q=%41&\r\n"), 301);
+    assert_string_equal(header("Location"), "./a%20b/?q=%41&%0D%0A");
+    assert_int_equal(ASK(.path = "nothing"), 404);
+    assert_string_equal(t.answer->code, "NOT_FOUND");
+    assert_int_equal(ASK(.path = "", .http.name = {PRIVATE_SITE}), 404);
+    assert_int_equal(ASK(.path = "", .http.name = {NO_SITE}), 404);
+    assert_int_equal(ASK(.path = NULL, .http.name = {DENIED_SITE}), 451);
+
+    memset(long_path, 'x', BUCKET_KEY_MAX);
+    rig_put(t.bucket, long_path, "long");
+    rig_put(t.bucket, "404.html", "lost");
+    rig_put(t.bucket, "/example.org/index.html", "trap");
+    rig_put(t.bucket, ".dsdn/index.html", "hidden");
+    rig_put(t.bucket, "\377c", "internal");
+    put_entry("octal", &(struct bucket_attribute){"x-amz-meta-mode", "120777"}, 1, NULL, 0);
+    put_entry("decimal", &(struct bucket_attribute){"x-amz-meta-mode", "41471"}, 1, NULL, 0);
+    put_entry("regular", &(struct bucket_attribute){"x-amz-meta-mode", "100644"}, 1, NULL, 0);
+    side_flush(t.side);
+    for (size_t i = 0; i < sizeof absent / sizeof *absent; i++) {
+        assert_int_equal(ASK(.path = absent[i], .http.range = "bytes=1-2", .http.if_none_match = "*"), 404);
+        assert_string_equal(t.body, "lost");
+    }
+    assert_int_equal(ASK(.path = "regular"), 200);
+    assert_int_equal(ASK(.path = "/example.org"), 301);
+    assert_string_equal(header("Location"), "./example.org/");
+    assert_int_equal(ASK(.path = long_path), 200);
+    long_path[BUCKET_KEY_MAX] = '/';
+    assert_int_equal(ASK(.path = long_path), 404);
+}
+
+static void conditions_and_ranges(void **state)
+{
+    char tag[64];
+    (void)state;
+    assert_int_equal(ASK(.path = ""), 200);
+    (void)snprintf(tag, sizeof tag, "%s", header("ETag"));
+    assert_int_equal(ASK(.path = "", .http.if_none_match = tag), 304);
+    assert_int_equal(t.answer->size, 13);
+    assert_int_equal(ASK(.path = "", .http.if_match = "\"other\""), 412);
+    assert_int_equal(ASK(.path = "", .http.range = "bytes=4-7", .http.if_range = tag), 206);
+    assert_string_equal(t.body, "home");
+    assert_string_equal(header("Content-Range"), "bytes 4-7/13");
+    assert_int_equal(ASK(.path = "", .http.range = "bytes=13-"), 416);
+    assert_string_equal(header("Content-Range"), "bytes */13");
+    rig_put(t.bucket, "index.html", "new");
+    side_flush(t.side);
+    assert_int_equal(ASK(.path = "", .http.if_none_match = tag, .http.range = "bytes=1-", .http.if_range = tag), 200);
+    assert_string_equal(t.body, "new");
+}
+
+static void few_attributes_become_headers(void **state)
+{
+    static const struct bucket_attribute good[] = {{"cache-control", "max-age=9"}, {"content-disposition", "inline"}, {"content-encoding", "gzip"},
+                                                   {"content-language", "id"},     {"content-type", "image/x+xml"},   {"set-cookie", "a=b"}};
+    static const struct bucket_attribute bad[] = {{"cache-control", "x\r\nSet-Cookie: a=b"}, {"content-language", "\xe9"},
+                                                  {"content-type", "text/plain;\r\nA: b"},  {"content-security-policy", "x"}};
+    (void)state;
+    put_entry("good.png", good, 6, NULL, 0);
+    put_entry("bad.css", bad, 4, NULL, 0);
+    put_entry("s3.mjs", &(struct bucket_attribute){"content-type", "binary/octet-stream"}, 1, NULL, 0);
+    side_flush(t.side);
+    assert_int_equal(ASK(.path = "good.png", .shared_origin = true, .http.range = "bytes=0-1"), 206);
+    assert_string_equal(t.answer->type, "image/x+xml");
+    assert_string_equal(header("Content-Security-Policy"), "sandbox");
+    assert_string_equal(header("Cache-Control"), "max-age=9");
+    assert_string_equal(header("Content-Encoding"), "gzip");
+    assert_null(t.answer->headers[9].name); /* the other six are the gateway's, the disposition and the language */
+    assert_int_equal(ASK(.path = "bad.css"), 200);
+    assert_string_equal(t.answer->type, "text/css; charset=utf-8");
+    assert_string_equal(header("Cache-Control"), "no-cache");
+    assert_null(t.answer->headers[4].name);
+    assert_int_equal(ASK(.path = "s3.mjs"), 200);
+    assert_string_equal(t.answer->type, "text/javascript; charset=utf-8");
+}
+
+/* The head moves between any two steps of the request. */
+static void a_response_stays_at_one_commit(void **state)
+{
+    static uint8_t bytes[BODY_MAX];
+    (void)state;
+    for (size_t i = 0; i < sizeof bytes; i++) bytes[i] = (uint8_t)(i ^ i >> 11);
+    put_bytes("film", (struct dsdn_view){bytes, sizeof bytes});
+    side_flush(t.side);
+    begin((struct site_ask){.path = "film"});
+    for (int moves = 0; !site_get_answer(t.get); moves++, step()) {
+        assert_true(moves < 8);
+        rig_put(t.bucket, "film", "another");
+        side_flush(t.side);
+    }
+    assert_int_equal(finish(), 200);
+    assert_int_equal(t.len, sizeof bytes);
+    assert_memory_equal(t.body, bytes, sizeof bytes);
+    assert_int_equal(ASK(.path = "film"), 200);
+    assert_string_equal(t.body, "another");
+}
+
+static void costly_entries_are_refused(void **state)
+{
+    enum { SPANS = 500000 };
+    static struct bucket_span spans[SPANS];
+    struct bucket_entry *e;
+    (void)state;
+    RIG_OK(bucket_get(t.bucket, bucket_key_of("index.html"), &e, &rig.error));
+    for (int i = 0; i < SPANS; i++) spans[i] = (struct bucket_span){e->extents->spans->pack, e->extents->spans->offset, 1};
+    free(e);
+    put_entry("few", NULL, 0, spans, 16);
+    put_entry("many", NULL, 0, spans, 17);
+    put_entry("huge", NULL, 0, spans, SPANS);
+    spans[0].len = BUCKET_PACK_MAX - spans[0].offset;
+    put_entry("padded", NULL, 0, spans, 18); /* a long span earns no credit for later */
+    side_flush(t.side);
+    uint64_t before = rig.net->count.fetched_bytes;
+    assert_int_equal(ASK(.path = "few"), 200);
+    assert_string_equal(t.body, "<<<<<<<<<<<<<<<<");
+    for (const char *const *path = (const char *const[]){"many", "huge", "padded", NULL}; *path; path++) {
+        assert_int_equal(ASK(.path = *path), 502);
+        assert_string_equal(t.answer->code, "TOO_COSTLY");
+    }
+    assert_true(rig.net->count.fetched_bytes - before < 2 << 20);
+}
+
+static void absent_nodes(void **state)
+{
+    static uint8_t bytes[BODY_MAX];
+    (void)state;
+    put_bytes("film", (struct dsdn_view){bytes, sizeof bytes});
+    side_flush(t.side);
+    rig.net->nodes_away = true;
+    assert_int_equal(ASK(.path = ""), 502);
+    rig.net->nodes_away = false;
+    rig.net->nodes_slow = true;
+    for (int i = 0; i < 20; i++) step();
+    assert_int_equal(ASK(.path = ""), 504);
+    rig.net->nodes_slow = false;
+    assert_int_equal(ASK(.path = "film", .http.range = "bytes=0-0"), 206);
+    rig.net->nodes_away = true;
+    assert_int_equal(ASK(.path = "film"), 0);
+    assert_true(t.len && t.len < sizeof bytes);
+}
+
+/* 200 requests at once wait for memory instead of failing, and leave some for other addresses. */
+static void a_page_with_many_assets(void **state)
+{
+    enum { ASSETS = 200 };
+    struct site_get *gets[ASSETS];
+    struct dsdn_gateway_counts counts;
+    int told = 0, open = ASSETS;
+    (void)state;
+    for (int i = 0; i < ASSETS; i++) gets[i] = sites_get(t.sites, &(struct site_ask){.path = "", .http.user = &told}, rig.now_ms);
+    sites_counts(t.sites, &counts);
+    assert_in_range(counts.memory, MEMORY / 8, MEMORY / 4);
+    assert_int_equal(ASK(.path = "", .http.address = {1}), 200);
+    for (int steps = 0; open; steps++, step())
+        for (int i = 0; i < ASSETS; i++) {
+            assert_true(steps < 50);
+            if (!gets[i] || !site_get_answer(gets[i])) continue;
+            assert_int_equal(site_get_answer(gets[i])->status, 200);
+            site_get_free(gets[i]);
+            gets[i] = NULL;
+            open--;
+        }
+    assert_int_equal(told, ASSETS);
+    for (int i = ASSETS; i < RATE * SITE_RATE_FACTOR; i++) assert_int_equal(ASK(.path = ""), 200);
+    assert_int_equal(ASK(.path = ""), 429);
+    assert_int_equal(ASK(.path = "", .http.address = {1}), 200);
+}
+
+static void labels_and_hosts(void **state)
+{
+    static const char *const bad_hosts[] = {"", ".", "a..b", ".a", "a..", "[::1]:80", "a:b", "a, b", "a:1:2"};
+    uint8_t key[32], again[32];
+    char label[SITE_LABEL_LEN + 1], host[SITE_HOST_CAP];
+    (void)state;
+    for (uint8_t i = 0; i < 32; i++) key[i] = i;
+    site_label(key, label);
+    assert_string_equal(label, "aaaqeayeaudaocajbifqydiob4ibceqtcqkrmfyydenbwha5dypq");
+    assert_true(site_key_parse(label, SITE_LABEL_LEN, again));
+    assert_memory_equal(key, again, 32);
+    label[SITE_LABEL_LEN - 1]++;
+    assert_false(site_key_parse(label, SITE_LABEL_LEN, again));
+    assert_true(site_host_parse("WWW.Example.org.:8080", host));
+    assert_string_equal(host, "www.example.org");
+    for (size_t i = 0; i < sizeof bad_hosts / sizeof *bad_hosts; i++) assert_false(site_host_parse(bad_hosts[i], host));
+}
+
+#define SITE_TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {SITE_TEST(paths_find_files),           SITE_TEST(conditions_and_ranges), SITE_TEST(few_attributes_become_headers),
+                                       SITE_TEST(a_response_stays_at_one_commit), SITE_TEST(costly_entries_are_refused), SITE_TEST(absent_nodes),
+                                       SITE_TEST(a_page_with_many_assets),    cmocka_unit_test(labels_and_hosts)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
