@@ -111,6 +111,8 @@ static const struct cli_option options[] = {
      "delete a bucket that has files; release one that another machine writes to", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(json), 0, 0, BUCKET, NULL, NULL, "print JSON, one object per line", NULL},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, BUCKET, NULL, NULL, "keep the rent of the space paid for this long (30)", NULL},
+    {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, CAR, NULL, "FILE", "file to export to (default: standard output)", NULL},
+    {"force", 0, CLI_FLAG, NULL, AT(force), 0, 0, CAR, NULL, NULL, "replace an earlier import, or an existing file", NULL},
     {"erasure", 0, CLI_TEXT, "K+M", AT(erasure), 0, 0, UPLOADS | ESTIMATE, NULL, NULL,
      "store K data and M parity pieces instead of copies, on K+M nodes (at most 16), of which any M may fail; for example 8+4", NULL},
     {"days", 0, CLI_NUMBER, "N", AT(days), 1, 3650, UPLOADS | ESTIMATE | RUN | RENT | SYNC, NULL, NULL,
@@ -301,6 +303,10 @@ static const struct cli_command commands[] = {
      "Buckets belong to a space, which has its own balance and rent.  Commands move the tokens that it needs; `fund` gives it more,\n"
      "for a gateway, and `withdraw` takes them back.",
      command_bucket},
+    {"car", CAR, 2, 3, "car import FILE|- dsdn://BUCKET[/PREFIX] [--force]\ncar export dsdn://BUCKET[/PREFIX] [-o FILE] [--force]",
+     "Stores the blocks of a CAR file (IPFS) in a bucket, each under its CID, and prints the roots.  `export` writes the same CARv1\n"
+     "again, byte for byte.  Both check every block.  A missing bucket is created as a private one.",
+     command_car},
     {"balance", BALANCE, 0, 0, "balance [--owner KEY]",
      "Prints how many tokens the account can spend.  The balances of your spaces follow on standard error.", command_balance},
     {"transfer", TRANSFER, 2, 2, "transfer KEY TOKENS",
@@ -419,6 +425,8 @@ static const struct cli_scope scopes[] = {
     {S3, "--access-key --expires --put", "presign", NULL},
     {S3, "--endpoint", NULL, "init"},
     {S3, "--no-fund --space", NULL, "presign"},
+    {CAR, "--output", "export", NULL},
+    {CAR, "--gas-price", "import", NULL},
     {KEYS, "--shares --needed", "share", NULL},
     {.options = NULL}};
 

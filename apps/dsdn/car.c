@@ -1,0 +1,29 @@
+/* car.c: the command `car`. */
+#include "apps/dsdn/session.h"
+
+#include "client/car.h"
+#include "client/folders/address.h"
+
+#include <unistd.h>
+
+int command_car(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
+{
+    const struct options *o = options;
+    bool imports = !strcmp(arguments->items[0], "import");
+    if (imports ? arguments->cnt != 3 : strcmp(arguments->items[0], "export") != 0 || arguments->cnt != 2)
+        return dsdn_fail(error, DSDN_E_USAGE, "usage: dsdn car import FILE|- dsdn://BUCKET[/PREFIX], or dsdn car export dsdn://BUCKET[/PREFIX] [-o FILE]");
+    const struct car_job job = {arguments->items[arguments->cnt - 1], imports ? arguments->items[1] : o->output, o->force};
+    struct folder_address address;
+    struct bucket_settings settings;
+    struct session session;
+    struct client_space *space = NULL;
+    int rc = folder_address_parse(job.address, &address, error);
+    if (!rc && imports && !*address.name) rc = dsdn_fail(error, DSDN_E_USAGE, "a link can only be read; import to dsdn://BUCKET");
+    if (!rc && !job.path && isatty(STDOUT_FILENO)) rc = dsdn_fail(error, DSDN_E_USAGE, "standard output is a terminal; name a file with -o");
+    if (rc || (imports && (rc = options_for_bucket(o, address.name, &settings, error)))) return rc;
+    rc = session_open(&session, o, error);
+    if (!rc) rc = client_space_open(session.client, &(struct client_space_options){.number = o->space, .writes = imports}, &space, error);
+    if (!rc) rc = imports ? client_car_import(space, &job, &settings, stdout, error) : client_car_export(space, &job, error);
+    client_space_close(space);
+    return session_close(&session, rc);
+}

@@ -1,0 +1,24 @@
+/* car.h: CAR files into a bucket and out of it (docs/how-to/import-and-export-car.md).
+ *
+ *     PREFIX/CID      each block, once
+ *     PREFIX/.car     the outline: the CARv1 with every block left empty.  It is written last, so it never names a missing block */
+#ifndef DSDN_CLIENT_CAR_H
+#define DSDN_CLIENT_CAR_H
+
+#include "client/space.h"
+
+#include <stdio.h>
+
+struct car_job {
+    const char *address; /* dsdn://BUCKET[/PREFIX]; for an export also a link */
+    const char *path;    /* "-" or NULL: standard input or output */
+    bool replace;        /* an earlier import at that address, or an existing file */
+};
+
+/* client_car_import creates a missing bucket with `settings`, whose name it does not read.  Once all is in the log, it prints the roots. */
+int client_car_import(struct client_space *s, const struct car_job *job, const struct bucket_settings *settings, FILE *roots,
+                      struct dsdn_error *error);
+/* client_car_export checks each block again.  A file appears only when it is complete. */
+int client_car_export(struct client_space *s, const struct car_job *job, struct dsdn_error *error);
+
+#endif
