@@ -100,7 +100,7 @@ static int fail_not_started(struct dsdn_error *error)
 }
 
 /* There is no timeout: the other writer may be in a long upload. */
-int agent_lock_file(struct dsdn *a, const char *name, int *locked, struct dsdn_error *error)
+int agent_lock_file(struct dsdn *a, const char *name, bool follows, int *locked, struct dsdn_error *error)
 {
     char path[AGENT_PATH_LEN];
     int rc = client_path(a->options.home, name, path, error);
@@ -109,7 +109,10 @@ int agent_lock_file(struct dsdn *a, const char *name, int *locked, struct dsdn_e
     if (fd < 0) return dsdn_fail_errno(error, errno, "opening %s", path);
     for (bool told = false; (rc = dsdn_io_lock(&dsdn_io_system, fd, path, error)) == DSDN_E_LOCKED && !is_cancelled(a); told = true) {
         if (!told) agent_info(a, TR(a, "waiting for another dsdn command to release %s"), path);
-        clock_sleep(BEAT_MS);
+        if (!follows)
+            clock_sleep(BEAT_MS);
+        else if ((rc = agent_turn(a, BEAT_MS, error)))
+            break;
     }
     if (rc) {
         close(fd);
@@ -119,9 +122,9 @@ int agent_lock_file(struct dsdn *a, const char *name, int *locked, struct dsdn_e
     return DSDN_OK;
 }
 
-int agent_lock_home(struct dsdn *a, struct dsdn_error *error)
+int agent_lock_home(struct dsdn *a, bool follows, struct dsdn_error *error)
 {
-    int rc = agent_lock_file(a, "lock", &a->lock, error);
+    int rc = agent_lock_file(a, "lock", follows, &a->lock, error);
     if (rc) return rc;
     uint64_t counter = read_counter(a->lock);
     a->missed_writes |= counter != a->writes_seen || counter % 2;
@@ -349,7 +352,7 @@ int agent_begin(struct dsdn *a, enum agent_use use, struct dsdn_error *error)
     a->nonce = 0;
     a->sent = (struct tracker_result){.end = TRACKER_PENDING};
     a->refused = (struct dsdn_error)DSDN_ERROR_INIT;
-    int rc = use == AGENT_WRITES ? agent_lock_home(a, error) : DSDN_OK;
+    int rc = use == AGENT_WRITES ? agent_lock_home(a, false, error) : DSDN_OK;
     if (!rc && (a->missed_writes || clock_ticks() - a->followed_ms > IDLE_MS || peek_counter(a) != a->writes_seen)) agent_disconnect(a);
     if (!rc && !a->connected) rc = connect_follower(a, error);
     if (!rc) rc = catch_up(a, error);

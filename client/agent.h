@@ -94,10 +94,11 @@ void agent_close_transfers(struct dsdn *a);
 /* key: who asks the nodes.  refusals: as in struct dsdn_carry_options. */
 int agent_open_transfers_as(struct dsdn *a, const struct dsdn_sign_key *key, bool refusals, struct dsdn_error *error);
 
-/* agent_lock_file waits until it has the lock of a file in the home, which lasts until *locked is closed. */
-int agent_lock_file(struct dsdn *a, const char *name, int *locked, struct dsdn_error *error);
+/* agent_lock_file waits until it has the lock of a file in the home, which lasts until *locked is closed.  `follows`: it
+ * calls agent_turn meanwhile. */
+int agent_lock_file(struct dsdn *a, const char *name, bool follows, int *locked, struct dsdn_error *error);
 /* Between these two, a call that only reads may submit transactions.  The follower is not reopened, so one may end as overtaken. */
-int agent_lock_home(struct dsdn *a, struct dsdn_error *error);
+int agent_lock_home(struct dsdn *a, bool follows, struct dsdn_error *error);
 void agent_unlock_home(struct dsdn *a);
 
 void client_notice(const struct dsdn_options *o, enum dsdn_notice_level level, const char *format, ...) __attribute__((format(printf, 3, 4)));

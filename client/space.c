@@ -91,7 +91,7 @@ static int choose_dir(struct client_space *s, struct dsdn_error *error)
     if (!rc) rc = make_dir(parent, error);
     if (!rc) rc = make_dir(s->dir, error);
     if (!rc) rc = bucket_writer_load(a->options.home, &s->writer, error);
-    return rc ? rc : agent_lock_file(a, name, &s->loop->lock, error);
+    return rc ? rc : agent_lock_file(a, name, false, &s->loop->lock, error);
 }
 
 /* ---- opening ---- */

@@ -79,8 +79,12 @@ struct space_need {
 };
 
 /* client_space_fund transfers from the master key what the space lacks for these writes, for what its spool holds, and for the rent of
- * all its data.  It says so and asks first (dsdn_options.confirm).  INCOMPLETE, before anything is paid: the master key has too little. */
+ * all its data.  It says so and asks first (dsdn_options.confirm).  INCOMPLETE, before anything is paid: the master key has too little.
+ * Without new bytes that is no error as long as the space can pay for a commit. */
 int client_space_fund(struct client_space *s, const struct space_need *need, struct dsdn_error *error);
+
+/* client_space_renew pays rent from the space's balance if that is due, as far as it reaches.  The space is open for writing. */
+int client_space_renew(struct client_space *s, struct dsdn_error *error);
 
 /* client_space_deposit transfers an amount from the master key, and client_space_withdraw back to it (remote_withdraw). */
 int client_space_deposit(struct client_space *s, uint64_t units, struct dsdn_error *error);

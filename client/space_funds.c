@@ -94,13 +94,10 @@ static int fund(struct client_space *s, uint64_t bytes, uint8_t copies, struct d
 
 /* ---- transfers ---- */
 
-/* The wait for the lock may have been long, so the log is read again. */
 static int begin_transfer(struct client_space *s, struct dsdn_error *error)
 {
     int rc = check_findable(s, error);
-    if (!rc) rc = agent_lock_home(s->client, error);
-    if (!rc) rc = agent_turn(s->client, 1, error);
-    return rc;
+    return rc ? rc : agent_lock_home(s->client, true, error);
 }
 
 static int end_transfer(struct client_space *s, int rc, struct dsdn_error *error)
@@ -129,7 +126,21 @@ int client_space_fund(struct client_space *s, const struct space_need *need, str
     if ((rc = begin_transfer(s, error))) return end_transfer(s, rc, error);
     do rc = fund(s, bytes, copies, error);
     while (was_overtaken(s, rc, ++tries));
+    /* An empty account must not keep its owner from deleting, or from finishing what the space can pay for. */
+    const struct bucket_remote *remote = remote_calls(s->remote);
+    if (rc == DSDN_E_INCOMPLETE && !need->bytes && !remote->afford(remote->self, status.packs.undeclared_bytes, copies, NULL)) rc = DSDN_OK;
     return end_transfer(s, rc, error);
+}
+
+int client_space_renew(struct client_space *s, struct dsdn_error *error)
+{
+    struct remote_status status;
+    int rc = DSDN_OK;
+    for (remote_renew(s->remote); !rc && remote_is_renewing(s->remote); rc = client_space_wait(s, error))
+        dsdn_fail(error, DSDN_E_AGAIN, "waiting for the log to record the rent");
+    remote_status(s->remote, &status);
+    if (!rc && status.trouble.code) agent_warn(s->client, TR(s->client, "warning: the rent was not renewed in full: %s"), status.trouble.message);
+    return rc;
 }
 
 int client_space_deposit(struct client_space *s, uint64_t units, struct dsdn_error *error)

@@ -37,11 +37,13 @@ int client_space_flush_gateway(struct client_space *s, struct dsdn_error *error)
 {
     struct space_reply reply = {.flushed = false};
     char request[32] = "flush";
+    uint64_t answered_ms = clock_ticks();
     for (uint64_t unstored = 0; !reply.flushed; unstored = reply.unstored_bytes) {
         struct dsdn_error why = DSDN_ERROR_INIT;
         int rc = ask(s, request, &reply, &why);
         if (rc == DSDN_E_NOT_FOUND) return DSDN_OK;
-        if (rc && rc != DSDN_E_AGAIN) return client_fail(error, &why);
+        if (rc && (rc != DSDN_E_AGAIN || clock_ticks() - answered_ms > s->client->timeout_ms)) return client_fail(error, &why);
+        if (!rc) answered_ms = clock_ticks();
         if (reply.failed) return dsdn_fail(error, DSDN_E_IO, "the S3 gateway cannot publish its writes: %s", reply.waits);
         if (!rc) (void)snprintf(request, sizeof request, "flush %" PRIu64, reply.serial);
         if (reply.unstored_bytes < unstored) client_space_progress(s);

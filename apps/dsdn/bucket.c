@@ -52,7 +52,8 @@ static int configure(struct call *c, unsigned which, struct dsdn_error *error)
     /* Nothing is paid for a bucket that cannot be written to. */
     CLIENT_SPACE_AWAIT(rc, c->space, error, bucket_writable(c->bucket, 0, error));
     if (rc && rc != DSDN_E_INCOMPLETE && !(rc == DSDN_E_LOCKED && which == BUCKET_SET_WRITER)) return rc;
-    if ((rc = client_space_fund(c->space, &(struct space_need){.copies = copies}, error))) return rc;
+    /* A deletion is funded only if it cannot go through otherwise. */
+    if (which != BUCKET_SET_DELETED && (rc = client_space_fund(c->space, &(struct space_need){.copies = copies}, error))) return rc;
     CLIENT_SPACE_AWAIT(rc, c->space, error, bucket_configure(c->bucket, which, &c->settings, NULL, error));
     return rc ? rc : client_space_flush(c->space, error);
 }
@@ -142,6 +143,7 @@ static int flush(struct call *c, struct dsdn_error *error)
 {
     uint64_t left = 0;
     int rc = client_space_flush(c->space, error);
+    if (!rc) rc = client_space_renew(c->space, error);
     if (!rc) rc = client_space_gateway_backlog(c->space, &left, error);
     if (rc || !left) return rc;
     return dsdn_fail(error, DSDN_E_INCOMPLETE, "the S3 gateway is not running, and its spool has %s; start dsdn-s3, and run this again",

@@ -52,6 +52,7 @@ static const struct {
      "sandi dan jumlah salinan data yang sudah tersimpan tidak berubah"},
     {"that key cannot read later changes; it can still read what was there before",
      "kunci itu tidak dapat membaca perubahan berikutnya, tetapi masih dapat membaca isi sebelumnya"},
+    {"warning: the rent was not renewed in full: %s", "peringatan: sewa tidak diperpanjang sepenuhnya: %s"},
     {"space %u has %s tokens", "ruang %u memiliki %s token"},
     {"moved %s tokens back to your account", "%s token dikembalikan ke akun Anda"},
     {"moving %s tokens to space %u, for fees and the rent of %s", "memindahkan %s token ke ruang %u, untuk biaya dan sewa selama %s"},

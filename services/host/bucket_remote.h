@@ -56,6 +56,10 @@ struct remote_status {
 /* Of a remote that has a key. */
 void remote_status(const struct remote *remote, struct remote_status *status);
 
+/* remote_renew has the lease checked at the next turn, not within a minute.  remote_is_renewing is true until that is over. */
+void remote_renew(struct remote *remote);
+bool remote_is_renewing(const struct remote *remote);
+
 /* What writing costs, by the state as it is. */
 struct remote_quote {
     uint64_t rent;  /* that the lease lacks for all its data and the new bytes */

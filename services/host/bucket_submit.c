@@ -280,6 +280,16 @@ static void renew(struct remote *r)
     if (units && !check_may_submit(r, &r->trouble)) (void)send_transaction(r, &none, units, &r->trouble);
 }
 
+void remote_renew(struct remote *r)
+{
+    r->renew_ms = 0;
+}
+
+bool remote_is_renewing(const struct remote *r)
+{
+    return !r->renew_ms || (r->tracker.pending && r->renews);
+}
+
 void remote_submit_turn(struct remote *r, uint64_t now_ms)
 {
     if (!r->options.coordinators) return;

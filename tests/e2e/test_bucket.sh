@@ -8,8 +8,8 @@ set -u
 bin=$(realpath "$1")
 run=$(realpath "$(dirname "$0")/../../scripts/dev-run.sh")
 work=$(in_memory)
-export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH
-trap '"$run" stop; [ -n "${KEEP:-}" ] || rm -rf "$work"' EXIT
+export LC_ALL=C DSDN_BLOCK_MS=50 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH
+trap 'for protocol in 2.0.0 3.0.0; do DSDN_DEV=$work/$protocol "$run" stop; done; [ -n "${KEEP:-}" ] || rm -rf "$work"' EXIT
 cd "$work" || exit 1
 
 start() { # PROTOCOL PARAMETER
@@ -30,18 +30,25 @@ refuses 1 "takes no --cipher" dsdn bucket create photos --public --cipher aes
 refuses 1 "xchacha20-poly1305 or aes-256-gcm" dsdn bucket create photos --cipher des
 for keep in 5 h 1w 99999999999999999999d 36501d; do refuses 1 "such as 0, 30m" dsdn bucket create photos --keep $keep; done
 
-# ---- protocol 2.0.0 ----
-start 2.0.0 row_fee=10000
-ends 0 dsdn bucket create photos --copies 2
-says "to space 0" err
-refuses 2 "exists already" dsdn bucket create photos
-ends 0 dsdn bucket set dsdn://photos --keep 7d
-lacks "to space 0" err # the first transfer had fees to spare
-ends 0 dsdn bucket status photos --json
-says '"generation":2,'
-says '"copies":2,"keep_ms":604800000,'
-says '"packs_short_of_copies":0,'
-"$run" stop
+# ---- protocol 2.0.0, on a second network meanwhile ----
+released() {
+    mkdir released && cd released || exit 1
+    DSDN_PORTS=$((port_range + 15))
+    start 2.0.0 row_fee=10000
+    ends 0 dsdn bucket create photos --copies 2
+    says "to space 0" err
+    refuses 2 "exists already" dsdn bucket create photos
+    ends 0 dsdn bucket set dsdn://photos --keep 7d
+    lacks "to space 0" err # the first transfer had fees to spare
+    ends 0 dsdn bucket status photos --json
+    says '"generation":2,'
+    says '"copies":2,"keep_ms":604800000,'
+    says '"packs_short_of_copies":0,'
+    "$run" stop
+    return $failed
+}
+released &
+other=$!
 
 # ---- protocol 3.0.0 with gas ----
 start 3.0.0 gas_price_min=8
@@ -91,6 +98,8 @@ refuses 6 "tokens to spare" dsdn bucket withdraw 1 --space 19
 ends 0 dsdn bucket fund 2 --space 19
 ends 0 dsdn balance
 says "space 19 has 2.00" err
+ends 0 dsdn bucket flush --space 19 --days 90 # with nothing to write, as a gateway does by itself
+ends 0 dsdn rent --min-days 90
 ends 0 dsdn bucket delete site --space 19
 ends 0 dsdn bucket list --space 19
 [ ! -s out ] || fail "a deleted bucket is listed: $(cat out)"
@@ -114,5 +123,6 @@ ends 0 dsdn bucket flush
 ends 0 dsdn bucket status photos --home recovered --json
 says '"readers":[]'
 
+wait $other || failed=1
 [ $failed = 0 ] && echo "all good"
 exit $failed
