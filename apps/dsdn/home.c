@@ -80,12 +80,13 @@ static int make_key(const struct options *o, char hex[65], struct dsdn_error *er
 
 static bool is_unused(const struct options *o, const char *path, char hex[65])
 {
-    char mark[PATH_LEN], lock[PATH_LEN];
+    char mark[PATH_LEN], lock[PATH_LEN], writer[PATH_LEN];
     struct dsdn_sign_key key;
     uint8_t *marked = NULL;
     size_t len = 0;
     if (!options_home(o, "key.new", mark, sizeof mark) || !options_home(o, "lock", lock, sizeof lock) ||
-        access(lock, F_OK) == 0 || dsdn_key_file_load(path, &key, NULL))
+        !options_home(o, "writer", writer, sizeof writer) || access(lock, F_OK) == 0 || access(writer, F_OK) == 0 ||
+        dsdn_key_file_load(path, &key, NULL))
         return false;
     dsdn_hex_encode(key.public_key, 32, hex);
     dsdn_sign_wipe(&key);
