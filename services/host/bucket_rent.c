@@ -174,12 +174,14 @@ struct remote_quote remote_quote(const struct remote *r, uint64_t bytes, uint8_t
                                  .days = paid_seconds(r) / DAY_S};
 }
 
+/* New data shortens the lease of all data, so it is refused well before the log would refuse it. */
 static int afford(void *self, uint64_t bytes, uint8_t copies, struct dsdn_error *error)
 {
     const struct remote *r = self;
     if (!r->options.key) return dsdn_fail(error, DSDN_E_INCOMPLETE, "there is no key to pay with");
     const struct remote_cost cost = cost_of_write(r, bytes, copies);
-    uint64_t needed = dsdn_capped_add(cost.fees, least_rent(r, &cost, DAY_S));
+    uint64_t least = least_rent(r, &cost, DAY_S), prudent = bytes ? lacks(r, cost.bytes, paid_seconds(r) / 2) : 0;
+    uint64_t needed = dsdn_capped_add(cost.fees, least > prudent ? least : prudent);
     return needed <= remote_balance(r) ? DSDN_OK : fail_short(r, "for rent and fees", needed, error);
 }
 
