@@ -27,7 +27,8 @@ static int write_line(const char *path, const struct bucket_writer *writer, stru
 
 static void set_name(struct bucket_writer *writer, const char *name, size_t len)
 {
-    for (size_t i = 0; i < len && i < BUCKET_WRITER_NAME_MAX && name[i] != '\n'; i++) writer->name[i] = name[i] >= ' ' && name[i] <= '~' ? name[i] : '?';
+    for (size_t i = 0; i < len && i < BUCKET_WRITER_NAME_MAX && name[i] != '\n'; i++)
+        writer->name[i] = (char)(name[i] >= ' ' && name[i] <= '~' ? name[i] : '?');
 }
 
 /* Of two processes that make the file at once, the first one's stays. */
