@@ -154,6 +154,7 @@ int client_space_open(struct dsdn *a, const struct client_space_options *options
     int rc = find_gateway(s, error);
     if (!rc) rc = choose_dir(s, error);
     if (!rc) rc = open_remote(s, error);
+    if (!rc && options->writes) rc = client_spaces_check_number(a, options->number, error);
     if (!rc) rc = open_space(s, error);
     if (!rc) rc = client_space_turn(s, error);
     if (!rc && options->writes) rc = client_space_flush_gateway(s, error);

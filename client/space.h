@@ -94,5 +94,7 @@ int client_space_withdraw(struct client_space *s, uint64_t *units, struct dsdn_e
 
 /* client_spaces_each reports the spaces of the client's key that the log knows.  Within a call. */
 void client_spaces_each(const struct dsdn *a, void (*each)(void *self, uint32_t number, const uint8_t key[32]), void *self);
+/* client_spaces_check_number fails with USAGE if that search would miss the space, which must then get neither data nor tokens. */
+int client_spaces_check_number(const struct dsdn *a, uint32_t number, struct dsdn_error *error);
 
 #endif

@@ -19,22 +19,6 @@ static uint64_t balance_of(const struct dsdn *a, const uint8_t key[32])
     return dsdn_chain_spendable(follower_state(&a->follower), key, agent_now(a));
 }
 
-static void note_number(void *self, uint32_t number, const uint8_t key[32])
-{
-    (void)key;
-    *(uint32_t *)self = number + 1;
-}
-
-/* Tokens must not go to a space that a search from the key alone would miss. */
-static int check_findable(const struct client_space *s, struct dsdn_error *error)
-{
-    uint32_t end = 0;
-    client_spaces_each(s->client, note_number, &end);
-    if (s->options.number < end + CLIENT_SPACE_GAP) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "space %u could not be found from the key alone; use a --space below %u", s->options.number,
-                     end + CLIENT_SPACE_GAP);
-}
-
 /* ---- quotes ---- */
 
 static void note_copies(void *self, struct bucket *bucket)
@@ -96,7 +80,7 @@ static int fund(struct client_space *s, uint64_t bytes, uint8_t copies, struct d
 
 static int begin_transfer(struct client_space *s, struct dsdn_error *error)
 {
-    int rc = check_findable(s, error);
+    int rc = client_spaces_check_number(s->client, s->options.number, error);
     return rc ? rc : agent_lock_home(s->client, true, error);
 }
 

@@ -19,3 +19,17 @@ void client_spaces_each(const struct dsdn *a, void (*each)(void *self, uint32_t 
     }
     dsdn_sign_wipe(&key);
 }
+
+static void note_number(void *self, uint32_t number, const uint8_t key[32])
+{
+    (void)key;
+    *(uint32_t *)self = number + 1;
+}
+
+int client_spaces_check_number(const struct dsdn *a, uint32_t number, struct dsdn_error *error)
+{
+    uint32_t end = 0;
+    client_spaces_each(a, note_number, &end);
+    if (number < end + CLIENT_SPACE_GAP) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE, "space %u could not be found from the key alone; use a --space below %u", number, end + CLIENT_SPACE_GAP);
+}
