@@ -2,12 +2,11 @@
 #include "client/space.h"
 
 #include "log/key_file.h"
+#include "net/waker.h"
 #include "services/host/bucket_writer.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <stdlib.h>
-#include <sys/eventfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,7 +19,8 @@ enum {
 };
 
 struct client_space_loop {
-    int lock, wake; /* descriptors; -1: none */
+    int lock;           /* descriptor; -1: none */
+    struct waker waker; /* for jobs that end */
     bool begun;
     uint64_t mark, progress_ms; /* a sum of counters, and when it last changed */
     uint64_t waited_ms;         /* when the last wait ended */
@@ -43,11 +43,6 @@ static bool is_live(void *self)
 {
     const struct follower *f = self;
     return follower_away(f) ? fallback_current(&f->fallback) : !follower_behind(f);
-}
-
-static void on_job_ended(void *self)
-{
-    (void)eventfd_write(((struct client_space_loop *)self)->wake, 1);
 }
 
 /* ---- directories ---- */
@@ -121,8 +116,8 @@ static int open_remote(struct client_space *s, struct dsdn_error *error)
 
 static int open_space(struct client_space *s, struct dsdn_error *error)
 {
-    if ((s->loop->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) < 0) return dsdn_fail_errno(error, errno, "creating an event descriptor");
-    int rc = workers_new(THREADS, on_job_ended, s->loop, &s->jobs, error);
+    int rc = waker_open(&s->loop->waker, error);
+    if (!rc) rc = workers_new(THREADS, waker_wake, &s->loop->waker, &s->jobs, error);
     if (rc) return rc;
     const struct space_options options = {.io = &dsdn_io_system,
                                           .remote = remote_calls(s->remote),
@@ -146,7 +141,7 @@ int client_space_open(struct dsdn *a, const struct client_space_options *options
         free(loop);
         return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a space");
     }
-    loop->lock = loop->wake = -1;
+    loop->lock = loop->waker.fd = -1;
     s->client = a;
     s->options = *options;
     s->loop = loop;
@@ -178,7 +173,7 @@ void client_space_close(struct client_space *s)
         a->self = NULL;
         (void)agent_end(a, DSDN_OK);
     }
-    if (s->loop->wake >= 0) close(s->loop->wake);
+    waker_close(&s->loop->waker);
     if (s->loop->lock >= 0) close(s->loop->lock);
     dsdn_sign_wipe(&s->key);
     free(s->loop);
@@ -191,13 +186,8 @@ void client_space_close(struct client_space *s)
 static bool nap(const struct client_space *s)
 {
     const struct dsdn_exchange *transfers = &s->client->transfers;
-    struct pollfd fds[] = {{s->loop->wake, POLLIN, 0}, {dsdn_carry_fd(transfers->carrier), POLLIN, 0}};
     uint64_t now = clock_ticks(), due = dsdn_client_due(transfers->client);
-    eventfd_t count;
-    if (due <= now) return true;
-    if (poll(fds, 2, due - now < NAP_MS ? (int)(due - now) : NAP_MS) <= 0) return false;
-    if (fds[0].revents) (void)eventfd_read(s->loop->wake, &count);
-    return true;
+    return due <= now || waker_wait(&s->loop->waker, dsdn_carry_fd(transfers->carrier), due - now < NAP_MS ? (uint32_t)(due - now) : NAP_MS);
 }
 
 /* An idle turn reads the log at once; a busy one leaves that to agent_turn's own beat. */

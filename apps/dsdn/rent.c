@@ -16,9 +16,9 @@ static void warn_of_space(void *self, uint32_t number, const uint8_t key[32])
     if (outlook.lost_cnt && client_rent_loss_pending(a, key))
         agent_warn(a, spoken("warning: the rent of space %u ran out on %s, and its buckets were deleted.  `dsdn rent dismiss` ends this notice"),
                    number, report_date(spoken, outlook.lost_ms, date));
-    if (outlook.warn)
-        agent_warn(a, spoken("warning: the buckets of space %u will be deleted on %s unless rent is paid: `dsdn rent renew`"), number,
-                   report_date(spoken, outlook.deletion_ms, date));
+    if (!outlook.warn) return;
+    agent_warn(a, spoken("warning: the buckets of space %u will be deleted on %s unless rent is paid: `dsdn rent renew`"), number,
+               report_date(spoken, outlook.deletion_ms, date));
 }
 
 void print_rent_warnings(const struct session *s)

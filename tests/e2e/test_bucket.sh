@@ -86,6 +86,8 @@ ends 0 dsdn list --all --long
 ends 0 dsdn rent --min-days 30 --metrics metrics
 says "space 19 "
 says "dsdn_rent_deletion_timestamp_seconds{owner=\"$owner\"} 1" metrics
+ends 6 dsdn rent --min-days 2000
+ends 0 dsdn rent renew --days 3650 --min-days 2000
 ends 0 dsdn bucket withdraw all --space 19
 ends 0 dsdn bucket status --space 19 --json
 [ "$(text balance out)" -lt 100000 ] || fail "tokens are left in the space: $(cat out)"
@@ -97,8 +99,6 @@ ends 0 dsdn balance
 says "space 19 has 2.00" err
 ends 0 dsdn bucket flush --space 19 --days 90 # with nothing to write, as a gateway does by itself
 ends 0 dsdn rent --min-days 90
-ends 6 dsdn rent --min-days 200
-ends 0 dsdn rent renew --days 200 --min-days 200
 ends 0 dsdn bucket delete site --space 19
 ends 0 dsdn bucket list --space 19
 [ ! -s out ] || fail "a deleted bucket is listed: $(cat out)"
