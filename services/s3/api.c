@@ -52,8 +52,7 @@ static bool is_allowed(const struct call *c)
 {
     const struct s3_request *r = c->request;
     enum s3_action action = c->operation->action;
-    bool reads = !strcmp(r->method, "GET") || !strcmp(r->method, "HEAD");
-    if (!reads && !c->caller.key.scope.write) return false;
+    if (!call_reads(c) && !c->caller.key.scope.write) return false;
     return !r->bucket || s3_scope_allows(&c->caller.key.scope, action, r->bucket, action == S3_MAY_LIST ? s3_param(r, "prefix") : r->key);
 }
 

@@ -27,6 +27,7 @@ struct s3_api_options {
     struct workers *jobs; /* NULL: large bodies are processed on the loop too */
     enum s3_ack ack;
     const char *domains;             /* NULL, or a comma-separated list: BUCKET.DOMAIN names a bucket */
+    bool https;                      /* clients use TLS, to this server or to a proxy */
     const char *owner;               /* the ID of the owner in ACLs and listings: the space's public key in hex */
     struct bucket_settings defaults; /* enc, copies and keep_ms of new buckets */
     uint64_t wait_ms;                /* how long a request waits without progress before 503 SlowDown; 0: 50 s */
@@ -38,7 +39,8 @@ struct s3_api_options {
     /* Answers POST / and GET /?Action=..., whose signature is not checked.  `params` are those of the form and of the query, valid
      * during the call.  r->state and r->gone are free for its use, so it may answer later.  NULL: 501. */
     void (*sts)(void *self, struct dsdn_request *r, const struct dsdn_pair *params, size_t cnt);
-    /* Called after a write has entered the spool: space_step is due.  May be NULL if the loop calls it before it sleeps. */
+    /* Called when a request begins to wait: space_step is due, but must not be called from here.  May be NULL if the loop
+     * calls it before it sleeps. */
     void (*wrote)(void *self);
     /* Called for each answer with a status of 500 or above, and for a download that breaks off.  May be NULL. */
     void (*failed)(void *self, const char *operation, const char *message);

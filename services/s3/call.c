@@ -21,7 +21,7 @@ int call_no_memory(struct call *c)
 
 static enum s3_code code_of(const struct call *c, int code)
 {
-    bool writes = c->operation && strcmp(c->operation->method, "GET") != 0 && strcmp(c->operation->method, "HEAD") != 0;
+    bool writes = c->request && !call_reads(c);
     switch (code) {
     case DSDN_E_AGAIN: return S3_SLOW_DOWN;
     case DSDN_E_LOCKED: return S3_ACCESS_DENIED;

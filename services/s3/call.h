@@ -101,6 +101,11 @@ static inline struct call *call_of(struct task *task)
     return (struct call *)task;
 }
 
+static inline bool call_reads(const struct call *c)
+{
+    return !strcmp(c->request->method, "GET") || !strcmp(c->request->method, "HEAD");
+}
+
 /* A key that is put together. */
 struct raw_key {
     size_t len;

@@ -149,13 +149,22 @@ static int sum_parts(struct call *c, const struct bucket_entry *object)
 
 /* ---- CompleteMultipartUpload ---- */
 
+static void write_location(struct call *c)
+{
+    const char *host = s3_header(c->request, "host");
+    struct dsdn_text url;
+    dsdn_text_init(&url, 8 << 10, 0);
+    if (host) dsdn_text_format(&url, "%s://%s", c->task.tasks->options.https ? "https" : "http", host);
+    s3_url_encode(&url, c->request->path, strlen(c->request->path), true);
+    s3_xml_string(&c->out, "Location", url.failed ? NULL : url.bytes);
+    dsdn_text_free(&url);
+}
+
 static int answer(struct task *t)
 {
     struct call *c = call_of(t);
     s3_xml_begin(&c->out, "CompleteMultipartUploadResult");
-    s3_xml_open(&c->out, "Location"); /* relative: behind a proxy, the scheme is not known */
-    s3_url_encode(&c->out, c->request->path, strlen(c->request->path), true);
-    s3_xml_close(&c->out, "Location");
+    write_location(c);
     s3_xml_string(&c->out, "Bucket", c->request->bucket);
     s3_xml_string(&c->out, "Key", c->request->key);
     s3_xml_etag(&c->out, c->etag);

@@ -166,6 +166,7 @@ int s3_daemon_listen(struct s3_daemon *d, struct dsdn_error *error)
                                  .jobs = d->host.jobs,
                                  .ack = o->ack,
                                  .domains = o->domains,
+                                 .https = o->host.tls_cert || o->proxy,
                                  .owner = d->owner,
                                  .defaults = o->defaults,
                                  .self = d,

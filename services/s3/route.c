@@ -84,11 +84,10 @@ static int check_params(struct call *c)
 {
     const struct s3_request *r = c->request;
     const struct operation *op = c->operation;
-    bool reads = !strcmp(r->method, "GET") || !strcmp(r->method, "HEAD");
     for (size_t i = 0; i < r->param_cnt; i++) {
         const char *name = r->params[i].name;
         if ((op->subresource && !strcmp(name, op->subresource)) || is_listed(op->params, name)) continue;
-        if (begins(name, "x-amz-") || !strcmp(name, "x-id") || (reads && *r->params[i].value)) continue;
+        if (begins(name, "x-amz-") || !strcmp(name, "x-id") || (call_reads(c) && *r->params[i].value)) continue;
         return CALL_REFUSE(c, S3_NOT_IMPLEMENTED, "%s with the parameter \"%.64s\" is not implemented.", r->method, name);
     }
     const char *version = s3_param(r, "versionId");

@@ -62,6 +62,7 @@ static int next_piece(struct task *t)
     if (t->piece.len || !t->unread) return DSDN_OK;
     struct dsdn_view piece;
     int rc = bucket_download_read(t->download, &piece, &t->error);
+    if (rc == DSDN_E_INCOMPLETE) rc = t->error.code = DSDN_E_IO; /* a pack is gone; for a write, the code would mean a low balance */
     if (rc) return rc;
     t->piece = piece;
     task_progress(t);
@@ -196,6 +197,9 @@ static int store(struct task *t)
         if (t->body.len < PIECE_MAX && !t->ended) break;
         if (!t->body.len) {
             if ((rc = bucket_upload_finish(t->upload, &t->stored, &t->error))) return rc;
+            free(t->body.bytes); /* the wait for the log may be long */
+            free(t->working.bytes);
+            t->body = t->working = (struct task_buffer){0};
             if (!t->copying) t->tasks->stats.received_bytes += t->stored.size;
             return task_then(t, t->then);
         }

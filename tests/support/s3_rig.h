@@ -12,6 +12,8 @@
 #include <time.h>
 #include <unistd.h>
 
+enum { GW_CAP = 128 }; /* of an ID, an ETag or a token */
+
 static struct {
     struct loop loop;
     struct s3_api_options options;
@@ -252,6 +254,34 @@ static inline bool gw_between(const char **at, const char *before, const char *a
     snprintf(out, cap, "%.*s", (int)(to - from), from);
     if (at) *at = to;
     return true;
+}
+
+static inline void expect_body(struct dsdn_view bytes)
+{
+    assert_int_equal(gw.len, bytes.len);
+    assert_true(!memcmp(gw.body, bytes.bytes, bytes.len));
+}
+
+static inline uint64_t stored_bytes(void)
+{
+    uint64_t bytes;
+    side_flush(&rig.sides[0]);
+    fake_pack_cnt(rig.net, NULL, &bytes);
+    return bytes;
+}
+
+static inline void start_upload(const char *key, const char *headers, char id[GW_CAP])
+{
+    ASK(200, "x-dsdn-durability", "POST /test/%s?uploads%s", key, headers);
+    assert_true(gw_between(NULL, "<UploadId>", "<", id, GW_CAP));
+}
+
+static inline void list_part(char *list, int number)
+{
+    char etag[GW_CAP];
+    assert_true(gw_between(NULL, "ETag: ", "\r", etag, sizeof etag) || gw_between(NULL, "<ETag>", "<", etag, sizeof etag));
+    if (!*list) strcpy(list, "<CompleteMultipartUpload></CompleteMultipartUpload>");
+    sprintf(strrchr(list, '<'), "<Part><PartNumber>%d</PartNumber><ETag>%s</ETag></Part></CompleteMultipartUpload>", number, etag);
 }
 
 #endif

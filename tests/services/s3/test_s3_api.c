@@ -3,7 +3,7 @@
 
 #include <sodium.h>
 
-enum { MIB = 1 << 20, BIG = 5 * MIB, CAP = 128 };
+enum { MIB = 1 << 20, BIG = 5 * MIB };
 #define ETAG_HELLO "\"5d41402abc4b2a76b9719d911017c592\""
 
 static uint8_t noise[BIG];
@@ -11,20 +11,6 @@ static uint8_t noise[BIG];
 static struct dsdn_view some(size_t from, size_t len)
 {
     return (struct dsdn_view){noise + from, len};
-}
-
-static void expect_body(struct dsdn_view bytes)
-{
-    assert_int_equal(gw.len, bytes.len);
-    assert_true(!memcmp(gw.body, bytes.bytes, bytes.len));
-}
-
-static uint64_t stored_bytes(void)
-{
-    uint64_t bytes;
-    side_flush(&rig.sides[0]);
-    fake_pack_cnt(rig.net, NULL, &bytes);
-    return bytes;
 }
 
 static void objects_keep_bytes_and_headers(void **state)
@@ -86,6 +72,20 @@ static void a_body_that_fails_leaves_the_old_object(void **state)
     expect_body(some(0, MIB + 77));
 }
 
+static void an_upload_does_not_outlive_its_bucket(void **state)
+{
+    (void)state;
+    int fd = gw_open("PUT /test/k", 2);
+    gw_send(fd, some(0, 1));
+    GW_UNTIL(s3_api_stats(gw.api).active == 1);
+    ASK(204, "", "DELETE /test");
+    rig_turn();
+    ASK(200, "", "PUT /test");
+    gw_send(fd, some(0, 1));
+    assert_true(gw_close(fd) == 409 && gw_has("OperationAborted"));
+    ASK(404, "NoSuchKey", "GET /test/k");
+}
+
 /* ---- listings ---- */
 
 enum { NAMES = 3 + 9 + 27 + 81 };
@@ -104,13 +104,13 @@ static size_t make_names(char names[NAMES][8], size_t cnt, const char *start)
 
 static void collect(const char *before, const char *after, char *out)
 {
-    char name[CAP];
+    char name[GW_CAP];
     for (const char *at = gw.body; gw_between(&at, before, after, name, sizeof name);) sprintf(out + strlen(out), "%s ", name);
 }
 
 static void check_listing(char names[NAMES][8], const bool *there, const char *prefix, const char *delimiter, unsigned max, bool v2)
 {
-    char want[2][2048] = {"", ""}, got[2][2048] = {"", ""}, last[8] = "", next[CAP] = "";
+    char want[2][2048] = {"", ""}, got[2][2048] = {"", ""}, last[8] = "", next[GW_CAP] = "";
     for (size_t i = 0; i < NAMES; i++) {
         if (!there[i] || strncmp(names[i], prefix, strlen(prefix)) != 0) continue;
         const char *at = *delimiter ? strstr(names[i] + strlen(prefix), delimiter) : NULL;
@@ -154,23 +154,9 @@ static void listings_agree_with_a_sorted_map(void **state)
 
 /* ---- multipart uploads ---- */
 
-static void start_upload(const char *key, const char *headers, char id[CAP])
-{
-    ASK(200, "x-dsdn-durability", "POST /test/%s?uploads%s", key, headers);
-    assert_true(gw_between(NULL, "<UploadId>", "<", id, CAP));
-}
-
-static void list_part(char *list, int number)
-{
-    char etag[CAP];
-    assert_true(gw_between(NULL, "ETag: ", "\r", etag, sizeof etag) || gw_between(NULL, "<ETag>", "<", etag, sizeof etag));
-    if (!*list) strcpy(list, "<CompleteMultipartUpload></CompleteMultipartUpload>");
-    sprintf(strrchr(list, '<'), "<Part><PartNumber>%d</PartNumber><ETag>%s</ETag></Part></CompleteMultipartUpload>", number, etag);
-}
-
 static void parts_become_an_object_without_moving(void **state)
 {
-    char id[CAP], second[CAP], list[1024] = "", small[1024] = "", copied[1024] = "";
+    char id[GW_CAP], second[GW_CAP], list[1024] = "", small[1024] = "", copied[1024] = "";
     (void)state;
     start_upload("big", "\nx-amz-meta-a:b\nx-amz-checksum-algorithm:CRC32", id);
     SEND(200, "", "replaced", "PUT /test/big?uploadId=%s&partNumber=1", id);
@@ -189,6 +175,7 @@ static void parts_become_an_object_without_moving(void **state)
     SEND(400, "BadDigest", list, "POST /test/big?uploadId=%s\nx-amz-checksum-crc32:AAAAAA==-2", id);
     uint64_t before = stored_bytes();
     for (int i = 0; i < 2; i++) SEND(200, "<ChecksumType>COMPOSITE", list, "POST /test/big?uploadId=%s", id);
+    assert_true(gw_has("<Location>http://s3.test/test/big<"));
     SEND(404, "NoSuchUpload", "late", "PUT /test/big?uploadId=%s&partNumber=3", id);
     ASK(200, "CopyObjectResult", "PUT /test/copy\nx-amz-copy-source:test/big");
     ASK(206, "x-amz-mp-parts-count: 2", "GET /test/copy?partNumber=2");
@@ -225,7 +212,7 @@ static void a_scope_reaches_nothing_else(void **state)
         "GET /test/secret?attributes", "POST /test/secret?uploads", "GET /test", "GET /test?prefix=mine", "GET /test?versions", "GET /test?uploads",
         "GET /other/mine/a", "GET /missing/mine/a", "PUT /other", "DELETE /test", "PUT /test?cors", "DELETE /test?tagging",
         "PUT /test/mine/b\nx-amz-copy-source:test/secret", "PUT /test/mine/b\nx-amz-copy-source:other/mine/a"};
-    char id[CAP], own[CAP];
+    char id[GW_CAP], own[GW_CAP];
     (void)state;
     gw_add_key("PREFIX00000000000000", (struct s3_scope){"test", "mine/", true});
     gw_add_key("READER00000000000000", (struct s3_scope){"*", "", false});
@@ -331,6 +318,7 @@ static void a_lock_waits_for_the_log(void **state)
     assert_true(gw_close(fd) == 200 && gw_has("x-dsdn-durability: log"));
     rig_expect(other->bucket, "lock", "ours");
     ASK(412, "PreconditionFailed", "DELETE /test/lock\nif-match:" ETAG_HELLO);
+    SEND_VIEW(200, "x-dsdn-durability: log", some(0, MIB + 1), "PUT /test/lock\nif-match:*");
     ASK(204, "x-dsdn-durability: log", "DELETE /test/lock\nif-match:*");
 
     gw.turns = false; /* now another writer gets into the log first */
@@ -387,9 +375,41 @@ static void trouble_is_answered_with_its_reason(void **state)
     assert_true(gw.failures == 2 && s3_api_stats(gw.api).slowed == 2);
 }
 
+/* The object's second extent is in a pack that does not exist. */
+static void a_download_that_fails_is_cut_short(void **state)
+{
+    struct bucket_entry *first;
+    (void)state;
+    SEND_VIEW(200, "", some(0, 300000), "PUT /test/k");
+    RIG_OK(bucket_get(rig.sides[0].bucket, bucket_key_of("k"), &first, &rig.error));
+    const struct bucket_span nowhere = {.pack = 777 << 10, .len = 9};
+    const struct bucket_extent extents[] = {first->extents[0], {.size = 9, .span_cnt = 1, .spans = &nowhere}};
+    const struct bucket_entry entry = {.key = first->key, .kind = BUCKET_OBJECT, .size = 300009, .extent_cnt = 2, .extents = extents};
+    RIG_OK(bucket_write(rig.sides[0].bucket, &(struct bucket_change){.entry = &entry}, 1, 0, NULL, &rig.error));
+    free(first);
+    gw.turns = false;
+    ASK(200, "Content-Length: 300009", "GET /test/k");
+    assert_true(gw.len <= 300000 && !memcmp(gw.body, noise, gw.len) && gw.failures == 1);
+    assert_true(gw_close(gw_open("GET /test/k\nrange:bytes=-5", 0)) >= 500);
+    assert_true(gw_close(gw_open("PUT /test/copy\nx-amz-copy-source:test/k\nx-amz-checksum-algorithm:SHA1", 0)) >= 500);
+    ASK(404, "NoSuchKey", "GET /test/copy");
+}
+
+static void another_writer_is_named(void **state)
+{
+    (void)state;
+    side_flush(&rig.sides[0]);
+    struct side *other = side_start(1);
+    RIG_OK(bucket_configure(other->bucket, BUCKET_SET_WRITER, &(struct bucket_settings){.writer = other->options.writer}, NULL, &rig.error));
+    rig_put(other->bucket, "k", "theirs");
+    side_flush(other);
+    SEND(403, "host-b", "ours", "PUT /test/k");
+    ASK(200, "theirs", "GET /test/k");
+}
+
 static void answer_sts(void *self, struct dsdn_request *r, const struct dsdn_pair *params, size_t cnt)
 {
-    char text[CAP];
+    char text[GW_CAP];
     (void)self;
     assert_true(cnt == 2 && !r->state && !r->gone);
     dsdn_answer(r, 200, "text/plain", text, (size_t)snprintf(text, sizeof text, "%s,%s", params[0].value, params[1].value));
@@ -413,6 +433,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         GW_TEST(objects_keep_bytes_and_headers),
         GW_TEST(a_body_that_fails_leaves_the_old_object),
+        GW_TEST(an_upload_does_not_outlive_its_bucket),
         GW_TEST(listings_agree_with_a_sorted_map),
         GW_TEST(parts_become_an_object_without_moving),
         GW_TEST(a_scope_reaches_nothing_else),
@@ -421,6 +442,8 @@ int main(void)
         GW_TEST(cors_rules_decide_for_web_pages),
         GW_TEST(a_lock_waits_for_the_log),
         GW_TEST(trouble_is_answered_with_its_reason),
+        GW_TEST(a_download_that_fails_is_cut_short),
+        GW_TEST(another_writer_is_named),
         GW_TEST(forms_go_to_the_token_service),
     };
     if (sodium_init() < 0) return 1;
