@@ -6,7 +6,7 @@ set(root ${PROJECT_SOURCE_DIR})
 set(doc ${CMAKE_INSTALL_DATAROOTDIR}/doc)
 
 if(DSDN_PROGRAMS)
-  set(programs dsdn dsdn-node dsdn-ingress dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet)
+  set(programs dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet)
   install(TARGETS ${programs} RUNTIME COMPONENT programs)
   # Each program prints what makes a shell complete it.  Of the two folders for zsh one is Debian's.
   set(links dsdn-agent storage-cli)

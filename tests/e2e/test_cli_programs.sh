@@ -11,7 +11,7 @@ trap 'clean_up $devnet' EXIT
 cd "$work" || exit 1
 
 touch -- -notes
-for program in dsdn dsdn-node dsdn-ingress dsdn-mirror dsdn-validator dsdn-coordinator dsdn-devnet dsdn-replay; do
+for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-coordinator dsdn-devnet dsdn-replay; do
     ends 0 "$bin/$program" --help
     says "usage: $program " out
     ends 0 "$bin/$program" -h

@@ -7,7 +7,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 1
 failed=0
-for program in dsdn dsdn-node dsdn-ingress dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet; do
+for program in dsdn dsdn-node dsdn-ingress dsdn-s3 dsdn-mirror dsdn-validator dsdn-replay dsdn-coordinator dsdn-devnet; do
     "$bin/$program" --help >help || { echo "FAIL: $program --help"; failed=1; }
     {
         grep -oE -- '(^|[^a-z-])--[a-z][a-z-]*' help | sed 's/.*--/--/'

@@ -1,0 +1,208 @@
+/* Tokens of an OpenID Connect issuer, and the roles that they map to.  tests/e2e/test_s3_gateway.sh has RS256 and ES256 signatures. */
+#include "tests/support/scratch.h"
+
+#include "sinks/s3/jwt.h"
+#include "sinks/s3/roles.h"
+
+#include <sodium.h>
+
+enum { NOW = 2000000000, CAP = 4096 };
+#define HEADER "{'alg':'EdDSA','kid':'one'}"
+#define CLAIMS "{'iss':'https://issuer.test','sub':'ana',"
+#define VALID  CLAIMS "'exp':2000000100}"
+
+static uint8_t public_key[32], secret_key[64];
+
+/* JSON is written with single quotes here.  The result lasts until the next call. */
+static struct dsdn_view json(const char *text)
+{
+    static uint8_t out[CAP];
+    size_t len = strlen(text);
+    for (size_t i = 0; i < len; i++) out[i] = (uint8_t)(text[i] == '\'' ? '"' : text[i]);
+    return (struct dsdn_view){out, len};
+}
+
+static char *append(char *text, struct dsdn_view bytes)
+{
+    size_t len = strlen(text);
+    sodium_bin2base64(text + len, CAP - len, bytes.bytes, bytes.len, sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+    return text;
+}
+
+static char *token_of(const char *header, const char *claims)
+{
+    static char token[CAP];
+    uint8_t signature[64];
+    *token = 0;
+    memcpy(strchr(append(token, json(header)), 0), ".", 2);
+    append(token, json(claims));
+    crypto_sign_detached(signature, NULL, (const uint8_t *)token, strlen(token), secret_key);
+    memcpy(strchr(token, 0), ".", 2);
+    return append(token, (struct dsdn_view){signature, sizeof signature});
+}
+
+/* A set with so many copies of our key. */
+static struct jwt_keys *keys_of(const char *members, const uint8_t key[32], int cnt)
+{
+    char x[CAP] = "", text[CAP] = "{'keys':[{'kty':'oct','kid':'one','k':'AAAA'},7";
+    struct jwt_keys *keys;
+    append(x, (struct dsdn_view){key, 32});
+    while (cnt--) (void)snprintf(strchr(text, 0), 300, ",{'kty':'OKP','crv':'Ed25519','x':'%.50s'%.100s}", x, members);
+    memcpy(strchr(text, 0), "]}", 3);
+    assert_int_equal(jwt_keys_parse(json(text), &keys, NULL), 0);
+    return keys;
+}
+
+static int verify(struct jwt_keys *keys, const char *token)
+{
+    struct dsdn_json_document claims;
+    int rc = jwt_verify(keys, token, "https://issuer.test", NOW, &claims, NULL);
+    if (!rc) dsdn_json_unload(&claims);
+    jwt_keys_free(keys);
+    return rc;
+}
+
+static void headers_and_claims_are_checked(void **state)
+{
+    static const struct {
+        int rc;
+        const char *header, *claims;
+    } cases[] = {{0, HEADER, VALID},
+                 {0, "{'alg':'EdDSA'}", VALID},
+                 {0, HEADER, CLAIMS "'exp':1999999941,'nbf':2000000060}"},
+                 {DSDN_E_TIME, HEADER, CLAIMS "'exp':1999999940}"},
+                 {DSDN_E_SIGNATURE, HEADER, CLAIMS "'exp':2000000100,'nbf':2000000061}"},
+                 {DSDN_E_MALFORMED, HEADER, CLAIMS "'exp':'2000000100'}"},
+                 {DSDN_E_MALFORMED, HEADER, CLAIMS "'exp':2000000100,'nbf':'never'}"},
+                 {DSDN_E_MALFORMED, HEADER, CLAIMS "'iat':2000000000}"},
+                 {DSDN_E_MALFORMED, HEADER, CLAIMS "'exp':2000000100,'sub':'budi'}"},
+                 {DSDN_E_MALFORMED, HEADER, "{'iss':'https://issuer.test','exp':2000000100}"},
+                 {DSDN_E_SIGNATURE, HEADER, "{'iss':'https://issuer.test/','sub':'ana','exp':2000000100}"},
+                 {DSDN_E_SIGNATURE, HEADER, "[]"},
+                 {DSDN_E_SIGNATURE, "{'alg':'none','kid':'one'}", VALID},
+                 {DSDN_E_SIGNATURE, "{'alg':'HS256','kid':'one'}", VALID},
+                 {DSDN_E_SIGNATURE, "{'kid':'one'}", VALID},
+                 {DSDN_E_NOT_FOUND, "{'alg':'ES256','kid':'one'}", VALID},
+                 {DSDN_E_NOT_FOUND, "{'alg':'EdDSA','kid':'two'}", VALID},
+                 {DSDN_E_MALFORMED, "{'alg':'EdDSA','kid':'one','crit':['b64']}", VALID}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        int rc = verify(keys_of(",'kid':'one'", public_key, 1), token_of(cases[i].header, cases[i].claims));
+        if (rc != cases[i].rc) fail_msg("%s %s: %s", cases[i].header, cases[i].claims, dsdn_error_name(rc));
+    }
+}
+
+static void every_change_of_a_token_is_refused(void **state)
+{
+    char *token = token_of(HEADER, VALID);
+    (void)state;
+    for (char *at = token; *at; at++) {
+        char was = *at;
+        *at = was == 'A' ? 'B' : 'A';
+        assert_int_not_equal(verify(keys_of(",'kid':'one'", public_key, 1), token), 0);
+        *at = 0;
+        assert_int_not_equal(verify(keys_of(",'kid':'one'", public_key, 1), token), 0);
+        *at = was;
+    }
+}
+
+static void weak_and_foreign_keys_are_skipped(void **state)
+{
+    static const uint8_t neutral[32] = {1};
+    static const struct {
+        size_t bytes;
+        const char *exponent;
+        int rc;
+    } rsa[] = {{256, "AQAB", DSDN_E_SIGNATURE}, {255, "AQAB", DSDN_E_NOT_FOUND}, {256, "AQ", DSDN_E_NOT_FOUND}};
+    uint8_t modulus[256];
+    struct jwt_keys *keys;
+    (void)state;
+    assert_int_equal(verify(NULL, token_of(HEADER, VALID)), DSDN_E_NOT_FOUND);
+    assert_int_equal(verify(keys_of(",'kid':'one'", neutral, 1), token_of(HEADER, VALID)), DSDN_E_NOT_FOUND);
+    assert_int_equal(verify(keys_of(",'kid':'one','use':'enc'", public_key, 1), token_of(HEADER, VALID)), DSDN_E_NOT_FOUND);
+    assert_int_equal(verify(keys_of(",'kid':'one','alg':'ECDH-ES'", public_key, 1), token_of(HEADER, VALID)), DSDN_E_NOT_FOUND);
+    assert_int_equal(verify(keys_of("", public_key, JWT_KEYS_MAX + 1), token_of("{'alg':'EdDSA'}", VALID)), DSDN_E_NOT_FOUND);
+    memset(modulus, 0xff, sizeof modulus);
+    for (size_t i = 0; i < sizeof rsa / sizeof *rsa; i++) {
+        char text[CAP] = "{'keys':[{'kty':'RSA','n':'";
+        (void)snprintf(strchr(append(text, (struct dsdn_view){modulus, rsa[i].bytes}), 0), 100, "','e':'%s'}]}", rsa[i].exponent);
+        assert_int_equal(jwt_keys_parse(json(text), &keys, NULL), 0);
+        assert_int_equal(verify(keys, token_of("{'alg':'RS256'}", VALID)), rsa[i].rc);
+    }
+    assert_int_equal(jwt_keys_parse(json("{'keys':{}}"), &keys, NULL), DSDN_E_MALFORMED);
+}
+
+#define ROLE "[{'name':'r','audience':'a','buckets':'*',"
+
+static void a_role_must_select_users(void **state)
+{
+    static const char *const cases[][2] = {{ROLE "'write':true}]", "must select users"},
+                                           {ROLE "'claims':{}}]", "must select users"},
+                                           {ROLE "'claims':{'aud':'a','iss':'i','admin':true}}]", "must select users"},
+                                           {ROLE "'claims':{'sub':[]}}]", "is empty"},
+                                           {ROLE "'claims':{'sub':''}}]", "not empty"},
+                                           {ROLE "'claims':{'sub':'s'},'prefixes':'p/'}]", "its members are"},
+                                           {ROLE "'claims':{'sub':'s'},'prefix':['p/']}]", "must be a string"},
+                                           {ROLE "'claims':{'sub':'s'},'prefix':'home/${sub}'}]", "a slash follows"},
+                                           {ROLE "'claims':{'sub':'s'},'write':'no'}]", "true or false"},
+                                           {ROLE "'claims':{'sub':'s'},'max_seconds':43201}]", "900 to 43200"},
+                                           {"[{'name':'r','buckets':'*','claims':{'sub':'s'}}]", "client ID"},
+                                           {"[{'name':'r','audience':'a','claims':{'sub':'s'}}]", "bucket names"},
+                                           {"[{'name':'r','audience':'a','buckets':['one,two'],'claims':{'sub':'s'}}]", "bucket names"},
+                                           {"[7]", "role 1: \"name\""},
+                                           {"{}", "array"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct s3_roles roles = {.document.root = NULL};
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        if (s3_roles_parse(json(cases[i][0]), &roles, &error) != DSDN_E_MALFORMED || !strstr(error.message, cases[i][1]))
+            fail_msg("%s: %s", cases[i][0], error.message);
+    }
+}
+
+static void claims_map_to_a_scope(void **state)
+{
+    static const char *const cases[][3] = {
+        {NULL, "{'aud':'a','sub':'ana','groups':['x','staff']}", "home one,two home/ana/ 1 900"},
+        {NULL, "{'aud':['b','a'],'sub':'ana','groups':'staff'}", "home one,two home/ana/ 1 900"},
+        {NULL, "{'aud':'b','sub':'ana','groups':'staff'}", ""},
+        {NULL, "{'sub':'ana','groups':'staff'}", ""},
+        {NULL, "{'aud':'a','sub':'ana','groups':'staffer'}", ""},
+        {NULL, "{'aud':'a','sub':'ana/x','groups':'staff'}", ""},
+        {NULL, "{'aud':'a','sub':'..','groups':'staff'}", ""},
+        {NULL, "{'aud':'a','sub':'ana'}", ""},
+        {"audit", "{'aud':'a','sub':'ana','groups':'staff'}", ""},
+        {"audit", "{'aud':'a','email':'b@x','email_verified':true,'mfa':true}", "audit *  0 3600"},
+        {"audit", "{'aud':'a','email':'b@x','email_verified':false,'mfa':true}", ""},
+        {"audit", "{'aud':'a','email':'b@x','email_verified':true}", ""}};
+    struct s3_roles roles = {.document.root = NULL};
+    (void)state;
+    assert_int_equal(s3_roles_parse(json("[{'name':'home','audience':'a','claims':{'groups':'staff'},'buckets':['one','two'],"
+                                         "'prefix':'home/${sub}/','write':true,'max_seconds':900},"
+                                         "{'name':'audit','audience':'a','claims':{'email':['a@x','b@x'],'mfa':true},'buckets':'*'}]"),
+                                    &roles, NULL),
+                     0);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct dsdn_json_document claims;
+        struct dsdn_view text = json(cases[i][1]);
+        struct s3_grant g;
+        char got[CAP] = "";
+        assert_int_equal(dsdn_json_load(&claims, text.bytes, text.len, NULL), 0);
+        if (s3_roles_match(&roles, cases[i][0], claims.root, &g))
+            (void)snprintf(got, sizeof got, "%s %s %s %d %u", g.role, g.scope.buckets, g.scope.prefix, g.scope.write, g.seconds);
+        assert_string_equal(got, cases[i][2]);
+        dsdn_json_unload(&claims);
+    }
+    s3_roles_free(&roles);
+}
+
+int main(void)
+{
+    static const uint8_t seed[32] = {7};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(headers_and_claims_are_checked), cmocka_unit_test(every_change_of_a_token_is_refused),
+                                       cmocka_unit_test(weak_and_foreign_keys_are_skipped), cmocka_unit_test(a_role_must_select_users),
+                                       cmocka_unit_test(claims_map_to_a_scope)};
+    if (sodium_init() < 0) return 1;
+    crypto_sign_seed_keypair(public_key, secret_key, seed);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
