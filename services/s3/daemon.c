@@ -12,7 +12,8 @@ enum {
     THREADS_MIN = 3,
     THREADS_MAX = 16,
     FUNDS_MS = 1000,
-    OUTAGE_MS = 2000,          /* without the DA layer, after which the gateway stops counting on it */
+    OUTAGE_MS = 500,           /* without the DA layer at the start, after which the state on disk is used */
+    GIVE_UP_MS = 15000,        /* without it at the end, after which the gateway stops waiting for a commit */
     TAKE_OVER_HOLD_MS = 30000, /* for which requests wait for a takeover */
     REQUESTS_GRACE_MS = 5000,  /* for requests under way when the gateway stops */
 };
@@ -29,9 +30,9 @@ static const struct {
 
 /* ---- running ---- */
 
-static bool is_outage(const struct s3_daemon *d)
+static bool is_stalled_for(const struct s3_daemon *d, uint64_t ms)
 {
-    return d->host.phase == HOST_STALLED && clock_ticks() - d->answered_ms >= OUTAGE_MS;
+    return d->host.phase == HOST_STALLED && clock_ticks() - d->answered_ms >= ms;
 }
 
 /* After a restart during an outage, the state on disk is used.  A state that has never been current is not: it would show buckets as
@@ -39,7 +40,7 @@ static bool is_outage(const struct s3_daemon *d)
 bool s3_daemon_serves(const struct s3_daemon *d)
 {
     if (d->taking_over && clock_ticks() - d->opened_ms < TAKE_OVER_HOLD_MS) return false;
-    return d->host.has_state || (d->was_current && is_outage(d));
+    return d->host.has_state || d->uses_disk_state;
 }
 
 static void mark_current(struct s3_daemon *d)
@@ -112,6 +113,7 @@ static int on_tick(void *self, struct dsdn_error *error)
     if (d->host.phase != HOST_STALLED) d->answered_ms = now;
     /* A switch to a checkpoint replaces the state on disk. */
     if (d->host.has_state ? !d->was_current : d->was_current && d->host.generation) mark_current(d);
+    d->uses_disk_state = d->was_current && (d->uses_disk_state || is_stalled_for(d, OUTAGE_MS));
     if (d->funds_ms && now - d->funds_ms < FUNDS_MS) return DSDN_OK;
     d->funds_ms = now;
     remote_status(d->remote, &d->funds);
@@ -177,7 +179,7 @@ static bool on_draining(void *self)
     }
     uint64_t waited_ms = now - d->stopping_ms;
     bool has_requests = s3_api_stats(d->api).active && waited_ms < REQUESTS_GRACE_MS;
-    bool may_arrive = rc == DSDN_E_AGAIN && !is_outage(d);
+    bool may_arrive = rc == DSDN_E_AGAIN && !is_stalled_for(d, GIVE_UP_MS);
     if ((has_requests || may_arrive) && waited_ms < d->options->flush_timeout_s * 1000) return true;
     if (rc && s.unpublished_cnt) note_what_is_left(d, why.message);
     return false;

@@ -35,6 +35,7 @@ struct s3_daemon {
     uint64_t opened_ms;
     uint64_t sequence;       /* of the newest batch at the last step */
     bool was_current;        /* this directory has had the newest state, in this run or an earlier one */
+    bool uses_disk_state;    /* there was an outage, so requests do not wait for the host to catch up */
     uint64_t answered_ms;    /* when the host was last not stalled */
     bool taking_over;        /* --take-over is not done yet */
     uint64_t stopping_ms;    /* when the signal came; 0: none has */

@@ -73,7 +73,7 @@ answers 200 "$url/ready" -H "X-Forwarded-For: 192.0.2.1"
 [ "$(<out)" = '{"ready":true}' ] || fail "/ready tells a stranger $(<out)"
 
 # ---- access keys change while it runs ----
-new_key reader --bucket health --prefix fi --read-only
+new_key reader --bucket health --prefix "fi" --read-only
 has_object health/first big
 s3 403 health/fir -T small
 s3 403 health/other
@@ -94,7 +94,7 @@ ends 0 dsdn bucket flush
 s3 200 health/second -T small
 "$run" kill s3
 tls=(--listen 127.0.0.1:0 --poll 40 --tls-cert tls.crt --tls-key tls.key)
-launch gateway dsdn-s3 "${tls[@]}"
+launch gateway dsdn-s3 "${tls[@]}" --flush-timeout 0
 has_object health/first big
 has_object health/second small
 s3 200 health/third -T big
@@ -138,6 +138,8 @@ says "dsdn_s3_oidc_failing 1"
 for metric in $(grep -o 'dsdn_s3_[a-z_]*' "$source/packaging/monitoring/s3.rules.yml" | sort -u); do says $'\n'"$metric"; done
 
 # ---- SIGTERM commits; another machine reads it all from the network, and takes over ----
+dsdn s3 init --space 1 --data funded >funding.out 2>funding.err </dev/null & # a new space is funded
+pid[funding]=$!
 s3 200 health/fourth -T small
 stops gateway 0
 mkdir -m 700 laptop && cp "$DSDN_HOME/key" laptop
@@ -156,7 +158,6 @@ s3 200 health/fifth -T small -D headers
 says "x-dsdn-durability: log" headers
 stops second 0
 
-# ---- a new space is funded ----
-ends 0 dsdn s3 init --space 1 --data funded
-says "to space 1" err
+wait "${pid[funding]}" || fail "s3 init: $(cat funding.err)"
+says "to space 1" funding.err
 exit $failed
