@@ -37,6 +37,7 @@ if(DSDN_PROGRAMS)
   install(DIRECTORY monitoring DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs PATTERN *.test.yml EXCLUDE)
   # What a machine needs before it runs Linux programs; the operator activates it.
   install(DIRECTORY compute-linux DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
+  install(DIRECTORY closed-network DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(PROGRAMS ${root}/scripts/run-mainnet.sh DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(FILES ${root}/.env.mainnet.example DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/dsdn COMPONENT programs)
   install(DIRECTORY ${root}/docs DESTINATION ${doc}/dsdn COMPONENT programs)

@@ -364,6 +364,8 @@ int host_run(const struct service *service, struct host *h, const struct host_op
     if (!rc) rc = run_loop(h, error);
     h->reopen = h->reopen && !rc && !h->loop.stopped;
     if (!h->reopen) dsdn_service_tell("STOPPING=1");
+    if (h->second_server) dsdn_server_free(h->second_server);
+    h->second_server = NULL;
     if (h->server) dsdn_server_free(h->server);
     h->server = NULL;
     if (options->control) options->control->close(h);

@@ -118,7 +118,7 @@ struct host {
     struct post post; /* coordinators, and the transaction that is being submitted */
     struct post aside; /* a second such transaction; a service that needs it opens it */
     struct workers *jobs; /* the pool for slow work; NULL before host_open_jobs */
-    struct dsdn_server *server;
+    struct dsdn_server *server, *second_server;
     struct identity *identity; /* of its RPC listener, unless that is the peer network's; otherwise NULL */
     struct ip_port http_at; /* the address of `server` if it shares the port of the peer network */
     struct control *control; /* control/control.h; NULL, as is the next: the program has none */
@@ -167,6 +167,9 @@ void host_call(struct host *host, void (*step)(void *self));
  * already, the server shares its port, and answers only the connections that were made to `address`. */
 int host_listen(struct host *host, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
                 struct dsdn_error *error);
+/* host_listen_again follows host_listen, and starts second_server with the same certificate, on a port of its own. */
+int host_listen_again(struct host *h, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
+                      struct dsdn_error *error);
 
 /* host_listen_rpc makes a carrier that takes requests at `address` with the certificate of `key`, and that the loop watches.  If
  * the peer network listens there already, it shares that port.  The service's `close` frees it.  port may be NULL. */

@@ -43,8 +43,7 @@ static void take_http(void *self, int fd, const struct ip_port *from)
         close(fd);
 }
 
-int host_listen(struct host *h, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
-                struct dsdn_error *error)
+static struct dsdn_server_options server_options(struct host *h, const struct dsdn_route *routes, bool proxy)
 {
     const struct host_options *o = h->options;
     struct dsdn_server_options options = {.loop = &h->loop.uv,
@@ -57,6 +56,14 @@ int host_listen(struct host *h, const char *option, const char *address, const s
                                           .tls_cert = o->tls_cert,
                                           .tls_key = o->tls_key,
                                           .renewed = on_renewed};
+    return options;
+}
+
+int host_listen(struct host *h, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
+                struct dsdn_error *error)
+{
+    const struct host_options *o = h->options;
+    struct dsdn_server_options options = server_options(h, routes, proxy);
     if (!o->tls_cert != !o->tls_key) return dsdn_fail(error, DSDN_E_USAGE, "--tls-cert and --tls-key must be given together");
     if (o->admin_from && strcmp(o->admin_from, "any") != 0 && !networks_valid(o->admin_from))
         return dsdn_fail(error, DSDN_E_USAGE, "--admin-from must be `any` or a list such as 10.0.0.0/8,192.0.2.7, not %.80s", o->admin_from);
@@ -67,6 +74,13 @@ int host_listen(struct host *h, const char *option, const char *address, const s
     int rc = page_server(option, address, &options, &h->server, error);
     if (!rc && options.adopts_at) listener_handle_http(h->p2p->listener, &h->http_at, take_http, h);
     return rc;
+}
+
+int host_listen_again(struct host *h, const char *option, const char *address, const struct dsdn_route *routes, bool proxy,
+                      struct dsdn_error *error)
+{
+    struct dsdn_server_options options = server_options(h, routes, proxy);
+    return page_server(option, address, &options, &h->second_server, error);
 }
 
 /* ---- RPC ---- */

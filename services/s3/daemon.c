@@ -5,10 +5,12 @@
 #include "services/host/bucket_writer.h"
 #include "services/host/control/space_requests.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 enum {
+    URL_CAP = 280,
     THREADS_MIN = 3,
     THREADS_MAX = 16,
     FUNDS_MS = 1000,
@@ -240,12 +242,21 @@ static int open_log(struct s3_daemon *d, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static void write_url(const struct s3_daemon *d, const char *address, const struct dsdn_server *server, char out[URL_CAP])
+{
+    const char *colon = strrchr(address, ':');
+    bool brackets = strchr(address, ':') != colon && *address != '[';
+    (void)snprintf(out, URL_CAP, "%s://%s%.*s%s:%u", host_scheme(&d->host), brackets ? "[" : "", (int)(colon - address), address, brackets ? "]" : "",
+                   dsdn_server_port(server));
+}
+
 static void announce(struct s3_daemon *d)
 {
-    const char *address = d->options->listen, *colon = strrchr(address, ':');
-    bool brackets = strchr(address, ':') != colon && *address != '[';
-    host_announce(&d->host, "\"listening\":\"%s://%s%.*s%s:%u\",\"ack\":\"%s\",\"space\":\"%s\"", host_scheme(&d->host), brackets ? "[" : "",
-                  (int)(colon - address), address, brackets ? "]" : "", dsdn_server_port(d->host.server), acks[d->options->ack].name, d->owner);
+    char s3[URL_CAP], registry[URL_CAP] = "";
+    write_url(d, d->options->listen, d->host.server, s3);
+    if (d->options->registry) write_url(d, d->options->registry, d->host.second_server, registry);
+    host_announce(&d->host, "\"listening\":\"%s\",\"ack\":\"%s\",\"space\":\"%s%s%s\"", s3, acks[d->options->ack].name, d->owner,
+                  *registry ? "\",\"registry\":\"" : "", registry);
 }
 
 static int on_open(void *self, struct dsdn_error *error)

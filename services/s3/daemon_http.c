@@ -2,6 +2,8 @@
 #include "services/s3/daemon_private.h"
 
 #include "net/link/ip.h"
+#include "services/s3/registry.h"
+#include "sinks/buckets/names.h"
 
 #include <stdio.h>
 
@@ -70,8 +72,17 @@ static int open_keys(struct s3_daemon *d, struct dsdn_error *error)
 
 /* ---- requests ---- */
 
-static void answer_unavailable(struct dsdn_request *r, const char *why)
+static bool is_for_registry(const struct s3_daemon *d, const struct dsdn_request *r)
 {
+    return r->server == d->host.second_server;
+}
+
+static void answer_unavailable(const struct s3_daemon *d, struct dsdn_request *r, const char *why)
+{
+    if (is_for_registry(d, r)) {
+        registry_unavailable(r, why);
+        return;
+    }
     struct s3_failure failure;
     struct dsdn_text t;
     dsdn_text_init(&t, 4096, 0);
@@ -94,21 +105,22 @@ static void on_held(struct dsdn_request *r)
 static bool pass_on(struct s3_daemon *d, struct dsdn_request *r)
 {
     if (d->host.loop.stopped) {
-        answer_unavailable(r, "The gateway is stopping.");
+        answer_unavailable(d, r, "The gateway is stopping.");
     } else if (s3_daemon_serves(d)) {
-        return s3_api_routes[0].begin(d->api, r);
+        const char *bucket = d->options->registry_bucket ? d->options->registry_bucket : "registry";
+        return is_for_registry(d, r) ? registry_begin(d->api, bucket, r) : s3_api_routes[0].begin(d->api, r);
     } else if (clock_ticks() - d->opened_ms < HOLD_MS) {
         r->state = d;
         dsdn_request_after(r, HOLD_STEP_MS, on_held);
     } else {
-        answer_unavailable(r, "The gateway is still reading the network's log.");
+        answer_unavailable(d, r, "The gateway is still reading the network's log.");
     }
     return false;
 }
 
 static bool on_begin(void *self, struct dsdn_request *r)
 {
-    return !s3_daemon_monitor(self, r) && pass_on(self, r);
+    return (is_for_registry(self, r) || !s3_daemon_monitor(self, r)) && pass_on(self, r);
 }
 
 static size_t on_take(void *self, struct dsdn_request *r, const uint8_t *bytes, size_t len)
@@ -149,14 +161,23 @@ static bool is_loopback(const char *address)
     return !strcmp(host, "localhost") || (ip_parse(host, 1, &at) && ip_scope(&at) == IP_LOOPBACK);
 }
 
+static int check_address(const struct s3_daemon_options *o, const char *option, const char *address, struct dsdn_error *error)
+{
+    if (!strchr(address, ':')) return dsdn_fail(error, DSDN_E_USAGE, "%s must be HOST:PORT, not %.60s", option, address);
+    if (o->host.tls_cert || o->proxy || is_loopback(address)) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_USAGE,
+                     "%s %.100s is not a loopback address, and objects would travel unencrypted; pass --tls-cert and --tls-key, or "
+                     "--proxy if a reverse proxy provides TLS",
+                     option, address);
+}
+
 int s3_daemon_check_address(const struct s3_daemon_options *o, struct dsdn_error *error)
 {
-    if (!strchr(o->listen, ':')) return dsdn_fail(error, DSDN_E_USAGE, "--listen must be HOST:PORT, not %.60s", o->listen);
-    if (o->host.tls_cert || o->proxy || is_loopback(o->listen)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE,
-                     "--listen %.100s is not a loopback address, and objects would travel unencrypted; pass --tls-cert and --tls-key, or "
-                     "--proxy if a reverse proxy provides TLS",
-                     o->listen);
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    if (o->registry_bucket && !o->registry) return dsdn_fail(error, DSDN_E_USAGE, "--registry-bucket needs --registry HOST:PORT");
+    if (o->registry_bucket && bucket_name_check(o->registry_bucket, &why)) return dsdn_fail(error, DSDN_E_USAGE, "--registry-bucket: %s", why.message);
+    int rc = check_address(o, "--listen", o->listen, error);
+    return rc || !o->registry ? rc : check_address(o, "--registry", o->registry, error);
 }
 
 int s3_daemon_listen(struct s3_daemon *d, struct dsdn_error *error)
@@ -181,5 +202,6 @@ int s3_daemon_listen(struct s3_daemon *d, struct dsdn_error *error)
     d->routes[0].answer = on_answer;
     int rc = open_keys(d, error);
     if (!rc) rc = s3_api_new(&api, &d->api, error);
-    return rc ? rc : host_listen(&d->host, "--listen", o->listen, d->routes, o->proxy, error);
+    if (!rc) rc = host_listen(&d->host, "--listen", o->listen, d->routes, o->proxy, error);
+    return rc || !o->registry ? rc : host_listen_again(&d->host, "--registry", o->registry, d->routes, o->proxy, error);
 }
