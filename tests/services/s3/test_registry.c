@@ -1,0 +1,342 @@
+/* The OCI registry, through HTTP, on a network in memory.  S3 writes to the same bucket. */
+#include "tests/support/s3_rig.h"
+
+#include "services/s3/registry.h"
+#include "sinks/oci/manifest.h"
+#include "sinks/oci/request.h"
+
+#include <sodium.h>
+
+#define IMAGE "application/vnd.oci.image.manifest.v1+json"
+#define HELLO "sha256:2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"
+#define TEAM  "TEAM00000000000000000"
+#define GUEST "GUEST0000000000000000"
+#define OTHER "OTHER0000000000000000"
+enum { MIB = 1 << 20, CAP = 512 };
+
+static uint8_t noise[4 * MIB + 1];
+static char authorization[8192];
+
+static bool on_begin(void *self, struct dsdn_request *r)
+{
+    return strncmp(dsdn_request_head(r)->target, "/v2", 3) ? s3_api_routes[0].begin(self, r) : registry_begin(self, "registry", r);
+}
+
+static void serve_both(void)
+{
+    static struct dsdn_route routes[2];
+    routes[0] = s3_api_routes[0];
+    routes[0].begin = on_begin;
+    dsdn_server_free(gw.server);
+    const struct dsdn_server_options options = {.loop = &gw.loop.uv, .host = "127.0.0.1", .routes = routes, .self = gw.api, .bulk = true};
+    RIG_OK(dsdn_server_new(&options, &gw.server, &rig.error));
+}
+
+static void log_in_with(const char *id, const char *password)
+{
+    char pair[4096];
+    size_t len = (size_t)snprintf(pair, sizeof pair, "%s:%s", id, password), at = (size_t)sprintf(authorization, "\nauthorization:Basic ");
+    sodium_bin2base64(authorization + at, sizeof authorization - at, (uint8_t *)pair, len, sodium_base64_VARIANT_ORIGINAL);
+    gw.as = NULL;
+}
+
+static void log_in(const char *id)
+{
+    log_in_with(id, id);
+}
+
+static int setup(void **state)
+{
+    gw_setup(state);
+    serve_both();
+    gw_add_key(TEAM, (struct s3_scope){"registry", "team/", true});
+    gw_add_key(GUEST, (struct s3_scope){"*", "", false});
+    gw_add_key(OTHER, (struct s3_scope){"photos", "", true});
+    log_in(GW_OWNER);
+    return 0;
+}
+
+#define OCI_VIEW(status, text, body, format, ...) SEND_VIEW(status, text, body, format "%s", ##__VA_ARGS__, authorization)
+#define OCI_SEND(status, text, body, ...)         OCI_VIEW(status, text, bucket_key_of(body), __VA_ARGS__)
+#define OCI(status, text, ...)                    OCI_SEND(status, text, "", __VA_ARGS__)
+
+struct text {
+    char s[CAP];
+};
+
+static struct text digest_of(struct dsdn_view bytes)
+{
+    struct text t = {"sha256:"};
+    uint8_t hash[32];
+    crypto_hash_sha256(hash, bytes.bytes, bytes.len);
+    dsdn_hex_encode(hash, 32, t.s + 7);
+    return t;
+}
+
+static struct text header(const char *before, const char *after)
+{
+    struct text t;
+    assert_true(gw_between(NULL, before, after, t.s, sizeof t.s));
+    return t;
+}
+
+static struct text open_upload(const char *name)
+{
+    OCI(202, "Range: 0-0", "POST /v2/%s/blobs/uploads/", name);
+    return header("Location: ", "\r");
+}
+
+/* An image whose configuration is "hello".  `more` has further members. */
+static const char *image(const char *more)
+{
+    static char text[80000];
+    snprintf(text, sizeof text, "{ \"schemaVersion\":2, \"config\":{\"mediaType\":\"a/b+json\",\"digest\":\"" HELLO "\",\"size\":5}%s}\n", more);
+    return text;
+}
+
+static struct text push(const char *name, const char *tag, const char *more)
+{
+    struct text digest = digest_of(bucket_key_of(image(more)));
+    OCI_SEND(201, HELLO, "hello", "POST /v2/%s/blobs/uploads/?digest=" HELLO, name);
+    OCI_SEND(201, digest.s, image(more), "PUT /v2/%s/manifests/%s\ncontent-type:" IMAGE, name, tag ? tag : digest.s);
+    return digest;
+}
+
+static void chunks_resume_after_a_restart(void **state)
+{
+    (void)state;
+    const struct dsdn_view whole = {noise, MIB + 100}, first = {noise, 77}, second = {noise + 77, MIB}, third = {noise + 77 + MIB, 23};
+    const struct text digest = digest_of(whole);
+    OCI(404, "BLOB_UNKNOWN", "GET /v2/a/blobs/%s", digest.s);
+    const struct text at = open_upload("a");
+    OCI_VIEW(202, "Range: 0-76", first, "PATCH %s\ncontent-range:0-76", at.s);
+    OCI_VIEW(416, "Range: 0-76", first, "PATCH %s\ncontent-range:0-76", at.s);
+    OCI_VIEW(400, "SIZE_INVALID", first, "PATCH %s\ncontent-range:77-78", at.s);
+    gw_stop();
+    gw_start();
+    serve_both();
+    OCI(204, "Range: 0-76", "GET %s", at.s);
+
+    char request[2 * CAP + sizeof authorization]; /* of two chunks at once, the one that ends later is refused */
+    snprintf(request, sizeof request, "PATCH %s%s", at.s, authorization);
+    int slow = gw_open(request, 2);
+    GW_UNTIL(s3_api_stats(gw.api).active == 1);
+    OCI_VIEW(202, "Range: 0-1048652", second, "PATCH %s", at.s);
+    gw_send(slow, bucket_key_of("xy"));
+    assert_int_equal(gw_close(slow), 416);
+
+    OCI(400, "DIGEST_INVALID", "PUT %s?digest=%s", at.s, digest.s);
+    OCI(400, "DIGEST_INVALID", "PUT %s", at.s);
+    OCI_VIEW(201, digest.s, third, "PUT %s?digest=%s", at.s, digest.s);
+    OCI(404, "BLOB_UPLOAD_UNKNOWN", "GET %s", at.s);
+    side_flush(&rig.sides[0]);
+    OCI(200, "Content-Length: 1048676", "HEAD /v2/a/blobs/%s", digest.s);
+    OCI(200, digest.s, "GET /v2/a/blobs/%s", digest.s);
+    assert_true(gw.len == whole.len && !memcmp(gw.body, noise, gw.len));
+    OCI(206, "Content-Range: bytes 70-89/1048676", "GET /v2/a/blobs/%s\nrange:bytes=70-89", digest.s);
+    assert_true(gw.len == 20 && !memcmp(gw.body, noise + 70, 20));
+    OCI(416, "bytes */1048676", "GET /v2/a/blobs/%s\nrange:bytes=2000000-", digest.s);
+    OCI(202, "", "DELETE /v2/a/blobs/%s", digest.s);
+    OCI(404, "BLOB_UNKNOWN", "DELETE /v2/a/blobs/%s", digest.s);
+
+    const struct text empty = digest_of(bucket_key_of("")), ended = open_upload("a"), cancelled = open_upload("a");
+    OCI(201, "", "PUT %s?digest=%s", ended.s, empty.s);
+    OCI(200, "Content-Length: 0", "GET /v2/a/blobs/%s", empty.s);
+    OCI(204, "", "DELETE %s", cancelled.s);
+    OCI_SEND(404, "BLOB_UPLOAD_UNKNOWN", "hello", "PUT %s?digest=" HELLO, cancelled.s);
+    OCI_SEND(400, "DIGEST_INVALID", "hallo", "POST /v2/a/blobs/uploads/?digest=" HELLO);
+    OCI(404, "", "HEAD /v2/a/blobs/" HELLO);
+}
+
+static void manifests_are_checked_and_kept_exactly(void **state)
+{
+    (void)state;
+    char index[2 * CAP];
+    OCI_SEND(400, "MANIFEST_BLOB_UNKNOWN", image(""), "PUT /v2/a/manifests/v1\ncontent-type:" IMAGE);
+    OCI(404, "NAME_UNKNOWN", "GET /v2/a/tags/list");
+    const struct text digest = push("a", "v1", "");
+    push("a", "v2", "");
+    push("a", "v3", ",\"layers\":[]");
+    OCI(200, "Content-Type: " IMAGE, "GET /v2/a/manifests/v1");
+    assert_string_equal(gw.body, image(""));
+    assert_true(gw_has(digest.s));
+    OCI_SEND(400, "DIGEST_INVALID", image(""), "PUT /v2/a/manifests/" HELLO "\ncontent-type:" IMAGE);
+    OCI_SEND(400, "MANIFEST_INVALID", image(""), "PUT /v2/a/manifests/v1\ncontent-type:text/html");
+    OCI_SEND(400, "MANIFEST_INVALID", image(""), "PUT /v2/a/manifests/.v1\ncontent-type:" IMAGE);
+    static const char *const wrong[] = {",", ",\"manifests\":[]", ",\"mediaType\":\"" OCI_INDEX_TYPE "\"", ",\"layers\":[{}]", ",\"schemaVersion\":2",
+                                        ",\"layers\":[{\"digest\":\"" HELLO "\",\"size\":6}]"};
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        OCI_SEND(400, "MANIFEST_INVALID", image(wrong[i]), "PUT /v2/a/manifests/v1\ncontent-type:" IMAGE);
+    OCI_VIEW(413, "MANIFEST_INVALID", ((struct dsdn_view){noise, sizeof noise}), "PUT /v2/a/manifests/v1\ncontent-type:" IMAGE);
+    OCI(400, "MANIFEST_INVALID", "PUT /v2/a/manifests/v1");
+
+    snprintf(index, sizeof index, "{\"schemaVersion\":2,\"manifests\":[{\"digest\":\"%s\",\"size\":%zu}]}", digest.s, strlen(image("")));
+    OCI_SEND(400, "MANIFEST_BLOB_UNKNOWN", index, "PUT /v2/b/manifests/all\ncontent-type:" OCI_INDEX_TYPE);
+    OCI_SEND(201, "", index, "PUT /v2/a/manifests/all\ncontent-type:" OCI_INDEX_TYPE "; charset=utf-8");
+    OCI(200, "Content-Type: " OCI_INDEX_TYPE "\r", "HEAD /v2/a/manifests/all");
+    OCI(202, "", "DELETE /v2/a/manifests/all");
+    OCI(200, index, "GET /v2/a/manifests/%s", digest_of(bucket_key_of(index)).s);
+    OCI(202, "", "DELETE /v2/a/manifests/%s", digest.s);
+    OCI(404, "MANIFEST_UNKNOWN", "GET /v2/a/manifests/v2");
+    OCI(200, "{\"name\":\"a\",\"tags\":[\"v3\"]}", "GET /v2/a/tags/list");
+    OCI(400, "NAME_INVALID", "GET /v2/a/_blobs/manifests/v3");
+    OCI(405, "UNSUPPORTED", "POST /v2/a/manifests/v3");
+}
+
+static void lists_have_pages(void **state)
+{
+    (void)state;
+    OCI(200, "{\"repositories\":[]}", "GET /v2/_catalog");
+    static const char *const names[] = {"a/0", "a-b", "a", "b", "a/blobs"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) push(names[i], "t0", "");
+    const struct text digest = digest_of(bucket_key_of(image("")));
+    OCI(202, "", "DELETE /v2/b/manifests/%s", digest.s);
+    OCI(200, "[\"a\",\"a-b\",\"a/0\"]", "GET /v2/_catalog?n=3");
+    OCI(200, "[\"a/blobs\"]", "GET %s", header("Link: <", ">").s);
+    assert_false(gw_has("Link:"));
+
+    for (int i = 1; i < 2100; i++) { /* more than are scanned without a pause */
+        char key[32];
+        snprintf(key, sizeof key, "a/_tags/t%04d", i);
+        const struct bucket_entry tag = {.key = bucket_key_of(key), .kind = BUCKET_OBJECT, .attribute_cnt = 1,
+                                         .attributes = &(struct bucket_attribute){"x-amz-meta-digest", i % 1000 ? HELLO : digest.s}};
+        struct bucket *b;
+        RIG_OK(space_find(gw.options.space, "registry", &b, &rig.error));
+        RIG_OK(bucket_write(b, &(struct bucket_change){.entry = &tag}, 1, 0, NULL, &rig.error));
+        bucket_release(b);
+    }
+    OCI(200, "[\"t0\",\"t0001\"]", "GET /v2/a/tags/list?n=2");
+    OCI(200, "[\"t0002\",\"t0003\"]", "GET %s", header("Link: <", ">").s);
+    OCI(200, "\"tags\":[]", "GET /v2/a/tags/list?n=0");
+    assert_false(gw_has("Link:"));
+    push("a", "u", ",\"layers\":[]");
+    OCI(202, "", "DELETE /v2/a/manifests/%s", digest.s);
+    OCI(200, "\"t1999\",\"t2001\"", "GET /v2/a/tags/list");
+    assert_true(gw_has("[\"t0001\"") && gw_has("\"t2099\",\"u\"]"));
+}
+
+static void referrers_follow_their_manifests(void **state)
+{
+    (void)state;
+    static char more[70000];
+#define SUBJECT ",\"subject\":{\"digest\":\"" HELLO "\",\"size\":1}"
+    OCI(200, "\"manifests\":[]", "GET /v2/a/referrers/" HELLO);
+    OCI(400, "DIGEST_INVALID", "GET /v2/a/referrers/v1");
+    const struct text plain = push("a", NULL, SUBJECT);
+    assert_true(gw_has("OCI-Subject: " HELLO));
+    const struct text typed = push("a", NULL, SUBJECT ",\"artifactType\":\"c/d\",\"annotations\":{\"k\":\"\\\"\"}");
+    OCI(200, "\"artifactType\":\"c/d\",\"annotations\":{\"k\":\"\\\"\"}}", "GET /v2/a/referrers/" HELLO);
+    assert_true(gw_has(plain.s) && gw_has("},{") && gw_has("Content-Type: " OCI_INDEX_TYPE));
+    OCI(200, "OCI-Filters-Applied: artifactType", "GET /v2/a/referrers/" HELLO "?artifactType=a/b+json");
+    assert_true(gw_has(plain.s) && !gw_has(typed.s));
+    OCI(202, "", "DELETE /v2/a/manifests/%s", plain.s);
+    OCI(200, typed.s, "GET /v2/a/referrers/" HELLO);
+    assert_false(gw_has(plain.s));
+
+    snprintf(more, sizeof more, SUBJECT ",\"annotations\":{\"k\":\"%060000d\"}", 0);
+    OCI_SEND(413, "MANIFEST_INVALID", image(more), "PUT /v2/b/manifests/v1\ncontent-type:" IMAGE);
+    for (int i = 0; i < 72; i++) { /* 70 fill a page */
+        snprintf(more, sizeof more, SUBJECT ",\"annotations\":{\"k\":\"%059000d\"}", i);
+        push("b", NULL, more);
+    }
+    OCI(200, "Link: ", "GET /v2/b/referrers/" HELLO "?artifactType=a%%2Fb%%2Bjson");
+    assert_true(gw.len <= OCI_MANIFEST_MAX && gw.len / 59000 == 70);
+    OCI(200, "OCI-Filters-Applied", "GET %s", header("Link: <", ">").s);
+    assert_true(!gw_has("Link: ") && gw.len / 59000 == 2);
+}
+
+static void a_scope_reaches_nothing_else(void **state)
+{
+    (void)state;
+    push("team2", "v1", "");
+    const struct text foreign = open_upload("team2");
+    log_in(TEAM);
+    OCI(403, "DENIED", "GET /v2/team2/blobs/" HELLO);
+    OCI(403, "DENIED", "GET /v2/team2/tags/list");
+    OCI(403, "DENIED", "GET /v2/team2/referrers/" HELLO);
+    OCI(400, "NAME_INVALID", "GET /v2/team/..%%2Fteam2/manifests/v1");
+    OCI(404, "BLOB_UPLOAD_UNKNOWN", "DELETE /v2/team/blobs/uploads/%s", strrchr(foreign.s, '/') + 1);
+    OCI(202, "", "POST /v2/team/blobs/uploads/?mount=" HELLO "&from=team2");
+    OCI(202, "", "POST /v2/team/blobs/uploads/?mount=" HELLO);
+    OCI_SEND(400, "MANIFEST_BLOB_UNKNOWN", image(""), "PUT /v2/team/manifests/v1\ncontent-type:" IMAGE);
+    push("team", "v1", "");
+    push("team/a", "v1", "");
+    OCI(201, "Location: /v2/team/b/blobs/" HELLO, "POST /v2/team/b/blobs/uploads/?mount=" HELLO "&from=team");
+    OCI(202, "", "DELETE /v2/team/blobs/" HELLO);
+    OCI(200, "\r\n\r\nhello", "GET /v2/team/b/blobs/" HELLO);
+    OCI(200, "[\"team\",\"team/a\"]", "GET /v2/_catalog?last=a");
+    OCI(200, "[\"team/a\"]", "GET /v2/_catalog?last=team");
+    OCI(200, "[]", "GET /v2/_catalog?last=u");
+
+    log_in(GUEST);
+    OCI(200, "", "GET /v2/team2/manifests/v1");
+    OCI(403, "DENIED", "DELETE /v2/team2/manifests/v1");
+    OCI(403, "DENIED", "POST /v2/team2/blobs/uploads/");
+    log_in(OTHER);
+    OCI(403, "DENIED", "GET /v2/_catalog");
+    log_in_with(TEAM, GUEST);
+    OCI(401, "UNAUTHORIZED", "GET /v2/");
+    log_in_with("nobody", "");
+    OCI(401, "UNAUTHORIZED", "GET /v2/");
+    ASK(401, "WWW-Authenticate: Basic", "GET /v2/team2/manifests/v1");
+
+    char token[S3_TOKEN_CAP], password[S3_SECRET_CAP + S3_TOKEN_CAP];
+    randombytes_buf(gw.keys.token_key, 32);
+    for (int expired = 0; expired < 2; expired++) {
+        struct s3_key key = {.name = "ci", .scope = {"registry", "team/", false}, .expires = expired ? 1 : clock_time() / 1000 + 3600};
+        RIG_OK(s3_keys_issue(&gw.keys, &key, token, &rig.error));
+        snprintf(password, sizeof password, "%s:%s", key.secret, token);
+        log_in_with(key.id, password);
+        OCI(expired ? 401 : 200, "", "GET /v2/team/manifests/v1");
+        OCI(expired ? 401 : 403, "", "GET /v2/team2/manifests/v1");
+    }
+}
+
+static void s3_cannot_forge_content(void **state)
+{
+    (void)state;
+    const struct text digest = push("team", "v1", ""), other = digest_of(bucket_key_of("other")), secret = push("team2", "v1", ",\"layers\":[]");
+    open_upload("team");
+    gw.as = TEAM;
+    ASK(200, "\r\n\r\nhello", "GET /registry/team/_blobs/sha256%%3A%s", &HELLO[7]);
+    ASK(200, "", "PUT /registry/team/_blobs/sha256%%3A%s\nx-amz-copy-source:registry/team/_blobs/" HELLO, other.s + 7);
+    SEND(200, "", "evil!", "PUT /registry/team/_blobs/sha256%%3A%s", &HELLO[7]);
+    SEND(200, "", "{}", "PUT /registry/team/_manifests/sha256%%3A%s\ncontent-type:" IMAGE, digest.s + 7);
+    ASK(200, "", "PUT /registry/team/_tags/theirs\nx-amz-meta-digest:%s", secret.s);
+    ASK(200, "", "PUT /registry/team/_tags/odd\nx-amz-meta-digest:../../team2/_tags/v1");
+    ASK(200, "", "GET /registry?prefix=team/&uploads");
+    assert_false(gw_has("<Upload>"));
+    log_in(TEAM);
+    OCI(404, "BLOB_UNKNOWN", "GET /v2/team/blobs/" HELLO);
+    OCI(404, "BLOB_UNKNOWN", "GET /v2/team/blobs/%s", other.s);
+    OCI(202, "", "POST /v2/team/a/blobs/uploads/?mount=" HELLO "&from=team");
+    OCI(404, "MANIFEST_UNKNOWN", "GET /v2/team/manifests/v1");
+    OCI(404, "MANIFEST_UNKNOWN", "GET /v2/team/manifests/theirs");
+    OCI(404, "MANIFEST_UNKNOWN", "GET /v2/team/manifests/odd");
+    push("team", "v1", "");
+    OCI(200, "\r\n\r\nhello", "GET /v2/team/blobs/" HELLO);
+}
+
+static void names_follow_the_grammar(void **state)
+{
+    (void)state;
+    static const char *const good[] = {"a", "a.b", "a__b", "a---b/0_1"}, *const bad[] = {"", "A", "a/", "/a", "a//b", "a..b", "a___b", "a-", "a/_b", "a._b"};
+    for (size_t i = 0; i < sizeof good / sizeof *good; i++) assert_true(oci_name_valid(good[i]));
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) assert_false(oci_name_valid(bad[i]));
+}
+
+#define OCI_TEST(name) cmocka_unit_test_setup_teardown(name, setup, gw_teardown)
+
+int main(void)
+{
+    static const uint8_t seed[randombytes_SEEDBYTES] = {4};
+    const struct CMUnitTest tests[] = {
+        OCI_TEST(chunks_resume_after_a_restart),    OCI_TEST(manifests_are_checked_and_kept_exactly),
+        OCI_TEST(lists_have_pages),                 OCI_TEST(referrers_follow_their_manifests),
+        OCI_TEST(a_scope_reaches_nothing_else),     OCI_TEST(s3_cannot_forge_content),
+        cmocka_unit_test(names_follow_the_grammar),
+    };
+    if (sodium_init() < 0) return 1;
+    randombytes_buf_deterministic(noise, sizeof noise, seed);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
