@@ -164,12 +164,26 @@ static bool is_help(const char *typed)
     return strcmp(typed, "--help") == 0 || strcmp(typed, "-h") == 0;
 }
 
+/* Takes "-lr" if each of its letters is a flag. */
+static bool flags_take(struct parse *p, const char *letters)
+{
+    for (const char *c = letters; *c; c++)
+        if (!letter_find(p, *c) || letter_find(p, *c)->kind != CLI_FLAG) return false;
+    for (const char *c = letters; *c; c++) {
+        const struct cli_option *o = letter_find(p, *c);
+        p->given[o - p->cli->options] = true;
+        *((bool *)p->options + o->offset) = true;
+    }
+    return true;
+}
+
 static int option_take(struct parse *p, int argc, char **argv, int *i)
 {
     const char *typed = argv[*i], *value = NULL;
     const struct cli_option *o;
     char by[80];
     if (is_help(typed)) return p->helped = true, DSDN_OK;
+    if (flags_take(p, typed + 1)) return DSDN_OK;
     if (typed[1] == '-') {
         size_t len = strcspn(typed + 2, "=");
         o = option_find(p, typed + 2, len);

@@ -65,7 +65,7 @@ seq 400000 | dsdn upload -q - dsdn://my-photos/piped >out || fail "standard inpu
 ends 0 dsdn get dsdn://my-photos/piped
 seq 400000 | cmp -s - piped || fail "the stream differs"
 refuses 2 "use --force" dsdn get dsdn://my-photos/piped
-ends 0 dsdn ls -r dsdn://my-photos --json
+ends 0 dsdn ls -qr dsdn://my-photos --json
 [ "$(wc -l <out)" = 3 ] || fail "not three keys: $(cat out)"
 
 # ---- a site ----
