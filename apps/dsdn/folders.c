@@ -136,7 +136,11 @@ static int get_folder(struct visit *v, const char *name, struct dsdn_error *erro
         return dsdn_fail(error, DSDN_E_USAGE, "this is a folder; --from, --bytes and -o - are for one file");
     if (!o->output && v->place.foreign && !*name) /* another user does not choose file names on this disk */
         return dsdn_fail(error, DSDN_E_USAGE, "another owner's bucket needs -o DIR");
-    int rc = folder_receive(&v->folders, &v->place, o->output ? o->output : *name ? name : v->place.name, error);
+    const char *path = o->output ? o->output : *name ? name : v->place.name;
+    struct stat st;
+    if (!o->output && lstat(path, &st) == 0 && S_ISLNK(st.st_mode)) /* an earlier download may have made it */
+        return dsdn_fail(error, DSDN_E_USAGE, "%.200s is a link; name the folder with -o", path);
+    int rc = folder_receive(&v->folders, &v->place, path, error);
     return rc ? rc : visit_finish(v, false, error);
 }
 

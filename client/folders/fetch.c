@@ -72,18 +72,18 @@ int folder_restore(int fd, const struct folder_file *file, struct dsdn_error *er
     return is_folder || futimens(fd, times) == 0 ? DSDN_OK : dsdn_fail_errno(error, errno, "setting its time");
 }
 
+/* The folder may hold links that a bucket has put there, so none is followed.  None is made either: later commands would follow it. */
 static int save(struct folders *f, const struct folder_place *place, const struct bucket_entry *entry, uint64_t offset, uint64_t len,
                 const char *path, struct dsdn_error *error)
 {
     const struct folder_file file = folder_file_of_entry(place, path, entry);
     struct dsdn_output out = {.is_open = false};
-    bool whole = len == entry->size, is_link = whole && S_ISLNK(file.mode);
-    int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, f->options.replaces ? DSDN_OUTPUT_REPLACE | DSDN_OUTPUT_FOLLOW : 0, error);
+    int rc = dsdn_output_prepare(&out, &dsdn_io_system, path, f->options.replaces ? DSDN_OUTPUT_REPLACE : 0, error);
     if (rc || f->options.dry_run) return rc;
-    if (is_link) return folder_fetch_link(f, place, entry, AT_FDCWD, path, error);
+    if (S_ISLNK(file.mode)) folder_report(f, FOLDER_WARNING, place->key, "it is a link, and its target is saved as text; a download of its folder makes the link", 0);
     rc = dsdn_output_open(&out, !folder_is_public(place), error);
     if (!rc) rc = folder_fetch(f, place, entry, offset, len, out.fd, error);
-    if (!rc && whole) rc = folder_restore(out.fd, &file, error);
+    if (!rc && len == entry->size && !S_ISLNK(file.mode)) rc = folder_restore(out.fd, &file, error);
     if (!rc) rc = dsdn_output_commit(&out, error);
     dsdn_output_close(&out);
     return rc;

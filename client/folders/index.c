@@ -18,6 +18,11 @@ struct folder_file folder_file_of_entry(const struct folder_place *place, const 
     return file;
 }
 
+struct bucket_span folder_first_span(const struct bucket_entry *entry)
+{
+    return entry->extent_cnt && entry->extents[0].span_cnt ? entry->extents[0].spans[0] : (struct bucket_span){0};
+}
+
 int folder_key(const struct folder_place *place, const char *name, char key[FOLDER_KEY_CAP], struct dsdn_error *error)
 {
     if (snprintf(key, FOLDER_KEY_CAP, "%s%s", place->key, name) <= BUCKET_KEY_MAX) return DSDN_OK;
@@ -106,11 +111,10 @@ struct indexing {
 static int add_entry(void *self, const struct folder_file *file, const struct bucket_entry *entry, struct dsdn_error *error)
 {
     const struct indexing *x = self;
-    struct folder_item item = {.file = *file};
+    struct folder_item item = {.file = *file, .first = folder_first_span(entry)};
     bool is_conflict = strncmp((const char *)entry->key.bytes, BUCKET_CONFLICTS, strlen(BUCKET_CONFLICTS)) == 0;
     if (folder_excluded(x->f, file->name) || (is_conflict && !x->with_conflicts)) return DSDN_OK;
     if (!x->place->is_folder) item.file.name = "";
-    if (entry->extent_cnt && entry->extents[0].span_cnt) item.first = entry->extents[0].spans[0];
     return folder_items_add(x->list, item, error);
 }
 

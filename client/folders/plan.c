@@ -79,6 +79,7 @@ static int compare(struct folders *f, const struct folder_place *place, struct f
         rc = same_checksum(f, place, from->tree ? from : to, &same, error);
     else
         same &= same_time;
+    if (from->tree) from->first = to->first;
     from->replaces = true;
     from->todo = !same ? FOLDER_TODO_COPY : same_time && same_mode(a, b) ? FOLDER_TODO_NOTHING : FOLDER_TODO_UPDATE;
     f->totals.unchanged += from->todo == FOLDER_TODO_NOTHING && !S_ISDIR(a->mode);
@@ -97,9 +98,11 @@ static void plan_deletions(const struct folder_items *from, struct folder_items 
 
 int folder_plan(struct folders *f, const struct folder_place *place, struct folder_items *from, struct folder_items *to, struct dsdn_error *error)
 {
+    bool has_files = false;
     int rc = DSDN_OK;
-    if (f->options.deletes && !from->cnt)
-        return dsdn_fail(error, DSDN_E_USAGE, "the source is empty, so --delete would remove everything; nothing was changed");
+    for (size_t i = 0; i < from->cnt; i++) has_files |= !S_ISDIR(from->items[i].file.mode);
+    if (f->options.deletes && !has_files)
+        return dsdn_fail(error, DSDN_E_USAGE, "the source has no files, so --delete would remove everything; nothing was changed");
     if (f->options.deletes && from->partial)
         folder_report(f, FOLDER_WARNING, "--delete", "nothing is deleted, because a part of the source could not be read", 0);
     else if (f->options.deletes)

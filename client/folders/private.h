@@ -54,7 +54,7 @@ enum folder_todo { FOLDER_TODO_NOTHING, FOLDER_TODO_COPY, FOLDER_TODO_UPDATE, FO
 struct folder_item {
     struct folder_file file; /* owns its name */
     struct folder_tree *tree; /* NULL: it is in a bucket */
-    struct bucket_span first; /* in a bucket: where its bytes begin */
+    struct bucket_span first; /* where the bytes of its entry, or of the one that it was compared with, begin */
     enum folder_todo todo;
     bool implied;  /* a local folder with files and a usual mode, which needs no entry */
     bool replaces; /* the destination has this name */
@@ -86,6 +86,7 @@ int folder_scan(struct folders *f, struct folder_tree *tree, const char *prefix,
 /* ---- index.c ---- */
 
 struct folder_file folder_file_of_entry(const struct folder_place *place, const char *name, const struct bucket_entry *entry);
+struct bucket_span folder_first_span(const struct bucket_entry *entry);
 /* folder_key is the key of a name below the place.  TOO_LARGE. */
 int folder_key(const struct folder_place *place, const char *name, char key[FOLDER_KEY_CAP], struct dsdn_error *error);
 /* *entry is for free(), and NULL after a failure. */

@@ -147,8 +147,12 @@ static int update(struct sending *s, const struct folder_item *item, struct dsdn
 {
     struct bucket_entry *entry;
     int rc = folder_entry(s->f, s->place, item->file.name, &entry, error);
-    if (!rc && entry->size != item->file.size && !S_ISDIR(item->file.mode)) rc = dsdn_fail(error, DSDN_E_EXISTS, "another writer has just changed it");
-    if (!rc) rc = write_entry(s, *entry, &item->file, &entry->version, error);
+    if (rc) return rc;
+    const struct bucket_span first = folder_first_span(entry);
+    if (first.pack != item->first.pack || first.offset != item->first.offset) /* our time must not vouch for other content */
+        rc = dsdn_fail(error, DSDN_E_EXISTS, "another writer has just changed it");
+    else
+        rc = write_entry(s, *entry, &item->file, &entry->version, error);
     free(entry);
     return rc;
 }
@@ -239,7 +243,8 @@ static int index_destination(struct sending *s, bool only_files, struct dsdn_err
         const char *name = s->local.items[i].file.name;
         struct bucket_entry *entry;
         rc = folder_entry(s->f, s->place, name, &entry, error);
-        if (!rc) rc = folder_items_add(&s->remote, (struct folder_item){.file = folder_file_of_entry(s->place, name, entry)}, error);
+        if (!rc)
+            rc = folder_items_add(&s->remote, (struct folder_item){.file = folder_file_of_entry(s->place, name, entry), .first = folder_first_span(entry)}, error);
         if (rc == DSDN_E_NOT_FOUND) rc = DSDN_OK;
         free(entry);
     }

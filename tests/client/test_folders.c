@@ -327,7 +327,7 @@ static void deleting_is_careful(void **state)
     put("in/keep.tmp", "k");
     put("in/b/cache/d", "d");
     RIG_OK(up("in", "dsdn://test"));
-    assert_true(!mkdir("void", 0755) && !unlink("in/a") && !unlink("in/keep.tmp"));
+    assert_true(!mkdir("void", 0755) && !mkdir("void/lost+found", 0700) && !unlink("in/a") && !unlink("in/keep.tmp"));
     put("in/cache/e", "e");
     t.options = (struct folder_options){.deletes = true, .replaces = true, .dry_run = true, .excludes = excludes, .exclude_cnt = 2};
     RIG_OK(up("in", "dsdn://test"));
@@ -349,7 +349,6 @@ static void deleting_is_careful(void **state)
     RIG_OK(down("dsdn://test", "out"));
     assert_string_equal(t.events, "X:old/gone X:old/ X:b D:b/c D:b/cache/d ");
     assert_string_equal(content("out/mixed/x.tmp"), "x");
-
     t.options.deletes = false;
     RIG_OK(up("void", "dsdn://void"));
     t.options.deletes = true;
@@ -382,6 +381,16 @@ static void a_hostile_bucket_stays_inside(void **state)
     assert_string_equal(content("outside/file"), "safe");
     assert_int_equal(count_entries("outside"), 1);
     assert_string_equal(content("escaped"), "(missing)");
+
+    struct folder_place place;
+    assert_int_equal(symlink("outside/file", "planted"), 0);
+    RIG_OK(begin("dsdn://test/victim", 0, &place));
+    assert_int_not_equal(end(&place, folder_get(&t.f, &place, 0, UINT64_MAX, "planted", -1, &rig.error)), 0);
+    assert_string_equal(content("outside/file"), "safe");
+    RIG_OK(begin("dsdn://test/link", 0, &place));
+    RIG_OK(end(&place, folder_get(&t.f, &place, 0, UINT64_MAX, "single", -1, &rig.error)));
+    assert_true(S_ISREG(status_of("single").st_mode));
+
     t.options.deletes = true;
     assert_int_equal(down("dsdn://test", "in"), DSDN_E_INCOMPLETE);
     assert_string_equal(content("in/home/key"), "secret");
@@ -491,6 +500,47 @@ static void keys_move(void **state)
     assert_string_equal(content("out/d/x"), "y");
 }
 
+static void other_writer_replaces(void)
+{
+    rig_put(side_start(1)->bucket, "a", "THEIRS");
+    side_flush(&rig.sides[1]);
+}
+
+static void new_attributes_are_not_put_on_other_content(void **state)
+{
+    (void)state;
+    put("in/a", "so far");
+    RIG_OK(up("in", "dsdn://test"));
+    assert_int_equal(chmod("in/a", 0600), 0);
+    t.on_fund = other_writer_replaces;
+    assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
+    assert_string_equal(t.events, "F:a ");
+}
+
+static void a_removed_reader_sees_no_shorter_list(void **state)
+{
+    struct dsdn_sign_key reader;
+    struct folder_place place = {.is_folder = true, .exists = true, .foreign = true};
+    struct bucket_settings readers = {.reader_cnt = 1};
+    (void)state;
+    put("in/a", "a");
+    RIG_OK(up("in", "dsdn://test"));
+    open_test_bucket();
+    struct bucket *own = t.side->bucket;
+    dsdn_sign_key_from_seed(&reader, (uint8_t[32]){7});
+    memcpy(readers.readers[0], reader.public_key, 32);
+    RIG_OK(bucket_configure(own, BUCKET_ADD_READERS, &readers, NULL, &rig.error));
+    side_flush(t.side);
+    rig.sides[1].options = (struct space_options){.io = &dsdn_io_system, .genesis = t.side->options.genesis, .reader = &reader};
+    use_side(1);
+    t.f.space = t.side->space;
+    RIG_OK(space_visit(t.f.space, bucket_id(own), NULL, &place.bucket, &rig.error));
+    RIG_OK(bucket_configure(own, BUCKET_REMOVE_READERS, &readers, NULL, &rig.error));
+    side_flush(&rig.sides[0]);
+    assert_int_equal(folder_list(&t.f, &place, true, add_name, NULL, &rig.error), DSDN_E_IO);
+    folder_release(&place);
+}
+
 static void other_writer_comes_first(void)
 {
     struct side *other = side_start(1);
@@ -560,7 +610,8 @@ int main(void)
         TEST(many_files_take_one_commit), TEST(attributes_come_back), TEST(checksums_decide),
         TEST(deleting_is_careful), TEST(a_hostile_bucket_stays_inside), TEST(folders_do_not_merge),
         TEST(odd_files_are_reported), TEST(interruptions_resume), TEST(keys_move),
-        TEST(conflicts_are_counted_and_kept), cmocka_unit_test(texts),
+        TEST(conflicts_are_counted_and_kept), TEST(new_attributes_are_not_put_on_other_content),
+        TEST(a_removed_reader_sees_no_shorter_list), cmocka_unit_test(texts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
