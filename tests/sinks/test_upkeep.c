@@ -8,6 +8,7 @@
 
 #include <dirent.h>
 #include <inttypes.h>
+#include <time.h>
 
 enum { MINUTE = 60000, HOUR = 60 * MINUTE, DAY = 24 * HOUR };
 
@@ -440,6 +441,44 @@ static void test_a_purge_leaves_no_old_byte(void **state)
     rig_expect(stranger()->bucket, "stays", "value");
 }
 
+/* DSDN_SURVEY_KEYS=1000000 DSDN_SURVEY_COMMITS=1440 is a large bucket with a day of history. */
+static void test_a_survey_takes_bounded_steps_and_reads_the_index_twice(void **state)
+{
+    enum { BATCH = 1000 };
+    static struct bucket_entry entries[BATCH];
+    static struct bucket_change changes[BATCH];
+    static char keys[BATCH][24];
+    uint64_t cnt = getenv("DSDN_SURVEY_KEYS") ? test_environment("DSDN_SURVEY_KEYS") : 20000;
+    uint64_t commits = getenv("DSDN_SURVEY_COMMITS") ? test_environment("DSDN_SURVEY_COMMITS") : 40, steps = 0;
+    struct side *s = side_start(0);
+    struct bucket_survey *v = NULL;
+    struct bucket_usage usage;
+    struct bucket_entry *model;
+    int rc;
+    (void)state;
+    rig_put(s->bucket, "model", "value");
+    RIG_OK(bucket_get(s->bucket, bucket_key_of("model"), &model, &rig.error));
+    for (uint64_t i = 0; i < cnt; i++) {
+        snprintf(keys[i % BATCH], sizeof keys[0], "k%09" PRIu64, i);
+        entries[i % BATCH] = *model;
+        entries[i % BATCH].key = bucket_key_of(keys[i % BATCH]);
+        changes[i % BATCH].entry = &entries[i % BATCH];
+        if (i % BATCH == BATCH - 1) RIG_OK(bucket_write(s->bucket, changes, BATCH, 0, NULL, &rig.error));
+    }
+    free(model);
+    side_flush(s);
+    pass(2 * DAY);
+    for (uint64_t i = 0; i < commits; i++) commit(s, keys[i % BATCH], "new");
+    clock_t begun = clock();
+    while ((rc = bucket_survey_run(s->bucket, &v, &usage, &rig.error)) == DSDN_E_AGAIN) steps++;
+    print_message("%" PRIu64 " steps in %ld ms\n", steps, (long)(clock() - begun) / (CLOCKS_PER_SEC / 1000));
+    bucket_survey_free(v);
+    RIG_OK(rc);
+    assert_int_equal(usage.objects, cnt + 1);
+    assert_int_equal(usage.commits, commits + 1);
+    assert_in_range(steps, cnt / 4096, (2 * cnt + 200 * commits) / 4096 + 2);
+}
+
 /* DSDN_TRICKLE_DAYS=90 DSDN_TRICKLE_COMMITS=1440 is a commit a minute for three months. */
 static void test_a_trickle_keeps_packs_bounded_and_an_idle_bucket_rests(void **state)
 {
@@ -541,10 +580,12 @@ int main(void)
         RIG_TEST(test_a_deleted_bucket_keeps_only_its_last_commit),
         RIG_TEST(test_compaction_keeps_copies_shared_and_yields_to_writes),
         RIG_TEST(test_a_purge_leaves_no_old_byte),
+        RIG_TEST(test_a_survey_takes_bounded_steps_and_reads_the_index_twice),
         RIG_TEST(test_a_trickle_keeps_packs_bounded_and_an_idle_bucket_rests),
         RIG_TEST(test_random_changes_agree_with_a_map_during_upkeep),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     if (getenv("DSDN_TRICKLE_DAYS")) cmocka_set_test_filter("*trickle*");
+    if (getenv("DSDN_SURVEY_KEYS")) cmocka_set_test_filter("*bounded_steps*");
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
