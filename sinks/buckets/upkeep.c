@@ -62,6 +62,7 @@ static void drop_survey(struct upkeep *u)
     bucket_survey_free(u->survey);
     u->compaction = NULL;
     u->survey = NULL;
+    u->has_doomed = false;
     u->next = 0;
 }
 
@@ -103,7 +104,7 @@ static bool is_abandoned(const struct upkeep *u, const struct surveyed_pack *p, 
     return u->mode == UPKEEP_PURGE && (pack_set_has(&u->named, p->id) || pack_set_has(own_containers, p->id / BUCKET_SLOTS));
 }
 
-static int doom(struct upkeep *u, bool *any, struct dsdn_error *error)
+static int doom(struct upkeep *u, struct dsdn_error *error)
 {
     struct bucket_survey *v = u->survey;
     struct bucket *b = u->bucket;
@@ -111,11 +112,10 @@ static int doom(struct upkeep *u, bool *any, struct dsdn_error *error)
     for (size_t i = 0; u->mode == UPKEEP_PURGE && i < v->pack_cnt; i++)
         if (packs_place(b->space->packs, &b->id, v->packs[i].id) != PACKS_ELSEWHERE && !pack_set_add(&own, v->packs[i].id / BUCKET_SLOTS))
             return free(own.ids), fail_memory(error);
-    *any = false;
     for (size_t i = 0; i < v->pack_cnt; i++) {
         struct surveyed_pack *p = &v->packs[i];
         p->doomed = !p->deleted && !(p->marks & MARK_KEPT) && is_abandoned(u, p, &own);
-        *any |= p->doomed;
+        u->has_doomed |= p->doomed;
     }
     free(own.ids);
     return DSDN_OK;
@@ -137,15 +137,12 @@ static int follow(struct upkeep *u, struct dsdn_error *error)
 
 static int settle(struct upkeep *u, struct dsdn_error *error)
 {
-    bool any = true;
-    int rc = u->next ? DSDN_OK : doom(u, &any, error);
-    u->next = any;
-    if (!rc && any) rc = follow(u, error);
-    if (!rc && any) rc = await_transactions(u, error);
+    int rc = u->has_doomed ? DSDN_OK : doom(u, error);
+    if (!rc && u->has_doomed) rc = follow(u, error);
+    if (!rc && u->has_doomed) rc = await_transactions(u, error);
     if (rc) return rc;
-    if (any && space_log(u->bucket->space).settled < u->survey->log.sequence)
+    if (u->has_doomed && space_log(u->bucket->space).settled < u->survey->log.sequence)
         return dsdn_fail(error, DSDN_E_AGAIN, "waiting for batch %" PRIu64 " to be settled", u->survey->log.sequence);
-    u->next = 0;
     u->phase = UPKEEP_DELETE;
     survey_mark_busy(u->survey);
     return DSDN_OK;

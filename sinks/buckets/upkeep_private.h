@@ -97,7 +97,8 @@ struct upkeep {
     struct bucket *bucket;
     enum upkeep_mode mode;
     enum upkeep_phase phase;
-    bool rewritten; /* a purge is in its second half */
+    bool rewritten;          /* a purge is in its second half */
+    bool has_doomed;         /* the survey has found packs to delete */
     uint64_t serial;         /* the transactions up to this one are waited for ... */
     struct pack_set spooled; /* ... and so are these packs */
     struct pack_set named;   /* by the commits that a purge drops */
