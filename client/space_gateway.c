@@ -81,7 +81,7 @@ int client_space_gateway_upkeep(struct client_space *s, const char *name, enum u
     *ran = false;
     for (uint64_t work = 0;; work = reply.upkeep_work) {
         struct dsdn_error why = DSDN_ERROR_INIT;
-        (void)snprintf(request, sizeof request, "%s %s%s", mode == UPKEEP_PURGE ? "purge" : "compact", name, *ran ? "" : " start");
+        (void)snprintf(request, sizeof request, "%s %s%s", space_requests_modes[mode], name, *ran ? "" : " start");
         int rc = ask(s, request, &reply, &why);
         if (rc == DSDN_E_NOT_FOUND) return *ran ? dsdn_fail(error, DSDN_E_IO, "the S3 gateway has stopped; run the command again") : DSDN_OK;
         if (rc && rc != DSDN_E_AGAIN) return client_fail(error, &why);

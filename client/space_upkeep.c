@@ -1,6 +1,8 @@
 /* space_upkeep.c: compaction and purge for a command, by itself or through the gateway of its home. */
 #include "client/bucket_history.h"
 
+#include "roles/amount.h"
+
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sys/stat.h>
@@ -25,27 +27,35 @@ static int run_here(struct client_space *s, const char *name, enum upkeep_mode m
     return rc;
 }
 
+/* The command and the gateway each know which packs they wrote, and each has a cache.  So they take turns until one deletes nothing. */
+static int sweep(struct client_space *s, const char *name, bool here, struct upkeep_report *report, struct dsdn_error *error)
+{
+    for (;; here = !here) {
+        struct upkeep_report swept = {0};
+        bool ran;
+        int rc = here ? client_space_flush_gateway(s, error) : client_space_await_gateway(s, error);
+        if (!rc) rc = here ? run_here(s, name, UPKEEP_SWEEP, &swept, error) : client_space_gateway_upkeep(s, name, UPKEEP_SWEEP, &swept, &ran, error);
+        if (rc || !swept.deleted_packs) return rc;
+        report->deleted_packs += swept.deleted_packs;
+        report->deleted_bytes += swept.deleted_bytes;
+        report->spared_packs = dsdn_capped_sub(report->spared_packs, swept.deleted_packs);
+        report->spared_bytes = dsdn_capped_sub(report->spared_bytes, swept.deleted_bytes);
+    }
+}
+
 static int run(struct client_space *s, const char *name, enum upkeep_mode mode, struct upkeep_report *report, struct dsdn_error *error)
 {
     static const struct bucket_writer nobody;
-    struct upkeep_report theirs;
     struct bucket *b = NULL;
     bool ran = false;
     int rc;
     CLIENT_SPACE_AWAIT(rc, s, error, space_find(s->space, name, &b, error));
     if (rc && rc != DSDN_E_NOT_FOUND) return rc;
-    bool deleted = rc, has_writer = !deleted && memcmp(bucket_settings(b)->writer.id, nobody.id, sizeof nobody.id) != 0;
+    bool has_writer = !rc && memcmp(bucket_settings(b)->writer.id, nobody.id, sizeof nobody.id) != 0;
     bucket_release(b);
     rc = has_writer ? client_space_gateway_upkeep(s, name, mode, report, &ran, error) : DSDN_OK;
-    if (rc || ran || (rc = run_here(s, name, mode, report, error)) || mode != UPKEEP_PURGE) return rc;
-
-    /* The gateway may have cached the old packs, and may have written those of a deleted bucket. */
-    if ((rc = client_space_await_gateway(s, error))) return rc;
-    if ((rc = client_space_gateway_upkeep(s, name, deleted ? UPKEEP_PURGE : UPKEEP_COMPACT, &theirs, &ran, error)) || !ran || !deleted) return rc;
-    theirs.deleted_packs += report->deleted_packs;
-    theirs.deleted_bytes += report->deleted_bytes;
-    *report = theirs;
-    return DSDN_OK;
+    if (!rc && !ran) rc = run_here(s, name, mode, report, error);
+    return rc || mode != UPKEEP_PURGE ? rc : sweep(s, name, ran, report, error);
 }
 
 static void add_pack(void *self, const struct remote_pack *pack)
@@ -69,8 +79,6 @@ int client_bucket_upkeep(struct client_space *s, const char *name, enum upkeep_m
         if (!need.copies || !remote->afford(remote->self, need.bytes, need.copies, NULL)) return rc; /* tokens are not what is missing */
         if (!(rc = client_space_fund(s, &need, error))) rc = run(s, name, mode, report, error);
     }
-    if (!rc) rc = client_space_flush_gateway(s, error); /* so that our state has its deletions */
-    if (!rc) packs_discard_deleted(space_packs(s->space), &id);
     return rc;
 }
 

@@ -1,7 +1,6 @@
 /* bucket.c: the command `bucket`. */
-#include "apps/dsdn/session.h"
+#include "apps/dsdn/places.h"
 
-#include "client/bucket_report.h"
 #include "client/quote.h"
 #include "log/typed.h"
 #include "views/tokens.h"
@@ -135,7 +134,15 @@ static int check_empty(struct call *c, struct dsdn_error *error)
 static int delete(struct call *c, struct dsdn_error *error)
 {
     int rc = c->options->force ? DSDN_OK : check_empty(c, error);
-    return rc ? rc : configure(c, BUCKET_SET_DELETED, error);
+    if (rc || (rc = configure(c, BUCKET_SET_DELETED, error))) return rc;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct upkeep_report report;
+    if (!client_bucket_upkeep(c->space, c->settings.name, UPKEEP_PURGE, &report, &why)) {
+        if (!report.spared_packs) return DSDN_OK;
+        dsdn_fail(&why, DSDN_E_INCOMPLETE, "another writer may need them for a day");
+    }
+    agent_warn(c->session.client, spoken("warning: some packs of the deleted bucket are left: %s; run `dsdn bucket purge %s` later"), why.message, c->settings.name);
+    return DSDN_OK;
 }
 
 /* A gateway that runs has flushed when the space was opened.  One that does not may have left writes in its spool. */
@@ -238,6 +245,7 @@ int command_bucket(void *options, const struct cli_arguments *arguments, struct 
 {
     struct call c = {.options = options};
     const struct action *action = actions;
+    if (is_history_action(arguments->items[0])) return command_bucket_history(options, arguments, error);
     while (action->name && strcmp(action->name, arguments->items[0]) != 0) action++;
     if (!action->name) return dsdn_fail(error, DSDN_E_USAGE, "unknown subcommand `bucket %.40s`; see `dsdn help bucket`", arguments->items[0]);
     int rc = read_arguments(&c, action, arguments, error);

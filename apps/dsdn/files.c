@@ -250,6 +250,7 @@ static int get_file(const struct options *o, const char *file, struct dsdn_error
 {
     struct session s;
     if (o->excludes.cnt) return dsdn_fail(error, DSDN_E_USAGE, "--exclude is for folders in buckets");
+    if (o->at) return dsdn_fail(error, DSDN_E_USAGE, "--at is for buckets");
     int rc = session_begin(&s, o, AGENT_READS, error);
     return session_close(&s, rc ? rc : get(&s, file, error));
 }
@@ -385,7 +386,7 @@ static int list(void *options, const struct cli_arguments *arguments, bool with_
     const struct options *o = options;
     struct session s;
     if (arguments->cnt) return list_address(o, arguments->items[0], error);
-    if (o->recursive) return dsdn_fail(error, DSDN_E_USAGE, "-r needs an address, such as dsdn://photos");
+    if (o->recursive || o->at) return dsdn_fail(error, DSDN_E_USAGE, "%s needs an address, such as dsdn://photos", o->at ? "--at" : "-r");
     int rc = session_open(&s, o, error);
     if (!rc && !o->all && o->timeout_s > OFFLINE_S) dsdn_set_timeout(s.client, OFFLINE_S);
     if (!rc) rc = agent_begin(s.client, AGENT_READS, error);

@@ -101,6 +101,7 @@ int command_sync(void *options, const struct cli_arguments *arguments, struct ds
     struct visit v;
     if (folder_is_address(from) == folder_is_address(to))
         return dsdn_fail(error, DSDN_E_USAGE, "sync copies between a local folder and an address, such as `dsdn sync photos dsdn://photos`");
+    if (folder_is_address(to) && o->at) return dsdn_fail(error, DSDN_E_USAGE, "--at is for downloads");
     if (folder_is_address(to) && access(from, F_OK) != 0) return dsdn_fail_errno(error, errno, "opening %s", from);
     if (folder_is_address(to) && !is_directory(from)) return dsdn_fail(error, DSDN_E_USAGE, "%.200s is not a folder; `dsdn upload` takes files", from);
     if (folder_is_address(to)) return upload(o, &from, 1, to, o->is_public, error);

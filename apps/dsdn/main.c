@@ -173,6 +173,8 @@ static const struct cli_option options[] = {
     {"long", 'l', CLI_FLAG, NULL, AT(long_form), 0, 0, LIST, NULL, NULL, "also show dates, and states or modes", NULL},
     {"recursive", 'r', CLI_FLAG, NULL, AT(recursive), 0, 0, LIST | DELETE, NULL, NULL, "all files of a folder and its subfolders", NULL},
     {"delete", 0, CLI_FLAG, NULL, AT(deletes), 0, 0, SYNC, NULL, NULL, "delete what the source does not have", NULL},
+    {"at", 0, CLI_TEXT, "WHEN", AT(at), 0, 0, GET | LIST | SYNC, NULL, NULL,
+     "read a bucket as it was at a time, after the batch seq:N, or in a snapshot", NULL},
     {"checksum", 0, CLI_FLAG, NULL, AT(checksum), 0, 0, SYNC, NULL, NULL, "compare files by their MD5, not by their time", NULL},
     {"exclude", 0, CLI_LIST, "PATTERN", AT(excludes), 0, 0, UPLOAD | SYNC | GET | DELETE, NULL, NULL,
      "leave out a folder's files that match, such as '*.tmp' or .git/; repeatable", NULL},
@@ -293,13 +295,16 @@ static const struct cli_command commands[] = {
      "Prints a link for `ls`, `get` and `sync`.  With KEY, it first lets the owner of that public key read the whole bucket.  A public\n"
      "bucket or file needs no KEY.",
      command_share},
-    {"bucket", BUCKET, 1, 3,
+    {"bucket", BUCKET, 1, 4,
      "bucket create NAME [--copies N] [--cipher NAME | --public] [--keep TIME]\n"
      "bucket list [--json]\nbucket status [NAME] [--json]\nbucket flush\nbucket set NAME [--copies N] [--cipher NAME] [--keep TIME]\n"
-     "bucket share|unshare NAME KEY\nbucket take-over|release|delete NAME [--force]\nbucket fund TOKENS\nbucket withdraw TOKENS|all",
+     "bucket share|unshare NAME KEY\nbucket take-over|release|delete NAME [--force]\nbucket fund TOKENS\nbucket withdraw TOKENS|all\n"
+     "bucket history|verify|compact|purge NAME [--json]\nbucket snapshot create|delete NAME SNAPSHOT\nbucket snapshot list NAME [--json]",
      "Manages buckets, which hold folders and S3 objects.  `flush` returns when all writes of this home and of its S3 gateway are in\n"
      "the log.  `share` lets the owner of a public key read a bucket, at the address that it prints.  `take-over` makes this machine\n"
      "the only writer of a bucket, and `release` lets any machine with the key write.\n"
+     "`history` lists the commits that `--at` can read, `snapshot` keeps one, and `verify` checks them all.  `compact` frees packs where\n"
+     "that saves money.  `purge` drops the history, and removes deleted data from the nodes unless a snapshot needs its pack.\n"
      "Buckets belong to a space, which has its own balance and rent.  Commands move the tokens that it needs; `fund` gives it more,\n"
      "for a gateway, and `withdraw` takes them back.",
      command_bucket},
@@ -418,8 +423,8 @@ static const struct cli_scope scopes[] = {
     {PEERS, "--role --class", "list", NULL},
     {BUCKET, "--copies --cipher --keep --public", "create set", NULL},
     {BUCKET, "--force", "delete release", NULL},
-    {BUCKET, "--json", "list status", NULL},
-    {BUCKET, "--days --gas-price", NULL, "list status"},
+    {BUCKET, "--json", "list status history verify compact purge snapshot", NULL},
+    {BUCKET, "--days --gas-price", NULL, "list status history verify"},
     {BUCKET, "--days", NULL, "fund"},
     {S3, "--bucket --prefix --read-only --json", "key", NULL},
     {S3, "--access-key --expires --put", "presign", NULL},

@@ -28,6 +28,7 @@ struct options {
         uint32_t expires_s; /* 0: not given */
         bool read_only, no_fund, put;
     } s3;
+    const char *at;
     bool json, dry_run, deletes, checksum, recursive;
     bool is_public, force, quiet, withdraw, all, long_form, local, no_wait, datacenter;
 };

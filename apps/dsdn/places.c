@@ -103,16 +103,23 @@ static void on_progress(void *self, uint64_t done, uint64_t total)
     agent_progress(v->session.client, &(struct dsdn_progress){.done = done, .total = total, .text = text});
 }
 
+static int on_rewind(void *self, struct bucket **bucket, struct dsdn_error *error)
+{
+    struct visit *v = self;
+    return client_bucket_rewind(v->space, &v->moment, bucket, error);
+}
+
 int visit_open(struct visit *v, const struct options *o, bool writes, struct dsdn_error *error)
 {
     *v = (struct visit){.space = NULL};
     int rc = session_open(&v->session, o, error);
+    if (!rc && o->at) rc = client_moment_parse(o->at, &v->moment, error);
     if (!rc) rc = client_space_open(v->session.client, &(struct client_space_options){o->space, writes && !o->dry_run, (uint32_t)o->days}, &v->space, error);
     if (rc) return rc;
     v->folders = (struct folders){.space = v->space->space,
                                   .key = &v->space->key,
                                   .home = v->session.home,
-                                  .host = {v, on_wait, on_turn, on_fund, on_flush, on_event, on_progress},
+                                  .host = {v, on_wait, on_turn, on_fund, on_flush, on_event, on_progress, o->at ? on_rewind : NULL},
                                   .options = {.dry_run = o->dry_run,
                                               .deletes = o->deletes,
                                               .checksum = o->checksum,
@@ -195,5 +202,7 @@ int visit_finish(struct visit *v, bool names, struct dsdn_error *error)
     session_clear_line(&v->session);
     print_summary(v);
     print_result(v, names);
+    (void)fflush(stdout);
+    client_space_tidy(v->space);
     return folder_check_complete(&v->folders, error);
 }

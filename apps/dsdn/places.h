@@ -3,6 +3,7 @@
 #define DSDN_APPS_DSDN_PLACES_H
 
 #include "apps/dsdn/session.h"
+#include "client/bucket_history.h"
 #include "client/bucket_report.h"
 #include "client/folders/folders.h"
 
@@ -13,6 +14,7 @@ struct visit {
     struct client_space *space;
     struct folders folders;
     struct folder_place place;
+    struct client_moment moment; /* --at */
 };
 
 /* visit_open opens the space, for writing unless --dry-run is given.  visit_close is due after a failure too, and returns rc. */
@@ -37,6 +39,10 @@ int delete_from_bucket(const struct options *o, const char *address, struct dsdn
 int list_address(const struct options *o, const char *address, struct dsdn_error *error);
 /* list_buckets works within a call of the session's client, and counts them. */
 int list_buckets(struct session *s, size_t *cnt, struct dsdn_error *error);
+
+/* history.c: the subcommands of `bucket` for history and upkeep. */
+bool is_history_action(const char *name);
+int command_bucket_history(const struct options *o, const struct cli_arguments *arguments, struct dsdn_error *error);
 
 /* files.c.  choose_output applies -o; `name` is the default.  *path becomes a file, a folder with a slash, or "-". */
 int choose_output(const struct options *o, const char *name, char buffer[PATH_MAX], const char **path, struct dsdn_error *error);

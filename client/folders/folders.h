@@ -46,6 +46,8 @@ struct folder_host {
     int (*flush)(void *self, struct dsdn_error *error);
     void (*event)(void *self, const struct folder_event *event);
     void (*progress)(void *self, uint64_t done, uint64_t total); /* bytes; total 0: not known */
+    /* If set, it replaces each bucket that an address leads to with an earlier state of it. */
+    int (*rewind)(void *self, struct bucket **bucket, struct dsdn_error *error);
 };
 
 struct folder_options {

@@ -163,11 +163,6 @@ const struct bucket_settings *bucket_settings(const struct bucket *b)
     return &b->settings;
 }
 
-struct packs *space_packs(const struct space *s)
-{
-    return s->packs;
-}
-
 uint64_t space_index_bytes(const struct space *s)
 {
     return s->index_bytes;

@@ -151,8 +151,6 @@ struct space_status {
 /* bucket NULL: of all. */
 void space_status(const struct space *space, const struct bucket *bucket, struct space_status *status);
 
-struct packs *space_packs(const struct space *space);
-
 /* The work that reading indexes has cost since the start: bytes of blocks that were not in the cache. */
 uint64_t space_index_bytes(const struct space *space);
 

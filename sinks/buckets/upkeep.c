@@ -2,6 +2,7 @@
  *
  *     compact   survey, settle, delete, rewrite, publish
  *     purge     drain, survey, rewrite;  drain, survey, settle, delete, remove
+ *     sweep                              drain, survey, settle, delete, remove
  *
  * A pack is deleted only if no kept commit needed it in a state that is settled, and nothing has named it since.  The transaction is
  * signed on a state whose head has been checked, so it cannot pass a commit that names the pack again. */
@@ -257,8 +258,10 @@ struct upkeep *upkeep_new(struct bucket *b, enum upkeep_mode mode)
 {
     struct upkeep *u = malloc(sizeof *u);
     if (!u) return NULL;
-    *u = (struct upkeep){.bucket = b, .mode = mode, .phase = UPKEEP_SURVEY};
-    if (mode != UPKEEP_PURGE) return u;
+    *u = (struct upkeep){.bucket = b, .mode = UPKEEP_COMPACT, .phase = UPKEEP_SURVEY};
+    if (mode == UPKEEP_COMPACT) return u;
+    u->mode = UPKEEP_PURGE;
+    u->rewritten = mode == UPKEEP_SWEEP;
     packs_new_container(b->space->packs, &b->id); /* seals the open packs, which may hold deleted objects */
     begin_drain(u);
     return u;

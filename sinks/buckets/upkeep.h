@@ -38,6 +38,7 @@ enum { UPKEEP_EVERY_MS = 6 * 3600000 };
 enum upkeep_mode {
     UPKEEP_COMPACT, /* does what saves money, and keeps the history */
     UPKEEP_PURGE,   /* drops the history, rewrites every pack with dead bytes, and ends when the nodes have removed the old ones */
+    UPKEEP_SWEEP,   /* after a purge by another process: deletes what that had to leave because it was written here */
 };
 
 struct upkeep_report {

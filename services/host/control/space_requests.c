@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 
+const char *const space_requests_modes[] = {[UPKEEP_COMPACT] = "compact", [UPKEEP_PURGE] = "purge", [UPKEEP_SWEEP] = "sweep"};
+
 #define FIGURE(name) {#name, offsetof(struct upkeep_report, name)}
 static const struct {
     const char *key;
@@ -45,14 +47,14 @@ static void write_flush(struct space *space, uint64_t serial, struct dsdn_text *
     dsdn_text_member_string(t, "waits", flushed ? "" : why.message);
 }
 
-static int write_upkeep(struct space *space, const struct request *r, struct dsdn_text *t, struct dsdn_error *error)
+static int write_upkeep(struct space *space, enum upkeep_mode mode, const struct request *r, struct dsdn_text *t, struct dsdn_error *error)
 {
     struct dsdn_error why = DSDN_ERROR_INIT;
     struct upkeep_report report = {0};
     struct space_status status;
-    if (!r->cnt || (r->cnt == 2 && strcmp(r->arguments[1], "start") != 0)) return dsdn_fail(error, DSDN_E_USAGE, "usage: compact|purge BUCKET [start]");
+    if (!r->cnt || (r->cnt == 2 && strcmp(r->arguments[1], "start") != 0)) return dsdn_fail(error, DSDN_E_USAGE, "usage: %s BUCKET [start]", r->name);
     if (r->cnt == 2) space_upkeep_cancel(space);
-    int rc = space_upkeep(space, r->arguments[0], strcmp(r->name, "purge") == 0 ? UPKEEP_PURGE : UPKEEP_COMPACT, &report, &why);
+    int rc = space_upkeep(space, r->arguments[0], mode, &report, &why);
     space_status(space, NULL, &status);
     dsdn_text_member_string(t, "waits", rc ? why.message : "");
     dsdn_text_key(t, "upkeep");
@@ -68,7 +70,9 @@ static int write_upkeep(struct space *space, const struct request *r, struct dsd
 int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t sequence, const struct request *r, struct dsdn_text *t,
                           struct dsdn_error *error)
 {
-    bool flushes = strcmp(r->name, "flush") == 0, tidies = strcmp(r->name, "compact") == 0 || strcmp(r->name, "purge") == 0;
+    enum upkeep_mode mode = UPKEEP_SWEEP;
+    while (mode && strcmp(r->name, space_requests_modes[mode]) != 0) mode--;
+    bool flushes = strcmp(r->name, "flush") == 0, tidies = strcmp(r->name, space_requests_modes[mode]) == 0;
     struct space_status status;
     if (!flushes && !tidies && strcmp(r->name, "space") != 0) return DSDN_E_NOT_FOUND;
     if (!space) return dsdn_fail(error, DSDN_E_AGAIN, "the gateway is starting");
@@ -79,7 +83,7 @@ int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t s
     dsdn_text_member_hex(t, "key", key, 32);
     dsdn_text_member_u64(t, "sequence", sequence);
     dsdn_text_member_u64(t, "serial", serial);
-    if (tidies) return write_upkeep(space, r, t, error);
+    if (tidies) return write_upkeep(space, mode, r, t, error);
     space_status(space, NULL, &status);
     if (flushes)
         write_flush(space, serial, t);

@@ -4,8 +4,8 @@
  *     space BUCKET       the same, with the figures of one bucket
  *     flush              makes all writes so far due; the reply has their `serial`
  *     flush SERIAL       `flushed` is true once the writes up to that one are in the log
- *     compact BUCKET start, purge BUCKET start    begin a round of upkeep, in place of any other
- *     compact BUCKET, purge BUCKET                `upkeep.code` is AGAIN until that has ended */
+ *     MODE BUCKET start  begins a round of upkeep in place of any other; MODE is compact, purge or sweep
+ *     MODE BUCKET        `upkeep.code` is AGAIN until that has ended */
 #ifndef DSDN_SERVICES_HOST_CONTROL_SPACE_REQUESTS_H
 #define DSDN_SERVICES_HOST_CONTROL_SPACE_REQUESTS_H
 
@@ -18,6 +18,8 @@
 int space_requests_answer(struct space *space, const uint8_t key[32], uint64_t sequence, const struct request *r, struct dsdn_text *t,
                           struct dsdn_error *error);
 
+extern const char *const space_requests_modes[UPKEEP_SWEEP + 1];
+
 struct space_reply {
     uint8_t key[32];
     uint64_t sequence, serial;
@@ -25,7 +27,7 @@ struct space_reply {
     uint64_t unpublished_cnt, unpublished_age_ms, unstored_bytes;
     char waits[384]; /* what keeps it from publishing; "": nothing */
 
-    int upkeep_code; /* of `compact` and `purge`; `waits` is its message */
+    int upkeep_code; /* of a round of upkeep; `waits` is its message */
     uint64_t upkeep_work;
     struct upkeep_report upkeep;
 };
