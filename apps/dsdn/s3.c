@@ -60,7 +60,7 @@ static void fund(const struct command *c)
     if (o.timeout_s > FUND_TIMEOUT_S) o.timeout_s = FUND_TIMEOUT_S;
     int rc = session_open(&s, &o, &why);
     if (!rc) rc = client_space_open(s.client, &(struct client_space_options){.number = o.space}, &space, &why);
-    if (!rc) rc = client_space_fund(space, &(struct space_need){.bytes = UINT64_C(10) << 30, .files = 10000, .copies = 3}, &why);
+    if (!rc) rc = client_space_fund(space, &(struct space_need){.bytes = UINT64_C(1) << 30, .files = 10000, .copies = 3}, &why);
     client_space_close(space);
     if (!session_close(&s, rc)) return;
     fprintf(stderr, spoken("warning: the space was not funded: %s"), why.message);

@@ -1,6 +1,7 @@
 /* daemon.c: the life of the S3 gateway: opening, stepping the space, taking buckets over, and flushing at the end. */
 #include "services/s3/daemon_private.h"
 
+#include "log/text/plural.h"
 #include "net/service.h"
 #include "services/host/bucket_writer.h"
 #include "services/host/control/space_requests.h"
@@ -160,8 +161,8 @@ static void note_what_is_left(struct s3_daemon *d, const char *why)
 {
     struct space_status s;
     space_status(d->space, NULL, &s);
-    dsdn_fail(&d->left, DSDN_E_INCOMPLETE, "%llu changes and %llu bytes are only in %.100s/buckets, and are committed after the next start: %.170s",
-              (unsigned long long)s.unpublished_cnt, (unsigned long long)s.packs.unstored_bytes, d->options->host.data, why);
+    dsdn_fail(&d->left, DSDN_E_INCOMPLETE, "%.100s/buckets has %s (%llu bytes) that the network lacks until the next start: %.170s",
+              d->options->host.data, COUNTED(s.unpublished_cnt, "change", "changes"), (unsigned long long)s.packs.unstored_bytes, why);
 }
 
 static bool on_draining(void *self)
@@ -176,8 +177,8 @@ static bool on_draining(void *self)
         d->stopping_ms = now;
         dsdn_service_tell("STOPPING=1\nEXTEND_TIMEOUT_USEC=%llu", (unsigned long long)(d->options->flush_timeout_s + 30) * 1000000);
         if (rc == DSDN_E_AGAIN)
-            dsdn_line(&d->host.lines, DSDN_INFO, "s3", "committing %llu changes, for at most %llu s; a second signal leaves them in the spool",
-                      (unsigned long long)s.unpublished_cnt, (unsigned long long)d->options->flush_timeout_s);
+            dsdn_line(&d->host.lines, DSDN_INFO, "s3", "committing %s, for at most %llu s; a second signal stops at once and keeps the spool",
+                      COUNTED(s.unpublished_cnt, "change", "changes"), (unsigned long long)d->options->flush_timeout_s);
     }
     uint64_t waited_ms = now - d->stopping_ms;
     bool has_requests = s3_api_stats(d->api).active && waited_ms < REQUESTS_GRACE_MS;

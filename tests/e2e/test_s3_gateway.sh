@@ -102,7 +102,7 @@ answers 503 "$url/ready"
 answers 200 "$url/metrics"
 says "dsdn_s3_unpublished_changes 2"
 stops gateway 6
-says "2 changes and 300" gateway.err
+says "2 changes (300" gateway.err
 "$run" again devnet
 
 # ---- OpenID Connect ----
