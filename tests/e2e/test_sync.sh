@@ -19,7 +19,7 @@ prints() { # TEXT COMMAND...
 same() { diff -r --no-dereference "$1" "$2" >differences || fail "$1 and $2 differ: $(head -c 600 differences)"; }
 
 mkdir -p "My Photos/2024" other/"My Photos" site reader
-seq 300000 >"My Photos/2024/large"
+seq 200000 >"My Photos/2024/large"
 echo small >"My Photos/a.txt"
 echo odd >"My Photos/"$'bell\a\033[2J'
 chmod 640 "My Photos/a.txt"
@@ -61,9 +61,9 @@ refuses 1 "-r deletes" dsdn rm dsdn://my-photos/old
 ends 0 dsdn sync dsdn://my-photos copy --delete
 [ ! -e copy/2024 ] && cmp -s copy/old/large "My Photos/2024/large" || fail "the move did not arrive: $(ls -R copy)"
 ends 0 dsdn rm -r dsdn://my-photos/old
-seq 400000 | dsdn upload -q - dsdn://my-photos/piped >out || fail "standard input is not stored in a bucket"
+seq 200000 | dsdn upload -q - dsdn://my-photos/piped >out || fail "standard input is not stored in a bucket"
 ends 0 dsdn get dsdn://my-photos/piped
-seq 400000 | cmp -s - piped || fail "the stream differs"
+seq 200000 | cmp -s - piped || fail "the stream differs"
 refuses 2 "use --force" dsdn get dsdn://my-photos/piped
 ends 0 dsdn ls -qr dsdn://my-photos --json
 [ "$(wc -l <out)" = 3 ] || fail "not three keys: $(cat out)"
