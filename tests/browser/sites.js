@@ -14,14 +14,14 @@ const patience = 300000; // ms
 
 const open = async (page, url) => {
   await page.goto(url, {timeout: patience});
-  return {title: await page.title(), colour: await page.$eval('h1', (node) => getComputedStyle(node).color)};
+  return {title: await page.title(), colour: await page.$eval('h1', (node) => window.getComputedStyle(node).color)};
 };
 
 /** Runs in a page: what it can read of its own storage, and of a frame with `url`. */
 const pry = async (url) => {
   const frame = document.body.appendChild(Object.assign(document.createElement('iframe'), {src: url}));
   await new Promise((loaded) => frame.addEventListener('load', loaded));
-  const own = {storage: localStorage.getItem('secret'), cookie: document.cookie};
+  const own = {storage: window.localStorage.getItem('secret'), cookie: document.cookie};
   try {
     return {...own, framed: frame.contentWindow.localStorage.getItem('secret')};
   } catch (error) {
@@ -39,7 +39,7 @@ const main = async () => {
     const [page] = await browser.pages();
     assert.deepEqual(await open(page, site), {title: 'ran', colour: 'rgb(255, 0, 0)'});
     await page.evaluate(() => {
-      localStorage.setItem('secret', 'mine');
+      window.localStorage.setItem('secret', 'mine');
       document.cookie = 'secret=mine';
     });
     assert.deepEqual(await page.evaluate(pry, site), {storage: 'mine', cookie: 'secret=mine', framed: 'mine'});
