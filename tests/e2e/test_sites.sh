@@ -77,18 +77,15 @@ says "Location: ./$hash/" head
 gets 200 gateway "/object/$hash/docs/"
 says "Content-Security-Policy: sandbox" head
 
+browser=
 if [ ! -d "$tests/browser/node_modules" ] || ! command -v "${CHROMIUM:-chromium}" >/dev/null; then
     echo "no browser, or not what it needs (scripts/packages test): the sites were not opened"
 else
-    succeeds node "$tests/browser/sites.js" "http://$site:$port/" "http://$other:$port/" "$gate/object/$hash"
+    node "$tests/browser/sites.js" "http://$site:$port/" "http://$other:$port/" "$gate/object/$hash" >browser.log 2>&1 &
+    browser=$!
 fi
 
-echo "www.example.org $label" >hosts
-echo "${other%%.*} law" >denied
-comes 200 www.example.org /docs/
-comes 451 "$other" /
-
-# ---- CAR files ----
+# ---- CAR files, while the browser runs ----
 python3 "$tests/e2e/make_car.py" 2000000
 hello=bafkreifzjut3te2nhyekklss27nh3k72ysco7y32koao5eei66wof36n5e
 ends 0 dsdn car import good.car dsdn://blocks/one
@@ -112,4 +109,11 @@ refuses 4 "ends too early" dsdn car import short.car dsdn://blocks/one --force
 ends 0 dsdn rm "dsdn://blocks/one/$hello"
 refuses 2 "block $hello has been deleted" dsdn car export dsdn://blocks/one -o partial.car
 [ ! -e partial.car ] || fail "a failed export left a file"
+
+# ---- the operator's lists ----
+[ -z "$browser" ] || wait "$browser" || fail "in the browser: $(tail -30 browser.log)"
+echo "www.example.org $label" >hosts
+echo "${other%%.*} law" >denied
+comes 200 www.example.org /docs/
+comes 451 "$other" /
 exit $failed
