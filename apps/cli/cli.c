@@ -191,7 +191,7 @@ static int option_take(struct parse *p, int argc, char **argv, int *i)
         if (typed[2 + len] == '=') value = typed + 3 + len;
     } else {
         o = letter_find(p, typed[1]);
-        if (!o) return unknown_option(p, typed, 1);
+        if (!o || (o->kind == CLI_FLAG && typed[2] && access(typed, F_OK) == 0)) return unknown_option(p, typed, 1);
         if (typed[2]) value = typed + 2;
     }
     snprintf(by, sizeof by, "option --%s", o->name);
