@@ -135,13 +135,7 @@ static int delete(struct call *c, struct dsdn_error *error)
 {
     int rc = c->options->force ? DSDN_OK : check_empty(c, error);
     if (rc || (rc = configure(c, BUCKET_SET_DELETED, error))) return rc;
-    struct dsdn_error why = DSDN_ERROR_INIT;
-    struct upkeep_report report;
-    if (!client_bucket_upkeep(c->space, c->settings.name, UPKEEP_PURGE, &report, &why)) {
-        if (!report.spared_packs) return DSDN_OK;
-        dsdn_fail(&why, DSDN_E_INCOMPLETE, "another writer may need them for a day");
-    }
-    agent_warn(c->session.client, spoken("warning: some packs of the deleted bucket are left: %s; run `dsdn bucket purge %s` later"), why.message, c->settings.name);
+    agent_info(c->session.client, spoken("its data is stored and paid for until a compaction a day from now, or `dsdn bucket purge %s`"), c->settings.name);
     return DSDN_OK;
 }
 

@@ -32,6 +32,24 @@ static void read_log(void *self, struct remote_log *log)
     log->stamp = dsdn_load64(head->batch_hash) + 2 * (status.settled + r->submissions_ended) + log->live;
 }
 
+static uint64_t read_settled_time(void *self)
+{
+    const struct remote *r = self;
+    struct dsdn_store *store = dsdn_follow_store(r->options.follower->follow);
+    struct dsdn_follow_status status;
+    struct dsdn_store_info info;
+    struct dsdn_buffer buffer = {0};
+    struct dsdn_record record;
+    struct dsdn_header header;
+    if (r->options.follower->lent) return 0;
+    dsdn_follow_status(r->options.follower->follow, &status);
+    dsdn_store_info(store, &info);
+    uint64_t end = status.settled < info.durable_next ? status.settled : info.durable_next;
+    bool found = end && !dsdn_store_read(store, end - 1, &buffer, &record, NULL) && !dsdn_header_decode(record.batch, record.len, &header, NULL);
+    dsdn_buffer_free(&buffer);
+    return found ? header.time_ms : 0;
+}
+
 /* A transaction is not atomic: a head whose deletion was not followed by its declaration keeps its root. */
 static bool head_stands(const struct dsdn_state *s, const struct dsdn_row_object *o)
 {
@@ -132,6 +150,7 @@ int remote_open(const struct remote_options *options, struct remote **remote, st
     r->options = *options;
     r->payer = (struct payer){options->follower, options->key, options->gas_price};
     r->calls = (struct bucket_remote){.self = r, .log = read_log, .head = read_head, .pack = read_pack, .heads = list_heads, .packs = list_packs};
+    r->calls.settled_ms = read_settled_time;
     remote_transfers_open(r);
     remote_submit_open(r);
     remote_rent_open(r);

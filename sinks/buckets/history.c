@@ -109,20 +109,27 @@ static void drop_expired(struct bucket_history *h)
     memmove(h->commits, h->commits + first, h->commit_cnt * sizeof *h->commits);
 }
 
-int history_begin(struct bucket *b, struct bucket_history *h, struct dsdn_error *error)
+int history_begin_at(struct bucket *b, const struct bucket_commit *commit, struct bucket_history *h, struct dsdn_error *error)
 {
     static const uint8_t first[] = {BUCKET_INTERNAL, BUCKET_HISTORY};
+    const struct run_source source = bucket_source(b);
+    if (commit->generation && !(h->cursor = run_cursor_new(&source, commit->runs, commit->run_cnt))) return fail_memory(error);
+    if (h->cursor) run_cursor_seek(h->cursor, (struct dsdn_view){first, sizeof first});
+    h->head = (struct bucket_past){.generation = commit->generation, .keep_ms = commit->settings.keep_ms};
+    h->created_ms = commit->settings.created_ms;
+    h->begun = true;
+    return DSDN_OK;
+}
+
+int history_begin(struct bucket *b, struct bucket_history *h, struct dsdn_error *error)
+{
     int rc = bucket_follow(b, error);
     if (rc) return rc;
     if (b->pinned) return dsdn_fail(error, DSDN_E_USAGE, "only the head of a bucket knows which commits are kept");
-    const struct run_source source = bucket_source(b);
-    if (b->commit.generation && !(h->cursor = run_cursor_new(&source, b->commit.runs, b->commit.run_cnt))) return fail_memory(error);
-    if (h->cursor) run_cursor_seek(h->cursor, (struct dsdn_view){first, sizeof first});
-    h->head = (struct bucket_past){.generation = b->commit.generation, .time_ms = b->moved_ms, .keep_ms = b->commit.settings.keep_ms};
+    if ((rc = history_begin_at(b, &b->commit, h, error))) return rc;
+    h->head.time_ms = b->moved_ms;
     memcpy(h->head.root, b->root, 32);
     h->now_ms = space_log(b->space).time_ms;
-    h->created_ms = b->commit.settings.created_ms;
-    h->begun = true;
     return DSDN_OK;
 }
 

@@ -181,6 +181,8 @@ static inline bool history_is_key(struct dsdn_view key)
 struct bucket_history;
 /* history_begin fixes the head that bucket_history_read will read. */
 int history_begin(struct bucket *b, struct bucket_history *h, struct dsdn_error *error);
+/* history_begin_at does so for an earlier commit. */
+int history_begin_at(struct bucket *b, const struct bucket_commit *commit, struct bucket_history *h, struct dsdn_error *error);
 /* history_describe_head completes an entry that has key, version and time.  *memory, for free(), holds the key and *len bytes of value. */
 int history_describe_head(const struct bucket *b, struct bucket_entry entry, uint8_t **memory, size_t *len, struct dsdn_error *error);
 

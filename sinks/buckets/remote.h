@@ -76,6 +76,8 @@ enum { REMOTE_CHANGES_MAX = 64 };
 struct bucket_remote {
     void *self;
     void (*log)(void *self, struct remote_log *log);
+    /* The log's time at the newest settled batch, or an earlier one.  It may read the disk. */
+    uint64_t (*settled_ms)(void *self);
     /* False: the log has none, or the owner's rent has run out. */
     bool (*head)(void *self, const struct bucket_id *bucket, struct remote_head *head);
     bool (*pack)(void *self, const struct bucket_id *bucket, uint64_t id, struct remote_pack *pack);

@@ -31,6 +31,7 @@ static int begin_round(struct bucket *b, enum upkeep_mode mode, struct dsdn_erro
     upkeep_free(r->current);
     r->progress_ms = b->space->now_ms;
     if (!(r->current = upkeep_new(b, mode))) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the upkeep of a bucket");
+    r->current->hurried = r->asked && !*r->name;
     b->space->changed = true;
     dsdn_fail(&r->waits, DSDN_E_AGAIN, "checking the bucket");
     return DSDN_OK;

@@ -227,6 +227,7 @@ int survey_new(struct bucket *b, struct bucket_survey **survey, struct dsdn_erro
     if (!v) return fail_memory(error);
     v->bucket = b;
     v->log = space_log(b->space);
+    v->settled_ms = remote->settled_ms(remote->self);
     int rc = history_begin(b, &v->history, error);
     if (!rc) remote->packs(remote->self, &b->id, add_pack, v);
     if (!rc && v->no_memory) rc = fail_memory(error);
@@ -246,6 +247,7 @@ void bucket_survey_free(struct bucket_survey *v)
     if (!v) return;
     walk_end(v);
     bucket_history_free(&v->history);
+    bucket_history_free(&v->settled);
     free(v->packs);
     free(v->missing.ids);
     free(v->seen);
@@ -303,6 +305,31 @@ int survey_step(struct bucket_survey *v, struct dsdn_error *error)
         if (s && !v->walking) walk_begin(v, s->commit.root, s->commit.generation, MARK_SNAPSHOT, true);
         if ((rc = s ? walk_on(v, &work, error) : mark_commit(v, &work, error))) return name_failure(rc, s ? s->name : NULL, v->walk.generation, error);
     }
+    return DSDN_OK;
+}
+
+/* That is so if the history reaches back to a settled commit, and no later one has lowered the retention or removed a snapshot. */
+int survey_covers_settled(struct bucket_survey *v, bool *covers, struct dsdn_error *error)
+{
+    const struct bucket_history *h = &v->history;
+    const struct bucket_past *kept;
+    size_t at = h->commit_cnt;
+    int rc;
+    *covers = false;
+    while (at && h->commits[at - 1].time_ms >= v->settled_ms && h->commits[at - 1].keep_ms <= h->head.keep_ms) at--;
+    if (!at || h->commits[at - 1].keep_ms > h->head.keep_ms) return DSDN_OK;
+    for (size_t i = at; i < h->commit_cnt; i++)
+        if (h->commits[i].keep_ms < h->commits[i - 1].keep_ms) return DSDN_OK;
+    if (!v->settled.begun) {
+        if ((rc = bucket_load_commit(v->bucket, h->commits[at - 1].root, &v->walk.commit, error))) return rc;
+        if ((rc = history_begin_at(v->bucket, &v->walk.commit, &v->settled, error))) return rc;
+    }
+    if ((rc = bucket_history_read(v->bucket, &v->settled, error))) return rc;
+    for (size_t i = 0; i < v->settled.snapshot_cnt; i++) {
+        const struct bucket_snapshot *s = &v->settled.snapshots[i];
+        if (bucket_history_named(h, s->name, &kept, NULL) || !dsdn_equal32(kept->root, s->commit.root)) return DSDN_OK;
+    }
+    *covers = true;
     return DSDN_OK;
 }
 

@@ -4,7 +4,7 @@
  *     purge     drain, survey, rewrite;  drain, survey, settle, delete, remove
  *     sweep                              drain, survey, settle, delete, remove
  *
- * A pack is deleted only if no kept commit needed it in a state that is settled, and nothing has named it since.  The transaction is
+ * A pack is deleted only if no commit needs it that is kept now or after any rollback, and nothing has named it since.  The transaction is
  * signed on a state whose head has been checked, so it cannot pass a commit that names the pack again. */
 #include "sinks/buckets/upkeep_private.h"
 
@@ -31,28 +31,31 @@ static void begin_drain(struct upkeep *u)
     packs_each_spooled(u->bucket->space->packs, note_spooled, u);
 }
 
-/* 0 once the transactions up to u->serial are published and settled. */
-static int await_transactions(struct upkeep *u, struct dsdn_error *error)
+int upkeep_await_settlement(struct upkeep *u, const char *what, struct dsdn_error *error)
 {
-    struct bucket *b = u->bucket;
-    if (!b->first || b->first->header.serial > u->serial) return DSDN_OK;
-    int rc = space_reached(b->space, b, u->serial, BUCKET_LOG, error);
-    return rc && rc != DSDN_E_EXISTS ? rc : dsdn_fail(error, DSDN_E_AGAIN, "waiting for the latest commit to be settled");
+    struct space *s = u->bucket->space;
+    uint64_t settled = space_log(s).settled;
+    s->upkeep_work += settled != u->settled;
+    u->settled = settled;
+    if (u->hurried) return dsdn_fail(error, DSDN_E_IO, "the rest has to wait until %s is settled", what);
+    return dsdn_fail(error, DSDN_E_AGAIN, "waiting until %s is settled, which can take hours; it is safe to stop and repeat this later", what);
+}
+
+static int await_published(struct upkeep *u, struct dsdn_error *error)
+{
+    int rc = space_reached(u->bucket->space, u->bucket, u->serial, BUCKET_LOG, error);
+    return rc == DSDN_E_EXISTS ? DSDN_OK : rc;
 }
 
 static int drain(struct upkeep *u, struct dsdn_error *error)
 {
     struct bucket *b = u->bucket;
-    int rc = await_transactions(u, error);
-    for (; !rc && u->spooled.cnt; u->spooled.cnt--) {
-        uint64_t id = u->spooled.ids[u->spooled.cnt - 1];
-        if (packs_place(b->space->packs, &b->id, id) != PACKS_IN_SPOOL) continue;
-        if ((rc = packs_stored(b->space->packs, &b->id, id, error)) != DSDN_E_INCOMPLETE)
-            return rc ? rc : dsdn_fail(error, DSDN_E_AGAIN, "waiting for the latest packs to be settled");
-        rc = DSDN_OK;
-    }
-    if (!rc) u->phase = UPKEEP_SURVEY;
-    return rc;
+    int rc = await_published(u, error);
+    if (rc) return rc;
+    for (; u->spooled.cnt; u->spooled.cnt--)
+        if (packs_stored(b->space->packs, &b->id, u->spooled.ids[u->spooled.cnt - 1], error) == DSDN_E_AGAIN) return DSDN_E_AGAIN;
+    u->phase = UPKEEP_SURVEY;
+    return DSDN_OK;
 }
 
 /* ---- the survey ---- */
@@ -77,6 +80,7 @@ static int survey(struct upkeep *u, struct dsdn_error *error)
         u->serial = u->bucket->space->serial;
     }
     if ((rc = survey_step(u->survey, error))) return rc;
+    if (u->mode == UPKEEP_COMPACT && (rc = survey_covers_settled(u->survey, &u->covered, error))) return rc;
     for (size_t i = 0; rewrites_first && i < u->survey->pack_cnt; i++)
         if (u->survey->packs[i].marks & MARK_KEPT && !pack_set_add(&u->named, u->survey->packs[i].id)) return fail_memory(error);
     u->phase = rewrites_first ? UPKEEP_REWRITE : UPKEEP_SETTLE;
@@ -136,14 +140,24 @@ static int follow(struct upkeep *u, struct dsdn_error *error)
     return space_yield(b->space, "the log has been rolled back", error);
 }
 
+/* 0 once the state of the survey, and the transactions before it, are settled. */
+static int await_settled(struct upkeep *u, struct dsdn_error *error)
+{
+    const struct bucket *b = u->bucket;
+    int rc = await_published(u, error);
+    if (rc || (space_log(b->space).settled >= u->survey->log.sequence && (!b->first || b->first->header.serial > u->serial))) return rc;
+    if (!u->hurried) return upkeep_await_settlement(u, "the latest commit", error);
+    for (size_t i = 0; i < u->survey->pack_cnt; i++) u->survey->packs[i].doomed = false;
+    return DSDN_OK;
+}
+
 static int settle(struct upkeep *u, struct dsdn_error *error)
 {
     int rc = u->has_doomed ? DSDN_OK : doom(u, error);
     if (!rc && u->has_doomed) rc = follow(u, error);
-    if (!rc && u->has_doomed) rc = await_transactions(u, error);
+    if (!rc && u->has_doomed && !u->covered) rc = await_settled(u, error);
     if (rc) return rc;
-    if (u->has_doomed && space_log(u->bucket->space).settled < u->survey->log.sequence)
-        return dsdn_fail(error, DSDN_E_AGAIN, "waiting for batch %" PRIu64 " to be settled", u->survey->log.sequence);
+    for (const struct transaction *t = u->bucket->first; t && u->has_doomed && u->covered; t = t->next) upkeep_note_write(u, u->bucket, t);
     u->phase = UPKEEP_DELETE;
     survey_mark_busy(u->survey);
     return DSDN_OK;
@@ -202,6 +216,7 @@ static int delete_packs(struct upkeep *u, struct dsdn_error *error)
     }
     packs_discard_deleted(s->packs, &u->bucket->id);
     u->next = 0;
+    u->deleted_in = space_log(s).sequence;
     u->phase = u->mode == UPKEEP_PURGE ? UPKEEP_REMOVE : UPKEEP_REWRITE;
     return DSDN_OK;
 }
@@ -218,6 +233,7 @@ static int await_removal(struct upkeep *u, struct dsdn_error *error)
             begin_drain(u);
             return DSDN_OK;
         }
+        if (row.held && space_log(u->bucket->space).settled < u->deleted_in) return upkeep_await_settlement(u, "the deletion", error);
         if (row.held) return dsdn_fail(error, DSDN_E_AGAIN, "waiting for %u nodes to remove pack %016" PRIx64, row.held, p->id);
     }
     u->phase = UPKEEP_DONE;
@@ -246,10 +262,9 @@ static int rewrite(struct upkeep *u, struct dsdn_error *error)
 
 static int publish(struct upkeep *u, struct dsdn_error *error)
 {
-    int rc = space_reached(u->bucket->space, u->bucket, u->serial, BUCKET_LOG, error);
-    if (rc && rc != DSDN_E_EXISTS) return rc;
-    u->phase = UPKEEP_DONE;
-    return DSDN_OK;
+    int rc = await_published(u, error);
+    if (!rc) u->phase = UPKEEP_DONE;
+    return rc;
 }
 
 /* ---- the round ---- */

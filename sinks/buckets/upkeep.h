@@ -51,7 +51,8 @@ struct upkeep_report {
 
 /* space_upkeep starts a round for one of our buckets, which may be deleted, and returns AGAIN until it has ended.  It replaces a round
  * that the space began by itself.  NOT_FOUND; LOCKED: the bucket has another writer, or another round is running; INCOMPLETE: the
- * balance is too low; the errors of a survey.  With name NULL it compacts each bucket that names no writer, and adds up the reports. */
+ * balance is too low; the errors of a survey.  With name NULL it compacts each bucket that names no writer, leaves out what would
+ * have to wait for settlement, and adds up the reports. */
 int space_upkeep(struct space *space, const char *name, enum upkeep_mode mode, struct upkeep_report *report, struct dsdn_error *error);
 /* What a round has written stays in the spool. */
 void space_upkeep_cancel(struct space *space);

@@ -48,7 +48,8 @@ struct walk {
 struct bucket_survey {
     struct bucket *bucket;
     struct remote_log log; /* when it began */
-    struct bucket_history history;
+    uint64_t settled_ms;   /* likewise */
+    struct bucket_history history, settled; /* of the head, and of the newest commit that was settled */
     struct surveyed_pack *packs; /* all that the log had then, by id */
     size_t pack_cnt, pack_cap;
     struct pack_set missing;
@@ -74,6 +75,8 @@ int survey_new(struct bucket *b, struct bucket_survey **survey, struct dsdn_erro
 int survey_step(struct bucket_survey *v, struct dsdn_error *error);
 /* survey_catch_up marks the commits since the survey began, and returns 0 at the current head.  EXISTS: the log was rolled back. */
 int survey_catch_up(struct bucket_survey *v, struct dsdn_error *error);
+/* survey_covers_settled: whether all is marked that would be needed if every unsettled commit were rolled back. */
+int survey_covers_settled(struct bucket_survey *v, bool *covers, struct dsdn_error *error);
 /* NULL: the log did not have it. */
 struct surveyed_pack *survey_pack(const struct bucket_survey *v, uint64_t id);
 struct shared_span *survey_shared(const struct bucket_survey *v, struct bucket_span span);
@@ -98,6 +101,8 @@ struct upkeep {
     enum upkeep_mode mode;
     enum upkeep_phase phase;
     bool rewritten;          /* a purge is in its second half */
+    bool hurried;            /* it leaves out what would have to wait for settlement */
+    bool covered;            /* see survey_covers_settled */
     bool has_doomed;         /* the survey has found packs to delete */
     uint64_t serial;         /* the transactions up to this one are waited for ... */
     struct pack_set spooled; /* ... and so are these packs */
@@ -106,6 +111,7 @@ struct upkeep {
     struct bucket_survey *survey;
     struct compaction *compaction;
     size_t next; /* no pack before this one is still to be deleted */
+    uint64_t settled, deleted_in; /* batches: the newest settled one at the last look, and the newest after the deletions */
     struct upkeep_report report;
 };
 
@@ -114,6 +120,8 @@ struct upkeep *upkeep_new(struct bucket *b, enum upkeep_mode mode);
 void upkeep_free(struct upkeep *u);
 /* upkeep_advance returns 0 at the end of the round. */
 int upkeep_advance(struct upkeep *u, struct dsdn_error *error);
+/* Settlement takes hours, so its advance counts as progress.  AGAIN; IO if the round is hurried. */
+int upkeep_await_settlement(struct upkeep *u, const char *what, struct dsdn_error *error);
 /* True if the next round would find nothing new, unless the head moves. */
 bool upkeep_left_nothing(const struct upkeep *u);
 

@@ -10,7 +10,7 @@ work=$(in_memory)
 export LC_ALL=C DSDN_BLOCK_MS=100 DSDN_PORTS=$port_range DSDN_BIN=$bin PATH=$bin:$PATH DSDN_DEV=$work/dev DSDN_HOME=$work/dev/user DSDN_S3=1
 trap '"$run" stop; [ -n "${KEEP:-}" ] || rm -rf "$work"' EXIT
 cd "$work" || exit 1
-DSDN_PARAMETERS=$no_missed_challenges "$run" start >started 2>err || { cat err; exit 1; }
+DSDN_PARAMETERS="$no_missed_challenges fork_window=2" "$run" start >started 2>err || { cat err; exit 1; }
 
 reads() { # TEXT WHEN
     ends 0 dsdn get dsdn://notes/a -o - --at "$2"
@@ -82,14 +82,11 @@ ends 0 dsdn bucket compact notes
 ends 0 dsdn bucket compact notes --json
 says '"rewritten_packs":0,'
 
-# ---- a writing command compacts once a day, and a deleted bucket goes ----
+# ---- a writing command compacts once a day ----
 touch -d '2 days ago' "$DSDN_HOME/buckets/0/upkeep"
 ends 0 dsdn sync notes dsdn://other
 says "compacting the buckets" err
 ! file_has warning err || fail "$(<err)"
-ends 0 dsdn bucket delete notes --force
-! file_has warning err || fail "$(<err)"
-! is_stored last-version || fail "a deleted bucket is in: $(holders last-version)"
 refuses 2 "no bucket named none" dsdn bucket purge none
 
 [ $failed = 0 ] && echo "all good"

@@ -241,6 +241,42 @@ static void test_nothing_goes_that_a_rollback_would_need(void **state)
     rig_expect(stranger()->bucket, "key", "old");
 }
 
+static void test_a_busy_bucket_does_not_wait_for_settlement(void **state)
+{
+    struct side *s = side_start(0);
+    struct upkeep_report report;
+    (void)state;
+    commit(s, "key", "held");
+    RIG_OK(bucket_snapshot_create(s->bucket, "s", NULL, &rig.error));
+    side_flush(s);
+    commit(s, "key", "old");
+    commit(s, "key", "settled");
+    pass(2 * DAY);
+    rig.net->settle_lag = 1000;
+    commit(s, "key", "new");
+    assert_int_equal(upkeep(s, UPKEEP_COMPACT).deleted_packs, 2);
+    RIG_OK(bucket_snapshot_delete(s->bucket, "s", NULL, &rig.error));
+    side_flush(s);
+    RIG_OK(space_upkeep(s->space, NULL, UPKEEP_COMPACT, &report, &rig.error));
+    assert_int_equal(report.deleted_packs, 0);
+    side_stop(s);
+    fake_rollback(rig.net, 1000);
+    expect_at(0, "s", "key", "held");
+    rig_expect(stranger()->bucket, "key", "settled");
+}
+
+static void test_a_round_outlasts_hours_of_settlement(void **state)
+{
+    struct side *s = &rig.sides[0];
+    (void)state;
+    s->options.upkeep_every_ms = UPKEEP_EVERY_MS;
+    rig.net->settle_lag = 20;
+    rig.net->turn_ms = 10 * MINUTE;
+    set_keep(side_start(0), 0);
+    for (int i = 0; i < 80; i++) commit(s, "key", "value");
+    assert_true(rig.net->count.deletes > 10);
+}
+
 static void test_a_deletion_does_not_pass_a_commit_that_names_the_pack(void **state)
 {
     struct side *a = side_start(0);
@@ -574,6 +610,8 @@ int main(void)
         RIG_TEST(test_a_snapshot_outlives_history_and_purge),
         RIG_TEST(test_a_survey_finds_damage),
         RIG_TEST(test_nothing_goes_that_a_rollback_would_need),
+        RIG_TEST(test_a_busy_bucket_does_not_wait_for_settlement),
+        RIG_TEST(test_a_round_outlasts_hours_of_settlement),
         RIG_TEST(test_a_deletion_does_not_pass_a_commit_that_names_the_pack),
         RIG_TEST(test_packs_of_transfers_and_of_other_writers_stay),
         RIG_TEST(test_uploads_expire_after_seven_days),

@@ -39,7 +39,7 @@ struct fake_row {
 
 struct fake_state {
     struct fake_state *before; /* kept until this one is settled */
-    uint64_t sequence;
+    uint64_t sequence, time_ms;
     size_t cnt;
     struct fake_row *rows; /* sorted */
 };
@@ -168,6 +168,14 @@ static inline void fake_log(void *self, struct remote_log *log)
     const struct fake_net *net = w->net;
     *log = (struct remote_log){.live = !net->log_away, .stamp = 2 * net->stamp + net->log_away, .sequence = net->state.sequence,
                                .settled = net->settled, .time_ms = net->time_ms, .nonce = fake_nonce(w)};
+}
+
+static inline uint64_t fake_settled_ms(void *self)
+{
+    const struct fake_net *net = ((struct fake_writer *)self)->net;
+    const struct fake_state *s = &net->state;
+    while (s && s->sequence > net->settled) s = s->before;
+    return s ? s->time_ms : 0;
 }
 
 static inline bool fake_head(void *self, const struct bucket_id *bucket, struct remote_head *head)
@@ -307,7 +315,7 @@ static inline struct fake_writer *fake_join(struct fake_net *net, const uint8_t 
     w->remote = (struct bucket_remote){.self = w, .log = fake_log, .head = fake_head, .pack = fake_pack, .heads = fake_heads,
                                        .packs = fake_packs, .fetch = fake_fetch, .cancel_fetch = fake_cancel_fetch, .push = fake_push,
                                        .cancel_push = fake_cancel_push, .submit = fake_submit, .submitted = fake_submitted,
-                                       .afford = fake_afford, .prices = fake_prices};
+                                       .afford = fake_afford, .prices = fake_prices, .settled_ms = fake_settled_ms};
     if (owner) memcpy(w->owner, owner, 32);
     w->net = net;
     w->next = net->writers;
@@ -447,7 +455,7 @@ static inline void fake_turn(struct fake_net *net)
     if (net->log_away) return;
     s->sequence++;
     net->stamp++;
-    net->time_ms += net->turn_ms;
+    s->time_ms = net->time_ms += net->turn_ms;
     for (size_t i = s->cnt; i-- && !net->nodes_away;) {
         struct fake_row *row = &s->rows[i];
         if (row->pack.deleted)
