@@ -88,7 +88,7 @@ static inline int begin(const char *address, unsigned flags, struct folder_place
     t.f = (struct folders){.space = t.side->space,
                            .key = &rig.key,
                            .home = "in/home",
-                           .host = {NULL, on_wait, on_turn, on_fund, on_flush, on_event, on_progress},
+                           .host = {.wait = on_wait, .turn = on_turn, .fund = on_fund, .flush = on_flush, .event = on_event, .progress = on_progress},
                            .options = t.options};
     *t.events = 0;
     return folder_resolve(&t.f, address, flags, place, &rig.error);
