@@ -111,6 +111,11 @@ int dsdn_commitment_blob(const struct dsdn_blob *blob, uint8_t out[32], struct d
     return commit(blob->run, blob->at, blob->share_cnt, out, error);
 }
 
+void dsdn_commitment_leaves(struct dsdn_nmt_node *leaves, uint32_t share_cnt, uint8_t out[32])
+{
+    dsdn_merkle_root_fixed(leaves->bytes, DSDN_NMT_NODE_LEN, mountains(leaves, share_cnt), out);
+}
+
 int dsdn_commitment_data(const uint8_t ns[DSDN_NAMESPACE_LEN], uint32_t version, const uint8_t *signer,
                          const void *data, uint64_t len, uint8_t out[32], struct dsdn_error *error)
 {

@@ -38,4 +38,7 @@ int dsdn_commitment_blob(const struct dsdn_blob *blob, uint8_t out[32], struct d
 int dsdn_commitment_data(const uint8_t ns[DSDN_NAMESPACE_LEN], uint32_t version, const uint8_t *signer,
                          const void *data, uint64_t len, uint8_t out[32], struct dsdn_error *error);
 
+/* dsdn_commitment_leaves: the commitment from the leaf nodes of a blob's shares, all of one namespace.  It overwrites them. */
+void dsdn_commitment_leaves(struct dsdn_nmt_node *leaves, uint32_t share_cnt, uint8_t out[32]);
+
 #endif

@@ -207,6 +207,13 @@ int dsdn_nmt_verify(const struct dsdn_nmt_proof *proof, const uint8_t ns[DSDN_NA
                     const uint8_t *shares, size_t share_cnt, uint32_t leaf_cnt,
                     const struct dsdn_nmt_node *root, struct dsdn_error *error)
 {
+    return dsdn_nmt_verify_leaves(proof, ns, shares, share_cnt, leaf_cnt, root, NULL, error);
+}
+
+int dsdn_nmt_verify_leaves(const struct dsdn_nmt_proof *proof, const uint8_t ns[DSDN_NAMESPACE_LEN], const uint8_t *shares,
+                           size_t share_cnt, uint32_t leaf_cnt, const struct dsdn_nmt_node *root, struct dsdn_nmt_node *leaves,
+                           struct dsdn_error *error)
+{
     struct dsdn_nmt_node nodes[DSDN_NMT_LEAVES_MAX / 2 + 2], got;
     if (!power_of_two(leaf_cnt) || leaf_cnt < 2 || leaf_cnt > DSDN_NMT_LEAVES_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "a row of %u shares: not a power of two from 2 to %u", leaf_cnt,
@@ -224,6 +231,7 @@ int dsdn_nmt_verify(const struct dsdn_nmt_proof *proof, const uint8_t ns[DSDN_NA
         dsdn_nmt_leaves(shares, DSDN_SHARE_LEN, share_cnt, NULL, nodes + 1);
     else
         memcpy(nodes[1].bytes, proof->leaf_hash.bytes, DSDN_NMT_NODE_LEN);
+    if (leaves) memcpy(leaves, nodes + 1, share_cnt * sizeof *leaves);
     if (!range_root(proof, leaf_cnt, nodes, &got)) return bad(error, "nodes of the proof are out of order");
     if (memcmp(got.bytes, root->bytes, DSDN_NMT_NODE_LEN) != 0)
         return bad(error, "shares and proof lead to another row root");

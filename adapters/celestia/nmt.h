@@ -84,6 +84,11 @@ int dsdn_nmt_verify(const struct dsdn_nmt_proof *proof, const uint8_t ns[DSDN_NA
                     const uint8_t *shares, size_t share_cnt, uint32_t leaf_cnt,
                     const struct dsdn_nmt_node *root, struct dsdn_error *error);
 
+/* dsdn_nmt_verify_leaves also writes the leaf nodes of the shares to `leaves`, unless that is NULL. */
+int dsdn_nmt_verify_leaves(const struct dsdn_nmt_proof *proof, const uint8_t ns[DSDN_NAMESPACE_LEN], const uint8_t *shares,
+                           size_t share_cnt, uint32_t leaf_cnt, const struct dsdn_nmt_node *root, struct dsdn_nmt_node *leaves,
+                           struct dsdn_error *error);
+
 /* dsdn_nmt_prove makes the range proof of leaves [start, end) (start < end <= leaf_cnt) of a built tree.  The
  * nodes are views into the tree. */
 void dsdn_nmt_prove(const struct dsdn_nmt_node *tree, uint32_t leaf_cnt, uint32_t start, uint32_t end,

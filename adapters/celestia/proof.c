@@ -6,8 +6,9 @@
 
 /* ---- blobs of a height -------------------------------------------------------------------------- */
 
-int dsdn_height_blobs_make(const struct dsdn_share_run *runs, uint32_t run_cnt, struct dsdn_height_blobs *out,
-                           struct dsdn_error *error)
+/* leaves: of all shares in the runs, if they have been hashed already; they are overwritten. */
+static int make_blobs(const struct dsdn_share_run *runs, uint32_t run_cnt, struct dsdn_nmt_node *leaves,
+                      struct dsdn_height_blobs *out, struct dsdn_error *error)
 {
     struct dsdn_blob_walk walk;
     struct dsdn_blob blob;
@@ -23,7 +24,9 @@ int dsdn_height_blobs_make(const struct dsdn_share_run *runs, uint32_t run_cnt, 
     for (struct dsdn_da_blob *b = blobs; dsdn_blob_walk_next(&walk, &blob); b++) {
         *b = (struct dsdn_da_blob){.index = blob.ordinal};
         if (blob.kind != DSDN_BLOB_DATA) continue;
-        int rc = dsdn_commitment_blob(&blob, b->commitment, error);
+        for (; leaves && runs < blob.run; runs++) leaves += runs->cnt;
+        if (leaves) dsdn_commitment_leaves(leaves + blob.at, blob.share_cnt, b->commitment);
+        int rc = leaves ? DSDN_OK : dsdn_commitment_blob(&blob, b->commitment, error);
         if (rc) {
             dsdn_height_blobs_free(out);
             return rc;
@@ -36,6 +39,12 @@ int dsdn_height_blobs_make(const struct dsdn_share_run *runs, uint32_t run_cnt, 
     out->height.blobs = blobs;
     out->height.blob_cnt = (uint32_t)cnt;
     return DSDN_OK;
+}
+
+int dsdn_height_blobs_make(const struct dsdn_share_run *runs, uint32_t run_cnt, struct dsdn_height_blobs *out,
+                           struct dsdn_error *error)
+{
+    return make_blobs(runs, run_cnt, NULL, out, error);
 }
 
 void dsdn_height_blobs_free(struct dsdn_height_blobs *blobs)
@@ -71,9 +80,9 @@ static bool read_row(struct dsdn_view *rest, struct dsdn_view nodes[DSDN_NMT_NOD
     return true;
 }
 
-/* Holds the rows against the row set; runs has room for all of them. */
+/* Holds the rows against the row set; runs has room for all of them, and leaves (may be NULL) for all shares. */
 static int verify_rows(const struct proof_parts *parts, const uint8_t *ns, const struct dsdn_row_set *set,
-                       struct dsdn_share_run *runs, uint32_t *run_cnt, struct dsdn_error *error)
+                       struct dsdn_share_run *runs, uint32_t *run_cnt, struct dsdn_nmt_node *leaves, struct dsdn_error *error)
 {
     struct dsdn_view rest = parts->rows, nodes[DSDN_NMT_NODES_MAX];
     struct dsdn_namespace_row row;
@@ -92,8 +101,9 @@ static int verify_rows(const struct proof_parts *parts, const uint8_t *ns, const
                              "namespace too",
                              number);
         size_t cnt = row.shares.len / DSDN_SHARE_LEN;
-        int rc = dsdn_nmt_verify(&row.proof, ns, row.shares.bytes, cnt, set->row_cnt, &set->roots[i], &inner);
+        int rc = dsdn_nmt_verify_leaves(&row.proof, ns, row.shares.bytes, cnt, set->row_cnt, &set->roots[i], leaves, &inner);
         if (rc) return dsdn_fail(error, rc, "row %u of the square: %s", number, inner.message);
+        if (leaves) leaves += cnt;
         if (cnt)
             runs[(*run_cnt)++] = (struct dsdn_share_run){row.shares.bytes, (uint32_t)cnt,
                                                          number * set->row_cnt + (uint32_t)row.proof.start};
@@ -123,8 +133,11 @@ int dsdn_celestia_proof_verify(struct dsdn_view proof, const uint8_t ns[DSDN_NAM
                          (long long)header.height);
     rc =
         dsdn_row_set_verify(parts.row_set.bytes, parts.row_set.len, ns, header.data_hash.bytes, &set, &inner);
-    if (!rc) rc = verify_rows(&parts, ns, &set, runs, &run_cnt, &inner);
-    if (!rc) rc = dsdn_height_blobs_make(runs, run_cnt, out, &inner);
+    /* Without this memory the shares are hashed twice. */
+    struct dsdn_nmt_node *leaves = rc ? NULL : malloc((parts.rows.len / DSDN_SHARE_LEN + 1) * sizeof *leaves);
+    if (!rc) rc = verify_rows(&parts, ns, &set, runs, &run_cnt, leaves, &inner);
+    if (!rc) rc = make_blobs(runs, run_cnt, leaves, out, &inner);
+    free(leaves);
     if (rc) return dsdn_fail(error, rc, "height %lld: %s", (long long)header.height, inner.message);
     out->height.height = (uint64_t)header.height;
     out->height.time_ms = dsdn_celestia_time_ms(header.time);

@@ -5,8 +5,6 @@
 _Static_assert(4 + STEP_LEN_MAX <= DSDN_STEP_MAX, "every step must fit");
 _Static_assert(PROOF_FIXED + HEADER_LEN_MAX == DSDN_PROOF_PREFIX, "every header must fit");
 
-static const struct dsdn_light_options light_options = {.period = DSDN_LIGHT_PERIOD, .drift = DSDN_LIGHT_DRIFT};
-
 bool dsdn_header_link_read(struct dsdn_view header, struct dsdn_header_link *out)
 {
     struct dsdn_celestia_header h;
@@ -44,8 +42,9 @@ static int decode(struct dsdn_view step, struct proof_block *out, struct dsdn_er
 }
 
 enum dsdn_light_verdict dsdn_step_anchor(struct dsdn_view step, const uint8_t hash[32], const char *chain_id,
-                                         struct dsdn_light_trusted *trusted, struct dsdn_error *error)
+                                         struct dsdn_key_cache *keys, struct dsdn_light_trusted *trusted, struct dsdn_error *error)
 {
+    const struct dsdn_light_options light_options = {.period = DSDN_LIGHT_PERIOD, .drift = DSDN_LIGHT_DRIFT, .keys = keys};
     struct proof_block decoded;
     enum dsdn_celestia_check check;
     if (decode(step, &decoded, error)) return DSDN_LIGHT_FORGED;
@@ -57,9 +56,10 @@ enum dsdn_light_verdict dsdn_step_anchor(struct dsdn_view step, const uint8_t ha
     return dsdn_light_anchor(&light_options, &decoded.block, hash, trusted, &check, error);
 }
 
-enum dsdn_light_verdict dsdn_step_upward(struct dsdn_view step, uint64_t now_ms, struct dsdn_light_trusted *trusted,
-                                         struct dsdn_error *error)
+enum dsdn_light_verdict dsdn_step_upward(struct dsdn_view step, uint64_t now_ms, struct dsdn_key_cache *keys,
+                                         struct dsdn_light_trusted *trusted, struct dsdn_error *error)
 {
+    const struct dsdn_light_options light_options = {.period = DSDN_LIGHT_PERIOD, .drift = DSDN_LIGHT_DRIFT, .keys = keys};
     struct proof_block decoded;
     enum dsdn_celestia_check check;
     if (decode(step, &decoded, error)) return DSDN_LIGHT_FORGED;

@@ -24,11 +24,11 @@ bool dsdn_header_link_read(struct dsdn_view header, struct dsdn_header_link *out
 bool dsdn_proof_header_of(struct dsdn_view proof, struct dsdn_view *header);
 bool dsdn_step_link_read(struct dsdn_view step, struct dsdn_header_link *out);
 
-/* As dsdn_light_anchor and dsdn_light_upward, with the default trusting period.  chain_id may be NULL. */
+/* As dsdn_light_anchor and dsdn_light_upward, with the default trusting period.  chain_id and keys may be NULL. */
 enum dsdn_light_verdict dsdn_step_anchor(struct dsdn_view step, const uint8_t hash[32], const char *chain_id,
+                                         struct dsdn_key_cache *keys, struct dsdn_light_trusted *trusted, struct dsdn_error *error);
+enum dsdn_light_verdict dsdn_step_upward(struct dsdn_view step, uint64_t now_ms, struct dsdn_key_cache *keys,
                                          struct dsdn_light_trusted *trusted, struct dsdn_error *error);
-enum dsdn_light_verdict dsdn_step_upward(struct dsdn_view step, uint64_t now_ms, struct dsdn_light_trusted *trusted,
-                                         struct dsdn_error *error);
 
 /* dsdn_steps_are_close: less than a sixteenth of the voting power has moved between the two validator sets.  The share that has
  * moved obeys the triangle inequality, and while it is below a third, any valid commit of one set verifies from the other. */

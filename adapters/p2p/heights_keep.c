@@ -53,7 +53,7 @@ static bool verify_candidate(struct heights *h)
     struct dsdn_light_trusted unused;
     if (!h->candidate.height || h->candidate_verified) return h->candidate.height != 0;
     h->status.steps_verified++;
-    h->candidate_verified = dsdn_step_anchor(step_view(&h->candidate), h->candidate.hash, NULL, &unused, NULL) == DSDN_LIGHT_VERIFIED;
+    h->candidate_verified = dsdn_step_anchor(step_view(&h->candidate), h->candidate.hash, NULL, NULL, &unused, NULL) == DSDN_LIGHT_VERIFIED;
     if (!h->candidate_verified) h->candidate.height = 0;
     return h->candidate_verified;
 }

@@ -113,6 +113,7 @@ struct peer_reader {
 
     /* Trust. */
     struct dsdn_chain *chain;   /* the hashes that are known */
+    struct dsdn_key_cache *keys; /* of Celestia's validators; may be NULL */
     struct dsdn_origin trusted; /* where it began; in the chain only once a peer has shown that header */
     bool confirmed;             /* a peer has shown a header with a known hash */
     uint64_t top;               /* the highest height with a known hash */

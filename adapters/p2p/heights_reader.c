@@ -18,6 +18,7 @@ enum {
     PRUNED_FEW_MS = 5000, /* fewer peers */
     RUN_BYTES = 128 << 10, /* that are delivered between requests for more */
     FIRST_AVERAGE = 4096,
+    VALIDATOR_KEYS = 256,
 };
 
 /* ---- start and end ---- */
@@ -54,6 +55,7 @@ int peer_reader_new(struct heights *h, const struct dsdn_primary_options *option
     r->heights = h;
     r->next = options->from;
     r->average = FIRST_AVERAGE;
+    r->keys = dsdn_key_cache_new(VALIDATOR_KEYS);
     memcpy(r->ns, options->ns, DSDN_NAMESPACE_LEN);
     (void)snprintf(r->chain_id, sizeof r->chain_id, "%s", options->chain_id ? options->chain_id : "");
     int rc = open_trust(r, options, error);
@@ -73,6 +75,7 @@ void peer_reader_free(struct peer_reader *r)
     dsdn_buffer_free(&r->anchor.bytes);
     dsdn_buffer_free(&r->separate.bytes);
     dsdn_chain_close(r->chain);
+    dsdn_key_cache_free(r->keys);
     free(r);
 }
 

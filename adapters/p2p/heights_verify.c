@@ -132,7 +132,7 @@ static bool check_step(struct peer_reader *r, uint64_t peer, struct dsdn_view st
     struct dsdn_light_trusted light;
     struct dsdn_error why = DSDN_ERROR_INIT;
     r->heights->status.steps_verified++;
-    if (dsdn_step_anchor(step, hash, *r->chain_id ? r->chain_id : NULL, &light, &why) == DSDN_LIGHT_VERIFIED) {
+    if (dsdn_step_anchor(step, hash, *r->chain_id ? r->chain_id : NULL, r->keys, &light, &why) == DSDN_LIGHT_VERIFIED) {
         if (light.height > r->light.height) r->light = light;
         return true;
     }
@@ -153,7 +153,7 @@ static bool climb(struct peer_reader *r, uint64_t peer, struct dsdn_view step, c
     if (verify_knows(r, link->height)) return matches(r, peer, link->height, link->hash) && check_step(r, peer, step, link->height, link->hash);
     if (verify_is_expired(r)) return false;
     r->heights->status.steps_verified++;
-    enum dsdn_light_verdict verdict = dsdn_step_upward(step, too_old && link->time_ms < now ? link->time_ms + 1 : now, &light, &why);
+    enum dsdn_light_verdict verdict = dsdn_step_upward(step, too_old && link->time_ms < now ? link->time_ms + 1 : now, r->keys, &light, &why);
     if (verdict == DSDN_LIGHT_VERIFIED) {
         if (!learn(r, link->height, link->hash)) return false;
         r->light = light;

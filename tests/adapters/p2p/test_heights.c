@@ -95,6 +95,27 @@ static void a_height_of_8_mib_comes_in_pieces(void **state)
     assert_int_equal(status_of(joined).withheld, 0);
 }
 
+/* A proof's commitments come from the leaves of its rows, so the blobs begin at various places in those. */
+static void a_proof_yields_the_commitments_of_its_blobs(void **state)
+{
+    static const size_t lengths[] = {100, 70000, 1, 33000, 5000, 479};
+    static uint8_t bytes[70000];
+    const uint32_t cnt = sizeof lengths / sizeof *lengths;
+    struct dsdn_devnet_config config = proof_chain_config();
+    (void)state;
+    chain = proof_chain_new(net, &config, 1);
+    for (size_t i = 0; i < sizeof bytes; i++) bytes[i] = (uint8_t)(i + (i >> 9));
+    for (uint32_t i = 0; i < cnt; i++) proof_chain_submit(chain, (struct dsdn_view){bytes, lengths[i]});
+    proof_chain_produce(chain);
+    const struct dsdn_da_height *height = proof_chain_at(chain, 1);
+    assert_int_equal(height->blob_cnt, cnt);
+    for (const struct dsdn_da_blob *blob = height->blobs; blob < height->blobs + cnt; blob++) {
+        uint8_t expected[32];
+        assert_int_equal(dsdn_commitment_data(chain->ns, 0, NULL, blob->bytes, blob->len, expected, NULL), 0);
+        assert_memory_equal(blob->commitment, expected, 32);
+    }
+}
+
 /* One validator of 20 changes every third height, and all of them at height 50.  The makers store different steps. */
 static void validators_may_change(void **state)
 {
@@ -274,6 +295,7 @@ int main(void)
         TEST(any_trusted_header_will_do),
         TEST(a_batch_crosses_three_hops_within_a_second),
         TEST(a_height_of_8_mib_comes_in_pieces),
+        TEST(a_proof_yields_the_commitments_of_its_blobs),
         TEST(validators_may_change),
         TEST(a_client_knows_in_a_few_round_trips_that_it_is_current),
         TEST(an_idle_node_receives_less_than_180_mb_a_day),
