@@ -83,6 +83,8 @@ struct dsdn_follow {
     struct dsdn_sequencer *s;
     struct dsdn_state_view view;
     struct dsdn_key_cache *keys;
+    struct follow_ahead *ahead;        /* the second thread, while a large height is fed */
+    struct dsdn_key_cache *ahead_keys; /* of that thread; may be NULL */
     struct dsdn_prepared prepared;
     struct dsdn_buffer buffer;
     bool primary;
@@ -195,6 +197,15 @@ void dsdn_follow_eras_drop(struct dsdn_follow *f, uint64_t next); /* states belo
 
 /* Make f->scratch the state of the past with `next` batches. */
 int dsdn_follow_past(struct dsdn_follow *f, uint64_t next, struct dsdn_error *error);
+
+/* ---- follow_ahead.c ---- */
+
+/* A height is fed: _begin, _reach before each blob, _end. */
+void dsdn_follow_ahead_begin(struct dsdn_follow *f, const struct dsdn_da_height *height);
+void dsdn_follow_ahead_reach(struct dsdn_follow *f, uint32_t blob);
+void dsdn_follow_ahead_end(struct dsdn_follow *f);
+/* The body that this batch hash commits to has only good bundle signatures.  False: that is not known. */
+bool dsdn_follow_ahead_verified(const struct dsdn_follow *f, const uint8_t hash[32]);
 
 /* ---- follow_queue.c ---- */
 

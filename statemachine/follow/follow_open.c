@@ -547,6 +547,7 @@ void dsdn_follow_release(struct dsdn_follow *f)
     dsdn_engine_free(f->engine);
     dsdn_engine_free(f->scratch);
     dsdn_key_cache_free(f->keys);
+    dsdn_key_cache_free(f->ahead_keys);
     dsdn_store_close(f->store);
     dsdn_genesis_free(&f->genesis);
 }

@@ -204,8 +204,9 @@ static enum dsdn_judgement view_judge(void *self, const struct dsdn_batch *batch
     if (f->fatal.code) return *error = f->fatal, DSDN_JUDGED_HALT;
     int rc =
         dsdn_prepare(p, f->options.catalogue, dsdn_engine_seed(f->engine), batch->bytes, batch->len, error);
-    if (!rc) rc = dsdn_prepare_hashes(&p, 1, DSDN_CHECK_SIGNATURES, error);
-    if (!rc) rc = dsdn_prepare_signatures(p, false, 0, UINT32_MAX, f->keys, error);
+    bool verified = dsdn_follow_ahead_verified(f, batch->hash); /* the sequencer has compared the body with its hash */
+    if (!rc && !verified) rc = dsdn_prepare_hashes(&p, 1, DSDN_CHECK_SIGNATURES, error);
+    if (!rc && !verified) rc = dsdn_prepare_signatures(p, false, 0, UINT32_MAX, f->keys, error);
     /* The sequencer takes a takeover for good only with a certificate that verifies. */
     if (!rc) rc = dsdn_engine_judge(f->engine, p, &dsdn_certificate_verified, error);
     if (rc == DSDN_E_UPGRADE_REQUIRED) {
