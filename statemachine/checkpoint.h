@@ -65,6 +65,9 @@ int dsdn_checkpoint_write(struct dsdn_engine *engine, struct dsdn_view genesis, 
                           const struct dsdn_io *io, const char *path, struct dsdn_checkpoint_info *info,
                           struct dsdn_error *error);
 
+/* dsdn_checkpoint_least_bytes is a lower bound for the size of the engine's checkpoint.  It reads no rows. */
+uint64_t dsdn_checkpoint_least_bytes(const struct dsdn_engine *engine);
+
 /* dsdn_checkpoint_info reads and checks the header and the length of the file, not the rows.  FORMAT when it
  * is no checkpoint of a known format version, CHECKSUM, TRUNCATED, MALFORMED, ROOT when table roots and state
  * root disagree.  It asks no catalogue: the protocol version may be one that this program cannot apply. */

@@ -50,14 +50,15 @@ struct dsdn_follow_options {
     const struct dsdn_io *io;  /* NULL: the operating system */
     uint64_t checkpoint_every; /* batches; 0: 1000 */
     uint64_t checkpoint_small; /* bytes; above that one is written only after the log has grown by as many as
-                                  the one before had; 0: 64 MiB */
+                                  the one before had, or the first would have; 0: 64 MiB */
     uint64_t segment_bytes;    /* 0: DSDN_SEGMENT_BYTES */
     uint32_t max_unsettled;    /* candidates of the sequencer; 0: its default */
     size_t direct_bytes;       /* 0: DSDN_FOLLOW_DIRECT_MAX */
     bool keep_direct;          /* keep direct bundles, for a publisher */
     bool recheck;       /* at opening, verify again the signatures of the own log; INCOMPLETE when an older
                            program left out the certificate of a takeover */
-    unsigned jobs;      /* threads of a replay at opening or after a rollback; 0: 1 */
+    unsigned jobs;      /* threads of a replay at opening or after a rollback; 0: 1.  With more than one, a second
+                           thread also verifies signatures during dsdn_follow_height */
     uint64_t hash_seed; /* random in apps */
     bool no_index;      /* leave DIR/index alone: neither evidence nor DA references are kept */
     /* A checkpoint, or an archive from batch 0 on, and the root (32 bytes) of the state that it leads to, as

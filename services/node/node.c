@@ -87,7 +87,7 @@ static int on_duties(void *self, struct dsdn_error *error)
     uint64_t since = view.now_ms - p->looked.ms;
     if (since < LOOK_SHARE * p->looked.took_ms || (!changed && since < LOOK_MS)) return DSDN_OK;
     if (dsdn_node_beats(p->node, &view)) {
-        int rc = dsdn_engine_root(dsdn_follow_engine(p->host.follower.follow), 1, &roots, error);
+        int rc = dsdn_engine_root(dsdn_follow_engine(p->host.follower.follow), 2, &roots, error);
         if (rc) return rc;
         view.root = roots.state;
     }

@@ -241,6 +241,15 @@ static int write_file(struct writer *w, const char *path, struct dsdn_error *err
     return dsdn_io_sync_dir(w->io, directory, error);
 }
 
+uint64_t dsdn_checkpoint_least_bytes(const struct dsdn_engine *engine)
+{
+    const struct dsdn_state *state = dsdn_engine_state(engine);
+    uint64_t bytes = 0;
+    for (uint32_t i = 0; i < state->table_cnt; i++)
+        bytes += (uint64_t)state->tables[i].live_cnt * dsdn_ckp_rows(state->tables[i].desc, 0).least;
+    return bytes;
+}
+
 int dsdn_checkpoint_write(struct dsdn_engine *engine, struct dsdn_view genesis, unsigned threads,
                           const struct dsdn_io *io, const char *path, struct dsdn_checkpoint_info *info,
                           struct dsdn_error *error)

@@ -1,6 +1,8 @@
 /* follow_act.c: carrying out what the sequencer asks for. */
 #include "statemachine/follow/follow_internal.h"
 
+#include "statemachine/checkpoint.h"
+
 #include <stdlib.h>
 
 int dsdn_follow_room(void *array, size_t *cap, size_t cnt, size_t size, struct dsdn_error *error)
@@ -171,11 +173,13 @@ static void told_applied(struct dsdn_follow *f, const struct dsdn_action *a, boo
 /* Writing a checkpoint stops everything for as long as its size takes, and saves the replay of what the log
  * has grown by since the one before.  So the first is never dearer than the second, however large the state.
  */
-static bool checkpoint_due(const struct dsdn_follow *f, uint64_t next)
+static bool checkpoint_due(struct dsdn_follow *f, uint64_t next)
 {
     uint64_t at = f->options.attested ? next - 1 : next;
     bool declared = f->options.attested && at % (uint64_t)DSDN_SETTING(dsdn_engine_state(f->engine), attest_every) == 0;
     if (!at || (!declared && at % f->options.checkpoint_every)) return false;
+    /* The first one is estimated once, so it is written even if the state grows faster than the log. */
+    if (!f->checkpoint_bytes) f->checkpoint_bytes = dsdn_checkpoint_least_bytes(f->engine);
     return (declared && f->options.attests) ||
            (f->checkpoint_bytes <= f->options.checkpoint_small || f->grown_bytes >= f->checkpoint_bytes);
 }

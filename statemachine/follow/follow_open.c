@@ -277,9 +277,10 @@ static int from_genesis(struct dsdn_follow *f, struct dsdn_engine **engine, stru
     return rc;
 }
 
-static int replay_to(struct dsdn_follow *f, struct dsdn_engine *e, uint64_t next, bool recheck,
+static int replay_to(struct dsdn_follow *f, struct dsdn_engine *e, uint64_t next, bool opening,
                      struct dsdn_error *error)
 {
+    bool recheck = opening && f->options.recheck;
     struct dsdn_replay_options options = {.jobs = f->options.jobs,
                                           .checks = recheck ? DSDN_CHECK_BODY | DSDN_CHECK_SIGNATURES : 0,
                                           .trust_checked = !recheck,
@@ -292,6 +293,7 @@ static int replay_to(struct dsdn_follow *f, struct dsdn_engine *e, uint64_t next
     if (!rc) rc = dsdn_source_seek(source, from, error);
     if (!rc) rc = dsdn_replay(e, source, &options, &result, error);
     dsdn_source_close(source);
+    if (!rc && opening) f->grown_bytes = result.bytes; /* or frequent restarts would put off every large checkpoint */
     if (!rc && dsdn_head(dsdn_engine_state(e))->sequence != next)
         rc = dsdn_fail_at(error, DSDN_E_CHAIN, f->dir, DSDN_NO_OFFSET, "the log ends before batch %llu",
                           (unsigned long long)next);
@@ -315,7 +317,7 @@ int dsdn_follow_state_at(struct dsdn_follow *f, uint64_t next, struct dsdn_engin
         report->checkpoint = dsdn_head(dsdn_engine_state(e))->sequence;
         report->replayed = next - report->checkpoint;
     }
-    if (!rc) rc = replay_to(f, e, next, report && f->options.recheck, error);
+    if (!rc) rc = replay_to(f, e, next, report != NULL, error);
     if (rc) {
         dsdn_engine_free(e);
         return rc;

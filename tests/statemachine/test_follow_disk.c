@@ -242,6 +242,8 @@ static void test_when_large_ones_are_written(void **state)
     unlink(checkpoint(16).text);
     unlink(checkpoint(20).text);
     chain_of(net.node_cnt - 1, 121, 160);
+    for (uint64_t i = 0; i < fol.report.replayed; i++) grown += net.nodes[fol.report.checkpoint + i].len;
+    assert_true(grown > 0);
     for (uint64_t next = 15; next <= 60; next++) {
         fol_read(&fol, START + next);
         grown += net.nodes[next - 1].len;
@@ -252,6 +254,28 @@ static void test_when_large_ones_are_written(void **state)
         written++;
     }
     assert_true(written >= 2);
+    end();
+}
+
+/* The first large one waits for its estimated size, and restarts do not put it off. */
+static void test_first_large_one_waits(void **state)
+{
+    (void)state;
+    begin(NULL);
+    fol.options.checkpoint_every = fol.options.checkpoint_small = 1;
+    uint64_t next = 0, grown = 0, least = 0;
+    chain_of(GENESIS, 101, 140);
+    while (!next || grown < least) {
+        assert_true(next < 40);
+        fol_restart(&fol);
+        fol_read(&fol, START + ++next);
+        need(dsdn_follow_sync(fol.f, &error));
+        grown += net.nodes[next - 1].len;
+        least = dsdn_checkpoint_least_bytes(dsdn_follow_engine(fol.f));
+        if (size_of(checkpoint(next)) > 0) break;
+    }
+    assert_true(next > 1);
+    assert_in_range(least, size_of(checkpoint(next)) / 20, size_of(checkpoint(next)));
     end();
 }
 
@@ -486,6 +510,7 @@ int main(void)
         cmocka_unit_test(test_seals),
         cmocka_unit_test(test_usual_pace),
         cmocka_unit_test(test_when_large_ones_are_written),
+        cmocka_unit_test(test_first_large_one_waits),
         cmocka_unit_test(test_checkpoint_fails),
         cmocka_unit_test(test_which_is_believed),
         cmocka_unit_test(test_recheck),
