@@ -103,7 +103,7 @@ static int check_room(struct bucket *b, uint32_t bytes, struct dsdn_error *error
     packs_status(s->packs, NULL, &packs);
     if (s->pending_memory < SPACE_PENDING_MAX / 2 && packs.spool_bytes <= s->options.spool_max / 2 && packs.unstored_bytes < BACKLOG_MAX)
         return bucket_writable(b, bytes, error);
-    if (packs.spool_bytes > s->options.spool_max / 2) packs_make_room(s->packs);
+    if (packs.spool_bytes > s->options.spool_max / 2) packs_make_room(s->packs, s->options.spool_max / 2);
     if (!b->unpublished && packs.unstored_bytes <= BUCKET_PACK_MAX) return upkeep_await_settlement(s->rounds.current, "what is in the spool", error);
     return dsdn_fail(error, DSDN_E_AGAIN, "waiting for the nodes to store what is in the spool");
 }

@@ -53,7 +53,7 @@ void bucket_count_in(struct bucket *b, struct transaction *t)
 void bucket_forget(struct bucket *b, uint64_t settled)
 {
     struct transaction *t;
-    while ((t = b->first) && (settled == UINT64_MAX || (t != b->unpublished && t->published_in <= settled))) {
+    while ((t = b->first) && (settled == UINT64_MAX || (b->known && t != b->unpublished && t->published_in <= settled))) {
         for (uint32_t i = 0; i < t->cnt; i++) pending_remove(&b->pending, &t->changes[i]);
         b->first = t->next;
         if (!b->first) b->last = NULL;

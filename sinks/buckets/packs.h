@@ -69,9 +69,9 @@ int packs_append(struct packs *packs, const struct bucket_id *bucket, struct pac
                  struct bucket_span *span, struct dsdn_error *error);
 /* packs_seal ends a pack if it is still open. */
 void packs_seal(struct packs *packs, const struct bucket_id *bucket, uint64_t id);
-/* packs_make_room is for a caller that waits because the spool is full.  It seals the largest open pack, unless others are on their
- * way out: sealing early makes small packs, and each costs fees. */
-void packs_make_room(struct packs *packs);
+/* packs_make_room is for a caller that waits because the spool is full.  It moves stored packs to the cache before they are settled.
+ * If there are none it seals the largest open pack, unless others are on their way out: sealing early makes small packs, which cost fees. */
+void packs_make_room(struct packs *packs, uint64_t spool_max);
 /* packs_new_container makes the bucket's next packs begin a container, because its number of copies has changed. */
 void packs_new_container(struct packs *packs, const struct bucket_id *bucket);
 /* True if packs may still be added to the container of this one. */

@@ -182,6 +182,8 @@ void spooled_step(struct packs *p);
 
 void pack_ship_sealed(struct packs *p, struct spooled *s);
 void pack_ship_cancel(struct spooled *s);
+/* pack_ship_release treats the oldest stored packs as settled until the spool is below its limit.  False: none is stored. */
+bool pack_ship_release(struct packs *p, uint64_t spool_max);
 void pack_ship_step(struct packs *p);
 void pack_ship_close(struct packs *p);
 

@@ -139,11 +139,12 @@ static void enqueue_when_due(struct packs *p, struct spooled *s, struct spooled_
 static void follow(struct packs *p, struct spooled *s)
 {
     if (s->state == SPOOLED_OPEN) return;
-    if (s->state == SPOOLED_SEALED && p->writes) {
+    enum spooled_state state = state_in_log(p, s);
+    if (p->writes && !s->hashes && state != SPOOLED_STORED) { /* a stored pack of an earlier run is only hashed after a rollback */
+        if (s->state != SPOOLED_SEALED) spooled_set(p, s, SPOOLED_SEALED, s->size);
         enqueue_when_due(p, s, p->to_hash);
         return;
     }
-    enum spooled_state state = state_in_log(p, s);
     if (state != s->state) {
         if (state == SPOOLED_STORED) s->stored_at = p->log.sequence;
         if (state == SPOOLED_STORED && s->state == SPOOLED_DECLARED) {
@@ -163,6 +164,16 @@ static void follow(struct packs *p, struct spooled *s)
     if (state != SPOOLED_STORED) return;
     if (s->stored_at > p->log.sequence) s->stored_at = p->log.sequence;
     if (s->stored_at <= p->log.settled) settle(p, s);
+}
+
+bool pack_ship_release(struct packs *p, uint64_t spool_max)
+{
+    uint64_t before = p->status.spool_bytes;
+    for (struct spooled *s = TAILQ_FIRST(&p->all), *next; s && p->status.spool_bytes >= spool_max; s = next) {
+        next = TAILQ_NEXT(s, of_all);
+        if (s->state == SPOOLED_STORED) settle(p, s);
+    }
+    return p->status.spool_bytes < before;
 }
 
 /* Looks at all packs if the log has changed or a retry is due. */
@@ -262,9 +273,10 @@ static bool start_hash(struct packs *p)
 
 void pack_ship_sealed(struct packs *p, struct spooled *s)
 {
-    follow(p, s);
-    if (p->options.jobs && !s->found) start_hash(p);
     p->changed = true;
+    if (s->found) return; /* the first survey looks at it */
+    follow(p, s);
+    if (p->options.jobs) start_hash(p);
 }
 
 /* ---- pushing ---- */
@@ -333,6 +345,7 @@ static void push_step(struct packs *p)
 void pack_ship_step(struct packs *p)
 {
     uint64_t bytes = 0;
+    survey(p);
     for (int i = 0; i < HASHES_PER_STEP && bytes < BUCKET_PACK_MAX; i++) {
         const struct spooled *s = next_of(p->to_hash);
         bytes += s ? s->size : 0;

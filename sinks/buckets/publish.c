@@ -183,8 +183,11 @@ void space_publish(struct space *s, const struct remote_log *log)
         return;
     }
     packs_status(s->packs, NULL, &packs);
-    if (s->starved && packs.spool_bytes >= s->options.spool_max) packs_make_room(s->packs);
+    if (s->starved && packs.spool_bytes >= s->options.spool_max) packs_make_room(s->packs, s->options.spool_max);
     s->starved = false;
-    for (struct bucket *b = s->buckets; b; b = b->next) step_bucket(b, log, s->pending_memory > SPACE_PENDING_MAX / 4);
+    /* Settlement takes hours, so under pressure what is published is not kept for it.  If that is not enough, commits are due. */
+    for (struct bucket *b = s->buckets; b && s->pending_memory > SPACE_PENDING_MAX / 2; b = b->next)
+        if (b->first != b->unpublished && !bucket_follow(b, NULL)) bucket_forget(b, log->sequence);
+    for (struct bucket *b = s->buckets; b; b = b->next) step_bucket(b, log, s->pending_memory > SPACE_PENDING_MAX / 2);
     submit(s, s->changed);
 }

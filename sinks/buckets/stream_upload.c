@@ -31,18 +31,11 @@ struct bucket_upload {
     struct dsdn_error failure;
 };
 
-static int writable(struct bucket *bucket, uint64_t bytes, struct dsdn_error *error)
-{
-    int rc = bucket_writable(bucket, bytes, error);
-    if (rc == DSDN_E_AGAIN) packs_make_room(bucket_packs(bucket));
-    return rc;
-}
-
 int bucket_upload_new(struct bucket *bucket, uint64_t expected, struct bucket_upload **upload, struct dsdn_error *error)
 {
     static const uint8_t no_object[32];
     *upload = NULL;
-    int rc = writable(bucket, expected < SMALL_MAX ? expected : SMALL_MAX, error);
+    int rc = bucket_writable(bucket, expected < SMALL_MAX ? expected : SMALL_MAX, error);
     if (rc) return rc;
     struct bucket_upload *u = calloc(1, sizeof *u);
     if (!u) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for an upload");
@@ -161,7 +154,7 @@ int bucket_upload_drain(struct bucket_upload *u, struct dsdn_error *error)
     }
     u->large |= u->extent.size > SMALL_MAX;
     if (!u->ready || (!u->finished && (!u->large || u->ready < APPEND_MIN))) return DSDN_OK;
-    int rc = writable(u->bucket, u->ready - u->drained, error);
+    int rc = bucket_writable(u->bucket, u->ready - u->drained, error);
     while (!rc && u->drained < u->ready) rc = append_next(u, error);
     if (rc) return rc;
     memmove(u->buffer, u->buffer + u->ready, u->text_len);

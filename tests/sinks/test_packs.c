@@ -223,7 +223,7 @@ static void lanes_keep_streams_apart(void **state)
     turns(2);
     must(stored(b));
     assert_int_equal(stored(c), DSDN_E_AGAIN);
-    packs_make_room(w.packs);
+    packs_make_room(w.packs, 1);
     turns(2);
     must(stored(c));
     assert_true(packs_container_in_use(w.packs, &bucket, c.pack));

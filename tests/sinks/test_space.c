@@ -178,6 +178,30 @@ static void test_an_outage_fills_the_spool_and_loses_nothing(void **state)
     assert_int_equal(count_keys(side_start(1)->bucket, "k"), cnt);
 }
 
+static void test_a_full_spool_does_not_wait_for_settlement(void **state)
+{
+    static uint8_t bytes[100000];
+    static char large[1 << 20];
+    struct side *s = &rig.sides[0];
+    char key[16];
+    (void)state;
+    s->options.spool_max = 3 * sizeof bytes;
+    rig.net->settle_lag = 100000;
+    side_start(0);
+    memset(large, 'x', sizeof large - 1);
+    for (int i = 0; i < 110; i++) { /* more than the spool's disk holds, and then more than its memory */
+        snprintf(key, sizeof key, "k%d", i < 10 ? i : 10);
+        const struct bucket_entry e = {.key = bucket_key_of(key), .kind = BUCKET_OBJECT, .attribute_cnt = 1,
+                                       .attributes = &(struct bucket_attribute){":large", large}};
+        if (i < 10)
+            RIG_OK(rig_try_put(s->bucket, key, (struct dsdn_view){bytes, sizeof bytes}, (struct bucket_change){0}, 0, NULL));
+        else
+            RIG_OK(bucket_write(s->bucket, &(struct bucket_change){.entry = &e}, 1, 0, NULL, &rig.error));
+    }
+    side_flush(s);
+    assert_int_equal(count_keys(side_start(1)->bucket, "k"), 11);
+}
+
 static void test_without_money_only_deletions_are_accepted(void **state)
 {
     struct side *s = side_start(0);
@@ -253,8 +277,7 @@ static void test_a_removed_reader_cannot_open_later_commits(void **state)
     rig_put(s->bucket, "after", "2");
     side_flush(s);
     RIG_AWAIT(rc, bucket_get(friend->bucket, bucket_key_of("after"), &e, &rig.error));
-    assert_int_equal(rc, DSDN_E_NOT_FOUND);
-    assert_non_null(strstr(rig.error.message, "key"));
+    assert_int_equal(rc, DSDN_E_IO); /* NOT_FOUND would say that the key is missing */
 }
 
 /* ---- power cuts ---- */
@@ -460,6 +483,7 @@ int main(void)
         RIG_TEST(test_a_trickle_costs_one_commit_a_minute),
         RIG_TEST(test_the_head_waits_for_every_copy),
         RIG_TEST(test_an_outage_fills_the_spool_and_loses_nothing),
+        RIG_TEST(test_a_full_spool_does_not_wait_for_settlement),
         RIG_TEST(test_without_money_only_deletions_are_accepted),
         RIG_TEST(test_a_reader_of_the_spool_sees_what_is_synced),
         RIG_TEST(test_a_deleted_bucket_can_return_as_a_public_one),
