@@ -2,7 +2,10 @@
  *
  * A read that has to wait leaves a demand.  Demands are admitted in the order of their arrival, each with the memory for all that it
  * lacks, and the pieces of an admitted one are not evicted.  A queued one holds nothing, so readers cannot block each other.  Fetching
- * ahead takes at most half of the memory, and none while a demand is queued. */
+ * ahead takes at most half of the memory, and none while a demand is queued.
+ *
+ * An owner whose nodes stall must not block the readers of others: when memory is short, its old fetches are given up, and its queued
+ * demands are passed over. */
 #include "sinks/buckets/packs_private.h"
 
 #include <inttypes.h>
@@ -13,6 +16,7 @@ enum {
     DEMAND_MS = 5000, /* how long one is kept that nobody asks for */
     AHEAD_MS = 10000, /* how long a piece that was fetched ahead waits for its reader */
     FAILURE_MS = 1000,
+    STALL_MS = 3000,      /* after which a fetch may have to make room for another owner */
     AHEAD_LEAVES = 8,     /* of one fetch */
     AHEAD_FETCHES = 64,   /* none is added while so many are under way */
     CHARGE_MIN = 8 << 10, /* of a piece: this limits their number */
@@ -141,6 +145,7 @@ static bool start_fetch(struct packs *p, struct pack *pack, uint32_t from, uint3
                                    .bytes = bytes, .code = DSDN_E_AGAIN};
     piece->fetch = fetch;
     piece->bytes = bytes;
+    piece->until_ms = p->now_ms + STALL_MS;
     account(p, piece, room, ahead);
     TAILQ_INSERT_TAIL(&p->memory, piece, in_memory);
     TAILQ_INSERT_TAIL(&p->transit, piece, in_transit);
@@ -228,21 +233,50 @@ static struct pack_demand *demand_find(const struct pack *pack, uint32_t from, u
     return d;
 }
 
+static bool same_owner(const struct pack *a, const struct pack *b)
+{
+    return dsdn_equal32(a->bucket.owner, b->bucket.owner);
+}
+
+/* Like make_room, but the stalled fetches of other owners fail if necessary, oldest first. */
+static bool take_room(struct packs *p, const struct pack *pack, size_t bytes)
+{
+    if (make_room(p, bytes)) return true;
+    for (struct pack_piece *piece = TAILQ_FIRST(&p->transit); piece; piece = TAILQ_NEXT(piece, in_transit)) {
+        if (piece->fetch->code != DSDN_E_AGAIN || p->now_ms < piece->until_ms || same_owner(piece->pack, pack)) continue;
+        p->options.remote->cancel_fetch(p->options.remote->self, piece->fetch);
+        piece->fetch->code = dsdn_fail(&piece->fetch->error, DSDN_E_IO, "its nodes are too slow while memory is short");
+        fetch_ended(p, piece);
+        if (p->memory_bytes + bytes <= p->options.memory_max) return true;
+    }
+    return false;
+}
+
 /* A demand that is larger than the free memory is admitted once it is alone. */
+static bool try_admit(struct packs *p, struct pack_demand *d)
+{
+    bool alone = TAILQ_EMPTY(&p->admitted) && !p->spill_cnt;
+    uint32_t size = size_in_log(p, d->pack), to = min32(d->to, size), start, end;
+    size_t bytes = 0;
+    for (end = d->from; find_gap(d->pack, end, to, &start, &end);) bytes += leaf_end(end) - leaf_start(start);
+    demand_move(p, d, true);
+    if (bytes && !take_room(p, d->pack, bytes) && !alone) {
+        demand_move(p, d, false);
+        return false;
+    }
+    for (end = d->from; find_gap(d->pack, end, to, &start, &end);)
+        if (!start_fetch(p, d->pack, start, end, size, false)) break;
+    return true;
+}
+
 static void admit(struct packs *p)
 {
-    for (struct pack_demand *d; (d = TAILQ_FIRST(&p->queued));) {
-        bool alone = TAILQ_EMPTY(&p->admitted) && !p->spill_cnt;
-        uint32_t size = size_in_log(p, d->pack), to = min32(d->to, size), start, end;
-        size_t bytes = 0;
-        for (end = d->from; find_gap(d->pack, end, to, &start, &end);) bytes += leaf_end(end) - leaf_start(start);
-        demand_move(p, d, true);
-        if (bytes && !make_room(p, bytes) && !alone) {
-            demand_move(p, d, false);
-            return;
-        }
-        for (end = d->from; find_gap(d->pack, end, to, &start, &end);)
-            if (!start_fetch(p, d->pack, start, end, size, false)) break;
+    struct pack_demand *first;
+    while ((first = TAILQ_FIRST(&p->queued)) && try_admit(p, first)) continue;
+    if (!first || !p->transit_cnt) return;
+    for (struct pack_demand *d = TAILQ_NEXT(first, of_queue), *next; d; d = next) {
+        next = TAILQ_NEXT(d, of_queue);
+        if (!same_owner(d->pack, first->pack) && !try_admit(p, d)) return;
     }
 }
 
@@ -263,7 +297,7 @@ static void demand(struct packs *p, struct pack *pack, uint32_t from, uint32_t t
         return;
     }
     d->asked_ms = p->now_ms;
-    if (d == TAILQ_FIRST(&p->queued)) admit(p);
+    if (d == TAILQ_FIRST(&p->queued) || !same_owner(pack, TAILQ_FIRST(&p->queued)->pack)) admit(p);
 }
 
 static bool in_transit(const struct pack_demand *d)

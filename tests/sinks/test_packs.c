@@ -336,6 +336,45 @@ static void hundreds_of_readers_progress_in_little_memory(void **state)
     assert_int_not_equal(expect((struct bucket_span){id, 0, LEAVES * LEAF}, 0), 0); /* more than the memory */
 }
 
+/* Every owner has the packs of the first, but only the first one's nodes answer. */
+static bool pack_of_anyone(void *self, const struct bucket_id *id, uint64_t pack, struct remote_pack *row)
+{
+    (void)id;
+    return w.writer->remote.pack(self, &bucket, pack, row);
+}
+
+static void fetch_or_stall(void *self, struct remote_fetch *fetch)
+{
+    if (fetch->bucket.owner[0] == bucket.owner[0]) w.writer->remote.fetch(self, fetch);
+}
+
+static void cancel_stalled(void *self, struct remote_fetch *fetch)
+{
+    (void)self;
+    assert_int_not_equal(fetch->bucket.owner[0], bucket.owner[0]);
+}
+
+static void an_owner_whose_nodes_stall_does_not_block_others(void **state)
+{
+    static const struct bucket_id stalling = {{9}, {2}};
+    static struct bucket_remote remote;
+    (void)state;
+    uint64_t id = far_pack(16 * LEAF);
+    remote = w.writer->remote;
+    remote.pack = pack_of_anyone;
+    remote.fetch = fetch_or_stall;
+    remote.cancel_fetch = cancel_stalled;
+    w.options = (struct packs_options){.io = &dsdn_io_system, .remote = &remote, .memory_max = 4 * LEAF};
+    reopen();
+    step(0);
+    for (uint32_t i = 0; i < 16; i++)
+        assert_int_equal(packs_read(w.packs, &stalling, (struct bucket_span){id, i * LEAF, 1}, 0, got, test_error()), DSDN_E_AGAIN);
+    step(3000);
+    assert_int_equal(expect((struct bucket_span){id, 10, 10}, 10), 1);
+    assert_int_equal(packs_read(w.packs, &stalling, (struct bucket_span){id, 0, 1}, 0, got, test_error()), DSDN_E_IO);
+    assert_int_equal(packs_read(w.packs, &stalling, (struct bucket_span){id, LEAF, 1}, 0, got, test_error()), DSDN_E_AGAIN);
+}
+
 static void a_reader_follows_the_files_of_another_process(void **state)
 {
     (void)state;
@@ -534,6 +573,7 @@ int main(void)
         TEST(the_cache_evicts_the_least_recently_used),
         TEST(readers_share_fetches_and_failures),
         TEST(hundreds_of_readers_progress_in_little_memory),
+        TEST(an_owner_whose_nodes_stall_does_not_block_others),
         TEST(a_reader_follows_the_files_of_another_process),
         TEST(workers_do_the_slow_work),
         TEST(nothing_synced_or_declared_is_lost_when_the_disk_fails),
