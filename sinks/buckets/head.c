@@ -101,7 +101,10 @@ static void sort_transactions(struct bucket *b, uint64_t sequence)
         if (t->header.serial <= before) continue;
         t->published_in = sequence;
         t->was_published = true;
-        if (t->lost && !(t->header.flags & BUCKET_KEEP_VERSION)) s->lost[s->lost_cnt++ % SPACE_LOST_MAX] = t->header.serial;
+        if (!t->lost || t->header.flags & BUCKET_KEEP_VERSION) continue;
+        uint64_t *slot = &s->lost[s->lost_cnt++ % SPACE_LOST_MAX];
+        if (*slot > s->lost_forgotten) s->lost_forgotten = *slot;
+        *slot = t->header.serial;
     }
     if (b->first && found.serial != b->noted.serial) {
         b->noted = found;

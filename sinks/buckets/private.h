@@ -113,6 +113,7 @@ struct space {
     size_t pending_memory;
     bool starved; /* a writer has found the spool full */
     uint64_t lost[SPACE_LOST_MAX], lost_cnt; /* a ring of serials */
+    uint64_t lost_forgotten;                 /* the highest that has left it */
     uint64_t commits, conflicts;
 
     bool submitting;

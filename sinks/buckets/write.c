@@ -200,6 +200,8 @@ int space_reached(struct space *s, struct bucket *bucket, uint64_t serial, enum 
     if (serial > s->journal.durable) return dsdn_fail(error, DSDN_E_AGAIN, "the spool is being synced");
     for (uint64_t i = 0; level == BUCKET_LOG && i < s->lost_cnt && i < SPACE_LOST_MAX; i++)
         if (s->lost[i] == serial) return dsdn_fail(error, DSDN_E_EXISTS, "another writer changed the bucket first");
+    if (level == BUCKET_LOG && bucket && serial && serial <= s->lost_forgotten)
+        return dsdn_fail(error, DSDN_E_IO, "so many writes lost against another writer that the result of this one is not known");
     return DSDN_OK;
 }
 
