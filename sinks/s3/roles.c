@@ -66,6 +66,7 @@ static bool expand_prefix(const char *pattern, const json_t *claims, char out[S3
         }
         len += (size_t)snprintf(out + len, S3_KEY_MAX + 1 - len, "%.*s%s", (int)(open ? (size_t)(open - pattern) : strlen(pattern)), pattern, value);
         if (len > S3_KEY_MAX) return false;
+        if (open && len == strlen(".dsdn") && !strcmp(out, ".dsdn")) return false; /* it has everybody's conflicting writes */
         pattern = open ? close + 1 : NULL;
     }
     return true;

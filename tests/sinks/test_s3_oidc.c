@@ -171,6 +171,8 @@ static void claims_map_to_a_scope(void **state)
         {NULL, "{'aud':'a','sub':'ana/x','groups':'staff'}", ""},
         {NULL, "{'aud':'a','sub':'..','groups':'staff'}", ""},
         {NULL, "{'aud':'a','sub':'ana'}", ""},
+        {NULL, "{'aud':'top','sub':'.ana','groups':'staff'}", "top one .ana/ 0 3600"},
+        {NULL, "{'aud':'top','sub':'.dsdn','groups':'staff'}", ""},
         {"audit", "{'aud':'a','sub':'ana','groups':'staff'}", ""},
         {"audit", "{'aud':'a','email':'b@x','email_verified':true,'mfa':true}", "audit *  0 3600"},
         {"audit", "{'aud':'a','email':'b@x','email_verified':false,'mfa':true}", ""},
@@ -179,6 +181,7 @@ static void claims_map_to_a_scope(void **state)
     (void)state;
     assert_int_equal(s3_roles_parse(json("[{'name':'home','audience':'a','claims':{'groups':'staff'},'buckets':['one','two'],"
                                          "'prefix':'home/${sub}/','write':true,'max_seconds':900},"
+                                         "{'name':'top','audience':'top','claims':{'groups':'staff'},'buckets':'one','prefix':'${sub}/'},"
                                          "{'name':'audit','audience':'a','claims':{'email':['a@x','b@x'],'mfa':true},'buckets':'*'}]"),
                                     &roles, NULL),
                      0);
