@@ -61,6 +61,7 @@ struct request {
     bool asked;     /* the handler was called */
     bool suspended; /* libmicrohttpd looks at it again after request_resume */
     bool dropped;
+    bool expendable;
     char path[]; /* cut into the values of its parameters */
 };
 

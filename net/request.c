@@ -1,5 +1,6 @@
 /* request.c: a request from its head to the end of its answer. */
 #include "net/address.h"
+#include "net/expendable.h"
 #include "net/forwarded.h"
 #include "net/networks.h"
 #include "net/private.h"
@@ -394,6 +395,11 @@ void dsdn_request_cut(struct dsdn_request *r)
     if (of(r)->dropped) return;
     of(r)->dropped = true;
     connection_end(of(r)->connection);
+}
+
+void dsdn_request_expendable(struct dsdn_request *r, bool expendable)
+{
+    of(r)->expendable = expendable;
 }
 
 /* ---- answers ---- */

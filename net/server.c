@@ -104,12 +104,20 @@ void connection_end(struct connection *c)
         shutdown(fd_of(c), SHUT_RDWR); /* libmicrohttpd sees it and closes */
 }
 
+/* A request whose body is only being dropped could otherwise keep its connection for hours. */
+static bool is_expendable(const struct connection *c)
+{
+    const struct request *r = c->request;
+    if (c->phase == PHASE_HEAD) return true;
+    return r && (r->expendable || (c->phase == PHASE_BODY && (r->refused.status || r->preflight)));
+}
+
 /* Room for the next one: whoever has been silent for longest goes. */
 static void make_room(struct dsdn_server *s, const struct connection *newest)
 {
     struct connection *idle = NULL;
     for (struct connection *c = s->connections; c; c = c->next) /* newest first, so the older one loses a tie */
-        if (c != newest && c->phase == PHASE_HEAD && (!idle || c->since_ms <= idle->since_ms)) idle = c;
+        if (c != newest && is_expendable(c) && (!idle || c->since_ms <= idle->since_ms)) idle = c;
     if (!idle) return;
     idle->since_ms = UINT64_MAX; /* its turn is over: the next call takes another one */
     connection_end(idle);

@@ -70,6 +70,8 @@ static int authorize(struct task *t)
     t->name = c->operation->name;
     c->api->counts[c->operation - s3_operations]++;
     if (!is_allowed(c)) return CALL_REFUSE(c, S3_ACCESS_DENIED, "The scope of the access key does not allow this request.");
+    if (!task_admit(t, &c->caller.key, c->caller.presigned ? c->request->path : NULL))
+        return CALL_REFUSE(c, S3_SLOW_DOWN, "This access key or URL may have %d requests in progress.", TASK_SHARE);
     return task_then(t, prepare);
 }
 
@@ -117,6 +119,7 @@ int s3_api_new(const struct s3_api_options *options, struct s3_api **out, struct
     if (!o->wait_ms) o->wait_ms = 50000;
     if (!o->wait_log_ms) o->wait_log_ms = 300000;
     TAILQ_INIT(&api->tasks.waiting);
+    randombytes_buf(api->tasks.hash_key, sizeof api->tasks.hash_key);
     randombytes_buf(&api->next_id, sizeof api->next_id);
     *out = api;
     return DSDN_OK;

@@ -1,10 +1,13 @@
 /* attributes.c: headers and checksums as a bucket stores them.  What is read from a bucket may come from any writer. */
 #include "services/s3/call.h"
 
+#include "sinks/gateway/http.h"
+
 #include <stdlib.h>
 
 enum { HEADERS_STORED_MAX = 8 << 10, HEADERS_SENT_MAX = 16 << 10 }; /* bytes of names and values */
-#define META "x-amz-meta-"
+#define META    "x-amz-meta-"
+#define NO_TYPE "binary/octet-stream"
 
 static const struct {
     const char *name, *spelled, *override;
@@ -81,6 +84,15 @@ int call_take_headers(struct call *c)
     return DSDN_OK;
 }
 
+/* All objects and the metrics share one origin, and a browser sends it the cookies of the host's other ports.  So a page that is opened
+ * through a presigned URL gets an origin of its own. */
+static void confine(struct call *c, const char *type)
+{
+    char plain[DSDN_HTTP_TYPE_MAX];
+    if (dsdn_http_type_of("", type, plain) || strcmp(plain, type) != 0)
+        call_header(c, "Content-Security-Policy", "sandbox allow-scripts allow-forms allow-popups allow-downloads allow-modals");
+}
+
 void call_give_headers(struct call *c, const struct bucket_entry *entry, bool all)
 {
     char etag[BUCKET_ETAG_CAP], date[S3_DATE_CAP];
@@ -95,7 +107,8 @@ void call_give_headers(struct call *c, const struct bucket_entry *entry, bool al
         if (!value) value = bucket_entry_attribute(entry, kept[i].name);
         if (value && strlen(value) > room) value = NULL;
         if (value) room -= strlen(value);
-        if (!value && !i) value = "binary/octet-stream";
+        if (value && !i && c->caller.presigned && strcmp(value, NO_TYPE) != 0) confine(c, value);
+        if (!value && !i) value = NO_TYPE;
         if (value && (all || kept[i].caches)) call_header(c, kept[i].spelled, value);
     }
     for (uint32_t i = 0; all && i < entry->attribute_cnt; i++) {

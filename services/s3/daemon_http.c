@@ -1,6 +1,7 @@
 /* daemon_http.c: the gateway's listener, its access keys, and what happens to a request before the API sees it. */
 #include "services/s3/daemon_private.h"
 
+#include "net/expendable.h"
 #include "net/link/ip.h"
 #include "services/s3/registry.h"
 #include "sinks/buckets/names.h"
@@ -120,6 +121,7 @@ static bool pass_on(struct s3_daemon *d, struct dsdn_request *r)
 
 static bool on_begin(void *self, struct dsdn_request *r)
 {
+    dsdn_request_expendable(r, true);
     return (is_for_registry(self, r) || !s3_daemon_monitor(self, r)) && pass_on(self, r);
 }
 
@@ -159,6 +161,15 @@ static bool is_loopback(const char *address)
     struct ip_port at;
     (void)snprintf(host, sizeof host, "%.*s", (int)(len - 2 * bracket), address + bracket);
     return !strcmp(host, "localhost") || (ip_parse(host, 1, &at) && ip_scope(&at) == IP_LOOPBACK);
+}
+
+/* A web page can point its own host name at loopback.  Its reads then have no Origin, and only Host shows them. */
+bool s3_daemon_is_admin(const struct s3_daemon *d, const struct dsdn_request *r)
+{
+    const struct s3_daemon_options *o = d->options;
+    const char *host = dsdn_request_header(r, "Host");
+    bool any_name = o->host.tls_cert || o->host.admin_from || !is_loopback(o->listen);
+    return dsdn_request_is_admin(r) && (any_name || !host || is_loopback(host));
 }
 
 static int check_address(const struct s3_daemon_options *o, const char *option, const char *address, struct dsdn_error *error)

@@ -55,6 +55,8 @@ bool s3_daemon_serves(const struct s3_daemon *d);
 /* ---- daemon_http.c ---- */
 
 int s3_daemon_check_address(const struct s3_daemon_options *o, struct dsdn_error *error);
+/* The request may see metrics and balances. */
+bool s3_daemon_is_admin(const struct s3_daemon *d, const struct dsdn_request *r);
 /* Opens the access keys, the API and the server. */
 int s3_daemon_listen(struct s3_daemon *d, struct dsdn_error *error);
 

@@ -95,7 +95,7 @@ static bool names_virtual_host(const struct s3_daemon *d, const struct dsdn_http
 static void answer_ready(struct s3_daemon *d, struct dsdn_request *r)
 {
     const char *body = d->host.health.code ? "{\"ready\":false}\n" : "{\"ready\":true}\n";
-    if (dsdn_request_is_admin(r))
+    if (s3_daemon_is_admin(d, r))
         host_route_ready(d, r);
     else
         dsdn_answer(r, d->host.health.code ? 503 : 200, "application/json", body, strlen(body));
@@ -103,7 +103,7 @@ static void answer_ready(struct s3_daemon *d, struct dsdn_request *r)
 
 static void answer_metrics(struct s3_daemon *d, struct dsdn_request *r)
 {
-    if (dsdn_request_is_admin(r))
+    if (s3_daemon_is_admin(d, r))
         host_route_metrics(d, r);
     else
         dsdn_answer_error(r, 403, "NOT_LOCAL", "metrics are only for this host and the networks of --admin-from");

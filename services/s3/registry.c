@@ -279,16 +279,20 @@ static int start(struct task *t)
     const struct s3_api_options *o = &t->tasks->options;
     const struct dsdn_http_head *head = dsdn_request_head(t->request);
     struct s3_failure failure;
+    struct s3_key key;
     if (!head) return dsdn_fail(&t->error, DSDN_E_NO_MEMORY, "out of memory for a request");
     oci_header(c, "Docker-Distribution-API-Version", "registry/2.0");
     oci_header(c, "X-Content-Type-Options", "nosniff");
-    if (!oci_authenticate(dsdn_request_header(t->request, "Authorization"), o->keys(o->self), clock_time() / 1000, &c->scope)) {
+    if (!oci_authenticate(dsdn_request_header(t->request, "Authorization"), o->keys(o->self), clock_time() / 1000, &key)) {
         oci_header(c, "WWW-Authenticate", "Basic realm=\"dsdn\"");
         return oci_refuse(c, 401, "UNAUTHORIZED", "log in with the ID and the secret of an access key");
     }
     if (s3_request_parse(head, NULL, &c->request, &failure)) return oci_refuse(c, 400, "UNSUPPORTED", "the path, the query or a header is malformed");
+    c->scope = key.scope;
     int rc = route(c);
-    return rc ? rc : task_then(t, open_bucket);
+    if (rc) return rc;
+    if (!task_admit(t, &key, NULL)) return oci_refuse(c, 429, "TOOMANYREQUESTS", "this access key may have %d requests in progress", TASK_SHARE);
+    return task_then(t, open_bucket);
 }
 
 static void fail(struct task *t, int code)

@@ -2,7 +2,9 @@
 #include "services/s3/task.h"
 
 #include "net/clock.h"
+#include "net/expendable.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 
 static void stop_waiting(struct task *t)
@@ -21,6 +23,7 @@ static void free_if_over(struct task *t)
     if (t->download) bucket_download_free(t->download);
     free(t->body.bytes);
     free(t->working.bytes);
+    if (t->share) --*t->share;
     t->tasks->stats.active--;
     t->protocol->free(t);
 }
@@ -94,6 +97,7 @@ bool task_begin(struct task *t, struct tasks *tasks, const struct task_protocol 
     t->step = first;
     r->state = t;
     r->gone = on_gone;
+    dsdn_request_expendable(r, true);
     tasks->stats.active++;
     task_run(t);
     if (r->gone != on_gone) return true;
@@ -108,6 +112,23 @@ void tasks_wake(struct tasks *tasks)
         stop_waiting(t);
         task_run(t);
     }
+}
+
+/* Temporary credentials have their subject's name, so new ones bring no new share. */
+bool task_admit(struct task *t, const struct s3_key *key, const char *presigned)
+{
+    uint8_t hash[crypto_shorthash_BYTES];
+    bool limited = !key->scope.write || *key->scope.prefix || strcmp(key->scope.buckets, "*") != 0;
+    const char *name = limited ? key->name : presigned;
+    if (name) {
+        crypto_shorthash(hash, (const uint8_t *)name, strlen(name), t->tasks->hash_key);
+        uint16_t *share = &t->tasks->shares[dsdn_load64(hash) % TASK_SHARES];
+        if (*share == TASK_SHARE) return false;
+        ++*share;
+        t->share = share;
+    }
+    dsdn_request_expendable(t->request, false);
+    return true;
 }
 
 void task_progress(struct task *t)

@@ -15,6 +15,8 @@
 
 enum { TASK_REFUSED = -1, TASK_NEXT = -2, TASK_PAUSED = -3 };
 
+enum { TASK_SHARE = 256, TASK_SHARES = 16384 };
+
 struct task;
 typedef int task_step(struct task *task);
 
@@ -23,6 +25,8 @@ struct tasks {
     struct s3_api_options options;
     struct s3_api_stats stats;
     TAILQ_HEAD(, task) waiting;
+    uint8_t hash_key[16];
+    uint16_t shares[TASK_SHARES]; /* admitted tasks, by a hash of the key's name or the path */
 };
 struct tasks *s3_api_tasks(struct s3_api *api);
 
@@ -62,6 +66,7 @@ struct task {
     /* private */
     const struct task_protocol *protocol;
     task_step *step, *then;
+    uint16_t *share;
     TAILQ_ENTRY(task) link;
     uint64_t deadline_ms, serial, body_max, unread;
     bool running, waiting, wants_body, held, ended, copying, busy, fed, refused;
@@ -82,6 +87,10 @@ size_t task_take(void *self, struct dsdn_request *r, const uint8_t *bytes, size_
 void task_end_of_body(void *self, struct dsdn_request *r);
 
 void tasks_wake(struct tasks *tasks);
+
+/* task_admit follows authentication.  Until it succeeds, the connection may be closed to make room for others.
+ * False: TASK_SHARE tasks are admitted already, for a limited key or else for the path of a presigned URL, which may be NULL. */
+bool task_admit(struct task *task, const struct s3_key *key, const char *presigned);
 
 int task_then(struct task *task, task_step *then);
 /* task_progress moves the deadline of a step that has got somewhere. */

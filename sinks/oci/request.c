@@ -75,30 +75,29 @@ bool oci_range_parse(const char *text, uint64_t *from, uint64_t *len)
     return true;
 }
 
-static bool check_password(const struct s3_keys *keys, const char *id, char *password, uint64_t now_seconds, struct s3_scope *scope)
+static bool check_password(const struct s3_keys *keys, const char *id, char *password, uint64_t now_seconds, struct s3_key *key)
 {
-    struct s3_key key;
     struct s3_failure failure;
     char *token = s3_keys_find(keys, id) ? NULL : strchr(password, ':');
     if (token) *token++ = 0;
-    bool valid = !s3_keys_resolve(keys, id, token, now_seconds, &key, &failure) && strlen(password) == strlen(key.secret) &&
-                 !sodium_memcmp(password, key.secret, strlen(password));
-    if (valid) *scope = key.scope;
-    sodium_memzero(&key, sizeof key);
+    bool valid = !s3_keys_resolve(keys, id, token, now_seconds, key, &failure) && strlen(password) == strlen(key->secret) &&
+                 !sodium_memcmp(password, key->secret, strlen(password));
+    sodium_memzero(key->secret, sizeof key->secret);
+    if (!valid) memset(key, 0, sizeof *key);
     return valid;
 }
 
-bool oci_authenticate(const char *header, const struct s3_keys *keys, uint64_t now_seconds, struct s3_scope *scope)
+bool oci_authenticate(const char *header, const struct s3_keys *keys, uint64_t now_seconds, struct s3_key *key)
 {
     char text[S3_ID_CAP + S3_SECRET_CAP + S3_TOKEN_CAP] = "", *colon;
     size_t len;
     bool valid = false;
-    memset(scope, 0, sizeof *scope);
+    memset(key, 0, sizeof *key);
     if (!header || strncasecmp(header, "Basic ", 6) != 0) return false;
     if (!sodium_base642bin((uint8_t *)text, sizeof text - 1, header + 6, strlen(header + 6), " ", &len, NULL, sodium_base64_VARIANT_ORIGINAL) &&
         strlen(text) == len && (colon = strchr(text, ':'))) {
         *colon = 0;
-        valid = check_password(keys, text, colon + 1, now_seconds, scope);
+        valid = check_password(keys, text, colon + 1, now_seconds, key);
     }
     sodium_memzero(text, sizeof text);
     return valid;

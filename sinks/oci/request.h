@@ -35,7 +35,7 @@ void oci_path_parse(const char *path, struct oci_path *out);
 bool oci_range_parse(const char *text, uint64_t *from, uint64_t *len);
 
 /* oci_authenticate checks a Basic Authorization header, which may be NULL.  The user is the ID of an access key and the password its
- * secret; for temporary credentials, a colon and the session token follow.  On failure the scope allows nothing. */
-bool oci_authenticate(const char *header, const struct s3_keys *keys, uint64_t now_seconds, struct s3_scope *scope);
+ * secret; for temporary credentials, a colon and the session token follow.  *key lacks the secret, and is all zero after a failure. */
+bool oci_authenticate(const char *header, const struct s3_keys *keys, uint64_t now_seconds, struct s3_key *key);
 
 #endif

@@ -69,6 +69,7 @@ says "<Key>first</Key>"
 answers 200 "$url/health"
 says '"alive":true'
 answers 403 "$url/metrics" -H "X-Forwarded-For: 192.0.2.1"
+answers 403 "$url/metrics" -H "Host: rebound.example"
 answers 200 "$url/ready" -H "X-Forwarded-For: 192.0.2.1"
 [ "$(<out)" = '{"ready":true}' ] || fail "/ready tells a stranger $(<out)"
 

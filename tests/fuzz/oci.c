@@ -27,13 +27,13 @@ static void try_text(const char *text, uint64_t size)
     const struct s3_keys keys = {.token_key = {1}, .cnt = 1, .keys = &key};
     struct oci_path path;
     struct oci_hasher hasher;
-    struct s3_scope scope;
+    struct s3_key caller;
     uint64_t from, len;
     oci_path_parse(text, &path);
     if (*path.name) CHECK(!strncmp(text + 4, path.name, strlen(path.name)) && !strstr(path.name, "/_") && !strchr(path.reference, '/'));
     if (oci_range_parse(text, &from, &len)) CHECK(len && from + len > from);
     if (oci_tag_valid(text)) CHECK(!strpbrk(text, "/:"));
-    CHECK(oci_authenticate(text, &keys, 0, &scope) == (*scope.buckets != 0));
+    CHECK(oci_authenticate(text, &keys, 0, &caller) == (*caller.scope.buckets != 0));
     (void)oci_hasher_load(&hasher, text, size);
 }
 

@@ -22,6 +22,7 @@ static struct {
     struct s3_keys keys;
     const char *as;       /* the id of the access key that signs, which is also its secret; NULL: no signature */
     bool turns;           /* the log makes batches while the client waits */
+    uint32_t connections; /* of the server; 0: its default */
     unsigned failures;    /* that the API has reported */
     struct dsdn_text got; /* the last answer: head and body */
     const char *body;
@@ -78,7 +79,8 @@ static inline void gw_start(void)
     gw.options.space = side_start(0)->space;
     RIG_OK(workers_new(2, loop_wake, &gw.loop, &gw.options.jobs, &rig.error));
     RIG_OK(s3_api_new(&gw.options, &gw.api, &rig.error));
-    const struct dsdn_server_options options = {.loop = &gw.loop.uv, .host = "127.0.0.1", .routes = s3_api_routes, .self = gw.api, .bulk = true};
+    const struct dsdn_server_options options = {.loop = &gw.loop.uv, .host = "127.0.0.1", .routes = s3_api_routes, .self = gw.api, .bulk = true,
+                                                .connections_max = gw.connections};
     RIG_OK(dsdn_server_new(&options, &gw.server, &rig.error));
 }
 
@@ -172,6 +174,14 @@ static inline void gw_send(int fd, struct dsdn_view bytes)
     GW_UNTIL(gw_send_some(fd, &bytes));
 }
 
+static inline int gw_connect(void)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(dsdn_server_port(gw.server)), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
+    return fd;
+}
+
 /* Connects, and sends "METHOD TARGET" and lines of "name:value", with LF between them, as the head of a body of `len` bytes. */
 static inline int gw_open(const char *request, size_t len)
 {
@@ -193,9 +203,7 @@ static inline int gw_open(const char *request, size_t len)
     if (gw.as && !s3_request_parse(&head, NULL, &parsed, &failure)) gw_sign(parsed, now, &text);
     dsdn_text_put(&text, "\r\n", 2);
 
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(dsdn_server_port(gw.server)), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
+    int fd = gw_connect();
     gw_send(fd, (struct dsdn_view){(uint8_t *)text.bytes, text.len});
     dsdn_text_free(&text);
     free(parsed);

@@ -1,0 +1,122 @@
+/* What a stranger or a limited access key can cost the other clients of a gateway. */
+#include "services/s3/task.h"
+#include "sinks/s3/sigv4.h"
+#include "tests/support/s3_rig.h"
+
+#include <sodium.h>
+
+static void strangers_make_room(void **state)
+{
+    static const char *const requests[] = {"PUT /test/k", "OPTIONS /test/k", "GET /test/k\nauthorization:AWS4-HMAC-SHA256 x"};
+    enum { STRANGERS = 12 };
+    int fds[STRANGERS];
+    (void)state;
+    gw_stop();
+    gw.connections = 4;
+    gw_start();
+    int upload = gw_open("PUT /test/k", 5);
+    GW_UNTIL(s3_api_stats(gw.api).active == 1);
+    gw.as = NULL;
+    for (unsigned i = 0; i < STRANGERS; i++) { /* each announces a body, and never sends it */
+        fds[i] = gw_open(requests[i % 3], 1000000);
+        GW_UNTIL(dsdn_server_stats(gw.server).requests + s3_api_stats(gw.api).active == i + 2);
+        GW_UNTIL(dsdn_server_stats(gw.server).connections < 4);
+    }
+    gw_send(upload, bucket_key_of("hello"));
+    assert_int_equal(gw_close(upload), 200);
+    gw.as = GW_OWNER;
+    ASK(200, "hello", "GET /test/k");
+    for (unsigned i = 0; i < STRANGERS; i++) close(fds[i]);
+}
+
+static void a_limited_key_has_a_share_of_the_requests(void **state)
+{
+    int fds[TASK_SHARE];
+    (void)state;
+    gw_add_key(gw.as = "PREFIX00000000000000", (struct s3_scope){"test", "mine/", true});
+    for (unsigned i = 0; i < TASK_SHARE; i++) {
+        fds[i] = gw_open("PUT /test/mine/a", 1);
+        GW_UNTIL(s3_api_stats(gw.api).active == i + 1);
+    }
+    ASK(503, "SlowDown", "GET /test/mine/a");
+    gw.as = GW_OWNER;
+    ASK(404, "NoSuchKey", "GET /test/mine/a");
+    gw_send(fds[0], bucket_key_of("x"));
+    assert_int_equal(gw_close(fds[0]), 200);
+    GW_UNTIL(s3_api_stats(gw.api).active < TASK_SHARE);
+    gw.as = "PREFIX00000000000000";
+    ASK(200, "\r\n\r\nx", "GET /test/mine/a");
+    for (unsigned i = 1; i < TASK_SHARE; i++) close(fds[i]);
+}
+
+static int open_presigned(const char *method, unsigned len)
+{
+    struct dsdn_text head;
+    dsdn_text_init(&head, 4096, 0);
+    dsdn_text_format(&head, "%s ", method);
+    s3_presign(&head, s3_keys_find(&gw.keys, GW_OWNER), method, "s3.test", "/test/k", clock_time() / 1000, 3600);
+    dsdn_text_format(&head, " HTTP/1.0\r\nHost: s3.test\r\nContent-Length: %u\r\n\r\n", len);
+    int fd = gw_connect();
+    gw_send(fd, bucket_key_of(head.bytes));
+    dsdn_text_free(&head);
+    return fd;
+}
+
+static void a_presigned_url_has_a_share_too(void **state)
+{
+    int fds[TASK_SHARE];
+    (void)state;
+    for (unsigned i = 0; i < TASK_SHARE; i++) {
+        fds[i] = open_presigned("PUT", 1);
+        GW_UNTIL(s3_api_stats(gw.api).active == i + 1);
+    }
+    assert_int_equal(gw_close(open_presigned("PUT", 0)), 503);
+    ASK(200, "", "PUT /test/k");
+    for (unsigned i = 0; i < TASK_SHARE; i++) close(fds[i]);
+}
+
+static void a_presigned_page_has_its_own_origin(void **state)
+{
+    static const struct {
+        const char *type;
+        bool confined;
+    } cases[] = {{"text/html", true}, {"image/svg+xml", true}, {"text/plain, text/html", true}, {"*/*", true}, {"application/pdf", false}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        SEND(200, "", "<script>", "PUT /test/k\ncontent-type:%s", cases[i].type);
+        assert_int_equal(gw_close(open_presigned("GET", 0)), 200);
+        assert_int_equal(gw_has("Content-Security-Policy: sandbox"), cases[i].confined);
+    }
+}
+
+static void a_lock_that_lost_among_thousands_is_not_granted(void **state)
+{
+    const struct bucket_entry entry = {.key = bucket_key_of("lock"), .kind = BUCKET_DELETED};
+    (void)state;
+    side_flush(&rig.sides[0]);
+    struct side *other = side_start(1);
+    gw.turns = false;
+    rig.sides[0].writer->held_back = true;
+    uint64_t serial = space_serial(gw.options.space);
+    int fd = gw_open("PUT /test/lock\nif-none-match:*", 0);
+    GW_UNTIL(space_serial(gw.options.space) > serial);
+    for (int i = 0; i < 4200; i++) {
+        const struct bucket_change change = {.entry = &entry, .conditional = true};
+        RIG_OK(bucket_write(rig.sides[0].bucket, &change, 1, BUCKET_NO_RESCUE, NULL, &rig.error));
+    }
+    rig_put(other->bucket, "lock", "theirs");
+    side_flush(other);
+    rig.sides[0].writer->held_back = false;
+    gw.turns = true;
+    int status = gw_close(fd);
+    assert_true(status == 412 || status == 503);
+    ASK(200, "theirs", "GET /test/lock");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {GW_TEST(strangers_make_room), GW_TEST(a_limited_key_has_a_share_of_the_requests),
+                                       GW_TEST(a_presigned_url_has_a_share_too), GW_TEST(a_presigned_page_has_its_own_origin),
+                                       GW_TEST(a_lock_that_lost_among_thousands_is_not_granted)};
+    return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);
+}
