@@ -245,8 +245,12 @@ static int judge(struct bucket *b, struct transaction *t, struct dsdn_error *err
     bool upkeep = t->header.flags & TRANSACTION_UPKEEP;
     if (upkeep && a->commit.settings.deleted) t->loses = true;
     if (!upkeep && (!t->loses || (rescues && !deletes)) && !transaction_apply(t, &a->commit.settings))
-        return dsdn_fail(error, DSDN_E_EXISTS, "another writer has made bucket %s %s; the writes in the spool wait until that bucket is deleted",
+        return dsdn_fail(error, DSDN_E_EXISTS, "another writer has made bucket %s %s; the writes in the spool wait until that writer deletes it",
                          a->commit.settings.name, a->commit.settings.enc ? "private" : "public");
+    if (!a->commit.settings.copies) { /* it has lost, and there is no head, as after the rent ran out.  A commit needs settings */
+        (void)transaction_apply(t, &a->commit.settings);
+        a->commit.settings.deleted = true;
+    }
     if (deletes && !t->loses) clear(a, t);
     a->builder->merge_all |= (t->header.flags & BUCKET_MERGE_ALL) != 0;
     a->builder->forgets |= (t->header.flags & BUCKET_FORGET) != 0;
@@ -277,6 +281,7 @@ static int compare_items(const void *left, const void *right)
 static int append(struct bucket *b, struct dsdn_view bytes, enum packs_how how, struct bucket_span *span, struct dsdn_error *error)
 {
     int rc = packs_append(b->space->packs, &b->id, b->attempt->builder->lane, bytes, how, span, error);
+    if (!rc) b->attempt->appended += bytes.len;
     return rc || pack_set_add(&b->attempt->needs, span->pack) ? rc : fail_memory(error);
 }
 
@@ -353,6 +358,7 @@ static int merge_one(struct attempt *a, size_t *bytes, struct dsdn_error *error)
     struct builder *u = a->builder;
     struct dsdn_view key, value;
     int rc = run_cursor_peek(u->older, &key, &value, error);
+    a->unreadable = rc && rc != DSDN_E_NOT_FOUND;
     if (rc && (rc != DSDN_E_NOT_FOUND || u->merged == u->cnt)) return rc;
     int order = rc ? -1 : u->merged == u->cnt ? 1 : bucket_key_compare(u->items[u->merged].key, key);
     if (order <= 0) {

@@ -145,6 +145,7 @@ static int move_head(struct bucket *b, const struct remote_head *head, uint64_t 
     sort_transactions(b, sequence);
     if (a && b->published >= a->serial) {
         s->commits++;
+        b->wasted = 0;
         s->conflicts += a->conflicts;
         b->oldest_ms = a->begun_ms;
     } else if (a && b->wanted < a->serial) {

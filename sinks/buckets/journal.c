@@ -165,6 +165,7 @@ static void end_job(struct work_item *job)
     j->failure = j->result;
     s->changed = true;
     if (j->rewrite_failed) j->rewrite_ms = s->now_ms + REWRITE_RETRY_MS;
+    if (j->failure.code == DSDN_E_NO_SPACE) packs_shrink_cache(s->packs);
     if (j->failure.code) {
         j->retry_ms = s->now_ms + RETRY_MS;
         return;

@@ -72,6 +72,8 @@ void packs_seal(struct packs *packs, const struct bucket_id *bucket, uint64_t id
 /* packs_make_room is for a caller that waits because the spool is full.  It moves stored packs to the cache before they are settled.
  * If there are none it seals the largest open pack, unless others are on their way out: sealing early makes small packs, which cost fees. */
 void packs_make_room(struct packs *packs, uint64_t spool_max);
+/* packs_shrink_cache is for a caller that has found the disk full. */
+void packs_shrink_cache(struct packs *packs);
 /* packs_new_container makes the bucket's next packs begin a container, because its number of copies has changed. */
 void packs_new_container(struct packs *packs, const struct bucket_id *bucket);
 /* True if packs may still be added to the container of this one. */
@@ -92,6 +94,8 @@ uint32_t packs_undeclared(struct packs *packs, const struct bucket_id *bucket, s
 /* packs_stored: 0 if a head may name the pack: it is stored, or it is not in the spool and the log has it.  AGAIN, with what it waits
  * for.  INCOMPLETE: it is gone. */
 int packs_stored(struct packs *packs, const struct bucket_id *bucket, uint64_t id, struct dsdn_error *error);
+/* True if the spool has the pack, and the log shows more than half of its copies but not all. */
+bool packs_mostly_stored(const struct packs *packs, const struct bucket_id *bucket, uint64_t id);
 /* packs_discard removes a pack from the disk, whatever its state. */
 void packs_discard(struct packs *packs, const struct bucket_id *bucket, uint64_t id);
 /* packs_each_spooled lists the packs in DIR/spool.  `each` may call packs_discard for the pack that it is given. */

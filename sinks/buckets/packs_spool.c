@@ -187,6 +187,11 @@ void packs_make_room(struct packs *p, uint64_t spool_max)
     seal(p, largest);
 }
 
+void packs_shrink_cache(struct packs *p)
+{
+    pack_cache_trim(p, p->status.cache_bytes > BUCKET_PACK_MAX ? p->status.cache_bytes - BUCKET_PACK_MAX : 0);
+}
+
 void spooled_step(struct packs *p)
 {
     for (struct spooled *s = TAILQ_FIRST(&p->open), *next; s && p->now_ms - s->appended_ms >= HELD_IDLE_MS; s = next) {
@@ -284,8 +289,7 @@ int packs_append(struct packs *p, const struct bucket_id *bucket, struct packs_l
     if (!s) return pack_no_memory(error);
 
     uint32_t room = BUCKET_PACK_MAX - s->size, len = bytes.len < room ? (uint32_t)bytes.len : room;
-    while ((rc = write_end(p, s, bytes.bytes, len, error)) == DSDN_E_NO_SPACE && p->status.cache_bytes)
-        pack_cache_trim(p, p->status.cache_bytes > BUCKET_PACK_MAX ? p->status.cache_bytes - BUCKET_PACK_MAX : 0);
+    while ((rc = write_end(p, s, bytes.bytes, len, error)) == DSDN_E_NO_SPACE && p->status.cache_bytes) packs_shrink_cache(p);
     if (rc) {
         if (!s->size) packs_discard(p, bucket, s->pack->id);
         return rc;

@@ -3,7 +3,8 @@
  *     space.c     opening, stepping, the list of buckets       head.c      follows a head, and finds what it has published
  *     write.c     adds transactions                            build.c     makes a commit from transactions
  *     read.c      looks up and lists                           publish.c   decides when, and submits packs and heads
- *     history.c   earlier commits and snapshots                upkeep_private.h lists the files of upkeep
+ *     history.c   earlier commits and snapshots                owed.c      packs that the head is ahead of
+ *     upkeep_private.h lists the files of upkeep
  *
  * A transaction is unpublished, then published, and is freed once that is settled.  A rollback makes it unpublished again.  Which it is
  * follows from the head alone: each commit says how far it has the transactions of each origin. */
@@ -39,6 +40,15 @@ struct attempt {
     struct builder *builder; /* NULL once the record is written */
     uint8_t root[32];
     uint64_t conflicts;
+    uint64_t appended;   /* bytes */
+    bool unreadable;     /* the builder could not read an older run, and can go on from there */
+    uint64_t overdue_ms; /* when it stops waiting for the last copies; 0: not yet known */
+};
+
+struct owed_pack {
+    uint64_t id;
+    uint64_t serial;  /* transactions from this one on wait for it */
+    uint64_t time_ms; /* since then */
 };
 
 struct bucket {
@@ -65,12 +75,15 @@ struct bucket {
     struct bucket_settings settings; /* with the unpublished transactions */
     uint64_t unpublished_cnt;
     struct pack_set leftovers; /* were in the spool at the start */
+    struct owed_pack *owed;    /* oldest first */
+    size_t owed_cnt;
 
     struct attempt *attempt;
     uint64_t wanted; /* somebody waits for this serial to be published */
     uint64_t oldest_ms, written_ms; /* when the first and the last unpublished transaction came */
     uint64_t credit_ms;             /* see is_due */
     uint64_t retry_ms;
+    uint32_t wasted; /* attempts in a row that failed after they had written much */
     struct dsdn_error waits; /* why it is not published yet: AGAIN, or a failure */
 
     uint64_t upkeep_ms;      /* when its last round ended; 0: it has had none */
@@ -200,6 +213,14 @@ int attempt_begin(struct bucket *b, struct dsdn_error *error);
 /* attempt_build does a bounded amount of work.  It is done when b->attempt->builder is NULL. */
 int attempt_build(struct bucket *b, struct dsdn_error *error);
 void attempt_end(struct bucket *b);
+
+/* ---- owed.c ---- */
+
+int owed_add(struct bucket *b, uint64_t pack, uint64_t serial, struct dsdn_error *error);
+/* AGAIN: a pack that this transaction waits for is not stored. */
+int owed_check(struct bucket *b, uint64_t serial, struct dsdn_error *error);
+/* owed_sort_leftovers discards the leftovers that the log lacks and nothing needs, and notes those that are owed. */
+int owed_sort_leftovers(struct bucket *b, struct dsdn_error *error);
 
 /* ---- publish.c ---- */
 

@@ -3,8 +3,6 @@
  * Everything follows from the state of the log: a transaction that is lost, overtaken or rolled back is simply made again. */
 #include "sinks/buckets/private.h"
 
-#include <stdlib.h>
-
 enum {
     QUIET_MS = 1000,
     QUIET_COMMITS = 5, /* that a quiet second may cause in a row */
@@ -12,6 +10,9 @@ enum {
     LOOK_MS = 100,
     RETRY_MS = 1000,
     BUILD_RETRY_MS = 5000,
+    BUILD_DOUBLINGS = 9,    /* of that time, for attempts that have wasted ... */
+    WASTED_BYTES = 1 << 20, /* ... so much */
+    OVERDUE_MS = 60000,     /* that a head waits for the last copies once most are stored */
     BACKOFF_MAX_MS = 60000,
 };
 
@@ -28,32 +29,12 @@ static bool is_due(struct bucket *b, bool crowded)
     return true;
 }
 
-/* Packs of an earlier run that no write needs and the log lacks are not worth their rent. */
-static int discard_leftovers(struct bucket *b, struct dsdn_error *error)
-{
-    const struct bucket_remote *remote = b->space->options.remote;
-    struct pack_set needed = {0};
-    struct remote_pack pack;
-    int rc = DSDN_OK;
-    for (const struct transaction *t = b->unpublished; t && !rc; t = t->next)
-        for (uint32_t i = 0; i < t->cnt && !rc; i++) rc = pack_set_add_value(&needed, t->changes[i].key, t->changes[i].value, error);
-    for (size_t i = 0; !rc && i < b->leftovers.cnt; i++) {
-        uint64_t id = b->leftovers.ids[i];
-        if (!pack_set_has(&needed, id) && (!remote->pack(remote->self, &b->id, id, &pack) || pack.deleted)) packs_discard(b->space->packs, &b->id, id);
-    }
-    free(needed.ids);
-    if (rc) return rc;
-    free(b->leftovers.ids);
-    b->leftovers = (struct pack_set){0};
-    return DSDN_OK;
-}
-
 static int advance(struct bucket *b, const struct remote_log *log, bool crowded, struct dsdn_error *error)
 {
     int rc = bucket_follow(b, error);
     if (rc) return rc;
+    if (b->leftovers.cnt && (rc = owed_sort_leftovers(b, error))) return rc;
     bucket_forget(b, log->settled);
-    if (b->leftovers.cnt && (rc = discard_leftovers(b, error))) return rc;
     if (!b->attempt && b->unpublished && is_due(b, crowded) && (rc = attempt_begin(b, error))) return rc;
     if (!b->attempt || !b->attempt->builder) return DSDN_OK;
     if ((rc = attempt_build(b, error))) return rc;
@@ -61,19 +42,32 @@ static int advance(struct bucket *b, const struct remote_log *log, bool crowded,
     return DSDN_OK;
 }
 
+/* What an attempt has appended is stored and paid for, even if it fails.  So it goes on if it can, and is otherwise repeated ever
+ * more rarely.  A deletion of the bucket needs no older run. */
+static void retry_later(struct bucket *b)
+{
+    const struct attempt *a = b->attempt;
+    b->retry_ms = b->space->now_ms + BUILD_RETRY_MS;
+    if (!a || !dsdn_zero32(a->root) || (a->unreadable && b->cleared <= a->serial)) return;
+    if (a->appended > WASTED_BYTES && !a->unreadable) {
+        b->retry_ms = b->space->now_ms + ((uint64_t)BUILD_RETRY_MS << b->wasted);
+        if (b->wasted < BUILD_DOUBLINGS) b->wasted++;
+    }
+    attempt_end(b);
+}
+
 static void step_bucket(struct bucket *b, const struct remote_log *log, bool crowded)
 {
     struct space *s = b->space;
     struct dsdn_error error;
+    (void)owed_check(b, UINT64_MAX, NULL);
     if ((!b->first && !b->leftovers.cnt) || s->now_ms < b->retry_ms) return;
     int rc = advance(b, log, crowded, &error);
     if (rc)
         b->waits = error;
     else if (!b->attempt || b->waits.code != DSDN_E_AGAIN)
         b->waits.code = DSDN_OK;
-    if (!rc || rc == DSDN_E_AGAIN) return;
-    if (b->attempt && dsdn_zero32(b->attempt->root)) attempt_end(b);
-    b->retry_ms = s->now_ms + BUILD_RETRY_MS;
+    if (rc && rc != DSDN_E_AGAIN) retry_later(b);
 }
 
 /* ---- submissions ---- */
@@ -84,14 +78,25 @@ struct proposal {
     bool early; /* more is about to be ready */
 };
 
+/* The log gives a node that does not store its copy up to an hour, and may have no other node.  So the head does not wait long for a
+ * minority of the copies.  Those packs stay in the spool, and BUCKET_LOG still waits for them. */
 static bool is_stored(struct bucket *b)
 {
-    const struct attempt *a = b->attempt;
+    struct space *s = b->space;
+    struct attempt *a = b->attempt;
+    bool complete = true;
     for (size_t i = 0; i < a->needs.cnt; i++) {
-        int rc = packs_stored(b->space->packs, &b->id, a->needs.ids[i], &b->waits);
+        int rc = packs_stored(s->packs, &b->id, a->needs.ids[i], &b->waits);
+        complete &= !rc;
+        if (!rc || packs_mostly_stored(s->packs, &b->id, a->needs.ids[i])) continue;
         if (rc == DSDN_E_INCOMPLETE) attempt_end(b);
-        if (rc) return false;
+        return false;
     }
+    if (!complete && !a->overdue_ms) a->overdue_ms = s->now_ms + OVERDUE_MS;
+    if (!complete && s->now_ms < a->overdue_ms) return false;
+    for (size_t i = 0; !complete && i < a->needs.cnt; i++)
+        if (packs_mostly_stored(s->packs, &b->id, a->needs.ids[i]) && owed_add(b, a->needs.ids[i], b->unpublished->header.serial, &b->waits))
+            return false;
     b->waits.code = DSDN_OK;
     return true;
 }
@@ -187,7 +192,7 @@ void space_publish(struct space *s, const struct remote_log *log)
     s->starved = false;
     /* Settlement takes hours, so under pressure what is published is not kept for it.  If that is not enough, commits are due. */
     for (struct bucket *b = s->buckets; b && s->pending_memory > SPACE_PENDING_MAX / 2; b = b->next)
-        if (b->first != b->unpublished && !bucket_follow(b, NULL)) bucket_forget(b, log->sequence);
+        if (b->first != b->unpublished && !b->leftovers.cnt && !bucket_follow(b, NULL)) bucket_forget(b, log->sequence);
     for (struct bucket *b = s->buckets; b; b = b->next) step_bucket(b, log, s->pending_memory > SPACE_PENDING_MAX / 2);
     submit(s, s->changed);
 }

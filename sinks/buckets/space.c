@@ -2,10 +2,14 @@
 #include "sinks/buckets/private.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 
-enum { IDLE_VISITS_MAX = 256 }; /* buckets of others that are remembered while nobody uses them */
+enum {
+    IDLE_VISITS_MAX = 256, /* buckets of others that are remembered while nobody uses them */
+    LATE_MS = 900000,      /* beyond the usual time between commits, until waiting counts as trouble */
+};
 
 static int fail_memory(struct dsdn_error *error)
 {
@@ -31,6 +35,7 @@ static void free_bucket(struct bucket *b)
     attempt_end(b);
     bucket_forget(b, UINT64_MAX);
     free(b->leftovers.ids);
+    free(b->owed);
     sodium_memzero(&b->commit, sizeof b->commit);
     free(b);
 }
@@ -262,6 +267,17 @@ static bool is_failure(const struct dsdn_error *e)
     return e->code && e->code != DSDN_E_AGAIN;
 }
 
+static void note_delay(const struct bucket *b, const struct transaction *oldest, struct dsdn_error *trouble)
+{
+    const struct space *s = b->space;
+    struct dsdn_error why = s->trouble.code ? s->trouble : b->waits;
+    uint64_t since_ms = b->owed_cnt ? b->owed[0].time_ms : oldest ? oldest->header.time_ms : s->time_ms;
+    if (oldest && oldest->header.time_ms < since_ms) since_ms = oldest->header.time_ms;
+    if (trouble->code || !space_writes(s) || s->time_ms <= since_ms + s->options.commit_every_ms + LATE_MS) return;
+    if (!why.code && b->owed_cnt) dsdn_fail(&why, DSDN_E_AGAIN, "pack %016" PRIx64 " lacks copies", b->owed[0].id);
+    if (why.code) dsdn_fail(trouble, DSDN_E_IO, "writes have waited for the network for %" PRIu64 " minutes: %s", (s->time_ms - since_ms) / 60000, why.message);
+}
+
 void space_status(const struct space *s, const struct bucket *bucket, struct space_status *status)
 {
     *status = (struct space_status){.commits = s->commits, .conflicts = s->conflicts, .upkeep_work = s->upkeep_work};
@@ -269,6 +285,7 @@ void space_status(const struct space *s, const struct bucket *bucket, struct spa
     for (const struct bucket *b = bucket ? bucket : s->buckets; b; b = bucket ? NULL : b->next) {
         const struct transaction *oldest = b->known ? b->unpublished : b->first;
         if (b->upkeep_failure.code) status->upkeep = b->upkeep_failure;
+        note_delay(b, oldest, &status->trouble);
         if (!oldest) continue;
         status->unpublished_cnt += b->known ? b->unpublished_cnt : 1;
         if (s->time_ms > oldest->header.time_ms + status->unpublished_age_ms) status->unpublished_age_ms = s->time_ms - oldest->header.time_ms;

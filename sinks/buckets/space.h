@@ -114,7 +114,7 @@ enum bucket_flag {
 
 /* bucket_write makes all changes, to different keys, as one transaction.  *serial (which may be NULL) is for space_reached.
  * AGAIN: the spool is full.  LOCKED: the bucket has another writer, or is only open for reading.  INCOMPLETE: the rent cannot be paid;
- * deletions are still accepted.  NOT_FOUND: the bucket has been deleted.  IO, NO_SPACE: the spool's disk has failed.
+ * deletions are still accepted.  NOT_FOUND: the bucket has been deleted, or replaced by a public one.  IO, NO_SPACE: the spool's disk has failed.
  *
  * If another process changes a key before ours is published, theirs stays.  Our change then loses, or the whole transaction if the change
  * is conditional. */
@@ -143,7 +143,7 @@ struct space_status {
     uint64_t commits, conflicts; /* since the start */
     uint64_t upkeep_work;        /* rises while upkeep or a survey makes progress */
     struct dsdn_error upkeep;    /* why the last round of upkeep failed; code 0: it did not */
-    struct dsdn_error trouble;   /* what keeps it from syncing or publishing; code 0: nothing */
+    struct dsdn_error trouble;   /* what keeps it from syncing or publishing, or has delayed it for long; code 0: nothing */
     /* Of a bucket: its head, or zeros before the first commit. */
     uint64_t generation, moved_ms;
     uint8_t root[32];

@@ -59,6 +59,9 @@ void survey_mark_busy(struct bucket_survey *v)
     for (size_t i = 0; i < v->pack_cnt; i++) v->packs[i].marks &= (uint8_t)~MARK_BUSY;
     packs_each_spooled(v->bucket->space->packs, mark_spooled, v);
     packs_each_held(v->bucket->space->packs, &v->bucket->id, mark_held, v);
+    /* Its packs leave the spool once they are settled, however long the head takes to move. */
+    const struct attempt *a = v->bucket->attempt;
+    for (size_t i = 0; a && i < a->needs.cnt; i++) mark_held(v, a->needs.ids[i]);
 }
 
 /* ---- spans that several entries share ---- */

@@ -16,7 +16,7 @@ enum pack_mark {
     MARK_SNAPSHOT = 2,
     MARK_HISTORY = 4,
     MARK_LATER = 8, /* a write or a commit has named it since the survey began */
-    MARK_BUSY = 16, /* it is in the spool, or a transfer uses it */
+    MARK_BUSY = 16, /* it is in the spool, or a transfer or the next commit uses it */
     MARK_KEPT = MARK_HEAD | MARK_SNAPSHOT | MARK_HISTORY,
 };
 

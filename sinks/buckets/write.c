@@ -101,11 +101,20 @@ static int claim(struct bucket *b, struct dsdn_error *error)
     return add(b, TRANSACTION_CLAIMS, &settings, NULL, 0, 0, NULL, error);
 }
 
+/* An upload may have begun in an earlier bucket of this name.  A public index would give away its key. */
+static int check_ciphers(const struct bucket *b, const struct bucket_entry *e, struct dsdn_error *error)
+{
+    for (uint32_t i = 0; i < e->extent_cnt && b->settings.enc == DSDN_FILE_PLAIN; i++)
+        if (e->extents[i].enc != DSDN_FILE_PLAIN) return dsdn_fail(error, DSDN_E_NOT_FOUND, "the private bucket of this upload has been deleted");
+    return DSDN_OK;
+}
+
 int bucket_write(struct bucket *b, const struct bucket_change *changes, uint32_t cnt, unsigned flags, uint64_t *serial, struct dsdn_error *error)
 {
     bool adds = false, upkeep = flags & TRANSACTION_UPKEEP;
     for (uint32_t i = 0; i < cnt; i++) adds |= changes[i].entry->kind != BUCKET_DELETED;
     int rc = adds ? bucket_writable(b, 0, error) : check_bucket(b, true, error);
+    for (uint32_t i = 0; !rc && i < cnt; i++) rc = check_ciphers(b, changes[i].entry, error);
     if (!rc && !upkeep) rc = claim(b, error);
     return rc ? rc : add(b, 0, &b->settings, changes, cnt, flags, serial, error);
 }
@@ -179,11 +188,16 @@ int space_create(struct space *s, const struct bucket_settings *given, struct bu
 static int check_published(struct bucket *b, uint64_t serial, struct dsdn_error *error)
 {
     const struct space *s = b->space;
-    if (!b->first || b->first->header.serial > serial) return DSDN_OK;
-    if (b->wanted < serial) b->wanted = serial;
-    int rc = bucket_follow(b, error);
-    if (rc || !b->unpublished || b->unpublished->header.serial > serial) return rc;
+    bool waits = b->first && b->first->header.serial <= serial;
+    if (waits) {
+        if (b->wanted < serial) b->wanted = serial;
+        int rc = bucket_follow(b, error);
+        if (rc) return rc;
+        waits = b->leftovers.cnt || (b->unpublished && b->unpublished->header.serial <= serial);
+    }
+    if (!waits && (!serial || !owed_check(b, serial, error))) return DSDN_OK;
     if (s->trouble.code == DSDN_E_INCOMPLETE) return pass_on(&s->trouble, error);
+    if (!waits) return DSDN_E_AGAIN;
     const struct dsdn_error *why = s->trouble.code ? &s->trouble : &b->waits;
     return dsdn_fail(error, DSDN_E_AGAIN, "%s", why->code ? why->message : "the commit is being written");
 }

@@ -142,7 +142,7 @@ static void test_a_trickle_costs_one_commit_a_minute(void **state)
     assert_in_range(rig.net->count.moves, 18, 26);
 }
 
-static void test_the_head_waits_for_every_copy(void **state)
+static void test_the_head_first_waits_for_every_copy(void **state)
 {
     struct side *s = side_start(0);
     (void)state;
@@ -481,7 +481,7 @@ int main(void)
         RIG_TEST(test_random_changes_agree_with_a_sorted_map),
         RIG_TEST(test_small_files_take_three_turns_and_one_pack),
         RIG_TEST(test_a_trickle_costs_one_commit_a_minute),
-        RIG_TEST(test_the_head_waits_for_every_copy),
+        RIG_TEST(test_the_head_first_waits_for_every_copy),
         RIG_TEST(test_an_outage_fills_the_spool_and_loses_nothing),
         RIG_TEST(test_a_full_spool_does_not_wait_for_settlement),
         RIG_TEST(test_without_money_only_deletions_are_accepted),

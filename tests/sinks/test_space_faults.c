@@ -1,0 +1,242 @@
+/* A space against a sequencer that withholds and replays, missing nodes, an ended lease, damage and a full disk. */
+#include "tests/support/space_rig.h"
+
+#include "sinks/buckets/upkeep.h"
+#include "tests/support/io_fault.h"
+#include "tests/support/random.h"
+
+enum { MINUTE = 60000, DAY = 24 * 60 * MINUTE };
+
+static void pass(uint64_t ms)
+{
+    rig.net->turn_ms = ms;
+    rig_turn();
+    rig.net->turn_ms = 1000;
+}
+
+static struct space_status status_of(const struct side *s)
+{
+    struct space_status status;
+    space_status(s->space, NULL, &status);
+    return status;
+}
+
+static int reached(struct side *s)
+{
+    return space_reached(s->space, NULL, space_serial(s->space), BUCKET_LOG, &rig.error);
+}
+
+/* One transaction of empty objects with random keys of 1,000 bytes. */
+static void write_long_keys(struct bucket *b, uint32_t cnt)
+{
+    enum { LEN = 1000 };
+    uint64_t seed = 1;
+    uint8_t *keys = malloc((size_t)cnt * LEN);
+    struct bucket_entry *entries = calloc(cnt, sizeof *entries);
+    struct bucket_change *changes = calloc(cnt, sizeof *changes);
+    for (size_t i = 0; i < cnt; i++) {
+        for (size_t j = 0; j < LEN; j++) keys[i * LEN + j] = (uint8_t)('0' + test_random(&seed) % 64);
+        entries[i] = (struct bucket_entry){.key = {keys + i * LEN, LEN}, .kind = BUCKET_OBJECT};
+        changes[i].entry = &entries[i];
+    }
+    RIG_OK(bucket_write(b, changes, cnt, 0, NULL, &rig.error));
+    free(keys);
+    free(entries);
+    free(changes);
+}
+
+/* ---- the sequencer ---- */
+
+static void test_upkeep_spares_a_commit_that_is_withheld_for_days(void **state)
+{
+    struct side *s = side_start(0);
+    struct upkeep_report report;
+    (void)state;
+    rig_put(s->bucket, "old", "1");
+    side_flush(s);
+    rig_put(s->bucket, "new", "2");
+    while (reached(s) && !(s->writer->change_cnt && s->writer->changes[0].action == REMOTE_MOVE)) rig_turn();
+    s->writer->held_back = true;
+    pass(2 * DAY);
+    for (int i = 0; i < 3; i++, rig_turn()) (void)space_upkeep(s->space, "test", UPKEEP_COMPACT, &report, NULL);
+    s->writer->change_cnt = 0; /* it has expired */
+    s->writer->held_back = false;
+    side_flush(s);
+    rig_turns(3);
+    rig_expect(side_start(1)->bucket, "old", "1");
+    rig_expect(rig.sides[1].bucket, "new", "2");
+}
+
+static void test_a_head_that_returns_without_its_packs_gets_them_again(void **state)
+{
+    static uint8_t data[1000];
+    for (int lacks = 0; lacks < 2; lacks++) { /* the commit's pack, or only one with data */
+        struct side *s = side_start(0);
+        struct bucket_entry *e;
+        rig.net->settle_lag = 50;
+        RIG_OK(rig_try_put(s->bucket, "data", (struct dsdn_view){data, sizeof data}, (struct bucket_change){0}, 0, NULL));
+        packs_new_container(bucket_packs(s->bucket), bucket_id(s->bucket));
+        rig_put(s->bucket, "key", "value");
+        side_flush(s);
+        RIG_OK(bucket_get(s->bucket, bucket_key_of("data"), &e, &rig.error));
+        const struct remote_change move = s->writer->changes[0];
+        uint64_t id = lacks ? e->extents[0].spans[0].pack : bucket_root_pack(move.root);
+        free(e);
+        side_stop(s);
+        fake_erase(rig.net, fake_find(rig.net, FAKE_PACK, &move.bucket, id)); /* a rollback, after which its declaration is left out */
+        rig.net->stamp++;
+        side_flush(side_start(0));
+        const struct fake_row *row = fake_find(rig.net, FAKE_PACK, &move.bucket, id);
+        assert_true(row && row->pack.live == 3);
+        rig_expect(side_start(1)->bucket, "key", "value");
+        rig_teardown(state);
+        rig_setup(state);
+    }
+}
+
+static void test_an_old_spool_does_not_bring_back_purged_packs(void **state)
+{
+    struct side *a = side_start(0);
+    struct upkeep_report report;
+    (void)state;
+    rig.net->settle_lag = 4;
+    rig_put(a->bucket, "key", "value");
+    side_flush(a);
+    side_stop(a);
+    struct side *b = side_start(1);
+    rig_delete(b->bucket, "key");
+    RIG_OK(space_upkeep(b->space, "test", UPKEEP_PURGE, &report, &rig.error));
+    assert_true(report.deleted_packs);
+    uint64_t declares = rig.net->count.declares;
+    side_flush(side_start(0));
+    rig_turns(3);
+    assert_int_equal(rig.net->count.declares, declares);
+    assert_int_equal(status_of(a).packs.spool_bytes, 0);
+}
+
+/* ---- nodes ---- */
+
+static void test_the_head_does_not_wait_long_for_the_last_copy(void **state)
+{
+    struct side *s = side_start(0);
+    (void)state;
+    rig.net->live_max = 1;
+    rig_put(s->bucket, "key", "value");
+    for (int i = 0; i < 20; i++) pass(MINUTE);
+    assert_int_equal(rig.net->count.moves, 0);
+    assert_non_null(strstr(status_of(s).trouble.message, "1 of 3 copies"));
+    rig.net->live_max = 2;
+    for (int i = 0; i < 3; i++) pass(MINUTE);
+    rig_expect(side_start(1)->bucket, "key", "value");
+    assert_int_equal(reached(s), DSDN_E_AGAIN);
+    assert_non_null(strstr(rig.error.message, "2 of 3 copies"));
+    assert_int_equal(status_of(s).trouble.code, DSDN_OK);
+    side_stop(s);
+    side_start(0);
+    pass(20 * MINUTE);
+    assert_int_equal(reached(s), DSDN_E_AGAIN);
+    assert_non_null(strstr(status_of(s).trouble.message, "lacks copies"));
+    rig.net->live_max = 0;
+    side_flush(s);
+    assert_int_equal(status_of(s).trouble.code, DSDN_OK);
+}
+
+static void test_a_damaged_run_is_not_merged_over_and_over(void **state)
+{
+    struct side *a = side_start(0);
+    (void)state;
+    write_long_keys(a->bucket, 200);
+    side_flush(a);
+    struct fake_row *row = fake_find(rig.net, FAKE_PACK, bucket_id(a->bucket), bucket_root_pack(a->writer->changes[0].root));
+    uint32_t size = row->pack.size;
+    row->blob->bytes[size / 4 * 3] ^= 1;
+    struct side *b = side_start(1);
+    RIG_OK(bucket_write(b->bucket, NULL, 0, BUCKET_MERGE_ALL, NULL, &rig.error));
+    for (int i = 0; i < 10; i++) pass(MINUTE);
+    assert_int_equal(status_of(b).trouble.code, DSDN_E_CHECKSUM);
+    assert_in_range(status_of(b).packs.spool_bytes, 1, size);
+    RIG_OK(bucket_configure(b->bucket, BUCKET_SET_DELETED, bucket_settings(b->bucket), NULL, &rig.error));
+    side_flush(b);
+}
+
+/* ---- the bucket goes away ---- */
+
+static void test_a_write_that_outlives_the_lease_does_not_wait_for_ever(void **state)
+{
+    struct side *s = side_start(0);
+    struct bucket_entry *e;
+    uint64_t serial;
+    int rc;
+    (void)state;
+    rig_put(s->bucket, "key", "value");
+    side_flush(s);
+    RIG_OK(bucket_get(s->bucket, bucket_key_of("key"), &e, &rig.error));
+    RIG_OK(bucket_write(s->bucket, &(struct bucket_change){e, true, e->version}, 1, BUCKET_NO_RESCUE, &serial, &rig.error));
+    free(e);
+    while (rig.net->state.cnt) fake_erase(rig.net, rig.net->state.rows);
+    rig.net->stamp++;
+    RIG_AWAIT(rc, reached(s));
+    assert_int_equal(rc, DSDN_E_EXISTS);
+    side_stop(s);
+    rig_put(side_start(0)->bucket, "later", "value");
+    side_flush(s);
+    rig_expect(side_start(1)->bucket, "later", "value");
+}
+
+static void test_a_private_upload_does_not_end_in_a_public_bucket(void **state)
+{
+    struct side *s = side_start(0);
+    struct bucket_upload *u;
+    struct bucket_entry e;
+    (void)state;
+    RIG_OK(bucket_upload_new(s->bucket, 6, &u, &rig.error));
+    bucket_upload_feed(u, bucket_key_of("secret"));
+    RIG_OK(bucket_configure(s->bucket, BUCKET_SET_DELETED, bucket_settings(s->bucket), NULL, &rig.error));
+    RIG_OK(space_create(s->space, &(struct bucket_settings){.name = "test", .copies = 3}, NULL, NULL, &rig.error));
+    RIG_OK(bucket_upload_finish(u, &e, &rig.error));
+    e.key = bucket_key_of("key");
+    int rc = bucket_write(s->bucket, &(struct bucket_change){.entry = &e}, 1, 0, NULL, NULL);
+    bucket_upload_free(u);
+    assert_int_equal(rc, DSDN_E_NOT_FOUND);
+}
+
+/* ---- the disk ---- */
+
+static void test_the_cache_gives_way_to_the_journal(void **state)
+{
+    struct side *s = &rig.sides[0];
+    struct fault *f = fault_new();
+    (void)state;
+    s->options.io = &f->io;
+    rig_put(side_start(0)->bucket, "key", "value");
+    side_flush(s);
+    assert_true(status_of(s).packs.cache_bytes);
+    rig_delete(s->bucket, "key");
+    f->kind = FAULT_ERRNO;
+    f->error = ENOSPC;
+    f->fail_at = f->calls + 1;
+    rig_step();
+    assert_int_equal(status_of(s).trouble.code, DSDN_E_NO_SPACE);
+    assert_int_equal(status_of(s).packs.cache_bytes, 0);
+    rig_turns(2);
+    side_flush(s);
+    rig_expect(side_start(1)->bucket, "key", NULL);
+    side_stop(s);
+    fault_free(f);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        RIG_TEST(test_upkeep_spares_a_commit_that_is_withheld_for_days),
+        RIG_TEST(test_a_head_that_returns_without_its_packs_gets_them_again),
+        RIG_TEST(test_an_old_spool_does_not_bring_back_purged_packs),
+        RIG_TEST(test_the_head_does_not_wait_long_for_the_last_copy),
+        RIG_TEST(test_a_damaged_run_is_not_merged_over_and_over),
+        RIG_TEST(test_a_write_that_outlives_the_lease_does_not_wait_for_ever),
+        RIG_TEST(test_a_private_upload_does_not_end_in_a_public_bucket),
+        RIG_TEST(test_the_cache_gives_way_to_the_journal),
+    };
+    if (dsdn_sign_self_test(NULL)) return 1;
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
