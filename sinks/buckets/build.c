@@ -62,6 +62,7 @@ void attempt_end(struct bucket *b)
     if (!b->attempt) return;
     free_builder(b);
     free(b->attempt->needs.ids);
+    free(b->attempt->index.ids);
     free(b->attempt);
     b->attempt = NULL;
 }
@@ -282,7 +283,7 @@ static int append(struct bucket *b, struct dsdn_view bytes, enum packs_how how, 
 {
     int rc = packs_append(b->space->packs, &b->id, b->attempt->builder->lane, bytes, how, span, error);
     if (!rc) b->attempt->appended += bytes.len;
-    return rc || pack_set_add(&b->attempt->needs, span->pack) ? rc : fail_memory(error);
+    return rc || (pack_set_add(&b->attempt->needs, span->pack) && pack_set_add(&b->attempt->index, span->pack)) ? rc : fail_memory(error);
 }
 
 static int append_block(void *self, struct dsdn_view block, struct bucket_span *span, struct dsdn_error *error)

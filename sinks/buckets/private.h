@@ -37,6 +37,7 @@ struct attempt {
     uint64_t serial; /* of its last transaction */
     uint64_t begun_ms;
     struct pack_set needs;
+    struct pack_set index;   /* those of them that have its run or its record */
     struct builder *builder; /* NULL once the record is written */
     uint8_t root[32];
     uint64_t conflicts;

@@ -78,6 +78,18 @@ struct proposal {
     bool early; /* more is about to be ready */
 };
 
+/* A pack may leave the spool long before the head moves.  An index that is lost by then can still be written again. */
+static bool has_lost_index(const struct bucket *b)
+{
+    const struct bucket_remote *remote = b->space->options.remote;
+    const struct pack_set *index = &b->attempt->index;
+    struct remote_pack row;
+    for (size_t i = 0; i < index->cnt; i++)
+        if (packs_place(b->space->packs, &b->id, index->ids[i]) != PACKS_IN_SPOOL && remote->pack(remote->self, &b->id, index->ids[i], &row) && !row.live)
+            return true;
+    return false;
+}
+
 /* The log gives a node that does not store its copy up to an hour, and may have no other node.  So the head does not wait long for a
  * minority of the copies.  Those packs stay in the spool, and BUCKET_LOG still waits for them. */
 static bool is_stored(struct bucket *b)
@@ -85,6 +97,10 @@ static bool is_stored(struct bucket *b)
     struct space *s = b->space;
     struct attempt *a = b->attempt;
     bool complete = true;
+    if (has_lost_index(b)) {
+        attempt_end(b);
+        return false;
+    }
     for (size_t i = 0; i < a->needs.cnt; i++) {
         int rc = packs_stored(s->packs, &b->id, a->needs.ids[i], &b->waits);
         complete &= !rc;

@@ -47,24 +47,47 @@ static void write_long_keys(struct bucket *b, uint32_t cnt)
 
 /* ---- the sequencer ---- */
 
+/* The commit's pack has no object, and is settled. */
+static void withhold_a_head(struct side *s)
+{
+    rig_put(s->bucket, "stays", "1");
+    rig_put(s->bucket, "goes", "2");
+    side_flush(s);
+    rig_delete(s->bucket, "goes");
+    while (reached(s) && !(s->writer->change_cnt && s->writer->changes[0].action == REMOTE_MOVE)) rig_turn();
+    s->writer->held_back = true;
+}
+
+static void expect_it_to_arrive(struct side *s)
+{
+    s->writer->change_cnt = 0; /* the transaction has expired */
+    s->writer->held_back = false;
+    side_flush(s);
+    rig_turns(3);
+    rig_expect(side_start(1)->bucket, "stays", "1");
+    rig_expect(rig.sides[1].bucket, "goes", NULL);
+}
+
 static void test_upkeep_spares_a_commit_that_is_withheld_for_days(void **state)
 {
     struct side *s = side_start(0);
     struct upkeep_report report;
     (void)state;
-    rig_put(s->bucket, "old", "1");
-    side_flush(s);
-    rig_put(s->bucket, "new", "2");
-    while (reached(s) && !(s->writer->change_cnt && s->writer->changes[0].action == REMOTE_MOVE)) rig_turn();
-    s->writer->held_back = true;
+    withhold_a_head(s);
     pass(2 * DAY);
     for (int i = 0; i < 3; i++, rig_turn()) (void)space_upkeep(s->space, "test", UPKEEP_COMPACT, &report, NULL);
-    s->writer->change_cnt = 0; /* it has expired */
-    s->writer->held_back = false;
-    side_flush(s);
-    rig_turns(3);
-    rig_expect(side_start(1)->bucket, "old", "1");
-    rig_expect(rig.sides[1].bucket, "new", "2");
+    expect_it_to_arrive(s);
+}
+
+static void test_a_head_does_not_move_to_an_index_that_the_nodes_have_lost(void **state)
+{
+    struct side *s = side_start(0);
+    (void)state;
+    withhold_a_head(s);
+    struct fake_row *row = fake_find(rig.net, FAKE_PACK, bucket_id(s->bucket), bucket_root_pack(s->writer->changes[0].root));
+    row->blob = NULL;
+    row->pack.live = 0;
+    expect_it_to_arrive(s);
 }
 
 static void test_a_head_that_returns_without_its_packs_gets_them_again(void **state)
@@ -229,6 +252,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         RIG_TEST(test_upkeep_spares_a_commit_that_is_withheld_for_days),
+        RIG_TEST(test_a_head_does_not_move_to_an_index_that_the_nodes_have_lost),
         RIG_TEST(test_a_head_that_returns_without_its_packs_gets_them_again),
         RIG_TEST(test_an_old_spool_does_not_bring_back_purged_packs),
         RIG_TEST(test_the_head_does_not_wait_long_for_the_last_copy),
