@@ -254,7 +254,8 @@ int client_space_report(struct client_space *s, FILE *out, bool json, struct dsd
     uint64_t buckets = 0;
     int rc;
     CLIENT_SPACE_AWAIT(rc, s, error, space_list(s->space, count_bucket, &buckets, error));
-    if (rc) return rc;
+    if (rc == DSDN_E_INCOMPLETE && error) agent_warn(s->client, "dsdn: warning: %s", error->message);
+    if (rc && rc != DSDN_E_INCOMPLETE) return rc;
     remote_status(s->remote, &money);
     space_status(s->space, NULL, &status);
     if (!json) {

@@ -33,7 +33,7 @@ static int most_copies(struct client_space *s, uint8_t *copies, struct dsdn_erro
     *copies = 0;
     CLIENT_SPACE_AWAIT(rc, s, error, space_list(s->space, note_copies, copies, error));
     if (!*copies) *copies = USUAL_COPIES;
-    return rc;
+    return rc == DSDN_E_INCOMPLETE ? DSDN_OK : rc; /* a bucket that cannot be read is not written to */
 }
 
 /* What the space lacks for so many bytes. */

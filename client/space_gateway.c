@@ -123,5 +123,5 @@ int client_space_gateway_backlog(struct client_space *s, uint64_t *changes, stru
     space_status(theirs, NULL, &status);
     *changes = status.unpublished_cnt;
     space_close(theirs);
-    return rc;
+    return rc == DSDN_E_INCOMPLETE ? DSDN_OK : rc; /* the writes to a bucket that cannot be read count as unpublished */
 }

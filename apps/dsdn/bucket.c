@@ -247,8 +247,9 @@ int command_bucket(void *options, const struct cli_arguments *arguments, struct 
     const struct client_space_options how = {.number = c.options->space, .writes = action->writes, .days = (uint32_t)c.options->days};
     rc = session_open(&c.session, c.options, error);
     if (!rc) rc = client_space_open(c.session.client, &how, &c.space, error);
+    bool even_if_lost = action->run == delete && c.options->force;
     if (!rc && *c.settings.name && action->run != create)
-        CLIENT_SPACE_AWAIT(rc, c.space, error, space_find(c.space->space, c.settings.name, &c.bucket, error));
+        CLIENT_SPACE_AWAIT(rc, c.space, error, (even_if_lost ? space_give_up : space_find)(c.space->space, c.settings.name, &c.bucket, error));
     if (!rc) rc = action->run(&c, error);
     if (c.bucket) bucket_release(c.bucket);
     client_space_close(c.space);

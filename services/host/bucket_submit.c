@@ -168,6 +168,11 @@ static int send_transaction(struct remote *r, const struct transaction *t, uint6
     struct dsdn_view bundle = {NULL, 0};
     struct tracker_result started;
     uint64_t valid_until = payer_now(r->options.follower) + VALID_MS;
+    struct dsdn_lease_now lease;
+    /* A head must not move after the packs that it names have ended with the lease. */
+    if (t->cnt && dsdn_rent_lease(remote_state(r), r->options.key->public_key, valid_until - VALID_MS, &lease) &&
+        lease.deletion_ms > valid_until - VALID_MS && lease.deletion_ms <= valid_until)
+        valid_until = lease.deletion_ms - 1;
     int rc = plain && offered ? sign(r, t, rent, valid_until, plain, &bundle, error)
                               : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a transaction");
     if (!rc) rc = payer_offer(&r->payer, offered, &bundle, error);

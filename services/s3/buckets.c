@@ -42,7 +42,7 @@ int op_list_buckets(struct task *t)
     call_xml_owner(c, &c->out, "Owner");
     s3_xml_open(&c->out, "Buckets");
     int rc = space_list(t->tasks->options.space, add_bucket, &p, &t->error);
-    if (rc) return rc;
+    if (rc) return rc == DSDN_E_INCOMPLETE ? DSDN_E_IO : rc; /* a client would take a shorter list for the whole */
     s3_xml_close(&c->out, "Buckets");
     s3_xml_string(&c->out, "ContinuationToken", p.truncated ? p.last : NULL);
     s3_xml_string(&c->out, "Prefix", p.prefix);

@@ -77,7 +77,7 @@ static int take_over(struct s3_daemon *d, struct dsdn_error *error)
     struct foreign f = {.us = &d->writer};
     struct bucket *bucket = NULL;
     int rc = space_list(d->space, find_foreign, &f, error);
-    if (rc) return rc;
+    if (rc && (rc != DSDN_E_INCOMPLETE || !*f.settings.name)) return rc;
     d->taking_over = *f.settings.name;
     if (!d->taking_over) return DSDN_OK;
     const struct bucket_writer former = f.settings.writer;

@@ -2,8 +2,10 @@
 #include "sinks/buckets/private.h"
 
 #include "sinks/buckets/run_block.h"
+#include "sinks/files/format.h"
 #include "sinks/publish/journal.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { READ_AHEAD = 1 << 20 };
@@ -154,6 +156,21 @@ static int move_head(struct bucket *b, const struct remote_head *head, uint64_t 
     attempt_end(b);
     s->changed = true;
     return DSDN_OK;
+}
+
+bool bucket_assume_empty(struct bucket *b, const char *name)
+{
+    const struct bucket_remote *remote = b->space->options.remote;
+    struct remote_head head;
+    if (!remote->head(remote->self, &b->id, &head) || (b->known && dsdn_equal32(head.root, b->root))) return false;
+    attempt_end(b);
+    b->commit = (struct bucket_commit){.generation = b->commit.generation, .settings = {.enc = DSDN_FILE_XCHACHA, .copies = 3}};
+    (void)snprintf(b->commit.settings.name, sizeof b->commit.settings.name, "%s", name);
+    memcpy(b->root, head.root, 32);
+    b->known = true;
+    b->view++;
+    sort_transactions(b, space_log(b->space).sequence);
+    return true;
 }
 
 int bucket_follow(struct bucket *b, struct dsdn_error *error)

@@ -170,6 +170,8 @@ bool space_has_origin(const struct space *s, uint64_t origin);
 
 /* bucket_follow brings the bucket up to the state of the log. */
 int bucket_follow(struct bucket *b, struct dsdn_error *error);
+/* bucket_assume_empty takes a head that cannot be read for that of an empty bucket.  False: there is no such head. */
+bool bucket_assume_empty(struct bucket *b, const char *name);
 /* bucket_add takes a transaction.  False: no memory, and the caller keeps it. */
 bool bucket_add(struct bucket *b, struct transaction *t);
 /* bucket_count_in makes an unpublished transaction visible. */

@@ -107,7 +107,7 @@ static int find_next(struct space *s, const char *name, struct bucket **next, st
     int rc;
     *next = NULL;
     if (!name) {
-        if ((rc = space_list(s, ignore, NULL, error))) return rc;
+        if ((rc = space_list(s, ignore, NULL, error)) && rc != DSDN_E_INCOMPLETE) return rc;
         for (struct bucket *b = s->buckets; b; b = b->next)
             if (b->ours && b->commit.generation && b->upkeep_request != s->rounds.request && !memcmp(b->settings.writer.id, nobody.id, sizeof nobody.id))
                 *next = b;

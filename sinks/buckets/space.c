@@ -112,6 +112,17 @@ int space_find(struct space *s, const char *name, struct bucket **bucket, struct
     return rc == DSDN_E_NOT_FOUND ? dsdn_fail(error, rc, "there is no bucket named %s", name) : rc;
 }
 
+int space_give_up(struct space *s, const char *name, struct bucket **bucket, struct dsdn_error *error)
+{
+    struct bucket_id id;
+    int rc = space_find(s, name, bucket, error);
+    if (!rc || rc == DSDN_E_AGAIN || rc == DSDN_E_NO_MEMORY || !space_writes(s) || bucket_name_check(name, NULL)) return rc;
+    bucket_id_of(s->options.key, name, &id);
+    struct bucket *b = look_up(s, &id, NULL);
+    if (!b || !bucket_assume_empty(b, name)) return rc;
+    return space_visit(s, &id, NULL, bucket, error);
+}
+
 void bucket_release(struct bucket *b)
 {
     if (b) b->users--;
@@ -140,22 +151,26 @@ int space_list(struct space *s, void (*each)(void *self, struct bucket *bucket),
         if (!s->listed) return fail_memory(error);
     }
     size_t cnt = 0;
+    unsigned unreadable = 0;
+    struct dsdn_error why = DSDN_ERROR_INIT;
     int rc = DSDN_OK;
-    for (struct bucket *b = s->buckets; b; b = b->next) { /* all commits are fetched at once */
-        int found = b->ours ? bucket_follow(b, rc ? NULL : error) : DSDN_OK;
-        if (!rc) rc = found;
-        cnt++;
+    for (struct bucket *b = s->buckets; b; b = b->next, cnt++) { /* all commits are fetched at once */
+        int found = b->ours ? bucket_follow(b, &why) : DSDN_OK;
+        if (found == DSDN_E_AGAIN)
+            rc = dsdn_fail(error, found, "%s", why.message);
+        else if (found)
+            unreadable++;
     }
     if (rc) return rc;
     struct bucket **sorted = calloc(cnt + 1, sizeof(struct bucket *));
     if (!sorted) return fail_memory(error);
     cnt = 0;
     for (struct bucket *b = s->buckets; b; b = b->next)
-        if (b->ours && !b->settings.deleted) sorted[cnt++] = b;
+        if (b->ours && b->known && b->stamp == stamp && !b->settings.deleted) sorted[cnt++] = b;
     qsort((void *)sorted, cnt, sizeof(struct bucket *), compare_names);
     for (size_t i = 0; i < cnt; i++) each(self, sorted[i]);
     free((void *)sorted);
-    return DSDN_OK;
+    return unreadable ? dsdn_fail(error, DSDN_E_INCOMPLETE, "%u of the buckets cannot be read: %s", unreadable, why.message) : DSDN_OK;
 }
 
 const struct bucket_id *bucket_id(const struct bucket *b)

@@ -57,11 +57,14 @@ int space_find(struct space *space, const char *name, struct bucket **bucket, st
  * none, or it is not shared with us.  INCOMPLETE: the commit is no longer kept. */
 int space_visit(struct space *space, const struct bucket_id *id, const uint8_t *root, struct bucket **bucket, struct dsdn_error *error);
 /* space_list calls `each`, which must not change anything, for our buckets in the order of their names.  After AGAIN it has not been
- * called. */
+ * called.  INCOMPLETE: it has been called for all but some whose commit cannot be read. */
 int space_list(struct space *space, void (*each)(void *self, struct bucket *bucket), void *self, struct dsdn_error *error);
 /* space_create reads name, enc, copies and keep_ms.  EXISTS; USAGE; and the errors of bucket_write.  bucket may be NULL. */
 int space_create(struct space *space, const struct bucket_settings *settings, struct bucket **bucket, uint64_t *serial,
                  struct dsdn_error *error);
+
+/* space_give_up gives a bucket whose commit cannot be read as an empty one, so that it can be deleted. */
+int space_give_up(struct space *space, const char *name, struct bucket **bucket, struct dsdn_error *error);
 
 const struct bucket_id *bucket_id(const struct bucket *bucket);
 /* With the changes that are in the spool.  Valid until the next step or write. */

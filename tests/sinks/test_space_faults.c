@@ -248,6 +248,33 @@ static void test_the_cache_gives_way_to_the_journal(void **state)
     fault_free(f);
 }
 
+static void count_bucket(void *self, struct bucket *b)
+{
+    (void)b;
+    ++*(int *)self;
+}
+
+static void test_a_lost_bucket_hides_no_other_and_can_be_deleted(void **state)
+{
+    struct side *s = side_start(0), *other = &rig.sides[1];
+    int listed = 0, rc;
+    (void)state;
+    RIG_OK(space_create(s->space, &(struct bucket_settings){.name = "whole", .copies = 3}, NULL, NULL, &rig.error));
+    side_flush(s);
+    fake_find(rig.net, FAKE_HEAD, bucket_id(s->bucket), 0)->head.root[20] ^= 1;
+    side_stop(s);
+    RIG_OK(side_try_start(other));
+    RIG_AWAIT(rc, space_list(other->space, count_bucket, &listed, &rig.error));
+    assert_int_equal(rc, DSDN_E_INCOMPLETE);
+    assert_int_equal(listed, 1);
+    RIG_OK(space_give_up(other->space, "test", &other->bucket, &rig.error));
+    RIG_OK(bucket_configure(other->bucket, BUCKET_SET_DELETED, bucket_settings(other->bucket), NULL, &rig.error));
+    side_flush(other);
+    RIG_OK(side_try_start(&rig.sides[2]));
+    RIG_OK(space_list(rig.sides[2].space, count_bucket, &listed, &rig.error));
+    assert_int_equal(listed, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -260,6 +287,7 @@ int main(void)
         RIG_TEST(test_a_write_that_outlives_the_lease_does_not_wait_for_ever),
         RIG_TEST(test_a_private_upload_does_not_end_in_a_public_bucket),
         RIG_TEST(test_the_cache_gives_way_to_the_journal),
+        RIG_TEST(test_a_lost_bucket_hides_no_other_and_can_be_deleted),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);
