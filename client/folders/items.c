@@ -1,6 +1,8 @@
 /* items.c: lists of files, and the patterns that keep files out of them. */
 #include "client/folders/private.h"
 
+#include "sinks/files/unicode.h"
+
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,6 +50,12 @@ struct folder_item *folder_items_from(const struct folder_items *list, const cha
     return low < list->cnt ? &list->items[low] : NULL;
 }
 
+struct folder_item *folder_items_find(const struct folder_items *list, const char *name)
+{
+    struct folder_item *item = folder_items_from(list, name);
+    return item && strcmp(item->file.name, name) == 0 ? item : NULL;
+}
+
 bool folder_items_have_prefix(const struct folder_items *list, const char *prefix)
 {
     const struct folder_item *item = folder_items_from(list, prefix);
@@ -72,9 +80,22 @@ static bool matches(const char *typed, const char *name)
     return false;
 }
 
+/* A keyboard and a file system may spell an accent differently. */
+static bool matches_composed(const char *typed, const char *name)
+{
+    const char *p = typed;
+    while (*p && (uint8_t)*p < 0x80) p++;
+    if (!*p) return false;
+    char *pattern = dsdn_name_form(typed, DSDN_NAME_NFC), *composed = dsdn_name_form(name, DSDN_NAME_NFC);
+    bool found = pattern && composed && matches(pattern, composed);
+    free(pattern);
+    free(composed);
+    return found;
+}
+
 bool folder_excluded(const struct folders *f, const char *name)
 {
     for (uint32_t i = 0; i < f->options.exclude_cnt; i++)
-        if (matches(f->options.excludes[i], name)) return true;
+        if (matches(f->options.excludes[i], name) || matches_composed(f->options.excludes[i], name)) return true;
     return false;
 }

@@ -90,10 +90,19 @@ static void plan_deletions(const struct folder_items *from, struct folder_items 
 {
     for (size_t i = 0; i < to->cnt; i++) {
         struct folder_item *item = &to->items[i];
-        const struct folder_item *twin = folder_items_from(from, item->file.name);
-        bool needed = S_ISDIR(item->file.mode) ? folder_items_have_prefix(from, item->file.name) : twin && !strcmp(twin->file.name, item->file.name);
+        bool needed = S_ISDIR(item->file.mode) ? folder_items_have_prefix(from, item->file.name) : folder_items_find(from, item->file.name) != NULL;
         if (!needed) item->todo = FOLDER_TODO_DELETE;
     }
+}
+
+void folder_hold_deletions(struct folders *f, struct folder_items *to)
+{
+    bool held = false;
+    for (size_t i = 0; f->totals.failed && i < to->cnt; i++) {
+        held |= to->items[i].todo == FOLDER_TODO_DELETE;
+        to->items[i].todo = FOLDER_TODO_NOTHING;
+    }
+    if (held) folder_report(f, FOLDER_WARNING, "--delete", "nothing is deleted, because some files failed; fix them, or leave them out with --exclude", 0);
 }
 
 int folder_plan(struct folders *f, const struct folder_place *place, struct folder_items *from, struct folder_items *to, struct dsdn_error *error)
@@ -103,14 +112,11 @@ int folder_plan(struct folders *f, const struct folder_place *place, struct fold
     for (size_t i = 0; i < from->cnt; i++) has_files |= !S_ISDIR(from->items[i].file.mode);
     if (f->options.deletes && !has_files)
         return dsdn_fail(error, DSDN_E_USAGE, "the source has no files, so --delete would remove everything; nothing was changed");
-    if (f->options.deletes && from->partial)
-        folder_report(f, FOLDER_WARNING, "--delete", "nothing is deleted, because a part of the source could not be read", 0);
-    else if (f->options.deletes)
-        plan_deletions(from, to);
+    if (f->options.deletes) plan_deletions(from, to);
     for (size_t i = 0; i < from->cnt && !rc; i++) {
         struct folder_item *item = &from->items[i];
-        const struct folder_item *twin = folder_items_from(to, item->file.name);
-        if (twin && !strcmp(twin->file.name, item->file.name))
+        const struct folder_item *twin = folder_items_find(to, item->file.name);
+        if (twin)
             rc = compare(f, place, item, twin, error);
         else if (!item->implied)
             item->todo = FOLDER_TODO_COPY;

@@ -63,7 +63,6 @@ struct folder_item {
 struct folder_items {
     struct folder_item *items;
     size_t cnt, cap;
-    bool partial; /* something could not be read */
 };
 
 int folder_items_add(struct folder_items *list, struct folder_item item, struct dsdn_error *error);
@@ -71,6 +70,8 @@ void folder_items_sort(struct folder_items *list);
 void folder_items_free(struct folder_items *list);
 /* folder_items_from is the first item whose name is not less, or NULL. */
 struct folder_item *folder_items_from(const struct folder_items *list, const char *name);
+/* folder_items_find is the item of that name, or NULL. */
+struct folder_item *folder_items_find(const struct folder_items *list, const char *name);
 bool folder_items_have_prefix(const struct folder_items *list, const char *prefix);
 /* name: below the place, as on both sides of a copy. */
 bool folder_excluded(const struct folders *f, const char *name);
@@ -105,6 +106,8 @@ int folder_screen(struct folders *f, struct folder_items *list, struct dsdn_erro
 
 /* folder_plan sets `todo` on both sides, of which one is local.  USAGE: it would delete because the source is empty. */
 int folder_plan(struct folders *f, const struct folder_place *place, struct folder_items *from, struct folder_items *to, struct dsdn_error *error);
+/* folder_hold_deletions cancels the planned deletions if a file has failed.  That file may be one of them under a new name. */
+void folder_hold_deletions(struct folders *f, struct folder_items *to);
 
 /* ---- place.c ---- */
 

@@ -247,6 +247,7 @@ static int delete_one(struct receiving *r, const struct folder_item *item, struc
 static int delete_all(struct receiving *r, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
+    folder_hold_deletions(r->f, &r->local);
     for (size_t i = r->local.cnt; i-- && !rc;) {
         const struct folder_item *item = &r->local.items[i];
         if (item->todo) rc = folder_excuse(r->f, item->file.name, delete_one(r, item, error), error);

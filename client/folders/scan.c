@@ -34,7 +34,6 @@ static int leave_out(const struct scan *s, enum folder_action action, const char
 
 static int unreadable(const struct scan *s, int number, struct dsdn_error *error)
 {
-    s->list->partial = true;
     return folder_excuse(s->f, *s->name ? s->name : s->tree->path, dsdn_fail_errno(error, number, "reading it"), error);
 }
 

@@ -27,7 +27,7 @@ static const char *fault_of(const struct folder_items *list, size_t at)
     char folder[FOLDER_KEY_CAP];
     (void)snprintf(folder, sizeof folder, "%s/", file->name);
     if (S_ISDIR(file->mode) && file->size) return "it is not a file name: it ends with a slash";
-    if (!S_ISDIR(file->mode) && folder_items_have_prefix(&later, folder)) return "the bucket also has a folder of this name";
+    if (!S_ISDIR(file->mode) && folder_items_have_prefix(&later, folder)) return "the bucket also has a folder of this name; rename or remove one of them";
     return folder_path_fault(file->name);
 }
 

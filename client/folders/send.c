@@ -273,6 +273,19 @@ static int plan(struct sending *s, const struct folder_source *sources, uint32_t
     return rc;
 }
 
+/* A file that has become a folder, or the reverse, leaves the bucket with both. */
+static void warn_of_clashes(const struct sending *s)
+{
+    for (size_t i = 0; i < s->local.cnt; i++) {
+        const struct folder_file *file = &s->local.items[i].file;
+        char other[FOLDER_KEY_CAP];
+        bool is_folder = S_ISDIR(file->mode);
+        (void)snprintf(other, sizeof other, "%.*s%s", (int)strlen(file->name) - is_folder, file->name, is_folder ? "" : "/");
+        if (is_folder ? folder_items_find(&s->remote, other) != NULL : folder_items_have_prefix(&s->remote, other))
+            folder_report(s->f, FOLDER_WARNING, file->name, "the bucket has a file and a folder of this name, and a download cannot have both; `sync --delete` removes the old one", 0);
+    }
+}
+
 static int send_planned(struct sending *s, const struct folder_bucket *want, const char *origin, struct dsdn_error *error)
 {
     struct folders *f = s->f;
@@ -291,7 +304,10 @@ static int send_planned(struct sending *s, const struct folder_bucket *want, con
         if (item->todo) rc = send_item(s, item, error);
     }
     if (f->total) f->total = f->done;
-    return rc ? rc : folder_delete_keys(f, s->place, &s->remote, error);
+    if (rc) return rc;
+    folder_hold_deletions(f, &s->remote);
+    if (!f->options.deletes) warn_of_clashes(s);
+    return folder_delete_keys(f, s->place, &s->remote, error);
 }
 
 int folder_send(struct folders *f, const struct folder_source *sources, uint32_t cnt, struct folder_place *place, const struct folder_bucket *want,

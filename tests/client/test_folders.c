@@ -140,6 +140,62 @@ static void deleting_is_careful(void **state)
     assert_int_equal(down("dsdn://void", "out"), DSDN_E_USAGE);
 }
 
+static void excludes_ignore_the_unicode_form(void **state)
+{
+    static const char *const excludes[] = {"caf\xc3\xa9/", "ne\xcc\x81*"};
+    (void)state;
+    put("in/a", "a");
+    put("in/cafe\xcc\x81/private", "p");
+    put("in/n\xc3\xa9.txt", "n");
+    t.options = (struct folder_options){.deletes = true, .excludes = excludes, .exclude_cnt = 2};
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(t.events, "U:a ");
+    RIG_OK(down("dsdn://test", "in"));
+    assert_string_equal(t.events, "");
+}
+
+static void remove_renamed(void)
+{
+    assert_int_equal(unlink("in/renamed"), 0);
+}
+
+static void a_failure_holds_back_deletions(void **state)
+{
+    (void)state;
+    put("in/a", "a");
+    put("in/b", "b");
+    RIG_OK(up("in", "dsdn://test"));
+    t.options.deletes = true;
+    assert_int_equal(rename("in/a", "in/latin\xe9"), 0);
+    assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
+    assert_string_equal(t.events, "F:latin\xe9 W:--delete ");
+    assert_int_equal(rename("in/latin\xe9", "in/renamed"), 0);
+    t.on_fund = remove_renamed;
+    assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
+    assert_string_equal(t.events, "F:renamed W:--delete ");
+    assert_string_equal(list("dsdn://test", true), "a b ");
+}
+
+static void files_and_folders_trade_places(void **state)
+{
+    (void)state;
+    put("old/a", "a");
+    put("old/b/x", "x");
+    put("new/a/y", "y");
+    put("new/b", "b");
+    RIG_OK(up("old", "dsdn://test"));
+    RIG_OK(up("new", "dsdn://test"));
+    assert_string_equal(t.events, "U:a/y U:b W:a/ W:b ");
+    t.options.deletes = true;
+    assert_int_equal(down("dsdn://test", "new"), DSDN_E_INCOMPLETE);
+    assert_string_equal(content("new/b"), "b");
+    RIG_OK(up("new", "dsdn://test"));
+    assert_string_equal(t.events, "X:a X:b/x ");
+    RIG_OK(down("dsdn://test", "old"));
+    assert_string_equal(content("old/a/y"), "y");
+    assert_string_equal(content("old/b"), "b");
+}
+
 static void a_hostile_bucket_stays_inside(void **state)
 {
     char long_name[300] = "";
@@ -176,8 +232,11 @@ static void a_hostile_bucket_stays_inside(void **state)
     RIG_OK(end(&place, folder_get(&t.f, &place, 0, UINT64_MAX, "single", -1, &rig.error)));
     assert_true(S_ISREG(status_of("single").st_mode));
 
+    put("plain/a", "a");
+    RIG_OK(up("plain", "dsdn://plain"));
     t.options.deletes = true;
-    assert_int_equal(down("dsdn://test", "in"), DSDN_E_INCOMPLETE);
+    RIG_OK(down("dsdn://plain", "in"));
+    assert_int_equal(count_entries("in"), 2);
     assert_string_equal(content("in/home/key"), "secret");
     assert_int_equal(count_entries("outside"), 1);
 }
@@ -396,6 +455,7 @@ int main(void)
         TEST(deleting_is_careful), TEST(a_hostile_bucket_stays_inside), TEST(folders_do_not_merge),
         TEST(odd_files_are_reported), TEST(interruptions_resume), TEST(keys_move),
         TEST(conflicts_are_counted_and_kept), TEST(new_attributes_are_not_put_on_other_content),
+        TEST(a_failure_holds_back_deletions), TEST(files_and_folders_trade_places), TEST(excludes_ignore_the_unicode_form),
         TEST(a_removed_reader_sees_no_shorter_list), cmocka_unit_test(texts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
