@@ -18,6 +18,8 @@ int list_file_read(const char *path, const struct stat *known, struct stat *now,
         now->st_ino == known->st_ino)
         return DSDN_OK;
     int rc = dsdn_typed_read(&dsdn_io_system, path, FILE_MAX, &bytes, &len, error);
+    const uint8_t *zero = !rc && len ? memchr(bytes, 0, len) : NULL; /* it would hide the lines behind it */
+    if (zero) rc = dsdn_fail(error, DSDN_E_USAGE, "%s is not text: it has a zero byte at offset %td", path, zero - bytes);
     if (!rc && (*text = realloc(bytes, len + 1))) {
         (*text)[len] = 0;
         return DSDN_OK;
