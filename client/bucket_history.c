@@ -158,7 +158,10 @@ int client_bucket_rewind(struct client_space *s, const struct client_moment *m, 
     int rc = m->kind == MOMENT_BATCH ? time_of_batch(s, m->number, &batch.time_ms, error) : DSDN_OK;
     const struct bucket_moment moment = {batch.time_ms, m->kind == MOMENT_BATCH ? is_later : NULL, &batch};
     if (!rc) rc = client_bucket_history(s, *bucket, &history, error);
-    if (!rc) rc = m->kind == MOMENT_SNAPSHOT ? bucket_history_named(&history, m->name, &commit, error) : bucket_history_at(&history, &moment, &commit, error);
+    if (!rc && m->kind != MOMENT_SNAPSHOT)
+        rc = bucket_history_at(&history, &moment, &commit, error);
+    else if (!rc && (rc = bucket_history_named(&history, m->name, &commit, NULL)))
+        dsdn_fail(error, rc, "the bucket has no snapshot named %s; a time is written like 2026-01-31T12:00Z", m->name);
     if (!rc) rc = open_commit(s, commit, bucket, error);
     bucket_history_free(&history);
     return rc;

@@ -200,6 +200,7 @@ int visit_finish(struct visit *v, bool names, struct dsdn_error *error)
         agent_warn(v->session.client, spoken("warning: another writer changed %s first, and that change stays; your uploads are in dsdn://%s/%s"),
                    SPOKEN_COUNTED(t->conflicts, "file", "files"), v->place.name, BUCKET_CONFLICTS);
     session_clear_line(&v->session);
+    (void)fflush(stdout); /* the actions come before their summary */
     print_summary(v);
     print_result(v, names);
     (void)fflush(stdout);

@@ -1,6 +1,7 @@
 /* status.c: `status`, `verify` and `why`. */
 #include "apps/dsdn/session.h"
 
+#include "client/folders/address.h"
 #include "client/names.h"
 #include "client/workloads.h"
 
@@ -67,7 +68,7 @@ static int find_either(const struct session *s, const char *name, uint8_t id[32]
     int rc = client_names_find(s->client, s->owner, name, id, &row, error);
     *workload = rc == DSDN_E_INCOMPLETE && !client_workloads_find(s->client, name, id, &why); /* it needs no manifests */
     if (*workload) return DSDN_OK;
-    if (rc != DSDN_E_NOT_FOUND) return rc;
+    if (rc != DSDN_E_NOT_FOUND || folder_is_address(name)) return rc;
     bool number = strlen(name) == 64 && dsdn_hex_decode(name, 32, id);
     if (!number && !client_names_resolve(s->client, s->owner, name, id, &why)) return rc; /* a file that the log has not */
     rc = client_workloads_find(s->client, name, id, error);

@@ -33,8 +33,8 @@ int bucket_check_writer(const struct bucket *b, struct dsdn_error *error)
 {
     const struct bucket_writer *writer = &b->settings.writer;
     if (!has_writer(b) || !memcmp(writer->id, b->space->options.writer.id, sizeof writer->id)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_LOCKED, "only the gateway on %s writes to bucket %s; write through it, or take the bucket over", writer->name,
-                     b->settings.name);
+    return dsdn_fail(error, DSDN_E_LOCKED, "only the gateway on %s writes to bucket %s; write through it, or use `dsdn bucket take-over` or `dsdn-s3 --take-over`",
+                     writer->name, b->settings.name);
 }
 
 static int check_bucket(struct bucket *b, bool as_writer, struct dsdn_error *error)

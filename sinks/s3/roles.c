@@ -108,7 +108,7 @@ static const char *check_role(json_t *role)
     if (prefix && (!json_is_string(prefix) || !expand_prefix(json_string_value(prefix), NULL, scope.prefix)))
         return "\"prefix\" must be a string of at most 1024 bytes, in which a slash follows each ${CLAIM}";
     if (write && !json_is_boolean(write)) return "\"write\" must be true or false";
-    if (seconds && !dsdn_json_integer(seconds, S3_ROLE_SECONDS_MIN, S3_ROLE_SECONDS_MAX, &number)) return "\"max_seconds\" must be 900 to 43200";
+    if (seconds && !dsdn_json_integer(seconds, S3_ROLE_SECONDS_MIN, S3_ROLE_SECONDS_MAX, &number)) return "\"max_seconds\" must be a whole number from 900 to 43200";
     return check_conditions(json_object_get(role, "claims"));
 }
 
