@@ -50,8 +50,9 @@ dsdn status film --language id >out || fail "status in Indonesian"
 grep -q '^3 dari 3 salinan, 3 zona$' out || fail "status in Indonesian: $(cat out)"
 
 # ---- what is no file
-dsdn upload network >out 2>err && fail "a folder is stored"
-grep -q 'a directory; pack it' err || fail "upload of a folder: $(cat err)"
+mkdir folder && cp letter folder/
+dsdn upload --dry-run folder >out 2>err || fail "a folder is refused: $(cat err)"
+grep -q letter out || fail "upload of a folder: $(cat out err)"
 dsdn upload <(cat letter) >out 2>err && fail "a pipe is stored: $(cat out)"
 
 # ---- the machine is lost, and its key is not
