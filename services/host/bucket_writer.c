@@ -47,20 +47,25 @@ static int make(const char *dir, const char *path, struct dsdn_error *error)
     return rc ? rc : dsdn_io_sync_dir(&dsdn_io_system, dir, error);
 }
 
-int bucket_writer_load(const char *dir, struct bucket_writer *writer, struct dsdn_error *error)
+bool bucket_writer_parse(const char *line, size_t len, struct bucket_writer *writer)
 {
     static const uint8_t nobody[sizeof writer->id];
+    *writer = (struct bucket_writer){.name = ""};
+    bool valid = len > ID_DIGITS && line[ID_DIGITS] == ' ' && dsdn_hex_decode(line, sizeof writer->id, writer->id) &&
+                 memcmp(writer->id, nobody, sizeof nobody) != 0;
+    if (valid) set_name(writer, line + ID_DIGITS + 1, len - ID_DIGITS - 1);
+    return valid;
+}
+
+int bucket_writer_load(const char *dir, struct bucket_writer *writer, struct dsdn_error *error)
+{
     char path[PATH_MAX];
     uint8_t *bytes;
     size_t len;
     int rc = path_of(dir, "writer", path, error);
     if (!rc && access(path, F_OK) != 0) rc = make(dir, path, error);
     if (rc || (rc = dsdn_io_read_file(&dsdn_io_system, path, LINE_CAP, &bytes, &len, error))) return rc;
-    const char *line = (const char *)bytes;
-    *writer = (struct bucket_writer){.name = ""};
-    bool valid = len > ID_DIGITS && line[ID_DIGITS] == ' ' && dsdn_hex_decode(line, sizeof writer->id, writer->id) &&
-                 memcmp(writer->id, nobody, sizeof nobody) != 0;
-    if (valid) set_name(writer, line + ID_DIGITS + 1, len - ID_DIGITS - 1);
+    bool valid = bucket_writer_parse((const char *)bytes, len, writer);
     free(bytes);
     return valid ? DSDN_OK : dsdn_fail(error, DSDN_E_MALFORMED, "%s must hold 32 hex digits, a space and a name", path);
 }

@@ -4,6 +4,7 @@
 
 #include "sinks/buckets/commit.h"
 
+bool bucket_writer_parse(const char *line, size_t len, struct bucket_writer *writer);
 /* bucket_writer_load makes a missing file, with a random id and the host name.  MALFORMED. */
 int bucket_writer_load(const char *dir, struct bucket_writer *writer, struct dsdn_error *error);
 /* bucket_writer_save replaces the file. */

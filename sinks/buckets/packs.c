@@ -71,14 +71,7 @@ void pack_run(struct packs *p, struct work_item *item)
 
 /* ---- files of earlier runs ---- */
 
-struct found {
-    struct bucket_id bucket;
-    uint64_t id, time_ns;
-    enum pack_file file;
-    uint32_t offset, crc, size;
-};
-
-static bool parse_name(const char *name, bool spool, struct found *f)
+bool pack_name_parse(const char *name, bool spool, struct pack_found *f)
 {
     size_t len = strlen(name);
     uint8_t id[8], rest[8] = {0};
@@ -99,20 +92,20 @@ static bool parse_name(const char *name, bool spool, struct found *f)
 
 static int by_age(const void *left, const void *right)
 {
-    const struct found *a = left, *b = right;
+    const struct pack_found *a = left, *b = right;
     if (a->time_ns != b->time_ns) return a->time_ns < b->time_ns ? -1 : 1;
     return (a->id > b->id) - (a->id < b->id);
 }
 
-static int list_files(DIR *dir, bool spool, struct found **files, size_t *cnt, struct dsdn_error *error)
+static int list_files(DIR *dir, bool spool, struct pack_found **files, size_t *cnt, struct dsdn_error *error)
 {
     for (size_t cap = 0;;) {
         errno = 0;
         const struct dirent *entry = readdir(dir);
         if (!entry) return errno ? dsdn_fail_errno(error, errno, "cannot read the directory") : DSDN_OK;
-        struct found f;
+        struct pack_found f;
         struct stat status;
-        if (!parse_name(entry->d_name, spool, &f)) continue;
+        if (!pack_name_parse(entry->d_name, spool, &f)) continue;
         if (fstatat(dirfd(dir), entry->d_name, &status, 0) < 0) {
             if (errno == ENOENT) continue;
             return dsdn_fail_errno(error, errno, "cannot get the size of %s", entry->d_name);
@@ -121,7 +114,7 @@ static int list_files(DIR *dir, bool spool, struct found **files, size_t *cnt, s
         f.size = (uint32_t)status.st_size;
         f.time_ns = (uint64_t)status.st_mtim.tv_sec * 1000000000 + (uint64_t)status.st_mtim.tv_nsec;
         if (*cnt == cap) {
-            struct found *more = realloc(*files, (cap = 2 * cap + 64) * sizeof f);
+            struct pack_found *more = realloc(*files, (cap = 2 * cap + 64) * sizeof f);
             if (!more) return pack_no_memory(error);
             *files = more;
         }
@@ -129,7 +122,7 @@ static int list_files(DIR *dir, bool spool, struct found **files, size_t *cnt, s
     }
 }
 
-static int adopt(struct packs *p, const struct found *f, struct dsdn_error *error)
+static int adopt(struct packs *p, const struct pack_found *f, struct dsdn_error *error)
 {
     struct pack *pack = pack_ref(p, &f->bucket, f->id);
     if (!pack) return pack_no_memory(error);
@@ -170,7 +163,7 @@ static int scan(struct packs *p, bool spool, struct dsdn_error *error)
     if (rc) return rc;
     DIR *dir = opendir(path);
     if (!dir) return !p->writes && errno == ENOENT ? DSDN_OK : dsdn_fail_errno(error, errno, "cannot open the directory %s", path);
-    struct found *files = NULL;
+    struct pack_found *files = NULL;
     size_t cnt = 0;
     rc = list_files(dir, spool, &files, &cnt, error);
     closedir(dir);

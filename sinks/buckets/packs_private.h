@@ -152,6 +152,16 @@ static inline int pack_no_memory(struct dsdn_error *error)
 
 /* ---- packs.c ---- */
 
+/* A file in the spool or the cache. */
+struct pack_found {
+    struct bucket_id bucket;
+    uint64_t id, time_ns;
+    enum pack_file file;
+    uint32_t offset, crc, size;
+};
+
+/* pack_name_parse is the inverse of pack_path.  It does not set time_ns and size. */
+bool pack_name_parse(const char *name, bool spool, struct pack_found *found);
 struct pack *pack_find(const struct packs *p, const struct bucket_id *bucket, uint64_t id);
 /* pack_ref adds the pack if need be.  NULL: no memory. */
 struct pack *pack_ref(struct packs *p, const struct bucket_id *bucket, uint64_t id);

@@ -26,6 +26,10 @@ target_sources(fuzz-control_request PRIVATE ../../services/host/control/request.
 target_sources(fuzz-signature PRIVATE $<TARGET_OBJECTS:ed25519_checked>)
 target_link_libraries(fuzz-config PRIVATE dsdn_service_host)
 set_property(SOURCE ../../services/host/p2p/config.c TARGET_DIRECTORY dsdn_service_host APPEND PROPERTY COMPILE_OPTIONS ${feedback})
-target_link_libraries(fuzz-folder PRIVATE dsdn_folders)
+target_link_libraries(fuzz-s3_request PRIVATE dsdn_service_s3)
+set_property(SOURCE ../../services/s3/conditions.c ../../services/s3/tags.c ../../services/host/bucket_writer.c
+             TARGET_DIRECTORY dsdn_service_host APPEND PROPERTY COMPILE_OPTIONS ${feedback})
+set_property(SOURCE ../../client/bucket_history.c TARGET_DIRECTORY dsdn_client APPEND PROPERTY COMPILE_OPTIONS ${feedback})
+target_link_libraries(fuzz-folder PRIVATE dsdn_folders dsdn_client)
 target_compile_options(dsdn_folders PRIVATE ${feedback})
 target_link_libraries(fuzz-link PRIVATE dsdn_net OpenSSL::SSL)

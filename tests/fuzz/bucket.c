@@ -1,9 +1,11 @@
 /* The records of a bucket.  Input: form u8, then an entry's value (0), a commit (1), the body of a private commit, which is sealed
- * here (2), or blocks of a public run, each behind its length u16 (3).  Hashes are made to match.  What decodes must encode to the
- * same bytes, and a cursor and a lookup must agree. */
+ * here (2), blocks of a public run, each behind its length u16 (3), a transaction of the journal (4), or the name of a pack's file (5).
+ * Hashes are made to match.  What decodes must encode to the same bytes, and a cursor and a lookup must agree. */
 #include "tests/fuzz/fuzz.h"
 
 #include "sinks/buckets/commit.h"
+#include "sinks/buckets/packs_private.h"
+#include "sinks/buckets/transaction.h"
 #include "sinks/files/format.h"
 #include "tests/support/run_store.h"
 
@@ -110,12 +112,56 @@ static void run(struct input in)
     run_store_free(&store);
 }
 
+/* The changes fill the record, and the settings stay valid whether or not the bucket exists. */
+static void transaction(struct dsdn_view record)
+{
+    enum { CHANGE_HEAD = 23 };
+    struct transaction *t;
+    if (transaction_read(record, &t, NULL)) {
+        CHECK(!t);
+        return;
+    }
+    CHECK(!bucket_key_compare(t->record, record));
+    const uint8_t *at = t->settings.bytes + t->settings.len;
+    for (const struct change *c = t->changes; c < t->changes + t->cnt; c++) {
+        CHECK(c->key.bytes == at + CHANGE_HEAD && c->key.len && c->key.len <= BUCKET_RAW_KEY_MAX);
+        CHECK(c->value.bytes == c->key.bytes + c->key.len && c->value.len >= BUCKET_VALUE_MIN);
+        entry(c->value);
+        at = c->value.bytes + c->value.len;
+    }
+    CHECK(at == t->record.bytes + record.len);
+    for (uint32_t i = 0; i < 3; i++) {
+        struct bucket_settings s = {.deleted = !i, .enc = i == 2 ? DSDN_FILE_AES : DSDN_FILE_PLAIN, .copies = 1, .reader_cnt = i == 2 ? BUCKET_READERS_MAX : 0};
+        CHECK(transaction_apply(t, &s) || i);
+        CHECK(s.enc <= DSDN_FILE_AES && s.copies >= 1 && s.copies <= 16 && s.reader_cnt <= BUCKET_READERS_MAX);
+        CHECK(memchr(s.name, 0, sizeof s.name) && memchr(s.writer.name, 0, sizeof s.writer.name));
+    }
+    free(t);
+}
+
+static void file_name(struct input in)
+{
+    static char no_dir[] = "";
+    static const struct packs packs = {.dir = no_dir};
+    char *name = strndup((const char *)in.at, in.left), path[PATH_MAX];
+    struct pack_found f;
+    for (int spool = 0; name && spool < 2; spool++) {
+        if (!pack_name_parse(name, spool, &f)) continue;
+        CHECK((f.file == PACK_SPOOLED) == spool && f.offset < DSDN_CHUNK_MAX && f.offset % DSDN_LEAF_BYTES == 0);
+        pack_path(&packs, &(struct pack){.bucket = f.bucket, .id = f.id}, f.file, f.offset, f.crc, path);
+        CHECK(!strcmp(strrchr(path, '/') + 1, name));
+    }
+    free(name);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct input in = {data, size};
-    uint8_t form = take8(&in) % 4;
+    uint8_t form = take8(&in) % 6;
     if (form == 0) entry((struct dsdn_view){in.at, in.left});
     else if (form == 3) run(in);
+    else if (form == 4) transaction((struct dsdn_view){in.at, in.left});
+    else if (form == 5) file_name(in);
     else commit((struct dsdn_view){in.at, in.left}, form == 2);
     return 0;
 }
