@@ -1,4 +1,4 @@
-/* link: --wrap=syncfs */
+/* link: --wrap=syncfs --wrap=fdopendir */
 /* Folders go into buckets and come back, on a network in memory. */
 #include "client/folders/meter.h"
 #include "tests/support/folders_rig.h"
@@ -12,6 +12,16 @@ int __wrap_syncfs(int fd)  /* NOLINT(bugprone-reserved-identifier) */
     t.syncs++;
     errno = ENOSPC;
     return t.sync_fails ? -1 : 0;
+}
+
+/* Modes do not keep root out, so this is how a folder becomes unreadable. */
+DIR *__real_fdopendir(int fd); /* NOLINT(bugprone-reserved-identifier) */
+DIR *__wrap_fdopendir(int fd); /* NOLINT(bugprone-reserved-identifier) */
+DIR *__wrap_fdopendir(int fd)  /* NOLINT(bugprone-reserved-identifier) */
+{
+    if (faccessat(fd, "unreadable", F_OK, 0) != 0) return __real_fdopendir(fd);
+    errno = EIO;
+    return NULL;
 }
 
 static void many_files_take_one_commit(void **state)
@@ -194,6 +204,47 @@ static void files_and_folders_trade_places(void **state)
     RIG_OK(down("dsdn://test", "old"));
     assert_string_equal(content("old/a/y"), "y");
     assert_string_equal(content("old/b"), "b");
+}
+
+static void an_unreadable_folder_is_not_taken_for_an_empty_one(void **state)
+{
+    (void)state;
+    put("in/a", "a");
+    put("in/b/c", "c");
+    put("in/gone", "g");
+    RIG_OK(up("in", "dsdn://test"));
+    put("in/b/unreadable", "");
+    put("in/new", "n");
+    assert_int_equal(unlink("in/gone"), 0);
+    t.options.deletes = true;
+    assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
+    assert_true(strstr(t.events, "F:b/ ") && strstr(t.events, "W:--delete ") && !strstr(t.events, "X:"));
+    assert_non_null(strstr(list("dsdn://test", true), "b/c gone new "));
+    assert_int_equal(unlink("in/b/unreadable"), 0);
+    RIG_OK(up("in", "dsdn://test"));
+    assert_string_equal(t.events, "X:gone ");
+}
+
+static void replace_with_links_and_a_pipe(void)
+{
+    assert_true(!unlink("in/file") && !symlink("../outside/file", "in/file"));
+    assert_true(!rename("in/folder", "moved") && !symlink("../outside", "in/folder"));
+    assert_true(!unlink("in/pipe") && !mkfifo("in/pipe", 0600));
+    t.on_fund = NULL;
+}
+
+static void what_is_replaced_after_the_scan_is_not_uploaded(void **state)
+{
+    (void)state;
+    put("outside/file", "secret");
+    put("in/file", "public");
+    put("in/folder/file", "public");
+    put("in/pipe", "public");
+    put("in/stays", "public");
+    t.on_fund = replace_with_links_and_a_pipe;
+    assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
+    assert_int_equal(t.f.totals.failed, 3);
+    assert_string_equal(list("dsdn://test", true), "stays ");
 }
 
 static void a_hostile_bucket_stays_inside(void **state)
@@ -453,6 +504,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(many_files_take_one_commit), TEST(attributes_come_back), TEST(checksums_decide),
         TEST(deleting_is_careful), TEST(a_hostile_bucket_stays_inside), TEST(folders_do_not_merge),
+        TEST(an_unreadable_folder_is_not_taken_for_an_empty_one), TEST(what_is_replaced_after_the_scan_is_not_uploaded),
         TEST(odd_files_are_reported), TEST(interruptions_resume), TEST(keys_move),
         TEST(conflicts_are_counted_and_kept), TEST(new_attributes_are_not_put_on_other_content),
         TEST(a_failure_holds_back_deletions), TEST(files_and_folders_trade_places), TEST(excludes_ignore_the_unicode_form),

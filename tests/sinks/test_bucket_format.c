@@ -200,6 +200,21 @@ static void commits(void **state)
     }
 }
 
+/* The nonce is always the same, so the key must not be. */
+static void a_commit_is_never_sealed_alike(void **state)
+{
+    (void)state;
+    for (uint8_t enc = 1; enc < 3; enc++) {
+        uint8_t ends[2][16];
+        fill_commit(enc, 0);
+        for (int i = 0; i < 2; i++) {
+            assert_int_equal(bucket_commit_seal(&commit, &id, record, &record_len, &error), 0);
+            memcpy(ends[i], record + record_len - 4 - DSDN_FILE_TAG - 16, 16);
+        }
+        assert_memory_not_equal(ends[0], ends[1], 16);
+    }
+}
+
 static void commits_that_are_refused(void **state)
 {
     (void)state;
@@ -228,6 +243,7 @@ int main(void)
     bucket_id_of(&space, "photos", &id);
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(check_values), cmocka_unit_test(names_and_keys), cmocka_unit_test(entries), cmocka_unit_test(commits),
+        cmocka_unit_test(a_commit_is_never_sealed_alike),
         cmocka_unit_test(commits_that_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -199,6 +199,15 @@ static void writer_refuses(void **state)
     run_writer_free(writer);
 }
 
+static void every_run_has_its_own_key(void **state)
+{
+    (void)state;
+    for (uint8_t enc = 1; enc < 3; enc++) {
+        const struct bucket_run a = run_of_one(enc, "a", 30), b = run_of_one(enc, "a", 30);
+        for (int at = 0; at < 32; at += 8) assert_memory_not_equal(a.key + at, b.key + at, 8);
+    }
+}
+
 static void waits_overlap(void **state)
 {
     (void)state;
@@ -408,6 +417,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(against_model), TEST(sizes_at_the_limits),        TEST(writer_refuses),             TEST(waits_overlap), TEST(hidden_large_entry_is_not_read),
         TEST(cache_evicts),  TEST(cached_block_needs_its_key), TEST(missing_and_damaged_blocks), TEST(forged_trees),  TEST(many_keys),
+        TEST(every_run_has_its_own_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -147,6 +147,40 @@ static void segments_follow_the_format_and_are_checked(void **state)
     end();
 }
 
+/* Nonces count from zero in every extent, so each needs a key of its own. */
+static void equal_segments_are_never_stored_alike(void **state)
+{
+    (void)state;
+    enum { SAMPLE = 32 };
+    for (uint8_t enc = DSDN_FILE_XCHACHA; enc <= DSDN_FILE_AES; enc++) {
+        uint8_t keys[2][32], stored[6][SAMPLE];
+        begin(enc, 0, 0);
+        for (uint32_t i = 0; i < 2; i++) {
+            struct bucket_upload *u;
+            struct bucket_entry entry;
+            AWAIT(bucket_upload_new(w.bucket, 2 * TEXT + SAMPLE, &u, test_error()));
+            feed(u, 0, TEXT, TEXT);
+            feed(u, 0, TEXT, 1000);
+            feed(u, 0, SAMPLE, SAMPLE);
+            AWAIT(bucket_upload_finish(u, &entry, test_error()));
+            const struct bucket_extent *x = entry.extents;
+            assert_int_equal(x->enc, enc);
+            memcpy(keys[i], x->key, 32);
+            for (uint32_t n = 0; n < 3; n++) {
+                const struct bucket_span span = {x->spans[0].pack, x->spans[0].offset + n * DSDN_FILE_SEGMENT, SAMPLE};
+                must(packs_read(bucket_packs(w.bucket), bucket_id(w.bucket), span, 0, stored[3 * i + n], test_error()));
+            }
+            bucket_upload_free(u);
+        }
+        for (int at = 0; at < 32; at += 8) assert_memory_not_equal(keys[0] + at, keys[1] + at, 8);
+        for (int i = 0; i < 6; i++) {
+            assert_memory_not_equal(stored[i], data, SAMPLE);
+            for (int j = 0; j < i; j++) assert_memory_not_equal(stored[i], stored[j], SAMPLE);
+        }
+        end();
+    }
+}
+
 static void parts_pass_a_small_spool_and_are_fetched_once(void **state)
 {
     (void)state;
@@ -186,6 +220,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(objects_and_ranges_come_back),
         cmocka_unit_test(segments_follow_the_format_and_are_checked),
+        cmocka_unit_test(equal_segments_are_never_stored_alike),
         cmocka_unit_test(parts_pass_a_small_spool_and_are_fetched_once),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -523,6 +523,31 @@ static void a_pack_is_durable_before_it_is_declared(void **state)
     assert_int_equal(expect(a, 0), 0);
 }
 
+static void what_is_appended_during_a_sync_is_in_the_next_one(void **state)
+{
+    (void)state;
+    uint64_t seed = 1;
+    struct packs_sync *sync;
+    struct packs_lane lane = {.fresh = true};
+    struct fault *f = fault_new();
+    w.options.io = &f->io;
+    reopen();
+    struct bucket_span before = append(NULL, 0, 100, PACKS_WHOLE);
+    must(packs_sync_begin(w.packs, &sync, test_error()));
+    must(packs_sync_run(sync, test_error()));
+    struct bucket_span same = append(NULL, 100, 100, PACKS_WHOLE), other = append(&lane, 200, 100, PACKS_WHOLE);
+    assert_true(same.pack == before.pack && other.pack != before.pack);
+    packs_sync_end(w.packs, sync);
+    must(sync_all());
+    packs_close(w.packs);
+    w.packs = NULL;
+    fault_power_loss(f, LOSE_ALL, &seed);
+    fault_free(f);
+    w.options.io = &dsdn_io_system;
+    reopen();
+    assert_int_equal(expect(before, 0) + expect(same, 100) + expect(other, 200), 0);
+}
+
 static void torn_leaves_in_the_cache_are_fetched_again(void **state)
 {
     (void)state;
@@ -578,6 +603,7 @@ int main(void)
         TEST(workers_do_the_slow_work),
         TEST(nothing_synced_or_declared_is_lost_when_the_disk_fails),
         TEST(a_pack_is_durable_before_it_is_declared),
+        TEST(what_is_appended_during_a_sync_is_in_the_next_one),
         TEST(torn_leaves_in_the_cache_are_fetched_again),
         TEST(a_failed_sync_stops_all_writing),
     };

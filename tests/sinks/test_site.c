@@ -156,10 +156,18 @@ static void paths_find_files(void **state)
 
 static void conditions_and_ranges(void **state)
 {
-    char tag[64];
+    char tag[64], weak[80], list[80];
     (void)state;
     assert_int_equal(ASK(.path = ""), 200);
     (void)snprintf(tag, sizeof tag, "%s", header("ETag"));
+    (void)snprintf(weak, sizeof weak, "W/%s", tag);
+    (void)snprintf(list, sizeof list, "\"other\", %s", tag);
+    assert_int_equal(ASK(.path = "", .http.if_none_match = weak), 304);
+    assert_int_equal(ASK(.path = "", .http.if_match = weak), 412);
+    assert_int_equal(ASK(.path = "", .http.if_match = list), 200);
+    const char *const inexact[] = {weak, list, "*", "Sun, 06 Nov 1994 08:49:37 GMT"};
+    for (size_t i = 0; i < sizeof inexact / sizeof *inexact; i++)
+        assert_int_equal(ASK(.path = "", .http.range = "bytes=4-7", .http.if_range = inexact[i]), 200);
     assert_int_equal(ASK(.path = "", .http.if_none_match = tag), 304);
     assert_int_equal(t.answer->size, 13);
     assert_int_equal(ASK(.path = "", .http.if_match = "\"other\""), 412);

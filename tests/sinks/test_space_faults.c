@@ -1,6 +1,7 @@
 /* A space against a sequencer that withholds and replays, missing nodes, an ended lease, damage and a full disk. */
 #include "tests/support/space_rig.h"
 
+#include "net/workers.h"
 #include "sinks/buckets/upkeep.h"
 #include "tests/support/io_fault.h"
 #include "tests/support/random.h"
@@ -275,6 +276,24 @@ static void test_a_lost_bucket_hides_no_other_and_can_be_deleted(void **state)
     assert_int_equal(listed, 2);
 }
 
+static void wake_nobody(void *self)
+{
+    (void)self;
+}
+
+static void test_a_write_during_a_sync_waits_for_the_next(void **state)
+{
+    struct side *s = &rig.sides[0];
+    (void)state;
+    RIG_OK(workers_new(2, wake_nobody, NULL, &s->options.jobs, &rig.error));
+    uint64_t before = rig_put(side_start(0)->bucket, "before", "1");
+    rig_step();
+    uint64_t during = rig_put(s->bucket, "during", "2");
+    workers_free(s->options.jobs);
+    assert_int_equal(space_reached(s->space, NULL, before, BUCKET_SPOOL, NULL), 0);
+    assert_int_equal(space_reached(s->space, NULL, during, BUCKET_SPOOL, NULL), DSDN_E_AGAIN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +307,7 @@ int main(void)
         RIG_TEST(test_a_private_upload_does_not_end_in_a_public_bucket),
         RIG_TEST(test_the_cache_gives_way_to_the_journal),
         RIG_TEST(test_a_lost_bucket_hides_no_other_and_can_be_deleted),
+        RIG_TEST(test_a_write_during_a_sync_waits_for_the_next),
     };
     if (dsdn_sign_self_test(NULL)) return 1;
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -23,6 +23,10 @@ static void objects_keep_bytes_and_headers(void **state)
     ASK(206, "Content-Range: bytes 1-3/5", "GET /photos/a%%20b\nrange:bytes=1-3");
     expect_body(bucket_key_of("ell"));
     ASK(200, "\r\n\r\nhello", "GET /photos/a%%20b\nrange:bytes=1-3\nif-range:\"other\"");
+    ASK(200, "\r\n\r\nhello", "GET /photos/a%%20b\nrange:bytes=1-3\nif-range:W/" ETAG_HELLO);
+    ASK(206, "\r\n\r\nell", "GET /photos/a%%20b\nrange:bytes=1-3\nif-range:" ETAG_HELLO);
+    ASK(412, "PreconditionFailed", "GET /photos/a%%20b\nif-match:W/" ETAG_HELLO);
+    ASK(304, ETAG_HELLO, "GET /photos/a%%20b\nif-none-match:\"other\", W/" ETAG_HELLO);
     ASK(416, "InvalidRange", "GET /photos/a%%20b\nrange:bytes=5-");
     ASK(200, "Content-Length: 5", "HEAD /photos/a%%20b");
     ASK(304, ETAG_HELLO, "GET /photos/a%%20b\nif-none-match:" ETAG_HELLO);
@@ -150,6 +154,32 @@ static void listings_agree_with_a_sorted_map(void **state)
     for (unsigned i = 0; i < 5 * 4 * 2; i++) check_listing(names, there, prefixes[i % 5], delimiters[i / 5 % 4], i % 3 ? i % 3 * 5 : 1, i / 20);
     ASK(200, "<KeyCount>0<", "GET /test?list-type=2&continuation-token=ff");
     ASK(400, "InvalidArgument", "GET /test?list-type=2&continuation-token=zz");
+}
+
+/* After "a/" and after "b" come the lowest and the highest character that a key can have. */
+static void pages_neither_skip_nor_repeat_unusual_keys(void **state)
+{
+    static const char *const keys[] = {"a/%01", "a/%C3%A9", "a/%F4%8F%BF%BF", "a0", "b", "b%01", "b%F4%8F%BF%BF"};
+    static const char *const pages[] = {"<Prefix>a/<", "<Key>a0<", "<Key>b<", "<Key>b%01<", "<Key>b%F4%8F%BF%BF<"};
+    static const char *const markers[] = {"", "a/", "a0", "b", "b%01"};
+    static const char *const queries[] = {"marker", "list-type=2&start-after", "versions&key-marker", "uploads&max-uploads=1&key-marker"};
+    enum { PAGES = sizeof pages / sizeof *pages };
+    char token[GW_CAP] = "", id[GW_CAP];
+    (void)state;
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        ASK(200, "", "PUT /test/%s", keys[i]);
+        start_upload(keys[i], "", id);
+    }
+    for (size_t i = 0; i < PAGES; i++) {
+        const char *truncated = i + 1 < PAGES ? "<IsTruncated>true" : "<IsTruncated>false";
+        for (size_t q = 0; q < 4; q++) {
+            ASK(200, pages[i], "GET /test?delimiter=/&encoding-type=url&%s%s=%s", q < 3 ? "max-keys=1&" : "", queries[q], markers[i]);
+            assert_true(gw_has(truncated));
+        }
+        ASK(200, pages[i], "GET /test?delimiter=/&encoding-type=url&max-keys=1&list-type=2&continuation-token=%s", token);
+        assert_int_equal(gw_between(NULL, "<NextContinuationToken>", "<", token, sizeof token), i + 1 < PAGES);
+    }
+    ASK(200, "<KeyCount>5<", "GET /test?list-type=2&delimiter=/&encoding-type=url");
 }
 
 /* ---- multipart uploads ---- */
@@ -435,6 +465,7 @@ int main(void)
         GW_TEST(a_body_that_fails_leaves_the_old_object),
         GW_TEST(an_upload_does_not_outlive_its_bucket),
         GW_TEST(listings_agree_with_a_sorted_map),
+        GW_TEST(pages_neither_skip_nor_repeat_unusual_keys),
         GW_TEST(parts_become_an_object_without_moving),
         GW_TEST(a_scope_reaches_nothing_else),
         GW_TEST(what_is_not_implemented_changes_nothing),
