@@ -159,7 +159,7 @@ static int advance_push(struct remote *r, struct pushing *p, uint64_t now_ms, st
         return dsdn_fail(error, DSDN_E_IO, "pack %" PRIx64 " is not declared in the log", wanted->pack);
     const struct dsdn_row_object *o = dsdn_object_at(s, container);
     dsdn_seen_upload(s, dsdn_head(s)->time_ms, wanted->bucket.owner, name, o->rf, &chunk, &seen);
-    if (seen.live) return DSDN_OK;
+    if (seen.live && !seen.assigned) return DSDN_OK;
     struct dsdn_push push = {
         .chunk = key,
         .offer = {.object = name, .content = chunk.content, .life = o->life, .index = chunk.index, .size = chunk.size, .hashes = wanted->hashes},

@@ -98,6 +98,7 @@ struct spooled {
     bool ragged;       /* a failed append may have left bytes behind `size` */
     bool new_name;     /* its directory entry is not synced */
     bool outgrown;     /* the log has a longer version, from the directory of which this is an earlier copy */
+    bool awaited;      /* by a node that is assigned to it */
     uint64_t dirty_in; /* the sync that has to cover it; 0: none */
     uint64_t appended_ms, retry_ms, stored_at;
     uint8_t live, copies, failures;

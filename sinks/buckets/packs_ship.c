@@ -10,6 +10,7 @@ enum {
     PUSH_BYTES_MAX = 3 * BUCKET_PACK_MAX, /* in memory */
     PUSH_MAX_MS = 600000,                 /* then other packs get their turn */
     LIVE_WAIT_MS = 30000,                 /* from a confirmed push to the next one, if no copy goes live */
+    COPY_WAIT_MS = 60000,                 /* for nodes to make the next copy by themselves */
     RETRY_MS = 1000,                      /* doubled by each failure ... */
     RETRY_DOUBLINGS = 6,                  /* ... so many times */
     HASHES_PER_STEP = 64,                 /* without workers */
@@ -111,6 +112,7 @@ static enum spooled_state state_in_log(struct packs *p, struct spooled *s)
     if (row.size < s->size || (!s->outgrown && s->hashes && !dsdn_equal32(row.leaf_root, s->leaf_root))) return SPOOLED_CLASHED;
     s->live = row.live;
     s->copies = row.copies;
+    s->awaited = row.held > row.live;
     return row.live && row.live >= row.copies ? SPOOLED_STORED : SPOOLED_DECLARED;
 }
 
@@ -135,10 +137,24 @@ static void enqueue_when_due(struct packs *p, struct spooled *s, struct spooled_
         retry_at(p, s, s->retry_ms);
 }
 
+/* Nodes copy a pack from each other.  But the log counts the copy of a dead node for half an hour or more, so if no further copy
+ * appears, a node that waits for one gets it from us. */
+static void push_when_due(struct packs *p, struct spooled *s, bool copies_changed)
+{
+    bool is_wanted = !s->live || s->awaited;
+    if (copies_changed || !is_wanted) {
+        pack_ship_cancel(s);
+        note_success(s);
+        if (s->live) s->retry_ms = p->now_ms + COPY_WAIT_MS;
+    }
+    if (is_wanted) enqueue_when_due(p, s, p->to_push);
+}
+
 /* Brings one pack up to date with the log.  It may leave the spool. */
 static void follow(struct packs *p, struct spooled *s)
 {
     if (s->state == SPOOLED_OPEN) return;
+    uint8_t was_live = s->live;
     enum spooled_state state = state_in_log(p, s);
     if (p->writes && !s->hashes && state != SPOOLED_STORED) { /* a stored pack of an earlier run is only hashed after a rollback */
         if (s->state != SPOOLED_SEALED) spooled_set(p, s, SPOOLED_SEALED, s->size);
@@ -155,8 +171,8 @@ static void follow(struct packs *p, struct spooled *s)
         p->changed = true;
     }
     if (!p->writes) return;
-    if (state == SPOOLED_DECLARED && !s->live && !s->outgrown) {
-        enqueue_when_due(p, s, p->to_push);
+    if (state == SPOOLED_DECLARED && !s->outgrown) {
+        push_when_due(p, s, s->live != was_live);
         return;
     }
     pack_ship_cancel(s);

@@ -48,7 +48,7 @@ struct remote_push {
     uint64_t pack;
     struct dsdn_view bytes;
     const uint8_t *hashes; /* of its leaves */
-    int code;              /* AGAIN while it is under way; then 0 if a node has confirmed it or the log shows a live copy, or IO */
+    int code;              /* AGAIN while it is under way; then 0 if a node has confirmed it, or one has it and none waits; or IO */
     struct dsdn_error error;
     void *transfer;
 };

@@ -139,6 +139,27 @@ static uint64_t far_pack(size_t len)
     return span.pack;
 }
 
+static void a_pack_that_nodes_do_not_copy_is_pushed_again(void **state)
+{
+    (void)state;
+    w.net->live_max = 1;
+    struct bucket_span a = append(NULL, 0, 1000, PACKS_WHOLE);
+    packs_seal(w.packs, &bucket, a.pack);
+    turns(4);
+    step(45000);
+    w.net->live_max = 2; /* progress renews the wait */
+    turn();
+    step(45000);
+    assert_int_equal(w.net->count.pushes, 1);
+    step(20000);
+    assert_int_equal(w.net->count.pushes, 2);
+    turn();
+    fake_find(w.net, FAKE_PACK, &bucket, a.pack)->pack.held = 2; /* the network has no third node */
+    turn();
+    step(600000);
+    assert_int_equal(w.net->count.pushes, 2);
+}
+
 static void a_pack_goes_from_the_spool_to_the_nodes_and_the_cache(void **state)
 {
     (void)state;
@@ -591,6 +612,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         TEST(a_pack_goes_from_the_spool_to_the_nodes_and_the_cache),
+        TEST(a_pack_that_nodes_do_not_copy_is_pushed_again),
         TEST(a_pack_is_pushed_until_it_stays),
         TEST(lanes_keep_streams_apart),
         TEST(descriptors_pushes_and_slots_are_bounded),
