@@ -2,6 +2,7 @@
 
 #include "apps/cli/env_file.h"
 #include "apps/cli/scope.h"
+#include "log/cpu.h"
 #include "log/json_value.h"
 #include "log/sign.h"
 #include "log/suggest.h"
@@ -409,7 +410,8 @@ int cli_run(const struct cli *cli, int argc, char **argv, void *options, struct 
         cli_overview(cli, stderr);
         return DSDN_E_USAGE;
     }
-    int rc = cli_parse(cli, argc, argv, options, &command, &arguments, &helped, error);
+    int rc = dsdn_cpu_start(argv, error);
+    if (!rc) rc = cli_parse(cli, argc, argv, options, &command, &arguments, &helped, error);
     if (rc) return rc;
     if (helped) {
         if (command && (*command->name || arguments.cnt))

@@ -1,4 +1,5 @@
 #include "log/hash.h"
+#include "log/cpu.h"
 #include "log/hash/hash_shani.h"
 
 #include <stdatomic.h>
@@ -9,7 +10,6 @@
 #include <openssl/sha.h>
 
 #if defined(__x86_64__)
-#include <cpuid.h>
 #include <immintrin.h>
 #endif
 
@@ -19,15 +19,7 @@ enum { HAS_KNOWN = 1, HAS_SHANI = 2, HAS_CRC = 4 };
 
 static unsigned detect(void)
 {
-    unsigned has = HAS_KNOWN;
-#if defined(__x86_64__)
-    unsigned a, b, c, d;
-    if (!__get_cpuid(1, &a, &b, &c, &d)) return has;
-    if ((c & bit_SSE4_2) && (c & bit_PCLMUL)) has |= HAS_CRC;
-    bool ssse3_sse41 = (c & bit_SSSE3) && (c & bit_SSE4_1);
-    if (ssse3_sse41 && __get_cpuid_count(7, 0, &a, &b, &c, &d) && (b & bit_SHA)) has |= HAS_SHANI;
-#endif
-    return has;
+    return HAS_KNOWN | (dsdn_cpu_has(DSDN_CPU_SHA) ? HAS_SHANI : 0) | (dsdn_cpu_has(DSDN_CPU_CRC) ? HAS_CRC : 0);
 }
 
 /* Detected at the first use.  Threads may race to it: they store the same value. */
