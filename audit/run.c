@@ -123,6 +123,14 @@ static int compare_attestations(struct run *run, struct dsdn_error *error)
         if (!dsdn_table_live(t, row)) continue;
         const struct dsdn_sys_row_attestation *a = dsdn_sys_attestation_at(state, row);
         uint64_t sequence = dsdn_load64_be(a->sequence);
+        if (run->hooks.earlier && sequence < run->session.begin) {
+            struct declared declared = {.sequence = sequence};
+            memcpy(declared.signer, a->signer, 32);
+            memcpy(declared.root, a->root, 32);
+            int rc = run->hooks.earlier(run->hooks.self, &declared, error);
+            if (rc) return rc;
+            continue;
+        }
         const uint8_t *computed = computed_root(run, sequence);
         if (sequence < run->session.begin && !computed) continue; /* about a part that this run did not see */
         if (!computed) {
@@ -161,7 +169,7 @@ static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
 /* ---- a span ---------------------------------------------------------------------------------- */
 
 /* The span begins here: what is counted from now on is its own. */
-static void enter_span(struct run *run)
+void run_enter_span(struct run *run)
 {
     if (run->options->receipts && !run->receipts) run->receipts = receipts_begin(run->session.engine);
     if (run->options->reexecute && !run->results) run->results = reexecution_new();
@@ -194,9 +202,10 @@ static int applied(void *self, const struct dsdn_engine *e, const struct dsdn_pr
         rc = dsdn_engine_fingerprint(e, run->fingerprint, error);
         if (!rc) rc = finding_fingerprint(run, record->sequence, run->fingerprint, error);
     }
+    if (!rc && run->hooks.applied) rc = run->hooks.applied(run->hooks.self, record, error);
     if (!rc && run->attesting) rc = attest(run, record->sequence, error);
     /* --from names a place without a state: batches before it are replayed and checked, and not counted. */
-    if (!run->in_span && record->sequence + 1 == run->from.number) enter_span(run);
+    if (!run->in_span && record->sequence + 1 == run->from.number) run_enter_span(run);
     return rc;
 }
 
@@ -217,6 +226,7 @@ static int rooted(void *self, uint64_t sequence, const struct dsdn_roots *roots,
 static int begin(struct run *run, struct dsdn_error *error)
 {
     uint64_t latest = run->from.kind == PLACE_SEQUENCE ? run->from.number : 0;
+    if (run->hooks.begin) return run->hooks.begin(run->hooks.self, run, error);
     if (run->options->resume) return resume_load(run, error);
     int rc = session_begin(&run->session, &run->input, &run->conditions, &run->from, latest, error);
     if (rc) return rc;
@@ -224,7 +234,7 @@ static int begin(struct run *run, struct dsdn_error *error)
     if (run->session.unverified && !run->has_expected && run->session.begin && !run_proved(run))
         run_gap(run, 0, run->session.begin - 1,
                 "the checkpoint's root is not linked to a trusted root (--expect-root)");
-    if (session_next(&run->session) >= latest) enter_span(run);
+    if (session_next(&run->session) >= latest) run_enter_span(run);
     return DSDN_OK;
 }
 
@@ -291,7 +301,7 @@ int run_span(struct run *run, struct dsdn_error *error)
     if (!rc) rc = session_replay(&run->session, &options, run->options, followed, error);
     progress_hide(&run->progress);
     rc = note(run, rc, error);
-    if (!run->in_span) enter_span(run); /* an empty one, behind the end */
+    if (!run->in_span) run_enter_span(run); /* an empty one, behind the end */
     int last = finish(run, rc ? &late : error);
     return rc ? rc : last;
 }

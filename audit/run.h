@@ -43,7 +43,26 @@ struct gap {
 };
 #define GAPS_MAX 16u
 
+/* A state root that the log declares. */
+struct declared {
+    uint64_t sequence;
+    uint8_t signer[32]; /* zero: the sequencer */
+    uint8_t root[32];
+};
+
+/* For runs that are one part of a larger verification.  Each function may be NULL. */
+struct run;
+struct run_hooks {
+    void *self;
+    /* Begins the session and the span, in place of --from and --resume. */
+    int (*begin)(void *self, struct run *run, struct dsdn_error *error);
+    int (*applied)(void *self, const struct dsdn_record *record, struct dsdn_error *error);
+    /* Takes the roots that are declared for batches before the session, which are then not compared. */
+    int (*earlier)(void *self, const struct declared *declared, struct dsdn_error *error);
+};
+
 struct run {
+    struct run_hooks hooks;
     const struct audit_options *options;
     struct conditions conditions;
     struct input input;
@@ -103,6 +122,9 @@ struct run {
 /* run_span replays the span with the run's conditions, from reading the start to the final roots.  Returns 0
  * or the code of *error, which is also a finding unless it is INTERRUPTED. */
 int run_span(struct run *run, struct dsdn_error *error);
+
+/* run_enter_span starts counting at the session's state. */
+void run_enter_span(struct run *run);
 
 /* run_reset forgets what was done and found, for the next repetition. */
 void run_reset(struct run *run);
