@@ -48,6 +48,7 @@ struct audit_options {
     uint64_t root_every, jobs, max_errors, repeat, seed, steps, events, timeout;
     uint64_t signatures; /* --signed */
     uint64_t per_batch;  /* --events-per-batch */
+    uint64_t archive_format; /* 0: the newest */
 };
 
 /* ---- for the files of the library ---- */

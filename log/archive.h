@@ -7,9 +7,10 @@
  *     header | section | section | ... | seek table | footer
  *
  * A section of kind FRAME holds several batches; the other kinds hold one opaque blob under a key.  Every
- * section carries a CRC32C and the hash chain over everything before it, compressed bytes included
- * (protocol.md, section 12); the footer ends the chain.  An archive without a footer is *unfinished*: its
- * writer can be resumed, a reader refuses it unless it is told to recover.
+ * section carries a CRC32C and the hash chain over the sections before it; the footer ends the chain.  In
+ * version 2 the chain covers the body of a batch through the body hash in the batch's header, which a verifier
+ * checks anyway.  An archive without a footer is *unfinished*: its writer can be resumed, a reader refuses it
+ * unless it is told to recover.
  *
  * Bytes depend only on the order of the calls that add something (never on when sync was called, nor on
  * crashes and resumptions in between) and on the version of libzstd; the content hash in the footer does not
@@ -23,8 +24,8 @@
 #include "log/io.h"
 #include "log/source.h"
 
-#define DSDN_ARCHIVE_MAGIC       "DSDNARC1" /* the first 8 bytes of the file */
-#define DSDN_ARCHIVE_VERSION     1u
+#define DSDN_ARCHIVE_MAGIC       "DSDNARC1" /* the first 8 bytes of the file, in every version */
+#define DSDN_ARCHIVE_VERSION     2u         /* the newest; all earlier ones can be read and written too */
 #define DSDN_ARCHIVE_CONTENT_MAX 4194304u                        /* uncompressed bytes of one section */
 #define DSDN_ARCHIVE_BATCH_MAX   (DSDN_ARCHIVE_CONTENT_MAX - 4u) /* a batch and its length fill one frame */
 #define DSDN_ARCHIVE_GENESIS_MAX 4194304u
@@ -53,9 +54,10 @@ struct dsdn_archive_info {
     uint64_t sections;   /* of all kinds, the seek table included */
     uint8_t last[32];    /* batch hash of the last batch; prev when there is none */
     uint8_t content[32]; /* content hash: the same whatever libzstd wrote (finished only) */
-    uint8_t hash[32];    /* archive hash: names these very bytes (finished only) */
+    uint8_t hash[32];    /* archive hash: also depends on the compressed bytes (finished only) */
     uint64_t len;        /* length of the whole part of the file */
     uint64_t dropped;    /* bytes behind it that are torn or unknown (recover mode) */
+    uint32_t version;    /* of the file format */
 };
 
 /* ---- writing ---- */
@@ -67,6 +69,7 @@ struct dsdn_archive_options {
     uint64_t first;           /* first sequence of the span */
     uint8_t prev[32];         /* hash of batch first - 1; ignored when first is 0 */
     bool unchecked;           /* store batches as they come (tests, evidence): see dsdn_archive_append */
+    uint32_t version;         /* of the file format; 0 means DSDN_ARCHIVE_VERSION */
 };
 
 /* What dsdn_archive_resume found. */
@@ -74,6 +77,7 @@ struct dsdn_archive_resumed {
     uint64_t next;    /* the sequence to go on with */
     uint64_t kept;    /* bytes of the file that are whole and stay */
     uint64_t dropped; /* bytes cut off behind them: a torn section, or an incomplete group */
+    uint32_t version; /* of the file format, which the writer keeps */
 };
 
 /* dsdn_archive_create starts an unfinished archive at path, durable when it returns.  The file is locked

@@ -4,6 +4,7 @@
 #include <zstd.h>
 
 #define CONTENT_TAG "dsdn/archive/content/1"
+#define DIGEST_TAG  "dsdn/archive/section/1"
 
 /* offsets in the file header, the section header and the footer; docs/formats/archive.md */
 enum {
@@ -60,12 +61,15 @@ int dsdn_archive_header_encode(const struct dsdn_archive_options *options, struc
                          genesis->len, DSDN_ARCHIVE_GENESIS_MAX);
     if (options->first == DSDN_NO_SEQUENCE)
         return dsdn_fail(error, DSDN_E_USAGE, "no batch has that sequence");
+    if (options->version > DSDN_ARCHIVE_VERSION)
+        return dsdn_fail(error, DSDN_E_USAGE, "unsupported archive version %" PRIu32 "; this program writes versions 1 to %u",
+                         options->version, DSDN_ARCHIVE_VERSION);
     int rc = dsdn_buffer_reserve(header, DSDN_ARCHIVE_HEADER_LEN + genesis->len, error);
     if (rc) return rc;
 
     uint8_t *h = header->bytes;
     memcpy(h, DSDN_ARCHIVE_MAGIC, 8);
-    dsdn_store32(h + H_VERSION, DSDN_ARCHIVE_VERSION);
+    dsdn_store32(h + H_VERSION, options->version ? options->version : DSDN_ARCHIVE_VERSION);
     dsdn_store32(h + H_GENESIS_LEN, (uint32_t)genesis->len);
     dsdn_tagged("dsdn/genesis/1", genesis->bytes, genesis->len, h + H_GENESIS);
     dsdn_store64(h + H_FIRST, options->first);
@@ -83,18 +87,19 @@ int dsdn_archive_header_decode(const uint8_t *h, struct dsdn_archive_info *info,
 {
     int rc = DSDN_OK;
     uint64_t offset = 0;
+    const uint32_t version = dsdn_load32(h + H_VERSION);
     *genesis_len = dsdn_load32(h + H_GENESIS_LEN);
     if (memcmp(h, DSDN_ARCHIVE_MAGIC, 8) != 0)
         rc = dsdn_fail(error, DSDN_E_FORMAT,
                        "not a DSDN archive (it does not begin with " DSDN_ARCHIVE_MAGIC ")");
-    else if (offset = H_VERSION, dsdn_load32(h + H_VERSION) != DSDN_ARCHIVE_VERSION)
-        rc = dsdn_fail(error, DSDN_E_FORMAT, "unsupported archive version %" PRIu32 "; this program reads version %u",
-                       dsdn_load32(h + H_VERSION), DSDN_ARCHIVE_VERSION);
+    else if (offset = H_VERSION, version == 0 || version > DSDN_ARCHIVE_VERSION)
+        rc = dsdn_fail(error, DSDN_E_FORMAT, "unsupported archive version %" PRIu32 "; this program reads versions 1 to %u",
+                       version, DSDN_ARCHIVE_VERSION);
     else if (offset = H_GENESIS_LEN, *genesis_len == 0 || *genesis_len > DSDN_ARCHIVE_GENESIS_MAX)
         rc = dsdn_fail(error, *genesis_len ? DSDN_E_TOO_LARGE : DSDN_E_MALFORMED,
                        "invalid genesis length %" PRIu32 "; it must be 1 to %u", *genesis_len, DSDN_ARCHIVE_GENESIS_MAX);
     if (rc) return dsdn_error_at(error, path, offset), rc;
-    *info = (struct dsdn_archive_info){.first = dsdn_load64(h + H_FIRST)};
+    *info = (struct dsdn_archive_info){.first = dsdn_load64(h + H_FIRST), .version = version};
     memcpy(info->genesis, h + H_GENESIS, 32);
     memcpy(info->prev, h + H_PREV, 32);
     memcpy(info->last, h + H_PREV, 32);
@@ -338,12 +343,27 @@ int dsdn_archive_footer_decode(const uint8_t p[DSDN_ARCHIVE_FOOTER_LEN], struct 
 void dsdn_archive_state_start(struct dsdn_archive_state *state, const struct dsdn_archive_info *info,
                               const struct dsdn_buffer *header)
 {
-    *state = (struct dsdn_archive_state){.offset = header->len, .first = info->first};
+    *state = (struct dsdn_archive_state){.offset = header->len, .first = info->first, .version = info->version};
     memcpy(state->last, info->prev, 32);
     dsdn_tagged(DSDN_ARCHIVE_TAG, header->bytes, header->len, state->chain);
     dsdn_tag_init(&state->content, CONTENT_TAG);
     dsdn_sha256_update(&state->content, header->bytes, header->len);
     dsdn_sha256_init(&state->table);
+}
+
+/* What stands for a section's content in version 2.  Of a batch only the length, header and signature are hashed,
+ * because the header contains the hash of the body. */
+static void section_digest(const struct dsdn_archive_section *s, const uint8_t *content,
+                           const struct dsdn_archive_batches *batches, uint8_t digest[32])
+{
+    struct dsdn_sha256 sum;
+    dsdn_tag_init(&sum, DIGEST_TAG);
+    if (s->kind != DSDN_ARCHIVE_FRAME)
+        dsdn_sha256_update(&sum, content, s->content_len);
+    else
+        for (uint32_t i = 0; i < batches->count; i++, content += 4 + (size_t)dsdn_load32(content))
+            dsdn_sha256_update(&sum, content, 4 + DSDN_BATCH_FIXED_LEN);
+    dsdn_sha256_final(&sum, digest);
 }
 
 void dsdn_archive_state_add(struct dsdn_archive_state *state, const struct dsdn_archive_section *s,
@@ -361,7 +381,15 @@ void dsdn_archive_state_add(struct dsdn_archive_state *state, const struct dsdn_
         dsdn_store64(head + 1, s->key);
         dsdn_store32(head + 9, s->content_len);
         dsdn_sha256_update(&state->content, head, sizeof head);
-        dsdn_sha256_update_two(&state->content, content, s->content_len, &chain, bytes, len);
+        if (state->version == 1) {
+            dsdn_sha256_update_two(&state->content, content, s->content_len, &chain, bytes, len);
+        } else {
+            uint8_t digest[32];
+            section_digest(s, content, batches, digest);
+            dsdn_sha256_update(&state->content, digest, sizeof digest);
+            dsdn_sha256_update(&chain, bytes, DSDN_ARCHIVE_SECTION_LEN);
+            dsdn_sha256_update(&chain, digest, sizeof digest);
+        }
     }
     dsdn_sha256_final(&chain, state->chain);
     if (s->kind == DSDN_ARCHIVE_FRAME) {

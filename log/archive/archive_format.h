@@ -53,6 +53,7 @@ struct dsdn_archive_footer {
 struct dsdn_archive_state {
     uint64_t offset; /* where the next section goes */
     uint64_t first;
+    uint32_t version;
     uint64_t frames, sections, batches, events, bytes;
     uint64_t table_offset; /* 0 until the seek table was added */
     uint32_t follow;       /* blob sections still due behind the last frame */

@@ -131,7 +131,7 @@ int dsdn_archive_resume(const struct dsdn_io *io, const char *path, bool uncheck
     }
     reopen_group(w, &before);
     *error = (struct dsdn_error)DSDN_ERROR_INIT; /* the walk left there why it ended */
-    if (report) *report = (struct dsdn_archive_resumed){w->next, w->file_len, size - w->file_len};
+    if (report) *report = (struct dsdn_archive_resumed){w->next, w->file_len, size - w->file_len, w->info.version};
     *out = w;
     return DSDN_OK;
 }

@@ -171,7 +171,7 @@ static void segments(void)
     }
 }
 
-static void archives(void)
+static void archives(uint32_t version)
 {
     const struct story *story = story_get();
     static const uint8_t network[] = "canonical genesis bytes";
@@ -180,7 +180,7 @@ static void archives(void)
         struct dsdn_error error = DSDN_ERROR_INIT;
         struct dsdn_archive_writer *w;
         struct dsdn_archive_options options = {
-            .genesis = {network, sizeof network}, .first = form == 3 ? 7 : 0, .unchecked = true};
+            .genesis = {network, sizeof network}, .first = form == 3 ? 7 : 0, .unchecked = true, .version = version};
         char name[32];
         disk_init(&d);
         CHECK_OK(dsdn_archive_create(&d.io, "a.dsdn", &options, &w, &error), &error);
@@ -196,7 +196,7 @@ static void archives(void)
         dsdn_archive_writer_close(w);
         const struct disk_file *f = disk_find(&d, "a.dsdn");
         for (uint8_t mode = 0; mode < 2; mode++) {
-            snprintf(name, sizeof name, "%u-%u", form, mode);
+            snprintf(name, sizeof name, "%s%u-%u", version == 1 ? "" : "v2-", form, mode);
             seed("archive", name, &mode, 1, f->bytes, f->len);
         }
         disk_free(&d);
@@ -554,7 +554,8 @@ int main(int argc, char **argv)
     signatures();
     groups();
     segments();
-    archives();
+    archives(1);
+    archives(2);
     checkpoints();
     changed_checkpoints();
     proofs();

@@ -94,7 +94,9 @@ static void round_trip(struct script *s)
     struct dsdn_archive_info info;
     struct dsdn_error error = DSDN_ERROR_INIT;
     memory_init(&m, 24u << 20);
+    s->version = s->first ? 1 : 2;
     memory_write(&m, s, 0, &info);
+    assert_int_equal(info.version, s->version);
     assert_int_equal(info.len, m.len);
     struct dsdn_source *source = open_archive(&m, 0);
     assert_string_equal(source->kind, "archive");
@@ -808,9 +810,9 @@ static void hostile_headers(void **state)
         size_t at;
         uint32_t value;
         int code;
-    } lies[] = {{0, 0x12345678, DSDN_E_FORMAT},     {8, 2, DSDN_E_FORMAT},        {12, 0, DSDN_E_MALFORMED},
+    } lies[] = {{0, 0x12345678, DSDN_E_FORMAT},     {8, 3, DSDN_E_FORMAT},        {12, 0, DSDN_E_MALFORMED},
                 {12, UINT32_MAX, DSDN_E_TOO_LARGE}, {16, 5, DSDN_E_CHAIN},        {56, 5, DSDN_E_CHAIN},
-                {88, 1, DSDN_E_MALFORMED},          {96, 1, DSDN_E_WRONG_GENESIS}};
+                {88, 1, DSDN_E_MALFORMED},          {96, 1, DSDN_E_WRONG_GENESIS}, {8, 0, DSDN_E_FORMAT}};
     struct memory m;
     struct script s;
     memory_init(&m, 1u << 20);
@@ -868,6 +870,115 @@ static void reserved_kinds_and_missing_blobs(void **state)
     memory_free(&m);
 }
 
+/* ---- the two versions ---- */
+
+/* Computes chain and content hash as the format page defines them, without the library's archive code. */
+static void expect_documented_hashes(const struct memory *m, uint32_t version)
+{
+    const uint8_t *at = m->bytes + 96 + sizeof fixture_genesis, *footer = m->bytes + m->len - 188;
+    uint8_t chain[32], digest[32], *content = malloc(DSDN_ARCHIVE_CONTENT_MAX);
+    struct dsdn_sha256 sum, all;
+    assert_int_equal(dsdn_load32(m->bytes + 8), version);
+    dsdn_tagged("dsdn/archive/1", m->bytes, (size_t)(at - m->bytes), chain);
+    dsdn_tag_init(&all, "dsdn/archive/content/1");
+    dsdn_sha256_update(&all, m->bytes, (size_t)(at - m->bytes));
+    for (; at < footer; at += 68 + dsdn_load32(at + 8)) {
+        struct dsdn_view x = {at + 68, dsdn_load32(at + 8)}, y = {content, dsdn_load32(at + 12)};
+        assert_memory_equal(at + 32, chain, 32);
+        if (at[0] != 16) {
+            assert_int_equal(ZSTD_decompress(content, DSDN_ARCHIVE_CONTENT_MAX, x.bytes, x.len), y.len);
+            dsdn_tag_init(&sum, "dsdn/archive/section/1");
+            for (size_t i = 0; i < y.len; i += at[0] == 1 ? 4 + dsdn_load32(content + i) : y.len)
+                dsdn_sha256_update(&sum, content + i, at[0] == 1 ? 293 : y.len);
+            dsdn_sha256_final(&sum, digest);
+            if (version == 2) x = y = (struct dsdn_view){digest, 32};
+            dsdn_sha256_update(&all, at, 1);
+            dsdn_sha256_update(&all, at + 16, 8);
+            dsdn_sha256_update(&all, at + 12, 4);
+            dsdn_sha256_update(&all, y.bytes, y.len);
+        }
+        dsdn_tag_init(&sum, "dsdn/archive/1");
+        dsdn_sha256_update(&sum, at, 68);
+        dsdn_sha256_update(&sum, x.bytes, x.len);
+        dsdn_sha256_final(&sum, chain);
+    }
+    dsdn_sha256_final(&all, digest);
+    assert_memory_equal(footer + 88, digest, 32);
+    assert_memory_equal(footer + 120, chain, 32);
+    free(content);
+}
+
+/* A resumed writer keeps the version of its file. */
+static void versions_hash_as_documented(void **state)
+{
+    (void)state;
+    struct memory m;
+    struct script s;
+    struct dsdn_archive_writer *w;
+    struct dsdn_archive_resumed report;
+    memory_init(&m, 1u << 20);
+    small_script(&s);
+    for (s.version = 0; s.version <= 2; s.version++) {
+        const uint32_t version = s.version ? s.version : 2;
+        memory_write(&m, &s, 0, NULL);
+        expect_documented_hashes(&m, version);
+        m.len /= 2;
+        assert_int_equal(dsdn_archive_resume(&m.io, MEMORY_PATH, false, &w, &report, NULL), 0);
+        assert_int_equal(report.version, version);
+        assert_int_equal(script_play(&s, w, script_from(&s, report.next), s.cnt, 0, NULL, NULL), 0);
+        assert_int_equal(dsdn_archive_finish(w, NULL, NULL), 0);
+        dsdn_archive_writer_close(w);
+        expect_documented_hashes(&m, version);
+    }
+    struct dsdn_archive_options options = script_options(&s);
+    m.exists = false;
+    assert_int_equal(dsdn_archive_create(&m.io, MEMORY_PATH, &options, &w, NULL), DSDN_E_USAGE);
+    script_free(&s);
+    memory_free(&m);
+}
+
+static void expect_check_fails(struct memory *m)
+{
+    struct dsdn_source *source;
+    int rc = dsdn_archive_open(&m->io, MEMORY_PATH, 0, &source, NULL);
+    if (!rc) rc = dsdn_archive_check(source, NULL);
+    dsdn_source_close(source);
+    assert_true(dsdn_archive_damaged(rc));
+}
+
+/* Recomputing a section's checksum hides no change of a stored byte or of the version. */
+static void changes_under_a_good_checksum(void **state)
+{
+    (void)state;
+    struct memory m;
+    struct script s;
+    struct dsdn_archive_section section;
+    memory_init(&m, 1u << 20);
+    script_init(&s, 0);
+    script_blob(&s, DSDN_ARCHIVE_CERTIFICATE, 0, 30);
+    script_batch(&s, 60, true);
+    script_batch(&s, 60, true);
+    for (s.version = 1; s.version <= 2; s.version++) {
+        memory_write(&m, &s, 0, NULL);
+        for (uint8_t *at = m.bytes + 96 + sizeof fixture_genesis; at < m.bytes + m.len - 188; at += 68 + section.stored_len) {
+            assert_int_equal(dsdn_archive_section_decode(at, &section, "", 0, NULL), 0);
+            for (uint32_t i = 0; i < section.stored_len; i++) {
+                at[68 + i] ^= (uint8_t)(1u << i % 8);
+                dsdn_archive_section_encode(&section, at);
+                expect_check_fails(&m);
+                at[68 + i] ^= (uint8_t)(1u << i % 8);
+            }
+            dsdn_archive_section_encode(&section, at);
+        }
+        expect_documented_hashes(&m, s.version);
+        m.bytes[8] ^= 3;
+        dsdn_store32(m.bytes + 92, dsdn_crc32c(dsdn_crc32c(0, m.bytes, 92), m.bytes + 96, sizeof fixture_genesis));
+        expect_check_fails(&m);
+    }
+    script_free(&s);
+    memory_free(&m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -882,6 +993,8 @@ int main(void)
         cmocka_unit_test(hostile_tables),
         cmocka_unit_test(hostile_headers),
         cmocka_unit_test(reserved_kinds_and_missing_blobs),
+        cmocka_unit_test(versions_hash_as_documented),
+        cmocka_unit_test(changes_under_a_good_checksum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,9 +7,10 @@
 
 /* A small archive.  With two frames it is still small, because 1 MiB of zeros fills one and compresses to
  * nothing much, but reading it takes its time. */
-static void small_archive(struct memory *m, struct script *s, bool two_frames)
+static void small_archive(struct memory *m, struct script *s, bool two_frames, uint32_t version)
 {
     script_init(s, 7);
+    s->version = version;
     script_blob(s, DSDN_ARCHIVE_CERTIFICATE, 7, 90);
     script_batch(s, 100, true);
     script_batch(s, 60, false);
@@ -52,12 +53,12 @@ static void read_checked(struct memory *m, int expected, const struct dsdn_error
     assert_int_equal(error.offset, same->offset);
 }
 
-static void flip_bits(bool two_frames)
+static void flip_bits(bool two_frames, uint32_t version)
 {
     struct memory m;
     struct script s;
     memory_init(&m, 1u << 20);
-    small_archive(&m, &s, two_frames);
+    small_archive(&m, &s, two_frames, version);
     struct dsdn_error error = DSDN_ERROR_INIT;
     assert_int_equal(read_all(&m, &error), 0);
     read_checked(&m, 0, NULL);
@@ -82,13 +83,14 @@ static void flip_bits(bool two_frames)
 static void every_bit(void **state)
 {
     (void)state;
-    flip_bits(false);
+    flip_bits(false, 1);
+    flip_bits(false, 2);
 }
 
 static void every_bit_of_a_seek_table(void **state)
 {
     (void)state;
-    flip_bits(true);
+    flip_bits(true, 2);
 }
 
 /* The same for a stream, which has nothing but what comes by. */
@@ -98,7 +100,7 @@ static void every_bit_of_a_stream(void **state)
     struct memory m;
     struct script s;
     memory_init(&m, 1u << 20);
-    small_archive(&m, &s, false);
+    small_archive(&m, &s, false, 2);
     int fd = memfd_create("archive", MFD_CLOEXEC);
     assert_true(fd >= 0);
     assert_int_equal(write(fd, m.bytes, m.len), m.len);

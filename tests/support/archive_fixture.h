@@ -36,6 +36,7 @@ struct script {
     uint64_t first, next, events;
     uint8_t genesis[32], prev[32], last[32];
     uint64_t random;
+    uint32_t version; /* of the file format; 0: the default */
 };
 
 static inline void script_init(struct script *s, uint64_t first)
@@ -132,7 +133,8 @@ static inline int script_play(const struct script *s, struct dsdn_archive_writer
 static inline struct dsdn_archive_options script_options(const struct script *s)
 {
     struct dsdn_archive_options options = {.genesis = {fixture_genesis, sizeof fixture_genesis},
-                                           .first = s->first};
+                                           .first = s->first,
+                                           .version = s->version};
     memcpy(options.prev, s->prev, 32);
     return options;
 }
