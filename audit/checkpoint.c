@@ -1,5 +1,6 @@
 /* checkpoint.c: `checkpoint create | import | list | info`. */
 #include "audit/audit.h"
+#include "audit/cosignature.h"
 #include "audit/index_copy.h"
 #include "views/output.h"
 #include "audit/session.h"
@@ -91,10 +92,30 @@ static int show(const struct audit_options *o, const char *path, const struct ds
     return rc;
 }
 
+/* Checks --cosigners, if given, against the root in a checkpoint's header. */
+static int cosigned(const struct audit_options *o, const struct dsdn_checkpoint_info *c, struct dsdn_error *error)
+{
+    struct cosigners *cosigners;
+    int rc = cosigners_load(o, &cosigners, error);
+    if (rc || !cosigners) return rc;
+    rc = c->sequence ? cosigners_check(cosigners, c->genesis, c->sequence - 1, c->roots.state, error)
+                     : dsdn_fail(error, DSDN_E_UNVERIFIED, "the checkpoint contains only the genesis state, which is never cosigned");
+    if (!rc && (!o->quiet || cosigners->disagree)) {
+        struct dsdn_text text;
+        dsdn_text_init(&text, DOCUMENT_MAX, 0);
+        cosigners_line(cosigners, 12, &text);
+        if (text.len) fwrite(text.bytes, 1, text.len, o->err);
+        dsdn_text_free(&text);
+    }
+    cosigners_free(cosigners);
+    return rc;
+}
+
 static int info(const struct audit_options *o, struct dsdn_error *error)
 {
     struct dsdn_checkpoint_info found;
     int rc = dsdn_checkpoint_info(&dsdn_io_system, o->arguments.items[1], &found, error);
+    if (!rc) rc = cosigned(o, &found, error);
     return rc ? rc : show(o, o->arguments.items[1], &found, o->out, error);
 }
 
@@ -188,9 +209,10 @@ static int import(const struct audit_options *o, struct dsdn_error *error)
         rc = dsdn_fail(error, DSDN_E_USAGE,
                        "the checkpoint contains only the genesis state, so there is nothing to import");
     if (!rc) rc = compare_chain(store, &found, error);
-    if (!rc) rc = adopt(o, store, &found, o->expect_root != NULL, error);
+    if (!rc) rc = cosigned(o, &found, error);
+    if (!rc) rc = adopt(o, store, &found, o->expect_root || o->cosigners, error);
     if (!rc) rc = show(o, o->arguments.items[1], &found, o->out, error);
-    if (!rc && !o->expect_root)
+    if (!rc && !o->expect_root && !o->cosigners)
         rc = dsdn_fail(error, DSDN_E_UNVERIFIED,
                        "imported as unverified, so it will not be used; import it with --expect-root");
     dsdn_genesis_free(&genesis);
@@ -257,6 +279,8 @@ int audit_checkpoint(const struct audit_options *o, struct dsdn_error *error)
     } verbs[] = {{"create", 2, create}, {"import", 3, import}, {"list", 2, list}, {"info", 2, info}};
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(o->arguments.items[0], verbs[i].name) != 0) continue;
+        if ((o->cosigners || o->cosignatures) && verbs[i].run != import && verbs[i].run != info)
+            return dsdn_fail(error, DSDN_E_USAGE, "--cosigners applies only to checkpoint import and checkpoint info");
         if (o->arguments.cnt == verbs[i].arguments) return verbs[i].run(o, error);
         return dsdn_fail(error, DSDN_E_USAGE,
                          "checkpoint %s takes %s; see `dsdn-replay help checkpoint`", verbs[i].name,

@@ -44,6 +44,7 @@ struct audit_options {
     const char *token_file, *trusted_header, *trusted_state, *trusted_validators;
     struct audit_list witness, without, inputs;
     const char *store, *objects;
+    const char *cosigners, *cosignatures, *keep_checkpoints;
     const char *families, *where, *format, *table, *view, *key, *check, *root, *batches, *event, *protocol;
     uint64_t root_every, jobs, max_errors, repeat, seed, steps, events, timeout;
     uint64_t signatures; /* --signed */

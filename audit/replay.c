@@ -8,7 +8,9 @@
 #include "net/clock.h"
 #include "log/text/plural.h"
 
+#include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* ---- what is asked for ----------------------------------------------------------------------- */
@@ -73,7 +75,10 @@ static int read_options(struct run *run, const struct audit_options *o, struct d
     if (o->objects && !o->reexecute) return dsdn_fail(error, DSDN_E_USAGE, "--objects requires --reexecute");
     if (o->objects && !is_directory(o->objects)) /* a long replay comes before it is read */
         return dsdn_fail_at(error, DSDN_E_NOT_FOUND, o->objects, DSDN_NO_OFFSET, "--objects must be a directory");
-    return DSDN_OK;
+    if (o->keep_checkpoints && !o->verify) return dsdn_fail(error, DSDN_E_USAGE, "--keep-checkpoints requires --verify");
+    if (o->keep_checkpoints && !is_directory(o->keep_checkpoints) && mkdir(o->keep_checkpoints, 0777) != 0)
+        return dsdn_fail_errno(error, errno, "cannot create --keep-checkpoints %.200s", o->keep_checkpoints);
+    return cosign_prepare(run, error);
 }
 
 static int check_options(const struct run *run, struct dsdn_error *error)
@@ -184,7 +189,7 @@ static int compare_follower(struct run *run, struct dsdn_error *error)
     const struct da_facts *da = run->input.da;
     if (!run_proved(run) || !run->batches) return DSDN_OK;
     if (run->next != da->next) {
-        if (run->session.unverified && run->session.begin && !run->has_expected)
+        if (run->session.unverified && run->session.begin && !run->has_expected && !run->cosigners)
             run_gap(run, 0, run->session.begin - 1,
                     "the checkpoint's root is not linked to a trusted root before batch %llu (--expect-root)",
                     (unsigned long long)da->next - 1);
@@ -228,6 +233,8 @@ static int judge(struct run *run, struct dsdn_error *error)
     if (run->end != UINT64_MAX && run->next < run->end)
         return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source ends after batch %llu, before --to",
                          (unsigned long long)run->next - 1);
+    int cosigned = run->cosigners ? cosign_require(run, error) : DSDN_OK;
+    if (cosigned) return cosigned;
     if (run->voucher_cnt && run->agree_cnt * UINT64_C(3) <= run->voucher_cnt * UINT64_C(2))
         return dsdn_fail(
             error, DSDN_E_INCOMPLETE,
@@ -313,6 +320,7 @@ static int work(struct run *run, struct dsdn_error *error)
     if (!rc) rc = check_options(run, error);
     if (!rc && o->follow) rc = input_grows(&run->input, o, error);
     if (!rc) rc = read_places(run, error);
+    if (!rc && run->signature_out) rc = cosign_from_genesis(run, error);
     if (!rc)
         progress_start(&run->progress, o, o->verify ? "verifying" : "replaying", expected_batches(run));
     if (rc) return rc;
@@ -323,6 +331,10 @@ static int work(struct run *run, struct dsdn_error *error)
     run->whole = !rc;
     if (!rc && o->verify) rc = check_container(run, error);
     if (!rc) rc = verdict(run, error);
+    if (!rc && run->signature_out) rc = cosign_write(run, error);
+    if (rc == DSDN_E_INTERRUPTED && (run->signature_out || run->cosigners)) /* saved progress would be taken on trust */
+        return dsdn_fail(error, rc, "interrupted before batch %llu; run the command again",
+                         (unsigned long long)session_next(&run->session));
     if (rc == DSDN_E_INTERRUPTED) {
         int saved = resume_save(run, error);
         if (saved) return saved;
@@ -346,12 +358,14 @@ static int tell(struct run *run, int rc, const struct dsdn_error *failure, struc
     return printed || class == 1 || !said ? printed : report_verdict(run, rc, failure, error);
 }
 
-static int replay_and_tell(const struct audit_options *options, struct picture *picture, struct dsdn_error *error)
+static int replay_and_tell(const struct audit_options *options, struct picture *picture, FILE *signature_out,
+                           struct dsdn_error *error)
 {
     struct run *run = calloc(1, sizeof *run);
     if (!run) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     struct dsdn_error late = DSDN_ERROR_INIT;
     run->picture = picture;
+    run->signature_out = signature_out;
     int rc = read_options(run, options, error);
     if (!rc) rc = work(run, error);
     progress_hide(&run->progress);
@@ -370,7 +384,15 @@ static int replay_and_tell(const struct audit_options *options, struct picture *
 
 int audit_replay(const struct audit_options *options, struct dsdn_error *error)
 {
-    return replay_and_tell(options, NULL, error);
+    return replay_and_tell(options, NULL, NULL, error);
+}
+
+int audit_cosign(const struct audit_options *options, struct dsdn_error *error)
+{
+    struct audit_options verifying = *options;
+    verifying.verify = true;
+    if (options->output && output_is_standard(options->output)) verifying.out = options->err;
+    return replay_and_tell(&verifying, NULL, options->out, error);
 }
 
 /* `report` verifies, and shows what it saw on a page; also, and above all, when something is wrong. */
@@ -383,7 +405,7 @@ int audit_report(const struct audit_options *options, struct dsdn_error *error)
     if (verifying && picture) {
         *verifying = *options;
         verifying->verify = true;
-        rc = replay_and_tell(verifying, picture, error);
+        rc = replay_and_tell(verifying, picture, NULL, error);
     } else
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     picture_free(picture);

@@ -169,19 +169,22 @@ static void shown_good(const struct run *run, char *out, size_t cap)
     if (run->results)
         len += snprintf(out + len, cap - (size_t)len, "; re-execution reproduced %s",
                         COUNTED(reexecution_good(run->results), "workload result", "workload results"));
+    if (run->cosigners_checked)
+        len += snprintf(out + len, cap - (size_t)len, "; %u of %s confirmed the state after batch %llu", run->cosigners->agree,
+                        COUNTED(run->cosigners->key_cnt, "cosigner", "cosigners"), (unsigned long long)run->cosigners->sequence);
     if (run->has_expected)
         snprintf(out + len, cap - (size_t)len, "; the state root is as expected");
     else if (run->voucher_cnt)
         snprintf(out + len, cap - (size_t)len, "; %u of %s confirmed the state after batch %llu",
                  run->agree_cnt, COUNTED(run->voucher_cnt, "validator", "validators"), (unsigned long long)from - 1);
-    else if (from)
+    else if (from && !run->cosigners_checked)
         snprintf(out + len, cap - (size_t)len, "; the state after batch %llu is trusted, not verified",
                  (unsigned long long)from - 1);
 }
 
 int report_verdict(const struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error)
 {
-    char good[320];
+    char good[480];
     struct dsdn_text text;
     shown_good(run, good, sizeof good);
     dsdn_text_init(&text, REPORT_MAX, 0);
@@ -406,6 +409,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
     put_rejected(t, run);
     put_roots(t, run);
     put_verified(t, run);
+    if (run->cosigners_checked) cosigners_member(run->cosigners, t);
     if (run->receipts) receipts_json(run->receipts, t);
     if (run->results) reexecution_json(run->results, t);
     dsdn_text_key(t, "seconds");
@@ -417,7 +421,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
         dsdn_text_key(t, "resume");
         dsdn_text_string(t, run->resume);
     }
-    char good[320];
+    char good[480];
     shown_good(run, good, sizeof good);
     verdict_member(t, run->input.untouched ? DSDN_E_IO : rc, failure, good);
     dsdn_text_key(t, "error");
@@ -594,6 +598,7 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error)
     dsdn_text_format(t, "%-13s %s\n", "assurance:", assurance_name(run_assurance(run)));
     if (whole && not_proven(run)) dsdn_text_format(t, "%-13s %s\n", "not proven:", not_proven(run));
     lines_trusted(t, run);
+    if (run->cosigners_checked) cosigners_line(run->cosigners, 13, t);
     dsdn_text_format(t, "%-13s %llu.%03llu s, %llu events/s, %llu.%llu MiB\n",
                      "time:", (unsigned long long)ms / 1000, (unsigned long long)ms % 1000,
                      (unsigned long long)per_second(run->events, ms), (unsigned long long)mib10 / 10,

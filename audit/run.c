@@ -152,6 +152,17 @@ static int compare_attestations(struct run *run, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+static int keep_checkpoint(struct run *run, uint64_t sequence, struct dsdn_error *error)
+{
+    const char *dir = run->options->keep_checkpoints;
+    char path[DSDN_CHECKPOINT_PATH];
+    struct dsdn_view genesis = {run->input.genesis.bytes, run->input.genesis.len};
+    if ((size_t)snprintf(path, sizeof path, "%s/%012llu.checkpoint", dir, (unsigned long long)sequence) >= sizeof path)
+        return dsdn_fail(error, DSDN_E_USAGE, "--keep-checkpoints is too long");
+    return dsdn_checkpoint_write(run->session.engine, genesis, run->conditions.jobs > 1 ? 2 : 1, &dsdn_io_system, path,
+                                 NULL, error);
+}
+
 static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
 {
     const struct dsdn_state *state = dsdn_engine_state(run->session.engine);
@@ -160,6 +171,7 @@ static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
         struct dsdn_roots roots;
         int rc = dsdn_engine_root(run->session.engine, run->conditions.jobs > 1 ? 2 : 1, &roots, error);
         if (!rc) rc = remember_root(run, sequence, roots.state, error);
+        if (!rc && run->options->keep_checkpoints) rc = keep_checkpoint(run, sequence, error);
         if (rc) return rc;
     }
     if (state->tables[dsdn_sys_TABLE_attestation].row_end == run->attestation_rows) return DSDN_OK;
@@ -231,7 +243,7 @@ static int begin(struct run *run, struct dsdn_error *error)
     int rc = session_begin(&run->session, &run->input, &run->conditions, &run->from, latest, error);
     if (rc) return rc;
     /* Where a follower has the state too, the root at the end says whether the checkpoint's was right. */
-    if (run->session.unverified && !run->has_expected && run->session.begin && !run_proved(run))
+    if (run->session.unverified && !run->has_expected && run->session.begin && !run_proved(run) && !run->cosigners)
         run_gap(run, 0, run->session.begin - 1,
                 "the checkpoint's root is not linked to a trusted root (--expect-root)");
     if (session_next(&run->session) >= latest) run_enter_span(run);
@@ -332,6 +344,8 @@ void run_free(struct run *run)
     input_close(&run->input);
     free(run->rooted);
     free(run->vouchers);
+    cosigners_free(run->cosigners);
+    dsdn_sign_wipe(&run->signer);
     free(run->findings);
     run->rooted = NULL;
     run->findings = NULL;

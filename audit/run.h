@@ -4,20 +4,13 @@
 #define DSDN_AUDIT_RUN_H
 
 #include "audit/celestia.h"
+#include "audit/cosignature.h"
 #include "views/picture.h"
 #include "audit/receipts.h"
 #include "audit/reexecute.h"
 #include "audit/session.h"
 
 #include "log/json.h"
-
-enum assurance {
-    ASSURANCE_NONE,
-    ASSURANCE_CONSISTENT,
-    ASSURANCE_AUTHORISED,
-    ASSURANCE_INCLUDED,
-    ASSURANCE_CANONICAL
-};
 
 /* How often one outcome occurred. */
 struct tally {
@@ -86,6 +79,10 @@ struct run {
         bool agrees; /* declared a root that came out here */
     } * vouchers;
     uint32_t voucher_cnt, agree_cnt;
+    struct cosigners *cosigners; /* --cosigners, or NULL */
+    bool cosigners_checked;
+    FILE *signature_out; /* what `-o -` means for `cosign`; NULL for other commands */
+    struct dsdn_sign_key signer;
 
     /* done; with a resumed run the earlier part is in it */
     bool whole;           /* the replay came to the end of the span */
@@ -140,8 +137,6 @@ bool run_proved(const struct run *run);
 
 /* run_assurance is what the run has shown. */
 enum assurance run_assurance(const struct run *run);
-const char *assurance_name(enum assurance level);
-int assurance_find(const char *name); /* -1: no such level */
 
 /* tallies_read copies the outcome counters of a state. */
 void tallies_read(struct tallies *tallies, const struct dsdn_state *state);
@@ -173,6 +168,17 @@ int report_text(struct run *run, bool whole, struct dsdn_error *error);
 int report_verdict(const struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error);
 /* report_roles checks the names of --roles. */
 int report_roles(const struct run *run, struct dsdn_error *error);
+
+/* ---- cosign.c ---- */
+
+/* Reads the cosigners, the cosignatures and the signer's key, so that a mistake shows before the long part. */
+int cosign_prepare(struct run *run, struct dsdn_error *error);
+/* After the replay: enough cosigners must have signed its last state or its first. */
+int cosign_require(struct run *run, struct dsdn_error *error);
+/* INCOMPLETE unless the run starts at the genesis. */
+int cosign_from_genesis(const struct run *run, struct dsdn_error *error);
+/* Signs the last state of a run that succeeded. */
+int cosign_write(struct run *run, struct dsdn_error *error);
 
 /* ---- resume.c ---- */
 

@@ -10,6 +10,7 @@ static int command_audit(void *self, const struct cli_arguments *arguments, stru
         uint64_t bit;
         int (*run)(const struct audit_options *options, struct dsdn_error *error);
     } functions[] = {
+        {COMMAND_COSIGN, audit_cosign},
         {COMMAND_REPLAY, audit_replay}, {COMMAND_GENERATE, audit_generate}, {COMMAND_IMPORT, audit_import},
         {COMMAND_EXPORT, audit_export}, {COMMAND_INSPECT, audit_inspect}, {COMMAND_CHECKPOINT, audit_checkpoint},
         {COMMAND_PROVE, audit_prove}, {COMMAND_QUERY, audit_query}, {COMMAND_WHY, audit_why},
@@ -37,6 +38,10 @@ const struct cli_command replay_commands[] = {
     {"report", COMMAND_REPORT, 1, 1, "report SOURCE -o FILE.html [options]",
      "Verifies a log and writes a self-contained HTML report: verdict, findings, timeline, finality,\n"
      "rejected events and growth.  --json writes the report's data instead.  Exits like --verify.",
+     command_audit},
+    {"cosign", COMMAND_COSIGN, 1, 1, "cosign SOURCE --key FILE -o FILE [--to seq:N] [options]",
+     "Verifies a log from its genesis and, only if that succeeds, signs the genesis hash, the last sequence\n"
+     "number, the state root and the assurance.  Others require such signatures with --cosigners.",
      command_audit},
     {"serve", COMMAND_SERVE, 1, 1, "serve SOURCE [--listen HOST:PORT] [options]",
      "Serves the dashboard, which shows a log as of any batch, until interrupted.\n"
@@ -126,7 +131,7 @@ const struct cli_command replay_commands[] = {
      "checkpoint list DIR\n"
      "checkpoint info FILE",
      "Creates and inspects checkpoints, which contain the state after one batch.  `import` checks one and\n"
-     "adds it to a log directory; without --expect-root it remains unverified (exit status 6).",
+     "adds it to a log directory; without --expect-root or --cosigners it remains unverified (exit status 6).",
      command_audit},
     {"prove", COMMAND_PROVE, 0, 1,
      "prove SOURCE --table T --key K [--at seq:N] -o FILE\n"

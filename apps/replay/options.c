@@ -14,8 +14,8 @@
 #define WRITING                                                                                              \
     (COMMAND_GENERATE | COMMAND_IMPORT | COMMAND_EXPORT | COMMAND_CHECKPOINT | COMMAND_PROVE |               \
      COMMAND_REPORT | LISTING)
-#define LONG    (COMMAND_REPLAY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_RECORD | WRITING)
-#define LAYERED (READING | COMMAND_RECORD | COMMAND_DOCTOR)
+#define LONG    (COMMAND_COSIGN | COMMAND_REPLAY | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF | COMMAND_RECORD | WRITING)
+#define LAYERED (READING | COMMAND_RECORD | COMMAND_DOCTOR | COMMAND_COSIGN)
 
 #define AT(field) offsetof(struct options, field)
 const struct cli_option replay_options[] = {
@@ -28,7 +28,7 @@ const struct cli_option replay_options[] = {
      "start at genesis, seq:N, height:N or checkpoint:FILE", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0,
      COMMAND_REPORT | COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_DIFF | COMMAND_BISECT |
-         COMMAND_WHATIF | COMMAND_RECORD,
+         COMMAND_WHATIF | COMMAND_RECORD | COMMAND_COSIGN,
      NULL, NULL, "stop after seq:N, height:N or time:T (ISO 8601 or ms); record takes only height:N",
      NULL},
     {"at", 0, CLI_TEXT, "PLACE", AT(audit.at), 0, 0,
@@ -56,8 +56,15 @@ const struct cli_option replay_options[] = {
     {"timeout", 0, CLI_NUMBER, "SECONDS", AT(audit.timeout), 1, 86400, LAYERED, NULL, NULL,
      "how long to wait for a Celestia height (default 150)", NULL},
     {"expect-root", 0, CLI_TEXT, "HEX", AT(audit.expect_root), 0, 0,
-     COMMAND_REPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT, NULL, NULL,
+     COMMAND_REPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_COSIGN, NULL, NULL,
      "exit with status 3 unless this is the state root", NULL},
+    {"cosigners", 0, CLI_TEXT, "FILE", AT(audit.cosigners), 0, 0, COMMAND_REPLAY | COMMAND_CHECKPOINT, NULL, "FILE",
+     "require cosignatures from enough of the auditors listed in FILE", NULL},
+    {"cosignatures", 0, CLI_TEXT, "FILE", AT(audit.cosignatures), 0, 0, COMMAND_REPLAY | COMMAND_CHECKPOINT, NULL, "FILE",
+     "for --cosigners: the auditors' cosignatures, one per line", NULL},
+    {"key", 0, CLI_TEXT, "FILE", AT(audit.key), 0, 0, COMMAND_COSIGN, NULL, "FILE", "the auditor's key file", NULL},
+    {"keep-checkpoints", 0, CLI_TEXT, "DIR", AT(audit.keep_checkpoints), 0, 0, COMMAND_REPLAY | COMMAND_COSIGN, NULL, "DIR",
+     "while verifying, write a checkpoint to DIR at every batch whose root can be declared", NULL},
     {"root-every", 0, CLI_NUMBER, "N", AT(audit.root_every), 1, UINT64_MAX, COMMAND_REPLAY, NULL, NULL,
      "compute the root after every N batches", NULL},
     {"fingerprint", 0, CLI_FLAG, NULL, AT(audit.fingerprint), 0, 0, COMMAND_REPLAY, NULL, NULL,
@@ -70,7 +77,7 @@ const struct cli_option replay_options[] = {
      "with --verify: re-execute the workloads in the range and compare their results", NULL},
     {"objects", 0, CLI_TEXT, "DIR", AT(audit.objects), 0, 0, COMMAND_REPLAY, NULL, "DIR",
      "for --reexecute: directory with the modules, inputs and stores, under any names", NULL},
-    {"jobs", 'j', CLI_NUMBER, "N", AT(audit.jobs), 1, JOBS_MAX, STATEFUL, NULL, NULL,
+    {"jobs", 'j', CLI_NUMBER, "N", AT(audit.jobs), 1, JOBS_MAX, STATEFUL | COMMAND_COSIGN, NULL, NULL,
      "number of threads (default: one per processor)", NULL},
     {"max-errors", 0, CLI_NUMBER, "N", AT(audit.max_errors), 1, 1000000, COMMAND_REPORT | COMMAND_REPLAY, NULL,
      NULL, "stop after N errors (default 1)", NULL},
@@ -78,7 +85,7 @@ const struct cli_option replay_options[] = {
      "replay the range N times; all roots must match", NULL},
     {"perturb", 0, CLI_FLAG, NULL, AT(audit.perturb), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "with --repeat: vary threads, table capacities, hash seeds and memory addresses", NULL},
-    {"require", 0, CLI_TEXT, "LEVEL", AT(audit.require), 0, 0, COMMAND_REPORT | COMMAND_REPLAY, NULL,
+    {"require", 0, CLI_TEXT, "LEVEL", AT(audit.require), 0, 0, COMMAND_REPORT | COMMAND_REPLAY | COMMAND_COSIGN, NULL,
      "consistent authorised included canonical",
      "exit with status 6 below this assurance: consistent, authorised, included or canonical",
      NULL},
@@ -135,13 +142,13 @@ const struct cli_option replay_options[] = {
      "protocol version of the network (default 1.0.0)", NULL},
     {"events-per-batch", 0, CLI_NUMBER, "N", AT(audit.per_batch), 1, 65535, COMMAND_GENERATE | COMMAND_IMPORT, NULL,
      NULL, "events per batch (default: generate 1000, import 256)", NULL},
-    {"output", 'o', CLI_TEXT, "FILE", AT(audit.output), 0, 0, WRITING | COMMAND_RECORD, NULL, "FILE",
+    {"output", 'o', CLI_TEXT, "FILE", AT(audit.output), 0, 0, WRITING | COMMAND_RECORD | COMMAND_COSIGN, NULL, "FILE",
      "output file; a name that ends in / is a log directory", NULL},
-    {"force", 0, CLI_FLAG, NULL, AT(audit.force), 0, 0, WRITING | COMMAND_REPLAY | COMMAND_RECORD, NULL, NULL,
+    {"force", 0, CLI_FLAG, NULL, AT(audit.force), 0, 0, WRITING | COMMAND_REPLAY | COMMAND_RECORD | COMMAND_COSIGN, NULL, NULL,
      "overwrite an existing output file", NULL},
     {"json", 0, CLI_FLAG, NULL, AT(audit.json), 0, 0,
      COMMAND_REPORT | COMMAND_REPLAY | COMMAND_CHECKPOINT | COMMAND_DIFF | COMMAND_BISECT | COMMAND_WHATIF |
-         COMMAND_DOCTOR | COMMAND_OUTAGE,
+         COMMAND_DOCTOR | COMMAND_OUTAGE | COMMAND_COSIGN,
      NULL, NULL, "print one JSON object on standard output", NULL},
     {"progress", 0, CLI_TEXT, "WHEN", AT(progress), 0, 0, LONG, NULL, "auto always never",
      "show a progress bar: auto (default, on a terminal), always or never", NULL},

@@ -1,0 +1,57 @@
+/* cosign.c: what a run has to do with cosignatures: it may require some, and `cosign` adds one. */
+#include "audit/run.h"
+
+#include "log/key_file.h"
+
+#include <stdlib.h>
+
+int cosign_prepare(struct run *run, struct dsdn_error *error)
+{
+    const struct audit_options *o = run->options;
+    if (o->cosigners && (!o->verify || o->resume || o->follow))
+        return dsdn_fail(error, DSDN_E_USAGE, "--cosigners requires --verify and cannot be used with --resume or --follow");
+    int rc = cosigners_load(o, &run->cosigners, error);
+    if (rc || !run->signature_out) return rc;
+    if (!o->key || !o->output) return dsdn_fail(error, DSDN_E_USAGE, "cosign requires --key FILE and -o FILE");
+    rc = output_taken(o->output, o->force, error);
+    return rc ? rc : dsdn_key_file_load(o->key, &run->signer, error);
+}
+
+int cosign_require(struct run *run, struct dsdn_error *error)
+{
+    struct cosigners *c = run->cosigners;
+    const struct session *s = &run->session;
+    const uint8_t *genesis = run->input.genesis.hash;
+    int rc = cosigners_check(c, genesis, run->next - 1, run->roots.state, error);
+    /* The first state will do instead, unless a cosigner contradicts what this run made of it. */
+    if (rc == DSDN_E_UNVERIFIED && s->begin) rc = cosigners_check(c, genesis, s->begin - 1, s->root, error);
+    run->cosigners_checked = true;
+    if (rc && s->unverified && s->begin && !run->has_expected)
+        run_gap(run, 0, s->begin - 1, "too few cosigners confirmed the checkpoint's root");
+    if (rc != DSDN_E_ROOT) return rc;
+    struct dsdn_error found = *error;
+    int added = finding_add(run, &found, error);
+    return added ? added : rc;
+}
+
+/* A cosignature does not say where the run started, so only a run that took no state on trust may give one. */
+int cosign_from_genesis(const struct run *run, struct dsdn_error *error)
+{
+    const struct da_facts *da = run->input.da;
+    bool later_height = run_proved(run) && da->start > da->da_start;
+    if (!later_height && !run->input.source->first && !run->options->from && !run->options->resume) return DSDN_OK;
+    return dsdn_fail(error, DSDN_E_INCOMPLETE, "nothing was signed: cosign requires a log that starts at the genesis");
+}
+
+int cosign_write(struct run *run, struct dsdn_error *error)
+{
+    const struct audit_options *o = run->options;
+    struct cosignature c = {.sequence = run->next - 1, .assurance = run_assurance(run)};
+    char line[COSIGNATURE_LINE_MAX];
+    struct output out;
+    memcpy(c.genesis, run->input.genesis.hash, 32);
+    memcpy(c.root, run->roots.state, 32);
+    cosignature_sign(&c, &run->signer);
+    int rc = output_open(&out, run->signature_out, o->output, o->force, error);
+    return rc ? rc : output_close(&out, output_write(&out, line, cosignature_format(&c, line), error), error);
+}
