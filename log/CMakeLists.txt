@@ -23,9 +23,21 @@ if(DSDN_SANITIZE)
   target_compile_definitions(ed25519_checked PRIVATE DSDN_ED25519_CALLS)
   set_property(SOURCE ${backends} APPEND PROPERTY COMPILE_OPTIONS $<$<C_COMPILER_ID:GNU>:-fno-var-tracking>
                                                   $<$<STREQUAL:$<TARGET_PROPERTY:NAME>,dsdn_log>:-O2;-fno-sanitize=address;-fno-sanitize=undefined>)
-  # SHA-256 has UBSan only in test_hash.  Optimised, the checked kernels would take half a minute to compile.
-  add_library(sha256_checked OBJECT hash/hash_shani.c)
+endif()
+
+# The back ends for SHA-256, likewise.
+set(sha256_backends hash/shani.c hash/avx2.c hash/avx512.c hash/armv8.c)
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
+  set_property(SOURCE hash/shani.c PROPERTY COMPILE_OPTIONS -msha)
+  set_property(SOURCE hash/avx2.c PROPERTY COMPILE_OPTIONS -mavx2)
+  set_property(SOURCE hash/avx512.c PROPERTY COMPILE_OPTIONS -mavx512f -mavx512bw -mavx512dq -mavx512vl)
+elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64|arm64")
+  set_property(SOURCE hash/armv8.c PROPERTY COMPILE_OPTIONS -march=armv8-a+crypto)
+endif()
+if(DSDN_SANITIZE) # They have UBSan only in test_hash.  Optimised, the checked kernels would take half a minute to compile.
+  add_library(sha256_checked OBJECT ${sha256_backends})
   target_link_libraries(sha256_checked PRIVATE dsdn_build)
   target_compile_options(sha256_checked PRIVATE -O0)
-  set_property(SOURCE hash/hash_shani.c PROPERTY COMPILE_OPTIONS $<$<STREQUAL:$<TARGET_PROPERTY:NAME>,dsdn_log>:-O2;-fno-sanitize=undefined>)
+  set_property(SOURCE ${sha256_backends} APPEND PROPERTY COMPILE_OPTIONS
+               $<$<STREQUAL:$<TARGET_PROPERTY:NAME>,dsdn_log>:-O2;-fno-sanitize=undefined>)
 endif()

@@ -3,8 +3,8 @@
  * H(tag, m) = SHA-256(u8 len(tag) || tag || m)   (protocol.md, section 1).
  * SHA-256 is FIPS 180-4; CRC32C is the Castagnoli polynomial of RFC 3720, appendix B.4 (reflected 0x82F63B78,
  * initial value and final xor 0xFFFFFFFF).  One message goes through OpenSSL; many independent messages go
- * through interleaved SHA-NI kernels where the processor has them and through OpenSSL where it has not: same
- * bytes either way.  The choice is made once per process and can be forced for tests. */
+ * through the fastest back end that the processor has (SHA-NI, AVX-512, AVX2, ARMv8 or OpenSSL), with the same
+ * results.  The choice is made once per process; DSDN_CPU (cpu.h) restricts it. */
 #ifndef DSDN_LOG_HASH_H
 #define DSDN_LOG_HASH_H
 
@@ -44,8 +44,14 @@ struct dsdn_sha256_job {
     uint8_t *out;
 };
 
-/* dsdn_sha256_many hashes cnt independent messages of any lengths, four at a time.  Lengths may differ; it
- * pays most when neighbours have similar lengths. */
+#define DSDN_SHA256_LANES_MAX 16u
+
+/* dsdn_sha256_lanes returns how many messages dsdn_sha256_many hashes at a time: 1, 4, 8 or 16.  A multiple of
+ * DSDN_SHA256_LANES_MAX fills the lanes of every function on every processor. */
+size_t dsdn_sha256_lanes(void);
+
+/* dsdn_sha256_many hashes cnt independent messages of any lengths.  A lane takes the next message when its own
+ * ends, so if the lengths differ much, put the long messages first. */
 void dsdn_sha256_many(const struct dsdn_sha256_job *jobs, size_t cnt);
 
 /* dsdn_sha256_beside does so, and one update of a running hash meanwhile: that takes three quarters of the time where the processor
@@ -72,7 +78,8 @@ enum dsdn_hash_backend { DSDN_HASH_AUTO = 0, DSDN_HASH_PORTABLE = 1 };
  * Not thread safe: call it before threads start. */
 void dsdn_hash_force(enum dsdn_hash_backend backend);
 
-/* dsdn_hash_backend_name names what AUTO chose: "sha-ni" or "openssl". */
+/* dsdn_hash_backend_name names what AUTO chose for dsdn_sha256_many: "sha-ni", "avx512", "avx2", "armv8" or
+ * "openssl". */
 const char *dsdn_hash_backend_name(void);
 
 #endif

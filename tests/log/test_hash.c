@@ -6,10 +6,27 @@
 
 #include <cmocka.h>
 
-#include "log/hash.h"
+#include "log/hash/plan.h"
 #include "tests/support/random.h"
 
+/* The source of the AVX-512 back end, compiled for the baseline, so that its logic is tested on every processor. */
+#define LANES 16
+#include "log/hash/lanes.h"
+
+static const struct dsdn_sha256_backend sixteen = {
+    .name = "16 lanes on the baseline", .lanes = LANES, .many = lanes_many, .nodes = lanes_nodes, .counted = lanes_counted};
+
+static const struct dsdn_sha256_backend *const backends[] = {
+    &dsdn_sha256_openssl, &sixteen,
+#if defined(__x86_64__)
+    &dsdn_sha256_shani,   &dsdn_sha256_avx2, &dsdn_sha256_avx512,
+#elif defined(__aarch64__)
+    &dsdn_sha256_armv8,
+#endif
+};
+
 static uint64_t seed = 1;
+static int rounds_of_many;
 
 static uint32_t number(uint32_t below)
 {
@@ -43,26 +60,22 @@ static void sha256_published(void **state)
                   "tnopqrstu",
                   "cf5b16a778af8380036ce59e7b0492370b249b11e8f07a51afac45037afee9d1"}};
     uint8_t out[32];
-    for (int portable = 0; portable < 2; portable++) {
-        dsdn_hash_force(portable ? DSDN_HASH_PORTABLE : DSDN_HASH_AUTO);
-        for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-            dsdn_sha256(cases[i].message, strlen(cases[i].message), out);
-            expect_hex(out, cases[i].hash);
-            struct dsdn_sha256_job job = {NULL, (const uint8_t *)cases[i].message, 0,
-                                          strlen(cases[i].message), out};
-            memset(out, 0, sizeof out);
-            dsdn_sha256_many(&job, 1);
-            expect_hex(out, cases[i].hash);
-        }
-        uint8_t *million = malloc(1000000);
-        assert_non_null(million);
-        memset(million, 'a', 1000000);
-        struct dsdn_sha256_job job = {million, million + 999, 999, 1000000 - 999, out};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        dsdn_sha256(cases[i].message, strlen(cases[i].message), out);
+        expect_hex(out, cases[i].hash);
+        struct dsdn_sha256_job job = {NULL, (const uint8_t *)cases[i].message, 0,
+                                      strlen(cases[i].message), out};
+        memset(out, 0, sizeof out);
         dsdn_sha256_many(&job, 1);
-        expect_hex(out, "cdc76e5c9914fb9281a1c7e284d73e67f1809a48a497200e046d39ccc7112cd0");
-        free(million);
+        expect_hex(out, cases[i].hash);
     }
-    dsdn_hash_force(DSDN_HASH_AUTO);
+    uint8_t *million = malloc(1000000);
+    assert_non_null(million);
+    memset(million, 'a', 1000000);
+    struct dsdn_sha256_job job = {million, million + 999, 999, 1000000 - 999, out};
+    dsdn_sha256_many(&job, 1);
+    expect_hex(out, "cdc76e5c9914fb9281a1c7e284d73e67f1809a48a497200e046d39ccc7112cd0");
+    free(million);
 }
 
 static void tags(void **state)
@@ -92,10 +105,11 @@ static void many_equals_one(void **state)
     (void)state;
     static const uint32_t edges[] = {0,   1,   55,  56,  63,  64,  65,   119, 120,
                                      128, 320, 321, 384, 385, 448, 1000, 9000};
-    enum { EDGES = sizeof edges / sizeof *edges, JOBS_MAX = 23 };
+    enum { EDGES = sizeof edges / sizeof *edges, JOBS_MAX = 40 };
     struct dsdn_sha256_job jobs[JOBS_MAX];
-    uint8_t got[JOBS_MAX][32], want[32];
-    for (int round = 0; round < 400; round++) {
+    uint8_t got[JOBS_MAX][32], want[32], pool[10010];
+    fill(pool, sizeof pool);
+    for (int round = 0; round < rounds_of_many; round++) {
         size_t cnt = number(JOBS_MAX + 1);
         for (size_t i = 0; i < cnt; i++) {
             size_t lens[2];
@@ -105,7 +119,7 @@ static void many_equals_one(void **state)
                 lens[k] = kind == 0 ? 0 : kind == 1 ? number(500) : edges[number(EDGES)] + number(3);
                 parts[k] = malloc(lens[k] ? lens[k] : 1);
                 assert_non_null(parts[k]);
-                fill(parts[k], lens[k]);
+                memcpy(parts[k], pool + number(1000), lens[k]);
             }
             jobs[i] = (struct dsdn_sha256_job){parts[0], parts[1], lens[0], lens[1], got[i]};
         }
@@ -119,12 +133,6 @@ static void many_equals_one(void **state)
             dsdn_sha256_final(&s, want);
             assert_memory_equal(got[i], want, 32);
         }
-        dsdn_hash_force(DSDN_HASH_PORTABLE);
-        uint8_t again[JOBS_MAX][32];
-        for (size_t i = 0; i < cnt; i++) jobs[i].out = again[i];
-        dsdn_sha256_many(jobs, cnt);
-        dsdn_hash_force(DSDN_HASH_AUTO);
-        assert_memory_equal(again, got, 32 * cnt);
         for (size_t i = 0; i < cnt; i++) {
             free((void *)(uintptr_t)jobs[i].head);
             free((void *)(uintptr_t)jobs[i].body);
@@ -185,12 +193,11 @@ static void beside_equals_alone(void **state)
     (void)state;
     static uint8_t bytes[1 << 15];
     fill(bytes, sizeof bytes);
-    for (int run = 0; run < 600; run++) {
+    for (int run = 0; run < (dsdn_hash_plan()->narrow->beside ? 600 : 20); run++) {
         struct dsdn_sha256 s;
         struct dsdn_sha256_job jobs[9];
         size_t at = 0;
         uint8_t got[9][32], want[32];
-        dsdn_hash_force(run % 7 ? DSDN_HASH_AUTO : DSDN_HASH_PORTABLE);
         dsdn_sha256_init(&s);
         for (int cut = 0; cut < 5; cut++) {
             size_t cnt = (size_t)(run + cut) % 10, len;
@@ -216,7 +223,6 @@ static void beside_equals_alone(void **state)
         dsdn_sha256(bytes, at, want);
         assert_memory_equal(got[0], want, 32);
     }
-    dsdn_hash_force(DSDN_HASH_AUTO);
 }
 
 static void nodes_equal_messages(void **state)
@@ -230,52 +236,146 @@ static void nodes_equal_messages(void **state)
         assert_non_null(bytes);
         fill(bytes, 64 * cnt);
         for (size_t i = 0; i < cnt; i++) in[i] = bytes + 64 * (cnt - 1 - i), to[i] = out[i];
-        for (int portable = 0; portable < 2; portable++) {
-            dsdn_hash_force(portable ? DSDN_HASH_PORTABLE : DSDN_HASH_AUTO);
-            memset(out, 0, sizeof out);
-            dsdn_sha256_nodes((uint8_t)(cnt * 7), in, to, cnt);
-            for (size_t i = 0; i < cnt; i++) {
-                message[0] = (uint8_t)(cnt * 7);
-                memcpy(message + 1, in[i], 64);
-                dsdn_sha256(message, 65, want);
-                assert_memory_equal(out[i], want, 32);
-            }
+        memset(out, 0, sizeof out);
+        dsdn_sha256_nodes((uint8_t)(cnt * 7), in, to, cnt);
+        for (size_t i = 0; i < cnt; i++) {
+            message[0] = (uint8_t)(cnt * 7);
+            memcpy(message + 1, in[i], 64);
+            dsdn_sha256(message, 65, want);
+            assert_memory_equal(out[i], want, 32);
         }
         free(bytes);
     }
-    dsdn_hash_force(DSDN_HASH_AUTO);
 }
 
 static void counted_equal_messages(void **state)
 {
     (void)state;
     static const uint32_t starts[] = {0, 250, 65533, 0x12345678, UINT32_MAX - 3};
-    uint8_t message[55], out[11][32], sum[32], want_sum[32], want[32];
+    uint8_t message[55], out[40][32], sum[32], want_sum[32], want[32];
     fill(message, sizeof message);
     for (uint32_t len = 4; len <= 55; len++)
-        for (size_t k = 0; k < 5; k++)
-            for (int portable = 0; portable < 2; portable++) {
-                uint32_t cnt = (len + (uint32_t)k) % 12;
-                fill(sum, 32);
-                memcpy(want_sum, sum, 32);
-                dsdn_hash_force(portable ? DSDN_HASH_PORTABLE : DSDN_HASH_AUTO);
-                dsdn_sha256_counted(message, len, starts[k], cnt, sum, out[0]);
-                uint8_t copy[55];
-                memcpy(copy, message, len - 4);
-                for (uint32_t i = 0; i < cnt; i++) {
-                    dsdn_store32(copy + len - 4, starts[k] + i);
-                    dsdn_sha256(copy, len, want);
-                    assert_memory_equal(out[i], want, 32);
-                    for (int b = 0; b < 32; b++) want_sum[b] ^= want[b];
-                }
-                assert_memory_equal(sum, want_sum, 32);
-                dsdn_sha256_counted(message, len, starts[k], cnt, sum,
-                                    NULL); /* the same again: XOR undoes it */
-                for (uint32_t i = 0; i < cnt; i++)
-                    for (int b = 0; b < 32; b++) want_sum[b] ^= out[i][b];
-                assert_memory_equal(sum, want_sum, 32);
+        for (size_t k = 0; k < 5; k++) {
+            uint32_t cnt = (len + 7 * (uint32_t)k) % 40;
+            fill(sum, 32);
+            memcpy(want_sum, sum, 32);
+            memset(out, 0, sizeof out);
+            dsdn_sha256_counted(message, len, starts[k], cnt, sum, out[0]);
+            assert_true(dsdn_zero32(out[cnt])); /* idle lanes write nothing */
+            uint8_t copy[55];
+            memcpy(copy, message, len - 4);
+            for (uint32_t i = 0; i < cnt; i++) {
+                dsdn_store32(copy + len - 4, starts[k] + i);
+                dsdn_sha256(copy, len, want);
+                assert_memory_equal(out[i], want, 32);
+                for (int b = 0; b < 32; b++) want_sum[b] ^= want[b];
             }
-    dsdn_hash_force(DSDN_HASH_AUTO);
+            assert_memory_equal(sum, want_sum, 32);
+            dsdn_sha256_counted(message, len, starts[k], cnt, sum,
+                                NULL); /* the same again: XOR undoes it */
+            for (uint32_t i = 0; i < cnt; i++)
+                for (int b = 0; b < 32; b++) want_sum[b] ^= out[i][b];
+            assert_memory_equal(sum, want_sum, 32);
+        }
+}
+
+static void many_wrong_in_last_lane(const struct dsdn_sha256_job *jobs, size_t cnt, struct dsdn_sha256_rest rest)
+{
+    dsdn_sha256_openssl.many(jobs, cnt, rest);
+    if (cnt >= LANES) jobs[LANES - 1].out[31] ^= 1;
+}
+
+static void nodes_without_prefix(uint8_t prefix, const uint8_t *const *in, uint8_t *const *out, size_t cnt)
+{
+    (void)prefix;
+    dsdn_sha256_openssl.nodes(0, in, out, cnt);
+}
+
+static void counted_with_wrong_sum(const uint8_t *message, uint32_t len, uint32_t first, uint32_t cnt, uint8_t sum[32], uint8_t *out)
+{
+    dsdn_sha256_openssl.counted(message, len, first, cnt, sum, out);
+    sum[0] ^= 1;
+}
+
+static void two_only_first(uint32_t *const states[2], const uint8_t *const at[2], size_t blocks)
+{
+    dsdn_sha256_blocks(states[0], at[0], blocks);
+}
+
+static void beside_in_turn(uint32_t *words, const uint8_t *at, size_t blocks, const struct dsdn_sha256_job *jobs, size_t cnt)
+{
+    dsdn_sha256_blocks(words, at, blocks);
+    dsdn_sha256_openssl.many(jobs, cnt, (struct dsdn_sha256_rest){0});
+}
+
+static void wrong_backends_are_not_chosen(void **state)
+{
+    (void)state;
+    struct dsdn_sha256_backend wrong[4] = {dsdn_sha256_openssl, dsdn_sha256_openssl, dsdn_sha256_openssl, dsdn_sha256_openssl};
+    wrong[0].many = many_wrong_in_last_lane;
+    wrong[1].nodes = nodes_without_prefix;
+    wrong[2].counted = counted_with_wrong_sum;
+    wrong[3].two = two_only_first;
+    wrong[3].beside = beside_in_turn;
+    for (size_t i = 0; i < 4; i++) {
+        struct dsdn_hash_plan plan = dsdn_hash_plan_make(&wrong[i], &wrong[i]);
+        assert_ptr_equal(plan.narrow, &dsdn_sha256_openssl);
+        for (int shape = 0; shape < DSDN_HASH_SHAPES; shape++) assert_int_equal(plan.least[shape], 0);
+    }
+    struct dsdn_hash_plan plan = dsdn_hash_plan_make(NULL, &sixteen);
+    assert_ptr_equal(plan.wide, &sixteen);
+    for (int shape = 0; shape < DSDN_HASH_SHAPES; shape++) assert_in_range(plan.least[shape], 1, LANES);
+}
+
+static void nodes_slowly(uint8_t prefix, const uint8_t *const *in, uint8_t *const *out, size_t cnt)
+{
+    for (int i = 0; i < 200; i++) dsdn_sha256_openssl.nodes(prefix, in, out, cnt);
+}
+
+static void counted_slowly(const uint8_t *message, uint32_t len, uint32_t first, uint32_t cnt, uint8_t sum[32], uint8_t *out)
+{
+    for (int i = 0; i < 201; i++) dsdn_sha256_openssl.counted(message, len, first, cnt, sum, out); /* odd, so the sum is right */
+}
+
+static void the_faster_backend_is_chosen_for_each_shape(void **state)
+{
+    (void)state;
+    struct dsdn_sha256_backend narrow = dsdn_sha256_openssl, wide = dsdn_sha256_openssl;
+    narrow.nodes = nodes_slowly;
+    wide.counted = counted_slowly;
+    wide.lanes = LANES;
+    struct dsdn_hash_plan plan = dsdn_hash_plan_make(&narrow, &wide);
+    assert_int_equal(plan.least[DSDN_HASH_COUNTED], 0);
+#if defined(__x86_64__)
+    assert_in_range(plan.least[DSDN_HASH_NODES], 1, LANES);
+#endif
+}
+
+/* A failed self-test only costs speed, so nothing else would notice one. */
+static void the_plan_uses_the_processor(void **state)
+{
+    (void)state;
+    const struct dsdn_hash_plan *plan = dsdn_hash_plan();
+    assert_int_equal(plan->narrow != &dsdn_sha256_openssl, dsdn_cpu_has(DSDN_CPU_SHA));
+    unsigned lanes = dsdn_cpu_has(DSDN_CPU_AVX512) ? 16 : dsdn_cpu_has(DSDN_CPU_AVX2) && !dsdn_cpu_has(DSDN_CPU_SHA) ? 8 : 0;
+    assert_int_equal(plan->wide ? plan->wide->lanes : 0, lanes);
+    assert_in_range(dsdn_sha256_lanes(), 1, DSDN_SHA256_LANES_MAX);
+}
+
+static void cpu_masks(void **state)
+{
+    (void)state;
+    static const char *const invalid[] = {"sha", "-sha,", ",-sha", "-sh", "-shani", "-sha -avx2", "-SHA", "-sha,-avx"};
+    unsigned masked;
+    assert_int_equal(dsdn_cpu_parse("", &masked, NULL), DSDN_OK);
+    assert_int_equal(masked, 0);
+    assert_int_equal(dsdn_cpu_parse("-sha,-ifma", &masked, NULL), DSDN_OK);
+    assert_int_equal(masked, DSDN_CPU_SHA | DSDN_CPU_IFMA);
+    assert_int_equal(dsdn_cpu_parse("-avx2", &masked, NULL), DSDN_OK);
+    assert_int_equal(masked, DSDN_CPU_AVX2 | DSDN_CPU_AVX512 | DSDN_CPU_IFMA);
+    assert_int_equal(dsdn_cpu_parse("-neon,-avx512,-crc", &masked, NULL), DSDN_OK);
+    assert_int_equal(masked, DSDN_CPU_NEON | DSDN_CPU_AVX512 | DSDN_CPU_IFMA | DSDN_CPU_CRC);
+    for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) assert_int_equal(dsdn_cpu_parse(invalid[i], &masked, NULL), DSDN_E_USAGE);
 }
 
 /* RFC 3720, B.4, and the check value "123456789" of the CRC catalogue. */
@@ -413,15 +513,51 @@ static void varint(void **state)
     assert_null(dsdn_varint_get(endless, endless + sizeof endless, &v));
 }
 
+static void self_test_passes(void **state)
+{
+    (void)state;
+    assert_true(dsdn_sha256_self_test(dsdn_hash_plan()->wide));
+}
+
+/* Runs the tests of SHA-256 on one back end, which gets no call with fewer than `least` messages. */
+static int test_backend(const struct dsdn_sha256_backend *backend, unsigned least)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(self_test_passes),     cmocka_unit_test(sha256_published),       cmocka_unit_test(many_equals_one),
+        cmocka_unit_test(every_length),         cmocka_unit_test(beside_equals_alone),    cmocka_unit_test(two_equal_one),
+        cmocka_unit_test(nodes_equal_messages), cmocka_unit_test(counted_equal_messages),
+    };
+    const struct dsdn_hash_plan plan = {backend->two ? backend : &dsdn_sha256_openssl, backend, {least, least, least}, false};
+    print_message("%s, from %u messages on\n", backend->name, least);
+    rounds_of_many = backend == &sixteen ? 30 : backend->two ? 400 : 150;
+    dsdn_hash_plan_use(&plan);
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    dsdn_hash_plan_use(NULL);
+    return failed;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(sha256_published),       cmocka_unit_test(tags),
-        cmocka_unit_test(many_equals_one),        cmocka_unit_test(every_length),
-        cmocka_unit_test(beside_equals_alone), cmocka_unit_test(two_equal_one),          cmocka_unit_test(nodes_equal_messages),
-        cmocka_unit_test(counted_equal_messages), cmocka_unit_test(crc_published),
-        cmocka_unit_test(crc_paths_agree),        cmocka_unit_test(hex),
-        cmocka_unit_test(utf8_definition),        cmocka_unit_test(varint),
+        cmocka_unit_test(tags),
+        cmocka_unit_test(wrong_backends_are_not_chosen),
+        cmocka_unit_test(the_faster_backend_is_chosen_for_each_shape),
+        cmocka_unit_test(the_plan_uses_the_processor),
+        cmocka_unit_test(cpu_masks),
+        cmocka_unit_test(crc_published),
+        cmocka_unit_test(crc_paths_agree),
+        cmocka_unit_test(hex),
+        cmocka_unit_test(utf8_definition),
+        cmocka_unit_test(varint),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    for (size_t i = 0; i < sizeof backends / sizeof *backends; i++) {
+        if ((dsdn_cpu_offered() & backends[i]->needs) != backends[i]->needs) {
+            print_message("%s: not run, because this processor lacks it\n", backends[i]->name);
+            continue;
+        }
+        failed += test_backend(backends[i], 1);
+        if (backends[i]->lanes >= 8) failed += test_backend(backends[i], 5);
+    }
+    return failed != 0;
 }
