@@ -18,6 +18,8 @@
 #   DSDN_OPERATORS    4: one operator per node, as `dsdn run --nodes` requires (1)
 #   DSDN_PARAMETERS   "NAME=VALUE ...": parameters for the genesis
 #   DSDN_PROTOCOL     protocol version for the genesis (as `dsdn-coordinator init`)
+#   DSDN_CHAIN_ID     chain id of the devnet (devnet-1); with "celestia" the genesis has the parameters of a main network
+#   DSDN_VALIDATOR    public key of a validator for the genesis; you run dsdn-validator yourself
 #   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH are
 #                     remembered from `start`
 #   DSDN_S3           0: no S3 gateway.  Otherwise s3.port has its port, and s3.env the AWS_* variables for it
@@ -28,7 +30,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 dev=$(realpath -m "${DSDN_DEV:-build/dev}")
 block_ms=${DSDN_BLOCK_MS:-500}
-poll_ms=$((block_ms * 2 / 5))
+poll_ms=$((block_ms < 2500 ? block_ms * 2 / 5 : 1000))
+chain_id=${DSDN_CHAIN_ID:-devnet-1}
 zones=(room-a room-b room-c room-a)
 operators=$(cat "$dev/operators" 2>/dev/null || echo "${DSDN_OPERATORS:-1}")
 members=$(cat "$dev/members" 2>/dev/null || echo "${DSDN_MEMBERS:-1}")
@@ -100,7 +103,7 @@ free_port() { # one that nobody listens on or is to, below those that the system
 devnet() {
     # Its port stays the same from the second start on: the others remember it.
     launch devnet "$bin/dsdn-devnet" --listen "127.0.0.1:$(cat "$dev/devnet.port" 2>/dev/null || free_port)" --blocks "every=$block_ms" \
-        --first-blocks 3 --skip-auth --home "$dev/devnet"
+        --chain-id "$chain_id" --first-blocks 3 --skip-auth --home "$dev/devnet"
     said url devnet | sed 's/.*://' >"$dev/devnet.port"
     url=$(said url devnet)
 }
@@ -121,9 +124,10 @@ genesis() { # genesis OPTION...: the network, with its first accounts
     # The log knows a workload for claim_ms: as long as its node keeps the result.
     [[ ${DSDN_PARAMETERS:-} == *claim_ms=* ]] || set -- "$@" --parameter claim_ms=259200000
     [ -z "${DSDN_PROTOCOL:-}" ] || set -- "$@" --protocol "$DSDN_PROTOCOL"
+    [ -z "${DSDN_VALIDATOR:-}" ] || set -- "$@" --validator "$DSDN_VALIDATOR"
     for parameter in ${DSDN_PARAMETERS:-}; do set -- "$@" --parameter "$parameter"; done
     for k in $(seq "$operators"); do set -- "$@" --account "$(account "$(operator "$k")")"; done
-    "$bin/dsdn-coordinator" init --network dev --chain-id devnet-1 -o "$dev/genesis.json" --feature-level 2 \
+    "$bin/dsdn-coordinator" init --network dev --chain-id "$chain_id" -o "$dev/genesis.json" --feature-level 2 \
         --account "$(account user)" \
         --da "celestia:$url?namespace=$(printf '%038d' 0)6473646e2d6465762d31" "$@" >/dev/null
 }

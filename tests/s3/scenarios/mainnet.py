@@ -1,0 +1,55 @@
+"""Scenario 5: blocks of 6 s, the parameters of a main network, and the gateway's defaults."""
+import time
+
+from rig import MIB, OLD_NODES, Gateway, Network, check, check_same, content, in_parallel, main
+
+FILES, SPOOL_MIB = 10000, 64
+
+
+def small_files(network, gateway):
+    objects = {f'{n % 100}/{n}': content(n, 4096) for n in range(FILES)}
+    gateway.put('small')
+    start = time.monotonic()
+    in_parallel(lambda key: gateway.put(f'small/{key}', objects[key]), objects)
+    written = time.monotonic()
+    check(gateway.list('small') == sorted(objects), 'the listing lacks acknowledged writes')
+    listed = time.monotonic()
+    gateway.wait_until_published()
+    published, chunks = time.monotonic() - written, len({chunk.name for chunk in network.chunks()})
+    figures = (f'{FILES} files written in {written - start:.0f} s, listed in {listed - written:.1f} s, '
+               f'in the log {published:.0f} s after the last one, in {chunks} chunks')
+    check(published <= 60 and chunks <= 6, figures)
+    check_same('the network', network.download('dsdn://small'), objects)
+    return figures
+
+
+def outage(network, gateway):
+    objects = {}
+    gateway.restart('--spool', SPOOL_MIB)
+    gateway.put('large')
+    network.run('kill', 'devnet')
+    while True:
+        key = str(len(objects))
+        response = gateway.request('PUT', f'large/{key}', content(key, MIB))
+        if response.status != 200:
+            break
+        objects[key] = content(key, MIB)
+        check(len(objects) <= SPOOL_MIB + 2, '--spool is exceeded')
+    check(response.status == 503 and b'SlowDown' in response.body, f'a full spool answers {response.status} {response.body}')
+    check(len(objects) >= SPOOL_MIB - 2, f'the spool is full after {len(objects)} MiB')
+    check_same('the gateway', {key: gateway.get(f'large/{key}') for key in objects}, objects)
+    network.run('again', 'devnet')
+    figures = f'without the primary {len(objects)} MiB fit into a spool of {SPOOL_MIB}, and arrive {gateway.wait_until_published():.0f} s after its return'
+    check_same('the network', network.download('dsdn://large'), objects)
+    gateway.put('large/more', content(0, 8 * MIB))  # settlement takes hours, and must not hold the spool
+    return figures
+
+
+def slow_blocks():
+    network = Network(DSDN_CHAIN_ID='celestia', DSDN_BLOCK_MS='6000', DSDN_IDLE_MS='60000', DSDN_PARAMETERS='',
+                      DSDN_PROTOCOL='' if OLD_NODES else '3.0.0')
+    gateway = Gateway(network)
+    return f'{small_files(network, gateway)}; {outage(network, gateway)}'
+
+
+main(slow_blocks)
