@@ -11,6 +11,12 @@ from rig import Gateway, Network, check, check_same, content, in_parallel, main,
 CONFLICTS = '.dsdn/conflicts/'
 
 
+def read_anew(network):
+    """With the conflicts, which `dsdn sync` leaves out."""
+    gateway = Gateway(network, home=network.new_home(), tokens=0)
+    return {key: gateway.get(f'data/{key}') for key in gateway.list('data')}
+
+
 def takeover():
     network, stop = Network(), threading.Event()
     first = Gateway(network, '--commit-every', 2)
@@ -20,10 +26,10 @@ def takeover():
     check(second.request('PUT', 'data/early', b'x').status == 403, 'a second gateway writes without a takeover')
     written, granted, numbers = {first: {}, second: {}}, {first: [], second: []}, itertools.count()
 
-    def write(gateway):  # both write the same keys
-        for n in itertools.count():
-            key, data = f'object/{n if gateway is first else max(0, len(written[first]) - 1 - n)}', f'{gateway.port} {n}'.encode()
-            if stop.wait(0.01) or key in written[gateway]:
+    def write(gateway):  # the second goes on where the first is, so both write the same keys
+        for n in itertools.count(len(written[first])):
+            key, data = f'object/{n}', f'{gateway.port} {n}'.encode()
+            if stop.wait(0.01):
                 return
             response = gateway.request('PUT', f'data/{key}', data)
             check(response.status in (200, 403), f'PUT: {response.status} {response.body}')
@@ -56,7 +62,7 @@ def takeover():
     first.wait_until_published()
     second.wait_until_published()
 
-    found = network.download('dsdn://data')
+    found = read_anew(network)
     rescued = {(key.split('/', 3)[3], data) for key, data in found.items() if key.startswith(CONFLICTS)}
     check(not set(granted[first]) & set(granted[second]), 'a lock was granted twice')
     for gateway in first, second:
@@ -85,7 +91,7 @@ def absent_writer():
         second.put(f'data/{n}', b'second', headers={'if-none-match': '*'} if n == 9 else {})
     first.start()
     first.wait_until_published()
-    found = network.download('dsdn://data')
+    found = read_anew(network)
     rescued = {key.split('/', 3)[3]: found.pop(key) for key in list(found) if key.startswith(CONFLICTS)}
     check_same('the bucket', found, {str(n): b'second' if n < 10 else b'first' for n in range(20)} | {'ready': b''})
     check_same('the conflicts', rescued, {str(n): b'first' for n in range(10)})
