@@ -2,6 +2,7 @@
 import itertools
 import os
 import random
+import signal
 import subprocess
 import threading
 import time
@@ -144,6 +145,31 @@ def failing_network():
             '{:.0f} s after a node lost its disk, and {:.0f} s after one left'.format(*waits))
 
 
+def first_holder_dies():
+    """A large pack goes to one node, from which the others fetch it.  A main network counts a dead node's copy for half an hour."""
+    network = Network(DSDN_CHAIN_ID='celestia', DSDN_BLOCK_MS='1000', DSDN_PARAMETERS='')
+    gateway, data = Gateway(network), content(0, 4 * MIB)
+    gateway.put('data')
+    gateway.put('data/large', data)
+
+    def holders():
+        return {node for node in (1, 2, 3, 4) if any(chunk.stat().st_size > MIB for chunk in network.chunks(node))}
+
+    wait_for('the first copy', holders)
+    first = min(holders())
+    others = [int((network.dir / f'node-{node}.pid').read_text()) for node in (1, 2, 3, 4) if node != first]
+    for pid in others:
+        os.kill(pid, signal.SIGSTOP)
+    time.sleep(5)  # for its proof to reach the log
+    copies = len(holders())
+    network.run('kill', first)
+    for pid in others:
+        os.kill(pid, signal.SIGCONT)
+    waited = gateway.wait_until_published()
+    check(network.download('dsdn://data') == {'large': data}, 'the object has other bytes')
+    return f'published {waited:.0f} s after the death of a node with one of {copies} copies'
+
+
 def full_disk():
     network, disk, objects = Network(), Path('disk').resolve(), {}
     disk.mkdir()
@@ -180,4 +206,4 @@ def full_disk():
         subprocess.run(['umount', '--lazy', disk], check=True)
 
 
-main(kills, erased_disk, failing_network, full_disk)
+main(kills, erased_disk, failing_network, first_holder_dies, full_disk)

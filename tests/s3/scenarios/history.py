@@ -15,7 +15,7 @@ def old_bytes_and_purge():
         write_folder('folder', files)
         if not version:
             network.dsdn('bucket', 'create', 'data', '--public')  # so that old bytes can be recognised on the nodes
-        network.dsdn('sync', 'folder', 'dsdn://data', '--delete')
+        network.dsdn('sync', 'folder', 'dsdn://data', '--delete', '--public')
         moments = [f'seq:{network.last_batch()}']
         if not version:
             network.dsdn('bucket', 'snapshot', 'create', 'data', 'first')

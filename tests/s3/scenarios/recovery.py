@@ -12,7 +12,7 @@ def three_shares():
         buckets[name] = {f'é {n % 7}/{name}-{n}': content(f'{name}{n}', n * 37) for n in range(200)}
         write_folder(name, buckets[name])
         network.dsdn('bucket', 'create', name, *options)
-        network.dsdn('sync', name, f'dsdn://{name}', *(options if name == 'far' else []))
+        network.dsdn('sync', name, f'dsdn://{name}', *options)
     gateway = Gateway(network)
     gateway.put('backup')
     parts = [content(n, 12 * MIB) for n in range(3)]
