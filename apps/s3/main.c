@@ -48,7 +48,7 @@ static const struct cli_option rows[] = {
     {"ack", 0, CLI_READ, "auto|spool|log", 0, 0, 0, CLI_ALL, "DSDN_S3_ACK", "auto spool log",
      "answer a write once it is on this disk (spool) or in the log; auto: log only for conditional writes (auto)", read_ack},
     {"spool", 0, CLI_NUMBER, "MIB", AT(spool_mib), 64, 1 << 30, CLI_ALL, "DSDN_S3_SPOOL", NULL,
-     "disk space for writes that the network does not have yet (8192)", NULL},
+     "disk space for writes that are not settled in the log (8192)", NULL},
     {"cache", 0, CLI_NUMBER, "MIB", AT(cache_mib), 1, 1 << 30, CLI_ALL, "DSDN_S3_CACHE", NULL, "disk space for data read from nodes (1024)", NULL},
     {"commit-every", 0, CLI_NUMBER, "SECONDS", AT(commit_every_s), 1, 86400, CLI_ALL, "DSDN_S3_COMMIT_EVERY", NULL,
      "usual time between two commits of a bucket; each costs fees (60)", NULL},

@@ -25,11 +25,12 @@ static void read_log(void *self, struct remote_log *log)
     struct dsdn_follow_status status;
     dsdn_follow_status(r->options.follower->follow, &status);
     *log = (struct remote_log){.live = remote_is_live(r),
+                               .fallback = status.included && status.included < status.next, /* none is included without a primary */
                                .sequence = head->sequence ? head->sequence - 1 : 0,
                                .settled = status.settled ? status.settled - 1 : 0,
                                .time_ms = head->time_ms,
                                .nonce = remote_nonce(r)};
-    log->stamp = dsdn_load64(head->batch_hash) + 2 * (status.settled + r->submissions_ended) + log->live;
+    log->stamp = dsdn_load64(head->batch_hash) + 2 * (status.settled + status.included + r->submissions_ended) + log->live;
 }
 
 static uint64_t read_settled_time(void *self)

@@ -69,8 +69,9 @@ int packs_append(struct packs *packs, const struct bucket_id *bucket, struct pac
                  struct bucket_span *span, struct dsdn_error *error);
 /* packs_seal ends a pack if it is still open. */
 void packs_seal(struct packs *packs, const struct bucket_id *bucket, uint64_t id);
-/* packs_make_room is for a caller that waits because the spool is full.  It moves stored packs to the cache before they are settled.
- * If there are none it seals the largest open pack, unless others are on their way out: sealing early makes small packs, which cost fees. */
+/* packs_make_room is for a caller that waits because the spool is full.  It moves stored packs to the cache before they are settled,
+ * except during an outage.  If it moves none it seals the largest open pack, unless others are on their way out: sealing early makes small
+ * packs, which cost fees. */
 void packs_make_room(struct packs *packs, uint64_t spool_max);
 /* packs_shrink_cache is for a caller that has found the disk full. */
 void packs_shrink_cache(struct packs *packs);

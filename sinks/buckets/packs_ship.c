@@ -182,16 +182,6 @@ static void follow(struct packs *p, struct spooled *s)
     if (s->stored_at <= p->log.settled) settle(p, s);
 }
 
-bool pack_ship_release(struct packs *p, uint64_t spool_max)
-{
-    uint64_t before = p->status.spool_bytes;
-    for (struct spooled *s = TAILQ_FIRST(&p->all), *next; s && p->status.spool_bytes >= spool_max; s = next) {
-        next = TAILQ_NEXT(s, of_all);
-        if (s->state == SPOOLED_STORED) settle(p, s);
-    }
-    return p->status.spool_bytes < before;
-}
-
 /* Looks at all packs if the log has changed or a retry is due. */
 static void survey(struct packs *p)
 {
@@ -207,6 +197,17 @@ static void survey(struct packs *p)
         follow(p, s);
     }
     if (p->survey_ms && p->survey_ms < p->now_ms + RETRY_MS) p->survey_ms = p->now_ms + RETRY_MS;
+}
+
+bool pack_ship_release(struct packs *p, uint64_t spool_max)
+{
+    uint64_t before = p->status.spool_bytes;
+    survey(p);
+    for (struct spooled *s = TAILQ_FIRST(&p->all), *next; s && p->status.spool_bytes >= spool_max; s = next) {
+        next = TAILQ_NEXT(s, of_all);
+        if (s->state == SPOOLED_STORED) settle(p, s);
+    }
+    return p->status.spool_bytes < before;
 }
 
 /* ---- hashing ---- */

@@ -178,7 +178,9 @@ void packs_release(struct packs *p, const struct bucket_id *bucket, struct packs
 
 void packs_make_room(struct packs *p, uint64_t spool_max)
 {
-    if (pack_ship_release(p, spool_max)) return;
+    struct remote_log log;
+    p->options.remote->log(p->options.remote->self, &log);
+    if (!remote_has_outage(&log) && pack_ship_release(p, spool_max)) return;
     struct spooled *largest = TAILQ_FIRST(&p->open);
     if (!largest || (p->all_cnt > p->open_cnt && p->now_ms - p->room_ms < ROOM_WAIT_MS)) return;
     p->room_ms = p->now_ms;

@@ -196,6 +196,12 @@ static void submit(struct space *s, bool news)
     if (s->trouble.code && s->trouble.code != DSDN_E_AGAIN) back_off(s, false);
 }
 
+/* Whether unsettled transactions have to give up their memory. */
+static bool is_crowded(const struct space *s, const struct remote_log *log)
+{
+    return s->pending_memory > SPACE_PENDING_MAX / 2 && !remote_has_outage(log);
+}
+
 void space_publish(struct space *s, const struct remote_log *log)
 {
     struct packs_status packs;
@@ -207,8 +213,8 @@ void space_publish(struct space *s, const struct remote_log *log)
     if (s->starved && packs.spool_bytes >= s->options.spool_max) packs_make_room(s->packs, s->options.spool_max);
     s->starved = false;
     /* Settlement takes hours, so under pressure what is published is not kept for it.  If that is not enough, commits are due. */
-    for (struct bucket *b = s->buckets; b && s->pending_memory > SPACE_PENDING_MAX / 2; b = b->next)
+    for (struct bucket *b = s->buckets; b && is_crowded(s, log); b = b->next)
         if (b->first != b->unpublished && !b->leftovers.cnt && !bucket_follow(b, NULL)) bucket_forget(b, log->sequence);
-    for (struct bucket *b = s->buckets; b; b = b->next) step_bucket(b, log, s->pending_memory > SPACE_PENDING_MAX / 2);
+    for (struct bucket *b = s->buckets; b; b = b->next) step_bucket(b, log, is_crowded(s, log));
     submit(s, s->changed);
 }

@@ -7,12 +7,19 @@
 
 struct remote_log {
     bool live;         /* the state is the newest one, so a transaction may be signed on it */
+    bool fallback;     /* the newest batch is not on the primary DA layer yet */
     uint64_t stamp;    /* changes whenever any answer may have changed */
     uint64_t sequence; /* of the newest batch */
     uint64_t settled;  /* of the newest batch that cannot be rolled back */
     uint64_t time_ms;  /* of the newest batch */
     uint64_t nonce;    /* the highest that the log has of our key: it changes when any head of ours does */
 };
+
+/* A rollback is likeliest during an outage, so the spool then keeps everything that is not settled. */
+static inline bool remote_has_outage(const struct remote_log *log)
+{
+    return !log->live || log->fallback;
+}
 
 struct remote_head {
     uint8_t root[32];

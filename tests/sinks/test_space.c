@@ -202,6 +202,56 @@ static void test_a_full_spool_does_not_wait_for_settlement(void **state)
     assert_int_equal(count_keys(side_start(1)->bucket, "k"), 11);
 }
 
+/* Writes until the spool refuses, and publishes each write.  Returns how many it took. */
+static int fill_spool(struct side *s, const struct bucket_attribute *attribute, struct dsdn_view bytes, int max)
+{
+    char key[16];
+    int cnt = 0;
+    for (; cnt < max; cnt++, side_flush(s)) {
+        (void)bucket_writable(s->bucket, bytes.len, NULL); /* room is made for a writer that has asked for it */
+        rig_turn();
+        if (bucket_writable(s->bucket, bytes.len, NULL)) break;
+        snprintf(key, sizeof key, "k%d", attribute ? 0 : cnt);
+        const struct bucket_entry e = {.key = bucket_key_of(key), .kind = BUCKET_OBJECT, .attribute_cnt = 1, .attributes = attribute};
+        if (!attribute) RIG_OK(rig_try_put(s->bucket, key, bytes, (struct bucket_change){0}, 0, NULL));
+        for (int i = 0; attribute && i < 12; i++) RIG_OK(bucket_write(s->bucket, &(struct bucket_change){.entry = &e}, 1, 0, NULL, &rig.error));
+    }
+    return cnt;
+}
+
+static void test_a_full_spool_keeps_what_only_a_fallback_layer_has(void **state)
+{
+    static uint8_t bytes[100000];
+    struct side *s = &rig.sides[0];
+    (void)state;
+    s->options.spool_max = 5 * sizeof bytes;
+    side_flush(side_start(0));
+    rig_turns(3);
+    rig.net->settle_lag = 100000;
+    rig.net->fallback = true;
+    assert_int_equal(fill_spool(s, NULL, (struct dsdn_view){bytes, sizeof bytes}, 8), 5);
+    assert_true(fake_rollback(rig.net, 100000) > 5);
+    rig.net->fallback = false;
+    rig_turn();
+    side_flush(s);
+    assert_int_equal(count_keys(side_start(1)->bucket, "k"), 5);
+    assert_int_equal(fill_spool(s, NULL, (struct dsdn_view){bytes, sizeof bytes}, 8), 8);
+}
+
+static void test_a_full_journal_keeps_what_only_a_fallback_layer_has(void **state)
+{
+    static char large[1 << 20];
+    const struct bucket_attribute attribute = {":large", large};
+    struct side *s = side_start(0);
+    (void)state;
+    memset(large, 'x', sizeof large - 1);
+    rig.net->settle_lag = 100000;
+    rig.net->fallback = true;
+    assert_int_equal(fill_spool(s, &attribute, (struct dsdn_view){0}, 9), 8); /* 96 MiB */
+    rig.net->fallback = false;
+    assert_int_equal(fill_spool(s, &attribute, (struct dsdn_view){0}, 1), 1);
+}
+
 static void test_without_money_only_deletions_are_accepted(void **state)
 {
     struct side *s = side_start(0);
@@ -484,6 +534,8 @@ int main(void)
         RIG_TEST(test_the_head_first_waits_for_every_copy),
         RIG_TEST(test_an_outage_fills_the_spool_and_loses_nothing),
         RIG_TEST(test_a_full_spool_does_not_wait_for_settlement),
+        RIG_TEST(test_a_full_spool_keeps_what_only_a_fallback_layer_has),
+        RIG_TEST(test_a_full_journal_keeps_what_only_a_fallback_layer_has),
         RIG_TEST(test_without_money_only_deletions_are_accepted),
         RIG_TEST(test_a_reader_of_the_spool_sees_what_is_synced),
         RIG_TEST(test_a_deleted_bucket_can_return_as_a_public_one),

@@ -71,6 +71,7 @@ struct fake_writer {
 struct fake_net {
     /* Switches, which a test sets at any time. */
     bool log_away;       /* no batches, and the state is not live */
+    bool fallback;       /* batches are not on the primary */
     bool nodes_away;     /* transfers fail, and copies neither go live nor are removed */
     bool nodes_slow;     /* transfers stay under way */
     bool nodes_forget;   /* pushes are confirmed and dropped */
@@ -167,7 +168,7 @@ static inline void fake_log(void *self, struct remote_log *log)
     struct fake_writer *w = self;
     const struct fake_net *net = w->net;
     *log = (struct remote_log){.live = !net->log_away, .stamp = 2 * net->stamp + net->log_away, .sequence = net->state.sequence,
-                               .settled = net->settled, .time_ms = net->time_ms, .nonce = fake_nonce(w)};
+                               .fallback = net->fallback, .settled = net->settled, .time_ms = net->time_ms, .nonce = fake_nonce(w)};
 }
 
 static inline uint64_t fake_settled_ms(void *self)

@@ -1,7 +1,7 @@
 """Scenario 5: blocks of 6 s, the parameters of a main network, and the gateway's defaults."""
 import time
 
-from rig import MIB, OLD_NODES, Gateway, Network, check, check_same, content, in_parallel, main
+from rig import MIB, OLD_NODES, Gateway, Network, check, check_same, content, disk_bytes, in_parallel, main, wait_for
 
 FILES, SPOOL_MIB = 10000, 64
 
@@ -24,22 +24,28 @@ def small_files(network, gateway):
 
 
 def outage(network, gateway):
-    objects = {}
+    """The small files are not settled, so they keep their part of the spool."""
+    objects, spool = {}, gateway.data / 'buckets/spool'
     gateway.restart('--spool', SPOOL_MIB)
     gateway.put('large')
+    unsettled, room = set(spool.iterdir()), SPOOL_MIB - disk_bytes(spool) // MIB
+    check(room <= SPOOL_MIB - FILES * 4096 // MIB, 'the spool has dropped unsettled writes although it had room')
     network.run('kill', 'devnet')
+    wait_for('the gateway to notice the outage', lambda: gateway.send('GET', '/ready').status == 503)
     while True:
         key = str(len(objects))
         response = gateway.request('PUT', f'large/{key}', content(key, MIB))
         if response.status != 200:
             break
         objects[key] = content(key, MIB)
-        check(len(objects) <= SPOOL_MIB + 2, '--spool is exceeded')
+        check(len(objects) <= room + 2, '--spool is exceeded')
     check(response.status == 503 and b'SlowDown' in response.body, f'a full spool answers {response.status} {response.body}')
-    check(len(objects) >= SPOOL_MIB - 2, f'the spool is full after {len(objects)} MiB')
+    check(len(objects) >= room - 2, f'the spool is full after {len(objects)} of {room} MiB')
+    check(unsettled <= set(spool.iterdir()), 'the spool has dropped unsettled writes during the outage')
     check_same('the gateway', {key: gateway.get(f'large/{key}') for key in objects}, objects)
     network.run('again', 'devnet')
-    figures = f'without the primary {len(objects)} MiB fit into a spool of {SPOOL_MIB}, and arrive {gateway.wait_until_published():.0f} s after its return'
+    figures = (f'without the primary {len(objects)} MiB fit into the free {room} MiB of the spool, '
+               f'and arrive {gateway.wait_until_published():.0f} s after its return')
     check_same('the network', network.download('dsdn://large'), objects)
     gateway.put('large/more', content(0, 8 * MIB))  # settlement takes hours, and must not hold the spool
     return figures
@@ -49,7 +55,8 @@ def slow_blocks():
     network = Network(DSDN_CHAIN_ID='celestia', DSDN_BLOCK_MS='6000', DSDN_IDLE_MS='60000', DSDN_PARAMETERS='',
                       DSDN_PROTOCOL='' if OLD_NODES else '3.0.0')
     gateway = Gateway(network)
-    return f'{small_files(network, gateway)}; {outage(network, gateway)}'
+    print(small_files(network, gateway), flush=True)
+    return outage(network, gateway)
 
 
 main(slow_blocks)

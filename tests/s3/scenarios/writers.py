@@ -6,7 +6,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from rig import Gateway, Network, check, check_same, content, in_parallel, main, wait_for, write_folder
+from rig import MIB, Gateway, Network, check, check_same, content, in_parallel, main, wait_for, write_folder
 
 CONFLICTS = '.dsdn/conflicts/'
 
@@ -113,7 +113,8 @@ def two_syncs():
 
 
 def rollback():
-    """During an outage a quorum certifies batches.  It is then lost with the coordinator, whose backup continues on the primary."""
+    """During an outage a quorum certifies batches, and the spool fills.  The quorum is then lost with the coordinator, whose backup
+    continues on the primary."""
     key = subprocess.run(['dsdn', 'key', 'validator.key'], capture_output=True, text=True, check=True).stdout.strip()
     network = Network(DSDN_VALIDATOR=key, DSDN_FALLBACK='quorum:127.0.0.1:19000', FALLBACK_TRIGGER_SECS='2',
                       DSDN_PARAMETERS='answer_ms=3600000 authority_timeout_ms=2000')
@@ -122,7 +123,7 @@ def rollback():
                                       'validator.key', '--data', 'validator', '--poll', '80', '--listen', '127.0.0.1:19000', '--http', '127.0.0.1:0'],
                                      stdout=log, stderr=log)
     try:
-        gateway, objects = Gateway(network, '--fallback', network.variables['DSDN_FALLBACK']), {}
+        gateway, objects = Gateway(network, '--spool', 64, '--fallback', network.variables['DSDN_FALLBACK']), {}
         gateway.put('data')
 
         def commit(name):
@@ -138,6 +139,16 @@ def rollback():
         network.run('kill', 'devnet')
         commit('first')
         commit('second')
+        for n in itertools.count():
+            data = content(n, 8 * MIB if n < 7 else MIB)
+            try:
+                status = gateway.request('PUT', f'data/large/{n}', data, headers={'if-none-match': '*'}).status
+            except ConnectionError:  # refused before the body was sent
+                status = 503
+            if status == 503:
+                break
+            check(status == 200 and n < 18, f'status {status} for object {n}: the spool has made room during the outage')
+            objects[f'large/{n}'] = data
         network.run('kill', 'coordinator')
     finally:
         validator.kill()
@@ -151,7 +162,7 @@ def rollback():
     check_same('the network', network.download('dsdn://data'), objects)
     network.dsdn('bucket', 'verify', 'data')
     line = next(line for line in gateway.log.read_text().splitlines() if 'rolled back' in line)
-    return f'{line[line.index("rolled back"):]}; the 40 writes of its two commits are in the log again after {waited:.0f} s'
+    return f'{line[line.index("rolled back"):]}; all {len(objects)} objects of a full spool are in the log again after {waited:.0f} s'
 
 
 main(takeover, absent_writer, two_syncs, rollback)
