@@ -1,8 +1,9 @@
 """The options of dsdn-s3 have their effect.  Scenario 5 checks --spool."""
 import collections
+import subprocess
 import time
 
-from rig import MIB, Gateway, Network, check, content, disk_bytes, main
+from rig import MIB, PATIENCE, Gateway, Network, check, content, disk_bytes, main
 
 
 def new_buckets(network, gateway):
@@ -41,10 +42,12 @@ def fetched_by_second_reading(gateway, cache_mib):
 
 def proxy(gateway):
     for options, scheme in ([], 'http'), (['--proxy', '--listen', '0.0.0.0:0'], 'https'):
-        gateway.restart('--admin-from', '192.0.2.1', *options)
+        gateway.restart(*options)
         check(f'<Location>{scheme}://'.encode() in gateway.put_parts('usual/parts', [b'x']).body, f'{options}: Location is not {scheme}')
-        status = [gateway.send('GET', '/metrics', headers={'x-forwarded-for': chain}).status for chain in ('192.0.2.1', '192.0.2.1, 192.0.2.2')]
-        check(status == [200 if options else 403, 403], f'{options}: /metrics answers {status} to forwarded requests')
+        status = [gateway.send('GET', '/metrics', headers=headers).status for headers in ({}, {'x-forwarded-for': '127.0.0.1'})]
+        check(status == [200, 403], f'{options}: /metrics answers {status} to a direct and a forwarded request')
+    refused = subprocess.run(['dsdn-s3', '--data', gateway.data, '--listen', '0.0.0.0:0'], capture_output=True, text=True, timeout=PATIENCE)
+    check(refused.returncode == 1 and '--proxy' in refused.stderr, f'without --proxy or TLS, any address is accepted: {refused.stderr}')
 
 
 def effects():
