@@ -49,11 +49,32 @@ __attribute__((target("avx2,fma"))) static void fused(void)
 #undef KEEP
 }
 
+__attribute__((target("avx512f"))) static void fused_wide(void)
+{
+#define START(x) __m512d x = _mm512_set1_pd(0.5);
+#define STEP(x)  x = _mm512_fmadd_pd(x, x, x);
+#define KEEP(x)  __asm__ volatile("" : : "v"(x));
+    RUN
+#undef START
+#undef STEP
+#undef KEEP
+}
+
 __attribute__((target("avx512f,avx512ifma"))) static void widest(void)
 {
 #define START(x) __m512i x = _mm512_set1_epi64(3);
 #define STEP(x)  x = _mm512_madd52lo_epu64(x, x, x);
 #define KEEP(x)  __asm__ volatile("" : : "v"(x));
+    RUN
+}
+#elif defined(__aarch64__)
+#include <arm_neon.h>
+
+static void fused(void)
+{
+#define START(x) float64x2_t x = vdupq_n_f64(0.5);
+#define STEP(x)  x = vfmaq_f64(x, x, x);
+#define KEEP(x)  __asm__ volatile("" : : "w"(x));
     RUN
 }
 #endif
@@ -65,6 +86,9 @@ double multiplier_seconds(const char *backend, unsigned products, unsigned squar
 #if defined(__x86_64__)
     if (strcmp(backend, "avx2") == 0) run = fused, lanes = 4, halves = 2;
     if (strcmp(backend, "avx512") == 0) run = widest, lanes = 8, halves = 2;
+    if (strcmp(backend, "avx512f") == 0) run = fused_wide, lanes = 8, halves = 2;
+#elif defined(__aarch64__)
+    if (strcmp(backend, "neon") == 0) run = fused, lanes = 2, halves = 2;
 #endif
     double best = 1;
     for (int round = 0; round < ROUNDS; round++) {

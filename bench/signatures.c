@@ -31,7 +31,9 @@ enum { PRODUCTS = 613, SQUARES = 176 };
 static const struct {
     const char *name;
     double few, many; /* targets: times as fast as libsodium with 100 and with 10,000 keys */
-} backends[] = {{"portable", 4, 4}, {"avx2", 10, 10}, {"avx512", 36, 32}};
+} backends[] = {
+    /* avx512f and neon must at least reach the target of the back end that they replace */
+    {"portable", 4, 4}, {"avx2", 10, 10}, {"avx512f", 10, 10}, {"avx512", 36, 32}, {"neon", 4, 4}};
 
 enum { BACKENDS = sizeof backends / sizeof *backends };
 

@@ -4,11 +4,12 @@ target_link_libraries(dsdn_log PUBLIC dsdn_build Threads::Threads
                                PRIVATE OpenSSL::Crypto PkgConfig::SODIUM PkgConfig::ZSTD PkgConfig::JANSSON PkgConfig::LMDB)
 
 # The back ends for signatures are chosen at run time; only these objects may hold instructions that some processors lack.
-set(backends ed25519/portable.c ed25519/avx2.c ed25519/avx512.c)
+set(backends ed25519/portable.c ed25519/avx2.c ed25519/avx512f.c ed25519/avx512.c ed25519/neon.c)
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   set(avx2 -mavx2 -mfma)
   set(avx512 ${avx2} -mavx512f -mavx512bw -mavx512dq -mavx512vl -mavx512ifma)
   set_property(SOURCE ed25519/avx2.c PROPERTY COMPILE_OPTIONS ${avx2})
+  set_property(SOURCE ed25519/avx512f.c PROPERTY COMPILE_OPTIONS ${avx2} -mavx512f)
   set_property(SOURCE ed25519/avx512.c PROPERTY COMPILE_OPTIONS ${avx512})
 endif()
 if(DSDN_COVERAGE) # instrumented, their inlined functions would take minutes to compile

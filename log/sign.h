@@ -24,7 +24,7 @@ struct dsdn_sign_key {
     uint8_t secret[64]; /* seed || public key, libsodium's layout */
 };
 
-/* dsdn_sign_self_test checks libsodium and the back end in use against known verdicts (edge vectors, the P +
+/* dsdn_sign_self_test checks libsodium and the back ends in use against known verdicts (edge vectors, the P +
  * T2 key of CVE-2025-69277).  Must be called once per process before anything else here.  DSDN_OK or
  * DSDN_E_SIGNATURE. */
 int dsdn_sign_self_test(struct dsdn_error *error);
@@ -74,9 +74,10 @@ bool dsdn_verify(struct dsdn_key_cache *cache, const uint8_t public_key[32], con
 bool dsdn_verify_message(struct dsdn_key_cache *cache, const uint8_t public_key[32], const void *message,
                          size_t len, const uint8_t signature[64]);
 
-/* dsdn_sign_force makes later calls verify with the back end "portable", "avx2" or "avx512" (tests and
- * benches compare them); NULL undoes it.  Returns false, and changes nothing, when this processor has no such
- * back end.  Not thread safe: call it before threads start. */
+/* dsdn_sign_force makes later calls verify with the back end "portable", "avx2", "avx512f", "avx512"
+ * (with IFMA) or "neon", for tests and benchmarks; NULL undoes it.  Returns false, and changes nothing, when
+ * this processor has no such back end or DSDN_CPU masks it.
+ * Not thread safe: call it before threads start. */
 bool dsdn_sign_force(const char *backend);
 
 /* dsdn_sign_backend_name names the back end in use. */

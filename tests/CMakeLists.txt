@@ -76,7 +76,10 @@ foreach(name beacons committee_turns engine_memory engine_properties epochs_simu
 endforeach()
 
 # What single tests need beyond that.
-target_link_libraries(test_ed25519 PRIVATE m) # fesetround
+target_link_libraries(test_ed25519 PRIVATE m) # fesetround, fma
+target_sources(test_ed25519 PRIVATE log/ed25519_baseline.c)
+# Shifts and indexes are those of the other back ends, which have their sanitizers.
+set_property(SOURCE log/ed25519_baseline.c PROPERTY COMPILE_OPTIONS -O1 -g0 -Wno-psabi -fno-sanitize=all)
 string(COMPARE NOTEQUAL "${DSDN_SANITIZE}" "" sanitized)
 target_compile_definitions(test_thousand PRIVATE SANITIZED=${sanitized})
 target_link_libraries(test_wasm_real PRIVATE m)

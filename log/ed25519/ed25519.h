@@ -54,7 +54,7 @@ enum { DSDN_ED25519_BATCH = 256, DSDN_ED25519_LANES_MAX = 8 };
 
 struct dsdn_ed25519_backend {
     const char *name;
-    /* From how many items on this back end is faster than the portable one. */
+    /* From how many items on this back end is faster than those listed before it. */
     unsigned worth;
     /* verify writes one verdict an item, 1 <= n <= DSDN_ED25519_BATCH. */
     void (*verify)(const struct dsdn_ed25519_item *items, size_t n, bool *verdicts);
@@ -69,14 +69,21 @@ struct dsdn_ed25519_backend {
 /* Numbers of five limbs, limb i weighing 2^(51 i), may have limbs up to this when they are multiplied. */
 #define DSDN_ED25519_LIMB_MAX (((uint64_t)1 << 51) + (1 << 17) - 1)
 
-extern const struct dsdn_ed25519_backend dsdn_ed25519_portable, dsdn_ed25519_avx2, dsdn_ed25519_avx512;
+extern const struct dsdn_ed25519_backend dsdn_ed25519_portable, dsdn_ed25519_avx2, dsdn_ed25519_avx512f,
+    dsdn_ed25519_avx512, dsdn_ed25519_neon;
 
 /* The comb of the base point B, and who makes it (in the portable back end; once, before anything else). */
 extern dsdn_ed25519_entry dsdn_ed25519_base[BASE_ENTRIES];
 void dsdn_ed25519_make_base(void);
 
-/* dsdn_ed25519_backends lists what this processor can run, slowest first; returns how many. */
-enum { DSDN_ED25519_BACKENDS = 3 };
+/* dsdn_ed25519_backends lists what this processor can run and DSDN_CPU allows, slowest first; returns how
+ * many. */
+enum { DSDN_ED25519_BACKENDS = 4 };
 unsigned dsdn_ed25519_backends(const struct dsdn_ed25519_backend *found[DSDN_ED25519_BACKENDS]);
+
+/* dsdn_ed25519_disagrees runs n signatures through every back end that dsdn_verify_many may use.  Returns the
+ * name of the first whose verdict on item *which is not want[*which], or NULL if all agree. */
+struct dsdn_signature;
+const char *dsdn_ed25519_disagrees(const struct dsdn_signature *items, const bool *want, size_t n, size_t *which);
 
 #endif

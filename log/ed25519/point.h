@@ -47,7 +47,7 @@ INLINE void add_to(struct point *p, struct factor minus, struct factor plus, str
     p->z = multiply(f, g);
 }
 
-INLINE void twice(struct point *p)
+INLINE void twice(struct point *p, bool want_t)
 {
     struct sum a = square(carry(p->x)), b = square(carry(p->y)), c = square(carry(p->z));
     struct sum both = square(carry(add(p->x, p->y))), sum = add(a, b), difference = subtract(a, b);
@@ -55,7 +55,7 @@ INLINE void twice(struct point *p)
     struct factor g = carry(difference), h = carry(sum);
     p->x = multiply(e, f);
     p->y = multiply(g, h);
-    p->t = multiply(e, h);
+    if (want_t) p->t = multiply(e, h);
     p->z = multiply(f, g);
 }
 

@@ -1,6 +1,6 @@
 /* portable.c: one signature at a time in plain C, for every 64-bit processor; the comb of B; and log/curve.h.
  *
- * What a back end gives, here and in avx2.c and avx512.c:
+ * What a back end gives, here and in the files for vectors:
  *   swap_bytes    reverses the bytes of each word
  *   load_rows     reads four words from each lane's address: out[i] holds word i of all lanes
  *   struct factor what multiply takes

@@ -1,6 +1,7 @@
 /* self_test.c: dsdn_sign_self_test of log/sign.h. */
 #include "log/ed25519/self_test.h"
 
+#include "log/ed25519/ed25519.h"
 #include "log/sign.h"
 
 #include <sodium.h>
@@ -149,13 +150,14 @@ int dsdn_sign_self_test(struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_SIGNATURE, "libsodium %s does not produce the signatures of RFC 8032",
                          sodium_version_string());
     items[CASES] = (struct dsdn_signature){key, cases[CASES].signature, key, 32};
-    dsdn_verify_many(NULL, items, CASES + 1, verdicts);
-    for (size_t i = 0; i <= CASES; i++)
-        if (verdicts[i] != (i == CASES || (known[i].valid_key && known[i].equation)))
-            return dsdn_fail(
-                error, DSDN_E_SIGNATURE,
-                "the Ed25519 code for %s disagrees with rule DSDN-Ed25519-v1 on edge case %zu; using it could make this "
-                "node diverge from the network",
-                dsdn_sign_backend_name(), i);
+    for (size_t i = 0; i <= CASES; i++) verdicts[i] = i == CASES || (known[i].valid_key && known[i].equation);
+    size_t which;
+    const char *wrong = dsdn_ed25519_disagrees(items, verdicts, CASES + 1, &which);
+    if (wrong)
+        return dsdn_fail(
+            error, DSDN_E_SIGNATURE,
+            "the Ed25519 code for %s disagrees with rule DSDN-Ed25519-v1 on edge case %zu; using it could make this "
+            "node diverge from the network",
+            wrong, which);
     return DSDN_OK;
 }

@@ -7,21 +7,23 @@
 /* ---- which code runs ------------------------------------------------------------------------- */
 
 static pthread_once_t started = PTHREAD_ONCE_INIT;
-static const struct dsdn_ed25519_backend *found[DSDN_ED25519_BACKENDS], *chosen;
-static unsigned found_cnt;
+static const struct dsdn_ed25519_backend *found[DSDN_ED25519_BACKENDS];
+static unsigned found_cnt, chosen;
 static bool forced;
 
 static void start(void)
 {
     dsdn_ed25519_make_base();
     found_cnt = dsdn_ed25519_backends(found);
-    chosen = found[found_cnt - 1];
+    chosen = found_cnt - 1;
 }
 
 /* A few signatures do not fill wide vectors. */
 static const struct dsdn_ed25519_backend *backend_for(size_t n)
 {
-    return forced || n >= chosen->worth ? chosen : found[0];
+    unsigned i = chosen;
+    while (!forced && i > 0 && n < found[i]->worth) i--;
+    return found[i];
 }
 
 bool dsdn_sign_force(const char *backend)
@@ -30,7 +32,7 @@ bool dsdn_sign_force(const char *backend)
     unsigned i = found_cnt - 1;
     while (backend && strcmp(found[i]->name, backend) != 0)
         if (i-- == 0) return false;
-    chosen = found[i];
+    chosen = i;
     forced = backend != NULL;
     return true;
 }
@@ -38,7 +40,7 @@ bool dsdn_sign_force(const char *backend)
 const char *dsdn_sign_backend_name(void)
 {
     pthread_once(&started, start);
-    return chosen->name;
+    return found[chosen]->name;
 }
 
 /* ---- verifying ------------------------------------------------------------------------------- */
@@ -55,9 +57,9 @@ static void touch(const volatile uint8_t *bytes, size_t len)
     (void)bytes[len - 1];
 }
 
-/* Signatures of valid keys; keys[i] is NULL where the key of items[i] is not. */
-static void verify_by(const struct dsdn_ed25519_key *const *keys, const struct dsdn_signature *items,
-                      size_t n, bool *verdicts)
+/* Signatures of valid keys; keys[i] is NULL where the key of items[i] is not.  backend: NULL for the best. */
+static void verify_by(const struct dsdn_ed25519_backend *backend, const struct dsdn_ed25519_key *const *keys,
+                      const struct dsdn_signature *items, size_t n, bool *verdicts)
 {
     struct dsdn_ed25519_item good[DSDN_ED25519_BATCH];
     uint8_t hashes[DSDN_ED25519_BATCH][crypto_hash_sha512_BYTES];
@@ -80,13 +82,14 @@ static void verify_by(const struct dsdn_ed25519_key *const *keys, const struct d
         touch(good[cnt].message, 32);
         cnt++;
     }
-    if (cnt) backend_for(cnt)->verify(good, cnt, results);
+    if (cnt) (backend ? backend : backend_for(cnt))->verify(good, cnt, results);
     cnt = 0;
     for (size_t i = 0; i < n; i++) verdicts[i] = keys[i] && results[cnt++];
 }
 
 /* Without a cache a few keys at a time are made on the stack. */
-static void make_and_verify(const struct dsdn_signature *items, size_t n, bool *verdicts)
+static void make_and_verify(const struct dsdn_ed25519_backend *backend, const struct dsdn_signature *items,
+                            size_t n, bool *verdicts)
 {
     struct dsdn_ed25519_key made[DSDN_ED25519_LANES_MAX], *all[DSDN_ED25519_LANES_MAX] = {NULL};
     const struct dsdn_ed25519_key *keys[DSDN_ED25519_LANES_MAX];
@@ -95,9 +98,24 @@ static void make_and_verify(const struct dsdn_signature *items, size_t n, bool *
         memcpy(made[i].bytes, items[i].public_key, 32);
         all[i] = &made[i];
     }
-    backend_for(n)->make_keys(all, n, valid);
+    backend->make_keys(all, n, valid);
     for (size_t i = 0; i < n; i++) keys[i] = valid[i] ? &made[i] : NULL;
-    verify_by(keys, items, n, verdicts);
+    verify_by(backend, keys, items, n, verdicts);
+}
+
+const char *dsdn_ed25519_disagrees(const struct dsdn_signature *items, const bool *want, size_t n, size_t *which)
+{
+    pthread_once(&started, start);
+    for (unsigned b = chosen;; b--) {
+        for (size_t from = 0; from < n; from += DSDN_ED25519_LANES_MAX) {
+            bool got[DSDN_ED25519_LANES_MAX];
+            size_t cnt = n - from < DSDN_ED25519_LANES_MAX ? n - from : DSDN_ED25519_LANES_MAX;
+            make_and_verify(found[b], items + from, cnt, got);
+            for (*which = from; *which < from + cnt; ++*which)
+                if (got[*which - from] != want[*which]) return found[b]->name;
+        }
+        if (found[b] == backend_for(1)) return NULL;
+    }
 }
 
 static void make_keys(struct dsdn_ed25519_key *const *keys, size_t n, bool *valid)
@@ -118,9 +136,9 @@ size_t dsdn_verify_many(struct dsdn_key_cache *cache, const struct dsdn_signatur
         size_t cnt = n - from < most ? n - from : most;
         if (cache) {
             dsdn_key_cache_find(cache, items + from, cnt, make_keys, keys);
-            verify_by(keys, items + from, cnt, good);
+            verify_by(NULL, keys, items + from, cnt, good);
         } else {
-            make_and_verify(items + from, cnt, good);
+            make_and_verify(backend_for(cnt), items + from, cnt, good);
         }
         for (size_t i = 0; i < cnt; i++)
             if (!good[i] && first == n) first = from + i;

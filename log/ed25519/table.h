@@ -13,7 +13,7 @@ OUTLINE void add_point(struct point *p, const struct addend *q)
 
 OUTLINE void twice_often(struct point *p, int n)
 {
-    while (n--) twice(p);
+    while (n--) twice(p, n == 0);
 }
 
 /* The point that w encodes (RFC 8032, 5.1.3).  Returns the lanes whose encoding is canonical and of a point

@@ -90,7 +90,7 @@ OUTLINE void multiply_group(struct result *result, const struct plan *plan)
 {
     struct point p = identity();
     for (int i = KEY_COLUMNS - 1; i >= 0; i--) {
-        if (i < KEY_COLUMNS - 1) twice(&p);
+        if (i < KEY_COLUMNS - 1) twice(&p, true);
         if (i) fetch(&plan->key[i - 1]);
         add_column(&p, &plan->key[i], i < BASE_COLUMNS);
         if (i >= BASE_COLUMNS) continue;

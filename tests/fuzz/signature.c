@@ -10,7 +10,7 @@ enum { TRIPLE = 32 + 64 + 32, TRIPLES_MAX = 12 };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const char *const backends[] = {"portable", "avx2", "avx512"};
+    static const char *const backends[] = {"portable", "avx2", "avx512f", "avx512", "neon"};
     struct dsdn_signature items[TRIPLES_MAX];
     bool want[TRIPLES_MAX], got[TRIPLES_MAX];
     size_t n = size / TRIPLE, first = 0;

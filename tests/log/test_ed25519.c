@@ -1,4 +1,5 @@
-/* The back ends of log/ed25519 against libsodium and OpenSSL: every one that this processor has. */
+/* The back ends of log/ed25519 against libsodium and OpenSSL: every one that this processor has, and the source of
+ * the AVX-512F back end in plain C. */
 #include "tests/support/scale.h"
 #include "tests/support/vectors.h"
 
@@ -7,11 +8,20 @@
 #include <openssl/bn.h>
 #include <sodium.h>
 
+#include "log/cpu.h"
 #include "log/ed25519/ed25519.h"
 #include "log/sign.h"
 
-static const struct dsdn_ed25519_backend *backends[DSDN_ED25519_BACKENDS];
+static const struct dsdn_ed25519_backend *backends[DSDN_ED25519_BACKENDS + 1];
 static unsigned backend_cnt;
+
+extern const struct dsdn_ed25519_backend ed25519_baseline; /* ed25519_baseline.c */
+
+/* The plain C version is fifty times slower than the others, so it takes part in one random round of `every`. */
+static bool sits_out(unsigned backend, size_t round, size_t every)
+{
+    return backends[backend] == &ed25519_baseline && round % every != 0;
+}
 
 /* A fixed sequence of bytes: a failure comes again. */
 static void random_bytes(void *out, size_t len)
@@ -77,6 +87,17 @@ static void check_everywhere(const struct dsdn_ed25519_backend *b, const struct 
     turn -= N;
 }
 
+/* Checks one item in one lane of a group of eight, all others being good. */
+static void check_once(const struct dsdn_ed25519_backend *b, const struct dsdn_ed25519_item *item, bool want,
+                       size_t place)
+{
+    struct dsdn_ed25519_item items[8];
+    bool verdicts[8];
+    for (size_t i = 0; i < 8; i++) items[i] = i == place ? *item : good.item;
+    b->verify(items, 8, verdicts);
+    for (size_t i = 0; i < 8; i++) assert_int_equal(verdicts[i], i == place ? want : true);
+}
+
 static size_t bytes_of(const json_t *object, const char *name, uint8_t *out, size_t cap)
 {
     const char *text = json_string_value(json_object_get(object, name));
@@ -85,8 +106,8 @@ static size_t bytes_of(const json_t *object, const char *name, uint8_t *out, siz
     return strlen(text) / 2;
 }
 
-/* Published edge cases: the keys that are valid, and each signature by such a key in every lane.  AVX2
- * computes with doubles, whose rounding must not matter. */
+/* Published edge cases: the keys that are valid, and each signature by such a key in every lane.  Some back
+ * ends compute with doubles, whose rounding must not matter. */
 static void published_cases(void **state)
 {
     (void)state;
@@ -116,17 +137,21 @@ static void published_cases(void **state)
             bool want = crypto_sign_verify_detached(signature, message, len, bytes) == 0;
             valid_keys += valid;
             accepted += valid && want;
+            bool same_key = number > 0 && memcmp(key.bytes, bytes, 32) == 0;
             for (unsigned b = 0; b < backend_cnt; b++) {
-                bool got;
+                bool got = valid, slow = backends[b] == &ed25519_baseline;
                 memcpy(key.bytes, bytes, 32);
-                backends[b]->make_keys(keys, 1, &got);
+                if (!slow || !same_key) backends[b]->make_keys(keys, 1, &got);
                 if (got != valid)
                     fail_msg("%s: key of %s case %zu", backends[b]->name, files.paths[f], number);
                 if (!valid) continue;
                 struct dsdn_ed25519_item item = {&key, signature, hash, true};
                 for (size_t r = 0; r < sizeof roundings / sizeof *roundings; r++) {
                     fesetround(roundings[r]);
-                    check_everywhere(backends[b], &item, want, files.paths[f], number);
+                    if (!slow)
+                        check_everywhere(backends[b], &item, want, files.paths[f], number);
+                    else if (r == number / 8 % 4)
+                        check_once(backends[b], &item, want, number % 8);
                 }
                 fesetround(FE_TONEAREST);
             }
@@ -194,6 +219,7 @@ static void scalars_at_their_edges(void **state)
         struct dsdn_ed25519_item item = {&key, signature, hash, true};
         for (unsigned b = 0; b < backend_cnt; b++) {
             bool got;
+            if (sits_out(b, round, 61)) continue;
             backends[b]->verify(&item, 1, &got);
             if (got != want) fail_msg("%s: round %zu: %d, not %d", backends[b]->name, round, got, want);
             signature[round % 32] ^= 4;
@@ -267,7 +293,7 @@ static void keys_and_combs(void **state)
 {
     (void)state;
     enum { N = 11 };
-    static struct dsdn_ed25519_key made[DSDN_ED25519_BACKENDS][N];
+    static struct dsdn_ed25519_key made[DSDN_ED25519_BACKENDS + 1][N];
     uint8_t order8[32], sum[32], secret[64];
     size_t valid_cnt = 0;
     assert_true(
@@ -285,6 +311,7 @@ static void keys_and_combs(void **state)
         for (unsigned b = 0; b < backend_cnt; b++) {
             struct dsdn_ed25519_key *keys[N];
             bool valid[N];
+            if (sits_out(b, (size_t)round, 10)) continue;
             for (int i = 0; i < N; i++) {
                 keys[i] = &made[b][i];
                 memcpy(keys[i]->bytes, bytes[i], 32);
@@ -336,8 +363,8 @@ static void random_signatures(void **state)
         all[i] = &keys[i];
         make_pair(keys[i].bytes, secrets[i]);
     }
-    backends[backend_cnt - 1]->make_keys(all, KEYS, valid);
-    while (done < total) {
+    backends[backend_cnt - 2]->make_keys(all, KEYS, valid);
+    for (size_t round = 0; done < total; round++) {
         struct dsdn_ed25519_item items[DSDN_ED25519_BATCH];
         bool want[DSDN_ED25519_BATCH], got[DSDN_ED25519_BATCH];
         size_t n = 1 + random_below(DSDN_ED25519_BATCH);
@@ -352,6 +379,7 @@ static void random_signatures(void **state)
             accepted += want[i];
         }
         for (unsigned b = 0; b < backend_cnt; b++) {
+            if (sits_out(b, round, 25)) continue;
             backends[b]->verify(items, n, got);
             for (size_t i = 0; i < n; i++)
                 if (got[i] != want[i])
@@ -360,7 +388,40 @@ static void random_signatures(void **state)
         done += n;
     }
     assert_true(accepted > total / 10 && accepted < done);
-    print_message("%zu signatures on each of %u back ends, %zu good\n", done, backend_cnt, accepted);
+    print_message("%zu signatures on each of %u back ends, %zu good\n", done, backend_cnt - 1, accepted);
+}
+
+/* The back ends are those of the features that DSDN_CPU leaves, and the last one is in use. */
+static void follows_the_processor(void **state)
+{
+    (void)state;
+    assert_int_equal(dsdn_sign_force("avx2"), dsdn_cpu_has(DSDN_CPU_AVX2));
+    assert_int_equal(dsdn_sign_force("avx512f"), dsdn_cpu_has(DSDN_CPU_AVX512));
+    assert_int_equal(dsdn_sign_force("avx512"), dsdn_cpu_has(DSDN_CPU_IFMA));
+    assert_int_equal(dsdn_sign_force("neon"), dsdn_cpu_has(DSDN_CPU_NEON));
+    assert_true(dsdn_sign_force(NULL));
+    assert_string_equal(dsdn_sign_backend_name(), backends[backend_cnt - 2]->name);
+}
+
+/* The self-test's comparison finds a wrong verdict in any place, also behind the first group of lanes. */
+static void self_test_notices(void **state)
+{
+    (void)state;
+    enum { N = 11 };
+    struct dsdn_signature items[N];
+    bool want[N];
+    size_t which;
+    for (size_t i = 0; i < N; i++) {
+        items[i] = (struct dsdn_signature){good.key.bytes, good.signature, good.digest, 32};
+        want[i] = true;
+    }
+    assert_null(dsdn_ed25519_disagrees(items, want, N, &which));
+    for (size_t i = 0; i < N; i++) {
+        want[i] = false;
+        assert_string_equal(dsdn_ed25519_disagrees(items, want, N, &which), dsdn_sign_backend_name());
+        assert_int_equal(which, i);
+        want[i] = true;
+    }
 }
 
 int main(void)
@@ -368,11 +429,13 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(published_cases),      cmocka_unit_test(scalars_at_their_edges),
         cmocka_unit_test(limbs_at_their_edges), cmocka_unit_test(keys_and_combs),
-        cmocka_unit_test(random_signatures),
+        cmocka_unit_test(random_signatures),    cmocka_unit_test(follows_the_processor),
+        cmocka_unit_test(self_test_notices),
     };
     if (sodium_init() < 0) return 1;
     dsdn_ed25519_make_base();
     backend_cnt = dsdn_ed25519_backends(backends);
+    backends[backend_cnt++] = &ed25519_baseline;
     make_good();
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

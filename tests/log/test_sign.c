@@ -211,7 +211,7 @@ static void many(void **state)
 {
     (void)state;
     enum { N = 300, KEYS = 40 };
-    static const char *const backends[] = {"portable", "avx2", "avx512", NULL};
+    static const char *const backends[] = {"portable", "avx2", "avx512f", "avx512", "neon", NULL};
     static struct dsdn_sign_key keys[KEYS];
     static uint8_t digests[N][32], signatures[N][64];
     struct dsdn_signature items[N];
@@ -228,7 +228,7 @@ static void many(void **state)
         if (i >= 20 && i % 31 == 4) items[i].public_key = none;
     }
     assert_false(dsdn_sign_force("abacus"));
-    for (int b = 0; b < 4; b++) {
+    for (size_t b = 0; b < sizeof backends / sizeof *backends; b++) {
         if (!dsdn_sign_force(backends[b])) continue;
         if (backends[b]) assert_string_equal(dsdn_sign_backend_name(), backends[b]);
         assert_int_equal(dsdn_sign_self_test(NULL), DSDN_OK);

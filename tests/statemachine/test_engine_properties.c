@@ -123,7 +123,7 @@ static int replay(struct log *l, struct batches *b, unsigned jobs, uint64_t root
 }
 
 /* What checks signatures; a processor may lack some. */
-static const char *const back_ends[] = {"portable", "avx2", "avx512"};
+static const char *const back_ends[] = {"portable", "avx2", "avx512f", "avx512", "neon"};
 enum { BACK_ENDS = sizeof back_ends / sizeof *back_ends };
 
 /* Hash seed, room, threads, back end, intermediate roots and fingerprints change nothing. */
