@@ -2,7 +2,7 @@
 
 #include "log/hash.h"
 
-enum { GROUP = 64, LEVELS = 64 };
+enum { GROUP = 256, LEVELS = 64 };
 
 static const uint8_t leaf_prefix = 0, inner_prefix = 1;
 

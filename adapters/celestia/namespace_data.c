@@ -22,15 +22,18 @@ static int check_roots(const struct dsdn_nmt_node *roots, uint32_t cnt, struct d
 }
 
 /* One row; `only` says that no other row contains the namespace. */
-static int check_row(const uint8_t *ns, const struct dsdn_namespace_row *row,
-                     const struct dsdn_nmt_node *root, uint32_t leaf_cnt, bool only, struct dsdn_error *error)
+static int check_row(struct dsdn_nmt_rows *all, uint32_t number, const struct dsdn_namespace_row *row,
+                     const struct dsdn_nmt_node *root, bool only, struct dsdn_error *error)
 {
-    if (row->shares.len % DSDN_SHARE_LEN)
-        return dsdn_fail(error, DSDN_E_PROOF, "%zu bytes are not a whole number of shares", row->shares.len);
-    if (!row->shares.len && !only)
-        return dsdn_fail(error, DSDN_E_PROOF, "absence is claimed, but other rows contain the namespace too");
-    return dsdn_nmt_verify(&row->proof, ns, row->shares.bytes, row->shares.len / DSDN_SHARE_LEN, leaf_cnt,
-                           root, error);
+    bool whole = row->shares.len % DSDN_SHARE_LEN == 0;
+    if (whole && (row->shares.len || only)) return dsdn_nmt_rows_add(all, number, &row->proof, row->shares, root, NULL, error);
+    int rc = dsdn_nmt_rows_finish(all, error); /* an earlier row is reported first */
+    if (rc) return rc;
+    if (!whole)
+        return dsdn_fail(error, DSDN_E_PROOF, "row %u of the square: %zu bytes are not a whole number of shares", number,
+                         row->shares.len);
+    return dsdn_fail(error, DSDN_E_PROOF, "row %u of the square: absence is claimed, but other rows contain the namespace too",
+                     number);
 }
 
 int dsdn_namespace_data_verify(const uint8_t ns[DSDN_NAMESPACE_LEN], const struct dsdn_nmt_node *row_roots,
@@ -48,21 +51,24 @@ int dsdn_namespace_data_verify(const uint8_t ns[DSDN_NAMESPACE_LEN], const struc
     if (row_cnt != due)
         return dsdn_fail(error, DSDN_E_PROOF, "the response has %zu rows, but the namespace spans %u",
                          row_cnt, due);
+    struct dsdn_nmt_rows all;
+    dsdn_nmt_rows_start(&all, ns, root_cnt);
     for (uint32_t i = 0; done < due; i++) {
-        struct dsdn_error inner = DSDN_ERROR_INIT;
         const struct dsdn_namespace_row *row = &rows[done];
         if (!contains(&row_roots[i], ns)) continue;
-        rc = check_row(ns, row, &row_roots[i], root_cnt, due == 1, &inner);
-        if (rc) {
-            result->bad_row = done;
-            return dsdn_fail(error, rc, "row %u of the square: %s", i, inner.message);
-        }
+        rc = check_row(&all, i, row, &row_roots[i], due == 1, error);
+        if (rc) break;
         uint32_t cnt = (uint32_t)(row->shares.len / DSDN_SHARE_LEN);
         if (runs && cnt)
             runs[done] =
                 (struct dsdn_share_run){row->shares.bytes, cnt, i * root_cnt + (uint32_t)row->proof.start};
         result->share_cnt += cnt;
         done++;
+    }
+    if (!rc) rc = dsdn_nmt_rows_finish(&all, error);
+    if (rc) {
+        result->bad_row = all.passed;
+        return rc;
     }
     result->verdict = result->share_cnt ? DSDN_NAMESPACE_PRESENT : DSDN_NAMESPACE_ABSENT;
     result->run_cnt = result->share_cnt ? due : 0;

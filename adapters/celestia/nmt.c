@@ -178,43 +178,62 @@ static int check_absence(const struct dsdn_nmt_proof *proof, const uint8_t *ns, 
     return DSDN_OK;
 }
 
-/* The root that range and proof nodes lead to.  nodes[1 ..] holds the leaves of the range; one place before
- * and one behind them is free.  Level by level: the range gets its left sibling when it starts at an odd
- * place - these come lowest last in the proof - and its right one when it ends at one. */
-static bool range_root(const struct dsdn_nmt_proof *proof, uint32_t leaf_cnt, struct dsdn_nmt_node *nodes,
-                       struct dsdn_nmt_node *root)
+/* Prepares the step to the next level, and returns the first child.  nodes[1 ..] holds the range; one place before and one
+ * behind it are free.  The range gets its left sibling when it starts at an odd place (these come lowest last in the proof),
+ * and its right one when it ends at one. */
+static const struct dsdn_nmt_node *climb_widen(struct dsdn_nmt_climb *c, struct dsdn_nmt_node *nodes)
 {
-    uint64_t start = (uint64_t)proof->start, end = (uint64_t)proof->end;
-    uint32_t left = left_cnt(proof->start), right = left;
-    for (uint32_t size = leaf_cnt; size > 1; size /= 2) {
-        struct dsdn_nmt_node *in = nodes + 1;
-        if (start & 1) {
-            memcpy(--in, proof->nodes[--left].bytes, DSDN_NMT_NODE_LEN);
-            start--;
-        }
-        if (end & 1) {
-            memcpy(&in[end - start], proof->nodes[right++].bytes, DSDN_NMT_NODE_LEN);
-            end++;
-        }
-        start /= 2, end /= 2;
-        if (!level(in, (size_t)(end - start), nodes + 1)) return false;
+    struct dsdn_nmt_node *in = nodes + 1;
+    if (c->start & 1) {
+        memcpy(--in, c->siblings[--c->left], DSDN_NMT_NODE_LEN);
+        c->start--;
     }
-    *root = nodes[1];
-    return true;
+    if (c->end & 1) {
+        memcpy(&in[c->end - c->start], c->siblings[c->right++], DSDN_NMT_NODE_LEN);
+        c->end++;
+    }
+    c->size /= 2, c->start /= 2, c->end /= 2;
+    return in;
 }
 
-int dsdn_nmt_verify(const struct dsdn_nmt_proof *proof, const uint8_t ns[DSDN_NAMESPACE_LEN],
-                    const uint8_t *shares, size_t share_cnt, uint32_t leaf_cnt,
-                    const struct dsdn_nmt_node *root, struct dsdn_error *error)
+/* Takes up to DSDN_NMT_ROWS rows to their roots, one level of each at a time. */
+static void climb_together(struct dsdn_nmt_climb *climbs, uint32_t cnt)
 {
-    return dsdn_nmt_verify_leaves(proof, ns, shares, share_cnt, leaf_cnt, root, NULL, error);
+    enum { PARENTS = DSDN_NMT_ROWS * (DSDN_NMT_UPPER / 2 + 1) };
+    struct dsdn_sha256_job jobs[PARENTS];
+    struct dsdn_nmt_node *parents[PARENTS];
+    uint8_t digests[PARENTS][32];
+    for (;;) {
+        size_t n = 0;
+        for (struct dsdn_nmt_climb *c = climbs; c < climbs + cnt; c++) {
+            if (c->size == 1 || !c->ordered) continue;
+            const struct dsdn_nmt_node *pair = climb_widen(c, c->nodes);
+            for (uint32_t i = 0; i < c->end - c->start; i++, n++, pair += 2) {
+                c->ordered = c->ordered && children_valid(&pair[0], &pair[1]);
+                jobs[n] = (struct dsdn_sha256_job){&inner_prefix, pair->bytes, 1, 2 * DSDN_NMT_NODE_LEN, digests[n]};
+                parents[n] = &c->nodes[1 + i];
+            }
+        }
+        if (!n) return;
+        dsdn_sha256_many(jobs, n);
+        for (size_t i = 0; i < n; i++) parent_put((const void *)jobs[i].body, digests[i], parents[i]);
+    }
 }
 
-int dsdn_nmt_verify_leaves(const struct dsdn_nmt_proof *proof, const uint8_t ns[DSDN_NAMESPACE_LEN], const uint8_t *shares,
-                           size_t share_cnt, uint32_t leaf_cnt, const struct dsdn_nmt_node *root, struct dsdn_nmt_node *leaves,
-                           struct dsdn_error *error)
+static int climb_verdict(const struct dsdn_nmt_climb *c, struct dsdn_error *error)
 {
-    struct dsdn_nmt_node nodes[DSDN_NMT_LEAVES_MAX / 2 + 2], got;
+    if (!c->ordered) return bad(error, "nodes of the proof are out of order");
+    if (memcmp(c->nodes[1].bytes, c->root->bytes, DSDN_NMT_NODE_LEN) != 0)
+        return bad(error, "shares and proof lead to another row root");
+    return DSDN_OK;
+}
+
+/* Checks all that needs no hash, and hashes the levels in which the range has more than DSDN_NMT_UPPER nodes. */
+static int climb_begin(struct dsdn_nmt_climb *c, const struct dsdn_nmt_proof *proof, const uint8_t *ns, const uint8_t *shares,
+                       size_t share_cnt, uint32_t leaf_cnt, const struct dsdn_nmt_node *root, struct dsdn_nmt_node *leaves,
+                       struct dsdn_error *error)
+{
+    struct dsdn_nmt_node nodes[DSDN_NMT_LEAVES_MAX / 2 + 2];
     if (!power_of_two(leaf_cnt) || leaf_cnt < 2 || leaf_cnt > DSDN_NMT_LEAVES_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "a row of %u shares: not a power of two from 2 to %u", leaf_cnt,
                          DSDN_NMT_LEAVES_MAX);
@@ -232,10 +251,57 @@ int dsdn_nmt_verify_leaves(const struct dsdn_nmt_proof *proof, const uint8_t ns[
     else
         memcpy(nodes[1].bytes, proof->leaf_hash.bytes, DSDN_NMT_NODE_LEN);
     if (leaves) memcpy(leaves, nodes + 1, share_cnt * sizeof *leaves);
-    if (!range_root(proof, leaf_cnt, nodes, &got)) return bad(error, "nodes of the proof are out of order");
-    if (memcmp(got.bytes, root->bytes, DSDN_NMT_NODE_LEN) != 0)
-        return bad(error, "shares and proof lead to another row root");
+    c->root = root;
+    for (uint32_t i = 0; i < proof->node_cnt; i++) c->siblings[i] = proof->nodes[i].bytes;
+    c->left = c->right = left_cnt(proof->start);
+    c->size = leaf_cnt, c->start = (uint32_t)proof->start, c->end = (uint32_t)proof->end;
+    c->ordered = true;
+    while (c->ordered && c->end - c->start > DSDN_NMT_UPPER) {
+        const struct dsdn_nmt_node *in = climb_widen(c, nodes);
+        c->ordered = level(in, c->end - c->start, nodes + 1);
+    }
+    if (c->ordered) memcpy(c->nodes + 1, nodes + 1, (c->end - c->start) * sizeof *nodes);
     return DSDN_OK;
+}
+
+int dsdn_nmt_verify(const struct dsdn_nmt_proof *proof, const uint8_t ns[DSDN_NAMESPACE_LEN],
+                    const uint8_t *shares, size_t share_cnt, uint32_t leaf_cnt,
+                    const struct dsdn_nmt_node *root, struct dsdn_error *error)
+{
+    struct dsdn_nmt_climb c;
+    int rc = climb_begin(&c, proof, ns, shares, share_cnt, leaf_cnt, root, NULL, error);
+    if (rc) return rc;
+    climb_together(&c, 1);
+    return climb_verdict(&c, error);
+}
+
+int dsdn_nmt_rows_finish(struct dsdn_nmt_rows *rows, struct dsdn_error *error)
+{
+    struct dsdn_error inner = DSDN_ERROR_INIT;
+    climb_together(rows->climbs, rows->waiting);
+    for (uint32_t i = 0; i < rows->waiting; i++, rows->passed++) {
+        int rc = climb_verdict(&rows->climbs[i], &inner);
+        if (rc) return dsdn_fail(error, rc, "row %u of the square: %s", rows->climbs[i].number, inner.message);
+    }
+    rows->waiting = 0;
+    return DSDN_OK;
+}
+
+int dsdn_nmt_rows_add(struct dsdn_nmt_rows *rows, uint32_t number, const struct dsdn_nmt_proof *proof, struct dsdn_view shares,
+                      const struct dsdn_nmt_node *root, struct dsdn_nmt_node *leaves, struct dsdn_error *error)
+{
+    struct dsdn_error inner = DSDN_ERROR_INIT;
+    int rc = rows->waiting == DSDN_NMT_ROWS ? dsdn_nmt_rows_finish(rows, error) : DSDN_OK;
+    if (rc) return rc;
+    struct dsdn_nmt_climb *c = &rows->climbs[rows->waiting];
+    c->number = number;
+    rc = climb_begin(c, proof, rows->ns, shares.bytes, shares.len / DSDN_SHARE_LEN, rows->leaf_cnt, root, leaves, &inner);
+    if (!rc) {
+        rows->waiting++;
+        return DSDN_OK;
+    }
+    int earlier = dsdn_nmt_rows_finish(rows, error);
+    return earlier ? earlier : dsdn_fail(error, rc, "row %u of the square: %s", number, inner.message);
 }
 
 /* ---- proving ---- */

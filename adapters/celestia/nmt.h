@@ -79,15 +79,43 @@ struct dsdn_nmt_proof {
  *   share_cnt > 0: these shares (512 bytes each, one behind the other) are all shares of ns in the row;
  *   share_cnt = 0: the row has none, shown by proof->leaf_hash.
  * A row whose range does not contain ns needs no proof and is refused here.  PROOF with the reason;
- * USAGE for another leaf_cnt.  No allocation; 46 KiB of stack. */
+ * USAGE for another leaf_cnt.  No allocation; 64 KiB of stack. */
 int dsdn_nmt_verify(const struct dsdn_nmt_proof *proof, const uint8_t ns[DSDN_NAMESPACE_LEN],
                     const uint8_t *shares, size_t share_cnt, uint32_t leaf_cnt,
                     const struct dsdn_nmt_node *root, struct dsdn_error *error);
 
-/* dsdn_nmt_verify_leaves also writes the leaf nodes of the shares to `leaves`, unless that is NULL. */
-int dsdn_nmt_verify_leaves(const struct dsdn_nmt_proof *proof, const uint8_t ns[DSDN_NAMESPACE_LEN], const uint8_t *shares,
-                           size_t share_cnt, uint32_t leaf_cnt, const struct dsdn_nmt_node *root, struct dsdn_nmt_node *leaves,
-                           struct dsdn_error *error);
+/* Verification of several rows of one square.  The upper levels of one row have too few nodes to fill the lanes of SHA-256, so
+ * they are hashed later, together with those of other rows. */
+enum { DSDN_NMT_ROWS = 16, DSDN_NMT_UPPER = 16 };
+struct dsdn_nmt_rows {
+    const uint8_t *ns;
+    uint32_t leaf_cnt;
+    uint32_t passed; /* rows found valid; after a failure, the index of the invalid one */
+    uint32_t waiting;
+    struct dsdn_nmt_climb {
+        uint32_t number;
+        const struct dsdn_nmt_node *root;
+        const uint8_t *siblings[DSDN_NMT_NODES_MAX];    /* the nodes of the proof */
+        uint32_t left, right;                           /* those in [left, right) are used up */
+        uint32_t size, start, end;                      /* the current level, and the range that is known of it */
+        bool ordered;                                   /* no children were out of order */
+        struct dsdn_nmt_node nodes[DSDN_NMT_UPPER + 2]; /* the range, from nodes[1] on */
+    } climbs[DSDN_NMT_ROWS];
+};
+
+static inline void dsdn_nmt_rows_start(struct dsdn_nmt_rows *rows, const uint8_t ns[DSDN_NAMESPACE_LEN], uint32_t leaf_cnt)
+{
+    rows->ns = ns;
+    rows->leaf_cnt = leaf_cnt;
+    rows->passed = rows->waiting = 0;
+}
+
+/* dsdn_nmt_rows_add begins dsdn_nmt_verify for row `number` of the square, and writes the leaf nodes of the shares to `leaves`
+ * unless that is NULL.  The root and the bytes of the proof's nodes must stay in place.  No row is valid until
+ * dsdn_nmt_rows_finish has succeeded.  A failure of either function names the first invalid row that was added. */
+int dsdn_nmt_rows_add(struct dsdn_nmt_rows *rows, uint32_t number, const struct dsdn_nmt_proof *proof, struct dsdn_view shares,
+                      const struct dsdn_nmt_node *root, struct dsdn_nmt_node *leaves, struct dsdn_error *error);
+int dsdn_nmt_rows_finish(struct dsdn_nmt_rows *rows, struct dsdn_error *error);
 
 /* dsdn_nmt_prove makes the range proof of leaves [start, end) (start < end <= leaf_cnt) of a built tree.  The
  * nodes are views into the tree. */

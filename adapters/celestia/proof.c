@@ -86,30 +86,33 @@ static int verify_rows(const struct proof_parts *parts, const uint8_t *ns, const
 {
     struct dsdn_view rest = parts->rows, nodes[DSDN_NMT_NODES_MAX];
     struct dsdn_namespace_row row;
+    struct dsdn_nmt_rows all;
+    dsdn_nmt_rows_start(&all, ns, set->row_cnt);
     *run_cnt = 0;
     if (parts->row_cnt != set->end - set->first)
         return dsdn_fail(error, DSDN_E_PROOF, "the proof has %u rows, but the namespace spans %u",
                          parts->row_cnt, set->end - set->first);
     for (uint32_t i = 0; i < parts->row_cnt; i++) {
-        struct dsdn_error inner = DSDN_ERROR_INIT;
         uint32_t number = set->first + i;
-        if (!read_row(&rest, nodes, &row))
-            return dsdn_fail(error, DSDN_E_MALFORMED, "a block proof has an invalid row");
+        bool readable = read_row(&rest, nodes, &row);
+        int rc = readable && row.shares.len ? DSDN_OK : dsdn_nmt_rows_finish(&all, error); /* an earlier row is reported first */
+        if (rc) return rc;
+        if (!readable) return dsdn_fail(error, DSDN_E_MALFORMED, "a block proof has an invalid row");
         if (!row.shares.len && parts->row_cnt > 1)
             return dsdn_fail(error, DSDN_E_PROOF,
                              "row %u: absence is claimed, but other rows contain the "
                              "namespace too",
                              number);
         size_t cnt = row.shares.len / DSDN_SHARE_LEN;
-        int rc = dsdn_nmt_verify_leaves(&row.proof, ns, row.shares.bytes, cnt, set->row_cnt, &set->roots[i], leaves, &inner);
-        if (rc) return dsdn_fail(error, rc, "row %u of the square: %s", number, inner.message);
+        rc = dsdn_nmt_rows_add(&all, number, &row.proof, row.shares, &set->roots[i], leaves, error);
+        if (rc) return rc;
         if (leaves) leaves += cnt;
         if (cnt)
             runs[(*run_cnt)++] = (struct dsdn_share_run){row.shares.bytes, (uint32_t)cnt,
                                                          number * set->row_cnt + (uint32_t)row.proof.start};
     }
-    return rest.len ? dsdn_fail(error, DSDN_E_MALFORMED, "a block proof has extra bytes at its end")
-                    : DSDN_OK;
+    int rc = dsdn_nmt_rows_finish(&all, error);
+    return !rc && rest.len ? dsdn_fail(error, DSDN_E_MALFORMED, "a block proof has extra bytes at its end") : rc;
 }
 
 int dsdn_celestia_proof_verify(struct dsdn_view proof, const uint8_t ns[DSDN_NAMESPACE_LEN],

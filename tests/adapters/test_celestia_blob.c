@@ -128,13 +128,13 @@ static void merkle_by_definition(const uint8_t *items, size_t len, size_t cnt, u
 static void merkle_roots_of_all_sizes(void **state)
 {
     (void)state;
-    enum { LEN = 40, MAX = 700 };
+    enum { LEN = 40, MAX = 2080 };
     static struct dsdn_view views[MAX];
     static uint8_t items[MAX * LEN], leaves[MAX][32];
     number_fill(items, sizeof items);
     for (size_t i = 0; i < MAX; i++) views[i] = (struct dsdn_view){items + i * LEN, LEN};
     dsdn_merkle_leaves(views, MAX, leaves);
-    for (size_t cnt = 0; cnt <= MAX; cnt += cnt < 260 ? 1 : 55) {
+    for (size_t cnt = 0; cnt <= MAX; cnt += cnt < 260 ? 1 : cnt < 700 ? 55 : 230) {
         uint8_t expected[32], got[32];
         merkle_by_definition(items, LEN, cnt, expected);
         dsdn_merkle_root(views, cnt, got);

@@ -149,6 +149,14 @@ static void test_garbage(void **state)
             assert_int_equal(dsdn_celestia_proof_verify(height.proof, ns, height.hash, &blobs, &error), 0);
             assert_int_equal(blobs.height.blob_cnt, GARBAGE);
             dsdn_height_blobs_free(&blobs);
+            uint8_t *changed = malloc(height.proof.len); /* in the last share, whose row is checked last */
+            assert_non_null(changed);
+            memcpy(changed, height.proof.bytes, height.proof.len);
+            changed[height.proof.len - 1] ^= 1;
+            assert_int_equal(dsdn_celestia_proof_verify((struct dsdn_view){changed, height.proof.len}, ns, height.hash, &blobs, &error),
+                             DSDN_E_PROOF);
+            assert_non_null(strstr(error.message, "another row root"));
+            free(changed);
         }
         if (h == last) assert_int_equal(height.blobs[0].len, 100);
         h++;

@@ -843,6 +843,49 @@ static void absent_and_present(void **state)
     for (uint32_t i = 0; i < K; i++) free(trees[i]);
 }
 
+/* A namespace that spans more rows than are hashed together, with ranges on both sides of DSDN_NMT_UPPER. */
+static void many_rows_name_the_first_invalid_one(void **state)
+{
+    (void)state;
+    enum { K = 64, ROWS = 2 * DSDN_NMT_ROWS + 3, ROW_LEN = 2 * K * DSDN_SHARE_LEN };
+    static struct dsdn_nmt_node roots[2 * K], *trees[ROWS];
+    static struct dsdn_view nodes[ROWS][DSDN_NMT_NODES_MAX];
+    static struct dsdn_namespace_row rows[ROWS];
+    struct dsdn_namespace_result result;
+    uint8_t *shares = malloc((size_t)ROWS * ROW_LEN), ns[DSDN_NAMESPACE_LEN];
+    assert_non_null(shares);
+    number_fill(shares, (size_t)ROWS * ROW_LEN);
+    user_namespace(ns, 5);
+    for (uint32_t r = 0; r < ROWS; r++) {
+        uint8_t *row = shares + (size_t)r * ROW_LEN;
+        uint32_t start = r % 4, end = r % 11 == 10 ? K : start + r + 1;
+        for (uint32_t i = 0; i < K; i++) user_namespace(row + (size_t)i * DSDN_SHARE_LEN, i < start ? 4 : i < end ? 5 : 6);
+        trees[r] = row_tree(row, K);
+        roots[r] = trees[r][DSDN_NMT_TREE_LEN(2 * K) - 1];
+        dsdn_nmt_prove(trees[r], 2 * K, start, end, nodes[r], &rows[r].proof);
+        rows[r].shares = (struct dsdn_view){row + (size_t)start * DSDN_SHARE_LEN, (size_t)(end - start) * DSDN_SHARE_LEN};
+    }
+    for (uint32_t r = ROWS; r < K; r++) user_namespace(roots[r].bytes, 9), user_namespace(roots[r].bytes + DSDN_NAMESPACE_LEN, 9);
+    memset(roots + K, 0xff, K * sizeof *roots);
+    assert_int_equal(dsdn_namespace_data_verify(ns, roots, 2 * K, rows, ROWS, NULL, &result, NULL), 0);
+    for (uint32_t r = 0; r < ROWS; r++) {
+        struct dsdn_error error = DSDN_ERROR_INIT;
+        struct dsdn_namespace_row *last = &rows[ROWS - 1], kept = *last;
+        char expected[80];
+        shares[(size_t)r * ROW_LEN + (size_t)(r % 4) * DSDN_SHARE_LEN + 100] ^= 1;
+        if (r < ROWS - 1 && r % 3 == 1) last->proof.node_cnt--; /* a later fault that is found without hashing */
+        if (r < ROWS - 1 && r % 3 == 2) last->shares.len--;
+        assert_int_equal(dsdn_namespace_data_verify(ns, roots, 2 * K, rows, ROWS, NULL, &result, &error), DSDN_E_PROOF);
+        assert_int_equal(result.bad_row, r);
+        snprintf(expected, sizeof expected, "row %u of the square: shares and proof lead to another row root", r);
+        assert_string_equal(error.message, expected);
+        shares[(size_t)r * ROW_LEN + (size_t)(r % 4) * DSDN_SHARE_LEN + 100] ^= 1;
+        *last = kept;
+    }
+    for (uint32_t r = 0; r < ROWS; r++) free(trees[r]);
+    free(shares);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -860,6 +903,7 @@ int main(void)
         cmocka_unit_test(ranges_are_bounded),
         cmocka_unit_test(namespace_data_refuses),
         cmocka_unit_test(absent_and_present),
+        cmocka_unit_test(many_rows_name_the_first_invalid_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
