@@ -1,3 +1,5 @@
+/* link: --wrap=execv */
+#include <errno.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
@@ -378,6 +380,34 @@ static void cpu_masks(void **state)
     for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) assert_int_equal(dsdn_cpu_parse(invalid[i], &masked, NULL), DSDN_E_USAGE);
 }
 
+int __wrap_execv(const char *path, char *const argv[]);
+int __wrap_execv(const char *path, char *const argv[])
+{
+    (void)path, (void)argv;
+    errno = EACCES;
+    return -1;
+}
+
+static void openssl_gets_the_mask(void **state)
+{
+    (void)state;
+#if defined(__x86_64__)
+    char name[] = "test_hash", *argv[] = {name, NULL};
+    const bool sha = dsdn_cpu_offered() & DSDN_CPU_SHA, avx2 = dsdn_cpu_offered() & DSDN_CPU_AVX2;
+    unsetenv("OPENSSL_ia32cap");
+    setenv("DSDN_CPU", "-crc,-neon", 1);
+    assert_int_equal(dsdn_cpu_start(argv, NULL), DSDN_OK);
+    assert_null(getenv("OPENSSL_ia32cap"));
+    setenv("DSDN_CPU", "-sha", 1);
+    assert_int_equal(dsdn_cpu_start(argv, NULL) != DSDN_OK, sha); /* a failed restart is an error */
+    if (sha) assert_string_equal(getenv("OPENSSL_ia32cap"), ":~0x20000000");
+    assert_int_equal(dsdn_cpu_start(argv, NULL), DSDN_OK); /* there is no second restart */
+    unsetenv("OPENSSL_ia32cap");
+    setenv("DSDN_CPU", "-avx2", 1);
+    assert_int_equal(dsdn_cpu_start(argv, NULL) != DSDN_OK, avx2);
+#endif
+}
+
 /* RFC 3720, B.4, and the check value "123456789" of the CRC catalogue. */
 static void crc_published(void **state)
 {
@@ -544,6 +574,7 @@ int main(void)
         cmocka_unit_test(the_faster_backend_is_chosen_for_each_shape),
         cmocka_unit_test(the_plan_uses_the_processor),
         cmocka_unit_test(cpu_masks),
+        cmocka_unit_test(openssl_gets_the_mask),
         cmocka_unit_test(crc_published),
         cmocka_unit_test(crc_paths_agree),
         cmocka_unit_test(hex),
