@@ -35,6 +35,9 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
 elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64|arm64")
   set_property(SOURCE hash/armv8.c PROPERTY COMPILE_OPTIONS -march=armv8-a+crypto)
 endif()
+if(CMAKE_C_COMPILER_ID MATCHES "Clang") # a loop that instrumentation keeps from being unrolled is no fault
+  set_property(SOURCE ${sha256_backends} APPEND PROPERTY COMPILE_OPTIONS -Wno-pass-failed)
+endif()
 if(DSDN_SANITIZE) # They have UBSan only in test_hash.  Optimised, the checked kernels would take half a minute to compile.
   add_library(sha256_checked OBJECT ${sha256_backends})
   target_link_libraries(sha256_checked PRIVATE dsdn_build)
