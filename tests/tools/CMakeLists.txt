@@ -11,6 +11,9 @@ foreach(tool committee_liar sign_again)
   add_executable(${tool} ${tool}.c)
   target_link_libraries(${tool} PRIVATE dsdn_build dsdn_sinks dsdn_roles dsdn_statemachine dsdn_log)
 endforeach()
+# For scripts/determinism: the engine alone.
+add_executable(replay_root replay_root.c)
+target_link_libraries(replay_root PRIVATE dsdn_roles)
 # For test_names.sh: a program that uses the shared client library.
 add_executable(client_calls client_calls.c)
 target_link_libraries(client_calls PRIVATE dsdn::client PkgConfig::CMOCKA PkgConfig::JANSSON Threads::Threads)

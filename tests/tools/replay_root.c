@@ -1,17 +1,25 @@
-/* replay_root.c: the engine alone, for scripts/determinism, which builds it with other compilers and options.
+/* replay_root.c: the engine alone, for scripts/determinism, which builds it with other compilers and options.  It prints the root,
+ * the transcript and the outcome counts of a log, with the JSON keys of dsdn-replay.
  *
- *   replay_root ARCHIVE               state root and transcript of a log
- *   replay_root ARCHIVE SEED EVENTS   the same, and the generator makes each batch of it again, byte for byte */
+ *   replay_root replay ARCHIVE [SEQ...]       also writes the checkpoint ARCHIVE.SEQ after each of these batches
+ *   replay_root verify ARCHIVE THREADS        also checks hashes and signatures
+ *   replay_root generate ARCHIVE SEED EVENTS  the generator makes each batch of the log again, byte for byte
+ *   replay_root back-ends                     only names the code in use for SHA-256 and for Ed25519 */
 #include "log/archive.h"
+#include "log/cpu.h"
+#include "log/hash.h"
 #include "log/sign.h"
 #include "roles/dsdn.h"
 #include "roles/generator/generator.h"
+#include "statemachine/checkpoint.h"
 #include "statemachine/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 struct log {
+    const char *path;
+    char **checkpoints; /* sequences, up to a NULL */
     struct dsdn_engine *engine;
     struct dsdn_source *source;
     struct dsdn_buffer buffer;
@@ -50,36 +58,82 @@ static int root_now(void *self, uint64_t sequence, uint8_t root[32], struct dsdn
     return rc;
 }
 
+static int checkpoint(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p,
+                      const struct dsdn_record *record, struct dsdn_error *error)
+{
+    struct log *l = self;
+    char path[4096];
+    (void)e, (void)p;
+    for (char **at = l->checkpoints; *at; at++) {
+        if (strtoull(*at, NULL, 10) != record->sequence) continue;
+        (void)snprintf(path, sizeof path, "%s.%s", l->path, *at);
+        return dsdn_checkpoint_write(l->engine, l->source->genesis, 1, &dsdn_io_system, path, NULL, error);
+    }
+    return DSDN_OK;
+}
+
+static void report(struct dsdn_engine *engine)
+{
+    struct dsdn_error error = DSDN_ERROR_INIT;
+    struct dsdn_roots roots;
+    char root[65], transcript[65];
+    const char *comma = "";
+    must(dsdn_engine_root(engine, 1, &roots, &error), &error);
+    const struct dsdn_state *state = dsdn_engine_state(engine);
+    const struct dsdn_table *counts = &state->tables[dsdn_sys_TABLE_outcome_count];
+    dsdn_hex_encode(roots.state, 32, root);
+    dsdn_hex_encode(dsdn_head(state)->transcript, 32, transcript);
+    printf("{\"events\":%llu,\"rejected\":{", (unsigned long long)dsdn_head(state)->event_count);
+    for (uint32_t row = 0; row < counts->row_end; row++) {
+        if (!dsdn_table_live(counts, row)) continue;
+        const struct dsdn_sys_row_outcome_count *r = dsdn_sys_outcome_count_at(state, row);
+        uint16_t code = (uint16_t)(r->code[0] << 8 | r->code[1]);
+        if (r->outcome[0] == 0) continue; /* accepted */
+        printf("%s\"%s%s%s\":%llu", comma, dsdn_outcome_name(r->outcome[0]), code ? ":" : "",
+               code ? dsdn_code_name(&dsdn_catalogue, code) : "", (unsigned long long)r->count);
+        comma = ",";
+    }
+    printf("},\"root\":\"%s\",\"transcript\":\"%s\"}\n", root, transcript);
+}
+
 int main(int argc, char **argv)
 {
     struct log l = {0};
     struct dsdn_error error = DSDN_ERROR_INIT;
-    struct dsdn_roots roots;
-    char root[65], transcript[65];
-    if (argc != 2 && argc != 4) return 1;
+    must(dsdn_cpu_start(argv, &error), &error);
     must(dsdn_sign_self_test(&error), &error);
-    must(dsdn_archive_open(&dsdn_io_system, argv[1], 0, &l.source, &error), &error);
+    if (argc == 2 && strcmp(argv[1], "back-ends") == 0) {
+        printf("%s %s\n", dsdn_hash_backend_name(), dsdn_sign_backend_name());
+        return 0;
+    }
+    bool verify = argc == 4 && strcmp(argv[1], "verify") == 0, generate = argc == 5 && strcmp(argv[1], "generate") == 0;
+    if (!verify && !generate && (argc < 3 || strcmp(argv[1], "replay") != 0)) return 1;
+    l.path = argv[2];
+    l.checkpoints = argv + 3;
+    must(dsdn_archive_open(&dsdn_io_system, l.path, 0, &l.source, &error), &error);
     must(dsdn_engine_new(&dsdn_catalogue, NULL, &l.engine, &error), &error);
     must(dsdn_engine_genesis(l.engine, l.source->genesis.bytes, l.source->genesis.len, &error), &error);
     must(dsdn_engine_track(l.engine, &error), &error);
-    if (argc == 2) {
-        const struct dsdn_replay_options whole = {.jobs = 1, .end = UINT64_MAX};
-        struct dsdn_replay_result result;
-        must(dsdn_replay(l.engine, l.source, &whole, &result, &error), &error);
-    } else {
-        const struct dsdn_generator_options make = {.seed = strtoull(argv[2], NULL, 10),
-                                                    .events = strtoull(argv[3], NULL, 10),
+    if (generate) {
+        const struct dsdn_generator_options make = {.seed = strtoull(argv[3], NULL, 10),
+                                                    .events = strtoull(argv[4], NULL, 10),
                                                     .signed_percent = DSDN_GENERATE_SIGNED_DEFAULT,
                                                     .families = DSDN_GENERATE_ALL,
                                                     .emit = compare,
                                                     .root = root_now,
                                                     .self = &l};
         must(dsdn_generate(&make, &error), &error);
+    } else {
+        const struct dsdn_replay_options whole = {
+            .jobs = verify ? (unsigned)strtoul(argv[3], NULL, 10) : 1,
+            .checks = verify ? DSDN_CHECK_BODY | DSDN_CHECK_EVENT_IDS | DSDN_CHECK_SIGNATURES : 0,
+            .end = UINT64_MAX,
+            .applied = verify ? NULL : checkpoint,
+            .self = &l};
+        struct dsdn_replay_result result;
+        must(dsdn_replay(l.engine, l.source, &whole, &result, &error), &error);
     }
-    must(dsdn_engine_root(l.engine, 1, &roots, &error), &error);
-    dsdn_hex_encode(roots.state, 32, root);
-    dsdn_hex_encode(dsdn_head(dsdn_engine_state(l.engine))->transcript, 32, transcript);
-    printf("%s %s\n", root, transcript);
+    report(l.engine);
     dsdn_source_close(l.source);
     dsdn_buffer_free(&l.buffer);
     dsdn_prepared_free(&l.prepared);
