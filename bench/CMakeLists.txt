@@ -1,3 +1,7 @@
+add_library(bench_start OBJECT start.c)
+target_link_libraries(bench_start PUBLIC dsdn_log)
+link_libraries(bench_start)
+
 add_executable(bench-contestant contestant.c)
 add_executable(bench-stages stages.c stages_measure.c workload.c)
 add_executable(bench-memory memory.c workload.c)

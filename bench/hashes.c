@@ -94,7 +94,9 @@ int main(int argc, char **argv)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
     if (argc > 1) return fputs("usage: bench-hashes\n", stderr), 1;
-    setenv("DSDN_CPU", "-sha", 1); /* for OpenSSL; the back ends are called directly */
+    const char *mask = getenv("DSDN_CPU"); /* it only matters to OpenSSL, because the back ends are called directly */
+    if (!mask || strcmp(mask, "-sha") != 0) unsetenv("OPENSSL_ia32cap");
+    setenv("DSDN_CPU", "-sha", 1);
     if (dsdn_cpu_start(argv, &error)) return fprintf(stderr, "bench-hashes: %s\n", error.message), 1;
     for (size_t i = 0; i < BYTES; i++) bytes[i] = (uint8_t)(i * 167 + i / 251);
     for (size_t b = 0; b < BACKENDS; b++)

@@ -30,11 +30,8 @@ struct dsdn_sha256_backend {
 };
 
 extern const struct dsdn_sha256_backend dsdn_sha256_openssl;
-#if defined(__x86_64__)
-extern const struct dsdn_sha256_backend dsdn_sha256_shani, dsdn_sha256_avx2, dsdn_sha256_avx512;
-#elif defined(__aarch64__)
-extern const struct dsdn_sha256_backend dsdn_sha256_armv8;
-#endif
+extern const struct dsdn_sha256_backend dsdn_sha256_shani, dsdn_sha256_avx2, dsdn_sha256_avx512; /* only on x86-64 */
+extern const struct dsdn_sha256_backend dsdn_sha256_armv8;                                       /* only on aarch64 */
 
 /* dsdn_sha256_blocks continues a state with whole blocks, through OpenSSL. */
 void dsdn_sha256_blocks(uint32_t state[8], const uint8_t *at, size_t blocks);
