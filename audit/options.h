@@ -45,6 +45,8 @@ struct audit_options {
     struct audit_list witness, without, inputs;
     const char *store, *objects;
     const char *cosigners, *cosignatures, *keep_checkpoints;
+    const char *confidence, *of, *checkpoints, *seed_from;
+    uint64_t sample;
     const char *families, *where, *format, *table, *view, *key, *check, *root, *batches, *event, *protocol;
     uint64_t root_every, jobs, max_errors, repeat, seed, steps, events, timeout;
     uint64_t signatures; /* --signed */

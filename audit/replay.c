@@ -2,6 +2,7 @@
 #include "audit/audit.h"
 #include "views/output.h"
 #include "audit/run.h"
+#include "audit/sample.h"
 
 #include "log/typed.h"
 #include "roles/neutral/neutral.h"
@@ -384,7 +385,7 @@ static int replay_and_tell(const struct audit_options *options, struct picture *
 
 int audit_replay(const struct audit_options *options, struct dsdn_error *error)
 {
-    return replay_and_tell(options, NULL, NULL, error);
+    return sample_asked(options) ? sample_audit(options, error) : replay_and_tell(options, NULL, NULL, error);
 }
 
 int audit_cosign(const struct audit_options *options, struct dsdn_error *error)

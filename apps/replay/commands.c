@@ -29,6 +29,7 @@ const struct cli_command replay_commands[] = {
     {"", COMMAND_REPLAY, 1, 1, "[--verify] SOURCE [options]",
      "Replays a log and prints the state root.  Checks checksums, encoding and the hash chain.\n"
      "--hashes also checks body hashes; --verify also checks signatures, declared roots and the container.\n"
+     "With --sample or --confidence, --verify checks only randomly chosen ranges and states a probability.\n"
      "SOURCE is one of:\n"
      "  an archive, a log directory, a fixture directory, or - for an archive on standard input\n"
      "  celestia:URL[?namespace=HEX]           a Celestia node; every height is proven complete\n"

@@ -1,0 +1,157 @@
+/* sample_roots.c: finds a log's declared roots without reading the log.  The state records all of them, so one recent
+ * checkpoint has the list, and the batches after it declare that checkpoint's own root. */
+#include "audit/sample.h"
+
+#include "log/text/number.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+
+#define KEEP_ADVICE "`--verify --keep-checkpoints DIR` writes them"
+
+void sample_checkpoint(const struct sample *s, uint64_t sequence, char path[DSDN_CHECKPOINT_PATH + 64])
+{
+    snprintf(path, DSDN_CHECKPOINT_PATH + 64, "%s/%012llu.checkpoint", s->dir, (unsigned long long)sequence);
+}
+
+/* The newest checkpoint that has a batch after it. */
+static int newest_file(const struct sample *s, uint64_t *newest, struct dsdn_error *error)
+{
+    bool found = false;
+    DIR *dir = opendir(s->dir);
+    if (!dir) return dsdn_fail_errno(error, errno, "cannot read the checkpoints in %.200s", s->dir);
+    for (const struct dirent *entry; (entry = readdir(dir));) {
+        char digits[13];
+        uint64_t sequence;
+        if (strlen(entry->d_name) <= 12 || strcmp(entry->d_name + 12, ".checkpoint") != 0) continue;
+        snprintf(digits, sizeof digits, "%.12s", entry->d_name);
+        if (!text_number(digits, &sequence) || sequence + 1 >= s->end || (found && sequence < *newest)) continue;
+        *newest = sequence;
+        found = true;
+    }
+    closedir(dir);
+    if (found) return DSDN_OK;
+    return dsdn_fail_at(error, DSDN_E_INCOMPLETE, s->dir, DSDN_NO_OFFSET, "there is no checkpoint before the last batch; " KEEP_ADVICE);
+}
+
+static int by_sequence(const void *a, const void *b)
+{
+    const struct declared *x = a, *y = b;
+    return (x->sequence > y->sequence) - (x->sequence < y->sequence);
+}
+
+static const struct declared *find(const struct sample *s, uint64_t sequence)
+{
+    struct declared key = {.sequence = sequence};
+    return bsearch(&key, s->roots, s->root_cnt, sizeof key, by_sequence);
+}
+
+/* The declarations in the tail's checkpoint and in the tail, in order.  The file must still have the root that the tail
+ * started from. */
+static int read_roots(struct sample *s, const char *path, struct dsdn_error *error)
+{
+    struct dsdn_engine *engine;
+    struct dsdn_checkpoint_info info;
+    struct dsdn_engine_options seeded = {.hash_seed = conditions_make(s->options).hash_seed};
+    unsigned jobs = options_jobs(s->options);
+    struct dsdn_checkpoint_options restore = {
+        .engine = &seeded, .expect_root = s->tail.first_root, .verify = true, .threads = jobs > 16 ? 16 : jobs};
+    int rc = dsdn_checkpoint_restore(s->input.catalogue, &restore, &dsdn_io_system, path, &engine, &info, error);
+    if (rc) return rc;
+    const struct dsdn_state *state = dsdn_engine_state(engine);
+    const struct dsdn_table *t = &state->tables[dsdn_sys_TABLE_attestation];
+    free(s->roots);
+    s->root_cnt = 0;
+    s->roots = calloc(t->row_end + s->tail.earlier_cnt + 1, sizeof *s->roots);
+    for (uint32_t row = 0; s->roots && row < t->row_end; row++) {
+        if (!dsdn_table_live(t, row)) continue;
+        const struct dsdn_sys_row_attestation *a = dsdn_sys_attestation_at(state, row);
+        s->roots[s->root_cnt].sequence = dsdn_load64_be(a->sequence);
+        memcpy(s->roots[s->root_cnt].root, a->root, 32);
+        s->root_cnt += s->roots[s->root_cnt].sequence < s->tail.first - 1; /* no true state has a later one */
+    }
+    dsdn_engine_free(engine);
+    if (!s->roots) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for declared roots");
+    for (size_t i = 0; i < s->tail.earlier_cnt; i++) s->roots[s->root_cnt++] = s->tail.earlier[i];
+    qsort(s->roots, s->root_cnt, sizeof *s->roots, by_sequence);
+    s->log_events = info.event_count + s->tail.events;
+    return DSDN_OK;
+}
+
+/* Leaves one root for each sequence.  Of two different ones at least one is false, whichever ranges are drawn. */
+static int merge_roots(struct sample *s, struct dsdn_error *error)
+{
+    size_t kept = 1;
+    for (size_t i = 1; i < s->root_cnt; i++) {
+        const struct declared *last = &s->roots[kept - 1];
+        if (s->roots[i].sequence != last->sequence) {
+            s->roots[kept++] = s->roots[i];
+        } else if (!dsdn_equal32(s->roots[i].root, last->root)) {
+            dsdn_fail(error, DSDN_E_ROOT, "two different state roots are declared for batch %llu", (unsigned long long)last->sequence);
+            return dsdn_error_in(error, last->sequence), DSDN_E_ROOT;
+        }
+    }
+    s->root_cnt = kept;
+    return DSDN_OK;
+}
+
+/* Verifies from the checkpoint after batch `sequence` to the end.  *declared: those batches declare its root. */
+static int verify_tail(struct sample *s, uint64_t sequence, bool *declared, struct dsdn_error *error)
+{
+    char path[DSDN_CHECKPOINT_PATH + 64];
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct range_request request = {.checkpoint = path, .first = sequence + 1, .end = s->end};
+    bool other = false;
+    sample_checkpoint(s, sequence, path);
+    range_free(&s->tail);
+    int rc = range_verify(&s->input, s->options, &request, &s->tail, &why);
+    *declared = false;
+    for (size_t i = 0; i < s->tail.earlier_cnt; i++) {
+        if (s->tail.earlier[i].sequence != sequence) continue;
+        *(dsdn_equal32(s->tail.earlier[i].root, s->tail.first_root) ? declared : &other) = true;
+    }
+    if (rc && !s->tail.started && rc != DSDN_E_NO_MEMORY)
+        return dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,
+                            "cannot use the checkpoint of the newest declared root: %.280s", why.message);
+    if (other && !*declared)
+        return dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,
+                            "the checkpoint does not have the root that the log declares for batch %llu; a full --verify "
+                            "shows which is wrong", (unsigned long long)sequence);
+    bool doubtful = dsdn_error_exit(rc) == 3 && !*declared; /* a false checkpoint must not make a valid log look false */
+    if (rc && !doubtful) return *error = why, rc;
+    rc = read_roots(s, path, error);
+    if (rc || !doubtful) return rc;
+    return dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,
+                        "batch %llu does not follow from the checkpoint (%.200s); a full --verify shows which is wrong",
+                        (unsigned long long)s->tail.next, why.message);
+}
+
+int sample_roots(struct sample *s, struct dsdn_error *error)
+{
+    uint64_t sequence = 0;
+    bool declared = false;
+    int rc = newest_file(s, &sequence, error);
+    if (!rc) rc = verify_tail(s, sequence, &declared, error);
+    /* A root is declared only when its batch is final, so the newest checkpoint is often too new. */
+    if ((!rc || rc == DSDN_E_UNVERIFIED) && !declared && s->root_cnt)
+        rc = verify_tail(s, s->roots[s->root_cnt - 1].sequence, &declared, error);
+    if (rc) return rc;
+    if (!declared)
+        return dsdn_fail_at(error, DSDN_E_INCOMPLETE, s->dir, DSDN_NO_OFFSET,
+                            "the log does not declare the root of the newest checkpoint, so it has no ranges to sample; "
+                            "use a full --verify");
+    return merge_roots(s, error);
+}
+
+int sample_compare(const struct sample *s, const struct range *range, struct dsdn_error *error)
+{
+    for (size_t i = 0; i < range->earlier_cnt; i++) {
+        const struct declared *d = &range->earlier[i], *listed = find(s, d->sequence);
+        if (listed && dsdn_equal32(listed->root, d->root)) continue;
+        dsdn_fail(error, DSDN_E_ROOT, "batches %llu to %llu declare a root for batch %llu that the later state does not record",
+                  (unsigned long long)range->first, (unsigned long long)range->next - 1, (unsigned long long)d->sequence);
+        return dsdn_error_in(error, d->sequence), DSDN_E_ROOT;
+    }
+    return DSDN_OK;
+}
