@@ -48,6 +48,10 @@ static void make_log(const char *name, struct lies lies)
     log_must(&l, dsdn_archive_create(&dsdn_io_system, name, &(struct dsdn_archive_options){.genesis = genesis}, &w, &l.error));
     snprintf(path, sizeof path, "%s.d", name);
     assert_int_equal(mkdir(path, 0777), 0);
+    if (lies.rival) {
+        log_must(&l, dsdn_table_reserve(&state->tables[dsdn_sys_TABLE_attestation], 1, &l.error));
+        dsdn_sys_attestation_edit(state, dsdn_sys_attestation_insert(state, (const uint8_t[40]){[7] = 2, [8] = 1}))->root[0] = 1;
+    }
     for (unsigned sequence = 0; sequence < BATCHES; sequence++) {
         unsigned range = 1u << (sequence + 1) / 2;
         bool first = sequence % 2;
@@ -56,8 +60,6 @@ static void make_log(const char *name, struct lies lies)
         log_apply(&l);
         if (first && lies.signature & range) l.batch[DSDN_HEADER_LEN] ^= 1;
         if (first && lies.state & range) dsdn_sys_outcome_count_edit(state, 0)->count++;
-        if (sequence == 5 && lies.rival)
-            dsdn_sys_attestation_edit(state, dsdn_sys_attestation_insert(state, (const uint8_t[40]){[7] = 2, [8] = 1}))->root[0] = 1;
         log_must(&l, dsdn_archive_append(w, l.batch, l.batch_len, &l.error));
         snprintf(path, sizeof path, "%s.d/%012u.checkpoint", name, sequence);
         if (!first) log_must(&l, dsdn_checkpoint_write(l.engine, genesis, 1, &dsdn_io_system, path, &info, &l.error));
