@@ -137,7 +137,9 @@ static void write_settings(const struct command *c, const struct s3_key *key, st
     dsdn_text_format(t, "export AWS_ENDPOINT_URL='%s'\nexport AWS_REGION=" REGION "\nexport AWS_DEFAULT_REGION=" REGION "\n", c->endpoint);
     dsdn_text_format(t, "#   aws s3 ls\n#   restic -r s3:%s/%s%s%s init\n", c->endpoint, bucket, *key->scope.prefix ? "/" : "", key->scope.prefix);
     dsdn_text_format(t, "# %s\n", spoken("for rclone, with the variables above"));
-    dsdn_text_format(t, "#   rclone config create dsdn s3 provider=Other env_auth=true endpoint=%s\n#   rclone lsd dsdn:\n", c->endpoint);
+    /* Before an upload rclone tries to create the bucket, which a key with a prefix may not do. */
+    dsdn_text_format(t, "#   rclone config create dsdn s3 provider=Other env_auth=true endpoint=%s%s\n#   rclone lsd dsdn:\n", c->endpoint,
+                     *key->scope.prefix ? " no_check_bucket=true" : "");
 }
 
 static int add_key(const struct command *c, struct dsdn_error *error)

@@ -1,0 +1,8 @@
+#!/bin/bash
+# Follows the pages of docs/how-to/s3/ for the clients that scripts/packages installs.  scripts/s3-clients has the full checks.
+# usage: test_s3_clients.sh DIRECTORY with the programs
+set -u
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+[ ! -w /dev/shm ] || export TMPDIR=/dev/shm
+DSDN_BIN=$1 DSDN_PORTS=$port_range "$(dirname "$0")/../../scripts/s3-clients" --quick javascript rclone restic s3cmd

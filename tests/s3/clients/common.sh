@@ -1,0 +1,21 @@
+# shellcheck shell=bash
+# scripts/s3-clients runs this file, the commands of a client's page, and the client's file in this folder, as one script.  The working
+# directory has photos/.  The first command that fails ends the script.
+set -Eeo pipefail
+trap 'echo "failed: $BASH_COMMAND" >&2' ERR
+
+# Ends the script with --quick.
+longer_checks() { [ -z "$quick" ] || exit 0; }
+
+# Restarts the gateway without its spool and cache, so that what follows is read from the nodes.
+forget_local_data() {
+    dsdn bucket flush
+    "$root/scripts/dev-run.sh" kill s3
+    rm -r "$DSDN_HOME/s3/buckets"
+    "$root/scripts/dev-run.sh" again s3
+}
+
+refused() { # TEXT COMMAND...: the command fails, and its output has the text
+    if "${@:2}" >refusal 2>&1; then echo "not refused: ${*:2}"; return 1; fi
+    grep -F -- "$1" refusal || { cat refusal; return 1; }
+}
