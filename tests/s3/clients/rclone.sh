@@ -35,6 +35,6 @@ rclone purge dsdn:moved
 # The remote that `dsdn s3 key add` suggests works with a key for one prefix.
 eval "$(dsdn s3 key add narrow --bucket albums --prefix ana/ --endpoint "$AWS_ENDPOINT_URL" | sed '/rclone config/s/^#//')"
 rclone copyto photos/cat.jpg dsdn:albums/ana/cat.jpg
-rclone sync "photos/a b+c" dsdn:albums/ana
-rclone check "photos/a b+c" dsdn:albums/ana
+rclone sync "photos/a b+c" dsdn:albums/ana/
+rclone check "photos/a b+c" dsdn:albums/ana/
 refused AccessDenied rclone ls dsdn:albums/2026
