@@ -37,4 +37,4 @@ eval "$(dsdn s3 key add narrow --bucket albums --prefix ana/ --endpoint "$AWS_EN
 rclone copyto photos/cat.jpg dsdn:albums/ana/cat.jpg
 rclone sync "photos/a b+c" dsdn:albums/ana/
 rclone check "photos/a b+c" dsdn:albums/ana/
-refused AccessDenied rclone ls dsdn:albums/2026
+refused AccessDenied rclone ls dsdn:albums/2026/
