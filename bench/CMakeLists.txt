@@ -18,6 +18,9 @@ foreach(bench bench-contestant bench-stages bench-core bench-memory bench-signat
   target_link_libraries(${bench} PRIVATE dsdn_roles dsdn_statemachine dsdn_log)
 endforeach()
 
+add_executable(bench-s3-fill s3_fill.c)
+target_link_libraries(bench-s3-fill PRIVATE PkgConfig::SODIUM)
+
 # What talks to Celestia needs the adapters; a devnet of the tests makes its chain.
 if(TARGET dsdn_adapters)
   add_executable(bench-celestia celestia.c celestia_server.c celestia_stages.c)
