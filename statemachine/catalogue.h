@@ -44,7 +44,7 @@ struct dsdn_good_signatures {
     uint8_t hash[256][32]; /* SHA-256(key || digest || signature), at the place that its first byte says */
 };
 
-#define DSDN_LOOKED 144u
+#define DSDN_LOOKED 288u
 
 /* What a reducer sees besides the state and its event: protocol.md, section 6.  Nothing else may influence
  * it. */

@@ -120,7 +120,7 @@ struct dsdn_path {
     bool whole;          /* the path has the length that it must have, and leads to */
     uint8_t root[32];    /* this root */
 };
-#define DSDN_PATHS_MAX 8u
+#define DSDN_PATHS_MAX 16u
 /* dsdn_paths_follow finds out where up to DSDN_PATHS_MAX paths lead, side by side: within a path every hash
  * waits for the one before.  dsdn_blocks_follow: and each begins with the hash of these bytes. */
 void dsdn_paths_follow(struct dsdn_path *paths, uint32_t cnt);
