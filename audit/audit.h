@@ -15,6 +15,7 @@
 int audit_replay(const struct audit_options *options, struct dsdn_error *error);
 int audit_report(const struct audit_options *options, struct dsdn_error *error);
 int audit_cosign(const struct audit_options *options, struct dsdn_error *error);
+int audit_shard(const struct audit_options *options, struct dsdn_error *error);
 int audit_outage(const struct audit_options *options, struct dsdn_error *error);
 int audit_doctor(const struct audit_options *options, struct dsdn_error *error);
 

@@ -1,5 +1,6 @@
 #include "audit/celestia.h"
 
+#include "adapters/celestia/base64.h"
 #include "adapters/celestia/endpoint_env.h"
 #include "adapters/celestia/json_objects.h"
 #include "adapters/celestia/rpc.h"
@@ -162,6 +163,76 @@ int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *e
     return rc;
 }
 
+/* *call has a result if this succeeds, and must be ended in any case. */
+static int ask_height(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint64_t height, const uint8_t *ns,
+                      struct dsdn_rpc_call **call, struct dsdn_error *error)
+{
+    char params[96], text[DSDN_BASE64_LEN(DSDN_NAMESPACE_LEN) + 1] = "";
+    if (ns) dsdn_base64_encode(ns, DSDN_NAMESPACE_LEN, text);
+    int len = ns ? snprintf(params, sizeof params, "[%llu,\"%s\"]", (unsigned long long)height, text)
+                 : snprintf(params, sizeof params, "[%llu]", (unsigned long long)height);
+    int rc = dsdn_rpc_ask(rpc, endpoint, ns ? DSDN_CELESTIA_NAMESPACE_DATA : DSDN_CELESTIA_HEADER,
+                          (struct dsdn_view){(const uint8_t *)params, (size_t)len}, call, error);
+    if (rc || dsdn_rpc_done(*call)->meaning.answer == DSDN_DA_PRESENT) return rc;
+    const struct dsdn_rpc_end *end = dsdn_rpc_done(*call);
+    return dsdn_fail(error, end->error.code ? end->error.code : DSDN_E_INCOMPLETE, "height %llu: %.300s%s",
+                     (unsigned long long)height, end->error.message,
+                     end->meaning.answer == DSDN_DA_PRUNED ? "; use an archival node" : "");
+}
+
+int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32], struct dsdn_error *error)
+{
+    struct dsdn_endpoint endpoint;
+    struct dsdn_rpc *rpc = NULL;
+    struct dsdn_rpc_call *call = NULL;
+    struct dsdn_block_answer answer;
+    int rc = dsdn_endpoint_open(&endpoint, &c->endpoint, error);
+    if (rc) return rc;
+    warn_of_exposure(c, &endpoint);
+    rc = dsdn_rpc_new(&(struct dsdn_rpc_options){.connections = 1}, &rpc, error);
+    if (!rc) rc = ask_height(rpc, &endpoint, height, NULL, &call, error);
+    if (!rc) rc = dsdn_json_read_block(dsdn_rpc_done(call)->result, &answer, error);
+    if (!rc) {
+        rc = dsdn_celestia_header_shape(&answer.block.header, error);
+        if (!rc) dsdn_celestia_header_hash(&answer.block.header, hash);
+        dsdn_block_answer_free(&answer);
+    }
+    if (rpc) {
+        dsdn_rpc_end_call(rpc, call);
+        dsdn_rpc_free(rpc);
+    }
+    dsdn_endpoint_close(&endpoint);
+    return rc;
+}
+
+static int add_size(struct dsdn_rpc *rpc, struct dsdn_endpoint *endpoint, uint64_t height, const uint8_t *ns, uint64_t *size)
+{
+    struct dsdn_rpc_call *call = NULL;
+    int rc = ask_height(rpc, endpoint, height, ns, &call, NULL);
+    if (!rc) *size += dsdn_rpc_done(call)->result.len;
+    dsdn_rpc_end_call(rpc, call);
+    return rc;
+}
+
+void celestia_sizes(const struct celestia *c, const uint64_t *heights, size_t cnt, uint64_t *sizes)
+{
+    struct dsdn_endpoint endpoint;
+    struct dsdn_rpc *rpc = NULL;
+    uint64_t header = 0, sum = 0;
+    size_t done = 0;
+    bool open = !dsdn_endpoint_open(&endpoint, &c->endpoint, NULL);
+    if (open && !dsdn_rpc_new(&(struct dsdn_rpc_options){.connections = 1}, &rpc, NULL)) {
+        (void)add_size(rpc, &endpoint, heights[cnt - 1], NULL, &header);
+        for (; done < cnt && !options_stopped(c->options); sum += sizes[done++]) {
+            sizes[done] = header;
+            if (add_size(rpc, &endpoint, heights[done], c->ns, &sizes[done])) break;
+        }
+        dsdn_rpc_free(rpc);
+    }
+    if (open) dsdn_endpoint_close(&endpoint);
+    for (size_t i = done; i < cnt; i++) sizes[i] = done ? sum / done : 0;
+}
+
 int celestia_end(const struct celestia *c, uint64_t *to, struct dsdn_error *error)
 {
     struct place place = {PLACE_NONE, 0, NULL};
@@ -192,6 +263,7 @@ int celestia_reader(const struct celestia *c, uint64_t from, uint64_t to, bool p
         .from = from ? from : c->genesis.event.da_start,
         .to = to,
         .pin_height = c->pin_height,
+        .period = c->any_age ? UINT64_MAX : 0,
         .state_dir = state_dir,
         .proofs = proofs,
     };

@@ -49,6 +49,7 @@ struct celestia {
     char chain_id[DSDN_CELESTIA_CHAIN_ID_MAX + 1];
     uint64_t pin_height; /* 0: the node's own word was asked for */
     uint8_t pin_hash[32];
+    bool any_age; /* no trusting period, because the caller does not trust the pinned header anyway */
     uint32_t timeout_ms;
     struct dsdn_endpoint_options endpoint, witnesses[AUDIT_LIST_MAX];
 };
@@ -71,6 +72,13 @@ int celestia_pin(const struct audit_options *options, const struct dsdn_genesis 
 /* celestia_head asks the node for the newest height.  AGAIN when it cannot be reached, INCOMPLETE when the
  * token is not good enough, and what the answer is worth else. */
 int celestia_head(const struct celestia *c, uint64_t *head, struct dsdn_error *error);
+
+/* Asks the node for the hash of a header.  Nothing is verified. */
+int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32], struct dsdn_error *error);
+
+/* Measures the bytes of the node's answers for some heights, in ascending order.  Once the node fails to answer, the
+ * remaining heights get the average so far. */
+void celestia_sizes(const struct celestia *c, const uint64_t *heights, size_t cnt, uint64_t *sizes);
 
 /* celestia_reader makes a reader of the heights from `from` (0: da_start) to `to`. */
 int celestia_reader(const struct celestia *c, uint64_t from, uint64_t to, bool proofs, const char *state_dir,
@@ -113,8 +121,17 @@ struct feed_reader {
 };
 int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error);
 
+/* Heights that were proven elsewhere, for celestia_open to follow in place of the node's. */
+struct given_heights {
+    uint64_t to;
+    struct dsdn_reader_anchor anchor;
+    /* As in struct feed.  The node is contacted only if this function reads from `node`. */
+    int (*get)(void *self, struct feed_reader *node, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error);
+    void *self;
+};
+
 /* feed_anchor takes the anchor of a reader into the facts. */
-void feed_anchor(struct da_facts *facts, const struct dsdn_reader *reader);
+void feed_anchor(struct da_facts *facts, struct dsdn_reader_anchor anchor);
 
 /* ---- celestia_audit.c: the proofs of an archive ---- */
 

@@ -49,9 +49,8 @@ int feed_from_reader(void *self, uint64_t height, struct dsdn_da_height *out, st
     return rc;
 }
 
-void feed_anchor(struct da_facts *facts, const struct dsdn_reader *reader)
+void feed_anchor(struct da_facts *facts, struct dsdn_reader_anchor anchor)
 {
-    struct dsdn_reader_anchor anchor = dsdn_reader_anchor(reader);
     facts->source = anchor.source;
     facts->anchored = anchor.source != DSDN_ANCHOR_NODE;
     facts->header_height = anchor.height;

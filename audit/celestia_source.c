@@ -141,15 +141,22 @@ static int check_unread_node(struct celestia *c, uint64_t head, uint64_t known, 
                      (unsigned long long)head, (unsigned long long)known);
 }
 
+static int feed_from_given(void *self, uint64_t height, struct dsdn_da_height *out, struct dsdn_error *error)
+{
+    struct feed_reader *node = self;
+    return node->options->given->get(node->options->given->self, node, height, out, error);
+}
+
 static int follow_node(struct input *in, struct celestia *c, uint64_t to, struct dsdn_error *error)
 {
+    const struct given_heights *given = c->options->given;
     struct feed_reader source = {.options = c->options, .timeout_ms = c->timeout_ms};
     struct progress progress = {0};
     struct place place = {PLACE_NONE, 0, NULL};
     struct feed feed = {.options = c->options,
                         .to = to,
                         .settle = UINT64_MAX,
-                        .get = feed_from_reader,
+                        .get = given ? feed_from_given : feed_from_reader,
                         .self = &source,
                         .progress = &progress,
                         .facts = in->da};
@@ -166,7 +173,7 @@ static int follow_node(struct input *in, struct celestia *c, uint64_t to, struct
     }
     if (!rc) {
         rc = feed_run(&feed, error);
-        feed_anchor(in->da, source.reader);
+        feed_anchor(in->da, given ? given->anchor : dsdn_reader_anchor(source.reader));
     }
     if (!rc && !in->da->heights) rc = check_unread_node(c, to, feed.first - 1, error);
     dsdn_reader_free(source.reader);
@@ -177,11 +184,11 @@ static int follow_node(struct input *in, struct celestia *c, uint64_t to, struct
 int celestia_open(struct input *in, const struct audit_options *options, struct dsdn_error *error)
 {
     struct celestia *c = calloc(1, sizeof *c);
-    uint64_t to;
+    uint64_t to = options->given ? options->given->to : 0;
     if (!c) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     in->kind = INPUT_DA;
     int rc = celestia_bind(c, in->name, options, error);
-    if (!rc) rc = celestia_end(c, &to, error);
+    if (!rc && !options->given) rc = celestia_end(c, &to, error);
     if (!rc) rc = log_directory(in, options->state, error);
     if (!rc) rc = make_facts(in, &c->genesis, error);
     if (!rc) rc = follow_node(in, c, to, error);

@@ -1,5 +1,6 @@
 /* findings.c: what is wrong with a log: kept for the report, written as it is found. */
 #include "audit/run.h"
+#include "audit/scan.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -134,38 +135,6 @@ int finding_add(struct run *run, const struct dsdn_error *found, struct dsdn_err
 
 /* ---- further faults -------------------------------------------------------------------------- */
 
-struct scan {
-    struct dsdn_buffer buffer;
-    struct dsdn_prepared prepared;
-    struct dsdn_key_cache *cache;
-    uint8_t prev[32];
-    bool has_prev;
-};
-
-/* What can be said of one batch without state. */
-static int check_record(struct run *run, struct scan *s, const struct dsdn_record *record,
-                        struct dsdn_error *error)
-{
-    struct dsdn_prepared *p = &s->prepared;
-    int rc = dsdn_record_check(record, error);
-    if (!rc)
-        rc = dsdn_prepare(p, run->input.catalogue, run->conditions.hash_seed, record->batch, record->len,
-                          error);
-    bool decoded = !rc;
-    if (!rc && s->has_prev && !dsdn_equal32(p->batch.header.prev, s->prev))
-        rc = dsdn_fail(error, DSDN_E_CHAIN, "prev is not the hash of the batch before it");
-    if (!rc && run->checks) rc = dsdn_prepare_hashes(&p, 1, run->checks, error);
-    if (!rc && run->checks & DSDN_CHECK_SIGNATURES)
-        rc = dsdn_prepare_signatures(p, !dsdn_zero32(p->batch.header.publisher), 0, UINT32_MAX, s->cache,
-                                     error);
-    s->has_prev = decoded;
-    if (decoded) memcpy(s->prev, p->batch.hash, 32);
-    if (!rc) return DSDN_OK;
-    dsdn_error_in(error, record->sequence);
-    dsdn_error_at(error, record->file, record->offset);
-    return rc;
-}
-
 /* What keeps many batches from being read, such as one damaged section of an archive, is one fault. */
 static bool told(const struct run *run, const struct dsdn_error *found)
 {
@@ -177,10 +146,10 @@ static bool told(const struct run *run, const struct dsdn_error *found)
 int findings_scan(struct run *run, uint64_t sequence, struct dsdn_error *error)
 {
     struct dsdn_source *source = run->input.source;
-    struct scan s = {.cache = dsdn_key_cache_new(1u << 14)};
+    struct scan s;
     uint64_t end = source->count == UINT64_MAX ? UINT64_MAX : source->first + source->count;
     if (end > run->end) end = run->end;
-    int rc = s.cache ? DSDN_OK : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for a cache of checked keys");
+    int rc = scan_open(&s, &run->input, run->checks, run->options, error);
     bool there = false; /* the source stands at `sequence` */
     /* A source that cannot step over its damage (a stream) ends the search. */
     while (!rc && ++sequence < end && run->finding_cnt < run->options->max_errors && !options_stopped(run->options)) {
@@ -192,7 +161,7 @@ int findings_scan(struct run *run, uint64_t sequence, struct dsdn_error *error)
         if (fault == DSDN_E_AGAIN) break;
         there = !fault;
         s.has_prev = s.has_prev && there;
-        if (!fault) fault = check_record(run, &s, &record, &found);
+        if (!fault) fault = scan_check(&s, &record, &found);
         if (fault == DSDN_E_NO_MEMORY || fault == DSDN_E_IO) {
             if (error) *error = found;
             rc = fault;
@@ -202,8 +171,6 @@ int findings_scan(struct run *run, uint64_t sequence, struct dsdn_error *error)
         }
         progress_at(&run->progress, sequence, run->events);
     }
-    dsdn_prepared_free(&s.prepared);
-    dsdn_buffer_free(&s.buffer);
-    dsdn_key_cache_free(s.cache);
+    scan_close(&s);
     return rc;
 }

@@ -49,6 +49,9 @@ struct audit_options {
     uint64_t sample;
     const char *families, *where, *format, *table, *view, *key, *check, *root, *batches, *event, *protocol;
     uint64_t root_every, jobs, max_errors, repeat, seed, steps, events, timeout;
+    const char *source, *worker_key, *workers;
+    uint64_t shards;
+    const struct given_heights *given; /* not an option: see celestia.h */
     uint64_t signatures; /* --signed */
     uint64_t per_batch;  /* --events-per-batch */
     uint64_t archive_format; /* 0: the newest */

@@ -152,7 +152,7 @@ static int record_heights(struct recording *r, struct dsdn_error *error)
     r->feed.to = r->to;
     r->feed.first = from;
     if (!rc) rc = feed_run(&r->feed, error);
-    if (!rc) feed_anchor(&r->facts, source.reader);
+    if (!rc) feed_anchor(&r->facts, dsdn_reader_anchor(source.reader));
     dsdn_reader_free(source.reader);
     return rc;
 }

@@ -317,7 +317,9 @@ static int work(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
     int rc = findings_open(run, error);
+    if (!rc && run->hooks.before) rc = run->hooks.before(run->hooks.self, error);
     if (!rc) rc = open_source(run, error);
+    if (!rc && run->hooks.opened) rc = run->hooks.opened(run->hooks.self, run, error);
     if (!rc) rc = check_options(run, error);
     if (!rc && o->follow) rc = input_grows(&run->input, o, error);
     if (!rc) rc = read_places(run, error);
@@ -336,6 +338,7 @@ static int work(struct run *run, struct dsdn_error *error)
     if (rc == DSDN_E_INTERRUPTED && (run->signature_out || run->cosigners)) /* saved progress would be taken on trust */
         return dsdn_fail(error, rc, "interrupted before batch %llu; run the command again",
                          (unsigned long long)session_next(&run->session));
+    if (rc == DSDN_E_INTERRUPTED && run->hooks.self) return dsdn_fail(error, rc, "interrupted; run the command again");
     if (rc == DSDN_E_INTERRUPTED) {
         int saved = resume_save(run, error);
         if (saved) return saved;
@@ -360,12 +363,13 @@ static int tell(struct run *run, int rc, const struct dsdn_error *failure, struc
 }
 
 static int replay_and_tell(const struct audit_options *options, struct picture *picture, FILE *signature_out,
-                           struct dsdn_error *error)
+                           const struct run_hooks *hooks, struct dsdn_error *error)
 {
     struct run *run = calloc(1, sizeof *run);
     if (!run) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     struct dsdn_error late = DSDN_ERROR_INIT;
     run->picture = picture;
+    if (hooks) run->hooks = *hooks;
     run->signature_out = signature_out;
     int rc = read_options(run, options, error);
     if (!rc) rc = work(run, error);
@@ -385,7 +389,12 @@ static int replay_and_tell(const struct audit_options *options, struct picture *
 
 int audit_replay(const struct audit_options *options, struct dsdn_error *error)
 {
-    return sample_asked(options) ? sample_audit(options, error) : replay_and_tell(options, NULL, NULL, error);
+    return sample_asked(options) ? sample_audit(options, error) : replay_and_tell(options, NULL, NULL, NULL, error);
+}
+
+int replay_hooked(const struct audit_options *options, const struct run_hooks *hooks, struct dsdn_error *error)
+{
+    return replay_and_tell(options, NULL, NULL, hooks, error);
 }
 
 int audit_cosign(const struct audit_options *options, struct dsdn_error *error)
@@ -393,7 +402,7 @@ int audit_cosign(const struct audit_options *options, struct dsdn_error *error)
     struct audit_options verifying = *options;
     verifying.verify = true;
     if (options->output && output_is_standard(options->output)) verifying.out = options->err;
-    return replay_and_tell(&verifying, NULL, options->out, error);
+    return replay_and_tell(&verifying, NULL, options->out, NULL, error);
 }
 
 /* `report` verifies, and shows what it saw on a page; also, and above all, when something is wrong. */
@@ -406,7 +415,7 @@ int audit_report(const struct audit_options *options, struct dsdn_error *error)
     if (verifying && picture) {
         *verifying = *options;
         verifying->verify = true;
-        rc = replay_and_tell(verifying, picture, NULL, error);
+        rc = replay_and_tell(verifying, picture, NULL, NULL, error);
     } else
         rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     picture_free(picture);

@@ -180,6 +180,7 @@ static void shown_good(const struct run *run, char *out, size_t cap)
     else if (from && !run->cosigners_checked)
         snprintf(out + len, cap - (size_t)len, "; the state after batch %llu is trusted, not verified",
                  (unsigned long long)from - 1);
+    if (run->hooks.caveat) snprintf(out + strlen(out), cap - strlen(out), "; %s", run->hooks.caveat);
 }
 
 int report_verdict(const struct run *run, int rc, const struct dsdn_error *failure, struct dsdn_error *error)
@@ -410,6 +411,7 @@ static void put_report(struct dsdn_text *t, const struct run *run, int rc, const
     put_roots(t, run);
     put_verified(t, run);
     if (run->cosigners_checked) cosigners_member(run->cosigners, t);
+    if (run->hooks.json) run->hooks.json(run->hooks.self, t);
     if (run->receipts) receipts_json(run->receipts, t);
     if (run->results) reexecution_json(run->results, t);
     dsdn_text_key(t, "seconds");

@@ -66,7 +66,7 @@ void tallies_read(struct tallies *tallies, const struct dsdn_state *state)
     }
 }
 
-static int remember_root(struct run *run, uint64_t sequence, const uint8_t root[32], struct dsdn_error *error)
+int run_remember_root(struct run *run, uint64_t sequence, const uint8_t root[32], struct dsdn_error *error)
 {
     if (run->rooted_cnt && run->rooted[run->rooted_cnt - 1].sequence == sequence) return DSDN_OK;
     if (run->rooted_cnt == run->rooted_cap) {
@@ -105,8 +105,7 @@ static void vouch(struct run *run, const uint8_t signer[32])
     }
 }
 
-/* The root behind a batch of the span, or behind the one before it, as far as it was computed. */
-static const uint8_t *computed_root(const struct run *run, uint64_t sequence)
+const uint8_t *run_computed_root(const struct run *run, uint64_t sequence)
 {
     const struct rooted *r = find_root(run, sequence);
     if (r) return r->root;
@@ -131,7 +130,7 @@ static int compare_attestations(struct run *run, struct dsdn_error *error)
             if (rc) return rc;
             continue;
         }
-        const uint8_t *computed = computed_root(run, sequence);
+        const uint8_t *computed = run_computed_root(run, sequence);
         if (sequence < run->session.begin && !computed) continue; /* about a part that this run did not see */
         if (!computed) {
             run_gap(run, sequence, sequence,
@@ -170,7 +169,7 @@ static int attest(struct run *run, uint64_t sequence, struct dsdn_error *error)
     if (every > 0 && sequence % (uint64_t)every == 0) {
         struct dsdn_roots roots;
         int rc = dsdn_engine_root(run->session.engine, run->conditions.jobs > 1 ? 2 : 1, &roots, error);
-        if (!rc) rc = remember_root(run, sequence, roots.state, error);
+        if (!rc) rc = run_remember_root(run, sequence, roots.state, error);
         if (!rc && run->options->keep_checkpoints) rc = keep_checkpoint(run, sequence, error);
         if (rc) return rc;
     }
@@ -232,7 +231,7 @@ static int rooted(void *self, uint64_t sequence, const struct dsdn_roots *roots,
 {
     struct run *run = self;
     int rc = run->in_span ? finding_root(run, sequence, roots->state, error) : DSDN_OK;
-    return rc ? rc : remember_root(run, sequence, roots->state, error);
+    return rc ? rc : run_remember_root(run, sequence, roots->state, error);
 }
 
 static int begin(struct run *run, struct dsdn_error *error)
@@ -301,6 +300,7 @@ int run_span(struct run *run, struct dsdn_error *error)
     struct dsdn_replay_options options = {
         .jobs = run->conditions.jobs,
         .checks = run_proved(run) ? run->checks & ~(uint32_t)DSDN_CHECK_SIGNATURES : run->checks,
+        .checked_below = run->checked_below,
         .end = run->end,
         .end_time_ms = run->to.kind == PLACE_TIME ? run->to.number : 0,
         .root_every = run->options->root_every,
@@ -312,6 +312,7 @@ int run_span(struct run *run, struct dsdn_error *error)
     };
     if (!rc) rc = session_replay(&run->session, &options, run->options, followed, error);
     progress_hide(&run->progress);
+    if (run->hooks.ended) rc = run->hooks.ended(run->hooks.self, run, rc, error);
     rc = note(run, rc, error);
     if (!run->in_span) run_enter_span(run); /* an empty one, behind the end */
     int last = finish(run, rc ? &late : error);

@@ -47,11 +47,17 @@ struct declared {
 struct run;
 struct run_hooks {
     void *self;
+    int (*before)(void *self, struct dsdn_error *error);                  /* before the source is opened */
+    int (*opened)(void *self, struct run *run, struct dsdn_error *error); /* after that */
     /* Begins the session and the span, in place of --from and --resume. */
     int (*begin)(void *self, struct run *run, struct dsdn_error *error);
     int (*applied)(void *self, const struct dsdn_record *record, struct dsdn_error *error);
     /* Takes the roots that are declared for batches before the session, which are then not compared. */
     int (*earlier)(void *self, const struct declared *declared, struct dsdn_error *error);
+    /* Gets and may replace the outcome of the replay. */
+    int (*ended)(void *self, struct run *run, int rc, struct dsdn_error *error);
+    void (*json)(void *self, struct dsdn_text *text); /* adds members to the report */
+    const char *caveat;                               /* added to a good verdict */
 };
 
 struct run {
@@ -70,6 +76,7 @@ struct run {
     struct place from, to;
     uint64_t end;    /* stop before this sequence; UINT64_MAX = none */
     uint32_t checks; /* DSDN_CHECK_* */
+    uint64_t checked_below; /* as in struct dsdn_replay_options */
     enum assurance required;
     uint8_t expected[32];
     bool has_expected;
@@ -123,6 +130,11 @@ int run_span(struct run *run, struct dsdn_error *error);
 /* run_enter_span starts counting at the session's state. */
 void run_enter_span(struct run *run);
 
+/* Keeps the root after a batch; sequences must rise. */
+int run_remember_root(struct run *run, uint64_t sequence, const uint8_t root[32], struct dsdn_error *error);
+/* The root after a batch of the span, or after the one before it; NULL if it was not computed. */
+const uint8_t *run_computed_root(const struct run *run, uint64_t sequence);
+
 /* run_reset forgets what was done and found, for the next repetition. */
 void run_reset(struct run *run);
 void run_free(struct run *run);
@@ -140,6 +152,11 @@ enum assurance run_assurance(const struct run *run);
 
 /* tallies_read copies the outcome counters of a state. */
 void tallies_read(struct tallies *tallies, const struct dsdn_state *state);
+
+/* ---- replay.c ---- */
+
+/* audit_replay with hooks.  An interrupted run saves no progress. */
+int replay_hooked(const struct audit_options *options, const struct run_hooks *hooks, struct dsdn_error *error);
 
 /* ---- findings.c ---- */
 

@@ -34,6 +34,9 @@ struct dsdn_replay_options {
     /* Called with every root of root_every. */
     int (*rooted)(void *self, uint64_t sequence, const struct dsdn_roots *roots, struct dsdn_error *error);
     void *self;
+    /* The caller has checked hashes and signatures of the batches below this sequence, and sums their event ids itself.
+     * Certificates and signatures inside payloads are still verified. */
+    uint64_t checked_below;
 };
 
 struct dsdn_replay_result {

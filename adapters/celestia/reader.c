@@ -175,6 +175,8 @@ static int deliver(struct dsdn_reader *r, struct dsdn_da_height *height, enum ds
     r->delivered.height.height = s->height;
     r->delivered.height.time_ms = dsdn_celestia_time_ms(b->header.time);
     memcpy(r->delivered.height.hash, s->hash, 32);
+    memset(r->parent, 0, 32);
+    if (b->header.last_block_id.hash.len == 32) memcpy(r->parent, b->header.last_block_id.hash.bytes, 32);
     *height = r->delivered.height;
     *answer = s->run_cnt ? DSDN_DA_PRESENT : DSDN_DA_ABSENT;
     slot_clear(r, s);
@@ -314,6 +316,11 @@ struct dsdn_reader_head dsdn_reader_head(const struct dsdn_reader *reader)
 struct dsdn_reader_anchor dsdn_reader_anchor(const struct dsdn_reader *reader)
 {
     return dsdn_chain_anchor(reader->chain);
+}
+
+const uint8_t *dsdn_reader_parent(const struct dsdn_reader *reader)
+{
+    return reader->parent;
 }
 
 bool dsdn_reader_header_hash(const struct dsdn_reader *reader, uint64_t height, uint8_t hash[32])

@@ -71,6 +71,9 @@ void dsdn_reader_free(struct dsdn_reader *reader);
 int dsdn_reader_next(struct dsdn_reader *reader, uint32_t timeout_ms, struct dsdn_da_height *height,
                      enum dsdn_da_answer *answer, struct dsdn_error *error);
 
+/* The 32-byte hash that the header delivered last names as its predecessor; zero if it names none. */
+const uint8_t *dsdn_reader_parent(const struct dsdn_reader *reader);
+
 /* dsdn_reader_seek makes `height` (at least 1) the next one. */
 int dsdn_reader_seek(struct dsdn_reader *reader, uint64_t height, struct dsdn_error *error);
 

@@ -121,6 +121,7 @@ struct dsdn_reader {
 
     struct dsdn_height_blobs delivered;
     struct dsdn_buffer proof, step;
+    uint8_t parent[32]; /* see dsdn_reader_parent */
 };
 
 /* Monotonic. */

@@ -16,7 +16,7 @@ static int command_audit(void *self, const struct cli_arguments *arguments, stru
         {COMMAND_PROVE, audit_prove}, {COMMAND_QUERY, audit_query}, {COMMAND_WHY, audit_why},
         {COMMAND_DIFF, audit_diff}, {COMMAND_RECORD, audit_record}, {COMMAND_DOCTOR, audit_doctor},
         {COMMAND_BISECT, audit_bisect}, {COMMAND_WHATIF, audit_whatif}, {COMMAND_OUTAGE, audit_outage},
-        {COMMAND_EXEC, audit_exec}, {COMMAND_REPORT, audit_report},
+        {COMMAND_EXEC, audit_exec}, {COMMAND_REPORT, audit_report}, {COMMAND_SHARD, audit_shard},
     };
     const struct options *options = self;
     (void)arguments;
@@ -63,6 +63,15 @@ const struct cli_command replay_commands[] = {
      "record celestia:URL[?namespace=HEX] --genesis FILE -o ARCHIVE [options]",
      "Records a log from Celestia in an archive, with a proof for every height, so that it can still be\n"
      "verified after Celestia has pruned it.  Use --resume to continue an interrupted recording.",
+     command_audit},
+    {"shard", COMMAND_SHARD, 2, 3,
+     "shard plan SOURCE --shards N -o DIR [--checkpoints DIR] [options]\n"
+     "shard run DIR TASK [--worker-key FILE] [options]\n"
+     "shard merge DIR [--workers KEY,...] [--json] [options]",
+     "Divides --verify into independent tasks for GNU parallel, Slurm or Kubernetes.\n"
+     "  plan   divides an archive, a log directory or celestia:URL, and writes job descriptions to DIR\n"
+     "  run    does one task, or continues it; running it again is harmless\n"
+     "  merge  reports like --verify, or names the tasks to repeat.  It trusts the workers",
      command_audit},
     {"doctor", COMMAND_DOCTOR, 1, 1,
      "doctor celestia:URL[?namespace=HEX] --genesis FILE [--state DIR] [options]",

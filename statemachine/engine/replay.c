@@ -93,7 +93,7 @@ static void check_group(struct ring *r, uint64_t first, uint32_t cnt)
                               (unsigned long long)s->prepared.batch.header.sequence);
         if (s->rc)
             locate(&s->error, &s->record);
-        else
+        else if (s->record.sequence >= r->options->checked_below)
             good[n++] = &s->prepared;
     }
     if (!r->options->checks || !n) return;
@@ -102,7 +102,7 @@ static void check_group(struct ring *r, uint64_t first, uint32_t cnt)
     for (uint32_t i = 0; i < cnt; i++) { /* rare: find out which one, by itself */
         struct slot *s = slot_at(r, first + i);
         struct dsdn_prepared *one = &s->prepared;
-        if (s->rc) continue;
+        if (s->rc || s->record.sequence < r->options->checked_below) continue;
         memset(one->event_id_sum, 0, 32);
         s->rc = dsdn_prepare_hashes(&one, 1, r->options->checks, &s->error);
         if (s->rc) locate(&s->error, &s->record);
@@ -120,7 +120,7 @@ static bool wants_signatures(const struct ring *r, const struct slot *s)
  * instead of its own, which the engine judges. */
 static uint32_t first_signature(const struct ring *r, const struct slot *s)
 {
-    if (!wants_signatures(r, s)) return 1 + s->prepared.bundle_cnt;
+    if (!wants_signatures(r, s) || s->record.sequence < r->options->checked_below) return 1 + s->prepared.bundle_cnt;
     return dsdn_zero32(s->prepared.batch.header.publisher) ? 1 : 0;
 }
 

@@ -1,0 +1,200 @@
+/* merge_batches.c: continues the plain verifier from the results of tasks that checked batches. */
+#include "audit/shard/merge.h"
+
+#include "audit/scan.h"
+
+#define OTHER_BYTES "it read other batches than the source has now"
+#define NO_FAULT    "its result does not fit, but the merge found no problem in its range"
+
+static void add_sum(struct run *run, const uint8_t sum[32])
+{
+    for (int i = 0; i < 32; i++) run->event_id_sum[i] ^= sum[i];
+}
+
+/* Starts where a plain --verify does.  A log that has grown is verified as far as it was planned. */
+static int begin_plain(struct merge *m, struct run *run, struct dsdn_error *error)
+{
+    const struct dsdn_source *source = run->input.source;
+    uint64_t end = m->plan->tasks[m->plan->task_cnt - 1].end;
+    if (source->first + source->count != end) run->end = end;
+    int rc = session_begin(&run->session, &run->input, &run->conditions, NULL, 0, error);
+    if (rc) return rc;
+    if (run->session.begin != m->plan->tasks[0].first)
+        return dsdn_fail(error, DSDN_E_INCOMPLETE, "the log now starts at batch %llu; make a new plan",
+                         (unsigned long long)run->session.begin);
+    run_enter_span(run);
+    return DSDN_OK;
+}
+
+static bool past_doubted(const struct merge *m, uint64_t sequence)
+{
+    return m->doubted < m->plan->task_cnt && !m->only_gaps && sequence >= m->plan->tasks[m->doubted].end;
+}
+
+static int ended(void *self, struct run *run, int rc, struct dsdn_error *error)
+{
+    struct merge *m = self;
+    return !rc && past_doubted(m, run->next) ? merge_repeat(m, m->doubted, NO_FAULT, error) : rc;
+}
+
+static int stop_past_doubted(void *self, const struct dsdn_record *record, struct dsdn_error *error)
+{
+    struct merge *m = self;
+    return past_doubted(m, record->sequence) ? merge_repeat(m, m->doubted, NO_FAULT, error) : DSDN_OK;
+}
+
+/* ---- with checkpoints ---- */
+
+/* Reading an archive in order also checks its container. */
+static bool has_same_bytes(struct run *run, const struct range *range, struct dsdn_buffer *buffer)
+{
+    uint8_t digest[32] = {0};
+    struct dsdn_record record;
+    for (uint64_t sequence = range->first; sequence < range->next; sequence++) {
+        if (options_stopped(run->options) || dsdn_source_next(run->input.source, buffer, &record, NULL) ||
+            dsdn_record_check(&record, NULL))
+            return false;
+        range_digest(digest, &record);
+        progress_at(&run->progress, sequence + 1 - run->first, run->events);
+    }
+    return dsdn_equal32(digest, range->digest);
+}
+
+/* Compares the roots that a range declares for batches before it.  False: the plain verifier has something to report. */
+static bool compare_earlier(struct merge *m, const struct run *run, const struct range *range, uint64_t *compared)
+{
+    for (size_t i = 0; i < range->earlier_cnt; i++) {
+        const struct declared *declared = &range->earlier[i];
+        const uint8_t *computed = run_computed_root(run, declared->sequence);
+        if (!computed && declared->sequence < run->session.begin) continue;
+        m->only_gaps = !computed;
+        if (!computed || !dsdn_equal32(computed, declared->root)) return false;
+        ++*compared;
+    }
+    return true;
+}
+
+/* Adds a range to the run, as if the run had verified it. */
+static int adopt(struct merge *m, struct run *run, const struct range *range, bool *adopted, struct dsdn_error *error)
+{
+    size_t rooted_cnt = run->rooted_cnt;
+    uint64_t compared = 0;
+    int rc = DSDN_OK;
+    for (size_t i = 0; !rc && i < range->rooted_cnt; i++)
+        rc = run_remember_root(run, range->rooted[i].sequence, range->rooted[i].root, error);
+    m->only_gaps = range->gap_cnt && run_proved(run); /* an archive's proofs may close them */
+    *adopted = !rc && !m->only_gaps && compare_earlier(m, run, range, &compared);
+    if (!*adopted) {
+        run->rooted_cnt = rooted_cnt;
+        return rc;
+    }
+    for (uint32_t i = 0; i < range->gap_cnt; i++) run_gap(run, range->gaps[i].from, range->gaps[i].to, "%s", range->gaps[i].why);
+    add_sum(run, range->event_id_sum);
+    run->next = range->next;
+    run->batches += range->next - range->first;
+    run->events += range->events;
+    run->bytes += range->bytes;
+    run->signatures += range->signatures;
+    run->attestations += range->attestations + compared;
+    return DSDN_OK;
+}
+
+/* Moves the session to the state before the doubted task, or after the last one, whose root must be `root`. */
+static int jump(struct merge *m, struct run *run, const uint8_t root[32], struct dsdn_error *error)
+{
+    char state[SHARD_PATH];
+    uint32_t last = m->plan->task_cnt - 1;
+    struct dsdn_error why = DSDN_ERROR_INIT;
+    struct place from = {PLACE_CHECKPOINT, 0,
+                         m->doubted > last ? task_path(m->plan, last, "state", state) : m->plan->tasks[m->doubted].checkpoint};
+    struct session there;
+    int rc = session_begin(&there, &run->input, &run->conditions, &from, 0, &why);
+    if (!rc && (there.begin != run->next || !dsdn_equal32(there.root, root))) {
+        rc = dsdn_fail(&why, DSDN_E_ROOT, "it is not the state that the log leads to");
+        session_end(&there);
+    }
+    if (rc == DSDN_E_NO_MEMORY) return *error = why, rc;
+    if (rc && m->doubted > last) return merge_repeat(m, last, why.message, error);
+    if (rc) {
+        m->repeat[m->doubted] = true;
+        return dsdn_fail_at(error, DSDN_E_UNVERIFIED, from.path, DSDN_NO_OFFSET,
+                            "the checkpoint after batch %llu is wrong, not the log: %.200s; replace it and repeat task %u",
+                            (unsigned long long)run->next - 1, why.message, m->doubted);
+    }
+    session_end(&run->session);
+    run->session.engine = there.engine;
+    run->session.exhausted = there.exhausted;
+    return DSDN_OK;
+}
+
+static int begin_checkpoints(void *self, struct run *run, struct dsdn_error *error)
+{
+    struct merge *m = self;
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_roots start;
+    const uint8_t *root = start.state;
+    int rc = begin_plain(m, run, error);
+    if (!rc) rc = dsdn_engine_root(run->session.engine, 1, &start, error);
+    for (m->doubted = 0; !rc && m->doubted < m->plan->task_cnt; m->doubted++) {
+        const struct result *r = &m->results[m->doubted];
+        bool fits = !r->faulty && dsdn_equal32(r->range.first_root, root) && has_same_bytes(run, &r->range, &buffer);
+        if (fits) rc = adopt(m, run, &r->range, &fits, error);
+        if (!fits) break;
+        root = r->range.last_root;
+    }
+    dsdn_buffer_free(&buffer);
+    if (rc) return rc;
+    if (options_stopped(run->options)) return dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
+    if (m->doubted) return jump(m, run, root, error);
+    return run->session.exhausted ? DSDN_OK : dsdn_source_seek(run->input.source, run->next, error);
+}
+
+/* ---- without checkpoints ---- */
+
+static int begin_signatures(void *self, struct run *run, struct dsdn_error *error)
+{
+    struct merge *m = self;
+    run->checked_below = m->doubted ? m->plan->tasks[m->doubted - 1].end : 0;
+    m->run = run;
+    return begin_plain(m, run, error);
+}
+
+/* The batches that are applied must be those whose signatures the task checked. */
+static int applied_signatures(void *self, const struct dsdn_record *record, struct dsdn_error *error)
+{
+    struct merge *m = self;
+    if (m->current == m->doubted) return stop_past_doubted(m, record, error);
+    const struct range *range = &m->results[m->current].range;
+    range_digest(m->digest, record);
+    if (record->sequence + 1 < range->next) return DSDN_OK;
+    if (!dsdn_equal32(m->digest, range->digest)) return merge_repeat(m, m->current, OTHER_BYTES, error);
+    add_sum(m->run, range->event_id_sum);
+    memset(m->digest, 0, 32);
+    m->current++;
+    return DSDN_OK;
+}
+
+/* If the state refused a batch in the middle of a task, the report needs the event ids of the batches before it. */
+static int ended_signatures(void *self, struct run *run, int rc, struct dsdn_error *error)
+{
+    struct merge *m = self;
+    struct scan scan;
+    struct dsdn_record record;
+    if (m->current == m->doubted || rc == DSDN_E_INTERRUPTED) return ended(self, run, rc, error);
+    if (!rc) return merge_repeat(m, m->current, OTHER_BYTES, error);
+    uint64_t sequence = m->plan->tasks[m->current].first;
+    int failed = scan_open(&scan, &run->input, DSDN_CHECK_EVENT_IDS, run->options, NULL);
+    if (!failed) failed = dsdn_source_seek(run->input.source, sequence, NULL);
+    for (; !failed && sequence < run->next && !scan_next(&scan, &record, NULL); sequence++)
+        add_sum(run, scan.prepared.event_id_sum);
+    scan_close(&scan);
+    return rc;
+}
+
+void merge_batches_hook(struct merge *m, struct run_hooks *hooks)
+{
+    bool checkpoints = m->plan->mode == SHARD_CHECKPOINTS;
+    hooks->begin = checkpoints ? begin_checkpoints : begin_signatures;
+    hooks->applied = checkpoints ? stop_past_doubted : applied_signatures;
+    hooks->ended = checkpoints ? ended : ended_signatures;
+}

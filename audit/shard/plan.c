@@ -1,0 +1,325 @@
+/* plan.c: `shard plan SOURCE --shards N -o DIR`, and the choice among the three commands. */
+#include "audit/audit.h"
+#include "audit/shard/shard.h"
+
+#include "log/text/plural.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+enum { SAMPLES_PER_STRETCH = 8, STRETCHES_MAX = 128 };
+
+/* A place at which a task may begin. */
+struct border {
+    uint64_t at, bytes; /* a height or batch, and the bytes before it */
+    char *checkpoint;   /* owned; may be NULL */
+};
+
+struct planner {
+    const struct audit_options *options;
+    struct plan plan;
+    struct border *borders; /* ascending; the first is the start and the last is the end */
+    size_t border_cnt, border_cap;
+    char dir[PATH_MAX], source[PATH_MAX], checkpoints[PATH_MAX], trusted_state[PATH_MAX + 65];
+};
+
+static int add_border(struct planner *p, uint64_t at, uint64_t bytes, const char *checkpoint, struct dsdn_error *error)
+{
+    if (p->border_cnt == p->border_cap) {
+        size_t cap = 2 * p->border_cap + 256;
+        struct border *grown = realloc(p->borders, cap * sizeof *grown);
+        if (!grown) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the plan");
+        p->borders = grown;
+        p->border_cap = cap;
+    }
+    char *copy = checkpoint ? strdup(checkpoint) : NULL;
+    if (checkpoint && !copy) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory for the plan");
+    p->borders[p->border_cnt++] = (struct border){at, bytes, copy};
+    return DSDN_OK;
+}
+
+/* Each task ends at the border nearest to an equal share of what is left. */
+static void divide(struct planner *p)
+{
+    const struct border *b = p->borders;
+    size_t last = p->border_cnt - 1;
+    uint64_t left = p->options->shards < last ? p->options->shards : last;
+    for (size_t from = 0, to; left; from = to, left--) {
+        uint64_t goal = b[from].bytes + (b[last].bytes - b[from].bytes) / left;
+        for (to = left == 1 ? last : from + 1; to + left <= last && b[to].bytes + b[to + 1].bytes < 2 * goal;) to++;
+        p->plan.tasks[p->plan.task_cnt++] = (struct task){b[from].at, b[to].at, b[from].checkpoint};
+    }
+}
+
+static int absolute(const char *path, char out[PATH_MAX], struct dsdn_error *error)
+{
+    if (!realpath(path, out)) return dsdn_fail_errno(error, errno, "cannot find %.200s", path);
+    return strlen(out) > SHARD_DIR_MAX ? dsdn_fail(error, DSDN_E_USAGE, "the path %.200s is too long", path) : DSDN_OK;
+}
+
+/* ---- by batches ---- */
+
+static int by_position(const void *a, const void *b)
+{
+    const struct border *x = a, *y = b;
+    if (x->at != y->at) return x->at < y->at ? -1 : 1;
+    return strcmp(x->checkpoint, y->checkpoint);
+}
+
+/* Adds a border for each checkpoint of this network that lies strictly inside the log. */
+static int add_checkpoints(struct planner *p, uint64_t first, uint64_t end, struct dsdn_error *error)
+{
+    char path[PATH_MAX + 256];
+    struct dsdn_checkpoint_info info;
+    size_t start = p->border_cnt, kept = start;
+    int rc = absolute(p->options->checkpoints, p->checkpoints, error);
+    DIR *dir = rc ? NULL : opendir(p->checkpoints);
+    if (!dir) return rc ? rc : dsdn_fail_errno(error, errno, "cannot list %.200s", p->checkpoints);
+    for (struct dirent *entry; !rc && (entry = readdir(dir));) {
+        snprintf(path, sizeof path, "%s/%s", p->checkpoints, entry->d_name);
+        if (is_regular(path) && !dsdn_checkpoint_info(&dsdn_io_system, path, &info, NULL) &&
+            dsdn_equal32(info.genesis, p->plan.genesis) && info.sequence > first && info.sequence < end)
+            rc = add_border(p, info.sequence, 0, path, error);
+    }
+    closedir(dir);
+    qsort(p->borders + start, p->border_cnt - start, sizeof *p->borders, by_position);
+    for (size_t i = start; i < p->border_cnt; i++) {
+        if (p->borders[i].at == p->borders[kept - 1].at)
+            free(p->borders[i].checkpoint);
+        else
+            p->borders[kept++] = p->borders[i];
+    }
+    p->border_cnt = kept;
+    if (rc || kept > start || p->options->shards == 1) return rc;
+    return dsdn_fail_at(error, DSDN_E_NOT_FOUND, p->checkpoints, DSDN_NO_OFFSET, "there is no checkpoint inside this log");
+}
+
+/* Damage is left to the tasks: a batch that cannot be read counts like the one before it. */
+static int weigh_batches(struct planner *p, struct dsdn_source *source, struct dsdn_error *error)
+{
+    struct dsdn_buffer buffer = {NULL, 0, 0};
+    struct dsdn_record record;
+    uint64_t len = 1;
+    bool readable = true;
+    for (size_t i = 1; i < p->border_cnt && !options_stopped(p->options); i++) {
+        struct border *b = &p->borders[i];
+        uint64_t at = b[-1].at;
+        b->bytes = b[-1].bytes;
+        if (i == 1 || !readable) readable = !dsdn_source_seek(source, at, NULL);
+        for (; at < b->at && (readable = readable && !dsdn_source_next(source, &buffer, &record, NULL)); at++)
+            b->bytes += len = record.len;
+        b->bytes += (b->at - at) * len;
+    }
+    dsdn_buffer_free(&buffer);
+    return options_stopped(p->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted") : DSDN_OK;
+}
+
+static int plan_batches(struct planner *p, struct input *input, struct dsdn_error *error)
+{
+    const struct audit_options *o = p->options;
+    struct conditions conditions = conditions_make(o);
+    struct session session;
+    int rc = session_begin(&session, input, &conditions, NULL, 0, error); /* a pruned log starts at its checkpoint */
+    if (rc) return rc;
+    session_end(&session);
+    uint64_t first = session.begin, end = input->source->first + input->source->count;
+    if (first >= end) return dsdn_fail(error, DSDN_E_INCOMPLETE, "the source contains no batches");
+    p->plan.mode = o->checkpoints ? SHARD_CHECKPOINTS : SHARD_SIGNATURES;
+    rc = add_border(p, first, 0, NULL, error);
+    if (!rc && o->checkpoints) rc = add_checkpoints(p, first, end, error);
+    uint64_t step = (end - first) / (UINT64_C(256) * SHARD_TASKS_MAX) + 1;
+    for (uint64_t at = first + step; !rc && !o->checkpoints && at < end; at += step) rc = add_border(p, at, 0, NULL, error);
+    if (!rc) rc = add_border(p, end, 0, NULL, error);
+    return rc ? rc : weigh_batches(p, input->source, error);
+}
+
+/* ---- by heights ---- */
+
+/* Where a follower starts, and which header it trusts unless the user names one. */
+static int first_height(struct planner *p, struct celestia *node, uint64_t *first, struct dsdn_error *error)
+{
+    const struct audit_options *o = p->options;
+    char dir[INPUT_DIR_MAX], path[PATH_MAX];
+    const char *file;
+    uint8_t root[32];
+    struct dsdn_follow *follow = NULL;
+    int rc = temporary_directory(dir, sizeof dir, error);
+    if (!rc) rc = feed_follow(dir, &node->genesis, o, o->trusted_state, &follow, error);
+    if (!rc) *first = dsdn_follow_want(follow);
+    if (!rc && !o->trusted_header) dsdn_follow_anchor(follow, &node->pin_height, node->pin_hash);
+    dsdn_follow_close(follow);
+    temporary_remove(dir);
+    if (rc || !o->trusted_state || !dsdn_follow_read_trusted(o->trusted_state, root, &file)) return rc;
+    rc = absolute(file, path, error);
+    if (!rc) snprintf(p->trusted_state, sizeof p->trusted_state, "%.64s:%s", o->trusted_state, path);
+    p->plan.trusted_state = p->trusted_state;
+    return rc;
+}
+
+static int verify_top(struct planner *p, struct celestia *node, uint64_t last, struct dsdn_error *error)
+{
+    struct feed_reader source = {.options = p->options, .timeout_ms = node->timeout_ms};
+    struct dsdn_da_height top;
+    int rc = celestia_reader(node, last, last, false, NULL, &source.reader, error);
+    if (!rc) rc = feed_from_reader(&source, last, &top, error);
+    if (!rc) {
+        memcpy(p->plan.top, top.hash, 32);
+        p->plan.anchor = dsdn_reader_anchor(source.reader);
+    }
+    dsdn_reader_free(source.reader);
+    return rc;
+}
+
+/* Estimates the bytes of each stretch from a few heights.  The largest is left out, because a single large blob says
+ * nothing about its neighbours. */
+static int weigh_heights(struct planner *p, struct celestia *node, uint64_t first, uint64_t end, struct dsdn_error *error)
+{
+    uint64_t cnt = end - first, stretches = 2 * p->options->shards, bytes = 0;
+    uint64_t heights[STRETCHES_MAX * SAMPLES_PER_STRETCH], sizes[STRETCHES_MAX * SAMPLES_PER_STRETCH];
+    if (stretches > STRETCHES_MAX) stretches = STRETCHES_MAX;
+    if (stretches > cnt / SAMPLES_PER_STRETCH) stretches = cnt / SAMPLES_PER_STRETCH + 1;
+    size_t sample_cnt = stretches * SAMPLES_PER_STRETCH;
+    for (size_t i = 0; i < sample_cnt; i++) heights[i] = first + cnt * i / sample_cnt;
+    celestia_sizes(node, heights, sample_cnt, sizes);
+    uint64_t step = cnt / (UINT64_C(256) * SHARD_TASKS_MAX) + 1;
+    int rc = DSDN_OK;
+    for (uint64_t at = first; !rc && at < end; at += step) {
+        const uint64_t *size = sizes + (at - first) * stretches / cnt * SAMPLES_PER_STRETCH;
+        uint64_t sum = 0, largest = 0;
+        for (int i = 0; i < SAMPLES_PER_STRETCH; i++) {
+            sum += size[i];
+            if (size[i] > largest) largest = size[i];
+        }
+        rc = add_border(p, at, bytes, NULL, error);
+        bytes += ((sum - largest) / (SAMPLES_PER_STRETCH - 1) + 1) * (end - at < step ? end - at : step);
+    }
+    return rc ? rc : add_border(p, end, bytes, NULL, error);
+}
+
+static int plan_heights(struct planner *p, struct celestia *node, struct dsdn_error *error)
+{
+    uint64_t first = 0, last = 0;
+    struct place to;
+    const char *scheme = strstr(node->url, "://"), *host = scheme ? scheme + 3 : node->url, *rest = host + strcspn(host, "/@#");
+    p->plan.mode = SHARD_HEIGHTS;
+    p->plan.source = !*rest || strcmp(rest, "/") == 0 ? p->options->arguments.items[1] : NULL;
+    int rc = options_place("to", p->options->to, PLACE_HEIGHT, &to, error);
+    if (!rc) rc = celestia_end(node, &last, error);
+    if (!rc) rc = first_height(p, node, &first, error);
+    if (!rc && first > last)
+        rc = dsdn_fail(error, DSDN_E_INCOMPLETE, "there are no heights to read up to height %llu", (unsigned long long)last);
+    if (!rc) rc = verify_top(p, node, last, error);
+    return rc ? rc : weigh_heights(p, node, first, last + 1, error);
+}
+
+/* ---- the command ---- */
+
+static int copy_genesis(const struct planner *p, struct dsdn_error *error)
+{
+    char path[PATH_MAX + 16];
+    uint8_t *bytes = NULL;
+    size_t len;
+    snprintf(path, sizeof path, "%s/genesis.json", p->dir);
+    int rc = dsdn_io_read_file(&dsdn_io_system, p->options->genesis, SHARD_FILE_MAX, &bytes, &len, error);
+    if (!rc) rc = dsdn_io_write_file(&dsdn_io_system, path, bytes, len, error);
+    free(bytes);
+    return rc;
+}
+
+static int write_files(struct planner *p, struct dsdn_error *error)
+{
+    const struct audit_options *o = p->options;
+    char source[PATH_MAX];
+    if (mkdir(o->output, 0777) != 0 && errno != EEXIST) return dsdn_fail_errno(error, errno, "cannot create %.200s", o->output);
+    int rc = absolute(o->output, p->dir, error);
+    p->plan.dir = p->dir;
+    const char *paths[] = {p->dir, p->source, p->trusted_state};
+    for (uint32_t i = 0; !rc && i < 3 + p->plan.task_cnt; i++) {
+        const char *text = i < 3 ? paths[i] : p->plan.tasks[i - 3].checkpoint;
+        if (text && !dsdn_utf8_valid((const uint8_t *)text, strlen(text)))
+            rc = dsdn_fail_at(error, DSDN_E_USAGE, text, DSDN_NO_OFFSET, "the paths in a plan must be UTF-8");
+    }
+    if (!rc && p->plan.pinned) rc = copy_genesis(p, error);
+    memcpy(source, p->source, sizeof source);
+    const char *shared[] = {!*source ? NULL : is_directory(source) ? source : dirname(source),
+                            *p->checkpoints ? p->checkpoints : NULL, NULL};
+    if (!rc) rc = scripts_write(&p->plan, shared, error);
+    return rc ? rc : plan_write(&p->plan, error);
+}
+
+static void show(const struct planner *p)
+{
+    const struct plan *plan = &p->plan;
+    const struct audit_options *o = p->options;
+    fprintf(o->out, "%-13s %s\n%-13s %u\n%-13s %llu..%llu\n", "mode:", shard_mode_name(plan->mode), "tasks:", plan->task_cnt,
+            plan->mode == SHARD_HEIGHTS ? "heights:" : "batches:", (unsigned long long)plan->tasks[0].first,
+            (unsigned long long)plan->tasks[plan->task_cnt - 1].end - 1);
+    if (o->quiet) return;
+    if (plan->task_cnt < o->shards)
+        fprintf(o->err, "dsdn-replay: the log can be divided into only %s\n", COUNTED(plan->task_cnt, "task", "tasks"));
+    if (!plan->source)
+        fprintf(o->err, "dsdn-replay: the URL may contain a secret, so it is not in the plan; give --source to run and merge\n");
+}
+
+static int plan(struct planner *p, struct input *input, struct celestia *node, struct dsdn_error *error)
+{
+    const struct audit_options *o = p->options;
+    const char *source = o->arguments.items[1];
+    bool heights = celestia_named(source);
+    if (heights ? o->checkpoints != NULL : o->to || o->trusted_state || o->trusted_header || o->witness.cnt)
+        return dsdn_fail(error, DSDN_E_USAGE, "--checkpoints is for an archive or a log directory; --to, --trusted-header, "
+                                              "--trusted-state and --witness are for a Celestia node");
+    int rc = heights ? celestia_bind(node, source, o, error) : absolute(source, p->source, error);
+    if (!rc && !heights && !is_directory(p->source) && !is_regular(p->source))
+        rc = dsdn_fail(error, DSDN_E_USAGE, "shard plan requires an archive file, a log directory or celestia:URL");
+    if (!rc && !heights) rc = input_open(input, p->plan.source = p->source, o, error);
+    if (rc) return rc;
+    const struct dsdn_genesis *genesis = heights ? &node->genesis : &input->genesis;
+    memcpy(p->plan.genesis, genesis->hash, 32);
+    p->plan.pinned = o->genesis != NULL;
+    rc = heights ? plan_heights(p, node, error) : plan_batches(p, input, error);
+    if (!rc) divide(p);
+    if (!rc) rc = write_files(p, error);
+    if (!rc) show(p);
+    return rc;
+}
+
+int shard_plan(const struct audit_options *o, struct dsdn_error *error)
+{
+    char path[SHARD_PATH];
+    struct input input = {0};
+    if (!o->output || !o->shards || o->shards > SHARD_TASKS_MAX)
+        return dsdn_fail(error, DSDN_E_USAGE, "shard plan requires --shards N (1 to %u) and -o DIR", SHARD_TASKS_MAX);
+    snprintf(path, sizeof path, "%.4000s/plan", o->output);
+    int rc = output_taken(path, o->force, error);
+    if (rc) return rc;
+    struct planner *p = calloc(1, sizeof *p);
+    struct celestia *node = calloc(1, sizeof *node);
+    if (p) p->options = o;
+    rc = p && node ? plan(p, &input, node, error) : dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    for (size_t i = 0; p && i < p->border_cnt; i++) free(p->borders[i].checkpoint);
+    if (p) free(p->borders);
+    if (node) celestia_release(node);
+    input_close(&input);
+    free(node);
+    free(p);
+    return rc;
+}
+
+int audit_shard(const struct audit_options *o, struct dsdn_error *error)
+{
+    static const struct {
+        const char *name, *takes;
+        unsigned arguments;
+        int (*run)(const struct audit_options *, struct dsdn_error *);
+    } verbs[] = {{"plan", "SOURCE", 2, shard_plan}, {"run", "DIR and TASK", 3, shard_run}, {"merge", "DIR", 2, shard_merge}};
+    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
+        if (strcmp(o->arguments.items[0], verbs[i].name) != 0) continue;
+        if (o->arguments.cnt == verbs[i].arguments) return verbs[i].run(o, error);
+        return dsdn_fail(error, DSDN_E_USAGE, "shard %s takes %s; see `dsdn-replay help shard`", verbs[i].name, verbs[i].takes);
+    }
+    return dsdn_fail(error, DSDN_E_USAGE, "shard expects plan, run or merge, not \"%.40s\"", o->arguments.items[0]);
+}

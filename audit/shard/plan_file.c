@@ -1,0 +1,151 @@
+/* plan_file.c: DIR/plan. */
+#include "audit/shard/shard.h"
+
+#include <stdlib.h>
+
+#define TAG "dsdn/shard-plan/1"
+
+static const char *const modes[] = {"heights", "checkpoints", "signatures"};
+
+const char *shard_mode_name(enum shard_mode mode)
+{
+    return modes[mode];
+}
+
+const char *task_path(const struct plan *plan, uint32_t task, const char *ending, char path[SHARD_PATH])
+{
+    snprintf(path, SHARD_PATH, "%.4000s/%u.%s", plan->dir, task, ending);
+    return path;
+}
+
+int plan_write(const struct plan *plan, struct dsdn_error *error)
+{
+    char path[SHARD_PATH];
+    struct dsdn_text text, *t = &text;
+    dsdn_text_init(t, SHARD_FILE_MAX, 0);
+    dsdn_text_open(t, '{');
+    dsdn_text_member_decimal(t, "format", SHARD_FORMAT);
+    dsdn_text_member_string(t, "mode", modes[plan->mode]);
+    if (plan->source) dsdn_text_member_string(t, "source", plan->source);
+    dsdn_text_member_hex(t, "genesis", plan->genesis, 32);
+    dsdn_text_key(t, "pinned");
+    dsdn_text_bool(t, plan->pinned);
+    if (plan->trusted_state) dsdn_text_member_string(t, "trusted_state", plan->trusted_state);
+    if (plan->mode == SHARD_HEIGHTS) {
+        dsdn_text_key(t, "anchored");
+        dsdn_text_bool(t, plan->anchor.source != DSDN_ANCHOR_NODE);
+        dsdn_text_member_decimal(t, "anchor_height", plan->anchor.height);
+        dsdn_text_member_hex(t, "anchor_hash", plan->anchor.hash, 32);
+        dsdn_text_member_hex(t, "top", plan->top, 32);
+    }
+    dsdn_text_key(t, "tasks");
+    dsdn_text_open(t, '[');
+    for (uint32_t i = 0; i < plan->task_cnt; i++) {
+        dsdn_text_open(t, '{');
+        dsdn_text_member_decimal(t, "first", plan->tasks[i].first);
+        dsdn_text_member_decimal(t, "end", plan->tasks[i].end);
+        if (plan->tasks[i].checkpoint) dsdn_text_member_string(t, "checkpoint", plan->tasks[i].checkpoint);
+        dsdn_text_close(t, '}');
+    }
+    dsdn_text_close(t, ']');
+    snprintf(path, sizeof path, "%.4000s/plan", plan->dir);
+    return sealed_write(path, TAG, t, NULL, error);
+}
+
+static bool read_tasks(struct plan *plan, const json_t *list)
+{
+    size_t cnt = json_array_size(list);
+    if (!cnt || cnt > SHARD_TASKS_MAX) return false;
+    for (size_t i = 0; i < cnt; i++) {
+        const json_t *object = json_array_get(list, i);
+        struct task *task = &plan->tasks[i];
+        task->checkpoint = json_string_value(json_object_get(object, "checkpoint"));
+        if (!member_number(object, "first", &task->first) || !member_number(object, "end", &task->end) ||
+            task->first >= task->end || task->end > INT64_MAX || (i && task->first != task[-1].end) ||
+            (task->checkpoint != NULL) != (i && plan->mode == SHARD_CHECKPOINTS))
+            return false;
+    }
+    plan->task_cnt = (uint32_t)cnt;
+    return true;
+}
+
+static bool read_members(struct plan *plan, const json_t *object)
+{
+    const char *mode = json_string_value(json_object_get(object, "mode"));
+    for (plan->mode = SHARD_HEIGHTS; !mode || strcmp(mode, modes[plan->mode]) != 0; plan->mode++)
+        if (plan->mode == SHARD_SIGNATURES) return false;
+    plan->source = json_string_value(json_object_get(object, "source"));
+    plan->trusted_state = json_string_value(json_object_get(object, "trusted_state"));
+    plan->pinned = json_is_true(json_object_get(object, "pinned"));
+    if (!member_hash(object, "genesis", plan->genesis) || !read_tasks(plan, json_object_get(object, "tasks"))) return false;
+    if (plan->mode != SHARD_HEIGHTS) return true;
+    plan->anchor.source = json_is_true(json_object_get(object, "anchored")) ? DSDN_ANCHOR_PINNED : DSDN_ANCHOR_NODE;
+    return plan->tasks[0].first && member_number(object, "anchor_height", &plan->anchor.height) &&
+           member_hash(object, "anchor_hash", plan->anchor.hash) && member_hash(object, "top", plan->top);
+}
+
+int plan_decode(struct plan *plan, struct dsdn_view file, struct dsdn_error *error)
+{
+    struct dsdn_json_document document;
+    struct seal seal;
+    int rc = sealed_decode(file, TAG, &document, &seal, error);
+    if (rc) return rc;
+    plan->document = document;
+    memcpy(plan->id, seal.checksum, 32);
+    return read_members(plan, document.root) ? DSDN_OK : dsdn_fail(error, DSDN_E_MALFORMED, "this is not a valid plan");
+}
+
+static int bind_options(struct plan *plan, const struct audit_options *o, struct audit_options *bound,
+                        struct dsdn_error *error)
+{
+    char hash[65];
+    const char *source = o->source ? o->source : plan->source;
+    if (o->trusted_header || o->trusted_state || o->witness.cnt || o->to)
+        return dsdn_fail(error, DSDN_E_USAGE, "--trusted-header, --trusted-state, --witness and --to belong to `shard plan`");
+    if (!source)
+        return dsdn_fail(error, DSDN_E_USAGE,
+                         "the plan does not contain the node's URL, because it may contain a secret; add --source celestia:URL");
+    if (celestia_named(source) != (plan->mode == SHARD_HEIGHTS) ||
+        (plan->mode != SHARD_HEIGHTS && !is_directory(source) && !is_regular(source)))
+        return dsdn_fail(error, o->source ? DSDN_E_USAGE : DSDN_E_NOT_FOUND, "the plan needs %s; use --source to say where it is",
+                         plan->mode == SHARD_HEIGHTS ? "a Celestia node" : "an archive or a log directory");
+    snprintf(plan->genesis_path, sizeof plan->genesis_path, "%.4000s/genesis.json", plan->dir);
+    dsdn_hex_encode(plan->anchor.hash, 32, hash);
+    snprintf(plan->trusted_header, sizeof plan->trusted_header, "%llu:%s", (unsigned long long)plan->anchor.height, hash);
+    bound->arguments = (struct audit_list){{source}, 1};
+    if (!o->genesis && plan->pinned) bound->genesis = plan->genesis_path;
+    bound->trusted_state = plan->trusted_state;
+    bound->trusted_header = plan->mode == SHARD_HEIGHTS ? plan->trusted_header : NULL;
+    return DSDN_OK;
+}
+
+int plan_open(const struct audit_options *o, struct plan **out, struct audit_options *bound, struct dsdn_error *error)
+{
+    char path[SHARD_PATH];
+    uint8_t *bytes;
+    size_t len;
+    struct plan *plan = *out = calloc(1, sizeof *plan);
+    *bound = *o;
+    if (!plan) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
+    plan->dir = o->arguments.items[1];
+    if (strlen(plan->dir) > SHARD_DIR_MAX) return dsdn_fail(error, DSDN_E_USAGE, "the directory name is too long");
+    snprintf(path, sizeof path, "%.4000s/plan", plan->dir);
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, SHARD_FILE_MAX, &bytes, &len, error);
+    if (rc) return rc;
+    rc = plan_decode(plan, (struct dsdn_view){bytes, len}, error);
+    free(bytes);
+    if (rc) return dsdn_error_at(error, path, DSDN_NO_OFFSET), rc;
+    return bind_options(plan, o, bound, error);
+}
+
+void plan_close(struct plan *plan)
+{
+    if (plan) dsdn_json_unload(&plan->document);
+    free(plan);
+}
+
+int plan_check_genesis(const struct plan *plan, const struct dsdn_genesis *genesis, struct dsdn_error *error)
+{
+    if (dsdn_equal32(plan->genesis, genesis->hash)) return DSDN_OK;
+    return dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, plan->dir, DSDN_NO_OFFSET, "the plan was made for another network");
+}
