@@ -10,6 +10,7 @@
  *
  * The last line of stdout is the JSON object of the contestant contract. */
 #include "log/archive.h"
+#include "log/cpu.h"
 #include "log/hash.h"
 #include "log/sign.h"
 #include "log/store.h"
@@ -199,7 +200,8 @@ int main(int argc, char **argv)
 {
     struct dsdn_error error = DSDN_ERROR_INIT;
     const char *mode = argc > 2 ? argv[1] : "";
-    int rc = dsdn_sign_self_test(&error);
+    int rc = dsdn_cpu_start(argv, &error);
+    if (!rc) rc = dsdn_sign_self_test(&error);
     if (rc) return give_up(&error);
     unsigned jobs = 2;
     if (strcmp(mode, "prepare") == 0 && argc == 4) {

@@ -1,5 +1,6 @@
 #include "log/ed25519/cache.h"
 
+#include <pthread.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 
@@ -16,9 +17,18 @@ struct dsdn_key_cache {
         uint64_t call; /* that used it last */
         uint32_t next; /* as heads */
         bool valid;
+        bool pending; /* in a pool: a thread is still checking the key */
     } * places;
     struct dsdn_ed25519_key *keys;
     void *mapped; /* they are in it, on a huge page's boundary */
+    struct dsdn_key_pool *pool;
+};
+
+/* A cache that replaces no key.  A key that is not pending never changes, so its table is read without the mutex. */
+struct dsdn_key_pool {
+    struct dsdn_key_cache *store;
+    pthread_mutex_t mutex;
+    pthread_cond_t checked;
 };
 
 static size_t mapped_len(const struct dsdn_key_cache *cache)
@@ -86,23 +96,121 @@ static uint32_t take_place(struct dsdn_key_cache *cache)
     return at;
 }
 
-void dsdn_key_cache_find(struct dsdn_key_cache *cache, const struct dsdn_signature *items, size_t n,
-                         void (*make_keys)(struct dsdn_ed25519_key *const *keys, size_t n, bool *valid),
+/* Returns 1 + the place of a key, or 0. */
+static uint32_t look_up(const struct dsdn_key_cache *cache, const uint8_t key[32])
+{
+    uint32_t at = *chain_of(cache, key);
+    while (at && !dsdn_equal32(cache->keys[at - 1].bytes, key)) at = cache->places[at - 1].next;
+    return at;
+}
+
+/* Returns 1 + the place of a new key, which is not checked yet. */
+static uint32_t insert(struct dsdn_key_cache *cache, const uint8_t key[32])
+{
+    uint32_t at = take_place(cache), *chain = chain_of(cache, key);
+    memcpy(cache->keys[at].bytes, key, 32);
+    cache->places[at].next = *chain;
+    return *chain = at + 1;
+}
+
+/* ---- pools ---- */
+
+struct dsdn_key_pool *dsdn_key_pool_new(uint32_t capacity)
+{
+    struct dsdn_key_pool *pool = malloc(sizeof *pool);
+    if (!pool) return NULL;
+    pool->store = dsdn_key_cache_new(capacity);
+    pthread_mutex_init(&pool->mutex, NULL);
+    pthread_cond_init(&pool->checked, NULL);
+    if (pool->store) return pool;
+    dsdn_key_pool_free(pool);
+    return NULL;
+}
+
+void dsdn_key_pool_free(struct dsdn_key_pool *pool)
+{
+    if (!pool) return;
+    pthread_cond_destroy(&pool->checked);
+    pthread_mutex_destroy(&pool->mutex);
+    dsdn_key_cache_free(pool->store);
+    free(pool);
+}
+
+void dsdn_key_cache_share(struct dsdn_key_cache *cache, struct dsdn_key_pool *pool)
+{
+    cache->pool = pool;
+}
+
+/* Sets at[i] to 1 + the place of the key of items[i], or to 0 if there is no room for it, and checks the new keys.  Keys that other
+ * threads added may still be pending.  The caller holds the mutex, which is released during the check. */
+static void pool_enter(struct dsdn_key_pool *pool, const struct dsdn_signature *items, size_t n, dsdn_key_maker *make_keys,
+                       uint32_t *at)
+{
+    struct dsdn_key_cache *store = pool->store;
+    struct dsdn_ed25519_key *fresh[DSDN_ED25519_BATCH];
+    bool valid[DSDN_ED25519_BATCH];
+    size_t fresh_cnt = 0;
+    for (size_t i = 0; i < n; i++) {
+        at[i] = look_up(store, items[i].public_key);
+        if (at[i] || store->cnt == store->capacity) continue;
+        at[i] = insert(store, items[i].public_key);
+        store->places[at[i] - 1].pending = true;
+        fresh[fresh_cnt++] = &store->keys[at[i] - 1];
+    }
+    if (!fresh_cnt) return;
+    pthread_mutex_unlock(&pool->mutex);
+    make_keys(fresh, fresh_cnt, valid);
+    pthread_mutex_lock(&pool->mutex);
+    for (size_t i = 0; i < fresh_cnt; i++) {
+        store->places[fresh[i] - store->keys].valid = valid[i];
+        store->places[fresh[i] - store->keys].pending = false;
+    }
+    pthread_cond_broadcast(&pool->checked);
+}
+
+void dsdn_key_pool_fill(struct dsdn_key_pool *pool, const struct dsdn_signature *items, size_t n, dsdn_key_maker *make_keys)
+{
+    uint32_t at[DSDN_ED25519_BATCH];
+    pthread_mutex_lock(&pool->mutex);
+    for (size_t from = 0; from < n && pool->store->cnt < pool->store->capacity; from += DSDN_ED25519_BATCH)
+        pool_enter(pool, items + from, n - from < DSDN_ED25519_BATCH ? n - from : DSDN_ED25519_BATCH, make_keys, at);
+    pthread_mutex_unlock(&pool->mutex);
+}
+
+/* Sets keys[i] where at[i] is not 0.  A thread waits only after it has checked its own new keys, so there is no deadlock. */
+static void pool_find(struct dsdn_key_pool *pool, const struct dsdn_signature *items, size_t n, dsdn_key_maker *make_keys,
+                      uint32_t *at, const struct dsdn_ed25519_key **keys)
+{
+    const struct dsdn_key_cache *store = pool->store;
+    pthread_mutex_lock(&pool->mutex);
+    pool_enter(pool, items, n, make_keys, at);
+    for (size_t i = 0; i < n; i++) {
+        if (!at[i]) continue;
+        while (store->places[at[i] - 1].pending) pthread_cond_wait(&pool->checked, &pool->mutex);
+        keys[i] = store->places[at[i] - 1].valid ? &store->keys[at[i] - 1] : NULL;
+    }
+    pthread_mutex_unlock(&pool->mutex);
+}
+
+/* ---- finding ---- */
+
+void dsdn_key_cache_find(struct dsdn_key_cache *cache, const struct dsdn_signature *items, size_t n, dsdn_key_maker *make_keys,
                          const struct dsdn_ed25519_key **keys)
 {
     struct dsdn_ed25519_key *fresh[DSDN_ED25519_BATCH];
     bool valid[DSDN_ED25519_BATCH];
+    uint32_t pooled[DSDN_ED25519_BATCH];
     size_t fresh_cnt = 0;
+    if (cache->pool)
+        pool_find(cache->pool, items, n, make_keys, pooled, keys);
+    else
+        memset(pooled, 0, n * sizeof *pooled);
     cache->call++;
     for (size_t i = 0; i < n; i++) {
-        uint32_t *chain = chain_of(cache, items[i].public_key), at = *chain;
-        while (at && !dsdn_equal32(cache->keys[at - 1].bytes, items[i].public_key))
-            at = cache->places[at - 1].next;
+        if (pooled[i]) continue;
+        uint32_t at = look_up(cache, items[i].public_key);
         if (!at) {
-            at = take_place(cache) + 1;
-            memcpy(cache->keys[at - 1].bytes, items[i].public_key, 32);
-            cache->places[at - 1].next = *chain;
-            *chain = at;
+            at = insert(cache, items[i].public_key);
             fresh[fresh_cnt++] = &cache->keys[at - 1];
         }
         cache->places[at - 1].call = cache->call;
@@ -111,5 +219,5 @@ void dsdn_key_cache_find(struct dsdn_key_cache *cache, const struct dsdn_signatu
     if (fresh_cnt) make_keys(fresh, fresh_cnt, valid);
     for (size_t i = 0; i < fresh_cnt; i++) cache->places[fresh[i] - cache->keys].valid = valid[i];
     for (size_t i = 0; i < n; i++)
-        if (!cache->places[keys[i] - cache->keys].valid) keys[i] = NULL;
+        if (!pooled[i] && !cache->places[keys[i] - cache->keys].valid) keys[i] = NULL;
 }

@@ -150,6 +150,12 @@ size_t dsdn_verify_many(struct dsdn_key_cache *cache, const struct dsdn_signatur
     return first;
 }
 
+void dsdn_key_pool_add(struct dsdn_key_pool *pool, const struct dsdn_signature *items, size_t n)
+{
+    pthread_once(&started, start);
+    dsdn_key_pool_fill(pool, items, n, make_keys);
+}
+
 size_t dsdn_keys_valid(const uint8_t *public_keys, size_t n)
 {
     pthread_once(&started, start);

@@ -186,13 +186,31 @@ static void bundle_messages(struct dsdn_prepared *p, struct hashing *h)
 
 static const char evid_tag[] = "dsdn/evid/1";
 
-/* All ids of a bundle share everything but the event index: one block each. */
+/* Ids of different bundles that are hashed side by side. */
+struct loose_ids {
+    uint32_t cnt;
+    struct dsdn_sha256_job jobs[64];
+    uint8_t messages[64][64], ids[64][32];
+};
+
+static void add_loose_ids(struct loose_ids *l, uint8_t sum[32])
+{
+    dsdn_sha256_many(l->jobs, l->cnt);
+    for (uint32_t i = 0; i < l->cnt; i++)
+        for (size_t k = 0; k < 32; k += 8) dsdn_store64(sum + k, dsdn_load64(sum + k) ^ dsdn_load64(l->ids[i] + k));
+    l->cnt = 0;
+}
+
+/* All ids of a bundle share everything but the event index: one block each.  Those that would leave more than half of the lanes
+ * empty are hashed together with those of other bundles. */
 static void event_ids(struct dsdn_prepared *p)
 {
+    const uint32_t lanes = (uint32_t)dsdn_sha256_lanes();
+    struct loose_ids loose;
+    loose.cnt = 0;
     for (uint32_t i = 0; i < p->bundle_cnt; i++) {
         const struct dsdn_prepared_bundle *b = &p->bundles[i];
-        uint8_t message[1 + sizeof evid_tag - 1 + 32 + 4 + 4], *at = message;
-        *at++ = sizeof evid_tag - 1;
+        uint8_t message[1 + sizeof evid_tag - 1 + 32 + 4 + 4] = {sizeof evid_tag - 1}, *at = message + 1;
         memcpy(at, evid_tag, sizeof evid_tag - 1);
         at += sizeof evid_tag - 1;
         memcpy(at, b->bundle.kind == DSDN_BUNDLE_AUTHORITY ? p->batch.hash : b->message, 32);
@@ -201,8 +219,17 @@ static void event_ids(struct dsdn_prepared *p)
             dsdn_store32(at, i);
             at += 4;
         }
-        dsdn_sha256_counted(message, (uint32_t)(at - message) + 4, 0, b->op_cnt, p->event_id_sum, NULL);
+        const uint32_t len = (uint32_t)(at - message) + 4, rest = b->op_cnt % lanes;
+        uint32_t done = 2 * rest > lanes ? b->op_cnt : b->op_cnt - rest;
+        if (done) dsdn_sha256_counted(message, len, 0, done, p->event_id_sum, NULL);
+        for (; done < b->op_cnt; done++) {
+            uint8_t *copy = memcpy(loose.messages[loose.cnt], message, sizeof message);
+            dsdn_store32(copy + len - 4, done);
+            loose.jobs[loose.cnt] = (struct dsdn_sha256_job){copy, NULL, len, 0, loose.ids[loose.cnt]};
+            if (++loose.cnt == sizeof loose.jobs / sizeof *loose.jobs) add_loose_ids(&loose, p->event_id_sum);
+        }
     }
+    add_loose_ids(&loose, p->event_id_sum);
 }
 
 enum { GROUP_MAX = 16 };

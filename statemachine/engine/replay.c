@@ -1,12 +1,15 @@
 #include "statemachine/replay.h"
 
+#include "log/hash.h"
+#include "log/key_pool.h"
+
 #include <pthread.h>
 #include <stdlib.h>
 
 /* A ring of slots, oldest first.  A slot is FREE, BUSY (somebody reads, frames and hashes it), SIGNING (its
  * signatures, those inside payloads at least, are taken in portions by whoever is idle), or READY for the
  * engine.  One mutex guards states; the work is outside it. */
-enum { SLOTS = 16, GROUP = 4, PORTION = 128 };
+enum { SLOTS_MIN = 16, SLOTS_MAX = 64, PORTION = 128, KEYS = 1 << 14 };
 enum slot_state { FREE, BUSY, SIGNING, READY };
 
 struct slot {
@@ -27,8 +30,10 @@ struct ring {
     const struct dsdn_replay_options *options;
     pthread_mutex_t mutex;
     pthread_cond_t changed;
-    struct slot slots[SLOTS];
-    uint64_t head, tail; /* slots [head, tail) are in use; slot of i is i % SLOTS */
+    struct dsdn_key_pool *keys;
+    struct slot slots[SLOTS_MAX];
+    uint32_t slot_cnt;
+    uint64_t head, tail; /* slots [head, tail) are in use; slot of i is i % slot_cnt */
     bool reading;        /* one reader at a time: a source is sequential */
     bool ended;          /* the source is exhausted, failed, or its end sequence was read */
     bool stopping;
@@ -43,7 +48,7 @@ struct worker {
 
 static struct slot *slot_at(struct ring *r, uint64_t i)
 {
-    return &r->slots[i % SLOTS];
+    return &r->slots[i % r->slot_cnt];
 }
 
 /* Says in which record a fault is.  Whoever saw only the batch may have counted from its start: that is no
@@ -77,7 +82,7 @@ static uint32_t read_group(struct ring *r, uint64_t first, uint32_t want, bool *
 
 static void check_group(struct ring *r, uint64_t first, uint32_t cnt)
 {
-    struct dsdn_prepared *good[GROUP];
+    struct dsdn_prepared *good[DSDN_SHA256_LANES_MAX];
     uint32_t n = 0;
     const struct dsdn_catalogue *catalogue = dsdn_engine_catalogue(r->engine);
     for (uint32_t i = 0; i < cnt; i++) {
@@ -113,6 +118,25 @@ static bool wants_signatures(const struct ring *r, const struct slot *s)
 {
     if (s->rc || !(r->options->checks & DSDN_CHECK_SIGNATURES)) return false;
     return !(r->options->trust_checked && s->record.flags & DSDN_RECORD_SIGNATURES_CHECKED);
+}
+
+/* One batch has too few new authors to fill the vectors that check keys, so those of a group are checked together. */
+static void check_authors(struct ring *r, uint64_t first, uint32_t cnt)
+{
+    struct dsdn_signature items[256];
+    size_t n = 0;
+    for (uint32_t i = 0; i < cnt; i++) {
+        const struct slot *s = slot_at(r, first + i);
+        if (!wants_signatures(r, s) || s->prepared.signed_cnt > 2 * PORTION) continue; /* several threads share that one */
+        for (uint32_t k = 0; k < s->prepared.bundle_cnt; k++) {
+            const struct dsdn_bundle *b = &s->prepared.bundles[k].bundle;
+            if (b->kind != DSDN_BUNDLE_AUTHORITY) items[n++].public_key = b->author;
+            if (n < sizeof items / sizeof *items) continue;
+            dsdn_key_pool_add(r->keys, items, n);
+            n = 0;
+        }
+    }
+    if (n) dsdn_key_pool_add(r->keys, items, n);
 }
 
 /* Which of a slot's signatures (see dsdn_prepare_verify) are verified: without a check of signatures only
@@ -162,9 +186,9 @@ static bool work(struct ring *r, struct dsdn_key_cache *cache)
         }
         return true;
     }
-    if (r->reading || r->ended || r->stopping || r->tail - r->head >= SLOTS) return false;
+    if (r->reading || r->ended || r->stopping || r->tail - r->head >= r->slot_cnt) return false;
     uint64_t first = r->tail;
-    uint32_t want = SLOTS - (uint32_t)(r->tail - r->head);
+    uint32_t want = r->slot_cnt - (uint32_t)(r->tail - r->head);
     if (want > r->group)
         want = r->group;
     else if (want < r->group && r->tail != r->head)
@@ -182,6 +206,7 @@ static bool work(struct ring *r, struct dsdn_key_cache *cache)
     pthread_cond_broadcast(&r->changed);
     pthread_mutex_unlock(&r->mutex);
     check_group(r, first, cnt);
+    check_authors(r, first, cnt);
     pthread_mutex_lock(&r->mutex);
     for (uint32_t i = 0; i < cnt; i++) {
         struct slot *s = slot_at(r, first + i);
@@ -319,15 +344,20 @@ int dsdn_replay(struct dsdn_engine *e, struct dsdn_source *source, const struct 
     r->engine = e;
     r->source = source;
     r->options = options;
-    r->group = options->checks & DSDN_CHECK_SIGNATURES && jobs > 1 ? 2 : options->checks ? GROUP : 2;
+    r->group = options->checks && dsdn_sha256_lanes() > 2 ? (uint32_t)dsdn_sha256_lanes() : 2; /* a body for each lane */
+    r->slot_cnt = r->group * (jobs + 2);
+    r->slot_cnt = r->slot_cnt < SLOTS_MIN ? SLOTS_MIN : r->slot_cnt > SLOTS_MAX ? SLOTS_MAX : r->slot_cnt;
+    r->keys = dsdn_key_pool_new(KEYS);
     pthread_mutex_init(&r->mutex, NULL);
     pthread_cond_init(&r->changed, NULL);
     unsigned started = 0;
     for (unsigned i = 0; !rc && i < jobs; i++) {
         workers[i].ring = r;
-        workers[i].cache = dsdn_key_cache_new(1u << 14);
-        if (!workers[i].cache)
+        workers[i].cache = dsdn_key_cache_new(KEYS);
+        if (!workers[i].cache || !r->keys)
             rc = dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a cache of checked keys");
+        else
+            dsdn_key_cache_share(workers[i].cache, r->keys);
         /* Worker 0 is the calling thread.  A thread that cannot be had costs speed, nothing else. */
         if (!rc && i && pthread_create(&workers[i].thread, NULL, work_all, &workers[i]) == 0)
             started = i;
@@ -341,7 +371,8 @@ int dsdn_replay(struct dsdn_engine *e, struct dsdn_source *source, const struct 
     pthread_mutex_unlock(&r->mutex);
     for (unsigned i = 1; i <= started; i++) pthread_join(workers[i].thread, NULL);
     for (unsigned i = 0; i < jobs; i++) dsdn_key_cache_free(workers[i].cache);
-    for (uint32_t i = 0; i < SLOTS; i++) {
+    dsdn_key_pool_free(r->keys);
+    for (uint32_t i = 0; i < r->slot_cnt; i++) {
         dsdn_buffer_free(&r->slots[i].buffer);
         dsdn_prepared_free(&r->slots[i].prepared);
     }

@@ -2,9 +2,10 @@
 
 #include <jansson.h>
 #include <openssl/evp.h>
+#include <pthread.h>
 #include <sodium.h>
 
-#include "log/sign.h"
+#include "log/key_pool.h"
 
 static void self_test(void **state)
 {
@@ -248,6 +249,62 @@ static void many(void **state)
     }
 }
 
+enum { POOL_ITEMS = 300, POOL_KEYS = 70, POOL_THREADS = 3 };
+
+struct pool_user {
+    struct dsdn_key_pool *pool;
+    const struct dsdn_signature *items;
+    size_t step; /* signatures in one call */
+    bool got[POOL_ITEMS];
+    pthread_t thread;
+};
+
+static void *use_pool(void *argument)
+{
+    struct pool_user *user = argument;
+    struct dsdn_key_cache *cache = dsdn_key_cache_new(16);
+    dsdn_key_cache_share(cache, user->pool);
+    if (user->step == POOL_ITEMS) dsdn_key_pool_add(user->pool, user->items, POOL_ITEMS);
+    for (size_t i = 0; i < POOL_ITEMS; i += user->step) dsdn_verify_many(cache, user->items + i, user->step, user->got + i);
+    dsdn_key_cache_free(cache);
+    return NULL;
+}
+
+/* Threads meet the same new keys at the same time, in a pool that has room for one, some or all of them. */
+static void pool_never_decides(void **state)
+{
+    (void)state;
+    static const uint8_t digest[32] = {9}, invalid[32];
+    static const uint32_t capacities[] = {1, 32, 128};
+    static const size_t steps[POOL_THREADS] = {POOL_ITEMS, 1, 30};
+    static struct dsdn_sign_key keys[POOL_KEYS];
+    uint8_t signed_by[POOL_KEYS][64];
+    struct dsdn_signature items[POOL_ITEMS];
+    bool want[POOL_ITEMS];
+    for (uint8_t i = 0; i < POOL_KEYS; i++) {
+        dsdn_sign_key_from_seed(&keys[i], (const uint8_t[32]){i, 5});
+        dsdn_sign(&keys[i], digest, signed_by[i]);
+    }
+    for (size_t i = 0; i < POOL_ITEMS; i++) {
+        const uint8_t *key = i % 11 == 3 ? invalid : keys[(i + (i % 13 == 5)) % POOL_KEYS].public_key;
+        items[i] = (struct dsdn_signature){key, signed_by[i % POOL_KEYS], digest, 32};
+        want[i] = i % 11 != 3 && i % 13 != 5;
+    }
+    for (size_t c = 0; c < sizeof capacities / sizeof *capacities; c++) {
+        struct dsdn_key_pool *pool = dsdn_key_pool_new(capacities[c]);
+        struct pool_user users[POOL_THREADS];
+        assert_non_null(pool);
+        for (size_t t = 0; t < POOL_THREADS; t++) {
+            users[t] = (struct pool_user){.pool = pool, .items = items, .step = steps[t]};
+            assert_int_equal(pthread_create(&users[t].thread, NULL, use_pool, &users[t]), 0);
+        }
+        for (size_t t = 0; t < POOL_THREADS; t++) pthread_join(users[t].thread, NULL);
+        for (size_t t = 0; t < POOL_THREADS; t++) assert_memory_equal(users[t].got, want, sizeof want);
+        dsdn_key_pool_free(pool);
+    }
+    dsdn_key_pool_free(NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -255,6 +312,7 @@ int main(void)
         cmocka_unit_test(torsioned_keys), cmocka_unit_test(keys_published),
         cmocka_unit_test(signatures),     cmocka_unit_test(cache_never_decides),
         cmocka_unit_test(many),           cmocka_unit_test(cache_keeps_what_it_uses),
+        cmocka_unit_test(pool_never_decides),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
