@@ -88,6 +88,7 @@ declare -A given=() kind=(
     [DSDN_INGRESS_PEERS]=address [DSDN_INGRESS_ADDRESS]=text [DSDN_INGRESS_HISTORY]=days
     [DSDN_INGRESS_SERVE_MBIT]=1-1000000 [DSDN_INGRESS_STRANGERS]=1-1000000
     [DSDN_ADMIN_FROM]=text [DSDN_NODE_UNPIN]=flag [DSDN_PLAIN]="on off" [DSDN_TLS_CERT]=file [DSDN_TLS_KEY]=secret
+    [DSDN_STATE_DIR]=text
     [LOG_LEVEL]="error info debug" [LOG_JSON]=flag)
 
 # check_value NAME: what it says is of its kind.

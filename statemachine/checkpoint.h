@@ -60,7 +60,7 @@ struct dsdn_checkpoint_info {
  *
  * It is synchronous: the engine stands still meanwhile, less than 1 us a row with fsync (210,000 rows: 0.15 s
  * on a busy machine with two cores).  Memory: 8 bytes a row, 32 more for the table being sorted, and one
- * block. */
+ * block.  With a state directory (state_dir.h) those arrays are files there, and so is a copy of the rows. */
 int dsdn_checkpoint_write(struct dsdn_engine *engine, struct dsdn_view genesis, unsigned threads,
                           const struct dsdn_io *io, const char *path, struct dsdn_checkpoint_info *info,
                           struct dsdn_error *error);

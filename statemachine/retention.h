@@ -13,6 +13,9 @@ struct dsdn_retention {
     uint64_t period_ms; /* of log time; 0: keep everything */
     /* The ordinal of the oldest event that is still needed in this state, or UINT64_MAX; may be NULL. */
     uint64_t (*oldest_needed)(const struct dsdn_state *state);
+    /* The sequence of the oldest batch that a reader of the log still needs now, or UINT64_MAX; may be NULL. */
+    uint64_t (*oldest_unread)(const void *self);
+    const void *self;
 };
 
 /* dsdn_follow_retain is called before the first height is fed.  USAGE unless the follower was opened with `advance`,

@@ -47,6 +47,12 @@ void daemon_announce(const char *line);
 #define DAEMON_KEEP_LOG(commands)                                                                                             \
     {"keep-log", 0, CLI_NUMBER, "DAYS", HOST_AT(keep_log_days), 0, 36500, commands, NULL, NULL,                               \
      "days of log history to keep; 0: all (30 in a new data directory, otherwise all)", NULL}
+#define DAEMON_KEEP_ALL_LOG(commands)                                                                                         \
+    {"keep-log", 0, CLI_NUMBER, "DAYS", HOST_AT(keep_log_days), 0, 36500, commands, NULL, NULL,                               \
+     "days of log history to keep; 0: all (all)", NULL}
+#define DAEMON_STATE_DIR(commands)                                                                                            \
+    {"state-dir", 0, CLI_TEXT, "DIR", HOST_AT(state_dir), 0, 0, commands, "DSDN_STATE_DIR", "DIR",                            \
+     "keep the state in scratch files in this directory, so that it can exceed the memory", NULL}
 #define DAEMON_HTTPS_OPTIONS(commands)                                                                                        \
     {"tls-cert", 0, CLI_TEXT, "FILE", HOST_AT(tls_cert), 0, 0, commands, "DSDN_TLS_CERT", "FILE",                             \
      "serve HTTPS instead of HTTP, with this certificate chain (PEM); reloaded when it changes", NULL},                       \

@@ -215,6 +215,7 @@ static const struct cli_option options[] = {
      "price per unit of gas, such as 0.004 (default: the Celestia node's estimate)", read_gas_price},
     {"repost-fee", 0, CLI_NUMBER, "UTIA", AT(run.repost_fee), 0, 1000000000, RUN | SERVE, "DA_REPOST_FEE", NULL,
      "fees that may be paid twice, to repost 4 blocks after an unknown outcome instead of 44 (10000)", NULL},
+    DAEMON_STATE_DIR(RUN | SERVE),
     DAEMON_FEED(RUN | SERVE),
     {"verbose", 'v', CLI_FLAG, NULL, AT(run.host.verbose), 0, 0, SERVE | RUN, NULL, NULL, "log every batch",
      NULL},

@@ -32,6 +32,7 @@ static const struct cli_option rows[] = {
      "more host names of sites: a name and a label per line", NULL},
     DAEMON_HTTPS_OPTIONS(CLI_ALL),
     DAEMON_KEEP_LOG(CLI_ALL),
+    DAEMON_STATE_DIR(CLI_ALL),
     DAEMON_LOG_OPTIONS(CLI_ALL),
     {.name = NULL}};
 

@@ -26,12 +26,14 @@ static const struct cli_option rows[] = {
     {"coordinator", 0, CLI_TEXT, "URLS", AT(host.coordinator), 0, 0, CLI_ALL, "DSDN_COORDINATOR_URL", NULL,
      "coordinators, separated by commas, to get a checkpoint from when Celestia has pruned", NULL},
     DAEMON_HTTPS_OPTIONS(CLI_ALL),
+    DAEMON_KEEP_ALL_LOG(CLI_ALL),
+    DAEMON_STATE_DIR(CLI_ALL),
     DAEMON_LOG_OPTIONS(CLI_ALL),
     {.name = NULL}};
 
 static const struct cli_scope scopes[] = {
     {CLI_ALL, "--da --token-file --fallback --data --trusted-header --trusted-state", NULL, "--log"},
-    {CLI_ALL, "--join --peers --address --history --serve-mbit --strangers", NULL, "--log"},
+    {CLI_ALL, "--join --peers --address --history --serve-mbit --strangers --keep-log", NULL, "--log"},
     {.options = NULL}};
 
 static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)

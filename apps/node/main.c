@@ -63,6 +63,7 @@ static const struct cli_option rows[] = {
     {"watch", 0, CLI_NUMBER, "N", AT(watches), 0, 1 << 20, RUN, "DSDN_NODE_WATCH", NULL,
      "re-execute one in N results of other nodes, and challenge a wrong one; 0: none (0)", NULL},
     DAEMON_KEEP_LOG(RUN),
+    DAEMON_STATE_DIR(RUN),
     DAEMON_LOG_OPTIONS(RUN),
     {"zone", 'z', CLI_TEXT, "NAME", AT(zone), 0, 0, INIT | RUN, NULL, NULL,
      "failure domain, such as a room, a city or a provider (with --join: named after the address)", NULL},

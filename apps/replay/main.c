@@ -5,6 +5,7 @@
 #include "apps/replay/progress.h"
 #include "log/genesis.h"
 #include "log/typed.h"
+#include "statemachine/state_dir.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -99,6 +100,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     o->inputs = list_of(options->inputs.items, options->inputs.cnt);
     interrupt_catch();
     int rc = progress_connect(options, error);
+    if (!rc) rc = dsdn_pages_use_files(options->state_dir, DSDN_PAGES_FILES_FROM, error);
     if (!rc) rc = dsdn_typed_keep(&o->genesis, DSDN_GENESIS_MAX, error);
     if (!rc) rc = dsdn_typed_keep(&o->token_file, DSDN_GENESIS_MAX, error);
     if (!rc && command->bit == COMMAND_CHECKPOINT && strcmp(arguments->items[0], "create") != 0)

@@ -105,6 +105,8 @@ const struct cli_option replay_options[] = {
      "write findings, roots and fingerprints to FILE as NDJSON, as they are found", NULL},
     {"state", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, LAYERED & ~(uint64_t)COMMAND_RECORD, NULL, "DIR",
      "directory for the progress of an interrupted run and the log read from Celestia", NULL},
+    {"state-dir", 0, CLI_TEXT, "DIR", AT(state_dir), 0, 0, READING & ~(uint64_t)COMMAND_EXPORT, NULL, "DIR",
+     "keep the state in scratch files in DIR, so that it can exceed the memory", NULL},
     {"data", 0, CLI_TEXT, "DIR", AT(audit.state), 0, 0, COMMAND_DOCTOR, NULL, "DIR",
      "also test the next heights needed by the daemon with this data directory", NULL},
     {"resume", 0, CLI_FLAG, NULL, AT(audit.resume), 0, 0, COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_RECORD, NULL,

@@ -10,7 +10,7 @@ struct options {
     struct audit_options audit; /* most options are read straight into it */
     uint64_t command;           /* its bit in commands.h */
     bool quiet, no_color;
-    const char *progress, *listen;
+    const char *progress, *listen, *state_dir;
     struct cli_list witness, without, inputs;
 };
 

@@ -85,6 +85,7 @@ static const struct cli_option rows[] = {
      "start from this checkpoint, which must have this state root", NULL},
     CLI_CA_FILE(CLI_ALL),
     DAEMON_KEEP_LOG(CLI_ALL),
+    DAEMON_STATE_DIR(CLI_ALL),
     DAEMON_LOG_OPTIONS(CLI_ALL),
     {.name = NULL}};
 

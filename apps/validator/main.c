@@ -47,6 +47,8 @@ static const struct cli_option rows[] = {
     {"member", 0, CLI_READ, "KEY", 0, 0, 0, AGREE | DECLARE, NULL, NULL,
      "public key of a member of the next quorum set, 64 hex digits; repeat for each member", read_member},
     {"output", 'o', CLI_TEXT, "FILE", AT(output), 0, 0, DECLARE, NULL, "FILE", "file for the signed transaction", NULL},
+    DAEMON_KEEP_ALL_LOG(RUN),
+    DAEMON_STATE_DIR(FOLLOWS),
     DAEMON_LOG_OPTIONS(FOLLOWS),
     {.name = NULL}};
 

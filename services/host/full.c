@@ -1,6 +1,7 @@
 #include "services/host/full.h"
 
 #include "net/clock.h"
+#include "statemachine/state_dir.h"
 
 #include <sys/statvfs.h>
 
@@ -26,6 +27,9 @@ int full_bear(struct full *f, const struct dsdn_lines *lines, const char *dir, i
         return rc;
     }
     bool room = statvfs(dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize > ROOM;
+    /* The state directory may be on another disk, and may need gigabytes at once. */
+    if (f->refusals != dsdn_pages_refusals()) room = false;
+    f->refusals = dsdn_pages_refusals();
     f->vain = room ? f->vain + 1 : 0;
     if (f->vain > VAIN_MAX) return rc;
     f->on = true;

@@ -10,6 +10,7 @@ struct full {
     bool on;
     uint64_t again_ms;
     uint32_t vain; /* attempts in a row that failed although there was room */
+    uint64_t refusals; /* dsdn_pages_refusals at the last failure */
     struct dsdn_trouble trouble;
 };
 

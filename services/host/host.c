@@ -6,6 +6,7 @@
 #include "services/host/control/control.h"
 #include "services/host/control/feed.h"
 #include "services/host/service.h"
+#include "statemachine/state_dir.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -144,9 +145,12 @@ int host_open_log(struct host *h, struct dsdn_shelf *shelf, struct dsdn_error *e
     struct follower_options follower = host_follower_options(h);
     follower.shelf = shelf;
     follower.retention.oldest_needed = h->service->oldest_needed;
+    follower.retention.oldest_unread = h->service->oldest_unread;
+    follower.retention.self = h;
     /* A wrong URL is reported before a long log is opened. */
     int rc = o->coordinator ? coordinators_parse(&h->post.coordinators, o->coordinator, error) : DSDN_OK;
-    if (!rc && h->service->prunes) rc = keep_log_choose(o->data, o->keep_log_days, &follower.retention.period_ms, error);
+    if (!rc && (h->service->prunes || o->keep_log_days != KEEP_LOG_UNSET))
+        rc = keep_log_choose(o->data, o->keep_log_days, &follower.retention.period_ms, error);
     if (!rc) rc = follower_open(&h->follower, &follower, error);
     if (!rc) rc = host_save_network(h, error);
     if (!rc && h->p2p) rc = open_for_peers(h, error);
@@ -328,7 +332,8 @@ int host_begin(const struct service *service, struct host *h, const struct host_
     h->options = o;
     h->reading.passing_ms = READING_PASSES_MS;
     h->full.advice = service->disk_advice;
-    return service_lines(&h->lines, o->log_format, o->quiet, o->verbose, error);
+    int rc = service_lines(&h->lines, o->log_format, o->quiet, o->verbose, error);
+    return rc || !o->state_dir ? rc : dsdn_pages_use_files(o->state_dir, DSDN_PAGES_FILES_FROM, error);
 }
 
 void host_end(struct host *h)

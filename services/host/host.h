@@ -47,8 +47,9 @@ struct service {
     bool reopens;            /* after a switch to a checkpoint host_run returns with `reopen` set, and is called again */
     bool attests;            /* it declares state roots (statemachine/follow.h) */
     bool bulk;               /* its HTTP requests have large bodies (dsdn_server_options.bulk) */
-    bool prunes;             /* it deletes old history (keep_log.h), except what `oldest_needed` protects */
-    uint64_t (*oldest_needed)(const struct dsdn_state *state); /* statemachine/retention.h */
+    bool prunes;             /* it deletes old history by default (keep_log.h); others do so only if told to */
+    uint64_t (*oldest_needed)(const struct dsdn_state *state); /* these two protect history: statemachine/retention.h */
+    uint64_t (*oldest_unread)(const void *self);
 
     /* Calls host_open_log and host_listen, and ends with host_announce.  `close` is called even if it fails. */
     int (*open)(void *self, struct dsdn_error *error);

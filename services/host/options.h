@@ -21,6 +21,7 @@ struct control_calls;
 
 struct host_options {
     const char *data;        /* data directory; created if its parent exists */
+    const char *state_dir;   /* scratch files for the state; NULL: it is in memory */
     const char *genesis;     /* file */
     const char *da;          /* URL of a Celestia node */
     const char *token_file;  /* NULL: the token is in DA_AUTH_TOKEN */
@@ -31,7 +32,7 @@ struct host_options {
     uint64_t pin_height;     /* a trusted Celestia header; 0: the one in the genesis */
     uint8_t pin_hash[32];
     uint64_t poll_ms;       /* between requests for Celestia's newest block */
-    uint64_t keep_log_days; /* for a service that prunes; 0: keep everything; KEEP_LOG_UNSET: see keep_log.h */
+    uint64_t keep_log_days; /* 0: keep everything; KEEP_LOG_UNSET: see keep_log.h */
     struct peering_options peering;
     const char *tls_cert, *tls_key; /* PEM files for HTTPS; NULL: plain HTTP */
     const char *admin_from;         /* dsdn_server_options.admin_from */

@@ -210,6 +210,13 @@ static int on_tick(void *self, struct dsdn_error *error)
     return DSDN_OK;
 }
 
+/* --keep-log deletes no batch before it is committed, however long the database is away. */
+static uint64_t oldest_unread(const void *self)
+{
+    const struct mirror *p = self;
+    return p->shown.begun ? p->shown.tables.next : 0;
+}
+
 /* ---- opening ---- */
 
 /* If the genesis file cannot be read, opening the log reports why. */
@@ -275,6 +282,7 @@ int mirror_run(const struct mirror_options *options, struct dsdn_error *error)
                                            .ready_help = "1 when the tables are up to date with the log",
                                            .disk_advice = "free some disk space; until then the tables are not updated",
                                            .any_catalogue = true,
+                                           .oldest_unread = oldest_unread,
                                            .open = on_open,
                                            .close = on_close,
                                            .applied = on_applied,

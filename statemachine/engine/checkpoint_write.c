@@ -3,6 +3,7 @@
  * what was encoded. */
 #include "statemachine/engine/checkpoint_layout.h"
 #include "statemachine/engine/engine_internal.h"
+#include "statemachine/state/sparse.h"
 
 #include "log/genesis.h"
 #include "log/hash.h"
@@ -14,11 +15,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* The rows of one table in key order. */
+struct order {
+    const uint8_t *rows;      /* the table's, or `copy` */
+    struct dsdn_pages sorted; /* numbers of those rows, by rank */
+    struct dsdn_pages ranks, copy;
+};
+
 struct writer {
     const struct dsdn_state *state;
     unsigned threads;
     struct ckp_header header;
-    uint32_t *sorted[DSDN_STATE_TABLES_MAX]; /* row numbers in key order */
+    struct order orders[DSDN_STATE_TABLES_MAX];
     uint32_t *ranks[DSDN_STATE_TABLES_MAX];  /* rank by row number */
     uint8_t tables[DSDN_STATE_TABLES_MAX];   /* number of each table of the file */
     uint8_t *block;                          /* room for one, and for what an encoder writes behind a value */
@@ -52,25 +60,54 @@ static int for_tables(struct writer *w, uint32_t cnt, int (*each)(struct writer 
 {
     uint32_t next = 0;
     uint64_t rows = 0;
+    bool in_files = false;
     struct share own = {w, each, cnt, &next, DSDN_OK, DSDN_ERROR_INIT}, other = own;
     pthread_t thread;
-    for (uint32_t i = 0; i < w->state->table_cnt; i++) rows += w->state->tables[i].live_cnt;
-    bool split = w->threads > 1 && rows >= SPLIT_ROWS && pthread_create(&thread, NULL, take_tables, &other) == 0;
+    for (uint32_t i = 0; i < w->state->table_cnt; i++) {
+        rows += w->state->tables[i].live_cnt;
+        in_files |= dsdn_pages_in_files(&w->state->tables[i].pages[DSDN_PAGES_ROWS]); /* two such tables at once would evict each other */
+    }
+    bool split = w->threads > 1 && rows >= SPLIT_ROWS && !in_files && pthread_create(&thread, NULL, take_tables, &other) == 0;
     take_tables(&own);
     if (split) pthread_join(thread, NULL);
     if (error && (own.rc || other.rc)) *error = own.rc ? own.error : other.error;
     return own.rc ? own.rc : other.rc;
 }
 
+/* Key order is random in the table, so rows in files would cost a disk read each.  They are read once in their own order
+ * instead, and each is appended to the run of its ranks in a copy.  Either pass needs one run, or a page of every run,
+ * in memory. */
+static int gather(const struct dsdn_table *t, struct order *o, struct dsdn_error *error)
+{
+    enum { RUNS = 64 };
+    const uint32_t *ranks = o->ranks.start, run_len = t->live_cnt / RUNS + 1;
+    uint32_t *sorted = o->sorted.start, filled[RUNS] = {0};
+    int rc = dsdn_pages_grow(&o->copy, (size_t)t->live_cnt * t->row_size, "a checkpoint", error);
+    if (rc) return rc;
+    dsdn_pages_expect(&t->pages[DSDN_PAGES_ROWS], false);
+    for (uint32_t row = 0; row < t->row_end; row++) {
+        if (!dsdn_table_live(t, row)) continue;
+        uint32_t run = ranks[row] / run_len, place = run * run_len + filled[run]++;
+        memcpy((uint8_t *)o->copy.start + (size_t)place * t->row_size, dsdn_row_at(t, row, t->row_size), t->row_size);
+        sorted[ranks[row]] = place;
+    }
+    dsdn_pages_expect(&t->pages[DSDN_PAGES_ROWS], true);
+    o->rows = o->copy.start;
+    return DSDN_OK;
+}
+
 static int sort_table(struct writer *w, uint32_t i, struct dsdn_error *error)
 {
     const struct dsdn_table *t = &w->state->tables[i];
-    int rc = dsdn_table_sorted(t, &w->sorted[i], error);
+    struct order *o = &w->orders[i];
+    int rc = dsdn_table_sort(t, &o->sorted, error);
+    if (!rc) rc = dsdn_pages_grow(&o->ranks, (size_t)t->row_end * 4 + 4, "a checkpoint", error);
     if (rc) return rc;
-    w->ranks[i] = malloc((size_t)t->row_end * 4 + 4);
-    if (!w->ranks[i]) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to rank %u rows of %s", t->row_end, t->desc->name);
-    for (uint32_t rank = 0; rank < t->live_cnt; rank++) w->ranks[i][w->sorted[i][rank]] = rank;
-    return DSDN_OK;
+    const uint32_t *sorted = o->sorted.start;
+    w->ranks[i] = o->ranks.start;
+    for (uint32_t rank = 0; rank < t->live_cnt; rank++) w->ranks[i][sorted[rank]] = rank;
+    o->rows = t->rows;
+    return dsdn_pages_in_files(&t->pages[DSDN_PAGES_ROWS]) ? gather(t, o, error) : DSDN_OK;
 }
 
 /* Added columns that stand in every row of the table: up to the last that any row has. */
@@ -124,16 +161,17 @@ static uint32_t encode_block(struct writer *w, uint32_t place, uint32_t first, u
     uint32_t table = w->tables[place], columns = w->header.info.tables[place].columns;
     const struct dsdn_table *t = &w->state->tables[table];
     const struct dsdn_table_desc *desc = t->desc;
-    const uint32_t *rows = w->sorted[table] + first;
+    const struct order *order = &w->orders[table];
+    const uint32_t *rows = (const uint32_t *)order->sorted.start + first;
     uint32_t added = columns ? columns - dsdn_ckp_rows(desc, 0).columns : 0, its = added, gap = 0;
     uint8_t *out = w->block;
     for (uint32_t i = 0; i < cnt; i++) {
         if (i + 8 < cnt) { /* rows lie in any order */
-            const uint8_t *ahead = dsdn_row_at(t, rows[i + 8], desc->row_size);
+            const uint8_t *ahead = order->rows + (size_t)rows[i + 8] * desc->row_size;
             __builtin_prefetch(ahead);
             __builtin_prefetch(ahead + 64);
         }
-        const uint8_t *row = dsdn_row_at(t, rows[i], desc->row_size);
+        const uint8_t *row = order->rows + (size_t)rows[i] * desc->row_size;
         memcpy(out, row, desc->key_len);
         out += desc->key_len;
         out += desc->encode(w->state, row, out, (const uint32_t *const *)w->ranks);
@@ -272,8 +310,9 @@ int dsdn_checkpoint_write(struct dsdn_engine *engine, struct dsdn_view genesis, 
     if (!rc) rc = write_file(&w, path, error);
     if (!rc && info) *info = w.header.info;
     for (uint32_t i = 0; i < w.state->table_cnt; i++) {
-        free(w.sorted[i]);
-        free(w.ranks[i]);
+        dsdn_pages_free(&w.orders[i].sorted);
+        dsdn_pages_free(&w.orders[i].ranks);
+        dsdn_pages_free(&w.orders[i].copy);
     }
     free(w.block);
     dsdn_ckp_free(&w.header);

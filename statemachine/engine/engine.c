@@ -185,6 +185,25 @@ __attribute__((always_inline)) static inline void prefetch_rows(const struct dsd
     for (uint32_t i = 0; i < op->touches; i++) dsdn_table_prefetch_row(&s->tables[op->table[i]], op->hash[i]);
 }
 
+/* What prefetching is to the caches, for a state in files: while the thread has to read from the disk, the pages of a whole
+ * batch are requested at once, slots first.  Waiting for them one fault at a time would leave the device idle. */
+static void read_ahead(struct dsdn_engine *e, const struct dsdn_prepared *p)
+{
+    uint64_t blocks = dsdn_pages_blocks_read();
+    if (blocks == e->blocks_read) return;
+    e->blocks_read = blocks;
+    for (int rows = 0; rows < 2; rows++)
+        for (const struct dsdn_op *op = p->ops; op < p->ops + p->op_cnt; op++)
+            for (uint32_t i = 0; i < op->touches; i++) {
+                const struct dsdn_table *t = &e->state.tables[op->table[i]];
+                uint64_t at = (uint32_t)op->hash[i] & t->slot_mask;
+                if (!rows)
+                    dsdn_pages_read_ahead(&t->pages[DSDN_PAGES_SLOTS], at * sizeof *t->slots, 1);
+                else if (t->slots[at] && t->slots[at] >> 32 == (uint32_t)op->hash[i])
+                    dsdn_pages_read_ahead(&t->pages[DSDN_PAGES_ROWS], ((size_t)(uint32_t)t->slots[at] - 1) * t->row_size, t->row_size);
+            }
+}
+
 /* The author class decides before the feature level. */
 static void make_gate(struct dsdn_engine *e, uint8_t level)
 {
@@ -375,6 +394,7 @@ int dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsd
     int rc = reserve(e, p, &tick, budget, error);
     if (rc) return dsdn_error_in(error, h->sequence), rc;
     if (s->changes) dsdn_changes_forget(s);
+    read_ahead(e, p);
 
     struct run r = {.e = e, .p = p, .transcript = e->transcript + 64};
     make_gate(e, dsdn_head(s)->feature_level);

@@ -21,6 +21,7 @@ struct dsdn_engine {
     struct dsdn_key_cache *keys; /* of signatures that reducers check: the same members sign again and again */
     struct dsdn_good_signatures good;
     uint64_t applied;
+    uint64_t blocks_read; /* dsdn_pages_blocks_read before the last batch */
     uint8_t fingerprint[32]; /* of the newest batch */
     bool fingerprint_known;
     dsdn_observer *observer; /* NULL: nobody watches */

@@ -93,7 +93,7 @@ static int flush_table(const struct dsdn_state *s, struct dsdn_table *t, unsigne
     if (rc || !t->dirty_cnt) return rc;
     uint32_t most = t->dirty_cnt < PIECE ? t->dirty_cnt : PIECE;
     struct dsdn_pages room = {0};
-    rc = dsdn_pages_grow(&room, (size_t)most * 68, "hashes of rows", error);
+    rc = dsdn_pages_grow_in_memory(&room, (size_t)most * 68, "hashes of rows", error);
     if (rc) return rc;
     uint8_t *hashes = room.start;
     uint32_t *rows = (uint32_t *)(void *)(hashes + 64 * (size_t)most);
@@ -188,7 +188,10 @@ struct taker {
 static int table_root(struct waiting *w, uint32_t number, unsigned threads, struct dsdn_error *error)
 {
     struct dsdn_table *t = &w->engine->state.tables[number];
+    bool many = t->dirty_cnt > t->row_end / 16;
+    if (many) dsdn_pages_expect(&t->pages[DSDN_PAGES_ROWS], false);
     int rc = flush_table(&w->engine->state, t, threads, error);
+    if (many) dsdn_pages_expect(&t->pages[DSDN_PAGES_ROWS], true);
     if (!rc) dsdn_tree_root(t->tree, threads, w->roots->tables[number]);
     return rc;
 }
@@ -216,7 +219,8 @@ static int all_roots(struct waiting *w, unsigned threads, struct dsdn_error *err
     int rc = DSDN_OK;
     for (; !rc && threads > 1 && w->next < w->engine->table_cnt; w->next++) {
         uint32_t number = w->order[w->next], cnt = tables[number].dirty_cnt;
-        if (cnt < SPLIT_FROM || cnt <= left / 16 * 9) break;
+        bool in_files = dsdn_pages_in_files(&tables[number].pages[DSDN_PAGES_ROWS]); /* two trees at once would evict each other */
+        if (cnt < SPLIT_FROM || (cnt <= left / 16 * 9 && !in_files)) break;
         left -= cnt;
         rc = table_root(w, number, threads, error);
     }

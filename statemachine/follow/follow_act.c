@@ -360,6 +360,9 @@ int dsdn_follow_act(struct dsdn_follow *f, struct dsdn_error *error)
     dsdn_engine_free(f->scratch);
     f->scratch = NULL;
     tell_full(f); /* the last turn left room for it */
-    if (f->fatal.code && error) *error = f->fatal;
-    return f->fatal.code;
+    const struct dsdn_error *failure = f->fatal.code ? &f->fatal : &f->no_space;
+    int rc = failure->code;
+    if (rc && error) *error = *failure;
+    f->no_space.code = 0;
+    return rc;
 }

@@ -136,6 +136,7 @@ struct dsdn_follow {
     uint32_t refusal;
     struct dsdn_error fatal; /* code 0: none */
     struct dsdn_error halt;  /* why a batch could not be judged */
+    struct dsdn_error no_space; /* why a confirmation was put off; the end of dsdn_follow_act reports it */
     bool halted;
     bool full,
         told_full; /* there is no room for the direct bundles from queue_next on; the alarm was given */

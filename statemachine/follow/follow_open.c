@@ -309,7 +309,7 @@ int dsdn_follow_state_at(struct dsdn_follow *f, uint64_t next, struct dsdn_engin
         struct dsdn_error bad = DSDN_ERROR_INIT;
         if (f->checkpoints[i].next > next) continue;
         rc = dsdn_follow_restore(f, &f->checkpoints[i], &e, &bad);
-        if (rc == DSDN_E_NO_MEMORY) return dsdn_fail(error, rc, "%s", bad.message);
+        if (rc == DSDN_E_NO_MEMORY || rc == DSDN_E_NO_SPACE) return dsdn_fail(error, rc, "%s", bad.message);
         if (rc && report) report->checkpoints_bad++;
     }
     if (rc) rc = from_genesis(f, &e, error);

@@ -247,6 +247,15 @@ int dsdn_follow_past(struct dsdn_follow *f, uint64_t next, struct dsdn_error *er
     return rc ? rc : dsdn_follow_state_at(f, next, &f->scratch, NULL, error);
 }
 
+/* A full disk passes: the batch stays provisional, and is judged again with the next height. */
+static enum dsdn_judgement cannot_confirm(struct dsdn_follow *f, uint64_t *wait, const struct dsdn_error *error)
+{
+    if (error->code != DSDN_E_NO_SPACE) return give_up(f, error);
+    f->no_space = *error;
+    *wait = 0;
+    return DSDN_JUDGED_WAIT;
+}
+
 static enum dsdn_judgement view_confirm(void *self, uint64_t sequence, uint64_t *wait,
                                         struct dsdn_error *error)
 {
@@ -254,14 +263,15 @@ static enum dsdn_judgement view_confirm(void *self, uint64_t sequence, uint64_t 
     struct dsdn_prepared *p = &f->prepared;
     struct dsdn_record record;
     if (f->fatal.code) return *error = f->fatal, DSDN_JUDGED_HALT;
+    if (f->no_space.code) return DSDN_JUDGED_WAIT; /* confirmations keep their order */
     int rc = dsdn_follow_past(f, sequence, error);
     if (!rc) rc = dsdn_store_read(f->store, sequence, &f->buffer, &record, error);
     if (!rc)
         rc = dsdn_prepare(p, f->options.catalogue, dsdn_engine_seed(f->scratch), record.batch, record.len,
                           error);
-    if (rc) return give_up(f, error);
+    if (rc) return cannot_confirm(f, wait, error);
     enum dsdn_judgement said = judge_data(f, f->scratch, p, wait, error);
-    if (said == DSDN_JUDGED_VALID && dsdn_engine_apply(f->scratch, p, error)) return give_up(f, error);
+    if (said == DSDN_JUDGED_VALID && dsdn_engine_apply(f->scratch, p, error)) return cannot_confirm(f, wait, error);
     return said;
 }
 

@@ -62,10 +62,11 @@ int dsdn_follow_retention_note(struct dsdn_follow *f, struct dsdn_error *error)
 static struct follow_checkpoint *expired(struct dsdn_follow *f, struct follow_checkpoint *final)
 {
     struct dsdn_position position;
+    uint64_t unread = f->retention.oldest_unread ? f->retention.oldest_unread(f->retention.self) : UINT64_MAX;
     for (size_t i = (size_t)(final - f->checkpoints); i-- > 0 && f->checkpoints[i].next > f->first;) {
         struct follow_checkpoint *c = &f->checkpoints[i];
-        if (c->cut_point && period_between(f, c, final) && !dsdn_store_position(f->store, c->next, &position, NULL) &&
-            position.first_event <= final->needed_from)
+        if (c->cut_point && period_between(f, c, final) && c->next <= unread &&
+            !dsdn_store_position(f->store, c->next, &position, NULL) && position.first_event <= final->needed_from)
             return c;
     }
     return NULL;

@@ -1,19 +1,19 @@
-#include "statemachine/memory.h"
+#include "statemachine/state/memory_files.h"
 #include "statemachine/state/sparse.h"
 
 #include <stdlib.h>
 #include <sys/mman.h>
 
 #define HUGE_PAGE  ((size_t)2 << 20)
-#define RANGE_FROM ((size_t)1 << 20)
-#define RANGE      ((size_t)32 << 30)
+#define RANGE_FROM PAGES_RANGE_FROM
+#define RANGE      PAGES_RANGE
 #define FILL_FROM  ((size_t)64 << 10)
 
 /* A state has hundreds of small arrays, and most stay so: below FILL_FROM they come from the heap.  A range of its own for
  * each would cost two calls of the system, and each call makes the other threads forget their address translations. */
 static bool from_heap(const struct dsdn_pages *p)
 {
-    return p->range && p->range < FILL_FROM;
+    return p->range && p->range < FILL_FROM && !dsdn_pages_in_files(p);
 }
 
 /* Most arrays of a new state hold a few words.  A page for each would be megabytes to clear. */
@@ -66,7 +66,7 @@ static bool make_range(struct dsdn_pages *p, size_t want, bool sparse)
     return start != NULL;
 }
 
-int dsdn_pages_make_room(struct dsdn_pages *p, size_t want, bool sparse, const char *what, struct dsdn_error *error)
+static int grow_in_memory(struct dsdn_pages *p, size_t want, bool sparse, const char *what, struct dsdn_error *error)
 {
     if (want <= p->len) return DSDN_OK;
     want = rounded(want);
@@ -91,6 +91,17 @@ int dsdn_pages_make_room(struct dsdn_pages *p, size_t want, bool sparse, const c
     dsdn_pages_free(p);
     *p = grown;
     return DSDN_OK;
+}
+
+int dsdn_pages_make_room(struct dsdn_pages *p, size_t want, bool sparse, const char *what, struct dsdn_error *error)
+{
+    if (want > p->len && dsdn_pages_wants_files(p, want)) return dsdn_pages_grow_in_files(p, want, what, error);
+    return grow_in_memory(p, want, sparse, what, error);
+}
+
+int dsdn_pages_grow_in_memory(struct dsdn_pages *p, size_t want, const char *what, struct dsdn_error *error)
+{
+    return grow_in_memory(p, want, false, what, error);
 }
 
 int dsdn_pages_grow(struct dsdn_pages *p, size_t want, const char *what, struct dsdn_error *error)

@@ -393,6 +393,7 @@ int dsdn_ordered_make_room(struct dsdn_ordered *o, uint32_t extra, bool sparse, 
     if (cap < need) cap = need;
     int rc = dsdn_pages_make_room(&o->arena, cap * sizeof *o->nodes, sparse, "an ordered index", error);
     if (rc) return rc;
+    dsdn_pages_expect(&o->arena, true);
     o->nodes = o->arena.start;
     o->node_cap = (uint32_t)(o->arena.len / sizeof *o->nodes);
     return DSDN_OK;

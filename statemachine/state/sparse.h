@@ -5,6 +5,7 @@
 #define DSDN_STATEMACHINE_STATE_SPARSE_H
 
 #include "statemachine/ordered.h"
+#include "statemachine/state_dir.h"
 #include "statemachine/table.h"
 
 /* Whether room for `extra` more entries is far out of proportion to the `used` ones. */
@@ -18,5 +19,8 @@ static inline bool dsdn_sparse(uint32_t used, uint32_t extra)
 int dsdn_pages_make_room(struct dsdn_pages *p, size_t want, bool sparse, const char *what, struct dsdn_error *error);
 int dsdn_table_make_room(struct dsdn_table *t, uint32_t extra, bool sparse, struct dsdn_error *error);
 int dsdn_ordered_make_room(struct dsdn_ordered *o, uint32_t extra, bool sparse, struct dsdn_error *error);
+
+/* dsdn_table_sort is dsdn_table_sorted into an array that may be in files.  The caller frees it, also after an error. */
+int dsdn_table_sort(const struct dsdn_table *t, struct dsdn_pages *rows, struct dsdn_error *error);
 
 #endif

@@ -282,6 +282,7 @@ void dsdn_walk_fetch(const struct dsdn_walk *w, uint32_t cnt)
 static int grow(struct dsdn_table *t, int which, size_t want, bool sparse, struct dsdn_error *error)
 {
     int rc = dsdn_pages_make_room(&t->pages[which], want, sparse, t->desc->name, error);
+    if (which == DSDN_PAGES_ROWS) dsdn_pages_expect(&t->pages[which], true);
     t->rows = t->pages[DSDN_PAGES_ROWS].start;
     t->live = t->pages[DSDN_PAGES_LIVE].start;
     t->dirty = t->pages[DSDN_PAGES_DIRTY].start;
@@ -298,11 +299,14 @@ static int grow(struct dsdn_table *t, int which, size_t want, bool sparse, struc
 static int grow_slots(struct dsdn_table *t, uint64_t rows, bool sparse, struct dsdn_error *error)
 {
     uint64_t cnt = t->slots ? t->slot_mask + 1 : 0, want = cnt ? cnt : 64;
-    while (want < 2 * rows) want *= 4; /* a quarter of the rehashing of doubling */
+    /* Quadrupling takes a quarter of the rehashing.  In files it counts for more that all pages of the slots are in use. */
+    while (want < 2 * rows) want *= dsdn_pages_in_files(&t->pages[DSDN_PAGES_SLOTS]) ? 2 : 4;
     if (want <= cnt) return DSDN_OK;
     struct dsdn_pages fresh = {0};
     int rc = dsdn_pages_make_room(&fresh, want * 8, sparse, t->desc->name, error);
     if (rc) return rc;
+    dsdn_pages_expect(&t->pages[DSDN_PAGES_SLOTS], false);
+    dsdn_pages_expect(&fresh, true);
     uint64_t *slots = fresh.start, mask = want - 1;
     for (uint64_t i = 0; i < cnt; i++) {
         uint64_t slot = t->slots[i];

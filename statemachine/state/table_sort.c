@@ -2,6 +2,7 @@
 #include "statemachine/group.h"
 #include "statemachine/ordered.h"
 #include "statemachine/state/ring_internal.h"
+#include "statemachine/state/sparse.h"
 #include "statemachine/state.h"
 
 #include <stdlib.h>
@@ -93,42 +94,52 @@ static void sort(const struct order *o, struct entry *a, struct entry *spare, ui
     }
 }
 
-/* The live rows in order, in a new array. */
-static int sorted_rows(const struct order *o, uint32_t **rows, uint32_t *cnt, struct dsdn_error *error)
+/* Writes the live_cnt row numbers in order. */
+static int sort_rows(const struct order *o, uint32_t *out, struct dsdn_error *error)
 {
     const struct dsdn_table *t = o->table;
-    uint32_t all = t->live_cnt, n = 0;
-    struct entry *entries = malloc(((size_t)all * 2 + 1) * sizeof *entries);
-    uint32_t *out = malloc((size_t)all * 4 + 4);
-    if (!entries || !out) {
-        free(entries);
-        free(out);
-        return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to sort %u rows of %s", all, t->desc->name);
-    }
+    struct dsdn_pages room = {0};
+    uint32_t n = 0;
+    int rc = dsdn_pages_grow(&room, ((size_t)t->live_cnt * 2 + 1) * sizeof(struct entry), "sorting a table", error);
+    if (rc) return rc;
+    struct entry *entries = room.start;
     for (uint32_t row = 0; row < t->row_end; row++)
         if (dsdn_table_live(t, row)) entries[n++].row = row;
+    dsdn_pages_expect(&t->pages[DSDN_PAGES_ROWS], false);
     if (n > 1) sort(o, entries, entries + n, n, 0);
+    dsdn_pages_expect(&t->pages[DSDN_PAGES_ROWS], true);
     for (uint32_t i = 0; i < n; i++) out[i] = entries[i].row;
-    free(entries);
-    *rows = out;
-    *cnt = n;
+    dsdn_pages_free(&room);
     return DSDN_OK;
+}
+
+static int sort_into(const struct order *o, struct dsdn_pages *rows, struct dsdn_error *error)
+{
+    int rc = dsdn_pages_grow(rows, (size_t)o->table->live_cnt * 4 + 4, "sorting a table", error);
+    return rc ? rc : sort_rows(o, rows->start, error);
+}
+
+int dsdn_table_sort(const struct dsdn_table *t, struct dsdn_pages *rows, struct dsdn_error *error)
+{
+    return sort_into(&(struct order){t, DSDN_INDEX_MAX, t->desc->key_len}, rows, error);
 }
 
 int dsdn_table_sorted(const struct dsdn_table *t, uint32_t **rows, struct dsdn_error *error)
 {
-    const struct order o = {t, DSDN_INDEX_MAX, t->desc->key_len};
-    uint32_t cnt;
-    return sorted_rows(&o, rows, &cnt, error);
+    uint32_t *out = malloc((size_t)t->live_cnt * 4 + 4);
+    if (!out) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory to sort %u rows of %s", t->live_cnt, t->desc->name);
+    int rc = sort_rows(&(struct order){t, DSDN_INDEX_MAX, t->desc->key_len}, out, error);
+    if (rc) free(out);
+    else *rows = out;
+    return rc;
 }
 
 static int build(const struct order *o, struct dsdn_ordered *tree, struct dsdn_error *error)
 {
-    uint32_t *rows, cnt;
-    int rc = sorted_rows(o, &rows, &cnt, error);
-    if (rc) return rc;
-    rc = dsdn_ordered_build(tree, rows, cnt, error);
-    free(rows);
+    struct dsdn_pages rows = {0};
+    int rc = sort_into(o, &rows, error);
+    if (!rc) rc = dsdn_ordered_build(tree, rows.start, o->table->live_cnt, error);
+    dsdn_pages_free(&rows);
     return rc;
 }
 

@@ -113,7 +113,7 @@ static uint64_t needs_batch_30(const struct dsdn_state *s)
 /* The final state decides: a rollback could bring back the need. */
 static void test_keeps_events_that_are_needed(void **state)
 {
-    const struct dsdn_retention disputed = {retention.period_ms, needs_batch_30};
+    const struct dsdn_retention disputed = {.period_ms = retention.period_ms, .oldest_needed = needs_batch_30};
     struct fol f;
     (void)state;
     needed_until = 100;
@@ -124,6 +124,26 @@ static void test_keeps_events_that_are_needed(void **state)
         assert_int_equal(first_of(&f), f.settled < 104 ? 24 : LAST_CUT);
     }
     assert_int_equal(first_of(&f), LAST_CUT);
+    fol_close(&f);
+}
+
+static uint64_t read_from(const void *self)
+{
+    return *(const uint64_t *)self;
+}
+
+static void test_keeps_batches_that_are_unread(void **state)
+{
+    static const uint64_t unread[] = {0, 43, 44, UINT64_MAX}, first[] = {0, 24, 44, LAST_CUT};
+    uint64_t reader = 0;
+    struct fol f;
+    (void)state;
+    open_with(&f, (struct dsdn_retention){.period_ms = retention.period_ms, .oldest_unread = read_from, .self = &reader});
+    for (int i = 0; i < 4; i++) {
+        reader = unread[i];
+        need(turn(&f, LAST));
+        assert_int_equal(first_of(&f), first[i]);
+    }
     fol_close(&f);
 }
 
@@ -273,6 +293,7 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_keeps_one_to_two_periods),
                                        cmocka_unit_test(test_keeps_everything_without_a_period),
                                        cmocka_unit_test(test_keeps_events_that_are_needed),
+                                       cmocka_unit_test(test_keeps_batches_that_are_unread),
                                        cmocka_unit_test(test_never_starts_at_a_damaged_checkpoint),
                                        cmocka_unit_test(test_survives_losing_derived_files),
                                        cmocka_unit_test(test_store_refuses_and_tells_readers),

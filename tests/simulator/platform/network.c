@@ -54,6 +54,7 @@ static void set_defaults(struct daemon *d)
     case DAEMON_VALIDATOR:
         d->options.validator = (struct validator_options){
             .host = host, .key = d->key_file, .listen = RPC_LISTEN, .http = HTTP_LISTEN, .relay_budget = VALIDATOR_RELAY_BUDGET};
+        d->options.validator.host.keep_log_days = KEEP_LOG_UNSET;
         break;
     case DAEMON_NODE:
         d->options.node = (struct node_options){

@@ -1,0 +1,167 @@
+/* memory_files.c: arrays in mapped scratch files.
+ *
+ * An array reserves an address range, and every growth maps one new file behind the part that it has.  The file has no
+ * name, its blocks are allocated before it is mapped, and its descriptor is closed at once.  So growing copies nothing,
+ * a store into the array never needs a free block, and the space returns to the file system with munmap or with the
+ * end of the process, however it ends. */
+#include "statemachine/state/memory_files.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <linux/fs.h>
+#include <linux/magic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+/* The kernel shortens a longer request to the device's read-ahead size, whose default this is. */
+#define HINT_BYTES ((size_t)128 << 10)
+
+static struct {
+    char dir[PATH_MAX]; /* empty: files are not used */
+    size_t from, page;
+    uint64_t refusals; /* atomic */
+} files;
+
+/* ---- one file ---- */
+
+/* The descriptor of a new file without a name, or -1 and errno. */
+static int open_unnamed(const char *dir)
+{
+    char path[PATH_MAX + 32];
+    int fd = open(dir, O_TMPFILE | O_RDWR | O_EXCL | O_CLOEXEC, 0600);
+    if (fd >= 0 || errno != EOPNOTSUPP) return fd;
+    snprintf(path, sizeof path, "%s/.dsdn-state-XXXXXX", dir);
+    fd = mkostemp(path, O_CLOEXEC);
+    if (fd >= 0) unlink(path);
+    return fd;
+}
+
+/* Whether a write to an allocated block of this empty file will need no new block.  Turns copy-on-write off on Btrfs, also
+ * below an overlay, which does not report the type of its upper file system. */
+static bool overwrites_in_place(int fd)
+{
+    enum { ZFS = 0x2fc12fc1, NILFS = 0x3434 };
+    const uint32_t bcachefs = 0xca451a4e;
+    struct statfs system;
+    int flags = 0;
+    if (fstatfs(fd, &system) != 0) return false;
+    uint32_t type = (uint32_t)system.f_type;
+    if (type != BTRFS_SUPER_MAGIC && type != OVERLAYFS_SUPER_MAGIC) return type != ZFS && type != NILFS && type != bcachefs;
+    (void)ioctl(fd, FS_IOC_GETFLAGS, &flags);
+    flags = (flags & ~FS_COMPR_FL) | FS_NOCOW_FL;
+    return ioctl(fd, FS_IOC_SETFLAGS, &flags) == 0 || type == OVERLAYFS_SUPER_MAGIC;
+}
+
+static int allocate(int fd, size_t len)
+{
+    int rc;
+    do rc = fallocate(fd, 0, 0, (off_t)len);
+    while (rc != 0 && errno == EINTR);
+    return rc;
+}
+
+/* Maps `len` new zero bytes at `at`, which the caller has reserved. */
+static int map_file(const char *dir, uint8_t *at, size_t len, const char *what, struct dsdn_error *error)
+{
+    int fd = open_unnamed(dir), rc = DSDN_OK;
+    if (fd >= 0 && !overwrites_in_place(fd)) {
+        rc = dsdn_fail(error, DSDN_E_USAGE,
+                       "the state directory %.200s is on a copy-on-write file system, which cannot reserve space", dir);
+    } else if (fd < 0 || allocate(fd, len) != 0 ||
+               mmap(at, len, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, fd, 0) == MAP_FAILED) {
+        rc = dsdn_fail_errno(error, errno, "cannot allocate %zu bytes for %s in the state directory %.200s", len, what, dir);
+    } else {
+        madvise(at, len, MADV_DONTFORK); /* a child could change the state, and would keep its space in use */
+        madvise(at, len, MADV_DONTDUMP);
+    }
+    if (fd >= 0) close(fd);
+    if (rc == DSDN_E_NO_SPACE) __atomic_fetch_add(&files.refusals, 1, __ATOMIC_RELAXED);
+    return rc;
+}
+
+/* ---- arrays ---- */
+
+/* An empty array with addresses for at least `want` bytes; `start` is NULL if there are none. */
+static struct dsdn_pages reserve_range(size_t want)
+{
+    size_t ample = want < PAGES_RANGE_FROM ? PAGES_RANGE_FROM : want < PAGES_RANGE / 8 ? PAGES_RANGE : want * 8;
+    for (size_t range = ample;; range = want) { /* the kernel rounds range - 1 up again */
+        void *start = mmap(NULL, range, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+        if (start != MAP_FAILED) return (struct dsdn_pages){.start = start, .range = range - 1};
+        if (range == want) return (struct dsdn_pages){0};
+    }
+}
+
+bool dsdn_pages_wants_files(const struct dsdn_pages *p, size_t want)
+{
+    return dsdn_pages_in_files(p) || (files.dir[0] && want >= files.from);
+}
+
+int dsdn_pages_grow_in_files(struct dsdn_pages *p, size_t want, const char *what, struct dsdn_error *error)
+{
+    if (want < p->len + p->len / 4) want = p->len + p->len / 4; /* bounds the number of mappings */
+    want = (want + files.page - 1) / files.page * files.page;
+    bool moves = !dsdn_pages_in_files(p) || want > p->range + 1;
+    struct dsdn_pages grown = moves ? reserve_range(want) : *p;
+    if (!grown.start) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no address space for %zu bytes of %s", want, what);
+    int rc = map_file(files.dir, (uint8_t *)grown.start + grown.len, want - grown.len, what, error);
+    if (rc && moves) dsdn_pages_free(&grown);
+    if (rc) return rc;
+    if (moves && p->len) memcpy(grown.start, p->start, p->len);
+    if (moves) dsdn_pages_free(p);
+    grown.len = want;
+    *p = grown;
+    return DSDN_OK;
+}
+
+int dsdn_pages_use_files(const char *dir, size_t from, struct dsdn_error *error)
+{
+    char path[PATH_MAX];
+    if (!dir) {
+        files.dir[0] = 0;
+        return DSDN_OK;
+    }
+    if ((mkdir(dir, 0700) != 0 && errno != EEXIST) || !realpath(dir, path))
+        return dsdn_fail_errno(error, errno, "cannot create the state directory %.200s", dir);
+    files.page = (size_t)sysconf(_SC_PAGESIZE);
+    files.from = from;
+    struct dsdn_pages probe = reserve_range(files.page);
+    int rc = probe.start ? map_file(path, probe.start, files.page, "a test", error)
+                         : dsdn_fail(error, DSDN_E_NO_MEMORY, "no address space to test the state directory");
+    if (probe.start) munmap(probe.start, probe.range);
+    if (!rc) memcpy(files.dir, path, strlen(path) + 1);
+    return rc;
+}
+
+uint64_t dsdn_pages_refusals(void)
+{
+    return __atomic_load_n(&files.refusals, __ATOMIC_RELAXED);
+}
+
+/* ---- read-ahead ---- */
+
+void dsdn_pages_expect(const struct dsdn_pages *p, bool scattered)
+{
+    if (dsdn_pages_in_files(p)) madvise(p->start, p->len, scattered ? MADV_RANDOM : MADV_NORMAL);
+}
+
+void dsdn_pages_read_ahead(const struct dsdn_pages *p, size_t at, size_t len)
+{
+    if (!dsdn_pages_in_files(p) || at >= p->len) return;
+    size_t end = len < p->len - at ? at + len : p->len;
+    for (at -= at % files.page; at < end; at += HINT_BYTES)
+        madvise((uint8_t *)p->start + at, end - at < HINT_BYTES ? end - at : HINT_BYTES, MADV_WILLNEED);
+}
+
+uint64_t dsdn_pages_blocks_read(void)
+{
+    struct rusage usage;
+    return files.dir[0] && getrusage(RUSAGE_THREAD, &usage) == 0 ? (uint64_t)usage.ru_inblock : 0;
+}

@@ -1,0 +1,73 @@
+#!/bin/bash
+# --state-dir on a real file system that fills up: a small tmpfs in a mount namespace.
+# usage: test_state_dir.sh DIRECTORY with dsdn, dsdn-replay, dsdn-ingress, dsdn-coordinator and dsdn-devnet
+set -u
+if [ $# = 1 ]; then
+    if ! why=$(unshare --map-root-user --mount true 2>&1); then
+        echo "cannot open a mount namespace ($why): skipped"
+        exit 0
+    fi
+    exec unshare --map-root-user --mount bash "$0" "$1" inside
+fi
+# shellcheck source=tests/e2e/cli.sh
+. "$(dirname "$0")/cli.sh"
+PATH=$(realpath "$1"):$PATH
+work=$(in_memory)
+declare -A pid=()
+trap 'umount --lazy "$work/disk"; clean_up "${pid[@]}"' EXIT
+cd "$work" || exit 1
+export HOME=$work
+mkdir disk && mount -t tmpfs -o size=64k tmpfs disk || exit 1
+resize() { mount -o "remount,size=$1" disk; }
+used() { [ "$(stat -f -c %f disk)" != "$(stat -f -c %b disk)" ]; }
+
+# ---- dsdn-replay ----
+succeeds dsdn-replay generate --seed 1 --events 20000 --signed 0 -o log.dsdn
+refuses 2 "cannot create the state directory" dsdn-replay --verify log.dsdn --state-dir no/parent
+refuses 2 "in the state directory $work/disk" dsdn-replay --verify log.dsdn --state-dir disk
+says NO_SPACE err
+resize 256m
+succeeds dsdn-replay checkpoint create log.dsdn -o memory.ckp
+succeeds dsdn-replay checkpoint create log.dsdn -o files.ckp --state-dir disk
+cmp memory.ckp files.ckp || fail "the checkpoints differ"
+used && fail "dsdn-replay left something in the state directory"
+
+# ---- a daemon waits for room ----
+resize 64k
+dsdn-devnet --listen 127.0.0.1:0 --blocks every=100 --first-blocks 3 --token-file token >devnet.out 2>devnet.err &
+pid[devnet]=$!
+wait_line devnet.out
+export DSDN_DA DSDN_GENESIS=$work/genesis.json DSDN_TOKEN_FILE=$work/token.write
+DSDN_DA=$(text url devnet.out)
+da="celestia:$DSDN_DA?namespace=$(printf '%038d' 0)6473646e2d7374617465"
+succeeds dsdn-coordinator init --network test --key key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json
+dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 50 \
+    --listen "127.0.0.1:$(free_port)" >line 2>log.coordinator </dev/null &
+pid[coordinator]=$!
+dsdn-ingress --data gate --state-dir disk --listen 127.0.0.1:0 --poll 50 >line.gate 2>log.gate </dev/null &
+pid[gate]=$!
+wait_line line
+wait_line line.gate
+until_says "ready at height" log.coordinator
+until_says "ready at height" log.gate
+gate=$(text listening line.gate)
+
+# Rows are reserved for every event, even for one that will be rejected.
+transfer='{"type":"Transfer","payload":{"to":"'$(printf '%064d' 5)'","amount":{"asset":0,"units":"1"},"max_fee":{"asset":0,"units":"0"}}}'
+{ printf '['; yes "$transfer," | head -2999; echo "$transfer]"; } >events.json
+succeeds dsdn sign events.json --genesis genesis.json --key key --nonce 1 -o bundle
+succeeds curl -sf -m "$patience" --data-binary @bundle "$(text listening line)/bundles"
+until_says "in the state directory" log.gate
+is_full() { curl -s -m "$patience" "$gate/ready" >answer && file_has DISK answer; }
+await is_full || fail "/ready does not report the full disk: $(cat answer)"
+nap 7 # longer than a daemon bears NO_SPACE while its data directory has room
+is_full || fail "the gateway did not wait for room: $(tail -3 log.gate)"
+
+resize 256m
+await fetch -f "$gate/ready" >answer || fail "the gateway does not go on: $(tail -3 log.gate)"
+used || fail "the gateway has no state in files"
+[ -z "$(ls -A disk)" ] || fail "scratch files have names: $(ls -A disk)"
+kill -KILL "${pid[gate]}"
+wait "${pid[gate]}" 2>/dev/null
+used && fail "scratch files outlive a killed daemon"
+exit $failed

@@ -1,0 +1,335 @@
+/* link: --wrap=fallocate --wrap=fallocate64 --wrap=fstatfs --wrap=fstatfs64 --wrap=malloc */
+/* A state in scratch files gives the results of a state in memory, and survives a full disk at every allocation. */
+#include "tests/support/follow_util.h"
+
+#include "roles/fixture/fixture_story.h"
+#include "statemachine/checkpoint.h"
+#include "statemachine/state_dir.h"
+#include "tests/support/scale.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <sys/vfs.h>
+#include <sys/wait.h>
+
+static struct path state_dir;
+static unsigned allocations, full_from; /* full_from 0: there is room */
+static long file_system;                /* 0: the real type */
+static size_t largest_malloc;
+
+int __wrap_fallocate(int fd, int mode, off_t at, off_t len);
+int __wrap_fallocate64(int fd, int mode, off_t at, off_t len) __attribute__((alias("__wrap_fallocate")));
+int __wrap_fstatfs(int fd, struct statfs *out);
+int __wrap_fstatfs64(int fd, struct statfs *out) __attribute__((alias("__wrap_fstatfs")));
+void *__wrap_malloc(size_t size);
+void *__real_malloc(size_t size);
+
+/* Only the files of the state have no name. */
+int __wrap_fallocate(int fd, int mode, off_t at, off_t len)
+{
+    struct stat status;
+    bool ours = fstat(fd, &status) == 0 && !status.st_nlink;
+    if (ours && __atomic_add_fetch(&allocations, 1, __ATOMIC_RELAXED) >= full_from && full_from) return errno = ENOSPC, -1;
+    return (int)syscall(SYS_fallocate, fd, mode, at, len);
+}
+
+int __wrap_fstatfs(int fd, struct statfs *out)
+{
+    int rc = (int)syscall(SYS_fstatfs, fd, out);
+    if (file_system) out->f_type = file_system;
+    return rc;
+}
+
+void *__wrap_malloc(size_t size)
+{
+    if (size > __atomic_load_n(&largest_malloc, __ATOMIC_RELAXED)) __atomic_store_n(&largest_malloc, size, __ATOMIC_RELAXED);
+    return __real_malloc(size);
+}
+
+/* from 0: in memory. */
+static void use_files(size_t from)
+{
+    full_from = 0;
+    need(dsdn_pages_use_files(from ? state_dir.text : NULL, from, &error));
+    allocations = 0;
+}
+
+static unsigned entries_of(const char *path)
+{
+    unsigned cnt = 0;
+    DIR *dir = opendir(path);
+    assert_non_null(dir);
+    for (const struct dirent *e; (e = readdir(dir));) cnt += e->d_name[0] != '.' || strlen(e->d_name) > 2;
+    closedir(dir);
+    return cnt;
+}
+
+static void same_files(const char *a, const char *b)
+{
+    size_t a_len, b_len;
+    uint8_t *a_bytes = slurp(a, &a_len), *b_bytes = slurp(b, &b_len);
+    assert_int_equal(a_len, b_len);
+    assert_memory_equal(a_bytes, b_bytes, a_len);
+    free(a_bytes);
+    free(b_bytes);
+}
+
+/* ---- arrays ---- */
+
+static void test_an_array_grows_in_place(void **state)
+{
+    struct dsdn_pages p = {0}, buffer = {0};
+    unsigned descriptors = entries_of("/proc/self/fd");
+    uint8_t *settled = NULL;
+    (void)state;
+    use_files(DSDN_PAGES_FILES_FROM);
+    for (size_t want = 1000, used = 0; want < 8 << 20; used = want, want += want / 2) {
+        need(dsdn_pages_grow(&p, want, "an array", &error));
+        need(dsdn_pages_grow_in_memory(&buffer, want, "a buffer", &error));
+        uint8_t *bytes = p.start;
+        assert_int_equal(dsdn_pages_in_files(&p), want >= DSDN_PAGES_FILES_FROM);
+        assert_false(dsdn_pages_in_files(&buffer));
+        assert_true(!settled || bytes == settled);
+        if (p.len > 1 << 20) settled = bytes;
+        for (size_t i = 0; i < want; i += 997) {
+            assert_int_equal(bytes[i], i < used ? i % 251 : 0);
+            bytes[i] = (uint8_t)(i % 251);
+        }
+    }
+    assert_int_equal(entries_of(state_dir.text), 0);
+    assert_int_equal(entries_of("/proc/self/fd"), descriptors);
+
+    struct dsdn_pages before = p;
+    uint64_t refusals = dsdn_pages_refusals();
+    full_from = 1;
+    assert_int_equal(dsdn_pages_grow(&p, 2 * p.len, "an array", &error), DSDN_E_NO_SPACE);
+    assert_true(strstr(error.message, "an array") && strstr(error.message, "state directory"));
+    assert_true(p.start == before.start && p.len == before.len && dsdn_pages_refusals() == refusals + 1);
+
+    int status;
+    pid_t child = fork();
+    if (!child) _exit(msync(p.start, 1, MS_ASYNC) == 0); /* fails where nothing is mapped */
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+    dsdn_pages_free(&p);
+    dsdn_pages_free(&buffer);
+}
+
+static void test_unfit_directories_are_refused(void **state)
+{
+    (void)state;
+    use_files(0);
+    assert_int_equal(dsdn_pages_use_files(sub(&state_dir, "no/parent").text, 1, &error), DSDN_E_NOT_FOUND);
+    file_system = 0x2fc12fc1; /* ZFS */
+    assert_int_equal(dsdn_pages_use_files(state_dir.text, 1, &error), DSDN_E_USAGE);
+    assert_non_null(strstr(error.message, "copy-on-write"));
+    file_system = 0;
+}
+
+/* ---- fixtures ---- */
+
+static void play(const struct dsdn_story *story, size_t from, const char *checkpoints, struct dsdn_text *out)
+{
+    use_files(from);
+    dsdn_text_init(out, DSDN_FIXTURE_MAX, 0);
+    need(dsdn_story_play(story, &(struct dsdn_play_options){.directory = checkpoints}, out, NULL, NULL, &error));
+    assert_int_equal(allocations > 0, from > 0);
+}
+
+static void same_checkpoints(const struct path *a, const struct path *b)
+{
+    DIR *dir = opendir(a->text);
+    assert_int_equal(entries_of(a->text), entries_of(b->text));
+    for (const struct dirent *e; (e = readdir(dir));)
+        if (e->d_name[0] != '.') same_files(sub(a, e->d_name).text, sub(b, e->d_name).text);
+    closedir(dir);
+}
+
+/* The text has every outcome, refusal, root and row.  Some stories also stop at a checkpoint after every batch, and have
+ * even their smallest arrays in files; with DSDN_TEST_SCALE=64 all do. */
+static void test_fixtures_play_alike(void **state)
+{
+    struct dsdn_text folders;
+    unsigned long cnt = 0;
+    (void)state;
+    dsdn_text_init(&folders, 1 << 20, 0);
+    need(dsdn_fixture_find(DSDN_SOURCE_DIR "/replay-fixtures", &folders, &error));
+    for (const char *folder = folders.bytes; folder < folders.bytes + folders.len; folder += strlen(folder) + 1, cnt++) {
+        struct dsdn_story story;
+        struct dsdn_text in_memory, in_files;
+        struct path a = scratch_make(), b = scratch_make();
+        bool stops = cnt % 64 < test_scale();
+        need(dsdn_story_open(&story, &dsdn_catalogue, folder, &error));
+        play(&story, 0, stops ? a.text : NULL, &in_memory);
+        play(&story, stops ? 1 : 1024, stops ? b.text : NULL, &in_files);
+        if (in_memory.len != in_files.len || memcmp(in_memory.bytes, in_files.bytes, in_files.len) != 0) fail_msg("%s", folder);
+        assert_int_equal(entries_of(a.text) > 0, stops);
+        same_checkpoints(&a, &b);
+        dsdn_text_free(&in_memory);
+        dsdn_text_free(&in_files);
+        dsdn_story_close(&story);
+        scratch_remove(&a);
+        scratch_remove(&b);
+    }
+    assert_true(cnt > 200);
+    dsdn_text_free(&folders);
+}
+
+/* ---- checkpoints ---- */
+
+/* Rows in no order of keys, with gaps where some were erased. */
+static struct dsdn_engine *engine_of(const struct net *n, uint32_t rows)
+{
+    struct dsdn_engine *e;
+    need(dsdn_engine_new(&dsdn_catalogue, NULL, &e, &error));
+    need(dsdn_engine_genesis(e, n->genesis.bytes, n->genesis.len, &error));
+    struct dsdn_state *s = dsdn_engine_state_for_restore(e);
+    struct dsdn_table *nonces = &s->tables[dsdn_sys_TABLE_nonce];
+    need(dsdn_table_reserve(nonces, rows, &error));
+    for (uint32_t i = 0; i < rows; i++) {
+        uint8_t author[32] = {0};
+        dsdn_store32(author, i * 2654435761u);
+        dsdn_sys_nonce_edit(s, dsdn_sys_nonce_insert(s, author))->highest = i + 1;
+    }
+    for (uint32_t row = 0; row < rows; row += 7) dsdn_table_erase(nonces, row);
+    dsdn_state_settle(s);
+    return e;
+}
+
+static void test_a_checkpoint_takes_no_heap_of_its_size(void **state)
+{
+    static struct net n;
+    struct path dir = scratch_make(), files[2] = {sub(&dir, "memory"), sub(&dir, "files")};
+    (void)state;
+    use_files(0);
+    net_open(&n, true, NULL);
+    for (int in_files = 0; in_files < 2; in_files++) {
+        use_files(in_files ? DSDN_PAGES_FILES_FROM : 0);
+        struct dsdn_engine *e = engine_of(&n, 24000);
+        assert_int_equal(dsdn_pages_in_files(&dsdn_engine_state(e)->tables[dsdn_sys_TABLE_nonce].pages[DSDN_PAGES_ROWS]), in_files);
+        largest_malloc = 0;
+        need(dsdn_checkpoint_write(e, (struct dsdn_view){n.genesis.bytes, n.genesis.len}, 2, &dsdn_io_system, files[in_files].text,
+                                   NULL, &error));
+        dsdn_engine_free(e);
+        need(dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){.verify = true}, &dsdn_io_system,
+                                     files[in_files].text, &e, NULL, &error));
+        assert_true(largest_malloc < 300 << 10); /* one block; sorting these rows takes twice that */
+        dsdn_engine_free(e);
+    }
+    same_files(files[0].text, files[1].text);
+    net_close(&n);
+    scratch_remove(&dir);
+}
+
+/* ---- a full disk ---- */
+
+enum { FOLLOWED_FROM = 16 << 10, OUTAGE = 106, END = 130 };
+
+static struct net net;
+static int good, bad;
+static unsigned stalls;
+
+static void many_objects(struct net *n)
+{
+    net_bundle(n, DSDN_BUNDLE_POOL, 2, ++n->nonce[2], 60);
+}
+
+/* Batches on the primary, and two in an outage, of which the second turns out to be invalid. */
+static void make_history(void)
+{
+    int tip = GENESIS;
+    net_open(&net, true, NULL);
+    for (uint64_t height = START + 1; height < OUTAGE; height++) {
+        net_block(&net, height);
+        tip = net_make(&net, &(struct net_batch){.parent = tip, .origin = height - 1, .fill = many_objects});
+        net_post(&net, tip, false);
+    }
+    net_block(&net, OUTAGE + 1);
+    good = net_make(&net, &(struct net_batch){.parent = tip, .origin = net.now, .fill = many_objects});
+    net_block(&net, OUTAGE + 3);
+    net_direct(&net, 1, 101, 1);
+    bad = net_make(&net, &(struct net_batch){.parent = good, .origin = net.now, .leave_out = 1, .invalid = true});
+    net_post(&net, good, true);
+    net_block(&net, END);
+    net_state(&net, good);
+}
+
+/* True: the call is to be repeated, and there is room now. */
+static bool stalled(int rc)
+{
+    if (!rc) return false;
+    if (rc != DSDN_E_NO_SPACE || !full_from || !strstr(error.message, "state directory"))
+        fail_msg("full from allocation %u: %s: %s", full_from, dsdn_error_name(rc), error.message);
+    full_from = 0;
+    stalls++;
+    return true;
+}
+
+static void read_until(struct fol *f, uint64_t height)
+{
+    while (dsdn_follow_want(f->f) <= height) stalled(fol_feed(f, dsdn_follow_want(f->f)));
+}
+
+static void certify(struct fol *f, int node)
+{
+    size_t len;
+    uint8_t *bytes = net_carrier(&net, node, true, &len);
+    while (stalled(dsdn_follow_blob(f->f, &(struct dsdn_place){.source = DSDN_FOLLOW_QUORUM, .height = 1}, bytes, len, NULL, &error))) {
+    }
+    fol_listen(f);
+    free(bytes);
+}
+
+/* Applies, writes a checkpoint, confirms on a second state, rolls back and restarts.  False: the disk never got full. */
+static bool follows_with_disk_full_from(unsigned n)
+{
+    struct fol f;
+    use_files(FOLLOWED_FROM);
+    fol_open(&f, &net);
+    allocations = 0;
+    full_from = n;
+    read_until(&f, OUTAGE);
+    certify(&f, good);
+    certify(&f, bad);
+    assert_int_equal(f.provisional, 2);
+    read_until(&f, END);
+    assert_int_equal(f.seen[DSDN_FOLLOW_ROLLED_BACK], 1);
+    assert_int_equal(f.evidence.code, DSDN_E_DIRECT);
+    assert_int_equal(f.settled, good + 1);
+    assert_true(!f.seen[DSDN_FOLLOW_HALTED] && (!f.alarm.code || f.alarm.code == DSDN_E_NO_SPACE));
+    need(dsdn_follow_sync(f.f, &error));
+    fol_stop(&f);
+    while (stalled(dsdn_follow_open(&f.options, &f.f, &f.report, &error))) {
+    }
+    assert_int_equal(f.report.checkpoints_bad, 0); /* no space is not damage */
+    bool reached = allocations >= n;
+    full_from = 0;
+    fol_is_at(&f, good);
+    fol_close(&f);
+    return reached;
+}
+
+static void test_a_full_disk_at_every_allocation(void **state)
+{
+    unsigned n = 1;
+    (void)state;
+    use_files(0);
+    make_history();
+    while (follows_with_disk_full_from(n)) n += (unsigned)test_stride();
+    assert_true(n > 20 && stalls >= n / test_stride() - 2);
+    net_close(&net);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_an_array_grows_in_place), cmocka_unit_test(test_unfit_directories_are_refused),
+                                       cmocka_unit_test(test_fixtures_play_alike),
+                                       cmocka_unit_test(test_a_checkpoint_takes_no_heap_of_its_size),
+                                       cmocka_unit_test(test_a_full_disk_at_every_allocation)};
+    state_dir = scratch_make();
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    scratch_remove(&state_dir);
+    return failed;
+}
