@@ -85,6 +85,7 @@ static int gather(const struct dsdn_table *t, struct order *o, struct dsdn_error
     int rc = dsdn_pages_grow(&o->copy, (size_t)t->live_cnt * t->row_size, "a checkpoint", error);
     if (rc) return rc;
     dsdn_pages_expect(&t->pages[DSDN_PAGES_ROWS], false);
+    dsdn_pages_expect(&o->copy, true);
     for (uint32_t row = 0; row < t->row_end; row++) {
         if (!dsdn_table_live(t, row)) continue;
         uint32_t run = ranks[row] / run_len, place = run * run_len + filled[run]++;
@@ -92,6 +93,7 @@ static int gather(const struct dsdn_table *t, struct order *o, struct dsdn_error
         sorted[ranks[row]] = place;
     }
     dsdn_pages_expect(&t->pages[DSDN_PAGES_ROWS], true);
+    dsdn_pages_expect(&o->copy, false);
     o->rows = o->copy.start;
     return DSDN_OK;
 }

@@ -82,7 +82,9 @@ static void radix(struct entry *a, struct entry *spare, uint32_t n)
  * a key has words. */
 static void sort(const struct order *o, struct entry *a, struct entry *spare, uint32_t n, uint32_t at)
 {
+    if (!at) dsdn_pages_expect(&o->table->pages[DSDN_PAGES_ROWS], false); /* only the first pass is in row order */
     for (uint32_t i = 0; i < n; i++) a[i].piece = piece_of(o, a[i].row, at);
+    if (!at) dsdn_pages_expect(&o->table->pages[DSDN_PAGES_ROWS], true);
     if (n <= FEW)
         insertion(a, n);
     else
@@ -105,9 +107,7 @@ static int sort_rows(const struct order *o, uint32_t *out, struct dsdn_error *er
     struct entry *entries = room.start;
     for (uint32_t row = 0; row < t->row_end; row++)
         if (dsdn_table_live(t, row)) entries[n++].row = row;
-    dsdn_pages_expect(&t->pages[DSDN_PAGES_ROWS], false);
     if (n > 1) sort(o, entries, entries + n, n, 0);
-    dsdn_pages_expect(&t->pages[DSDN_PAGES_ROWS], true);
     for (uint32_t i = 0; i < n; i++) out[i] = entries[i].row;
     dsdn_pages_free(&room);
     return DSDN_OK;
