@@ -189,6 +189,7 @@ static int table_root(struct waiting *w, uint32_t number, unsigned threads, stru
 {
     struct dsdn_table *t = &w->engine->state.tables[number];
     bool many = t->dirty_cnt > t->row_end / 16;
+    if (many && t->tree) dsdn_tree_read_ahead(t->tree);
     if (many) dsdn_pages_expect(&t->pages[DSDN_PAGES_ROWS], false);
     int rc = flush_table(&w->engine->state, t, threads, error);
     if (many) dsdn_pages_expect(&t->pages[DSDN_PAGES_ROWS], true);

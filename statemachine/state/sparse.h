@@ -22,5 +22,7 @@ int dsdn_ordered_make_room(struct dsdn_ordered *o, uint32_t extra, bool sparse, 
 
 /* dsdn_table_sort is dsdn_table_sorted into an array that may be in files.  The caller frees it, also after an error. */
 int dsdn_table_sort(const struct dsdn_table *t, struct dsdn_pages *rows, struct dsdn_error *error);
+/* dsdn_tree_read_ahead starts reading what an update of many leaves would fetch from files page by page. */
+void dsdn_tree_read_ahead(const struct dsdn_tree *t);
 
 #endif

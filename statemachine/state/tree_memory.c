@@ -1,10 +1,13 @@
-#include "statemachine/memory.h"
+#include "statemachine/state/sparse.h"
 #include "statemachine/state/tree_layout.h"
 
 #include <stdlib.h>
 
 /* Below this many levels a tree that grows is hashed anew: simpler, and no more work than a few writes. */
 #define SMALL_DEPTH 8u
+
+/* What an update visits in no order.  It goes through the nodes from left to right. */
+static const int scattered[] = {BLOCK_LEAVES, BLOCK_NEXT, BLOCK_HEADS};
 
 static void point_at_blocks(struct dsdn_tree *t)
 {
@@ -39,8 +42,17 @@ static int grow_blocks(struct dsdn_tree *t, size_t row_cap, unsigned depth, stru
     int rc = DSDN_OK;
     for (int i = 0; i < BLOCK_CNT && !rc; i++)
         rc = dsdn_pages_grow(&t->blocks[i], sizes[i], "a hash tree", error);
+    for (size_t i = 0; i < sizeof scattered / sizeof *scattered; i++) dsdn_pages_expect(&t->blocks[scattered[i]], true);
     point_at_blocks(t);
     return rc;
+}
+
+void dsdn_tree_read_ahead(const struct dsdn_tree *t)
+{
+    for (size_t i = 0; i < sizeof scattered / sizeof *scattered; i++) {
+        const struct dsdn_pages *p = &t->blocks[scattered[i]];
+        dsdn_pages_read_ahead(p, 0, scattered[i] == BLOCK_LEAVES ? (size_t)t->leaf_cnt * sizeof *t->leaves : p->len);
+    }
 }
 
 struct dsdn_tree *dsdn_tree_new(void)
