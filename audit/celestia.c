@@ -188,8 +188,8 @@ int celestia_header(const struct celestia *c, uint64_t height, uint8_t hash[32],
     struct dsdn_block_answer answer;
     int rc = dsdn_endpoint_open(&endpoint, &c->endpoint, error);
     if (rc) return rc;
-    warn_of_exposure(c, &endpoint);
     rc = dsdn_rpc_new(&(struct dsdn_rpc_options){.connections = 1}, &rpc, error);
+    if (!rc) warn_of_exposure(c, &endpoint);
     if (!rc) rc = ask_height(rpc, &endpoint, height, NULL, &call, error);
     if (!rc) rc = dsdn_json_read_block(dsdn_rpc_done(call)->result, &answer, error);
     if (!rc) {
@@ -264,6 +264,7 @@ int celestia_reader(const struct celestia *c, uint64_t from, uint64_t to, bool p
         .to = to,
         .pin_height = c->pin_height,
         .period = c->any_age ? UINT64_MAX : 0,
+        .ahead = c->ahead,
         .state_dir = state_dir,
         .proofs = proofs,
     };

@@ -50,6 +50,7 @@ struct celestia {
     uint64_t pin_height; /* 0: the node's own word was asked for */
     uint8_t pin_hash[32];
     bool any_age; /* no trusting period, because the caller does not trust the pinned header anyway */
+    uint16_t ahead; /* heights to fetch ahead; 0: the reader's default */
     uint32_t timeout_ms;
     struct dsdn_endpoint_options endpoint, witnesses[AUDIT_LIST_MAX];
 };

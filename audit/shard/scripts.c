@@ -110,7 +110,7 @@ static int write_kubernetes(const struct plan *plan, const char *const *shared, 
     dsdn_text_member_string(t, "apiVersion", "batch/v1");
     dsdn_text_member_string(t, "kind", "Job");
     open_member(t, "metadata", '{');
-    dsdn_text_member_string(t, "generateName", "dsdn-shard-");
+    dsdn_text_member_string(t, "name", "dsdn-shard");
     dsdn_text_close(t, '}');
     open_member(t, "spec", '{');
     dsdn_text_member_string(t, "completionMode", "Indexed");

@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #define FLUSH_BYTES (1u << 20)
+/* A short task would touch fresh memory for every header in the reader's default window, and never reuse it. */
+enum { SHORT_TASK = 2048, SHORT_AHEAD = 128 };
 
 struct worker {
     struct plan *plan;
@@ -85,6 +87,7 @@ static int read_heights(struct worker *w, struct celestia *node, struct heights_
     /* The node's word is only where reading starts; trust comes from above, in the merge. */
     node->pin_height = range->next;
     node->any_age = true;
+    if (w->task->end - range->next < SHORT_TASK) node->ahead = SHORT_AHEAD;
     int rc = celestia_header(node, node->pin_height, node->pin_hash, error);
     if (!rc) rc = celestia_reader(node, range->next, w->task->end - 1, false, NULL, &source.reader, error);
     while (!rc && range->next < w->task->end) {
@@ -135,7 +138,7 @@ static int run_signatures(struct worker *w, struct input *input, struct dsdn_err
     progress_start(&w->progress, &w->options, "verifying", w->task->end - w->task->first);
     while (!rc && range->next < w->task->end) {
         struct dsdn_record record;
-        rc = options_stopped(&w->options) ? dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted") : scan_next(&scan, &record, error);
+        rc = scan_next(&scan, &record, error);
         if (rc) break;
         range_digest(range->digest, &record);
         for (int i = 0; i < 32; i++) range->event_id_sum[i] ^= scan.prepared.event_id_sum[i];
@@ -143,6 +146,7 @@ static int run_signatures(struct worker *w, struct input *input, struct dsdn_err
         range->bytes += record.len;
         range->next++;
         if (save_due(w)) rc = result_write(w->plan, &w->result, w->key, error);
+        if (!rc && options_stopped(&w->options) && range->next < w->task->end) rc = dsdn_fail(error, DSDN_E_INTERRUPTED, "interrupted");
         progress_at(&w->progress, range->next - range->first, range->events);
     }
     scan_close(&scan);

@@ -103,6 +103,21 @@ repeats 2 "not signed by a key" other --workers "$worker"
 sed -i "s/$stranger/$worker/" other/2.result
 repeats 2 "the signature does not verify" other --workers "$worker"
 
+# ---- interrupted tasks continue ----
+mkfifo -m 600 slow.key
+for option in --quiet --checkpoints=points; do
+    plan p "$log" --shards 2 $option
+    dsdn-replay shard run p 1 --worker-key slow.key 2>err &
+    { kill -TERM $! && cat worker.key; } >slow.key # the signal arrives before the first batch, and takes effect after it
+    wait $!
+    [ $? = 5 ] || fail "not interrupted: $(cat err)"
+    repeats 0,1 "task 1: it has not finished" p
+    shard 0 run p 1 --worker-key worker.key
+    says "resuming with" err
+    shard 0 run p 0
+    merges p
+done
+
 # ---- a wrong checkpoint is not a wrong log ----
 succeeds dsdn-replay generate --seed 1 --events 600 --events-per-batch 49 --protocol 3.0.0 -o rival.dsdn
 cp -r points doubtful

@@ -1,0 +1,78 @@
+/* The merge reads the heights of all tasks in any order, as a follower does that goes back for a fork or for fallback
+ * batches, and notices a file that changes meanwhile. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <setjmp.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "audit/shard/shard.h"
+
+enum { FIRST = 5, PER_TASK = 40, TASKS = 2, END = FIRST + TASKS * PER_TASK, BLOB_BYTES = 60000 };
+
+static struct plan plan;
+static char dir[INPUT_DIR_MAX];
+
+/* Every third height has an unreadable blob, an empty one and a large one, so each file has several blocks. */
+static void write_task(uint32_t task, uint8_t salt, struct result *result)
+{
+    static uint8_t bytes[BLOB_BYTES];
+    char path[SHARD_PATH];
+    struct dsdn_buffer file = {0};
+    struct range *range = &result->range;
+    *result = (struct result){.task = task, .range.first = FIRST + task * PER_TASK};
+    for (range->next = range->first; range->next < range->first + PER_TASK; range->next++) {
+        const struct dsdn_da_blob blobs[] = {{0, NULL, 0, {1}}, {1, bytes, 0, {2}}, {2, bytes, BLOB_BYTES, {3}}};
+        struct dsdn_da_height h = {.height = range->next, .time_ms = 7 * range->next, .hash = {(uint8_t)range->next, salt},
+                                   .blobs = blobs, .blob_cnt = range->next % 3 ? 0 : 3};
+        bytes[BLOB_BYTES - 1] = (uint8_t)range->next;
+        assert_int_equal(height_encode(&h, &file, NULL), 0);
+        range_digest(range->digest, &(struct dsdn_record){.batch = file.bytes + range->bytes, .len = file.len - range->bytes});
+        range->bytes = file.len;
+    }
+    assert_int_equal(dsdn_io_write_file(&dsdn_io_system, task_path(&plan, task, "heights", path), file.bytes, file.len, NULL), 0);
+    dsdn_buffer_free(&file);
+}
+
+static void expect(struct heights *all, uint64_t height)
+{
+    struct dsdn_da_height h;
+    assert_int_equal(heights_get(all, &plan, height, &h, NULL), 0);
+    assert_true(h.height == height && h.time_ms == 7 * height && h.hash[0] == height);
+    assert_int_equal(h.blob_cnt, height % 3 ? 0 : 3);
+    if (!h.blob_cnt) return;
+    assert_true(!h.blobs[0].bytes && h.blobs[1].bytes && !h.blobs[1].len);
+    assert_true(h.blobs[2].index == 2 && h.blobs[2].commitment[0] == 3 && h.blobs[2].len == BLOB_BYTES);
+    assert_int_equal(h.blobs[2].bytes[BLOB_BYTES - 1], height);
+}
+
+static void any_order(void **state)
+{
+    struct heights all = {0};
+    struct result results[TASKS], other;
+    struct dsdn_da_height h;
+    (void)state;
+    assert_int_equal(temporary_directory(dir, sizeof dir, NULL), 0);
+    plan.dir = dir;
+    for (uint32_t task = 0; task < TASKS; task++) {
+        write_task(task, 0, &results[task]);
+        assert_int_equal(heights_add(&all, &plan, &results[task], NULL), 0);
+    }
+    assert_true(all.block_cnt > 2 * TASKS);
+    for (uint64_t height = FIRST; height < END; height++) expect(&all, height);
+    for (uint64_t height = END; height-- > FIRST;) expect(&all, height);
+    expect(&all, FIRST);
+    expect(&all, FIRST + 4);
+
+    write_task(1, 1, &other);
+    assert_int_equal(heights_get(&all, &plan, END - 1, &h, NULL), DSDN_E_CHECKSUM);
+    assert_int_equal(heights_add(&all, &plan, &results[1], NULL), DSDN_E_CHECKSUM);
+    heights_free(&all);
+    temporary_remove(dir);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(any_order)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
