@@ -96,9 +96,9 @@ int session_begin(struct session *s, struct input *input, const struct condition
     if (latest < input->source->first) latest = input->source->first; /* genesis does not lead there */
     if (from && from->kind == PLACE_CHECKPOINT)
         rc = begin_checkpoint(s, &options, conditions->jobs, from->path, error);
-    else if (begin_nearest(s, &options, conditions->jobs, latest) == DSDN_OK)
-        rc = DSDN_OK;
-    else
+    else if ((rc = begin_nearest(s, &options, conditions->jobs, latest)) == DSDN_E_NO_SPACE)
+        dsdn_fail(error, rc, "no room for a checkpoint's state in the state directory");
+    else if (rc)
         rc = begin_genesis(s, &options, error);
     if (!rc) {
         s->begin = session_next(s);

@@ -106,7 +106,7 @@ int dsdn_checkpoint_restore(const struct dsdn_catalogue *catalogue,
 /* dsdn_checkpoint_nearest restores the newest checkpoint of the log directory `dir` with at most `latest`
  * batches that was verified here, is of this log and still restores; those that do not are passed over.  Fills
  * *info and the path of its file.  NOT_FOUND: there is none, or nobody knows which were verified (store is
- * NULL, or has no index); the log is then replayed from its start. */
+ * NULL, or has no index); the log is then replayed from its start.  NO_SPACE: the state directory is full. */
 int dsdn_checkpoint_nearest(const struct dsdn_catalogue *catalogue,
                             const struct dsdn_checkpoint_options *options, struct dsdn_store *store,
                             const char *dir, uint64_t latest, struct dsdn_engine **engine,

@@ -97,6 +97,7 @@ int feed_seek(struct feed *f, uint64_t next, struct dsdn_error *error)
     f->engine = NULL;
     const struct dsdn_catalogue *catalogue = catalogue_of_genesis(&f->genesis);
     int rc = dsdn_checkpoint_nearest(catalogue, &restore, f->store, f->path, next, &f->engine, &info, path);
+    if (rc == DSDN_E_NO_SPACE) return dsdn_fail(error, rc, "no room for a checkpoint's state in the state directory");
     if (rc && f->source->first)
         return dsdn_fail_at(error, DSDN_E_INCOMPLETE, f->path, DSDN_NO_OFFSET,
                             "the log begins at batch %llu, and the preceding state is not available",

@@ -22,9 +22,11 @@ int dsdn_checkpoint_nearest(const struct dsdn_catalogue *catalogue,
     while (index && latest && !dsdn_index_checkpoint_at_or_below(index, latest - 1, &row, NULL)) {
         struct dsdn_error ignored = DSDN_ERROR_INIT;
         *engine = NULL;
-        if (row.verified && path_of(&row, dir, path) &&
-            !dsdn_checkpoint_restore(catalogue, options, &dsdn_io_system, path, engine, info, &ignored) &&
-            dsdn_equal32(info->genesis, log.genesis) && dsdn_equal32(info->roots.state, row.root) &&
+        int rc = row.verified && path_of(&row, dir, path)
+                     ? dsdn_checkpoint_restore(catalogue, options, &dsdn_io_system, path, engine, info, &ignored)
+                     : DSDN_E_NOT_FOUND;
+        if (rc == DSDN_E_NO_SPACE) return rc;
+        if (!rc && dsdn_equal32(info->genesis, log.genesis) && dsdn_equal32(info->roots.state, row.root) &&
             info->sequence <= latest)
             return DSDN_OK;
         dsdn_engine_free(*engine);

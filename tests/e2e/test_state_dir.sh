@@ -27,8 +27,8 @@ refuses 2 "cannot create the state directory" dsdn-replay --verify log.dsdn --st
 refuses 2 "in the state directory $work/disk" dsdn-replay --verify log.dsdn --state-dir disk
 says NO_SPACE err
 resize 256m
-succeeds dsdn-replay checkpoint create log.dsdn -o memory.ckp
-succeeds dsdn-replay checkpoint create log.dsdn -o files.ckp --state-dir disk
+succeeds dsdn-replay checkpoint create log.dsdn --at tip -o memory.ckp
+succeeds dsdn-replay checkpoint create log.dsdn --at tip -o files.ckp --state-dir disk
 cmp memory.ckp files.ckp || fail "the checkpoints differ"
 used && fail "dsdn-replay left something in the state directory"
 

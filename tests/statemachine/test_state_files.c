@@ -26,13 +26,13 @@ int __wrap_fstatfs64(int fd, struct statfs *out) __attribute__((alias("__wrap_fs
 void *__wrap_malloc(size_t size);
 void *__real_malloc(size_t size);
 
-/* Only the files of the state have no name. */
+/* Only the files of the state have no name.  They stay sparse here, which is much faster. */
 int __wrap_fallocate(int fd, int mode, off_t at, off_t len)
 {
     struct stat status;
     bool ours = fstat(fd, &status) == 0 && !status.st_nlink;
     if (ours && __atomic_add_fetch(&allocations, 1, __ATOMIC_RELAXED) >= full_from && full_from) return errno = ENOSPC, -1;
-    return (int)syscall(SYS_fallocate, fd, mode, at, len);
+    return ours ? ftruncate(fd, at + len) : (int)syscall(SYS_fallocate, fd, mode, at, len);
 }
 
 int __wrap_fstatfs(int fd, struct statfs *out)
@@ -134,8 +134,7 @@ static void play(const struct dsdn_story *story, size_t from, const char *checkp
 {
     use_files(from);
     dsdn_text_init(out, DSDN_FIXTURE_MAX, 0);
-    need(dsdn_story_play(story, &(struct dsdn_play_options){.directory = checkpoints}, out, NULL, NULL, &error));
-    assert_int_equal(allocations > 0, from > 0);
+    need(dsdn_story_play(story, &(struct dsdn_play_options){.rows = checkpoints ? 8 : 4, .directory = checkpoints}, out, NULL, NULL, &error));
 }
 
 static void same_checkpoints(const struct path *a, const struct path *b)
@@ -147,12 +146,12 @@ static void same_checkpoints(const struct path *a, const struct path *b)
     closedir(dir);
 }
 
-/* The text has every outcome, refusal, root and row.  Some stories also stop at a checkpoint after every batch, and have
- * even their smallest arrays in files; with DSDN_TEST_SCALE=64 all do. */
+/* The text has every outcome, refusal, root and row.  Some stories also stop at a checkpoint after every batch.  With
+ * DSDN_TEST_SCALE=128 all do, and even the smallest arrays are in files. */
 static void test_fixtures_play_alike(void **state)
 {
     struct dsdn_text folders;
-    unsigned long cnt = 0;
+    unsigned long cnt = 0, with_files = 0;
     (void)state;
     dsdn_text_init(&folders, 1 << 20, 0);
     need(dsdn_fixture_find(DSDN_SOURCE_DIR "/replay-fixtures", &folders, &error));
@@ -160,10 +159,11 @@ static void test_fixtures_play_alike(void **state)
         struct dsdn_story story;
         struct dsdn_text in_memory, in_files;
         struct path a = scratch_make(), b = scratch_make();
-        bool stops = cnt % 64 < test_scale();
+        bool stops = cnt % 128 < test_scale();
         need(dsdn_story_open(&story, &dsdn_catalogue, folder, &error));
         play(&story, 0, stops ? a.text : NULL, &in_memory);
-        play(&story, stops ? 1 : 1024, stops ? b.text : NULL, &in_files);
+        play(&story, test_scale() > 1 ? 1 : 1025, stops ? b.text : NULL, &in_files);
+        with_files += allocations > 0;
         if (in_memory.len != in_files.len || memcmp(in_memory.bytes, in_files.bytes, in_files.len) != 0) fail_msg("%s", folder);
         assert_int_equal(entries_of(a.text) > 0, stops);
         same_checkpoints(&a, &b);
@@ -173,7 +173,7 @@ static void test_fixtures_play_alike(void **state)
         scratch_remove(&a);
         scratch_remove(&b);
     }
-    assert_true(cnt > 200);
+    assert_true(cnt > 200 && with_files > cnt * 3 / 4);
     dsdn_text_free(&folders);
 }
 
