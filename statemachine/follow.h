@@ -133,6 +133,9 @@ int dsdn_follow_height(struct dsdn_follow *f, const struct dsdn_da_height *heigh
 int dsdn_follow_blob(struct dsdn_follow *f, const struct dsdn_place *place, const uint8_t *bytes, size_t len,
                      enum dsdn_verdict *verdict, struct dsdn_error *error);
 
+/* dsdn_follow_resume tries again what a failed call left undone, such as applying a batch for which the state had no room. */
+int dsdn_follow_resume(struct dsdn_follow *f, struct dsdn_error *error);
+
 /* dsdn_follow_sync makes everything durable: log, index, DIR/follow; and seals settled segments. */
 int dsdn_follow_sync(struct dsdn_follow *f, struct dsdn_error *error);
 

@@ -5,6 +5,7 @@
 #include "services/host/p2p/certified.h"
 #include "services/host/p2p/heights.h"
 #include "services/host/p2p/proof_gaps.h"
+#include "statemachine/state_dir.h"
 #include "views/catalogues.h"
 
 #include <errno.h>
@@ -323,7 +324,9 @@ static void read_for_peers(const struct follower *f)
 int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error)
 {
     wait_ms = join_wait(&f->join, wait_ms);
-    int rc = f->join.starting ? DSDN_OK : read_some(f, wait_ms, error);
+    /* Otherwise a turn in which no height arrives would pass for the end of a full state directory. */
+    int rc = dsdn_pages_refusals() ? dsdn_follow_resume(f->follow, error) : DSDN_OK;
+    if (!rc && !f->join.starting) rc = read_some(f, wait_ms, error);
     if (!rc) rc = rejoin(f, error);
     if (!rc) rc = pass_expiry(f, error);
     if (!rc) rc = read_fallback(f, error);

@@ -132,6 +132,11 @@ int dsdn_follow_blob(struct dsdn_follow *f, const struct dsdn_place *place, cons
     return rc;
 }
 
+int dsdn_follow_resume(struct dsdn_follow *f, struct dsdn_error *error)
+{
+    return dsdn_follow_act(f, error);
+}
+
 int dsdn_follow_sync(struct dsdn_follow *f, struct dsdn_error *error)
 {
     struct dsdn_index *index;
