@@ -111,7 +111,7 @@ static int verify_tail(struct sample *s, uint64_t sequence, bool *declared, stru
         if (s->tail.earlier[i].sequence != sequence) continue;
         *(dsdn_equal32(s->tail.earlier[i].root, s->tail.first_root) ? declared : &other) = true;
     }
-    if (rc && !s->tail.started && rc != DSDN_E_NO_MEMORY)
+    if (rc && !s->tail.started && rc != DSDN_E_NO_MEMORY && rc != DSDN_E_NO_SPACE)
         return dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,
                             "cannot use the checkpoint of the newest declared root: %.280s", why.message);
     if (other && !*declared)
