@@ -127,6 +127,7 @@ static void check_authors(struct ring *r, uint64_t first, uint32_t cnt)
     size_t n = 0;
     for (uint32_t i = 0; i < cnt; i++) {
         const struct slot *s = slot_at(r, first + i);
+        if (s->record.sequence < r->options->checked_below) continue;
         if (!wants_signatures(r, s) || s->prepared.signed_cnt > 2 * PORTION) continue; /* several threads share that one */
         for (uint32_t k = 0; k < s->prepared.bundle_cnt; k++) {
             const struct dsdn_bundle *b = &s->prepared.bundles[k].bundle;
