@@ -1,5 +1,5 @@
 file(GLOB sources CONFIGURE_DEPENDS */*.c)
-list(FILTER sources EXCLUDE REGEX "/(mirror|exec)/[^/]*$")
+list(FILTER sources EXCLUDE REGEX "/(mirror|nats|exec)/[^/]*$")
 pkg_check_modules(UTF8PROC REQUIRED libutf8proc)
 pkg_check_modules(ISAL REQUIRED libisal)
 pkg_check_modules(EXPAT REQUIRED expat)
@@ -29,3 +29,9 @@ pkg_check_modules(PQ REQUIRED IMPORTED_TARGET libpq)
 file(GLOB mirror_sources CONFIGURE_DEPENDS mirror/*.c)
 add_library(dsdn_mirror STATIC ${mirror_sources})
 target_link_libraries(dsdn_mirror PUBLIC dsdn_build dsdn_net dsdn_statemachine dsdn_log PRIVATE PkgConfig::PQ)
+
+# Likewise for libnats.
+pkg_check_modules(NATS REQUIRED libnats)
+add_library(dsdn_nats STATIC nats/position.c nats/stream.c)
+target_link_libraries(dsdn_nats PUBLIC dsdn_build dsdn_log PRIVATE ${NATS_LINK_LIBRARIES} PkgConfig::JANSSON PkgConfig::SODIUM)
+target_include_directories(dsdn_nats SYSTEM PRIVATE ${NATS_INCLUDE_DIRS})

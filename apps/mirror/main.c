@@ -10,9 +10,17 @@ static const struct cli_option rows[] = {
     {"schema", 's', CLI_TEXT, "NAME", AT(schema), 0, 0, CLI_ALL, "DSDN_MIRROR_SCHEMA", NULL, "schema for the tables (dsdn)", NULL},
     {"events", 'e', CLI_FLAG, NULL, AT(events), 0, 0, CLI_ALL, "DSDN_MIRROR_EVENTS", NULL,
      "also write a row for each event, with its outcome", NULL},
+    {"nats", 0, CLI_TEXT, "URLS", AT(nats.urls), 0, 0, CLI_ALL, "DSDN_MIRROR_NATS", NULL,
+     "publish events and row changes to NATS JetStream at nats://HOST:PORT or tls://HOST:PORT; a database then needs --to", NULL},
+    {"stream", 0, CLI_TEXT, "NAME", AT(nats.name), 0, 0, CLI_ALL, "DSDN_MIRROR_STREAM", NULL,
+     "name of the stream, and first token of its subjects (dsdn)", NULL},
+    {"nats-credentials", 0, CLI_TEXT, "FILE", AT(nats.credentials), 0, 0, CLI_ALL, "DSDN_MIRROR_NATS_CREDENTIALS", "FILE",
+     "a file with USER:PASSWORD, a token, NATS user credentials, or a client certificate and its key", NULL},
+    {"unsettled", 0, CLI_FLAG, NULL, AT(unsettled), 0, 0, CLI_ALL, "DSDN_MIRROR_UNSETTLED", NULL,
+     "publish batches before they are settled; a rollback is then a message", NULL},
     {"log", 0, CLI_TEXT, "DIR", AT(log), 0, 0, CLI_ALL, "DSDN_MIRROR_LOG", "FILE",
      "read a log directory, which may grow, or an archive instead of Celestia", NULL},
-    {"once", 0, CLI_FLAG, NULL, AT(once), 0, 0, CLI_ALL, NULL, NULL, "exit when the tables contain the whole log", NULL},
+    {"once", 0, CLI_FLAG, NULL, AT(once), 0, 0, CLI_ALL, NULL, NULL, "exit when the tables and the stream contain the whole log", NULL},
     {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, CLI_ALL, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
     DAEMON_DA_OPTIONS(CLI_ALL),
     DAEMON_PEER_OPTIONS(CLI_ALL, "DSDN_MIRROR"),
@@ -34,6 +42,7 @@ static const struct cli_option rows[] = {
 static const struct cli_scope scopes[] = {
     {CLI_ALL, "--da --token-file --fallback --data --trusted-header --trusted-state", NULL, "--log"},
     {CLI_ALL, "--join --peers --address --history --serve-mbit --strangers --keep-log", NULL, "--log"},
+    {CLI_ALL, "--stream --nats-credentials --unsettled", "--nats", NULL},
     {.options = NULL}};
 
 static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
@@ -45,18 +54,20 @@ static int command_run(void *options, const struct cli_arguments *arguments, str
 int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
-        {"", 1, 0, 0, "--to CONNECTION --join TICKET|NAME|HOST [options]\n--to CONNECTION --genesis FILE --da URL [options]\n--to CONNECTION --log DIR|ARCHIVE [options]",
+        {"", 1, 0, 0, "--to CONNECTION --join TICKET|NAME|HOST [options]\n--to CONNECTION --genesis FILE --da URL [options]\n--to CONNECTION --log DIR|ARCHIVE [options]\n"
+         "--nats URLS --join TICKET|NAME|HOST [options]",
          "Keeps the state's tables, and every batch that led to them, in PostgreSQL. Readers always see the state as of\n"
-         "a single batch. Prints one line of JSON once it is listening.",
+         "a single batch. With --nats, publishes each event and row change once to NATS JetStream.\n"
+         "Prints one line of JSON once it is listening.",
          command_run},
         {.name = NULL}};
     static const struct cli cli = {.program = "dsdn-mirror",
                                    .version = DSDN_VERSION,
-                                   .about = "Mirrors the state of a DSDN network into PostgreSQL.",
+                                   .about = "Mirrors the state of a DSDN network into PostgreSQL or NATS JetStream.",
                                    .after = DAEMON_EXIT_CODES " A different network is status 3.",
                                    .commands = commands,
                                    .scopes = scopes,
                                    .options = rows};
-    static struct mirror_options o = {.host = DAEMON_DEFAULTS("mirror"), .to = "", .schema = "dsdn", .listen = "127.0.0.1:45855"};
+    static struct mirror_options o = {.host = DAEMON_DEFAULTS("mirror"), .nats = {.name = "dsdn"}, .schema = "dsdn", .listen = "127.0.0.1:45855"};
     return cli_main(&cli, argc, argv, &o);
 }

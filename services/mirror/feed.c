@@ -20,7 +20,8 @@ static int open_source(struct feed *f, struct dsdn_error *error)
     }
     if (!f->store && !S_ISDIR(st.st_mode))
         return dsdn_archive_open(&dsdn_io_system, f->path, 0, &f->source, error);
-    int rc = f->store ? DSDN_OK : dsdn_store_open(f->path, NULL, &f->own, NULL, error);
+    struct dsdn_store_options options = {.no_index = f->other != NULL};
+    int rc = f->store ? DSDN_OK : dsdn_store_open(f->path, &options, &f->own, NULL, error);
     if (f->own) f->store = f->own;
     return rc ? rc : dsdn_store_source(f->store, &f->source, error);
 }
@@ -28,19 +29,32 @@ static int open_source(struct feed *f, struct dsdn_error *error)
 int feed_open(struct feed *f, const char *path, struct dsdn_store *store,
               const volatile sig_atomic_t *stopped, struct dsdn_error *error)
 {
-    *f = (struct feed){.path = path, .store = store, .stopped = stopped};
+    f->engine = NULL;
+    return feed_reopen(f, path, store, NULL, stopped, error);
+}
+
+int feed_reopen(struct feed *f, const char *path, struct dsdn_store *store, const struct feed *other,
+                const volatile sig_atomic_t *stopped, struct dsdn_error *error)
+{
+    *f = (struct feed){.path = path, .store = store, .stopped = stopped, .other = other, .engine = f->engine};
     int rc = open_source(f, error);
     return rc ? rc
               : dsdn_genesis_decode(&f->genesis, f->source->genesis.bytes, f->source->genesis.len, error);
 }
 
-void feed_close(struct feed *f)
+void feed_suspend(struct feed *f)
 {
-    dsdn_engine_free(f->engine);
     dsdn_genesis_free(&f->genesis);
     dsdn_source_close(f->source);
     if (f->own) dsdn_store_close(f->own);
-    *f = (struct feed){.path = NULL};
+    *f = (struct feed){.engine = f->engine};
+}
+
+void feed_close(struct feed *f)
+{
+    dsdn_engine_free(f->engine);
+    f->engine = NULL;
+    feed_suspend(f);
 }
 
 void feed_span(const struct feed *f, uint64_t *first, uint64_t *end)
@@ -96,7 +110,10 @@ int feed_seek(struct feed *f, uint64_t next, struct dsdn_error *error)
     dsdn_engine_free(f->engine);
     f->engine = NULL;
     const struct dsdn_catalogue *catalogue = catalogue_of_genesis(&f->genesis);
-    int rc = dsdn_checkpoint_nearest(catalogue, &restore, f->store, f->path, next, &f->engine, &info, path);
+    struct dsdn_store *indexed = f->other ? f->other->store : f->store, *opened = NULL;
+    if (f->store && !indexed && !dsdn_store_open(f->path, NULL, &opened, NULL, NULL)) indexed = opened;
+    int rc = dsdn_checkpoint_nearest(catalogue, &restore, indexed, f->path, next, &f->engine, &info, path);
+    if (opened) dsdn_store_close(opened);
     if (rc == DSDN_E_NO_SPACE) return dsdn_fail(error, rc, "no room for a checkpoint's state in the state directory");
     if (rc && f->source->first)
         return dsdn_fail_at(error, DSDN_E_INCOMPLETE, f->path, DSDN_NO_OFFSET,
@@ -110,12 +127,22 @@ int feed_seek(struct feed *f, uint64_t next, struct dsdn_error *error)
     return rc || dsdn_head(dsdn_engine_state(f->engine))->sequence == next ? rc : replay(f, &options, error);
 }
 
-int feed_run(struct feed *f,
+int feed_reach(struct feed *f, uint64_t next, struct dsdn_error *error)
+{
+    uint8_t hash[32];
+    const struct dsdn_sys_row_head *head = f->engine ? dsdn_head(dsdn_engine_state(f->engine)) : NULL;
+    if (!head || !head->sequence || head->sequence > next || feed_hash(f, head->sequence, hash, NULL) ||
+        !dsdn_equal32(hash, head->batch_hash))
+        return feed_seek(f, next, error);
+    return head->sequence == next ? DSDN_OK : feed_run(f, next, NULL, NULL, error);
+}
+
+int feed_run(struct feed *f, uint64_t end,
              int (*applied)(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p,
                             const struct dsdn_record *record, struct dsdn_error *error),
              void *self, struct dsdn_error *error)
 {
     struct dsdn_replay_options options = {
-        .jobs = JOBS, .end = UINT64_MAX, .interrupted = f->stopped, .applied = applied, .self = self};
+        .jobs = JOBS, .end = end, .interrupted = f->stopped, .applied = applied, .self = self};
     return replay(f, &options, error);
 }

@@ -17,6 +17,7 @@ struct feed {
     struct dsdn_genesis genesis;
     struct dsdn_engine *engine; /* NULL until feed_seek */
     const volatile sig_atomic_t *stopped;
+    const struct feed *other; /* see feed_reopen */
 };
 
 /* feed_open opens what `path` names.  store: of the follower that writes there, or NULL. */
@@ -24,6 +25,12 @@ int feed_open(struct feed *f, const char *path, struct dsdn_store *store,
               const volatile sig_atomic_t *stopped, struct dsdn_error *error);
 /* Also after a failed open. */
 void feed_close(struct feed *f);
+
+/* feed_suspend closes the log and keeps the engine; feed_reopen opens it again.  other: a feed of the same directory, or NULL.  A
+ * process may open a directory's index only once, so this feed then borrows it, or opens it only while it seeks. */
+void feed_suspend(struct feed *f);
+int feed_reopen(struct feed *f, const char *path, struct dsdn_store *store, const struct feed *other,
+                const volatile sig_atomic_t *stopped, struct dsdn_error *error);
 
 /* Batches [first, end) are in it. */
 void feed_span(const struct feed *f, uint64_t *first, uint64_t *end);
@@ -34,9 +41,12 @@ int feed_hash(struct feed *f, uint64_t next, uint8_t hash[32], struct dsdn_error
 /* feed_seek makes an engine that stands before the batch `next`. */
 int feed_seek(struct feed *f, uint64_t next, struct dsdn_error *error);
 
-/* feed_run applies what there is, and calls `applied` behind each batch.  CHAIN also when the log was rolled
+/* feed_reach does the same, with the engine that it has if that is on the log's branch and not past `next`. */
+int feed_reach(struct feed *f, uint64_t next, struct dsdn_error *error);
+
+/* feed_run applies what there is below `end`, and calls `applied` behind each batch.  CHAIN also when the log was rolled
  * back meanwhile: open it again. */
-int feed_run(struct feed *f,
+int feed_run(struct feed *f, uint64_t end,
              int (*applied)(void *self, const struct dsdn_engine *e, const struct dsdn_prepared *p,
                             const struct dsdn_record *record, struct dsdn_error *error),
              void *self, struct dsdn_error *error);

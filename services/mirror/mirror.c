@@ -14,8 +14,7 @@ enum {
     PAUSE_MOST_MS = 30000,
     CHECK_MS = 1000,  /* between checks of the database while there is nothing to write */
     STALE_MS = 10000, /* a step without a report for this long makes the mirror unready */
-    STOP_MS = 3000,
-    FORKS_MOST = 5 /* a log that is on another branch each time is corrupt */
+    STOP_MS = 3000
 };
 
 /* ---- progress ---- */
@@ -74,22 +73,26 @@ static void on_health(void *self, struct health *h, bool reading)
     const struct mirror *p = self;
     const struct mirror_progress *s = &p->shown;
     uint64_t age_ms = clock_ticks() - s->ms;
-    if (!reading) return;
+    if (reading && p->options->nats.urls) mirror_nats_health(p, h);
+    if (!reading || !p->has_database) return;
     if (p->database.on)
         health_because(h, "DATABASE", p->database.advice, "%s", p->database.message);
+    else if (p->nats.trouble.on)
+        return;
     else if (*s->wait.message)
         health_because(h, "CATCHING_UP", "wait", "%s", s->wait.message);
     else if (!s->begun || s->tables.next < p->host.log.next)
         health_because(h, "CATCHING_UP", "wait", "the tables are at batch %llu of %llu%s", (unsigned long long)s->tables.next,
                        (unsigned long long)p->host.log.next, s->whole ? ": all rows are being written" : "");
-    else if (p->host.calling && age_ms > STALE_MS)
+    else if (p->host.calling && !p->nats.calling && age_ms > STALE_MS)
         health_because(h, "CATCHING_UP", "wait; if this persists, check the disk and the connection to the database",
                        "the mirror has been busy with one step for %llu s", (unsigned long long)(age_ms / 1000));
 }
 
 static uint32_t figures(const void *self, struct figure *out)
 {
-    const struct mirror_progress *s = &((const struct mirror *)self)->shown;
+    const struct mirror *p = self;
+    const struct mirror_progress *s = &p->shown;
     const struct figure all[] = {{"tables", "next", "batches below this number are in the tables", false, s->tables.next},
                                  {"tables", "time_ms", "timestamp of the newest batch in the tables", false, s->tables.time_ms},
                                  {"tables", "commits", "database transactions", true, s->tables.commits},
@@ -97,8 +100,9 @@ static uint32_t figures(const void *self, struct figure *out)
                                  {"tables", "batches", "batches written", true, s->tables.batches},
                                  {"tables", "events", "events in the batches written", true, s->tables.events},
                                  {"tables", "loads", "full comparisons of the tables with the state", true, s->loads}};
-    memcpy(out, all, sizeof all);
-    return sizeof all / sizeof *all;
+    uint32_t cnt = p->has_database ? sizeof all / sizeof *all : 0;
+    memcpy(out, all, cnt * sizeof *all);
+    return cnt + (p->options->nats.urls ? mirror_nats_figures(p, out + cnt) : 0);
 }
 
 static void on_status(void *self, struct dsdn_request *r)
@@ -109,7 +113,7 @@ static void on_status(void *self, struct dsdn_request *r)
     dsdn_text_init(&t, 1 << 16, 0);
     dsdn_text_open(&t, '{');
     dsdn_text_member_hex(&t, "genesis", p->genesis, 32);
-    dsdn_text_member_string(&t, "schema", p->options->schema);
+    if (p->has_database) dsdn_text_member_string(&t, "schema", p->options->schema);
     health_write(&p->host.health, clock_ticks(), &t);
     host_write_peers(&p->host, &t);
     page_figures(f, host_figures(&p->host, f), &t);
@@ -183,9 +187,8 @@ static bool has_work(const struct mirror *p, uint64_t now)
 }
 
 /* Until the log has been read to its end, tables that are ahead of it cannot be told from tables of another branch. */
-static int on_tick(void *self, struct dsdn_error *error)
+static int tick_database(struct mirror *p, struct dsdn_error *error)
 {
-    struct mirror *p = self;
     uint64_t now = clock_ticks();
     if (p->generation != p->host.generation) mirror_disconnect(p);
     p->generation = p->host.generation;
@@ -205,16 +208,27 @@ static int on_tick(void *self, struct dsdn_error *error)
         p->shown.begun = false;
         return recover(p, worked, error);
     }
-    bool reached = p->live || p->options->log;
-    if (p->options->once && p->begun && reached && p->shown.tables.next == p->shown.next) host_stop(&p->host);
     return DSDN_OK;
 }
 
-/* --keep-log deletes no batch before it is committed, however long the database is away. */
+static int on_tick(void *self, struct dsdn_error *error)
+{
+    struct mirror *p = self;
+    const struct mirror_options *o = p->options;
+    int rc = p->has_database ? tick_database(p, error) : DSDN_OK;
+    if (!rc && o->nats.urls) rc = mirror_nats_tick(p, error);
+    bool tables_done = !p->has_database || (p->begun && (p->live || o->log) && p->shown.tables.next == p->shown.next);
+    if (!rc && o->once && tables_done && (!o->nats.urls || mirror_nats_done(p))) host_stop(&p->host);
+    return rc;
+}
+
+/* --keep-log deletes no batch before it is committed, however long the database or NATS is away. */
 static uint64_t oldest_unread(const void *self)
 {
     const struct mirror *p = self;
-    return p->shown.begun ? p->shown.tables.next : 0;
+    uint64_t tables = !p->has_database ? UINT64_MAX : p->shown.begun ? p->shown.tables.next : 0;
+    uint64_t stream = !p->options->nats.urls ? UINT64_MAX : p->nats.begun ? p->nats.shown.next : 0;
+    return tables < stream ? tables : stream;
 }
 
 /* ---- opening ---- */
@@ -247,7 +261,7 @@ static int on_open(void *self, struct dsdn_error *error)
     struct mirror *p = self;
     const struct mirror_options *o = p->options;
     struct dsdn_mirror_options tables = {.catalogue = catalogue_default(),
-                                         .to = o->to,
+                                         .to = o->to ? o->to : "",
                                          .schema = o->schema,
                                          .genesis = p->genesis,
                                          .events = o->events,
@@ -257,7 +271,9 @@ static int on_open(void *self, struct dsdn_error *error)
     struct dsdn_error no_log = DSDN_ERROR_INIT;
     (void)snprintf(p->dir, sizeof p->dir, "%s/log", o->host.data);
     int unreadable = find_catalogue(p, &tables.catalogue, &no_log);
-    int rc = dsdn_mirror_new(&tables, &p->mirror, error); /* a usage error comes first */
+    p->has_database = o->to || !o->nats.urls;
+    int rc = p->has_database ? dsdn_mirror_new(&tables, &p->mirror, error) : DSDN_OK; /* a usage error comes first */
+    if (!rc && o->nats.urls) rc = mirror_nats_open(p, error);
     if (!rc && unreadable) *error = no_log, rc = unreadable;
     if (!rc && !o->log && !o->host.da && !p->host.peering.joined)
         rc = dsdn_fail(error, DSDN_E_USAGE, "--da is missing: the URL of a Celestia node; or specify a log with --log");
@@ -274,11 +290,12 @@ static void on_close(void *self)
     struct mirror *p = self;
     if (p->mirror) mirror_disconnect(p);
     dsdn_mirror_free(p->mirror);
+    publisher_free(&p->nats.publisher);
 }
 
 int mirror_run(const struct mirror_options *options, struct dsdn_error *error)
 {
-    static const struct service service = {.name = "mirror",
+    struct service service = {.name = "mirror",
                                            .ready_help = "1 when the tables are up to date with the log",
                                            .disk_advice = "free some disk space; until then the tables are not updated",
                                            .any_catalogue = true,
@@ -291,6 +308,11 @@ int mirror_run(const struct mirror_options *options, struct dsdn_error *error)
                                            .waiting = on_waiting,
                                            .health = on_health,
                                            .figures = figures};
+    if (options->nats.urls) {
+        service.ready_help = "1 when the stream, and the tables if there are any, are up to date with the log";
+        service.disk_advice = "free some disk space; until then nothing new is mirrored";
+        service.changes = options->to != NULL;
+    }
     struct mirror *p = calloc(1, sizeof *p);
     if (!p) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for a mirror");
     p->options = options;

@@ -6,7 +6,22 @@
 #include "services/host/host.h"
 #include "services/mirror/feed.h"
 #include "services/mirror/mirror.h"
+#include "services/mirror/publisher.h"
 #include "sinks/mirror/mirror.h"
+
+enum { FORKS_MOST = 5 }; /* a log that is on another branch each time is corrupt */
+
+struct mirror_nats {
+    struct publisher publisher; /* these two belong to a running step */
+    struct dsdn_error failed;
+    struct publisher_counts shown; /* these three are as of the last step */
+    bool begun, caught_up;
+    bool calling;
+    struct dsdn_trouble trouble;
+    uint64_t end; /* the follower's batches below this one are to be published */
+    uint64_t generation, pause_ms, retry_ms, stepped_ms;
+    uint32_t forks;
+};
 
 /* How far the tables are. */
 struct mirror_progress {
@@ -25,6 +40,9 @@ struct mirror {
     uint8_t genesis[32];
     char dir[4096];                /* the follower's log */
     volatile sig_atomic_t stopped; /* set by the loop for a running step; accessed atomically */
+
+    bool has_database;
+    struct mirror_nats nats;
 
     /* The loop's own. */
     struct mirror_progress shown;
@@ -56,5 +74,13 @@ void mirror_disconnect(struct mirror *p);
 
 /* mirror.c: a running step sends its progress to the loop.  wait: why the database keeps it waiting, or NULL. */
 void mirror_report(void *self, const struct dsdn_mirror_wait *wait);
+
+/* nats.c */
+int mirror_nats_open(struct mirror *m, struct dsdn_error *error);
+int mirror_nats_tick(struct mirror *m, struct dsdn_error *error);
+/* The stream has everything that can be published now. */
+bool mirror_nats_done(const struct mirror *m);
+void mirror_nats_health(const struct mirror *m, struct health *h);
+uint32_t mirror_nats_figures(const struct mirror *m, struct figure *out);
 
 #endif

@@ -6,6 +6,7 @@
 #include "statemachine/checkpoint.h"
 #include "statemachine/follow/follow_internal.h"
 #include "statemachine/replay.h"
+#include "statemachine/settled.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -61,6 +62,28 @@ int dsdn_follow_record(struct dsdn_follow *f, struct dsdn_error *error)
     return rc;
 }
 
+static bool record_is_whole(const uint8_t *bytes, size_t len)
+{
+    return len == FOLLOW_RECORD && memcmp(bytes, record_magic, 8) == 0 && dsdn_load32(bytes + 120) == dsdn_crc32c(0, bytes, 120);
+}
+
+int dsdn_settled_read(const char *dir, uint64_t *next, struct dsdn_error *error)
+{
+    char path[FOLLOW_PATH + 64];
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    *next = 0;
+    snprintf(path, sizeof path, "%s/follow", dir);
+    int rc = dsdn_io_read_file(&dsdn_io_system, path, 4096, &bytes, &len, error);
+    if (rc) return rc == DSDN_E_NOT_FOUND ? DSDN_OK : rc;
+    if (record_is_whole(bytes, len))
+        *next = dsdn_load64(bytes + 48);
+    else
+        rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, path, 0, "the record of the last final batch is damaged");
+    free(bytes);
+    return rc;
+}
+
 /* NOT_FOUND when there is none; CHECKSUM when it is damaged. */
 static int record_read(struct dsdn_follow *f, struct dsdn_error *error)
 {
@@ -70,8 +93,7 @@ static int record_read(struct dsdn_follow *f, struct dsdn_error *error)
     path_of(f, path, "follow");
     int rc = dsdn_io_read_file(f->io, path, 4096, &bytes, &len, error);
     if (rc) return rc;
-    if (len != FOLLOW_RECORD || memcmp(bytes, record_magic, 8) != 0 ||
-        dsdn_load32(bytes + 120) != dsdn_crc32c(0, bytes, 120)) {
+    if (!record_is_whole(bytes, len)) {
         rc = dsdn_fail_at(error, DSDN_E_CHECKSUM, path, 0, "the record of the last final batch is damaged");
     } else if (!dsdn_equal32(bytes + 8, f->genesis.hash)) {
         rc = dsdn_fail_at(error, DSDN_E_WRONG_GENESIS, path, 8, "the record of the last final batch belongs to a "

@@ -38,3 +38,4 @@ set_property(SOURCE ../../client/bucket_history.c TARGET_DIRECTORY dsdn_client A
 target_link_libraries(fuzz-folder PRIVATE dsdn_folders dsdn_client)
 target_compile_options(dsdn_folders PRIVATE ${feedback})
 target_link_libraries(fuzz-link PRIVATE dsdn_net OpenSSL::SSL)
+target_sources(fuzz-nats_position PRIVATE ../../sinks/nats/position.c)
