@@ -33,7 +33,7 @@ static int open_archive(struct log_output *out, const char *path, const struct d
     }
     struct dsdn_archive_options options = {.genesis = {genesis->bytes, genesis->len},
                                            .first = start->sequence,
-                                           .version = (uint32_t)out->options->archive_format};
+                                           .version = out->options->archive_format ? (uint32_t)out->options->archive_format : DSDN_ARCHIVE_VERSION};
     memcpy(options.prev, start->prev, 32);
     /* Somebody may be writing it, or want to resume it: only --force takes it away. */
     rc = output_taken(out->part, force, error);

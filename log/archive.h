@@ -69,7 +69,7 @@ struct dsdn_archive_options {
     uint64_t first;           /* first sequence of the span */
     uint8_t prev[32];         /* hash of batch first - 1; ignored when first is 0 */
     bool unchecked;           /* store batches as they come (tests, evidence): see dsdn_archive_append */
-    uint32_t version;         /* of the file format; 0 means DSDN_ARCHIVE_VERSION */
+    uint32_t version;         /* of the file format; 0 means 1, whose hashes cover every byte and which every release reads */
 };
 
 /* What dsdn_archive_resume found. */
@@ -152,7 +152,8 @@ const struct dsdn_archive_info *dsdn_archive_info(const struct dsdn_source *sour
 
 /* dsdn_archive_check reads the whole file again (with DSDN_ARCHIVE_CHECKED only what was not read in order) and
  * checks everything the container promises: all checksums, the hash chain, every zstd frame, seek table,
- * totals, last batch hash, content hash, archive hash, no byte behind the footer.  It does not look at batch chain, body hashes or signatures.  TRUNCATED for an
+ * totals, last batch hash, content hash, archive hash, no byte behind the footer.  It does not look at batch chain, body hashes or signatures, so in
+ * version 2 it finds a changed body only by its CRC32C; DSDN_CHECK_BODY finds a deliberate change.  TRUNCATED for an
  * unfinished archive, USAGE for a stream (which checks itself).  The position of `next` does not move. */
 int dsdn_archive_check(struct dsdn_source *source, struct dsdn_error *error);
 

@@ -69,7 +69,7 @@ int dsdn_archive_header_encode(const struct dsdn_archive_options *options, struc
 
     uint8_t *h = header->bytes;
     memcpy(h, DSDN_ARCHIVE_MAGIC, 8);
-    dsdn_store32(h + H_VERSION, options->version ? options->version : DSDN_ARCHIVE_VERSION);
+    dsdn_store32(h + H_VERSION, options->version ? options->version : 1);
     dsdn_store32(h + H_GENESIS_LEN, (uint32_t)genesis->len);
     dsdn_tagged("dsdn/genesis/1", genesis->bytes, genesis->len, h + H_GENESIS);
     dsdn_store64(h + H_FIRST, options->first);

@@ -919,7 +919,7 @@ static void versions_hash_as_documented(void **state)
     memory_init(&m, 1u << 20);
     small_script(&s);
     for (s.version = 0; s.version <= 2; s.version++) {
-        const uint32_t version = s.version ? s.version : 2;
+        const uint32_t version = s.version ? s.version : 1; /* what a program written for an earlier release gets */
         memory_write(&m, &s, 0, NULL);
         expect_documented_hashes(&m, version);
         m.len /= 2;

@@ -43,6 +43,7 @@ static inline void script_init(struct script *s, uint64_t first)
 {
     memset(s, 0, sizeof *s);
     s->first = s->next = first;
+    s->version = DSDN_ARCHIVE_VERSION;
     s->random = 88172645463325252u;
     dsdn_tagged("dsdn/genesis/1", fixture_genesis, sizeof fixture_genesis, s->genesis);
     if (first)
