@@ -215,6 +215,28 @@ static void claims_of_one_batch(void **unused)
     chain_close(&chain);
 }
 
+/* One wrong proof at each place of a full group and just after it.  The repeated claims fill the other places. */
+static void one_wrong_claim_in_a_group(void **unused)
+{
+    (void)unused;
+    for (uint32_t place = 1; place <= DSDN_PATHS_MAX; place++) {
+        uint32_t rows[2];
+        open_stored(0, NULL);
+        for (int i = 0; i < 2; i++) receipt_sign(&chain, rows[i] = collected(NODE_0 + i));
+        chain_at(&chain, chain.time_ms + 1);
+        struct file wrong = file;
+        wrong.block[place] ^= 1;
+        for (uint32_t i = 0; i < place; i++) receipt_claim_add(&chain, NODE_0, rows[0], &file);
+        receipt_claim_add(&chain, NODE_0 + 1, rows[1], &wrong);
+        for (uint32_t i = place; i <= DSDN_PATHS_MAX; i++) receipt_claim_add(&chain, NODE_0 + 1, rows[1], &file);
+        chain_apply(&chain);
+        for (uint32_t i = 0; i < DSDN_PATHS_MAX + 2; i++)
+            assert_int_equal(chain.log.prepared.outcomes[i],
+                             i == place ? NO(PROOF_PATH) : i == 0 || i == place + 1 ? DSDN_RESULT(OK) : NO(RECEIPT_CLAIMED));
+        chain_close(&chain);
+    }
+}
+
 /* BOB and ALICE, who operates the nodes, say that they are one.  A transfer, which he could make alone, is not enough. */
 static void nobody_is_paid_by_himself(void **unused)
 {
@@ -356,6 +378,7 @@ int main(void)
         cmocka_unit_test(nobody_is_paid_by_himself),   cmocka_unit_test(what_was_lost_is_not_drawn_around),
         cmocka_unit_test(what_is_deleted_is_not_drawn), cmocka_unit_test(who_was_let_go_is_paid),
         cmocka_unit_test(validators_share_by_stake),   cmocka_unit_test(claims_of_one_batch),
+        cmocka_unit_test(one_wrong_claim_in_a_group),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
