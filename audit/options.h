@@ -49,7 +49,7 @@ struct audit_options {
     uint64_t sample;
     const char *families, *where, *format, *table, *view, *key, *check, *root, *batches, *event, *protocol;
     uint64_t root_every, jobs, max_errors, repeat, seed, steps, events, timeout;
-    const char *source, *worker_key, *workers;
+    const char *source, *worker_key, *workers, *expect_plan;
     uint64_t shards;
     const struct given_heights *given; /* not an option: see celestia.h */
     uint64_t signatures; /* --signed */

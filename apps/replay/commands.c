@@ -66,8 +66,8 @@ const struct cli_command replay_commands[] = {
      command_audit},
     {"shard", COMMAND_SHARD, 2, 3,
      "shard plan SOURCE --shards N -o DIR [--checkpoints DIR] [options]\n"
-     "shard run DIR TASK [--worker-key FILE] [options]\n"
-     "shard merge DIR [--workers KEY,...] [--json] [options]",
+     "shard run DIR TASK [--expect-plan HEX [--worker-key FILE]] [options]\n"
+     "shard merge DIR [--expect-plan HEX [--workers KEY,...]] [--json] [options]",
      "Divides --verify into independent tasks for GNU parallel, Slurm or Kubernetes.\n"
      "  plan   divides an archive, a log directory or celestia:URL, and writes job descriptions to DIR\n"
      "  run    does one task, or continues it; running it again is harmless\n"

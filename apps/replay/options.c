@@ -121,6 +121,8 @@ const struct cli_option replay_options[] = {
      "plan: start tasks from these checkpoints, which need not be trusted", NULL},
     {"source", 0, CLI_TEXT, "SOURCE", AT(audit.source), 0, 0, COMMAND_SHARD, NULL, "FILE",
      "run, merge: read this copy of the log, or this Celestia node, in place of the plan's", NULL},
+    {"expect-plan", 0, CLI_TEXT, "HEX", AT(audit.expect_plan), 0, 0, COMMAND_SHARD, NULL, NULL,
+     "run, merge: refuse a plan without this checksum, which `shard plan` prints", NULL},
     {"worker-key", 0, CLI_TEXT, "FILE", AT(audit.worker_key), 0, 0, COMMAND_SHARD, NULL, "FILE",
      "run: sign the result with this key file", NULL},
     {"workers", 0, CLI_TEXT, "KEY,...", AT(audit.workers), 0, 0, COMMAND_SHARD, NULL, NULL,

@@ -112,7 +112,9 @@ int heights_add(struct heights *all, const struct plan *plan, const struct resul
     uint8_t digest[32] = {0};
     const struct range *range = &result->range;
     struct heights_block block = {.task = (uint32_t)result->task, .first = range->first};
-    FILE *file = fopen(task_path(plan, block.task, "heights", path), "rbe");
+    if (!is_regular(task_path(plan, block.task, "heights", path)))
+        return dsdn_fail(error, DSDN_E_NOT_FOUND, "%.200s is missing or is not a regular file", path);
+    FILE *file = fopen(path, "rbe");
     if (!file) return dsdn_fail_errno(error, errno, "cannot open %.200s", path);
     int rc = DSDN_OK;
     all->rest.len = all->loaded.len = 0;

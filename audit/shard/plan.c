@@ -257,6 +257,9 @@ static void show(const struct planner *p)
     fprintf(o->out, "%-13s %s\n%-13s %u\n%-13s %llu..%llu\n", "mode:", shard_mode_name(plan->mode), "tasks:", plan->task_cnt,
             plan->mode == SHARD_HEIGHTS ? "heights:" : "batches:", (unsigned long long)plan->tasks[0].first,
             (unsigned long long)plan->tasks[plan->task_cnt - 1].end - 1);
+    char id[65];
+    dsdn_hex_encode(plan->id, 32, id);
+    fprintf(o->out, "%-13s %s\n", "plan:", id);
     if (o->quiet) return;
     if (plan->task_cnt < o->shards)
         fprintf(o->err, "dsdn-replay: the log can be divided into only %s\n", COUNTED(plan->task_cnt, "task", "tasks"));
@@ -293,6 +296,7 @@ int shard_plan(const struct audit_options *o, struct dsdn_error *error)
     struct input input = {0};
     if (!o->output || !o->shards || o->shards > SHARD_TASKS_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "shard plan requires --shards N (1 to %u) and -o DIR", SHARD_TASKS_MAX);
+    if (o->expect_plan) return dsdn_fail(error, DSDN_E_USAGE, "--expect-plan belongs to `shard run` and `shard merge`");
     snprintf(path, sizeof path, "%.4000s/plan", o->output);
     int rc = output_taken(path, o->force, error);
     if (rc) return rc;

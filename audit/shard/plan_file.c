@@ -18,7 +18,7 @@ const char *task_path(const struct plan *plan, uint32_t task, const char *ending
     return path;
 }
 
-int plan_write(const struct plan *plan, struct dsdn_error *error)
+int plan_write(struct plan *plan, struct dsdn_error *error)
 {
     char path[SHARD_PATH];
     struct dsdn_text text, *t = &text;
@@ -49,7 +49,7 @@ int plan_write(const struct plan *plan, struct dsdn_error *error)
     }
     dsdn_text_close(t, ']');
     snprintf(path, sizeof path, "%.4000s/plan", plan->dir);
-    return sealed_write(path, TAG, t, NULL, error);
+    return sealed_write(path, TAG, t, NULL, plan->id, error);
 }
 
 static bool read_tasks(struct plan *plan, const json_t *list)
@@ -95,6 +95,19 @@ int plan_decode(struct plan *plan, struct dsdn_view file, struct dsdn_error *err
     return read_members(plan, document.root) ? DSDN_OK : dsdn_fail(error, DSDN_E_MALFORMED, "this is not a valid plan");
 }
 
+/* The plan names the source, the trusted header and the node that gets the token.  Whoever can replace it can make honest workers
+ * sign results for another chain, so signatures mean nothing unless the plan is fixed too. */
+static int check_expected(const struct plan *plan, const struct audit_options *o, struct dsdn_error *error)
+{
+    uint8_t expected[32];
+    if (!o->expect_plan && (o->workers || o->worker_key))
+        return dsdn_fail(error, DSDN_E_USAGE, "--workers and --worker-key require --expect-plan with the checksum that `shard plan` printed");
+    if (!o->expect_plan) return DSDN_OK;
+    int rc = options_hex32("expect-plan", o->expect_plan, expected, error);
+    if (rc || dsdn_equal32(expected, plan->id)) return rc;
+    return dsdn_fail_at(error, DSDN_E_UNVERIFIED, plan->dir, DSDN_NO_OFFSET, "the plan is not the one that --expect-plan names");
+}
+
 static int bind_options(struct plan *plan, const struct audit_options *o, struct audit_options *bound,
                         struct dsdn_error *error)
 {
@@ -135,7 +148,8 @@ int plan_open(const struct audit_options *o, struct plan **out, struct audit_opt
     rc = plan_decode(plan, (struct dsdn_view){bytes, len}, error);
     free(bytes);
     if (rc) return dsdn_error_at(error, path, DSDN_NO_OFFSET), rc;
-    return bind_options(plan, o, bound, error);
+    rc = check_expected(plan, o, error);
+    return rc ? rc : bind_options(plan, o, bound, error);
 }
 
 void plan_close(struct plan *plan)

@@ -47,6 +47,7 @@ static void write_lists(struct dsdn_text *t, const struct range *range)
 int result_write(const struct plan *plan, const struct result *r, const struct dsdn_sign_key *key, struct dsdn_error *error)
 {
     char path[SHARD_PATH];
+    uint8_t checksum[32];
     struct dsdn_text text, *t = &text;
     dsdn_text_init(t, SHARD_FILE_MAX, 0);
     dsdn_text_open(t, '{');
@@ -65,7 +66,7 @@ int result_write(const struct plan *plan, const struct result *r, const struct d
     dsdn_text_key(t, "faulty");
     dsdn_text_bool(t, r->faulty);
     write_lists(t, &r->range);
-    return sealed_write(task_path(plan, (uint32_t)r->task, "result", path), TAG, t, key, error);
+    return sealed_write(task_path(plan, (uint32_t)r->task, "result", path), TAG, t, key, checksum, error);
 }
 
 /* Roots are those of the range, in ascending order. */
@@ -103,6 +104,8 @@ static bool read_gaps(struct range *range, const json_t *list)
         struct gap *gap = &range->gaps[range->gap_cnt];
         if (!member_number(item, "from", &gap->from) || !member_number(item, "to", &gap->to) || !why) return false;
         snprintf(gap->why, sizeof gap->why, "%s", why);
+        for (const char *c = why; *c; c++) /* it goes into reports as it is */
+            if (*c < ' ' || *c > '~') return false;
     }
     return json_is_array(list);
 }
@@ -171,6 +174,7 @@ int file_sha256(const char *path, uint8_t out[32], struct dsdn_error *error)
 {
     uint8_t piece[1 << 16];
     struct dsdn_sha256 hash;
+    if (!is_regular(path)) return dsdn_fail(error, DSDN_E_NOT_FOUND, "%.200s is missing or is not a regular file", path);
     FILE *file = fopen(path, "rbe");
     if (!file) return dsdn_fail_errno(error, errno, "cannot open %.200s", path);
     dsdn_sha256_init(&hash);

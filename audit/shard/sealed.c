@@ -5,9 +5,9 @@
 #define SEAL_MAX 512u
 
 int sealed_write(const char *path, const char *tag, struct dsdn_text *t, const struct dsdn_sign_key *key,
-                 struct dsdn_error *error)
+                 uint8_t checksum[32], struct dsdn_error *error)
 {
-    uint8_t checksum[32], signature[64];
+    uint8_t signature[64];
     dsdn_text_close(t, '}');
     dsdn_text_line(t);
     dsdn_tagged(tag, t->bytes, t->len, checksum);

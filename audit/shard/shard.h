@@ -24,7 +24,7 @@ struct seal {
 
 /* Closes the object in `text`, writes the file atomically and frees the text.  key may be NULL. */
 int sealed_write(const char *path, const char *tag, struct dsdn_text *text, const struct dsdn_sign_key *key,
-                 struct dsdn_error *error);
+                 uint8_t checksum[32], struct dsdn_error *error);
 /* CHECKSUM, SIGNATURE, MALFORMED, FORMAT.  After a failure there is nothing to unload. */
 int sealed_decode(struct dsdn_view file, const char *tag, struct dsdn_json_document *body, struct seal *seal,
                   struct dsdn_error *error);
@@ -59,7 +59,8 @@ struct plan {
     char genesis_path[SHARD_PATH], trusted_header[96];
 };
 
-int plan_write(const struct plan *plan, struct dsdn_error *error);
+/* Sets plan->id. */
+int plan_write(struct plan *plan, struct dsdn_error *error);
 int plan_decode(struct plan *plan, struct dsdn_view file, struct dsdn_error *error);
 /* Reads the plan that options->arguments name.  *bound is `options` with the plan's source, genesis and trusted header,
  * and borrows from the plan.  plan_close may follow in any case. */

@@ -15,7 +15,10 @@ export TMPDIR=$work
 unset DA_AUTH_TOKEN
 
 shard() { ends "$1" dsdn-replay shard "${@:2}"; } # STATUS ARGUMENTS...
-plan() { rm -rf "$1" && shard 0 plan -o "$@"; }   # DIR ARGUMENTS...
+plan() {                                          # DIR ARGUMENTS...: sets $pin
+    rm -rf "$1" && shard 0 plan -o "$@"
+    pin=--expect-plan=$(sed -n 's/^plan: *//p' out)
+}
 run_all() {                                       # DIR OPTION...
     local task tasks
     tasks=$(grep -o '"first"' "$1/plan" | wc -l)
@@ -74,6 +77,7 @@ shard 3 merge p --expect-root "$(printf %064d 1)"
 
 # ---- bad results ----
 plan other "$log" --shards 4
+other=$pin
 plan p "$log" --shards 6
 run_all other
 run_all p
@@ -95,24 +99,29 @@ says "already has a result" err
 shard 1 run p 6
 
 worker=$(dsdn key worker.key) stranger=$(dsdn key stranger.key)
-repeats 0,1,2,3 "not signed by a key of --workers" other --workers "$worker"
-run_all other --worker-key worker.key
-merges other --workers "$stranger,$worker"
-shard 0 run other 2 --worker-key stranger.key
-repeats 2 "not signed by a key" other --workers "$worker"
+repeats 0,1,2,3 "not signed by a key of --workers" other "$other" --workers "$worker"
+run_all other "$other" --worker-key worker.key
+merges other "$other" --workers "$stranger,$worker"
+shard 1 merge other --workers "$worker"
+shard 1 run other 2 --worker-key worker.key
+shard 6 merge other "$pin" --workers "$worker" # somebody has replaced the plan, and the workers have signed its results
+says "the plan is not the one" err
+shard 6 run other 2 "$pin"
+shard 0 run other 2 "$other" --worker-key stranger.key
+repeats 2 "not signed by a key" other "$other" --workers "$worker"
 sed -i "s/$stranger/$worker/" other/2.result
-repeats 2 "the signature does not verify" other --workers "$worker"
+repeats 2 "the signature does not verify" other "$other" --workers "$worker"
 
 # ---- interrupted tasks continue ----
 mkfifo -m 600 slow.key
 for option in --quiet --checkpoints=points; do
     plan p "$log" --shards 2 $option
-    dsdn-replay shard run p 1 --worker-key slow.key 2>err &
+    dsdn-replay shard run p 1 "$pin" --worker-key slow.key 2>err &
     { kill -TERM $! && cat worker.key; } >slow.key # the signal arrives before the first batch, and takes effect after it
     wait $!
     [ $? = 5 ] || fail "not interrupted: $(cat err)"
     repeats 0,1 "task 1: it has not finished" p
-    shard 0 run p 1 --worker-key worker.key
+    shard 0 run p 1 "$pin" --worker-key worker.key
     says "resuming with" err
     shard 0 run p 0
     merges p
@@ -134,6 +143,8 @@ run_all p
 merges p
 flip p/2.state 300
 repeats 2 "2.state is not the file that the task wrote" p
+ln -sf /dev/zero p/2.state
+repeats 2 "2.state is missing or is not a regular file" p
 
 # ---- faults at and between the borders ----
 for sequence in 0 3 4 6 11; do
