@@ -111,10 +111,29 @@ static int cosigned(const struct audit_options *o, const struct dsdn_checkpoint_
     return rc;
 }
 
+/* Restores the file, which recomputes the root in its header from the rows. */
+static int check_rows(const struct audit_options *o, struct dsdn_checkpoint_info *found, struct dsdn_error *error)
+{
+    const char *path = o->arguments.items[1];
+    struct dsdn_engine_options seeded = {.hash_seed = conditions_make(o).hash_seed};
+    struct dsdn_checkpoint_options restore = {.engine = &seeded, .verify = true, .threads = options_jobs(o) > 16 ? 16 : options_jobs(o)};
+    struct dsdn_genesis genesis = {0};
+    struct dsdn_engine *engine = NULL;
+    uint8_t *bytes = NULL;
+    int rc = dsdn_checkpoint_genesis(&dsdn_io_system, path, found, &bytes, error);
+    if (rc) return rc;
+    rc = dsdn_genesis_decode(&genesis, bytes, found->genesis_len, error);
+    if (!rc) rc = dsdn_checkpoint_restore(catalogue_of_genesis(&genesis), &restore, &dsdn_io_system, path, &engine, found, error);
+    dsdn_engine_free(engine);
+    dsdn_genesis_free(&genesis);
+    free(bytes);
+    return rc;
+}
+
 static int info(const struct audit_options *o, struct dsdn_error *error)
 {
     struct dsdn_checkpoint_info found;
-    int rc = dsdn_checkpoint_info(&dsdn_io_system, o->arguments.items[1], &found, error);
+    int rc = o->cosigners ? check_rows(o, &found, error) : dsdn_checkpoint_info(&dsdn_io_system, o->arguments.items[1], &found, error);
     if (!rc) rc = cosigned(o, &found, error);
     return rc ? rc : show(o, o->arguments.items[1], &found, o->out, error);
 }

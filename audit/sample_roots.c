@@ -68,6 +68,7 @@ static int read_roots(struct sample *s, const char *path, struct dsdn_error *err
         if (!dsdn_table_live(t, row)) continue;
         const struct dsdn_sys_row_attestation *a = dsdn_sys_attestation_at(state, row);
         s->roots[s->root_cnt].sequence = dsdn_load64_be(a->sequence);
+        memcpy(s->roots[s->root_cnt].signer, a->signer, 32);
         memcpy(s->roots[s->root_cnt].root, a->root, 32);
         s->root_cnt += s->roots[s->root_cnt].sequence < s->tail.first - 1; /* no true state has a later one */
     }
@@ -96,7 +97,8 @@ static int merge_roots(struct sample *s, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-/* Verifies from the checkpoint after batch `sequence` to the end.  *declared: those batches declare its root. */
+/* Verifies from the checkpoint after batch `sequence` to the end.  *declared: the sequencer declares its root in those
+ * batches.  A validator's word does not count, because only the checkpoint says who is a validator. */
 static int verify_tail(struct sample *s, uint64_t sequence, bool *declared, struct dsdn_error *error)
 {
     char path[DSDN_CHECKPOINT_PATH + 64];
@@ -108,7 +110,7 @@ static int verify_tail(struct sample *s, uint64_t sequence, bool *declared, stru
     int rc = range_verify(&s->input, s->options, &request, &s->tail, &why);
     *declared = false;
     for (size_t i = 0; i < s->tail.earlier_cnt; i++) {
-        if (s->tail.earlier[i].sequence != sequence) continue;
+        if (s->tail.earlier[i].sequence != sequence || !dsdn_zero32(s->tail.earlier[i].signer)) continue;
         *(dsdn_equal32(s->tail.earlier[i].root, s->tail.first_root) ? declared : &other) = true;
     }
     if (rc && !s->tail.started && rc != DSDN_E_NO_MEMORY && rc != DSDN_E_NO_SPACE)
@@ -134,12 +136,13 @@ int sample_roots(struct sample *s, struct dsdn_error *error)
     int rc = newest_file(s, &sequence, error);
     if (!rc) rc = verify_tail(s, sequence, &declared, error);
     /* A root is declared only when its batch is final, so the newest checkpoint is often too new. */
-    if ((!rc || rc == DSDN_E_UNVERIFIED) && !declared && s->root_cnt)
-        rc = verify_tail(s, s->roots[s->root_cnt - 1].sequence, &declared, error);
+    size_t newest = s->root_cnt;
+    while (newest && !dsdn_zero32(s->roots[newest - 1].signer)) newest--;
+    if ((!rc || rc == DSDN_E_UNVERIFIED) && !declared && newest) rc = verify_tail(s, s->roots[newest - 1].sequence, &declared, error);
     if (rc) return rc;
     if (!declared)
         return dsdn_fail_at(error, DSDN_E_INCOMPLETE, s->dir, DSDN_NO_OFFSET,
-                            "the log does not declare the root of the newest checkpoint, so it has no ranges to sample; "
+                            "the sequencer does not declare the root of the newest checkpoint, so there are no ranges to sample; "
                             "use a full --verify");
     return merge_roots(s, error);
 }

@@ -66,6 +66,18 @@ static int begin_genesis(struct session *s, const struct dsdn_engine_options *op
     return rc ? rc : dsdn_engine_genesis(s->engine, s->input->genesis.bytes, s->input->genesis.len, error);
 }
 
+/* Callers report a checkpoint as unverified for the batches before it.  One before batch 0 has none, so it is checked here. */
+static int check_genesis_state(struct session *s, const struct dsdn_engine_options *options, struct dsdn_error *error)
+{
+    struct dsdn_roots roots;
+    session_end(s);
+    int rc = begin_genesis(s, options, error);
+    if (!rc) rc = dsdn_engine_root(s->engine, 1, &roots, error);
+    if (rc || dsdn_equal32(roots.state, s->root)) return rc;
+    return dsdn_fail_at(error, DSDN_E_ROOT, s->checkpoint, DSDN_NO_OFFSET,
+                        "the checkpoint is before batch 0, but it is not the state that the genesis defines");
+}
+
 /* The source continues with the batch that the state waits for. */
 static int seek(struct session *s, struct dsdn_error *error)
 {
@@ -100,6 +112,7 @@ int session_begin(struct session *s, struct input *input, const struct condition
         dsdn_fail(error, rc, "no room for a checkpoint's state in the state directory");
     else if (rc)
         rc = begin_genesis(s, &options, error);
+    if (!rc && s->checkpoint[0] && !session_next(s)) rc = check_genesis_state(s, &options, error);
     if (!rc) {
         s->begin = session_next(s);
         rc = seek(s, error);

@@ -22,6 +22,8 @@ struct lies { /* bit i: in range i */
     unsigned signature; /* a batch has a false signature */
     unsigned root;      /* a root is declared that no state has */
     bool rival;         /* a validator's row disagrees with the sequencer's */
+    bool outsider;      /* the log is valid, but the newest checkpoint makes a validator of somebody who declares its root */
+    bool start;         /* the state is changed before batch 0; NAME.start is the checkpoint there */
 };
 
 static struct path work;
@@ -36,6 +38,23 @@ static void declare(struct log *l, uint64_t sequence, const uint8_t root[32])
     log_end(l);
 }
 
+static void forge_and_declare(struct log *l, const char *path)
+{
+    static struct dsdn_sign_key outsider;
+    struct dsdn_engine *forged;
+    struct dsdn_checkpoint_info info;
+    outsider = key_of(99);
+    log_must(l, dsdn_checkpoint_restore(&dsdn_catalogue, &(struct dsdn_checkpoint_options){0}, &dsdn_io_system, path, &forged, NULL, &l->error));
+    struct dsdn_state *state = dsdn_engine_state_for_restore(forged);
+    log_must(l, dsdn_table_reserve(&state->tables[dsdn_sys_TABLE_validator], 1, &l->error));
+    dsdn_sys_validator_edit(state, dsdn_sys_validator_insert(state, outsider.public_key))->status = DSDN_VALIDATOR_ACTIVE;
+    log_must(l, dsdn_checkpoint_write(forged, (struct dsdn_view){l->genesis.bytes, l->genesis.len}, 1, &dsdn_io_system, path, &info, &l->error));
+    dsdn_engine_free(forged);
+    log_bundle(l, DSDN_BUNDLE_POOL, &outsider, 1, 0);
+    log_event(l, dsdn_EVENT_checkpoint_declared, 1, &(struct dsdn_ev_checkpoint_declared){info.sequence - 1, info.roots.state});
+    log_end(l);
+}
+
 static void make_log(const char *name, struct lies lies)
 {
     struct log l;
@@ -45,18 +64,26 @@ static void make_log(const char *name, struct lies lies)
     log_open(&l, &(struct log_options){.catalogue = &dsdn_catalogue, .parameters = {{"attest_every", 2}}});
     struct dsdn_state *state = dsdn_engine_state_for_restore(l.engine);
     struct dsdn_view genesis = {l.genesis.bytes, l.genesis.len};
-    log_must(&l, dsdn_archive_create(&dsdn_io_system, name, &(struct dsdn_archive_options){.genesis = genesis}, &w, &l.error));
+    struct dsdn_archive_options archive = {.genesis = genesis, .version = DSDN_ARCHIVE_VERSION};
+    log_must(&l, dsdn_archive_create(&dsdn_io_system, name, &archive, &w, &l.error));
     snprintf(path, sizeof path, "%s.d", name);
     assert_int_equal(mkdir(path, 0777), 0);
     if (lies.rival) {
         log_must(&l, dsdn_table_reserve(&state->tables[dsdn_sys_TABLE_attestation], 1, &l.error));
         dsdn_sys_attestation_edit(state, dsdn_sys_attestation_insert(state, (const uint8_t[40]){[7] = 2, [8] = 1}))->root[0] = 1;
     }
+    if (lies.start) {
+        log_must(&l, dsdn_table_reserve(&state->tables[dsdn_sys_TABLE_validator], 1, &l.error));
+        dsdn_sys_validator_insert(state, key_of(99).public_key);
+    }
+    snprintf(path, sizeof path, "%s.start", name);
+    log_must(&l, dsdn_checkpoint_write(l.engine, genesis, 1, &dsdn_io_system, path, NULL, &l.error));
     for (unsigned sequence = 0; sequence < BATCHES; sequence++) {
         unsigned range = 1u << (sequence + 1) / 2;
         bool first = sequence % 2;
         if (first && lies.root & range >> 1) info.roots.state[0] ^= 1;
         if (first && sequence <= TAIL) declare(&l, sequence - 1, info.roots.state);
+        if (lies.outsider && sequence == BATCHES - 1) forge_and_declare(&l, path);
         log_apply(&l);
         if (first && lies.signature & range) l.batch[DSDN_HEADER_LEN] ^= 1;
         if (first && lies.state & range) dsdn_sys_outcome_count_edit(state, 0)->count++;
@@ -206,6 +233,29 @@ static void test_checkpoints_are_not_trusted(void **state)
     gives(audit_replay, sampling("swapped", RANGES), DSDN_E_UNVERIFIED, "its root is not the declared one");
 }
 
+/* Only the checkpoint says who is a validator, so a validator's declaration cannot confirm it. */
+static void test_a_checkpoint_cannot_confirm_itself(void **state)
+{
+    (void)state;
+    make_log("outsider", (struct lies){.outsider = true});
+    gives(audit_replay, verifying("outsider"), DSDN_OK, "valid: batches 0 to 21");
+    gives(audit_replay, sampling("outsider", RANGES + 1), DSDN_OK, "no fault in 10 of the 10 ranges");
+}
+
+/* A run from before batch 0 reports nothing as trusted. */
+static void test_a_false_genesis_state(void **state)
+{
+    struct audit_options o = verifying("honest");
+    (void)state;
+    o.from = "checkpoint:honest.start";
+    gives(audit_replay, o, DSDN_OK, "valid: batches 0 to 21");
+    make_log("start", (struct lies){.start = true});
+    o = verifying("start");
+    assert_int_equal(dsdn_error_exit(run(audit_replay, o)), 3);
+    o.from = "checkpoint:start.start";
+    gives(audit_replay, o, DSDN_E_ROOT, "not the state that the genesis defines");
+}
+
 static void test_options_of_a_sample(void **state)
 {
     struct audit_options o = sampling("honest", 99);
@@ -348,6 +398,24 @@ static void test_cosigners(void **state)
     gives(audit_replay, last, DSDN_E_MALFORMED, "line 2: expected");
 }
 
+/* Cosigners confirm the root in the header, which says nothing about the rows until it is recomputed. */
+static void test_rows_of_a_cosigned_checkpoint(void **state)
+{
+    struct audit_options o = {AUDIT_DEFAULTS, .arguments = {{"info", "honest.d/000000000004.checkpoint"}, 2}, .cosigners = "policy",
+                              .cosignatures = "offered"};
+    size_t len;
+    (void)state;
+    write_policy(1, "authorised", (const int[]){ANN, BEN, CY});
+    offer(statement(o.arguments.items[1]), ANN, false);
+    gives(audit_checkpoint, o, DSDN_OK, "1 of 3");
+    uint8_t *bytes = slurp(o.arguments.items[1], &len);
+    bytes[len - 33] ^= 1;
+    assert_int_equal(dsdn_io_write_file(&dsdn_io_system, o.arguments.items[1] = "changed", bytes, len, NULL), 0);
+    free(bytes);
+    gives(audit_checkpoint, o, DSDN_E_CHECKSUM, "a block of table");
+    assert_null(strstr(printed, "1 of 3"));
+}
+
 static int setup(void **state)
 {
     (void)state;
@@ -373,9 +441,12 @@ int main(void)
         cmocka_unit_test(test_faults_are_found_at_the_stated_rate),
         cmocka_unit_test(test_lies_that_no_seed_misses),
         cmocka_unit_test(test_checkpoints_are_not_trusted),
+        cmocka_unit_test(test_a_checkpoint_cannot_confirm_itself),
+        cmocka_unit_test(test_a_false_genesis_state),
         cmocka_unit_test(test_options_of_a_sample),
         cmocka_unit_test(test_cosign),
         cmocka_unit_test(test_cosigners),
+        cmocka_unit_test(test_rows_of_a_cosigned_checkpoint),
     };
     return cmocka_run_group_tests(tests, setup, teardown);
 }
