@@ -28,6 +28,7 @@ enum assurance run_assurance(const struct run *run)
 {
     const struct da_facts *da = run->input.da;
     if (run->finding_cnt || !run->batches || run->gap_cnt) return ASSURANCE_NONE;
+    if (run->session.unverified && run->cosigners && !run->cosigners_checked) return ASSURANCE_NONE; /* it ended early */
     if (run_proved(run)) {
         if (!da->anchored || run->next > da->included) return ASSURANCE_AUTHORISED;
         return da->start <= da->da_start ? ASSURANCE_CANONICAL : ASSURANCE_INCLUDED;

@@ -385,6 +385,8 @@ static void test_cosigners(void **state)
     gives(audit_replay, first, DSDN_OK, "valid: batches 11 to 21 are intact and signed by authorised keys; 2 of 3 cosigners");
     first.from = "checkpoint:honest.d/000000000012.checkpoint";
     gives(audit_replay, first, DSDN_E_UNVERIFIED, "0 of 3 cosigners");
+    first.to = "seq:99";
+    gives(audit_replay, first, DSDN_E_INCOMPLETE, "assurance:    none");
     write_policy(2, "canonical", (const int[]){ANN, BEN, CY});
     assert_int_not_equal(run(audit_replay, last), DSDN_OK);
     write_policy(2, "authorised", (const int[]){ANN, BEN, ANN});
