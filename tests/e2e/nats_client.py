@@ -1,6 +1,5 @@
 """A NATS client for tests and bench/nats, which shares nothing with dsdn-mirror.  It talks only to 127.0.0.1.
 
-api PORT SUBJECT [BODY]        prints the reply to a request
 dump PORT STREAM               prints the subject, id and body of each message
 check PORT STREAM LOG [NEXT]   the stream, less what it rolls back, has the log's events once and in order, and leads to its state
 kills PORT LOG COUNT           runs dsdn-mirror and nats-server, kills one or both COUNT times, and lets them finish
@@ -47,7 +46,8 @@ class Client:
         return self.request(f'$JS.API.STREAM.INFO.{stream}').get('state', {}).get('last_seq', 0)
 
     def messages(self, stream):
-        made = self.request(f'$JS.API.CONSUMER.CREATE.{stream}', json.dumps({'stream_name': stream, 'config': {'ack_policy': 'explicit', 'max_ack_pending': -1, 'ack_wait': 3600 * 10**9}}))
+        config = {'ack_policy': 'none', 'mem_storage': True}
+        made = self.request(f'$JS.API.CONSUMER.CREATE.{stream}', json.dumps({'stream_name': stream, 'config': config}))
         left = made['num_pending']
         while left:
             count = min(left, 5000)
@@ -68,9 +68,13 @@ def replay(*arguments):
 
 def check(port, stream, log, batches=None):
     groups, events, rows, ids, rollbacks = [], [], [], set(), 0  # groups[0] is the initial state, groups[n + 1] batch n
+    previous, chained = '', 0
     for subject, headers, body in Client(port).messages(stream):
         assert id_of(headers) not in ids, f'{id_of(headers)} is there twice'
-        ids.add(id_of(headers))
+        assert b'Nats-Expected-Last-Sequence: %d\r' % len(ids) in headers, headers
+        chained += f'Nats-Expected-Last-Msg-Id: {previous}\r'.encode() in headers
+        previous = id_of(headers)
+        ids.add(previous)
         kind, _, name = subject[len(stream) + 1:].partition('.')
         if kind == 'event':
             assert not rows and f'"type":"{name}"'.encode() in body and body.startswith(b'{"seq":"%d"' % (len(groups) - 1)), body
@@ -91,6 +95,7 @@ def check(port, stream, log, batches=None):
             groups.append((events, rows, message['hash']))
         events, rows = [], []
     assert not events and not rows, 'the last batch is incomplete'
+    assert chained > len(ids) / 2, 'messages do not name their predecessors'
     found = [event for group in groups for event in group[0]]
     wanted = replay('inspect', log, *(['--to', f'seq:{int(batches) - 1}'] if batches else []))
     assert len(found) == len(wanted), f'{len(found)} events, not {len(wanted)}'
@@ -180,14 +185,10 @@ def bare(port, stream):
     print(total, ms, sum(map(len, groups)))
 
 
-def api(port, subject, body=''):
-    print(json.dumps(Client(port).request(subject, body), separators=(',', ':')))
-
-
 def dump(port, stream):
     for subject, headers, body in Client(port).messages(stream):
         print(subject, id_of(headers), body.decode())
 
 
 if __name__ == '__main__':
-    {'api': api, 'dump': dump, 'check': check, 'kills': kills, 'bare': bare}[sys.argv[1]](*sys.argv[2:])
+    {'dump': dump, 'check': check, 'kills': kills, 'bare': bare}[sys.argv[1]](*sys.argv[2:])

@@ -2,7 +2,6 @@
 # dsdn-mirror --nats against a real nats-server: each event is in the stream once and in order, whatever happens to the mirror, the
 # server, the stream or the log.  DSDN_CRASH_CYCLES=N: that many kills.
 # usage: test_nats.sh DIRECTORY with the programs
-# shellcheck disable=SC2016 # JetStream's subjects begin with a dollar sign
 set -u
 # shellcheck source=tests/e2e/cli.sh
 . "$(dirname "$0")/cli.sh"
@@ -30,8 +29,17 @@ server() {
     pid[server]=$!
     until_says "Server is ready" server.log
 }
-nats() { python3 -S "$client" "$1" "$port" "${@:2}"; }
-api() { nats api "\$JS.API.STREAM.$1" "${2:-}" >reply && ! file_has '"error"' reply || fail "$1: $(cat reply)"; }
+python=$(python3 -Sc 'import sys; print(sys.executable)') # python3 may be a wrapper that is slow to start
+nats() { "$python" -S "$client" "$1" "$port" "${@:2}"; }
+request() { # SUBJECT BODY
+    local socket reply
+    exec {socket}<>"/dev/tcp/127.0.0.1/$port"
+    printf 'CONNECT {"verbose":false}\r\nSUB reply 1\r\nPUB %s reply %d\r\n%s\r\n' "$1" "${#2}" "$2" >&$socket
+    while read -rt "$patience" reply <&$socket && [[ $reply != '{'* ]]; do :; done
+    exec {socket}<&-
+    [[ $reply = '{'* && $reply != *'"error"'* ]] || fail "$1: $reply"
+}
+api() { request "\$JS.API.STREAM.$1" "${2:-}"; }
 configure() { api "$1.$2" "{\"name\":\"$2\",\"subjects\":[\"$2.>\"],$3}"; } # CREATE|UPDATE STREAM SETTINGS
 check() { nats check "$@" >out 2>&1 || fail "the stream $1 is not the log $2: $(tail -3 out | cut -c1-900)"; }
 once=(dsdn-mirror --nats "$url" --once --listen 127.0.0.1:0)
@@ -73,7 +81,7 @@ check both log.dsdn
 says "20 batches, 600 events, 0 omitted, 0 rollbacks"
 nats dump both >all
 refuses 2 "ahead of the log" "${once[@]}" --log short.dsdn --stream both
-nats api both.foreign hello >/dev/null
+request both.foreign hello
 refuses 4 "was not published by" "${once[@]}" --log log.dsdn --stream both
 api PURGE.both
 refuses 6 "no bookmark accounts for it" "${once[@]}" --log log.dsdn --stream both
@@ -95,6 +103,18 @@ configure CREATE small '"max_msg_size":1050'
 succeeds "${once[@]}" --log log.dsdn --stream small
 check small log.dsdn
 file_has " 0 omitted" out && fail "nothing was too large"
+
+# ---- a log that begins at a checkpoint ----
+succeeds dsdn-replay checkpoint create log.dsdn --at seq:9 -o nine
+succeeds dsdn-replay export log.dsdn --from seq:9 -o tail/
+succeeds dsdn-replay export log.dsdn --to seq:9 -o head.dsdn
+dsdn-replay checkpoint info nine >out
+succeeds dsdn-replay checkpoint import nine tail --expect-root "$(sed -n 's/^\(state \)\?root: *//p' out)"
+succeeds "${once[@]}" --log short.dsdn --stream gap
+refuses 6 "needs batch 6, but the log begins at batch 9" "${once[@]}" --log tail --stream gap
+succeeds "${once[@]}" --log head.dsdn --stream gap
+succeeds "${once[@]}" --log tail --stream gap
+nats dump gap | sed 's/^gap/both/' | cmp -s - all || fail "a restored state gives other messages"
 
 # ---- a server that is down, and comes back without messages that it has acknowledged ----
 mirror --log grows --unsettled
@@ -157,7 +177,8 @@ for name in server other; do
     succeeds openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=$name -addext subjectAltName=DNS:localhost \
         -keyout $name.key -out $name.pem
 done
-server --tls --tlscert server.pem --tlskey server.key --user dsdn --pass MARKER
+echo "max_payload: 1050" >server.conf # less than some messages need
+server -c server.conf --tls --tlscert server.pem --tlskey server.key --user dsdn --pass MARKER
 echo dsdn:MARKER >right
 echo dsdn:MARKER2 >wrong
 secure=(dsdn-mirror --log short.dsdn --once --stream secure --listen 127.0.0.1:0 --verbose --nats)
