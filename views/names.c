@@ -11,6 +11,8 @@ const char *member_first(const char *json)
 
 static const char *string_end(const char *p, const char *end)
 {
+    const char *quote = p + 1 < end ? memchr(p + 1, '"', (size_t)(end - p - 1)) : NULL;
+    if (quote && quote[-1] != '\\') return quote + 1;
     for (p++; p < end && *p != '"'; p++) p += *p == '\\';
     return p + 1;
 }
@@ -74,6 +76,7 @@ bool member_name(const struct member *m, struct dsdn_view *name)
 
 void names_member(struct dsdn_text *t, size_t begin, size_t end, const struct described *d)
 {
+    static const struct described undescribed;
     bool any = false;
     struct member m;
     struct dsdn_view name;
@@ -81,11 +84,13 @@ void names_member(struct dsdn_text *t, size_t begin, size_t end, const struct de
     /* Writing may move the text: places in it are kept as offsets. */
     for (size_t at = begin + 1; !t->failed;) {
         const char *p = t->bytes + at;
-        if (!member_next(&p, t->bytes + end, d, &m)) break;
+        if (!member_next(&p, t->bytes + end, &undescribed, &m)) break;
         at = (size_t)(p - t->bytes);
+        if (*m.value < '0' || *m.value > '9') continue; /* only numbers have names, and the search is slow */
+        describe(&m, d);
         if (!member_name(&m, &name)) continue;
         char key[64];
-        snprintf(key, sizeof key, "%.*s", m.name_len < 63 ? (int)m.name_len : 63, m.name);
+        *(char *)mempcpy(key, m.name, m.name_len < 63 ? m.name_len : 63) = 0;
         if (!any) {
             dsdn_text_key(t, "names");
             dsdn_text_open(t, '{');

@@ -39,7 +39,7 @@ int dsdn_text_status(const struct dsdn_text *t, struct dsdn_error *error)
 }
 
 /* Room for len bytes and a zero byte at the end of the text, or NULL. */
-static char *room(struct dsdn_text *t, size_t len)
+static inline char *room(struct dsdn_text *t, size_t len)
 {
     if (t->failed) return NULL;
     if (len > t->max - t->len) {
@@ -144,11 +144,27 @@ void dsdn_text_string(struct dsdn_text *t, const char *string)
     dsdn_text_bytes(t, (const uint8_t *)string, strlen(string));
 }
 
+/* Most strings are printable ASCII, and are copied in one piece.  False: this one needs escapes, or does not fit. */
+static bool put_plain(struct dsdn_text *t, const uint8_t *bytes, size_t len)
+{
+    if (!len || t->cap - t->len < len + 3) return false;
+    for (size_t i = 0; i < len; i++)
+        if (bytes[i] < 32 || bytes[i] >= 0x7f || bytes[i] == '"' || bytes[i] == '\\') return false;
+    char *to = room(t, len + 2);
+    if (!to) return true;
+    *to = '"';
+    memcpy(to + 1, bytes, len);
+    memcpy(to + 1 + len, "\"", 2);
+    t->len += len + 2;
+    return true;
+}
+
 void dsdn_text_bytes(struct dsdn_text *t, const uint8_t *bytes, size_t len)
 {
     static const char names[32] = {['\b'] = 'b', ['\t'] = 't', ['\n'] = 'n', ['\f'] = 'f', ['\r'] = 'r'};
-    bool utf8 = dsdn_utf8_valid(bytes, len);
     separate(t);
+    if (put_plain(t, bytes, len)) return;
+    bool utf8 = dsdn_utf8_valid(bytes, len);
     dsdn_text_put(t, "\"", 1);
     size_t from = 0;
     for (size_t i = 0, n; i < len; i += n) {

@@ -33,6 +33,7 @@ struct nats_link {
     char previous[NATS_ID_CAP]; /* the id last sent on this connection; the server forgets older ones when it restarts */
     uint64_t awaited[GROUPS];   /* a ring of stream sequences */
     uint64_t requested, received;
+    natsMsg *group[GROUP_MESSAGES]; /* handed over together, so that the library's writer thread wakes once */
     size_t group_messages, group_bytes;
 };
 
@@ -235,6 +236,7 @@ void nats_stream_close(struct nats_stream *s)
 {
     if (!s->link) return;
     if (s->link->connection) natsConnection_Close(s->link->connection);
+    for (size_t i = 0; i < s->link->group_messages; i++) natsMsg_Destroy(s->link->group[i]);
     natsSubscription_Destroy(s->link->acks);
     natsConnection_Destroy(s->link->connection);
     natsInbox_Destroy(s->link->inbox);
@@ -316,6 +318,17 @@ static int await_ack(struct nats_stream *s, struct dsdn_error *error)
     return rc;
 }
 
+static natsStatus publish_group(struct nats_link *l)
+{
+    natsStatus status = NATS_OK;
+    for (size_t i = 0; i < l->group_messages; i++) {
+        if (!status) status = natsConnection_PublishMsg(l->connection, l->group[i]);
+        natsMsg_Destroy(l->group[i]);
+    }
+    l->group_messages = l->group_bytes = 0;
+    return status;
+}
+
 int nats_stream_send(struct nats_stream *s, const char *subject, const char *id, const char *body, size_t len, bool confirm,
                      struct dsdn_error *error)
 {
@@ -324,7 +337,7 @@ int nats_stream_send(struct nats_stream *s, const char *subject, const char *id,
     natsMsg *m = NULL;
     l->group_bytes += len;
     /* The answer to the first message gives the reason for a refusal; later ones only say that a predecessor is missing. */
-    confirm |= !*l->previous || ++l->group_messages >= GROUP_MESSAGES || l->group_bytes >= GROUP_BYTES;
+    confirm |= !*l->previous || l->group_messages + 1 == GROUP_MESSAGES || l->group_bytes >= GROUP_BYTES;
     int rc = confirm && l->requested - l->received == GROUPS ? await_ack(s, error) : DSDN_OK;
     if (rc) return rc;
     nats_decimal(last, s->last);
@@ -332,15 +345,14 @@ int nats_stream_send(struct nats_stream *s, const char *subject, const char *id,
     if (!status) status = natsMsgHeader_Set(m, "Nats-Msg-Id", id);
     if (!status) status = natsMsgHeader_Set(m, "Nats-Expected-Last-Sequence", last);
     if (!status && *l->previous) status = natsMsgHeader_Set(m, "Nats-Expected-Last-Msg-Id", l->previous);
-    if (!status) status = natsConnection_PublishMsg(l->connection, m);
-    natsMsg_Destroy(m);
+    l->group[l->group_messages++] = m;
+    if (!status && confirm) status = publish_group(l);
     if (status) return fail_status(s, status, "publish to the NATS server", error);
     bool first = !*l->previous;
     memcpy(l->previous, id, strlen(id) + 1);
     s->last++;
     if (!confirm) return DSDN_OK;
     l->awaited[l->requested++ % GROUPS] = s->last;
-    l->group_messages = l->group_bytes = 0;
     return first ? nats_stream_drain(s, error) : DSDN_OK;
 }
 

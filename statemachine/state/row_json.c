@@ -38,7 +38,12 @@ static uint32_t text_len(const uint8_t *p, uint32_t width)
 
 static void put_hex(struct dsdn_text *text, const uint8_t *bytes, uint32_t len)
 {
-    for (uint32_t i = 0; i < len; i++) dsdn_text_format(text, "%02x", bytes[i]);
+    char digits[2 * 32 + 1];
+    for (uint32_t at = 0; at < len; at += 32) {
+        size_t part = len - at < 32 ? len - at : 32;
+        dsdn_hex_encode(bytes + at, part, digits);
+        dsdn_text_put(text, digits, 2 * part);
+    }
 }
 
 static bool plain(uint8_t c)
