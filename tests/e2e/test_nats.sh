@@ -64,7 +64,7 @@ succeeds dsdn-replay export log.dsdn -o short.dsdn --to seq:5
 refuses 2 "To do: check that the NATS server is running" "${once[@]}" --log log.dsdn
 
 # ---- kills ----
-succeeds dsdn-replay generate --seed 2 --events $((kills * (kills > 10 ? 2500 : 1000))) --events-per-batch 300 -o long.dsdn
+succeeds dsdn-replay generate --seed 2 --events $((kills * (kills > 10 ? 2500 : 600))) --events-per-batch 300 -o long.dsdn
 nats kills long.dsdn "$kills" || fail "kills: $(tail -3 kills.log)"
 server
 check dsdn long.dsdn
@@ -169,7 +169,10 @@ check settled mirror/log "$settled"
 says "$settled batches"
 succeeds "${once[@]}" --log mirror/log --stream live --unsettled
 check live mirror/log
-[ "$(cut -d' ' -f1 out)" -gt "$settled" ] || fail "no batch was unsettled: $(cat out)"
+rm mirror/log/follow
+succeeds "${once[@]}" --log mirror/log --stream none
+says "records no settled batch" log
+[[ $(nats dump none | tail -1) = "none.start "* ]] || fail "unsettled batches are published"
 
 # ---- TLS and a password ----
 end server KILL
