@@ -28,7 +28,9 @@ static enum dsdn_primary_status judge(const struct dsdn_monitor *m, const struct
     const struct dsdn_monitor_options *o = &m->options;
     bool fallback = o->quorum || o->emergency;
     uint64_t least = o->warning_ms < o->fallback_ms ? o->warning_ms : o->fallback_ms;
-    uint64_t early = o->fallback_ms > least + o->look_ms ? o->fallback_ms - o->look_ms : least;
+    /* The next look and the first certified batch must both come before fallback_ms is over. */
+    uint64_t margin = o->fallback_ms / 20 > o->look_ms ? o->fallback_ms / 20 : o->look_ms;
+    uint64_t early = o->fallback_ms > least + margin ? o->fallback_ms - margin : least;
     switch (m->status) {
     case DSDN_PRIMARY_HEALTHY:
     case DSDN_PRIMARY_WARNING:

@@ -34,8 +34,8 @@ enum dsdn_batch_route { DSDN_ROUTE_PRIMARY = 0, DSDN_ROUTE_QUORUM, DSDN_ROUTE_EM
 /* Times in ms; 0: the default, in brackets. */
 struct dsdn_monitor_options {
     uint64_t warning_ms;   /* (30,000) */
-    uint64_t fallback_ms;  /* (300,000), less one look, so that the fallback is at work before it is over; but no
-                              sooner than a warning */
+    uint64_t fallback_ms;  /* (300,000), less a twentieth or one look, so that the fallback is at work before it is over;
+                              but no sooner than a warning */
     uint64_t emergency_ms; /* (1,800,000) */
     uint64_t look_ms;      /* between looks (5,000) */
     uint32_t steady;       /* looks (3) */

@@ -50,7 +50,7 @@ static void outage(void **state)
     /* away */
     assert_in_range(pass(&w, 200, false, DSDN_PRIMARY_WARNING), 25, 36);
     assert_false(dsdn_monitor_away(&w.m));
-    assert_in_range(pass(&w, 100, false, DSDN_PRIMARY_DEGRADED), 85, 99); /* within 300 s of the last block */
+    assert_in_range(pass(&w, 100, false, DSDN_PRIMARY_DEGRADED), 75, 90); /* 10 s remain for the first batch */
     assert_true(dsdn_monitor_away(&w.m));
     assert_in_range(pass(&w, 1600, false, DSDN_PRIMARY_EMERGENCY), 1490, 1510);
     assert_true(dsdn_monitor_away(&w.m)); /* it works */
@@ -102,7 +102,7 @@ static void layers(void **state)
     assert_true(dsdn_monitor_away(&w.m));
     begin(&w, true, true); /* the quorum fails first */
     w.f.quorum_works = false;
-    assert_in_range(pass(&w, 400, false, DSDN_PRIMARY_EMERGENCY), 295, 306);
+    assert_in_range(pass(&w, 400, false, DSDN_PRIMARY_EMERGENCY), 285, 296);
     assert_true(dsdn_monitor_away(&w.m));
     begin(&w, true, false); /* the quorum fails, and there is nothing beside it: batches wait for it */
     w.f.quorum_works = false;
@@ -168,7 +168,7 @@ static void times(void **state)
         uint64_t by_itself_ms, set_ms;
     } rows[] = {
         {DSDN_PRIMARY_HEALTHY, DSDN_PRIMARY_WARNING, 30000, 3000},
-        {DSDN_PRIMARY_WARNING, DSDN_PRIMARY_DEGRADED, 295000, 19000},
+        {DSDN_PRIMARY_WARNING, DSDN_PRIMARY_DEGRADED, 285000, 19000},
         {DSDN_PRIMARY_DEGRADED, DSDN_PRIMARY_EMERGENCY, 1800000, 70000},
         {DSDN_PRIMARY_RECOVERING, DSDN_PRIMARY_DEGRADED, 30000, 3000},
     };
