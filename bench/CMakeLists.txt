@@ -44,6 +44,14 @@ if(TARGET dsdn_sinks)
   target_link_libraries(bench-chunks PRIVATE dsdn_sinks)
 endif()
 
+# These make their logs with the helpers of the tests.
+if(DSDN_TESTS)
+  pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+  add_executable(bench-schedule schedule.c workload.c)
+  target_link_libraries(bench-schedule PRIVATE dsdn_sinks PkgConfig::CMOCKA OpenSSL::Crypto)
+  target_link_options(bench-schedule PRIVATE LINKER:--wrap=dsdn_chain_affinity)
+endif()
+
 # Kernels that are compiled twice: native by this build, and to WebAssembly by clang, if it is there.
 find_program(CLANG clang)
 find_program(WASM_LD wasm-ld)
@@ -59,4 +67,10 @@ if(TARGET dsdn_exec AND CLANG AND WASM_LD)
                        COMMAND ${CLANG} --target=wasm32 -O2 -nostdlib -Wl,--no-entry -Wl,--export=dsdn_run ${source} -o ${kernel}.wasm)
     target_sources(bench-wasm PRIVATE $<TARGET_OBJECTS:native_${kernel}> ${CMAKE_CURRENT_BINARY_DIR}/${kernel}.wasm)
   endforeach()
+  if(DSDN_TESTS)
+    add_executable(bench-disputes disputes.c workload.c)
+    target_link_libraries(bench-disputes PRIVATE dsdn_exec dsdn_roles dsdn_statemachine dsdn_log PkgConfig::CMOCKA OpenSSL::Crypto)
+    target_compile_definitions(bench-disputes PRIVATE DSDN_WASM_KERNELS="${CMAKE_CURRENT_BINARY_DIR}")
+    add_dependencies(bench-disputes bench-wasm) # the kernels
+  endif()
 endif()

@@ -1,6 +1,6 @@
-/* committee.c: what a signature of a committee costs: four members on this machine, of whom one is dead, over
- * TCP.  Before it signs a batch each seat syncs a record to its disk, as that of a coordinator does; before a
- * receipt it need not. usage: bench-committee [SIGNATURES] [DIRECTORY] */
+/* committee.c: how long a committee takes to agree on a batch or a receipt and to sign it, over TCP on this machine, with one
+ * member dead.  Before it signs a batch each seat syncs a record to its disk, as that of a coordinator does; before a receipt it
+ * need not.  Exit 3 when a p99 is 500 ms or more.  usage: bench-committee [SIGNATURES] [DIRECTORY] */
 #include "log/dkg.h"
 #include "sinks/committee/lead.h"
 #include "sinks/committee/seat.h"
@@ -13,10 +13,11 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
-enum { N = 4, T = 3, DEAD = 3, BATCH = 5000 };
+enum { MEMBERS_MAX = 7, BATCH = 5000, DELAY_MS = 20, THRESHOLD_MS = 500 };
 
 struct member {
     pthread_t thread;
@@ -30,8 +31,9 @@ struct member {
     struct dsdn_buffer answer;
 };
 
-static struct member members[N];
-static struct dsdn_members list = {.cnt = N, .threshold = T};
+static struct member members[MEMBERS_MAX];
+static struct dsdn_members list;
+static _Atomic uint32_t delay_ms; /* added to each round trip */
 static const uint8_t genesis[32] = {1};
 
 static uint64_t now_us(void)
@@ -93,11 +95,11 @@ static void make_key(void)
 {
     static struct dsdn_dkg_secret_dealer dealer;
     const uint8_t session[32] = {7}, random[32] = {8};
-    uint8_t sealed[32], publics[N][32];
-    uint16_t ids[N];
-    bool good = dsdn_dkg_begin(&dealer, session, 1, T, random);
+    uint8_t sealed[32], publics[MEMBERS_MAX][32];
+    uint16_t ids[MEMBERS_MAX];
+    bool good = dsdn_dkg_begin(&dealer, session, 1, list.threshold, random);
     struct dsdn_dkg_package package = dsdn_dkg_published(&dealer);
-    for (uint16_t i = 0; i < N; i++) {
+    for (uint16_t i = 0; i < list.cnt; i++) {
         uint8_t seed[32] = {(uint8_t)(i + 1)};
         dsdn_sign_key_from_seed(&members[i].key, seed);
         ids[i] = (uint16_t)(i + 1);
@@ -107,9 +109,9 @@ static void make_key(void)
                    dsdn_dkg_open(&package, ids[i], &members[i].key, sealed, members[i].share.scalar);
         }
     }
-    good = good && dsdn_dkg_group(&package, 1, ids, N, list.group_key, publics[0]) &&
+    good = good && dsdn_dkg_group(&package, 1, ids, list.cnt, list.group_key, publics[0]) &&
            dsdn_dkg_finish(&dealer, NULL, 0, list.group_key, publics[0], &members[0].share);
-    for (uint32_t i = 0; i < N; i++) {
+    for (uint32_t i = 0; i < list.cnt; i++) {
         memcpy(members[i].share.group_key, list.group_key, 32);
         memcpy(list.list[i].key, members[i].key.public_key, 32);
         memcpy(list.list[i].share, publics[i], 32);
@@ -127,6 +129,7 @@ static void *sit(void *self)
         await(m);
         while (dsdn_carry_next(m->carrier, &in)) {
             if (in.what == DSDN_CARRY_REQUEST) {
+                if (delay_ms) usleep(1000 * delay_ms);
                 need(dsdn_seat_hear(m->seat, &list, in.bytes, 0, &m->answer, &error), &error);
                 dsdn_carry_answer(m->carrier, in.slot, (struct dsdn_view){m->answer.bytes, m->answer.len});
             }
@@ -162,7 +165,7 @@ static void open_member(struct member *m, uint32_t number, const char *dir)
     need(dsdn_carry_new(&carrier, &m->carrier, &error), &error);
     need(dsdn_carry_listen(m->carrier, "127.0.0.1:0", &port, &error), &error);
     snprintf(m->address, sizeof m->address, "127.0.0.1:%u", port);
-    if (number == DEAD) /* its port stays closed */
+    if (number + 1 == list.cnt) /* its port stays closed */
         dsdn_carry_free(m->carrier);
     else if (number)
         pthread_create(&m->thread, NULL, sit, m);
@@ -269,36 +272,67 @@ static int by_size(const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
-static void tell(const char *who, uint64_t *took, uint32_t cnt)
+/* Prints the median and the p99, and returns whether that is below the threshold. */
+static bool tell(uint64_t *took, uint32_t cnt)
 {
     const uint32_t median = cnt / 2, p99 = (uint32_t)((uint64_t)cnt * 99 / 100);
     qsort(took, cnt, sizeof *took, by_size);
-    printf("%-28s median %5.1f ms   p99 %6.1f ms\n", who, (double)took[median] / 1000,
-           (double)took[p99] / 1000);
+    printf(" %8.1f (%5.1f)", (double)took[median] / 1000, (double)took[p99] / 1000);
+    return took[p99] < THRESHOLD_MS * 1000;
+}
+
+static bool measure(struct dsdn_lead *lead, uint32_t first, uint32_t cnt)
+{
+    uint64_t *alone = calloc(3 * (size_t)cnt, sizeof *alone);
+    if (!alone) exit(1);
+    uint64_t *group = alone + cnt, *receipt = group + cnt;
+    for (uint32_t i = 0; i < cnt; i++) { /* by turns: whatever else the disk does, both meet it */
+        alone[i] = sign_alone();
+        group[i] = sign_batch(lead, first + i);
+        receipt[i] = sign_receipt(lead, first + i);
+    }
+    printf("%u of %u %5u ms", list.threshold, list.cnt, delay_ms);
+    bool met = tell(group, cnt);
+    met &= tell(receipt, cnt);
+    tell(alone, cnt);
+    putchar('\n');
+    free(alone);
+    return met;
+}
+
+/* The members' threads never end, so each committee has a process.  Returns its exit status. */
+static int run_committee(uint16_t threshold, uint16_t size, uint32_t cnt, const char *dir)
+{
+    int status;
+    fflush(stdout);
+    pid_t child = fork();
+    if (child) return child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : 1;
+    list.cnt = size;
+    list.threshold = threshold;
+    make_key();
+    for (uint32_t i = 0; i < size; i++) open_member(&members[i], i, dir);
+    struct dsdn_lead_options options = {.genesis = genesis, .key = &members[0].key};
+    struct dsdn_lead *lead = dsdn_lead_new(&options);
+    bool met = measure(lead, 1, cnt); /* the first batch would take all members */
+    delay_ms = DELAY_MS;
+    met &= measure(lead, 1 + cnt, cnt / 10 + 1);
+    exit(met ? 0 : 3);
 }
 
 int main(int argc, char **argv)
 {
+    static const uint16_t committees[][2] = {{2, 3}, {3, 4}, {5, 7}};
     uint32_t cnt = argc > 1 ? (uint32_t)strtoul(argv[1], NULL, 10) : 1000;
     const char *dir = argc > 2 ? argv[2] : ".";
+    bool met = true;
     dsdn_memory_tune();
-    uint64_t *alone = calloc(cnt, sizeof *alone), *group = calloc(cnt, sizeof *group),
-             *receipt = calloc(cnt, sizeof *receipt);
-    if (!cnt || !alone || !group || !receipt) return 1;
-    make_key();
-    for (uint32_t i = 0; i < N; i++) open_member(&members[i], i, dir);
-    struct dsdn_lead_options options = {.genesis = genesis, .key = &members[0].key};
-    struct dsdn_lead *lead = dsdn_lead_new(&options);
-    for (uint32_t i = 0; i < cnt; i++) { /* by turns: whatever else the disk does, both meet it */
-        alone[i] = sign_alone();
-        group[i] = sign_batch(lead, i + 1); /* the first batch would take all members */
-        receipt[i] = sign_receipt(lead, i + 1);
+    if (!cnt) return 1;
+    printf("%-6s %8s %16s %16s %16s   ms: median (p99)\n", "", "delay", "batch", "receipt", "one coordinator");
+    for (size_t i = 0; i < sizeof committees / sizeof *committees; i++) {
+        int status = run_committee(committees[i][0], committees[i][1], cnt, dir);
+        if (status && status != 3) return 1;
+        met &= !status;
     }
-    tell("one coordinator", alone, cnt);
-    tell("3 of 4 members, one dead", group, cnt);
-    tell("the same, a receipt", receipt, cnt);
-    free(alone);
-    free(group);
-    free(receipt);
-    return 0;
+    printf("threshold: p99 below %d ms: %s\n", THRESHOLD_MS, met ? "met" : "missed");
+    return met ? 0 : 3;
 }

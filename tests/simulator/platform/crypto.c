@@ -8,6 +8,7 @@
 
 #include <sodium.h>
 
+bool sim_real_signatures;
 static bool self_test_passed;
 
 /* The self-test signs with the real code, once. */
@@ -27,7 +28,7 @@ static void stamp(const uint8_t key[32], const uint8_t digest[32], uint8_t out[3
 
 WRAP(void, dsdn_sign, (const struct dsdn_sign_key *key, const uint8_t digest[32], uint8_t signature[64]))
 {
-    if (!self_test_passed) {
+    if (!self_test_passed || sim_real_signatures) {
         REAL(dsdn_sign)(key, digest, signature);
         return;
     }

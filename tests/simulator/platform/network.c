@@ -208,10 +208,18 @@ static void on_notice(void *user, enum dsdn_notice_level level, const char *text
     output_add(((struct user *)user)->machine, line, strlen(line));
 }
 
+static void add_account(struct genesis_options *genesis, const struct dsdn_sign_key *key)
+{
+    char account[96];
+    dsdn_hex_encode(key->public_key, 32, account);
+    (void)snprintf(account + 64, sizeof account - 64, "=1000000");
+    SIM_CHECK(accounts_add(&genesis->accounts, account), "too many accounts");
+}
+
 static struct user *user_new(struct machine *m, struct genesis_options *genesis)
 {
     struct user *u = sim_alloc(sizeof *u);
-    char path[48], account[96];
+    char path[48];
     u->machine = m;
     u->options = (struct dsdn_options){.struct_size = sizeof u->options,
                                        .home = m->name,
@@ -222,9 +230,7 @@ static struct user *user_new(struct machine *m, struct genesis_options *genesis)
                                        .self = u};
     (void)snprintf(path, sizeof path, "%s/key", m->name);
     make_key(path, &u->key);
-    dsdn_hex_encode(u->key.public_key, 32, account);
-    (void)snprintf(account + 64, sizeof account - 64, "=1000000");
-    SIM_CHECK(accounts_add(&genesis->accounts, account), "too many accounts");
+    add_account(genesis, &u->key);
     return u;
 }
 
@@ -273,6 +279,7 @@ static void add_committee(struct genesis_options *genesis)
         d->options.coordinator.share = d->share_file;
         d->options.coordinator.committee = genesis->committee = d->committee_file;
         genesis->key = NULL;
+        if (network.plan.staked) add_account(genesis, &d->key);
         ceremonies[i] = process_status(process_start(d->machine, generate_share, d));
     }
     for (uint32_t i = 0; i < network.plan.committee; i++) {
@@ -312,6 +319,7 @@ void network_create(uint64_t seed, struct network_plan plan)
                                       .chain_id = "celestia",
                                       .ns = network.ns,
                                       .key = network.coordinator->key_file,
+                                      .stake = plan.staked ? 50000 * TOKEN : 0,
                                       .quorum_threshold = 67};
     add_validators(&genesis);
     add_committee(&genesis);

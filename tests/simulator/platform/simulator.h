@@ -71,6 +71,8 @@ bool sim_chance(uint32_t percent);
 
 /* Signatures are cheap stand-ins (crypto.c).  This turns one into another valid signature of the same message. */
 void sim_sign_again(uint8_t signature[64]);
+/* A setting for benchmarks, which outlasts a run: signatures are real. */
+extern bool sim_real_signatures;
 
 /* ---- machines ---- */
 
