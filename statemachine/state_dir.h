@@ -1,6 +1,6 @@
 /* state_dir.h: keeping the large arrays of memory.h in mapped scratch files, so that the kernel can evict their pages
- * (docs/how-to/follow-beyond-memory.md).  Their users see one difference: growing can also fail with NO_SPACE or another
- * error of the file system. */
+ * (docs/how-to/follow-beyond-memory.md).  Their users see one difference: growing can also fail with NO_SPACE, which
+ * stands for every failure of the directory. */
 #ifndef DSDN_STATEMACHINE_STATE_DIR_H
 #define DSDN_STATEMACHINE_STATE_DIR_H
 
@@ -13,7 +13,7 @@
  * once no array is in files.  Call it before other threads use arrays.  USAGE for a file system that cannot reserve
  * space.  A child process does not inherit these arrays. */
 int dsdn_pages_use_files(const char *dir, size_t from, struct dsdn_error *error);
-/* How often an array could not grow because that directory was full. */
+/* How often an array could not grow because that directory was full or unusable. */
 uint64_t dsdn_pages_refusals(void);
 
 /* The range of an array in files is marked by ending one byte short of a page. */

@@ -29,6 +29,8 @@ static struct {
     uint64_t refusals; /* atomic */
 } files;
 
+static _Thread_local bool avoiding_files;
+
 /* ---- one file ---- */
 
 /* The descriptor of a new file without a name, or -1 and errno. */
@@ -36,6 +38,9 @@ static int open_unnamed(const char *dir)
 {
     char path[PATH_MAX + 32];
     int fd = open(dir, O_TMPFILE | O_RDWR | O_EXCL | O_CLOEXEC, 0600);
+    /* The directory always looks empty, so a cleaner of temporary files may have removed it. */
+    if (fd < 0 && errno == ENOENT && (mkdir(dir, 0700) == 0 || errno == EEXIST))
+        fd = open(dir, O_TMPFILE | O_RDWR | O_EXCL | O_CLOEXEC, 0600);
     if (fd >= 0 || errno != EOPNOTSUPP) return fd;
     snprintf(path, sizeof path, "%s/.dsdn-state-XXXXXX", dir);
     fd = mkostemp(path, O_CLOEXEC);
@@ -59,9 +64,12 @@ static bool overwrites_in_place(int fd)
     return ioctl(fd, FS_IOC_SETFLAGS, &flags) == 0 || type == OVERLAYFS_SUPER_MAGIC;
 }
 
+/* An allocation that cannot succeed would first take every free block, and make others' writes fail meanwhile. */
 static int allocate(int fd, size_t len)
 {
+    struct statfs system;
     int rc;
+    if (fstatfs(fd, &system) == 0 && system.f_blocks && (uint64_t)system.f_bfree * (uint64_t)system.f_bsize < len) return errno = ENOSPC, -1;
     do rc = fallocate(fd, 0, 0, (off_t)len);
     while (rc != 0 && errno == EINTR);
     return rc;
@@ -82,8 +90,17 @@ static int map_file(const char *dir, uint8_t *at, size_t len, const char *what, 
         madvise(at, len, MADV_DONTDUMP);
     }
     if (fd >= 0) close(fd);
-    if (rc == DSDN_E_NO_SPACE) __atomic_fetch_add(&files.refusals, 1, __ATOMIC_RELAXED);
     return rc;
+}
+
+/* Callers take NOT_FOUND or IO for a fault of the checkpoint or log that they are reading.  So whatever keeps a directory that
+ * once worked from giving space is NO_SPACE, and only the message tells the cause. */
+static int refuse(int rc, struct dsdn_error *error)
+{
+    if (rc == DSDN_E_NO_MEMORY) return rc;
+    __atomic_fetch_add(&files.refusals, 1, __ATOMIC_RELAXED);
+    if (error) error->code = DSDN_E_NO_SPACE;
+    return DSDN_E_NO_SPACE;
 }
 
 /* ---- arrays ---- */
@@ -101,7 +118,12 @@ static struct dsdn_pages reserve_range(size_t want)
 
 bool dsdn_pages_wants_files(const struct dsdn_pages *p, size_t want)
 {
-    return dsdn_pages_in_files(p) || (files.dir[0] && want >= files.from);
+    return dsdn_pages_in_files(p) || (files.dir[0] && want >= files.from && !avoiding_files);
+}
+
+void dsdn_pages_avoid_files(bool avoid)
+{
+    avoiding_files = avoid;
 }
 
 int dsdn_pages_grow_in_files(struct dsdn_pages *p, size_t want, const char *what, struct dsdn_error *error)
@@ -113,7 +135,7 @@ int dsdn_pages_grow_in_files(struct dsdn_pages *p, size_t want, const char *what
     if (!grown.start) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no address space for %zu bytes of %s", want, what);
     int rc = map_file(files.dir, (uint8_t *)grown.start + grown.len, want - grown.len, what, error);
     if (rc && moves) dsdn_pages_free(&grown);
-    if (rc) return rc;
+    if (rc) return refuse(rc, error);
     if (moves && p->len) memcpy(grown.start, p->start, p->len);
     if (moves) dsdn_pages_free(p);
     grown.len = want;

@@ -10,6 +10,8 @@
 
 /* Whether p belongs in files once it is `want` bytes long. */
 bool dsdn_pages_wants_files(const struct dsdn_pages *p, size_t want);
+/* While set, the calling thread moves no array to files. */
+void dsdn_pages_avoid_files(bool avoid);
 /* dsdn_pages_grow for such an array; want > p->len. */
 int dsdn_pages_grow_in_files(struct dsdn_pages *p, size_t want, const char *what, struct dsdn_error *error);
 

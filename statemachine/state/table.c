@@ -3,6 +3,7 @@
 #include "statemachine/group.h"
 #include "statemachine/ordered.h"
 #include "statemachine/state/ring_internal.h"
+#include "statemachine/state/memory_files.h"
 #include "statemachine/state/sparse.h"
 #include "statemachine/state.h"
 #include "statemachine/tree.h"
@@ -174,7 +175,7 @@ void dsdn_table_settle(struct dsdn_table *t)
     }
 }
 
-static int grow_rows(struct dsdn_table *t, uint32_t cap, bool sparse, struct dsdn_error *error);
+static int grow_unsettled(struct dsdn_table *t, uint32_t cap, bool sparse, struct dsdn_error *error);
 
 static int new_indexes(struct dsdn_table *t, struct dsdn_error *error)
 {
@@ -185,11 +186,10 @@ static int new_indexes(struct dsdn_table *t, struct dsdn_error *error)
     return DSDN_OK;
 }
 
-/* The indexes of an INDEX_ASKED table; from then on they are kept like those of INDEX_LATE. */
-static int make_indexes(struct dsdn_table *t)
+static int try_indexes(struct dsdn_table *t)
 {
     int rc = new_indexes(t, NULL);
-    if (!rc) rc = grow_rows(t, t->row_cap, dsdn_sparse(t->row_end, t->row_cap - t->row_end), NULL);
+    if (!rc) rc = grow_unsettled(t, t->row_cap, dsdn_sparse(t->row_end, t->row_cap - t->row_end), NULL);
     if (!rc) rc = dsdn_table_sort_indexes(t, NULL);
     /* A deadline may be the first to ask; its batch reserved no room in them for the rows that it adds yet. */
     for (uint32_t i = 0; !rc && i < DSDN_INDEX_MAX && t->index[i]; i++)
@@ -199,6 +199,24 @@ static int make_indexes(struct dsdn_table *t)
         t->index[i] = NULL;
     }
     t->indexed = t->ring || t->index[0];
+    if (!t->indexed) {
+        dsdn_pages_free(&t->pages[DSDN_PAGES_UNSETTLED]);
+        dsdn_pages_free(&t->pages[DSDN_PAGES_UNSETTLED_BITS]);
+        t->unsettled = NULL;
+        t->unsettled_bits = NULL;
+    }
+    return rc;
+}
+
+/* The indexes of an INDEX_ASKED table; from then on they are kept like those of INDEX_LATE.  A walk cannot fail, and without
+ * an index it reads the whole table for each row.  So with a full state directory they begin in memory. */
+static int make_indexes(struct dsdn_table *t)
+{
+    int rc = try_indexes(t);
+    if (rc != DSDN_E_NO_SPACE) return rc;
+    dsdn_pages_avoid_files(true);
+    rc = try_indexes(t);
+    dsdn_pages_avoid_files(false);
     return rc;
 }
 
@@ -322,6 +340,12 @@ static int grow_slots(struct dsdn_table *t, uint64_t rows, bool sparse, struct d
     return DSDN_OK;
 }
 
+static int grow_unsettled(struct dsdn_table *t, uint32_t cap, bool sparse, struct dsdn_error *error)
+{
+    int rc = grow(t, DSDN_PAGES_UNSETTLED, (size_t)cap * 4, sparse, error);
+    return rc ? rc : grow(t, DSDN_PAGES_UNSETTLED_BITS, ((size_t)cap + 63) / 64 * 16, sparse, error);
+}
+
 static int grow_rows(struct dsdn_table *t, uint32_t cap, bool sparse, struct dsdn_error *error)
 {
     size_t words = (cap + 63) / 64 * 8;
@@ -330,8 +354,7 @@ static int grow_rows(struct dsdn_table *t, uint32_t cap, bool sparse, struct dsd
     if (!rc && t->track) rc = grow(t, DSDN_PAGES_DIRTY, words, sparse, error);
     if (!rc && t->track) rc = grow(t, DSDN_PAGES_DIRTY_ROWS, (size_t)cap * 4, sparse, error);
     if (!rc && t->state->changes) rc = grow(t, DSDN_PAGES_TOUCHED, words, sparse, error);
-    if (!rc && t->indexed) rc = grow(t, DSDN_PAGES_UNSETTLED, (size_t)cap * 4, sparse, error);
-    if (!rc && t->indexed) rc = grow(t, DSDN_PAGES_UNSETTLED_BITS, 2 * words, sparse, error);
+    if (!rc && t->indexed) rc = grow_unsettled(t, cap, sparse, error);
     if (!rc && t->group) rc = grow(t, DSDN_PAGES_LINKS, (size_t)cap * sizeof *t->links, sparse, error);
     if (!rc && t->owner) rc = grow(t, DSDN_PAGES_HEADS, (size_t)cap * sizeof *t->heads, sparse, error);
     if (!rc && t->ring) rc = grow(t, DSDN_PAGES_ON_RING, words, sparse, error);

@@ -3,6 +3,7 @@
 #include "tests/support/follow_util.h"
 
 #include "roles/fixture/fixture_story.h"
+#include "roles/tables.h"
 #include "statemachine/checkpoint.h"
 #include "statemachine/state_dir.h"
 #include "tests/support/scale.h"
@@ -16,6 +17,7 @@
 
 static struct path state_dir;
 static unsigned allocations, full_from; /* full_from 0: there is room */
+static int full_errno = ENOSPC;
 static long file_system;                /* 0: the real type */
 static size_t largest_malloc;
 
@@ -31,7 +33,7 @@ int __wrap_fallocate(int fd, int mode, off_t at, off_t len)
 {
     struct stat status;
     bool ours = fstat(fd, &status) == 0 && !status.st_nlink;
-    if (ours && __atomic_add_fetch(&allocations, 1, __ATOMIC_RELAXED) >= full_from && full_from) return errno = ENOSPC, -1;
+    if (ours && __atomic_add_fetch(&allocations, 1, __ATOMIC_RELAXED) >= full_from && full_from) return errno = full_errno, -1;
     return ours ? ftruncate(fd, at + len) : (int)syscall(SYS_fallocate, fd, mode, at, len);
 }
 
@@ -115,6 +117,28 @@ static void test_an_array_grows_in_place(void **state)
     assert_int_equal(status, 0);
     dsdn_pages_free(&p);
     dsdn_pages_free(&buffer);
+}
+
+static void test_a_directory_that_fails_later(void **state)
+{
+    struct dsdn_pages p = {0};
+    struct path parent = scratch_make(), dir = sub(&parent, "state");
+    (void)state;
+    full_from = 0;
+    need(dsdn_pages_use_files(dir.text, 1, &error));
+    assert_int_equal(rmdir(dir.text), 0);
+    need(dsdn_pages_grow(&p, 1, "an array", &error));
+    assert_int_equal(entries_of(dir.text), 0);
+
+    allocations = 0;
+    assert_int_equal(dsdn_pages_grow(&p, (size_t)1 << 43, "an array", &error), DSDN_E_NO_SPACE);
+    assert_int_equal(allocations, 0); /* the free blocks were not taken for a moment */
+
+    uint64_t refusals = dsdn_pages_refusals();
+    scratch_remove(&parent);
+    assert_int_equal(dsdn_pages_grow(&p, 2 * p.len, "an array", &error), DSDN_E_NO_SPACE);
+    assert_true(error.code == DSDN_E_NO_SPACE && strstr(error.message, strerror(ENOENT)) && dsdn_pages_refusals() == refusals + 1);
+    dsdn_pages_free(&p);
 }
 
 static void test_unfit_directories_are_refused(void **state)
@@ -225,6 +249,43 @@ static void test_a_checkpoint_takes_no_heap_of_its_size(void **state)
 
 /* ---- a full disk ---- */
 
+static void test_an_index_is_built_without_room(void **state)
+{
+    enum { ROWS = 3000 };
+    static struct net n;
+    uint8_t key[64] = {0};
+    struct dsdn_walk w;
+    (void)state;
+    use_files(0);
+    net_open(&n, true, NULL);
+    for (unsigned nth = 1, reached = 1; reached; nth++) {
+        use_files(4096);
+        struct dsdn_engine *e = engine_of(&n, 1);
+        struct dsdn_state *s = dsdn_engine_state_for_restore(e);
+        struct dsdn_table *t = &s->tables[dsdn_TABLE_replica];
+        need(dsdn_table_reserve(t, ROWS, &error));
+        for (uint32_t i = 0; i < ROWS; i++) {
+            dsdn_store32(key, i);
+            key[32] = (uint8_t)(i % 3);
+            dsdn_replica_insert(s, key);
+        }
+        dsdn_state_settle(s);
+        allocations = 0;
+        full_from = nth;
+        dsdn_walk_begin(&w, t, 0, key + 32, 32);
+        assert_false(w.scan);
+        reached = allocations >= nth;
+        assert_true(reached || nth > 3);
+        full_from = 0;
+        need(dsdn_table_reserve(t, 4 * ROWS, &error)); /* moves it to files */
+        dsdn_walk_begin(&w, t, 0, key + 32, 32);
+        for (uint32_t i = 0; i < ROWS / 3; i++) assert_int_equal(dsdn_replica_at(s, dsdn_walk_next(&w))->node[0], key[32]);
+        assert_int_equal(dsdn_walk_next(&w), DSDN_NO_ROW);
+        dsdn_engine_free(e);
+    }
+    net_close(&n);
+}
+
 enum { FOLLOWED_FROM = 16 << 10, OUTAGE = 106, END = 130 };
 
 static struct net net;
@@ -290,6 +351,7 @@ static bool follows_with_disk_full_from(unsigned n)
     fol_open(&f, &net);
     allocations = 0;
     full_from = n;
+    full_errno = (int[]){ENOSPC, EROFS, ENOENT}[stalls % 3];
     read_until(&f, OUTAGE);
     certify(&f, good);
     certify(&f, bad);
@@ -325,7 +387,8 @@ static void test_a_full_disk_at_every_allocation(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_an_array_grows_in_place), cmocka_unit_test(test_unfit_directories_are_refused),
-                                       cmocka_unit_test(test_fixtures_play_alike),
+                                       cmocka_unit_test(test_a_directory_that_fails_later), cmocka_unit_test(test_fixtures_play_alike),
+                                       cmocka_unit_test(test_an_index_is_built_without_room),
                                        cmocka_unit_test(test_a_checkpoint_takes_no_heap_of_its_size),
                                        cmocka_unit_test(test_a_full_disk_at_every_allocation)};
     state_dir = scratch_make();
