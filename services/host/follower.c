@@ -330,6 +330,11 @@ int follower_turn(struct follower *f, uint32_t wait_ms, struct dsdn_error *error
     if (!rc) rc = rejoin(f, error);
     if (!rc) rc = pass_expiry(f, error);
     if (!rc) rc = read_fallback(f, error);
+    /* The owner goes on serving the state, and must know what happened to it before the disk was full. */
+    if (rc == DSDN_E_NO_SPACE) {
+        int halted = tell_events(f, error);
+        if (halted) return halted;
+    }
     if (rc) return rc;
     judge(f);
     read_for_peers(f);
