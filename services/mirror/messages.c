@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-enum { SUBJECT_CAP = 256 };
+enum { SUBJECT_CAP = 256, KEY_TEXT_MAX = 4096 };
 
 /* True if the stream has the next message already, which is then skipped. */
 static bool skip(struct publisher *p)
@@ -129,7 +129,7 @@ static int send_rows(struct publisher *p, struct row_key *keys, size_t cnt, stru
 {
     struct dsdn_text scratch;
     int rc = DSDN_OK;
-    dsdn_text_init(&scratch, 4096, 0);
+    dsdn_text_init(&scratch, KEY_TEXT_MAX, 0);
     qsort(keys, cnt, sizeof *keys, compare_keys);
     for (size_t i = 0; !rc && i < cnt; i++)
         if ((!i || compare_keys(&keys[i - 1], &keys[i]) != 0) && !skip(p)) rc = send_row(p, keys[i].table, keys[i].key, &scratch, error);
@@ -154,12 +154,16 @@ static int send_changes(struct publisher *p, struct dsdn_error *error)
 static int send_table(struct publisher *p, uint32_t table, struct dsdn_error *error)
 {
     const struct dsdn_table *t = &dsdn_engine_state(p->feed.engine)->tables[table];
-    size_t cnt = 0;
-    struct row_key *keys = malloc(((size_t)t->row_end + 1) * sizeof *keys);
-    if (!keys) return dsdn_fail(error, DSDN_E_NO_MEMORY, "no memory for the keys of the table %s", t->desc->name);
-    for (uint32_t row = 0; row < t->row_end; row++)
-        if (dsdn_table_live(t, row)) keys[cnt++] = (struct row_key){dsdn_row_at(t, row, t->row_size), table, t->desc->key_len};
-    return send_rows(p, keys, cnt, error);
+    struct dsdn_text scratch;
+    uint32_t *rows;
+    int rc = dsdn_table_sorted(t, &rows, error);
+    if (rc) return rc;
+    dsdn_text_init(&scratch, KEY_TEXT_MAX, 0);
+    for (uint32_t i = 0; !rc && i < t->live_cnt; i++)
+        if (!skip(p)) rc = send_row(p, table, dsdn_row_at(t, rows[i], t->row_size), &scratch, error);
+    dsdn_text_free(&scratch);
+    free(rows);
+    return rc;
 }
 
 /* ---- groups of messages ---- */

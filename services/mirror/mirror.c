@@ -168,14 +168,15 @@ static int recover(struct mirror *p, bool worked, struct dsdn_error *error)
         dsdn_line(&p->host.lines, DSDN_INFO, "database", "reconnecting: %s", why.message);
         return DSDN_OK;
     }
-    if (rc != DSDN_E_AGAIN) {
+    if (rc != DSDN_E_AGAIN && rc != DSDN_E_NO_SPACE) {
         *error = why;
         return rc;
     }
-    if (p->options->once) return dsdn_fail(error, rc, "%.200s. To do: %s", why.message, dsdn_mirror_advice(p->mirror));
+    const char *advice = rc == DSDN_E_NO_SPACE ? MIRROR_NO_ROOM : dsdn_mirror_advice(p->mirror);
+    if (p->options->once) return dsdn_fail(error, rc, "%.200s. To do: %s", why.message, advice);
     p->pause_ms = backoff_next(p->pause_ms, PAUSE_LEAST_MS, PAUSE_MOST_MS);
     p->retry_ms = clock_ticks() + p->pause_ms;
-    dsdn_trouble_on(&p->host.lines, &p->database, "database", why.message, dsdn_mirror_advice(p->mirror));
+    dsdn_trouble_on(&p->host.lines, &p->database, "database", why.message, advice);
     return DSDN_OK;
 }
 
@@ -299,6 +300,7 @@ int mirror_run(const struct mirror_options *options, struct dsdn_error *error)
                                            .ready_help = "1 when the tables are up to date with the log",
                                            .disk_advice = "free some disk space; until then the tables are not updated",
                                            .any_catalogue = true,
+                                           .needs_disk = options->once && options->host.state_dir,
                                            .oldest_unread = oldest_unread,
                                            .open = on_open,
                                            .close = on_close,

@@ -29,11 +29,11 @@ static int recover(struct mirror *m, bool worked, struct dsdn_error *error)
 {
     struct mirror_nats *n = &m->nats;
     const struct dsdn_error *why = &n->failed;
-    const char *advice = n->publisher.stream.advice;
+    const char *advice = why->code == DSDN_E_NO_SPACE ? MIRROR_NO_ROOM : n->publisher.stream.advice;
     if (why->code == DSDN_E_INTERRUPTED) return DSDN_OK;
     if (why->code == DSDN_E_CHAIN && !advice && strstr(why->message, "rolled back") && ++n->forks < FORKS_MOST) return DSDN_OK;
     if (!advice) return *error = *why, why->code;
-    if (worked) {
+    if (worked && why->code != DSDN_E_NO_SPACE) {
         dsdn_line(&m->host.lines, DSDN_INFO, "nats", "reconnecting: %s", why->message);
         return DSDN_OK;
     }
@@ -68,6 +68,10 @@ int mirror_nats_tick(struct mirror *m, struct dsdn_error *error)
     n->calling = false;
     if (p->counts.rollbacks != n->shown.rollbacks)
         dsdn_line(&h->lines, DSDN_WARN, "nats", "the stream was on another branch; sent a rollback");
+    if (p->lost)
+        dsdn_line(&h->lines, DSDN_WARN, "nats", "the stream has lost %llu stored messages; what the log still holds is published again",
+                  (unsigned long long)p->lost);
+    p->lost = 0;
     if (p->none_settled && !warned)
         dsdn_line(&h->lines, DSDN_WARN, "nats", "%s records no settled batch; until it does, batches are published only with --unsettled", p->path);
     n->shown = p->counts;

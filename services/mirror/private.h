@@ -11,6 +11,9 @@
 
 enum { FORKS_MOST = 5 }; /* a log that is on another branch each time is corrupt */
 
+/* A step writes nothing but its own state.  If that has no room, only the step waits, and the follower goes on. */
+#define MIRROR_NO_ROOM "free some space in the state directory"
+
 struct mirror_nats {
     struct publisher publisher; /* these two belong to a running step */
     struct dsdn_error failed;

@@ -16,6 +16,7 @@ static int finish(struct publisher *p, struct dsdn_error *error)
     int rc = nats_stream_drain(&p->stream, error);
     if (!rc && p->sending && p->at.link == p->stream.last) rc = publisher_mark(p, false, error);
     if (rc) return rc;
+    p->acknowledged = p->stream.last;
     p->counts.next = head_of(p)->sequence;
     p->counts.time_ms = head_of(p)->time_ms;
     return DSDN_OK;

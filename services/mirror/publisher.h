@@ -33,6 +33,8 @@ struct publisher {
     struct nats_position at; /* of the message that is generated next */
     uint64_t link_next;      /* batches applied at message at.link, and the hash of the last one */
     uint8_t link_hash[NATS_HASH_LEN];
+    uint64_t acknowledged;   /* the last message known to be stored */
+    uint64_t lost;           /* such messages that the stream lacked when it was opened; the owner resets it */
     struct publisher_counts counts;
     uint64_t slice_end_ms, verified_ms;
     struct dsdn_text body;

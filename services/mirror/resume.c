@@ -131,6 +131,8 @@ int publisher_resume(struct publisher *p, struct dsdn_error *error)
     int rc = nats_stream_open(&p->stream, error);
     if (rc) return rc;
     p->counts.connections++;
+    if (p->stream.last < p->acknowledged) p->lost = p->acknowledged - p->stream.last;
+    p->acknowledged = p->stream.last;
     p->stream.advice = NULL;
     rc = feed_reopen(&p->feed, p->path, p->store, p->other, p->stopped, error);
     if (!rc) rc = find(p, &f, error);

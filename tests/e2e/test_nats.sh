@@ -125,11 +125,23 @@ reaches 20
 shows ready '"ready":true'
 end server KILL
 shows ready '"code":"NATS"'
+file_has "has lost" said && fail "a loss is reported too early: $(cat said)"
 rm -r store && mv older store
 server
 shows ready '"ready":true'
+says "the stream has lost" said
 check dsdn grows
 says "20 batches, 600 events, 0 omitted, 0 rollbacks"
+
+# ---- a state directory that fails for a while ----
+end mirror TERM
+end server KILL
+mirror --log grows --unsettled --state-dir scratch
+rmdir scratch && touch scratch
+server
+shows ready "in the state directory"
+rm scratch
+shows ready '"ready":true'
 
 # ---- rollbacks, the second one to before the first ----
 succeeds "$bin/log_fork" grows 12
