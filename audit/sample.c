@@ -160,7 +160,7 @@ static int verify_range(struct sample *s, size_t number, struct sampled *drawn, 
     if (number) sample_checkpoint(s, drawn->first - 1, path);
     int rc = range_verify(&s->input, s->options, &request, &range, error);
     bool other_root = number && range.started && !dsdn_equal32(range.first_root, s->roots[number - 1].root);
-    if (number && rc != DSDN_E_INTERRUPTED && rc != DSDN_E_NO_MEMORY && (!range.started || other_root)) {
+    if (number && rc != DSDN_E_INTERRUPTED && rc != DSDN_E_NO_MEMORY && rc != DSDN_E_NO_SPACE && (!range.started || other_root)) {
         struct dsdn_error why = *error;
         drawn->result = SAMPLE_NO_CHECKPOINT;
         rc = dsdn_fail_at(error, DSDN_E_UNVERIFIED, path, DSDN_NO_OFFSET,

@@ -115,7 +115,7 @@ static const struct cli_scope scopes[] = {{COMMAND_CHECKPOINT, "--at --output --
                                           {COMMAND_SHARD, "--shards --checkpoints --output", "plan", NULL},
                                           {COMMAND_SHARD, "--worker-key", "run", NULL},
                                           {COMMAND_SHARD, "--workers --json --roles --expect-root --max-errors --require --verbose", "merge", NULL},
-                                          {COMMAND_SHARD, "--source --jobs --progress", "run merge", NULL},
+                                          {COMMAND_SHARD, "--source --jobs --progress --state-dir", "run merge", NULL},
                                           {COMMAND_SHARD, "--force", "plan run", NULL},
                                           {.options = NULL}};
 

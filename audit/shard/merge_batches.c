@@ -113,7 +113,7 @@ static int jump(struct merge *m, struct run *run, const uint8_t root[32], struct
         rc = dsdn_fail(&why, DSDN_E_ROOT, "it is not the state that the log leads to");
         session_end(&there);
     }
-    if (rc == DSDN_E_NO_MEMORY) return *error = why, rc;
+    if (rc == DSDN_E_NO_MEMORY || rc == DSDN_E_NO_SPACE) return *error = why, rc;
     if (rc && m->doubted > last) return merge_repeat(m, last, why.message, error);
     if (rc) {
         m->repeat[m->doubted] = true;

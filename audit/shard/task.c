@@ -162,6 +162,7 @@ static int run_checkpoints(struct worker *w, struct input *input, struct dsdn_er
     task_path(w->plan, w->number, "state", state);
     struct range_request request = {resumed ? state : w->task->checkpoint, range->next, w->task->end, last ? state : NULL, state};
     int rc = range_verify(input, &w->options, &request, range, error);
+    if (rc == DSDN_E_NO_SPACE) return rc;
     if (rc && rc != DSDN_E_INTERRUPTED && resumed && range->next == request.first) { /* the saved state is unusable */
         start_over(w);
         return run_checkpoints(w, input, error);
@@ -220,6 +221,7 @@ static int work(struct worker *w, struct dsdn_error *error)
     w->saved_ms = clock_ticks();
     int rc = w->plan->mode == SHARD_HEIGHTS ? run_heights(w, error) : run_batches(w, error);
     progress_hide(&w->progress);
+    if (rc == DSDN_E_NO_SPACE && w->plan->mode == SHARD_CHECKPOINTS) return rc; /* what an earlier run saved stays valid */
     int unwritten = result_write(w->plan, &w->result, w->key, &late);
     if (unwritten) return *error = late, unwritten;
     if (rc == DSDN_E_INTERRUPTED) return dsdn_fail(error, rc, "task %u was interrupted; run it again to continue", w->number);

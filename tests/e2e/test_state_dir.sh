@@ -22,7 +22,7 @@ resize() { mount -o "remount,size=$1" disk; }
 used() { [ "$(stat -f -c %f disk)" != "$(stat -f -c %b disk)" ]; }
 
 # ---- dsdn-replay ----
-succeeds dsdn-replay generate --seed 1 --events 20000 --signed 0 -o log.dsdn
+succeeds dsdn-replay generate --seed 1 --events 60000 --signed 0 --families chunk,node -o log.dsdn
 refuses 2 "cannot create the state directory" dsdn-replay --verify log.dsdn --state-dir no/parent
 refuses 2 "in the state directory $work/disk" dsdn-replay --verify log.dsdn --state-dir disk
 says NO_SPACE err
@@ -32,8 +32,20 @@ succeeds dsdn-replay checkpoint create log.dsdn --at tip -o files.ckp --state-di
 cmp memory.ckp files.ckp || fail "the checkpoints differ"
 used && fail "dsdn-replay left something in the state directory"
 
-# ---- a daemon waits for room ----
+# ---- no room says nothing about a checkpoint, and a task keeps its progress ----
+mkdir points
+succeeds dsdn-replay checkpoint create log.dsdn --at seq:12 -o points/12.checkpoint
+succeeds dsdn-replay shard plan log.dsdn --shards 2 --checkpoints points -o plan
+for task in 0 1; do succeeds dsdn-replay shard run plan $task --state-dir disk; done
+succeeds dsdn key auditor.key
 resize 64k
+refuses 2 "in the state directory" dsdn-replay cosign log.dsdn --key auditor.key -o signed --state-dir disk
+[ ! -e signed ] || fail "a run that failed was signed"
+refuses 2 "in the state directory" dsdn-replay shard run plan 1 --force --state-dir disk
+refuses 2 "in the state directory" dsdn-replay shard merge plan --state-dir disk
+succeeds dsdn-replay shard merge plan
+
+# ---- a daemon waits for room ----
 dsdn-devnet --listen 127.0.0.1:0 --blocks every=100 --first-blocks 3 --token-file token >devnet.out 2>devnet.err &
 pid[devnet]=$!
 wait_line devnet.out
@@ -41,9 +53,12 @@ export DSDN_DA DSDN_GENESIS=$work/genesis.json DSDN_TOKEN_FILE=$work/token.write
 DSDN_DA=$(text url devnet.out)
 da="celestia:$DSDN_DA?namespace=$(printf '%038d' 0)6473646e2d7374617465"
 succeeds dsdn-coordinator init --network test --key key --da "$da" --chain-id devnet-1 --token-file token.read -o genesis.json
-dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 50 \
-    --listen "127.0.0.1:$(free_port)" >line 2>log.coordinator </dev/null &
-pid[coordinator]=$!
+coordinator() {
+    dsdn-coordinator --genesis genesis.json --key key --data data --da "$da" --token-file token.write --poll 50 --delay 50 \
+        --listen "127.0.0.1:$(free_port)" --state-dir "$1" >line 2>log.coordinator </dev/null &
+    pid[coordinator]=$!
+}
+coordinator disk
 dsdn-ingress --data gate --state-dir disk --listen 127.0.0.1:0 --poll 50 >line.gate 2>log.gate </dev/null &
 pid[gate]=$!
 wait_line line
@@ -57,6 +72,12 @@ transfer='{"type":"Transfer","payload":{"to":"'$(printf '%064d' 5)'","amount":{"
 { printf '['; yes "$transfer," | head -2999; echo "$transfer]"; } >events.json
 succeeds dsdn sign events.json --genesis genesis.json --key key --nonce 1 -o bundle
 succeeds curl -sf -m "$patience" --data-binary @bundle "$(text listening line)/bundles"
+
+# The coordinator exits, and publishes what it has acknowledged after a restart.
+until_says "in the state directory" log.coordinator
+wait "${pid[coordinator]}"
+[ $? = 2 ] || fail "the coordinator did not exit with status 2"
+coordinator elsewhere
 until_says "in the state directory" log.gate
 is_full() { curl -s -m "$patience" "$gate/ready" >answer && file_has DISK answer; }
 await is_full || fail "/ready does not report the full disk: $(cat answer)"
@@ -65,6 +86,8 @@ is_full && ! file_has "disk: over" log.gate || fail "the gateway did not wait fo
 
 resize 256m
 await fetch -f "$gate/ready" >answer || fail "the gateway does not go on: $(tail -3 log.gate)"
+ends 0 dsdn-replay --verify data/log --json
+[ "$(number events out)" -ge 3000 ] || fail "acknowledged events are lost: $(cat out)"
 used || fail "the gateway has no state in files"
 [ -z "$(ls -A disk)" ] || fail "scratch files have names: $(ls -A disk)"
 kill -KILL "${pid[gate]}"
