@@ -11,7 +11,7 @@
 #   scripts/dev-run.sh stop       stops everything and keeps the data
 #   scripts/dev-run.sh clean      stops everything and removes the data
 #
-#   DSDN_DEV          data directory (build/dev)
+#   DSDN_DEV          data directory (build/dev); this and DSDN_BIN are relative to the source tree
 #   DSDN_BIN          directory with the programs; nothing is built then
 #   DSDN_CAPACITY     GB that each node offers (10)
 #   DSDN_MEMBERS      3 at the first start: a committee of three coordinators, two of which sign (docs/how-to/run-a-committee.md)
@@ -27,6 +27,7 @@
 #   DSDN_BLOCK_MS     block time (500)
 #   DSDN_IDLE_MS      time after which an idle coordinator publishes an empty batch (10000)
 set -euo pipefail
+self=$(realpath "$0")
 cd "$(dirname "$0")/.."
 dev=$(realpath -m "${DSDN_DEV:-build/dev}")
 block_ms=${DSDN_BLOCK_MS:-500}
@@ -264,6 +265,7 @@ start() {
     cat <<END
 The network is running: a DA node at $url, a coordinator at $http, and four storage nodes in three zones.
 The dashboard is at $http/ and the gateway at $(said listening gateway).
+To audit its log: dsdn-replay --verify celestia:$url --genesis $(printf %q "$dev/genesis.json")
 
   eval "\$(scripts/dev-run.sh env)"
   dsdn upload FILE            # three copies in three zones
@@ -360,7 +362,7 @@ clean)
     rm -rf "$dev" 2>/dev/null || { sleep 1; rm -rf "$dev"; }
     ;;
 *)
-    sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
+    sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$self"
     exit 1
     ;;
 esac
