@@ -4,6 +4,20 @@
 #include "log/key_file.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
+
+/* Not even --force may replace what is read: a key cannot be made again. */
+static int check_output(const struct audit_options *o, struct dsdn_error *error)
+{
+    const char *const inputs[] = {o->key, o->arguments.items[0], o->genesis, o->token_file};
+    struct stat out, in;
+    bool exists = !output_is_standard(o->output) && stat(o->output, &out) == 0 && S_ISREG(out.st_mode);
+    for (size_t i = 0; exists && i < sizeof inputs / sizeof *inputs; i++)
+        if (inputs[i] && stat(inputs[i], &in) == 0 && in.st_dev == out.st_dev && in.st_ino == out.st_ino)
+            return dsdn_fail(error, DSDN_E_USAGE, "-o would replace %.200s, which cosign reads; name a new file for the cosignature",
+                             inputs[i]);
+    return output_taken(o->output, o->force, error);
+}
 
 int cosign_prepare(struct run *run, struct dsdn_error *error)
 {
@@ -13,7 +27,7 @@ int cosign_prepare(struct run *run, struct dsdn_error *error)
     int rc = cosigners_load(o, &run->cosigners, error);
     if (rc || !run->signature_out) return rc;
     if (!o->key || !o->output) return dsdn_fail(error, DSDN_E_USAGE, "cosign requires --key FILE and -o FILE");
-    rc = output_taken(o->output, o->force, error);
+    rc = check_output(o, error);
     return rc ? rc : dsdn_key_file_load(o->key, &run->signer, error);
 }
 
@@ -47,11 +61,15 @@ int cosign_write(struct run *run, struct dsdn_error *error)
 {
     const struct audit_options *o = run->options;
     struct cosignature c = {.sequence = run->next - 1, .assurance = run_assurance(run)};
-    char line[COSIGNATURE_LINE_MAX];
+    char line[COSIGNATURE_LINE_MAX], key[65];
     struct output out;
     memcpy(c.genesis, run->input.genesis.hash, 32);
     memcpy(c.root, run->roots.state, 32);
     cosignature_sign(&c, &run->signer);
     int rc = output_open(&out, run->signature_out, o->output, o->force, error);
-    return rc ? rc : output_close(&out, output_write(&out, line, cosignature_format(&c, line), error), error);
+    if (!rc) rc = output_close(&out, output_write(&out, line, cosignature_format(&c, line), error), error);
+    if (rc || o->quiet || output_is_standard(o->output)) return rc;
+    dsdn_hex_encode(c.key, 32, key);
+    fprintf(o->err, "%s: signed the state after batch %llu with the key %s\n", o->output, (unsigned long long)c.sequence, key);
+    return DSDN_OK;
 }

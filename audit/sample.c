@@ -40,7 +40,8 @@ static const char *unsuitable(const struct audit_options *o)
 static int read_fraction(const char *name, const char *text, uint32_t *fraction, struct dsdn_error *error)
 {
     if (!text || draw_parse(text, fraction)) return DSDN_OK;
-    return dsdn_fail(error, DSDN_E_USAGE, "--%s expects a number from 0.000001 to 1 with at most six decimal places, not \"%.40s\"",
+    return dsdn_fail(error, DSDN_E_USAGE, "--%s expects a number from 0.000001 to 1 with at most six decimal places, not \"%.40s\"; "
+                                          "write 99 %% as 0.99",
                      name, text);
 }
 
@@ -48,10 +49,15 @@ static int read_options(struct sample *s, struct dsdn_error *error)
 {
     const struct audit_options *o = s->options;
     struct place from, to;
-    if (!o->verify || !o->sample == !o->confidence)
+    if (o->sample && o->confidence)
+        return dsdn_fail(error, DSDN_E_USAGE, "--sample and --confidence both set the size of the sample; give only one");
+    if (!o->verify || (!o->sample && !o->confidence))
         return dsdn_fail(error, DSDN_E_USAGE, "sampling (--checkpoints, --of, --seed, --seed-from) requires --verify and either "
                                               "--sample N or --confidence P");
     if (unsuitable(o)) return dsdn_fail(error, DSDN_E_USAGE, "--%s cannot be used with a sample", unsuitable(o));
+    if (!o->seed_from && (o->trusted_header || o->witness.cnt || o->token_file))
+        return dsdn_fail(error, DSDN_E_USAGE, "a sample checks no Celestia proofs; it uses --trusted-header, --witness and "
+                                              "--token-file only for --seed-from");
     if (o->seed_from && (o->seed != SEED_NONE || !celestia_named(o->seed_from) || !o->genesis))
         return dsdn_fail(error, DSDN_E_USAGE, "--seed-from expects celestia:URL, requires --genesis and cannot be used with --seed");
     s->of = OF_DEFAULT;

@@ -32,7 +32,8 @@ static int newest_file(const struct sample *s, uint64_t *newest, struct dsdn_err
     }
     closedir(dir);
     if (found) return DSDN_OK;
-    return dsdn_fail_at(error, DSDN_E_INCOMPLETE, s->dir, DSDN_NO_OFFSET, "there is no checkpoint before the last batch; " KEEP_ADVICE);
+    return dsdn_fail_at(error, DSDN_E_INCOMPLETE, s->dir, DSDN_NO_OFFSET,
+                        "there is no checkpoint before the last batch with a name like 000000001000.checkpoint; " KEEP_ADVICE);
 }
 
 static int by_sequence(const void *a, const void *b)

@@ -203,6 +203,8 @@ static int option_take(struct parse *p, int argc, char **argv, int *i)
                              o->argument);
         value = argv[++*i];
     }
+    if (o->kind == CLI_TEXT && o->most == 1 && p->given[o - p->cli->options])
+        return dsdn_fail(p->error, DSDN_E_USAGE, "%s can be given only once: --%s %s (%s)", by, o->name, o->argument, o->doc);
     p->given[o - p->cli->options] = true;
     return option_set(p, o, by, value);
 }
@@ -263,9 +265,21 @@ const char *cli_suggest(const struct cli *cli, const char *typed)
     return guess.name;
 }
 
+/* Whether the word, with dashes, is an option of what the program does without a command. */
+static bool lacks_dashes(const struct cli *cli, const char *typed)
+{
+    for (const struct cli_option *o = cli->options; o->name && !*cli->commands[0].name; o++)
+        if (o->commands & cli->commands[0].bit && strcmp(o->name, typed) == 0) return true;
+    return false;
+}
+
 static int unknown_command(const struct cli *cli, const char *typed, struct dsdn_error *error)
 {
     const char *meant = cli_suggest(cli, typed);
+    if (command_find(cli, typed))
+        return dsdn_fail(error, DSDN_E_USAGE, "the command must come before its options: %s %s ...", cli->program, typed);
+    if (lacks_dashes(cli, typed))
+        return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%s\"; did you mean --%s?", typed, typed);
     if (meant) return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%.80s\"; did you mean %s?", typed, meant);
     return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%.80s\"; `%s --help` lists them", typed,
                      cli->program);
@@ -275,7 +289,7 @@ static int wrong_count(const struct parse *p, const char *what)
 {
     const char *usage = p->command->usage, *typed = p->arguments->cnt ? p->arguments->items[0] : "";
     /* A mistyped command is an argument of what the program does without one. */
-    if (!*p->command->name && *typed && access(typed, F_OK) != 0 && cli_suggest(p->cli, typed))
+    if (!*p->command->name && *typed && access(typed, F_OK) != 0 && (cli_suggest(p->cli, typed) || lacks_dashes(p->cli, typed)))
         return unknown_command(p->cli, typed, p->error);
     return dsdn_fail(p->error, DSDN_E_USAGE, "too %s arguments: %s %.*s", what, p->cli->program,
                      (int)strcspn(usage, "\n"), usage);

@@ -21,7 +21,7 @@
 
 enum cli_kind {
     CLI_FLAG,   /* bool; of a variable: 1 or true, 0 or false */
-    CLI_TEXT,   /* const char *, not empty */
+    CLI_TEXT,   /* const char *, not empty; the last one counts, but with `most` 1 a second is an error */
     CLI_LIST,   /* struct cli_list */
     CLI_NUMBER, /* uint64_t, from `least` to `most` */
     CLI_SMALL,  /* uint32_t, likewise */

@@ -57,6 +57,7 @@ const struct cli_command replay_commands[] = {
     {"export", COMMAND_EXPORT, 1, 1, "export SOURCE -o ARCHIVE|DIR/|FILE.bin [--from seq:N] [--to seq:N]",
      "Copies a log, or a range of it, to an archive or a log directory.  Checks the hash chain, but not\n"
      "signatures.  A log imported from a bench file can also be exported to FILE.bin.\n"
+     "An archive is written in format 2 unless --archive-format says otherwise, so this also converts it.\n"
      "Use --resume to continue an interrupted export to an archive.",
      command_audit},
     {"record", COMMAND_RECORD, 1, 1,
@@ -70,7 +71,7 @@ const struct cli_command replay_commands[] = {
      "shard merge DIR [--expect-plan HEX [--workers KEY,...]] [--json] [options]",
      "Divides --verify into independent tasks for GNU parallel, Slurm or Kubernetes.\n"
      "  plan   divides an archive, a log directory or celestia:URL, and writes job descriptions to DIR\n"
-     "  run    does one task, or continues it; running it again is harmless\n"
+     "  run    does or continues one task, numbered from 0; running it again is harmless\n"
      "  merge  reports like --verify, or names the tasks to repeat.  It trusts the workers",
      command_audit},
     {"doctor", COMMAND_DOCTOR, 1, 1,
@@ -141,7 +142,8 @@ const struct cli_command replay_commands[] = {
      "checkpoint list DIR\n"
      "checkpoint info FILE",
      "Creates and inspects checkpoints, which contain the state after one batch.  `import` checks one and\n"
-     "adds it to a log directory; without --expect-root or --cosigners it remains unverified (exit status 6).",
+     "adds it to a log directory; without --expect-root or --cosigners it remains unverified (exit status 6).\n"
+     "DIR is a log directory.",
      command_audit},
     {"prove", COMMAND_PROVE, 0, 1,
      "prove SOURCE --table T --key K [--at seq:N] -o FILE\n"

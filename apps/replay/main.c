@@ -3,12 +3,14 @@
 #include "views/output.h"
 
 #include "apps/replay/progress.h"
+#include "log/cpu.h"
 #include "log/genesis.h"
 #include "log/typed.h"
 #include "statemachine/state_dir.h"
 
 #include <errno.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -87,6 +89,21 @@ static struct audit_list list_of(const char *const *items, uint32_t cnt)
     return list;
 }
 
+/* DSDN_CPU changes no result, so nothing else shows that it took effect. */
+static void tell_features(void)
+{
+    static const struct {
+        unsigned feature;
+        const char *name;
+    } all[] = {{DSDN_CPU_SHA, "sha"},       {DSDN_CPU_CRC, "crc"},   {DSDN_CPU_AVX2, "avx2"},
+               {DSDN_CPU_AVX512, "avx512"}, {DSDN_CPU_IFMA, "ifma"}, {DSDN_CPU_NEON, "neon"}};
+    fputs("processor features:", stderr);
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++)
+        if (dsdn_cpu_offered() & all[i].feature)
+            fprintf(stderr, " %s%s", all[i].name, dsdn_cpu_has(all[i].feature) ? "" : " (masked)");
+    fputs(dsdn_cpu_offered() ? "\n" : " none\n", stderr);
+}
+
 /* Files that are read more than once, or in any order, may be pipes. */
 static int prepare(void *self, const struct cli_command *command, struct cli_arguments *arguments,
                    struct dsdn_error *error)
@@ -98,6 +115,7 @@ static int prepare(void *self, const struct cli_command *command, struct cli_arg
     o->witness = list_of(options->witness.items, options->witness.cnt);
     o->without = list_of(options->without.items, options->without.cnt);
     o->inputs = list_of(options->inputs.items, options->inputs.cnt);
+    if (o->verbose && !o->quiet && getenv("DSDN_CPU")) tell_features();
     interrupt_catch();
     int rc = progress_connect(options, error);
     if (!rc) rc = dsdn_pages_use_files(options->state_dir, DSDN_PAGES_FILES_FROM, error);

@@ -26,7 +26,7 @@ static int read_workers(struct merge *m, const char *list, struct dsdn_error *er
     if (!m->workers) return dsdn_fail(error, DSDN_E_NO_MEMORY, "out of memory");
     for (;;) {
         size_t len = strcspn(list, ",");
-        int rc = dsdn_typed_hex("--workers", list, len, m->workers[m->worker_cnt++], 32, error);
+        int rc = dsdn_typed_hex("each of the comma-separated public keys of --workers", list, len, m->workers[m->worker_cnt++], 32, error);
         if (rc || !list[len]) return rc;
         list += len + 1;
     }

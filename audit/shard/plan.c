@@ -94,7 +94,9 @@ static int add_checkpoints(struct planner *p, uint64_t first, uint64_t end, stru
     }
     p->border_cnt = kept;
     if (rc || kept > start || p->options->shards == 1) return rc;
-    return dsdn_fail_at(error, DSDN_E_NOT_FOUND, p->checkpoints, DSDN_NO_OFFSET, "there is no checkpoint inside this log");
+    return dsdn_fail_at(error, DSDN_E_NOT_FOUND, p->checkpoints, DSDN_NO_OFFSET,
+                        "the directory has no checkpoint of this network between the log's first and last batch; "
+                        "write some with `--verify --keep-checkpoints DIR`, or plan without --checkpoints");
 }
 
 /* Damage is left to the tasks: a batch that cannot be read counts like the one before it. */
@@ -272,6 +274,8 @@ static int plan(struct planner *p, struct input *input, struct celestia *node, s
     const struct audit_options *o = p->options;
     const char *source = o->arguments.items[1];
     bool heights = celestia_named(source);
+    if (!heights && strstr(source, "://") && !is_directory(source) && !is_regular(source))
+        return dsdn_fail(error, DSDN_E_USAGE, "a URL is not a source by itself; for a Celestia node, write celestia:URL");
     if (heights ? o->checkpoints != NULL : o->to || o->trusted_state || o->trusted_header || o->witness.cnt)
         return dsdn_fail(error, DSDN_E_USAGE, "--checkpoints is for an archive or a log directory; --to, --trusted-header, "
                                               "--trusted-state and --witness are for a Celestia node");
@@ -296,6 +300,8 @@ int shard_plan(const struct audit_options *o, struct dsdn_error *error)
     struct input input = {0};
     if (!o->output || !o->shards || o->shards > SHARD_TASKS_MAX)
         return dsdn_fail(error, DSDN_E_USAGE, "shard plan requires --shards N (1 to %u) and -o DIR", SHARD_TASKS_MAX);
+    if (output_is_standard(o->output))
+        return dsdn_fail(error, DSDN_E_USAGE, "a plan is a directory and cannot go to standard output; use -o DIR");
     if (o->expect_plan) return dsdn_fail(error, DSDN_E_USAGE, "--expect-plan belongs to `shard run` and `shard merge`");
     snprintf(path, sizeof path, "%.4000s/plan", o->output);
     int rc = output_taken(path, o->force, error);

@@ -120,8 +120,9 @@ static int bind_options(struct plan *plan, const struct audit_options *o, struct
                          "the plan does not contain the node's URL, because it may contain a secret; add --source celestia:URL");
     if (celestia_named(source) != (plan->mode == SHARD_HEIGHTS) ||
         (plan->mode != SHARD_HEIGHTS && !is_directory(source) && !is_regular(source)))
-        return dsdn_fail(error, o->source ? DSDN_E_USAGE : DSDN_E_NOT_FOUND, "the plan needs %s; use --source to say where it is",
-                         plan->mode == SHARD_HEIGHTS ? "a Celestia node" : "an archive or a log directory");
+        return o->source ? dsdn_fail(error, DSDN_E_USAGE, "for this plan, --source must be %s",
+                                     plan->mode == SHARD_HEIGHTS ? "celestia:URL" : "an existing archive or log directory")
+                         : dsdn_fail(error, DSDN_E_NOT_FOUND, "the plan's log is not at %.200s; use --source to say where it is", source);
     snprintf(plan->genesis_path, sizeof plan->genesis_path, "%.4000s/genesis.json", plan->dir);
     dsdn_hex_encode(plan->anchor.hash, 32, hash);
     snprintf(plan->trusted_header, sizeof plan->trusted_header, "%llu:%s", (unsigned long long)plan->anchor.height, hash);

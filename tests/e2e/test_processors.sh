@@ -21,6 +21,10 @@ DSDN_CPU=-sha,-avx "$replay" --verify log.dsdn >said 2>&1
 [ $? = 1 ] || fail "an unknown word is not a usage error"
 file_has 'DSDN_CPU: unknown word "-avx"' said || fail "the error does not name the word: $(cat said)"
 
+masked() { DSDN_CPU=$1 "$replay" log.dsdn --to seq:0 -v 2>&1 | grep '^processor features:.*(masked)'; }
+masked '' && fail "a feature is masked although DSDN_CPU is empty"
+if grep -qwE 'avx2|asimd' /proc/cpuinfo; then masked -avx2,-neon >/dev/null || fail "-v shows no masked feature"; fi
+
 # The dynamic loader prints the auxiliary vector at each start.
 starts() { LD_SHOW_AUXV=1 "$replay" inspect log.dsdn | grep -c '^AT_EXECFN'; }
 [ "$(starts)" = 1 ] || fail "the program restarts without a mask"

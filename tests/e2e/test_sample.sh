@@ -43,9 +43,22 @@ ends 1 "${sample[@]}" --sample 1 --confidence 0.9 --json
 fits sample
 refuses 1 "--sample" dsdn-replay cosign log.dsdn --key auditor.key -o partial --sample 1
 
+refuses 1 'give only one' "${sample[@]}" --sample 1 --confidence 0.9
+refuses 1 'only for --seed-from' "${sample[@]}" --sample 1 --trusted-header node
+refuses 1 'did you mean --verify?' dsdn-replay verify log.dsdn
+refuses 1 'must come before its options' dsdn-replay --json cosign log.dsdn
+
+# ---- cosign replaces none of its inputs ----
+for input in auditor.key log.dsdn; do
+    refuses 1 "would replace $input" dsdn-replay cosign log.dsdn --key auditor.key -o "./$input" --force
+done
+ends 0 dsdn-replay cosign log.dsdn --key auditor.key -o early --to seq:3
+says "early: signed the state after batch 3 with the key $auditor" err
+
 # ---- a cosigned checkpoint ----
 printf 'threshold 1\r\nassurance authorised\r\nkey %s\r\n' "$auditor" >auditors
 trust=(--cosigners auditors --cosignatures signed)
+refuses 1 'only once' dsdn-replay checkpoint info all/000000008000.checkpoint "${trust[@]}" --cosignatures early
 succeeds dsdn-replay export log.dsdn --from seq:7990 -o tail.dsdn
 ends 6 dsdn-replay --verify tail.dsdn --from checkpoint:all/000000008000.checkpoint
 ends 0 dsdn-replay --verify tail.dsdn --from checkpoint:all/000000008000.checkpoint "${trust[@]}" --json

@@ -257,6 +257,9 @@ url=$node
 plan "$odd/job" "$da/secret-path" --genesis genesis.json --shards 2
 ! grep -rq secret-path "$odd/job" || fail "the URL's path is in the plan"
 shard 1 run "$odd/job" 0
+refuses 1 'must be celestia:URL' dsdn-replay shard run "$odd/job" 0 --source "${da#celestia:}"
+refuses 1 celestia: dsdn-replay shard plan "${da#celestia:}" --genesis genesis.json --shards 2 -o typo
+refuses 1 'use -o DIR' dsdn-replay shard plan "$da" --genesis genesis.json --shards 2 -o -
 ! command -v kubernetes-validate >/dev/null || succeeds kubernetes-validate --strict "$odd/job/kubernetes.json"
 succeeds python3 - "$odd/job/kubernetes.json" "$da" <<'END'
 import json, re, subprocess, sys
