@@ -2,6 +2,8 @@
 #include "apps/cli/daemon.h"
 #include "services/mirror/mirror.h"
 
+#include <string.h>
+
 #define AT(field) offsetof(struct mirror_options, field)
 
 static const struct cli_option rows[] = {
@@ -10,7 +12,7 @@ static const struct cli_option rows[] = {
     {"schema", 's', CLI_TEXT, "NAME", AT(schema), 0, 0, CLI_ALL, "DSDN_MIRROR_SCHEMA", NULL, "schema for the tables (dsdn)", NULL},
     {"events", 'e', CLI_FLAG, NULL, AT(events), 0, 0, CLI_ALL, "DSDN_MIRROR_EVENTS", NULL,
      "also write a row for each event, with its outcome", NULL},
-    {"nats", 0, CLI_TEXT, "URLS", AT(nats.urls), 0, 0, CLI_ALL, "DSDN_MIRROR_NATS", NULL,
+    {"nats", 0, CLI_TEXT, "URLS", AT(nats.urls), 0, 1, CLI_ALL, "DSDN_MIRROR_NATS", NULL,
      "publish events and row changes to NATS JetStream at nats://HOST:PORT or tls://HOST:PORT; a database then needs --to", NULL},
     {"stream", 0, CLI_TEXT, "NAME", AT(nats.name), 0, 0, CLI_ALL, "DSDN_MIRROR_STREAM", NULL,
      "name of the stream, and first token of its subjects (dsdn)", NULL},
@@ -20,7 +22,8 @@ static const struct cli_option rows[] = {
      "publish batches before they are settled; a rollback is then a message", NULL},
     {"log", 0, CLI_TEXT, "DIR", AT(log), 0, 0, CLI_ALL, "DSDN_MIRROR_LOG", "FILE",
      "read a log directory, which may grow, or an archive instead of Celestia", NULL},
-    {"once", 0, CLI_FLAG, NULL, AT(once), 0, 0, CLI_ALL, NULL, NULL, "exit when the tables and the stream contain the whole log", NULL},
+    {"once", 0, CLI_FLAG, NULL, AT(once), 0, 0, CLI_ALL, NULL, NULL,
+     "exit when the tables contain the whole log, and the stream all that can be published", NULL},
     {"genesis", 'g', CLI_TEXT, "FILE", AT(host.genesis), 0, 0, CLI_ALL, "DSDN_GENESIS", "FILE", "the network's genesis file", NULL},
     DAEMON_DA_OPTIONS(CLI_ALL),
     DAEMON_PEER_OPTIONS(CLI_ALL, "DSDN_MIRROR"),
@@ -47,7 +50,13 @@ static const struct cli_scope scopes[] = {
 
 static int command_run(void *options, const struct cli_arguments *arguments, struct dsdn_error *error)
 {
+    const struct mirror_options *o = options;
     (void)arguments;
+    if (o->to && (strncmp(o->to, "nats://", 7) == 0 || strncmp(o->to, "tls://", 6) == 0))
+        return dsdn_fail(error, DSDN_E_USAGE, "--to names a PostgreSQL database; give a NATS server as --nats URL");
+    if (o->nats.urls && !o->to && (o->events || strcmp(o->schema, "dsdn") != 0))
+        fputs("dsdn-mirror: warning: --schema and --events have no effect without `--to`; "
+              "a stream always has the events, and --stream names it\n", stderr);
     return mirror_run(options, error);
 }
 
@@ -55,7 +64,7 @@ int main(int argc, char **argv)
 {
     static const struct cli_command commands[] = {
         {"", 1, 0, 0, "--to CONNECTION --join TICKET|NAME|HOST [options]\n--to CONNECTION --genesis FILE --da URL [options]\n--to CONNECTION --log DIR|ARCHIVE [options]\n"
-         "--nats URLS --join TICKET|NAME|HOST [options]",
+         "--nats URLS --join TICKET|NAME|HOST [options]\n--nats URLS --log DIR|ARCHIVE [options]",
          "Keeps the state's tables, and every batch that led to them, in PostgreSQL. Readers always see the state as of\n"
          "a single batch. With --nats, publishes each event and row change once to NATS JetStream.\n"
          "Prints one line of JSON once it is listening.",

@@ -74,6 +74,11 @@ int mirror_nats_tick(struct mirror *m, struct dsdn_error *error)
     p->lost = 0;
     if (p->none_settled && !warned)
         dsdn_line(&h->lines, DSDN_WARN, "nats", "%s records no settled batch; until it does, batches are published only with --unsettled", p->path);
+    if (p->caught_up && !n->announced && (m->options->log || p->counts.next >= n->end)) {
+        dsdn_line(&h->lines, DSDN_INFO, "nats", "the stream %s is up to date; its next batch is %llu (messages sent: %llu)",
+                  m->options->nats.name, (unsigned long long)p->counts.next, (unsigned long long)p->counts.messages);
+        n->announced = true;
+    }
     n->shown = p->counts;
     n->begun = p->begun;
     n->caught_up = p->caught_up;

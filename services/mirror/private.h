@@ -20,6 +20,7 @@ struct mirror_nats {
     struct publisher_counts shown; /* these three are as of the last step */
     bool begun, caught_up;
     bool calling;
+    bool announced; /* the line "up to date" has been logged */
     struct dsdn_trouble trouble;
     uint64_t end; /* the follower's batches below this one are to be published */
     uint64_t generation, pause_ms, retry_ms, stepped_ms;

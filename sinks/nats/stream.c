@@ -2,6 +2,7 @@
 
 #include "log/io.h"
 #include "log/json_value.h"
+#include "log/typed.h"
 
 #include <nats/nats.h>
 #include <sodium.h>
@@ -136,7 +137,7 @@ static int set_credentials(struct nats_stream *s, natsOptions *options, struct d
     natsStatus status = NATS_OK;
     struct dsdn_error why = DSDN_ERROR_INIT;
     s->advice = "check the file given with --nats-credentials";
-    if (dsdn_io_read_file(&dsdn_io_system, path, sizeof text - 1, &bytes, &len, &why))
+    if (dsdn_typed_read(&dsdn_io_system, path, sizeof text - 1, &bytes, &len, &why))
         return dsdn_fail(error, DSDN_E_AGAIN, "cannot read the credentials in %.150s: %.200s", path, why.message);
     if (len) memcpy(text, bytes, len);
     sodium_memzero(bytes, len);

@@ -176,7 +176,10 @@ end mirror TERM || fail "SIGTERM: exit $?"
 end coordinator KILL
 end devnet KILL
 settled=$(od -An -tu8 -j48 -N8 mirror/log/follow | tr -d ' ')
-succeeds "${once[@]}" --log mirror/log --stream settled
+refuses 1 "as --nats URL" dsdn-mirror --to "$url" --log mirror/log --once
+succeeds "${once[@]}" --log mirror/log --stream settled --events
+says "--events have no effect" log
+says "the stream settled is up to date; its next batch is $settled " log
 check settled mirror/log "$settled"
 says "$settled batches"
 succeeds "${once[@]}" --log mirror/log --stream live --unsettled
@@ -194,7 +197,7 @@ for name in server other; do
 done
 echo "max_payload: 1050" >server.conf # less than some messages need
 server -c server.conf --tls --tlscert server.pem --tlskey server.key --user dsdn --pass MARKER
-echo dsdn:MARKER >right
+printf '\357\273\277dsdn:MARKER\r\n' >right # as a Windows editor saves it
 echo dsdn:MARKER2 >wrong
 secure=(dsdn-mirror --log short.dsdn --once --stream secure --listen 127.0.0.1:0 --verbose --nats)
 refuses 2 "check the file given with --nats-credentials" "${secure[@]}" "tls://localhost:$port" --ca-file server.pem --nats-credentials wrong
