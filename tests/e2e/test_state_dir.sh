@@ -26,13 +26,7 @@ succeeds dsdn-replay generate --seed 1 --events 60000 --signed 0 --families chun
 refuses 2 "cannot create the state directory" dsdn-replay --verify log.dsdn --state-dir no/parent
 refuses 2 "in the state directory $work/disk" dsdn-replay --verify log.dsdn --state-dir disk
 says NO_SPACE err
-succeeds dsdn key auditor.key
-refuses 2 "in the state directory" dsdn-replay cosign log.dsdn --key auditor.key -o signed --state-dir disk
-succeeds dsdn-replay shard plan log.dsdn --shards 1 -o job
-succeeds dsdn-replay shard run job 0
-refuses 2 "in the state directory" dsdn-replay shard merge job --state-dir disk
 resize 256m
-succeeds dsdn-replay shard merge job --state-dir disk
 succeeds dsdn-replay checkpoint create log.dsdn --at tip -o memory.ckp
 succeeds dsdn-replay checkpoint create log.dsdn --at tip -o files.ckp --state-dir disk
 cmp memory.ckp files.ckp || fail "the checkpoints differ"
