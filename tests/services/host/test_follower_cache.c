@@ -1,5 +1,5 @@
 /* link: --wrap=dsdn_reader_next --wrap=dsdn_reader_seek --wrap=dsdn_reader_wanted --wrap=dsdn_reader_head
-   --wrap=dsdn_reader_release */
+   --wrap=dsdn_reader_release --wrap=dsdn_engine_apply */
 /* A follower that restarts from its height cache makes the same choices as one that downloads every height: with rival
  * batches, direct bundles and rollbacks.  Only the DA node is the test's own. */
 #include "tests/support/follow_one.h"
@@ -54,6 +54,15 @@ int __wrap_dsdn_reader_release(struct dsdn_reader *reader, uint64_t height, stru
     (void)reader, (void)why;
     released = height;
     return DSDN_OK;
+}
+
+static const uint8_t *no_room_for; /* the hash of a batch, or NULL */
+
+__typeof__(dsdn_engine_apply) __wrap_dsdn_engine_apply, __real_dsdn_engine_apply;
+int __wrap_dsdn_engine_apply(struct dsdn_engine *e, struct dsdn_prepared *p, struct dsdn_error *why)
+{
+    if (no_room_for && dsdn_equal32(p->batch.hash, no_room_for)) return dsdn_fail(why, DSDN_E_NO_SPACE, "no room");
+    return __real_dsdn_engine_apply(e, p, why);
 }
 
 static void on_event(void *self, const struct dsdn_follow_event *event)
@@ -207,12 +216,32 @@ static void a_reset_chain_is_not_an_outage(void **unused)
     follower_close(&follower);
 }
 
+/* A daemon keeps serving while its disk is full, so it must hear that the state has been replaced. */
+static void a_rollback_is_reported_before_the_disk_has_room(void **unused)
+{
+    (void)unused;
+    int parent = chain_of(GENESIS, 101, 110);
+    int rival = MAKE(.parent = parent, .origin = 110, .pool = 2);
+    run_to(publish(parent, 111));
+    post_at(112, rival, true);
+    start();
+    no_room_for = net.nodes[rival].hash;
+    assert_int_equal(follower_catch_up(&follower, UINT32_MAX, &error), DSDN_E_NO_SPACE);
+    assert_int_equal(rollbacks, 1);
+    no_room_for = NULL;
+    need(follower_catch_up(&follower, UINT32_MAX, &error));
+    assert_memory_equal(dsdn_head(follower_state(&follower))->batch_hash, net.nodes[rival].hash, 32);
+    assert_int_equal(rollbacks, 1);
+    follower_close(&follower);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_network, close_network)
     const struct CMUnitTest tests[] = {TEST(a_rival_that_lost_can_still_win),
                                        TEST(a_waiting_direct_bundle_is_still_required),
                                        TEST(a_rollback_queues_a_direct_bundle_again),
-                                       TEST(a_restart_at_every_height), TEST(a_reset_chain_is_not_an_outage)};
+                                       TEST(a_restart_at_every_height), TEST(a_reset_chain_is_not_an_outage),
+                                       TEST(a_rollback_is_reported_before_the_disk_has_room)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
