@@ -7,6 +7,7 @@
 #include "audit/audit.h"
 #include "audit/cosignature.h"
 #include "audit/draw.h"
+#include "audit/range.h"
 #include "log/archive.h"
 #include "log/key_file.h"
 #include "roles/dsdn.h"
@@ -233,6 +234,29 @@ static void test_checkpoints_are_not_trusted(void **state)
     gives(audit_replay, sampling("swapped", RANGES), DSDN_E_UNVERIFIED, "its root is not the declared one");
 }
 
+/* The false state has the same last batch as the true one, so only its root tells them apart. */
+static void test_a_range_resumes_only_from_its_own_state(void **state)
+{
+    struct audit_options o = sampling("honest", 0);
+    struct range range = {0};
+    struct input input;
+    (void)state;
+    make_log("twin", (struct lies){.state = 1 << 1});
+    o.out = o.err = stderr;
+    o.verify = false;
+    o.jobs = 1;
+    assert_int_equal(input_open(&input, "honest", &o, &error), DSDN_OK);
+    assert_int_equal(range_verify(&input, &o, &(struct range_request){.end = 3}, &range, &error), DSDN_OK);
+    struct range_request rest = {.checkpoint = "twin.d/000000000002.checkpoint", .first = 3, .end = 5};
+    assert_int_equal(range_verify(&input, &o, &rest, &range, &error), DSDN_E_UNVERIFIED);
+    assert_int_equal(range.next, 3);
+    rest.checkpoint = "honest.d/000000000002.checkpoint";
+    assert_int_equal(range_verify(&input, &o, &rest, &range, &error), DSDN_OK);
+    assert_true(range.first == 0 && range.next == 5);
+    range_free(&range);
+    input_close(&input);
+}
+
 /* Only the checkpoint says who is a validator, so a validator's declaration cannot confirm it. */
 static void test_a_checkpoint_cannot_confirm_itself(void **state)
 {
@@ -443,6 +467,7 @@ int main(void)
         cmocka_unit_test(test_faults_are_found_at_the_stated_rate),
         cmocka_unit_test(test_lies_that_no_seed_misses),
         cmocka_unit_test(test_checkpoints_are_not_trusted),
+        cmocka_unit_test(test_a_range_resumes_only_from_its_own_state),
         cmocka_unit_test(test_a_checkpoint_cannot_confirm_itself),
         cmocka_unit_test(test_a_false_genesis_state),
         cmocka_unit_test(test_options_of_a_sample),

@@ -173,6 +173,11 @@ plain 3 "$work/declared"
 says "differs from the one that the sequencer declared"
 sharded declared --shards 1
 sharded declared --shards 3 --checkpoints declared-points
+# Without the last batch, whose own declaration is false too, every task passes and only the merge can find the lie.
+succeeds dsdn-replay export declared --to seq:2 -o earlier.dsdn
+plain 3 "$work/earlier.dsdn"
+sharded earlier.dsdn --shards 3 --checkpoints declared-points
+! file_has '"faulty":true' p/2.result || fail "the task found a fault by itself"
 succeeds dsdn-replay export "$tests/../../replay-fixtures/upgrade-roots-declared" -o upgraded.dsdn
 succeeds dsdn-replay --verify upgraded.dsdn --keep-checkpoints upgraded-points
 plain 0 "$work/upgraded.dsdn"
@@ -220,6 +225,9 @@ border=$(grep -o '"end":"[0-9]*' p/plan | sed -n '2s/.*"//p')
 liar forked --fault kind=fork,heights=10-1000
 shard 0 run p 1 --force --source "celestia:$url"
 repeats 1 "its headers are not of the chain of the trusted header" p
+shard 0 run p 2 --force --source "celestia:$url" # the two results agree with each other, but not with the plan
+repeats 2 "its headers are not of the chain of the trusted header" p
+shard 0 run p 2 --force
 
 # A worker that is stopped halfway continues there; one that is killed leaves nothing that counts.
 liar stalled --fault "kind=latency,value=600000,method=header.GetByHeight,heights=$((border - 1))-$((border - 1))" \

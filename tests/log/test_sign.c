@@ -1,11 +1,14 @@
+/* link: --wrap=pthread_cond_wait */
 #include "tests/support/vectors.h"
 
 #include <jansson.h>
 #include <openssl/evp.h>
 #include <pthread.h>
+#include <sched.h>
 #include <sodium.h>
+#include <stdatomic.h>
 
-#include "log/key_pool.h"
+#include "log/ed25519/cache.h"
 
 static void self_test(void **state)
 {
@@ -305,6 +308,53 @@ static void pool_never_decides(void **state)
     dsdn_key_pool_free(NULL);
 }
 
+/* A thread that asks for a key while another one checks it. */
+static struct {
+    struct dsdn_key_cache *cache;
+    const struct dsdn_ed25519_key *key;
+    pthread_t thread;
+    atomic_bool arrived; /* it waits for the verdict, or has returned */
+} latecomer;
+static const struct dsdn_signature contested = {.public_key = (const uint8_t[32]){1}};
+
+int __real_pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex);
+int __wrap_pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex);
+
+int __wrap_pthread_cond_wait(pthread_cond_t *condition, pthread_mutex_t *mutex)
+{
+    latecomer.arrived = true;
+    return __real_pthread_cond_wait(condition, mutex);
+}
+
+static void *come_late(void *unused)
+{
+    dsdn_key_cache_find(latecomer.cache, &contested, 1, NULL, &latecomer.key);
+    latecomer.arrived = true;
+    return unused;
+}
+
+static void accept_after_latecomer(struct dsdn_ed25519_key *const *keys, size_t n, bool *valid)
+{
+    (void)keys, (void)n;
+    latecomer.arrived = false;
+    assert_int_equal(pthread_create(&latecomer.thread, NULL, come_late, NULL), 0);
+    while (!latecomer.arrived) sched_yield();
+    valid[0] = true;
+}
+
+static void pool_waits_for_a_pending_key(void **state)
+{
+    (void)state;
+    struct dsdn_key_pool *pool = dsdn_key_pool_new(1);
+    latecomer.cache = dsdn_key_cache_new(1);
+    dsdn_key_cache_share(latecomer.cache, pool);
+    dsdn_key_pool_fill(pool, &contested, 1, accept_after_latecomer);
+    pthread_join(latecomer.thread, NULL);
+    assert_non_null(latecomer.key);
+    dsdn_key_cache_free(latecomer.cache);
+    dsdn_key_pool_free(pool);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -312,7 +362,7 @@ int main(void)
         cmocka_unit_test(torsioned_keys), cmocka_unit_test(keys_published),
         cmocka_unit_test(signatures),     cmocka_unit_test(cache_never_decides),
         cmocka_unit_test(many),           cmocka_unit_test(cache_keeps_what_it_uses),
-        cmocka_unit_test(pool_never_decides),
+        cmocka_unit_test(pool_never_decides), cmocka_unit_test(pool_waits_for_a_pending_key),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
