@@ -117,7 +117,8 @@ mkfifo -m 600 slow.key
 for option in --quiet --checkpoints=points; do
     plan p "$log" --shards 2 $option
     dsdn-replay shard run p 1 "$pin" --worker-key slow.key 2>err &
-    { kill -TERM $! && cat worker.key; } >slow.key # the signal arrives before the first batch, and takes effect after it
+    # The signal arrives before the first batch, and takes effect after it.  Opening the pipe blocks if the worker has failed.
+    timeout "$patience" sh -c "exec >slow.key && kill -TERM $! && cat worker.key"
     wait $!
     [ $? = 5 ] || fail "not interrupted: $(cat err)"
     repeats 0,1 "task 1: it has not finished" p
