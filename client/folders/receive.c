@@ -4,6 +4,7 @@
 #include "client/folders/private.h"
 
 #include "log/chunk_tree.h"
+#include "sinks/files/unicode.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -243,17 +244,82 @@ static int delete_one(struct receiving *r, const struct folder_item *item, struc
     return DSDN_OK;
 }
 
-/* This comes first, because a file may have to give way to a folder of the same name. */
-static int delete_all(struct receiving *r, struct dsdn_error *error)
+/* Does the planned deletions among the local items from `first` to before `end`, each folder after its content. */
+static int delete_range(struct receiving *r, size_t first, size_t end, struct dsdn_error *error)
 {
     int rc = DSDN_OK;
-    folder_hold_deletions(r->f, &r->local);
-    for (size_t i = r->local.cnt; i-- && !rc;) {
-        const struct folder_item *item = &r->local.items[i];
+    while (end-- > first && !rc) {
+        struct folder_item *item = &r->local.items[end];
         if (item->todo) rc = folder_excuse(r->f, item->file.name, delete_one(r, item, error), error);
+        item->todo = FOLDER_TODO_NOTHING;
         if (!rc) rc = folder_work(r->f, FOLDER_ITEM_WORK, error);
     }
     return rc;
+}
+
+/* The same for all names that a file system may take for one.  For free(); NULL: no memory. */
+static char *folded_path(const char *name)
+{
+    char *folded = dsdn_name_form(name, DSDN_NAME_FOLDED);
+    if (folded && *folded && folded[strlen(folded) - 1] == '/') folded[strlen(folded) - 1] = 0;
+    return folded;
+}
+
+/* Takes the first file or folder on the way to `name` that the scan did not find.  Adds it if something else has its name. */
+static int note_if_taken(struct receiving *r, const char *name, struct folder_items *taken, struct dsdn_error *error)
+{
+    struct dsdn_error ignored = DSDN_ERROR_INIT; /* the copy reports it */
+    char path[FOLDER_KEY_CAP];
+    const char *leaf;
+    struct stat st;
+    size_t len = 0;
+    do {
+        len += strcspn(name + len, "/");
+        len += name[len] == '/';
+        (void)snprintf(path, sizeof path, "%.*s", (int)len, name);
+    } while (name[len] && folder_items_find(&r->local, path));
+    if (path[len - 1] == '/') path[len - 1] = 0;
+    if (folder_tree_enter(&r->tree, path, false, &leaf, &ignored) || fstatat(r->tree.fd, leaf, &st, AT_SYMLINK_NOFOLLOW) != 0) return DSDN_OK;
+    char *folded = folded_path(path);
+    int rc = folded ? folder_items_add(taken, (struct folder_item){.file.name = folded}, error) : folder_no_memory(error);
+    free(folded);
+    return rc;
+}
+
+/* Only what occupies a needed name is deleted before the download: a file where a folder belongs, the reverse, or another spelling. */
+static int delete_obstacles(struct receiving *r, struct dsdn_error *error)
+{
+    struct folder_items taken = {.cnt = 0};
+    int rc = DSDN_OK;
+    folder_hold_deletions(r->f, &r->local);
+    for (size_t i = 0; r->local.cnt && i < r->remote.cnt && !rc; i++) {
+        const struct folder_item *item = &r->remote.items[i];
+        if (item->todo == FOLDER_TODO_COPY && !item->replaces) rc = note_if_taken(r, item->file.name, &taken, error);
+        if (!rc) rc = folder_work(r->f, FOLDER_ITEM_WORK, error);
+    }
+    folder_items_sort(&taken);
+    for (size_t i = 0; taken.cnt && i < r->local.cnt && !rc; i++) {
+        const struct folder_file *file = &r->local.items[i].file;
+        if (!r->local.items[i].todo) continue;
+        char *folded = folded_path(file->name);
+        if (!folded) {
+            rc = folder_no_memory(error);
+        } else if (folder_items_find(&taken, folded)) {
+            size_t end = i + 1;
+            while (S_ISDIR(file->mode) && end < r->local.cnt && strncmp(r->local.items[end].file.name, file->name, strlen(file->name)) == 0) end++;
+            rc = delete_range(r, i, end, error);
+        }
+        free(folded);
+    }
+    folder_items_free(&taken);
+    return rc;
+}
+
+/* This comes last, because a deleted file may be the only local copy of one that the bucket has under a new name. */
+static int delete_rest(struct receiving *r, struct dsdn_error *error)
+{
+    folder_hold_deletions(r->f, &r->local);
+    return delete_range(r, 0, r->local.cnt, error);
 }
 
 /* ---- the whole ---- */
@@ -298,9 +364,10 @@ int folder_receive(struct folders *f, const struct folder_place *place, const ch
     if (!rc) rc = open_folder(&r, error);
     if (!rc) rc = folder_plan(f, place, &r.remote, &r.local, error);
     if (!rc) rc = check_not_replacing(&r, error);
-    if (!rc) rc = delete_all(&r, error);
+    if (!rc && f->options.deletes) rc = delete_obstacles(&r, error);
     if (!rc) rc = restore_all(&r, error);
     if (!rc && !f->options.dry_run) rc = copy_files(&r, error);
+    if (!rc && f->options.deletes) rc = delete_rest(&r, error);
     if (r.lock >= 0) close(r.lock);
     if (r.volume >= 0) close(r.volume);
     folder_tree_close(&r.tree);

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 struct scan {
@@ -42,6 +43,7 @@ static int scan_dir(struct scan *s, int fd, struct dsdn_error *error);
 static int add_folder(struct scan *s, int parent, const char *leaf, const struct stat *st, struct dsdn_error *error)
 {
     size_t at = s->list->cnt;
+    uint64_t failed = s->f->totals.failed;
     mode_t mode = st->st_mode & 0777;
     if (folder_tree_is_home(s->tree, st)) return leave_out(s, FOLDER_WARNING, "left out, because it is the home of this program and has your key");
     if (s->source && !s->f->options.deletes && !folder_items_have_prefix(s->source, s->name)) return DSDN_OK;
@@ -50,8 +52,12 @@ static int add_folder(struct scan *s, int parent, const char *leaf, const struct
     int rc = folder_items_add(s->list, (struct folder_item){.file = folder_file_of_stat(s->name, st), .tree = s->tree}, error);
     if (rc) close(fd);
     if (!rc) rc = scan_dir(s, fd, error);
-    if (!rc) s->list->items[at].implied = s->list->cnt > at + 1 && (mode == 0755 || mode == 0775);
-    return rc;
+    if (rc) return rc;
+    bool has_items = s->list->cnt > at + 1;
+    s->list->items[at].implied = has_items && (mode == 0755 || mode == 0775);
+    /* If all that it holds has failed, it must not be stored as an empty folder. */
+    if (!s->source && !has_items && s->f->totals.failed > failed) free((void *)s->list->items[--s->list->cnt].file.name);
+    return DSDN_OK;
 }
 
 static int add(struct scan *s, int parent, const char *leaf, struct dsdn_error *error)

@@ -142,7 +142,7 @@ static void deleting_is_careful(void **state)
     t.options.dry_run = false;
     assert_int_equal(down("dsdn://test/missing", "out"), DSDN_E_NOT_FOUND);
     RIG_OK(down("dsdn://test", "out"));
-    assert_string_equal(t.events, "X:old/gone X:old/ X:b D:b/c D:b/cache/d ");
+    assert_string_equal(t.events, "X:b D:b/c D:b/cache/d X:old/gone X:old/ ");
     assert_string_equal(content("out/mixed/x.tmp"), "x");
     t.options.deletes = false;
     RIG_OK(up("void", "dsdn://void"));
@@ -186,6 +186,30 @@ static void a_failure_holds_back_deletions(void **state)
     assert_string_equal(list("dsdn://test", true), "a b ");
 }
 
+static void a_download_deletes_last(void **state)
+{
+    (void)state;
+    put_many(100);
+    put("in/readme", "new");
+    put("in/x", "x");
+    RIG_OK(up("in", "dsdn://test"));
+    put("out/README", "old");
+    put("out/x/in/the/way", "w");
+    put("out/xy/stale", "s");
+    t.options.deletes = true;
+    t.turns_left = 2;
+    assert_int_equal(down("dsdn://test", "out"), DSDN_E_INTERRUPTED);
+    assert_int_equal(t.f.totals.deleted, 4);
+    assert_string_equal(content("out/README"), "old");
+    assert_string_equal(content("out/xy/stale"), "s");
+    assert_true(!mkdir("out/x", 0755) && !mkfifo("out/x/pipe", 0600)); /* never deleted, so x fails */
+    assert_int_equal(down("dsdn://test", "out"), DSDN_E_INCOMPLETE);
+    assert_true(strstr(t.events, "F:x W:--delete ") && !strstr(t.events, "X:"));
+    assert_int_equal(unlink("out/x/pipe"), 0);
+    RIG_OK(down("dsdn://test", "out"));
+    assert_string_equal(t.events, "X:x/ D:x X:xy/stale X:xy/ X:README ");
+}
+
 static void files_and_folders_trade_places(void **state)
 {
     (void)state;
@@ -214,15 +238,16 @@ static void an_unreadable_folder_is_not_taken_for_an_empty_one(void **state)
     put("in/gone", "g");
     RIG_OK(up("in", "dsdn://test"));
     put("in/b/unreadable", "");
+    put("in/outer/inner/unreadable", "");
     put("in/new", "n");
     assert_int_equal(unlink("in/gone"), 0);
     t.options.deletes = true;
     assert_int_equal(up("in", "dsdn://test"), DSDN_E_INCOMPLETE);
     assert_true(strstr(t.events, "F:b/ ") && strstr(t.events, "W:--delete ") && !strstr(t.events, "X:"));
-    assert_non_null(strstr(list("dsdn://test", true), "b/c gone new "));
-    assert_int_equal(unlink("in/b/unreadable"), 0);
+    assert_string_equal(list("dsdn://test", true), "a b/c gone new ");
+    assert_true(!unlink("in/b/unreadable") && !unlink("in/outer/inner/unreadable"));
     RIG_OK(up("in", "dsdn://test"));
-    assert_string_equal(t.events, "X:gone ");
+    assert_string_equal(t.events, "U:outer/inner/ X:gone ");
 }
 
 static void replace_with_links_and_a_pipe(void)
@@ -508,7 +533,7 @@ int main(void)
         TEST(odd_files_are_reported), TEST(interruptions_resume), TEST(keys_move),
         TEST(conflicts_are_counted_and_kept), TEST(new_attributes_are_not_put_on_other_content),
         TEST(a_failure_holds_back_deletions), TEST(files_and_folders_trade_places), TEST(excludes_ignore_the_unicode_form),
-        TEST(a_removed_reader_sees_no_shorter_list), cmocka_unit_test(texts),
+        TEST(a_removed_reader_sees_no_shorter_list), TEST(a_download_deletes_last), cmocka_unit_test(texts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
