@@ -273,6 +273,35 @@ static bool lacks_dashes(const struct cli *cli, const char *typed)
     return false;
 }
 
+/* Whether a line of the command's usage has the word right after the command, as in "bucket share|unshare NAME". */
+static bool has_subcommand(const struct cli_command *c, const char *typed)
+{
+    size_t name_len = strlen(c->name), len = strlen(typed);
+    for (const char *at = c->usage; name_len && *typed >= 'a' && *typed <= 'z' && at; at = strchr(at, '\n')) {
+        at += *at == '\n';
+        if (strncmp(at, c->name, name_len) != 0 || at[name_len] != ' ') continue;
+        at += name_len;
+        do {
+            size_t word = strcspn(++at, "| \n");
+            if (word == len && memcmp(at, typed, len) == 0) return true;
+            at += word;
+        } while (*at == '|');
+    }
+    return false;
+}
+
+/* NULL: no command has this subcommand, or several do. */
+static const struct cli_command *parent_of(const struct cli *cli, const char *typed)
+{
+    const struct cli_command *parent = NULL;
+    for (const struct cli_command *c = cli->commands; c->name; c++) {
+        if (!has_subcommand(c, typed)) continue;
+        if (parent) return NULL;
+        parent = c;
+    }
+    return parent;
+}
+
 static int unknown_command(const struct cli *cli, const char *typed, struct dsdn_error *error)
 {
     const char *meant = cli_suggest(cli, typed);
@@ -280,6 +309,9 @@ static int unknown_command(const struct cli *cli, const char *typed, struct dsdn
         return dsdn_fail(error, DSDN_E_USAGE, "the command must come before its options: %s %s ...", cli->program, typed);
     if (lacks_dashes(cli, typed))
         return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%s\"; did you mean --%s?", typed, typed);
+    const struct cli_command *parent = parent_of(cli, typed);
+    if (parent)
+        return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%s\"; did you mean `%s %s %s`?", typed, cli->program, parent->name, typed);
     if (meant) return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%.80s\"; did you mean %s?", typed, meant);
     return dsdn_fail(error, DSDN_E_USAGE, "unknown command \"%.80s\"; `%s --help` lists them", typed,
                      cli->program);

@@ -43,7 +43,7 @@ static const struct cli_option options[] = {
 #undef AT
 static const struct cli_command commands[] = {
     {"serve", SERVE, 0, 0, "serve [options]", "Serves.  Until it is told to stop.", run_serve},
-    {"list", LIST, 1, 2, "list WHAT [WHAT]", "Lists.", run_serve},
+    {"list", LIST, 1, 2, "list WHAT [WHAT]\nlist new|served [WHAT]", "Lists.", run_serve},
     {.name = NULL}};
 static const struct cli_alias aliases[] = {{"ls", "list"}, {"--fast", "--quick"}, {"--number", "--port"}, {NULL, NULL}};
 static const struct cli cli = {
@@ -106,6 +106,8 @@ static void options_are_read(void **state)
     refused("some-tool --port 9", "a command is missing");
     refused("some-tool --hepl", "did you mean --help");
     refused("some-tool serv", "did you mean serve");
+    refused("some-tool served", "did you mean `some-tool list served`?");
+    refused("some-tool WHAT", "`some-tool --help` lists them");
     refused("some-tool serve --prot 1", "did you mean --port");
     refused("some-tool list a --port 1", "is not an option of `some-tool list`");
     refused("some-tool serve --port 0", "from 1 to 65535");
