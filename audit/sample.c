@@ -31,6 +31,7 @@ static const char *unsuitable(const struct audit_options *o)
         {"fingerprint", o->fingerprint},   {"digest", o->digest},
         {"events-out", o->events_out},     {"max-errors", o->max_errors > 1},
         {"trusted-state", o->trusted_state}, {"trusted-validators", o->trusted_validators},
+        {"force", o->force},
     };
     for (size_t i = 0; i < sizeof options / sizeof *options; i++)
         if (options[i].given) return options[i].name;
@@ -55,9 +56,9 @@ static int read_options(struct sample *s, struct dsdn_error *error)
         return dsdn_fail(error, DSDN_E_USAGE, "sampling (--checkpoints, --of, --seed, --seed-from) requires --verify and either "
                                               "--sample N or --confidence P");
     if (unsuitable(o)) return dsdn_fail(error, DSDN_E_USAGE, "--%s cannot be used with a sample", unsuitable(o));
-    if (!o->seed_from && (o->trusted_header || o->witness.cnt || o->token_file))
-        return dsdn_fail(error, DSDN_E_USAGE, "a sample checks no Celestia proofs; it uses --trusted-header, --witness and "
-                                              "--token-file only for --seed-from");
+    if (!o->seed_from && (o->trusted_header || o->witness.cnt || o->token_file || o->timeout))
+        return dsdn_fail(error, DSDN_E_USAGE, "a sample checks no Celestia proofs; it uses --trusted-header, --witness, "
+                                              "--token-file and --timeout only for --seed-from");
     if (o->seed_from && (o->seed != SEED_NONE || !celestia_named(o->seed_from) || !o->genesis))
         return dsdn_fail(error, DSDN_E_USAGE, "--seed-from expects celestia:URL, requires --genesis and cannot be used with --seed");
     s->of = OF_DEFAULT;

@@ -24,8 +24,9 @@ const struct cli_option replay_options[] = {
     {"hashes", 0, CLI_FLAG, NULL, AT(audit.hashes), 0, 0, COMMAND_REPLAY, NULL, NULL,
      "also check body hashes and compute event ids, but skip signatures", NULL},
     {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0,
-     COMMAND_REPORT | COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT, NULL, NULL,
+     COMMAND_REPORT | COMMAND_REPLAY | COMMAND_INSPECT, NULL, NULL,
      "start at genesis, seq:N, height:N or checkpoint:FILE", NULL},
+    {"from", 0, CLI_TEXT, "PLACE", AT(audit.from), 0, 0, COMMAND_EXPORT, NULL, NULL, "start at genesis, seq:N or height:N", NULL},
     {"to", 0, CLI_TEXT, "PLACE", AT(audit.to), 0, 0,
      COMMAND_REPORT | COMMAND_REPLAY | COMMAND_EXPORT | COMMAND_INSPECT | COMMAND_DIFF | COMMAND_BISECT |
          COMMAND_WHATIF | COMMAND_RECORD | COMMAND_COSIGN,

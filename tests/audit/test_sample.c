@@ -299,6 +299,12 @@ static void test_options_of_a_sample(void **state)
     assert_non_null(strstr(printed, "at least 3 of the ranges (a share of 0.25) were wrong, this would have found one with probability 0.916666"));
     o.require = "authorised";
     gives(audit_replay, o, DSDN_E_USAGE, "--require cannot be used with a sample");
+    o.require = NULL;
+    o.force = true;
+    gives(audit_replay, o, DSDN_E_USAGE, "--force cannot be used with a sample");
+    o.force = false;
+    o.timeout = 5;
+    gives(audit_replay, o, DSDN_E_USAGE, "--timeout only for --seed-from");
 }
 
 /* ---- cosignatures ---- */
