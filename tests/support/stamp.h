@@ -5,6 +5,7 @@
 #define DSDN_TESTS_STAMP_H
 
 #include "log/hash.h"
+#include "log/key_pool.h"
 #include "log/sign.h"
 
 #include <stdlib.h>
@@ -48,6 +49,17 @@ struct dsdn_key_cache *dsdn_key_cache_new(uint32_t capacity)
 void dsdn_key_cache_free(struct dsdn_key_cache *cache)
 {
     free(cache);
+}
+
+/* These caches are too small to point to a pool, and these keys need no tables. */
+void dsdn_key_cache_share(struct dsdn_key_cache *cache, struct dsdn_key_pool *pool)
+{
+    (void)cache, (void)pool;
+}
+
+void dsdn_key_pool_add(struct dsdn_key_pool *pool, const struct dsdn_signature *items, size_t n)
+{
+    (void)pool, (void)items, (void)n;
 }
 
 void dsdn_sign(const struct dsdn_sign_key *key, const uint8_t digest[32], uint8_t signature[64])
