@@ -190,7 +190,7 @@ __attribute__((always_inline)) static inline void prefetch_rows(const struct dsd
 static void read_ahead(struct dsdn_engine *e, const struct dsdn_prepared *p)
 {
     uint64_t blocks = dsdn_pages_blocks_read();
-    if (blocks == e->blocks_read) return;
+    if (blocks == e->blocks_read || !p->op_cnt) return;
     e->blocks_read = blocks;
     for (int rows = 0; rows < 2; rows++)
         for (const struct dsdn_op *op = p->ops; op < p->ops + p->op_cnt; op++)
