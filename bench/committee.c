@@ -96,7 +96,7 @@ static void make_key(void)
     static struct dsdn_dkg_secret_dealer dealer;
     const uint8_t session[32] = {7}, random[32] = {8};
     uint8_t sealed[32], publics[MEMBERS_MAX][32];
-    uint16_t ids[MEMBERS_MAX];
+    uint16_t ids[MEMBERS_MAX] = {0};
     bool good = dsdn_dkg_begin(&dealer, session, 1, list.threshold, random);
     struct dsdn_dkg_package package = dsdn_dkg_published(&dealer);
     for (uint16_t i = 0; i < list.cnt; i++) {
