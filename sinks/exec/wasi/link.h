@@ -1,0 +1,41 @@
+/* link.h: joins a WASI preview 1 program with the adapter into a module that nodes can run (docs/formats/wasi-link.md).
+ *
+ * The same program and adapter always give the same bytes.  A program that cannot be linked without changing its
+ * behaviour is refused, and the message says what to change. */
+#ifndef DSDN_SINKS_EXEC_WASI_LINK_H
+#define DSDN_SINKS_EXEC_WASI_LINK_H
+
+#include "log/base.h"
+#include "log/error.h"
+
+#define DSDN_WASI_PROGRAM_MAX     (256u << 20) /* bytes of a program, with its custom sections */
+#define DSDN_WASI_RESERVE_DEFAULT (4u << 20)   /* bytes of memory below the program's, for the adapter */
+
+struct dsdn_wasi_linked {
+    uint8_t *module; /* for dsdn_wasm_load; a caller may take it over and set this to NULL */
+    size_t len;
+    bool stack_above_data; /* of the program, as in dsdn_wasm_stack_above_data */
+
+    char **names; /* of the functions of `module`; use dsdn_wasi_function_name */
+    uint32_t name_cnt;
+};
+
+/* dsdn_wasi_wanted: whether these bytes are a module to link: one that imports WASI, or exports _start and not
+ * dsdn_run.  It reads only imports and exports, and is false for anything that is not a module. */
+bool dsdn_wasi_wanted(struct dsdn_view module);
+
+/* dsdn_wasi_link validates the program and links it.  reserve_bytes is a multiple of 65,536, or 0 for the default.
+ * Fails with MALFORMED (invalid, or a feature that the machine lacks), FORMAT (imports, exports), TOO_LARGE, USAGE
+ * (reserve_bytes) or NO_MEMORY; *out is then empty.  Loading the result can still fail with TOO_LARGE. */
+int dsdn_wasi_link(struct dsdn_view program, uint32_t reserve_bytes, struct dsdn_wasi_linked *out,
+                   struct dsdn_error *error);
+/* The same with another adapter than the built-in one. */
+int dsdn_wasi_link_with(struct dsdn_view program, struct dsdn_view adapter, uint32_t reserve_bytes,
+                        struct dsdn_wasi_linked *out, struct dsdn_error *error);
+void dsdn_wasi_linked_free(struct dsdn_wasi_linked *linked);
+
+/* The name of a function of the linked module (see dsdn_wasm_function_now), safe to print, or NULL if it has none.
+ * It lives as long as *linked. */
+const char *dsdn_wasi_function_name(const struct dsdn_wasi_linked *linked, uint32_t function);
+
+#endif
