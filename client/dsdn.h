@@ -256,6 +256,19 @@ struct dsdn_run_options {
     uint32_t nodes;                         /* that must agree on the result, 1 to 3; default 1, Linux 2 */
     uint64_t max_fee;                       /* default: the cost of running up to the limits */
     uint32_t copies, days;                  /* for the three files, which are stored as public files */
+
+    /* Bytes in memory instead of the three paths.  With program_bytes, `program` is optional and only names the program. */
+    const void *program_bytes, *input_bytes, *store_bytes;
+    size_t program_len, input_len, store_len;
+
+    /* For WASI programs, whose standard input is the input.  All of this is public (docs/how-to/run-wasi-programs.md). */
+    const char *const *arguments;   /* argv[1] and the following */
+    const char *const *environment; /* NAME=VALUE */
+    const char *const *folders;     /* DIR, which is read-only at /in, or DIR::/PATH */
+    size_t argument_cnt, environment_cnt, folder_cnt;
+    const char *data; /* a folder that becomes /data; it need not exist.  See dsdn_save_data */
+    const char *seed; /* any text; the random bytes depend only on it */
+    uint64_t start_s; /* where the program's clock starts, in seconds since 1970; default 2026-01-01 */
 };
 
 /* dsdn_run_workload uploads the files and returns once the workload is in the log.  If it fails and `workload` is not all zeros,
@@ -271,6 +284,9 @@ struct dsdn_result {
     /* Code 0: the program exited with status 0.  INCOMPLETE: it did not, and how it ended.  PROOF: several nodes agreed on this
      * result, but the sequencer may have chosen them, so do not rely on it; if the program failed, the message says that too. */
     struct dsdn_error failure;
+    bool exited; /* with exit_code; otherwise it trapped, was killed or reached a limit, and has no output */
+    uint32_t exit_code;
+    uint64_t steps; /* WebAssembly: instructions executed */
 };
 
 /* dsdn_get_result waits for a workload, downloads its result and verifies it against the log.  The store is downloaded only
@@ -278,6 +294,15 @@ struct dsdn_result {
 int dsdn_get_result(struct dsdn *client, const uint8_t workload[32], bool with_store, struct dsdn_result **result,
                     struct dsdn_error *error);
 void dsdn_free_result(struct dsdn_result *result); /* accepts NULL */
+
+/* dsdn_run_local runs a workload on this machine, with the result that nodes would have, including the store.  It needs no key or
+ * network and publishes nothing.  Of `client`, which may be NULL, it uses only the callbacks. */
+int dsdn_run_local(const struct dsdn_options *client, const struct dsdn_run_options *options, struct dsdn_result **result,
+                   struct dsdn_error *error);
+
+/* dsdn_save_data replaces the content of a folder with the /data of a result that includes its store.  The folder must be missing,
+ * empty, or unchanged since the workload was submitted (EXISTS).  If the program did not exit, the folder is left alone. */
+int dsdn_save_data(const struct dsdn_result *result, const char *folder, struct dsdn_error *error);
 
 /* ---- events and state ---- */
 

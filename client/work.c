@@ -137,7 +137,8 @@ void client_work_describe(const struct dsdn_answer *answer, struct dsdn_view sto
     char word[DSDN_ANSWER_WORD];
     bool time = answer->code == DSDN_ANSWER_TIME;
     *result = (struct dsdn_result){answer->output.bytes, answer->log.bytes, store.bytes, answer->output.len,
-                                   answer->log.len,      store.len,         DSDN_ERROR_INIT};
+                                   answer->log.len,      store.len,         DSDN_ERROR_INIT,
+                                   answer->status == DSDN_WASM_RETURNED, answer->code, 0};
     if (answer->status == DSDN_WASM_RETURNED && !answer->code) return;
     dsdn_answer_word(answer->status, answer->code, word);
     if (answer->status != DSDN_WASM_USED_UP)

@@ -1,0 +1,26 @@
+/* envelope.h: the INPUT of a WASI program: all that it learns about the world, except /data (docs/formats/wasi.md). */
+#ifndef DSDN_SINKS_EXEC_WASI_ENVELOPE_H
+#define DSDN_SINKS_EXEC_WASI_ENVELOPE_H
+
+#include "sinks/exec/wasi/image.h"
+
+/* Members that are zero select the default. */
+struct dsdn_wasi_call {
+    const char *name;             /* argv[0]; default "program" */
+    const char *const *arguments; /* argv[1] and the following */
+    size_t argument_cnt;
+    const char *const *environment; /* NAME=VALUE */
+    size_t environment_cnt;
+    struct dsdn_view input;        /* standard input */
+    struct dsdn_wasi_files *files; /* paths are relative to the root, and "in" is read-only */
+    bool writable_root;            /* files may be created in / */
+    bool with_data;                /* STORE is the image of /data */
+    const char *seed;              /* any text; the random bytes depend only on it */
+    uint64_t start_s;              /* of the clock, since 1970; default 2026-01-01 */
+};
+
+/* dsdn_wasi_envelope writes the envelope, which the caller frees.  USAGE: a variable has no name, or a file would hide /data or /tmp.
+ * TOO_LARGE: it exceeds the 16 MiB of INPUT. */
+int dsdn_wasi_envelope(const struct dsdn_wasi_call *call, uint8_t **bytes, size_t *len, struct dsdn_error *error);
+
+#endif

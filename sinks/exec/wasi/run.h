@@ -1,0 +1,29 @@
+/* run.h: runs a linked WASI program on this machine, from memory to memory. */
+#ifndef DSDN_SINKS_EXEC_WASI_RUN_H
+#define DSDN_SINKS_EXEC_WASI_RUN_H
+
+#include "sinks/exec/wasi/envelope.h"
+#include "sinks/exec/wasm.h"
+
+struct dsdn_wasi_result {
+    /* Code 0: the program exited, with whatever status.  INCOMPLETE: it trapped, was aborted or reached the step limit; the message
+     * says which, and there is no output. */
+    struct dsdn_error failure;
+    uint32_t exit_code;
+    uint64_t steps;
+    struct dsdn_view output;
+    struct dsdn_view log;   /* the first 64 KiB of standard error, as lines without control characters */
+    uint8_t input_hash[32]; /* of the envelope, as a workload would name it */
+
+    struct dsdn_wasm_run *run; /* private */
+    char *lines;
+};
+
+/* dsdn_wasi_run runs a program that dsdn_wasm_load made from a linked module.  Many threads may run the same program at once.  The
+ * function fails only if the call is invalid or this machine is out of memory.  Free the result after a failure too, and before the
+ * program is unloaded. */
+int dsdn_wasi_run(const struct dsdn_wasm_program *program, const struct dsdn_wasi_call *call, uint64_t steps_max,
+                  struct dsdn_wasi_result *result, struct dsdn_error *error);
+void dsdn_wasi_result_free(struct dsdn_wasi_result *result);
+
+#endif
