@@ -1,0 +1,96 @@
+/* deploy.h: builds a project and deploys it (docs/reference/deploy.md).
+ *
+ * A deployment is a bucket: the files of its site, and under .dsdn/ its record, its program and the result of its run.  Nothing else
+ * is kept, so the key is enough to list, run and roll back deployments from any machine.
+ *
+ * The functions block, print nothing and use the client's callbacks.  No space may be open.  `error` is never NULL. */
+#ifndef DSDN_CLIENT_DEPLOY_DEPLOY_H
+#define DSDN_CLIENT_DEPLOY_DEPLOY_H
+
+#include "client/deploy/intent.h"
+#include "client/dsdn.h"
+#include "log/json.h"
+
+#define DEPLOY_GATEWAY "http://localhost:45850"
+enum { DEPLOY_NAME_CAP = 64, DEPLOY_URL_CAP = 400, DEPLOY_ENDING_CAP = 200 };
+
+enum deploy_stage { DEPLOY_BUILDING, DEPLOY_UPLOADING, DEPLOY_SCHEDULING, DEPLOY_WAITING };
+
+/* Members that are zero select the default. */
+struct deploy_options {
+    const char *name;    /* of the deployment; deploy_project: by default that of the folder */
+    const char *gateway; /* sites are at LABEL.HOST of this URL; default: DEPLOY_GATEWAY */
+    uint32_t space;
+    uint32_t days;  /* of rent that is kept paid; default 30 */
+    bool is_public; /* as `visibility: public` in dsdn.yaml */
+
+    void *self;
+    /* Asked if neither is_public nor dsdn.yaml decides, unless the deployment exists and is private.  NULL: no. */
+    bool (*may_publish)(void *self, const char *name);
+    /* Each stage is reported once, in order.  NULL: its line goes to the client's `progress`, as a milestone. */
+    void (*stage)(void *self, enum deploy_stage stage, const char *line);
+};
+
+struct deployment {
+    char name[DEPLOY_NAME_CAP];
+    struct intent intent; /* with all keys set */
+    struct intent_spec spec;
+    uint64_t time_ms;
+    uint64_t files, bytes;
+    uint8_t program[32]; /* the hash by which the log and gateways name it; zeros: none */
+
+    /* Of batch and ai. */
+    uint8_t workload[32];           /* zeros: it ran on the user's machine, or not at all */
+    char ending[DEPLOY_ENDING_CAP]; /* how the run failed */
+    enum { DEPLOY_NOT_RUN, DEPLOY_SUCCEEDED, DEPLOY_FAILED } outcome;
+
+    /* Not part of the record. */
+    uint8_t id[32];           /* of the bucket */
+    char url[DEPLOY_URL_CAP]; /* "": it is not a public site */
+    uint64_t sent_files, sent_bytes; /* by this call */
+};
+
+/* The end of one run.  It starts zeroed, and is freed whatever the call returned. */
+struct deploy_run {
+    uint8_t *output, *log;
+    size_t output_len, log_len;
+    uint8_t workload[32]; /* zeros: it ran on this machine */
+    bool ended;           /* the members below are set */
+    int exit_code;        /* -1: the program did not exit, or its result is not confirmed */
+    uint64_t steps;
+    struct dsdn_error failure; /* as in struct dsdn_result */
+};
+void deploy_run_free(struct deploy_run *run);
+
+/* deploy_project builds the project in `dir` and replaces the deployment in one commit.  It then runs the program of a batch or ai
+ * project, and stores the result.  If that program fails, the deployment stays, and the call fails with run->failure. */
+int deploy_project(struct dsdn *client, const char *dir, const struct deploy_options *options, struct deployment *deployment,
+                   struct deploy_run *run, struct dsdn_error *error);
+
+/* deploy_rollback restores the deployment before the current one, or that of a moment (client_moment_parse) unless `at` is NULL. */
+int deploy_rollback(struct dsdn *client, const struct deploy_options *options, const char *at, struct deployment *deployment,
+                    struct dsdn_error *error);
+
+/* NOT_FOUND: there is no such bucket, or it is not a deployment. */
+int deploy_find(struct dsdn *client, const struct deploy_options *options, struct deployment *deployment, struct dsdn_error *error);
+/* deploy_list gives the deployments in the order of their names.  *list is for free(). */
+int deploy_list(struct dsdn *client, const struct deploy_options *options, struct deployment **list, size_t *cnt, struct dsdn_error *error);
+
+/* deploy_exec runs the deployed program again, with these arguments.  `input` is the path of its standard input; NULL: the deployed one.
+ * It returns 0 however the program ended, and does not change the deployment. */
+int deploy_exec(struct dsdn *client, const struct deploy_options *options, const char *const *arguments, uint32_t argument_cnt,
+                const char *input, struct deploy_run *run, struct dsdn_error *error);
+
+/* deploy_logs gives the standard error of a deployment's run, or the latest lines of its handler from the gateway.  *log is for free(),
+ * and not safe to print as it is. */
+int deploy_logs(struct dsdn *client, const struct deploy_options *options, uint8_t **log, size_t *len, struct dsdn_error *error);
+
+/* deploy_serve serves a site and its handler on the loopback interface until the client's `cancelled` returns true.  Port 0: a free one.
+ * `ready` gets the URL, which is a secret.  The handler's lines are notices. */
+int deploy_serve(struct dsdn *client, const struct deploy_options *options, uint16_t port, void (*ready)(void *self, const char *url),
+                 struct dsdn_error *error);
+
+/* deploy_describe writes the members of a deployment into an open JSON object. */
+void deploy_describe(const struct deployment *deployment, struct dsdn_text *t);
+
+#endif
