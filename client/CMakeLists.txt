@@ -6,6 +6,7 @@ endif()
 file(GLOB sources CONFIGURE_DEPENDS *.c)
 add_library(dsdn_client STATIC ${sources})
 target_link_libraries(dsdn_client PUBLIC dsdn_service_host dsdn_exec)
+dsdn_embed(dsdn_client ../scripts/dev-run.sh dev_run_script)
 
 # Folders in buckets, for `dsdn`.
 file(GLOB folder_sources CONFIGURE_DEPENDS folders/*.c)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs a whole network on this machine: a devnet in place of Celestia, a coordinator, four storage nodes in three zones, a
-# gateway and an S3 gateway, with a funded user and a node operator.
+# gateway and an S3 gateway, with a funded user and a node operator.  `dsdn dev` has a built-in copy of this script.
 #
 #   scripts/dev-run.sh start      builds, starts everything, and prints commands to try
 #   eval "$(scripts/dev-run.sh env)"   points `dsdn` at the network in this shell; `env operator`: as the nodes' operator
@@ -23,6 +23,7 @@
 #   DSDN_NODE_COMPUTE 1: the nodes run workloads (docs/reference/workloads.md).  DSDN_NODE_COMPUTE... and DSDN_NODE_WATCH are
 #                     remembered from `start`
 #   DSDN_S3           0: no S3 gateway.  Otherwise s3.port has its port, and s3.env the AWS_* variables for it
+#   DSDN_PLAYGROUND   1: also serve the playground (docs/reference/devnet.md)
 #   DSDN_PORTS        use free ports from this number upwards instead of random ones
 #   DSDN_BLOCK_MS     block time (500)
 #   DSDN_IDLE_MS      time after which an idle coordinator publishes an empty batch (10000)
@@ -64,40 +65,69 @@ fail() {
     exit 1
 }
 
-# running NAME: its process is there.
-running() { [ -s "$dev/$1.pid" ] && alive "$(cat "$dev/$1.pid")"; }
+# running NAME: its process is there.  Process IDs are reused, so the process must also have its data directory as an argument.
+running() {
+    local pid arguments argument data=$dev/$1
+    [ "$1" != s3 ] || data=$dev/user/s3
+    { read -r pid <"$dev/$1.pid" && mapfile -d '' arguments <"/proc/$pid/cmdline"; } 2>/dev/null || return 1
+    for argument in "${arguments[@]}"; do
+        [ "$argument" != "$data" ] || return 0
+    done
+    return 1
+}
+
+is_taken() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; } # is_taken PORT
+
+# ask PORT PATH: the response of a process, with its status line and headers; nothing if it gives none.
+ask() {
+    local connection response=
+    { exec {connection}<>"/dev/tcp/127.0.0.1/$1"; } 2>/dev/null || return 0
+    printf 'GET %s HTTP/1.0\r\n\r\n' "$2" >&"$connection"
+    read -rd '' -t 5 -u "$connection" response 2>/dev/null || true
+    exec {connection}>&-
+    printf %s "$response"
+}
 
 # launch NAME COMMAND...: in the background; its first line, which says where it listens, is waited for.
 launch() {
-    local name=$1
+    local name=$1 pid port
     shift
     if running "$name"; then return 0; fi
     : >"$dev/$name.out"
     setsid "$@" >"$dev/$name.out" 2>>"$dev/$name.log" </dev/null &
-    echo $! >"$dev/$name.pid"
+    pid=$!
+    echo $pid >"$dev/$name.pid"
     for _ in $(seq 1200); do
         if grep -q '}' "$dev/$name.out"; then return 0; fi
-        running "$name" || break
+        alive $pid || break
         sleep 0.1
     done
+    if ! alive $pid && port=$(cat "$dev/$name.port" 2>/dev/null) && is_taken "$port"; then
+        echo "$name needs port $port, which another program is using; stop that program, or remove the network with \`clean\`" >&2
+        exit 1
+    fi
     fail "$name failed to start" "$name"
 }
 
 # said KEY NAME: what a process said about itself in its first line.
 said() { sed -n "s/.*\"$1\":\"\([^\"]*\)\".*/\1/p" "$dev/$2.out"; }
 
-halt() { # halt NAME [SIGNAL]
-    local pid
-    if ! running "$1"; then return 0; fi
-    pid=$(cat "$dev/$1.pid")
-    kill "-${2:-TERM}" "$pid"
-    while alive "$pid"; do sleep 0.05; done
+halt() { # halt NAME [SIGNAL]: a process that has not ended after a minute is killed
+    local pid deadline=$((SECONDS + 60))
+    if running "$1"; then
+        pid=$(cat "$dev/$1.pid")
+        { kill "-${2:-TERM}" "$pid" && kill -CONT "$pid"; } 2>/dev/null || true
+        while alive "$pid"; do
+            [ $SECONDS -lt $deadline ] || kill -KILL "$pid" 2>/dev/null || true
+            sleep 0.05
+        done
+    fi
     rm -f "$dev/$1.pid"
 }
 
 free_port() { # one that nobody listens on or is to, below those that the system gives away
     local port=${DSDN_PORTS:-$((20000 + RANDOM % 12000))}
-    while grep -qsx "$port" "$dev/ports" || (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do port=$((port + 1)); done
+    while grep -qsx "$port" "$dev/ports" || is_taken "$port"; do port=$((port + 1)); done
     echo "$port" | tee -a "$dev/ports"
 }
 
@@ -168,7 +198,7 @@ coordinator() {
     fi
     http=$(said listening coordinator)
     # It takes nothing before it has read its log.
-    while running coordinator && ! curl -sfo /dev/null "$http/ready"; do sleep 0.05; done
+    while running coordinator && [[ $(ask "${http##*:}" /ready) != HTTP/1.?\ 200* ]]; do sleep 0.05; done
 }
 
 home() { # home NAME: whoever uses it knows the network
@@ -217,16 +247,16 @@ node() { # node N
         --listen "127.0.0.1:$(cat "$dev/node-$1.port")" --http 127.0.0.1:0
 }
 
-starting() { # starting URL: the log has not yet decided about that node, or does not yet have its offer to run workloads
-    [[ $(curl -s -m 5 "$1/ready") =~ ^$|CATCHING_UP|NOT_REGISTERED|Pending ]] && return
-    [ "${DSDN_NODE_COMPUTE:-0}" != 0 ] && [[ $(curl -s -m 5 "$1/status") =~ ^$|\"slots\":0, ]]
+starting() { # starting PORT: the log has not yet decided about that node, or does not yet have its offer to run workloads
+    [[ $(ask "$1" /ready) =~ ^$|CATCHING_UP|NOT_REGISTERED|Pending ]] && return
+    [ "${DSDN_NODE_COMPUTE:-0}" != 0 ] && [[ $(ask "$1" /status) =~ ^$|\"slots\":0, ]]
 }
 
 admitted() { # admitted N: waits until the node can be used, a minute at most
     local port
     port=$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' "$dev/node-$1.out")
     for _ in $(seq 600); do
-        running "node-$1" && starting "http://127.0.0.1:$port" || break
+        running "node-$1" && starting "$port" || break
         sleep 0.1
     done
 }
@@ -248,6 +278,11 @@ s3() { # the user's S3 gateway, whose space gets 10,000 tokens
     launch s3 "$bin/dsdn-s3" --data "$dev/user/s3" --poll $poll_ms --listen "127.0.0.1:$(cat "$dev/s3.port")"
 }
 
+playground() {
+    [ -s "$dev/playground.port" ] || free_port >"$dev/playground.port"
+    launch playground "$bin/dsdn" dev playground --home "$dev/user" --data "$dev/playground" --port "$(cat "$dev/playground.port")"
+}
+
 start() {
     build
     mkdir -p "$dev"
@@ -261,6 +296,7 @@ start() {
     for n in 1 2 3 4; do node $n; done
     gateway
     [ "${DSDN_S3:-1}" = 0 ] || [ ! -x "$bin/dsdn-s3" ] || s3
+    [ "${DSDN_PLAYGROUND:-0}" = 0 ] || playground
     for n in 1 2 3 4; do admitted $n; done
     cat <<END
 The network is running: a DA node at $url, a coordinator at $http, and four storage nodes in three zones.
@@ -275,6 +311,7 @@ To audit its log: dsdn-replay --verify celestia:$url --genesis $(printf %q "$dev
   dsdn rewards                # what the nodes have earned
   dsdn upload --public FILE   # unencrypted: open $(said listening gateway)/object/HASH, with the HASH that it prints
 END
+    if running playground; then printf '\nThe playground is at %s\n' "$(said url playground)"; fi
     running s3 || return 0
     cat <<END
 
@@ -294,7 +331,7 @@ coordinators() { # their names
 does() { # does NODE: how many chunks it has, and what the log has that it computes
     local port figures
     port=$(sed -n 's/.*"http":\([0-9]*\).*/\1/p' "$dev/$1.out")
-    figures=$(curl -s -m 5 "http://127.0.0.1:$port/status") || true
+    figures=$(ask "$port" /status)
     printf '%s chunks' "$(sed -n 's/.*"held":\([0-9]*\).*/\1/p' <<<"$figures")"
     case $figures in
     *'"slots":0,'*) ;;
@@ -305,7 +342,8 @@ does() { # does NODE: how many chunks it has, and what the log has that it compu
 
 status() {
     local name
-    for name in devnet $(coordinators) node-1 node-2 node-3 node-4 gateway $([ ! -e "$dev/s3.port" ] || echo s3); do
+    for name in devnet $(coordinators) node-1 node-2 node-3 node-4 gateway s3 playground; do
+        case $name in s3 | playground) [ -e "$dev/$name.port" ] || continue ;; esac
         if running "$name"; then
             case $name in node-*)
                 printf '%-12s runs   %s\n' "$name" "$(does "$name")"
@@ -320,6 +358,9 @@ status() {
 
 stop() {
     local name
+    halt playground
+    # Without a log the S3 gateway cannot publish.  It has its spool on disk, and publishes that after the next start.
+    if ! running coordinator || ! running devnet; then halt s3 KILL; fi
     for name in s3 gateway node-4 node-3 node-2 node-1 $(coordinators) devnet; do halt "$name"; done
 }
 
