@@ -11,11 +11,12 @@ import socket
 import struct
 import sys
 import time
+from typing import Any, Optional
 
 SUB, REQ = 0x21, 0x30
 
 
-def read(connection, size):
+def read(connection: socket.socket, size: int) -> bytes:
     data = b""
     while len(data) < size:
         part = connection.recv(size - len(data))
@@ -25,18 +26,18 @@ def read(connection, size):
     return data
 
 
-def greet(connection, path, protocol):
+def greet(connection: socket.socket, path: str, protocol: int) -> None:
     connection.connect(path)
     connection.sendall(struct.pack(">4sHH", b"\0SP\0", protocol, 0))
     read(connection, 8)
 
 
-def receive(connection):
+def receive(connection: socket.socket) -> bytes:
     _, size = struct.unpack(">BQ", read(connection, 9))
     return read(connection, size)
 
 
-def ask(request):
+def ask(request: str) -> Any:
     with socket.socket(socket.AF_UNIX) as connection:
         greet(connection, "control.sock", REQ)
         body = b"\x80\0\0\1" + request.encode()  # a request starts with its ID
@@ -45,16 +46,17 @@ def ask(request):
 
 
 class Reader:
-    run, number = None, 1  # of the message that is due
+    run: Optional[str] = None
+    number = 1  # of the message that is due
 
-    def take(self, message):
+    def take(self, message: dict[str, Any]) -> None:
         try:
             print(json.dumps(message), flush=True)
         except BrokenPipeError:  # as in `subscribe.py node | head`
             os._exit(0)
         self.number = message["number"] + 1
 
-    def fill_gap(self):
+    def fill_gap(self) -> None:
         while True:
             page = ask(f"feed {self.number}")
             if page["run"] != self.run:  # every start of the daemon numbers from 1
@@ -67,7 +69,7 @@ class Reader:
             for message in page["messages"]:
                 self.take(message)
 
-    def follow(self):
+    def follow(self) -> None:
         with socket.socket(socket.AF_UNIX) as feed:
             greet(feed, "feed.sock", SUB)
             self.fill_gap()
