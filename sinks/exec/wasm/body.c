@@ -1,42 +1,7 @@
 /* Decodes and validates a function body against instructions.def, and passes each instruction to module.c. */
+#include "sinks/exec/wasm/advice.h"
+#include "sinks/exec/wasm/instructions.h"
 #include "sinks/exec/wasm/reader.h"
-
-enum {
-    NOP = 0x01,
-    BLOCK,
-    LOOP,
-    EMPTY_BLOCK_TYPE = 0x40,
-    REF_IS_NULL = 0xD1,
-    PREFIX_MISC = 0xFC,
-    PREFIX_SIMD,
-    PREFIX_THREADS,
-};
-
-/* The immediates that follow an opcode. */
-enum form {
-    UNKNOWN,
-    CONTROL,
-    VARIADIC,
-    NONE,
-    CONSTANT,
-    TYPE,
-    FUNCTION,
-    LOCAL,
-    GLOBAL,
-    MUTABLE_GLOBAL,
-    TABLE,
-    TWO_TABLES,
-    ELEMENTS,
-    ELEMENTS_AND_TABLE,
-    MEMORY,
-    TWO_MEMORIES,
-    DATA,
-    DATA_AND_MEMORY,
-    ACCESS_1, /* consecutive: the largest alignment is form - ACCESS_1 */
-    ACCESS_2,
-    ACCESS_4,
-    ACCESS_8,
-};
 
 struct instruction {
     uint8_t prefix;
@@ -53,30 +18,10 @@ static const struct wasm_signature no_signature;
 
 /* ---- opcodes ---- */
 
-static void look_up(struct instruction *in)
-{
-    static const struct row {
-        uint16_t first, last;
-        enum form form;
-        const char *signature;
-    } rows[] = {
-#define INSTRUCTIONS(first, last, form, signature) {first, last, form, signature},
-#include "sinks/exec/wasm/instructions.def"
-    };
-    in->op = (uint16_t)((uint32_t)in->prefix << 8 | in->number);
-    for (size_t i = 0; in->number <= 0xFF && !in->form && i < sizeof rows / sizeof *rows; i++) {
-        if (in->op < rows[i].first || in->op > rows[i].last) continue;
-        in->form = rows[i].form;
-        in->signature = rows[i].signature;
-    }
-}
-
 static bool unsupported(struct wasm_reader *r, const struct instruction *in)
 {
     const char *name = wasm_mnemonic(in->prefix, in->number);
-    const char *why = in->prefix == PREFIX_SIMD      ? "is not supported: compile without SIMD"
-                      : in->prefix == PREFIX_THREADS ? "is not supported: compile without threads and atomics"
-                                                     : "is not part of WebAssembly 2.0";
+    const char *why = wasm_advice(wasm_feature_of_opcode(in->prefix, in->number));
     if (name) return wasm_invalid(r, "the instruction %s %s", name, why);
     if (in->prefix) return wasm_invalid(r, "the instruction 0x%02X 0x%02X %s", in->prefix, in->number, why);
     return wasm_invalid(r, "the instruction 0x%02X %s", in->number, why);
@@ -90,7 +35,10 @@ static bool read_opcode(struct wasm_reader *r, struct instruction *in)
     bool prefixed = byte >= PREFIX_MISC && byte <= PREFIX_THREADS;
     *in = (struct instruction){.prefix = prefixed ? byte : 0, .number = byte};
     if (prefixed && !wasm_read_u32(r, &in->number)) return false;
-    look_up(in);
+    struct wasm_instruction row = wasm_instruction(in->prefix, in->number);
+    in->op = (uint16_t)((uint32_t)in->prefix << 8 | in->number);
+    in->form = row.form;
+    in->signature = row.signature;
     return in->form != UNKNOWN || unsupported(r, in);
 }
 
@@ -143,13 +91,16 @@ static bool read_memory(struct wasm_reader *r)
 {
     uint8_t index;
     if (!wasm_read_byte(r, &index)) return false;
-    return index ? wasm_invalid(r, "the memory index must be a single zero byte") : has_memory(r);
+    if (!index) return has_memory(r);
+    return wasm_invalid(r, "a memory index other than a single zero byte %s", wasm_advice(WASM_FEATURE_MEMORIES));
 }
 
 static bool read_access(struct wasm_reader *r, struct instruction *in)
 {
     uint32_t alignment, offset;
     if (!wasm_read_u32(r, &alignment) || !wasm_read_u32(r, &offset)) return false;
+    if (alignment >> 6 == 1) /* this bit announces a memory index */
+        return wasm_invalid(r, "a load or store with a memory index %s", wasm_advice(WASM_FEATURE_MEMORIES));
     if (alignment > (uint32_t)in->form - ACCESS_1)
         return wasm_invalid(r, "the alignment of a load or store is larger than its size");
     in->b = offset;

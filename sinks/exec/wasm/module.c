@@ -151,6 +151,14 @@ bool wasm_add_export(struct wasm_module *m, enum wasm_kind kind, uint32_t number
     return true;
 }
 
+uint32_t wasm_exported_function(const struct wasm_module *m, const char *name)
+{
+    for (uint32_t i = 0; i < m->exports.cnt; i++)
+        if (m->exports.at[i].kind == WASM_FUNCTION && wasm_named(m->exports.at[i].name, name))
+            return m->exports.at[i].number;
+    return WASM_NONE;
+}
+
 bool wasm_set_start(struct wasm_module *m, uint32_t function)
 {
     m->start = function;

@@ -112,6 +112,10 @@ static inline bool wasm_same(const void *a, const void *b, size_t len)
 {
     return !len || memcmp(a, b, len) == 0;
 }
+static inline bool wasm_named(struct dsdn_view name, const char *text)
+{
+    return name.len == strlen(text) && wasm_same(name.bytes, text, name.len);
+}
 void *wasm_grow(void **at, uint32_t *cnt, uint32_t *cap, size_t size, uint32_t some);
 
 struct wasm_type {
@@ -162,8 +166,9 @@ struct wasm_module {
     struct dsdn_error *error;
     int failed; /* the code */
     bool externref;
-    bool any_unreached; /* WASM_UNREACHED_MAX does not apply */
-    uint32_t start; /* function, or WASM_NONE */
+    bool any_unreached;  /* WASM_UNREACHED_MAX does not apply */
+    bool fold_constants; /* extended constant expressions are accepted; only the WASI linker sets this */
+    uint32_t start;      /* function, or WASM_NONE */
 
     WASM_LIST(uint8_t) values;
     WASM_LIST(struct wasm_type) types;
@@ -189,6 +194,9 @@ struct wasm_module {
     struct wasm_thing *thing;     /* whose initial value comes next, or NULL: */
     struct wasm_segment *segment; /* ... this one's */
 };
+
+/* The function that the module exports under this name, or WASM_NONE. */
+uint32_t wasm_exported_function(const struct wasm_module *m, const char *name);
 
 /* Sets an empty module; wasm_module_free frees its lists. */
 void wasm_module_init(struct wasm_module *m, struct dsdn_error *error);

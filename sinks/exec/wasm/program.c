@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "sinks/exec/wasm/advice.h"
 #include "sinks/exec/wasm/stack.h"
 
 /* ---- what a workload may import, and what becomes of it ---- */
@@ -22,17 +23,6 @@ static const struct host {
     {"log", 3, 0, 0, {DSDN_WASM_log, 0, 0, 0}},
     {"abort", 1, 0, 0, {DSDN_WASM_abort, 0, 0, 0}},
 };
-
-static bool is(struct dsdn_view name, const char *text)
-{
-    return name.len == strlen(text) && wasm_same(name.bytes, text, name.len);
-}
-
-/* Characters of a name that a message has. */
-static int shown(struct dsdn_view name)
-{
-    return name.len < 60 ? (int)name.len : 60;
-}
 
 /* A type of i32 alone. */
 static bool has_type(const struct wasm_module *m, uint32_t function, uint32_t params, uint32_t results)
@@ -63,13 +53,13 @@ static int add_imports(struct wasm_world *w, const struct wasm_module *m, struct
         const struct wasm_import *import = &m->imports.at[i];
         const struct host *host = NULL;
         for (size_t k = 0; k < sizeof hosts / sizeof *hosts; k++)
-            if (import->kind == WASM_FUNCTION && is(import->module, "dsdn") &&
-                is(import->name, hosts[k].name))
+            if (import->kind == WASM_FUNCTION && wasm_named(import->module, "dsdn") &&
+                wasm_named(import->name, hosts[k].name))
                 host = &hosts[k];
+        char name[WASM_IMPORT_NAME];
         if (!host)
-            return dsdn_fail(error, DSDN_E_FORMAT, "the module imports %.*s.%.*s, which is not available to workloads",
-                             shown(import->module), (const char *)import->module.bytes, shown(import->name),
-                             (const char *)import->name.bytes);
+            return dsdn_fail(error, DSDN_E_FORMAT, "the module imports %s, which is not available to workloads",
+                             wasm_import_name(import, name));
         /* Only functions are imported, so import i is function i. */
         if (!has_type(m, i, host->params, host->results))
             return dsdn_fail(error, DSDN_E_FORMAT, "the module imports dsdn.%s with the wrong type",
@@ -82,15 +72,6 @@ static int add_imports(struct wasm_world *w, const struct wasm_module *m, struct
 }
 
 /* ---- the program ---- */
-
-/* The function that runs, or WASM_NONE. */
-static uint32_t entry_of(const struct wasm_module *m)
-{
-    for (uint32_t i = 0; i < m->exports.cnt; i++)
-        if (m->exports.at[i].kind == WASM_FUNCTION && is(m->exports.at[i].name, "dsdn_run"))
-            return m->exports.at[i].number;
-    return WASM_NONE;
-}
 
 static uint64_t slots_of(const struct wasm_module *m)
 {
@@ -110,9 +91,11 @@ static uint64_t const_bytes(const struct wasm_module *m)
 
 static int refuse(const struct wasm_module *m, struct dsdn_error *error)
 {
-    uint32_t entry = entry_of(m);
+    uint32_t entry = wasm_exported_function(m, "dsdn_run");
+    int rc = wasm_refuse_other_host(m, error);
+    if (rc) return rc;
     if (m->externref)
-        return dsdn_fail(error, DSDN_E_FORMAT, "the module uses externref, which workloads do not support");
+        return dsdn_fail(error, DSDN_E_FORMAT, "the type externref %s", wasm_advice(WASM_FEATURE_EXTERNREF));
     if (entry == WASM_NONE || !has_type(m, entry, 0, 1))
         return dsdn_fail(error, DSDN_E_FORMAT, "the module exports no function dsdn_run that returns an i32");
     if (slots_of(m) > WASM_SLOTS_MAX)
@@ -130,7 +113,7 @@ static int build(struct dsdn_wasm_program *p, const struct wasm_module *m, struc
 {
     struct wasm_world *w = &p->world;
     struct wasm_linked linked = {0};
-    uint32_t starts = 1, start = m->start, run = entry_of(m);
+    uint32_t starts = 1, start = m->start, run = wasm_exported_function(m, "dsdn_run");
     struct wasm_place *imports = calloc(m->imports.cnt + 1ull, sizeof *imports);
     w->memory = wasm_room_new();
     bool ok = imports && w->memory && wasm_world_function(w) &&

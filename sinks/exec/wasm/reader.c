@@ -3,6 +3,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "sinks/exec/wasm/advice.h"
+
 bool wasm_invalid(struct wasm_reader *r, const char *format, ...)
 {
     char why[320];
@@ -102,8 +104,8 @@ bool wasm_read_value_type(struct wasm_reader *r, uint8_t *out)
     if (!wasm_read_byte(r, out)) return false;
     r->m->externref |= *out == WASM_EXTERNREF;
     if ((*out >= WASM_F64 && *out <= WASM_I32) || *out == WASM_FUNCREF || *out == WASM_EXTERNREF) return true;
-    if (*out == WASM_V128) return wasm_invalid(r, "the type v128 is not supported: compile without SIMD");
-    return wasm_invalid(r, "value type 0x%02X is not part of WebAssembly 2.0", *out);
+    if (*out == WASM_V128) return wasm_invalid(r, "the type v128 %s", wasm_advice(WASM_FEATURE_SIMD));
+    return wasm_invalid(r, "value type 0x%02X %s", *out, wasm_advice(wasm_feature_of_type(*out)));
 }
 
 bool wasm_read_reference_type(struct wasm_reader *r, uint8_t *out)

@@ -157,6 +157,15 @@ void dsdn_wasm_look(struct dsdn_wasm_run *run, struct dsdn_wasm_image *out)
     *out = *at;
 }
 
+uint32_t dsdn_wasm_function_now(const struct dsdn_wasm_run *run)
+{
+    enum { OWN = 2 }; /* cell 0 and the calls that begin a run come before the module's functions */
+    const struct wasm_world *w = run->machine.code->world;
+    uint32_t begun = 0;
+    while (begun < w->functions.cnt && w->functions.at[begun] <= run->machine.at.pc) begun++;
+    return begun > OWN ? begun - OWN - 1 : UINT32_MAX;
+}
+
 int dsdn_wasm_state_now(struct dsdn_wasm_run *run, uint8_t out[32], struct dsdn_error *error)
 {
     if (!wasm_hashes_next(&run->hashes, &run->machine, out)) return no_memory(error);

@@ -1,7 +1,10 @@
 /* Decodes and validates the sections of a WebAssembly 2.0 module.  Function bodies are in body.c. */
 #include <stdlib.h>
 
+#include "sinks/exec/wasm/advice.h"
 #include "sinks/exec/wasm/reader.h"
+
+enum { TAG_KIND = 4, TAG_SECTION = 13, COMPONENT_LAYER = 1 };
 
 /* ---- types ---- */
 
@@ -10,7 +13,7 @@ static bool read_type(struct wasm_reader *r)
     uint8_t form, type;
     uint32_t params, results;
     if (!wasm_read_byte(r, &form)) return false;
-    if (form != 0x60) return wasm_invalid(r, "type form 0x%02X is not part of WebAssembly 2.0", form);
+    if (form != 0x60) return wasm_invalid(r, "type form 0x%02X %s", form, wasm_advice(wasm_feature_of_type(form)));
     /* Each value type is one byte.  wasm_add_type refuses the lists that do not fit here. */
     uint8_t values[WASM_PARAMS_MAX + WASM_VALUES_MAX];
     if (!wasm_read_count(r, "a parameter list", &params)) return false;
@@ -29,8 +32,8 @@ static bool read_limits(struct wasm_reader *r, uint32_t bound, uint32_t *least, 
     *most = WASM_NONE;
     if (!wasm_read_byte(r, &has_most)) return false;
     if (has_most > 1)
-        return wasm_invalid(r, "limits have the flags 0x%02X: shared and 64-bit memories are not supported",
-                            has_most);
+        return wasm_invalid(r, "a memory or table with the flags 0x%02X %s", has_most,
+                            wasm_advice(wasm_feature_of_limits(has_most)));
     if (!wasm_read_u32(r, least) || (has_most && !wasm_read_u32(r, most))) return false;
     if (*least > *most) return wasm_invalid(r, "the initial size %u is above the maximum %u", *least, *most);
     uint32_t largest = has_most ? *most : *least;
@@ -49,6 +52,30 @@ static bool read_function_reference(struct wasm_reader *r, uint32_t *function)
     if (!wasm_read_index(r, r->m->functions.cnt, "function", function)) return false;
     r->declared[*function] = true;
     return true;
+}
+
+/* The rest of an extended constant expression: constants, add, sub and mul of one integer type, and `end`.
+ * *value is its first constant, and then its result. */
+static bool fold_expression(struct wasm_reader *r, uint8_t type, uint8_t opcode, uint64_t *value)
+{
+    bool wide = type == WASM_I64;
+    const uint8_t constant = DSDN_WASM_const + wide, add = wide ? DSDN_WASM_i64_add : DSDN_WASM_i32_add;
+    uint64_t stack[WASM_OPERANDS_MAX];
+    uint32_t height = 0; /* of the operands below *value */
+    while (opcode != WASM_END) {
+        if (opcode == constant && height < WASM_OPERANDS_MAX) {
+            stack[height++] = *value;
+            if (!wasm_read_constant(r, opcode, &type, value)) return false;
+        } else if (opcode >= add && opcode <= add + 2 && height) {
+            uint64_t left = stack[--height];
+            *value = opcode == add ? left + *value : opcode == add + 1 ? left - *value : left * *value;
+        } else {
+            return wasm_invalid(r, "opcode 0x%02X is not allowed at this point of a constant expression", opcode);
+        }
+        if (!wasm_read_byte(r, &opcode)) return false;
+    }
+    if (!wide) *value = (uint32_t)*value;
+    return !height || wasm_invalid(r, "a constant expression leaves more than one value");
 }
 
 /* One instruction of the expected type, and `end`. */
@@ -70,12 +97,18 @@ static bool read_expression(struct wasm_reader *r, uint8_t expected, struct cons
             return wasm_invalid(r, "a constant expression reads the mutable global %u", index);
         *out = (struct constant){WASM_OF_GLOBAL, index};
         type = r->m->globals.at[index].value;
+    } else if (wasm_feature_of_opcode(0, opcode)) {
+        return wasm_invalid(r, "opcode 0x%02X %s", opcode, wasm_advice(wasm_feature_of_opcode(0, opcode)));
     } else {
         return wasm_invalid(r, "opcode 0x%02X is not allowed in a constant expression", opcode);
     }
     if (!wasm_read_byte(r, &end)) return false;
-    if (end != WASM_END) return wasm_invalid(r, "a constant expression has more than one instruction");
-    return type == expected || wasm_invalid(r, "type mismatch in a constant expression");
+    bool foldable = r->m->fold_constants && out->kind == WASM_BITS && (type == WASM_I32 || type == WASM_I64);
+    if (end != WASM_END && !foldable)
+        return wasm_invalid(r, "a constant expression with more than one instruction %s",
+                            wasm_advice(WASM_FEATURE_EXTENDED_CONSTANTS));
+    if (type != expected) return wasm_invalid(r, "type mismatch in a constant expression");
+    return end == WASM_END || fold_expression(r, type, end, &out->bits);
 }
 
 /* The value of the global, or the offset of the segment, that was added last. */
@@ -104,7 +137,7 @@ static bool read_table(struct wasm_reader *r)
 static bool read_memory(struct wasm_reader *r)
 {
     uint32_t least, most;
-    if (r->m->memories.cnt) return wasm_invalid(r, "more than one memory is not supported");
+    if (r->m->memories.cnt) return wasm_invalid(r, "a second memory %s", wasm_advice(WASM_FEATURE_MEMORIES));
     return read_limits(r, 65536, &least, &most) && wasm_add_memory(r->m, least, most);
 }
 
@@ -127,6 +160,7 @@ static bool read_kind(struct wasm_reader *r, enum wasm_kind *kind)
 {
     uint8_t byte;
     if (!wasm_read_byte(r, &byte)) return false;
+    if (byte == TAG_KIND) return wasm_invalid(r, "an exception tag %s", wasm_advice(WASM_FEATURE_EXCEPTIONS));
     if (byte > WASM_GLOBAL)
         return wasm_invalid(r, "import or export kind %u is not part of WebAssembly 2.0", byte);
     *kind = (enum wasm_kind)byte;
@@ -297,6 +331,7 @@ static bool read_section(struct wasm_reader *r, uint8_t id, uint32_t *next)
 {
     uint32_t row = 0, cnt = 1;
     while (row < SECTIONS && sections[row].id != id) row++;
+    if (id == TAG_SECTION) return wasm_invalid(r, "a tag section %s", wasm_advice(WASM_FEATURE_EXCEPTIONS));
     if (row == SECTIONS) return wasm_invalid(r, "section %u is not part of WebAssembly 2.0", id);
     if (row < *next) return wasm_invalid(r, "section %u is repeated or out of order", id);
     *next = row + 1;
@@ -315,6 +350,8 @@ static bool read_header(struct wasm_reader *r)
         return wasm_invalid(r, "bad magic value: this is not a WebAssembly binary");
     r->item = r->at = 4;
     if (!wasm_read_bytes(r, 4, &version)) return false;
+    if (dsdn_load16(version.bytes + 2) == COMPONENT_LAYER)
+        return wasm_invalid(r, "a component (WASI preview 2) %s", wasm_advice(WASM_FEATURE_COMPONENTS));
     return dsdn_load32(version.bytes) == 1 ||
            wasm_invalid(r, "binary version 0x%X is not supported: only core modules of version 1 are",
                         dsdn_load32(version.bytes));
