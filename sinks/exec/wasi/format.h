@@ -33,7 +33,8 @@ struct dsdn_wasi_envelope_header {
 #define DSDN_WASI_IMAGE_MAGIC "DSDNDIR1"
 #define DSDN_WASI_BLOCK       1024u /* the alignment of the image of /data */
 #define DSDN_WASI_NAME_MAX    255u
-#define DSDN_WASI_DEPTH_MAX   64u /* components of a path */
+#define DSDN_WASI_PATH_MAX    1024u /* bytes of a path, including the final zero */
+#define DSDN_WASI_DEPTH_MAX   64u   /* components of a path */
 #define DSDN_WASI_ENTRIES_MAX 65536u
 
 struct dsdn_wasi_image_header {
@@ -61,7 +62,8 @@ enum dsdn_wasi_abort {
     DSDN_WASI_ABORT_ADDRESS,             /* a system call got an address outside the program's memory */
     DSDN_WASI_ABORT_ENVELOPE,            /* INPUT is a damaged envelope, or one of another version */
     DSDN_WASI_ABORT_IMAGE,               /* an image is damaged */
-    DSDN_WASI_ABORT_RESERVE              /* the reserve is too small for the files that the run starts with */
+    DSDN_WASI_ABORT_RESERVE,             /* the reserve is too small for the files that the run starts with */
+    DSDN_WASI_ABORT_PATH                 /* a path in /data is too long or too deep for an image */
 };
 
 #endif

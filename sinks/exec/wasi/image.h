@@ -4,8 +4,7 @@
 
 #include "log/base.h"
 #include "log/error.h"
-
-#define DSDN_WASI_PATH_MAX 1024u /* bytes of a path in an image, including the final zero */
+#include "sinks/exec/wasi/format.h"
 
 struct dsdn_wasi_file {
     const char *path; /* relative, such as "in/tables/a.csv" */
