@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "sinks/exec/wasi/adapter.h"
 #include "sinks/exec/wasi/link_plan.h"
 #include "sinks/exec/wasm/advice.h"
 #include "sinks/exec/wasm/stack.h"
@@ -42,9 +43,15 @@ static bool exports(struct dsdn_view module, const char *name)
     return false;
 }
 
+bool dsdn_wasi_is_linked(struct dsdn_view module)
+{
+    return exports(module, LINK_MARK) && !imports_wasi(module);
+}
+
 bool dsdn_wasi_wanted(struct dsdn_view module)
 {
-    return imports_wasi(module) || (exports(module, "_start") && !exports(module, "dsdn_run"));
+    return imports_wasi(module) || exports(module, LINK_MARK) ||
+           (exports(module, "_start") && !exports(module, "dsdn_run"));
 }
 
 /* ---- refusals ---- */
@@ -185,6 +192,22 @@ int dsdn_wasi_link_with(struct dsdn_view program, struct dsdn_view adapter, uint
     free(plan);
     if (rc) dsdn_wasi_linked_free(out);
     return rc;
+}
+
+int dsdn_wasi_link(struct dsdn_view program, uint32_t reserve_bytes, struct dsdn_wasi_linked *out,
+                   struct dsdn_error *error)
+{
+    if (!dsdn_wasi_is_linked(program))
+        return dsdn_wasi_link_with(program, dsdn_wasi_adapter(), reserve_bytes, out, error);
+    *out = (struct dsdn_wasi_linked){0};
+    if (reserve_bytes)
+        return dsdn_fail(error, DSDN_E_USAGE, "the module is already linked; to change its reserve, link the original program");
+    if (program.len > DSDN_WASM_MODULE_MAX) return too_large("after linking", program.len, error);
+    out->module = malloc(program.len);
+    if (!out->module) return no_memory(error);
+    memcpy(out->module, program.bytes, program.len);
+    out->len = program.len;
+    return DSDN_OK;
 }
 
 void dsdn_wasi_linked_free(struct dsdn_wasi_linked *linked)

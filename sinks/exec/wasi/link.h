@@ -20,16 +20,19 @@ struct dsdn_wasi_linked {
     uint32_t name_cnt;
 };
 
-/* dsdn_wasi_wanted: whether these bytes are a module to link: one that imports WASI, or exports _start and not
- * dsdn_run.  It reads only imports and exports, and is false for anything that is not a module. */
+/* dsdn_wasi_wanted: whether these bytes are a WASI program: a module that imports WASI, that exports _start and not
+ * dsdn_run, or that is already linked.  Both functions read only imports and exports, and are false for anything that
+ * is not a module. */
 bool dsdn_wasi_wanted(struct dsdn_view module);
+bool dsdn_wasi_is_linked(struct dsdn_view module);
 
-/* dsdn_wasi_link validates the program and links it.  reserve_bytes is a multiple of 65,536, or 0 for the default.
+/* dsdn_wasi_link validates the program and links it; a module that is already linked is copied.
+ * reserve_bytes is a multiple of 65,536, or 0 for the default.
  * Fails with MALFORMED (invalid, or a feature that the machine lacks), FORMAT (imports, exports), TOO_LARGE, USAGE
  * (reserve_bytes) or NO_MEMORY; *out is then empty.  Loading the result can still fail with TOO_LARGE. */
 int dsdn_wasi_link(struct dsdn_view program, uint32_t reserve_bytes, struct dsdn_wasi_linked *out,
                    struct dsdn_error *error);
-/* The same with another adapter than the built-in one. */
+/* Links with another adapter than the built-in one. */
 int dsdn_wasi_link_with(struct dsdn_view program, struct dsdn_view adapter, uint32_t reserve_bytes,
                         struct dsdn_wasi_linked *out, struct dsdn_error *error);
 void dsdn_wasi_linked_free(struct dsdn_wasi_linked *linked);

@@ -18,6 +18,7 @@
 
 #define LINK_PAGE 65536u
 #define LINK_WASI "wasi_snapshot_preview1"
+#define LINK_MARK "dsdn_wasi_memory" /* the export by which a linked module is recognized */
 
 enum {
     LINK_EXITING = 0, /* a global: 1 once the program has called proc_exit */

@@ -110,7 +110,7 @@ static void put_exports(struct link_writer *w, const struct link_plan *plan)
     link_put_u32(w, 2);
     link_put_name(w, "dsdn_run", strlen("dsdn_run"));
     link_put_indexed(w, WASM_FUNCTION, plan->run);
-    link_put_name(w, "memory", strlen("memory")); /* for a host in another engine */
+    link_put_name(w, LINK_MARK, strlen(LINK_MARK));
     link_put_indexed(w, WASM_MEMORY, 0);
 }
 
